@@ -9,6 +9,7 @@
 enum {
 	WATCH_MS = 10 * MINUTE,
 	USELESS_MAX = 1,         /* looks in a row */
+	DEAD_MS = 6 * MINUTE,    /* then a relay that died is out of DNS */
 	READY_MS = 3 * MINUTE,   /* after a newcomer's last step */
 	CALM_MS = 10 * MINUTE,   /* whoever had trouble is given so long */
 	SETTLE_MS = 90 * MINUTE, /* after all has healed: the longest wait of a mail server, and a bit */
@@ -165,10 +166,11 @@ static void watch_name(
 	if (!is_well(world, publisher))
 		return;
 	for (unsigned i = 0; i < count && can > cannot && is_known(world, domain) && !domain->has_moved; i++) {
+		const struct node *node = node_public(world, &at[i]);
 		uint8_t last = at[i].bytes[3];
 
 		now[last] = is_useless(world, &at[i], domain) ? (*before)[last] + 1 : 0;
-		if (now[last] > USELESS_MAX)
+		if (now[last] > USELESS_MAX || (now[last] > 0 && node != NULL && has(world, node, OFF) && node->off_ms < world->now_ms - DEAD_MS))
 			fail(world, "%s stays under %s at %s, though it can't relay", address_text(&at[i]).text, host,
 			        publisher->name);
 	}
@@ -357,7 +359,7 @@ bool judge_seed(const struct request *request, struct tally *tally)
 	unsigned liars = request->seed % 3 == 0 ? 2 : 0;
 
 	world = world_create(request->seed, request->trace);
-	world->end_ms = (request->days > 0 ? request->days : 2 + dice(world, 1)) * DAY;
+	world->end_ms = request->days > 0 ? (int64_t)(request->days * DAY) : (2 + dice(world, 1)) * DAY;
 	fates = (struct fate_of_seed){
 	        .rows = (uint32_t)dice(world, UINT32_MAX), .mean_ms = (15 + dice(world, 150)) * MINUTE};
 	dns_begin(world);

@@ -8,7 +8,8 @@
 
 struct request {
 	uint64_t seed;
-	unsigned nodes, days; /* 0: as the seed likes */
+	unsigned nodes; /* 0: as the seed likes */
+	double days;    /* the same */
 	bool trace;
 };
 

@@ -10,6 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <sodium.h>
+
 #include "tests/judge/judge.h"
 
 enum { JOBS_AT_ONCE = 2 };
@@ -64,7 +66,7 @@ static bool end_one(struct run runs[JOBS_AT_ONCE], const struct request *request
 	if (request->nodes > 0)
 		printf(" --nodes %u", request->nodes);
 	if (request->days > 0)
-		printf(" --days %u", request->days);
+		printf(" --days %g", request->days);
 	printf(" --trace\n\n");
 	fflush(stdout);
 	return false;
@@ -107,6 +109,8 @@ int main(int argc, char **argv)
 	uint64_t seeds = 0;
 	bool good;
 
+	if (sodium_init() < 0)
+		return 2;
 	for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
 		if (option == 's')
 			request.seed = strtoull(optarg, NULL, 10);
@@ -115,7 +119,7 @@ int main(int argc, char **argv)
 		else if (option == 'n')
 			request.nodes = (unsigned)strtoul(optarg, NULL, 10);
 		else if (option == 'd')
-			request.days = (unsigned)strtoul(optarg, NULL, 10);
+			request.days = strtod(optarg, NULL);
 		else if (option == 't')
 			request.trace = true;
 		else

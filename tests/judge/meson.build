@@ -1,6 +1,6 @@
 # The judge: many cores under virtual time, seen from outside. dev/judge builds and calls it.
 judge_args = []
-foreach name : ['sign_detached', 'sign_verify_detached', 'scalarmult', 'scalarmult_base',
+foreach name : ['generichash', 'sign_detached', 'sign_verify_detached', 'scalarmult', 'scalarmult_base',
     'aead_chacha20poly1305_ietf_encrypt', 'aead_chacha20poly1305_ietf_decrypt']
   judge_args += '-Wl,--wrap=crypto_' + name
 endforeach

@@ -642,6 +642,8 @@ static void rise(struct world *world, void *of, uint64_t trouble)
 
 void strike(struct world *world, struct node *node, enum trouble trouble, int64_t ms)
 {
+	if (trouble == OFF && !has(world, node, OFF))
+		node->off_ms = world->now_ms;
 	node->until_ms[trouble] = later(node->until_ms[trouble], world->now_ms + ms);
 	if (trouble == OFF || trouble == NO_AGENT) {
 		node_kill(world, node);

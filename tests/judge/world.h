@@ -98,6 +98,7 @@ struct node {
 	int64_t tick_ms;   /* the core is woken up then */
 	int64_t busy_ms;   /* tables and zones are written until then, one after the other */
 	int64_t until_ms[TROUBLES];
+	int64_t off_ms; /* when it went OFF last */
 	struct store store, backup;
 	bool has_lost_all; /* its disk, and it wasn't well since */
 	struct end *ends[128]; /* its sessions */
