@@ -11,7 +11,7 @@
 
 #include "proto/wire/array.h"
 
-enum { SOON_MS = 20, LOOK_REST_MS = 2000, FRONT_MS = 120000 };
+enum { SOON_MS = 50, LOOK_REST_MS = 2000, FRONT_MS = 120000 };
 
 struct core *core_create(const uint8_t *secret, const uint8_t seed[32])
 {
@@ -112,6 +112,24 @@ static void ask_queue(struct core *core)
 	queue_ask(&core->queue, &core->node, &names);
 }
 
+/* A member has said LOOK. Each costs questions to DNS and to his home, so one that comes too early waits. */
+static void look_again(struct core *core)
+{
+	for (unsigned i = 0; i < core->peers.count; i++) {
+		struct peer *peer = core->peers.list[i];
+		struct member *member = peer->wants_look ? members_find(&core->members, peer->key) : NULL;
+
+		if (member == NULL || member->card.key == NULL || !node_is_time(&core->node, peer->look_ms))
+			continue;
+		peer->wants_look = false;
+		peer->look_ms = core->node.now.mono_ms + LOOK_REST_MS;
+		strangers_look(member);
+		looks_hurry(&core->looks, &core->node, member->card.domains);
+		homes_hint(&core->homes, &core->node, &member->card.vpn.address);
+		core->is_news = true;
+	}
+}
+
 /* After news each room is asked, in this order. If only time has passed, those alone who have waited for it. */
 #define ASK(call)                                                                    \
 	do {                                                                         \
@@ -134,6 +152,7 @@ static void step(struct core *core)
 	ASK(members_step(&core->members, node));
 	ASK(peers_step(&core->peers, node, &core->members, name_servers_publishers(&core->servers)));
 	ASK(gossip_step(&core->gossip, node, &core->peers, &core->members));
+	ASK(look_again(core));
 	ASK(server_step(&core->server, node, &core->members));
 	ASK(name_servers_step(&core->servers, node));
 	ASK(rows_step(&core->rows, node, &core->members, &core->server, &core->looks, &core->queue, &core->homes));
@@ -220,15 +239,10 @@ static bool take(struct core *core, struct peer *peer, const struct message *mes
 		homes_lost(&core->homes, &core->node, peer->key);
 	} else if (message->type <= MESSAGE_BEACON) {
 		return gossip_take(&core->gossip, &core->node, &core->peers, &core->members, peer, message);
-	} else if (message->type == MESSAGE_LOOK && member != NULL) {
-		/* Each costs questions to DNS, and to his home. */
-		if (core->node.now.mono_ms < peer->look_ms)
+	} else if (message->type == MESSAGE_LOOK) {
+		if (peer->wants_look)
 			return false;
-		peer->look_ms = core->node.now.mono_ms + LOOK_REST_MS;
-		strangers_look(member);
-		looks_hurry(&core->looks, &core->node, member->card.domains);
-		if (member->card.key != NULL)
-			homes_hint(&core->homes, &core->node, &member->card.vpn.address);
+		peer->wants_look = true;
 	} else {
 		clients_take(&core->clients, &core->node, &core->members, &core->rows, peer, message);
 	}

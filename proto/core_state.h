@@ -26,7 +26,7 @@ struct core {
 	struct zone zone;           /* what this publisher's name server copies */
 	struct chains chains;       /* how mail comes to this node's own domains */
 	bool is_news;               /* something else than time has moved */
-	int64_t waits[14];          /* until when each room waits if there is none */
+	int64_t waits[15];          /* until when each room waits if there is none */
 };
 
 struct zone_view core_zone_view(const struct core *core);

@@ -7,17 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Half of what systemd waits for, as sd_watchdog_enabled(3) advises. */
-static int64_t watchdog_ms(void)
-{
-	const char *usec = getenv("WATCHDOG_USEC"), *pid = getenv("WATCHDOG_PID");
-	long long number = usec != NULL ? strtoll(usec, NULL, 10) : 0;
-
-	if (pid != NULL && strtol(pid, NULL, 10) != (long)getpid())
-		return 0;
-	return number >= 2000 ? number / 2000 : 0;
-}
-
 static int address_of(const char *name, struct notify *notify)
 {
 	size_t length = strlen(name);
@@ -37,13 +26,9 @@ void notify_open(struct notify *notify)
 	const char *name = getenv("NOTIFY_SOCKET");
 
 	*notify = (struct notify){.fd = -1};
-	if (name != NULL && address_of(name, notify) == 0) {
-		notify->watchdog_ms = watchdog_ms();
+	if (name != NULL && address_of(name, notify) == 0)
 		notify->fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	}
 	unsetenv("NOTIFY_SOCKET");
-	unsetenv("WATCHDOG_USEC");
-	unsetenv("WATCHDOG_PID");
 }
 
 void notify_send(const struct notify *notify, const char *lines)

@@ -5,7 +5,6 @@
  */
 #pragma once
 
-#include <stdint.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -13,10 +12,9 @@ struct notify {
 	int fd; /* -1: nobody wants to know */
 	struct sockaddr_un address;
 	socklen_t length;
-	int64_t watchdog_ms; /* told at least so often that we live; 0: needn't */
 };
 
-/* Reads NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID, and takes them out of the environment, lest our
+/* Reads NOTIFY_SOCKET, and takes it out of the environment, lest our
  * children speak in our name. A path, or "@" and an abstract name; anything else counts as none. */
 void notify_open(struct notify *notify);
 

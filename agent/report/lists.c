@@ -148,7 +148,7 @@ static void put_kept(const struct agent *agent, const struct report *report, FIL
 
 		if (line.count < 4 || field_is(line.fields[1], "0"))
 			continue;
-		line_words(&line, 4, words);
+		words_copy(line_rest(&line, 4), words);
 		fprintf(out, SAY("Yours: %.*s for %.*s at %s. %s\n", "Tuyos: %.*s para %.*s en %s. %s\n"), (int)line.fields[1].length,
 		        (const char *)line.fields[1].data, (int)line.fields[0].length, (const char *)line.fields[0].data,
 		        member_word(&agent->core->node, relay).text, words);

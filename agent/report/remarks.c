@@ -322,7 +322,7 @@ static void look_at_letters(const struct agent *agent, const struct report *repo
 		if (line.count < 5 || field_is(line.fields[1], "0"))
 			continue;
 		snprintf(domain, sizeof domain, "%.*s", (int)line.fields[0].length, (const char *)line.fields[0].data);
-		line_words(&line, 4, words);
+		words_copy(line_rest(&line, 4), words);
 		name = strcmp(words, "on hold") == 0 ? LETTERS_ARE_HELD : LETTERS_ARE_REFUSED;
 		if (name == LETTERS_ARE_REFUSED && words[0] != '4' && words[0] != '5') /* an answer begins with its code; else it wasn't reached */
 			continue;

@@ -173,7 +173,7 @@ static void beacon_step(struct own *own, struct node *node, struct members *memb
 	if (beacon_seal(&beacon, node->secret, &document, &length) != RESULT_OK)
 		return;
 	members_take_beacon(members, node, bytes_of(document, length), &whose);
-	gossip_spread_beacon(node, peers, self, NULL, peers->count);
+	gossip_spread_beacon(node, peers, self, NULL);
 	free(document);
 }
 

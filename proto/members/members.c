@@ -383,6 +383,7 @@ enum result members_take_card(
 	card_open(bytes_of(member->card_held.data, member->card_held.length), true, &member->card);
 	member->card.home = card.home;
 	member->domains = member->card.domains;
+	member->nth = ++members->cards;
 	members->is_stale = true;
 	if (is_kept)
 		return RESULT_OK;

@@ -44,6 +44,7 @@ struct member {
 
 	struct held card_held;
 	struct card card; /* view; key NULL: none. Of too many domains it has the first ones */
+	uint64_t nth;     /* it came as this one of all `cards` */
 	struct bytes domains; /* all of them */
 	struct held beacon_held;
 	struct beacon beacon; /* view; key NULL: none */
@@ -72,6 +73,7 @@ struct members {
 	unsigned count;
 	struct member *self;
 	uint64_t generation; /* moves with each card, and when others are members */
+	uint64_t cards;      /* how many were taken */
 	bool is_stale;       /* who counts has to be worked out again */
 	int64_t settle_ms;   /* the same, at that time */
 };

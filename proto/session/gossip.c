@@ -3,15 +3,19 @@
 
 #include "proto/wire/array.h"
 
-enum { ASKED_MAX = 32, AGAIN_MS = 5000, AGAIN_LAST_MS = 300000, FEW = 3, SOME = 6 /* a few of them may be hostile */, SMALL = 4096, LIST_AGAIN_MS = 600000 };
+enum { ASKED_MAX = 32, AGAIN_MS = 5000, AGAIN_LAST_MS = 300000, SOME = 6 /* a few of them may be hostile */, SMALL = 4096, LIST_AGAIN_MS = 600000 };
 
 /* --- telling --------------------------------------------------------------------------------------------- */
 
+/* Which cards are held here: all of them now and then, else those that it hasn't heard of. */
 static void tell_list(struct peer *peer, struct node *node, const struct members *members)
 {
+	bool is_all = node_is_time(node, peer->list_ms);
 	struct have_entry entries[LIST_ENTRIES_MAX];
 	unsigned count = 0;
 
+	if (!is_all && peer->told == members->cards)
+		return;
 	for (unsigned i = 0; i <= members->count; i++) {
 		const struct member *member = i < members->count ? members->list[i] : NULL;
 
@@ -19,10 +23,11 @@ static void tell_list(struct peer *peer, struct node *node, const struct members
 			peer_tell(peer, node, &(struct message){.type = MESSAGE_HAVE, .entries = entries, .count = count});
 			count = 0;
 		}
-		if (member != NULL && member->counts && member->card.key != NULL)
+		if (member != NULL && member->counts && member->card.key != NULL && (is_all || member->nth > peer->told))
 			entries[count++] = (struct have_entry){.key = member->key, .seq = member->card.seq};
 	}
-	peer->list_ms = node->now.mono_ms + LIST_AGAIN_MS;
+	peer->told = members->cards;
+	peer->list_ms = is_all ? node->now.mono_ms + LIST_AGAIN_MS : peer->list_ms;
 }
 
 static struct message beacon_of(const struct member *member)
@@ -41,38 +46,32 @@ void gossip_up(struct peer *peer, struct node *node, const struct members *membe
 	}
 }
 
-/* Tells some neighbours by chance, and says to the others what there is, if `offer` isn't NULL. */
-static void spread(struct node *node, const struct peers *peers, const struct peer *but, unsigned most, const struct message *message,
-        const struct message *offer)
+/* Tells so many neighbours, by chance. */
+static void spread(struct node *node, const struct peers *peers, const struct peer *but, unsigned most, struct message message)
 {
 	unsigned first = entropy_uniform(&node->entropy, peers->count + 1);
 
-	for (unsigned i = 0; i < peers->count; i++) {
+	for (unsigned i = 0; i < peers->count && most > 0; i++) {
 		struct peer *peer = peers->list[(first + i) % peers->count];
-		const struct message *word = most > 0 ? message : offer;
 
-		if (!peer->is_up || peer == but || word == NULL)
+		if (!peer->is_up || peer == but)
 			continue;
-		peer_tell(peer, node, word);
-		most -= most > 0;
+		peer_tell(peer, node, &message);
+		most--;
 	}
 }
 
-/* A small card itself goes to a few, who pass it on. So it is everywhere before the others have asked for it. */
 void gossip_spread_card(struct node *node, const struct peers *peers, const struct member *member, const struct peer *but)
 {
-	const struct have_entry entry = {.key = member->key, .seq = member->card.seq};
 	struct bytes card = bytes_of(member->card_held.data, member->card_held.length);
 
-	spread(node, peers, but, card.length <= SMALL ? FEW : 0, &(struct message){.type = MESSAGE_CARD, .key = member->key, .document = card},
-	        &(struct message){.type = MESSAGE_HAVE, .entries = &entry, .count = 1});
+	spread(node, peers, but, card.length <= SMALL ? SOME : 0, (struct message){.type = MESSAGE_CARD, .key = member->key, .document = card});
 }
 
-void gossip_spread_beacon(struct node *node, const struct peers *peers, const struct member *member, const struct peer *but, unsigned most)
+/* One that says nothing new only shows that its member is alive. */
+void gossip_spread_beacon(struct node *node, const struct peers *peers, const struct member *member, const struct peer *but)
 {
-	struct message message = beacon_of(member);
-
-	spread(node, peers, but, most, &message, NULL);
+	spread(node, peers, but, member->is_news || but == NULL ? peers->count : SOME, beacon_of(member));
 }
 
 /* --- asking ---------------------------------------------------------------------------------------------- */
@@ -111,16 +110,17 @@ static void ask(struct peer *peer, struct node *node, const struct members *memb
 		peer_tell(peer, node, &(struct message){.type = MESSAGE_WANT, .entries = entries, .count = peer->asked});
 }
 
-/* Cards come unasked, too. These are no answers. */
-static void note_answer(struct peer *peer, const uint8_t key[KEY_SIZE])
+/* Cards come unasked, too. These are no answers: false. */
+static bool note_answer(struct peer *peer, const uint8_t key[KEY_SIZE])
 {
 	for (unsigned i = 0; i < peer->asked; i++) {
 		if (memcmp(peer->wanted[i], key, KEY_SIZE) != 0)
 			continue;
 		memmove(peer->wanted[i], peer->wanted[--peer->asked], KEY_SIZE);
 		memmove(peer->wanted[peer->asked], peer->wanted[--peer->wanted_count], KEY_SIZE);
-		return;
+		return true;
 	}
+	return false;
 }
 
 /* Cards of whom friends name. At first whoever gave the last card is asked, then others in turn. */
@@ -161,8 +161,7 @@ void gossip_step(struct gossip *gossip, struct node *node, const struct peers *p
 
 		if (!peer->is_up)
 			continue;
-		if (node_is_time(node, peer->list_ms))
-			tell_list(peer, node, members);
+		tell_list(peer, node, members);
 		ask(peer, node, members);
 	}
 }
@@ -222,7 +221,8 @@ bool gossip_take(struct gossip *gossip, struct node *node, struct peers *peers, 
 	} else if (message->type == MESSAGE_WANT) {
 		give(node, members, peer, message->list);
 	} else if (message->type == MESSAGE_CARD) {
-		note_answer(peer, message->key);
+		bool was_asked = note_answer(peer, message->key); /* then most others have it already */
+
 		whose = members_find(members, message->key);
 		if (whose != NULL && bytes_equal(message->document, bytes_of(whose->card_held.data, whose->card_held.length)))
 			result = RESULT_STALE; /* some neighbours send the same one */
@@ -230,14 +230,15 @@ bool gossip_take(struct gossip *gossip, struct node *node, struct peers *peers, 
 			hear_own(gossip, node, message->document);
 		else if ((result = members_take_card(members, node, message->document, false, &whose)) == RESULT_OK) {
 			gossip->source = peer->id;
-			gossip_spread_card(node, peers, whose, peer);
+			if (!was_asked)
+				gossip_spread_card(node, peers, whose, peer);
 		} else if (result == RESULT_FULL && message->document.length <= SMALL) {
 			want(peer, message->key); /* it came too early */
 		}
 	} else if (message->type == MESSAGE_BEACON) {
 		result = members_take_beacon(members, node, message->document, &whose);
-		if (result == RESULT_OK) /* one that says nothing new only shows that its member is alive */
-			gossip_spread_beacon(node, peers, whose, peer, whose->is_news ? peers->count : SOME);
+		if (result == RESULT_OK)
+			gossip_spread_beacon(node, peers, whose, peer);
 	}
 	/* Who is honest has looked before passing it on. */
 	if (result == RESULT_BAD_SIGNATURE)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Gossip: that all members get the same cards and beacons. What is new is told to neighbours, who ask for what they lack.
+ * Gossip: that all members get the same cards and beacons. What is new and small goes to some neighbours at once, who pass it
+ * on. A moment later all neighbours hear which cards are new, and ask for what they lack. So the first way is fast, and the second is sure.
  * New neighbours tell each other all that they hold, and again every ten minutes. Pure.
  */
 #pragma once
@@ -22,9 +23,8 @@ void gossip_up(struct peer *peer, struct node *node, const struct members *membe
 bool gossip_take(struct gossip *gossip, struct node *node, struct peers *peers, struct members *members,
         struct peer *peer, const struct message *message);
 
-/* Tells everybody but one (NULL: nobody) of a card or a beacon that is new here. */
+/* Passes on a card or a beacon that is new here, but not to whom it came from (NULL: it is this node's own). */
 void gossip_spread_card(struct node *node, const struct peers *peers, const struct member *member, const struct peer *but);
-/* To so many at most. */
-void gossip_spread_beacon(struct node *node, const struct peers *peers, const struct member *member, const struct peer *but, unsigned most);
+void gossip_spread_beacon(struct node *node, const struct peers *peers, const struct member *member, const struct peer *but);
 
 void gossip_step(struct gossip *gossip, struct node *node, const struct peers *peers, const struct members *members);

@@ -22,8 +22,10 @@ struct peer {
 	unsigned wanted_count;
 	unsigned asked;  /* the first of them, which it owes us */
 	unsigned given;  /* cards, since it sent something the last time */
-	int64_t look_ms; /* then it may have us look at its domains again */
+	bool wants_look; /* it has said LOOK. That is done */
+	int64_t look_ms; /* then, or later */
 	int64_t list_ms; /* when it is told again which cards are held here */
+	uint64_t told;   /* it has heard of those up to this one: `nth` of a member */
 };
 
 /* With whom a session is wanted. */

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "proto/wire/array.h"
-#include "proto/wire/lines.h"
 
 void node_fini(struct node *node)
 {
@@ -81,9 +80,8 @@ int64_t node_jitter(struct node *node, int64_t ms)
 	return ms + entropy_uniform(&node->entropy, (uint32_t)(ms / 4 + 1));
 }
 
-void line_words(const struct line *line, unsigned field, char out[WORDS_SIZE])
+void words_copy(struct bytes words, char out[WORDS_SIZE])
 {
-	struct bytes words = line_rest(line, field);
 	size_t length = words.length < WORDS_SIZE - 1 ? words.length : WORDS_SIZE - 1;
 
 	for (size_t i = 0; i < length; i++)

@@ -73,6 +73,5 @@ static inline bool is_answer(uint64_t *waited, uint64_t id)
 	return is;
 }
 
-/* The words from a field on, without control characters: somebody else's, and short enough for a line. */
-struct line;
-void line_words(const struct line *line, unsigned field, char out[WORDS_SIZE]);
+/* Somebody else's words, without control characters, and short enough for a line. */
+void words_copy(struct bytes words, char out[WORDS_SIZE]);

@@ -337,14 +337,13 @@ static void hear_waiting(struct report *report, const struct message *message)
 	struct writer w = {.max = CARD_SIZE_MAX * 2};
 	struct cursor cursor = cursor_of(message->list);
 	struct waiting_entry entry;
+	char words[WORDS_SIZE];
 	size_t length;
 
 	while (waiting_next(&cursor, &entry)) {
-		writer_format(&w, "%.*s %llu %llu %llu ", (int)entry.domain.length, (const char *)entry.domain.data,
-		        (unsigned long long)entry.count, (unsigned long long)entry.kib, (unsigned long long)entry.oldest_s);
-		for (size_t i = 0; i < entry.words.length; i++)
-			writer_raw(&w, entry.words.data[i] >= ' ' && entry.words.data[i] <= '~' ? (const char *)&entry.words.data[i] : "?", 1);
-		writer_format(&w, "\n");
+		words_copy(entry.words, words);
+		writer_format(&w, "%.*s %llu %llu %llu %s\n", (int)entry.domain.length, (const char *)entry.domain.data,
+		        (unsigned long long)entry.count, (unsigned long long)entry.kib, (unsigned long long)entry.oldest_s, words);
 	}
 	free(report->waiting);
 	report->waiting = (char *)writer_take_text(&w, &length);
@@ -403,7 +402,6 @@ void clients_take(struct clients *clients, struct node *node, const struct membe
 {
 	const struct member *member = members_find(members, peer->key);
 	const struct card *own = &members->self->card;
-	int64_t now_ms = later(node->now.mono_ms, 1);
 	struct report *report;
 
 	if (member == NULL)
@@ -416,20 +414,12 @@ void clients_take(struct clients *clients, struct node *node, const struct membe
 	if (message->type != MESSAGE_OPEN && (own->key == NULL || !list_has(own->chosen, KEY16_SIZE, member->key, KEY16_SIZE)))
 		return;
 	report = sorted_reach(&clients->reports, &clients->report_count, sizeof *report, peer->key);
-	if (message->type == MESSAGE_TAKES) {
+	if (message->type == MESSAGE_TAKES)
 		hear_takes(report, message->list);
-		report->takes_ms = now_ms;
-	} else if (message->type == MESSAGE_WAITING) {
+	else if (message->type == MESSAGE_WAITING)
 		hear_waiting(report, message);
-		report->waiting_ms = now_ms;
-	} else if (message->type == MESSAGE_OPEN) {
-		size_t length = message->text.length < WORDS_SIZE - 1 ? message->text.length : WORDS_SIZE - 1;
-
-		for (size_t i = 0; i < length; i++)
-			report->open[i] = message->text.data[i] >= ' ' && message->text.data[i] <= '~' ? (char)message->text.data[i] : '?';
-		report->open[length] = '\0';
-		report->open_ms = now_ms;
-	}
+	else if (message->type == MESSAGE_OPEN)
+		words_copy(message->text, report->open);
 }
 
 bool clients_answered(struct clients *clients, struct node *node, uint64_t id, bool ok, struct bytes data)

@@ -22,12 +22,10 @@ struct client {
 /* What a relay has told this node. */
 struct report {
 	uint8_t relay[KEY_SIZE];
-	int64_t takes_ms, waiting_ms; /* when; 0: never */
 	char *takes;   /* lines DOMAIN WHY (a number: enum takes), of domains that it doesn't take */
 	char *waiting; /* lines DOMAIN COUNT KIB OLDEST_S WORDS */
 	uint64_t lifetime_s;
 	char open[WORDS_SIZE]; /* as whom it has met this node's own mail server relaying for the world; "": it hasn't */
-	int64_t open_ms;
 };
 
 /* A list that a member has sent. */

@@ -191,7 +191,7 @@ static enum home_word word_of(bool ok, struct bytes data, char words[WORDS_SIZE]
 	words[0] = '\0';
 	if (!ok || !lines_next(&lines, &line))
 		return HOME_UNKNOWN;
-	line_words(&line, 1, words);
+	words_copy(line_rest(&line, 1), words);
 	for (unsigned i = HOME_GOOD; i < HOME_WORDS; i++) {
 		if (field_is(line.fields[0], names[i]))
 			return (enum home_word)i;

@@ -102,8 +102,10 @@ static void ask(struct looks *looks, struct node *node, struct look **due, unsig
 	for (unsigned i = 0; i < count; i++)
 		writer_format(&w, "%s\n", due[i]->domain);
 	*job = node_job(node, JOB_MX, &w);
-	for (unsigned i = 0; i < count; i++)
+	for (unsigned i = 0; i < count; i++) {
 		due[i]->asked = *job;
+		due[i]->next_ms = NEVER_MS; /* unless somebody hurries meanwhile: this answer may be too old for him */
+	}
 }
 
 static int by_time(const void *a, const void *b)
@@ -162,7 +164,7 @@ static void read_mx(const struct node *node, const struct line *line, struct fin
 	if (preference == finding->lowest)
 		snprintf(look->first + strlen(look->first), sizeof look->first - strlen(look->first), "%s%s", look->first[0] != '\0' ? ", " : "", host);
 	if (look->words[0] == '\0' || look->word != LOOK_MEMBER)
-		line_words(line, 2, look->words);
+		words_copy(line_rest(line, 2), look->words);
 	if (!settings_member_name(node->settings, host, key)) {
 		look->word = look->word == LOOK_NONE ? LOOK_OTHER : look->word;
 		return;
@@ -171,7 +173,7 @@ static void read_mx(const struct node *node, const struct line *line, struct fin
 	                                         (preference == finding->preference && memcmp(key, look->member, KEY16_SIZE) >= 0)))
 		return;
 	look->word = LOOK_MEMBER;
-	line_words(line, 2, look->words);
+	words_copy(line_rest(line, 2), look->words);
 	finding->preference = preference;
 	memcpy(look->member, key, KEY16_SIZE);
 }
@@ -185,7 +187,7 @@ static void finish(struct looks *looks, const struct node *node, struct look *lo
 	memcpy(look->words, found->words, sizeof look->words);
 	if (found->word == LOOK_NONE) {
 		look->wait_ms = next_wait(look->wait_ms, ERROR_MS, settings_claims(node->settings, look->domain) ? ERROR_MS : RARELY_MS);
-		look->next_ms = now_ms + look->wait_ms;
+		look->next_ms = earlier(look->next_ms, now_ms + look->wait_ms);
 		return;
 	}
 	look->wait_ms = 0;
@@ -198,7 +200,7 @@ static void finish(struct looks *looks, const struct node *node, struct look *lo
 	memcpy(look->member, found->member, KEY16_SIZE);
 	look->at_ms = now_ms > 0 ? now_ms : 1;
 	/* Who changes the MX of his own domain waits for what it does. */
-	look->next_ms = now_ms + (now_ms < look->often_ms || settings_claims(node->settings, look->domain) ? OFTEN_MS : RARELY_MS);
+	look->next_ms = earlier(look->next_ms, now_ms + (now_ms < look->often_ms || settings_claims(node->settings, look->domain) ? OFTEN_MS : RARELY_MS));
 }
 
 bool looks_answered(struct looks *looks, struct node *node, uint64_t id, bool ok, struct bytes data)
@@ -226,7 +228,7 @@ bool looks_answered(struct looks *looks, struct node *node, uint64_t id, bool ok
 			else if (field_is(line.fields[1], "here"))
 				finding.look.is_here = true;
 			else
-				line_words(&line, 2, finding.look.words);
+				words_copy(line_rest(&line, 2), finding.look.words);
 		}
 		finish(looks, node, look, &finding);
 	}

@@ -54,7 +54,7 @@ static void read_line(struct queue *queue, const struct line *line)
 	waiting->count = count;
 	waiting->kib = kib;
 	waiting->oldest_s = (int64_t)oldest_s;
-	line_words(line, 4, waiting->words);
+	words_copy(line_rest(line, 4), waiting->words);
 }
 
 bool queue_answered(struct queue *queue, struct node *node, uint64_t id, bool ok, struct bytes data)

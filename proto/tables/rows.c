@@ -540,7 +540,7 @@ bool rows_written(struct rows *rows, struct node *node, uint64_t id, bool ok, st
 		rows->retry_wait_ms = next_wait(rows->retry_wait_ms, RETRY_MS, RETRY_LAST_MS);
 		rows->retry_ms = node->now.mono_ms + rows->retry_wait_ms;
 		if (lines_next(&lines, &line))
-			line_words(&line, 0, rows->words);
+			words_copy(line_rest(&line, 0), rows->words);
 		return true;
 	}
 	rows->words[0] = '\0';

@@ -75,7 +75,7 @@ static void read_line(struct server *now, const struct line *line)
 	if (field_is(line->fields[0], "up"))
 		now->is_up = true;
 	else if (field_is(line->fields[0], "down"))
-		line_words(line, 1, now->words);
+		words_copy(line_rest(line, 1), now->words);
 	else if (field_is(line->fields[0], "greets") && domain_check((const char *)value.data, value.length) == RESULT_OK)
 		snprintf(now->greets, sizeof now->greets, "%.*s", (int)value.length, (const char *)value.data);
 	else if (field_is(line->fields[0], "port") && field_number(value, UINT16_MAX, &number))
@@ -132,7 +132,7 @@ bool server_answered(struct server *server, struct node *node, uint64_t id, bool
 			if (is_up || is_down)
 				server->is_up = is_up && server->is_known;
 			if (is_down || (!is_up && !server->is_known))
-				line_words(&line, is_down, server->words);
+				words_copy(line_rest(&line, is_down), server->words);
 		}
 		if (server->is_up != was_up) {
 			server->since_ms = node->now.mono_ms;

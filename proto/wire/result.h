@@ -30,9 +30,7 @@ enum result {
 
 	/* Something of this machine failed: report, retry with back-off. */
 	RESULT_IO,
-	RESULT_NOT_FOUND,
 	RESULT_BAD_CONFIG,
-	RESULT_REFUSED, /* a server of ours said no */
 };
 
 /* A short lower-case phrase for logs and `status`, static storage, never NULL. */

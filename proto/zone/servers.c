@@ -76,7 +76,7 @@ static void read_server(const struct name_servers *before, struct name_servers *
 	                !field_is(line->fields[3], "-")))
 		return;
 	if (!server.answers)
-		line_words(line, 4, server.words);
+		words_copy(line_rest(line, 4), server.words);
 	else if (line->count > 4)
 		field_number(line->fields[4], UINT32_MAX, &server.serial);
 	if (server.answers && line->count > 5)
@@ -113,8 +113,7 @@ static void find_old(const struct name_servers *before, struct name_servers *now
 
 bool name_servers_answered(struct name_servers *servers, struct node *node, uint64_t id, bool ok, struct bytes data)
 {
-	struct name_servers now = {.generation = servers->generation + 1,
-	        .deaf_ms = ok ? 0 : servers->deaf_ms != 0 ? servers->deaf_ms : later(node->now.mono_ms, 1)};
+	struct name_servers now = {.deaf_ms = ok ? 0 : servers->deaf_ms != 0 ? servers->deaf_ms : later(node->now.mono_ms, 1)};
 	struct lines lines = lines_of(ok ? data : bytes_of(NULL, 0));
 	struct line line;
 
@@ -126,7 +125,7 @@ bool name_servers_answered(struct name_servers *servers, struct node *node, uint
 		if (field_is(line.fields[1], "none"))
 			now.is_none = true;
 		else if (field_is(line.fields[1], "error"))
-			line_words(&line, 2, now.words);
+			words_copy(line_rest(&line, 2), now.words);
 		else
 			read_server(servers, &now, &line);
 		/* No answer changes nothing. */

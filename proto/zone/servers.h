@@ -29,7 +29,6 @@ struct name_servers {
 	bool is_none;           /* the zones above name no name server */
 	uint8_t (*publishers)[KEY_SIZE]; /* in order */
 	unsigned publisher_count;
-	uint64_t generation;
 };
 
 void name_servers_fini(struct name_servers *servers);

@@ -209,7 +209,7 @@ static void read_mail(struct found *found, const struct line *line, int64_t now_
 
 	found->mail_ms = now_ms;
 	found->refused_ms = is_good ? 0 : found->refused_ms != 0 ? found->refused_ms : now_ms;
-	line_words(line, 2, found->mail_words);
+	words_copy(line_rest(line, 2), found->mail_words);
 }
 
 /* It relays for strangers: it is told, and nobody else. When that has ended, it hears so, too: no words. */
@@ -225,7 +225,7 @@ static void read_open(struct node *node, const struct peers *peers, const struct
 	if ((is_open || found->is_open) && peer == NULL)
 		return;
 	if (is_open)
-		line_words(line, 2, words);
+		words_copy(line_rest(line, 2), words);
 	if (is_open || found->is_open)
 		peer_tell(peer, node,
 		        &(struct message){.type = MESSAGE_OPEN, .text = text_bytes(is_open && words[0] == '\0' ? "250 Ok" : words)});
@@ -263,10 +263,10 @@ bool strangers_answered(struct strangers *strangers, struct node *node, const st
 		} else if (field_is(line.fields[0], "other")) {
 			found->other_ms = found->other_ms != 0 ? found->other_ms : now_ms;
 			found->refused_ms = 0;
-			line_words(&line, 1, found->words);
+			words_copy(line_rest(&line, 1), found->words);
 		} else if (field_is(line.fields[0], "silent") || field_is(line.fields[0], "barred")) {
 			found->refused_ms = 0; /* whether it takes mail isn't known any more */
-			line_words(&line, 1, found->words);
+			words_copy(line_rest(&line, 1), found->words);
 		} else if (line.count > 1) {
 			read_mail(found, &line, now_ms);
 		}

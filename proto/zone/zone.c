@@ -347,7 +347,7 @@ bool zone_answered(struct zone *zone, struct node *node, uint64_t id, bool ok, s
 		if (ok)
 			memcpy(zone->given[i], zone->giving[i], HASH_SIZE);
 		else if (lines_next(&lines, &line))
-			line_words(&line, 0, zone->words);
+			words_copy(line_rest(&line, 0), zone->words);
 		zone->retry_ms = ok ? 0 : node->now.mono_ms + RETRY_MS;
 		return true;
 	}

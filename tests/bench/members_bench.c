@@ -123,9 +123,9 @@ static void settle(void)
 		}
 		/* What follows from news waits for a moment. */
 		for (int i = 0; i < 2 && !was_busy; i++) {
-			if (ends[i]->core == NULL || core_due(ends[i]->core) > now.mono_ms + 20)
+			if (ends[i]->core == NULL || core_due(ends[i]->core) > now.mono_ms + 50)
 				continue;
-			now.mono_ms += 20;
+			now.mono_ms += 50;
 			core_tick(ends[i]->core, now);
 			was_busy = true;
 		}

@@ -3,11 +3,13 @@
 last one got it? Then nothing happens: what do they need? Packets are seen on the wire, so no agent is asked. Then the same of
 serf, if it is installed (apt install serf): its agents tell each other an event. Other work on this machine slows both down."""
 
+import contextlib
 import os
 import random
 import secrets
 import shutil
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -16,28 +18,28 @@ import time
 
 IDLE = 20  # seconds
 CHANGES = 7
+SO_TIMESTAMP, SO_RCVBUFFORCE = 29, 33
 FIGURES = (("one change is everywhere", "ms", 30), ("the same, processor time of each", "ms", None), ("idle: bytes of each", "B/s", 250),
            ("idle: processor time of each", "%", 0.03), ("memory of each alone", "MiB", 3))
 
 
-class Wire(threading.Thread):
-    """All that passes the loopback device: bytes, and for each address when it first got a packet that tells the change."""
+class Wire:
+    """All that passes the loopback device. The kernel notes when, and keeps it until it is read: who reads meanwhile takes one of
+    two cores from the agents."""
 
     def __init__(self):
-        super().__init__(daemon=True)
         self.socket = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.ntohs(0x0800))
-        self.socket.setsockopt(socket.SOL_SOCKET, 33, 1 << 26)  # SO_RCVBUFFORCE: a burst of packets
-        self.bytes, self.first, self.sizes = 0, {}, range(0)
-        self.start()
+        self.socket.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 1 << 28)
+        self.socket.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMP, 1)
+        self.socket.setblocking(False)
 
-    def run(self):
-        while True:
-            packet, where = self.socket.recvfrom(65535)
-            if where[2] == socket.PACKET_OUTGOING:
-                continue
-            self.bytes += len(packet) - 14
-            if len(packet) in self.sizes:
-                self.first.setdefault(packet[30:34], time.monotonic())
+    def read(self):
+        """Seconds, receiver and bytes of each packet since the last time."""
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                packet, ((_, _, stamp),), _, _ = self.socket.recvmsg(65535, 64)
+                seconds, microseconds = struct.unpack("ll", stamp)
+                yield seconds + microseconds / 1e6, packet[30:34], len(packet) - 14
 
 
 def address(number):
@@ -78,31 +80,36 @@ def memory(pid):
         return sum(int(line.split()[1]) for line in file if line.startswith("Private")) / 1024
 
 
-def spread(wire, count, change):
-    """Milliseconds until the last one has got it; None: after twenty seconds somebody hasn't."""
-    wire.first.clear()
+def spread(wire, count, sizes, change):
+    """Milliseconds from the first packet that tells the change until the last agent has one; None: after twenty seconds somebody hasn't."""
+    first = {}
+    list(wire.read())
     change()
-    for _ in range(200):
-        time.sleep(0.1)
-        if len(wire.first) >= count - 1:
-            return 1000 * (max(wire.first.values()) - min(wire.first.values()))
+    for _ in range(20):
+        time.sleep(1)
+        for seconds, receiver, size in wire.read():
+            if size in sizes and receiver != socket.inet_aton(address(0)):
+                first.setdefault(receiver, seconds)
+        if len(first) == count - 1:
+            return 1000 * (max(first.values()) - min(first.values()))
     return None
 
 
 def measure(wire, processes, sizes, change):
     """The figures. They begin when all have found each other."""
-    pids, wire.sizes = [process.pid for process in processes], sizes
+    pids = [process.pid for process in processes]
     try:
         for _ in range(30):
-            if spread(wire, len(pids), change) is not None:
+            if spread(wire, len(pids), sizes, change) is not None:
                 break
         time.sleep(IDLE)
-        start, sent = used(pids), wire.bytes
+        list(wire.read())
+        start = used(pids)
         time.sleep(IDLE)
-        idle, sent = (used(pids) - start) / IDLE / len(pids), (wire.bytes - sent) / IDLE / len(pids)
+        idle, sent = (used(pids) - start) / IDLE / len(pids), sum(size for _, _, size in wire.read()) / IDLE / len(pids)
         start, begin, spreads = used(pids), time.monotonic(), []
         for _ in range(CHANGES):
-            spreads.append(spread(wire, len(pids), change) or float("inf"))
+            spreads.append(spread(wire, len(pids), sizes, change) or float("inf"))
             time.sleep(1)
         busy = (used(pids) - start) / len(pids) - idle * (time.monotonic() - begin)
         return sorted(spreads)[CHANGES // 2], 1000 * busy / CHANGES, sent, 100 * idle, sum(map(memory, pids)) / len(pids)

@@ -22,6 +22,7 @@ static struct kept {
 	size_t length;
 } kept[KEPT];
 static unsigned zones; /* that were given */
+static uint64_t look;  /* her last question for an MX */
 
 static void keep(const struct effect *effect)
 {
@@ -315,6 +316,8 @@ static bool carry_between(struct core *from, struct core *to, const char *own)
 			core_closed(to, now, there, "");
 		} else if (effect.type == EFFECT_JOB && effect.job == JOB_OWN) {
 			core_answer(from, now, effect.id, true, text_bytes(own));
+		} else if (effect.type == EFFECT_JOB && effect.job == JOB_MX && from == core) {
+			look = effect.id;
 		}
 		free(effect.data);
 	}
@@ -350,9 +353,71 @@ static void friends_keep_her_mail_while_she_builds_a_new_server(void **state)
 	core_destroy(friend);
 }
 
+static void talk(struct core *friend, unsigned ms)
+{
+	char answer[200];
+
+	snprintf(answer, sizeof answer, "up\nport 2525\nkey %064d\n", 7);
+	for (unsigned i = 0; i < ms; i += 100) {
+		while (carry_between(core, friend, answer) || carry_between(friend, core, answer)) {}
+		now.mono_ms += 100;
+		now.wall_ms += 100;
+		core_tick(core, now);
+		core_tick(friend, now);
+	}
+}
+
+/* luz has changed her MX, and types `check`. Else ana would notice it after two minutes, or after an hour. */
+static void a_word_to_look_again_is_never_lost(void **state)
+{
+	static struct domain_name domain = {"luz.test"};
+	struct settings hers = settings_of(&luz);
+	struct core *friend = core_create(luz.secret, luz.key);
+	uint64_t before;
+
+	(void)state;
+	hers.domains = &domain;
+	hers.domain_count = 1;
+	core_settings(friend, now, &hers);
+	talk(friend, 20000);
+	/* It comes while the question of before is under way. */
+	assert_int_not_equal(before = look, 0);
+	core_check(friend, now);
+	talk(friend, 300);
+	core_answer(core, now, look, true, text_bytes("luz.test none\n"));
+	talk(friend, 300);
+	assert_int_not_equal(look, before);
+	/* It comes a moment after the last one. Then it waits, since each costs questions. */
+	core_answer(core, now, before = look, true, text_bytes("luz.test none\n"));
+	core_check(friend, now);
+	talk(friend, 300);
+	assert_int_equal(look, before);
+	talk(friend, 2000);
+	assert_int_not_equal(look, before);
+	core_destroy(friend);
+}
+
+/* It isn't sent unasked. So she has to hear that there is one. */
+static void a_large_card_comes_at_once_too(void **state)
+{
+	static struct domain_name domains[400];
+	struct settings hers = settings_of(&luz);
+	struct core *friend = core_create(luz.secret, luz.key);
+
+	(void)state;
+	core_settings(friend, now, &hers);
+	talk(friend, 20000);
+	for (hers.domains = domains; hers.domain_count < 400; hers.domain_count++)
+		snprintf(domains[hers.domain_count].text, sizeof domains->text, "shop-%03u.luz.test", hers.domain_count);
+	core_settings(friend, now, &hers);
+	talk(friend, 300);
+	assert_true(domains_have(members_find(&core->members, luz.key)->card.domains, "shop-399.luz.test"));
+	core_destroy(friend);
+}
+
 #define R(test) cmocka_unit_test_setup_teardown(test, begin, end)
 UNIT_MAIN(R(her_home_stays_while_her_mail_server_is_down), R(a_server_that_is_down_cant_tell_its_domains),
-        R(lists_of_recipients_stay),
+        R(lists_of_recipients_stay), R(a_word_to_look_again_is_never_lost), R(a_large_card_comes_at_once_too),
         R(her_own_server_stays_among_her_relays), R(only_her_signature_shows_a_newer_card),
         R(her_own_server_relays_only_what_it_takes), R(friends_keep_her_mail_while_she_builds_a_new_server), R(so_many_domains_cant_be_told),
         R(a_copy_of_her_server_is_noticed), R(without_her_disk_she_gives_no_empty_zone))
