@@ -70,8 +70,8 @@ static void tell_broken(struct alarms *alarms, const struct chain *chain)
 	char mail[MAIL_MAX];
 
 	trouble_tell(alarms->agent, chain, chain_broken(chain), &text);
-	snprintf(mail, sizeof mail, SAY("%s\n\n%s: %s\n\nTo do: %s\n\nFriends keep your mail meanwhile. To see more, type: meshctl status",
-	                                    "%s\n\n%s: %s\n\nPor hacer: %s\n\nMientras tanto tus amigos guardan tu correo. Para ver más, escribe: meshctl status"),
+	snprintf(mail, sizeof mail, SAY("%s\n\n%s: %s\n\nTo do: %s\n\nTo see more, type: meshctl status",
+	                                    "%s\n\n%s: %s\n\nPor hacer: %s\n\nPara ver más, escribe: meshctl status"),
 	        text.headline, chain->domain, text.sentence, text.cure[0] != '\0' ? text.cure : "meshctl status");
 	tell(alarms, mail);
 }

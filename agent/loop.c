@@ -122,11 +122,10 @@ static void on_received(void *context, uint32_t id, struct bytes bytes)
 	carry_out_all(agent);
 }
 
-static void on_closed(void *context, uint32_t id, bool refused, const char *text)
+static void on_closed(void *context, uint32_t id, const char *text)
 {
 	struct agent *agent = context;
 
-	(void)refused;
 	core_closed(agent->core, agent_now(), id, text);
 }
 

@@ -17,8 +17,8 @@ enum {
 	MESSAGE_RECORDS = 200, /* of a transfer: well below 64 KiB */
 	QUERY_MAX = 512,
 	NOTIFY_MS = 2000,
-	NOTIFY_TRIES = 5, /* then once a minute */
-	NOTIFY_RARELY = 30,
+	NOTIFY_TRIES = 5,   /* in a row, then each fifth time, */
+	NOTIFY_RARELY = 30, /* and once a minute when the zone is served */
 	CLIENT_MS = 30000,
 	TTL_S = 60,
 };
@@ -334,7 +334,7 @@ static void on_timer(uv_timer_t *timer)
 		if (zone->soa == NULL || zone->next != NULL)
 			continue;
 		zone->tries++;
-		if ((!zone->is_served && zone->tries <= NOTIFY_TRIES) || zone->tries % NOTIFY_RARELY == 0)
+		if (zone->is_served ? zone->tries % NOTIFY_RARELY == 0 : zone->tries < NOTIFY_TRIES || zone->tries % NOTIFY_TRIES == 0)
 			ask_serial(primary, zone, 0);
 	}
 }

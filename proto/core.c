@@ -119,13 +119,13 @@ static void look_again(struct core *core)
 		struct peer *peer = core->peers.list[i];
 		struct member *member = peer->wants_look ? members_find(&core->members, peer->key) : NULL;
 
-		if (member == NULL || member->card.key == NULL || !node_is_time(&core->node, peer->look_ms))
+		if (member == NULL || !node_is_time(&core->node, peer->look_ms))
 			continue;
 		peer->wants_look = false;
 		peer->look_ms = core->node.now.mono_ms + LOOK_REST_MS;
 		strangers_look(member);
 		looks_hurry(&core->looks, &core->node, member->card.domains);
-		homes_hint(&core->homes, &core->node, &member->card.vpn.address);
+		homes_lost(&core->homes, &core->node, member->key);
 		core->is_news = true;
 	}
 }

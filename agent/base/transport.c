@@ -111,7 +111,7 @@ static void connection_end(struct connection *connection)
 		uv_close((uv_handle_t *)&connection->timer, on_handle_closed);
 }
 
-static void connection_gone(struct connection *connection, bool refused, const char *text)
+static void connection_lost(struct connection *connection, const char *text)
 {
 	struct transport *transport = connection->transport;
 	uint32_t id = connection->id;
@@ -121,12 +121,7 @@ static void connection_gone(struct connection *connection, bool refused, const c
 		return;
 	connection_end(connection);
 	if (tell)
-		transport->calls.closed(transport->context, id, refused, text);
-}
-
-static void connection_lost(struct connection *connection, const char *text)
-{
-	connection_gone(connection, false, text);
+		transport->calls.closed(transport->context, id, text);
 }
 
 static struct connection *connection_allocate(struct transport *transport)
@@ -325,7 +320,7 @@ static void on_connected(uv_connect_t *connect, int status)
 		return;
 	uv_timer_stop(&connection->timer);
 	if (status != 0)
-		connection_gone(connection, status == UV_ECONNREFUSED, sockaddr_error(-status));
+		connection_lost(connection, sockaddr_error(-status));
 	else
 		connection_opened(connection);
 }

@@ -24,9 +24,8 @@ enum {
 struct transport_calls {
 	void (*opened)(void *context, uint32_t id, const struct address *address, uint16_t port);
 	void (*received)(void *context, uint32_t id, struct bytes bytes);
-	/* refused: the dialled machine answered that nobody listens. The number is free from now on. Not
-	 * called after transport_close(). */
-	void (*closed)(void *context, uint32_t id, bool refused, const char *text);
+	/* The number is free from now on. Not called after transport_close(). */
+	void (*closed)(void *context, uint32_t id, const char *text);
 };
 
 struct transport;

@@ -310,7 +310,7 @@ static void look(ldns_resolver *resolver, const char *domain, const char *nothin
 	else if (good > 1)
 		printf("%s error %s\n", domain, SAY("its name servers don't agree", "sus servidores de nombres no dicen lo mismo"));
 	else
-		printf("%s error %s\n", domain, told[0] != '\0' ? told : words);
+		printf("%s %s %s\n", domain, good == 0 ? "silent" : "error", told[0] != '\0' ? told : words);
 }
 
 int job_mx(const struct job_input *input)

@@ -14,7 +14,7 @@ enum { STRANGER_MS = 3600000, OLD_MS = 180000, REFUSED_MS = 180000, DEAF_MS = 30
 /* --- the sentences --------------------------------------------------------------------------------------- */
 
 enum remark_name {
-	HAS_A_COPY, CLOCK_IS_WRONG, HAS_NO_FRIEND_YET, DOES_NOTHING_YET, ONLY_RELAYS, SERVER_IS_OPEN_TO_ALL, FILE_IS_WRONG, DOESNT_LISTEN, RESOLVER_IS_SILENT, ADDRESS_HAS_CHANGED,
+	CLOCK_IS_WRONG, DOES_NOTHING_YET, ONLY_RELAYS, FILE_IS_WRONG, DOESNT_LISTEN, RESOLVER_IS_SILENT, ADDRESS_HAS_CHANGED,
 	SERVER_IS_SILENT, ONLY_OBSERVES, DRAINS, TABLES_FAIL, ZONE_FAILS, NOT_REACHED_YET, STRANGERS_DONT_REACH, ZONE_ISNT_COPIED, ZONE_ISNT_NAMED, ONE_NAME_SERVER, OWN_NAME_SERVER_IS_SILENT,
 	NAME_SERVER_IS_SILENT, NAME_SERVER_HAS_LEFT, NAME_SERVER_IS_OLD, FRIEND_HAS_LEFT, RELAY_REFUSES, LETTERS_ARE_REFUSED, LETTERS_ARE_HELD, KEEPS_MAIL, KEEPS_FOR_DENIED,
 	STRANGER_KNOCKS, REMARKS
@@ -23,9 +23,6 @@ enum remark_name {
 static const struct {
 	struct sentence text, cure;
 } rows[REMARKS] = {
-        [HAS_NO_FRIEND_YET] = {{"You and a friend give each other the line that meshctl key prints.",
-                                       "Tú y un amigo intercambian la línea que muestra meshctl key."},
-                {"meshctl friend 'LINE'    with the line of your friend", "meshctl friend 'LÍNEA'    con la línea de tu amigo"}},
         [DOES_NOTHING_YET] = {{"This server has no task yet. It can have one of these, or both.", "Este servidor todavía no tiene tarea. Puede tener una de estas, o las dos."},
                 {"meshctl claim DOMAIN         if there are mailboxes here\n"
                  "meshctl setup relay | sh     if the Internet reaches port 25 here: it takes mail for friends",
@@ -33,10 +30,6 @@ static const struct {
                         "meshctl setup relay | sh     si Internet llega a su puerto 25: recibe correo para tus amigos"}},
         [ONLY_RELAYS] = {{"No mail comes to this server by friends yet.", "Todavía no llega correo a este servidor por amigos."},
                 {"meshctl claim DOMAIN    if there are mailboxes here", "meshctl claim DOMINIO    si aquí hay buzones"}},
-        [SERVER_IS_OPEN_TO_ALL] = {{"Your mail server relays for the whole world. {at} could have written to a stranger through it.",
-                                           "Tu servidor reenvía correo de cualquiera. {at} habría podido escribirle a un desconocido por él."},
-                {"take your router's address out of mynetworks. Then type: meshctl check",
-                        "saca la dirección de tu router de mynetworks. Después escribe: meshctl check"}},
         [FILE_IS_WRONG] = {{"meshd can't use a file. It goes on with what it had read before. {words}",
                                    "meshd no puede usar un archivo. Sigue con lo que había leído antes. {words}"},
                 {"{ask}", "{ask}"}},
@@ -63,7 +56,7 @@ static const struct {
                 {"meshctl drain off    if it is to take mail again", "meshctl drain off    si tiene que recibirlo de nuevo"}},
         [TABLES_FAIL] = {{"The mail server's tables can't be written: {words}",
                                  "No se pueden escribir las tablas del servidor de correo: {words}"},
-                {"meshctl setup relay | sh", "meshctl setup relay | sh"}},
+                {"meshctl doctor", "meshctl doctor"}},
         [ZONE_FAILS] = {{"meshd can't change the zone, which stays as it was. Please report this: {words}",
                                 "meshd no puede cambiar la zona, que queda como estaba. Por favor, avisa a quienes hacen meshd: {words}"},
                 {"", ""}},
@@ -73,10 +66,6 @@ static const struct {
         [STRANGERS_DONT_REACH] = {{"Nobody on the Internet reaches your mail server at {at}, port 25.",
                                           "Desde Internet no se llega a tu servidor de correo en {at}, puerto 25."},
                 {"meshctl doctor", "meshctl doctor"}},
-        [HAS_A_COPY] = {{"A copy of this server runs somewhere, with the same key. Some of your mail may go there.",
-                                "En otro lado corre una copia de este servidor, con la misma clave. Parte de tu correo puede ir allí."},
-                {"on the other machine type: systemctl disable --now meshd@{domain}; systemctl disable --now tinc@{domain}",
-                        "en la otra máquina escribe: systemctl disable --now meshd@{domain}; systemctl disable --now tinc@{domain}"}},
         [CLOCK_IS_WRONG] = {{"The clock of this machine says {at}. Your friends' clocks say {since}.",
                                     "El reloj de esta máquina dice {at}. Los relojes de tus amigos dicen {since}."},
                 {"timedatectl set-ntp true\nIf that doesn't help, type: date -s '{since}'",
@@ -100,18 +89,19 @@ static const struct {
                         "pídele a quien administra {ask} que borre ahí: {pool}. NS {domain}."}},
         [NAME_SERVER_IS_OLD] = {{"The name server {domain} has an old copy of {pool}. This began {since}.",
                                         "El servidor de nombres {domain} tiene una copia vieja de {pool}. Empezó {since}."},
-                {"ask {at} to type: meshctl doctor", "pídele a {at} que escriba: meshctl doctor"}},
+                {"ask who runs {domain} to let it copy the zone from the name server of {at} again",
+                        "pídele a quien tiene {domain} que vuelva a copiar la zona del servidor de nombres de {at}"}},
         [FRIEND_HAS_LEFT] = {{"{at} has left, and takes no more mail for you. You don't have to change your MX.",
                                      "{at} se fue, y ya no recibe correo para ti. No hace falta cambiar tu MX."},
                 {"meshctl deny {at}    to take {at} off your list of friends", "meshctl deny {at}    para sacar a {at} de tu lista de amigos"}},
         [RELAY_REFUSES] = {{"{at} takes none of your mail. Senders lose a try there. Its server said: \"{words}\"",
                                    "{at} no recibe tu correo. Los remitentes pierden un intento ahí. Su servidor dijo: \"{words}\""},
-                {"ask {at} to type: meshctl doctor\nIf nothing helps, type here: meshctl deny {domain}",
-                        "pídele a {at} que escriba: meshctl doctor\nSi nada ayuda, escribe aquí: meshctl deny {domain}"}},
+                {"ask {at} to type: meshctl doctor\nThen type: meshctl check\nIf nothing helps, type here: meshctl deny {domain}",
+                        "pídele a {at} que escriba: meshctl doctor\nDespués escribe: meshctl check\nSi nada ayuda, escribe aquí: meshctl deny {domain}"}},
         [LETTERS_ARE_REFUSED] = {{"Letters for {domain} wait at {at}, and go back after 14 days. Your mail server said: \"{words}\"",
                                          "Mensajes para {domain} esperan en {at}, y se devuelven después de 14 días. Tu servidor de correo dijo: \"{words}\""},
-                {"let your mail server take them. A filter may mark letters, but not refuse them",
-                        "haz que tu servidor de correo los reciba. Un filtro puede marcar mensajes, pero no rechazarlos"}},
+                {"let your mail server take them. A filter may mark letters, but not refuse them.\nThen type: meshctl check",
+                        "haz que tu servidor de correo los reciba. Un filtro puede marcar mensajes, pero no rechazarlos.\nDespués escribe: meshctl check"}},
         [LETTERS_ARE_HELD] = {{"Letters for {domain} are on hold at {at}. A filter does this there, or a person.",
                                       "Mensajes para {domain} están retenidos en {at}. Lo hace un filtro ahí, o una persona."},
                 {"ask {at} to type: meshctl queue release {domain}", "pídele a {at} que escriba: meshctl queue release {domain}"}},
@@ -138,8 +128,26 @@ static void add(struct list *list, enum remark_name name, const struct values *v
 	if (list->count == list->most)
 		return;
 	list->count++;
+	remark->is_outside = name == STRANGERS_DONT_REACH || name == OWN_NAME_SERVER_IS_SILENT;
 	sentence_fill(&rows[name].text, values, remark->text, sizeof remark->text);
 	sentence_fill(&rows[name].cure, values, remark->cure, sizeof remark->cure);
+}
+
+/* What a chain would tell, on a server that has no domain. */
+static void add_trouble(struct list *list, const struct agent *agent, enum trouble trouble, const struct report *report)
+{
+	struct chain chain = {.links = {{.trouble = trouble}}};
+	struct trouble_text text;
+
+	if (agent->core->chains.count > 0 || list->count == list->most)
+		return;
+	if (report != NULL) {
+		memcpy(chain.links[0].at, report->relay, KEY_SIZE);
+		memcpy(chain.links[0].words, report->open, WORDS_SIZE);
+	}
+	trouble_tell(agent, &chain, 0, &text);
+	memcpy(list->remarks[list->count].text, text.sentence, sizeof text.sentence);
+	memcpy(list->remarks[list->count++].cure, text.cure, sizeof text.cure);
 }
 
 /* --- when they are true ---------------------------------------------------------------------------------- */
@@ -191,24 +199,24 @@ static void look_here(const struct agent *agent, struct list *list)
 	char tinc[128], conf[128];
 	bool is_reached = strangers_reach(&core->node, &core->members, &core->servers, core->members.self, 0);
 
-	if (own_is_copied(&core->own, &core->node) && core->chains.count == 0)
-		add(list, HAS_A_COPY, &(struct values){.domain = agent->paths.net});
+	if (own_is_copied(&core->own, &core->node))
+		add_trouble(list, agent, SERVER_IS_COPIED, NULL);
 	look_at_clock(core, list);
-	if (core->chains.count == 0 && settings->friend_count == 0)
-		add(list, HAS_NO_FRIEND_YET, &(struct values){.at = NULL});
+	if (settings->friend_count == 0)
+		add_trouble(list, agent, RELAYS_NO_FRIEND, NULL);
 	if (core->chains.count + core->rows.count == 0 && !settings->publish && !settings->drain)
 		add(list, settings->relay ? ONLY_RELAYS : DOES_NOTHING_YET, &(struct values){.at = NULL});
 	snprintf(tinc, sizeof tinc, "/etc/tinc/%s/hosts/*", agent->paths.net);
 	snprintf(conf, sizeof conf, "/etc/meshd/%s/meshd.conf", agent->paths.net);
-	if (open != NULL && core->chains.count == 0)
-		add(list, SERVER_IS_OPEN_TO_ALL, &(struct values){.at = member_word(&core->node, members_find(&core->members, open->relay)).text});
+	if (open != NULL)
+		add_trouble(list, agent, SERVER_IS_OPEN, open);
 	if (agent->files_fault.text[0] != '\0')
 		add(list, FILE_IS_WRONG, &(struct values){.words = fault_text(&agent->paths, &agent->files_fault).text, .ask = agent->files_fault.cure});
 	if (agent->listen_words[0] != '\0' && (agent->has_vpn || core->chains.count == 0))
 		add(list, DOESNT_LISTEN, &(struct values){.words = agent->listen_words});
 	if (core->servers.deaf_ms != 0 && core->node.now.mono_ms > core->servers.deaf_ms + DEAF_MS)
 		add(list, RESOLVER_IS_SILENT, &(struct values){.at = NULL});
-	if (settings->relay && core->chains.count == 0 && core->server.is_known && !core->server.is_up)
+	if (settings->relay && core->chains.count == 0 && core->server.is_known && !core->server.is_up && agent->has_vpn)
 		add(list, SERVER_IS_SILENT, &(struct values){.words = core->server.words});
 	if (settings->observe)
 		add(list, ONLY_OBSERVES, &(struct values){.at = NULL});

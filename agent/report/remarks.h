@@ -8,6 +8,7 @@
 
 struct remark {
 	char text[768], cure[768];
+	bool is_outside; /* the Internet doesn't reach a server of this machine */
 };
 
 /* How many there are, `most` at the most. */

@@ -217,7 +217,7 @@ static void put_status_json(const struct agent *agent, FILE *out, const char *he
 		put_json(out, remarks[i].text);
 		fputs(",\"cure\":", out);
 		put_json(out, remarks[i].cure);
-		fputc('}', out);
+		fprintf(out, ",\"outside\":%s}", remarks[i].is_outside ? "true" : "false");
 	}
 	fputs("]}\n", out);
 }
@@ -244,7 +244,7 @@ static void find_headline(const struct agent *agent, const struct remark *remark
 		snprintf(out, size, "%s", text.headline);
 	} else if (clients_open(&agent->core->clients, &agent->core->members) != NULL) {
 		snprintf(out, size, "%s", SAY("YOUR MAIL SERVER RELAYS FOR THE WHOLE WORLD", "TU SERVIDOR REENVÍA CORREO DE CUALQUIERA"));
-	} else if (agent->core->server.is_known && !agent->core->server.is_up && settings->relay) {
+	} else if (agent->core->server.is_known && !agent->core->server.is_up && settings->relay && agent->has_vpn) {
 		snprintf(out, size, "%s", SAY("YOUR MAIL SERVER DOESN'T ANSWER", "TU SERVIDOR DE CORREO NO RESPONDE"));
 	} else if (chains->count > 0) {
 		snprintf(out, size, "%s", SAY("MAIL ARRIVES", "EL CORREO LLEGA"));
@@ -260,7 +260,7 @@ static void find_headline(const struct agent *agent, const struct remark *remark
 bool report_status(struct agent *agent, const struct request *request, FILE *out)
 {
 	const struct chains *chains = &agent->core->chains;
-	struct remark remarks[16];
+	struct remark remarks[16] = {{.is_outside = false}};
 	unsigned count = remarks_collect(agent, remarks, sizeof remarks / sizeof *remarks);
 	char headline[160];
 	bool is_well = count == 0;
@@ -353,6 +353,8 @@ static bool put_relayed(struct agent *agent, const char *domain, FILE *out)
 	}
 	if (look != NULL && look->words[0] != '\0')
 		fprintf(out, SAY("Its MX, as its name servers say: %s\n", "Su MX, según sus servidores de nombres: %s\n"), look->words);
+	if (look != NULL && look->fault[0] != '\0')
+		fprintf(out, SAY("The last look at its MX has failed: %s\n", "La última consulta de su MX falló: %s\n"), look->fault);
 	if (row != NULL)
 		fprintf(out, SAY("Here: %s\n", "Aquí: %s\n"), SAY(english[row->state], spanish[row->state]));
 	return is_known;

@@ -40,11 +40,11 @@ static const struct trouble_row {
                 {"Friends' servers know yours by a TLS certificate that is made for this. It has none yet.", "Los servidores de tus amigos reconocen el tuyo por un certificado TLS hecho para eso. Todavía no lo tiene."},
                 {"meshctl setup home | sh", "meshctl setup home | sh"}},
         [SERVER_IS_COPIED] = {{"A COPY OF THIS SERVER RUNS SOMEWHERE", "EN OTRO LADO CORRE UNA COPIA DE ESTE SERVIDOR"},
-                {"Another machine has the same key. Some of your mail may go there.", "Otra máquina tiene la misma clave. Parte de tu correo puede ir allí."},
+                {"Another machine has the same key as this one. Some of your mail may go there.", "Otra máquina tiene la misma clave que esta. Parte de tu correo puede ir allí."},
                 {"on the other machine type: systemctl disable --now meshd@{port}; systemctl disable --now tinc@{port}",
                         "en la otra máquina escribe: systemctl disable --now meshd@{port}; systemctl disable --now tinc@{port}"}},
         [SERVER_IS_OPEN] = {{"YOUR MAIL SERVER RELAYS FOR THE WHOLE WORLD", "TU SERVIDOR REENVÍA CORREO DE CUALQUIERA"},
-                {"{at} could have written to a stranger through it. It said: \"{words}\". Often the reason is that the address of your "
+                {"{at} could have written to a stranger through your mail server. It said: \"{words}\". Often the reason is that the address of your "
                  "router is in mynetworks.",
                         "{at} habría podido escribirle a un desconocido por tu servidor, que dijo: \"{words}\". Muchas veces es "
                         "porque la dirección de tu router está en mynetworks."},
@@ -76,6 +76,11 @@ static const struct trouble_row {
         [DNS_SILENT] = {{"THE NAME SERVERS OF {domain} DON'T ANSWER", "LOS SERVIDORES DE NOMBRES DE {domain} NO RESPONDEN"},
                 {"Nobody can write to {domain} now{why}", "Ahora nadie puede escribir a {domain}{why}"},
                 {"ask the person who runs the name servers of {domain}", "pregúntale a quien tiene los servidores de nombres de {domain}"}},
+        [DNS_NOT_AGREED] = {{"THE NAME SERVERS OF {domain} DON'T SAY THE SAME", "LOS SERVIDORES DE NOMBRES DE {domain} NO DICEN LO MISMO"},
+                {"Your friends believe an MX when two name servers say the same. Now this isn't so{why}",
+                        "Tus amigos creen un MX cuando dos servidores de nombres dicen lo mismo. Ahora no es así{why}"},
+                {"after a change wait some minutes. If it stays so, ask the person who runs the name servers of {domain}",
+                        "después de un cambio espera unos minutos. Si sigue así, pregúntale a quien tiene los servidores de nombres de {domain}"}},
         [DNS_NO_POOL] = {{"THE NAME OF YOUR COMMUNITY'S ZONE IS MISSING", "FALTA EL NOMBRE DE LA ZONA DE TU COMUNIDAD"},
                 {"meshd.conf doesn't name the zone with the names of all members. Your friends know it.",
                         "meshd.conf no dice cuál es la zona con los nombres de todos los miembros. Tus amigos lo saben."},
@@ -197,7 +202,7 @@ void trouble_tell(const struct agent *agent, const struct chain *chain, enum lin
 	snprintf(port, sizeof port, "%u", core->members.self->card.home.port);
 	if (trouble == SERVER_IS_COPIED)
 		snprintf(port, sizeof port, "%s", agent->paths.net);
-	if (trouble == RELAYS_NOT_CONNECTED && !agent->has_vpn) {
+	if ((trouble == RELAYS_NOT_CONNECTED || trouble == SERVER_DOWN) && !agent->has_vpn) { /* the mail server is asked at that address */
 		trouble = RELAYS_NO_VPN;
 		snprintf(port, sizeof port, "%s", address_text(&core->node.settings->vpn.address).text);
 	}

@@ -61,6 +61,8 @@ if ! meshctl --net "$net" metrics >/dev/null 2>&1; then
 	last=$(last_words "meshd@$net")
 	fault "meshd doesn't run.${last:+ Its last words: $last}" "meshd no funciona.${last:+ Lo último que dijo: $last}" "systemctl enable --now meshd@$net"
 fi
+other=$(as_meshd find "$var" ! -user meshd -print -quit 2>/dev/null)
+[ -z "$other" ] || fault "meshd can't change $other." "meshd no puede cambiar $other." "chown -hR meshd $var"
 other=$(ss -Hlntp "sport = :$port" | sed -n 's/.*users:(("\([^"]*\)",pid=\([0-9]*\).*/\1 \2/p' | grep -v '^meshd ' | head -n 1)
 [ -z "$other" ] || fault "Another program has port $port, which meshd needs: ${other% *}" "Otro programa tiene el puerto $port, que meshd necesita: ${other% *}" \
 	"stop that program. For now, type: kill ${other##* }" "detén ese programa. Por ahora, escribe: kill ${other##* }"
@@ -138,10 +140,10 @@ done
 # probably shut.
 rules=$({ nft list ruleset; iptables-legacy-save; } 2>/dev/null)
 
-shuts() {
-	printf '%s\n' "$rules" | grep -q 'hook input.*policy drop\|^:INPUT DROP' ||
-		printf '%s\n' "$rules" | awk '/hook input/ { inside = 1 } /^\t}/ { inside = 0 } inside && /^[ \t]*(counter packets [0-9]* bytes [0-9]* )?(drop|reject.*)$/ { found = 1 } END { exit !found }'
-}
+# FAMILY TABLE CHAIN of the first one that does. Others, such as fail2ban's, let in what they don't know.
+shuts=$(printf '%s\n' "$rules" | awk '/^table/ { table = $2 " " $3 } /^\tchain/ { chain = $2; inside = 0 } /hook input/ { inside = 1 }
+	/^:INPUT DROP|^-A INPUT -j (DROP|REJECT)/ { print "ip filter INPUT"; exit }
+	inside && /policy drop|^[ \t]*(counter packets [0-9]* bytes [0-9]* )?(drop|reject.*)$/ { print table, chain; exit }')
 
 # opens PROTOCOL PORT DEVICE
 opens() {
@@ -156,10 +158,9 @@ port() {
 	elif firewall-cmd --state >/dev/null 2>&1; then
 		cure="firewall-cmd --permanent --add-port=$2/$1; firewall-cmd --reload"
 	else
-		chain=$(printf '%s\n' "$rules" | awk '/^table/ { table = $2 " " $3 } /^\tchain/ { chain = $2 } /hook input/ { print table, chain; exit }')
-		case $chain in
-		inet*) cure="nft insert rule $chain $1 dport $2 accept" ;;
-		*) cure="iptables -I INPUT -p $1 --dport $2 -j ACCEPT" ;;
+		case $shuts in
+		ip*" filter INPUT") cure="iptables -I INPUT -p $1 --dport $2 -j ACCEPT; ip6tables -I INPUT -p $1 --dport $2 -j ACCEPT" ;;
+		*) cure="nft insert rule $shuts $1 dport $2 accept" ;;
 		esac
 		fault "The firewall probably shuts $1 port $2. Write the same rule into the file of your firewall, too. Else it ends with the next start." \
 			"El firewall probablemente cierra el puerto $2 de $1. Escribe la misma regla también en el archivo de tu firewall. Si no, se pierde al reiniciar." "$cure"
@@ -168,7 +169,7 @@ port() {
 	fault "The firewall probably shuts $1 port $2." "El firewall probablemente cierra el puerto $2 de $1." "$cure"
 }
 
-if shuts; then
+if [ -n "$shuts" ]; then
 	[ "$relay" = no ] || port tcp 25 -
 	[ "$publish" = no ] || { port udp 53 - && port tcp 53 -; }
 	port tcp "$port" "${device:--}"
@@ -188,7 +189,7 @@ own=$(value Name "$tinc/tinc.conf")
 friend=$(value ConnectTo "$tinc/tinc.conf")
 address=$(value Address "$tinc/hosts/$own" | head -n 1)
 port=$(value Port "$tinc/hosts/$own")
-[ -z "$own" ] || [ -z "$public4" ] || ! shuts || { port tcp "${port:-655}" - && port udp "${port:-655}" -; }
+[ -z "$own" ] || [ -z "$public4" ] || [ -z "$shuts" ] || { port tcp "${port:-655}" - && port udp "${port:-655}" -; }
 case $address:$friend in
 :*[!A-Za-z0-9_]* | *:) ;; # it knows several, or it is one whom others find
 :*)
@@ -270,21 +271,25 @@ esac
 
 # Who was sent here by `meshctl status` isn't sent back there. 6: from friends to this server.
 status=$(LC_ALL=${MESHD_LANGUAGE:-C} meshctl --net "$net" --json status 2>/dev/null)
+words=$(printf '%s' "$status" | sed 's/","cure":"meshctl doctor".*//; s/.*"text":"//; s/\\\(.\)/\1/g')
 [ "$door" != 0 ] || door=25
 if [ $reasons = 0 ]; then
 	case $status in
 	*'"broken":6,'*)
-		words=$(printf '%s' "$status" | sed 's/.*"broken":6,[^}]*"text":"//; s/","cure":.*//; s/\\\(.\)/\1/g')
 		fault "This machine is in order, but friends can't bring mail. $words" \
 			"Esta máquina está en orden, pero los amigos no pueden traer correo. $words" \
 			"let the addresses of your VPN reach port $door. A firewall or a rule of your mail server shuts them out" \
 			"deja que las direcciones de tu VPN lleguen al puerto $door. Un firewall o una regla de tu servidor de correo las excluye"
 		;;
-	*'"broken":1,'*) ;; # it has just been cured
-	*'"cure":"meshctl doctor"'*)
+	*'"outside":true'*)
 		fault "This machine is in order, but the Internet doesn't reach it at $public4." "Esta máquina está en orden, pero Internet no llega a ella en $public4." \
 			"is this your public address? Then let port 25 through at your router, and ask your provider whether he shuts it. Who publishes needs port 53, too" \
 			"¿es esta tu dirección pública? Entonces abre el puerto 25 en tu router, y pregúntale a tu proveedor si lo cierra. Quien publica necesita también el puerto 53"
+		;;
+	*'"cure":"meshctl doctor"'*)
+		say "The doctor finds no reason for this: $words Have you just cured it? Then type: meshctl check" \
+			"El doctor no encuentra la causa de esto: $words ¿Lo acabas de arreglar? Entonces escribe: meshctl check"
+		exit 1
 		;;
 	esac
 fi

@@ -169,7 +169,10 @@ static struct finding judge_dns(const struct node *node, const struct chain_view
 		if (servers->list[i].lacks_us)
 			return found(DNS_POOL_LACKS_US, NULL, servers->list[i].name);
 	}
-	return look != NULL && look->word == LOOK_NONE && look->words[0] != '\0' ? found(DNS_SILENT, NULL, look->words) : fine;
+	/* One name server is enough for senders, and relays stay with the MX that they know. */
+	if (look == NULL || look->fault[0] == '\0' || (!look->is_silent && look_names(look, node->key)))
+		return fine;
+	return found(look->is_silent ? DNS_SILENT : DNS_NOT_AGREED, NULL, look->fault);
 }
 
 /* The names of the MX: what somebody types wrongly most often. */
@@ -202,7 +205,7 @@ static struct finding judge_mx(const struct node *node, const struct chain_view 
 		return found(MX_NOT_LOOKED, NULL, "");
 	if (look->word == LOOK_NO_MX)
 		return found(MX_NONE, NULL, "");
-	if (look->word == LOOK_MEMBER && memcmp(look->member, node->key, KEY16_SIZE) == 0)
+	if (look_names(look, node->key))
 		return fine;
 	if (look->word == LOOK_MEMBER) {
 		other = members_find16(view->zone.members, look->member);

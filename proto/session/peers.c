@@ -31,19 +31,6 @@ enum {
 
 /* --- the list -------------------------------------------------------------------------------------------- */
 
-void peers_fini(struct peers *peers)
-{
-	for (unsigned i = 0; i < peers->count; i++) {
-		session_fini(&peers->list[i]->session);
-		free(peers->list[i]->wanted);
-		free(peers->list[i]);
-	}
-	free(peers->list);
-	free(peers->links);
-	sodium_memzero(&peers->identity, sizeof peers->identity);
-	*peers = (struct peers){.count = 0};
-}
-
 static void sweep(struct peers *peers)
 {
 	unsigned kept = 0;
@@ -60,6 +47,16 @@ static void sweep(struct peers *peers)
 		free(peer);
 	}
 	peers->count = kept;
+}
+
+void peers_fini(struct peers *peers)
+{
+	for (unsigned i = 0; i < peers->count; i++)
+		peers->list[i]->is_gone = true;
+	sweep(peers);
+	free(peers->list);
+	free(peers->links);
+	sodium_memzero(peers, sizeof *peers);
 }
 
 static struct peer *find(const struct peers *peers, uint32_t id)

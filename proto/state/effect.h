@@ -30,7 +30,7 @@ enum job {
 	/* DOMAIN, 32 at most -> what its own name servers say, asked by TCP, two of them at least or its only one:
 	 *	DOMAIN mx PREFERENCE HOST	for each MX
 	 *	DOMAIN none			it has none
-	 *	DOMAIN error WORDS		they don't answer, or don't agree */
+	 *	DOMAIN silent|error WORDS	none of them answers | no two say the same */
 	JOB_MX,
 	/* ADDRESS HOST KEY GREETS (as its card says; "-": unknown), then DOMAINs of which a recipient that nobody has is asked for, "*": a foreign domain ->
 	 *	met				HOST answered for mesh-probe@HOST as only the member with this KEY does

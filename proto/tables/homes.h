@@ -51,7 +51,7 @@ struct home_state *homes_find(const struct homes *homes, const uint8_t member[KE
 /* The way to an address was found or lost (length 0: to any). */
 void homes_hint(struct homes *homes, const struct node *node, const struct address *address);
 
-/* The session with this member has come up, or has ended: perhaps its machine was away for a moment. */
+/* Its home may have been away, or mended: its session has come up or ended, or it has said LOOK. If it answers, what waits is tried. */
 void homes_lost(struct homes *homes, const struct node *node, const uint8_t member[KEY_SIZE]);
 
 void homes_step(struct homes *homes, struct node *node, const struct members *members, const struct rows *rows, struct queue *queue);

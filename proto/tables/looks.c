@@ -184,7 +184,8 @@ static void finish(struct looks *looks, const struct node *node, struct look *lo
 	const struct look *found = &finding->look;
 
 	look->asked = 0;
-	memcpy(look->words, found->words, sizeof look->words);
+	look->is_silent = found->is_silent;
+	memcpy(look->fault, found->fault, sizeof look->fault);
 	if (found->word == LOOK_NONE) {
 		look->wait_ms = next_wait(look->wait_ms, ERROR_MS, settings_claims(node->settings, look->domain) ? ERROR_MS : RARELY_MS);
 		look->next_ms = earlier(look->next_ms, now_ms + look->wait_ms);
@@ -194,6 +195,7 @@ static void finish(struct looks *looks, const struct node *node, struct look *lo
 	looks->generation += look->at_ms == 0 || look->word != found->word ||
 	                     memcmp(look->member, found->member, KEY16_SIZE) != 0;
 	look->word = found->word;
+	memcpy(look->words, found->words, sizeof look->words);
 	look->has_others = found->has_others;
 	look->is_here = found->is_here;
 	snprintf(look->first, sizeof look->first, "%s", finding->lowest < finding->preference ? found->first : "");
@@ -228,7 +230,8 @@ bool looks_answered(struct looks *looks, struct node *node, uint64_t id, bool ok
 			else if (field_is(line.fields[1], "here"))
 				finding.look.is_here = true;
 			else
-				words_copy(line_rest(&line, 2), finding.look.words);
+				words_copy(line_rest(&line, 2), finding.look.fault);
+			finding.look.is_silent |= field_is(line.fields[1], "silent");
 		}
 		finish(looks, node, look, &finding);
 	}

@@ -25,9 +25,16 @@ struct look {
 	int64_t wait_ms;          /* since nobody answered: the wait until then */
 	int64_t often_ms;         /* until then every two minutes */
 	char first[WORDS_SIZE];   /* the hosts with the lowest preference, if the member isn't among them: mail goes there. Else "" */
-	char words[WORDS_SIZE];   /* what is wrong: why nobody answered. Else the MX as it is: "10 mx.luz.example" */
+	char words[WORDS_SIZE];   /* the MX as it is: "10 mx.luz.example" */
+	char fault[WORDS_SIZE];   /* why the last look has found nothing; "": it has, or this machine couldn't ask */
+	bool is_silent;           /* none of its name servers has answered it */
 	uint64_t asked;           /* id of the job that looks; 0: none */
 };
+
+static inline bool look_names(const struct look *look, const uint8_t key[KEY_SIZE])
+{
+	return look->word == LOOK_MEMBER && memcmp(key, look->member, KEY16_SIZE) == 0;
+}
 
 enum { JOBS_MAX = 4, LOOKS_AT_ONCE = 32 };
 

@@ -113,11 +113,6 @@ enum takes rows_judge_member(const struct node *node, const struct server *serve
 	return TAKES_MAIL;
 }
 
-static bool names(const struct look *look, const uint8_t key[KEY_SIZE])
-{
-	return look->word == LOOK_MEMBER && memcmp(key, look->member, KEY16_SIZE) == 0;
-}
-
 /* Then the domain: its MX names this member, or the operator has accepted it. */
 enum takes rows_judge(const struct node *node, const struct look *look, const struct member *member, const char *domain)
 {
@@ -127,7 +122,7 @@ enum takes rows_judge(const struct node *node, const struct look *look, const st
 		return memcmp(accepted, member->key, KEY_SIZE) == 0 ? TAKES_MAIL : TAKES_OTHER;
 	if (look == NULL || look->at_ms == 0)
 		return TAKES_NOT_LOOKED;
-	if (names(look, member->key))
+	if (look_names(look, member->key))
 		return TAKES_MAIL;
 	return look->word == LOOK_MEMBER ? TAKES_OTHER : TAKES_NOT_NAMED;
 }
@@ -311,7 +306,7 @@ static void let_go(struct plan *plan, struct row *row, const struct look *look)
 	bool is_served = list_has(bytes_of(plan->rows->serves, plan->rows->serves_count * KEY16_SIZE), KEY16_SIZE,
 	        row->member, KEY16_SIZE);
 	bool is_unknown = look->at_ms == 0; /* since the start: what was kept stays kept */
-	bool is_moved = is_unknown ? row->state == ROW_KEPT : !is_found && look->word == LOOK_MEMBER && !names(look, row->member);
+	bool is_moved = is_unknown ? row->state == ROW_KEPT : !is_found && look->word == LOOK_MEMBER && !look_names(look, row->member);
 	const struct member *heir = is_moved ? find_heir(plan, row, look) : NULL;
 	const struct denied *denied = settings_denied(plan->node->settings, row->member);
 	bool is_released = denied != NULL && denied->is_released, is_waiting = is_moved && is_held(plan, row, look->member);
@@ -329,7 +324,7 @@ static void let_go(struct plan *plan, struct row *row, const struct look *look)
 	} else {
 		enum row_state taken = follow(plan, row, members_find(plan->members, row->member), homes_find(plan->homes, row->member));
 
-		if (is_unknown || (is_served && names(look, row->member)))
+		if (is_unknown || (is_served && look_names(look, row->member)))
 			renew(plan, row, false);
 		row->next = !is_released && (is_unknown || plan->now_s < row->until_s) ? taken : ROW_ENDED;
 	}

@@ -157,9 +157,12 @@ static unsigned cards(const struct core *core)
 	return count;
 }
 
+static bool is_missed; /* a limit */
+
 static void report(const char *what, double value, const char *unit, double limit)
 {
 	printf("%-82s %8.1f %s, limit %.0f\n", what, value, unit, limit);
+	is_missed |= value > limit;
 }
 
 int main(void)
@@ -214,7 +217,8 @@ int main(void)
 	settle();
 	report("a new member has all cards: processor time of both", seconds() - start, "s", 5);
 	printf("%u cards there\n", cards(newcomer.core));
+	is_missed |= cards(newcomer.core) < MEMBERS;
 	core_destroy(relay.core);
 	core_destroy(newcomer.core);
-	return 0;
+	return is_missed;
 }

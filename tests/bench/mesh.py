@@ -17,10 +17,10 @@ import threading
 import time
 
 IDLE = 20  # seconds
-CHANGES = 7
+CHANGES = 15  # the middle one counts
 SO_TIMESTAMP, SO_RCVBUFFORCE = 29, 33
-FIGURES = (("one change is everywhere", "ms", 30), ("the same, processor time of each", "ms", None), ("idle: bytes of each", "B/s", 250),
-           ("idle: processor time of each", "%", 0.03), ("memory of each alone", "MiB", 3))
+FIGURES = (("one change is everywhere", "ms", 30), ("the same, the slowest one", "ms", None), ("the same, processor time of each", "ms", None),
+           ("idle: bytes of each", "B/s", 250), ("idle: processor time of each", "%", 0.03), ("memory of each alone", "MiB", 3))
 
 
 class Wire:
@@ -112,7 +112,7 @@ def measure(wire, processes, sizes, change):
             spreads.append(spread(wire, len(pids), sizes, change) or float("inf"))
             time.sleep(1)
         busy = (used(pids) - start) / len(pids) - idle * (time.monotonic() - begin)
-        return sorted(spreads)[CHANGES // 2], 1000 * busy / CHANGES, sent, 100 * idle, sum(map(memory, pids)) / len(pids)
+        return sorted(spreads)[CHANGES // 2], max(spreads), 1000 * busy / CHANGES, sent, 100 * idle, sum(map(memory, pids)) / len(pids)
     finally:
         for process in processes:
             process.kill()
@@ -185,7 +185,8 @@ def main(build, count="100"):
     print(f"{f'{count} agents':<36}{'meshd':>10}{'limit':>10}{'serf':>10}{'meshd/serf':>12}")
     for (what, unit, limit), our, their in zip(FIGURES, ours, theirs):
         print(f"{f'{what}, {unit}':<36}{our:10.3f}{limit or '':>10}{their:10.3f}{our / their:12.3f}")
+    return any(limit and our > limit for (_, _, limit), our in zip(FIGURES, ours))
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    sys.exit(main(*sys.argv[1:]))

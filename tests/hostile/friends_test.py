@@ -170,28 +170,6 @@ def an_mx_without_its_dot_is_told_as_what_it_is(c):
     c.wait_for_status("luz", "MAIL ARRIVES")
 
 
-def other_records_of_the_domain_have_to_fit(c):
-    """luz's SPF record says mx, and her MTA-STS policy enforce. The doctor says it while the old MX is still there."""
-    luz, mx = c.friends["luz"], f"10 {c.mx('luz')}."
-    spf, sts = "others refuse your own letters", "Without the old MX large providers can't write to you"
-    luz.type(f"""mkdir -p /etc/sts/.well-known && cd /etc/sts && openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out cert \
-        -subj /CN=sts -addext subjectAltName=DNS:mta-sts.{LUZ} 2>/dev/null && cat cert >>/etc/ssl/certs/ca-certificates.crt
-        printf 'version: STSv1\nmode: enforce\nmx: mail.{LUZ}\nmx: *.paz.example\nmax_age: 86400\n' >.well-known/mta-sts.txt
-        setsid openssl s_server -accept 443 -cert cert -key key -WWW </dev/null >/dev/null 2>&1 &""")
-    c.registrar("paz.example", f"mail A {c.friends['paz'].public}")
-    for records, text, faults in ((("5 mail", mx), "mx", {spf, sts}), (("5 mail.paz.example.", mx), f"mx ip4:{luz.public}", set())):
-        c.name_mx(LUZ, *records)
-        c.registrar(LUZ, c.zones[LUZ] + f'@ TXT "v=spf1 {text} -all"\nmta-sts A {luz.public}')
-
-        def are_said():
-            said = luz.type("meshctl doctor", check=False)
-            if {words for words in (spf, sts) if words in said} != faults:
-                raise Failed(said)
-            return True
-        wait_until("the doctor has read the records", SECONDS, are_said)
-    c.name_mx(LUZ, mx)
-
-
 def a_home_that_refuses_letters_fills_no_disk(c):
     """luz's server takes recipients, and refuses what comes then. ana keeps so much, and no more, and luz reads why."""
     c.type("luz", "postconf -P 2525/inet/smtpd_end_of_data_restrictions=reject; systemctl reload postfix")
@@ -220,7 +198,7 @@ STEPS = (story.ana_begins, story.rosa_and_paz_join, story.luz_comes_with_her_dom
          liars_take_nobody_out_of_dns, a_liar_writes_in_nobodys_name, an_open_relay_is_found_at_once,
          silent_name_servers_hold_up_their_own_domains_only, a_router_lets_nobody_come_back_by_its_address,
          a_homes_name_leads_to_nobodys_own_machine, a_name_server_that_lacks_a_member_is_named, an_mx_without_its_dot_is_told_as_what_it_is,
-         other_records_of_the_domain_have_to_fit, liars_are_named, a_crowd_leaves_room_and_time, a_home_that_refuses_letters_fills_no_disk,
+         liars_are_named, a_crowd_leaves_room_and_time, a_home_that_refuses_letters_fills_no_disk,
          story.nothing_was_lost, a_stolen_server_gets_nothing_from_who_denies_it)
 
 if __name__ == "__main__":

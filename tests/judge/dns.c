@@ -236,7 +236,7 @@ bool job_mx(struct world *world, struct node *node, char *lines, FILE *out)
 		if (domain == end) {
 			fprintf(out, "%s mx 10 mx.elsewhere.example\n", name);
 		} else if (domain->broken_ms > world->now_ms) {
-			fprintf(out, "%s error timed out\n", name);
+			fprintf(out, "%s silent timed out\n", name);
 		} else if (domain->forged_ms > world->now_ms) {
 			fprintf(out, "%s mx %u %s\n", name, domain->forged.preference, domain->forged.host);
 		} else {

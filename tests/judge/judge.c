@@ -132,6 +132,8 @@ static void watch_name(
 	struct address at[ADDRESSES_MAX];
 	unsigned count, good = 0, hostile = 0, answer = 0, can = 0, cannot = 0;
 	int64_t ttl_ms, calm_ms = world->now_ms - CALM_MS;
+	/* Without the VPN a publisher hears of no new relay. */
+	int64_t heard_ms = publisher->until_ms[NO_VPN] > calm_ms ? publisher->since_ms[NO_VPN] - CALM_MS : calm_ms;
 
 	member_host(world, pool, member, host);
 	if (zone_find(&publisher->zones[pool], host, at, &count, &ttl_ms) != FOUND)
@@ -142,7 +144,8 @@ static void watch_name(
 		const struct node *node = &world->nodes[i];
 		int64_t since_ms = node->served_ms[domain->index];
 		bool is_good = can_relay(world, node, member) && is_wanted(world, publisher, node) && since_ms > 0 &&
-		               since_ms < calm_ms,
+		               since_ms < heard_ms && domain->mailbox[member->index] &&
+		               later(node->decided_ms, member->decided_ms) < world->now_ms - READY_MS,
 		     stands = false;
 
 		for (unsigned k = 0; k < count; k++)
@@ -170,7 +173,7 @@ static void watch_name(
 		uint8_t last = at[i].bytes[3];
 
 		now[last] = is_useless(world, &at[i], domain) ? (*before)[last] + 1 : 0;
-		if (now[last] > USELESS_MAX || (now[last] > 0 && node != NULL && has(world, node, OFF) && node->off_ms < world->now_ms - DEAD_MS))
+		if (now[last] > USELESS_MAX || (now[last] > 0 && node != NULL && has(world, node, OFF) && node->since_ms[OFF] < world->now_ms - DEAD_MS))
 			fail(world, "%s stays under %s at %s, though it can't relay", address_text(&at[i]).text, host,
 			        publisher->name);
 	}
@@ -404,5 +407,7 @@ bool judge_campaign(const struct tally *tally)
 	if (!few_strayed)
 		printf("too many came to a domain's old home: %" PRIu64 " of %" PRIu64 "\n",
 		        tally->fates[OLD_HOME], tally->moved);
-	return few_bounced && few_strayed;
+	if (2 * tally->tries > 3 * tally->ready)
+		printf("too many tries\n");
+	return few_bounced && few_strayed && 2 * tally->tries <= 3 * tally->ready;
 }

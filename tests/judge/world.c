@@ -554,6 +554,7 @@ void node_settings(struct world *world, struct node *node)
 	        .domains = domains,
 	};
 
+	node->decided_ms = world->now_ms;
 	if (node->core == NULL)
 		return;
 	snprintf(settings.name, sizeof settings.name, "%s", node->name);
@@ -642,8 +643,8 @@ static void rise(struct world *world, void *of, uint64_t trouble)
 
 void strike(struct world *world, struct node *node, enum trouble trouble, int64_t ms)
 {
-	if (trouble == OFF && !has(world, node, OFF))
-		node->off_ms = world->now_ms;
+	if (node->until_ms[trouble] <= world->now_ms)
+		node->since_ms[trouble] = world->now_ms;
 	node->until_ms[trouble] = later(node->until_ms[trouble], world->now_ms + ms);
 	if (trouble == OFF || trouble == NO_AGENT) {
 		node_kill(world, node);

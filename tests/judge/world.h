@@ -97,8 +97,7 @@ struct node {
 	int64_t skew_ms;   /* its wall clock is wrong by so much */
 	int64_t tick_ms;   /* the core is woken up then */
 	int64_t busy_ms;   /* tables and zones are written until then, one after the other */
-	int64_t until_ms[TROUBLES];
-	int64_t off_ms; /* when it went OFF last */
+	int64_t since_ms[TROUBLES], until_ms[TROUBLES];
 	struct store store, backup;
 	bool has_lost_all; /* its disk, and it wasn't well since */
 	struct end *ends[128]; /* its sessions */
@@ -113,6 +112,7 @@ struct node {
 	bool relays, publishes, drains;
 	bool friends[NODES_MAX], denies[NODES_MAX], will_know[NODES_MAX];
 	int64_t forgave_ms; /* it denied somebody until then */
+	int64_t decided_ms; /* he has changed something then */
 	struct address says_public;
 
 	/* Its mail server. */

@@ -1,16 +1,10 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# exim.sh BESIDE DOMAIN...: on a machine of the lab, puts Exim into Postfix' place, as its package does for an "Internet site" with
-# mailboxes of these domains. BESIDE: where its packages are unpacked.
+# exim.sh DOMAIN...: on a machine of the lab, puts Exim into Postfix' place, as its package does for an "Internet site" with
+# mailboxes of these domains.
 set -e
-beside=$1
-shift
-mkdir -p /run/usr /run/.usr /run/local
-mount --bind /usr/local /run/local
-mount -t overlay overlay -o "lowerdir=$beside/exim4-daemon-light/usr:$beside/exim4-config/usr:$beside/exim4-base/usr:/usr,upperdir=/run/usr,workdir=/run/.usr" /usr
-mount --move /run/local /usr/local
-cp -a "$beside/exim4-config/etc/." "$beside/exim4-base/etc/." /etc
+"$(dirname "$0")/beside.sh" exim4-base exim4-config exim4-daemon-light
 rm -r /etc/postfix
 echo 'Debian-exim:x:64400:' >>/etc/group
 echo 'Debian-exim:x:64400:64400::/var/spool/exim4:/usr/sbin/nologin' >>/etc/passwd

@@ -1,21 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""exim_test.py BUILD BESIDE: a relay and a home with Exim, in a community of their own. BESIDE: where Exim is unpacked."""
+"""exim_test.py BUILD: a relay and a home with Exim, in a community of their own."""
 
 import os
 import sys
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
-from tests.lab import cures_test, machine, story, story_test  # noqa: E402
+from tests.lab import machine, reader, story, story_test  # noqa: E402
 from tests.lab.community import SECONDS  # noqa: E402
 from tests.lab.story import LUZ  # noqa: E402
 from tests.lab.world import NET  # noqa: E402
 
-BESIDE = os.path.abspath(sys.argv[2])
-
 
 def install(c, name, *domains):
-    c.friends[name].run(os.path.join(machine.HERE, "exim.sh"), BESIDE, *domains)
+    c.friends[name].run(os.path.join(machine.HERE, "exim.sh"), *domains)
     c.friends[name].type("systemctl start exim4")
 
 
@@ -57,18 +55,21 @@ def luz_is_away_for_a_while(c):
 def paz_and_luz_cure_their_servers(c):
     """They do what `status` says, and then the doctor."""
     c.friends["ana"].type("systemctl start postfix")
-    known = {remark["text"] for name in ("paz", "luz") for remark in c.status(name)["remarks"]}
+    known = {"has one name server only", *(remark["text"] for name in ("paz", "luz") for remark in c.status(name)["remarks"])}
 
+    @reader.shows("SERVER_IS_SILENT", "systemctl restart $service")
     def exim_has_stopped(_):
         c.friends["paz"].type("systemctl stop exim4")
         return "paz"
 
+    @reader.shows("SERVER_DOWN", "meshctl setup $part")
     def exim_listens_here_only(_):
         c.friends["luz"].type("sed -i \"s/^dc_local_interfaces=.*/dc_local_interfaces='127.0.0.1'/\" /etc/exim4/update-exim4.conf.conf; "
                               "systemctl restart exim4")
         return "luz"
     for fault in (exim_has_stopped, exim_listens_here_only):
-        print("#", cures_test.heal(c, fault, known))
+        print("#", reader.heal(c, fault, known))
+        c.letters.wait(c.letters.send(f"marta@{LUZ}"), SECONDS)
 
 
 if __name__ == "__main__":

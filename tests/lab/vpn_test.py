@@ -5,7 +5,7 @@ import os
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
-from tests.lab import story_test  # noqa: E402
+from tests.lab import reader, story_test  # noqa: E402
 from tests.lab.machine import Failed, wait_until  # noqa: E402
 from tests.lab.world import NET  # noqa: E402
 
@@ -32,9 +32,17 @@ def two_servers_with_one_name_are_in_it(c):
     for one, other in (("ana", "luz"), ("luz", "rosa"), ("rosa", "another")):
         c.become_friends(one, other)
     all_reach_all(c)
-    said = c.type("ana", "meshctl doctor || :")
-    if "only with the help of luz" not in said:
-        raise Failed(said)
+
+
+def a_second_friend_is_a_second_way_in(c):
+    @reader.shows("exchange keys with a second friend")
+    def ana_knows_only_luz(_):
+        reader.when_told("^exchange keys with a second friend", lambda: c.become_friends("ana", "rosa"))
+        return "ana"
+    print("#", reader.heal(c, ana_knows_only_luz))
+    c.friends["luz"].type(f"systemctl stop tinc@{NET}")
+    wait_until("ana reaches rosa without luz", SECONDS, lambda: reaches(c.friends["ana"], c.friends["rosa"]))
+    c.friends["luz"].type(f"sleep 2; systemctl start tinc@{NET}")
 
 
 def init_goes_on_where_it_was_broken_off(c):
@@ -59,7 +67,8 @@ def a_stolen_server_is_out_when_its_friends_deny_it(c):
         raise Failed("it is in again")
 
 
-STEPS = (two_servers_with_one_name_are_in_it, init_goes_on_where_it_was_broken_off, a_stolen_server_is_out_when_its_friends_deny_it)
+STEPS = (two_servers_with_one_name_are_in_it, init_goes_on_where_it_was_broken_off, a_stolen_server_is_out_when_its_friends_deny_it,
+         a_second_friend_is_a_second_way_in)
 
 if __name__ == "__main__":
     sys.exit(story_test.main(STEPS, sys.argv[1], "none"))

@@ -97,7 +97,20 @@ static void name_servers_that_dont_agree_change_nothing(void **state)
 	(void)state;
 	expect("mx 10 {l}", CHAIN_MX, TROUBLE_NONE);
 	expect("error its name servers don't agree", CHAIN_MX, TROUBLE_NONE);
+	expect("error its name servers don't agree", CHAIN_DNS, TROUBLE_NONE);
+}
+
+/* That they have answered once doesn't make it well. */
+static void name_servers_that_fail_later_are_told(void **state)
+{
+	(void)state;
+	expect("mx 10 {l}", CHAIN_DNS, TROUBLE_NONE);
+	expect("silent ns.luz.test: no answer", CHAIN_DNS, DNS_SILENT);
+	expect("mx 10 mail.luz.test", CHAIN_DNS, TROUBLE_NONE);
+	expect("error its name servers don't agree", CHAIN_DNS, DNS_NOT_AGREED);
+	assert_string_equal(core->chains.list[0].links[CHAIN_MX].words, "10 mail.luz.test");
 }
 
 #define EACH(test) cmocka_unit_test_setup_teardown(test, begin, end)
-UNIT_MAIN(EACH(each_mistake_has_its_own_words), EACH(name_servers_that_dont_agree_change_nothing))
+UNIT_MAIN(EACH(each_mistake_has_its_own_words), EACH(name_servers_that_dont_agree_change_nothing),
+        EACH(name_servers_that_fail_later_are_told))
