@@ -47,7 +47,7 @@ void homes_lost(struct homes *homes, const struct node *node, const uint8_t memb
 
 /* --- asking ---------------------------------------------------------------------------------------------- */
 
-/* One state for each member who has rows. It is asked about the first domain that its card has; only if it has none, about another. */
+/* One state for each member who has rows. It is asked where its card says, about the first domain that the card has, or else about its first row. */
 static void settle(struct homes *homes, const struct node *node, const struct members *members, const struct rows *rows)
 {
 	unsigned kept = 0;
@@ -57,17 +57,22 @@ static void settle(struct homes *homes, const struct node *node, const struct me
 	homes->seen = members->generation + rows->generation;
 	for (unsigned i = 0; i < homes->count; i++)
 		homes->list[i].domain[0] = '\0';
-	for (unsigned i = 0; i < 2 * rows->count; i++) {
-		const struct row *row = &rows->list[i % rows->count];
-		const struct member *member = members_find(members, row->member);
-		const struct home *place = row->new_home.port != 0 ? &row->new_home : &row->home;
+	for (unsigned i = 0; i < rows->count; i++) {
+		const struct row *row = &rows->list[i];
+		const struct member *member;
+		const struct home *place;
 		struct home_state *home;
 
-		if (row->home.key_count == 0 || row->state == ROW_KEPT || row->state == ROW_GONE)
+		if (row->state == ROW_KEPT || row->state == ROW_GONE || row->home.key_count == 0)
 			continue;
 		home = sorted_reach(&homes->list, &homes->count, sizeof *home, row->member);
-		if (home->domain[0] != '\0' || (i < rows->count && (member == NULL || !domains_have(member->card.domains, row->domain))))
+		if (home->domain[0] != '\0' && home->is_claimed)
 			continue;
+		member = members_find(members, row->member);
+		home->is_claimed = member != NULL && domains_have(member->card.domains, row->domain);
+		if (home->domain[0] != '\0' && !home->is_claimed)
+			continue;
+		place = member != NULL && member->card.home.key_count > 0 ? &member->card.home : &row->home;
 		if (home->home.port == 0)
 			home->since_ms = node->now.mono_ms;
 		if (!home_is(&home->home, place)) {

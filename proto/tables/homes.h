@@ -23,6 +23,7 @@ struct home_state {
 	struct home home; /* where it is asked */
 	struct home answered; /* where it has answered last */
 	char domain[DOMAIN_LENGTH_MAX + 1];
+	bool is_claimed; /* its card has this domain */
 	enum home_word word;
 	int64_t since_ms;
 	char words[WORDS_SIZE]; /* what it said, if it isn't good */

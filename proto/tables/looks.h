@@ -15,7 +15,6 @@ enum look_word {
 };
 
 struct look {
-	char domain[DOMAIN_LENGTH_MAX + 1];
 	uint8_t member[KEY16_SIZE]; /* LOOK_MEMBER: whom; of several the one with the lowest preference, then key */
 	enum look_word word;
 	bool has_others;          /* it names other hosts besides that of `words` */
@@ -24,11 +23,12 @@ struct look {
 	int64_t next_ms;          /* when it is looked again */
 	int64_t wait_ms;          /* since nobody answered: the wait until then */
 	int64_t often_ms;         /* until then every two minutes */
+	uint64_t asked;           /* id of the job that looks; 0: none */
+	char domain[DOMAIN_LENGTH_MAX + 1];
 	char first[WORDS_SIZE];   /* the hosts with the lowest preference, if the member isn't among them: mail goes there. Else "" */
 	char words[WORDS_SIZE];   /* the MX as it is: "10 mx.luz.example" */
 	char fault[WORDS_SIZE];   /* why the last look has found nothing; "": it has, or this machine couldn't ask */
 	bool is_silent;           /* none of its name servers has answered it */
-	uint64_t asked;           /* id of the job that looks; 0: none */
 };
 
 static inline bool look_names(const struct look *look, const uint8_t key[KEY_SIZE])

@@ -242,15 +242,11 @@ static void renew(struct plan *plan, struct row *row, bool is_wanted)
 	keep(plan->node, row);
 }
 
-/* Its mail follows its member's home: to a new place once that has answered. Returns ROW_OPEN while it is away. */
+/* Its mail follows its member's home: to a new place once that has answered, since a firewall may shut it. Returns ROW_OPEN while it is away. */
 static enum row_state follow(struct plan *plan, struct row *row, const struct member *member, const struct home_state *state)
 {
 	const struct home *home = member != NULL && member->card.home.key_count > 0 ? &member->card.home : &row->home;
 
-	if (!home_is(&row->new_home, home)) {
-		row->new_home = *home;
-		plan->changed = true;
-	}
 	if (!home_is(&row->home, home) && state != NULL && home_is(&state->answered, home)) {
 		row->home = *home;
 		row->next = ROW_RELAYED;
@@ -478,8 +474,7 @@ static void write_rows(struct rows *rows, struct node *node)
 		/* One that was found stays as it is, until it is known whose it is. */
 		if (memcmp(row->member, nobody, KEY_SIZE) == 0 && row->state == ROW_RELAYED)
 			continue;
-		writer_raw(&w, row->domain, strlen(row->domain));
-		writer_raw(&w, words[row->state], strlen(words[row->state]));
+		writer_texts(&w, row->domain, words[row->state]);
 		home_put(&w, &row->home);
 		writer_raw(&w, "\n", 1);
 	}
@@ -542,8 +537,8 @@ bool rows_written(struct rows *rows, struct node *node, uint64_t id, bool ok, st
 	rows->retry_wait_ms = 0;
 	rows->written = rows->sent + 1;
 	for (unsigned i = 0; i < rows->count && rows->sent == rows->generation; i++) {
-		if (rows->list[i].state != ROW_GONE)
-			rows->list[kept++] = rows->list[i];
+		if (rows->list[i].state != ROW_GONE && kept++ != i)
+			rows->list[kept - 1] = rows->list[i];
 	}
 	rows->count = rows->sent == rows->generation ? kept : rows->count;
 	while (lines_next(&lines, &line))

@@ -37,7 +37,6 @@ struct row {
 	uint8_t by[KEY_SIZE]; /* who has brought this member; zeroes: not known */
 	enum row_state state, next; /* as the tables are to say, and as the plan that is being made says */
 	struct home home;     /* where its mail goes */
-	struct home new_home; /* as its card says. A firewall may shut it, so it is used once it has answered */
 	int64_t until_s;  /* wall: when the lease is over */
 	int64_t wanted_s; /* wall: when it was wanted last */
 	int64_t moved_ms; /* since then another member is to have it; 0: none is */

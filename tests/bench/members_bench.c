@@ -69,7 +69,7 @@ static struct bytes card_of(unsigned number, uint64_t seq, unsigned domains)
 /* Public DNS names the member of each domain; everything else is well. */
 static void answer(struct end *end, const struct effect *effect)
 {
-	char *text = malloc(TEXT_SIZE);
+	static char text[TEXT_SIZE];
 	size_t length = 0;
 
 	text[0] = '\0';
@@ -83,7 +83,6 @@ static void answer(struct end *end, const struct effect *effect)
 		snprintf(text, TEXT_SIZE, "good\n");
 	}
 	core_answer(end->core, now, effect->id, true, text_bytes(text));
-	free(text);
 }
 
 /* Only the newcomer dials the relay, whose address ends with FRIENDS. */
@@ -192,9 +191,9 @@ int main(void)
 	}
 	begin(&relay, true, friends, FRIENDS + 1);
 	settle();
-	for (unsigned i = 0; i < 200; i++) { /* MX jobs come in turns */
-		now.mono_ms += 1000;
-		now.wall_ms += 1000;
+	for (unsigned i = 0; i < 200; i++) { /* so many MX are looked at one after the other */
+		now.mono_ms += 15000;
+		now.wall_ms += 15000;
 		core_tick(relay.core, now);
 		settle();
 	}
@@ -207,7 +206,7 @@ int main(void)
 		core_tick(relay.core, now);
 		settle();
 	}
-	printf("%u rows\n", relay.core->rows.count);
+	is_missed |= relay.core->rows.count != MEMBERS * DOMAINS + CHANGES;
 	report("a member has one domain more, and it is in the tables: processor time of a relay", (seconds() - start) * 1000 / CHANGES, "ms", 20);
 
 	memcpy(friends[FRIENDS].key, relay.key, KEY_SIZE);

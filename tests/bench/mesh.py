@@ -82,13 +82,13 @@ def memory(pid):
 
 def spread(wire, count, sizes, change):
     """Milliseconds from the first packet that tells the change until the last agent has one; None: after twenty seconds somebody hasn't."""
-    first = {}
+    first, others = {}, {socket.inet_aton(address(number)) for number in range(1, count)}
     list(wire.read())
     change()
     for _ in range(20):
         time.sleep(1)
         for seconds, receiver, size in wire.read():
-            if size in sizes and receiver != socket.inet_aton(address(0)):
+            if size in sizes and receiver in others:
                 first.setdefault(receiver, seconds)
         if len(first) == count - 1:
             return 1000 * (max(first.values()) - min(first.values()))

@@ -656,9 +656,9 @@ void strike(struct world *world, struct node *node, enum trouble trouble, int64_
 
 void heal(struct world *world)
 {
-	memset(world->cut_ms, 0, sizeof world->cut_ms);
 	for (unsigned i = 0; i < world->count; i++) {
-		memset(world->nodes[i].until_ms, 0, sizeof world->nodes[i].until_ms);
+		for (unsigned k = 0; k < TROUBLES; k++)
+			world->nodes[i].until_ms[k] = earlier(world->nodes[i].until_ms[k], world->now_ms);
 		rise(world, &world->nodes[i], OFF);
 	}
 }
