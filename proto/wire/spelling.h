@@ -8,7 +8,5 @@
 #include <stdbool.h>
 
 /* The names differ, by two slips at most (one in a short name, of less than 10 letters): a letter too many,
- * one that is missing, a wrong one, or two neighbours that changed places. False for what is longer than a
- * domain.
- */
+ * one that is missing, a wrong one, or two neighbours that changed places. */
 bool spelling_is_near(const char *written, const char *meant);
