@@ -295,7 +295,7 @@ void core_check(struct core *core, struct moment now)
 	struct node *node = &core->node;
 
 	node->now = now;
-	core->server.ask_ms = core->servers.ask_ms = core->queue.ask_ms = 0;
+	core->server.ask_ms = core->servers.ask_ms = core->queue.ask_ms = core->looks.next_ms = 0;
 	strangers_hurry(&core->members);
 	homes_hint(&core->homes, node, &everywhere);
 	for (unsigned i = 0; i < core->peers.count; i++) {

@@ -22,6 +22,13 @@ struct home_state *homes_find(const struct homes *homes, const uint8_t member[KE
 	return sorted_find(homes->list, homes->count, sizeof *homes->list, member, by_key);
 }
 
+struct home_state *homes_of(const struct homes *homes, const struct row *row)
+{
+	bool is_there = row->home_at < homes->count && memcmp(homes->list[row->home_at].member, row->member, KEY_SIZE) == 0;
+
+	return is_there ? &homes->list[row->home_at] : homes_find(homes, row->member);
+}
+
 void homes_hint(struct homes *homes, const struct node *node, const struct address *address)
 {
 	for (unsigned i = 0; i < homes->count; i++) {
@@ -65,7 +72,8 @@ static void settle(struct homes *homes, const struct node *node, const struct me
 
 		if (row->state == ROW_KEPT || row->state == ROW_GONE || row->home.key_count == 0)
 			continue;
-		home = sorted_reach(&homes->list, &homes->count, sizeof *home, row->member);
+		home = homes_of(homes, row);
+		home = home != NULL ? home : sorted_reach(&homes->list, &homes->count, sizeof *home, row->member);
 		if (home->domain[0] != '\0' && home->is_claimed)
 			continue;
 		member = members_find(members, row->member);

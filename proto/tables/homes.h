@@ -48,6 +48,8 @@ struct homes {
 
 void homes_fini(struct homes *homes);
 struct home_state *homes_find(const struct homes *homes, const uint8_t member[KEY_SIZE]);
+/* The same of a row's member, mostly without a search. */
+struct home_state *homes_of(const struct homes *homes, const struct row *row);
 
 /* The way to an address was found or lost (length 0: to any). */
 void homes_hint(struct homes *homes, const struct node *node, const struct address *address);

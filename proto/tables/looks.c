@@ -61,6 +61,7 @@ void looks_settle(struct looks *looks, struct node *node, const struct bytes *wa
 	free(looks->list);
 	looks->list = list;
 	looks->count = count;
+	looks->next_ms = 0;
 }
 
 void looks_hurry(struct looks *looks, struct node *node, struct bytes domains)
@@ -68,6 +69,7 @@ void looks_hurry(struct looks *looks, struct node *node, struct bytes domains)
 	struct bytes name;
 	unsigned count = 0;
 
+	looks->next_ms = 0;
 	while (domains_next(&domains, &name)) {
 		char text[DOMAIN_LENGTH_MAX + 1] = "";
 		struct look *look;
@@ -122,12 +124,16 @@ void looks_step(struct looks *looks, struct node *node)
 	struct look **due = NULL;
 	unsigned count = 0;
 
-	if (job_find(looks, 0) == NULL)
+	if (job_find(looks, 0) == NULL || !node_is_time(node, looks->next_ms))
 		return;
+	looks->next_ms = NEVER_MS;
 	for (unsigned i = 0; i < looks->count; i++) {
 		struct look *look = looks->list[i];
 
-		if (look->asked == 0 && node_is_time(node, look->next_ms))
+		if (look->asked != 0)
+			continue;
+		looks->next_ms = earlier(looks->next_ms, look->next_ms);
+		if (node_is_time(node, look->next_ms))
 			*(struct look **)array_add(&due, &count, sizeof(struct look *)) = look;
 	}
 	if (count > 0)
@@ -234,6 +240,7 @@ bool looks_answered(struct looks *looks, struct node *node, uint64_t id, bool ok
 			finding.look.is_silent |= field_is(line.fields[1], "silent");
 		}
 		finish(looks, node, look, &finding);
+		looks->next_ms = earlier(looks->next_ms, look->next_ms);
 	}
 	return true;
 }

@@ -42,6 +42,7 @@ struct looks {
 	struct look **list; /* in order of domain */
 	unsigned count;
 	uint64_t jobs[JOBS_MAX]; /* that are under way; 0: a free place */
+	int64_t next_ms;         /* none is due before */
 	uint64_t generation; /* moves when a look says something else */
 };
 

@@ -29,6 +29,7 @@ void rows_fini(struct rows *rows)
 {
 	free(rows->list);
 	free(rows->serves);
+	free(rows->wishes);
 	*rows = (struct rows){.count = 0};
 }
 
@@ -132,7 +133,7 @@ enum takes rows_judge(const struct node *node, const struct look *look, const st
 struct wish {
 	struct bytes domain; /* as the card has it */
 	const struct member *member; /* the node itself: its own domains are only looked at */
-	const struct home_state *state; /* of its home; NULL: none yet */
+	unsigned look;               /* its place among the looks */
 };
 
 static int by_bytes(const void *a, const void *b)
@@ -154,8 +155,6 @@ struct plan {
 	struct looks *looks;
 	const struct queue *queue;
 	const struct homes *homes;
-	struct wish *wishes; /* in order of domain */
-	unsigned wish_count;
 	struct share *shares; /* how many rows */
 	unsigned share_count;
 	bool is_counted; /* when the first new one comes */
@@ -163,11 +162,9 @@ struct plan {
 	bool changed;
 };
 
-static void wish(struct plan *plan, struct bytes domain, const struct member *member, const struct home_state *state)
+static void wish(struct rows *rows, struct bytes domain, const struct member *member)
 {
-	struct wish *wish = array_add(&plan->wishes, &plan->wish_count, sizeof *wish);
-
-	*wish = (struct wish){domain, member, state};
+	*(struct wish *)array_add(&rows->wishes, &rows->wish_count, sizeof *rows->wishes) = (struct wish){domain, member, 0};
 }
 
 static void collect(struct plan *plan)
@@ -176,14 +173,14 @@ static void collect(struct plan *plan)
 	struct bytes served = plan->members->self->card.serves;
 	struct rows *rows = plan->rows;
 
+	rows->wish_count = 0;
 	for (unsigned i = 0; i < settings->domain_count; i++)
-		wish(plan, text_bytes(settings->domains[i].text), plan->members->self, NULL);
+		wish(rows, text_bytes(settings->domains[i].text), plan->members->self);
 	free(rows->serves);
 	rows->serves = allocate(plan->members->count + 1, KEY16_SIZE);
 	rows->serves_count = 0;
 	for (unsigned i = 0; i < plan->members->count; i++) {
 		const struct member *member = plan->members->list[i];
-		const struct home_state *state = homes_find(plan->homes, member->key);
 		struct bytes domains = member->card.domains, name;
 
 		/* Before this mail server has said whose mailboxes it has, only those are served who were before the start. */
@@ -192,27 +189,29 @@ static void collect(struct plan *plan)
 			continue;
 		memcpy(rows->serves[rows->serves_count++], member->key, KEY16_SIZE);
 		while (domains_next(&domains, &name))
-			wish(plan, name, member, state);
+			wish(rows, name, member);
 	}
-	sorted_sort(plan->wishes, plan->wish_count, sizeof *plan->wishes, by_bytes);
+	sorted_sort(rows->wishes, rows->wish_count, sizeof *rows->wishes, by_bytes);
 }
 
 /* Public DNS is looked at for what is wanted, for what is in the tables, and for this node's own domains. */
 static void settle_looks(const struct plan *plan)
 {
 	const struct rows *rows = plan->rows;
-	const struct wish *wishes = plan->wishes;
-	struct bytes *names = allocate(plan->wish_count + rows->count, sizeof *names);
+	struct wish *wishes = rows->wishes;
+	struct bytes *names = allocate(rows->wish_count + rows->count, sizeof *names);
 	unsigned count = 0;
 
-	for (unsigned wish = 0, row = 0; wish < plan->wish_count || row < rows->count;) {
+	for (unsigned wish = 0, row = 0; wish < rows->wish_count || row < rows->count;) {
 		struct bytes in_rows = row < rows->count ? text_bytes(rows->list[row].domain) : wishes[wish].domain;
-		int order = wish < plan->wish_count ? bytes_compare(wishes[wish].domain, in_rows) : 1;
+		int order = wish < rows->wish_count ? bytes_compare(wishes[wish].domain, in_rows) : 1;
 
 		names[count] = order <= 0 ? wishes[wish].domain : in_rows;
-		wish += order <= 0;
-		row += order >= 0;
 		count += count == 0 || !bytes_equal(names[count], names[count - 1]);
+		if (order <= 0)
+			wishes[wish++].look = count - 1;
+		if (order >= 0 && row < rows->count)
+			rows->list[row++].look = count - 1;
 	}
 	looks_settle(plan->looks, plan->node, names, count);
 	free(names);
@@ -243,10 +242,12 @@ static void renew(struct plan *plan, struct row *row, bool is_wanted)
 }
 
 /* Its mail follows its member's home: to a new place once that has answered, since a firewall may shut it. Returns ROW_OPEN while it is away. */
-static enum row_state follow(struct plan *plan, struct row *row, const struct member *member, const struct home_state *state)
+static enum row_state follow(struct plan *plan, struct row *row, const struct member *member)
 {
 	const struct home *home = member != NULL && member->card.home.key_count > 0 ? &member->card.home : &row->home;
+	const struct home_state *state = homes_of(plan->homes, row);
 
+	row->home_at = state != NULL ? (unsigned)(state - plan->homes->list) : 0;
 	if (!home_is(&row->home, home) && state != NULL && home_is(&state->answered, home)) {
 		row->home = *home;
 		row->next = ROW_RELAYED;
@@ -257,7 +258,7 @@ static enum row_state follow(struct plan *plan, struct row *row, const struct me
 }
 
 /* Mail for the row's domain goes to this member now. */
-static void give(struct plan *plan, struct row *row, const struct member *member, const struct home_state *state)
+static void give(struct plan *plan, struct row *row, const struct member *member)
 {
 	if (memcmp(row->member, member->key, KEY_SIZE) != 0) {
 		memcpy(row->member, member->key, KEY_SIZE);
@@ -267,7 +268,7 @@ static void give(struct plan *plan, struct row *row, const struct member *member
 	}
 	memcpy(row->by, member->by, KEY_SIZE);
 	row->moved_ms = row->closed_ms = 0;
-	row->next = follow(plan, row, member, state);
+	row->next = follow(plan, row, member);
 	renew(plan, row, true);
 }
 
@@ -309,7 +310,7 @@ static void let_go(struct plan *plan, struct row *row, const struct look *look)
 	bool is_own = settings_claims(plan->node->settings, row->domain);
 
 	if (heir != NULL && !is_waiting && !is_own) {
-		give(plan, row, heir, homes_find(plan->homes, heir->key));
+		give(plan, row, heir);
 		return;
 	}
 	if (!is_moved)
@@ -318,7 +319,7 @@ static void let_go(struct plan *plan, struct row *row, const struct look *look)
 		/* Its mailboxes are here now, so what waits is delivered here. Before they are, the mail server would send it back. */
 		row->next = is_own && server_has(plan->server, row->domain) ? ROW_GONE : ROW_KEPT;
 	} else {
-		enum row_state taken = follow(plan, row, members_find(plan->members, row->member), homes_find(plan->homes, row->member));
+		enum row_state taken = follow(plan, row, members_find(plan->members, row->member));
 
 		if (is_unknown || (is_served && look_names(look, row->member)))
 			renew(plan, row, false);
@@ -347,10 +348,9 @@ static bool has_room(struct plan *plan, const struct member *member)
 	return share->count++ < DOMAINS_MAX / (plan->node->settings->friend_count + 1);
 }
 
-static void plan_row(struct plan *plan, const struct look *look, struct row *row, const struct wish *wishes, unsigned count)
+static void plan_row(struct plan *plan, unsigned place, struct row *row, const struct wish *wishes, unsigned count)
 {
-	const uint8_t *accepted = settings_accepted(plan->node->settings, look->domain);
-	struct look said = {.word = LOOK_MEMBER, .at_ms = 1}; /* by the operator */
+	const struct look *look = plan->looks->list[place];
 	const struct wish *owner = NULL;
 
 	for (unsigned i = 0; i < count && owner == NULL; i++) {
@@ -360,6 +360,9 @@ static void plan_row(struct plan *plan, const struct look *look, struct row *row
 	if (owner == NULL && row == NULL)
 		return;
 	if (owner == NULL) {
+		const uint8_t *accepted = settings_accepted(plan->node->settings, look->domain);
+		struct look said = {.word = LOOK_MEMBER, .at_ms = 1}; /* by the operator */
+
 		memcpy(said.member, accepted != NULL ? accepted : look->member, KEY16_SIZE);
 		let_go(plan, row, accepted != NULL ? &said : look);
 		return;
@@ -367,10 +370,11 @@ static void plan_row(struct plan *plan, const struct look *look, struct row *row
 	if (row == NULL && !has_room(plan, owner->member))
 		return;
 	row = row != NULL ? row : add(plan->rows, look->domain);
+	row->look = place;
 	if (memcmp(row->member, owner->member->key, KEY_SIZE) != 0 && is_held(plan, row, owner->member->key))
 		row->next = ROW_KEPT;
 	else
-		give(plan, row, owner->member, owner->state);
+		give(plan, row, owner->member);
 }
 
 /* --- how much may wait ----------------------------------------------------------------------------------- */
@@ -409,21 +413,22 @@ static void bound_waiting(struct plan *plan)
 static void plan_all(struct plan *plan)
 {
 	struct rows *rows = plan->rows;
+	uint64_t wished = plan->members->generation + plan->members->cards + plan->node->settings_generation + plan->server->generation;
 	unsigned at = 0, wish = 0, count;
 
-	collect(plan);
-	settle_looks(plan);
+	/* An answer of DNS changes no wish, and to sort them takes longest. */
+	if (rows->wished != wished) {
+		collect(plan);
+		settle_looks(plan);
+	}
+	rows->wished = wished;
 	/* Rows and wishes are both in order; looks are for all of them. */
 	for (unsigned i = 0; i < plan->looks->count; i++, wish += count) {
-		const struct look *look = plan->looks->list[i];
-		struct bytes domain = text_bytes(look->domain);
-		int order = 1;
-
-		while (at < rows->count && (order = strcmp(rows->list[at].domain, look->domain)) < 0)
+		while (at < rows->count && rows->list[at].look < i)
 			at++;
-		for (count = 0; wish + count < plan->wish_count && bytes_equal(plan->wishes[wish + count].domain, domain);)
+		for (count = 0; wish + count < rows->wish_count && rows->wishes[wish + count].look == i;)
 			count++;
-		plan_row(plan, look, order == 0 ? &rows->list[at] : NULL, &plan->wishes[wish], count);
+		plan_row(plan, i, at < rows->count && rows->list[at].look == i ? &rows->list[at] : NULL, &rows->wishes[wish], count);
 	}
 	bound_waiting(plan);
 	for (unsigned i = 0; i < plan->rows->count; i++) {
@@ -436,7 +441,6 @@ static void plan_all(struct plan *plan)
 		plan->changed = true;
 		row->state = row->next;
 	}
-	free(plan->wishes);
 	free(plan->shares);
 }
 
@@ -516,6 +520,7 @@ static void adopt(struct rows *rows, const struct node *node, const struct line 
 	row->wanted_s = node->now.wall_ms / 1000;
 	row->until_s = row->wanted_s + LEASE_S;
 	rows->plan_ms = node->now.mono_ms;
+	rows->wished = 0;
 }
 
 bool rows_written(struct rows *rows, struct node *node, uint64_t id, bool ok, struct bytes data)
@@ -537,7 +542,9 @@ bool rows_written(struct rows *rows, struct node *node, uint64_t id, bool ok, st
 	rows->retry_wait_ms = 0;
 	rows->written = rows->sent + 1;
 	for (unsigned i = 0; i < rows->count && rows->sent == rows->generation; i++) {
-		if (rows->list[i].state != ROW_GONE && kept++ != i)
+		if (rows->list[i].state == ROW_GONE)
+			rows->wished = 0;
+		else if (kept++ != i)
 			rows->list[kept - 1] = rows->list[i];
 	}
 	rows->count = rows->sent == rows->generation ? kept : rows->count;

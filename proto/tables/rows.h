@@ -36,6 +36,8 @@ struct row {
 	uint8_t member[KEY_SIZE]; /* whose; zeroes: nobody knows yet, it was found in the tables */
 	uint8_t by[KEY_SIZE]; /* who has brought this member; zeroes: not known */
 	enum row_state state, next; /* as the tables are to say, and as the plan that is being made says */
+	unsigned look;        /* its place among the looks, */
+	unsigned home_at;     /* and that of its member among the homes, as it was last */
 	struct home home;     /* where its mail goes */
 	int64_t until_s;  /* wall: when the lease is over */
 	int64_t wanted_s; /* wall: when it was wanted last */
@@ -49,6 +51,9 @@ struct rows {
 	unsigned count;
 	uint8_t (*serves)[KEY16_SIZE]; /* members for whom mail is taken here, in order */
 	unsigned serves_count;
+	struct wish *wishes; /* domains of these members and of this node, in order. They point into cards and settings, */
+	unsigned wish_count;
+	uint64_t wished;     /* whose generations were these */
 	uint64_t seen;       /* generations of all that they follow from */
 	int64_t plan_ms;     /* when they are planned again */
 	uint64_t generation; /* moves when the tables are to say something else */

@@ -242,9 +242,12 @@ void home_put(struct writer *w, const struct home *home)
 {
 	writer_format(w, "%s %u ", home->host[0] != '\0' ? home->host : "-", home->port);
 	for (unsigned i = 0; i < home->key_count; i++) {
-		char hex[2 * HOME_KEY_SIZE + 1];
+		char hex[2 * HOME_KEY_SIZE];
 
-		sodium_bin2hex(hex, sizeof hex, home->keys[i], HOME_KEY_SIZE);
+		for (unsigned k = 0; k < HOME_KEY_SIZE; k++) { /* libsodium's way is for secrets, and slow */
+			hex[2 * k] = "0123456789abcdef"[home->keys[i][k] >> 4];
+			hex[2 * k + 1] = "0123456789abcdef"[home->keys[i][k] & 15];
+		}
 		writer_raw(w, ",", i > 0);
 		writer_raw(w, hex, 2 * HOME_KEY_SIZE);
 	}

@@ -35,6 +35,11 @@ static int by_key_size(const void *a, const void *b)
 	return memcmp(a, b, KEY_SIZE);
 }
 
+static int by_size(const void *a, const void *b)
+{
+	return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
+}
+
 static struct bytes card_of(unsigned number, uint64_t seq, unsigned domains)
 {
 	static uint8_t *document;
@@ -170,7 +175,7 @@ int main(void)
 	struct friend friends[FRIENDS + 1] = {{.name = "m0"}};
 	struct bytes card;
 	char name[80];
-	double start;
+	double start, costs[CHANGES]; /* the middle one counts */
 
 	if (sodium_init() < 0)
 		return 1;
@@ -191,23 +196,25 @@ int main(void)
 	}
 	begin(&relay, true, friends, FRIENDS + 1);
 	settle();
-	for (unsigned i = 0; i < 200; i++) { /* so many MX are looked at one after the other */
-		now.mono_ms += 15000;
-		now.wall_ms += 15000;
+	for (unsigned i = 0; i < 5; i++) { /* so many MX are looked at one after the other */
+		now.mono_ms += 600000;
+		now.wall_ms += 600000;
 		core_tick(relay.core, now);
 		settle();
 	}
 	printf("%u cards, %u rows\n", cards(relay.core), relay.core->rows.count);
 
-	start = seconds();
 	for (unsigned i = 0; i < CHANGES; i++) {
 		card = card_of(500, 2 + i, DOMAINS + 1 + i);
+		start = seconds();
 		core_restore(relay.core, "card ", card);
-		core_tick(relay.core, now);
+		core_judge(relay.core, now); /* as after all news */
 		settle();
+		costs[i] = seconds() - start;
 	}
+	qsort(costs, CHANGES, sizeof *costs, by_size);
 	is_missed |= relay.core->rows.count != MEMBERS * DOMAINS + CHANGES;
-	report("a member has one domain more, and it is in the tables: processor time of a relay", (seconds() - start) * 1000 / CHANGES, "ms", 20);
+	report("a member has one domain more, and it is in the tables: processor time of a relay", 1000 * costs[CHANGES / 2], "ms", 20);
 
 	memcpy(friends[FRIENDS].key, relay.key, KEY_SIZE);
 	newcomer.core = core_create(newcomer.secret, seed);
