@@ -701,7 +701,7 @@ def a_newcomer_has_begun_with_relaying(c):
 @shows("MX_OLD_SERVER")
 def the_server_was_stolen(c):
     """luz begins anew, as README says. ana has denied the old one, rosa hasn't yet."""
-    c.join("new", 31, "--relay no --publish no --name luz")
+    c.join("new", 32, "--relay no --publish no --name luz")
     c.friends["thief"], c.friends["luz"] = c.friends["luz"], c.friends.pop("new")
     c.mailboxes("luz", LUZ)
     c.type("ana", "meshctl deny luz")
