@@ -10,12 +10,14 @@ import glob
 import os
 import re
 import sys
+import time
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 from tests.lab.machine import HERE, SOURCE, Failed, wait_until  # noqa: E402
 from tests.lab.world import NET, POOL_PARENT  # noqa: E402
 
 SECONDS = 400  # until a fault is seen: what a publisher has met counts for five minutes
+CHECK_SECONDS = 12  # between two times `meshctl check`, which starts many programs
 TEXT = r'"(?:\\.|[^"\\])*"'
 
 # --- all cures ------------------------------------------------------------------------------------------------------
@@ -165,11 +167,17 @@ def ask_the_doctor(c, name, first):
 
 def read_status(c, name, wanted, known):
     """What is typed needs a moment, so the same words may still stand there."""
-    cures, done = [""], []
+    cures, done, checked = [""], [], 0
+
+    def look():
+        nonlocal checked
+        if time.monotonic() > checked + CHECK_SECONDS:
+            c.friends[name].type("meshctl check", check=False)
+            checked = time.monotonic()
+        return troubles(c, name, known, wanted)
 
     def is_there():
-        c.friends[name].type("meshctl check", check=False)
-        found = troubles(c, name, known, wanted)
+        found = look()
         for trouble in found:
             if is_cure(wanted[0], *trouble):
                 return trouble
@@ -180,16 +188,15 @@ def read_status(c, name, wanted, known):
         done.append(follow(c, name, text, cure))
 
     def is_well():
-        c.friends[name].type("meshctl check", check=False)
-        found = troubles(c, name, known, wanted)
+        found = look()
         text, cure = next((trouble for trouble in found if trouble[1]), ("", ""))
         if cure not in cures:
             do(text, cure)
         if found or troubles(c, "luz", known):
             raise Failed(f"after {done}: " + c.friends[name].type("meshctl status", check=False))
         return True
-    do(*wait_until(f"{name}'s status says {wanted[0]}", SECONDS, is_there, 5))
-    wait_until("all is well", 240, is_well, 4)
+    do(*wait_until(f"{name}'s status says {wanted[0]}", SECONDS, is_there, 2))
+    wait_until("all is well", 240, is_well, 2)
     return ", ".join(done)
 
 
