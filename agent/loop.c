@@ -317,7 +317,6 @@ int loop_run(const struct paths *paths)
 	notify_send(&agent.service, "READY=1\n");
 	uv_run(&agent.loop, UV_RUN_DEFAULT);
 	notify_send(&agent.service, "STOPPING=1\n");
-	notify_close(&agent.service);
 	finish(&agent);
 	sodium_free(secret);
 	return 0;

@@ -5,7 +5,6 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 static int address_of(const char *name, struct notify *notify)
 {
@@ -39,11 +38,4 @@ void notify_send(const struct notify *notify, const char *lines)
 	               (const struct sockaddr *)&notify->address, notify->length) < 0 &&
 	        errno == EINTR)
 		;
-}
-
-void notify_close(struct notify *notify)
-{
-	if (notify->fd >= 0)
-		close(notify->fd);
-	notify->fd = -1;
 }

@@ -37,13 +37,15 @@ static void characters_render(const uint8_t *payload, unsigned count, char *out)
 	out[count] = '\0';
 }
 
-void key_render(const uint8_t key[KEY_SIZE], char out[KEY_TEXT_BYTES])
+struct key_text key_text(const uint8_t key[KEY_SIZE])
 {
+	struct key_text out;
 	uint8_t payload[PAYLOAD_BYTES + 1] = {0}; /* a byte more for the last character's unused bits */
 
 	memcpy(payload, key, KEY_SIZE);
 	check_compute(key, payload + KEY_SIZE);
-	characters_render(payload, KEY_TEXT_LENGTH, out);
+	characters_render(payload, KEY_TEXT_LENGTH, out.text);
+	return out;
 }
 
 void key_short_render(const uint8_t key[KEY_SIZE], char out[KEY_SHORT_BYTES])
@@ -54,14 +56,6 @@ void key_short_render(const uint8_t key[KEY_SIZE], char out[KEY_SHORT_BYTES])
 void key_pool_render(const uint8_t key[KEY_SIZE], char out[KEY_POOL_BYTES])
 {
 	characters_render(key, KEY_POOL_LENGTH, out);
-}
-
-struct key_text key_text(const uint8_t key[KEY_SIZE])
-{
-	struct key_text out;
-
-	key_render(key, out.text);
-	return out;
 }
 
 struct key_text key_short_text(const uint8_t key[KEY_SIZE])

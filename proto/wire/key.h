@@ -23,16 +23,13 @@
 #define KEY_POOL_LENGTH 16 /* 80 bits: 8 characters can be forged in a day */
 #define KEY_POOL_BYTES (KEY_POOL_LENGTH + 1)
 
-/* NUL-terminated. */
-void key_render(const uint8_t key[KEY_SIZE], char out[KEY_TEXT_BYTES]);
-
 /* The first KEY_SHORT_LENGTH characters of KEY, for display and host labels. NUL-terminated. */
 void key_short_render(const uint8_t key[KEY_SIZE], char out[KEY_SHORT_BYTES]);
 
 /* The first KEY_POOL_LENGTH characters, for names that lead mail. NUL-terminated. */
 void key_pool_render(const uint8_t key[KEY_SIZE], char out[KEY_POOL_BYTES]);
 
-/* The same, to be used at once: key_text(key).text. */
+/* KEY, and its first characters, to be used at once: key_text(key).text. */
 struct key_text {
 	char text[KEY_TEXT_BYTES];
 };
