@@ -23,7 +23,7 @@ enum remark_name {
 static const struct {
 	struct sentence text, cure;
 } rows[REMARKS] = {
-        [DOES_NOTHING_YET] = {{"This server has no task yet. It can have one of these, or both.", "Este servidor todavía no tiene tarea. Puede tener una de estas, o las dos."},
+        [DOES_NOTHING_YET] = {{"This server has no task yet. It can have one of these, or both.", "Este servidor todavía no tiene función. Puede tener una de estas, o las dos."},
                 {"meshctl claim DOMAIN         if there are mailboxes here\n"
                  "meshctl setup relay | sh     if the Internet reaches port 25 here: it takes mail for friends",
                         "meshctl claim DOMINIO        si aquí hay buzones\n"
@@ -41,12 +41,12 @@ static const struct {
                                          "La dirección pública de este servidor cambió. Era {at}, y ahora es {words}. Hasta que tu DNS lo diga, otros pueden rechazar lo que envías."},
                 {"1. In your DNS, write {words} wherever {at} stands, such as in A and SPF records.\n"
                  "2. Ask your provider for the same reverse name (PTR) as before.\n"
-                 "3. Is your VPN tinc? Then send your friends this line. All your friends and you type: sed -i 's/\\b{at}\\b/{words}/' {domain}\n"
-                 "4. When all have done this, you alone type: sed -i 's/\\b{at}\\b/{words}/' {port}",
+                 "3. If you use tinc, all your friends and you type: sed -i 's/\\b{at}\\b/{words}/' {domain}\n"
+                 "4. Tell meshd the new address. Only you type: sed -i 's/\\b{at}\\b/{words}/' {port}",
                         "1. En tu DNS, escribe {words} donde dice {at}, por ejemplo en registros A y SPF.\n"
                         "2. Pídele a tu proveedor el mismo nombre inverso (PTR) que antes.\n"
-                        "3. ¿Tu VPN es tinc? Entonces mándales a tus amigos lo que sigue. Todos ellos y tú escriben: sed -i 's/\\b{at}\\b/{words}/' {domain}\n"
-                        "4. Cuando todos lo hayan hecho, escribes solo tú: sed -i 's/\\b{at}\\b/{words}/' {port}"}},
+                        "3. Si usas tinc, todos tus amigos y tú escriben: sed -i 's/\\b{at}\\b/{words}/' {domain}\n"
+                        "4. Dile a meshd la dirección nueva. Solo tú escribes: sed -i 's/\\b{at}\\b/{words}/' {port}"}},
         [SERVER_IS_SILENT] = {{"Your mail server doesn't answer{why} Meanwhile friends' mail goes by others.",
                                       "Tu servidor de correo no responde{why} Mientras tanto, el correo de tus amigos va por otros."},
                 {"meshctl doctor", "meshctl doctor"}},
@@ -82,17 +82,17 @@ static const struct {
         [OWN_NAME_SERVER_IS_SILENT] = {{"Your name server doesn't answer{why}", "Tu servidor de nombres no responde{why}"},
                 {"meshctl doctor", "meshctl doctor"}},
         [NAME_SERVER_IS_SILENT] = {{"The name server {domain} doesn't answer{why}", "El servidor de nombres {domain} no responde{why}"},
-                {"ask {at} to type: meshctl doctor\nIs that server gone for good? Then ask whoever manages {ask} to delete there: {pool}. NS {domain}.",
-                        "pídele a {at} que escriba: meshctl doctor\n¿Ese servidor ya no existe? Entonces pídele a quien administra {ask} que borre ahí: {pool}. NS {domain}."}},
-        [NAME_SERVER_HAS_LEFT] = {{"The name server {domain} doesn't answer. {at} has left.", "El servidor de nombres {domain} no responde. {at} se fue."},
-                {"ask whoever manages {ask} to delete there: {pool}. NS {domain}.",
-                        "pídele a quien administra {ask} que borre ahí: {pool}. NS {domain}."}},
+                {"ask {at} to type: meshctl doctor\nIs that server gone for good? Then ask the friend who has the domain {ask} to delete this DNS record: {pool}. NS {domain}.",
+                        "pídele a {at} que escriba: meshctl doctor\n¿Ese servidor ya no existe? Entonces pídele al amigo que tiene el dominio {ask} que borre este registro DNS: {pool}. NS {domain}."}},
+        [NAME_SERVER_HAS_LEFT] = {{"The name server {domain} doesn't answer any more. It was run by {at}.", "El servidor de nombres {domain} ya no responde. Era de {at}."},
+                {"ask the friend who has the domain {ask} to delete this DNS record: {pool}. NS {domain}.",
+                        "pídele al amigo que tiene el dominio {ask} que borre este registro DNS: {pool}. NS {domain}."}},
         [NAME_SERVER_IS_OLD] = {{"The name server {domain} has an old copy of {pool}. This began {since}.",
                                         "El servidor de nombres {domain} tiene una copia vieja de {pool}. Empezó {since}."},
                 {"ask who runs {domain} to let it copy the zone from the name server of {at} again",
                         "pídele a quien tiene {domain} que vuelva a copiar la zona del servidor de nombres de {at}"}},
-        [FRIEND_HAS_LEFT] = {{"{at} has left, and takes no more mail for you. You don't have to change your MX.",
-                                     "{at} se fue, y ya no recibe correo para ti. No hace falta cambiar tu MX."},
+        [FRIEND_HAS_LEFT] = {{"{at} has left the community, and takes no more mail for you. You don't have to change your MX.",
+                                     "{at} dejó la comunidad, y ya no recibe correo para ti. No hace falta cambiar tu MX."},
                 {"meshctl deny {at}    to take {at} off your list of friends", "meshctl deny {at}    para sacar a {at} de tu lista de amigos"}},
         [RELAY_REFUSES] = {{"{at} takes none of your mail. Senders lose a try there. Its server said: \"{words}\"",
                                    "{at} no recibe tu correo. Los remitentes pierden un intento ahí. Su servidor dijo: \"{words}\""},
@@ -228,8 +228,8 @@ static void look_here(const struct agent *agent, struct list *list)
 		add(list, ZONE_FAILS, &(struct values){.words = core->zone.words});
 	if (agent->new_address.length > 0 && !(settings->relay && is_reached))
 		add(list, ADDRESS_HAS_CHANGED, &(struct values){.at = address_text(&settings->public4).text, .words = address_text(&agent->new_address).text, .domain = tinc, .port = conf});
-	else if (core->own.offers_ms != 0 && !settings->drain && hears_publisher(core) && !is_reached)
-		add(list, core->node.now.mono_ms > core->own.offers_ms + MET_VALID_MS ? STRANGERS_DONT_REACH : NOT_REACHED_YET, &(struct values){.at = address_text(&settings->public4).text});
+	else if (core->own.offers_ms != 0 && core->server.is_up && !settings->drain && hears_publisher(core) && !is_reached)
+		add(list, core->node.now.mono_ms > later(core->own.offers_ms, core->server.since_ms) + MET_VALID_MS ? STRANGERS_DONT_REACH : NOT_REACHED_YET, &(struct values){.at = address_text(&settings->public4).text});
 }
 
 /* The zone above names this machine's name server. */

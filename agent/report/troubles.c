@@ -2,7 +2,7 @@
  *
  * What can be wrong on the way from strangers to the mailbox, in words, and what to do about it. One row each.
  * {domain}, {mx} (this node's name in DNS), {at} (the friend whose server it is about), {words} (what was said there),
- * {pool} and {port} are filled in. {ask} is "ask rosa to type: ", or nothing if it is this server itself.
+ * {pool}, {port} and {count} are filled in. {ask} is "ask rosa to type: ", or nothing if it is this server itself.
  */
 #include "agent/report/report.h"
 #include "agent/report/sentence.h"
@@ -17,8 +17,8 @@
 	}
 #define CHANGE_RECORD                                                                                        \
 	{                                                                                                    \
-		"in the DNS of {domain} change this MX to:\n{domain}. MX 50 {mx}.\nThen type: meshctl check",  \
-		        "en el DNS de {domain} cambia ese MX a:\n{domain}. MX 50 {mx}.\nDespués escribe: meshctl check" \
+		"in the DNS of {domain} change this MX to:\n{domain}. MX {count} {mx}.\nThen type: meshctl check",  \
+		        "en el DNS de {domain} cambia ese MX a:\n{domain}. MX {count} {mx}.\nDespués escribe: meshctl check" \
 	}
 
 static const struct trouble_row {
@@ -65,7 +65,7 @@ static const struct trouble_row {
                 {"meshctl doctor", "meshctl doctor"}},
         [RELAYS_KEY_UNKNOWN] = {{"{at} DOESN'T KNOW YOUR KEY YET", "{at} TODAVÍA NO CONOCE TU CLAVE"},
                 {"Friends exchange keys: {at} needs yours, too.", "Los amigos intercambian claves: {at} también necesita la tuya."},
-                {"give {at} the line that meshctl key prints. There type: meshctl friend 'LINE'", "dale a {at} la línea que muestra meshctl key. Allí se escribe: meshctl friend 'LÍNEA'"}},
+                {"give {at} the line that meshctl key prints. Ask {at} to type: meshctl friend 'LINE'", "dale a {at} la línea que muestra meshctl key. Pídele que escriba: meshctl friend 'LÍNEA'"}},
         [RELAYS_NONE_OFFERS] = {{"NO FRIEND RELAYS YET", "NINGÚN AMIGO HACE DE RELAY TODAVÍA"},
                 {"Your friends are connected, but none of them takes mail for others.", "Tus amigos están conectados, pero ninguno recibe correo para otros."},
                 {"ask a friend with a public address to type: meshctl setup relay | sh", "pídele a un amigo con dirección pública que escriba: meshctl setup relay | sh"}},
@@ -74,13 +74,15 @@ static const struct trouble_row {
                         "El servidor de correo de {at} tiene buzones o una entrada vieja para uno de tus dominios."},
                 {"{ask}meshctl why {domain}", "{ask}meshctl why {domain}"}},
         [DNS_SILENT] = {{"THE NAME SERVERS OF {domain} DON'T ANSWER", "LOS SERVIDORES DE NOMBRES DE {domain} NO RESPONDEN"},
-                {"Nobody can write to {domain} now{why}", "Ahora nadie puede escribir a {domain}{why}"},
-                {"ask the person who runs the name servers of {domain}", "pregúntale a quien tiene los servidores de nombres de {domain}"}},
-        [DNS_NOT_AGREED] = {{"THE NAME SERVERS OF {domain} DON'T SAY THE SAME", "LOS SERVIDORES DE NOMBRES DE {domain} NO DICEN LO MISMO"},
+                {"The DNS of {domain} is down{why} No mail comes to you. Senders try again for some days.",
+                        "El DNS de {domain} está caído{why} No te llega correo. Los remitentes lo intentan de nuevo por unos días."},
+                {"report this to the provider where you edit the DNS of {domain}. Are the name servers your own? Then start them.\nThen type: meshctl check",
+                        "avisa al proveedor donde editas el DNS de {domain}. ¿Los servidores de nombres son tuyos? Entonces arráncalos.\nDespués escribe: meshctl check"}},
+        [DNS_NOT_AGREED] = {{"NO TWO NAME SERVERS OF {domain} SAY THE SAME", "NO HAY DOS SERVIDORES DE NOMBRES DE {domain} QUE DIGAN LO MISMO"},
                 {"Your friends believe an MX when two name servers say the same. Now this isn't so{why}",
                         "Tus amigos creen un MX cuando dos servidores de nombres dicen lo mismo. Ahora no es así{why}"},
-                {"after a change wait some minutes. If it stays so, ask the person who runs the name servers of {domain}",
-                        "después de un cambio espera unos minutos. Si sigue así, pregúntale a quien tiene los servidores de nombres de {domain}"}},
+                {"after a change wait some minutes. If it stays so, report this to the provider where you edit the DNS of {domain}",
+                        "después de un cambio espera unos minutos. Si sigue así, avisa al proveedor donde editas el DNS de {domain}"}},
         [DNS_NO_POOL] = {{"THE NAME OF YOUR COMMUNITY'S ZONE IS MISSING", "FALTA EL NOMBRE DE LA ZONA DE TU COMUNIDAD"},
                 {"meshd.conf doesn't name the zone with the names of all members. Your friends know it.",
                         "meshd.conf no dice cuál es la zona con los nombres de todos los miembros. Tus amigos lo saben."},
@@ -134,8 +136,8 @@ static const struct trouble_row {
                         "El MX es {words}. Nadie en tu comunidad tiene ese nombre. Lo que se manda ahí espera, y después de unos días se devuelve."},
                 CHANGE_RECORD},
         [MX_OLD_SERVER] = {{"YOUR MAIL STILL GOES TO YOUR OLD SERVER", "TU CORREO TODAVÍA VA A TU SERVIDOR ANTERIOR"},
-                {"The MX of {domain} is {words}. That is the key of your old server, or of another one with the same name. Whoever has that server gets your mail.",
-                        "El MX de {domain} es {words}. Es la clave de tu servidor anterior, o de otro con el mismo nombre. Quien tiene ese servidor recibe tu correo."},
+                {"The MX of {domain} is {words}. That name belongs to another server, probably your old one. Whoever has that server gets your mail.",
+                        "El MX de {domain} es {words}. Ese nombre es de otro servidor, probablemente tu anterior. Quien tiene ese servidor recibe tu correo."},
                 CHANGE_RECORD},
         [MX_OTHER_MEMBER] = {{"YOUR MX NAMES {at}, NOT YOU", "TU MX NOMBRA A {at}, NO A TI"},
                 {"The MX of {domain} is {words}. That is the name of another server. Mail that goes there doesn't reach you.",
@@ -189,9 +191,9 @@ void trouble_tell(const struct agent *agent, const struct chain *chain, enum lin
 	const struct member *at = members_find(&core->members, broken->at);
 	struct member_word word = {""};
 	struct mx_text mx = own_mx(agent);
-	char port[64], ask[128] = "";
+	char port[64], ask[128] = "", preference[8];
 	enum trouble trouble = broken->trouble;
-	struct values values = {.domain = chain->domain, .mx = mx.text, .ask = ask, .words = broken->words, .port = port,
+	struct values values = {.domain = chain->domain, .mx = mx.text, .ask = ask, .words = broken->words, .port = port, .count = preference,
 	        .pool = core->node.settings->pool_count > 0 ? core->node.settings->pools[0].text : ""};
 
 	if (at != NULL)
@@ -200,6 +202,7 @@ void trouble_tell(const struct agent *agent, const struct chain *chain, enum lin
 	if (at != core->members.self)
 		snprintf(ask, sizeof ask, SAY("ask %s to type: ", "pídele a %s que escriba: "), values.at);
 	snprintf(port, sizeof port, "%u", core->members.self->card.home.port);
+	snprintf(preference, sizeof preference, "%.*s", (int)strspn(broken->words, "0123456789"), broken->words); /* of an MX: it stays */
 	if (trouble == SERVER_IS_COPIED)
 		snprintf(port, sizeof port, "%s", agent->paths.net);
 	if ((trouble == RELAYS_NOT_CONNECTED || trouble == SERVER_DOWN) && !agent->has_vpn) { /* the mail server is asked at that address */

@@ -200,13 +200,13 @@ case $address:$friend in
 		cure="exchange keys with a second friend who has a public address. Type: meshctl friend"
 		spanish="intercambia claves con un segundo amigo que tenga dirección pública. Escribe: meshctl friend"
 	else
-		cure="choose a second friend who has a public address. Give him your file $tinc/hosts/$own, and put his into the same directory. Then type, with the name of his file: echo 'ConnectTo = NAME' >>$tinc/tinc.conf; systemctl restart tinc@$net"
-		spanish="elige un segundo amigo que tenga dirección pública. Dale tu archivo $tinc/hosts/$own, y pon el suyo en el mismo directorio. Después escribe, con el nombre de su archivo: echo 'ConnectTo = NOMBRE' >>$tinc/tinc.conf; systemctl restart tinc@$net"
+		cure="choose a second friend who has a public address. Give him your file $tinc/hosts/$own, and put his into the same directory. Then type, with his name in tinc for NAME: echo 'ConnectTo = NAME' >>$tinc/tinc.conf; systemctl restart tinc@$net"
+		spanish="elige un segundo amigo que tenga dirección pública. Dale tu archivo $tinc/hosts/$own, y pon el suyo en el mismo directorio. Después escribe, con su nombre de tinc en lugar de NOMBRE: echo 'ConnectTo = NOMBRE' >>$tinc/tinc.conf; systemctl restart tinc@$net"
 	fi
 	known=$(sed -n "s/ .* $(echo "$friend" | tr _ :) .*//p" "$etc/friends") # vpn.sh calls him by his address
 	friend=${known:-$friend}
-	advise "Your VPN finds your friends only with the help of $friend. If that server is away when yours starts, nobody finds you." \
-		"Tu VPN encuentra a tus amigos solamente con la ayuda de $friend. Si ese servidor falta cuando arranca el tuyo, nadie te encuentra." "$cure" "$spanish"
+	advise "Your VPN works, but it finds your friends only with the help of $friend. If that server is down when yours starts, nobody finds you." \
+		"Tu VPN funciona, pero encuentra a tus amigos solamente con la ayuda de $friend. Si ese servidor está caído cuando arranca el tuyo, nadie te encuentra." "$cure" "$spanish"
 	;;
 "$public4":* | *[!0-9.]*:*) ;;
 *)

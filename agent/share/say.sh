@@ -52,7 +52,7 @@ tab=$(printf '\t')
 todo() {
 	case $missing$check in
 	nono) say "This changes:" "Esto cambia:" ;;
-	noyes) say "This is missing:" "Falta esto:" ;;
+	noyes) say "This is missing, and setup can write it for you:" "Falta esto, y setup puede escribirlo por ti:" ;;
 	esac
 	missing=yes
 	say "$1" "$2"

@@ -23,7 +23,7 @@ static void tell_list(struct peer *peer, struct node *node, const struct members
 			peer_tell(peer, node, &(struct message){.type = MESSAGE_HAVE, .entries = entries, .count = count});
 			count = 0;
 		}
-		if (member != NULL && member->counts && member->card.key != NULL && (is_all || member->nth > peer->told))
+		if (member != NULL && member->card.key != NULL && (is_all ? member->counts : member->nth > peer->told))
 			entries[count++] = (struct have_entry){.key = member->key, .seq = member->card.seq};
 	}
 	peer->told = members->cards;

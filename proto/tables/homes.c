@@ -8,7 +8,7 @@
 #include "proto/wire/lines.h"
 #include "proto/wire/sorted.h"
 
-enum { GOOD_MS = 60000, BAD_MS = 3000, BAD_LAST_MS = 30000, AWAY_MS = 15000, FLUSH_MAX = 1024 * 1024, ASKED_MAX = 4, MISSED_MS = 300000 };
+enum { GOOD_MS = 60000, BAD_MS = 3000, BAD_LAST_MS = 30000, AWAY_MS = 15000, FLUSH_MAX = 1024 * 1024, ASKED_MAX = 4, MISSED_MS = 300000, REST_MS = 20000 };
 
 void homes_fini(struct homes *homes)
 {
@@ -242,8 +242,12 @@ bool homes_answered(struct homes *homes, struct node *node, struct queue *queue,
 			home->since_ms = node->now.mono_ms;
 			queue_hurry(queue, node); /* what waits by now */
 		}
-		if (word == HOME_GOOD && (before != HOME_GOOD || home->was_lost)) {
+		home->was_lost |= before != HOME_GOOD;
+		if (word == HOME_GOOD && home->was_lost && node->now.mono_ms < home->rest_ms) {
+			home->next_ms = home->rest_ms;
+		} else if (word == HOME_GOOD && home->was_lost) {
 			home->was_lost = false;
+			home->rest_ms = node->now.mono_ms + REST_MS;
 			home->back_ms = later(node->now.mono_ms, 1);
 			queue->ask_ms = 0;
 		}

@@ -33,6 +33,7 @@ struct home_state {
 	bool is_away;    /* silent for a while */
 	bool was_lost;   /* it may have been away since it was asked last */
 	int64_t back_ms; /* since when it is back; 0: its mail was tried since */
+	int64_t rest_ms; /* until then it isn't tried once more: its member can say LOOK as often as he likes */
 	int64_t missed_ms; /* when letters waited that hadn't reached it, though it is well */
 };
 

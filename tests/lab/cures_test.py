@@ -470,7 +470,7 @@ def without_ana(c, line):
 @shows("choose a second friend")
 def the_vpn_depends_on_one_friend(c):
     c.type("luz", f"sed -i /^Address/d {TINC}/hosts/luz")
-    when_told("^choose a second friend.* file: (.*)", lambda line: (exchange_host_files(c), without_ana(c, line.replace("NAME", "rosa"))))
+    when_told("^choose a second friend.* for NAME: (.*)", lambda line: (exchange_host_files(c), without_ana(c, line.replace("NAME", "rosa"))))
     return "luz"
 
 
@@ -529,7 +529,7 @@ def silence(c, zone):
 
 @shows("DNS_SILENT")
 def the_name_servers_of_the_domain_are_dead(c):
-    when_told("^ask the person who runs the name servers", silence(c, LUZ))
+    when_told("^report this to the provider", silence(c, LUZ))
     return "luz"
 
 
@@ -546,7 +546,7 @@ def a_name_server_of_the_domain_has_missed_the_new_mx(c):
     c.machine.type("systemctl restart unbound")
     c.type("luz", "meshctl check")
     c.registrar(LUZ, f"@ MX 10 {c.mx('luz')}.\n{second}")
-    when_told("ask the person who runs the name servers", copy)
+    when_told("report this to the provider", copy)
     return "luz"
 
 
@@ -605,7 +605,7 @@ def a_name_server_keeps_its_copy_for_ever(c):
 def a_publisher_has_left_and_is_still_named(c):
     c.type("luz", "meshctl check")
     c.type("rosa", f"meshctl leave; sleep 3; systemctl stop nsd meshd@{NET}")
-    when_told(r"^ask whoever manages \S+ to delete there: (.*)", lambda line: c.registrar(POOL_PARENT, c.zones[POOL_PARENT].replace(line, "")))
+    when_told(r"^ask the friend who has the domain \S+ to delete this DNS record: (.*)", lambda line: c.registrar(POOL_PARENT, c.zones[POOL_PARENT].replace(line, "")))
     return "luz"
 
 

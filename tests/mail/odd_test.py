@@ -188,7 +188,7 @@ def a_server_that_writes_from_another_address():
     sh("postconf", "-P", "smtp/unix/smtp_bind_address=" + OUTSIDE)
     place.settle()
     begins(setup("relay", "--check", check=False, let_out="200"), f"Your mail server writes to others from {OUTSIDE}, not from {PUBLIC}.")
-    begins(setup("relay", "--check", check=False, let_out="200", public4=OUTSIDE), "This is missing:\nsmtp_address_preference = ipv4")
+    begins(setup("relay", "--check", check=False, let_out="200", public4=OUTSIDE), "This is missing, and setup can write it for you:\nsmtp_address_preference = ipv4")
     sh("postconf", "-PX", "smtp/unix/smtp_bind_address")
     interfaces = sh("postconf", "-h", "inet_interfaces").stdout.strip()
     sh("postconf", "-e", "inet_interfaces = " + OUTSIDE, "inet_protocols = ipv4")

@@ -640,15 +640,14 @@ static void a_home_is_asked_about_a_domain_that_it_still_has(void **state)
 	homes_fini(&homes);
 }
 
-/* Strangers' tests know this relay by its name in the pool. */
 /* How often the mail server was told to try luz's mail again. */
-static unsigned flushes(const char *words)
+static unsigned flushes_after(int64_t ms, const char *words)
 {
 	unsigned count = 0;
 	struct effect effect;
 
 	strcpy(queue.list->words, words);
-	queue.listed_ms = node.now.mono_ms += 60000;
+	queue.listed_ms = node.now.mono_ms += ms;
 	for (unsigned i = 0; i < 2; i++) {
 		homes_step(&homes, &node, &members, &rows, &queue);
 		while (node_effect_next(&node, &effect)) {
@@ -661,17 +660,33 @@ static unsigned flushes(const char *words)
 	return count;
 }
 
+/* Each time Postfix would try up to a thousand letters. */
+static void who_says_look_without_end_has_his_mail_tried_now_and_then(void **state)
+{
+	unsigned count = 0;
+
+	(void)state;
+	pass(0);
+	wait_here(1);
+	for (unsigned second = 0; second < 60; second += 2) {
+		homes_lost(&homes, &node, luz.key);
+		count += flushes_after(2000, "451 4.3.0 try later");
+	}
+	assert_in_range(count, 2, 3);
+	homes_fini(&homes);
+}
+
 static void letters_that_came_while_the_way_was_shut_are_tried_again(void **state)
 {
 	(void)state;
 	pass(0);
 	wait_here(1);
-	flushes("451 4.3.0 try later");
-	flushes("451 4.3.0 try later");
-	assert_int_equal(flushes("451 4.3.0 try later"), 0);
-	assert_int_equal(flushes("connect to 10.66.0.12[10.66.0.12]:25: Connection timed out"), 1);
+	flushes_after(60000, "451 4.3.0 try later");
+	flushes_after(60000, "451 4.3.0 try later");
+	assert_int_equal(flushes_after(60000, "451 4.3.0 try later"), 0);
+	assert_int_equal(flushes_after(60000, "connect to 10.66.0.12[10.66.0.12]:25: Connection timed out"), 1);
 	/* Not without end: something else may be wrong there. */
-	assert_int_equal(flushes("connect to 10.66.0.12[10.66.0.12]:25: Connection timed out"), 0);
+	assert_int_equal(flushes_after(60000, "connect to 10.66.0.12[10.66.0.12]:25: Connection timed out"), 0);
 	homes_fini(&homes);
 }
 
@@ -717,4 +732,5 @@ UNIT_MAIN(ROWS_TEST(the_mx_is_the_word_of_ownership), ROWS_TEST(who_stands_befor
         ROWS_TEST(a_new_port_is_used_once_it_has_answered), ROWS_TEST(a_clock_that_was_ahead_makes_no_endless_lease),
         ROWS_TEST(whom_it_has_served_is_served_until_its_mail_server_answers),
         ROWS_TEST(a_home_is_asked_about_a_domain_that_it_still_has), ROWS_TEST(its_own_name_follows_its_settings),
-        ROWS_TEST(letters_that_came_while_the_way_was_shut_are_tried_again))
+        ROWS_TEST(letters_that_came_while_the_way_was_shut_are_tried_again),
+        ROWS_TEST(who_says_look_without_end_has_his_mail_tried_now_and_then))
