@@ -22,6 +22,7 @@ from tests.lab.world import NET, OUTSIDE, POOL, POOL_PARENT, REGISTRAR, RESOLVER
 LUZ, SHOP, EVA = "luz.example", "tienda.example", "eva.example"
 TINC = f"/etc/tinc/{NET}"
 ALWAYS = "has one name server only"  # true here all the time, and said to everybody
+NEW_DOMAIN, NEW_ADDRESS = r"^add (\S+) to your mail server's own domains", r"^1. In your DNS, write (\S+) wherever (\S+) stands"
 # No test may set the clock, which is the host's. So these two stand in.
 TIMEDATECTL = "#!/bin/sh\n[ $1 = set-ntp ] && echo +0 >/etc/clock && rm $0 || printf 'yes\\nno\\n'\n"
 APT = '#!/bin/sh\n[ "$*" = "install systemd-timesyncd" ] && rm /usr/local/bin/timedatectl $0\n'
@@ -58,6 +59,12 @@ def shut(friend, *rules, table="inet filter"):
 
 def configure(c, name, setting, value):
     c.type(name, f"sed -i '/^{setting} /d' /etc/meshd/{NET}/meshd.conf; echo {setting} {value} >>/etc/meshd/{NET}/meshd.conf")
+
+
+def change_address(c, new, old):
+    for zone, lines in list(c.zones.items()):
+        if old in lines:
+            c.registrar(zone, lines.replace(old, new))
 
 
 def add_domain(c, domain):
@@ -156,6 +163,8 @@ def the_name_server_has_a_zone_made_by_hand(c):
 def the_machine_is_new(c):
     """luz's server has burnt down. She had a copy of her mailboxes, and that of `meshctl copy`."""
     c.replace("luz", c.copy("luz"), lambda: c.mailboxes("luz", LUZ))
+    when_told(NEW_DOMAIN, lambda domain: add_domain(c, domain))
+    when_told(NEW_ADDRESS, lambda new, old: change_address(c, new, old))
     return "luz"
 
 
@@ -220,7 +229,7 @@ def eva_has_only_typed_init(c):
 def the_mail_server_does_not_know_a_domain(c):
     c.registrar(SHOP, "@ MX 10 mail\nmail A 203.0.113.21\n")
     c.friends["luz"].type(f"meshctl claim {SHOP}")
-    when_told(r"^add (\S+) to your mail server's own domains", lambda domain: add_domain(c, domain))
+    when_told(NEW_DOMAIN, lambda domain: add_domain(c, domain))
     return "luz"
 
 
@@ -234,8 +243,7 @@ def the_vpn_is_down(c):
 def the_provider_gives_another_address(c):
     c.friends["luz"].type("ip address add 203.0.113.31/24 dev wan; ip address del 203.0.113.21/24 dev wan; "
                           "ip address add 203.0.113.31/24 dev wan", check=False)
-    when_told(r"^1. In your DNS, write (\S+) wherever (\S+) stands", lambda new, old: [
-        c.registrar(zone, lines.replace(old, new)) for zone, lines in list(c.zones.items()) if old in lines])
+    when_told(NEW_ADDRESS, lambda new, old: change_address(c, new, old))
     return "luz"
 
 
