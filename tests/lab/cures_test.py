@@ -277,10 +277,10 @@ def a_filter_has_stopped(c):
 def a_filter_holds_letters(c):
     """Milters can do so, and then no letter comes back. ana's friends hear of it."""
     ana = c.friends["ana"]
-    ana.type("postconf -e 'smtpd_sender_restrictions = check_sender_access static:HOLD'; systemctl reload postfix")
+    ana.type("postconf -e 'smtpd_sender_restrictions = check_sender_access static:HOLD'; systemctl restart postfix")
     c.outside.type(f"smtp-source -f {STRANGER} -t marta@{LUZ} {ana.public}:25")
     wait_until("ana's server holds the letter", SECONDS, lambda: '"hold"' in ana.type("postqueue -j"), 1)
-    ana.type("postconf -X smtpd_sender_restrictions; systemctl reload postfix")
+    ana.type("postconf -X smtpd_sender_restrictions; systemctl restart postfix")
     return "luz"
 
 
@@ -673,7 +673,7 @@ def write_to_ana(c):
 
 @shows("LETTERS_ARE_REFUSED")
 def a_filter_refuses_letters(c):
-    c.type("luz", "postconf -P 2525/inet/smtpd_end_of_data_restrictions=reject; systemctl reload postfix")
+    c.type("luz", "postconf -P 2525/inet/smtpd_end_of_data_restrictions=reject; systemctl restart postfix")  # reload takes a moment
     write_to_ana(c)
     when_told("^let your mail server take them", lambda: c.type("luz", "postconf -PX 2525/inet/smtpd_end_of_data_restrictions; systemctl restart postfix"))
     return "luz"

@@ -204,6 +204,7 @@ def a_serial_of_the_future_is_passed():
     for name, friend in each():
         wait_until(f"{SERVERS[name]} has a copy of the future", MINUTE, lambda friend=friend: serial(friend) == future)
         friend.type("kill $(cat /run/future.pid); while ss -lnt | grep -q ':42 '; do sleep 0.1; done")
+    wait_until("nsd has written its copy", MINUTE, lambda: c.friends["ana"].type(f"grep {future} /var/lib/nsd/{POOL}.zone"))
     late = [c.friends[name] for name in ("ana", "paz")]
     for friend in late:
         friend.type(f"systemctl stop {SERVERS[friend.name]}")
