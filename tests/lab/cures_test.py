@@ -20,6 +20,7 @@ from tests.lab.reader import heal, shows, when_told  # noqa: E402
 from tests.lab.world import NET, OUTSIDE, POOL, POOL_PARENT, REGISTRAR, RESOLVER, STRANGER  # noqa: E402
 
 LUZ, SHOP, EVA = "luz.example", "tienda.example", "eva.example"
+LEAVE_SECONDS = 10  # `leave` says to wait ten minutes. Friends have heard of it after two seconds
 TINC = f"/etc/tinc/{NET}"
 ALWAYS = "has one name server only"  # true here all the time, and said to everybody
 NEW_DOMAIN, NEW_ADDRESS = r"^add (\S+) to your mail server's own domains", r"^1. In your DNS, write (\S+) wherever (\S+) stands"
@@ -350,6 +351,7 @@ def a_friend_has_left(c):
     """rosa does what `leave` says. ana relays again."""
     c.relay("ana")
     c.type("rosa", "meshctl leave")
+    time.sleep(LEAVE_SECONDS)
     c.type("rosa", f"meshctl undo && systemctl disable --now meshd@{NET}")
     return "luz"
 
@@ -612,7 +614,7 @@ def a_name_server_keeps_its_copy_for_ever(c):
 @shows("NAME_SERVER_HAS_LEFT", "FRIEND_HAS_LEFT")
 def a_publisher_has_left_and_is_still_named(c):
     c.type("luz", "meshctl check")
-    c.type("rosa", f"meshctl leave; sleep 3; systemctl stop nsd meshd@{NET}")
+    c.type("rosa", f"meshctl leave; sleep {LEAVE_SECONDS}; systemctl stop nsd meshd@{NET}")
     when_told(r"^ask the friend who has the domain \S+ to delete this DNS record: (.*)", lambda line: c.registrar(POOL_PARENT, c.zones[POOL_PARENT].replace(line, "")))
     return "luz"
 

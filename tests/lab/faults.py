@@ -21,14 +21,17 @@ HOME_OF = {story.LUZ: "luz", story.EVA: "eva", story.SHOP: "eva"}
 NOBODY = "juan"  # has no mailbox anywhere
 AT_ONCE = 3
 SECONDS_TO_HEAL = 700  # a mail server tries again after five to ten minutes
+killed = []  # services
 
 # --- faults: each strikes a machine, and returns the line that ends it ------------------------------------------------
 
 
 def kill(c, name, *units):
-    """All processes of a service, as systemd does it."""
+    """All processes of a service, as systemd does it. Postfix' master has a session of its own."""
     for unit in units:
-        c.friends[name].type(f"pkill -9 --session $(cat /run/{unit}.pid)")
+        master = ",$(tr -d ' ' </var/spool/postfix/pid/master.pid)" if unit == "postfix" else ""
+        c.friends[name].type(f"pkill -9 --session $(cat /run/{unit}.pid){master}")
+        killed.append(unit)
 
 
 def program_dies(c, dice, name):
@@ -112,7 +115,7 @@ def fate_strikes(c, seed, seconds):
 
 def has_arrived(c):
     """Each letter is in one mailbox of its home, or it came back since nobody has this name there. It can be there twice if the
-    sender didn't hear that it was taken. Then his log says so."""
+    sender didn't hear that it was taken. Then his log says so, or he was killed just then."""
     found, returned, wrong, twice = c.letters.found(), "".join(c.letters.returned()), [], 0
     for number, recipient in c.letters.sent.items():
         user, _, domain = recipient.partition("@")
@@ -123,7 +126,7 @@ def has_arrived(c):
         twice += len(places) > 1
     unsure = sum(int(server.type("grep -c 'may be sent more than once' /var/log/mail.log", check=False))
                  for server in (c.outside, *c.friends.values()))
-    if wrong or twice > unsure:
+    if wrong or twice > unsure + killed.count("postfix"):
         raise Failed("; ".join(wrong) or f"{twice} letters came twice, {unsure} of them for a reason")
     return True
 
