@@ -23,7 +23,7 @@ enum remark_name {
 static const struct {
 	struct sentence text, cure;
 } rows[REMARKS] = {
-        [DOES_NOTHING_YET] = {{"This server has no task yet. It can have one of these, or both.", "Este servidor todavía no tiene función. Puede tener una de estas, o las dos."},
+        [DOES_NOTHING_YET] = {{"This server has no task yet. It can have one of these, or both.", "Todavía no elegiste qué hace este servidor. Puede hacer una de estas cosas, o las dos."},
                 {"meshctl claim DOMAIN         if there are mailboxes here\n"
                  "meshctl setup relay | sh     if the Internet reaches port 25 here: it takes mail for friends",
                         "meshctl claim DOMINIO        si aquí hay buzones\n"

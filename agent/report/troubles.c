@@ -137,7 +137,7 @@ static const struct trouble_row {
                 CHANGE_RECORD},
         [MX_OLD_SERVER] = {{"YOUR MAIL STILL GOES TO YOUR OLD SERVER", "TU CORREO TODAVÍA VA A TU SERVIDOR ANTERIOR"},
                 {"The MX of {domain} is {words}. That name belongs to another server, probably your old one. Whoever has that server gets your mail.",
-                        "El MX de {domain} es {words}. Ese nombre es de otro servidor, probablemente tu anterior. Quien tiene ese servidor recibe tu correo."},
+                        "El MX de {domain} es {words}. Ese nombre es de otro servidor, probablemente el que tenías antes. Quien tiene ese servidor recibe tu correo."},
                 CHANGE_RECORD},
         [MX_OTHER_MEMBER] = {{"YOUR MX NAMES {at}, NOT YOU", "TU MX NOMBRA A {at}, NO A TI"},
                 {"The MX of {domain} is {words}. That is the name of another server. Mail that goes there doesn't reach you.",

@@ -200,8 +200,8 @@ case $address:$friend in
 		cure="exchange keys with a second friend who has a public address. Type: meshctl friend"
 		spanish="intercambia claves con un segundo amigo que tenga dirección pública. Escribe: meshctl friend"
 	else
-		cure="choose a second friend who has a public address. Give him your file $tinc/hosts/$own, and put his into the same directory. Then type, with his name in tinc for NAME: echo 'ConnectTo = NAME' >>$tinc/tinc.conf; systemctl restart tinc@$net"
-		spanish="elige un segundo amigo que tenga dirección pública. Dale tu archivo $tinc/hosts/$own, y pon el suyo en el mismo directorio. Después escribe, con su nombre de tinc en lugar de NOMBRE: echo 'ConnectTo = NOMBRE' >>$tinc/tinc.conf; systemctl restart tinc@$net"
+		cure="choose a second friend who has a public address. Give him your file $tinc/hosts/$own, and put his file into the same directory. NAME is the name of that file. Type: echo 'ConnectTo = NAME' >>$tinc/tinc.conf; systemctl restart tinc@$net"
+		spanish="elige un segundo amigo que tenga dirección pública. Dale tu archivo $tinc/hosts/$own, y pon su archivo en el mismo directorio. NOMBRE es el nombre de ese archivo. Escribe: echo 'ConnectTo = NOMBRE' >>$tinc/tinc.conf; systemctl restart tinc@$net"
 	fi
 	known=$(sed -n "s/ .* $(echo "$friend" | tr _ :) .*//p" "$etc/friends") # vpn.sh calls him by his address
 	friend=${known:-$friend}

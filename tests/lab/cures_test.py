@@ -480,7 +480,7 @@ def without_ana(c, line):
 @shows("choose a second friend")
 def the_vpn_depends_on_one_friend(c):
     c.type("luz", f"sed -i /^Address/d {TINC}/hosts/luz")
-    when_told("^choose a second friend.* for NAME: (.*)", lambda line: (exchange_host_files(c), without_ana(c, line.replace("NAME", "rosa"))))
+    when_told("^choose a second friend.* Type: (.*)", lambda line: (exchange_host_files(c), without_ana(c, line.replace("NAME", "rosa"))))
     return "luz"
 
 
