@@ -285,6 +285,7 @@ static void change_address(struct world *world, struct node *node)
 static void change_tls_key(struct world *world, struct node *node)
 {
 	node->tls_key[0] = (uint8_t)dice(world, 255);
+	node->decided_ms = world->now_ms;
 }
 
 /* A typing error at the registrar: nobody has that name. */

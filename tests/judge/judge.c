@@ -100,6 +100,18 @@ static bool is_wanted(const struct world *world, const struct node *publisher, c
 	return is_reached;
 }
 
+/* Nobody else could tell this publisher that strangers don't reach his own server. */
+static bool is_alone(const struct world *world, const struct node *publisher)
+{
+	for (unsigned i = 0; i < world->members; i++) {
+		const struct node *other = &world->nodes[i];
+
+		if (other != publisher && other->publishes && other->manner == HONEST && is_well(world, other))
+			return false;
+	}
+	return true;
+}
+
 /* Everybody has heard by now that its owner has done all. */
 static bool is_known(const struct world *world, const struct domain *domain)
 {
@@ -172,6 +184,8 @@ static void watch_name(
 		const struct node *node = node_public(world, &at[i]);
 		uint8_t last = at[i].bytes[3];
 
+		if (address_compare(&at[i], &publisher->says_public) == 0 && node == NULL && is_alone(world, publisher))
+			continue;
 		now[last] = is_useless(world, &at[i], domain) ? (*before)[last] + 1 : 0;
 		if (now[last] > USELESS_MAX || (now[last] > 0 && node != NULL && has(world, node, OFF) && node->since_ms[OFF] < world->now_ms - DEAD_MS))
 			fail(world, "%s stays under %s at %s, though it can't relay", address_text(&at[i]).text, host,
@@ -229,12 +243,16 @@ static bool stands(const struct world *world, const struct domain *domain, const
 	return is_there;
 }
 
-/* Some minutes after a newcomer's last step, in whatever order they came, mail arrives by all friends who relay. */
+/* Some minutes after a newcomer's last step, in whatever order they came, mail arrives by all friends who relay. Of more than eight
+ * some aren't chosen. Who has just changed something more has to wait for that. */
 static void watch_newcomer(struct world *world, const struct domain *domain)
 {
 	const struct node *node = domain->home;
+	unsigned offers = node->relays;
 
-	for (unsigned i = 0; i < world->members && is_known(world, domain); i++) {
+	for (unsigned i = 0; i < world->members; i++)
+		offers += node->friends[i] && world->nodes[i].relays;
+	for (unsigned i = 0; i < world->members && is_known(world, domain) && offers <= CARD_CHOSEN_MAX && node->decided_ms < world->now_ms - MINUTE; i++) {
 		struct node *friend = &world->nodes[i];
 
 		if (!can_relay(world, friend, node))
