@@ -79,6 +79,9 @@ static void disk_restored(struct world *world, struct node *node)
 {
 	strike(world, node, NO_AGENT, 5 * SECOND);
 	store_copy(&node->store, &node->backup);
+	/* It may not know any more whose they are. Then they wait for the mail server's next try. */
+	for (unsigned i = 0; i < world->letters->open_count; i++)
+		world->letters->open[i]->was_kept |= world->letters->open[i]->at == node;
 }
 
 static void back_up(struct world *world, struct node *node)

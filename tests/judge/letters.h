@@ -47,7 +47,7 @@ struct letter {
 	struct node *at;  /* the member whose server has it; NULL: still its sender's */
 	int64_t taken_ms; /* by that server */
 	int64_t wait_ms;  /* until its next try */
-	bool was_kept;    /* there, since DNS named another member */
+	bool was_kept;    /* there, since DNS named another member, or it isn't known whose it is */
 	uint64_t turn;
 	unsigned tries;
 	uint32_t seen; /* by these nodes, a bit each */
