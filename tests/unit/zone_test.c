@@ -81,8 +81,8 @@ static void who_cant_relay_leaves(void **state)
 {
 	(void)state;
 	expect(&(struct beacon){.mail_up = true}, "111");
-	expect(&(struct beacon){.mail_up = true, .unreached = bytes_of(luz.key, KEY16_SIZE)}, "101");
 	expect(NULL, "101");
+	expect(&(struct beacon){.mail_up = true, .unreached = bytes_of(luz.key, KEY16_SIZE)}, "101");
 	expect(&(struct beacon){.mail_up = false}, "101");
 	expect(&(struct beacon){.mail_up = true, .draining = true}, "101");
 	is_cas_met = false;
