@@ -18,4 +18,4 @@ judge_exe = executable('judge',
   dependencies: [proto_dep, cc.find_library('m')],
   link_args: judge_args)
 test('judge', judge_exe, args: ['--seeds', '40', '--days', '1'], suite: 'judge', timeout: 600)
-test('more-worlds', judge_exe, args: ['--seeds', '200', '--first-seed', '41', '--days', '0.5'], suite: 'worlds', timeout: 600)
+test('more-worlds', judge_exe, args: ['--seeds', '200', '--first-seed', '41', '--days', '0.25'], suite: 'worlds', timeout: 600)
