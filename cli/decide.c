@@ -35,16 +35,16 @@ static void read_pasted(char *text, size_t size)
 
 static bool read_line(struct cli *cli, struct keyline *line)
 {
-	char pasted[4 * KEYLINE_BYTES_MAX] = "", text[KEYLINE_BYTES_MAX] = "";
-	struct keyline_fault fault = {.field = ""};
+	char pasted[4 * KEYLINE_BYTES_MAX] = "";
+	struct keyline_fault fault;
 	size_t used = 0;
 
 	for (unsigned i = 0; i < cli->count && used < sizeof pasted; i++)
 		used += (size_t)snprintf(pasted + used, sizeof pasted - used, "%s ", cli->words[i]);
 	if (cli->count == 0)
 		read_pasted(pasted, sizeof pasted);
-	keyline_mend(pasted, text);
-	if (keyline_parse(text, strlen(text), line, &fault) == RESULT_OK)
+	fault = keyline_parse(pasted, line);
+	if (fault.what == NULL)
 		return true;
 	fail(LINE_IS_CUT, "%s: %s", fault.field, fault.what);
 	return false;

@@ -203,7 +203,7 @@ void core_settings(struct core *core, struct moment now, const struct settings *
 	settings_destroy(core->node.settings);
 	core->node.settings = copy;
 	core->node.settings_generation++;
-	core->members.is_stale = true;
+	core->members.walk_ms = 0;
 	core->rows.generation++; /* they have this node's own name */
 	core->server.ask_ms = core->servers.ask_ms = 0;
 	settle(core);
@@ -303,7 +303,7 @@ void core_check(struct core *core, struct moment now)
 			peer_tell(core->peers.list[i], node, &(struct message){.type = MESSAGE_LOOK});
 	}
 	for (unsigned i = 0; i < core->looks.count; i++)
-		core->looks.list[i]->next_ms = 0;
+		core->looks.list[i].next_ms = 0;
 	settle(core);
 }
 

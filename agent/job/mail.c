@@ -19,9 +19,8 @@
 enum { SMTP_PORT = 25, LET_OUT_PORT = 2587, RANDOM_BYTES = 6 };
 
 /* The name with which this machine says hello: its host in the pool, which leads back to it. */
-static void own_name(const struct decisions *decisions, const struct paths *paths, char *out, size_t size)
+static void own_name(const struct decisions *decisions, char *out, size_t size)
 {
-	(void)paths;
 	if (gethostname(out, size) != 0 || strchr(out, '.') == NULL)
 		snprintf(out, size, "%s.invalid", decisions->settings.name);
 }
@@ -87,7 +86,7 @@ int job_stranger(const struct job_input *input)
 	        !field_text(&line, 2, key, sizeof key) || address_parse(address, strlen(address), &to) != RESULT_OK)
 		return 1;
 	field_text(&line, 3, greets, sizeof greets);
-	own_name(&input->decisions, &input->paths, name, sizeof name);
+	own_name(&input->decisions, name, sizeof name);
 	if (!smtp_open(&smtp, &anywhere, &to, SMTP_PORT)) {
 		printf("silent %s\n", smtp.text);
 		return 0;
@@ -156,7 +155,7 @@ int job_home(const struct job_input *input)
 		puts("silent its host has no address");
 		return 0;
 	}
-	own_name(&input->decisions, &input->paths, name, sizeof name);
+	own_name(&input->decisions, name, sizeof name);
 	/* In the VPN it knows us by our address there. */
 	if (!smtp_open(&smtp, address_is_global(&to) ? &anywhere : &input->decisions.settings.vpn.address, &to, home.port)) {
 		printf("silent %s\n", smtp.text);
@@ -209,11 +208,12 @@ static bool is_roots(uint16_t port)
 		FILE *list = fopen(lists[i], "re");
 
 		while (list != NULL && fgets(line, sizeof line, list) != NULL) {
-			if (sscanf(line, " %*u: %*[0-9A-F]:%x %*[0-9A-F]:%*x %x %*x:%*x %*x:%*x %*x %u", &local, &state, &user) == 3 &&
-			        local == port && state == TCP_LISTEN) {
-				found++;
-				roots += user == 0;
-			}
+			if (sscanf(line, " %*u: %*[0-9A-F]:%x %*[0-9A-F]:%*x %x %*x:%*x %*x:%*x %*x %u", &local, &state, &user) != 3)
+				continue;
+			if (state != TCP_LISTEN)
+				break; /* those that listen come first, and a busy server has thousands of others */
+			found += local == port;
+			roots += local == port && user == 0;
 		}
 		if (list != NULL)
 			fclose(list);
@@ -242,7 +242,7 @@ int job_own(const struct job_input *input)
 	if (!is_up)
 		return 0;
 	printf("greets %s\n", smtp.greets);
-	own_name(&input->decisions, &input->paths, name, sizeof name);
+	own_name(&input->decisions, name, sizeof name);
 	if (door == 0 || !is_roots(door) || !put_key(vpn, door, name, key)) {
 		door = SMTP_PORT;
 		put_key(vpn, door, name, key);
@@ -286,7 +286,7 @@ int job_alarm(const struct job_input *input)
 		return 1;
 	snprintf(to, sizeof to, "%.*s", (int)(subject++ - input->text), input->text);
 	at = strchr(to, '@');
-	own_name(&input->decisions, &input->paths, name, sizeof name);
+	own_name(&input->decisions, name, sizeof name);
 	sodium_bin2base64(encoded, sizeof encoded, (const unsigned char *)subject,
 	        strcspn(subject, "\n") < 500 ? strcspn(subject, "\n") : 500, sodium_base64_VARIANT_ORIGINAL);
 	if (at == NULL || asprintf(&mail, "From: meshd <meshd@%s>\r\nTo: %s\r\nSubject: =?utf-8?B?%s?=\r\nAuto-Submitted: auto-generated\r\n"

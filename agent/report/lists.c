@@ -125,7 +125,7 @@ bool report_domains(struct agent *agent, const struct request *request, FILE *ou
 
 		if (request->is_json)
 			fprintf(out, "%s{\"domain\":\"%s\",\"member\":\"%s\",\"state\":\"%s\",\"home\":\"%s\",\"port\":%u}", i > 0 ? "," : "",
-			        row->domain, key_text(row->member).text, words[row->state], row->home.host, row->home.port);
+			        row->domain, key_text(row->member).text, words[row->state], row->way->home.host, row->way->home.port);
 		else
 			fprintf(out, "%-32s %-16s %s\n", row->domain, whose.text, words[row->state]);
 	}

@@ -95,7 +95,6 @@ void members_init(struct members *members, const uint8_t key[KEY_SIZE])
 	members->self = reach(members, key);
 	members->self->steps = 0;
 	members->self->counts = true;
-	members->is_stale = true;
 }
 
 void members_fini(struct members *members)
@@ -135,14 +134,18 @@ static bool is_friend_of(const struct member *member, const uint8_t key[KEY_SIZE
  * have what he may bring counted as his. In the last round the others are looked for: their cards may say it. */
 static void bring(struct walk *walk, const struct member *from, const uint8_t key[KEY_SIZE])
 {
-	struct member *member = members_find(walk->members, key), *friend = members_find(walk->members, from->by);
-	/* Who is denied by others, too, is named by nobody. For a while he still brings whom he had brought. */
-	bool is_mutual = member != NULL && (is_friend_of(member, from->key) ||
-	                                           (member->card.key != NULL && settings_denied(walk->node->settings, from->key) != NULL));
+	const struct settings *settings = walk->node->settings;
+	struct member *member = members_find(walk->members, key), *friend;
+	bool is_mutual;
 
-	if (is_mutual == walk->is_search || (walk->is_search && from->is_leaving) || (member != NULL && member->steps != STRANGER) ||
-	        settings_denied(walk->node->settings, key) != NULL || walk->count == MEMBERS_MAX ||
-	        (friend != NULL && friend->brought >= walk->each))
+	if ((member != NULL && member->steps != STRANGER) || settings_denied(settings, key) != NULL)
+		return;
+	/* Who is denied by others, too, is named by nobody. For a while he still brings whom he had brought. */
+	is_mutual = member != NULL && member->card.key != NULL && (is_friend_of(member, from->key) || settings_denied(settings, from->key) != NULL);
+	if (walk->is_search ? is_mutual || from->is_leaving : !is_mutual)
+		return;
+	friend = members_find(walk->members, from->by);
+	if (walk->count == MEMBERS_MAX || (friend != NULL && friend->brought >= walk->each))
 		return;
 	member = reach(walk->members, key);
 	member->steps = from->steps + 1;
@@ -150,10 +153,8 @@ static void bring(struct walk *walk, const struct member *from, const uint8_t ke
 	member->is_leaving = walk->is_leaving;
 	walk->found[walk->count++] = member;
 	memcpy(member->by, from->by, KEY_SIZE);
-	if (friend != NULL) {
+	if (friend != NULL)
 		member->turn = ++friend->brought;
-		friend->brought_bytes += member->card_held.length;
-	}
 }
 
 /* One ring after the other; in a ring each brings one in turn, so that nobody's many friends shut out the others'. */
@@ -249,32 +250,30 @@ static void find_public(const struct members *members, const struct settings *se
 	}
 }
 
-/* What a friend and all whom he has brought claim together is bounded. His own domains come first, then those of his friends. */
+/* What a friend and all whom he has brought claim together is counted, and bounded. His own domains come first, then those of his friends. */
 static void bound_domains(const struct members *members, const struct settings *settings)
 {
 	enum { RINGS = 3 };
 
+	for (unsigned i = 0; i < members->count; i++)
+		members->list[i]->brought_bytes = members->list[i]->brought_domains = 0;
 	for (unsigned i = 0; i < RINGS * members->count; i++) {
-		struct member *member = members->list[i % members->count], *friend = members_find(members, member->by);
+		struct member *member = members->list[i % members->count], *friend;
 		struct bytes left = member->domains, name;
 
-		if (friend == NULL || (member->steps < RINGS ? member->steps : RINGS) != 1 + i / members->count)
+		if ((member->steps < RINGS ? member->steps : RINGS) != 1 + i / members->count || (friend = members_find(members, member->by)) == NULL)
 			continue;
 		while (friend->brought_domains < DOMAINS_MAX / (settings->friend_count + 1) && domains_next(&left, &name))
 			friend->brought_domains++;
+		friend->brought_bytes += member != friend ? member->card_held.length : 0;
 		member->card.domains.length = member->domains.length - left.length;
 	}
 }
 
-void members_step(struct members *members, struct node *node)
+static void find_members(struct members *members, struct node *node)
 {
 	struct walk walk = {.members = members, .node = node};
 
-	if (!members->is_stale && !node_is_time(node, members->settle_ms))
-		return;
-	members->is_stale = false;
-	members->settle_ms = node->now.mono_ms + CHECK_MS;
-	members->generation++;
 	for (unsigned i = 0; i < members->count; i++) {
 		struct member *member = members->list[i];
 
@@ -283,8 +282,6 @@ void members_step(struct members *members, struct node *node)
 		member->steps = STRANGER;
 		member->counts = member->is_leaving = false;
 		member->turn = member->brought = 0;
-		member->brought_bytes = 0;
-		member->brought_domains = 0;
 	}
 	walk.found = allocate(MEMBERS_MAX, sizeof *walk.found);
 	walk.each = MEMBERS_MAX / (node->settings->friend_count + 1);
@@ -297,6 +294,18 @@ void members_step(struct members *members, struct node *node)
 	walk_on(&walk, 0);
 	free(walk.found);
 	forget_strangers(members, node);
+}
+
+void members_step(struct members *members, struct node *node)
+{
+	if (node_is_time(node, members->walk_ms)) {
+		members->walk_ms = node->now.mono_ms + CHECK_MS;
+		find_members(members, node);
+	} else if (!members->is_stale) {
+		return;
+	}
+	members->is_stale = false;
+	members->generation++;
 	bound_domains(members, node->settings);
 	find_public(members, node->settings);
 }
@@ -379,6 +388,8 @@ enum result members_take_card(
 	}
 	if (has_lost_home) /* he builds a new server, perhaps. Until then mail waits for the one of before, which stays on the disk, too */
 		card.home = member->card.home;
+	if (member->card.key == NULL || !bytes_equal(card.friends, member->card.friends))
+		members->walk_ms = 0;
 	held_set(&member->card_held, document, &version);
 	card_open(bytes_of(member->card_held.data, member->card_held.length), true, &member->card);
 	member->card.home = card.home;

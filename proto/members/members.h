@@ -74,8 +74,8 @@ struct members {
 	struct member *self;
 	uint64_t generation; /* moves with each card, and when others are members */
 	uint64_t cards;      /* how many were taken */
-	bool is_stale;       /* who counts has to be worked out again */
-	int64_t settle_ms;   /* the same, at that time */
+	bool is_stale;       /* a card has come since the last step */
+	int64_t walk_ms;     /* when it is worked out again who counts; 0: at once, since friends have changed */
 };
 
 void members_init(struct members *members, const uint8_t key[KEY_SIZE]);

@@ -3,7 +3,15 @@
 
 #include "proto/wire/array.h"
 
-enum { ASKED_MAX = 32, AGAIN_MS = 5000, AGAIN_LAST_MS = 300000, SOME = 6 /* a few of them may be hostile */, SMALL = 4096, LIST_AGAIN_MS = 600000 };
+enum {
+	ASKED_MAX = 32,
+	AGAIN_MS = 5000,
+	AGAIN_LAST_MS = 300000,
+	LIST_AGAIN_MS = 600000,
+	SMALL = 4096,
+	SOME = 6,  /* neighbours get a beacon that says nothing new: a few of them may be hostile */
+	MANY = 16, /* get a small card: all that most members have. With six, every fifth card missed one member in a hundred */
+};
 
 /* --- telling --------------------------------------------------------------------------------------------- */
 
@@ -65,7 +73,7 @@ void gossip_spread_card(struct node *node, const struct peers *peers, const stru
 {
 	struct bytes card = bytes_of(member->card_held.data, member->card_held.length);
 
-	spread(node, peers, but, card.length <= SMALL ? SOME : 0, (struct message){.type = MESSAGE_CARD, .key = member->key, .document = card});
+	spread(node, peers, but, card.length <= SMALL ? MANY : 0, (struct message){.type = MESSAGE_CARD, .key = member->key, .document = card});
 }
 
 /* One that says nothing new only shows that its member is alive. */

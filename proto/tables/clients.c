@@ -86,8 +86,7 @@ static struct recipients *set_list(struct clients *clients, const char *domain, 
 	list->missed = 0;
 	if (memcmp(list->member, member, KEY_SIZE) == 0 && bytes_equal(bytes_of(list->text, list->length), text))
 		return NULL;
-	free(list->text);
-	list->text = array_copy(text.data, text.length, 1);
+	text_set(&list->text, text);
 	list->length = text.length;
 	memcpy(list->member, member, KEY_SIZE);
 	return list;
@@ -435,9 +434,8 @@ bool clients_answered(struct clients *clients, struct node *node, uint64_t id, b
 	data.length = ok ? data.length : 0;
 	if (clients->own != NULL && bytes_equal(bytes_of(clients->own, clients->own_length), data))
 		return true;
-	free(clients->own);
 	clients->own_generation++;
-	clients->own = array_copy(data.data, data.length, 1);
+	text_set(&clients->own, data);
 	clients->own_length = data.length;
 	return true;
 }

@@ -62,25 +62,24 @@ static void settle(struct homes *homes, const struct node *node, const struct me
 	if (homes->seen == members->generation + rows->generation && homes->list != NULL)
 		return;
 	homes->seen = members->generation + rows->generation;
-	for (unsigned i = 0; i < homes->count; i++)
+	for (unsigned i = 0; i < homes->count; i++) {
 		homes->list[i].domain[0] = '\0';
+		homes->list[i].is_claimed = false;
+	}
 	for (unsigned i = 0; i < rows->count; i++) {
 		const struct row *row = &rows->list[i];
 		const struct member *member;
 		const struct home *place;
-		struct home_state *home;
+		struct home_state *home = homes_of(homes, row);
 
-		if (row->state == ROW_KEPT || row->state == ROW_GONE || row->home.key_count == 0)
+		if ((home != NULL && home->is_claimed) || row->state >= ROW_KEPT || row->way->home.key_count == 0)
 			continue;
-		home = homes_of(homes, row);
 		home = home != NULL ? home : sorted_reach(&homes->list, &homes->count, sizeof *home, row->member);
-		if (home->domain[0] != '\0' && home->is_claimed)
-			continue;
 		member = members_find(members, row->member);
 		home->is_claimed = member != NULL && domains_have(member->card.domains, row->domain);
 		if (home->domain[0] != '\0' && !home->is_claimed)
 			continue;
-		place = member != NULL && member->card.home.key_count > 0 ? &member->card.home : &row->home;
+		place = member != NULL && member->card.home.key_count > 0 ? &member->card.home : &row->way->home;
 		if (home->home.port == 0)
 			home->since_ms = node->now.mono_ms;
 		if (!home_is(&home->home, place)) {
@@ -89,11 +88,11 @@ static void settle(struct homes *homes, const struct node *node, const struct me
 		}
 		home->home = *place;
 		memcpy(home->by, row->by, KEY_SIZE);
-		memcpy(home->domain, row->domain, sizeof home->domain);
+		snprintf(home->domain, sizeof home->domain, "%s", row->domain);
 	}
 	for (unsigned i = 0; i < homes->count; i++) {
-		if (homes->list[i].domain[0] != '\0')
-			homes->list[kept++] = homes->list[i];
+		if (homes->list[i].domain[0] != '\0' && kept++ != i)
+			homes->list[kept - 1] = homes->list[i];
 	}
 	homes->count = kept;
 }

@@ -19,11 +19,11 @@ enum home_word {
 
 struct home_state {
 	uint8_t member[KEY_SIZE];
+	bool is_claimed;      /* its card has the domain below */
 	uint8_t by[KEY_SIZE]; /* who has brought this member, also when he has left */
 	struct home home; /* where it is asked */
 	struct home answered; /* where it has answered last */
 	char domain[DOMAIN_LENGTH_MAX + 1];
-	bool is_claimed; /* its card has this domain */
 	enum home_word word;
 	int64_t since_ms;
 	char words[WORDS_SIZE]; /* what it said, if it isn't good */

@@ -17,47 +17,48 @@ enum {
 	EACH_MS = 120, /* between those that come at once: so long a look takes if nobody answers. Who comes later finds a place */
 };
 
+static void look_fini(struct look *look)
+{
+	free(look->domain);
+	free(look->first);
+	free(look->words);
+	free(look->fault);
+}
+
 void looks_fini(struct looks *looks)
 {
 	for (unsigned i = 0; i < looks->count; i++)
-		free(looks->list[i]);
+		look_fini(&looks->list[i]);
 	free(looks->list);
 	*looks = (struct looks){.count = 0};
 }
 
-static int by_name_of(const void *a, const void *b)
-{
-	return strcmp((*(const struct look *const *)a)->domain, b);
-}
-
 struct look *looks_find(const struct looks *looks, const char *domain)
 {
-	struct look **at = sorted_find(looks->list, looks->count, sizeof *looks->list, domain, by_name_of);
-
-	return at != NULL ? *at : NULL;
+	return sorted_find(looks->list, looks->count, sizeof *looks->list, domain, by_name_at);
 }
 
 void looks_settle(struct looks *looks, struct node *node, const struct bytes *wanted, unsigned count)
 {
-	struct look **list = allocate(count, sizeof *list);
+	struct look *list = allocate(count, sizeof *list);
 	unsigned old = 0, fresh = 0;
 
 	for (unsigned i = 0; i < count; i++) {
 		int order = -1;
 
-		while (old < looks->count && (order = bytes_compare(text_bytes(looks->list[old]->domain), wanted[i])) < 0)
-			free(looks->list[old++]);
+		while (old < looks->count && (order = bytes_compare(text_bytes(looks->list[old].domain), wanted[i])) < 0)
+			look_fini(&looks->list[old++]);
 		if (order == 0) {
 			list[i] = looks->list[old++];
 			continue;
 		}
-		list[i] = allocate(1, sizeof *list[i]);
-		memcpy(list[i]->domain, wanted[i].data, wanted[i].length);
-		list[i]->next_ms = node->now.mono_ms - AHEAD_MS + (settings_claims(node->settings, list[i]->domain) ? 0 : EACH_MS * fresh++);
-		list[i]->often_ms = node->now.mono_ms + OFTEN_FOR_MS;
+		list[i] = (struct look){.first = allocate(1, 1), .words = allocate(1, 1), .fault = allocate(1, 1)};
+		text_set(&list[i].domain, wanted[i]);
+		list[i].next_ms = node->now.mono_ms - AHEAD_MS + (settings_claims(node->settings, list[i].domain) ? 0 : EACH_MS * fresh++);
+		list[i].often_ms = node->now.mono_ms + OFTEN_FOR_MS;
 	}
 	while (old < looks->count)
-		free(looks->list[old++]);
+		look_fini(&looks->list[old++]);
 	free(looks->list);
 	looks->list = list;
 	looks->count = count;
@@ -114,8 +115,7 @@ static int by_time(const void *a, const void *b)
 {
 	const struct look *one = *(struct look *const *)a, *other = *(struct look *const *)b;
 
-	return one->next_ms != other->next_ms ? (one->next_ms > other->next_ms) - (one->next_ms < other->next_ms)
-	                                      : strcmp(one->domain, other->domain);
+	return one->next_ms != other->next_ms ? (one->next_ms > other->next_ms) - (one->next_ms < other->next_ms) : (one > other) - (one < other);
 }
 
 /* Who waits longest comes first: so a member with many silent name servers holds up nobody. */
@@ -128,7 +128,7 @@ void looks_step(struct looks *looks, struct node *node)
 		return;
 	looks->next_ms = NEVER_MS;
 	for (unsigned i = 0; i < looks->count; i++) {
-		struct look *look = looks->list[i];
+		struct look *look = &looks->list[i];
 
 		if (look->asked != 0)
 			continue;
@@ -148,7 +148,8 @@ void looks_step(struct looks *looks, struct node *node)
 /* --- answers --------------------------------------------------------------------------------------------- */
 
 struct finding {
-	struct look look;
+	struct look look;    /* its texts are here: */
+	char first[WORDS_SIZE], words[WORDS_SIZE], fault[WORDS_SIZE];
 	uint64_t preference; /* of the member that is named first */
 	uint64_t lowest;     /* of all that are named */
 };
@@ -164,13 +165,13 @@ static void read_mx(const struct node *node, const struct line *line, struct fin
 	        line->fields[3].length > DOMAIN_LENGTH_MAX)
 		return;
 	memcpy(host, line->fields[3].data, line->fields[3].length);
-	look->has_others = look->words[0] != '\0';
-	if (look->words[0] == '\0') /* they come in order */
+	look->has_others = finding->words[0] != '\0';
+	if (finding->words[0] == '\0') /* they come in order */
 		finding->lowest = preference;
 	if (preference == finding->lowest)
-		snprintf(look->first + strlen(look->first), sizeof look->first - strlen(look->first), "%s%s", look->first[0] != '\0' ? ", " : "", host);
-	if (look->words[0] == '\0' || look->word != LOOK_MEMBER)
-		words_copy(line_rest(line, 2), look->words);
+		snprintf(finding->first + strlen(finding->first), sizeof finding->first - strlen(finding->first), "%s%s", finding->first[0] != '\0' ? ", " : "", host);
+	if (finding->words[0] == '\0' || look->word != LOOK_MEMBER)
+		words_copy(line_rest(line, 2), finding->words);
 	if (!settings_member_name(node->settings, host, key)) {
 		look->word = look->word == LOOK_NONE ? LOOK_OTHER : look->word;
 		return;
@@ -179,7 +180,7 @@ static void read_mx(const struct node *node, const struct line *line, struct fin
 	                                         (preference == finding->preference && memcmp(key, look->member, KEY16_SIZE) >= 0)))
 		return;
 	look->word = LOOK_MEMBER;
-	words_copy(line_rest(line, 2), look->words);
+	words_copy(line_rest(line, 2), finding->words);
 	finding->preference = preference;
 	memcpy(look->member, key, KEY16_SIZE);
 }
@@ -191,7 +192,7 @@ static void finish(struct looks *looks, const struct node *node, struct look *lo
 
 	look->asked = 0;
 	look->is_silent = found->is_silent;
-	memcpy(look->fault, found->fault, sizeof look->fault);
+	text_set(&look->fault, text_bytes(finding->fault));
 	if (found->word == LOOK_NONE) {
 		look->wait_ms = next_wait(look->wait_ms, ERROR_MS, settings_claims(node->settings, look->domain) ? ERROR_MS : RARELY_MS);
 		look->next_ms = earlier(look->next_ms, now_ms + look->wait_ms);
@@ -201,10 +202,10 @@ static void finish(struct looks *looks, const struct node *node, struct look *lo
 	looks->generation += look->at_ms == 0 || look->word != found->word ||
 	                     memcmp(look->member, found->member, KEY16_SIZE) != 0;
 	look->word = found->word;
-	memcpy(look->words, found->words, sizeof look->words);
+	text_set(&look->words, text_bytes(finding->words));
 	look->has_others = found->has_others;
 	look->is_here = found->is_here;
-	snprintf(look->first, sizeof look->first, "%s", finding->lowest < finding->preference ? found->first : "");
+	text_set(&look->first, text_bytes(finding->lowest < finding->preference ? finding->first : ""));
 	memcpy(look->member, found->member, KEY16_SIZE);
 	look->at_ms = now_ms > 0 ? now_ms : 1;
 	/* Who changes the MX of his own domain waits for what it does. */
@@ -221,11 +222,12 @@ bool looks_answered(struct looks *looks, struct node *node, uint64_t id, bool ok
 		return false;
 	*job = 0;
 	for (unsigned i = 0; i < looks->count; i++) {
-		struct look *look = looks->list[i];
-		struct finding finding = {.preference = 0};
+		struct look *look = &looks->list[i];
+		struct finding finding;
 
 		if (look->asked != id)
 			continue;
+		finding = (struct finding){.preference = 0};
 		for (lines = lines_of(ok ? data : bytes_of(NULL, 0)); lines_next(&lines, &line);) {
 			if (line.count < 2 || !bytes_equal(line.fields[0], text_bytes(look->domain)))
 				continue;
@@ -236,7 +238,7 @@ bool looks_answered(struct looks *looks, struct node *node, uint64_t id, bool ok
 			else if (field_is(line.fields[1], "here"))
 				finding.look.is_here = true;
 			else
-				words_copy(line_rest(&line, 2), finding.look.fault);
+				words_copy(line_rest(&line, 2), finding.fault);
 			finding.look.is_silent |= field_is(line.fields[1], "silent");
 		}
 		finish(looks, node, look, &finding);

@@ -14,21 +14,22 @@ enum look_word {
 	LOOK_NO_MX,  /* there is none: mail goes to the domain's own address */
 };
 
+/* A relay goes through all of them at each change, so they are small. Their texts are their own, and never NULL. */
 struct look {
+	char *domain;
 	uint8_t member[KEY16_SIZE]; /* LOOK_MEMBER: whom; of several the one with the lowest preference, then key */
 	enum look_word word;
 	bool has_others;          /* it names other hosts besides that of `words` */
 	bool is_here;             /* an own domain: only this machine answers for it */
+	bool is_silent;           /* none of its name servers has answered the last look */
 	int64_t at_ms;            /* the last good answer; 0: none since the start */
 	int64_t next_ms;          /* when it is looked again */
 	int64_t wait_ms;          /* since nobody answered: the wait until then */
 	int64_t often_ms;         /* until then every two minutes */
 	uint64_t asked;           /* id of the job that looks; 0: none */
-	char domain[DOMAIN_LENGTH_MAX + 1];
-	char first[WORDS_SIZE];   /* the hosts with the lowest preference, if the member isn't among them: mail goes there. Else "" */
-	char words[WORDS_SIZE];   /* the MX as it is: "10 mx.luz.example" */
-	char fault[WORDS_SIZE];   /* why the last look has found nothing; "": it has, or this machine couldn't ask */
-	bool is_silent;           /* none of its name servers has answered it */
+	char *first;              /* the hosts with the lowest preference, if the member isn't among them: mail goes there. Else "" */
+	char *words;              /* the MX as it is: "10 mx.luz.example" */
+	char *fault;              /* why the last look has found nothing; "": it has, or this machine couldn't ask */
 };
 
 static inline bool look_names(const struct look *look, const uint8_t key[KEY_SIZE])
@@ -39,7 +40,7 @@ static inline bool look_names(const struct look *look, const uint8_t key[KEY_SIZ
 enum { JOBS_MAX = 4, LOOKS_AT_ONCE = 32 };
 
 struct looks {
-	struct look **list; /* in order of domain */
+	struct look *list; /* in order of domain */
 	unsigned count;
 	uint64_t jobs[JOBS_MAX]; /* that are under way; 0: a free place */
 	int64_t next_ms;         /* none is due before */

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/tables/homes.h"
 
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "proto/wire/array.h"
+#include "proto/wire/assert.h"
 #include "proto/wire/lines.h"
 #include "proto/wire/sorted.h"
 
@@ -25,8 +27,41 @@ enum {
 
 static const uint8_t nobody[KEY_SIZE];
 
+static void leave_way(struct rows *rows, struct way *way)
+{
+	if (way == NULL || --way->rows > 0)
+		return;
+	tdelete(way, &rows->ways, by_name);
+	free(way);
+}
+
+static void set_way(struct rows *rows, struct row *row, const struct home *home)
+{
+	struct way way = {.home = *home}, **shared;
+	struct writer w = {.max = sizeof way.text - 1};
+
+	home_put(&w, home);
+	memcpy(way.text, w.data, w.length);
+	writer_fini(&w);
+	leave_way(rows, row->way);
+	shared = tsearch(&way, &rows->ways, by_name);
+	MEMORY(shared != NULL);
+	if (*shared == &way) /* a new one: the tree gets a copy that lasts */
+		*shared = memcpy(allocate(1, sizeof way), &way, sizeof way);
+	row->way = *shared;
+	row->way->rows++;
+}
+
+static void row_fini(struct rows *rows, struct row *row)
+{
+	leave_way(rows, row->way);
+	free(row->domain);
+}
+
 void rows_fini(struct rows *rows)
 {
+	for (unsigned i = 0; i < rows->count; i++)
+		row_fini(rows, &rows->list[i]);
 	free(rows->list);
 	free(rows->serves);
 	free(rows->wishes);
@@ -35,7 +70,7 @@ void rows_fini(struct rows *rows)
 
 struct row *rows_find(const struct rows *rows, const char *domain)
 {
-	return sorted_find(rows->list, rows->count, sizeof *rows->list, domain, by_name);
+	return sorted_find(rows->list, rows->count, sizeof *rows->list, domain, by_name_at);
 }
 
 /* --- text ------------------------------------------------------------------------------------------------ */
@@ -45,44 +80,46 @@ static void keep(struct node *node, const struct row *row)
 	char name[DOMAIN_LENGTH_MAX + 1];
 	struct writer w = {.max = 4096};
 
-	if (row->next != ROW_GONE) {
-		writer_format(&w, "%s %s %d %lld %lld ", key_text(row->member).text, key_text(row->by).text,
-		        row->next == ROW_KEPT, (long long)row->until_s, (long long)row->wanted_s);
-		home_put(&w, &row->home);
-	}
+	if (row->next != ROW_GONE)
+		writer_format(&w, "%s %s %d %lld %lld %s", key_text(row->member).text, key_text(row->by).text,
+		        row->next == ROW_KEPT, (long long)row->until_s, (long long)row->wanted_s, row->way->text);
 	snprintf(name, sizeof name, "row %.248s", row->domain);
 	node_keep(node, name, writer_bytes(&w));
 	writer_fini(&w);
 }
 
-static struct row *add(struct rows *rows, const char *domain)
+static struct row *add(struct rows *rows, const char *domain, const struct home *home)
 {
 	struct row *row = array_insert(&rows->list, &rows->count,
-	        sorted_place(rows->list, rows->count, sizeof *rows->list, domain, by_name), sizeof *row);
+	        sorted_place(rows->list, rows->count, sizeof *rows->list, domain, by_name_at), sizeof *row);
 
-	snprintf(row->domain, sizeof row->domain, "%s", domain);
+	text_set(&row->domain, text_bytes(domain));
+	set_way(rows, row, home);
 	return row;
 }
 
 void rows_restore(struct rows *rows, const char *domain, struct bytes value)
 {
 	struct lines lines = lines_of(value);
-	struct row row = {.moved_ms = 0};
+	uint8_t member[KEY_SIZE], by[KEY_SIZE];
+	struct home home;
 	struct line line;
+	struct row *row;
 	uint64_t is_kept, until_s, wanted_s;
 
 	if (domain_check(domain, strlen(domain)) != RESULT_OK || !lines_next(&lines, &line) || line.count < 7 ||
-	        key_parse((const char *)line.fields[0].data, line.fields[0].length, row.member) != RESULT_OK ||
-	        key_parse((const char *)line.fields[1].data, line.fields[1].length, row.by) != RESULT_OK ||
+	        key_parse((const char *)line.fields[0].data, line.fields[0].length, member) != RESULT_OK ||
+	        key_parse((const char *)line.fields[1].data, line.fields[1].length, by) != RESULT_OK ||
 	        !field_number(line.fields[2], true, &is_kept) || !field_number(line.fields[3], INT64_MAX, &until_s) ||
-	        !field_number(line.fields[4], INT64_MAX, &wanted_s) || !home_read(&line, 5, &row.home) ||
+	        !field_number(line.fields[4], INT64_MAX, &wanted_s) || !home_read(&line, 5, &home) ||
 	        rows_find(rows, domain) != NULL)
 		return;
-	row.state = is_kept ? ROW_KEPT : ROW_RELAYED;
-	row.until_s = (int64_t)until_s;
-	row.wanted_s = (int64_t)wanted_s;
-	memcpy(row.domain, domain, strlen(domain) + 1);
-	*add(rows, domain) = row;
+	row = add(rows, domain, &home);
+	memcpy(row->member, member, KEY_SIZE);
+	memcpy(row->by, by, KEY_SIZE);
+	row->state = is_kept ? ROW_KEPT : ROW_RELAYED;
+	row->until_s = (int64_t)until_s;
+	row->wanted_s = (int64_t)wanted_s;
 }
 
 /* --- the rule: a domain enters the tables if both say TAKES_MAIL ------------------------------------------- */
@@ -155,16 +192,17 @@ struct plan {
 	struct looks *looks;
 	const struct queue *queue;
 	const struct homes *homes;
-	struct share *shares; /* how many rows */
+	struct share *shares; /* how many rows, of friends who get a new one */
 	unsigned share_count;
-	bool is_counted; /* when the first new one comes */
 	int64_t now_s;
+	bool is_all; /* else only cards and looks have changed */
 	bool changed;
 };
 
 static void wish(struct rows *rows, struct bytes domain, const struct member *member)
 {
-	*(struct wish *)array_add(&rows->wishes, &rows->wish_count, sizeof *rows->wishes) = (struct wish){domain, member, 0};
+	buffer_reserve(&rows->wishes, &rows->wish_bytes, (rows->wish_count + 1) * sizeof *rows->wishes);
+	rows->wishes[rows->wish_count++] = (struct wish){domain, member, 0};
 }
 
 static void collect(struct plan *plan)
@@ -244,12 +282,12 @@ static void renew(struct plan *plan, struct row *row, bool is_wanted)
 /* Its mail follows its member's home: to a new place once that has answered, since a firewall may shut it. Returns ROW_OPEN while it is away. */
 static enum row_state follow(struct plan *plan, struct row *row, const struct member *member)
 {
-	const struct home *home = member != NULL && member->card.home.key_count > 0 ? &member->card.home : &row->home;
+	const struct home *home = member != NULL && member->card.home.key_count > 0 ? &member->card.home : &row->way->home;
 	const struct home_state *state = homes_of(plan->homes, row);
 
 	row->home_at = state != NULL ? (unsigned)(state - plan->homes->list) : 0;
-	if (!home_is(&row->home, home) && state != NULL && home_is(&state->answered, home)) {
-		row->home = *home;
+	if (!home_is(&row->way->home, home) && state != NULL && home_is(&state->answered, home)) {
+		set_way(plan->rows, row, home);
 		row->next = ROW_RELAYED;
 		keep(plan->node, row);
 		plan->changed = true;
@@ -262,11 +300,12 @@ static void give(struct plan *plan, struct row *row, const struct member *member
 {
 	if (memcmp(row->member, member->key, KEY_SIZE) != 0) {
 		memcpy(row->member, member->key, KEY_SIZE);
-		row->home = member->card.home;
+		set_way(plan->rows, row, &member->card.home);
 		row->until_s = 0;
 		plan->changed = true;
 	}
 	memcpy(row->by, member->by, KEY_SIZE);
+	row->nth = member->nth;
 	row->moved_ms = row->closed_ms = 0;
 	row->next = follow(plan, row, member);
 	renew(plan, row, true);
@@ -337,22 +376,23 @@ static void let_go(struct plan *plan, struct row *row, const struct look *look)
 static bool has_room(struct plan *plan, const struct member *member)
 {
 	const struct rows *rows = plan->rows;
-	struct share *share;
+	struct share *share = sorted_reach(&plan->shares, &plan->share_count, sizeof *share, member->by);
+	bool is_counted = share->count > 0; /* in this plan */
 
-	for (unsigned i = 0; i < rows->count && !plan->is_counted; i++) {
-		share = sorted_reach(&plan->shares, &plan->share_count, sizeof *share, rows->list[i].by);
-		share->count++;
-	}
-	plan->is_counted = true;
-	share = sorted_reach(&plan->shares, &plan->share_count, sizeof *share, member->by);
+	for (unsigned i = 0; i < rows->count && !is_counted; i++)
+		share->count += memcmp(rows->list[i].by, member->by, KEY_SIZE) == 0;
 	return share->count++ < DOMAINS_MAX / (plan->node->settings->friend_count + 1);
 }
 
 static void plan_row(struct plan *plan, unsigned place, struct row *row, const struct wish *wishes, unsigned count)
 {
-	const struct look *look = plan->looks->list[place];
+	const struct look *look = &plan->looks->list[place];
 	const struct wish *owner = NULL;
 
+	if (row != NULL && !plan->is_all && count == 1 && wishes->member->nth == row->nth && look_names(look, row->member))
+		return; /* the same card, the same MX: so it is with nearly all */
+	if (row != NULL)
+		row->nth = 0;
 	for (unsigned i = 0; i < count && owner == NULL; i++) {
 		if (wishes[i].member->steps > 0 && rows_judge(plan->node, look, wishes[i].member, look->domain) == TAKES_MAIL)
 			owner = &wishes[i];
@@ -369,7 +409,7 @@ static void plan_row(struct plan *plan, unsigned place, struct row *row, const s
 	}
 	if (row == NULL && !has_room(plan, owner->member))
 		return;
-	row = row != NULL ? row : add(plan->rows, look->domain);
+	row = row != NULL ? row : add(plan->rows, look->domain, &owner->member->card.home);
 	row->look = place;
 	if (memcmp(row->member, owner->member->key, KEY_SIZE) != 0 && is_held(plan, row, owner->member->key))
 		row->next = ROW_KEPT;
@@ -410,18 +450,11 @@ static void bound_waiting(struct plan *plan)
 
 /* --- all of them ----------------------------------------------------------------------------------------- */
 
-static void plan_all(struct plan *plan)
+static void plan_rows(struct plan *plan)
 {
 	struct rows *rows = plan->rows;
-	uint64_t wished = plan->members->generation + plan->members->cards + plan->node->settings_generation + plan->server->generation;
 	unsigned at = 0, wish = 0, count;
 
-	/* An answer of DNS changes no wish, and to sort them takes longest. */
-	if (rows->wished != wished) {
-		collect(plan);
-		settle_looks(plan);
-	}
-	rows->wished = wished;
 	/* Rows and wishes are both in order; looks are for all of them. */
 	for (unsigned i = 0; i < plan->looks->count; i++, wish += count) {
 		while (at < rows->count && rows->list[at].look < i)
@@ -444,17 +477,6 @@ static void plan_all(struct plan *plan)
 	free(plan->shares);
 }
 
-static bool is_due(struct rows *rows, struct node *node, uint64_t seen)
-{
-	bool is_new = rows->seen != seen;
-
-	rows->seen = seen;
-	if (!is_new && !node_is_time(node, rows->plan_ms))
-		return false;
-	rows->plan_ms = node->now.mono_ms + PLAN_MS;
-	return true;
-}
-
 /* Its own name in each pool, at which strangers' tests know this relay. */
 static void put_probes(const struct node *node, struct writer *w)
 {
@@ -475,12 +497,11 @@ static void write_rows(struct rows *rows, struct node *node)
 	for (unsigned i = 0; i < rows->count; i++) {
 		const struct row *row = &rows->list[i];
 
+		__builtin_prefetch(rows->list[i + 8 < rows->count ? i + 8 : i].domain); /* names lie all over the memory */
 		/* One that was found stays as it is, until it is known whose it is. */
 		if (memcmp(row->member, nobody, KEY_SIZE) == 0 && row->state == ROW_RELAYED)
 			continue;
-		writer_texts(&w, row->domain, words[row->state]);
-		home_put(&w, &row->home);
-		writer_raw(&w, "\n", 1);
+		writer_texts(&w, row->domain, words[row->state], row->way->text, "\n");
 	}
 	rows->writing = node_ask(node, EFFECT_TABLES, &w);
 	rows->sent = rows->generation;
@@ -491,12 +512,22 @@ void rows_step(struct rows *rows, struct node *node, const struct members *membe
 {
 	struct plan plan = {.rows = rows, .node = node, .members = members, .server = server, .looks = looks,
 	        .queue = queue, .homes = homes, .now_s = node->now.wall_ms / 1000};
+	uint64_t wished = members->generation + members->cards + node->settings_generation + server->generation;
+	uint64_t seen = node->settings_generation + server->generation + queue->generation + homes->generation;
 
-	if (is_due(rows, node, members->generation + node->settings_generation + server->generation + looks->generation +
-	                               queue->generation + homes->generation)) {
-		plan_all(&plan);
-		rows->generation += plan.changed;
+	plan.is_all = rows->seen != seen || node_is_time(node, rows->plan_ms);
+	if (plan.is_all)
+		rows->plan_ms = node->now.mono_ms + PLAN_MS;
+	if (rows->wished != wished) {
+		collect(&plan);
+		settle_looks(&plan);
 	}
+	if (plan.is_all || rows->wished != wished || rows->looked != looks->generation)
+		plan_rows(&plan);
+	rows->generation += plan.changed;
+	rows->seen = seen;
+	rows->wished = wished;
+	rows->looked = looks->generation;
 	/* Who relays for nobody, and never has, leaves the mail server alone. */
 	if (rows->writing == 0 && !node->settings->observe && (rows->count > 0 || node->settings->relay) &&
 	        (rows->written != rows->generation + 1) && node_is_time(node, rows->retry_ms))
@@ -508,6 +539,7 @@ void rows_step(struct rows *rows, struct node *node, const struct members *membe
 static void adopt(struct rows *rows, const struct node *node, const struct line *line)
 {
 	char domain[DOMAIN_LENGTH_MAX + 1] = "";
+	struct home home;
 	struct row *row;
 
 	if (line->count < 3 || domain_check((const char *)line->fields[0].data, line->fields[0].length) != RESULT_OK)
@@ -515,8 +547,8 @@ static void adopt(struct rows *rows, const struct node *node, const struct line 
 	memcpy(domain, line->fields[0].data, line->fields[0].length);
 	if (rows_find(rows, domain) != NULL)
 		return;
-	row = add(rows, domain);
-	home_read(line, 1, &row->home);
+	home_read(line, 1, &home);
+	row = add(rows, domain, &home);
 	row->wanted_s = node->now.wall_ms / 1000;
 	row->until_s = row->wanted_s + LEASE_S;
 	rows->plan_ms = node->now.mono_ms;
@@ -542,10 +574,12 @@ bool rows_written(struct rows *rows, struct node *node, uint64_t id, bool ok, st
 	rows->retry_wait_ms = 0;
 	rows->written = rows->sent + 1;
 	for (unsigned i = 0; i < rows->count && rows->sent == rows->generation; i++) {
-		if (rows->list[i].state == ROW_GONE)
+		if (rows->list[i].state == ROW_GONE) {
+			row_fini(rows, &rows->list[i]);
 			rows->wished = 0;
-		else if (kept++ != i)
+		} else if (kept++ != i) {
 			rows->list[kept - 1] = rows->list[i];
+		}
 	}
 	rows->count = rows->sent == rows->generation ? kept : rows->count;
 	while (lines_next(&lines, &line))

@@ -31,14 +31,23 @@ enum row_state {
 	ROW_STATES
 };
 
+/* A home as the tables name it. Rows with the same home share one. */
+struct way {
+	char text[DOMAIN_LENGTH_MAX + 8 + HOME_KEYS_MAX * (2 * HOME_KEY_SIZE + 1)];
+	struct home home;
+	unsigned rows; /* that go this way */
+};
+
+/* All are gone through at each change. So they are small: 20,000 fit into a processor's cache. */
 struct row {
-	char domain[DOMAIN_LENGTH_MAX + 1];
-	uint8_t member[KEY_SIZE]; /* whose; zeroes: nobody knows yet, it was found in the tables */
-	uint8_t by[KEY_SIZE]; /* who has brought this member; zeroes: not known */
-	enum row_state state, next; /* as the tables are to say, and as the plan that is being made says */
+	char *domain; /* its own */
+	struct way *way;      /* where its mail goes */
+	uint64_t nth;         /* of the card by which it was wanted in the last plan; 0: it wasn't */
 	unsigned look;        /* its place among the looks, */
 	unsigned home_at;     /* and that of its member among the homes, as it was last */
-	struct home home;     /* where its mail goes */
+	enum row_state state, next; /* as the tables are to say, and as the plan that is being made says */
+	uint8_t member[KEY_SIZE]; /* whose; zeroes: nobody knows yet, it was found in the tables */
+	uint8_t by[KEY_SIZE]; /* who has brought this member; zeroes: not known */
 	int64_t until_s;  /* wall: when the lease is over */
 	int64_t wanted_s; /* wall: when it was wanted last */
 	int64_t moved_ms; /* since then another member is to have it; 0: none is */
@@ -49,13 +58,16 @@ struct row {
 struct rows {
 	struct row *list; /* in order of domain */
 	unsigned count;
+	void *ways; /* a tree of tsearch(3) */
 	uint8_t (*serves)[KEY16_SIZE]; /* members for whom mail is taken here, in order */
 	unsigned serves_count;
 	struct wish *wishes; /* domains of these members and of this node, in order. They point into cards and settings, */
 	unsigned wish_count;
+	size_t wish_bytes;   /* room for them */
 	uint64_t wished;     /* whose generations were these */
-	uint64_t seen;       /* generations of all that they follow from */
-	int64_t plan_ms;     /* when they are planned again */
+	uint64_t looked;     /* generation of the looks in the last plan, */
+	uint64_t seen;       /* and of all else that rows follow from */
+	int64_t plan_ms;     /* when all are planned again */
 	uint64_t generation; /* moves when the tables are to say something else */
 	uint64_t writing;    /* id of the effect that writes them */
 	uint64_t written;    /* the generation that was last written well */

@@ -160,34 +160,16 @@ static bool host_bits_are_zero(const struct prefix *prefix)
 	return true;
 }
 
-static const char *prefix_read(const char *text, size_t length, struct prefix *out)
-{
-	const char *slash = length > 0 ? memchr(text, '/', length) : NULL;
-	const char *fault;
-	uint64_t bits;
-
-	if (slash == NULL)
-		return SAY("it has no prefix length. Write one such as 10.66.0.0/16", "no tiene longitud de prefijo. Escribe uno como 10.66.0.0/16");
-	fault = address_read(text, (size_t)(slash - text), &out->address);
-	if (fault != NULL)
-		return fault;
-	if (!field_number(bytes_of(slash + 1, length - (size_t)(slash + 1 - text)), out->address.length * 8U,
-	            &bits))
-		return SAY("it has a prefix length out of range: 0 to 32 for IPv4, 0 to 128 for IPv6", "tiene una longitud de prefijo fuera de rango: de 0 a 32 para IPv4, de 0 a 128 para IPv6");
-	out->bits = (uint8_t)bits;
-	if (!host_bits_are_zero(out))
-		return SAY("it has bits set beyond its prefix length. Write the network's own address, such as 10.66.0.0/16", "tiene bits puestos más allá de la longitud del prefijo. Escribe la dirección de la red misma, como 10.66.0.0/16");
-	return NULL;
-}
-
 enum result prefix_parse(const char *text, size_t length, struct prefix *out)
 {
-	struct prefix read;
+	const char *slash = length > 0 ? memchr(text, '/', length) : NULL;
+	uint64_t bits;
 
-	if (prefix_read(text, length, &read) != NULL)
+	if (slash == NULL || address_parse(text, (size_t)(slash - text), &out->address) != RESULT_OK ||
+	        !field_number(bytes_of(slash + 1, length - (size_t)(slash + 1 - text)), out->address.length * 8U, &bits))
 		return RESULT_MALFORMED;
-	*out = read;
-	return RESULT_OK;
+	out->bits = (uint8_t)bits;
+	return host_bits_are_zero(out) ? RESULT_OK : RESULT_MALFORMED;
 }
 
 bool prefix_contains(const struct prefix *prefix, const struct address *address)

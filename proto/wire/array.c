@@ -27,6 +27,12 @@ void *array_copy(const void *list, size_t count, size_t size)
 	return copy;
 }
 
+void text_set(char **text, struct bytes to)
+{
+	free(*text);
+	*text = array_copy(to.data, to.length, 1);
+}
+
 /* Returns the new place of what `list` points to. */
 static uint8_t *resize(void *list, size_t size)
 {

@@ -5,13 +5,16 @@
  */
 #pragma once
 
-#include <stddef.h>
+#include "proto/wire/bytes.h"
 
 /* Zeroes, for free(). */
 void *allocate(size_t count, size_t size) __attribute__((returns_nonnull));
 
 /* A copy, for free(). An element of zeroes stands behind it, so that text ends there. */
 void *array_copy(const void *list, size_t count, size_t size) __attribute__((returns_nonnull));
+
+/* Gives `*text` a copy of these bytes, for free(). What it had before is freed. */
+void text_set(char **text, struct bytes to);
 
 /* A new element of zeroes, at the end or at a place. The list must have got all its room here: it doubles. */
 void *array_add(void *list, unsigned *count, size_t size) __attribute__((returns_nonnull));

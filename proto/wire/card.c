@@ -193,40 +193,6 @@ bool beacon_is_news(const struct beacon *last, const struct beacon *now)
 	       !bytes_equal(last->unreached, now->unreached) || !bytes_equal(last->met, now->met);
 }
 
-/* --- KEY16 ----------------------------------------------------------------------------------------------- */
-
-struct key16_text key16_text(const uint8_t key[KEY16_SIZE])
-{
-	uint8_t padded[KEY_SIZE] = {0};
-	struct key16_text out;
-
-	memcpy(padded, key, KEY16_SIZE);
-	key_pool_render(padded, out.text);
-	return out;
-}
-
-bool key16_parse(const char *text, size_t length, uint8_t out[KEY16_SIZE])
-{
-	static const char alphabet[] = "abcdefghijklmnopqrstuvwxyz234567";
-	uint8_t key[KEY16_SIZE] = {0};
-
-	if (length != KEY_POOL_LENGTH)
-		return false;
-	for (unsigned i = 0; i < KEY_POOL_LENGTH; i++) {
-		const char *at = text[i] != '\0' ? strchr(alphabet, text[i]) : NULL;
-		unsigned bit = i * 5, value;
-
-		if (at == NULL)
-			return false;
-		value = (unsigned)(at - alphabet) << (11 - bit % 8);
-		key[bit / 8] |= (uint8_t)(value >> 8);
-		if (bit / 8 + 1 < KEY16_SIZE)
-			key[bit / 8 + 1] |= (uint8_t)value;
-	}
-	memcpy(out, key, KEY16_SIZE);
-	return true;
-}
-
 void met_entry(const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[MET_SIZE])
 {
 	uint8_t hash[HASH_SIZE];
@@ -242,14 +208,9 @@ void home_put(struct writer *w, const struct home *home)
 {
 	writer_format(w, "%s %u ", home->host[0] != '\0' ? home->host : "-", home->port);
 	for (unsigned i = 0; i < home->key_count; i++) {
-		char hex[2 * HOME_KEY_SIZE];
+		char hex[2 * HOME_KEY_SIZE + 1];
 
-		for (unsigned k = 0; k < HOME_KEY_SIZE; k++) { /* libsodium's way is for secrets, and slow */
-			hex[2 * k] = "0123456789abcdef"[home->keys[i][k] >> 4];
-			hex[2 * k + 1] = "0123456789abcdef"[home->keys[i][k] & 15];
-		}
-		writer_raw(w, ",", i > 0);
-		writer_raw(w, hex, 2 * HOME_KEY_SIZE);
+		writer_texts(w, i > 0 ? "," : "", sodium_bin2hex(hex, sizeof hex, home->keys[i], HOME_KEY_SIZE));
 	}
 	writer_raw(w, "-", home->key_count == 0);
 }

@@ -15,9 +15,6 @@
 #include "proto/wire/lines.h"
 #include "proto/wire/writer.h"
 
-/* The first 16 characters of a KEY as bytes: a member's name in DNS, and in lists. */
-enum { KEY16_SIZE = 10 };
-
 enum {
 	CARD_SIZE_MAX = 256 * 1024,
 	BEACON_BYTES_MAX = 16 * 1024,
@@ -87,13 +84,6 @@ bool list_has(struct bytes list, size_t entry, const void *wanted, size_t size);
 /* The next name of `domains`, which loses it; false at the end. Not NUL-terminated. */
 bool domains_next(struct bytes *domains, struct bytes *name);
 bool domains_have(struct bytes domains, const char *name);
-
-/* KEY16 as text, and back. */
-struct key16_text {
-	char text[KEY_POOL_BYTES];
-};
-struct key16_text key16_text(const uint8_t key[KEY16_SIZE]);
-bool key16_parse(const char *text, size_t length, uint8_t out[KEY16_SIZE]);
 
 /* What stands in `met` for a relay at that address. */
 void met_entry(const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[MET_SIZE]);

@@ -186,6 +186,6 @@ enum result host_label(
 			out[end++] = (char)(is_upper(name[i]) ? name[i] - 'A' + 'a' : name[i]);
 	}
 	end = hyphen_put(out, end);
-	key_short_render(key, out + end);
+	memcpy(out + end, key_short_text(key).text, KEY_SHORT_LENGTH + 1);
 	return RESULT_OK;
 }

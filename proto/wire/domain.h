@@ -47,7 +47,7 @@ enum result local_part_check(const char *name, size_t length);
 enum result mail_address_check(const char *text, size_t length);
 
 /* The label under which a host stands in the pool zone: the member's name in lower case with each
- * run of "_" as one "-" (none first), "-", and key_short_render() of its root key. Always a label that
+ * run of "_" as one "-" (none first), "-", and key_short_text() of its key. Always a label that
  * domain_check() takes, which "_" → "-" alone would not be for names like "_a", "ab_" or "xn__a".
  * NUL-terminated. RESULT_OK, or RESULT_BAD_NAME as member_name_check(). */
 enum result host_label(

@@ -26,6 +26,11 @@ int by_name(const void *a, const void *b)
 	return strcmp(a, b);
 }
 
+int by_name_at(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, b);
+}
+
 /* What comes from a file or from ourselves mostly is in order. */
 void sorted_sort(void *rows, size_t count, size_t size, order_fn order)
 {

@@ -10,9 +10,10 @@
 /* As qsort() takes it. */
 typedef int (*order_fn)(const void *a, const void *b);
 
-/* Of rows that begin with a key or a pointer to one; with a domain's name or any other text, or a pointer to one. */
+/* Of rows that begin with a key; with a domain's name or any other text; with a pointer to a text, when a text is wanted. */
 int by_key(const void *a, const void *b);
 int by_name(const void *a, const void *b);
+int by_name_at(const void *a, const void *b);
 void sorted_sort(void *rows, size_t count, size_t size, order_fn order);
 
 /* The same, and of equal rows only one stays. How many are left. */

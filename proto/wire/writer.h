@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Packs canonical msgpack (shortest forms; order is the caller's) with msgpack-c into a growing buffer.
- * Pure. Errors stick: check once, at writer_take() or writer_ok().
+ * Pure. Errors stick: check once, at writer_take().
  */
 #pragma once
 

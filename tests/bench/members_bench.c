@@ -46,7 +46,7 @@ static struct bytes card_of(unsigned number, uint64_t seq, unsigned domains)
 	uint8_t friends[MEMBERS][KEY_SIZE];
 	char text[(DOMAINS + CHANGES) * 32] = "";
 	struct card card = {.key = members[number].key, .seq = seq, .vpn = {{ADDRESS_V4_BYTES, {10, 66, 0, 1}}, 10655},
-	        .home = {.host = "10.66.0.1", .port = 25, .key_count = 1}};
+	        .home = {.port = 25, .key_count = 1}};
 	unsigned count = 0;
 	size_t length;
 
@@ -62,6 +62,8 @@ static struct bytes card_of(unsigned number, uint64_t seq, unsigned domains)
 	for (unsigned i = 0; i < domains; i++)
 		snprintf(text + strlen(text), 32, "d%02u.m%u.example\n", i, number);
 	snprintf(card.name, sizeof card.name, "m%u", number);
+	snprintf(card.home.host, sizeof card.home.host, "10.66.%u.%u", 2 + number / 250, 1 + number % 250);
+	memcpy(card.home.keys[0], members[number].key, HOME_KEY_SIZE);
 	card.friends = bytes_of(friends, count * (size_t)KEY_SIZE);
 	card.chosen = bytes_of(relay.key, KEY16_SIZE);
 	card.domains = text_bytes(text);
@@ -169,6 +171,17 @@ static void report(const char *what, double value, const char *unit, double limi
 	is_missed |= value > limit;
 }
 
+/* Processor time of the relay, until the tables have it. */
+static __attribute__((noinline)) double change(struct bytes card)
+{
+	double start = seconds();
+
+	core_restore(relay.core, "card ", card);
+	core_judge(relay.core, now); /* as after all news */
+	settle();
+	return seconds() - start;
+}
+
 int main(void)
 {
 	static const uint8_t seed[32] = {1};
@@ -204,14 +217,8 @@ int main(void)
 	}
 	printf("%u cards, %u rows\n", cards(relay.core), relay.core->rows.count);
 
-	for (unsigned i = 0; i < CHANGES; i++) {
-		card = card_of(500, 2 + i, DOMAINS + 1 + i);
-		start = seconds();
-		core_restore(relay.core, "card ", card);
-		core_judge(relay.core, now); /* as after all news */
-		settle();
-		costs[i] = seconds() - start;
-	}
+	for (unsigned i = 0; i < CHANGES; i++)
+		costs[i] = change(card_of(500, 2 + i, DOMAINS + 1 + i));
 	qsort(costs, CHANGES, sizeof *costs, by_size);
 	is_missed |= relay.core->rows.count != MEMBERS * DOMAINS + CHANGES;
 	report("a member has one domain more, and it is in the tables: processor time of a relay", 1000 * costs[CHANGES / 2], "ms", 20);

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """mesh.py BUILD [COUNT]: many real agents on one machine, each with three friends or more. One changes its card: when has the
 last one got it? Then nothing happens: what do they need? Packets are seen on the wire, so no agent is asked. Then the same of
-serf, if it is installed (apt install serf): its agents tell each other an event. Other work on this machine slows both down."""
+serf, if it is installed (apt install serf): its agents tell each other an event. Other work on this machine slows both down.
+Each agent has a session of its own, as a daemon has. Linux gives each session the same part of the processors."""
 
 import contextlib
 import os
@@ -142,7 +143,7 @@ def mesh(build, count, wire, place):
     for number in range(count):
         with open(f"{place}/{number}/log", "w", encoding="utf-8") as log:
             processes.append(subprocess.Popen([f"{build}/agent/meshd", "--net", "bench", "--prefix", f"{place}/{number}"], stdout=log,
-                                              stderr=log, env=environment))
+                                              stderr=log, env=environment, start_new_session=True))
 
     def change():
         """A claim of long names, so that the card is seen on the wire. meshd looks at its files every few seconds."""
@@ -156,7 +157,7 @@ def mesh(build, count, wire, place):
 def serf(count, wire):
     processes = [subprocess.Popen(["serf", "agent", f"-node=s{number}", f"-bind={address(number)}:7946", f"-rpc-addr=127.0.0.1:{20000 + number}",
                                    "-profile=lan", "-log-level=err", *([f"-retry-join={address(0)}:7946", "-retry-interval=1s"] if number else [])],
-                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) for number in range(count)]
+                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True) for number in range(count)]
     changes = []
 
     def change():

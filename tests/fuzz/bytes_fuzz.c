@@ -70,15 +70,14 @@ static void begin_session(struct bytes bytes, bool initiator)
 
 static void read_files(struct bytes bytes)
 {
-	char *text = malloc(bytes.length + 1), line[KEYLINE_BYTES_MAX];
+	char *text = malloc(bytes.length + 1);
 	struct decisions decisions;
 	struct keyline keyline;
 	struct fault fault;
 
 	memcpy(text, bytes.data, bytes.length);
 	text[bytes.length] = '\0';
-	keyline_mend(text, line);
-	keyline_parse(line, strlen(line), &keyline, NULL);
+	keyline_parse(text, &keyline);
 	for (enum file file = 0; file < FILES; file++) {
 		const char *texts[FILES] = {[FILE_CONF] = "name luz\nvpn_address 10.66.0.1\n"};
 

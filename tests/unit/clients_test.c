@@ -16,6 +16,7 @@ static struct person ana, luz, paz;
 static struct node node;
 static struct members members;
 static struct clients clients;
+static struct domain_name names[DOMAINS + 1];
 static struct row list[DOMAINS + 1];
 static struct rows rows = {.list = list, .count = DOMAINS + 1};
 
@@ -58,7 +59,8 @@ static int begin(void **state)
 	person_tell(&luz, 1, &members, &node);
 	person_tell(&paz, 1, &members, &node);
 	for (unsigned i = 0; i <= DOMAINS; i++) {
-		snprintf(list[i].domain, sizeof list->domain, "d%02u.test", i);
+		snprintf(names[i].text, sizeof names[i].text, "d%02u.test", i);
+		list[i].domain = names[i].text;
 		memcpy(list[i].member, i < DOMAINS ? luz.key : paz.key, KEY_SIZE);
 		memcpy(list[i].by, list[i].member, KEY_SIZE);
 	}

@@ -79,18 +79,20 @@ static void one_friends_many_rows_leave_room_for_others(void **state)
 	person_tell(&luz, 1, &members, &node);
 	person_tell(&paz, 1, &members, &node);
 	for (unsigned i = 0; i < DOMAINS_MAX / 3; i++) {
-		struct row *row = array_add(&rows.list, &rows.count, sizeof *row);
+		char domain[16], kept[256];
 
-		snprintf(row->domain, sizeof row->domain, "%05u.te", i);
-		memcpy(row->member, luz.key, KEY_SIZE);
-		memcpy(row->by, luz.key, KEY_SIZE);
-		row->until_s = INT32_MAX;
+		snprintf(domain, sizeof domain, "%05u.te", i);
+		snprintf(kept, sizeof kept, "%s %s 0 %d 0 - 0 -", key_text(luz.key).text, key_text(luz.key).text, INT32_MAX);
+		rows_restore(&rows, domain, text_bytes(kept));
 	}
 	rows_step(&rows, &node, &members, &server, &looks, &queue, &homes);
-	*looks_find(&looks, "luz.test") = (struct look){.domain = "luz.test", .at_ms = 1, .word = LOOK_MEMBER};
-	memcpy(looks_find(&looks, "luz.test")->member, luz.key, KEY16_SIZE);
-	*looks_find(&looks, "paz.test") = (struct look){.domain = "paz.test", .at_ms = 1, .word = LOOK_MEMBER};
-	memcpy(looks_find(&looks, "paz.test")->member, paz.key, KEY16_SIZE);
+	for (unsigned i = 0; i < 2; i++) {
+		struct look *look = looks_find(&looks, i == 0 ? "luz.test" : "paz.test");
+
+		look->at_ms = 1;
+		look->word = LOOK_MEMBER;
+		memcpy(look->member, i == 0 ? luz.key : paz.key, KEY16_SIZE);
+	}
 	looks.generation++;
 	rows_step(&rows, &node, &members, &server, &looks, &queue, &homes);
 	assert_null(rows_find(&rows, "luz.test"));
@@ -167,7 +169,9 @@ static void new_domains_without_end_hold_up_nobody(void **state)
 static void silent_homes_hold_up_their_own_friend_only(void **state)
 {
 	static struct person crowd[CROWD];
-	struct row list[CROWD + 1] = {{.domain = "a.test"}};
+	static struct way ways[CROWD + 1];
+	static struct domain_name names[CROWD + 1];
+	static struct row list[CROWD + 1];
 	struct rows rows = {.list = list, .count = CROWD + 1};
 	struct queue queue = {.listed_ms = 1};
 	struct homes homes = {.count = 0};
@@ -184,10 +188,11 @@ static void silent_homes_hold_up_their_own_friend_only(void **state)
 
 		if (i < CROWD)
 			person_tell(&crowd[i], 1, &members, &node);
-		snprintf(list[i].domain, sizeof list->domain, "%c.test", 'a' + (char)i);
+		snprintf(names[i].text, sizeof names[i].text, "%c.test", 'a' + (char)i);
+		list[i] = (struct row){.domain = names[i].text, .way = &ways[i]};
 		memcpy(list[i].member, person->key, KEY_SIZE);
 		memcpy(list[i].by, i < CROWD ? luz.key : paz.key, KEY_SIZE);
-		list[i].home = person->card.home;
+		ways[i].home = person->card.home;
 	}
 	homes_step(&homes, &node, &members, &rows, &queue);
 	assert_true(homes_find(&homes, paz.key)->asked != 0);
@@ -264,7 +269,7 @@ static void only_relays_of_ones_own_report(void **state)
 	settings.friend_count = 0;
 	settings_destroy(node.settings);
 	node.settings = settings_copy(&settings);
-	members.is_stale = true;
+	members.walk_ms = 0;
 	members_step(&members, &node);
 	clients_step(&clients, &node, &peers, &members, &server, &rows, &looks, &queue, &homes);
 	assert_int_equal(clients.report_count, 0);

@@ -139,7 +139,7 @@ static void who_is_denied_brings_nobody_after_two_weeks(void **state)
 	settings.denied_count = 1;
 	settings_destroy(node.settings);
 	node.settings = settings_copy(&settings);
-	members.is_stale = true;
+	members.walk_ms = 0;
 	members_step(&members, &node);
 	assert_false(counts(&luz));
 	assert_true(counts(&paz) && members_find(&members, paz.key)->is_leaving);
@@ -159,7 +159,7 @@ static void who_is_denied_brings_nobody_after_two_weeks(void **state)
 	assert_int_equal(members_find(&members, luz.key)->card.home.port, 26);
 	assert_true(counts(&paz) && counts(&rosa));
 	node.now.wall_ms += INT64_C(14) * 86400000;
-	members.is_stale = true;
+	members.walk_ms = 0;
 	members_step(&members, &node);
 	assert_false(counts(&paz));
 	node_end(&node, &members);

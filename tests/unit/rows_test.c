@@ -142,7 +142,7 @@ static void reload(void)
 	settings_destroy(node.settings);
 	node.settings = settings_copy(&settings);
 	node.settings_generation++;
-	members.is_stale = true;
+	members.walk_ms = 0;
 	pass(1000);
 }
 
@@ -329,7 +329,7 @@ static void it_also_goes_to_one_who_has_other_relays(void **state)
 	mx = mx_of(&paz);
 	pass_hours(6);
 	assert_string_equal(state_of("luz.test"), "relayed");
-	assert_string_equal(rows_find(&rows, "luz.test")->home.host, paz.card.home.host);
+	assert_string_equal(rows_find(&rows, "luz.test")->way->home.host, paz.card.home.host);
 	pass_hours(50);
 	assert_string_equal(state_of("luz.test"), "ended");
 }
@@ -421,7 +421,7 @@ static void a_denied_members_mail_stays_here(void **state)
 	person_tell(&luz, 3, &members, &node);
 	pass(1000);
 	assert_string_equal(state_of("luz.test"), "ended");
-	assert_memory_equal(&rows_find(&rows, "luz.test")->home, &luz.card.home, sizeof luz.card.home);
+	assert_memory_equal(&rows_find(&rows, "luz.test")->way->home, &luz.card.home, sizeof luz.card.home);
 	homes = (struct homes){.count = 0};
 	/* It was stolen. The MX names another server now, which gets what was let go as soon as it says that the domain is there. */
 	mx = mx_of(&paz);

@@ -86,7 +86,7 @@ static void a_home_without_a_tls_key_gets_nothing(void **state)
 /* What a mail server hears that asks about a letter from who shows this TLS key: a byte, 32 times. */
 static void expect_way_out(const char *byte, enum row_state state, const char *answer)
 {
-	struct row row = {.domain = "ana.test", .state = state};
+	struct row row = {.domain = (char[]){"ana.test"}, .state = state};
 	struct core core = {.node = node, .members = members, .rows = {.list = &row, .count = 1}};
 	struct agent agent = {.core = &core};
 	char key[2 * HOME_KEY_SIZE + 1] = "", said[200] = "";
@@ -167,12 +167,12 @@ static void a_word_for_two_members_means_nobody(void **state)
 	struct settings settings = *node.settings;
 	struct core core = {.node = node, .members = members};
 	struct agent agent = {.core = &core};
-	char word[KEY_SHORT_BYTES], said[200];
+	char word[KEY_SHORT_LENGTH + 1], said[200];
 	struct request request = {.words = {"find", word}, .count = 2};
 	FILE *out = fmemopen(said, sizeof said, "w");
 
 	(void)state;
-	key_short_render(paz.key, word);
+	memcpy(word, key_short_text(paz.key).text, sizeof word);
 	assert_true(report_find(&agent, &request, out));
 	/* ana is called so here. */
 	memcpy(friends->name, word, sizeof word);
