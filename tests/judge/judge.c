@@ -32,6 +32,8 @@ struct fate_of_seed {
 	int64_t mean_ms;
 };
 
+static void watch(struct world *world, void *dead, uint64_t number);
+
 static void something_happens(struct world *world, void *of, uint64_t number)
 {
 	const struct fate_of_seed *fates = of;
@@ -45,6 +47,8 @@ static void something_happens(struct world *world, void *of, uint64_t number)
 	        node->steps_left == 0) {
 		say(world, node, "%s", act->name);
 		act->happens(world, node);
+		if (has(world, node, OFF) && node->since_ms[OFF] == world->now_ms)
+			world_at(world, world->now_ms + DEAD_MS, watch, node, 0);
 	}
 	world_at(world, world->now_ms + dice(world, 2 * fates->mean_ms), something_happens, of, number + 1);
 }
@@ -132,10 +136,10 @@ static bool is_useless(struct world *world, const struct address *address, const
 
 /* What must be true of the addresses under a member's name, while most of its relays are well:
  * - One that is well is there, also if something is wrong with the publisher.
- * - Who can't relay is there for some minutes only.
+ * - Who can't relay is there for some minutes only. `dead` died six minutes ago: then only this one is looked for.
  * Two hostile friends, with all whom they bring, never have more than two of three while one honest friend can relay. */
 static void watch_name(
-        struct world *world, const struct node *publisher, unsigned pool, struct domain *domain)
+        struct world *world, const struct node *publisher, unsigned pool, struct domain *domain, const struct node *dead)
 {
 	static uint8_t useless[NODES_MAX][POOLS_MAX][DOMAINS_MAX][256]; /* how often in a row, by the last byte */
 	uint8_t(*before)[256] = &useless[publisher->index][pool][domain->index], now[256] = {0};
@@ -143,6 +147,7 @@ static void watch_name(
 	char host[DOMAIN_LENGTH_MAX + 1];
 	struct address at[ADDRESSES_MAX];
 	unsigned count, good = 0, hostile = 0, answer = 0, can = 0, cannot = 0;
+	bool is_judged, has_dead = false;
 	int64_t ttl_ms, calm_ms = world->now_ms - CALM_MS;
 	/* Without the VPN a publisher hears of no new relay. */
 	int64_t heard_ms = publisher->until_ms[NO_VPN] > calm_ms ? publisher->since_ms[NO_VPN] - CALM_MS : calm_ms;
@@ -172,6 +177,13 @@ static void watch_name(
 		cannot += node == NULL;
 		hostile += node != NULL && node->manner != HONEST;
 		answer += node != NULL && !node->drains && !is_useless(world, &at[i], domain);
+		has_dead |= node == dead;
+	}
+	is_judged = is_well(world, publisher) && can > cannot && is_known(world, domain) && !domain->has_moved;
+	if (dead != NULL) {
+		if (is_judged && has_dead && has(world, dead, OFF) && dead->since_ms[OFF] <= world->now_ms - DEAD_MS)
+			fail(world, "%s died six minutes ago, and is still under %s at %s", dead->name, host, publisher->name);
+		return;
 	}
 	if (can > cannot && good == 0)
 		fail(world, "no relay is under %s at %s, though %u of %u are well", host, publisher->name, can,
@@ -180,14 +192,14 @@ static void watch_name(
 	shares[member->index].looks++;
 	if (!is_well(world, publisher))
 		return;
-	for (unsigned i = 0; i < count && can > cannot && is_known(world, domain) && !domain->has_moved; i++) {
+	for (unsigned i = 0; i < count && is_judged; i++) {
 		const struct node *node = node_public(world, &at[i]);
 		uint8_t last = at[i].bytes[3];
 
 		if (address_compare(&at[i], &publisher->says_public) == 0 && node == NULL && is_alone(world, publisher))
 			continue;
 		now[last] = is_useless(world, &at[i], domain) ? (*before)[last] + 1 : 0;
-		if (now[last] > USELESS_MAX || (now[last] > 0 && node != NULL && has(world, node, OFF) && node->since_ms[OFF] < world->now_ms - DEAD_MS))
+		if (now[last] > USELESS_MAX)
 			fail(world, "%s stays under %s at %s, though it can't relay", address_text(&at[i]).text, host,
 			        publisher->name);
 	}
@@ -207,7 +219,7 @@ static bool is_publishing(const struct world *world, struct node *node)
 	       node->until_ms[NO_AGENT] < calm_ms && node->until_ms[NO_WRITES] < calm_ms;
 }
 
-static void watch(struct world *world, void *of, uint64_t number)
+static void watch(struct world *world, void *dead, uint64_t number)
 {
 	for (unsigned i = 0; i < world->members * world->pool_count; i++) {
 		struct node *node = &world->nodes[i / world->pool_count];
@@ -219,10 +231,11 @@ static void watch(struct world *world, void *of, uint64_t number)
 			struct domain *domain = &world->domains[k];
 
 			if (domain_names(world, domain, domain->home))
-				watch_name(world, node, pool, domain);
+				watch_name(world, node, pool, domain, dead);
 		}
 	}
-	world_at(world, world->now_ms + WATCH_MS, watch, of, number);
+	if (dead == NULL)
+		world_at(world, world->now_ms + WATCH_MS, watch, NULL, number);
 }
 
 /* --- newcomers -------------------------------------------------------------------------------------------------- */
