@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
 #include <sodium.h>
 
@@ -172,7 +173,7 @@ static void report(const char *what, double value, const char *unit, double limi
 }
 
 /* Processor time of the relay, until the tables have it. */
-static __attribute__((noinline)) double change(struct bytes card)
+static double change(struct bytes card)
 {
 	double start = seconds();
 
@@ -217,11 +218,14 @@ int main(void)
 	}
 	printf("%u cards, %u rows\n", cards(relay.core), relay.core->rows.count);
 
-	for (unsigned i = 0; i < CHANGES; i++)
+	for (unsigned i = 0; i < CHANGES; i++) {
+		sleep(1); /* as in life, the caches are cold. And a rented machine has slow seconds */
 		costs[i] = change(card_of(500, 2 + i, DOMAINS + 1 + i));
+	}
 	qsort(costs, CHANGES, sizeof *costs, by_size);
 	is_missed |= relay.core->rows.count != MEMBERS * DOMAINS + CHANGES;
 	report("a member has one domain more, and it is in the tables: processor time of a relay", 1000 * costs[CHANGES / 2], "ms", 20);
+	printf("the fastest %.1f ms, the slowest %.1f ms\n", 1000 * costs[0], 1000 * costs[CHANGES - 1]);
 
 	memcpy(friends[FRIENDS].key, relay.key, KEY_SIZE);
 	newcomer.core = core_create(newcomer.secret, seed);
