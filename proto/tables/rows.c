@@ -122,9 +122,9 @@ void rows_restore(struct rows *rows, const char *domain, struct bytes value)
 	row->wanted_s = (int64_t)wanted_s;
 }
 
-/* --- the rule: a domain enters the tables if both say TAKES_MAIL ------------------------------------------- */
+/* --- the rule: plan_row() adds a domain if both of these say TAKES_MAIL, and there is room --------------- */
 
-/* First the member: it is near, has chosen this relay, and has a home. */
+/* First the member: it is a friend or a friend's friend, has chosen this relay, and has a home. */
 enum takes rows_judge_member(const struct node *node, const struct server *server, const struct member *member)
 {
 	const struct card *card = &member->card;
@@ -257,7 +257,7 @@ static void settle_looks(const struct plan *plan)
 
 /* --- one row --------------------------------------------------------------------------------------------- */
 
-/* As long as the mail server doesn't tell its queue, it may. */
+/* Whether mail waits for it. If the mail server hasn't told its queue lately, that has to be assumed. */
 static bool waits_for(const struct plan *plan, const char *domain)
 {
 	return plan->queue->listed_ms == 0 || plan->node->now.mono_ms > plan->queue->listed_ms + CLOSED_MS || queue_find(plan->queue, domain) != NULL;
@@ -338,11 +338,11 @@ static const struct member *find_heir(const struct plan *plan, const struct row 
 /* Nobody wants new mail for it to be taken here. */
 static void let_go(struct plan *plan, struct row *row, const struct look *look)
 {
-	bool is_found = memcmp(row->member, nobody, KEY_SIZE) == 0;
+	bool is_nobodys = memcmp(row->member, nobody, KEY_SIZE) == 0;
 	bool is_served = list_has(bytes_of(plan->rows->serves, plan->rows->serves_count * KEY16_SIZE), KEY16_SIZE,
 	        row->member, KEY16_SIZE);
 	bool is_unknown = look->at_ms == 0; /* since the start: what was kept stays kept */
-	bool is_moved = is_unknown ? row->state == ROW_KEPT : !is_found && look->word == LOOK_MEMBER && !look_names(look, row->member);
+	bool is_moved = is_unknown ? row->state == ROW_KEPT : !is_nobodys && look->word == LOOK_MEMBER && !look_names(look, row->member);
 	const struct member *heir = is_moved ? find_heir(plan, row, look) : NULL;
 	const struct denied *denied = settings_denied(plan->node->settings, row->member);
 	bool is_released = denied != NULL && denied->is_released, is_waiting = is_moved && is_held(plan, row, look->member);
@@ -384,13 +384,20 @@ static bool has_room(struct plan *plan, const struct member *member)
 	return share->count++ < DOMAINS_MAX / (plan->node->settings->friend_count + 1);
 }
 
+/* So it is with nearly all rows. Whether one is still full depends on the others. */
+static bool is_as_before(const struct row *row, const struct look *look, const struct member *member)
+{
+	return row->nth == member->nth && look_names(look, row->member) && by_key(row->by, member->by) == 0 && row->state != ROW_FULL;
+}
+
+/* One domain, with the wishes for it. Here it enters the tables, or is let go. */
 static void plan_row(struct plan *plan, unsigned place, struct row *row, const struct wish *wishes, unsigned count)
 {
 	const struct look *look = &plan->looks->list[place];
 	const struct wish *owner = NULL;
 
-	if (row != NULL && !plan->is_all && count == 1 && wishes->member->nth == row->nth && look_names(look, row->member))
-		return; /* the same card, the same MX: so it is with nearly all */
+	if (row != NULL && count == 1 && !plan->is_all && is_as_before(row, look, wishes->member))
+		return;
 	if (row != NULL)
 		row->nth = 0;
 	for (unsigned i = 0; i < count && owner == NULL; i++) {

@@ -3,11 +3,13 @@
  * Rows: where the mail of each domain goes that this relay takes for members. One row a domain; all rows together are the
  * mail server's tables.
  *
- * A domain comes in when a member claims it who wants this relay, and the domain's own MX names that member. Who takes it
- * out? Nobody: a row has a lease. While it is wanted it gets two more days, again and again. It also does, for 30 days at
- * most, while public DNS doesn't answer, or still sends its mail here though the member's card has lost it. When the lease
- * is over, new mail gets 4xx, and what waits is still handed on; with the last letter the row goes. A restart costs nothing:
- * a row stays as it was until DNS answers, and those that are found in the tables without a lease are looked at like new ones.
+ * A domain comes in when three things are true. A member's card claims it. That member has chosen this relay. And the
+ * domain's own MX names that member, or the operator has accepted the domain for it. Each friend has room for so many.
+ *
+ * Nobody takes a domain out: a row has a lease of two days. It is renewed while the three things are true. It is also renewed,
+ * for 30 days at most, while public DNS doesn't answer, or still sends the mail here though the card has lost the domain. When
+ * the lease is over, new mail gets 4xx, and what waits is still handed on. When nothing waits any more, the row goes.
+ * After a restart a row stays as it was until DNS answers. Rows that are found in the tables without a lease are looked at like new ones.
  *
  * An MX that names another member ends a lease at once. What waits is held for some hours before it goes to the new one,
  * so that ten minutes of forged DNS don't give away two weeks of waiting mail. Postfix can't tell new mail from old when it
@@ -86,7 +88,7 @@ void rows_restore(struct rows *rows, const char *domain, struct bytes value);
  * away, gets TAKES_NOT_NAMED. */
 enum takes rows_judge_member(const struct node *node, const struct server *server, const struct member *member);
 
-/* Whether a domain of a member that is served comes here. The whole rule, in the order in which it is asked. */
+/* Whether a domain of a member that is served comes here. `look` is what its MX says; NULL: nobody has looked. */
 enum takes rows_judge(const struct node *node, const struct look *look, const struct member *member, const char *domain);
 
 void rows_step(struct rows *rows, struct node *node, const struct members *members, const struct server *server,

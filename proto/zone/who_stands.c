@@ -10,15 +10,15 @@ unsigned who_stands(struct candidate *relays, unsigned count)
 		all += relays[i].stands;
 	}
 	left = all;
-	for (unsigned sieve = 0; sieve < SIEVES; sieve++) {
+	for (unsigned question = 0; question < QUESTIONS; question++) {
 		unsigned pass = 0;
 
 		for (unsigned i = 0; i < count; i++)
-			pass += relays[i].stands && relays[i].passes[sieve];
+			pass += relays[i].stands && relays[i].passes[question];
 		if (2 * pass <= all)
 			continue;
 		for (unsigned i = 0; i < count; i++)
-			relays[i].stands &= relays[i].passes[sieve];
+			relays[i].stands &= relays[i].passes[question];
 		left = pass;
 	}
 	return left;

@@ -71,9 +71,9 @@ unsigned zone_relays(const struct node *node, const struct zone_view *view, cons
 			continue;
 		relays[count] = relay;
 		candidates[count++] = (struct candidate){
-		        .passes = {[SIEVE_ALIVE] = is_alive(node, view, relay),
-		                [SIEVE_MET] = strangers_reach(node, view->members, view->servers, relay, 0),
-		                [SIEVE_REACHES] = reaches(view, relay, member)},
+		        .passes = {[IS_ALIVE] = is_alive(node, view, relay),
+		                [IS_REACHED] = strangers_reach(node, view->members, view->servers, relay, 0),
+		                [REACHES_HOME] = reaches(view, relay, member)},
 		        .is_other = is_other(view, relay)};
 	}
 	who_stands(candidates, count);

@@ -545,6 +545,60 @@ static void a_crowd_is_counted_to_who_brought_it_though_it_has_gone(void **state
 	assert_string_equal(state_of("luz.test"), "full");
 }
 
+/* eva is a friend of luz and of paz. She counts to luz while they both say so. */
+static void mail_is_counted_to_another_friend_at_once(void **state)
+{
+	static struct person eva;
+	char lines[300];
+
+	(void)state;
+	person_init(&eva, 'e', "eva");
+	persons_befriend(&paz, &eva);
+	persons_befriend(&luz, &eva);
+	person_choose(&eva, &ana);
+	strcpy(eva.domains, "luz.test\n");
+	strcpy(luz.domains, "arte.test\n");
+	snprintf(lines, sizeof lines, "%s\narte.test %s", mx_of(&eva), mx_of(&luz));
+	mx = lines;
+	person_tell(&paz, 2, &members, &node);
+	person_tell(&eva, 1, &members, &node);
+	pass(0);
+	assert_memory_equal(rows_find(&rows, "luz.test")->by, paz.key, KEY_SIZE);
+	person_tell(&luz, 2, &members, &node);
+	pass(1000);
+	assert_memory_equal(rows_find(&rows, "luz.test")->by, luz.key, KEY_SIZE);
+	wait_here(1000);
+	pass(1000);
+	assert_string_equal(state_of("arte.test"), "full");
+	eva.friend_count = 1;
+	memcpy(eva.friends[0], paz.key, KEY_SIZE);
+	person_tell(&eva, 2, &members, &node);
+	pass(1000);
+	assert_string_equal(state_of("arte.test"), "relayed");
+	assert_string_equal(state_of("luz.test"), "full");
+}
+
+/* Not with the plan of the next minute. */
+static void a_row_follows_its_card_and_its_mx_at_once(void **state)
+{
+	struct home_state home = {.word = HOME_GOOD};
+
+	(void)state;
+	pass(0);
+	luz.card.home.port = 2525;
+	memcpy(home.member, luz.key, KEY_SIZE);
+	home.answered = luz.card.home;
+	homes = (struct homes){.list = &home, .count = 1};
+	person_tell(&luz, 2, &members, &node);
+	pass(1000);
+	assert_non_null(strstr(text, " 2525 "));
+	homes = (struct homes){.count = 0};
+	mx = mx_of(&paz);
+	looks_hurry(&looks, &node, text_bytes("luz.test\n"));
+	pass(1000);
+	assert_string_equal(state_of("luz.test"), "kept");
+}
+
 static void who_has_mailboxes_of_one_domain_serves_none_of_them(void **state)
 {
 	(void)state;
@@ -727,6 +781,8 @@ UNIT_MAIN(ROWS_TEST(the_mx_is_the_word_of_ownership), ROWS_TEST(who_stands_befor
         ROWS_TEST(what_is_delivered_here_leaves_the_tables), ROWS_TEST(mail_is_taken_while_its_home_is_away),
         ROWS_TEST(too_much_waiting_mail_stops_new_mail_of_all_whom_a_friend_brought),
         ROWS_TEST(a_crowd_is_counted_to_who_brought_it_though_it_has_gone),
+        ROWS_TEST(mail_is_counted_to_another_friend_at_once),
+        ROWS_TEST(a_row_follows_its_card_and_its_mx_at_once),
         ROWS_TEST(who_has_mailboxes_of_one_domain_serves_none_of_them),
         ROWS_TEST(rows_that_are_found_in_the_tables_are_looked_at),
         ROWS_TEST(a_new_port_is_used_once_it_has_answered), ROWS_TEST(a_clock_that_was_ahead_makes_no_endless_lease),

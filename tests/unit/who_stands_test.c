@@ -13,9 +13,9 @@ static void expect(const char *relays, const char *standing)
 	char result[9] = "";
 
 	for (const char *at = relays; *at != '\0'; at += 5, count++) {
-		candidates[count].passes[SIEVE_ALIVE] = at[0] == 'a';
-		candidates[count].passes[SIEVE_MET] = at[1] == 'm';
-		candidates[count].passes[SIEVE_REACHES] = at[2] == 'r';
+		candidates[count].passes[IS_ALIVE] = at[0] == 'a';
+		candidates[count].passes[IS_REACHED] = at[1] == 'm';
+		candidates[count].passes[REACHES_HOME] = at[2] == 'r';
 		candidates[count].is_other = at[3] == 'o';
 		if (at[4] == '\0') {
 			count++;
@@ -53,7 +53,7 @@ static void two_liars_of_five_never_stand_alone(void **state)
 	expect("amr- amr- amr- amr- a-r-", "11110");
 }
 
-static void sieves_are_used_one_after_the_other(void **state)
+static void questions_are_used_one_after_the_other(void **state)
 {
 	(void)state;
 	expect("amr- amr- amr- a-r- -mr-", "11100");
@@ -69,4 +69,4 @@ static void a_strangers_server_is_never_named(void **state)
 }
 
 UNIT_MAIN(T(who_is_dead_goes_while_most_live), T(a_publisher_that_is_cut_off_takes_nobody_out),
-        T(two_liars_of_five_never_stand_alone), T(sieves_are_used_one_after_the_other), T(a_strangers_server_is_never_named))
+        T(two_liars_of_five_never_stand_alone), T(questions_are_used_one_after_the_other), T(a_strangers_server_is_never_named))
