@@ -640,6 +640,12 @@ static void rows_that_are_found_in_the_tables_are_looked_at(void **state)
 	pass(1000);
 	assert_string_equal(state_of("old.test"), "relayed");
 	assert_null(strstr(text, "old.test")); /* it stays as it is */
+	/* Its MX names nobody. It has a lease like all others. */
+	mx = "none\nold.test none";
+	pass(HOUR_MS);
+	assert_string_equal(state_of("old.test"), "relayed");
+	pass(INT64_C(50) * HOUR_MS);
+	assert_string_equal(state_of("old.test"), "ended");
 }
 
 static void a_new_port_is_used_once_it_has_answered(void **state)
