@@ -371,6 +371,8 @@ static bool judge_all(struct world *world, struct tally *tally)
 		                letter->born_ms < letter->domain->moved_ms + DAY;
 		if (letter->fate == DELIVERED && letter->is_ready)
 			tally->hours_ms += (uint64_t)(letter->ended_ms - letter->born_ms);
+		if (letter->fate == OLD_HOME)
+			printf("seed %" PRIu64 ": a letter for %s is %s\n", world->seed, letter->domain->name, fate_words[OLD_HOME]);
 		if (wrong == NULL || ++bad > STORIES_MAX)
 			continue;
 		printf("seed %" PRIu64 ": a letter is %s\n", world->seed, wrong);
@@ -424,6 +426,8 @@ void tally_tell(const struct tally *tally)
 		if (tally->fates[fate] > 0)
 			printf("%8" PRIu64 " %s\n", tally->fates[fate], fate_words[fate]);
 	}
+	if (tally->moved > 0)
+		printf("%8" PRIu64 " of all were written to a domain on the day after it had moved\n", tally->moved);
 }
 
 bool judge_campaign(const struct tally *tally)
