@@ -475,6 +475,8 @@ def without_ana(c, line):
     c.type("luz", line)
     wait_until("luz reaches rosa", 60, lambda: c.type("luz", f"ping -c1 -W1 {c.friends['rosa'].vpn}"))
     c.type("ana", f"sleep 2; systemctl start tinc@{NET}")
+    # Letters that meet a gap so short that nobody has noticed it are tried again early only once in five minutes.
+    wait_until("ana reaches luz", 60, lambda: c.type("ana", f"ping -c1 -W1 {c.friends['luz'].vpn}"))
 
 
 @shows("choose a second friend")
