@@ -18,7 +18,7 @@
 
 enum { SMTP_PORT = 25, LET_OUT_PORT = 2587, RANDOM_BYTES = 6 };
 
-/* The name with which this machine says hello: its host in the pool, which leads back to it. */
+/* The name with which this machine says hello: its host name, if that has a dot. */
 static void own_name(const struct decisions *decisions, char *out, size_t size)
 {
 	if (gethostname(out, size) != 0 || strchr(out, '.') == NULL)

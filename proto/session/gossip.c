@@ -10,7 +10,7 @@ enum {
 	LIST_AGAIN_MS = 600000,
 	SMALL = 4096,
 	SOME = 6,  /* neighbours get a beacon that says nothing new: a few of them may be hostile */
-	MANY = 16, /* get a small card: all that most members have. With six, every fifth card missed one member in a hundred */
+	MANY = 16, /* get a small card. Most members have fewer, so hardly anybody has to ask for it */
 };
 
 /* --- telling --------------------------------------------------------------------------------------------- */

@@ -343,7 +343,7 @@ static void let_go(struct plan *plan, struct row *row, const struct look *look)
 	        row->member, KEY16_SIZE);
 	bool is_unknown = look->at_ms == 0; /* since the start: what was kept stays kept */
 	bool is_moved = is_unknown ? row->state == ROW_KEPT : !is_nobodys && look->word == LOOK_MEMBER && !look_names(look, row->member);
-	const struct member *heir = is_moved ? find_heir(plan, row, look) : NULL;
+	const struct member *heir = is_moved || is_nobodys ? find_heir(plan, row, look) : NULL;
 	const struct denied *denied = settings_denied(plan->node->settings, row->member);
 	bool is_released = denied != NULL && denied->is_released, is_waiting = is_moved && is_held(plan, row, look->member);
 	bool is_own = settings_claims(plan->node->settings, row->domain);
@@ -558,7 +558,6 @@ static void adopt(struct rows *rows, const struct node *node, const struct line 
 	row = add(rows, domain, &home);
 	row->wanted_s = node->now.wall_ms / 1000;
 	row->until_s = row->wanted_s + LEASE_S;
-	rows->plan_ms = node->now.mono_ms;
 	rows->wished = 0;
 }
 

@@ -40,7 +40,7 @@ struct way {
 	unsigned rows; /* that go this way */
 };
 
-/* All are gone through at each change. So they are small: 20,000 fit into a processor's cache. */
+/* All are gone through at each change. So they are small. */
 struct row {
 	char *domain; /* its own */
 	struct way *way;      /* where its mail goes */

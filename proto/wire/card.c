@@ -6,7 +6,6 @@
 #include <sodium.h>
 
 #include "proto/wire/signed.h"
-#include "proto/wire/key.h"
 
 static const char card_kind[] = "correomesh card", beacon_kind[] = "correomesh beacon";
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/wire/keyline.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -16,7 +16,6 @@
 #include "proto/wire/address.h"
 #include "proto/wire/domain.h"
 #include "proto/wire/key.h"
-#include "proto/wire/result.h"
 
 /* What keyline_render() makes has 563 bytes at most; the rest is for what shouldn't be there. */
 #define KEYLINE_BYTES_MAX 640

@@ -378,6 +378,8 @@ static bool judge_all(struct world *world, struct tally *tally)
 		printf("seed %" PRIu64 ": a letter is %s\n", world->seed, wrong);
 		letter_tell(letter);
 	}
+	if (tally->fates[OCCUPIED] > 10)
+		printf("seed %" PRIu64 ": %" PRIu64 " letters %s\n", world->seed, tally->fates[OCCUPIED], fate_words[OCCUPIED]);
 	if (bad > STORIES_MAX)
 		printf("  and %u more\n", bad - STORIES_MAX);
 	for (unsigned i = 0; i < world->members; i++)

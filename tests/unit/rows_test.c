@@ -648,6 +648,28 @@ static void rows_that_are_found_in_the_tables_are_looked_at(void **state)
 	assert_string_equal(state_of("old.test"), "ended");
 }
 
+/* ana has lost what she remembered, and luz has chosen other relays. Else letters wait for a TLS key that luz has no more. */
+static void a_row_that_was_found_follows_the_member_whom_its_mx_names(void **state)
+{
+	struct effect effect;
+
+	(void)state;
+	luz.chosen_count = 0;
+	luz.card.home.port = 2525;
+	person_tell(&luz, 2, &members, &node);
+	rows_step(&rows, &node, &members, &server, &looks, &queue, &homes);
+	while (node_effect_next(&node, &effect)) {
+		if (effect.type == EFFECT_TABLES)
+			rows_written(&rows, &node, effect.id, true, text_bytes("luz.test 10.66.0.12 25\n"));
+		free(effect.data);
+	}
+	pass(1000);
+	assert_non_null(strstr(text, " 2525 "));
+	/* Its lease isn't renewed. */
+	pass(INT64_C(49) * HOUR_MS);
+	assert_string_equal(state_of("luz.test"), "ended");
+}
+
 static void a_new_port_is_used_once_it_has_answered(void **state)
 {
 	struct home_state home = {.word = HOME_GOOD};
@@ -788,6 +810,7 @@ UNIT_MAIN(ROWS_TEST(the_mx_is_the_word_of_ownership), ROWS_TEST(who_stands_befor
         ROWS_TEST(too_much_waiting_mail_stops_new_mail_of_all_whom_a_friend_brought),
         ROWS_TEST(a_crowd_is_counted_to_who_brought_it_though_it_has_gone),
         ROWS_TEST(mail_is_counted_to_another_friend_at_once),
+        ROWS_TEST(a_row_that_was_found_follows_the_member_whom_its_mx_names),
         ROWS_TEST(a_row_follows_its_card_and_its_mx_at_once),
         ROWS_TEST(who_has_mailboxes_of_one_domain_serves_none_of_them),
         ROWS_TEST(rows_that_are_found_in_the_tables_are_looked_at),
