@@ -9,8 +9,7 @@
 #include "proto/wire/lines.h"
 
 #define WORD "correomesh1"
-#define FIELDS 7U
-#define NEEDED 5U
+enum { FIELDS = 7, NEEDED = 5 };
 
 /* Each reads one field into out, or says what is wrong. */
 static const char *word_read(struct bytes field, struct keyline *out)
@@ -100,7 +99,8 @@ static void mend(const char *text, char out[KEYLINE_BYTES_MAX])
 
 	for (text += strspn(text, between); *text != '\0'; text += strspn(text, between)) {
 		size_t length = strcspn(text, between);
-		bool goes_on = (field == KEY_FIELD && used - start < KEY_TEXT_LENGTH) ||
+		bool is_address = strcspn(text, ".:") < length;
+		bool goes_on = (field == KEY_FIELD && used - start < KEY_TEXT_LENGTH && !is_address) ||
 		               (field == TINC_FIELD && used - start < TINC_KEY_LENGTH);
 
 		if (used + length + 2 > KEYLINE_BYTES_MAX)

@@ -132,6 +132,10 @@ class Friends(Server):
         self.good("friend", text=f"> {line[:50]}\n> {line[50:]}\n")
         self.assertEqual(self.file("friends"), line.replace("correomesh1 ", "") + "\n")
 
+    def test_a_key_that_lacks_its_end_is_called_cut(self):
+        word, name, key, *rest = self.line_of("ana").split()
+        self.assertIn("KEY: it is cut", self.type("friend", word, name, key[:-1], *rest)[1])
+
     def test_hostile_lines_change_nothing(self):
         line, before = self.line_of("ana"), self.all_files()
         word, name, key, address, port = line.split()
