@@ -11,7 +11,6 @@
 
 /* What a stranger's resolver remembers. */
 struct resolver {
-	bool is_stubborn;
 	struct answer {
 		char name[DOMAIN_LENGTH_MAX + 1];
 		bool is_mx;
@@ -27,7 +26,7 @@ struct resolver {
 void dns_begin(struct world *world)
 {
 	world->resolvers = calloc(RESOLVERS, sizeof *world->resolvers);
-	world->resolvers[STUBBORN].is_stubborn = percent(world, 50);
+	world->has_stubborn = percent(world, 50);
 }
 
 /* --- the zones of the community --------------------------------------------------------------------------------- */
@@ -134,14 +133,25 @@ enum found zone_find(
 	return *count > 0 ? FOUND : NOTHING;
 }
 
-/* The copy of a zone that a name server gives; NULL: it doesn't answer for the zone. */
-static const struct zone *zone_at(struct world *world, unsigned pool, const struct server *server)
+static bool runs(struct world *world, const struct server *server)
 {
-	const struct node *node = node_public(world, &server->address);
+	return node_public(world, &server->address) != NULL && !has(world, server->node, NO_NAMES);
+}
 
-	return node != NULL && !has(world, node, NO_NAMES) && node->zones[pool].text != NULL
-	               ? &node->zones[pool]
-	               : NULL;
+bool any_name_server_runs(struct world *world)
+{
+	bool any = false;
+
+	for (unsigned i = 0; i < world->pools[0].server_count; i++)
+		any |= runs(world, &world->pools[0].servers[i]);
+	return any;
+}
+
+const struct zone *zone_at(struct world *world, unsigned pool, const struct server *server)
+{
+	const struct zone *zone = &server->node->zones[pool];
+
+	return runs(world, server) && zone->text != NULL ? zone : NULL;
 }
 
 /* What stands at _by.POOL: the publisher's key. */
@@ -272,7 +282,7 @@ static struct answer *answer_at(struct world *world, unsigned resolver, const ch
 static void answer_for(struct world *world, unsigned resolver, struct answer *answer, int64_t ttl_ms)
 {
 	answer->until_ms =
-	        world->now_ms + (world->resolvers[resolver].is_stubborn ? later(ttl_ms, DAY) : ttl_ms);
+	        world->now_ms + (resolver == STUBBORN && world->has_stubborn ? later(ttl_ms, DAY) : ttl_ms);
 }
 
 enum found resolve_mx(

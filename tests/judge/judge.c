@@ -146,7 +146,7 @@ static void watch_name(
 	const struct node *member = domain->home;
 	char host[DOMAIN_LENGTH_MAX + 1];
 	struct address at[ADDRESSES_MAX];
-	unsigned count, good = 0, hostile = 0, answer = 0, can = 0, cannot = 0;
+	unsigned count, good = 0, hostile = 0, can = 0, cannot = 0;
 	bool is_judged, has_dead = false;
 	int64_t ttl_ms, calm_ms = world->now_ms - CALM_MS;
 	/* Without the VPN a publisher hears of no new relay. */
@@ -176,7 +176,6 @@ static void watch_name(
 
 		cannot += node == NULL;
 		hostile += node != NULL && node->manner != HONEST;
-		answer += node != NULL && !node->drains && !is_useless(world, &at[i], domain);
 		has_dead |= node == dead;
 	}
 	is_judged = is_well(world, publisher) && can > cannot && is_known(world, domain) && !domain->has_moved;
@@ -188,8 +187,6 @@ static void watch_name(
 	if (can > cannot && good == 0)
 		fail(world, "no relay is under %s at %s, though %u of %u are well", host, publisher->name, can,
 		        can + cannot);
-	shares[member->index].hostile += hostile > 0 ? (double)hostile / answer : 0;
-	shares[member->index].looks++;
 	if (!is_well(world, publisher))
 		return;
 	for (unsigned i = 0; i < count && is_judged; i++) {
@@ -219,8 +216,41 @@ static bool is_publishing(const struct world *world, struct node *node)
 	       node->until_ms[NO_AGENT] < calm_ms && node->until_ms[NO_WRITES] < calm_ms;
 }
 
+/* As senders find it: at each name server that answers, also if its copy is old. */
+static void watch_share(struct world *world, const struct domain *domain)
+{
+	char host[DOMAIN_LENGTH_MAX + 1];
+	double sum = 0, answers = 0;
+
+	member_host(world, 0, domain->home, host);
+	for (unsigned i = 0; i < world->pools[0].server_count; i++) {
+		const struct zone *zone = zone_at(world, 0, &world->pools[0].servers[i]);
+		struct address at[ADDRESSES_MAX];
+		unsigned count, hostile = 0, useful = 0;
+		int64_t ttl_ms;
+
+		if (zone == NULL)
+			continue;
+		zone_find(zone, host, at, &count, &ttl_ms);
+		for (unsigned k = 0; k < count; k++) {
+			const struct node *node = node_public(world, &at[k]);
+
+			hostile += node != NULL && node->manner != HONEST;
+			useful += node != NULL && !node->drains && !is_useless(world, &at[k], domain);
+		}
+		sum += hostile > 0 ? (double)hostile / useful : 0;
+		answers++;
+	}
+	shares[domain->home->index].hostile += answers > 0 ? sum / answers : 0;
+	shares[domain->home->index].looks += answers > 0;
+}
+
 static void watch(struct world *world, void *dead, uint64_t number)
 {
+	for (unsigned i = 0; i < world->domain_count && dead == NULL; i++) {
+		if (domain_names(world, &world->domains[i], world->domains[i].home))
+			watch_share(world, &world->domains[i]);
+	}
 	for (unsigned i = 0; i < world->members * world->pool_count; i++) {
 		struct node *node = &world->nodes[i / world->pool_count];
 		unsigned pool = i % world->pool_count;
@@ -313,6 +343,7 @@ static const char *judge_letter(const struct world *world, const struct letter *
 	case NO_HOST:
 	case REFUSED:
 	case EXPIRED:
+	case OVERLOOKED:
 		return fate_words[letter->fate];
 	case UNDERWAY:
 	case DELIVERED:
@@ -325,6 +356,8 @@ static const char *judge_letter(const struct world *world, const struct letter *
 	case SWALLOWED:
 	case DENIED:
 	case OCCUPIED:
+	case FROZEN:
+	case UNTESTED:
 	case MISLED:
 	case BURNT:
 	case FATE_COUNT:
@@ -355,6 +388,14 @@ static bool judge_share(const struct world *world, const struct node *member)
 	return false;
 }
 
+static uint64_t bounced(const struct tally *tally)
+{
+	const uint64_t *fates = tally->fates;
+
+	return fates[NO_HOST] + fates[OCCUPIED] + fates[FROZEN] + fates[UNTESTED] + fates[OVERLOOKED] + fates[REFUSED] +
+	       fates[EXPIRED];
+}
+
 static bool judge_all(struct world *world, struct tally *tally)
 {
 	unsigned bad = 0;
@@ -365,7 +406,7 @@ static bool judge_all(struct world *world, struct tally *tally)
 
 		tally->letters++;
 		tally->ready += letter->is_ready;
-		tally->tries += letter->is_ready ? letter->tries : 0;
+		tally->tries += letter->is_ready ? letter->tries + (letter->tries == 0) : 0;
 		tally->fates[letter->fate]++;
 		tally->moved += letter->domain->has_moved && letter->born_ms > letter->domain->moved_ms &&
 		                letter->born_ms < letter->domain->moved_ms + DAY;
@@ -378,8 +419,8 @@ static bool judge_all(struct world *world, struct tally *tally)
 		printf("seed %" PRIu64 ": a letter is %s\n", world->seed, wrong);
 		letter_tell(letter);
 	}
-	if (tally->fates[OCCUPIED] > 10)
-		printf("seed %" PRIu64 ": %" PRIu64 " letters %s\n", world->seed, tally->fates[OCCUPIED], fate_words[OCCUPIED]);
+	if (bounced(tally) > 10)
+		printf("seed %" PRIu64 ": %" PRIu64 " letters bounced\n", world->seed, bounced(tally));
 	if (bad > STORIES_MAX)
 		printf("  and %u more\n", bad - STORIES_MAX);
 	for (unsigned i = 0; i < world->members; i++)
@@ -434,13 +475,11 @@ void tally_tell(const struct tally *tally)
 
 bool judge_campaign(const struct tally *tally)
 {
-	uint64_t bounced = tally->fates[NO_HOST] + tally->fates[OCCUPIED] + tally->fates[REFUSED] +
-	                   tally->fates[EXPIRED];
-	bool few_bounced = bounced <= 2 + tally->letters / 5000,
+	bool few_bounced = bounced(tally) <= 2 + tally->letters / 5000,
 	     few_strayed = tally->fates[OLD_HOME] <= 2 + tally->moved / 100;
 
 	if (!few_bounced)
-		printf("too many bounced: %" PRIu64 "\n", bounced);
+		printf("too many bounced: %" PRIu64 "\n", bounced(tally));
 	if (!few_strayed)
 		printf("too many came to a domain's old home: %" PRIu64 " of %" PRIu64 "\n",
 		        tally->fates[OLD_HOME], tally->moved);

@@ -11,6 +11,7 @@ enum {
 	WAIT_LAST_MS = 4000 * SECOND,
 	SENDER_KEEPS_MS = 5 * DAY,
 	BETWEEN_MS = 4 * MINUTE, /* two letters, at most */
+	NOTICED_MS = 4 * MINUTE, /* a publisher's next test, its next zone, and the TTL */
 };
 
 const char *const fate_words[FATE_COUNT] = {
@@ -130,6 +131,27 @@ static enum found find_targets(struct world *world, const struct letter *letter,
 	return best;
 }
 
+/* Why DNS has led a sender to an address where a stranger's server stands. */
+static enum fate why_astray(const struct world *world, const struct letter *letter, int64_t since_ms)
+{
+	int64_t known_ms = world->now_ms - NOTICED_MS;
+	enum fate fate = OVERLOOKED;
+
+	if (since_ms > known_ms)
+		return OCCUPIED;
+	if (letter->at == NULL && letter->sender == STUBBORN && world->has_stubborn)
+		return MISLED;
+	for (unsigned i = 0; i < world->pools[0].server_count; i++) {
+		const int64_t *until_ms = world->pools[0].servers[i].node->until_ms;
+
+		if (later(until_ms[OFF], later(until_ms[NO_AGENT], until_ms[NO_WRITES])) > known_ms)
+			return FROZEN;
+		if (later(until_ms[CLOSED_OUT], until_ms[DIVERTED]) > known_ms)
+			fate = UNTESTED;
+	}
+	return fate;
+}
+
 /* Who stands at a public address is asked to take it. */
 static enum reply try_address(struct world *world, struct letter *letter, const struct address *address)
 {
@@ -142,9 +164,9 @@ static enum reply try_address(struct world *world, struct letter *letter, const 
 	node = node_public(world, address);
 	if (node != NULL)
 		return mta_offer(world, node, letter->at, letter);
-	if (!world->strangers[address->bytes[3]])
+	if (world->strangers_ms[address->bytes[3]] == 0)
 		return SILENT;
-	letter_end(world, letter, NULL, letter->at == NULL && letter->sender == STUBBORN ? MISLED : OCCUPIED);
+	letter_end(world, letter, NULL, why_astray(world, letter, world->strangers_ms[address->bytes[3]]));
 	return NEVER;
 }
 
@@ -189,7 +211,8 @@ static void try_letter(struct world *world, void *of, uint64_t turn)
 		letter_soon(world, letter, WAIT_FIRST_MS);
 		return;
 	}
-	letter->tries += letter->at == NULL && letter->domain->broken_ms < world->now_ms; /* else nobody could help */
+	/* Without DNS nobody could help. */
+	letter->tries += letter->at == NULL && letter->domain->broken_ms < world->now_ms && any_name_server_runs(world);
 	reply = letter->at != NULL ? mta_hand_on(world, letter->at, letter) : NOT_MINE;
 	if (reply == NOT_MINE)
 		reply = send_by_mx(world, letter);

@@ -18,7 +18,10 @@
 	FATE(SWALLOWED, "swallowed by a liar")                                                               \
 	FATE(DENIED, "refused by a liar")                                                                    \
 	FATE(NO_HOST, "bounced, the MX host has no address")                                                 \
-	FATE(OCCUPIED, "bounced by a stranger's server at a member's old address")                           \
+	FATE(OCCUPIED, "bounced by a stranger's server at a member's old address, in the first minutes")     \
+	FATE(FROZEN, "bounced there later, while a publisher couldn't change its zone")                      \
+	FATE(UNTESTED, "bounced there later, while a publisher couldn't reach port 25 of others")            \
+	FATE(OVERLOOKED, "bounced there later, though all publishers were well")                             \
 	FATE(MISLED, "bounced there, since its sender believes DNS for a day")                               \
 	FATE(REFUSED, "bounced by a member's server")                                                        \
 	FATE(EXPIRED, "bounced, nobody took it for days")                                                    \

@@ -244,7 +244,7 @@ bool job_stranger(struct world *world, struct node *node, char *lines, FILE *out
 	}
 	if (has(world, node, CLOSED_OUT) ||
 	        (other != NULL && (has(world, other, NO_MAIL) || has(world, other, CLOSED_IN))) ||
-	        (other == NULL && !world->strangers[address.bytes[3]])) {
+	        (other == NULL && world->strangers_ms[address.bytes[3]] == 0)) {
 		fputs("silent timed out\n", out);
 		return true;
 	}

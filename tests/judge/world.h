@@ -184,11 +184,12 @@ struct world {
 	unsigned domain_count;
 	struct pool pools[POOLS_MAX];
 	unsigned pool_count;
-	bool strangers[256]; /* 203.0.113.N: somebody else's mail server stands there now */
+	int64_t strangers_ms[256]; /* 203.0.113.N: since then somebody else's mail server stands there; 0: none does */
 	unsigned last_public;
 
 	struct letters *letters;
 	struct resolver *resolvers;
+	bool has_stubborn;
 	struct judge *judge;
 };
 
@@ -248,8 +249,12 @@ void member_host(
         const struct world *world, unsigned pool, const struct node *node, char out[DOMAIN_LENGTH_MAX + 1]);
 bool zone_write(struct world *world, struct node *node, const char *pool, const char *text);
 void zone_clear(struct zone *zone);
+bool any_name_server_runs(struct world *world); /* at the address that the zone above has */
 enum found zone_find(
         const struct zone *zone, const char *name, struct address *out, unsigned *count, int64_t *ttl_ms);
+
+/* The copy of a zone that a name server gives; NULL: it doesn't answer for the zone. */
+const struct zone *zone_at(struct world *world, unsigned pool, const struct server *server);
 
 /* As the resolver of a stranger sees it. */
 enum found resolve_mx(
