@@ -56,8 +56,7 @@ static void put_member(const struct agent *agent, const struct request *request,
 	uint64_t letters = letters_by(request, member);
 
 	if (request->is_json) {
-		fputs("{\"name\":", out);
-		put_json(out, name);
+		put_json(out, "{\"name\":", name);
 		fprintf(out, ",\"key\":\"%s\",\"steps\":%u,\"connected\":%s,\"relays\":%s,\"publishes\":%s,\"has_card\":%s,\"serves_me\":%s,\"letters\":%llu}",
 		        key_text(member->key).text, member->steps, is_up ? "true" : "false", relays ? "true" : "false",
 		        publishes ? "true" : "false", member->card.key != NULL ? "true" : "false",
@@ -158,7 +157,6 @@ static void put_kept(const struct agent *agent, const struct report *report, FIL
 bool report_queue(struct agent *agent, const struct request *request, FILE *out)
 {
 	const struct core *core = agent->core;
-	unsigned shown = 0;
 
 	if (request->is_json)
 		fputs("[", out);
@@ -166,9 +164,9 @@ bool report_queue(struct agent *agent, const struct request *request, FILE *out)
 		const struct waiting *waiting = &core->queue.list[i];
 
 		if (request->is_json) {
-			fprintf(out, "%s{\"domain\":\"%s\",\"count\":%llu,\"words\":", shown++ > 0 ? "," : "", waiting->domain,
+			fprintf(out, "%s{\"domain\":\"%s\",\"count\":%llu,", i > 0 ? "," : "", waiting->domain,
 			        (unsigned long long)waiting->count);
-			put_json(out, waiting->words);
+			put_json(out, "\"words\":", waiting->words);
 			fputs("}", out);
 		} else {
 			fprintf(out, SAY("Here: %llu for %s. %s\n", "Aquí: %llu para %s. %s\n"), (unsigned long long)waiting->count,
@@ -187,23 +185,18 @@ bool report_queue(struct agent *agent, const struct request *request, FILE *out)
 bool report_metrics(struct agent *agent, const struct request *request, FILE *out)
 {
 	const struct core *core = agent->core;
-	unsigned up = 0, whole = 0;
-	uint64_t waiting = 0;
+	unsigned whole = 0;
 
 	(void)request;
-	for (unsigned i = 0; i < core->peers.count; i++)
-		up += core->peers.list[i]->is_up;
 	for (unsigned i = 0; i < core->chains.count; i++)
 		whole += chain_broken(&core->chains.list[i]) == CHAIN_LINKS;
-	for (unsigned i = 0; i < core->queue.count; i++)
-		waiting += core->queue.list[i].count;
 	fprintf(out, "meshd_up{net=\"%s\"} 1\n", agent->paths.net);
-	fprintf(out, "meshd_connected{net=\"%s\"} %u\n", agent->paths.net, up);
+	fprintf(out, "meshd_connected{net=\"%s\"} %u\n", agent->paths.net, count_connected(core));
 	fprintf(out, "meshd_members{net=\"%s\"} %u\n", agent->paths.net, core->members.count);
 	fprintf(out, "meshd_own_domains{net=\"%s\"} %u\n", agent->paths.net, core->chains.count);
 	fprintf(out, "meshd_own_domains_arriving{net=\"%s\"} %u\n", agent->paths.net, whole);
 	fprintf(out, "meshd_relayed_domains{net=\"%s\"} %u\n", agent->paths.net, core->rows.count);
-	fprintf(out, "meshd_waiting_letters{net=\"%s\"} %llu\n", agent->paths.net, (unsigned long long)waiting);
+	fprintf(out, "meshd_waiting_letters{net=\"%s\"} %u\n", agent->paths.net, count_waiting(core));
 	for (unsigned i = 0; i < core->chains.count; i++) {
 		const struct chain *chain = &core->chains.list[i];
 

@@ -16,7 +16,7 @@ enum { STRANGER_MS = 3600000, OLD_MS = 180000, REFUSED_MS = 180000, DEAF_MS = 30
 enum remark_name {
 	CLOCK_IS_WRONG, DOES_NOTHING_YET, ONLY_RELAYS, FILE_IS_WRONG, DOESNT_LISTEN, RESOLVER_IS_SILENT, ADDRESS_HAS_CHANGED,
 	SERVER_IS_SILENT, ONLY_OBSERVES, DRAINS, TABLES_FAIL, ZONE_FAILS, NOT_REACHED_YET, STRANGERS_DONT_REACH, ZONE_ISNT_COPIED, ZONE_ISNT_NAMED, ONE_NAME_SERVER, OWN_NAME_SERVER_IS_SILENT,
-	NAME_SERVER_IS_SILENT, NAME_SERVER_HAS_LEFT, NAME_SERVER_IS_OLD, FRIEND_HAS_LEFT, RELAY_REFUSES, LETTERS_ARE_REFUSED, LETTERS_ARE_HELD, KEEPS_MAIL, KEEPS_FOR_DENIED,
+	NAME_SERVER_IS_SILENT, NAME_SERVER_HAS_LEFT, NAME_SERVER_IS_OLD, PUBLISHER_IS_SILENT, FRIEND_HAS_LEFT, RELAY_REFUSES, LETTERS_ARE_REFUSED, LETTERS_ARE_HELD, KEEPS_MAIL, KEEPS_FOR_DENIED,
 	STRANGER_KNOCKS, REMARKS
 };
 
@@ -91,6 +91,9 @@ static const struct {
                                         "El servidor de nombres {domain} tiene una copia vieja de {pool}. Empezó {since}."},
                 {"ask who runs {domain} to let it copy the zone from the name server of {at} again",
                         "pídele a quien tiene {domain} que vuelva a copiar la zona del servidor de nombres de {at}"}},
+        [PUBLISHER_IS_SILENT] = {{"The name server {domain} answers, but meshd of {at} is silent. So its copy of {pool} gets old. Mail can be late, or bounce.",
+                                         "El servidor de nombres {domain} responde, pero meshd de {at} no. Por eso su copia de {pool} envejece. El correo puede atrasarse, o devolverse."},
+                {"ask {at} to type: meshctl doctor", "pídele a {at} que escriba: meshctl doctor"}},
         [FRIEND_HAS_LEFT] = {{"{at} has left the community, and takes no more mail for you. You don't have to change your MX.",
                                      "{at} dejó la comunidad, y ya no recibe correo para ti. No hace falta cambiar tu MX."},
                 {"meshctl deny {at}    to take {at} off your list of friends", "meshctl deny {at}    para sacar a {at} de tu lista de amigos"}},
@@ -252,6 +255,14 @@ static bool has_left(const struct core *core, const struct member *member)
 	       member->beacon.draining && peers_up(&core->peers, member->key) == NULL;
 }
 
+/* Its beacon is late, while this node hears others. */
+static bool is_silent(const struct core *core, const struct member *member)
+{
+	int64_t late_ms = later(member->heard_ms, core->node.started_ms) + OLD_MS + core->members.count * BEACON_EACH_S * INT64_C(1000);
+
+	return member->counts && member->steps > 0 && core->node.now.mono_ms > late_ms && count_connected(core) > 0;
+}
+
 /* Who could run another name server. */
 static const char *second_publisher(const struct core *core)
 {
@@ -286,19 +297,19 @@ static void look_at_name_servers(const struct agent *agent, struct list *list)
 	for (unsigned i = 0; i < core->servers.count && needs_them; i++) {
 		const struct name_server *server = &core->servers.list[i];
 		const struct member *member = members_find(&core->members, server->key);
-		struct member_word who = {""};
+		const struct member_word who = member != NULL ? member_word(&core->node, member) : (struct member_word){""};
 		struct ago_text since = ago(agent, server->old_ms);
 		const struct values values = {.domain = server->name, .pool = server->pool, .ask = server->pool + strcspn(server->pool, ".") + 1, .words = server->words, .since = since.text,
 		        .at = member != NULL ? who.text : SAY("who runs it", "quien lo tiene")};
 
-		if (member != NULL)
-			who = member_word(&core->node, member);
 		if (!server->answers && member == core->members.self)
 			add(list, OWN_NAME_SERVER_IS_SILENT, &values);
 		else if (!server->answers && name_servers_places(&core->servers) > 1)
 			add(list, member != NULL && has_left(core, member) ? NAME_SERVER_HAS_LEFT : NAME_SERVER_IS_SILENT, &values);
 		if (server->old_ms != 0 && core->node.now.mono_ms > server->old_ms + OLD_MS)
 			add(list, NAME_SERVER_IS_OLD, &values);
+		else if (server->answers && member != NULL && is_silent(core, member))
+			add(list, PUBLISHER_IS_SILENT, &values);
 	}
 }
 

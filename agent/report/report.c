@@ -31,9 +31,27 @@ struct ago_text ago(const struct agent *agent, int64_t at_ms)
 	return text;
 }
 
-void put_json(FILE *out, const char *text)
+unsigned count_connected(const struct core *core)
 {
-	fputc('"', out);
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < core->peers.count; i++)
+		count += core->peers.list[i]->is_up;
+	return count;
+}
+
+unsigned count_waiting(const struct core *core)
+{
+	uint64_t count = 0;
+
+	for (unsigned i = 0; i < core->queue.count; i++)
+		count += core->queue.list[i].count;
+	return (unsigned)count;
+}
+
+void put_json(FILE *out, const char *before, const char *text)
+{
+	fprintf(out, "%s\"", before);
 	for (; *text != '\0'; text++) {
 		if (*text == '"' || *text == '\\')
 			fprintf(out, "\\%c", *text);

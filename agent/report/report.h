@@ -43,8 +43,11 @@ struct ago_text {
 };
 struct ago_text ago(const struct agent *agent, int64_t at_ms);
 
-/* Writes a text as JSON has it, in quotes. */
-void put_json(FILE *out, const char *text);
+unsigned count_connected(const struct core *core); /* members with whom a session is up */
+unsigned count_waiting(const struct core *core);   /* friends' letters in the queue here */
+
+/* Writes `before` as it is, and then a text as JSON has it, in quotes. */
+void put_json(FILE *out, const char *before, const char *text);
 
 /* How many letters that member has brought to this server, as `meshctl members` has counted them; 0 without that. */
 uint64_t letters_by(const struct request *request, const struct member *member);

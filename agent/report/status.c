@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "agent/report/remarks.h"
+#include "agent/report/sentence.h"
 #include "proto/wire/say.h"
 
 enum { WIDTH = 78, NAMES_SHOWN = 6 };
@@ -148,15 +149,6 @@ static void put_group(const struct agent *agent, unsigned from, FILE *out)
 		              "  Después cambias el MX en el DNS. Esta pantalla te dirá cómo.\n"), out);
 }
 
-static unsigned count_waiting(const struct core *core)
-{
-	uint64_t count = 0;
-
-	for (unsigned i = 0; i < core->queue.count; i++)
-		count += core->queue.list[i].count;
-	return (unsigned)count;
-}
-
 /* What this node does for others. */
 static void put_service(const struct agent *agent, FILE *out)
 {
@@ -187,15 +179,11 @@ static void put_status_json(const struct agent *agent, FILE *out, const char *he
         unsigned remark_count)
 {
 	const struct core *core = agent->core;
-	unsigned up = 0;
 
-	for (unsigned i = 0; i < core->peers.count; i++)
-		up += core->peers.list[i]->is_up;
-	fprintf(out, "{\"name\":");
-	put_json(out, core->node.settings->name);
-	fprintf(out, ",\"net\":\"%s\",\"headline\":", agent->paths.net);
-	put_json(out, headline);
-	fprintf(out, ",\"connected\":%u,\"mx\":\"%s\",\"domains\":[", up, own_mx(agent).text);
+	put_json(out, "{\"name\":", core->node.settings->name);
+	fprintf(out, ",\"net\":\"%s\",", agent->paths.net);
+	put_json(out, "\"headline\":", headline);
+	fprintf(out, ",\"connected\":%u,\"mx\":\"%s\",\"domains\":[", count_connected(core), own_mx(agent).text);
 	for (unsigned i = 0; i < core->chains.count; i++) {
 		const struct chain *chain = &core->chains.list[i];
 		enum link_name broken = chain_broken(chain);
@@ -203,20 +191,17 @@ static void put_status_json(const struct agent *agent, FILE *out, const char *he
 
 		if (broken < CHAIN_LINKS)
 			trouble_tell(agent, chain, broken, &text);
-		fprintf(out, "%s{\"domain\":\"%s\",\"broken\":%d,\"trouble\":%d,\"text\":", i > 0 ? "," : "", chain->domain,
+		fprintf(out, "%s{\"domain\":\"%s\",\"broken\":%d,\"trouble\":%d,", i > 0 ? "," : "", chain->domain,
 		        broken < CHAIN_LINKS ? (int)broken + 1 : 0, broken < CHAIN_LINKS ? (int)chain->links[broken].trouble : 0);
-		put_json(out, text.sentence);
-		fputs(",\"cure\":", out);
-		put_json(out, text.cure);
+		put_json(out, "\"text\":", text.sentence);
+		put_json(out, ",\"cure\":", text.cure);
 		fputc('}', out);
 	}
 	fprintf(out, "],\"serves\":%u,\"rows\":%u,\"waiting\":%u,\"remarks\":[", core->rows.serves_count, core->rows.count,
 	        count_waiting(core));
 	for (unsigned i = 0; i < remark_count; i++) {
-		fputs(i > 0 ? ",{\"text\":" : "{\"text\":", out);
-		put_json(out, remarks[i].text);
-		fputs(",\"cure\":", out);
-		put_json(out, remarks[i].cure);
+		put_json(out, i > 0 ? ",{\"text\":" : "{\"text\":", remarks[i].text);
+		put_json(out, ",\"cure\":", remarks[i].cure);
 		fprintf(out, ",\"outside\":%s}", remarks[i].is_outside ? "true" : "false");
 	}
 	fputs("]}\n", out);
@@ -292,29 +277,16 @@ bool report_status(struct agent *agent, const struct request *request, FILE *out
 
 /* --- why ------------------------------------------------------------------------------------------------- */
 
-static const char *takes_text(enum takes takes)
-{
-	switch (takes) {
-	case TAKES_MAIL:
-		return SAY("its mail is taken here", "aquí se recibe su correo");
-	case TAKES_NOT_LOOKED:
-		return SAY("its name servers haven't answered yet", "sus servidores de nombres todavía no respondieron");
-	case TAKES_NOT_NAMED:
-		return SAY("its MX doesn't name its member", "su MX no nombra a su miembro");
-	case TAKES_OTHER:
-		return SAY("its MX names another member", "su MX nombra a otro miembro");
-	case TAKES_LOCAL:
-		return SAY("this mail server has mailboxes, an alias or a transport entry for one of the member's domains",
-		        "este servidor tiene buzones, un alias o una entrada de transporte para uno de los dominios del miembro");
-	case TAKES_FULL:
-		return SAY("too much of its mail waits already", "ya espera demasiado correo suyo");
-	case TAKES_HOME:
-		return SAY("its member doesn't say where its mailboxes are", "su miembro no dice dónde están sus buzones");
-	case TAKES_ANSWERS:
-		break;
-	}
-	return "";
-}
+static const struct sentence takes_texts[TAKES_ANSWERS] = {
+        [TAKES_MAIL] = {"its mail is taken here", "aquí se recibe su correo"},
+        [TAKES_NOT_LOOKED] = {"its name servers haven't answered yet", "sus servidores de nombres todavía no respondieron"},
+        [TAKES_NOT_NAMED] = {"its MX doesn't name its member", "su MX no nombra a su miembro"},
+        [TAKES_OTHER] = {"its MX names another member", "su MX nombra a otro miembro"},
+        [TAKES_LOCAL] = {"this mail server has mailboxes, an alias or a transport entry for one of the member's domains",
+                "este servidor tiene buzones, un alias o una entrada de transporte para uno de los dominios del miembro"},
+        [TAKES_FULL] = {"too much of its mail waits already", "ya espera demasiado correo suyo"},
+        [TAKES_HOME] = {"its member doesn't say where its mailboxes are", "su miembro no dice dónde están sus buzones"},
+};
 
 static bool put_relayed(struct agent *agent, const char *domain, FILE *out)
 {
@@ -339,7 +311,8 @@ static bool put_relayed(struct agent *agent, const char *domain, FILE *out)
 			takes = rows_judge(&core->node, look, member, domain);
 		fprintf(out, SAY("%s says that %s is hers: %s\n", "%s dice que %s es suyo: %s\n"),
 		        member_word(&core->node, member).text, domain,
-		        all == TAKES_NOT_NAMED ? SAY("this server isn't one of her relays", "este servidor no es uno de sus relays") : takes_text(takes));
+		        all == TAKES_NOT_NAMED ? SAY("this server isn't one of her relays", "este servidor no es uno de sus relays")
+		                               : SAY(takes_texts[takes].english, takes_texts[takes].spanish));
 		for (struct bytes domains = member->card.domains, name; takes == TAKES_LOCAL && domains_next(&domains, &name);) {
 			char text[DOMAIN_LENGTH_MAX + 1] = "", cure[3 * DOMAIN_LENGTH_MAX];
 

@@ -605,6 +605,13 @@ def one_of_two_name_servers_has_stopped(c):
     return "luz"
 
 
+@shows("PUBLISHER_IS_SILENT", "systemctl enable --now meshd")
+def a_name_server_goes_on_without_meshd(c):
+    """That is told after three minutes and a half."""
+    c.type("ana", f"systemctl stop meshd@{NET}")
+    return "luz"
+
+
 @shows("ZONE_ISNT_COPIED", "meshctl setup $part")
 def a_name_server_keeps_its_copy_for_ever(c):
     c.type("rosa", f"dig -p 42 @127.0.0.1 {POOL} AXFR +onesoa >/etc/nsd/old")
@@ -739,7 +746,7 @@ FAULTS = {
     "doctor": (a_user_can_change_the_list_of_friends, everybody_can_read_the_key, meshd_has_stopped, root_has_brought_the_tables_back_from_a_copy,
                a_vpn_that_meshctl_does_not_know_is_down, the_mail_server_is_called_another_one, tinc_has_an_old_address,
                the_vpn_depends_on_one_friend, the_vpn_knows_a_second_friend_and_never_calls, the_spf_record_says_mx,
-               an_mta_sts_policy_names_the_old_mx, nobody_sets_the_clock, no_program_could_set_the_clock),
+               an_mta_sts_policy_names_the_old_mx, nobody_sets_the_clock, no_program_could_set_the_clock, a_name_server_goes_on_without_meshd),
     "zone": (the_name_servers_of_the_domain_are_dead, a_name_server_of_the_domain_has_missed_the_new_mx, the_name_servers_of_the_zone_above_are_dead,
              the_name_of_the_zone_is_missing, the_zone_above_has_lost_its_lines, the_name_server_has_stopped_before_meshd_began,
              the_zone_has_one_name_server, the_zone_above_has_lost_one_publisher, one_of_two_name_servers_has_stopped,
