@@ -352,6 +352,8 @@ static const char *judge_letter(const struct world *world, const struct letter *
 		               : NULL;
 	case ELSEWHERE:
 	case NO_USER:
+	case UNCLAIMED:
+	case OLD_MX:
 	case OLD_HOME:
 	case SWALLOWED:
 	case DENIED:
@@ -475,14 +477,14 @@ void tally_tell(const struct tally *tally)
 
 bool judge_campaign(const struct tally *tally)
 {
+	uint64_t strayed = tally->fates[UNCLAIMED] + tally->fates[OLD_MX] + tally->fates[OLD_HOME];
 	bool few_bounced = bounced(tally) <= 2 + tally->letters / 5000,
-	     few_strayed = tally->fates[OLD_HOME] <= 2 + tally->moved / 100;
+	     few_strayed = strayed <= 2 + tally->moved / 100;
 
 	if (!few_bounced)
 		printf("too many bounced: %" PRIu64 "\n", bounced(tally));
 	if (!few_strayed)
-		printf("too many came to a domain's old home: %" PRIu64 " of %" PRIu64 "\n",
-		        tally->fates[OLD_HOME], tally->moved);
+		printf("too many came to a domain's old home: %" PRIu64 " of %" PRIu64 "\n", strayed, tally->moved);
 	if (2 * tally->tries > 3 * tally->ready)
 		printf("too many tries\n");
 	return few_bounced && few_strayed && 2 * tally->tries <= 3 * tally->ready;

@@ -131,6 +131,11 @@ static enum found find_targets(struct world *world, const struct letter *letter,
 	return best;
 }
 
+bool is_stubborn(const struct world *world, const struct letter *letter)
+{
+	return letter->at == NULL && letter->sender == STUBBORN && world->has_stubborn;
+}
+
 /* Why DNS has led a sender to an address where a stranger's server stands. */
 static enum fate why_astray(const struct world *world, const struct letter *letter, int64_t since_ms)
 {
@@ -139,7 +144,7 @@ static enum fate why_astray(const struct world *world, const struct letter *lett
 
 	if (since_ms > known_ms)
 		return OCCUPIED;
-	if (letter->at == NULL && letter->sender == STUBBORN && world->has_stubborn)
+	if (is_stubborn(world, letter))
 		return MISLED;
 	for (unsigned i = 0; i < world->pools[0].server_count; i++) {
 		const int64_t *until_ms = world->pools[0].servers[i].node->until_ms;

@@ -13,7 +13,9 @@
 	FATE(DELIVERED, "delivered")                                                                         \
 	FATE(ELSEWHERE, "delivered at the provider of before")                                               \
 	FATE(NO_USER, "rightly refused, nobody has this address")                                            \
-	FATE(OLD_HOME, "delivered where the domain was before")                                              \
+	FATE(UNCLAIMED, "delivered at the old home, while the new one didn't claim the domain")              \
+	FATE(OLD_MX, "delivered at the old home, by a sender who believes DNS for a day")                    \
+	FATE(OLD_HOME, "delivered at the old home, for another reason")                                      \
 	FATE(MISROUTED, "misrouted")                                                                         \
 	FATE(SWALLOWED, "swallowed by a liar")                                                               \
 	FATE(DENIED, "refused by a liar")                                                                    \
@@ -70,6 +72,7 @@ struct letters {
 
 void letters_begin(struct world *world);
 bool is_ready(const struct world *world, const struct domain *domain); /* its owner has done all */
+bool is_stubborn(const struct world *world, const struct letter *letter); /* who has it now believes DNS for a day */
 void letter_note(struct world *world, struct letter *letter, const struct node *node, const char *words);
 void letter_end(struct world *world, struct letter *letter, const struct node *node, enum fate fate);
 void letter_soon(struct world *world, struct letter *letter, int64_t ms); /* its next try */

@@ -85,6 +85,18 @@ bool tables_write(struct world *world, struct node *node, char *lines, FILE *out
 
 /* --- letters ---------------------------------------------------------------------------------------------------- */
 
+/* It still has the mailboxes. It can be a relay of the new home, and knows no better until that claims the domain. */
+static enum fate why_at_old_home(const struct world *world, const struct letter *letter)
+{
+	const struct domain *domain = letter->domain;
+
+	if (letter->born_ms < domain->moved_ms + 2 * domain->ttl_ms)
+		return DELIVERED;
+	if (!domain->claimed[domain->home->index])
+		return UNCLAIMED;
+	return is_stubborn(world, letter) ? OLD_MX : OLD_HOME;
+}
+
 /* A server that has mailboxes for the letter's domain. */
 static enum reply deliver(struct world *world, struct node *node, struct letter *letter)
 {
@@ -99,8 +111,7 @@ static enum reply deliver(struct world *world, struct node *node, struct letter 
 	else if (node == domain->home || node == domain->next)
 		letter_end(world, letter, node, DELIVERED);
 	else if (node == domain->before)
-		letter_end(world, letter, node,
-		        letter->born_ms < domain->moved_ms + 2 * domain->ttl_ms ? DELIVERED : OLD_HOME);
+		letter_end(world, letter, node, why_at_old_home(world, letter));
 	else
 		letter_end(world, letter, node, MISROUTED);
 	return TAKEN;
