@@ -271,6 +271,7 @@ void node_move(struct world *world, struct node *node)
 		world->strangers_ms[node->public.bytes[3]] = percent(world, 30) ? world->now_ms : 0;
 	snprintf(text, sizeof text, internet, ++world->last_public);
 	address_parse(text, strlen(text), &node->public);
+	world->owners[world->last_public] = node;
 	node->says_public = node->says_public.length > 0 ? node->says_public : node->public;
 }
 

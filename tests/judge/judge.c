@@ -10,6 +10,7 @@ enum {
 	WATCH_MS = 10 * MINUTE,
 	USELESS_MAX = 1,         /* looks in a row */
 	DEAD_MS = 6 * MINUTE,    /* then a relay that died is out of DNS */
+	TESTED_MS = 2 * MINUTE,  /* a publisher has tested all relays once */
 	READY_MS = 3 * MINUTE,   /* after a newcomer's last step */
 	CALM_MS = 10 * MINUTE,   /* whoever had trouble is given so long */
 	SETTLE_MS = 90 * MINUTE, /* after all has healed: the longest wait of a mail server, and a bit */
@@ -155,7 +156,9 @@ static void watch_name(
 	member_host(world, pool, member, host);
 	if (zone_find(&publisher->zones[pool], host, at, &count, &ttl_ms) != FOUND)
 		fail(world, "%s has no address: its mail would bounce", host);
-	if (publisher->denies[member->index] || publisher->forgave_ms > calm_ms)
+	/* When its provider comes in the way, one relay after the other seems lost, until most do. Senders try again. */
+	if (publisher->denies[member->index] || publisher->forgave_ms > calm_ms ||
+	        (has(world, publisher, DIVERTED) && publisher->since_ms[DIVERTED] > world->now_ms - TESTED_MS))
 		return;
 	for (unsigned i = 0; i < world->members; i++) {
 		const struct node *node = &world->nodes[i];
@@ -360,6 +363,7 @@ static const char *judge_letter(const struct world *world, const struct letter *
 	case OCCUPIED:
 	case FROZEN:
 	case UNTESTED:
+	case OUTVOTED:
 	case MISLED:
 	case BURNT:
 	case FATE_COUNT:
@@ -394,8 +398,8 @@ static uint64_t bounced(const struct tally *tally)
 {
 	const uint64_t *fates = tally->fates;
 
-	return fates[NO_HOST] + fates[OCCUPIED] + fates[FROZEN] + fates[UNTESTED] + fates[OVERLOOKED] + fates[REFUSED] +
-	       fates[EXPIRED];
+	return fates[NO_HOST] + fates[OCCUPIED] + fates[FROZEN] + fates[UNTESTED] + fates[OUTVOTED] + fates[OVERLOOKED] +
+	       fates[REFUSED] + fates[EXPIRED];
 }
 
 static bool judge_all(struct world *world, struct tally *tally)

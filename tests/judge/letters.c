@@ -136,23 +136,42 @@ bool is_stubborn(const struct world *world, const struct letter *letter)
 	return letter->at == NULL && letter->sender == STUBBORN && world->has_stubborn;
 }
 
+/* Then a publisher takes it for the work of its own provider: SPEC 10.7. Liars can add to these. */
+static bool most_are_misplaced(const struct world *world, const struct node *publisher)
+{
+	unsigned misplaced = 0, friends = 0;
+
+	for (unsigned i = 0; i < world->count; i++) {
+		const struct node *node = &world->nodes[i];
+
+		if (node == publisher || !node->is_there || !node->relays || node->says_public.length == 0)
+			continue;
+		friends += publisher->friends[i];
+		misplaced += address_compare(&node->says_public, &node->public) != 0;
+	}
+	return misplaced > 1 && 2 * misplaced > friends;
+}
+
 /* Why DNS has led a sender to an address where a stranger's server stands. */
-static enum fate why_astray(const struct world *world, const struct letter *letter, int64_t since_ms)
+static enum fate why_astray(const struct world *world, const struct letter *letter, uint8_t last_byte)
 {
 	int64_t known_ms = world->now_ms - NOTICED_MS;
 	enum fate fate = OVERLOOKED;
 
-	if (since_ms > known_ms)
+	if (world->strangers_ms[last_byte] > known_ms)
 		return OCCUPIED;
 	if (is_stubborn(world, letter))
 		return MISLED;
 	for (unsigned i = 0; i < world->pools[0].server_count; i++) {
-		const int64_t *until_ms = world->pools[0].servers[i].node->until_ms;
+		const struct node *publisher = world->pools[0].servers[i].node;
+		const int64_t *until_ms = publisher->until_ms;
 
 		if (later(until_ms[OFF], later(until_ms[NO_AGENT], until_ms[NO_WRITES])) > known_ms)
 			return FROZEN;
-		if (later(until_ms[CLOSED_OUT], until_ms[DIVERTED]) > known_ms)
+		if (later(until_ms[CLOSED_OUT], until_ms[DIVERTED]) > known_ms || world->owners[last_byte] == publisher)
 			fate = UNTESTED;
+		else if (most_are_misplaced(world, publisher))
+			fate = OUTVOTED;
 	}
 	return fate;
 }
@@ -171,7 +190,7 @@ static enum reply try_address(struct world *world, struct letter *letter, const 
 		return mta_offer(world, node, letter->at, letter);
 	if (world->strangers_ms[address->bytes[3]] == 0)
 		return SILENT;
-	letter_end(world, letter, NULL, why_astray(world, letter, world->strangers_ms[address->bytes[3]]));
+	letter_end(world, letter, NULL, why_astray(world, letter, address->bytes[3]));
 	return NEVER;
 }
 

@@ -22,7 +22,8 @@
 	FATE(NO_HOST, "bounced, the MX host has no address")                                                 \
 	FATE(OCCUPIED, "bounced by a stranger's server at a member's old address, in the first minutes")     \
 	FATE(FROZEN, "bounced there later, while a publisher couldn't change its zone")                      \
-	FATE(UNTESTED, "bounced there later, while a publisher couldn't reach port 25 of others")            \
+	FATE(UNTESTED, "bounced there later, where a publisher couldn't test: its own address, or no way out")\
+	FATE(OUTVOTED, "bounced there later, while most relays named addresses that weren't theirs")         \
 	FATE(OVERLOOKED, "bounced there later, though all publishers were well")                             \
 	FATE(MISLED, "bounced there, since its sender believes DNS for a day")                               \
 	FATE(REFUSED, "bounced by a member's server")                                                        \

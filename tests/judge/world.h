@@ -185,6 +185,7 @@ struct world {
 	struct pool pools[POOLS_MAX];
 	unsigned pool_count;
 	int64_t strangers_ms[256]; /* 203.0.113.N: since then somebody else's mail server stands there; 0: none does */
+	const struct node *owners[256]; /* who had it before */
 	unsigned last_public;
 
 	struct letters *letters;
