@@ -26,6 +26,7 @@ enum {
 /* How much of a member's name was hostile, all the time, of what answered there. */
 static struct share {
 	double hostile, looks;
+	unsigned waits[DOMAINS_MAX]; /* looks in a row at which nothing answered: that mail comes later */
 } shares[NODES_MAX];
 
 struct fate_of_seed {
@@ -222,6 +223,8 @@ static bool is_publishing(const struct world *world, struct node *node)
 /* As senders find it: at each name server that answers, also if its copy is old. */
 static void watch_share(struct world *world, const struct domain *domain)
 {
+	struct share *share = &shares[domain->home->index];
+	unsigned *waits = &share->waits[domain->index];
 	char host[DOMAIN_LENGTH_MAX + 1];
 	double sum = 0, answers = 0;
 
@@ -242,10 +245,14 @@ static void watch_share(struct world *world, const struct domain *domain)
 			useful += node != NULL && !node->drains && !is_useless(world, &at[k], domain);
 		}
 		sum += hostile > 0 ? (double)hostile / useful : 0;
-		answers++;
+		answers += useful > 0;
 	}
-	shares[domain->home->index].hostile += answers > 0 ? sum / answers : 0;
-	shares[domain->home->index].looks += answers > 0;
+	++*waits;
+	if (answers == 0)
+		return;
+	share->hostile += *waits * sum / answers;
+	share->looks += *waits;
+	*waits = 0;
 }
 
 static void watch(struct world *world, void *dead, uint64_t number)
