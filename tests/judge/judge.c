@@ -129,7 +129,7 @@ static bool is_useless(struct world *world, const struct address *address, const
 {
 	const struct node *node = node_public(world, address), *home = domain->home;
 
-	if (node == NULL || node->manner != HONEST || has(world, node, NO_WRITES))
+	if (node == NULL || node->manner != HONEST || (has(world, node, NO_WRITES) && !has(world, node, OFF)))
 		return node == NULL;
 	return has(world, node, NO_MAIL) || has(world, node, CLOSED_IN) || has(world, node, NO_VPN) ||
 	       (node != home && (node->served_ms[domain->index] == 0 ||
