@@ -148,6 +148,31 @@ def a_change_is_served_within_a_second():
     c.friends["paz"].type(f"sed -i 's/^relay .*/relay no/' {conf}")
 
 
+def knot_and_bind_follow_with_a_full_disk():
+    """An old copy can name an address that a relay has lost, and mail bounces there. NSD and PowerDNS can't do without their disk."""
+    places = "/tmp /var/lib/meshd /var/lib/knot /var/cache/bind"
+    friends = [friend for name, friend in each() if SERVERS[name] in ("knot", "named")]
+
+    def restart(between):
+        for friend in friends:
+            both = f"meshd@{NET} {SERVERS[friend.name]}"
+            friend.type(f"systemctl stop {both}; set -e; {between}; systemctl start {both}")
+        for friend in friends:
+            wait_until(f"{SERVERS[friend.name]} follows meshd", MINUTE, lambda friend=friend: follows(friend))
+    restart(f"for at in {places}; do mkdir /run/disk; mount -t tmpfs -o size=50m disk /run/disk; cp -a $at/. /run/disk;"
+            "mount --move /run/disk $at; rmdir /run/disk; done")
+    try:
+        for friend in friends:
+            friend.type(f"for at in {places}; do cat /dev/zero >$at/large; done", check=False)
+        for relays in ("yes", "no"):
+            c.friends["luz"].type(f"sed -i 's/^relay .*/relay {relays}/' /etc/meshd/{NET}/meshd.conf")
+            for friend in friends:
+                wait_until(f"{SERVERS[friend.name]} has the change", MINUTE, lambda friend=friend, relays=relays: (
+                    f"ip4:{c.friends['luz'].public}" in "".join(ask(friend, f"_spf.{POOL}", "TXT"))) == (relays == "yes"))
+    finally:
+        restart(f"umount --lazy {places}")
+
+
 def strangers_get_no_answer():
     """The primary gives the zone by TCP, its serial by both, and nothing else."""
     friend = c.friends["ana"]
@@ -370,7 +395,8 @@ def run(build):
     return status
 
 
-STORY = [each_copies_the_zone, the_zone_above_names_them, a_change_is_served_within_a_second, strangers_get_no_answer,
+STORY = [each_copies_the_zone, the_zone_above_names_them, a_change_is_served_within_a_second,
+         knot_and_bind_follow_with_a_full_disk, strangers_get_no_answer,
          they_go_on_without_meshd, meshd_waits_for_its_friends, a_serial_of_the_future_is_passed, meshds_disk_is_lost, a_lost_disk_comes_back,
          two_zones_have_the_same_content, the_danger_of_one_name_server_is_told, setup_says_what_is_wrong_above,
          one_server_may_hold_both_zones, a_thousand_members_fit]
