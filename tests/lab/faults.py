@@ -68,7 +68,7 @@ def house_is_without_power(c, _, name):
 def disk_forgets(c, _, name):
     """What meshd remembers is gone."""
     kill(c, name, f"meshd@{NET}")
-    c.friends[name].type(f"rm -r /var/lib/meshd/{NET}/kept*")
+    c.friends[name].type(f"rm -rf /var/lib/meshd/{NET}/kept*")  # just after the last time there is none yet
     return f"systemctl start meshd@{NET}"
 
 
