@@ -23,11 +23,11 @@ enum {
 
 /* --- what happens ----------------------------------------------------------------------------------------------- */
 
-/* How much of a member's name was hostile, all the time, of what answered there. */
+/* For each domain: how much of its member's name was hostile, all the time, of what answered there. */
 static struct share {
 	double hostile, looks;
-	unsigned waits[DOMAINS_MAX]; /* looks in a row at which nothing answered: that mail comes later */
-} shares[NODES_MAX];
+	unsigned waits; /* looks in a row at which nothing answered: that mail comes later */
+} shares[DOMAINS_MAX];
 
 struct fate_of_seed {
 	uint32_t rows; /* of the tables, that this seed has: bits */
@@ -223,8 +223,7 @@ static bool is_publishing(const struct world *world, struct node *node)
 /* As senders find it: at each name server that answers, also if its copy is old. */
 static void watch_share(struct world *world, const struct domain *domain)
 {
-	struct share *share = &shares[domain->home->index];
-	unsigned *waits = &share->waits[domain->index];
+	struct share *share = &shares[domain->index];
 	char host[DOMAIN_LENGTH_MAX + 1];
 	double sum = 0, answers = 0;
 
@@ -247,12 +246,12 @@ static void watch_share(struct world *world, const struct domain *domain)
 		sum += hostile > 0 ? (double)hostile / useful : 0;
 		answers += useful > 0;
 	}
-	++*waits;
+	share->waits++;
 	if (answers == 0)
 		return;
-	share->hostile += *waits * sum / answers;
-	share->looks += *waits;
-	*waits = 0;
+	share->hostile += share->waits * sum / answers;
+	share->looks += share->waits;
+	share->waits = 0;
 }
 
 static void watch(struct world *world, void *dead, uint64_t number)
@@ -303,8 +302,11 @@ static void watch_newcomer(struct world *world, const struct domain *domain)
 	const struct node *node = domain->home;
 	unsigned offers = node->relays;
 
-	for (unsigned i = 0; i < world->members; i++)
+	for (unsigned i = 0; i < world->members; i++) {
+		if (i != node->index && domain_names(world, domain, &world->nodes[i]))
+			return; /* its MX names somebody else, too */
 		offers += node->friends[i] && world->nodes[i].relays;
+	}
 	for (unsigned i = 0; i < world->members && is_known(world, domain) && offers <= CARD_CHOSEN_MAX && node->decided_ms < world->now_ms - MINUTE; i++) {
 		struct node *friend = &world->nodes[i];
 
@@ -379,17 +381,17 @@ static const char *judge_letter(const struct world *world, const struct letter *
 	return NULL;
 }
 
-/* Liars take no more of a member's mail than their share of the addresses under its name; and a bit, since a sender who is told
+/* Liars take no more of a domain's mail than their share of the addresses in its MX; and a bit, since a sender who is told
  * "later" goes on to the next. */
-static bool judge_share(const struct world *world, const struct node *member)
+static bool judge_share(const struct world *world, const struct domain *domain)
 {
-	const struct share *share = &shares[member->index];
+	const struct share *share = &shares[domain->index];
 	double count = 0, taken = 0, rightly = share->looks > 0 ? share->hostile / share->looks : 0;
 
 	for (unsigned i = 0; i < world->letters->count; i++) {
 		const struct letter *letter = world->letters->all[i];
 
-		if (letter->domain->home != member || letter->fate == ELSEWHERE)
+		if (letter->domain != domain || letter->fate == ELSEWHERE)
 			continue;
 		count++;
 		taken += letter->fate == SWALLOWED || letter->fate == DENIED;
@@ -397,7 +399,7 @@ static bool judge_share(const struct world *world, const struct node *member)
 	if (taken <= 1.3 * rightly * count + 3 * sqrt(count) + 1)
 		return true;
 	printf("seed %" PRIu64 ": liars took %.0f of %.0f letters to %s, with %.0f %% of its addresses\n",
-	        world->seed, taken, count, member->name, 100 * rightly);
+	        world->seed, taken, count, domain->name, 100 * rightly);
 	return false;
 }
 
@@ -436,8 +438,8 @@ static bool judge_all(struct world *world, struct tally *tally)
 		printf("seed %" PRIu64 ": %" PRIu64 " letters bounced\n", world->seed, bounced(tally));
 	if (bad > STORIES_MAX)
 		printf("  and %u more\n", bad - STORIES_MAX);
-	for (unsigned i = 0; i < world->members; i++)
-		bad += world->nodes[i].manner == HONEST && !judge_share(world, &world->nodes[i]);
+	for (unsigned i = 0; i < world->domain_count; i++)
+		bad += !judge_share(world, &world->domains[i]);
 	if (tally->tries > 3 * tally->ready)
 		printf("seed %" PRIu64 ": %.1f tries a letter\n", world->seed,
 		        (double)tally->tries / (double)tally->ready);
