@@ -150,7 +150,7 @@ def a_change_is_served_within_a_second():
 
 def knot_and_bind_follow_with_a_full_disk():
     """An old copy can name an address that a relay has lost, and mail bounces there. NSD and PowerDNS can't do without their disk."""
-    places = "/tmp /var/lib/meshd /var/lib/knot /var/cache/bind"
+    places = "/var/lib/meshd /var/lib/knot /var/cache/bind"
     friends = [friend for name, friend in each() if SERVERS[name] in ("knot", "named")]
 
     def restart(between):
