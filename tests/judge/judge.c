@@ -453,6 +453,7 @@ bool judge_seed(const struct request *request, struct tally *tally)
 	unsigned liars = request->seed % 3 == 0 ? 2 : 0;
 
 	world = world_create(request->seed, request->trace);
+	world->wants_digest = request->digest;
 	world->end_ms = request->days > 0 ? (int64_t)(request->days * DAY) : (2 + dice(world, 1)) * DAY;
 	fates = (struct fate_of_seed){
 	        .rows = (uint32_t)dice(world, UINT32_MAX), .mean_ms = (15 + dice(world, 150)) * MINUTE};
@@ -468,6 +469,8 @@ bool judge_seed(const struct request *request, struct tally *tally)
 	say(world, NULL, "all heals");
 	heal(world);
 	world_run(world, world->end_ms + REST_MS);
+	if (request->digest)
+		printf("digest %" PRIu64 " %016" PRIx64 "\n", world->seed, world->digest);
 	tally->happened = world->happened;
 	return judge_all(world, tally);
 }

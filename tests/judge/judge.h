@@ -11,6 +11,7 @@ struct request {
 	unsigned nodes; /* 0: as the seed likes */
 	double days;    /* the same */
 	bool trace;
+	bool digest; /* print a hash of all effects: a refactoring must not change it */
 };
 
 /* What came of one seed, or of many. */

@@ -103,7 +103,7 @@ int main(int argc, char **argv)
 	static const struct option options[] = {{"seed", required_argument, NULL, 's'},
 	        {"seeds", required_argument, NULL, 'c'}, {"first-seed", required_argument, NULL, 's'},
 	        {"nodes", required_argument, NULL, 'n'}, {"days", required_argument, NULL, 'd'},
-	        {"trace", no_argument, NULL, 't'}, {NULL, 0, NULL, 0}};
+	        {"digest", no_argument, NULL, 'h'}, {"trace", no_argument, NULL, 't'}, {NULL, 0, NULL, 0}};
 	struct request request = {.seed = 1};
 	struct tally tally = {.letters = 0};
 	uint64_t seeds = 0;
@@ -120,6 +120,8 @@ int main(int argc, char **argv)
 			request.nodes = (unsigned)strtoul(optarg, NULL, 10);
 		else if (option == 'd')
 			request.days = strtod(optarg, NULL);
+		else if (option == 'h')
+			request.digest = true;
 		else if (option == 't')
 			request.trace = true;
 		else

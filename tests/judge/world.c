@@ -488,6 +488,21 @@ static void tick(struct world *world, void *of, uint64_t life)
 	node_after(world, node);
 }
 
+static void digest_bytes(struct world *world, const void *data, size_t length)
+{
+	for (size_t i = 0; i < length; i++)
+		world->digest = (world->digest ^ ((const uint8_t *)data)[i]) * 0x100000001b3;
+}
+
+static void digest_effect(struct world *world, const struct node *node, const struct effect *effect)
+{
+	const uint64_t fields[] = {(uint64_t)world->now_ms, node->index, effect->type, effect->id, effect->session};
+
+	digest_bytes(world, fields, sizeof fields);
+	digest_bytes(world, effect->name, strlen(effect->name));
+	digest_bytes(world, effect->data, effect->length);
+}
+
 /* Carries out what the core wants, and wakes it up in time. */
 static void node_after(struct world *world, struct node *node)
 {
@@ -495,6 +510,8 @@ static void node_after(struct world *world, struct node *node)
 	int64_t due_ms;
 
 	while (core_effect_next(node->core, &effect)) {
+		if (world->wants_digest)
+			digest_effect(world, node, &effect);
 		carry(world, node, &effect);
 		free(effect.data);
 	}

@@ -171,10 +171,11 @@ struct event {
 struct world {
 	uint64_t seed, dice;
 	int64_t now_ms, end_ms; /* at end_ms all heals */
-	bool trace;
+	bool trace, wants_digest;
 	struct event *events; /* a heap */
 	unsigned event_count, event_space;
 	uint64_t order, happened;
+	uint64_t digest; /* FNV-1a over every effect of every core, with its time */
 	unsigned here; /* events of this same millisecond */
 
 	struct node nodes[NODES_MAX];

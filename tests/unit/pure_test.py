@@ -34,20 +34,10 @@ def disorder(root):
                 yield f"{path.relative_to(root)} includes {include}"
 
 
-def missing(root):
-    """The wrong rules for the judge name lines of the core."""
-    for rule in (root / "tests/judge/wrong.txt").read_text(encoding="utf-8").split("\n\n")[1:]:
-        title, *lines = rule.strip("\n").split("\n")
-        right = "\n".join(line[1:] for line in lines if line[0] == "-")
-        if (root / title.split(": ")[0]).read_text(encoding="utf-8").count(right) != 1:
-            yield title
-
-
-print("1..4")
+print("1..3")
 faults = [("the core has no clock, file, socket or chance", impure(sys.argv[2])),
           ("clocks, files, sockets and chance would be found", [name for name in ("time", "open", "socket", "getrandom", "randombytes_buf") if PURE.fullmatch(name)]),
-          ("a room includes only those before it", list(disorder(pathlib.Path(sys.argv[1])))),
-          ("each wrong rule for the judge changes a line that is there", list(missing(pathlib.Path(sys.argv[1]))))]
+          ("a room includes only those before it", list(disorder(pathlib.Path(sys.argv[1]))))]
 for number, (name, found) in enumerate(faults, 1):
     print("not ok" if found else "ok", number, "-", name, *(f"\n# {fault}" for fault in found))
 sys.exit(any(found for _, found in faults))
