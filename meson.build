@@ -1,5 +1,5 @@
 project('correomesh', 'c',
-  version: '1.0',
+  version: '0.9',
   license: 'GPL-3.0-or-later',
   meson_version: '>=1.0',
   default_options: ['c_std=gnu11', 'warning_level=3', 'buildtype=debugoptimized', 'b_pie=true'])
@@ -33,9 +33,17 @@ msgpack = dependency('msgpack-c', 'msgpack')
 cmocka = dependency('cmocka', required: get_option('tests'))
 
 subdir('proto')
+subdir('store')
 subdir('agent')
 subdir('cli')
 subdir('doc')
+
+# Drivers and scripts in one directory, as they are installed. Tests and the demo point MESHD_SHARE at it.
+share_dir = meson.project_build_root() / 'share'
+custom_target('share', output: 'share.stamp', build_by_default: true, build_always_stale: true,
+  command: ['sh', '-c', 'rm -rf "$1" && mkdir "$1" && cp -R "$0"/agent/drivers/. "$0"/cli/scripts/. "$1" && touch "$2"',
+    meson.project_source_root(), share_dir, '@OUTPUT@'])
+
 if get_option('tests') and import('fs').exists('tests/meson.build')
   subdir('tests')
 endif

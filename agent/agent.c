@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "proto/wire/say.h"
+#include "proto/util/say.h"
 
 struct moment agent_now(void)
 {

@@ -6,9 +6,9 @@
 
 #include <uv.h>
 
-#include "agent/base/notify.h"
-#include "agent/base/transport.h"
-#include "store/files.h"
+#include "agent/sd_notify.h"
+#include "agent/net/transport.h"
+#include "store/config_files.h"
 #include "proto/core.h"
 
 struct agent {

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/jobs.h"
-#include "agent/loop.h"
-#include "proto/wire/say.h"
+#include "agent/jobs/pool.h"
+#include "agent/daemon.h"
+#include "proto/util/say.h"
 
 static int usage(void)
 {

@@ -7,8 +7,8 @@
 
 #include <stdio.h>
 
-#include "store/files.h"
-#include "proto/wire/say.h"
+#include "store/config_files.h"
+#include "proto/util/say.h"
 
 enum status { GOOD, FAILED, USAGE, NO_MESHD }; /* USAGE: main() says what the right one is */
 

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "cli/cli.h"
-#include "proto/wire/spelling.h"
+#include "proto/util/spelling.h"
 
 /* --- the table ------------------------------------------------------------------------------------------- */
 

@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli/own_key.h"
+#include "cli/identity.h"
 
 bool script_find(const char *file, char path[PATH_SIZE])
 {
@@ -128,7 +128,7 @@ enum status script_setup(const struct cli *cli, const struct decisions *decision
 	puts("#!/bin/sh");
 	put_values(cli, decisions, put_assignment);
 	puts("{");
-	good = put_file("say.sh") && (common[0] == '\0' || !script_find(common, path) || put_file(common)) && put_file(file);
+	good = put_file("lib.sh") && (common[0] == '\0' || !script_find(common, path) || put_file(common)) && put_file(file);
 	if (!good)
 		return fail_file(file);
 	puts("} </dev/null");

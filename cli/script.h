@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The shell files in /usr/share/meshd (env MESHD_SHARE overrides), which a person can read. The values that they get are
- * listed in agent/share/say.sh.
+ * listed in cli/scripts/lib.sh.
  */
 #pragma once
 
 #include "cli/cli.h"
 
-/* Prints all that a shell needs to set up this part: the values, say.sh, what the parts of this mail server share, and the part:
+/* Prints all that a shell needs to set up this part: the values, lib.sh, what the parts of this mail server share, and the part:
  * setup/postfix.sh and setup/postfix-relay.sh, or setup/dns.sh. The shell begins only when it has read all. */
 enum status script_setup(const struct cli *cli, const struct decisions *decisions, const char *part);
 

@@ -9,7 +9,7 @@
 
 #include <sodium.h>
 
-#include "proto/wire/array.h"
+#include "proto/util/alloc.h"
 
 enum { SOON_MS = 50, LOOK_REST_MS = 2000, FRONT_MS = 120000 };
 

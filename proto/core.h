@@ -10,9 +10,9 @@
  */
 #pragma once
 
-#include "proto/state/effect.h"
-#include "proto/state/settings.h"
-#include "proto/wire/timing.h"
+#include "proto/effect.h"
+#include "proto/settings.h"
+#include "proto/util/clock.h"
 
 struct core;
 

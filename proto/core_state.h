@@ -5,9 +5,9 @@
 #pragma once
 
 #include "proto/core.h"
-#include "proto/home/chain.h"
-#include "proto/home/own.h"
-#include "proto/tables/clients.h"
+#include "proto/health/path_check.h"
+#include "proto/announce/announce.h"
+#include "proto/relay/relay_status.h"
 
 struct core {
 	struct node node;

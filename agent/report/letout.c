@@ -9,8 +9,8 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "proto/wire/array.h"
-#include "proto/wire/sorted.h"
+#include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
 
 #define DAY_MS INT64_C(86400000)
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/wire/say.h"
+#include "proto/util/say.h"
 
 /* `members list|page ADDRESS COUNT ADDRESS COUNT...`: root has counted them in the mail server's log. */
 uint64_t letters_by(const struct request *request, const struct member *member)

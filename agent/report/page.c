@@ -9,8 +9,8 @@
 
 #include <stdlib.h>
 
-#include "proto/wire/array.h"
-#include "proto/wire/say.h"
+#include "proto/util/alloc.h"
+#include "proto/util/say.h"
 
 enum { WIDTH = 420, BAR = 8, DOMAINS_SHOWN = 2 };
 static const double ALL = 44 /* of a server's mail */, LEAST = 20 /* for a name */, GAP = 12;

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "agent/primary.h"
+#include "agent/net/xfr_server.h"
 #include "agent/report/sentence.h"
-#include "proto/wire/say.h"
+#include "proto/util/say.h"
 
 enum { STRANGER_MS = 3600000, OLD_MS = 180000, REFUSED_MS = 180000, DEAF_MS = 30000, CLOCK_S = 1800, BEACON_EACH_S = 7 };
 

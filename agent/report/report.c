@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/wire/say.h"
-#include "proto/wire/age.h"
+#include "proto/util/say.h"
+#include "proto/util/age.h"
 
 /* --- small things ---------------------------------------------------------------------------------------- */
 

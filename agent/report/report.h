@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What people read: the answers to the commands that look. Each command is a row in agent/control.c and a function;
+ * What people read: the answers to the commands that look. Each command is a row in agent/control/server.c and a function;
  * all of them work out nothing themselves, they tell what the core's rooms hold.
  */
 #pragma once

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/wire/say.h"
+#include "proto/util/say.h"
 
 void sentence_fill(const struct sentence *sentence, const struct values *values, char *out, size_t size)
 {

@@ -8,7 +8,7 @@
 
 #include "agent/report/remarks.h"
 #include "agent/report/sentence.h"
-#include "proto/wire/say.h"
+#include "proto/util/say.h"
 
 enum { WIDTH = 78, NAMES_SHOWN = 6 };
 

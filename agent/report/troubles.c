@@ -7,7 +7,7 @@
 #include "agent/report/report.h"
 #include "agent/report/sentence.h"
 
-#include "proto/wire/say.h"
+#include "proto/util/say.h"
 
 /* The person at the registrar's web page, who comes back then. */
 #define ADD_RECORD(record)                                                                                   \

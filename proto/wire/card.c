@@ -5,7 +5,7 @@
 
 #include <sodium.h>
 
-#include "proto/wire/signed.h"
+#include "proto/wire/signed_doc.h"
 
 static const char card_kind[] = "correomesh card", beacon_kind[] = "correomesh beacon";
 

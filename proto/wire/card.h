@@ -9,10 +9,10 @@
  */
 #pragma once
 
-#include "proto/wire/address.h"
-#include "proto/wire/bytes.h"
-#include "proto/wire/domain.h"
-#include "proto/wire/lines.h"
+#include "proto/types/address.h"
+#include "proto/util/bytes.h"
+#include "proto/types/domain.h"
+#include "proto/util/lines.h"
 #include "proto/wire/writer.h"
 
 enum {

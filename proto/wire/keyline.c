@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/wire/assert.h"
-#include "proto/wire/say.h"
-#include "proto/wire/lines.h"
+#include "proto/util/assert.h"
+#include "proto/util/say.h"
+#include "proto/util/lines.h"
 
 #define WORD "correomesh1"
 enum { FIELDS = 7, NEEDED = 5 };

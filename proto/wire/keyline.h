@@ -13,9 +13,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "proto/wire/address.h"
-#include "proto/wire/domain.h"
-#include "proto/wire/key.h"
+#include "proto/types/address.h"
+#include "proto/types/domain.h"
+#include "proto/types/key.h"
 
 /* What keyline_render() makes has 563 bytes at most; the rest is for what shouldn't be there. */
 #define KEYLINE_BYTES_MAX 640

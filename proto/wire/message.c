@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/wire/message.h"
 
-#include "proto/wire/record.h"
+#include "proto/wire/schema.h"
 
 /* --- lists ----------------------------------------------------------------------------------------------- */
 

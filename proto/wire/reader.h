@@ -8,10 +8,10 @@
  */
 #pragma once
 
-#include "proto/wire/address.h"
-#include "proto/wire/bytes.h"
-#include "proto/wire/domain.h"
-#include "proto/wire/result.h"
+#include "proto/types/address.h"
+#include "proto/util/bytes.h"
+#include "proto/types/domain.h"
+#include "proto/util/error.h"
 
 enum {
 	MORE_MAX = 16,      /* values that later versions have added to a record */

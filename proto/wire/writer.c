@@ -7,8 +7,8 @@
 
 #include <msgpack/pack.h>
 
-#include "proto/wire/array.h"
-#include "proto/wire/assert.h"
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
 
 void writer_fini(struct writer *w)
 {

@@ -5,8 +5,8 @@
  */
 #pragma once
 
-#include "proto/wire/bytes.h"
-#include "proto/wire/result.h"
+#include "proto/util/bytes.h"
+#include "proto/util/error.h"
 
 struct writer {
 	uint8_t *data;

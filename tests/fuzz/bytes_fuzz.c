@@ -5,10 +5,10 @@
  */
 #include <stdlib.h>
 
-#include "proto/session/session.h"
-#include "proto/state/files.h"
+#include "proto/peer/session.h"
+#include "store/config_parse.h"
 #include "proto/wire/keyline.h"
-#include "tests/unit/people.h"
+#include "tests/unit/fixtures.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

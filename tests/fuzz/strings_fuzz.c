@@ -10,10 +10,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "agent/control.h"
-#include "proto/wire/array.h"
-#include "proto/wire/say.h"
-#include "tests/unit/people.h"
+#include "agent/control/server.h"
+#include "proto/util/alloc.h"
+#include "proto/util/say.h"
+#include "tests/unit/fixtures.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerInitialize(int *argc, char ***argv);

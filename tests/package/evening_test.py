@@ -15,9 +15,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
-from tests.lab import machine  # noqa: E402
-from tests.lab.machine import Failed  # noqa: E402
-from tests.lab.world import POOL, POOL_PARENT, RESOLVER, World, attach  # noqa: E402
+from tests.e2e import machine  # noqa: E402
+from tests.e2e.machine import Failed  # noqa: E402
+from tests.e2e.world import POOL, POOL_PARENT, RESOLVER, World, attach  # noqa: E402
 from tests.package.system import System  # noqa: E402
 
 MINUTES = 5  # for the machines

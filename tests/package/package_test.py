@@ -9,8 +9,8 @@ import shutil
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
-from tests.lab import machine  # noqa: E402
-from tests.lab.machine import Failed, wait_until  # noqa: E402
+from tests.e2e import machine  # noqa: E402
+from tests.e2e.machine import Failed, wait_until  # noqa: E402
 from tests.package.system import System  # noqa: E402
 
 UNIT = "meshd@libre"

@@ -5,7 +5,7 @@ import os
 import subprocess
 import time
 
-from tests.lab.machine import LAB, Failed, Machine, wait_until
+from tests.e2e.machine import LAB, Failed, Machine, wait_until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 

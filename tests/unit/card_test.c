@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/wire/signed.h"
-#include "tests/unit/people.h"
+#include "proto/wire/signed_doc.h"
+#include "tests/unit/fixtures.h"
 
 static struct person luz;
 static uint8_t *document;

@@ -182,7 +182,7 @@ class Friends(Server):
 
 
 class Vpn(Server):
-    """That `init` has made; vpn.sh isn't run here."""
+    """That `init` has made; tinc.sh isn't run here."""
     KEY = "MIIBCgKCAQEA" + "ab/+" * 87
     LUZ, ANA = "fd42:6d65:7368:1::21", "fd42:6d65:7368:1::11"
 
@@ -193,7 +193,7 @@ class Vpn(Server):
         self.share = f"{self.prefix}/share"
         os.makedirs(f"{self.tinc}/hosts")
         os.mkdir(self.share)
-        with open(f"{self.share}/vpn.sh", "w", encoding="ascii") as script:
+        with open(f"{self.share}/tinc.sh", "w", encoding="ascii") as script:
             script.write('echo "$tinc"; for word; do echo "<$word>"; done\n')
         self.write("tinc.conf", "# Made by meshctl init.\nName = fd42_6d65_7368_1__21\n")
         self.write("hosts/fd42_6d65_7368_1__21", f"Subnet = {self.LUZ}/128\n\n-----BEGIN RSA PUBLIC KEY-----\n" +
@@ -219,7 +219,7 @@ class Vpn(Server):
         self.assertIn(f"{self.tinc}\n<shut-out>\n<{self.address_of(line)}>\n", self.good("deny", line.split()[2], share=self.share))
 
     def test_who_loses_the_vpn_with_a_friend_is_told(self):
-        self.write("../../../share/vpn.sh", f"systemctl() {{ :; }}; sleep() {{ :; }}; share={SHARE}; . $share/vpn.sh\n")
+        self.write("../../../share/tinc.sh", f"systemctl() {{ :; }}; sleep() {{ :; }}; share={SHARE}; . $share/tinc.sh\n")
         lines = [self.line_of(name) for name in ("ana", "rosa")]
         for line in lines:
             self.write("hosts/" + str(self.address_of(line)).replace(":", "_"), "")
@@ -435,7 +435,7 @@ class Scripts(Server):
         super().setUp()
         self.share = f"{self.prefix}/share"
         os.makedirs(f"{self.share}/setup")
-        shutil.copy(f"{SHARE}/say.sh", self.share)
+        shutil.copy(f"{SHARE}/lib.sh", self.share)
         self.init("--pool", "mx.libre.example")
 
     def write(self, name, text):

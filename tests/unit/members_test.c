@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "tests/unit/people.h"
+#include "tests/unit/fixtures.h"
 
 static struct person ana, luz, paz, rosa;
 static struct node node;

@@ -1,9 +1,23 @@
-people = static_library('people', 'people.c', include_directories: root_inc, dependencies: proto_dep)
-foreach name : ['card', 'chain', 'clients', 'crowd', 'files', 'members', 'name_servers', 'relays', 'restart', 'rows', 'session', 'who_stands', 'zone']
+people = static_library('people', 'fixtures.c', include_directories: root_inc, dependencies: proto_dep)
+foreach name : [
+  'card',
+  'config_parse',
+  'delegation',
+  'members',
+  'path_check',
+  'relay_filter',
+  'relay_selection',
+  'relay_status',
+  'restart',
+  'routes',
+  'session',
+  'sybil',
+  'zone_builder',
+]
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: people,
-    dependencies: [proto_dep, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
+    dependencies: [store_dep, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
 endforeach
-test('cli', find_program('/usr/bin/python3'), args: ['-B', files('cli_test.py'), meshctl, meson.project_source_root() / 'agent/share'],
+test('cli', find_program('/usr/bin/python3'), args: ['-B', files('cli_test.py'), meshctl, share_dir],
   suite: 'unit', timeout: 120)
 test('noise', find_program('/usr/bin/python3'), protocol: 'tap', suite: 'unit', args: ['-B', files('noise_test.py'),
   executable('noise_main', 'noise_main.c', include_directories: root_inc, dependencies: proto_dep)])
@@ -11,7 +25,7 @@ if get_option('b_sanitize') == 'none'
   test('pure', find_program('/usr/bin/python3'), protocol: 'tap', suite: 'unit',
     args: ['-B', files('pure_test.py'), meson.project_source_root(), proto_lib])
 endif
-foreach name : ['kept', 'trust']
+foreach name : ['state_restore', 'trust']
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: [people, agent_lib],
     dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
 endforeach

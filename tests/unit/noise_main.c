@@ -3,7 +3,7 @@
  * noise_main PROLOGUE STATIC EPHEMERAL STATIC EPHEMERAL PAYLOAD...: the messages of a handshake, and what follows it, between an
  * initiator and a responder with these keys; a line each, then the hash. All in hex. Each message is read by the other end.
  */
-#include "proto/session/noise.h"
+#include "proto/peer/noise.h"
 
 #include <sodium.h>
 #include <stdio.h>

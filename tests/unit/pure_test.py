@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 # Each room includes only itself and those before it.
-ROOMS = ["wire", "state", "members", "session", "tables", "zone", "home", ""]
+ROOMS = ["util", "types", "wire", "", "membership", "peer", "mta", "relay", "pool", "announce", "health", "core"]
 # All that the core wants of others: memory, text, addresses as text, and libsodium without its chance.
 PURE = re.compile(r"""_GLOBAL_OFFSET_TABLE_|__stack_chk_fail|malloc|calloc|realloc|free|qsort|tsearch|tdelete|bcmp|(__)?mem(chr|cmp|cpy|mem|move|set)(_chk)?
     |(__)?str(case|c|n|r|s)?[a-z]+(_chk)?|(__)?v?snprintf(_chk)?|inet_[np]to[np]|(__isoc(99|23)_)?(sscanf|strtoul)
@@ -25,11 +25,15 @@ def impure(library):
     return sorted(name for name in wants - has - LAST_WORDS if not PURE.fullmatch(name))
 
 
+def layer_of(path):
+    return path.parent.name if path.parent.name != "proto" else "core" if path.name.startswith("core") else ""
+
+
 def disorder(root):
     for path in sorted((root / "proto").rglob("*.[ch]")):
-        room = path.parent.name if path.parent.name != "proto" else ""
+        room = layer_of(path)
         for include in re.findall(r'#include "([^"]+)"', path.read_text(encoding="utf-8")):
-            folder = include.split("/")[1] if include.count("/") > 1 else ""
+            folder = layer_of(pathlib.Path(include))
             if not include.startswith("proto/") or ROOMS.index(folder) > ROOMS.index(room):
                 yield f"{path.relative_to(root)} includes {include}"
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "proto/core_state.h"
-#include "tests/unit/people.h"
+#include "tests/unit/fixtures.h"
 
 enum { KEPT = 16 };
 

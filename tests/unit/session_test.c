@@ -2,8 +2,8 @@
  *
  * Two ends of a session, and bytes that go wrong between them.
  */
-#include "proto/session/session.h"
-#include "tests/unit/people.h"
+#include "proto/peer/session.h"
+#include "tests/unit/fixtures.h"
 #include "tests/unit/unit.h"
 
 struct end {

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "agent/report/remarks.h"
-#include "tests/unit/people.h"
+#include "tests/unit/fixtures.h"
 
 static struct person luz, ana, paz;
 static struct node node;

@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * One turn: things happen, and each is a call into the core. Before the loop sleeps, all that the core wants is carried out,
+ * and the timer is set to when the core wants to be woken. So nobody has to call the loop.
+ */
+#include "agent/daemon.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "agent/net/sockaddr.h"
+#include "agent/sd_notify.h"
+#include "agent/alerts.h"
+#include "agent/control/server.h"
+#include "agent/jobs/pool.h"
+#include "agent/state_restore.h"
+#include "agent/net/xfr_server.h"
+#include "store/state_db.h"
+#include "proto/util/alloc.h"
+#include "proto/util/say.h"
+
+enum { LOOK_MS = 3000, QUEUE_BYTES = 64 * 1024 * 1024, SEED_SIZE = 32 };
+
+/* --- effects --------------------------------------------------------------------------------------------- */
+
+static void on_answer(void *context, uint64_t id, bool ok, struct bytes answer)
+{
+	struct agent *agent = context;
+
+	core_answer(agent->core, agent_now(), id, ok, answer);
+}
+
+/* Takes the effect's data, or frees it. */
+static void carry_out(struct agent *agent, struct effect *effect)
+{
+	struct place source = agent->decisions.settings.vpn;
+	const char *words = "";
+
+	switch (effect->type) {
+	case EFFECT_SEND:
+		transport_send(agent->transport, effect->session, effect->data, effect->length);
+		return;
+	case EFFECT_DIAL:
+		transport_dial(agent->transport, effect->session, &source.address, &effect->place.address, effect->place.port);
+		break;
+	case EFFECT_CLOSE:
+		transport_close(agent->transport, effect->session);
+		break;
+	case EFFECT_KEEP:
+		keep_put(agent->keep, effect->name, bytes_of(effect->data, effect->length));
+		break;
+	case EFFECT_TABLES:
+		jobs_start(agent->jobs, "tables", effect->data, effect->length, on_answer, agent, effect->id);
+		return;
+	case EFFECT_ZONE:
+		if (agent->primary == NULL)
+			agent->primary = primary_create(agent, &words);
+		if (agent->primary == NULL) {
+			core_answer(agent->core, agent_now(), effect->id, false, text_bytes(words));
+			break;
+		}
+		primary_give(agent->primary, effect->id, effect->name, effect->data);
+		return;
+	case EFFECT_JOB:
+		jobs_start(effect->job <= JOB_HOME ? agent->questions : agent->jobs, job_names[effect->job], effect->data, effect->length, on_answer, agent, effect->id);
+		return;
+	case EFFECT_SAY:
+		agent_log(agent, (const char *)effect->data);
+		break;
+	}
+	free(effect->data);
+}
+
+static void carry_out_all(struct agent *agent)
+{
+	struct effect effect;
+
+	while (core_effect_next(agent->core, &effect))
+		carry_out(agent, &effect);
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+	struct agent *agent = timer->data;
+
+	core_tick(agent->core, agent_now());
+}
+
+static void on_turn(uv_prepare_t *turn)
+{
+	struct agent *agent = turn->data;
+	int64_t due_ms, now_ms;
+
+	carry_out_all(agent);
+	due_ms = core_due(agent->core);
+	now_ms = agent_now().mono_ms;
+	if (due_ms != NEVER_MS)
+		uv_timer_start(&agent->timer, on_tick, due_ms > now_ms ? (uint64_t)(due_ms - now_ms) : 0, 0);
+}
+
+/* --- connections ----------------------------------------------------------------------------------------- */
+
+static void on_opened(void *context, uint32_t id, const struct address *address, uint16_t port)
+{
+	struct agent *agent = context;
+
+	core_opened(agent->core, agent_now(), id, &(struct place){*address, port});
+}
+
+static void on_received(void *context, uint32_t id, struct bytes bytes)
+{
+	struct agent *agent = context;
+
+	core_recv(agent->core, agent_now(), id, bytes);
+	/* Before more is read in this turn: only the queue of what is sent bounds how much a peer can ask for. */
+	carry_out_all(agent);
+}
+
+static void on_closed(void *context, uint32_t id, const char *text)
+{
+	struct agent *agent = context;
+
+	core_closed(agent->core, agent_now(), id, text);
+}
+
+/* The VPN's address comes and goes. When it is back, everybody is tried at once. */
+static void listen_in_vpn(struct agent *agent)
+{
+	const struct place *place = &agent->decisions.settings.vpn;
+	bool was_listening = agent->is_listening;
+	const char *words = "";
+
+	agent->has_vpn = sockaddr_is_here(&place->address);
+	if (!agent->has_vpn)
+		transport_lose(agent->transport);
+	agent->is_listening =
+	        agent->has_vpn && transport_listen(agent->transport, &place->address, place->port, &words) == RESULT_OK;
+	if (agent->is_listening)
+		agent->listen_words[0] = '\0';
+	else if (!agent->has_vpn)
+		snprintf(agent->listen_words, sizeof agent->listen_words,
+		        SAY("this machine doesn't have the address %s. Is the VPN up?", "esta máquina no tiene la dirección %s. ¿Funciona la VPN?"),
+		        address_text(&place->address).text);
+	else
+		snprintf(agent->listen_words, sizeof agent->listen_words, "%s", words);
+	if (was_listening == agent->is_listening)
+		return;
+	if (!agent->is_listening)
+		agent_log(agent, agent->listen_words);
+	core_hint(agent->core, agent_now(), &(struct address){.length = 0});
+}
+
+/* The way to an own address begins there. Behind a router nothing is known of it. */
+static void look_at_public_address(struct agent *agent)
+{
+	const struct settings *settings = &agent->decisions.settings;
+	struct address source = settings->public4.length > 0 ? sockaddr_source(&settings->public4) : settings->public4;
+	bool is_new = source.length > 0 && address_compare(&source, &settings->public4) != 0 && settings_is_public(settings, &source);
+
+	agent->new_address = is_new ? source : (struct address){.length = 0};
+}
+
+static void write_kept(struct agent *agent)
+{
+	bool is_written = keep_flush(agent->keep);
+
+	if (!is_written && !agent->cant_write)
+		agent_log(agent, SAY("what meshd remembers can't be written. Is the disk full?", "no se puede escribir lo que meshd recuerda. ¿Está lleno el disco?"));
+	agent->cant_write = !is_written;
+}
+
+/* --- life ------------------------------------------------------------------------------------------------ */
+
+/* A mistake is told once. meshd goes on with what it had read before. */
+static void read_again(struct agent *agent)
+{
+	if (!agent_reload(agent))
+		agent_log(agent, fault_text(&agent->paths, &agent->files_fault).text);
+}
+
+static void on_look(uv_timer_t *timer)
+{
+	struct agent *agent = timer->data;
+	uint64_t stamp = files_stamp(&agent->paths);
+
+	notify_send(&agent->service, "WATCHDOG=1\n");
+	/* Somebody may just be writing them. */
+	if (stamp != agent->files_stamp && stamp == agent->files_seen)
+		read_again(agent);
+	agent->files_seen = stamp;
+	listen_in_vpn(agent);
+	look_at_public_address(agent);
+	write_kept(agent);
+}
+
+/* SIGHUP comes from a hook of tinc, too: somebody is back. */
+static void on_signal(uv_signal_t *signal, int number)
+{
+	struct agent *agent = signal->data;
+
+	if (number != SIGHUP) {
+		uv_stop(&agent->loop);
+		return;
+	}
+	read_again(agent);
+	core_hint(agent->core, agent_now(), &(struct address){.length = 0});
+}
+
+/* The node's own key: a seed in hexadecimal, root's file that meshd may read. */
+static bool read_secret(const struct paths *paths, uint8_t secret[crypto_sign_SECRETKEYBYTES])
+{
+	uint8_t seed[SEED_SIZE], public[crypto_sign_PUBLICKEYBYTES];
+	char *text = file_text(path_of(paths->etc, "key"));
+	size_t length = 0;
+	bool good = text != NULL &&
+	            sodium_hex2bin(seed, sizeof seed, text, strcspn(text, "\n"), NULL, &length, NULL) == 0 &&
+	            length == sizeof seed;
+
+	if (good)
+		crypto_sign_seed_keypair(public, secret, seed);
+	else
+		fprintf(stderr, SAY("%s/key can't be read: %s. Type as root: meshctl init\n", "no se puede leer %s/key: %s. Escribe como root: meshctl init\n"), paths->etc,
+		        text == NULL ? strerror(errno) : SAY("it is no key", "no es una clave"));
+	if (text != NULL)
+		sodium_memzero(text, strlen(text));
+	free(text);
+	sodium_memzero(seed, sizeof seed);
+	return good;
+}
+
+static void start_timer(struct agent *agent, uv_timer_t *timer, uv_timer_cb call, uint64_t every_ms)
+{
+	uv_timer_init(&agent->loop, timer);
+	timer->data = agent;
+	if (every_ms > 0)
+		uv_timer_start(timer, call, every_ms, every_ms);
+}
+
+static void close_handle(uv_handle_t *handle, void *context)
+{
+	(void)context;
+	if (!uv_is_closing(handle))
+		uv_close(handle, NULL);
+}
+
+static void finish(struct agent *agent)
+{
+	keep_flush(agent->keep);
+	control_destroy(agent->control);
+	alarms_destroy(agent->alarms);
+	primary_destroy(agent->primary);
+	transport_destroy(agent->transport);
+	jobs_destroy(agent->jobs);
+	jobs_destroy(agent->questions);
+	uv_close((uv_handle_t *)&agent->turn, NULL);
+	uv_close((uv_handle_t *)&agent->timer, NULL);
+	uv_close((uv_handle_t *)&agent->look_timer, NULL);
+	for (unsigned i = 0; i < 3; i++)
+		uv_close((uv_handle_t *)&agent->signals[i], NULL);
+	for (unsigned turns = 0; turns < 100 && uv_run(&agent->loop, UV_RUN_NOWAIT) != 0; turns++)
+		usleep(5000);
+	uv_walk(&agent->loop, close_handle, NULL);
+	keep_close(agent->keep);
+	core_destroy(agent->core);
+	decisions_fini(&agent->decisions);
+	for (unsigned i = 0; i < sizeof agent->log.lines / sizeof *agent->log.lines; i++)
+		free(agent->log.lines[i]);
+}
+
+int loop_run(const struct paths *paths)
+{
+	static const int numbers[3] = {SIGTERM, SIGINT, SIGHUP};
+	static struct agent agent;
+	static const struct transport_calls calls = {on_opened, on_received, on_closed};
+	uint8_t *secret = sodium_malloc(crypto_sign_SECRETKEYBYTES), seed[SEED_SIZE];
+	const char *words = "";
+
+	agent.paths = *paths;
+	if (!read_secret(paths, secret))
+		return 1;
+	mkdir(paths->run, 0755);
+	notify_open(&agent.service);
+	uv_loop_init(&agent.loop);
+	randombytes_buf(seed, sizeof seed);
+	agent.core = core_create(secret, seed);
+	agent.jobs = jobs_create(&agent);
+	agent.questions = jobs_create(&agent);
+	agent.transport = transport_create(&agent.loop, &calls, &agent, QUEUE_BYTES);
+	uv_prepare_init(&agent.loop, &agent.turn);
+	agent.turn.data = &agent;
+	uv_prepare_start(&agent.turn, on_turn);
+	start_timer(&agent, &agent.timer, on_tick, 0);
+	start_timer(&agent, &agent.look_timer, on_look, LOOK_MS);
+	for (unsigned i = 0; i < 3; i++) {
+		uv_signal_init(&agent.loop, &agent.signals[i]);
+		agent.signals[i].data = &agent;
+		uv_signal_start(&agent.signals[i], on_signal, numbers[i]);
+	}
+	kept_restore(&agent);
+	agent.control = control_create(&agent, &words);
+	if (agent.control == NULL) {
+		fprintf(stderr, "%s: %s\n", path_of(paths->run, "control.sock"), words);
+		return 1;
+	}
+	read_again(&agent);
+	write_kept(&agent);
+	if (agent.decisions.settings.name[0] == '\0')
+		return 2;
+	listen_in_vpn(&agent);
+	agent.alarms = alarms_create(&agent);
+	notify_send(&agent.service, "READY=1\n");
+	uv_run(&agent.loop, UV_RUN_DEFAULT);
+	notify_send(&agent.service, "STOPPING=1\n");
+	finish(&agent);
+	sodium_free(secret);
+	return 0;
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/state_restore.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "agent/jobs/spawn.h"
+#include "store/state_db.h"
+
+enum { READ_MS = 20000 };
+
+static void print_kept(void *context, const char *name, struct bytes value)
+{
+	(void)context;
+	printf("%s\n%zu\n", name, value.length);
+	fwrite(value.data, 1, value.length, stdout);
+}
+
+int kept_print(const struct paths *paths)
+{
+	keep_read(path_of(paths->var, "kept"), print_kept, NULL);
+	return fflush(stdout) == 0 ? 0 : 1;
+}
+
+void kept_restore(struct agent *agent)
+{
+	const char *arguments[] = {"/proc/self/exe", "--net", agent->paths.net, "--prefix", agent->paths.prefix, "--job", "keep", NULL};
+	struct run_output output;
+	const char *at, *end;
+
+	agent->keep = keep_create(path_of(agent->paths.var, "kept"));
+	run_program(arguments, bytes_of(NULL, 0), READ_MS, &output);
+	for (at = output.text, end = output.text + output.length; at < end;) {
+		const char *line = memchr(at, '\n', (size_t)(end - at));
+		char name[512], *rest;
+		size_t size;
+
+		if (line == NULL || (size_t)(line - at) >= sizeof name)
+			break;
+		snprintf(name, sizeof name, "%.*s", (int)(line - at), at);
+		size = strtoul(line + 1, &rest, 10);
+		if (*rest != '\n' || size > (size_t)(end - rest - 1))
+			break;
+		core_restore(agent->core, name, bytes_of(rest + 1, size));
+		keep_put(agent->keep, name, bytes_of(rest + 1, size));
+		at = rest + 1 + size;
+	}
+	run_fini(&output);
+}

@@ -1,0 +1,411 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Commands with which a server begins, and those that run root's shell files.
+ */
+#include <fcntl.h>
+#include <grp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/config_edit.h"
+#include "cli/identity.h"
+#include "cli/autodetect.h"
+#include "cli/script.h"
+#include "cli/tinc.h"
+
+/* --- init ------------------------------------------------------------------------------------------------ */
+
+/* The settings that are asked for. Any other may be given, too: --mail-server exim. What others need of this server, such as
+ * relay, is set to yes by its `meshctl setup`. */
+/* clang-format off */
+static const struct question {
+	const char *name;
+	const char *english, *spanish;
+	const char *after_english, *after_spanish; /* stands behind it in the file */
+	bool is_needed;
+} questions[] = {
+        {"name", "A name for this server, as friends will call it", "Un nombre para este servidor, como lo llamarán tus amigos", "", "", true},
+        {"vpn_address", "Its address in the VPN. Is there no VPN yet? new makes one", "Su dirección en la VPN. ¿Todavía no hay una VPN? new la crea", "", "", true},
+        {"public_address", "Its public address, where the Internet finds its mail server. None: leave it empty", "Su dirección pública, donde Internet encuentra su servidor de correo. Si no hay: déjalo vacío", "where the Internet finds this server", "donde Internet encuentra este servidor", false},
+        {"pool", "The name of your community's zone, such as mx.libre.example. Your friends know it. Not yet: leave it empty", "El nombre de la zona de tu comunidad, como mx.libre.example. Tus amigos lo saben. Todavía no: déjalo vacío", "the zone with the names of all members", "la zona con los nombres de todos los miembros", false},
+};
+/* clang-format on */
+enum { VPN_ADDRESS = 1, QUESTIONS = sizeof questions / sizeof *questions, VALUE_SIZE = 300 };
+
+/* Instead of an address: one is made, with a VPN. */
+#define NEW_VPN "new"
+
+struct answers {
+	char values[QUESTIONS][VALUE_SIZE];
+	char *others;  /* lines of other settings */
+	bool is_asked; /* a person is there */
+};
+
+/* Is that line good, whatever else is in the file? */
+static bool is_good_line(const char *name, const char *value, struct fault *fault)
+{
+	char line[VALUE_SIZE + 64];
+	const char *const texts[FILES] = {line};
+	struct decisions decisions;
+	bool good;
+
+	if (strcmp(name, "vpn_address") == 0 && strcmp(value, NEW_VPN) == 0)
+		return true;
+	snprintf(line, sizeof line, "%s %s\n", name, value);
+	good = decisions_read(texts, &decisions, fault) == RESULT_OK || fault->line == 0;
+	decisions_fini(&decisions);
+	return good;
+}
+
+/* --vpn-address 10.66.0.21, or --vpn_address=10.66.0.21 */
+static bool take_option(struct answers *answers, const char *option, const char *value, FILE *others)
+{
+	char name[64];
+	struct fault fault;
+
+	snprintf(name, sizeof name, "%.60s", option + 2);
+	for (char *at = name; *at != '\0'; at++)
+		*at = *at == '-' ? '_' : *at;
+	if (value == NULL || strpbrk(value, "\n#") != NULL) {
+		fail("", SAY("%s needs a value", "%s necesita un valor"), option);
+		return false;
+	}
+	if (value[0] != '\0' && !is_good_line(name, value, &fault)) {
+		fail(fault.cure, "%s", fault.text);
+		return false;
+	}
+	for (unsigned i = 0; i < QUESTIONS; i++) {
+		if (strcmp(questions[i].name, name) != 0)
+			continue;
+		snprintf(answers->values[i], VALUE_SIZE, "%s", value[0] != '\0' ? value : "-");
+		return true;
+	}
+	if (value[0] != '\0')
+		fprintf(others, "%s %s\n", name, value);
+	return true;
+}
+
+static bool ask(const struct question *question, char value[VALUE_SIZE], const char *others)
+{
+	char line[VALUE_SIZE];
+	struct fault fault;
+	struct address address;
+
+	for (;;) {
+		printf("%s%s%s%s: ", SAY(question->english, question->spanish), value[0] != '\0' ? " [" : "", value, value[0] != '\0' ? "]" : "");
+		fflush(stdout);
+		if (fgets(line, sizeof line, stdin) == NULL)
+			return false;
+		line[strcspn(line, "\r\n#")] = '\0';
+		if (line[0] == '\0')
+			snprintf(line, sizeof line, "%s", value);
+		if (line[0] == '\0' && !question->is_needed)
+			return true;
+		if (line[0] == '\0')
+			continue;
+		if (!is_good_line(question->name, line, &fault)) {
+			tell("%s\n", fault.text);
+		} else if (strcmp(question->name, "public_address") == 0 && address_parse(line, strlen(line), &address) == RESULT_OK &&
+		           !address_is_global(&address) && others[0] == '\0') { /* they may have test_networks */
+			tell(SAY("%s is an address inside your network. The Internet finds you at that of your router\n",
+			             "%s es una dirección dentro de tu red. Internet te encuentra en la de tu router\n"), line);
+		} else {
+			memcpy(value, line, sizeof line);
+			return true;
+		}
+	}
+}
+
+static bool take_answers(const struct cli *cli, struct answers *answers)
+{
+	size_t length;
+	FILE *others = open_memstream(&answers->others, &length);
+	bool good = true;
+
+	answers->is_asked = isatty(STDIN_FILENO);
+	for (unsigned i = 0; i < cli->count && good; i++) {
+		if (strcmp(cli->words[i], "--yes") == 0) {
+			answers->is_asked = false;
+		} else if (strncmp(cli->words[i], "--", 2) == 0) {
+			good = take_option(answers, cli->words[i], i + 1 < cli->count ? cli->words[i + 1] : NULL, others);
+			i++;
+		} else {
+			fail("meshctl init --name luz", SAY("init doesn't know \"%s\"", "init no conoce \"%s\""), cli->words[i]);
+			good = false;
+		}
+	}
+	fclose(others);
+	for (unsigned i = 0; i < QUESTIONS && good; i++) {
+		char *value = answers->values[i];
+
+		if (strcmp(value, "-") == 0) {
+			value[0] = '\0';
+			continue;
+		}
+		if (value[0] != '\0')
+			continue;
+		own_place_guess(cli->paths.net, questions[i].name, value, VALUE_SIZE);
+		if (i == VPN_ADDRESS && value[0] == '\0' && answers->is_asked && vpn_is_missing(&cli->paths))
+			snprintf(value, VALUE_SIZE, NEW_VPN);
+		if (answers->is_asked)
+			good = ask(&questions[i], value, answers->others);
+		if (value[0] == '\0' && questions[i].is_needed && good) {
+			if (i == VPN_ADDRESS)
+				fail(SAY("start the VPN. Is there none yet? Then type: meshctl init --vpn-address new",
+				             "haz funcionar la VPN. ¿Todavía no hay ninguna? Entonces escribe: meshctl init --vpn-address new"),
+				        "%s",
+				        SAY("this server's address in the VPN isn't found",
+				                "no se encuentra la dirección de este servidor en la VPN"));
+			else
+				fail("meshctl init --name luz", "%s", SAY("this server needs a name", "este servidor necesita un nombre"));
+			good = false;
+		}
+	}
+	return good;
+}
+
+static char *write_conf(const struct answers *answers)
+{
+	char *text = NULL;
+	size_t length;
+	FILE *out = open_memstream(&text, &length);
+
+	fputs(SAY("# What you decide for this server. meshd reads it again when it changes. All settings: man meshd.conf\n",
+	              "# Lo que decides para este servidor. meshd lo lee de nuevo cuando cambia. Todos los ajustes: man meshd.conf\n"),
+	        out);
+	for (unsigned i = 0; i < QUESTIONS; i++) {
+		const char *after = SAY(questions[i].after_english, questions[i].after_spanish);
+
+		if (answers->values[i][0] != '\0')
+			fprintf(out, after[0] != '\0' ? "%-15s %-17s # %s\n" : "%-15s %s%s\n", questions[i].name, answers->values[i],
+			        after);
+	}
+	if (own_place_mail_server() != MAIL_SERVER_POSTFIX && strstr(answers->others, "mail_server ") == NULL)
+		fprintf(out, "%-15s %s\n", "mail_server", mail_server_names[own_place_mail_server()]);
+	fputs(answers->others, out);
+	fclose(out);
+	return text;
+}
+
+/* What is there already stays. */
+static enum status write_files(const struct cli *cli, struct answers *answers, unsigned group)
+{
+	const char *texts[FILES] = {NULL,
+	        SAY("# Friends, a line each: NAME KEY ADDRESS PORT. Added by: meshctl friend\n",
+	                "# Amigos, uno por línea: NOMBRE CLAVE DIRECCIÓN PUERTO. Los agrega: meshctl friend\n"),
+	        SAY("# Domains whose mailboxes are here, a line each. Added by: meshctl claim\n",
+	                "# Dominios cuyos buzones están aquí, uno por línea. Los agrega: meshctl claim\n"),
+	        SAY("# Keys for which this server does nothing. Added by: meshctl deny\n",
+	                "# Claves para las que este servidor no hace nada. Las agrega: meshctl deny\n")};
+	char *vpn = answers->values[VPN_ADDRESS], *conf;
+	struct decisions decisions = {.door = 0};
+	struct fault fault = {.text = ""};
+	uint8_t key[KEY_SIZE];
+	struct stat stat;
+	int directory;
+	bool good;
+
+	for (char *at = strchr(cli->paths.etc + 1, '/'); at != NULL; at = strchr(at + 1, '/')) {
+		*at = '\0';
+		mkdir(cli->paths.etc, 0755);
+		*at = '/';
+	}
+	mkdir(cli->paths.etc, 0755);
+	directory = directory_open(cli);
+	if (directory < 0)
+		return FAILED;
+	good = own_key_make(directory, group) && own_key_read(cli, stderr, key);
+	if (good && strcmp(vpn, NEW_VPN) == 0) {
+		struct address address = vpn_address_of(key);
+
+		snprintf(vpn, VALUE_SIZE, "%s", address_text(&address).text);
+	}
+	texts[FILE_CONF] = conf = write_conf(answers);
+	good = good && decisions_read(texts, &decisions, &fault) == RESULT_OK;
+	decisions_fini(&decisions);
+	for (unsigned i = FILES; i-- > 0 && good;)
+		good = fstatat(directory, file_names[i], &stat, AT_SYMLINK_NOFOLLOW) == 0 ||
+		       file_replace(directory, file_names[i], texts[i], NULL, 0644, (gid_t)-1);
+	close(directory);
+	free(conf);
+	return good                    ? GOOD
+	       : fault.text[0] != '\0' ? fail(fault.cure, "%s", fault.text)
+	                               : fail_file(cli->paths.etc);
+}
+
+/* With a prefix it is a test. Without systemd the operator starts it. It may run already, with another key. */
+static void start(const struct cli *cli)
+{
+	char unit[64];
+	const char *const enable[] = {"systemctl", "enable", unit, NULL}, *const restart[] = {"systemctl", "restart", unit, NULL};
+
+	snprintf(unit, sizeof unit, "meshd@%s", cli->paths.net);
+	if (cli->paths.prefix[0] != '\0' || access("/run/systemd/system", F_OK) != 0)
+		tell(SAY("Start it: meshd --net %s\n", "Hazlo funcionar: meshd --net %s\n"), cli->paths.net);
+	else if (run(enable, NULL) == 0 && run(restart, NULL) == 0)
+		tell("%s", SAY("meshd runs now, and from now on at each start of this machine.\n",
+		                   "meshd ya funciona, y desde ahora en cada arranque de esta máquina.\n"));
+	else
+		tell(SAY("meshd doesn't start. To see why, type: journalctl -u %s\n",
+		             "meshd no arranca. Para ver por qué, escribe: journalctl -u %s\n"),
+		        unit);
+}
+
+enum status command_init(struct cli *cli)
+{
+	const struct group *group = getgrnam("meshd");
+	struct answers answers = {.others = NULL};
+	struct decisions decisions = {.door = 0};
+	uint8_t key[KEY_SIZE];
+	enum status status = FAILED;
+	bool is_new_vpn = false, is_there;
+
+	if (cli->paths.net[0] == '\0')
+		own_place_net(&cli->paths);
+	is_there = access(path_of(cli->paths.etc, "meshd.conf"), F_OK) == 0 && access(path_of(cli->paths.etc, "key"), F_OK) == 0;
+	if (is_there && read_decisions(cli, &decisions))
+		is_new_vpn = vpn_is_unfinished(&cli->paths, &decisions);
+	decisions_fini(&decisions);
+	if (is_there && !is_new_vpn)
+		return fail("meshctl key",
+		        SAY("this server is in the net %s already. What you decide for it stands in %s",
+		                "este servidor ya está en la red %s. Lo que decides para él está en %s"),
+		        cli->paths.net, cli->paths.etc);
+	if (geteuid() != 0 && cli->paths.prefix[0] == '\0')
+		return fail(SAY("type it as root", "escríbelo como root"), SAY("only root can write into %s", "solo root puede escribir en %s"), cli->paths.etc);
+	if (group == NULL && cli->paths.prefix[0] == '\0')
+		return fail("systemd-sysusers", "%s", SAY("there is no group meshd", "no existe el grupo meshd"));
+	if (is_there) {
+		status = GOOD;
+	} else if (take_answers(cli, &answers)) {
+		is_new_vpn = strcmp(answers.values[VPN_ADDRESS], NEW_VPN) == 0;
+		if (is_new_vpn && !vpn_is_missing(&cli->paths))
+			fail(SAY("start it, then type: meshctl init", "hazla funcionar, después escribe: meshctl init"),
+			        SAY("tinc has a net %s already", "tinc ya tiene una red %s"), cli->paths.net);
+		else
+			status = write_files(cli, &answers, group != NULL && geteuid() == 0 ? group->gr_gid : (gid_t)-1);
+	}
+	if (status == GOOD && (!read_decisions(cli, &decisions) || !own_key_read(cli, stderr, key)))
+		status = FAILED;
+	if (status == GOOD && is_new_vpn) {
+		status = vpn_make(cli, &decisions);
+		if (status != GOOD && !is_there)
+			unlink(path_of(cli->paths.etc, "meshd.conf")); /* so that init can be typed again */
+	}
+	if (status == GOOD) {
+		tell(SAY("This server is %s in the net %s. Its files are in %s\n",
+		             "Este servidor es %s en la red %s. Sus archivos están en %s\n"),
+		        decisions.settings.name, cli->paths.net, cli->paths.etc);
+		start(cli);
+		tell("%s", SAY("Give this line to a friend who has meshd. There it goes into: meshctl friend\n",
+		                   "Dale esta línea a un amigo que tiene meshd. Allí va en: meshctl friend\n"));
+		vpn_print_line(cli, &decisions, key);
+		tell("%s", SAY("Then take your friend's line: meshctl friend\n", "Después recibe la línea de tu amigo: meshctl friend\n"));
+	}
+	decisions_fini(&decisions);
+	free(answers.others);
+	return status;
+}
+
+enum status command_key(struct cli *cli)
+{
+	struct decisions decisions;
+	uint8_t key[KEY_SIZE];
+	bool good = read_decisions(cli, &decisions) && own_key_read(cli, stderr, key);
+
+	if (good)
+		vpn_print_line(cli, &decisions, key);
+	if (good && isatty(STDOUT_FILENO))
+		tell("%s", SAY("Give this line to a friend. There it goes into: meshctl friend\n",
+		                   "Dale esta línea a un amigo. Allí va en: meshctl friend\n"));
+	decisions_fini(&decisions);
+	return good ? GOOD : FAILED;
+}
+
+/* --- root's shell files ---------------------------------------------------------------------------------- */
+
+enum status command_setup(struct cli *cli)
+{
+	static const char *const parts[] = {"relay", "home", "out", "dns", "tinc"};
+	struct decisions decisions;
+	enum status status = FAILED;
+	bool is_part = false;
+
+	for (unsigned i = 0; i < sizeof parts / sizeof *parts; i++)
+		is_part |= strcmp(cli->words[0], parts[i]) == 0;
+	if (!is_part)
+		return USAGE;
+	if (read_decisions(cli, &decisions))
+		status = script_setup(cli, &decisions, cli->words[0]);
+	if (status == GOOD && isatty(STDOUT_FILENO))
+		fprintf(stderr,
+		        SAY("\nNothing is done yet. To see what is missing, type as root: meshctl setup %s | sh -s -- --check\nTo do it: meshctl setup %s | sh\n",
+		                "\nTodavía no se hizo nada. Para ver qué falta, escribe como root: meshctl setup %s | sh -s -- --check\nPara hacerlo: meshctl setup %s | sh\n"),
+		        cli->words[0], cli->words[0]);
+	decisions_fini(&decisions);
+	return status;
+}
+
+static enum status run_file(struct cli *cli, const char *file)
+{
+	const char *const words[] = {cli->count > 0 ? cli->words[0] : NULL, NULL};
+	struct decisions decisions;
+	enum status status = FAILED;
+
+	if (read_decisions(cli, &decisions))
+		status = script_run(cli, &decisions, file, words);
+	decisions_fini(&decisions);
+	return status;
+}
+
+enum status command_doctor(struct cli *cli)
+{
+	return run_file(cli, "doctor.sh");
+}
+
+enum status command_undo(struct cli *cli)
+{
+	return run_file(cli, "undo.sh");
+}
+
+enum status command_copy(struct cli *cli)
+{
+	char root[PATH_SIZE], etc[PATH_SIZE], tinc[PATH_SIZE], path[PATH_SIZE];
+	const char *arguments[] = {"tar", "-C", root, "-cpf", cli->words[0], etc, tinc, NULL};
+
+	snprintf(root, sizeof root, "%s/", cli->paths.prefix);
+	snprintf(etc, sizeof etc, "etc/meshd/%s", cli->paths.net);
+	snprintf(tinc, sizeof tinc, "etc/tinc/%s", cli->paths.net);
+	snprintf(path, sizeof path, "%.100s/%.100s", cli->paths.prefix, tinc);
+	if (access(path, F_OK) != 0)
+		arguments[6] = NULL;
+	if (access(path_of(cli->paths.etc, "key"), R_OK) != 0)
+		return fail_file(path_of(cli->paths.etc, "key"));
+	if (access(cli->words[0], F_OK) == 0)
+		return fail(SAY("take another name", "usa otro nombre"), SAY("%s is there already", "%s ya existe"), cli->words[0]);
+	umask(077);
+	if (run(arguments, NULL) != 0)
+		return fail("", SAY("%s couldn't be written", "no se pudo escribir %s"), cli->words[0]);
+	snprintf(path, sizeof path, arguments[6] != NULL ? "tinc@%s meshd@%s" : "%.0smeshd@%s", cli->paths.net, cli->paths.net);
+	tell(SAY("%s has this server's secret key. Keep it at another place, where nobody else can read it.\n"
+	         "It doesn't have your mailboxes, nor the other settings of your mail server.\n"
+	         "If this server dies: install the same packages on a new one, and set up its mail server. There type as root:\n"
+	         "  tar -C / -xpf %s\n"
+	         "  systemctl enable %s && systemctl restart %s\n"
+	         "  meshctl doctor\n"
+	         "Never let two servers run with the same key.\n",
+	             "%s tiene la clave secreta de este servidor. Guárdalo en otro lugar, donde nadie más pueda leerlo.\n"
+	             "No tiene tus buzones, ni los demás ajustes de tu servidor de correo.\n"
+	             "Si este servidor se muere: instala los mismos paquetes en uno nuevo, y prepara su servidor de correo. Allí escribe como root:\n"
+	             "  tar -C / -xpf %s\n"
+	             "  systemctl enable %s && systemctl restart %s\n"
+	             "  meshctl doctor\n"
+	             "Nunca dejes funcionar dos servidores con la misma clave.\n"),
+	        cli->words[0], cli->words[0], path, path);
+	if (arguments[6] == NULL)
+		tell("%s", SAY("The keys of your VPN aren't in it, either. Keep a copy of them, too.\n",
+		                   "Tampoco tiene las claves de tu VPN. Guarda también una copia de ellas.\n"));
+	return GOOD;
+}

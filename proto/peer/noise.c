@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/peer/noise.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#include "proto/util/assert.h"
+
+enum {
+	HMAC_BLOCK = 128, /* of BLAKE2b: Noise §12.8 */
+	NONCE_SIZE = crypto_aead_chacha20poly1305_ietf_NPUBBYTES,
+	TOKENS_MAX = 4,
+};
+
+/* Noise §7.5. In each but the first message all from its first key exchange on is encrypted. */
+enum token { END, E, S, EE, ES, SE };
+static const enum token messages[NOISE_MESSAGES][TOKENS_MAX] = {{E}, {E, EE, S, ES}, {S, SE}};
+static const size_t overheads[NOISE_MESSAGES] = {NOISE_KEY_SIZE, 2 * NOISE_KEY_SIZE + 2 * NOISE_TAG_SIZE,
+        NOISE_KEY_SIZE + 2 * NOISE_TAG_SIZE};
+
+/* --- HMAC and HKDF: RFC 2104, Noise §4.3 --- */
+
+static void hmac_begin(crypto_generichash_state *state, const uint8_t key[NOISE_HASH_SIZE], uint8_t pad)
+{
+	uint8_t block[HMAC_BLOCK];
+
+	memset(block, pad, sizeof block);
+	for (unsigned i = 0; i < NOISE_HASH_SIZE; i++)
+		block[i] = (uint8_t)(key[i] ^ pad);
+	crypto_generichash_init(state, NULL, 0, NOISE_HASH_SIZE);
+	crypto_generichash_update(state, block, sizeof block);
+	sodium_memzero(block, sizeof block);
+}
+
+/* Of the data, and of the byte `last` unless it is 0, which HKDF never counts. */
+static void hmac(const uint8_t key[NOISE_HASH_SIZE], struct bytes data, uint8_t last, uint8_t out[NOISE_HASH_SIZE])
+{
+	crypto_generichash_state state;
+	uint8_t inner[NOISE_HASH_SIZE];
+
+	hmac_begin(&state, key, 0x36);
+	crypto_generichash_update(&state, data.data, data.length);
+	crypto_generichash_update(&state, &last, last != 0);
+	crypto_generichash_final(&state, inner, sizeof inner);
+	hmac_begin(&state, key, 0x5c);
+	crypto_generichash_update(&state, inner, sizeof inner);
+	crypto_generichash_final(&state, out, NOISE_HASH_SIZE);
+	sodium_memzero(inner, sizeof inner);
+	sodium_memzero(&state, sizeof state);
+}
+
+static void hkdf(const uint8_t chaining_key[NOISE_HASH_SIZE], struct bytes material, uint8_t out[2][NOISE_HASH_SIZE])
+{
+	uint8_t key[NOISE_HASH_SIZE];
+
+	hmac(chaining_key, material, 0, key);
+	hmac(key, bytes_of(NULL, 0), 1, out[0]);
+	hmac(key, bytes_of(out[0], NOISE_HASH_SIZE), 2, out[1]);
+	sodium_memzero(key, sizeof key);
+}
+
+/* --- cipher: Noise §5.1 --- */
+
+static void cipher_key(struct noise_cipher *cipher, const uint8_t key[NOISE_KEY_SIZE])
+{
+	*cipher = (struct noise_cipher){.keyed = true};
+	memcpy(cipher->key, key, NOISE_KEY_SIZE);
+}
+
+/* Noise §12.3: 32 zero bits, then the counter, little-endian. It would be used up after 2^64 messages. */
+static void next_nonce(struct noise_cipher *cipher, uint8_t out[NONCE_SIZE])
+{
+	INVARIANT(cipher->keyed && cipher->nonce < UINT64_MAX);
+	memset(out, 0, 4);
+	for (unsigned i = 0; i < 8; i++)
+		out[4 + i] = (uint8_t)(cipher->nonce >> (8 * i));
+	cipher->nonce++;
+}
+
+static void seal(struct noise_cipher *cipher, struct bytes with, struct bytes plain, uint8_t *out)
+{
+	uint8_t nonce[NONCE_SIZE];
+
+	next_nonce(cipher, nonce);
+	crypto_aead_chacha20poly1305_ietf_encrypt(
+	        out, NULL, plain.data, plain.length, with.data, with.length, NULL, nonce, cipher->key);
+}
+
+static enum result unseal(struct noise_cipher *cipher, struct bytes with, struct bytes sealed, uint8_t *out)
+{
+	uint8_t nonce[NONCE_SIZE];
+
+	next_nonce(cipher, nonce);
+	return crypto_aead_chacha20poly1305_ietf_decrypt(
+	               out, NULL, NULL, sealed.data, sealed.length, with.data, with.length, nonce, cipher->key) == 0
+	               ? RESULT_OK
+	               : RESULT_DECRYPT;
+}
+
+enum result noise_encrypt(struct noise_cipher *cipher, struct bytes plain, uint8_t *out)
+{
+	if (plain.length > NOISE_MESSAGE_MAX - NOISE_TAG_SIZE)
+		return RESULT_TOO_LARGE;
+	seal(cipher, bytes_of(NULL, 0), plain, out);
+	return RESULT_OK;
+}
+
+enum result noise_decrypt(struct noise_cipher *cipher, struct bytes message, uint8_t *out)
+{
+	return message.length < NOISE_TAG_SIZE ? RESULT_TRUNCATED : unseal(cipher, bytes_of(NULL, 0), message, out);
+}
+
+void noise_cipher_fini(struct noise_cipher *cipher)
+{
+	sodium_memzero(cipher, sizeof *cipher);
+}
+
+/* --- symmetric state: Noise §5.2 --- */
+
+static void mix_hash(struct noise_handshake *handshake, struct bytes data)
+{
+	crypto_generichash_state state;
+
+	crypto_generichash_init(&state, NULL, 0, NOISE_HASH_SIZE);
+	crypto_generichash_update(&state, handshake->hash, NOISE_HASH_SIZE);
+	crypto_generichash_update(&state, data.data, data.length);
+	crypto_generichash_final(&state, handshake->hash, NOISE_HASH_SIZE);
+}
+
+static void mix_key(struct noise_handshake *handshake, const uint8_t shared[NOISE_KEY_SIZE])
+{
+	uint8_t out[2][NOISE_HASH_SIZE];
+
+	hkdf(handshake->chaining_key, bytes_of(shared, NOISE_KEY_SIZE), out);
+	memcpy(handshake->chaining_key, out[0], NOISE_HASH_SIZE);
+	cipher_key(&handshake->cipher, out[1]);
+	sodium_memzero(out, sizeof out);
+}
+
+/* Both go on behind what they wrote, or read. Before the first key all is plain. */
+static void put_sealed(struct noise_handshake *handshake, struct bytes plain, uint8_t **out)
+{
+	size_t length = plain.length + (handshake->cipher.keyed ? NOISE_TAG_SIZE : 0);
+
+	if (handshake->cipher.keyed)
+		seal(&handshake->cipher, bytes_of(handshake->hash, NOISE_HASH_SIZE), plain, *out);
+	else if (plain.length > 0)
+		memcpy(*out, plain.data, plain.length);
+	mix_hash(handshake, bytes_of(*out, length));
+	*out += length;
+}
+
+static enum result get_sealed(struct noise_handshake *handshake, const uint8_t **in, size_t plain_length, uint8_t *out)
+{
+	struct bytes sealed = bytes_of(*in, plain_length + (handshake->cipher.keyed ? NOISE_TAG_SIZE : 0));
+
+	if (handshake->cipher.keyed)
+		TRY(unseal(&handshake->cipher, bytes_of(handshake->hash, NOISE_HASH_SIZE), sealed, out));
+	else if (plain_length > 0)
+		memcpy(out, sealed.data, plain_length);
+	mix_hash(handshake, sealed);
+	*in += sealed.length;
+	return RESULT_OK;
+}
+
+/* --- handshake: Noise §5.3 --- */
+
+/* "es" is the initiator's ephemeral key and the responder's static one, "se" the other way round. */
+static enum result mix_exchange(struct noise_handshake *handshake, enum token token)
+{
+	bool own_static = token == (handshake->initiator ? SE : ES), remote_static = token == (handshake->initiator ? ES : SE);
+	uint8_t shared[NOISE_KEY_SIZE];
+
+	if (crypto_scalarmult(shared, own_static ? handshake->own_static : handshake->own_ephemeral,
+	            remote_static ? handshake->remote_static : handshake->remote_ephemeral) != 0)
+		return RESULT_BAD_KEY;
+	mix_key(handshake, shared);
+	sodium_memzero(shared, sizeof shared);
+	return RESULT_OK;
+}
+
+static void put_key(struct noise_handshake *handshake, enum token token, uint8_t **out)
+{
+	uint8_t public[NOISE_KEY_SIZE];
+
+	crypto_scalarmult_base(public, token == E ? handshake->own_ephemeral : handshake->own_static);
+	if (token == S) {
+		put_sealed(handshake, bytes_of(public, sizeof public), out);
+		return;
+	}
+	memcpy(*out, public, sizeof public);
+	*out += sizeof public;
+	mix_hash(handshake, bytes_of(public, sizeof public));
+}
+
+static enum result get_key(struct noise_handshake *handshake, enum token token, const uint8_t **in)
+{
+	if (token == S)
+		return get_sealed(handshake, in, NOISE_KEY_SIZE, handshake->remote_static);
+	memcpy(handshake->remote_ephemeral, *in, NOISE_KEY_SIZE);
+	*in += NOISE_KEY_SIZE;
+	mix_hash(handshake, bytes_of(handshake->remote_ephemeral, NOISE_KEY_SIZE));
+	return RESULT_OK;
+}
+
+void noise_init(struct noise_handshake *handshake, bool initiator, struct bytes prologue,
+        const uint8_t static_secret[NOISE_KEY_SIZE], const uint8_t ephemeral_secret[NOISE_KEY_SIZE])
+{
+	static const char name[] = "Noise_XX_25519_ChaChaPoly_BLAKE2b"; /* shorter than a hash: filled up with zeros */
+
+	*handshake = (struct noise_handshake){.initiator = initiator};
+	memcpy(handshake->hash, name, sizeof name - 1);
+	memcpy(handshake->chaining_key, handshake->hash, NOISE_HASH_SIZE);
+	mix_hash(handshake, prologue);
+	memcpy(handshake->own_static, static_secret, NOISE_KEY_SIZE);
+	memcpy(handshake->own_ephemeral, ephemeral_secret, NOISE_KEY_SIZE);
+}
+
+void noise_fini(struct noise_handshake *handshake)
+{
+	sodium_memzero(handshake, sizeof *handshake);
+}
+
+bool noise_is_complete(const struct noise_handshake *handshake)
+{
+	return handshake->message == NOISE_MESSAGES;
+}
+
+bool noise_is_writer(const struct noise_handshake *handshake)
+{
+	return !noise_is_complete(handshake) && (handshake->message % 2 == 0) == handshake->initiator;
+}
+
+enum result noise_write(struct noise_handshake *handshake, struct bytes payload, uint8_t *out, size_t *length)
+{
+	uint8_t *at = out;
+
+	INVARIANT(noise_is_writer(handshake));
+	for (unsigned i = 0; i < TOKENS_MAX; i++) {
+		enum token token = messages[handshake->message][i];
+
+		if (token == E || token == S)
+			put_key(handshake, token, &at);
+		else if (token != END)
+			TRY(mix_exchange(handshake, token));
+	}
+	put_sealed(handshake, payload, &at);
+	handshake->message++;
+	*length = (size_t)(at - out);
+	return RESULT_OK;
+}
+
+enum result noise_read(struct noise_handshake *handshake, struct bytes message, uint8_t *out, size_t *length)
+{
+	const uint8_t *at = message.data;
+
+	INVARIANT(!noise_is_complete(handshake) && !noise_is_writer(handshake));
+	if (message.length < overheads[handshake->message])
+		return RESULT_TRUNCATED;
+	for (unsigned i = 0; i < TOKENS_MAX; i++) {
+		enum token token = messages[handshake->message][i];
+
+		if (token == E || token == S)
+			TRY(get_key(handshake, token, &at));
+		else if (token != END)
+			TRY(mix_exchange(handshake, token));
+	}
+	*length = message.length - overheads[handshake->message];
+	TRY(get_sealed(handshake, &at, *length, out));
+	handshake->message++;
+	return RESULT_OK;
+}
+
+/* The exchange after "s", and the payload behind it, prove the key. */
+const uint8_t *noise_remote(const struct noise_handshake *handshake)
+{
+	return handshake->message >= (handshake->initiator ? 2 : 3) ? handshake->remote_static : NULL;
+}
+
+void noise_split(const struct noise_handshake *handshake, struct noise_cipher *send, struct noise_cipher *receive)
+{
+	uint8_t out[2][NOISE_HASH_SIZE];
+
+	INVARIANT(noise_is_complete(handshake));
+	hkdf(handshake->chaining_key, bytes_of(NULL, 0), out);
+	cipher_key(send, out[handshake->initiator ? 0 : 1]);
+	cipher_key(receive, out[handshake->initiator ? 1 : 0]);
+	sodium_memzero(out, sizeof out);
+}

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Homes: whether the mail servers of the members whom this relay serves take mail from here. When one is back, its mail is
+ * tried at once. Pure.
+ */
+#pragma once
+
+#include "proto/relay/routes.h"
+
+enum home_word {
+	HOME_UNKNOWN,
+	HOME_GOOD,
+	HOME_LATER,   /* 4xx for its postmaster */
+	HOME_REFUSED, /* 5xx */
+	HOME_KEY,     /* it shows another TLS key than its card names */
+	HOME_SILENT,
+	HOME_WORDS
+};
+
+struct home_state {
+	uint8_t member[KEY_SIZE];
+	bool is_claimed;      /* its card has the domain below */
+	uint8_t by[KEY_SIZE]; /* who has brought this member, also when he has left */
+	struct home home; /* where it is asked */
+	struct home answered; /* where it has answered last */
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	enum home_word word;
+	int64_t since_ms;
+	char words[WORDS_SIZE]; /* what it said, if it isn't good */
+	uint64_t asked;
+	bool is_old;     /* it was asked at its last place: that answer doesn't count */
+	int64_t next_ms, wait_ms;
+	bool is_away;    /* silent for a while */
+	bool was_lost;   /* it may have been away since it was asked last */
+	int64_t back_ms; /* since when it is back; 0: its mail was tried since */
+	int64_t rest_ms; /* until then it isn't tried once more: its member can say LOOK as often as he likes */
+	int64_t missed_ms; /* when letters waited that hadn't reached it, though it is well */
+};
+
+struct homes {
+	struct home_state *list; /* in order of member */
+	unsigned count;
+	int64_t listed_ms; /* the queue that was looked at last */
+	uint64_t seen; /* generations of members and rows */
+	uint8_t (*unreached)[KEY16_SIZE]; /* of these, in order */
+	unsigned unreached_count;
+	uint64_t generation; /* moves when one is away or back, or answers at a new place */
+};
+
+void homes_fini(struct homes *homes);
+struct home_state *homes_find(const struct homes *homes, const uint8_t member[KEY_SIZE]);
+/* The same of a row's member, mostly without a search. */
+struct home_state *homes_of(const struct homes *homes, const struct row *row);
+
+/* The way to an address was found or lost (length 0: to any). */
+void homes_hint(struct homes *homes, const struct node *node, const struct address *address);
+
+/* Its home may have been away, or mended: its session has come up or ended, or it has said LOOK. If it answers, what waits is tried. */
+void homes_lost(struct homes *homes, const struct node *node, const uint8_t member[KEY_SIZE]);
+
+void homes_step(struct homes *homes, struct node *node, const struct members *members, const struct rows *rows, struct queue *queue);
+bool homes_answered(struct homes *homes, struct node *node, struct queue *queue, uint64_t id, bool ok, struct bytes data);

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/settings.h"
+
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
+
+/* Each list begins with the key or the name by which it is in order. */
+#define COPY(copy, list, count, order)                                                                       \
+	do {                                                                                                 \
+		void *rows = array_copy((copy)->list, (copy)->count, sizeof *(copy)->list);                  \
+		(copy)->count = sorted_once(rows, (copy)->count, sizeof *(copy)->list, order);               \
+		(copy)->list = rows;                                                                         \
+	} while (0)
+
+struct settings *settings_copy(const struct settings *settings)
+{
+	struct settings *copy = array_copy(settings, 1, sizeof *settings);
+
+	COPY(copy, friends, friend_count, by_key);
+	COPY(copy, denied, denied_count, by_key);
+	COPY(copy, domains, domain_count, by_name);
+	COPY(copy, accepts, accept_count, by_name);
+	copy->test_networks =
+	        array_copy(copy->test_networks, copy->test_network_count, sizeof *copy->test_networks);
+	return copy;
+}
+
+void settings_destroy(struct settings *settings)
+{
+	if (settings == NULL)
+		return;
+	free((void *)(uintptr_t)settings->friends);
+	free((void *)(uintptr_t)settings->denied);
+	free((void *)(uintptr_t)settings->domains);
+	free((void *)(uintptr_t)settings->accepts);
+	free((void *)(uintptr_t)settings->test_networks);
+	free(settings);
+}
+
+const struct friend *settings_friend(const struct settings *settings, const uint8_t key[KEY_SIZE])
+{
+	return sorted_find(settings->friends, settings->friend_count, sizeof *settings->friends, key, by_key);
+}
+
+const struct denied *settings_denied(const struct settings *settings, const uint8_t key[KEY_SIZE])
+{
+	return sorted_find(settings->denied, settings->denied_count, sizeof *settings->denied, key, by_key);
+}
+
+bool settings_claims(const struct settings *settings, const char *domain)
+{
+	return sorted_find(settings->domains, settings->domain_count, sizeof *settings->domains, domain,
+	               by_name) != NULL;
+}
+
+const uint8_t *settings_accepted(const struct settings *settings, const char *domain)
+{
+	const struct accept *accept = sorted_find(
+	        settings->accepts, settings->accept_count, sizeof *settings->accepts, domain, by_name);
+
+	return accept != NULL ? accept->member : NULL;
+}
+
+bool settings_is_public(const struct settings *settings, const struct address *address)
+{
+	return address->length > 0 &&
+	       (address_is_global(address) ||
+	               prefixes_contain(settings->test_networks, settings->test_network_count, address));
+}
+
+bool settings_member_name(const struct settings *settings, const char *host, uint8_t key16[KEY16_SIZE])
+{
+	for (unsigned i = 0; i < settings->pool_count; i++) {
+		if (strlen(host) > KEY_POOL_LENGTH && host[KEY_POOL_LENGTH] == '.' &&
+		        strcmp(host + KEY_POOL_LENGTH + 1, settings->pools[i].text) == 0)
+			return key16_parse(host, KEY_POOL_LENGTH, key16);
+	}
+	return false;
+}

@@ -1,0 +1,8 @@
+# Files on disk, for both programs: configuration, key and the LMDB cache.
+lmdb = cc.find_library('lmdb')
+store_lib = static_library('store',
+  'config_files.c',
+  'config_parse.c',
+  'state_db.c',
+  dependencies: [proto_dep, lmdb])
+store_dep = declare_dependency(link_with: store_lib, dependencies: [proto_dep, lmdb])

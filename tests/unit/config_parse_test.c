@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/unit/unit.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "store/config_parse.h"
+
+#define GOOD "name luz\nvpn_address 10.66.0.21\n"
+#define KEY "5pph6s2ksmbi7fhi3nql3qwxogwbyabc7ajyd2fawkmuqfkbzv3cbqzki4"
+#define LONG "a234567890123456789012345678901234567890123456789012345678901"
+#define OTHER "v5arvzjs2qgj3en4lc6zyjowpqxctbyhgcsnwulrmvqgtueqjhm4czb4fm"
+
+static struct decisions decisions;
+static struct fault fault;
+
+static enum result read(const char *conf, const char *friends, const char *domains, const char *denied)
+{
+	const char *const texts[FILES] = {conf, friends, domains, denied};
+	enum result result = decisions_read(texts, &decisions, &fault);
+
+	return result;
+}
+
+static void each_mistake_is_named_with_its_line(void **state)
+{
+	static const struct {
+		const char *conf, *friends, *domains, *denied;
+		enum file file;
+		unsigned line;
+		const char *says;
+	} rows[] = {
+	        {NULL, "", "", "", FILE_CONF, 0, "missing"},
+	        {"", "", "", "", FILE_CONF, 0, "name"},
+	        {"name luz\n", "", "", "", FILE_CONF, 0, "address in the VPN"},
+	        {GOOD "relai yes\n", "", "", "", FILE_CONF, 3, "Do you mean relay?"},
+	        {GOOD "Relay yes\n", "", "", "", FILE_CONF, 3, "Do you mean relay?"},
+	        {GOOD "relay: yes\n", "", "", "", FILE_CONF, 3, "Do you mean relay?"},
+	        {GOOD "colour red\n", "", "", "", FILE_CONF, 3, "man meshd.conf"},
+	        {GOOD "relay\n", "", "", "", FILE_CONF, 3, "no value"},
+	        {GOOD "relay maybe\n", "", "", "", FILE_CONF, 3, "yes or no"},
+	        {GOOD "relay = yes\n", "", "", "", FILE_CONF, 3, "= doesn't belong"},
+	        {GOOD "relay=yes\n", "", "", "", FILE_CONF, 3, "= doesn't belong"},
+	        {GOOD "pool \"mx.libre.example\"\n", "", "", "", FILE_CONF, 3, "\" doesn't belong"},
+	        {GOOD "; a word\n", "", "", "", FILE_CONF, 3, "; doesn't belong"},
+	        {GOOD "relay\u00a0yes\n", "", "", "", FILE_CONF, 3, "can't be seen"},
+	        {GOOD "pool \u201cmx.libre.example\u201d\n", "", "", "", FILE_CONF, 3, "can't be seen"},
+	        {GOOD "relay no\n\1\1\1\1", "", "", "", FILE_CONF, 4, "can't be seen"},
+	        {GOOD "relay no yes\n", "", "", "", FILE_CONF, 3, "only 1"},
+	        {GOOD "# words\n\nname eva\n", "", "", "", FILE_CONF, 5, "twice"},
+	        {"name mail-1\n", "", "", "", FILE_CONF, 1, "underscores"},
+	        {GOOD "public_address 10.66\n", "", "", "", FILE_CONF, 3, "10.66.0.21"},
+	        {GOOD "public_address 203.0.113.21/24\n", "", "", "", FILE_CONF, 3, "10.66.0.21"},
+	        {GOOD "public_address mail.luz.example\n", "", "", "", FILE_CONF, 3, "10.66.0.21"},
+	        {GOOD "public_address 8.8.8.8 2001:db8::1\n", "", "", "", FILE_CONF, 3, "a line for each"},
+	        {GOOD "public_address 8.8.8.8\npublic_address 8.8.4.4\n", "", "", "", FILE_CONF, 4, "delete one"},
+	        {GOOD "public_address 192.168.1.5\n", "", "", "", FILE_CONF, 0, "your router"},
+	        {GOOD "pool libre\n", "", "", "", FILE_CONF, 3, "pool"},
+	        {GOOD "pool mx.libre.example.\n", "", "", "", FILE_CONF, 3, "ends in a dot"},
+	        {GOOD "publish yes\n", "", "", "", FILE_CONF, 0, "pool"},
+	        {GOOD "relay yes\n", "", "", "", FILE_CONF, 0, "no public IPv4"},
+	        {GOOD "port 0\n", "", "", "", FILE_CONF, 3, "from 1 to 65535"},
+	        {GOOD "door 25000000\n", "", "", "", FILE_CONF, 3, "from 1 to 65535"},
+	        {GOOD "let_out yes\n", "", "", "", FILE_CONF, 3, "no, or a number"},
+	        {GOOD "resolvers 9.9.9.9 1.1.1.1 8.8.8.8 8.8.4.4\n", "", "", "", FILE_CONF, 3, "only 3"},
+	        {GOOD "alarm_to luz\n", "", "", "", FILE_CONF, 3, "mail address"},
+	        {GOOD "alarm_to eva@luz.example\n", "", "luz.example\n", "", FILE_CONF, 0, "another server"},
+	        {GOOD "mail_server sendmail\n", "", "", "", FILE_CONF, 3, "postfix"},
+	        {GOOD "home mail.luz.example 25\n", "", "", "", FILE_CONF, 3, "key"},
+	        {GOOD, "ana\n", "", "", FILE_FRIENDS, 1, "NAME KEY ADDRESS"},
+	        {GOOD, "correomesh1 ana " KEY " 10.66.0.11 10655\n", "", "", FILE_FRIENDS, 1, "then type: meshctl friend"},
+	        {GOOD, "ana " KEY "x 10.66.0.11\n", "", "", FILE_FRIENDS, 1, "KEY"},
+	        {GOOD, "ana " KEY " 10.66.0.11 mesh\n", "", "", FILE_FRIENDS, 1, "from 1 to 65535"},
+	        {GOOD, "ana " KEY " 10.66.0.11\nana " OTHER " 10.66.0.12\n", "", "", FILE_FRIENDS, 2, "same name"},
+	        {GOOD, "a-na " KEY " 10.66.0.11\n", "", "", FILE_FRIENDS, 1, "a-na"},
+	        {GOOD, "luz " KEY " 10.66.0.21\n", "", "", FILE_FRIENDS, 1, "own address"},
+	        {GOOD, "", "Luz.example\n", "", FILE_DOMAINS, 1, "upper-case"},
+	        {GOOD, "", "\nluz.example.\n", "", FILE_DOMAINS, 2, "ends in a dot"},
+	        {GOOD, "", "pe\u00f1a.example\n", "", FILE_DOMAINS, 1, "xn--"},
+	        {GOOD, "", "marta@luz.example\n", "", FILE_DOMAINS, 1, "has an @"},
+	        {GOOD, "", "luz.example tienda.example\n", "", FILE_DOMAINS, 1, "a line of its own"},
+	        {GOOD, "", LONG "." LONG "." LONG "." LONG "." LONG "\n", "", FILE_DOMAINS, 1, "longer"},
+	        {GOOD, "", "luz.example from ana\n", "", FILE_DOMAINS, 1, "nobody"},
+	        {GOOD, "", "luz.example ana\n", "", FILE_DOMAINS, 1, "from"},
+	        {GOOD, "ana " KEY " 10.66.0.11\n", "luz.example\nluz.example from ana\n", "", FILE_DOMAINS, 2, "twice"},
+	        {GOOD, "ana " KEY " 10.66.0.11\n", "luz.example from ana\nluz.example\n", "", FILE_DOMAINS, 2, "twice"},
+	        {GOOD, "", "", "ana\n", FILE_DENIED, 1, "then type: meshctl deny"},
+	        {GOOD, "", "", KEY " ana 21.12.2026\n", FILE_DENIED, 1, "2026-12-21"},
+	        {GOOD, "", "", KEY " ana 2026-12-21 relased\n", FILE_DENIED, 1, "the word released"},
+	        {GOOD, "ana " KEY " 10.66.0.11\n", "", KEY " ana\n", FILE_DENIED, 1, "in the file friends"},
+	};
+
+	(void)state;
+	for (unsigned i = 0; i < sizeof rows / sizeof *rows; i++) {
+		enum result result = read(rows[i].conf, rows[i].friends, rows[i].domains, rows[i].denied);
+
+		print_message("# %s: %s [%s]\n", file_names[fault.file], fault.text, fault.cure);
+		assert_int_not_equal(result, RESULT_OK);
+		assert_int_equal(fault.file, rows[i].file);
+		assert_int_equal(fault.line, rows[i].line);
+		assert_non_null(strstr(fault.text, rows[i].says) != NULL ? fault.text : strstr(fault.cure, rows[i].says));
+		decisions_fini(&decisions);
+	}
+}
+
+static void the_four_files_say_who_is_who(void **state)
+{
+	uint8_t key[KEY_SIZE];
+
+	(void)state;
+	assert_int_equal(read("\tname  luz\r\nvpn_address 10.66.0.21\r\npublic_address 8.8.8.8 # since \u201cMay\u201d\npool mx.libre.example\nrelay yes\nresolvers 127.0.0.1\nlet_out 200",
+	                         "ana " KEY " 10.66.0.11 10656\n", "luz.example\nlan.example from ana\n", OTHER " eva 2026-12-21\n"),
+	        RESULT_OK);
+	assert_string_equal(decisions.settings.name, "luz");
+	assert_int_equal(decisions.settings.friends[0].place.port, 10656);
+	assert_int_equal(decisions.settings.domain_count, 1);
+	assert_string_equal(decisions.settings.accepts[0].domain.text, "lan.example");
+	assert_int_equal(decisions.settings.denied[0].since_s, 1797811200);
+	assert_int_equal(decisions.settings.let_out, 200);
+	assert_true(decisions_find(&decisions, "ana", key) && decisions_find(&decisions, "5pph6s2k", key));
+	assert_false(decisions_find(&decisions, "eva", key));
+	decisions_fini(&decisions);
+}
+
+UNIT_MAIN(T(each_mistake_is_named_with_its_line), T(the_four_files_say_who_is_who))

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/unit/fixtures.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* The first key that begins with the letter as its KEY does. */
+void person_init(struct person *person, char letter, const char *name)
+{
+	uint8_t seed[32] = {0};
+	uint8_t number = (uint8_t)(letter - 'a' + 1);
+
+	*person = (struct person){.friend_count = 0};
+	do {
+		sodium_increment(seed, sizeof seed);
+		crypto_sign_seed_keypair(person->key, person->secret, seed);
+	} while (key_text(person->key).text[0] != letter);
+	snprintf(person->card.name, sizeof person->card.name, "%s", name);
+	person->card.key = person->key;
+	person->card.vpn = (struct place){{ADDRESS_V4_BYTES, {10, 66, 0, number}}, 10655};
+	person->card.public4 = (struct address){ADDRESS_V4_BYTES, {198, 51, 100, number}};
+	person->card.relays = true;
+	snprintf(person->card.home.host, sizeof person->card.home.host, "10.66.0.%u", number);
+	person->card.home.port = 25;
+	person->card.home.key_count = 1;
+	memset(person->card.home.keys[0], number, HOME_KEY_SIZE);
+}
+
+static int compare_keys(const void *a, const void *b)
+{
+	return memcmp(a, b, KEY_SIZE);
+}
+
+static int compare_key16s(const void *a, const void *b)
+{
+	return memcmp(a, b, KEY16_SIZE);
+}
+
+static void add_friend(struct person *person, const struct person *other)
+{
+	memcpy(person->friends[person->friend_count++], other->key, KEY_SIZE);
+	qsort(person->friends, person->friend_count, KEY_SIZE, compare_keys);
+}
+
+void persons_befriend(struct person *a, struct person *b)
+{
+	add_friend(a, b);
+	add_friend(b, a);
+}
+
+void person_choose(struct person *person, const struct person *relay)
+{
+	memcpy(person->chosen[person->chosen_count++], relay->key, KEY16_SIZE);
+	qsort(person->chosen, person->chosen_count, KEY16_SIZE, compare_key16s);
+}
+
+void person_serve(struct person *person, const struct person *member)
+{
+	memcpy(person->serves[person->serves_count++], member->key, KEY16_SIZE);
+	qsort(person->serves, person->serves_count, KEY16_SIZE, compare_key16s);
+}
+
+enum result person_tell(struct person *person, uint64_t seq, struct members *members, struct node *node)
+{
+	struct card card = person->card;
+	struct member *whose;
+	uint8_t *document;
+	size_t length;
+	enum result result;
+
+	card.key = person->key;
+	card.seq = seq;
+	card.friends = bytes_of(person->friends, person->friend_count * (size_t)KEY_SIZE);
+	card.chosen = bytes_of(person->chosen, person->chosen_count * (size_t)KEY16_SIZE);
+	card.serves = bytes_of(person->serves, person->serves_count * (size_t)KEY16_SIZE);
+	card.domains = text_bytes(person->domains);
+	result = card_seal(&card, person->secret, &document, &length);
+	if (result == RESULT_OK) {
+		result = members_take_card(members, node, bytes_of(document, length), false, &whose);
+		free(document);
+	}
+	members_step(members, node);
+	return result;
+}
+
+enum result person_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon, struct members *members,
+        struct node *node)
+{
+	struct beacon signed_beacon = *beacon;
+	struct member *whose;
+	uint8_t *document;
+	size_t length;
+	enum result result;
+
+	signed_beacon.key = person->key;
+	signed_beacon.seq = seq;
+	result = beacon_seal(&signed_beacon, person->secret, &document, &length);
+	if (result == RESULT_OK) {
+		result = members_take_beacon(members, node, bytes_of(document, length), &whose);
+		free(document);
+	}
+	return result;
+}
+
+struct settings settings_of(const struct person *person)
+{
+	static struct friend friends[26][64];
+	static const struct prefix internet = {{ADDRESS_V4_BYTES, {198, 51, 100, 0}}, 24};
+	struct friend *list = friends[key_text(person->key).text[0] - 'a'];
+	struct settings settings = {.vpn = person->card.vpn, .public4 = person->card.public4, .relay = person->card.relays,
+	        .pools = {{"mx.libre.test"}}, .pool_count = 1, .test_networks = &internet, .test_network_count = 1,
+	        .friends = list, .friend_count = person->friend_count};
+
+	memcpy(settings.name, person->card.name, sizeof settings.name);
+	for (unsigned i = 0; i < person->friend_count; i++) {
+		list[i] = (struct friend){.place = {{ADDRESS_V4_BYTES, {10, 66, 0, 99}}, 10655}};
+		memcpy(list[i].key, person->friends[i], KEY_SIZE);
+		snprintf(list[i].name, sizeof list[i].name, "friend%u", i);
+	}
+	return settings;
+}
+
+void node_begin(struct node *node, struct members *members, struct person *self, const struct settings *settings)
+{
+	static const uint8_t seed[32] = {1};
+
+	*node = (struct node){.secret = self->secret, .settings = settings_copy(settings), .wake_ms = NEVER_MS,
+	        .now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)}, .started_ms = 1000000, .settings_generation = 1};
+	memcpy(node->key, self->key, KEY_SIZE);
+	entropy_init(&node->entropy, seed);
+	*members = (struct members){.count = 0};
+	members_init(members, self->key);
+	members_step(members, node);
+}
+
+void node_end(struct node *node, struct members *members)
+{
+	members_fini(members);
+	node_fini(node);
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * People for unit tests: keys from a letter, and cards and beacons that they have signed.
+ */
+#pragma once
+
+#include "proto/membership/members.h"
+
+struct person {
+	uint8_t secret[64], key[KEY_SIZE];
+	struct card card; /* what it will sign; lists are set by hand, or by the functions below */
+	uint8_t friends[64][KEY_SIZE], chosen[8][KEY16_SIZE], serves[8][KEY16_SIZE];
+	unsigned friend_count, chosen_count, serves_count;
+	char domains[CARD_SIZE_MAX];
+};
+
+/* Its key begins with the letter, so that people are in the order of their letters. Addresses: 10.66.0.N and 198.51.100.N. */
+void person_init(struct person *person, char letter, const char *name);
+
+/* Both count each other as friends from now on. */
+void persons_befriend(struct person *a, struct person *b);
+void person_choose(struct person *person, const struct person *relay);
+void person_serve(struct person *person, const struct person *member);
+
+/* Signs the card with that seq, and has these members take it. */
+enum result person_tell(struct person *person, uint64_t seq, struct members *members, struct node *node);
+enum result person_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon, struct members *members,
+        struct node *node);
+
+/* A node of its own with these settings, which has the person as itself. */
+void node_begin(struct node *node, struct members *members, struct person *self, const struct settings *settings);
+void node_end(struct node *node, struct members *members);
+
+/* Settings with the person's friends, and its addresses. The list is static: one at a time for each person. */
+struct settings settings_of(const struct person *person);

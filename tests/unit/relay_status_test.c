@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * ana relays for luz and paz, who send her lists of their recipients.
+ */
+#include "tests/unit/unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "tests/unit/fixtures.h"
+#include "proto/relay/relay_status.h"
+
+enum { DOMAINS = 20, PART = 200 * 1024, MOST = 2 * 1024 * 1024 };
+
+static struct person ana, luz, paz;
+static struct node node;
+static struct members members;
+static struct clients clients;
+static struct domain_name names[DOMAINS + 1];
+static struct row list[DOMAINS + 1];
+static struct rows rows = {.list = list, .count = DOMAINS + 1};
+
+/* That many bytes of users for the list[domain]. */
+static void send_list(const struct person *from, unsigned domain, size_t length)
+{
+	struct peer peer = {.id = 1};
+	struct writer users = {.max = MOST};
+
+	memcpy(peer.key, from->key, KEY_SIZE);
+	for (unsigned i = 0; users.length < length; i++)
+		writer_format(&users, "user%u\n", i);
+	clients_take(&clients, &node, &members, &rows, &peer,
+	        &(struct message){.type = MESSAGE_RECIPIENTS, .domain = text_bytes(list[domain].domain), .text = writer_bytes(&users)});
+	writer_fini(&users);
+}
+
+static size_t listed(void)
+{
+	size_t length = 0;
+
+	for (unsigned i = 0; i < clients.recipients_count; i++)
+		length += clients.recipients[i].length;
+	return length;
+}
+
+static int begin(void **state)
+{
+	struct settings settings;
+
+	(void)state;
+	person_init(&ana, 'a', "ana");
+	person_init(&luz, 'l', "luz");
+	person_init(&paz, 'p', "paz");
+	persons_befriend(&ana, &luz);
+	persons_befriend(&ana, &paz);
+	person_choose(&luz, &ana);
+	settings = settings_of(&ana);
+	node_begin(&node, &members, &ana, &settings);
+	person_tell(&luz, 1, &members, &node);
+	person_tell(&paz, 1, &members, &node);
+	for (unsigned i = 0; i <= DOMAINS; i++) {
+		snprintf(names[i].text, sizeof names[i].text, "d%02u.test", i);
+		list[i].domain = names[i].text;
+		memcpy(list[i].member, i < DOMAINS ? luz.key : paz.key, KEY_SIZE);
+		memcpy(list[i].by, list[i].member, KEY_SIZE);
+	}
+	return 0;
+}
+
+static int end(void **state)
+{
+	(void)state;
+	clients_fini(&clients);
+	node_end(&node, &members);
+	return 0;
+}
+
+static void many_lists_of_one_friend_leave_room_for_others(void **state)
+{
+	size_t before;
+
+	(void)state;
+	for (unsigned i = 0; i < DOMAINS; i++)
+		send_list(&luz, i, PART);
+	before = listed();
+	assert_in_range(before, MOST - 2 * PART, MOST);
+	send_list(&paz, DOMAINS, PART);
+	assert_true(listed() > before);
+	/* One that is full may still say something else. */
+	send_list(&luz, 0, PART / 2);
+	assert_in_range(listed(), before + PART / 2 - 100, before + PART / 2 + 100);
+}
+
+static void only_the_owner_lists_recipients(void **state)
+{
+	(void)state;
+	send_list(&paz, 0, 100);
+	assert_int_equal(listed(), 0);
+}
+
+/* After 30 minutes of a session in which luz can't list them any more, her new users get mail as if there had been no list. */
+static void a_list_that_isnt_repeated_ends(void **state)
+{
+	struct peer peer = {.id = 1, .is_up = true}, *peer_list = &peer;
+	const struct peers peers = {.list = &peer_list, .count = 1};
+	const struct server server = {.is_up = true};
+	const struct looks looks = {.count = 0};
+	const struct queue queue = {.count = 0};
+	const struct homes homes = {.count = 0};
+
+	(void)state;
+	memcpy(peer.key, luz.key, KEY_SIZE);
+	send_list(&luz, 0, 100);
+	send_list(&luz, 1, 100);
+	send_list(&paz, DOMAINS, 100);
+	for (unsigned minute = 0; minute < 100; minute++) {
+		peer.is_up = minute < 35; /* While she is away, they stay. */
+		if (minute % 10 == 5 && peer.is_up)
+			send_list(&luz, 1, 100);
+		clients_step(&clients, &node, &peers, &members, &server, &rows, &looks, &queue, &homes);
+		clients_answered(&clients, &node, clients.lists_asked, true, text_bytes(""));
+		node.now.mono_ms += 60000;
+		assert_int_equal(clients.recipients_count, minute <= 30 ? 3 : 2);
+	}
+	assert_string_equal(clients.recipients[0].domain, list[1].domain);
+}
+
+static void a_home_whose_script_fails_has_no_list(void **state)
+{
+	(void)state;
+	clients.own_asked = 1;
+	assert_true(clients_answered(&clients, &node, 1, true, text_bytes("@d00.test\nluz\n")));
+	clients.own_asked = 2;
+	assert_true(clients_answered(&clients, &node, 2, false, text_bytes("it takes too long\n")));
+	assert_int_equal(clients.own_length, 0);
+}
+
+/* What the mail server is told of recipients now; NULL: nothing. */
+static char *told(void)
+{
+	struct peers peers = {.count = 0};
+	struct server server = {.is_known = true};
+	struct looks looks = {.count = 0};
+	struct queue queue = {.listed_ms = 0};
+	struct homes homes = {.count = 0};
+	struct effect effect;
+	char *text = NULL;
+
+	node.now.mono_ms += 10000;
+	clients_step(&clients, &node, &peers, &members, &server, &rows, &looks, &queue, &homes);
+	while (node_effect_next(&node, &effect)) {
+		if (effect.type != EFFECT_JOB || effect.job != JOB_LISTS) {
+			free(effect.data);
+			continue;
+		}
+		free(text);
+		text = (char *)effect.data;
+		clients_answered(&clients, &node, effect.id, true, bytes_of(NULL, 0));
+	}
+	return text;
+}
+
+static void a_domain_that_moves_leaves_its_list_behind(void **state)
+{
+	char *text;
+
+	(void)state;
+	send_list(&luz, 0, 100);
+	node.settings->observe = true; /* then nothing is written */
+	assert_null(told());
+	node.settings->observe = false;
+	text = told();
+	assert_non_null(strstr(text, "@d00.test\nuser0\n"));
+	free(text);
+	assert_null(told());
+	memcpy(list[0].member, paz.key, KEY_SIZE);
+	rows.generation++;
+	text = told();
+	assert_non_null(text);
+	assert_string_equal(text, "");
+	free(text);
+}
+
+UNIT_MAIN(cmocka_unit_test_setup_teardown(a_domain_that_moves_leaves_its_list_behind, begin, end),
+        cmocka_unit_test_setup_teardown(many_lists_of_one_friend_leave_room_for_others, begin, end),
+        cmocka_unit_test_setup_teardown(only_the_owner_lists_recipients, begin, end),
+        cmocka_unit_test_setup_teardown(a_list_that_isnt_repeated_ends, begin, end),
+        cmocka_unit_test_setup_teardown(a_home_whose_script_fails_has_no_list, begin, end))

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * ana publishes. What she knows of bea, cas and dia decides which of them stand under luz's name.
+ */
+#include "tests/unit/unit.h"
+
+#include "proto/pool/zone_builder.h"
+#include "tests/unit/fixtures.h"
+
+enum { PEOPLE = 3, CAS = 1 };
+
+static struct person ana, luz, people[PEOPLE];
+static struct node node;
+static struct members members;
+static bool is_cas_met;
+
+static int begin(void **state)
+{
+	struct settings settings;
+
+	(void)state;
+	is_cas_met = true;
+	person_init(&ana, 'a', "ana");
+	person_init(&luz, 'l', "luz");
+	persons_befriend(&ana, &luz);
+	for (unsigned i = 0; i < PEOPLE; i++) {
+		person_init(&people[i], (char)('b' + i), "x");
+		persons_befriend(&ana, &people[i]);
+		person_choose(&luz, &people[i]);
+		person_serve(&people[i], &luz);
+	}
+	settings = settings_of(&ana);
+	node_begin(&node, &members, &ana, &settings);
+	person_tell(&luz, 1, &members, &node);
+	for (unsigned i = 0; i < PEOPLE; i++)
+		person_tell(&people[i], 1, &members, &node);
+	return 0;
+}
+
+static int end(void **state)
+{
+	(void)state;
+	node_end(&node, &members);
+	return 0;
+}
+
+/* All are well, but for what cas says, if he says anything. */
+static void expect(const struct beacon *cas, const char *standing)
+{
+	static const struct beacon well = {.mail_up = true};
+	static const struct name_servers servers;
+	static const struct peers peers;
+	static uint64_t seq;
+	struct strangers strangers = {.met = NULL};
+	struct zone_view view = {.members = &members, .peers = &peers, .servers = &servers, .strangers = &strangers};
+	struct candidate candidates[CARD_CHOSEN_MAX];
+	const struct member *relays[CARD_CHOSEN_MAX];
+	char result[PEOPLE + 1] = "";
+	unsigned count;
+
+	node.now.mono_ms += MET_VALID_MS;
+	seq++;
+	for (unsigned i = 0; i < PEOPLE; i++) {
+		struct found *found = &members_find(&members, people[i].key)->found[0];
+
+		found->asked_ms = node.now.mono_ms;
+		if (i != CAS || is_cas_met)
+			found->met_ms = found->asked_ms;
+		if (i != CAS || cas != NULL)
+			assert_int_equal(person_beacon(&people[i], seq, i == CAS ? cas : &well, &members, &node), RESULT_OK);
+	}
+	strangers_step(&strangers, &node, &members, false);
+	count = zone_relays(&node, &view, members_find(&members, luz.key), candidates, relays);
+	strangers_fini(&strangers);
+	for (unsigned i = 0; i < count; i++)
+		result[i] = candidates[i].stands ? '1' : '0';
+	assert_string_equal(result, standing);
+}
+
+static void who_cant_relay_leaves(void **state)
+{
+	(void)state;
+	expect(&(struct beacon){.mail_up = true}, "111");
+	expect(NULL, "101");
+	expect(&(struct beacon){.mail_up = true, .unreached = bytes_of(luz.key, KEY16_SIZE)}, "101");
+	expect(&(struct beacon){.mail_up = false}, "101");
+	expect(&(struct beacon){.mail_up = true, .draining = true}, "101");
+	is_cas_met = false;
+	expect(&(struct beacon){.mail_up = true}, "101");
+}
+
+static void where_strangers_greet_nobody_is_named_unless_they_greet_everywhere(void **state)
+{
+	(void)state;
+	members_find(&members, people[CAS].key)->found[0].other_ms = 1;
+	expect(&(struct beacon){.mail_up = true}, "101");
+	for (unsigned i = 0; i < PEOPLE; i++)
+		members_find(&members, people[i].key)->found[0].other_ms = 1;
+	expect(&(struct beacon){.mail_up = true}, "111");
+}
+
+static void who_serves_nobody_stands_nowhere(void **state)
+{
+	(void)state;
+	people[CAS].serves_count = 0;
+	person_tell(&people[CAS], 2, &members, &node);
+	expect(&(struct beacon){.mail_up = true}, "11");
+}
+
+#define EACH(test) cmocka_unit_test_setup_teardown(test, begin, end)
+UNIT_MAIN(EACH(who_cant_relay_leaves), EACH(where_strangers_greet_nobody_is_named_unless_they_greet_everywhere),
+        EACH(who_serves_nobody_stands_nowhere))
