@@ -7,12 +7,12 @@
 
 #include "proto/util/say.h"
 
-struct moment agent_now(void)
+struct timestamp agent_now(void)
 {
 	uv_timeval64_t wall;
 
 	uv_gettimeofday(&wall);
-	return (struct moment){.mono_ms = (int64_t)(uv_hrtime() / 1000000),
+	return (struct timestamp){.mono_ms = (int64_t)(uv_hrtime() / 1000000),
 	        .wall_ms = wall.tv_sec * 1000 + wall.tv_usec / 1000};
 }
 
@@ -33,28 +33,28 @@ void agent_log(struct agent *agent, const char *text)
 
 void agent_speak(const struct agent *agent, const char *language)
 {
-	tongue_choose(agent->decisions.language[0] != '\0' ? agent->decisions.language : language);
+	tongue_choose(agent->config.language[0] != '\0' ? agent->config.language : language);
 }
 
 bool agent_reload(struct agent *agent)
 {
-	struct decisions decisions;
+	struct config config;
 	struct fault older;
 	bool good;
 
-	agent->files_stamp = files_stamp(&agent->paths);
-	good = files_read(agent->paths.etc, agent->paths.last, &decisions, &agent->files_fault) == RESULT_OK;
+	agent->config_stamp = config_stamp(&agent->paths);
+	good = config_load(agent->paths.etc, agent->paths.last, &config, &agent->files_fault) == RESULT_OK;
 	if (!good) {
-		decisions_fini(&decisions);
-		if (agent->decisions.settings.name[0] != '\0' || files_read(agent->paths.last, NULL, &decisions, &older) != RESULT_OK) {
-			decisions_fini(&decisions);
+		config_fini(&config);
+		if (agent->config.settings.name[0] != '\0' || config_load(agent->paths.last, NULL, &config, &older) != RESULT_OK) {
+			config_fini(&config);
 			return false;
 		}
 	}
-	decisions_fini(&agent->decisions);
-	agent->decisions = decisions;
-	agent->decisions.settings.test_networks = agent->decisions.test_networks;
+	config_fini(&agent->config);
+	agent->config = config;
+	agent->config.settings.test_networks = agent->config.test_networks;
 	agent_speak(agent, getenv("LANG"));
-	core_settings(agent->core, agent_now(), &agent->decisions.settings);
+	core_settings(agent->core, agent_now(), &agent->config.settings);
 	return good;
 }

@@ -13,7 +13,7 @@
 
 struct agent {
 	struct paths paths;
-	struct decisions decisions;
+	struct config config;
 	uv_loop_t loop;
 	uv_prepare_t turn;
 	uv_timer_t timer, look_timer;
@@ -21,14 +21,14 @@ struct agent {
 	struct core *core;
 	struct transport *transport;
 	struct jobs *jobs, *questions; /* questions to others' servers, which may let them wait: nothing else waits for these */
-	struct keep *keep;
+	struct state_db *keep;
 	bool cant_write; /* what it keeps */
 	struct control *control;
 	struct alarms *alarms;
 	struct notify service; /* the service manager, which wants to hear that we live */
-	struct primary *primary; /* gives the zone to the name server */
+	struct xfr_server *xfr_server; /* gives the zone to the name server */
 	bool is_listening, has_vpn; /* has_vpn: this machine has its address there */
-	uint64_t files_stamp;    /* of the operator's files, when they were read */
+	uint64_t config_stamp;    /* of the operator's files, when they were read */
 	uint64_t files_seen;     /* the same, when they were looked at last */
 	struct fault files_fault; /* what is wrong with them since then; its text is "": nothing */
 	char listen_words[128]; /* why it doesn't listen; "": it does */
@@ -39,7 +39,7 @@ struct agent {
 	} log;
 };
 
-struct moment agent_now(void);
+struct timestamp agent_now(void);
 
 /* From now on in the language of meshd.conf, or else in this one. */
 void agent_speak(const struct agent *agent, const char *language);

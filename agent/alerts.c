@@ -48,7 +48,7 @@ static void on_mailed(void *context, uint64_t id, bool ok, struct bytes answer)
 	if (ok)
 		return;
 	snprintf(text, sizeof text, SAY("no mail could be sent to %s: %.*s", "no se pudo mandar correo a %s: %.*s"),
-	        alarms->agent->decisions.alarm_to, (int)(answer.length < 100 ? answer.length : 100), (const char *)answer.data);
+	        alarms->agent->config.alarm_to, (int)(answer.length < 100 ? answer.length : 100), (const char *)answer.data);
 	agent_log(alarms->agent, text);
 }
 
@@ -59,47 +59,47 @@ static void tell(struct alarms *alarms, const char *text)
 	char *mail;
 
 	agent_log(agent, text);
-	if (agent->decisions.alarm_to[0] == '\0' || asprintf(&mail, "%s\n%s\n", agent->decisions.alarm_to, text) < 0)
+	if (agent->config.alarm_to[0] == '\0' || asprintf(&mail, "%s\n%s\n", agent->config.alarm_to, text) < 0)
 		return;
 	jobs_start(agent->jobs, "alarm", (uint8_t *)mail, strlen(mail), on_mailed, alarms, 0);
 }
 
-static void tell_broken(struct alarms *alarms, const struct chain *chain)
+static void tell_broken(struct alarms *alarms, const struct path_check *path_check)
 {
 	struct trouble_text text;
 	char mail[MAIL_MAX];
 
-	trouble_tell(alarms->agent, chain, chain_broken(chain), &text);
+	trouble_tell(alarms->agent, path_check, path_check_failed_stage(path_check), &text);
 	snprintf(mail, sizeof mail, SAY("%s\n\n%s: %s\n\nTo do: %s\n\nTo see more, type: meshctl status",
 	                                    "%s\n\n%s: %s\n\nPor hacer: %s\n\nPara ver más, escribe: meshctl status"),
-	        text.headline, chain->domain, text.sentence, text.cure[0] != '\0' ? text.cure : "meshctl status");
+	        text.headline, path_check->domain, text.sentence, text.remedy[0] != '\0' ? text.remedy : "meshctl status");
 	tell(alarms, mail);
 }
 
 static void on_look(uv_timer_t *timer)
 {
 	struct alarms *alarms = timer->data;
-	const struct chains *chains = &alarms->agent->core->chains;
+	const struct path_checks *path_checks = &alarms->agent->core->path_checks;
 	char mail[512];
 
-	for (unsigned i = 0; i < chains->count; i++) {
-		const struct chain *chain = &chains->list[i];
-		struct watched *watched = find(alarms, chain->domain);
-		enum link_name broken = chain_broken(chain);
-		bool arrives = broken == CHAIN_LINKS || chain->links[broken].trouble == DNS_ONLY_HERE;
+	for (unsigned i = 0; i < path_checks->count; i++) {
+		const struct path_check *path_check = &path_checks->list[i];
+		struct watched *watched = find(alarms, path_check->domain);
+		enum stage broken = path_check_failed_stage(path_check);
+		bool arrives = broken == STAGES || path_check->links[broken].diagnosis == DNS_ONLY_HERE;
 
 		if (arrives && watched->is_told) {
 			snprintf(mail, sizeof mail, SAY("MAIL ARRIVES AGAIN\n\nMail for %s comes again.", "EL CORREO LLEGA DE NUEVO\n\nEl correo de %s llega de nuevo."),
-			        chain->domain);
+			        path_check->domain);
 			tell(alarms, mail);
 			watched->is_told = false;
 		}
 		watched->was_whole |= arrives;
 		if (arrives || !watched->was_whole || watched->is_told ||
-		        agent_now().mono_ms < chain->links[broken].since_ms + LASTS_MS)
+		        agent_now().mono_ms < path_check->links[broken].since_ms + LASTS_MS)
 			continue;
 		watched->is_told = true;
-		tell_broken(alarms, chain);
+		tell_broken(alarms, path_check);
 	}
 }
 

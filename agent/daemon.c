@@ -33,44 +33,44 @@ static void on_answer(void *context, uint64_t id, bool ok, struct bytes answer)
 {
 	struct agent *agent = context;
 
-	core_answer(agent->core, agent_now(), id, ok, answer);
+	core_job_done(agent->core, agent_now(), id, ok, answer);
 }
 
 /* Takes the effect's data, or frees it. */
 static void carry_out(struct agent *agent, struct effect *effect)
 {
-	struct place source = agent->decisions.settings.vpn;
-	const char *words = "";
+	struct endpoint source = agent->config.settings.vpn;
+	const char *reason = "";
 
 	switch (effect->type) {
 	case EFFECT_SEND:
 		transport_send(agent->transport, effect->session, effect->data, effect->length);
 		return;
 	case EFFECT_DIAL:
-		transport_dial(agent->transport, effect->session, &source.address, &effect->place.address, effect->place.port);
+		transport_dial(agent->transport, effect->session, &source.address, &effect->endpoint.address, effect->endpoint.port);
 		break;
 	case EFFECT_CLOSE:
 		transport_close(agent->transport, effect->session);
 		break;
-	case EFFECT_KEEP:
-		keep_put(agent->keep, effect->name, bytes_of(effect->data, effect->length));
+	case EFFECT_PERSIST:
+		state_db_put(agent->keep, effect->name, bytes_of(effect->data, effect->length));
 		break;
-	case EFFECT_TABLES:
+	case EFFECT_MAPS:
 		jobs_start(agent->jobs, "tables", effect->data, effect->length, on_answer, agent, effect->id);
 		return;
 	case EFFECT_ZONE:
-		if (agent->primary == NULL)
-			agent->primary = primary_create(agent, &words);
-		if (agent->primary == NULL) {
-			core_answer(agent->core, agent_now(), effect->id, false, text_bytes(words));
+		if (agent->xfr_server == NULL)
+			agent->xfr_server = xfr_server_create(agent, &reason);
+		if (agent->xfr_server == NULL) {
+			core_job_done(agent->core, agent_now(), effect->id, false, text_bytes(reason));
 			break;
 		}
-		primary_give(agent->primary, effect->id, effect->name, effect->data);
+		xfr_server_set_zone(agent->xfr_server, effect->id, effect->name, effect->data);
 		return;
 	case EFFECT_JOB:
-		jobs_start(effect->job <= JOB_HOME ? agent->questions : agent->jobs, job_names[effect->job], effect->data, effect->length, on_answer, agent, effect->id);
+		jobs_start(effect->job <= JOB_HOME_PROBE ? agent->questions : agent->jobs, job_names[effect->job], effect->data, effect->length, on_answer, agent, effect->id);
 		return;
-	case EFFECT_SAY:
+	case EFFECT_LOG:
 		agent_log(agent, (const char *)effect->data);
 		break;
 	}
@@ -98,7 +98,7 @@ static void on_turn(uv_prepare_t *turn)
 	int64_t due_ms, now_ms;
 
 	carry_out_all(agent);
-	due_ms = core_due(agent->core);
+	due_ms = core_deadline(agent->core);
 	now_ms = agent_now().mono_ms;
 	if (due_ms != NEVER_MS)
 		uv_timer_start(&agent->timer, on_tick, due_ms > now_ms ? (uint64_t)(due_ms - now_ms) : 0, 0);
@@ -110,7 +110,7 @@ static void on_opened(void *context, uint32_t id, const struct address *address,
 {
 	struct agent *agent = context;
 
-	core_opened(agent->core, agent_now(), id, &(struct place){*address, port});
+	core_opened(agent->core, agent_now(), id, &(struct endpoint){*address, port});
 }
 
 static void on_received(void *context, uint32_t id, struct bytes bytes)
@@ -132,34 +132,34 @@ static void on_closed(void *context, uint32_t id, const char *text)
 /* The VPN's address comes and goes. When it is back, everybody is tried at once. */
 static void listen_in_vpn(struct agent *agent)
 {
-	const struct place *place = &agent->decisions.settings.vpn;
+	const struct endpoint *endpoint = &agent->config.settings.vpn;
 	bool was_listening = agent->is_listening;
-	const char *words = "";
+	const char *reason = "";
 
-	agent->has_vpn = sockaddr_is_here(&place->address);
+	agent->has_vpn = sockaddr_is_here(&endpoint->address);
 	if (!agent->has_vpn)
 		transport_lose(agent->transport);
 	agent->is_listening =
-	        agent->has_vpn && transport_listen(agent->transport, &place->address, place->port, &words) == RESULT_OK;
+	        agent->has_vpn && transport_listen(agent->transport, &endpoint->address, endpoint->port, &reason) == RESULT_OK;
 	if (agent->is_listening)
 		agent->listen_words[0] = '\0';
 	else if (!agent->has_vpn)
 		snprintf(agent->listen_words, sizeof agent->listen_words,
 		        SAY("this machine doesn't have the address %s. Is the VPN up?", "esta máquina no tiene la dirección %s. ¿Funciona la VPN?"),
-		        address_text(&place->address).text);
+		        address_text(&endpoint->address).text);
 	else
-		snprintf(agent->listen_words, sizeof agent->listen_words, "%s", words);
+		snprintf(agent->listen_words, sizeof agent->listen_words, "%s", reason);
 	if (was_listening == agent->is_listening)
 		return;
 	if (!agent->is_listening)
 		agent_log(agent, agent->listen_words);
-	core_hint(agent->core, agent_now(), &(struct address){.length = 0});
+	core_route_hint(agent->core, agent_now(), &(struct address){.length = 0});
 }
 
 /* The way to an own address begins there. Behind a router nothing is known of it. */
 static void look_at_public_address(struct agent *agent)
 {
-	const struct settings *settings = &agent->decisions.settings;
+	const struct settings *settings = &agent->config.settings;
 	struct address source = settings->public4.length > 0 ? sockaddr_source(&settings->public4) : settings->public4;
 	bool is_new = source.length > 0 && address_compare(&source, &settings->public4) != 0 && settings_is_public(settings, &source);
 
@@ -168,7 +168,7 @@ static void look_at_public_address(struct agent *agent)
 
 static void write_kept(struct agent *agent)
 {
-	bool is_written = keep_flush(agent->keep);
+	bool is_written = state_db_flush(agent->keep);
 
 	if (!is_written && !agent->cant_write)
 		agent_log(agent, SAY("what meshd remembers can't be written. Is the disk full?", "no se puede escribir lo que meshd recuerda. ¿Está lleno el disco?"));
@@ -187,11 +187,11 @@ static void read_again(struct agent *agent)
 static void on_look(uv_timer_t *timer)
 {
 	struct agent *agent = timer->data;
-	uint64_t stamp = files_stamp(&agent->paths);
+	uint64_t stamp = config_stamp(&agent->paths);
 
 	notify_send(&agent->service, "WATCHDOG=1\n");
 	/* Somebody may just be writing them. */
-	if (stamp != agent->files_stamp && stamp == agent->files_seen)
+	if (stamp != agent->config_stamp && stamp == agent->files_seen)
 		read_again(agent);
 	agent->files_seen = stamp;
 	listen_in_vpn(agent);
@@ -209,7 +209,7 @@ static void on_signal(uv_signal_t *signal, int number)
 		return;
 	}
 	read_again(agent);
-	core_hint(agent->core, agent_now(), &(struct address){.length = 0});
+	core_route_hint(agent->core, agent_now(), &(struct address){.length = 0});
 }
 
 /* The node's own key: a seed in hexadecimal, root's file that meshd may read. */
@@ -251,10 +251,10 @@ static void close_handle(uv_handle_t *handle, void *context)
 
 static void finish(struct agent *agent)
 {
-	keep_flush(agent->keep);
+	state_db_flush(agent->keep);
 	control_destroy(agent->control);
 	alarms_destroy(agent->alarms);
-	primary_destroy(agent->primary);
+	xfr_server_destroy(agent->xfr_server);
 	transport_destroy(agent->transport);
 	jobs_destroy(agent->jobs);
 	jobs_destroy(agent->questions);
@@ -266,20 +266,20 @@ static void finish(struct agent *agent)
 	for (unsigned turns = 0; turns < 100 && uv_run(&agent->loop, UV_RUN_NOWAIT) != 0; turns++)
 		usleep(5000);
 	uv_walk(&agent->loop, close_handle, NULL);
-	keep_close(agent->keep);
+	state_db_close(agent->keep);
 	core_destroy(agent->core);
-	decisions_fini(&agent->decisions);
+	config_fini(&agent->config);
 	for (unsigned i = 0; i < sizeof agent->log.lines / sizeof *agent->log.lines; i++)
 		free(agent->log.lines[i]);
 }
 
-int loop_run(const struct paths *paths)
+int daemon_run(const struct paths *paths)
 {
 	static const int numbers[3] = {SIGTERM, SIGINT, SIGHUP};
 	static struct agent agent;
 	static const struct transport_calls calls = {on_opened, on_received, on_closed};
 	uint8_t *secret = sodium_malloc(crypto_sign_SECRETKEYBYTES), seed[SEED_SIZE];
-	const char *words = "";
+	const char *reason = "";
 
 	agent.paths = *paths;
 	if (!read_secret(paths, secret))
@@ -302,15 +302,15 @@ int loop_run(const struct paths *paths)
 		agent.signals[i].data = &agent;
 		uv_signal_start(&agent.signals[i], on_signal, numbers[i]);
 	}
-	kept_restore(&agent);
-	agent.control = control_create(&agent, &words);
+	state_restore(&agent);
+	agent.control = control_create(&agent, &reason);
 	if (agent.control == NULL) {
-		fprintf(stderr, "%s: %s\n", path_of(paths->run, "control.sock"), words);
+		fprintf(stderr, "%s: %s\n", path_of(paths->run, "control.sock"), reason);
 		return 1;
 	}
 	read_again(&agent);
 	write_kept(&agent);
-	if (agent.decisions.settings.name[0] == '\0')
+	if (agent.config.settings.name[0] == '\0')
 		return 2;
 	listen_in_vpn(&agent);
 	agent.alarms = alarms_create(&agent);

@@ -4,4 +4,4 @@
 #include "store/config_files.h"
 
 /* Runs until it is told to end; an exit status. */
-int loop_run(const struct paths *paths);
+int daemon_run(const struct paths *paths);

@@ -43,5 +43,5 @@ int main(int argc, char **argv)
 	if (net == NULL || optind != argc || !net_name_is_good(net) || sodium_init() < 0)
 		return usage();
 	paths_init(&paths, prefix, net);
-	return job != NULL ? job_run(&paths, job) : loop_run(&paths);
+	return job != NULL ? job_run(&paths, job) : daemon_run(&paths);
 }

@@ -17,19 +17,19 @@ static void print_kept(void *context, const char *name, struct bytes value)
 	fwrite(value.data, 1, value.length, stdout);
 }
 
-int kept_print(const struct paths *paths)
+int state_dump(const struct paths *paths)
 {
-	keep_read(path_of(paths->var, "kept"), print_kept, NULL);
+	state_db_read(path_of(paths->var, "kept"), print_kept, NULL);
 	return fflush(stdout) == 0 ? 0 : 1;
 }
 
-void kept_restore(struct agent *agent)
+void state_restore(struct agent *agent)
 {
 	const char *arguments[] = {"/proc/self/exe", "--net", agent->paths.net, "--prefix", agent->paths.prefix, "--job", "keep", NULL};
 	struct run_output output;
 	const char *at, *end;
 
-	agent->keep = keep_create(path_of(agent->paths.var, "kept"));
+	agent->keep = state_db_create(path_of(agent->paths.var, "kept"));
 	run_program(arguments, bytes_of(NULL, 0), READ_MS, &output);
 	for (at = output.text, end = output.text + output.length; at < end;) {
 		const char *line = memchr(at, '\n', (size_t)(end - at));
@@ -43,7 +43,7 @@ void kept_restore(struct agent *agent)
 		if (*rest != '\n' || size > (size_t)(end - rest - 1))
 			break;
 		core_restore(agent->core, name, bytes_of(rest + 1, size));
-		keep_put(agent->keep, name, bytes_of(rest + 1, size));
+		state_db_put(agent->keep, name, bytes_of(rest + 1, size));
 		at = rest + 1 + size;
 	}
 	run_fini(&output);

@@ -7,7 +7,7 @@
 #include "agent/agent.h"
 
 /* Gives it to the core, and makes agent->keep, from which it is written into a new file. */
-void kept_restore(struct agent *agent);
+void state_restore(struct agent *agent);
 
 /* That other process, the job "keep": prints names, lengths and values. An exit status. */
-int kept_print(const struct paths *paths);
+int state_dump(const struct paths *paths);

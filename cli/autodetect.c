@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-void own_place_net(struct paths *paths)
+void autodetect_net(struct paths *paths)
 {
 	char directory[PATH_SIZE], prefix[sizeof paths->prefix], net[33] = "mesh";
 	unsigned count = 0;
@@ -82,7 +82,7 @@ static void guess_name(const char *net, char *out, size_t size)
 	free(text);
 }
 
-enum mail_server own_place_mail_server(void)
+enum mta autodetect_mta(void)
 {
 	if (access("/usr/sbin/postfix", X_OK) == 0)
 		return MAIL_SERVER_POSTFIX;
@@ -90,7 +90,7 @@ enum mail_server own_place_mail_server(void)
 	       : access("/usr/sbin/smtpctl", X_OK) == 0 ? MAIL_SERVER_OPENSMTPD : MAIL_SERVER_OTHER;
 }
 
-void own_place_guess(const char *net, const char *setting, char *out, size_t size)
+void autodetect_setting(const char *net, const char *setting, char *out, size_t size)
 {
 	out[0] = '\0';
 	if (strcmp(setting, "name") == 0)

@@ -7,10 +7,10 @@
 #include "store/config_files.h"
 
 /* The net of the only tinc that is set up here, or "mesh". */
-void own_place_net(struct paths *paths);
+void autodetect_net(struct paths *paths);
 
 /* A value for that setting; "": nothing is known. */
-void own_place_guess(const char *net, const char *setting, char *out, size_t size);
+void autodetect_setting(const char *net, const char *setting, char *out, size_t size);
 
 /* The one that is installed. */
-enum mail_server own_place_mail_server(void);
+enum mta autodetect_mta(void);

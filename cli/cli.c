@@ -38,7 +38,7 @@ void tell(const char *format, ...)
 	va_end(arguments);
 }
 
-enum status fail(const char *cure, const char *format, ...)
+enum status fail(const char *remedy, const char *format, ...)
 {
 	va_list arguments;
 
@@ -48,10 +48,10 @@ enum status fail(const char *cure, const char *format, ...)
 	put_format(stderr, format, arguments);
 	va_end(arguments);
 	fputc('\n', stderr);
-	if (cure[0] == '\0')
+	if (remedy[0] == '\0')
 		return FAILED;
 	fputs(SAY("To do: ", "Por hacer: "), stderr);
-	put_text(stderr, cure);
+	put_text(stderr, remedy);
 	fputc('\n', stderr);
 	return FAILED;
 }
@@ -72,13 +72,13 @@ enum status fail_file(const char *path)
 	        "%s: %s", path, strerror(error));
 }
 
-bool read_decisions(const struct cli *cli, struct decisions *out)
+bool load_config(const struct cli *cli, struct config *out)
 {
 	struct fault fault;
 
-	if (files_read(cli->paths.etc, NULL, out, &fault) == RESULT_OK)
+	if (config_load(cli->paths.etc, NULL, out, &fault) == RESULT_OK)
 		return true;
-	fail(fault.cure, "%s", fault_text(&cli->paths, &fault).text);
+	fail(fault.remedy, "%s", fault_text(&cli->paths, &fault).text);
 	return false;
 }
 

@@ -28,13 +28,13 @@ void put_text(FILE *out, const char *text);
 void tell(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* "meshctl: what is wrong", and what to do about it (""; nothing is known). FAILED. */
-enum status fail(const char *cure, const char *format, ...) __attribute__((format(printf, 2, 3)));
+enum status fail(const char *remedy, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* errno as a failure at that file. Who isn't root is told to be. */
 enum status fail_file(const char *path);
 
-/* Reads the operator's files, or says what is wrong with them. decisions_fini() is due in any case. */
-bool read_decisions(const struct cli *cli, struct decisions *out);
+/* Reads the operator's files, or says what is wrong with them. config_fini() is due in any case. */
+bool load_config(const struct cli *cli, struct config *out);
 
 /* Ends in a carriage return, blanks and a dot, and upper case: a domain as people type it. False: it is none, and that was said. */
 bool read_domain(const char *word, char out[DOMAIN_LENGTH_MAX + 1]);

@@ -16,15 +16,15 @@ int directory_open(const struct cli *cli)
 {
 	int directory = open(cli->paths.etc, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	struct stat stat;
-	char cure[2 * PATH_SIZE + 64];
+	char remedy[2 * PATH_SIZE + 64];
 
 	if (directory < 0 || fstat(directory, &stat) != 0) {
 		fail_file(cli->paths.etc);
 		return -1;
 	}
 	if ((stat.st_uid != 0 && stat.st_uid != geteuid()) || (stat.st_mode & 022) != 0) {
-		snprintf(cure, sizeof cure, "chown root: %s; chmod 755 %s", cli->paths.etc, cli->paths.etc);
-		fail(cure, SAY("not only root can change %s", "no solo root puede cambiar %s"), cli->paths.etc);
+		snprintf(remedy, sizeof remedy, "chown root: %s; chmod 755 %s", cli->paths.etc, cli->paths.etc);
+		fail(remedy, SAY("not only root can change %s", "no solo root puede cambiar %s"), cli->paths.etc);
 		close(directory);
 		return -1;
 	}
@@ -65,14 +65,14 @@ bool edit_open(struct edit *edit, const struct cli *cli)
 		fail_file(path_of(cli->paths.etc, file_names[i]));
 		return false;
 	}
-	return read_decisions(cli, &edit->decisions);
+	return load_config(cli, &edit->config);
 }
 
 void edit_fini(struct edit *edit)
 {
 	for (unsigned i = 0; i < FILES; i++)
 		free(edit->texts[i]);
-	decisions_fini(&edit->decisions);
+	config_fini(&edit->config);
 	if (edit->directory >= 0)
 		close(edit->directory);
 }
@@ -122,13 +122,13 @@ static enum status tell_meshd(const struct cli *cli)
 
 enum status edit_save(struct edit *edit)
 {
-	struct decisions after;
+	struct config after;
 	struct fault fault;
-	bool good = decisions_read((const char *const *)edit->texts, &after, &fault) == RESULT_OK;
+	bool good = config_parse((const char *const *)edit->texts, &after, &fault) == RESULT_OK;
 
-	decisions_fini(&after);
+	config_fini(&after);
 	if (!good)
-		return fail(fault.cure, SAY("Nothing was changed. It would be wrong: %s", "No se cambió nada. Quedaría mal: %s"),
+		return fail(fault.remedy, SAY("Nothing was changed. It would be wrong: %s", "No se cambió nada. Quedaría mal: %s"),
 		        fault_text(&edit->cli->paths, &fault).text);
 	for (unsigned i = 0; i < FILES; i++) {
 		struct stat stat;

@@ -13,7 +13,7 @@ struct edit {
 	int directory; /* locked until the end */
 	char *texts[FILES];
 	bool is_changed[FILES];
-	struct decisions decisions; /* as the files say, before the change */
+	struct config config; /* as the files say, before the change */
 };
 
 /* False: it can't be, and that was said. edit_fini() is due in any case. */

@@ -18,17 +18,17 @@ static void put_word(FILE *out, const char *word)
 
 static int open_socket(const struct cli *cli)
 {
-	struct sockaddr_un place = {.sun_family = AF_UNIX};
+	struct sockaddr_un endpoint = {.sun_family = AF_UNIX};
 	const char *path = path_of(cli->paths.run, "control.sock");
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-	if (strlen(path) >= sizeof place.sun_path) {
+	if (strlen(path) >= sizeof endpoint.sun_path) {
 		close(fd);
 		errno = ENAMETOOLONG;
 		return -1;
 	}
-	memcpy(place.sun_path, path, strlen(path) + 1);
-	if (fd < 0 || connect(fd, (struct sockaddr *)&place, sizeof place) == 0)
+	memcpy(endpoint.sun_path, path, strlen(path) + 1);
+	if (fd < 0 || connect(fd, (struct sockaddr *)&endpoint, sizeof endpoint) == 0)
 		return fd;
 	close(fd);
 	return -1;
@@ -71,14 +71,14 @@ enum status client_ask(const struct cli *cli, const char *command, unsigned coun
 
 enum status client_fail(const struct cli *cli)
 {
-	char cure[128];
+	char remedy[128];
 
 	if (errno == EACCES || errno == EPERM) {
 		fail(SAY("type it as root", "escríbelo como root"), "%s",
 		        SAY("only root and the group meshd may ask meshd", "solo root y el grupo meshd pueden preguntarle a meshd"));
 	} else if (errno == ENOENT || errno == ECONNREFUSED) {
-		snprintf(cure, sizeof cure, "systemctl enable --now meshd@%s; meshctl doctor", cli->paths.net);
-		fail(cure, SAY("meshd doesn't run for the net %s", "meshd no está funcionando para la red %s"), cli->paths.net);
+		snprintf(remedy, sizeof remedy, "systemctl enable --now meshd@%s; meshctl doctor", cli->paths.net);
+		fail(remedy, SAY("meshd doesn't run for the net %s", "meshd no está funcionando para la red %s"), cli->paths.net);
 	} else {
 		fail("meshctl doctor", SAY("meshd doesn't answer: %s", "meshd no responde: %s"), strerror(errno));
 	}

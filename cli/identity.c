@@ -9,7 +9,7 @@
 
 #include "cli/config_edit.h"
 
-bool own_key_read(const struct cli *cli, FILE *say, uint8_t key[KEY_SIZE])
+bool identity_read(const struct cli *cli, FILE *say, uint8_t key[KEY_SIZE])
 {
 	const char *path = path_of(cli->paths.etc, "key");
 	uint8_t seed[crypto_sign_SEEDBYTES], secret[crypto_sign_SECRETKEYBYTES];
@@ -37,7 +37,7 @@ bool own_key_read(const struct cli *cli, FILE *say, uint8_t key[KEY_SIZE])
 	return good;
 }
 
-bool own_key_make(int directory, unsigned group)
+bool identity_create(int directory, unsigned group)
 {
 	uint8_t seed[crypto_sign_SEEDBYTES];
 	char hex[2 * sizeof seed + 2];

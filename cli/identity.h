@@ -7,7 +7,7 @@
 #include "cli/cli.h"
 
 /* The public one. `say`: NULL, or where to say why it can't be read. */
-bool own_key_read(const struct cli *cli, FILE *say, uint8_t key[KEY_SIZE]);
+bool identity_read(const struct cli *cli, FILE *say, uint8_t key[KEY_SIZE]);
 
 /* Makes one, below that directory; an old one stays. */
-bool own_key_make(int directory, unsigned group);
+bool identity_create(int directory, unsigned group);

@@ -67,7 +67,7 @@ static enum status help(void)
 static const struct command *find(const char *name)
 {
 	const char *near = NULL;
-	char cure[64] = "meshctl --help";
+	char remedy[64] = "meshctl --help";
 
 	for (unsigned i = 0; i < COMMANDS; i++) {
 		if (strcmp(commands[i].name, name) == 0)
@@ -76,8 +76,8 @@ static const struct command *find(const char *name)
 			near = commands[i].name;
 	}
 	if (near != NULL)
-		snprintf(cure, sizeof cure, "meshctl %s", near);
-	fail(cure, SAY("there is no command \"%s\"", "no hay ningún comando \"%s\""), name);
+		snprintf(remedy, sizeof remedy, "meshctl %s", near);
+	fail(remedy, SAY("there is no command \"%s\"", "no hay ningún comando \"%s\""), name);
 	return NULL;
 }
 

@@ -66,9 +66,9 @@ static void put_names(put_fn *put, const char *name, const struct domain_name *n
 	free(text);
 }
 
-static void put_values(const struct cli *cli, const struct decisions *decisions, put_fn *put)
+static void put_values(const struct cli *cli, const struct config *config, put_fn *put)
 {
-	const struct settings *settings = &decisions->settings;
+	const struct settings *settings = &config->settings;
 	char share[PATH_SIZE], tinc[PATH_SIZE];
 	uint8_t key[KEY_SIZE] = {0};
 	char host[HOST_LABEL_BYTES];
@@ -83,17 +83,17 @@ static void put_values(const struct cli *cli, const struct decisions *decisions,
 	snprintf(tinc, sizeof tinc, "%s/etc/tinc/%s", cli->paths.prefix, cli->paths.net);
 	put("tinc", tinc);
 	put("name", settings->name);
-	put("key", own_key_read(cli, NULL, key) ? key_text(key).text : "");
-	put("mail_server", mail_server_names[decisions->mail_server]);
+	put("key", identity_read(cli, NULL, key) ? key_text(key).text : "");
+	put("mail_server", mta_names[config->mta]);
 	put("vpn_address", address_text(&settings->vpn.address).text);
 	put_number(put, "port", settings->vpn.port);
-	put_number(put, "door", decisions->door);
+	put_number(put, "door", config->ingress_port);
 	put("public4", settings->public4.length > 0 ? address_text(&settings->public4).text : "");
 	put("public6", settings->public6.length > 0 ? address_text(&settings->public6).text : "");
 	put("host", host_label(settings->name, strlen(settings->name), key, host) == RESULT_OK ? host : "");
 	put("relay", settings->relay ? "yes" : "no");
 	put("publish", settings->publish ? "yes" : "no");
-	put_number(put, "let_out", settings->let_out);
+	put_number(put, "let_out", settings->outbound_limit);
 	put_names(put, "pools", settings->pools, settings->pool_count);
 	put_names(put, "domains", settings->domains, settings->domain_count);
 }
@@ -109,9 +109,9 @@ static bool put_file(const char *file)
 	return text != NULL;
 }
 
-enum status script_setup(const struct cli *cli, const struct decisions *decisions, const char *part)
+enum status script_setup(const struct cli *cli, const struct config *config, const char *part)
 {
-	const char *server = mail_server_names[decisions->mail_server];
+	const char *server = mta_names[config->mta];
 	char common[64], file[64], path[PATH_SIZE];
 	bool good;
 
@@ -126,7 +126,7 @@ enum status script_setup(const struct cli *cli, const struct decisions *decision
 		                "haz que reciba correo en la dirección de la VPN, puerto 25, con TLS (STARTTLS). Hay más en doc/es/home-servers.md"),
 		        SAY("meshd can't set up %s for this mail server (%s)", "meshd no puede preparar %s para este servidor de correo (%s)"), part, server);
 	puts("#!/bin/sh");
-	put_values(cli, decisions, put_assignment);
+	put_values(cli, config, put_assignment);
 	puts("{");
 	good = put_file("lib.sh") && (common[0] == '\0' || !script_find(common, path) || put_file(common)) && put_file(file);
 	if (!good)
@@ -156,7 +156,7 @@ int run(const char *const *arguments, const char *input)
 	return child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-enum status script_run(const struct cli *cli, const struct decisions *decisions, const char *file, const char *const *words)
+enum status script_run(const struct cli *cli, const struct config *config, const char *file, const char *const *words)
 {
 	enum { WORDS_MAX = 8 };
 	char path[PATH_SIZE];
@@ -166,22 +166,22 @@ enum status script_run(const struct cli *cli, const struct decisions *decisions,
 		return fail_file(path);
 	for (unsigned i = 0; words[i] != NULL && i < WORDS_MAX; i++)
 		arguments[i + 2] = words[i];
-	put_values(cli, decisions, put_environment);
+	put_values(cli, config, put_environment);
 	return run(arguments, NULL) == 0 ? GOOD : FAILED;
 }
 
 enum status script_mail(const struct cli *cli, const char *word, const char *input)
 {
-	char path[PATH_SIZE], door[16];
-	struct decisions decisions;
+	char path[PATH_SIZE], ingress_port[16];
+	struct config config;
 	enum status status = FAILED;
 
-	if (read_decisions(cli, &decisions)) {
-		struct address_text vpn = address_text(&decisions.settings.vpn.address);
-		const char *arguments[] = {path, word, cli->paths.var, cli->paths.etc, vpn.text, door, NULL};
+	if (load_config(cli, &config)) {
+		struct address_text vpn = address_text(&config.settings.vpn.address);
+		const char *arguments[] = {path, word, cli->paths.var, cli->paths.etc, vpn.text, ingress_port, NULL};
 
-		snprintf(door, sizeof door, "%u", decisions.door);
-		if (!script_find(mail_server_names[decisions.mail_server], path))
+		snprintf(ingress_port, sizeof ingress_port, "%u", config.ingress_port);
+		if (!script_find(mta_names[config.mta], path))
 			status = fail_file(path);
 		else
 			status = run(arguments, input) == 0
@@ -189,6 +189,6 @@ enum status script_mail(const struct cli *cli, const char *word, const char *inp
 			                 : fail(geteuid() != 0 ? SAY("type it as root", "escríbelo como root") : "meshctl doctor", "%s",
 			                           SAY("the mail server didn't do it", "el servidor de correo no lo hizo"));
 	}
-	decisions_fini(&decisions);
+	config_fini(&config);
 	return status;
 }

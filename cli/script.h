@@ -9,10 +9,10 @@
 
 /* Prints all that a shell needs to set up this part: the values, lib.sh, what the parts of this mail server share, and the part:
  * setup/postfix.sh and setup/postfix-relay.sh, or setup/dns.sh. The shell begins only when it has read all. */
-enum status script_setup(const struct cli *cli, const struct decisions *decisions, const char *part);
+enum status script_setup(const struct cli *cli, const struct config *config, const char *part);
 
 /* Runs such a file with the values in its environment, and these words (NULL at their end). FAILED: it wasn't content. */
-enum status script_run(const struct cli *cli, const struct decisions *decisions, const char *file, const char *const *words);
+enum status script_run(const struct cli *cli, const struct config *config, const char *file, const char *const *words);
 
 /* Runs the mail server's script with that word, and lines as its input. */
 enum status script_mail(const struct cli *cli, const char *word, const char *input);

@@ -39,9 +39,9 @@ bool vpn_is_missing(const struct paths *paths)
 	return access(path_in_tinc(paths, "tinc.conf"), F_OK) != 0;
 }
 
-bool vpn_is_unfinished(const struct paths *paths, const struct decisions *decisions)
+bool vpn_is_unfinished(const struct paths *paths, const struct config *config)
 {
-	return is_in_network(&decisions->settings.vpn.address) && vpn_is_missing(paths);
+	return is_in_network(&config->settings.vpn.address) && vpn_is_missing(paths);
 }
 
 static bool is_ours(const struct paths *paths)
@@ -53,21 +53,21 @@ static bool is_ours(const struct paths *paths)
 	return is;
 }
 
-enum status vpn_make(const struct cli *cli, const struct decisions *decisions)
+enum status vpn_make(const struct cli *cli, const struct config *config)
 {
 	const char *const words[] = {"make", NULL};
 
-	return script_run(cli, decisions, "tinc.sh", words);
+	return script_run(cli, config, "tinc.sh", words);
 }
 
 /* What friends need to come in, if this net's VPN is one of ours. */
-static void describe(const struct cli *cli, const struct decisions *decisions, struct keyline *line)
+static void describe(const struct cli *cli, const struct config *config, struct keyline *line)
 {
 	char name[sizeof(struct address_text) + 8];
 	char *text, *at;
 	size_t length = 0;
 
-	snprintf(name, sizeof name, "hosts/%s", address_text(&decisions->settings.vpn.address).text);
+	snprintf(name, sizeof name, "hosts/%s", address_text(&config->settings.vpn.address).text);
 	for (at = name; *at != '\0'; at++)
 		*at = *at == ':' ? '_' : *at;
 	text = is_ours(&cli->paths) ? file_text(path_in_tinc(&cli->paths, name)) : NULL;
@@ -79,50 +79,50 @@ static void describe(const struct cli *cli, const struct decisions *decisions, s
 	if (length != TINC_KEY_LENGTH)
 		line->tinc_key[0] = '\0';
 	else
-		line->tinc_address = decisions->settings.public4.length > 0 ? decisions->settings.public4 : decisions->settings.public6;
+		line->tinc_address = config->settings.public4.length > 0 ? config->settings.public4 : config->settings.public6;
 	free(text);
 }
 
-bool vpn_is_shared(const struct cli *cli, const struct decisions *decisions, const struct keyline *line)
+bool vpn_is_shared(const struct cli *cli, const struct config *config, const struct keyline *line)
 {
-	char cure[512] = "";
+	char remedy[512] = "";
 
 	if (is_in_network(&line->address) && line->tinc_key[0] == '\0')
 		return fail(LINE_IS_CUT, "%s", SAY("the end of the line is missing", "falta el final de la línea")) == GOOD;
-	if (is_in_network(&decisions->settings.vpn.address) == is_in_network(&line->address))
+	if (is_in_network(&config->settings.vpn.address) == is_in_network(&line->address))
 		return true;
-	if (is_in_network(&line->address) && vpn_is_missing(&cli->paths) && decisions->settings.friend_count == 0)
-		snprintf(cure, sizeof cure,
+	if (is_in_network(&line->address) && vpn_is_missing(&cli->paths) && config->settings.friend_count == 0)
+		snprintf(remedy, sizeof remedy,
 		        SAY("take that VPN, too. Type: rm %s/meshd.conf; meshctl --net %s init --vpn-address new. Then exchange keys",
 		                "usa también esa VPN. Escribe: rm %s/meshd.conf; meshctl --net %s init --vpn-address new. Después intercambien las claves"),
 		        cli->paths.etc, cli->paths.net);
 	else if (!is_in_network(&line->address))
-		snprintf(cure, sizeof cure,
+		snprintf(remedy, sizeof remedy,
 		        SAY("give %s your line. There, meshctl friend says what to do",
 		                "dale tu línea a %s. Allí, meshctl friend dice qué hacer"),
 		        line->name);
 	else
-		snprintf(cure, sizeof cure,
+		snprintf(remedy, sizeof remedy,
 		        SAY("let %s into your VPN. There write the new address into meshd.conf: vpn_address. Then exchange keys",
 		                "deja entrar a %s en tu VPN. Allí escribe la dirección nueva en meshd.conf: vpn_address. Después intercambien las claves"),
 		        line->name);
-	fail(cure, SAY("%s is in another VPN than this server", "%s está en otra VPN que este servidor"), line->name);
+	fail(remedy, SAY("%s is in another VPN than this server", "%s está en otra VPN que este servidor"), line->name);
 	return false;
 }
 
-void vpn_print_line(const struct cli *cli, const struct decisions *decisions, const uint8_t key[KEY_SIZE])
+void vpn_print_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE])
 {
-	struct keyline line = {.address = decisions->settings.vpn.address, .port = decisions->settings.vpn.port};
+	struct keyline line = {.address = config->settings.vpn.address, .port = config->settings.vpn.port};
 	char text[KEYLINE_BYTES_MAX];
 
-	memcpy(line.name, decisions->settings.name, sizeof line.name);
+	memcpy(line.name, config->settings.name, sizeof line.name);
 	memcpy(line.key, key, KEY_SIZE);
-	describe(cli, decisions, &line);
+	describe(cli, config, &line);
 	keyline_render(&line, text);
 	puts(text);
 }
 
-enum status vpn_let_in(const struct cli *cli, const struct decisions *decisions, const struct keyline *line)
+enum status vpn_let_in(const struct cli *cli, const struct config *config, const struct keyline *line)
 {
 	struct address address = vpn_address_of(line->key); /* whatever the line says: nobody takes another's place in tinc */
 	struct address_text vpn = address_text(&address), public = {""};
@@ -130,14 +130,14 @@ enum status vpn_let_in(const struct cli *cli, const struct decisions *decisions,
 
 	if (line->tinc_address.length > 0)
 		public = address_text(&line->tinc_address);
-	return is_ours(&cli->paths) && line->tinc_key[0] != '\0' ? script_run(cli, decisions, "tinc.sh", words) : GOOD;
+	return is_ours(&cli->paths) && line->tinc_key[0] != '\0' ? script_run(cli, config, "tinc.sh", words) : GOOD;
 }
 
-enum status vpn_shut_out(const struct cli *cli, const struct decisions *decisions, const uint8_t key[KEY_SIZE])
+enum status vpn_shut_out(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE])
 {
 	struct address address = vpn_address_of(key);
 	struct address_text vpn = address_text(&address);
 	const char *const words[] = {"shut-out", vpn.text, NULL};
 
-	return is_ours(&cli->paths) ? script_run(cli, decisions, "tinc.sh", words) : GOOD;
+	return is_ours(&cli->paths) ? script_run(cli, config, "tinc.sh", words) : GOOD;
 }

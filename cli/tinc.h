@@ -15,23 +15,23 @@ struct address vpn_address_of(const uint8_t key[KEY_SIZE]);
 bool vpn_is_missing(const struct paths *paths);
 
 /* This server has an address in such a VPN, but `init` was broken off before the VPN was made. */
-bool vpn_is_unfinished(const struct paths *paths, const struct decisions *decisions);
+bool vpn_is_unfinished(const struct paths *paths, const struct config *config);
 
-enum status vpn_make(const struct cli *cli, const struct decisions *decisions);
+enum status vpn_make(const struct cli *cli, const struct config *config);
 
 /* Prints the line with which friends find this server, see proto/wire/keyline.h. They can come in by it, if this net's VPN is such
  * a one. */
-void vpn_print_line(const struct cli *cli, const struct decisions *decisions, const uint8_t key[KEY_SIZE]);
+void vpn_print_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
 
 #define LINE_IS_CUT                                                                                          \
 	SAY("ask your friend for the line that meshctl key prints there. Copy all of it",                    \
 	        "pídele a tu amigo la línea que muestra meshctl key allí. Cópiala entera")
 
 /* Are this server and the friend in one VPN? False: that was said. */
-bool vpn_is_shared(const struct cli *cli, const struct decisions *decisions, const struct keyline *line);
+bool vpn_is_shared(const struct cli *cli, const struct config *config, const struct keyline *line);
 
 /* Lets a friend in, if this net's VPN is such a one, and his too. */
-enum status vpn_let_in(const struct cli *cli, const struct decisions *decisions, const struct keyline *line);
+enum status vpn_let_in(const struct cli *cli, const struct config *config, const struct keyline *line);
 
 /* Takes that back. Who isn't let in by anybody any more is out. */
-enum status vpn_shut_out(const struct cli *cli, const struct decisions *decisions, const uint8_t key[KEY_SIZE]);
+enum status vpn_shut_out(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);

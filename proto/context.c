@@ -7,19 +7,19 @@
 
 #include "proto/util/alloc.h"
 
-void node_fini(struct node *node)
+void context_fini(struct context *ctx)
 {
 	struct effect effect;
 
-	while (node_effect_next(node, &effect))
+	while (context_effect_next(ctx, &effect))
 		free(effect.data);
-	settings_destroy(node->settings);
-	entropy_fini(&node->entropy);
+	settings_destroy(ctx->settings);
+	rng_fini(&ctx->rng);
 }
 
-struct effect *node_put(struct node *node, enum effect_type type, struct writer *w)
+struct effect *context_emit(struct context *ctx, enum effect_type type, struct writer *w)
 {
-	struct effect *effect = array_add(&node->effects, &node->effect_count, sizeof *effect);
+	struct effect *effect = array_add(&ctx->effects, &ctx->effect_count, sizeof *effect);
 
 	effect->type = type;
 	if (w != NULL)
@@ -27,30 +27,30 @@ struct effect *node_put(struct node *node, enum effect_type type, struct writer 
 	return effect;
 }
 
-uint64_t node_ask(struct node *node, enum effect_type type, struct writer *w)
+uint64_t context_request(struct context *ctx, enum effect_type type, struct writer *w)
 {
-	return node_put(node, type, w)->id = ++node->last_id;
+	return context_emit(ctx, type, w)->id = ++ctx->last_id;
 }
 
-uint64_t node_job(struct node *node, enum job job, struct writer *w)
+uint64_t context_start_job(struct context *ctx, enum job job, struct writer *w)
 {
-	struct effect *effect = node_put(node, EFFECT_JOB, w);
+	struct effect *effect = context_emit(ctx, EFFECT_JOB, w);
 
 	effect->job = job;
-	return effect->id = ++node->last_id;
+	return effect->id = ++ctx->last_id;
 }
 
-void node_keep(struct node *node, const char *name, struct bytes value)
+void context_persist(struct context *ctx, const char *name, struct bytes value)
 {
 	struct writer w = {.max = value.length + 1};
 	struct effect *effect;
 
 	writer_raw(&w, value.data, value.length);
-	effect = node_put(node, EFFECT_KEEP, &w);
+	effect = context_emit(ctx, EFFECT_PERSIST, &w);
 	snprintf(effect->name, sizeof effect->name, "%s", name);
 }
 
-void node_say(struct node *node, const char *format, ...)
+void context_log(struct context *ctx, const char *format, ...)
 {
 	char text[512];
 	struct writer w = {.max = sizeof text + 1};
@@ -60,31 +60,31 @@ void node_say(struct node *node, const char *format, ...)
 	vsnprintf(text, sizeof text, format, arguments);
 	va_end(arguments);
 	writer_raw(&w, text, strlen(text));
-	node_put(node, EFFECT_SAY, &w);
+	context_emit(ctx, EFFECT_LOG, &w);
 }
 
-bool node_effect_next(struct node *node, struct effect *out)
+bool context_effect_next(struct context *ctx, struct effect *out)
 {
-	if (node->effects_taken < node->effect_count) {
-		*out = node->effects[node->effects_taken++];
+	if (ctx->effects_taken < ctx->effect_count) {
+		*out = ctx->effects[ctx->effects_taken++];
 		return true;
 	}
-	free(node->effects);
-	node->effects = NULL;
-	node->effect_count = node->effects_taken = 0;
+	free(ctx->effects);
+	ctx->effects = NULL;
+	ctx->effect_count = ctx->effects_taken = 0;
 	return false;
 }
 
-int64_t node_jitter(struct node *node, int64_t ms)
+int64_t context_jitter(struct context *ctx, int64_t ms)
 {
-	return ms + entropy_uniform(&node->entropy, (uint32_t)(ms / 4 + 1));
+	return ms + rng_uniform(&ctx->rng, (uint32_t)(ms / 4 + 1));
 }
 
-void words_copy(struct bytes words, char out[WORDS_SIZE])
+void sanitize_text(struct bytes reason, char out[REASON_SIZE])
 {
-	size_t length = words.length < WORDS_SIZE - 1 ? words.length : WORDS_SIZE - 1;
+	size_t length = reason.length < REASON_SIZE - 1 ? reason.length : REASON_SIZE - 1;
 
 	for (size_t i = 0; i < length; i++)
-		out[i] = words.data[i] >= ' ' && words.data[i] <= '~' ? (char)words.data[i] : '?';
+		out[i] = reason.data[i] >= ' ' && reason.data[i] <= '~' ? (char)reason.data[i] : '?';
 	out[length] = '\0';
 }

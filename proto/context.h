@@ -11,61 +11,61 @@
 #include "proto/util/clock.h"
 #include "proto/wire/writer.h"
 
-struct node {
+struct context {
 	uint8_t key[KEY_SIZE];
 	const uint8_t *secret; /* 64 bytes, borrowed */
 	struct settings *settings;
 	unsigned settings_generation; /* moves with each reload */
-	struct moment now;
+	struct timestamp now;
 	int64_t started_ms; /* monotonic: the first settings */
 	int64_t wake_ms; /* when something is to be done next, monotonic */
-	struct entropy entropy;
+	struct rng rng;
 	uint64_t last_id;
 	struct effect *effects;
 	unsigned effect_count, effects_taken;
 };
 
-void node_fini(struct node *node);
+void context_fini(struct context *ctx);
 
 /* Whether that time has come, monotonic. If not, the core is woken up at it. So a rule that waits for a time only asks
  * this whenever the core is awake. */
-static inline bool node_is_time(struct node *node, int64_t at_ms)
+static inline bool context_is_time(struct context *ctx, int64_t at_ms)
 {
-	if (at_ms > node->now.mono_ms && at_ms < node->wake_ms)
-		node->wake_ms = at_ms;
-	return at_ms <= node->now.mono_ms;
+	if (at_ms > ctx->now.mono_ms && at_ms < ctx->wake_ms)
+		ctx->wake_ms = at_ms;
+	return at_ms <= ctx->now.mono_ms;
 }
 
 /* The same for what only follows from what others have learned: when the core is awake anyway, but not more often than that,
  * and after five times as long in any case. */
-static inline bool node_is_turn(struct node *node, int64_t *last_ms, int64_t rest_ms)
+static inline bool context_is_turn(struct context *ctx, int64_t *last_ms, int64_t rest_ms)
 {
-	bool is = node_is_time(node, *last_ms + 5 * rest_ms) || node->now.mono_ms >= *last_ms + rest_ms || *last_ms == 0;
+	bool is = context_is_time(ctx, *last_ms + 5 * rest_ms) || ctx->now.mono_ms >= *last_ms + rest_ms || *last_ms == 0;
 
-	*last_ms = is ? later(node->now.mono_ms, 1) : *last_ms;
+	*last_ms = is ? max_ms(ctx->now.mono_ms, 1) : *last_ms;
 	return is;
 }
 
 /* Queues an effect with what was written as its data, which is taken; NULL: it has none. */
-struct effect *node_put(struct node *node, enum effect_type type, struct writer *w);
+struct effect *context_emit(struct context *ctx, enum effect_type type, struct writer *w);
 
 /* The same of one that is answered: its id. */
-uint64_t node_ask(struct node *node, enum effect_type type, struct writer *w);
-uint64_t node_job(struct node *node, enum job job, struct writer *w);
+uint64_t context_request(struct context *ctx, enum effect_type type, struct writer *w);
+uint64_t context_start_job(struct context *ctx, enum job job, struct writer *w);
 
 /* Keeps a value for the next start; an empty one is forgotten. */
-void node_keep(struct node *node, const char *name, struct bytes value);
+void context_persist(struct context *ctx, const char *name, struct bytes value);
 
 /* A sentence for the log. */
-void node_say(struct node *node, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void context_log(struct context *ctx, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-bool node_effect_next(struct node *node, struct effect *out);
+bool context_effect_next(struct context *ctx, struct effect *out);
 
 /* A time that differs by up to a quarter, so that not all come at once. */
-int64_t node_jitter(struct node *node, int64_t ms);
+int64_t context_jitter(struct context *ctx, int64_t ms);
 
 /* Is it the answer that is waited for (0: none)? Then none is any more. */
-static inline bool is_answer(uint64_t *waited, uint64_t id)
+static inline bool claim_pending(uint64_t *waited, uint64_t id)
 {
 	bool is = *waited != 0 && *waited == id;
 
@@ -74,4 +74,4 @@ static inline bool is_answer(uint64_t *waited, uint64_t id)
 }
 
 /* Somebody else's words, without control characters, and short enough for a line. */
-void words_copy(struct bytes words, char out[WORDS_SIZE]);
+void sanitize_text(struct bytes reason, char out[REASON_SIZE]);

@@ -4,8 +4,8 @@
  * No clock, socket, file or random device: all chance comes from the seed, so equal inputs give equal effects. meshd drives
  * one core, the simulator many.
  *
- *	core_create, core_restore for each thing that EFFECT_KEEP kept, core_settings
- *	then for ever: core_opened, core_recv, core_closed, core_answer, core_settings, core_tick no later than core_due;
+ *	core_create, core_restore for each thing that EFFECT_PERSIST kept, core_settings
+ *	then for ever: core_opened, core_recv, core_closed, core_job_done, core_settings, core_tick no later than core_deadline;
  *	after each, core_effect_next until it returns false.
  */
 #pragma once
@@ -20,34 +20,34 @@ struct core;
 struct core *core_create(const uint8_t *secret, const uint8_t seed[32]);
 void core_destroy(struct core *core);
 
-/* What EFFECT_KEEP kept. What can't be read, or doesn't count any more, is passed over. */
+/* What EFFECT_PERSIST kept. What can't be read, or doesn't count any more, is passed over. */
 void core_restore(struct core *core, const char *name, struct bytes value);
 
 /* The first begins everything. */
-void core_settings(struct core *core, struct moment now, const struct settings *settings);
+void core_settings(struct core *core, struct timestamp now, const struct settings *settings);
 
 /* A connection is there: one that EFFECT_DIAL asked for, or an incoming one with a number of the caller's that has the
  * highest bit set. And it is gone, or couldn't be made; `text`: why. */
-void core_opened(struct core *core, struct moment now, uint32_t session, const struct place *from);
-void core_closed(struct core *core, struct moment now, uint32_t session, const char *text);
-void core_recv(struct core *core, struct moment now, uint32_t session, struct bytes bytes);
+void core_opened(struct core *core, struct timestamp now, uint32_t session, const struct endpoint *from);
+void core_closed(struct core *core, struct timestamp now, uint32_t session, const char *text);
+void core_recv(struct core *core, struct timestamp now, uint32_t session, struct bytes bytes);
 
 /* How an effect with an id went. `data`: lines, see enum job; of what went wrong the words. */
-void core_answer(struct core *core, struct moment now, uint64_t id, bool ok, struct bytes data);
+void core_job_done(struct core *core, struct timestamp now, uint64_t id, bool ok, struct bytes data);
 
 /* The way to this address in the VPN was found or lost, or (length 0) to any. It proves nothing, so it is looked at. */
-void core_hint(struct core *core, struct moment now, const struct address *address);
+void core_route_hint(struct core *core, struct timestamp now, const struct address *address);
 
 /* A person wants to know now. */
-void core_check(struct core *core, struct moment now);
+void core_check(struct core *core, struct timestamp now);
 
 /* A person is about to read how this node's domains fare: by what is known now. */
-void core_judge(struct core *core, struct moment now);
+void core_refresh_health(struct core *core, struct timestamp now);
 
-void core_tick(struct core *core, struct moment now);
+void core_tick(struct core *core, struct timestamp now);
 
 /* Monotonic time by which core_tick() is due; NEVER_MS: no need. */
-int64_t core_due(const struct core *core);
+int64_t core_deadline(const struct core *core);
 
 /* Moves the next effect to *out, whose data the caller frees; false when there is none. */
 bool core_effect_next(struct core *core, struct effect *out);

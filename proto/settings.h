@@ -15,7 +15,7 @@ struct domain_name {
 struct friend {
 	uint8_t key[KEY_SIZE];
 	char name[MEMBER_NAME_BYTES]; /* what this operator calls him */
-	struct place place;           /* where to dial him first */
+	struct endpoint endpoint;           /* where to dial him first */
 };
 
 struct denied {
@@ -35,7 +35,7 @@ enum { POOLS_MAX = 2 };
 
 struct settings {
 	char name[MEMBER_NAME_BYTES];
-	struct place vpn;
+	struct endpoint vpn;
 	struct address public4, public6; /* length 0: none */
 	struct domain_name pools[POOLS_MAX];
 	unsigned pool_count;
@@ -43,7 +43,7 @@ struct settings {
 	bool publish;     /* gives the zone to this machine's name server */
 	bool observe;     /* writes nothing, offers nothing */
 	bool drain;       /* about to stop relaying */
-	unsigned let_out; /* recipients on the Internet to whom each friend may write in a day; 0: none */
+	unsigned outbound_limit; /* recipients on the Internet to whom each friend may write in a day; 0: none */
 	struct home home; /* port 0: this machine's mail server, which the agent looks at */
 	const struct prefix *test_networks; /* whose addresses count as the Internet's */
 	unsigned test_network_count;

@@ -87,7 +87,7 @@ static void file_write(const char *path, const char *text)
 		unlink(fresh);
 }
 
-enum result files_read(const char *directory, const char *copy_to, struct decisions *out, struct fault *fault)
+enum result config_load(const char *directory, const char *copy_to, struct config *out, struct fault *fault)
 {
 	char *texts[FILES];
 	enum result result = RESULT_OK;
@@ -101,15 +101,15 @@ enum result files_read(const char *directory, const char *copy_to, struct decisi
 		*fault = (struct fault){.file = (enum file)i};
 		snprintf(fault->text, sizeof fault->text, "%s", errno == ENOENT ? SAY("the file is missing", "falta el archivo") : strerror(errno));
 		if (errno == ENOENT)
-			snprintf(fault->cure, sizeof fault->cure, "touch %s", path);
+			snprintf(fault->remedy, sizeof fault->remedy, "touch %s", path);
 		else if (errno == EACCES)
-			snprintf(fault->cure, sizeof fault->cure, "chgrp meshd %s; chmod g+r %s", path, path);
+			snprintf(fault->remedy, sizeof fault->remedy, "chgrp meshd %s; chmod g+r %s", path, path);
 		result = RESULT_IO;
 	}
 	if (result == RESULT_OK)
-		result = decisions_read((const char *const *)texts, out, fault);
+		result = config_parse((const char *const *)texts, out, fault);
 	else
-		*out = (struct decisions){.door = 0};
+		*out = (struct config){.ingress_port = 0};
 	if (copy_to != NULL)
 		mkdir(copy_to, 0700);
 	for (unsigned i = 0; i < FILES; i++) {
@@ -120,7 +120,7 @@ enum result files_read(const char *directory, const char *copy_to, struct decisi
 	return result;
 }
 
-uint64_t files_stamp(const struct paths *paths)
+uint64_t config_stamp(const struct paths *paths)
 {
 	uint64_t stamp = 0;
 

@@ -24,10 +24,10 @@ const char *path_of(const char *directory, const char *name);
 
 /* Reads the files in that directory. The complaint names file, line and cure. If they are good, they are copied to the other
  * one (NULL: not). */
-enum result files_read(const char *directory, const char *copy_to, struct decisions *out, struct fault *fault);
+enum result config_load(const char *directory, const char *copy_to, struct config *out, struct fault *fault);
 
 /* Differs when one of them has changed. */
-uint64_t files_stamp(const struct paths *paths);
+uint64_t config_stamp(const struct paths *paths);
 
 /* "FILE, line N: what is wrong" */
 struct fault_text {

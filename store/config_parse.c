@@ -12,12 +12,12 @@
 #include "proto/util/spelling.h"
 
 const char *const file_names[FILES] = {"meshd.conf", "friends", "domains", "denied"};
-const char *const mail_server_names[MAIL_SERVERS] = {"postfix", "exim", "opensmtpd", "other"};
+const char *const mta_names[MAIL_SERVERS] = {"postfix", "exim", "opensmtpd", "other"};
 
-enum { MESH_PORT = 10655, DOOR_PORT = 2525 };
+enum { MESH_PORT = 10655, INGRESS_PORT = 2525 };
 
 struct reading {
-	struct decisions *out;
+	struct config *out;
 	struct fault *fault;
 	const struct line *line;
 	uint64_t seen; /* settings that came already, a bit each */
@@ -26,14 +26,14 @@ struct reading {
 /* A cure: this line. */
 #define WRITE(line) SAY("write: " line, "escribe: " line)
 
-__attribute__((format(printf, 3, 4))) static bool fail(struct reading *r, const char *cure, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static bool fail(struct reading *r, const char *remedy, const char *format, ...)
 {
 	va_list arguments;
 
 	va_start(arguments, format);
 	vsnprintf(r->fault->text, sizeof r->fault->text, format, arguments);
 	va_end(arguments);
-	snprintf(r->fault->cure, sizeof r->fault->cure, "%s", cure);
+	snprintf(r->fault->remedy, sizeof r->fault->remedy, "%s", remedy);
 	return false;
 }
 
@@ -99,14 +99,14 @@ static bool set_public(struct reading *r)
 {
 	struct settings *settings = &r->out->settings;
 	struct address address;
-	struct address *place;
+	struct address *endpoint;
 
 	if (!read_address(r, 1, &address))
 		return false;
-	place = address.length == ADDRESS_V4_BYTES ? &settings->public4 : &settings->public6;
-	if (place->length != 0)
+	endpoint = address.length == ADDRESS_V4_BYTES ? &settings->public4 : &settings->public6;
+	if (endpoint->length != 0)
 		return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"), SAY("there is a public_address of this kind already", "ya hay una public_address de este tipo"));
-	*place = address;
+	*endpoint = address;
 	return true;
 }
 
@@ -150,7 +150,7 @@ static bool set_let_out(struct reading *r)
 
 	if (!field_is(r->line->fields[1], "no") && !field_number(r->line->fields[1], 100000, &number))
 		return fail(r, "", SAY("let_out is \"%s\". It can be no, or a number up to 100000", "let_out es \"%s\". Puede ser no, o un número hasta 100000"), word_of(r->line, 1).text);
-	r->out->settings.let_out = (unsigned)number;
+	r->out->settings.outbound_limit = (unsigned)number;
 	return true;
 }
 
@@ -167,9 +167,9 @@ static bool set_alarm_to(struct reading *r)
 static bool set_mail_server(struct reading *r)
 {
 	for (unsigned i = 0; i < MAIL_SERVERS; i++) {
-		if (!field_is(r->line->fields[1], mail_server_names[i]))
+		if (!field_is(r->line->fields[1], mta_names[i]))
 			continue;
-		r->out->mail_server = (enum mail_server)i;
+		r->out->mta = (enum mta)i;
 		return true;
 	}
 	return fail(r, "", SAY("mail_server is \"%s\". It can be postfix, exim, opensmtpd or other", "mail_server es \"%s\". Puede ser postfix, exim, opensmtpd u other"), word_of(r->line, 1).text);
@@ -186,9 +186,9 @@ static bool set_home(struct reading *r)
 	if ((domain_check(host.text, strlen(host.text)) != RESULT_OK && !read_address(r, 1, &(struct address){0})) || !read_port(r, 2, &home->port))
 		return false;
 	snprintf(home->host, sizeof home->host, "%.253s", host.text);
-	for (unsigned i = 3; i < r->line->count && i < 3 + HOME_KEYS_MAX; i++) {
+	for (unsigned i = 3; i < r->line->count && i < 3 + PINS_MAX; i++) {
 		home->key_count = i - 2;
-		if (!home_key_read(r->line->fields[i], home->keys[i - 3]))
+		if (!pin_parse(r->line->fields[i], home->keys[i - 3]))
 			return fail(r, "", SAY("\"%s\" is no key. It has 64 characters, 0 to 9 and a to f", "\"%s\" no es una clave. Tiene 64 caracteres, de 0 a 9 y de a a f"), word_of(r->line, i).text);
 	}
 	return true;
@@ -196,8 +196,8 @@ static bool set_home(struct reading *r)
 
 static bool set_door(struct reading *r)
 {
-	r->out->door = 0;
-	return field_is(r->line->fields[1], "no") || read_port(r, 1, &r->out->door);
+	r->out->ingress_port = 0;
+	return field_is(r->line->fields[1], "no") || read_port(r, 1, &r->out->ingress_port);
 }
 
 static bool set_port(struct reading *r)
@@ -240,7 +240,7 @@ static const struct setting {
 	bool (*set)(struct reading *r);
 	unsigned most; /* so many values */
 	bool is_repeated;
-} rows[] = {
+} table[] = {
         {"name", set_name, 1, false},                   /* what friends call this server */
         {"vpn_address", set_vpn, 1, false},             /* where friends' servers find it */
         {"public_address", set_public, 1, true},        /* where the Internet finds it: IPv4, IPv6, or none */
@@ -250,7 +250,7 @@ static const struct setting {
         {"let_out", set_let_out, 1, false},             /* to how many recipients a day each friend may write by this server */
         {"alarm_to", set_alarm_to, 1, false},           /* a mailbox at another server */
         {"mail_server", set_mail_server, 1, false},     /* or other: one that meshd doesn't drive */
-        {"home", set_home, 2 + HOME_KEYS_MAX, false}, /* HOST PORT KEY, if the mailboxes are at another server */
+        {"home", set_home, 2 + PINS_MAX, false}, /* HOST PORT KEY, if the mailboxes are at another server */
         {"door", set_door, 1, false},                   /* port at which friends' mail comes in */
         {"port", set_port, 1, false},                   /* of meshd in the VPN */
         {"resolvers", set_resolvers, 3, false},
@@ -259,7 +259,7 @@ static const struct setting {
         {"language", set_language, 1, false},
         {"test_networks", set_test_networks, 4, false}, /* whose addresses count as the Internet's, for tests */
 };
-enum { SETTINGS = sizeof rows / sizeof *rows };
+enum { SETTINGS = sizeof table / sizeof *table };
 
 static bool read_conf(struct reading *r)
 {
@@ -267,18 +267,18 @@ static bool read_conf(struct reading *r)
 	struct word name = word_of(r->line, 0);
 
 	for (unsigned i = 0; i < SETTINGS; i++) {
-		if (near == NULL && spelling_is_near(name.text, rows[i].name))
-			near = rows[i].name;
-		if (strcmp(name.text, rows[i].name) != 0)
+		if (near == NULL && spelling_is_near(name.text, table[i].name))
+			near = table[i].name;
+		if (strcmp(name.text, table[i].name) != 0)
 			continue;
 		if (r->line->count < 2)
 			return fail(r, SAY("write a value behind it, or delete the line", "escribe un valor detrás, o borra la línea"), SAY("%s has no value", "%s no tiene valor"), name.text);
-		if ((r->seen >> i & 1) != 0 && !rows[i].is_repeated)
+		if ((r->seen >> i & 1) != 0 && !table[i].is_repeated)
 			return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"), SAY("%s stands there twice", "%s está dos veces"), name.text);
 		r->seen |= UINT64_C(1) << i;
-		if (r->line->count - 1 > rows[i].most)
-			return fail(r, rows[i].is_repeated ? SAY("write a line for each", "escribe una línea para cada uno") : "", SAY("%s has too many values. It takes only %u", "%s tiene demasiados valores. Lleva solo %u"), name.text, rows[i].most);
-		return rows[i].set(r);
+		if (r->line->count - 1 > table[i].most)
+			return fail(r, table[i].is_repeated ? SAY("write a line for each", "escribe una línea para cada uno") : "", SAY("%s has too many values. It takes only %u", "%s tiene demasiados valores. Lleva solo %u"), name.text, table[i].most);
+		return table[i].set(r);
 	}
 	return near != NULL ? fail(r, "", SAY("there is no setting \"%s\". Do you mean %s?", "no hay ningún ajuste \"%s\". ¿Quieres decir %s?"), name.text, near)
 	                    : fail(r, "man meshd.conf", SAY("there is no setting \"%s\"", "no hay ningún ajuste \"%s\""), name.text);
@@ -299,16 +299,16 @@ static bool read_friend(struct reading *r)
 	struct settings *settings = &r->out->settings;
 	struct word name = word_of(r->line, 0);
 	const char *wrong = member_name_fault(name.text, strlen(name.text));
-	struct friend friend = {.place.port = MESH_PORT}, *list = (struct friend *)(uintptr_t)settings->friends;
+	struct friend friend = {.endpoint.port = MESH_PORT}, *list = (struct friend *)(uintptr_t)settings->friends;
 
 	if (r->line->count < 3 || r->line->count > 4 || strcmp(name.text, "correomesh1") == 0)
 		return fail(r, SAY("delete this line, then type: meshctl friend", "borra esta línea, después escribe: meshctl friend"),
 		        SAY("a friend is NAME KEY ADDRESS, and perhaps a PORT", "un amigo es NOMBRE CLAVE DIRECCIÓN, y quizás un PUERTO"));
 	if (wrong != NULL)
 		return fail(r, "", "%s: %s", name.text, wrong);
-	if (!read_key(r, 1, friend.key) || !read_address(r, 2, &friend.place.address) || (r->line->count > 3 && !read_port(r, 3, &friend.place.port)))
+	if (!read_key(r, 1, friend.key) || !read_address(r, 2, &friend.endpoint.address) || (r->line->count > 3 && !read_port(r, 3, &friend.endpoint.port)))
 		return false;
-	if (memcmp(&friend.place.address, &settings->vpn.address, sizeof(struct address)) == 0 && friend.place.port == settings->vpn.port)
+	if (memcmp(&friend.endpoint.address, &settings->vpn.address, sizeof(struct address)) == 0 && friend.endpoint.port == settings->vpn.port)
 		return fail(r, SAY("delete this line. Your friend's line is what meshctl key prints there", "borra esta línea. La línea de tu amigo es la que muestra meshctl key allí"),
 		        SAY("this is this server's own address", "esta es la dirección de este mismo servidor"));
 	memcpy(friend.name, name.text, strlen(name.text) + 1);
@@ -344,7 +344,7 @@ static bool read_domain(struct reading *r)
 	}
 	if (r->line->count != 3 || !field_is(r->line->fields[1], "from"))
 		return fail(r, "", SAY("each domain has a line of its own: DOMAIN, or DOMAIN from NAME", "cada dominio tiene su propia línea: DOMINIO, o DOMINIO from NOMBRE"));
-	if (!decisions_find(r->out, from.text, accept.member))
+	if (!config_find_friend(r->out, from.text, accept.member))
 		return fail(r, "", SAY("%s is nobody in the file friends", "%s no está en el archivo friends"), from.text);
 	*(struct accept *)array_add(&settings->accepts, &settings->accept_count, sizeof accept) = accept;
 	return true;
@@ -425,7 +425,7 @@ static bool check(struct reading *r)
 		return fail(r, WRITE("name luz"), SAY("there is no line with the name of this server", "no hay una línea con el nombre de este servidor"));
 	if (settings->vpn.address.length == 0)
 		return fail(r, WRITE("vpn_address 10.66.0.21"), SAY("there is no line with this server's address in the VPN", "no hay una línea con la dirección de este servidor en la VPN"));
-	if (settings->relay && r->out->mail_server >= RELAY_SERVERS)
+	if (settings->relay && r->out->mta >= RELAY_SERVERS)
 		return fail(r, WRITE("relay no"), SAY("relay is yes, but meshd can't tell this mail server whose mail to take. It can with postfix and exim", "relay es yes, pero meshd no le puede decir a este servidor de correo de quién recibir correo. Puede con postfix y exim"));
 	if (settings->publish && settings->pool_count == 0)
 		return fail(r, WRITE("pool mx.libre.example"), SAY("publish is yes, but there is no pool to publish", "publish es yes, pero no hay ningún pool para publicar"));
@@ -446,12 +446,12 @@ static bool check(struct reading *r)
 	return true;
 }
 
-enum result decisions_read(const char *const texts[FILES], struct decisions *out, struct fault *fault)
+enum result config_parse(const char *const texts[FILES], struct config *out, struct fault *fault)
 {
 	static bool (*const readers[FILES])(struct reading *) = {read_conf, read_friend, read_domain, read_denied};
 	struct reading r = {.out = out, .fault = fault};
 
-	*out = (struct decisions){.door = DOOR_PORT, .settings.vpn.port = MESH_PORT};
+	*out = (struct config){.ingress_port = INGRESS_PORT, .settings.vpn.port = MESH_PORT};
 	*fault = (struct fault){.file = FILE_CONF};
 	if (texts[FILE_CONF] == NULL) {
 		fail(&r, "meshctl init", SAY("the file is missing", "falta el archivo"));
@@ -466,18 +466,18 @@ enum result decisions_read(const char *const texts[FILES], struct decisions *out
 	return check(&r) ? RESULT_OK : RESULT_BAD_CONFIG;
 }
 
-void decisions_fini(struct decisions *decisions)
+void config_fini(struct config *config)
 {
-	free((void *)(uintptr_t)decisions->settings.friends);
-	free((void *)(uintptr_t)decisions->settings.domains);
-	free((void *)(uintptr_t)decisions->settings.accepts);
-	free((void *)(uintptr_t)decisions->settings.denied);
-	*decisions = (struct decisions){.door = 0};
+	free((void *)(uintptr_t)config->settings.friends);
+	free((void *)(uintptr_t)config->settings.domains);
+	free((void *)(uintptr_t)config->settings.accepts);
+	free((void *)(uintptr_t)config->settings.denied);
+	*config = (struct config){.ingress_port = 0};
 }
 
-bool decisions_find(const struct decisions *decisions, const char *word, uint8_t key[KEY_SIZE])
+bool config_find_friend(const struct config *config, const char *word, uint8_t key[KEY_SIZE])
 {
-	const struct settings *settings = &decisions->settings;
+	const struct settings *settings = &config->settings;
 	const struct friend *found = NULL;
 	unsigned count = 0;
 

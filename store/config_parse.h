@@ -21,19 +21,19 @@ struct fault {
 	enum file file;
 	unsigned line; /* 0: the file as a whole */
 	char text[512]; /* what is wrong, and what was expected */
-	char cure[256]; /* what is to be done; "": the text says it */
+	char remedy[256]; /* what is to be done; "": the text says it */
 };
 
 /* In meshd.conf, and the script in cli/scripts/, they have these names. */
 /* Those before RELAY_SERVERS can be relays, the others only homes. */
-enum mail_server { MAIL_SERVER_POSTFIX, MAIL_SERVER_EXIM, RELAY_SERVERS, MAIL_SERVER_OPENSMTPD = RELAY_SERVERS, MAIL_SERVER_OTHER, MAIL_SERVERS };
-extern const char *const mail_server_names[MAIL_SERVERS];
+enum mta { MAIL_SERVER_POSTFIX, MAIL_SERVER_EXIM, RELAY_SERVERS, MAIL_SERVER_OPENSMTPD = RELAY_SERVERS, MAIL_SERVER_OTHER, MAIL_SERVERS };
+extern const char *const mta_names[MAIL_SERVERS];
 
 /* All that the files say. */
-struct decisions {
+struct config {
 	struct settings settings; /* its lists are owned here */
-	enum mail_server mail_server;
-	uint16_t door;             /* port at which friends' mail comes in; 0: the same as everybody's */
+	enum mta mta;
+	uint16_t ingress_port;             /* port at which friends' mail comes in; 0: the same as everybody's */
 	char alarm_to[256];        /* a mailbox elsewhere; "": nowhere */
 	char language[8];          /* "": as the machine's */
 	struct address resolvers[3];
@@ -42,10 +42,10 @@ struct decisions {
 };
 
 /* Reads the texts; one may be NULL: the file is missing, which only meshd.conf may not be. RESULT_OK, or the fault.
- * decisions_fini() is due in any case. */
-enum result decisions_read(const char *const texts[FILES], struct decisions *out, struct fault *fault);
-void decisions_fini(struct decisions *decisions);
+ * config_fini() is due in any case. */
+enum result config_parse(const char *const texts[FILES], struct config *out, struct fault *fault);
+void config_fini(struct config *config);
 
 /* The name of a member as people type it: a friend's name, or a KEY, or the first 8 characters or more of one of a friend.
  * False: it is nobody's. */
-bool decisions_find(const struct decisions *decisions, const char *word, uint8_t key[KEY_SIZE]);
+bool config_find_friend(const struct config *config, const char *word, uint8_t key[KEY_SIZE]);

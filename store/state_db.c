@@ -19,7 +19,7 @@ struct put {
 	size_t length;
 };
 
-struct keep {
+struct state_db {
 	char path[PATH_SIZE + 64];
 	MDB_env *env; /* NULL: the new file isn't there yet */
 	struct put *puts; /* that wait, in order of name */
@@ -42,15 +42,15 @@ static MDB_env *env_open(const char *path, unsigned flags)
 	return NULL;
 }
 
-struct keep *keep_create(const char *path)
+struct state_db *state_db_create(const char *path)
 {
-	struct keep *keep = allocate(1, sizeof *keep);
+	struct state_db *keep = allocate(1, sizeof *keep);
 
 	snprintf(keep->path, sizeof keep->path, "%s", path);
 	return keep;
 }
 
-static void forget_puts(struct keep *keep)
+static void forget_puts(struct state_db *keep)
 {
 	while (keep->count > 0)
 		free(keep->puts[--keep->count].data);
@@ -58,7 +58,7 @@ static void forget_puts(struct keep *keep)
 	keep->puts = NULL;
 }
 
-void keep_close(struct keep *keep)
+void state_db_close(struct state_db *keep)
 {
 	forget_puts(keep);
 	if (keep->env != NULL)
@@ -66,13 +66,13 @@ void keep_close(struct keep *keep)
 	free(keep);
 }
 
-void keep_put(struct keep *keep, const char *name, struct bytes value)
+void state_db_put(struct state_db *keep, const char *name, struct bytes value)
 {
-	unsigned place = sorted_place(keep->puts, keep->count, sizeof *keep->puts, name, by_name);
-	struct put *put = keep->puts + place;
+	unsigned endpoint = sorted_lower_bound(keep->puts, keep->count, sizeof *keep->puts, name, by_name);
+	struct put *put = keep->puts + endpoint;
 
-	if (place == keep->count || strcmp(put->name, name) != 0) {
-		put = array_insert(&keep->puts, &keep->count, place, sizeof *put);
+	if (endpoint == keep->count || strcmp(put->name, name) != 0) {
+		put = array_insert(&keep->puts, &keep->count, endpoint, sizeof *put);
 		snprintf(put->name, sizeof put->name, "%s", name);
 	}
 	free(put->data);
@@ -80,7 +80,7 @@ void keep_put(struct keep *keep, const char *name, struct bytes value)
 	put->length = value.length;
 }
 
-static bool write_puts(const struct keep *keep)
+static bool write_puts(const struct state_db *keep)
 {
 	MDB_txn *txn;
 	MDB_dbi dbi;
@@ -102,7 +102,7 @@ static bool write_puts(const struct keep *keep)
 }
 
 /* The old file stays until all of the new one is on the disk. */
-static bool begin_file(struct keep *keep)
+static bool begin_file(struct state_db *keep)
 {
 	char fresh[sizeof keep->path + 4];
 
@@ -118,7 +118,7 @@ static bool begin_file(struct keep *keep)
 	return false;
 }
 
-bool keep_flush(struct keep *keep)
+bool state_db_flush(struct state_db *keep)
 {
 	bool is_written = keep->count == 0 || (keep->env != NULL ? write_puts(keep) : begin_file(keep));
 
@@ -127,7 +127,7 @@ bool keep_flush(struct keep *keep)
 	return is_written;
 }
 
-void keep_read(const char *path, void (*each)(void *context, const char *name, struct bytes value), void *context)
+void state_db_read(const char *path, void (*each)(void *context, const char *name, struct bytes value), void *context)
 {
 	MDB_env *env = env_open(path, MDB_RDONLY);
 	MDB_txn *txn = NULL;

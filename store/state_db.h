@@ -13,17 +13,17 @@
 #include "proto/util/bytes.h"
 #include "proto/util/error.h"
 
-struct keep;
+struct state_db;
 
 /* The first flush makes a new file, in place of one that is there. */
-struct keep *keep_create(const char *path);
-void keep_close(struct keep *keep);
+struct state_db *state_db_create(const char *path);
+void state_db_close(struct state_db *keep);
 
 /* An empty value: it is forgotten. */
-void keep_put(struct keep *keep, const char *name, struct bytes value);
+void state_db_put(struct state_db *keep, const char *name, struct bytes value);
 
 /* Writes all that waits, in one step. False: the disk is full, or the like; then it goes on waiting. */
-bool keep_flush(struct keep *keep);
+bool state_db_flush(struct state_db *keep);
 
 /* Calls it for each name and value of a file. For a process that may die of it. */
-void keep_read(const char *path, void (*each)(void *context, const char *name, struct bytes value), void *context);
+void state_db_read(const char *path, void (*each)(void *context, const char *name, struct bytes value), void *context);

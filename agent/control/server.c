@@ -55,7 +55,7 @@ bool control_answer(struct agent *agent, const struct request *request, FILE *ou
 struct control {
 	struct agent *agent;
 	uv_pipe_t pipe;
-	unsigned clients;
+	unsigned relay_status;
 };
 
 struct control_client {
@@ -78,7 +78,7 @@ static void on_closed(uv_handle_t *handle)
 
 	if (--client->open > 0)
 		return;
-	client->control->clients--;
+	client->control->relay_status--;
 	free(client->answer);
 	free(client);
 }
@@ -108,7 +108,7 @@ static void reply(struct control_client *client)
 	uv_buf_t buffer;
 	bool good;
 
-	core_judge(client->control->agent->core, agent_now());
+	core_refresh_health(client->control->agent->core, agent_now());
 	fputs("0\n", out);
 	good = control_answer(client->control->agent, &client->request, out);
 	fclose(out);
@@ -193,11 +193,11 @@ static void on_client(uv_stream_t *server, int status)
 	client->control = control;
 	client->open = 2;
 	client->pipe.data = client->timer.data = client;
-	control->clients++;
+	control->relay_status++;
 	uv_pipe_init(&control->agent->loop, &client->pipe, 0);
 	uv_timer_init(&control->agent->loop, &client->timer);
 	uv_timer_start(&client->timer, on_late, CLIENT_MS, 0);
-	if (uv_accept(server, (uv_stream_t *)&client->pipe) != 0 || control->clients > CLIENTS_MAX)
+	if (uv_accept(server, (uv_stream_t *)&client->pipe) != 0 || control->relay_status > CLIENTS_MAX)
 		client_close(client);
 	else
 		uv_read_start((uv_stream_t *)&client->pipe, on_alloc, on_line);
@@ -206,13 +206,13 @@ static void on_client(uv_stream_t *server, int status)
 /* Does somebody answer there? Else a dead meshd has left it. */
 static bool is_served(const char *path)
 {
-	struct sockaddr_un place = {.sun_family = AF_UNIX};
+	struct sockaddr_un endpoint = {.sun_family = AF_UNIX};
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	bool is = false;
 
-	snprintf(place.sun_path, sizeof place.sun_path, "%s", path);
+	snprintf(endpoint.sun_path, sizeof endpoint.sun_path, "%s", path);
 	if (fd >= 0) {
-		is = connect(fd, (struct sockaddr *)&place, sizeof place) == 0;
+		is = connect(fd, (struct sockaddr *)&endpoint, sizeof endpoint) == 0;
 		close(fd);
 	}
 	return is;

@@ -48,7 +48,7 @@ static ldns_resolver *asker(const struct address *server, bool by_tcp, bool recu
 }
 
 /* NULL: no answer, or one that says no. */
-static ldns_pkt *ask(ldns_resolver *resolver, const char *name, ldns_rr_type type, char words[WORDS_SIZE])
+static ldns_pkt *ask(ldns_resolver *resolver, const char *name, ldns_rr_type type, char reason[REASON_SIZE])
 {
 	ldns_rdf *owner = time(NULL) < ends ? ldns_dname_new_frm_str(name) : NULL;
 	ldns_pkt *answer = NULL;
@@ -58,7 +58,7 @@ static ldns_pkt *ask(ldns_resolver *resolver, const char *name, ldns_rr_type typ
 	        ldns_resolver_query_status(&answer, resolver, owner, type, LDNS_RR_CLASS_IN,
 	                ldns_resolver_recursive(resolver) ? LDNS_RD : 0) != LDNS_STATUS_OK ||
 	        answer == NULL) {
-		snprintf(words, WORDS_SIZE, "%s", SAY("no answer", "sin respuesta"));
+		snprintf(reason, REASON_SIZE, "%s", SAY("no answer", "sin respuesta"));
 		ldns_rdf_deep_free(owner);
 		return NULL;
 	}
@@ -66,7 +66,7 @@ static ldns_pkt *ask(ldns_resolver *resolver, const char *name, ldns_rr_type typ
 	code = ldns_pkt_get_rcode(answer);
 	if (code == LDNS_RCODE_NOERROR || code == LDNS_RCODE_NXDOMAIN)
 		return answer;
-	snprintf(words, WORDS_SIZE, "%s", code == LDNS_RCODE_REFUSED ? "REFUSED" : code == LDNS_RCODE_SERVFAIL ? "SERVFAIL" : SAY("an error", "un error"));
+	snprintf(reason, REASON_SIZE, "%s", code == LDNS_RCODE_REFUSED ? "REFUSED" : code == LDNS_RCODE_SERVFAIL ? "SERVFAIL" : SAY("an error", "un error"));
 	ldns_pkt_free(answer);
 	return NULL;
 }
@@ -103,16 +103,16 @@ static unsigned collect(const ldns_rr_list *list, ldns_rr_type type, size_t numb
 
 /* --- resolvers ------------------------------------------------------------------------------------------- */
 
-static ldns_resolver *open_resolver(const struct decisions *decisions)
+static ldns_resolver *open_resolver(const struct config *config)
 {
 	ldns_resolver *resolver = NULL;
 
-	if (decisions->resolver_count == 0) {
+	if (config->resolver_count == 0) {
 		ldns_resolver_new_frm_file(&resolver, NULL);
 	} else {
-		resolver = asker(&decisions->resolvers[0], false, true);
-		for (unsigned i = 1; i < decisions->resolver_count; i++) {
-			const struct address *address = &decisions->resolvers[i];
+		resolver = asker(&config->resolvers[0], false, true);
+		for (unsigned i = 1; i < config->resolver_count; i++) {
+			const struct address *address = &config->resolvers[i];
 			ldns_rdf *more = ldns_rdf_new_frm_str(
 			        address->length == ADDRESS_V4_BYTES ? LDNS_RDF_TYPE_A : LDNS_RDF_TYPE_AAAA, address_text(address).text);
 
@@ -130,10 +130,10 @@ static ldns_resolver *open_resolver(const struct decisions *decisions)
 }
 
 /* Who serves the zone that a name is in. */
-static unsigned find_hosts(ldns_resolver *resolver, const char *name, char (*hosts)[DOMAIN_LENGTH_MAX + 1], char words[WORDS_SIZE])
+static unsigned find_hosts(ldns_resolver *resolver, const char *name, char (*hosts)[DOMAIN_LENGTH_MAX + 1], char reason[REASON_SIZE])
 {
 	for (; name != NULL && *name != '\0'; name = strchr(name, '.') != NULL ? strchr(name, '.') + 1 : NULL) {
-		ldns_pkt *answer = ask(resolver, name, LDNS_RR_TYPE_NS, words);
+		ldns_pkt *answer = ask(resolver, name, LDNS_RR_TYPE_NS, reason);
 		unsigned count;
 
 		if (answer == NULL)
@@ -143,18 +143,18 @@ static unsigned find_hosts(ldns_resolver *resolver, const char *name, char (*hos
 		if (count > 0)
 			return count;
 	}
-	snprintf(words, WORDS_SIZE, "%s", SAY("no name server is found for it", "no se encuentra ningún servidor de nombres"));
+	snprintf(reason, REASON_SIZE, "%s", SAY("no name server is found for it", "no se encuentra ningún servidor de nombres"));
 	return 0;
 }
 
 static unsigned find_addresses(ldns_resolver *resolver, const char *host, struct address out[2])
 {
 	static const ldns_rr_type types[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA};
-	char words[WORDS_SIZE], text[HOSTS_MAX][DOMAIN_LENGTH_MAX + 1];
+	char reason[REASON_SIZE], text[HOSTS_MAX][DOMAIN_LENGTH_MAX + 1];
 	unsigned count = 0;
 
 	for (unsigned i = 0; i < 2; i++) {
-		ldns_pkt *answer = ask(resolver, host, types[i], words);
+		ldns_pkt *answer = ask(resolver, host, types[i], reason);
 
 		if (answer == NULL)
 			continue;
@@ -188,14 +188,14 @@ static void wake(int number)
 static int for_each(const struct job_input *input, int lasts_s,
         void (*call)(ldns_resolver *resolver, const char *name, const char *second))
 {
-	ldns_resolver *resolver = open_resolver(&input->decisions);
+	ldns_resolver *resolver = open_resolver(&input->config);
 	struct lines lines = lines_of(bytes_of(input->text, input->length));
 	struct line line;
 
-	settings = &input->decisions.settings;
+	settings = &input->config.settings;
 	if (resolver == NULL || !answers(resolver)) {
 		printf(SAY("no resolver that %s names answers\n", "no responde ningún resolver de %s\n"),
-		        input->decisions.resolver_count > 0 ? "meshd.conf" : "/etc/resolv.conf");
+		        input->config.resolver_count > 0 ? "meshd.conf" : "/etc/resolv.conf");
 		return 1;
 	}
 	while (lines_next(&lines, &line)) {
@@ -227,16 +227,16 @@ static int compare_lines(const void *a, const void *b)
 }
 
 /* What one server says, in an order of its own: equal answers are equal texts. */
-static bool ask_mx(const struct address *server, const char *domain, char out[ANSWER_MAX], char words[WORDS_SIZE])
+static bool ask_mx(const struct address *server, const char *domain, char out[ANSWER_MAX], char reason[REASON_SIZE])
 {
 	ldns_resolver *resolver = asker(server, true, false);
-	ldns_pkt *answer = ask(resolver, domain, LDNS_RR_TYPE_MX, words);
+	ldns_pkt *answer = ask(resolver, domain, LDNS_RR_TYPE_MX, reason);
 	char lines[16][DOMAIN_LENGTH_MAX + 32];
 	unsigned count = 0;
 	bool is_good = answer != NULL && ldns_pkt_aa(answer);
 
 	if (answer != NULL && !is_good)
-		snprintf(words, WORDS_SIZE, "%s", SAY("it isn't an authority for the zone", "no es autoridad de la zona"));
+		snprintf(reason, REASON_SIZE, "%s", SAY("it isn't an authority for the zone", "no es autoridad de la zona"));
 	out[0] = '\0';
 	for (size_t i = 0; is_good && i < ldns_rr_list_rr_count(ldns_pkt_answer(answer)) && count < 16; i++) {
 		const ldns_rr *record = ldns_rr_list_rr(ldns_pkt_answer(answer), i);
@@ -274,13 +274,13 @@ static bool are_here(ldns_resolver *resolver, char (*hosts)[DOMAIN_LENGTH_MAX + 
 	return count > 0;
 }
 
-static void look(ldns_resolver *resolver, const char *domain, const char *nothing)
+static void mx_status(ldns_resolver *resolver, const char *domain, const char *nothing)
 {
-	char hosts[HOSTS_MAX][DOMAIN_LENGTH_MAX + 1], answers[HOSTS_MAX][ANSWER_MAX], words[WORDS_SIZE] = "", told[WORDS_SIZE * 2] = "";
+	char hosts[HOSTS_MAX][DOMAIN_LENGTH_MAX + 1], answers[HOSTS_MAX][ANSWER_MAX], reason[REASON_SIZE] = "", told[REASON_SIZE * 2] = "";
 	unsigned count, good = 0;
 
 	(void)nothing;
-	count = find_hosts(resolver, domain, hosts, words);
+	count = find_hosts(resolver, domain, hosts, reason);
 	if (settings_claims(settings, domain) && are_here(resolver, hosts, count))
 		printf("%s here\n", domain);
 	for (unsigned i = 0; i < count; i++) {
@@ -288,9 +288,9 @@ static void look(ldns_resolver *resolver, const char *domain, const char *nothin
 		unsigned address_count = find_addresses(resolver, hosts[i], addresses);
 
 		if (address_count == 0)
-			snprintf(words, sizeof words, "%s", SAY("it has no address", "no tiene dirección"));
+			snprintf(reason, sizeof reason, "%s", SAY("it has no address", "no tiene dirección"));
 		for (unsigned k = 0; k < address_count; k++) {
-			if (!ask_mx(&addresses[k], domain, answers[good], words))
+			if (!ask_mx(&addresses[k], domain, answers[good], reason))
 				continue;
 			for (unsigned other = 0; other < good; other++) {
 				if (strcmp(answers[other], answers[good]) != 0)
@@ -299,23 +299,23 @@ static void look(ldns_resolver *resolver, const char *domain, const char *nothin
 				return;
 			}
 			good++;
-			words[0] = '\0';
+			reason[0] = '\0';
 			break;
 		}
-		if (words[0] != '\0')
-			snprintf(told, sizeof told, "%.150s: %s", hosts[i], words);
+		if (reason[0] != '\0')
+			snprintf(told, sizeof told, "%.150s: %s", hosts[i], reason);
 	}
 	if (good == 1 && count == 1)
 		fputs(answers[0], stdout);
 	else if (good > 1)
 		printf("%s error %s\n", domain, SAY("its name servers don't agree", "sus servidores de nombres no dicen lo mismo"));
 	else
-		printf("%s %s %s\n", domain, good == 0 ? "silent" : "error", told[0] != '\0' ? told : words);
+		printf("%s %s %s\n", domain, good == 0 ? "silent" : "error", told[0] != '\0' ? told : reason);
 }
 
-int job_mx(const struct job_input *input)
+int job_mx_lookup(const struct job_input *input)
 {
-	return for_each(input, LOOK_S, look);
+	return for_each(input, LOOK_S, mx_status);
 }
 
 /* --- name servers of the pool ---------------------------------------------------------------------------- */
@@ -364,11 +364,11 @@ static void read_referral(struct referral *referral)
 
 /* The zone above says who serves this one. A server that holds both answers for the lower one: others are asked first, and
  * then for a copy of the zone above. */
-static bool find_referral(ldns_resolver *resolver, const char *pool, struct referral *referral, char words[WORDS_SIZE])
+static bool find_referral(ldns_resolver *resolver, const char *pool, struct referral *referral, char reason[REASON_SIZE])
 {
 	char above[HOSTS_MAX][DOMAIN_LENGTH_MAX + 1];
 	const char *parent = strchr(pool, '.') + 1;
-	unsigned count = find_hosts(resolver, parent, above, words);
+	unsigned count = find_hosts(resolver, parent, above, reason);
 	bool was_asked = false;
 
 	*referral = (struct referral){.count = 0};
@@ -378,7 +378,7 @@ static bool find_referral(ldns_resolver *resolver, const char *pool, struct refe
 
 		for (unsigned k = 0; k < address_count && !referral->is_above; k++) {
 			ldns_resolver *server = asker(&addresses[k], false, false);
-			ldns_pkt *answer = ask(server, pool, LDNS_RR_TYPE_NS, words);
+			ldns_pkt *answer = ask(server, pool, LDNS_RR_TYPE_NS, reason);
 			struct referral found = {.answer = answer, .from = addresses[k]};
 
 			ldns_resolver_deep_free(server);
@@ -431,8 +431,8 @@ static bool find_glue(const struct referral *referral, const char *host, struct 
 /* A sender who hears that there is no such host returns the letter. Silence proves nothing. */
 static bool lacks(ldns_resolver *server, const char *host)
 {
-	char words[WORDS_SIZE], text[HOSTS_MAX][DOMAIN_LENGTH_MAX + 1];
-	ldns_pkt *answer = host[0] != '\0' ? ask(server, host, LDNS_RR_TYPE_A, words) : NULL;
+	char reason[REASON_SIZE], text[HOSTS_MAX][DOMAIN_LENGTH_MAX + 1];
+	ldns_pkt *answer = host[0] != '\0' ? ask(server, host, LDNS_RR_TYPE_A, reason) : NULL;
 	bool is = answer != NULL && collect(ldns_pkt_answer(answer), LDNS_RR_TYPE_A, 0, text, 0) == 0;
 
 	ldns_pkt_free(answer);
@@ -443,23 +443,23 @@ static bool lacks(ldns_resolver *server, const char *host)
 static void put_server(const char *pool, const char *mx, const char *host, const struct address *address)
 {
 	ldns_resolver *server = asker(address, false, false);
-	char words[WORDS_SIZE] = "", serial[DOMAIN_LENGTH_MAX + 1] = "0", by[DOMAIN_LENGTH_MAX + 1] = "-", name[DOMAIN_LENGTH_MAX + 8];
-	ldns_pkt *soa = ask(server, pool, LDNS_RR_TYPE_SOA, words), *txt;
+	char reason[REASON_SIZE] = "", serial[DOMAIN_LENGTH_MAX + 1] = "0", sponsor[DOMAIN_LENGTH_MAX + 1] = "-", name[DOMAIN_LENGTH_MAX + 8];
+	ldns_pkt *soa = ask(server, pool, LDNS_RR_TYPE_SOA, reason), *txt;
 
 	if (soa == NULL || !ldns_pkt_aa(soa) || ldns_rr_list_rr_count(ldns_pkt_answer(soa)) == 0) {
 		printf("%s silent %s %s %s\n", pool, host, address_text(address).text,
-		        words[0] != '\0' ? words : SAY("it isn't an authority for the zone", "no es autoridad de la zona"));
+		        reason[0] != '\0' ? reason : SAY("it isn't an authority for the zone", "no es autoridad de la zona"));
 	} else {
 		get(ldns_rr_list_rr(ldns_pkt_answer(soa), 0), 2, serial, sizeof serial);
 		snprintf(name, sizeof name, "_by.%s", pool);
-		txt = ask(server, name, LDNS_RR_TYPE_TXT, words);
+		txt = ask(server, name, LDNS_RR_TYPE_TXT, reason);
 		if (txt != NULL && ldns_rr_list_rr_count(ldns_pkt_answer(txt)) > 0 &&
-		        get(ldns_rr_list_rr(ldns_pkt_answer(txt), 0), 0, by, sizeof by) && by[0] == '"') {
-			memmove(by, by + 1, strlen(by));
-			by[strcspn(by, "\"")] = '\0';
+		        get(ldns_rr_list_rr(ldns_pkt_answer(txt), 0), 0, sponsor, sizeof sponsor) && sponsor[0] == '"') {
+			memmove(sponsor, sponsor + 1, strlen(sponsor));
+			sponsor[strcspn(sponsor, "\"")] = '\0';
 		}
 		ldns_pkt_free(txt);
-		printf("%s server %s %s %s %s%s\n", pool, host, address_text(address).text, serial, by[0] != '\0' ? by : "-",
+		printf("%s server %s %s %s %s%s\n", pool, host, address_text(address).text, serial, sponsor[0] != '\0' ? sponsor : "-",
 		        lacks(server, mx) ? " lacks" : "");
 	}
 	ldns_pkt_free(soa);
@@ -475,11 +475,11 @@ static bool is_inside(const char *host, const char *zone)
 
 static void look_at_pool(ldns_resolver *resolver, const char *pool, const char *mx)
 {
-	char words[WORDS_SIZE] = "";
+	char reason[REASON_SIZE] = "";
 	struct referral referral;
 
-	if (!find_referral(resolver, pool, &referral, words))
-		printf("%s error %s\n", pool, words);
+	if (!find_referral(resolver, pool, &referral, reason))
+		printf("%s error %s\n", pool, reason);
 	else if (referral.count == 0)
 		printf("%s none\n", pool);
 	else if (!referral.is_above)
@@ -500,7 +500,7 @@ static void look_at_pool(ldns_resolver *resolver, const char *pool, const char *
 		ldns_pkt_free(referral.answer);
 }
 
-int job_servers(const struct job_input *input)
+int job_delegation(const struct job_input *input)
 {
 	return for_each(input, JOB_S, look_at_pool);
 }
@@ -509,15 +509,15 @@ int job_servers(const struct job_input *input)
 int job_serial(const struct job_input *input)
 {
 	const struct address local = {.length = ADDRESS_V4_BYTES, .bytes = {127, 0, 0, 1}};
-	const struct address *places[] = {&local, &input->decisions.settings.public4};
-	char pool[DOMAIN_LENGTH_MAX + 1], text[DOMAIN_LENGTH_MAX + 1], words[WORDS_SIZE];
+	const struct address *places[] = {&local, &input->config.settings.public4};
+	char pool[DOMAIN_LENGTH_MAX + 1], text[DOMAIN_LENGTH_MAX + 1], reason[REASON_SIZE];
 	unsigned long highest = 0;
 
 	ends = time(NULL) + JOB_S;
 	snprintf(pool, sizeof pool, "%.*s", (int)strcspn(input->text, "\n"), input->text);
 	for (unsigned i = 0; i < 2; i++) {
 		ldns_resolver *server = places[i]->length > 0 ? asker(places[i], false, false) : NULL;
-		ldns_pkt *answer = server != NULL ? ask(server, pool, LDNS_RR_TYPE_SOA, words) : NULL;
+		ldns_pkt *answer = server != NULL ? ask(server, pool, LDNS_RR_TYPE_SOA, reason) : NULL;
 
 		if (answer != NULL && ldns_rr_list_rr_count(ldns_pkt_answer(answer)) > 0 &&
 		        get(ldns_rr_list_rr(ldns_pkt_answer(answer), 0), 2, text, sizeof text) && strtoul(text, NULL, 10) > highest)
@@ -533,13 +533,13 @@ int job_serial(const struct job_input *input)
 /* A name's texts, as records. */
 int job_texts(const struct job_input *input)
 {
-	ldns_resolver *resolver = open_resolver(&input->decisions);
-	char name[DOMAIN_LENGTH_MAX + 1], words[WORDS_SIZE];
+	ldns_resolver *resolver = open_resolver(&input->config);
+	char name[DOMAIN_LENGTH_MAX + 1], reason[REASON_SIZE];
 	ldns_pkt *answer;
 
 	ends = time(NULL) + JOB_S;
 	snprintf(name, sizeof name, "%.*s", (int)strcspn(input->text, "\n"), input->text);
-	answer = resolver != NULL ? ask(resolver, name, LDNS_RR_TYPE_TXT, words) : NULL;
+	answer = resolver != NULL ? ask(resolver, name, LDNS_RR_TYPE_TXT, reason) : NULL;
 	if (answer != NULL)
 		ldns_rr_list_print(stdout, ldns_pkt_answer(answer));
 	ldns_pkt_free(answer);
@@ -549,15 +549,15 @@ int job_texts(const struct job_input *input)
 
 /* --- for mails of ours ----------------------------------------------------------------------------------- */
 
-unsigned dns_exchangers(const struct decisions *decisions, const char *domain, char hosts[EXCHANGERS_MAX][DOMAIN_LENGTH_MAX + 1])
+unsigned dns_exchangers(const struct config *config, const char *domain, char hosts[EXCHANGERS_MAX][DOMAIN_LENGTH_MAX + 1])
 {
-	ldns_resolver *resolver = open_resolver(decisions);
-	char words[WORDS_SIZE];
+	ldns_resolver *resolver = open_resolver(config);
+	char reason[REASON_SIZE];
 	ldns_pkt *answer;
 	unsigned count = 0;
 
 	ends = time(NULL) + JOB_S;
-	answer = resolver != NULL ? ask(resolver, domain, LDNS_RR_TYPE_MX, words) : NULL;
+	answer = resolver != NULL ? ask(resolver, domain, LDNS_RR_TYPE_MX, reason) : NULL;
 	if (answer != NULL) {
 		ldns_rr_list_sort(ldns_pkt_answer(answer));
 		for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(answer)) && count < EXCHANGERS_MAX; i++)

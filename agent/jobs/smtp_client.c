@@ -67,13 +67,13 @@ bool smtp_open(struct smtp *smtp, const struct address *from, const struct addre
 	if (read_answer(smtp) == 0)
 		return false;
 	if (strlen(smtp->text) > 4)
-		snprintf(smtp->greets, sizeof smtp->greets, "%.*s", (int)strcspn(smtp->text + 4, " "), smtp->text + 4);
-	for (char *at = smtp->greets; *at != '\0'; at++)
+		snprintf(smtp->banner, sizeof smtp->banner, "%.*s", (int)strcspn(smtp->text + 4, " "), smtp->text + 4);
+	for (char *at = smtp->banner; *at != '\0'; at++)
 		*at = *at >= 'A' && *at <= 'Z' ? (char)(*at + 32) : *at;
 	return true;
 }
 
-int smtp_say(struct smtp *smtp, const char *format, ...)
+int smtp_command(struct smtp *smtp, const char *format, ...)
 {
 	char line[1024];
 	va_list arguments;
@@ -93,7 +93,7 @@ int smtp_say(struct smtp *smtp, const char *format, ...)
 
 bool smtp_hello(struct smtp *smtp, const char *name)
 {
-	return smtp->code / 100 == 2 && smtp_say(smtp, "EHLO %s", name) / 100 == 2;
+	return smtp->code / 100 == 2 && smtp_command(smtp, "EHLO %s", name) / 100 == 2;
 }
 
 /* As Postfix has it: of the public key, so that it outlives a new certificate. */
@@ -116,7 +116,7 @@ bool smtp_secure(struct smtp *smtp, const char *name)
 
 	if (!smtp->has_starttls)
 		snprintf(smtp->text, sizeof smtp->text, "it offers no TLS");
-	if (!smtp->has_starttls || smtp_say(smtp, "STARTTLS") != 220)
+	if (!smtp->has_starttls || smtp_command(smtp, "STARTTLS") != 220)
 		return false;
 	context = SSL_CTX_new(TLS_client_method());
 	SSL_CTX_set_verify(context, SSL_VERIFY_NONE, NULL);
@@ -132,7 +132,7 @@ bool smtp_secure(struct smtp *smtp, const char *name)
 		smtp->code = 0;
 		return false;
 	}
-	if (smtp_say(smtp, "EHLO %s", name) == 0)
+	if (smtp_command(smtp, "EHLO %s", name) == 0)
 		snprintf(smtp->text, sizeof smtp->text, "large packets get lost on the way. Perhaps the VPN's MTU is too high");
 	return true;
 }
@@ -140,7 +140,7 @@ bool smtp_secure(struct smtp *smtp, const char *name)
 void smtp_close(struct smtp *smtp)
 {
 	if (smtp->code != 0)
-		smtp_say(smtp, "QUIT");
+		smtp_command(smtp, "QUIT");
 	if (smtp->tls != NULL)
 		SSL_free(smtp->tls);
 	if (smtp->fd >= 0)

@@ -16,8 +16,8 @@ struct smtp {
 	int code;             /* of the last answer; 0: there is none any more */
 	char text[SMTP_TEXT]; /* its last line, code included, printable */
 	bool has_starttls;
-	char greets[SMTP_TEXT]; /* the name in the greeting */
-	uint8_t key[HOME_KEY_SIZE]; /* SHA-256 of the TLS key that it showed */
+	char banner[SMTP_TEXT]; /* the name in the greeting */
+	uint8_t key[PIN_SIZE]; /* SHA-256 of the TLS key that it showed */
 };
 
 /* Connects from an address of ours (length 0: any), and reads the greeting. False: nobody answers; text says why. */
@@ -29,6 +29,6 @@ bool smtp_hello(struct smtp *smtp, const char *name);
 bool smtp_secure(struct smtp *smtp, const char *name);
 
 /* Sends a line and reads the answer: its code. */
-int smtp_say(struct smtp *smtp, const char *format, ...) __attribute__((format(printf, 2, 3)));
+int smtp_command(struct smtp *smtp, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 void smtp_close(struct smtp *smtp);

@@ -19,10 +19,10 @@
 enum { SMTP_PORT = 25, LET_OUT_PORT = 2587, RANDOM_BYTES = 6 };
 
 /* The name with which this machine says hello: its host name, if that has a dot. */
-static void own_name(const struct decisions *decisions, char *out, size_t size)
+static void own_name(const struct config *config, char *out, size_t size)
 {
 	if (gethostname(out, size) != 0 || strchr(out, '.') == NULL)
-		snprintf(out, size, "%s.invalid", decisions->settings.name);
+		snprintf(out, size, "%s.invalid", config->settings.name);
 }
 
 /* A recipient that nobody has. */
@@ -71,47 +71,47 @@ static bool field_text(const struct line *line, unsigned field, char *out, size_
 	return true;
 }
 
-int job_stranger(const struct job_input *input)
+int job_relay_probe(const struct job_input *input)
 {
 	const struct address anywhere = {.length = 0};
-	char address[ADDRESS_TEXT_BYTES], host[DOMAIN_LENGTH_MAX + 1], key[KEY_TEXT_BYTES], greets[DOMAIN_LENGTH_MAX + 1] = "-",
+	char address[ADDRESS_TEXT_BYTES], host[DOMAIN_LENGTH_MAX + 1], key[KEY_TEXT_BYTES], banner[DOMAIN_LENGTH_MAX + 1] = "-",
 	                                                                                    name[DOMAIN_LENGTH_MAX + 1];
 	struct lines lines;
 	struct line line = first_line(input, &lines);
 	struct address to;
 	struct smtp smtp;
-	bool is_met, is_other;
+	bool is_met, is_wrong_host;
 
 	if (!field_text(&line, 0, address, sizeof address) || !field_text(&line, 1, host, sizeof host) ||
 	        !field_text(&line, 2, key, sizeof key) || address_parse(address, strlen(address), &to) != RESULT_OK)
 		return 1;
-	field_text(&line, 3, greets, sizeof greets);
-	own_name(&input->decisions, name, sizeof name);
+	field_text(&line, 3, banner, sizeof banner);
+	own_name(&input->config, name, sizeof name);
 	if (!smtp_open(&smtp, &anywhere, &to, SMTP_PORT)) {
 		printf("silent %s\n", smtp.text);
 		return 0;
 	}
-	if (!smtp_hello(&smtp, name) || smtp_say(&smtp, "MAIL FROM:<>") / 100 != 2) {
+	if (!smtp_hello(&smtp, name) || smtp_command(&smtp, "MAIL FROM:<>") / 100 != 2) {
 		printf("%s %s\n", smtp.code == 0 ? "silent" : "barred", smtp.text);
 		smtp_close(&smtp);
 		return 0;
 	}
-	smtp_say(&smtp, "RCPT TO:<mesh-probe@%s>", host);
+	smtp_command(&smtp, "RCPT TO:<mesh-probe@%s>", host);
 	is_met = strstr(smtp.text, key) != NULL;
-	is_other = !is_met && strcmp(greets, "-") != 0 && strcmp(greets, smtp.greets) != 0;
+	is_wrong_host = !is_met && strcmp(banner, "-") != 0 && strcmp(banner, smtp.banner) != 0;
 	if (is_met)
 		puts("met");
-	else if (is_other)
-		printf("other %s\n", smtp.greets);
+	else if (is_wrong_host)
+		printf("other %s\n", smtp.banner);
 	else
 		printf("barred %s\n", smtp.text);
 	/* What somebody else's server takes says nothing of this relay. */
-	while (!is_other && smtp.code != 0 && lines_next(&lines, &line)) {
+	while (!is_wrong_host && smtp.code != 0 && lines_next(&lines, &line)) {
 		char domain[DOMAIN_LENGTH_MAX + 1];
 
 		if (!field_text(&line, 0, domain, sizeof domain))
 			continue;
-		smtp_say(&smtp, "RCPT TO:<%s@%s>", nobody(), strcmp(domain, "*") == 0 ? "example.com" : domain);
+		smtp_command(&smtp, "RCPT TO:<%s@%s>", nobody(), strcmp(domain, "*") == 0 ? "example.com" : domain);
 		printf("%s %s %s\n", domain, judge(&smtp), smtp.text);
 	}
 	smtp_close(&smtp);
@@ -123,7 +123,7 @@ int job_stranger(const struct job_input *input)
 static bool resolve(const char *host, struct address *out)
 {
 	struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found = NULL;
-	struct sockaddr_storage place = {.ss_family = AF_UNSPEC};
+	struct sockaddr_storage endpoint = {.ss_family = AF_UNSPEC};
 	uint16_t port;
 	bool good;
 
@@ -131,14 +131,14 @@ static bool resolve(const char *host, struct address *out)
 		return true;
 	good = getaddrinfo(host, NULL, &hints, &found) == 0;
 	if (good)
-		memcpy(&place, found->ai_addr, found->ai_addrlen);
-	good = good && sockaddr_address(&place, out, &port) == RESULT_OK;
+		memcpy(&endpoint, found->ai_addr, found->ai_addrlen);
+	good = good && sockaddr_address(&endpoint, out, &port) == RESULT_OK;
 	if (found != NULL)
 		freeaddrinfo(found);
 	return good;
 }
 
-int job_home(const struct job_input *input)
+int job_home_probe(const struct job_input *input)
 {
 	const struct address anywhere = {.length = 0};
 	char name[DOMAIN_LENGTH_MAX + 1], domain[DOMAIN_LENGTH_MAX + 1];
@@ -149,15 +149,15 @@ int job_home(const struct job_input *input)
 	struct home home;
 	struct smtp smtp;
 
-	if (!home_read(&line, 0, &home) || !field_text(&line, 3, domain, sizeof domain))
+	if (!home_parse(&line, 0, &home) || !field_text(&line, 3, domain, sizeof domain))
 		return 1;
 	if (!resolve(home.host, &to) || !address_is_usable_host(&to)) {
 		puts("silent its host has no address");
 		return 0;
 	}
-	own_name(&input->decisions, name, sizeof name);
+	own_name(&input->config, name, sizeof name);
 	/* In the VPN it knows us by our address there. */
-	if (!smtp_open(&smtp, address_is_global(&to) ? &anywhere : &input->decisions.settings.vpn.address, &to, home.port)) {
+	if (!smtp_open(&smtp, address_is_global(&to) ? &anywhere : &input->config.settings.vpn.address, &to, home.port)) {
 		printf("silent %s\n", smtp.text);
 		return 0;
 	}
@@ -167,11 +167,11 @@ int job_home(const struct job_input *input)
 		printf("key %s\n", smtp.text);
 	} else {
 		for (unsigned i = 0; i < home.key_count; i++)
-			is_known |= memcmp(home.keys[i], smtp.key, HOME_KEY_SIZE) == 0;
+			is_known |= memcmp(home.keys[i], smtp.key, PIN_SIZE) == 0;
 		if (!is_known)
 			puts("key it shows another TLS key");
-		else if (smtp.code / 100 == 2 && smtp_say(&smtp, "MAIL FROM:<>") / 100 == 2 &&
-		         smtp_say(&smtp, "RCPT TO:<postmaster@%s>", domain) / 100 == 2)
+		else if (smtp.code / 100 == 2 && smtp_command(&smtp, "MAIL FROM:<>") / 100 == 2 &&
+		         smtp_command(&smtp, "RCPT TO:<postmaster@%s>", domain) / 100 == 2)
 			puts("good");
 		else
 			printf("%s %s\n", smtp.code == 0 ? "silent" : smtp.code / 100 == 5 ? "refused" : "later", smtp.text);
@@ -183,15 +183,15 @@ int job_home(const struct job_input *input)
 /* --- this machine's own ---------------------------------------------------------------------------------- */
 
 /* Which TLS key is shown at this port? That of before isn't told again. False: nobody answers there. */
-static bool put_key(const struct address *vpn, unsigned port, const char *name, uint8_t before[HOME_KEY_SIZE])
+static bool put_key(const struct address *vpn, unsigned port, const char *name, uint8_t before[PIN_SIZE])
 {
-	char hex[2 * HOME_KEY_SIZE + 1];
+	char hex[2 * PIN_SIZE + 1];
 	struct smtp smtp;
 	bool is_there = smtp_open(&smtp, vpn, vpn, (uint16_t)port);
 
-	if (is_there && smtp_hello(&smtp, name) && smtp_secure(&smtp, name) && memcmp(smtp.key, before, HOME_KEY_SIZE) != 0) {
+	if (is_there && smtp_hello(&smtp, name) && smtp_secure(&smtp, name) && memcmp(smtp.key, before, PIN_SIZE) != 0) {
 		printf("key %s\n", sodium_bin2hex(hex, sizeof hex, smtp.key, sizeof smtp.key));
-		memcpy(before, smtp.key, HOME_KEY_SIZE);
+		memcpy(before, smtp.key, PIN_SIZE);
 	}
 	smtp_close(&smtp);
 	return is_there;
@@ -222,34 +222,34 @@ static bool is_roots(uint16_t port)
 }
 
 /* Is it there? Its script tells the port for friends, and which of the names are its own. That may fail because it is down. */
-int job_own(const struct job_input *input)
+int job_mta_probe(const struct job_input *input)
 {
-	const struct address *vpn = &input->decisions.settings.vpn.address;
+	const struct address *vpn = &input->config.settings.vpn.address;
 	char name[DOMAIN_LENGTH_MAX + 1];
-	uint16_t door = input->decisions.door;
-	uint8_t key[HOME_KEY_SIZE] = {0};
+	uint16_t ingress_port = input->config.ingress_port;
+	uint8_t key[PIN_SIZE] = {0};
 	struct smtp smtp;
 	bool is_up = smtp_open(&smtp, vpn, vpn, SMTP_PORT);
 
 	if (is_up)
 		puts("up");
 	else
-		printf("down %s: %s\n", place_text(vpn, SMTP_PORT).text, smtp.text);
+		printf("down %s: %s\n", endpoint_text(vpn, SMTP_PORT).text, smtp.text);
 	fflush(stdout);
 	smtp_close(&smtp);
 	if (job_mail(input, "local") != 0)
 		return 1;
 	if (!is_up)
 		return 0;
-	printf("greets %s\n", smtp.greets);
-	own_name(&input->decisions, name, sizeof name);
-	if (door == 0 || !is_roots(door) || !put_key(vpn, door, name, key)) {
-		door = SMTP_PORT;
-		put_key(vpn, door, name, key);
+	printf("greets %s\n", smtp.banner);
+	own_name(&input->config, name, sizeof name);
+	if (ingress_port == 0 || !is_roots(ingress_port) || !put_key(vpn, ingress_port, name, key)) {
+		ingress_port = SMTP_PORT;
+		put_key(vpn, ingress_port, name, key);
 	}
-	printf("port %u\n", door);
+	printf("port %u\n", ingress_port);
 	/* Where friends bring their own mail it may be another one. */
-	if (input->decisions.settings.let_out > 0 && is_roots(LET_OUT_PORT))
+	if (input->config.settings.outbound_limit > 0 && is_roots(LET_OUT_PORT))
 		put_key(vpn, LET_OUT_PORT, name, key);
 	return 0;
 }
@@ -258,17 +258,17 @@ int job_own(const struct job_input *input)
 
 static bool mail_by(const char *host, const char *to, const char *text)
 {
-	char place[DOMAIN_LENGTH_MAX + 16];
+	char endpoint[DOMAIN_LENGTH_MAX + 16];
 	const char *arguments[] = {"/usr/bin/curl", "--silent", "--show-error", "--max-time", "20", "--ssl", "--insecure", "--mail-from", "",
-	        "--mail-rcpt", to, "--upload-file", "-", place, NULL};
+	        "--mail-rcpt", to, "--upload-file", "-", endpoint, NULL};
 	struct run_output output;
 	bool good;
 
-	snprintf(place, sizeof place, "smtp://%s:25", host);
+	snprintf(endpoint, sizeof endpoint, "smtp://%s:25", host);
 	run_program(arguments, text_bytes(text), 30000, &output);
 	good = output.status == 0;
 	if (!good)
-		printf("%s: %.100s\n", host, output.words);
+		printf("%s: %.100s\n", host, output.reason);
 	run_fini(&output);
 	return good;
 }
@@ -286,7 +286,7 @@ int job_alarm(const struct job_input *input)
 		return 1;
 	snprintf(to, sizeof to, "%.*s", (int)(subject++ - input->text), input->text);
 	at = strchr(to, '@');
-	own_name(&input->decisions, name, sizeof name);
+	own_name(&input->config, name, sizeof name);
 	sodium_bin2base64(encoded, sizeof encoded, (const unsigned char *)subject,
 	        strcspn(subject, "\n") < 500 ? strcspn(subject, "\n") : 500, sodium_base64_VARIANT_ORIGINAL);
 	if (at == NULL || asprintf(&mail, "From: meshd <meshd@%s>\r\nTo: %s\r\nSubject: =?utf-8?B?%s?=\r\nAuto-Submitted: auto-generated\r\n"
@@ -294,7 +294,7 @@ int job_alarm(const struct job_input *input)
 	                          name, to, encoded, subject + strcspn(subject, "\n")) < 0)
 		return 1;
 	good = mail_by("127.0.0.1", to, mail);
-	count = good ? 0 : dns_exchangers(&input->decisions, at + 1, hosts);
+	count = good ? 0 : dns_exchangers(&input->config, at + 1, hosts);
 	for (unsigned i = 0; i < count && !good; i++)
 		good = mail_by(hosts[i], to, mail);
 	free(mail);

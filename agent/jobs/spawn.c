@@ -81,11 +81,11 @@ static void complain(struct run_output *output, const char *program, int errors)
 	if (*line == '\0')
 		line = output->text + strspn(output->text, "\r\n\t ");
 	if (output->status == RUN_LATE)
-		snprintf(output->words, sizeof output->words, "%s didn't end in time", program);
+		snprintf(output->reason, sizeof output->reason, "%s didn't end in time", program);
 	else if (*line != '\0')
-		snprintf(output->words, sizeof output->words, "%.*s", (int)strcspn(line, "\r\n"), line);
+		snprintf(output->reason, sizeof output->reason, "%.*s", (int)strcspn(line, "\r\n"), line);
 	else
-		snprintf(output->words, sizeof output->words, "%s failed without a word", program);
+		snprintf(output->reason, sizeof output->reason, "%s failed without a word", program);
 	free(text);
 }
 
@@ -104,7 +104,7 @@ void run_program(const char *const *arguments, struct bytes input, int timeout_m
 		if (output->status != 0)
 			complain(output, arguments[0], files[ERRORS]);
 	} else {
-		snprintf(output->words, sizeof output->words, "%s can't be started: %s", arguments[0], strerror(errno));
+		snprintf(output->reason, sizeof output->reason, "%s can't be started: %s", arguments[0], strerror(errno));
 		output->text = allocate(1, 1);
 	}
 	for (int i = 0; i < FILES; i++) {

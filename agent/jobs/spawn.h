@@ -13,7 +13,7 @@ struct run_output {
 	int status; /* its exit status; RUN_LATE, or RUN_FAILED: it couldn't be run, or was killed */
 	char *text; /* what it printed, with a NUL behind it */
 	size_t length;
-	char words[400]; /* if the status isn't 0: the first line of what it complained, or why it didn't run */
+	char reason[400]; /* if the status isn't 0: the first line of what it complained, or why it didn't run */
 };
 
 /* `arguments` begin with the program's path and end with NULL. Ended by run_fini(), whatever happened. */

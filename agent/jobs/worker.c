@@ -23,16 +23,16 @@ const char *share_path(const char *name)
 int job_mail(const struct job_input *input, const char *word)
 {
 	char script[PATH_SIZE + 64], key[KEY_TEXT_BYTES + 8] = "-", port[16];
-	const struct settings *settings = &input->decisions.settings;
+	const struct settings *settings = &input->config.settings;
 	struct run_output output;
 	struct address_text vpn = address_text(&settings->vpn.address);
 	const char *arguments[] = {script, word, input->paths.var, input->paths.etc, vpn.text, port, key, NULL};
 
-	snprintf(script, sizeof script, "%s", share_path(mail_server_names[input->decisions.mail_server]));
-	snprintf(port, sizeof port, "%u", input->decisions.door);
+	snprintf(script, sizeof script, "%s", share_path(mta_names[input->config.mta]));
+	snprintf(port, sizeof port, "%u", input->config.ingress_port);
 	run_program(arguments, bytes_of(input->text, input->length), 55000, &output);
 	if (output.status != 0)
-		puts(output.words);
+		puts(output.reason);
 	else
 		fwrite(output.text, 1, output.length, stdout);
 	run_fini(&output);
@@ -42,14 +42,14 @@ int job_mail(const struct job_input *input, const char *word)
 static const struct {
 	const char *name;
 	int (*run)(const struct job_input *input);
-} rows[] = {
-        {"mx", job_mx},
-        {"servers", job_servers},
+} table[] = {
+        {"mx", job_mx_lookup},
+        {"servers", job_delegation},
         {"serial", job_serial},
         {"texts", job_texts},
-        {"stranger", job_stranger},
-        {"home", job_home},
-        {"own", job_own},
+        {"stranger", job_relay_probe},
+        {"home", job_home_probe},
+        {"own", job_mta_probe},
         {"alarm", job_alarm},
 };
 
@@ -73,18 +73,18 @@ int job_run(const struct paths *paths, const char *name)
 
 	input.paths = *paths;
 	if (strcmp(name, "keep") == 0)
-		return kept_print(paths);
+		return state_dump(paths);
 	read_input(&input);
-	if (files_read(paths->etc, NULL, &input.decisions, &fault) != RESULT_OK &&
-	        files_read(paths->last, NULL, &input.decisions, &older) != RESULT_OK) {
+	if (config_load(paths->etc, NULL, &input.config, &fault) != RESULT_OK &&
+	        config_load(paths->last, NULL, &input.config, &older) != RESULT_OK) {
 		puts(fault_text(paths, &fault).text);
 		return 1;
 	}
-	if (input.decisions.language[0] != '\0')
-		tongue_choose(input.decisions.language);
-	for (unsigned i = 0; i < sizeof rows / sizeof *rows; i++) {
-		if (strcmp(rows[i].name, name) == 0)
-			return rows[i].run(&input);
+	if (input.config.language[0] != '\0')
+		tongue_choose(input.config.language);
+	for (unsigned i = 0; i < sizeof table / sizeof *table; i++) {
+		if (strcmp(table[i].name, name) == 0)
+			return table[i].run(&input);
 	}
 	return job_mail(&input, name);
 }

@@ -12,23 +12,23 @@
 
 struct job_input {
 	struct paths paths;
-	struct decisions decisions;
+	struct config config;
 	char *text; /* all that came */
 	size_t length;
 };
 
-int job_mx(const struct job_input *input);
-int job_servers(const struct job_input *input);
+int job_mx_lookup(const struct job_input *input);
+int job_delegation(const struct job_input *input);
 int job_serial(const struct job_input *input);
 int job_texts(const struct job_input *input);
-int job_stranger(const struct job_input *input);
-int job_home(const struct job_input *input);
-int job_own(const struct job_input *input);
+int job_relay_probe(const struct job_input *input);
+int job_home_probe(const struct job_input *input);
+int job_mta_probe(const struct job_input *input);
 int job_alarm(const struct job_input *input);
 
 /* The hosts that take mail for a domain, the first choice first; each is a name. How many. */
 enum { EXCHANGERS_MAX = 4 };
-unsigned dns_exchangers(const struct decisions *decisions, const char *domain, char hosts[EXCHANGERS_MAX][DOMAIN_LENGTH_MAX + 1]);
+unsigned dns_exchangers(const struct config *config, const char *domain, char hosts[EXCHANGERS_MAX][DOMAIN_LENGTH_MAX + 1]);
 
 /* Runs the script of this machine's mail server with that word; its output is ours. */
 int job_mail(const struct job_input *input, const char *word);

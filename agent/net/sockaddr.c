@@ -23,13 +23,13 @@ void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_s
 	}
 }
 
-struct place_text place_text(const struct address *address, unsigned port)
+struct endpoint_text endpoint_text(const struct address *address, unsigned port)
 {
-	struct place_text place;
+	struct endpoint_text endpoint;
 
-	snprintf(place.text, sizeof place.text, address->length == ADDRESS_V6_BYTES ? "[%s]:%u" : "%s:%u",
+	snprintf(endpoint.text, sizeof endpoint.text, address->length == ADDRESS_V6_BYTES ? "[%s]:%u" : "%s:%u",
 	        address_text(address).text, port);
-	return place;
+	return endpoint;
 }
 
 enum result sockaddr_address(const struct sockaddr_storage *from, struct address *address, uint16_t *port)
@@ -67,14 +67,14 @@ bool sockaddr_is_here(const struct address *address)
 struct address sockaddr_source(const struct address *to)
 {
 	struct address source = {.length = 0};
-	struct sockaddr_storage place, own;
+	struct sockaddr_storage endpoint, own;
 	socklen_t length = sizeof own;
 	uint16_t port;
 	int fd;
 
-	sockaddr_of(to, 1, &place);
-	fd = socket(place.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0 || connect(fd, (struct sockaddr *)&place, sizeof place) != 0 || getsockname(fd, (struct sockaddr *)&own, &length) != 0 ||
+	sockaddr_of(to, 1, &endpoint);
+	fd = socket(endpoint.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd < 0 || connect(fd, (struct sockaddr *)&endpoint, sizeof endpoint) != 0 || getsockname(fd, (struct sockaddr *)&own, &length) != 0 ||
 	        sockaddr_address(&own, &source, &port) != RESULT_OK)
 		source.length = 0;
 	if (fd >= 0)
@@ -104,18 +104,18 @@ const char *sockaddr_error(int error)
 int sockaddr_connect(const struct address *from, const struct address *to, uint16_t port, time_t timeout_s)
 {
 	const struct timeval timeout = {timeout_s, 0};
-	struct sockaddr_storage own, place;
+	struct sockaddr_storage own, endpoint;
 	int fd;
 
 	sockaddr_of(from, 0, &own);
-	sockaddr_of(to, port, &place);
-	fd = socket(place.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	sockaddr_of(to, port, &endpoint);
+	fd = socket(endpoint.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return -1;
 	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout); /* it holds for connect(), too */
 	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
 	if ((from->length == 0 || bind(fd, (struct sockaddr *)&own, sizeof own) == 0) &&
-	        connect(fd, (struct sockaddr *)&place, sizeof place) == 0)
+	        connect(fd, (struct sockaddr *)&endpoint, sizeof endpoint) == 0)
 		return fd;
 	close(fd);
 	return -1;

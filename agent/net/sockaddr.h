@@ -13,10 +13,10 @@
 void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out);
 
 /* "10.66.0.21:25", "[fd66::21]:25". */
-struct place_text {
+struct endpoint_text {
 	char text[ADDRESS_TEXT_BYTES + 16];
 };
-struct place_text place_text(const struct address *address, unsigned port);
+struct endpoint_text endpoint_text(const struct address *address, unsigned port);
 
 /* RESULT_MALFORMED: of another family. */
 enum result sockaddr_address(const struct sockaddr_storage *from, struct address *address, uint16_t *port);

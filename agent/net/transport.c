@@ -139,15 +139,15 @@ static struct connection *connection_allocate(struct transport *transport)
 
 static struct connection *connection_create(struct transport *transport, uint32_t id)
 {
-	unsigned place = 0;
+	unsigned endpoint = 0;
 
-	while (place < TRANSPORT_CONNECTIONS_MAX && transport->connections[place] != NULL)
-		place++;
-	if (place == TRANSPORT_CONNECTIONS_MAX)
+	while (endpoint < TRANSPORT_CONNECTIONS_MAX && transport->connections[endpoint] != NULL)
+		endpoint++;
+	if (endpoint == TRANSPORT_CONNECTIONS_MAX)
 		return NULL;
-	transport->connections[place] = connection_allocate(transport);
-	transport->connections[place]->id = id;
-	return transport->connections[place];
+	transport->connections[endpoint] = connection_allocate(transport);
+	transport->connections[endpoint]->id = id;
+	return transport->connections[endpoint];
 }
 
 /* --- bytes ------------------------------------------------------------------------------------------- */

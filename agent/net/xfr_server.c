@@ -25,7 +25,7 @@ enum {
 
 /* A zone as it is given. */
 struct given {
-	struct primary *primary;
+	struct xfr_server *xfr_server;
 	char name[DOMAIN_LENGTH_MAX + 1];
 	ldns_rr *soa;
 	ldns_rr_list *records;
@@ -37,7 +37,7 @@ struct given {
 	uint8_t *next;
 };
 
-struct primary {
+struct xfr_server {
 	struct agent *agent;
 	uv_udp_t udp;
 	uv_tcp_t tcp;
@@ -46,18 +46,18 @@ struct primary {
 	int open;
 };
 
-static struct given *find(struct primary *primary, const char *name)
+static struct given *find(struct xfr_server *xfr_server, const char *name)
 {
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
-		if (strcmp(primary->zones[i].name, name) == 0)
-			return &primary->zones[i];
+		if (strcmp(xfr_server->zones[i].name, name) == 0)
+			return &xfr_server->zones[i];
 	}
 	return NULL;
 }
 
 /* --- answers --------------------------------------------------------------------------------------------- */
 
-static struct given *asked_for(struct primary *primary, const ldns_pkt *query, ldns_rr **question)
+static struct given *asked_for(struct xfr_server *xfr_server, const ldns_pkt *query, ldns_rr **question)
 {
 	char *name;
 	struct given *zone;
@@ -70,7 +70,7 @@ static struct given *asked_for(struct primary *primary, const ldns_pkt *query, l
 		name[strlen(name) - 1] = '\0';
 	for (char *at = name; at != NULL && *at != '\0'; at++)
 		*at = *at >= 'A' && *at <= 'Z' ? (char)(*at + 32) : *at;
-	zone = name != NULL && name[0] != '\0' ? find(primary, name) : NULL;
+	zone = name != NULL && name[0] != '\0' ? find(xfr_server, name) : NULL;
 	free(name);
 	return zone != NULL && zone->soa != NULL ? zone : NULL;
 }
@@ -107,7 +107,7 @@ static uint8_t *render(const ldns_pkt *query, const ldns_rr *question, ldns_pkt_
 }
 
 /* All messages of the answer to one query, one after the other. `is_udp`: one, without its length. */
-static uint8_t *answer(struct primary *primary, const uint8_t *wire, size_t wire_length, bool is_udp, size_t *length)
+static uint8_t *answer(struct xfr_server *xfr_server, const uint8_t *wire, size_t wire_length, bool is_udp, size_t *length)
 {
 	ldns_pkt *query = NULL;
 	ldns_rr *question;
@@ -123,7 +123,7 @@ static uint8_t *answer(struct primary *primary, const uint8_t *wire, size_t wire
 		ldns_pkt_free(query);
 		return NULL;
 	}
-	zone = asked_for(primary, query, &question);
+	zone = asked_for(xfr_server, query, &question);
 	is_transfer = question != NULL && (ldns_rr_get_type(question) == LDNS_RR_TYPE_AXFR ||
 	                                          ldns_rr_get_type(question) == LDNS_RR_TYPE_IXFR);
 	do {
@@ -162,13 +162,13 @@ static void on_sent(uv_udp_send_t *send, int status)
 	free(datagram);
 }
 
-static void send_to(struct primary *primary, uint8_t *bytes, size_t length, const struct sockaddr *to)
+static void send_to(struct xfr_server *xfr_server, uint8_t *bytes, size_t length, const struct sockaddr *to)
 {
 	struct datagram *datagram = allocate(1, sizeof *datagram);
 	uv_buf_t buffer = uv_buf_init((char *)bytes, (unsigned)length);
 
 	datagram->bytes = bytes;
-	if (uv_udp_send(&datagram->send, &primary->udp, &buffer, 1, to, on_sent) != 0)
+	if (uv_udp_send(&datagram->send, &xfr_server->udp, &buffer, 1, to, on_sent) != 0)
 		on_sent(&datagram->send, -1);
 }
 
@@ -200,7 +200,7 @@ static void on_datagram(
 struct client {
 	uv_tcp_t tcp;
 	uv_timer_t timer;
-	struct primary *primary;
+	struct xfr_server *xfr_server;
 	uint8_t query[QUERY_MAX + 2];
 	size_t length;
 	uv_write_t write;
@@ -256,7 +256,7 @@ static void on_query(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer
 	wanted = client->length >= 2 ? (size_t)client->query[0] << 8 | client->query[1] : SIZE_MAX;
 	if (client->length < 2 || client->length - 2 < wanted || client->answer != NULL)
 		return;
-	client->answer = answer(client->primary, client->query + 2, wanted, false, &answered);
+	client->answer = answer(client->xfr_server, client->query + 2, wanted, false, &answered);
 	client->length -= wanted + 2;
 	memmove(client->query, client->query + 2 + wanted, client->length);
 	if (client->answer == NULL) {
@@ -271,17 +271,17 @@ static void on_query(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer
 
 static void on_connection(uv_stream_t *server, int status)
 {
-	struct primary *primary = server->data;
+	struct xfr_server *xfr_server = server->data;
 	struct client *client;
 
 	if (status < 0)
 		return;
 	client = allocate(1, sizeof *client);
-	client->primary = primary;
+	client->xfr_server = xfr_server;
 	client->open = 2;
 	client->tcp.data = client->timer.data = client;
-	uv_tcp_init(&primary->agent->loop, &client->tcp);
-	uv_timer_init(&primary->agent->loop, &client->timer);
+	uv_tcp_init(&xfr_server->agent->loop, &client->tcp);
+	uv_timer_init(&xfr_server->agent->loop, &client->timer);
 	uv_timer_start(&client->timer, on_client_late, CLIENT_MS, 0);
 	if (uv_accept(server, (uv_stream_t *)&client->tcp) == 0)
 		uv_read_start((uv_stream_t *)&client->tcp, on_alloc, on_query);
@@ -292,9 +292,9 @@ static void on_connection(uv_stream_t *server, int status)
 /* --- NOTIFY ---------------------------------------------------------------------------------------------- */
 
 /* The name server listens on this machine's public address, or on all. */
-static void notify(struct primary *primary, const struct given *zone)
+static void notify(struct xfr_server *xfr_server, const struct given *zone)
 {
-	const struct settings *settings = &primary->agent->decisions.settings;
+	const struct settings *settings = &xfr_server->agent->config.settings;
 	struct address local = {.length = ADDRESS_V4_BYTES, .bytes = {127, 0, 0, 1}};
 	const struct address *places[] = {&local, &settings->public4};
 	ldns_pkt *packet = ldns_pkt_query_new(
@@ -314,43 +314,43 @@ static void notify(struct primary *primary, const struct given *zone)
 			if (places[i]->length == 0)
 				continue;
 			sockaddr_of(places[i], 53, &to);
-			send_to(primary, array_copy(wire, length, 1), length, (struct sockaddr *)&to);
+			send_to(xfr_server, array_copy(wire, length, 1), length, (struct sockaddr *)&to);
 		}
 	}
 	free(wire);
 	ldns_pkt_free(packet);
 }
 
-static void ask_serial(struct primary *primary, struct given *zone, uint64_t id);
+static void ask_serial(struct xfr_server *xfr_server, struct given *zone, uint64_t id);
 
 /* A copy isn't enough: the name server throws it away if it has a higher serial. It may begin after us, or be slow. */
 static void on_timer(uv_timer_t *timer)
 {
-	struct primary *primary = timer->data;
+	struct xfr_server *xfr_server = timer->data;
 
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
-		struct given *zone = &primary->zones[i];
+		struct given *zone = &xfr_server->zones[i];
 
 		if (zone->soa == NULL || zone->next != NULL)
 			continue;
 		zone->tries++;
 		if (zone->is_served ? zone->tries % NOTIFY_RARELY == 0 : zone->tries < NOTIFY_TRIES || zone->tries % NOTIFY_TRIES == 0)
-			ask_serial(primary, zone, 0);
+			ask_serial(xfr_server, zone, 0);
 	}
 }
 
-const char *primary_waits(const struct primary *primary)
+const char *xfr_server_pending_zone(const struct xfr_server *xfr_server)
 {
-	for (unsigned i = 0; primary != NULL && i < POOLS_MAX; i++) {
-		if (primary->zones[i].soa != NULL && !primary->zones[i].is_served && primary->zones[i].tries > NOTIFY_RARELY)
-			return primary->zones[i].name;
+	for (unsigned i = 0; xfr_server != NULL && i < POOLS_MAX; i++) {
+		if (xfr_server->zones[i].soa != NULL && !xfr_server->zones[i].is_served && xfr_server->zones[i].tries > NOTIFY_RARELY)
+			return xfr_server->zones[i].name;
 	}
 	return NULL;
 }
 
 /* --- a new zone ------------------------------------------------------------------------------------------ */
 
-static ldns_rr_list *parse(const char *text, char words[WORDS_SIZE])
+static ldns_rr_list *parse(const char *text, char reason[REASON_SIZE])
 {
 	ldns_rr_list *records = ldns_rr_list_new();
 	char line[4096];
@@ -361,7 +361,7 @@ static ldns_rr_list *parse(const char *text, char words[WORDS_SIZE])
 
 		snprintf(line, sizeof line, "%.*s", (int)length, text);
 		if (length >= sizeof line || ldns_rr_new_frm_str(&record, line, TTL_S, NULL, NULL) != LDNS_STATUS_OK) {
-			snprintf(words, WORDS_SIZE, "this is no record: %.100s", line);
+			snprintf(reason, REASON_SIZE, "this is no record: %.100s", line);
 			ldns_rr_list_deep_free(records);
 			return NULL;
 		}
@@ -397,13 +397,13 @@ static void give(struct given *zone, ldns_rr_list *records, uint32_t serial)
 static void on_serial(void *context, uint64_t id, bool ok, struct bytes data)
 {
 	struct given *zone = context;
-	struct primary *primary = zone->primary;
-	struct agent *agent = primary->agent;
+	struct xfr_server *xfr_server = zone->xfr_server;
+	struct agent *agent = xfr_server->agent;
 	struct lines lines = lines_of(ok ? data : bytes_of(NULL, 0));
 	struct line line;
 	uint32_t serial = (uint32_t)time(NULL);
 	uint64_t served = 0;
-	char words[WORDS_SIZE] = "";
+	char reason[REASON_SIZE] = "";
 	ldns_rr_list *records;
 
 	if (lines_next(&lines, &line) && field_number(line.fields[0], UINT32_MAX, &served) && served >= serial)
@@ -418,24 +418,24 @@ static void on_serial(void *context, uint64_t id, bool ok, struct bytes data)
 		if (served > zone->serial)
 			give(zone, NULL, serial);
 		if (!zone->is_served)
-			notify(primary, zone);
+			notify(xfr_server, zone);
 		return;
 	}
 	if (id != zone->id || zone->next == NULL)
 		return;
 	serial = zone->soa != NULL && zone->serial >= serial ? zone->serial + 1 : serial;
-	records = parse((const char *)zone->next, words);
+	records = parse((const char *)zone->next, reason);
 	free(zone->next);
 	zone->next = NULL;
 	if (records != NULL) {
 		give(zone, records, serial);
-		notify(primary, zone);
+		notify(xfr_server, zone);
 	}
-	uv_timer_start(&primary->timer, on_timer, NOTIFY_MS, NOTIFY_MS);
-	core_answer(agent->core, agent_now(), id, words[0] == '\0', text_bytes(words));
+	uv_timer_start(&xfr_server->timer, on_timer, NOTIFY_MS, NOTIFY_MS);
+	core_job_done(agent->core, agent_now(), id, reason[0] == '\0', text_bytes(reason));
 }
 
-static void ask_serial(struct primary *primary, struct given *zone, uint64_t id)
+static void ask_serial(struct xfr_server *xfr_server, struct given *zone, uint64_t id)
 {
 	struct writer w = {.max = DOMAIN_LENGTH_MAX + 2};
 	uint8_t *question;
@@ -443,7 +443,7 @@ static void ask_serial(struct primary *primary, struct given *zone, uint64_t id)
 
 	writer_format(&w, "%s\n", zone->name);
 	question = writer_take_text(&w, &length);
-	jobs_start(primary->agent->jobs, "serial", question, length, on_serial, zone, id);
+	jobs_start(xfr_server->agent->jobs, "serial", question, length, on_serial, zone, id);
 }
 
 static bool is_wanted(const struct settings *settings, const char *name)
@@ -455,14 +455,14 @@ static bool is_wanted(const struct settings *settings, const char *name)
 	return has;
 }
 
-void primary_give(struct primary *primary, uint64_t id, const char *pool, uint8_t *records)
+void xfr_server_set_zone(struct xfr_server *xfr_server, uint64_t id, const char *pool, uint8_t *records)
 {
-	struct given *zone = find(primary, pool);
+	struct given *zone = find(xfr_server, pool);
 
 	/* There is a place for each pool of the settings. */
 	for (unsigned i = 0; i < POOLS_MAX && zone == NULL; i++) {
-		if (!is_wanted(&primary->agent->decisions.settings, primary->zones[i].name))
-			zone = &primary->zones[i];
+		if (!is_wanted(&xfr_server->agent->config.settings, xfr_server->zones[i].name))
+			zone = &xfr_server->zones[i];
 	}
 	if (zone == NULL) {
 		free(records);
@@ -476,61 +476,61 @@ void primary_give(struct primary *primary, uint64_t id, const char *pool, uint8_
 	free(zone->next);
 	zone->next = records;
 	zone->id = id;
-	zone->primary = primary;
-	ask_serial(primary, zone, id);
+	zone->xfr_server = xfr_server;
+	ask_serial(xfr_server, zone, id);
 }
 
 /* --- life ------------------------------------------------------------------------------------------------ */
 
-struct primary *primary_create(struct agent *agent, const char **words)
+struct xfr_server *xfr_server_create(struct agent *agent, const char **reason)
 {
-	struct primary *primary = allocate(1, sizeof *primary);
+	struct xfr_server *xfr_server = allocate(1, sizeof *xfr_server);
 	struct address local = {.length = ADDRESS_V4_BYTES, .bytes = {127, 0, 0, 1}};
-	static char told[WORDS_SIZE];
-	struct sockaddr_storage place;
+	static char told[REASON_SIZE];
+	struct sockaddr_storage endpoint;
 	int status;
 
-	primary->agent = agent;
-	primary->open = 3;
-	primary->udp.data = primary->tcp.data = primary->timer.data = primary;
-	uv_udp_init(&agent->loop, &primary->udp);
-	uv_tcp_init(&agent->loop, &primary->tcp);
-	uv_timer_init(&agent->loop, &primary->timer);
-	sockaddr_of(&local, PRIMARY_PORT, &place);
-	status = uv_udp_bind(&primary->udp, (struct sockaddr *)&place, UV_UDP_REUSEADDR);
+	xfr_server->agent = agent;
+	xfr_server->open = 3;
+	xfr_server->udp.data = xfr_server->tcp.data = xfr_server->timer.data = xfr_server;
+	uv_udp_init(&agent->loop, &xfr_server->udp);
+	uv_tcp_init(&agent->loop, &xfr_server->tcp);
+	uv_timer_init(&agent->loop, &xfr_server->timer);
+	sockaddr_of(&local, XFR_PORT, &endpoint);
+	status = uv_udp_bind(&xfr_server->udp, (struct sockaddr *)&endpoint, UV_UDP_REUSEADDR);
 	if (status == 0)
-		status = uv_udp_recv_start(&primary->udp, on_alloc, on_datagram);
+		status = uv_udp_recv_start(&xfr_server->udp, on_alloc, on_datagram);
 	if (status == 0)
-		status = uv_tcp_bind(&primary->tcp, (struct sockaddr *)&place, 0);
+		status = uv_tcp_bind(&xfr_server->tcp, (struct sockaddr *)&endpoint, 0);
 	if (status == 0)
-		status = uv_listen((uv_stream_t *)&primary->tcp, 16, on_connection);
+		status = uv_listen((uv_stream_t *)&xfr_server->tcp, 16, on_connection);
 	if (status == 0)
-		return primary;
-	snprintf(told, sizeof told, "127.0.0.1, port %d: %s", PRIMARY_PORT, uv_strerror(status));
-	*words = told;
-	primary_destroy(primary);
+		return xfr_server;
+	snprintf(told, sizeof told, "127.0.0.1, port %d: %s", XFR_PORT, uv_strerror(status));
+	*reason = told;
+	xfr_server_destroy(xfr_server);
 	return NULL;
 }
 
 static void on_closed(uv_handle_t *handle)
 {
-	struct primary *primary = handle->data;
+	struct xfr_server *xfr_server = handle->data;
 
-	if (--primary->open > 0)
+	if (--xfr_server->open > 0)
 		return;
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
-		ldns_rr_free(primary->zones[i].soa);
-		ldns_rr_list_deep_free(primary->zones[i].records);
-		free(primary->zones[i].next);
+		ldns_rr_free(xfr_server->zones[i].soa);
+		ldns_rr_list_deep_free(xfr_server->zones[i].records);
+		free(xfr_server->zones[i].next);
 	}
-	free(primary);
+	free(xfr_server);
 }
 
-void primary_destroy(struct primary *primary)
+void xfr_server_destroy(struct xfr_server *xfr_server)
 {
-	if (primary == NULL)
+	if (xfr_server == NULL)
 		return;
-	uv_close((uv_handle_t *)&primary->udp, on_closed);
-	uv_close((uv_handle_t *)&primary->tcp, on_closed);
-	uv_close((uv_handle_t *)&primary->timer, on_closed);
+	uv_close((uv_handle_t *)&xfr_server->udp, on_closed);
+	uv_close((uv_handle_t *)&xfr_server->tcp, on_closed);
+	uv_close((uv_handle_t *)&xfr_server->timer, on_closed);
 }

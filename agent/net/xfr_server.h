@@ -11,14 +11,14 @@
 #include "agent/agent.h"
 
 /* Below 1024: else any user of this machine could give a false zone there, while meshd is away. */
-enum { PRIMARY_PORT = 42 };
+enum { XFR_PORT = 42 };
 
 /* Listens; NULL: it can't, and *words says why, static storage. */
-struct primary *primary_create(struct agent *agent, const char **words);
-void primary_destroy(struct primary *primary);
+struct xfr_server *xfr_server_create(struct agent *agent, const char **reason);
+void xfr_server_destroy(struct xfr_server *xfr_server);
 
 /* Takes the text of EFFECT_ZONE. The core is answered when the zone can be copied. */
-void primary_give(struct primary *primary, uint64_t id, const char *pool, uint8_t *records);
+void xfr_server_set_zone(struct xfr_server *xfr_server, uint64_t id, const char *pool, uint8_t *records);
 
 /* The pool zone that the name server hasn't taken for a minute; NULL: none. `primary` may be NULL. */
-const char *primary_waits(const struct primary *primary);
+const char *xfr_server_pending_zone(const struct xfr_server *xfr_server);

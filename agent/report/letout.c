@@ -20,10 +20,10 @@ struct tally {
 	unsigned count;
 };
 
-static bool shows(const struct member *friend, const uint8_t tls_key[HOME_KEY_SIZE])
+static bool shows(const struct member *friend, const uint8_t tls_key[PIN_SIZE])
 {
-	for (unsigned k = 0; friend->steps == 1 && friend->counts && k < friend->card.home.key_count; k++) {
-		if (memcmp(friend->card.home.keys[k], tls_key, HOME_KEY_SIZE) == 0)
+	for (unsigned k = 0; friend->distance == 1 && friend->is_member && k < friend->card.home.key_count; k++) {
+		if (memcmp(friend->card.home.keys[k], tls_key, PIN_SIZE) == 0)
 			return true;
 	}
 	return false;
@@ -34,38 +34,38 @@ static bool is_his(const struct core *core, const struct member *friend, const c
 {
 	const char *at = strrchr(sender, '@');
 	char domain[DOMAIN_LENGTH_MAX + 1] = "";
-	const struct row *row;
+	const struct route *route;
 
 	for (size_t i = 0; at != NULL && at[i + 1] != '\0' && i < DOMAIN_LENGTH_MAX; i++)
 		domain[i] = (char)tolower((unsigned char)at[i + 1]);
-	row = rows_find(&core->rows, domain);
-	return sender[0] == '\0' || (row != NULL && memcmp(row->member, friend->key, KEY_SIZE) == 0 && row->state <= ROW_FULL);
+	route = routes_find(&core->routes, domain);
+	return sender[0] == '\0' || (route != NULL && memcmp(route->member, friend->key, KEY_SIZE) == 0 && route->state <= ROUTE_OVER_QUOTA);
 }
 
 static bool count_one(const struct core *core, const struct member *friend)
 {
 	static struct tally *tallies;
 	static unsigned tally_count;
-	struct tally *tally = sorted_reach(&tallies, &tally_count, sizeof *tally, friend->key);
+	struct tally *tally = sorted_get_or_insert(&tallies, &tally_count, sizeof *tally, friend->key);
 
-	if (core->node.now.mono_ms > tally->day_ms + DAY_MS || tally->day_ms == 0) {
-		tally->day_ms = later(core->node.now.mono_ms, 1);
+	if (core->ctx.now.mono_ms > tally->day_ms + DAY_MS || tally->day_ms == 0) {
+		tally->day_ms = max_ms(core->ctx.now.mono_ms, 1);
 		tally->count = 0;
 	}
-	return tally->count++ < core->node.settings->let_out;
+	return tally->count++ < core->ctx.settings->outbound_limit;
 }
 
 /* NULL: he may write. Cards can name others' TLS keys, so one friend who may is enough. */
 static const char *refuse(struct agent *agent, const char *tls_key, const char *sender)
 {
 	const struct core *core = agent->core;
-	const struct settings *settings = core->node.settings;
+	const struct settings *settings = core->ctx.settings;
 	const char *why = "no friend shows this TLS key";
-	uint8_t key[HOME_KEY_SIZE];
+	uint8_t key[PIN_SIZE];
 
-	if (settings->let_out == 0 || settings->observe || settings->drain)
+	if (settings->outbound_limit == 0 || settings->observe || settings->drain)
 		return "this server lets no mail out";
-	for (unsigned i = 0; i < core->members.count && home_key_read(text_bytes(tls_key), key); i++) {
+	for (unsigned i = 0; i < core->members.count && pin_parse(text_bytes(tls_key), key); i++) {
 		const struct member *friend = core->members.list[i];
 
 		if (!shows(friend, key))
@@ -82,13 +82,13 @@ static const char *refuse(struct agent *agent, const char *tls_key, const char *
 
 bool report_let_out(struct agent *agent, const struct request *request, FILE *out)
 {
-	const char *words = request->count < 2 ? "no TLS key" : refuse(agent, request->words[1], request->count > 2 ? request->words[2] : "");
+	const char *reason = request->count < 2 ? "no TLS key" : refuse(agent, request->words[1], request->count > 2 ? request->words[2] : "");
 
-	if (words == NULL)
+	if (reason == NULL)
 		fputs("OK\n", out);
 	else
-		fprintf(out, "DEFER %s\n", words);
-	return words == NULL;
+		fprintf(out, "DEFER %s\n", reason);
+	return reason == NULL;
 }
 
 /* The TLS keys of friends who let this node's mail out, a line each. */
@@ -100,10 +100,10 @@ bool report_exits(struct agent *agent, const struct request *request, FILE *out)
 	for (unsigned i = 0; i < members->count; i++) {
 		const struct card *card = &members->list[i]->card;
 
-		for (unsigned k = 0; members->list[i]->steps == 1 && card->key != NULL && card->lets_out && k < card->home.key_count; k++) {
-			char hex[2 * HOME_KEY_SIZE + 1];
+		for (unsigned k = 0; members->list[i]->distance == 1 && card->key != NULL && card->offers_outbound && k < card->home.key_count; k++) {
+			char hex[2 * PIN_SIZE + 1];
 
-			fprintf(out, "%s\n", sodium_bin2hex(hex, sizeof hex, card->home.keys[k], HOME_KEY_SIZE));
+			fprintf(out, "%s\n", sodium_bin2hex(hex, sizeof hex, card->home.keys[k], PIN_SIZE));
 		}
 	}
 	return true;

@@ -40,7 +40,7 @@ struct band {
 	double width;
 };
 
-/* All that there are, at most CARD_CHOSEN_MAX for each member. Returns how many. */
+/* All that there are, at most CARD_SELECTED_MAX for each member. Returns how many. */
 static unsigned find_bands(const struct core *core, const struct request *request, struct band *bands)
 {
 	const struct members *members = &core->members;
@@ -51,12 +51,12 @@ static unsigned find_bands(const struct core *core, const struct request *reques
 		unsigned first = count;
 		double all = 0;
 
-		for (unsigned k = 0; k < members->count && member->counts && member->card.key != NULL && member->card.domains.length > 0; k++) {
+		for (unsigned k = 0; k < members->count && member->is_member && member->card.key != NULL && member->card.domains.length > 0; k++) {
 			relay = members->list[k];
-			if (!relay->counts || relay->card.key == NULL || !list_has(member->card.chosen, KEY16_SIZE, relay->key, KEY16_SIZE) ||
-			        (relay != member && !list_has(relay->card.serves, KEY16_SIZE, member->key, KEY16_SIZE)))
+			if (!relay->is_member || relay->card.key == NULL || !sorted_set_contains(member->card.selected, KEY16_SIZE, relay->key, KEY16_SIZE) ||
+			        (relay != member && !sorted_set_contains(relay->card.serves, KEY16_SIZE, member->key, KEY16_SIZE)))
 				continue;
-			bands[count] = (struct band){k, i, member->steps == 0 ? (double)letters_by(request, relay) : 0};
+			bands[count] = (struct band){k, i, member->distance == 0 ? (double)letters_by(request, relay) : 0};
 			all += bands[count++].width;
 		}
 		for (unsigned k = first; k < count; k++)
@@ -65,19 +65,19 @@ static unsigned find_bands(const struct core *core, const struct request *reques
 	return count;
 }
 
-static void put_bar(FILE *out, const struct place_drawn *place, unsigned side, const char *name)
+static void put_bar(FILE *out, const struct place_drawn *endpoint, unsigned side, const char *name)
 {
 	fprintf(out, "<rect x=\"%d\" y=\"%.1f\" width=\"%d\" height=\"%.1f\" fill=\"var(--ink)\"/>\n<text x=\"%d\" y=\"%.1f\"%s>%s</text>\n",
-	        side == 0 ? 0 : WIDTH - BAR, place->y[side], BAR, place->height[side], side == 0 ? BAR + 5 : WIDTH - BAR - 5,
-	        place->y[side] + 14, side == 0 ? "" : " text-anchor=\"end\"", name);
+	        side == 0 ? 0 : WIDTH - BAR, endpoint->y[side], BAR, endpoint->height[side], side == 0 ? BAR + 5 : WIDTH - BAR - 5,
+	        endpoint->y[side] + 14, side == 0 ? "" : " text-anchor=\"end\"", name);
 }
 
-static void put_domains(FILE *out, const struct place_drawn *place, struct bytes domains)
+static void put_domains(FILE *out, const struct place_drawn *endpoint, struct bytes domains)
 {
 	struct bytes name;
 	unsigned count = 0;
 
-	fprintf(out, "<text class=\"small\" x=\"%d\" y=\"%.1f\" text-anchor=\"end\">", WIDTH - BAR - 5, place->y[1] + 28);
+	fprintf(out, "<text class=\"small\" x=\"%d\" y=\"%.1f\" text-anchor=\"end\">", WIDTH - BAR - 5, endpoint->y[1] + 28);
 	while (domains_next(&domains, &name)) {
 		if (count++ < DOMAINS_SHOWN)
 			fprintf(out, "%s%.*s", count > 1 ? ", " : "", (int)name.length, (const char *)name.data);
@@ -89,7 +89,7 @@ static void put_drawing(const struct core *core, const struct request *request, 
 {
 	const struct members *members = &core->members;
 	struct place_drawn *places = allocate(members->count, sizeof *places);
-	struct band *bands = allocate((size_t)members->count * CARD_CHOSEN_MAX, sizeof *bands);
+	struct band *bands = allocate((size_t)members->count * CARD_SELECTED_MAX, sizeof *bands);
 	unsigned count = find_bands(core, request, bands);
 	double ends[2] = {0, 0}, height;
 

@@ -21,8 +21,8 @@ enum remark_name {
 };
 
 static const struct {
-	struct sentence text, cure;
-} rows[REMARKS] = {
+	struct sentence text, remedy;
+} table[REMARKS] = {
         [DOES_NOTHING_YET] = {{"This server has no task yet. It can have one of these, or both.", "Todavía no elegiste qué hace este servidor. Puede hacer una de estas cosas, o las dos."},
                 {"meshctl claim DOMAIN         if there are mailboxes here\n"
                  "meshctl setup relay | sh     if the Internet reaches port 25 here: it takes mail for friends",
@@ -132,25 +132,25 @@ static void add(struct list *list, enum remark_name name, const struct values *v
 		return;
 	list->count++;
 	remark->is_outside = name == STRANGERS_DONT_REACH || name == OWN_NAME_SERVER_IS_SILENT;
-	sentence_fill(&rows[name].text, values, remark->text, sizeof remark->text);
-	sentence_fill(&rows[name].cure, values, remark->cure, sizeof remark->cure);
+	sentence_fill(&table[name].text, values, remark->text, sizeof remark->text);
+	sentence_fill(&table[name].remedy, values, remark->remedy, sizeof remark->remedy);
 }
 
 /* What a chain would tell, on a server that has no domain. */
-static void add_trouble(struct list *list, const struct agent *agent, enum trouble trouble, const struct report *report)
+static void add_trouble(struct list *list, const struct agent *agent, enum diagnosis diagnosis, const struct relay_report *report)
 {
-	struct chain chain = {.links = {{.trouble = trouble}}};
+	struct path_check path_check = {.links = {{.diagnosis = diagnosis}}};
 	struct trouble_text text;
 
-	if (agent->core->chains.count > 0 || list->count == list->most)
+	if (agent->core->path_checks.count > 0 || list->count == list->most)
 		return;
 	if (report != NULL) {
-		memcpy(chain.links[0].at, report->relay, KEY_SIZE);
-		memcpy(chain.links[0].words, report->open, WORDS_SIZE);
+		memcpy(path_check.links[0].at, report->relay, KEY_SIZE);
+		memcpy(path_check.links[0].reason, report->open, REASON_SIZE);
 	}
-	trouble_tell(agent, &chain, 0, &text);
+	trouble_tell(agent, &path_check, 0, &text);
 	memcpy(list->remarks[list->count].text, text.sentence, sizeof text.sentence);
-	memcpy(list->remarks[list->count++].cure, text.cure, sizeof text.cure);
+	memcpy(list->remarks[list->count++].remedy, text.remedy, sizeof text.remedy);
 }
 
 /* --- when they are true ---------------------------------------------------------------------------------- */
@@ -160,16 +160,16 @@ static bool hears_publisher(const struct core *core)
 {
 	bool is = false;
 
-	for (unsigned i = 0; i < core->servers.publisher_count; i++)
-		is |= peers_up(&core->peers, core->servers.publishers[i]) != NULL;
+	for (unsigned i = 0; i < core->delegation.publisher_count; i++)
+		is |= peers_up(&core->peers, core->delegation.publishers[i]) != NULL;
 	return is;
 }
 
 /* Two friends say so, and most of all do. A beacon has the time of its signature, which can be long ago where there are many members. */
 static void look_at_clock(const struct core *core, struct list *list)
 {
-	const struct settings *settings = core->node.settings;
-	const struct moment now = core->node.now;
+	const struct settings *settings = core->ctx.settings;
+	const struct timestamp now = core->ctx.now;
 	time_t here_s = (time_t)(now.wall_ms / 1000), there_s = 0;
 	int64_t most_s = CLOCK_S + (int64_t)core->members.count * BEACON_EACH_S;
 	unsigned count = 0, others = 0;
@@ -197,52 +197,52 @@ static void look_at_clock(const struct core *core, struct list *list)
 static void look_here(const struct agent *agent, struct list *list)
 {
 	const struct core *core = agent->core;
-	const struct settings *settings = core->node.settings;
-	const struct report *open = clients_open(&core->clients, &core->members);
+	const struct settings *settings = core->ctx.settings;
+	const struct relay_report *open = relay_status_open_relay(&core->relay_status, &core->members);
 	char tinc[128], conf[128];
-	bool is_reached = strangers_reach(&core->node, &core->members, &core->servers, core->members.self, 0);
+	bool is_reached = relay_is_reachable(&core->ctx, &core->members, &core->delegation, core->members.self, 0);
 
-	if (own_is_copied(&core->own, &core->node))
+	if (announce_is_cloned(&core->announce, &core->ctx))
 		add_trouble(list, agent, SERVER_IS_COPIED, NULL);
 	look_at_clock(core, list);
 	if (settings->friend_count == 0)
 		add_trouble(list, agent, RELAYS_NO_FRIEND, NULL);
-	if (core->chains.count + core->rows.count == 0 && !settings->publish && !settings->drain)
+	if (core->path_checks.count + core->routes.count == 0 && !settings->publish && !settings->drain)
 		add(list, settings->relay ? ONLY_RELAYS : DOES_NOTHING_YET, &(struct values){.at = NULL});
 	snprintf(tinc, sizeof tinc, "/etc/tinc/%s/hosts/*", agent->paths.net);
 	snprintf(conf, sizeof conf, "/etc/meshd/%s/meshd.conf", agent->paths.net);
 	if (open != NULL)
 		add_trouble(list, agent, SERVER_IS_OPEN, open);
 	if (agent->files_fault.text[0] != '\0')
-		add(list, FILE_IS_WRONG, &(struct values){.words = fault_text(&agent->paths, &agent->files_fault).text, .ask = agent->files_fault.cure});
-	if (agent->listen_words[0] != '\0' && (agent->has_vpn || core->chains.count == 0))
-		add(list, DOESNT_LISTEN, &(struct values){.words = agent->listen_words});
-	if (core->servers.deaf_ms != 0 && core->node.now.mono_ms > core->servers.deaf_ms + DEAF_MS)
+		add(list, FILE_IS_WRONG, &(struct values){.reason = fault_text(&agent->paths, &agent->files_fault).text, .ask = agent->files_fault.remedy});
+	if (agent->listen_words[0] != '\0' && (agent->has_vpn || core->path_checks.count == 0))
+		add(list, DOESNT_LISTEN, &(struct values){.reason = agent->listen_words});
+	if (core->delegation.resolver_down_ms != 0 && core->ctx.now.mono_ms > core->delegation.resolver_down_ms + DEAF_MS)
 		add(list, RESOLVER_IS_SILENT, &(struct values){.at = NULL});
-	if (settings->relay && core->chains.count == 0 && core->server.is_known && !core->server.is_up && agent->has_vpn)
-		add(list, SERVER_IS_SILENT, &(struct values){.words = core->server.words});
+	if (settings->relay && core->path_checks.count == 0 && core->mta.is_known && !core->mta.is_up && agent->has_vpn)
+		add(list, SERVER_IS_SILENT, &(struct values){.reason = core->mta.reason});
 	if (settings->observe)
 		add(list, ONLY_OBSERVES, &(struct values){.at = NULL});
 	if (settings->relay && settings->drain)
 		add(list, DRAINS, &(struct values){.at = NULL});
-	if (core->rows.words[0] != '\0')
-		add(list, TABLES_FAIL, &(struct values){.words = core->rows.words});
-	if (core->zone.words[0] != '\0')
-		add(list, ZONE_FAILS, &(struct values){.words = core->zone.words});
+	if (core->routes.reason[0] != '\0')
+		add(list, TABLES_FAIL, &(struct values){.reason = core->routes.reason});
+	if (core->zone.reason[0] != '\0')
+		add(list, ZONE_FAILS, &(struct values){.reason = core->zone.reason});
 	if (agent->new_address.length > 0 && !(settings->relay && is_reached))
-		add(list, ADDRESS_HAS_CHANGED, &(struct values){.at = address_text(&settings->public4).text, .words = address_text(&agent->new_address).text, .domain = tinc, .port = conf});
-	else if (core->own.offers_ms != 0 && core->server.is_up && !settings->drain && hears_publisher(core) && !is_reached)
-		add(list, core->node.now.mono_ms > later(core->own.offers_ms, core->server.since_ms) + MET_VALID_MS ? STRANGERS_DONT_REACH : NOT_REACHED_YET, &(struct values){.at = address_text(&settings->public4).text});
+		add(list, ADDRESS_HAS_CHANGED, &(struct values){.at = address_text(&settings->public4).text, .reason = address_text(&agent->new_address).text, .domain = tinc, .port = conf});
+	else if (core->announce.offers_ms != 0 && core->mta.is_up && !settings->drain && hears_publisher(core) && !is_reached)
+		add(list, core->ctx.now.mono_ms > max_ms(core->announce.offers_ms, core->mta.since_ms) + PROBE_VALID_MS ? STRANGERS_DONT_REACH : NOT_REACHED_YET, &(struct values){.at = address_text(&settings->public4).text});
 }
 
 /* The zone above names this machine's name server. */
 static bool names_us(const struct core *core)
 {
-	for (unsigned i = 0; i < core->servers.count; i++) {
-		const struct name_server *server = &core->servers.list[i];
+	for (unsigned i = 0; i < core->delegation.count; i++) {
+		const struct name_server *server = &core->delegation.list[i];
 
-		if (address_compare(&server->address, &core->node.settings->public4) == 0 ||
-		        memcmp(server->key, core->node.key, KEY_SIZE) == 0)
+		if (address_compare(&server->address, &core->ctx.settings->public4) == 0 ||
+		        memcmp(server->key, core->ctx.key, KEY_SIZE) == 0)
 			return true;
 	}
 	return false;
@@ -258,20 +258,20 @@ static bool has_left(const struct core *core, const struct member *member)
 /* Its beacon is late, while this node hears others. */
 static bool is_silent(const struct core *core, const struct member *member)
 {
-	int64_t late_ms = later(member->heard_ms, core->node.started_ms) + OLD_MS + core->members.count * BEACON_EACH_S * INT64_C(1000);
+	int64_t late_ms = max_ms(member->heard_ms, core->ctx.started_ms) + OLD_MS + core->members.count * BEACON_EACH_S * INT64_C(1000);
 
-	return member->counts && member->steps > 0 && core->node.now.mono_ms > late_ms && count_connected(core) > 0;
+	return member->is_member && member->distance > 0 && core->ctx.now.mono_ms > late_ms && count_connected(core) > 0;
 }
 
 /* Who could run another name server. */
 static const char *second_publisher(const struct core *core)
 {
-	const struct settings *settings = core->node.settings;
+	const struct settings *settings = core->ctx.settings;
 
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		const struct member *friend = members_find(&core->members, settings->friends[i].key);
 
-		if (friend != NULL && friend->public[0].length > 0 && friend->card.relays && memcmp(core->servers.list[0].key, friend->key, KEY_SIZE) != 0)
+		if (friend != NULL && friend->public[0].length > 0 && friend->card.relays && memcmp(core->delegation.list[0].key, friend->key, KEY_SIZE) != 0)
 			return settings->friends[i].name;
 	}
 	return SAY("a friend whose server has a public address", "un amigo cuyo servidor tiene una dirección pública");
@@ -280,33 +280,33 @@ static const char *second_publisher(const struct core *core)
 static void look_at_name_servers(const struct agent *agent, struct list *list)
 {
 	const struct core *core = agent->core;
-	const struct settings *settings = core->node.settings;
-	const char *waits = settings->publish ? primary_waits(agent->primary) : NULL;
-	bool needs_them = core->chains.count + core->rows.count > 0 || settings->publish;
+	const struct settings *settings = core->ctx.settings;
+	const char *waits = settings->publish ? xfr_server_pending_zone(agent->xfr_server) : NULL;
+	bool needs_them = core->path_checks.count + core->routes.count > 0 || settings->publish;
 
-	for (unsigned i = 0; i < core->servers.count; i++) {
-		if (!core->servers.list[i].answers && memcmp(core->servers.list[i].key, core->node.key, KEY_SIZE) == 0)
+	for (unsigned i = 0; i < core->delegation.count; i++) {
+		if (!core->delegation.list[i].answers && memcmp(core->delegation.list[i].key, core->ctx.key, KEY_SIZE) == 0)
 			waits = NULL; /* since it doesn't answer at all, which is told below */
 	}
 	if (waits != NULL)
 		add(list, ZONE_ISNT_COPIED, &(struct values){.pool = waits});
-	if (settings->publish && core->servers.seen_ms != 0 && !names_us(core))
+	if (settings->publish && core->delegation.seen_ms != 0 && !names_us(core))
 		add(list, ZONE_ISNT_NAMED, &(struct values){.pool = settings->pools[0].text});
-	if (name_servers_places(&core->servers) == 1 && needs_them)
-		add(list, ONE_NAME_SERVER, &(struct values){.pool = core->servers.list[0].pool, .at = second_publisher(core)});
-	for (unsigned i = 0; i < core->servers.count && needs_them; i++) {
-		const struct name_server *server = &core->servers.list[i];
+	if (delegation_address_count(&core->delegation) == 1 && needs_them)
+		add(list, ONE_NAME_SERVER, &(struct values){.pool = core->delegation.list[0].pool, .at = second_publisher(core)});
+	for (unsigned i = 0; i < core->delegation.count && needs_them; i++) {
+		const struct name_server *server = &core->delegation.list[i];
 		const struct member *member = members_find(&core->members, server->key);
-		const struct member_word who = member != NULL ? member_word(&core->node, member) : (struct member_word){""};
-		struct ago_text since = ago(agent, server->old_ms);
-		const struct values values = {.domain = server->name, .pool = server->pool, .ask = server->pool + strcspn(server->pool, ".") + 1, .words = server->words, .since = since.text,
+		const struct member_display_name who = member != NULL ? member_display_name(&core->ctx, member) : (struct member_display_name){""};
+		struct ago_text since = ago(agent, server->stale_ms);
+		const struct values values = {.domain = server->name, .pool = server->pool, .ask = server->pool + strcspn(server->pool, ".") + 1, .reason = server->reason, .since = since.text,
 		        .at = member != NULL ? who.text : SAY("who runs it", "quien lo tiene")};
 
 		if (!server->answers && member == core->members.self)
 			add(list, OWN_NAME_SERVER_IS_SILENT, &values);
-		else if (!server->answers && name_servers_places(&core->servers) > 1)
+		else if (!server->answers && delegation_address_count(&core->delegation) > 1)
 			add(list, member != NULL && has_left(core, member) ? NAME_SERVER_HAS_LEFT : NAME_SERVER_IS_SILENT, &values);
-		if (server->old_ms != 0 && core->node.now.mono_ms > server->old_ms + OLD_MS)
+		if (server->stale_ms != 0 && core->ctx.now.mono_ms > server->stale_ms + OLD_MS)
 			add(list, NAME_SERVER_IS_OLD, &values);
 		else if (server->answers && member != NULL && is_silent(core, member))
 			add(list, PUBLISHER_IS_SILENT, &values);
@@ -314,38 +314,38 @@ static void look_at_name_servers(const struct agent *agent, struct list *list)
 }
 
 /* When the last link became good; never, while one is broken. */
-static int64_t well_since_ms(const struct chains *chains)
+static int64_t well_since_ms(const struct path_checks *path_checks)
 {
 	int64_t since_ms = 0;
 
-	for (unsigned i = 0; i < chains->count; i++) {
-		if (chain_broken(&chains->list[i]) != CHAIN_LINKS)
+	for (unsigned i = 0; i < path_checks->count; i++) {
+		if (path_check_failed_stage(&path_checks->list[i]) != STAGES)
 			return INT64_MAX - REFUSED_MS;
-		for (unsigned k = 0; k < CHAIN_LINKS; k++)
-			since_ms = chains->list[i].links[k].since_ms > since_ms ? chains->list[i].links[k].since_ms : since_ms;
+		for (unsigned k = 0; k < STAGES; k++)
+			since_ms = path_checks->list[i].links[k].since_ms > since_ms ? path_checks->list[i].links[k].since_ms : since_ms;
 	}
 	return since_ms;
 }
 
 /* This server answers, but refuses single letters: a filter does, or a mailbox is full. Or a relay keeps them to itself. */
-static void look_at_letters(const struct agent *agent, const struct report *report, struct list *list)
+static void look_at_letters(const struct agent *agent, const struct relay_report *report, struct list *list)
 {
 	const struct member *relay = members_find(&agent->core->members, report->relay);
 	struct lines lines = lines_of(text_bytes(report->waiting != NULL ? report->waiting : ""));
 	struct line line;
 
 	while (relay != NULL && lines_next(&lines, &line)) {
-		char domain[DOMAIN_LENGTH_MAX + 1], words[WORDS_SIZE];
+		char domain[DOMAIN_LENGTH_MAX + 1], reason[REASON_SIZE];
 		enum remark_name name;
 
 		if (line.count < 5 || field_is(line.fields[1], "0"))
 			continue;
 		snprintf(domain, sizeof domain, "%.*s", (int)line.fields[0].length, (const char *)line.fields[0].data);
-		words_copy(line_rest(&line, 4), words);
-		name = strcmp(words, "on hold") == 0 ? LETTERS_ARE_HELD : LETTERS_ARE_REFUSED;
-		if (name == LETTERS_ARE_REFUSED && words[0] != '4' && words[0] != '5') /* an answer begins with its code; else it wasn't reached */
+		sanitize_text(line_rest(&line, 4), reason);
+		name = strcmp(reason, "on hold") == 0 ? LETTERS_ARE_HELD : LETTERS_ARE_REFUSED;
+		if (name == LETTERS_ARE_REFUSED && reason[0] != '4' && reason[0] != '5') /* an answer begins with its code; else it wasn't reached */
 			continue;
-		add(list, name, &(struct values){.at = member_word(&agent->core->node, relay).text, .domain = domain, .words = words});
+		add(list, name, &(struct values){.at = member_display_name(&agent->core->ctx, relay).text, .domain = domain, .reason = reason});
 		return;
 	}
 }
@@ -353,8 +353,8 @@ static void look_at_letters(const struct agent *agent, const struct report *repo
 static void look_at_friends(const struct agent *agent, struct list *list)
 {
 	const struct core *core = agent->core;
-	int64_t well_ms = well_since_ms(&core->chains);
-	const struct settings *settings = core->node.settings;
+	int64_t well_ms = well_since_ms(&core->path_checks);
+	const struct settings *settings = core->ctx.settings;
 
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		const struct member *friend = members_find(&core->members, settings->friends[i].key);
@@ -364,51 +364,51 @@ static void look_at_friends(const struct agent *agent, struct list *list)
 	}
 	for (unsigned i = 0; i < core->members.count; i++) {
 		const struct member *relay = core->members.list[i];
-		const struct found *found = &relay->found[0];
-		const struct friend *friend = settings_friend(core->node.settings, relay->key);
+		const struct probe_result *found = &relay->found[0];
+		const struct friend *friend = settings_friend(core->ctx.settings, relay->key);
 
 		/* Its last answer counts, if it had time to hear of the MX before. */
 		if (found->refused_ms != 0 && found->mail_ms > found->refused_ms + REFUSED_MS && found->mail_ms > well_ms + REFUSED_MS &&
-		        list_has(core->members.self->card.chosen, KEY16_SIZE, relay->key, KEY16_SIZE))
+		        sorted_set_contains(core->members.self->card.selected, KEY16_SIZE, relay->key, KEY16_SIZE))
 			/* Others may call themselves like a friend. */
-			add(list, RELAY_REFUSES, &(struct values){.at = member_word(&core->node, relay).text, .words = found->mail_words,
+			add(list, RELAY_REFUSES, &(struct values){.at = member_display_name(&core->ctx, relay).text, .reason = found->mail_words,
 			        .domain = friend != NULL ? friend->name : key_text(relay->key).text});
 	}
-	for (unsigned i = 0; i < core->clients.report_count && well_ms <= core->node.now.mono_ms; i++)
-		look_at_letters(agent, &core->clients.reports[i], list);
-	for (unsigned i = 0; i < core->homes.count; i++) {
-		const struct home_state *home = &core->homes.list[i];
+	for (unsigned i = 0; i < core->relay_status.report_count && well_ms <= core->ctx.now.mono_ms; i++)
+		look_at_letters(agent, &core->relay_status.reports[i], list);
+	for (unsigned i = 0; i < core->home_monitor.count; i++) {
+		const struct home_state *home = &core->home_monitor.list[i];
 		const struct member *member = members_find(&core->members, home->member);
 
 		if (home->word > HOME_GOOD && member != NULL && agent->listen_words[0] == '\0')
-			add(list, KEEPS_MAIL, &(struct values){.at = member_word(&core->node, member).text, .since = ago(agent, home->since_ms).text,
-			        .words = home->words});
+			add(list, KEEPS_MAIL, &(struct values){.at = member_display_name(&core->ctx, member).text, .since = ago(agent, home->since_ms).text,
+			        .reason = home->reason});
 	}
 }
 
 static void look_at_others(const struct agent *agent, struct list *list)
 {
 	const struct core *core = agent->core;
-	const struct settings *settings = core->node.settings;
+	const struct settings *settings = core->ctx.settings;
 
-	for (unsigned i = 0; i < core->rows.count; i++) {
-		const struct row *row = &core->rows.list[i];
-		const struct denied *denied = settings_denied(settings, row->member);
-		const struct waiting *waiting = queue_find(&core->queue, row->domain);
+	for (unsigned i = 0; i < core->routes.count; i++) {
+		const struct route *route = &core->routes.list[i];
+		const struct denied *denied = settings_denied(settings, route->member);
+		const struct queue_stats *waiting = queue_find(&core->queue, route->domain);
 		char count[24];
 
-		if (row->state != ROW_KEPT || denied == NULL || waiting == NULL)
+		if (route->state != ROUTE_ON_HOLD || denied == NULL || waiting == NULL)
 			continue;
 		snprintf(count, sizeof count, "%llu", (unsigned long long)waiting->count);
-		add(list, KEEPS_FOR_DENIED, &(struct values){.at = denied->name, .domain = row->domain, .count = count});
+		add(list, KEEPS_FOR_DENIED, &(struct values){.at = denied->name, .domain = route->domain, .count = count});
 	}
-	for (unsigned i = 0; i < core->peers.stranger_count; i++) {
-		const struct stranger *stranger = &core->peers.strangers[i];
-		const struct member *member = members_find(&core->members, stranger->key);
+	for (unsigned i = 0; i < core->peers.unknown_peer_count; i++) {
+		const struct unknown_peer *unknown_peer = &core->peers.unknown_peers[i];
+		const struct member *member = members_find(&core->members, unknown_peer->key);
 
-		if ((member == NULL || !member->counts) && settings_denied(settings, stranger->key) == NULL &&
-		        core->node.now.mono_ms <= stranger->seen_ms + STRANGER_MS)
-			add(list, STRANGER_KNOCKS, &(struct values){.at = address_text(&stranger->place.address).text});
+		if ((member == NULL || !member->is_member) && settings_denied(settings, unknown_peer->key) == NULL &&
+		        core->ctx.now.mono_ms <= unknown_peer->seen_ms + STRANGER_MS)
+			add(list, STRANGER_KNOCKS, &(struct values){.at = address_text(&unknown_peer->endpoint.address).text});
 	}
 }
 

@@ -7,7 +7,7 @@
 #include "agent/report/report.h"
 
 struct remark {
-	char text[768], cure[768];
+	char text[768], remedy[768];
 	bool is_outside; /* the Internet doesn't reach a server of this machine */
 };
 

@@ -14,15 +14,15 @@ struct mx_text own_mx(const struct agent *agent)
 	const struct core *core = agent->core;
 	struct mx_text mx;
 
-	snprintf(mx.text, sizeof mx.text, "%s.%.230s", key16_text(core->node.key).text,
-	        core->node.settings->pool_count > 0 ? core->node.settings->pools[0].text : "POOL");
+	snprintf(mx.text, sizeof mx.text, "%s.%.230s", key16_text(core->ctx.key).text,
+	        core->ctx.settings->pool_count > 0 ? core->ctx.settings->pools[0].text : "POOL");
 	return mx;
 }
 
 struct ago_text ago(const struct agent *agent, int64_t at_ms)
 {
 	struct ago_text text;
-	struct age_text age = age_text((agent->core->node.now.mono_ms - at_ms) / 1000);
+	struct age_text age = age_text((agent->core->ctx.now.mono_ms - at_ms) / 1000);
 
 	if (at_ms == 0)
 		snprintf(text.text, sizeof text.text, "%s", SAY("never", "nunca"));
@@ -66,17 +66,17 @@ void put_json(FILE *out, const char *before, const char *text)
 bool report_is_checked(const struct agent *agent)
 {
 	const struct core *core = agent->core;
-	bool is = core->server.asked == 0 && core->servers.asked == 0 && core->queue.asked == 0;
+	bool is = core->mta.asked == 0 && core->delegation.asked == 0 && core->queue.asked == 0;
 
-	for (unsigned i = 0; is && i < JOBS_MAX; i++)
-		is = core->looks.jobs[i] == 0;
-	for (unsigned i = 0; is && i < TESTS_MAX; i++)
-		is = core->strangers.tests[i].id == 0;
-	for (unsigned i = 0; is && i < core->homes.count; i++)
-		is = core->homes.list[i].asked == 0;
+	for (unsigned i = 0; is && i < MX_JOBS_MAX; i++)
+		is = core->mx_monitor.jobs[i] == 0;
+	for (unsigned i = 0; is && i < PROBES_MAX; i++)
+		is = core->reachability.probes[i].id == 0;
+	for (unsigned i = 0; is && i < core->home_monitor.count; i++)
+		is = core->home_monitor.list[i].asked == 0;
 	/* Relays were told to look, too. What they find comes a moment later. */
-	for (unsigned i = 0; is && i < core->chains.count; i++)
-		is = core->chains.list[i].links[CHAIN_STRANGERS].trouble != STRANGERS_NOT_TAKEN;
+	for (unsigned i = 0; is && i < core->path_checks.count; i++)
+		is = core->path_checks.list[i].links[STAGE_REACHABILITY].diagnosis != STRANGERS_NOT_TAKEN;
 	return is;
 }
 
@@ -116,12 +116,12 @@ bool report_find(struct agent *agent, const struct request *request, FILE *out)
 {
 	const struct core *core = agent->core;
 	const char *word = request->count > 1 ? request->words[1] : "";
-	const struct row *row = rows_find(&core->rows, word);
-	const struct member *found = row != NULL ? members_find(&core->members, row->member) : NULL;
+	const struct route *route = routes_find(&core->routes, word);
+	const struct member *found = route != NULL ? members_find(&core->members, route->member) : NULL;
 
-	for (unsigned i = 0; i < core->members.count && row == NULL; i++) {
+	for (unsigned i = 0; i < core->members.count && route == NULL; i++) {
 		const struct member *member = core->members.list[i];
-		const struct friend *friend = settings_friend(core->node.settings, member->key);
+		const struct friend *friend = settings_friend(core->ctx.settings, member->key);
 
 		if ((friend == NULL || strcmp(friend->name, word) != 0) &&
 		        (strlen(word) < KEY_SHORT_LENGTH || strncmp(key_text(member->key).text, word, strlen(word)) != 0))
@@ -134,9 +134,9 @@ bool report_find(struct agent *agent, const struct request *request, FILE *out)
 	if (found == NULL)
 		return false;
 	fprintf(out, "%s %s\n", key_text(found->key).text, found->card.key != NULL ? found->card.name : "-");
-	for (unsigned i = 0; i < core->rows.count; i++) {
-		if (row == NULL ? memcmp(core->rows.list[i].member, found->key, KEY_SIZE) == 0 : &core->rows.list[i] == row)
-			fprintf(out, "%s\n", core->rows.list[i].domain);
+	for (unsigned i = 0; i < core->routes.count; i++) {
+		if (route == NULL ? memcmp(core->routes.list[i].member, found->key, KEY_SIZE) == 0 : &core->routes.list[i] == route)
+			fprintf(out, "%s\n", core->routes.list[i].domain);
 	}
 	return true;
 }

@@ -24,12 +24,12 @@ bool report_is_checked(const struct agent *agent);
 struct trouble_text {
 	char headline[128];
 	char sentence[768];
-	char cure[768]; /* lines to type or to write; "": nothing can be done here */
+	char remedy[768]; /* lines to type or to write; "": nothing can be done here */
 };
-void trouble_tell(const struct agent *agent, const struct chain *chain, enum link_name link, struct trouble_text *out);
+void trouble_tell(const struct agent *agent, const struct path_check *path_check, enum stage link, struct trouble_text *out);
 
 /* The same link when it is whole. */
-const char *link_good(enum link_name link);
+const char *link_good(enum stage link);
 
 /* The name that this node's domains have as their MX. */
 struct mx_text {

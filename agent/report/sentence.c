@@ -12,14 +12,14 @@ void sentence_fill(const struct sentence *sentence, const struct values *values,
 	const struct {
 		const char *name, *value;
 	} names[] = {{"{domain}", values->domain}, {"{mx}", values->mx}, {"{pool}", values->pool}, {"{port}", values->port},
-	        {"{at}", values->at}, {"{ask}", values->ask}, {"{words}", values->words}, {"{since}", values->since},
+	        {"{at}", values->at}, {"{ask}", values->ask}, {"{words}", values->reason}, {"{since}", values->since},
 	        {"{count}", values->count}, {"{why}", why}};
-	const char *words = values->words != NULL ? values->words : "";
+	const char *reason = values->reason != NULL ? values->reason : "";
 	const char *from = SAY(sentence->english, sentence->spanish);
 	size_t used = 0;
 
-	if (words[0] != '\0' && strcmp(words, "no answer") != 0 && strcmp(words, "sin respuesta") != 0)
-		snprintf(why, sizeof why, strchr(".?", words[strlen(words) - 1]) != NULL ? ": %s" : ": %s.", words);
+	if (reason[0] != '\0' && strcmp(reason, "no answer") != 0 && strcmp(reason, "sin respuesta") != 0)
+		snprintf(why, sizeof why, strchr(".?", reason[strlen(reason) - 1]) != NULL ? ": %s" : ": %s.", reason);
 	while (*from != '\0' && used + 1 < size) {
 		unsigned i = 0;
 
@@ -32,7 +32,7 @@ void sentence_fill(const struct sentence *sentence, const struct values *values,
 		from += strlen(names[i].name);
 		/* Others' words stand in quotes, which nothing in them ends. */
 		for (const char *at = names[i].value; at != NULL && *at != '\0' && used + 1 < size; at++)
-			out[used++] = *at == '"' && names[i].value == values->words ? '\'' : *at;
+			out[used++] = *at == '"' && names[i].value == values->reason ? '\'' : *at;
 	}
 	out[used] = '\0';
 }

@@ -22,8 +22,8 @@
 	}
 
 static const struct trouble_row {
-	struct sentence headline, sentence, cure;
-} rows[TROUBLES] = {
+	struct sentence headline, sentence, remedy;
+} table[DIAGNOSES] = {
         [SERVER_UNKNOWN] = {{"YOUR MAIL SERVER IS BEING ASKED", "SE LE PREGUNTA A TU SERVIDOR DE CORREO"},
                 {"meshd asks your mail server. This takes some seconds.", "meshd le pregunta a tu servidor de correo. Tarda unos segundos."},
                 {"", ""}},
@@ -170,46 +170,46 @@ static const struct trouble_row {
                 {"meshctl doctor", "meshctl doctor"}},
 };
 
-const char *link_good(enum link_name link)
+const char *link_good(enum stage link)
 {
-	static const struct sentence good[CHAIN_LINKS] = {
-	        [CHAIN_SERVER] = {"your mail server has this domain", "tu servidor de correo tiene este dominio"},
-	        [CHAIN_RELAYS] = {"friends offer to take your mail", "tus amigos ofrecen recibir tu correo"},
-	        [CHAIN_DNS] = {"the name servers answer", "los servidores de nombres responden"},
-	        [CHAIN_MX] = {"the MX names your friends", "el MX nombra a tus amigos"},
-	        [CHAIN_STRANGERS] = {"your friends are reached from the Internet", "desde Internet se llega a tus amigos"},
-	        [CHAIN_HOME] = {"your friends reach your server", "tus amigos llegan a tu servidor"},
+	static const struct sentence good[STAGES] = {
+	        [STAGE_MTA] = {"your mail server has this domain", "tu servidor de correo tiene este dominio"},
+	        [STAGE_RELAYS] = {"friends offer to take your mail", "tus amigos ofrecen recibir tu correo"},
+	        [STAGE_DNS] = {"the name servers answer", "los servidores de nombres responden"},
+	        [STAGE_MX] = {"the MX names your friends", "el MX nombra a tus amigos"},
+	        [STAGE_REACHABILITY] = {"your friends are reached from the Internet", "desde Internet se llega a tus amigos"},
+	        [STAGE_HOME] = {"your friends reach your server", "tus amigos llegan a tu servidor"},
 	};
 
 	return SAY(good[link].english, good[link].spanish);
 }
 
-void trouble_tell(const struct agent *agent, const struct chain *chain, enum link_name link, struct trouble_text *out)
+void trouble_tell(const struct agent *agent, const struct path_check *path_check, enum stage link, struct trouble_text *out)
 {
 	const struct core *core = agent->core;
-	const struct chain_link *broken = &chain->links[link];
+	const struct stage_result *broken = &path_check->links[link];
 	const struct member *at = members_find(&core->members, broken->at);
-	struct member_word word = {""};
+	struct member_display_name word = {""};
 	struct mx_text mx = own_mx(agent);
 	char port[64], ask[128] = "", preference[8];
-	enum trouble trouble = broken->trouble;
-	struct values values = {.domain = chain->domain, .mx = mx.text, .ask = ask, .words = broken->words, .port = port, .count = preference,
-	        .pool = core->node.settings->pool_count > 0 ? core->node.settings->pools[0].text : ""};
+	enum diagnosis diagnosis = broken->diagnosis;
+	struct values values = {.domain = path_check->domain, .mx = mx.text, .ask = ask, .reason = broken->reason, .port = port, .count = preference,
+	        .pool = core->ctx.settings->pool_count > 0 ? core->ctx.settings->pools[0].text : ""};
 
 	if (at != NULL)
-		word = member_word(&core->node, at);
+		word = member_display_name(&core->ctx, at);
 	values.at = word.text[0] != '\0' ? word.text : SAY("a friend", "un amigo");
 	if (at != core->members.self)
 		snprintf(ask, sizeof ask, SAY("ask %s to type: ", "pídele a %s que escriba: "), values.at);
 	snprintf(port, sizeof port, "%u", core->members.self->card.home.port);
-	snprintf(preference, sizeof preference, "%.*s", (int)strspn(broken->words, "0123456789"), broken->words); /* of an MX: it stays */
-	if (trouble == SERVER_IS_COPIED)
+	snprintf(preference, sizeof preference, "%.*s", (int)strspn(broken->reason, "0123456789"), broken->reason); /* of an MX: it stays */
+	if (diagnosis == SERVER_IS_COPIED)
 		snprintf(port, sizeof port, "%s", agent->paths.net);
-	if ((trouble == RELAYS_NOT_CONNECTED || trouble == SERVER_DOWN) && !agent->has_vpn) { /* the mail server is asked at that address */
-		trouble = RELAYS_NO_VPN;
-		snprintf(port, sizeof port, "%s", address_text(&core->node.settings->vpn.address).text);
+	if ((diagnosis == RELAYS_NOT_CONNECTED || diagnosis == SERVER_DOWN) && !agent->has_vpn) { /* the mail server is asked at that address */
+		diagnosis = RELAYS_NO_VPN;
+		snprintf(port, sizeof port, "%s", address_text(&core->ctx.settings->vpn.address).text);
 	}
-	sentence_fill(&rows[trouble].headline, &values, out->headline, sizeof out->headline);
-	sentence_fill(&rows[trouble].sentence, &values, out->sentence, sizeof out->sentence);
-	sentence_fill(&rows[trouble].cure, &values, out->cure, sizeof out->cure);
+	sentence_fill(&table[diagnosis].headline, &values, out->headline, sizeof out->headline);
+	sentence_fill(&table[diagnosis].sentence, &values, out->sentence, sizeof out->sentence);
+	sentence_fill(&table[diagnosis].remedy, &values, out->remedy, sizeof out->remedy);
 }

@@ -64,10 +64,10 @@ static const struct friend *find_friend(const struct settings *settings, const c
 
 static enum status put_friend(struct edit *edit, const struct keyline *line, const uint8_t own[KEY_SIZE])
 {
-	const struct settings *settings = &edit->decisions.settings;
+	const struct settings *settings = &edit->config.settings;
 	const struct friend *same = find_friend(settings, line->name, NULL);
 	struct key_text key = key_text(line->key);
-	char text[KEYLINE_BYTES_MAX], cure[256];
+	char text[KEYLINE_BYTES_MAX], remedy[256];
 	enum status status;
 	bool was_there;
 
@@ -80,21 +80,21 @@ static enum status put_friend(struct edit *edit, const struct keyline *line, con
 		return fail(SAY("ask your friend for a line with another name", "pídele a tu amigo una línea con otro nombre"),
 		        SAY("this server itself has the name %s", "este mismo servidor se llama %s"), line->name);
 	if (same != NULL && memcmp(same->key, line->key, KEY_SIZE) != 0) {
-		snprintf(cure, sizeof cure,
+		snprintf(remedy, sizeof remedy,
 		        SAY("the same line, with another name instead of %s. Is the old server of %s no more? Then first type: meshctl deny %s",
 		                "la misma línea, con otro nombre en lugar de %s. ¿Ya no existe el servidor anterior de %s? Entonces escribe primero: meshctl deny %s"),
 		        line->name, line->name, line->name);
-		return fail(cure, SAY("you have another friend with the name %s and another key",
+		return fail(remedy, SAY("you have another friend with the name %s and another key",
 		                "ya tienes otro amigo con el nombre %s y otra clave"), line->name);
 	}
-	if (!vpn_is_shared(edit->cli, &edit->decisions, line))
+	if (!vpn_is_shared(edit->cli, &edit->config, line))
 		return FAILED;
 	snprintf(text, sizeof text, "%s %s %s %u", line->name, key.text, address_text(&line->address).text, line->port);
 	was_there = edit_line(edit, FILE_FRIENDS, 1, key.text, text);
 	edit_line(edit, FILE_DENIED, 0, key.text, NULL);
 	status = edit_save(edit);
 	if (status == GOOD)
-		status = vpn_let_in(edit->cli, &edit->decisions, line);
+		status = vpn_let_in(edit->cli, &edit->config, line);
 	if (status != GOOD)
 		return status;
 	if (was_there)
@@ -103,7 +103,7 @@ static enum status put_friend(struct edit *edit, const struct keyline *line, con
 		tell(SAY("%s is your friend now.\n", "%s ahora es tu amigo.\n"), line->name);
 	tell(SAY("%s needs your line, too. Type there: meshctl friend, and paste this:\n",
 	             "%s también necesita tu línea. Allí se escribe meshctl friend, y se pega esto:\n"), line->name);
-	vpn_print_line(edit->cli, &edit->decisions, own);
+	vpn_print_line(edit->cli, &edit->config, own);
 	tell("%s", SAY("Then type here: meshctl status\n", "Después escribe aquí: meshctl status\n"));
 	return GOOD;
 }
@@ -117,7 +117,7 @@ enum status command_friend(struct cli *cli)
 
 	if (!read_line(cli, &line))
 		return FAILED;
-	if (edit_open(&edit, cli) && own_key_read(cli, stderr, own))
+	if (edit_open(&edit, cli) && identity_read(cli, stderr, own))
 		status = put_friend(&edit, &line, own);
 	edit_fini(&edit);
 	return status;
@@ -125,11 +125,11 @@ enum status command_friend(struct cli *cli)
 
 /* Somebody in the mesh who isn't a friend is known to meshd alone. */
 static bool find_member(
-        const struct cli *cli, const struct decisions *decisions, const char *word, uint8_t key[KEY_SIZE], char name[MEMBER_NAME_BYTES])
+        const struct cli *cli, const struct config *config, const char *word, uint8_t key[KEY_SIZE], char name[MEMBER_NAME_BYTES])
 {
 	char *answer = NULL;
-	bool is = decisions_find(decisions, word, key);
-	const struct friend *friend = is ? find_friend(&decisions->settings, NULL, key) : NULL;
+	bool is = config_find_friend(config, word, key);
+	const struct friend *friend = is ? find_friend(&config->settings, NULL, key) : NULL;
 
 	name[0] = '\0';
 	if (!is && client_ask(cli, "find", 1, cli->words, &answer) == GOOD)
@@ -147,7 +147,7 @@ static bool find_member(
 /* Its domains that were accepted by hand go with it: the file names it by a name that nobody has any more. */
 static void forget_friend(struct edit *edit, const uint8_t key[KEY_SIZE])
 {
-	const struct settings *settings = &edit->decisions.settings;
+	const struct settings *settings = &edit->config.settings;
 
 	for (unsigned i = 0; i < settings->accept_count; i++) {
 		if (memcmp(settings->accepts[i].member, key, KEY_SIZE) == 0)
@@ -167,9 +167,9 @@ enum status command_deny(struct cli *cli)
 	strftime(date, sizeof date, "%Y-%m-%d", gmtime(&now));
 	if (!edit_open(&edit, cli)) {
 		;
-	} else if (!find_member(cli, &edit.decisions, cli->words[0], key, name)) {
+	} else if (!find_member(cli, &edit.config, cli->words[0], key, name)) {
 		fail("meshctl members", SAY("there is no member %s", "no hay ningún miembro %s"), cli->words[0]);
-	} else if (own_key_read(cli, NULL, own) && memcmp(own, key, KEY_SIZE) == 0) {
+	} else if (identity_read(cli, NULL, own) && memcmp(own, key, KEY_SIZE) == 0) {
 		fail(SAY("to leave the mesh, type: meshctl leave", "para salir de la malla, escribe: meshctl leave"), "%s",
 		        SAY("this is this server's own key", "esta es la clave de este mismo servidor"));
 	} else {
@@ -178,7 +178,7 @@ enum status command_deny(struct cli *cli)
 		edit_line(&edit, FILE_DENIED, 0, key_text(key).text, line);
 		status = edit_save(&edit);
 		if (status == GOOD)
-			status = vpn_shut_out(cli, &edit.decisions, key);
+			status = vpn_shut_out(cli, &edit.config, key);
 	}
 	if (status == GOOD)
 		tell(SAY("%s is denied. This server takes no new mail for it. Letters that wait here stay here, until you type: meshctl queue release %s\n"
@@ -243,7 +243,7 @@ enum status command_accept(struct cli *cli)
 		return USAGE;
 	if (!edit_open(&edit, cli) || !read_domain(cli->words[0], domain)) {
 		;
-	} else if (!decisions_find(&edit.decisions, cli->words[2], key)) {
+	} else if (!config_find_friend(&edit.config, cli->words[2], key)) {
 		fail("meshctl members", SAY("there is no friend %s", "no hay ningún amigo %s"), cli->words[2]);
 	} else {
 		snprintf(line, sizeof line, "%s from %s", domain, cli->words[2]);
@@ -312,14 +312,14 @@ enum status command_leave(struct cli *cli)
 	if (status == GOOD) {
 		tell("%s", SAY("This server takes no more mail for friends. What is left to do:\n",
 		                   "Este servidor ya no recibe correo para tus amigos. Falta esto:\n"));
-		for (unsigned i = 0; i < edit.decisions.settings.domain_count; i++)
+		for (unsigned i = 0; i < edit.config.settings.domain_count; i++)
 			tell(SAY("%u. Let the MX of %s name only the server that has its mailboxes from now on. A day later type: meshctl release %s\n",
 			             "%u. En el MX de %s deja solo el servidor que desde ahora tiene sus buzones. Un día después escribe: meshctl release %s\n"),
-			        step++, edit.decisions.settings.domains[i].text, edit.decisions.settings.domains[i].text);
-		if (edit.decisions.settings.publish)
+			        step++, edit.config.settings.domains[i].text, edit.config.settings.domains[i].text);
+		if (edit.config.settings.publish)
 			tell(SAY("%u. Ask whoever added the NS records of %s to delete the one of this server. Keep the name server running for two days after that.\n",
 			             "%u. Pídele a quien agregó los registros NS de %s que borre el de este servidor. Después deja el servidor de nombres funcionando dos días más.\n"),
-			        step++, edit.decisions.settings.pools[0].text);
+			        step++, edit.config.settings.pools[0].text);
 		tell(SAY("%u. Wait ten minutes, and until all friends' mail has left this server. To look, type: meshctl queue\n",
 		             "%u. Espera diez minutos, y hasta que salga de aquí todo el correo de tus amigos. Para mirar, escribe: meshctl queue\n"),
 		        step++);

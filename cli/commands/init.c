@@ -48,14 +48,14 @@ static bool is_good_line(const char *name, const char *value, struct fault *faul
 {
 	char line[VALUE_SIZE + 64];
 	const char *const texts[FILES] = {line};
-	struct decisions decisions;
+	struct config config;
 	bool good;
 
 	if (strcmp(name, "vpn_address") == 0 && strcmp(value, NEW_VPN) == 0)
 		return true;
 	snprintf(line, sizeof line, "%s %s\n", name, value);
-	good = decisions_read(texts, &decisions, fault) == RESULT_OK || fault->line == 0;
-	decisions_fini(&decisions);
+	good = config_parse(texts, &config, fault) == RESULT_OK || fault->line == 0;
+	config_fini(&config);
 	return good;
 }
 
@@ -73,7 +73,7 @@ static bool take_option(struct answers *answers, const char *option, const char 
 		return false;
 	}
 	if (value[0] != '\0' && !is_good_line(name, value, &fault)) {
-		fail(fault.cure, "%s", fault.text);
+		fail(fault.remedy, "%s", fault.text);
 		return false;
 	}
 	for (unsigned i = 0; i < QUESTIONS; i++) {
@@ -146,7 +146,7 @@ static bool take_answers(const struct cli *cli, struct answers *answers)
 		}
 		if (value[0] != '\0')
 			continue;
-		own_place_guess(cli->paths.net, questions[i].name, value, VALUE_SIZE);
+		autodetect_setting(cli->paths.net, questions[i].name, value, VALUE_SIZE);
 		if (i == VPN_ADDRESS && value[0] == '\0' && answers->is_asked && vpn_is_missing(&cli->paths))
 			snprintf(value, VALUE_SIZE, NEW_VPN);
 		if (answers->is_asked)
@@ -182,8 +182,8 @@ static char *write_conf(const struct answers *answers)
 			fprintf(out, after[0] != '\0' ? "%-15s %-17s # %s\n" : "%-15s %s%s\n", questions[i].name, answers->values[i],
 			        after);
 	}
-	if (own_place_mail_server() != MAIL_SERVER_POSTFIX && strstr(answers->others, "mail_server ") == NULL)
-		fprintf(out, "%-15s %s\n", "mail_server", mail_server_names[own_place_mail_server()]);
+	if (autodetect_mta() != MAIL_SERVER_POSTFIX && strstr(answers->others, "mail_server ") == NULL)
+		fprintf(out, "%-15s %s\n", "mail_server", mta_names[autodetect_mta()]);
 	fputs(answers->others, out);
 	fclose(out);
 	return text;
@@ -200,7 +200,7 @@ static enum status write_files(const struct cli *cli, struct answers *answers, u
 	        SAY("# Keys for which this server does nothing. Added by: meshctl deny\n",
 	                "# Claves para las que este servidor no hace nada. Las agrega: meshctl deny\n")};
 	char *vpn = answers->values[VPN_ADDRESS], *conf;
-	struct decisions decisions = {.door = 0};
+	struct config config = {.ingress_port = 0};
 	struct fault fault = {.text = ""};
 	uint8_t key[KEY_SIZE];
 	struct stat stat;
@@ -216,22 +216,22 @@ static enum status write_files(const struct cli *cli, struct answers *answers, u
 	directory = directory_open(cli);
 	if (directory < 0)
 		return FAILED;
-	good = own_key_make(directory, group) && own_key_read(cli, stderr, key);
+	good = identity_create(directory, group) && identity_read(cli, stderr, key);
 	if (good && strcmp(vpn, NEW_VPN) == 0) {
 		struct address address = vpn_address_of(key);
 
 		snprintf(vpn, VALUE_SIZE, "%s", address_text(&address).text);
 	}
 	texts[FILE_CONF] = conf = write_conf(answers);
-	good = good && decisions_read(texts, &decisions, &fault) == RESULT_OK;
-	decisions_fini(&decisions);
+	good = good && config_parse(texts, &config, &fault) == RESULT_OK;
+	config_fini(&config);
 	for (unsigned i = FILES; i-- > 0 && good;)
 		good = fstatat(directory, file_names[i], &stat, AT_SYMLINK_NOFOLLOW) == 0 ||
 		       file_replace(directory, file_names[i], texts[i], NULL, 0644, (gid_t)-1);
 	close(directory);
 	free(conf);
 	return good                    ? GOOD
-	       : fault.text[0] != '\0' ? fail(fault.cure, "%s", fault.text)
+	       : fault.text[0] != '\0' ? fail(fault.remedy, "%s", fault.text)
 	                               : fail_file(cli->paths.etc);
 }
 
@@ -257,17 +257,17 @@ enum status command_init(struct cli *cli)
 {
 	const struct group *group = getgrnam("meshd");
 	struct answers answers = {.others = NULL};
-	struct decisions decisions = {.door = 0};
+	struct config config = {.ingress_port = 0};
 	uint8_t key[KEY_SIZE];
 	enum status status = FAILED;
 	bool is_new_vpn = false, is_there;
 
 	if (cli->paths.net[0] == '\0')
-		own_place_net(&cli->paths);
+		autodetect_net(&cli->paths);
 	is_there = access(path_of(cli->paths.etc, "meshd.conf"), F_OK) == 0 && access(path_of(cli->paths.etc, "key"), F_OK) == 0;
-	if (is_there && read_decisions(cli, &decisions))
-		is_new_vpn = vpn_is_unfinished(&cli->paths, &decisions);
-	decisions_fini(&decisions);
+	if (is_there && load_config(cli, &config))
+		is_new_vpn = vpn_is_unfinished(&cli->paths, &config);
+	config_fini(&config);
 	if (is_there && !is_new_vpn)
 		return fail("meshctl key",
 		        SAY("this server is in the net %s already. What you decide for it stands in %s",
@@ -287,40 +287,40 @@ enum status command_init(struct cli *cli)
 		else
 			status = write_files(cli, &answers, group != NULL && geteuid() == 0 ? group->gr_gid : (gid_t)-1);
 	}
-	if (status == GOOD && (!read_decisions(cli, &decisions) || !own_key_read(cli, stderr, key)))
+	if (status == GOOD && (!load_config(cli, &config) || !identity_read(cli, stderr, key)))
 		status = FAILED;
 	if (status == GOOD && is_new_vpn) {
-		status = vpn_make(cli, &decisions);
+		status = vpn_make(cli, &config);
 		if (status != GOOD && !is_there)
 			unlink(path_of(cli->paths.etc, "meshd.conf")); /* so that init can be typed again */
 	}
 	if (status == GOOD) {
 		tell(SAY("This server is %s in the net %s. Its files are in %s\n",
 		             "Este servidor es %s en la red %s. Sus archivos están en %s\n"),
-		        decisions.settings.name, cli->paths.net, cli->paths.etc);
+		        config.settings.name, cli->paths.net, cli->paths.etc);
 		start(cli);
 		tell("%s", SAY("Give this line to a friend who has meshd. There it goes into: meshctl friend\n",
 		                   "Dale esta línea a un amigo que tiene meshd. Allí va en: meshctl friend\n"));
-		vpn_print_line(cli, &decisions, key);
+		vpn_print_line(cli, &config, key);
 		tell("%s", SAY("Then take your friend's line: meshctl friend\n", "Después recibe la línea de tu amigo: meshctl friend\n"));
 	}
-	decisions_fini(&decisions);
+	config_fini(&config);
 	free(answers.others);
 	return status;
 }
 
 enum status command_key(struct cli *cli)
 {
-	struct decisions decisions;
+	struct config config;
 	uint8_t key[KEY_SIZE];
-	bool good = read_decisions(cli, &decisions) && own_key_read(cli, stderr, key);
+	bool good = load_config(cli, &config) && identity_read(cli, stderr, key);
 
 	if (good)
-		vpn_print_line(cli, &decisions, key);
+		vpn_print_line(cli, &config, key);
 	if (good && isatty(STDOUT_FILENO))
 		tell("%s", SAY("Give this line to a friend. There it goes into: meshctl friend\n",
 		                   "Dale esta línea a un amigo. Allí va en: meshctl friend\n"));
-	decisions_fini(&decisions);
+	config_fini(&config);
 	return good ? GOOD : FAILED;
 }
 
@@ -329,7 +329,7 @@ enum status command_key(struct cli *cli)
 enum status command_setup(struct cli *cli)
 {
 	static const char *const parts[] = {"relay", "home", "out", "dns", "tinc"};
-	struct decisions decisions;
+	struct config config;
 	enum status status = FAILED;
 	bool is_part = false;
 
@@ -337,26 +337,26 @@ enum status command_setup(struct cli *cli)
 		is_part |= strcmp(cli->words[0], parts[i]) == 0;
 	if (!is_part)
 		return USAGE;
-	if (read_decisions(cli, &decisions))
-		status = script_setup(cli, &decisions, cli->words[0]);
+	if (load_config(cli, &config))
+		status = script_setup(cli, &config, cli->words[0]);
 	if (status == GOOD && isatty(STDOUT_FILENO))
 		fprintf(stderr,
 		        SAY("\nNothing is done yet. To see what is missing, type as root: meshctl setup %s | sh -s -- --check\nTo do it: meshctl setup %s | sh\n",
 		                "\nTodavía no se hizo nada. Para ver qué falta, escribe como root: meshctl setup %s | sh -s -- --check\nPara hacerlo: meshctl setup %s | sh\n"),
 		        cli->words[0], cli->words[0]);
-	decisions_fini(&decisions);
+	config_fini(&config);
 	return status;
 }
 
 static enum status run_file(struct cli *cli, const char *file)
 {
 	const char *const words[] = {cli->count > 0 ? cli->words[0] : NULL, NULL};
-	struct decisions decisions;
+	struct config config;
 	enum status status = FAILED;
 
-	if (read_decisions(cli, &decisions))
-		status = script_run(cli, &decisions, file, words);
-	decisions_fini(&decisions);
+	if (load_config(cli, &config))
+		status = script_run(cli, &config, file, words);
+	config_fini(&config);
 	return status;
 }
 

@@ -116,8 +116,8 @@ static bool release_denied(const struct cli *cli, const char *name, enum status 
 		edit_fini(&edit);
 		return true;
 	}
-	for (unsigned i = 0; i < edit.decisions.settings.denied_count; i++) {
-		const struct denied *denied = &edit.decisions.settings.denied[i];
+	for (unsigned i = 0; i < edit.config.settings.denied_count; i++) {
+		const struct denied *denied = &edit.config.settings.denied[i];
 		struct key_text key = key_text(denied->key);
 		time_t since = (time_t)denied->since_s;
 		char date[16], line[KEY_TEXT_BYTES + MEMBER_NAME_BYTES + 32];
@@ -131,8 +131,8 @@ static bool release_denied(const struct cli *cli, const char *name, enum status 
 	}
 	if (is)
 		*status = edit_save(&edit);
-	for (unsigned i = 0; i < edit.decisions.settings.friend_count && *status == GOOD; i++)
-		is &= strcmp(edit.decisions.settings.friends[i].name, name) != 0;
+	for (unsigned i = 0; i < edit.config.settings.friend_count && *status == GOOD; i++)
+		is &= strcmp(edit.config.settings.friends[i].name, name) != 0;
 	edit_fini(&edit);
 	return is;
 }

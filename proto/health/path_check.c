@@ -9,53 +9,53 @@
 
 enum { LOOK_EVERY_MS = 5000 };
 
-void chains_fini(struct chains *chains)
+void path_checks_fini(struct path_checks *path_checks)
 {
-	free(chains->list);
-	*chains = (struct chains){.count = 0};
+	free(path_checks->list);
+	*path_checks = (struct path_checks){.count = 0};
 }
 
-enum link_name chain_broken(const struct chain *chain)
+enum stage path_check_failed_stage(const struct path_check *path_check)
 {
 	unsigned link = 0;
 
-	while (link < CHAIN_LINKS && chain->links[link].trouble == TROUBLE_NONE)
+	while (link < STAGES && path_check->links[link].diagnosis == DIAGNOSIS_OK)
 		link++;
-	return (enum link_name)link;
+	return (enum stage)link;
 }
 
 struct finding {
-	enum trouble trouble;
+	enum diagnosis diagnosis;
 	const struct member *at;
-	const char *words;
+	const char *reason;
 };
 
-static struct finding found(enum trouble trouble, const struct member *at, const char *words)
+static struct finding found(enum diagnosis diagnosis, const struct member *at, const char *reason)
 {
-	return (struct finding){trouble, at, words};
+	return (struct finding){diagnosis, at, reason};
 }
 
-static const struct finding fine = {TROUBLE_NONE, NULL, ""};
+static const struct finding fine = {DIAGNOSIS_OK, NULL, ""};
 
 /* --- this node's own server ------------------------------------------------------------------------------ */
 
-static struct finding judge_server(const struct node *node, const struct chain_view *view, const char *domain)
+static struct finding judge_server(const struct context *ctx, const struct path_view *view, const char *domain)
 {
-	const struct server *server = view->zone.server;
-	const struct report *report = clients_open(view->clients, view->zone.members);
+	const struct mta_monitor *server = view->zone.mta;
+	const struct relay_report *report = relay_status_open_relay(view->relay_status, view->zone.members);
 
-	if (view->is_copied) /* much else is wrong then, now here and now there */
+	if (view->is_cloned) /* much else is wrong then, now here and now there */
 		return found(SERVER_IS_COPIED, NULL, "");
 	if (report != NULL)
 		return found(SERVER_IS_OPEN, members_find(view->zone.members, report->relay), report->open);
 	/* A home that meshd.conf names is judged by the relays. */
-	if (node->settings->home.port != 0)
+	if (ctx->settings->home.port != 0)
 		return fine;
 	if (!server->is_known)
-		return found(server->words[0] != '\0' ? SERVER_DOWN : SERVER_UNKNOWN, NULL, server->words);
+		return found(server->reason[0] != '\0' ? SERVER_DOWN : SERVER_UNKNOWN, NULL, server->reason);
 	if (!server->is_up)
-		return found(SERVER_DOWN, NULL, server->words);
-	if (!server_has(server, domain))
+		return found(SERVER_DOWN, NULL, server->reason);
+	if (!mta_has_domain(server, domain))
 		return found(server->asked != 0 ? SERVER_UNKNOWN : SERVER_LACKS_DOMAIN, NULL, "");
 	return server->key_count == 0 ? found(SERVER_LACKS_KEY, NULL, "") : fine;
 }
@@ -63,13 +63,13 @@ static struct finding judge_server(const struct node *node, const struct chain_v
 /* --- relays ---------------------------------------------------------------------------------------------- */
 
 /* The next of this node's relays that strangers may be sent to, itself included. */
-static const struct member *next_relay(const struct chain_view *view, unsigned *at)
+static const struct member *next_relay(const struct path_view *view, unsigned *at)
 {
 	const struct member *self = view->zone.members->self;
 
-	while (self->card.key != NULL && *at * KEY16_SIZE < self->card.chosen.length) {
+	while (self->card.key != NULL && *at * KEY16_SIZE < self->card.selected.length) {
 		const struct member *relay =
-		        members_find16(view->zone.members, self->card.chosen.data + (*at)++ * (size_t)KEY16_SIZE);
+		        members_find16(view->zone.members, self->card.selected.data + (*at)++ * (size_t)KEY16_SIZE);
 
 		if (relay != NULL && relay->card.key != NULL)
 			return relay;
@@ -77,11 +77,11 @@ static const struct member *next_relay(const struct chain_view *view, unsigned *
 	return NULL;
 }
 
-static bool is_served_by(const struct chain_view *view, const struct member *relay)
+static bool is_served_by(const struct path_view *view, const struct member *relay)
 {
 	const struct member *self = view->zone.members->self;
 
-	return relay == self || list_has(relay->card.serves, KEY16_SIZE, self->key, KEY16_SIZE);
+	return relay == self || sorted_set_contains(relay->card.serves, KEY16_SIZE, self->key, KEY16_SIZE);
 }
 
 static bool is_connected(const struct peers *peers)
@@ -94,35 +94,35 @@ static bool is_connected(const struct peers *peers)
 }
 
 /* What that relay has told of this domain. */
-static enum takes takes_of(const struct chain_view *view, const struct member *relay, const char *domain)
+static enum accept_status takes_of(const struct path_view *view, const struct member *relay, const char *domain)
 {
-	const struct report *report = clients_report(view->clients, relay->key);
-	struct lines lines = lines_of(text_bytes(report != NULL && report->takes != NULL ? report->takes : ""));
+	const struct relay_report *report = relay_status_get(view->relay_status, relay->key);
+	struct lines lines = lines_of(text_bytes(report != NULL && report->accept_status != NULL ? report->accept_status : ""));
 	struct line line;
-	uint64_t takes;
+	uint64_t accept_status;
 
 	while (lines_next(&lines, &line)) {
-		if (bytes_equal(line.fields[0], text_bytes(domain)) && line.count > 1 && field_number(line.fields[1], TAKES_ANSWERS, &takes))
-			return (enum takes)takes;
+		if (bytes_equal(line.fields[0], text_bytes(domain)) && line.count > 1 && field_number(line.fields[1], ACCEPT_STATUSES, &accept_status))
+			return (enum accept_status)accept_status;
 	}
-	return TAKES_MAIL;
+	return ACCEPT_OK;
 }
 
-static struct finding judge_relays(const struct node *node, const struct chain_view *view, const char *domain)
+static struct finding judge_relays(const struct context *ctx, const struct path_view *view, const char *domain)
 {
 	const struct peers *peers = view->zone.peers;
 	const struct member *relay, *absent = NULL, *local = NULL;
 	bool has_willing = false;
 	unsigned at = 0;
 
-	if (node->settings->friend_count == 0)
+	if (ctx->settings->friend_count == 0)
 		return found(RELAYS_NO_FRIEND, NULL, "");
 	for (unsigned i = 0; i < peers->link_count && !is_connected(peers); i++) {
-		const struct link *link = &peers->links[i];
+		const struct dial_target *link = &peers->links[i];
 
-		if (link->trouble[0] != '\0')
+		if (link->diagnosis[0] != '\0')
 			return found(link->is_unknown ? RELAYS_KEY_UNKNOWN : RELAYS_NOT_CONNECTED, members_find(view->zone.members, link->key),
-			        link->trouble);
+			        link->diagnosis);
 	}
 	while ((relay = next_relay(view, &at)) != NULL) {
 		if (relay == view->zone.members->self)
@@ -131,7 +131,7 @@ static struct finding judge_relays(const struct node *node, const struct chain_v
 			return fine;
 		if (peers_up(peers, relay->key) == NULL)
 			absent = relay;
-		else if (takes_of(view, relay, domain) == TAKES_LOCAL)
+		else if (takes_of(view, relay, domain) == ACCEPT_LOCAL_DOMAIN)
 			local = relay;
 		else
 			has_willing = true;
@@ -145,44 +145,44 @@ static struct finding judge_relays(const struct node *node, const struct chain_v
 
 /* --- DNS ------------------------------------------------------------------------------------------------- */
 
-static struct finding judge_dns(const struct node *node, const struct chain_view *view, const struct look *look)
+static struct finding judge_dns(const struct context *ctx, const struct path_view *view, const struct mx_status *mx_status)
 {
-	const struct name_servers *servers = view->zone.servers;
+	const struct delegation *delegation = view->zone.delegation;
 	const struct member *publisher = NULL;
-	const char *words = servers->words;
+	const char *reason = delegation->reason;
 
-	if (node->settings->pool_count == 0)
+	if (ctx->settings->pool_count == 0)
 		return found(DNS_NO_POOL, NULL, "");
-	if (servers->is_none)
+	if (delegation->is_none)
 		return found(DNS_POOL_NOT_NAMED, NULL, "");
-	for (unsigned i = 0; i < servers->count; i++) {
-		if (servers->list[i].answers)
-			words = NULL;
-		else if (words != NULL)
-			words = servers->list[i].words;
+	for (unsigned i = 0; i < delegation->count; i++) {
+		if (delegation->list[i].answers)
+			reason = NULL;
+		else if (reason != NULL)
+			reason = delegation->list[i].reason;
 		if (publisher == NULL)
-			publisher = members_find(view->zone.members, servers->list[i].key);
+			publisher = members_find(view->zone.members, delegation->list[i].key);
 	}
-	if (words != NULL && servers->seen_ms != 0)
-		return found(publisher != NULL ? DNS_POOL_SILENT : DNS_POOL_LOST, publisher, words);
-	for (unsigned i = 0; i < servers->count; i++) {
-		if (servers->list[i].lacks_us)
-			return found(DNS_POOL_LACKS_US, NULL, servers->list[i].name);
+	if (reason != NULL && delegation->seen_ms != 0)
+		return found(publisher != NULL ? DNS_POOL_SILENT : DNS_POOL_LOST, publisher, reason);
+	for (unsigned i = 0; i < delegation->count; i++) {
+		if (delegation->list[i].lacks_us)
+			return found(DNS_POOL_LACKS_US, NULL, delegation->list[i].name);
 	}
 	/* One name server is enough for senders, and relays stay with the MX that they know. */
-	if (look == NULL || look->fault[0] == '\0' || (!look->is_silent && look_names(look, node->key)))
+	if (mx_status == NULL || mx_status->fault[0] == '\0' || (!mx_status->is_silent && mx_names_member(mx_status, ctx->key)))
 		return fine;
-	return found(look->is_silent ? DNS_SILENT : DNS_NOT_AGREED, NULL, look->fault);
+	return found(mx_status->is_silent ? DNS_SILENT : DNS_NOT_AGREED, NULL, mx_status->fault);
 }
 
 /* The names of the MX: what somebody types wrongly most often. */
-static enum trouble judge_host(const struct node *node, const char *domain, const char *host)
+static enum diagnosis judge_host(const struct context *ctx, const char *domain, const char *host)
 {
-	struct key16_text own = key16_text(node->key);
+	struct key16_text own = key16_text(ctx->key);
 	size_t length = strlen(host), domain_length = strlen(domain);
 
-	for (unsigned i = 0; i < node->settings->pool_count; i++) {
-		const char *pool = node->settings->pools[i].text;
+	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
+		const char *pool = ctx->settings->pools[i].text;
 		const char *at = strstr(host, pool);
 
 		/* "KEY16.POOL.DOMAIN": the name had no dot at its end. */
@@ -195,46 +195,46 @@ static enum trouble judge_host(const struct node *node, const char *domain, cons
 	return strncmp(host, own.text, KEY_POOL_LENGTH) == 0 ? MX_MISSPELT : MX_ELSEWHERE;
 }
 
-static struct finding judge_mx(const struct node *node, const struct chain_view *view, const struct look *look)
+static struct finding judge_mx(const struct context *ctx, const struct path_view *view, const struct mx_status *mx_status)
 {
 	const struct member *other;
-	enum trouble trouble;
+	enum diagnosis diagnosis;
 	const char *host;
 
-	if (look == NULL || look->at_ms == 0)
+	if (mx_status == NULL || mx_status->at_ms == 0)
 		return found(MX_NOT_LOOKED, NULL, "");
-	if (look->word == LOOK_NO_MX)
+	if (mx_status->word == MX_VERDICT_ABSENT)
 		return found(MX_NONE, NULL, "");
-	if (look_names(look, node->key))
+	if (mx_names_member(mx_status, ctx->key))
 		return fine;
-	if (look->word == LOOK_MEMBER) {
-		other = members_find16(view->zone.members, look->member);
-		return found(other == NULL ? MX_MISSPELT : strcmp(other->card.name, node->settings->name) == 0 ? MX_OLD_SERVER : MX_OTHER_MEMBER,
-		        other, look->words);
+	if (mx_status->word == MX_VERDICT_MEMBER) {
+		other = members_find16(view->zone.members, mx_status->member);
+		return found(other == NULL ? MX_MISSPELT : strcmp(other->card.name, ctx->settings->name) == 0 ? MX_OLD_SERVER : MX_OTHER_MEMBER,
+		        other, mx_status->reason);
 	}
-	host = strchr(look->words, ' ');
-	trouble = judge_host(node, look->domain, host != NULL ? host + 1 : look->words);
-	return found(trouble == MX_NO_DOT && look->has_others ? MX_NO_DOT_YET : trouble, NULL, look->words);
+	host = strchr(mx_status->reason, ' ');
+	diagnosis = judge_host(ctx, mx_status->domain, host != NULL ? host + 1 : mx_status->reason);
+	return found(diagnosis == MX_NO_DOT && mx_status->has_others ? MX_NO_DOT_YET : diagnosis, NULL, mx_status->reason);
 }
 
 /* --- strangers, and back --------------------------------------------------------------------------------- */
 
 /* One relay that strangers reach, and that takes the mail, is enough. */
-static struct finding judge_strangers(const struct node *node, const struct chain_view *view, const char *domain)
+static struct finding judge_strangers(const struct context *ctx, const struct path_view *view, const char *domain)
 {
 	struct finding worst = found(STRANGERS_NOT_ASKED, NULL, "");
 	const struct member *relay;
 	unsigned at = 0;
 
 	while ((relay = next_relay(view, &at)) != NULL) {
-		const struct found *test = &relay->found[0];
+		const struct probe_result *test = &relay->found[0];
 
 		if (!is_served_by(view, relay))
 			continue;
-		if (!strangers_reach(node, view->zone.members, view->zone.servers, relay, 0)) {
+		if (!relay_is_reachable(ctx, view->zone.members, view->zone.delegation, relay, 0)) {
 			if (test->asked_ms != 0)
-				worst = found(test->other_ms != 0 ? STRANGERS_OTHER_SERVER : STRANGERS_SHUT_OUT, relay, test->words);
-		} else if (relay != view->zone.members->self && takes_of(view, relay, domain) != TAKES_MAIL) {
+				worst = found(test->wrong_host_ms != 0 ? STRANGERS_OTHER_SERVER : STRANGERS_SHUT_OUT, relay, test->reason);
+		} else if (relay != view->zone.members->self && takes_of(view, relay, domain) != ACCEPT_OK) {
 			worst = found(STRANGERS_NOT_TAKEN, relay, "");
 		} else {
 			return fine;
@@ -243,18 +243,18 @@ static struct finding judge_strangers(const struct node *node, const struct chai
 	return worst;
 }
 
-static struct finding judge_home(const struct chain_view *view)
+static struct finding judge_home(const struct path_view *view)
 {
 	const struct member *self = view->zone.members->self, *relay;
 	unsigned at = 0;
 
 	while ((relay = next_relay(view, &at)) != NULL) {
-		const struct report *report = clients_report(view->clients, relay->key);
+		const struct relay_report *report = relay_status_get(view->relay_status, relay->key);
 		struct lines lines = lines_of(text_bytes(report != NULL && report->waiting != NULL ? report->waiting : ""));
 		struct line line;
 
 		if (relay == self || relay->beacon.key == NULL ||
-		        !list_has(relay->beacon.unreached, KEY16_SIZE, self->key, KEY16_SIZE))
+		        !sorted_set_contains(relay->beacon.unreachable, KEY16_SIZE, self->key, KEY16_SIZE))
 			continue;
 		/* Its queue has this server's words. */
 		while (lines_next(&lines, &line)) {
@@ -268,79 +268,79 @@ static struct finding judge_home(const struct chain_view *view)
 
 /* --- all ------------------------------------------------------------------------------------------------- */
 
-static void set(struct chain_link *link, const struct finding *finding, int64_t now_ms)
+static void set(struct stage_result *link, const struct finding *finding, int64_t now_ms)
 {
-	if (link->trouble != finding->trouble || link->since_ms == 0)
-		link->since_ms = later(now_ms, 1);
-	link->trouble = finding->trouble;
+	if (link->diagnosis != finding->diagnosis || link->since_ms == 0)
+		link->since_ms = max_ms(now_ms, 1);
+	link->diagnosis = finding->diagnosis;
 	memset(link->at, 0, KEY_SIZE);
 	if (finding->at != NULL)
 		memcpy(link->at, finding->at->key, KEY_SIZE);
-	snprintf(link->words, sizeof link->words, "%.*s", (int)strcspn(finding->words, "\n"), finding->words);
+	snprintf(link->reason, sizeof link->reason, "%.*s", (int)strcspn(finding->reason, "\n"), finding->reason);
 }
 
 /* Relays look again when the owner has changed the MX. */
-static void tell_relays(struct chain *chain, struct node *node, const struct chain_view *view, const struct look *look)
+static void tell_relays(struct path_check *path_check, struct context *ctx, const struct path_view *view, const struct mx_status *mx_status)
 {
 	uint8_t hash[HASH_SIZE];
 	const struct member *relay;
 	unsigned at = 0;
 
-	if (look == NULL || look->at_ms == 0)
+	if (mx_status == NULL || mx_status->at_ms == 0)
 		return;
-	document_hash(text_bytes(look->words), hash);
-	if (memcmp(hash, chain->mx_seen, HASH_SIZE) == 0)
+	document_hash(text_bytes(mx_status->reason), hash);
+	if (memcmp(hash, path_check->mx_seen, HASH_SIZE) == 0)
 		return;
-	memcpy(chain->mx_seen, hash, HASH_SIZE);
+	memcpy(path_check->mx_seen, hash, HASH_SIZE);
 	while ((relay = next_relay(view, &at)) != NULL) {
 		struct peer *peer = peers_up(view->zone.peers, relay->key);
 
 		if (peer != NULL)
-			peer_tell(peer, node, &(struct message){.type = MESSAGE_LOOK});
+			peer_send(peer, ctx, &(struct message){.type = MESSAGE_REFRESH});
 	}
 }
 
-static void settle(struct chains *chains, const struct settings *settings)
+static void settle(struct path_checks *path_checks, const struct settings *settings)
 {
-	struct chain *list = allocate(settings->domain_count + 1, sizeof *list);
+	struct path_check *list = allocate(settings->domain_count + 1, sizeof *list);
 
 	for (unsigned i = 0; i < settings->domain_count; i++) {
 		memcpy(list[i].domain, settings->domains[i].text, sizeof list[i].domain);
-		for (unsigned k = 0; k < chains->count; k++) {
-			if (strcmp(chains->list[k].domain, list[i].domain) == 0)
-				list[i] = chains->list[k];
+		for (unsigned k = 0; k < path_checks->count; k++) {
+			if (strcmp(path_checks->list[k].domain, list[i].domain) == 0)
+				list[i] = path_checks->list[k];
 		}
 	}
-	free(chains->list);
-	chains->list = list;
-	chains->count = settings->domain_count;
+	free(path_checks->list);
+	path_checks->list = list;
+	path_checks->count = settings->domain_count;
 }
 
-void chains_step(struct chains *chains, struct node *node, const struct chain_view *view)
+void path_checks_run(struct path_checks *path_checks, struct context *ctx, const struct path_view *view)
 {
-	if (!node_is_turn(node, &chains->look_ms, LOOK_EVERY_MS))
+	if (!context_is_turn(ctx, &path_checks->look_ms, LOOK_EVERY_MS))
 		return;
-	settle(chains, node->settings);
-	for (unsigned i = 0; i < chains->count; i++) {
-		struct chain *chain = &chains->list[i];
-		const struct look *look = looks_find(view->looks, chain->domain);
-		struct finding findings[CHAIN_LINKS] = {
-		        [CHAIN_SERVER] = judge_server(node, view, chain->domain),
-		        [CHAIN_RELAYS] = judge_relays(node, view, chain->domain),
-		        [CHAIN_DNS] = judge_dns(node, view, look),
-		        [CHAIN_MX] = judge_mx(node, view, look),
-		        [CHAIN_STRANGERS] = judge_strangers(node, view, chain->domain),
-		        [CHAIN_HOME] = judge_home(view),
+	settle(path_checks, ctx->settings);
+	for (unsigned i = 0; i < path_checks->count; i++) {
+		struct path_check *path_check = &path_checks->list[i];
+		const struct mx_status *mx_status = mx_monitor_get(view->mx_monitor, path_check->domain);
+		struct finding findings[STAGES] = {
+		        [STAGE_MTA] = judge_server(ctx, view, path_check->domain),
+		        [STAGE_RELAYS] = judge_relays(ctx, view, path_check->domain),
+		        [STAGE_DNS] = judge_dns(ctx, view, mx_status),
+		        [STAGE_MX] = judge_mx(ctx, view, mx_status),
+		        [STAGE_REACHABILITY] = judge_strangers(ctx, view, path_check->domain),
+		        [STAGE_HOME] = judge_home(view),
 		};
 		bool is_whole = true;
 
-		for (unsigned link = 0; link < CHAIN_LINKS; link++)
-			is_whole &= findings[link].trouble == TROUBLE_NONE;
+		for (unsigned link = 0; link < STAGES; link++)
+			is_whole &= findings[link].diagnosis == DIAGNOSIS_OK;
 		/* Mail arrives, but only while this machine runs. What stops it now is said before that. */
-		if (is_whole && look->is_here)
-			findings[CHAIN_DNS] = found(DNS_ONLY_HERE, NULL, "");
-		for (unsigned link = 0; link < CHAIN_LINKS; link++)
-			set(&chain->links[link], &findings[link], node->now.mono_ms);
-		tell_relays(chain, node, view, look);
+		if (is_whole && mx_status->is_here)
+			findings[STAGE_DNS] = found(DNS_ONLY_HERE, NULL, "");
+		for (unsigned link = 0; link < STAGES; link++)
+			set(&path_check->links[link], &findings[link], ctx->now.mono_ms);
+		tell_relays(path_check, ctx, view, mx_status);
 	}
 }

@@ -46,11 +46,11 @@ struct member *members_find16(const struct members *members, const uint8_t key[K
 	return at != NULL ? *at : NULL;
 }
 
-bool members_are_of_one(const struct members *members, const uint8_t a[KEY_SIZE], const uint8_t b[KEY_SIZE])
+bool members_share_sponsor(const struct members *members, const uint8_t a[KEY_SIZE], const uint8_t b[KEY_SIZE])
 {
 	const struct member *one = members_find(members, a), *other = members_find(members, b);
 
-	return one != NULL && other != NULL && memcmp(one->by, other->by, KEY_SIZE) == 0;
+	return one != NULL && other != NULL && memcmp(one->sponsor, other->sponsor, KEY_SIZE) == 0;
 }
 
 static int by_turn(const void *a, const void *b)
@@ -60,7 +60,7 @@ static int by_turn(const void *a, const void *b)
 	return one->turn != other->turn ? (one->turn < other->turn ? -1 : 1) : memcmp(one->key, other->key, KEY_SIZE);
 }
 
-struct member **members_in_turn(const struct members *members)
+struct member **members_round_robin(const struct members *members)
 {
 	struct member **list = array_copy(members->list, members->count, sizeof *list);
 
@@ -76,25 +76,25 @@ static struct member *reach(struct members *members, const uint8_t key[KEY_SIZE]
 		return member;
 	member = allocate(1, sizeof *member);
 	memcpy(member->key, key, KEY_SIZE);
-	member->steps = STRANGER;
+	member->distance = DISTANCE_INFINITE;
 	added = array_insert(&members->list, &members->count,
-	        sorted_place(members->list, members->count, sizeof *members->list, key, by_key_of), sizeof *added);
+	        sorted_lower_bound(members->list, members->count, sizeof *members->list, key, by_key_of), sizeof *added);
 	*added = member;
 	return member;
 }
 
 static void member_destroy(struct member *member)
 {
-	free(member->card_held.data);
-	free(member->beacon_held.data);
+	free(member->card_raw.data);
+	free(member->beacon_raw.data);
 	free(member);
 }
 
 void members_init(struct members *members, const uint8_t key[KEY_SIZE])
 {
 	members->self = reach(members, key);
-	members->self->steps = 0;
-	members->self->counts = true;
+	members->self->distance = 0;
+	members->self->is_member = true;
 }
 
 void members_fini(struct members *members)
@@ -105,56 +105,56 @@ void members_fini(struct members *members)
 	*members = (struct members){.count = 0};
 }
 
-static void keep_card(struct node *node, const struct member *member, bool forget)
+static void keep_card(struct context *ctx, const struct member *member, bool forget)
 {
 	char name[KEY_TEXT_BYTES + 8];
 
 	snprintf(name, sizeof name, "card %s", key_text(member->key).text);
-	node_keep(node, name, forget ? bytes_of(NULL, 0) : bytes_of(member->card_held.data, member->card_held.length));
+	context_persist(ctx, name, forget ? bytes_of(NULL, 0) : bytes_of(member->card_raw.data, member->card_raw.length));
 }
 
 /* --- who counts ------------------------------------------------------------------------------------------ */
 
 struct walk {
 	struct members *members;
-	struct node *node;
+	struct context *ctx;
 	struct member **found; /* the nearest first */
 	unsigned count;
 	unsigned each; /* how many a friend may bring */
-	bool is_leaving; /* by somebody who is denied */
+	bool in_grace_period; /* by somebody who is denied */
 	bool is_search;
 };
 
 static bool is_friend_of(const struct member *member, const uint8_t key[KEY_SIZE])
 {
-	return member->card.key != NULL && list_has(member->card.friends, KEY_SIZE, key, KEY_SIZE);
+	return member->card.key != NULL && sorted_set_contains(member->card.friends, KEY_SIZE, key, KEY_SIZE);
 }
 
 /* `from` says that this key is a friend of his. It is one if it says so, too. Else `from` could hide whom others bring, or
  * have what he may bring counted as his. In the last round the others are looked for: their cards may say it. */
 static void bring(struct walk *walk, const struct member *from, const uint8_t key[KEY_SIZE])
 {
-	const struct settings *settings = walk->node->settings;
+	const struct settings *settings = walk->ctx->settings;
 	struct member *member = members_find(walk->members, key), *friend;
 	bool is_mutual;
 
-	if ((member != NULL && member->steps != STRANGER) || settings_denied(settings, key) != NULL)
+	if ((member != NULL && member->distance != DISTANCE_INFINITE) || settings_denied(settings, key) != NULL)
 		return;
 	/* Who is denied by others, too, is named by nobody. For a while he still brings whom he had brought. */
 	is_mutual = member != NULL && member->card.key != NULL && (is_friend_of(member, from->key) || settings_denied(settings, from->key) != NULL);
-	if (walk->is_search ? is_mutual || from->is_leaving : !is_mutual)
+	if (walk->is_search ? is_mutual || from->in_grace_period : !is_mutual)
 		return;
-	friend = members_find(walk->members, from->by);
-	if (walk->count == MEMBERS_MAX || (friend != NULL && friend->brought >= walk->each))
+	friend = members_find(walk->members, from->sponsor);
+	if (walk->count == MEMBERS_MAX || (friend != NULL && friend->subtree_size >= walk->each))
 		return;
 	member = reach(walk->members, key);
-	member->steps = from->steps + 1;
-	member->counts = is_mutual;
-	member->is_leaving = walk->is_leaving;
+	member->distance = from->distance + 1;
+	member->is_member = is_mutual;
+	member->in_grace_period = walk->in_grace_period;
 	walk->found[walk->count++] = member;
-	memcpy(member->by, from->by, KEY_SIZE);
+	memcpy(member->sponsor, from->sponsor, KEY_SIZE);
 	if (friend != NULL)
-		member->turn = ++friend->brought;
+		member->turn = ++friend->subtree_size;
 }
 
 /* One ring after the other; in a ring each brings one in turn, so that nobody's many friends shut out the others'. */
@@ -169,7 +169,7 @@ static void walk_on(struct walk *walk, unsigned from)
 			for (unsigned i = from; i < end; i++) {
 				const struct member *member = walk->found[i];
 
-				if (!member->counts || turn >= member->card.friends.length)
+				if (!member->is_member || turn >= member->card.friends.length)
 					continue;
 				goes_on = true;
 				bring(walk, member, member->card.friends.data + turn);
@@ -181,18 +181,18 @@ static void walk_on(struct walk *walk, unsigned from)
 
 static void add_friends(struct walk *walk)
 {
-	const struct settings *settings = walk->node->settings;
+	const struct settings *settings = walk->ctx->settings;
 
 	for (unsigned i = 0; i < settings->friend_count && walk->count < MEMBERS_MAX; i++) {
 		const uint8_t *key = settings->friends[i].key;
 		struct member *friend;
 
-		if (settings_denied(settings, key) != NULL || memcmp(key, walk->node->key, KEY_SIZE) == 0)
+		if (settings_denied(settings, key) != NULL || memcmp(key, walk->ctx->key, KEY_SIZE) == 0)
 			continue;
 		friend = reach(walk->members, key);
-		friend->steps = 1;
-		friend->counts = true;
-		memcpy(friend->by, key, KEY_SIZE);
+		friend->distance = 1;
+		friend->is_member = true;
+		memcpy(friend->sponsor, key, KEY_SIZE);
 		walk->found[walk->count++] = friend;
 	}
 }
@@ -200,18 +200,18 @@ static void add_friends(struct walk *walk)
 /* Whom somebody brought until he was denied. */
 static void add_leaving(struct walk *walk)
 {
-	const struct settings *settings = walk->node->settings;
-	int64_t wall_ms = walk->node->now.wall_ms;
+	const struct settings *settings = walk->ctx->settings;
+	int64_t wall_ms = walk->ctx->now.wall_ms;
 
-	walk->is_leaving = true;
+	walk->in_grace_period = true;
 	for (unsigned i = 0; i < settings->denied_count; i++) {
 		struct member *denied = members_find(walk->members, settings->denied[i].key);
 		unsigned from = walk->count;
 
 		if (denied == NULL || wall_ms > settings->denied[i].since_s * 1000 + LEAVING_DAYS * DAY_MS)
 			continue;
-		denied->steps = 1;
-		memcpy(denied->by, denied->key, KEY_SIZE);
+		denied->distance = 1;
+		memcpy(denied->sponsor, denied->key, KEY_SIZE);
 		for (size_t at = 0; at < denied->card.friends.length; at += KEY_SIZE)
 			bring(walk, denied, denied->card.friends.data + at);
 		walk_on(walk, from);
@@ -219,19 +219,19 @@ static void add_leaving(struct walk *walk)
 }
 
 /* Who isn't connected any more. */
-static void forget_strangers(struct members *members, struct node *node)
+static void forget_strangers(struct members *members, struct context *ctx)
 {
 	unsigned kept = 0;
 
 	for (unsigned i = 0; i < members->count; i++) {
 		struct member *member = members->list[i];
 
-		if (member->steps != STRANGER) {
+		if (member->distance != DISTANCE_INFINITE) {
 			members->list[kept++] = member;
 			continue;
 		}
-		if (member->card_held.data != NULL)
-			keep_card(node, member, true);
+		if (member->card_raw.data != NULL)
+			keep_card(ctx, member, true);
 		member_destroy(member);
 	}
 	members->count = kept;
@@ -245,7 +245,7 @@ static void find_public(const struct members *members, const struct settings *se
 
 		for (unsigned k = 0; k < FAMILIES; k++) {
 			member->public[k] = settings_is_public(settings, addresses[k]) ? *addresses[k] : (struct address){.length = 0};
-			met_entry(member->key, &member->public[k], member->met[k]);
+			attestation_entry(member->key, &member->public[k], member->attested[k]);
 		}
 	}
 }
@@ -256,58 +256,58 @@ static void bound_domains(const struct members *members, const struct settings *
 	enum { RINGS = 3 };
 
 	for (unsigned i = 0; i < members->count; i++)
-		members->list[i]->brought_bytes = members->list[i]->brought_domains = 0;
+		members->list[i]->subtree_bytes = members->list[i]->subtree_domains = 0;
 	for (unsigned i = 0; i < RINGS * members->count; i++) {
 		struct member *member = members->list[i % members->count], *friend;
 		struct bytes left = member->domains, name;
 
-		if ((member->steps < RINGS ? member->steps : RINGS) != 1 + i / members->count || (friend = members_find(members, member->by)) == NULL)
+		if ((member->distance < RINGS ? member->distance : RINGS) != 1 + i / members->count || (friend = members_find(members, member->sponsor)) == NULL)
 			continue;
-		while (friend->brought_domains < DOMAINS_MAX / (settings->friend_count + 1) && domains_next(&left, &name))
-			friend->brought_domains++;
-		friend->brought_bytes += member != friend ? member->card_held.length : 0;
+		while (friend->subtree_domains < DOMAINS_MAX / (settings->friend_count + 1) && domains_next(&left, &name))
+			friend->subtree_domains++;
+		friend->subtree_bytes += member != friend ? member->card_raw.length : 0;
 		member->card.domains.length = member->domains.length - left.length;
 	}
 }
 
-static void find_members(struct members *members, struct node *node)
+static void find_members(struct members *members, struct context *ctx)
 {
-	struct walk walk = {.members = members, .node = node};
+	struct walk walk = {.members = members, .ctx = ctx};
 
 	for (unsigned i = 0; i < members->count; i++) {
 		struct member *member = members->list[i];
 
 		if (member == members->self)
 			continue;
-		member->steps = STRANGER;
-		member->counts = member->is_leaving = false;
-		member->turn = member->brought = 0;
+		member->distance = DISTANCE_INFINITE;
+		member->is_member = member->in_grace_period = false;
+		member->turn = member->subtree_size = 0;
 	}
 	walk.found = allocate(MEMBERS_MAX, sizeof *walk.found);
-	walk.each = MEMBERS_MAX / (node->settings->friend_count + 1);
+	walk.each = MEMBERS_MAX / (ctx->settings->friend_count + 1);
 	walk.each = walk.each > MEMBERS_EACH_MIN ? walk.each : MEMBERS_EACH_MIN;
 	add_friends(&walk);
 	walk_on(&walk, 0);
 	add_leaving(&walk);
-	walk.is_leaving = false;
+	walk.in_grace_period = false;
 	walk.is_search = true;
 	walk_on(&walk, 0);
 	free(walk.found);
-	forget_strangers(members, node);
+	forget_strangers(members, ctx);
 }
 
-void members_step(struct members *members, struct node *node)
+void members_run(struct members *members, struct context *ctx)
 {
-	if (node_is_time(node, members->walk_ms)) {
-		members->walk_ms = node->now.mono_ms + CHECK_MS;
-		find_members(members, node);
+	if (context_is_time(ctx, members->walk_ms)) {
+		members->walk_ms = ctx->now.mono_ms + CHECK_MS;
+		find_members(members, ctx);
 	} else if (!members->is_stale) {
 		return;
 	}
 	members->is_stale = false;
 	members->generation++;
-	bound_domains(members, node->settings);
-	find_public(members, node->settings);
+	bound_domains(members, ctx->settings);
+	find_public(members, ctx->settings);
 }
 
 /* --- documents ------------------------------------------------------------------------------------------- */
@@ -315,19 +315,19 @@ void members_step(struct members *members, struct node *node)
 /* Of a friend and all whom he brings. */
 static int64_t crowd_of(const struct members *members, const struct member *member)
 {
-	const struct member *friend = members_find(members, member->by);
+	const struct member *friend = members_find(members, member->sponsor);
 
-	return friend == NULL ? 1 : friend->brought < CROWD_MAX ? 1 + (int64_t)friend->brought : CROWD_MAX;
+	return friend == NULL ? 1 : friend->subtree_size < CROWD_MAX ? 1 + (int64_t)friend->subtree_size : CROWD_MAX;
 }
 
-int64_t members_turn_ms(const struct members *members, const struct member *member)
+int64_t members_next_allowed_ms(const struct members *members, const struct member *member)
 {
-	return member->steps == 0 ? 0 : member->paid_ms - AT_ONCE * DOCUMENT_MS * crowd_of(members, member);
+	return member->distance == 0 ? 0 : member->rate_limit_ms - AT_ONCE * DOCUMENT_MS * crowd_of(members, member);
 }
 
-static void pay(const struct members *members, const struct node *node, struct member *member, size_t length)
+static void pay(const struct members *members, const struct context *ctx, struct member *member, size_t length)
 {
-	member->paid_ms = later(member->paid_ms, node->now.mono_ms) +
+	member->rate_limit_ms = max_ms(member->rate_limit_ms, ctx->now.mono_ms) +
 	                  crowd_of(members, member) * (DOCUMENT_MS + (int64_t)length / BYTES_MS);
 }
 
@@ -339,7 +339,7 @@ static struct version version_of(uint64_t seq, struct bytes document)
 	return version;
 }
 
-static void held_set(struct held *held, struct bytes document, const struct version *version)
+static void held_set(struct raw_document *held, struct bytes document, const struct version *version)
 {
 	free(held->data);
 	held->data = array_copy(document.data, document.length, 1);
@@ -347,13 +347,13 @@ static void held_set(struct held *held, struct bytes document, const struct vers
 	held->version = *version;
 }
 
-enum result members_take_card(
-        struct members *members, struct node *node, struct bytes document, bool is_kept, struct member **whose)
+enum result members_accept_card(
+        struct members *members, struct context *ctx, struct bytes document, bool is_restored, struct member **whose)
 {
 	struct card card;
 	struct version version;
 	struct member *member, *friend;
-	enum result result = card_open(document, false, &card);
+	enum result result = card_decode(document, false, &card);
 	const struct denied *denied;
 	bool has_lost_home;
 
@@ -361,92 +361,92 @@ enum result members_take_card(
 	if (result != RESULT_OK)
 		return result;
 	/* What was kept comes before it is known who brought whom. */
-	member = is_kept ? reach(members, card.key) : members_find(members, card.key);
-	denied = is_kept ? NULL : settings_denied(node->settings, card.key);
+	member = is_restored ? reach(members, card.key) : members_find(members, card.key);
+	denied = is_restored ? NULL : settings_denied(ctx->settings, card.key);
 	if (member == NULL || (denied != NULL && !denied->is_released))
-		return RESULT_STRANGER;
+		return RESULT_UNKNOWN_SIGNER;
 	*whose = member;
 	version = version_of(card.seq, document);
-	if (member->card.key != NULL && version_compare(&version, &member->card_held.version) <= 0)
+	if (member->card.key != NULL && version_compare(&version, &member->card_raw.version) <= 0)
 		return RESULT_STALE;
-	if (!is_kept && members_turn_ms(members, member) > node->now.mono_ms)
+	if (!is_restored && members_next_allowed_ms(members, member) > ctx->now.mono_ms)
 		return RESULT_FULL;
-	friend = members_find(members, member->by);
-	if (member->steps > 1 && !is_kept && friend != NULL && document.length > SMALL_CARD &&
-	        friend->brought_bytes + document.length > CARDS_BYTES_MAX / (node->settings->friend_count + 1) + member->card_held.length)
+	friend = members_find(members, member->sponsor);
+	if (member->distance > 1 && !is_restored && friend != NULL && document.length > SMALL_CARD &&
+	        friend->subtree_bytes + document.length > CARDS_BYTES_MAX / (ctx->settings->friend_count + 1) + member->card_raw.length)
 		return RESULT_FULL;
 	if (address_compare(&card.public4, &member->card.public4) != 0)
-		member->found[0] = (struct found){.met_ms = 0};
+		member->found[0] = (struct probe_result){.reached_ms = 0};
 	if (address_compare(&card.public6, &member->card.public6) != 0)
-		member->found[1] = (struct found){.met_ms = 0};
+		member->found[1] = (struct probe_result){.reached_ms = 0};
 	has_lost_home = card.home.key_count == 0 && member->card.home.key_count > 0;
 	if (denied != NULL) { /* it says where his letters go. Whom he has brought stays for a while, whatever he says */
 		member->card.home = has_lost_home ? member->card.home : card.home;
 		members->is_stale = true;
-		pay(members, node, member, document.length);
+		pay(members, ctx, member, document.length);
 		return RESULT_STALE;
 	}
 	if (has_lost_home) /* he builds a new server, perhaps. Until then mail waits for the one of before, which stays on the disk, too */
 		card.home = member->card.home;
 	if (member->card.key == NULL || !bytes_equal(card.friends, member->card.friends))
 		members->walk_ms = 0;
-	held_set(&member->card_held, document, &version);
-	card_open(bytes_of(member->card_held.data, member->card_held.length), true, &member->card);
+	held_set(&member->card_raw, document, &version);
+	card_decode(bytes_of(member->card_raw.data, member->card_raw.length), true, &member->card);
 	member->card.home = card.home;
 	member->domains = member->card.domains;
-	member->nth = ++members->cards;
+	member->card_counter = ++members->cards;
 	members->is_stale = true;
-	if (is_kept)
+	if (is_restored)
 		return RESULT_OK;
-	pay(members, node, member, document.length);
+	pay(members, ctx, member, document.length);
 	if (!has_lost_home)
-		keep_card(node, member, false);
+		keep_card(ctx, member, false);
 	return RESULT_OK;
 }
 
-enum result members_take_beacon(
-        struct members *members, struct node *node, struct bytes document, struct member **whose)
+enum result members_accept_beacon(
+        struct members *members, struct context *ctx, struct bytes document, struct member **whose)
 {
-	const uint8_t *author = signed_author(document);
+	const uint8_t *author = signed_doc_author(document);
 	struct member *member = author != NULL ? members_find(members, author) : NULL;
 	struct beacon beacon;
 	struct version version;
 	enum result result;
 
 	*whose = member;
-	if (member == NULL || !member->counts)
-		return RESULT_STRANGER;
+	if (member == NULL || !member->is_member)
+		return RESULT_UNKNOWN_SIGNER;
 	/* Each neighbour tells the same one. */
-	if (bytes_equal(document, bytes_of(member->beacon_held.data, member->beacon_held.length)))
+	if (bytes_equal(document, bytes_of(member->beacon_raw.data, member->beacon_raw.length)))
 		return RESULT_STALE;
-	if (members_turn_ms(members, member) > node->now.mono_ms + BEACONS * DOCUMENT_MS * crowd_of(members, member))
+	if (members_next_allowed_ms(members, member) > ctx->now.mono_ms + BEACONS * DOCUMENT_MS * crowd_of(members, member))
 		return RESULT_FULL;
-	result = beacon_open(document, false, &beacon);
+	result = beacon_decode(document, false, &beacon);
 	if (result != RESULT_OK)
 		return result;
 	version = version_of(beacon.seq, document);
-	if (member->beacon.key != NULL && version_compare(&version, &member->beacon_held.version) <= 0)
+	if (member->beacon.key != NULL && version_compare(&version, &member->beacon_raw.version) <= 0)
 		return RESULT_STALE;
-	member->is_news = beacon_is_news(&member->beacon, &beacon);
-	held_set(&member->beacon_held, document, &version);
-	beacon_open(bytes_of(member->beacon_held.data, member->beacon_held.length), true, &member->beacon);
-	member->heard_ms = member->beacon_ms = node->now.mono_ms;
-	pay(members, node, member, document.length);
+	member->is_news = beacon_differs(&member->beacon, &beacon);
+	held_set(&member->beacon_raw, document, &version);
+	beacon_decode(bytes_of(member->beacon_raw.data, member->beacon_raw.length), true, &member->beacon);
+	member->heard_ms = member->beacon_ms = ctx->now.mono_ms;
+	pay(members, ctx, member, document.length);
 	return RESULT_OK;
 }
 
 /* --- words ----------------------------------------------------------------------------------------------- */
 
-struct member_word member_word(const struct node *node, const struct member *member)
+struct member_display_name member_display_name(const struct context *ctx, const struct member *member)
 {
-	const struct friend *friend = settings_friend(node->settings, member->key), *by = settings_friend(node->settings, member->by);
-	const struct denied *denied = settings_denied(node->settings, member->by);
-	struct member_word word;
+	const struct friend *friend = settings_friend(ctx->settings, member->key), *sponsor = settings_friend(ctx->settings, member->sponsor);
+	const struct denied *denied = settings_denied(ctx->settings, member->sponsor);
+	struct member_display_name word;
 
-	if (friend != NULL || member->steps == 0)
-		snprintf(word.text, sizeof word.text, "%s", friend != NULL ? friend->name : node->settings->name);
+	if (friend != NULL || member->distance == 0)
+		snprintf(word.text, sizeof word.text, "%s", friend != NULL ? friend->name : ctx->settings->name);
 	else
 		snprintf(word.text, sizeof word.text, SAY("%s (through %s)", "%s (por %s)"), member->card.name,
-		        by != NULL ? by->name : denied != NULL ? denied->name : "?");
+		        sponsor != NULL ? sponsor->name : denied != NULL ? denied->name : "?");
 	return word;
 }

@@ -17,11 +17,11 @@ enum {
 	MEMBERS_EACH_MIN = 32,                /* that a friend may bring, however many friends there are */
 	CARDS_BYTES_MAX = 64 * 1024 * 1024, /* of all whom friends bring */
 	DOMAINS_MAX = 65536,                /* the same */
-	STRANGER = 1000,                      /* steps of who isn't connected */
+	DISTANCE_INFINITE = 1000,                      /* steps of who isn't connected */
 };
 
 /* A document as it was signed. */
-struct held {
+struct raw_document {
 	uint8_t *data; /* owned; NULL: none */
 	size_t length;
 	struct version version;
@@ -31,38 +31,38 @@ enum { FAMILIES = 2 }; /* IPv4, IPv6 */
 
 struct member {
 	uint8_t key[KEY_SIZE];
-	unsigned steps;         /* from this node: 1 a friend; 0 itself */
-	bool counts;            /* it is a member; else its card is only looked for */
-	uint8_t by[KEY_SIZE];   /* the friend of this operator who brought it; itself, if it is one */
+	unsigned distance;         /* from this node: 1 a friend; 0 itself */
+	bool is_member;            /* it is a member; else its card is only looked for */
+	uint8_t sponsor[KEY_SIZE];   /* the friend of this operator who brought it; itself, if it is one */
 	unsigned turn;          /* as how many's one this friend brought it; 0: he is it himself */
-	unsigned brought;       /* by this friend, */
-	size_t brought_bytes;   /* of cards */
-	unsigned brought_domains; /* with his own */
-	bool is_leaving;        /* only somebody who is denied brought it */
+	unsigned subtree_size;       /* by this friend, */
+	size_t subtree_bytes;   /* of cards */
+	unsigned subtree_domains; /* with his own */
+	bool in_grace_period;        /* only somebody who is denied brought it */
 
-	int64_t paid_ms; /* monotonic: what it has signed was enough for the time until then */
+	int64_t rate_limit_ms; /* monotonic: what it has signed was enough for the time until then */
 
-	struct held card_held;
+	struct raw_document card_raw;
 	struct card card; /* view; key NULL: none. Of too many domains it has the first ones */
-	uint64_t nth;     /* it came as this one of all `cards` */
+	uint64_t card_counter;     /* it came as this one of all `cards` */
 	struct bytes domains; /* all of them */
-	struct held beacon_held;
+	struct raw_document beacon_raw;
 	struct beacon beacon; /* view; key NULL: none */
 	bool is_news;         /* it said something else than the one before */
 	int64_t beacon_ms;    /* when it came */
 	int64_t heard_ms;     /* it was alive then: by a beacon, or by a word in a session; 0: not since the start */
 
 	struct address public[FAMILIES]; /* of its card, if strangers reach such an address; length 0: none */
-	uint8_t met[FAMILIES][MET_SIZE]; /* what beacons say when it was met there */
+	uint8_t attested[FAMILIES][ATTESTATION_SIZE]; /* what beacons say when it was met there */
 	/* What this node has found at its public addresses, asking as a stranger does; forgotten when they change. */
-	struct found {
-		int64_t asked_ms, met_ms; /* 0: never */
-		int64_t other_ms;         /* another server greeted there since; 0: no */
-		char words[WORDS_SIZE];   /* what was said, if it wasn't met */
+	struct probe_result {
+		int64_t asked_ms, reached_ms; /* 0: never */
+		int64_t wrong_host_ms;         /* another server greeted there since; 0: no */
+		char reason[REASON_SIZE];   /* what was said, if it wasn't met */
 		unsigned pool;            /* under whose name it is asked */
 		int64_t mail_ms;          /* it was asked for mail of this node's; */
 		int64_t refused_ms;       /* since then it takes none, 0: it does, */
-		char mail_words[WORDS_SIZE]; /* and says this */
+		char mail_words[REASON_SIZE]; /* and says this */
 		int64_t open_ms; /* it was asked for mail to strangers; 0: never */
 		bool is_open;    /* and took it: it relays for the whole world */
 	} found[FAMILIES];
@@ -85,27 +85,27 @@ struct member *members_find(const struct members *members, const uint8_t key[KEY
 struct member *members_find16(const struct members *members, const uint8_t key[KEY16_SIZE]);
 
 /* What a friend may use up here is counted with all whom he has brought. Are these two of one friend's? */
-bool members_are_of_one(const struct members *members, const uint8_t a[KEY_SIZE], const uint8_t b[KEY_SIZE]);
+bool members_share_sponsor(const struct members *members, const uint8_t a[KEY_SIZE], const uint8_t b[KEY_SIZE]);
 
 /* The list in another order, for free(): each friend in turn has one. So where room ends, nobody's crowd has taken it. */
-struct member **members_in_turn(const struct members *members);
+struct member **members_round_robin(const struct members *members);
 
 /* Works out who counts, if anything has changed. Who doesn't any more is forgotten. */
-void members_step(struct members *members, struct node *node);
+void members_run(struct members *members, struct context *ctx);
 
 /* When the next document of this member is taken, monotonic. Until then it isn't even asked for. */
-int64_t members_turn_ms(const struct members *members, const struct member *member);
+int64_t members_next_allowed_ms(const struct members *members, const struct member *member);
 
-/* Takes in a card. RESULT_STALE: one as new is held. RESULT_STRANGER: nobody needs it. RESULT_FULL: its friend has brought
- * too much, or it comes too early. Or what is wrong with it. `is_kept`: it was kept by this node. */
-enum result members_take_card(
-        struct members *members, struct node *node, struct bytes document, bool is_kept, struct member **whose);
-enum result members_take_beacon(
-        struct members *members, struct node *node, struct bytes document, struct member **whose);
+/* Takes in a card. RESULT_STALE: one as new is held. RESULT_UNKNOWN_SIGNER: nobody needs it. RESULT_FULL: its friend has brought
+ * too much, or it comes too early. Or what is wrong with it. `is_restored`: it was kept by this node. */
+enum result members_accept_card(
+        struct members *members, struct context *ctx, struct bytes document, bool is_restored, struct member **whose);
+enum result members_accept_beacon(
+        struct members *members, struct context *ctx, struct bytes document, struct member **whose);
 
 /* The word for it in a text: the friend's name as this operator gave it. Others can call themselves like a friend. So behind
  * their names stands through whom this operator knows them. */
-struct member_word {
+struct member_display_name {
 	char text[2 * MEMBER_NAME_BYTES + 16];
 };
-struct member_word member_word(const struct node *node, const struct member *member);
+struct member_display_name member_display_name(const struct context *ctx, const struct member *member);

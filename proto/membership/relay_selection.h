@@ -11,5 +11,5 @@
 #include "proto/membership/members.h"
 
 /* Writes KEY16s in order; returns how many. */
-unsigned relays_choose(const struct members *members, const struct node *node, bool has_own,
-        uint8_t chosen[CARD_CHOSEN_MAX][KEY16_SIZE]);
+unsigned relays_select(const struct members *members, const struct context *ctx, bool has_own,
+        uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE]);

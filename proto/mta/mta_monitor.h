@@ -7,17 +7,17 @@
 
 #include "proto/membership/members.h"
 
-struct server {
+struct mta_monitor {
 	uint64_t asked; /* id of the job; 0: none is out */
 	uint8_t names[HASH_SIZE]; /* of the names with which it was asked */
 	int64_t ask_ms;
 	bool is_known;    /* it was asked once */
 	bool is_up;
 	int64_t since_ms; /* is_up is so since then */
-	char words[WORDS_SIZE]; /* why it isn't up */
-	char greets[DOMAIN_LENGTH_MAX + 1];
+	char reason[REASON_SIZE]; /* why it isn't up */
+	char banner[DOMAIN_LENGTH_MAX + 1];
 	uint16_t port;
-	uint8_t keys[HOME_KEYS_MAX][HOME_KEY_SIZE];
+	uint8_t keys[PINS_MAX][PIN_SIZE];
 	unsigned key_count;
 	struct domain_name *local; /* in order */
 	unsigned local_count;
@@ -25,13 +25,13 @@ struct server {
 	uint64_t members_generation; /* of the names that were asked for */
 };
 
-void server_fini(struct server *server);
+void mta_monitor_fini(struct mta_monitor *server);
 
 /* Until it answers it is as this node's last card says: its friends take mail only for who has a home. */
-void server_restore(struct server *server, const struct card *last);
+void mta_monitor_restore(struct mta_monitor *server, const struct card *last);
 
 /* Asks it every minute, and when others claim other domains. */
-void server_step(struct server *server, struct node *node, const struct members *members);
-bool server_answered(struct server *server, struct node *node, uint64_t id, bool ok, struct bytes data);
+void mta_monitor_run(struct mta_monitor *server, struct context *ctx, const struct members *members);
+bool mta_monitor_on_result(struct mta_monitor *server, struct context *ctx, uint64_t id, bool ok, struct bytes data);
 
-bool server_has(const struct server *server, const char *domain);
+bool mta_has_domain(const struct mta_monitor *server, const char *domain);

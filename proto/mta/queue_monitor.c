@@ -16,29 +16,29 @@ void queue_fini(struct queue *queue)
 	queue->count = 0;
 }
 
-const struct waiting *queue_find(const struct queue *queue, const char *domain)
+const struct queue_stats *queue_find(const struct queue *queue, const char *domain)
 {
 	return sorted_find(queue->list, queue->count, sizeof *queue->list, domain, by_name);
 }
 
-void queue_hurry(struct queue *queue, const struct node *node)
+void queue_refresh(struct queue *queue, const struct context *ctx)
 {
-	queue->ask_ms = earlier(queue->ask_ms, node->now.mono_ms + SOON_MS);
+	queue->ask_ms = min_ms(queue->ask_ms, ctx->now.mono_ms + SOON_MS);
 }
 
-bool queue_is_due(struct queue *queue, struct node *node)
+bool queue_is_due(struct queue *queue, struct context *ctx)
 {
-	return queue->asked == 0 && node_is_time(node, queue->ask_ms);
+	return queue->asked == 0 && context_is_time(ctx, queue->ask_ms);
 }
 
-void queue_ask(struct queue *queue, struct node *node, struct writer *names)
+void queue_ask(struct queue *queue, struct context *ctx, struct writer *names)
 {
-	queue->asked = node_job(node, JOB_QUEUE, names);
+	queue->asked = context_start_job(ctx, JOB_QUEUE, names);
 }
 
 static void read_line(struct queue *queue, const struct line *line)
 {
-	struct waiting *waiting;
+	struct queue_stats *waiting;
 	uint64_t count, kib, oldest_s;
 
 	if (line->count == 2 && field_is(line->fields[0], "lifetime")) {
@@ -54,24 +54,24 @@ static void read_line(struct queue *queue, const struct line *line)
 	waiting->count = count;
 	waiting->kib = kib;
 	waiting->oldest_s = (int64_t)oldest_s;
-	words_copy(line_rest(line, 4), waiting->words);
+	sanitize_text(line_rest(line, 4), waiting->reason);
 }
 
-bool queue_answered(struct queue *queue, struct node *node, uint64_t id, bool ok, struct bytes data)
+bool queue_on_result(struct queue *queue, struct context *ctx, uint64_t id, bool ok, struct bytes data)
 {
 	struct lines lines = lines_of(data);
 	struct line line;
 
-	if (!is_answer(&queue->asked, id))
+	if (!claim_pending(&queue->asked, id))
 		return false;
-	queue->ask_ms = node->now.mono_ms + ASK_MS;
+	queue->ask_ms = ctx->now.mono_ms + ASK_MS;
 	if (!ok)
 		return true;
 	queue_fini(queue);
 	while (lines_next(&lines, &line))
 		read_line(queue, &line);
-	queue->count = sorted_once(queue->list, queue->count, sizeof *queue->list, by_name);
-	queue->listed_ms = node->now.mono_ms > 0 ? node->now.mono_ms : 1;
+	queue->count = sorted_dedupe(queue->list, queue->count, sizeof *queue->list, by_name);
+	queue->listed_ms = ctx->now.mono_ms > 0 ? ctx->now.mono_ms : 1;
 	queue->generation++;
 	return true;
 }

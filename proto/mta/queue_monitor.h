@@ -6,11 +6,11 @@
 
 #include "proto/peer/peers.h"
 
-struct waiting {
+struct queue_stats {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	uint64_t count, kib;
 	int64_t oldest_s;       /* wall */
-	char words[WORDS_SIZE]; /* why it waits, in the home's words; "": unknown */
+	char reason[REASON_SIZE]; /* why it waits, in the home's words; "": unknown */
 };
 
 struct queue {
@@ -18,18 +18,18 @@ struct queue {
 	int64_t ask_ms;
 	int64_t listed_ms; /* the last good listing; 0: none since the start */
 	uint64_t lifetime_s;
-	struct waiting *list; /* in order of domain */
+	struct queue_stats *list; /* in order of domain */
 	unsigned count;
 	uint64_t generation;
 };
 
 void queue_fini(struct queue *queue);
-const struct waiting *queue_find(const struct queue *queue, const char *domain);
+const struct queue_stats *queue_find(const struct queue *queue, const char *domain);
 
 /* It is listed soon, once more. */
-void queue_hurry(struct queue *queue, const struct node *node);
+void queue_refresh(struct queue *queue, const struct context *ctx);
 
 /* `names`: lines of all domains of the tables. */
-bool queue_is_due(struct queue *queue, struct node *node);
-void queue_ask(struct queue *queue, struct node *node, struct writer *names);
-bool queue_answered(struct queue *queue, struct node *node, uint64_t id, bool ok, struct bytes data);
+bool queue_is_due(struct queue *queue, struct context *ctx);
+void queue_ask(struct queue *queue, struct context *ctx, struct writer *names);
+bool queue_on_result(struct queue *queue, struct context *ctx, uint64_t id, bool ok, struct bytes data);

@@ -16,9 +16,9 @@ enum {
 /* --- telling --------------------------------------------------------------------------------------------- */
 
 /* Which cards are held here: all of them now and then, else those that it hasn't heard of. */
-static void tell_list(struct peer *peer, struct node *node, const struct members *members)
+static void tell_list(struct peer *peer, struct context *ctx, const struct members *members)
 {
-	bool is_all = node_is_time(node, peer->list_ms);
+	bool is_all = context_is_time(ctx, peer->list_ms);
 	struct have_entry entries[LIST_ENTRIES_MAX];
 	unsigned count = 0;
 
@@ -28,58 +28,58 @@ static void tell_list(struct peer *peer, struct node *node, const struct members
 		const struct member *member = i < members->count ? members->list[i] : NULL;
 
 		if (count == LIST_ENTRIES_MAX || (member == NULL && count > 0)) {
-			peer_tell(peer, node, &(struct message){.type = MESSAGE_HAVE, .entries = entries, .count = count});
+			peer_send(peer, ctx, &(struct message){.type = MESSAGE_HAVE, .entries = entries, .count = count});
 			count = 0;
 		}
-		if (member != NULL && member->card.key != NULL && (is_all ? member->counts : member->nth > peer->told))
+		if (member != NULL && member->card.key != NULL && (is_all ? member->is_member : member->card_counter > peer->told))
 			entries[count++] = (struct have_entry){.key = member->key, .seq = member->card.seq};
 	}
 	peer->told = members->cards;
-	peer->list_ms = is_all ? node->now.mono_ms + LIST_AGAIN_MS : peer->list_ms;
+	peer->list_ms = is_all ? ctx->now.mono_ms + LIST_AGAIN_MS : peer->list_ms;
 }
 
 static struct message beacon_of(const struct member *member)
 {
-	return (struct message){.type = MESSAGE_BEACON, .document = bytes_of(member->beacon_held.data, member->beacon_held.length)};
+	return (struct message){.type = MESSAGE_BEACON, .document = bytes_of(member->beacon_raw.data, member->beacon_raw.length)};
 }
 
-void gossip_up(struct peer *peer, struct node *node, const struct members *members)
+void gossip_on_peer_up(struct peer *peer, struct context *ctx, const struct members *members)
 {
-	tell_list(peer, node, members);
+	tell_list(peer, ctx, members);
 	for (unsigned i = 0; i < members->count; i++) {
 		struct message message = beacon_of(members->list[i]);
 
-		if (members->list[i]->counts && message.document.length > 0)
-			peer_tell(peer, node, &message);
+		if (members->list[i]->is_member && message.document.length > 0)
+			peer_send(peer, ctx, &message);
 	}
 }
 
 /* Tells so many neighbours, by chance. */
-static void spread(struct node *node, const struct peers *peers, const struct peer *but, unsigned most, struct message message)
+static void spread(struct context *ctx, const struct peers *peers, const struct peer *but, unsigned most, struct message message)
 {
-	unsigned first = entropy_uniform(&node->entropy, peers->count + 1);
+	unsigned first = rng_uniform(&ctx->rng, peers->count + 1);
 
 	for (unsigned i = 0; i < peers->count && most > 0; i++) {
 		struct peer *peer = peers->list[(first + i) % peers->count];
 
 		if (!peer->is_up || peer == but)
 			continue;
-		peer_tell(peer, node, &message);
+		peer_send(peer, ctx, &message);
 		most--;
 	}
 }
 
-void gossip_spread_card(struct node *node, const struct peers *peers, const struct member *member, const struct peer *but)
+void gossip_push_card(struct context *ctx, const struct peers *peers, const struct member *member, const struct peer *but)
 {
-	struct bytes card = bytes_of(member->card_held.data, member->card_held.length);
+	struct bytes card = bytes_of(member->card_raw.data, member->card_raw.length);
 
-	spread(node, peers, but, card.length <= SMALL ? MANY : 0, (struct message){.type = MESSAGE_CARD, .key = member->key, .document = card});
+	spread(ctx, peers, but, card.length <= SMALL ? MANY : 0, (struct message){.type = MESSAGE_CARD, .key = member->key, .document = card});
 }
 
 /* One that says nothing new only shows that its member is alive. */
-void gossip_spread_beacon(struct node *node, const struct peers *peers, const struct member *member, const struct peer *but)
+void gossip_push_beacon(struct context *ctx, const struct peers *peers, const struct member *member, const struct peer *but)
 {
-	spread(node, peers, but, member->is_news || but == NULL ? peers->count : SOME, beacon_of(member));
+	spread(ctx, peers, but, member->is_news || but == NULL ? peers->count : SOME, beacon_of(member));
 }
 
 /* --- asking ---------------------------------------------------------------------------------------------- */
@@ -97,7 +97,7 @@ static void want(struct peer *peer, const uint8_t key[KEY_SIZE])
 }
 
 /* A few at a time, so that a peer with much to give isn't drowned in its own answers. Cards of who signs too many wait. */
-static void ask(struct peer *peer, struct node *node, const struct members *members)
+static void ask(struct peer *peer, struct context *ctx, const struct members *members)
 {
 	struct have_entry entries[ASKED_MAX];
 
@@ -108,14 +108,14 @@ static void ask(struct peer *peer, struct node *node, const struct members *memb
 
 		if (member == NULL) {
 			memmove(peer->wanted[i--], peer->wanted[--peer->wanted_count], KEY_SIZE);
-		} else if (node_is_time(node, members_turn_ms(members, member))) {
+		} else if (context_is_time(ctx, members_next_allowed_ms(members, member))) {
 			memmove(peer->wanted[i], peer->wanted[peer->asked], KEY_SIZE);
 			memcpy(peer->wanted[peer->asked], member->key, KEY_SIZE);
 			entries[peer->asked++] = (struct have_entry){.key = member->key, .seq = member->card.key != NULL ? member->card.seq : 0};
 		}
 	}
 	if (peer->asked > 0)
-		peer_tell(peer, node, &(struct message){.type = MESSAGE_WANT, .entries = entries, .count = peer->asked});
+		peer_send(peer, ctx, &(struct message){.type = MESSAGE_WANT, .entries = entries, .count = peer->asked});
 }
 
 /* Cards come unasked, too. These are no answers: false. */
@@ -132,17 +132,17 @@ static bool note_answer(struct peer *peer, const uint8_t key[KEY_SIZE])
 }
 
 /* Cards of whom friends name. At first whoever gave the last card is asked, then others in turn. */
-static void seek_missing(struct gossip *gossip, struct node *node, const struct peers *peers, const struct members *members)
+static void seek_missing(struct gossip *gossip, struct context *ctx, const struct peers *peers, const struct members *members)
 {
 	bool is_new = gossip->generation != members->generation;
 	unsigned missing = 0;
 
-	if (!is_new && !node_is_time(node, gossip->again_ms))
+	if (!is_new && !context_is_time(ctx, gossip->again_ms))
 		return;
 	for (unsigned i = 0; i < members->count; i++) {
 		const struct member *member = members->list[i];
 
-		if (member->card.key != NULL || member->steps == 0)
+		if (member->card.key != NULL || member->distance == 0)
 			continue;
 		missing++;
 		for (unsigned k = 0; k < peers->count; k++) {
@@ -157,20 +157,20 @@ static void seek_missing(struct gossip *gossip, struct node *node, const struct 
 	gossip->round += !is_new;
 	gossip->generation = members->generation;
 	/* Some friends never come. */
-	gossip->wait_ms = is_new ? AGAIN_MS : next_wait(gossip->wait_ms, AGAIN_MS, AGAIN_LAST_MS);
-	gossip->again_ms = missing > 0 ? node->now.mono_ms + gossip->wait_ms : NEVER_MS;
+	gossip->wait_ms = is_new ? AGAIN_MS : backoff_next(gossip->wait_ms, AGAIN_MS, AGAIN_LAST_MS);
+	gossip->again_ms = missing > 0 ? ctx->now.mono_ms + gossip->wait_ms : NEVER_MS;
 }
 
-void gossip_step(struct gossip *gossip, struct node *node, const struct peers *peers, const struct members *members)
+void gossip_run(struct gossip *gossip, struct context *ctx, const struct peers *peers, const struct members *members)
 {
-	seek_missing(gossip, node, peers, members);
+	seek_missing(gossip, ctx, peers, members);
 	for (unsigned i = 0; i < peers->count; i++) {
 		struct peer *peer = peers->list[i];
 
 		if (!peer->is_up)
 			continue;
-		tell_list(peer, node, members);
-		ask(peer, node, members);
+		tell_list(peer, ctx, members);
+		ask(peer, ctx, members);
 	}
 }
 
@@ -190,16 +190,16 @@ static void hear_list(const struct members *members, struct peer *peer, struct b
 }
 
 /* Only this node's own signature shows that there is a newer card of its own. */
-static void hear_own(struct gossip *gossip, const struct node *node, struct bytes document)
+static void hear_own(struct gossip *gossip, const struct context *ctx, struct bytes document)
 {
 	struct card card;
 
-	if (card_open(document, false, &card) == RESULT_OK && memcmp(card.key, node->key, KEY_SIZE) == 0 && card.seq > gossip->own_seq)
+	if (card_decode(document, false, &card) == RESULT_OK && memcmp(card.key, ctx->key, KEY_SIZE) == 0 && card.seq > gossip->own_seq)
 		gossip->own_seq = card.seq;
 }
 
 /* Who asks for more before he has got all this could fill the memory of this machine. */
-static void give(struct node *node, const struct members *members, struct peer *peer, struct bytes list)
+static void give(struct context *ctx, const struct members *members, struct peer *peer, struct bytes list)
 {
 	struct cursor cursor = cursor_of(list);
 	struct have_entry entry;
@@ -209,16 +209,16 @@ static void give(struct node *node, const struct members *members, struct peer *
 		struct message message = {.type = MESSAGE_CARD, .key = entry.key};
 
 		if (peer->given++ == ASKED_MAX) {
-			peer_close(peer, node);
+			peer_close(peer, ctx);
 			return;
 		}
 		if (member != NULL && member->card.key != NULL && member->card.seq > entry.seq)
-			message.document = bytes_of(member->card_held.data, member->card_held.length);
-		peer_tell(peer, node, &message);
+			message.document = bytes_of(member->card_raw.data, member->card_raw.length);
+		peer_send(peer, ctx, &message);
 	}
 }
 
-bool gossip_take(struct gossip *gossip, struct node *node, struct peers *peers, struct members *members,
+bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers *peers, struct members *members,
         struct peer *peer, const struct message *message)
 {
 	enum result result = RESULT_OK;
@@ -227,32 +227,32 @@ bool gossip_take(struct gossip *gossip, struct node *node, struct peers *peers, 
 	if (message->type == MESSAGE_HAVE) {
 		hear_list(members, peer, message->list);
 	} else if (message->type == MESSAGE_WANT) {
-		give(node, members, peer, message->list);
+		give(ctx, members, peer, message->list);
 	} else if (message->type == MESSAGE_CARD) {
 		bool was_asked = note_answer(peer, message->key); /* then most others have it already */
 
 		whose = members_find(members, message->key);
-		if (whose != NULL && bytes_equal(message->document, bytes_of(whose->card_held.data, whose->card_held.length)))
+		if (whose != NULL && bytes_equal(message->document, bytes_of(whose->card_raw.data, whose->card_raw.length)))
 			result = RESULT_STALE; /* some neighbours send the same one */
 		else if (whose == members->self)
-			hear_own(gossip, node, message->document);
-		else if ((result = members_take_card(members, node, message->document, false, &whose)) == RESULT_OK) {
+			hear_own(gossip, ctx, message->document);
+		else if ((result = members_accept_card(members, ctx, message->document, false, &whose)) == RESULT_OK) {
 			gossip->source = peer->id;
 			if (!was_asked)
-				gossip_spread_card(node, peers, whose, peer);
+				gossip_push_card(ctx, peers, whose, peer);
 		} else if (result == RESULT_FULL && message->document.length <= SMALL) {
 			want(peer, message->key); /* it came too early */
 		}
 	} else if (message->type == MESSAGE_BEACON) {
-		result = members_take_beacon(members, node, message->document, &whose);
+		result = members_accept_beacon(members, ctx, message->document, &whose);
 		if (result == RESULT_OK)
-			gossip_spread_beacon(node, peers, whose, peer);
+			gossip_push_beacon(ctx, peers, whose, peer);
 	}
 	/* Who is honest has looked before passing it on. */
 	if (result == RESULT_BAD_SIGNATURE)
-		peer_close(peer, node);
+		peer_close(peer, ctx);
 	if (message->type == MESSAGE_BEACON)
 		return result == RESULT_OK && (whose->is_news || whose == members->self);
-	ask(peer, node, members);
+	ask(peer, ctx, members);
 	return (message->type == MESSAGE_CARD && result == RESULT_OK) || (peer->asked == 0 && peer->wanted_count > 0);
 }

@@ -17,14 +17,14 @@ struct gossip {
 	uint64_t own_seq; /* the highest that others hold of our own card */
 };
 
-void gossip_up(struct peer *peer, struct node *node, const struct members *members);
+void gossip_on_peer_up(struct peer *peer, struct context *ctx, const struct members *members);
 
 /* Takes in HAVE, WANT, CARD and BEACON. False: nothing follows from it. */
-bool gossip_take(struct gossip *gossip, struct node *node, struct peers *peers, struct members *members,
+bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers *peers, struct members *members,
         struct peer *peer, const struct message *message);
 
 /* Passes on a card or a beacon that is new here, but not to whom it came from (NULL: it is this node's own). */
-void gossip_spread_card(struct node *node, const struct peers *peers, const struct member *member, const struct peer *but);
-void gossip_spread_beacon(struct node *node, const struct peers *peers, const struct member *member, const struct peer *but);
+void gossip_push_card(struct context *ctx, const struct peers *peers, const struct member *member, const struct peer *but);
+void gossip_push_beacon(struct context *ctx, const struct peers *peers, const struct member *member, const struct peer *but);
 
-void gossip_step(struct gossip *gossip, struct node *node, const struct peers *peers, const struct members *members);
+void gossip_run(struct gossip *gossip, struct context *ctx, const struct peers *peers, const struct members *members);

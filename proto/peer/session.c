@@ -91,7 +91,7 @@ enum result session_feed(struct session *session, struct bytes bytes)
 	size_t needed = session->input_length + bytes.length;
 
 	if (session->state == SESSION_DEAD)
-		return RESULT_UNASKED;
+		return RESULT_UNSOLICITED;
 	if (needed > INPUT_MAX)
 		return RESULT_TOO_LARGE;
 	buffer_reserve(&session->input, &session->input_capacity, needed);
@@ -205,7 +205,7 @@ static enum result session_step(
 enum result session_next(
         struct session *session, const struct identity *identity, struct bytes *message)
 {
-	enum result result = RESULT_UNASKED;
+	enum result result = RESULT_UNSOLICITED;
 
 	*message = bytes_of(NULL, 0);
 	if (session->state != SESSION_DEAD)

@@ -9,35 +9,35 @@
 #include "proto/pool/delegation.h"
 
 enum {
-	MET_VALID_MS = 300000, /* good news counts for so long */
-	TESTS_MAX = 32,        /* at a time */
+	PROBE_VALID_MS = 300000, /* good news counts for so long */
+	PROBES_MAX = 32,        /* at a time */
 };
 
-struct strangers {
+struct reachability {
 	struct test {
 		uint64_t id;
-		uint8_t relay[KEY_SIZE], by[KEY_SIZE]; /* by: who has brought it */
+		uint8_t relay[KEY_SIZE], sponsor[KEY_SIZE]; /* by: who has brought it */
 		struct address address;
-	} tests[TESTS_MAX];
-	uint8_t (*met)[MET_SIZE]; /* whom this publisher has met lately, in order */
-	unsigned met_count;
+	} probes[PROBES_MAX];
+	uint8_t (*attested)[ATTESTATION_SIZE]; /* whom this publisher has met lately, in order */
+	unsigned attested_count;
 	unsigned domain;   /* which of its own a member asks for next */
 	bool has_round;    /* everybody who is to be asked was asked once */
-	bool is_astray;    /* strangers' servers greet nearly everywhere: this node's own provider is in the way */
+	bool is_intercepted;    /* strangers' servers greet nearly everywhere: this node's own provider is in the way */
 };
 
-void strangers_fini(struct strangers *strangers);
-void strangers_step(struct strangers *strangers, struct node *node, const struct members *members, bool is_publisher);
-bool strangers_answered(struct strangers *strangers, struct node *node, const struct members *members,
+void reachability_fini(struct reachability *reachability);
+void reachability_run(struct reachability *reachability, struct context *ctx, const struct members *members, bool is_publisher);
+bool reachability_on_result(struct reachability *reachability, struct context *ctx, const struct members *members,
         const struct peers *peers, uint64_t id, bool ok, struct bytes data);
 
 /* Something has changed there: does it still relay for the whole world? */
-void strangers_look(struct member *relay);
+void reachability_recheck(struct member *relay);
 
 /* All are asked anew, soon. */
-void strangers_hurry(const struct members *members);
+void reachability_refresh(const struct members *members);
 
 /* Do strangers reach a relay at its address of that family? By this node's own tests, or by a publisher's beacon. Nobody's
  * word on himself counts; while no other publisher is heard, a publisher's own server counts as reached. */
-bool strangers_reach(const struct node *node, const struct members *members, const struct name_servers *servers,
+bool relay_is_reachable(const struct context *ctx, const struct members *members, const struct delegation *delegation,
         const struct member *relay, unsigned family);

@@ -22,9 +22,9 @@ enum question {
 /* What a publisher knows of one relay of a member. */
 struct candidate {
 	bool passes[QUESTIONS];
-	bool is_other; /* a stranger's server stands at its address: mail would bounce there. It isn't named */
-	bool stands;   /* the result */
+	bool is_wrong_host; /* a stranger's server stands at its address: mail would bounce there. It isn't named */
+	bool is_published;   /* the result */
 };
 
 /* Returns how many stand. */
-unsigned who_stands(struct candidate *relays, unsigned count);
+unsigned relay_filter(struct candidate *relays, unsigned count);

@@ -21,62 +21,62 @@ enum {
 
 /* --- who stands under a member's name -------------------------------------------------------------------- */
 
-static bool is_alive(const struct node *node, const struct zone_view *view, const struct member *relay)
+static bool is_alive(const struct context *ctx, const struct zone_view *view, const struct member *relay)
 {
 	const struct beacon *beacon = &relay->beacon;
-	bool is_heard = node->now.mono_ms < relay->heard_ms + HEARD_MS && relay->heard_ms != 0;
+	bool is_heard = ctx->now.mono_ms < relay->heard_ms + HEARD_MS && relay->heard_ms != 0;
 
-	if (relay->steps == 0)
-		return view->server->is_up && !node->settings->drain;
+	if (relay->distance == 0)
+		return view->mta->is_up && !ctx->settings->drain;
 	return (is_heard || peers_up(view->peers, relay->key) != NULL) && beacon->key != NULL && beacon->mail_up &&
 	       !beacon->draining;
 }
 
 static bool reaches(const struct zone_view *view, const struct member *relay, const struct member *member)
 {
-	struct bytes unreached = relay->steps == 0
-	                                 ? bytes_of(view->homes->unreached, view->homes->unreached_count * (size_t)KEY16_SIZE)
-	                                 : relay->beacon.unreached;
+	struct bytes unreachable = relay->distance == 0
+	                                 ? bytes_of(view->home_monitor->unreachable, view->home_monitor->unreachable_count * (size_t)KEY16_SIZE)
+	                                 : relay->beacon.unreachable;
 
-	return relay == member || !list_has(unreached, KEY16_SIZE, member->key, KEY16_SIZE);
+	return relay == member || !sorted_set_contains(unreachable, KEY16_SIZE, member->key, KEY16_SIZE);
 }
 
 static bool serves(const struct zone_view *view, const struct member *relay, const struct member *member)
 {
 	if (relay == member)
 		return true;
-	if (relay->steps == 0)
-		return list_has(bytes_of(view->rows->serves, view->rows->serves_count * (size_t)KEY16_SIZE), KEY16_SIZE,
+	if (relay->distance == 0)
+		return sorted_set_contains(bytes_of(view->routes->serves, view->routes->serves_count * (size_t)KEY16_SIZE), KEY16_SIZE,
 		        member->key, KEY16_SIZE);
-	return relay->card.relays && list_has(relay->card.serves, KEY16_SIZE, member->key, KEY16_SIZE);
+	return relay->card.relays && sorted_set_contains(relay->card.serves, KEY16_SIZE, member->key, KEY16_SIZE);
 }
 
 /* At its address is a stranger's mail server, which sends its mail back. */
-static bool is_other(const struct zone_view *view, const struct member *relay)
+static bool is_wrong_host(const struct zone_view *view, const struct member *relay)
 {
-	return relay->found[0].other_ms != 0 && !view->strangers->is_astray;
+	return relay->found[0].wrong_host_ms != 0 && !view->reachability->is_intercepted;
 }
 
-unsigned zone_relays(const struct node *node, const struct zone_view *view, const struct member *member,
-        struct candidate candidates[CARD_CHOSEN_MAX], const struct member *relays[CARD_CHOSEN_MAX])
+unsigned zone_relays(const struct context *ctx, const struct zone_view *view, const struct member *member,
+        struct candidate candidates[CARD_SELECTED_MAX], const struct member *relays[CARD_SELECTED_MAX])
 {
-	struct bytes chosen = member->card.chosen;
+	struct bytes selected = member->card.selected;
 	unsigned count = 0;
 
-	for (size_t at = 0; at < chosen.length; at += KEY16_SIZE) {
-		const struct member *relay = members_find16(view->members, chosen.data + at);
+	for (size_t at = 0; at < selected.length; at += KEY16_SIZE) {
+		const struct member *relay = members_find16(view->members, selected.data + at);
 
-		if (relay == NULL || !relay->counts || relay->public[0].length == 0 ||
+		if (relay == NULL || !relay->is_member || relay->public[0].length == 0 ||
 		        !serves(view, relay, member))
 			continue;
 		relays[count] = relay;
 		candidates[count++] = (struct candidate){
-		        .passes = {[IS_ALIVE] = is_alive(node, view, relay),
-		                [IS_REACHED] = strangers_reach(node, view->members, view->servers, relay, 0),
+		        .passes = {[IS_ALIVE] = is_alive(ctx, view, relay),
+		                [IS_REACHED] = relay_is_reachable(ctx, view->members, view->delegation, relay, 0),
 		                [REACHES_HOME] = reaches(view, relay, member)},
-		        .is_other = is_other(view, relay)};
+		        .is_wrong_host = is_wrong_host(view, relay)};
 	}
-	who_stands(candidates, count);
+	relay_filter(candidates, count);
 	return count;
 }
 
@@ -84,7 +84,7 @@ unsigned zone_relays(const struct node *node, const struct zone_view *view, cons
 
 struct text {
 	struct writer w;
-	const struct node *node;
+	const struct context *ctx;
 	const struct zone_view *view;
 	const char *pool;
 };
@@ -104,20 +104,20 @@ static bool host_of(const struct member *member, char out[HOST_LABEL_BYTES])
 /* One that has a name of its own. */
 static bool is_host(const struct member *member, char out[HOST_LABEL_BYTES])
 {
-	return member->counts && member->card.key != NULL && member->public[0].length != 0 && member->card.relays && host_of(member, out);
+	return member->is_member && member->card.key != NULL && member->public[0].length != 0 && member->card.relays && host_of(member, out);
 }
 
 /* The publishers, whose servers answer 4xx to foreign domains. This one is among them. */
 static void put_publishers(struct text *text, const char *owner)
 {
-	const struct name_servers *servers = text->view->servers;
-	struct address own = text->node->settings->public4;
+	const struct delegation *delegation = text->view->delegation;
+	struct address own = text->ctx->settings->public4;
 
 	put_address(text, owner, &own);
-	for (unsigned i = 0; i < servers->publisher_count; i++) {
-		const struct member *publisher = members_find(text->view->members, servers->publishers[i]);
+	for (unsigned i = 0; i < delegation->publisher_count; i++) {
+		const struct member *publisher = members_find(text->view->members, delegation->publishers[i]);
 		struct address address =
-		        publisher != NULL && !is_other(text->view, publisher) ? publisher->public[0] : (struct address){.length = 0};
+		        publisher != NULL && !is_wrong_host(text->view, publisher) ? publisher->public[0] : (struct address){.length = 0};
 
 		if (address.length != 0 && address_compare(&address, &own) != 0)
 			put_address(text, owner, &address);
@@ -133,7 +133,7 @@ static void put_exits(struct text *text, const char *owner, const struct member 
 	for (size_t at = 0, count = 0; at < friends.length && count < EXITS_MAX; at += KEY_SIZE) {
 		const struct member *friend = members_find(text->view->members, friends.data + at);
 
-		if (friend == NULL || !friend->card.lets_out || !is_host(friend, host))
+		if (friend == NULL || !friend->card.offers_outbound || !is_host(friend, host))
 			continue;
 		writer_texts(&text->w, owner, ".", text->pool, ". " TTL_S " IN MX 10 ", host, ".out.", text->pool, ".\n");
 		count++;
@@ -142,20 +142,20 @@ static void put_exits(struct text *text, const char *owner, const struct member 
 
 static void put_member(struct text *text, const struct member *member)
 {
-	struct candidate candidates[CARD_CHOSEN_MAX];
-	const struct member *relays[CARD_CHOSEN_MAX];
-	unsigned count = zone_relays(text->node, text->view, member, candidates, relays), named = 0;
+	struct candidate candidates[CARD_SELECTED_MAX];
+	const struct member *relays[CARD_SELECTED_MAX];
+	unsigned count = zone_relays(text->ctx, text->view, member, candidates, relays), named = 0;
 	struct key16_text owner = key16_text(member->key);
 	bool has_ipv6 = true;
 
 	for (unsigned i = 0; i < count; i++) {
 		struct address address = relays[i]->public[0];
 
-		if (!candidates[i].stands)
+		if (!candidates[i].is_published)
 			continue;
 		put_address(text, owner.text, &address);
 		named++;
-		has_ipv6 &= strangers_reach(text->node, text->view->members, text->view->servers, relays[i], 1);
+		has_ipv6 &= relay_is_reachable(text->ctx, text->view->members, text->view->delegation, relays[i], 1);
 	}
 	if (named == 0)
 		put_publishers(text, owner.text);
@@ -163,7 +163,7 @@ static void put_member(struct text *text, const struct member *member)
 	for (unsigned i = 0; named > 0 && has_ipv6 && i < count; i++) {
 		struct address address = relays[i]->public[1];
 
-		if (candidates[i].stands)
+		if (candidates[i].is_published)
 			put_address(text, owner.text, &address);
 	}
 	put_exits(text, owner.text, member);
@@ -172,11 +172,11 @@ static void put_member(struct text *text, const struct member *member)
 /* Then its addresses are there already, as the zone above has them. Somebody else can have made a key with the same label. */
 static bool is_name_server(const struct text *text, const char *host)
 {
-	const struct name_servers *servers = text->view->servers;
+	const struct delegation *delegation = text->view->delegation;
 	size_t length = strlen(host);
 
-	for (unsigned i = 0; i < servers->count; i++) {
-		const struct name_server *server = &servers->list[i];
+	for (unsigned i = 0; i < delegation->count; i++) {
+		const struct name_server *server = &delegation->list[i];
 
 		if (strncmp(server->name, host, length) == 0 && server->name[length] == '.' &&
 		        strcmp(server->name + length + 1, text->pool) == 0 && server->address.length != 0)
@@ -196,12 +196,12 @@ static void put_hosts(struct text *text)
 		if (!is_host(member, host))
 			continue;
 		for (unsigned k = 0; k < FAMILIES && !is_name_server(text, host); k++) {
-			if (k == 0 || strangers_reach(text->node, members, text->view->servers, member, k))
+			if (k == 0 || relay_is_reachable(text->ctx, members, text->view->delegation, member, k))
 				put_address(text, host, &member->public[k]);
 		}
-		if (is_alive(text->node, text->view, member))
+		if (is_alive(text->ctx, text->view, member))
 			writer_texts(&text->w, "_relays._smtp._tcp.", text->pool, ". " TTL_S " IN SRV 0 1 25 ", host, ".", text->pool, ".\n");
-		if (!member->card.lets_out)
+		if (!member->card.offers_outbound)
 			continue;
 		snprintf(exit, sizeof exit, "%s.out", host);
 		put_address(text, exit, &member->card.vpn.address);
@@ -212,7 +212,7 @@ static void put_hosts(struct text *text)
 static void put_spf(struct text *text)
 {
 	const struct members *members = text->view->members;
-	struct member **list = members_in_turn(members);
+	struct member **list = members_round_robin(members);
 	size_t string = 6, all = 0;
 
 	writer_texts(&text->w, "_spf.", text->pool, ". " TTL_S " IN TXT \"v=spf1");
@@ -222,7 +222,7 @@ static void put_spf(struct text *text)
 		char part[ADDRESS_TEXT_BYTES + 8];
 		size_t length;
 
-		if (!member->counts || !member->card.relays || address.length == 0 || member->card.lets_out != (i < members->count * FAMILIES))
+		if (!member->is_member || !member->card.relays || address.length == 0 || member->card.offers_outbound != (i < members->count * FAMILIES))
 			continue;
 		length = (size_t)snprintf(part, sizeof part, " ip%c:%s", i % FAMILIES == 0 ? '4' : '6',
 		        address_text(&address).text);
@@ -241,13 +241,13 @@ static void put_spf(struct text *text)
 /* What the registrar says is true. */
 static void put_name_servers(struct text *text)
 {
-	const struct name_servers *servers = text->view->servers;
+	const struct delegation *delegation = text->view->delegation;
 	size_t pool = strlen(text->pool);
 	char own[HOST_LABEL_BYTES] = "";
 	bool has_any = false;
 
-	for (unsigned i = 0; i < servers->count; i++) {
-		const struct name_server *server = &servers->list[i];
+	for (unsigned i = 0; i < delegation->count; i++) {
+		const struct name_server *server = &delegation->list[i];
 		size_t length = strlen(server->name);
 		bool is_new = true;
 
@@ -255,8 +255,8 @@ static void put_name_servers(struct text *text)
 			continue;
 		has_any = true;
 		for (unsigned k = 0; k < i; k++)
-			is_new &= strcmp(servers->list[k].name, server->name) != 0 ||
-			          strcmp(servers->list[k].pool, server->pool) != 0;
+			is_new &= strcmp(delegation->list[k].name, server->name) != 0 ||
+			          strcmp(delegation->list[k].pool, server->pool) != 0;
 		if (is_new)
 			writer_texts(&text->w, text->pool, ". " TTL_S " IN NS ", server->name, ".\n");
 		if (is_new && server->address.length != 0 && length > pool + 1 &&
@@ -267,9 +267,9 @@ static void put_name_servers(struct text *text)
 	if (!has_any && host_of(text->view->members->self, own)) {
 		writer_texts(&text->w, text->pool, ". " TTL_S " IN NS ", own, ".", text->pool, ".\n");
 		if (!text->view->members->self->card.relays)
-			put_address(text, own, &text->node->settings->public4);
+			put_address(text, own, &text->ctx->settings->public4);
 	}
-	writer_texts(&text->w, "_by.", text->pool, ". " TTL_S " IN TXT \"", key_text(text->node->key).text, "\"\n");
+	writer_texts(&text->w, "_by.", text->pool, ". " TTL_S " IN TXT \"", key_text(text->ctx->key).text, "\"\n");
 }
 
 static void put_zone(struct text *text)
@@ -281,7 +281,7 @@ static void put_zone(struct text *text)
 	for (unsigned i = 0; i < members->count; i++) {
 		const struct member *member = members->list[i];
 
-		if (member->counts && member->card.key != NULL)
+		if (member->is_member && member->card.key != NULL)
 			put_member(text, member);
 	}
 	put_hosts(text);
@@ -291,43 +291,43 @@ static void put_zone(struct text *text)
 /* --- giving it ------------------------------------------------------------------------------------------- */
 
 /* Until then the name server serves its last copy. Who has lost the disk knows nobody, but other name servers may. */
-static bool is_ready(struct zone *zone, struct node *node, const struct zone_view *view)
+static bool is_ready(struct zone *zone, struct context *ctx, const struct zone_view *view)
 {
-	bool has_heard = node->settings->friend_count == 0, can_wait = !has_heard, others_answer = false;
+	bool has_heard = ctx->settings->friend_count == 0, can_wait = !has_heard, others_answer = false;
 
 	for (unsigned i = 0; i < view->members->count; i++) {
 		const struct member *member = view->members->list[i];
 
-		has_heard |= member->steps > 0 && member->beacon.key != NULL;
-		can_wait &= member->steps == 0 || member->card.key == NULL;
+		has_heard |= member->distance > 0 && member->beacon.key != NULL;
+		can_wait &= member->distance == 0 || member->card.key == NULL;
 	}
-	for (unsigned i = 0; i < view->servers->count; i++)
-		others_answer |= view->servers->list[i].answers && memcmp(view->servers->list[i].key, node->key, KEY_SIZE) != 0;
-	zone->is_ready |= (has_heard && view->strangers->has_round && view->server->is_known && view->servers->seen_ms != 0) ||
-	                  (node_is_time(node, node->started_ms + READY_MS) && !(can_wait && others_answer));
+	for (unsigned i = 0; i < view->delegation->count; i++)
+		others_answer |= view->delegation->list[i].answers && memcmp(view->delegation->list[i].key, ctx->key, KEY_SIZE) != 0;
+	zone->is_ready |= (has_heard && view->reachability->has_round && view->mta->is_known && view->delegation->seen_ms != 0) ||
+	                  (context_is_time(ctx, ctx->started_ms + READY_MS) && !(can_wait && others_answer));
 	return zone->is_ready;
 }
 
-void zone_step(struct zone *zone, struct node *node, const struct zone_view *view)
+void zone_run(struct zone *zone, struct context *ctx, const struct zone_view *view)
 {
-	const struct settings *settings = node->settings;
+	const struct settings *settings = ctx->settings;
 
 	if (!settings->publish || settings->observe || !settings_is_public(settings, &settings->public4) ||
-	        view->members->self->card.key == NULL || !is_ready(zone, node, view) ||
-	        !node_is_turn(node, &zone->look_ms, LOOK_MS))
+	        view->members->self->card.key == NULL || !is_ready(zone, ctx, view) ||
+	        !context_is_turn(ctx, &zone->look_ms, LOOK_MS))
 		return;
 	for (unsigned i = 0; i < settings->pool_count; i++) {
-		struct text text = {.w = {.max = ZONE_MAX}, .node = node, .view = view, .pool = settings->pools[i].text};
+		struct text text = {.w = {.max = ZONE_MAX}, .ctx = ctx, .view = view, .pool = settings->pools[i].text};
 		uint8_t hash[HASH_SIZE];
 
-		if (zone->asked[i] != 0 || !node_is_time(node, zone->retry_ms))
+		if (zone->asked[i] != 0 || !context_is_time(ctx, zone->retry_ms))
 			continue;
 		put_zone(&text);
 		document_hash(writer_bytes(&text.w), hash);
 		if (memcmp(hash, zone->given[i], HASH_SIZE) != 0) {
-			struct effect *effect = node_put(node, EFFECT_ZONE, &text.w);
+			struct effect *effect = context_emit(ctx, EFFECT_ZONE, &text.w);
 
-			effect->id = zone->asked[i] = ++node->last_id;
+			effect->id = zone->asked[i] = ++ctx->last_id;
 			snprintf(effect->name, sizeof effect->name, "%s", text.pool);
 			memcpy(zone->giving[i], hash, HASH_SIZE);
 		}
@@ -335,20 +335,20 @@ void zone_step(struct zone *zone, struct node *node, const struct zone_view *vie
 	}
 }
 
-bool zone_answered(struct zone *zone, struct node *node, uint64_t id, bool ok, struct bytes data)
+bool zone_on_result(struct zone *zone, struct context *ctx, uint64_t id, bool ok, struct bytes data)
 {
 	struct lines lines = lines_of(data);
 	struct line line;
 
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
-		if (!is_answer(&zone->asked[i], id))
+		if (!claim_pending(&zone->asked[i], id))
 			continue;
-		zone->words[0] = '\0';
+		zone->reason[0] = '\0';
 		if (ok)
 			memcpy(zone->given[i], zone->giving[i], HASH_SIZE);
 		else if (lines_next(&lines, &line))
-			words_copy(line_rest(&line, 0), zone->words);
-		zone->retry_ms = ok ? 0 : node->now.mono_ms + RETRY_MS;
+			sanitize_text(line_rest(&line, 0), zone->reason);
+		zone->retry_ms = ok ? 0 : ctx->now.mono_ms + RETRY_MS;
 		return true;
 	}
 	return false;

@@ -24,7 +24,7 @@ struct zone {
 	uint8_t given[POOLS_MAX][HASH_SIZE], giving[POOLS_MAX][HASH_SIZE]; /* of the text that was taken, or is being */
 	int64_t retry_ms;
 	bool is_ready; /* enough was heard since the start */
-	char words[WORDS_SIZE]; /* why no zone is given; "": it is */
+	char reason[REASON_SIZE]; /* why no zone is given; "": it is */
 	int64_t look_ms;
 };
 
@@ -32,17 +32,17 @@ struct zone {
 struct zone_view {
 	const struct members *members;
 	const struct peers *peers;
-	const struct server *server;
-	const struct homes *homes;
-	const struct rows *rows;
-	const struct name_servers *servers;
-	const struct strangers *strangers;
+	const struct mta_monitor *mta;
+	const struct home_monitor *home_monitor;
+	const struct routes *routes;
+	const struct delegation *delegation;
+	const struct reachability *reachability;
 };
 
 /* Which relays stand under a member's name, and why not the others; candidates and relays in the same order. Returns how
  * many relays it has. */
-unsigned zone_relays(const struct node *node, const struct zone_view *view, const struct member *member,
-        struct candidate candidates[CARD_CHOSEN_MAX], const struct member *relays[CARD_CHOSEN_MAX]);
+unsigned zone_relays(const struct context *ctx, const struct zone_view *view, const struct member *member,
+        struct candidate candidates[CARD_SELECTED_MAX], const struct member *relays[CARD_SELECTED_MAX]);
 
-void zone_step(struct zone *zone, struct node *node, const struct zone_view *view);
-bool zone_answered(struct zone *zone, struct node *node, uint64_t id, bool ok, struct bytes data);
+void zone_run(struct zone *zone, struct context *ctx, const struct zone_view *view);
+bool zone_on_result(struct zone *zone, struct context *ctx, uint64_t id, bool ok, struct bytes data);

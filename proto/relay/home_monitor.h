@@ -7,26 +7,26 @@
 
 #include "proto/relay/routes.h"
 
-enum home_word {
+enum home_status {
 	HOME_UNKNOWN,
 	HOME_GOOD,
-	HOME_LATER,   /* 4xx for its postmaster */
+	HOME_TEMPFAIL,   /* 4xx for its postmaster */
 	HOME_REFUSED, /* 5xx */
-	HOME_KEY,     /* it shows another TLS key than its card names */
-	HOME_SILENT,
-	HOME_WORDS
+	HOME_WRONG_KEY,     /* it shows another TLS key than its card names */
+	HOME_UNREACHABLE,
+	HOME_STATUSES
 };
 
 struct home_state {
 	uint8_t member[KEY_SIZE];
 	bool is_claimed;      /* its card has the domain below */
-	uint8_t by[KEY_SIZE]; /* who has brought this member, also when he has left */
+	uint8_t sponsor[KEY_SIZE]; /* who has brought this member, also when he has left */
 	struct home home; /* where it is asked */
 	struct home answered; /* where it has answered last */
 	char domain[DOMAIN_LENGTH_MAX + 1];
-	enum home_word word;
+	enum home_status word;
 	int64_t since_ms;
-	char words[WORDS_SIZE]; /* what it said, if it isn't good */
+	char reason[REASON_SIZE]; /* what it said, if it isn't good */
 	uint64_t asked;
 	bool is_old;     /* it was asked at its last place: that answer doesn't count */
 	int64_t next_ms, wait_ms;
@@ -37,26 +37,26 @@ struct home_state {
 	int64_t missed_ms; /* when letters waited that hadn't reached it, though it is well */
 };
 
-struct homes {
+struct home_monitor {
 	struct home_state *list; /* in order of member */
 	unsigned count;
 	int64_t listed_ms; /* the queue that was looked at last */
 	uint64_t seen; /* generations of members and rows */
-	uint8_t (*unreached)[KEY16_SIZE]; /* of these, in order */
-	unsigned unreached_count;
+	uint8_t (*unreachable)[KEY16_SIZE]; /* of these, in order */
+	unsigned unreachable_count;
 	uint64_t generation; /* moves when one is away or back, or answers at a new place */
 };
 
-void homes_fini(struct homes *homes);
-struct home_state *homes_find(const struct homes *homes, const uint8_t member[KEY_SIZE]);
+void home_monitor_fini(struct home_monitor *home_monitor);
+struct home_state *home_monitor_get(const struct home_monitor *home_monitor, const uint8_t member[KEY_SIZE]);
 /* The same of a row's member, mostly without a search. */
-struct home_state *homes_of(const struct homes *homes, const struct row *row);
+struct home_state *home_monitor_for_route(const struct home_monitor *home_monitor, const struct route *route);
 
 /* The way to an address was found or lost (length 0: to any). */
-void homes_hint(struct homes *homes, const struct node *node, const struct address *address);
+void home_monitor_hint(struct home_monitor *home_monitor, const struct context *ctx, const struct address *address);
 
 /* Its home may have been away, or mended: its session has come up or ended, or it has said LOOK. If it answers, what waits is tried. */
-void homes_lost(struct homes *homes, const struct node *node, const uint8_t member[KEY_SIZE]);
+void home_monitor_recheck(struct home_monitor *home_monitor, const struct context *ctx, const uint8_t member[KEY_SIZE]);
 
-void homes_step(struct homes *homes, struct node *node, const struct members *members, const struct rows *rows, struct queue *queue);
-bool homes_answered(struct homes *homes, struct node *node, struct queue *queue, uint64_t id, bool ok, struct bytes data);
+void home_monitor_run(struct home_monitor *home_monitor, struct context *ctx, const struct members *members, const struct routes *routes, struct queue *queue);
+bool home_monitor_on_result(struct home_monitor *home_monitor, struct context *ctx, struct queue *queue, uint64_t id, bool ok, struct bytes data);

@@ -7,18 +7,18 @@
 
 #include "proto/membership/members.h"
 
-enum look_word {
-	LOOK_NONE,   /* not looked yet, or nobody answered: proves nothing */
-	LOOK_MEMBER, /* the MX names this member */
-	LOOK_OTHER,  /* it names nobody's name here */
-	LOOK_NO_MX,  /* there is none: mail goes to the domain's own address */
+enum mx_verdict {
+	MX_VERDICT_UNKNOWN,   /* not looked yet, or nobody answered: proves nothing */
+	MX_VERDICT_MEMBER, /* the MX names this member */
+	MX_VERDICT_ELSEWHERE,  /* it names nobody's name here */
+	MX_VERDICT_ABSENT,  /* there is none: mail goes to the domain's own address */
 };
 
 /* A relay goes through all of them at each change, so they are small. Their texts are their own, and never NULL. */
-struct look {
+struct mx_status {
 	char *domain;
-	uint8_t member[KEY16_SIZE]; /* LOOK_MEMBER: whom; of several the one with the lowest preference, then key */
-	enum look_word word;
+	uint8_t member[KEY16_SIZE]; /* MX_VERDICT_MEMBER: whom; of several the one with the lowest preference, then key */
+	enum mx_verdict word;
 	bool has_others;          /* it names other hosts besides that of `words` */
 	bool is_here;             /* an own domain: only this machine answers for it */
 	bool is_silent;           /* none of its name servers has answered the last look */
@@ -28,33 +28,33 @@ struct look {
 	int64_t often_ms;         /* until then every two minutes */
 	uint64_t asked;           /* id of the job that looks; 0: none */
 	char *first;              /* the hosts with the lowest preference, if the member isn't among them: mail goes there. Else "" */
-	char *words;              /* the MX as it is: "10 mx.luz.example" */
+	char *reason;              /* the MX as it is: "10 mx.luz.example" */
 	char *fault;              /* why the last look has found nothing; "": it has, or this machine couldn't ask */
 };
 
-static inline bool look_names(const struct look *look, const uint8_t key[KEY_SIZE])
+static inline bool mx_names_member(const struct mx_status *mx_status, const uint8_t key[KEY_SIZE])
 {
-	return look->word == LOOK_MEMBER && memcmp(key, look->member, KEY16_SIZE) == 0;
+	return mx_status->word == MX_VERDICT_MEMBER && memcmp(key, mx_status->member, KEY16_SIZE) == 0;
 }
 
-enum { JOBS_MAX = 4, LOOKS_AT_ONCE = 32 };
+enum { MX_JOBS_MAX = 4, MX_DOMAINS_PER_JOB = 32 };
 
-struct looks {
-	struct look *list; /* in order of domain */
+struct mx_monitor {
+	struct mx_status *list; /* in order of domain */
 	unsigned count;
-	uint64_t jobs[JOBS_MAX]; /* that are under way; 0: a free place */
+	uint64_t jobs[MX_JOBS_MAX]; /* that are under way; 0: a free place */
 	int64_t next_ms;         /* none is due before */
 	uint64_t generation; /* moves when a look says something else */
 };
 
-void looks_fini(struct looks *looks);
-struct look *looks_find(const struct looks *looks, const char *domain);
+void mx_monitor_fini(struct mx_monitor *mx_monitor);
+struct mx_status *mx_monitor_get(const struct mx_monitor *mx_monitor, const char *domain);
 
 /* Looks at just these from now on: names in order, each once. */
-void looks_settle(struct looks *looks, struct node *node, const struct bytes *wanted, unsigned count);
+void mx_monitor_set_domains(struct mx_monitor *mx_monitor, struct context *ctx, const struct bytes *wanted, unsigned count);
 
 /* Something has changed there: it is looked at now, and often for an hour. */
-void looks_hurry(struct looks *looks, struct node *node, struct bytes domains);
+void mx_monitor_refresh(struct mx_monitor *mx_monitor, struct context *ctx, struct bytes domains);
 
-void looks_step(struct looks *looks, struct node *node);
-bool looks_answered(struct looks *looks, struct node *node, uint64_t id, bool ok, struct bytes data);
+void mx_monitor_run(struct mx_monitor *mx_monitor, struct context *ctx);
+bool mx_monitor_on_result(struct mx_monitor *mx_monitor, struct context *ctx, uint64_t id, bool ok, struct bytes data);

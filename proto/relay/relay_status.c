@@ -16,50 +16,50 @@ enum {
 	LISTS_BYTES_MAX = 2 * 1024 * 1024, /* of all whom a friend has brought, himself included */
 };
 
-void clients_fini(struct clients *clients)
+void relay_status_fini(struct relay_status *relay_status)
 {
-	for (unsigned i = 0; i < clients->report_count; i++) {
-		free(clients->reports[i].takes);
-		free(clients->reports[i].waiting);
+	for (unsigned i = 0; i < relay_status->report_count; i++) {
+		free(relay_status->reports[i].accept_status);
+		free(relay_status->reports[i].waiting);
 	}
-	for (unsigned i = 0; i < clients->recipients_count; i++)
-		free(clients->recipients[i].text);
-	free(clients->list);
-	free(clients->reports);
-	free(clients->recipients);
-	free(clients->own);
-	*clients = (struct clients){.count = 0};
+	for (unsigned i = 0; i < relay_status->recipients_count; i++)
+		free(relay_status->recipients[i].text);
+	free(relay_status->list);
+	free(relay_status->reports);
+	free(relay_status->recipients);
+	free(relay_status->own);
+	*relay_status = (struct relay_status){.count = 0};
 }
 
-struct report *clients_report(const struct clients *clients, const uint8_t relay[KEY_SIZE])
+struct relay_report *relay_status_get(const struct relay_status *relay_status, const uint8_t relay[KEY_SIZE])
 {
-	return sorted_find(clients->reports, clients->report_count, sizeof *clients->reports, relay, by_key);
+	return sorted_find(relay_status->reports, relay_status->report_count, sizeof *relay_status->reports, relay, by_key);
 }
 
-const struct report *clients_open(const struct clients *clients, const struct members *members)
+const struct relay_report *relay_status_open_relay(const struct relay_status *relay_status, const struct members *members)
 {
-	for (unsigned i = 0; i < clients->report_count; i++) {
-		const struct report *report = &clients->reports[i];
+	for (unsigned i = 0; i < relay_status->report_count; i++) {
+		const struct relay_report *report = &relay_status->reports[i];
 		const struct member *member = members_find(members, report->relay);
 
-		if (report->open[0] != '\0' && member != NULL && member->counts)
+		if (report->open[0] != '\0' && member != NULL && member->is_member)
 			return report;
 	}
 	return NULL;
 }
 
 /* NULL: the domain's mail isn't taken for this member. */
-static const struct row *row_of(const struct rows *rows, const char *domain, const uint8_t member[KEY_SIZE])
+static const struct route *row_of(const struct routes *routes, const char *domain, const uint8_t member[KEY_SIZE])
 {
-	const struct row *row = rows_find(rows, domain);
+	const struct route *route = routes_find(routes, domain);
 
-	return row != NULL && memcmp(row->member, member, KEY_SIZE) == 0 ? row : NULL;
+	return route != NULL && memcmp(route->member, member, KEY_SIZE) == 0 ? route : NULL;
 }
 
 /* --- lists that members have sent ------------------------------------------------------------------------- */
 
 /* The member, and its list. */
-static void keep(struct node *node, const struct recipients *list, bool forget)
+static void keep(struct context *ctx, const struct recipients *list, bool forget)
 {
 	char name[DOMAIN_LENGTH_MAX + 1];
 	struct writer w = {.max = KEY_SIZE + MESSAGE_SIZE_MAX};
@@ -69,18 +69,18 @@ static void keep(struct node *node, const struct recipients *list, bool forget)
 		writer_raw(&w, list->text, list->length);
 	}
 	snprintf(name, sizeof name, "list %.247s", list->domain);
-	node_keep(node, name, writer_bytes(&w));
+	context_persist(ctx, name, writer_bytes(&w));
 	writer_fini(&w);
 }
 
 /* NULL: this is what it says already. */
-static struct recipients *set_list(struct clients *clients, const char *domain, const uint8_t member[KEY_SIZE], struct bytes text)
+static struct recipients *set_list(struct relay_status *relay_status, const char *domain, const uint8_t member[KEY_SIZE], struct bytes text)
 {
-	struct recipients *list = sorted_find(clients->recipients, clients->recipients_count, sizeof *list, domain, by_name);
+	struct recipients *list = sorted_find(relay_status->recipients, relay_status->recipients_count, sizeof *list, domain, by_name);
 
 	if (list == NULL) {
-		list = array_insert(&clients->recipients, &clients->recipients_count,
-		        sorted_place(clients->recipients, clients->recipients_count, sizeof *list, domain, by_name), sizeof *list);
+		list = array_insert(&relay_status->recipients, &relay_status->recipients_count,
+		        sorted_lower_bound(relay_status->recipients, relay_status->recipients_count, sizeof *list, domain, by_name), sizeof *list);
 		snprintf(list->domain, sizeof list->domain, "%s", domain);
 	}
 	list->missed = 0;
@@ -92,75 +92,75 @@ static struct recipients *set_list(struct clients *clients, const char *domain, 
 	return list;
 }
 
-void clients_restore(struct clients *clients, const char *domain, struct bytes value)
+void relay_status_restore(struct relay_status *relay_status, const char *domain, struct bytes value)
 {
 	if (domain_check(domain, strlen(domain)) == RESULT_OK && value.length >= KEY_SIZE)
-		clients->lists_changed |= set_list(clients, domain, value.data, bytes_of(value.data + KEY_SIZE, value.length - KEY_SIZE)) != NULL;
+		relay_status->lists_changed |= set_list(relay_status, domain, value.data, bytes_of(value.data + KEY_SIZE, value.length - KEY_SIZE)) != NULL;
 }
 
 /* --- a relay tells --------------------------------------------------------------------------------------- */
 
 /* Sends what differs from the last word. */
-static void tell(struct node *node, struct peer *peer, uint8_t last[HASH_SIZE], const struct message *message)
+static void tell(struct context *ctx, struct peer *peer, uint8_t last[HASH_SIZE], const struct message *message)
 {
 	struct writer w = {.max = MESSAGE_SIZE_MAX};
 	uint8_t hash[HASH_SIZE];
 
-	message_put(&w, message);
+	message_write(&w, message);
 	document_hash(writer_bytes(&w), hash);
 	writer_fini(&w);
 	if (memcmp(hash, last, HASH_SIZE) == 0)
 		return;
 	memcpy(last, hash, HASH_SIZE);
-	peer_tell(peer, node, message);
+	peer_send(peer, ctx, message);
 }
 
-static void tell_takes(struct node *node, struct peer *peer, struct client *client, const struct member *member,
-        const struct server *server, const struct rows *rows, const struct looks *looks)
+static void tell_takes(struct context *ctx, struct peer *peer, struct client *client, const struct member *member,
+        const struct mta_monitor *server, const struct routes *routes, const struct mx_monitor *mx_monitor)
 {
-	struct takes_entry entries[LIST_ENTRIES_MAX];
+	struct accept_entry entries[LIST_ENTRIES_MAX];
 	struct bytes domains = member->card.domains, name;
-	enum takes all = rows_judge_member(node, server, member);
+	enum accept_status all = route_policy_check_member(ctx, server, member);
 	unsigned count = 0;
 
 	while (count < LIST_ENTRIES_MAX && domains_next(&domains, &name)) {
 		char domain[DOMAIN_LENGTH_MAX + 1] = "";
-		const struct row *row;
-		enum takes takes = all;
+		const struct route *route;
+		enum accept_status accept_status = all;
 
 		memcpy(domain, name.data, name.length);
-		row = rows_find(rows, domain);
-		if (all == TAKES_MAIL)
-			takes = rows_judge(node, looks_find(looks, domain), member, domain);
-		if (takes == TAKES_MAIL && row != NULL && row->state == ROW_FULL)
-			takes = TAKES_FULL;
-		if (takes != TAKES_MAIL)
-			entries[count++] = (struct takes_entry){.domain = name, .takes = takes};
+		route = routes_find(routes, domain);
+		if (all == ACCEPT_OK)
+			accept_status = route_policy_check_domain(ctx, mx_monitor_get(mx_monitor, domain), member, domain);
+		if (accept_status == ACCEPT_OK && route != NULL && route->state == ROUTE_OVER_QUOTA)
+			accept_status = ACCEPT_OVER_QUOTA;
+		if (accept_status != ACCEPT_OK)
+			entries[count++] = (struct accept_entry){.domain = name, .accept_status = accept_status};
 	}
-	tell(node, peer, client->takes, &(struct message){.type = MESSAGE_TAKES, .entries = entries, .count = count});
+	tell(ctx, peer, client->accept_status, &(struct message){.type = MESSAGE_ACCEPT_STATUS, .entries = entries, .count = count});
 }
 
-static void tell_waiting(struct node *node, struct peer *peer, struct client *client, const struct member *member,
-        const struct rows *rows, const struct queue *queue, const struct home_state *home)
+static void tell_waiting(struct context *ctx, struct peer *peer, struct client *client, const struct member *member,
+        const struct routes *routes, const struct queue *queue, const struct home_state *home)
 {
-	struct waiting_entry entries[LIST_ENTRIES_MAX];
+	struct queue_entry entries[LIST_ENTRIES_MAX];
 	unsigned count = 0;
 
 	for (unsigned i = 0; i < queue->count && count < LIST_ENTRIES_MAX; i++) {
-		const struct waiting *waiting = &queue->list[i];
+		const struct queue_stats *waiting = &queue->list[i];
 
-		if (row_of(rows, waiting->domain, member->key) != NULL)
-			entries[count++] = (struct waiting_entry){.domain = text_bytes(waiting->domain),
+		if (row_of(routes, waiting->domain, member->key) != NULL)
+			entries[count++] = (struct queue_entry){.domain = text_bytes(waiting->domain),
 			        .count = waiting->count,
 			        .kib = waiting->kib,
 			        .oldest_s = waiting->oldest_s > 0 ? (uint64_t)waiting->oldest_s : 0,
-			        .words = text_bytes(waiting->words)};
+			        .reason = text_bytes(waiting->reason)};
 	}
 	/* Its server refuses, but no letter has come since. */
-	if (count == 0 && home != NULL && home->word > HOME_GOOD && home->word < HOME_SILENT)
-		entries[count++] = (struct waiting_entry){.domain = text_bytes(home->domain), .words = text_bytes(home->words)};
-	tell(node, peer, client->waiting,
-	        &(struct message){.type = MESSAGE_WAITING,
+	if (count == 0 && home != NULL && home->word > HOME_GOOD && home->word < HOME_UNREACHABLE)
+		entries[count++] = (struct queue_entry){.domain = text_bytes(home->domain), .reason = text_bytes(home->reason)};
+	tell(ctx, peer, client->waiting,
+	        &(struct message){.type = MESSAGE_QUEUE,
 	                .lifetime_s = queue->lifetime_s,
 	                .entries = entries,
 	                .count = count});
@@ -183,100 +183,100 @@ static bool next_list(struct bytes *all, struct bytes *domain, struct bytes *lis
 	return true;
 }
 
-static void tell_recipients(const struct clients *clients, struct node *node, struct peer *peer, struct client *client)
+static void tell_recipients(const struct relay_status *relay_status, struct context *ctx, struct peer *peer, struct client *client)
 {
-	struct bytes all = bytes_of(clients->own, clients->own_length), domain, list;
+	struct bytes all = bytes_of(relay_status->own, relay_status->own_length), domain, list;
 	uint8_t hash[HASH_SIZE];
 
 	document_hash(all, hash);
-	if (clients->own == NULL || memcmp(hash, client->recipients, HASH_SIZE) == 0)
+	if (relay_status->own == NULL || memcmp(hash, client->recipients, HASH_SIZE) == 0)
 		return;
 	memcpy(client->recipients, hash, HASH_SIZE);
 	while (next_list(&all, &domain, &list)) {
 		if (list.length <= RECIPIENTS_BYTES_MAX)
-			peer_tell(peer, node, &(struct message){.type = MESSAGE_RECIPIENTS, .domain = domain, .text = list});
+			peer_send(peer, ctx, &(struct message){.type = MESSAGE_RECIPIENTS, .domain = domain, .text = list});
 	}
 }
 
 /* --- time ------------------------------------------------------------------------------------------------ */
 
-static void ask_own(struct clients *clients, struct node *node)
+static void ask_own(struct relay_status *relay_status, struct context *ctx)
 {
 	struct writer w = {.max = CARD_SIZE_MAX};
 
-	if (clients->own_asked != 0 || node->settings->domain_count == 0 || !node_is_time(node, clients->own_ms))
+	if (relay_status->own_asked != 0 || ctx->settings->domain_count == 0 || !context_is_time(ctx, relay_status->own_ms))
 		return;
-	for (unsigned i = 0; i < node->settings->domain_count && w.length < CARD_SIZE_MAX - 1024; i++)
-		writer_format(&w, "%s\n", node->settings->domains[i].text);
-	clients->own_asked = node_job(node, JOB_RECIPIENTS, &w);
+	for (unsigned i = 0; i < ctx->settings->domain_count && w.length < CARD_SIZE_MAX - 1024; i++)
+		writer_format(&w, "%s\n", ctx->settings->domains[i].text);
+	relay_status->own_asked = context_start_job(ctx, JOB_RECIPIENTS, &w);
 }
 
-static void write_lists(struct clients *clients, struct node *node, const struct rows *rows)
+static void write_lists(struct relay_status *relay_status, struct context *ctx, const struct routes *routes)
 {
 	struct writer w = {.max = 1024 * 1024 * 1024};
 	unsigned kept = 0;
 
-	for (unsigned i = 0; i < clients->recipients_count && clients->rows != rows->generation; i++)
-		clients->lists_changed |= row_of(rows, clients->recipients[i].domain, clients->recipients[i].member) == NULL;
-	clients->rows = rows->generation;
-	if (!clients->lists_changed || clients->lists_asked != 0 || node->settings->observe || !node_is_time(node, clients->lists_ms))
+	for (unsigned i = 0; i < relay_status->recipients_count && relay_status->routes != routes->generation; i++)
+		relay_status->lists_changed |= row_of(routes, relay_status->recipients[i].domain, relay_status->recipients[i].member) == NULL;
+	relay_status->routes = routes->generation;
+	if (!relay_status->lists_changed || relay_status->lists_asked != 0 || ctx->settings->observe || !context_is_time(ctx, relay_status->lists_ms))
 		return;
-	for (unsigned i = 0; i < clients->recipients_count; i++) {
-		struct recipients *list = &clients->recipients[i];
+	for (unsigned i = 0; i < relay_status->recipients_count; i++) {
+		struct recipients *list = &relay_status->recipients[i];
 
 		/* The list of a former member says nothing of the next one's recipients. */
-		if (row_of(rows, list->domain, list->member) == NULL || list->missed >= MISSED_MAX) {
-			keep(node, list, true);
+		if (row_of(routes, list->domain, list->member) == NULL || list->missed >= MISSED_MAX) {
+			keep(ctx, list, true);
 			free(list->text);
 			continue;
 		}
 		writer_format(&w, "@%s\n", list->domain);
 		writer_raw(&w, list->text, list->length);
-		clients->recipients[kept++] = *list;
+		relay_status->recipients[kept++] = *list;
 	}
-	clients->recipients_count = kept;
-	clients->lists_asked = node_job(node, JOB_LISTS, &w);
-	clients->lists_changed = false;
-	clients->lists_ms = node->now.mono_ms + LISTS_MS;
+	relay_status->recipients_count = kept;
+	relay_status->lists_asked = context_start_job(ctx, JOB_RECIPIENT_MAPS, &w);
+	relay_status->lists_changed = false;
+	relay_status->lists_ms = ctx->now.mono_ms + LISTS_MS;
 }
 
 /* Else somebody could fill the memory with people whom he invents. */
-static void forget_strangers(struct clients *clients, const struct members *members)
+static void forget_strangers(struct relay_status *relay_status, const struct members *members)
 {
 	unsigned kept = 0, reports = 0;
 
-	if (clients->generation == members->generation)
+	if (relay_status->generation == members->generation)
 		return;
-	clients->generation = members->generation;
-	for (unsigned i = 0; i < clients->count; i++) {
-		if (members_find(members, clients->list[i].key) != NULL)
-			clients->list[kept++] = clients->list[i];
+	relay_status->generation = members->generation;
+	for (unsigned i = 0; i < relay_status->count; i++) {
+		if (members_find(members, relay_status->list[i].key) != NULL)
+			relay_status->list[kept++] = relay_status->list[i];
 	}
-	clients->count = kept;
-	for (unsigned i = 0; i < clients->report_count; i++) {
-		struct report *report = &clients->reports[i];
+	relay_status->count = kept;
+	for (unsigned i = 0; i < relay_status->report_count; i++) {
+		struct relay_report *report = &relay_status->reports[i];
 
 		if (members_find(members, report->relay) != NULL) {
-			clients->reports[reports++] = *report;
+			relay_status->reports[reports++] = *report;
 			continue;
 		}
-		free(report->takes);
+		free(report->accept_status);
 		free(report->waiting);
 	}
-	clients->report_count = reports;
+	relay_status->report_count = reports;
 }
 
-void clients_step(struct clients *clients, struct node *node, const struct peers *peers, const struct members *members,
-        const struct server *server, const struct rows *rows, const struct looks *looks, const struct queue *queue,
-        const struct homes *homes)
+void relay_status_run(struct relay_status *relay_status, struct context *ctx, const struct peers *peers, const struct members *members,
+        const struct mta_monitor *server, const struct routes *routes, const struct mx_monitor *mx_monitor, const struct queue *queue,
+        const struct home_monitor *home_monitor)
 {
 	/* Moves when there may be something else to tell. */
-	uint64_t news = members->generation + server->generation + rows->generation + looks->generation + queue->generation +
-	                homes->generation + clients->own_generation;
+	uint64_t news = members->generation + server->generation + routes->generation + mx_monitor->generation + queue->generation +
+	                home_monitor->generation + relay_status->own_generation;
 
-	forget_strangers(clients, members);
-	ask_own(clients, node);
-	write_lists(clients, node, rows);
+	forget_strangers(relay_status, members);
+	ask_own(relay_status, ctx);
+	write_lists(relay_status, ctx, routes);
 	for (unsigned i = 0; i < peers->count; i++) {
 		struct peer *peer = peers->list[i];
 		const struct member *member = members_find(members, peer->key);
@@ -286,63 +286,63 @@ void clients_step(struct clients *clients, struct node *node, const struct peers
 
 		if (!peer->is_up || member == NULL || member->card.key == NULL)
 			continue;
-		is_client = list_has(member->card.chosen, KEY16_SIZE, node->key, KEY16_SIZE);
-		is_relay = own->key != NULL && list_has(own->chosen, KEY16_SIZE, member->key, KEY16_SIZE);
+		is_client = sorted_set_contains(member->card.selected, KEY16_SIZE, ctx->key, KEY16_SIZE);
+		is_relay = own->key != NULL && sorted_set_contains(own->selected, KEY16_SIZE, member->key, KEY16_SIZE);
 		if (!is_client && !is_relay)
 			continue;
-		client = sorted_reach(&clients->list, &clients->count, sizeof *client, peer->key);
+		client = sorted_get_or_insert(&relay_status->list, &relay_status->count, sizeof *client, peer->key);
 		if (client->session != peer->id) {
 			*client = (struct client){.session = peer->id};
 			memcpy(client->key, peer->key, KEY_SIZE);
 		}
-		if ((client->news == news && !node_is_time(node, client->again_ms)) || !node_is_time(node, client->told_ms))
+		if ((client->news == news && !context_is_time(ctx, client->again_ms)) || !context_is_time(ctx, client->told_ms))
 			continue;
 		client->news = news;
-		client->told_ms = node->now.mono_ms + TELL_MS;
+		client->told_ms = ctx->now.mono_ms + TELL_MS;
 		if (is_client) {
-			tell_takes(node, peer, client, member, server, rows, looks);
+			tell_takes(ctx, peer, client, member, server, routes, mx_monitor);
 			if (queue->listed_ms != 0)
-				tell_waiting(node, peer, client, member, rows, queue, homes_find(homes, member->key));
+				tell_waiting(ctx, peer, client, member, routes, queue, home_monitor_get(home_monitor, member->key));
 		}
-		if (node_is_time(node, client->again_ms)) {
-			for (unsigned k = 0; client->again_ms != 0 && is_client && k < clients->recipients_count; k++)
-				clients->lists_changed |= memcmp(clients->recipients[k].member, client->key, KEY_SIZE) == 0 &&
-				                          ++clients->recipients[k].missed >= MISSED_MAX;
+		if (context_is_time(ctx, client->again_ms)) {
+			for (unsigned k = 0; client->again_ms != 0 && is_client && k < relay_status->recipients_count; k++)
+				relay_status->lists_changed |= memcmp(relay_status->recipients[k].member, client->key, KEY_SIZE) == 0 &&
+				                          ++relay_status->recipients[k].missed >= MISSED_MAX;
 			memset(client->recipients, 0, HASH_SIZE);
-			client->again_ms = node->now.mono_ms + AGAIN_MS;
+			client->again_ms = ctx->now.mono_ms + AGAIN_MS;
 		}
 		if (is_relay)
-			tell_recipients(clients, node, peer, client);
+			tell_recipients(relay_status, ctx, peer, client);
 	}
 }
 
 /* --- hearing --------------------------------------------------------------------------------------------- */
 
-static void hear_takes(struct report *report, struct bytes list)
+static void hear_takes(struct relay_report *report, struct bytes list)
 {
 	struct writer w = {.max = CARD_SIZE_MAX};
 	struct cursor cursor = cursor_of(list);
-	struct takes_entry entry;
+	struct accept_entry entry;
 	size_t length;
 
-	while (takes_next(&cursor, &entry))
-		writer_format(&w, "%.*s %d\n", (int)entry.domain.length, (const char *)entry.domain.data, (int)entry.takes);
-	free(report->takes);
-	report->takes = (char *)writer_take_text(&w, &length);
+	while (accept_entry_next(&cursor, &entry))
+		writer_format(&w, "%.*s %d\n", (int)entry.domain.length, (const char *)entry.domain.data, (int)entry.accept_status);
+	free(report->accept_status);
+	report->accept_status = (char *)writer_take_text(&w, &length);
 }
 
-static void hear_waiting(struct report *report, const struct message *message)
+static void hear_waiting(struct relay_report *report, const struct message *message)
 {
 	struct writer w = {.max = CARD_SIZE_MAX * 2};
 	struct cursor cursor = cursor_of(message->list);
-	struct waiting_entry entry;
-	char words[WORDS_SIZE];
+	struct queue_entry entry;
+	char reason[REASON_SIZE];
 	size_t length;
 
-	while (waiting_next(&cursor, &entry)) {
-		words_copy(entry.words, words);
+	while (queue_entry_next(&cursor, &entry)) {
+		sanitize_text(entry.reason, reason);
 		writer_format(&w, "%.*s %llu %llu %llu %s\n", (int)entry.domain.length, (const char *)entry.domain.data,
-		        (unsigned long long)entry.count, (unsigned long long)entry.kib, (unsigned long long)entry.oldest_s, words);
+		        (unsigned long long)entry.count, (unsigned long long)entry.kib, (unsigned long long)entry.oldest_s, reason);
 	}
 	free(report->waiting);
 	report->waiting = (char *)writer_take_text(&w, &length);
@@ -363,79 +363,79 @@ static bool is_recipients(struct bytes text)
 }
 
 /* All that a friend's people have listed, but for this domain. */
-static size_t listed_by(const struct clients *clients, const struct rows *rows, const uint8_t *friend, const char *but)
+static size_t listed_by(const struct relay_status *relay_status, const struct routes *routes, const uint8_t *friend, const char *but)
 {
 	size_t length = 0;
 
-	for (unsigned i = 0; i < clients->recipients_count; i++) {
-		const struct row *row = rows_find(rows, clients->recipients[i].domain);
+	for (unsigned i = 0; i < relay_status->recipients_count; i++) {
+		const struct route *route = routes_find(routes, relay_status->recipients[i].domain);
 
-		if (row != NULL && memcmp(row->by, friend, KEY_SIZE) == 0 && strcmp(row->domain, but) != 0)
-			length += clients->recipients[i].length;
+		if (route != NULL && memcmp(route->sponsor, friend, KEY_SIZE) == 0 && strcmp(route->domain, but) != 0)
+			length += relay_status->recipients[i].length;
 	}
 	return length;
 }
 
 /* Only the member whose row it is says who its recipients are. */
-static void hear_recipients(struct clients *clients, struct node *node, const struct rows *rows,
+static void hear_recipients(struct relay_status *relay_status, struct context *ctx, const struct routes *routes,
         const struct member *member, const struct message *message)
 {
 	char domain[DOMAIN_LENGTH_MAX + 1] = "";
-	const struct row *row;
+	const struct route *route;
 	struct recipients *list;
 
 	memcpy(domain, message->domain.data, message->domain.length);
-	row = row_of(rows, domain, member->key);
-	if (row == NULL || !is_recipients(message->text) ||
-	        listed_by(clients, rows, row->by, domain) + message->text.length > LISTS_BYTES_MAX)
+	route = row_of(routes, domain, member->key);
+	if (route == NULL || !is_recipients(message->text) ||
+	        listed_by(relay_status, routes, route->sponsor, domain) + message->text.length > LISTS_BYTES_MAX)
 		return;
-	list = set_list(clients, domain, member->key, message->text);
+	list = set_list(relay_status, domain, member->key, message->text);
 	if (list == NULL)
 		return;
-	keep(node, list, false);
-	clients->lists_changed = true;
+	keep(ctx, list, false);
+	relay_status->lists_changed = true;
 }
 
-void clients_take(struct clients *clients, struct node *node, const struct members *members, const struct rows *rows,
+void relay_status_on_message(struct relay_status *relay_status, struct context *ctx, const struct members *members, const struct routes *routes,
         const struct peer *peer, const struct message *message)
 {
 	const struct member *member = members_find(members, peer->key);
 	const struct card *own = &members->self->card;
-	struct report *report;
+	struct relay_report *report;
 
 	if (member == NULL)
 		return;
 	if (message->type == MESSAGE_RECIPIENTS) {
-		hear_recipients(clients, node, rows, member, message);
+		hear_recipients(relay_status, ctx, routes, member, message);
 		return;
 	}
 	/* Of its mail queue only a relay of this node's has something to tell. */
-	if (message->type != MESSAGE_OPEN && (own->key == NULL || !list_has(own->chosen, KEY16_SIZE, member->key, KEY16_SIZE)))
+	if (message->type != MESSAGE_OPEN_RELAY && (own->key == NULL || !sorted_set_contains(own->selected, KEY16_SIZE, member->key, KEY16_SIZE)))
 		return;
-	report = sorted_reach(&clients->reports, &clients->report_count, sizeof *report, peer->key);
-	if (message->type == MESSAGE_TAKES)
+	report = sorted_get_or_insert(&relay_status->reports, &relay_status->report_count, sizeof *report, peer->key);
+	if (message->type == MESSAGE_ACCEPT_STATUS)
 		hear_takes(report, message->list);
-	else if (message->type == MESSAGE_WAITING)
+	else if (message->type == MESSAGE_QUEUE)
 		hear_waiting(report, message);
-	else if (message->type == MESSAGE_OPEN)
-		words_copy(message->text, report->open);
+	else if (message->type == MESSAGE_OPEN_RELAY)
+		sanitize_text(message->text, report->open);
 }
 
-bool clients_answered(struct clients *clients, struct node *node, uint64_t id, bool ok, struct bytes data)
+bool relay_status_on_result(struct relay_status *relay_status, struct context *ctx, uint64_t id, bool ok, struct bytes data)
 {
-	if (is_answer(&clients->lists_asked, id)) {
-		clients->lists_changed |= !ok;
-		clients->lists_ms = node->now.mono_ms + (ok ? LISTS_MS : OWN_MS);
+	if (claim_pending(&relay_status->lists_asked, id)) {
+		relay_status->lists_changed |= !ok;
+		relay_status->lists_ms = ctx->now.mono_ms + (ok ? LISTS_MS : OWN_MS);
 		return true;
 	}
-	if (!is_answer(&clients->own_asked, id))
+	if (!claim_pending(&relay_status->own_asked, id))
 		return false;
-	clients->own_ms = node->now.mono_ms + OWN_MS;
+	relay_status->own_ms = ctx->now.mono_ms + OWN_MS;
 	data.length = ok ? data.length : 0;
-	if (clients->own != NULL && bytes_equal(bytes_of(clients->own, clients->own_length), data))
+	if (relay_status->own != NULL && bytes_equal(bytes_of(relay_status->own, relay_status->own_length), data))
 		return true;
-	clients->own_generation++;
-	text_set(&clients->own, data);
-	clients->own_length = data.length;
+	relay_status->own_generation++;
+	text_set(&relay_status->own, data);
+	relay_status->own_length = data.length;
 	return true;
 }

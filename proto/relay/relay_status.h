@@ -12,7 +12,7 @@
 struct client {
 	uint8_t key[KEY_SIZE];
 	uint32_t session;             /* in which the following was told */
-	uint8_t takes[HASH_SIZE];     /* hash of the last word */
+	uint8_t accept_status[HASH_SIZE];     /* hash of the last word */
 	uint8_t waiting[HASH_SIZE];
 	uint8_t recipients[HASH_SIZE];
 	uint64_t news; /* of which it was told */
@@ -20,12 +20,12 @@ struct client {
 };
 
 /* What a relay has told this node. */
-struct report {
+struct relay_report {
 	uint8_t relay[KEY_SIZE];
-	char *takes;   /* lines DOMAIN WHY (a number: enum takes), of domains that it doesn't take */
+	char *accept_status;   /* lines DOMAIN WHY (a number: enum takes), of domains that it doesn't take */
 	char *waiting; /* lines DOMAIN COUNT KIB OLDEST_S WORDS */
 	uint64_t lifetime_s;
-	char open[WORDS_SIZE]; /* as whom it has met this node's own mail server relaying for the world; "": it hasn't */
+	char open[REASON_SIZE]; /* as whom it has met this node's own mail server relaying for the world; "": it hasn't */
 };
 
 /* A list that a member has sent. */
@@ -37,15 +37,15 @@ struct recipients {
 	unsigned missed; /* times in a row that the member could have repeated it, and hasn't */
 };
 
-struct clients {
+struct relay_status {
 	uint64_t generation; /* of members, when those were forgotten who are none any more */
 	struct client *list; /* in order of key */
 	unsigned count;
-	struct report *reports; /* in order of key */
+	struct relay_report *reports; /* in order of key */
 	unsigned report_count;
 	struct recipients *recipients; /* in order of domain */
 	unsigned recipients_count;
-	uint64_t rows; /* their generation, when it was looked whose the lists are */
+	uint64_t routes; /* their generation, when it was looked whose the lists are */
 	bool lists_changed;
 	uint64_t lists_asked; /* job that gives them to the mail server */
 	int64_t lists_ms;
@@ -56,20 +56,20 @@ struct clients {
 	uint64_t own_generation; /* moves when it says something else */
 };
 
-void clients_fini(struct clients *clients);
+void relay_status_fini(struct relay_status *relay_status);
 
 /* What was kept of a list: "list DOMAIN". */
-void clients_restore(struct clients *clients, const char *domain, struct bytes value);
-struct report *clients_report(const struct clients *clients, const uint8_t relay[KEY_SIZE]);
+void relay_status_restore(struct relay_status *relay_status, const char *domain, struct bytes value);
+struct relay_report *relay_status_get(const struct relay_status *relay_status, const uint8_t relay[KEY_SIZE]);
 
 /* Who could write to the world through this node's mail server; NULL: nobody has said so. */
-const struct report *clients_open(const struct clients *clients, const struct members *members);
+const struct relay_report *relay_status_open_relay(const struct relay_status *relay_status, const struct members *members);
 
-void clients_step(struct clients *clients, struct node *node, const struct peers *peers, const struct members *members,
-        const struct server *server, const struct rows *rows, const struct looks *looks, const struct queue *queue,
-        const struct homes *homes);
+void relay_status_run(struct relay_status *relay_status, struct context *ctx, const struct peers *peers, const struct members *members,
+        const struct mta_monitor *server, const struct routes *routes, const struct mx_monitor *mx_monitor, const struct queue *queue,
+        const struct home_monitor *home_monitor);
 
 /* WAITING, TAKES, RECIPIENTS and OPEN. */
-void clients_take(struct clients *clients, struct node *node, const struct members *members, const struct rows *rows,
+void relay_status_on_message(struct relay_status *relay_status, struct context *ctx, const struct members *members, const struct routes *routes,
         const struct peer *peer, const struct message *message);
-bool clients_answered(struct clients *clients, struct node *node, uint64_t id, bool ok, struct bytes data);
+bool relay_status_on_result(struct relay_status *relay_status, struct context *ctx, uint64_t id, bool ok, struct bytes data);

@@ -27,142 +27,142 @@ enum {
 
 static const uint8_t nobody[KEY_SIZE];
 
-static void leave_way(struct rows *rows, struct way *way)
+static void leave_way(struct routes *routes, struct next_hop *next_hop)
 {
-	if (way == NULL || --way->rows > 0)
+	if (next_hop == NULL || --next_hop->routes > 0)
 		return;
-	tdelete(way, &rows->ways, by_name);
-	free(way);
+	tdelete(next_hop, &routes->next_hops, by_name);
+	free(next_hop);
 }
 
-static void set_way(struct rows *rows, struct row *row, const struct home *home)
+static void set_way(struct routes *routes, struct route *route, const struct home *home)
 {
-	struct way way = {.home = *home}, **shared;
-	struct writer w = {.max = sizeof way.text - 1};
+	struct next_hop next_hop = {.home = *home}, **shared;
+	struct writer w = {.max = sizeof next_hop.text - 1};
 
-	home_put(&w, home);
-	memcpy(way.text, w.data, w.length);
+	home_format(&w, home);
+	memcpy(next_hop.text, w.data, w.length);
 	writer_fini(&w);
-	leave_way(rows, row->way);
-	shared = tsearch(&way, &rows->ways, by_name);
+	leave_way(routes, route->next_hop);
+	shared = tsearch(&next_hop, &routes->next_hops, by_name);
 	MEMORY(shared != NULL);
-	if (*shared == &way) /* a new one: the tree gets a copy that lasts */
-		*shared = memcpy(allocate(1, sizeof way), &way, sizeof way);
-	row->way = *shared;
-	row->way->rows++;
+	if (*shared == &next_hop) /* a new one: the tree gets a copy that lasts */
+		*shared = memcpy(allocate(1, sizeof next_hop), &next_hop, sizeof next_hop);
+	route->next_hop = *shared;
+	route->next_hop->routes++;
 }
 
-static void row_fini(struct rows *rows, struct row *row)
+static void row_fini(struct routes *routes, struct route *route)
 {
-	leave_way(rows, row->way);
-	free(row->domain);
+	leave_way(routes, route->next_hop);
+	free(route->domain);
 }
 
-void rows_fini(struct rows *rows)
+void routes_fini(struct routes *routes)
 {
-	for (unsigned i = 0; i < rows->count; i++)
-		row_fini(rows, &rows->list[i]);
-	free(rows->list);
-	free(rows->serves);
-	free(rows->wishes);
-	*rows = (struct rows){.count = 0};
+	for (unsigned i = 0; i < routes->count; i++)
+		row_fini(routes, &routes->list[i]);
+	free(routes->list);
+	free(routes->serves);
+	free(routes->wishes);
+	*routes = (struct routes){.count = 0};
 }
 
-struct row *rows_find(const struct rows *rows, const char *domain)
+struct route *routes_find(const struct routes *routes, const char *domain)
 {
-	return sorted_find(rows->list, rows->count, sizeof *rows->list, domain, by_name_at);
+	return sorted_find(routes->list, routes->count, sizeof *routes->list, domain, by_name_at);
 }
 
 /* --- text ------------------------------------------------------------------------------------------------ */
 
-static void keep(struct node *node, const struct row *row)
+static void keep(struct context *ctx, const struct route *route)
 {
 	char name[DOMAIN_LENGTH_MAX + 1];
 	struct writer w = {.max = 4096};
 
-	if (row->next != ROW_GONE)
-		writer_format(&w, "%s %s %d %lld %lld %s", key_text(row->member).text, key_text(row->by).text,
-		        row->next == ROW_KEPT, (long long)row->until_s, (long long)row->wanted_s, row->way->text);
-	snprintf(name, sizeof name, "row %.248s", row->domain);
-	node_keep(node, name, writer_bytes(&w));
+	if (route->next != ROUTE_DELETED)
+		writer_format(&w, "%s %s %d %lld %lld %s", key_text(route->member).text, key_text(route->sponsor).text,
+		        route->next == ROUTE_ON_HOLD, (long long)route->until_s, (long long)route->wanted_s, route->next_hop->text);
+	snprintf(name, sizeof name, "row %.248s", route->domain);
+	context_persist(ctx, name, writer_bytes(&w));
 	writer_fini(&w);
 }
 
-static struct row *add(struct rows *rows, const char *domain, const struct home *home)
+static struct route *add(struct routes *routes, const char *domain, const struct home *home)
 {
-	struct row *row = array_insert(&rows->list, &rows->count,
-	        sorted_place(rows->list, rows->count, sizeof *rows->list, domain, by_name_at), sizeof *row);
+	struct route *route = array_insert(&routes->list, &routes->count,
+	        sorted_lower_bound(routes->list, routes->count, sizeof *routes->list, domain, by_name_at), sizeof *route);
 
-	text_set(&row->domain, text_bytes(domain));
-	set_way(rows, row, home);
-	return row;
+	text_set(&route->domain, text_bytes(domain));
+	set_way(routes, route, home);
+	return route;
 }
 
-void rows_restore(struct rows *rows, const char *domain, struct bytes value)
+void routes_restore(struct routes *routes, const char *domain, struct bytes value)
 {
 	struct lines lines = lines_of(value);
-	uint8_t member[KEY_SIZE], by[KEY_SIZE];
+	uint8_t member[KEY_SIZE], sponsor[KEY_SIZE];
 	struct home home;
 	struct line line;
-	struct row *row;
-	uint64_t is_kept, until_s, wanted_s;
+	struct route *route;
+	uint64_t is_restored, until_s, wanted_s;
 
 	if (domain_check(domain, strlen(domain)) != RESULT_OK || !lines_next(&lines, &line) || line.count < 7 ||
 	        key_parse((const char *)line.fields[0].data, line.fields[0].length, member) != RESULT_OK ||
-	        key_parse((const char *)line.fields[1].data, line.fields[1].length, by) != RESULT_OK ||
-	        !field_number(line.fields[2], true, &is_kept) || !field_number(line.fields[3], INT64_MAX, &until_s) ||
-	        !field_number(line.fields[4], INT64_MAX, &wanted_s) || !home_read(&line, 5, &home) ||
-	        rows_find(rows, domain) != NULL)
+	        key_parse((const char *)line.fields[1].data, line.fields[1].length, sponsor) != RESULT_OK ||
+	        !field_number(line.fields[2], true, &is_restored) || !field_number(line.fields[3], INT64_MAX, &until_s) ||
+	        !field_number(line.fields[4], INT64_MAX, &wanted_s) || !home_parse(&line, 5, &home) ||
+	        routes_find(routes, domain) != NULL)
 		return;
-	row = add(rows, domain, &home);
-	memcpy(row->member, member, KEY_SIZE);
-	memcpy(row->by, by, KEY_SIZE);
-	row->state = is_kept ? ROW_KEPT : ROW_RELAYED;
-	row->until_s = (int64_t)until_s;
-	row->wanted_s = (int64_t)wanted_s;
+	route = add(routes, domain, &home);
+	memcpy(route->member, member, KEY_SIZE);
+	memcpy(route->sponsor, sponsor, KEY_SIZE);
+	route->state = is_restored ? ROUTE_ON_HOLD : ROUTE_ACTIVE;
+	route->until_s = (int64_t)until_s;
+	route->wanted_s = (int64_t)wanted_s;
 }
 
-/* --- the rule: plan_row() adds a domain if both of these say TAKES_MAIL, and there is room --------------- */
+/* --- the rule: plan_row() adds a domain if both of these say ACCEPT_OK, and there is room --------------- */
 
 /* First the member: it is a friend or a friend's friend, has chosen this relay, and has a home. */
-enum takes rows_judge_member(const struct node *node, const struct server *server, const struct member *member)
+enum accept_status route_policy_check_member(const struct context *ctx, const struct mta_monitor *server, const struct member *member)
 {
 	const struct card *card = &member->card;
 	struct bytes domains, name;
 
-	if (!member->counts || member->steps == 0 || member->steps > 2 || card->key == NULL || !node->settings->relay ||
-	        node->settings->observe || !list_has(card->chosen, KEY16_SIZE, node->key, KEY16_SIZE))
-		return TAKES_NOT_NAMED;
+	if (!member->is_member || member->distance == 0 || member->distance > 2 || card->key == NULL || !ctx->settings->relay ||
+	        ctx->settings->observe || !sorted_set_contains(card->selected, KEY16_SIZE, ctx->key, KEY16_SIZE))
+		return ACCEPT_MX_ELSEWHERE;
 	if (card->home.port == 0 || card->home.key_count == 0)
-		return TAKES_HOME;
+		return ACCEPT_NO_HOME;
 	/* Senders find this server by the member's name, for all domains of the member. So if the mailboxes of one domain are
 	 * here, none is taken. */
 	for (unsigned i = 0; i < server->local_count; i++) {
-		if (domains_have(card->domains, server->local[i].text))
-			return TAKES_LOCAL;
+		if (domains_contain(card->domains, server->local[i].text))
+			return ACCEPT_LOCAL_DOMAIN;
 	}
-	for (domains = card->domains; node->settings->domain_count > 0 && domains_next(&domains, &name);) {
+	for (domains = card->domains; ctx->settings->domain_count > 0 && domains_next(&domains, &name);) {
 		char text[DOMAIN_LENGTH_MAX + 1] = "";
 
 		memcpy(text, name.data, name.length);
-		if (settings_claims(node->settings, text))
-			return TAKES_LOCAL;
+		if (settings_claims(ctx->settings, text))
+			return ACCEPT_LOCAL_DOMAIN;
 	}
-	return TAKES_MAIL;
+	return ACCEPT_OK;
 }
 
 /* Then the domain: its MX names this member, or the operator has accepted it. */
-enum takes rows_judge(const struct node *node, const struct look *look, const struct member *member, const char *domain)
+enum accept_status route_policy_check_domain(const struct context *ctx, const struct mx_status *mx_status, const struct member *member, const char *domain)
 {
-	const uint8_t *accepted = settings_accepted(node->settings, domain);
+	const uint8_t *accepted = settings_accepted(ctx->settings, domain);
 
 	if (accepted != NULL)
-		return memcmp(accepted, member->key, KEY_SIZE) == 0 ? TAKES_MAIL : TAKES_OTHER;
-	if (look == NULL || look->at_ms == 0)
-		return TAKES_NOT_LOOKED;
-	if (look_names(look, member->key))
-		return TAKES_MAIL;
-	return look->word == LOOK_MEMBER ? TAKES_OTHER : TAKES_NOT_NAMED;
+		return memcmp(accepted, member->key, KEY_SIZE) == 0 ? ACCEPT_OK : ACCEPT_MX_OTHER_MEMBER;
+	if (mx_status == NULL || mx_status->at_ms == 0)
+		return ACCEPT_MX_UNKNOWN;
+	if (mx_names_member(mx_status, member->key))
+		return ACCEPT_OK;
+	return mx_status->word == MX_VERDICT_MEMBER ? ACCEPT_MX_OTHER_MEMBER : ACCEPT_MX_ELSEWHERE;
 }
 
 /* --- what is wanted -------------------------------------------------------------------------------------- */
@@ -170,7 +170,7 @@ enum takes rows_judge(const struct node *node, const struct look *look, const st
 struct wish {
 	struct bytes domain; /* as the card has it */
 	const struct member *member; /* the node itself: its own domains are only looked at */
-	unsigned look;               /* its place among the looks */
+	unsigned mx_status;               /* its place among the looks */
 };
 
 static int by_bytes(const void *a, const void *b)
@@ -185,13 +185,13 @@ struct share {
 };
 
 struct plan {
-	struct rows *rows;
-	struct node *node;
+	struct routes *routes;
+	struct context *ctx;
 	const struct members *members;
-	const struct server *server;
-	struct looks *looks;
+	const struct mta_monitor *server;
+	struct mx_monitor *mx_monitor;
 	const struct queue *queue;
-	const struct homes *homes;
+	const struct home_monitor *home_monitor;
 	struct share *shares; /* how many rows, of friends who get a new one */
 	unsigned share_count;
 	int64_t now_s;
@@ -199,59 +199,59 @@ struct plan {
 	bool changed;
 };
 
-static void wish(struct rows *rows, struct bytes domain, const struct member *member)
+static void wish(struct routes *routes, struct bytes domain, const struct member *member)
 {
-	buffer_reserve(&rows->wishes, &rows->wish_bytes, (rows->wish_count + 1) * sizeof *rows->wishes);
-	rows->wishes[rows->wish_count++] = (struct wish){domain, member, 0};
+	buffer_reserve(&routes->wishes, &routes->wish_bytes, (routes->wish_count + 1) * sizeof *routes->wishes);
+	routes->wishes[routes->wish_count++] = (struct wish){domain, member, 0};
 }
 
 static void collect(struct plan *plan)
 {
-	const struct settings *settings = plan->node->settings;
+	const struct settings *settings = plan->ctx->settings;
 	struct bytes served = plan->members->self->card.serves;
-	struct rows *rows = plan->rows;
+	struct routes *routes = plan->routes;
 
-	rows->wish_count = 0;
+	routes->wish_count = 0;
 	for (unsigned i = 0; i < settings->domain_count; i++)
-		wish(rows, text_bytes(settings->domains[i].text), plan->members->self);
-	free(rows->serves);
-	rows->serves = allocate(plan->members->count + 1, KEY16_SIZE);
-	rows->serves_count = 0;
+		wish(routes, text_bytes(settings->domains[i].text), plan->members->self);
+	free(routes->serves);
+	routes->serves = allocate(plan->members->count + 1, KEY16_SIZE);
+	routes->serves_count = 0;
 	for (unsigned i = 0; i < plan->members->count; i++) {
 		const struct member *member = plan->members->list[i];
 		struct bytes domains = member->card.domains, name;
 
 		/* Before this mail server has said whose mailboxes it has, only those are served who were before the start. */
-		if (rows_judge_member(plan->node, plan->server, member) != TAKES_MAIL || rows->serves_count == CARD_SERVES_MAX ||
-		        (!plan->server->is_known && !list_has(served, KEY16_SIZE, member->key, KEY16_SIZE)))
+		if (route_policy_check_member(plan->ctx, plan->server, member) != ACCEPT_OK || routes->serves_count == CARD_SERVES_MAX ||
+		        (!plan->server->is_known && !sorted_set_contains(served, KEY16_SIZE, member->key, KEY16_SIZE)))
 			continue;
-		memcpy(rows->serves[rows->serves_count++], member->key, KEY16_SIZE);
+		memcpy(routes->serves[routes->serves_count++], member->key, KEY16_SIZE);
 		while (domains_next(&domains, &name))
-			wish(rows, name, member);
+			wish(routes, name, member);
 	}
-	sorted_sort(rows->wishes, rows->wish_count, sizeof *rows->wishes, by_bytes);
+	sorted_sort(routes->wishes, routes->wish_count, sizeof *routes->wishes, by_bytes);
 }
 
 /* Public DNS is looked at for what is wanted, for what is in the tables, and for this node's own domains. */
 static void settle_looks(const struct plan *plan)
 {
-	const struct rows *rows = plan->rows;
-	struct wish *wishes = rows->wishes;
-	struct bytes *names = allocate(rows->wish_count + rows->count, sizeof *names);
+	const struct routes *routes = plan->routes;
+	struct wish *wishes = routes->wishes;
+	struct bytes *names = allocate(routes->wish_count + routes->count, sizeof *names);
 	unsigned count = 0;
 
-	for (unsigned wish = 0, row = 0; wish < rows->wish_count || row < rows->count;) {
-		struct bytes in_rows = row < rows->count ? text_bytes(rows->list[row].domain) : wishes[wish].domain;
-		int order = wish < rows->wish_count ? bytes_compare(wishes[wish].domain, in_rows) : 1;
+	for (unsigned wish = 0, route = 0; wish < routes->wish_count || route < routes->count;) {
+		struct bytes in_rows = route < routes->count ? text_bytes(routes->list[route].domain) : wishes[wish].domain;
+		int order = wish < routes->wish_count ? bytes_compare(wishes[wish].domain, in_rows) : 1;
 
 		names[count] = order <= 0 ? wishes[wish].domain : in_rows;
 		count += count == 0 || !bytes_equal(names[count], names[count - 1]);
 		if (order <= 0)
-			wishes[wish++].look = count - 1;
-		if (order >= 0 && row < rows->count)
-			rows->list[row++].look = count - 1;
+			wishes[wish++].mx_status = count - 1;
+		if (order >= 0 && route < routes->count)
+			routes->list[route++].mx_status = count - 1;
 	}
-	looks_settle(plan->looks, plan->node, names, count);
+	mx_monitor_set_domains(plan->mx_monitor, plan->ctx, names, count);
 	free(names);
 }
 
@@ -260,168 +260,168 @@ static void settle_looks(const struct plan *plan)
 /* Whether mail waits for it. If the mail server hasn't told its queue lately, that has to be assumed. */
 static bool waits_for(const struct plan *plan, const char *domain)
 {
-	return plan->queue->listed_ms == 0 || plan->node->now.mono_ms > plan->queue->listed_ms + CLOSED_MS || queue_find(plan->queue, domain) != NULL;
+	return plan->queue->listed_ms == 0 || plan->ctx->now.mono_ms > plan->queue->listed_ms + CLOSED_MS || queue_find(plan->queue, domain) != NULL;
 }
 
-static void renew(struct plan *plan, struct row *row, bool is_wanted)
+static void renew(struct plan *plan, struct route *route, bool is_wanted)
 {
 	int64_t until_s = plan->now_s + LEASE_S;
 	/* A clock that was ahead can have been set back. */
-	bool is_due = row->until_s < plan->now_s + RENEW_S || row->until_s > until_s;
+	bool is_due = route->until_s < plan->now_s + RENEW_S || route->until_s > until_s;
 
-	if (is_wanted || row->wanted_s > plan->now_s)
-		row->wanted_s = plan->now_s;
+	if (is_wanted || route->wanted_s > plan->now_s)
+		route->wanted_s = plan->now_s;
 	else
-		until_s = until_s < row->wanted_s + LAST_S ? until_s : row->wanted_s + LAST_S;
-	if (!is_due || until_s == row->until_s)
+		until_s = until_s < route->wanted_s + LAST_S ? until_s : route->wanted_s + LAST_S;
+	if (!is_due || until_s == route->until_s)
 		return;
-	row->until_s = until_s;
-	keep(plan->node, row);
+	route->until_s = until_s;
+	keep(plan->ctx, route);
 }
 
-/* Its mail follows its member's home: to a new place once that has answered, since a firewall may shut it. Returns ROW_OPEN while it is away. */
-static enum row_state follow(struct plan *plan, struct row *row, const struct member *member)
+/* Its mail follows its member's home: to a new place once that has answered, since a firewall may shut it. Returns ROUTE_UNVERIFIED while it is away. */
+static enum route_state follow(struct plan *plan, struct route *route, const struct member *member)
 {
-	const struct home *home = member != NULL && member->card.home.key_count > 0 ? &member->card.home : &row->way->home;
-	const struct home_state *state = homes_of(plan->homes, row);
+	const struct home *home = member != NULL && member->card.home.key_count > 0 ? &member->card.home : &route->next_hop->home;
+	const struct home_state *state = home_monitor_for_route(plan->home_monitor, route);
 
-	row->home_at = state != NULL ? (unsigned)(state - plan->homes->list) : 0;
-	if (!home_is(&row->way->home, home) && state != NULL && home_is(&state->answered, home)) {
-		set_way(plan->rows, row, home);
-		row->next = ROW_RELAYED;
-		keep(plan->node, row);
+	route->home_at = state != NULL ? (unsigned)(state - plan->home_monitor->list) : 0;
+	if (!home_equal(&route->next_hop->home, home) && state != NULL && home_equal(&state->answered, home)) {
+		set_way(plan->routes, route, home);
+		route->next = ROUTE_ACTIVE;
+		keep(plan->ctx, route);
 		plan->changed = true;
 	}
-	return state != NULL && state->is_away ? ROW_OPEN : ROW_RELAYED;
+	return state != NULL && state->is_away ? ROUTE_UNVERIFIED : ROUTE_ACTIVE;
 }
 
 /* Mail for the row's domain goes to this member now. */
-static void give(struct plan *plan, struct row *row, const struct member *member)
+static void give(struct plan *plan, struct route *route, const struct member *member)
 {
-	if (memcmp(row->member, member->key, KEY_SIZE) != 0) {
-		memcpy(row->member, member->key, KEY_SIZE);
-		set_way(plan->rows, row, &member->card.home);
-		row->until_s = 0;
+	if (memcmp(route->member, member->key, KEY_SIZE) != 0) {
+		memcpy(route->member, member->key, KEY_SIZE);
+		set_way(plan->routes, route, &member->card.home);
+		route->until_s = 0;
 		plan->changed = true;
 	}
-	memcpy(row->by, member->by, KEY_SIZE);
-	row->nth = member->nth;
-	row->moved_ms = row->closed_ms = 0;
-	row->next = follow(plan, row, member);
-	renew(plan, row, true);
+	memcpy(route->sponsor, member->sponsor, KEY_SIZE);
+	route->card_counter = member->card_counter;
+	route->moved_ms = route->closed_ms = 0;
+	route->next = follow(plan, route, member);
+	renew(plan, route, true);
 }
 
 /* Another member is to have it. What waits here is held for a while, anew for each, unless the operator has let it go. */
-static bool is_held(struct plan *plan, struct row *row, const uint8_t heir[KEY16_SIZE])
+static bool is_held(struct plan *plan, struct route *route, const uint8_t new_owner[KEY16_SIZE])
 {
-	const struct denied *denied = settings_denied(plan->node->settings, row->member);
+	const struct denied *denied = settings_denied(plan->ctx->settings, route->member);
 
-	if (memcmp(row->member, nobody, KEY_SIZE) == 0 || !waits_for(plan, row->domain) || (denied != NULL && denied->is_released))
+	if (memcmp(route->member, nobody, KEY_SIZE) == 0 || !waits_for(plan, route->domain) || (denied != NULL && denied->is_released))
 		return false;
-	if (row->moved_ms == 0 || memcmp(row->heir, heir, KEY16_SIZE) != 0)
-		row->moved_ms = later(plan->node->now.mono_ms, 1);
-	memcpy(row->heir, heir, KEY16_SIZE);
-	return !node_is_time(plan->node, row->moved_ms + HOLD_MS);
+	if (route->moved_ms == 0 || memcmp(route->new_owner, new_owner, KEY16_SIZE) != 0)
+		route->moved_ms = max_ms(plan->ctx->now.mono_ms, 1);
+	memcpy(route->new_owner, new_owner, KEY16_SIZE);
+	return !context_is_time(plan->ctx, route->moved_ms + HOLD_MS);
 }
 
 /* The member whom the MX names, if it claims the domain and has a home, though it doesn't want this relay. */
-static const struct member *find_heir(const struct plan *plan, const struct row *row, const struct look *look)
+static const struct member *find_heir(const struct plan *plan, const struct route *route, const struct mx_status *mx_status)
 {
-	const struct member *heir = look->word == LOOK_MEMBER ? members_find16(plan->members, look->member) : NULL;
+	const struct member *new_owner = mx_status->word == MX_VERDICT_MEMBER ? members_find16(plan->members, mx_status->member) : NULL;
 
-	return heir != NULL && heir->counts && heir->steps > 0 && heir->card.key != NULL && heir->card.home.key_count > 0 &&
-	                       domains_have(heir->card.domains, row->domain)
-	               ? heir
+	return new_owner != NULL && new_owner->is_member && new_owner->distance > 0 && new_owner->card.key != NULL && new_owner->card.home.key_count > 0 &&
+	                       domains_contain(new_owner->card.domains, route->domain)
+	               ? new_owner
 	               : NULL;
 }
 
 /* Nobody wants new mail for it to be taken here. */
-static void let_go(struct plan *plan, struct row *row, const struct look *look)
+static void let_go(struct plan *plan, struct route *route, const struct mx_status *mx_status)
 {
-	bool is_nobodys = memcmp(row->member, nobody, KEY_SIZE) == 0;
-	bool is_served = list_has(bytes_of(plan->rows->serves, plan->rows->serves_count * KEY16_SIZE), KEY16_SIZE,
-	        row->member, KEY16_SIZE);
-	bool is_unknown = look->at_ms == 0; /* since the start: what was kept stays kept */
-	bool is_moved = is_unknown ? row->state == ROW_KEPT : !is_nobodys && look->word == LOOK_MEMBER && !look_names(look, row->member);
-	const struct member *heir = is_moved || is_nobodys ? find_heir(plan, row, look) : NULL;
-	const struct denied *denied = settings_denied(plan->node->settings, row->member);
-	bool is_released = denied != NULL && denied->is_released, is_waiting = is_moved && is_held(plan, row, look->member);
-	bool is_own = settings_claims(plan->node->settings, row->domain);
+	bool is_nobodys = memcmp(route->member, nobody, KEY_SIZE) == 0;
+	bool is_served = sorted_set_contains(bytes_of(plan->routes->serves, plan->routes->serves_count * KEY16_SIZE), KEY16_SIZE,
+	        route->member, KEY16_SIZE);
+	bool is_unknown = mx_status->at_ms == 0; /* since the start: what was kept stays kept */
+	bool is_moved = is_unknown ? route->state == ROUTE_ON_HOLD : !is_nobodys && mx_status->word == MX_VERDICT_MEMBER && !mx_names_member(mx_status, route->member);
+	const struct member *new_owner = is_moved || is_nobodys ? find_heir(plan, route, mx_status) : NULL;
+	const struct denied *denied = settings_denied(plan->ctx->settings, route->member);
+	bool is_released = denied != NULL && denied->is_released, is_waiting = is_moved && is_held(plan, route, mx_status->member);
+	bool is_own = settings_claims(plan->ctx->settings, route->domain);
 
-	if (heir != NULL && !is_waiting && !is_own) {
-		give(plan, row, heir);
+	if (new_owner != NULL && !is_waiting && !is_own) {
+		give(plan, route, new_owner);
 		return;
 	}
 	if (!is_moved)
-		row->moved_ms = 0;
+		route->moved_ms = 0;
 	if (is_own || is_moved || (denied != NULL && !is_released)) {
 		/* Its mailboxes are here now, so what waits is delivered here. Before they are, the mail server would send it back. */
-		row->next = is_own && server_has(plan->server, row->domain) ? ROW_GONE : ROW_KEPT;
+		route->next = is_own && mta_has_domain(plan->server, route->domain) ? ROUTE_DELETED : ROUTE_ON_HOLD;
 	} else {
-		enum row_state taken = follow(plan, row, members_find(plan->members, row->member));
+		enum route_state taken = follow(plan, route, members_find(plan->members, route->member));
 
-		if (is_unknown || (is_served && look_names(look, row->member)))
-			renew(plan, row, false);
-		row->next = !is_released && (is_unknown || plan->now_s < row->until_s) ? taken : ROW_ENDED;
+		if (is_unknown || (is_served && mx_names_member(mx_status, route->member)))
+			renew(plan, route, false);
+		route->next = !is_released && (is_unknown || plan->now_s < route->until_s) ? taken : ROUTE_EXPIRED;
 	}
-	if (row->next <= ROW_OPEN)
-		row->closed_ms = 0;
-	else if (row->closed_ms == 0)
-		row->closed_ms = later(plan->node->now.mono_ms, 1);
-	if (row->next > ROW_OPEN && plan->queue->listed_ms >= row->closed_ms + CLOSED_MS && !waits_for(plan, row->domain))
-		row->next = ROW_GONE;
+	if (route->next <= ROUTE_UNVERIFIED)
+		route->closed_ms = 0;
+	else if (route->closed_ms == 0)
+		route->closed_ms = max_ms(plan->ctx->now.mono_ms, 1);
+	if (route->next > ROUTE_UNVERIFIED && plan->queue->listed_ms >= route->closed_ms + CLOSED_MS && !waits_for(plan, route->domain))
+		route->next = ROUTE_DELETED;
 }
 
 /* A row stays for its lease. So who claims other domains again and again could fill the tables. */
 static bool has_room(struct plan *plan, const struct member *member)
 {
-	const struct rows *rows = plan->rows;
-	struct share *share = sorted_reach(&plan->shares, &plan->share_count, sizeof *share, member->by);
+	const struct routes *routes = plan->routes;
+	struct share *share = sorted_get_or_insert(&plan->shares, &plan->share_count, sizeof *share, member->sponsor);
 	bool is_counted = share->count > 0; /* in this plan */
 
-	for (unsigned i = 0; i < rows->count && !is_counted; i++)
-		share->count += memcmp(rows->list[i].by, member->by, KEY_SIZE) == 0;
-	return share->count++ < DOMAINS_MAX / (plan->node->settings->friend_count + 1);
+	for (unsigned i = 0; i < routes->count && !is_counted; i++)
+		share->count += memcmp(routes->list[i].sponsor, member->sponsor, KEY_SIZE) == 0;
+	return share->count++ < DOMAINS_MAX / (plan->ctx->settings->friend_count + 1);
 }
 
 /* So it is with nearly all rows. Whether one is still full depends on the others. */
-static bool is_as_before(const struct row *row, const struct look *look, const struct member *member)
+static bool is_as_before(const struct route *route, const struct mx_status *mx_status, const struct member *member)
 {
-	return row->nth == member->nth && look_names(look, row->member) && by_key(row->by, member->by) == 0 && row->state != ROW_FULL;
+	return route->card_counter == member->card_counter && mx_names_member(mx_status, route->member) && by_key(route->sponsor, member->sponsor) == 0 && route->state != ROUTE_OVER_QUOTA;
 }
 
 /* One domain, with the wishes for it. Here it enters the tables, or is let go. */
-static void plan_row(struct plan *plan, unsigned place, struct row *row, const struct wish *wishes, unsigned count)
+static void plan_row(struct plan *plan, unsigned endpoint, struct route *route, const struct wish *wishes, unsigned count)
 {
-	const struct look *look = &plan->looks->list[place];
+	const struct mx_status *mx_status = &plan->mx_monitor->list[endpoint];
 	const struct wish *owner = NULL;
 
-	if (row != NULL && count == 1 && !plan->is_all && is_as_before(row, look, wishes->member))
+	if (route != NULL && count == 1 && !plan->is_all && is_as_before(route, mx_status, wishes->member))
 		return;
-	if (row != NULL)
-		row->nth = 0;
+	if (route != NULL)
+		route->card_counter = 0;
 	for (unsigned i = 0; i < count && owner == NULL; i++) {
-		if (wishes[i].member->steps > 0 && rows_judge(plan->node, look, wishes[i].member, look->domain) == TAKES_MAIL)
+		if (wishes[i].member->distance > 0 && route_policy_check_domain(plan->ctx, mx_status, wishes[i].member, mx_status->domain) == ACCEPT_OK)
 			owner = &wishes[i];
 	}
-	if (owner == NULL && row == NULL)
+	if (owner == NULL && route == NULL)
 		return;
 	if (owner == NULL) {
-		const uint8_t *accepted = settings_accepted(plan->node->settings, look->domain);
-		struct look said = {.word = LOOK_MEMBER, .at_ms = 1}; /* by the operator */
+		const uint8_t *accepted = settings_accepted(plan->ctx->settings, mx_status->domain);
+		struct mx_status said = {.word = MX_VERDICT_MEMBER, .at_ms = 1}; /* by the operator */
 
-		memcpy(said.member, accepted != NULL ? accepted : look->member, KEY16_SIZE);
-		let_go(plan, row, accepted != NULL ? &said : look);
+		memcpy(said.member, accepted != NULL ? accepted : mx_status->member, KEY16_SIZE);
+		let_go(plan, route, accepted != NULL ? &said : mx_status);
 		return;
 	}
-	if (row == NULL && !has_room(plan, owner->member))
+	if (route == NULL && !has_room(plan, owner->member))
 		return;
-	row = row != NULL ? row : add(plan->rows, look->domain, &owner->member->card.home);
-	row->look = place;
-	if (memcmp(row->member, owner->member->key, KEY_SIZE) != 0 && is_held(plan, row, owner->member->key))
-		row->next = ROW_KEPT;
+	route = route != NULL ? route : add(plan->routes, mx_status->domain, &owner->member->card.home);
+	route->mx_status = endpoint;
+	if (memcmp(route->member, owner->member->key, KEY_SIZE) != 0 && is_held(plan, route, owner->member->key))
+		route->next = ROUTE_ON_HOLD;
 	else
-		give(plan, row, owner->member);
+		give(plan, route, owner->member);
 }
 
 /* --- how much may wait ----------------------------------------------------------------------------------- */
@@ -434,23 +434,23 @@ static void bound_waiting(struct plan *plan)
 	bool is_full = false;
 
 	for (unsigned i = 0; i < plan->queue->count; i++) {
-		const struct waiting *waiting = &plan->queue->list[i];
-		const struct row *row = rows_find(plan->rows, waiting->domain);
+		const struct queue_stats *waiting = &plan->queue->list[i];
+		const struct route *route = routes_find(plan->routes, waiting->domain);
 		struct share *share;
 
-		if (row == NULL || memcmp(row->by, nobody, KEY_SIZE) == 0)
+		if (route == NULL || memcmp(route->sponsor, nobody, KEY_SIZE) == 0)
 			continue;
-		share = sorted_reach(&shares, &share_count, sizeof *share, row->by);
+		share = sorted_get_or_insert(&shares, &share_count, sizeof *share, route->sponsor);
 		share->count += waiting->count;
 		share->kib += waiting->kib;
 		is_full |= share->count >= WAITING_MAX || share->kib >= WAITING_KIB_MAX;
 	}
-	for (unsigned i = 0; is_full && i < plan->rows->count; i++) {
-		struct row *row = &plan->rows->list[i];
-		const struct share *share = sorted_find(shares, share_count, sizeof *share, row->by, by_key);
+	for (unsigned i = 0; is_full && i < plan->routes->count; i++) {
+		struct route *route = &plan->routes->list[i];
+		const struct share *share = sorted_find(shares, share_count, sizeof *share, route->sponsor, by_key);
 
-		if (row->next <= ROW_OPEN && share != NULL && (share->count >= WAITING_MAX || share->kib >= WAITING_KIB_MAX))
-			row->next = ROW_FULL;
+		if (route->next <= ROUTE_UNVERIFIED && share != NULL && (share->count >= WAITING_MAX || share->kib >= WAITING_KIB_MAX))
+			route->next = ROUTE_OVER_QUOTA;
 	}
 	free(shares);
 }
@@ -459,136 +459,136 @@ static void bound_waiting(struct plan *plan)
 
 static void plan_rows(struct plan *plan)
 {
-	struct rows *rows = plan->rows;
+	struct routes *routes = plan->routes;
 	unsigned at = 0, wish = 0, count;
 
 	/* Rows and wishes are both in order; looks are for all of them. */
-	for (unsigned i = 0; i < plan->looks->count; i++, wish += count) {
-		while (at < rows->count && rows->list[at].look < i)
+	for (unsigned i = 0; i < plan->mx_monitor->count; i++, wish += count) {
+		while (at < routes->count && routes->list[at].mx_status < i)
 			at++;
-		for (count = 0; wish + count < rows->wish_count && rows->wishes[wish + count].look == i;)
+		for (count = 0; wish + count < routes->wish_count && routes->wishes[wish + count].mx_status == i;)
 			count++;
-		plan_row(plan, i, at < rows->count && rows->list[at].look == i ? &rows->list[at] : NULL, &rows->wishes[wish], count);
+		plan_row(plan, i, at < routes->count && routes->list[at].mx_status == i ? &routes->list[at] : NULL, &routes->wishes[wish], count);
 	}
 	bound_waiting(plan);
-	for (unsigned i = 0; i < plan->rows->count; i++) {
-		struct row *row = &plan->rows->list[i];
+	for (unsigned i = 0; i < plan->routes->count; i++) {
+		struct route *route = &plan->routes->list[i];
 
-		if (row->state == row->next)
+		if (route->state == route->next)
 			continue;
-		if (row->state >= ROW_KEPT || row->next >= ROW_KEPT)
-			keep(plan->node, row);
+		if (route->state >= ROUTE_ON_HOLD || route->next >= ROUTE_ON_HOLD)
+			keep(plan->ctx, route);
 		plan->changed = true;
-		row->state = row->next;
+		route->state = route->next;
 	}
 	free(plan->shares);
 }
 
 /* Its own name in each pool, at which strangers' tests know this relay. */
-static void put_probes(const struct node *node, struct writer *w)
+static void put_probes(const struct context *ctx, struct writer *w)
 {
 	char label[HOST_LABEL_BYTES];
 
-	if (host_label(node->settings->name, strlen(node->settings->name), node->key, label) != RESULT_OK)
+	if (host_label(ctx->settings->name, strlen(ctx->settings->name), ctx->key, label) != RESULT_OK)
 		return;
-	for (unsigned i = 0; i < node->settings->pool_count; i++)
-		writer_format(w, "%s.%s probe %s\n", label, node->settings->pools[i].text, key_text(node->key).text);
+	for (unsigned i = 0; i < ctx->settings->pool_count; i++)
+		writer_format(w, "%s.%s probe %s\n", label, ctx->settings->pools[i].text, key_text(ctx->key).text);
 }
 
-static void write_rows(struct rows *rows, struct node *node)
+static void write_rows(struct routes *routes, struct context *ctx)
 {
-	static const char *const words[ROW_STATES] = {" relayed ", " open ", " full ", " ended ", " kept ", " gone "};
+	static const char *const reason[ROUTE_STATES] = {" relayed ", " open ", " full ", " ended ", " kept ", " gone "};
 	struct writer w = {.max = TEXT_MAX};
 
-	put_probes(node, &w);
-	for (unsigned i = 0; i < rows->count; i++) {
-		const struct row *row = &rows->list[i];
+	put_probes(ctx, &w);
+	for (unsigned i = 0; i < routes->count; i++) {
+		const struct route *route = &routes->list[i];
 
-		__builtin_prefetch(rows->list[i + 8 < rows->count ? i + 8 : i].domain); /* names lie all over the memory */
+		__builtin_prefetch(routes->list[i + 8 < routes->count ? i + 8 : i].domain); /* names lie all over the memory */
 		/* One that was found stays as it is, until it is known whose it is. */
-		if (memcmp(row->member, nobody, KEY_SIZE) == 0 && row->state == ROW_RELAYED)
+		if (memcmp(route->member, nobody, KEY_SIZE) == 0 && route->state == ROUTE_ACTIVE)
 			continue;
-		writer_texts(&w, row->domain, words[row->state], row->way->text, "\n");
+		writer_texts(&w, route->domain, reason[route->state], route->next_hop->text, "\n");
 	}
-	rows->writing = node_ask(node, EFFECT_TABLES, &w);
-	rows->sent = rows->generation;
+	routes->writing = context_request(ctx, EFFECT_MAPS, &w);
+	routes->sent = routes->generation;
 }
 
-void rows_step(struct rows *rows, struct node *node, const struct members *members, const struct server *server,
-        struct looks *looks, const struct queue *queue, const struct homes *homes)
+void routes_run(struct routes *routes, struct context *ctx, const struct members *members, const struct mta_monitor *server,
+        struct mx_monitor *mx_monitor, const struct queue *queue, const struct home_monitor *home_monitor)
 {
-	struct plan plan = {.rows = rows, .node = node, .members = members, .server = server, .looks = looks,
-	        .queue = queue, .homes = homes, .now_s = node->now.wall_ms / 1000};
-	uint64_t wished = members->generation + members->cards + node->settings_generation + server->generation;
-	uint64_t seen = node->settings_generation + server->generation + queue->generation + homes->generation;
+	struct plan plan = {.routes = routes, .ctx = ctx, .members = members, .server = server, .mx_monitor = mx_monitor,
+	        .queue = queue, .home_monitor = home_monitor, .now_s = ctx->now.wall_ms / 1000};
+	uint64_t wished = members->generation + members->cards + ctx->settings_generation + server->generation;
+	uint64_t seen = ctx->settings_generation + server->generation + queue->generation + home_monitor->generation;
 
-	plan.is_all = rows->seen != seen || node_is_time(node, rows->plan_ms);
+	plan.is_all = routes->seen != seen || context_is_time(ctx, routes->plan_ms);
 	if (plan.is_all)
-		rows->plan_ms = node->now.mono_ms + PLAN_MS;
-	if (rows->wished != wished) {
+		routes->plan_ms = ctx->now.mono_ms + PLAN_MS;
+	if (routes->wished != wished) {
 		collect(&plan);
 		settle_looks(&plan);
 	}
-	if (plan.is_all || rows->wished != wished || rows->looked != looks->generation)
+	if (plan.is_all || routes->wished != wished || routes->looked != mx_monitor->generation)
 		plan_rows(&plan);
-	rows->generation += plan.changed;
-	rows->seen = seen;
-	rows->wished = wished;
-	rows->looked = looks->generation;
+	routes->generation += plan.changed;
+	routes->seen = seen;
+	routes->wished = wished;
+	routes->looked = mx_monitor->generation;
 	/* Who relays for nobody, and never has, leaves the mail server alone. */
-	if (rows->writing == 0 && !node->settings->observe && (rows->count > 0 || node->settings->relay) &&
-	        (rows->written != rows->generation + 1) && node_is_time(node, rows->retry_ms))
-		write_rows(rows, node);
+	if (routes->writing == 0 && !ctx->settings->observe && (routes->count > 0 || ctx->settings->relay) &&
+	        (routes->written != routes->generation + 1) && context_is_time(ctx, routes->retry_ms))
+		write_rows(routes, ctx);
 }
 
 /* --- answers --------------------------------------------------------------------------------------------- */
 
-static void adopt(struct rows *rows, const struct node *node, const struct line *line)
+static void adopt(struct routes *routes, const struct context *ctx, const struct line *line)
 {
 	char domain[DOMAIN_LENGTH_MAX + 1] = "";
 	struct home home;
-	struct row *row;
+	struct route *route;
 
 	if (line->count < 3 || domain_check((const char *)line->fields[0].data, line->fields[0].length) != RESULT_OK)
 		return;
 	memcpy(domain, line->fields[0].data, line->fields[0].length);
-	if (rows_find(rows, domain) != NULL)
+	if (routes_find(routes, domain) != NULL)
 		return;
-	home_read(line, 1, &home);
-	row = add(rows, domain, &home);
-	row->wanted_s = node->now.wall_ms / 1000;
-	row->until_s = row->wanted_s + LEASE_S;
-	rows->wished = 0;
+	home_parse(line, 1, &home);
+	route = add(routes, domain, &home);
+	route->wanted_s = ctx->now.wall_ms / 1000;
+	route->until_s = route->wanted_s + LEASE_S;
+	routes->wished = 0;
 }
 
-bool rows_written(struct rows *rows, struct node *node, uint64_t id, bool ok, struct bytes data)
+bool routes_on_maps_written(struct routes *routes, struct context *ctx, uint64_t id, bool ok, struct bytes data)
 {
 	struct lines lines = lines_of(data);
 	struct line line;
 	unsigned kept = 0;
 
-	if (!is_answer(&rows->writing, id))
+	if (!claim_pending(&routes->writing, id))
 		return false;
 	if (!ok) {
-		rows->retry_wait_ms = next_wait(rows->retry_wait_ms, RETRY_MS, RETRY_LAST_MS);
-		rows->retry_ms = node->now.mono_ms + rows->retry_wait_ms;
+		routes->retry_wait_ms = backoff_next(routes->retry_wait_ms, RETRY_MS, RETRY_LAST_MS);
+		routes->retry_ms = ctx->now.mono_ms + routes->retry_wait_ms;
 		if (lines_next(&lines, &line))
-			words_copy(line_rest(&line, 0), rows->words);
+			sanitize_text(line_rest(&line, 0), routes->reason);
 		return true;
 	}
-	rows->words[0] = '\0';
-	rows->retry_wait_ms = 0;
-	rows->written = rows->sent + 1;
-	for (unsigned i = 0; i < rows->count && rows->sent == rows->generation; i++) {
-		if (rows->list[i].state == ROW_GONE) {
-			row_fini(rows, &rows->list[i]);
-			rows->wished = 0;
+	routes->reason[0] = '\0';
+	routes->retry_wait_ms = 0;
+	routes->written = routes->sent + 1;
+	for (unsigned i = 0; i < routes->count && routes->sent == routes->generation; i++) {
+		if (routes->list[i].state == ROUTE_DELETED) {
+			row_fini(routes, &routes->list[i]);
+			routes->wished = 0;
 		} else if (kept++ != i) {
-			rows->list[kept - 1] = rows->list[i];
+			routes->list[kept - 1] = routes->list[i];
 		}
 	}
-	rows->count = rows->sent == rows->generation ? kept : rows->count;
+	routes->count = routes->sent == routes->generation ? kept : routes->count;
 	while (lines_next(&lines, &line))
-		adopt(rows, node, &line);
+		adopt(routes, ctx, &line);
 	return true;
 }

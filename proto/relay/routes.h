@@ -21,46 +21,46 @@
 #include "proto/relay/mx_monitor.h"
 #include "proto/mta/queue_monitor.h"
 
-struct homes;
+struct home_monitor;
 
-enum row_state {
-	ROW_RELAYED, /* takes new mail, after asking the home for the recipient, and hands it on */
-	ROW_OPEN,    /* its home is away and can't be asked: takes it for any recipient, within the bound */
-	ROW_FULL,    /* so much waits already; that is handed on */
-	ROW_ENDED,   /* the lease is over; what waits is handed on */
-	ROW_KEPT,    /* what waits stays here */
-	ROW_GONE,    /* it leaves the tables */
-	ROW_STATES
+enum route_state {
+	ROUTE_ACTIVE, /* takes new mail, after asking the home for the recipient, and hands it on */
+	ROUTE_UNVERIFIED,    /* its home is away and can't be asked: takes it for any recipient, within the bound */
+	ROUTE_OVER_QUOTA,    /* so much waits already; that is handed on */
+	ROUTE_EXPIRED,   /* the lease is over; what waits is handed on */
+	ROUTE_ON_HOLD,    /* what waits stays here */
+	ROUTE_DELETED,    /* it leaves the tables */
+	ROUTE_STATES
 };
 
 /* A home as the tables name it. Rows with the same home share one. */
-struct way {
-	char text[DOMAIN_LENGTH_MAX + 8 + HOME_KEYS_MAX * (2 * HOME_KEY_SIZE + 1)];
+struct next_hop {
+	char text[DOMAIN_LENGTH_MAX + 8 + PINS_MAX * (2 * PIN_SIZE + 1)];
 	struct home home;
-	unsigned rows; /* that go this way */
+	unsigned routes; /* that go this way */
 };
 
 /* All are gone through at each change. So they are small. */
-struct row {
+struct route {
 	char *domain; /* its own */
-	struct way *way;      /* where its mail goes */
-	uint64_t nth;         /* of the card by which it was wanted in the last plan; 0: it wasn't */
-	unsigned look;        /* its place among the looks, */
+	struct next_hop *next_hop;      /* where its mail goes */
+	uint64_t card_counter;         /* of the card by which it was wanted in the last plan; 0: it wasn't */
+	unsigned mx_status;        /* its place among the looks, */
 	unsigned home_at;     /* and that of its member among the homes, as it was last */
-	enum row_state state, next; /* as the tables are to say, and as the plan that is being made says */
+	enum route_state state, next; /* as the tables are to say, and as the plan that is being made says */
 	uint8_t member[KEY_SIZE]; /* whose; zeroes: nobody knows yet, it was found in the tables */
-	uint8_t by[KEY_SIZE]; /* who has brought this member; zeroes: not known */
+	uint8_t sponsor[KEY_SIZE]; /* who has brought this member; zeroes: not known */
 	int64_t until_s;  /* wall: when the lease is over */
 	int64_t wanted_s; /* wall: when it was wanted last */
 	int64_t moved_ms; /* since then another member is to have it; 0: none is */
-	uint8_t heir[KEY16_SIZE]; /* that one */
+	uint8_t new_owner[KEY16_SIZE]; /* that one */
 	int64_t closed_ms; /* since then no new mail is taken; 0: it is */
 };
 
-struct rows {
-	struct row *list; /* in order of domain */
+struct routes {
+	struct route *list; /* in order of domain */
 	unsigned count;
-	void *ways; /* a tree of tsearch(3) */
+	void *next_hops; /* a tree of tsearch(3) */
 	uint8_t (*serves)[KEY16_SIZE]; /* members for whom mail is taken here, in order */
 	unsigned serves_count;
 	struct wish *wishes; /* domains of these members and of this node, in order. They point into cards and settings, */
@@ -75,22 +75,22 @@ struct rows {
 	uint64_t written;    /* the generation that was last written well */
 	uint64_t sent;       /* the one that is being written */
 	int64_t retry_ms, retry_wait_ms;
-	char words[WORDS_SIZE]; /* why they couldn't be written; "": they could */
+	char reason[REASON_SIZE]; /* why they couldn't be written; "": they could */
 };
 
-void rows_fini(struct rows *rows);
-struct row *rows_find(const struct rows *rows, const char *domain);
+void routes_fini(struct routes *routes);
+struct route *routes_find(const struct routes *routes, const char *domain);
 
 /* What was kept of a row: "row DOMAIN". */
-void rows_restore(struct rows *rows, const char *domain, struct bytes value);
+void routes_restore(struct routes *routes, const char *domain, struct bytes value);
 
-/* Whether this relay serves a member, and why not: TAKES_MAIL, TAKES_LOCAL or TAKES_HOME. Who isn't asked to, or is too far
- * away, gets TAKES_NOT_NAMED. */
-enum takes rows_judge_member(const struct node *node, const struct server *server, const struct member *member);
+/* Whether this relay serves a member, and why not: ACCEPT_OK, ACCEPT_LOCAL_DOMAIN or ACCEPT_NO_HOME. Who isn't asked to, or is too far
+ * away, gets ACCEPT_MX_ELSEWHERE. */
+enum accept_status route_policy_check_member(const struct context *ctx, const struct mta_monitor *server, const struct member *member);
 
 /* Whether a domain of a member that is served comes here. `look` is what its MX says; NULL: nobody has looked. */
-enum takes rows_judge(const struct node *node, const struct look *look, const struct member *member, const char *domain);
+enum accept_status route_policy_check_domain(const struct context *ctx, const struct mx_status *mx_status, const struct member *member, const char *domain);
 
-void rows_step(struct rows *rows, struct node *node, const struct members *members, const struct server *server,
-        struct looks *looks, const struct queue *queue, const struct homes *homes);
-bool rows_written(struct rows *rows, struct node *node, uint64_t id, bool ok, struct bytes data);
+void routes_run(struct routes *routes, struct context *ctx, const struct members *members, const struct mta_monitor *server,
+        struct mx_monitor *mx_monitor, const struct queue *queue, const struct home_monitor *home_monitor);
+bool routes_on_maps_written(struct routes *routes, struct context *ctx, uint64_t id, bool ok, struct bytes data);

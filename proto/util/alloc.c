@@ -45,7 +45,7 @@ static uint8_t *resize(void *list, size_t size)
 	return grown;
 }
 
-void *array_insert(void *list, unsigned *count, unsigned place, size_t size)
+void *array_insert(void *list, unsigned *count, unsigned index, size_t size)
 {
 	bool is_full = (*count & (*count - 1)) == 0; /* at 0 and the powers of two */
 	uint8_t *first, *at;
@@ -53,8 +53,8 @@ void *array_insert(void *list, unsigned *count, unsigned place, size_t size)
 	if (is_full)
 		resize(list, (*count > 0 ? 2 * (size_t)*count : 1) * size);
 	memcpy(&first, list, sizeof first);
-	at = first + place * size;
-	memmove(at + size, at, (*count - place) * size);
+	at = first + index * size;
+	memmove(at + size, at, (*count - index) * size);
 	memset(at, 0, size);
 	++*count;
 	return at;

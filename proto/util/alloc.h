@@ -18,7 +18,7 @@ void text_set(char **text, struct bytes to);
 
 /* A new element of zeroes, at the end or at a place. The list must have got all its room here: it doubles. */
 void *array_add(void *list, unsigned *count, size_t size) __attribute__((returns_nonnull));
-void *array_insert(void *list, unsigned *count, unsigned place, size_t size) __attribute__((returns_nonnull));
+void *array_insert(void *list, unsigned *count, unsigned index, size_t size) __attribute__((returns_nonnull));
 
 /* Room for so many bytes. */
 void buffer_reserve(void *buffer, size_t *capacity, size_t wanted);

@@ -10,7 +10,7 @@
 
 enum {
 	LINE_FIELDS_MAX = 12,
-	WORDS_SIZE = 200, /* somebody else's words, cut and made printable: one line */
+	REASON_SIZE = 200, /* somebody else's words, cut and made printable: one line */
 };
 
 struct lines {

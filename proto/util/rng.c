@@ -7,18 +7,18 @@
 
 #include "proto/util/assert.h"
 
-void entropy_init(struct entropy *e, const uint8_t seed[32])
+void rng_init(struct rng *e, const uint8_t seed[32])
 {
 	memcpy(e->key, seed, sizeof e->key);
 	e->draws = 0;
 }
 
-void entropy_fini(struct entropy *e)
+void rng_fini(struct rng *e)
 {
 	sodium_memzero(e, sizeof *e);
 }
 
-void entropy_draw(struct entropy *e, void *out, size_t size)
+void rng_bytes(struct rng *e, void *out, size_t size)
 {
 	uint8_t nonce[crypto_stream_chacha20_NONCEBYTES];
 
@@ -28,14 +28,14 @@ void entropy_draw(struct entropy *e, void *out, size_t size)
 	crypto_stream_chacha20(out, size, nonce, e->key);
 }
 
-uint32_t entropy_uniform(struct entropy *e, uint32_t below)
+uint32_t rng_uniform(struct rng *e, uint32_t below)
 {
 	uint32_t limit, value;
 
 	INVARIANT(below > 0);
 	limit = UINT32_MAX - UINT32_MAX % below;
 	do {
-		entropy_draw(e, &value, sizeof value);
+		rng_bytes(e, &value, sizeof value);
 	} while (value >= limit);
 	return value % below;
 }

@@ -7,14 +7,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct entropy {
+struct rng {
 	uint8_t key[32]; /* secret */
 	uint64_t draws;  /* the nonce of the next draw */
 };
 
-void entropy_init(struct entropy *e, const uint8_t seed[32]);
-void entropy_fini(struct entropy *e);
-void entropy_draw(struct entropy *e, void *out, size_t size);
+void rng_init(struct rng *e, const uint8_t seed[32]);
+void rng_fini(struct rng *e);
+void rng_bytes(struct rng *e, void *out, size_t size);
 
 /* Evenly spread over 0 .. below - 1; below > 0. */
-uint32_t entropy_uniform(struct entropy *e, uint32_t below);
+uint32_t rng_uniform(struct rng *e, uint32_t below);

@@ -32,23 +32,23 @@ int by_name_at(const void *a, const void *b)
 }
 
 /* What comes from a file or from ourselves mostly is in order. */
-void sorted_sort(void *rows, size_t count, size_t size, order_fn order)
+void sorted_sort(void *table, size_t count, size_t size, order_fn order)
 {
-	const char *row = rows;
+	const char *entry = table;
 	size_t i = 1;
 
-	for (; i < count && order(row, row + size) <= 0; i++)
-		row += size;
+	for (; i < count && order(entry, entry + size) <= 0; i++)
+		entry += size;
 	if (i < count)
-		qsort(rows, count, size, order);
+		qsort(table, count, size, order);
 }
 
-unsigned sorted_once(void *rows, size_t count, size_t size, order_fn order)
+unsigned sorted_dedupe(void *table, size_t count, size_t size, order_fn order)
 {
-	char *first = rows;
+	char *first = table;
 	size_t kept = 0;
 
-	sorted_sort(rows, count, size, order);
+	sorted_sort(table, count, size, order);
 	for (size_t i = 0; i < count; i++) {
 		if (kept == 0 || order(first + (kept - 1) * size, first + i * size) != 0)
 			memmove(first + kept++ * size, first + i * size, size);
@@ -56,14 +56,14 @@ unsigned sorted_once(void *rows, size_t count, size_t size, order_fn order)
 	return (unsigned)kept;
 }
 
-unsigned sorted_place(const void *rows, size_t count, size_t size, const void *wanted, order_fn order)
+unsigned sorted_lower_bound(const void *table, size_t count, size_t size, const void *wanted, order_fn order)
 {
 	size_t low = 0, high = count;
 
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
-		if (order((const char *)rows + middle * size, wanted) < 0)
+		if (order((const char *)table + middle * size, wanted) < 0)
 			low = middle + 1;
 		else
 			high = middle;
@@ -71,24 +71,24 @@ unsigned sorted_place(const void *rows, size_t count, size_t size, const void *w
 	return (unsigned)low;
 }
 
-void *sorted_find(const void *rows, size_t count, size_t size, const void *wanted, order_fn order)
+void *sorted_find(const void *table, size_t count, size_t size, const void *wanted, order_fn order)
 {
-	unsigned place = sorted_place(rows, count, size, wanted, order);
-	uintptr_t row = (uintptr_t)rows + place * size;
+	unsigned index = sorted_lower_bound(table, count, size, wanted, order);
+	uintptr_t entry = (uintptr_t)table + index * size;
 
-	return place < count && order((const void *)row, wanted) == 0 ? (void *)row : NULL;
+	return index < count && order((const void *)entry, wanted) == 0 ? (void *)entry : NULL;
 }
 
-void *sorted_reach(void *list, unsigned *count, size_t size, const uint8_t *key)
+void *sorted_get_or_insert(void *list, unsigned *count, size_t size, const uint8_t *key)
 {
-	const void *rows;
-	void *row;
+	const void *table;
+	void *entry;
 
-	memcpy(&rows, list, sizeof rows);
-	row = sorted_find(rows, *count, size, key, by_key);
-	if (row == NULL) {
-		row = array_insert(list, count, sorted_place(rows, *count, size, key, by_key), size);
-		memcpy(row, key, KEY_SIZE);
+	memcpy(&table, list, sizeof table);
+	entry = sorted_find(table, *count, size, key, by_key);
+	if (entry == NULL) {
+		entry = array_insert(list, count, sorted_lower_bound(table, *count, size, key, by_key), size);
+		memcpy(entry, key, KEY_SIZE);
 	}
-	return row;
+	return entry;
 }

@@ -20,7 +20,7 @@ static bool is_list(struct bytes list, size_t entry)
 	return good;
 }
 
-bool list_has(struct bytes list, size_t entry, const void *wanted, size_t size)
+bool sorted_set_contains(struct bytes list, size_t entry, const void *wanted, size_t size)
 {
 	size_t from = 0, to = list.length / entry;
 
@@ -61,7 +61,7 @@ static bool is_domains(struct bytes domains)
 	return domains.length == 0;
 }
 
-bool domains_have(struct bytes domains, const char *name)
+bool domains_contain(struct bytes domains, const char *name)
 {
 	const char *at = (const char *)domains.data;
 	size_t from = 0, to = domains.length;
@@ -88,23 +88,23 @@ bool domains_have(struct bytes domains, const char *name)
 
 #define C(form, member, most) VALUE(form, struct card, member, most)
 static const struct value card_values[] = {
-        C(FORM_FIXED, key, KEY_SIZE),
-        C(FORM_UINT, seq, INT64_MAX),
-        C(FORM_STRING, name, 0),
-        C(FORM_ADDRESS, vpn.address, 0),
-        C(FORM_UINT, vpn.port, UINT16_MAX),
-        C(FORM_MAYBE, public4, 0),
-        C(FORM_MAYBE, public6, 0),
-        C(FORM_FLAG, relays, 0),
-        C(FORM_FLAG, lets_out, 0),
-        C(FORM_STRING, greets, 0),
-        C(FORM_BIN, friends, CARD_FRIENDS_MAX *KEY_SIZE),
-        C(FORM_BIN, chosen, CARD_CHOSEN_MAX *KEY16_SIZE),
-        C(FORM_BIN, serves, CARD_SERVES_MAX *KEY16_SIZE),
-        C(FORM_STR, domains, CARD_SIZE_MAX),
-        C(FORM_STRING, home.host, 0),
-        C(FORM_UINT, home.port, UINT16_MAX),
-        VALUE_ROWS(struct card, home.keys, home.key_count, HOME_KEYS_MAX, &record_bytes),
+        C(FIELD_FIXED, key, KEY_SIZE),
+        C(FIELD_UINT, seq, INT64_MAX),
+        C(FIELD_STRING, name, 0),
+        C(FIELD_ADDRESS, vpn.address, 0),
+        C(FIELD_UINT, vpn.port, UINT16_MAX),
+        C(FIELD_OPTIONAL_ADDRESS, public4, 0),
+        C(FIELD_OPTIONAL_ADDRESS, public6, 0),
+        C(FIELD_FLAG, relays, 0),
+        C(FIELD_FLAG, offers_outbound, 0),
+        C(FIELD_STRING, banner, 0),
+        C(FIELD_BIN, friends, CARD_FRIENDS_MAX *KEY_SIZE),
+        C(FIELD_BIN, selected, CARD_SELECTED_MAX *KEY16_SIZE),
+        C(FIELD_BIN, serves, CARD_SERVES_MAX *KEY16_SIZE),
+        C(FIELD_STR, domains, CARD_SIZE_MAX),
+        C(FIELD_STRING, home.host, 0),
+        C(FIELD_UINT, home.port, UINT16_MAX),
+        ARRAY_FIELD(struct card, home.keys, home.key_count, PINS_MAX, &schema_bytes),
 };
 
 /* Whom strangers or relays are sent to is a host, and what becomes a line of a table is a name or an address. */
@@ -127,9 +127,9 @@ static enum result check_card(const void *record)
 	bool good = member_name_check(card->name, strlen(card->name)) == RESULT_OK &&
 	            address_is_usable_host(&card->vpn.address) && card->vpn.port > 0 &&
 	            is_place(&card->public4, ADDRESS_V4_BYTES) && is_place(&card->public6, ADDRESS_V6_BYTES) &&
-	            (card->greets[0] == '\0' || domain_check(card->greets, strlen(card->greets)) == RESULT_OK) &&
+	            (card->banner[0] == '\0' || domain_check(card->banner, strlen(card->banner)) == RESULT_OK) &&
 	            is_host(card->home.host) && (card->home.host[0] == '\0') == (card->home.port == 0) &&
-	            is_list(card->friends, KEY_SIZE) && is_list(card->chosen, KEY16_SIZE) &&
+	            is_list(card->friends, KEY_SIZE) && is_list(card->selected, KEY16_SIZE) &&
 	            is_list(card->serves, KEY16_SIZE) && is_domains(card->domains);
 
 	return good ? RESULT_OK : RESULT_MALFORMED;
@@ -140,87 +140,87 @@ static const struct record card_record = {
 
 #define B(form, member, most) VALUE(form, struct beacon, member, most)
 static const struct value beacon_values[] = {
-        B(FORM_FIXED, key, KEY_SIZE),
-        B(FORM_UINT, seq, INT64_MAX),
-        B(FORM_FLAG, mail_up, 0),
-        B(FORM_FLAG, draining, 0),
-        B(FORM_BIN, unreached, CARD_SERVES_MAX *KEY16_SIZE),
-        B(FORM_BIN, met, BEACON_BYTES_MAX),
+        B(FIELD_FIXED, key, KEY_SIZE),
+        B(FIELD_UINT, seq, INT64_MAX),
+        B(FIELD_FLAG, mail_up, 0),
+        B(FIELD_FLAG, draining, 0),
+        B(FIELD_BIN, unreachable, CARD_SERVES_MAX *KEY16_SIZE),
+        B(FIELD_BIN, attested, BEACON_BYTES_MAX),
 };
 
 static enum result check_beacon(const void *record)
 {
 	const struct beacon *beacon = record;
 
-	return is_list(beacon->unreached, KEY16_SIZE) && is_list(beacon->met, MET_SIZE) ? RESULT_OK
+	return is_list(beacon->unreachable, KEY16_SIZE) && is_list(beacon->attested, ATTESTATION_SIZE) ? RESULT_OK
 	                                                                                : RESULT_MALFORMED;
 }
 
 static const struct record beacon_record = {
         RECORD(struct beacon, beacon_values), .is_map = true, .check = check_beacon};
 
-enum result card_open(struct bytes document, bool checked, struct card *out)
+enum result card_decode(struct bytes document, bool checked, struct card *out)
 {
 	*out = (struct card){.seq = 0};
 	return document.length > CARD_SIZE_MAX
 	               ? RESULT_TOO_LARGE
-	               : signed_open(card_kind, &card_record, document, checked, out);
+	               : signed_doc_decode(card_kind, &card_record, document, checked, out);
 }
 
-enum result card_seal(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length)
+enum result card_sign(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length)
 {
-	return signed_seal(card_kind, &card_record, card, CARD_SIZE_MAX, secret, document, length);
+	return signed_doc_sign(card_kind, &card_record, card, CARD_SIZE_MAX, secret, document, length);
 }
 
-enum result beacon_open(struct bytes document, bool checked, struct beacon *out)
+enum result beacon_decode(struct bytes document, bool checked, struct beacon *out)
 {
 	*out = (struct beacon){.seq = 0};
 	return document.length > BEACON_BYTES_MAX
 	               ? RESULT_TOO_LARGE
-	               : signed_open(beacon_kind, &beacon_record, document, checked, out);
+	               : signed_doc_decode(beacon_kind, &beacon_record, document, checked, out);
 }
 
-enum result beacon_seal(
+enum result beacon_sign(
         const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length)
 {
-	return signed_seal(beacon_kind, &beacon_record, beacon, BEACON_BYTES_MAX, secret, document, length);
+	return signed_doc_sign(beacon_kind, &beacon_record, beacon, BEACON_BYTES_MAX, secret, document, length);
 }
 
-bool beacon_is_news(const struct beacon *last, const struct beacon *now)
+bool beacon_differs(const struct beacon *last, const struct beacon *now)
 {
 	return last->key == NULL || last->mail_up != now->mail_up || last->draining != now->draining ||
-	       !bytes_equal(last->unreached, now->unreached) || !bytes_equal(last->met, now->met);
+	       !bytes_equal(last->unreachable, now->unreachable) || !bytes_equal(last->attested, now->attested);
 }
 
-void met_entry(const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[MET_SIZE])
+void attestation_entry(const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[ATTESTATION_SIZE])
 {
 	uint8_t hash[HASH_SIZE];
 
 	document_hash(bytes_of(address->bytes, address->length), hash);
 	memcpy(out, key, KEY16_SIZE);
-	memcpy(out + KEY16_SIZE, hash, MET_SIZE - KEY16_SIZE);
+	memcpy(out + KEY16_SIZE, hash, ATTESTATION_SIZE - KEY16_SIZE);
 }
 
 /* --- homes as text --------------------------------------------------------------------------------------- */
 
-void home_put(struct writer *w, const struct home *home)
+void home_format(struct writer *w, const struct home *home)
 {
 	writer_format(w, "%s %u ", home->host[0] != '\0' ? home->host : "-", home->port);
 	for (unsigned i = 0; i < home->key_count; i++) {
-		char hex[2 * HOME_KEY_SIZE + 1];
+		char hex[2 * PIN_SIZE + 1];
 
-		writer_texts(w, i > 0 ? "," : "", sodium_bin2hex(hex, sizeof hex, home->keys[i], HOME_KEY_SIZE));
+		writer_texts(w, i > 0 ? "," : "", sodium_bin2hex(hex, sizeof hex, home->keys[i], PIN_SIZE));
 	}
 	writer_raw(w, "-", home->key_count == 0);
 }
 
-bool home_key_read(struct bytes hex, uint8_t key[HOME_KEY_SIZE])
+bool pin_parse(struct bytes hex, uint8_t key[PIN_SIZE])
 {
-	return hex.length == 2 * HOME_KEY_SIZE &&
-	       sodium_hex2bin(key, HOME_KEY_SIZE, (const char *)hex.data, hex.length, NULL, NULL, NULL) == 0;
+	return hex.length == 2 * PIN_SIZE &&
+	       sodium_hex2bin(key, PIN_SIZE, (const char *)hex.data, hex.length, NULL, NULL, NULL) == 0;
 }
 
-bool home_read(const struct line *line, unsigned field, struct home *home)
+bool home_parse(const struct line *line, unsigned field, struct home *home)
 {
 	struct bytes keys, part;
 	uint64_t port;
@@ -233,7 +233,7 @@ bool home_read(const struct line *line, unsigned field, struct home *home)
 		memcpy(home->host, line->fields[field].data, line->fields[field].length);
 	home->port = (uint16_t)port;
 	keys = line->count > field + 2 ? line->fields[field + 2] : bytes_of(NULL, 0);
-	while (home->key_count < HOME_KEYS_MAX && field_part(&keys, &part) && home_key_read(part, home->keys[home->key_count]))
+	while (home->key_count < PINS_MAX && field_part(&keys, &part) && pin_parse(part, home->keys[home->key_count]))
 		home->key_count++;
 	return true;
 }

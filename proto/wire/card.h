@@ -19,14 +19,14 @@ enum {
 	CARD_SIZE_MAX = 256 * 1024,
 	BEACON_BYTES_MAX = 16 * 1024,
 	CARD_FRIENDS_MAX = 256,
-	CARD_CHOSEN_MAX = 8, /* a minority of eight never fills a name in DNS alone */
+	CARD_SELECTED_MAX = 8, /* a minority of eight never fills a name in DNS alone */
 	CARD_SERVES_MAX = 1024,
-	HOME_KEYS_MAX = 3, /* now, next, and of before */
-	HOME_KEY_SIZE = 32,
-	MET_SIZE = KEY16_SIZE + 4, /* whom a publisher has met, and the start of his address' hash */
+	PINS_MAX = 3, /* now, next, and of before */
+	PIN_SIZE = 32,
+	ATTESTATION_SIZE = KEY16_SIZE + 4, /* whom a publisher has met, and the start of his address' hash */
 };
 
-struct place {
+struct endpoint {
 	struct address address; /* length 0: nowhere */
 	uint16_t port;
 };
@@ -35,7 +35,7 @@ struct place {
 struct home {
 	char host[DOMAIN_LENGTH_MAX + 1]; /* an address in the VPN, or a name outside of it; "": nowhere */
 	uint16_t port;
-	uint8_t keys[HOME_KEYS_MAX][HOME_KEY_SIZE]; /* SHA-256 of the TLS keys that it may show */
+	uint8_t keys[PINS_MAX][PIN_SIZE]; /* SHA-256 of the TLS keys that it may show */
 	unsigned key_count;
 };
 
@@ -45,12 +45,12 @@ struct card {
 	const uint8_t *key; /* KEY_SIZE */
 	uint64_t seq;
 	char name[MEMBER_NAME_BYTES];
-	struct place vpn;                /* where its meshd listens */
+	struct endpoint vpn;                /* where its meshd listens */
 	struct address public4, public6; /* where strangers find its mail server; length 0: nowhere */
-	bool relays, lets_out;           /* what it offers */
-	char greets[DOMAIN_LENGTH_MAX + 1]; /* with which name its mail server greets; "": unknown */
+	bool relays, offers_outbound;           /* what it offers */
+	char banner[DOMAIN_LENGTH_MAX + 1]; /* with which name its mail server greets; "": unknown */
 	struct bytes friends;               /* of KEY_SIZE bytes each */
-	struct bytes chosen;                /* its relays, KEY16_SIZE each: CARD_CHOSEN_MAX at most */
+	struct bytes selected;                /* its relays, KEY16_SIZE each: CARD_SELECTED_MAX at most */
 	struct bytes serves;                /* members for whom it relays, KEY16_SIZE each */
 	struct bytes domains;               /* text: a name a line */
 	struct home home;
@@ -62,42 +62,42 @@ struct beacon {
 	uint64_t seq;
 	bool mail_up;           /* its mail server answers */
 	bool draining;          /* it is about to stop relaying */
-	struct bytes unreached; /* members whose homes it can't reach, though it serves them: KEY16_SIZE each */
-	struct bytes met;       /* MET_SIZE each: relays that it has just met as a stranger would, and where */
+	struct bytes unreachable; /* members whose homes it can't reach, though it serves them: KEY16_SIZE each */
+	struct bytes attested;       /* ATTESTATION_SIZE each: relays that it has just met as a stranger would, and where */
 };
 
 /* Reads one. The signature is checked first, by the key that the body begins with, unless it was `checked` before.
  * RESULT_OK, or whose fault it is. */
-enum result card_open(struct bytes document, bool checked, struct card *out);
-enum result beacon_open(struct bytes document, bool checked, struct beacon *out);
+enum result card_decode(struct bytes document, bool checked, struct card *out);
+enum result beacon_decode(struct bytes document, bool checked, struct beacon *out);
 
 /* Encodes and signs; *document is the caller's. RESULT_TOO_LARGE. */
-enum result card_seal(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length);
-enum result beacon_seal(const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
+enum result card_sign(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length);
+enum result beacon_sign(const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
 
 /* Does it say something else than the last one? */
-bool beacon_is_news(const struct beacon *last, const struct beacon *now);
+bool beacon_differs(const struct beacon *last, const struct beacon *now);
 
 /* Is the entry in a sorted list of entries of so many bytes? By its first `size` bytes. */
-bool list_has(struct bytes list, size_t entry, const void *wanted, size_t size);
+bool sorted_set_contains(struct bytes list, size_t entry, const void *wanted, size_t size);
 
 /* The next name of `domains`, which loses it; false at the end. Not NUL-terminated. */
 bool domains_next(struct bytes *domains, struct bytes *name);
-bool domains_have(struct bytes domains, const char *name);
+bool domains_contain(struct bytes domains, const char *name);
 
 /* What stands in `met` for a relay at that address. */
-void met_entry(const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[MET_SIZE]);
+void attestation_entry(const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[ATTESTATION_SIZE]);
 
 /* Are they the same? Most of the space for a name is empty. */
-static inline bool home_is(const struct home *a, const struct home *b)
+static inline bool home_equal(const struct home *a, const struct home *b)
 {
 	return a->port == b->port && a->key_count == b->key_count && strcmp(a->host, b->host) == 0 &&
 	       memcmp(a->keys, b->keys, a->key_count * sizeof *a->keys) == 0;
 }
 
 /* A home in a line of text: HOST PORT KEY,KEY ("-": none), and back from that field on. */
-void home_put(struct writer *w, const struct home *home);
-bool home_read(const struct line *line, unsigned field, struct home *home);
+void home_format(struct writer *w, const struct home *home);
+bool home_parse(const struct line *line, unsigned field, struct home *home);
 
 /* 64 hexadecimal digits. */
-bool home_key_read(struct bytes hex, uint8_t key[HOME_KEY_SIZE]);
+bool pin_parse(struct bytes hex, uint8_t key[PIN_SIZE]);

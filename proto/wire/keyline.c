@@ -79,7 +79,7 @@ static const char *tinc_key_read(struct bytes field, struct keyline *out)
 static const struct {
 	const char *name;
 	const char *(*read)(struct bytes field, struct keyline *out);
-} rows[FIELDS] = {
+} table[FIELDS] = {
         {WORD, word_read},
         {"NAME", name_read},
         {"KEY", key_read},
@@ -132,10 +132,10 @@ struct keyline_fault keyline_parse(const char *pasted, struct keyline *out)
 	}
 	line_split(text, text + strlen(text), &line);
 	for (unsigned i = 0; i < (line.count == NEEDED ? NEEDED : FIELDS); i++) {
-		what = i < line.count ? rows[i].read(line.fields[i], out)
+		what = i < line.count ? table[i].read(line.fields[i], out)
 		                      : SAY("it is missing. A key line is correomesh1 NAME KEY ADDRESS PORT", "falta. Una línea de clave es correomesh1 NAME KEY ADDRESS PORT");
 		if (what != NULL)
-			return (struct keyline_fault){rows[i].name, what};
+			return (struct keyline_fault){table[i].name, what};
 	}
 	if (line.count > FIELDS)
 		return (struct keyline_fault){whole, SAY("it has something after PORT. A key line is correomesh1 NAME KEY ADDRESS PORT", "tiene algo detrás de PORT. Una línea de clave es correomesh1 NAME KEY ADDRESS PORT")};

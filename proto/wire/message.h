@@ -17,34 +17,34 @@ enum message_type {
 	MESSAGE_PING = 5,
 	MESSAGE_REFUSE = 6, /* why the sender closes */
 	/* Between a relay and a member whom it serves. */
-	MESSAGE_WAITING = 7,    /* mail for the receiver that waits here: all of it */
-	MESSAGE_TAKES = 8,      /* the receiver's domains, and whether their mail is taken here */
-	MESSAGE_LOOK = 9,       /* the sender's DNS has changed: look at it now */
+	MESSAGE_QUEUE = 7,    /* mail for the receiver that waits here: all of it */
+	MESSAGE_ACCEPT_STATUS = 8,      /* the receiver's domains, and whether their mail is taken here */
+	MESSAGE_REFRESH = 9,       /* the sender's DNS has changed: look at it now */
 	MESSAGE_RECIPIENTS = 10, /* the recipients of one domain of the sender's; none: ask for each */
 	/* From who has asked a relay as strangers do. */
-	MESSAGE_OPEN = 11, /* your mail server relays for the whole world: its answer */
+	MESSAGE_OPEN_RELAY = 11, /* your mail server relays for the whole world: its answer */
 	MESSAGE_TYPES
 };
 
 enum refusal {
-	REFUSAL_NO_FRIEND = 1, /* the sender doesn't know you */
+	REFUSAL_UNKNOWN_KEY = 1, /* the sender doesn't know you */
 	REFUSAL_DENIED = 2,
-	REFUSAL_DOUBLE = 3, /* another session between the two stays */
+	REFUSAL_DUPLICATE = 3, /* another session between the two stays */
 	REFUSAL_FULL = 4,
 	REFUSAL_NOT_NEEDED = 5,
 	REFUSALS
 };
 
 /* Whether a relay takes new mail for a domain, and if not, why. */
-enum takes {
-	TAKES_MAIL = 1,
-	TAKES_NOT_LOOKED = 2, /* public DNS hasn't answered yet */
-	TAKES_NOT_NAMED = 3,  /* its MX doesn't name the member */
-	TAKES_OTHER = 4,      /* its MX names another member */
-	TAKES_LOCAL = 5,      /* the relay has mailboxes of that domain itself */
-	TAKES_FULL = 6,       /* too much mail waits already */
-	TAKES_HOME = 7,       /* the member's card names no home, or no TLS key of it */
-	TAKES_ANSWERS
+enum accept_status {
+	ACCEPT_OK = 1,
+	ACCEPT_MX_UNKNOWN = 2, /* public DNS hasn't answered yet */
+	ACCEPT_MX_ELSEWHERE = 3,  /* its MX doesn't name the member */
+	ACCEPT_MX_OTHER_MEMBER = 4,      /* its MX names another member */
+	ACCEPT_LOCAL_DOMAIN = 5,      /* the relay has mailboxes of that domain itself */
+	ACCEPT_OVER_QUOTA = 6,       /* too much mail waits already */
+	ACCEPT_NO_HOME = 7,       /* the member's card names no home, or no TLS key of it */
+	ACCEPT_STATUSES
 };
 
 enum {
@@ -58,16 +58,16 @@ struct have_entry {
 	uint64_t seq;
 };
 
-struct waiting_entry {
+struct queue_entry {
 	struct bytes domain;
 	uint64_t count, kib;
 	uint64_t oldest_s;  /* wall */
-	struct bytes words; /* why, in the home's words */
+	struct bytes reason; /* why, in the home's words */
 };
 
-struct takes_entry {
+struct accept_entry {
 	struct bytes domain;
-	enum takes takes;
+	enum accept_status accept_status;
 };
 
 struct message {
@@ -84,9 +84,9 @@ struct message {
 
 /* RESULT_UNKNOWN_FORMAT: of a type that a later version has added. */
 enum result message_read(struct bytes bytes, struct message *out);
-void message_put(struct writer *w, const struct message *message);
+void message_write(struct writer *w, const struct message *message);
 
 /* The next entry of cursor_of(message.list). */
 bool have_next(struct cursor *cursor, struct have_entry *out);
-bool waiting_next(struct cursor *cursor, struct waiting_entry *out);
-bool takes_next(struct cursor *cursor, struct takes_entry *out);
+bool queue_entry_next(struct cursor *cursor, struct queue_entry *out);
+bool accept_entry_next(struct cursor *cursor, struct accept_entry *out);

@@ -133,15 +133,15 @@ unsigned reader_array(struct reader *r, unsigned min, unsigned max)
 
 unsigned reader_record(struct reader *r, unsigned known)
 {
-	unsigned count = reader_array(r, known, known + MORE_MAX);
+	unsigned count = reader_array(r, known, known + EXTENSIONS_MAX);
 
 	return count > known ? count - known : 0;
 }
 
-void reader_beyond(struct reader *r, unsigned more)
+void reader_skip_extensions(struct reader *r, unsigned more)
 {
 	for (; more > 0 && r->error == RESULT_OK; more--)
-		reader_skip(r, MORE_DEPTH_MAX);
+		reader_skip(r, EXTENSION_DEPTH_MAX);
 }
 
 unsigned reader_map(struct reader *r, unsigned max)

@@ -14,8 +14,8 @@
 #include "proto/util/error.h"
 
 enum {
-	MORE_MAX = 16,      /* values that later versions have added to a record */
-	MORE_DEPTH_MAX = 4, /* and how deep these may be nested */
+	EXTENSIONS_MAX = 16,      /* values that later versions have added to a record */
+	EXTENSION_DEPTH_MAX = 4, /* and how deep these may be nested */
 };
 
 struct reader {
@@ -50,9 +50,9 @@ struct bytes reader_domain(struct reader *r);
 void reader_address(struct reader *r, struct address *out);
 
 /* A record: an array of values that this version knows, and some at its end that a later version has added,
- * MORE_MAX at most. Returns how many these are; once the others are read, reader_beyond() steps over them. */
+ * EXTENSIONS_MAX at most. Returns how many these are; once the others are read, reader_skip_extensions() steps over them. */
 unsigned reader_record(struct reader *r, unsigned known);
-void reader_beyond(struct reader *r, unsigned more);
+void reader_skip_extensions(struct reader *r, unsigned more);
 
 /* Steps over one value of any type, nested at most `depth` deep. */
 void reader_skip(struct reader *r, unsigned depth);

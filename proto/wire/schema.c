@@ -5,8 +5,8 @@
 
 enum { ENTRY_SIZE_MAX = 384 };
 
-static const struct value bytes_value[] = {{FORM_COPY, 0, KEY_SIZE, 0, NULL}};
-const struct record record_bytes = {RECORD(uint8_t[KEY_SIZE], bytes_value), .is_bare = true};
+static const struct value bytes_value[] = {{FIELD_COPY, 0, KEY_SIZE, 0, NULL}};
+const struct record schema_bytes = {RECORD(uint8_t[KEY_SIZE], bytes_value), .is_bare = true};
 
 /* --- reading ----------------------------------------------------------------------------------------- */
 
@@ -42,12 +42,12 @@ static void read_string(struct reader *r, char *out, size_t size)
 	out[text.length] = '\0';
 }
 
-static unsigned read_rows(struct reader *r, const struct value *value, uint8_t *rows)
+static unsigned read_rows(struct reader *r, const struct value *value, uint8_t *table)
 {
 	unsigned count = reader_array(r, 0, (unsigned)value->most);
 
 	for (unsigned i = 0; i < count; i++)
-		record_read(r, value->of, rows + i * value->of->size);
+		schema_read(r, value->of, table + i * value->of->size);
 	return count;
 }
 
@@ -69,53 +69,53 @@ static void value_read(struct reader *r, const struct value *value, uint8_t *out
 	void *at = out + value->offset;
 
 	switch (value->form) {
-	case FORM_UINT:
+	case FIELD_UINT:
 		store(at, value->size, reader_uint(r, value->most));
 		break;
-	case FORM_KNOWN:
+	case FIELD_ENUM:
 		store(at, value->size, read_known(r, value->most));
 		break;
-	case FORM_FLAG:
+	case FIELD_FLAG:
 		*(bool *)at = reader_uint(r, UINT32_MAX) % 2 != 0;
 		break;
-	case FORM_COPY:
+	case FIELD_COPY:
 		reader_copy(r, at, value->size);
 		break;
-	case FORM_FIXED:
+	case FIELD_FIXED:
 		*(const uint8_t **)at = reader_fixed(r, (size_t)value->most);
 		break;
-	case FORM_BIN:
+	case FIELD_BIN:
 		*(struct bytes *)at = reader_bin(r, 0, (size_t)value->most);
 		break;
-	case FORM_STR:
+	case FIELD_STR:
 		*(struct bytes *)at = reader_str(r, 0, (size_t)value->most);
 		break;
-	case FORM_DOMAIN:
+	case FIELD_DOMAIN:
 		*(struct bytes *)at = reader_domain(r);
 		break;
-	case FORM_STRING:
+	case FIELD_STRING:
 		read_string(r, at, value->size);
 		break;
-	case FORM_ADDRESS:
+	case FIELD_ADDRESS:
 		reader_address(r, at);
 		break;
-	case FORM_MAYBE:
+	case FIELD_OPTIONAL_ADDRESS:
 		read_maybe(r, at);
 		break;
-	case FORM_ROWS:
+	case FIELD_ARRAY:
 		*(unsigned *)(void *)(out + value->size) = read_rows(r, value, at);
 		break;
 	}
 }
 
-bool record_read(struct reader *r, const struct record *record, void *out)
+bool schema_read(struct reader *r, const struct record *record, void *out)
 {
 	unsigned more = record->is_bare  ? 0
-	                : record->is_map ? reader_map(r, record->count + MORE_MAX) - record->count
+	                : record->is_map ? reader_map(r, record->count + EXTENSIONS_MAX) - record->count
 	                                 : reader_record(r, record->count);
 	bool is_known = true;
 
-	if (record->is_map && more > MORE_MAX)
+	if (record->is_map && more > EXTENSIONS_MAX)
 		reader_fail(r, RESULT_MALFORMED);
 
 	for (unsigned i = 0; i < record->count; i++) {
@@ -124,10 +124,10 @@ bool record_read(struct reader *r, const struct record *record, void *out)
 		if (record->is_map && reader_uint(r, UINT32_MAX) != i)
 			reader_fail(r, RESULT_MALFORMED);
 		value_read(r, value, out);
-		is_known &= value->form != FORM_KNOWN ||
+		is_known &= value->form != FIELD_ENUM ||
 		            *(const uint32_t *)(const void *)((uint8_t *)out + value->offset) != 0;
 	}
-	reader_beyond(r, record->is_map && r->error == RESULT_OK ? 2 * more : more);
+	reader_skip_extensions(r, record->is_map && r->error == RESULT_OK ? 2 * more : more);
 	if (r->error == RESULT_OK && !r->is_checked && record->check != NULL &&
 	        record->check(out) != RESULT_OK)
 		reader_fail(r, record->check(out));
@@ -141,7 +141,7 @@ struct bytes list_read(struct reader *r, const struct record *record, unsigned m
 
 	INVARIANT(record->size <= sizeof entry);
 	for (unsigned left = reader_array(r, 0, most); left > 0; left--) {
-		record_read(r, record, entry);
+		schema_read(r, record, entry);
 		if (r->error != RESULT_OK)
 			return bytes_of(NULL, 0);
 	}
@@ -151,7 +151,7 @@ struct bytes list_read(struct reader *r, const struct record *record, unsigned m
 bool list_next(struct cursor *cursor, const struct record *record, void *out)
 {
 	while (cursor_next(cursor)) {
-		if (record_read(&cursor->reader, record, out))
+		if (schema_read(&cursor->reader, record, out))
 			return cursor->reader.error == RESULT_OK;
 	}
 	return false;
@@ -174,40 +174,40 @@ static void value_put(struct writer *w, const struct value *value, const uint8_t
 	const struct address *address = at;
 
 	switch (value->form) {
-	case FORM_UINT:
-	case FORM_KNOWN:
+	case FIELD_UINT:
+	case FIELD_ENUM:
 		writer_uint(w, load(at, value->size));
 		break;
-	case FORM_FLAG:
+	case FIELD_FLAG:
 		writer_uint(w, *(const bool *)at);
 		break;
-	case FORM_COPY:
+	case FIELD_COPY:
 		writer_bin(w, at, value->size);
 		break;
-	case FORM_FIXED:
+	case FIELD_FIXED:
 		writer_bin(w, *(const uint8_t *const *)at, (size_t)value->most);
 		break;
-	case FORM_BIN:
+	case FIELD_BIN:
 		writer_bin(w, bytes->data, bytes->length);
 		break;
-	case FORM_STR:
-	case FORM_DOMAIN:
+	case FIELD_STR:
+	case FIELD_DOMAIN:
 		writer_str(w, (const char *)bytes->data, bytes->length);
 		break;
-	case FORM_STRING:
+	case FIELD_STRING:
 		writer_str(w, at, strlen(at));
 		break;
-	case FORM_ADDRESS:
-	case FORM_MAYBE:
+	case FIELD_ADDRESS:
+	case FIELD_OPTIONAL_ADDRESS:
 		writer_bin(w, address->bytes, address->length);
 		break;
-	case FORM_ROWS:
-		list_put(w, value->of, at, *(const unsigned *)(const void *)(in + value->size));
+	case FIELD_ARRAY:
+		list_write(w, value->of, at, *(const unsigned *)(const void *)(in + value->size));
 		break;
 	}
 }
 
-void record_put(struct writer *w, const struct record *record, const void *in)
+void schema_write(struct writer *w, const struct record *record, const void *in)
 {
 	if (record->is_map)
 		writer_map(w, record->count);
@@ -220,9 +220,9 @@ void record_put(struct writer *w, const struct record *record, const void *in)
 	}
 }
 
-void list_put(struct writer *w, const struct record *record, const void *entries, unsigned count)
+void list_write(struct writer *w, const struct record *record, const void *entries, unsigned count)
 {
 	writer_array(w, count);
 	for (unsigned i = 0; i < count; i++)
-		record_put(w, record, (const uint8_t *)entries + i * record->size);
+		schema_write(w, record, (const uint8_t *)entries + i * record->size);
 }

@@ -9,18 +9,18 @@
 #include "proto/wire/writer.h"
 
 enum form {
-	FORM_UINT, /* any unsigned integer or enum: `most` at most */
-	FORM_KNOWN, /* an enum of things that are numbered from 1, below `most`; 0: one that a later version has added */
-	FORM_FLAG,    /* bool: the lowest bit of a number, of which later versions may use more */
-	FORM_COPY,    /* uint8_t[]: just so many bytes */
-	FORM_FIXED,   /* const uint8_t *: a view of `most` bytes, no more and no less */
-	FORM_BIN,     /* struct bytes: a view of `most` bytes at most */
-	FORM_STR,     /* struct bytes: the same of text */
-	FORM_DOMAIN,  /* struct bytes: a view of text that passes domain_check() */
-	FORM_STRING,  /* char[]: text without NUL, and a NUL behind it */
-	FORM_ADDRESS, /* struct address */
-	FORM_MAYBE,   /* struct address, or none: length 0 */
-	FORM_ROWS, /* the same as an array in the struct; `size` is the place of its count there, an unsigned */
+	FIELD_UINT, /* any unsigned integer or enum: `most` at most */
+	FIELD_ENUM, /* an enum of things that are numbered from 1, below `most`; 0: one that a later version has added */
+	FIELD_FLAG,    /* bool: the lowest bit of a number, of which later versions may use more */
+	FIELD_COPY,    /* uint8_t[]: just so many bytes */
+	FIELD_FIXED,   /* const uint8_t *: a view of `most` bytes, no more and no less */
+	FIELD_BIN,     /* struct bytes: a view of `most` bytes at most */
+	FIELD_STR,     /* struct bytes: the same of text */
+	FIELD_DOMAIN,  /* struct bytes: a view of text that passes domain_check() */
+	FIELD_STRING,  /* char[]: text without NUL, and a NUL behind it */
+	FIELD_ADDRESS, /* struct address */
+	FIELD_OPTIONAL_ADDRESS,   /* struct address, or none: length 0 */
+	FIELD_ARRAY, /* the same as an array in the struct; `size` is the place of its count there, an unsigned */
 };
 
 struct value {
@@ -29,9 +29,9 @@ struct value {
 	uint64_t most;
 	const struct record *of;
 };
-#define VALUE_ROWS(type, array, count, most, of)                                                             \
+#define ARRAY_FIELD(type, array, count, most, of)                                                             \
 	{                                                                                                    \
-		FORM_ROWS, offsetof(type, array), offsetof(type, count), most, of                            \
+		FIELD_ARRAY, offsetof(type, array), offsetof(type, count), most, of                            \
 	}
 #define VALUE(form, type, member, most)                                                                      \
 	{                                                                                                    \
@@ -50,15 +50,15 @@ struct record {
 #define RECORD(type, table) .values = (table), .count = sizeof(table) / sizeof *(table), .size = sizeof(type)
 
 /* Of uint8_t[KEY_SIZE]. */
-extern const struct record record_bytes;
+extern const struct record schema_bytes;
 
 /* False: it has a thing that this version doesn't know. */
-bool record_read(struct reader *r, const struct record *record, void *out);
-void record_put(struct writer *w, const struct record *record, const void *in);
+bool schema_read(struct reader *r, const struct record *record, void *out);
+void schema_write(struct writer *w, const struct record *record, const void *in);
 
 /* Reads and checks a list; returns its bytes, to be walked later. And writes one. */
 struct bytes list_read(struct reader *r, const struct record *record, unsigned most);
-void list_put(struct writer *w, const struct record *record, const void *entries, unsigned count);
+void list_write(struct writer *w, const struct record *record, const void *entries, unsigned count);
 
 /* The next of a list that was checked. What a later version has added is passed over. */
 bool list_next(struct cursor *cursor, const struct record *record, void *out);

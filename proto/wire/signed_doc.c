@@ -29,7 +29,7 @@ static uint8_t *signed_bytes(const char *kind, struct bytes body, size_t *length
 	return bytes;
 }
 
-const uint8_t *signed_author(struct bytes document)
+const uint8_t *signed_doc_author(struct bytes document)
 {
 	struct reader r;
 
@@ -42,7 +42,7 @@ const uint8_t *signed_author(struct bytes document)
 
 static bool is_signed(const char *kind, struct bytes body, const uint8_t *signature)
 {
-	const uint8_t *author = signed_author(body);
+	const uint8_t *author = signed_doc_author(body);
 	size_t length;
 	uint8_t *bytes;
 	bool good;
@@ -55,7 +55,7 @@ static bool is_signed(const char *kind, struct bytes body, const uint8_t *signat
 	return good;
 }
 
-enum result signed_open(
+enum result signed_doc_decode(
         const char *kind, const struct record *record, struct bytes document, bool is_checked, void *out)
 {
 	struct bytes body = bytes_of(document.data, document.length - SIGNATURE_BYTES);
@@ -66,18 +66,18 @@ enum result signed_open(
 	if (!is_checked && !is_signed(kind, body, document.data + body.length))
 		return RESULT_BAD_SIGNATURE;
 	reader_init(&r, body);
-	record_read(&r, record, out);
+	schema_read(&r, record, out);
 	return reader_end(&r);
 }
 
-enum result signed_seal(const char *kind, const struct record *record, const void *in, size_t max,
+enum result signed_doc_sign(const char *kind, const struct record *record, const void *in, size_t max,
         const uint8_t secret[64], uint8_t **document, size_t *length)
 {
 	struct writer w = {.max = max};
 	uint8_t signature[SIGNATURE_BYTES] = {0}, *bytes;
 	size_t signed_length;
 
-	record_put(&w, record, in);
+	schema_write(&w, record, in);
 	if (w.error == RESULT_OK) {
 		bytes = signed_bytes(kind, writer_bytes(&w), &signed_length);
 		crypto_sign_detached(signature, NULL, bytes, signed_length, secret);

@@ -46,7 +46,7 @@ static void make_card(struct somebody *one, const struct address *from, const ui
 {
 	static uint8_t friends[1 + SHAMS_MAX][KEY_SIZE];
 	unsigned number = (unsigned)(one - all), friend_count = 1;
-	struct card card = {.key = one->key, .seq = (uint64_t)time(NULL) * 1000, .vpn = {*from, PORT}, .relays = true, .lets_out = true,
+	struct card card = {.key = one->key, .seq = (uint64_t)time(NULL) * 1000, .vpn = {*from, PORT}, .relays = true, .offers_outbound = true,
 	        .public4 = {ADDRESS_V4_BYTES, {203, 0, 113, (uint8_t)(number == 0 ? 33 : 255 - number)}},
 	        .serves = bytes_of(all[0].key, KEY16_SIZE)};
 
@@ -56,7 +56,7 @@ static void make_card(struct somebody *one, const struct address *from, const ui
 	sorted_sort(friends, friend_count, KEY_SIZE, by_key);
 	card.friends = bytes_of(friends, friend_count * (size_t)KEY_SIZE);
 	snprintf(card.name, sizeof card.name, "%s%u", number == 0 ? "mar" : "sham", number);
-	if (card_seal(&card, one->secret, &one->card, &one->card_length) != RESULT_OK)
+	if (card_sign(&card, one->secret, &one->card, &one->card_length) != RESULT_OK)
 		exit(1);
 }
 
@@ -64,7 +64,7 @@ static void say(struct somebody *one, const struct message *message)
 {
 	struct writer w = {.max = MESSAGE_SIZE_MAX};
 
-	message_put(&w, message);
+	message_write(&w, message);
 	session_send(&one->session, writer_bytes(&w));
 	writer_fini(&w);
 }

@@ -19,12 +19,12 @@ static struct domain_name {
 } *domains;
 static unsigned domain_count;
 
-enum result __real_card_open(struct bytes document, bool checked, struct card *out);
-enum result __wrap_card_open(struct bytes document, bool checked, struct card *out);
-enum result __real_card_seal(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length);
-enum result __wrap_card_seal(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length);
-enum result __real_beacon_seal(const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
-enum result __wrap_beacon_seal(const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
+enum result __real_card_decode(struct bytes document, bool checked, struct card *out);
+enum result __wrap_card_decode(struct bytes document, bool checked, struct card *out);
+enum result __real_card_sign(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length);
+enum result __wrap_card_sign(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length);
+enum result __real_beacon_sign(const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
+enum result __wrap_beacon_sign(const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
 
 static int by_key16(const void *a, const void *b)
 {
@@ -32,9 +32,9 @@ static int by_key16(const void *a, const void *b)
 }
 
 /* All whom he hears of, and their domains. */
-enum result __wrap_card_open(struct bytes document, bool checked, struct card *out)
+enum result __wrap_card_decode(struct bytes document, bool checked, struct card *out)
 {
-	enum result result = __real_card_open(document, checked, out);
+	enum result result = __real_card_decode(document, checked, out);
 	struct bytes left = out->domains, name;
 	bool is_new = result == RESULT_OK && seen_count < SEEN_MAX;
 
@@ -49,12 +49,12 @@ enum result __wrap_card_open(struct bytes document, bool checked, struct card *o
 		struct domain_name *domain = array_add(&domains, &domain_count, sizeof *domain);
 
 		memcpy(domain->text, name.data, name.length);
-		domain_count = sorted_once(domains, domain_count, sizeof *domain, by_name);
+		domain_count = sorted_dedupe(domains, domain_count, sizeof *domain, by_name);
 	}
 	return result;
 }
 
-enum result __wrap_card_seal(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length)
+enum result __wrap_card_sign(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length)
 {
 	struct card lie = *card;
 	struct writer names = {.max = CARD_SIZE_MAX / 2};
@@ -65,26 +65,26 @@ enum result __wrap_card_seal(const struct card *card, const uint8_t secret[64], 
 	for (unsigned i = 0; i < INVENTED; i++)
 		crypto_generichash(friends[i], KEY_SIZE, (const uint8_t *)&i, sizeof i, secret, 32);
 	memcpy(list, friends, sizeof list);
-	count = sorted_once(list, count, KEY_SIZE, by_key);
+	count = sorted_dedupe(list, count, KEY_SIZE, by_key);
 	for (unsigned i = 0; i < domain_count; i++)
 		writer_format(&names, "%s\n", domains[i].text);
 	lie.friends = bytes_of(list, count * KEY_SIZE);
 	lie.serves = bytes_of(serves, seen_count * KEY16_SIZE);
 	lie.domains = writer_bytes(&names);
-	lie.relays = lie.lets_out = true;
-	result = __real_card_seal(&lie, secret, document, length);
+	lie.relays = lie.offers_outbound = true;
+	result = __real_card_sign(&lie, secret, document, length);
 	writer_fini(&names);
 	return result;
 }
 
-enum result __wrap_beacon_seal(const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length)
+enum result __wrap_beacon_sign(const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length)
 {
-	static const uint8_t nobody[MET_SIZE] = {1};
+	static const uint8_t nobody[ATTESTATION_SIZE] = {1};
 	struct beacon lie = *beacon;
 
 	lie.mail_up = true;
 	lie.draining = false;
-	lie.unreached = bytes_of(NULL, 0);
-	lie.met = bytes_of(nobody, sizeof nobody);
-	return __real_beacon_seal(&lie, secret, document, length);
+	lie.unreachable = bytes_of(NULL, 0);
+	lie.attested = bytes_of(nobody, sizeof nobody);
+	return __real_beacon_sign(&lie, secret, document, length);
 }

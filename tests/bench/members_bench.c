@@ -21,7 +21,7 @@ struct end {
 
 /* Members 0 to 30 are friends of both, and each has brought some of the others. */
 static struct end relay, newcomer, members[MEMBERS];
-static struct moment now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)};
+static struct timestamp now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)};
 
 static double seconds(void)
 {
@@ -64,12 +64,12 @@ static struct bytes card_of(unsigned number, uint64_t seq, unsigned domains)
 		snprintf(text + strlen(text), 32, "d%02u.m%u.example\n", i, number);
 	snprintf(card.name, sizeof card.name, "m%u", number);
 	snprintf(card.home.host, sizeof card.home.host, "10.66.%u.%u", 2 + number / 250, 1 + number % 250);
-	memcpy(card.home.keys[0], members[number].key, HOME_KEY_SIZE);
+	memcpy(card.home.keys[0], members[number].key, PIN_SIZE);
 	card.friends = bytes_of(friends, count * (size_t)KEY_SIZE);
-	card.chosen = bytes_of(relay.key, KEY16_SIZE);
+	card.selected = bytes_of(relay.key, KEY16_SIZE);
 	card.domains = text_bytes(text);
 	free(document);
-	if (card_seal(&card, members[number].secret, &document, &length) != RESULT_OK)
+	if (card_sign(&card, members[number].secret, &document, &length) != RESULT_OK)
 		abort();
 	return bytes_of(document, length);
 }
@@ -81,24 +81,24 @@ static void answer(struct end *end, const struct effect *effect)
 	size_t length = 0;
 
 	text[0] = '\0';
-	if (effect->type == EFFECT_JOB && effect->job == JOB_MX) {
+	if (effect->type == EFFECT_JOB && effect->job == JOB_MX_LOOKUP) {
 		for (char *line = strtok((char *)effect->data, "\n"); line != NULL; line = strtok(NULL, "\n"))
 			length += (size_t)snprintf(text + length, TEXT_SIZE - length, "%s mx 10 %s.mx.libre.test\n", line,
 			        key16_text(members[atoi(strstr(line, ".m") + 2)].key).text);
-	} else if (effect->type == EFFECT_JOB && effect->job == JOB_OWN) {
+	} else if (effect->type == EFFECT_JOB && effect->job == JOB_MTA_PROBE) {
 		snprintf(text, TEXT_SIZE, "up\ngreets mail.libre.test\nport 25\nkey %064d\n", 7);
-	} else if (effect->type == EFFECT_JOB && effect->job == JOB_HOME) {
+	} else if (effect->type == EFFECT_JOB && effect->job == JOB_HOME_PROBE) {
 		snprintf(text, TEXT_SIZE, "good\n");
 	}
-	core_answer(end->core, now, effect->id, true, text_bytes(text));
+	core_job_done(end->core, now, effect->id, true, text_bytes(text));
 }
 
 /* Only the newcomer dials the relay, whose address ends with FRIENDS. */
 static void dial(struct end *end, const struct effect *effect)
 {
-	if (end == &newcomer && effect->place.address.bytes[3] == FRIENDS) {
-		core_opened(relay.core, now, effect->session | 0x80000000, &effect->place);
-		core_opened(newcomer.core, now, effect->session, &effect->place);
+	if (end == &newcomer && effect->endpoint.address.bytes[3] == FRIENDS) {
+		core_opened(relay.core, now, effect->session | 0x80000000, &effect->endpoint);
+		core_opened(newcomer.core, now, effect->session, &effect->endpoint);
 	} else {
 		core_closed(end->core, now, effect->session, "no way");
 	}
@@ -130,7 +130,7 @@ static void settle(void)
 		}
 		/* What follows from news waits for a moment. */
 		for (int i = 0; i < 2 && !was_busy; i++) {
-			if (ends[i]->core == NULL || core_due(ends[i]->core) > now.mono_ms + 50)
+			if (ends[i]->core == NULL || core_deadline(ends[i]->core) > now.mono_ms + 50)
 				continue;
 			now.mono_ms += 50;
 			core_tick(ends[i]->core, now);
@@ -178,7 +178,7 @@ static double change(struct bytes card)
 	double start = seconds();
 
 	core_restore(relay.core, "card ", card);
-	core_judge(relay.core, now); /* as after all news */
+	core_refresh_health(relay.core, now); /* as after all news */
 	settle();
 	return seconds() - start;
 }
@@ -198,7 +198,7 @@ int main(void)
 	for (unsigned i = 0; i < MEMBERS; i++)
 		draw(&members[i], i + 1);
 	for (unsigned i = 0; i <= FRIENDS; i++) {
-		friends[i] = (struct friend){.place = {{ADDRESS_V4_BYTES, {10, 66, 1, (uint8_t)i}}, 10655}};
+		friends[i] = (struct friend){.endpoint = {{ADDRESS_V4_BYTES, {10, 66, 1, (uint8_t)i}}, 10655}};
 		memcpy(friends[i].key, i < FRIENDS ? members[i].key : newcomer.key, KEY_SIZE);
 		snprintf(friends[i].name, sizeof friends[i].name, "m%u", i);
 	}
@@ -216,14 +216,14 @@ int main(void)
 		core_tick(relay.core, now);
 		settle();
 	}
-	printf("%u cards, %u rows\n", cards(relay.core), relay.core->rows.count);
+	printf("%u cards, %u rows\n", cards(relay.core), relay.core->routes.count);
 
 	for (unsigned i = 0; i < CHANGES; i++) {
 		sleep(1); /* as in life, the caches are cold. And a rented machine has slow seconds */
 		costs[i] = change(card_of(500, 2 + i, DOMAINS + 1 + i));
 	}
 	qsort(costs, CHANGES, sizeof *costs, by_size);
-	is_missed |= relay.core->rows.count != MEMBERS * DOMAINS + CHANGES;
+	is_missed |= relay.core->routes.count != MEMBERS * DOMAINS + CHANGES;
 	report("a member has one domain more, and it is in the tables: processor time of a relay", 1000 * costs[CHANGES / 2], "ms", 20);
 	printf("the fastest %.1f ms, the slowest %.1f ms\n", 1000 * costs[0], 1000 * costs[CHANGES - 1]);
 

@@ -23,7 +23,7 @@ static int compare(const void *a, const void *b)
 	return memcmp(a, b, KEY_SIZE);
 }
 
-static void tell(struct keep *keep, const struct person *person, struct card *card, unsigned number)
+static void tell(struct state_db *keep, const struct person *person, struct card *card, unsigned number)
 {
 	char name[KEY_TEXT_BYTES + 8];
 	uint8_t *document;
@@ -31,17 +31,17 @@ static void tell(struct keep *keep, const struct person *person, struct card *ca
 
 	card->key = person->key;
 	card->seq = SEQ;
-	card->vpn = (struct place){{ADDRESS_V4_BYTES, {10, 67, (uint8_t)(number >> 8), (uint8_t)number}}, 10655};
+	card->vpn = (struct endpoint){{ADDRESS_V4_BYTES, {10, 67, (uint8_t)(number >> 8), (uint8_t)number}}, 10655};
 	snprintf(name, sizeof name, "card %s", key_text(person->key).text);
-	if (card_seal(card, person->secret, &document, &length) != RESULT_OK)
+	if (card_sign(card, person->secret, &document, &length) != RESULT_OK)
 		exit(1);
-	keep_put(keep, name, bytes_of(document, length));
+	state_db_put(keep, name, bytes_of(document, length));
 	free(document);
 }
 
 int main(int count, char **arguments)
 {
-	struct keep *keep = count == 2 && sodium_init() >= 0 ? keep_create(arguments[1]) : NULL;
+	struct state_db *keep = count == 2 && sodium_init() >= 0 ? state_db_create(arguments[1]) : NULL;
 	unsigned number = 0;
 
 	if (keep == NULL)
@@ -55,7 +55,7 @@ int main(int count, char **arguments)
 			crypto_sign_keypair(people[k].key, people[k].secret);
 		qsort(people + 1, OTHERS, sizeof *people, compare);
 		for (unsigned k = 0; k < OTHERS; k++) {
-			struct card other = {.friends = bytes_of(people[0].key, KEY_SIZE), .chosen = bytes_of(people[0].key, KEY16_SIZE)};
+			struct card other = {.friends = bytes_of(people[0].key, KEY_SIZE), .selected = bytes_of(people[0].key, KEY16_SIZE)};
 
 			memcpy(friends[k], people[k + 1].key, KEY_SIZE);
 			memcpy(serves[k], people[k + 1].key, KEY16_SIZE);
@@ -68,8 +68,8 @@ int main(int count, char **arguments)
 		tell(keep, &people[0], &friend, ++number);
 		printf("%s %s %s\n", friend.name, key_text(people[0].key).text, address_text(&friend.vpn.address).text);
 	}
-	if (!keep_flush(keep))
+	if (!state_db_flush(keep))
 		return 1;
-	keep_close(keep);
+	state_db_close(keep);
 	return 0;
 }

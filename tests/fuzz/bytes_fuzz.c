@@ -21,13 +21,13 @@ static void read_documents(struct bytes bytes)
 	uint8_t *document;
 	size_t length;
 
-	beacon_open(bytes, true, &beacon);
-	if (card_open(bytes, true, &card) != RESULT_OK)
+	beacon_decode(bytes, true, &beacon);
+	if (card_decode(bytes, true, &card) != RESULT_OK)
 		return;
 	card.key = self.key;
-	if (card_seal(&card, self.secret, &document, &length) != RESULT_OK)
+	if (card_sign(&card, self.secret, &document, &length) != RESULT_OK)
 		return;
-	if (card_open(bytes_of(document, length), false, &again) != RESULT_OK || again.seq != card.seq ||
+	if (card_decode(bytes_of(document, length), false, &again) != RESULT_OK || again.seq != card.seq ||
 	        !bytes_equal(again.domains, card.domains))
 		abort();
 	free(document);
@@ -37,19 +37,19 @@ static void read_message(struct bytes bytes)
 {
 	struct message message;
 	struct have_entry have;
-	struct waiting_entry waiting;
-	struct takes_entry takes;
+	struct queue_entry waiting;
+	struct accept_entry accept_status;
 
 	if (message_read(bytes, &message) != RESULT_OK)
 		return;
 	if (message.type == MESSAGE_HAVE || message.type == MESSAGE_WANT) {
 		for (struct cursor list = cursor_of(message.list); have_next(&list, &have);)
 			;
-	} else if (message.type == MESSAGE_WAITING) {
-		for (struct cursor list = cursor_of(message.list); waiting_next(&list, &waiting);)
+	} else if (message.type == MESSAGE_QUEUE) {
+		for (struct cursor list = cursor_of(message.list); queue_entry_next(&list, &waiting);)
 			;
-	} else if (message.type == MESSAGE_TAKES) {
-		for (struct cursor list = cursor_of(message.list); takes_next(&list, &takes);)
+	} else if (message.type == MESSAGE_ACCEPT_STATUS) {
+		for (struct cursor list = cursor_of(message.list); accept_entry_next(&list, &accept_status);)
 			;
 	}
 }
@@ -71,7 +71,7 @@ static void begin_session(struct bytes bytes, bool initiator)
 static void read_files(struct bytes bytes)
 {
 	char *text = malloc(bytes.length + 1);
-	struct decisions decisions;
+	struct config config;
 	struct keyline keyline;
 	struct fault fault;
 
@@ -82,8 +82,8 @@ static void read_files(struct bytes bytes)
 		const char *texts[FILES] = {[FILE_CONF] = "name luz\nvpn_address 10.66.0.1\n"};
 
 		texts[file] = text;
-		decisions_read(texts, &decisions, &fault);
-		decisions_fini(&decisions);
+		config_parse(texts, &config, &fault);
+		config_fini(&config);
 	}
 	free(text);
 }

@@ -23,7 +23,7 @@ enum { FRIENDS = 3, ASKED_MAX = 64, TEXT_MAX = 2000 };
 static struct person self, friends[FRIENDS];
 
 /* What answers are made of: a byte below 33 stands for one of these. */
-static const char *const words[33] = {"", "\n", " ", "met\n", "other ", "silent ", "barred ", "asked ", "taken ", "refused ", "later ",
+static const char *const reason[33] = {"", "\n", " ", "met\n", "other ", "silent ", "barred ", "asked ", "taken ", "refused ", "later ",
         "good\n", "key ", "luz.test", "ana.test", "paz.test", "eva.test", "*", " mx 10 ", " error ", " none\n", "up\ngreets ", "port 25\n", "local ",
         " server ns.libre.test 198.51.100.2 7 ", "mx.libre.test", " 3 40 7200 ", "lifetime 432000\n", "@luz.test\n", "@ana.test\n", ".",
         "down ", "\x1b[2J"};
@@ -58,7 +58,7 @@ static void text(struct input *input, char *out, size_t size)
 	}
 
 	while (length + 80 < size + 40 && (byte = next(input)) != 0) {
-		const char one[2] = {(char)byte, '\0'}, *word = byte < 33 ? words[byte] : one;
+		const char one[2] = {(char)byte, '\0'}, *word = byte < 33 ? reason[byte] : one;
 		size_t more = strlen(word);
 
 		if (length + more + 1 > size)
@@ -117,21 +117,21 @@ static void put_good(const struct asked *question, const char *words_of_others, 
 	*out = '\0';
 	if (question->type != EFFECT_JOB)
 		return;
-	if (question->job == JOB_MX) {
+	if (question->job == JOB_MX_LOOKUP) {
 		for (int i = -1; i < FRIENDS; i++)
 			snprintf(out + strlen(out), size - strlen(out), "%s.test mx 10 %s.mx.libre.test\n", i < 0 ? "luz" : friends[i].card.name,
 			        key16_text(i < 0 ? self.key : friends[i].key).text);
 		snprintf(out + strlen(out), size - strlen(out), "%s\n", words_of_others);
 	}
-	if (question->job == JOB_STRANGER)
+	if (question->job == JOB_RELAY_PROBE)
 		snprintf(out, size, "met\n* refused %s\nluz.test later %s\n", words_of_others, words_of_others);
-	else if (question->job == JOB_HOME)
+	else if (question->job == JOB_HOME_PROBE)
 		snprintf(out, size, "later %s\n", words_of_others);
-	else if (question->job == JOB_OWN)
+	else if (question->job == JOB_MTA_PROBE)
 		snprintf(out, size, "up\ngreets %s\nport 25\nkey %064d\nlocal luz.test\n", words_of_others, 7);
 	else if (question->job == JOB_QUEUE)
 		snprintf(out, size, "lifetime 432000\n%s 3 40 7200 %s\n", first, words_of_others);
-	else if (question->job == JOB_SERVERS)
+	else if (question->job == JOB_DELEGATION)
 		snprintf(out, size, "mx.libre.test server ns.libre.test 198.51.100.12 7 %s\nmx.libre.test silent %s\n",
 		        key_text(self.key).text, words_of_others);
 	else if (question->job == JOB_RECIPIENTS)
@@ -150,11 +150,11 @@ static void drain(struct core *core)
 			asked[asked_count] = (struct asked){.id = effect.id, .type = effect.type, .job = effect.job};
 			snprintf(asked[asked_count++].data, TEXT_MAX, "%s", bytes != NULL ? bytes : "");
 		}
-		if (bytes != NULL && effect.type != EFFECT_SEND && effect.type != EFFECT_KEEP) {
+		if (bytes != NULL && effect.type != EFFECT_SEND && effect.type != EFFECT_PERSIST) {
 			check_plain("an effect", bytes, "\n");
-			if (effect.type == EFFECT_SAY && strchr(bytes, '\n') != NULL)
+			if (effect.type == EFFECT_LOG && strchr(bytes, '\n') != NULL)
 				wrong("two lines in the log", bytes);
-			if (effect.type == EFFECT_TABLES)
+			if (effect.type == EFFECT_MAPS)
 				check_rows(bytes);
 			else if (effect.type == EFFECT_ZONE)
 				check_records(bytes);
@@ -172,28 +172,28 @@ static void sign(struct input *input, struct core *core, uint64_t seq)
 	size_t length;
 
 	text(input, domains, sizeof domains);
-	text(input, card.greets, sizeof card.greets);
+	text(input, card.banner, sizeof card.banner);
 	text(input, card.home.host, sizeof card.home.host);
 	text(input, card.name, sizeof card.name);
 	card.seq = seq;
 	card.friends = bytes_of(self.key, KEY_SIZE);
-	card.chosen = bytes_of(self.key, KEY16_SIZE);
+	card.selected = bytes_of(self.key, KEY16_SIZE);
 	card.domains = text_bytes(domains);
-	if (card_seal(&card, friend->secret, &document, &length) != RESULT_OK)
+	if (card_sign(&card, friend->secret, &document, &length) != RESULT_OK)
 		return;
 	snprintf(name, sizeof name, "card %s", key_text(friend->key).text);
 	core_restore(core, name, bytes_of(document, length));
 	free(document);
 }
 
-static void look(struct core *core, const struct settings *settings)
+static void mx_status(struct core *core, const struct settings *settings)
 {
 	static const char *const commands[] = {"status", "members", "domains", "queue", "why", "metrics", "exits"};
 	struct agent agent = {.core = core};
 
-	agent.decisions.settings = *settings;
+	agent.config.settings = *settings;
 	for (unsigned i = 0; i < 2 * sizeof commands / sizeof *commands; i++) {
-		struct request request = {.language = i % 2 != 0 ? "es" : "en", .words = {commands[i / 2], "luz.test"}, .count = i / 2 == 4 ? 2 : 1};
+		struct request request = {.language = i % 2 != 0 ? "es" : "en", .reason = {commands[i / 2], "luz.test"}, .count = i / 2 == 4 ? 2 : 1};
 		char *answer = NULL;
 		size_t length;
 		FILE *out = open_memstream(&answer, &length);
@@ -226,7 +226,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static const struct domain_name domain = {"luz.test"};
 	struct settings settings = settings_of(&self);
 	struct input input = {data, data + size};
-	struct moment now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)};
+	struct timestamp now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)};
 	struct core *core = core_create(self.secret, seed);
 	char answer[2 * TEXT_MAX], said[TEXT_MAX] = "";
 
@@ -259,11 +259,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			strcpy(said, "\x1b[2J");
 			text(&input, said + 4, sizeof said - 4);
 			put_good(&question, said, answer, sizeof answer);
-			core_answer(core, now, question.id, act % 8 != 3, text_bytes(act % 4 == 2 ? answer : said));
+			core_job_done(core, now, question.id, act % 8 != 3, text_bytes(act % 4 == 2 ? answer : said));
 		}
 		drain(core);
 	}
-	look(core, &settings);
+	mx_status(core, &settings);
 	core_destroy(core);
 	return 0;
 }

@@ -61,10 +61,10 @@ static bool lie_servers(struct world *world, struct node *node, char *lines, FIL
 
 bool liar_job(struct world *world, struct node *node, enum job job, char *lines, FILE *out)
 {
-	static job_fn *const lies[JOBS] = {[JOB_MX] = lie_mx,
-	        [JOB_STRANGER] = lie_stranger,
-	        [JOB_HOME] = lie_home,
-	        [JOB_SERVERS] = lie_servers};
+	static job_fn *const lies[JOBS] = {[JOB_MX_LOOKUP] = lie_mx,
+	        [JOB_RELAY_PROBE] = lie_stranger,
+	        [JOB_HOME_PROBE] = lie_home,
+	        [JOB_DELEGATION] = lie_servers};
 
 	return lies[job] != NULL && lies[job](world, node, lines, out);
 }

@@ -87,7 +87,7 @@ static bool can_relay(const struct world *world, const struct node *friend, cons
 	}
 	return meet(world, friend, node) && friend->relays && !friend->drains && is_home && !has_mailbox &&
 	       address_compare(&friend->public, &friend->says_public) == 0 && friend->public.length > 0 &&
-	       friend->steps_left == 0 && later(friend->ready_ms, node->ready_ms) <= world->now_ms - READY_MS;
+	       friend->steps_left == 0 && max_ms(friend->ready_ms, node->ready_ms) <= world->now_ms - READY_MS;
 }
 
 /* Whether a publisher would name it. His word on his own server doesn't count: whoever else publishes has to reach that. */
@@ -166,7 +166,7 @@ static void watch_name(
 		int64_t since_ms = node->served_ms[domain->index];
 		bool is_good = can_relay(world, node, member) && is_wanted(world, publisher, node) && since_ms > 0 &&
 		               since_ms < heard_ms && domain->mailbox[member->index] &&
-		               later(node->decided_ms, member->decided_ms) < world->now_ms - READY_MS,
+		               max_ms(node->decided_ms, member->decided_ms) < world->now_ms - READY_MS,
 		     stands = false;
 
 		for (unsigned k = 0; k < count; k++)
@@ -307,7 +307,7 @@ static void watch_newcomer(struct world *world, const struct domain *domain)
 			return; /* its MX names somebody else, too */
 		offers += node->friends[i] && world->nodes[i].relays;
 	}
-	for (unsigned i = 0; i < world->members && is_known(world, domain) && offers <= CARD_CHOSEN_MAX && node->decided_ms < world->now_ms - MINUTE; i++) {
+	for (unsigned i = 0; i < world->members && is_known(world, domain) && offers <= CARD_SELECTED_MAX && node->decided_ms < world->now_ms - MINUTE; i++) {
 		struct node *friend = &world->nodes[i];
 
 		if (!can_relay(world, friend, node))
@@ -347,7 +347,7 @@ static const char *judge_letter(const struct world *world, const struct letter *
 	int64_t held_ms = letter->domain->has_moved ? HELD_MS : 0;
 	/* Which tries it at once when the home is back. */
 	bool is_at_relay = letter->taken_ms > 0 && letter->taken_ms < world->end_ms && !letter->was_kept;
-	int64_t from_ms = later(letter->born_ms, world->end_ms + held_ms + (is_at_relay ? BACK_MS - PROMPT_MS : SETTLE_MS));
+	int64_t from_ms = max_ms(letter->born_ms, world->end_ms + held_ms + (is_at_relay ? BACK_MS - PROMPT_MS : SETTLE_MS));
 	int64_t ended_ms = letter->fate == UNDERWAY ? world->now_ms : letter->ended_ms;
 
 	switch (letter->fate) {

@@ -167,7 +167,7 @@ static void find_by(const struct zone *zone, const char *pool, char out[KEY_TEXT
 	}
 }
 
-bool job_servers(struct world *world, struct node *node, char *lines, FILE *out)
+bool job_delegation(struct world *world, struct node *node, char *lines, FILE *out)
 {
 	char by[KEY_TEXT_BYTES + 2], *known, *name;
 	struct address found[ADDRESSES_MAX];
@@ -233,7 +233,7 @@ bool domain_names(const struct world *world, const struct domain *domain, const 
 }
 
 /* A domain that isn't in this world belongs to somebody whom no member knows. */
-bool job_mx(struct world *world, struct node *node, char *lines, FILE *out)
+bool job_mx_lookup(struct world *world, struct node *node, char *lines, FILE *out)
 {
 	char *name;
 
@@ -282,7 +282,7 @@ static struct answer *answer_at(struct world *world, unsigned resolver, const ch
 static void answer_for(struct world *world, unsigned resolver, struct answer *answer, int64_t ttl_ms)
 {
 	answer->until_ms =
-	        world->now_ms + (resolver == STUBBORN && world->has_stubborn ? later(ttl_ms, DAY) : ttl_ms);
+	        world->now_ms + (resolver == STUBBORN && world->has_stubborn ? max_ms(ttl_ms, DAY) : ttl_ms);
 }
 
 enum found resolve_mx(

@@ -36,8 +36,8 @@ void letter_end(struct world *world, struct letter *letter, const struct node *n
 	letter->fate = fate;
 	letter->ended_ms = world->now_ms;
 	letter->turn++;
-	letters->open[letter->place] = letters->open[--letters->open_count];
-	letters->open[letter->place]->place = letter->place;
+	letters->open[letter->slot] = letters->open[--letters->open_count];
+	letters->open[letter->slot]->slot = letter->slot;
 }
 
 void letter_tell(const struct letter *letter)
@@ -166,9 +166,9 @@ static enum fate why_astray(const struct world *world, const struct letter *lett
 		const struct node *publisher = world->pools[0].servers[i].node;
 		const int64_t *until_ms = publisher->until_ms;
 
-		if (later(until_ms[OFF], later(until_ms[NO_AGENT], until_ms[NO_WRITES])) > known_ms)
+		if (max_ms(until_ms[OFF], max_ms(until_ms[NO_AGENT], until_ms[NO_WRITES])) > known_ms)
 			return FROZEN;
-		if (later(until_ms[CLOSED_OUT], until_ms[DIVERTED]) > known_ms || world->owners[last_byte] == publisher)
+		if (max_ms(until_ms[CLOSED_OUT], until_ms[DIVERTED]) > known_ms || world->owners[last_byte] == publisher)
 			fate = UNTESTED;
 		else if (most_are_misplaced(world, publisher))
 			fate = OUTVOTED;
@@ -250,7 +250,7 @@ static void try_letter(struct world *world, void *of, uint64_t turn)
 	                                               : letter->born_ms + SENDER_KEEPS_MS)) {
 		letter_end(world, letter, letter->at, EXPIRED);
 	} else {
-		letter->wait_ms = next_wait(letter->wait_ms, WAIT_FIRST_MS, WAIT_LAST_MS);
+		letter->wait_ms = backoff_next(letter->wait_ms, WAIT_FIRST_MS, WAIT_LAST_MS);
 		letter_soon(world, letter, letter->wait_ms);
 	}
 }
@@ -278,7 +278,7 @@ static void write_letter(struct world *world, void *of, uint64_t number)
 		letters->open = realloc(letters->open, (letters->count + 1024) * sizeof letter);
 	}
 	letter->number = letters->count;
-	letter->place = letters->open_count;
+	letter->slot = letters->open_count;
 	letter->domain = &world->domains[dice(world, world->domain_count - 1)];
 	letter->user = (unsigned)dice(world, percent(world, 15) ? USERS - 1 : USERS - 2);
 	letter->sender = (unsigned)dice(world, RESOLVERS - 1);

@@ -45,7 +45,7 @@ enum { MEMBER_KEEPS_MS = 14 * DAY };
 enum reply { SILENT, TAKEN, LATER, NEVER, NOT_MINE };
 
 struct letter {
-	unsigned number, place; /* among the letters that are under way */
+	unsigned number, slot; /* among the letters that are under way */
 	struct domain *domain;
 	unsigned user, sender;
 	bool is_ready; /* its domain's owner had set up everything, and somebody relays it */

@@ -122,12 +122,12 @@ static struct node *reach_home(struct world *world, struct node *node, const cha
         const char *keys, const char **why)
 {
 	struct node *home = node_vpn(world, host);
-	char key[2 * HOME_KEY_SIZE + 1];
+	char key[2 * PIN_SIZE + 1];
 
 	*why = "the home doesn't answer";
 	if (home == NULL || port != 25 || has(world, home, NO_MAIL) || !passes(world, node, home))
 		return NULL;
-	sodium_bin2hex(key, sizeof key, home->tls_key, HOME_KEY_SIZE);
+	sodium_bin2hex(key, sizeof key, home->tls_key, PIN_SIZE);
 	*why = "the home shows another TLS key";
 	return strcmp(keys, "-") == 0 || strstr(keys, key) != NULL ? home : NULL;
 }
@@ -199,7 +199,7 @@ enum reply mta_hand_on(struct world *world, struct node *node, struct letter *le
 /* --- jobs ------------------------------------------------------------------------------------------------------- */
 
 /* HOST PORT KEYS DOMAIN: would that server take postmaster@DOMAIN? */
-bool job_home(struct world *world, struct node *node, char *lines, FILE *out)
+bool job_home_probe(struct world *world, struct node *node, char *lines, FILE *out)
 {
 	char *line = line_of(&lines), *host = word_of(&line), *port = word_of(&line), *keys = word_of(&line);
 	const char *why;
@@ -240,7 +240,7 @@ bool mta_takes(struct world *world, struct node *node, const char *domain)
 }
 
 /* ADDRESS HOST KEY GREETS, and domains. */
-bool job_stranger(struct world *world, struct node *node, char *lines, FILE *out)
+bool job_relay_probe(struct world *world, struct node *node, char *lines, FILE *out)
 {
 	char *line = line_of(&lines), *where = word_of(&line), *host = word_of(&line), *key = word_of(&line);
 	struct address address = {.length = 0};
@@ -272,15 +272,15 @@ bool job_stranger(struct world *world, struct node *node, char *lines, FILE *out
 }
 
 /* Which of these names are this machine's own. */
-bool job_own(struct world *world, struct node *node, char *lines, FILE *out)
+bool job_mta_probe(struct world *world, struct node *node, char *lines, FILE *out)
 {
-	char key[2 * HOME_KEY_SIZE + 1], *name;
+	char key[2 * PIN_SIZE + 1], *name;
 
 	if (has(world, node, NO_MAIL)) {
 		fputs("down connection refused\n", out);
 		return true;
 	}
-	sodium_bin2hex(key, sizeof key, node->tls_key, HOME_KEY_SIZE);
+	sodium_bin2hex(key, sizeof key, node->tls_key, PIN_SIZE);
 	fprintf(out, "up\ngreets mail.%s.example\nport 25\nkey %s\n", node->name, key);
 	while ((name = line_of(&lines)) != NULL) {
 		for (unsigned i = 0; i < world->domain_count; i++) {
@@ -310,7 +310,7 @@ bool job_queue(struct world *world, struct node *node, char *lines, FILE *out)
 			if (letter->at != node || strcmp(letter->domain->name, name) != 0)
 				continue;
 			count++;
-			oldest_ms = earlier(oldest_ms, letter->taken_ms);
+			oldest_ms = min_ms(oldest_ms, letter->taken_ms);
 			words = letter->steps[letter->step_count - 1].words;
 		}
 		if (count > 0)

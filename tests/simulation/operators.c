@@ -14,7 +14,7 @@ int64_t a_while(struct world *world)
 {
 	static const int64_t longest_ms[] = {10 * MINUTE, 3 * HOUR, 3 * HOUR, 36 * HOUR};
 
-	return earlier(1 + dice(world, longest_ms[dice(world, 3)]), later(world->end_ms - world->now_ms, 1));
+	return min_ms(1 + dice(world, longest_ms[dice(world, 3)]), max_ms(world->end_ms - world->now_ms, 1));
 }
 
 static void later_on(
@@ -29,7 +29,7 @@ static void soon(
 {
 	int64_t ms = dice(world, percent(world, 50) ? 10 * MINUTE : 3 * HOUR);
 
-	world_at(world, earlier(world->now_ms + ms, later(world->end_ms, world->now_ms)), call, of, number);
+	world_at(world, min_ms(world->now_ms + ms, max_ms(world->end_ms, world->now_ms)), call, of, number);
 }
 
 /* Somebody else among the members, honest. */

@@ -149,9 +149,9 @@ int64_t wall_ms(const struct node *node, int64_t at_ms)
 	return EPOCH_MS + at_ms + node->skew_ms;
 }
 
-static struct moment moment_of(const struct world *world, const struct node *node)
+static struct timestamp moment_of(const struct world *world, const struct node *node)
 {
-	return (struct moment){
+	return (struct timestamp){
 	        .mono_ms = world->now_ms - node->booted_ms + 1, .wall_ms = wall_ms(node, world->now_ms)};
 }
 
@@ -279,7 +279,7 @@ static void send_piece(struct world *world, struct end *to, const uint8_t *data,
 	*piece = (struct piece){.to = to, .nth = to->sent++, .length = length};
 	if (length > 0)
 		memcpy(piece->data, data, length);
-	to->clear_ms = later(to->clear_ms, world->now_ms + LATENCY_MS);
+	to->clear_ms = max_ms(to->clear_ms, world->now_ms + LATENCY_MS);
 	to->wire->flying++;
 	world_at(world, to->clear_ms, arrive, piece, 0);
 }
@@ -326,13 +326,13 @@ static void dialled(struct world *world, void *of, uint64_t life)
 	struct wire *wire = of;
 	struct end *from = &wire->ends[0], *to = &wire->ends[1];
 	struct node *node = from->node;
-	struct place place = {.address = to->node != NULL ? to->node->vpn : node->vpn, .port = MESH_PORT};
+	struct endpoint endpoint = {.address = to->node != NULL ? to->node->vpn : node->vpn, .port = MESH_PORT};
 	uint32_t session = from->session;
 
 	wire->flying--;
 	if (from->open && node->life == life) {
 		if (to->open) {
-			core_opened(node->core, moment_of(world, node), session, &place);
+			core_opened(node->core, moment_of(world, node), session, &endpoint);
 		} else {
 			end_close(from);
 			core_closed(node->core, moment_of(world, node), session, "nobody answers");
@@ -347,14 +347,14 @@ static void dial(struct world *world, void *of, uint64_t life)
 	struct wire *wire = of;
 	struct end *from = &wire->ends[0], *to = &wire->ends[1];
 	bool is_found = to->node != NULL && passes(world, from->node, to->node);
-	struct place place = {.address = from->node->vpn, .port = 40000};
+	struct endpoint endpoint = {.address = from->node->vpn, .port = 40000};
 
 	/* "refused" comes at once, silence takes a while */
 	world_at(world, world->now_ms + (is_found ? LATENCY_MS : 20 * SECOND), dialled, wire, life);
 	if (from->open && is_found && to->node->core != NULL) {
 		to->session = INCOMING | (uint32_t)++world->order;
 		end_open(world, to);
-		core_opened(to->node->core, moment_of(world, to->node), to->session, &place);
+		core_opened(to->node->core, moment_of(world, to->node), to->session, &endpoint);
 		node_after(world, to->node);
 	}
 }
@@ -365,7 +365,7 @@ static void carry_dial(struct world *world, struct node *node, const struct effe
 
 	wire->ends[0] = (struct end){.wire = wire, .node = node, .session = effect->session};
 	wire->ends[1] = (struct end){
-	        .wire = wire, .node = node_vpn(world, address_text(&effect->place.address).text)};
+	        .wire = wire, .node = node_vpn(world, address_text(&effect->endpoint.address).text)};
 	wire->flying = 1;
 	end_open(world, &wire->ends[0]);
 	world_at(world, world->now_ms + LATENCY_MS, dial, wire, node->life);
@@ -374,15 +374,15 @@ static void carry_dial(struct world *world, struct node *node, const struct effe
 /* --- what else a core wants ------------------------------------------------------------------------------------- */
 
 static job_fn *const jobs[JOBS] = {
-        [JOB_MX] = job_mx,
-        [JOB_STRANGER] = job_stranger,
-        [JOB_HOME] = job_home,
-        [JOB_OWN] = job_own,
+        [JOB_MX_LOOKUP] = job_mx_lookup,
+        [JOB_RELAY_PROBE] = job_relay_probe,
+        [JOB_HOME_PROBE] = job_home_probe,
+        [JOB_MTA_PROBE] = job_mta_probe,
         [JOB_QUEUE] = job_queue,
         [JOB_FLUSH] = job_flush,
-        [JOB_SERVERS] = job_servers,
+        [JOB_DELEGATION] = job_delegation,
         [JOB_RECIPIENTS] = job_recipients,
-        [JOB_LISTS] = job_lists,
+        [JOB_RECIPIENT_MAPS] = job_lists,
 };
 
 struct errand {
@@ -399,7 +399,7 @@ static bool run_errand(struct world *world, const struct errand *errand, FILE *o
 
 	if (effect->type != EFFECT_JOB && has(world, node, NO_WRITES))
 		return fputs("No space left on device", out), false;
-	if (effect->type == EFFECT_TABLES)
+	if (effect->type == EFFECT_MAPS)
 		return tables_write(world, node, lines, out);
 	if (effect->type == EFFECT_ZONE)
 		return zone_write(world, node, effect->name, lines);
@@ -424,7 +424,7 @@ static void finish(struct world *world, void *of, uint64_t number)
 		ok = run_errand(world, errand, out);
 		fflush(out);
 		if (node->core != NULL && node->life == errand->life) {
-			core_answer(node->core, moment_of(world, node), errand->effect.id, ok,
+			core_job_done(node->core, moment_of(world, node), errand->effect.id, ok,
 			        bytes_of(text, length));
 			node_after(world, node);
 		}
@@ -439,7 +439,7 @@ static void carry_errand(struct world *world, struct node *node, struct effect *
 	int64_t at_ms = world->now_ms + 20 + dice(world, effect->type == EFFECT_JOB ? 2000 : 300);
 
 	if (effect->type != EFFECT_JOB)
-		at_ms = node->busy_ms = later(at_ms, node->busy_ms + 1);
+		at_ms = node->busy_ms = max_ms(at_ms, node->busy_ms + 1);
 	*errand = (struct errand){.node = node, .life = node->life, .effect = *effect};
 	effect->data = NULL;
 	world_at(world, at_ms, finish, errand, 0);
@@ -463,15 +463,15 @@ static void carry(struct world *world, struct node *node, struct effect *effect)
 	case EFFECT_DIAL:
 		carry_dial(world, node, effect);
 		return;
-	case EFFECT_KEEP:
+	case EFFECT_PERSIST:
 		store_put(&node->store, effect->name, bytes_of(effect->data, effect->length));
 		return;
-	case EFFECT_TABLES:
+	case EFFECT_MAPS:
 	case EFFECT_ZONE:
 	case EFFECT_JOB:
 		carry_errand(world, node, effect);
 		return;
-	case EFFECT_SAY:
+	case EFFECT_LOG:
 		say(world, node, "says: %s", (const char *)effect->data);
 		return;
 	}
@@ -515,10 +515,10 @@ static void node_after(struct world *world, struct node *node)
 		carry(world, node, &effect);
 		free(effect.data);
 	}
-	due_ms = core_due(node->core);
+	due_ms = core_deadline(node->core);
 	if (due_ms == NEVER_MS)
 		return;
-	due_ms = later(due_ms + node->booted_ms - 1, world->now_ms);
+	due_ms = max_ms(due_ms + node->booted_ms - 1, world->now_ms);
 	if (due_ms < node->tick_ms) {
 		node->tick_ms = due_ms;
 		world_at(world, due_ms, tick, node, node->life);
@@ -588,7 +588,7 @@ void node_settings(struct world *world, struct node *node)
 
 			memcpy(friend->key, other->key, KEY_SIZE);
 			strcpy(friend->name, other->name);
-			friend->place = (struct place){.address = other->vpn, .port = MESH_PORT};
+			friend->endpoint = (struct endpoint){.address = other->vpn, .port = MESH_PORT};
 		}
 	}
 	for (unsigned i = 0; i < world->domain_count; i++) {
@@ -642,7 +642,7 @@ static void hint(struct world *world, void *of, uint64_t number)
 
 		if (other == node || other->core == NULL || percent(world, 30))
 			continue;
-		core_hint(other->core, moment_of(world, other), &node->vpn);
+		core_route_hint(other->core, moment_of(world, other), &node->vpn);
 		node_after(world, other);
 	}
 }
@@ -662,7 +662,7 @@ void strike(struct world *world, struct node *node, enum trouble trouble, int64_
 {
 	if (node->until_ms[trouble] <= world->now_ms)
 		node->since_ms[trouble] = world->now_ms;
-	node->until_ms[trouble] = later(node->until_ms[trouble], world->now_ms + ms);
+	node->until_ms[trouble] = max_ms(node->until_ms[trouble], world->now_ms + ms);
 	if (trouble == OFF || trouble == NO_AGENT) {
 		node_kill(world, node);
 		world_at(world, node->until_ms[trouble], rise, node, trouble);
@@ -675,7 +675,7 @@ void heal(struct world *world)
 {
 	for (unsigned i = 0; i < world->count; i++) {
 		for (unsigned k = 0; k < TROUBLES; k++)
-			world->nodes[i].until_ms[k] = earlier(world->nodes[i].until_ms[k], world->now_ms);
+			world->nodes[i].until_ms[k] = min_ms(world->nodes[i].until_ms[k], world->now_ms);
 		rise(world, &world->nodes[i], OFF);
 	}
 }

@@ -64,11 +64,11 @@ struct store {
 	unsigned count;
 };
 
-/* One line of the mail server's tables, as EFFECT_TABLES has it. */
+/* One line of the mail server's tables, as EFFECT_MAPS has it. */
 struct row {
 	char domain[DOMAIN_LENGTH_MAX + 1], state[8], host[DOMAIN_LENGTH_MAX + 1], keys[256];
 	unsigned port;
-	bool is_said; /* by the last EFFECT_TABLES */
+	bool is_said; /* by the last EFFECT_MAPS */
 };
 
 /* What a name server serves: OWNER TTL IN TYPE DATA. */
@@ -118,7 +118,7 @@ struct node {
 	/* Its mail server. */
 	struct row *rows;
 	unsigned row_count;
-	uint8_t tls_key[HOME_KEY_SIZE];
+	uint8_t tls_key[PIN_SIZE];
 	char probe_hosts[POOLS_MAX][DOMAIN_LENGTH_MAX + 1], probe_key[KEY_TEXT_BYTES]; /* how strangers' tests know it */
 	bool has_seen[DOMAINS_MAX][USERS]; /* recipients that homes have confirmed */
 	int64_t served_ms[DOMAINS_MAX];    /* has relayed this domain since; 0: doesn't */
@@ -264,13 +264,13 @@ enum found resolve_mx(
 enum found resolve_host(
         struct world *world, unsigned resolver, const char *host, struct address *out, unsigned *count);
 
-job_fn job_mx, job_servers;
+job_fn job_mx_lookup, job_delegation;
 
 /* --- mta.c ----------------------------------------------------------------------------------------------------- */
 
 bool tables_write(struct world *world, struct node *node, char *lines, FILE *out);
 bool mta_takes(struct world *world, struct node *node, const char *domain); /* a stranger's letter */
-job_fn job_stranger, job_home, job_own, job_queue, job_flush, job_recipients, job_lists;
+job_fn job_relay_probe, job_home_probe, job_mta_probe, job_queue, job_flush, job_recipients, job_lists;
 
 /* --- liars.c --------------------------------------------------------------------------------------------------- */
 

@@ -17,8 +17,8 @@ static int begin(void **state)
 	person_init(&luz, 'l', "luz");
 	luz.card.seq = 7;
 	luz.card.domains = text_bytes("luz.example\ntienda.example\n");
-	snprintf(luz.card.greets, sizeof luz.card.greets, "mail.luz.example");
-	return card_seal(&luz.card, luz.secret, &document, &length) != RESULT_OK;
+	snprintf(luz.card.banner, sizeof luz.card.banner, "mail.luz.example");
+	return card_sign(&luz.card, luz.secret, &document, &length) != RESULT_OK;
 }
 
 static int end(void **state)
@@ -33,16 +33,16 @@ static void a_card_comes_back_as_it_was(void **state)
 	struct card card;
 
 	(void)state;
-	assert_int_equal(card_open(bytes_of(document, length), false, &card), RESULT_OK);
+	assert_int_equal(card_decode(bytes_of(document, length), false, &card), RESULT_OK);
 	assert_int_equal(card.seq, 7);
 	assert_string_equal(card.name, "luz");
-	assert_string_equal(card.greets, "mail.luz.example");
+	assert_string_equal(card.banner, "mail.luz.example");
 	assert_memory_equal(card.key, luz.key, KEY_SIZE);
 	assert_int_equal(address_compare(&card.public4, &luz.card.public4), 0);
 	assert_int_equal(card.public6.length, 0);
 	assert_int_equal(card.home.key_count, 1);
-	assert_true(domains_have(card.domains, "luz.example") && domains_have(card.domains, "tienda.example"));
-	assert_false(domains_have(card.domains, "z.example") || domains_have(card.domains, "a.example"));
+	assert_true(domains_contain(card.domains, "luz.example") && domains_contain(card.domains, "tienda.example"));
+	assert_false(domains_contain(card.domains, "z.example") || domains_contain(card.domains, "a.example"));
 }
 
 static void no_part_of_a_card_is_one(void **state)
@@ -54,8 +54,8 @@ static void no_part_of_a_card_is_one(void **state)
 		uint8_t *copy = malloc(part + 1);
 
 		memcpy(copy, document, part);
-		assert_int_not_equal(card_open(bytes_of(copy, part), false, &card), RESULT_OK);
-		card_open(bytes_of(copy, part), true, &card); /* reads nothing behind its end */
+		assert_int_not_equal(card_decode(bytes_of(copy, part), false, &card), RESULT_OK);
+		card_decode(bytes_of(copy, part), true, &card); /* reads nothing behind its end */
 		free(copy);
 	}
 }
@@ -67,30 +67,30 @@ static void each_bit_is_signed(void **state)
 	(void)state;
 	for (size_t bit = 0; bit < length * 8; bit++) {
 		document[bit / 8] ^= (uint8_t)(1 << bit % 8);
-		assert_int_not_equal(card_open(bytes_of(document, length), false, &card), RESULT_OK);
-		card_open(bytes_of(document, length), true, &card);
+		assert_int_not_equal(card_decode(bytes_of(document, length), false, &card), RESULT_OK);
+		card_decode(bytes_of(document, length), true, &card);
 		document[bit / 8] ^= (uint8_t)(1 << bit % 8);
 	}
 }
 
 static void what_later_versions_add_is_passed_over(void **state)
 {
-	uint8_t *later = malloc(length + 5), message[4096];
+	uint8_t *max_ms = malloc(length + 5), message[4096];
 	size_t body = length - 64;
 	struct card card;
 
 	(void)state;
 	/* One more key at the end of the map, whose header says how many there are: 17 (de 00 11). */
-	memcpy(later, document, body);
-	assert_int_equal(later[0], 0xde);
-	later[2]++;
-	memcpy(later + body, "\x11\xa3new", 5);
+	memcpy(max_ms, document, body);
+	assert_int_equal(max_ms[0], 0xde);
+	max_ms[2]++;
+	memcpy(max_ms + body, "\x11\xa3new", 5);
 	memcpy(message, "correomesh card", 16);
-	memcpy(message + 16, later, body + 5);
-	crypto_sign_detached(later + body + 5, NULL, message, 16 + body + 5, luz.secret);
-	assert_int_equal(card_open(bytes_of(later, length + 5), false, &card), RESULT_OK);
+	memcpy(message + 16, max_ms, body + 5);
+	crypto_sign_detached(max_ms + body + 5, NULL, message, 16 + body + 5, luz.secret);
+	assert_int_equal(card_decode(bytes_of(max_ms, length + 5), false, &card), RESULT_OK);
 	assert_string_equal(card.name, "luz");
-	free(later);
+	free(max_ms);
 }
 
 static void a_card_with_foreign_text_is_refused(void **state)
@@ -104,14 +104,14 @@ static void a_card_with_foreign_text_is_refused(void **state)
 	(void)state;
 	for (unsigned i = 0; i < sizeof domains / sizeof *domains; i++) {
 		luz.card.domains = text_bytes(domains[i]);
-		assert_int_equal(card_seal(&luz.card, luz.secret, &other, &other_length), RESULT_OK);
-		assert_int_equal(card_open(bytes_of(other, other_length), false, &card), RESULT_MALFORMED);
+		assert_int_equal(card_sign(&luz.card, luz.secret, &other, &other_length), RESULT_OK);
+		assert_int_equal(card_decode(bytes_of(other, other_length), false, &card), RESULT_MALFORMED);
 		free(other);
 	}
 	luz.card.domains = text_bytes("");
 	snprintf(luz.card.home.host, sizeof luz.card.home.host, "10.66.0.1]:25 x");
-	assert_int_equal(card_seal(&luz.card, luz.secret, &other, &other_length), RESULT_OK);
-	assert_int_equal(card_open(bytes_of(other, other_length), false, &card), RESULT_MALFORMED);
+	assert_int_equal(card_sign(&luz.card, luz.secret, &other, &other_length), RESULT_OK);
+	assert_int_equal(card_decode(bytes_of(other, other_length), false, &card), RESULT_MALFORMED);
 	free(other);
 }
 

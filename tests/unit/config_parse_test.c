@@ -11,13 +11,13 @@
 #define LONG "a234567890123456789012345678901234567890123456789012345678901"
 #define OTHER "v5arvzjs2qgj3en4lc6zyjowpqxctbyhgcsnwulrmvqgtueqjhm4czb4fm"
 
-static struct decisions decisions;
+static struct config config;
 static struct fault fault;
 
 static enum result read(const char *conf, const char *friends, const char *domains, const char *denied)
 {
 	const char *const texts[FILES] = {conf, friends, domains, denied};
-	enum result result = decisions_read(texts, &decisions, &fault);
+	enum result result = config_parse(texts, &config, &fault);
 
 	return result;
 }
@@ -29,7 +29,7 @@ static void each_mistake_is_named_with_its_line(void **state)
 		enum file file;
 		unsigned line;
 		const char *says;
-	} rows[] = {
+	} table[] = {
 	        {NULL, "", "", "", FILE_CONF, 0, "missing"},
 	        {"", "", "", "", FILE_CONF, 0, "name"},
 	        {"name luz\n", "", "", "", FILE_CONF, 0, "address in the VPN"},
@@ -91,15 +91,15 @@ static void each_mistake_is_named_with_its_line(void **state)
 	};
 
 	(void)state;
-	for (unsigned i = 0; i < sizeof rows / sizeof *rows; i++) {
-		enum result result = read(rows[i].conf, rows[i].friends, rows[i].domains, rows[i].denied);
+	for (unsigned i = 0; i < sizeof table / sizeof *table; i++) {
+		enum result result = read(table[i].conf, table[i].friends, table[i].domains, table[i].denied);
 
-		print_message("# %s: %s [%s]\n", file_names[fault.file], fault.text, fault.cure);
+		print_message("# %s: %s [%s]\n", file_names[fault.file], fault.text, fault.remedy);
 		assert_int_not_equal(result, RESULT_OK);
-		assert_int_equal(fault.file, rows[i].file);
-		assert_int_equal(fault.line, rows[i].line);
-		assert_non_null(strstr(fault.text, rows[i].says) != NULL ? fault.text : strstr(fault.cure, rows[i].says));
-		decisions_fini(&decisions);
+		assert_int_equal(fault.file, table[i].file);
+		assert_int_equal(fault.line, table[i].line);
+		assert_non_null(strstr(fault.text, table[i].says) != NULL ? fault.text : strstr(fault.remedy, table[i].says));
+		config_fini(&config);
 	}
 }
 
@@ -111,15 +111,15 @@ static void the_four_files_say_who_is_who(void **state)
 	assert_int_equal(read("\tname  luz\r\nvpn_address 10.66.0.21\r\npublic_address 8.8.8.8 # since \u201cMay\u201d\npool mx.libre.example\nrelay yes\nresolvers 127.0.0.1\nlet_out 200",
 	                         "ana " KEY " 10.66.0.11 10656\n", "luz.example\nlan.example from ana\n", OTHER " eva 2026-12-21\n"),
 	        RESULT_OK);
-	assert_string_equal(decisions.settings.name, "luz");
-	assert_int_equal(decisions.settings.friends[0].place.port, 10656);
-	assert_int_equal(decisions.settings.domain_count, 1);
-	assert_string_equal(decisions.settings.accepts[0].domain.text, "lan.example");
-	assert_int_equal(decisions.settings.denied[0].since_s, 1797811200);
-	assert_int_equal(decisions.settings.let_out, 200);
-	assert_true(decisions_find(&decisions, "ana", key) && decisions_find(&decisions, "5pph6s2k", key));
-	assert_false(decisions_find(&decisions, "eva", key));
-	decisions_fini(&decisions);
+	assert_string_equal(config.settings.name, "luz");
+	assert_int_equal(config.settings.friends[0].endpoint.port, 10656);
+	assert_int_equal(config.settings.domain_count, 1);
+	assert_string_equal(config.settings.accepts[0].domain.text, "lan.example");
+	assert_int_equal(config.settings.denied[0].since_s, 1797811200);
+	assert_int_equal(config.settings.outbound_limit, 200);
+	assert_true(config_find_friend(&config, "ana", key) && config_find_friend(&config, "5pph6s2k", key));
+	assert_false(config_find_friend(&config, "eva", key));
+	config_fini(&config);
 }
 
 UNIT_MAIN(T(each_mistake_is_named_with_its_line), T(the_four_files_say_who_is_who))

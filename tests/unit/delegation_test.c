@@ -7,15 +7,15 @@
 
 #include "proto/pool/delegation.h"
 
-static struct name_servers servers;
-static struct node node;
+static struct delegation delegation;
+static struct context ctx;
 static struct person ana, rosa;
 
 static int begin(void **state)
 {
 	(void)state;
-	name_servers_fini(&servers);
-	node = (struct node){.now.mono_ms = 1000000};
+	delegation_fini(&delegation);
+	ctx = (struct context){.now.mono_ms = 1000000};
 	person_init(&ana, 'a', "ana");
 	person_init(&rosa, 'r', "rosa");
 	return 0;
@@ -35,25 +35,25 @@ static void hear(const char *lines)
 			snprintf(text + length, sizeof text - length, "%c", *lines);
 		lines += *lines == '{' ? 2 : 0;
 	}
-	node.now.mono_ms += 60000;
-	servers.asked = 7;
-	assert_true(name_servers_answered(&servers, &node, 7, true, text_bytes(text)));
+	ctx.now.mono_ms += 60000;
+	delegation.asked = 7;
+	assert_true(delegation_on_result(&delegation, &ctx, 7, true, text_bytes(text)));
 }
 
 static void no_answer_changes_nothing(void **state)
 {
 	(void)state;
 	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.b.test server ns1.b.test 198.51.100.2 5 {r}\n");
-	assert_int_equal(servers.count, 2);
+	assert_int_equal(delegation.count, 2);
 	hear("mx.a.test error no answer\nmx.b.test server ns2.b.test 198.51.100.3 5 {r}\n");
-	assert_int_equal(servers.count, 2);
-	assert_string_equal(servers.list[0].name, "ns1.a.test");
-	assert_string_equal(servers.list[1].name, "ns2.b.test");
-	assert_int_equal(servers.publisher_count, 2);
+	assert_int_equal(delegation.count, 2);
+	assert_string_equal(delegation.list[0].name, "ns1.a.test");
+	assert_string_equal(delegation.list[1].name, "ns2.b.test");
+	assert_int_equal(delegation.publisher_count, 2);
 	hear("");
-	assert_int_equal(servers.count, 2);
+	assert_int_equal(delegation.count, 2);
 	hear("mx.a.test none\nmx.b.test none\n");
-	assert_true(servers.count == 0 && servers.is_none);
+	assert_true(delegation.count == 0 && delegation.is_none);
 }
 
 static void who_is_silent_stays_a_publisher_while_she_is_named(void **state)
@@ -61,9 +61,9 @@ static void who_is_silent_stays_a_publisher_while_she_is_named(void **state)
 	(void)state;
 	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.a.test server ns2.a.test 198.51.100.2 5 {r}\n");
 	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.a.test silent ns2.a.test 198.51.100.2 no answer\n");
-	assert_int_equal(servers.publisher_count, 2);
+	assert_int_equal(delegation.publisher_count, 2);
 	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\n");
-	assert_int_equal(servers.publisher_count, 1);
+	assert_int_equal(delegation.publisher_count, 1);
 }
 
 static void an_old_copy_is_seen(void **state)
@@ -73,12 +73,12 @@ static void an_old_copy_is_seen(void **state)
 	(void)state;
 	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.a.test server ns2.a.test 198.51.100.2 4 {a}\n"
 	     "mx.a.test server ns3.a.test 198.51.100.3 3 {r}\n");
-	since_ms = node.now.mono_ms;
-	assert_true(servers.list[0].old_ms == 0 && servers.list[2].old_ms == 0);
+	since_ms = ctx.now.mono_ms;
+	assert_true(delegation.list[0].stale_ms == 0 && delegation.list[2].stale_ms == 0);
 	hear("mx.a.test server ns1.a.test 198.51.100.1 6 {a}\nmx.a.test server ns2.a.test 198.51.100.2 4 {a}\n");
-	assert_int_equal(servers.list[1].old_ms, since_ms);
+	assert_int_equal(delegation.list[1].stale_ms, since_ms);
 	hear("mx.a.test server ns1.a.test 198.51.100.1 6 {a}\nmx.a.test server ns2.a.test 198.51.100.2 6 {a}\n");
-	assert_int_equal(servers.list[1].old_ms, 0);
+	assert_int_equal(delegation.list[1].stale_ms, 0);
 }
 
 static void one_machine_with_two_names_is_one_place(void **state)
@@ -86,8 +86,8 @@ static void one_machine_with_two_names_is_one_place(void **state)
 	(void)state;
 	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.b.test server ns2.b.test 198.51.100.1 5 {a}\n"
 	     "mx.a.test silent ns3.a.test - it has no IPv4 address there\n");
-	assert_int_equal(servers.count, 3);
-	assert_int_equal(name_servers_places(&servers), 1);
+	assert_int_equal(delegation.count, 3);
+	assert_int_equal(delegation_address_count(&delegation), 1);
 }
 
 static void what_is_no_server_is_passed_over(void **state)
@@ -95,8 +95,8 @@ static void what_is_no_server_is_passed_over(void **state)
 	(void)state;
 	hear("mx.a.test hidden 198.51.100.1\nmx.a.test server\nmx.a.test server a;b 198.51.100.1 5 -\nmx.a.test server ns.a.test x 5 -\n\n"
 	     "mx.a.test server ns.a.test 198.51.100.1 5 nokey\n");
-	assert_int_equal(servers.count, 1);
-	assert_int_equal(servers.publisher_count, 0);
+	assert_int_equal(delegation.count, 1);
+	assert_int_equal(delegation.publisher_count, 0);
 }
 
 #define S(test) cmocka_unit_test_setup(test, begin)

@@ -18,13 +18,13 @@ void person_init(struct person *person, char letter, const char *name)
 	} while (key_text(person->key).text[0] != letter);
 	snprintf(person->card.name, sizeof person->card.name, "%s", name);
 	person->card.key = person->key;
-	person->card.vpn = (struct place){{ADDRESS_V4_BYTES, {10, 66, 0, number}}, 10655};
+	person->card.vpn = (struct endpoint){{ADDRESS_V4_BYTES, {10, 66, 0, number}}, 10655};
 	person->card.public4 = (struct address){ADDRESS_V4_BYTES, {198, 51, 100, number}};
 	person->card.relays = true;
 	snprintf(person->card.home.host, sizeof person->card.home.host, "10.66.0.%u", number);
 	person->card.home.port = 25;
 	person->card.home.key_count = 1;
-	memset(person->card.home.keys[0], number, HOME_KEY_SIZE);
+	memset(person->card.home.keys[0], number, PIN_SIZE);
 }
 
 static int compare_keys(const void *a, const void *b)
@@ -51,8 +51,8 @@ void persons_befriend(struct person *a, struct person *b)
 
 void person_choose(struct person *person, const struct person *relay)
 {
-	memcpy(person->chosen[person->chosen_count++], relay->key, KEY16_SIZE);
-	qsort(person->chosen, person->chosen_count, KEY16_SIZE, compare_key16s);
+	memcpy(person->selected[person->chosen_count++], relay->key, KEY16_SIZE);
+	qsort(person->selected, person->chosen_count, KEY16_SIZE, compare_key16s);
 }
 
 void person_serve(struct person *person, const struct person *member)
@@ -61,7 +61,7 @@ void person_serve(struct person *person, const struct person *member)
 	qsort(person->serves, person->serves_count, KEY16_SIZE, compare_key16s);
 }
 
-enum result person_tell(struct person *person, uint64_t seq, struct members *members, struct node *node)
+enum result person_tell(struct person *person, uint64_t seq, struct members *members, struct context *ctx)
 {
 	struct card card = person->card;
 	struct member *whose;
@@ -72,20 +72,20 @@ enum result person_tell(struct person *person, uint64_t seq, struct members *mem
 	card.key = person->key;
 	card.seq = seq;
 	card.friends = bytes_of(person->friends, person->friend_count * (size_t)KEY_SIZE);
-	card.chosen = bytes_of(person->chosen, person->chosen_count * (size_t)KEY16_SIZE);
+	card.selected = bytes_of(person->selected, person->chosen_count * (size_t)KEY16_SIZE);
 	card.serves = bytes_of(person->serves, person->serves_count * (size_t)KEY16_SIZE);
 	card.domains = text_bytes(person->domains);
-	result = card_seal(&card, person->secret, &document, &length);
+	result = card_sign(&card, person->secret, &document, &length);
 	if (result == RESULT_OK) {
-		result = members_take_card(members, node, bytes_of(document, length), false, &whose);
+		result = members_accept_card(members, ctx, bytes_of(document, length), false, &whose);
 		free(document);
 	}
-	members_step(members, node);
+	members_run(members, ctx);
 	return result;
 }
 
 enum result person_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon, struct members *members,
-        struct node *node)
+        struct context *ctx)
 {
 	struct beacon signed_beacon = *beacon;
 	struct member *whose;
@@ -95,9 +95,9 @@ enum result person_beacon(const struct person *person, uint64_t seq, const struc
 
 	signed_beacon.key = person->key;
 	signed_beacon.seq = seq;
-	result = beacon_seal(&signed_beacon, person->secret, &document, &length);
+	result = beacon_sign(&signed_beacon, person->secret, &document, &length);
 	if (result == RESULT_OK) {
-		result = members_take_beacon(members, node, bytes_of(document, length), &whose);
+		result = members_accept_beacon(members, ctx, bytes_of(document, length), &whose);
 		free(document);
 	}
 	return result;
@@ -114,28 +114,28 @@ struct settings settings_of(const struct person *person)
 
 	memcpy(settings.name, person->card.name, sizeof settings.name);
 	for (unsigned i = 0; i < person->friend_count; i++) {
-		list[i] = (struct friend){.place = {{ADDRESS_V4_BYTES, {10, 66, 0, 99}}, 10655}};
+		list[i] = (struct friend){.endpoint = {{ADDRESS_V4_BYTES, {10, 66, 0, 99}}, 10655}};
 		memcpy(list[i].key, person->friends[i], KEY_SIZE);
 		snprintf(list[i].name, sizeof list[i].name, "friend%u", i);
 	}
 	return settings;
 }
 
-void node_begin(struct node *node, struct members *members, struct person *self, const struct settings *settings)
+void node_begin(struct context *ctx, struct members *members, struct person *self, const struct settings *settings)
 {
 	static const uint8_t seed[32] = {1};
 
-	*node = (struct node){.secret = self->secret, .settings = settings_copy(settings), .wake_ms = NEVER_MS,
+	*ctx = (struct context){.secret = self->secret, .settings = settings_copy(settings), .wake_ms = NEVER_MS,
 	        .now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)}, .started_ms = 1000000, .settings_generation = 1};
-	memcpy(node->key, self->key, KEY_SIZE);
-	entropy_init(&node->entropy, seed);
+	memcpy(ctx->key, self->key, KEY_SIZE);
+	rng_init(&ctx->rng, seed);
 	*members = (struct members){.count = 0};
 	members_init(members, self->key);
-	members_step(members, node);
+	members_run(members, ctx);
 }
 
-void node_end(struct node *node, struct members *members)
+void node_end(struct context *ctx, struct members *members)
 {
 	members_fini(members);
-	node_fini(node);
+	context_fini(ctx);
 }

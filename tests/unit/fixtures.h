@@ -9,7 +9,7 @@
 struct person {
 	uint8_t secret[64], key[KEY_SIZE];
 	struct card card; /* what it will sign; lists are set by hand, or by the functions below */
-	uint8_t friends[64][KEY_SIZE], chosen[8][KEY16_SIZE], serves[8][KEY16_SIZE];
+	uint8_t friends[64][KEY_SIZE], selected[8][KEY16_SIZE], serves[8][KEY16_SIZE];
 	unsigned friend_count, chosen_count, serves_count;
 	char domains[CARD_SIZE_MAX];
 };
@@ -23,13 +23,13 @@ void person_choose(struct person *person, const struct person *relay);
 void person_serve(struct person *person, const struct person *member);
 
 /* Signs the card with that seq, and has these members take it. */
-enum result person_tell(struct person *person, uint64_t seq, struct members *members, struct node *node);
+enum result person_tell(struct person *person, uint64_t seq, struct members *members, struct context *ctx);
 enum result person_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon, struct members *members,
-        struct node *node);
+        struct context *ctx);
 
 /* A node of its own with these settings, which has the person as itself. */
-void node_begin(struct node *node, struct members *members, struct person *self, const struct settings *settings);
-void node_end(struct node *node, struct members *members);
+void node_begin(struct context *ctx, struct members *members, struct person *self, const struct settings *settings);
+void node_end(struct context *ctx, struct members *members);
 
 /* Settings with the person's friends, and its addresses. The list is static: one at a time for each person. */
 struct settings settings_of(const struct person *person);

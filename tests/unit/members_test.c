@@ -7,16 +7,16 @@
 #include "tests/unit/fixtures.h"
 
 static struct person ana, luz, paz, rosa;
-static struct node node;
+static struct context ctx;
 static struct members members;
 
 /* ana - luz - paz - rosa, seen by ana. */
 static void begin(const struct settings *settings)
 {
-	node_begin(&node, &members, &ana, settings);
-	person_tell(&luz, 1, &members, &node);
-	person_tell(&paz, 1, &members, &node);
-	person_tell(&rosa, 1, &members, &node);
+	node_begin(&ctx, &members, &ana, settings);
+	person_tell(&luz, 1, &members, &ctx);
+	person_tell(&paz, 1, &members, &ctx);
+	person_tell(&rosa, 1, &members, &ctx);
 }
 
 static void people(void)
@@ -30,11 +30,11 @@ static void people(void)
 	persons_befriend(&paz, &rosa);
 }
 
-static bool counts(const struct person *person)
+static bool is_member(const struct person *person)
 {
 	const struct member *member = members_find(&members, person->key);
 
-	return member != NULL && member->counts;
+	return member != NULL && member->is_member;
 }
 
 static void friends_bring_friends(void **state)
@@ -45,10 +45,10 @@ static void friends_bring_friends(void **state)
 	people();
 	settings = settings_of(&ana);
 	begin(&settings);
-	assert_true(counts(&luz) && counts(&paz) && counts(&rosa));
-	assert_int_equal(members_find(&members, rosa.key)->steps, 3);
-	assert_memory_equal(members_find(&members, rosa.key)->by, luz.key, KEY_SIZE);
-	node_end(&node, &members);
+	assert_true(is_member(&luz) && is_member(&paz) && is_member(&rosa));
+	assert_int_equal(members_find(&members, rosa.key)->distance, 3);
+	assert_memory_equal(members_find(&members, rosa.key)->sponsor, luz.key, KEY_SIZE);
+	node_end(&ctx, &members);
 }
 
 /* luz builds a new server, and her card names no home. ana's program begins anew meanwhile, with what it has kept. */
@@ -64,22 +64,22 @@ static void a_restart_forgets_no_home(void **state)
 	settings = settings_of(&ana);
 	begin(&settings);
 	luz.card.home.key_count = 0;
-	person_tell(&luz, 2, &members, &node);
-	while (node_effect_next(&node, &effect)) {
-		if (effect.type == EFFECT_KEEP && strstr(effect.name, key_text(luz.key).text) != NULL) {
+	person_tell(&luz, 2, &members, &ctx);
+	while (context_effect_next(&ctx, &effect)) {
+		if (effect.type == EFFECT_PERSIST && strstr(effect.name, key_text(luz.key).text) != NULL) {
 			free((void *)(uintptr_t)kept.data);
 			kept = bytes_of(effect.data, effect.length);
 		} else {
 			free(effect.data);
 		}
 	}
-	node_end(&node, &members);
-	node_begin(&node, &members, &ana, &settings);
-	assert_int_equal(members_take_card(&members, &node, kept, true, &whose), RESULT_OK);
-	person_tell(&luz, 3, &members, &node);
+	node_end(&ctx, &members);
+	node_begin(&ctx, &members, &ana, &settings);
+	assert_int_equal(members_accept_card(&members, &ctx, kept, true, &whose), RESULT_OK);
+	person_tell(&luz, 3, &members, &ctx);
 	assert_int_equal(members_find(&members, luz.key)->card.home.key_count, 1);
 	free((void *)(uintptr_t)kept.data);
-	node_end(&node, &members);
+	node_end(&ctx, &members);
 }
 
 static void a_friendship_needs_both(void **state)
@@ -93,11 +93,11 @@ static void a_friendship_needs_both(void **state)
 	persons_befriend(&luz, &eva);
 	eva.friend_count = 0;
 	settings = settings_of(&ana);
-	node_begin(&node, &members, &ana, &settings);
-	person_tell(&luz, 1, &members, &node);
-	assert_int_equal(person_tell(&eva, 1, &members, &node), RESULT_OK);
-	assert_false(counts(&eva));
-	node_end(&node, &members);
+	node_begin(&ctx, &members, &ana, &settings);
+	person_tell(&luz, 1, &members, &ctx);
+	assert_int_equal(person_tell(&eva, 1, &members, &ctx), RESULT_OK);
+	assert_false(is_member(&eva));
+	node_end(&ctx, &members);
 }
 
 /* eva is ana's friend. She says that paz and rosa are hers. */
@@ -114,15 +114,15 @@ static void whom_a_liar_names_is_still_brought_by_his_friends(void **state)
 	memcpy(eva.friends[2], rosa.key, KEY_SIZE);
 	eva.friend_count = 3;
 	settings = settings_of(&ana);
-	node_begin(&node, &members, &ana, &settings);
-	assert_int_equal(person_tell(&eva, 1, &members, &node), RESULT_OK);
-	person_tell(&rosa, 1, &members, &node);
-	person_tell(&luz, 1, &members, &node);
-	person_tell(&paz, 1, &members, &node);
-	assert_true(counts(&paz) && counts(&rosa));
-	assert_int_equal(members_find(&members, rosa.key)->steps, 3);
-	assert_memory_equal(members_find(&members, paz.key)->by, luz.key, KEY_SIZE);
-	node_end(&node, &members);
+	node_begin(&ctx, &members, &ana, &settings);
+	assert_int_equal(person_tell(&eva, 1, &members, &ctx), RESULT_OK);
+	person_tell(&rosa, 1, &members, &ctx);
+	person_tell(&luz, 1, &members, &ctx);
+	person_tell(&paz, 1, &members, &ctx);
+	assert_true(is_member(&paz) && is_member(&rosa));
+	assert_int_equal(members_find(&members, rosa.key)->distance, 3);
+	assert_memory_equal(members_find(&members, paz.key)->sponsor, luz.key, KEY_SIZE);
+	node_end(&ctx, &members);
 }
 
 static void who_is_denied_brings_nobody_after_two_weeks(void **state)
@@ -137,32 +137,32 @@ static void who_is_denied_brings_nobody_after_two_weeks(void **state)
 	memcpy(denied.key, luz.key, KEY_SIZE);
 	settings.denied = &denied;
 	settings.denied_count = 1;
-	settings_destroy(node.settings);
-	node.settings = settings_copy(&settings);
+	settings_destroy(ctx.settings);
+	ctx.settings = settings_copy(&settings);
 	members.walk_ms = 0;
-	members_step(&members, &node);
-	assert_false(counts(&luz));
-	assert_true(counts(&paz) && members_find(&members, paz.key)->is_leaving);
+	members_run(&members, &ctx);
+	assert_false(is_member(&luz));
+	assert_true(is_member(&paz) && members_find(&members, paz.key)->in_grace_period);
 	/* paz denies her, too, and she says that she knows nobody. */
 	paz.friend_count--;
 	memmove(paz.friends, paz.friends + (memcmp(paz.friends[0], luz.key, KEY_SIZE) == 0), sizeof *paz.friends * paz.friend_count);
-	person_tell(&paz, 2, &members, &node);
+	person_tell(&paz, 2, &members, &ctx);
 	luz.friend_count = 0;
-	person_tell(&luz, 2, &members, &node);
-	assert_true(counts(&paz) && counts(&rosa));
+	person_tell(&luz, 2, &members, &ctx);
+	assert_true(is_member(&paz) && is_member(&rosa));
 	/* Her letters are let go. Her card says where to, and nothing else. */
 	denied.is_released = true;
-	settings_destroy(node.settings);
-	node.settings = settings_copy(&settings);
+	settings_destroy(ctx.settings);
+	ctx.settings = settings_copy(&settings);
 	luz.card.home.port = 26;
-	person_tell(&luz, 3, &members, &node);
+	person_tell(&luz, 3, &members, &ctx);
 	assert_int_equal(members_find(&members, luz.key)->card.home.port, 26);
-	assert_true(counts(&paz) && counts(&rosa));
-	node.now.wall_ms += INT64_C(14) * 86400000;
+	assert_true(is_member(&paz) && is_member(&rosa));
+	ctx.now.wall_ms += INT64_C(14) * 86400000;
 	members.walk_ms = 0;
-	members_step(&members, &node);
-	assert_false(counts(&paz));
-	node_end(&node, &members);
+	members_run(&members, &ctx);
+	assert_false(is_member(&paz));
+	node_end(&ctx, &members);
 }
 
 static void only_a_newer_card_replaces_one(void **state)
@@ -173,10 +173,10 @@ static void only_a_newer_card_replaces_one(void **state)
 	people();
 	settings = settings_of(&ana);
 	begin(&settings);
-	assert_int_equal(person_tell(&luz, 1, &members, &node), RESULT_STALE);
-	assert_int_equal(person_tell(&luz, 0, &members, &node), RESULT_STALE);
-	assert_int_equal(person_tell(&luz, 2, &members, &node), RESULT_OK);
-	node_end(&node, &members);
+	assert_int_equal(person_tell(&luz, 1, &members, &ctx), RESULT_STALE);
+	assert_int_equal(person_tell(&luz, 0, &members, &ctx), RESULT_STALE);
+	assert_int_equal(person_tell(&luz, 2, &members, &ctx), RESULT_OK);
+	node_end(&ctx, &members);
 }
 
 /* The file has no other check, and others leave who passes on a wrong signature. */
@@ -184,16 +184,16 @@ static void a_kept_card_that_was_damaged_is_forgotten(void **state)
 {
 	struct settings settings;
 	struct member *whose;
-	struct held *held;
+	struct raw_document *held;
 
 	(void)state;
 	people();
 	settings = settings_of(&ana);
 	begin(&settings);
-	held = &members_find(&members, luz.key)->card_held;
+	held = &members_find(&members, luz.key)->card_raw;
 	((char *)memmem(held->data, held->length, "luz", 3))[2] = 's';
-	assert_int_equal(members_take_card(&members, &node, bytes_of(held->data, held->length), true, &whose), RESULT_BAD_SIGNATURE);
-	node_end(&node, &members);
+	assert_int_equal(members_accept_card(&members, &ctx, bytes_of(held->data, held->length), true, &whose), RESULT_BAD_SIGNATURE);
+	node_end(&ctx, &members);
 }
 
 static void nobodys_card_is_taken_that_no_friend_names(void **state)
@@ -206,8 +206,8 @@ static void nobodys_card_is_taken_that_no_friend_names(void **state)
 	person_init(&eva, 'e', "eva");
 	settings = settings_of(&ana);
 	begin(&settings);
-	assert_int_equal(person_tell(&eva, 1, &members, &node), RESULT_STRANGER);
-	node_end(&node, &members);
+	assert_int_equal(person_tell(&eva, 1, &members, &ctx), RESULT_UNKNOWN_SIGNER);
+	node_end(&ctx, &members);
 }
 
 /* luz signs new cards without end. Nobody has to hear all of them, and paz, whom luz brings, is heard as before. */
@@ -221,16 +221,16 @@ static void who_signs_without_end_is_heard_now_and_then(void **state)
 	settings = settings_of(&ana);
 	begin(&settings);
 	for (uint64_t seq = 2; seq < 1000; seq++)
-		taken += person_tell(&luz, seq, &members, &node) == RESULT_OK;
+		taken += person_tell(&luz, seq, &members, &ctx) == RESULT_OK;
 	assert_in_range(taken, 20, 40);
-	assert_int_equal(person_tell(&luz, 1000, &members, &node), RESULT_FULL);
-	assert_int_equal(person_tell(&paz, 2, &members, &node), RESULT_OK);
+	assert_int_equal(person_tell(&luz, 1000, &members, &ctx), RESULT_FULL);
+	assert_int_equal(person_tell(&paz, 2, &members, &ctx), RESULT_OK);
 	/* Whoever makes her sign cards can't hide that she is alive. */
-	assert_int_equal(person_beacon(&luz, 1, &(struct beacon){.mail_up = true}, &members, &node), RESULT_OK);
-	node.now.mono_ms = members_turn_ms(&members, members_find(&members, luz.key));
-	assert_in_range(node.now.mono_ms, 1000001, 1010000);
-	assert_int_equal(person_tell(&luz, 1000, &members, &node), RESULT_OK);
-	node_end(&node, &members);
+	assert_int_equal(person_beacon(&luz, 1, &(struct beacon){.mail_up = true}, &members, &ctx), RESULT_OK);
+	ctx.now.mono_ms = members_next_allowed_ms(&members, members_find(&members, luz.key));
+	assert_in_range(ctx.now.mono_ms, 1000001, 1010000);
+	assert_int_equal(person_tell(&luz, 1000, &members, &ctx), RESULT_OK);
+	node_end(&ctx, &members);
 }
 
 /* ana has many friends, and luz brings a crowd, or a member who has much to say. */
@@ -239,7 +239,7 @@ static void a_friend_brings_only_so_much(void **state)
 	static struct friend friends[1000];
 	struct person crowd = {.friend_count = 0};
 	struct settings settings;
-	unsigned brought = 0;
+	unsigned subtree_size = 0;
 
 	(void)state;
 	people();
@@ -253,18 +253,18 @@ static void a_friend_brings_only_so_much(void **state)
 	settings.friend_count = 40;
 	begin(&settings);
 	for (unsigned i = 0; i < members.count; i++)
-		brought += members.list[i]->steps == 2;
-	assert_int_equal(brought, MEMBERS_EACH_MIN);
-	node_end(&node, &members);
+		subtree_size += members.list[i]->distance == 2;
+	assert_int_equal(subtree_size, MEMBERS_EACH_MIN);
+	node_end(&ctx, &members);
 	people();
 	settings.friend_count = 1000;
 	begin(&settings);
 	for (unsigned i = 0; i < 6400; i++)
 		sprintf(&paz.domains[i * strlen("d0000.test\n")], "d%04u.test\n", i);
-	assert_int_equal(person_tell(&paz, 2, &members, &node), RESULT_FULL);
+	assert_int_equal(person_tell(&paz, 2, &members, &ctx), RESULT_FULL);
 	paz.domains[strlen("d0000.test\n")] = '\0';
-	assert_int_equal(person_tell(&paz, 2, &members, &node), RESULT_OK);
-	node_end(&node, &members);
+	assert_int_equal(person_tell(&paz, 2, &members, &ctx), RESULT_OK);
+	node_end(&ctx, &members);
 }
 
 UNIT_MAIN(T(friends_bring_friends), T(a_restart_forgets_no_home), T(a_friendship_needs_both), T(whom_a_liar_names_is_still_brought_by_his_friends), T(who_is_denied_brings_nobody_after_two_weeks),

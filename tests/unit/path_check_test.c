@@ -12,7 +12,7 @@
 
 static struct person luz, ana, old;
 static struct core *core;
-static struct moment now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)};
+static struct timestamp now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)};
 
 static int begin(void **state)
 {
@@ -31,8 +31,8 @@ static int begin(void **state)
 	settings.domain_count = 1;
 	core = core_create(luz.secret, seed);
 	core_settings(core, now, &settings);
-	assert_int_equal(person_tell(&ana, 1, &core->members, &core->node), RESULT_OK);
-	assert_int_equal(person_tell(&old, 1, &core->members, &core->node), RESULT_OK);
+	assert_int_equal(person_tell(&ana, 1, &core->members, &core->ctx), RESULT_OK);
+	assert_int_equal(person_tell(&old, 1, &core->members, &core->ctx), RESULT_OK);
 	return 0;
 }
 
@@ -44,7 +44,7 @@ static int end(void **state)
 }
 
 /* Her name servers say this from now on: lines behind "luz.test", with {l}, {a} and {o} (luz's old server) for members' names, {x} for one that nobody has. */
-static void expect(const char *said, enum link_name link, enum trouble trouble)
+static void expect(const char *said, enum stage link, enum diagnosis diagnosis)
 {
 	char lines[1024] = "luz.test ";
 	struct effect effect;
@@ -63,52 +63,52 @@ static void expect(const char *said, enum link_name link, enum trouble trouble)
 	core_check(core, now);
 	for (unsigned i = 0; i < 5; i++) {
 		while (core_effect_next(core, &effect)) {
-			bool is_mx = effect.type == EFFECT_JOB && effect.job == JOB_MX;
+			bool is_mx = effect.type == EFFECT_JOB && effect.job == JOB_MX_LOOKUP;
 
 			if (effect.id != 0)
-				core_answer(core, now, effect.id, is_mx, text_bytes(is_mx ? lines : "no"));
+				core_job_done(core, now, effect.id, is_mx, text_bytes(is_mx ? lines : "no"));
 			free(effect.data);
 		}
 		now.mono_ms += 1000;
 		core_tick(core, now);
 	}
-	core_judge(core, now);
-	assert_int_equal(core->chains.count, 1);
-	assert_int_equal(core->chains.list[0].links[link].trouble, trouble);
+	core_refresh_health(core, now);
+	assert_int_equal(core->path_checks.count, 1);
+	assert_int_equal(core->path_checks.list[0].links[link].diagnosis, diagnosis);
 }
 
 static void each_mistake_has_its_own_words(void **state)
 {
 	(void)state;
-	expect("none", CHAIN_MX, MX_NONE);
-	expect("mx 10 mail.luz.test", CHAIN_MX, MX_ELSEWHERE);
-	expect("mx 10 {l}.luz.test", CHAIN_MX, MX_NO_DOT);
-	expect("mx 10 mail.luz.test\nmx 50 {l}.luz.test", CHAIN_MX, MX_NO_DOT_YET);
-	expect("mx 10 {x}", CHAIN_MX, MX_MISSPELT);
-	expect("mx 10 {a}", CHAIN_MX, MX_OTHER_MEMBER);
-	expect("mx 10 {o}", CHAIN_MX, MX_OLD_SERVER);
-	expect("mx 10 {a}\nmx 50 {l}", CHAIN_MX, MX_OTHER_MEMBER);
-	expect("mx 10 mail.luz.test\nmx 50 {l}", CHAIN_MX, TROUBLE_NONE);
-	expect("mx 10 {l}\nmx 50 {a}", CHAIN_MX, TROUBLE_NONE);
+	expect("none", STAGE_MX, MX_NONE);
+	expect("mx 10 mail.luz.test", STAGE_MX, MX_ELSEWHERE);
+	expect("mx 10 {l}.luz.test", STAGE_MX, MX_NO_DOT);
+	expect("mx 10 mail.luz.test\nmx 50 {l}.luz.test", STAGE_MX, MX_NO_DOT_YET);
+	expect("mx 10 {x}", STAGE_MX, MX_MISSPELT);
+	expect("mx 10 {a}", STAGE_MX, MX_OTHER_MEMBER);
+	expect("mx 10 {o}", STAGE_MX, MX_OLD_SERVER);
+	expect("mx 10 {a}\nmx 50 {l}", STAGE_MX, MX_OTHER_MEMBER);
+	expect("mx 10 mail.luz.test\nmx 50 {l}", STAGE_MX, DIAGNOSIS_OK);
+	expect("mx 10 {l}\nmx 50 {a}", STAGE_MX, DIAGNOSIS_OK);
 }
 
 static void name_servers_that_dont_agree_change_nothing(void **state)
 {
 	(void)state;
-	expect("mx 10 {l}", CHAIN_MX, TROUBLE_NONE);
-	expect("error its name servers don't agree", CHAIN_MX, TROUBLE_NONE);
-	expect("error its name servers don't agree", CHAIN_DNS, TROUBLE_NONE);
+	expect("mx 10 {l}", STAGE_MX, DIAGNOSIS_OK);
+	expect("error its name servers don't agree", STAGE_MX, DIAGNOSIS_OK);
+	expect("error its name servers don't agree", STAGE_DNS, DIAGNOSIS_OK);
 }
 
 /* That they have answered once doesn't make it well. */
 static void name_servers_that_fail_later_are_told(void **state)
 {
 	(void)state;
-	expect("mx 10 {l}", CHAIN_DNS, TROUBLE_NONE);
-	expect("silent ns.luz.test: no answer", CHAIN_DNS, DNS_SILENT);
-	expect("mx 10 mail.luz.test", CHAIN_DNS, TROUBLE_NONE);
-	expect("error its name servers don't agree", CHAIN_DNS, DNS_NOT_AGREED);
-	assert_string_equal(core->chains.list[0].links[CHAIN_MX].words, "10 mail.luz.test");
+	expect("mx 10 {l}", STAGE_DNS, DIAGNOSIS_OK);
+	expect("silent ns.luz.test: no answer", STAGE_DNS, DNS_SILENT);
+	expect("mx 10 mail.luz.test", STAGE_DNS, DIAGNOSIS_OK);
+	expect("error its name servers don't agree", STAGE_DNS, DNS_NOT_AGREED);
+	assert_string_equal(core->path_checks.list[0].links[STAGE_MX].reason, "10 mail.luz.test");
 }
 
 #define EACH(test) cmocka_unit_test_setup_teardown(test, begin, end)

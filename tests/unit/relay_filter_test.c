@@ -8,7 +8,7 @@
 /* A relay in a row is four letters: a alive, m met, r reaches the home, o a stranger's server stands there. */
 static void expect(const char *relays, const char *standing)
 {
-	struct candidate candidates[8] = {{.stands = false}};
+	struct candidate candidates[8] = {{.is_published = false}};
 	unsigned count = 0;
 	char result[9] = "";
 
@@ -16,15 +16,15 @@ static void expect(const char *relays, const char *standing)
 		candidates[count].passes[IS_ALIVE] = at[0] == 'a';
 		candidates[count].passes[IS_REACHED] = at[1] == 'm';
 		candidates[count].passes[REACHES_HOME] = at[2] == 'r';
-		candidates[count].is_other = at[3] == 'o';
+		candidates[count].is_wrong_host = at[3] == 'o';
 		if (at[4] == '\0') {
 			count++;
 			break;
 		}
 	}
-	who_stands(candidates, count);
+	relay_filter(candidates, count);
 	for (unsigned i = 0; i < count; i++)
-		result[i] = candidates[i].stands ? '1' : '0';
+		result[i] = candidates[i].is_published ? '1' : '0';
 	assert_string_equal(result, standing);
 }
 

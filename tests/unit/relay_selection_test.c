@@ -10,9 +10,9 @@
 enum { PEOPLE = 10, DAY_MS = 86400000 };
 
 static struct person ana, people[PEOPLE];
-static struct node node;
+static struct context ctx;
 static struct members members;
-static uint8_t chosen[CARD_CHOSEN_MAX][KEY16_SIZE];
+static uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE];
 
 static void begin(void)
 {
@@ -25,16 +25,16 @@ static void tell_all(void)
 {
 	struct settings settings = settings_of(&ana);
 
-	node_begin(&node, &members, &ana, &settings);
+	node_begin(&ctx, &members, &ana, &settings);
 	for (unsigned round = 0; round < 2; round++) {
 		for (unsigned i = 0; i < PEOPLE; i++)
-			person_tell(&people[i], 1, &members, &node);
+			person_tell(&people[i], 1, &members, &ctx);
 	}
 }
 
 static bool has_chosen(unsigned count, const struct person *person)
 {
-	return list_has(bytes_of(chosen, count * (size_t)KEY16_SIZE), KEY16_SIZE, person->key, KEY16_SIZE);
+	return sorted_set_contains(bytes_of(selected, count * (size_t)KEY16_SIZE), KEY16_SIZE, person->key, KEY16_SIZE);
 }
 
 static void friends_friends_come_until_there_are_three(void **state)
@@ -46,11 +46,11 @@ static void friends_friends_come_until_there_are_three(void **state)
 	for (unsigned i = 2; i < PEOPLE; i++)
 		persons_befriend(&people[i % 2], &people[i]);
 	tell_all();
-	assert_int_equal(relays_choose(&members, &node, false, chosen), 3);
+	assert_int_equal(relays_select(&members, &ctx, false, selected), 3);
 	assert_true(has_chosen(3, &people[0]) && has_chosen(3, &people[1]));
-	assert_int_equal(relays_choose(&members, &node, true, chosen), 3);
+	assert_int_equal(relays_select(&members, &ctx, true, selected), 3);
 	assert_true(has_chosen(3, &people[0]) && has_chosen(3, &people[1]) && has_chosen(3, &ana));
-	node_end(&node, &members);
+	node_end(&ctx, &members);
 }
 
 /* Neither of ana's friends relays. One brings seven who do, the other one. */
@@ -65,9 +65,9 @@ static void nobodys_many_friends_shut_out_the_others(void **state)
 	for (unsigned i = 3; i < PEOPLE; i++)
 		persons_befriend(&people[0], &people[i]);
 	tell_all();
-	assert_int_equal(relays_choose(&members, &node, false, chosen), 3);
+	assert_int_equal(relays_select(&members, &ctx, false, selected), 3);
 	assert_true(has_chosen(3, &people[2]));
-	node_end(&node, &members);
+	node_end(&ctx, &members);
 }
 
 static void who_was_away_for_two_days_is_left_out(void **state)
@@ -77,13 +77,13 @@ static void who_was_away_for_two_days_is_left_out(void **state)
 	persons_befriend(&ana, &people[0]);
 	persons_befriend(&ana, &people[1]);
 	tell_all();
-	node.now.mono_ms += 2 * DAY_MS;
-	assert_int_equal(relays_choose(&members, &node, false, chosen), 2);
-	node.now.mono_ms++;
-	members_find(&members, people[1].key)->heard_ms = node.now.mono_ms;
-	assert_int_equal(relays_choose(&members, &node, false, chosen), 1);
+	ctx.now.mono_ms += 2 * DAY_MS;
+	assert_int_equal(relays_select(&members, &ctx, false, selected), 2);
+	ctx.now.mono_ms++;
+	members_find(&members, people[1].key)->heard_ms = ctx.now.mono_ms;
+	assert_int_equal(relays_select(&members, &ctx, false, selected), 1);
 	assert_true(has_chosen(1, &people[1]));
-	node_end(&node, &members);
+	node_end(&ctx, &members);
 }
 
 static void of_many_friends_others_are_drawn_each_week(void **state)
@@ -96,14 +96,14 @@ static void of_many_friends_others_are_drawn_each_week(void **state)
 		persons_befriend(&ana, &people[i]);
 	tell_all();
 	for (unsigned week = 0; week < 30; week++) {
-		assert_int_equal(relays_choose(&members, &node, false, chosen), CARD_CHOSEN_MAX);
+		assert_int_equal(relays_select(&members, &ctx, false, selected), CARD_SELECTED_MAX);
 		for (unsigned i = 0; i < PEOPLE; i++)
-			weeks[i] += has_chosen(CARD_CHOSEN_MAX, &people[i]);
-		node.now.wall_ms += INT64_C(7) * DAY_MS;
+			weeks[i] += has_chosen(CARD_SELECTED_MAX, &people[i]);
+		ctx.now.wall_ms += INT64_C(7) * DAY_MS;
 	}
 	for (unsigned i = 0; i < PEOPLE; i++)
 		assert_in_range(weeks[i], 15, 29);
-	node_end(&node, &members);
+	node_end(&ctx, &members);
 }
 
 UNIT_MAIN(T(friends_friends_come_until_there_are_three), T(nobodys_many_friends_shut_out_the_others),

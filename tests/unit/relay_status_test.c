@@ -13,12 +13,12 @@
 enum { DOMAINS = 20, PART = 200 * 1024, MOST = 2 * 1024 * 1024 };
 
 static struct person ana, luz, paz;
-static struct node node;
+static struct context ctx;
 static struct members members;
-static struct clients clients;
+static struct relay_status relay_status;
 static struct domain_name names[DOMAINS + 1];
-static struct row list[DOMAINS + 1];
-static struct rows rows = {.list = list, .count = DOMAINS + 1};
+static struct route list[DOMAINS + 1];
+static struct routes routes = {.list = list, .count = DOMAINS + 1};
 
 /* That many bytes of users for the list[domain]. */
 static void send_list(const struct person *from, unsigned domain, size_t length)
@@ -29,7 +29,7 @@ static void send_list(const struct person *from, unsigned domain, size_t length)
 	memcpy(peer.key, from->key, KEY_SIZE);
 	for (unsigned i = 0; users.length < length; i++)
 		writer_format(&users, "user%u\n", i);
-	clients_take(&clients, &node, &members, &rows, &peer,
+	relay_status_on_message(&relay_status, &ctx, &members, &routes, &peer,
 	        &(struct message){.type = MESSAGE_RECIPIENTS, .domain = text_bytes(list[domain].domain), .text = writer_bytes(&users)});
 	writer_fini(&users);
 }
@@ -38,8 +38,8 @@ static size_t listed(void)
 {
 	size_t length = 0;
 
-	for (unsigned i = 0; i < clients.recipients_count; i++)
-		length += clients.recipients[i].length;
+	for (unsigned i = 0; i < relay_status.recipients_count; i++)
+		length += relay_status.recipients[i].length;
 	return length;
 }
 
@@ -55,14 +55,14 @@ static int begin(void **state)
 	persons_befriend(&ana, &paz);
 	person_choose(&luz, &ana);
 	settings = settings_of(&ana);
-	node_begin(&node, &members, &ana, &settings);
-	person_tell(&luz, 1, &members, &node);
-	person_tell(&paz, 1, &members, &node);
+	node_begin(&ctx, &members, &ana, &settings);
+	person_tell(&luz, 1, &members, &ctx);
+	person_tell(&paz, 1, &members, &ctx);
 	for (unsigned i = 0; i <= DOMAINS; i++) {
 		snprintf(names[i].text, sizeof names[i].text, "d%02u.test", i);
 		list[i].domain = names[i].text;
 		memcpy(list[i].member, i < DOMAINS ? luz.key : paz.key, KEY_SIZE);
-		memcpy(list[i].by, list[i].member, KEY_SIZE);
+		memcpy(list[i].sponsor, list[i].member, KEY_SIZE);
 	}
 	return 0;
 }
@@ -70,8 +70,8 @@ static int begin(void **state)
 static int end(void **state)
 {
 	(void)state;
-	clients_fini(&clients);
-	node_end(&node, &members);
+	relay_status_fini(&relay_status);
+	node_end(&ctx, &members);
 	return 0;
 }
 
@@ -103,10 +103,10 @@ static void a_list_that_isnt_repeated_ends(void **state)
 {
 	struct peer peer = {.id = 1, .is_up = true}, *peer_list = &peer;
 	const struct peers peers = {.list = &peer_list, .count = 1};
-	const struct server server = {.is_up = true};
-	const struct looks looks = {.count = 0};
+	const struct mta_monitor server = {.is_up = true};
+	const struct mx_monitor mx_monitor = {.count = 0};
 	const struct queue queue = {.count = 0};
-	const struct homes homes = {.count = 0};
+	const struct home_monitor home_monitor = {.count = 0};
 
 	(void)state;
 	memcpy(peer.key, luz.key, KEY_SIZE);
@@ -117,45 +117,45 @@ static void a_list_that_isnt_repeated_ends(void **state)
 		peer.is_up = minute < 35; /* While she is away, they stay. */
 		if (minute % 10 == 5 && peer.is_up)
 			send_list(&luz, 1, 100);
-		clients_step(&clients, &node, &peers, &members, &server, &rows, &looks, &queue, &homes);
-		clients_answered(&clients, &node, clients.lists_asked, true, text_bytes(""));
-		node.now.mono_ms += 60000;
-		assert_int_equal(clients.recipients_count, minute <= 30 ? 3 : 2);
+		relay_status_run(&relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue, &home_monitor);
+		relay_status_on_result(&relay_status, &ctx, relay_status.lists_asked, true, text_bytes(""));
+		ctx.now.mono_ms += 60000;
+		assert_int_equal(relay_status.recipients_count, minute <= 30 ? 3 : 2);
 	}
-	assert_string_equal(clients.recipients[0].domain, list[1].domain);
+	assert_string_equal(relay_status.recipients[0].domain, list[1].domain);
 }
 
 static void a_home_whose_script_fails_has_no_list(void **state)
 {
 	(void)state;
-	clients.own_asked = 1;
-	assert_true(clients_answered(&clients, &node, 1, true, text_bytes("@d00.test\nluz\n")));
-	clients.own_asked = 2;
-	assert_true(clients_answered(&clients, &node, 2, false, text_bytes("it takes too long\n")));
-	assert_int_equal(clients.own_length, 0);
+	relay_status.own_asked = 1;
+	assert_true(relay_status_on_result(&relay_status, &ctx, 1, true, text_bytes("@d00.test\nluz\n")));
+	relay_status.own_asked = 2;
+	assert_true(relay_status_on_result(&relay_status, &ctx, 2, false, text_bytes("it takes too long\n")));
+	assert_int_equal(relay_status.own_length, 0);
 }
 
 /* What the mail server is told of recipients now; NULL: nothing. */
 static char *told(void)
 {
 	struct peers peers = {.count = 0};
-	struct server server = {.is_known = true};
-	struct looks looks = {.count = 0};
+	struct mta_monitor server = {.is_known = true};
+	struct mx_monitor mx_monitor = {.count = 0};
 	struct queue queue = {.listed_ms = 0};
-	struct homes homes = {.count = 0};
+	struct home_monitor home_monitor = {.count = 0};
 	struct effect effect;
 	char *text = NULL;
 
-	node.now.mono_ms += 10000;
-	clients_step(&clients, &node, &peers, &members, &server, &rows, &looks, &queue, &homes);
-	while (node_effect_next(&node, &effect)) {
-		if (effect.type != EFFECT_JOB || effect.job != JOB_LISTS) {
+	ctx.now.mono_ms += 10000;
+	relay_status_run(&relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue, &home_monitor);
+	while (context_effect_next(&ctx, &effect)) {
+		if (effect.type != EFFECT_JOB || effect.job != JOB_RECIPIENT_MAPS) {
 			free(effect.data);
 			continue;
 		}
 		free(text);
 		text = (char *)effect.data;
-		clients_answered(&clients, &node, effect.id, true, bytes_of(NULL, 0));
+		relay_status_on_result(&relay_status, &ctx, effect.id, true, bytes_of(NULL, 0));
 	}
 	return text;
 }
@@ -166,15 +166,15 @@ static void a_domain_that_moves_leaves_its_list_behind(void **state)
 
 	(void)state;
 	send_list(&luz, 0, 100);
-	node.settings->observe = true; /* then nothing is written */
+	ctx.settings->observe = true; /* then nothing is written */
 	assert_null(told());
-	node.settings->observe = false;
+	ctx.settings->observe = false;
 	text = told();
 	assert_non_null(strstr(text, "@d00.test\nuser0\n"));
 	free(text);
 	assert_null(told());
 	memcpy(list[0].member, paz.key, KEY_SIZE);
-	rows.generation++;
+	routes.generation++;
 	text = told();
 	assert_non_null(text);
 	assert_string_equal(text, "");

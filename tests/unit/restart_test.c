@@ -14,7 +14,7 @@ enum { KEPT = 16 };
 
 static struct person ana, luz;
 static struct settings settings;
-static struct moment now;
+static struct timestamp now;
 static struct core *core;
 static struct kept {
 	char name[sizeof ((struct effect *)0)->name];
@@ -22,18 +22,18 @@ static struct kept {
 	size_t length;
 } kept[KEPT];
 static unsigned zones; /* that were given */
-static uint64_t look;  /* her last question for an MX */
+static uint64_t mx_status;  /* her last question for an MX */
 
 static void keep(const struct effect *effect)
 {
-	struct kept *place = kept;
+	struct kept *endpoint = kept;
 
-	while (place->length > 0 && strcmp(place->name, effect->name) != 0)
-		assert_true(++place < kept + KEPT);
-	free(place->data);
-	memcpy(place->name, effect->name, sizeof place->name);
-	place->data = effect->data;
-	place->length = effect->length;
+	while (endpoint->length > 0 && strcmp(endpoint->name, effect->name) != 0)
+		assert_true(++endpoint < kept + KEPT);
+	free(endpoint->data);
+	memcpy(endpoint->name, effect->name, sizeof endpoint->name);
+	endpoint->data = effect->data;
+	endpoint->length = effect->length;
 }
 
 /* Her mail server gives this answer; NULL: none. The zone above names luz's name server. All others are silent. */
@@ -41,19 +41,19 @@ static void carry_out(const char *own)
 {
 	bool has_failed = own != NULL && strstr(own, "failed") != NULL;
 	struct effect effect;
-	char servers[200];
+	char delegation[200];
 
-	snprintf(servers, sizeof servers, "mx.libre.test server ns.luz.test 198.51.100.12 1 %s\n", key_text(luz.key).text);
+	snprintf(delegation, sizeof delegation, "mx.libre.test server ns.luz.test 198.51.100.12 1 %s\n", key_text(luz.key).text);
 
 	while (core_effect_next(core, &effect)) {
-		if (effect.type == EFFECT_KEEP) {
+		if (effect.type == EFFECT_PERSIST) {
 			keep(&effect);
 			continue;
 		}
-		if (effect.type == EFFECT_JOB && effect.job == JOB_OWN && own != NULL)
-			core_answer(core, now, effect.id, !has_failed, text_bytes(own));
-		if (effect.type == EFFECT_JOB && effect.job == JOB_SERVERS)
-			core_answer(core, now, effect.id, true, text_bytes(servers));
+		if (effect.type == EFFECT_JOB && effect.job == JOB_MTA_PROBE && own != NULL)
+			core_job_done(core, now, effect.id, !has_failed, text_bytes(own));
+		if (effect.type == EFFECT_JOB && effect.job == JOB_DELEGATION)
+			core_job_done(core, now, effect.id, true, text_bytes(delegation));
 		zones += effect.type == EFFECT_ZONE;
 		free(effect.data);
 	}
@@ -65,7 +65,7 @@ static void pass(const char *own)
 		carry_out(own);
 		now.mono_ms += 1000;
 		now.wall_ms += 1000;
-		core_judge(core, now); /* it sees what was told to its rooms, too */
+		core_refresh_health(core, now); /* it sees what was told to its rooms, too */
 	}
 }
 
@@ -85,7 +85,7 @@ static void start(void)
 static int begin(void **state)
 {
 	(void)state;
-	now = (struct moment){.mono_ms = 1000, .wall_ms = INT64_C(1800000000000)};
+	now = (struct timestamp){.mono_ms = 1000, .wall_ms = INT64_C(1800000000000)};
 	person_init(&ana, 'a', "ana");
 	person_init(&luz, 'l', "luz");
 	persons_befriend(&ana, &luz);
@@ -121,7 +121,7 @@ static void her_home_stays_while_her_mail_server_is_down(void **state)
 	pass("down 10.66.0.1:25: nothing listens there\n");
 	assert_int_equal(card->home.port, 2525);
 	assert_int_equal(card->home.key_count, 1);
-	assert_string_equal(card->greets, "mail.ana.test");
+	assert_string_equal(card->banner, "mail.ana.test");
 }
 
 /* Its domains are in a database, and then the server itself has to say which are its own. */
@@ -129,15 +129,15 @@ static void a_server_that_is_down_cant_tell_its_domains(void **state)
 {
 	(void)state;
 	pass("up\ngreets mail.ana.test\nlocal ana.test\n");
-	assert_true(core->server.is_up);
+	assert_true(core->mta.is_up);
 	now.mono_ms += 60000;
 	pass("down 10.66.0.1:25: nothing listens there\nits script has failed\n");
-	assert_false(core->server.is_up);
-	assert_string_equal(core->server.words, "10.66.0.1:25: nothing listens there");
-	assert_true(server_has(&core->server, "ana.test"));
+	assert_false(core->mta.is_up);
+	assert_string_equal(core->mta.reason, "10.66.0.1:25: nothing listens there");
+	assert_true(mta_has_domain(&core->mta, "ana.test"));
 	now.mono_ms += 60000;
 	pass("up\nits script has failed\n");
-	assert_true(core->server.is_up);
+	assert_true(core->mta.is_up);
 }
 
 /* The only publisher begins anew, too, and has met nobody yet. */
@@ -147,22 +147,22 @@ static void her_own_server_stays_among_her_relays(void **state)
 
 	(void)state;
 	pass(NULL);
-	beacon.met = bytes_of(core->members.self->met[0], MET_SIZE);
-	person_tell(&luz, 1, &core->members, &core->node);
-	person_beacon(&luz, 1, &beacon, &core->members, &core->node);
+	beacon.attested = bytes_of(core->members.self->attested[0], ATTESTATION_SIZE);
+	person_tell(&luz, 1, &core->members, &core->ctx);
+	person_beacon(&luz, 1, &beacon, &core->members, &core->ctx);
 	pass(NULL);
-	assert_true(list_has(core->members.self->card.chosen, KEY16_SIZE, ana.key, KEY16_SIZE));
-	beacon.met.length = 0;
-	person_beacon(&luz, 2, &beacon, &core->members, &core->node);
+	assert_true(sorted_set_contains(core->members.self->card.selected, KEY16_SIZE, ana.key, KEY16_SIZE));
+	beacon.attested.length = 0;
+	person_beacon(&luz, 2, &beacon, &core->members, &core->ctx);
 	pass(NULL);
-	assert_true(list_has(core->members.self->card.chosen, KEY16_SIZE, ana.key, KEY16_SIZE));
+	assert_true(sorted_set_contains(core->members.self->card.selected, KEY16_SIZE, ana.key, KEY16_SIZE));
 	for (unsigned minute = 0; minute < 3; minute++) {
 		now.mono_ms += 60000;
 		core_tick(core, now);
-		person_beacon(&luz, 3 + minute, &beacon, &core->members, &core->node);
+		person_beacon(&luz, 3 + minute, &beacon, &core->members, &core->ctx);
 		pass(NULL);
 	}
-	assert_false(list_has(core->members.self->card.chosen, KEY16_SIZE, ana.key, KEY16_SIZE));
+	assert_false(sorted_set_contains(core->members.self->card.selected, KEY16_SIZE, ana.key, KEY16_SIZE));
 }
 
 /* Her mailboxes are on another machine, and nobody has told this one the way. It would say "later" to all her mail. */
@@ -177,36 +177,36 @@ static void her_own_server_relays_only_what_it_takes(void **state)
 	settings.domain_count = 1;
 	core_settings(core, now, &settings);
 	pass("up\n");
-	beacon.met = bytes_of(core->members.self->met[0], MET_SIZE);
-	person_tell(&luz, 1, &core->members, &core->node);
-	person_beacon(&luz, 1, &beacon, &core->members, &core->node);
+	beacon.attested = bytes_of(core->members.self->attested[0], ATTESTATION_SIZE);
+	person_tell(&luz, 1, &core->members, &core->ctx);
+	person_beacon(&luz, 1, &beacon, &core->members, &core->ctx);
 	pass(NULL);
-	assert_false(list_has(core->members.self->card.chosen, KEY16_SIZE, ana.key, KEY16_SIZE));
+	assert_false(sorted_set_contains(core->members.self->card.selected, KEY16_SIZE, ana.key, KEY16_SIZE));
 	now.mono_ms += 60000;
 	pass("up\nlocal ana.test\n");
-	assert_true(list_has(core->members.self->card.chosen, KEY16_SIZE, ana.key, KEY16_SIZE));
+	assert_true(sorted_set_contains(core->members.self->card.selected, KEY16_SIZE, ana.key, KEY16_SIZE));
 }
 
 static void lists_of_recipients_stay(void **state)
 {
 	struct peer peer = {.id = 1};
-	char row[300];
+	char route[300];
 
 	(void)state;
-	person_tell(&luz, 1, &core->members, &core->node);
-	snprintf(row, sizeof row, "%s %s 0 1800100000 1800000000 10.66.0.12 25 %064d", key_text(luz.key).text, key_text(luz.key).text, 7);
-	core_restore(core, "row luz.test", text_bytes(row));
+	person_tell(&luz, 1, &core->members, &core->ctx);
+	snprintf(route, sizeof route, "%s %s 0 1800100000 1800000000 10.66.0.12 25 %064d", key_text(luz.key).text, key_text(luz.key).text, 7);
+	core_restore(core, "row luz.test", text_bytes(route));
 	memcpy(peer.key, luz.key, KEY_SIZE);
-	clients_take(&core->clients, &core->node, &core->members, &core->rows, &peer,
+	relay_status_on_message(&core->relay_status, &core->ctx, &core->members, &core->routes, &peer,
 	        &(struct message){.type = MESSAGE_RECIPIENTS, .domain = text_bytes("luz.test"), .text = text_bytes("luz\npepe\n")});
 	carry_out(NULL);
 	start();
-	assert_int_equal(core->clients.recipients_count, 1);
-	assert_memory_equal(core->clients.recipients->text, "luz\npepe\n", core->clients.recipients->length);
+	assert_int_equal(core->relay_status.recipients_count, 1);
+	assert_memory_equal(core->relay_status.recipients->text, "luz\npepe\n", core->relay_status.recipients->length);
 	/* The mail server gets them again, since nobody knows whether it has them. */
-	assert_int_not_equal(core->clients.lists_asked, 0);
-	core_answer(core, now, core->clients.lists_asked, false, text_bytes("no space left\n"));
-	assert_true(core->clients.lists_changed);
+	assert_int_not_equal(core->relay_status.lists_asked, 0);
+	core_job_done(core, now, core->relay_status.lists_asked, false, text_bytes("no space left\n"));
+	assert_true(core->relay_status.lists_changed);
 }
 
 /* If anybody could say how new ana's last card is, nobody would take her next one. */
@@ -223,17 +223,17 @@ static void only_her_signature_shows_a_newer_card(void **state)
 	(void)state;
 	pass(NULL);
 	seq = core->members.self->card.seq;
-	message_put(&w, &(struct message){.type = MESSAGE_HAVE, .entries = &entry, .count = 1});
+	message_write(&w, &(struct message){.type = MESSAGE_HAVE, .entries = &entry, .count = 1});
 	assert_int_equal(message_read(writer_bytes(&w), &message), RESULT_OK);
-	gossip_take(&core->gossip, &core->node, &core->peers, &core->members, &peer, &message);
+	gossip_on_message(&core->gossip, &core->ctx, &core->peers, &core->members, &peer, &message);
 	pass(NULL);
 	assert_int_equal(core->members.self->card.seq, seq);
 	assert_int_equal(peer.asked, 1);
 	writer_fini(&w);
 	/* One that she has signed herself, before her disk was lost. */
 	ana.card.seq = seq + 1000000;
-	assert_int_equal(card_seal(&ana.card, ana.secret, &document, &length), RESULT_OK);
-	gossip_take(&core->gossip, &core->node, &core->peers, &core->members, &peer,
+	assert_int_equal(card_sign(&ana.card, ana.secret, &document, &length), RESULT_OK);
+	gossip_on_message(&core->gossip, &core->ctx, &core->peers, &core->members, &peer,
 	        &(struct message){.type = MESSAGE_CARD, .key = ana.key, .document = bytes_of(document, length)});
 	free(document);
 	pass(NULL);
@@ -256,11 +256,11 @@ static void so_many_domains_cant_be_told(void **state)
 	settings.domain_count = DOMAINS;
 	core_settings(core, now, &settings);
 	while (core_effect_next(core, &effect)) {
-		is_said |= effect.type == EFFECT_SAY && strstr((const char *)effect.data, "more domains") != NULL;
+		is_said |= effect.type == EFFECT_LOG && strstr((const char *)effect.data, "more domains") != NULL;
 		free(effect.data);
 	}
 	assert_true(is_said);
-	assert_true(domains_have(core->members.self->card.domains, domains[5000].text));
+	assert_true(domains_contain(core->members.self->card.domains, domains[5000].text));
 }
 
 /* Each beacon with her key that she hasn't signed. The first one may be from before her clock was set back. */
@@ -271,14 +271,14 @@ static void a_copy_of_her_server_is_noticed(void **state)
 	(void)state;
 	pass(NULL);
 	for (unsigned i = 0; i < 2; i++) {
-		assert_false(own_is_copied(&core->own, &core->node));
-		person_beacon(&ana, core->members.self->beacon.seq + 1000, &beacon, &core->members, &core->node);
+		assert_false(announce_is_cloned(&core->announce, &core->ctx));
+		person_beacon(&ana, core->members.self->beacon.seq + 1000, &beacon, &core->members, &core->ctx);
 		pass(NULL);
 	}
-	assert_true(own_is_copied(&core->own, &core->node));
+	assert_true(announce_is_cloned(&core->announce, &core->ctx));
 	now.mono_ms += 150000;
 	pass(NULL);
-	assert_false(own_is_copied(&core->own, &core->node));
+	assert_false(announce_is_cloned(&core->announce, &core->ctx));
 }
 
 static void without_her_disk_she_gives_no_empty_zone(void **state)
@@ -290,7 +290,7 @@ static void without_her_disk_she_gives_no_empty_zone(void **state)
 	for (unsigned i = 0; i < 20; i++)
 		pass(NULL);
 	assert_int_equal(zones, 0);
-	person_tell(&luz, 1, &core->members, &core->node);
+	person_tell(&luz, 1, &core->members, &core->ctx);
 	pass(NULL);
 	pass(NULL);
 	assert_int_not_equal(zones, 0);
@@ -308,16 +308,16 @@ static bool carry_between(struct core *from, struct core *to, const char *own)
 
 		is_any = true;
 		if (effect.type == EFFECT_DIAL) {
-			core_opened(to, now, there, &effect.place);
-			core_opened(from, now, effect.session, &effect.place);
+			core_opened(to, now, there, &effect.endpoint);
+			core_opened(from, now, effect.session, &effect.endpoint);
 		} else if (effect.type == EFFECT_SEND) {
 			core_recv(to, now, there, bytes_of(effect.data, effect.length));
 		} else if (effect.type == EFFECT_CLOSE) {
 			core_closed(to, now, there, "");
-		} else if (effect.type == EFFECT_JOB && effect.job == JOB_OWN) {
-			core_answer(from, now, effect.id, true, text_bytes(own));
-		} else if (effect.type == EFFECT_JOB && effect.job == JOB_MX && from == core) {
-			look = effect.id;
+		} else if (effect.type == EFFECT_JOB && effect.job == JOB_MTA_PROBE) {
+			core_job_done(from, now, effect.id, true, text_bytes(own));
+		} else if (effect.type == EFFECT_JOB && effect.job == JOB_MX_LOOKUP && from == core) {
+			mx_status = effect.id;
 		}
 		free(effect.data);
 	}
@@ -381,19 +381,19 @@ static void a_word_to_look_again_is_never_lost(void **state)
 	core_settings(friend, now, &hers);
 	talk(friend, 20000);
 	/* It comes while the question of before is under way. */
-	assert_int_not_equal(before = look, 0);
+	assert_int_not_equal(before = mx_status, 0);
 	core_check(friend, now);
 	talk(friend, 300);
-	core_answer(core, now, look, true, text_bytes("luz.test none\n"));
+	core_job_done(core, now, mx_status, true, text_bytes("luz.test none\n"));
 	talk(friend, 300);
-	assert_int_not_equal(look, before);
+	assert_int_not_equal(mx_status, before);
 	/* It comes a moment after the last one. Then it waits, since each costs questions. */
-	core_answer(core, now, before = look, true, text_bytes("luz.test none\n"));
+	core_job_done(core, now, before = mx_status, true, text_bytes("luz.test none\n"));
 	core_check(friend, now);
 	talk(friend, 300);
-	assert_int_equal(look, before);
+	assert_int_equal(mx_status, before);
 	talk(friend, 2000);
-	assert_int_not_equal(look, before);
+	assert_int_not_equal(mx_status, before);
 	core_destroy(friend);
 }
 
@@ -411,7 +411,7 @@ static void a_large_card_comes_at_once_too(void **state)
 		snprintf(domains[hers.domain_count].text, sizeof domains->text, "shop-%03u.luz.test", hers.domain_count);
 	core_settings(friend, now, &hers);
 	talk(friend, 300);
-	assert_true(domains_have(members_find(&core->members, luz.key)->card.domains, "shop-399.luz.test"));
+	assert_true(domains_contain(members_find(&core->members, luz.key)->card.domains, "shop-399.luz.test"));
 	core_destroy(friend);
 }
 

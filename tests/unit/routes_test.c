@@ -14,13 +14,13 @@
 enum { HOUR_MS = 3600000 };
 
 static struct person ana, luz, paz;
-static struct node node;
+static struct context ctx;
 static struct members members;
-static struct server server;
-static struct looks looks;
+static struct mta_monitor server;
+static struct mx_monitor mx_monitor;
 static struct queue queue;
-static struct rows rows;
-static struct homes homes;
+static struct routes routes;
+static struct home_monitor home_monitor;
 static struct settings settings;
 static char text[4096]; /* of the tables, as they were written last */
 static char kept[1024]; /* of the row of luz.test, for the next start */
@@ -35,7 +35,7 @@ static void answer_looks(struct effect *effect)
 
 	if (mx[0] != '\0')
 		snprintf(line, sizeof line, "luz.test %s\n", mx);
-	looks_answered(&looks, &node, effect->id, mx[0] != '\0', text_bytes(line));
+	mx_monitor_on_result(&mx_monitor, &ctx, effect->id, mx[0] != '\0', text_bytes(line));
 }
 
 /* Lets this time pass, and answers all that is asked. */
@@ -43,24 +43,24 @@ static void pass(int64_t ms)
 {
 	struct effect effect;
 
-	node.now.mono_ms += ms;
-	node.now.wall_ms += ms;
+	ctx.now.mono_ms += ms;
+	ctx.now.wall_ms += ms;
 	if (is_listed)
-		queue.listed_ms = node.now.mono_ms;
+		queue.listed_ms = ctx.now.mono_ms;
 	for (unsigned i = 0; i < 6; i++) {
-		members_step(&members, &node);
-		rows_step(&rows, &node, &members, &server, &looks, &queue, &homes);
-		looks_step(&looks, &node);
-		while (node_effect_next(&node, &effect)) {
-			if (effect.type == EFFECT_JOB && effect.job == JOB_MX)
+		members_run(&members, &ctx);
+		routes_run(&routes, &ctx, &members, &server, &mx_monitor, &queue, &home_monitor);
+		mx_monitor_run(&mx_monitor, &ctx);
+		while (context_effect_next(&ctx, &effect)) {
+			if (effect.type == EFFECT_JOB && effect.job == JOB_MX_LOOKUP)
 				answer_looks(&effect);
-			if (effect.type == EFFECT_KEEP && strcmp(effect.name, "row luz.test") == 0)
+			if (effect.type == EFFECT_PERSIST && strcmp(effect.name, "row luz.test") == 0)
 				snprintf(kept, sizeof kept, "%s", (const char *)effect.data);
-			if (effect.type == EFFECT_TABLES) {
+			if (effect.type == EFFECT_MAPS) {
 				const char *rest = strchr((const char *)effect.data, '\n'); /* behind the probe */
 
 				snprintf(text, sizeof text, "%s", rest != NULL ? rest + 1 : "");
-				rows_written(&rows, &node, effect.id, true, bytes_of(NULL, 0));
+				routes_on_maps_written(&routes, &ctx, effect.id, true, bytes_of(NULL, 0));
 			}
 			free(effect.data);
 		}
@@ -69,10 +69,10 @@ static void pass(int64_t ms)
 
 static const char *state_of(const char *domain)
 {
-	static const char *const words[ROW_STATES] = {"relayed", "open", "full", "ended", "kept", "gone"};
-	const struct row *row = rows_find(&rows, domain);
+	static const char *const reason[ROUTE_STATES] = {"relayed", "open", "full", "ended", "kept", "gone"};
+	const struct route *route = routes_find(&routes, domain);
 
-	return row != NULL ? words[row->state] : "none";
+	return route != NULL ? reason[route->state] : "none";
 }
 
 static char *mx_of(const struct person *person)
@@ -97,13 +97,13 @@ static int begin(void **state)
 	person_choose(&paz, &ana);
 	strcpy(luz.domains, "luz.test\n");
 	settings = settings_of(&ana);
-	node_begin(&node, &members, &ana, &settings);
-	server = (struct server){.is_known = true, .is_up = true};
-	looks = (struct looks){.count = 0};
+	node_begin(&ctx, &members, &ana, &settings);
+	server = (struct mta_monitor){.is_known = true, .is_up = true};
+	mx_monitor = (struct mx_monitor){.count = 0};
 	queue = (struct queue){.listed_ms = 1};
-	rows = (struct rows){.count = 0};
-	person_tell(&luz, 1, &members, &node);
-	person_tell(&paz, 1, &members, &node);
+	routes = (struct routes){.count = 0};
+	person_tell(&luz, 1, &members, &ctx);
+	person_tell(&paz, 1, &members, &ctx);
 	mx = mx_of(&luz);
 	text[0] = '\0';
 	is_listed = true;
@@ -113,17 +113,17 @@ static int begin(void **state)
 static int end(void **state)
 {
 	(void)state;
-	rows_fini(&rows);
-	looks_fini(&looks);
+	routes_fini(&routes);
+	mx_monitor_fini(&mx_monitor);
 	queue_fini(&queue);
-	server_fini(&server);
-	node_end(&node, &members);
+	mta_monitor_fini(&server);
+	node_end(&ctx, &members);
 	return 0;
 }
 
 static void wait_here(unsigned count)
 {
-	static struct waiting *waiting;
+	static struct queue_stats *waiting;
 
 	queue_fini(&queue);
 	waiting = count > 0 ? calloc(1, sizeof *waiting) : NULL;
@@ -139,9 +139,9 @@ static void wait_here(unsigned count)
 /* The operator has written something else. */
 static void reload(void)
 {
-	settings_destroy(node.settings);
-	node.settings = settings_copy(&settings);
-	node.settings_generation++;
+	settings_destroy(ctx.settings);
+	ctx.settings = settings_copy(&settings);
+	ctx.settings_generation++;
 	members.walk_ms = 0;
 	pass(1000);
 }
@@ -149,9 +149,9 @@ static void reload(void)
 /* Name servers are silent from then on. */
 static void restart(void)
 {
-	rows_fini(&rows);
-	looks_fini(&looks);
-	rows_restore(&rows, "luz.test", text_bytes(kept));
+	routes_fini(&routes);
+	mx_monitor_fini(&mx_monitor);
+	routes_restore(&routes, "luz.test", text_bytes(kept));
 	mx = "";
 }
 
@@ -187,7 +187,7 @@ static void who_stands_before_the_member_in_the_mx_is_known(void **state)
 		snprintf(answer, sizeof answer, "%s%s\nluz.test mx 60 last.luz.test", cases[i][0], strrchr(mx_of(&luz), ' '));
 		mx = answer;
 		pass(130000);
-		assert_string_equal(looks_find(&looks, "luz.test")->first, cases[i][1]);
+		assert_string_equal(mx_monitor_get(&mx_monitor, "luz.test")->first, cases[i][1]);
 		mx = "";
 	}
 }
@@ -196,9 +196,9 @@ static void nobody_takes_what_is_another_members(void **state)
 {
 	(void)state;
 	strcpy(paz.domains, "luz.test\n");
-	person_tell(&paz, 2, &members, &node);
+	person_tell(&paz, 2, &members, &ctx);
 	pass(0);
-	assert_memory_equal(rows_find(&rows, "luz.test")->member, luz.key, KEY_SIZE);
+	assert_memory_equal(routes_find(&routes, "luz.test")->member, luz.key, KEY_SIZE);
 }
 
 static void of_two_members_in_one_mx_the_same_has_it_everywhere(void **state)
@@ -210,7 +210,7 @@ static void of_two_members_in_one_mx_the_same_has_it_everywhere(void **state)
 
 	(void)state;
 	strcpy(paz.domains, "luz.test\n");
-	person_tell(&paz, 2, &members, &node);
+	person_tell(&paz, 2, &members, &ctx);
 	for (unsigned i = 0; i < 6; i++) {
 		char lines[300], names[2][128];
 		bool is_turned = i >= 3;
@@ -220,7 +220,7 @@ static void of_two_members_in_one_mx_the_same_has_it_everywhere(void **state)
 		snprintf(lines, sizeof lines, "%s\nluz.test %s", names[0], names[1]);
 		mx = lines;
 		pass(130000);
-		assert_memory_equal(rows_find(&rows, "luz.test")->member, cases[i % 3].owner->key, KEY_SIZE);
+		assert_memory_equal(routes_find(&routes, "luz.test")->member, cases[i % 3].owner->key, KEY_SIZE);
 	}
 }
 
@@ -238,9 +238,9 @@ static void a_clock_that_was_ahead_makes_no_endless_lease(void **state)
 	const int64_t YEAR_MS = INT64_C(365 * 24) * HOUR_MS;
 
 	(void)state;
-	node.now.wall_ms += YEAR_MS;
+	ctx.now.wall_ms += YEAR_MS;
 	pass(0);
-	node.now.wall_ms -= YEAR_MS;
+	ctx.now.wall_ms -= YEAR_MS;
 	pass(60000);
 	mx = "mx 10 mail.luz.test";
 	pass_hours(50);
@@ -269,7 +269,7 @@ static void what_its_card_has_lost_stays_for_a_month_while_the_mx_leads_here(voi
 	(void)state;
 	pass(0);
 	luz.domains[0] = '\0';
-	person_tell(&luz, 2, &members, &node);
+	person_tell(&luz, 2, &members, &ctx);
 	pass_hours(29 * 24);
 	assert_string_equal(state_of("luz.test"), "relayed");
 	pass_hours(2 * 24);
@@ -309,13 +309,13 @@ static void what_waits_is_held_before_it_goes_to_another_member(void **state)
 	pass(0);
 	wait_here(3);
 	strcpy(paz.domains, "luz.test\n");
-	person_tell(&paz, 2, &members, &node);
+	person_tell(&paz, 2, &members, &ctx);
 	mx = mx_of(&paz);
 	pass(HOUR_MS);
 	assert_string_equal(state_of("luz.test"), "kept");
 	pass_hours(4);
 	assert_string_equal(state_of("luz.test"), "relayed");
-	assert_memory_equal(rows_find(&rows, "luz.test")->member, paz.key, KEY_SIZE);
+	assert_memory_equal(routes_find(&routes, "luz.test")->member, paz.key, KEY_SIZE);
 }
 
 static void it_also_goes_to_one_who_has_other_relays(void **state)
@@ -325,11 +325,11 @@ static void it_also_goes_to_one_who_has_other_relays(void **state)
 	wait_here(3);
 	strcpy(paz.domains, "luz.test\n");
 	paz.chosen_count = 0;
-	person_tell(&paz, 2, &members, &node);
+	person_tell(&paz, 2, &members, &ctx);
 	mx = mx_of(&paz);
 	pass_hours(6);
 	assert_string_equal(state_of("luz.test"), "relayed");
-	assert_string_equal(rows_find(&rows, "luz.test")->way->home.host, paz.card.home.host);
+	assert_string_equal(routes_find(&routes, "luz.test")->next_hop->home.host, paz.card.home.host);
 	pass_hours(50);
 	assert_string_equal(state_of("luz.test"), "ended");
 }
@@ -343,7 +343,7 @@ static void it_is_held_no_longer_if_the_other_claims_it_later(void **state)
 	pass_hours(6);
 	assert_string_equal(state_of("luz.test"), "kept");
 	strcpy(paz.domains, "luz.test\n");
-	person_tell(&paz, 2, &members, &node);
+	person_tell(&paz, 2, &members, &ctx);
 	pass(1000);
 	assert_string_equal(state_of("luz.test"), "relayed");
 }
@@ -359,12 +359,12 @@ static void it_is_held_anew_for_each_whom_the_mx_names(void **state)
 	mx = mx_of(&eva);
 	pass_hours(6);
 	strcpy(paz.domains, "luz.test\n");
-	person_tell(&paz, 2, &members, &node);
+	person_tell(&paz, 2, &members, &ctx);
 	mx = mx_of(&paz);
 	pass(HOUR_MS);
 	assert_string_equal(state_of("luz.test"), "kept");
 	pass_hours(4);
-	assert_memory_equal(rows_find(&rows, "luz.test")->member, paz.key, KEY_SIZE);
+	assert_memory_equal(routes_find(&routes, "luz.test")->member, paz.key, KEY_SIZE);
 }
 
 static void it_is_held_after_a_restart_too_until_dns_answers(void **state)
@@ -389,16 +389,16 @@ static void where_nothing_waits_a_domain_moves_at_once(void **state)
 	(void)state;
 	pass(0);
 	strcpy(paz.domains, "luz.test\n");
-	person_tell(&paz, 2, &members, &node);
+	person_tell(&paz, 2, &members, &ctx);
 	mx = mx_of(&paz);
 	pass(130000);
 	assert_string_equal(state_of("luz.test"), "relayed");
-	assert_memory_equal(rows_find(&rows, "luz.test")->member, paz.key, KEY_SIZE);
+	assert_memory_equal(routes_find(&routes, "luz.test")->member, paz.key, KEY_SIZE);
 }
 
 static void a_denied_members_mail_stays_here(void **state)
 {
-	struct denied denied = {.since_s = node.now.wall_ms / 1000};
+	struct denied denied = {.since_s = ctx.now.wall_ms / 1000};
 	struct home_state home = {.word = HOME_GOOD};
 
 	(void)state;
@@ -412,23 +412,23 @@ static void a_denied_members_mail_stays_here(void **state)
 	assert_non_null(strstr(text, "luz.test kept"));
 	/* He may have it, and his mail server has a new key since. */
 	luz.card.home.keys[0][0]++;
-	person_tell(&luz, 2, &members, &node);
+	person_tell(&luz, 2, &members, &ctx);
 	memcpy(home.member, luz.key, KEY_SIZE);
 	home.answered = luz.card.home;
-	homes = (struct homes){.list = &home, .count = 1};
+	home_monitor = (struct home_monitor){.list = &home, .count = 1};
 	denied.is_released = true;
 	reload();
-	person_tell(&luz, 3, &members, &node);
+	person_tell(&luz, 3, &members, &ctx);
 	pass(1000);
 	assert_string_equal(state_of("luz.test"), "ended");
-	assert_memory_equal(&rows_find(&rows, "luz.test")->way->home, &luz.card.home, sizeof luz.card.home);
-	homes = (struct homes){.count = 0};
+	assert_memory_equal(&routes_find(&routes, "luz.test")->next_hop->home, &luz.card.home, sizeof luz.card.home);
+	home_monitor = (struct home_monitor){.count = 0};
 	/* It was stolen. The MX names another server now, which gets what was let go as soon as it says that the domain is there. */
 	mx = mx_of(&paz);
 	pass(130000);
 	assert_string_equal(state_of("luz.test"), "kept");
 	strcpy(paz.domains, "luz.test\n");
-	person_tell(&paz, 2, &members, &node);
+	person_tell(&paz, 2, &members, &ctx);
 	pass(1000);
 	assert_string_equal(state_of("luz.test"), "relayed");
 }
@@ -439,12 +439,12 @@ static void the_operators_word_comes_before_that_of_dns(void **state)
 
 	(void)state;
 	strcpy(paz.domains, "luz.test\n");
-	person_tell(&paz, 2, &members, &node);
+	person_tell(&paz, 2, &members, &ctx);
 	memcpy(accept.member, paz.key, KEY_SIZE);
 	settings.accepts = &accept;
 	settings.accept_count = 1;
 	reload();
-	assert_memory_equal(rows_find(&rows, "luz.test")->member, paz.key, KEY_SIZE);
+	assert_memory_equal(routes_find(&routes, "luz.test")->member, paz.key, KEY_SIZE);
 }
 
 /* Public DNS still names who had it before, and she claims it. */
@@ -455,16 +455,16 @@ static void the_operators_word_stays_while_its_member_is_away(void **state)
 	(void)state;
 	pass(0);
 	strcpy(paz.domains, "luz.test\n");
-	person_tell(&paz, 2, &members, &node);
+	person_tell(&paz, 2, &members, &ctx);
 	mx = mx_of(&paz);
 	memcpy(accept.member, luz.key, KEY_SIZE);
 	settings.accepts = &accept;
 	settings.accept_count = 1;
 	reload();
 	luz.chosen_count = 0;
-	person_tell(&luz, 2, &members, &node);
+	person_tell(&luz, 2, &members, &ctx);
 	pass_hours(6);
-	assert_memory_equal(rows_find(&rows, "luz.test")->member, luz.key, KEY_SIZE);
+	assert_memory_equal(routes_find(&routes, "luz.test")->member, luz.key, KEY_SIZE);
 }
 
 static void what_is_delivered_here_leaves_the_tables(void **state)
@@ -489,11 +489,11 @@ static void what_is_delivered_here_leaves_the_tables(void **state)
 
 static void mail_is_taken_while_its_home_is_away(void **state)
 {
-	struct home_state home = {.word = HOME_SILENT, .is_away = true};
+	struct home_state home = {.word = HOME_UNREACHABLE, .is_away = true};
 
 	(void)state;
 	memcpy(home.member, luz.key, KEY_SIZE);
-	homes = (struct homes){.list = &home, .count = 1};
+	home_monitor = (struct home_monitor){.list = &home, .count = 1};
 	pass(0);
 	assert_string_equal(state_of("luz.test"), "open");
 	restart();
@@ -501,10 +501,10 @@ static void mail_is_taken_while_its_home_is_away(void **state)
 	assert_string_equal(state_of("luz.test"), "open");
 	/* She builds a new one at another place. */
 	strcpy(luz.card.home.host, "10.66.0.77");
-	person_tell(&luz, 2, &members, &node);
+	person_tell(&luz, 2, &members, &ctx);
 	pass(1000);
 	assert_string_equal(state_of("luz.test"), "open");
-	homes = (struct homes){.count = 0};
+	home_monitor = (struct home_monitor){.count = 0};
 }
 
 static void too_much_waiting_mail_stops_new_mail_of_all_whom_a_friend_brought(void **state)
@@ -530,13 +530,13 @@ static void a_crowd_is_counted_to_who_brought_it_though_it_has_gone(void **state
 	person_choose(&eva, &ana);
 	strcpy(eva.domains, "luz.test\n");
 	mx = mx_of(&eva);
-	person_tell(&paz, 2, &members, &node);
-	person_tell(&eva, 1, &members, &node);
+	person_tell(&paz, 2, &members, &ctx);
+	person_tell(&eva, 1, &members, &ctx);
 	pass(0);
 	wait_here(1000);
 	memcpy(paz.friends[0], ana.key, KEY_SIZE);
 	paz.friend_count = 1;
-	person_tell(&paz, 3, &members, &node);
+	person_tell(&paz, 3, &members, &ctx);
 	assert_null(members_find(&members, eva.key));
 	pass(1000);
 	assert_string_equal(state_of("luz.test"), "full");
@@ -560,19 +560,19 @@ static void mail_is_counted_to_another_friend_at_once(void **state)
 	strcpy(luz.domains, "arte.test\n");
 	snprintf(lines, sizeof lines, "%s\narte.test %s", mx_of(&eva), mx_of(&luz));
 	mx = lines;
-	person_tell(&paz, 2, &members, &node);
-	person_tell(&eva, 1, &members, &node);
+	person_tell(&paz, 2, &members, &ctx);
+	person_tell(&eva, 1, &members, &ctx);
 	pass(0);
-	assert_memory_equal(rows_find(&rows, "luz.test")->by, paz.key, KEY_SIZE);
-	person_tell(&luz, 2, &members, &node);
+	assert_memory_equal(routes_find(&routes, "luz.test")->sponsor, paz.key, KEY_SIZE);
+	person_tell(&luz, 2, &members, &ctx);
 	pass(1000);
-	assert_memory_equal(rows_find(&rows, "luz.test")->by, luz.key, KEY_SIZE);
+	assert_memory_equal(routes_find(&routes, "luz.test")->sponsor, luz.key, KEY_SIZE);
 	wait_here(1000);
 	pass(1000);
 	assert_string_equal(state_of("arte.test"), "full");
 	eva.friend_count = 1;
 	memcpy(eva.friends[0], paz.key, KEY_SIZE);
-	person_tell(&eva, 2, &members, &node);
+	person_tell(&eva, 2, &members, &ctx);
 	pass(1000);
 	assert_string_equal(state_of("arte.test"), "relayed");
 	assert_string_equal(state_of("luz.test"), "full");
@@ -588,13 +588,13 @@ static void a_row_follows_its_card_and_its_mx_at_once(void **state)
 	luz.card.home.port = 2525;
 	memcpy(home.member, luz.key, KEY_SIZE);
 	home.answered = luz.card.home;
-	homes = (struct homes){.list = &home, .count = 1};
-	person_tell(&luz, 2, &members, &node);
+	home_monitor = (struct home_monitor){.list = &home, .count = 1};
+	person_tell(&luz, 2, &members, &ctx);
 	pass(1000);
 	assert_non_null(strstr(text, " 2525 "));
-	homes = (struct homes){.count = 0};
+	home_monitor = (struct home_monitor){.count = 0};
 	mx = mx_of(&paz);
-	looks_hurry(&looks, &node, text_bytes("luz.test\n"));
+	mx_monitor_refresh(&mx_monitor, &ctx, text_bytes("luz.test\n"));
 	pass(1000);
 	assert_string_equal(state_of("luz.test"), "kept");
 }
@@ -607,7 +607,7 @@ static void who_has_mailboxes_of_one_domain_serves_none_of_them(void **state)
 	strcpy(server.local->text, "luz.test");
 	pass(0);
 	assert_string_equal(state_of("luz.test"), "none");
-	assert_int_equal(rows.serves_count, 1); /* paz */
+	assert_int_equal(routes.serves_count, 1); /* paz */
 }
 
 static void whom_it_has_served_is_served_until_its_mail_server_answers(void **state)
@@ -615,13 +615,13 @@ static void whom_it_has_served_is_served_until_its_mail_server_answers(void **st
 	(void)state;
 	server.is_known = false;
 	person_serve(&ana, &luz);
-	person_tell(&ana, 1, &members, &node);
+	person_tell(&ana, 1, &members, &ctx);
 	pass(0);
-	assert_int_equal(rows.serves_count, 1);
-	assert_memory_equal(rows.serves[0], luz.key, KEY16_SIZE);
-	server = (struct server){.is_known = true, .generation = 1};
+	assert_int_equal(routes.serves_count, 1);
+	assert_memory_equal(routes.serves[0], luz.key, KEY16_SIZE);
+	server = (struct mta_monitor){.is_known = true, .generation = 1};
 	pass(0);
-	assert_int_equal(rows.serves_count, 2);
+	assert_int_equal(routes.serves_count, 2);
 }
 
 static void rows_that_are_found_in_the_tables_are_looked_at(void **state)
@@ -630,11 +630,11 @@ static void rows_that_are_found_in_the_tables_are_looked_at(void **state)
 
 	(void)state;
 	luz.domains[0] = '\0';
-	person_tell(&luz, 2, &members, &node);
-	rows_step(&rows, &node, &members, &server, &looks, &queue, &homes);
-	while (node_effect_next(&node, &effect)) {
-		if (effect.type == EFFECT_TABLES)
-			rows_written(&rows, &node, effect.id, true, text_bytes("old.test 10.66.0.12 25\n"));
+	person_tell(&luz, 2, &members, &ctx);
+	routes_run(&routes, &ctx, &members, &server, &mx_monitor, &queue, &home_monitor);
+	while (context_effect_next(&ctx, &effect)) {
+		if (effect.type == EFFECT_MAPS)
+			routes_on_maps_written(&routes, &ctx, effect.id, true, text_bytes("old.test 10.66.0.12 25\n"));
 		free(effect.data);
 	}
 	pass(1000);
@@ -656,11 +656,11 @@ static void a_row_that_was_found_follows_the_member_whom_its_mx_names(void **sta
 	(void)state;
 	luz.chosen_count = 0;
 	luz.card.home.port = 2525;
-	person_tell(&luz, 2, &members, &node);
-	rows_step(&rows, &node, &members, &server, &looks, &queue, &homes);
-	while (node_effect_next(&node, &effect)) {
-		if (effect.type == EFFECT_TABLES)
-			rows_written(&rows, &node, effect.id, true, text_bytes("luz.test 10.66.0.12 25\n"));
+	person_tell(&luz, 2, &members, &ctx);
+	routes_run(&routes, &ctx, &members, &server, &mx_monitor, &queue, &home_monitor);
+	while (context_effect_next(&ctx, &effect)) {
+		if (effect.type == EFFECT_MAPS)
+			routes_on_maps_written(&routes, &ctx, effect.id, true, text_bytes("luz.test 10.66.0.12 25\n"));
 		free(effect.data);
 	}
 	pass(1000);
@@ -678,23 +678,23 @@ static void a_new_port_is_used_once_it_has_answered(void **state)
 	pass(0);
 	memcpy(home.member, luz.key, KEY_SIZE);
 	home.answered = luz.card.home;
-	homes = (struct homes){.list = &home, .count = 1};
+	home_monitor = (struct home_monitor){.list = &home, .count = 1};
 	luz.card.home.port = 2525;
-	person_tell(&luz, 2, &members, &node);
+	person_tell(&luz, 2, &members, &ctx);
 	pass(1000);
 	assert_null(strstr(text, " 2525 "));
 	assert_string_equal(state_of("luz.test"), "relayed");
 	home.answered = luz.card.home;
-	homes.generation++;
+	home_monitor.generation++;
 	pass(1000);
 	assert_non_null(strstr(text, " 2525 "));
 	/* Also for what waits at a relay that isn't chosen any more. */
 	luz.chosen_count = 0;
 	home.answered.port = luz.card.home.port = 2526;
-	person_tell(&luz, 3, &members, &node);
+	person_tell(&luz, 3, &members, &ctx);
 	pass(1000);
 	assert_non_null(strstr(text, " 2526 "));
-	homes = (struct homes){.count = 0};
+	home_monitor = (struct home_monitor){.count = 0};
 }
 
 static void a_home_is_asked_about_a_domain_that_it_still_has(void **state)
@@ -705,37 +705,37 @@ static void a_home_is_asked_about_a_domain_that_it_still_has(void **state)
 	snprintf(lines, sizeof lines, "%s\narte.test %s", mx_of(&luz), mx_of(&luz));
 	mx = lines;
 	strcpy(luz.domains, "arte.test\nluz.test\n");
-	person_tell(&luz, 2, &members, &node);
+	person_tell(&luz, 2, &members, &ctx);
 	pass(0);
-	homes_step(&homes, &node, &members, &rows, &queue);
-	assert_string_equal(homes_find(&homes, luz.key)->domain, "arte.test");
+	home_monitor_run(&home_monitor, &ctx, &members, &routes, &queue);
+	assert_string_equal(home_monitor_get(&home_monitor, luz.key)->domain, "arte.test");
 	strcpy(luz.domains, "luz.test\n");
-	person_tell(&luz, 3, &members, &node);
+	person_tell(&luz, 3, &members, &ctx);
 	pass(1000);
 	assert_string_equal(state_of("arte.test"), "relayed");
-	homes_step(&homes, &node, &members, &rows, &queue);
-	assert_string_equal(homes_find(&homes, luz.key)->domain, "luz.test");
+	home_monitor_run(&home_monitor, &ctx, &members, &routes, &queue);
+	assert_string_equal(home_monitor_get(&home_monitor, luz.key)->domain, "luz.test");
 	luz.domains[0] = '\0';
-	person_tell(&luz, 4, &members, &node);
-	homes_step(&homes, &node, &members, &rows, &queue);
-	assert_string_equal(homes_find(&homes, luz.key)->domain, "arte.test");
-	homes_fini(&homes);
+	person_tell(&luz, 4, &members, &ctx);
+	home_monitor_run(&home_monitor, &ctx, &members, &routes, &queue);
+	assert_string_equal(home_monitor_get(&home_monitor, luz.key)->domain, "arte.test");
+	home_monitor_fini(&home_monitor);
 }
 
 /* How often the mail server was told to try luz's mail again. */
-static unsigned flushes_after(int64_t ms, const char *words)
+static unsigned flushes_after(int64_t ms, const char *reason)
 {
 	unsigned count = 0;
 	struct effect effect;
 
-	strcpy(queue.list->words, words);
-	queue.listed_ms = node.now.mono_ms += ms;
+	strcpy(queue.list->reason, reason);
+	queue.listed_ms = ctx.now.mono_ms += ms;
 	for (unsigned i = 0; i < 2; i++) {
-		homes_step(&homes, &node, &members, &rows, &queue);
-		while (node_effect_next(&node, &effect)) {
+		home_monitor_run(&home_monitor, &ctx, &members, &routes, &queue);
+		while (context_effect_next(&ctx, &effect)) {
 			count += effect.type == EFFECT_JOB && effect.job == JOB_FLUSH;
-			if (effect.type == EFFECT_JOB && effect.job == JOB_HOME)
-				homes_answered(&homes, &node, &queue, effect.id, true, text_bytes("good\n"));
+			if (effect.type == EFFECT_JOB && effect.job == JOB_HOME_PROBE)
+				home_monitor_on_result(&home_monitor, &ctx, &queue, effect.id, true, text_bytes("good\n"));
 			free(effect.data);
 		}
 	}
@@ -751,11 +751,11 @@ static void who_says_look_without_end_has_his_mail_tried_now_and_then(void **sta
 	pass(0);
 	wait_here(1);
 	for (unsigned second = 0; second < 60; second += 2) {
-		homes_lost(&homes, &node, luz.key);
+		home_monitor_recheck(&home_monitor, &ctx, luz.key);
 		count += flushes_after(2000, "451 4.3.0 try later");
 	}
 	assert_in_range(count, 2, 3);
-	homes_fini(&homes);
+	home_monitor_fini(&home_monitor);
 }
 
 static void letters_that_came_while_the_way_was_shut_are_tried_again(void **state)
@@ -769,7 +769,7 @@ static void letters_that_came_while_the_way_was_shut_are_tried_again(void **stat
 	assert_int_equal(flushes_after(60000, "connect to 10.66.0.12[10.66.0.12]:25: Connection timed out"), 1);
 	/* Not without end: something else may be wrong there. */
 	assert_int_equal(flushes_after(60000, "connect to 10.66.0.12[10.66.0.12]:25: Connection timed out"), 0);
-	homes_fini(&homes);
+	home_monitor_fini(&home_monitor);
 }
 
 static void its_own_name_follows_its_settings(void **state)
@@ -782,11 +782,11 @@ static void its_own_name_follows_its_settings(void **state)
 	(void)state;
 	for (unsigned i = 0; i < 2; i++) {
 		strcpy(settings.pools[0].text, pools[i]);
-		core_settings(core, node.now, &settings);
+		core_settings(core, ctx.now, &settings);
 		while (core_effect_next(core, &effect)) {
-			if (effect.type == EFFECT_TABLES) {
+			if (effect.type == EFFECT_MAPS) {
 				snprintf(text, sizeof text, "%s", (const char *)effect.data);
-				core_answer(core, node.now, effect.id, true, bytes_of(NULL, 0));
+				core_job_done(core, ctx.now, effect.id, true, bytes_of(NULL, 0));
 			}
 			free(effect.data);
 		}

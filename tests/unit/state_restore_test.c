@@ -24,7 +24,7 @@ static void count(void *context, const char *name, struct bytes value)
 static bool is_remembered(const char *name)
 {
 	found = 0;
-	keep_read(path_of(agent.paths.var, "kept"), count, (void *)(uintptr_t)name);
+	state_db_read(path_of(agent.paths.var, "kept"), count, (void *)(uintptr_t)name);
 	return found == 1;
 }
 
@@ -35,12 +35,12 @@ static void start(void)
 
 	crypto_sign_seed_keypair(public, secret, seed);
 	agent.core = core_create(secret, seed);
-	kept_restore(&agent);
+	state_restore(&agent);
 }
 
 static void stop(void)
 {
-	keep_close(agent.keep);
+	state_db_close(agent.keep);
 	core_destroy(agent.core);
 }
 
@@ -53,25 +53,25 @@ static void nothing_is_forgotten_before_it_is_written_anew(void **state)
 	paths_init(&agent.paths, directory, "test");
 	snprintf(agent.paths.var, sizeof agent.paths.var, "%s", directory);
 	start();
-	keep_put(agent.keep, "row luz.test", text_bytes("no"));
-	keep_put(agent.keep, "row luz.test", text_bytes("yes"));
-	assert_true(keep_flush(agent.keep));
+	state_db_put(agent.keep, "row luz.test", text_bytes("no"));
+	state_db_put(agent.keep, "row luz.test", text_bytes("yes"));
+	assert_true(state_db_flush(agent.keep));
 	stop();
 	for (unsigned i = 0; i < 2; i++) {
 		start();
-		assert_true(i == 0 || keep_flush(agent.keep));
+		assert_true(i == 0 || state_db_flush(agent.keep));
 		stop();
 		assert_true(is_remembered("row luz.test"));
 	}
 	/* As if the disk were full: no file can be made there. What is learnt meanwhile is written when it has room again. */
 	assert_int_equal(mkdir(path_of(directory, "kept.new"), 0700), 0);
 	start();
-	keep_put(agent.keep, "row paz.test", text_bytes("yes"));
-	keep_put(agent.keep, "row luz.test", text_bytes(""));
-	assert_false(keep_flush(agent.keep));
+	state_db_put(agent.keep, "row paz.test", text_bytes("yes"));
+	state_db_put(agent.keep, "row luz.test", text_bytes(""));
+	assert_false(state_db_flush(agent.keep));
 	assert_true(is_remembered("row luz.test"));
 	assert_int_equal(rmdir(path_of(directory, "kept.new")), 0);
-	assert_true(keep_flush(agent.keep));
+	assert_true(state_db_flush(agent.keep));
 	stop();
 	assert_true(is_remembered("row paz.test"));
 	assert_false(is_remembered("row luz.test"));
@@ -82,11 +82,11 @@ static void nothing_is_forgotten_before_it_is_written_anew(void **state)
 /* It is also the process that reads the file: see kept.h. */
 int main(int argument_count, char **arguments)
 {
-	const struct CMUnitTest tests[] = {T(nothing_is_forgotten_before_it_is_written_anew)};
+	const struct CMUnitTest probes[] = {T(nothing_is_forgotten_before_it_is_written_anew)};
 
 	if (argument_count > 4) {
 		snprintf(agent.paths.var, sizeof agent.paths.var, "%s", arguments[4]);
-		return kept_print(&agent.paths);
+		return state_dump(&agent.paths);
 	}
-	return sodium_init() < 0 || cmocka_run_group_tests(tests, NULL, NULL);
+	return sodium_init() < 0 || cmocka_run_group_tests(probes, NULL, NULL);
 }

@@ -17,7 +17,7 @@ enum { DOMAINS = 25000, CROWD = 8, SHAMS = 62 };
 
 static struct person ana, luz, paz;
 static struct settings settings;
-static struct node node;
+static struct context ctx;
 static struct members members;
 
 static int begin(void **state)
@@ -33,72 +33,72 @@ static int begin(void **state)
 	person_choose(&ana, &luz);
 	strcpy(paz.domains, "paz.test\n");
 	settings = settings_of(&ana);
-	node_begin(&node, &members, &ana, &settings);
-	person_tell(&ana, 1, &members, &node);
+	node_begin(&ctx, &members, &ana, &settings);
+	person_tell(&ana, 1, &members, &ctx);
 	return 0;
 }
 
 static int end(void **state)
 {
 	(void)state;
-	node_end(&node, &members);
+	node_end(&ctx, &members);
 	return 0;
 }
 
 static void one_friends_many_domains_leave_room_for_others(void **state)
 {
-	struct rows rows = {.count = 0};
-	struct looks looks = {.count = 0};
-	struct server server = {.is_known = true};
+	struct routes routes = {.count = 0};
+	struct mx_monitor mx_monitor = {.count = 0};
+	struct mta_monitor server = {.is_known = true};
 	struct queue queue = {.listed_ms = 1};
-	struct homes homes = {.count = 0};
+	struct home_monitor home_monitor = {.count = 0};
 
 	(void)state;
 	for (unsigned i = 0; i < DOMAINS; i++)
 		snprintf(luz.domains + strlen("00000.te\n") * i, 10, "%05u.te\n", i);
-	assert_int_equal(person_tell(&luz, 1, &members, &node), RESULT_OK);
-	assert_int_equal(person_tell(&paz, 1, &members, &node), RESULT_OK);
-	rows_step(&rows, &node, &members, &server, &looks, &queue, &homes);
-	assert_in_range(looks.count, 10000, DOMAINS - 1);
-	assert_non_null(looks_find(&looks, "paz.test"));
-	rows_fini(&rows);
-	looks_fini(&looks);
+	assert_int_equal(person_tell(&luz, 1, &members, &ctx), RESULT_OK);
+	assert_int_equal(person_tell(&paz, 1, &members, &ctx), RESULT_OK);
+	routes_run(&routes, &ctx, &members, &server, &mx_monitor, &queue, &home_monitor);
+	assert_in_range(mx_monitor.count, 10000, DOMAINS - 1);
+	assert_non_null(mx_monitor_get(&mx_monitor, "paz.test"));
+	routes_fini(&routes);
+	mx_monitor_fini(&mx_monitor);
 }
 
 /* She claims others each time, and their rows stay for a lease. */
 static void one_friends_many_rows_leave_room_for_others(void **state)
 {
-	struct rows rows = {.count = 0};
-	struct looks looks = {.count = 0};
-	struct server server = {.is_known = true};
+	struct routes routes = {.count = 0};
+	struct mx_monitor mx_monitor = {.count = 0};
+	struct mta_monitor server = {.is_known = true};
 	struct queue queue = {.listed_ms = 1};
-	struct homes homes = {.count = 0};
+	struct home_monitor home_monitor = {.count = 0};
 
 	(void)state;
 	strcpy(luz.domains, "luz.test\n");
-	person_tell(&luz, 1, &members, &node);
-	person_tell(&paz, 1, &members, &node);
+	person_tell(&luz, 1, &members, &ctx);
+	person_tell(&paz, 1, &members, &ctx);
 	for (unsigned i = 0; i < DOMAINS_MAX / 3; i++) {
 		char domain[16], kept[256];
 
 		snprintf(domain, sizeof domain, "%05u.te", i);
 		snprintf(kept, sizeof kept, "%s %s 0 %d 0 - 0 -", key_text(luz.key).text, key_text(luz.key).text, INT32_MAX);
-		rows_restore(&rows, domain, text_bytes(kept));
+		routes_restore(&routes, domain, text_bytes(kept));
 	}
-	rows_step(&rows, &node, &members, &server, &looks, &queue, &homes);
+	routes_run(&routes, &ctx, &members, &server, &mx_monitor, &queue, &home_monitor);
 	for (unsigned i = 0; i < 2; i++) {
-		struct look *look = looks_find(&looks, i == 0 ? "luz.test" : "paz.test");
+		struct mx_status *mx_status = mx_monitor_get(&mx_monitor, i == 0 ? "luz.test" : "paz.test");
 
-		look->at_ms = 1;
-		look->word = LOOK_MEMBER;
-		memcpy(look->member, i == 0 ? luz.key : paz.key, KEY16_SIZE);
+		mx_status->at_ms = 1;
+		mx_status->word = MX_VERDICT_MEMBER;
+		memcpy(mx_status->member, i == 0 ? luz.key : paz.key, KEY16_SIZE);
 	}
-	looks.generation++;
-	rows_step(&rows, &node, &members, &server, &looks, &queue, &homes);
-	assert_null(rows_find(&rows, "luz.test"));
-	assert_non_null(rows_find(&rows, "paz.test"));
-	rows_fini(&rows);
-	looks_fini(&looks);
+	mx_monitor.generation++;
+	routes_run(&routes, &ctx, &members, &server, &mx_monitor, &queue, &home_monitor);
+	assert_null(routes_find(&routes, "luz.test"));
+	assert_non_null(routes_find(&routes, "paz.test"));
+	routes_fini(&routes);
+	mx_monitor_fini(&mx_monitor);
 }
 
 /* Nobody answers for luz's domains, and she asks ana again and again to look at them. */
@@ -107,7 +107,7 @@ static void silent_name_servers_hold_up_nobody(void **state)
 	enum { SILENT = 400 };
 	static char names[SILENT][8];
 	struct bytes wanted[SILENT + 1];
-	struct looks looks = {.count = 0};
+	struct mx_monitor mx_monitor = {.count = 0};
 	char hers[SILENT * 8] = "";
 
 	(void)state;
@@ -117,19 +117,19 @@ static void silent_name_servers_hold_up_nobody(void **state)
 		wanted[i] = text_bytes(names[i]);
 	}
 	wanted[SILENT] = text_bytes("paz.test");
-	looks_settle(&looks, &node, wanted, SILENT);
-	looks_settle(&looks, &node, wanted, SILENT + 1);
-	for (unsigned round = 0; round < 3 && looks_find(&looks, "paz.test")->asked == 0; round++) {
-		for (unsigned i = 0; i < sizeof looks.jobs / sizeof *looks.jobs; i++) {
-			if (looks.jobs[i] != 0)
-				looks_answered(&looks, &node, looks.jobs[i], false, bytes_of(NULL, 0));
+	mx_monitor_set_domains(&mx_monitor, &ctx, wanted, SILENT);
+	mx_monitor_set_domains(&mx_monitor, &ctx, wanted, SILENT + 1);
+	for (unsigned round = 0; round < 3 && mx_monitor_get(&mx_monitor, "paz.test")->asked == 0; round++) {
+		for (unsigned i = 0; i < sizeof mx_monitor.jobs / sizeof *mx_monitor.jobs; i++) {
+			if (mx_monitor.jobs[i] != 0)
+				mx_monitor_on_result(&mx_monitor, &ctx, mx_monitor.jobs[i], false, bytes_of(NULL, 0));
 		}
-		node.now.mono_ms += 2000;
-		looks_hurry(&looks, &node, text_bytes(hers));
-		looks_step(&looks, &node);
+		ctx.now.mono_ms += 2000;
+		mx_monitor_refresh(&mx_monitor, &ctx, text_bytes(hers));
+		mx_monitor_run(&mx_monitor, &ctx);
 	}
-	assert_int_not_equal(looks_find(&looks, "paz.test")->asked, 0);
-	looks_fini(&looks);
+	assert_int_not_equal(mx_monitor_get(&mx_monitor, "paz.test")->asked, 0);
+	mx_monitor_fini(&mx_monitor);
 }
 
 /* luz and a friend of hers claim others again and again. Whose mail is paz.test now? Nobody may miss that it has moved. */
@@ -138,67 +138,67 @@ static void new_domains_without_end_hold_up_nobody(void **state)
 	enum { EACH_CARD = 400, ROUNDS = 200, SILENT_MS = 15000 };
 	static char names[2 * EACH_CARD][12];
 	struct bytes wanted[2 * EACH_CARD + 1];
-	struct looks looks = {.count = 0};
+	struct mx_monitor mx_monitor = {.count = 0};
 	bool is_asked = false;
 
 	(void)state;
 	wanted[2 * EACH_CARD] = text_bytes("paz.test");
-	looks_settle(&looks, &node, &wanted[2 * EACH_CARD], 1);
-	looks_step(&looks, &node);
-	looks_answered(&looks, &node, looks.jobs[0], true, text_bytes("paz.test none\n"));
+	mx_monitor_set_domains(&mx_monitor, &ctx, &wanted[2 * EACH_CARD], 1);
+	mx_monitor_run(&mx_monitor, &ctx);
+	mx_monitor_on_result(&mx_monitor, &ctx, mx_monitor.jobs[0], true, text_bytes("paz.test none\n"));
 	for (unsigned round = 0; round < ROUNDS && !is_asked; round++) {
 		for (unsigned i = 0; i < 2 * EACH_CARD; i++) {
 			snprintf(names[i], sizeof names[i], "%u%06u.te", i / EACH_CARD, round * EACH_CARD + i % EACH_CARD);
 			wanted[i] = text_bytes(names[i]);
 			if (round > 0 && i % EACH_CARD == EACH_CARD - 1)
-				looks_settle(&looks, &node, wanted, 2 * EACH_CARD + 1);
+				mx_monitor_set_domains(&mx_monitor, &ctx, wanted, 2 * EACH_CARD + 1);
 		}
-		node.now.mono_ms += SILENT_MS;
-		looks_step(&looks, &node);
-		is_asked = looks_find(&looks, "paz.test")->asked != 0;
-		for (unsigned i = 0; i < sizeof looks.jobs / sizeof *looks.jobs; i++) {
-			if (looks.jobs[i] != 0)
-				looks_answered(&looks, &node, looks.jobs[i], false, bytes_of(NULL, 0));
+		ctx.now.mono_ms += SILENT_MS;
+		mx_monitor_run(&mx_monitor, &ctx);
+		is_asked = mx_monitor_get(&mx_monitor, "paz.test")->asked != 0;
+		for (unsigned i = 0; i < sizeof mx_monitor.jobs / sizeof *mx_monitor.jobs; i++) {
+			if (mx_monitor.jobs[i] != 0)
+				mx_monitor_on_result(&mx_monitor, &ctx, mx_monitor.jobs[i], false, bytes_of(NULL, 0));
 		}
 	}
 	assert_true(is_asked);
-	looks_fini(&looks);
+	mx_monitor_fini(&mx_monitor);
 }
 
 /* Each server in the crowd lets ana's wait for a minute. */
 static void silent_homes_hold_up_their_own_friend_only(void **state)
 {
 	static struct person crowd[CROWD];
-	static struct way ways[CROWD + 1];
+	static struct next_hop next_hops[CROWD + 1];
 	static struct domain_name names[CROWD + 1];
-	static struct row list[CROWD + 1];
-	struct rows rows = {.list = list, .count = CROWD + 1};
+	static struct route list[CROWD + 1];
+	struct routes routes = {.list = list, .count = CROWD + 1};
 	struct queue queue = {.listed_ms = 1};
-	struct homes homes = {.count = 0};
+	struct home_monitor home_monitor = {.count = 0};
 
 	(void)state;
 	for (unsigned i = 0; i < CROWD; i++) {
 		person_init(&crowd[i], (char)('b' + i), "crowd");
 		persons_befriend(&luz, &crowd[i]);
 	}
-	person_tell(&luz, 1, &members, &node);
-	person_tell(&paz, 1, &members, &node);
+	person_tell(&luz, 1, &members, &ctx);
+	person_tell(&paz, 1, &members, &ctx);
 	for (unsigned i = 0; i <= CROWD; i++) {
 		const struct person *person = i < CROWD ? &crowd[i] : &paz;
 
 		if (i < CROWD)
-			person_tell(&crowd[i], 1, &members, &node);
+			person_tell(&crowd[i], 1, &members, &ctx);
 		snprintf(names[i].text, sizeof names[i].text, "%c.test", 'a' + (char)i);
-		list[i] = (struct row){.domain = names[i].text, .way = &ways[i]};
+		list[i] = (struct route){.domain = names[i].text, .next_hop = &next_hops[i]};
 		memcpy(list[i].member, person->key, KEY_SIZE);
-		memcpy(list[i].by, i < CROWD ? luz.key : paz.key, KEY_SIZE);
-		ways[i].home = person->card.home;
+		memcpy(list[i].sponsor, i < CROWD ? luz.key : paz.key, KEY_SIZE);
+		next_hops[i].home = person->card.home;
 	}
-	homes_step(&homes, &node, &members, &rows, &queue);
-	assert_true(homes_find(&homes, paz.key)->asked != 0);
-	assert_true(homes_find(&homes, crowd[0].key)->asked != 0);
-	assert_true(homes_find(&homes, crowd[CROWD - 1].key)->asked == 0);
-	homes_fini(&homes);
+	home_monitor_run(&home_monitor, &ctx, &members, &routes, &queue);
+	assert_true(home_monitor_get(&home_monitor, paz.key)->asked != 0);
+	assert_true(home_monitor_get(&home_monitor, crowd[0].key)->asked != 0);
+	assert_true(home_monitor_get(&home_monitor, crowd[CROWD - 1].key)->asked == 0);
+	home_monitor_fini(&home_monitor);
 }
 
 static void who_asks_for_cards_without_end_is_left(void **state)
@@ -211,13 +211,13 @@ static void who_asks_for_cards_without_end_is_left(void **state)
 	struct message message;
 
 	(void)state;
-	message_put(&w, &(struct message){.type = MESSAGE_WANT, .entries = &entry, .count = 1});
+	message_write(&w, &(struct message){.type = MESSAGE_WANT, .entries = &entry, .count = 1});
 	assert_int_equal(message_read(writer_bytes(&w), &message), RESULT_OK);
 	for (unsigned i = 0; i < 32; i++)
-		gossip_take(&gossip, &node, &peers, &members, &peer, &message);
-	assert_false(peer.is_gone);
-	gossip_take(&gossip, &node, &peers, &members, &peer, &message);
-	assert_true(peer.is_gone);
+		gossip_on_message(&gossip, &ctx, &peers, &members, &peer, &message);
+	assert_false(peer.is_closed);
+	gossip_on_message(&gossip, &ctx, &peers, &members, &peer, &message);
+	assert_true(peer.is_closed);
 	writer_fini(&w);
 }
 
@@ -232,13 +232,13 @@ static void only_what_was_asked_for_is_an_answer(void **state)
 	struct message message;
 
 	(void)state;
-	message_put(&w, &(struct message){.type = MESSAGE_HAVE, .entries = &entry, .count = 1});
+	message_write(&w, &(struct message){.type = MESSAGE_HAVE, .entries = &entry, .count = 1});
 	assert_int_equal(message_read(writer_bytes(&w), &message), RESULT_OK);
-	gossip_take(&gossip, &node, &peers, &members, &peer, &message);
+	gossip_on_message(&gossip, &ctx, &peers, &members, &peer, &message);
 	assert_int_equal(peer.asked, 1);
-	gossip_take(&gossip, &node, &peers, &members, &peer, &(struct message){.type = MESSAGE_CARD, .key = paz.key});
+	gossip_on_message(&gossip, &ctx, &peers, &members, &peer, &(struct message){.type = MESSAGE_CARD, .key = paz.key});
 	assert_int_equal(peer.asked, 1);
-	gossip_take(&gossip, &node, &peers, &members, &peer, &(struct message){.type = MESSAGE_CARD, .key = luz.key});
+	gossip_on_message(&gossip, &ctx, &peers, &members, &peer, &(struct message){.type = MESSAGE_CARD, .key = luz.key});
 	assert_int_equal(peer.asked, 0);
 	free(peer.wanted);
 	writer_fini(&w);
@@ -247,33 +247,33 @@ static void only_what_was_asked_for_is_an_answer(void **state)
 /* What a relay says of its queue is kept. Anybody could say such things. */
 static void only_relays_of_ones_own_report(void **state)
 {
-	struct clients clients = {.count = 0};
-	struct rows rows = {.count = 0};
-	struct looks looks = {.count = 0};
-	struct server server = {.is_known = true};
+	struct relay_status relay_status = {.count = 0};
+	struct routes routes = {.count = 0};
+	struct mx_monitor mx_monitor = {.count = 0};
+	struct mta_monitor server = {.is_known = true};
 	struct queue queue = {.listed_ms = 0};
-	struct homes homes = {.count = 0};
+	struct home_monitor home_monitor = {.count = 0};
 	struct peers peers = {.count = 0};
 	struct peer peer = {.id = 1};
 
 	(void)state;
-	person_tell(&luz, 1, &members, &node);
-	person_tell(&paz, 1, &members, &node);
+	person_tell(&luz, 1, &members, &ctx);
+	person_tell(&paz, 1, &members, &ctx);
 	memcpy(peer.key, paz.key, KEY_SIZE);
-	clients_take(&clients, &node, &members, &rows, &peer, &(struct message){.type = MESSAGE_WAITING});
-	assert_int_equal(clients.report_count, 0);
+	relay_status_on_message(&relay_status, &ctx, &members, &routes, &peer, &(struct message){.type = MESSAGE_QUEUE});
+	assert_int_equal(relay_status.report_count, 0);
 	memcpy(peer.key, luz.key, KEY_SIZE);
-	clients_take(&clients, &node, &members, &rows, &peer, &(struct message){.type = MESSAGE_WAITING});
-	assert_int_equal(clients.report_count, 1);
+	relay_status_on_message(&relay_status, &ctx, &members, &routes, &peer, &(struct message){.type = MESSAGE_QUEUE});
+	assert_int_equal(relay_status.report_count, 1);
 	/* luz leaves. */
 	settings.friend_count = 0;
-	settings_destroy(node.settings);
-	node.settings = settings_copy(&settings);
+	settings_destroy(ctx.settings);
+	ctx.settings = settings_copy(&settings);
 	members.walk_ms = 0;
-	members_step(&members, &node);
-	clients_step(&clients, &node, &peers, &members, &server, &rows, &looks, &queue, &homes);
-	assert_int_equal(clients.report_count, 0);
-	clients_fini(&clients);
+	members_run(&members, &ctx);
+	relay_status_run(&relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue, &home_monitor);
+	assert_int_equal(relay_status.report_count, 0);
+	relay_status_fini(&relay_status);
 }
 
 /* ana learns that she is a publisher when the name servers answer, and then she wants to hear all relays. */
@@ -289,12 +289,12 @@ static void a_publisher_calls_all_relays_at_once(void **state)
 		persons_befriend(&luz, &relays[i]);
 		person_serve(&relays[i], &luz);
 	}
-	person_tell(&luz, 1, &members, &node);
+	person_tell(&luz, 1, &members, &ctx);
 	for (unsigned i = 0; i < RELAYS; i++)
-		person_tell(&relays[i], 1, &members, &node);
-	peers_step(&peers, &node, &members, bytes_of(NULL, 0));
+		person_tell(&relays[i], 1, &members, &ctx);
+	peers_run(&peers, &ctx, &members, bytes_of(NULL, 0));
 	assert_in_range(peers.link_count, 2, 5);
-	peers_step(&peers, &node, &members, bytes_of(ana.key, KEY_SIZE));
+	peers_run(&peers, &ctx, &members, bytes_of(ana.key, KEY_SIZE));
 	assert_in_range(peers.link_count, RELAYS, RELAYS + 2);
 	peers_fini(&peers);
 }
@@ -311,19 +311,19 @@ static void many_crowds_leave_room_for_friends(void **state)
 	(void)state;
 	person_init(&eva, 'e', "eva");
 	persons_befriend(&luz, &eva);
-	person_tell(&luz, 1, &members, &node);
-	person_tell(&eva, 1, &members, &node);
+	person_tell(&luz, 1, &members, &ctx);
+	person_tell(&eva, 1, &members, &ctx);
 	for (unsigned i = 0; i < SESSIONS; i++) {
 		struct peer *peer = allocate(1, sizeof *peer);
 
-		*peer = (struct peer){.id = i + 1, .is_up = true, .heard_ms = node.now.mono_ms, .sent_ms = node.now.mono_ms};
+		*peer = (struct peer){.id = i + 1, .is_up = true, .heard_ms = ctx.now.mono_ms, .sent_ms = ctx.now.mono_ms};
 		memcpy(peer->key, ana.key, KEY_SIZE); /* somebody who counts */
 		*(struct peer **)array_add(&peers.list, &peers.count, sizeof peer) = peer;
 	}
-	peers_step(&peers, &node, &members, bytes_of(NULL, 0));
-	while (node_effect_next(&node, &effect)) {
+	peers_run(&peers, &ctx, &members, bytes_of(NULL, 0));
+	while (context_effect_next(&ctx, &effect)) {
 		dialled += effect.type == EFFECT_DIAL;
-		assert_false(effect.type == EFFECT_DIAL && address_compare(&effect.place.address, &eva.card.vpn.address) == 0);
+		assert_false(effect.type == EFFECT_DIAL && address_compare(&effect.endpoint.address, &eva.card.vpn.address) == 0);
 		free(effect.data);
 	}
 	assert_int_equal(dialled, 2);
@@ -334,42 +334,42 @@ static void nobody_is_led_to_his_own_machine(void **state)
 {
 	(void)state;
 	strcpy(luz.card.home.host, "127.0.0.1");
-	assert_int_equal(person_tell(&luz, 1, &members, &node), RESULT_MALFORMED);
+	assert_int_equal(person_tell(&luz, 1, &members, &ctx), RESULT_MALFORMED);
 }
 
 /* ana herself can't reach paz's mail server. luz, who publishes, has reached it. */
 static void good_news_outweighs_bad_news(void **state)
 {
-	struct name_servers servers = {.publishers = &luz.key, .publisher_count = 1};
+	struct delegation delegation = {.publishers = &luz.key, .publisher_count = 1};
 	struct beacon beacon = {.mail_up = true};
 	struct member *relay;
 
 	(void)state;
-	person_tell(&luz, 1, &members, &node);
-	person_tell(&paz, 1, &members, &node);
+	person_tell(&luz, 1, &members, &ctx);
+	person_tell(&paz, 1, &members, &ctx);
 	relay = members_find(&members, paz.key);
-	relay->found[0].asked_ms = node.now.mono_ms;
-	assert_false(strangers_reach(&node, &members, &servers, relay, 0));
-	beacon.met = bytes_of(relay->met[0], MET_SIZE);
-	person_beacon(&luz, 1, &beacon, &members, &node);
-	assert_true(strangers_reach(&node, &members, &servers, relay, 0));
+	relay->found[0].asked_ms = ctx.now.mono_ms;
+	assert_false(relay_is_reachable(&ctx, &members, &delegation, relay, 0));
+	beacon.attested = bytes_of(relay->attested[0], ATTESTATION_SIZE);
+	person_beacon(&luz, 1, &beacon, &members, &ctx);
+	assert_true(relay_is_reachable(&ctx, &members, &delegation, relay, 0));
 }
 
 /* The zone that ana gives, for free(). */
-static char *zone_text(const struct name_servers *servers, const struct strangers *strangers)
+static char *zone_text(const struct delegation *delegation, const struct reachability *reachability)
 {
-	struct server server = {.is_known = true};
+	struct mta_monitor server = {.is_known = true};
 	struct peers peers = {.count = 0};
-	struct homes homes = {.count = 0};
-	struct rows rows = {.count = 0};
+	struct home_monitor home_monitor = {.count = 0};
+	struct routes routes = {.count = 0};
 	struct zone zone = {.is_ready = true};
 	struct effect effect = {.data = NULL};
 
-	node.settings->publish = true;
-	zone_step(&zone, &node, &(struct zone_view){&members, &peers, &server, &homes, &rows, servers, strangers});
+	ctx.settings->publish = true;
+	zone_run(&zone, &ctx, &(struct zone_view){&members, &peers, &server, &home_monitor, &routes, delegation, reachability});
 	do {
 		free(effect.data);
-		assert_true(node_effect_next(&node, &effect));
+		assert_true(context_effect_next(&ctx, &effect));
 	} while (effect.type != EFFECT_ZONE);
 	return (char *)effect.data;
 }
@@ -378,16 +378,16 @@ static char *zone_text(const struct name_servers *servers, const struct stranger
 static void a_name_server_has_its_addresses_from_above(void **state)
 {
 	struct name_server above = {.pool = "mx.libre.test", .name = "paz-", .address = {ADDRESS_V4_BYTES, {198, 51, 100, 7}}};
-	struct name_servers servers = {.list = &above, .count = 1, .seen_ms = 1};
-	struct strangers strangers = {.has_round = true};
+	struct delegation delegation = {.list = &above, .count = 1, .seen_ms = 1};
+	struct reachability reachability = {.has_round = true};
 	char *text;
 
 	(void)state;
 	snprintf(above.name, sizeof above.name, "paz-%s.mx.libre.test", key_short_text(paz.key).text);
 	paz.card.public6 = (struct address){ADDRESS_V6_BYTES, {0x2a, 0x02, 0x11, 0x11, [15] = 1}};
-	person_tell(&paz, 1, &members, &node);
-	members_find(&members, paz.key)->found[1].met_ms = node.now.mono_ms;
-	text = zone_text(&servers, &strangers);
+	person_tell(&paz, 1, &members, &ctx);
+	members_find(&members, paz.key)->found[1].reached_ms = ctx.now.mono_ms;
+	text = zone_text(&delegation, &reachability);
 	assert_non_null(strstr(text, above.name));
 	assert_null(strstr(text, "AAAA 2a02:1111::1"));
 	free(text);
@@ -400,8 +400,8 @@ static void of_many_relays_each_is_met_at_ipv4(void **state)
 	static struct member relays[RELAYS];
 	struct member *list[RELAYS];
 	const struct members many = {.list = list, .count = RELAYS, .self = &relays[0]};
-	struct strangers strangers = {.met_count = 0};
-	unsigned met = 0;
+	struct reachability reachability = {.attested_count = 0};
+	unsigned attested = 0;
 
 	(void)state;
 	for (unsigned i = 0; i < RELAYS; i++) {
@@ -410,49 +410,49 @@ static void of_many_relays_each_is_met_at_ipv4(void **state)
 		relays[i].key[1] = (uint8_t)i;
 		for (unsigned family = 0; family < FAMILIES; family++) {
 			relays[i].public[family].length = family == 0 ? ADDRESS_V4_BYTES : ADDRESS_V6_BYTES;
-			relays[i].found[family].met_ms = node.now.mono_ms;
-			met_entry(relays[i].key, &relays[i].public[family], relays[i].met[family]);
+			relays[i].found[family].reached_ms = ctx.now.mono_ms;
+			attestation_entry(relays[i].key, &relays[i].public[family], relays[i].attested[family]);
 		}
 	}
-	strangers_step(&strangers, &node, &many, true);
+	reachability_run(&reachability, &ctx, &many, true);
 	for (unsigned i = 0; i < RELAYS; i++)
-		met += list_has(bytes_of(strangers.met, strangers.met_count * (size_t)MET_SIZE), MET_SIZE, relays[i].met[0], MET_SIZE);
-	assert_int_equal(met, RELAYS);
-	strangers_fini(&strangers);
+		attested += sorted_set_contains(bytes_of(reachability.attested, reachability.attested_count * (size_t)ATTESTATION_SIZE), ATTESTATION_SIZE, relays[i].attested[0], ATTESTATION_SIZE);
+	assert_int_equal(attested, RELAYS);
+	reachability_fini(&reachability);
 }
 
 /* ana has lost the VPN, and serves many. If she said nothing then, she would count as dead. */
 static void what_cant_be_reached_has_room_in_a_beacon(void **state)
 {
-	enum { HOMES = 1000, MET = BEACON_BYTES_MAX / 2 / MET_SIZE };
-	static uint8_t met[MET][MET_SIZE];
-	struct homes homes = {.list = allocate(HOMES, sizeof *homes.list), .count = HOMES, .seen = members.generation};
-	const struct rows rows = {.count = 0};
+	enum { HOMES = 1000, MET = BEACON_BYTES_MAX / 2 / ATTESTATION_SIZE };
+	static uint8_t attested[MET][ATTESTATION_SIZE];
+	struct home_monitor home_monitor = {.list = allocate(HOMES, sizeof *home_monitor.list), .count = HOMES, .seen = members.generation};
+	const struct routes routes = {.count = 0};
 	struct queue queue = {.count = 0};
-	struct beacon beacon = {.key = ana.key, .seq = INT64_MAX, .met = bytes_of(met, sizeof met)};
+	struct beacon beacon = {.key = ana.key, .seq = INT64_MAX, .attested = bytes_of(attested, sizeof attested)};
 	uint8_t *document = NULL;
 	size_t length;
 
 	(void)state;
 	for (unsigned i = 0; i < HOMES; i++) {
-		homes.list[i] = (struct home_state){.member = {(uint8_t)(i / 256), (uint8_t)i}, .word = HOME_SILENT, .asked = 1};
+		home_monitor.list[i] = (struct home_state){.member = {(uint8_t)(i / 256), (uint8_t)i}, .word = HOME_UNREACHABLE, .asked = 1};
 		if (i < MET)
-			memcpy(met[i], homes.list[i].member, 2);
+			memcpy(attested[i], home_monitor.list[i].member, 2);
 	}
-	homes_step(&homes, &node, &members, &rows, &queue);
-	beacon.unreached = bytes_of(homes.unreached, homes.unreached_count * (size_t)KEY16_SIZE);
-	assert_in_range(homes.unreached_count, 500, HOMES);
-	assert_int_equal(beacon_seal(&beacon, ana.secret, &document, &length), RESULT_OK);
+	home_monitor_run(&home_monitor, &ctx, &members, &routes, &queue);
+	beacon.unreachable = bytes_of(home_monitor.unreachable, home_monitor.unreachable_count * (size_t)KEY16_SIZE);
+	assert_in_range(home_monitor.unreachable_count, 500, HOMES);
+	assert_int_equal(beacon_sign(&beacon, ana.secret, &document, &length), RESULT_OK);
 	free(document);
-	homes_fini(&homes);
+	home_monitor_fini(&home_monitor);
 }
 
 /* luz brings so many relays that they fill the SPF record. To test them takes long, and strangers' servers greet there. */
 static void a_crowd_of_relays_pushes_nobody_out(void **state)
 {
 	static struct person shams[SHAMS];
-	struct name_servers servers = {.seen_ms = 1};
-	struct strangers strangers = {.has_round = true};
+	struct delegation delegation = {.seen_ms = 1};
+	struct reachability reachability = {.has_round = true};
 	bool asked_paz = false;
 	struct person *last = NULL;
 	char *text, last_address[64];
@@ -466,46 +466,46 @@ static void a_crowd_of_relays_pushes_nobody_out(void **state)
 		shams[i].card.public6 = (struct address){ADDRESS_V6_BYTES, {0x2a, 0x02, 0x11, 0x11, 0x22, 0x22, 0x33, 0x33, 0x44, 0x44, 0x55, 0x55, 0x66, 0x66, 0x77, (uint8_t)(0x10 + i)}};
 		persons_befriend(&luz, &shams[i]);
 	}
-	person_tell(&luz, 1, &members, &node);
-	person_tell(&paz, 1, &members, &node);
+	person_tell(&luz, 1, &members, &ctx);
+	person_tell(&paz, 1, &members, &ctx);
 	for (unsigned i = 0; i < SHAMS; i++)
-		assert_int_equal(person_tell(&shams[i], 1, &members, &node), RESULT_OK);
+		assert_int_equal(person_tell(&shams[i], 1, &members, &ctx), RESULT_OK);
 	for (unsigned i = 0; i < SHAMS; i++)
 		last = last == NULL || members_find(&members, shams[i].key)->turn > members_find(&members, last->key)->turn ? &shams[i] : last;
 	snprintf(last_address, sizeof last_address, " ip6:%s", address_text(&last->card.public6).text);
-	strangers_step(&strangers, &node, &members, true);
-	for (unsigned i = 0; i < TESTS_MAX; i++)
-		asked_paz |= memcmp(strangers.tests[i].relay, paz.key, KEY_SIZE) == 0;
+	reachability_run(&reachability, &ctx, &members, true);
+	for (unsigned i = 0; i < PROBES_MAX; i++)
+		asked_paz |= memcmp(reachability.probes[i].relay, paz.key, KEY_SIZE) == 0;
 	assert_true(asked_paz);
 	for (unsigned i = 0; i < members.count; i++) {
-		struct found *found = &members.list[i]->found[0];
+		struct probe_result *found = &members.list[i]->found[0];
 
-		found->asked_ms = node.now.mono_ms;
-		found->other_ms = members.list[i]->steps > 1;
+		found->asked_ms = ctx.now.mono_ms;
+		found->wrong_host_ms = members.list[i]->distance > 1;
 	}
-	strangers_step(&strangers, &node, &members, true);
-	assert_false(strangers.is_astray);
-	members_find(&members, paz.key)->found[0].other_ms = 1;
-	strangers_step(&strangers, &node, &members, true);
-	assert_true(strangers.is_astray);
-	text = zone_text(&servers, &strangers);
+	reachability_run(&reachability, &ctx, &members, true);
+	assert_false(reachability.is_intercepted);
+	members_find(&members, paz.key)->found[0].wrong_host_ms = 1;
+	reachability_run(&reachability, &ctx, &members, true);
+	assert_true(reachability.is_intercepted);
+	text = zone_text(&delegation, &reachability);
 	assert_non_null(strstr(strstr(text, "v=spf1"), " ip4:198.51.100.16")); /* paz */
 	assert_null(strstr(strstr(text, "v=spf1"), last_address));
 	free(text);
 	/* By this one members' mail leaves. Without its address there, receivers would send it back. */
-	last->card.lets_out = true;
-	assert_int_equal(person_tell(last, 2, &members, &node), RESULT_OK);
-	node.now.mono_ms += 60000;
-	text = zone_text(&servers, &strangers);
+	last->card.offers_outbound = true;
+	assert_int_equal(person_tell(last, 2, &members, &ctx), RESULT_OK);
+	ctx.now.mono_ms += 60000;
+	text = zone_text(&delegation, &reachability);
 	assert_non_null(strstr(strstr(text, "v=spf1"), last_address));
 	free(text);
-	strangers_fini(&strangers);
+	reachability_fini(&reachability);
 }
 
 /* luz and her friends have the same Internet provider, who has given two of three addresses to others. */
 static void two_lost_addresses_of_three_are_lost(void **state)
 {
-	struct strangers strangers = {.met_count = 0};
+	struct reachability reachability = {.attested_count = 0};
 	struct person eva, mar;
 
 	(void)state;
@@ -513,23 +513,23 @@ static void two_lost_addresses_of_three_are_lost(void **state)
 	person_init(&mar, 'm', "mar");
 	persons_befriend(&luz, &eva);
 	persons_befriend(&luz, &mar);
-	person_tell(&luz, 1, &members, &node);
-	person_tell(&eva, 1, &members, &node);
-	person_tell(&mar, 1, &members, &node);
-	members_find(&members, eva.key)->found[0].other_ms = members_find(&members, mar.key)->found[0].other_ms = 1;
-	strangers_step(&strangers, &node, &members, true);
-	assert_false(strangers.is_astray);
-	members_find(&members, luz.key)->found[0].other_ms = 1;
-	strangers_step(&strangers, &node, &members, true);
-	assert_true(strangers.is_astray);
-	strangers_fini(&strangers);
+	person_tell(&luz, 1, &members, &ctx);
+	person_tell(&eva, 1, &members, &ctx);
+	person_tell(&mar, 1, &members, &ctx);
+	members_find(&members, eva.key)->found[0].wrong_host_ms = members_find(&members, mar.key)->found[0].wrong_host_ms = 1;
+	reachability_run(&reachability, &ctx, &members, true);
+	assert_false(reachability.is_intercepted);
+	members_find(&members, luz.key)->found[0].wrong_host_ms = 1;
+	reachability_run(&reachability, &ctx, &members, true);
+	assert_true(reachability.is_intercepted);
+	reachability_fini(&reachability);
 }
 
 /* paz would lose hers among all who let a crowd's mail out. */
 static void own_mail_looks_for_friends_alone(void **state)
 {
-	struct name_servers servers = {.seen_ms = 1};
-	struct strangers strangers = {.has_round = true};
+	struct delegation delegation = {.seen_ms = 1};
+	struct reachability reachability = {.has_round = true};
 	static struct person eva;
 	char of_paz[100], of_eva[100], *text;
 
@@ -537,13 +537,13 @@ static void own_mail_looks_for_friends_alone(void **state)
 	person_init(&eva, 'e', "eva");
 	persons_befriend(&luz, &eva);
 	persons_befriend(&luz, &paz);
-	eva.card.lets_out = luz.card.lets_out = true;
-	person_tell(&luz, 1, &members, &node);
-	person_tell(&paz, 1, &members, &node);
-	person_tell(&eva, 1, &members, &node);
+	eva.card.offers_outbound = luz.card.offers_outbound = true;
+	person_tell(&luz, 1, &members, &ctx);
+	person_tell(&paz, 1, &members, &ctx);
+	person_tell(&eva, 1, &members, &ctx);
 	snprintf(of_paz, sizeof of_paz, "%s.mx.libre.test. 60 IN MX 10 luz-", key16_text(paz.key).text);
 	snprintf(of_eva, sizeof of_eva, "%s.mx.libre.test. 60 IN MX 10 eva-", key16_text(paz.key).text);
-	text = zone_text(&servers, &strangers);
+	text = zone_text(&delegation, &reachability);
 	assert_non_null(strstr(text, of_paz));
 	assert_null(strstr(text, of_eva));
 	free(text);
@@ -552,8 +552,8 @@ static void own_mail_looks_for_friends_alone(void **state)
 /* The Internet provider has given luz's address to somebody else. She is the only relay beside ana, and publishes. */
 static void a_lost_address_leaves_all_names(void **state)
 {
-	struct name_servers servers = {.seen_ms = 1, .publishers = &luz.key, .publisher_count = 1};
-	struct strangers strangers = {.has_round = true};
+	struct delegation delegation = {.seen_ms = 1, .publishers = &luz.key, .publisher_count = 1};
+	struct reachability reachability = {.has_round = true};
 	char under_paz[100], *text;
 
 	(void)state;
@@ -561,22 +561,22 @@ static void a_lost_address_leaves_all_names(void **state)
 	paz.card.relays = false;
 	person_choose(&paz, &luz);
 	person_serve(&luz, &paz);
-	person_tell(&luz, 1, &members, &node);
-	person_tell(&paz, 1, &members, &node);
-	text = zone_text(&servers, &strangers);
+	person_tell(&luz, 1, &members, &ctx);
+	person_tell(&paz, 1, &members, &ctx);
+	text = zone_text(&delegation, &reachability);
 	assert_non_null(strstr(text, under_paz));
 	assert_non_null(strstr(text, "*.mx.libre.test. 60 IN A 198.51.100.12"));
 	free(text);
-	members_find(&members, luz.key)->found[0] = (struct found){.asked_ms = 1, .other_ms = 1};
-	strangers_step(&strangers, &node, &members, true);
-	node.now.mono_ms += 60000;
-	text = zone_text(&servers, &strangers);
+	members_find(&members, luz.key)->found[0] = (struct probe_result){.asked_ms = 1, .wrong_host_ms = 1};
+	reachability_run(&reachability, &ctx, &members, true);
+	ctx.now.mono_ms += 60000;
+	text = zone_text(&delegation, &reachability);
 	assert_null(strstr(text, "*.mx.libre.test. 60 IN A 198.51.100.12"));
 	assert_null(strstr(text, under_paz));
 	strcpy(strstr(under_paz, ".12"), ".1\n"); /* no name is empty: ana's own address is there now */
 	assert_non_null(strstr(text, under_paz));
 	free(text);
-	strangers_fini(&strangers);
+	reachability_fini(&reachability);
 }
 
 #define EACH(test) cmocka_unit_test_setup_teardown(test, begin, end)

@@ -11,7 +11,7 @@
 #include "tests/unit/fixtures.h"
 
 static struct person luz, ana, paz;
-static struct node node;
+static struct context ctx;
 static struct members members;
 
 static int begin(void **state)
@@ -27,74 +27,74 @@ static int begin(void **state)
 	person_choose(&ana, &luz);
 	settings = settings_of(&luz);
 	settings.relay = true;
-	settings.let_out = 10;
-	node_begin(&node, &members, &luz, &settings);
-	assert_int_equal(person_tell(&ana, 1, &members, &node), RESULT_OK);
-	assert_int_equal(person_tell(&paz, 1, &members, &node), RESULT_OK);
+	settings.outbound_limit = 10;
+	node_begin(&ctx, &members, &luz, &settings);
+	assert_int_equal(person_tell(&ana, 1, &members, &ctx), RESULT_OK);
+	assert_int_equal(person_tell(&paz, 1, &members, &ctx), RESULT_OK);
 	return 0;
 }
 
 static int end(void **state)
 {
 	(void)state;
-	node_end(&node, &members);
+	node_end(&ctx, &members);
 	return 0;
 }
 
 static void nobody_vouches_for_her_own_server(void **state)
 {
 	const struct member *relay = members_find(&members, ana.key);
-	struct beacon beacon = {.mail_up = true, .met = bytes_of(relay->met[0], MET_SIZE)};
-	struct name_servers servers = {.publishers = &ana.key, .publisher_count = 1};
+	struct beacon beacon = {.mail_up = true, .attested = bytes_of(relay->attested[0], ATTESTATION_SIZE)};
+	struct delegation delegation = {.publishers = &ana.key, .publisher_count = 1};
 
 	(void)state;
-	assert_int_equal(person_beacon(&ana, 1, &beacon, &members, &node), RESULT_OK);
-	assert_false(strangers_reach(&node, &members, &servers, relay, 0));
-	servers.publishers = &paz.key;
-	assert_false(strangers_reach(&node, &members, &servers, relay, 0));
-	assert_int_equal(person_beacon(&paz, 1, &beacon, &members, &node), RESULT_OK);
-	assert_true(strangers_reach(&node, &members, &servers, relay, 0));
+	assert_int_equal(person_beacon(&ana, 1, &beacon, &members, &ctx), RESULT_OK);
+	assert_false(relay_is_reachable(&ctx, &members, &delegation, relay, 0));
+	delegation.publishers = &paz.key;
+	assert_false(relay_is_reachable(&ctx, &members, &delegation, relay, 0));
+	assert_int_equal(person_beacon(&paz, 1, &beacon, &members, &ctx), RESULT_OK);
+	assert_true(relay_is_reachable(&ctx, &members, &delegation, relay, 0));
 }
 
 static void who_publishes_alone_vouches_for_herself(void **state)
 {
 	uint8_t keys[2][KEY_SIZE];
 	struct beacon beacon = {.mail_up = true};
-	struct name_servers servers = {.publishers = keys, .publisher_count = 2};
+	struct delegation delegation = {.publishers = keys, .publisher_count = 2};
 
 	(void)state;
 	memcpy(keys[0], luz.key, KEY_SIZE);
 	memcpy(keys[1], ana.key, KEY_SIZE);
-	node.settings->publish = true;
-	assert_int_equal(person_tell(&luz, 1, &members, &node), RESULT_OK);
-	assert_int_equal(person_beacon(&ana, 1, &beacon, &members, &node), RESULT_OK);
-	assert_false(strangers_reach(&node, &members, &servers, members.self, 0));
-	node.now.mono_ms += MET_VALID_MS; /* the other one is away */
-	assert_true(strangers_reach(&node, &members, &servers, members.self, 0));
+	ctx.settings->publish = true;
+	assert_int_equal(person_tell(&luz, 1, &members, &ctx), RESULT_OK);
+	assert_int_equal(person_beacon(&ana, 1, &beacon, &members, &ctx), RESULT_OK);
+	assert_false(relay_is_reachable(&ctx, &members, &delegation, members.self, 0));
+	ctx.now.mono_ms += PROBE_VALID_MS; /* the other one is away */
+	assert_true(relay_is_reachable(&ctx, &members, &delegation, members.self, 0));
 }
 
 static void a_home_without_a_tls_key_gets_nothing(void **state)
 {
-	struct server server = {.is_known = true};
+	struct mta_monitor server = {.is_known = true};
 
 	(void)state;
-	assert_int_equal(rows_judge_member(&node, &server, members_find(&members, ana.key)), TAKES_MAIL);
+	assert_int_equal(route_policy_check_member(&ctx, &server, members_find(&members, ana.key)), ACCEPT_OK);
 	members_find(&members, ana.key)->card.home.key_count = 0;
-	assert_int_equal(rows_judge_member(&node, &server, members_find(&members, ana.key)), TAKES_HOME);
+	assert_int_equal(route_policy_check_member(&ctx, &server, members_find(&members, ana.key)), ACCEPT_NO_HOME);
 }
 
 /* What a mail server hears that asks about a letter from who shows this TLS key: a byte, 32 times. */
-static void expect_way_out(const char *byte, enum row_state state, const char *answer)
+static void expect_way_out(const char *byte, enum route_state state, const char *answer)
 {
-	struct row row = {.domain = (char[]){"ana.test"}, .state = state};
-	struct core core = {.node = node, .members = members, .rows = {.list = &row, .count = 1}};
+	struct route route = {.domain = (char[]){"ana.test"}, .state = state};
+	struct core core = {.ctx = ctx, .members = members, .routes = {.list = &route, .count = 1}};
 	struct agent agent = {.core = &core};
-	char key[2 * HOME_KEY_SIZE + 1] = "", said[200] = "";
+	char key[2 * PIN_SIZE + 1] = "", said[200] = "";
 	struct request request = {.words = {"let-out", key, "ana@Ana.test"}, .count = 3};
 	FILE *out = fmemopen(said, sizeof said, "w");
 
-	memcpy(row.member, ana.key, KEY_SIZE);
-	for (unsigned i = 0; i < HOME_KEY_SIZE; i++)
+	memcpy(route.member, ana.key, KEY_SIZE);
+	for (unsigned i = 0; i < PIN_SIZE; i++)
 		strcat(key, byte);
 	report_let_out(&agent, &request, out);
 	fclose(out);
@@ -104,15 +104,15 @@ static void expect_way_out(const char *byte, enum row_state state, const char *a
 static void only_friends_write_out(void **state)
 {
 	(void)state;
-	expect_way_out("01", ROW_RELAYED, "OK\n");
-	expect_way_out("01", ROW_ENDED, "DEFER the MX of the sender's domain doesn't name this friend\n");
-	expect_way_out("10", ROW_RELAYED, "DEFER no friend shows this TLS key\n"); /* paz: the 16th letter */
+	expect_way_out("01", ROUTE_ACTIVE, "OK\n");
+	expect_way_out("01", ROUTE_EXPIRED, "DEFER the MX of the sender's domain doesn't name this friend\n");
+	expect_way_out("10", ROUTE_ACTIVE, "DEFER no friend shows this TLS key\n"); /* paz: the 16th letter */
 }
 
 static const char *members_as(const char *form, const char *letters)
 {
 	static char said[8000];
-	struct core core = {.node = node, .members = members};
+	struct core core = {.ctx = ctx, .members = members};
 	struct agent agent = {.core = &core};
 	struct request request = {.words = {"members", form, letters}, .count = 3};
 	FILE *out = fmemopen(said, sizeof said, "w");
@@ -127,8 +127,8 @@ static void members_show_who_brings_mail(void **state)
 	(void)state;
 	snprintf(ana.domains, sizeof ana.domains, "ana.test\n");
 	person_serve(&luz, &ana);
-	assert_int_equal(person_tell(&ana, 2, &members, &node), RESULT_OK);
-	assert_int_equal(person_tell(&luz, 1, &members, &node), RESULT_OK);
+	assert_int_equal(person_tell(&ana, 2, &members, &ctx), RESULT_OK);
+	assert_int_equal(person_tell(&luz, 1, &members, &ctx), RESULT_OK);
 	assert_non_null(strstr(members_as("list", "10.66.0.11 9 10.66.0.1 31 10.66.0.16 10 "), "31  76 %  not connected"));
 	assert_null(strstr(members_as("list", ""), "%"));
 	assert_non_null(strstr(members_as("list", ""), "Your line may be missing there"));
@@ -145,15 +145,15 @@ static void what_is_to_be_typed_hits_nobody_else(void **state)
 	bool is_told = false;
 
 	(void)state;
-	snprintf(paz.card.name, sizeof paz.card.name, "%s", settings_friend(node.settings, ana.key)->name);
-	assert_int_equal(person_tell(&paz, 2, &members, &node), RESULT_OK);
+	snprintf(paz.card.name, sizeof paz.card.name, "%s", settings_friend(ctx.settings, ana.key)->name);
+	assert_int_equal(person_tell(&paz, 2, &members, &ctx), RESULT_OK);
 	person_choose(&luz, &paz);
-	assert_int_equal(person_tell(&luz, 1, &members, &node), RESULT_OK);
+	assert_int_equal(person_tell(&luz, 1, &members, &ctx), RESULT_OK);
 	relay->found[0].refused_ms = 1;
-	relay->found[0].mail_ms = node.now.mono_ms;
-	core = (struct core){.node = node, .members = members};
+	relay->found[0].mail_ms = ctx.now.mono_ms;
+	core = (struct core){.ctx = ctx, .members = members};
 	for (unsigned i = remarks_collect(&agent, remarks, 32); i-- > 0;) {
-		const char *deny = strstr(remarks[i].cure, "meshctl deny ");
+		const char *deny = strstr(remarks[i].remedy, "meshctl deny ");
 
 		is_told |= deny != NULL;
 		assert_true(deny == NULL || strstr(deny, key_text(paz.key).text) != NULL);
@@ -163,9 +163,9 @@ static void what_is_to_be_typed_hits_nobody_else(void **state)
 
 static void a_word_for_two_members_means_nobody(void **state)
 {
-	struct friend friends[] = {node.settings->friends[0]};
-	struct settings settings = *node.settings;
-	struct core core = {.node = node, .members = members};
+	struct friend friends[] = {ctx.settings->friends[0]};
+	struct settings settings = *ctx.settings;
+	struct core core = {.ctx = ctx, .members = members};
 	struct agent agent = {.core = &core};
 	char word[KEY_SHORT_LENGTH + 1], said[200];
 	struct request request = {.words = {"find", word}, .count = 2};
@@ -177,7 +177,7 @@ static void a_word_for_two_members_means_nobody(void **state)
 	/* ana is called so here. */
 	memcpy(friends->name, word, sizeof word);
 	settings.friends = friends;
-	core.node.settings = &settings;
+	core.ctx.settings = &settings;
 	assert_false(report_find(&agent, &request, out));
 	fclose(out);
 }

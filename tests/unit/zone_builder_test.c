@@ -10,7 +10,7 @@
 enum { PEOPLE = 3, CAS = 1 };
 
 static struct person ana, luz, people[PEOPLE];
-static struct node node;
+static struct context ctx;
 static struct members members;
 static bool is_cas_met;
 
@@ -30,17 +30,17 @@ static int begin(void **state)
 		person_serve(&people[i], &luz);
 	}
 	settings = settings_of(&ana);
-	node_begin(&node, &members, &ana, &settings);
-	person_tell(&luz, 1, &members, &node);
+	node_begin(&ctx, &members, &ana, &settings);
+	person_tell(&luz, 1, &members, &ctx);
 	for (unsigned i = 0; i < PEOPLE; i++)
-		person_tell(&people[i], 1, &members, &node);
+		person_tell(&people[i], 1, &members, &ctx);
 	return 0;
 }
 
 static int end(void **state)
 {
 	(void)state;
-	node_end(&node, &members);
+	node_end(&ctx, &members);
 	return 0;
 }
 
@@ -48,32 +48,32 @@ static int end(void **state)
 static void expect(const struct beacon *cas, const char *standing)
 {
 	static const struct beacon well = {.mail_up = true};
-	static const struct name_servers servers;
+	static const struct delegation delegation;
 	static const struct peers peers;
 	static uint64_t seq;
-	struct strangers strangers = {.met = NULL};
-	struct zone_view view = {.members = &members, .peers = &peers, .servers = &servers, .strangers = &strangers};
-	struct candidate candidates[CARD_CHOSEN_MAX];
-	const struct member *relays[CARD_CHOSEN_MAX];
+	struct reachability reachability = {.attested = NULL};
+	struct zone_view view = {.members = &members, .peers = &peers, .delegation = &delegation, .reachability = &reachability};
+	struct candidate candidates[CARD_SELECTED_MAX];
+	const struct member *relays[CARD_SELECTED_MAX];
 	char result[PEOPLE + 1] = "";
 	unsigned count;
 
-	node.now.mono_ms += MET_VALID_MS;
+	ctx.now.mono_ms += PROBE_VALID_MS;
 	seq++;
 	for (unsigned i = 0; i < PEOPLE; i++) {
-		struct found *found = &members_find(&members, people[i].key)->found[0];
+		struct probe_result *found = &members_find(&members, people[i].key)->found[0];
 
-		found->asked_ms = node.now.mono_ms;
+		found->asked_ms = ctx.now.mono_ms;
 		if (i != CAS || is_cas_met)
-			found->met_ms = found->asked_ms;
+			found->reached_ms = found->asked_ms;
 		if (i != CAS || cas != NULL)
-			assert_int_equal(person_beacon(&people[i], seq, i == CAS ? cas : &well, &members, &node), RESULT_OK);
+			assert_int_equal(person_beacon(&people[i], seq, i == CAS ? cas : &well, &members, &ctx), RESULT_OK);
 	}
-	strangers_step(&strangers, &node, &members, false);
-	count = zone_relays(&node, &view, members_find(&members, luz.key), candidates, relays);
-	strangers_fini(&strangers);
+	reachability_run(&reachability, &ctx, &members, false);
+	count = zone_relays(&ctx, &view, members_find(&members, luz.key), candidates, relays);
+	reachability_fini(&reachability);
 	for (unsigned i = 0; i < count; i++)
-		result[i] = candidates[i].stands ? '1' : '0';
+		result[i] = candidates[i].is_published ? '1' : '0';
 	assert_string_equal(result, standing);
 }
 
@@ -82,7 +82,7 @@ static void who_cant_relay_leaves(void **state)
 	(void)state;
 	expect(&(struct beacon){.mail_up = true}, "111");
 	expect(NULL, "101");
-	expect(&(struct beacon){.mail_up = true, .unreached = bytes_of(luz.key, KEY16_SIZE)}, "101");
+	expect(&(struct beacon){.mail_up = true, .unreachable = bytes_of(luz.key, KEY16_SIZE)}, "101");
 	expect(&(struct beacon){.mail_up = false}, "101");
 	expect(&(struct beacon){.mail_up = true, .draining = true}, "101");
 	is_cas_met = false;
@@ -92,10 +92,10 @@ static void who_cant_relay_leaves(void **state)
 static void where_strangers_greet_nobody_is_named_unless_they_greet_everywhere(void **state)
 {
 	(void)state;
-	members_find(&members, people[CAS].key)->found[0].other_ms = 1;
+	members_find(&members, people[CAS].key)->found[0].wrong_host_ms = 1;
 	expect(&(struct beacon){.mail_up = true}, "101");
 	for (unsigned i = 0; i < PEOPLE; i++)
-		members_find(&members, people[i].key)->found[0].other_ms = 1;
+		members_find(&members, people[i].key)->found[0].wrong_host_ms = 1;
 	expect(&(struct beacon){.mail_up = true}, "111");
 }
 
@@ -103,7 +103,7 @@ static void who_serves_nobody_stands_nowhere(void **state)
 {
 	(void)state;
 	people[CAS].serves_count = 0;
-	person_tell(&people[CAS], 2, &members, &node);
+	person_tell(&people[CAS], 2, &members, &ctx);
 	expect(&(struct beacon){.mail_up = true}, "11");
 }
 
