@@ -46,7 +46,8 @@ bool agent_reload(struct agent *agent)
 	good = config_load(agent->paths.etc, agent->paths.last, &config, &agent->files_fault) == RESULT_OK;
 	if (!good) {
 		config_fini(&config);
-		if (agent->config.settings.name[0] != '\0' || config_load(agent->paths.last, NULL, &config, &older) != RESULT_OK) {
+		if (agent->config.settings.name[0] != '\0' ||
+		        config_load(agent->paths.last, NULL, &config, &older) != RESULT_OK) {
 			config_fini(&config);
 			return false;
 		}

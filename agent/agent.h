@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshd: one loop around a core. All parts of it stand on this; the loop itself is in loop.c, and nobody calls it.
+ * meshd: one loop around a core. All parts of it stand on this; the loop itself is in loop.c, and nobody
+ * calls it.
  */
 #pragma once
 
 #include <uv.h>
 
-#include "agent/sd_notify.h"
 #include "agent/net/transport.h"
-#include "store/config_files.h"
+#include "agent/sd_notify.h"
 #include "proto/core.h"
+#include "store/config_files.h"
 
 struct agent {
 	struct paths paths;
@@ -20,19 +21,21 @@ struct agent {
 	uv_signal_t signals[3];
 	struct core *core;
 	struct transport *transport;
-	struct jobs *jobs, *questions; /* questions to others' servers, which may let them wait: nothing else waits for these */
+	struct jobs *jobs, *questions; /* questions to others' servers, which may let them wait: nothing else
+	                                  waits for these */
 	struct state_db *keep;
 	bool cant_write; /* what it keeps */
 	struct control *control;
 	struct alarms *alarms;
-	struct notify service; /* the service manager, which wants to hear that we live */
+	struct notify service;         /* the service manager, which wants to hear that we live */
 	struct xfr_server *xfr_server; /* gives the zone to the name server */
-	bool is_listening, has_vpn; /* has_vpn: this machine has its address there */
-	uint64_t config_stamp;    /* of the operator's files, when they were read */
-	uint64_t files_seen;     /* the same, when they were looked at last */
-	struct fault files_fault; /* what is wrong with them since then; its text is "": nothing */
-	char listen_words[128]; /* why it doesn't listen; "": it does */
-	struct address new_address; /* the public one, if it isn't that of meshd.conf any more; length 0: it is, or nobody knows */
+	bool is_listening, has_vpn;    /* has_vpn: this machine has its address there */
+	uint64_t config_stamp;         /* of the operator's files, when they were read */
+	uint64_t files_seen;           /* the same, when they were looked at last */
+	struct fault files_fault;      /* what is wrong with them since then; its text is "": nothing */
+	char listen_words[128];        /* why it doesn't listen; "": it does */
+	struct address new_address; /* the public one, if it isn't that of meshd.conf any more; length 0: it
+	                               is, or nobody knows */
 	struct log_lines {
 		char *lines[512]; /* the last ones, for `meshctl log` */
 		unsigned next;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * One turn: things happen, and each is a call into the core. Before the loop sleeps, all that the core wants is carried out,
- * and the timer is set to when the core wants to be woken. So nobody has to call the loop.
+ * One turn: things happen, and each is a call into the core. Before the loop sleeps, all that the core wants
+ * is carried out, and the timer is set to when the core wants to be woken. So nobody has to call the loop.
  */
 #include "agent/daemon.h"
 
@@ -14,20 +14,21 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/net/sockaddr.h"
-#include "agent/sd_notify.h"
 #include "agent/alerts.h"
 #include "agent/control/server.h"
 #include "agent/jobs/pool.h"
-#include "agent/state_restore.h"
+#include "agent/net/sockaddr.h"
 #include "agent/net/xfr_server.h"
-#include "store/state_db.h"
+#include "agent/sd_notify.h"
+#include "agent/state_restore.h"
 #include "proto/util/alloc.h"
 #include "proto/util/say.h"
+#include "store/state_db.h"
 
 enum { LOOK_MS = 3000, QUEUE_BYTES = 64 * 1024 * 1024, SEED_SIZE = 32 };
 
-/* --- effects --------------------------------------------------------------------------------------------- */
+/* --- effects ---------------------------------------------------------------------------------------------
+ */
 
 static void on_answer(void *context, uint64_t id, bool ok, struct bytes answer)
 {
@@ -47,7 +48,8 @@ static void carry_out(struct agent *agent, struct effect *effect)
 		transport_send(agent->transport, effect->session, effect->data, effect->length);
 		return;
 	case EFFECT_DIAL:
-		transport_dial(agent->transport, effect->session, &source.address, &effect->endpoint.address, effect->endpoint.port);
+		transport_dial(agent->transport, effect->session, &source.address, &effect->endpoint.address,
+		        effect->endpoint.port);
 		break;
 	case EFFECT_CLOSE:
 		transport_close(agent->transport, effect->session);
@@ -68,7 +70,8 @@ static void carry_out(struct agent *agent, struct effect *effect)
 		xfr_server_set_zone(agent->xfr_server, effect->id, effect->name, effect->data);
 		return;
 	case EFFECT_JOB:
-		jobs_start(effect->job <= JOB_HOME_PROBE ? agent->questions : agent->jobs, job_names[effect->job], effect->data, effect->length, on_answer, agent, effect->id);
+		jobs_start(effect->job <= JOB_HOME_PROBE ? agent->questions : agent->jobs,
+		        job_names[effect->job], effect->data, effect->length, on_answer, agent, effect->id);
 		return;
 	case EFFECT_LOG:
 		agent_log(agent, (const char *)effect->data);
@@ -104,7 +107,8 @@ static void on_turn(uv_prepare_t *turn)
 		uv_timer_start(&agent->timer, on_tick, due_ms > now_ms ? (uint64_t)(due_ms - now_ms) : 0, 0);
 }
 
-/* --- connections ----------------------------------------------------------------------------------------- */
+/* --- connections -----------------------------------------------------------------------------------------
+ */
 
 static void on_opened(void *context, uint32_t id, const struct address *address, uint16_t port)
 {
@@ -118,7 +122,8 @@ static void on_received(void *context, uint32_t id, struct bytes bytes)
 	struct agent *agent = context;
 
 	core_recv(agent->core, agent_now(), id, bytes);
-	/* Before more is read in this turn: only the queue of what is sent bounds how much a peer can ask for. */
+	/* Before more is read in this turn: only the queue of what is sent bounds how much a peer can ask
+	 * for. */
 	carry_out_all(agent);
 }
 
@@ -139,13 +144,14 @@ static void listen_in_vpn(struct agent *agent)
 	agent->has_vpn = sockaddr_is_here(&endpoint->address);
 	if (!agent->has_vpn)
 		transport_lose(agent->transport);
-	agent->is_listening =
-	        agent->has_vpn && transport_listen(agent->transport, &endpoint->address, endpoint->port, &reason) == RESULT_OK;
+	agent->is_listening = agent->has_vpn && transport_listen(agent->transport, &endpoint->address,
+	                                                endpoint->port, &reason) == RESULT_OK;
 	if (agent->is_listening)
 		agent->listen_words[0] = '\0';
 	else if (!agent->has_vpn)
 		snprintf(agent->listen_words, sizeof agent->listen_words,
-		        SAY("this machine doesn't have the address %s. Is the VPN up?", "esta máquina no tiene la dirección %s. ¿Funciona la VPN?"),
+		        SAY("this machine doesn't have the address %s. Is the VPN up?",
+		                "esta máquina no tiene la dirección %s. ¿Funciona la VPN?"),
 		        address_text(&endpoint->address).text);
 	else
 		snprintf(agent->listen_words, sizeof agent->listen_words, "%s", reason);
@@ -160,8 +166,10 @@ static void listen_in_vpn(struct agent *agent)
 static void look_at_public_address(struct agent *agent)
 {
 	const struct settings *settings = &agent->config.settings;
-	struct address source = settings->public4.length > 0 ? sockaddr_source(&settings->public4) : settings->public4;
-	bool is_new = source.length > 0 && address_compare(&source, &settings->public4) != 0 && settings_is_public(settings, &source);
+	struct address source =
+	        settings->public4.length > 0 ? sockaddr_source(&settings->public4) : settings->public4;
+	bool is_new = source.length > 0 && address_compare(&source, &settings->public4) != 0 &&
+	              settings_is_public(settings, &source);
 
 	agent->new_address = is_new ? source : (struct address){.length = 0};
 }
@@ -171,11 +179,14 @@ static void write_kept(struct agent *agent)
 	bool is_written = state_db_flush(agent->keep);
 
 	if (!is_written && !agent->cant_write)
-		agent_log(agent, SAY("what meshd remembers can't be written. Is the disk full?", "no se puede escribir lo que meshd recuerda. ¿Está lleno el disco?"));
+		agent_log(
+		        agent, SAY("what meshd remembers can't be written. Is the disk full?",
+		                       "no se puede escribir lo que meshd recuerda. ¿Está lleno el disco?"));
 	agent->cant_write = !is_written;
 }
 
-/* --- life ------------------------------------------------------------------------------------------------ */
+/* --- life ------------------------------------------------------------------------------------------------
+ */
 
 /* A mistake is told once. meshd goes on with what it had read before. */
 static void read_again(struct agent *agent)
@@ -225,8 +236,10 @@ static bool read_secret(const struct paths *paths, uint8_t secret[crypto_sign_SE
 	if (good)
 		crypto_sign_seed_keypair(public, secret, seed);
 	else
-		fprintf(stderr, SAY("%s/key can't be read: %s. Type as root: meshctl init\n", "no se puede leer %s/key: %s. Escribe como root: meshctl init\n"), paths->etc,
-		        text == NULL ? strerror(errno) : SAY("it is no key", "no es una clave"));
+		fprintf(stderr,
+		        SAY("%s/key can't be read: %s. Type as root: meshctl init\n",
+		                "no se puede leer %s/key: %s. Escribe como root: meshctl init\n"),
+		        paths->etc, text == NULL ? strerror(errno) : SAY("it is no key", "no es una clave"));
 	if (text != NULL)
 		sodium_memzero(text, strlen(text));
 	free(text);

@@ -6,22 +6,24 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/jobs/pool.h"
 #include "agent/daemon.h"
+#include "agent/jobs/pool.h"
 #include "proto/util/say.h"
 
 static int usage(void)
 {
 	fputs(SAY("usage: meshd --net NET\nRuns the agent of that net. Everything else is done by meshctl.\n",
-	              "uso: meshd --net RED\nHace funcionar el agente de esa red. Todo lo demás lo hace meshctl.\n"),
+	              "uso: meshd --net RED\nHace funcionar el agente de esa red. Todo lo demás lo hace "
+	              "meshctl.\n"),
 	        stderr);
 	return 2;
 }
 
 int main(int argc, char **argv)
 {
-	static const struct option options[] = {{"net", required_argument, NULL, 'n'}, {"prefix", required_argument, NULL, 'p'},
-	        {"job", required_argument, NULL, 'j'}, {"version", no_argument, NULL, 'v'}, {"help", no_argument, NULL, 'h'}, {0}};
+	static const struct option options[] = {{"net", required_argument, NULL, 'n'},
+	        {"prefix", required_argument, NULL, 'p'}, {"job", required_argument, NULL, 'j'},
+	        {"version", no_argument, NULL, 'v'}, {"help", no_argument, NULL, 'h'}, {0}};
 	const char *net = NULL, *prefix = "", *job = NULL;
 	struct paths paths;
 	int option;

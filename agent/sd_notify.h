@@ -15,7 +15,8 @@ struct notify {
 };
 
 /* Reads NOTIFY_SOCKET, and takes it out of the environment, lest our
- * children speak in our name. A path, or "@" and an abstract name; anything else counts as none. Lives as long as the program. */
+ * children speak in our name. A path, or "@" and an abstract name; anything else counts as none. Lives as
+ * long as the program. */
 void notify_open(struct notify *notify);
 
 /* Never waits; what can't be sent is lost. */

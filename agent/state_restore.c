@@ -25,7 +25,8 @@ int state_dump(const struct paths *paths)
 
 void state_restore(struct agent *agent)
 {
-	const char *arguments[] = {"/proc/self/exe", "--net", agent->paths.net, "--prefix", agent->paths.prefix, "--job", "keep", NULL};
+	const char *arguments[] = {"/proc/self/exe", "--net", agent->paths.net, "--prefix",
+	        agent->paths.prefix, "--job", "keep", NULL};
 	struct run_output output;
 	const char *at, *end;
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * At the start: what the process before has kept. Another process reads that file, since a damaged one may kill it.
+ * At the start: what the process before has kept. Another process reads that file, since a damaged one may
+ * kill it.
  */
 #pragma once
 

@@ -35,13 +35,15 @@ void autodetect_net(struct paths *paths)
 	paths_init(paths, prefix, count == 1 ? net : "mesh");
 }
 
-/* tinc names its interface like the net. Others are known by having no broadcast (WireGuard), or a driver in user space. */
+/* tinc names its interface like the net. Others are known by having no broadcast (WireGuard), or a driver in
+ * user space. */
 static bool is_vpn(const struct ifaddrs *at, const char *net)
 {
 	char path[PATH_SIZE];
 
 	snprintf(path, sizeof path, "/sys/class/net/%.32s/tun_flags", at->ifa_name);
-	return strcmp(at->ifa_name, net) == 0 || (at->ifa_flags & IFF_POINTOPOINT) != 0 || access(path, F_OK) == 0;
+	return strcmp(at->ifa_name, net) == 0 || (at->ifa_flags & IFF_POINTOPOINT) != 0 ||
+	       access(path, F_OK) == 0;
 }
 
 static void guess_address(const char *net, bool is_public, char *out, size_t size)
@@ -55,9 +57,12 @@ static void guess_address(const char *net, bool is_public, char *out, size_t siz
 		char text[NI_MAXHOST];
 
 		if (at->ifa_addr == NULL ||
-		        getnameinfo(at->ifa_addr, sizeof(struct sockaddr_in6), text, sizeof text, NULL, 0, NI_NUMERICHOST) != 0 ||
-		        address_parse(text, strlen(text), &address) != RESULT_OK || !address_is_usable_host(&address) ||
-		        (is_public ? address.length != ADDRESS_V4_BYTES || !address_is_global(&address) : !is_vpn(at, net)))
+		        getnameinfo(at->ifa_addr, sizeof(struct sockaddr_in6), text, sizeof text, NULL, 0,
+		                NI_NUMERICHOST) != 0 ||
+		        address_parse(text, strlen(text), &address) != RESULT_OK ||
+		        !address_is_usable_host(&address) ||
+		        (is_public ? address.length != ADDRESS_V4_BYTES || !address_is_global(&address)
+		                   : !is_vpn(at, net)))
 			continue;
 		/* The interface with the net's name is surely it. */
 		if (out[0] == '\0' || (!is_public && strcmp(at->ifa_name, net) == 0))
@@ -86,8 +91,9 @@ enum mta autodetect_mta(void)
 {
 	if (access("/usr/sbin/postfix", X_OK) == 0)
 		return MAIL_SERVER_POSTFIX;
-	return access("/usr/sbin/exim4", X_OK) == 0 ? MAIL_SERVER_EXIM
-	       : access("/usr/sbin/smtpctl", X_OK) == 0 ? MAIL_SERVER_OPENSMTPD : MAIL_SERVER_OTHER;
+	return access("/usr/sbin/exim4", X_OK) == 0     ? MAIL_SERVER_EXIM
+	       : access("/usr/sbin/smtpctl", X_OK) == 0 ? MAIL_SERVER_OPENSMTPD
+	                                                : MAIL_SERVER_OTHER;
 }
 
 void autodetect_setting(const char *net, const char *setting, char *out, size_t size)

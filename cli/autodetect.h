@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What this machine says of itself, so that `init` has to ask less. All of it is a guess that the operator may change.
+ * What this machine says of itself, so that `init` has to ask less. All of it is a guess that the operator
+ * may change.
  */
 #pragma once
 

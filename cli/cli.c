@@ -14,12 +14,14 @@ void put_text(FILE *out, const char *text)
 	for (; *at != '\0'; at++) {
 		bool is_wide_control = at[0] == 0xc2 && at[1] >= 0x80 && at[1] < 0xa0;
 
-		fputc((*at < ' ' && *at != '\n' && *at != '\t') || *at == 0x7f || is_wide_control ? '?' : *at, out);
+		fputc((*at < ' ' && *at != '\n' && *at != '\t') || *at == 0x7f || is_wide_control ? '?' : *at,
+		        out);
 		at += is_wide_control;
 	}
 }
 
-static void put_format(FILE *out, const char *format, va_list arguments) __attribute__((format(printf, 2, 0)));
+static void put_format(FILE *out, const char *format, va_list arguments)
+        __attribute__((format(printf, 2, 0)));
 static void put_format(FILE *out, const char *format, va_list arguments)
 {
 	char *text = NULL;

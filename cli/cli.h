@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshctl: one table of commands, in main.c. What they share is in cli.c. Those that look ask meshd. Those that decide edit the operator's files, which
- * are root's. Exit status: see enum status.
+ * meshctl: one table of commands, in main.c. What they share is in cli.c. Those that look ask meshd. Those
+ * that decide edit the operator's files, which are root's. Exit status: see enum status.
  */
 #pragma once
 
 #include <stdio.h>
 
-#include "store/config_files.h"
 #include "proto/util/say.h"
+#include "store/config_files.h"
 
 enum status { GOOD, FAILED, USAGE, NO_MESHD }; /* USAGE: main() says what the right one is */
 
@@ -36,7 +36,8 @@ enum status fail_file(const char *path);
 /* Reads the operator's files, or says what is wrong with them. config_fini() is due in any case. */
 bool load_config(const struct cli *cli, struct config *out);
 
-/* Ends in a carriage return, blanks and a dot, and upper case: a domain as people type it. False: it is none, and that was said. */
+/* Ends in a carriage return, blanks and a dot, and upper case: a domain as people type it. False: it is none,
+ * and that was said. */
 bool read_domain(const char *word, char out[DOMAIN_LENGTH_MAX + 1]);
 
 /* The commands. */

@@ -23,8 +23,10 @@ int directory_open(const struct cli *cli)
 		return -1;
 	}
 	if ((stat.st_uid != 0 && stat.st_uid != geteuid()) || (stat.st_mode & 022) != 0) {
-		snprintf(remedy, sizeof remedy, "chown root: %s; chmod 755 %s", cli->paths.etc, cli->paths.etc);
-		fail(remedy, SAY("not only root can change %s", "no solo root puede cambiar %s"), cli->paths.etc);
+		snprintf(remedy, sizeof remedy, "chown root: %s; chmod 755 %s", cli->paths.etc,
+		        cli->paths.etc);
+		fail(remedy, SAY("not only root can change %s", "no solo root puede cambiar %s"),
+		        cli->paths.etc);
 		close(directory);
 		return -1;
 	}
@@ -32,7 +34,8 @@ int directory_open(const struct cli *cli)
 	return directory;
 }
 
-bool file_replace(int directory, const char *name, const char *text, const struct stat *like, unsigned mode, unsigned group)
+bool file_replace(int directory, const char *name, const char *text, const struct stat *like, unsigned mode,
+        unsigned group)
 {
 	char new_name[64];
 	size_t length = strlen(text);
@@ -44,8 +47,10 @@ bool file_replace(int directory, const char *name, const char *text, const struc
 	fd = openat(directory, new_name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return false;
-	good = fchown(fd, like != NULL ? like->st_uid : (uid_t)-1, like != NULL ? like->st_gid : group) == 0 &&
-	       fchmod(fd, like != NULL ? like->st_mode & 0777 : mode) == 0 && write(fd, text, length) == (ssize_t)length && fsync(fd) == 0;
+	good = fchown(fd, like != NULL ? like->st_uid : (uid_t)-1, like != NULL ? like->st_gid : group) ==
+	               0 &&
+	       fchmod(fd, like != NULL ? like->st_mode & 0777 : mode) == 0 &&
+	       write(fd, text, length) == (ssize_t)length && fsync(fd) == 0;
 	close(fd);
 	if (good && renameat(directory, new_name, directory, name) == 0 && fsync(directory) == 0)
 		return true;
@@ -59,7 +64,8 @@ bool edit_open(struct edit *edit, const struct cli *cli)
 	if (edit->directory < 0)
 		return false;
 	for (unsigned i = 0; i < FILES; i++) {
-		edit->texts[i] = file_text_of(openat(edit->directory, file_names[i], O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+		edit->texts[i] = file_text_of(openat(
+		        edit->directory, file_names[i], O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
 		if (edit->texts[i] != NULL || errno == ENOENT)
 			continue;
 		fail_file(path_of(cli->paths.etc, file_names[i]));
@@ -128,14 +134,16 @@ enum status edit_save(struct edit *edit)
 
 	config_fini(&after);
 	if (!good)
-		return fail(fault.remedy, SAY("Nothing was changed. It would be wrong: %s", "No se cambió nada. Quedaría mal: %s"),
+		return fail(fault.remedy,
+		        SAY("Nothing was changed. It would be wrong: %s",
+		                "No se cambió nada. Quedaría mal: %s"),
 		        fault_text(&edit->cli->paths, &fault).text);
 	for (unsigned i = 0; i < FILES; i++) {
 		struct stat stat;
 		bool is_there = fstatat(edit->directory, file_names[i], &stat, AT_SYMLINK_NOFOLLOW) == 0;
 
-		if (edit->is_changed[i] &&
-		        !file_replace(edit->directory, file_names[i], edit->texts[i], is_there ? &stat : NULL, 0644, (gid_t)-1))
+		if (edit->is_changed[i] && !file_replace(edit->directory, file_names[i], edit->texts[i],
+		                                   is_there ? &stat : NULL, 0644, (gid_t)-1))
 			return fail_file(path_of(edit->cli->paths.etc, file_names[i]));
 	}
 	return tell_meshd(edit->cli);

@@ -34,7 +34,8 @@ static int open_socket(const struct cli *cli)
 	return -1;
 }
 
-enum status client_ask(const struct cli *cli, const char *command, unsigned count, char *const *words, char **answer)
+enum status client_ask(
+        const struct cli *cli, const char *command, unsigned count, char *const *words, char **answer)
 {
 	int fd = open_socket(cli);
 	char *text, *line = NULL;
@@ -75,12 +76,17 @@ enum status client_fail(const struct cli *cli)
 
 	if (errno == EACCES || errno == EPERM) {
 		fail(SAY("type it as root", "escríbelo como root"), "%s",
-		        SAY("only root and the group meshd may ask meshd", "solo root y el grupo meshd pueden preguntarle a meshd"));
+		        SAY("only root and the group meshd may ask meshd",
+		                "solo root y el grupo meshd pueden preguntarle a meshd"));
 	} else if (errno == ENOENT || errno == ECONNREFUSED) {
-		snprintf(remedy, sizeof remedy, "systemctl enable --now meshd@%s; meshctl doctor", cli->paths.net);
-		fail(remedy, SAY("meshd doesn't run for the net %s", "meshd no está funcionando para la red %s"), cli->paths.net);
+		snprintf(remedy, sizeof remedy, "systemctl enable --now meshd@%s; meshctl doctor",
+		        cli->paths.net);
+		fail(remedy,
+		        SAY("meshd doesn't run for the net %s", "meshd no está funcionando para la red %s"),
+		        cli->paths.net);
 	} else {
-		fail("meshctl doctor", SAY("meshd doesn't answer: %s", "meshd no responde: %s"), strerror(errno));
+		fail("meshctl doctor", SAY("meshd doesn't answer: %s", "meshd no responde: %s"),
+		        strerror(errno));
 	}
 	return NO_MESHD;
 }

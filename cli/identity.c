@@ -15,18 +15,20 @@ bool identity_read(const struct cli *cli, FILE *say, uint8_t key[KEY_SIZE])
 	uint8_t seed[crypto_sign_SEEDBYTES], secret[crypto_sign_SECRETKEYBYTES];
 	char *text = file_text(path);
 	size_t length = 0;
-	bool good = text != NULL && sodium_hex2bin(seed, sizeof seed, text, strcspn(text, "\n"), NULL, &length, NULL) == 0 &&
+	bool good = text != NULL &&
+	            sodium_hex2bin(seed, sizeof seed, text, strcspn(text, "\n"), NULL, &length, NULL) == 0 &&
 	            length == sizeof seed;
 
 	if (text == NULL && say != NULL && errno == ENOENT)
 		fail(SAY("bring the file back from a copy. Is there none? Then make a new key: meshctl init",
-		             "trae el archivo de una copia. ¿No hay ninguna? Entonces crea una clave nueva: meshctl init"),
+		             "trae el archivo de una copia. ¿No hay ninguna? Entonces crea una clave nueva: "
+		             "meshctl init"),
 		        SAY("%s isn't there", "no está %s"), path);
 	else if (text == NULL && say != NULL)
 		fail_file(path);
 	else if (!good && say != NULL)
-		fail(SAY("bring the file back from a copy", "trae el archivo de una copia"), SAY("%s is no key", "%s no es una clave"),
-		        path);
+		fail(SAY("bring the file back from a copy", "trae el archivo de una copia"),
+		        SAY("%s is no key", "%s no es una clave"), path);
 	if (good)
 		crypto_sign_seed_keypair(key, secret, seed);
 	sodium_memzero(seed, sizeof seed);

@@ -8,7 +8,8 @@
 #include "cli/cli.h"
 #include "proto/util/spelling.h"
 
-/* --- the table ------------------------------------------------------------------------------------------- */
+/* --- the table -------------------------------------------------------------------------------------------
+ */
 
 enum group { LOOK, BEGIN, DECIDE, GO, GROUPS, FOR_PROGRAMS = GROUPS };
 
@@ -50,14 +51,17 @@ enum { COMMANDS = sizeof commands / sizeof *commands };
 
 static enum status help(void)
 {
-	const char *const titles[GROUPS] = {SAY("look", "mirar"), SAY("begin", "empezar"), SAY("decide", "decidir"), SAY("go", "irse")};
+	const char *const titles[GROUPS] = {
+	        SAY("look", "mirar"), SAY("begin", "empezar"), SAY("decide", "decidir"), SAY("go", "irse")};
 
-	printf("%s", SAY("usage: meshctl [--net NET] [--json] COMMAND\n", "uso: meshctl [--net RED] [--json] COMANDO\n"));
+	printf("%s", SAY("usage: meshctl [--net NET] [--json] COMMAND\n",
+	                     "uso: meshctl [--net RED] [--json] COMANDO\n"));
 	for (unsigned group = 0; group < GROUPS; group++) {
 		printf("\n%s\n", titles[group]);
 		for (unsigned i = 0; i < COMMANDS; i++) {
 			if (commands[i].group == group)
-				printf("  %s %s\n        %s\n", commands[i].name, SAY(commands[i].words_english, commands[i].words_spanish),
+				printf("  %s %s\n        %s\n", commands[i].name,
+				        SAY(commands[i].words_english, commands[i].words_spanish),
 				        SAY(commands[i].english, commands[i].spanish));
 		}
 	}
@@ -81,7 +85,8 @@ static const struct command *find(const char *name)
 	return NULL;
 }
 
-/* --- which net ------------------------------------------------------------------------------------------- */
+/* --- which net -------------------------------------------------------------------------------------------
+ */
 
 /* The only one that is there; false: there is none or several, and that was said. */
 static bool find_net(struct cli *cli, const char *prefix)
@@ -110,20 +115,25 @@ static bool find_net(struct cli *cli, const char *prefix)
 		paths_init(&cli->paths, prefix, found);
 	else if (count == 0)
 		fail(SAY("as root: meshctl init", "como root: meshctl init"), "%s",
-		        SAY("this server is in no mesh yet", "este servidor todavía no está en ninguna malla"));
+		        SAY("this server is in no mesh yet",
+		                "este servidor todavía no está en ninguna malla"));
 	else
 		fail("meshctl --net NET ...",
-		        SAY("this server is in several nets. Say which one:%s", "este servidor está en varias redes. Di en cuál:%s"),
+		        SAY("this server is in several nets. Say which one:%s",
+		                "este servidor está en varias redes. Di en cuál:%s"),
 		        names);
 	return count == 1;
 }
 
 /* Its options may stand anywhere; what follows `init` may have others. */
-static int take_options(int argc, char **argv, struct cli *cli, const char **net, const char **prefix, const char **name)
+static int take_options(
+        int argc, char **argv, struct cli *cli, const char **net, const char **prefix, const char **name)
 {
 	cli->words = argv; /* is filled from its start, behind where we read */
 	for (int i = 1; i < argc; i++) {
-		const char **value = strcmp(argv[i], "--net") == 0 ? net : strcmp(argv[i], "--prefix") == 0 ? prefix : NULL;
+		const char **value = strcmp(argv[i], "--net") == 0      ? net
+		                     : strcmp(argv[i], "--prefix") == 0 ? prefix
+		                                                        : NULL;
 
 		if (value != NULL && i + 1 < argc)
 			*value = argv[++i];
@@ -156,7 +166,8 @@ static const char *machine_language(void)
 
 static int usage(const struct command *command)
 {
-	fail("", "%s meshctl %s %s", SAY("it is:", "es:"), command->name, SAY(command->words_english, command->words_spanish));
+	fail("", "%s meshctl %s %s", SAY("it is:", "es:"), command->name,
+	        SAY(command->words_english, command->words_spanish));
 	return USAGE;
 }
 

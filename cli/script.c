@@ -122,13 +122,20 @@ enum status script_setup(const struct cli *cli, const struct config *config, con
 		snprintf(file, sizeof file, "setup/%s.sh", part);
 	}
 	if (!script_find(file, path))
-		return fail(strcmp(part, "home") != 0 ? "man meshd.conf" : SAY("let it take mail at the VPN's address, port 25, with TLS (STARTTLS). More is in doc/home-servers.md",
-		                "haz que reciba correo en la dirección de la VPN, puerto 25, con TLS (STARTTLS). Hay más en doc/es/home-servers.md"),
-		        SAY("meshd can't set up %s for this mail server (%s)", "meshd no puede preparar %s para este servidor de correo (%s)"), part, server);
+		return fail(strcmp(part, "home") != 0
+		                    ? "man meshd.conf"
+		                    : SAY("let it take mail at the VPN's address, port 25, with TLS "
+		                          "(STARTTLS). More is in doc/home-servers.md",
+		                              "haz que reciba correo en la dirección de la VPN, puerto 25, "
+		                              "con TLS (STARTTLS). Hay más en doc/es/home-servers.md"),
+		        SAY("meshd can't set up %s for this mail server (%s)",
+		                "meshd no puede preparar %s para este servidor de correo (%s)"),
+		        part, server);
 	puts("#!/bin/sh");
 	put_values(cli, config, put_assignment);
 	puts("{");
-	good = put_file("lib.sh") && (common[0] == '\0' || !script_find(common, path) || put_file(common)) && put_file(file);
+	good = put_file("lib.sh") && (common[0] == '\0' || !script_find(common, path) || put_file(common)) &&
+	       put_file(file);
 	if (!good)
 		return fail_file(file);
 	puts("} </dev/null");
@@ -146,17 +153,20 @@ int run(const char *const *arguments, const char *input)
 	fflush(stdout);
 	child = fork();
 	if (child == 0) {
-		if (file != NULL && (lseek(fileno(file), 0, SEEK_SET) != 0 || dup2(fileno(file), STDIN_FILENO) < 0))
+		if (file != NULL &&
+		        (lseek(fileno(file), 0, SEEK_SET) != 0 || dup2(fileno(file), STDIN_FILENO) < 0))
 			_exit(127);
 		execvp(arguments[0], (char **)(uintptr_t)arguments);
 		_exit(127);
 	}
 	if (file != NULL)
 		fclose(file);
-	return child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+	return child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status)
+	                                                                             : -1;
 }
 
-enum status script_run(const struct cli *cli, const struct config *config, const char *file, const char *const *words)
+enum status script_run(
+        const struct cli *cli, const struct config *config, const char *file, const char *const *words)
 {
 	enum { WORDS_MAX = 8 };
 	char path[PATH_SIZE];
@@ -178,7 +188,8 @@ enum status script_mail(const struct cli *cli, const char *word, const char *inp
 
 	if (load_config(cli, &config)) {
 		struct address_text vpn = address_text(&config.settings.vpn.address);
-		const char *arguments[] = {path, word, cli->paths.var, cli->paths.etc, vpn.text, ingress_port, NULL};
+		const char *arguments[] = {
+		        path, word, cli->paths.var, cli->paths.etc, vpn.text, ingress_port, NULL};
 
 		snprintf(ingress_port, sizeof ingress_port, "%u", config.ingress_port);
 		if (!script_find(mta_names[config.mta], path))
@@ -186,8 +197,11 @@ enum status script_mail(const struct cli *cli, const char *word, const char *inp
 		else
 			status = run(arguments, input) == 0
 			                 ? GOOD
-			                 : fail(geteuid() != 0 ? SAY("type it as root", "escríbelo como root") : "meshctl doctor", "%s",
-			                           SAY("the mail server didn't do it", "el servidor de correo no lo hizo"));
+			                 : fail(geteuid() != 0 ? SAY("type it as root", "escríbelo como root")
+			                                       : "meshctl doctor",
+			                           "%s",
+			                           SAY("the mail server didn't do it",
+			                                   "el servidor de correo no lo hizo"));
 	}
 	config_fini(&config);
 	return status;

@@ -72,14 +72,16 @@ static void describe(const struct cli *cli, const struct config *config, struct 
 		*at = *at == ':' ? '_' : *at;
 	text = is_ours(&cli->paths) ? file_text(path_in_tinc(&cli->paths, name)) : NULL;
 	at = text != NULL ? strstr(text, "KEY-----\n") : NULL;
-	for (at = at != NULL ? at + strlen("KEY-----\n") : NULL; at != NULL && *at != '\0' && *at != '-'; at++) {
+	for (at = at != NULL ? at + strlen("KEY-----\n") : NULL; at != NULL && *at != '\0' && *at != '-';
+	        at++) {
 		if (*at != '\n' && length < TINC_KEY_LENGTH)
 			line->tinc_key[length++] = *at;
 	}
 	if (length != TINC_KEY_LENGTH)
 		line->tinc_key[0] = '\0';
 	else
-		line->tinc_address = config->settings.public4.length > 0 ? config->settings.public4 : config->settings.public6;
+		line->tinc_address = config->settings.public4.length > 0 ? config->settings.public4
+		                                                         : config->settings.public6;
 	free(text);
 }
 
@@ -88,13 +90,17 @@ bool vpn_is_shared(const struct cli *cli, const struct config *config, const str
 	char remedy[512] = "";
 
 	if (is_in_network(&line->address) && line->tinc_key[0] == '\0')
-		return fail(LINE_IS_CUT, "%s", SAY("the end of the line is missing", "falta el final de la línea")) == GOOD;
+		return fail(LINE_IS_CUT, "%s",
+		               SAY("the end of the line is missing", "falta el final de la línea")) == GOOD;
 	if (is_in_network(&config->settings.vpn.address) == is_in_network(&line->address))
 		return true;
-	if (is_in_network(&line->address) && vpn_is_missing(&cli->paths) && config->settings.friend_count == 0)
+	if (is_in_network(&line->address) && vpn_is_missing(&cli->paths) &&
+	        config->settings.friend_count == 0)
 		snprintf(remedy, sizeof remedy,
-		        SAY("take that VPN, too. Type: rm %s/meshd.conf; meshctl --net %s init --vpn-address new. Then exchange keys",
-		                "usa también esa VPN. Escribe: rm %s/meshd.conf; meshctl --net %s init --vpn-address new. Después intercambien las claves"),
+		        SAY("take that VPN, too. Type: rm %s/meshd.conf; meshctl --net %s init --vpn-address "
+		            "new. Then exchange keys",
+		                "usa también esa VPN. Escribe: rm %s/meshd.conf; meshctl --net %s init "
+		                "--vpn-address new. Después intercambien las claves"),
 		        cli->paths.etc, cli->paths.net);
 	else if (!is_in_network(&line->address))
 		snprintf(remedy, sizeof remedy,
@@ -103,10 +109,13 @@ bool vpn_is_shared(const struct cli *cli, const struct config *config, const str
 		        line->name);
 	else
 		snprintf(remedy, sizeof remedy,
-		        SAY("let %s into your VPN. There write the new address into meshd.conf: vpn_address. Then exchange keys",
-		                "deja entrar a %s en tu VPN. Allí escribe la dirección nueva en meshd.conf: vpn_address. Después intercambien las claves"),
+		        SAY("let %s into your VPN. There write the new address into meshd.conf: vpn_address. "
+		            "Then exchange keys",
+		                "deja entrar a %s en tu VPN. Allí escribe la dirección nueva en meshd.conf: "
+		                "vpn_address. Después intercambien las claves"),
 		        line->name);
-	fail(remedy, SAY("%s is in another VPN than this server", "%s está en otra VPN que este servidor"), line->name);
+	fail(remedy, SAY("%s is in another VPN than this server", "%s está en otra VPN que este servidor"),
+	        line->name);
 	return false;
 }
 
@@ -124,13 +133,15 @@ void vpn_print_line(const struct cli *cli, const struct config *config, const ui
 
 enum status vpn_let_in(const struct cli *cli, const struct config *config, const struct keyline *line)
 {
-	struct address address = vpn_address_of(line->key); /* whatever the line says: nobody takes another's place in tinc */
+	struct address address =
+	        vpn_address_of(line->key); /* whatever the line says: nobody takes another's place in tinc */
 	struct address_text vpn = address_text(&address), public = {""};
 	const char *const words[] = {"let-in", vpn.text, line->tinc_key, public.text, NULL};
 
 	if (line->tinc_address.length > 0)
-		public = address_text(&line->tinc_address);
-	return is_ours(&cli->paths) && line->tinc_key[0] != '\0' ? script_run(cli, config, "tinc.sh", words) : GOOD;
+	public = address_text(&line->tinc_address);
+	return is_ours(&cli->paths) && line->tinc_key[0] != '\0' ? script_run(cli, config, "tinc.sh", words)
+	                                                         : GOOD;
 }
 
 enum status vpn_shut_out(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE])

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A VPN for who has none: a tinc net that `init` makes, and to which `friend` adds friends. Nobody hands out addresses, since each
- * is made from a KEY. A net of the operator's own isn't touched. The work is done by the shell file tinc.sh.
+ * A VPN for who has none: a tinc net that `init` makes, and to which `friend` adds friends. Nobody hands out
+ * addresses, since each is made from a KEY. A net of the operator's own isn't touched. The work is done by
+ * the shell file tinc.sh.
  */
 #pragma once
 
@@ -19,8 +20,8 @@ bool vpn_is_unfinished(const struct paths *paths, const struct config *config);
 
 enum status vpn_make(const struct cli *cli, const struct config *config);
 
-/* Prints the line with which friends find this server, see proto/wire/keyline.h. They can come in by it, if this net's VPN is such
- * a one. */
+/* Prints the line with which friends find this server, see proto/wire/keyline.h. They can come in by it, if
+ * this net's VPN is such a one. */
 void vpn_print_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
 
 #define LINE_IS_CUT                                                                                          \

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What all rooms of one core share: who it is, what the operator has decided, the time of this wake-up, chance, and the
- * effects that wait to be taken. Pure.
+ * What all rooms of one core share: who it is, what the operator has decided, the time of this wake-up,
+ * chance, and the effects that wait to be taken. Pure.
  */
 #pragma once
 
 #include "proto/effect.h"
 #include "proto/settings.h"
-#include "proto/util/rng.h"
 #include "proto/util/clock.h"
+#include "proto/util/rng.h"
 #include "proto/wire/writer.h"
 
 struct context {
@@ -18,7 +18,7 @@ struct context {
 	unsigned settings_generation; /* moves with each reload */
 	struct timestamp now;
 	int64_t started_ms; /* monotonic: the first settings */
-	int64_t wake_ms; /* when something is to be done next, monotonic */
+	int64_t wake_ms;    /* when something is to be done next, monotonic */
 	struct rng rng;
 	uint64_t last_id;
 	struct effect *effects;
@@ -27,8 +27,8 @@ struct context {
 
 void context_fini(struct context *ctx);
 
-/* Whether that time has come, monotonic. If not, the core is woken up at it. So a rule that waits for a time only asks
- * this whenever the core is awake. */
+/* Whether that time has come, monotonic. If not, the core is woken up at it. So a rule that waits for a time
+ * only asks this whenever the core is awake. */
 static inline bool context_is_time(struct context *ctx, int64_t at_ms)
 {
 	if (at_ms > ctx->now.mono_ms && at_ms < ctx->wake_ms)
@@ -36,11 +36,12 @@ static inline bool context_is_time(struct context *ctx, int64_t at_ms)
 	return at_ms <= ctx->now.mono_ms;
 }
 
-/* The same for what only follows from what others have learned: when the core is awake anyway, but not more often than that,
- * and after five times as long in any case. */
+/* The same for what only follows from what others have learned: when the core is awake anyway, but not more
+ * often than that, and after five times as long in any case. */
 static inline bool context_is_turn(struct context *ctx, int64_t *last_ms, int64_t rest_ms)
 {
-	bool is = context_is_time(ctx, *last_ms + 5 * rest_ms) || ctx->now.mono_ms >= *last_ms + rest_ms || *last_ms == 0;
+	bool is = context_is_time(ctx, *last_ms + 5 * rest_ms) || ctx->now.mono_ms >= *last_ms + rest_ms ||
+	          *last_ms == 0;
 
 	*last_ms = is ? max_ms(ctx->now.mono_ms, 1) : *last_ms;
 	return is;

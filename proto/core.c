@@ -63,7 +63,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		relay_status_restore(&core->relay_status, name + 5, value);
 }
 
-/* --- what follows ---------------------------------------------------------------------------------------- */
+/* --- what follows ----------------------------------------------------------------------------------------
+ */
 
 /* A publisher that begins anew has met nobody yet. That takes no member's own server out of its card. */
 static bool is_directly_reachable(struct core *core)
@@ -73,13 +74,15 @@ static bool is_directly_reachable(struct core *core)
 	const struct settings *settings = ctx->settings;
 
 	/* Its mailboxes are elsewhere, and nobody has told this mail server the way. */
-	if (settings->home.port != 0 && core->mta.is_known && settings->domain_count > 0 && !mta_has_domain(&core->mta, settings->domains->text))
+	if (settings->home.port != 0 && core->mta.is_known && settings->domain_count > 0 &&
+	        !mta_has_domain(&core->mta, settings->domains->text))
 		return false;
 	if (relay_is_reachable(ctx, &core->members, &core->delegation, self, 0)) {
 		core->announce.reachable_ms = ctx->now.mono_ms;
 		return true;
 	}
-	return self->card.key != NULL && sorted_set_contains(self->card.selected, KEY16_SIZE, self->key, KEY16_SIZE) &&
+	return self->card.key != NULL &&
+	       sorted_set_contains(self->card.selected, KEY16_SIZE, self->key, KEY16_SIZE) &&
 	       !context_is_time(ctx, max_ms(core->announce.reachable_ms, ctx->started_ms) + FRONT_MS);
 }
 
@@ -87,18 +90,21 @@ static void say_own(struct core *core)
 {
 	struct announce_inputs reason = {
 	        .serves = bytes_of(core->routes.serves, core->routes.serves_count * (size_t)KEY16_SIZE),
-	        .unreachable = bytes_of(core->home_monitor.unreachable, core->home_monitor.unreachable_count * (size_t)KEY16_SIZE),
-	        .attested = bytes_of(core->reachability.attested, core->reachability.attested_count * (size_t)ATTESTATION_SIZE),
+	        .unreachable = bytes_of(core->home_monitor.unreachable,
+	                core->home_monitor.unreachable_count * (size_t)KEY16_SIZE),
+	        .attested = bytes_of(core->reachability.attested,
+	                core->reachability.attested_count * (size_t)ATTESTATION_SIZE),
 	        .is_directly_reachable = is_directly_reachable(core),
 	};
 
-	announce_run(&core->announce, &core->ctx, &core->members, &core->peers, &core->gossip, &core->mta, &reason);
+	announce_run(&core->announce, &core->ctx, &core->members, &core->peers, &core->gossip, &core->mta,
+	        &reason);
 }
 
 struct zone_view core_zone_view(const struct core *core)
 {
-	return (struct zone_view){&core->members, &core->peers, &core->mta, &core->home_monitor, &core->routes, &core->delegation,
-	        &core->reachability};
+	return (struct zone_view){&core->members, &core->peers, &core->mta, &core->home_monitor,
+	        &core->routes, &core->delegation, &core->reachability};
 }
 
 static void ask_queue(struct core *core)
@@ -130,15 +136,16 @@ static void look_again(struct core *core)
 	}
 }
 
-/* After news each room is asked, in this order. If only time has passed, those alone who have waited for it. */
-#define ASK(call)                                                                    \
-	do {                                                                         \
-		if (core->is_news || core->waits[room] <= ctx->now.mono_ms) {       \
-			ctx->wake_ms = NEVER_MS;                                    \
-			call;                                                        \
-			core->waits[room] = ctx->wake_ms;                           \
-		}                                                                    \
-		wake_ms = min_ms(wake_ms, core->waits[room++]);                     \
+/* After news each room is asked, in this order. If only time has passed, those alone who have waited for it.
+ */
+#define ASK(call)                                                                                            \
+	do {                                                                                                 \
+		if (core->is_news || core->waits[room] <= ctx->now.mono_ms) {                                \
+			ctx->wake_ms = NEVER_MS;                                                             \
+			call;                                                                                \
+			core->waits[room] = ctx->wake_ms;                                                    \
+		}                                                                                            \
+		wake_ms = min_ms(wake_ms, core->waits[room++]);                                              \
 	} while (0)
 
 static void step(struct core *core)
@@ -155,16 +162,19 @@ static void step(struct core *core)
 	ASK(look_again(core));
 	ASK(mta_monitor_run(&core->mta, ctx, &core->members));
 	ASK(delegation_run(&core->delegation, ctx));
-	ASK(routes_run(&core->routes, ctx, &core->members, &core->mta, &core->mx_monitor, &core->queue, &core->home_monitor));
+	ASK(routes_run(&core->routes, ctx, &core->members, &core->mta, &core->mx_monitor, &core->queue,
+	        &core->home_monitor));
 	ASK(mx_monitor_run(&core->mx_monitor, ctx));
 	ASK(ask_queue(core));
 	ASK(home_monitor_run(&core->home_monitor, ctx, &core->members, &core->routes, &core->queue));
 	ASK(reachability_run(&core->reachability, ctx, &core->members, is_publisher));
-	ASK(relay_status_run(&core->relay_status, ctx, &core->peers, &core->members, &core->mta, &core->routes, &core->mx_monitor, &core->queue,
-	        &core->home_monitor));
+	ASK(relay_status_run(&core->relay_status, ctx, &core->peers, &core->members, &core->mta,
+	        &core->routes, &core->mx_monitor, &core->queue, &core->home_monitor));
 	ASK(say_own(core));
 	ASK(zone_run(&core->zone, ctx, &view));
-	ASK(path_checks_run(&core->path_checks, ctx, &(struct path_view){view, &core->mx_monitor, &core->relay_status, announce_is_cloned(&core->announce, ctx)}));
+	ASK(path_checks_run(&core->path_checks, ctx,
+	        &(struct path_view){view, &core->mx_monitor, &core->relay_status,
+	                announce_is_cloned(&core->announce, ctx)}));
 	ctx->wake_ms = wake_ms;
 }
 
@@ -174,10 +184,12 @@ static void go_on(struct core *core)
 	if (core->ctx.settings == NULL)
 		return;
 	for (unsigned rounds = 0; rounds < 4; rounds++) {
-		uint64_t before = core->members.generation + core->mx_monitor.generation + core->routes.generation + core->home_monitor.generation;
+		uint64_t before = core->members.generation + core->mx_monitor.generation +
+		                  core->routes.generation + core->home_monitor.generation;
 
 		step(core);
-		core->is_news = before != core->members.generation + core->mx_monitor.generation + core->routes.generation + core->home_monitor.generation ||
+		core->is_news = before != core->members.generation + core->mx_monitor.generation +
+		                                  core->routes.generation + core->home_monitor.generation ||
 		                core->members.is_stale;
 		if (!core->is_news)
 			return;
@@ -191,7 +203,8 @@ static void settle(struct core *core)
 	go_on(core);
 }
 
-/* --- what comes in --------------------------------------------------------------------------------------- */
+/* --- what comes in ---------------------------------------------------------------------------------------
+ */
 
 void core_settings(struct core *core, struct timestamp now, const struct settings *settings)
 {
@@ -238,13 +251,15 @@ static bool take(struct core *core, struct peer *peer, const struct message *mes
 		gossip_on_peer_up(peer, &core->ctx, &core->members);
 		home_monitor_recheck(&core->home_monitor, &core->ctx, peer->key);
 	} else if (message->type <= MESSAGE_BEACON) {
-		return gossip_on_message(&core->gossip, &core->ctx, &core->peers, &core->members, peer, message);
+		return gossip_on_message(
+		        &core->gossip, &core->ctx, &core->peers, &core->members, peer, message);
 	} else if (message->type == MESSAGE_REFRESH) {
 		if (peer->wants_refresh)
 			return false;
 		peer->wants_refresh = true;
 	} else {
-		relay_status_on_message(&core->relay_status, &core->ctx, &core->members, &core->routes, peer, message);
+		relay_status_on_message(
+		        &core->relay_status, &core->ctx, &core->members, &core->routes, peer, message);
 	}
 	return true;
 }
@@ -259,7 +274,8 @@ void core_recv(struct core *core, struct timestamp now, uint32_t session, struct
 	peer = peers_recv(&core->peers, &core->ctx, session, bytes);
 	while (peer != NULL && peers_next(&core->peers, &core->ctx, &core->members, peer, &message))
 		is_news |= take(core, peer, &message);
-	/* First others get what is new. What follows from it here can wait for a moment, also for more that comes. */
+	/* First others get what is new. What follows from it here can wait for a moment, also for more that
+	 * comes. */
 	if (!is_news && (peer == NULL || !peer->is_closed))
 		return;
 	core->is_news = true;
@@ -271,11 +287,14 @@ void core_job_done(struct core *core, struct timestamp now, uint64_t id, bool ok
 	struct context *ctx = &core->ctx;
 
 	ctx->now = now;
-	if (!mta_monitor_on_result(&core->mta, ctx, id, ok, data) && !mx_monitor_on_result(&core->mx_monitor, ctx, id, ok, data) &&
-	        !routes_on_maps_written(&core->routes, ctx, id, ok, data) && !queue_on_result(&core->queue, ctx, id, ok, data) &&
+	if (!mta_monitor_on_result(&core->mta, ctx, id, ok, data) &&
+	        !mx_monitor_on_result(&core->mx_monitor, ctx, id, ok, data) &&
+	        !routes_on_maps_written(&core->routes, ctx, id, ok, data) &&
+	        !queue_on_result(&core->queue, ctx, id, ok, data) &&
 	        !home_monitor_on_result(&core->home_monitor, ctx, &core->queue, id, ok, data) &&
 	        !relay_status_on_result(&core->relay_status, ctx, id, ok, data) &&
-	        !reachability_on_result(&core->reachability, ctx, &core->members, &core->peers, id, ok, data) &&
+	        !reachability_on_result(
+	                &core->reachability, ctx, &core->members, &core->peers, id, ok, data) &&
 	        !delegation_on_result(&core->delegation, ctx, id, ok, data))
 		zone_on_result(&core->zone, ctx, id, ok, data);
 	settle(core);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Core: one node as a pure machine. The operator's settings, bytes of sessions, answers and time go in; effects come out.
- * No clock, socket, file or random device: all chance comes from the seed, so equal inputs give equal effects. meshd drives
- * one core, the simulator many.
+ * Core: one node as a pure machine. The operator's settings, bytes of sessions, answers and time go in;
+ *effects come out. No clock, socket, file or random device: all chance comes from the seed, so equal inputs
+ *give equal effects. meshd drives one core, the simulator many.
  *
  *	core_create, core_restore for each thing that EFFECT_PERSIST kept, core_settings
- *	then for ever: core_opened, core_recv, core_closed, core_job_done, core_settings, core_tick no later than core_deadline;
- *	after each, core_effect_next until it returns false.
+ *	then for ever: core_opened, core_recv, core_closed, core_job_done, core_settings, core_tick no later
+ *than core_deadline; after each, core_effect_next until it returns false.
  */
 #pragma once
 
@@ -26,8 +26,8 @@ void core_restore(struct core *core, const char *name, struct bytes value);
 /* The first begins everything. */
 void core_settings(struct core *core, struct timestamp now, const struct settings *settings);
 
-/* A connection is there: one that EFFECT_DIAL asked for, or an incoming one with a number of the caller's that has the
- * highest bit set. And it is gone, or couldn't be made; `text`: why. */
+/* A connection is there: one that EFFECT_DIAL asked for, or an incoming one with a number of the caller's
+ * that has the highest bit set. And it is gone, or couldn't be made; `text`: why. */
 void core_opened(struct core *core, struct timestamp now, uint32_t session, const struct endpoint *from);
 void core_closed(struct core *core, struct timestamp now, uint32_t session, const char *text);
 void core_recv(struct core *core, struct timestamp now, uint32_t session, struct bytes bytes);
@@ -35,7 +35,8 @@ void core_recv(struct core *core, struct timestamp now, uint32_t session, struct
 /* How an effect with an id went. `data`: lines, see enum job; of what went wrong the words. */
 void core_job_done(struct core *core, struct timestamp now, uint64_t id, bool ok, struct bytes data);
 
-/* The way to this address in the VPN was found or lost, or (length 0) to any. It proves nothing, so it is looked at. */
+/* The way to this address in the VPN was found or lost, or (length 0) to any. It proves nothing, so it is
+ * looked at. */
 void core_route_hint(struct core *core, struct timestamp now, const struct address *address);
 
 /* A person wants to know now. */

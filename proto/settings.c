@@ -9,9 +9,9 @@
 /* Each list begins with the key or the name by which it is in order. */
 #define COPY(copy, list, count, order)                                                                       \
 	do {                                                                                                 \
-		void *table = array_copy((copy)->list, (copy)->count, sizeof *(copy)->list);                  \
-		(copy)->count = sorted_dedupe(table, (copy)->count, sizeof *(copy)->list, order);               \
-		(copy)->list = table;                                                                         \
+		void *table = array_copy((copy)->list, (copy)->count, sizeof *(copy)->list);                 \
+		(copy)->count = sorted_dedupe(table, (copy)->count, sizeof *(copy)->list, order);            \
+		(copy)->list = table;                                                                        \
 	} while (0)
 
 struct settings *settings_copy(const struct settings *settings)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What this operator has decided: meshd.conf, friends, domains and denied as one value. A core copies it whole, so that a
- * reload is one step. Pure.
+ * What this operator has decided: meshd.conf, friends, domains and denied as one value. A core copies it
+ * whole, so that a reload is one step. Pure.
  */
 #pragma once
 
@@ -12,16 +12,17 @@ struct domain_name {
 };
 
 /* Somebody with whom this operator has exchanged keys. */
-struct friend {
+struct friend
+{
 	uint8_t key[KEY_SIZE];
 	char name[MEMBER_NAME_BYTES]; /* what this operator calls him */
-	struct endpoint endpoint;           /* where to dial him first */
+	struct endpoint endpoint;     /* where to dial him first */
 };
 
 struct denied {
 	uint8_t key[KEY_SIZE];
 	char name[MEMBER_NAME_BYTES];
-	int64_t since_s; /* wall; 0: long ago */
+	int64_t since_s;  /* wall; 0: long ago */
 	bool is_released; /* what waits for him is handed on */
 };
 
@@ -39,12 +40,13 @@ struct settings {
 	struct address public4, public6; /* length 0: none */
 	struct domain_name pools[POOLS_MAX];
 	unsigned pool_count;
-	bool relay;       /* takes mail for friends */
-	bool publish;     /* gives the zone to this machine's name server */
-	bool observe;     /* writes nothing, offers nothing */
-	bool drain;       /* about to stop relaying */
-	unsigned outbound_limit; /* recipients on the Internet to whom each friend may write in a day; 0: none */
-	struct home home; /* port 0: this machine's mail server, which the agent looks at */
+	bool relay;              /* takes mail for friends */
+	bool publish;            /* gives the zone to this machine's name server */
+	bool observe;            /* writes nothing, offers nothing */
+	bool drain;              /* about to stop relaying */
+	unsigned outbound_limit; /* recipients on the Internet to whom each friend may write in a day; 0: none
+	                          */
+	struct home home;        /* port 0: this machine's mail server, which the agent looks at */
 	const struct prefix *test_networks; /* whose addresses count as the Internet's */
 	unsigned test_network_count;
 

@@ -37,7 +37,8 @@ const char *path_of(const char *directory, const char *name)
 
 bool net_name_is_good(const char *net)
 {
-	return net[0] != '\0' && strlen(net) <= 32 && strspn(net, "abcdefghijklmnopqrstuvwxyz0123456789_-") == strlen(net);
+	return net[0] != '\0' && strlen(net) <= 32 &&
+	       strspn(net, "abcdefghijklmnopqrstuvwxyz0123456789_-") == strlen(net);
 }
 
 char *file_text(const char *path)
@@ -99,11 +100,13 @@ enum result config_load(const char *directory, const char *copy_to, struct confi
 		if (texts[i] != NULL || result != RESULT_OK || (errno == ENOENT && texts[FILE_CONF] == NULL))
 			continue;
 		*fault = (struct fault){.file = (enum file)i};
-		snprintf(fault->text, sizeof fault->text, "%s", errno == ENOENT ? SAY("the file is missing", "falta el archivo") : strerror(errno));
+		snprintf(fault->text, sizeof fault->text, "%s",
+		        errno == ENOENT ? SAY("the file is missing", "falta el archivo") : strerror(errno));
 		if (errno == ENOENT)
 			snprintf(fault->remedy, sizeof fault->remedy, "touch %s", path);
 		else if (errno == EACCES)
-			snprintf(fault->remedy, sizeof fault->remedy, "chgrp meshd %s; chmod g+r %s", path, path);
+			snprintf(fault->remedy, sizeof fault->remedy, "chgrp meshd %s; chmod g+r %s", path,
+			        path);
 		result = RESULT_IO;
 	}
 	if (result == RESULT_OK)
@@ -129,7 +132,8 @@ uint64_t config_stamp(const struct paths *paths)
 
 		stamp *= 31;
 		if (stat(path_of(paths->etc, file_names[i]), &stat_now) == 0)
-			stamp += (uint64_t)stat_now.st_ino + (uint64_t)stat_now.st_size + (uint64_t)stat_now.st_ctim.tv_sec * 1000000000 +
+			stamp += (uint64_t)stat_now.st_ino + (uint64_t)stat_now.st_size +
+			         (uint64_t)stat_now.st_ctim.tv_sec * 1000000000 +
 			         (uint64_t)stat_now.st_ctim.tv_nsec; /* a change of its rights counts, too */
 	}
 	return stamp;
@@ -142,6 +146,7 @@ struct fault_text fault_text(const struct paths *paths, const struct fault *faul
 
 	if (fault->line > 0)
 		snprintf(line, sizeof line, SAY(", line %u", ", línea %u"), fault->line);
-	snprintf(text.text, sizeof text.text, "%s/%s%s: %s", paths->etc, file_names[fault->file], line, fault->text);
+	snprintf(text.text, sizeof text.text, "%s/%s%s: %s", paths->etc, file_names[fault->file], line,
+	        fault->text);
 	return text;
 }

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
-#include "proto/wire/keyline.h"
-#include "proto/util/say.h"
 #include "proto/util/lines.h"
+#include "proto/util/say.h"
 #include "proto/util/spelling.h"
+#include "proto/wire/keyline.h"
 
 const char *const file_names[FILES] = {"meshd.conf", "friends", "domains", "denied"};
 const char *const mta_names[MAIL_SERVERS] = {"postfix", "exim", "opensmtpd", "other"};
@@ -26,7 +26,8 @@ struct reading {
 /* A cure: this line. */
 #define WRITE(line) SAY("write: " line, "escribe: " line)
 
-__attribute__((format(printf, 3, 4))) static bool fail(struct reading *r, const char *remedy, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static bool fail(
+        struct reading *r, const char *remedy, const char *format, ...)
 {
 	va_list arguments;
 
@@ -46,17 +47,20 @@ static struct word word_of(const struct line *line, unsigned field)
 	struct word word = {""};
 
 	if (field < line->count)
-		snprintf(word.text, sizeof word.text, "%.*s", (int)line->fields[field].length, (const char *)line->fields[field].data);
+		snprintf(word.text, sizeof word.text, "%.*s", (int)line->fields[field].length,
+		        (const char *)line->fields[field].data);
 	return word;
 }
 
-/* --- meshd.conf ------------------------------------------------------------------------------------------ */
+/* --- meshd.conf ------------------------------------------------------------------------------------------
+ */
 
 static bool read_yes(struct reading *r, bool *out)
 {
 	*out = field_is(r->line->fields[1], "yes");
 	return *out || field_is(r->line->fields[1], "no") ||
-	       fail(r, "", SAY("%s is \"%s\". It can be yes or no", "%s es \"%s\". Puede ser yes o no"), word_of(r->line, 0).text, word_of(r->line, 1).text);
+	       fail(r, "", SAY("%s is \"%s\". It can be yes or no", "%s es \"%s\". Puede ser yes o no"),
+	               word_of(r->line, 0).text, word_of(r->line, 1).text);
 }
 
 static bool read_port(struct reading *r, unsigned field, uint16_t *out)
@@ -64,7 +68,10 @@ static bool read_port(struct reading *r, unsigned field, uint16_t *out)
 	uint64_t port;
 
 	if (!field_number(r->line->fields[field], UINT16_MAX, &port) || port == 0)
-		return fail(r, "", SAY("the port is \"%s\". It has to be a number from 1 to 65535", "el puerto es \"%s\". Tiene que ser un número de 1 a 65535"), word_of(r->line, field).text);
+		return fail(r, "",
+		        SAY("the port is \"%s\". It has to be a number from 1 to 65535",
+		                "el puerto es \"%s\". Tiene que ser un número de 1 a 65535"),
+		        word_of(r->line, field).text);
 	*out = (uint16_t)port;
 	return true;
 }
@@ -74,9 +81,16 @@ static bool read_address(struct reading *r, unsigned field, struct address *out)
 	struct word word = word_of(r->line, field);
 
 	return address_parse(word.text, strlen(word.text), out) == RESULT_OK &&
-	                       (address_is_usable_host(out) || (address_is_loopback(out) && field_is(r->line->fields[0], "resolvers")))
+	                       (address_is_usable_host(out) ||
+	                               (address_is_loopback(out) &&
+	                                       field_is(r->line->fields[0], "resolvers")))
 	               ? true
-	               : fail(r, "", SAY("\"%s\" is no address of a host. It has to look like 10.66.0.21 or fd42::1", "\"%s\" no es la dirección de una máquina. Tiene que ser como 10.66.0.21 o fd42::1"), word.text);
+	               : fail(r, "",
+	                         SAY("\"%s\" is no address of a host. It has to look like 10.66.0.21 or "
+	                             "fd42::1",
+	                                 "\"%s\" no es la dirección de una máquina. Tiene que ser como "
+	                                 "10.66.0.21 o fd42::1"),
+	                         word.text);
 }
 
 static bool set_name(struct reading *r)
@@ -105,7 +119,9 @@ static bool set_public(struct reading *r)
 		return false;
 	endpoint = address.length == ADDRESS_V4_BYTES ? &settings->public4 : &settings->public6;
 	if (endpoint->length != 0)
-		return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"), SAY("there is a public_address of this kind already", "ya hay una public_address de este tipo"));
+		return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"),
+		        SAY("there is a public_address of this kind already",
+		                "ya hay una public_address de este tipo"));
 	*endpoint = address;
 	return true;
 }
@@ -119,8 +135,10 @@ static bool set_pool(struct reading *r)
 	if (wrong != NULL)
 		return fail(r, "", "pool %s: %s", word.text, wrong);
 	if (settings->pool_count == POOLS_MAX)
-		return fail(r, SAY("delete one of the lines", "borra una de las líneas"), SAY("there can be only two pools", "puede haber solo dos pools"));
-	snprintf(settings->pools[settings->pool_count++].text, sizeof settings->pools->text, "%.253s", word.text);
+		return fail(r, SAY("delete one of the lines", "borra una de las líneas"),
+		        SAY("there can be only two pools", "puede haber solo dos pools"));
+	snprintf(settings->pools[settings->pool_count++].text, sizeof settings->pools->text, "%.253s",
+	        word.text);
 	return true;
 }
 
@@ -149,7 +167,10 @@ static bool set_let_out(struct reading *r)
 	uint64_t number = 0;
 
 	if (!field_is(r->line->fields[1], "no") && !field_number(r->line->fields[1], 100000, &number))
-		return fail(r, "", SAY("let_out is \"%s\". It can be no, or a number up to 100000", "let_out es \"%s\". Puede ser no, o un número hasta 100000"), word_of(r->line, 1).text);
+		return fail(r, "",
+		        SAY("let_out is \"%s\". It can be no, or a number up to 100000",
+		                "let_out es \"%s\". Puede ser no, o un número hasta 100000"),
+		        word_of(r->line, 1).text);
 	r->out->settings.outbound_limit = (unsigned)number;
 	return true;
 }
@@ -159,7 +180,10 @@ static bool set_alarm_to(struct reading *r)
 	struct word word = word_of(r->line, 1);
 
 	if (mail_address_check(word.text, strlen(word.text)) != RESULT_OK)
-		return fail(r, "", SAY("\"%s\" is no mail address. It has to look like luz@another.example", "\"%s\" no es una dirección de correo. Tiene que ser como luz@otro.example"), word.text);
+		return fail(r, "",
+		        SAY("\"%s\" is no mail address. It has to look like luz@another.example",
+		                "\"%s\" no es una dirección de correo. Tiene que ser como luz@otro.example"),
+		        word.text);
 	snprintf(r->out->alarm_to, sizeof r->out->alarm_to, "%.250s", word.text);
 	return true;
 }
@@ -172,7 +196,10 @@ static bool set_mail_server(struct reading *r)
 		r->out->mta = (enum mta)i;
 		return true;
 	}
-	return fail(r, "", SAY("mail_server is \"%s\". It can be postfix, exim, opensmtpd or other", "mail_server es \"%s\". Puede ser postfix, exim, opensmtpd u other"), word_of(r->line, 1).text);
+	return fail(r, "",
+	        SAY("mail_server is \"%s\". It can be postfix, exim, opensmtpd or other",
+	                "mail_server es \"%s\". Puede ser postfix, exim, opensmtpd u other"),
+	        word_of(r->line, 1).text);
 }
 
 /* HOST PORT KEY... */
@@ -182,14 +209,21 @@ static bool set_home(struct reading *r)
 	struct word host = word_of(r->line, 1);
 
 	if (r->line->count < 4)
-		return fail(r, WRITE("home mail.luz.example 25 KEY"), SAY("home needs a host, a port, and the key that its server shows", "home necesita una máquina, un puerto y la clave que muestra su servidor"));
-	if ((domain_check(host.text, strlen(host.text)) != RESULT_OK && !read_address(r, 1, &(struct address){0})) || !read_port(r, 2, &home->port))
+		return fail(r, WRITE("home mail.luz.example 25 KEY"),
+		        SAY("home needs a host, a port, and the key that its server shows",
+		                "home necesita una máquina, un puerto y la clave que muestra su servidor"));
+	if ((domain_check(host.text, strlen(host.text)) != RESULT_OK &&
+	            !read_address(r, 1, &(struct address){0})) ||
+	        !read_port(r, 2, &home->port))
 		return false;
 	snprintf(home->host, sizeof home->host, "%.253s", host.text);
 	for (unsigned i = 3; i < r->line->count && i < 3 + PINS_MAX; i++) {
 		home->key_count = i - 2;
 		if (!pin_parse(r->line->fields[i], home->keys[i - 3]))
-			return fail(r, "", SAY("\"%s\" is no key. It has 64 characters, 0 to 9 and a to f", "\"%s\" no es una clave. Tiene 64 caracteres, de 0 a 9 y de a a f"), word_of(r->line, i).text);
+			return fail(r, "",
+			        SAY("\"%s\" is no key. It has 64 characters, 0 to 9 and a to f",
+			                "\"%s\" no es una clave. Tiene 64 caracteres, de 0 a 9 y de a a f"),
+			        word_of(r->line, i).text);
 	}
 	return true;
 }
@@ -217,7 +251,10 @@ static bool set_resolvers(struct reading *r)
 static bool set_language(struct reading *r)
 {
 	if (!field_is(r->line->fields[1], "en") && !field_is(r->line->fields[1], "es"))
-		return fail(r, "", SAY("language is \"%s\". It can be en or es", "language es \"%s\". Puede ser en o es"), word_of(r->line, 1).text);
+		return fail(r, "",
+		        SAY("language is \"%s\". It can be en or es",
+		                "language es \"%s\". Puede ser en o es"),
+		        word_of(r->line, 1).text);
 	snprintf(r->out->language, sizeof r->out->language, "%.2s", word_of(r->line, 1).text);
 	return true;
 }
@@ -229,8 +266,12 @@ static bool set_test_networks(struct reading *r)
 	for (unsigned i = 1; i < r->line->count; i++) {
 		struct word word = word_of(r->line, i);
 
-		if (prefix_parse(word.text, strlen(word.text), &r->out->test_networks[settings->test_network_count++]) != RESULT_OK)
-			return fail(r, "", SAY("\"%s\" is no network. It has to look like 198.51.100.0/24", "\"%s\" no es una red. Tiene que ser como 198.51.100.0/24"), word.text);
+		if (prefix_parse(word.text, strlen(word.text),
+		            &r->out->test_networks[settings->test_network_count++]) != RESULT_OK)
+			return fail(r, "",
+			        SAY("\"%s\" is no network. It has to look like 198.51.100.0/24",
+			                "\"%s\" no es una red. Tiene que ser como 198.51.100.0/24"),
+			        word.text);
 	}
 	return true;
 }
@@ -241,23 +282,25 @@ static const struct setting {
 	unsigned most; /* so many values */
 	bool is_repeated;
 } table[] = {
-        {"name", set_name, 1, false},                   /* what friends call this server */
-        {"vpn_address", set_vpn, 1, false},             /* where friends' servers find it */
-        {"public_address", set_public, 1, true},        /* where the Internet finds it: IPv4, IPv6, or none */
-        {"pool", set_pool, 1, true},                    /* the zone with the names of all members */
-        {"relay", set_relay, 1, false},                 /* take mail for friends */
-        {"publish", set_publish, 1, false},             /* give the zone to this machine's name server */
-        {"let_out", set_let_out, 1, false},             /* to how many recipients a day each friend may write by this server */
-        {"alarm_to", set_alarm_to, 1, false},           /* a mailbox at another server */
-        {"mail_server", set_mail_server, 1, false},     /* or other: one that meshd doesn't drive */
+        {"name", set_name, 1, false},            /* what friends call this server */
+        {"vpn_address", set_vpn, 1, false},      /* where friends' servers find it */
+        {"public_address", set_public, 1, true}, /* where the Internet finds it: IPv4, IPv6, or none */
+        {"pool", set_pool, 1, true},             /* the zone with the names of all members */
+        {"relay", set_relay, 1, false},          /* take mail for friends */
+        {"publish", set_publish, 1, false},      /* give the zone to this machine's name server */
+        {"let_out", set_let_out, 1,
+                false}, /* to how many recipients a day each friend may write by this server */
+        {"alarm_to", set_alarm_to, 1, false},       /* a mailbox at another server */
+        {"mail_server", set_mail_server, 1, false}, /* or other: one that meshd doesn't drive */
         {"home", set_home, 2 + PINS_MAX, false}, /* HOST PORT KEY, if the mailboxes are at another server */
-        {"door", set_door, 1, false},                   /* port at which friends' mail comes in */
-        {"port", set_port, 1, false},                   /* of meshd in the VPN */
+        {"door", set_door, 1, false},            /* port at which friends' mail comes in */
+        {"port", set_port, 1, false},            /* of meshd in the VPN */
         {"resolvers", set_resolvers, 3, false},
-        {"observe", set_observe, 1, false},             /* write nothing, only say what would be written */
-        {"drain", set_drain, 1, false},                 /* about to stop relaying */
+        {"observe", set_observe, 1, false}, /* write nothing, only say what would be written */
+        {"drain", set_drain, 1, false},     /* about to stop relaying */
         {"language", set_language, 1, false},
-        {"test_networks", set_test_networks, 4, false}, /* whose addresses count as the Internet's, for tests */
+        {"test_networks", set_test_networks, 4,
+                false}, /* whose addresses count as the Internet's, for tests */
 };
 enum { SETTINGS = sizeof table / sizeof *table };
 
@@ -272,26 +315,43 @@ static bool read_conf(struct reading *r)
 		if (strcmp(name.text, table[i].name) != 0)
 			continue;
 		if (r->line->count < 2)
-			return fail(r, SAY("write a value behind it, or delete the line", "escribe un valor detrás, o borra la línea"), SAY("%s has no value", "%s no tiene valor"), name.text);
+			return fail(r,
+			        SAY("write a value behind it, or delete the line",
+			                "escribe un valor detrás, o borra la línea"),
+			        SAY("%s has no value", "%s no tiene valor"), name.text);
 		if ((r->seen >> i & 1) != 0 && !table[i].is_repeated)
-			return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"), SAY("%s stands there twice", "%s está dos veces"), name.text);
+			return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"),
+			        SAY("%s stands there twice", "%s está dos veces"), name.text);
 		r->seen |= UINT64_C(1) << i;
 		if (r->line->count - 1 > table[i].most)
-			return fail(r, table[i].is_repeated ? SAY("write a line for each", "escribe una línea para cada uno") : "", SAY("%s has too many values. It takes only %u", "%s tiene demasiados valores. Lleva solo %u"), name.text, table[i].most);
+			return fail(r,
+			        table[i].is_repeated
+			                ? SAY("write a line for each", "escribe una línea para cada uno")
+			                : "",
+			        SAY("%s has too many values. It takes only %u",
+			                "%s tiene demasiados valores. Lleva solo %u"),
+			        name.text, table[i].most);
 		return table[i].set(r);
 	}
-	return near != NULL ? fail(r, "", SAY("there is no setting \"%s\". Do you mean %s?", "no hay ningún ajuste \"%s\". ¿Quieres decir %s?"), name.text, near)
-	                    : fail(r, "man meshd.conf", SAY("there is no setting \"%s\"", "no hay ningún ajuste \"%s\""), name.text);
+	return near != NULL
+	               ? fail(r, "",
+	                         SAY("there is no setting \"%s\". Do you mean %s?",
+	                                 "no hay ningún ajuste \"%s\". ¿Quieres decir %s?"),
+	                         name.text, near)
+	               : fail(r, "man meshd.conf",
+	                         SAY("there is no setting \"%s\"", "no hay ningún ajuste \"%s\""), name.text);
 }
 
-/* --- the lists ------------------------------------------------------------------------------------------- */
+/* --- the lists -------------------------------------------------------------------------------------------
+ */
 
 static bool read_key(struct reading *r, unsigned field, uint8_t key[KEY_SIZE])
 {
 	struct word word = word_of(r->line, field);
 	const char *wrong = key_fault(word.text, strlen(word.text));
 
-	return wrong == NULL ? key_parse(word.text, strlen(word.text), key) == RESULT_OK : fail(r, "", "KEY: %s", wrong);
+	return wrong == NULL ? key_parse(word.text, strlen(word.text), key) == RESULT_OK
+	                     : fail(r, "", "KEY: %s", wrong);
 }
 
 static bool read_friend(struct reading *r)
@@ -299,22 +359,34 @@ static bool read_friend(struct reading *r)
 	struct settings *settings = &r->out->settings;
 	struct word name = word_of(r->line, 0);
 	const char *wrong = member_name_fault(name.text, strlen(name.text));
-	struct friend friend = {.endpoint.port = MESH_PORT}, *list = (struct friend *)(uintptr_t)settings->friends;
+	struct friend friend = {.endpoint.port = MESH_PORT},
+	              *list = (struct friend *)(uintptr_t)settings->friends;
 
 	if (r->line->count < 3 || r->line->count > 4 || strcmp(name.text, "correomesh1") == 0)
-		return fail(r, SAY("delete this line, then type: meshctl friend", "borra esta línea, después escribe: meshctl friend"),
-		        SAY("a friend is NAME KEY ADDRESS, and perhaps a PORT", "un amigo es NOMBRE CLAVE DIRECCIÓN, y quizás un PUERTO"));
+		return fail(r,
+		        SAY("delete this line, then type: meshctl friend",
+		                "borra esta línea, después escribe: meshctl friend"),
+		        SAY("a friend is NAME KEY ADDRESS, and perhaps a PORT",
+		                "un amigo es NOMBRE CLAVE DIRECCIÓN, y quizás un PUERTO"));
 	if (wrong != NULL)
 		return fail(r, "", "%s: %s", name.text, wrong);
-	if (!read_key(r, 1, friend.key) || !read_address(r, 2, &friend.endpoint.address) || (r->line->count > 3 && !read_port(r, 3, &friend.endpoint.port)))
+	if (!read_key(r, 1, friend.key) || !read_address(r, 2, &friend.endpoint.address) ||
+	        (r->line->count > 3 && !read_port(r, 3, &friend.endpoint.port)))
 		return false;
-	if (memcmp(&friend.endpoint.address, &settings->vpn.address, sizeof(struct address)) == 0 && friend.endpoint.port == settings->vpn.port)
-		return fail(r, SAY("delete this line. Your friend's line is what meshctl key prints there", "borra esta línea. La línea de tu amigo es la que muestra meshctl key allí"),
-		        SAY("this is this server's own address", "esta es la dirección de este mismo servidor"));
+	if (memcmp(&friend.endpoint.address, &settings->vpn.address, sizeof(struct address)) == 0 &&
+	        friend.endpoint.port == settings->vpn.port)
+		return fail(r,
+		        SAY("delete this line. Your friend's line is what meshctl key prints there",
+		                "borra esta línea. La línea de tu amigo es la que muestra meshctl key allí"),
+		        SAY("this is this server's own address",
+		                "esta es la dirección de este mismo servidor"));
 	memcpy(friend.name, name.text, strlen(name.text) + 1);
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		if (strcmp(list[i].name, friend.name) == 0 || memcmp(list[i].key, friend.key, KEY_SIZE) == 0)
-			return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"), SAY("%s and %s have the same name or key", "%s y %s tienen el mismo nombre o la misma clave"), list[i].name, friend.name);
+			return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"),
+			        SAY("%s and %s have the same name or key",
+			                "%s y %s tienen el mismo nombre o la misma clave"),
+			        list[i].name, friend.name);
 	}
 	*(struct friend *)array_add(&settings->friends, &settings->friend_count, sizeof friend) = friend;
 	return true;
@@ -336,16 +408,21 @@ static bool read_domain(struct reading *r)
 	for (unsigned i = 0; i < settings->domain_count && !is_own; i++)
 		is_twice |= strcmp(settings->domains[i].text, name.text) == 0;
 	if (is_twice)
-		return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"), SAY("%s stands there twice", "%s está dos veces"), name.text);
+		return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"),
+		        SAY("%s stands there twice", "%s está dos veces"), name.text);
 	if (is_own) {
-		*(struct domain_name *)array_add(&settings->domains, &settings->domain_count, sizeof(struct domain_name)) =
-		        accept.domain;
+		*(struct domain_name *)array_add(&settings->domains, &settings->domain_count,
+		        sizeof(struct domain_name)) = accept.domain;
 		return true;
 	}
 	if (r->line->count != 3 || !field_is(r->line->fields[1], "from"))
-		return fail(r, "", SAY("each domain has a line of its own: DOMAIN, or DOMAIN from NAME", "cada dominio tiene su propia línea: DOMINIO, o DOMINIO from NOMBRE"));
+		return fail(r, "",
+		        SAY("each domain has a line of its own: DOMAIN, or DOMAIN from NAME",
+		                "cada dominio tiene su propia línea: DOMINIO, o DOMINIO from NOMBRE"));
 	if (!config_find_friend(r->out, from.text, accept.member))
-		return fail(r, "", SAY("%s is nobody in the file friends", "%s no está en el archivo friends"), from.text);
+		return fail(r, "",
+		        SAY("%s is nobody in the file friends", "%s no está en el archivo friends"),
+		        from.text);
 	*(struct accept *)array_add(&settings->accepts, &settings->accept_count, sizeof accept) = accept;
 	return true;
 }
@@ -356,11 +433,17 @@ static bool read_date(struct reading *r, unsigned field, int64_t *out)
 	int year, month, day, length = 0;
 	struct word word = word_of(r->line, field);
 
-	if (sscanf(word.text, "%4d-%2d-%2d%n", &year, &month, &day, &length) != 3 || word.text[length] != '\0' || month < 1 || month > 12)
-		return fail(r, "", SAY("\"%s\" is no date. It has to look like 2026-12-21", "\"%s\" no es una fecha. Tiene que ser como 2026-12-21"), word.text);
+	if (sscanf(word.text, "%4d-%2d-%2d%n", &year, &month, &day, &length) != 3 ||
+	        word.text[length] != '\0' || month < 1 || month > 12)
+		return fail(r, "",
+		        SAY("\"%s\" is no date. It has to look like 2026-12-21",
+		                "\"%s\" no es una fecha. Tiene que ser como 2026-12-21"),
+		        word.text);
 	year -= month <= 2;
 	month += month <= 2 ? 9 : -3;
-	*out = ((int64_t)year * 365 + year / 4 - year / 100 + year / 400 + (month * 153 + 2) / 5 + day - 1 - 719468) * 86400;
+	*out = ((int64_t)year * 365 + year / 4 - year / 100 + year / 400 + (month * 153 + 2) / 5 + day - 1 -
+	               719468) *
+	       86400;
 	return true;
 }
 
@@ -369,23 +452,35 @@ static bool read_denied(struct reading *r)
 	struct settings *settings = &r->out->settings;
 	struct denied denied = {.is_released = r->line->count == 4};
 
-	if (r->line->count < 2 || r->line->count > 4 || (denied.is_released && !field_is(r->line->fields[3], "released")))
-		return fail(r, SAY("delete this line, then type: meshctl deny NAME", "borra esta línea, después escribe: meshctl deny NOMBRE"),
-		        SAY("who is denied is KEY NAME, and perhaps a date and the word released", "a quien se niega es CLAVE NOMBRE, y quizás una fecha y la palabra released"));
+	if (r->line->count < 2 || r->line->count > 4 ||
+	        (denied.is_released && !field_is(r->line->fields[3], "released")))
+		return fail(r,
+		        SAY("delete this line, then type: meshctl deny NAME",
+		                "borra esta línea, después escribe: meshctl deny NOMBRE"),
+		        SAY("who is denied is KEY NAME, and perhaps a date and the word released",
+		                "a quien se niega es CLAVE NOMBRE, y quizás una fecha y la palabra "
+		                "released"));
 	if (!read_key(r, 0, denied.key) || (r->line->count > 2 && !read_date(r, 2, &denied.since_s)))
 		return false;
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		if (memcmp(settings->friends[i].key, denied.key, KEY_SIZE) == 0)
-			return fail(r, SAY("delete this line, or that of the friend", "borra esta línea, o la del amigo"), SAY("%s stands in the file friends, too", "%s también está en el archivo friends"), settings->friends[i].name);
+			return fail(r,
+			        SAY("delete this line, or that of the friend",
+			                "borra esta línea, o la del amigo"),
+			        SAY("%s stands in the file friends, too",
+			                "%s también está en el archivo friends"),
+			        settings->friends[i].name);
 	}
 	snprintf(denied.name, sizeof denied.name, "%.32s", word_of(r->line, 1).text);
 	*(struct denied *)array_add(&settings->denied, &settings->denied_count, sizeof denied) = denied;
 	return true;
 }
 
-/* --- all ------------------------------------------------------------------------------------------------- */
+/* --- all -------------------------------------------------------------------------------------------------
+ */
 
-/* What comes into a file by habit, or unseen by another editor or a web page: = and quotes, blanks that aren't the usual one. */
+/* What comes into a file by habit, or unseen by another editor or a web page: = and quotes, blanks that
+ * aren't the usual one. */
 static bool check_characters(struct reading *r)
 {
 	const struct bytes *last = &r->line->fields[r->line->count - 1];
@@ -393,9 +488,17 @@ static bool check_characters(struct reading *r)
 
 	for (; at < end; at++) {
 		if (memchr("\"'=,;", *at, 5) != NULL)
-			return fail(r, "", SAY("%c doesn't belong here. Write only the words, with blanks between them", "%c no va aquí. Escribe solo las palabras, con espacios entre ellas"), *at);
-		if ((*at < ' ' && *at != '\t' && *at != '\r') || (*at == 0xc2 && at[1] <= 0xad) || (*at == 0xe2 && at[1] == 0x80) || *at == 0xef)
-			return fail(r, "", SAY("there is a character that can't be seen, or a quote. Delete the line, and type it anew", "hay un carácter que no se ve, o una comilla. Borra la línea y escríbela de nuevo"));
+			return fail(r, "",
+			        SAY("%c doesn't belong here. Write only the words, with blanks between them",
+			                "%c no va aquí. Escribe solo las palabras, con espacios entre ellas"),
+			        *at);
+		if ((*at < ' ' && *at != '\t' && *at != '\r') || (*at == 0xc2 && at[1] <= 0xad) ||
+		        (*at == 0xe2 && at[1] == 0x80) || *at == 0xef)
+			return fail(r, "",
+			        SAY("there is a character that can't be seen, or a quote. Delete the line, "
+			            "and type it anew",
+			                "hay un carácter que no se ve, o una comilla. Borra la línea y "
+			                "escríbela de nuevo"));
 	}
 	return true;
 }
@@ -422,33 +525,63 @@ static bool check(struct reading *r)
 
 	r->fault->file = FILE_CONF;
 	if (settings->name[0] == '\0')
-		return fail(r, WRITE("name luz"), SAY("there is no line with the name of this server", "no hay una línea con el nombre de este servidor"));
+		return fail(r, WRITE("name luz"),
+		        SAY("there is no line with the name of this server",
+		                "no hay una línea con el nombre de este servidor"));
 	if (settings->vpn.address.length == 0)
-		return fail(r, WRITE("vpn_address 10.66.0.21"), SAY("there is no line with this server's address in the VPN", "no hay una línea con la dirección de este servidor en la VPN"));
+		return fail(r, WRITE("vpn_address 10.66.0.21"),
+		        SAY("there is no line with this server's address in the VPN",
+		                "no hay una línea con la dirección de este servidor en la VPN"));
 	if (settings->relay && r->out->mta >= RELAY_SERVERS)
-		return fail(r, WRITE("relay no"), SAY("relay is yes, but meshd can't tell this mail server whose mail to take. It can with postfix and exim", "relay es yes, pero meshd no le puede decir a este servidor de correo de quién recibir correo. Puede con postfix y exim"));
+		return fail(r, WRITE("relay no"),
+		        SAY("relay is yes, but meshd can't tell this mail server whose mail to take. It can "
+		            "with postfix and exim",
+		                "relay es yes, pero meshd no le puede decir a este servidor de correo de "
+		                "quién recibir correo. Puede con postfix y exim"));
 	if (settings->publish && settings->pool_count == 0)
-		return fail(r, WRITE("pool mx.libre.example"), SAY("publish is yes, but there is no pool to publish", "publish es yes, pero no hay ningún pool para publicar"));
+		return fail(r, WRITE("pool mx.libre.example"),
+		        SAY("publish is yes, but there is no pool to publish",
+		                "publish es yes, pero no hay ningún pool para publicar"));
 	if ((settings->publish || settings->relay) && settings->public4.length == 0)
-		return fail(r, WRITE("public_address 203.0.113.21"), SAY("%s is yes, but this server has no public IPv4 address", "%s es yes, pero este servidor no tiene dirección IPv4 pública"), settings->publish ? "publish" : "relay");
+		return fail(r, WRITE("public_address 203.0.113.21"),
+		        SAY("%s is yes, but this server has no public IPv4 address",
+		                "%s es yes, pero este servidor no tiene dirección IPv4 pública"),
+		        settings->publish ? "publish" : "relay");
 	for (unsigned i = 0; i < 2; i++) {
 		const struct address *address = i == 0 ? &settings->public4 : &settings->public6;
 
 		if (address->length > 0 && !settings_is_public(settings, address))
-			return fail(r, SAY("write the address that your router has outside. If it has none, delete the line", "escribe la dirección que tu router tiene hacia afuera. Si no tiene, borra la línea"), SAY("public_address is %s, which the Internet doesn't know", "public_address es %s, que Internet no conoce"), address_text(address).text);
+			return fail(r,
+			        SAY("write the address that your router has outside. If it has none, delete "
+			            "the line",
+			                "escribe la dirección que tu router tiene hacia afuera. Si no tiene, "
+			                "borra la línea"),
+			        SAY("public_address is %s, which the Internet doesn't know",
+			                "public_address es %s, que Internet no conoce"),
+			        address_text(address).text);
 	}
 	for (unsigned i = 0; i < settings->pool_count; i++) {
 		if (settings_claims(settings, settings->pools[i].text))
-			return fail(r, SAY("claim another domain, or give the zone a name of its own", "declara otro dominio, o dale a la zona un nombre propio"), SAY("%s is the zone of your community (pool), so it can't have mailboxes", "%s es la zona de tu comunidad (pool), así que no puede tener buzones"), settings->pools[i].text);
+			return fail(r,
+			        SAY("claim another domain, or give the zone a name of its own",
+			                "declara otro dominio, o dale a la zona un nombre propio"),
+			        SAY("%s is the zone of your community (pool), so it can't have mailboxes",
+			                "%s es la zona de tu comunidad (pool), así que no puede tener "
+			                "buzones"),
+			        settings->pools[i].text);
 	}
 	if (at != NULL && settings_claims(settings, at + 1))
-		return fail(r, SAY("write a mailbox at another server", "escribe un buzón en otro servidor"), SAY("alarm_to is at %s. When its mail doesn't come, the alarm doesn't come either", "alarm_to está en %s. Cuando no llega su correo, tampoco llega la alarma"), at + 1);
+		return fail(r, SAY("write a mailbox at another server", "escribe un buzón en otro servidor"),
+		        SAY("alarm_to is at %s. When its mail doesn't come, the alarm doesn't come either",
+		                "alarm_to está en %s. Cuando no llega su correo, tampoco llega la alarma"),
+		        at + 1);
 	return true;
 }
 
 enum result config_parse(const char *const texts[FILES], struct config *out, struct fault *fault)
 {
-	static bool (*const readers[FILES])(struct reading *) = {read_conf, read_friend, read_domain, read_denied};
+	static bool (*const readers[FILES])(struct reading *) = {
+	        read_conf, read_friend, read_domain, read_denied};
 	struct reading r = {.out = out, .fault = fault};
 
 	*out = (struct config){.ingress_port = INGRESS_PORT, .settings.vpn.port = MESH_PORT};

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "store/config_files.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
+#include "store/config_files.h"
 
 #define MAP_BYTES ((size_t)1024 * 1024 * 1024)
 enum { NAME_MAX_BYTES = 255, FILE_MODE = 0600, FLAGS = MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOMETASYNC };
@@ -21,7 +21,7 @@ struct put {
 
 struct state_db {
 	char path[PATH_SIZE + 64];
-	MDB_env *env; /* NULL: the new file isn't there yet */
+	MDB_env *env;     /* NULL: the new file isn't there yet */
 	struct put *puts; /* that wait, in order of name */
 	unsigned count;
 };
@@ -109,7 +109,8 @@ static bool begin_file(struct state_db *keep)
 	snprintf(fresh, sizeof fresh, "%s.new", keep->path);
 	unlink(fresh);
 	keep->env = env_open(fresh, 0);
-	if (keep->env != NULL && write_puts(keep) && mdb_env_sync(keep->env, 1) == 0 && rename(fresh, keep->path) == 0)
+	if (keep->env != NULL && write_puts(keep) && mdb_env_sync(keep->env, 1) == 0 &&
+	        rename(fresh, keep->path) == 0)
 		return true;
 	if (keep->env != NULL)
 		mdb_env_close(keep->env);
@@ -127,7 +128,8 @@ bool state_db_flush(struct state_db *keep)
 	return is_written;
 }
 
-void state_db_read(const char *path, void (*each)(void *context, const char *name, struct bytes value), void *context)
+void state_db_read(
+        const char *path, void (*each)(void *context, const char *name, struct bytes value), void *context)
 {
 	MDB_env *env = env_open(path, MDB_RDONLY);
 	MDB_txn *txn = NULL;
@@ -136,8 +138,8 @@ void state_db_read(const char *path, void (*each)(void *context, const char *nam
 	MDB_val key, value;
 	char name[NAME_MAX_BYTES + 1];
 
-	if (env == NULL || mdb_txn_begin(env, NULL, MDB_RDONLY, &txn) != 0 || mdb_dbi_open(txn, NULL, 0, &dbi) != 0 ||
-	        mdb_cursor_open(txn, dbi, &cursor) != 0)
+	if (env == NULL || mdb_txn_begin(env, NULL, MDB_RDONLY, &txn) != 0 ||
+	        mdb_dbi_open(txn, NULL, 0, &dbi) != 0 || mdb_cursor_open(txn, dbi, &cursor) != 0)
 		return;
 	while (mdb_cursor_get(cursor, &key, &value, MDB_NEXT) == 0) {
 		if (key.mv_size > NAME_MAX_BYTES)

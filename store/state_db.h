@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the program itself remembers from one start to the next: names and values, in LMDB. Nothing here decides anything.
- * If it is lost, or can't be read, it is learned again.
+ * What the program itself remembers from one start to the next: names and values, in LMDB. Nothing here
+ * decides anything. If it is lost, or can't be read, it is learned again.
  *
- * LMDB has no checksums, and a damaged file can kill whoever maps it. So a process writes only a file that it has made
- * itself. What the process before has kept is read by another process, which may die of it.
+ * LMDB has no checksums, and a damaged file can kill whoever maps it. So a process writes only a file that it
+ * has made itself. What the process before has kept is read by another process, which may die of it.
  *
  * Puts wait in memory until they are written. Not pure: files, blocking.
  */
@@ -26,4 +26,5 @@ void state_db_put(struct state_db *keep, const char *name, struct bytes value);
 bool state_db_flush(struct state_db *keep);
 
 /* Calls it for each name and value of a file. For a process that may die of it. */
-void state_db_read(const char *path, void (*each)(void *context, const char *name, struct bytes value), void *context);
+void state_db_read(
+        const char *path, void (*each)(void *context, const char *name, struct bytes value), void *context);

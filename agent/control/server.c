@@ -12,24 +12,25 @@
 #include "proto/util/alloc.h"
 #include "proto/util/say.h"
 
-enum { CLIENTS_MAX = 32, LINE_MAX_BYTES = 8192, WORDS_MAX = 16, CLIENT_MS = 60000, CHECK_MS = 12000, CHECK_STEP_MS = 300 };
+enum {
+	CLIENTS_MAX = 32,
+	LINE_MAX_BYTES = 8192,
+	WORDS_MAX = 16,
+	CLIENT_MS = 60000,
+	CHECK_MS = 12000,
+	CHECK_STEP_MS = 300
+};
 
-/* --- commands -------------------------------------------------------------------------------------------- */
+/* --- commands --------------------------------------------------------------------------------------------
+ */
 
 static const struct command {
 	const char *name;
 	bool (*report)(struct agent *agent, const struct request *request, FILE *out);
 } commands[] = {
-        {"status", report_status},
-        {"why", report_why},
-        {"check", report_check},
-        {"find", report_find},
-        {"members", report_members},
-        {"domains", report_domains},
-        {"queue", report_queue},
-        {"log", report_log},
-        {"metrics", report_metrics},
-        {"reload", report_reload},
+        {"status", report_status}, {"why", report_why}, {"check", report_check}, {"find", report_find},
+        {"members", report_members}, {"domains", report_domains}, {"queue", report_queue},
+        {"log", report_log}, {"metrics", report_metrics}, {"reload", report_reload},
         {"let-out", report_let_out}, /* for the mail server */
         {"exits", report_exits},     /* for its setup */
 };
@@ -45,12 +46,14 @@ bool control_answer(struct agent *agent, const struct request *request, FILE *ou
 	if (i < sizeof commands / sizeof *commands)
 		good = commands[i].report(agent, request, out);
 	else
-		fprintf(out, SAY("meshd doesn't know the command %s\n", "meshd no conoce el comando %s\n"), request->words[0]);
+		fprintf(out, SAY("meshd doesn't know the command %s\n", "meshd no conoce el comando %s\n"),
+		        request->words[0]);
 	agent_speak(agent, getenv("LANG"));
 	return good;
 }
 
-/* --- clients --------------------------------------------------------------------------------------------- */
+/* --- clients ---------------------------------------------------------------------------------------------
+ */
 
 struct control {
 	struct agent *agent;
@@ -143,7 +146,8 @@ static void serve(struct control_client *client)
 		client_close(client);
 		return;
 	}
-	client->request = (struct request){.language = words[0], .is_json = strcmp(words[1], "json") == 0, .count = count - 2};
+	client->request = (struct request){
+	        .language = words[0], .is_json = strcmp(words[1], "json") == 0, .count = count - 2};
 	for (unsigned i = 2; i < count; i++)
 		client->request.words[i - 2] = words[i];
 	if (strcmp(words[2], "check") != 0) {
@@ -160,7 +164,8 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 	struct control_client *client = handle->data;
 
 	(void)suggested;
-	*buffer = uv_buf_init(client->line + client->length, (unsigned)(sizeof client->line - client->length));
+	*buffer =
+	        uv_buf_init(client->line + client->length, (unsigned)(sizeof client->line - client->length));
 }
 
 static void on_line(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
@@ -224,9 +229,10 @@ struct control *control_create(struct agent *agent, const char **words)
 	struct control *control;
 	int status;
 
-	*words = access(agent->paths.run, F_OK) != 0 ? "there is no such directory. Start meshd with: systemctl start meshd@NET"
-	         : is_served(path)                    ? "another meshd is running"
-	                                              : NULL;
+	*words = access(agent->paths.run, F_OK) != 0
+	                 ? "there is no such directory. Start meshd with: systemctl start meshd@NET"
+	         : is_served(path) ? "another meshd is running"
+	                           : NULL;
 	if (*words != NULL)
 		return NULL;
 	unlink(path);
@@ -248,5 +254,6 @@ struct control *control_create(struct agent *agent, const char **words)
 void control_destroy(struct control *control)
 {
 	if (control != NULL)
-		uv_close((uv_handle_t *)&control->pipe, NULL); /* its clients need the memory until the process ends */
+		uv_close((uv_handle_t *)&control->pipe,
+		        NULL); /* its clients need the memory until the process ends */
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Questions to public DNS. Who serves a zone the resolvers are asked for; what counts is asked of the zone's own servers, by
- * TCP, so that nobody forges it without standing in the way. Two of them have to say the same, or the only one.
+ * Questions to public DNS. Who serves a zone the resolvers are asked for; what counts is asked of the zone's
+ * own servers, by TCP, so that nobody forges it without standing in the way. Two of them have to say the
+ * same, or the only one.
  */
 #include "agent/jobs/worker.h"
 
@@ -22,13 +23,15 @@ enum { HOSTS_MAX = 8, ANSWER_MAX = 2048, TIMEOUT_S = 2, LOOK_S = 15, JOB_S = 45 
 static time_t ends;
 static const struct settings *settings;
 
-/* --- small tools over ldns ------------------------------------------------------------------------------- */
+/* --- small tools over ldns -------------------------------------------------------------------------------
+ */
 
 static ldns_resolver *asker(const struct address *server, bool by_tcp, bool recurse)
 {
 	ldns_resolver *resolver = ldns_resolver_new();
 	ldns_rdf *address = ldns_rdf_new_frm_str(
-	        server->length == ADDRESS_V4_BYTES ? LDNS_RDF_TYPE_A : LDNS_RDF_TYPE_AAAA, address_text(server).text);
+	        server->length == ADDRESS_V4_BYTES ? LDNS_RDF_TYPE_A : LDNS_RDF_TYPE_AAAA,
+	        address_text(server).text);
 
 	ldns_resolver_set_timeout(resolver, (struct timeval){.tv_sec = TIMEOUT_S});
 	ldns_resolver_set_retry(resolver, 1);
@@ -66,7 +69,10 @@ static ldns_pkt *ask(ldns_resolver *resolver, const char *name, ldns_rr_type typ
 	code = ldns_pkt_get_rcode(answer);
 	if (code == LDNS_RCODE_NOERROR || code == LDNS_RCODE_NXDOMAIN)
 		return answer;
-	snprintf(reason, REASON_SIZE, "%s", code == LDNS_RCODE_REFUSED ? "REFUSED" : code == LDNS_RCODE_SERVFAIL ? "SERVFAIL" : SAY("an error", "un error"));
+	snprintf(reason, REASON_SIZE, "%s",
+	        code == LDNS_RCODE_REFUSED    ? "REFUSED"
+	        : code == LDNS_RCODE_SERVFAIL ? "SERVFAIL"
+	                                      : SAY("an error", "un error"));
 	ldns_pkt_free(answer);
 	return NULL;
 }
@@ -89,8 +95,8 @@ static bool get(const ldns_rr *record, size_t number, char *out, size_t size)
 	return true;
 }
 
-static unsigned collect(const ldns_rr_list *list, ldns_rr_type type, size_t number, char (*out)[DOMAIN_LENGTH_MAX + 1],
-        unsigned count)
+static unsigned collect(const ldns_rr_list *list, ldns_rr_type type, size_t number,
+        char (*out)[DOMAIN_LENGTH_MAX + 1], unsigned count)
 {
 	for (size_t i = 0; i < ldns_rr_list_rr_count(list) && count < HOSTS_MAX; i++) {
 		const ldns_rr *record = ldns_rr_list_rr(list, i);
@@ -101,7 +107,8 @@ static unsigned collect(const ldns_rr_list *list, ldns_rr_type type, size_t numb
 	return count;
 }
 
-/* --- resolvers ------------------------------------------------------------------------------------------- */
+/* --- resolvers -------------------------------------------------------------------------------------------
+ */
 
 static ldns_resolver *open_resolver(const struct config *config)
 {
@@ -114,7 +121,8 @@ static ldns_resolver *open_resolver(const struct config *config)
 		for (unsigned i = 1; i < config->resolver_count; i++) {
 			const struct address *address = &config->resolvers[i];
 			ldns_rdf *more = ldns_rdf_new_frm_str(
-			        address->length == ADDRESS_V4_BYTES ? LDNS_RDF_TYPE_A : LDNS_RDF_TYPE_AAAA, address_text(address).text);
+			        address->length == ADDRESS_V4_BYTES ? LDNS_RDF_TYPE_A : LDNS_RDF_TYPE_AAAA,
+			        address_text(address).text);
 
 			ldns_resolver_push_nameserver(resolver, more);
 			ldns_rdf_deep_free(more);
@@ -130,9 +138,11 @@ static ldns_resolver *open_resolver(const struct config *config)
 }
 
 /* Who serves the zone that a name is in. */
-static unsigned find_hosts(ldns_resolver *resolver, const char *name, char (*hosts)[DOMAIN_LENGTH_MAX + 1], char reason[REASON_SIZE])
+static unsigned find_hosts(ldns_resolver *resolver, const char *name, char (*hosts)[DOMAIN_LENGTH_MAX + 1],
+        char reason[REASON_SIZE])
 {
-	for (; name != NULL && *name != '\0'; name = strchr(name, '.') != NULL ? strchr(name, '.') + 1 : NULL) {
+	for (; name != NULL && *name != '\0';
+	        name = strchr(name, '.') != NULL ? strchr(name, '.') + 1 : NULL) {
 		ldns_pkt *answer = ask(resolver, name, LDNS_RR_TYPE_NS, reason);
 		unsigned count;
 
@@ -143,7 +153,8 @@ static unsigned find_hosts(ldns_resolver *resolver, const char *name, char (*hos
 		if (count > 0)
 			return count;
 	}
-	snprintf(reason, REASON_SIZE, "%s", SAY("no name server is found for it", "no se encuentra ningún servidor de nombres"));
+	snprintf(reason, REASON_SIZE, "%s",
+	        SAY("no name server is found for it", "no se encuentra ningún servidor de nombres"));
 	return 0;
 }
 
@@ -159,7 +170,8 @@ static unsigned find_addresses(ldns_resolver *resolver, const char *host, struct
 		if (answer == NULL)
 			continue;
 		if (collect(ldns_pkt_answer(answer), types[i], 0, text, 0) > 0 &&
-		        address_parse(text[0], strlen(text[0]), &out[count]) == RESULT_OK && address_is_usable_host(&out[count]))
+		        address_parse(text[0], strlen(text[0]), &out[count]) == RESULT_OK &&
+		        address_is_usable_host(&out[count]))
 			count++;
 		ldns_pkt_free(answer);
 	}
@@ -171,7 +183,8 @@ static bool answers(ldns_resolver *resolver)
 {
 	ldns_rdf *root = ldns_dname_new_frm_str(".");
 	ldns_pkt *answer = NULL;
-	bool is = ldns_resolver_query_status(&answer, resolver, root, LDNS_RR_TYPE_NS, LDNS_RR_CLASS_IN, LDNS_RD) == LDNS_STATUS_OK;
+	bool is = ldns_resolver_query_status(&answer, resolver, root, LDNS_RR_TYPE_NS, LDNS_RR_CLASS_IN,
+	                  LDNS_RD) == LDNS_STATUS_OK;
 
 	ldns_pkt_free(answer);
 	ldns_rdf_deep_free(root);
@@ -183,8 +196,8 @@ static void wake(int number)
 	(void)number;
 }
 
-/* Calls it for each line that came, with the two names that stand there; "": there is none. Each has a process, so that a name server
- * that is silent holds up nobody else. */
+/* Calls it for each line that came, with the two names that stand there; "": there is none. Each has a
+ * process, so that a name server that is silent holds up nobody else. */
 static int for_each(const struct job_input *input, int lasts_s,
         void (*call)(ldns_resolver *resolver, const char *name, const char *second))
 {
@@ -202,13 +215,16 @@ static int for_each(const struct job_input *input, int lasts_s,
 		char names[2][DOMAIN_LENGTH_MAX + 1] = {"", ""};
 
 		for (unsigned i = 0; i < 2 && i < line.count; i++)
-			snprintf(names[i], sizeof *names, "%.*s", (int)line.fields[i].length, (const char *)line.fields[i].data);
+			snprintf(names[i], sizeof *names, "%.*s", (int)line.fields[i].length,
+			        (const char *)line.fields[i].data);
 		if (fork() != 0)
 			continue;
-		/* ldns waits anew for each byte, and a server could send one a second. A signal ends its wait. */
+		/* ldns waits anew for each byte, and a server could send one a second. A signal ends its
+		 * wait. */
 		ends = time(NULL) + lasts_s;
 		signal(SIGALRM, wake);
-		setitimer(ITIMER_REAL, &(struct itimerval){.it_value.tv_sec = lasts_s + 1, .it_interval.tv_sec = 1}, NULL);
+		setitimer(ITIMER_REAL,
+		        &(struct itimerval){.it_value.tv_sec = lasts_s + 1, .it_interval.tv_sec = 1}, NULL);
 		call(resolver, names[0], names[1]);
 		fflush(stdout);
 		_exit(0);
@@ -219,7 +235,8 @@ static int for_each(const struct job_input *input, int lasts_s,
 	return 0;
 }
 
-/* --- mx -------------------------------------------------------------------------------------------------- */
+/* --- mx --------------------------------------------------------------------------------------------------
+ */
 
 static int compare_lines(const void *a, const void *b)
 {
@@ -227,7 +244,8 @@ static int compare_lines(const void *a, const void *b)
 }
 
 /* What one server says, in an order of its own: equal answers are equal texts. */
-static bool ask_mx(const struct address *server, const char *domain, char out[ANSWER_MAX], char reason[REASON_SIZE])
+static bool ask_mx(
+        const struct address *server, const char *domain, char out[ANSWER_MAX], char reason[REASON_SIZE])
 {
 	ldns_resolver *resolver = asker(server, true, false);
 	ldns_pkt *answer = ask(resolver, domain, LDNS_RR_TYPE_MX, reason);
@@ -236,18 +254,20 @@ static bool ask_mx(const struct address *server, const char *domain, char out[AN
 	bool is_good = answer != NULL && ldns_pkt_aa(answer);
 
 	if (answer != NULL && !is_good)
-		snprintf(reason, REASON_SIZE, "%s", SAY("it isn't an authority for the zone", "no es autoridad de la zona"));
+		snprintf(reason, REASON_SIZE, "%s",
+		        SAY("it isn't an authority for the zone", "no es autoridad de la zona"));
 	out[0] = '\0';
 	for (size_t i = 0; is_good && i < ldns_rr_list_rr_count(ldns_pkt_answer(answer)) && count < 16; i++) {
 		const ldns_rr *record = ldns_rr_list_rr(ldns_pkt_answer(answer), i);
 		char preference[16], host[DOMAIN_LENGTH_MAX + 1];
 
-		if (ldns_rr_get_type(record) == LDNS_RR_TYPE_MX && get(record, 0, preference, sizeof preference) &&
-		        get(record, 1, host, sizeof host))
+		if (ldns_rr_get_type(record) == LDNS_RR_TYPE_MX &&
+		        get(record, 0, preference, sizeof preference) && get(record, 1, host, sizeof host))
 			snprintf(lines[count++], sizeof *lines, "%5s %s", preference, host);
 	}
 	qsort(lines, count, sizeof *lines, compare_lines);
-	for (unsigned i = 0; i < count && strlen(out) + sizeof *lines + DOMAIN_LENGTH_MAX + 8 < ANSWER_MAX; i++)
+	for (unsigned i = 0; i < count && strlen(out) + sizeof *lines + DOMAIN_LENGTH_MAX + 8 < ANSWER_MAX;
+	        i++)
 		sprintf(out + strlen(out), "%s mx %s\n", domain, lines[i] + strspn(lines[i], " "));
 	if (is_good && count == 0)
 		snprintf(out, ANSWER_MAX, "%.200s none\n", domain);
@@ -267,7 +287,8 @@ static bool are_here(ldns_resolver *resolver, char (*hosts)[DOMAIN_LENGTH_MAX + 
 		if (address_count == 0)
 			return false; /* nobody knows where this one is */
 		for (unsigned k = 0; k < address_count; k++) {
-			if (address_compare(&addresses[k], &settings->public4) != 0 && address_compare(&addresses[k], &settings->public6) != 0)
+			if (address_compare(&addresses[k], &settings->public4) != 0 &&
+			        address_compare(&addresses[k], &settings->public6) != 0)
 				return false;
 		}
 	}
@@ -276,7 +297,8 @@ static bool are_here(ldns_resolver *resolver, char (*hosts)[DOMAIN_LENGTH_MAX + 
 
 static void mx_status(ldns_resolver *resolver, const char *domain, const char *nothing)
 {
-	char hosts[HOSTS_MAX][DOMAIN_LENGTH_MAX + 1], answers[HOSTS_MAX][ANSWER_MAX], reason[REASON_SIZE] = "", told[REASON_SIZE * 2] = "";
+	char hosts[HOSTS_MAX][DOMAIN_LENGTH_MAX + 1], answers[HOSTS_MAX][ANSWER_MAX],
+	        reason[REASON_SIZE] = "", told[REASON_SIZE * 2] = "";
 	unsigned count, good = 0;
 
 	(void)nothing;
@@ -308,7 +330,8 @@ static void mx_status(ldns_resolver *resolver, const char *domain, const char *n
 	if (good == 1 && count == 1)
 		fputs(answers[0], stdout);
 	else if (good > 1)
-		printf("%s error %s\n", domain, SAY("its name servers don't agree", "sus servidores de nombres no dicen lo mismo"));
+		printf("%s error %s\n", domain,
+		        SAY("its name servers don't agree", "sus servidores de nombres no dicen lo mismo"));
 	else
 		printf("%s %s %s\n", domain, good == 0 ? "silent" : "error", told[0] != '\0' ? told : reason);
 }
@@ -318,27 +341,32 @@ int job_mx_lookup(const struct job_input *input)
 	return for_each(input, LOOK_S, mx_status);
 }
 
-/* --- name servers of the pool ---------------------------------------------------------------------------- */
+/* --- name servers of the pool ----------------------------------------------------------------------------
+ */
 
 struct referral {
 	char hosts[HOSTS_MAX][DOMAIN_LENGTH_MAX + 1];
 	unsigned count;
 	ldns_pkt *answer; /* with the addresses that came along */
-	bool is_above;    /* said by a server that doesn't hold the zone itself, or found in a copy of the zone above */
+	bool is_above; /* said by a server that doesn't hold the zone itself, or found in a copy of the zone
+	                  above */
 	struct address from;
 };
 
-/* What the zone above says, from a copy of it: as a referral would say it. NULL: nothing, or it isn't given to us. */
+/* What the zone above says, from a copy of it: as a referral would say it. NULL: nothing, or it isn't given
+ * to us. */
 static ldns_pkt *copy_referral(const struct address *server, const char *pool)
 {
 	ldns_resolver *resolver = asker(server, true, false);
-	ldns_rdf *above = ldns_dname_new_frm_str(strchr(pool, '.') + 1), *owner = ldns_dname_new_frm_str(pool);
+	ldns_rdf *above = ldns_dname_new_frm_str(strchr(pool, '.') + 1),
+	         *owner = ldns_dname_new_frm_str(pool);
 	ldns_pkt *found = ldns_pkt_new();
 	ldns_rr *record;
 
 	if (ldns_axfr_start(resolver, above, LDNS_RR_CLASS_IN) == LDNS_STATUS_OK) {
 		while (time(NULL) < ends && (record = ldns_axfr_next(resolver)) != NULL) {
-			if (ldns_rr_get_type(record) == LDNS_RR_TYPE_NS && ldns_dname_compare(ldns_rr_owner(record), owner) == 0)
+			if (ldns_rr_get_type(record) == LDNS_RR_TYPE_NS &&
+			        ldns_dname_compare(ldns_rr_owner(record), owner) == 0)
 				ldns_pkt_push_rr(found, LDNS_SECTION_AUTHORITY, record);
 			else if (ldns_rr_get_type(record) == LDNS_RR_TYPE_A)
 				ldns_pkt_push_rr(found, LDNS_SECTION_ADDITIONAL, record);
@@ -359,12 +387,14 @@ static ldns_pkt *copy_referral(const struct address *server, const char *pool)
 static void read_referral(struct referral *referral)
 {
 	referral->count = collect(ldns_pkt_answer(referral->answer), LDNS_RR_TYPE_NS, 0, referral->hosts, 0);
-	referral->count = collect(ldns_pkt_authority(referral->answer), LDNS_RR_TYPE_NS, 0, referral->hosts, referral->count);
+	referral->count = collect(
+	        ldns_pkt_authority(referral->answer), LDNS_RR_TYPE_NS, 0, referral->hosts, referral->count);
 }
 
-/* The zone above says who serves this one. A server that holds both answers for the lower one: others are asked first, and
- * then for a copy of the zone above. */
-static bool find_referral(ldns_resolver *resolver, const char *pool, struct referral *referral, char reason[REASON_SIZE])
+/* The zone above says who serves this one. A server that holds both answers for the lower one: others are
+ * asked first, and then for a copy of the zone above. */
+static bool find_referral(
+        ldns_resolver *resolver, const char *pool, struct referral *referral, char reason[REASON_SIZE])
 {
 	char above[HOSTS_MAX][DOMAIN_LENGTH_MAX + 1];
 	const char *parent = strchr(pool, '.') + 1;
@@ -417,7 +447,8 @@ static bool find_glue(const struct referral *referral, const char *host, struct 
 	for (size_t i = 0; i < ldns_rr_list_rr_count(more); i++) {
 		const ldns_rr *record = ldns_rr_list_rr(more, i);
 		char *owner = ldns_rdf2str(ldns_rr_owner(record)), text[DOMAIN_LENGTH_MAX + 1];
-		bool is = owner != NULL && strncasecmp(owner, host, strlen(host)) == 0 && strcmp(owner + strlen(host), ".") == 0 &&
+		bool is = owner != NULL && strncasecmp(owner, host, strlen(host)) == 0 &&
+		          strcmp(owner + strlen(host), ".") == 0 &&
 		          ldns_rr_get_type(record) == LDNS_RR_TYPE_A && get(record, 0, text, sizeof text) &&
 		          address_parse(text, strlen(text), out) == RESULT_OK;
 
@@ -443,24 +474,28 @@ static bool lacks(ldns_resolver *server, const char *host)
 static void put_server(const char *pool, const char *mx, const char *host, const struct address *address)
 {
 	ldns_resolver *server = asker(address, false, false);
-	char reason[REASON_SIZE] = "", serial[DOMAIN_LENGTH_MAX + 1] = "0", sponsor[DOMAIN_LENGTH_MAX + 1] = "-", name[DOMAIN_LENGTH_MAX + 8];
+	char reason[REASON_SIZE] = "", serial[DOMAIN_LENGTH_MAX + 1] = "0",
+	     sponsor[DOMAIN_LENGTH_MAX + 1] = "-", name[DOMAIN_LENGTH_MAX + 8];
 	ldns_pkt *soa = ask(server, pool, LDNS_RR_TYPE_SOA, reason), *txt;
 
 	if (soa == NULL || !ldns_pkt_aa(soa) || ldns_rr_list_rr_count(ldns_pkt_answer(soa)) == 0) {
 		printf("%s silent %s %s %s\n", pool, host, address_text(address).text,
-		        reason[0] != '\0' ? reason : SAY("it isn't an authority for the zone", "no es autoridad de la zona"));
+		        reason[0] != '\0'
+		                ? reason
+		                : SAY("it isn't an authority for the zone", "no es autoridad de la zona"));
 	} else {
 		get(ldns_rr_list_rr(ldns_pkt_answer(soa), 0), 2, serial, sizeof serial);
 		snprintf(name, sizeof name, "_by.%s", pool);
 		txt = ask(server, name, LDNS_RR_TYPE_TXT, reason);
 		if (txt != NULL && ldns_rr_list_rr_count(ldns_pkt_answer(txt)) > 0 &&
-		        get(ldns_rr_list_rr(ldns_pkt_answer(txt), 0), 0, sponsor, sizeof sponsor) && sponsor[0] == '"') {
+		        get(ldns_rr_list_rr(ldns_pkt_answer(txt), 0), 0, sponsor, sizeof sponsor) &&
+		        sponsor[0] == '"') {
 			memmove(sponsor, sponsor + 1, strlen(sponsor));
 			sponsor[strcspn(sponsor, "\"")] = '\0';
 		}
 		ldns_pkt_free(txt);
-		printf("%s server %s %s %s %s%s\n", pool, host, address_text(address).text, serial, sponsor[0] != '\0' ? sponsor : "-",
-		        lacks(server, mx) ? " lacks" : "");
+		printf("%s server %s %s %s %s%s\n", pool, host, address_text(address).text, serial,
+		        sponsor[0] != '\0' ? sponsor : "-", lacks(server, mx) ? " lacks" : "");
 	}
 	ldns_pkt_free(soa);
 	ldns_resolver_deep_free(server);
@@ -470,7 +505,8 @@ static bool is_inside(const char *host, const char *zone)
 {
 	size_t length = strlen(host), zone_length = strlen(zone);
 
-	return length > zone_length && host[length - zone_length - 1] == '.' && strcmp(host + length - zone_length, zone) == 0;
+	return length > zone_length && host[length - zone_length - 1] == '.' &&
+	       strcmp(host + length - zone_length, zone) == 0;
 }
 
 static void look_at_pool(ldns_resolver *resolver, const char *pool, const char *mx)
@@ -487,11 +523,12 @@ static void look_at_pool(ldns_resolver *resolver, const char *pool, const char *
 	for (unsigned i = 0; i < referral.count; i++) {
 		struct address addresses[2];
 
-		/* A name inside of the zone is found only with the address beside it. IPv6 isn't everywhere, so it proves
-		 * nothing. */
+		/* A name inside of the zone is found only with the address beside it. IPv6 isn't everywhere,
+		 * so it proves nothing. */
 		if (find_glue(&referral, referral.hosts[i], &addresses[0]) ||
 		        (!(referral.is_above && is_inside(referral.hosts[i], pool)) &&
-		                find_addresses(resolver, referral.hosts[i], addresses) > 0 && addresses[0].length == ADDRESS_V4_BYTES))
+		                find_addresses(resolver, referral.hosts[i], addresses) > 0 &&
+		                addresses[0].length == ADDRESS_V4_BYTES))
 			put_server(pool, mx, referral.hosts[i], &addresses[0]);
 		else
 			printf("%s silent %s - it has no IPv4 address there\n", pool, referral.hosts[i]);
@@ -520,7 +557,8 @@ int job_serial(const struct job_input *input)
 		ldns_pkt *answer = server != NULL ? ask(server, pool, LDNS_RR_TYPE_SOA, reason) : NULL;
 
 		if (answer != NULL && ldns_rr_list_rr_count(ldns_pkt_answer(answer)) > 0 &&
-		        get(ldns_rr_list_rr(ldns_pkt_answer(answer), 0), 2, text, sizeof text) && strtoul(text, NULL, 10) > highest)
+		        get(ldns_rr_list_rr(ldns_pkt_answer(answer), 0), 2, text, sizeof text) &&
+		        strtoul(text, NULL, 10) > highest)
 			highest = strtoul(text, NULL, 10);
 		ldns_pkt_free(answer);
 		if (server != NULL)
@@ -547,9 +585,11 @@ int job_texts(const struct job_input *input)
 	return 0;
 }
 
-/* --- for mails of ours ----------------------------------------------------------------------------------- */
+/* --- for mails of ours -----------------------------------------------------------------------------------
+ */
 
-unsigned dns_exchangers(const struct config *config, const char *domain, char hosts[EXCHANGERS_MAX][DOMAIN_LENGTH_MAX + 1])
+unsigned dns_exchangers(
+        const struct config *config, const char *domain, char hosts[EXCHANGERS_MAX][DOMAIN_LENGTH_MAX + 1])
 {
 	ldns_resolver *resolver = open_resolver(config);
 	char reason[REASON_SIZE];
@@ -560,8 +600,10 @@ unsigned dns_exchangers(const struct config *config, const char *domain, char ho
 	answer = resolver != NULL ? ask(resolver, domain, LDNS_RR_TYPE_MX, reason) : NULL;
 	if (answer != NULL) {
 		ldns_rr_list_sort(ldns_pkt_answer(answer));
-		for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(answer)) && count < EXCHANGERS_MAX; i++)
-			count += get(ldns_rr_list_rr(ldns_pkt_answer(answer), i), 1, hosts[count], sizeof *hosts) &&
+		for (size_t i = 0;
+		        i < ldns_rr_list_rr_count(ldns_pkt_answer(answer)) && count < EXCHANGERS_MAX; i++)
+			count += get(ldns_rr_list_rr(ldns_pkt_answer(answer), i), 1, hosts[count],
+			                 sizeof *hosts) &&
 			         domain_check(hosts[count], strlen(hosts[count])) == RESULT_OK;
 		ldns_pkt_free(answer);
 	}

@@ -155,7 +155,8 @@ static void on_told(uv_write_t *write, int status)
 static void spawn(struct job_process *job)
 {
 	const struct paths *paths = &job->jobs->agent->paths;
-	const char *arguments[] = {"meshd", "--net", paths->net, "--prefix", paths->prefix, "--job", job->name, NULL};
+	const char *arguments[] = {
+	        "meshd", "--net", paths->net, "--prefix", paths->prefix, "--job", job->name, NULL};
 	uv_stdio_container_t stdio[3] = {
 	        {.flags = UV_CREATE_PIPE | UV_READABLE_PIPE, .data.stream = (uv_stream_t *)&job->in},
 	        {.flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE, .data.stream = (uv_stream_t *)&job->out},
@@ -200,13 +201,17 @@ static void start_next(struct jobs *jobs)
 	}
 }
 
-void jobs_start(
-        struct jobs *jobs, const char *name, uint8_t *data, size_t length, job_done_fn done, void *context, uint64_t id)
+void jobs_start(struct jobs *jobs, const char *name, uint8_t *data, size_t length, job_done_fn done,
+        void *context, uint64_t id)
 {
 	struct job_process *job = allocate(1, sizeof *job);
 
-	*job = (struct job_process){
-	        .jobs = jobs, .done = done, .context = context, .id = id, .input = data, .input_length = length};
+	*job = (struct job_process){.jobs = jobs,
+	        .done = done,
+	        .context = context,
+	        .id = id,
+	        .input = data,
+	        .input_length = length};
 	snprintf(job->name, sizeof job->name, "%s", name);
 	*jobs->last = job;
 	jobs->last = &job->next;

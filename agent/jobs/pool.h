@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Jobs: whatever may block is a process of its own, `meshd --job NAME`. Lines go in, lines come out. If it fails, its
- * complaint comes instead. Jobs that have no place wait.
+ * Jobs: whatever may block is a process of its own, `meshd --job NAME`. Lines go in, lines come out. If it
+ * fails, its complaint comes instead. Jobs that have no place wait.
  */
 #pragma once
 
@@ -14,8 +14,8 @@ void jobs_destroy(struct jobs *jobs);
 
 /* Takes `data`. `done` gets the answer, later, from the loop; `ok`: the job ended well. */
 typedef void (*job_done_fn)(void *context, uint64_t id, bool ok, struct bytes answer);
-void jobs_start(
-        struct jobs *jobs, const char *name, uint8_t *data, size_t length, job_done_fn done, void *context, uint64_t id);
+void jobs_start(struct jobs *jobs, const char *name, uint8_t *data, size_t length, job_done_fn done,
+        void *context, uint64_t id);
 
 /* The name of each job of the core's. */
 extern const char *const job_names[JOBS];

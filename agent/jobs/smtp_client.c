@@ -35,7 +35,9 @@ static bool read_line(struct smtp *smtp)
 			smtp->text[length] = '\0';
 		}
 	}
-	snprintf(smtp->text, sizeof smtp->text, "%s", errno == EAGAIN ? SAY("it is silent", "no dice nada") : SAY("it has closed the connection", "cerró la conexión"));
+	snprintf(smtp->text, sizeof smtp->text, "%s",
+	        errno == EAGAIN ? SAY("it is silent", "no dice nada")
+	                        : SAY("it has closed the connection", "cerró la conexión"));
 	return false;
 }
 
@@ -48,7 +50,8 @@ static int read_answer(struct smtp *smtp)
 			return 0;
 		smtp->has_starttls |= strstr(smtp->text, "STARTTLS") != NULL;
 		if (strlen(smtp->text) < 3 || smtp->text[0] < '2' || smtp->text[0] > '5') {
-			snprintf(smtp->text, sizeof smtp->text, "%s", SAY("it doesn't speak SMTP", "no habla SMTP"));
+			snprintf(smtp->text, sizeof smtp->text, "%s",
+			        SAY("it doesn't speak SMTP", "no habla SMTP"));
 			return 0;
 		}
 		if (smtp->text[3] != '-')
@@ -67,7 +70,8 @@ bool smtp_open(struct smtp *smtp, const struct address *from, const struct addre
 	if (read_answer(smtp) == 0)
 		return false;
 	if (strlen(smtp->text) > 4)
-		snprintf(smtp->banner, sizeof smtp->banner, "%.*s", (int)strcspn(smtp->text + 4, " "), smtp->text + 4);
+		snprintf(smtp->banner, sizeof smtp->banner, "%.*s", (int)strcspn(smtp->text + 4, " "),
+		        smtp->text + 4);
 	for (char *at = smtp->banner; *at != '\0'; at++)
 		*at = *at >= 'A' && *at <= 'Z' ? (char)(*at + 32) : *at;
 	return true;
@@ -86,7 +90,8 @@ int smtp_command(struct smtp *smtp, const char *format, ...)
 		return smtp->code = 0;
 	memcpy(line + length, "\r\n", 2);
 	length += 2;
-	if ((smtp->tls != NULL ? SSL_write(smtp->tls, line, length) : send(smtp->fd, line, (size_t)length, MSG_NOSIGNAL)) != length)
+	if ((smtp->tls != NULL ? SSL_write(smtp->tls, line, length)
+	                       : send(smtp->fd, line, (size_t)length, MSG_NOSIGNAL)) != length)
 		return smtp->code = 0;
 	return read_answer(smtp);
 }
@@ -120,8 +125,8 @@ bool smtp_secure(struct smtp *smtp, const char *name)
 		return false;
 	context = SSL_CTX_new(TLS_client_method());
 	SSL_CTX_set_verify(context, SSL_VERIFY_NONE, NULL);
-	/* Each question is as large as a letter. Some VPNs lose large packets only. The first one is small, so that this is seen: with
-	 * the groups that OpenSSL 3.5 adds it wouldn't be. */
+	/* Each question is as large as a letter. Some VPNs lose large packets only. The first one is small,
+	 * so that this is seen: with the groups that OpenSSL 3.5 adds it wouldn't be. */
 	SSL_CTX_set_block_padding(context, 2048);
 	SSL_CTX_set1_groups_list(context, groups);
 	smtp->tls = SSL_new(context);
@@ -133,7 +138,8 @@ bool smtp_secure(struct smtp *smtp, const char *name)
 		return false;
 	}
 	if (smtp_command(smtp, "EHLO %s", name) == 0)
-		snprintf(smtp->text, sizeof smtp->text, "large packets get lost on the way. Perhaps the VPN's MTU is too high");
+		snprintf(smtp->text, sizeof smtp->text,
+		        "large packets get lost on the way. Perhaps the VPN's MTU is too high");
 	return true;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A client of SMTP that asks and never writes: no command leads to DATA. Blocking; each step takes some seconds at most.
+ * A client of SMTP that asks and never writes: no command leads to DATA. Blocking; each step takes some
+ * seconds at most.
  */
 #pragma once
 
@@ -12,15 +13,16 @@ enum { SMTP_TEXT = 512 };
 
 struct smtp {
 	int fd;
-	void *tls; /* SSL *, once STARTTLS was done */
+	void *tls;            /* SSL *, once STARTTLS was done */
 	int code;             /* of the last answer; 0: there is none any more */
 	char text[SMTP_TEXT]; /* its last line, code included, printable */
 	bool has_starttls;
 	char banner[SMTP_TEXT]; /* the name in the greeting */
-	uint8_t key[PIN_SIZE]; /* SHA-256 of the TLS key that it showed */
+	uint8_t key[PIN_SIZE];  /* SHA-256 of the TLS key that it showed */
 };
 
-/* Connects from an address of ours (length 0: any), and reads the greeting. False: nobody answers; text says why. */
+/* Connects from an address of ours (length 0: any), and reads the greeting. False: nobody answers; text says
+ * why. */
 bool smtp_open(struct smtp *smtp, const struct address *from, const struct address *to, uint16_t port);
 
 /* EHLO; then perhaps STARTTLS and EHLO again. False: it was refused, or there is no TLS. What the

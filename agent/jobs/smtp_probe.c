@@ -12,9 +12,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agent/net/sockaddr.h"
-#include "agent/jobs/spawn.h"
 #include "agent/jobs/smtp_client.h"
+#include "agent/jobs/spawn.h"
+#include "agent/net/sockaddr.h"
 
 enum { SMTP_PORT = 25, LET_OUT_PORT = 2587, RANDOM_BYTES = 6 };
 
@@ -40,7 +40,8 @@ static const char *nobody(void)
 /* What an answer to RCPT means. A relay that asks the home quotes it. */
 static const char *judge(const struct smtp *smtp)
 {
-	static const char *const denied[] = {"elay access denied", "elay not permitted", "elaying denied", "not relay"};
+	static const char *const denied[] = {
+	        "elay access denied", "elay not permitted", "elaying denied", "not relay"};
 
 	if (smtp->code / 100 == 2)
 		return "taken";
@@ -74,8 +75,8 @@ static bool field_text(const struct line *line, unsigned field, char *out, size_
 int job_relay_probe(const struct job_input *input)
 {
 	const struct address anywhere = {.length = 0};
-	char address[ADDRESS_TEXT_BYTES], host[DOMAIN_LENGTH_MAX + 1], key[KEY_TEXT_BYTES], banner[DOMAIN_LENGTH_MAX + 1] = "-",
-	                                                                                    name[DOMAIN_LENGTH_MAX + 1];
+	char address[ADDRESS_TEXT_BYTES], host[DOMAIN_LENGTH_MAX + 1], key[KEY_TEXT_BYTES],
+	        banner[DOMAIN_LENGTH_MAX + 1] = "-", name[DOMAIN_LENGTH_MAX + 1];
 	struct lines lines;
 	struct line line = first_line(input, &lines);
 	struct address to;
@@ -83,7 +84,8 @@ int job_relay_probe(const struct job_input *input)
 	bool is_met, is_wrong_host;
 
 	if (!field_text(&line, 0, address, sizeof address) || !field_text(&line, 1, host, sizeof host) ||
-	        !field_text(&line, 2, key, sizeof key) || address_parse(address, strlen(address), &to) != RESULT_OK)
+	        !field_text(&line, 2, key, sizeof key) ||
+	        address_parse(address, strlen(address), &to) != RESULT_OK)
 		return 1;
 	field_text(&line, 3, banner, sizeof banner);
 	own_name(&input->config, name, sizeof name);
@@ -111,14 +113,16 @@ int job_relay_probe(const struct job_input *input)
 
 		if (!field_text(&line, 0, domain, sizeof domain))
 			continue;
-		smtp_command(&smtp, "RCPT TO:<%s@%s>", nobody(), strcmp(domain, "*") == 0 ? "example.com" : domain);
+		smtp_command(&smtp, "RCPT TO:<%s@%s>", nobody(),
+		        strcmp(domain, "*") == 0 ? "example.com" : domain);
 		printf("%s %s %s\n", domain, judge(&smtp), smtp.text);
 	}
 	smtp_close(&smtp);
 	return 0;
 }
 
-/* --- a home ---------------------------------------------------------------------------------------------- */
+/* --- a home ----------------------------------------------------------------------------------------------
+ */
 
 static bool resolve(const char *host, struct address *out)
 {
@@ -157,7 +161,8 @@ int job_home_probe(const struct job_input *input)
 	}
 	own_name(&input->config, name, sizeof name);
 	/* In the VPN it knows us by our address there. */
-	if (!smtp_open(&smtp, address_is_global(&to) ? &anywhere : &input->config.settings.vpn.address, &to, home.port)) {
+	if (!smtp_open(&smtp, address_is_global(&to) ? &anywhere : &input->config.settings.vpn.address, &to,
+	            home.port)) {
 		printf("silent %s\n", smtp.text);
 		return 0;
 	}
@@ -174,13 +179,18 @@ int job_home_probe(const struct job_input *input)
 		         smtp_command(&smtp, "RCPT TO:<postmaster@%s>", domain) / 100 == 2)
 			puts("good");
 		else
-			printf("%s %s\n", smtp.code == 0 ? "silent" : smtp.code / 100 == 5 ? "refused" : "later", smtp.text);
+			printf("%s %s\n",
+			        smtp.code == 0         ? "silent"
+			        : smtp.code / 100 == 5 ? "refused"
+			                               : "later",
+			        smtp.text);
 	}
 	smtp_close(&smtp);
 	return 0;
 }
 
-/* --- this machine's own ---------------------------------------------------------------------------------- */
+/* --- this machine's own ----------------------------------------------------------------------------------
+ */
 
 /* Which TLS key is shown at this port? That of before isn't told again. False: nobody answers there. */
 static bool put_key(const struct address *vpn, unsigned port, const char *name, uint8_t before[PIN_SIZE])
@@ -189,7 +199,8 @@ static bool put_key(const struct address *vpn, unsigned port, const char *name, 
 	struct smtp smtp;
 	bool is_there = smtp_open(&smtp, vpn, vpn, (uint16_t)port);
 
-	if (is_there && smtp_hello(&smtp, name) && smtp_secure(&smtp, name) && memcmp(smtp.key, before, PIN_SIZE) != 0) {
+	if (is_there && smtp_hello(&smtp, name) && smtp_secure(&smtp, name) &&
+	        memcmp(smtp.key, before, PIN_SIZE) != 0) {
 		printf("key %s\n", sodium_bin2hex(hex, sizeof hex, smtp.key, sizeof smtp.key));
 		memcpy(before, smtp.key, PIN_SIZE);
 	}
@@ -197,7 +208,8 @@ static bool put_key(const struct address *vpn, unsigned port, const char *name, 
 	return is_there;
 }
 
-/* Any user of this machine can listen at a high port, and would get all its mail. The ports of a mail server are root's. */
+/* Any user of this machine can listen at a high port, and would get all its mail. The ports of a mail server
+ * are root's. */
 static bool is_roots(uint16_t port)
 {
 	static const char *const lists[] = {"/proc/self/net/tcp", "/proc/self/net/tcp6"};
@@ -208,10 +220,12 @@ static bool is_roots(uint16_t port)
 		FILE *list = fopen(lists[i], "re");
 
 		while (list != NULL && fgets(line, sizeof line, list) != NULL) {
-			if (sscanf(line, " %*u: %*[0-9A-F]:%x %*[0-9A-F]:%*x %x %*x:%*x %*x:%*x %*x %u", &local, &state, &user) != 3)
+			if (sscanf(line, " %*u: %*[0-9A-F]:%x %*[0-9A-F]:%*x %x %*x:%*x %*x:%*x %*x %u",
+			            &local, &state, &user) != 3)
 				continue;
 			if (state != TCP_LISTEN)
-				break; /* those that listen come first, and a busy server has thousands of others */
+				break; /* those that listen come first, and a busy server has thousands of
+				          others */
 			found += local == port;
 			roots += local == port && user == 0;
 		}
@@ -221,7 +235,8 @@ static bool is_roots(uint16_t port)
 	return found > 0 && roots == found;
 }
 
-/* Is it there? Its script tells the port for friends, and which of the names are its own. That may fail because it is down. */
+/* Is it there? Its script tells the port for friends, and which of the names are its own. That may fail
+ * because it is down. */
 int job_mta_probe(const struct job_input *input)
 {
 	const struct address *vpn = &input->config.settings.vpn.address;
@@ -254,13 +269,14 @@ int job_mta_probe(const struct job_input *input)
 	return 0;
 }
 
-/* --- a mail to this node's operator ---------------------------------------------------------------------- */
+/* --- a mail to this node's operator ----------------------------------------------------------------------
+ */
 
 static bool mail_by(const char *host, const char *to, const char *text)
 {
 	char endpoint[DOMAIN_LENGTH_MAX + 16];
-	const char *arguments[] = {"/usr/bin/curl", "--silent", "--show-error", "--max-time", "20", "--ssl", "--insecure", "--mail-from", "",
-	        "--mail-rcpt", to, "--upload-file", "-", endpoint, NULL};
+	const char *arguments[] = {"/usr/bin/curl", "--silent", "--show-error", "--max-time", "20", "--ssl",
+	        "--insecure", "--mail-from", "", "--mail-rcpt", to, "--upload-file", "-", endpoint, NULL};
 	struct run_output output;
 	bool good;
 
@@ -273,10 +289,12 @@ static bool mail_by(const char *host, const char *to, const char *text)
 	return good;
 }
 
-/* ADDRESS, then the subject, then the text. By this machine's own mail server; if that doesn't take it, straight there. */
+/* ADDRESS, then the subject, then the text. By this machine's own mail server; if that doesn't take it,
+ * straight there. */
 int job_alarm(const struct job_input *input)
 {
-	char to[MAIL_ADDRESS_MAX + 1], name[DOMAIN_LENGTH_MAX + 1], hosts[EXCHANGERS_MAX][DOMAIN_LENGTH_MAX + 1], *mail;
+	char to[MAIL_ADDRESS_MAX + 1], name[DOMAIN_LENGTH_MAX + 1],
+	        hosts[EXCHANGERS_MAX][DOMAIN_LENGTH_MAX + 1], *mail;
 	const char *subject = strchr(input->text, '\n'), *at;
 	char encoded[1024];
 	unsigned count;
@@ -289,8 +307,10 @@ int job_alarm(const struct job_input *input)
 	own_name(&input->config, name, sizeof name);
 	sodium_bin2base64(encoded, sizeof encoded, (const unsigned char *)subject,
 	        strcspn(subject, "\n") < 500 ? strcspn(subject, "\n") : 500, sodium_base64_VARIANT_ORIGINAL);
-	if (at == NULL || asprintf(&mail, "From: meshd <meshd@%s>\r\nTo: %s\r\nSubject: =?utf-8?B?%s?=\r\nAuto-Submitted: auto-generated\r\n"
-	                                  "MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\n\r\n%s",
+	if (at == NULL || asprintf(&mail,
+	                          "From: meshd <meshd@%s>\r\nTo: %s\r\nSubject: "
+	                          "=?utf-8?B?%s?=\r\nAuto-Submitted: auto-generated\r\n"
+	                          "MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\n\r\n%s",
 	                          name, to, encoded, subject + strcspn(subject, "\n")) < 0)
 		return 1;
 	good = mail_by("127.0.0.1", to, mail);

@@ -16,7 +16,8 @@
 #include "proto/util/alloc.h"
 
 static char *const environment[] = {
-        (char[]){"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}, (char[]){"LC_ALL=C"}, NULL};
+        (char[]){"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}, (char[]){"LC_ALL=C"},
+        NULL};
 
 enum { IN, OUT, ERRORS, FILES };
 
@@ -32,14 +33,16 @@ static pid_t start(const char *const *arguments, const int files[FILES])
 	sigemptyset(&none);
 	sigfillset(&all);
 	posix_spawnattr_init(&attributes);
-	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
+	posix_spawnattr_setflags(
+	        &attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
 	posix_spawnattr_setsigmask(&attributes, &none);
 	posix_spawnattr_setsigdefault(&attributes, &all);
 	posix_spawn_file_actions_init(&actions);
 	for (int i = 0; i < FILES; i++)
 		posix_spawn_file_actions_adddup2(&actions, files[i], i);
 	posix_spawn_file_actions_addclosefrom_np(&actions, FILES);
-	error = posix_spawn(&pid, arguments[0], &actions, &attributes, (char *const *)(uintptr_t)arguments, environment);
+	error = posix_spawn(
+	        &pid, arguments[0], &actions, &attributes, (char *const *)(uintptr_t)arguments, environment);
 	posix_spawn_file_actions_destroy(&actions);
 	posix_spawnattr_destroy(&attributes);
 	errno = error;
@@ -104,7 +107,8 @@ void run_program(const char *const *arguments, struct bytes input, int timeout_m
 		if (output->status != 0)
 			complain(output, arguments[0], files[ERRORS]);
 	} else {
-		snprintf(output->reason, sizeof output->reason, "%s can't be started: %s", arguments[0], strerror(errno));
+		snprintf(output->reason, sizeof output->reason, "%s can't be started: %s", arguments[0],
+		        strerror(errno));
 		output->text = allocate(1, 1);
 	}
 	for (int i = 0; i < FILES; i++) {

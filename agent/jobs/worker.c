@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agent/jobs/spawn.h"
 #include "agent/jobs/pool.h"
+#include "agent/jobs/spawn.h"
 #include "agent/state_restore.h"
 #include "proto/util/alloc.h"
 #include "proto/util/say.h"
@@ -26,7 +26,8 @@ int job_mail(const struct job_input *input, const char *word)
 	const struct settings *settings = &input->config.settings;
 	struct run_output output;
 	struct address_text vpn = address_text(&settings->vpn.address);
-	const char *arguments[] = {script, word, input->paths.var, input->paths.etc, vpn.text, port, key, NULL};
+	const char *arguments[] = {
+	        script, word, input->paths.var, input->paths.etc, vpn.text, port, key, NULL};
 
 	snprintf(script, sizeof script, "%s", share_path(mta_names[input->config.mta]));
 	snprintf(port, sizeof port, "%u", input->config.ingress_port);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Jobs from the inside: each reads lines from standard input, writes lines to standard output, and may block. What the
- * lines are is said in proto/effect.h. An exit status other than 0 is a failure, and what was written are its words.
+ * Jobs from the inside: each reads lines from standard input, writes lines to standard output, and may block.
+ * What the lines are is said in proto/effect.h. An exit status other than 0 is a failure, and what was
+ * written are its words.
  */
 #pragma once
 
@@ -28,7 +29,8 @@ int job_alarm(const struct job_input *input);
 
 /* The hosts that take mail for a domain, the first choice first; each is a name. How many. */
 enum { EXCHANGERS_MAX = 4 };
-unsigned dns_exchangers(const struct config *config, const char *domain, char hosts[EXCHANGERS_MAX][DOMAIN_LENGTH_MAX + 1]);
+unsigned dns_exchangers(
+        const struct config *config, const char *domain, char hosts[EXCHANGERS_MAX][DOMAIN_LENGTH_MAX + 1]);
 
 /* Runs the script of this machine's mail server with that word; its output is ours. */
 int job_mail(const struct job_input *input, const char *word);

@@ -27,8 +27,8 @@ struct endpoint_text endpoint_text(const struct address *address, unsigned port)
 {
 	struct endpoint_text endpoint;
 
-	snprintf(endpoint.text, sizeof endpoint.text, address->length == ADDRESS_V6_BYTES ? "[%s]:%u" : "%s:%u",
-	        address_text(address).text, port);
+	snprintf(endpoint.text, sizeof endpoint.text,
+	        address->length == ADDRESS_V6_BYTES ? "[%s]:%u" : "%s:%u", address_text(address).text, port);
 	return endpoint;
 }
 
@@ -74,7 +74,8 @@ struct address sockaddr_source(const struct address *to)
 
 	sockaddr_of(to, 1, &endpoint);
 	fd = socket(endpoint.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0 || connect(fd, (struct sockaddr *)&endpoint, sizeof endpoint) != 0 || getsockname(fd, (struct sockaddr *)&own, &length) != 0 ||
+	if (fd < 0 || connect(fd, (struct sockaddr *)&endpoint, sizeof endpoint) != 0 ||
+	        getsockname(fd, (struct sockaddr *)&own, &length) != 0 ||
 	        sockaddr_address(&own, &source, &port) != RESULT_OK)
 		source.length = 0;
 	if (fd >= 0)
@@ -95,7 +96,8 @@ const char *sockaddr_error(int error)
 	case ENETUNREACH:
 		return SAY("no way leads there", "no hay camino hasta ahí");
 	case EADDRNOTAVAIL:
-		return SAY("this machine's address in the VPN is missing", "falta la dirección de esta máquina en la VPN");
+		return SAY("this machine's address in the VPN is missing",
+		        "falta la dirección de esta máquina en la VPN");
 	default:
 		return strerror(error);
 	}

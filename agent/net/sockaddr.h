@@ -24,12 +24,13 @@ enum result sockaddr_address(const struct sockaddr_storage *from, struct address
 /* Whether this machine has the address now, so that it can be bound. */
 bool sockaddr_is_here(const struct address *address);
 
-/* From which address of this machine the way to that one begins; length 0: there is no way. Nothing is sent. */
+/* From which address of this machine the way to that one begins; length 0: there is no way. Nothing is sent.
+ */
 struct address sockaddr_source(const struct address *to);
 
 /* What an errno of a connection means, for people. */
 const char *sockaddr_error(int error);
 
-/* A TCP connection, for whoever may block: each step takes timeout_s at most. from: length 0 is any address of ours. -1: there
- * is none. */
+/* A TCP connection, for whoever may block: each step takes timeout_s at most. from: length 0 is any address
+ * of ours. -1: there is none. */
 int sockaddr_connect(const struct address *from, const struct address *to, uint16_t port, time_t timeout_s);

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "agent/net/sockaddr.h"
 #include "agent/net/accept_limit.h"
+#include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
 #include "proto/util/say.h"
 
@@ -20,9 +20,9 @@ struct connection {
 	uv_connect_t connect;
 	uv_shutdown_t shutdown;
 	uint32_t id;
-	bool open;    /* the other end is there */
-	bool closing; /* the last bytes are on their way */
-	clock_t spent; /* processor time for what came, */
+	bool open;         /* the other end is there */
+	bool closing;      /* the last bytes are on their way */
+	clock_t spent;     /* processor time for what came, */
 	uint64_t since_ms; /* within a second from then on */
 	/* Of one that listens. Its timer is that of a pause: too many came in a moment. */
 	struct address address;
@@ -169,8 +169,9 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 	clock_t began = clock();
 
 	if (length < 0)
-		connection_lost(connection,
-		        length == UV_EOF ? SAY("closed by the other side", "el otro lado cerró") : sockaddr_error((int)-length));
+		connection_lost(connection, length == UV_EOF
+		                                    ? SAY("closed by the other side", "el otro lado cerró")
+		                                    : sockaddr_error((int)-length));
 	else if (length > 0 && !connection->closing)
 		transport->calls.received(
 		        transport->context, connection->id, bytes_of(buffer->base, (size_t)length));
@@ -201,7 +202,8 @@ static void on_sent(uv_write_t *write, int status)
 /* It has more than all others leave free. */
 static bool is_overfull(const struct connection *connection)
 {
-	size_t own = uv_stream_get_write_queue_size((const uv_stream_t *)&connection->tcp), all = connection->transport->queue_bytes;
+	size_t own = uv_stream_get_write_queue_size((const uv_stream_t *)&connection->tcp),
+	       all = connection->transport->queue_bytes;
 
 	return own > all / TRANSPORT_CONNECTIONS_MAX && own + connection->transport->queued > all;
 }
@@ -214,7 +216,8 @@ static void on_watch(uv_timer_t *timer)
 	connection->spent = 0;
 	uv_read_start((uv_stream_t *)&connection->tcp, on_alloc, on_read);
 	if (is_overfull(connection))
-		connection_lost(connection, SAY("the other side doesn't take our data", "el otro lado no toma nuestros datos"));
+		connection_lost(connection,
+		        SAY("the other side doesn't take our data", "el otro lado no toma nuestros datos"));
 }
 
 void transport_send(struct transport *transport, uint32_t id, uint8_t *data, size_t length)
@@ -227,7 +230,8 @@ void transport_send(struct transport *transport, uint32_t id, uint8_t *data, siz
 	send->data = data;
 	if (is_open && is_overfull(connection)) {
 		uv_timer_start(&connection->timer, on_watch, 0, 0);
-	} else if (is_open && uv_write(&send->write, (uv_stream_t *)&connection->tcp, &buffer, 1, on_sent) == 0) {
+	} else if (is_open &&
+	           uv_write(&send->write, (uv_stream_t *)&connection->tcp, &buffer, 1, on_sent) == 0) {
 		send->length = length;
 		transport->queued += length;
 		return;

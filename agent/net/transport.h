@@ -15,9 +15,9 @@
 enum {
 	TRANSPORT_BACKLOG = 64,
 	TRANSPORT_CONNECTIONS_MAX =
-	        512,                 /* open ones, whatever their state; more are closed unread, and so are
-	                                those of one address that come too fast: agent/net/accept_limit.h */
-	TRANSPORT_DIAL_MS = 3500,    /* a connect that hangs, as before tinc's host-down */
+	        512,              /* open ones, whatever their state; more are closed unread, and so are
+	                             those of one address that come too fast: agent/net/accept_limit.h */
+	TRANSPORT_DIAL_MS = 3500, /* a connect that hangs, as before tinc's host-down */
 };
 
 /* Called from the loop, never from within a transport_*() call. */
@@ -30,7 +30,8 @@ struct transport_calls {
 
 struct transport;
 
-/* queue_bytes: of unsent bytes. A connection that has more than all others leave free is closed. NULL without memory. */
+/* queue_bytes: of unsent bytes. A connection that has more than all others leave free is closed. NULL without
+ * memory. */
 struct transport *transport_create(
         uv_loop_t *loop, const struct transport_calls *calls, void *context, size_t queue_bytes);
 

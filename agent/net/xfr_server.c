@@ -7,11 +7,11 @@
 #include <string.h>
 #include <time.h>
 
-#include "agent/net/sockaddr.h"
 #include "agent/jobs/pool.h"
+#include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
-#include "proto/util/say.h"
 #include "proto/util/lines.h"
+#include "proto/util/say.h"
 
 enum {
 	MESSAGE_RECORDS = 200, /* of a transfer: well below 64 KiB */
@@ -55,14 +55,17 @@ static struct given *find(struct xfr_server *xfr_server, const char *name)
 	return NULL;
 }
 
-/* --- answers --------------------------------------------------------------------------------------------- */
+/* --- answers ---------------------------------------------------------------------------------------------
+ */
 
 static struct given *asked_for(struct xfr_server *xfr_server, const ldns_pkt *query, ldns_rr **question)
 {
 	char *name;
 	struct given *zone;
 
-	*question = ldns_rr_list_rr_count(ldns_pkt_question(query)) == 1 ? ldns_rr_list_rr(ldns_pkt_question(query), 0) : NULL;
+	*question = ldns_rr_list_rr_count(ldns_pkt_question(query)) == 1
+	                    ? ldns_rr_list_rr(ldns_pkt_question(query), 0)
+	                    : NULL;
 	if (*question == NULL)
 		return NULL;
 	name = ldns_rdf2str(ldns_rr_owner(*question));
@@ -76,8 +79,9 @@ static struct given *asked_for(struct xfr_server *xfr_server, const ldns_pkt *qu
 }
 
 /* One message with these of the records, in wire form behind its length; the caller frees it. */
-static uint8_t *render(const ldns_pkt *query, const ldns_rr *question, ldns_pkt_rcode rcode, const ldns_rr *first,
-        const ldns_rr_list *records, size_t from, size_t count, const ldns_rr *last, size_t *length)
+static uint8_t *render(const ldns_pkt *query, const ldns_rr *question, ldns_pkt_rcode rcode,
+        const ldns_rr *first, const ldns_rr_list *records, size_t from, size_t count, const ldns_rr *last,
+        size_t *length)
 {
 	ldns_pkt *answer = ldns_pkt_new();
 	uint8_t *wire = NULL, *framed;
@@ -107,7 +111,8 @@ static uint8_t *render(const ldns_pkt *query, const ldns_rr *question, ldns_pkt_
 }
 
 /* All messages of the answer to one query, one after the other. `is_udp`: one, without its length. */
-static uint8_t *answer(struct xfr_server *xfr_server, const uint8_t *wire, size_t wire_length, bool is_udp, size_t *length)
+static uint8_t *answer(
+        struct xfr_server *xfr_server, const uint8_t *wire, size_t wire_length, bool is_udp, size_t *length)
 {
 	ldns_pkt *query = NULL;
 	ldns_rr *question;
@@ -134,8 +139,8 @@ static uint8_t *answer(struct xfr_server *xfr_server, const uint8_t *wire, size_
 		count = left < MESSAGE_RECORDS ? left : MESSAGE_RECORDS;
 		is_last = count == left;
 		message = render(query, question, zone != NULL ? LDNS_RCODE_NOERROR : LDNS_RCODE_REFUSED,
-		        zone != NULL && from == 0 ? zone->soa : NULL, zone != NULL ? zone->records : NULL, from, count,
-		        is_whole && is_last ? zone->soa : NULL, &part);
+		        zone != NULL && from == 0 ? zone->soa : NULL, zone != NULL ? zone->records : NULL,
+		        from, count, is_whole && is_last ? zone->soa : NULL, &part);
 		buffer_reserve(&all, &capacity, *length + part + 2);
 		memcpy(all + *length, message + (is_udp ? 2 : 0), part + (is_udp ? 0 : 2));
 		*length += part + (is_udp ? 0 : 2);
@@ -146,7 +151,8 @@ static uint8_t *answer(struct xfr_server *xfr_server, const uint8_t *wire, size_
 	return all;
 }
 
-/* --- UDP ------------------------------------------------------------------------------------------------- */
+/* --- UDP -------------------------------------------------------------------------------------------------
+ */
 
 struct datagram {
 	uv_udp_send_t send;
@@ -195,7 +201,8 @@ static void on_datagram(
 		send_to(udp->data, bytes, answered, from);
 }
 
-/* --- TCP ------------------------------------------------------------------------------------------------- */
+/* --- TCP -------------------------------------------------------------------------------------------------
+ */
 
 struct client {
 	uv_tcp_t tcp;
@@ -289,7 +296,8 @@ static void on_connection(uv_stream_t *server, int status)
 		client_close(client);
 }
 
-/* --- NOTIFY ---------------------------------------------------------------------------------------------- */
+/* --- NOTIFY ----------------------------------------------------------------------------------------------
+ */
 
 /* The name server listens on this machine's public address, or on all. */
 static void notify(struct xfr_server *xfr_server, const struct given *zone)
@@ -323,7 +331,8 @@ static void notify(struct xfr_server *xfr_server, const struct given *zone)
 
 static void ask_serial(struct xfr_server *xfr_server, struct given *zone, uint64_t id);
 
-/* A copy isn't enough: the name server throws it away if it has a higher serial. It may begin after us, or be slow. */
+/* A copy isn't enough: the name server throws it away if it has a higher serial. It may begin after us, or be
+ * slow. */
 static void on_timer(uv_timer_t *timer)
 {
 	struct xfr_server *xfr_server = timer->data;
@@ -334,7 +343,8 @@ static void on_timer(uv_timer_t *timer)
 		if (zone->soa == NULL || zone->next != NULL)
 			continue;
 		zone->tries++;
-		if (zone->is_served ? zone->tries % NOTIFY_RARELY == 0 : zone->tries < NOTIFY_TRIES || zone->tries % NOTIFY_TRIES == 0)
+		if (zone->is_served ? zone->tries % NOTIFY_RARELY == 0
+		                    : zone->tries < NOTIFY_TRIES || zone->tries % NOTIFY_TRIES == 0)
 			ask_serial(xfr_server, zone, 0);
 	}
 }
@@ -342,13 +352,15 @@ static void on_timer(uv_timer_t *timer)
 const char *xfr_server_pending_zone(const struct xfr_server *xfr_server)
 {
 	for (unsigned i = 0; xfr_server != NULL && i < POOLS_MAX; i++) {
-		if (xfr_server->zones[i].soa != NULL && !xfr_server->zones[i].is_served && xfr_server->zones[i].tries > NOTIFY_RARELY)
+		if (xfr_server->zones[i].soa != NULL && !xfr_server->zones[i].is_served &&
+		        xfr_server->zones[i].tries > NOTIFY_RARELY)
 			return xfr_server->zones[i].name;
 	}
 	return NULL;
 }
 
-/* --- a new zone ------------------------------------------------------------------------------------------ */
+/* --- a new zone ------------------------------------------------------------------------------------------
+ */
 
 static ldns_rr_list *parse(const char *text, char reason[REASON_SIZE])
 {
@@ -360,7 +372,8 @@ static ldns_rr_list *parse(const char *text, char reason[REASON_SIZE])
 		ldns_rr *record = NULL;
 
 		snprintf(line, sizeof line, "%.*s", (int)length, text);
-		if (length >= sizeof line || ldns_rr_new_frm_str(&record, line, TTL_S, NULL, NULL) != LDNS_STATUS_OK) {
+		if (length >= sizeof line ||
+		        ldns_rr_new_frm_str(&record, line, TTL_S, NULL, NULL) != LDNS_STATUS_OK) {
 			snprintf(reason, REASON_SIZE, "this is no record: %.100s", line);
 			ldns_rr_list_deep_free(records);
 			return NULL;
@@ -378,8 +391,8 @@ static void give(struct given *zone, ldns_rr_list *records, uint32_t serial)
 	ldns_rr *soa = NULL;
 
 	/* Expires after 28 days: so long the name server serves its copy without us. */
-	snprintf(line, sizeof line, "%s. %d IN SOA _by.%s. hostmaster.%s. %u 60 30 2419200 %d", zone->name, TTL_S,
-	        zone->name, zone->name, serial, TTL_S);
+	snprintf(line, sizeof line, "%s. %d IN SOA _by.%s. hostmaster.%s. %u 60 30 2419200 %d", zone->name,
+	        TTL_S, zone->name, zone->name, serial, TTL_S);
 	if (ldns_rr_new_frm_str(&soa, line, TTL_S, NULL, NULL) != LDNS_STATUS_OK)
 		return;
 	ldns_rr_free(zone->soa);
@@ -406,7 +419,8 @@ static void on_serial(void *context, uint64_t id, bool ok, struct bytes data)
 	char reason[REASON_SIZE] = "";
 	ldns_rr_list *records;
 
-	if (lines_next(&lines, &line) && field_number(line.fields[0], UINT32_MAX, &served) && served >= serial)
+	if (lines_next(&lines, &line) && field_number(line.fields[0], UINT32_MAX, &served) &&
+	        served >= serial)
 		serial = (uint32_t)served + 1;
 	if (id == 0) {
 		if (zone->soa == NULL || zone->next != NULL)
@@ -480,7 +494,8 @@ void xfr_server_set_zone(struct xfr_server *xfr_server, uint64_t id, const char 
 	ask_serial(xfr_server, zone, id);
 }
 
-/* --- life ------------------------------------------------------------------------------------------------ */
+/* --- life ------------------------------------------------------------------------------------------------
+ */
 
 struct xfr_server *xfr_server_create(struct agent *agent, const char **reason)
 {

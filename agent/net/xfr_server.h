@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A hidden primary: gives the pool zones to this machine's name server, which copies them as any secondary does. It answers
- * SOA and AXFR on 127.0.0.1, by TCP, and SOA by UDP, and sends NOTIFY when something has changed. While meshd is gone, or
- * isn't sure yet, the name server serves its last copy.
+ * A hidden primary: gives the pool zones to this machine's name server, which copies them as any secondary
+ * does. It answers SOA and AXFR on 127.0.0.1, by TCP, and SOA by UDP, and sends NOTIFY when something has
+ * changed. While meshd is gone, or isn't sure yet, the name server serves its last copy.
  *
- * The serial comes from the clock. It is above the one that the name server has, since a secondary ignores a lower one.
+ * The serial comes from the clock. It is above the one that the name server has, since a secondary ignores a
+ * lower one.
  */
 #pragma once
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The way out: friends' own mail leaves by this mail server, which asks about each recipient (`let-out KEY SENDER`). A friend
- * is known by a TLS key that his card names. He writes as one of his own domains, to so many recipients in a day.
+ * The way out: friends' own mail leaves by this mail server, which asks about each recipient (`let-out KEY
+ * SENDER`). A friend is known by a TLS key that his card names. He writes as one of his own domains, to so
+ * many recipients in a day.
  */
 #include "agent/report/report.h"
 
@@ -22,14 +23,16 @@ struct tally {
 
 static bool shows(const struct member *friend, const uint8_t tls_key[PIN_SIZE])
 {
-	for (unsigned k = 0; friend->distance == 1 && friend->is_member && k < friend->card.home.key_count; k++) {
+	for (unsigned k = 0; friend->distance == 1 && friend->is_member && k < friend->card.home.key_count;
+	        k++) {
 		if (memcmp(friend->card.home.keys[k], tls_key, PIN_SIZE) == 0)
 			return true;
 	}
 	return false;
 }
 
-/* A card may claim any domain. His own is one whose MX names him: its mail is taken here. A bounce has no sender. */
+/* A card may claim any domain. His own is one whose MX names him: its mail is taken here. A bounce has no
+ * sender. */
 static bool is_his(const struct core *core, const struct member *friend, const char *sender)
 {
 	const char *at = strrchr(sender, '@');
@@ -39,7 +42,8 @@ static bool is_his(const struct core *core, const struct member *friend, const c
 	for (size_t i = 0; at != NULL && at[i + 1] != '\0' && i < DOMAIN_LENGTH_MAX; i++)
 		domain[i] = (char)tolower((unsigned char)at[i + 1]);
 	route = routes_find(&core->routes, domain);
-	return sender[0] == '\0' || (route != NULL && memcmp(route->member, friend->key, KEY_SIZE) == 0 && route->state <= ROUTE_OVER_QUOTA);
+	return sender[0] == '\0' || (route != NULL && memcmp(route->member, friend->key, KEY_SIZE) == 0 &&
+	                                    route->state <= ROUTE_OVER_QUOTA);
 }
 
 static bool count_one(const struct core *core, const struct member *friend)
@@ -82,7 +86,9 @@ static const char *refuse(struct agent *agent, const char *tls_key, const char *
 
 bool report_let_out(struct agent *agent, const struct request *request, FILE *out)
 {
-	const char *reason = request->count < 2 ? "no TLS key" : refuse(agent, request->words[1], request->count > 2 ? request->words[2] : "");
+	const char *reason = request->count < 2 ? "no TLS key"
+	                                        : refuse(agent, request->words[1],
+	                                                  request->count > 2 ? request->words[2] : "");
 
 	if (reason == NULL)
 		fputs("OK\n", out);
@@ -100,7 +106,9 @@ bool report_exits(struct agent *agent, const struct request *request, FILE *out)
 	for (unsigned i = 0; i < members->count; i++) {
 		const struct card *card = &members->list[i]->card;
 
-		for (unsigned k = 0; members->list[i]->distance == 1 && card->key != NULL && card->offers_outbound && k < card->home.key_count; k++) {
+		for (unsigned k = 0; members->list[i]->distance == 1 && card->key != NULL &&
+		                     card->offers_outbound && k < card->home.key_count;
+		        k++) {
 			char hex[2 * PIN_SIZE + 1];
 
 			fprintf(out, "%s\n", sodium_bin2hex(hex, sizeof hex, card->home.keys[k], PIN_SIZE));

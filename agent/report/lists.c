@@ -13,7 +13,8 @@
 uint64_t letters_by(const struct request *request, const struct member *member)
 {
 	const char *at = request->count > 2 ? request->words[2] : "";
-	struct address_text address = member->card.key != NULL ? address_text(&member->card.vpn.address) : (struct address_text){"-"};
+	struct address_text address = member->card.key != NULL ? address_text(&member->card.vpn.address)
+	                                                       : (struct address_text){"-"};
 	size_t length = strlen(address.text);
 
 	while ((at = strstr(at, address.text)) != NULL) {
@@ -30,8 +31,11 @@ void put_powers(const struct agent *agent, bool is_page, FILE *out)
 	struct bytes publishers = delegation_publishers(&core->delegation);
 	unsigned shown = 0;
 
-	fputs(SAY("Two kinds of people could lead all mail of a domain elsewhere: who holds the domain at its registrar, and who publishes ",
-	              "Dos clases de personas podrían llevar todo el correo de un dominio a otro lado: quien tiene el dominio en su registrador, y quien publica "), out);
+	fputs(SAY("Two kinds of people could lead all mail of a domain elsewhere: who holds the domain at "
+	          "its registrar, and who publishes ",
+	              "Dos clases de personas podrían llevar todo el correo de un dominio a otro lado: quien "
+	              "tiene el dominio en su registrador, y quien publica "),
+	        out);
 	fputs(core->ctx.settings->pool_count > 0 ? core->ctx.settings->pools[0].text : "-", out);
 	for (unsigned i = 0; i < core->members.count; i++) {
 		const struct member *member = core->members.list[i];
@@ -39,45 +43,61 @@ void put_powers(const struct agent *agent, bool is_page, FILE *out)
 		if (sorted_set_contains(publishers, KEY_SIZE, member->key, KEY_SIZE))
 			fprintf(out, "%s%s", shown++ > 0 ? ", " : ": ",
 			        is_page && member->card.key != NULL ? member->card.name
-			        : member->distance == 0                ? core->ctx.settings->name
-			                                            : member_display_name(&core->ctx, member).text);
+			        : member->distance == 0             ? core->ctx.settings->name
+			                                : member_display_name(&core->ctx, member).text);
 	}
 	fputs(".\n", out);
 }
 
-static void put_member(const struct agent *agent, const struct request *request, const struct member *member, uint64_t all, FILE *out)
+static void put_member(const struct agent *agent, const struct request *request, const struct member *member,
+        uint64_t all, FILE *out)
 {
 	const struct core *core = agent->core;
 	bool is_up = member->distance == 0 || peers_up(&core->peers, member->key) != NULL;
 	bool relays = member->card.key != NULL && member->card.relays;
-	bool publishes = sorted_set_contains(delegation_publishers(&core->delegation), KEY_SIZE, member->key, KEY_SIZE);
+	bool publishes = sorted_set_contains(
+	        delegation_publishers(&core->delegation), KEY_SIZE, member->key, KEY_SIZE);
 	const struct member_display_name word = member_display_name(&core->ctx, member);
 	const char *name = member->distance == 0 ? core->ctx.settings->name : word.text;
 	uint64_t letters = letters_by(request, member);
 
 	if (request->is_json) {
 		put_json(out, "{\"name\":", name);
-		fprintf(out, ",\"key\":\"%s\",\"steps\":%u,\"connected\":%s,\"relays\":%s,\"publishes\":%s,\"has_card\":%s,\"serves_me\":%s,\"letters\":%llu}",
-		        key_text(member->key).text, member->distance, is_up ? "true" : "false", relays ? "true" : "false",
-		        publishes ? "true" : "false", member->card.key != NULL ? "true" : "false",
-		        member->card.key != NULL && sorted_set_contains(member->card.serves, KEY16_SIZE, core->ctx.key, KEY16_SIZE) ? "true" : "false",
+		fprintf(out,
+		        ",\"key\":\"%s\",\"steps\":%u,\"connected\":%s,\"relays\":%s,\"publishes\":%s,\"has_"
+		        "card\":%s,\"serves_me\":%s,\"letters\":%llu}",
+		        key_text(member->key).text, member->distance, is_up ? "true" : "false",
+		        relays ? "true" : "false", publishes ? "true" : "false",
+		        member->card.key != NULL ? "true" : "false",
+		        member->card.key != NULL && sorted_set_contains(member->card.serves, KEY16_SIZE,
+		                                            core->ctx.key, KEY16_SIZE)
+		                ? "true"
+		                : "false",
 		        (unsigned long long)letters);
 		return;
 	}
 	fprintf(out, "%-24s ", name);
 	if (letters > 0)
-		fprintf(out, "%9llu %3llu %%  ", (unsigned long long)letters, (unsigned long long)((100 * letters + all / 2) / all));
+		fprintf(out, "%9llu %3llu %%  ", (unsigned long long)letters,
+		        (unsigned long long)((100 * letters + all / 2) / all));
 	else if (all > 0)
 		fprintf(out, "%17s", "");
 	fprintf(out, "%s%s%s%s%s%s\n",
 	        member->distance == 0   ? SAY("you", "tú")
-	        : is_up              ? SAY("connected", "conectado")
+	        : is_up                 ? SAY("connected", "conectado")
 	        : member->distance == 1 ? SAY("not connected", "sin conexión")
-	                             : SAY("through friends", "por amigos"),
+	                                : SAY("through friends", "por amigos"),
 	        relays ? SAY(", relays", ", relay") : "", publishes ? SAY(", publishes", ", publica") : "",
-	        member->in_grace_period ? SAY(", brought only by somebody whom you deny", ", solo por alguien a quien niegas") : "",
-	        member->distance > 1 ? SAY(", key ", ", clave ") : "", member->distance > 1 ? key_short_text(member->key).text
-	        : member->distance == 1 && !is_up ? SAY(". Your line may be missing there. If not, type at both servers: meshctl doctor", ". Quizás allí falta tu línea. Si no, escriban en los dos servidores: meshctl doctor") : "");
+	        member->in_grace_period
+	                ? SAY(", brought only by somebody whom you deny", ", solo por alguien a quien niegas")
+	                : "",
+	        member->distance > 1 ? SAY(", key ", ", clave ") : "",
+	        member->distance > 1              ? key_short_text(member->key).text
+	        : member->distance == 1 && !is_up ? SAY(". Your line may be missing there. If not, type at "
+	                                                "both servers: meshctl doctor",
+	                                                    ". Quizás allí falta tu línea. Si no, escriban "
+	                                                    "en los dos servidores: meshctl doctor")
+	                                          : "");
 }
 
 bool report_members(struct agent *agent, const struct request *request, FILE *out)
@@ -120,18 +140,25 @@ bool report_domains(struct agent *agent, const struct request *request, FILE *ou
 	for (unsigned i = 0; i < core->routes.count; i++) {
 		const struct route *route = &core->routes.list[i];
 		const struct member *member = members_find(&core->members, route->member);
-		const struct member_display_name whose = member != NULL ? member_display_name(&core->ctx, member) : (struct member_display_name){"?"};
+		const struct member_display_name whose = member != NULL
+		                                                 ? member_display_name(&core->ctx, member)
+		                                                 : (struct member_display_name){"?"};
 
 		if (request->is_json)
-			fprintf(out, "%s{\"domain\":\"%s\",\"member\":\"%s\",\"state\":\"%s\",\"home\":\"%s\",\"port\":%u}", i > 0 ? "," : "",
-			        route->domain, key_text(route->member).text, reason[route->state], route->next_hop->home.host, route->next_hop->home.port);
+			fprintf(out,
+			        "%s{\"domain\":\"%s\",\"member\":\"%s\",\"state\":\"%s\",\"home\":\"%s\","
+			        "\"port\":%u}",
+			        i > 0 ? "," : "", route->domain, key_text(route->member).text,
+			        reason[route->state], route->next_hop->home.host, route->next_hop->home.port);
 		else
 			fprintf(out, "%-32s %-16s %s\n", route->domain, whose.text, reason[route->state]);
 	}
 	if (request->is_json)
 		fputs("]\n", out);
 	else if (core->routes.count == 0)
-		fputs(SAY("This server takes mail for no friend's domain.\n", "Este servidor no recibe correo para el dominio de ningún amigo.\n"), out);
+		fputs(SAY("This server takes mail for no friend's domain.\n",
+		              "Este servidor no recibe correo para el dominio de ningún amigo.\n"),
+		        out);
 	return true;
 }
 
@@ -139,7 +166,8 @@ bool report_domains(struct agent *agent, const struct request *request, FILE *ou
 static void put_kept(const struct agent *agent, const struct relay_report *report, FILE *out)
 {
 	const struct member *relay = members_find(&agent->core->members, report->relay);
-	struct lines lines = lines_of(text_bytes(relay != NULL && report->waiting != NULL ? report->waiting : ""));
+	struct lines lines =
+	        lines_of(text_bytes(relay != NULL && report->waiting != NULL ? report->waiting : ""));
 	struct line line;
 
 	while (lines_next(&lines, &line)) {
@@ -148,8 +176,9 @@ static void put_kept(const struct agent *agent, const struct relay_report *repor
 		if (line.count < 4 || field_is(line.fields[1], "0"))
 			continue;
 		sanitize_text(line_rest(&line, 4), reason);
-		fprintf(out, SAY("Yours: %.*s for %.*s at %s. %s\n", "Tuyos: %.*s para %.*s en %s. %s\n"), (int)line.fields[1].length,
-		        (const char *)line.fields[1].data, (int)line.fields[0].length, (const char *)line.fields[0].data,
+		fprintf(out, SAY("Yours: %.*s for %.*s at %s. %s\n", "Tuyos: %.*s para %.*s en %s. %s\n"),
+		        (int)line.fields[1].length, (const char *)line.fields[1].data,
+		        (int)line.fields[0].length, (const char *)line.fields[0].data,
 		        member_display_name(&agent->core->ctx, relay).text, reason);
 	}
 }
@@ -164,13 +193,13 @@ bool report_queue(struct agent *agent, const struct request *request, FILE *out)
 		const struct queue_stats *waiting = &core->queue.list[i];
 
 		if (request->is_json) {
-			fprintf(out, "%s{\"domain\":\"%s\",\"count\":%llu,", i > 0 ? "," : "", waiting->domain,
-			        (unsigned long long)waiting->count);
+			fprintf(out, "%s{\"domain\":\"%s\",\"count\":%llu,", i > 0 ? "," : "",
+			        waiting->domain, (unsigned long long)waiting->count);
 			put_json(out, "\"words\":", waiting->reason);
 			fputs("}", out);
 		} else {
-			fprintf(out, SAY("Here: %llu for %s. %s\n", "Aquí: %llu para %s. %s\n"), (unsigned long long)waiting->count,
-			        waiting->domain, waiting->reason);
+			fprintf(out, SAY("Here: %llu for %s. %s\n", "Aquí: %llu para %s. %s\n"),
+			        (unsigned long long)waiting->count, waiting->domain, waiting->reason);
 		}
 	}
 	for (unsigned i = 0; i < core->relay_status.report_count && !request->is_json; i++)
@@ -200,8 +229,11 @@ bool report_metrics(struct agent *agent, const struct request *request, FILE *ou
 	for (unsigned i = 0; i < core->path_checks.count; i++) {
 		const struct path_check *path_check = &core->path_checks.list[i];
 
-		fprintf(out, "meshd_broken_link{net=\"%s\",domain=\"%s\"} %d\n", agent->paths.net, path_check->domain,
-		        path_check_failed_stage(path_check) == STAGES ? 0 : (int)path_check_failed_stage(path_check) + 1);
+		fprintf(out, "meshd_broken_link{net=\"%s\",domain=\"%s\"} %d\n", agent->paths.net,
+		        path_check->domain,
+		        path_check_failed_stage(path_check) == STAGES
+		                ? 0
+		                : (int)path_check_failed_stage(path_check) + 1);
 	}
 	return true;
 }

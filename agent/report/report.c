@@ -4,10 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/util/say.h"
 #include "proto/util/age.h"
+#include "proto/util/say.h"
 
-/* --- small things ---------------------------------------------------------------------------------------- */
+/* --- small things ----------------------------------------------------------------------------------------
+ */
 
 struct mx_text own_mx(const struct agent *agent)
 {
@@ -80,7 +81,8 @@ bool report_is_checked(const struct agent *agent)
 	return is;
 }
 
-/* --- log ------------------------------------------------------------------------------------------------- */
+/* --- log -------------------------------------------------------------------------------------------------
+ */
 
 bool report_log(struct agent *agent, const struct request *request, FILE *out)
 {
@@ -105,13 +107,16 @@ bool report_reload(struct agent *agent, const struct request *request, FILE *out
 		fputs(SAY("meshd has read its files again.\n", "meshd leyó sus archivos de nuevo.\n"), out);
 		return true;
 	}
-	fprintf(out, SAY("%s\nmeshd goes on with what it had read before.\n", "%s\nmeshd sigue con lo que había leído antes.\n"),
+	fprintf(out,
+	        SAY("%s\nmeshd goes on with what it had read before.\n",
+	                "%s\nmeshd sigue con lo que había leído antes.\n"),
 	        fault_text(&agent->paths, &agent->files_fault).text);
 	return false;
 }
 
-/* For meshctl: who is it, and which domains are theirs? "KEY NAME", then a domain a line. A member is named by its friend's
- * name here, by KEY or the start of it; a domain stands for its member, and then only it is told. */
+/* For meshctl: who is it, and which domains are theirs? "KEY NAME", then a domain a line. A member is named
+ * by its friend's name here, by KEY or the start of it; a domain stands for its member, and then only it is
+ * told. */
 bool report_find(struct agent *agent, const struct request *request, FILE *out)
 {
 	const struct core *core = agent->core;
@@ -124,7 +129,8 @@ bool report_find(struct agent *agent, const struct request *request, FILE *out)
 		const struct friend *friend = settings_friend(core->ctx.settings, member->key);
 
 		if ((friend == NULL || strcmp(friend->name, word) != 0) &&
-		        (strlen(word) < KEY_SHORT_LENGTH || strncmp(key_text(member->key).text, word, strlen(word)) != 0))
+		        (strlen(word) < KEY_SHORT_LENGTH ||
+		                strncmp(key_text(member->key).text, word, strlen(word)) != 0))
 			continue;
 		/* Somebody can make a key that begins like another's. Then nobody is meant. */
 		if (found != NULL)
@@ -135,7 +141,8 @@ bool report_find(struct agent *agent, const struct request *request, FILE *out)
 		return false;
 	fprintf(out, "%s %s\n", key_text(found->key).text, found->card.key != NULL ? found->card.name : "-");
 	for (unsigned i = 0; i < core->routes.count; i++) {
-		if (route == NULL ? memcmp(core->routes.list[i].member, found->key, KEY_SIZE) == 0 : &core->routes.list[i] == route)
+		if (route == NULL ? memcmp(core->routes.list[i].member, found->key, KEY_SIZE) == 0
+		                  : &core->routes.list[i] == route)
 			fprintf(out, "%s\n", core->routes.list[i].domain);
 	}
 	return true;

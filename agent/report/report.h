@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What people read: the answers to the commands that look. Each command is a row in agent/control/server.c and a function;
- * all of them work out nothing themselves, they tell what the core's rooms hold.
+ * What people read: the answers to the commands that look. Each command is a row in agent/control/server.c
+ * and a function; all of them work out nothing themselves, they tell what the core's rooms hold.
  */
 #pragma once
 
@@ -26,7 +26,8 @@ struct trouble_text {
 	char sentence[768];
 	char remedy[768]; /* lines to type or to write; "": nothing can be done here */
 };
-void trouble_tell(const struct agent *agent, const struct path_check *path_check, enum stage link, struct trouble_text *out);
+void trouble_tell(const struct agent *agent, const struct path_check *path_check, enum stage link,
+        struct trouble_text *out);
 
 /* The same link when it is whole. */
 const char *link_good(enum stage link);
@@ -49,10 +50,12 @@ unsigned count_waiting(const struct core *core);   /* friends' letters in the qu
 /* Writes `before` as it is, and then a text as JSON has it, in quotes. */
 void put_json(FILE *out, const char *before, const char *text);
 
-/* How many letters that member has brought to this server, as `meshctl members` has counted them; 0 without that. */
+/* How many letters that member has brought to this server, as `meshctl members` has counted them; 0 without
+ * that. */
 uint64_t letters_by(const struct request *request, const struct member *member);
 
-/* Who could lead all mail elsewhere: a sentence. On the page members have their own names, not this operator's for them. */
+/* Who could lead all mail elsewhere: a sentence. On the page members have their own names, not this
+ * operator's for them. */
 void put_powers(const struct agent *agent, bool is_page, FILE *out);
 
 /* The page of `members --page`. */

@@ -13,9 +13,10 @@ struct sentence {
 /* What stands for {domain} and so on. NULL: nothing. */
 struct values {
 	const char *domain, *mx, *pool, *port;
-	const char *at;    /* whose server it is about */
-	const char *ask;   /* "ask rosa to type: "; nothing: it is this server itself */
-	const char *reason; /* what was said there. {why} is the same as the end of a sentence: ": WORDS." or "." */
+	const char *at;     /* whose server it is about */
+	const char *ask;    /* "ask rosa to type: "; nothing: it is this server itself */
+	const char *reason; /* what was said there. {why} is the same as the end of a sentence: ": WORDS." or
+	                       "." */
 	const char *since, *count;
 };
 

@@ -9,16 +9,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/autodetect.h"
 #include "cli/config_edit.h"
 #include "cli/identity.h"
-#include "cli/autodetect.h"
 #include "cli/script.h"
 #include "cli/tinc.h"
 
-/* --- init ------------------------------------------------------------------------------------------------ */
+/* --- init ------------------------------------------------------------------------------------------------
+ */
 
-/* The settings that are asked for. Any other may be given, too: --mail-server exim. What others need of this server, such as
- * relay, is set to yes by its `meshctl setup`. */
+/* The settings that are asked for. Any other may be given, too: --mail-server exim. What others need of this
+ * server, such as relay, is set to yes by its `meshctl setup`. */
 /* clang-format off */
 static const struct question {
 	const char *name;
@@ -94,7 +95,8 @@ static bool ask(const struct question *question, char value[VALUE_SIZE], const c
 	struct address address;
 
 	for (;;) {
-		printf("%s%s%s%s: ", SAY(question->english, question->spanish), value[0] != '\0' ? " [" : "", value, value[0] != '\0' ? "]" : "");
+		printf("%s%s%s%s: ", SAY(question->english, question->spanish), value[0] != '\0' ? " [" : "",
+		        value, value[0] != '\0' ? "]" : "");
 		fflush(stdout);
 		if (fgets(line, sizeof line, stdin) == NULL)
 			return false;
@@ -107,10 +109,15 @@ static bool ask(const struct question *question, char value[VALUE_SIZE], const c
 			continue;
 		if (!is_good_line(question->name, line, &fault)) {
 			tell("%s\n", fault.text);
-		} else if (strcmp(question->name, "public_address") == 0 && address_parse(line, strlen(line), &address) == RESULT_OK &&
-		           !address_is_global(&address) && others[0] == '\0') { /* they may have test_networks */
-			tell(SAY("%s is an address inside your network. The Internet finds you at that of your router\n",
-			             "%s es una dirección dentro de tu red. Internet te encuentra en la de tu router\n"), line);
+		} else if (strcmp(question->name, "public_address") == 0 &&
+		           address_parse(line, strlen(line), &address) == RESULT_OK &&
+		           !address_is_global(&address) &&
+		           others[0] == '\0') { /* they may have test_networks */
+			tell(SAY("%s is an address inside your network. The Internet finds you at that of "
+			         "your router\n",
+			             "%s es una dirección dentro de tu red. Internet te encuentra en la de "
+			             "tu router\n"),
+			        line);
 		} else {
 			memcpy(value, line, sizeof line);
 			return true;
@@ -129,10 +136,12 @@ static bool take_answers(const struct cli *cli, struct answers *answers)
 		if (strcmp(cli->words[i], "--yes") == 0) {
 			answers->is_asked = false;
 		} else if (strncmp(cli->words[i], "--", 2) == 0) {
-			good = take_option(answers, cli->words[i], i + 1 < cli->count ? cli->words[i + 1] : NULL, others);
+			good = take_option(answers, cli->words[i],
+			        i + 1 < cli->count ? cli->words[i + 1] : NULL, others);
 			i++;
 		} else {
-			fail("meshctl init --name luz", SAY("init doesn't know \"%s\"", "init no conoce \"%s\""), cli->words[i]);
+			fail("meshctl init --name luz",
+			        SAY("init doesn't know \"%s\"", "init no conoce \"%s\""), cli->words[i]);
 			good = false;
 		}
 	}
@@ -153,13 +162,16 @@ static bool take_answers(const struct cli *cli, struct answers *answers)
 			good = ask(&questions[i], value, answers->others);
 		if (value[0] == '\0' && questions[i].is_needed && good) {
 			if (i == VPN_ADDRESS)
-				fail(SAY("start the VPN. Is there none yet? Then type: meshctl init --vpn-address new",
-				             "haz funcionar la VPN. ¿Todavía no hay ninguna? Entonces escribe: meshctl init --vpn-address new"),
+				fail(SAY("start the VPN. Is there none yet? Then type: meshctl init "
+				         "--vpn-address new",
+				             "haz funcionar la VPN. ¿Todavía no hay ninguna? Entonces "
+				             "escribe: meshctl init --vpn-address new"),
 				        "%s",
 				        SAY("this server's address in the VPN isn't found",
 				                "no se encuentra la dirección de este servidor en la VPN"));
 			else
-				fail("meshctl init --name luz", "%s", SAY("this server needs a name", "este servidor necesita un nombre"));
+				fail("meshctl init --name luz", "%s",
+				        SAY("this server needs a name", "este servidor necesita un nombre"));
 			good = false;
 		}
 	}
@@ -172,15 +184,17 @@ static char *write_conf(const struct answers *answers)
 	size_t length;
 	FILE *out = open_memstream(&text, &length);
 
-	fputs(SAY("# What you decide for this server. meshd reads it again when it changes. All settings: man meshd.conf\n",
-	              "# Lo que decides para este servidor. meshd lo lee de nuevo cuando cambia. Todos los ajustes: man meshd.conf\n"),
+	fputs(SAY("# What you decide for this server. meshd reads it again when it changes. All settings: "
+	          "man meshd.conf\n",
+	              "# Lo que decides para este servidor. meshd lo lee de nuevo cuando cambia. Todos los "
+	              "ajustes: man meshd.conf\n"),
 	        out);
 	for (unsigned i = 0; i < QUESTIONS; i++) {
 		const char *after = SAY(questions[i].after_english, questions[i].after_spanish);
 
 		if (answers->values[i][0] != '\0')
-			fprintf(out, after[0] != '\0' ? "%-15s %-17s # %s\n" : "%-15s %s%s\n", questions[i].name, answers->values[i],
-			        after);
+			fprintf(out, after[0] != '\0' ? "%-15s %-17s # %s\n" : "%-15s %s%s\n",
+			        questions[i].name, answers->values[i], after);
 	}
 	if (autodetect_mta() != MAIL_SERVER_POSTFIX && strstr(answers->others, "mail_server ") == NULL)
 		fprintf(out, "%-15s %s\n", "mail_server", mta_names[autodetect_mta()]);
@@ -194,7 +208,8 @@ static enum status write_files(const struct cli *cli, struct answers *answers, u
 {
 	const char *texts[FILES] = {NULL,
 	        SAY("# Friends, a line each: NAME KEY ADDRESS PORT. Added by: meshctl friend\n",
-	                "# Amigos, uno por línea: NOMBRE CLAVE DIRECCIÓN PUERTO. Los agrega: meshctl friend\n"),
+	                "# Amigos, uno por línea: NOMBRE CLAVE DIRECCIÓN PUERTO. Los agrega: meshctl "
+	                "friend\n"),
 	        SAY("# Domains whose mailboxes are here, a line each. Added by: meshctl claim\n",
 	                "# Dominios cuyos buzones están aquí, uno por línea. Los agrega: meshctl claim\n"),
 	        SAY("# Keys for which this server does nothing. Added by: meshctl deny\n",
@@ -235,11 +250,13 @@ static enum status write_files(const struct cli *cli, struct answers *answers, u
 	                               : fail_file(cli->paths.etc);
 }
 
-/* With a prefix it is a test. Without systemd the operator starts it. It may run already, with another key. */
+/* With a prefix it is a test. Without systemd the operator starts it. It may run already, with another key.
+ */
 static void start(const struct cli *cli)
 {
 	char unit[64];
-	const char *const enable[] = {"systemctl", "enable", unit, NULL}, *const restart[] = {"systemctl", "restart", unit, NULL};
+	const char *const enable[] = {"systemctl", "enable", unit, NULL}, *const restart[] = {"systemctl",
+	                                                                          "restart", unit, NULL};
 
 	snprintf(unit, sizeof unit, "meshd@%s", cli->paths.net);
 	if (cli->paths.prefix[0] != '\0' || access("/run/systemd/system", F_OK) != 0)
@@ -264,7 +281,8 @@ enum status command_init(struct cli *cli)
 
 	if (cli->paths.net[0] == '\0')
 		autodetect_net(&cli->paths);
-	is_there = access(path_of(cli->paths.etc, "meshd.conf"), F_OK) == 0 && access(path_of(cli->paths.etc, "key"), F_OK) == 0;
+	is_there = access(path_of(cli->paths.etc, "meshd.conf"), F_OK) == 0 &&
+	           access(path_of(cli->paths.etc, "key"), F_OK) == 0;
 	if (is_there && load_config(cli, &config))
 		is_new_vpn = vpn_is_unfinished(&cli->paths, &config);
 	config_fini(&config);
@@ -274,18 +292,22 @@ enum status command_init(struct cli *cli)
 		                "este servidor ya está en la red %s. Lo que decides para él está en %s"),
 		        cli->paths.net, cli->paths.etc);
 	if (geteuid() != 0 && cli->paths.prefix[0] == '\0')
-		return fail(SAY("type it as root", "escríbelo como root"), SAY("only root can write into %s", "solo root puede escribir en %s"), cli->paths.etc);
+		return fail(SAY("type it as root", "escríbelo como root"),
+		        SAY("only root can write into %s", "solo root puede escribir en %s"), cli->paths.etc);
 	if (group == NULL && cli->paths.prefix[0] == '\0')
-		return fail("systemd-sysusers", "%s", SAY("there is no group meshd", "no existe el grupo meshd"));
+		return fail(
+		        "systemd-sysusers", "%s", SAY("there is no group meshd", "no existe el grupo meshd"));
 	if (is_there) {
 		status = GOOD;
 	} else if (take_answers(cli, &answers)) {
 		is_new_vpn = strcmp(answers.values[VPN_ADDRESS], NEW_VPN) == 0;
 		if (is_new_vpn && !vpn_is_missing(&cli->paths))
-			fail(SAY("start it, then type: meshctl init", "hazla funcionar, después escribe: meshctl init"),
+			fail(SAY("start it, then type: meshctl init",
+			             "hazla funcionar, después escribe: meshctl init"),
 			        SAY("tinc has a net %s already", "tinc ya tiene una red %s"), cli->paths.net);
 		else
-			status = write_files(cli, &answers, group != NULL && geteuid() == 0 ? group->gr_gid : (gid_t)-1);
+			status = write_files(
+			        cli, &answers, group != NULL && geteuid() == 0 ? group->gr_gid : (gid_t)-1);
 	}
 	if (status == GOOD && (!load_config(cli, &config) || !identity_read(cli, stderr, key)))
 		status = FAILED;
@@ -299,10 +321,12 @@ enum status command_init(struct cli *cli)
 		             "Este servidor es %s en la red %s. Sus archivos están en %s\n"),
 		        config.settings.name, cli->paths.net, cli->paths.etc);
 		start(cli);
-		tell("%s", SAY("Give this line to a friend who has meshd. There it goes into: meshctl friend\n",
-		                   "Dale esta línea a un amigo que tiene meshd. Allí va en: meshctl friend\n"));
+		tell("%s",
+		        SAY("Give this line to a friend who has meshd. There it goes into: meshctl friend\n",
+		                "Dale esta línea a un amigo que tiene meshd. Allí va en: meshctl friend\n"));
 		vpn_print_line(cli, &config, key);
-		tell("%s", SAY("Then take your friend's line: meshctl friend\n", "Después recibe la línea de tu amigo: meshctl friend\n"));
+		tell("%s", SAY("Then take your friend's line: meshctl friend\n",
+		                   "Después recibe la línea de tu amigo: meshctl friend\n"));
 	}
 	config_fini(&config);
 	free(answers.others);
@@ -324,7 +348,8 @@ enum status command_key(struct cli *cli)
 	return good ? GOOD : FAILED;
 }
 
-/* --- root's shell files ---------------------------------------------------------------------------------- */
+/* --- root's shell files ----------------------------------------------------------------------------------
+ */
 
 enum status command_setup(struct cli *cli)
 {
@@ -341,8 +366,10 @@ enum status command_setup(struct cli *cli)
 		status = script_setup(cli, &config, cli->words[0]);
 	if (status == GOOD && isatty(STDOUT_FILENO))
 		fprintf(stderr,
-		        SAY("\nNothing is done yet. To see what is missing, type as root: meshctl setup %s | sh -s -- --check\nTo do it: meshctl setup %s | sh\n",
-		                "\nTodavía no se hizo nada. Para ver qué falta, escribe como root: meshctl setup %s | sh -s -- --check\nPara hacerlo: meshctl setup %s | sh\n"),
+		        SAY("\nNothing is done yet. To see what is missing, type as root: meshctl setup %s | "
+		            "sh -s -- --check\nTo do it: meshctl setup %s | sh\n",
+		                "\nTodavía no se hizo nada. Para ver qué falta, escribe como root: meshctl "
+		                "setup %s | sh -s -- --check\nPara hacerlo: meshctl setup %s | sh\n"),
 		        cli->words[0], cli->words[0]);
 	config_fini(&config);
 	return status;
@@ -384,28 +411,34 @@ enum status command_copy(struct cli *cli)
 	if (access(path_of(cli->paths.etc, "key"), R_OK) != 0)
 		return fail_file(path_of(cli->paths.etc, "key"));
 	if (access(cli->words[0], F_OK) == 0)
-		return fail(SAY("take another name", "usa otro nombre"), SAY("%s is there already", "%s ya existe"), cli->words[0]);
+		return fail(SAY("take another name", "usa otro nombre"),
+		        SAY("%s is there already", "%s ya existe"), cli->words[0]);
 	umask(077);
 	if (run(arguments, NULL) != 0)
 		return fail("", SAY("%s couldn't be written", "no se pudo escribir %s"), cli->words[0]);
-	snprintf(path, sizeof path, arguments[6] != NULL ? "tinc@%s meshd@%s" : "%.0smeshd@%s", cli->paths.net, cli->paths.net);
+	snprintf(path, sizeof path, arguments[6] != NULL ? "tinc@%s meshd@%s" : "%.0smeshd@%s",
+	        cli->paths.net, cli->paths.net);
 	tell(SAY("%s has this server's secret key. Keep it at another place, where nobody else can read it.\n"
 	         "It doesn't have your mailboxes, nor the other settings of your mail server.\n"
-	         "If this server dies: install the same packages on a new one, and set up its mail server. There type as root:\n"
+	         "If this server dies: install the same packages on a new one, and set up its mail server. "
+	         "There type as root:\n"
 	         "  tar -C / -xpf %s\n"
 	         "  systemctl enable %s && systemctl restart %s\n"
 	         "  meshctl doctor\n"
 	         "Never let two servers run with the same key.\n",
-	             "%s tiene la clave secreta de este servidor. Guárdalo en otro lugar, donde nadie más pueda leerlo.\n"
+	             "%s tiene la clave secreta de este servidor. Guárdalo en otro lugar, donde nadie más "
+	             "pueda leerlo.\n"
 	             "No tiene tus buzones, ni los demás ajustes de tu servidor de correo.\n"
-	             "Si este servidor se muere: instala los mismos paquetes en uno nuevo, y prepara su servidor de correo. Allí escribe como root:\n"
+	             "Si este servidor se muere: instala los mismos paquetes en uno nuevo, y prepara su "
+	             "servidor de correo. Allí escribe como root:\n"
 	             "  tar -C / -xpf %s\n"
 	             "  systemctl enable %s && systemctl restart %s\n"
 	             "  meshctl doctor\n"
 	             "Nunca dejes funcionar dos servidores con la misma clave.\n"),
 	        cli->words[0], cli->words[0], path, path);
 	if (arguments[6] == NULL)
-		tell("%s", SAY("The keys of your VPN aren't in it, either. Keep a copy of them, too.\n",
-		                   "Tampoco tiene las claves de tu VPN. Guarda también una copia de ellas.\n"));
+		tell("%s",
+		        SAY("The keys of your VPN aren't in it, either. Keep a copy of them, too.\n",
+		                "Tampoco tiene las claves de tu VPN. Guarda también una copia de ellas.\n"));
 	return GOOD;
 }

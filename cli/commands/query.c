@@ -8,8 +8,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/control_client.h"
 #include "cli/config_edit.h"
+#include "cli/control_client.h"
 #include "cli/script.h"
 
 static enum status ask(const struct cli *cli, const char *command, unsigned count)
@@ -52,7 +52,8 @@ enum status command_status(struct cli *cli)
 	return status;
 }
 
-/* How many letters have come from which address in the VPN: "ADDRESS LETTERS" a line. Only root can read it in the log. */
+/* How many letters have come from which address in the VPN: "ADDRESS LETTERS" a line. Only root can read it
+ * in the log. */
 static char *count_letters(const struct cli *cli)
 {
 	FILE *file = tmpfile();
@@ -91,7 +92,9 @@ static char *domains_of(struct cli *cli, const char *name)
 	enum status status = client_ask(cli, "find", 1, &cli->words[1], &answer);
 
 	if (status != GOOD && strchr(name, '.') == NULL) {
-		status == NO_MESHD ? client_fail(cli) : fail("meshctl members", SAY("there is no member %s", "no hay ningún miembro %s"), name);
+		status == NO_MESHD ? client_fail(cli)
+		                   : fail("meshctl members",
+		                             SAY("there is no member %s", "no hay ningún miembro %s"), name);
 		free(answer);
 		return NULL;
 	}
@@ -104,8 +107,8 @@ static char *domains_of(struct cli *cli, const char *name)
 	return domains;
 }
 
-/* What waits for a denied member stays here until his line in the file denied says otherwise. False: there is more to do, since
- * nobody denied has this name, or a friend has it, too: he came back with a new key. */
+/* What waits for a denied member stays here until his line in the file denied says otherwise. False: there is
+ * more to do, since nobody denied has this name, or a friend has it, too: he came back with a new key. */
 static bool release_denied(const struct cli *cli, const char *name, enum status *status)
 {
 	struct edit edit;
@@ -151,7 +154,8 @@ enum status command_queue(struct cli *cli)
 		return USAGE;
 	if (strcmp(cli->words[0], "release") == 0 && release_denied(cli, cli->words[1], &status)) {
 		if (status == GOOD)
-			tell(SAY("Done. What waits for %s goes on its way now.\n", "Listo. Lo que espera para %s sigue ahora su camino.\n"),
+			tell(SAY("Done. What waits for %s goes on its way now.\n",
+			             "Listo. Lo que espera para %s sigue ahora su camino.\n"),
 			        cli->words[1]);
 		return status;
 	}
@@ -161,6 +165,7 @@ enum status command_queue(struct cli *cli)
 	status = script_mail(cli, cli->words[0], domains);
 	free(domains);
 	if (status == GOOD)
-		tell("%s", SAY("Done. To see what waits, type: meshctl queue\n", "Listo. Para ver qué espera, escribe: meshctl queue\n"));
+		tell("%s", SAY("Done. To see what waits, type: meshctl queue\n",
+		                   "Listo. Para ver qué espera, escribe: meshctl queue\n"));
 	return status;
 }

@@ -16,7 +16,8 @@ enum {
 	LOOK_MS = 60000,
 };
 
-/* --- card ------------------------------------------------------------------------------------------------ */
+/* --- card ------------------------------------------------------------------------------------------------
+ */
 
 struct draft {
 	struct card card;
@@ -47,7 +48,8 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 		if (settings_denied(settings, settings->friends[i].key) == NULL)
 			writer_raw(&draft->friends, settings->friends[i].key, KEY_SIZE);
 	}
-	for (unsigned i = 0; i < settings->domain_count && draft->domains.length < CARD_SIZE_MAX / 2 - 1024; i++)
+	for (unsigned i = 0; i < settings->domain_count && draft->domains.length < CARD_SIZE_MAX / 2 - 1024;
+	        i++)
 		writer_format(&draft->domains, "%s\n", settings->domains[i].text);
 	*card = (struct card){.key = ctx->key,
 	        .vpn = settings->vpn,
@@ -94,13 +96,14 @@ static uint64_t next_seq(const struct context *ctx, uint64_t last)
 }
 
 /* To compare costs a signature, so it is done only when something may say otherwise. */
-static bool is_card_due(struct announce *own, struct context *ctx, const struct members *members, const struct mta_monitor *server,
-        const struct announce_inputs *reason)
+static bool is_card_due(struct announce *own, struct context *ctx, const struct members *members,
+        const struct mta_monitor *server, const struct announce_inputs *reason)
 {
 	const struct card *card = &members->self->card;
 	uint64_t seen = members->generation + server->generation + ctx->settings_generation;
 	bool is_due = own->seen != seen || card->key == NULL || !bytes_equal(card->serves, reason->serves) ||
-	              sorted_set_contains(card->selected, KEY16_SIZE, ctx->key, KEY16_SIZE) != reason->is_directly_reachable;
+	              sorted_set_contains(card->selected, KEY16_SIZE, ctx->key, KEY16_SIZE) !=
+	                      reason->is_directly_reachable;
 
 	own->seen = seen;
 	if (!is_due && !context_is_time(ctx, own->look_ms))
@@ -109,8 +112,9 @@ static bool is_card_due(struct announce *own, struct context *ctx, const struct 
 	return true;
 }
 
-static void card_step(struct announce *own, struct context *ctx, struct members *members, const struct peers *peers,
-        const struct gossip *gossip, const struct mta_monitor *server, const struct announce_inputs *reason)
+static void card_step(struct announce *own, struct context *ctx, struct members *members,
+        const struct peers *peers, const struct gossip *gossip, const struct mta_monitor *server,
+        const struct announce_inputs *reason)
 {
 	struct member *self = members->self, *whose;
 	bool is_older = self->card.key == NULL || self->card.seq < gossip->own_seq;
@@ -122,22 +126,29 @@ static void card_step(struct announce *own, struct context *ctx, struct members 
 	if (!is_card_due(own, ctx, members, server, reason) && !is_older)
 		return;
 	draft_init(&draft, ctx, members, server, reason);
-	own->offers_ms = !draft.card.relays ? 0 : own->offers_ms != 0 ? own->offers_ms : max_ms(ctx->now.mono_ms, 1);
+	own->offers_ms = !draft.card.relays    ? 0
+	                 : own->offers_ms != 0 ? own->offers_ms
+	                                       : max_ms(ctx->now.mono_ms, 1);
 	if (is_older || !says_the_same(ctx, self, &draft.card)) {
-		draft.card.seq = next_seq(ctx, self->card.key != NULL && !is_older ? self->card.seq : gossip->own_seq);
+		draft.card.seq =
+		        next_seq(ctx, self->card.key != NULL && !is_older ? self->card.seq : gossip->own_seq);
 		if (card_sign(&draft.card, ctx->secret, &document, &length) == RESULT_OK) {
 			members_accept_card(members, ctx, bytes_of(document, length), false, &whose);
 			gossip_push_card(ctx, peers, self, NULL);
 			free(document);
 		}
 		if (count > 0 && !domains_contain(self->card.domains, ctx->settings->domains[count - 1].text))
-			context_log(ctx, "%s", SAY("This server has more domains than it can tell its friends. They take no mail for the last ones.",
-			                             "Este servidor tiene más dominios de los que puede decir a sus amigos. Ellos no reciben correo para los últimos."));
+			context_log(ctx, "%s",
+			        SAY("This server has more domains than it can tell its friends. They take no "
+			            "mail for the last ones.",
+			                "Este servidor tiene más dominios de los que puede decir a sus "
+			                "amigos. Ellos no reciben correo para los últimos."));
 	}
 	draft_fini(&draft);
 }
 
-/* --- beacon ---------------------------------------------------------------------------------------------- */
+/* --- beacon ----------------------------------------------------------------------------------------------
+ */
 
 /* Once it can be a beacon from before the clock was set back. */
 bool announce_is_cloned(const struct announce *own, const struct context *ctx)
@@ -145,8 +156,8 @@ bool announce_is_cloned(const struct announce *own, const struct context *ctx)
 	return own->contests > 1 && ctx->now.mono_ms < own->contest_ms + COPY_MS;
 }
 
-static void beacon_step(struct announce *own, struct context *ctx, struct members *members, const struct peers *peers,
-        const struct mta_monitor *server, const struct announce_inputs *reason)
+static void beacon_step(struct announce *own, struct context *ctx, struct members *members,
+        const struct peers *peers, const struct mta_monitor *server, const struct announce_inputs *reason)
 {
 	struct member *self = members->self, *whose;
 	struct beacon beacon = {.key = ctx->key,
@@ -155,7 +166,9 @@ static void beacon_step(struct announce *own, struct context *ctx, struct member
 	        .unreachable = reason->unreachable,
 	        .attested = reason->attested};
 	/* What publishers have met counts for five minutes. */
-	int64_t rest_ms = reason->attested.length > 0 ? BEACON_MS : max_ms(BEACON_MS, (int64_t)members->count * BEACON_EACH_MS);
+	int64_t rest_ms = reason->attested.length > 0
+	                          ? BEACON_MS
+	                          : max_ms(BEACON_MS, (int64_t)members->count * BEACON_EACH_MS);
 	bool is_foreign = self->beacon.key != NULL && self->beacon.seq != own->beacon_seq;
 	uint8_t *document;
 	size_t length;
@@ -177,8 +190,9 @@ static void beacon_step(struct announce *own, struct context *ctx, struct member
 	free(document);
 }
 
-void announce_run(struct announce *own, struct context *ctx, struct members *members, const struct peers *peers,
-        const struct gossip *gossip, const struct mta_monitor *server, const struct announce_inputs *reason)
+void announce_run(struct announce *own, struct context *ctx, struct members *members,
+        const struct peers *peers, const struct gossip *gossip, const struct mta_monitor *server,
+        const struct announce_inputs *reason)
 {
 	card_step(own, ctx, members, peers, gossip, server, reason);
 	beacon_step(own, ctx, members, peers, server, reason);

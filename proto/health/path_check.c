@@ -37,9 +37,11 @@ static struct finding found(enum diagnosis diagnosis, const struct member *at, c
 
 static const struct finding fine = {DIAGNOSIS_OK, NULL, ""};
 
-/* --- this node's own server ------------------------------------------------------------------------------ */
+/* --- this node's own server ------------------------------------------------------------------------------
+ */
 
-static struct finding judge_server(const struct context *ctx, const struct path_view *view, const char *domain)
+static struct finding judge_server(
+        const struct context *ctx, const struct path_view *view, const char *domain)
 {
 	const struct mta_monitor *server = view->zone.mta;
 	const struct relay_report *report = relay_status_open_relay(view->relay_status, view->zone.members);
@@ -60,7 +62,8 @@ static struct finding judge_server(const struct context *ctx, const struct path_
 	return server->key_count == 0 ? found(SERVER_LACKS_KEY, NULL, "") : fine;
 }
 
-/* --- relays ---------------------------------------------------------------------------------------------- */
+/* --- relays ----------------------------------------------------------------------------------------------
+ */
 
 /* The next of this node's relays that strangers may be sent to, itself included. */
 static const struct member *next_relay(const struct path_view *view, unsigned *at)
@@ -68,8 +71,8 @@ static const struct member *next_relay(const struct path_view *view, unsigned *a
 	const struct member *self = view->zone.members->self;
 
 	while (self->card.key != NULL && *at * KEY16_SIZE < self->card.selected.length) {
-		const struct member *relay =
-		        members_find16(view->zone.members, self->card.selected.data + (*at)++ * (size_t)KEY16_SIZE);
+		const struct member *relay = members_find16(
+		        view->zone.members, self->card.selected.data + (*at)++ * (size_t)KEY16_SIZE);
 
 		if (relay != NULL && relay->card.key != NULL)
 			return relay;
@@ -94,21 +97,25 @@ static bool is_connected(const struct peers *peers)
 }
 
 /* What that relay has told of this domain. */
-static enum accept_status takes_of(const struct path_view *view, const struct member *relay, const char *domain)
+static enum accept_status takes_of(
+        const struct path_view *view, const struct member *relay, const char *domain)
 {
 	const struct relay_report *report = relay_status_get(view->relay_status, relay->key);
-	struct lines lines = lines_of(text_bytes(report != NULL && report->accept_status != NULL ? report->accept_status : ""));
+	struct lines lines = lines_of(
+	        text_bytes(report != NULL && report->accept_status != NULL ? report->accept_status : ""));
 	struct line line;
 	uint64_t accept_status;
 
 	while (lines_next(&lines, &line)) {
-		if (bytes_equal(line.fields[0], text_bytes(domain)) && line.count > 1 && field_number(line.fields[1], ACCEPT_STATUSES, &accept_status))
+		if (bytes_equal(line.fields[0], text_bytes(domain)) && line.count > 1 &&
+		        field_number(line.fields[1], ACCEPT_STATUSES, &accept_status))
 			return (enum accept_status)accept_status;
 	}
 	return ACCEPT_OK;
 }
 
-static struct finding judge_relays(const struct context *ctx, const struct path_view *view, const char *domain)
+static struct finding judge_relays(
+        const struct context *ctx, const struct path_view *view, const char *domain)
 {
 	const struct peers *peers = view->zone.peers;
 	const struct member *relay, *absent = NULL, *local = NULL;
@@ -121,8 +128,8 @@ static struct finding judge_relays(const struct context *ctx, const struct path_
 		const struct dial_target *link = &peers->links[i];
 
 		if (link->diagnosis[0] != '\0')
-			return found(link->is_unknown ? RELAYS_KEY_UNKNOWN : RELAYS_NOT_CONNECTED, members_find(view->zone.members, link->key),
-			        link->diagnosis);
+			return found(link->is_unknown ? RELAYS_KEY_UNKNOWN : RELAYS_NOT_CONNECTED,
+			        members_find(view->zone.members, link->key), link->diagnosis);
 	}
 	while ((relay = next_relay(view, &at)) != NULL) {
 		if (relay == view->zone.members->self)
@@ -140,12 +147,16 @@ static struct finding judge_relays(const struct context *ctx, const struct path_
 		return found(RELAYS_LOCAL, local, "");
 	if (absent != NULL && !has_willing && is_connected(peers))
 		return found(RELAYS_NOT_CONNECTED, absent, "");
-	return found(is_connected(peers) && absent == NULL && !has_willing ? RELAYS_NONE_OFFERS : RELAYS_NOT_CALLED, NULL, "");
+	return found(is_connected(peers) && absent == NULL && !has_willing ? RELAYS_NONE_OFFERS
+	                                                                   : RELAYS_NOT_CALLED,
+	        NULL, "");
 }
 
-/* --- DNS ------------------------------------------------------------------------------------------------- */
+/* --- DNS -------------------------------------------------------------------------------------------------
+ */
 
-static struct finding judge_dns(const struct context *ctx, const struct path_view *view, const struct mx_status *mx_status)
+static struct finding judge_dns(
+        const struct context *ctx, const struct path_view *view, const struct mx_status *mx_status)
 {
 	const struct delegation *delegation = view->zone.delegation;
 	const struct member *publisher = NULL;
@@ -170,7 +181,8 @@ static struct finding judge_dns(const struct context *ctx, const struct path_vie
 			return found(DNS_POOL_LACKS_US, NULL, delegation->list[i].name);
 	}
 	/* One name server is enough for senders, and relays stay with the MX that they know. */
-	if (mx_status == NULL || mx_status->fault[0] == '\0' || (!mx_status->is_silent && mx_names_member(mx_status, ctx->key)))
+	if (mx_status == NULL || mx_status->fault[0] == '\0' ||
+	        (!mx_status->is_silent && mx_names_member(mx_status, ctx->key)))
 		return fine;
 	return found(mx_status->is_silent ? DNS_SILENT : DNS_NOT_AGREED, NULL, mx_status->fault);
 }
@@ -186,7 +198,8 @@ static enum diagnosis judge_host(const struct context *ctx, const char *domain, 
 		const char *at = strstr(host, pool);
 
 		/* "KEY16.POOL.DOMAIN": the name had no dot at its end. */
-		if (at != NULL && at > host && length > domain_length && strcmp(host + length - domain_length, domain) == 0 &&
+		if (at != NULL && at > host && length > domain_length &&
+		        strcmp(host + length - domain_length, domain) == 0 &&
 		        at + strlen(pool) + 1 == host + length - domain_length)
 			return MX_NO_DOT;
 		if (at != NULL || strncmp(host, own.text, KEY_POOL_LENGTH) == 0)
@@ -195,7 +208,8 @@ static enum diagnosis judge_host(const struct context *ctx, const char *domain, 
 	return strncmp(host, own.text, KEY_POOL_LENGTH) == 0 ? MX_MISSPELT : MX_ELSEWHERE;
 }
 
-static struct finding judge_mx(const struct context *ctx, const struct path_view *view, const struct mx_status *mx_status)
+static struct finding judge_mx(
+        const struct context *ctx, const struct path_view *view, const struct mx_status *mx_status)
 {
 	const struct member *other;
 	enum diagnosis diagnosis;
@@ -209,18 +223,23 @@ static struct finding judge_mx(const struct context *ctx, const struct path_view
 		return fine;
 	if (mx_status->word == MX_VERDICT_MEMBER) {
 		other = members_find16(view->zone.members, mx_status->member);
-		return found(other == NULL ? MX_MISSPELT : strcmp(other->card.name, ctx->settings->name) == 0 ? MX_OLD_SERVER : MX_OTHER_MEMBER,
+		return found(other == NULL                                        ? MX_MISSPELT
+		             : strcmp(other->card.name, ctx->settings->name) == 0 ? MX_OLD_SERVER
+		                                                                  : MX_OTHER_MEMBER,
 		        other, mx_status->reason);
 	}
 	host = strchr(mx_status->reason, ' ');
 	diagnosis = judge_host(ctx, mx_status->domain, host != NULL ? host + 1 : mx_status->reason);
-	return found(diagnosis == MX_NO_DOT && mx_status->has_others ? MX_NO_DOT_YET : diagnosis, NULL, mx_status->reason);
+	return found(diagnosis == MX_NO_DOT && mx_status->has_others ? MX_NO_DOT_YET : diagnosis, NULL,
+	        mx_status->reason);
 }
 
-/* --- strangers, and back --------------------------------------------------------------------------------- */
+/* --- strangers, and back ---------------------------------------------------------------------------------
+ */
 
 /* One relay that strangers reach, and that takes the mail, is enough. */
-static struct finding judge_strangers(const struct context *ctx, const struct path_view *view, const char *domain)
+static struct finding judge_strangers(
+        const struct context *ctx, const struct path_view *view, const char *domain)
 {
 	struct finding worst = found(STRANGERS_NOT_ASKED, NULL, "");
 	const struct member *relay;
@@ -233,7 +252,9 @@ static struct finding judge_strangers(const struct context *ctx, const struct pa
 			continue;
 		if (!relay_is_reachable(ctx, view->zone.members, view->zone.delegation, relay, 0)) {
 			if (test->asked_ms != 0)
-				worst = found(test->wrong_host_ms != 0 ? STRANGERS_OTHER_SERVER : STRANGERS_SHUT_OUT, relay, test->reason);
+				worst = found(test->wrong_host_ms != 0 ? STRANGERS_OTHER_SERVER
+				                                       : STRANGERS_SHUT_OUT,
+				        relay, test->reason);
 		} else if (relay != view->zone.members->self && takes_of(view, relay, domain) != ACCEPT_OK) {
 			worst = found(STRANGERS_NOT_TAKEN, relay, "");
 		} else {
@@ -250,7 +271,8 @@ static struct finding judge_home(const struct path_view *view)
 
 	while ((relay = next_relay(view, &at)) != NULL) {
 		const struct relay_report *report = relay_status_get(view->relay_status, relay->key);
-		struct lines lines = lines_of(text_bytes(report != NULL && report->waiting != NULL ? report->waiting : ""));
+		struct lines lines = lines_of(
+		        text_bytes(report != NULL && report->waiting != NULL ? report->waiting : ""));
 		struct line line;
 
 		if (relay == self || relay->beacon.key == NULL ||
@@ -266,7 +288,8 @@ static struct finding judge_home(const struct path_view *view)
 	return fine;
 }
 
-/* --- all ------------------------------------------------------------------------------------------------- */
+/* --- all -------------------------------------------------------------------------------------------------
+ */
 
 static void set(struct stage_result *link, const struct finding *finding, int64_t now_ms)
 {
@@ -276,11 +299,13 @@ static void set(struct stage_result *link, const struct finding *finding, int64_
 	memset(link->at, 0, KEY_SIZE);
 	if (finding->at != NULL)
 		memcpy(link->at, finding->at->key, KEY_SIZE);
-	snprintf(link->reason, sizeof link->reason, "%.*s", (int)strcspn(finding->reason, "\n"), finding->reason);
+	snprintf(link->reason, sizeof link->reason, "%.*s", (int)strcspn(finding->reason, "\n"),
+	        finding->reason);
 }
 
 /* Relays look again when the owner has changed the MX. */
-static void tell_relays(struct path_check *path_check, struct context *ctx, const struct path_view *view, const struct mx_status *mx_status)
+static void tell_relays(struct path_check *path_check, struct context *ctx, const struct path_view *view,
+        const struct mx_status *mx_status)
 {
 	uint8_t hash[HASH_SIZE];
 	const struct member *relay;

@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Chain: how mail comes to this node's own domains, a link each step, from the domain's name servers to strangers and back to
- * this server. `status` shows the first link that is broken, `why` all of them, an alarm is one that stays broken. On the
- * first evening they are what is still to be done. Each is worked out from what the other rooms hold. Pure.
+ * Chain: how mail comes to this node's own domains, a link each step, from the domain's name servers to
+ * strangers and back to this server. `status` shows the first link that is broken, `why` all of them, an
+ * alarm is one that stays broken. On the first evening they are what is still to be done. Each is worked out
+ * from what the other rooms hold. Pure.
  */
 #pragma once
 
-#include "proto/relay/relay_status.h"
 #include "proto/pool/zone_builder.h"
+#include "proto/relay/relay_status.h"
 
 enum stage {
-	STAGE_MTA,    /* this mail server takes the domain, and shows a TLS key */
-	STAGE_RELAYS,    /* friends relay for this node */
-	STAGE_DNS,       /* the domain's name servers answer, and those of the pool zone */
-	STAGE_MX,        /* the domain's MX names this node */
+	STAGE_MTA,          /* this mail server takes the domain, and shows a TLS key */
+	STAGE_RELAYS,       /* friends relay for this node */
+	STAGE_DNS,          /* the domain's name servers answer, and those of the pool zone */
+	STAGE_MX,           /* the domain's MX names this node */
 	STAGE_REACHABILITY, /* strangers reach the relays, and these take the domain's mail */
-	STAGE_HOME,      /* the relays reach this server, and it takes their mail */
+	STAGE_HOME,         /* the relays reach this server, and it takes their mail */
 	STAGES
 };
 
@@ -23,17 +24,45 @@ enum stage {
 enum diagnosis {
 	DIAGNOSIS_OK,
 	/* STAGE_MTA */
-	SERVER_UNKNOWN, SERVER_DOWN, SERVER_LACKS_DOMAIN, SERVER_LACKS_KEY, SERVER_IS_OPEN, SERVER_IS_COPIED,
+	SERVER_UNKNOWN,
+	SERVER_DOWN,
+	SERVER_LACKS_DOMAIN,
+	SERVER_LACKS_KEY,
+	SERVER_IS_OPEN,
+	SERVER_IS_COPIED,
 	/* STAGE_RELAYS */
-	RELAYS_NO_FRIEND, RELAYS_NOT_CALLED, RELAYS_KEY_UNKNOWN, RELAYS_NOT_CONNECTED, RELAYS_NONE_OFFERS, RELAYS_LOCAL,
+	RELAYS_NO_FRIEND,
+	RELAYS_NOT_CALLED,
+	RELAYS_KEY_UNKNOWN,
+	RELAYS_NOT_CONNECTED,
+	RELAYS_NONE_OFFERS,
+	RELAYS_LOCAL,
 	/* STAGE_DNS */
-	DNS_SILENT, DNS_NOT_AGREED, DNS_NO_POOL, DNS_POOL_NOT_NAMED, DNS_POOL_SILENT, DNS_POOL_LOST, DNS_POOL_LACKS_US, DNS_ONLY_HERE,
+	DNS_SILENT,
+	DNS_NOT_AGREED,
+	DNS_NO_POOL,
+	DNS_POOL_NOT_NAMED,
+	DNS_POOL_SILENT,
+	DNS_POOL_LOST,
+	DNS_POOL_LACKS_US,
+	DNS_ONLY_HERE,
 	/* STAGE_MX */
-	MX_NOT_LOOKED, MX_NONE, MX_ELSEWHERE, MX_NO_DOT, MX_NO_DOT_YET, MX_MISSPELT, MX_OLD_SERVER, MX_OTHER_MEMBER,
+	MX_NOT_LOOKED,
+	MX_NONE,
+	MX_ELSEWHERE,
+	MX_NO_DOT,
+	MX_NO_DOT_YET,
+	MX_MISSPELT,
+	MX_OLD_SERVER,
+	MX_OTHER_MEMBER,
 	/* STAGE_REACHABILITY */
-	STRANGERS_NOT_ASKED, STRANGERS_SHUT_OUT, STRANGERS_OTHER_SERVER, STRANGERS_NOT_TAKEN,
+	STRANGERS_NOT_ASKED,
+	STRANGERS_SHUT_OUT,
+	STRANGERS_OTHER_SERVER,
+	STRANGERS_NOT_TAKEN,
 	/* STAGE_HOME */
-	HOME_IS_SILENT, HOME_REFUSES,
+	HOME_IS_SILENT,
+	HOME_REFUSES,
 	/* For whoever tells it: SERVER_DOWN or RELAYS_NOT_CONNECTED, since this machine has no VPN. */
 	RELAYS_NO_VPN,
 	DIAGNOSES
@@ -41,9 +70,9 @@ enum diagnosis {
 
 struct stage_result {
 	enum diagnosis diagnosis;
-	uint8_t at[KEY_SIZE];    /* whose server it is about; zeroes: the owner's own, or nobody's */
-	char reason[REASON_SIZE];  /* what was said there, as it was said; "": nothing */
-	int64_t since_ms;        /* when it was first seen so */
+	uint8_t at[KEY_SIZE];     /* whose server it is about; zeroes: the owner's own, or nobody's */
+	char reason[REASON_SIZE]; /* what was said there, as it was said; "": nothing */
+	int64_t since_ms;         /* when it was first seen so */
 };
 
 struct path_check {

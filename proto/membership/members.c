@@ -17,10 +17,12 @@ enum {
 	BYTES_MS = 16,          /* and so many bytes in a millisecond. Each of them has an equal part, */
 	AT_ONCE = 30,           /* and can save up for so many documents, */
 	BEACONS = 10,           /* and more beacons: whoever makes him sign cards can't silence him */
-	CROWD_MAX = 100,        /* but not less than this part: publishers sign every two minutes, and have to be heard */
+	CROWD_MAX = 100, /* but not less than this part: publishers sign every two minutes, and have to be
+	                    heard */
 };
 
-/* --- the list -------------------------------------------------------------------------------------------- */
+/* --- the list --------------------------------------------------------------------------------------------
+ */
 
 static int by_key_of(const void *a, const void *b)
 {
@@ -29,7 +31,8 @@ static int by_key_of(const void *a, const void *b)
 
 struct member *members_find(const struct members *members, const uint8_t key[KEY_SIZE])
 {
-	struct member **at = sorted_find(members->list, members->count, sizeof *members->list, key, by_key_of);
+	struct member **at =
+	        sorted_find(members->list, members->count, sizeof *members->list, key, by_key_of);
 
 	return at != NULL ? *at : NULL;
 }
@@ -41,12 +44,14 @@ static int by_key16_of(const void *a, const void *b)
 
 struct member *members_find16(const struct members *members, const uint8_t key[KEY16_SIZE])
 {
-	struct member **at = sorted_find(members->list, members->count, sizeof *members->list, key, by_key16_of);
+	struct member **at =
+	        sorted_find(members->list, members->count, sizeof *members->list, key, by_key16_of);
 
 	return at != NULL ? *at : NULL;
 }
 
-bool members_share_sponsor(const struct members *members, const uint8_t a[KEY_SIZE], const uint8_t b[KEY_SIZE])
+bool members_share_sponsor(
+        const struct members *members, const uint8_t a[KEY_SIZE], const uint8_t b[KEY_SIZE])
 {
 	const struct member *one = members_find(members, a), *other = members_find(members, b);
 
@@ -55,9 +60,11 @@ bool members_share_sponsor(const struct members *members, const uint8_t a[KEY_SI
 
 static int by_turn(const void *a, const void *b)
 {
-	const struct member *one = *(const struct member *const *)a, *other = *(const struct member *const *)b;
+	const struct member *one = *(const struct member *const *)a,
+	                    *other = *(const struct member *const *)b;
 
-	return one->turn != other->turn ? (one->turn < other->turn ? -1 : 1) : memcmp(one->key, other->key, KEY_SIZE);
+	return one->turn != other->turn ? (one->turn < other->turn ? -1 : 1)
+	                                : memcmp(one->key, other->key, KEY_SIZE);
 }
 
 struct member **members_round_robin(const struct members *members)
@@ -78,7 +85,8 @@ static struct member *reach(struct members *members, const uint8_t key[KEY_SIZE]
 	memcpy(member->key, key, KEY_SIZE);
 	member->distance = DISTANCE_INFINITE;
 	added = array_insert(&members->list, &members->count,
-	        sorted_lower_bound(members->list, members->count, sizeof *members->list, key, by_key_of), sizeof *added);
+	        sorted_lower_bound(members->list, members->count, sizeof *members->list, key, by_key_of),
+	        sizeof *added);
 	*added = member;
 	return member;
 }
@@ -110,17 +118,19 @@ static void keep_card(struct context *ctx, const struct member *member, bool for
 	char name[KEY_TEXT_BYTES + 8];
 
 	snprintf(name, sizeof name, "card %s", key_text(member->key).text);
-	context_persist(ctx, name, forget ? bytes_of(NULL, 0) : bytes_of(member->card_raw.data, member->card_raw.length));
+	context_persist(ctx, name,
+	        forget ? bytes_of(NULL, 0) : bytes_of(member->card_raw.data, member->card_raw.length));
 }
 
-/* --- who counts ------------------------------------------------------------------------------------------ */
+/* --- who counts ------------------------------------------------------------------------------------------
+ */
 
 struct walk {
 	struct members *members;
 	struct context *ctx;
 	struct member **found; /* the nearest first */
 	unsigned count;
-	unsigned each; /* how many a friend may bring */
+	unsigned each;        /* how many a friend may bring */
 	bool in_grace_period; /* by somebody who is denied */
 	bool is_search;
 };
@@ -130,18 +140,22 @@ static bool is_friend_of(const struct member *member, const uint8_t key[KEY_SIZE
 	return member->card.key != NULL && sorted_set_contains(member->card.friends, KEY_SIZE, key, KEY_SIZE);
 }
 
-/* `from` says that this key is a friend of his. It is one if it says so, too. Else `from` could hide whom others bring, or
- * have what he may bring counted as his. In the last round the others are looked for: their cards may say it. */
+/* `from` says that this key is a friend of his. It is one if it says so, too. Else `from` could hide whom
+ * others bring, or have what he may bring counted as his. In the last round the others are looked for: their
+ * cards may say it. */
 static void bring(struct walk *walk, const struct member *from, const uint8_t key[KEY_SIZE])
 {
 	const struct settings *settings = walk->ctx->settings;
 	struct member *member = members_find(walk->members, key), *friend;
 	bool is_mutual;
 
-	if ((member != NULL && member->distance != DISTANCE_INFINITE) || settings_denied(settings, key) != NULL)
+	if ((member != NULL && member->distance != DISTANCE_INFINITE) ||
+	        settings_denied(settings, key) != NULL)
 		return;
-	/* Who is denied by others, too, is named by nobody. For a while he still brings whom he had brought. */
-	is_mutual = member != NULL && member->card.key != NULL && (is_friend_of(member, from->key) || settings_denied(settings, from->key) != NULL);
+	/* Who is denied by others, too, is named by nobody. For a while he still brings whom he had brought.
+	 */
+	is_mutual = member != NULL && member->card.key != NULL &&
+	            (is_friend_of(member, from->key) || settings_denied(settings, from->key) != NULL);
 	if (walk->is_search ? is_mutual || from->in_grace_period : !is_mutual)
 		return;
 	friend = members_find(walk->members, from->sponsor);
@@ -157,7 +171,8 @@ static void bring(struct walk *walk, const struct member *from, const uint8_t ke
 		member->turn = ++friend->subtree_size;
 }
 
-/* One ring after the other; in a ring each brings one in turn, so that nobody's many friends shut out the others'. */
+/* One ring after the other; in a ring each brings one in turn, so that nobody's many friends shut out the
+ * others'. */
 static void walk_on(struct walk *walk, unsigned from)
 {
 	while (from < walk->count) {
@@ -244,13 +259,16 @@ static void find_public(const struct members *members, const struct settings *se
 		const struct address *addresses[FAMILIES] = {&member->card.public4, &member->card.public6};
 
 		for (unsigned k = 0; k < FAMILIES; k++) {
-			member->public[k] = settings_is_public(settings, addresses[k]) ? *addresses[k] : (struct address){.length = 0};
-			attestation_entry(member->key, &member->public[k], member->attested[k]);
+			member->public[k] = settings_is_public(settings, addresses[k])
+			                            ? *addresses[k]
+			                            : (struct address){.length = 0};
+			attestation_entry(member->key, &member->public[k], member -> attested[k]);
 		}
 	}
 }
 
-/* What a friend and all whom he has brought claim together is counted, and bounded. His own domains come first, then those of his friends. */
+/* What a friend and all whom he has brought claim together is counted, and bounded. His own domains come
+ * first, then those of his friends. */
 static void bound_domains(const struct members *members, const struct settings *settings)
 {
 	enum { RINGS = 3 };
@@ -261,9 +279,11 @@ static void bound_domains(const struct members *members, const struct settings *
 		struct member *member = members->list[i % members->count], *friend;
 		struct bytes left = member->domains, name;
 
-		if ((member->distance < RINGS ? member->distance : RINGS) != 1 + i / members->count || (friend = members_find(members, member->sponsor)) == NULL)
+		if ((member->distance < RINGS ? member->distance : RINGS) != 1 + i / members->count ||
+		        (friend = members_find(members, member->sponsor)) == NULL)
 			continue;
-		while (friend->subtree_domains < DOMAINS_MAX / (settings->friend_count + 1) && domains_next(&left, &name))
+		while (friend->subtree_domains < DOMAINS_MAX / (settings->friend_count + 1) &&
+		        domains_next(&left, &name))
 			friend->subtree_domains++;
 		friend->subtree_bytes += member != friend ? member->card_raw.length : 0;
 		member->card.domains.length = member->domains.length - left.length;
@@ -310,25 +330,31 @@ void members_run(struct members *members, struct context *ctx)
 	find_public(members, ctx->settings);
 }
 
-/* --- documents ------------------------------------------------------------------------------------------- */
+/* --- documents -------------------------------------------------------------------------------------------
+ */
 
 /* Of a friend and all whom he brings. */
 static int64_t crowd_of(const struct members *members, const struct member *member)
 {
 	const struct member *friend = members_find(members, member->sponsor);
 
-	return friend == NULL ? 1 : friend->subtree_size < CROWD_MAX ? 1 + (int64_t)friend->subtree_size : CROWD_MAX;
+	return friend == NULL                     ? 1
+	       : friend->subtree_size < CROWD_MAX ? 1 + (int64_t) friend->subtree_size
+	                                          : CROWD_MAX;
 }
 
 int64_t members_next_allowed_ms(const struct members *members, const struct member *member)
 {
-	return member->distance == 0 ? 0 : member->rate_limit_ms - AT_ONCE * DOCUMENT_MS * crowd_of(members, member);
+	return member->distance == 0
+	               ? 0
+	               : member->rate_limit_ms - AT_ONCE * DOCUMENT_MS * crowd_of(members, member);
 }
 
-static void pay(const struct members *members, const struct context *ctx, struct member *member, size_t length)
+static void pay(
+        const struct members *members, const struct context *ctx, struct member *member, size_t length)
 {
 	member->rate_limit_ms = max_ms(member->rate_limit_ms, ctx->now.mono_ms) +
-	                  crowd_of(members, member) * (DOCUMENT_MS + (int64_t)length / BYTES_MS);
+	                        crowd_of(members, member) * (DOCUMENT_MS + (int64_t)length / BYTES_MS);
 }
 
 static struct version version_of(uint64_t seq, struct bytes document)
@@ -347,8 +373,8 @@ static void held_set(struct raw_document *held, struct bytes document, const str
 	held->version = *version;
 }
 
-enum result members_accept_card(
-        struct members *members, struct context *ctx, struct bytes document, bool is_restored, struct member **whose)
+enum result members_accept_card(struct members *members, struct context *ctx, struct bytes document,
+        bool is_restored, struct member **whose)
 {
 	struct card card;
 	struct version version;
@@ -373,20 +399,23 @@ enum result members_accept_card(
 		return RESULT_FULL;
 	friend = members_find(members, member->sponsor);
 	if (member->distance > 1 && !is_restored && friend != NULL && document.length > SMALL_CARD &&
-	        friend->subtree_bytes + document.length > CARDS_BYTES_MAX / (ctx->settings->friend_count + 1) + member->card_raw.length)
+	        friend->subtree_bytes + document.length >
+	                CARDS_BYTES_MAX / (ctx->settings->friend_count + 1) + member->card_raw.length)
 		return RESULT_FULL;
 	if (address_compare(&card.public4, &member->card.public4) != 0)
 		member->found[0] = (struct probe_result){.reached_ms = 0};
 	if (address_compare(&card.public6, &member->card.public6) != 0)
 		member->found[1] = (struct probe_result){.reached_ms = 0};
 	has_lost_home = card.home.key_count == 0 && member->card.home.key_count > 0;
-	if (denied != NULL) { /* it says where his letters go. Whom he has brought stays for a while, whatever he says */
+	if (denied != NULL) { /* it says where his letters go. Whom he has brought stays for a while, whatever
+		                 he says */
 		member->card.home = has_lost_home ? member->card.home : card.home;
 		members->is_stale = true;
 		pay(members, ctx, member, document.length);
 		return RESULT_STALE;
 	}
-	if (has_lost_home) /* he builds a new server, perhaps. Until then mail waits for the one of before, which stays on the disk, too */
+	if (has_lost_home) /* he builds a new server, perhaps. Until then mail waits for the one of before,
+	                      which stays on the disk, too */
 		card.home = member->card.home;
 	if (member->card.key == NULL || !bytes_equal(card.friends, member->card.friends))
 		members->walk_ms = 0;
@@ -419,7 +448,8 @@ enum result members_accept_beacon(
 	/* Each neighbour tells the same one. */
 	if (bytes_equal(document, bytes_of(member->beacon_raw.data, member->beacon_raw.length)))
 		return RESULT_STALE;
-	if (members_next_allowed_ms(members, member) > ctx->now.mono_ms + BEACONS * DOCUMENT_MS * crowd_of(members, member))
+	if (members_next_allowed_ms(members, member) >
+	        ctx->now.mono_ms + BEACONS * DOCUMENT_MS * crowd_of(members, member))
 		return RESULT_FULL;
 	result = beacon_decode(document, false, &beacon);
 	if (result != RESULT_OK)
@@ -435,18 +465,24 @@ enum result members_accept_beacon(
 	return RESULT_OK;
 }
 
-/* --- words ----------------------------------------------------------------------------------------------- */
+/* --- words -----------------------------------------------------------------------------------------------
+ */
 
 struct member_display_name member_display_name(const struct context *ctx, const struct member *member)
 {
-	const struct friend *friend = settings_friend(ctx->settings, member->key), *sponsor = settings_friend(ctx->settings, member->sponsor);
+	const struct friend *friend = settings_friend(ctx->settings, member->key),
+	                    *sponsor = settings_friend(ctx->settings, member->sponsor);
 	const struct denied *denied = settings_denied(ctx->settings, member->sponsor);
 	struct member_display_name word;
 
 	if (friend != NULL || member->distance == 0)
-		snprintf(word.text, sizeof word.text, "%s", friend != NULL ? friend->name : ctx->settings->name);
+		snprintf(word.text, sizeof word.text, "%s",
+		        friend != NULL ? friend->name : ctx->settings->name);
 	else
-		snprintf(word.text, sizeof word.text, SAY("%s (through %s)", "%s (por %s)"), member->card.name,
-		        sponsor != NULL ? sponsor->name : denied != NULL ? denied->name : "?");
+		snprintf(word.text, sizeof word.text, SAY("%s (through %s)", "%s (por %s)"),
+		        member->card.name,
+		        sponsor != NULL  ? sponsor->name
+		        : denied != NULL ? denied->name
+		                         : "?");
 	return word;
 }

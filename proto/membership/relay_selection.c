@@ -35,8 +35,8 @@ static bool offers(const struct context *ctx, const struct member *member)
 	/* Nobody is absent before this node has looked for two days. */
 	bool is_absent = ctx->now.mono_ms - max_ms(member->heard_ms, ctx->started_ms) > ABSENT_MS;
 
-	return member->is_member && member->distance <= 2 && member->distance > 0 && member->card.key != NULL &&
-	       member->card.relays && !is_absent && member->public[0].length != 0;
+	return member->is_member && member->distance <= 2 && member->distance > 0 &&
+	       member->card.key != NULL && member->card.relays && !is_absent && member->public[0].length != 0;
 }
 
 /* A week begins for each node at another time. */
@@ -59,7 +59,8 @@ static unsigned brought_by(const struct offer *const *taken, unsigned count, con
 	unsigned subtree_size = 0;
 
 	for (unsigned i = 0; i < count; i++)
-		subtree_size += taken[i]->member->distance > 1 && memcmp(taken[i]->member->sponsor, sponsor, KEY_SIZE) == 0;
+		subtree_size += taken[i]->member->distance > 1 &&
+		                memcmp(taken[i]->member->sponsor, sponsor, KEY_SIZE) == 0;
 	return subtree_size;
 }
 
@@ -79,8 +80,11 @@ unsigned relays_select(const struct members *members, const struct context *ctx,
 		for (unsigned i = 0; i < offer_count && count < room; i++) {
 			const struct member *member = offered[i].member;
 
-			if (offered[i].is_taken || (member->distance == 1 ? turn > 0
-			                       : count + has_own >= ENOUGH || brought_by(taken, count, member->sponsor) != turn))
+			if (offered[i].is_taken ||
+			        (member->distance == 1
+			                        ? turn > 0
+			                        : count + has_own >= ENOUGH ||
+			                                  brought_by(taken, count, member->sponsor) != turn))
 				continue;
 			offered[i].is_taken = true;
 			taken[count++] = &offered[i];

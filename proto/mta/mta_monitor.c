@@ -29,7 +29,8 @@ void mta_monitor_restore(struct mta_monitor *server, const struct card *last)
 
 bool mta_has_domain(const struct mta_monitor *server, const char *domain)
 {
-	return sorted_find(server->local, server->local_count, sizeof *server->local, domain, by_name) != NULL;
+	return sorted_find(server->local, server->local_count, sizeof *server->local, domain, by_name) !=
+	       NULL;
 }
 
 /* Our own domains, and those of members who want mail to be taken here. */
@@ -76,13 +77,16 @@ static void read_line(struct mta_monitor *now, const struct line *line)
 		now->is_up = true;
 	else if (field_is(line->fields[0], "down"))
 		sanitize_text(line_rest(line, 1), now->reason);
-	else if (field_is(line->fields[0], "greets") && domain_check((const char *)value.data, value.length) == RESULT_OK)
-		snprintf(now->banner, sizeof now->banner, "%.*s", (int)value.length, (const char *)value.data);
+	else if (field_is(line->fields[0], "greets") &&
+	         domain_check((const char *)value.data, value.length) == RESULT_OK)
+		snprintf(
+		        now->banner, sizeof now->banner, "%.*s", (int)value.length, (const char *)value.data);
 	else if (field_is(line->fields[0], "port") && field_number(value, UINT16_MAX, &number))
 		now->port = (uint16_t)number;
 	else if (field_is(line->fields[0], "key") && now->key_count < PINS_MAX - 1)
 		now->key_count += pin_parse(value, now->keys[now->key_count]);
-	else if (field_is(line->fields[0], "local") && domain_check((const char *)value.data, value.length) == RESULT_OK) {
+	else if (field_is(line->fields[0], "local") &&
+	         domain_check((const char *)value.data, value.length) == RESULT_OK) {
 		name = array_add(&now->local, &now->local_count, sizeof *name);
 		memcpy(name->text, value.data, value.length);
 	}
@@ -114,9 +118,11 @@ static bool is_same(const struct mta_monitor *a, const struct mta_monitor *b)
 	       (a->local_count == 0 || memcmp(a->local, b->local, a->local_count * sizeof *a->local) == 0);
 }
 
-bool mta_monitor_on_result(struct mta_monitor *server, struct context *ctx, uint64_t id, bool ok, struct bytes data)
+bool mta_monitor_on_result(
+        struct mta_monitor *server, struct context *ctx, uint64_t id, bool ok, struct bytes data)
 {
-	struct mta_monitor now = {.is_known = true, .generation = server->generation, .since_ms = server->since_ms};
+	struct mta_monitor now = {
+	        .is_known = true, .generation = server->generation, .since_ms = server->since_ms};
 	struct lines lines = lines_of(data);
 	struct line line;
 
@@ -127,7 +133,8 @@ bool mta_monitor_on_result(struct mta_monitor *server, struct context *ctx, uint
 		bool was_up = server->is_up;
 
 		while (lines_next(&lines, &line)) {
-			bool is_up = field_is(line.fields[0], "up"), is_down = field_is(line.fields[0], "down");
+			bool is_up = field_is(line.fields[0], "up"),
+			     is_down = field_is(line.fields[0], "down");
 
 			if (is_up || is_down)
 				server->is_up = is_up && server->is_known;

@@ -45,9 +45,11 @@ static void read_line(struct queue *queue, const struct line *line)
 		field_number(line->fields[1], UINT32_MAX, &queue->lifetime_s);
 		return;
 	}
-	if (line->count < 4 || domain_check((const char *)line->fields[0].data, line->fields[0].length) != RESULT_OK ||
+	if (line->count < 4 ||
+	        domain_check((const char *)line->fields[0].data, line->fields[0].length) != RESULT_OK ||
 	        !field_number(line->fields[1], UINT32_MAX, &count) || count == 0 ||
-	        !field_number(line->fields[2], UINT32_MAX, &kib) || !field_number(line->fields[3], UINT32_MAX, &oldest_s))
+	        !field_number(line->fields[2], UINT32_MAX, &kib) ||
+	        !field_number(line->fields[3], UINT32_MAX, &oldest_s))
 		return;
 	waiting = array_add(&queue->list, &queue->count, sizeof *waiting);
 	memcpy(waiting->domain, line->fields[0].data, line->fields[0].length);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Queue: mail that waits here for members' domains, how much of it there may be, and that their owners hear of it. Pure.
+ * Queue: mail that waits here for members' domains, how much of it there may be, and that their owners hear
+ * of it. Pure.
  */
 #pragma once
 
@@ -9,7 +10,7 @@
 struct queue_stats {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	uint64_t count, kib;
-	int64_t oldest_s;       /* wall */
+	int64_t oldest_s;         /* wall */
 	char reason[REASON_SIZE]; /* why it waits, in the home's words; "": unknown */
 };
 

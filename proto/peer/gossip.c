@@ -13,7 +13,8 @@ enum {
 	MANY = 16, /* get a small card. Most members have fewer, so hardly anybody has to ask for it */
 };
 
-/* --- telling --------------------------------------------------------------------------------------------- */
+/* --- telling ---------------------------------------------------------------------------------------------
+ */
 
 /* Which cards are held here: all of them now and then, else those that it hasn't heard of. */
 static void tell_list(struct peer *peer, struct context *ctx, const struct members *members)
@@ -28,10 +29,12 @@ static void tell_list(struct peer *peer, struct context *ctx, const struct membe
 		const struct member *member = i < members->count ? members->list[i] : NULL;
 
 		if (count == LIST_ENTRIES_MAX || (member == NULL && count > 0)) {
-			peer_send(peer, ctx, &(struct message){.type = MESSAGE_HAVE, .entries = entries, .count = count});
+			peer_send(peer, ctx,
+			        &(struct message){.type = MESSAGE_HAVE, .entries = entries, .count = count});
 			count = 0;
 		}
-		if (member != NULL && member->card.key != NULL && (is_all ? member->is_member : member->card_counter > peer->told))
+		if (member != NULL && member->card.key != NULL &&
+		        (is_all ? member->is_member : member->card_counter > peer->told))
 			entries[count++] = (struct have_entry){.key = member->key, .seq = member->card.seq};
 	}
 	peer->told = members->cards;
@@ -40,7 +43,8 @@ static void tell_list(struct peer *peer, struct context *ctx, const struct membe
 
 static struct message beacon_of(const struct member *member)
 {
-	return (struct message){.type = MESSAGE_BEACON, .document = bytes_of(member->beacon_raw.data, member->beacon_raw.length)};
+	return (struct message){.type = MESSAGE_BEACON,
+	        .document = bytes_of(member->beacon_raw.data, member->beacon_raw.length)};
 }
 
 void gossip_on_peer_up(struct peer *peer, struct context *ctx, const struct members *members)
@@ -55,7 +59,8 @@ void gossip_on_peer_up(struct peer *peer, struct context *ctx, const struct memb
 }
 
 /* Tells so many neighbours, by chance. */
-static void spread(struct context *ctx, const struct peers *peers, const struct peer *but, unsigned most, struct message message)
+static void spread(struct context *ctx, const struct peers *peers, const struct peer *but, unsigned most,
+        struct message message)
 {
 	unsigned first = rng_uniform(&ctx->rng, peers->count + 1);
 
@@ -69,20 +74,24 @@ static void spread(struct context *ctx, const struct peers *peers, const struct 
 	}
 }
 
-void gossip_push_card(struct context *ctx, const struct peers *peers, const struct member *member, const struct peer *but)
+void gossip_push_card(
+        struct context *ctx, const struct peers *peers, const struct member *member, const struct peer *but)
 {
 	struct bytes card = bytes_of(member->card_raw.data, member->card_raw.length);
 
-	spread(ctx, peers, but, card.length <= SMALL ? MANY : 0, (struct message){.type = MESSAGE_CARD, .key = member->key, .document = card});
+	spread(ctx, peers, but, card.length <= SMALL ? MANY : 0,
+	        (struct message){.type = MESSAGE_CARD, .key = member->key, .document = card});
 }
 
 /* One that says nothing new only shows that its member is alive. */
-void gossip_push_beacon(struct context *ctx, const struct peers *peers, const struct member *member, const struct peer *but)
+void gossip_push_beacon(
+        struct context *ctx, const struct peers *peers, const struct member *member, const struct peer *but)
 {
 	spread(ctx, peers, but, member->is_news || but == NULL ? peers->count : SOME, beacon_of(member));
 }
 
-/* --- asking ---------------------------------------------------------------------------------------------- */
+/* --- asking ----------------------------------------------------------------------------------------------
+ */
 
 static void want(struct peer *peer, const uint8_t key[KEY_SIZE])
 {
@@ -96,7 +105,8 @@ static void want(struct peer *peer, const uint8_t key[KEY_SIZE])
 	memcpy(*added, key, KEY_SIZE);
 }
 
-/* A few at a time, so that a peer with much to give isn't drowned in its own answers. Cards of who signs too many wait. */
+/* A few at a time, so that a peer with much to give isn't drowned in its own answers. Cards of who signs too
+ * many wait. */
 static void ask(struct peer *peer, struct context *ctx, const struct members *members)
 {
 	struct have_entry entries[ASKED_MAX];
@@ -111,11 +121,13 @@ static void ask(struct peer *peer, struct context *ctx, const struct members *me
 		} else if (context_is_time(ctx, members_next_allowed_ms(members, member))) {
 			memmove(peer->wanted[i], peer->wanted[peer->asked], KEY_SIZE);
 			memcpy(peer->wanted[peer->asked], member->key, KEY_SIZE);
-			entries[peer->asked++] = (struct have_entry){.key = member->key, .seq = member->card.key != NULL ? member->card.seq : 0};
+			entries[peer->asked++] = (struct have_entry){
+			        .key = member->key, .seq = member->card.key != NULL ? member->card.seq : 0};
 		}
 	}
 	if (peer->asked > 0)
-		peer_send(peer, ctx, &(struct message){.type = MESSAGE_WANT, .entries = entries, .count = peer->asked});
+		peer_send(peer, ctx,
+		        &(struct message){.type = MESSAGE_WANT, .entries = entries, .count = peer->asked});
 }
 
 /* Cards come unasked, too. These are no answers: false. */
@@ -132,7 +144,8 @@ static bool note_answer(struct peer *peer, const uint8_t key[KEY_SIZE])
 }
 
 /* Cards of whom friends name. At first whoever gave the last card is asked, then others in turn. */
-static void seek_missing(struct gossip *gossip, struct context *ctx, const struct peers *peers, const struct members *members)
+static void seek_missing(
+        struct gossip *gossip, struct context *ctx, const struct peers *peers, const struct members *members)
 {
 	bool is_new = gossip->generation != members->generation;
 	unsigned missing = 0;
@@ -161,7 +174,8 @@ static void seek_missing(struct gossip *gossip, struct context *ctx, const struc
 	gossip->again_ms = missing > 0 ? ctx->now.mono_ms + gossip->wait_ms : NEVER_MS;
 }
 
-void gossip_run(struct gossip *gossip, struct context *ctx, const struct peers *peers, const struct members *members)
+void gossip_run(
+        struct gossip *gossip, struct context *ctx, const struct peers *peers, const struct members *members)
 {
 	seek_missing(gossip, ctx, peers, members);
 	for (unsigned i = 0; i < peers->count; i++) {
@@ -174,7 +188,8 @@ void gossip_run(struct gossip *gossip, struct context *ctx, const struct peers *
 	}
 }
 
-/* --- hearing --------------------------------------------------------------------------------------------- */
+/* --- hearing ---------------------------------------------------------------------------------------------
+ */
 
 static void hear_list(const struct members *members, struct peer *peer, struct bytes list)
 {
@@ -194,7 +209,8 @@ static void hear_own(struct gossip *gossip, const struct context *ctx, struct by
 {
 	struct card card;
 
-	if (card_decode(document, false, &card) == RESULT_OK && memcmp(card.key, ctx->key, KEY_SIZE) == 0 && card.seq > gossip->own_seq)
+	if (card_decode(document, false, &card) == RESULT_OK && memcmp(card.key, ctx->key, KEY_SIZE) == 0 &&
+	        card.seq > gossip->own_seq)
 		gossip->own_seq = card.seq;
 }
 
@@ -218,8 +234,8 @@ static void give(struct context *ctx, const struct members *members, struct peer
 	}
 }
 
-bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers *peers, struct members *members,
-        struct peer *peer, const struct message *message)
+bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers *peers,
+        struct members *members, struct peer *peer, const struct message *message)
 {
 	enum result result = RESULT_OK;
 	struct member *whose;
@@ -232,11 +248,13 @@ bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers 
 		bool was_asked = note_answer(peer, message->key); /* then most others have it already */
 
 		whose = members_find(members, message->key);
-		if (whose != NULL && bytes_equal(message->document, bytes_of(whose->card_raw.data, whose->card_raw.length)))
+		if (whose != NULL && bytes_equal(message->document,
+		                             bytes_of(whose->card_raw.data, whose->card_raw.length)))
 			result = RESULT_STALE; /* some neighbours send the same one */
 		else if (whose == members->self)
 			hear_own(gossip, ctx, message->document);
-		else if ((result = members_accept_card(members, ctx, message->document, false, &whose)) == RESULT_OK) {
+		else if ((result = members_accept_card(members, ctx, message->document, false, &whose)) ==
+		         RESULT_OK) {
 			gossip->source = peer->id;
 			if (!was_asked)
 				gossip_push_card(ctx, peers, whose, peer);
@@ -254,5 +272,6 @@ bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers 
 	if (message->type == MESSAGE_BEACON)
 		return result == RESULT_OK && (whose->is_news || whose == members->self);
 	ask(peer, ctx, members);
-	return (message->type == MESSAGE_CARD && result == RESULT_OK) || (peer->asked == 0 && peer->wanted_count > 0);
+	return (message->type == MESSAGE_CARD && result == RESULT_OK) ||
+	       (peer->asked == 0 && peer->wanted_count > 0);
 }

@@ -15,8 +15,8 @@ enum {
 /* Noise §7.5. In each but the first message all from its first key exchange on is encrypted. */
 enum token { END, E, S, EE, ES, SE };
 static const enum token messages[NOISE_MESSAGES][TOKENS_MAX] = {{E}, {E, EE, S, ES}, {S, SE}};
-static const size_t overheads[NOISE_MESSAGES] = {NOISE_KEY_SIZE, 2 * NOISE_KEY_SIZE + 2 * NOISE_TAG_SIZE,
-        NOISE_KEY_SIZE + 2 * NOISE_TAG_SIZE};
+static const size_t overheads[NOISE_MESSAGES] = {
+        NOISE_KEY_SIZE, 2 * NOISE_KEY_SIZE + 2 * NOISE_TAG_SIZE, NOISE_KEY_SIZE + 2 * NOISE_TAG_SIZE};
 
 /* --- HMAC and HKDF: RFC 2104, Noise §4.3 --- */
 
@@ -33,7 +33,8 @@ static void hmac_begin(crypto_generichash_state *state, const uint8_t key[NOISE_
 }
 
 /* Of the data, and of the byte `last` unless it is 0, which HKDF never counts. */
-static void hmac(const uint8_t key[NOISE_HASH_SIZE], struct bytes data, uint8_t last, uint8_t out[NOISE_HASH_SIZE])
+static void hmac(
+        const uint8_t key[NOISE_HASH_SIZE], struct bytes data, uint8_t last, uint8_t out[NOISE_HASH_SIZE])
 {
 	crypto_generichash_state state;
 	uint8_t inner[NOISE_HASH_SIZE];
@@ -49,7 +50,8 @@ static void hmac(const uint8_t key[NOISE_HASH_SIZE], struct bytes data, uint8_t 
 	sodium_memzero(&state, sizeof state);
 }
 
-static void hkdf(const uint8_t chaining_key[NOISE_HASH_SIZE], struct bytes material, uint8_t out[2][NOISE_HASH_SIZE])
+static void hkdf(
+        const uint8_t chaining_key[NOISE_HASH_SIZE], struct bytes material, uint8_t out[2][NOISE_HASH_SIZE])
 {
 	uint8_t key[NOISE_HASH_SIZE];
 
@@ -91,8 +93,8 @@ static enum result unseal(struct noise_cipher *cipher, struct bytes with, struct
 	uint8_t nonce[NONCE_SIZE];
 
 	next_nonce(cipher, nonce);
-	return crypto_aead_chacha20poly1305_ietf_decrypt(
-	               out, NULL, NULL, sealed.data, sealed.length, with.data, with.length, nonce, cipher->key) == 0
+	return crypto_aead_chacha20poly1305_ietf_decrypt(out, NULL, NULL, sealed.data, sealed.length,
+	               with.data, with.length, nonce, cipher->key) == 0
 	               ? RESULT_OK
 	               : RESULT_DECRYPT;
 }
@@ -107,7 +109,8 @@ enum result noise_encrypt(struct noise_cipher *cipher, struct bytes plain, uint8
 
 enum result noise_decrypt(struct noise_cipher *cipher, struct bytes message, uint8_t *out)
 {
-	return message.length < NOISE_TAG_SIZE ? RESULT_TRUNCATED : unseal(cipher, bytes_of(NULL, 0), message, out);
+	return message.length < NOISE_TAG_SIZE ? RESULT_TRUNCATED
+	                                       : unseal(cipher, bytes_of(NULL, 0), message, out);
 }
 
 void noise_cipher_fini(struct noise_cipher *cipher)
@@ -150,7 +153,8 @@ static void put_sealed(struct noise_handshake *handshake, struct bytes plain, ui
 	*out += length;
 }
 
-static enum result get_sealed(struct noise_handshake *handshake, const uint8_t **in, size_t plain_length, uint8_t *out)
+static enum result get_sealed(
+        struct noise_handshake *handshake, const uint8_t **in, size_t plain_length, uint8_t *out)
 {
 	struct bytes sealed = bytes_of(*in, plain_length + (handshake->cipher.keyed ? NOISE_TAG_SIZE : 0));
 
@@ -168,7 +172,8 @@ static enum result get_sealed(struct noise_handshake *handshake, const uint8_t *
 /* "es" is the initiator's ephemeral key and the responder's static one, "se" the other way round. */
 static enum result mix_exchange(struct noise_handshake *handshake, enum token token)
 {
-	bool own_static = token == (handshake->initiator ? SE : ES), remote_static = token == (handshake->initiator ? ES : SE);
+	bool own_static = token == (handshake->initiator ? SE : ES),
+	     remote_static = token == (handshake->initiator ? ES : SE);
 	uint8_t shared[NOISE_KEY_SIZE];
 
 	if (crypto_scalarmult(shared, own_static ? handshake->own_static : handshake->own_ephemeral,
@@ -206,7 +211,8 @@ static enum result get_key(struct noise_handshake *handshake, enum token token, 
 void noise_init(struct noise_handshake *handshake, bool initiator, struct bytes prologue,
         const uint8_t static_secret[NOISE_KEY_SIZE], const uint8_t ephemeral_secret[NOISE_KEY_SIZE])
 {
-	static const char name[] = "Noise_XX_25519_ChaChaPoly_BLAKE2b"; /* shorter than a hash: filled up with zeros */
+	static const char name[] =
+	        "Noise_XX_25519_ChaChaPoly_BLAKE2b"; /* shorter than a hash: filled up with zeros */
 
 	*handshake = (struct noise_handshake){.initiator = initiator};
 	memcpy(handshake->hash, name, sizeof name - 1);
@@ -277,7 +283,8 @@ const uint8_t *noise_remote(const struct noise_handshake *handshake)
 	return handshake->message >= (handshake->initiator ? 2 : 3) ? handshake->remote_static : NULL;
 }
 
-void noise_split(const struct noise_handshake *handshake, struct noise_cipher *send, struct noise_cipher *receive)
+void noise_split(
+        const struct noise_handshake *handshake, struct noise_cipher *send, struct noise_cipher *receive)
 {
 	uint8_t out[2][NOISE_HASH_SIZE];
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Noise_XX_25519_ChaChaPoly_BLAKE2b: the handshake, and the two ciphers that it ends in. Source: The Noise Protocol Framework,
- * revision 34, called "Noise" below. Pure: the caller brings the ephemeral key and moves the bytes.
+ * Noise_XX_25519_ChaChaPoly_BLAKE2b: the handshake, and the two ciphers that it ends in. Source: The Noise
+ *Protocol Framework, revision 34, called "Noise" below. Pure: the caller brings the ephemeral key and moves
+ *the bytes.
  *
  *	initiator                responder
  *	write   --- e --->       read
@@ -9,7 +10,8 @@
  *	write   --- s se --->    read
  *	split                    split
  *
- * After any refusal the handshake, or the cipher, is of no more use. Both hold secrets: end them with their fini.
+ * After any refusal the handshake, or the cipher, is of no more use. Both hold secrets: end them with their
+ *fini.
  */
 #pragma once
 
@@ -51,15 +53,18 @@ void noise_fini(struct noise_handshake *handshake);
 bool noise_is_writer(const struct noise_handshake *handshake);
 bool noise_is_complete(const struct noise_handshake *handshake);
 
-/* The next message. `out` has room for the payload and NOISE_OVERHEAD_MAX. RESULT_BAD_KEY: the peer's key gives no secret. */
-enum result noise_write(struct noise_handshake *handshake, struct bytes payload, uint8_t *out, size_t *length);
+/* The next message. `out` has room for the payload and NOISE_OVERHEAD_MAX. RESULT_BAD_KEY: the peer's key
+ * gives no secret. */
+enum result noise_write(
+        struct noise_handshake *handshake, struct bytes payload, uint8_t *out, size_t *length);
 /* `out` has room for the whole message. RESULT_TRUNCATED, RESULT_BAD_KEY, RESULT_DECRYPT. */
 enum result noise_read(struct noise_handshake *handshake, struct bytes message, uint8_t *out, size_t *length);
 
 /* The peer's static key, once its owner has proved that it has the secret; else NULL. */
 const uint8_t *noise_remote(const struct noise_handshake *handshake);
 /* Once it is complete. */
-void noise_split(const struct noise_handshake *handshake, struct noise_cipher *send, struct noise_cipher *receive);
+void noise_split(
+        const struct noise_handshake *handshake, struct noise_cipher *send, struct noise_cipher *receive);
 
 /* `out` has NOISE_TAG_SIZE more than comes in, or less; it may be the input itself. */
 enum result noise_encrypt(struct noise_cipher *cipher, struct bytes plain, uint8_t *out);

@@ -18,18 +18,20 @@ enum {
 	ALL_MAX = 12,        /* members among whom everybody is a neighbour of everybody */
 	FRIENDS_NEAR = 16,
 	BY_CHANCE = 2,
-	PING_MS = 10000,     /* all are told at the same moment, so that this node wakes up once. Nobody waits longer than twice that */
+	PING_MS = 10000, /* all are told at the same moment, so that this node wakes up once. Nobody waits
+	                    longer than twice that */
 	SILENCE_MS = 40000,
 	HANDSHAKE_MS = 10000,
 	DIAL_FIRST_MS = 500,
 	DIAL_LAST_MS = 30000,
-	DRAW_MS = 3600000, /* then others come by chance */
+	DRAW_MS = 3600000,   /* then others come by chance */
 	UNNEEDED_MS = 60000, /* a session that nobody here wants any more is kept so long */
-	CROWD_MAX = 32, /* sessions with those whom one friend has brought, or his part of */
+	CROWD_MAX = 32,      /* sessions with those whom one friend has brought, or his part of */
 	CROWDS_MAX = 256,
 };
 
-/* --- the list -------------------------------------------------------------------------------------------- */
+/* --- the list --------------------------------------------------------------------------------------------
+ */
 
 static void sweep(struct peers *peers)
 {
@@ -77,9 +79,11 @@ struct peer *peers_up(const struct peers *peers, const uint8_t key[KEY_SIZE])
 	return NULL;
 }
 
-static struct peer *add(struct peers *peers, const struct context *ctx, uint32_t id, const struct endpoint *endpoint)
+static struct peer *add(
+        struct peers *peers, const struct context *ctx, uint32_t id, const struct endpoint *endpoint)
 {
-	struct peer *peer = allocate(1, sizeof *peer), **added = array_add(&peers->list, &peers->count, sizeof *added);
+	struct peer *peer = allocate(1, sizeof *peer),
+	            **added = array_add(&peers->list, &peers->count, sizeof *added);
 
 	*peer = (struct peer){.id = id, .outgoing = (id & INCOMING_BIT) == 0, .endpoint = *endpoint};
 	peer->opened_ms = peer->heard_ms = peer->sent_ms = ctx->now.mono_ms;
@@ -91,7 +95,8 @@ static struct dial_target *find_link(const struct peers *peers, const uint8_t *k
 	return sorted_find(peers->links, peers->link_count, sizeof *peers->links, key, by_key);
 }
 
-/* --- saying ---------------------------------------------------------------------------------------------- */
+/* --- saying ----------------------------------------------------------------------------------------------
+ */
 
 static void flush(struct peer *peer, struct context *ctx)
 {
@@ -132,7 +137,8 @@ static void refuse(struct peer *peer, struct context *ctx, enum refusal refusal)
 	peer_close(peer, ctx);
 }
 
-/* --- links ----------------------------------------------------------------------------------------------- */
+/* --- links -----------------------------------------------------------------------------------------------
+ */
 
 static void link_failed(struct dial_target *link, struct context *ctx, const char *diagnosis)
 {
@@ -158,7 +164,8 @@ static void link_came_up(struct dial_target *link, const struct context *ctx)
 }
 
 /* Where its card says; while that fails, in turn where the friend's line says. */
-static struct endpoint place_of(const struct context *ctx, const struct members *members, const struct dial_target *link)
+static struct endpoint place_of(
+        const struct context *ctx, const struct members *members, const struct dial_target *link)
 {
 	const struct friend *friend = settings_friend(ctx->settings, link->key);
 	const struct member *member = members_find(members, link->key);
@@ -170,17 +177,20 @@ static struct endpoint place_of(const struct context *ctx, const struct members 
 }
 
 /* A crowd leaves room for others. */
-static bool has_room(const struct peers *peers, const struct context *ctx, const struct members *members, const uint8_t key[KEY_SIZE])
+static bool has_room(const struct peers *peers, const struct context *ctx, const struct members *members,
+        const uint8_t key[KEY_SIZE])
 {
 	unsigned count = 0;
 
 	for (unsigned i = 0; i < peers->count; i++)
 		count += peers->list[i]->is_up && members_share_sponsor(members, peers->list[i]->key, key);
-	return settings_friend(ctx->settings, key) != NULL || (peers->count < SESSIONS_MAX - 2 * HANDSHAKES_MAX &&
+	return settings_friend(ctx->settings, key) != NULL ||
+	       (peers->count < SESSIONS_MAX - 2 * HANDSHAKES_MAX &&
 	               (count < CROWD_MAX || count < CROWDS_MAX / (ctx->settings->friend_count + 1)));
 }
 
-static void dial(struct peers *peers, struct context *ctx, const struct members *members, struct dial_target *link)
+static void dial(
+        struct peers *peers, struct context *ctx, const struct members *members, struct dial_target *link)
 {
 	struct endpoint endpoint = place_of(ctx, members, link);
 	struct effect *effect;
@@ -200,13 +210,15 @@ static bool is_dialled(const struct peers *peers, const uint8_t *key)
 	for (unsigned i = 0; i < peers->count; i++) {
 		const struct peer *peer = peers->list[i];
 
-		if (!peer->is_closed && (peer->is_up || peer->outgoing) && memcmp(peer->key, key, KEY_SIZE) == 0)
+		if (!peer->is_closed && (peer->is_up || peer->outgoing) &&
+		        memcmp(peer->key, key, KEY_SIZE) == 0)
 			return true;
 	}
 	return false;
 }
 
-void peers_hint(struct peers *peers, struct context *ctx, const struct members *members, const struct address *address)
+void peers_hint(struct peers *peers, struct context *ctx, const struct members *members,
+        const struct address *address)
 {
 	for (unsigned i = 0; i < peers->link_count; i++) {
 		struct dial_target *link = &peers->links[i];
@@ -219,18 +231,21 @@ void peers_hint(struct peers *peers, struct context *ctx, const struct members *
 	}
 }
 
-/* --- neighbours ------------------------------------------------------------------------------------------ */
+/* --- neighbours ------------------------------------------------------------------------------------------
+ */
 
 /* Others come in an order that nobody can foresee, and that is another one each hour. */
 static uint32_t lot_of(const struct peers *peers, const struct member *member)
 {
 	uint32_t hash[4];
 
-	crypto_generichash((uint8_t *)hash, sizeof hash, member->key, KEY_SIZE, peers->drawn, sizeof peers->drawn);
+	crypto_generichash(
+	        (uint8_t *)hash, sizeof hash, member->key, KEY_SIZE, peers->drawn, sizeof peers->drawn);
 	return hash[0];
 }
 
-static bool is_near(const struct members *members, const struct member *member, struct bytes publishers, unsigned *friends)
+static bool is_near(const struct members *members, const struct member *member, struct bytes publishers,
+        unsigned *friends)
 {
 	const struct card *own = &members->self->card;
 	bool i_publish = sorted_set_contains(publishers, KEY_SIZE, members->self->key, KEY_SIZE);
@@ -240,11 +255,13 @@ static bool is_near(const struct members *members, const struct member *member, 
 	if (own->key != NULL && sorted_set_contains(own->selected, KEY16_SIZE, member->key, KEY16_SIZE))
 		return true;
 	/* A publisher is to hear at once of the relays that it names, and what others have met. */
-	return i_publish && ((member->card.key != NULL && member->card.relays && member->card.serves.length > 0) ||
-	                            sorted_set_contains(publishers, KEY_SIZE, member->key, KEY_SIZE));
+	return i_publish &&
+	       ((member->card.key != NULL && member->card.relays && member->card.serves.length > 0) ||
+	               sorted_set_contains(publishers, KEY_SIZE, member->key, KEY_SIZE));
 }
 
-static void want(struct peers *peers, struct dial_target **links, unsigned *count, const struct member *member)
+static void want(
+        struct peers *peers, struct dial_target **links, unsigned *count, const struct member *member)
 {
 	const struct dial_target *before = find_link(peers, member->key);
 	struct dial_target *link = array_add(links, count, sizeof *link);
@@ -290,7 +307,8 @@ static void choose(struct peers *peers, const struct members *members, struct by
 	peers->link_count = count;
 }
 
-/* --- opening and closing --------------------------------------------------------------------------------- */
+/* --- opening and closing ---------------------------------------------------------------------------------
+ */
 
 static void make_room(struct peers *peers, struct context *ctx)
 {
@@ -360,23 +378,28 @@ struct peer *peers_recv(struct peers *peers, struct context *ctx, uint32_t id, s
 	return peer;
 }
 
-/* --- who may have a session ------------------------------------------------------------------------------ */
+/* --- who may have a session ------------------------------------------------------------------------------
+ */
 
 static void note_stranger(struct peers *peers, const struct context *ctx, const struct peer *peer)
 {
 	unsigned endpoint = 0;
 
-	while (endpoint < peers->unknown_peer_count && address_compare(&peers->unknown_peers[endpoint].endpoint.address, &peer->endpoint.address) != 0)
+	while (endpoint < peers->unknown_peer_count &&
+	        address_compare(&peers->unknown_peers[endpoint].endpoint.address, &peer->endpoint.address) !=
+	                0)
 		endpoint++;
 	if (endpoint == UNKNOWN_PEERS_MAX)
 		endpoint = peer->id % UNKNOWN_PEERS_MAX;
 	else if (endpoint == peers->unknown_peer_count)
 		peers->unknown_peer_count++;
-	peers->unknown_peers[endpoint] = (struct unknown_peer){.endpoint = peer->endpoint, .seen_ms = ctx->now.mono_ms};
+	peers->unknown_peers[endpoint] =
+	        (struct unknown_peer){.endpoint = peer->endpoint, .seen_ms = ctx->now.mono_ms};
 	memcpy(peers->unknown_peers[endpoint].key, peer->key, KEY_SIZE);
 }
 
-static bool is_welcome(struct peers *peers, struct context *ctx, const struct members *members, struct peer *peer)
+static bool is_welcome(
+        struct peers *peers, struct context *ctx, const struct members *members, struct peer *peer)
 {
 	const struct member *member = members_find(members, peer->key);
 	bool is_denied = settings_denied(ctx->settings, peer->key) != NULL;
@@ -389,9 +412,9 @@ static bool is_welcome(struct peers *peers, struct context *ctx, const struct me
 	return false;
 }
 
-/* Of two sessions the one stays that the smaller key has dialled; of two by the same side the later one, since nobody dials
- * twice unless the first is dead to him. The same is true if the peer has started anew. If it is a copy of the peer, both
- * have their turn, and hear of each other. */
+/* Of two sessions the one stays that the smaller key has dialled; of two by the same side the later one,
+ * since nobody dials twice unless the first is dead to him. The same is true if the peer has started anew. If
+ * it is a copy of the peer, both have their turn, and hear of each other. */
 static bool is_only(struct peers *peers, struct context *ctx, struct peer *peer)
 {
 	struct peer *old = peers_up(peers, peer->key);
@@ -405,7 +428,8 @@ static bool is_only(struct peers *peers, struct context *ctx, struct peer *peer)
 	return stays;
 }
 
-static bool come_up(struct peers *peers, struct context *ctx, const struct members *members, struct peer *peer)
+static bool come_up(
+        struct peers *peers, struct context *ctx, const struct members *members, struct peer *peer)
 {
 	if (!is_welcome(peers, ctx, members, peer) || !is_only(peers, ctx, peer))
 		return false;
@@ -426,12 +450,15 @@ static void be_refused(struct peers *peers, struct context *ctx, struct peer *pe
 	struct dial_target *link = find_link(peers, peer->key);
 
 	peer_close(peer, ctx);
-	if (refusal == REFUSAL_DUPLICATE || refusal == REFUSAL_NOT_NEEDED || peers_up(peers, peer->key) != NULL)
+	if (refusal == REFUSAL_DUPLICATE || refusal == REFUSAL_NOT_NEEDED ||
+	        peers_up(peers, peer->key) != NULL)
 		return;
 	link_failed(link, ctx,
-	        refusal == REFUSAL_UNKNOWN_KEY ? SAY("it doesn't know this server's key", "no conoce la clave de este servidor")
-	        : refusal == REFUSAL_DENIED  ? SAY("its operator denies this server", "su operador niega este servidor")
-	                                     : SAY("it has too many connections", "tiene demasiadas conexiones"));
+	        refusal == REFUSAL_UNKNOWN_KEY
+	                ? SAY("it doesn't know this server's key", "no conoce la clave de este servidor")
+	        : refusal == REFUSAL_DENIED
+	                ? SAY("its operator denies this server", "su operador niega este servidor")
+	                : SAY("it has too many connections", "tiene demasiadas conexiones"));
 	if (link != NULL)
 		link->is_unknown = refusal == REFUSAL_UNKNOWN_KEY;
 }
@@ -445,17 +472,20 @@ static bool is_wrong_host(struct peers *peers, struct context *ctx, struct peer 
 	if (!peer->outgoing || memcmp(peer->key, peer->session.peer, KEY_SIZE) == 0)
 		return false;
 	snprintf(diagnosis, sizeof diagnosis,
-	        SAY("a server with another key answers there: %s", "ahí responde un servidor con otra clave: %s"),
+	        SAY("a server with another key answers there: %s",
+	                "ahí responde un servidor con otra clave: %s"),
 	        key_text(peer->session.peer).text);
 	link_failed(link, ctx, diagnosis);
 	peer_close(peer, ctx);
 	return true;
 }
 
-/* --- input ----------------------------------------------------------------------------------------------- */
+/* --- input -----------------------------------------------------------------------------------------------
+ */
 
 /* Who was dialled is up at once. The dialler learns from the first word whether it is welcome. */
-bool peers_next(struct peers *peers, struct context *ctx, const struct members *members, struct peer *peer, struct message *message)
+bool peers_next(struct peers *peers, struct context *ctx, const struct members *members, struct peer *peer,
+        struct message *message)
 {
 	struct bytes bytes;
 
@@ -500,17 +530,22 @@ bool peers_next(struct peers *peers, struct context *ctx, const struct members *
 	return false;
 }
 
-/* --- time ------------------------------------------------------------------------------------------------ */
+/* --- time ------------------------------------------------------------------------------------------------
+ */
 
-static void look_after(struct peers *peers, struct context *ctx, const struct members *members, struct peer *peer)
+static void look_after(
+        struct peers *peers, struct context *ctx, const struct members *members, struct peer *peer)
 {
 	const struct member *member = members_find(members, peer->key);
 
 	if (peer->is_closed)
 		return;
 	if (peer->is_up && (member == NULL || !member->is_member)) {
-		refuse(peer, ctx, settings_denied(ctx->settings, peer->key) != NULL ? REFUSAL_DENIED : REFUSAL_UNKNOWN_KEY);
-	} else if (context_is_time(ctx, peer->is_up ? peer->heard_ms + SILENCE_MS : peer->opened_ms + HANDSHAKE_MS)) {
+		refuse(peer, ctx,
+		        settings_denied(ctx->settings, peer->key) != NULL ? REFUSAL_DENIED
+		                                                          : REFUSAL_UNKNOWN_KEY);
+	} else if (context_is_time(
+	                   ctx, peer->is_up ? peer->heard_ms + SILENCE_MS : peer->opened_ms + HANDSHAKE_MS)) {
 		if (peer->is_up || peer->outgoing)
 			link_failed(find_link(peers, peer->key), ctx, SAY("it is silent", "no dice nada"));
 		peer_close(peer, ctx);
@@ -522,7 +557,8 @@ static void look_after(struct peers *peers, struct context *ctx, const struct me
 	}
 }
 
-void peers_run(struct peers *peers, struct context *ctx, const struct members *members, struct bytes publishers)
+void peers_run(
+        struct peers *peers, struct context *ctx, const struct members *members, struct bytes publishers)
 {
 	for (unsigned i = 0; i < peers->count; i++)
 		look_after(peers, ctx, members, peers->list[i]);

@@ -12,7 +12,8 @@ static const char prologue[] = "correomesh 2", proof_kind[] = "correomesh sessio
 
 enum {
 	LENGTH_SIZE = 2,
-	PART_MAX = 16 * 1024 - 1, /* of a message in one frame that we send; a frame may be NOISE_MESSAGE_MAX */
+	PART_MAX =
+	        16 * 1024 - 1, /* of a message in one frame that we send; a frame may be NOISE_MESSAGE_MAX */
 	/* One whole frame and the read after it: nothing is fed before the last one was used up. */
 	INPUT_MAX = 4 * (LENGTH_SIZE + NOISE_MESSAGE_MAX),
 	OUTPUT_MAX = 64 * 1024 * 1024, /* the real bound is the shell's queue */
@@ -57,9 +58,13 @@ static enum result handshake_write(struct session *session, struct bytes payload
 enum result session_init(struct session *session, bool initiator, const struct identity *identity,
         const uint8_t ephemeral[KEY_SIZE])
 {
-	*session = (struct session){.state = SESSION_HANDSHAKE, .initiator = initiator, .message.max = MESSAGE_SIZE_MAX, .output.max = OUTPUT_MAX};
+	*session = (struct session){.state = SESSION_HANDSHAKE,
+	        .initiator = initiator,
+	        .message.max = MESSAGE_SIZE_MAX,
+	        .output.max = OUTPUT_MAX};
 	session->handshake = allocate(1, sizeof *session->handshake);
-	noise_init(session->handshake, initiator, bytes_of(prologue, sizeof prologue - 1), identity->session_secret, ephemeral);
+	noise_init(session->handshake, initiator, bytes_of(prologue, sizeof prologue - 1),
+	        identity->session_secret, ephemeral);
 	return initiator ? handshake_write(session, bytes_of(NULL, 0)) : RESULT_OK;
 }
 
@@ -124,8 +129,8 @@ static void input_used(struct session *session, size_t length)
 	}
 }
 
-/* The identity in a handshake's payload must have signed the session key that Noise has proved. What later versions have
- * added stands behind it. */
+/* The identity in a handshake's payload must have signed the session key that Noise has proved. What later
+ * versions have added stands behind it. */
 static enum result handshake_authenticate(struct session *session, struct bytes payload)
 {
 	const uint8_t *proved = noise_remote(session->handshake);
@@ -202,8 +207,7 @@ static enum result session_step(
 	return result;
 }
 
-enum result session_next(
-        struct session *session, const struct identity *identity, struct bytes *message)
+enum result session_next(struct session *session, const struct identity *identity, struct bytes *message)
 {
 	enum result result = RESULT_UNSOLICITED;
 

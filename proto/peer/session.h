@@ -13,8 +13,8 @@
 #include "proto/wire/message.h"
 #include "proto/wire/writer.h"
 
-/* How a node shows who it is. Noise proves that it has the secret of a session key; the payload has the node's own key,
- * and its signature over that session key. */
+/* How a node shows who it is. Noise proves that it has the secret of a session key; the payload has the
+ * node's own key, and its signature over that session key. */
 enum { PROOF_SIZE = KEY_SIZE + 64 };
 struct identity {
 	uint8_t session_secret[KEY_SIZE]; /* X25519, drawn at each start */
@@ -35,9 +35,9 @@ struct session {
 	struct noise_handshake *handshake; /* until authenticated */
 	struct noise_cipher send;
 	struct noise_cipher recv;
-	uint8_t peer[KEY_SIZE]; /* from AUTHENTICATED on */
+	uint8_t peer[KEY_SIZE];    /* from AUTHENTICATED on */
 	uint8_t program[KEY_SIZE]; /* the peer's session key: another one at each start */
-	uint8_t *input; /* bytes not yet used */
+	uint8_t *input;            /* bytes not yet used */
 	size_t input_length;
 	size_t input_capacity;
 	struct writer message; /* parts of the message that is coming in */
@@ -57,8 +57,7 @@ enum result session_feed(struct session *session, struct bytes bytes);
 /* Goes on with what was fed: RESULT_OK with a message in *message (borrowed until the next call), or with
  * an empty one when more bytes are needed or the state has just become AUTHENTICATED. Anything else: the
  * peer's fault, or ours; the session is dead. */
-enum result session_next(
-        struct session *session, const struct identity *identity, struct bytes *message);
+enum result session_next(struct session *session, const struct identity *identity, struct bytes *message);
 
 /* Encrypts a message into the output; only when AUTHENTICATED. */
 enum result session_send(struct session *session, struct bytes message);

@@ -30,7 +30,8 @@ unsigned delegation_address_count(const struct delegation *delegation)
 		bool is_new = delegation->list[i].address.length != 0;
 
 		for (unsigned k = 0; k < i; k++)
-			is_new &= address_compare(&delegation->list[k].address, &delegation->list[i].address) != 0;
+			is_new &= address_compare(
+			                  &delegation->list[k].address, &delegation->list[i].address) != 0;
 		count += is_new;
 	}
 	return count;
@@ -40,10 +41,12 @@ void delegation_run(struct delegation *delegation, struct context *ctx)
 {
 	struct writer w = {.max = 2048};
 
-	if (delegation->asked != 0 || ctx->settings->pool_count == 0 || !context_is_time(ctx, delegation->ask_ms))
+	if (delegation->asked != 0 || ctx->settings->pool_count == 0 ||
+	        !context_is_time(ctx, delegation->ask_ms))
 		return;
 	for (unsigned i = 0; i < ctx->settings->pool_count; i++)
-		writer_format(&w, "%s %s.%s\n", ctx->settings->pools[i].text, key16_text(ctx->key).text, ctx->settings->pools[i].text);
+		writer_format(&w, "%s %s.%s\n", ctx->settings->pools[i].text, key16_text(ctx->key).text,
+		        ctx->settings->pools[i].text);
 	delegation->asked = context_start_job(ctx, JOB_DELEGATION, &w);
 }
 
@@ -72,7 +75,8 @@ static void read_server(const struct delegation *before, struct delegation *now,
 
 	server.answers = field_is(line->fields[1], "server");
 	if (line->count < 4 || !read_name(line, 0, server.pool) || !read_name(line, 2, server.name) ||
-	        (address_parse((const char *)line->fields[3].data, line->fields[3].length, &server.address) != RESULT_OK &&
+	        (address_parse((const char *)line->fields[3].data, line->fields[3].length, &server.address) !=
+	                        RESULT_OK &&
 	                !field_is(line->fields[3], "-")))
 		return;
 	if (!server.answers)
@@ -84,7 +88,8 @@ static void read_server(const struct delegation *before, struct delegation *now,
 	server.lacks_us = server.answers && line->count > 6 && field_is(line->fields[6], "lacks");
 	/* Who doesn't answer now is still a publisher, as long as the zone above names its server. */
 	for (unsigned i = 0; i < before->count && !server.answers; i++) {
-		if (address_compare(&before->list[i].address, &server.address) == 0 && memcmp(server.key, nobody, KEY_SIZE) == 0)
+		if (address_compare(&before->list[i].address, &server.address) == 0 &&
+		        memcmp(server.key, nobody, KEY_SIZE) == 0)
 			memcpy(server.key, before->list[i].key, KEY_SIZE);
 	}
 	add(now, &server);
@@ -97,23 +102,30 @@ static void find_old(const struct delegation *before, struct delegation *now, in
 		struct name_server *server = &now->list[i];
 
 		for (unsigned k = 0; k < now->count && server->answers; k++) {
-			if (strcmp(now->list[k].pool, server->pool) == 0 && memcmp(now->list[k].key, server->key, KEY_SIZE) == 0 &&
-			        now->list[k].answers && (int32_t)(uint32_t)(now->list[k].serial - server->serial) > 0)
+			if (strcmp(now->list[k].pool, server->pool) == 0 &&
+			        memcmp(now->list[k].key, server->key, KEY_SIZE) == 0 &&
+			        now->list[k].answers &&
+			        (int32_t)(uint32_t)(now->list[k].serial - server->serial) > 0)
 				server->stale_ms = now_ms;
 		}
 		for (unsigned k = 0; k < before->count && server->stale_ms != 0; k++) {
 			const struct name_server *was = &before->list[k];
 
-			if (strcmp(was->pool, server->pool) == 0 && address_compare(&was->address, &server->address) == 0 &&
+			if (strcmp(was->pool, server->pool) == 0 &&
+			        address_compare(&was->address, &server->address) == 0 &&
 			        was->serial == server->serial && was->stale_ms != 0)
 				server->stale_ms = was->stale_ms;
 		}
 	}
 }
 
-bool delegation_on_result(struct delegation *delegation, struct context *ctx, uint64_t id, bool ok, struct bytes data)
+bool delegation_on_result(
+        struct delegation *delegation, struct context *ctx, uint64_t id, bool ok, struct bytes data)
 {
-	struct delegation now = {.resolver_down_ms = ok ? 0 : delegation->resolver_down_ms != 0 ? delegation->resolver_down_ms : max_ms(ctx->now.mono_ms, 1)};
+	struct delegation now = {.resolver_down_ms = ok ? 0
+	                                             : delegation->resolver_down_ms != 0
+	                                                     ? delegation->resolver_down_ms
+	                                                     : max_ms(ctx->now.mono_ms, 1)};
 	struct lines lines = lines_of(ok ? data : bytes_of(NULL, 0));
 	struct line line;
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The name servers of the pool zones, as the zone above names them, and who runs them: the publishers. Nobody becomes one by
- * saying so. Pure.
+ * The name servers of the pool zones, as the zone above names them, and who runs them: the publishers. Nobody
+ * becomes one by saying so. Pure.
  */
 #pragma once
 
@@ -13,20 +13,21 @@ struct name_server {
 	bool answers;
 	bool lacks_us; /* it says that there is no host with this node's name: mail bounces */
 	uint64_t serial;
-	int64_t stale_ms; /* since when others that copy from the same publisher have a newer zone; 0: they haven't */
-	uint8_t key[KEY_SIZE];  /* who runs it; zeroes: nobody known */
+	int64_t stale_ms; /* since when others that copy from the same publisher have a newer zone; 0: they
+	                     haven't */
+	uint8_t key[KEY_SIZE];    /* who runs it; zeroes: nobody known */
 	char reason[REASON_SIZE]; /* why it doesn't answer */
 };
 
 struct delegation {
 	uint64_t asked;
 	int64_t ask_ms;
-	int64_t seen_ms; /* the last answer that names servers; 0: none since the start */
+	int64_t seen_ms;          /* the last answer that names servers; 0: none since the start */
 	int64_t resolver_down_ms; /* since when this machine's resolvers don't answer; 0: they do */
 	struct name_server *list;
 	unsigned count;
-	char reason[REASON_SIZE]; /* why nothing is known */
-	bool is_none;           /* the zones above name no name server */
+	char reason[REASON_SIZE];        /* why nothing is known */
+	bool is_none;                    /* the zones above name no name server */
 	uint8_t (*publishers)[KEY_SIZE]; /* in order */
 	unsigned publisher_count;
 };
@@ -37,4 +38,5 @@ void delegation_fini(struct delegation *delegation);
 unsigned delegation_address_count(const struct delegation *delegation);
 struct bytes delegation_publishers(const struct delegation *delegation);
 void delegation_run(struct delegation *delegation, struct context *ctx);
-bool delegation_on_result(struct delegation *delegation, struct context *ctx, uint64_t id, bool ok, struct bytes data);
+bool delegation_on_result(
+        struct delegation *delegation, struct context *ctx, uint64_t id, bool ok, struct bytes data);

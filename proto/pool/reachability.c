@@ -14,7 +14,8 @@ enum {
 	BAD_MS = 15000, /* one that wasn't met is asked again, doubled up to the above */
 	HOUR_MS = 3600000,
 	DAY_MS = 24 * HOUR_MS,
-	ASKED_MAX = 4, /* at a time, of a friend and all whom he has brought: each can let this node wait for a minute */
+	ASKED_MAX = 4, /* at a time, of a friend and all whom he has brought: each can let this node wait for
+	                  a minute */
 };
 
 void reachability_fini(struct reachability *reachability)
@@ -23,7 +24,8 @@ void reachability_fini(struct reachability *reachability)
 	reachability->attested = NULL;
 }
 
-/* --- whom to ask ----------------------------------------------------------------------------------------- */
+/* --- whom to ask -----------------------------------------------------------------------------------------
+ */
 
 static bool is_wanted(const struct members *members, const struct member *member, bool is_publisher)
 {
@@ -46,7 +48,8 @@ static int64_t next_ms(const struct probe_result *found, bool is_publisher)
 	return found->asked_ms + rest_ms;
 }
 
-static struct test *test_of(struct reachability *reachability, const uint8_t relay[KEY_SIZE], const struct address *address)
+static struct test *test_of(
+        struct reachability *reachability, const uint8_t relay[KEY_SIZE], const struct address *address)
 {
 	for (unsigned i = 0; i < PROBES_MAX; i++) {
 		struct test *test = &reachability->probes[i];
@@ -60,7 +63,8 @@ static struct test *test_of(struct reachability *reachability, const uint8_t rel
 }
 
 /* Its host name. A member may have one pool only: if it isn't met under one, the next one is tried. */
-static bool put_host(const struct context *ctx, const struct member *member, const struct probe_result *found, struct writer *w)
+static bool put_host(const struct context *ctx, const struct member *member, const struct probe_result *found,
+        struct writer *w)
 {
 	const struct settings *settings = ctx->settings;
 	char label[HOST_LABEL_BYTES];
@@ -68,8 +72,8 @@ static bool put_host(const struct context *ctx, const struct member *member, con
 	if (settings->pool_count == 0 ||
 	        host_label(member->card.name, strlen(member->card.name), member->key, label) != RESULT_OK)
 		return false;
-	writer_format(w, "%s.%s %s %s\n", label, settings->pools[found->pool % settings->pool_count].text, key_text(member->key).text,
-	        member->card.banner[0] != '\0' ? member->card.banner : "-");
+	writer_format(w, "%s.%s %s %s\n", label, settings->pools[found->pool % settings->pool_count].text,
+	        key_text(member->key).text, member->card.banner[0] != '\0' ? member->card.banner : "-");
 	return true;
 }
 
@@ -82,16 +86,21 @@ static void ask(struct reachability *reachability, struct context *ctx, const st
 	struct test *test = test_of(reachability, NULL, NULL);
 	struct writer w = {.max = 2048};
 	const struct card *own = &members->self->card;
-	bool is_ours = own->key != NULL && sorted_set_contains(own->selected, KEY16_SIZE, member->key, KEY16_SIZE);
+	bool is_ours =
+	        own->key != NULL && sorted_set_contains(own->selected, KEY16_SIZE, member->key, KEY16_SIZE);
 
 	writer_format(&w, "%s ", address_text(&address).text);
 	if (test == NULL || !put_host(ctx, member, found, &w)) {
 		writer_fini(&w);
 		return;
 	}
-	/* Log watchers count what is refused, so these come rarely. But who relays for the world is asked until that has ended. */
-	if (is_ours && settings->domain_count > 0 && (found->refused_ms != 0 || found->mail_ms == 0 || ctx->now.mono_ms > found->mail_ms + HOUR_MS))
-		writer_format(&w, "%s\n", settings->domains[reachability->domain++ % settings->domain_count].text);
+	/* Log watchers count what is refused, so these come rarely. But who relays for the world is asked
+	 * until that has ended. */
+	if (is_ours && settings->domain_count > 0 &&
+	        (found->refused_ms != 0 || found->mail_ms == 0 ||
+	                ctx->now.mono_ms > found->mail_ms + HOUR_MS))
+		writer_format(
+		        &w, "%s\n", settings->domains[reachability->domain++ % settings->domain_count].text);
 	if (found->open_ms == 0 || found->is_open || ctx->now.mono_ms > found->open_ms + DAY_MS)
 		writer_format(&w, "*\n");
 	test->address = address;
@@ -105,7 +114,8 @@ static bool has_place(const struct reachability *reachability, const struct memb
 	unsigned asked = 0;
 
 	for (unsigned i = 0; i < PROBES_MAX; i++)
-		asked += reachability->probes[i].id != 0 && memcmp(reachability->probes[i].sponsor, member->sponsor, KEY_SIZE) == 0;
+		asked += reachability->probes[i].id != 0 &&
+		         memcmp(reachability->probes[i].sponsor, member->sponsor, KEY_SIZE) == 0;
 	return asked < ASKED_MAX;
 }
 
@@ -114,7 +124,8 @@ static int by_key16_met(const void *a, const void *b)
 	return memcmp(a, b, ATTESTATION_SIZE);
 }
 
-static void note_met(struct reachability *reachability, struct context *ctx, const struct members *members, bool is_publisher)
+static void note_met(struct reachability *reachability, struct context *ctx, const struct members *members,
+        bool is_publisher)
 {
 	struct member **list = is_publisher ? members_round_robin(members) : NULL;
 
@@ -126,16 +137,19 @@ static void note_met(struct reachability *reachability, struct context *ctx, con
 		unsigned family = i / members->count; /* first IPv4 of all */
 		const struct probe_result *found = &member->found[family];
 
-		if (found->reached_ms == 0 || member->public[family].length == 0 || context_is_time(ctx, found->reached_ms + PROBE_VALID_MS) ||
+		if (found->reached_ms == 0 || member->public[family].length == 0 ||
+		        context_is_time(ctx, found->reached_ms + PROBE_VALID_MS) ||
 		        reachability->attested_count == BEACON_BYTES_MAX / 2 / ATTESTATION_SIZE)
 			continue;
-		memcpy(reachability->attested[reachability->attested_count++], member->attested[family], ATTESTATION_SIZE);
+		memcpy(reachability->attested[reachability->attested_count++], member->attested[family],
+		        ATTESTATION_SIZE);
 	}
 	qsort(reachability->attested, reachability->attested_count, ATTESTATION_SIZE, by_key16_met);
 	free(list);
 }
 
-/* At more than two thirds of the relays of more than half of the friends, each with all whom he has brought: some can lose their addresses at once. */
+/* At more than two thirds of the relays of more than half of the friends, each with all whom he has brought:
+ * some can lose their addresses at once. */
 static bool is_led_astray(const struct members *members)
 {
 	struct vote {
@@ -151,7 +165,8 @@ static bool is_led_astray(const struct members *members)
 
 		seen += is_wrong_host;
 		if (member->public[0].length > 0 && member->distance > 0 && member->card.relays)
-			((struct vote *)sorted_get_or_insert(&votes, &count, sizeof *votes, member->sponsor))->others += is_wrong_host ? 1 : -2;
+			((struct vote *)sorted_get_or_insert(&votes, &count, sizeof *votes, member->sponsor))
+			        ->others += is_wrong_host ? 1 : -2;
 	}
 	for (unsigned i = 0; i < count; i++)
 		others += votes[i].others > 0 ? 1 : -1;
@@ -159,7 +174,8 @@ static bool is_led_astray(const struct members *members)
 	return others > 0 && seen > 1; /* one relay alone proves nothing */
 }
 
-void reachability_run(struct reachability *reachability, struct context *ctx, const struct members *members, bool is_publisher)
+void reachability_run(struct reachability *reachability, struct context *ctx, const struct members *members,
+        bool is_publisher)
 {
 	bool has_round = true;
 	uint64_t first = ctx->last_id; /* another one each time, so that nobody is always the last */
@@ -176,7 +192,8 @@ void reachability_run(struct reachability *reachability, struct context *ctx, co
 				continue;
 			has_round &= member->found[family].asked_ms != 0;
 			if (test_of(reachability, member->key, &address) == NULL &&
-			        context_is_time(ctx, next_ms(&member->found[family], is_publisher)) && has_place(reachability, member))
+			        context_is_time(ctx, next_ms(&member->found[family], is_publisher)) &&
+			        has_place(reachability, member))
 				ask(reachability, ctx, members, member, family);
 		}
 	}
@@ -197,11 +214,13 @@ void reachability_refresh(const struct members *members)
 {
 	for (unsigned i = 0; i < members->count; i++) {
 		for (unsigned family = 0; family < FAMILIES; family++)
-			members->list[i]->found[family].asked_ms = members->list[i]->found[family].mail_ms = 0;
+			members->list[i]->found[family].asked_ms = members->list[i]->found[family].mail_ms =
+			        0;
 	}
 }
 
-/* --- answers --------------------------------------------------------------------------------------------- */
+/* --- answers ---------------------------------------------------------------------------------------------
+ */
 
 static void read_mail(struct probe_result *found, const struct line *line, int64_t now_ms)
 {
@@ -213,8 +232,8 @@ static void read_mail(struct probe_result *found, const struct line *line, int64
 }
 
 /* It relays for strangers: it is told, and nobody else. When that has ended, it hears so, too: no words. */
-static void read_open(struct context *ctx, const struct peers *peers, const struct member *member, struct probe_result *found,
-        const struct line *line)
+static void read_open(struct context *ctx, const struct peers *peers, const struct member *member,
+        struct probe_result *found, const struct line *line)
 {
 	struct peer *peer = peers_up(peers, member->key);
 	bool is_open = field_is(line->fields[1], "taken");
@@ -228,13 +247,14 @@ static void read_open(struct context *ctx, const struct peers *peers, const stru
 		sanitize_text(line_rest(line, 2), reason);
 	if (is_open || found->is_open)
 		peer_send(peer, ctx,
-		        &(struct message){.type = MESSAGE_OPEN_RELAY, .text = text_bytes(is_open && reason[0] == '\0' ? "250 Ok" : reason)});
+		        &(struct message){.type = MESSAGE_OPEN_RELAY,
+		                .text = text_bytes(is_open && reason[0] == '\0' ? "250 Ok" : reason)});
 	found->open_ms = max_ms(ctx->now.mono_ms, 1);
 	found->is_open = is_open;
 }
 
-bool reachability_on_result(struct reachability *reachability, struct context *ctx, const struct members *members,
-        const struct peers *peers, uint64_t id, bool ok, struct bytes data)
+bool reachability_on_result(struct reachability *reachability, struct context *ctx,
+        const struct members *members, const struct peers *peers, uint64_t id, bool ok, struct bytes data)
 {
 	struct lines lines = lines_of(data);
 	struct line line;
@@ -275,14 +295,15 @@ bool reachability_on_result(struct reachability *reachability, struct context *c
 	return true;
 }
 
-bool relay_is_reachable(const struct context *ctx, const struct members *members, const struct delegation *delegation,
-        const struct member *relay, unsigned family)
+bool relay_is_reachable(const struct context *ctx, const struct members *members,
+        const struct delegation *delegation, const struct member *relay, unsigned family)
 {
 	bool has_others = false;
 
 	if (relay->public[family].length == 0)
 		return false;
-	if (relay->found[family].reached_ms != 0 && ctx->now.mono_ms < relay->found[family].reached_ms + PROBE_VALID_MS)
+	if (relay->found[family].reached_ms != 0 &&
+	        ctx->now.mono_ms < relay->found[family].reached_ms + PROBE_VALID_MS)
 		return true;
 	for (unsigned i = 0; i < delegation->publisher_count; i++) {
 		const struct member *publisher = members_find(members, delegation->publishers[i]);
@@ -291,10 +312,13 @@ bool relay_is_reachable(const struct context *ctx, const struct members *members
 		        ctx->now.mono_ms >= publisher->beacon_ms + PROBE_VALID_MS)
 			continue;
 		has_others = true;
-		if (sorted_set_contains(publisher->beacon.attested, ATTESTATION_SIZE, relay->attested[family], ATTESTATION_SIZE))
+		if (sorted_set_contains(publisher->beacon.attested, ATTESTATION_SIZE, relay->attested[family],
+		            ATTESTATION_SIZE))
 			return true;
 	}
 	/* Nobody tells: then it is as the last card says. */
 	return relay == members->self && !has_others &&
-	       (ctx->settings->publish || (relay->card.key != NULL && sorted_set_contains(relay->card.selected, KEY16_SIZE, relay->key, KEY16_SIZE)));
+	       (ctx->settings->publish ||
+	               (relay->card.key != NULL && sorted_set_contains(relay->card.selected, KEY16_SIZE,
+	                                                   relay->key, KEY16_SIZE)));
 }

@@ -19,7 +19,8 @@ enum {
 	EXITS_MAX = 10, /* mail servers don't try more at once */
 };
 
-/* --- who stands under a member's name -------------------------------------------------------------------- */
+/* --- who stands under a member's name --------------------------------------------------------------------
+ */
 
 static bool is_alive(const struct context *ctx, const struct zone_view *view, const struct member *relay)
 {
@@ -28,15 +29,16 @@ static bool is_alive(const struct context *ctx, const struct zone_view *view, co
 
 	if (relay->distance == 0)
 		return view->mta->is_up && !ctx->settings->drain;
-	return (is_heard || peers_up(view->peers, relay->key) != NULL) && beacon->key != NULL && beacon->mail_up &&
-	       !beacon->draining;
+	return (is_heard || peers_up(view->peers, relay->key) != NULL) && beacon->key != NULL &&
+	       beacon->mail_up && !beacon->draining;
 }
 
 static bool reaches(const struct zone_view *view, const struct member *relay, const struct member *member)
 {
-	struct bytes unreachable = relay->distance == 0
-	                                 ? bytes_of(view->home_monitor->unreachable, view->home_monitor->unreachable_count * (size_t)KEY16_SIZE)
-	                                 : relay->beacon.unreachable;
+	struct bytes unreachable =
+	        relay->distance == 0 ? bytes_of(view->home_monitor->unreachable,
+	                                       view->home_monitor->unreachable_count * (size_t)KEY16_SIZE)
+	                             : relay->beacon.unreachable;
 
 	return relay == member || !sorted_set_contains(unreachable, KEY16_SIZE, member->key, KEY16_SIZE);
 }
@@ -46,9 +48,11 @@ static bool serves(const struct zone_view *view, const struct member *relay, con
 	if (relay == member)
 		return true;
 	if (relay->distance == 0)
-		return sorted_set_contains(bytes_of(view->routes->serves, view->routes->serves_count * (size_t)KEY16_SIZE), KEY16_SIZE,
-		        member->key, KEY16_SIZE);
-	return relay->card.relays && sorted_set_contains(relay->card.serves, KEY16_SIZE, member->key, KEY16_SIZE);
+		return sorted_set_contains(
+		        bytes_of(view->routes->serves, view->routes->serves_count * (size_t)KEY16_SIZE),
+		        KEY16_SIZE, member->key, KEY16_SIZE);
+	return relay->card.relays &&
+	       sorted_set_contains(relay->card.serves, KEY16_SIZE, member->key, KEY16_SIZE);
 }
 
 /* At its address is a stranger's mail server, which sends its mail back. */
@@ -70,17 +74,19 @@ unsigned zone_relays(const struct context *ctx, const struct zone_view *view, co
 		        !serves(view, relay, member))
 			continue;
 		relays[count] = relay;
-		candidates[count++] = (struct candidate){
-		        .passes = {[IS_ALIVE] = is_alive(ctx, view, relay),
-		                [IS_REACHED] = relay_is_reachable(ctx, view->members, view->delegation, relay, 0),
-		                [REACHES_HOME] = reaches(view, relay, member)},
-		        .is_wrong_host = is_wrong_host(view, relay)};
+		candidates[count++] =
+		        (struct candidate){.passes = {[IS_ALIVE] = is_alive(ctx, view, relay),
+		                                   [IS_REACHED] = relay_is_reachable(
+		                                           ctx, view->members, view->delegation, relay, 0),
+		                                   [REACHES_HOME] = reaches(view, relay, member)},
+		                .is_wrong_host = is_wrong_host(view, relay)};
 	}
 	relay_filter(candidates, count);
 	return count;
 }
 
-/* --- records --------------------------------------------------------------------------------------------- */
+/* --- records ---------------------------------------------------------------------------------------------
+ */
 
 struct text {
 	struct writer w;
@@ -93,7 +99,8 @@ static void put_address(struct text *text, const char *owner, const struct addre
 {
 	if (address->length != 0)
 		writer_texts(&text->w, owner, owner[0] != '\0' ? "." : "", text->pool, ". " TTL_S " IN ",
-		        address->length == ADDRESS_V4_BYTES ? "A " : "AAAA ", address_text(address).text, "\n");
+		        address->length == ADDRESS_V4_BYTES ? "A " : "AAAA ", address_text(address).text,
+		        "\n");
 }
 
 static bool host_of(const struct member *member, char out[HOST_LABEL_BYTES])
@@ -104,7 +111,8 @@ static bool host_of(const struct member *member, char out[HOST_LABEL_BYTES])
 /* One that has a name of its own. */
 static bool is_host(const struct member *member, char out[HOST_LABEL_BYTES])
 {
-	return member->is_member && member->card.key != NULL && member->public[0].length != 0 && member->card.relays && host_of(member, out);
+	return member->is_member && member->card.key != NULL && member->public[0].length != 0 &&
+	       member->card.relays && host_of(member, out);
 }
 
 /* The publishers, whose servers answer 4xx to foreign domains. This one is among them. */
@@ -116,8 +124,9 @@ static void put_publishers(struct text *text, const char *owner)
 	put_address(text, owner, &own);
 	for (unsigned i = 0; i < delegation->publisher_count; i++) {
 		const struct member *publisher = members_find(text->view->members, delegation->publishers[i]);
-		struct address address =
-		        publisher != NULL && !is_wrong_host(text->view, publisher) ? publisher->public[0] : (struct address){.length = 0};
+		struct address address = publisher != NULL && !is_wrong_host(text->view, publisher)
+		                                 ? publisher->public[0]
+		                                 : (struct address){.length = 0};
 
 		if (address.length != 0 && address_compare(&address, &own) != 0)
 			put_address(text, owner, &address);
@@ -135,7 +144,8 @@ static void put_exits(struct text *text, const char *owner, const struct member 
 
 		if (friend == NULL || !friend->card.offers_outbound || !is_host(friend, host))
 			continue;
-		writer_texts(&text->w, owner, ".", text->pool, ". " TTL_S " IN MX 10 ", host, ".out.", text->pool, ".\n");
+		writer_texts(&text->w, owner, ".", text->pool, ". " TTL_S " IN MX 10 ", host, ".out.",
+		        text->pool, ".\n");
 		count++;
 	}
 }
@@ -155,7 +165,8 @@ static void put_member(struct text *text, const struct member *member)
 			continue;
 		put_address(text, owner.text, &address);
 		named++;
-		has_ipv6 &= relay_is_reachable(text->ctx, text->view->members, text->view->delegation, relays[i], 1);
+		has_ipv6 &= relay_is_reachable(
+		        text->ctx, text->view->members, text->view->delegation, relays[i], 1);
 	}
 	if (named == 0)
 		put_publishers(text, owner.text);
@@ -169,7 +180,8 @@ static void put_member(struct text *text, const struct member *member)
 	put_exits(text, owner.text, member);
 }
 
-/* Then its addresses are there already, as the zone above has them. Somebody else can have made a key with the same label. */
+/* Then its addresses are there already, as the zone above has them. Somebody else can have made a key with
+ * the same label. */
 static bool is_name_server(const struct text *text, const char *host)
 {
 	const struct delegation *delegation = text->view->delegation;
@@ -196,11 +208,13 @@ static void put_hosts(struct text *text)
 		if (!is_host(member, host))
 			continue;
 		for (unsigned k = 0; k < FAMILIES && !is_name_server(text, host); k++) {
-			if (k == 0 || relay_is_reachable(text->ctx, members, text->view->delegation, member, k))
+			if (k == 0 ||
+			        relay_is_reachable(text->ctx, members, text->view->delegation, member, k))
 				put_address(text, host, &member->public[k]);
 		}
 		if (is_alive(text->ctx, text->view, member))
-			writer_texts(&text->w, "_relays._smtp._tcp.", text->pool, ". " TTL_S " IN SRV 0 1 25 ", host, ".", text->pool, ".\n");
+			writer_texts(&text->w, "_relays._smtp._tcp.", text->pool,
+			        ". " TTL_S " IN SRV 0 1 25 ", host, ".", text->pool, ".\n");
 		if (!member->card.offers_outbound)
 			continue;
 		snprintf(exit, sizeof exit, "%s.out", host);
@@ -208,7 +222,8 @@ static void put_hosts(struct text *text)
 	}
 }
 
-/* From where members' mail may come: first who lets it out today, then every relay, since it may do so tomorrow. */
+/* From where members' mail may come: first who lets it out today, then every relay, since it may do so
+ * tomorrow. */
 static void put_spf(struct text *text)
 {
 	const struct members *members = text->view->members;
@@ -222,7 +237,8 @@ static void put_spf(struct text *text)
 		char part[ADDRESS_TEXT_BYTES + 8];
 		size_t length;
 
-		if (!member->is_member || !member->card.relays || address.length == 0 || member->card.offers_outbound != (i < members->count * FAMILIES))
+		if (!member->is_member || !member->card.relays || address.length == 0 ||
+		        member->card.offers_outbound != (i < members->count * FAMILIES))
 			continue;
 		length = (size_t)snprintf(part, sizeof part, " ip%c:%s", i % FAMILIES == 0 ? '4' : '6',
 		        address_text(&address).text);
@@ -260,8 +276,11 @@ static void put_name_servers(struct text *text)
 		if (is_new)
 			writer_texts(&text->w, text->pool, ". " TTL_S " IN NS ", server->name, ".\n");
 		if (is_new && server->address.length != 0 && length > pool + 1 &&
-		        strcmp(server->name + length - pool, text->pool) == 0 && server->name[length - pool - 1] == '.')
-			writer_texts(&text->w, server->name, server->address.length == ADDRESS_V4_BYTES ? ". " TTL_S " IN A " : ". " TTL_S " IN AAAA ",
+		        strcmp(server->name + length - pool, text->pool) == 0 &&
+		        server->name[length - pool - 1] == '.')
+			writer_texts(&text->w, server->name,
+			        server->address.length == ADDRESS_V4_BYTES ? ". " TTL_S " IN A "
+			                                                   : ". " TTL_S " IN AAAA ",
 			        address_text(&server->address).text, "\n");
 	}
 	if (!has_any && host_of(text->view->members->self, own)) {
@@ -269,7 +288,8 @@ static void put_name_servers(struct text *text)
 		if (!text->view->members->self->card.relays)
 			put_address(text, own, &text->ctx->settings->public4);
 	}
-	writer_texts(&text->w, "_by.", text->pool, ". " TTL_S " IN TXT \"", key_text(text->ctx->key).text, "\"\n");
+	writer_texts(
+	        &text->w, "_by.", text->pool, ". " TTL_S " IN TXT \"", key_text(text->ctx->key).text, "\"\n");
 }
 
 static void put_zone(struct text *text)
@@ -288,9 +308,11 @@ static void put_zone(struct text *text)
 	put_spf(text);
 }
 
-/* --- giving it ------------------------------------------------------------------------------------------- */
+/* --- giving it -------------------------------------------------------------------------------------------
+ */
 
-/* Until then the name server serves its last copy. Who has lost the disk knows nobody, but other name servers may. */
+/* Until then the name server serves its last copy. Who has lost the disk knows nobody, but other name servers
+ * may. */
 static bool is_ready(struct zone *zone, struct context *ctx, const struct zone_view *view)
 {
 	bool has_heard = ctx->settings->friend_count == 0, can_wait = !has_heard, others_answer = false;
@@ -302,8 +324,10 @@ static bool is_ready(struct zone *zone, struct context *ctx, const struct zone_v
 		can_wait &= member->distance == 0 || member->card.key == NULL;
 	}
 	for (unsigned i = 0; i < view->delegation->count; i++)
-		others_answer |= view->delegation->list[i].answers && memcmp(view->delegation->list[i].key, ctx->key, KEY_SIZE) != 0;
-	zone->is_ready |= (has_heard && view->reachability->has_round && view->mta->is_known && view->delegation->seen_ms != 0) ||
+		others_answer |= view->delegation->list[i].answers &&
+		                 memcmp(view->delegation->list[i].key, ctx->key, KEY_SIZE) != 0;
+	zone->is_ready |= (has_heard && view->reachability->has_round && view->mta->is_known &&
+	                          view->delegation->seen_ms != 0) ||
 	                  (context_is_time(ctx, ctx->started_ms + READY_MS) && !(can_wait && others_answer));
 	return zone->is_ready;
 }
@@ -317,7 +341,8 @@ void zone_run(struct zone *zone, struct context *ctx, const struct zone_view *vi
 	        !context_is_turn(ctx, &zone->look_ms, LOOK_MS))
 		return;
 	for (unsigned i = 0; i < settings->pool_count; i++) {
-		struct text text = {.w = {.max = ZONE_MAX}, .ctx = ctx, .view = view, .pool = settings->pools[i].text};
+		struct text text = {
+		        .w = {.max = ZONE_MAX}, .ctx = ctx, .view = view, .pool = settings->pools[i].text};
 		uint8_t hash[HASH_SIZE];
 
 		if (zone->asked[i] != 0 || !context_is_time(ctx, zone->retry_ms))

@@ -8,7 +8,16 @@
 #include "proto/util/lines.h"
 #include "proto/util/sorted.h"
 
-enum { GOOD_MS = 60000, BAD_MS = 3000, BAD_LAST_MS = 30000, AWAY_MS = 15000, FLUSH_MAX = 1024 * 1024, ASKED_MAX = 4, MISSED_MS = 300000, REST_MS = 20000 };
+enum {
+	GOOD_MS = 60000,
+	BAD_MS = 3000,
+	BAD_LAST_MS = 30000,
+	AWAY_MS = 15000,
+	FLUSH_MAX = 1024 * 1024,
+	ASKED_MAX = 4,
+	MISSED_MS = 300000,
+	REST_MS = 20000
+};
 
 void home_monitor_fini(struct home_monitor *home_monitor)
 {
@@ -19,17 +28,20 @@ void home_monitor_fini(struct home_monitor *home_monitor)
 
 struct home_state *home_monitor_get(const struct home_monitor *home_monitor, const uint8_t member[KEY_SIZE])
 {
-	return sorted_find(home_monitor->list, home_monitor->count, sizeof *home_monitor->list, member, by_key);
+	return sorted_find(
+	        home_monitor->list, home_monitor->count, sizeof *home_monitor->list, member, by_key);
 }
 
 struct home_state *home_monitor_for_route(const struct home_monitor *home_monitor, const struct route *route)
 {
-	bool is_there = route->home_at < home_monitor->count && memcmp(home_monitor->list[route->home_at].member, route->member, KEY_SIZE) == 0;
+	bool is_there = route->home_at < home_monitor->count &&
+	                memcmp(home_monitor->list[route->home_at].member, route->member, KEY_SIZE) == 0;
 
 	return is_there ? &home_monitor->list[route->home_at] : home_monitor_get(home_monitor, route->member);
 }
 
-void home_monitor_hint(struct home_monitor *home_monitor, const struct context *ctx, const struct address *address)
+void home_monitor_hint(
+        struct home_monitor *home_monitor, const struct context *ctx, const struct address *address)
 {
 	for (unsigned i = 0; i < home_monitor->count; i++) {
 		struct home_state *home = &home_monitor->list[i];
@@ -41,7 +53,8 @@ void home_monitor_hint(struct home_monitor *home_monitor, const struct context *
 	}
 }
 
-void home_monitor_recheck(struct home_monitor *home_monitor, const struct context *ctx, const uint8_t member[KEY_SIZE])
+void home_monitor_recheck(
+        struct home_monitor *home_monitor, const struct context *ctx, const uint8_t member[KEY_SIZE])
 {
 	struct home_state *home = home_monitor_get(home_monitor, member);
 
@@ -52,10 +65,13 @@ void home_monitor_recheck(struct home_monitor *home_monitor, const struct contex
 	home->wait_ms = 0;
 }
 
-/* --- asking ---------------------------------------------------------------------------------------------- */
+/* --- asking ----------------------------------------------------------------------------------------------
+ */
 
-/* One state for each member who has rows. It is asked where its card says, about the first domain that the card has, or else about its first row. */
-static void settle(struct home_monitor *home_monitor, const struct context *ctx, const struct members *members, const struct routes *routes)
+/* One state for each member who has rows. It is asked where its card says, about the first domain that the
+ * card has, or else about its first row. */
+static void settle(struct home_monitor *home_monitor, const struct context *ctx,
+        const struct members *members, const struct routes *routes)
 {
 	unsigned kept = 0;
 
@@ -72,14 +88,18 @@ static void settle(struct home_monitor *home_monitor, const struct context *ctx,
 		const struct home *endpoint;
 		struct home_state *home = home_monitor_for_route(home_monitor, route);
 
-		if ((home != NULL && home->is_claimed) || route->state >= ROUTE_ON_HOLD || route->next_hop->home.key_count == 0)
+		if ((home != NULL && home->is_claimed) || route->state >= ROUTE_ON_HOLD ||
+		        route->next_hop->home.key_count == 0)
 			continue;
-		home = home != NULL ? home : sorted_get_or_insert(&home_monitor->list, &home_monitor->count, sizeof *home, route->member);
+		home = home != NULL ? home
+		                    : sorted_get_or_insert(&home_monitor->list, &home_monitor->count,
+		                              sizeof *home, route->member);
 		member = members_find(members, route->member);
 		home->is_claimed = member != NULL && domains_contain(member->card.domains, route->domain);
 		if (home->domain[0] != '\0' && !home->is_claimed)
 			continue;
-		endpoint = member != NULL && member->card.home.key_count > 0 ? &member->card.home : &route->next_hop->home;
+		endpoint = member != NULL && member->card.home.key_count > 0 ? &member->card.home
+		                                                             : &route->next_hop->home;
 		if (home->home.port == 0)
 			home->since_ms = ctx->now.mono_ms;
 		if (!home_equal(&home->home, endpoint)) {
@@ -97,15 +117,17 @@ static void settle(struct home_monitor *home_monitor, const struct context *ctx,
 	home_monitor->count = kept;
 }
 
-/* Homes of whom a friend has brought are asked a few at a time: each can let us wait for a minute. Who waits longer comes first. */
+/* Homes of whom a friend has brought are asked a few at a time: each can let us wait for a minute. Who waits
+ * longer comes first. */
 static bool has_place(const struct home_monitor *home_monitor, const struct home_state *home)
 {
 	bool is_friend = memcmp(home->sponsor, home->member, KEY_SIZE) == 0;
 	unsigned asked = 0;
 
 	for (unsigned i = 0; i < home_monitor->count && asked < ASKED_MAX && !is_friend; i++)
-		asked += (home_monitor->list[i].asked != 0 || home_monitor->list[i].next_ms < home->next_ms) &&
-		         memcmp(home->sponsor, home_monitor->list[i].sponsor, KEY_SIZE) == 0;
+		asked +=
+		        (home_monitor->list[i].asked != 0 || home_monitor->list[i].next_ms < home->next_ms) &&
+		        memcmp(home->sponsor, home_monitor->list[i].sponsor, KEY_SIZE) == 0;
 	return asked < ASKED_MAX;
 }
 
@@ -131,13 +153,16 @@ static void note_unreached(struct home_monitor *home_monitor, struct context *ct
 
 		home_monitor->generation += home->is_away != is_away;
 		home->is_away = is_away;
-		if (is_unreached && home_monitor->unreachable_count < CARD_SERVES_MAX / 2) /* a beacon has no room for more */
-			memcpy(home_monitor->unreachable[home_monitor->unreachable_count++], home->member, KEY16_SIZE);
+		if (is_unreached && home_monitor->unreachable_count <
+		                            CARD_SERVES_MAX / 2) /* a beacon has no room for more */
+			memcpy(home_monitor->unreachable[home_monitor->unreachable_count++], home->member,
+			        KEY16_SIZE);
 	}
 }
 
 /* What waits for a home that is back is tried, once it is known what waits. */
-static void flush(struct context *ctx, const struct routes *routes, struct queue *queue, const uint8_t *member)
+static void flush(
+        struct context *ctx, const struct routes *routes, struct queue *queue, const uint8_t *member)
 {
 	struct writer w = {.max = FLUSH_MAX};
 
@@ -155,18 +180,22 @@ static void flush(struct context *ctx, const struct routes *routes, struct queue
 }
 
 /* The way to a home can be away for some seconds, and nobody notices but the letters that came just then. */
-static void look_for_missed(struct home_monitor *home_monitor, const struct context *ctx, const struct routes *routes, const struct queue *queue)
+static void look_for_missed(struct home_monitor *home_monitor, const struct context *ctx,
+        const struct routes *routes, const struct queue *queue)
 {
 	if (home_monitor->listed_ms == queue->listed_ms)
 		return;
 	home_monitor->listed_ms = queue->listed_ms;
 	for (unsigned i = 0; i < queue->count; i++) {
 		const struct route *route = routes_find(routes, queue->list[i].domain);
-		struct home_state *home = route != NULL && route->state <= ROUTE_EXPIRED ? home_monitor_get(home_monitor, route->member) : NULL;
+		struct home_state *home = route != NULL && route->state <= ROUTE_EXPIRED
+		                                  ? home_monitor_get(home_monitor, route->member)
+		                                  : NULL;
 		char first = queue->list[i].reason[0];
 
 		/* What a home has answered begins with a code. */
-		if (home == NULL || home->word != HOME_GOOD || first == '4' || first == '5' || first == '\0' ||
+		if (home == NULL || home->word != HOME_GOOD || first == '4' || first == '5' ||
+		        first == '\0' ||
 		        (home->missed_ms != 0 && ctx->now.mono_ms < home->missed_ms + MISSED_MS))
 			continue;
 		home->missed_ms = ctx->now.mono_ms;
@@ -174,7 +203,8 @@ static void look_for_missed(struct home_monitor *home_monitor, const struct cont
 	}
 }
 
-void home_monitor_run(struct home_monitor *home_monitor, struct context *ctx, const struct members *members, const struct routes *routes, struct queue *queue)
+void home_monitor_run(struct home_monitor *home_monitor, struct context *ctx, const struct members *members,
+        const struct routes *routes, struct queue *queue)
 {
 	settle(home_monitor, ctx, members, routes);
 	look_for_missed(home_monitor, ctx, routes, queue);
@@ -184,7 +214,8 @@ void home_monitor_run(struct home_monitor *home_monitor, struct context *ctx, co
 		if (home->asked == 0 && context_is_time(ctx, home->next_ms) && has_place(home_monitor, home))
 			ask(ctx, home);
 		/* The tables may have to name its new place first. */
-		if (home->back_ms == 0 || queue->listed_ms <= home->back_ms || routes->written != routes->generation + 1)
+		if (home->back_ms == 0 || queue->listed_ms <= home->back_ms ||
+		        routes->written != routes->generation + 1)
 			continue;
 		home->back_ms = 0;
 		flush(ctx, routes, queue, home->member);
@@ -192,7 +223,8 @@ void home_monitor_run(struct home_monitor *home_monitor, struct context *ctx, co
 	note_unreached(home_monitor, ctx);
 }
 
-/* --- answers --------------------------------------------------------------------------------------------- */
+/* --- answers ---------------------------------------------------------------------------------------------
+ */
 
 static enum home_status word_of(bool ok, struct bytes data, char reason[REASON_SIZE])
 {
@@ -211,7 +243,8 @@ static enum home_status word_of(bool ok, struct bytes data, char reason[REASON_S
 	return HOME_UNKNOWN;
 }
 
-bool home_monitor_on_result(struct home_monitor *home_monitor, struct context *ctx, struct queue *queue, uint64_t id, bool ok, struct bytes data)
+bool home_monitor_on_result(struct home_monitor *home_monitor, struct context *ctx, struct queue *queue,
+        uint64_t id, bool ok, struct bytes data)
 {
 	for (unsigned i = 0; i < home_monitor->count; i++) {
 		struct home_state *home = &home_monitor->list[i];
@@ -226,7 +259,9 @@ bool home_monitor_on_result(struct home_monitor *home_monitor, struct context *c
 			return true;
 		}
 		word = word_of(ok, data, reason);
-		home->wait_ms = word == HOME_GOOD ? GOOD_MS : backoff_next(home->wait_ms % GOOD_MS, BAD_MS, BAD_LAST_MS);
+		home->wait_ms = word == HOME_GOOD
+		                        ? GOOD_MS
+		                        : backoff_next(home->wait_ms % GOOD_MS, BAD_MS, BAD_LAST_MS);
 		home->next_ms = ctx->now.mono_ms + home->wait_ms;
 		/* What this machine couldn't find out says nothing of the home. */
 		if (word == HOME_UNKNOWN)

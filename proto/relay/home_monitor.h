@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Homes: whether the mail servers of the members whom this relay serves take mail from here. When one is back, its mail is
- * tried at once. Pure.
+ * Homes: whether the mail servers of the members whom this relay serves take mail from here. When one is
+ * back, its mail is tried at once. Pure.
  */
 #pragma once
 
@@ -10,38 +10,39 @@
 enum home_status {
 	HOME_UNKNOWN,
 	HOME_GOOD,
-	HOME_TEMPFAIL,   /* 4xx for its postmaster */
-	HOME_REFUSED, /* 5xx */
-	HOME_WRONG_KEY,     /* it shows another TLS key than its card names */
+	HOME_TEMPFAIL,  /* 4xx for its postmaster */
+	HOME_REFUSED,   /* 5xx */
+	HOME_WRONG_KEY, /* it shows another TLS key than its card names */
 	HOME_UNREACHABLE,
 	HOME_STATUSES
 };
 
 struct home_state {
 	uint8_t member[KEY_SIZE];
-	bool is_claimed;      /* its card has the domain below */
+	bool is_claimed;           /* its card has the domain below */
 	uint8_t sponsor[KEY_SIZE]; /* who has brought this member, also when he has left */
-	struct home home; /* where it is asked */
-	struct home answered; /* where it has answered last */
+	struct home home;          /* where it is asked */
+	struct home answered;      /* where it has answered last */
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	enum home_status word;
 	int64_t since_ms;
 	char reason[REASON_SIZE]; /* what it said, if it isn't good */
 	uint64_t asked;
-	bool is_old;     /* it was asked at its last place: that answer doesn't count */
+	bool is_old; /* it was asked at its last place: that answer doesn't count */
 	int64_t next_ms, wait_ms;
 	bool is_away;    /* silent for a while */
 	bool was_lost;   /* it may have been away since it was asked last */
 	int64_t back_ms; /* since when it is back; 0: its mail was tried since */
-	int64_t rest_ms; /* until then it isn't tried once more: its member can say LOOK as often as he likes */
+	int64_t rest_ms; /* until then it isn't tried once more: its member can say LOOK as often as he likes
+	                  */
 	int64_t missed_ms; /* when letters waited that hadn't reached it, though it is well */
 };
 
 struct home_monitor {
 	struct home_state *list; /* in order of member */
 	unsigned count;
-	int64_t listed_ms; /* the queue that was looked at last */
-	uint64_t seen; /* generations of members and rows */
+	int64_t listed_ms;                  /* the queue that was looked at last */
+	uint64_t seen;                      /* generations of members and rows */
 	uint8_t (*unreachable)[KEY16_SIZE]; /* of these, in order */
 	unsigned unreachable_count;
 	uint64_t generation; /* moves when one is away or back, or answers at a new place */
@@ -53,10 +54,15 @@ struct home_state *home_monitor_get(const struct home_monitor *home_monitor, con
 struct home_state *home_monitor_for_route(const struct home_monitor *home_monitor, const struct route *route);
 
 /* The way to an address was found or lost (length 0: to any). */
-void home_monitor_hint(struct home_monitor *home_monitor, const struct context *ctx, const struct address *address);
+void home_monitor_hint(
+        struct home_monitor *home_monitor, const struct context *ctx, const struct address *address);
 
-/* Its home may have been away, or mended: its session has come up or ended, or it has said LOOK. If it answers, what waits is tried. */
-void home_monitor_recheck(struct home_monitor *home_monitor, const struct context *ctx, const uint8_t member[KEY_SIZE]);
+/* Its home may have been away, or mended: its session has come up or ended, or it has said LOOK. If it
+ * answers, what waits is tried. */
+void home_monitor_recheck(
+        struct home_monitor *home_monitor, const struct context *ctx, const uint8_t member[KEY_SIZE]);
 
-void home_monitor_run(struct home_monitor *home_monitor, struct context *ctx, const struct members *members, const struct routes *routes, struct queue *queue);
-bool home_monitor_on_result(struct home_monitor *home_monitor, struct context *ctx, struct queue *queue, uint64_t id, bool ok, struct bytes data);
+void home_monitor_run(struct home_monitor *home_monitor, struct context *ctx, const struct members *members,
+        const struct routes *routes, struct queue *queue);
+bool home_monitor_on_result(struct home_monitor *home_monitor, struct context *ctx, struct queue *queue,
+        uint64_t id, bool ok, struct bytes data);

@@ -14,7 +14,8 @@ enum {
 	RARELY_MS = 3600000,
 	ERROR_MS = 60000,
 	AHEAD_MS = 600000, /* new ones come before those that have waited less than that */
-	EACH_MS = 120, /* between those that come at once: so long a look takes if nobody answers. Who comes later finds a place */
+	EACH_MS = 120, /* between those that come at once: so long a look takes if nobody answers. Who comes
+	                  later finds a place */
 };
 
 static void look_fini(struct mx_status *mx_status)
@@ -38,7 +39,8 @@ struct mx_status *mx_monitor_get(const struct mx_monitor *mx_monitor, const char
 	return sorted_find(mx_monitor->list, mx_monitor->count, sizeof *mx_monitor->list, domain, by_name_at);
 }
 
-void mx_monitor_set_domains(struct mx_monitor *mx_monitor, struct context *ctx, const struct bytes *wanted, unsigned count)
+void mx_monitor_set_domains(
+        struct mx_monitor *mx_monitor, struct context *ctx, const struct bytes *wanted, unsigned count)
 {
 	struct mx_status *list = allocate(count, sizeof *list);
 	unsigned old = 0, fresh = 0;
@@ -46,15 +48,18 @@ void mx_monitor_set_domains(struct mx_monitor *mx_monitor, struct context *ctx, 
 	for (unsigned i = 0; i < count; i++) {
 		int order = -1;
 
-		while (old < mx_monitor->count && (order = bytes_compare(text_bytes(mx_monitor->list[old].domain), wanted[i])) < 0)
+		while (old < mx_monitor->count &&
+		        (order = bytes_compare(text_bytes(mx_monitor->list[old].domain), wanted[i])) < 0)
 			look_fini(&mx_monitor->list[old++]);
 		if (order == 0) {
 			list[i] = mx_monitor->list[old++];
 			continue;
 		}
-		list[i] = (struct mx_status){.first = allocate(1, 1), .reason = allocate(1, 1), .fault = allocate(1, 1)};
+		list[i] = (struct mx_status){
+		        .first = allocate(1, 1), .reason = allocate(1, 1), .fault = allocate(1, 1)};
 		text_set(&list[i].domain, wanted[i]);
-		list[i].next_ms = ctx->now.mono_ms - AHEAD_MS + (settings_claims(ctx->settings, list[i].domain) ? 0 : EACH_MS * fresh++);
+		list[i].next_ms = ctx->now.mono_ms - AHEAD_MS +
+		                  (settings_claims(ctx->settings, list[i].domain) ? 0 : EACH_MS * fresh++);
 		list[i].often_ms = ctx->now.mono_ms + OFTEN_FOR_MS;
 	}
 	while (old < mx_monitor->count)
@@ -85,7 +90,8 @@ void mx_monitor_refresh(struct mx_monitor *mx_monitor, struct context *ctx, stru
 	}
 }
 
-/* --- asking ---------------------------------------------------------------------------------------------- */
+/* --- asking ----------------------------------------------------------------------------------------------
+ */
 
 /* Where a job is under way, or none; NULL: there is no such place. */
 static uint64_t *job_find(struct mx_monitor *mx_monitor, uint64_t id)
@@ -107,7 +113,8 @@ static void ask(struct mx_monitor *mx_monitor, struct context *ctx, struct mx_st
 	*job = context_start_job(ctx, JOB_MX_LOOKUP, &w);
 	for (unsigned i = 0; i < count; i++) {
 		due[i]->asked = *job;
-		due[i]->next_ms = NEVER_MS; /* unless somebody hurries meanwhile: this answer may be too old for him */
+		due[i]->next_ms =
+		        NEVER_MS; /* unless somebody hurries meanwhile: this answer may be too old for him */
 	}
 }
 
@@ -115,7 +122,9 @@ static int by_time(const void *a, const void *b)
 {
 	const struct mx_status *one = *(struct mx_status *const *)a, *other = *(struct mx_status *const *)b;
 
-	return one->next_ms != other->next_ms ? (one->next_ms > other->next_ms) - (one->next_ms < other->next_ms) : (one > other) - (one < other);
+	return one->next_ms != other->next_ms
+	               ? (one->next_ms > other->next_ms) - (one->next_ms < other->next_ms)
+	               : (one > other) - (one < other);
 }
 
 /* Who waits longest comes first: so a member with many silent name servers holds up nobody. */
@@ -145,10 +154,11 @@ void mx_monitor_run(struct mx_monitor *mx_monitor, struct context *ctx)
 	free(due);
 }
 
-/* --- answers --------------------------------------------------------------------------------------------- */
+/* --- answers ---------------------------------------------------------------------------------------------
+ */
 
 struct finding {
-	struct mx_status mx_status;    /* its texts are here: */
+	struct mx_status mx_status; /* its texts are here: */
 	char first[REASON_SIZE], reason[REASON_SIZE], fault[REASON_SIZE];
 	uint64_t preference; /* of the member that is named first */
 	uint64_t lowest;     /* of all that are named */
@@ -169,15 +179,20 @@ static void read_mx(const struct context *ctx, const struct line *line, struct f
 	if (finding->reason[0] == '\0') /* they come in order */
 		finding->lowest = preference;
 	if (preference == finding->lowest)
-		snprintf(finding->first + strlen(finding->first), sizeof finding->first - strlen(finding->first), "%s%s", finding->first[0] != '\0' ? ", " : "", host);
+		snprintf(finding->first + strlen(finding->first),
+		        sizeof finding->first - strlen(finding->first), "%s%s",
+		        finding->first[0] != '\0' ? ", " : "", host);
 	if (finding->reason[0] == '\0' || mx_status->word != MX_VERDICT_MEMBER)
 		sanitize_text(line_rest(line, 2), finding->reason);
 	if (!settings_member_name(ctx->settings, host, key)) {
-		mx_status->word = mx_status->word == MX_VERDICT_UNKNOWN ? MX_VERDICT_ELSEWHERE : mx_status->word;
+		mx_status->word =
+		        mx_status->word == MX_VERDICT_UNKNOWN ? MX_VERDICT_ELSEWHERE : mx_status->word;
 		return;
 	}
-	if (mx_status->word == MX_VERDICT_MEMBER && (preference > finding->preference ||
-	                                         (preference == finding->preference && memcmp(key, mx_status->member, KEY16_SIZE) >= 0)))
+	if (mx_status->word == MX_VERDICT_MEMBER &&
+	        (preference > finding->preference ||
+	                (preference == finding->preference &&
+	                        memcmp(key, mx_status->member, KEY16_SIZE) >= 0)))
 		return;
 	mx_status->word = MX_VERDICT_MEMBER;
 	sanitize_text(line_rest(line, 2), finding->reason);
@@ -185,7 +200,8 @@ static void read_mx(const struct context *ctx, const struct line *line, struct f
 	memcpy(mx_status->member, key, KEY16_SIZE);
 }
 
-static void finish(struct mx_monitor *mx_monitor, const struct context *ctx, struct mx_status *mx_status, const struct finding *finding)
+static void finish(struct mx_monitor *mx_monitor, const struct context *ctx, struct mx_status *mx_status,
+        const struct finding *finding)
 {
 	int64_t now_ms = ctx->now.mono_ms;
 	const struct mx_status *found = &finding->mx_status;
@@ -194,13 +210,14 @@ static void finish(struct mx_monitor *mx_monitor, const struct context *ctx, str
 	mx_status->is_silent = found->is_silent;
 	text_set(&mx_status->fault, text_bytes(finding->fault));
 	if (found->word == MX_VERDICT_UNKNOWN) {
-		mx_status->wait_ms = backoff_next(mx_status->wait_ms, ERROR_MS, settings_claims(ctx->settings, mx_status->domain) ? ERROR_MS : RARELY_MS);
+		mx_status->wait_ms = backoff_next(mx_status->wait_ms, ERROR_MS,
+		        settings_claims(ctx->settings, mx_status->domain) ? ERROR_MS : RARELY_MS);
 		mx_status->next_ms = min_ms(mx_status->next_ms, now_ms + mx_status->wait_ms);
 		return;
 	}
 	mx_status->wait_ms = 0;
 	mx_monitor->generation += mx_status->at_ms == 0 || mx_status->word != found->word ||
-	                     memcmp(mx_status->member, found->member, KEY16_SIZE) != 0;
+	                          memcmp(mx_status->member, found->member, KEY16_SIZE) != 0;
 	mx_status->word = found->word;
 	text_set(&mx_status->reason, text_bytes(finding->reason));
 	mx_status->has_others = found->has_others;
@@ -209,10 +226,14 @@ static void finish(struct mx_monitor *mx_monitor, const struct context *ctx, str
 	memcpy(mx_status->member, found->member, KEY16_SIZE);
 	mx_status->at_ms = now_ms > 0 ? now_ms : 1;
 	/* Who changes the MX of his own domain waits for what it does. */
-	mx_status->next_ms = min_ms(mx_status->next_ms, now_ms + (now_ms < mx_status->often_ms || settings_claims(ctx->settings, mx_status->domain) ? OFTEN_MS : RARELY_MS));
+	mx_status->next_ms = min_ms(mx_status->next_ms,
+	        now_ms + (now_ms < mx_status->often_ms || settings_claims(ctx->settings, mx_status->domain)
+	                                 ? OFTEN_MS
+	                                 : RARELY_MS));
 }
 
-bool mx_monitor_on_result(struct mx_monitor *mx_monitor, struct context *ctx, uint64_t id, bool ok, struct bytes data)
+bool mx_monitor_on_result(
+        struct mx_monitor *mx_monitor, struct context *ctx, uint64_t id, bool ok, struct bytes data)
 {
 	uint64_t *job = job_find(mx_monitor, id);
 	struct lines lines;

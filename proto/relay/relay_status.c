@@ -12,7 +12,8 @@ enum {
 	OWN_MS = 60000,
 	LISTS_MS = 5000,
 	AGAIN_MS = 600000, /* a relay that had no row yet has passed a list over */
-	MISSED_MAX = 3, /* then the member can't list its users any more, and new ones aren't in the old list */
+	MISSED_MAX =
+	        3, /* then the member can't list its users any more, and new ones aren't in the old list */
 	LISTS_BYTES_MAX = 2 * 1024 * 1024, /* of all whom a friend has brought, himself included */
 };
 
@@ -33,10 +34,12 @@ void relay_status_fini(struct relay_status *relay_status)
 
 struct relay_report *relay_status_get(const struct relay_status *relay_status, const uint8_t relay[KEY_SIZE])
 {
-	return sorted_find(relay_status->reports, relay_status->report_count, sizeof *relay_status->reports, relay, by_key);
+	return sorted_find(relay_status->reports, relay_status->report_count, sizeof *relay_status->reports,
+	        relay, by_key);
 }
 
-const struct relay_report *relay_status_open_relay(const struct relay_status *relay_status, const struct members *members)
+const struct relay_report *relay_status_open_relay(
+        const struct relay_status *relay_status, const struct members *members)
 {
 	for (unsigned i = 0; i < relay_status->report_count; i++) {
 		const struct relay_report *report = &relay_status->reports[i];
@@ -49,14 +52,16 @@ const struct relay_report *relay_status_open_relay(const struct relay_status *re
 }
 
 /* NULL: the domain's mail isn't taken for this member. */
-static const struct route *row_of(const struct routes *routes, const char *domain, const uint8_t member[KEY_SIZE])
+static const struct route *row_of(
+        const struct routes *routes, const char *domain, const uint8_t member[KEY_SIZE])
 {
 	const struct route *route = routes_find(routes, domain);
 
 	return route != NULL && memcmp(route->member, member, KEY_SIZE) == 0 ? route : NULL;
 }
 
-/* --- lists that members have sent ------------------------------------------------------------------------- */
+/* --- lists that members have sent -------------------------------------------------------------------------
+ */
 
 /* The member, and its list. */
 static void keep(struct context *ctx, const struct recipients *list, bool forget)
@@ -74,17 +79,22 @@ static void keep(struct context *ctx, const struct recipients *list, bool forget
 }
 
 /* NULL: this is what it says already. */
-static struct recipients *set_list(struct relay_status *relay_status, const char *domain, const uint8_t member[KEY_SIZE], struct bytes text)
+static struct recipients *set_list(struct relay_status *relay_status, const char *domain,
+        const uint8_t member[KEY_SIZE], struct bytes text)
 {
-	struct recipients *list = sorted_find(relay_status->recipients, relay_status->recipients_count, sizeof *list, domain, by_name);
+	struct recipients *list = sorted_find(
+	        relay_status->recipients, relay_status->recipients_count, sizeof *list, domain, by_name);
 
 	if (list == NULL) {
 		list = array_insert(&relay_status->recipients, &relay_status->recipients_count,
-		        sorted_lower_bound(relay_status->recipients, relay_status->recipients_count, sizeof *list, domain, by_name), sizeof *list);
+		        sorted_lower_bound(relay_status->recipients, relay_status->recipients_count,
+		                sizeof *list, domain, by_name),
+		        sizeof *list);
 		snprintf(list->domain, sizeof list->domain, "%s", domain);
 	}
 	list->missed = 0;
-	if (memcmp(list->member, member, KEY_SIZE) == 0 && bytes_equal(bytes_of(list->text, list->length), text))
+	if (memcmp(list->member, member, KEY_SIZE) == 0 &&
+	        bytes_equal(bytes_of(list->text, list->length), text))
 		return NULL;
 	text_set(&list->text, text);
 	list->length = text.length;
@@ -95,13 +105,17 @@ static struct recipients *set_list(struct relay_status *relay_status, const char
 void relay_status_restore(struct relay_status *relay_status, const char *domain, struct bytes value)
 {
 	if (domain_check(domain, strlen(domain)) == RESULT_OK && value.length >= KEY_SIZE)
-		relay_status->lists_changed |= set_list(relay_status, domain, value.data, bytes_of(value.data + KEY_SIZE, value.length - KEY_SIZE)) != NULL;
+		relay_status->lists_changed |=
+		        set_list(relay_status, domain, value.data,
+		                bytes_of(value.data + KEY_SIZE, value.length - KEY_SIZE)) != NULL;
 }
 
-/* --- a relay tells --------------------------------------------------------------------------------------- */
+/* --- a relay tells ---------------------------------------------------------------------------------------
+ */
 
 /* Sends what differs from the last word. */
-static void tell(struct context *ctx, struct peer *peer, uint8_t last[HASH_SIZE], const struct message *message)
+static void tell(
+        struct context *ctx, struct peer *peer, uint8_t last[HASH_SIZE], const struct message *message)
 {
 	struct writer w = {.max = MESSAGE_SIZE_MAX};
 	uint8_t hash[HASH_SIZE];
@@ -115,8 +129,9 @@ static void tell(struct context *ctx, struct peer *peer, uint8_t last[HASH_SIZE]
 	peer_send(peer, ctx, message);
 }
 
-static void tell_takes(struct context *ctx, struct peer *peer, struct client *client, const struct member *member,
-        const struct mta_monitor *server, const struct routes *routes, const struct mx_monitor *mx_monitor)
+static void tell_takes(struct context *ctx, struct peer *peer, struct client *client,
+        const struct member *member, const struct mta_monitor *server, const struct routes *routes,
+        const struct mx_monitor *mx_monitor)
 {
 	struct accept_entry entries[LIST_ENTRIES_MAX];
 	struct bytes domains = member->card.domains, name;
@@ -131,17 +146,21 @@ static void tell_takes(struct context *ctx, struct peer *peer, struct client *cl
 		memcpy(domain, name.data, name.length);
 		route = routes_find(routes, domain);
 		if (all == ACCEPT_OK)
-			accept_status = route_policy_check_domain(ctx, mx_monitor_get(mx_monitor, domain), member, domain);
+			accept_status = route_policy_check_domain(
+			        ctx, mx_monitor_get(mx_monitor, domain), member, domain);
 		if (accept_status == ACCEPT_OK && route != NULL && route->state == ROUTE_OVER_QUOTA)
 			accept_status = ACCEPT_OVER_QUOTA;
 		if (accept_status != ACCEPT_OK)
-			entries[count++] = (struct accept_entry){.domain = name, .accept_status = accept_status};
+			entries[count++] =
+			        (struct accept_entry){.domain = name, .accept_status = accept_status};
 	}
-	tell(ctx, peer, client->accept_status, &(struct message){.type = MESSAGE_ACCEPT_STATUS, .entries = entries, .count = count});
+	tell(ctx, peer, client->accept_status,
+	        &(struct message){.type = MESSAGE_ACCEPT_STATUS, .entries = entries, .count = count});
 }
 
-static void tell_waiting(struct context *ctx, struct peer *peer, struct client *client, const struct member *member,
-        const struct routes *routes, const struct queue *queue, const struct home_state *home)
+static void tell_waiting(struct context *ctx, struct peer *peer, struct client *client,
+        const struct member *member, const struct routes *routes, const struct queue *queue,
+        const struct home_state *home)
 {
 	struct queue_entry entries[LIST_ENTRIES_MAX];
 	unsigned count = 0;
@@ -158,7 +177,8 @@ static void tell_waiting(struct context *ctx, struct peer *peer, struct client *
 	}
 	/* Its server refuses, but no letter has come since. */
 	if (count == 0 && home != NULL && home->word > HOME_GOOD && home->word < HOME_UNREACHABLE)
-		entries[count++] = (struct queue_entry){.domain = text_bytes(home->domain), .reason = text_bytes(home->reason)};
+		entries[count++] = (struct queue_entry){
+		        .domain = text_bytes(home->domain), .reason = text_bytes(home->reason)};
 	tell(ctx, peer, client->waiting,
 	        &(struct message){.type = MESSAGE_QUEUE,
 	                .lifetime_s = queue->lifetime_s,
@@ -166,7 +186,8 @@ static void tell_waiting(struct context *ctx, struct peer *peer, struct client *
 	                .count = count});
 }
 
-/* --- a member tells -------------------------------------------------------------------------------------- */
+/* --- a member tells --------------------------------------------------------------------------------------
+ */
 
 /* The next domain's list in "@DOMAIN" and local parts. */
 static bool next_list(struct bytes *all, struct bytes *domain, struct bytes *list)
@@ -183,7 +204,8 @@ static bool next_list(struct bytes *all, struct bytes *domain, struct bytes *lis
 	return true;
 }
 
-static void tell_recipients(const struct relay_status *relay_status, struct context *ctx, struct peer *peer, struct client *client)
+static void tell_recipients(const struct relay_status *relay_status, struct context *ctx, struct peer *peer,
+        struct client *client)
 {
 	struct bytes all = bytes_of(relay_status->own, relay_status->own_length), domain, list;
 	uint8_t hash[HASH_SIZE];
@@ -194,17 +216,21 @@ static void tell_recipients(const struct relay_status *relay_status, struct cont
 	memcpy(client->recipients, hash, HASH_SIZE);
 	while (next_list(&all, &domain, &list)) {
 		if (list.length <= RECIPIENTS_BYTES_MAX)
-			peer_send(peer, ctx, &(struct message){.type = MESSAGE_RECIPIENTS, .domain = domain, .text = list});
+			peer_send(peer, ctx,
+			        &(struct message){
+			                .type = MESSAGE_RECIPIENTS, .domain = domain, .text = list});
 	}
 }
 
-/* --- time ------------------------------------------------------------------------------------------------ */
+/* --- time ------------------------------------------------------------------------------------------------
+ */
 
 static void ask_own(struct relay_status *relay_status, struct context *ctx)
 {
 	struct writer w = {.max = CARD_SIZE_MAX};
 
-	if (relay_status->own_asked != 0 || ctx->settings->domain_count == 0 || !context_is_time(ctx, relay_status->own_ms))
+	if (relay_status->own_asked != 0 || ctx->settings->domain_count == 0 ||
+	        !context_is_time(ctx, relay_status->own_ms))
 		return;
 	for (unsigned i = 0; i < ctx->settings->domain_count && w.length < CARD_SIZE_MAX - 1024; i++)
 		writer_format(&w, "%s\n", ctx->settings->domains[i].text);
@@ -216,10 +242,13 @@ static void write_lists(struct relay_status *relay_status, struct context *ctx, 
 	struct writer w = {.max = 1024 * 1024 * 1024};
 	unsigned kept = 0;
 
-	for (unsigned i = 0; i < relay_status->recipients_count && relay_status->routes != routes->generation; i++)
-		relay_status->lists_changed |= row_of(routes, relay_status->recipients[i].domain, relay_status->recipients[i].member) == NULL;
+	for (unsigned i = 0; i < relay_status->recipients_count && relay_status->routes != routes->generation;
+	        i++)
+		relay_status->lists_changed |= row_of(routes, relay_status->recipients[i].domain,
+		                                       relay_status->recipients[i].member) == NULL;
 	relay_status->routes = routes->generation;
-	if (!relay_status->lists_changed || relay_status->lists_asked != 0 || ctx->settings->observe || !context_is_time(ctx, relay_status->lists_ms))
+	if (!relay_status->lists_changed || relay_status->lists_asked != 0 || ctx->settings->observe ||
+	        !context_is_time(ctx, relay_status->lists_ms))
 		return;
 	for (unsigned i = 0; i < relay_status->recipients_count; i++) {
 		struct recipients *list = &relay_status->recipients[i];
@@ -266,13 +295,15 @@ static void forget_strangers(struct relay_status *relay_status, const struct mem
 	relay_status->report_count = reports;
 }
 
-void relay_status_run(struct relay_status *relay_status, struct context *ctx, const struct peers *peers, const struct members *members,
-        const struct mta_monitor *server, const struct routes *routes, const struct mx_monitor *mx_monitor, const struct queue *queue,
+void relay_status_run(struct relay_status *relay_status, struct context *ctx, const struct peers *peers,
+        const struct members *members, const struct mta_monitor *server, const struct routes *routes,
+        const struct mx_monitor *mx_monitor, const struct queue *queue,
         const struct home_monitor *home_monitor)
 {
 	/* Moves when there may be something else to tell. */
-	uint64_t news = members->generation + server->generation + routes->generation + mx_monitor->generation + queue->generation +
-	                home_monitor->generation + relay_status->own_generation;
+	uint64_t news = members->generation + server->generation + routes->generation +
+	                mx_monitor->generation + queue->generation + home_monitor->generation +
+	                relay_status->own_generation;
 
 	forget_strangers(relay_status, members);
 	ask_own(relay_status, ctx);
@@ -287,27 +318,34 @@ void relay_status_run(struct relay_status *relay_status, struct context *ctx, co
 		if (!peer->is_up || member == NULL || member->card.key == NULL)
 			continue;
 		is_client = sorted_set_contains(member->card.selected, KEY16_SIZE, ctx->key, KEY16_SIZE);
-		is_relay = own->key != NULL && sorted_set_contains(own->selected, KEY16_SIZE, member->key, KEY16_SIZE);
+		is_relay = own->key != NULL &&
+		           sorted_set_contains(own->selected, KEY16_SIZE, member->key, KEY16_SIZE);
 		if (!is_client && !is_relay)
 			continue;
-		client = sorted_get_or_insert(&relay_status->list, &relay_status->count, sizeof *client, peer->key);
+		client = sorted_get_or_insert(
+		        &relay_status->list, &relay_status->count, sizeof *client, peer->key);
 		if (client->session != peer->id) {
 			*client = (struct client){.session = peer->id};
 			memcpy(client->key, peer->key, KEY_SIZE);
 		}
-		if ((client->news == news && !context_is_time(ctx, client->again_ms)) || !context_is_time(ctx, client->told_ms))
+		if ((client->news == news && !context_is_time(ctx, client->again_ms)) ||
+		        !context_is_time(ctx, client->told_ms))
 			continue;
 		client->news = news;
 		client->told_ms = ctx->now.mono_ms + TELL_MS;
 		if (is_client) {
 			tell_takes(ctx, peer, client, member, server, routes, mx_monitor);
 			if (queue->listed_ms != 0)
-				tell_waiting(ctx, peer, client, member, routes, queue, home_monitor_get(home_monitor, member->key));
+				tell_waiting(ctx, peer, client, member, routes, queue,
+				        home_monitor_get(home_monitor, member->key));
 		}
 		if (context_is_time(ctx, client->again_ms)) {
-			for (unsigned k = 0; client->again_ms != 0 && is_client && k < relay_status->recipients_count; k++)
-				relay_status->lists_changed |= memcmp(relay_status->recipients[k].member, client->key, KEY_SIZE) == 0 &&
-				                          ++relay_status->recipients[k].missed >= MISSED_MAX;
+			for (unsigned k = 0;
+			        client->again_ms != 0 && is_client && k < relay_status->recipients_count; k++)
+				relay_status->lists_changed |=
+				        memcmp(relay_status->recipients[k].member, client->key, KEY_SIZE) ==
+				                0 &&
+				        ++relay_status->recipients[k].missed >= MISSED_MAX;
 			memset(client->recipients, 0, HASH_SIZE);
 			client->again_ms = ctx->now.mono_ms + AGAIN_MS;
 		}
@@ -316,7 +354,8 @@ void relay_status_run(struct relay_status *relay_status, struct context *ctx, co
 	}
 }
 
-/* --- hearing --------------------------------------------------------------------------------------------- */
+/* --- hearing ---------------------------------------------------------------------------------------------
+ */
 
 static void hear_takes(struct relay_report *report, struct bytes list)
 {
@@ -326,7 +365,8 @@ static void hear_takes(struct relay_report *report, struct bytes list)
 	size_t length;
 
 	while (accept_entry_next(&cursor, &entry))
-		writer_format(&w, "%.*s %d\n", (int)entry.domain.length, (const char *)entry.domain.data, (int)entry.accept_status);
+		writer_format(&w, "%.*s %d\n", (int)entry.domain.length, (const char *)entry.domain.data,
+		        (int)entry.accept_status);
 	free(report->accept_status);
 	report->accept_status = (char *)writer_take_text(&w, &length);
 }
@@ -341,8 +381,9 @@ static void hear_waiting(struct relay_report *report, const struct message *mess
 
 	while (queue_entry_next(&cursor, &entry)) {
 		sanitize_text(entry.reason, reason);
-		writer_format(&w, "%.*s %llu %llu %llu %s\n", (int)entry.domain.length, (const char *)entry.domain.data,
-		        (unsigned long long)entry.count, (unsigned long long)entry.kib, (unsigned long long)entry.oldest_s, reason);
+		writer_format(&w, "%.*s %llu %llu %llu %s\n", (int)entry.domain.length,
+		        (const char *)entry.domain.data, (unsigned long long)entry.count,
+		        (unsigned long long)entry.kib, (unsigned long long)entry.oldest_s, reason);
 	}
 	free(report->waiting);
 	report->waiting = (char *)writer_take_text(&w, &length);
@@ -363,22 +404,24 @@ static bool is_recipients(struct bytes text)
 }
 
 /* All that a friend's people have listed, but for this domain. */
-static size_t listed_by(const struct relay_status *relay_status, const struct routes *routes, const uint8_t *friend, const char *but)
+static size_t listed_by(const struct relay_status *relay_status, const struct routes *routes,
+        const uint8_t *friend, const char *but)
 {
 	size_t length = 0;
 
 	for (unsigned i = 0; i < relay_status->recipients_count; i++) {
 		const struct route *route = routes_find(routes, relay_status->recipients[i].domain);
 
-		if (route != NULL && memcmp(route->sponsor, friend, KEY_SIZE) == 0 && strcmp(route->domain, but) != 0)
+		if (route != NULL && memcmp(route->sponsor, friend, KEY_SIZE) == 0 &&
+		        strcmp(route->domain, but) != 0)
 			length += relay_status->recipients[i].length;
 	}
 	return length;
 }
 
 /* Only the member whose row it is says who its recipients are. */
-static void hear_recipients(struct relay_status *relay_status, struct context *ctx, const struct routes *routes,
-        const struct member *member, const struct message *message)
+static void hear_recipients(struct relay_status *relay_status, struct context *ctx,
+        const struct routes *routes, const struct member *member, const struct message *message)
 {
 	char domain[DOMAIN_LENGTH_MAX + 1] = "";
 	const struct route *route;
@@ -387,7 +430,8 @@ static void hear_recipients(struct relay_status *relay_status, struct context *c
 	memcpy(domain, message->domain.data, message->domain.length);
 	route = row_of(routes, domain, member->key);
 	if (route == NULL || !is_recipients(message->text) ||
-	        listed_by(relay_status, routes, route->sponsor, domain) + message->text.length > LISTS_BYTES_MAX)
+	        listed_by(relay_status, routes, route->sponsor, domain) + message->text.length >
+	                LISTS_BYTES_MAX)
 		return;
 	list = set_list(relay_status, domain, member->key, message->text);
 	if (list == NULL)
@@ -396,8 +440,9 @@ static void hear_recipients(struct relay_status *relay_status, struct context *c
 	relay_status->lists_changed = true;
 }
 
-void relay_status_on_message(struct relay_status *relay_status, struct context *ctx, const struct members *members, const struct routes *routes,
-        const struct peer *peer, const struct message *message)
+void relay_status_on_message(struct relay_status *relay_status, struct context *ctx,
+        const struct members *members, const struct routes *routes, const struct peer *peer,
+        const struct message *message)
 {
 	const struct member *member = members_find(members, peer->key);
 	const struct card *own = &members->self->card;
@@ -410,9 +455,12 @@ void relay_status_on_message(struct relay_status *relay_status, struct context *
 		return;
 	}
 	/* Of its mail queue only a relay of this node's has something to tell. */
-	if (message->type != MESSAGE_OPEN_RELAY && (own->key == NULL || !sorted_set_contains(own->selected, KEY16_SIZE, member->key, KEY16_SIZE)))
+	if (message->type != MESSAGE_OPEN_RELAY &&
+	        (own->key == NULL ||
+	                !sorted_set_contains(own->selected, KEY16_SIZE, member->key, KEY16_SIZE)))
 		return;
-	report = sorted_get_or_insert(&relay_status->reports, &relay_status->report_count, sizeof *report, peer->key);
+	report = sorted_get_or_insert(
+	        &relay_status->reports, &relay_status->report_count, sizeof *report, peer->key);
 	if (message->type == MESSAGE_ACCEPT_STATUS)
 		hear_takes(report, message->list);
 	else if (message->type == MESSAGE_QUEUE)
@@ -421,7 +469,8 @@ void relay_status_on_message(struct relay_status *relay_status, struct context *
 		sanitize_text(message->text, report->open);
 }
 
-bool relay_status_on_result(struct relay_status *relay_status, struct context *ctx, uint64_t id, bool ok, struct bytes data)
+bool relay_status_on_result(
+        struct relay_status *relay_status, struct context *ctx, uint64_t id, bool ok, struct bytes data)
 {
 	if (claim_pending(&relay_status->lists_asked, id)) {
 		relay_status->lists_changed |= !ok;
@@ -432,7 +481,8 @@ bool relay_status_on_result(struct relay_status *relay_status, struct context *c
 		return false;
 	relay_status->own_ms = ctx->now.mono_ms + OWN_MS;
 	data.length = ok ? data.length : 0;
-	if (relay_status->own != NULL && bytes_equal(bytes_of(relay_status->own, relay_status->own_length), data))
+	if (relay_status->own != NULL &&
+	        bytes_equal(bytes_of(relay_status->own, relay_status->own_length), data))
 		return true;
 	relay_status->own_generation++;
 	text_set(&relay_status->own, data);

@@ -13,15 +13,16 @@
 enum {
 	HOUR_S = 3600,
 	LEASE_S = 48 * HOUR_S,
-	RENEW_S = 36 * HOUR_S,      /* what is kept on disk is written anew when so much is left */
-	LAST_S = 30 * 24 * HOUR_S,  /* since it was wanted */
+	RENEW_S = 36 * HOUR_S,       /* what is kept on disk is written anew when so much is left */
+	LAST_S = 30 * 24 * HOUR_S,   /* since it was wanted */
 	HOLD_MS = 4 * HOUR_S * 1000, /* what waits, before it goes to another member */
 	PLAN_MS = 60000,
-	CLOSED_MS = 600000, /* mail servers remember for a while that they took its mail, so the way out stays open longer */
+	CLOSED_MS = 600000, /* mail servers remember for a while that they took its mail, so the way out stays
+	                       open longer */
 	RETRY_MS = 1000,
 	RETRY_LAST_MS = 60000,
 	TEXT_MAX = 64 * 1024 * 1024,
-	WAITING_MAX = 1000,          /* letters for all whom a friend has brought, himself included, */
+	WAITING_MAX = 1000,            /* letters for all whom a friend has brought, himself included, */
 	WAITING_KIB_MAX = 1024 * 1024, /* and their size */
 };
 
@@ -73,7 +74,8 @@ struct route *routes_find(const struct routes *routes, const char *domain)
 	return sorted_find(routes->list, routes->count, sizeof *routes->list, domain, by_name_at);
 }
 
-/* --- text ------------------------------------------------------------------------------------------------ */
+/* --- text ------------------------------------------------------------------------------------------------
+ */
 
 static void keep(struct context *ctx, const struct route *route)
 {
@@ -81,8 +83,9 @@ static void keep(struct context *ctx, const struct route *route)
 	struct writer w = {.max = 4096};
 
 	if (route->next != ROUTE_DELETED)
-		writer_format(&w, "%s %s %d %lld %lld %s", key_text(route->member).text, key_text(route->sponsor).text,
-		        route->next == ROUTE_ON_HOLD, (long long)route->until_s, (long long)route->wanted_s, route->next_hop->text);
+		writer_format(&w, "%s %s %d %lld %lld %s", key_text(route->member).text,
+		        key_text(route->sponsor).text, route->next == ROUTE_ON_HOLD,
+		        (long long)route->until_s, (long long)route->wanted_s, route->next_hop->text);
 	snprintf(name, sizeof name, "row %.248s", route->domain);
 	context_persist(ctx, name, writer_bytes(&w));
 	writer_fini(&w);
@@ -91,7 +94,8 @@ static void keep(struct context *ctx, const struct route *route)
 static struct route *add(struct routes *routes, const char *domain, const struct home *home)
 {
 	struct route *route = array_insert(&routes->list, &routes->count,
-	        sorted_lower_bound(routes->list, routes->count, sizeof *routes->list, domain, by_name_at), sizeof *route);
+	        sorted_lower_bound(routes->list, routes->count, sizeof *routes->list, domain, by_name_at),
+	        sizeof *route);
 
 	text_set(&route->domain, text_bytes(domain));
 	set_way(routes, route, home);
@@ -107,10 +111,12 @@ void routes_restore(struct routes *routes, const char *domain, struct bytes valu
 	struct route *route;
 	uint64_t is_restored, until_s, wanted_s;
 
-	if (domain_check(domain, strlen(domain)) != RESULT_OK || !lines_next(&lines, &line) || line.count < 7 ||
+	if (domain_check(domain, strlen(domain)) != RESULT_OK || !lines_next(&lines, &line) ||
+	        line.count < 7 ||
 	        key_parse((const char *)line.fields[0].data, line.fields[0].length, member) != RESULT_OK ||
 	        key_parse((const char *)line.fields[1].data, line.fields[1].length, sponsor) != RESULT_OK ||
-	        !field_number(line.fields[2], true, &is_restored) || !field_number(line.fields[3], INT64_MAX, &until_s) ||
+	        !field_number(line.fields[2], true, &is_restored) ||
+	        !field_number(line.fields[3], INT64_MAX, &until_s) ||
 	        !field_number(line.fields[4], INT64_MAX, &wanted_s) || !home_parse(&line, 5, &home) ||
 	        routes_find(routes, domain) != NULL)
 		return;
@@ -125,18 +131,20 @@ void routes_restore(struct routes *routes, const char *domain, struct bytes valu
 /* --- the rule: plan_row() adds a domain if both of these say ACCEPT_OK, and there is room --------------- */
 
 /* First the member: it is a friend or a friend's friend, has chosen this relay, and has a home. */
-enum accept_status route_policy_check_member(const struct context *ctx, const struct mta_monitor *server, const struct member *member)
+enum accept_status route_policy_check_member(
+        const struct context *ctx, const struct mta_monitor *server, const struct member *member)
 {
 	const struct card *card = &member->card;
 	struct bytes domains, name;
 
-	if (!member->is_member || member->distance == 0 || member->distance > 2 || card->key == NULL || !ctx->settings->relay ||
-	        ctx->settings->observe || !sorted_set_contains(card->selected, KEY16_SIZE, ctx->key, KEY16_SIZE))
+	if (!member->is_member || member->distance == 0 || member->distance > 2 || card->key == NULL ||
+	        !ctx->settings->relay || ctx->settings->observe ||
+	        !sorted_set_contains(card->selected, KEY16_SIZE, ctx->key, KEY16_SIZE))
 		return ACCEPT_MX_ELSEWHERE;
 	if (card->home.port == 0 || card->home.key_count == 0)
 		return ACCEPT_NO_HOME;
-	/* Senders find this server by the member's name, for all domains of the member. So if the mailboxes of one domain are
-	 * here, none is taken. */
+	/* Senders find this server by the member's name, for all domains of the member. So if the mailboxes
+	 * of one domain are here, none is taken. */
 	for (unsigned i = 0; i < server->local_count; i++) {
 		if (domains_contain(card->domains, server->local[i].text))
 			return ACCEPT_LOCAL_DOMAIN;
@@ -152,7 +160,8 @@ enum accept_status route_policy_check_member(const struct context *ctx, const st
 }
 
 /* Then the domain: its MX names this member, or the operator has accepted it. */
-enum accept_status route_policy_check_domain(const struct context *ctx, const struct mx_status *mx_status, const struct member *member, const char *domain)
+enum accept_status route_policy_check_domain(const struct context *ctx, const struct mx_status *mx_status,
+        const struct member *member, const char *domain)
 {
 	const uint8_t *accepted = settings_accepted(ctx->settings, domain);
 
@@ -165,12 +174,13 @@ enum accept_status route_policy_check_domain(const struct context *ctx, const st
 	return mx_status->word == MX_VERDICT_MEMBER ? ACCEPT_MX_OTHER_MEMBER : ACCEPT_MX_ELSEWHERE;
 }
 
-/* --- what is wanted -------------------------------------------------------------------------------------- */
+/* --- what is wanted --------------------------------------------------------------------------------------
+ */
 
 struct wish {
-	struct bytes domain; /* as the card has it */
+	struct bytes domain;         /* as the card has it */
 	const struct member *member; /* the node itself: its own domains are only looked at */
-	unsigned mx_status;               /* its place among the looks */
+	unsigned mx_status;          /* its place among the looks */
 };
 
 static int by_bytes(const void *a, const void *b)
@@ -201,7 +211,8 @@ struct plan {
 
 static void wish(struct routes *routes, struct bytes domain, const struct member *member)
 {
-	buffer_reserve(&routes->wishes, &routes->wish_bytes, (routes->wish_count + 1) * sizeof *routes->wishes);
+	buffer_reserve(
+	        &routes->wishes, &routes->wish_bytes, (routes->wish_count + 1) * sizeof *routes->wishes);
 	routes->wishes[routes->wish_count++] = (struct wish){domain, member, 0};
 }
 
@@ -221,9 +232,12 @@ static void collect(struct plan *plan)
 		const struct member *member = plan->members->list[i];
 		struct bytes domains = member->card.domains, name;
 
-		/* Before this mail server has said whose mailboxes it has, only those are served who were before the start. */
-		if (route_policy_check_member(plan->ctx, plan->server, member) != ACCEPT_OK || routes->serves_count == CARD_SERVES_MAX ||
-		        (!plan->server->is_known && !sorted_set_contains(served, KEY16_SIZE, member->key, KEY16_SIZE)))
+		/* Before this mail server has said whose mailboxes it has, only those are served who were
+		 * before the start. */
+		if (route_policy_check_member(plan->ctx, plan->server, member) != ACCEPT_OK ||
+		        routes->serves_count == CARD_SERVES_MAX ||
+		        (!plan->server->is_known &&
+		                !sorted_set_contains(served, KEY16_SIZE, member->key, KEY16_SIZE)))
 			continue;
 		memcpy(routes->serves[routes->serves_count++], member->key, KEY16_SIZE);
 		while (domains_next(&domains, &name))
@@ -241,7 +255,8 @@ static void settle_looks(const struct plan *plan)
 	unsigned count = 0;
 
 	for (unsigned wish = 0, route = 0; wish < routes->wish_count || route < routes->count;) {
-		struct bytes in_rows = route < routes->count ? text_bytes(routes->list[route].domain) : wishes[wish].domain;
+		struct bytes in_rows =
+		        route < routes->count ? text_bytes(routes->list[route].domain) : wishes[wish].domain;
 		int order = wish < routes->wish_count ? bytes_compare(wishes[wish].domain, in_rows) : 1;
 
 		names[count] = order <= 0 ? wishes[wish].domain : in_rows;
@@ -255,12 +270,14 @@ static void settle_looks(const struct plan *plan)
 	free(names);
 }
 
-/* --- one row --------------------------------------------------------------------------------------------- */
+/* --- one row ---------------------------------------------------------------------------------------------
+ */
 
 /* Whether mail waits for it. If the mail server hasn't told its queue lately, that has to be assumed. */
 static bool waits_for(const struct plan *plan, const char *domain)
 {
-	return plan->queue->listed_ms == 0 || plan->ctx->now.mono_ms > plan->queue->listed_ms + CLOSED_MS || queue_find(plan->queue, domain) != NULL;
+	return plan->queue->listed_ms == 0 || plan->ctx->now.mono_ms > plan->queue->listed_ms + CLOSED_MS ||
+	       queue_find(plan->queue, domain) != NULL;
 }
 
 static void renew(struct plan *plan, struct route *route, bool is_wanted)
@@ -279,14 +296,17 @@ static void renew(struct plan *plan, struct route *route, bool is_wanted)
 	keep(plan->ctx, route);
 }
 
-/* Its mail follows its member's home: to a new place once that has answered, since a firewall may shut it. Returns ROUTE_UNVERIFIED while it is away. */
+/* Its mail follows its member's home: to a new place once that has answered, since a firewall may shut it.
+ * Returns ROUTE_UNVERIFIED while it is away. */
 static enum route_state follow(struct plan *plan, struct route *route, const struct member *member)
 {
-	const struct home *home = member != NULL && member->card.home.key_count > 0 ? &member->card.home : &route->next_hop->home;
+	const struct home *home = member != NULL && member->card.home.key_count > 0 ? &member->card.home
+	                                                                            : &route->next_hop->home;
 	const struct home_state *state = home_monitor_for_route(plan->home_monitor, route);
 
 	route->home_at = state != NULL ? (unsigned)(state - plan->home_monitor->list) : 0;
-	if (!home_equal(&route->next_hop->home, home) && state != NULL && home_equal(&state->answered, home)) {
+	if (!home_equal(&route->next_hop->home, home) && state != NULL &&
+	        home_equal(&state->answered, home)) {
 		set_way(plan->routes, route, home);
 		route->next = ROUTE_ACTIVE;
 		keep(plan->ctx, route);
@@ -311,12 +331,14 @@ static void give(struct plan *plan, struct route *route, const struct member *me
 	renew(plan, route, true);
 }
 
-/* Another member is to have it. What waits here is held for a while, anew for each, unless the operator has let it go. */
+/* Another member is to have it. What waits here is held for a while, anew for each, unless the operator has
+ * let it go. */
 static bool is_held(struct plan *plan, struct route *route, const uint8_t new_owner[KEY16_SIZE])
 {
 	const struct denied *denied = settings_denied(plan->ctx->settings, route->member);
 
-	if (memcmp(route->member, nobody, KEY_SIZE) == 0 || !waits_for(plan, route->domain) || (denied != NULL && denied->is_released))
+	if (memcmp(route->member, nobody, KEY_SIZE) == 0 || !waits_for(plan, route->domain) ||
+	        (denied != NULL && denied->is_released))
 		return false;
 	if (route->moved_ms == 0 || memcmp(route->new_owner, new_owner, KEY16_SIZE) != 0)
 		route->moved_ms = max_ms(plan->ctx->now.mono_ms, 1);
@@ -325,11 +347,15 @@ static bool is_held(struct plan *plan, struct route *route, const uint8_t new_ow
 }
 
 /* The member whom the MX names, if it claims the domain and has a home, though it doesn't want this relay. */
-static const struct member *find_heir(const struct plan *plan, const struct route *route, const struct mx_status *mx_status)
+static const struct member *find_heir(
+        const struct plan *plan, const struct route *route, const struct mx_status *mx_status)
 {
-	const struct member *new_owner = mx_status->word == MX_VERDICT_MEMBER ? members_find16(plan->members, mx_status->member) : NULL;
+	const struct member *new_owner = mx_status->word == MX_VERDICT_MEMBER
+	                                         ? members_find16(plan->members, mx_status->member)
+	                                         : NULL;
 
-	return new_owner != NULL && new_owner->is_member && new_owner->distance > 0 && new_owner->card.key != NULL && new_owner->card.home.key_count > 0 &&
+	return new_owner != NULL && new_owner->is_member && new_owner->distance > 0 &&
+	                       new_owner->card.key != NULL && new_owner->card.home.key_count > 0 &&
 	                       domains_contain(new_owner->card.domains, route->domain)
 	               ? new_owner
 	               : NULL;
@@ -339,13 +365,17 @@ static const struct member *find_heir(const struct plan *plan, const struct rout
 static void let_go(struct plan *plan, struct route *route, const struct mx_status *mx_status)
 {
 	bool is_nobodys = memcmp(route->member, nobody, KEY_SIZE) == 0;
-	bool is_served = sorted_set_contains(bytes_of(plan->routes->serves, plan->routes->serves_count * KEY16_SIZE), KEY16_SIZE,
-	        route->member, KEY16_SIZE);
+	bool is_served =
+	        sorted_set_contains(bytes_of(plan->routes->serves, plan->routes->serves_count * KEY16_SIZE),
+	                KEY16_SIZE, route->member, KEY16_SIZE);
 	bool is_unknown = mx_status->at_ms == 0; /* since the start: what was kept stays kept */
-	bool is_moved = is_unknown ? route->state == ROUTE_ON_HOLD : !is_nobodys && mx_status->word == MX_VERDICT_MEMBER && !mx_names_member(mx_status, route->member);
+	bool is_moved = is_unknown ? route->state == ROUTE_ON_HOLD
+	                           : !is_nobodys && mx_status->word == MX_VERDICT_MEMBER &&
+	                                     !mx_names_member(mx_status, route->member);
 	const struct member *new_owner = is_moved || is_nobodys ? find_heir(plan, route, mx_status) : NULL;
 	const struct denied *denied = settings_denied(plan->ctx->settings, route->member);
-	bool is_released = denied != NULL && denied->is_released, is_waiting = is_moved && is_held(plan, route, mx_status->member);
+	bool is_released = denied != NULL && denied->is_released,
+	     is_waiting = is_moved && is_held(plan, route, mx_status->member);
 	bool is_own = settings_claims(plan->ctx->settings, route->domain);
 
 	if (new_owner != NULL && !is_waiting && !is_own) {
@@ -355,20 +385,24 @@ static void let_go(struct plan *plan, struct route *route, const struct mx_statu
 	if (!is_moved)
 		route->moved_ms = 0;
 	if (is_own || is_moved || (denied != NULL && !is_released)) {
-		/* Its mailboxes are here now, so what waits is delivered here. Before they are, the mail server would send it back. */
-		route->next = is_own && mta_has_domain(plan->server, route->domain) ? ROUTE_DELETED : ROUTE_ON_HOLD;
+		/* Its mailboxes are here now, so what waits is delivered here. Before they are, the mail
+		 * server would send it back. */
+		route->next =
+		        is_own && mta_has_domain(plan->server, route->domain) ? ROUTE_DELETED : ROUTE_ON_HOLD;
 	} else {
 		enum route_state taken = follow(plan, route, members_find(plan->members, route->member));
 
 		if (is_unknown || (is_served && mx_names_member(mx_status, route->member)))
 			renew(plan, route, false);
-		route->next = !is_released && (is_unknown || plan->now_s < route->until_s) ? taken : ROUTE_EXPIRED;
+		route->next =
+		        !is_released && (is_unknown || plan->now_s < route->until_s) ? taken : ROUTE_EXPIRED;
 	}
 	if (route->next <= ROUTE_UNVERIFIED)
 		route->closed_ms = 0;
 	else if (route->closed_ms == 0)
 		route->closed_ms = max_ms(plan->ctx->now.mono_ms, 1);
-	if (route->next > ROUTE_UNVERIFIED && plan->queue->listed_ms >= route->closed_ms + CLOSED_MS && !waits_for(plan, route->domain))
+	if (route->next > ROUTE_UNVERIFIED && plan->queue->listed_ms >= route->closed_ms + CLOSED_MS &&
+	        !waits_for(plan, route->domain))
 		route->next = ROUTE_DELETED;
 }
 
@@ -376,7 +410,8 @@ static void let_go(struct plan *plan, struct route *route, const struct mx_statu
 static bool has_room(struct plan *plan, const struct member *member)
 {
 	const struct routes *routes = plan->routes;
-	struct share *share = sorted_get_or_insert(&plan->shares, &plan->share_count, sizeof *share, member->sponsor);
+	struct share *share =
+	        sorted_get_or_insert(&plan->shares, &plan->share_count, sizeof *share, member->sponsor);
 	bool is_counted = share->count > 0; /* in this plan */
 
 	for (unsigned i = 0; i < routes->count && !is_counted; i++)
@@ -385,13 +420,16 @@ static bool has_room(struct plan *plan, const struct member *member)
 }
 
 /* So it is with nearly all rows. Whether one is still full depends on the others. */
-static bool is_as_before(const struct route *route, const struct mx_status *mx_status, const struct member *member)
+static bool is_as_before(
+        const struct route *route, const struct mx_status *mx_status, const struct member *member)
 {
-	return route->card_counter == member->card_counter && mx_names_member(mx_status, route->member) && by_key(route->sponsor, member->sponsor) == 0 && route->state != ROUTE_OVER_QUOTA;
+	return route->card_counter == member->card_counter && mx_names_member(mx_status, route->member) &&
+	       by_key(route->sponsor, member->sponsor) == 0 && route->state != ROUTE_OVER_QUOTA;
 }
 
 /* One domain, with the wishes for it. Here it enters the tables, or is let go. */
-static void plan_row(struct plan *plan, unsigned endpoint, struct route *route, const struct wish *wishes, unsigned count)
+static void plan_row(
+        struct plan *plan, unsigned endpoint, struct route *route, const struct wish *wishes, unsigned count)
 {
 	const struct mx_status *mx_status = &plan->mx_monitor->list[endpoint];
 	const struct wish *owner = NULL;
@@ -401,7 +439,9 @@ static void plan_row(struct plan *plan, unsigned endpoint, struct route *route, 
 	if (route != NULL)
 		route->card_counter = 0;
 	for (unsigned i = 0; i < count && owner == NULL; i++) {
-		if (wishes[i].member->distance > 0 && route_policy_check_domain(plan->ctx, mx_status, wishes[i].member, mx_status->domain) == ACCEPT_OK)
+		if (wishes[i].member->distance > 0 &&
+		        route_policy_check_domain(
+		                plan->ctx, mx_status, wishes[i].member, mx_status->domain) == ACCEPT_OK)
 			owner = &wishes[i];
 	}
 	if (owner == NULL && route == NULL)
@@ -418,13 +458,15 @@ static void plan_row(struct plan *plan, unsigned endpoint, struct route *route, 
 		return;
 	route = route != NULL ? route : add(plan->routes, mx_status->domain, &owner->member->card.home);
 	route->mx_status = endpoint;
-	if (memcmp(route->member, owner->member->key, KEY_SIZE) != 0 && is_held(plan, route, owner->member->key))
+	if (memcmp(route->member, owner->member->key, KEY_SIZE) != 0 &&
+	        is_held(plan, route, owner->member->key))
 		route->next = ROUTE_ON_HOLD;
 	else
 		give(plan, route, owner->member);
 }
 
-/* --- how much may wait ----------------------------------------------------------------------------------- */
+/* --- how much may wait -----------------------------------------------------------------------------------
+ */
 
 /* What a friend and all whom he brought may have waiting here is bounded together. */
 static void bound_waiting(struct plan *plan)
@@ -447,15 +489,18 @@ static void bound_waiting(struct plan *plan)
 	}
 	for (unsigned i = 0; is_full && i < plan->routes->count; i++) {
 		struct route *route = &plan->routes->list[i];
-		const struct share *share = sorted_find(shares, share_count, sizeof *share, route->sponsor, by_key);
+		const struct share *share =
+		        sorted_find(shares, share_count, sizeof *share, route->sponsor, by_key);
 
-		if (route->next <= ROUTE_UNVERIFIED && share != NULL && (share->count >= WAITING_MAX || share->kib >= WAITING_KIB_MAX))
+		if (route->next <= ROUTE_UNVERIFIED && share != NULL &&
+		        (share->count >= WAITING_MAX || share->kib >= WAITING_KIB_MAX))
 			route->next = ROUTE_OVER_QUOTA;
 	}
 	free(shares);
 }
 
-/* --- all of them ----------------------------------------------------------------------------------------- */
+/* --- all of them -----------------------------------------------------------------------------------------
+ */
 
 static void plan_rows(struct plan *plan)
 {
@@ -466,9 +511,12 @@ static void plan_rows(struct plan *plan)
 	for (unsigned i = 0; i < plan->mx_monitor->count; i++, wish += count) {
 		while (at < routes->count && routes->list[at].mx_status < i)
 			at++;
-		for (count = 0; wish + count < routes->wish_count && routes->wishes[wish + count].mx_status == i;)
+		for (count = 0;
+		        wish + count < routes->wish_count && routes->wishes[wish + count].mx_status == i;)
 			count++;
-		plan_row(plan, i, at < routes->count && routes->list[at].mx_status == i ? &routes->list[at] : NULL, &routes->wishes[wish], count);
+		plan_row(plan, i,
+		        at < routes->count && routes->list[at].mx_status == i ? &routes->list[at] : NULL,
+		        &routes->wishes[wish], count);
 	}
 	bound_waiting(plan);
 	for (unsigned i = 0; i < plan->routes->count; i++) {
@@ -492,19 +540,22 @@ static void put_probes(const struct context *ctx, struct writer *w)
 	if (host_label(ctx->settings->name, strlen(ctx->settings->name), ctx->key, label) != RESULT_OK)
 		return;
 	for (unsigned i = 0; i < ctx->settings->pool_count; i++)
-		writer_format(w, "%s.%s probe %s\n", label, ctx->settings->pools[i].text, key_text(ctx->key).text);
+		writer_format(
+		        w, "%s.%s probe %s\n", label, ctx->settings->pools[i].text, key_text(ctx->key).text);
 }
 
 static void write_rows(struct routes *routes, struct context *ctx)
 {
-	static const char *const reason[ROUTE_STATES] = {" relayed ", " open ", " full ", " ended ", " kept ", " gone "};
+	static const char *const reason[ROUTE_STATES] = {
+	        " relayed ", " open ", " full ", " ended ", " kept ", " gone "};
 	struct writer w = {.max = TEXT_MAX};
 
 	put_probes(ctx, &w);
 	for (unsigned i = 0; i < routes->count; i++) {
 		const struct route *route = &routes->list[i];
 
-		__builtin_prefetch(routes->list[i + 8 < routes->count ? i + 8 : i].domain); /* names lie all over the memory */
+		__builtin_prefetch(routes->list[i + 8 < routes->count ? i + 8 : i]
+		                           .domain); /* names lie all over the memory */
 		/* One that was found stays as it is, until it is known whose it is. */
 		if (memcmp(route->member, nobody, KEY_SIZE) == 0 && route->state == ROUTE_ACTIVE)
 			continue;
@@ -514,13 +565,22 @@ static void write_rows(struct routes *routes, struct context *ctx)
 	routes->sent = routes->generation;
 }
 
-void routes_run(struct routes *routes, struct context *ctx, const struct members *members, const struct mta_monitor *server,
-        struct mx_monitor *mx_monitor, const struct queue *queue, const struct home_monitor *home_monitor)
+void routes_run(struct routes *routes, struct context *ctx, const struct members *members,
+        const struct mta_monitor *server, struct mx_monitor *mx_monitor, const struct queue *queue,
+        const struct home_monitor *home_monitor)
 {
-	struct plan plan = {.routes = routes, .ctx = ctx, .members = members, .server = server, .mx_monitor = mx_monitor,
-	        .queue = queue, .home_monitor = home_monitor, .now_s = ctx->now.wall_ms / 1000};
-	uint64_t wished = members->generation + members->cards + ctx->settings_generation + server->generation;
-	uint64_t seen = ctx->settings_generation + server->generation + queue->generation + home_monitor->generation;
+	struct plan plan = {.routes = routes,
+	        .ctx = ctx,
+	        .members = members,
+	        .server = server,
+	        .mx_monitor = mx_monitor,
+	        .queue = queue,
+	        .home_monitor = home_monitor,
+	        .now_s = ctx->now.wall_ms / 1000};
+	uint64_t wished =
+	        members->generation + members->cards + ctx->settings_generation + server->generation;
+	uint64_t seen =
+	        ctx->settings_generation + server->generation + queue->generation + home_monitor->generation;
 
 	plan.is_all = routes->seen != seen || context_is_time(ctx, routes->plan_ms);
 	if (plan.is_all)
@@ -541,7 +601,8 @@ void routes_run(struct routes *routes, struct context *ctx, const struct members
 		write_rows(routes, ctx);
 }
 
-/* --- answers --------------------------------------------------------------------------------------------- */
+/* --- answers ---------------------------------------------------------------------------------------------
+ */
 
 static void adopt(struct routes *routes, const struct context *ctx, const struct line *line)
 {
@@ -549,7 +610,8 @@ static void adopt(struct routes *routes, const struct context *ctx, const struct
 	struct home home;
 	struct route *route;
 
-	if (line->count < 3 || domain_check((const char *)line->fields[0].data, line->fields[0].length) != RESULT_OK)
+	if (line->count < 3 ||
+	        domain_check((const char *)line->fields[0].data, line->fields[0].length) != RESULT_OK)
 		return;
 	memcpy(domain, line->fields[0].data, line->fields[0].length);
 	if (routes_find(routes, domain) != NULL)
@@ -561,7 +623,8 @@ static void adopt(struct routes *routes, const struct context *ctx, const struct
 	routes->wished = 0;
 }
 
-bool routes_on_maps_written(struct routes *routes, struct context *ctx, uint64_t id, bool ok, struct bytes data)
+bool routes_on_maps_written(
+        struct routes *routes, struct context *ctx, uint64_t id, bool ok, struct bytes data)
 {
 	struct lines lines = lines_of(data);
 	struct line line;

@@ -15,7 +15,7 @@
 
 #define ADDRESS_V4_BYTES 4
 #define ADDRESS_V6_BYTES 16
-#define ADDRESS_TEXT_BYTES 46                      /* longest IPv6 literal, 45 characters, and NUL */
+#define ADDRESS_TEXT_BYTES 46 /* longest IPv6 literal, 45 characters, and NUL */
 
 /* Network byte order; the bytes beyond length are zero. */
 struct address {
@@ -40,7 +40,8 @@ const char *address_fault(const char *text, size_t length);
 /* From bytes off the wire. RESULT_OK or RESULT_MALFORMED (length, or IPv4-mapped). */
 enum result address_decode(const uint8_t *bytes, size_t length, struct address *out);
 
-/* Lower case, zeros compressed: what address_parse() reads back. To be used at once: address_text(&address).text. */
+/* Lower case, zeros compressed: what address_parse() reads back. To be used at once:
+ * address_text(&address).text. */
 struct address_text {
 	char text[ADDRESS_TEXT_BYTES];
 };

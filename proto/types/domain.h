@@ -43,7 +43,8 @@ const char *member_name_fault(const char *name, size_t length);
  * internationalised ones are good addresses too: they stand in no list. */
 enum result local_part_check(const char *name, size_t length);
 
-/* RESULT_OK iff it is an address that stands in a mail's header and in SMTP as it is, else RESULT_BAD_NAME. */
+/* RESULT_OK iff it is an address that stands in a mail's header and in SMTP as it is, else RESULT_BAD_NAME.
+ */
 enum result mail_address_check(const char *text, size_t length);
 
 /* The label under which a host stands in the pool zone: the member's name in lower case with each

@@ -26,14 +26,16 @@ static void check_compute(const uint8_t key[KEY_SIZE], uint8_t out[KEY_CHECK_BYT
 static void base32_put(const uint8_t *bytes, unsigned size, unsigned count, char *out)
 {
 	for (unsigned i = 0; i < count; i++) {
-		unsigned at = i * 5 / 8, pair = (unsigned)bytes[at] << 8 | (at + 1 < size ? bytes[at + 1] : 0);
+		unsigned at = i * 5 / 8,
+		         pair = (unsigned)bytes[at] << 8 | (at + 1 < size ? bytes[at + 1] : 0);
 
 		out[i] = alphabet[pair >> (11 - i * 5 % 8) & 31];
 	}
 	out[count] = '\0';
 }
 
-/* Adds the characters to `out`, which has room for a byte more than they fill. Returns the first one that is none; NULL: all are. */
+/* Adds the characters to `out`, which has room for a byte more than they fill. Returns the first one that is
+ * none; NULL: all are. */
 static const char *base32_read(const char *text, unsigned count, uint8_t *out)
 {
 	for (unsigned i = 0; i < count; i++) {
@@ -89,10 +91,14 @@ bool key16_parse(const char *text, size_t length, uint8_t out[KEY16_SIZE])
 static const char *character_fault(char c)
 {
 	if (c >= 'A' && c <= 'Z')
-		return SAY("it has an upper-case letter. Write it in lower case", "tiene una letra mayúscula. Escríbelo en minúsculas");
+		return SAY("it has an upper-case letter. Write it in lower case",
+		        "tiene una letra mayúscula. Escríbelo en minúsculas");
 	if (c == '0' || c == '1' || c == '8' || c == '9')
-		return SAY("it has a 0, 1, 8 or 9, which no KEY has. Copy it again", "tiene un 0, 1, 8 o 9, que ninguna KEY tiene. Cópiala otra vez");
-	return SAY("it has a character other than a to z and 2 to 7. Copy it again, without quotes or blanks", "tiene un carácter que no es de la a a la z ni del 2 al 7. Cópiala otra vez, sin comillas ni espacios");
+		return SAY("it has a 0, 1, 8 or 9, which no KEY has. Copy it again",
+		        "tiene un 0, 1, 8 o 9, que ninguna KEY tiene. Cópiala otra vez");
+	return SAY("it has a character other than a to z and 2 to 7. Copy it again, without quotes or blanks",
+	        "tiene un carácter que no es de la a a la z ni del 2 al 7. Cópiala otra vez, sin comillas ni "
+	        "espacios");
 }
 
 /* The one reader of KEY: fills out, or says what is wrong. */
@@ -102,17 +108,20 @@ static const char *key_read(const char *text, size_t length, uint8_t out[KEY_SIZ
 	const char *wrong;
 
 	if (length < KEY_TEXT_LENGTH)
-		return SAY("it is cut. It has 58 characters when whole", "está cortada. Entera tiene 58 caracteres");
+		return SAY("it is cut. It has 58 characters when whole",
+		        "está cortada. Entera tiene 58 caracteres");
 	if (length > KEY_TEXT_LENGTH)
 		return SAY("it is too long. It has 58 characters", "es demasiado larga. Tiene 58 caracteres");
 	wrong = base32_read(text, KEY_TEXT_LENGTH, payload);
 	if (wrong != NULL)
 		return character_fault(*wrong);
 	if (payload[PAYLOAD_BYTES] != 0)
-		return SAY("it was mistyped. Its last character can't be right", "está mal escrita. Su último carácter no puede ser ese");
+		return SAY("it was mistyped. Its last character can't be right",
+		        "está mal escrita. Su último carácter no puede ser ese");
 	check_compute(payload, check);
 	if (memcmp(check, payload + KEY_SIZE, KEY_CHECK_BYTES) != 0)
-		return SAY("it was mistyped. Its check characters don't fit. Copy it again", "está mal escrita. Sus caracteres de control no coinciden. Cópiala otra vez");
+		return SAY("it was mistyped. Its check characters don't fit. Copy it again",
+		        "está mal escrita. Sus caracteres de control no coinciden. Cópiala otra vez");
 	memcpy(out, payload, KEY_SIZE);
 	return NULL;
 }

@@ -19,8 +19,8 @@
 #define KEY_TEXT_LENGTH 58
 #define KEY_TEXT_BYTES (KEY_TEXT_LENGTH + 1) /* and NUL */
 #define KEY_SHORT_LENGTH 8                   /* 40 bits: enough to tell members apart, no proof */
-#define KEY_POOL_LENGTH 16                   /* KEY16, a member's name in DNS. 80 bits: 8 characters can be forged in a day */
-#define KEY16_SIZE 10                        /* the same as bytes, in lists */
+#define KEY_POOL_LENGTH 16 /* KEY16, a member's name in DNS. 80 bits: 8 characters can be forged in a day */
+#define KEY16_SIZE 10      /* the same as bytes, in lists */
 
 /* KEY, and its first characters, to be used at once: key_text(key).text. */
 struct key_text {
@@ -36,8 +36,8 @@ struct key16_text {
 struct key16_text key16_text(const uint8_t key[KEY16_SIZE]);
 bool key16_parse(const char *text, size_t length, uint8_t out[KEY16_SIZE]);
 
-/* Reads KEY; text may hold NUL and needs none at its end. RESULT_OK, or RESULT_BAD_KEY: then *out is unchanged.
- * Whether R is a point of the curve is for who verifies with it. */
+/* Reads KEY; text may hold NUL and needs none at its end. RESULT_OK, or RESULT_BAD_KEY: then *out is
+ * unchanged. Whether R is a point of the curve is for who verifies with it. */
 enum result key_parse(const char *text, size_t length, uint8_t out[KEY_SIZE]);
 
 /* Why key_parse() refuses, and what to do, as a sentence that stands behind "KEY" and a colon; NULL if it

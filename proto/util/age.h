@@ -8,7 +8,8 @@
 
 enum { AGE_TEXT_BYTES = 24 };
 
-/* "42 s", "12 min", "1 h 50", "23 h", "13 d"; a negative age is "0 s". To be used at once: age_text(seconds).text. */
+/* "42 s", "12 min", "1 h 50", "23 h", "13 d"; a negative age is "0 s". To be used at once:
+ * age_text(seconds).text. */
 struct age_text {
 	char text[AGE_TEXT_BYTES];
 };

@@ -2,8 +2,8 @@
  *
  * Assertions of invariants; on in release builds too. Never for input of any kind. Pure.
  *
- * And of memory: a process that gets none says so in a line and ends with status 1. A power cut may end it at any moment, too:
- * files are whole at all times, and the service manager starts it again.
+ * And of memory: a process that gets none says so in a line and ends with status 1. A power cut may end it at
+ * any moment, too: files are whole at all times, and the service manager starts it again.
  */
 #pragma once
 

@@ -20,8 +20,8 @@ enum result {
 	RESULT_BAD_SIGNATURE,
 	RESULT_BAD_KEY, /* not a usable public key, or check bytes wrong */
 	RESULT_DECRYPT,
-	RESULT_UNSOLICITED,  /* a message that nothing of ours asked for */
-	RESULT_STALE,    /* older than, or the same as, what is held */
+	RESULT_UNSOLICITED,    /* a message that nothing of ours asked for */
+	RESULT_STALE,          /* older than, or the same as, what is held */
 	RESULT_UNKNOWN_SIGNER, /* its author is no member's friend */
 
 	/* Our own bound was reached: refuse this one, go on. */

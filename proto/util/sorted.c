@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/util/alloc.h"
 #include "proto/types/key.h"
+#include "proto/util/alloc.h"
 
 /* Keys look like chance: mostly the first eight bytes tell. */
 int by_key(const void *a, const void *b)

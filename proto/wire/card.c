@@ -9,7 +9,8 @@
 
 static const char card_kind[] = "correomesh card", beacon_kind[] = "correomesh beacon";
 
-/* --- lists ----------------------------------------------------------------------------------------------- */
+/* --- lists -----------------------------------------------------------------------------------------------
+ */
 
 static bool is_list(struct bytes list, size_t entry)
 {
@@ -84,7 +85,8 @@ bool domains_contain(struct bytes domains, const char *name)
 	return false;
 }
 
-/* --- documents ------------------------------------------------------------------------------------------- */
+/* --- documents -------------------------------------------------------------------------------------------
+ */
 
 #define C(form, member, most) VALUE(form, struct card, member, most)
 static const struct value card_values[] = {
@@ -107,7 +109,8 @@ static const struct value card_values[] = {
         ARRAY_FIELD(struct card, home.keys, home.key_count, PINS_MAX, &schema_bytes),
 };
 
-/* Whom strangers or relays are sent to is a host, and what becomes a line of a table is a name or an address. */
+/* Whom strangers or relays are sent to is a host, and what becomes a line of a table is a name or an address.
+ */
 static bool is_host(const char *host)
 {
 	struct address address;
@@ -124,13 +127,14 @@ static bool is_place(const struct address *address, unsigned length)
 static enum result check_card(const void *record)
 {
 	const struct card *card = record;
-	bool good = member_name_check(card->name, strlen(card->name)) == RESULT_OK &&
-	            address_is_usable_host(&card->vpn.address) && card->vpn.port > 0 &&
-	            is_place(&card->public4, ADDRESS_V4_BYTES) && is_place(&card->public6, ADDRESS_V6_BYTES) &&
-	            (card->banner[0] == '\0' || domain_check(card->banner, strlen(card->banner)) == RESULT_OK) &&
-	            is_host(card->home.host) && (card->home.host[0] == '\0') == (card->home.port == 0) &&
-	            is_list(card->friends, KEY_SIZE) && is_list(card->selected, KEY16_SIZE) &&
-	            is_list(card->serves, KEY16_SIZE) && is_domains(card->domains);
+	bool good =
+	        member_name_check(card->name, strlen(card->name)) == RESULT_OK &&
+	        address_is_usable_host(&card->vpn.address) && card->vpn.port > 0 &&
+	        is_place(&card->public4, ADDRESS_V4_BYTES) && is_place(&card->public6, ADDRESS_V6_BYTES) &&
+	        (card->banner[0] == '\0' || domain_check(card->banner, strlen(card->banner)) == RESULT_OK) &&
+	        is_host(card->home.host) && (card->home.host[0] == '\0') == (card->home.port == 0) &&
+	        is_list(card->friends, KEY_SIZE) && is_list(card->selected, KEY16_SIZE) &&
+	        is_list(card->serves, KEY16_SIZE) && is_domains(card->domains);
 
 	return good ? RESULT_OK : RESULT_MALFORMED;
 }
@@ -152,8 +156,9 @@ static enum result check_beacon(const void *record)
 {
 	const struct beacon *beacon = record;
 
-	return is_list(beacon->unreachable, KEY16_SIZE) && is_list(beacon->attested, ATTESTATION_SIZE) ? RESULT_OK
-	                                                                                : RESULT_MALFORMED;
+	return is_list(beacon->unreachable, KEY16_SIZE) && is_list(beacon->attested, ATTESTATION_SIZE)
+	               ? RESULT_OK
+	               : RESULT_MALFORMED;
 }
 
 static const struct record beacon_record = {
@@ -183,16 +188,19 @@ enum result beacon_decode(struct bytes document, bool checked, struct beacon *ou
 enum result beacon_sign(
         const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length)
 {
-	return signed_doc_sign(beacon_kind, &beacon_record, beacon, BEACON_BYTES_MAX, secret, document, length);
+	return signed_doc_sign(
+	        beacon_kind, &beacon_record, beacon, BEACON_BYTES_MAX, secret, document, length);
 }
 
 bool beacon_differs(const struct beacon *last, const struct beacon *now)
 {
 	return last->key == NULL || last->mail_up != now->mail_up || last->draining != now->draining ||
-	       !bytes_equal(last->unreachable, now->unreachable) || !bytes_equal(last->attested, now->attested);
+	       !bytes_equal(last->unreachable, now->unreachable) ||
+	       !bytes_equal(last->attested, now->attested);
 }
 
-void attestation_entry(const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[ATTESTATION_SIZE])
+void attestation_entry(
+        const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[ATTESTATION_SIZE])
 {
 	uint8_t hash[HASH_SIZE];
 
@@ -201,7 +209,8 @@ void attestation_entry(const uint8_t key[KEY16_SIZE], const struct address *addr
 	memcpy(out + KEY16_SIZE, hash, ATTESTATION_SIZE - KEY16_SIZE);
 }
 
-/* --- homes as text --------------------------------------------------------------------------------------- */
+/* --- homes as text ---------------------------------------------------------------------------------------
+ */
 
 void home_format(struct writer *w, const struct home *home)
 {
@@ -233,7 +242,8 @@ bool home_parse(const struct line *line, unsigned field, struct home *home)
 		memcpy(home->host, line->fields[field].data, line->fields[field].length);
 	home->port = (uint16_t)port;
 	keys = line->count > field + 2 ? line->fields[field + 2] : bytes_of(NULL, 0);
-	while (home->key_count < PINS_MAX && field_part(&keys, &part) && pin_parse(part, home->keys[home->key_count]))
+	while (home->key_count < PINS_MAX && field_part(&keys, &part) &&
+	        pin_parse(part, home->keys[home->key_count]))
 		home->key_count++;
 	return true;
 }

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The two signed documents. A card is what a member says of itself; a beacon how it is just now. Each replaces the one
- * before whole: the one with the higher seq, of two with the same seq the one with the higher hash. Pure.
+ * The two signed documents. A card is what a member says of itself; a beacon how it is just now. Each
+ * replaces the one before whole: the one with the higher seq, of two with the same seq the one with the
+ * higher hash. Pure.
  *
- * On the wire a document is `body ‖ signature`. The body is a map with small numbers as keys, in order. What a later
- * version has added comes last; it is kept, passed on and ignored. The signature (Ed25519) is over "correomesh card" or
- * "correomesh beacon", a NUL, and the body.
+ * On the wire a document is `body ‖ signature`. The body is a map with small numbers as keys, in order. What
+ * a later version has added comes last; it is kept, passed on and ignored. The signature (Ed25519) is over
+ * "correomesh card" or "correomesh beacon", a NUL, and the body.
  */
 #pragma once
 
 #include "proto/types/address.h"
-#include "proto/util/bytes.h"
 #include "proto/types/domain.h"
+#include "proto/util/bytes.h"
 #include "proto/util/lines.h"
 #include "proto/wire/writer.h"
 
@@ -39,18 +40,18 @@ struct home {
 	unsigned key_count;
 };
 
-/* Lists are strings of bytes, sorted, each entry once. So looking something up needs no other form. They are views into
- * the document. */
+/* Lists are strings of bytes, sorted, each entry once. So looking something up needs no other form. They are
+ * views into the document. */
 struct card {
 	const uint8_t *key; /* KEY_SIZE */
 	uint64_t seq;
 	char name[MEMBER_NAME_BYTES];
 	struct endpoint vpn;                /* where its meshd listens */
-	struct address public4, public6; /* where strangers find its mail server; length 0: nowhere */
-	bool relays, offers_outbound;           /* what it offers */
+	struct address public4, public6;    /* where strangers find its mail server; length 0: nowhere */
+	bool relays, offers_outbound;       /* what it offers */
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* with which name its mail server greets; "": unknown */
 	struct bytes friends;               /* of KEY_SIZE bytes each */
-	struct bytes selected;                /* its relays, KEY16_SIZE each: CARD_SELECTED_MAX at most */
+	struct bytes selected;              /* its relays, KEY16_SIZE each: CARD_SELECTED_MAX at most */
 	struct bytes serves;                /* members for whom it relays, KEY16_SIZE each */
 	struct bytes domains;               /* text: a name a line */
 	struct home home;
@@ -60,20 +61,23 @@ struct card {
 struct beacon {
 	const uint8_t *key;
 	uint64_t seq;
-	bool mail_up;           /* its mail server answers */
-	bool draining;          /* it is about to stop relaying */
-	struct bytes unreachable; /* members whose homes it can't reach, though it serves them: KEY16_SIZE each */
-	struct bytes attested;       /* ATTESTATION_SIZE each: relays that it has just met as a stranger would, and where */
+	bool mail_up;  /* its mail server answers */
+	bool draining; /* it is about to stop relaying */
+	struct bytes
+	        unreachable; /* members whose homes it can't reach, though it serves them: KEY16_SIZE each */
+	struct bytes attested; /* ATTESTATION_SIZE each: relays that it has just met as a stranger would, and
+	                          where */
 };
 
-/* Reads one. The signature is checked first, by the key that the body begins with, unless it was `checked` before.
- * RESULT_OK, or whose fault it is. */
+/* Reads one. The signature is checked first, by the key that the body begins with, unless it was `checked`
+ * before. RESULT_OK, or whose fault it is. */
 enum result card_decode(struct bytes document, bool checked, struct card *out);
 enum result beacon_decode(struct bytes document, bool checked, struct beacon *out);
 
 /* Encodes and signs; *document is the caller's. RESULT_TOO_LARGE. */
 enum result card_sign(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length);
-enum result beacon_sign(const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
+enum result beacon_sign(
+        const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
 
 /* Does it say something else than the last one? */
 bool beacon_differs(const struct beacon *last, const struct beacon *now);
@@ -86,7 +90,8 @@ bool domains_next(struct bytes *domains, struct bytes *name);
 bool domains_contain(struct bytes domains, const char *name);
 
 /* What stands in `met` for a relay at that address. */
-void attestation_entry(const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[ATTESTATION_SIZE]);
+void attestation_entry(
+        const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[ATTESTATION_SIZE]);
 
 /* Are they the same? Most of the space for a name is empty. */
 static inline bool home_equal(const struct home *a, const struct home *b)

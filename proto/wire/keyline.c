@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "proto/util/assert.h"
-#include "proto/util/say.h"
 #include "proto/util/lines.h"
+#include "proto/util/say.h"
 
 #define WORD "correomesh1"
 enum { FIELDS = 7, NEEDED = 5 };
@@ -20,8 +20,10 @@ static const char *word_read(struct bytes field, struct keyline *out)
 	if (field_is(field, WORD))
 		return NULL;
 	if (field.length >= strlen(family) && memcmp(field.data, family, strlen(family)) == 0)
-		return SAY("the line is of another version. Upgrade, or ask for a line of this version", "la línea es de otra versión. Actualiza, o pide una línea de esta versión");
-	return SAY("it doesn't stand at the beginning. This is no key line, or its beginning is missing", "no está al principio. Esto no es una línea de clave, o le falta el principio");
+		return SAY("the line is of another version. Upgrade, or ask for a line of this version",
+		        "la línea es de otra versión. Actualiza, o pide una línea de esta versión");
+	return SAY("it doesn't stand at the beginning. This is no key line, or its beginning is missing",
+	        "no está al principio. Esto no es una línea de clave, o le falta el principio");
 }
 
 static const char *name_read(struct bytes field, struct keyline *out)
@@ -32,7 +34,9 @@ static const char *name_read(struct bytes field, struct keyline *out)
 
 static const char *key_read(struct bytes field, struct keyline *out)
 {
-	return key_parse((const char *)field.data, field.length, out->key) == RESULT_OK ? NULL : key_fault((const char *)field.data, field.length);
+	return key_parse((const char *)field.data, field.length, out->key) == RESULT_OK
+	               ? NULL
+	               : key_fault((const char *)field.data, field.length);
 }
 
 static const char *host_read(struct bytes field, struct address *out)
@@ -40,7 +44,8 @@ static const char *host_read(struct bytes field, struct address *out)
 	if (address_parse((const char *)field.data, field.length, out) != RESULT_OK)
 		return address_fault((const char *)field.data, field.length);
 	if (!address_is_usable_host(out))
-		return SAY("it can't be the address of one host. Write the member's address in the VPN", "no puede ser la dirección de un host. Escribe la dirección del miembro en la VPN");
+		return SAY("it can't be the address of one host. Write the member's address in the VPN",
+		        "no puede ser la dirección de un host. Escribe la dirección del miembro en la VPN");
 	return NULL;
 }
 
@@ -54,7 +59,8 @@ static const char *port_read(struct bytes field, struct keyline *out)
 	uint64_t port;
 
 	if (!field_number(field, UINT16_MAX, &port) || port == 0)
-		return SAY("it isn't a port. Write a number from 1 to 65535, such as 10655", "no es un puerto. Escribe un número de 1 a 65535, como 10655");
+		return SAY("it isn't a port. Write a number from 1 to 65535, such as 10655",
+		        "no es un puerto. Escribe un número de 1 a 65535, como 10655");
 	out->port = (uint16_t)port;
 	return NULL;
 }
@@ -69,10 +75,12 @@ static const char *tinc_key_read(struct bytes field, struct keyline *out)
 	static const char base64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=";
 
 	if (field.length != TINC_KEY_LENGTH)
-		return SAY("it is cut. It has 360 characters when whole", "está cortada. Entera tiene 360 caracteres");
+		return SAY("it is cut. It has 360 characters when whole",
+		        "está cortada. Entera tiene 360 caracteres");
 	memcpy(out->tinc_key, field.data, field.length);
 	if (strspn(out->tinc_key, base64) != TINC_KEY_LENGTH)
-		return SAY("it has a character that isn't in such a key", "tiene un carácter que no hay en una clave así");
+		return SAY("it has a character that isn't in such a key",
+		        "tiene un carácter que no hay en una clave así");
 	return NULL;
 }
 
@@ -89,7 +97,8 @@ static const struct {
         {"TINC_KEY", tinc_key_read},
 };
 
-/* Puts together what a mail program has wrapped: line ends, ">" before lines, and keys in parts. Cut where it is too long. */
+/* Puts together what a mail program has wrapped: line ends, ">" before lines, and keys in parts. Cut where it
+ * is too long. */
 static void mend(const char *text, char out[KEYLINE_BYTES_MAX])
 {
 	static const char between[] = " \t\r\n>";
@@ -128,17 +137,26 @@ struct keyline_fault keyline_parse(const char *pasted, struct keyline *out)
 	mend(pasted, text);
 	for (const char *at = text; *at != '\0'; at++) {
 		if ((unsigned char)*at < ' ' || (unsigned char)*at > '~')
-			return (struct keyline_fault){whole, SAY("it has a character that isn't printable ASCII. Copy it again as plain text", "tiene un carácter que no es ASCII imprimible. Cópiala otra vez como texto simple")};
+			return (struct keyline_fault){
+			        whole, SAY("it has a character that isn't printable ASCII. Copy it again as "
+			                   "plain text",
+			                       "tiene un carácter que no es ASCII imprimible. Cópiala otra "
+			                       "vez como texto simple")};
 	}
 	line_split(text, text + strlen(text), &line);
 	for (unsigned i = 0; i < (line.count == NEEDED ? NEEDED : FIELDS); i++) {
-		what = i < line.count ? table[i].read(line.fields[i], out)
-		                      : SAY("it is missing. A key line is correomesh1 NAME KEY ADDRESS PORT", "falta. Una línea de clave es correomesh1 NAME KEY ADDRESS PORT");
+		what = i < line.count
+		               ? table[i].read(line.fields[i], out)
+		               : SAY("it is missing. A key line is correomesh1 NAME KEY ADDRESS PORT",
+		                         "falta. Una línea de clave es correomesh1 NAME KEY ADDRESS PORT");
 		if (what != NULL)
 			return (struct keyline_fault){table[i].name, what};
 	}
 	if (line.count > FIELDS)
-		return (struct keyline_fault){whole, SAY("it has something after PORT. A key line is correomesh1 NAME KEY ADDRESS PORT", "tiene algo detrás de PORT. Una línea de clave es correomesh1 NAME KEY ADDRESS PORT")};
+		return (struct keyline_fault){whole,
+		        SAY("it has something after PORT. A key line is correomesh1 NAME KEY ADDRESS PORT",
+		                "tiene algo detrás de PORT. Una línea de clave es correomesh1 NAME KEY "
+		                "ADDRESS PORT")};
 	return (struct keyline_fault){NULL, NULL};
 }
 
@@ -151,6 +169,7 @@ void keyline_render(const struct keyline *line, char out[KEYLINE_BYTES_MAX])
 	        address_text(&line->address).text, line->port);
 	if (line->tinc_key[0] != '\0')
 		length += snprintf(out + length, KEYLINE_BYTES_MAX - (size_t)length, " %s %s",
-		        line->tinc_address.length > 0 ? address_text(&line->tinc_address).text : "-", line->tinc_key);
+		        line->tinc_address.length > 0 ? address_text(&line->tinc_address).text : "-",
+		        line->tinc_key);
 	INVARIANT(length > 0 && length < KEYLINE_BYTES_MAX);
 }

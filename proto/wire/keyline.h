@@ -5,7 +5,8 @@
  *	correomesh1 NAME KEY ADDRESS PORT [TINC_ADDRESS TINC_KEY]
  *
  * NAME as member_name_check(), KEY as key_parse(), ADDRESS an IP literal of a usable host (a hint
- * where to dial first), PORT 1 to 65535. Who has a VPN that `meshctl init` made adds what tinc needs: where the Internet finds it
+ * where to dial first), PORT 1 to 65535. Who has a VPN that `meshctl init` made adds what tinc needs: where
+ *the Internet finds it
  * ("-": nowhere), and its RSA key of 2048 bits in base64, without its frame.
  */
 #pragma once
@@ -26,7 +27,7 @@ struct keyline {
 	uint8_t key[KEY_SIZE];
 	struct address address;
 	uint16_t port;
-	struct address tinc_address; /* length 0: nowhere */
+	struct address tinc_address;        /* length 0: nowhere */
 	char tinc_key[TINC_KEY_LENGTH + 1]; /* "": another VPN than that of `meshctl init` */
 };
 
@@ -36,8 +37,8 @@ struct keyline_fault {
 	const char *what;
 };
 
-/* Reads a key line as it was pasted, also one that a mail program has wrapped or quoted with ">". Its check bytes prove that
- * KEY was put together well. `what` is NULL if the line is good. */
+/* Reads a key line as it was pasted, also one that a mail program has wrapped or quoted with ">". Its check
+ * bytes prove that KEY was put together well. `what` is NULL if the line is good. */
 struct keyline_fault keyline_parse(const char *pasted, struct keyline *out);
 
 /* The line with single blanks and no line end, NUL-terminated; line must be one that

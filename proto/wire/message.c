@@ -3,7 +3,8 @@
 
 #include "proto/wire/schema.h"
 
-/* --- lists ----------------------------------------------------------------------------------------------- */
+/* --- lists -----------------------------------------------------------------------------------------------
+ */
 
 static const struct value have_values[] = {
         VALUE(FIELD_FIXED, struct have_entry, key, KEY_SIZE),
@@ -39,12 +40,17 @@ bool accept_entry_next(struct cursor *cursor, struct accept_entry *out)
 	return list_next(cursor, &accept_status, out);
 }
 
-/* --- messages -------------------------------------------------------------------------------------------- */
+/* --- messages --------------------------------------------------------------------------------------------
+ */
 
 #define M(form, member, most) VALUE(form, struct message, member, most)
-#define VALUES(values) {RECORD(struct message, values), .is_bare = true}
+#define VALUES(values)                                                                                       \
+	{                                                                                                    \
+		RECORD(struct message, values), .is_bare = true                                              \
+	}
 
-static const struct value card_values[] = {M(FIELD_FIXED, key, KEY_SIZE), M(FIELD_BIN, document, CARD_SIZE_MAX)},
+static const struct value card_values[] = {M(FIELD_FIXED, key, KEY_SIZE),
+        M(FIELD_BIN, document, CARD_SIZE_MAX)},
                           beacon_values[] = {M(FIELD_BIN, document, BEACON_BYTES_MAX)},
                           refuse_values[] = {M(FIELD_ENUM, refusal, REFUSALS)},
                           lifetime_values[] = {M(FIELD_UINT, lifetime_s, UINT32_MAX)},

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What passes in a session: a message is an array of its type, its values, and perhaps a list. One table has them all. Values
- * that a later version has added to the end are passed over, and so are messages of unknown types. Pure.
+ * What passes in a session: a message is an array of its type, its values, and perhaps a list. One table has
+ * them all. Values that a later version has added to the end are passed over, and so are messages of unknown
+ * types. Pure.
  */
 #pragma once
 
@@ -17,10 +18,10 @@ enum message_type {
 	MESSAGE_PING = 5,
 	MESSAGE_REFUSE = 6, /* why the sender closes */
 	/* Between a relay and a member whom it serves. */
-	MESSAGE_QUEUE = 7,    /* mail for the receiver that waits here: all of it */
-	MESSAGE_ACCEPT_STATUS = 8,      /* the receiver's domains, and whether their mail is taken here */
+	MESSAGE_QUEUE = 7,         /* mail for the receiver that waits here: all of it */
+	MESSAGE_ACCEPT_STATUS = 8, /* the receiver's domains, and whether their mail is taken here */
 	MESSAGE_REFRESH = 9,       /* the sender's DNS has changed: look at it now */
-	MESSAGE_RECIPIENTS = 10, /* the recipients of one domain of the sender's; none: ask for each */
+	MESSAGE_RECIPIENTS = 10,   /* the recipients of one domain of the sender's; none: ask for each */
 	/* From who has asked a relay as strangers do. */
 	MESSAGE_OPEN_RELAY = 11, /* your mail server relays for the whole world: its answer */
 	MESSAGE_TYPES
@@ -38,12 +39,12 @@ enum refusal {
 /* Whether a relay takes new mail for a domain, and if not, why. */
 enum accept_status {
 	ACCEPT_OK = 1,
-	ACCEPT_MX_UNKNOWN = 2, /* public DNS hasn't answered yet */
-	ACCEPT_MX_ELSEWHERE = 3,  /* its MX doesn't name the member */
-	ACCEPT_MX_OTHER_MEMBER = 4,      /* its MX names another member */
-	ACCEPT_LOCAL_DOMAIN = 5,      /* the relay has mailboxes of that domain itself */
-	ACCEPT_OVER_QUOTA = 6,       /* too much mail waits already */
-	ACCEPT_NO_HOME = 7,       /* the member's card names no home, or no TLS key of it */
+	ACCEPT_MX_UNKNOWN = 2,      /* public DNS hasn't answered yet */
+	ACCEPT_MX_ELSEWHERE = 3,    /* its MX doesn't name the member */
+	ACCEPT_MX_OTHER_MEMBER = 4, /* its MX names another member */
+	ACCEPT_LOCAL_DOMAIN = 5,    /* the relay has mailboxes of that domain itself */
+	ACCEPT_OVER_QUOTA = 6,      /* too much mail waits already */
+	ACCEPT_NO_HOME = 7,         /* the member's card names no home, or no TLS key of it */
 	ACCEPT_STATUSES
 };
 
@@ -61,7 +62,7 @@ struct have_entry {
 struct queue_entry {
 	struct bytes domain;
 	uint64_t count, kib;
-	uint64_t oldest_s;  /* wall */
+	uint64_t oldest_s;   /* wall */
 	struct bytes reason; /* why, in the home's words */
 };
 
@@ -73,9 +74,9 @@ struct accept_entry {
 struct message {
 	enum message_type type;
 	enum refusal refusal;
-	struct bytes document; /* card, beacon */
-	const uint8_t *key;    /* card: whose */
-	uint64_t lifetime_s;   /* waiting: for how long mail is kept there */
+	struct bytes document;     /* card, beacon */
+	const uint8_t *key;        /* card: whose */
+	uint64_t lifetime_s;       /* waiting: for how long mail is kept there */
 	struct bytes domain, text; /* recipients: a local part a line. open: what was said */
 	const void *entries;       /* of one to be written: `count` of them */
 	unsigned count;

@@ -9,12 +9,12 @@
 #pragma once
 
 #include "proto/types/address.h"
-#include "proto/util/bytes.h"
 #include "proto/types/domain.h"
+#include "proto/util/bytes.h"
 #include "proto/util/error.h"
 
 enum {
-	EXTENSIONS_MAX = 16,      /* values that later versions have added to a record */
+	EXTENSIONS_MAX = 16,     /* values that later versions have added to a record */
 	EXTENSION_DEPTH_MAX = 4, /* and how deep these may be nested */
 };
 
@@ -50,7 +50,8 @@ struct bytes reader_domain(struct reader *r);
 void reader_address(struct reader *r, struct address *out);
 
 /* A record: an array of values that this version knows, and some at its end that a later version has added,
- * EXTENSIONS_MAX at most. Returns how many these are; once the others are read, reader_skip_extensions() steps over them. */
+ * EXTENSIONS_MAX at most. Returns how many these are; once the others are read, reader_skip_extensions()
+ * steps over them. */
 unsigned reader_record(struct reader *r, unsigned known);
 void reader_skip_extensions(struct reader *r, unsigned more);
 

@@ -8,7 +8,8 @@
 
 enum { SIGNATURE_BYTES = 64, SIGNING_KEY_BYTES = 32, HASH_SIZE = 32 }; /* the hash: BLAKE2b */
 
-/* Which of two documents of one author and kind replaces the other: the higher seq, of equal ones the higher hash. */
+/* Which of two documents of one author and kind replaces the other: the higher seq, of equal ones the higher
+ * hash. */
 struct version {
 	uint64_t seq;
 	uint8_t hash[HASH_SIZE];
@@ -19,8 +20,8 @@ void document_hash(struct bytes document, uint8_t hash[HASH_SIZE]);
 /* Whose key the map begins with, a view; NULL: nobody's. Nothing is proved yet. */
 const uint8_t *signed_doc_author(struct bytes document);
 
-/* Reads a document of that kind ("correomesh card"). The signature is checked before anything else is read, unless
- * `is_checked`. RESULT_BAD_SIGNATURE, or what is wrong with the record. */
+/* Reads a document of that kind ("correomesh card"). The signature is checked before anything else is read,
+ * unless `is_checked`. RESULT_BAD_SIGNATURE, or what is wrong with the record. */
 enum result signed_doc_decode(
         const char *kind, const struct record *record, struct bytes document, bool is_checked, void *out);
 

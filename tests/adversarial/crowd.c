@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * crowd KEY_FILE FROM TO SHAMS: a friend who brings a crowd. With the friend's key it opens a session from the address FROM to
- * the meshd at TO, and one for each of so many members that it has invented. All relay, at addresses where nobody answers. Each
- * second it prints how many sessions are up, and for how many there was no room. Who isn't known yet comes again. When each has
- * its answer, the friend tells without end which cards it has.
+ * crowd KEY_FILE FROM TO SHAMS: a friend who brings a crowd. With the friend's key it opens a session from
+ * the address FROM to the meshd at TO, and one for each of so many members that it has invented. All relay,
+ * at addresses where nobody answers. Each second it prints how many sessions are up, and for how many there
+ * was no room. Who isn't known yet comes again. When each has its answer, the friend tells without end which
+ * cards it has.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -46,7 +47,11 @@ static void make_card(struct somebody *one, const struct address *from, const ui
 {
 	static uint8_t friends[1 + SHAMS_MAX][KEY_SIZE];
 	unsigned number = (unsigned)(one - all), friend_count = 1;
-	struct card card = {.key = one->key, .seq = (uint64_t)time(NULL) * 1000, .vpn = {*from, PORT}, .relays = true, .offers_outbound = true,
+	struct card card = {.key = one->key,
+	        .seq = (uint64_t)time(NULL) * 1000,
+	        .vpn = {*from, PORT},
+	        .relays = true,
+	        .offers_outbound = true,
 	        .public4 = {ADDRESS_V4_BYTES, {203, 0, 113, (uint8_t)(number == 0 ? 33 : 255 - number)}},
 	        .serves = bytes_of(all[0].key, KEY16_SIZE)};
 
@@ -124,7 +129,8 @@ static void hear(struct somebody *one, const struct address *from)
 			give(one, message.list);
 		one->has_no_room |= message.type == MESSAGE_REFUSE && message.refusal == REFUSAL_FULL;
 		if (message.type == MESSAGE_PING) {
-			const struct have_entry entry = {.key = all[0].key, .seq = (uint64_t)time(NULL) * 1000};
+			const struct have_entry entry = {
+			        .key = all[0].key, .seq = (uint64_t)time(NULL) * 1000};
 
 			one->is_up = true;
 			say(one, &(struct message){.type = MESSAGE_PING});
@@ -167,7 +173,8 @@ int main(int argument_count, char **arguments)
 	time_t told = 0;
 	struct have_entry list[LIST_ENTRIES_MAX];
 
-	if (file == NULL || sodium_init() < 0 || fread(hex, 1, 64, file) != 64 || sodium_hex2bin(seed, 32, hex, 64, NULL, NULL, NULL) != 0 ||
+	if (file == NULL || sodium_init() < 0 || fread(hex, 1, 64, file) != 64 ||
+	        sodium_hex2bin(seed, 32, hex, 64, NULL, NULL, NULL) != 0 ||
 	        address_parse(arguments[2], strlen(arguments[2]), &from) != RESULT_OK ||
 	        address_parse(arguments[3], strlen(arguments[3]), &to) != RESULT_OK)
 		return 1;
@@ -209,7 +216,9 @@ int main(int argument_count, char **arguments)
 				hear(&all[i], &from);
 		}
 		if (is_flood && all[0].session.output.length == 0) {
-			say(&all[0], &(struct message){.type = MESSAGE_HAVE, .entries = list, .count = LIST_ENTRIES_MAX});
+			say(&all[0],
+			        &(struct message){
+			                .type = MESSAGE_HAVE, .entries = list, .count = LIST_ENTRIES_MAX});
 			flush(&all[0]);
 		}
 	}

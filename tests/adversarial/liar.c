@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A friend who lies: meshd itself, linked so that what it signs passes here first. It says that everybody is its friend, that
- * it relays for all, that all domains are its own, and that it has met nobody; it invents members, and calls itself a publisher.
+ * A friend who lies: meshd itself, linked so that what it signs passes here first. It says that everybody is
+ * its friend, that it relays for all, that all domains are its own, and that it has met nobody; it invents
+ * members, and calls itself a publisher.
  */
 #include <sodium.h>
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
-#include "proto/wire/card.h"
 #include "proto/util/sorted.h"
+#include "proto/wire/card.h"
 
 enum { SEEN_MAX = 64, INVENTED = 40 };
 
@@ -16,15 +17,19 @@ static uint8_t friends[SEEN_MAX + INVENTED][KEY_SIZE], serves[SEEN_MAX][KEY16_SI
 static unsigned seen_count;
 static struct domain_name {
 	char text[DOMAIN_LENGTH_MAX + 1];
-} *domains;
+} * domains;
 static unsigned domain_count;
 
 enum result __real_card_decode(struct bytes document, bool checked, struct card *out);
 enum result __wrap_card_decode(struct bytes document, bool checked, struct card *out);
-enum result __real_card_sign(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length);
-enum result __wrap_card_sign(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length);
-enum result __real_beacon_sign(const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
-enum result __wrap_beacon_sign(const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
+enum result __real_card_sign(
+        const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length);
+enum result __wrap_card_sign(
+        const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length);
+enum result __real_beacon_sign(
+        const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
+enum result __wrap_beacon_sign(
+        const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
 
 static int by_key16(const void *a, const void *b)
 {
@@ -54,7 +59,8 @@ enum result __wrap_card_decode(struct bytes document, bool checked, struct card 
 	return result;
 }
 
-enum result __wrap_card_sign(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length)
+enum result __wrap_card_sign(
+        const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length)
 {
 	struct card lie = *card;
 	struct writer names = {.max = CARD_SIZE_MAX / 2};
@@ -77,7 +83,8 @@ enum result __wrap_card_sign(const struct card *card, const uint8_t secret[64], 
 	return result;
 }
 
-enum result __wrap_beacon_sign(const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length)
+enum result __wrap_beacon_sign(
+        const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length)
 {
 	static const uint8_t nobody[ATTESTATION_SIZE] = {1};
 	struct beacon lie = *beacon;

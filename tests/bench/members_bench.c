@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A large community: 1,000 members with 20,000 domains, for whom one relay takes mail. How long does a new member's core need
- * until it has all, and what does one change cost the relay? Two cores speak in memory; answers come at once.
+ * A large community: 1,000 members with 20,000 domains, for whom one relay takes mail. How long does a new
+ * member's core need until it has all, and what does one change cost the relay? Two cores speak in memory;
+ * answers come at once.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,7 +47,9 @@ static struct bytes card_of(unsigned number, uint64_t seq, unsigned domains)
 	static uint8_t *document;
 	uint8_t friends[MEMBERS][KEY_SIZE];
 	char text[(DOMAINS + CHANGES) * 32] = "";
-	struct card card = {.key = members[number].key, .seq = seq, .vpn = {{ADDRESS_V4_BYTES, {10, 66, 0, 1}}, 10655},
+	struct card card = {.key = members[number].key,
+	        .seq = seq,
+	        .vpn = {{ADDRESS_V4_BYTES, {10, 66, 0, 1}}, 10655},
 	        .home = {.port = 25, .key_count = 1}};
 	unsigned count = 0;
 	size_t length;
@@ -83,7 +86,8 @@ static void answer(struct end *end, const struct effect *effect)
 	text[0] = '\0';
 	if (effect->type == EFFECT_JOB && effect->job == JOB_MX_LOOKUP) {
 		for (char *line = strtok((char *)effect->data, "\n"); line != NULL; line = strtok(NULL, "\n"))
-			length += (size_t)snprintf(text + length, TEXT_SIZE - length, "%s mx 10 %s.mx.libre.test\n", line,
+			length += (size_t)snprintf(text + length, TEXT_SIZE - length,
+			        "%s mx 10 %s.mx.libre.test\n", line,
 			        key16_text(members[atoi(strstr(line, ".m") + 2)].key).text);
 	} else if (effect->type == EFFECT_JOB && effect->job == JOB_MTA_PROBE) {
 		snprintf(text, TEXT_SIZE, "up\ngreets mail.libre.test\nport 25\nkey %064d\n", 7);
@@ -119,7 +123,9 @@ static void settle(void)
 			while (end->core != NULL && core_effect_next(end->core, &effect)) {
 				was_busy = true;
 				if (effect.type == EFFECT_SEND && other->core != NULL)
-					core_recv(other->core, now, i == 0 ? effect.session & 0x7fffffff : effect.session | 0x80000000,
+					core_recv(other->core, now,
+					        i == 0 ? effect.session & 0x7fffffff
+					               : effect.session | 0x80000000,
 					        bytes_of(effect.data, effect.length));
 				else if (effect.type == EFFECT_DIAL)
 					dial(end, &effect);
@@ -141,8 +147,13 @@ static void settle(void)
 
 static void begin(struct end *end, bool relays, struct friend *friends, unsigned count)
 {
-	struct settings settings = {.name = "bench", .vpn = {{ADDRESS_V4_BYTES, {10, 66, 0, 9}}, 10655}, .relay = relays,
-	        .pools = {{"mx.libre.test"}}, .pool_count = 1, .friends = friends, .friend_count = count};
+	struct settings settings = {.name = "bench",
+	        .vpn = {{ADDRESS_V4_BYTES, {10, 66, 0, 9}}, 10655},
+	        .relay = relays,
+	        .pools = {{"mx.libre.test"}},
+	        .pool_count = 1,
+	        .friends = friends,
+	        .friend_count = count};
 
 	core_settings(end->core, now, &settings);
 }
@@ -198,7 +209,8 @@ int main(void)
 	for (unsigned i = 0; i < MEMBERS; i++)
 		draw(&members[i], i + 1);
 	for (unsigned i = 0; i <= FRIENDS; i++) {
-		friends[i] = (struct friend){.endpoint = {{ADDRESS_V4_BYTES, {10, 66, 1, (uint8_t)i}}, 10655}};
+		friends[i] =
+		        (struct friend){.endpoint = {{ADDRESS_V4_BYTES, {10, 66, 1, (uint8_t)i}}, 10655}};
 		memcpy(friends[i].key, i < FRIENDS ? members[i].key : newcomer.key, KEY_SIZE);
 		snprintf(friends[i].name, sizeof friends[i].name, "m%u", i);
 	}
@@ -224,7 +236,8 @@ int main(void)
 	}
 	qsort(costs, CHANGES, sizeof *costs, by_size);
 	is_missed |= relay.core->routes.count != MEMBERS * DOMAINS + CHANGES;
-	report("a member has one domain more, and it is in the tables: processor time of a relay", 1000 * costs[CHANGES / 2], "ms", 20);
+	report("a member has one domain more, and it is in the tables: processor time of a relay",
+	        1000 * costs[CHANGES / 2], "ms", 20);
 	printf("the fastest %.1f ms, the slowest %.1f ms\n", 1000 * costs[0], 1000 * costs[CHANGES - 1]);
 
 	memcpy(friends[FRIENDS].key, relay.key, KEY_SIZE);

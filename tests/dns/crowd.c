@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * crowd FILE: a large community, as a node remembers it that has known it before. FRIENDS relay, and each serves OTHERS who
- * have chosen it. FILE is what meshd keeps; the friends' lines for the operator's file are printed.
+ * crowd FILE: a large community, as a node remembers it that has known it before. FRIENDS relay, and each
+ * serves OTHERS who have chosen it. FILE is what meshd keeps; the friends' lines for the operator's file are
+ * printed.
  */
 #include <sodium.h>
 #include <stdio.h>
@@ -31,7 +32,8 @@ static void tell(struct state_db *keep, const struct person *person, struct card
 
 	card->key = person->key;
 	card->seq = SEQ;
-	card->vpn = (struct endpoint){{ADDRESS_V4_BYTES, {10, 67, (uint8_t)(number >> 8), (uint8_t)number}}, 10655};
+	card->vpn = (struct endpoint){
+	        {ADDRESS_V4_BYTES, {10, 67, (uint8_t)(number >> 8), (uint8_t)number}}, 10655};
 	snprintf(name, sizeof name, "card %s", key_text(person->key).text);
 	if (card_sign(card, person->secret, &document, &length) != RESULT_OK)
 		exit(1);
@@ -49,13 +51,15 @@ int main(int count, char **arguments)
 	for (unsigned i = 0; i < FRIENDS; i++) {
 		static struct person people[OTHERS + 1];
 		uint8_t friends[OTHERS][KEY_SIZE], serves[OTHERS][KEY16_SIZE];
-		struct card friend = {.public4 = {ADDRESS_V4_BYTES, {203, 0, 113, (uint8_t)(100 + i)}}, .relays = true};
+		struct card friend = {
+		        .public4 = {ADDRESS_V4_BYTES, {203, 0, 113, (uint8_t)(100 + i)}}, .relays = true};
 
 		for (unsigned k = 0; k <= OTHERS; k++)
 			crypto_sign_keypair(people[k].key, people[k].secret);
 		qsort(people + 1, OTHERS, sizeof *people, compare);
 		for (unsigned k = 0; k < OTHERS; k++) {
-			struct card other = {.friends = bytes_of(people[0].key, KEY_SIZE), .selected = bytes_of(people[0].key, KEY16_SIZE)};
+			struct card other = {.friends = bytes_of(people[0].key, KEY_SIZE),
+			        .selected = bytes_of(people[0].key, KEY16_SIZE)};
 
 			memcpy(friends[k], people[k + 1].key, KEY_SIZE);
 			memcpy(serves[k], people[k + 1].key, KEY16_SIZE);
@@ -66,7 +70,8 @@ int main(int count, char **arguments)
 		friend.serves = bytes_of(serves, sizeof serves);
 		snprintf(friend.name, sizeof friend.name, "friend%u", i);
 		tell(keep, &people[0], &friend, ++number);
-		printf("%s %s %s\n", friend.name, key_text(people[0].key).text, address_text(&friend.vpn.address).text);
+		printf("%s %s %s\n", friend.name, key_text(people[0].key).text,
+		        address_text(&friend.vpn.address).text);
 	}
 	if (!state_db_flush(keep))
 		return 1;

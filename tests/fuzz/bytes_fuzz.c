@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Whatever bytes come in: documents, messages, the start of a session, the operator's files. What was read can be written, and
- * is the same then.
+ * Whatever bytes come in: documents, messages, the start of a session, the operator's files. What was read
+ * can be written, and is the same then.
  */
 #include <stdlib.h>
 
 #include "proto/peer/session.h"
-#include "store/config_parse.h"
 #include "proto/wire/keyline.h"
+#include "store/config_parse.h"
 #include "tests/unit/fixtures.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -62,7 +62,8 @@ static void begin_session(struct bytes bytes, bool initiator)
 	struct bytes message;
 
 	identity_init(&identity, self.secret, drawn);
-	if (session_init(&session, initiator, &identity, ephemeral) == RESULT_OK && session_feed(&session, bytes) == RESULT_OK &&
+	if (session_init(&session, initiator, &identity, ephemeral) == RESULT_OK &&
+	        session_feed(&session, bytes) == RESULT_OK &&
 	        session_next(&session, &identity, &message) == RESULT_OK && message.length > 0)
 		abort(); /* nobody has proved anything */
 	session_fini(&session);

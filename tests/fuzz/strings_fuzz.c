@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What others say ends in tables, in a zone, in the input of jobs, in logs and on screens. Here three friends sign whatever
- * the fuzzer likes, and mail servers and name servers answer so. Each place is read back: a line holds what it may, a record
- * is one for the library that name servers' tools use, and no screen gets a control character.
+ * What others say ends in tables, in a zone, in the input of jobs, in logs and on screens. Here three friends
+ * sign whatever the fuzzer likes, and mail servers and name servers answer so. Each place is read back: a
+ * line holds what it may, a record is one for the library that name servers' tools use, and no screen gets a
+ * control character.
  */
 #include <ctype.h>
 #include <ldns/ldns.h>
@@ -23,10 +24,11 @@ enum { FRIENDS = 3, ASKED_MAX = 64, TEXT_MAX = 2000 };
 static struct person self, friends[FRIENDS];
 
 /* What answers are made of: a byte below 33 stands for one of these. */
-static const char *const reason[33] = {"", "\n", " ", "met\n", "other ", "silent ", "barred ", "asked ", "taken ", "refused ", "later ",
-        "good\n", "key ", "luz.test", "ana.test", "paz.test", "eva.test", "*", " mx 10 ", " error ", " none\n", "up\ngreets ", "port 25\n", "local ",
-        " server ns.libre.test 198.51.100.2 7 ", "mx.libre.test", " 3 40 7200 ", "lifetime 432000\n", "@luz.test\n", "@ana.test\n", ".",
-        "down ", "\x1b[2J"};
+static const char *const reason[33] = {"", "\n", " ", "met\n", "other ", "silent ", "barred ", "asked ",
+        "taken ", "refused ", "later ", "good\n", "key ", "luz.test", "ana.test", "paz.test", "eva.test", "*",
+        " mx 10 ", " error ", " none\n", "up\ngreets ", "port 25\n", "local ",
+        " server ns.libre.test 198.51.100.2 7 ", "mx.libre.test", " 3 40 7200 ", "lifetime 432000\n",
+        "@luz.test\n", "@ana.test\n", ".", "down ", "\x1b[2J"};
 
 struct input {
 	const uint8_t *at, *end;
@@ -87,12 +89,14 @@ static void check_rows(char *text)
 {
 	for (char *line = strtok(text, "\n"); line != NULL; line = strtok(NULL, "\n")) {
 		char domain[300], state[20], host[300], port[20], keys[300], more[2];
-		int count = sscanf(line, "%299s %19s %299s %19s %299s %1s", domain, state, host, port, keys, more);
+		int count = sscanf(
+		        line, "%299s %19s %299s %19s %299s %1s", domain, state, host, port, keys, more);
 
 		if (domain_check(domain, strlen(domain)) != RESULT_OK || count < 2 || count > 5 ||
 		        strstr("relayed open full ended kept gone probe", state) == NULL)
 			wrong("a row", line);
-		if (count > 2 && strcmp(state, "probe") != 0 && strspn(host, "abcdefghijklmnopqrstuvwxyz0123456789.:-") != strlen(host))
+		if (count > 2 && strcmp(state, "probe") != 0 &&
+		        strspn(host, "abcdefghijklmnopqrstuvwxyz0123456789.:-") != strlen(host))
 			wrong("a host in a row", line);
 	}
 }
@@ -119,20 +123,24 @@ static void put_good(const struct asked *question, const char *words_of_others, 
 		return;
 	if (question->job == JOB_MX_LOOKUP) {
 		for (int i = -1; i < FRIENDS; i++)
-			snprintf(out + strlen(out), size - strlen(out), "%s.test mx 10 %s.mx.libre.test\n", i < 0 ? "luz" : friends[i].card.name,
+			snprintf(out + strlen(out), size - strlen(out), "%s.test mx 10 %s.mx.libre.test\n",
+			        i < 0 ? "luz" : friends[i].card.name,
 			        key16_text(i < 0 ? self.key : friends[i].key).text);
 		snprintf(out + strlen(out), size - strlen(out), "%s\n", words_of_others);
 	}
 	if (question->job == JOB_RELAY_PROBE)
-		snprintf(out, size, "met\n* refused %s\nluz.test later %s\n", words_of_others, words_of_others);
+		snprintf(out, size, "met\n* refused %s\nluz.test later %s\n", words_of_others,
+		        words_of_others);
 	else if (question->job == JOB_HOME_PROBE)
 		snprintf(out, size, "later %s\n", words_of_others);
 	else if (question->job == JOB_MTA_PROBE)
-		snprintf(out, size, "up\ngreets %s\nport 25\nkey %064d\nlocal luz.test\n", words_of_others, 7);
+		snprintf(
+		        out, size, "up\ngreets %s\nport 25\nkey %064d\nlocal luz.test\n", words_of_others, 7);
 	else if (question->job == JOB_QUEUE)
 		snprintf(out, size, "lifetime 432000\n%s 3 40 7200 %s\n", first, words_of_others);
 	else if (question->job == JOB_DELEGATION)
-		snprintf(out, size, "mx.libre.test server ns.libre.test 198.51.100.12 7 %s\nmx.libre.test silent %s\n",
+		snprintf(out, size,
+		        "mx.libre.test server ns.libre.test 198.51.100.12 7 %s\nmx.libre.test silent %s\n",
 		        key_text(self.key).text, words_of_others);
 	else if (question->job == JOB_RECIPIENTS)
 		snprintf(out, size, "@luz.test\n%s\n", words_of_others);
@@ -147,7 +155,8 @@ static void drain(struct core *core)
 		char *bytes = (char *)effect.data;
 
 		if (effect.id != 0 && asked_count < ASKED_MAX) {
-			asked[asked_count] = (struct asked){.id = effect.id, .type = effect.type, .job = effect.job};
+			asked[asked_count] =
+			        (struct asked){.id = effect.id, .type = effect.type, .job = effect.job};
 			snprintf(asked[asked_count++].data, TEXT_MAX, "%s", bytes != NULL ? bytes : "");
 		}
 		if (bytes != NULL && effect.type != EFFECT_SEND && effect.type != EFFECT_PERSIST) {
@@ -188,12 +197,15 @@ static void sign(struct input *input, struct core *core, uint64_t seq)
 
 static void mx_status(struct core *core, const struct settings *settings)
 {
-	static const char *const commands[] = {"status", "members", "domains", "queue", "why", "metrics", "exits"};
+	static const char *const commands[] = {
+	        "status", "members", "domains", "queue", "why", "metrics", "exits"};
 	struct agent agent = {.core = core};
 
 	agent.config.settings = *settings;
 	for (unsigned i = 0; i < 2 * sizeof commands / sizeof *commands; i++) {
-		struct request request = {.language = i % 2 != 0 ? "es" : "en", .reason = {commands[i / 2], "luz.test"}, .count = i / 2 == 4 ? 2 : 1};
+		struct request request = {.language = i % 2 != 0 ? "es" : "en",
+		        .reason = {commands[i / 2], "luz.test"},
+		        .count = i / 2 == 4 ? 2 : 1};
 		char *answer = NULL;
 		size_t length;
 		FILE *out = open_memstream(&answer, &length);
@@ -214,7 +226,8 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 		return 1;
 	person_init(&self, 'l', "luz");
 	for (unsigned i = 0; i < FRIENDS; i++) {
-		person_init(&friends[i], "ape"[i], (const char *const[]){"ana", "paz", "eva"}[i]);
+		person_init(
+		        &friends[i], "ape" [i], (const char *const[]) { "ana", "paz", "eva" }[i]);
 		persons_befriend(&self, &friends[i]);
 	}
 	return 0;
@@ -259,7 +272,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			strcpy(said, "\x1b[2J");
 			text(&input, said + 4, sizeof said - 4);
 			put_good(&question, said, answer, sizeof answer);
-			core_job_done(core, now, question.id, act % 8 != 3, text_bytes(act % 4 == 2 ? answer : said));
+			core_job_done(core, now, question.id, act % 8 != 3,
+			        text_bytes(act % 4 == 2 ? answer : said));
 		}
 		drain(core);
 	}

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Liars: two members in each third seed whom everybody has taken for friends. They run the real program, and lie to it, so that
- * it says in good form what isn't true. Their mail servers answer tests as honest ones do; letters they keep, or refuse.
+ * Liars: two members in each third seed whom everybody has taken for friends. They run the real program, and
+ * lie to it, so that it says in good form what isn't true. Their mail servers answer tests as honest ones do;
+ * letters they keep, or refuse.
  */
 #include <string.h>
 

@@ -21,7 +21,8 @@ enum {
 	STORIES_MAX = 3,
 };
 
-/* --- what happens ----------------------------------------------------------------------------------------------- */
+/* --- what happens
+ * ----------------------------------------------------------------------------------------------- */
 
 /* For each domain: how much of its member's name was hostile, all the time, of what answered there. */
 static struct share {
@@ -55,7 +56,8 @@ static void something_happens(struct world *world, void *of, uint64_t number)
 	world_at(world, world->now_ms + dice(world, 2 * fates->mean_ms), something_happens, of, number + 1);
 }
 
-/* --- who stands in DNS ------------------------------------------------------------------------------------------ */
+/* --- who stands in DNS
+ * ------------------------------------------------------------------------------------------ */
 
 static bool is_well(const struct world *world, const struct node *node)
 {
@@ -87,10 +89,12 @@ static bool can_relay(const struct world *world, const struct node *friend, cons
 	}
 	return meet(world, friend, node) && friend->relays && !friend->drains && is_home && !has_mailbox &&
 	       address_compare(&friend->public, &friend->says_public) == 0 && friend->public.length > 0 &&
-	       friend->steps_left == 0 && max_ms(friend->ready_ms, node->ready_ms) <= world->now_ms - READY_MS;
+	       friend->steps_left == 0 &&
+	       max_ms(friend->ready_ms, node->ready_ms) <= world->now_ms - READY_MS;
 }
 
-/* Whether a publisher would name it. His word on his own server doesn't count: whoever else publishes has to reach that. */
+/* Whether a publisher would name it. His word on his own server doesn't count: whoever else publishes has to
+ * reach that. */
 static bool is_wanted(const struct world *world, const struct node *publisher, const struct node *relay)
 {
 	int64_t calm_ms = world->now_ms - CALM_MS;
@@ -112,7 +116,8 @@ static bool is_alone(const struct world *world, const struct node *publisher)
 	for (unsigned i = 0; i < world->members; i++) {
 		const struct node *other = &world->nodes[i];
 
-		if (other != publisher && other->publishes && other->manner == HONEST && is_well(world, other))
+		if (other != publisher && other->publishes && other->manner == HONEST &&
+		        is_well(world, other))
 			return false;
 	}
 	return true;
@@ -121,10 +126,12 @@ static bool is_alone(const struct world *world, const struct node *publisher)
 /* Everybody has heard by now that its owner has done all. */
 static bool is_known(const struct world *world, const struct domain *domain)
 {
-	return is_ready(world, domain) && domain->broken_ms < world->now_ms - HOUR && domain->forged_ms < world->now_ms - HOUR;
+	return is_ready(world, domain) && domain->broken_ms < world->now_ms - HOUR &&
+	       domain->forged_ms < world->now_ms - HOUR;
 }
 
-/* Mail for the domain that goes to this address is lost time, or lost. Who only has a full disk says so, and senders go on. */
+/* Mail for the domain that goes to this address is lost time, or lost. Who only has a full disk says so, and
+ * senders go on. */
 static bool is_useless(struct world *world, const struct address *address, const struct domain *domain)
 {
 	const struct node *node = node_public(world, address), *home = domain->home;
@@ -138,12 +145,14 @@ static bool is_useless(struct world *world, const struct address *address, const
 
 /* What must be true of the addresses under a member's name, while most of its relays are well:
  * - One that is well is there, also if something is wrong with the publisher.
- * - Who can't relay is there for some minutes only. `dead` died six minutes ago: then only this one is looked for.
- * Two hostile friends, with all whom they bring, never have more than two of three while one honest friend can relay. */
-static void watch_name(
-        struct world *world, const struct node *publisher, unsigned pool, struct domain *domain, const struct node *dead)
+ * - Who can't relay is there for some minutes only. `dead` died six minutes ago: then only this one is looked
+ * for. Two hostile friends, with all whom they bring, never have more than two of three while one honest
+ * friend can relay. */
+static void watch_name(struct world *world, const struct node *publisher, unsigned pool,
+        struct domain *domain, const struct node *dead)
 {
-	static uint8_t useless[NODES_MAX][POOLS_MAX][DOMAINS_MAX][256]; /* how often in a row, by the last byte */
+	static uint8_t useless[NODES_MAX][POOLS_MAX][DOMAINS_MAX]
+	                      [256]; /* how often in a row, by the last byte */
 	uint8_t(*before)[256] = &useless[publisher->index][pool][domain->index], now[256] = {0};
 	const struct node *member = domain->home;
 	char host[DOMAIN_LENGTH_MAX + 1];
@@ -152,20 +161,23 @@ static void watch_name(
 	bool is_judged, has_dead = false;
 	int64_t ttl_ms, calm_ms = world->now_ms - CALM_MS;
 	/* Without the VPN a publisher hears of no new relay. */
-	int64_t heard_ms = publisher->until_ms[NO_VPN] > calm_ms ? publisher->since_ms[NO_VPN] - CALM_MS : calm_ms;
+	int64_t heard_ms =
+	        publisher->until_ms[NO_VPN] > calm_ms ? publisher->since_ms[NO_VPN] - CALM_MS : calm_ms;
 
 	member_host(world, pool, member, host);
 	if (zone_find(&publisher->zones[pool], host, at, &count, &ttl_ms) != FOUND)
 		fail(world, "%s has no address: its mail would bounce", host);
-	/* When its provider comes in the way, one relay after the other seems lost, until most do. Senders try again. */
+	/* When its provider comes in the way, one relay after the other seems lost, until most do. Senders
+	 * try again. */
 	if (publisher->denies[member->index] || publisher->forgave_ms > calm_ms ||
-	        (has(world, publisher, DIVERTED) && publisher->since_ms[DIVERTED] > world->now_ms - TESTED_MS))
+	        (has(world, publisher, DIVERTED) &&
+	                publisher->since_ms[DIVERTED] > world->now_ms - TESTED_MS))
 		return;
 	for (unsigned i = 0; i < world->members; i++) {
 		const struct node *node = &world->nodes[i];
 		int64_t since_ms = node->served_ms[domain->index];
-		bool is_good = can_relay(world, node, member) && is_wanted(world, publisher, node) && since_ms > 0 &&
-		               since_ms < heard_ms && domain->mailbox[member->index] &&
+		bool is_good = can_relay(world, node, member) && is_wanted(world, publisher, node) &&
+		               since_ms > 0 && since_ms < heard_ms && domain->mailbox[member->index] &&
 		               max_ms(node->decided_ms, member->decided_ms) < world->now_ms - READY_MS,
 		     stands = false;
 
@@ -182,42 +194,48 @@ static void watch_name(
 		hostile += node != NULL && node->manner != HONEST;
 		has_dead |= node == dead;
 	}
-	is_judged = is_well(world, publisher) && can > cannot && is_known(world, domain) && !domain->has_moved;
+	is_judged =
+	        is_well(world, publisher) && can > cannot && is_known(world, domain) && !domain->has_moved;
 	if (dead != NULL) {
-		if (is_judged && has_dead && has(world, dead, OFF) && dead->since_ms[OFF] <= world->now_ms - DEAD_MS)
-			fail(world, "%s died six minutes ago, and is still under %s at %s", dead->name, host, publisher->name);
+		if (is_judged && has_dead && has(world, dead, OFF) &&
+		        dead->since_ms[OFF] <= world->now_ms - DEAD_MS)
+			fail(world, "%s died six minutes ago, and is still under %s at %s", dead->name, host,
+			        publisher->name);
 		return;
 	}
 	if (can > cannot && good == 0)
-		fail(world, "no relay is under %s at %s, though %u of %u are well", host, publisher->name, can,
-		        can + cannot);
+		fail(world, "no relay is under %s at %s, though %u of %u are well", host, publisher->name,
+		        can, can + cannot);
 	if (!is_well(world, publisher))
 		return;
 	for (unsigned i = 0; i < count && is_judged; i++) {
 		const struct node *node = node_public(world, &at[i]);
 		uint8_t last = at[i].bytes[3];
 
-		if (address_compare(&at[i], &publisher->says_public) == 0 && node == NULL && is_alone(world, publisher))
+		if (address_compare(&at[i], &publisher->says_public) == 0 && node == NULL &&
+		        is_alone(world, publisher))
 			continue;
 		now[last] = is_useless(world, &at[i], domain) ? (*before)[last] + 1 : 0;
 		if (now[last] > USELESS_MAX)
-			fail(world, "%s stays under %s at %s, though it can't relay", address_text(&at[i]).text, host,
-			        publisher->name);
+			fail(world, "%s stays under %s at %s, though it can't relay",
+			        address_text(&at[i]).text, host, publisher->name);
 	}
 	memcpy(*before, now, sizeof now);
 	if (3 * hostile > 2 * count && can > 0)
-		fail(world, "%u of %u addresses under %s at %s are hostile, though %u honest relays are well", hostile,
-		        count, host, publisher->name, can);
+		fail(world, "%u of %u addresses under %s at %s are hostile, though %u honest relays are well",
+		        hostile, count, host, publisher->name, can);
 }
 
-/* Its meshd could give its name server a zone, for some minutes at least. Without its disk it knows nobody until it hears others. */
+/* Its meshd could give its name server a zone, for some minutes at least. Without its disk it knows nobody
+ * until it hears others. */
 static bool is_publishing(const struct world *world, struct node *node)
 {
 	int64_t calm_ms = world->now_ms - CALM_MS;
 
 	node->has_lost_all &= !is_well(world, node);
-	return node->publishes && !node->has_lost_all && node->manner == HONEST && node->until_ms[OFF] < calm_ms &&
-	       node->until_ms[NO_AGENT] < calm_ms && node->until_ms[NO_WRITES] < calm_ms;
+	return node->publishes && !node->has_lost_all && node->manner == HONEST &&
+	       node->until_ms[OFF] < calm_ms && node->until_ms[NO_AGENT] < calm_ms &&
+	       node->until_ms[NO_WRITES] < calm_ms;
 }
 
 /* As senders find it: at each name server that answers, also if its copy is old. */
@@ -277,7 +295,8 @@ static void watch(struct world *world, void *dead, uint64_t number)
 		world_at(world, world->now_ms + WATCH_MS, watch, NULL, number);
 }
 
-/* --- newcomers -------------------------------------------------------------------------------------------------- */
+/* --- newcomers
+ * -------------------------------------------------------------------------------------------------- */
 
 static bool stands(const struct world *world, const struct domain *domain, const struct node *publisher,
         const struct node *friend)
@@ -295,8 +314,8 @@ static bool stands(const struct world *world, const struct domain *domain, const
 	return is_there;
 }
 
-/* Some minutes after a newcomer's last step, in whatever order they came, mail arrives by all friends who relay. Of more than eight
- * some aren't chosen. Who has just changed something more has to wait for that. */
+/* Some minutes after a newcomer's last step, in whatever order they came, mail arrives by all friends who
+ * relay. Of more than eight some aren't chosen. Who has just changed something more has to wait for that. */
 static void watch_newcomer(struct world *world, const struct domain *domain)
 {
 	const struct node *node = domain->home;
@@ -307,21 +326,26 @@ static void watch_newcomer(struct world *world, const struct domain *domain)
 			return; /* its MX names somebody else, too */
 		offers += node->friends[i] && world->nodes[i].relays;
 	}
-	for (unsigned i = 0; i < world->members && is_known(world, domain) && offers <= CARD_SELECTED_MAX && node->decided_ms < world->now_ms - MINUTE; i++) {
+	for (unsigned i = 0; i < world->members && is_known(world, domain) && offers <= CARD_SELECTED_MAX &&
+	                     node->decided_ms < world->now_ms - MINUTE;
+	        i++) {
 		struct node *friend = &world->nodes[i];
 
 		if (!can_relay(world, friend, node))
 			continue;
 		say(world, friend, "has to take mail for %s now", domain->name);
 		if (!mta_takes(world, friend, domain->name))
-			fail(world, "%s takes no mail for %s, whose owner has done all", friend->name, domain->name);
+			fail(world, "%s takes no mail for %s, whose owner has done all", friend->name,
+			        domain->name);
 		for (unsigned k = 0; k < world->members; k++) {
 			const struct node *publisher = &world->nodes[k];
 
-			if (publisher->publishes && !publisher->denies[node->index] && is_wanted(world, publisher, friend) &&
-			        (publisher == friend || meet(world, publisher, friend)) && !stands(world, domain, publisher, friend))
-				fail(world, "%s isn't under %s's name at %s, though all is set up", friend->name,
-				        node->name, publisher->name);
+			if (publisher->publishes && !publisher->denies[node->index] &&
+			        is_wanted(world, publisher, friend) &&
+			        (publisher == friend || meet(world, publisher, friend)) &&
+			        !stands(world, domain, publisher, friend))
+				fail(world, "%s isn't under %s's name at %s, though all is set up",
+				        friend->name, node->name, publisher->name);
 		}
 	}
 }
@@ -338,16 +362,19 @@ static void watch_newcomers(struct world *world, void *of, uint64_t number)
 	world_at(world, world->now_ms + MINUTE, watch_newcomers, of, number);
 }
 
-/* --- letters ---------------------------------------------------------------------------------------------------- */
+/* --- letters
+ * ---------------------------------------------------------------------------------------------------- */
 
 /* What is wrong with how this letter went; NULL: nothing. */
 static const char *judge_letter(const struct world *world, const struct letter *letter)
 {
-	/* What waits is held for some hours before it follows a domain to another member; after a restart, once more. */
+	/* What waits is held for some hours before it follows a domain to another member; after a restart,
+	 * once more. */
 	int64_t held_ms = letter->domain->has_moved ? HELD_MS : 0;
 	/* Which tries it at once when the home is back. */
 	bool is_at_relay = letter->taken_ms > 0 && letter->taken_ms < world->end_ms && !letter->was_kept;
-	int64_t from_ms = max_ms(letter->born_ms, world->end_ms + held_ms + (is_at_relay ? BACK_MS - PROMPT_MS : SETTLE_MS));
+	int64_t from_ms = max_ms(
+	        letter->born_ms, world->end_ms + held_ms + (is_at_relay ? BACK_MS - PROMPT_MS : SETTLE_MS));
 	int64_t ended_ms = letter->fate == UNDERWAY ? world->now_ms : letter->ended_ms;
 
 	switch (letter->fate) {
@@ -381,8 +408,8 @@ static const char *judge_letter(const struct world *world, const struct letter *
 	return NULL;
 }
 
-/* Liars take no more of a domain's mail than their share of the addresses in its MX; and a bit, since a sender who is told
- * "later" goes on to the next. */
+/* Liars take no more of a domain's mail than their share of the addresses in its MX; and a bit, since a
+ * sender who is told "later" goes on to the next. */
 static bool judge_share(const struct world *world, const struct domain *domain)
 {
 	const struct share *share = &shares[domain->index];
@@ -407,8 +434,8 @@ static uint64_t bounced(const struct tally *tally)
 {
 	const uint64_t *fates = tally->fates;
 
-	return fates[NO_HOST] + fates[OCCUPIED] + fates[FROZEN] + fates[UNTESTED] + fates[OUTVOTED] + fates[OVERLOOKED] +
-	       fates[REFUSED] + fates[EXPIRED];
+	return fates[NO_HOST] + fates[OCCUPIED] + fates[FROZEN] + fates[UNTESTED] + fates[OUTVOTED] +
+	       fates[OVERLOOKED] + fates[REFUSED] + fates[EXPIRED];
 }
 
 static bool judge_all(struct world *world, struct tally *tally)
@@ -428,7 +455,8 @@ static bool judge_all(struct world *world, struct tally *tally)
 		if (letter->fate == DELIVERED && letter->is_ready)
 			tally->hours_ms += (uint64_t)(letter->ended_ms - letter->born_ms);
 		if (letter->fate == OLD_HOME)
-			printf("seed %" PRIu64 ": a letter for %s is %s\n", world->seed, letter->domain->name, fate_words[OLD_HOME]);
+			printf("seed %" PRIu64 ": a letter for %s is %s\n", world->seed, letter->domain->name,
+			        fate_words[OLD_HOME]);
 		if (wrong == NULL || ++bad > STORIES_MAX)
 			continue;
 		printf("seed %" PRIu64 ": a letter is %s\n", world->seed, wrong);
@@ -475,7 +503,8 @@ bool judge_seed(const struct request *request, struct tally *tally)
 	return judge_all(world, tally);
 }
 
-/* --- many seeds ------------------------------------------------------------------------------------------------- */
+/* --- many seeds
+ * ------------------------------------------------------------------------------------------------- */
 
 void tally_tell(const struct tally *tally)
 {
@@ -488,7 +517,8 @@ void tally_tell(const struct tally *tally)
 			printf("%8" PRIu64 " %s\n", tally->fates[fate], fate_words[fate]);
 	}
 	if (tally->moved > 0)
-		printf("%8" PRIu64 " of all were written to a domain on the day after it had moved\n", tally->moved);
+		printf("%8" PRIu64 " of all were written to a domain on the day after it had moved\n",
+		        tally->moved);
 }
 
 bool judge_campaign(const struct tally *tally)
@@ -500,7 +530,8 @@ bool judge_campaign(const struct tally *tally)
 	if (!few_bounced)
 		printf("too many bounced: %" PRIu64 "\n", bounced(tally));
 	if (!few_strayed)
-		printf("too many came to a domain's old home: %" PRIu64 " of %" PRIu64 "\n", strayed, tally->moved);
+		printf("too many came to a domain's old home: %" PRIu64 " of %" PRIu64 "\n", strayed,
+		        tally->moved);
 	if (2 * tally->tries > 3 * tally->ready)
 		printf("too many tries\n");
 	return few_bounced && few_strayed && 2 * tally->tries <= 3 * tally->ready;

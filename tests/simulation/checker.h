@@ -17,7 +17,8 @@ struct request {
 /* What came of one seed, or of many. */
 struct tally {
 	uint64_t letters, happened;
-	uint64_t ready, tries; /* those whose owner had set up everything, and how often these were tried while his DNS answered */
+	uint64_t ready, tries; /* those whose owner had set up everything, and how often these were tried
+	                          while his DNS answered */
 	uint64_t fates[FATE_COUNT];
 	uint64_t hours_ms; /* from writing to the mailbox, all together */
 	uint64_t moved;    /* letters to domains that had moved less than a day before */

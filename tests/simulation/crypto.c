@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Stands in for what takes most of the time where days are simulated. The linker puts these before libsodium's functions
- * (--wrap, see meson.build). They are hashes that keep what a core relies on: two ends agree, and altered, repeated or reordered
- * bytes are refused. They keep no secret, and anybody could sign for others.
+ * Stands in for what takes most of the time where days are simulated. The linker puts these before
+ * libsodium's functions
+ * (--wrap, see meson.build). They are hashes that keep what a core relies on: two ends agree, and altered,
+ * repeated or reordered bytes are refused. They keep no secret, and anybody could sign for others.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -22,9 +23,11 @@ int __wrap_crypto_aead_chacha20poly1305_ietf_encrypt(uint8_t *out, unsigned long
 int __wrap_crypto_aead_chacha20poly1305_ietf_decrypt(uint8_t *out, unsigned long long *out_length,
         uint8_t *unused, const uint8_t *cipher, unsigned long long length, const uint8_t *data,
         unsigned long long data_length, const uint8_t *nonce, const uint8_t *key);
-int __wrap_crypto_generichash(uint8_t *out, size_t size, const uint8_t *in, unsigned long long length, const uint8_t *key, size_t key_size);
+int __wrap_crypto_generichash(uint8_t *out, size_t size, const uint8_t *in, unsigned long long length,
+        const uint8_t *key, size_t key_size);
 
-/* --- a hash: a multiplication for eight bytes ------------------------------------------------------------------- */
+/* --- a hash: a multiplication for eight bytes
+ * ------------------------------------------------------------------- */
 
 static uint64_t mix(uint64_t state, uint64_t word)
 {
@@ -54,13 +57,15 @@ static void squeeze(uint64_t state, uint8_t *out, size_t size)
 	}
 }
 
-int __wrap_crypto_generichash(uint8_t *out, size_t size, const uint8_t *in, unsigned long long length, const uint8_t *key, size_t key_size)
+int __wrap_crypto_generichash(uint8_t *out, size_t size, const uint8_t *in, unsigned long long length,
+        const uint8_t *key, size_t key_size)
 {
 	squeeze(absorb(absorb(0, key, key_size), in, length), out, size);
 	return 0;
 }
 
-/* --- signatures: a hash that has the public key for its key ----------------------------------------------------- */
+/* --- signatures: a hash that has the public key for its key
+ * ----------------------------------------------------- */
 
 static void sign(
         uint8_t signature[SIGNATURE], const uint8_t *message, unsigned long long length, const uint8_t *key)
@@ -86,7 +91,8 @@ int __wrap_crypto_sign_verify_detached(
 	return memcmp(signature, right, SIGNATURE) == 0 ? 0 : -1;
 }
 
-/* --- key agreement: both public keys in order ------------------------------------------------------------------- */
+/* --- key agreement: both public keys in order
+ * ------------------------------------------------------------------- */
 
 int __wrap_crypto_scalarmult_base(uint8_t *out, const uint8_t *secret)
 {
@@ -105,12 +111,14 @@ int __wrap_crypto_scalarmult(uint8_t *out, const uint8_t *secret, const uint8_t 
 	return __wrap_crypto_generichash(out, KEY, pair, sizeof pair, NULL, 0);
 }
 
-/* --- the cipher: nothing is hidden, the tag is a hash ----------------------------------------------------------- */
+/* --- the cipher: nothing is hidden, the tag is a hash
+ * ----------------------------------------------------------- */
 
 static void tag(uint8_t out[TAG], const uint8_t *bytes, unsigned long long length, const uint8_t *data,
         unsigned long long data_length, const uint8_t *nonce, const uint8_t *key)
 {
-	squeeze(absorb(absorb(absorb(absorb(0, key, KEY), nonce, NONCE), data, data_length), bytes, length), out, TAG);
+	squeeze(absorb(absorb(absorb(absorb(0, key, KEY), nonce, NONCE), data, data_length), bytes, length),
+	        out, TAG);
 }
 
 int __wrap_crypto_aead_chacha20poly1305_ietf_encrypt(uint8_t *out, unsigned long long *out_length,

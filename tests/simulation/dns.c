@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Public DNS. Owners set the MX of their domains by hand. The pool zones are what the publishers' name servers have: copies of
- * what their cores gave them, which outlive these cores. Resolvers ask one name server after the other, and remember.
+ * Public DNS. Owners set the MX of their domains by hand. The pool zones are what the publishers' name
+ * servers have: copies of what their cores gave them, which outlive these cores. Resolvers ask one name
+ * server after the other, and remember.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -29,7 +30,8 @@ void dns_begin(struct world *world)
 	world->has_stubborn = percent(world, 50);
 }
 
-/* --- the zones of the community --------------------------------------------------------------------------------- */
+/* --- the zones of the community
+ * --------------------------------------------------------------------------------- */
 
 void member_host(
         const struct world *world, unsigned pool, const struct node *node, char out[DOMAIN_LENGTH_MAX + 1])
@@ -102,7 +104,8 @@ static bool zone_has(const struct zone *zone, const char *name)
 	return false;
 }
 
-/* RFC 4592: a wildcard stands for names that don't exist. A name with records of any type, or with names below it, does. */
+/* RFC 4592: a wildcard stands for names that don't exist. A name with records of any type, or with names
+ * below it, does. */
 enum found zone_find(
         const struct zone *zone, const char *name, struct address *out, unsigned *count, int64_t *ttl_ms)
 {
@@ -208,7 +211,8 @@ bool job_delegation(struct world *world, struct node *node, char *lines, FILE *o
 	return true;
 }
 
-/* --- members' domains ------------------------------------------------------------------------------------------- */
+/* --- members' domains
+ * ------------------------------------------------------------------------------------------- */
 
 void domain_name(struct domain *domain, unsigned preference, const char *host)
 {
@@ -260,7 +264,8 @@ bool job_mx_lookup(struct world *world, struct node *node, char *lines, FILE *ou
 	return true;
 }
 
-/* --- strangers' resolvers --------------------------------------------------------------------------------------- */
+/* --- strangers' resolvers
+ * --------------------------------------------------------------------------------------- */
 
 /* The place of an answer; until_ms is over if it has to be asked for. */
 static struct answer *answer_at(struct world *world, unsigned resolver, const char *name, bool is_mx)

@@ -51,7 +51,8 @@ void letter_tell(const struct letter *letter)
 	}
 }
 
-/* --- by MX ------------------------------------------------------------------------------------------------------ */
+/* --- by MX
+ * ------------------------------------------------------------------------------------------------------ */
 
 struct targets {
 	struct address at[TARGETS_MAX]; /* length 0: the provider where the mailboxes were before */
@@ -84,8 +85,8 @@ static bool add_host(struct world *world, const struct letter *letter, struct ad
 	return true;
 }
 
-/* The addresses behind a domain's MX in the order in which they are tried. A server that finds itself there leaves out all that
- * aren't better than itself, so that FOUND may come with none. */
+/* The addresses behind a domain's MX in the order in which they are tried. A server that finds itself there
+ * leaves out all that aren't better than itself, so that FOUND may come with none. */
 static enum found find_targets(struct world *world, const struct letter *letter, struct targets *targets)
 {
 	unsigned resolver = letter->at != NULL ? 1 + letter->at->index % (RESOLVERS - 1) : letter->sender,
@@ -168,7 +169,8 @@ static enum fate why_astray(const struct world *world, const struct letter *lett
 
 		if (max_ms(until_ms[OFF], max_ms(until_ms[NO_AGENT], until_ms[NO_WRITES])) > known_ms)
 			return FROZEN;
-		if (max_ms(until_ms[CLOSED_OUT], until_ms[DIVERTED]) > known_ms || world->owners[last_byte] == publisher)
+		if (max_ms(until_ms[CLOSED_OUT], until_ms[DIVERTED]) > known_ms ||
+		        world->owners[last_byte] == publisher)
 			fate = UNTESTED;
 		else if (most_are_misplaced(world, publisher))
 			fate = OUTVOTED;
@@ -222,7 +224,8 @@ static enum reply send_by_mx(struct world *world, struct letter *letter)
 	return LATER;
 }
 
-/* --- queues ----------------------------------------------------------------------------------------------------- */
+/* --- queues
+ * ----------------------------------------------------------------------------------------------------- */
 
 static void try_letter(struct world *world, void *of, uint64_t turn)
 {
@@ -236,7 +239,8 @@ static void try_letter(struct world *world, void *of, uint64_t turn)
 		return;
 	}
 	/* Without DNS nobody could help. */
-	letter->tries += letter->at == NULL && letter->domain->broken_ms < world->now_ms && any_name_server_runs(world);
+	letter->tries += letter->at == NULL && letter->domain->broken_ms < world->now_ms &&
+	                 any_name_server_runs(world);
 	reply = letter->at != NULL ? mta_hand_on(world, letter->at, letter) : NOT_MINE;
 	if (reply == NOT_MINE)
 		reply = send_by_mx(world, letter);

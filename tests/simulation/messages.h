@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Letters: strangers write to members' domains, with mail servers that do as Postfix does. How a letter ends is all that the
- * judge goes by.
+ * Letters: strangers write to members' domains, with mail servers that do as Postfix does. How a letter ends
+ * is all that the judge goes by.
  */
 #pragma once
 
@@ -22,7 +22,8 @@
 	FATE(NO_HOST, "bounced, the MX host has no address")                                                 \
 	FATE(OCCUPIED, "bounced by a stranger's server at a member's old address, in the first minutes")     \
 	FATE(FROZEN, "bounced there later, while a publisher couldn't change its zone")                      \
-	FATE(UNTESTED, "bounced there later, where a publisher couldn't test: its own address, or no way out")\
+	FATE(UNTESTED,                                                                                       \
+	        "bounced there later, where a publisher couldn't test: its own address, or no way out")      \
 	FATE(OUTVOTED, "bounced there later, while most relays named addresses that weren't theirs")         \
 	FATE(OVERLOOKED, "bounced there later, though all publishers were well")                             \
 	FATE(MISLED, "bounced there, since its sender believes DNS for a day")                               \
@@ -73,14 +74,16 @@ struct letters {
 
 void letters_begin(struct world *world);
 bool is_ready(const struct world *world, const struct domain *domain); /* its owner has done all */
-bool is_stubborn(const struct world *world, const struct letter *letter); /* who has it now believes DNS for a day */
+bool is_stubborn(
+        const struct world *world, const struct letter *letter); /* who has it now believes DNS for a day */
 void letter_note(struct world *world, struct letter *letter, const struct node *node, const char *words);
 void letter_end(struct world *world, struct letter *letter, const struct node *node, enum fate fate);
 void letter_soon(struct world *world, struct letter *letter, int64_t ms); /* its next try */
 void letter_tell(const struct letter *letter);                            /* its story */
 
-/* mta.c: a member's mail server is asked to take a letter, by a stranger at its public address or by a member's queue
- * (`from`); and the one that has it tries to hand it on. NOT_MINE: its tables don't know the domain. A letter that isn't
- * wanted any more ends there. */
+/* mta.c: a member's mail server is asked to take a letter, by a stranger at its public address or by a
+ * member's queue
+ * (`from`); and the one that has it tries to hand it on. NOT_MINE: its tables don't know the domain. A letter
+ * that isn't wanted any more ends there. */
 enum reply mta_offer(struct world *world, struct node *node, const struct node *from, struct letter *letter);
 enum reply mta_hand_on(struct world *world, struct node *node, struct letter *letter);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A member's mail server, as the manual sets it up: it takes mail for its own mailboxes; for the domains in its tables, whose
- * homes it asks for the recipient; and says 4xx to all others.
+ * A member's mail server, as the manual sets it up: it takes mail for its own mailboxes; for the domains in
+ * its tables, whose homes it asks for the recipient; and says 4xx to all others.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -13,7 +13,8 @@
 
 static const char *const users[USERS] = {"postmaster", "ana", "rosa", "info", "nobody"};
 
-/* --- tables ----------------------------------------------------------------------------------------------------- */
+/* --- tables
+ * ----------------------------------------------------------------------------------------------------- */
 
 static struct row *find_row(const struct node *node, const char *domain)
 {
@@ -83,9 +84,11 @@ bool tables_write(struct world *world, struct node *node, char *lines, FILE *out
 	return true;
 }
 
-/* --- letters ---------------------------------------------------------------------------------------------------- */
+/* --- letters
+ * ---------------------------------------------------------------------------------------------------- */
 
-/* It still has the mailboxes. It can be a relay of the new home, and knows no better until that claims the domain. */
+/* It still has the mailboxes. It can be a relay of the new home, and knows no better until that claims the
+ * domain. */
 static enum fate why_at_old_home(const struct world *world, const struct letter *letter)
 {
 	const struct domain *domain = letter->domain;
@@ -132,7 +135,8 @@ static struct node *reach_home(struct world *world, struct node *node, const cha
 	return strcmp(keys, "-") == 0 || strstr(keys, key) != NULL ? home : NULL;
 }
 
-/* It asks the home for the recipient, unless it has seen him before, or the home is away for a while: "open". */
+/* It asks the home for the recipient, unless it has seen him before, or the home is away for a while: "open".
+ */
 static enum reply offer_to_relay(struct world *world, struct node *node, struct letter *letter)
 {
 	const struct row *row = find_row(node, letter->domain->name);
@@ -196,7 +200,8 @@ enum reply mta_hand_on(struct world *world, struct node *node, struct letter *le
 	return LATER;
 }
 
-/* --- jobs ------------------------------------------------------------------------------------------------------- */
+/* --- jobs
+ * ------------------------------------------------------------------------------------------------------- */
 
 /* HOST PORT KEYS DOMAIN: would that server take postmaster@DOMAIN? */
 bool job_home_probe(struct world *world, struct node *node, char *lines, FILE *out)

@@ -43,7 +43,8 @@ static struct node *another(struct world *world, const struct node *node)
 	return other;
 }
 
-/* --- a newcomer's steps ----------------------------------------------------------------------------------------- */
+/* --- a newcomer's steps
+ * ----------------------------------------------------------------------------------------- */
 
 static void install(struct world *world, struct node *node)
 {
@@ -130,7 +131,8 @@ static void take_step(struct world *world, void *of, uint64_t step)
 	steps[step](world, node);
 }
 
-/* --- what they do later ----------------------------------------------------------------------------------------- */
+/* --- what they do later
+ * ----------------------------------------------------------------------------------------- */
 
 static void write_back(struct world *world, void *of, uint64_t number)
 {
@@ -181,7 +183,8 @@ static void drain(struct world *world, struct node *node)
 	later_on(world, set_drain, node, false);
 }
 
-/* A domain goes to another member: he claims it, the MX follows, and the first gives it up, in any order. Then perhaps back. */
+/* A domain goes to another member: he claims it, the MX follows, and the first gives it up, in any order.
+ * Then perhaps back. */
 struct move {
 	struct domain *domain;
 	struct node *from, *to;
@@ -240,7 +243,8 @@ static void move_domain(struct world *world, struct node *to)
 	struct move *move = malloc(sizeof *move);
 
 	*move = (struct move){.domain = domain, .from = domain->home, .to = to};
-	if (domain->has_moved || domain->home == to || domain->home->steps_left > 0 || to->steps_left > 0 || has(world, to, OFF))
+	if (domain->has_moved || domain->home == to || domain->home->steps_left > 0 || to->steps_left > 0 ||
+	        has(world, to, OFF))
 		return;
 	domain->has_moved = true;
 	take_steps(world, move);
@@ -328,7 +332,8 @@ const struct act acts[] = {
 };
 const unsigned act_count = sizeof acts / sizeof acts[0];
 
-/* --- the beginning ---------------------------------------------------------------------------------------------- */
+/* --- the beginning
+ * ---------------------------------------------------------------------------------------------- */
 
 /* Whether a friend, or a friend's friend, can take its mail. */
 static bool has_relay(const struct world *world, const struct node *node)

@@ -21,7 +21,8 @@ enum {
 	HERE_MAX = 200000,     /* events without time passing: somebody runs in a circle */
 };
 
-/* --- chance and words ------------------------------------------------------------------------------------------- */
+/* --- chance and words
+ * ------------------------------------------------------------------------------------------- */
 
 /* splitmix64 */
 static uint64_t draw(struct world *world)
@@ -89,7 +90,8 @@ char *word_of(char **line)
 	return strsep(line, " ");
 }
 
-/* --- time ------------------------------------------------------------------------------------------------------- */
+/* --- time
+ * ------------------------------------------------------------------------------------------------------- */
 
 static bool is_sooner(const struct event *a, const struct event *b)
 {
@@ -155,7 +157,8 @@ static struct timestamp moment_of(const struct world *world, const struct node *
 	        .mono_ms = world->now_ms - node->booted_ms + 1, .wall_ms = wall_ms(node, world->now_ms)};
 }
 
-/* --- disks ------------------------------------------------------------------------------------------------------ */
+/* --- disks
+ * ------------------------------------------------------------------------------------------------------ */
 
 static void store_put(struct store *store, const char *name, struct bytes value)
 {
@@ -190,7 +193,8 @@ void store_copy(struct store *to, const struct store *from)
 		store_put(to, from->list[i].name, bytes_of(from->list[i].data, from->list[i].length));
 }
 
-/* --- sessions: bytes arrive in order, or not at all ------------------------------------------------------------- */
+/* --- sessions: bytes arrive in order, or not at all
+ * ------------------------------------------------------------- */
 
 /* A connection's end at a node. */
 struct end {
@@ -326,7 +330,8 @@ static void dialled(struct world *world, void *of, uint64_t life)
 	struct wire *wire = of;
 	struct end *from = &wire->ends[0], *to = &wire->ends[1];
 	struct node *node = from->node;
-	struct endpoint endpoint = {.address = to->node != NULL ? to->node->vpn : node->vpn, .port = MESH_PORT};
+	struct endpoint endpoint = {
+	        .address = to->node != NULL ? to->node->vpn : node->vpn, .port = MESH_PORT};
 	uint32_t session = from->session;
 
 	wire->flying--;
@@ -371,7 +376,8 @@ static void carry_dial(struct world *world, struct node *node, const struct effe
 	world_at(world, world->now_ms + LATENCY_MS, dial, wire, node->life);
 }
 
-/* --- what else a core wants ------------------------------------------------------------------------------------- */
+/* --- what else a core wants
+ * ------------------------------------------------------------------------------------- */
 
 static job_fn *const jobs[JOBS] = {
         [JOB_MX_LOOKUP] = job_mx_lookup,
@@ -496,7 +502,8 @@ static void digest_bytes(struct world *world, const void *data, size_t length)
 
 static void digest_effect(struct world *world, const struct node *node, const struct effect *effect)
 {
-	const uint64_t fields[] = {(uint64_t)world->now_ms, node->index, effect->type, effect->id, effect->session};
+	const uint64_t fields[] = {
+	        (uint64_t)world->now_ms, node->index, effect->type, effect->id, effect->session};
 
 	digest_bytes(world, fields, sizeof fields);
 	digest_bytes(world, effect->name, strlen(effect->name));
@@ -525,7 +532,8 @@ static void node_after(struct world *world, struct node *node)
 	}
 }
 
-/* --- nodes ------------------------------------------------------------------------------------------------------ */
+/* --- nodes
+ * ------------------------------------------------------------------------------------------------------ */
 
 struct node *node_add(struct world *world, const char *name)
 {
@@ -680,7 +688,8 @@ void heal(struct world *world)
 	}
 }
 
-/* --- the whole -------------------------------------------------------------------------------------------------- */
+/* --- the whole
+ * -------------------------------------------------------------------------------------------------- */
 
 struct world *world_create(uint64_t seed, bool trace)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * World: machines that each run a core, under virtual time, and all that surrounds them. Everything follows from one seed.
- * Nobody looks into a core here: what counts are letters (letters.h), and what stands in DNS.
+ * World: machines that each run a core, under virtual time, and all that surrounds them. Everything follows
+ *from one seed. Nobody looks into a core here: what counts are letters (letters.h), and what stands in DNS.
  *
  *	world.c    time, sessions through the VPN, what is kept on disk, jobs
  *	dns.c      public DNS, as owners and publishers make it
@@ -99,7 +99,7 @@ struct node {
 	int64_t busy_ms;   /* tables and zones are written until then, one after the other */
 	int64_t since_ms[TROUBLES], until_ms[TROUBLES];
 	struct store store, backup;
-	bool has_lost_all; /* its disk, and it wasn't well since */
+	bool has_lost_all;     /* its disk, and it wasn't well since */
 	struct end *ends[128]; /* its sessions */
 	unsigned end_count;
 	struct address vpn, public; /* length 0: no public one */
@@ -119,7 +119,8 @@ struct node {
 	struct row *rows;
 	unsigned row_count;
 	uint8_t tls_key[PIN_SIZE];
-	char probe_hosts[POOLS_MAX][DOMAIN_LENGTH_MAX + 1], probe_key[KEY_TEXT_BYTES]; /* how strangers' tests know it */
+	char probe_hosts[POOLS_MAX][DOMAIN_LENGTH_MAX + 1],
+	        probe_key[KEY_TEXT_BYTES]; /* how strangers' tests know it */
 	bool has_seen[DOMAINS_MAX][USERS]; /* recipients that homes have confirmed */
 	int64_t served_ms[DOMAINS_MAX];    /* has relayed this domain since; 0: doesn't */
 
@@ -176,7 +177,7 @@ struct world {
 	unsigned event_count, event_space;
 	uint64_t order, happened;
 	uint64_t digest; /* FNV-1a over every effect of every core, with its time */
-	unsigned here; /* events of this same millisecond */
+	unsigned here;   /* events of this same millisecond */
 
 	struct node nodes[NODES_MAX];
 	unsigned count, members;              /* shams come after the members */
@@ -185,7 +186,8 @@ struct world {
 	unsigned domain_count;
 	struct pool pools[POOLS_MAX];
 	unsigned pool_count;
-	int64_t strangers_ms[256]; /* 203.0.113.N: since then somebody else's mail server stands there; 0: none does */
+	int64_t strangers_ms[256]; /* 203.0.113.N: since then somebody else's mail server stands there; 0:
+	                              none does */
 	const struct node *owners[256]; /* who had it before */
 	unsigned last_public;
 
@@ -195,7 +197,8 @@ struct world {
 	struct judge *judge;
 };
 
-/* --- world.c --------------------------------------------------------------------------------------------------- */
+/* --- world.c
+ * --------------------------------------------------------------------------------------------------- */
 
 /* It lives as long as the program. */
 struct world *world_create(uint64_t seed, bool trace);
@@ -234,7 +237,8 @@ char *word_of(char **line);
 /* A job's answer for its lines; false: it has failed. */
 typedef bool job_fn(struct world *world, struct node *node, char *lines, FILE *out);
 
-/* --- dns.c ----------------------------------------------------------------------------------------------------- */
+/* --- dns.c
+ * ----------------------------------------------------------------------------------------------------- */
 
 enum found { FOUND, NOTHING, NO_NAME, NO_ANSWER };
 
@@ -266,19 +270,22 @@ enum found resolve_host(
 
 job_fn job_mx_lookup, job_delegation;
 
-/* --- mta.c ----------------------------------------------------------------------------------------------------- */
+/* --- mta.c
+ * ----------------------------------------------------------------------------------------------------- */
 
 bool tables_write(struct world *world, struct node *node, char *lines, FILE *out);
 bool mta_takes(struct world *world, struct node *node, const char *domain); /* a stranger's letter */
 job_fn job_relay_probe, job_home_probe, job_mta_probe, job_queue, job_flush, job_recipients, job_lists;
 
-/* --- liars.c --------------------------------------------------------------------------------------------------- */
+/* --- liars.c
+ * --------------------------------------------------------------------------------------------------- */
 
 void liars_begin(struct world *world);
 /* What a liar tells its own core; false: the truth. */
 bool liar_job(struct world *world, struct node *node, enum job job, char *lines, FILE *out);
 
-/* --- acts.c, faults.c ------------------------------------------------------------------------------------------ */
+/* --- acts.c, faults.c
+ * ------------------------------------------------------------------------------------------ */
 
 /* Something that people or fate do to a node, again and again. */
 struct act {

@@ -41,8 +41,10 @@ static void a_card_comes_back_as_it_was(void **state)
 	assert_int_equal(address_compare(&card.public4, &luz.card.public4), 0);
 	assert_int_equal(card.public6.length, 0);
 	assert_int_equal(card.home.key_count, 1);
-	assert_true(domains_contain(card.domains, "luz.example") && domains_contain(card.domains, "tienda.example"));
-	assert_false(domains_contain(card.domains, "z.example") || domains_contain(card.domains, "a.example"));
+	assert_true(domains_contain(card.domains, "luz.example") &&
+	            domains_contain(card.domains, "tienda.example"));
+	assert_false(
+	        domains_contain(card.domains, "z.example") || domains_contain(card.domains, "a.example"));
 }
 
 static void no_part_of_a_card_is_one(void **state)
@@ -95,8 +97,9 @@ static void what_later_versions_add_is_passed_over(void **state)
 
 static void a_card_with_foreign_text_is_refused(void **state)
 {
-	static const char *const domains[] = {"luz.example\nluz.example\n", "b.example\na.example\n", "luz.example", "*\n",
-	        "LUZ.example\n", "luz.example\n\n", "a b.example\n", "luz.example\n10.66.0.1\n"};
+	static const char *const domains[] = {"luz.example\nluz.example\n", "b.example\na.example\n",
+	        "luz.example", "*\n", "LUZ.example\n", "luz.example\n\n", "a b.example\n",
+	        "luz.example\n10.66.0.1\n"};
 	uint8_t *other;
 	size_t other_length;
 	struct card card;
@@ -128,6 +131,6 @@ static void key16_is_the_beginning_of_a_key(void **state)
 }
 
 #define CARD_TEST(test) cmocka_unit_test_setup_teardown(test, begin, end)
-UNIT_MAIN(CARD_TEST(a_card_comes_back_as_it_was), CARD_TEST(no_part_of_a_card_is_one), CARD_TEST(each_bit_is_signed),
-        CARD_TEST(what_later_versions_add_is_passed_over), CARD_TEST(a_card_with_foreign_text_is_refused),
-        CARD_TEST(key16_is_the_beginning_of_a_key))
+UNIT_MAIN(CARD_TEST(a_card_comes_back_as_it_was), CARD_TEST(no_part_of_a_card_is_one),
+        CARD_TEST(each_bit_is_signed), CARD_TEST(what_later_versions_add_is_passed_over),
+        CARD_TEST(a_card_with_foreign_text_is_refused), CARD_TEST(key16_is_the_beginning_of_a_key))

@@ -53,7 +53,8 @@ static void each_mistake_is_named_with_its_line(void **state)
 	        {GOOD "public_address 203.0.113.21/24\n", "", "", "", FILE_CONF, 3, "10.66.0.21"},
 	        {GOOD "public_address mail.luz.example\n", "", "", "", FILE_CONF, 3, "10.66.0.21"},
 	        {GOOD "public_address 8.8.8.8 2001:db8::1\n", "", "", "", FILE_CONF, 3, "a line for each"},
-	        {GOOD "public_address 8.8.8.8\npublic_address 8.8.4.4\n", "", "", "", FILE_CONF, 4, "delete one"},
+	        {GOOD "public_address 8.8.8.8\npublic_address 8.8.4.4\n", "", "", "", FILE_CONF, 4,
+	                "delete one"},
 	        {GOOD "public_address 192.168.1.5\n", "", "", "", FILE_CONF, 0, "your router"},
 	        {GOOD "pool libre\n", "", "", "", FILE_CONF, 3, "pool"},
 	        {GOOD "pool mx.libre.example.\n", "", "", "", FILE_CONF, 3, "ends in a dot"},
@@ -68,10 +69,12 @@ static void each_mistake_is_named_with_its_line(void **state)
 	        {GOOD "mail_server sendmail\n", "", "", "", FILE_CONF, 3, "postfix"},
 	        {GOOD "home mail.luz.example 25\n", "", "", "", FILE_CONF, 3, "key"},
 	        {GOOD, "ana\n", "", "", FILE_FRIENDS, 1, "NAME KEY ADDRESS"},
-	        {GOOD, "correomesh1 ana " KEY " 10.66.0.11 10655\n", "", "", FILE_FRIENDS, 1, "then type: meshctl friend"},
+	        {GOOD, "correomesh1 ana " KEY " 10.66.0.11 10655\n", "", "", FILE_FRIENDS, 1,
+	                "then type: meshctl friend"},
 	        {GOOD, "ana " KEY "x 10.66.0.11\n", "", "", FILE_FRIENDS, 1, "KEY"},
 	        {GOOD, "ana " KEY " 10.66.0.11 mesh\n", "", "", FILE_FRIENDS, 1, "from 1 to 65535"},
-	        {GOOD, "ana " KEY " 10.66.0.11\nana " OTHER " 10.66.0.12\n", "", "", FILE_FRIENDS, 2, "same name"},
+	        {GOOD, "ana " KEY " 10.66.0.11\nana " OTHER " 10.66.0.12\n", "", "", FILE_FRIENDS, 2,
+	                "same name"},
 	        {GOOD, "a-na " KEY " 10.66.0.11\n", "", "", FILE_FRIENDS, 1, "a-na"},
 	        {GOOD, "luz " KEY " 10.66.0.21\n", "", "", FILE_FRIENDS, 1, "own address"},
 	        {GOOD, "", "Luz.example\n", "", FILE_DOMAINS, 1, "upper-case"},
@@ -82,8 +85,10 @@ static void each_mistake_is_named_with_its_line(void **state)
 	        {GOOD, "", LONG "." LONG "." LONG "." LONG "." LONG "\n", "", FILE_DOMAINS, 1, "longer"},
 	        {GOOD, "", "luz.example from ana\n", "", FILE_DOMAINS, 1, "nobody"},
 	        {GOOD, "", "luz.example ana\n", "", FILE_DOMAINS, 1, "from"},
-	        {GOOD, "ana " KEY " 10.66.0.11\n", "luz.example\nluz.example from ana\n", "", FILE_DOMAINS, 2, "twice"},
-	        {GOOD, "ana " KEY " 10.66.0.11\n", "luz.example from ana\nluz.example\n", "", FILE_DOMAINS, 2, "twice"},
+	        {GOOD, "ana " KEY " 10.66.0.11\n", "luz.example\nluz.example from ana\n", "", FILE_DOMAINS, 2,
+	                "twice"},
+	        {GOOD, "ana " KEY " 10.66.0.11\n", "luz.example from ana\nluz.example\n", "", FILE_DOMAINS, 2,
+	                "twice"},
 	        {GOOD, "", "", "ana\n", FILE_DENIED, 1, "then type: meshctl deny"},
 	        {GOOD, "", "", KEY " ana 21.12.2026\n", FILE_DENIED, 1, "2026-12-21"},
 	        {GOOD, "", "", KEY " ana 2026-12-21 relased\n", FILE_DENIED, 1, "the word released"},
@@ -98,7 +103,9 @@ static void each_mistake_is_named_with_its_line(void **state)
 		assert_int_not_equal(result, RESULT_OK);
 		assert_int_equal(fault.file, table[i].file);
 		assert_int_equal(fault.line, table[i].line);
-		assert_non_null(strstr(fault.text, table[i].says) != NULL ? fault.text : strstr(fault.remedy, table[i].says));
+		assert_non_null(strstr(fault.text, table[i].says) != NULL
+		                        ? fault.text
+		                        : strstr(fault.remedy, table[i].says));
 		config_fini(&config);
 	}
 }
@@ -108,8 +115,11 @@ static void the_four_files_say_who_is_who(void **state)
 	uint8_t key[KEY_SIZE];
 
 	(void)state;
-	assert_int_equal(read("\tname  luz\r\nvpn_address 10.66.0.21\r\npublic_address 8.8.8.8 # since \u201cMay\u201d\npool mx.libre.example\nrelay yes\nresolvers 127.0.0.1\nlet_out 200",
-	                         "ana " KEY " 10.66.0.11 10656\n", "luz.example\nlan.example from ana\n", OTHER " eva 2026-12-21\n"),
+	assert_int_equal(
+	        read("\tname  luz\r\nvpn_address 10.66.0.21\r\npublic_address 8.8.8.8 # since "
+	             "\u201cMay\u201d\npool mx.libre.example\nrelay yes\nresolvers 127.0.0.1\nlet_out 200",
+	                "ana " KEY " 10.66.0.11 10656\n", "luz.example\nlan.example from ana\n",
+	                OTHER " eva 2026-12-21\n"),
 	        RESULT_OK);
 	assert_string_equal(config.settings.name, "luz");
 	assert_int_equal(config.settings.friends[0].endpoint.port, 10656);

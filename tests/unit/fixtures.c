@@ -84,8 +84,8 @@ enum result person_tell(struct person *person, uint64_t seq, struct members *mem
 	return result;
 }
 
-enum result person_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon, struct members *members,
-        struct context *ctx)
+enum result person_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon,
+        struct members *members, struct context *ctx)
 {
 	struct beacon signed_beacon = *beacon;
 	struct member *whose;
@@ -108,9 +108,15 @@ struct settings settings_of(const struct person *person)
 	static struct friend friends[26][64];
 	static const struct prefix internet = {{ADDRESS_V4_BYTES, {198, 51, 100, 0}}, 24};
 	struct friend *list = friends[key_text(person->key).text[0] - 'a'];
-	struct settings settings = {.vpn = person->card.vpn, .public4 = person->card.public4, .relay = person->card.relays,
-	        .pools = {{"mx.libre.test"}}, .pool_count = 1, .test_networks = &internet, .test_network_count = 1,
-	        .friends = list, .friend_count = person->friend_count};
+	struct settings settings = {.vpn = person->card.vpn,
+	        .public4 = person->card.public4,
+	        .relay = person->card.relays,
+	        .pools = {{"mx.libre.test"}},
+	        .pool_count = 1,
+	        .test_networks = &internet,
+	        .test_network_count = 1,
+	        .friends = list,
+	        .friend_count = person->friend_count};
 
 	memcpy(settings.name, person->card.name, sizeof settings.name);
 	for (unsigned i = 0; i < person->friend_count; i++) {
@@ -121,12 +127,17 @@ struct settings settings_of(const struct person *person)
 	return settings;
 }
 
-void node_begin(struct context *ctx, struct members *members, struct person *self, const struct settings *settings)
+void node_begin(
+        struct context *ctx, struct members *members, struct person *self, const struct settings *settings)
 {
 	static const uint8_t seed[32] = {1};
 
-	*ctx = (struct context){.secret = self->secret, .settings = settings_copy(settings), .wake_ms = NEVER_MS,
-	        .now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)}, .started_ms = 1000000, .settings_generation = 1};
+	*ctx = (struct context){.secret = self->secret,
+	        .settings = settings_copy(settings),
+	        .wake_ms = NEVER_MS,
+	        .now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)},
+	        .started_ms = 1000000,
+	        .settings_generation = 1};
 	memcpy(ctx->key, self->key, KEY_SIZE);
 	rng_init(&ctx->rng, seed);
 	*members = (struct members){.count = 0};

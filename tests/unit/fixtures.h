@@ -14,7 +14,8 @@ struct person {
 	char domains[CARD_SIZE_MAX];
 };
 
-/* Its key begins with the letter, so that people are in the order of their letters. Addresses: 10.66.0.N and 198.51.100.N. */
+/* Its key begins with the letter, so that people are in the order of their letters. Addresses: 10.66.0.N and
+ * 198.51.100.N. */
 void person_init(struct person *person, char letter, const char *name);
 
 /* Both count each other as friends from now on. */
@@ -24,12 +25,14 @@ void person_serve(struct person *person, const struct person *member);
 
 /* Signs the card with that seq, and has these members take it. */
 enum result person_tell(struct person *person, uint64_t seq, struct members *members, struct context *ctx);
-enum result person_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon, struct members *members,
-        struct context *ctx);
+enum result person_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon,
+        struct members *members, struct context *ctx);
 
 /* A node of its own with these settings, which has the person as itself. */
-void node_begin(struct context *ctx, struct members *members, struct person *self, const struct settings *settings);
+void node_begin(
+        struct context *ctx, struct members *members, struct person *self, const struct settings *settings);
 void node_end(struct context *ctx, struct members *members);
 
-/* Settings with the person's friends, and its addresses. The list is static: one at a time for each person. */
+/* Settings with the person's friends, and its addresses. The list is static: one at a time for each person.
+ */
 struct settings settings_of(const struct person *person);

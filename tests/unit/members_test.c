@@ -51,7 +51,8 @@ static void friends_bring_friends(void **state)
 	node_end(&ctx, &members);
 }
 
-/* luz builds a new server, and her card names no home. ana's program begins anew meanwhile, with what it has kept. */
+/* luz builds a new server, and her card names no home. ana's program begins anew meanwhile, with what it has
+ * kept. */
 static void a_restart_forgets_no_home(void **state)
 {
 	struct settings settings;
@@ -145,7 +146,8 @@ static void who_is_denied_brings_nobody_after_two_weeks(void **state)
 	assert_true(is_member(&paz) && members_find(&members, paz.key)->in_grace_period);
 	/* paz denies her, too, and she says that she knows nobody. */
 	paz.friend_count--;
-	memmove(paz.friends, paz.friends + (memcmp(paz.friends[0], luz.key, KEY_SIZE) == 0), sizeof *paz.friends * paz.friend_count);
+	memmove(paz.friends, paz.friends + (memcmp(paz.friends[0], luz.key, KEY_SIZE) == 0),
+	        sizeof *paz.friends * paz.friend_count);
 	person_tell(&paz, 2, &members, &ctx);
 	luz.friend_count = 0;
 	person_tell(&luz, 2, &members, &ctx);
@@ -192,7 +194,9 @@ static void a_kept_card_that_was_damaged_is_forgotten(void **state)
 	begin(&settings);
 	held = &members_find(&members, luz.key)->card_raw;
 	((char *)memmem(held->data, held->length, "luz", 3))[2] = 's';
-	assert_int_equal(members_accept_card(&members, &ctx, bytes_of(held->data, held->length), true, &whose), RESULT_BAD_SIGNATURE);
+	assert_int_equal(
+	        members_accept_card(&members, &ctx, bytes_of(held->data, held->length), true, &whose),
+	        RESULT_BAD_SIGNATURE);
 	node_end(&ctx, &members);
 }
 
@@ -210,7 +214,8 @@ static void nobodys_card_is_taken_that_no_friend_names(void **state)
 	node_end(&ctx, &members);
 }
 
-/* luz signs new cards without end. Nobody has to hear all of them, and paz, whom luz brings, is heard as before. */
+/* luz signs new cards without end. Nobody has to hear all of them, and paz, whom luz brings, is heard as
+ * before. */
 static void who_signs_without_end_is_heard_now_and_then(void **state)
 {
 	struct settings settings;
@@ -226,7 +231,8 @@ static void who_signs_without_end_is_heard_now_and_then(void **state)
 	assert_int_equal(person_tell(&luz, 1000, &members, &ctx), RESULT_FULL);
 	assert_int_equal(person_tell(&paz, 2, &members, &ctx), RESULT_OK);
 	/* Whoever makes her sign cards can't hide that she is alive. */
-	assert_int_equal(person_beacon(&luz, 1, &(struct beacon){.mail_up = true}, &members, &ctx), RESULT_OK);
+	assert_int_equal(
+	        person_beacon(&luz, 1, &(struct beacon){.mail_up = true}, &members, &ctx), RESULT_OK);
 	ctx.now.mono_ms = members_next_allowed_ms(&members, members_find(&members, luz.key));
 	assert_in_range(ctx.now.mono_ms, 1000001, 1010000);
 	assert_int_equal(person_tell(&luz, 1000, &members, &ctx), RESULT_OK);
@@ -267,6 +273,8 @@ static void a_friend_brings_only_so_much(void **state)
 	node_end(&ctx, &members);
 }
 
-UNIT_MAIN(T(friends_bring_friends), T(a_restart_forgets_no_home), T(a_friendship_needs_both), T(whom_a_liar_names_is_still_brought_by_his_friends), T(who_is_denied_brings_nobody_after_two_weeks),
-        T(only_a_newer_card_replaces_one), T(nobodys_card_is_taken_that_no_friend_names), T(who_signs_without_end_is_heard_now_and_then),
-        T(a_kept_card_that_was_damaged_is_forgotten), T(a_friend_brings_only_so_much))
+UNIT_MAIN(T(friends_bring_friends), T(a_restart_forgets_no_home), T(a_friendship_needs_both),
+        T(whom_a_liar_names_is_still_brought_by_his_friends), T(who_is_denied_brings_nobody_after_two_weeks),
+        T(only_a_newer_card_replaces_one), T(nobodys_card_is_taken_that_no_friend_names),
+        T(who_signs_without_end_is_heard_now_and_then), T(a_kept_card_that_was_damaged_is_forgotten),
+        T(a_friend_brings_only_so_much))

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * noise_main PROLOGUE STATIC EPHEMERAL STATIC EPHEMERAL PAYLOAD...: the messages of a handshake, and what follows it, between an
- * initiator and a responder with these keys; a line each, then the hash. All in hex. Each message is read by the other end.
+ * noise_main PROLOGUE STATIC EPHEMERAL STATIC EPHEMERAL PAYLOAD...: the messages of a handshake, and what
+ * follows it, between an initiator and a responder with these keys; a line each, then the hash. All in hex.
+ * Each message is read by the other end.
  */
 #include "proto/peer/noise.h"
 

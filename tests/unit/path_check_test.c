@@ -43,7 +43,8 @@ static int end(void **state)
 	return 0;
 }
 
-/* Her name servers say this from now on: lines behind "luz.test", with {l}, {a} and {o} (luz's old server) for members' names, {x} for one that nobody has. */
+/* Her name servers say this from now on: lines behind "luz.test", with {l}, {a} and {o} (luz's old server)
+ * for members' names, {x} for one that nobody has. */
 static void expect(const char *said, enum stage link, enum diagnosis diagnosis)
 {
 	char lines[1024] = "luz.test ";
@@ -51,13 +52,18 @@ static void expect(const char *said, enum stage link, enum diagnosis diagnosis)
 
 	for (const char *at = said; *at != '\0'; at++) {
 		size_t length = strlen(lines);
-		struct key16_text name = key16_text(at[0] == '{' && at[1] == 'a' ? ana.key : at[0] == '{' && at[1] == 'o' ? old.key : luz.key);
+		struct key16_text name = key16_text(at[0] == '{' && at[1] == 'a'   ? ana.key
+		                                    : at[0] == '{' && at[1] == 'o' ? old.key
+		                                                                   : luz.key);
 
 		if (at[0] == '{' && at[1] == 'x')
 			name.text[5] = name.text[5] == 'a' ? 'b' : 'a';
 		if (at[0] == '{')
 			at += 2;
-		snprintf(lines + length, sizeof lines - length, *at == '}' ? "%s.mx.libre.test" : *at == '\n' ? "\nluz.test " : "%.1s",
+		snprintf(lines + length, sizeof lines - length,
+		        *at == '}'    ? "%s.mx.libre.test"
+		        : *at == '\n' ? "\nluz.test "
+		                      : "%.1s",
 		        *at == '}' ? name.text : at);
 	}
 	core_check(core, now);

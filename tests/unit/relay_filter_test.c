@@ -5,7 +5,8 @@
 
 #include <string.h>
 
-/* A relay in a row is four letters: a alive, m met, r reaches the home, o a stranger's server stands there. */
+/* A relay in a row is four letters: a alive, m met, r reaches the home, o a stranger's server stands there.
+ */
 static void expect(const char *relays, const char *standing)
 {
 	struct candidate candidates[8] = {{.is_published = false}};
@@ -69,4 +70,5 @@ static void a_strangers_server_is_never_named(void **state)
 }
 
 UNIT_MAIN(T(who_is_dead_goes_while_most_live), T(a_publisher_that_is_cut_off_takes_nobody_out),
-        T(two_liars_of_five_never_stand_alone), T(questions_are_used_one_after_the_other), T(a_strangers_server_is_never_named))
+        T(two_liars_of_five_never_stand_alone), T(questions_are_used_one_after_the_other),
+        T(a_strangers_server_is_never_named))

@@ -34,7 +34,8 @@ static void tell_all(void)
 
 static bool has_chosen(unsigned count, const struct person *person)
 {
-	return sorted_set_contains(bytes_of(selected, count * (size_t)KEY16_SIZE), KEY16_SIZE, person->key, KEY16_SIZE);
+	return sorted_set_contains(
+	        bytes_of(selected, count * (size_t)KEY16_SIZE), KEY16_SIZE, person->key, KEY16_SIZE);
 }
 
 static void friends_friends_come_until_there_are_three(void **state)

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "tests/unit/fixtures.h"
 #include "proto/relay/relay_status.h"
+#include "tests/unit/fixtures.h"
 
 enum { DOMAINS = 20, PART = 200 * 1024, MOST = 2 * 1024 * 1024 };
 
@@ -30,7 +30,9 @@ static void send_list(const struct person *from, unsigned domain, size_t length)
 	for (unsigned i = 0; users.length < length; i++)
 		writer_format(&users, "user%u\n", i);
 	relay_status_on_message(&relay_status, &ctx, &members, &routes, &peer,
-	        &(struct message){.type = MESSAGE_RECIPIENTS, .domain = text_bytes(list[domain].domain), .text = writer_bytes(&users)});
+	        &(struct message){.type = MESSAGE_RECIPIENTS,
+	                .domain = text_bytes(list[domain].domain),
+	                .text = writer_bytes(&users)});
 	writer_fini(&users);
 }
 
@@ -98,7 +100,8 @@ static void only_the_owner_lists_recipients(void **state)
 	assert_int_equal(listed(), 0);
 }
 
-/* After 30 minutes of a session in which luz can't list them any more, her new users get mail as if there had been no list. */
+/* After 30 minutes of a session in which luz can't list them any more, her new users get mail as if there had
+ * been no list. */
 static void a_list_that_isnt_repeated_ends(void **state)
 {
 	struct peer peer = {.id = 1, .is_up = true}, *peer_list = &peer;
@@ -117,7 +120,8 @@ static void a_list_that_isnt_repeated_ends(void **state)
 		peer.is_up = minute < 35; /* While she is away, they stay. */
 		if (minute % 10 == 5 && peer.is_up)
 			send_list(&luz, 1, 100);
-		relay_status_run(&relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue, &home_monitor);
+		relay_status_run(&relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue,
+		        &home_monitor);
 		relay_status_on_result(&relay_status, &ctx, relay_status.lists_asked, true, text_bytes(""));
 		ctx.now.mono_ms += 60000;
 		assert_int_equal(relay_status.recipients_count, minute <= 30 ? 3 : 2);
@@ -147,7 +151,8 @@ static char *told(void)
 	char *text = NULL;
 
 	ctx.now.mono_ms += 10000;
-	relay_status_run(&relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue, &home_monitor);
+	relay_status_run(
+	        &relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue, &home_monitor);
 	while (context_effect_next(&ctx, &effect)) {
 		if (effect.type != EFFECT_JOB || effect.job != JOB_RECIPIENT_MAPS) {
 			free(effect.data);

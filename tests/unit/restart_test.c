@@ -17,12 +17,12 @@ static struct settings settings;
 static struct timestamp now;
 static struct core *core;
 static struct kept {
-	char name[sizeof ((struct effect *)0)->name];
+	char name[sizeof((struct effect *)0)->name];
 	uint8_t *data;
 	size_t length;
 } kept[KEPT];
-static unsigned zones; /* that were given */
-static uint64_t mx_status;  /* her last question for an MX */
+static unsigned zones;     /* that were given */
+static uint64_t mx_status; /* her last question for an MX */
 
 static void keep(const struct effect *effect)
 {
@@ -36,14 +36,16 @@ static void keep(const struct effect *effect)
 	endpoint->length = effect->length;
 }
 
-/* Her mail server gives this answer; NULL: none. The zone above names luz's name server. All others are silent. */
+/* Her mail server gives this answer; NULL: none. The zone above names luz's name server. All others are
+ * silent. */
 static void carry_out(const char *own)
 {
 	bool has_failed = own != NULL && strstr(own, "failed") != NULL;
 	struct effect effect;
 	char delegation[200];
 
-	snprintf(delegation, sizeof delegation, "mx.libre.test server ns.luz.test 198.51.100.12 1 %s\n", key_text(luz.key).text);
+	snprintf(delegation, sizeof delegation, "mx.libre.test server ns.luz.test 198.51.100.12 1 %s\n",
+	        key_text(luz.key).text);
 
 	while (core_effect_next(core, &effect)) {
 		if (effect.type == EFFECT_PERSIST) {
@@ -165,7 +167,8 @@ static void her_own_server_stays_among_her_relays(void **state)
 	assert_false(sorted_set_contains(core->members.self->card.selected, KEY16_SIZE, ana.key, KEY16_SIZE));
 }
 
-/* Her mailboxes are on another machine, and nobody has told this one the way. It would say "later" to all her mail. */
+/* Her mailboxes are on another machine, and nobody has told this one the way. It would say "later" to all her
+ * mail. */
 static void her_own_server_relays_only_what_it_takes(void **state)
 {
 	struct domain_name own = {"ana.test"};
@@ -194,15 +197,19 @@ static void lists_of_recipients_stay(void **state)
 
 	(void)state;
 	person_tell(&luz, 1, &core->members, &core->ctx);
-	snprintf(route, sizeof route, "%s %s 0 1800100000 1800000000 10.66.0.12 25 %064d", key_text(luz.key).text, key_text(luz.key).text, 7);
+	snprintf(route, sizeof route, "%s %s 0 1800100000 1800000000 10.66.0.12 25 %064d",
+	        key_text(luz.key).text, key_text(luz.key).text, 7);
 	core_restore(core, "row luz.test", text_bytes(route));
 	memcpy(peer.key, luz.key, KEY_SIZE);
 	relay_status_on_message(&core->relay_status, &core->ctx, &core->members, &core->routes, &peer,
-	        &(struct message){.type = MESSAGE_RECIPIENTS, .domain = text_bytes("luz.test"), .text = text_bytes("luz\npepe\n")});
+	        &(struct message){.type = MESSAGE_RECIPIENTS,
+	                .domain = text_bytes("luz.test"),
+	                .text = text_bytes("luz\npepe\n")});
 	carry_out(NULL);
 	start();
 	assert_int_equal(core->relay_status.recipients_count, 1);
-	assert_memory_equal(core->relay_status.recipients->text, "luz\npepe\n", core->relay_status.recipients->length);
+	assert_memory_equal(
+	        core->relay_status.recipients->text, "luz\npepe\n", core->relay_status.recipients->length);
 	/* The mail server gets them again, since nobody knows whether it has them. */
 	assert_int_not_equal(core->relay_status.lists_asked, 0);
 	core_job_done(core, now, core->relay_status.lists_asked, false, text_bytes("no space left\n"));
@@ -234,7 +241,8 @@ static void only_her_signature_shows_a_newer_card(void **state)
 	ana.card.seq = seq + 1000000;
 	assert_int_equal(card_sign(&ana.card, ana.secret, &document, &length), RESULT_OK);
 	gossip_on_message(&core->gossip, &core->ctx, &core->peers, &core->members, &peer,
-	        &(struct message){.type = MESSAGE_CARD, .key = ana.key, .document = bytes_of(document, length)});
+	        &(struct message){
+	                .type = MESSAGE_CARD, .key = ana.key, .document = bytes_of(document, length)});
 	free(document);
 	pass(NULL);
 	assert_true(core->members.self->card.seq > seq + 1000000);
@@ -256,14 +264,16 @@ static void so_many_domains_cant_be_told(void **state)
 	settings.domain_count = DOMAINS;
 	core_settings(core, now, &settings);
 	while (core_effect_next(core, &effect)) {
-		is_said |= effect.type == EFFECT_LOG && strstr((const char *)effect.data, "more domains") != NULL;
+		is_said |= effect.type == EFFECT_LOG &&
+		           strstr((const char *)effect.data, "more domains") != NULL;
 		free(effect.data);
 	}
 	assert_true(is_said);
 	assert_true(domains_contain(core->members.self->card.domains, domains[5000].text));
 }
 
-/* Each beacon with her key that she hasn't signed. The first one may be from before her clock was set back. */
+/* Each beacon with her key that she hasn't signed. The first one may be from before her clock was set back.
+ */
 static void a_copy_of_her_server_is_noticed(void **state)
 {
 	const struct beacon beacon = {.mail_up = true};
@@ -272,7 +282,8 @@ static void a_copy_of_her_server_is_noticed(void **state)
 	pass(NULL);
 	for (unsigned i = 0; i < 2; i++) {
 		assert_false(announce_is_cloned(&core->announce, &core->ctx));
-		person_beacon(&ana, core->members.self->beacon.seq + 1000, &beacon, &core->members, &core->ctx);
+		person_beacon(
+		        &ana, core->members.self->beacon.seq + 1000, &beacon, &core->members, &core->ctx);
 		pass(NULL);
 	}
 	assert_true(announce_is_cloned(&core->announce, &core->ctx));
@@ -324,7 +335,8 @@ static bool carry_between(struct core *from, struct core *to, const char *own)
 	return is_any;
 }
 
-/* She brings her server back from a copy, which doesn't have what meshd remembered. Her mail server comes later. */
+/* She brings her server back from a copy, which doesn't have what meshd remembered. Her mail server comes
+ * later. */
 static void friends_keep_her_mail_while_she_builds_a_new_server(void **state)
 {
 	struct settings hers = settings_of(&luz);
@@ -342,7 +354,8 @@ static void friends_keep_her_mail_while_she_builds_a_new_server(void **state)
 			core_settings(core, now, &settings);
 			strcpy(answer, "down 10.66.0.1:25: nothing listens there\n");
 		}
-		while (carry_between(core, friend, answer) || carry_between(friend, core, "up\n")) {}
+		while (carry_between(core, friend, answer) || carry_between(friend, core, "up\n")) {
+		}
 		now.mono_ms += 500;
 		now.wall_ms += 500;
 		core_tick(core, now);
@@ -359,7 +372,8 @@ static void talk(struct core *friend, unsigned ms)
 
 	snprintf(answer, sizeof answer, "up\nport 2525\nkey %064d\n", 7);
 	for (unsigned i = 0; i < ms; i += 100) {
-		while (carry_between(core, friend, answer) || carry_between(friend, core, answer)) {}
+		while (carry_between(core, friend, answer) || carry_between(friend, core, answer)) {
+		}
 		now.mono_ms += 100;
 		now.wall_ms += 100;
 		core_tick(core, now);
@@ -408,10 +422,12 @@ static void a_large_card_comes_at_once_too(void **state)
 	core_settings(friend, now, &hers);
 	talk(friend, 20000);
 	for (hers.domains = domains; hers.domain_count < 400; hers.domain_count++)
-		snprintf(domains[hers.domain_count].text, sizeof domains->text, "shop-%03u.luz.test", hers.domain_count);
+		snprintf(domains[hers.domain_count].text, sizeof domains->text, "shop-%03u.luz.test",
+		        hers.domain_count);
 	core_settings(friend, now, &hers);
 	talk(friend, 300);
-	assert_true(domains_contain(members_find(&core->members, luz.key)->card.domains, "shop-399.luz.test"));
+	assert_true(
+	        domains_contain(members_find(&core->members, luz.key)->card.domains, "shop-399.luz.test"));
 	core_destroy(friend);
 }
 
@@ -419,5 +435,6 @@ static void a_large_card_comes_at_once_too(void **state)
 UNIT_MAIN(R(her_home_stays_while_her_mail_server_is_down), R(a_server_that_is_down_cant_tell_its_domains),
         R(lists_of_recipients_stay), R(a_word_to_look_again_is_never_lost), R(a_large_card_comes_at_once_too),
         R(her_own_server_stays_among_her_relays), R(only_her_signature_shows_a_newer_card),
-        R(her_own_server_relays_only_what_it_takes), R(friends_keep_her_mail_while_she_builds_a_new_server), R(so_many_domains_cant_be_told),
-        R(a_copy_of_her_server_is_noticed), R(without_her_disk_she_gives_no_empty_zone))
+        R(her_own_server_relays_only_what_it_takes), R(friends_keep_her_mail_while_she_builds_a_new_server),
+        R(so_many_domains_cant_be_told), R(a_copy_of_her_server_is_noticed),
+        R(without_her_disk_she_gives_no_empty_zone))

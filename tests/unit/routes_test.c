@@ -24,7 +24,7 @@ static struct home_monitor home_monitor;
 static struct settings settings;
 static char text[4096]; /* of the tables, as they were written last */
 static char kept[1024]; /* of the row of luz.test, for the next start */
-static bool is_listed; /* the mail server tells its queue */
+static bool is_listed;  /* the mail server tells its queue */
 
 /* What public DNS says of luz.test from now on; "": nothing, nobody answers. */
 static const char *mx;
@@ -57,7 +57,8 @@ static void pass(int64_t ms)
 			if (effect.type == EFFECT_PERSIST && strcmp(effect.name, "row luz.test") == 0)
 				snprintf(kept, sizeof kept, "%s", (const char *)effect.data);
 			if (effect.type == EFFECT_MAPS) {
-				const char *rest = strchr((const char *)effect.data, '\n'); /* behind the probe */
+				const char *rest =
+				        strchr((const char *)effect.data, '\n'); /* behind the probe */
 
 				snprintf(text, sizeof text, "%s", rest != NULL ? rest + 1 : "");
 				routes_on_maps_written(&routes, &ctx, effect.id, true, bytes_of(NULL, 0));
@@ -176,15 +177,17 @@ static void the_mx_is_the_word_of_ownership(void **state)
 /* So its owner hears that friends take none of the mail. */
 static void who_stands_before_the_member_in_the_mx_is_known(void **state)
 {
-	static const char *const cases[][2] = {
-	        {"mx 10 mail.luz.test\nluz.test mx 10 old.luz.test\nluz.test mx 20 older.luz.test\nluz.test mx 50", "mail.luz.test, old.luz.test"},
+	static const char *const cases[][2] = {{"mx 10 mail.luz.test\nluz.test mx 10 old.luz.test\nluz.test "
+	                                        "mx 20 older.luz.test\nluz.test mx 50",
+	                                               "mail.luz.test, old.luz.test"},
 	        {"mx 50 mail.luz.test\nluz.test mx 50", ""}, {"mx 10", ""}};
 
 	(void)state;
 	for (unsigned i = 0; i < sizeof cases / sizeof *cases; i++) {
 		char answer[256];
 
-		snprintf(answer, sizeof answer, "%s%s\nluz.test mx 60 last.luz.test", cases[i][0], strrchr(mx_of(&luz), ' '));
+		snprintf(answer, sizeof answer, "%s%s\nluz.test mx 60 last.luz.test", cases[i][0],
+		        strrchr(mx_of(&luz), ' '));
 		mx = answer;
 		pass(130000);
 		assert_string_equal(mx_monitor_get(&mx_monitor, "luz.test")->first, cases[i][1]);
@@ -215,12 +218,15 @@ static void of_two_members_in_one_mx_the_same_has_it_everywhere(void **state)
 		char lines[300], names[2][128];
 		bool is_turned = i >= 3;
 
-		snprintf(names[is_turned], sizeof *names, "%s %s", cases[i % 3].first, mx_of(&luz) + strlen("mx 10 "));
-		snprintf(names[!is_turned], sizeof *names, "%s %s", cases[i % 3].second, mx_of(&paz) + strlen("mx 10 "));
+		snprintf(names[is_turned], sizeof *names, "%s %s", cases[i % 3].first,
+		        mx_of(&luz) + strlen("mx 10 "));
+		snprintf(names[!is_turned], sizeof *names, "%s %s", cases[i % 3].second,
+		        mx_of(&paz) + strlen("mx 10 "));
 		snprintf(lines, sizeof lines, "%s\nluz.test %s", names[0], names[1]);
 		mx = lines;
 		pass(130000);
-		assert_memory_equal(routes_find(&routes, "luz.test")->member, cases[i % 3].owner->key, KEY_SIZE);
+		assert_memory_equal(
+		        routes_find(&routes, "luz.test")->member, cases[i % 3].owner->key, KEY_SIZE);
 	}
 }
 
@@ -421,9 +427,11 @@ static void a_denied_members_mail_stays_here(void **state)
 	person_tell(&luz, 3, &members, &ctx);
 	pass(1000);
 	assert_string_equal(state_of("luz.test"), "ended");
-	assert_memory_equal(&routes_find(&routes, "luz.test")->next_hop->home, &luz.card.home, sizeof luz.card.home);
+	assert_memory_equal(
+	        &routes_find(&routes, "luz.test")->next_hop->home, &luz.card.home, sizeof luz.card.home);
 	home_monitor = (struct home_monitor){.count = 0};
-	/* It was stolen. The MX names another server now, which gets what was let go as soon as it says that the domain is there. */
+	/* It was stolen. The MX names another server now, which gets what was let go as soon as it says that
+	 * the domain is there. */
 	mx = mx_of(&paz);
 	pass(130000);
 	assert_string_equal(state_of("luz.test"), "kept");
@@ -634,7 +642,8 @@ static void rows_that_are_found_in_the_tables_are_looked_at(void **state)
 	routes_run(&routes, &ctx, &members, &server, &mx_monitor, &queue, &home_monitor);
 	while (context_effect_next(&ctx, &effect)) {
 		if (effect.type == EFFECT_MAPS)
-			routes_on_maps_written(&routes, &ctx, effect.id, true, text_bytes("old.test 10.66.0.12 25\n"));
+			routes_on_maps_written(
+			        &routes, &ctx, effect.id, true, text_bytes("old.test 10.66.0.12 25\n"));
 		free(effect.data);
 	}
 	pass(1000);
@@ -648,7 +657,8 @@ static void rows_that_are_found_in_the_tables_are_looked_at(void **state)
 	assert_string_equal(state_of("old.test"), "ended");
 }
 
-/* ana has lost what she remembered, and luz has chosen other relays. Else letters wait for a TLS key that luz has no more. */
+/* ana has lost what she remembered, and luz has chosen other relays. Else letters wait for a TLS key that luz
+ * has no more. */
 static void a_row_that_was_found_follows_the_member_whom_its_mx_names(void **state)
 {
 	struct effect effect;
@@ -660,7 +670,8 @@ static void a_row_that_was_found_follows_the_member_whom_its_mx_names(void **sta
 	routes_run(&routes, &ctx, &members, &server, &mx_monitor, &queue, &home_monitor);
 	while (context_effect_next(&ctx, &effect)) {
 		if (effect.type == EFFECT_MAPS)
-			routes_on_maps_written(&routes, &ctx, effect.id, true, text_bytes("luz.test 10.66.0.12 25\n"));
+			routes_on_maps_written(
+			        &routes, &ctx, effect.id, true, text_bytes("luz.test 10.66.0.12 25\n"));
 		free(effect.data);
 	}
 	pass(1000);
@@ -735,7 +746,8 @@ static unsigned flushes_after(int64_t ms, const char *reason)
 		while (context_effect_next(&ctx, &effect)) {
 			count += effect.type == EFFECT_JOB && effect.job == JOB_FLUSH;
 			if (effect.type == EFFECT_JOB && effect.job == JOB_HOME_PROBE)
-				home_monitor_on_result(&home_monitor, &ctx, &queue, effect.id, true, text_bytes("good\n"));
+				home_monitor_on_result(
+				        &home_monitor, &ctx, &queue, effect.id, true, text_bytes("good\n"));
 			free(effect.data);
 		}
 	}
@@ -766,9 +778,11 @@ static void letters_that_came_while_the_way_was_shut_are_tried_again(void **stat
 	flushes_after(60000, "451 4.3.0 try later");
 	flushes_after(60000, "451 4.3.0 try later");
 	assert_int_equal(flushes_after(60000, "451 4.3.0 try later"), 0);
-	assert_int_equal(flushes_after(60000, "connect to 10.66.0.12[10.66.0.12]:25: Connection timed out"), 1);
+	assert_int_equal(
+	        flushes_after(60000, "connect to 10.66.0.12[10.66.0.12]:25: Connection timed out"), 1);
 	/* Not without end: something else may be wrong there. */
-	assert_int_equal(flushes_after(60000, "connect to 10.66.0.12[10.66.0.12]:25: Connection timed out"), 0);
+	assert_int_equal(
+	        flushes_after(60000, "connect to 10.66.0.12[10.66.0.12]:25: Connection timed out"), 0);
 	home_monitor_fini(&home_monitor);
 }
 
@@ -796,16 +810,22 @@ static void its_own_name_follows_its_settings(void **state)
 }
 
 #define ROWS_TEST(test) cmocka_unit_test_setup_teardown(test, begin, end)
-UNIT_MAIN(ROWS_TEST(the_mx_is_the_word_of_ownership), ROWS_TEST(who_stands_before_the_member_in_the_mx_is_known),
+UNIT_MAIN(ROWS_TEST(the_mx_is_the_word_of_ownership),
+        ROWS_TEST(who_stands_before_the_member_in_the_mx_is_known),
         ROWS_TEST(nobody_takes_what_is_another_members),
         ROWS_TEST(of_two_members_in_one_mx_the_same_has_it_everywhere),
         ROWS_TEST(a_row_outlives_dns_that_is_silent), ROWS_TEST(a_row_that_nobody_wants_ends_after_two_days),
-        ROWS_TEST(what_its_card_has_lost_stays_for_a_month_while_the_mx_leads_here), ROWS_TEST(the_way_out_stays_open_for_some_minutes),
-        ROWS_TEST(what_waits_is_held_before_it_goes_to_another_member), ROWS_TEST(it_also_goes_to_one_who_has_other_relays),
-        ROWS_TEST(it_is_held_no_longer_if_the_other_claims_it_later), ROWS_TEST(where_nothing_waits_a_domain_moves_at_once),
-        ROWS_TEST(it_is_held_anew_for_each_whom_the_mx_names), ROWS_TEST(it_is_held_after_a_restart_too_until_dns_answers),
+        ROWS_TEST(what_its_card_has_lost_stays_for_a_month_while_the_mx_leads_here),
+        ROWS_TEST(the_way_out_stays_open_for_some_minutes),
+        ROWS_TEST(what_waits_is_held_before_it_goes_to_another_member),
+        ROWS_TEST(it_also_goes_to_one_who_has_other_relays),
+        ROWS_TEST(it_is_held_no_longer_if_the_other_claims_it_later),
+        ROWS_TEST(where_nothing_waits_a_domain_moves_at_once),
+        ROWS_TEST(it_is_held_anew_for_each_whom_the_mx_names),
+        ROWS_TEST(it_is_held_after_a_restart_too_until_dns_answers),
         ROWS_TEST(a_denied_members_mail_stays_here), ROWS_TEST(the_operators_word_comes_before_that_of_dns),
-        ROWS_TEST(the_operators_word_stays_while_its_member_is_away), ROWS_TEST(a_row_stays_while_nobody_knows_what_waits),
+        ROWS_TEST(the_operators_word_stays_while_its_member_is_away),
+        ROWS_TEST(a_row_stays_while_nobody_knows_what_waits),
         ROWS_TEST(what_is_delivered_here_leaves_the_tables), ROWS_TEST(mail_is_taken_while_its_home_is_away),
         ROWS_TEST(too_much_waiting_mail_stops_new_mail_of_all_whom_a_friend_brought),
         ROWS_TEST(a_crowd_is_counted_to_who_brought_it_though_it_has_gone),
@@ -814,8 +834,10 @@ UNIT_MAIN(ROWS_TEST(the_mx_is_the_word_of_ownership), ROWS_TEST(who_stands_befor
         ROWS_TEST(a_row_follows_its_card_and_its_mx_at_once),
         ROWS_TEST(who_has_mailboxes_of_one_domain_serves_none_of_them),
         ROWS_TEST(rows_that_are_found_in_the_tables_are_looked_at),
-        ROWS_TEST(a_new_port_is_used_once_it_has_answered), ROWS_TEST(a_clock_that_was_ahead_makes_no_endless_lease),
+        ROWS_TEST(a_new_port_is_used_once_it_has_answered),
+        ROWS_TEST(a_clock_that_was_ahead_makes_no_endless_lease),
         ROWS_TEST(whom_it_has_served_is_served_until_its_mail_server_answers),
-        ROWS_TEST(a_home_is_asked_about_a_domain_that_it_still_has), ROWS_TEST(its_own_name_follows_its_settings),
+        ROWS_TEST(a_home_is_asked_about_a_domain_that_it_still_has),
+        ROWS_TEST(its_own_name_follows_its_settings),
         ROWS_TEST(letters_that_came_while_the_way_was_shut_are_tried_again),
         ROWS_TEST(who_says_look_without_end_has_his_mail_tried_now_and_then))

@@ -49,8 +49,8 @@ static enum result pass(struct end *from, struct end *to, size_t piece, char *te
 
 	*text = 0;
 	for (size_t at = 0; at < bytes.length && result == RESULT_OK; at += piece) {
-		result = session_feed(
-		        &to->session, bytes_of(bytes.data + at, bytes.length - at < piece ? bytes.length - at : piece));
+		result = session_feed(&to->session,
+		        bytes_of(bytes.data + at, bytes.length - at < piece ? bytes.length - at : piece));
 		while (result == RESULT_OK) {
 			enum session_state before = to->session.state;
 
@@ -147,4 +147,5 @@ static void what_is_said_twice_is_heard_once(void **state)
 
 #define EACH(test) cmocka_unit_test_setup_teardown(test, begin_both, end_both)
 UNIT_MAIN(EACH(both_know_each_other_whatever_the_pieces), EACH(a_long_message_comes_whole),
-        EACH(who_has_signed_nothing_is_nobody), EACH(a_changed_byte_ends_the_session), EACH(what_is_said_twice_is_heard_once))
+        EACH(who_has_signed_nothing_is_nobody), EACH(a_changed_byte_ends_the_session),
+        EACH(what_is_said_twice_is_heard_once))

@@ -63,7 +63,8 @@ static void nothing_is_forgotten_before_it_is_written_anew(void **state)
 		stop();
 		assert_true(is_remembered("row luz.test"));
 	}
-	/* As if the disk were full: no file can be made there. What is learnt meanwhile is written when it has room again. */
+	/* As if the disk were full: no file can be made there. What is learnt meanwhile is written when it
+	 * has room again. */
 	assert_int_equal(mkdir(path_of(directory, "kept.new"), 0700), 0);
 	start();
 	state_db_put(agent.keep, "row paz.test", text_bytes("yes"));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * luz is ana's friend, and brings a crowd. ana's server is to do what it can for all, but not more than it has.
+ * luz is ana's friend, and brings a crowd. ana's server is to do what it can for all, but not more than it
+ * has.
  */
 #include "tests/unit/unit.h"
 
@@ -8,9 +9,9 @@
 #include <stdlib.h>
 
 #include "proto/peer/gossip.h"
+#include "proto/pool/zone_builder.h"
 #include "proto/relay/relay_status.h"
 #include "proto/util/alloc.h"
-#include "proto/pool/zone_builder.h"
 #include "tests/unit/fixtures.h"
 
 enum { DOMAINS = 25000, CROWD = 8, SHAMS = 62 };
@@ -82,7 +83,8 @@ static void one_friends_many_rows_leave_room_for_others(void **state)
 		char domain[16], kept[256];
 
 		snprintf(domain, sizeof domain, "%05u.te", i);
-		snprintf(kept, sizeof kept, "%s %s 0 %d 0 - 0 -", key_text(luz.key).text, key_text(luz.key).text, INT32_MAX);
+		snprintf(kept, sizeof kept, "%s %s 0 %d 0 - 0 -", key_text(luz.key).text,
+		        key_text(luz.key).text, INT32_MAX);
 		routes_restore(&routes, domain, text_bytes(kept));
 	}
 	routes_run(&routes, &ctx, &members, &server, &mx_monitor, &queue, &home_monitor);
@@ -122,7 +124,8 @@ static void silent_name_servers_hold_up_nobody(void **state)
 	for (unsigned round = 0; round < 3 && mx_monitor_get(&mx_monitor, "paz.test")->asked == 0; round++) {
 		for (unsigned i = 0; i < sizeof mx_monitor.jobs / sizeof *mx_monitor.jobs; i++) {
 			if (mx_monitor.jobs[i] != 0)
-				mx_monitor_on_result(&mx_monitor, &ctx, mx_monitor.jobs[i], false, bytes_of(NULL, 0));
+				mx_monitor_on_result(
+				        &mx_monitor, &ctx, mx_monitor.jobs[i], false, bytes_of(NULL, 0));
 		}
 		ctx.now.mono_ms += 2000;
 		mx_monitor_refresh(&mx_monitor, &ctx, text_bytes(hers));
@@ -132,7 +135,8 @@ static void silent_name_servers_hold_up_nobody(void **state)
 	mx_monitor_fini(&mx_monitor);
 }
 
-/* luz and a friend of hers claim others again and again. Whose mail is paz.test now? Nobody may miss that it has moved. */
+/* luz and a friend of hers claim others again and again. Whose mail is paz.test now? Nobody may miss that it
+ * has moved. */
 static void new_domains_without_end_hold_up_nobody(void **state)
 {
 	enum { EACH_CARD = 400, ROUNDS = 200, SILENT_MS = 15000 };
@@ -148,7 +152,8 @@ static void new_domains_without_end_hold_up_nobody(void **state)
 	mx_monitor_on_result(&mx_monitor, &ctx, mx_monitor.jobs[0], true, text_bytes("paz.test none\n"));
 	for (unsigned round = 0; round < ROUNDS && !is_asked; round++) {
 		for (unsigned i = 0; i < 2 * EACH_CARD; i++) {
-			snprintf(names[i], sizeof names[i], "%u%06u.te", i / EACH_CARD, round * EACH_CARD + i % EACH_CARD);
+			snprintf(names[i], sizeof names[i], "%u%06u.te", i / EACH_CARD,
+			        round * EACH_CARD + i % EACH_CARD);
 			wanted[i] = text_bytes(names[i]);
 			if (round > 0 && i % EACH_CARD == EACH_CARD - 1)
 				mx_monitor_set_domains(&mx_monitor, &ctx, wanted, 2 * EACH_CARD + 1);
@@ -158,7 +163,8 @@ static void new_domains_without_end_hold_up_nobody(void **state)
 		is_asked = mx_monitor_get(&mx_monitor, "paz.test")->asked != 0;
 		for (unsigned i = 0; i < sizeof mx_monitor.jobs / sizeof *mx_monitor.jobs; i++) {
 			if (mx_monitor.jobs[i] != 0)
-				mx_monitor_on_result(&mx_monitor, &ctx, mx_monitor.jobs[i], false, bytes_of(NULL, 0));
+				mx_monitor_on_result(
+				        &mx_monitor, &ctx, mx_monitor.jobs[i], false, bytes_of(NULL, 0));
 		}
 	}
 	assert_true(is_asked);
@@ -236,9 +242,11 @@ static void only_what_was_asked_for_is_an_answer(void **state)
 	assert_int_equal(message_read(writer_bytes(&w), &message), RESULT_OK);
 	gossip_on_message(&gossip, &ctx, &peers, &members, &peer, &message);
 	assert_int_equal(peer.asked, 1);
-	gossip_on_message(&gossip, &ctx, &peers, &members, &peer, &(struct message){.type = MESSAGE_CARD, .key = paz.key});
+	gossip_on_message(&gossip, &ctx, &peers, &members, &peer,
+	        &(struct message){.type = MESSAGE_CARD, .key = paz.key});
 	assert_int_equal(peer.asked, 1);
-	gossip_on_message(&gossip, &ctx, &peers, &members, &peer, &(struct message){.type = MESSAGE_CARD, .key = luz.key});
+	gossip_on_message(&gossip, &ctx, &peers, &members, &peer,
+	        &(struct message){.type = MESSAGE_CARD, .key = luz.key});
 	assert_int_equal(peer.asked, 0);
 	free(peer.wanted);
 	writer_fini(&w);
@@ -260,10 +268,12 @@ static void only_relays_of_ones_own_report(void **state)
 	person_tell(&luz, 1, &members, &ctx);
 	person_tell(&paz, 1, &members, &ctx);
 	memcpy(peer.key, paz.key, KEY_SIZE);
-	relay_status_on_message(&relay_status, &ctx, &members, &routes, &peer, &(struct message){.type = MESSAGE_QUEUE});
+	relay_status_on_message(
+	        &relay_status, &ctx, &members, &routes, &peer, &(struct message){.type = MESSAGE_QUEUE});
 	assert_int_equal(relay_status.report_count, 0);
 	memcpy(peer.key, luz.key, KEY_SIZE);
-	relay_status_on_message(&relay_status, &ctx, &members, &routes, &peer, &(struct message){.type = MESSAGE_QUEUE});
+	relay_status_on_message(
+	        &relay_status, &ctx, &members, &routes, &peer, &(struct message){.type = MESSAGE_QUEUE});
 	assert_int_equal(relay_status.report_count, 1);
 	/* luz leaves. */
 	settings.friend_count = 0;
@@ -271,7 +281,8 @@ static void only_relays_of_ones_own_report(void **state)
 	ctx.settings = settings_copy(&settings);
 	members.walk_ms = 0;
 	members_run(&members, &ctx);
-	relay_status_run(&relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue, &home_monitor);
+	relay_status_run(
+	        &relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue, &home_monitor);
 	assert_int_equal(relay_status.report_count, 0);
 	relay_status_fini(&relay_status);
 }
@@ -316,14 +327,16 @@ static void many_crowds_leave_room_for_friends(void **state)
 	for (unsigned i = 0; i < SESSIONS; i++) {
 		struct peer *peer = allocate(1, sizeof *peer);
 
-		*peer = (struct peer){.id = i + 1, .is_up = true, .heard_ms = ctx.now.mono_ms, .sent_ms = ctx.now.mono_ms};
+		*peer = (struct peer){
+		        .id = i + 1, .is_up = true, .heard_ms = ctx.now.mono_ms, .sent_ms = ctx.now.mono_ms};
 		memcpy(peer->key, ana.key, KEY_SIZE); /* somebody who counts */
 		*(struct peer **)array_add(&peers.list, &peers.count, sizeof peer) = peer;
 	}
 	peers_run(&peers, &ctx, &members, bytes_of(NULL, 0));
 	while (context_effect_next(&ctx, &effect)) {
 		dialled += effect.type == EFFECT_DIAL;
-		assert_false(effect.type == EFFECT_DIAL && address_compare(&effect.endpoint.address, &eva.card.vpn.address) == 0);
+		assert_false(effect.type == EFFECT_DIAL &&
+		             address_compare(&effect.endpoint.address, &eva.card.vpn.address) == 0);
 		free(effect.data);
 	}
 	assert_int_equal(dialled, 2);
@@ -366,7 +379,9 @@ static char *zone_text(const struct delegation *delegation, const struct reachab
 	struct effect effect = {.data = NULL};
 
 	ctx.settings->publish = true;
-	zone_run(&zone, &ctx, &(struct zone_view){&members, &peers, &server, &home_monitor, &routes, delegation, reachability});
+	zone_run(&zone, &ctx,
+	        &(struct zone_view){
+	                &members, &peers, &server, &home_monitor, &routes, delegation, reachability});
 	do {
 		free(effect.data);
 		assert_true(context_effect_next(&ctx, &effect));
@@ -374,10 +389,12 @@ static char *zone_text(const struct delegation *delegation, const struct reachab
 	return (char *)effect.data;
 }
 
-/* paz has made a key that begins as that of a name server's host: 8 characters take a day. Who has its name could have all mail. */
+/* paz has made a key that begins as that of a name server's host: 8 characters take a day. Who has its name
+ * could have all mail. */
 static void a_name_server_has_its_addresses_from_above(void **state)
 {
-	struct name_server above = {.pool = "mx.libre.test", .name = "paz-", .address = {ADDRESS_V4_BYTES, {198, 51, 100, 7}}};
+	struct name_server above = {
+	        .pool = "mx.libre.test", .name = "paz-", .address = {ADDRESS_V4_BYTES, {198, 51, 100, 7}}};
 	struct delegation delegation = {.list = &above, .count = 1, .seen_ms = 1};
 	struct reachability reachability = {.has_round = true};
 	char *text;
@@ -411,12 +428,16 @@ static void of_many_relays_each_is_met_at_ipv4(void **state)
 		for (unsigned family = 0; family < FAMILIES; family++) {
 			relays[i].public[family].length = family == 0 ? ADDRESS_V4_BYTES : ADDRESS_V6_BYTES;
 			relays[i].found[family].reached_ms = ctx.now.mono_ms;
-			attestation_entry(relays[i].key, &relays[i].public[family], relays[i].attested[family]);
+			attestation_entry(
+			        relays[i].key, &relays[i].public[family], relays[i].attested[family]);
 		}
 	}
 	reachability_run(&reachability, &ctx, &many, true);
 	for (unsigned i = 0; i < RELAYS; i++)
-		attested += sorted_set_contains(bytes_of(reachability.attested, reachability.attested_count * (size_t)ATTESTATION_SIZE), ATTESTATION_SIZE, relays[i].attested[0], ATTESTATION_SIZE);
+		attested +=
+		        sorted_set_contains(bytes_of(reachability.attested,
+		                                    reachability.attested_count * (size_t)ATTESTATION_SIZE),
+		                ATTESTATION_SIZE, relays[i].attested[0], ATTESTATION_SIZE);
 	assert_int_equal(attested, RELAYS);
 	reachability_fini(&reachability);
 }
@@ -426,28 +447,34 @@ static void what_cant_be_reached_has_room_in_a_beacon(void **state)
 {
 	enum { HOMES = 1000, MET = BEACON_BYTES_MAX / 2 / ATTESTATION_SIZE };
 	static uint8_t attested[MET][ATTESTATION_SIZE];
-	struct home_monitor home_monitor = {.list = allocate(HOMES, sizeof *home_monitor.list), .count = HOMES, .seen = members.generation};
+	struct home_monitor home_monitor = {.list = allocate(HOMES, sizeof *home_monitor.list),
+	        .count = HOMES,
+	        .seen = members.generation};
 	const struct routes routes = {.count = 0};
 	struct queue queue = {.count = 0};
-	struct beacon beacon = {.key = ana.key, .seq = INT64_MAX, .attested = bytes_of(attested, sizeof attested)};
+	struct beacon beacon = {
+	        .key = ana.key, .seq = INT64_MAX, .attested = bytes_of(attested, sizeof attested)};
 	uint8_t *document = NULL;
 	size_t length;
 
 	(void)state;
 	for (unsigned i = 0; i < HOMES; i++) {
-		home_monitor.list[i] = (struct home_state){.member = {(uint8_t)(i / 256), (uint8_t)i}, .word = HOME_UNREACHABLE, .asked = 1};
+		home_monitor.list[i] = (struct home_state){
+		        .member = {(uint8_t)(i / 256), (uint8_t)i}, .word = HOME_UNREACHABLE, .asked = 1};
 		if (i < MET)
 			memcpy(attested[i], home_monitor.list[i].member, 2);
 	}
 	home_monitor_run(&home_monitor, &ctx, &members, &routes, &queue);
-	beacon.unreachable = bytes_of(home_monitor.unreachable, home_monitor.unreachable_count * (size_t)KEY16_SIZE);
+	beacon.unreachable =
+	        bytes_of(home_monitor.unreachable, home_monitor.unreachable_count * (size_t)KEY16_SIZE);
 	assert_in_range(home_monitor.unreachable_count, 500, HOMES);
 	assert_int_equal(beacon_sign(&beacon, ana.secret, &document, &length), RESULT_OK);
 	free(document);
 	home_monitor_fini(&home_monitor);
 }
 
-/* luz brings so many relays that they fill the SPF record. To test them takes long, and strangers' servers greet there. */
+/* luz brings so many relays that they fill the SPF record. To test them takes long, and strangers' servers
+ * greet there. */
 static void a_crowd_of_relays_pushes_nobody_out(void **state)
 {
 	static struct person shams[SHAMS];
@@ -463,7 +490,9 @@ static void a_crowd_of_relays_pushes_nobody_out(void **state)
 		do
 			crypto_sign_keypair(shams[i].key, shams[i].secret);
 		while (memcmp(shams[i].key, paz.key, KEY_SIZE) > 0);
-		shams[i].card.public6 = (struct address){ADDRESS_V6_BYTES, {0x2a, 0x02, 0x11, 0x11, 0x22, 0x22, 0x33, 0x33, 0x44, 0x44, 0x55, 0x55, 0x66, 0x66, 0x77, (uint8_t)(0x10 + i)}};
+		shams[i].card.public6 = (struct address){
+		        ADDRESS_V6_BYTES, {0x2a, 0x02, 0x11, 0x11, 0x22, 0x22, 0x33, 0x33, 0x44, 0x44, 0x55,
+		                                  0x55, 0x66, 0x66, 0x77, (uint8_t)(0x10 + i)}};
 		persons_befriend(&luz, &shams[i]);
 	}
 	person_tell(&luz, 1, &members, &ctx);
@@ -471,7 +500,10 @@ static void a_crowd_of_relays_pushes_nobody_out(void **state)
 	for (unsigned i = 0; i < SHAMS; i++)
 		assert_int_equal(person_tell(&shams[i], 1, &members, &ctx), RESULT_OK);
 	for (unsigned i = 0; i < SHAMS; i++)
-		last = last == NULL || members_find(&members, shams[i].key)->turn > members_find(&members, last->key)->turn ? &shams[i] : last;
+		last = last == NULL || members_find(&members, shams[i].key)->turn >
+		                               members_find(&members, last->key)->turn
+		               ? &shams[i]
+		               : last;
 	snprintf(last_address, sizeof last_address, " ip6:%s", address_text(&last->card.public6).text);
 	reachability_run(&reachability, &ctx, &members, true);
 	for (unsigned i = 0; i < PROBES_MAX; i++)
@@ -516,7 +548,8 @@ static void two_lost_addresses_of_three_are_lost(void **state)
 	person_tell(&luz, 1, &members, &ctx);
 	person_tell(&eva, 1, &members, &ctx);
 	person_tell(&mar, 1, &members, &ctx);
-	members_find(&members, eva.key)->found[0].wrong_host_ms = members_find(&members, mar.key)->found[0].wrong_host_ms = 1;
+	members_find(&members, eva.key)->found[0].wrong_host_ms =
+	        members_find(&members, mar.key)->found[0].wrong_host_ms = 1;
 	reachability_run(&reachability, &ctx, &members, true);
 	assert_false(reachability.is_intercepted);
 	members_find(&members, luz.key)->found[0].wrong_host_ms = 1;
@@ -549,7 +582,8 @@ static void own_mail_looks_for_friends_alone(void **state)
 	free(text);
 }
 
-/* The Internet provider has given luz's address to somebody else. She is the only relay beside ana, and publishes. */
+/* The Internet provider has given luz's address to somebody else. She is the only relay beside ana, and
+ * publishes. */
 static void a_lost_address_leaves_all_names(void **state)
 {
 	struct delegation delegation = {.seen_ms = 1, .publishers = &luz.key, .publisher_count = 1};
@@ -557,7 +591,8 @@ static void a_lost_address_leaves_all_names(void **state)
 	char under_paz[100], *text;
 
 	(void)state;
-	snprintf(under_paz, sizeof under_paz, "%s.mx.libre.test. 60 IN A 198.51.100.12", key16_text(paz.key).text);
+	snprintf(under_paz, sizeof under_paz, "%s.mx.libre.test. 60 IN A 198.51.100.12",
+	        key16_text(paz.key).text);
 	paz.card.relays = false;
 	person_choose(&paz, &luz);
 	person_serve(&luz, &paz);
@@ -580,13 +615,13 @@ static void a_lost_address_leaves_all_names(void **state)
 }
 
 #define EACH(test) cmocka_unit_test_setup_teardown(test, begin, end)
-UNIT_MAIN(EACH(one_friends_many_domains_leave_room_for_others), EACH(one_friends_many_rows_leave_room_for_others),
-        EACH(silent_name_servers_hold_up_nobody), EACH(new_domains_without_end_hold_up_nobody),
-        EACH(silent_homes_hold_up_their_own_friend_only),
-        EACH(who_asks_for_cards_without_end_is_left), EACH(only_what_was_asked_for_is_an_answer), EACH(only_relays_of_ones_own_report), EACH(nobody_is_led_to_his_own_machine),
+UNIT_MAIN(EACH(one_friends_many_domains_leave_room_for_others),
+        EACH(one_friends_many_rows_leave_room_for_others), EACH(silent_name_servers_hold_up_nobody),
+        EACH(new_domains_without_end_hold_up_nobody), EACH(silent_homes_hold_up_their_own_friend_only),
+        EACH(who_asks_for_cards_without_end_is_left), EACH(only_what_was_asked_for_is_an_answer),
+        EACH(only_relays_of_ones_own_report), EACH(nobody_is_led_to_his_own_machine),
         EACH(a_publisher_calls_all_relays_at_once), EACH(many_crowds_leave_room_for_friends),
-        EACH(good_news_outweighs_bad_news), EACH(of_many_relays_each_is_met_at_ipv4), EACH(what_cant_be_reached_has_room_in_a_beacon),
-        EACH(a_crowd_of_relays_pushes_nobody_out),
-        EACH(a_name_server_has_its_addresses_from_above),
-        EACH(two_lost_addresses_of_three_are_lost), EACH(own_mail_looks_for_friends_alone),
-        EACH(a_lost_address_leaves_all_names))
+        EACH(good_news_outweighs_bad_news), EACH(of_many_relays_each_is_met_at_ipv4),
+        EACH(what_cant_be_reached_has_room_in_a_beacon), EACH(a_crowd_of_relays_pushes_nobody_out),
+        EACH(a_name_server_has_its_addresses_from_above), EACH(two_lost_addresses_of_three_are_lost),
+        EACH(own_mail_looks_for_friends_alone), EACH(a_lost_address_leaves_all_names))

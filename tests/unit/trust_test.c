@@ -78,9 +78,11 @@ static void a_home_without_a_tls_key_gets_nothing(void **state)
 	struct mta_monitor server = {.is_known = true};
 
 	(void)state;
-	assert_int_equal(route_policy_check_member(&ctx, &server, members_find(&members, ana.key)), ACCEPT_OK);
+	assert_int_equal(
+	        route_policy_check_member(&ctx, &server, members_find(&members, ana.key)), ACCEPT_OK);
 	members_find(&members, ana.key)->card.home.key_count = 0;
-	assert_int_equal(route_policy_check_member(&ctx, &server, members_find(&members, ana.key)), ACCEPT_NO_HOME);
+	assert_int_equal(
+	        route_policy_check_member(&ctx, &server, members_find(&members, ana.key)), ACCEPT_NO_HOME);
 }
 
 /* What a mail server hears that asks about a letter from who shows this TLS key: a byte, 32 times. */
@@ -129,7 +131,8 @@ static void members_show_who_brings_mail(void **state)
 	person_serve(&luz, &ana);
 	assert_int_equal(person_tell(&ana, 2, &members, &ctx), RESULT_OK);
 	assert_int_equal(person_tell(&luz, 1, &members, &ctx), RESULT_OK);
-	assert_non_null(strstr(members_as("list", "10.66.0.11 9 10.66.0.1 31 10.66.0.16 10 "), "31  76 %  not connected"));
+	assert_non_null(strstr(
+	        members_as("list", "10.66.0.11 9 10.66.0.1 31 10.66.0.16 10 "), "31  76 %  not connected"));
 	assert_null(strstr(members_as("list", ""), "%"));
 	assert_non_null(strstr(members_as("list", ""), "Your line may be missing there"));
 	assert_non_null(strstr(members_as("page", ""), "<path"));
@@ -183,5 +186,7 @@ static void a_word_for_two_members_means_nobody(void **state)
 }
 
 #define EACH(test) cmocka_unit_test_setup_teardown(test, begin, end)
-UNIT_MAIN(EACH(nobody_vouches_for_her_own_server), EACH(who_publishes_alone_vouches_for_herself), EACH(a_home_without_a_tls_key_gets_nothing), EACH(only_friends_write_out), EACH(members_show_who_brings_mail), EACH(what_is_to_be_typed_hits_nobody_else),
+UNIT_MAIN(EACH(nobody_vouches_for_her_own_server), EACH(who_publishes_alone_vouches_for_herself),
+        EACH(a_home_without_a_tls_key_gets_nothing), EACH(only_friends_write_out),
+        EACH(members_show_who_brings_mail), EACH(what_is_to_be_typed_hits_nobody_else),
         EACH(a_word_for_two_members_means_nobody))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * cmocka wants these before it. A test program is a list of functions whose names are sentences: UNIT_MAIN(one, another).
+ * cmocka wants these before it. A test program is a list of functions whose names are sentences:
+ * UNIT_MAIN(one, another).
  */
 #pragma once
 
@@ -15,7 +16,7 @@
 #define UNIT_MAIN(...)                                                                                       \
 	int main(void)                                                                                       \
 	{                                                                                                    \
-		const struct CMUnitTest probes[] = {__VA_ARGS__};                                             \
-		return sodium_init() < 0 || cmocka_run_group_tests(probes, NULL, NULL);                       \
+		const struct CMUnitTest probes[] = {__VA_ARGS__};                                            \
+		return sodium_init() < 0 || cmocka_run_group_tests(probes, NULL, NULL);                      \
 	}
 #define T(test) cmocka_unit_test(test)

@@ -52,7 +52,10 @@ static void expect(const struct beacon *cas, const char *standing)
 	static const struct peers peers;
 	static uint64_t seq;
 	struct reachability reachability = {.attested = NULL};
-	struct zone_view view = {.members = &members, .peers = &peers, .delegation = &delegation, .reachability = &reachability};
+	struct zone_view view = {.members = &members,
+	        .peers = &peers,
+	        .delegation = &delegation,
+	        .reachability = &reachability};
 	struct candidate candidates[CARD_SELECTED_MAX];
 	const struct member *relays[CARD_SELECTED_MAX];
 	char result[PEOPLE + 1] = "";
@@ -67,7 +70,9 @@ static void expect(const struct beacon *cas, const char *standing)
 		if (i != CAS || is_cas_met)
 			found->reached_ms = found->asked_ms;
 		if (i != CAS || cas != NULL)
-			assert_int_equal(person_beacon(&people[i], seq, i == CAS ? cas : &well, &members, &ctx), RESULT_OK);
+			assert_int_equal(
+			        person_beacon(&people[i], seq, i == CAS ? cas : &well, &members, &ctx),
+			        RESULT_OK);
 	}
 	reachability_run(&reachability, &ctx, &members, false);
 	count = zone_relays(&ctx, &view, members_find(&members, luz.key), candidates, relays);
@@ -108,5 +113,6 @@ static void who_serves_nobody_stands_nowhere(void **state)
 }
 
 #define EACH(test) cmocka_unit_test_setup_teardown(test, begin, end)
-UNIT_MAIN(EACH(who_cant_relay_leaves), EACH(where_strangers_greet_nobody_is_named_unless_they_greet_everywhere),
+UNIT_MAIN(EACH(who_cant_relay_leaves),
+        EACH(where_strangers_greet_nobody_is_named_unless_they_greet_everywhere),
         EACH(who_serves_nobody_stands_nowhere))
