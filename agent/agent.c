@@ -18,17 +18,7 @@ struct timestamp agent_now(void)
 
 void agent_log(struct agent *agent, const char *text)
 {
-	char stamp[32];
-	time_t now = time(NULL);
-	struct tm tm;
-	char **line = &agent->log.lines[agent->log.next];
-
-	fprintf(stderr, "%s\n", text);
-	strftime(stamp, sizeof stamp, "%Y-%m-%d %H:%M:%S", localtime_r(&now, &tm));
-	free(*line);
-	if (asprintf(line, "%s  %s", stamp, text) < 0)
-		*line = NULL;
-	agent->log.next = (agent->log.next + 1) % (sizeof agent->log.lines / sizeof *agent->log.lines);
+	log_event(&agent->log, &(struct event){.code = EVENT_AGENT_NOTICE, .reason = text});
 }
 
 void agent_speak(const struct agent *agent, const char *language)

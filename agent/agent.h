@@ -7,6 +7,7 @@
 
 #include <uv.h>
 
+#include "agent/log.h"
 #include "agent/net/transport.h"
 #include "agent/sd_notify.h"
 #include "proto/core.h"
@@ -36,10 +37,7 @@ struct agent {
 	char listen_words[128];        /* why it doesn't listen; "": it does */
 	struct address new_address; /* the public one, if it isn't that of meshd.conf any more; length 0: it
 	                               is, or nobody knows */
-	struct log_lines {
-		char *lines[512]; /* the last ones, for `meshctl log` */
-		unsigned next;
-	} log;
+	struct log log;
 };
 
 struct timestamp agent_now(void);

@@ -74,7 +74,7 @@ static void carry_out(struct agent *agent, struct effect *effect)
 		        job_names[effect->job], effect->data, effect->length, on_answer, agent, effect->id);
 		return;
 	case EFFECT_LOG:
-		agent_log(agent, (const char *)effect->data);
+		log_write(&agent->log, (const struct event_record *)(const void *)effect->data);
 		break;
 	}
 	free(effect->data);
@@ -282,8 +282,7 @@ static void finish(struct agent *agent)
 	state_db_close(agent->keep);
 	core_destroy(agent->core);
 	config_fini(&agent->config);
-	for (unsigned i = 0; i < sizeof agent->log.lines / sizeof *agent->log.lines; i++)
-		free(agent->log.lines[i]);
+	log_fini(&agent->log);
 }
 
 int daemon_run(const struct paths *paths)
@@ -327,8 +326,10 @@ int daemon_run(const struct paths *paths)
 		return 2;
 	listen_in_vpn(&agent);
 	agent.alarms = alarms_create(&agent);
+	log_event(&agent.log, &(struct event){.code = EVENT_STARTED});
 	notify_send(&agent.service, "READY=1\n");
 	uv_run(&agent.loop, UV_RUN_DEFAULT);
+	log_event(&agent.log, &(struct event){.code = EVENT_STOPPED});
 	notify_send(&agent.service, "STOPPING=1\n");
 	finish(&agent);
 	sodium_free(secret);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/context.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -14,6 +13,7 @@ void context_fini(struct context *ctx)
 	while (context_effect_next(ctx, &effect))
 		free(effect.data);
 	settings_destroy(ctx->settings);
+	event_limit_fini(&ctx->event_limit);
 	rng_fini(&ctx->rng);
 }
 
@@ -50,17 +50,82 @@ void context_persist(struct context *ctx, const char *name, struct bytes value)
 	snprintf(effect->name, sizeof effect->name, "%s", name);
 }
 
-void context_log(struct context *ctx, const char *format, ...)
+struct event_record event_record_of(const struct event *event)
 {
-	char text[512];
-	struct writer w = {.max = sizeof text + 1};
-	va_list arguments;
+	struct event_record record = {.code = event->code, .cause = event->cause, .count = event->count};
 
-	va_start(arguments, format);
-	vsnprintf(text, sizeof text, format, arguments);
-	va_end(arguments);
-	writer_raw(&w, text, strlen(text));
-	context_emit(ctx, EFFECT_LOG, &w);
+	if (event->member != NULL)
+		memcpy(record.member.key, key16_text(event->member).text, sizeof record.member.key);
+	if (event->relay != NULL)
+		memcpy(record.relay.key, key16_text(event->relay).text, sizeof record.relay.key);
+	if (event->domain != NULL && domain_check(event->domain, strlen(event->domain)) == RESULT_OK)
+		snprintf(record.domain, sizeof record.domain, "%s", event->domain);
+	if (event->address != NULL)
+		record.address = *event->address;
+	if (event->reason != NULL)
+		sanitize_text(text_bytes(event->reason), record.reason);
+	return record;
+}
+
+/* Returns the operator's name for `key`, or "". A name from a card could imitate a friend's. */
+static const char *operator_name_for(const struct context *ctx, const uint8_t *key)
+{
+	const struct friend *friend;
+	const struct denied *denied;
+
+	if (key == NULL || ctx->settings == NULL)
+		return "";
+	if (memcmp(key, ctx->key, KEY_SIZE) == 0)
+		return ctx->settings->name;
+	friend = settings_friend(ctx->settings, key);
+	if (friend != NULL)
+		return friend->name;
+	denied = settings_denied(ctx->settings, key);
+	return denied != NULL ? denied->name : "";
+}
+
+static void emit_event(struct context *ctx, const struct event *event, enum event_code suppressed)
+{
+	struct event_record record = event_record_of(event);
+	struct effect *effect = context_emit(ctx, EFFECT_LOG, NULL);
+
+	record.suppressed = suppressed;
+	snprintf(record.member.name, sizeof record.member.name, "%s", operator_name_for(ctx, event->member));
+	snprintf(record.relay.name, sizeof record.relay.name, "%s", operator_name_for(ctx, event->relay));
+	effect->data = array_copy(&record, 1, sizeof record);
+	effect->length = sizeof record;
+}
+
+static enum event_source source_of(const struct context *ctx, const struct event *event)
+{
+	if (event->member == NULL || memcmp(event->member, ctx->key, KEY_SIZE) == 0)
+		return EVENT_SOURCE_LOCAL;
+	if (ctx->settings != NULL && settings_friend(ctx->settings, event->member) != NULL)
+		return EVENT_SOURCE_FRIEND;
+	return EVENT_SOURCE_OTHERS;
+}
+
+void context_event(struct context *ctx, const struct event *event)
+{
+	enum event_source source = source_of(ctx, event);
+
+	if (event_limit_admit(&ctx->event_limit, ctx->now.mono_ms, event->code, source, event->member))
+		emit_event(ctx, event, EVENT_SUPPRESSED);
+}
+
+void context_log_summaries(struct context *ctx)
+{
+	struct event_bucket bucket;
+
+	while (event_limit_take_summary(&ctx->event_limit, ctx->now.mono_ms, &bucket)) {
+		struct event summary = {
+		        .code = EVENT_SUPPRESSED,
+		        .member = bucket.source == EVENT_SOURCE_FRIEND ? bucket.friend : NULL,
+		        .count = bucket.dropped,
+		};
+
+		emit_event(ctx, &summary, bucket.code);
+	}
 }
 
 bool context_effect_next(struct context *ctx, struct effect *out)

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "proto/effect.h"
+#include "proto/event_limit.h"
 #include "proto/settings.h"
 #include "proto/util/clock.h"
 #include "proto/util/rng.h"
@@ -20,6 +21,7 @@ struct context {
 	int64_t started_ms; /* monotonic: the first settings */
 	int64_t wake_ms;    /* when something is to be done next, monotonic */
 	struct rng rng;
+	struct event_limit event_limit;
 	uint64_t last_id;
 	struct effect *effects;
 	unsigned effect_count, effects_taken;
@@ -57,8 +59,14 @@ uint64_t context_start_job(struct context *ctx, enum job job, struct writer *w);
 /* Keeps a value for the next start; an empty one is forgotten. */
 void context_persist(struct context *ctx, const char *name, struct bytes value);
 
-/* A sentence for the log. */
-void context_log(struct context *ctx, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Queues an EFFECT_LOG for `event`, which is borrowed, unless the rate limit drops it (event_limit.h). */
+void context_event(struct context *ctx, const struct event *event);
+
+/* Queues an EVENT_SUPPRESSED for each count of dropped events that is due. */
+void context_log_summaries(struct context *ctx);
+
+/* Copies an event into a value, with sanitized text. Members get their keys, but no names. */
+struct event_record event_record_of(const struct event *event);
 
 bool context_effect_next(struct context *ctx, struct effect *out);
 

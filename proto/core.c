@@ -11,7 +11,7 @@
 
 #include "proto/util/alloc.h"
 
-enum { SOON_MS = 50, LOOK_REST_MS = 2000, FRONT_MS = 120000 };
+enum { SOON_MS = 50 };
 
 struct core *core_create(const uint8_t *secret, const uint8_t seed[32])
 {
@@ -25,7 +25,7 @@ struct core *core_create(const uint8_t *secret, const uint8_t seed[32])
 	identity_init(&core->peers.identity, secret, drawn);
 	sodium_memzero(drawn, sizeof drawn);
 	members_init(&core->members, core->ctx.key);
-	core->ctx.wake_ms = NEVER_MS;
+	core->deadline_ms = NEVER_MS;
 	return core;
 }
 
@@ -63,149 +63,6 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		relay_status_restore(&core->relay_status, name + 5, value);
 }
 
-/* --- what follows ----------------------------------------------------------------------------------------
- */
-
-/* A publisher that begins anew has met nobody yet. That takes no member's own server out of its card. */
-static bool is_directly_reachable(struct core *core)
-{
-	const struct member *self = core->members.self;
-	struct context *ctx = &core->ctx;
-	const struct settings *settings = ctx->settings;
-
-	/* Its mailboxes are elsewhere, and nobody has told this mail server the way. */
-	if (settings->home.port != 0 && core->mta.is_known && settings->domain_count > 0 &&
-	        !mta_has_domain(&core->mta, settings->domains->text))
-		return false;
-	if (relay_is_reachable(ctx, &core->members, &core->delegation, self, 0)) {
-		core->announce.reachable_ms = ctx->now.mono_ms;
-		return true;
-	}
-	return self->card.key != NULL &&
-	       sorted_set_contains(self->card.selected, KEY16_SIZE, self->key, KEY16_SIZE) &&
-	       !context_is_time(ctx, max_ms(core->announce.reachable_ms, ctx->started_ms) + FRONT_MS);
-}
-
-static void say_own(struct core *core)
-{
-	struct announce_inputs reason = {
-	        .serves = bytes_of(core->routes.serves, core->routes.serves_count * (size_t)KEY16_SIZE),
-	        .unreachable = bytes_of(core->home_monitor.unreachable,
-	                core->home_monitor.unreachable_count * (size_t)KEY16_SIZE),
-	        .attested = bytes_of(core->reachability.attested,
-	                core->reachability.attested_count * (size_t)ATTESTATION_SIZE),
-	        .is_directly_reachable = is_directly_reachable(core),
-	};
-
-	announce_run(&core->announce, &core->ctx, &core->members, &core->peers, &core->gossip, &core->mta,
-	        &reason);
-}
-
-struct zone_view core_zone_view(const struct core *core)
-{
-	return (struct zone_view){&core->members, &core->peers, &core->mta, &core->home_monitor,
-	        &core->routes, &core->delegation, &core->reachability};
-}
-
-static void ask_queue(struct core *core)
-{
-	struct writer names = {.max = DOMAINS_MAX * (DOMAIN_LENGTH_MAX + 1) * 4};
-
-	if (core->routes.count == 0 || !queue_is_due(&core->queue, &core->ctx))
-		return;
-	for (unsigned i = 0; i < core->routes.count; i++)
-		writer_texts(&names, core->routes.list[i].domain, "\n");
-	queue_ask(&core->queue, &core->ctx, &names);
-}
-
-/* A member has said LOOK. Each costs questions to DNS and to his home, so one that comes too early waits. */
-static void look_again(struct core *core)
-{
-	for (unsigned i = 0; i < core->peers.count; i++) {
-		struct peer *peer = core->peers.list[i];
-		struct member *member = peer->wants_refresh ? members_find(&core->members, peer->key) : NULL;
-
-		if (member == NULL || !context_is_time(&core->ctx, peer->look_ms))
-			continue;
-		peer->wants_refresh = false;
-		peer->look_ms = core->ctx.now.mono_ms + LOOK_REST_MS;
-		reachability_recheck(member);
-		mx_monitor_refresh(&core->mx_monitor, &core->ctx, member->card.domains);
-		home_monitor_recheck(&core->home_monitor, &core->ctx, member->key);
-		core->is_news = true;
-	}
-}
-
-/* After news each room is asked, in this order. If only time has passed, those alone who have waited for it.
- */
-#define ASK(call)                                                                                            \
-	do {                                                                                                 \
-		if (core->is_news || core->waits[room] <= ctx->now.mono_ms) {                                \
-			ctx->wake_ms = NEVER_MS;                                                             \
-			call;                                                                                \
-			core->waits[room] = ctx->wake_ms;                                                    \
-		}                                                                                            \
-		wake_ms = min_ms(wake_ms, core->waits[room++]);                                              \
-	} while (0)
-
-static void step(struct core *core)
-{
-	struct context *ctx = &core->ctx;
-	bool is_publisher = ctx->settings->publish && !ctx->settings->observe;
-	struct zone_view view = core_zone_view(core);
-	int64_t wake_ms = NEVER_MS;
-	unsigned room = 0;
-
-	ASK(members_run(&core->members, ctx));
-	ASK(peers_run(&core->peers, ctx, &core->members, delegation_publishers(&core->delegation)));
-	ASK(gossip_run(&core->gossip, ctx, &core->peers, &core->members));
-	ASK(look_again(core));
-	ASK(mta_monitor_run(&core->mta, ctx, &core->members));
-	ASK(delegation_run(&core->delegation, ctx));
-	ASK(routes_run(&core->routes, ctx, &core->members, &core->mta, &core->mx_monitor, &core->queue,
-	        &core->home_monitor));
-	ASK(mx_monitor_run(&core->mx_monitor, ctx));
-	ASK(ask_queue(core));
-	ASK(home_monitor_run(&core->home_monitor, ctx, &core->members, &core->routes, &core->queue));
-	ASK(reachability_run(&core->reachability, ctx, &core->members, is_publisher));
-	ASK(relay_status_run(&core->relay_status, ctx, &core->peers, &core->members, &core->mta,
-	        &core->routes, &core->mx_monitor, &core->queue, &core->home_monitor));
-	ASK(say_own(core));
-	ASK(zone_run(&core->zone, ctx, &view));
-	ASK(path_checks_run(&core->path_checks, ctx,
-	        &(struct path_view){view, &core->mx_monitor, &core->relay_status,
-	                announce_is_cloned(&core->announce, ctx)}));
-	ctx->wake_ms = wake_ms;
-}
-
-/* What a step has done may be news for one before it. */
-static void go_on(struct core *core)
-{
-	if (core->ctx.settings == NULL)
-		return;
-	for (unsigned rounds = 0; rounds < 4; rounds++) {
-		uint64_t before = core->members.generation + core->mx_monitor.generation +
-		                  core->routes.generation + core->home_monitor.generation;
-
-		step(core);
-		core->is_news = before != core->members.generation + core->mx_monitor.generation +
-		                                  core->routes.generation + core->home_monitor.generation ||
-		                core->members.is_stale;
-		if (!core->is_news)
-			return;
-	}
-	core->ctx.wake_ms = core->ctx.now.mono_ms + 1;
-}
-
-static void settle(struct core *core)
-{
-	core->is_news = true;
-	go_on(core);
-}
-
-/* --- what comes in ---------------------------------------------------------------------------------------
- */
-
 void core_settings(struct core *core, struct timestamp now, const struct settings *settings)
 {
 	struct settings *copy = settings_copy(settings);
@@ -219,14 +76,14 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	core->members.walk_ms = 0;
 	core->routes.generation++; /* they have this node's own name */
 	core->mta.ask_ms = core->delegation.ask_ms = 0;
-	settle(core);
+	core_run_all(core);
 }
 
 void core_opened(struct core *core, struct timestamp now, uint32_t session, const struct endpoint *from)
 {
 	core->ctx.now = now;
 	peers_opened(&core->peers, &core->ctx, session, from);
-	settle(core);
+	core_run_all(core);
 }
 
 void core_closed(struct core *core, struct timestamp now, uint32_t session, const char *text)
@@ -237,7 +94,7 @@ void core_closed(struct core *core, struct timestamp now, uint32_t session, cons
 	peer = peers_closed(&core->peers, &core->ctx, session, text);
 	if (peer != NULL)
 		home_monitor_recheck(&core->home_monitor, &core->ctx, peer->key);
-	settle(core);
+	core_run_all(core);
 }
 
 /* False: nothing follows from it. Most beacons come once from each neighbour. */
@@ -278,8 +135,8 @@ void core_recv(struct core *core, struct timestamp now, uint32_t session, struct
 	 * comes. */
 	if (!is_news && (peer == NULL || !peer->is_closed))
 		return;
-	core->is_news = true;
-	core->ctx.wake_ms = min_ms(core->ctx.wake_ms, now.mono_ms + SOON_MS);
+	core->is_dirty = true;
+	core->deadline_ms = min_ms(core->deadline_ms, now.mono_ms + SOON_MS);
 }
 
 void core_job_done(struct core *core, struct timestamp now, uint64_t id, bool ok, struct bytes data)
@@ -297,7 +154,7 @@ void core_job_done(struct core *core, struct timestamp now, uint64_t id, bool ok
 	                &core->reachability, ctx, &core->members, &core->peers, id, ok, data) &&
 	        !delegation_on_result(&core->delegation, ctx, id, ok, data))
 		zone_on_result(&core->zone, ctx, id, ok, data);
-	settle(core);
+	core_run_all(core);
 }
 
 void core_route_hint(struct core *core, struct timestamp now, const struct address *address)
@@ -305,7 +162,7 @@ void core_route_hint(struct core *core, struct timestamp now, const struct addre
 	core->ctx.now = now;
 	peers_hint(&core->peers, &core->ctx, &core->members, address);
 	home_monitor_hint(&core->home_monitor, &core->ctx, address);
-	settle(core);
+	core_run_all(core);
 }
 
 void core_check(struct core *core, struct timestamp now)
@@ -323,25 +180,32 @@ void core_check(struct core *core, struct timestamp now)
 	}
 	for (unsigned i = 0; i < core->mx_monitor.count; i++)
 		core->mx_monitor.list[i].next_ms = 0;
-	settle(core);
+	core_run_all(core);
 }
 
 void core_refresh_health(struct core *core, struct timestamp now)
 {
 	core->ctx.now = now;
 	core->path_checks.look_ms = 0;
-	settle(core);
+	core_run_all(core);
 }
 
 void core_tick(struct core *core, struct timestamp now)
 {
 	core->ctx.now = now;
-	go_on(core);
+	core_run_due(core);
+}
+
+void core_log(struct core *core, struct timestamp now, const struct event *event)
+{
+	core->ctx.now = now;
+	context_event(&core->ctx, event);
+	core->deadline_ms = min_ms(core->deadline_ms, event_limit_deadline(&core->ctx.event_limit));
 }
 
 int64_t core_deadline(const struct core *core)
 {
-	return core->ctx.wake_ms;
+	return core->deadline_ms;
 }
 
 bool core_effect_next(struct core *core, struct effect *out)

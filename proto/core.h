@@ -45,6 +45,10 @@ void core_check(struct core *core, struct timestamp now);
 /* A person is about to read how this node's domains fare: by what is known now. */
 void core_refresh_health(struct core *core, struct timestamp now);
 
+/* Logs an event of the daemon through the rate limit of the core. `event` is borrowed. */
+struct event;
+void core_log(struct core *core, struct timestamp now, const struct event *event);
+
 void core_tick(struct core *core, struct timestamp now);
 
 /* Monotonic time by which core_tick() is due; NEVER_MS: no need. */

@@ -9,6 +9,8 @@
 #include "proto/health/path_check.h"
 #include "proto/relay/relay_status.h"
 
+enum { CORE_MODULES_MAX = 32 };
+
 struct core {
 	struct context ctx;
 	struct members members;           /* who is who */
@@ -25,8 +27,16 @@ struct core {
 	struct reachability reachability; /* relays as strangers see them */
 	struct zone zone;                 /* what this publisher's name server copies */
 	struct path_checks path_checks;   /* how mail comes to this node's own domains */
-	bool is_news;                     /* something else than time has moved */
-	int64_t waits[15];                /* until when each room waits if there is none */
+
+	bool is_dirty;                          /* an input has arrived: all modules must run */
+	int64_t deadlines_ms[CORE_MODULES_MAX]; /* monotonic; of each module after the last pass */
+	int64_t deadline_ms;                    /* monotonic; what core_deadline() returns */
 };
+
+/* Runs the modules whose deadline has passed, or all if the core is dirty; then sets the next deadline. */
+void core_run_due(struct core *core);
+
+/* Marks the core dirty and runs all modules. Call it after each input that changed a module's state. */
+void core_run_all(struct core *core);
 
 struct zone_view core_zone_view(const struct core *core);

@@ -27,7 +27,7 @@ enum effect_type {
 	EFFECT_ZONE, /* id: make the pool zone `name` hold these records: OWNER TTL IN TYPE DATA, names with a
 	                final dot */
 	EFFECT_JOB,  /* id: `job` with these lines */
-	EFFECT_LOG,  /* data: a sentence for the log */
+	EFFECT_LOG,  /* data: a struct event_record (event.h) */
 };
 
 /* What a core asks the world. A job may be asked again at any time, and its answer may fail. The first ones

@@ -86,11 +86,10 @@ bool report_is_checked(const struct agent *agent)
 
 bool report_log(struct agent *agent, const struct request *request, FILE *out)
 {
-	const unsigned count = sizeof agent->log.lines / sizeof *agent->log.lines;
 	int shown = 0;
 
-	for (unsigned i = 0; i < count; i++) {
-		const char *line = agent->log.lines[(agent->log.next + i) % count];
+	for (size_t i = 0; i < log_count(&agent->log); i++) {
+		const char *line = log_get(&agent->log, i)->line;
 
 		if (line != NULL && (request->count < 2 || strstr(line, request->words[1]) != NULL))
 			shown += fprintf(out, "%s\n", line);

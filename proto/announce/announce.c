@@ -138,11 +138,7 @@ static void card_step(struct announce *own, struct context *ctx, struct members 
 			free(document);
 		}
 		if (count > 0 && !domains_contain(self->card.domains, ctx->settings->domains[count - 1].text))
-			context_log(ctx, "%s",
-			        SAY("This server has more domains than it can tell its friends. They take no "
-			            "mail for the last ones.",
-			                "Este servidor tiene más dominios de los que puede decir a sus "
-			                "amigos. Ellos no reciben correo para los últimos."));
+			context_event(ctx, &(struct event){.code = EVENT_CARD_TRUNCATED});
 	}
 	draft_fini(&draft);
 }

@@ -478,7 +478,6 @@ static void carry(struct world *world, struct node *node, struct effect *effect)
 		carry_errand(world, node, effect);
 		return;
 	case EFFECT_LOG:
-		say(world, node, "says: %s", (const char *)effect->data);
 		return;
 	}
 }
@@ -505,6 +504,8 @@ static void digest_effect(struct world *world, const struct node *node, const st
 	const uint64_t fields[] = {
 	        (uint64_t)world->now_ms, node->index, effect->type, effect->id, effect->session};
 
+	if (effect->type == EFFECT_LOG) /* it holds pointers, and changes nothing */
+		return;
 	digest_bytes(world, fields, sizeof fields);
 	digest_bytes(world, effect->name, strlen(effect->name));
 	digest_bytes(world, effect->data, effect->length);

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/log.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <syslog.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "proto/context.h"
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+
+static const struct {
+	int priority;
+	const char *text;
+} events[EVENT_CODES] = {
+        [EVENT_SUPPRESSED] = {LOG_NOTICE, "events suppressed"},
+
+        [EVENT_PEER_UP] = {LOG_INFO, "peer up"},
+        [EVENT_PEER_DOWN] = {LOG_NOTICE, "peer down"},
+        [EVENT_PEER_REFUSED] = {LOG_NOTICE, "peer refused"},
+        [EVENT_MESSAGE_REJECTED] = {LOG_WARNING, "message rejected"},
+
+        [EVENT_MEMBER_ADDED] = {LOG_INFO, "member added"},
+        [EVENT_MEMBER_REMOVED] = {LOG_INFO, "member removed"},
+        [EVENT_DOCUMENT_REJECTED] = {LOG_WARNING, "document rejected"},
+        [EVENT_CARD_TRUNCATED] = {LOG_ERR, "own card has no space for all domains"},
+
+        [EVENT_ROUTE_ADDED] = {LOG_NOTICE, "route added"},
+        [EVENT_ROUTE_HELD] = {LOG_WARNING, "route held"},
+        [EVENT_ROUTE_EXPIRED] = {LOG_NOTICE, "route expired"},
+        [EVENT_ROUTE_DELETED] = {LOG_INFO, "route deleted"},
+        [EVENT_MAPS_WRITTEN] = {LOG_INFO, "maps written"},
+        [EVENT_MAPS_FAILED] = {LOG_ERR, "maps not written"},
+
+        [EVENT_RELAY_PUBLISHED] = {LOG_INFO, "relay published"},
+        [EVENT_RELAY_WITHDRAWN] = {LOG_NOTICE, "relay withdrawn"},
+        [EVENT_ZONE_WRITTEN] = {LOG_INFO, "zone written"},
+        [EVENT_ZONE_FAILED] = {LOG_ERR, "zone not written"},
+
+        [EVENT_HEALTH_OK] = {LOG_NOTICE, "health ok"},
+        [EVENT_HEALTH_FAILED] = {LOG_WARNING, "health failed"},
+
+        [EVENT_STARTED] = {LOG_NOTICE, "started"},
+        [EVENT_STOPPED] = {LOG_NOTICE, "stopped"},
+        [EVENT_AGENT_NOTICE] = {LOG_NOTICE, "notice"},
+};
+
+static void print_field(FILE *out, const char *name, const char *value)
+{
+	if (value != NULL && value[0] != '\0')
+		fprintf(out, " %s=%s", name, value);
+}
+
+/* Prints another party's text in quotes, escaped so that it cannot imitate a field. */
+static void print_quoted_field(FILE *out, const char *name, const char *value)
+{
+	if (value[0] == '\0')
+		return;
+	fprintf(out, " %s=\"", name);
+	for (; *value != '\0'; value++) {
+		if (*value == '"' || *value == '\\')
+			fputc('\\', out);
+		fputc(*value, out);
+	}
+	fputc('"', out);
+}
+
+int log_format(const struct event_record *record, char line[LOG_LINE_SIZE])
+{
+	FILE *out = fmemopen(line, LOG_LINE_SIZE, "w");
+
+	MEMORY(out != NULL);
+	INVARIANT(events[record->code].text != NULL);
+	fputs(events[record->code].text, out);
+	if (record->code == EVENT_SUPPRESSED)
+		print_quoted_field(out, "event", events[record->suppressed].text);
+	print_field(out, "domain", record->domain);
+	print_field(out, "member", record->member.name);
+	print_field(out, "key", record->member.key);
+	print_field(out, "relay", record->relay.name);
+	print_field(out, "relay_key", record->relay.key);
+	if (record->address.length > 0)
+		print_field(out, "address", address_text(&record->address).text);
+	if (record->count > 0)
+		fprintf(out, " count=%" PRIu64, record->count);
+	print_field(out, "cause", record->cause);
+	print_quoted_field(out, "reason", record->reason);
+	fclose(out);
+	return events[record->code].priority;
+}
+
+/* Checks whether standard error is the stream that systemd names in JOURNAL_STREAM (systemd.exec(5)). */
+static bool stderr_is_journal(void)
+{
+	const char *journal = getenv("JOURNAL_STREAM");
+	struct stat status;
+	char own[64];
+
+	if (journal == NULL || fstat(STDERR_FILENO, &status) != 0)
+		return false;
+	snprintf(own, sizeof own, "%ju:%ju", (uintmax_t)status.st_dev, (uintmax_t)status.st_ino);
+	return strcmp(own, journal) == 0;
+}
+
+void log_write(struct log *log, const struct event_record *record)
+{
+	struct log_entry *entry = &log->entries[log->written++ % LOG_ENTRIES_MAX];
+	char line[LOG_LINE_SIZE];
+
+	entry->priority = log_format(record, line);
+	entry->time_s = time(NULL);
+	text_set(&entry->line, text_bytes(line));
+	if (stderr_is_journal())
+		fprintf(stderr, "<%d>%s\n", entry->priority, line);
+	else
+		fprintf(stderr, "%s: %s\n", log_priority_name(entry->priority), line);
+}
+
+void log_event(struct log *log, const struct event *event)
+{
+	struct event_record record = event_record_of(event);
+
+	log_write(log, &record);
+}
+
+size_t log_count(const struct log *log)
+{
+	return log->written < LOG_ENTRIES_MAX ? log->written : LOG_ENTRIES_MAX;
+}
+
+const struct log_entry *log_get(const struct log *log, size_t index)
+{
+	return &log->entries[(log->written - log_count(log) + index) % LOG_ENTRIES_MAX];
+}
+
+const char *log_priority_name(int priority)
+{
+	switch (priority) {
+	case LOG_ERR:
+		return "error";
+	case LOG_WARNING:
+		return "warning";
+	case LOG_NOTICE:
+		return "notice";
+	default:
+		return "info";
+	}
+}
+
+void log_fini(struct log *log)
+{
+	for (size_t i = 0; i < log_count(log); i++)
+		free(log->entries[i].line);
+}

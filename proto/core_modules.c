@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The table of the core's modules, and the scheduler that runs them.
+ *
+ * A module has two entry points. run() does whatever is due and may be called at any time. deadline() is
+ * pure: it returns the monotonic time at which run() next has work if no input arrives, or NEVER_MS.
+ * After an input all modules run, in the order of the table. After a timer only those run that are due.
+ */
+#include "proto/core_state.h"
+
+enum {
+	/* Later modules change the inputs of earlier ones. More passes wait for the next tick. */
+	PASSES_MAX = 4,
+	REFRESH_INTERVAL_MS = 2000, /* between two REFRESH requests of one peer */
+	/* A publisher that has just started has probed nobody. Our own MX stays selected for this long. */
+	FRONT_MS = 120000,
+};
+
+static bool is_directly_reachable(struct core *core)
+{
+	const struct member *self = core->members.self;
+	struct context *ctx = &core->ctx;
+	const struct settings *settings = ctx->settings;
+
+	/* Its mailboxes are elsewhere, and nobody has told this mail server the way. */
+	if (settings->home.port != 0 && core->mta.is_known && settings->domain_count > 0 &&
+	        !mta_has_domain(&core->mta, settings->domains->text))
+		return false;
+	if (relay_is_reachable(ctx, &core->members, &core->delegation, self, 0)) {
+		core->announce.reachable_ms = ctx->now.mono_ms;
+		return true;
+	}
+	return self->card.key != NULL &&
+	       sorted_set_contains(self->card.selected, KEY16_SIZE, self->key, KEY16_SIZE) &&
+	       !context_is_time(ctx, max_ms(core->announce.reachable_ms, ctx->started_ms) + FRONT_MS);
+}
+
+static void run_announce(struct core *core)
+{
+	struct announce_inputs inputs = {
+	        .serves = bytes_of(core->routes.serves, core->routes.serves_count * (size_t)KEY16_SIZE),
+	        .unreachable = bytes_of(core->home_monitor.unreachable,
+	                core->home_monitor.unreachable_count * (size_t)KEY16_SIZE),
+	        .attested = bytes_of(core->reachability.attested,
+	                core->reachability.attested_count * (size_t)ATTESTATION_SIZE),
+	        .is_directly_reachable = is_directly_reachable(core),
+	};
+
+	announce_run(&core->announce, &core->ctx, &core->members, &core->peers, &core->gossip, &core->mta,
+	        &inputs);
+}
+
+struct zone_view core_zone_view(const struct core *core)
+{
+	return (struct zone_view){&core->members, &core->peers, &core->mta, &core->home_monitor,
+	        &core->routes, &core->delegation, &core->reachability};
+}
+
+static void run_queue_monitor(struct core *core)
+{
+	struct writer names = {.max = DOMAINS_MAX * (DOMAIN_LENGTH_MAX + 1) * 4};
+
+	if (core->routes.count == 0 || !queue_is_due(&core->queue, &core->ctx))
+		return;
+	for (unsigned i = 0; i < core->routes.count; i++)
+		writer_texts(&names, core->routes.list[i].domain, "\n");
+	queue_ask(&core->queue, &core->ctx, &names);
+}
+
+/* A member has said LOOK. Each costs questions to DNS and to his home, so one that comes too early waits. */
+static void run_refresh_requests(struct core *core)
+{
+	for (unsigned i = 0; i < core->peers.count; i++) {
+		struct peer *peer = core->peers.list[i];
+		struct member *member = peer->wants_refresh ? members_find(&core->members, peer->key) : NULL;
+
+		if (member == NULL || !context_is_time(&core->ctx, peer->look_ms))
+			continue;
+		peer->wants_refresh = false;
+		peer->look_ms = core->ctx.now.mono_ms + REFRESH_INTERVAL_MS;
+		reachability_recheck(member);
+		mx_monitor_refresh(&core->mx_monitor, &core->ctx, member->card.domains);
+		home_monitor_recheck(&core->home_monitor, &core->ctx, member->key);
+		core->is_dirty = true;
+	}
+}
+
+static void run_members(struct core *core)
+{
+	members_run(&core->members, &core->ctx);
+}
+
+static void run_peers(struct core *core)
+{
+	peers_run(&core->peers, &core->ctx, &core->members, delegation_publishers(&core->delegation));
+}
+
+static void run_gossip(struct core *core)
+{
+	gossip_run(&core->gossip, &core->ctx, &core->peers, &core->members);
+}
+
+static void run_mta_monitor(struct core *core)
+{
+	mta_monitor_run(&core->mta, &core->ctx, &core->members);
+}
+
+static void run_delegation(struct core *core)
+{
+	delegation_run(&core->delegation, &core->ctx);
+}
+
+static void run_routes(struct core *core)
+{
+	routes_run(&core->routes, &core->ctx, &core->members, &core->mta, &core->mx_monitor, &core->queue,
+	        &core->home_monitor);
+}
+
+static void run_mx_monitor(struct core *core)
+{
+	mx_monitor_run(&core->mx_monitor, &core->ctx);
+}
+
+static void run_home_monitor(struct core *core)
+{
+	home_monitor_run(&core->home_monitor, &core->ctx, &core->members, &core->routes, &core->queue);
+}
+
+static void run_reachability(struct core *core)
+{
+	const struct settings *settings = core->ctx.settings;
+
+	reachability_run(
+	        &core->reachability, &core->ctx, &core->members, settings->publish && !settings->observe);
+}
+
+static void run_relay_status(struct core *core)
+{
+	relay_status_run(&core->relay_status, &core->ctx, &core->peers, &core->members, &core->mta,
+	        &core->routes, &core->mx_monitor, &core->queue, &core->home_monitor);
+}
+
+static void run_zone(struct core *core)
+{
+	struct zone_view view = core_zone_view(core);
+
+	zone_run(&core->zone, &core->ctx, &view);
+}
+
+static void run_path_checks(struct core *core)
+{
+	struct path_view view = {core_zone_view(core), &core->mx_monitor, &core->relay_status,
+	        announce_is_cloned(&core->announce, &core->ctx)};
+
+	path_checks_run(&core->path_checks, &core->ctx, &view);
+}
+
+static void run_event_log(struct core *core)
+{
+	context_log_summaries(&core->ctx);
+}
+
+static int64_t event_log_due(const struct core *core)
+{
+	return event_limit_deadline(&core->ctx.event_limit);
+}
+
+static const struct module {
+	void (*run)(struct core *core);
+	int64_t (*deadline)(const struct core *core); /* NULL: run() still calls context_is_time() */
+} modules[] = {
+        /* Who is a member, and the sessions with friends */
+        {run_members, NULL},
+        {run_peers, NULL},
+        {run_gossip, NULL},
+        {run_refresh_requests, NULL},
+
+        /* What the local MTA and public DNS say */
+        {run_mta_monitor, NULL},
+        {run_delegation, NULL},
+
+        /* Relaying */
+        {run_routes, NULL},
+        {run_mx_monitor, NULL},
+        {run_queue_monitor, NULL},
+        {run_home_monitor, NULL},
+
+        /* What this node tells others */
+        {run_reachability, NULL},
+        {run_relay_status, NULL},
+        {run_announce, NULL},
+        {run_zone, NULL},
+
+        /* What it tells its operator */
+        {run_path_checks, NULL},
+        {run_event_log, event_log_due},
+};
+enum { MODULES = sizeof modules / sizeof *modules };
+_Static_assert((int)MODULES <= (int)CORE_MODULES_MAX, "each module needs a deadline in struct core");
+
+/* Returns a number that changes whenever a module changes what an earlier one reads. */
+static uint64_t shared_generation(const struct core *core)
+{
+	return core->members.generation + core->mx_monitor.generation + core->routes.generation +
+	       core->home_monitor.generation;
+}
+
+static void run_pass(struct core *core)
+{
+	struct context *ctx = &core->ctx;
+
+	for (unsigned i = 0; i < MODULES; i++) {
+		if (!core->is_dirty && core->deadlines_ms[i] > ctx->now.mono_ms)
+			continue;
+		ctx->wake_ms = NEVER_MS;
+		modules[i].run(core);
+		core->deadlines_ms[i] = ctx->wake_ms;
+	}
+	/* Only now, because a module may have given work to an earlier one. */
+	core->deadline_ms = NEVER_MS;
+	for (unsigned i = 0; i < MODULES; i++) {
+		if (modules[i].deadline != NULL)
+			core->deadlines_ms[i] = modules[i].deadline(core);
+		core->deadline_ms = min_ms(core->deadline_ms, core->deadlines_ms[i]);
+	}
+}
+
+void core_run_due(struct core *core)
+{
+	if (core->ctx.settings == NULL)
+		return;
+	for (unsigned pass = 0; pass < PASSES_MAX; pass++) {
+		uint64_t before = shared_generation(core);
+
+		run_pass(core);
+		core->is_dirty = shared_generation(core) != before || core->members.is_stale;
+		if (!core->is_dirty && core->deadline_ms > core->ctx.now.mono_ms)
+			return;
+	}
+	core->deadline_ms = core->ctx.now.mono_ms + 1;
+}
+
+void core_run_all(struct core *core)
+{
+	core->is_dirty = true;
+	core_run_due(core);
+}

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Log events: a code and typed fields for each change that an operator could ask about.
+ *
+ * The core emits them as EFFECT_LOG (see context_event()). agent/log.c gives each code its priority and its
+ * English text, and prints the fields that are set. Log changes of state, not repetitions.
+ */
+#pragma once
+
+#include <stdint.h>
+
+#include "proto/types/address.h"
+#include "proto/types/domain.h"
+#include "proto/util/lines.h"
+
+enum event_code {
+	EVENT_SUPPRESSED, /* `count` events like the one in `suppressed` were dropped by the rate limit */
+
+	/* Sessions (SPEC 5) */
+	EVENT_PEER_UP,
+	EVENT_PEER_DOWN,
+	EVENT_PEER_REFUSED, /* by us */
+	EVENT_MESSAGE_REJECTED,
+
+	/* Membership (SPEC 4, 7) */
+	EVENT_MEMBER_ADDED,
+	EVENT_MEMBER_REMOVED,
+	EVENT_DOCUMENT_REJECTED,
+	EVENT_CARD_TRUNCATED, /* our own card has no space for all claimed domains */
+
+	/* Relaying (SPEC 8) */
+	EVENT_ROUTE_ADDED,
+	EVENT_ROUTE_HELD,
+	EVENT_ROUTE_EXPIRED,
+	EVENT_ROUTE_DELETED,
+	EVENT_MAPS_WRITTEN,
+	EVENT_MAPS_FAILED,
+
+	/* Publishing (SPEC 10, 11) */
+	EVENT_RELAY_PUBLISHED, /* `relay` stands under the name of `member` */
+	EVENT_RELAY_WITHDRAWN,
+	EVENT_ZONE_WRITTEN,
+	EVENT_ZONE_FAILED,
+
+	/* Health */
+	EVENT_HEALTH_OK,
+	EVENT_HEALTH_FAILED,
+
+	/* The daemon around the core */
+	EVENT_STARTED,
+	EVENT_STOPPED,
+	EVENT_AGENT_NOTICE, /* for agent_log(), until its callers have codes */
+
+	EVENT_CODES
+};
+
+/* An event as its source describes it. All pointers are borrowed for the call; NULL and 0 mean "not set". */
+struct event {
+	enum event_code code;
+	const uint8_t *member;         /* KEY_SIZE bytes: the member or peer concerned */
+	const uint8_t *relay;          /* KEY_SIZE bytes: a relay of that member */
+	const char *domain;            /* a domain, zone or host name */
+	const struct address *address; /* length 0 also means "not set" */
+	const char *cause;             /* the name of a code of ours, such as "timeout"; static storage */
+	const char *reason;            /* another party's text, such as an SMTP reply; any bytes */
+	uint64_t count;
+};
+
+/* A member as the log names it. */
+struct event_party {
+	char name[MEMBER_NAME_BYTES];  /* the operator's name for it; "" if it is no friend */
+	char key[KEY_POOL_LENGTH + 1]; /* KEY16; "" if the field is not set */
+};
+
+/* The same event as a value that can be queued: the data of EFFECT_LOG. Unset fields are zero. */
+struct event_record {
+	enum event_code code;
+	enum event_code suppressed; /* only for EVENT_SUPPRESSED */
+	struct event_party member, relay;
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	struct address address;
+	const char *cause;
+	char reason[REASON_SIZE]; /* printable ASCII */
+	uint64_t count;
+};

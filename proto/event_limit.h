@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Rate limit of the event log, so that a hostile peer can neither flood it nor hide other events in it.
+ *
+ * Each pair of event code and source has a token bucket (GCRA). A source is one friend, or all other keys
+ * together, or this node itself. So the number of buckets is bounded by the operator's own configuration.
+ * Dropped events are counted, and the count is logged later. No I/O, clock or global state.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "proto/event.h"
+
+enum {
+	EVENT_BURST = 50,          /* events of one bucket that pass at once */
+	EVENT_INTERVAL_MS = 60000, /* after that, one passes in this time */
+	EVENT_SUMMARY_MS = 300000, /* from the first dropped event until the count is logged */
+};
+
+enum event_source {
+	EVENT_SOURCE_LOCAL,  /* the event names no other member */
+	EVENT_SOURCE_FRIEND, /* it names a friend */
+	EVENT_SOURCE_OTHERS, /* it names any other key */
+};
+
+struct event_bucket {
+	enum event_code code;
+	enum event_source source;
+	uint8_t friend[KEY_SIZE]; /* zeroes unless EVENT_SOURCE_FRIEND */
+	int64_t refilled_ms;      /* monotonic time at which the whole burst is available again */
+	uint64_t dropped;         /* events since the last summary */
+	int64_t summary_ms;       /* monotonic time at which `dropped` is due to be logged */
+};
+
+/* All zeroes is an empty one. */
+struct event_limit {
+	struct event_bucket *buckets;
+	unsigned count;
+};
+
+/* Frees the buckets. */
+void event_limit_fini(struct event_limit *limit);
+
+/*
+ * Charges one event to its bucket. Returns false if it must be dropped.
+ * `friend` (KEY_SIZE bytes) is read only for EVENT_SOURCE_FRIEND.
+ */
+bool event_limit_admit(struct event_limit *limit, int64_t now_ms, enum event_code code,
+        enum event_source source, const uint8_t *friend);
+
+/* Returns the monotonic time at which the next summary is due, or NEVER_MS. */
+int64_t event_limit_deadline(const struct event_limit *limit);
+
+/* Copies a bucket whose summary is due to *out and resets its count. Returns false if none is due. */
+bool event_limit_take_summary(struct event_limit *limit, int64_t now_ms, struct event_bucket *out);
