@@ -37,11 +37,14 @@ subdir('store')
 subdir('agent')
 subdir('cli')
 subdir('doc')
+subdir('po')
 
-# Drivers and scripts in one directory, as they are installed. Tests and the demo point MESHD_SHARE at it.
+# Drivers, scripts and catalogues in one directory. Tests and the demo point MESHD_SHARE at it.
 share_dir = meson.project_build_root() / 'share'
 custom_target('share', output: 'share.stamp', build_by_default: true, build_always_stale: true,
-  command: ['sh', '-c', 'rm -rf "$1" && mkdir "$1" && cp -R "$0"/agent/drivers/. "$0"/cli/scripts/. "$1" && touch "$2"',
+  depends: catalogues,
+  command: ['sh', '-ec', 'rm -rf "$1"; mkdir -p "$1/locale"; cp -R po/*/ "$1/locale"; ' +
+      'cp -R "$0"/agent/drivers/. "$0"/cli/scripts/. "$1"; touch "$2"',
     meson.project_source_root(), share_dir, '@OUTPUT@'])
 
 if get_option('tests') and import('fs').exists('tests/meson.build')

@@ -8,7 +8,6 @@
 #include "agent/jobs/pool.h"
 #include "agent/report/report.h"
 #include "proto/util/alloc.h"
-#include "proto/util/say.h"
 
 enum { LOOK_MS = 30000, LASTS_MS = 600000, MAIL_MAX = 8192 };
 
@@ -47,10 +46,8 @@ static void on_mailed(void *context, uint64_t id, bool ok, struct bytes answer)
 	(void)id;
 	if (ok)
 		return;
-	snprintf(text, sizeof text,
-	        SAY("no mail could be sent to %s: %.*s", "no se pudo mandar correo a %s: %.*s"),
-	        alarms->agent->config.alarm_to, (int)(answer.length < 100 ? answer.length : 100),
-	        (const char *)answer.data);
+	snprintf(text, sizeof text, "no mail could be sent to %s: %.*s", alarms->agent->config.alarm_to,
+	        (int)(answer.length < 100 ? answer.length : 100), (const char *)answer.data);
 	agent_log(alarms->agent, text);
 }
 
@@ -73,9 +70,7 @@ static void tell_broken(struct alarms *alarms, const struct path_check *path_che
 	char mail[MAIL_MAX];
 
 	trouble_tell(alarms->agent, path_check, path_check_failed_stage(path_check), &text);
-	snprintf(mail, sizeof mail,
-	        SAY("%s\n\n%s: %s\n\nTo do: %s\n\nTo see more, type: meshctl status",
-	                "%s\n\n%s: %s\n\nPor hacer: %s\n\nPara ver más, escribe: meshctl status"),
+	snprintf(mail, sizeof mail, "%s\n\n%s: %s\n\nTo do: %s\n\nTo see more, type: meshctl status",
 	        text.headline, path_check->domain, text.sentence,
 	        text.remedy[0] != '\0' ? text.remedy : "meshctl status");
 	tell(alarms, mail);
@@ -94,9 +89,7 @@ static void on_look(uv_timer_t *timer)
 		bool arrives = broken == STAGES || path_check->links[broken].diagnosis == DNS_ONLY_HERE;
 
 		if (arrives && watched->is_told) {
-			snprintf(mail, sizeof mail,
-			        SAY("MAIL ARRIVES AGAIN\n\nMail for %s comes again.",
-			                "EL CORREO LLEGA DE NUEVO\n\nEl correo de %s llega de nuevo."),
+			snprintf(mail, sizeof mail, "MAIL ARRIVES AGAIN\n\nMail for %s comes again.",
 			        path_check->domain);
 			tell(alarms, mail);
 			watched->is_told = false;

@@ -22,7 +22,6 @@
 #include "agent/sd_notify.h"
 #include "agent/state_restore.h"
 #include "proto/util/alloc.h"
-#include "proto/util/say.h"
 #include "store/state_db.h"
 
 enum { LOOK_MS = 3000, QUEUE_BYTES = 64 * 1024 * 1024, SEED_SIZE = 32 };
@@ -150,8 +149,7 @@ static void listen_in_vpn(struct agent *agent)
 		agent->listen_words[0] = '\0';
 	else if (!agent->has_vpn)
 		snprintf(agent->listen_words, sizeof agent->listen_words,
-		        SAY("this machine doesn't have the address %s. Is the VPN up?",
-		                "esta máquina no tiene la dirección %s. ¿Funciona la VPN?"),
+		        "this machine doesn't have the address %s. Is the VPN up?",
 		        address_text(&endpoint->address).text);
 	else
 		snprintf(agent->listen_words, sizeof agent->listen_words, "%s", reason);
@@ -179,9 +177,7 @@ static void write_kept(struct agent *agent)
 	bool is_written = state_db_flush(agent->keep);
 
 	if (!is_written && !agent->cant_write)
-		agent_log(
-		        agent, SAY("what meshd remembers can't be written. Is the disk full?",
-		                       "no se puede escribir lo que meshd recuerda. ¿Está lleno el disco?"));
+		agent_log(agent, "what meshd remembers can't be written. Is the disk full?");
 	agent->cant_write = !is_written;
 }
 
@@ -236,10 +232,8 @@ static bool read_secret(const struct paths *paths, uint8_t secret[crypto_sign_SE
 	if (good)
 		crypto_sign_seed_keypair(public, secret, seed);
 	else
-		fprintf(stderr,
-		        SAY("%s/key can't be read: %s. Type as root: meshctl init\n",
-		                "no se puede leer %s/key: %s. Escribe como root: meshctl init\n"),
-		        paths->etc, text == NULL ? strerror(errno) : SAY("it is no key", "no es una clave"));
+		fprintf(stderr, "%s/key can't be read: %s. Type as root: meshctl init\n", paths->etc,
+		        text == NULL ? strerror(errno) : "it is no key");
 	if (text != NULL)
 		sodium_memzero(text, strlen(text));
 	free(text);

@@ -12,9 +12,7 @@
 
 static int usage(void)
 {
-	fputs(SAY("usage: meshd --net NET\nRuns the agent of that net. Everything else is done by meshctl.\n",
-	              "uso: meshd --net RED\nHace funcionar el agente de esa red. Todo lo demás lo hace "
-	              "meshctl.\n"),
+	fputs("usage: meshd --net NET\nRuns the agent of that net. Everything else is done by meshctl.\n",
 	        stderr);
 	return 2;
 }

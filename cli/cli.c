@@ -52,7 +52,7 @@ enum status fail(const char *remedy, const char *format, ...)
 	fputc('\n', stderr);
 	if (remedy[0] == '\0')
 		return FAILED;
-	fputs(SAY("To do: ", "Por hacer: "), stderr);
+	fputs(_("To do: "), stderr);
 	put_text(stderr, remedy);
 	fputc('\n', stderr);
 	return FAILED;
@@ -64,11 +64,9 @@ enum status fail_file(const char *path)
 	bool is_rights = (error == EACCES || error == EPERM) && geteuid() != 0;
 
 	if (error == ELOOP || error == ENOTDIR)
-		return fail(SAY("remove it", "bórralo"),
-		        SAY("%s is a symbolic link, or something else than it should be",
-		                "%s es un enlace simbólico, u otra cosa que no debería ser"),
+		return fail(_("remove it"), _("%s is a symbolic link, or something else than it should be"),
 		        path);
-	return fail(is_rights         ? SAY("type it as root", "escríbelo como root")
+	return fail(is_rights         ? _("type it as root")
 	            : error == ENOENT ? "meshctl init"
 	                              : "",
 	        "%s: %s", path, strerror(error));

@@ -7,14 +7,13 @@
 
 #include <stdio.h>
 
-#include "proto/util/say.h"
+#include "cli/i18n.h"
 #include "store/config_files.h"
 
 enum status { GOOD, FAILED, USAGE, NO_MESHD }; /* USAGE: main() says what the right one is */
 
 struct cli {
 	struct paths paths; /* etc is "" until the net is known: only for `init` */
-	const char *language;
 	bool is_json;
 	const char *command;
 	unsigned count; /* words behind the command */

@@ -25,8 +25,7 @@ int directory_open(const struct cli *cli)
 	if ((stat.st_uid != 0 && stat.st_uid != geteuid()) || (stat.st_mode & 022) != 0) {
 		snprintf(remedy, sizeof remedy, "chown root: %s; chmod 755 %s", cli->paths.etc,
 		        cli->paths.etc);
-		fail(remedy, SAY("not only root can change %s", "no solo root puede cambiar %s"),
-		        cli->paths.etc);
+		fail(remedy, _("not only root can change %s"), cli->paths.etc);
 		close(directory);
 		return -1;
 	}
@@ -134,9 +133,7 @@ enum status edit_save(struct edit *edit)
 
 	config_fini(&after);
 	if (!good)
-		return fail(fault.remedy,
-		        SAY("Nothing was changed. It would be wrong: %s",
-		                "No se cambió nada. Quedaría mal: %s"),
+		return fail(fault.remedy, _("Nothing was changed. It would be wrong: %s"),
 		        fault_text(&edit->cli->paths, &fault).text);
 	for (unsigned i = 0; i < FILES; i++) {
 		struct stat stat;

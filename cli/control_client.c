@@ -47,7 +47,7 @@ enum status client_ask(
 	if (fd < 0)
 		return NO_MESHD;
 	out = open_memstream(&line, &length);
-	fprintf(out, "%s\t%s\t%s", cli->language, cli->is_json ? "json" : "text", command);
+	fprintf(out, "%s\t%s\t%s", i18n_language(), cli->is_json ? "json" : "text", command);
 	for (unsigned i = 0; i < count; i++)
 		put_word(out, words[i]);
 	fputc('\n', out);
@@ -75,18 +75,13 @@ enum status client_fail(const struct cli *cli)
 	char remedy[128];
 
 	if (errno == EACCES || errno == EPERM) {
-		fail(SAY("type it as root", "escríbelo como root"), "%s",
-		        SAY("only root and the group meshd may ask meshd",
-		                "solo root y el grupo meshd pueden preguntarle a meshd"));
+		fail(_("type it as root"), "%s", _("only root and the group meshd may ask meshd"));
 	} else if (errno == ENOENT || errno == ECONNREFUSED) {
 		snprintf(remedy, sizeof remedy, "systemctl enable --now meshd@%s; meshctl doctor",
 		        cli->paths.net);
-		fail(remedy,
-		        SAY("meshd doesn't run for the net %s", "meshd no está funcionando para la red %s"),
-		        cli->paths.net);
+		fail(remedy, _("meshd doesn't run for the net %s"), cli->paths.net);
 	} else {
-		fail("meshctl doctor", SAY("meshd doesn't answer: %s", "meshd no responde: %s"),
-		        strerror(errno));
+		fail("meshctl doctor", _("meshd doesn't answer: %s"), strerror(errno));
 	}
 	return NO_MESHD;
 }

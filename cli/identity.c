@@ -20,15 +20,12 @@ bool identity_read(const struct cli *cli, FILE *say, uint8_t key[KEY_SIZE])
 	            length == sizeof seed;
 
 	if (text == NULL && say != NULL && errno == ENOENT)
-		fail(SAY("bring the file back from a copy. Is there none? Then make a new key: meshctl init",
-		             "trae el archivo de una copia. ¿No hay ninguna? Entonces crea una clave nueva: "
-		             "meshctl init"),
-		        SAY("%s isn't there", "no está %s"), path);
+		fail(_("bring the file back from a copy. Is there none? Then make a new key: meshctl init"),
+		        _("%s isn't there"), path);
 	else if (text == NULL && say != NULL)
 		fail_file(path);
 	else if (!good && say != NULL)
-		fail(SAY("bring the file back from a copy", "trae el archivo de una copia"),
-		        SAY("%s is no key", "%s no es una clave"), path);
+		fail(_("bring the file back from a copy"), _("%s is no key"), path);
 	if (good)
 		crypto_sign_seed_keypair(key, secret, seed);
 	sodium_memzero(seed, sizeof seed);

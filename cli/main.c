@@ -13,56 +13,57 @@
 
 enum group { LOOK, BEGIN, DECIDE, GO, GROUPS, FOR_PROGRAMS = GROUPS };
 
-/* clang-format off */
 static const struct command {
 	const char *name;
-	const char *words_english, *words_spanish; /* what may follow it */
-	unsigned least, most;                      /* so many words */
+	const char *synopsis; /* what may follow it */
+	unsigned least, most; /* so many words */
 	enum status (*run)(struct cli *cli);
 	enum group group;
-	const char *english, *spanish;
+	const char *summary;
 } commands[] = {
-        {"status", "[--watch]", "[--watch]", 0, 1, command_status, LOOK, "does mail arrive? If not: why, and what to do", "¿llega el correo? Si no: por qué, y qué hacer"},
-        {"why", "DOMAIN", "DOMINIO", 1, 1, command_ask, LOOK, "the way of this domain's mail, step by step", "el camino del correo de ese dominio, paso a paso"},
-        {"check", "[DOMAIN]", "[DOMINIO]", 0, 1, command_ask, LOOK, "tests it now", "lo prueba ahora"},
-        {"members", "[--page]", "[--page]", 0, 1, command_members, LOOK, "who is in the mesh, and who brings your mail; as a page for friends", "quién está en la malla, y quién trae tu correo; como página para amigos"},
-        {"domains", "", "", 0, 0, command_ask, LOOK, "for which domains this server takes friends' mail", "para qué dominios este servidor recibe correo de amigos"},
-        {"queue", "[hold|release|flush NAME]", "[hold|release|flush NOMBRE]", 0, 2, command_queue, LOOK, "mail that waits; of a member or domain: keep it, let it go, try it now", "correo que espera; de un miembro o dominio: guardarlo, soltarlo, intentarlo ahora"},
-        {"log", "[WORD]", "[PALABRA]", 0, 1, command_ask, LOOK, "what has happened", "qué pasó"},
-        {"metrics", "", "", 0, 0, command_ask, LOOK, "numbers for Prometheus", "números para Prometheus"},
-        {"init", "[--yes] [--SETTING VALUE]...", "[--yes] [--AJUSTE VALOR]...", 0, 60, command_init, BEGIN, "makes this server's key and its files", "crea la clave de este servidor y sus archivos"},
-        {"key", "", "", 0, 0, command_key, BEGIN, "the line that you give to a friend", "la línea que le das a un amigo"},
-        {"friend", "[LINE]", "[LÍNEA]", 0, 60, command_friend, BEGIN, "takes the line of a friend", "recibe la línea de un amigo"},
-        {"setup", "relay|home|out|dns|tinc", "relay|home|out|dns|tinc", 1, 1, command_setup, BEGIN, "prints a script that prepares this machine; | sh runs it", "muestra un script que prepara esta máquina; | sh lo ejecuta"},
-        {"doctor", "", "", 0, 0, command_doctor, BEGIN, "looks for what is wrong on this machine", "busca qué está mal en esta máquina"},
-        {"copy", "FILE", "ARCHIVO", 1, 1, command_copy, BEGIN, "saves what brings this server back", "guarda lo que hace volver a este servidor"},
-        {"undo", "[PART]", "[PARTE]", 0, 1, command_undo, BEGIN, "gives the mail server its old settings back", "le devuelve al servidor de correo sus ajustes de antes"},
-        {"claim", "DOMAIN", "DOMINIO", 1, 60, command_claim, DECIDE, "its mailboxes are here", "sus buzones están aquí"},
-        {"release", "DOMAIN", "DOMINIO", 1, 60, command_release, DECIDE, "they aren't any more", "ya no están"},
-        {"accept", "DOMAIN from NAME", "DOMINIO from NOMBRE", 3, 3, command_accept, DECIDE, "a domain is a friend's, though public DNS doesn't know it", "un dominio es de un amigo, aunque el DNS público no lo sepa"},
-        {"deny", "NAME|KEY", "NOMBRE|CLAVE", 1, 1, command_deny, DECIDE, "nothing more for this member", "nada más para ese miembro"},
-        {"drain", "[off]", "[off]", 0, 1, command_drain, GO, "take no friends' mail for a while", "no recibir correo de amigos por un rato"},
-        {"leave", "", "", 0, 0, command_leave, GO, "takes no more friends' mail, and says how to leave", "ya no recibe correo de amigos, y dice cómo salir"},
-        {"let-out", "KEY [SENDER]", "", 1, 2, command_ask, FOR_PROGRAMS, "", ""},
-        {"exits", "", "", 0, 0, command_ask, FOR_PROGRAMS, "", ""},
+        {"status", "[--watch]", 0, 1, command_status, LOOK,
+                N_("does mail arrive? If not: why, and what to do")},
+        {"why", N_("DOMAIN"), 1, 1, command_ask, LOOK, N_("the way of this domain's mail, step by step")},
+        {"check", N_("[DOMAIN]"), 0, 1, command_ask, LOOK, N_("tests it now")},
+        {"members", "[--page]", 0, 1, command_members, LOOK,
+                N_("who is in the mesh, and who brings your mail; as a page for friends")},
+        {"domains", "", 0, 0, command_ask, LOOK, N_("for which domains this server takes friends' mail")},
+        {"queue", N_("[hold|release|flush NAME]"), 0, 2, command_queue, LOOK,
+                N_("mail that waits; of a member or domain: keep it, let it go, try it now")},
+        {"log", N_("[WORD]"), 0, 1, command_ask, LOOK, N_("what has happened")},
+        {"metrics", "", 0, 0, command_ask, LOOK, N_("numbers for Prometheus")},
+        {"init", N_("[--yes] [--SETTING VALUE]..."), 0, 60, command_init, BEGIN,
+                N_("makes this server's key and its files")},
+        {"key", "", 0, 0, command_key, BEGIN, N_("the line that you give to a friend")},
+        {"friend", N_("[LINE]"), 0, 60, command_friend, BEGIN, N_("takes the line of a friend")},
+        {"setup", "relay|home|out|dns|tinc", 1, 1, command_setup, BEGIN,
+                N_("prints a script that prepares this machine; | sh runs it")},
+        {"doctor", "", 0, 0, command_doctor, BEGIN, N_("looks for what is wrong on this machine")},
+        {"copy", N_("FILE"), 1, 1, command_copy, BEGIN, N_("saves what brings this server back")},
+        {"undo", N_("[PART]"), 0, 1, command_undo, BEGIN, N_("gives the mail server its old settings back")},
+        {"claim", N_("DOMAIN"), 1, 60, command_claim, DECIDE, N_("its mailboxes are here")},
+        {"release", N_("DOMAIN"), 1, 60, command_release, DECIDE, N_("they aren't any more")},
+        {"accept", N_("DOMAIN from NAME"), 3, 3, command_accept, DECIDE,
+                N_("a domain is a friend's, though public DNS doesn't know it")},
+        {"deny", N_("NAME|KEY"), 1, 1, command_deny, DECIDE, N_("nothing more for this member")},
+        {"drain", "[off]", 0, 1, command_drain, GO, N_("take no friends' mail for a while")},
+        {"leave", "", 0, 0, command_leave, GO, N_("takes no more friends' mail, and says how to leave")},
+        {"let-out", "KEY [SENDER]", 1, 2, command_ask, FOR_PROGRAMS, ""},
+        {"exits", "", 0, 0, command_ask, FOR_PROGRAMS, ""},
 };
-/* clang-format on */
 enum { COMMANDS = sizeof commands / sizeof *commands };
 
 static enum status help(void)
 {
-	const char *const titles[GROUPS] = {
-	        SAY("look", "mirar"), SAY("begin", "empezar"), SAY("decide", "decidir"), SAY("go", "irse")};
+	const char *const titles[GROUPS] = {_("look"), _("begin"), _("decide"), _("go")};
 
-	printf("%s", SAY("usage: meshctl [--net NET] [--json] COMMAND\n",
-	                     "uso: meshctl [--net RED] [--json] COMANDO\n"));
+	printf("%s", _("usage: meshctl [--net NET] [--json] COMMAND\n"));
 	for (unsigned group = 0; group < GROUPS; group++) {
 		printf("\n%s\n", titles[group]);
 		for (unsigned i = 0; i < COMMANDS; i++) {
 			if (commands[i].group == group)
 				printf("  %s %s\n        %s\n", commands[i].name,
-				        SAY(commands[i].words_english, commands[i].words_spanish),
-				        SAY(commands[i].english, commands[i].spanish));
+				        translate(commands[i].synopsis), _(commands[i].summary));
 		}
 	}
 	return GOOD;
@@ -81,7 +82,7 @@ static const struct command *find(const char *name)
 	}
 	if (near != NULL)
 		snprintf(remedy, sizeof remedy, "meshctl %s", near);
-	fail(remedy, SAY("there is no command \"%s\"", "no hay ningún comando \"%s\""), name);
+	fail(remedy, _("there is no command \"%s\""), name);
 	return NULL;
 }
 
@@ -114,14 +115,9 @@ static bool find_net(struct cli *cli, const char *prefix)
 	if (count == 1)
 		paths_init(&cli->paths, prefix, found);
 	else if (count == 0)
-		fail(SAY("as root: meshctl init", "como root: meshctl init"), "%s",
-		        SAY("this server is in no mesh yet",
-		                "este servidor todavía no está en ninguna malla"));
+		fail(_("as root: meshctl init"), "%s", _("this server is in no mesh yet"));
 	else
-		fail("meshctl --net NET ...",
-		        SAY("this server is in several nets. Say which one:%s",
-		                "este servidor está en varias redes. Di en cuál:%s"),
-		        names);
+		fail("meshctl --net NET ...", _("this server is in several nets. Say which one:%s"), names);
 	return count == 1;
 }
 
@@ -151,34 +147,20 @@ static int take_options(
 	return -1;
 }
 
-static const char *machine_language(void)
-{
-	static const char *const names[] = {"LC_ALL", "LC_MESSAGES", "LANG"};
-
-	for (unsigned i = 0; i < 3; i++) {
-		const char *value = getenv(names[i]);
-
-		if (value != NULL && value[0] != '\0')
-			return value;
-	}
-	return "C";
-}
-
 static int usage(const struct command *command)
 {
-	fail("", "%s meshctl %s %s", SAY("it is:", "es:"), command->name,
-	        SAY(command->words_english, command->words_spanish));
+	fail("", "%s meshctl %s %s", _("it is:"), command->name, translate(command->synopsis));
 	return USAGE;
 }
 
 int main(int argc, char **argv)
 {
-	struct cli cli = {.language = machine_language()};
+	struct cli cli = {0};
 	const char *net = NULL, *prefix = "", *name = NULL;
 	const struct command *command;
 	int done;
 
-	tongue_choose(cli.language);
+	i18n_init(NULL);
 	if (sodium_init() < 0)
 		return FAILED;
 	done = take_options(argc, argv, &cli, &net, &prefix, &name);
@@ -191,10 +173,7 @@ int main(int argc, char **argv)
 	if (cli.count < command->least || cli.count > command->most)
 		return usage(command);
 	if (net != NULL && !net_name_is_good(net)) {
-		fail("",
-		        SAY("\"%s\" is no name of a net. It has a to z, 0 to 9, - and _",
-		                "\"%s\" no es el nombre de una red. Tiene de la a a la z, 0 a 9, - y _"),
-		        net);
+		fail("", _("\"%s\" is no name of a net. It has a to z, 0 to 9, - and _"), net);
 		return USAGE;
 	}
 	if (net != NULL || command->run == command_init)

@@ -7,12 +7,16 @@ meshctl = executable('meshctl',
   'commands/query.c',
   'config_edit.c',
   'control_client.c',
+  'i18n.c',
   'identity.c',
   'main.c',
   'script.c',
   'tinc.c',
   include_directories: root_inc,
-  c_args: '-DMESHD_SHARE="@0@"'.format(get_option('prefix') / get_option('datadir') / 'meshd'),
+  c_args: [
+    '-DMESHD_SHARE="@0@"'.format(get_option('prefix') / get_option('datadir') / 'meshd'),
+    '-DMESHD_LOCALEDIR="@0@"'.format(get_option('prefix') / get_option('localedir')),
+  ],
   dependencies: store_dep, install: true)
 install_data('completion.bash', rename: 'meshctl', install_dir: get_option('datadir') / 'bash-completion/completions')
 

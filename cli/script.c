@@ -75,7 +75,8 @@ static void put_values(const struct cli *cli, const struct config *config, put_f
 
 	script_find("", share);
 	share[strlen(share) - 1] = '\0';
-	put("MESHD_LANGUAGE", tongue == SPANISH ? "es" : "en");
+	put("MESHD_LANGUAGE", i18n_language());
+	put("MESHD_LOCALEDIR", i18n_directory());
 	put("share", share);
 	put("net", cli->paths.net);
 	put("etc", cli->paths.etc);
@@ -124,13 +125,9 @@ enum status script_setup(const struct cli *cli, const struct config *config, con
 	if (!script_find(file, path))
 		return fail(strcmp(part, "home") != 0
 		                    ? "man meshd.conf"
-		                    : SAY("let it take mail at the VPN's address, port 25, with TLS "
-		                          "(STARTTLS). More is in doc/home-servers.md",
-		                              "haz que reciba correo en la dirección de la VPN, puerto 25, "
-		                              "con TLS (STARTTLS). Hay más en doc/es/home-servers.md"),
-		        SAY("meshd can't set up %s for this mail server (%s)",
-		                "meshd no puede preparar %s para este servidor de correo (%s)"),
-		        part, server);
+		                    : _("let it take mail at the VPN's address, port 25, with TLS "
+		                        "(STARTTLS). More is in doc/home-servers.md"),
+		        _("meshd can't set up %s for this mail server (%s)"), part, server);
 	puts("#!/bin/sh");
 	put_values(cli, config, put_assignment);
 	puts("{");
@@ -197,11 +194,8 @@ enum status script_mail(const struct cli *cli, const char *word, const char *inp
 		else
 			status = run(arguments, input) == 0
 			                 ? GOOD
-			                 : fail(geteuid() != 0 ? SAY("type it as root", "escríbelo como root")
-			                                       : "meshctl doctor",
-			                           "%s",
-			                           SAY("the mail server didn't do it",
-			                                   "el servidor de correo no lo hizo"));
+			                 : fail(geteuid() != 0 ? _("type it as root") : "meshctl doctor",
+			                           "%s", _("the mail server didn't do it"));
 	}
 	config_fini(&config);
 	return status;

@@ -90,32 +90,24 @@ bool vpn_is_shared(const struct cli *cli, const struct config *config, const str
 	char remedy[512] = "";
 
 	if (is_in_network(&line->address) && line->tinc_key[0] == '\0')
-		return fail(LINE_IS_CUT, "%s",
-		               SAY("the end of the line is missing", "falta el final de la línea")) == GOOD;
+		return fail(LINE_IS_CUT, "%s", _("the end of the line is missing")) == GOOD;
 	if (is_in_network(&config->settings.vpn.address) == is_in_network(&line->address))
 		return true;
 	if (is_in_network(&line->address) && vpn_is_missing(&cli->paths) &&
 	        config->settings.friend_count == 0)
 		snprintf(remedy, sizeof remedy,
-		        SAY("take that VPN, too. Type: rm %s/meshd.conf; meshctl --net %s init --vpn-address "
-		            "new. Then exchange keys",
-		                "usa también esa VPN. Escribe: rm %s/meshd.conf; meshctl --net %s init "
-		                "--vpn-address new. Después intercambien las claves"),
+		        _("take that VPN, too. Type: rm %s/meshd.conf; meshctl --net %s init --vpn-address "
+		          "new. Then exchange keys"),
 		        cli->paths.etc, cli->paths.net);
 	else if (!is_in_network(&line->address))
-		snprintf(remedy, sizeof remedy,
-		        SAY("give %s your line. There, meshctl friend says what to do",
-		                "dale tu línea a %s. Allí, meshctl friend dice qué hacer"),
+		snprintf(remedy, sizeof remedy, _("give %s your line. There, meshctl friend says what to do"),
 		        line->name);
 	else
 		snprintf(remedy, sizeof remedy,
-		        SAY("let %s into your VPN. There write the new address into meshd.conf: vpn_address. "
-		            "Then exchange keys",
-		                "deja entrar a %s en tu VPN. Allí escribe la dirección nueva en meshd.conf: "
-		                "vpn_address. Después intercambien las claves"),
+		        _("let %s into your VPN. There write the new address into meshd.conf: vpn_address. "
+		          "Then exchange keys"),
 		        line->name);
-	fail(remedy, SAY("%s is in another VPN than this server", "%s está en otra VPN que este servidor"),
-	        line->name);
+	fail(remedy, _("%s is in another VPN than this server"), line->name);
 	return false;
 }
 

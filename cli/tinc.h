@@ -24,9 +24,7 @@ enum status vpn_make(const struct cli *cli, const struct config *config);
  * this net's VPN is such a one. */
 void vpn_print_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
 
-#define LINE_IS_CUT                                                                                          \
-	SAY("ask your friend for the line that meshctl key prints there. Copy all of it",                    \
-	        "pídele a tu amigo la línea que muestra meshctl key allí. Cópiala entera")
+#define LINE_IS_CUT _("ask your friend for the line that meshctl key prints there. Copy all of it")
 
 /* Are this server and the friend in one VPN? False: that was said. */
 bool vpn_is_shared(const struct cli *cli, const struct config *config, const struct keyline *line);

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libintl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +11,6 @@
 #include <unistd.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/say.h"
 
 enum { FILE_MAX = 16 * 1024 * 1024 };
 
@@ -101,7 +101,7 @@ enum result config_load(const char *directory, const char *copy_to, struct confi
 			continue;
 		*fault = (struct fault){.file = (enum file)i};
 		snprintf(fault->text, sizeof fault->text, "%s",
-		        errno == ENOENT ? SAY("the file is missing", "falta el archivo") : strerror(errno));
+		        errno == ENOENT ? gettext("the file is missing") : strerror(errno));
 		if (errno == ENOENT)
 			snprintf(fault->remedy, sizeof fault->remedy, "touch %s", path);
 		else if (errno == EACCES)
@@ -145,7 +145,7 @@ struct fault_text fault_text(const struct paths *paths, const struct fault *faul
 	char line[32] = "";
 
 	if (fault->line > 0)
-		snprintf(line, sizeof line, SAY(", line %u", ", línea %u"), fault->line);
+		snprintf(line, sizeof line, gettext(", line %u"), fault->line);
 	snprintf(text.text, sizeof text.text, "%s/%s%s: %s", paths->etc, file_names[fault->file], line,
 	        fault->text);
 	return text;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "store/config_parse.h"
 
+#include <libintl.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
 #include "proto/util/lines.h"
-#include "proto/util/say.h"
 #include "proto/util/spelling.h"
 #include "proto/wire/keyline.h"
 
@@ -24,7 +24,7 @@ struct reading {
 };
 
 /* A cure: this line. */
-#define WRITE(line) SAY("write: " line, "escribe: " line)
+#define WRITE(line) "write: " line
 
 __attribute__((format(printf, 3, 4))) static bool fail(
         struct reading *r, const char *remedy, const char *format, ...)
@@ -59,8 +59,8 @@ static bool read_yes(struct reading *r, bool *out)
 {
 	*out = field_is(r->line->fields[1], "yes");
 	return *out || field_is(r->line->fields[1], "no") ||
-	       fail(r, "", SAY("%s is \"%s\". It can be yes or no", "%s es \"%s\". Puede ser yes o no"),
-	               word_of(r->line, 0).text, word_of(r->line, 1).text);
+	       fail(r, "", gettext("%s is \"%s\". It can be yes or no"), word_of(r->line, 0).text,
+	               word_of(r->line, 1).text);
 }
 
 static bool read_port(struct reading *r, unsigned field, uint16_t *out)
@@ -68,9 +68,7 @@ static bool read_port(struct reading *r, unsigned field, uint16_t *out)
 	uint64_t port;
 
 	if (!field_number(r->line->fields[field], UINT16_MAX, &port) || port == 0)
-		return fail(r, "",
-		        SAY("the port is \"%s\". It has to be a number from 1 to 65535",
-		                "el puerto es \"%s\". Tiene que ser un número de 1 a 65535"),
+		return fail(r, "", gettext("the port is \"%s\". It has to be a number from 1 to 65535"),
 		        word_of(r->line, field).text);
 	*out = (uint16_t)port;
 	return true;
@@ -86,10 +84,8 @@ static bool read_address(struct reading *r, unsigned field, struct address *out)
 	                                       field_is(r->line->fields[0], "resolvers")))
 	               ? true
 	               : fail(r, "",
-	                         SAY("\"%s\" is no address of a host. It has to look like 10.66.0.21 or "
-	                             "fd42::1",
-	                                 "\"%s\" no es la dirección de una máquina. Tiene que ser como "
-	                                 "10.66.0.21 o fd42::1"),
+	                         gettext("\"%s\" is no address of a host. It has to look like 10.66.0.21 or "
+	                                 "fd42::1"),
 	                         word.text);
 }
 
@@ -119,9 +115,8 @@ static bool set_public(struct reading *r)
 		return false;
 	endpoint = address.length == ADDRESS_V4_BYTES ? &settings->public4 : &settings->public6;
 	if (endpoint->length != 0)
-		return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"),
-		        SAY("there is a public_address of this kind already",
-		                "ya hay una public_address de este tipo"));
+		return fail(r, gettext("delete one of the two lines"),
+		        gettext("there is a public_address of this kind already"));
 	*endpoint = address;
 	return true;
 }
@@ -135,8 +130,7 @@ static bool set_pool(struct reading *r)
 	if (wrong != NULL)
 		return fail(r, "", "pool %s: %s", word.text, wrong);
 	if (settings->pool_count == POOLS_MAX)
-		return fail(r, SAY("delete one of the lines", "borra una de las líneas"),
-		        SAY("there can be only two pools", "puede haber solo dos pools"));
+		return fail(r, gettext("delete one of the lines"), gettext("there can be only two pools"));
 	snprintf(settings->pools[settings->pool_count++].text, sizeof settings->pools->text, "%.253s",
 	        word.text);
 	return true;
@@ -167,9 +161,7 @@ static bool set_let_out(struct reading *r)
 	uint64_t number = 0;
 
 	if (!field_is(r->line->fields[1], "no") && !field_number(r->line->fields[1], 100000, &number))
-		return fail(r, "",
-		        SAY("let_out is \"%s\". It can be no, or a number up to 100000",
-		                "let_out es \"%s\". Puede ser no, o un número hasta 100000"),
+		return fail(r, "", gettext("let_out is \"%s\". It can be no, or a number up to 100000"),
 		        word_of(r->line, 1).text);
 	r->out->settings.outbound_limit = (unsigned)number;
 	return true;
@@ -181,8 +173,7 @@ static bool set_alarm_to(struct reading *r)
 
 	if (mail_address_check(word.text, strlen(word.text)) != RESULT_OK)
 		return fail(r, "",
-		        SAY("\"%s\" is no mail address. It has to look like luz@another.example",
-		                "\"%s\" no es una dirección de correo. Tiene que ser como luz@otro.example"),
+		        gettext("\"%s\" is no mail address. It has to look like luz@another.example"),
 		        word.text);
 	snprintf(r->out->alarm_to, sizeof r->out->alarm_to, "%.250s", word.text);
 	return true;
@@ -196,9 +187,7 @@ static bool set_mail_server(struct reading *r)
 		r->out->mta = (enum mta)i;
 		return true;
 	}
-	return fail(r, "",
-	        SAY("mail_server is \"%s\". It can be postfix, exim, opensmtpd or other",
-	                "mail_server es \"%s\". Puede ser postfix, exim, opensmtpd u other"),
+	return fail(r, "", gettext("mail_server is \"%s\". It can be postfix, exim, opensmtpd or other"),
 	        word_of(r->line, 1).text);
 }
 
@@ -210,8 +199,7 @@ static bool set_home(struct reading *r)
 
 	if (r->line->count < 4)
 		return fail(r, WRITE("home mail.luz.example 25 KEY"),
-		        SAY("home needs a host, a port, and the key that its server shows",
-		                "home necesita una máquina, un puerto y la clave que muestra su servidor"));
+		        gettext("home needs a host, a port, and the key that its server shows"));
 	if ((domain_check(host.text, strlen(host.text)) != RESULT_OK &&
 	            !read_address(r, 1, &(struct address){0})) ||
 	        !read_port(r, 2, &home->port))
@@ -221,8 +209,7 @@ static bool set_home(struct reading *r)
 		home->key_count = i - 2;
 		if (!pin_parse(r->line->fields[i], home->keys[i - 3]))
 			return fail(r, "",
-			        SAY("\"%s\" is no key. It has 64 characters, 0 to 9 and a to f",
-			                "\"%s\" no es una clave. Tiene 64 caracteres, de 0 a 9 y de a a f"),
+			        gettext("\"%s\" is no key. It has 64 characters, 0 to 9 and a to f"),
 			        word_of(r->line, i).text);
 	}
 	return true;
@@ -251,10 +238,8 @@ static bool set_resolvers(struct reading *r)
 static bool set_language(struct reading *r)
 {
 	if (!field_is(r->line->fields[1], "en") && !field_is(r->line->fields[1], "es"))
-		return fail(r, "",
-		        SAY("language is \"%s\". It can be en or es",
-		                "language es \"%s\". Puede ser en o es"),
-		        word_of(r->line, 1).text);
+		return fail(
+		        r, "", gettext("language is \"%s\". It can be en or es"), word_of(r->line, 1).text);
 	snprintf(r->out->language, sizeof r->out->language, "%.2s", word_of(r->line, 1).text);
 	return true;
 }
@@ -269,8 +254,7 @@ static bool set_test_networks(struct reading *r)
 		if (prefix_parse(word.text, strlen(word.text),
 		            &r->out->test_networks[settings->test_network_count++]) != RESULT_OK)
 			return fail(r, "",
-			        SAY("\"%s\" is no network. It has to look like 198.51.100.0/24",
-			                "\"%s\" no es una red. Tiene que ser como 198.51.100.0/24"),
+			        gettext("\"%s\" is no network. It has to look like 198.51.100.0/24"),
 			        word.text);
 	}
 	return true;
@@ -315,31 +299,21 @@ static bool read_conf(struct reading *r)
 		if (strcmp(name.text, table[i].name) != 0)
 			continue;
 		if (r->line->count < 2)
-			return fail(r,
-			        SAY("write a value behind it, or delete the line",
-			                "escribe un valor detrás, o borra la línea"),
-			        SAY("%s has no value", "%s no tiene valor"), name.text);
+			return fail(r, gettext("write a value behind it, or delete the line"),
+			        gettext("%s has no value"), name.text);
 		if ((r->seen >> i & 1) != 0 && !table[i].is_repeated)
-			return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"),
-			        SAY("%s stands there twice", "%s está dos veces"), name.text);
+			return fail(r, gettext("delete one of the two lines"),
+			        gettext("%s stands there twice"), name.text);
 		r->seen |= UINT64_C(1) << i;
 		if (r->line->count - 1 > table[i].most)
-			return fail(r,
-			        table[i].is_repeated
-			                ? SAY("write a line for each", "escribe una línea para cada uno")
-			                : "",
-			        SAY("%s has too many values. It takes only %u",
-			                "%s tiene demasiados valores. Lleva solo %u"),
-			        name.text, table[i].most);
+			return fail(r, table[i].is_repeated ? gettext("write a line for each") : "",
+			        gettext("%s has too many values. It takes only %u"), name.text,
+			        table[i].most);
 		return table[i].set(r);
 	}
 	return near != NULL
-	               ? fail(r, "",
-	                         SAY("there is no setting \"%s\". Do you mean %s?",
-	                                 "no hay ningún ajuste \"%s\". ¿Quieres decir %s?"),
-	                         name.text, near)
-	               : fail(r, "man meshd.conf",
-	                         SAY("there is no setting \"%s\"", "no hay ningún ajuste \"%s\""), name.text);
+	               ? fail(r, "", gettext("there is no setting \"%s\". Do you mean %s?"), name.text, near)
+	               : fail(r, "man meshd.conf", gettext("there is no setting \"%s\""), name.text);
 }
 
 /* --- the lists -------------------------------------------------------------------------------------------
@@ -363,11 +337,8 @@ static bool read_friend(struct reading *r)
 	              *list = (struct friend *)(uintptr_t)settings->friends;
 
 	if (r->line->count < 3 || r->line->count > 4 || strcmp(name.text, "correomesh1") == 0)
-		return fail(r,
-		        SAY("delete this line, then type: meshctl friend",
-		                "borra esta línea, después escribe: meshctl friend"),
-		        SAY("a friend is NAME KEY ADDRESS, and perhaps a PORT",
-		                "un amigo es NOMBRE CLAVE DIRECCIÓN, y quizás un PUERTO"));
+		return fail(r, gettext("delete this line, then type: meshctl friend"),
+		        gettext("a friend is NAME KEY ADDRESS, and perhaps a PORT"));
 	if (wrong != NULL)
 		return fail(r, "", "%s: %s", name.text, wrong);
 	if (!read_key(r, 1, friend.key) || !read_address(r, 2, &friend.endpoint.address) ||
@@ -376,17 +347,13 @@ static bool read_friend(struct reading *r)
 	if (memcmp(&friend.endpoint.address, &settings->vpn.address, sizeof(struct address)) == 0 &&
 	        friend.endpoint.port == settings->vpn.port)
 		return fail(r,
-		        SAY("delete this line. Your friend's line is what meshctl key prints there",
-		                "borra esta línea. La línea de tu amigo es la que muestra meshctl key allí"),
-		        SAY("this is this server's own address",
-		                "esta es la dirección de este mismo servidor"));
+		        gettext("delete this line. Your friend's line is what meshctl key prints there"),
+		        gettext("this is this server's own address"));
 	memcpy(friend.name, name.text, strlen(name.text) + 1);
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		if (strcmp(list[i].name, friend.name) == 0 || memcmp(list[i].key, friend.key, KEY_SIZE) == 0)
-			return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"),
-			        SAY("%s and %s have the same name or key",
-			                "%s y %s tienen el mismo nombre o la misma clave"),
-			        list[i].name, friend.name);
+			return fail(r, gettext("delete one of the two lines"),
+			        gettext("%s and %s have the same name or key"), list[i].name, friend.name);
 	}
 	*(struct friend *)array_add(&settings->friends, &settings->friend_count, sizeof friend) = friend;
 	return true;
@@ -408,21 +375,17 @@ static bool read_domain(struct reading *r)
 	for (unsigned i = 0; i < settings->domain_count && !is_own; i++)
 		is_twice |= strcmp(settings->domains[i].text, name.text) == 0;
 	if (is_twice)
-		return fail(r, SAY("delete one of the two lines", "borra una de las dos líneas"),
-		        SAY("%s stands there twice", "%s está dos veces"), name.text);
+		return fail(r, gettext("delete one of the two lines"), gettext("%s stands there twice"),
+		        name.text);
 	if (is_own) {
 		*(struct domain_name *)array_add(&settings->domains, &settings->domain_count,
 		        sizeof(struct domain_name)) = accept.domain;
 		return true;
 	}
 	if (r->line->count != 3 || !field_is(r->line->fields[1], "from"))
-		return fail(r, "",
-		        SAY("each domain has a line of its own: DOMAIN, or DOMAIN from NAME",
-		                "cada dominio tiene su propia línea: DOMINIO, o DOMINIO from NOMBRE"));
+		return fail(r, "", gettext("each domain has a line of its own: DOMAIN, or DOMAIN from NAME"));
 	if (!config_find_friend(r->out, from.text, accept.member))
-		return fail(r, "",
-		        SAY("%s is nobody in the file friends", "%s no está en el archivo friends"),
-		        from.text);
+		return fail(r, "", gettext("%s is nobody in the file friends"), from.text);
 	*(struct accept *)array_add(&settings->accepts, &settings->accept_count, sizeof accept) = accept;
 	return true;
 }
@@ -435,10 +398,7 @@ static bool read_date(struct reading *r, unsigned field, int64_t *out)
 
 	if (sscanf(word.text, "%4d-%2d-%2d%n", &year, &month, &day, &length) != 3 ||
 	        word.text[length] != '\0' || month < 1 || month > 12)
-		return fail(r, "",
-		        SAY("\"%s\" is no date. It has to look like 2026-12-21",
-		                "\"%s\" no es una fecha. Tiene que ser como 2026-12-21"),
-		        word.text);
+		return fail(r, "", gettext("\"%s\" is no date. It has to look like 2026-12-21"), word.text);
 	year -= month <= 2;
 	month += month <= 2 ? 9 : -3;
 	*out = ((int64_t)year * 365 + year / 4 - year / 100 + year / 400 + (month * 153 + 2) / 5 + day - 1 -
@@ -454,22 +414,14 @@ static bool read_denied(struct reading *r)
 
 	if (r->line->count < 2 || r->line->count > 4 ||
 	        (denied.is_released && !field_is(r->line->fields[3], "released")))
-		return fail(r,
-		        SAY("delete this line, then type: meshctl deny NAME",
-		                "borra esta línea, después escribe: meshctl deny NOMBRE"),
-		        SAY("who is denied is KEY NAME, and perhaps a date and the word released",
-		                "a quien se niega es CLAVE NOMBRE, y quizás una fecha y la palabra "
-		                "released"));
+		return fail(r, gettext("delete this line, then type: meshctl deny NAME"),
+		        gettext("who is denied is KEY NAME, and perhaps a date and the word released"));
 	if (!read_key(r, 0, denied.key) || (r->line->count > 2 && !read_date(r, 2, &denied.since_s)))
 		return false;
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		if (memcmp(settings->friends[i].key, denied.key, KEY_SIZE) == 0)
-			return fail(r,
-			        SAY("delete this line, or that of the friend",
-			                "borra esta línea, o la del amigo"),
-			        SAY("%s stands in the file friends, too",
-			                "%s también está en el archivo friends"),
-			        settings->friends[i].name);
+			return fail(r, gettext("delete this line, or that of the friend"),
+			        gettext("%s stands in the file friends, too"), settings->friends[i].name);
 	}
 	snprintf(denied.name, sizeof denied.name, "%.32s", word_of(r->line, 1).text);
 	*(struct denied *)array_add(&settings->denied, &settings->denied_count, sizeof denied) = denied;
@@ -489,16 +441,15 @@ static bool check_characters(struct reading *r)
 	for (; at < end; at++) {
 		if (memchr("\"'=,;", *at, 5) != NULL)
 			return fail(r, "",
-			        SAY("%c doesn't belong here. Write only the words, with blanks between them",
-			                "%c no va aquí. Escribe solo las palabras, con espacios entre ellas"),
+			        gettext("%c doesn't belong here. Write only the words, with blanks between "
+			                "them"),
 			        *at);
 		if ((*at < ' ' && *at != '\t' && *at != '\r') || (*at == 0xc2 && at[1] <= 0xad) ||
 		        (*at == 0xe2 && at[1] == 0x80) || *at == 0xef)
 			return fail(r, "",
-			        SAY("there is a character that can't be seen, or a quote. Delete the line, "
-			            "and type it anew",
-			                "hay un carácter que no se ve, o una comilla. Borra la línea y "
-			                "escríbela de nuevo"));
+			        gettext("there is a character that can't be seen, or a quote. Delete the "
+			                "line, "
+			                "and type it anew"));
 	}
 	return true;
 }
@@ -525,55 +476,44 @@ static bool check(struct reading *r)
 
 	r->fault->file = FILE_CONF;
 	if (settings->name[0] == '\0')
-		return fail(r, WRITE("name luz"),
-		        SAY("there is no line with the name of this server",
-		                "no hay una línea con el nombre de este servidor"));
+		return fail(r, WRITE("name luz"), gettext("there is no line with the name of this server"));
 	if (settings->vpn.address.length == 0)
 		return fail(r, WRITE("vpn_address 10.66.0.21"),
-		        SAY("there is no line with this server's address in the VPN",
-		                "no hay una línea con la dirección de este servidor en la VPN"));
+		        gettext("there is no line with this server's address in the VPN"));
 	if (settings->relay && r->out->mta >= RELAY_SERVERS)
 		return fail(r, WRITE("relay no"),
-		        SAY("relay is yes, but meshd can't tell this mail server whose mail to take. It can "
-		            "with postfix and exim",
-		                "relay es yes, pero meshd no le puede decir a este servidor de correo de "
-		                "quién recibir correo. Puede con postfix y exim"));
+		        gettext("relay is yes, but meshd can't tell this mail server whose mail to take. It "
+		                "can "
+		                "with postfix and exim"));
 	if (settings->publish && settings->pool_count == 0)
 		return fail(r, WRITE("pool mx.libre.example"),
-		        SAY("publish is yes, but there is no pool to publish",
-		                "publish es yes, pero no hay ningún pool para publicar"));
+		        gettext("publish is yes, but there is no pool to publish"));
 	if ((settings->publish || settings->relay) && settings->public4.length == 0)
 		return fail(r, WRITE("public_address 203.0.113.21"),
-		        SAY("%s is yes, but this server has no public IPv4 address",
-		                "%s es yes, pero este servidor no tiene dirección IPv4 pública"),
+		        gettext("%s is yes, but this server has no public IPv4 address"),
 		        settings->publish ? "publish" : "relay");
 	for (unsigned i = 0; i < 2; i++) {
 		const struct address *address = i == 0 ? &settings->public4 : &settings->public6;
 
 		if (address->length > 0 && !settings_is_public(settings, address))
 			return fail(r,
-			        SAY("write the address that your router has outside. If it has none, delete "
-			            "the line",
-			                "escribe la dirección que tu router tiene hacia afuera. Si no tiene, "
-			                "borra la línea"),
-			        SAY("public_address is %s, which the Internet doesn't know",
-			                "public_address es %s, que Internet no conoce"),
+			        gettext("write the address that your router has outside. If it has none, "
+			                "delete "
+			                "the line"),
+			        gettext("public_address is %s, which the Internet doesn't know"),
 			        address_text(address).text);
 	}
 	for (unsigned i = 0; i < settings->pool_count; i++) {
 		if (settings_claims(settings, settings->pools[i].text))
-			return fail(r,
-			        SAY("claim another domain, or give the zone a name of its own",
-			                "declara otro dominio, o dale a la zona un nombre propio"),
-			        SAY("%s is the zone of your community (pool), so it can't have mailboxes",
-			                "%s es la zona de tu comunidad (pool), así que no puede tener "
-			                "buzones"),
+			return fail(r, gettext("claim another domain, or give the zone a name of its own"),
+			        gettext("%s is the zone of your community (pool), so it can't have "
+			                "mailboxes"),
 			        settings->pools[i].text);
 	}
 	if (at != NULL && settings_claims(settings, at + 1))
-		return fail(r, SAY("write a mailbox at another server", "escribe un buzón en otro servidor"),
-		        SAY("alarm_to is at %s. When its mail doesn't come, the alarm doesn't come either",
-		                "alarm_to está en %s. Cuando no llega su correo, tampoco llega la alarma"),
+		return fail(r, gettext("write a mailbox at another server"),
+		        gettext("alarm_to is at %s. When its mail doesn't come, the alarm doesn't come "
+		                "either"),
 		        at + 1);
 	return true;
 }
@@ -587,7 +527,7 @@ enum result config_parse(const char *const texts[FILES], struct config *out, str
 	*out = (struct config){.ingress_port = INGRESS_PORT, .settings.vpn.port = MESH_PORT};
 	*fault = (struct fault){.file = FILE_CONF};
 	if (texts[FILE_CONF] == NULL) {
-		fail(&r, "meshctl init", SAY("the file is missing", "falta el archivo"));
+		fail(&r, "meshctl init", gettext("the file is missing"));
 		return RESULT_BAD_CONFIG;
 	}
 	for (unsigned i = 0; i < FILES; i++) {

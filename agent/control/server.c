@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/say.h"
 
 enum {
 	CLIENTS_MAX = 32,
@@ -46,8 +45,7 @@ bool control_answer(struct agent *agent, const struct request *request, FILE *ou
 	if (i < sizeof commands / sizeof *commands)
 		good = commands[i].report(agent, request, out);
 	else
-		fprintf(out, SAY("meshd doesn't know the command %s\n", "meshd no conoce el comando %s\n"),
-		        request->words[0]);
+		fprintf(out, "meshd doesn't know the command %s\n", request->words[0]);
 	agent_speak(agent, getenv("LANG"));
 	return good;
 }

@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/say.h"
 
 enum { HOSTS_MAX = 8, ANSWER_MAX = 2048, TIMEOUT_S = 2, LOOK_S = 15, JOB_S = 45 };
 
@@ -61,7 +60,7 @@ static ldns_pkt *ask(ldns_resolver *resolver, const char *name, ldns_rr_type typ
 	        ldns_resolver_query_status(&answer, resolver, owner, type, LDNS_RR_CLASS_IN,
 	                ldns_resolver_recursive(resolver) ? LDNS_RD : 0) != LDNS_STATUS_OK ||
 	        answer == NULL) {
-		snprintf(reason, REASON_SIZE, "%s", SAY("no answer", "sin respuesta"));
+		snprintf(reason, REASON_SIZE, "%s", "no answer");
 		ldns_rdf_deep_free(owner);
 		return NULL;
 	}
@@ -72,7 +71,7 @@ static ldns_pkt *ask(ldns_resolver *resolver, const char *name, ldns_rr_type typ
 	snprintf(reason, REASON_SIZE, "%s",
 	        code == LDNS_RCODE_REFUSED    ? "REFUSED"
 	        : code == LDNS_RCODE_SERVFAIL ? "SERVFAIL"
-	                                      : SAY("an error", "un error"));
+	                                      : "an error");
 	ldns_pkt_free(answer);
 	return NULL;
 }
@@ -153,8 +152,7 @@ static unsigned find_hosts(ldns_resolver *resolver, const char *name, char (*hos
 		if (count > 0)
 			return count;
 	}
-	snprintf(reason, REASON_SIZE, "%s",
-	        SAY("no name server is found for it", "no se encuentra ningún servidor de nombres"));
+	snprintf(reason, REASON_SIZE, "%s", "no name server is found for it");
 	return 0;
 }
 
@@ -207,7 +205,7 @@ static int for_each(const struct job_input *input, int lasts_s,
 
 	settings = &input->config.settings;
 	if (resolver == NULL || !answers(resolver)) {
-		printf(SAY("no resolver that %s names answers\n", "no responde ningún resolver de %s\n"),
+		printf("no resolver that %s names answers\n",
 		        input->config.resolver_count > 0 ? "meshd.conf" : "/etc/resolv.conf");
 		return 1;
 	}
@@ -254,8 +252,7 @@ static bool ask_mx(
 	bool is_good = answer != NULL && ldns_pkt_aa(answer);
 
 	if (answer != NULL && !is_good)
-		snprintf(reason, REASON_SIZE, "%s",
-		        SAY("it isn't an authority for the zone", "no es autoridad de la zona"));
+		snprintf(reason, REASON_SIZE, "%s", "it isn't an authority for the zone");
 	out[0] = '\0';
 	for (size_t i = 0; is_good && i < ldns_rr_list_rr_count(ldns_pkt_answer(answer)) && count < 16; i++) {
 		const ldns_rr *record = ldns_rr_list_rr(ldns_pkt_answer(answer), i);
@@ -310,7 +307,7 @@ static void mx_status(ldns_resolver *resolver, const char *domain, const char *n
 		unsigned address_count = find_addresses(resolver, hosts[i], addresses);
 
 		if (address_count == 0)
-			snprintf(reason, sizeof reason, "%s", SAY("it has no address", "no tiene dirección"));
+			snprintf(reason, sizeof reason, "%s", "it has no address");
 		for (unsigned k = 0; k < address_count; k++) {
 			if (!ask_mx(&addresses[k], domain, answers[good], reason))
 				continue;
@@ -330,8 +327,7 @@ static void mx_status(ldns_resolver *resolver, const char *domain, const char *n
 	if (good == 1 && count == 1)
 		fputs(answers[0], stdout);
 	else if (good > 1)
-		printf("%s error %s\n", domain,
-		        SAY("its name servers don't agree", "sus servidores de nombres no dicen lo mismo"));
+		printf("%s error %s\n", domain, "its name servers don't agree");
 	else
 		printf("%s %s %s\n", domain, good == 0 ? "silent" : "error", told[0] != '\0' ? told : reason);
 }
@@ -480,9 +476,7 @@ static void put_server(const char *pool, const char *mx, const char *host, const
 
 	if (soa == NULL || !ldns_pkt_aa(soa) || ldns_rr_list_rr_count(ldns_pkt_answer(soa)) == 0) {
 		printf("%s silent %s %s %s\n", pool, host, address_text(address).text,
-		        reason[0] != '\0'
-		                ? reason
-		                : SAY("it isn't an authority for the zone", "no es autoridad de la zona"));
+		        reason[0] != '\0' ? reason : "it isn't an authority for the zone");
 	} else {
 		get(ldns_rr_list_rr(ldns_pkt_answer(soa), 0), 2, serial, sizeof serial);
 		snprintf(name, sizeof name, "_by.%s", pool);

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/say.h"
 
 enum { AT_ONCE = 12, TIMEOUT_MS = 60000, ANSWER_MAX = 64 * 1024 * 1024 };
 

@@ -12,7 +12,6 @@
 #include <errno.h>
 
 #include "agent/net/sockaddr.h"
-#include "proto/util/say.h"
 
 enum { STEP_S = 8, LINES_MAX = 64 };
 
@@ -36,8 +35,7 @@ static bool read_line(struct smtp *smtp)
 		}
 	}
 	snprintf(smtp->text, sizeof smtp->text, "%s",
-	        errno == EAGAIN ? SAY("it is silent", "no dice nada")
-	                        : SAY("it has closed the connection", "cerró la conexión"));
+	        errno == EAGAIN ? "it is silent" : "it has closed the connection");
 	return false;
 }
 
@@ -50,8 +48,7 @@ static int read_answer(struct smtp *smtp)
 			return 0;
 		smtp->has_starttls |= strstr(smtp->text, "STARTTLS") != NULL;
 		if (strlen(smtp->text) < 3 || smtp->text[0] < '2' || smtp->text[0] > '5') {
-			snprintf(smtp->text, sizeof smtp->text, "%s",
-			        SAY("it doesn't speak SMTP", "no habla SMTP"));
+			snprintf(smtp->text, sizeof smtp->text, "%s", "it doesn't speak SMTP");
 			return 0;
 		}
 		if (smtp->text[3] != '-')

@@ -6,8 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "proto/util/say.h"
-
 void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out)
 {
 	struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(port)};
@@ -87,17 +85,16 @@ const char *sockaddr_error(int error)
 {
 	switch (error) {
 	case ECONNREFUSED:
-		return SAY("nothing listens there", "ahí no escucha nadie");
+		return "nothing listens there";
 	case EAGAIN:
 	case EINPROGRESS:
 	case ETIMEDOUT:
-		return SAY("no answer", "sin respuesta");
+		return "no answer";
 	case EHOSTUNREACH:
 	case ENETUNREACH:
-		return SAY("no way leads there", "no hay camino hasta ahí");
+		return "no way leads there";
 	case EADDRNOTAVAIL:
-		return SAY("this machine's address in the VPN is missing",
-		        "falta la dirección de esta máquina en la VPN");
+		return "this machine's address in the VPN is missing";
 	default:
 		return strerror(error);
 	}

@@ -8,7 +8,6 @@
 #include "agent/net/accept_limit.h"
 #include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
-#include "proto/util/say.h"
 
 enum { CLOSE_MS = 1000, SPENT_MAX = CLOCKS_PER_SEC / 50 };
 
@@ -169,9 +168,8 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 	clock_t began = clock();
 
 	if (length < 0)
-		connection_lost(connection, length == UV_EOF
-		                                    ? SAY("closed by the other side", "el otro lado cerró")
-		                                    : sockaddr_error((int)-length));
+		connection_lost(connection,
+		        length == UV_EOF ? "closed by the other side" : sockaddr_error((int)-length));
 	else if (length > 0 && !connection->closing)
 		transport->calls.received(
 		        transport->context, connection->id, bytes_of(buffer->base, (size_t)length));
@@ -216,8 +214,7 @@ static void on_watch(uv_timer_t *timer)
 	connection->spent = 0;
 	uv_read_start((uv_stream_t *)&connection->tcp, on_alloc, on_read);
 	if (is_overfull(connection))
-		connection_lost(connection,
-		        SAY("the other side doesn't take our data", "el otro lado no toma nuestros datos"));
+		connection_lost(connection, "the other side doesn't take our data");
 }
 
 void transport_send(struct transport *transport, uint32_t id, uint8_t *data, size_t length)
@@ -305,7 +302,7 @@ static void connection_opened(struct connection *connection)
 	uint16_t port;
 
 	if (!get_peer(connection, &address, &port)) {
-		connection_lost(connection, SAY("no address", "sin dirección"));
+		connection_lost(connection, "no address");
 		return;
 	}
 	connection->open = true;
@@ -331,7 +328,7 @@ static void on_connected(uv_connect_t *connect, int status)
 
 static void on_dial_late(uv_timer_t *timer)
 {
-	connection_lost(timer->data, SAY("no answer", "sin respuesta"));
+	connection_lost(timer->data, "no answer");
 }
 
 void transport_dial(struct transport *transport, uint32_t id, const struct address *from,

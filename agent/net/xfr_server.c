@@ -11,7 +11,6 @@
 #include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
 #include "proto/util/lines.h"
-#include "proto/util/say.h"
 
 enum {
 	MESSAGE_RECORDS = 200, /* of a transfer: well below 64 KiB */

@@ -26,9 +26,7 @@ static void read_pasted(char *text, size_t size)
 	size_t used = 0;
 	ssize_t got;
 
-	fputs(SAY("Paste the line of your friend, and press Enter:\n",
-	              "Pega la línea de tu amigo y aprieta Enter:\n"),
-	        stderr);
+	fputs(_("Paste the line of your friend, and press Enter:\n"), stderr);
 	do {
 		got = read(STDIN_FILENO, text + used, size - 1 - used);
 		used += got > 0 ? (size_t)got : 0;
@@ -75,27 +73,19 @@ static enum status put_friend(struct edit *edit, const struct keyline *line, con
 	bool was_there;
 
 	if (memcmp(own, line->key, KEY_SIZE) == 0)
-		return fail(SAY("give it to your friend, and take the line that meshctl key prints there",
-		                    "dásela a tu amigo, y toma la línea que muestra meshctl key allí"),
-		        "%s",
-		        SAY("this is this server's own line", "esta es la línea de este mismo servidor"));
+		return fail(_("give it to your friend, and take the line that meshctl key prints there"),
+		        "%s", _("this is this server's own line"));
 	/* In all reports this name means this server. */
 	if (strcmp(line->name, settings->name) == 0)
-		return fail(SAY("ask your friend for a line with another name",
-		                    "pídele a tu amigo una línea con otro nombre"),
-		        SAY("this server itself has the name %s", "este mismo servidor se llama %s"),
-		        line->name);
+		return fail(_("ask your friend for a line with another name"),
+		        _("this server itself has the name %s"), line->name);
 	if (same != NULL && memcmp(same->key, line->key, KEY_SIZE) != 0) {
 		snprintf(remedy, sizeof remedy,
-		        SAY("the same line, with another name instead of %s. Is the old server of %s no "
-		            "more? Then first type: meshctl deny %s",
-		                "la misma línea, con otro nombre en lugar de %s. ¿Ya no existe el servidor "
-		                "anterior de %s? Entonces escribe primero: meshctl deny %s"),
+		        _("the same line, with another name instead of %s. Is the old server of %s no "
+		          "more? Then first type: meshctl deny %s"),
 		        line->name, line->name, line->name);
-		return fail(remedy,
-		        SAY("you have another friend with the name %s and another key",
-		                "ya tienes otro amigo con el nombre %s y otra clave"),
-		        line->name);
+		return fail(
+		        remedy, _("you have another friend with the name %s and another key"), line->name);
 	}
 	if (!vpn_is_shared(edit->cli, &edit->config, line))
 		return FAILED;
@@ -109,16 +99,12 @@ static enum status put_friend(struct edit *edit, const struct keyline *line, con
 	if (status != GOOD)
 		return status;
 	if (was_there)
-		tell(SAY("%s stood there already. The new line has taken its place.\n",
-		             "%s ya estaba. La línea nueva tomó su lugar.\n"),
-		        line->name);
+		tell(_("%s stood there already. The new line has taken its place.\n"), line->name);
 	else
-		tell(SAY("%s is your friend now.\n", "%s ahora es tu amigo.\n"), line->name);
-	tell(SAY("%s needs your line, too. Type there: meshctl friend, and paste this:\n",
-	             "%s también necesita tu línea. Allí se escribe meshctl friend, y se pega esto:\n"),
-	        line->name);
+		tell(_("%s is your friend now.\n"), line->name);
+	tell(_("%s needs your line, too. Type there: meshctl friend, and paste this:\n"), line->name);
 	vpn_print_line(edit->cli, &edit->config, own);
-	tell("%s", SAY("Then type here: meshctl status\n", "Después escribe aquí: meshctl status\n"));
+	tell("%s", _("Then type here: meshctl status\n"));
 	return GOOD;
 }
 
@@ -183,13 +169,9 @@ enum status command_deny(struct cli *cli)
 	if (!edit_open(&edit, cli)) {
 		;
 	} else if (!find_member(cli, &edit.config, cli->words[0], key, name)) {
-		fail("meshctl members", SAY("there is no member %s", "no hay ningún miembro %s"),
-		        cli->words[0]);
+		fail("meshctl members", _("there is no member %s"), cli->words[0]);
 	} else if (identity_read(cli, NULL, own) && memcmp(own, key, KEY_SIZE) == 0) {
-		fail(SAY("to leave the mesh, type: meshctl leave",
-		             "para salir de la malla, escribe: meshctl leave"),
-		        "%s",
-		        SAY("this is this server's own key", "esta es la clave de este mismo servidor"));
+		fail(_("to leave the mesh, type: meshctl leave"), "%s", _("this is this server's own key"));
 	} else {
 		forget_friend(&edit, key);
 		snprintf(line, sizeof line, "%s %s %s", key_text(key).text, name, date);
@@ -199,19 +181,12 @@ enum status command_deny(struct cli *cli)
 			status = vpn_shut_out(cli, &edit.config, key);
 	}
 	if (status == GOOD)
-		tell(SAY("%s is denied. This server takes no new mail for it. Letters that wait here stay "
-		         "here, until you type: meshctl queue release %s\n"
-		         "Do you know other members only through it? Your VPN may lose them now, and this "
-		         "server forgets them after 14 days. To keep them, exchange keys with them. To see "
-		         "them, type: meshctl members\n"
-		         "Was that server stolen? Then your friends type, too: meshctl deny %s\n",
-		             "%s queda negado. Este servidor no recibe correo nuevo para él. Los mensajes "
-		             "que esperan aquí se quedan, hasta que escribas: meshctl queue release %s\n"
-		             "¿Conoces a otros miembros solo por él? Tu VPN puede perderlos ahora, y este "
-		             "servidor los olvida después de 14 días. Para conservarlos, intercambia claves "
-		             "con ellos. Para verlos, escribe: meshctl members\n"
-		             "¿Robaron ese servidor? Entonces tus amigos escriben también: meshctl deny "
-		             "%s\n"),
+		tell(_("%s is denied. This server takes no new mail for it. Letters that wait here stay "
+		       "here, until you type: meshctl queue release %s\n"
+		       "Do you know other members only through it? Your VPN may lose them now, and this "
+		       "server forgets them after 14 days. To keep them, exchange keys with them. To see "
+		       "them, type: meshctl members\n"
+		       "Was that server stolen? Then your friends type, too: meshctl deny %s\n"),
 		        cli->words[0], cli->words[0], key_text(key).text);
 	edit_fini(&edit);
 	return status;
@@ -231,8 +206,7 @@ static enum status change_claims(struct cli *cli, bool is_claim, const char *sai
 		good = read_domain(cli->words[i], domain);
 		if (good && !edit_line(&edit, FILE_DOMAINS, 0, domain, is_claim ? domain : NULL) &&
 		        !is_claim) {
-			fail("meshctl status", SAY("%s wasn't claimed here", "%s no estaba declarado aquí"),
-			        domain);
+			fail("meshctl status", _("%s wasn't claimed here"), domain);
 			good = false;
 		}
 	}
@@ -247,20 +221,15 @@ static enum status change_claims(struct cli *cli, bool is_claim, const char *sai
 enum status command_claim(struct cli *cli)
 {
 	return change_claims(cli, true,
-	        SAY("Done. Change nothing in DNS yet. To see what comes next, type: meshctl status\n",
-	                "Listo. Todavía no cambies nada en el DNS. Para ver qué sigue, escribe: meshctl "
-	                "status\n"));
+	        _("Done. Change nothing in DNS yet. To see what comes next, type: meshctl status\n"));
 }
 
 enum status command_release(struct cli *cli)
 {
 	return change_claims(cli, false,
-	        SAY("Done. Friends still hand its mail on to this server while its MX names you, for 30 days "
-	            "at most.\n"
-	            "Now set its MX to where its mailboxes are.\n",
-	                "Listo. Tus amigos todavía entregan su correo a este servidor mientras su MX te "
-	                "nombra, 30 días como máximo.\n"
-	                "Ahora pon en su MX dónde están sus buzones.\n"));
+	        _("Done. Friends still hand its mail on to this server while its MX names you, for 30 days "
+	          "at most.\n"
+	          "Now set its MX to where its mailboxes are.\n"));
 }
 
 enum status command_accept(struct cli *cli)
@@ -275,18 +244,15 @@ enum status command_accept(struct cli *cli)
 	if (!edit_open(&edit, cli) || !read_domain(cli->words[0], domain)) {
 		;
 	} else if (!config_find_friend(&edit.config, cli->words[2], key)) {
-		fail("meshctl members", SAY("there is no friend %s", "no hay ningún amigo %s"),
-		        cli->words[2]);
+		fail("meshctl members", _("there is no friend %s"), cli->words[2]);
 	} else {
 		snprintf(line, sizeof line, "%s from %s", domain, cli->words[2]);
 		edit_line(&edit, FILE_DOMAINS, 0, domain, line);
 		status = edit_save(&edit);
 	}
 	if (status == GOOD)
-		tell(SAY("Done. This server takes mail for %s once %s claims it. To see it, type: meshctl "
-		         "why %s\n",
-		             "Listo. Este servidor recibe correo para %s cuando %s lo declara. Para verlo, "
-		             "escribe: meshctl why %s\n"),
+		tell(_("Done. This server takes mail for %s once %s claims it. To see it, type: meshctl "
+		       "why %s\n"),
 		        domain, cli->words[2], domain);
 	edit_fini(&edit);
 	return status;
@@ -309,16 +275,11 @@ enum status command_drain(struct cli *cli)
 	}
 	edit_fini(&edit);
 	if (status == GOOD && is_off)
-		tell("%s", SAY("Done. In some minutes senders find this server again.\n",
-		                   "Listo. En unos minutos los remitentes encuentran de nuevo este "
-		                   "servidor.\n"));
+		tell("%s", _("Done. In some minutes senders find this server again.\n"));
 	else if (status == GOOD)
-		tell("%s", SAY("Done. In 5 minutes senders don't come here any more. What waits is still "
-		               "handed on: meshctl queue\n"
-		               "When this server is back, type: meshctl drain off\n",
-		                   "Listo. En 5 minutos los remitentes ya no vienen aquí. Lo que espera se "
-		                   "sigue entregando: meshctl queue\n"
-		                   "Cuando este servidor vuelva, escribe: meshctl drain off\n"));
+		tell("%s", _("Done. In 5 minutes senders don't come here any more. What waits is still "
+		             "handed on: meshctl queue\n"
+		             "When this server is back, type: meshctl drain off\n"));
 	return status;
 }
 
@@ -347,38 +308,25 @@ enum status command_leave(struct cli *cli)
 		status = edit_save(&edit);
 	}
 	if (status == GOOD) {
-		tell("%s", SAY("This server takes no more mail for friends. What is left to do:\n",
-		                   "Este servidor ya no recibe correo para tus amigos. Falta esto:\n"));
+		tell("%s", _("This server takes no more mail for friends. What is left to do:\n"));
 		for (unsigned i = 0; i < edit.config.settings.domain_count; i++)
-			tell(SAY("%u. Let the MX of %s name only the server that has its mailboxes from now "
-			         "on. A day later type: meshctl release %s\n",
-			             "%u. En el MX de %s deja solo el servidor que desde ahora tiene sus "
-			             "buzones. Un día después escribe: meshctl release %s\n"),
+			tell(_("%u. Let the MX of %s name only the server that has its mailboxes from now "
+			       "on. A day later type: meshctl release %s\n"),
 			        step++, edit.config.settings.domains[i].text,
 			        edit.config.settings.domains[i].text);
 		if (edit.config.settings.publish)
-			tell(SAY("%u. Ask whoever added the NS records of %s to delete the one of this "
-			         "server. Keep the name server running for two days after that.\n",
-			             "%u. Pídele a quien agregó los registros NS de %s que borre el de este "
-			             "servidor. Después deja el servidor de nombres funcionando dos días "
-			             "más.\n"),
+			tell(_("%u. Ask whoever added the NS records of %s to delete the one of this "
+			       "server. Keep the name server running for two days after that.\n"),
 			        step++, edit.config.settings.pools[0].text);
-		tell(SAY("%u. Wait ten minutes, and until all friends' mail has left this server. To look, "
-		         "type: meshctl queue\n",
-		             "%u. Espera diez minutos, y hasta que salga de aquí todo el correo de tus "
-		             "amigos. Para mirar, escribe: meshctl queue\n"),
+		tell(_("%u. Wait ten minutes, and until all friends' mail has left this server. To look, "
+		       "type: meshctl queue\n"),
 		        step++);
 		/* Setup's changes, and the package, are for all nets. */
 		tell(has_other_net(cli)
-		                ? SAY("%u. Then remove this net. Type: systemctl disable --now meshd@%s && "
-		                      "rm -r /etc/meshd/%s\n",
-		                          "%u. Después saca esta red. Escribe: systemctl disable --now "
-		                          "meshd@%s && rm -r /etc/meshd/%s\n")
-		                : SAY("%u. Then undo the changes of setup, and remove meshd. Type: meshctl "
-		                      "undo && systemctl disable --now meshd@%s && apt purge meshd\n",
-		                          "%u. Después deshaz los cambios de setup, y saca meshd. Escribe: "
-		                          "meshctl undo && systemctl disable --now meshd@%s && apt purge "
-		                          "meshd\n"),
+		                ? _("%u. Then remove this net. Type: systemctl disable --now meshd@%s && "
+		                    "rm -r /etc/meshd/%s\n")
+		                : _("%u. Then undo the changes of setup, and remove meshd. Type: meshctl "
+		                    "undo && systemctl disable --now meshd@%s && apt purge meshd\n"),
 		        step, cli->paths.net, cli->paths.net);
 	}
 	edit_fini(&edit);

@@ -20,19 +20,22 @@
 
 /* The settings that are asked for. Any other may be given, too: --mail-server exim. What others need of this
  * server, such as relay, is set to yes by its `meshctl setup`. */
-/* clang-format off */
 static const struct question {
 	const char *name;
-	const char *english, *spanish;
-	const char *after_english, *after_spanish; /* stands behind it in the file */
+	const char *prompt;
+	const char *comment; /* stands behind it in the file */
 	bool is_needed;
 } questions[] = {
-        {"name", "A name for this server, as friends will call it", "Un nombre para este servidor, como lo llamarán tus amigos", "", "", true},
-        {"vpn_address", "Its address in the VPN. Is there no VPN yet? new makes one", "Su dirección en la VPN. ¿Todavía no hay una VPN? new la crea", "", "", true},
-        {"public_address", "Its public address, where the Internet finds its mail server. None: leave it empty", "Su dirección pública, donde Internet encuentra su servidor de correo. Si no hay: déjalo vacío", "where the Internet finds this server", "donde Internet encuentra este servidor", false},
-        {"pool", "The name of your community's zone, such as mx.libre.example. Your friends know it. Not yet: leave it empty", "El nombre de la zona de tu comunidad, como mx.libre.example. Tus amigos lo saben. Todavía no: déjalo vacío", "the zone with the names of all members", "la zona con los nombres de todos los miembros", false},
+        {"name", N_("A name for this server, as friends will call it"), "", true},
+        {"vpn_address", N_("Its address in the VPN. Is there no VPN yet? new makes one"), "", true},
+        {"public_address",
+                N_("Its public address, where the Internet finds its mail server. None: leave it empty"),
+                N_("where the Internet finds this server"), false},
+        {"pool",
+                N_("The name of your community's zone, such as mx.libre.example. Your friends know it. Not "
+                   "yet: leave it empty"),
+                N_("the zone with the names of all members"), false},
 };
-/* clang-format on */
 enum { VPN_ADDRESS = 1, QUESTIONS = sizeof questions / sizeof *questions, VALUE_SIZE = 300 };
 
 /* Instead of an address: one is made, with a VPN. */
@@ -70,7 +73,7 @@ static bool take_option(struct answers *answers, const char *option, const char 
 	for (char *at = name; *at != '\0'; at++)
 		*at = *at == '-' ? '_' : *at;
 	if (value == NULL || strpbrk(value, "\n#") != NULL) {
-		fail("", SAY("%s needs a value", "%s necesita un valor"), option);
+		fail("", _("%s needs a value"), option);
 		return false;
 	}
 	if (value[0] != '\0' && !is_good_line(name, value, &fault)) {
@@ -95,8 +98,8 @@ static bool ask(const struct question *question, char value[VALUE_SIZE], const c
 	struct address address;
 
 	for (;;) {
-		printf("%s%s%s%s: ", SAY(question->english, question->spanish), value[0] != '\0' ? " [" : "",
-		        value, value[0] != '\0' ? "]" : "");
+		printf("%s%s%s%s: ", _(question->prompt), value[0] != '\0' ? " [" : "", value,
+		        value[0] != '\0' ? "]" : "");
 		fflush(stdout);
 		if (fgets(line, sizeof line, stdin) == NULL)
 			return false;
@@ -113,10 +116,8 @@ static bool ask(const struct question *question, char value[VALUE_SIZE], const c
 		           address_parse(line, strlen(line), &address) == RESULT_OK &&
 		           !address_is_global(&address) &&
 		           others[0] == '\0') { /* they may have test_networks */
-			tell(SAY("%s is an address inside your network. The Internet finds you at that of "
-			         "your router\n",
-			             "%s es una dirección dentro de tu red. Internet te encuentra en la de "
-			             "tu router\n"),
+			tell(_("%s is an address inside your network. The Internet finds you at that of "
+			       "your router\n"),
 			        line);
 		} else {
 			memcpy(value, line, sizeof line);
@@ -140,8 +141,7 @@ static bool take_answers(const struct cli *cli, struct answers *answers)
 			        i + 1 < cli->count ? cli->words[i + 1] : NULL, others);
 			i++;
 		} else {
-			fail("meshctl init --name luz",
-			        SAY("init doesn't know \"%s\"", "init no conoce \"%s\""), cli->words[i]);
+			fail("meshctl init --name luz", _("init doesn't know \"%s\""), cli->words[i]);
 			good = false;
 		}
 	}
@@ -162,16 +162,11 @@ static bool take_answers(const struct cli *cli, struct answers *answers)
 			good = ask(&questions[i], value, answers->others);
 		if (value[0] == '\0' && questions[i].is_needed && good) {
 			if (i == VPN_ADDRESS)
-				fail(SAY("start the VPN. Is there none yet? Then type: meshctl init "
-				         "--vpn-address new",
-				             "haz funcionar la VPN. ¿Todavía no hay ninguna? Entonces "
-				             "escribe: meshctl init --vpn-address new"),
-				        "%s",
-				        SAY("this server's address in the VPN isn't found",
-				                "no se encuentra la dirección de este servidor en la VPN"));
+				fail(_("start the VPN. Is there none yet? Then type: meshctl init "
+				       "--vpn-address new"),
+				        "%s", _("this server's address in the VPN isn't found"));
 			else
-				fail("meshctl init --name luz", "%s",
-				        SAY("this server needs a name", "este servidor necesita un nombre"));
+				fail("meshctl init --name luz", "%s", _("this server needs a name"));
 			good = false;
 		}
 	}
@@ -184,13 +179,11 @@ static char *write_conf(const struct answers *answers)
 	size_t length;
 	FILE *out = open_memstream(&text, &length);
 
-	fputs(SAY("# What you decide for this server. meshd reads it again when it changes. All settings: "
-	          "man meshd.conf\n",
-	              "# Lo que decides para este servidor. meshd lo lee de nuevo cuando cambia. Todos los "
-	              "ajustes: man meshd.conf\n"),
+	fputs(_("# What you decide for this server. meshd reads it again when it changes. All settings: "
+	        "man meshd.conf\n"),
 	        out);
 	for (unsigned i = 0; i < QUESTIONS; i++) {
-		const char *after = SAY(questions[i].after_english, questions[i].after_spanish);
+		const char *after = translate(questions[i].comment);
 
 		if (answers->values[i][0] != '\0')
 			fprintf(out, after[0] != '\0' ? "%-15s %-17s # %s\n" : "%-15s %s%s\n",
@@ -207,13 +200,9 @@ static char *write_conf(const struct answers *answers)
 static enum status write_files(const struct cli *cli, struct answers *answers, unsigned group)
 {
 	const char *texts[FILES] = {NULL,
-	        SAY("# Friends, a line each: NAME KEY ADDRESS PORT. Added by: meshctl friend\n",
-	                "# Amigos, uno por línea: NOMBRE CLAVE DIRECCIÓN PUERTO. Los agrega: meshctl "
-	                "friend\n"),
-	        SAY("# Domains whose mailboxes are here, a line each. Added by: meshctl claim\n",
-	                "# Dominios cuyos buzones están aquí, uno por línea. Los agrega: meshctl claim\n"),
-	        SAY("# Keys for which this server does nothing. Added by: meshctl deny\n",
-	                "# Claves para las que este servidor no hace nada. Las agrega: meshctl deny\n")};
+	        _("# Friends, a line each: NAME KEY ADDRESS PORT. Added by: meshctl friend\n"),
+	        _("# Domains whose mailboxes are here, a line each. Added by: meshctl claim\n"),
+	        _("# Keys for which this server does nothing. Added by: meshctl deny\n")};
 	char *vpn = answers->values[VPN_ADDRESS], *conf;
 	struct config config = {.ingress_port = 0};
 	struct fault fault = {.text = ""};
@@ -260,14 +249,11 @@ static void start(const struct cli *cli)
 
 	snprintf(unit, sizeof unit, "meshd@%s", cli->paths.net);
 	if (cli->paths.prefix[0] != '\0' || access("/run/systemd/system", F_OK) != 0)
-		tell(SAY("Start it: meshd --net %s\n", "Hazlo funcionar: meshd --net %s\n"), cli->paths.net);
+		tell(_("Start it: meshd --net %s\n"), cli->paths.net);
 	else if (run(enable, NULL) == 0 && run(restart, NULL) == 0)
-		tell("%s", SAY("meshd runs now, and from now on at each start of this machine.\n",
-		                   "meshd ya funciona, y desde ahora en cada arranque de esta máquina.\n"));
+		tell("%s", _("meshd runs now, and from now on at each start of this machine.\n"));
 	else
-		tell(SAY("meshd doesn't start. To see why, type: journalctl -u %s\n",
-		             "meshd no arranca. Para ver por qué, escribe: journalctl -u %s\n"),
-		        unit);
+		tell(_("meshd doesn't start. To see why, type: journalctl -u %s\n"), unit);
 }
 
 enum status command_init(struct cli *cli)
@@ -288,23 +274,19 @@ enum status command_init(struct cli *cli)
 	config_fini(&config);
 	if (is_there && !is_new_vpn)
 		return fail("meshctl key",
-		        SAY("this server is in the net %s already. What you decide for it stands in %s",
-		                "este servidor ya está en la red %s. Lo que decides para él está en %s"),
+		        _("this server is in the net %s already. What you decide for it stands in %s"),
 		        cli->paths.net, cli->paths.etc);
 	if (geteuid() != 0 && cli->paths.prefix[0] == '\0')
-		return fail(SAY("type it as root", "escríbelo como root"),
-		        SAY("only root can write into %s", "solo root puede escribir en %s"), cli->paths.etc);
+		return fail(_("type it as root"), _("only root can write into %s"), cli->paths.etc);
 	if (group == NULL && cli->paths.prefix[0] == '\0')
-		return fail(
-		        "systemd-sysusers", "%s", SAY("there is no group meshd", "no existe el grupo meshd"));
+		return fail("systemd-sysusers", "%s", _("there is no group meshd"));
 	if (is_there) {
 		status = GOOD;
 	} else if (take_answers(cli, &answers)) {
 		is_new_vpn = strcmp(answers.values[VPN_ADDRESS], NEW_VPN) == 0;
 		if (is_new_vpn && !vpn_is_missing(&cli->paths))
-			fail(SAY("start it, then type: meshctl init",
-			             "hazla funcionar, después escribe: meshctl init"),
-			        SAY("tinc has a net %s already", "tinc ya tiene una red %s"), cli->paths.net);
+			fail(_("start it, then type: meshctl init"), _("tinc has a net %s already"),
+			        cli->paths.net);
 		else
 			status = write_files(
 			        cli, &answers, group != NULL && geteuid() == 0 ? group->gr_gid : (gid_t)-1);
@@ -317,16 +299,13 @@ enum status command_init(struct cli *cli)
 			unlink(path_of(cli->paths.etc, "meshd.conf")); /* so that init can be typed again */
 	}
 	if (status == GOOD) {
-		tell(SAY("This server is %s in the net %s. Its files are in %s\n",
-		             "Este servidor es %s en la red %s. Sus archivos están en %s\n"),
-		        config.settings.name, cli->paths.net, cli->paths.etc);
+		tell(_("This server is %s in the net %s. Its files are in %s\n"), config.settings.name,
+		        cli->paths.net, cli->paths.etc);
 		start(cli);
 		tell("%s",
-		        SAY("Give this line to a friend who has meshd. There it goes into: meshctl friend\n",
-		                "Dale esta línea a un amigo que tiene meshd. Allí va en: meshctl friend\n"));
+		        _("Give this line to a friend who has meshd. There it goes into: meshctl friend\n"));
 		vpn_print_line(cli, &config, key);
-		tell("%s", SAY("Then take your friend's line: meshctl friend\n",
-		                   "Después recibe la línea de tu amigo: meshctl friend\n"));
+		tell("%s", _("Then take your friend's line: meshctl friend\n"));
 	}
 	config_fini(&config);
 	free(answers.others);
@@ -342,8 +321,7 @@ enum status command_key(struct cli *cli)
 	if (good)
 		vpn_print_line(cli, &config, key);
 	if (good && isatty(STDOUT_FILENO))
-		tell("%s", SAY("Give this line to a friend. There it goes into: meshctl friend\n",
-		                   "Dale esta línea a un amigo. Allí va en: meshctl friend\n"));
+		tell("%s", _("Give this line to a friend. There it goes into: meshctl friend\n"));
 	config_fini(&config);
 	return good ? GOOD : FAILED;
 }
@@ -366,10 +344,8 @@ enum status command_setup(struct cli *cli)
 		status = script_setup(cli, &config, cli->words[0]);
 	if (status == GOOD && isatty(STDOUT_FILENO))
 		fprintf(stderr,
-		        SAY("\nNothing is done yet. To see what is missing, type as root: meshctl setup %s | "
-		            "sh -s -- --check\nTo do it: meshctl setup %s | sh\n",
-		                "\nTodavía no se hizo nada. Para ver qué falta, escribe como root: meshctl "
-		                "setup %s | sh -s -- --check\nPara hacerlo: meshctl setup %s | sh\n"),
+		        _("\nNothing is done yet. To see what is missing, type as root: meshctl setup %s | "
+		          "sh -s -- --check\nTo do it: meshctl setup %s | sh\n"),
 		        cli->words[0], cli->words[0]);
 	config_fini(&config);
 	return status;
@@ -411,34 +387,22 @@ enum status command_copy(struct cli *cli)
 	if (access(path_of(cli->paths.etc, "key"), R_OK) != 0)
 		return fail_file(path_of(cli->paths.etc, "key"));
 	if (access(cli->words[0], F_OK) == 0)
-		return fail(SAY("take another name", "usa otro nombre"),
-		        SAY("%s is there already", "%s ya existe"), cli->words[0]);
+		return fail(_("take another name"), _("%s is there already"), cli->words[0]);
 	umask(077);
 	if (run(arguments, NULL) != 0)
-		return fail("", SAY("%s couldn't be written", "no se pudo escribir %s"), cli->words[0]);
+		return fail("", _("%s couldn't be written"), cli->words[0]);
 	snprintf(path, sizeof path, arguments[6] != NULL ? "tinc@%s meshd@%s" : "%.0smeshd@%s",
 	        cli->paths.net, cli->paths.net);
-	tell(SAY("%s has this server's secret key. Keep it at another place, where nobody else can read it.\n"
-	         "It doesn't have your mailboxes, nor the other settings of your mail server.\n"
-	         "If this server dies: install the same packages on a new one, and set up its mail server. "
-	         "There type as root:\n"
-	         "  tar -C / -xpf %s\n"
-	         "  systemctl enable %s && systemctl restart %s\n"
-	         "  meshctl doctor\n"
-	         "Never let two servers run with the same key.\n",
-	             "%s tiene la clave secreta de este servidor. Guárdalo en otro lugar, donde nadie más "
-	             "pueda leerlo.\n"
-	             "No tiene tus buzones, ni los demás ajustes de tu servidor de correo.\n"
-	             "Si este servidor se muere: instala los mismos paquetes en uno nuevo, y prepara su "
-	             "servidor de correo. Allí escribe como root:\n"
-	             "  tar -C / -xpf %s\n"
-	             "  systemctl enable %s && systemctl restart %s\n"
-	             "  meshctl doctor\n"
-	             "Nunca dejes funcionar dos servidores con la misma clave.\n"),
+	tell(_("%s has this server's secret key. Keep it at another place, where nobody else can read it.\n"
+	       "It doesn't have your mailboxes, nor the other settings of your mail server.\n"
+	       "If this server dies: install the same packages on a new one, and set up its mail server. "
+	       "There type as root:\n"
+	       "  tar -C / -xpf %s\n"
+	       "  systemctl enable %s && systemctl restart %s\n"
+	       "  meshctl doctor\n"
+	       "Never let two servers run with the same key.\n"),
 	        cli->words[0], cli->words[0], path, path);
 	if (arguments[6] == NULL)
-		tell("%s",
-		        SAY("The keys of your VPN aren't in it, either. Keep a copy of them, too.\n",
-		                "Tampoco tiene las claves de tu VPN. Guarda también una copia de ellas.\n"));
+		tell("%s", _("The keys of your VPN aren't in it, either. Keep a copy of them, too.\n"));
 	return GOOD;
 }

@@ -93,8 +93,7 @@ static char *domains_of(struct cli *cli, const char *name)
 
 	if (status != GOOD && strchr(name, '.') == NULL) {
 		status == NO_MESHD ? client_fail(cli)
-		                   : fail("meshctl members",
-		                             SAY("there is no member %s", "no hay ningún miembro %s"), name);
+		                   : fail("meshctl members", _("there is no member %s"), name);
 		free(answer);
 		return NULL;
 	}
@@ -154,9 +153,7 @@ enum status command_queue(struct cli *cli)
 		return USAGE;
 	if (strcmp(cli->words[0], "release") == 0 && release_denied(cli, cli->words[1], &status)) {
 		if (status == GOOD)
-			tell(SAY("Done. What waits for %s goes on its way now.\n",
-			             "Listo. Lo que espera para %s sigue ahora su camino.\n"),
-			        cli->words[1]);
+			tell(_("Done. What waits for %s goes on its way now.\n"), cli->words[1]);
 		return status;
 	}
 	domains = domains_of(cli, cli->words[1]);
@@ -165,7 +162,6 @@ enum status command_queue(struct cli *cli)
 	status = script_mail(cli, cli->words[0], domains);
 	free(domains);
 	if (status == GOOD)
-		tell("%s", SAY("Done. To see what waits, type: meshctl queue\n",
-		                   "Listo. Para ver qué espera, escribe: meshctl queue\n"));
+		tell("%s", _("Done. To see what waits, type: meshctl queue\n"));
 	return status;
 }

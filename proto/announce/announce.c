@@ -6,7 +6,6 @@
 
 #include "proto/membership/relay_selection.h"
 #include "proto/util/alloc.h"
-#include "proto/util/say.h"
 
 enum {
 	BEACON_MS = 120000,

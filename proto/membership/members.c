@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/say.h"
 #include "proto/util/sorted.h"
 
 #define DAY_MS INT64_C(86400000)
@@ -479,8 +478,7 @@ struct member_display_name member_display_name(const struct context *ctx, const 
 		snprintf(word.text, sizeof word.text, "%s",
 		        friend != NULL ? friend->name : ctx->settings->name);
 	else
-		snprintf(word.text, sizeof word.text, SAY("%s (through %s)", "%s (por %s)"),
-		        member->card.name,
+		snprintf(word.text, sizeof word.text, "%s (through %s)", member->card.name,
 		        sponsor != NULL  ? sponsor->name
 		        : denied != NULL ? denied->name
 		                         : "?");

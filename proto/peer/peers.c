@@ -7,7 +7,6 @@
 #include <sodium.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/say.h"
 #include "proto/util/sorted.h"
 
 #define INCOMING_BIT 0x80000000u
@@ -454,11 +453,9 @@ static void be_refused(struct peers *peers, struct context *ctx, struct peer *pe
 	        peers_up(peers, peer->key) != NULL)
 		return;
 	link_failed(link, ctx,
-	        refusal == REFUSAL_UNKNOWN_KEY
-	                ? SAY("it doesn't know this server's key", "no conoce la clave de este servidor")
-	        : refusal == REFUSAL_DENIED
-	                ? SAY("its operator denies this server", "su operador niega este servidor")
-	                : SAY("it has too many connections", "tiene demasiadas conexiones"));
+	        refusal == REFUSAL_UNKNOWN_KEY ? "it doesn't know this server's key"
+	        : refusal == REFUSAL_DENIED    ? "its operator denies this server"
+	                                       : "it has too many connections");
 	if (link != NULL)
 		link->is_unknown = refusal == REFUSAL_UNKNOWN_KEY;
 }
@@ -471,9 +468,7 @@ static bool is_wrong_host(struct peers *peers, struct context *ctx, struct peer 
 
 	if (!peer->outgoing || memcmp(peer->key, peer->session.peer, KEY_SIZE) == 0)
 		return false;
-	snprintf(diagnosis, sizeof diagnosis,
-	        SAY("a server with another key answers there: %s",
-	                "ahí responde un servidor con otra clave: %s"),
+	snprintf(diagnosis, sizeof diagnosis, "a server with another key answers there: %s",
 	        key_text(peer->session.peer).text);
 	link_failed(link, ctx, diagnosis);
 	peer_close(peer, ctx);
@@ -547,7 +542,7 @@ static void look_after(
 	} else if (context_is_time(
 	                   ctx, peer->is_up ? peer->heard_ms + SILENCE_MS : peer->opened_ms + HANDSHAKE_MS)) {
 		if (peer->is_up || peer->outgoing)
-			link_failed(find_link(peers, peer->key), ctx, SAY("it is silent", "no dice nada"));
+			link_failed(find_link(peers, peer->key), ctx, "it is silent");
 		peer_close(peer, ctx);
 	} else if (peer->is_up && peer->outgoing && find_link(peers, peer->key) == NULL &&
 	           context_is_time(ctx, peer->up_ms + UNNEEDED_MS)) {

@@ -7,7 +7,6 @@
 
 #include "proto/util/assert.h"
 #include "proto/util/lines.h"
-#include "proto/util/say.h"
 
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
@@ -37,22 +36,17 @@ static const char *address_read(const char *text, size_t length, struct address 
 	bool v6 = length > 0 && memchr(text, ':', length) != NULL;
 
 	if (length == 0)
-		return SAY("it is empty. Write an IP address, such as 10.66.0.21",
-		        "está vacía. Escribe una dirección IP, como 10.66.0.21");
+		return "it is empty. Write an IP address, such as 10.66.0.21";
 	if (length >= sizeof copy || memchr(text, '\0', length) != NULL)
-		return SAY("it isn't an IP address. Write one such as 10.66.0.21 or fd66::21",
-		        "no es una dirección IP. Escribe una como 10.66.0.21 o fd66::21");
+		return "it isn't an IP address. Write one such as 10.66.0.21 or fd66::21";
 	memcpy(copy, text, length);
 	copy[length] = '\0';
 	memset(out, 0, sizeof *out);
 	out->length = v6 ? ADDRESS_V6_BYTES : ADDRESS_V4_BYTES;
 	if (inet_pton(v6 ? AF_INET6 : AF_INET, copy, out->bytes) != 1)
-		return SAY("it isn't an IP address. Write one such as 10.66.0.21 or fd66::21, no host name",
-		        "no es una dirección IP. Escribe una como 10.66.0.21 o fd66::21, no un nombre de "
-		        "host");
+		return "it isn't an IP address. Write one such as 10.66.0.21 or fd66::21, no host name";
 	if (is_mapped(out))
-		return SAY("it is an IPv4 address written as IPv6. Write it as IPv4",
-		        "es una dirección IPv4 escrita como IPv6. Escríbela como IPv4");
+		return "it is an IPv4 address written as IPv6. Write it as IPv4";
 	return NULL;
 }
 

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "proto/types/address.h"
-#include "proto/util/say.h"
 
 static bool is_digit(char c)
 {
@@ -34,42 +33,30 @@ static const char *character_fault(char c)
 	if (is_lower(c) || is_digit(c) || c == '-' || c == '.')
 		return NULL;
 	if (is_upper(c))
-		return SAY("it has an upper-case letter. Write it in lower case",
-		        "tiene una letra mayúscula. Escríbelo en minúsculas");
+		return "it has an upper-case letter. Write it in lower case";
 	if ((unsigned char)c <= ' ' || c == 0x7f)
-		return SAY("it has a blank or control character. Leave it out",
-		        "tiene un espacio o un carácter de control. Quítalo");
+		return "it has a blank or control character. Leave it out";
 	if ((unsigned char)c >= 0x80)
-		return SAY("it has a character beyond ASCII. Write its labels in the xn-- form",
-		        "tiene un carácter que no es ASCII. Escribe sus partes en la forma xn--");
+		return "it has a character beyond ASCII. Write its labels in the xn-- form";
 	if (c == '*')
-		return SAY("it has a wildcard, which can't be claimed. Name each domain",
-		        "tiene un comodín, que no se puede reclamar. Nombra cada dominio");
+		return "it has a wildcard, which can't be claimed. Name each domain";
 	if (c == '_')
-		return SAY("it has an underscore, which no mail domain has",
-		        "tiene un guion bajo, que ningún dominio de correo tiene");
+		return "it has an underscore, which no mail domain has";
 	if (c == '@')
-		return SAY("it has an @. Write only what comes after it",
-		        "tiene una @. Escribe solo lo que viene detrás");
-	return SAY("it has a character other than letters, digits, hyphens and dots",
-	        "tiene un carácter que no es letra, cifra, guion ni punto");
+		return "it has an @. Write only what comes after it";
+	return "it has a character other than letters, digits, hyphens and dots";
 }
 
 static const char *label_fault(const char *label, size_t length)
 {
 	if (length == 0)
-		return SAY("it has an empty label. Dots stand singly, between labels",
-		        "tiene una parte vacía. Los puntos van de a uno, entre las partes");
+		return "it has an empty label. Dots stand singly, between labels";
 	if (length > DOMAIN_LABEL_MAX)
-		return SAY("it has a label of more than 63 characters",
-		        "tiene una parte de más de 63 caracteres");
+		return "it has a label of more than 63 characters";
 	if (label[0] == '-' || label[length - 1] == '-')
-		return SAY("it has a label that begins or ends with a hyphen",
-		        "tiene una parte que empieza o termina con un guion");
+		return "it has a label that begins or ends with a hyphen";
 	if (length > 4 && memcmp(label + 2, "--", 2) == 0 && memcmp(label, "xn", 2) != 0)
-		return SAY("it has a label with hyphens as 3rd and 4th character, allowed only after xn",
-		        "tiene una parte con guiones como 3.er y 4.º carácter, lo que solo se permite detrás "
-		        "de xn");
+		return "it has a label with hyphens as 3rd and 4th character, allowed only after xn";
 	return NULL;
 }
 
@@ -100,26 +87,22 @@ static const char *labels_fault(const char *name, size_t length)
 		label = dot + 1;
 	}
 	if (label == name)
-		return SAY("it has one label only. A domain has two or more, such as example.org",
-		        "tiene una sola parte. Un dominio tiene dos o más, como example.org");
+		return "it has one label only. A domain has two or more, such as example.org";
 	if (label == end)
-		return SAY("it ends in a dot. Leave it out", "termina en un punto. Quítalo");
+		return "it ends in a dot. Leave it out";
 	if (label_is_number(label, (size_t)(end - label)))
-		return SAY("it ends in a number, as only IP addresses do",
-		        "termina en un número, como solo lo hacen las direcciones IP");
+		return "it ends in a number, as only IP addresses do";
 	return label_fault(label, (size_t)(end - label));
 }
 
 const char *domain_fault(const char *name, size_t length)
 {
 	if (length == 0)
-		return SAY("it is empty. Write a domain, such as example.org",
-		        "está vacío. Escribe un dominio, como example.org");
+		return "it is empty. Write a domain, such as example.org";
 	if (length > DOMAIN_LENGTH_MAX)
-		return SAY("it is longer than 253 characters", "tiene más de 253 caracteres");
+		return "it is longer than 253 characters";
 	if (address_fault(name, length) == NULL)
-		return SAY("it is an IP address. Write a domain, such as example.org",
-		        "es una dirección IP. Escribe un dominio, como example.org");
+		return "it is an IP address. Write a domain, such as example.org";
 	for (size_t i = 0; i < length; i++) {
 		const char *fault = character_fault(name[i]);
 
@@ -137,13 +120,12 @@ enum result domain_check(const char *name, size_t length)
 const char *member_name_fault(const char *name, size_t length)
 {
 	if (length == 0)
-		return SAY("it is empty", "está vacío");
+		return "it is empty";
 	if (length > MEMBER_NAME_MAX)
-		return SAY("it is longer than 32 characters", "tiene más de 32 caracteres");
+		return "it is longer than 32 characters";
 	for (size_t i = 0; i < length; i++) {
 		if (!is_lower(name[i]) && !is_upper(name[i]) && !is_digit(name[i]) && name[i] != '_')
-			return SAY("it has a character other than letters, digits and underscores",
-			        "tiene un carácter que no es letra, cifra ni guion bajo");
+			return "it has a character other than letters, digits and underscores";
 	}
 	return NULL;
 }

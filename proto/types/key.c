@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/types/key.h"
-#include "proto/util/say.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -91,14 +90,10 @@ bool key16_parse(const char *text, size_t length, uint8_t out[KEY16_SIZE])
 static const char *character_fault(char c)
 {
 	if (c >= 'A' && c <= 'Z')
-		return SAY("it has an upper-case letter. Write it in lower case",
-		        "tiene una letra mayúscula. Escríbelo en minúsculas");
+		return "it has an upper-case letter. Write it in lower case";
 	if (c == '0' || c == '1' || c == '8' || c == '9')
-		return SAY("it has a 0, 1, 8 or 9, which no KEY has. Copy it again",
-		        "tiene un 0, 1, 8 o 9, que ninguna KEY tiene. Cópiala otra vez");
-	return SAY("it has a character other than a to z and 2 to 7. Copy it again, without quotes or blanks",
-	        "tiene un carácter que no es de la a a la z ni del 2 al 7. Cópiala otra vez, sin comillas ni "
-	        "espacios");
+		return "it has a 0, 1, 8 or 9, which no KEY has. Copy it again";
+	return "it has a character other than a to z and 2 to 7. Copy it again, without quotes or blanks";
 }
 
 /* The one reader of KEY: fills out, or says what is wrong. */
@@ -108,20 +103,17 @@ static const char *key_read(const char *text, size_t length, uint8_t out[KEY_SIZ
 	const char *wrong;
 
 	if (length < KEY_TEXT_LENGTH)
-		return SAY("it is cut. It has 58 characters when whole",
-		        "está cortada. Entera tiene 58 caracteres");
+		return "it is cut. It has 58 characters when whole";
 	if (length > KEY_TEXT_LENGTH)
-		return SAY("it is too long. It has 58 characters", "es demasiado larga. Tiene 58 caracteres");
+		return "it is too long. It has 58 characters";
 	wrong = base32_read(text, KEY_TEXT_LENGTH, payload);
 	if (wrong != NULL)
 		return character_fault(*wrong);
 	if (payload[PAYLOAD_BYTES] != 0)
-		return SAY("it was mistyped. Its last character can't be right",
-		        "está mal escrita. Su último carácter no puede ser ese");
+		return "it was mistyped. Its last character can't be right";
 	check_compute(payload, check);
 	if (memcmp(check, payload + KEY_SIZE, KEY_CHECK_BYTES) != 0)
-		return SAY("it was mistyped. Its check characters don't fit. Copy it again",
-		        "está mal escrita. Sus caracteres de control no coinciden. Cópiala otra vez");
+		return "it was mistyped. Its check characters don't fit. Copy it again";
 	memcpy(out, payload, KEY_SIZE);
 	return NULL;
 }

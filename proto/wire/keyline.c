@@ -6,7 +6,6 @@
 
 #include "proto/util/assert.h"
 #include "proto/util/lines.h"
-#include "proto/util/say.h"
 
 #define WORD "correomesh1"
 enum { FIELDS = 7, NEEDED = 5 };
@@ -20,10 +19,8 @@ static const char *word_read(struct bytes field, struct keyline *out)
 	if (field_is(field, WORD))
 		return NULL;
 	if (field.length >= strlen(family) && memcmp(field.data, family, strlen(family)) == 0)
-		return SAY("the line is of another version. Upgrade, or ask for a line of this version",
-		        "la línea es de otra versión. Actualiza, o pide una línea de esta versión");
-	return SAY("it doesn't stand at the beginning. This is no key line, or its beginning is missing",
-	        "no está al principio. Esto no es una línea de clave, o le falta el principio");
+		return "the line is of another version. Upgrade, or ask for a line of this version";
+	return "it doesn't stand at the beginning. This is no key line, or its beginning is missing";
 }
 
 static const char *name_read(struct bytes field, struct keyline *out)
@@ -44,8 +41,7 @@ static const char *host_read(struct bytes field, struct address *out)
 	if (address_parse((const char *)field.data, field.length, out) != RESULT_OK)
 		return address_fault((const char *)field.data, field.length);
 	if (!address_is_usable_host(out))
-		return SAY("it can't be the address of one host. Write the member's address in the VPN",
-		        "no puede ser la dirección de un host. Escribe la dirección del miembro en la VPN");
+		return "it can't be the address of one host. Write the member's address in the VPN";
 	return NULL;
 }
 
@@ -59,8 +55,7 @@ static const char *port_read(struct bytes field, struct keyline *out)
 	uint64_t port;
 
 	if (!field_number(field, UINT16_MAX, &port) || port == 0)
-		return SAY("it isn't a port. Write a number from 1 to 65535, such as 10655",
-		        "no es un puerto. Escribe un número de 1 a 65535, como 10655");
+		return "it isn't a port. Write a number from 1 to 65535, such as 10655";
 	out->port = (uint16_t)port;
 	return NULL;
 }
@@ -75,12 +70,10 @@ static const char *tinc_key_read(struct bytes field, struct keyline *out)
 	static const char base64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=";
 
 	if (field.length != TINC_KEY_LENGTH)
-		return SAY("it is cut. It has 360 characters when whole",
-		        "está cortada. Entera tiene 360 caracteres");
+		return "it is cut. It has 360 characters when whole";
 	memcpy(out->tinc_key, field.data, field.length);
 	if (strspn(out->tinc_key, base64) != TINC_KEY_LENGTH)
-		return SAY("it has a character that isn't in such a key",
-		        "tiene un carácter que no hay en una clave así");
+		return "it has a character that isn't in such a key";
 	return NULL;
 }
 
@@ -129,7 +122,7 @@ static void mend(const char *text, char out[KEYLINE_BYTES_MAX])
 
 struct keyline_fault keyline_parse(const char *pasted, struct keyline *out)
 {
-	const char *whole = SAY("key line", "línea de clave"), *what;
+	const char *whole = "key line", *what;
 	char text[KEYLINE_BYTES_MAX];
 	struct line line;
 
@@ -137,26 +130,20 @@ struct keyline_fault keyline_parse(const char *pasted, struct keyline *out)
 	mend(pasted, text);
 	for (const char *at = text; *at != '\0'; at++) {
 		if ((unsigned char)*at < ' ' || (unsigned char)*at > '~')
-			return (struct keyline_fault){
-			        whole, SAY("it has a character that isn't printable ASCII. Copy it again as "
-			                   "plain text",
-			                       "tiene un carácter que no es ASCII imprimible. Cópiala otra "
-			                       "vez como texto simple")};
+			return (struct keyline_fault){whole,
+			        "it has a character that isn't printable ASCII. Copy it again as "
+			        "plain text"};
 	}
 	line_split(text, text + strlen(text), &line);
 	for (unsigned i = 0; i < (line.count == NEEDED ? NEEDED : FIELDS); i++) {
-		what = i < line.count
-		               ? table[i].read(line.fields[i], out)
-		               : SAY("it is missing. A key line is correomesh1 NAME KEY ADDRESS PORT",
-		                         "falta. Una línea de clave es correomesh1 NAME KEY ADDRESS PORT");
+		what = i < line.count ? table[i].read(line.fields[i], out)
+		                      : "it is missing. A key line is correomesh1 NAME KEY ADDRESS PORT";
 		if (what != NULL)
 			return (struct keyline_fault){table[i].name, what};
 	}
 	if (line.count > FIELDS)
 		return (struct keyline_fault){whole,
-		        SAY("it has something after PORT. A key line is correomesh1 NAME KEY ADDRESS PORT",
-		                "tiene algo detrás de PORT. Una línea de clave es correomesh1 NAME KEY "
-		                "ADDRESS PORT")};
+		        "it has something after PORT. A key line is correomesh1 NAME KEY ADDRESS PORT"};
 	return (struct keyline_fault){NULL, NULL};
 }
 
