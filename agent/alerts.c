@@ -46,7 +46,7 @@ static void on_mailed(void *context, uint64_t id, bool ok, struct bytes answer)
 	(void)id;
 	if (ok)
 		return;
-	snprintf(text, sizeof text, "no mail could be sent to %s: %.*s", alarms->agent->config.alarm_to,
+	snprintf(text, sizeof text, "no mail could be sent to %.100s: %.*s", alarms->agent->config.alert_to,
 	        (int)(answer.length < 100 ? answer.length : 100), (const char *)answer.data);
 	agent_log(alarms->agent, text);
 }
@@ -58,8 +58,8 @@ static void tell(struct alarms *alarms, const char *text)
 	char *mail;
 
 	agent_log(agent, text);
-	if (agent->config.alarm_to[0] == '\0' ||
-	        asprintf(&mail, "%s\n%s\n", agent->config.alarm_to, text) < 0)
+	if (agent->config.alert_to[0] == '\0' ||
+	        asprintf(&mail, "%s\n%s\n", agent->config.alert_to, text) < 0)
 		return;
 	jobs_start(agent->jobs, "alarm", (uint8_t *)mail, strlen(mail), on_mailed, alarms, 0);
 }

@@ -85,16 +85,16 @@ static void put_values(const struct cli *cli, const struct config *config, put_f
 	put("tinc", tinc);
 	put("name", settings->name);
 	put("key", identity_read(cli, NULL, key) ? key_text(key).text : "");
-	put("mail_server", mta_names[config->mta]);
+	put("mta", mta_names[config->mta]);
 	put("vpn_address", address_text(&settings->vpn.address).text);
 	put_number(put, "port", settings->vpn.port);
-	put_number(put, "door", config->ingress_port);
+	put_number(put, "ingress_port", config->ingress_port);
 	put("public4", settings->public4.length > 0 ? address_text(&settings->public4).text : "");
 	put("public6", settings->public6.length > 0 ? address_text(&settings->public6).text : "");
 	put("host", host_label(settings->name, strlen(settings->name), key, host) == RESULT_OK ? host : "");
 	put("relay", settings->relay ? "yes" : "no");
 	put("publish", settings->publish ? "yes" : "no");
-	put_number(put, "let_out", settings->outbound_limit);
+	put_number(put, "outbound_limit", settings->outbound_limit);
 	put_names(put, "pools", settings->pools, settings->pool_count);
 	put_names(put, "domains", settings->domains, settings->domain_count);
 }

@@ -156,18 +156,19 @@ static bool set_drain(struct reading *r)
 	return read_yes(r, &r->out->settings.drain);
 }
 
-static bool set_let_out(struct reading *r)
+static bool set_outbound_limit(struct reading *r)
 {
 	uint64_t number = 0;
 
 	if (!field_is(r->line->fields[1], "no") && !field_number(r->line->fields[1], 100000, &number))
-		return fail(r, "", gettext("let_out is \"%s\". It can be no, or a number up to 100000"),
+		return fail(r, "",
+		        gettext("outbound_limit is \"%s\". It can be no, or a number up to 100000"),
 		        word_of(r->line, 1).text);
 	r->out->settings.outbound_limit = (unsigned)number;
 	return true;
 }
 
-static bool set_alarm_to(struct reading *r)
+static bool set_alert_to(struct reading *r)
 {
 	struct word word = word_of(r->line, 1);
 
@@ -175,11 +176,11 @@ static bool set_alarm_to(struct reading *r)
 		return fail(r, "",
 		        gettext("\"%s\" is no mail address. It has to look like luz@another.example"),
 		        word.text);
-	snprintf(r->out->alarm_to, sizeof r->out->alarm_to, "%.250s", word.text);
+	snprintf(r->out->alert_to, sizeof r->out->alert_to, "%.250s", word.text);
 	return true;
 }
 
-static bool set_mail_server(struct reading *r)
+static bool set_mta(struct reading *r)
 {
 	for (unsigned i = 0; i < MAIL_SERVERS; i++) {
 		if (!field_is(r->line->fields[1], mta_names[i]))
@@ -187,7 +188,7 @@ static bool set_mail_server(struct reading *r)
 		r->out->mta = (enum mta)i;
 		return true;
 	}
-	return fail(r, "", gettext("mail_server is \"%s\". It can be postfix, exim, opensmtpd or other"),
+	return fail(r, "", gettext("mta is \"%s\". It can be postfix, exim, opensmtpd or other"),
 	        word_of(r->line, 1).text);
 }
 
@@ -215,7 +216,7 @@ static bool set_home(struct reading *r)
 	return true;
 }
 
-static bool set_door(struct reading *r)
+static bool set_ingress_port(struct reading *r)
 {
 	r->out->ingress_port = 0;
 	return field_is(r->line->fields[1], "no") || read_port(r, 1, &r->out->ingress_port);
@@ -272,13 +273,13 @@ static const struct setting {
         {"pool", set_pool, 1, true},             /* the zone with the names of all members */
         {"relay", set_relay, 1, false},          /* take mail for friends */
         {"publish", set_publish, 1, false},      /* give the zone to this machine's name server */
-        {"let_out", set_let_out, 1,
+        {"outbound_limit", set_outbound_limit, 1,
                 false}, /* to how many recipients a day each friend may write by this server */
-        {"alarm_to", set_alarm_to, 1, false},       /* a mailbox at another server */
-        {"mail_server", set_mail_server, 1, false}, /* or other: one that meshd doesn't drive */
+        {"alert_to", set_alert_to, 1, false},    /* a mailbox at another server */
+        {"mta", set_mta, 1, false},              /* or other: one that meshd doesn't drive */
         {"home", set_home, 2 + PINS_MAX, false}, /* HOST PORT KEY, if the mailboxes are at another server */
-        {"door", set_door, 1, false},            /* port at which friends' mail comes in */
-        {"port", set_port, 1, false},            /* of meshd in the VPN */
+        {"ingress_port", set_ingress_port, 1, false}, /* port at which friends' mail comes in */
+        {"port", set_port, 1, false},                 /* of meshd in the VPN */
         {"resolvers", set_resolvers, 3, false},
         {"observe", set_observe, 1, false}, /* write nothing, only say what would be written */
         {"drain", set_drain, 1, false},     /* about to stop relaying */
@@ -472,7 +473,7 @@ static bool read_file(struct reading *r, const char *text, bool (*read)(struct r
 static bool check(struct reading *r)
 {
 	const struct settings *settings = &r->out->settings;
-	const char *at = strchr(r->out->alarm_to, '@');
+	const char *at = strchr(r->out->alert_to, '@');
 
 	r->fault->file = FILE_CONF;
 	if (settings->name[0] == '\0')
@@ -512,7 +513,7 @@ static bool check(struct reading *r)
 	}
 	if (at != NULL && settings_claims(settings, at + 1))
 		return fail(r, gettext("write a mailbox at another server"),
-		        gettext("alarm_to is at %s. When its mail doesn't come, the alarm doesn't come "
+		        gettext("alert_to is at %s. When its mail doesn't come, the alarm doesn't come "
 		                "either"),
 		        at + 1);
 	return true;

@@ -41,7 +41,7 @@ struct config {
 	struct settings settings; /* its lists are owned here */
 	enum mta mta;
 	uint16_t ingress_port; /* port at which friends' mail comes in; 0: the same as everybody's */
-	char alarm_to[256];    /* a mailbox elsewhere; "": nowhere */
+	char alert_to[256];    /* a mailbox elsewhere; "": nowhere */
 	char language[8];      /* "": as the machine's */
 	struct address resolvers[3];
 	unsigned resolver_count;

@@ -18,7 +18,7 @@
 /* --- init ------------------------------------------------------------------------------------------------
  */
 
-/* The settings that are asked for. Any other may be given, too: --mail-server exim. What others need of this
+/* The settings that are asked for. Any other may be given, too: --mta exim. What others need of this
  * server, such as relay, is set to yes by its `meshctl setup`. */
 static const struct question {
 	const char *name;
@@ -189,8 +189,8 @@ static char *write_conf(const struct answers *answers)
 			fprintf(out, after[0] != '\0' ? "%-15s %-17s # %s\n" : "%-15s %s%s\n",
 			        questions[i].name, answers->values[i], after);
 	}
-	if (autodetect_mta() != MAIL_SERVER_POSTFIX && strstr(answers->others, "mail_server ") == NULL)
-		fprintf(out, "%-15s %s\n", "mail_server", mta_names[autodetect_mta()]);
+	if (autodetect_mta() != MAIL_SERVER_POSTFIX && strstr(answers->others, "mta ") == NULL)
+		fprintf(out, "%-15s %s\n", "mta", mta_names[autodetect_mta()]);
 	fputs(answers->others, out);
 	fclose(out);
 	return text;

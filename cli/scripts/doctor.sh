@@ -69,10 +69,10 @@ other=$(ss -Hlntp "sport = :$port" | sed -n 's/.*users:(("\([^"]*\)",pid=\([0-9]
 
 # --- the mail server --------------------------------------------------------------------------------------------
 
-case $mail_server in exim) service=exim4 ;; *) service=$mail_server ;; esac
+case $mta in exim) service=exim4 ;; *) service=$mta ;; esac
 cure="systemctl restart $service" spanish=
-[ "$mail_server" != other ] || cure="let it take mail at $vpn_address, port 25. Is it Postfix? Write into $etc/meshd.conf: mail_server postfix" \
-	spanish="haz que reciba correo en $vpn_address, puerto 25. ¿Es Postfix? Escribe en $etc/meshd.conf: mail_server postfix"
+[ "$mta" != other ] || cure="let it take mail at $vpn_address, port 25. Is it Postfix? Write into $etc/meshd.conf: mta postfix" \
+	spanish="haz que reciba correo en $vpn_address, puerto 25. ¿Es Postfix? Escribe en $etc/meshd.conf: mta postfix"
 own=$(as_meshd meshd --net "$net" --job own </dev/null 2>&1)
 case $relay$domains:$own in
 no:*) ;; # this server needs none
@@ -81,7 +81,7 @@ greets"*) ;;
 *)
 	why=$(printf '%s\n' "$own" | sed -n 's/^down //p; $p' | head -n 1)
 	listens=$(ss -Hlnt 'sport = :25' | awk '{ print $4 }')
-	if [ "$mail_server" != other ] && [ -n "$listens" ] && ! printf '%s\n' "$listens" | grep -qv '^127\.\|^\[::1\]'; then
+	if [ "$mta" != other ] && [ -n "$listens" ] && ! printf '%s\n' "$listens" | grep -qv '^127\.\|^\[::1\]'; then
 		[ -z "$domains" ] && part=relay || part=home
 		fault "Your mail server takes mail from this machine only: $why" "Tu servidor de correo solo recibe correo de esta misma máquina: $why" \
 			"meshctl setup $part | sh"
@@ -113,7 +113,7 @@ done
 parts=$([ "$relay" = no ] || echo relay)
 [ -z "$domains" ] || parts="$parts home"
 [ "$publish" = no ] || parts="$parts dns"
-[ "$mail_server" != other ] || parts=$(echo "$parts" | grep -o dns || :)
+[ "$mta" != other ] || parts=$(echo "$parts" | grep -o dns || :)
 [ -n "$device" ] || parts= # without the VPN nothing can be said of them
 for part in $parts; do
 	missing=$(LC_ALL=${MESHD_LANGUAGE:-C} meshctl --net "$net" setup "$part" | sh -s -- --check 2>&1)
@@ -173,7 +173,7 @@ if [ -n "$shuts" ]; then
 	[ "$relay" = no ] || port tcp 25 -
 	[ "$publish" = no ] || { port udp 53 - && port tcp 53 -; }
 	port tcp "$port" "${device:--}"
-	[ -z "$domains" ] || [ "$door" = 0 ] || port tcp "$door" "${device:--}"
+	[ -z "$domains" ] || [ "$ingress_port" = 0 ] || port tcp "$ingress_port" "${device:--}"
 fi
 
 reasons=$faults # why others may not reach this machine
@@ -272,14 +272,14 @@ esac
 # Who was sent here by `meshctl status` isn't sent back there. 6: from friends to this server.
 status=$(LC_ALL=${MESHD_LANGUAGE:-C} meshctl --net "$net" --json status 2>/dev/null)
 words=$(printf '%s' "$status" | sed 's/","cure":"meshctl doctor".*//; s/.*"text":"//; s/\\\(.\)/\1/g')
-[ "$door" != 0 ] || door=25
+[ "$ingress_port" != 0 ] || ingress_port=25
 if [ $reasons = 0 ]; then
 	case $status in
 	*'"broken":6,'*)
 		fault "This machine is in order, but friends can't bring mail. $words" \
 			"Esta máquina está en orden, pero los amigos no pueden traer correo. $words" \
-			"let the addresses of your VPN reach port $door. A firewall or a rule of your mail server shuts them out" \
-			"deja que las direcciones de tu VPN lleguen al puerto $door. Un firewall o una regla de tu servidor de correo las excluye"
+			"let the addresses of your VPN reach port $ingress_port. A firewall or a rule of your mail server shuts them out" \
+			"deja que las direcciones de tu VPN lleguen al puerto $ingress_port. Un firewall o una regla de tu servidor de correo las excluye"
 		;;
 	*'"outside":true'*)
 		fault "This machine is in order, but the Internet doesn't reach it at $public4." "Esta máquina está en orden, pero Internet no llega a ella en $public4." \

@@ -3,13 +3,13 @@
 # Stands at the head of what `meshctl setup PART` prints, and doctor.sh and undo.sh read it. They all get these values:
 #	net etc var share	the net's name; /etc/meshd/NET; /var/lib/meshd/NET; where these files are
 #	tinc			/etc/tinc/NET, whether it is there or not
-#	name key mail_server	this server's name, its KEY (empty: who asks may not read it), and the word in meshd.conf, such as postfix
+#	name key mta	this server's name, its KEY (empty: who asks may not read it), and the word in meshd.conf, such as postfix
 #	vpn_address port	where friends' meshd finds this one
-#	door			port of the mail server for friends' mail; 0: it is 25
+#	ingress_port			port of the mail server for friends' mail; 0: it is 25
 #	host			its name in the pool zone is HOST.POOL
 #	public4 public6		where the Internet finds this server; empty: nowhere
 #	pools domains		names with blanks between: pool zones; domains whose mailboxes are here
-#	relay publish let_out	yes or no; yes or no; a number of recipients a day
+#	relay publish outbound_limit	yes or no; yes or no; a number of recipients a day
 
 # say ENGLISH SPANISH: without what a terminal would obey, since others' words may be in there.
 say() {
@@ -33,8 +33,8 @@ exits() {
 	[ -n "$domains" ] || refuse "First say which domains are yours. Type: meshctl claim DOMAIN" \
 		"Primero di qué dominios son tuyos. Escribe: meshctl claim DOMINIO"
 	meshctl --net "$net" exits | grep -x '[0-9a-f]\{64\}' || refuse \
-		"No friend lets your mail out yet. Ask one to write into meshd.conf: let_out 200" \
-		"Ningún amigo deja salir tu correo todavía. Pídele a uno que escriba en meshd.conf: let_out 200"
+		"No friend lets your mail out yet. Ask one to write into meshd.conf: outbound_limit 200" \
+		"Ningún amigo deja salir tu correo todavía. Pídele a uno que escriba en meshd.conf: outbound_limit 200"
 }
 
 # --- what setup changes ------------------------------------------------------------------------------------------
@@ -142,10 +142,10 @@ finish() {
 # own_tables GROUP: only the mail server's group can read what meshd writes into $tables, since friends' recipients are listed there.
 # All is done as user meshd, to whom the place belongs. "/." is a directory, whatever meshd puts there.
 own_tables() {
-	[ "$(stat -c %G:%a "$tables" 2>/dev/null)" != "$1:2750" ] && todo "Tables in $tables, for $mail_server alone." \
-		"Tablas en $tables, solo para $mail_server." || return 0
+	[ "$(stat -c %G:%a "$tables" 2>/dev/null)" != "$1:2750" ] && todo "Tables in $tables, for $mta alone." \
+		"Tablas en $tables, solo para $mta." || return 0
 	as_meshd sh -euc 'mkdir -p "$3/tables"; touch "$3/tables/rows"; "$@" <"$3/tables/rows"' - \
-		"$share/$mail_server" tables "$var" "$etc" "$vpn_address" 0 >/dev/null
+		"$share/$mta" tables "$var" "$etc" "$vpn_address" 0 >/dev/null
 	setsid -w setpriv --reuid "$(stat -c %u "$var")" --regid "$1" --clear-groups --no-new-privs \
 		flock "$var/tables/lock" sh -euc 'chgrp -R "$2" "$1/."; chmod 2750 "$1/."' - "$tables" "$1"
 }

@@ -64,7 +64,7 @@ def a_liar_writes_in_nobodys_name(c):
     digest = "openssl x509 -in /etc/postfix/friends.pem -noout -pubkey | openssl pkey -pubin -outform DER | sha256sum | cut -c 1-64"
     c.type("eva", "meshctl setup home | sh")
     eva, luz = (c.friends[name].type(digest).strip() for name in ("eva", "luz"))
-    c.type("ana", f"echo let_out 200 >>/etc/meshd/{NET}/meshd.conf; systemctl reload meshd@{NET}")
+    c.type("ana", f"echo outbound_limit 200 >>/etc/meshd/{NET}/meshd.conf; systemctl reload meshd@{NET}")
     wait_until("luz may write by ana", 30, lambda: c.friends["ana"].type(f"meshctl let-out {luz} marta@{LUZ}", check=False) == "OK\n")
     wait_until("ana knows eva's key", SECONDS, lambda: "no friend" not in c.friends["ana"].type(f"meshctl let-out {eva} x@x.example", check=False))
     said = c.friends["ana"].type(f"meshctl let-out {eva} marta@{LUZ}", check=False)

@@ -18,7 +18,7 @@ def install(c, name, *domains):
 
 
 def paz_relays(c):
-    c.join("paz", 13, "--public-address 203.0.113.13 --relay yes --publish no --mail-server exim")
+    c.join("paz", 13, "--public-address 203.0.113.13 --relay yes --publish no --mta exim")
     install(c, "paz")
     c.become_friends("ana", "paz")
     c.type("paz", "meshctl setup relay | sh")
@@ -26,7 +26,7 @@ def paz_relays(c):
 
 def luz_gets_her_mail(c):
     """ana's mail server is down, so all of it comes by paz."""
-    luz = c.join("luz", 21, "--relay no --publish no --mail-server exim")
+    luz = c.join("luz", 21, "--relay no --publish no --mta exim")
     install(c, "luz", LUZ)
     luz.type("for user in marta pepe; do useradd -m -d /var/home/$user $user; done")
     c.registrar(LUZ, f"@ MX 10 mail\nmail A {luz.public}\n")

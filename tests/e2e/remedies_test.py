@@ -452,7 +452,7 @@ def a_vpn_that_meshctl_does_not_know_is_down(c):
 @shows("let it take mail at")
 def the_mail_server_is_called_another_one(c):
     c.type("luz", "postconf -e 'inet_interfaces = loopback-only'; systemctl restart postfix")
-    configure(c, "luz", "mail_server", "other")
+    configure(c, "luz", "mta", "other")
     when_told("^let it take mail at", lambda: c.type("luz", "postconf -e 'inet_interfaces = all'; systemctl restart postfix"))
     return "luz"
 

@@ -83,7 +83,7 @@ def eva_has_no_public_address(c):
 
 def eva_writes_out(c):
     """Many servers refuse mail from a line like eva's. rosa lets it out. Where eva lives isn't in the letter."""
-    c.type("rosa", f"echo 'let_out 200' >>/etc/meshd/{NET}/meshd.conf; meshctl setup relay | sh")
+    c.type("rosa", f"echo 'outbound_limit 200' >>/etc/meshd/{NET}/meshd.conf; meshctl setup relay | sh")
     wait_until("eva knows that rosa lets mail out", SECONDS, lambda: c.friends["eva"].type("meshctl exits"))
     c.type("eva", "meshctl setup out | sh")
     c.friends["eva"].run("sendmail", "-f", f"marta@{EVA}", STRANGER, text=f"From: marta@{EVA}\nSubject: from eva\n\nHello!\n")

@@ -187,14 +187,14 @@ def a_server_that_writes_from_another_address():
     """Friends' own mail may leave only where the community's SPF record says so."""
     sh("postconf", "-P", "smtp/unix/smtp_bind_address=" + OUTSIDE)
     place.settle()
-    begins(setup("relay", "--check", check=False, let_out="200"), f"Your mail server writes to others from {OUTSIDE}, not from {PUBLIC}.")
-    begins(setup("relay", "--check", check=False, let_out="200", public4=OUTSIDE), "This is missing, and setup can write it for you:\nsmtp_address_preference = ipv4")
+    begins(setup("relay", "--check", check=False, outbound_limit="200"), f"Your mail server writes to others from {OUTSIDE}, not from {PUBLIC}.")
+    begins(setup("relay", "--check", check=False, outbound_limit="200", public4=OUTSIDE), "This is missing, and setup can write it for you:\nsmtp_address_preference = ipv4")
     sh("postconf", "-PX", "smtp/unix/smtp_bind_address")
     interfaces = sh("postconf", "-h", "inet_interfaces").stdout.strip()
     sh("postconf", "-e", "inet_interfaces = " + OUTSIDE, "inet_protocols = ipv4")
     sh("ip", "address", "add", "fd42::11/64", "dev", "vpn", "nodad")
     place.settle()
-    begins(setup("relay", "--check", check=False, let_out="200"), f"Your mail server writes to others from {OUTSIDE}, not from {PUBLIC}.")
+    begins(setup("relay", "--check", check=False, outbound_limit="200"), f"Your mail server writes to others from {OUTSIDE}, not from {PUBLIC}.")
     relay.home.close()  # else another program would have port 25
     wanted = setup("relay", "--check", check=False, vpn_address="fd42::11")
     relay.home = Home(HOME, users=["luz", "postmaster"], certificate=relay.certificate)

@@ -213,12 +213,12 @@ def lets_friends_write_to_the_world():
     for setting in "default_transport = smtp:[smarthost.test]:587", "transport_maps = inline:{ {* = relay:[smarthost.test]:587} }":
         sh("postconf", "-e", setting)
         place.settle()
-        begins(setup("relay", let_out="200", check=False), "This server gives its mail to a smarthost.")
+        begins(setup("relay", outbound_limit="200", check=False), "This server gives its mail to a smarthost.")
         sh("postconf", "-X", "default_transport")
     begins(setup("out", check=False), "Your transport_maps lead all mail to relay:[smarthost.test]:587")
     sh("postconf", "-X", "transport_maps")
-    setup("relay", let_out="200")
-    equal(setup("relay", let_out="200"), "Nothing is missing.\n")
+    setup("relay", outbound_limit="200")
+    equal(setup("relay", outbound_limit="200"), "Nothing is missing.\n")
     for word, code in (("OK", 250), ("DEFER the sender's domain isn't this friend's", 450), ("", 450)):
         place.write("/mnt/meshctl.let-out", word + "\n")
         with smtplib.SMTP(VPN, 2587, local_hostname="luz.test", timeout=20) as leaving:
@@ -296,8 +296,8 @@ def lets_friends_in_by_port_25():
     sh("postconf", "-e", "smtpd_client_recipient_rate_limit = 2")
     place.settle()
     before = settings()
-    setup("home", door="0")
-    assert "This changes" not in setup("home", door="0")
+    setup("home", ingress_port="0")
+    assert "This changes" not in setup("home", ingress_port="0")
     for _ in range(3):
         begins(rcpt("postmaster@rosa.test", to=VPN, source=VPN), "250")
     begins(rcpt("postmaster@rosa.test", **stranger), "554")

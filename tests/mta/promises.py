@@ -56,8 +56,8 @@ def ask(word, *lines, check=True):
 def setup(part, *words, check=True, **values):
     """What `meshctl setup PART` prints, piped into sh."""
     values = {"MESHD_LANGUAGE": "en", "share": relay.share, "net": "libre", "etc": "/etc/meshd/libre", "var": VAR, "name": "rosa",
-              "key": KEY, "mail_server": relay.name, "vpn_address": VPN, "port": "10655", "door": "2525", "public4": PUBLIC,
-              "public6": "", "relay": "yes", "publish": "no", "let_out": "0", "pools": "pool.test", "domains": "rosa.test", **values}
+              "key": KEY, "mta": relay.name, "vpn_address": VPN, "port": "10655", "ingress_port": "2525", "public4": PUBLIC,
+              "public6": "", "relay": "yes", "publish": "no", "outbound_limit": "0", "pools": "pool.test", "domains": "rosa.test", **values}
     text = "".join(f"{name}='{value}'\n" for name, value in values.items())
     text += "{\n"
     for name in ("lib.sh", f"setup/{relay.name}.sh", f"setup/{relay.name}-{part}.sh"):

@@ -67,7 +67,7 @@ class Server(unittest.TestCase):
 
 class Beginning(Server):
     def test_init_makes_all_files_and_nobody_else_reads_the_key(self):
-        self.init("--public-address", "203.0.113.21", "--pool", "mx.libre.example", "--door", "26")
+        self.init("--public-address", "203.0.113.21", "--pool", "mx.libre.example", "--ingress-port", "26")
         self.assertEqual(self.file("meshd.conf").split("\n")[0].split(), ["name", "luz"])
         self.assertNotIn("relay", self.file("meshd.conf"))
         self.assertIn("\ndoor 26\n", self.file("meshd.conf"))

@@ -4,8 +4,8 @@
 part=relay
 [ -d "$var" ] || refuse "meshd hasn't run yet. Type: systemctl enable --now meshd@$net. Then type this again." \
 	"meshd todavía no funcionó nunca. Escribe: systemctl enable --now meshd@$net. Después escribe esto otra vez."
-[ "$let_out" = 0 ] || refuse "Exim can't let friends' own mail out. Write into $etc/meshd.conf: let_out no" \
-	"Exim no puede dejar salir el correo propio de tus amigos. Escribe en $etc/meshd.conf: let_out no"
+[ "$outbound_limit" = 0 ] || refuse "Exim can't let friends' own mail out. Write into $etc/meshd.conf: outbound_limit no" \
+	"Exim no puede dejar salir el correo propio de tus amigos. Escribe en $etc/meshd.conf: outbound_limit no"
 offer relay "$relay"
 
 own_tables Debian-exim

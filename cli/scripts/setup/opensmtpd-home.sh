@@ -11,8 +11,8 @@ case $(smtpd -h 2>&1) in
 *"OpenSMTPD "[1-6].*) refuse "This OpenSMTPD is too old: its TLS doesn't work, and friends know your server by its TLS key. Debian 13 has a newer one." \
 	"Este OpenSMTPD es demasiado viejo: su TLS no funciona, y los amigos conocen tu servidor por su clave TLS. Debian 13 tiene uno más nuevo." ;;
 esac
-[ "$door" != 0 ] || refuse "OpenSMTPD needs a port for friends. Write into $etc/meshd.conf: door 2525" \
-	"OpenSMTPD necesita un puerto para los amigos. Escribe en $etc/meshd.conf: door 2525"
+[ "$ingress_port" != 0 ] || refuse "OpenSMTPD needs a port for friends. Write into $etc/meshd.conf: ingress_port 2525" \
+	"OpenSMTPD necesita un puerto para los amigos. Escribe en $etc/meshd.conf: ingress_port 2525"
 [ -n "$domains" ] || refuse "Say first which domain is yours: meshctl claim DOMAIN" "Di primero qué dominio es tuyo: meshctl claim DOMINIO"
 case $vpn_address in *:*) any=:: ;; esac
 ss -Hlnt "sport = :25" | grep -qF -e "$any:25 " -e "[$any]:25 " -e "*:25 " -e "$vpn_address:25 " -e "[$vpn_address]:25 " || refuse \
@@ -34,9 +34,9 @@ filter friends-vpn phase connect match !src { $(items $networks) } disconnect \"
 filter friends-domains phase rcpt-to match !rcpt-to { $(items $(printf '@%s ' $domains)) } reject \"454 4.7.1 Relay access denied\"
 filter friends chain { friends-vpn, friends-domains }
 # Not at the VPN's address: OpenSMTPD wouldn't start before the VPN is up.
-listen on $any port $door tls pki friends filter friends"
-if [ "$text" != "$(cat $friends 2>/dev/null)" ] && todo "$friends: port $door, where friends bring your mail." \
-	"$friends: el puerto $door, por donde los amigos traen tu correo."; then
+listen on $any port $ingress_port tls pki friends filter friends"
+if [ "$text" != "$(cat $friends 2>/dev/null)" ] && todo "$friends: port $ingress_port, where friends bring your mail." \
+	"$friends: el puerto $ingress_port, por donde los amigos traen tu correo."; then
 	[ -e $friends ] || note file $friends
 	printf '%s\n' "$text" >$friends
 fi
@@ -53,7 +53,7 @@ OpenSMTPD doesn't take these settings, and goes on with the old ones." "$problem
 OpenSMTPD no acepta estos ajustes, y sigue con los de antes."
 	}
 	restart opensmtpd
-	for _ in 1 2 3 4 5; do [ -z "$(ss -Hlnt "sport = :$door")" ] || break; sleep 1; done
+	for _ in 1 2 3 4 5; do [ -z "$(ss -Hlnt "sport = :$ingress_port")" ] || break; sleep 1; done
 fi
-[ $check$missing = yesyes ] || try_home $pem "$door"
+[ $check$missing = yesyes ] || try_home $pem "$ingress_port"
 finish

@@ -3,7 +3,7 @@
 # Friends bring the mail of this server's own domains. It comes from everywhere, by few addresses. Rules against strangers would
 # refuse or ban them. So friends get a port of their own, which only the VPN reaches.
 part=home
-[ "$door" = 0 ] || own_port "$door" "door $((door + 1))"
+[ "$ingress_port" = 0 ] || own_port "$ingress_port" "ingress_port $((ingress_port + 1))"
 free_port_25
 shut_out_vpn
 listen
@@ -17,11 +17,11 @@ friends_key /etc/postfix/friends.pem
 checks=$(get "$(place smtpd_recipient_restrictions)" -x |
 	grep -o 'check_recipient_access[ ,]*[^ ,{]*\({[^ }]*}*\)\{0,1\}\|reject_unverified_recipient\|check_policy_service[ ,]*[^ ,]*\(quota\|:12340\)[^ ,]*' |
 	grep -vF "$tables/" | grep -v '{[^}]*$\|{.*{' | tr -s ' \n' ,,)
-if [ "$door" != 0 ]; then
+if [ "$ingress_port" != 0 ]; then
 	# Mail that friends bring passes the same filters as other mail.
 	filters=$(printf '%s\n' "$options" | sed 's#^[^ ]*/##; s/ = */=/; s/[, ][, ]*/,/g' |
 		grep '^\(content_filter\|cleanup_service_name\|smtpd_milters\|smtpd_proxy_filter\)=' || :)
-	own_service "$door/inet" "n - $(chroot_of "$server") - -" smtpd "At this port friends' servers aren't refused like strangers. It takes mail for your own domains only." \
+	own_service "$ingress_port/inet" "n - $(chroot_of "$server") - -" smtpd "At this port friends' servers aren't refused like strangers. It takes mail for your own domains only." \
 		"En este puerto no se rechaza a los servidores de tus amigos como a desconocidos. Solo recibe correo para tus dominios." <<END
 syslog_name=friends
 mynetworks=$(printf '%s\n' "$networks" | in_brackets | paste -sd,)
@@ -71,7 +71,7 @@ if [ -e /etc/rspamd/rspamd.conf ]; then
 		'friends { priority = high; request_header = { "MTA-Name" = "^friends$"; } apply { actions { reject = null; "soft reject" = null; greylist = null; } } }' \
 		"rspamd only marks spam that friends bring." "rspamd solo marca el spam que traen los amigos."
 fi
-if [ "$door" = 0 ]; then
+if [ "$ingress_port" = 0 ]; then
 	# Friends come by port 25, as strangers do. Their networks have a setting of their own, since values in master.cf have no blanks.
 	add first smtpd_client_restrictions '$meshd_friends' "Rules against strangers don't hold for friends." \
 		"Las reglas contra desconocidos no valen para amigos."
@@ -84,7 +84,7 @@ for network in $networks; do
 	[ ! -e $file ] || has "$network" $file || adapt "$(cd /etc/init.d && ls -d spamd spamassassin amavis 2>/dev/null)" $file '' \
 		"trusted_networks $network" "SpamAssassin judges the sender, not the friend who brings the letter." \
 		"SpamAssassin juzga al remitente, no al amigo que trae el mensaje."
-	[ "$door" = 0 ] || continue
+	[ "$ingress_port" = 0 ] || continue
 	file=/etc/postfix-policyd-spf-python/policyd-spf.conf
 	old=$(grep -s '^skip_addresses' $file || :)
 	[ -z "$old" ] || has "$network" $file || adapt '' $file "$old" "$old,$network" \
@@ -131,7 +131,7 @@ for domain in ${mailman:+$domains}; do
 			"Quien escribe a una lista que no existe lo sabe enseguida."
 done
 reload_postfix
-port=$door
+port=$ingress_port
 [ "$port" != 0 ] || port=25
 key=$(openssl s_client -starttls smtp -connect "$(printf '%s\n' "$vpn_address/" | in_brackets | tr -d /):$port" </dev/null 2>/dev/null |
 	openssl x509 -noout -pubkey 2>/dev/null | openssl pkey -pubin -outform DER 2>/dev/null | sha256sum | cut -c 1-64)

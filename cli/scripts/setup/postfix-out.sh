@@ -31,7 +31,7 @@ END
 # Bounces have no sender. Who lets friends' mail out sends them itself, else they could go round between two friends.
 way=by-friends:$(printf %.16s "$key").$pool:2587 # its MX
 map=$(for domain in $domains; do printf '@%s=%s,' "$domain" "$way"; done)
-[ "$let_out" != 0 ] || map="$map<>=$way,"
+[ "$outbound_limit" != 0 ] || map="$map<>=$way,"
 map="inline:{${map%,}}"
 now=$(postconf -h sender_dependent_default_transport_maps)
 case $now in

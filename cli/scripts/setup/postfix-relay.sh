@@ -17,20 +17,20 @@ $mx_backup"
 For domains that you relay yourself, put reject_unverified_recipient into smtpd_recipient_restrictions." \
 	"relay_recipient_maps está puesto, y los destinatarios de tus amigos serían rechazados. Escribe: postconf -X relay_recipient_maps
 Para dominios que tú mismo retransmites, pon reject_unverified_recipient en smtpd_recipient_restrictions."
-if [ "$let_out" != 0 ]; then
-	own_port 2587 "let_out no"
+if [ "$outbound_limit" != 0 ]; then
+	own_port 2587 "outbound_limit no"
 	[ -z "$(postconf -hx relayhost; printf '%s\n' "$world" "$(postconf -hx default_transport)" | grep ':.')" ] || refuse \
-		"This server gives its mail to a smarthost. Receivers would refuse friends' mail from there. Write into $etc/meshd.conf: let_out no" \
-		"Este servidor da su correo a un smarthost. Desde ahí, los destinatarios rechazarían el correo de tus amigos. Escribe en $etc/meshd.conf: let_out no"
+		"This server gives its mail to a smarthost. Receivers would refuse friends' mail from there. Write into $etc/meshd.conf: outbound_limit no" \
+		"Este servidor da su correo a un smarthost. Desde ahí, los destinatarios rechazarían el correo de tus amigos. Escribe en $etc/meshd.conf: outbound_limit no"
 	from=$(postconf -P smtp/unix/smtp_bind_address 2>/dev/null | sed 's/.*= *//')
 	[ -n "$from" ] || from=$(postconf -hx smtp_bind_address)
 	[ -n "$from" ] || from=$(only_addresses | sed -n 's/^smtp_bind_address=//p')
 	[ -n "$from" ] || from=$(ip -4 route get 192.0.2.1 2>/dev/null | sed -n 's/.* src \([^ ]*\).*/\1/p')
 	[ -z "$(ip -o address show to "$public4")" ] || [ "${from:-$public4}" = "$public4" ] || refuse \
 		"Your mail server writes to others from $from, not from $public4. Receivers would refuse friends' mail.
-Can the Internet reach it at $from, port 25, too? Then write into $etc/meshd.conf: public_address $from. If not: let_out no" \
+Can the Internet reach it at $from, port 25, too? Then write into $etc/meshd.conf: public_address $from. If not: outbound_limit no" \
 		"Tu servidor de correo escribe a otros desde $from, no desde $public4. Los destinatarios rechazarían el correo de tus amigos.
-¿Internet llega a él también en $from, puerto 25? Entonces escribe en $etc/meshd.conf: public_address $from. Si no: let_out no"
+¿Internet llega a él también en $from, puerto 25? Entonces escribe en $etc/meshd.conf: public_address $from. Si no: outbound_limit no"
 fi
 free_port_25
 [ -d "$var" ] || refuse "meshd hasn't run yet. Type: systemctl enable --now meshd@$net. Then type this again." \
@@ -173,7 +173,7 @@ put delay_warning_time 0h "While a letter waits, nobody gets a warning. The send
 
 # --- friends' own mail to the world -----------------------------------------------------------------------------
 
-if [ "$let_out" != 0 ]; then
+if [ "$outbound_limit" != 0 ]; then
 	put smtp_address_preference ipv4 "Receivers look up whether friends' mail may come from here. The IPv4 address is always named." \
 		"Los destinatarios miran si el correo de tus amigos puede venir de aquí. La dirección IPv4 siempre está nombrada."
 	friends_key /etc/postfix/friends.pem
