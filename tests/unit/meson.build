@@ -3,6 +3,7 @@ foreach name : [
   'card',
   'config_parse',
   'delegation',
+  'event_limit',
   'members',
   'path_check',
   'relay_filter',
@@ -25,7 +26,7 @@ if get_option('b_sanitize') == 'none'
   test('pure', find_program('/usr/bin/python3'), protocol: 'tap', suite: 'unit',
     args: ['-B', files('pure_test.py'), meson.project_source_root(), proto_lib])
 endif
-foreach name : ['state_restore', 'trust']
+foreach name : ['log', 'state_restore', 'trust']
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: [people, agent_lib],
     dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
 endforeach

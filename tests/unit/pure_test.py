@@ -10,7 +10,7 @@ import sys
 ROOMS = ["util", "types", "wire", "", "membership", "peer", "mta", "relay", "pool", "announce", "health", "core"]
 # All that the core wants of others: memory, text, addresses as text, and libsodium without its chance.
 PURE = re.compile(r"""_GLOBAL_OFFSET_TABLE_|__stack_chk_fail|malloc|calloc|realloc|free|qsort|tsearch|tdelete|bcmp|(__)?mem(chr|cmp|cpy|mem|move|set)(_chk)?
-    |(__)?str(case|c|n|r|s)?[a-z]+(_chk)?|(__)?v?snprintf(_chk)?|inet_[np]to[np]|(__isoc(99|23)_)?(sscanf|strtoul)
+    |(__)?str(case|c|n|r|s)?[a-z]+(_chk)?|(__)?v?snprintf(_chk)?|inet_[np]to[np]|ntoh[ls]|(__isoc(99|23)_)?(sscanf|strtoul)
     |sodium_(memzero|increment|bin2hex|hex2bin)|crypto_(?!.*(keypair|keygen|random|seal))\w+|__(asan|ubsan|sanitizer)_\w+""", re.X)
 LAST_WORDS = {"_Exit", "abort", "stderr", "fprintf", "__fprintf_chk", "fwrite"}  # of a broken invariant
 

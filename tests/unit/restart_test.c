@@ -265,7 +265,7 @@ static void so_many_domains_cant_be_told(void **state)
 	core_settings(core, now, &settings);
 	while (core_effect_next(core, &effect)) {
 		is_said |= effect.type == EFFECT_LOG &&
-		           strstr((const char *)effect.data, "more domains") != NULL;
+		           ((const struct event_record *)(void *)effect.data)->code == EVENT_CARD_TRUNCATED;
 		free(effect.data);
 	}
 	assert_true(is_said);

@@ -16,7 +16,7 @@
 #define UNIT_MAIN(...)                                                                                       \
 	int main(void)                                                                                       \
 	{                                                                                                    \
-		const struct CMUnitTest probes[] = {__VA_ARGS__};                                            \
-		return sodium_init() < 0 || cmocka_run_group_tests(probes, NULL, NULL);                      \
+		const struct CMUnitTest tests[] = {__VA_ARGS__};                                             \
+		return sodium_init() < 0 || cmocka_run_group_tests(tests, NULL, NULL);                       \
 	}
 #define T(test) cmocka_unit_test(test)
