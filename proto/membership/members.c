@@ -43,10 +43,15 @@ static int by_key16_of(const void *a, const void *b)
 
 struct member *members_find16(const struct members *members, const uint8_t key[KEY16_SIZE])
 {
-	struct member **at =
-	        sorted_find(members->list, members->count, sizeof *members->list, key, by_key16_of);
+	unsigned at =
+	        sorted_lower_bound(members->list, members->count, sizeof *members->list, key, by_key16_of);
 
-	return at != NULL ? *at : NULL;
+	/* Anybody can list a key with this prefix as a friend. Only its owner can sign a card. */
+	for (; at < members->count && by_key16_of(&members->list[at], key) == 0; at++) {
+		if (member_has_card(members->list[at]))
+			return members->list[at];
+	}
+	return NULL;
 }
 
 bool members_share_sponsor(

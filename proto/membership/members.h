@@ -81,6 +81,52 @@ struct members {
 	int64_t walk_ms; /* when it is worked out again who counts; 0: at once, since friends have changed */
 };
 
+static inline bool member_is_self(const struct member *member)
+{
+	return member->distance == 0;
+}
+
+static inline bool member_has_card(const struct member *member)
+{
+	return member->card.key != NULL;
+}
+
+static inline bool member_has_beacon(const struct member *member)
+{
+	return member->beacon.key != NULL;
+}
+
+/* Returns true if our `friends` file names `member` and we do not deny it. It may have no card yet. */
+static inline bool member_is_friend(const struct member *member)
+{
+	return member->is_member && member->distance == 1;
+}
+
+/* Returns true if the card of `member` lists `key` as a friend. */
+static inline bool member_names(const struct member *member, const uint8_t key[KEY_SIZE])
+{
+	return sorted_set_contains(member->card.friends, KEY_SIZE, key, KEY_SIZE);
+}
+
+/* Returns true if the cards of `a` and `b` list each other as friends (SPEC 7.2). */
+static inline bool members_are_friends(const struct member *a, const struct member *b)
+{
+	return member_names(a, b->key) && member_names(b, a->key);
+}
+
+/* Returns true if the card of `member` selects `relay` for its mail (SPEC 9.6). */
+static inline bool member_selects(const struct member *member, const struct member *relay)
+{
+	return sorted_set_contains(member->card.selected, KEY16_SIZE, relay->key, KEY16_SIZE);
+}
+
+/* Returns true if the card of `relay` says that it accepts mail for `member` (SPEC 8.14). */
+static inline bool member_serves(const struct member *relay, const struct member *member)
+{
+	return relay->card.relays &&
+	       sorted_set_contains(relay->card.serves, KEY16_SIZE, member->key, KEY16_SIZE);
+}
+
 void members_init(struct members *members, const uint8_t key[KEY_SIZE]);
 void members_fini(struct members *members);
 

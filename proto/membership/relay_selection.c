@@ -7,94 +7,71 @@
 
 #include "proto/util/alloc.h"
 
-#define WEEK_MS INT64_C(604800000)
-enum { ENOUGH = 3, ABSENT_MS = 2 * 86400000 };
+#define SAMPLE_PERIOD_MS (INT64_C(7) * 24 * 3600 * 1000)
+#define ABSENCE_MAX_MS (INT64_C(2) * 24 * 3600 * 1000)
 
-struct offer {
+struct eligible_relay {
+	uint8_t rank[HASH_SIZE]; /* this week's; the lowest are selected */
 	const struct member *member;
-	bool is_taken;
-	uint8_t lot[HASH_SIZE];
 };
 
-static int compare(const void *a, const void *b)
+static int compare_ranks(const void *a, const void *b)
 {
-	const struct offer *left = a, *right = b;
+	const struct eligible_relay *left = a;
+	const struct eligible_relay *right = b;
 
-	if (left->member->distance != right->member->distance)
-		return left->member->distance < right->member->distance ? -1 : 1;
-	return memcmp(left->lot, right->lot, HASH_SIZE);
+	return memcmp(left->rank, right->rank, HASH_SIZE);
 }
 
-static int compare_keys(const void *a, const void *b)
+static int compare_key16s(const void *a, const void *b)
 {
 	return memcmp(a, b, KEY16_SIZE);
 }
 
-static bool offers(const struct context *ctx, const struct member *member)
+static bool is_eligible(const struct context *ctx, const struct member *member)
 {
-	/* Nobody is absent before this node has looked for two days. */
-	bool is_absent = ctx->now.mono_ms - max_ms(member->heard_ms, ctx->started_ms) > ABSENT_MS;
+	/* Absence is counted from our own start at the earliest. */
+	int64_t absent_ms = ctx->now.mono_ms - max_ms(member->heard_ms, ctx->started_ms);
 
-	return member->is_member && member->distance <= 2 && member->distance > 0 &&
-	       member->card.key != NULL && member->card.relays && !is_absent && member->public[0].length != 0;
+	return member_is_friend(member) && member_names(member, ctx->key) && member->card.relays &&
+	       member->public[0].length != 0 && absent_ms <= ABSENCE_MAX_MS;
 }
 
-/* A week begins for each node at another time. */
-static void draw(const struct context *ctx, const struct member *member, struct offer *offer)
+static void compute_rank(const struct context *ctx, const struct member *member, uint8_t rank[HASH_SIZE])
 {
+	/* Our key shifts the start of the week, so that members do not all draw at the same moment. */
+	int64_t shift_ms = ctx->key[0] * (SAMPLE_PERIOD_MS / 256);
+	uint8_t week = (uint8_t)((ctx->now.wall_ms + shift_ms) / SAMPLE_PERIOD_MS);
 	crypto_generichash_state state;
-	uint8_t week = (uint8_t)((ctx->now.wall_ms + ctx->key[0] * (WEEK_MS / 256)) / WEEK_MS);
 
-	offer->member = member;
 	crypto_generichash_init(&state, NULL, 0, HASH_SIZE);
-	crypto_generichash_update(&state, ctx->secret, 32);
+	crypto_generichash_update(&state, ctx->secret, crypto_sign_SEEDBYTES);
 	crypto_generichash_update(&state, &week, sizeof week);
 	crypto_generichash_update(&state, member->key, KEY_SIZE);
-	crypto_generichash_final(&state, offer->lot, HASH_SIZE);
+	crypto_generichash_final(&state, rank, HASH_SIZE);
 }
 
-/* Of those whom one friend has brought only as many as the others have brought by now. */
-static unsigned brought_by(const struct offer *const *taken, unsigned count, const uint8_t sponsor[KEY_SIZE])
-{
-	unsigned subtree_size = 0;
-
-	for (unsigned i = 0; i < count; i++)
-		subtree_size += taken[i]->member->distance > 1 &&
-		                memcmp(taken[i]->member->sponsor, sponsor, KEY_SIZE) == 0;
-	return subtree_size;
-}
-
-unsigned relays_select(const struct members *members, const struct context *ctx, bool has_own,
+unsigned relays_select(const struct members *members, const struct context *ctx, bool include_self,
         uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE])
 {
-	struct offer *offered = allocate(members->count + 1, sizeof *offered);
-	const struct offer *taken[CARD_SELECTED_MAX];
-	unsigned offer_count = 0, count = 0, room = CARD_SELECTED_MAX - has_own;
+	struct eligible_relay *eligible = allocate(members->count, sizeof *eligible);
+	unsigned eligible_count = 0;
+	unsigned count = 0;
 
 	for (unsigned i = 0; i < members->count; i++) {
-		if (offers(ctx, members->list[i]))
-			draw(ctx, members->list[i], &offered[offer_count++]);
+		if (!is_eligible(ctx, members->list[i]))
+			continue;
+		eligible[eligible_count].member = members->list[i];
+		compute_rank(ctx, members->list[i], eligible[eligible_count].rank);
+		eligible_count++;
 	}
-	qsort(offered, offer_count, sizeof *offered, compare);
-	for (unsigned turn = 0; turn < ENOUGH; turn++) {
-		for (unsigned i = 0; i < offer_count && count < room; i++) {
-			const struct member *member = offered[i].member;
+	qsort(eligible, eligible_count, sizeof *eligible, compare_ranks);
 
-			if (offered[i].is_taken ||
-			        (member->distance == 1
-			                        ? turn > 0
-			                        : count + has_own >= ENOUGH ||
-			                                  brought_by(taken, count, member->sponsor) != turn))
-				continue;
-			offered[i].is_taken = true;
-			taken[count++] = &offered[i];
-		}
-	}
-	for (unsigned i = 0; i < count; i++)
-		memcpy(selected[i], taken[i]->member->key, KEY16_SIZE);
-	free(offered);
-	if (has_own)
+	if (include_self)
 		memcpy(selected[count++], ctx->key, KEY16_SIZE);
-	qsort(selected, count, KEY16_SIZE, compare_keys);
+	for (unsigned i = 0; i < eligible_count && count < CARD_SELECTED_MAX; i++)
+		memcpy(selected[count++], eligible[i].member->key, KEY16_SIZE);
+	free(eligible);
+	qsort(selected, count, KEY16_SIZE, compare_key16s);
 	return count;
 }

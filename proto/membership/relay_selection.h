@@ -1,15 +1,20 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Which relays this node wants for its own mail. Its own server, if strangers can reach it; then friends who
- * relay; then friends' friends, only until there are three, each friend in turn bringing one. So two liars,
- * with all whom they bring, are never more than two of three beside one honest friend. If more offer than
- * there is room for, others are drawn each week: everybody sees a small and changing part, and nobody can
- * make a key that always comes in. Who wasn't alive for two days isn't chosen. Pure.
+ * Relay selection: decides which relays our card asks to carry our mail (SPEC 9.6).
+ *
+ * Only mutual friends are eligible: they relay, have a public IPv4 address, and were alive in the last two
+ * days. Friends of friends were rejected, because any friend can invent them.
+ *
+ * If more are eligible than a card holds, a sample is drawn each week. It is keyed with our secret, so nobody
+ * can make a key that is always drawn. No state, no I/O.
  */
 #pragma once
 
 #include "proto/membership/members.h"
 
-/* Writes KEY16s in order; returns how many. */
-unsigned relays_select(const struct members *members, const struct context *ctx, bool has_own,
+/*
+ * Writes the KEY16s of the selected relays to `selected`, sorted, and returns their number.
+ * `include_self`: our own MTA is reached from the Internet, and gets one of the places.
+ */
+unsigned relays_select(const struct members *members, const struct context *ctx, bool include_self,
         uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE]);

@@ -71,6 +71,7 @@ unsigned zone_relays(const struct context *ctx, const struct zone_view *view, co
 		const struct member *relay = members_find16(view->members, selected.data + at);
 
 		if (relay == NULL || !relay->is_member || relay->public[0].length == 0 ||
+		        (relay != member && !members_are_friends(relay, member)) ||
 		        !serves(view, relay, member))
 			continue;
 		relays[count] = relay;

@@ -38,36 +38,20 @@ static bool has_chosen(unsigned count, const struct person *person)
 	        bytes_of(selected, count * (size_t)KEY16_SIZE), KEY16_SIZE, person->key, KEY16_SIZE);
 }
 
-static void friends_friends_come_until_there_are_three(void **state)
+static void only_mutual_friends_are_selected(void **state)
 {
 	(void)state;
 	begin();
 	persons_befriend(&ana, &people[0]);
 	persons_befriend(&ana, &people[1]);
+	people[1].friend_count = 0; /* ana names this one, but is not named in return */
 	for (unsigned i = 2; i < PEOPLE; i++)
-		persons_befriend(&people[i % 2], &people[i]);
-	tell_all();
-	assert_int_equal(relays_select(&members, &ctx, false, selected), 3);
-	assert_true(has_chosen(3, &people[0]) && has_chosen(3, &people[1]));
-	assert_int_equal(relays_select(&members, &ctx, true, selected), 3);
-	assert_true(has_chosen(3, &people[0]) && has_chosen(3, &people[1]) && has_chosen(3, &ana));
-	node_end(&ctx, &members);
-}
-
-/* Neither of ana's friends relays. One brings seven who do, the other one. */
-static void nobodys_many_friends_shut_out_the_others(void **state)
-{
-	(void)state;
-	begin();
-	people[0].card.relays = people[1].card.relays = false;
-	persons_befriend(&ana, &people[0]);
-	persons_befriend(&ana, &people[1]);
-	persons_befriend(&people[1], &people[2]);
-	for (unsigned i = 3; i < PEOPLE; i++)
 		persons_befriend(&people[0], &people[i]);
 	tell_all();
-	assert_int_equal(relays_select(&members, &ctx, false, selected), 3);
-	assert_true(has_chosen(3, &people[2]));
+	assert_int_equal(relays_select(&members, &ctx, false, selected), 1);
+	assert_true(has_chosen(1, &people[0]));
+	assert_int_equal(relays_select(&members, &ctx, true, selected), 2);
+	assert_true(has_chosen(2, &people[0]) && has_chosen(2, &ana));
 	node_end(&ctx, &members);
 }
 
@@ -107,5 +91,5 @@ static void of_many_friends_others_are_drawn_each_week(void **state)
 	node_end(&ctx, &members);
 }
 
-UNIT_MAIN(T(friends_friends_come_until_there_are_three), T(nobodys_many_friends_shut_out_the_others),
-        T(who_was_away_for_two_days_is_left_out), T(of_many_friends_others_are_drawn_each_week))
+UNIT_MAIN(T(only_mutual_friends_are_selected), T(who_was_away_for_two_days_is_left_out),
+        T(of_many_friends_others_are_drawn_each_week))

@@ -594,6 +594,7 @@ static void a_lost_address_leaves_all_names(void **state)
 	snprintf(under_paz, sizeof under_paz, "%s.mx.libre.test. 60 IN A 198.51.100.12",
 	        key16_text(paz.key).text);
 	paz.card.relays = false;
+	persons_befriend(&paz, &luz);
 	person_choose(&paz, &luz);
 	person_serve(&luz, &paz);
 	person_tell(&luz, 1, &members, &ctx);

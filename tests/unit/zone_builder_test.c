@@ -26,6 +26,7 @@ static int begin(void **state)
 	for (unsigned i = 0; i < PEOPLE; i++) {
 		person_init(&people[i], (char)('b' + i), "x");
 		persons_befriend(&ana, &people[i]);
+		persons_befriend(&luz, &people[i]);
 		person_choose(&luz, &people[i]);
 		person_serve(&people[i], &luz);
 	}
@@ -112,7 +113,30 @@ static void who_serves_nobody_stands_nowhere(void **state)
 	expect(&(struct beacon){.mail_up = true}, "11");
 }
 
+/* cas lists as friends keys that begin like those of the other relays and sort before them. */
+static void keys_without_a_card_shadow_no_relay(void **state)
+{
+	static struct person phantom;
+
+	(void)state;
+	for (unsigned i = 0; i < PEOPLE; i += 2) {
+		memcpy(phantom.key, people[i].key, KEY16_SIZE);
+		persons_befriend(&people[CAS], &phantom);
+	}
+	person_tell(&people[CAS], 2, &members, &ctx);
+	assert_ptr_equal(members_find16(&members, people[0].key), members_find(&members, people[0].key));
+	expect(&(struct beacon){.mail_up = true}, "111");
+}
+
+static void a_relay_must_name_the_member_as_a_friend(void **state)
+{
+	(void)state;
+	people[CAS].friend_count = 0;
+	person_tell(&people[CAS], 2, &members, &ctx);
+	expect(&(struct beacon){.mail_up = true}, "11");
+}
+
 #define EACH(test) cmocka_unit_test_setup_teardown(test, begin, end)
-UNIT_MAIN(EACH(who_cant_relay_leaves),
-        EACH(where_strangers_greet_nobody_is_named_unless_they_greet_everywhere),
+UNIT_MAIN(EACH(keys_without_a_card_shadow_no_relay), EACH(a_relay_must_name_the_member_as_a_friend),
+        EACH(who_cant_relay_leaves), EACH(where_strangers_greet_nobody_is_named_unless_they_greet_everywhere),
         EACH(who_serves_nobody_stands_nowhere))
