@@ -7,17 +7,17 @@ set -u
 export LC_ALL=C
 faults=0
 
-# fault ENGLISH SPANISH CURE [CURE_IN_SPANISH]
+# fault REMEDY FORMAT [ARG...]: reports a problem. REMEDY is a command, or a text from translate.
 fault() {
 	faults=$((faults + 1))
-	say "$1" "$2"
-	say "  To do: $3" "  Por hacer: ${4:-$3}"
+	(shift && info "$@")
+	info "  To do: %s" "$1"
 }
 
-# advise: the same of what is good, and could be better.
+# advise REMEDY FORMAT [ARG...]: reports something that works and could be better.
 advise() {
-	say "$1" "$2"
-	say "  Advice: $3" "  Consejo: ${4:-$3}"
+	(shift && info "$@")
+	info "  Advice: %s" "$1"
 }
 
 # last_words UNIT [OPTION...]: why it may have ended; nothing, if nobody knows.
@@ -31,12 +31,11 @@ last_words() {
 
 device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }')
 if [ -z "$device" ] && [ -e "/etc/tinc/$net" ]; then
-	fault "The VPN is down: this machine doesn't have the address $vpn_address." "La VPN no funciona: esta máquina no tiene la dirección $vpn_address." \
-		"systemctl restart tinc@$net"
+	fault "systemctl restart tinc@$net" \
+		"The VPN is down: this machine doesn't have the address %s." "$vpn_address"
 elif [ -z "$device" ]; then
-	fault "This machine doesn't have the address $vpn_address." "Esta máquina no tiene la dirección $vpn_address." \
-		"start the VPN, or write its right address into $etc/meshd.conf: vpn_address" \
-		"haz funcionar la VPN, o escribe su dirección correcta en $etc/meshd.conf: vpn_address"
+	fault "$(translate "start the VPN, or write its right address into %s/meshd.conf: vpn_address" "$etc")" \
+		"This machine doesn't have the address %s." "$vpn_address"
 fi
 
 # --- the disk ---------------------------------------------------------------------------------------------------
@@ -44,35 +43,37 @@ fi
 for directory in /var/spool /var/lib; do
 	free=$(df -Pm "$directory" | awk 'NR == 2 { print $4 }')
 	large="du -axh $(df -P "$directory" | awk 'NR == 2 { print $6 }') | sort -h | tail"
-	[ "$free" -ge 200 ] || fault "The disk with $directory is full. It has $free MB left." "El disco con $directory está lleno. Le quedan $free MB." \
-		"delete what you don't need. To see what is large, type: $large" "borra lo que no necesitas. Para ver qué ocupa lugar, escribe: $large"
+	[ "$free" -ge 200 ] || fault "$(translate "delete what you don't need. To see what is large, type: %s" "$large")" \
+		"The disk with %s is full. It has %s MB left." "$directory" "$free"
 done
 
 # --- root's files -----------------------------------------------------------------------------------------------
 
 open=$(find "$etc" \( ! -user root -o -perm /022 \) ! -type l -print -quit)
-[ -z "$open" ] || fault "Not only root can change $open." "No solo root puede cambiar $open." "chown root $open; chmod go-w $open"
-[ -z "$(find "$etc/key" -perm /007)" ] || fault "Everybody on this machine can read its secret key." "Todos en esta máquina pueden leer su clave secreta." \
-	"chmod o= $etc/key"
+[ -z "$open" ] || fault "chown root $open; chmod go-w $open" \
+	"Not only root can change %s." "$open"
+[ -z "$(find "$etc/key" -perm /007)" ] || fault "chmod o= $etc/key" \
+	"Everybody on this machine can read its secret key."
 
 # --- meshd ------------------------------------------------------------------------------------------------------
 
 if ! meshctl --net "$net" metrics >/dev/null 2>&1; then
 	last=$(last_words "meshd@$net")
-	fault "meshd doesn't run.${last:+ Its last words: $last}" "meshd no funciona.${last:+ Lo último que dijo: $last}" "systemctl enable --now meshd@$net"
+	fault "systemctl enable --now meshd@$net" \
+		"meshd doesn't run.%s" "${last:+ $(translate "Its last words: %s" "$last")}"
 fi
 other=$(as_meshd find "$var" ! -user meshd -print -quit 2>/dev/null)
-[ -z "$other" ] || fault "meshd can't change $other." "meshd no puede cambiar $other." "chown -hR meshd $var"
+[ -z "$other" ] || fault "chown -hR meshd $var" \
+	"meshd can't change %s." "$other"
 other=$(ss -Hlntp "sport = :$port" | sed -n 's/.*users:(("\([^"]*\)",pid=\([0-9]*\).*/\1 \2/p' | grep -v '^meshd ' | head -n 1)
-[ -z "$other" ] || fault "Another program has port $port, which meshd needs: ${other% *}" "Otro programa tiene el puerto $port, que meshd necesita: ${other% *}" \
-	"stop that program. For now, type: kill ${other##* }" "detén ese programa. Por ahora, escribe: kill ${other##* }"
+[ -z "$other" ] || fault "$(translate "stop that program. For now, type: kill %s" "${other##* }")" \
+	"Another program has port %s, which meshd needs: %s" "$port" "${other% *}"
 
 # --- the mail server --------------------------------------------------------------------------------------------
 
 case $mta in exim) service=exim4 ;; *) service=$mta ;; esac
-cure="systemctl restart $service" spanish=
-[ "$mta" != other ] || cure="let it take mail at $vpn_address, port 25. Is it Postfix? Write into $etc/meshd.conf: mta postfix" \
-	spanish="haz que reciba correo en $vpn_address, puerto 25. ¿Es Postfix? Escribe en $etc/meshd.conf: mta postfix"
+cure="systemctl restart $service"
+[ "$mta" != other ] || cure=$(translate "let it take mail at %s, port 25. Is it Postfix? Write into %s/meshd.conf: mta postfix" "$vpn_address" "$etc")
 own=$(as_meshd meshd --net "$net" --job own </dev/null 2>&1)
 case $relay$domains:$own in
 no:*) ;; # this server needs none
@@ -83,12 +84,12 @@ greets"*) ;;
 	listens=$(ss -Hlnt 'sport = :25' | awk '{ print $4 }')
 	if [ "$mta" != other ] && [ -n "$listens" ] && ! printf '%s\n' "$listens" | grep -qv '^127\.\|^\[::1\]'; then
 		[ -z "$domains" ] && part=relay || part=home
-		fault "Your mail server takes mail from this machine only: $why" "Tu servidor de correo solo recibe correo de esta misma máquina: $why" \
-			"meshctl setup $part | sh"
+		fault "meshctl setup $part | sh" \
+			"Your mail server takes mail from this machine only: %s" "$why"
 	elif [ -n "$device" ]; then
 		last=$(last_words "$service*" -p err)
-		fault "Your mail server doesn't answer: $why.${last:+ Its last error: $last}" \
-			"Tu servidor de correo no responde: $why.${last:+ Su último error: $last}" "$cure" "$spanish"
+		fault "$cure" \
+			"Your mail server doesn't answer: %s.%s" "$why" "${last:+ $(translate "Its last error: %s" "$last")}"
 	fi
 	;;
 esac
@@ -102,8 +103,8 @@ done
 for pool in ${name_server:+$pools}; do
 	[ "$(echo "$pool" | as_meshd meshd --net "$net" --job serial)" = 0 ] || continue
 	last=$(last_words $name_server -p err)
-	fault "Your name server doesn't answer for $pool.${last:+ Its last error: $last}" \
-		"Tu servidor de nombres no responde por $pool.${last:+ Su último error: $last}" "systemctl restart $name_server"
+	fault "systemctl restart $name_server" \
+		"Your name server doesn't answer for %s.%s" "$pool" "${last:+ $(translate "Its last error: %s" "$last")}"
 	publish=no # until then nothing else can be said of it
 	break
 done
@@ -122,16 +123,15 @@ for part in $parts; do
 	3)
 		log=$(postconf -h maillog_file 2>/dev/null)
 		last=$({ tail -n 200 "${log:-/dev/null}"; journalctl -q -n 200 -o cat -u "$service*"; } 2>/dev/null | sed -n 's/.*warning: //p' | tail -n 1)
-		fault "$missing${last:+
-The last warning in its log: $last}" "$missing${last:+
-La última advertencia en su registro: $last}" \
-			"does a service not run? Start it. Does a rule refuse your friends? Let the addresses of your VPN pass" \
-			"¿hay un servicio que no funciona? Arráncalo. ¿Hay una regla que rechaza a tus amigos? Deja pasar las direcciones de tu VPN"
+		fault "$(translate "does a service not run? Start it. Does a rule refuse your friends? Let the addresses of your VPN pass")" \
+			"%s%s" "$missing" "${last:+
+$(translate "The last warning in its log: %s" "$last")}"
 		continue
 		;;
 	esac
 	missing=$(printf '%s\n' "$missing" | head -n 3) # the title, the first setting, and what it is for
-	fault "$missing" "$missing" "meshctl setup $part | sh"
+	fault "meshctl setup $part | sh" \
+		"%s" "$missing"
 done
 
 # --- the firewall -----------------------------------------------------------------------------------------------
@@ -162,11 +162,12 @@ port() {
 		ip*" filter INPUT") cure="iptables -I INPUT -p $1 --dport $2 -j ACCEPT; ip6tables -I INPUT -p $1 --dport $2 -j ACCEPT" ;;
 		*) cure="nft insert rule $shuts $1 dport $2 accept" ;;
 		esac
-		fault "The firewall probably shuts $1 port $2. Write the same rule into the file of your firewall, too. Else it ends with the next start." \
-			"El firewall probablemente cierra el puerto $2 de $1. Escribe la misma regla también en el archivo de tu firewall. Si no, se pierde al reiniciar." "$cure"
+		fault "$cure" \
+			"The firewall probably shuts %s port %s. Write the same rule into the file of your firewall, too. Else it ends with the next start." "$1" "$2"
 		return
 	fi
-	fault "The firewall probably shuts $1 port $2." "El firewall probablemente cierra el puerto $2 de $1." "$cure"
+	fault "$cure" \
+		"The firewall probably shuts %s port %s." "$1" "$2"
 }
 
 if [ -n "$shuts" ]; then
@@ -195,25 +196,21 @@ case $address:$friend in
 :*)
 	other=$(grep -lis '^[[:blank:]]*Address' "$tinc/hosts/"* | sed 's#.*/##' | grep -vx "$friend\|$own" | head -n 1)
 	if [ -n "$other" ]; then
-		cure="echo 'ConnectTo = $other' >>$tinc/tinc.conf; systemctl restart tinc@$net" spanish=
+		cure="echo 'ConnectTo = $other' >>$tinc/tinc.conf; systemctl restart tinc@$net"
 	elif grep -qs '^# Made by meshctl' "$tinc/tinc.conf"; then
-		cure="exchange keys with a second friend who has a public address. Type: meshctl friend"
-		spanish="intercambia claves con un segundo amigo que tenga dirección pública. Escribe: meshctl friend"
+		cure=$(translate "exchange keys with a second friend who has a public address. Type: meshctl friend")
 	else
-		cure="choose a second friend who has a public address. Give him your file $tinc/hosts/$own, and put his file into the same directory. NAME is the name of that file. Type: echo 'ConnectTo = NAME' >>$tinc/tinc.conf; systemctl restart tinc@$net"
-		spanish="elige un segundo amigo que tenga dirección pública. Dale tu archivo $tinc/hosts/$own, y pon su archivo en el mismo directorio. NOMBRE es el nombre de ese archivo. Escribe: echo 'ConnectTo = NOMBRE' >>$tinc/tinc.conf; systemctl restart tinc@$net"
+		cure=$(translate "choose a second friend who has a public address. Give him your file %s/hosts/%s, and put his file into the same directory. NAME is the name of that file. Type: echo 'ConnectTo = NAME' >>%s/tinc.conf; systemctl restart tinc@%s" "$tinc" "$own" "$tinc" "$net")
 	fi
 	known=$(sed -n "s/ .* $(echo "$friend" | tr _ :) .*//p" "$etc/friends") # tinc.sh calls him by his address
 	friend=${known:-$friend}
-	advise "Your VPN works, but it finds your friends only with the help of $friend. If that server is down when yours starts, nobody finds you." \
-		"Tu VPN funciona, pero encuentra a tus amigos solamente con la ayuda de $friend. Si ese servidor está caído cuando arranca el tuyo, nadie te encuentra." "$cure" "$spanish"
+	advise "$cure" \
+		"Your VPN works, but it finds your friends only with the help of %s. If that server is down when yours starts, nobody finds you." "$friend"
 	;;
 "$public4":* | *[!0-9.]*:*) ;;
 *)
-	[ -z "$public4" ] || [ -n "$(ip -o address show to "$address")" ] || fault "tinc tells your friends that this server is at $address. It is at $public4." \
-		"tinc les dice a tus amigos que este servidor está en $address. Está en $public4." \
-		"write it into $tinc/hosts/$own, and ask your friends to do the same: Address = $public4" \
-		"escríbela en $tinc/hosts/$own, y pídeles a tus amigos que hagan lo mismo: Address = $public4"
+	[ -z "$public4" ] || [ -n "$(ip -o address show to "$address")" ] || fault "$(translate "write it into %s/hosts/%s, and ask your friends to do the same: Address = %s" "$tinc" "$own" "$public4")" \
+		"tinc tells your friends that this server is at %s. It is at %s." "$address" "$public4"
 	;;
 esac
 
@@ -222,14 +219,13 @@ esac
 for pool in $pools; do
 	if ! above=$(echo "$pool" | as_meshd meshd --net "$net" --job servers 2>&1); then
 		reasons=1
-		fault "This machine can't ask DNS: $above." "Esta máquina no puede preguntarle al DNS: $above." \
-			"write a resolver there that answers, such as your provider's. In /etc/resolv.conf it is: nameserver ADDRESS" \
-			"escribe ahí un resolver que responda, por ejemplo el de tu proveedor. En /etc/resolv.conf es: nameserver DIRECCIÓN"
+		fault "$(translate "write a resolver there that answers, such as your provider's. In /etc/resolv.conf it is: nameserver ADDRESS")" \
+			"This machine can't ask DNS: %s." "$above"
 		break
 	fi
 	case $above in
-	*" error "*) fault "The name servers of ${pool#*.} don't answer: ${above#* error }" "Los servidores de nombres de ${pool#*.} no responden: ${above#* error }" \
-		"ask the person who has ${pool#*.}" "pregúntale a quien tiene ${pool#*.}" ;;
+	*" error "*) fault "$(translate "ask the person who has %s" "${pool#*.}")" \
+		"The name servers of %s don't answer: %s" "${pool#*.}" "${above#* error }" ;;
 	esac
 done
 # What other records say of the MX. It names friends' servers now.
@@ -242,9 +238,8 @@ for domain in $domains; do
 	case "$relay$public4 $spf " in
 	yes* | "no "* | *" ip4:$public4 "*) ;;
 	*" mx "* | *" +mx "*)
-		fault "The SPF record of $domain says \"mx\". Without the old MX these are your friends' servers, and others refuse your own letters." \
-			"El registro SPF de $domain dice \"mx\". Sin el MX viejo son los servidores de tus amigos, y los demás rechazan tus propios mensajes." \
-			"add to it: ip4:$public4" "agrégale: ip4:$public4"
+		fault "$(translate "add to it: ip4:%s" "$public4")" \
+			"The SPF record of %s says \"mx\". Without the old MX these are your friends' servers, and others refuse your own letters." "$domain"
 		;;
 	esac
 	policy=$(as_meshd curl -fsS --max-time 10 "https://mta-sts.$domain/.well-known/mta-sts.txt" 2>/dev/null | tr -d '\r')
@@ -257,17 +252,16 @@ for domain in $domains; do
 			! as_meshd getent ahostsv4 "$host" | cut -d ' ' -f 1 | grep -qxF "$friends" || continue 3
 		done
 	done
-	fault "The MTA-STS policy of $domain says \"enforce\", and names no friend's server of your MX. Without the old MX large providers can't write to you." \
-		"La política MTA-STS de $domain dice \"enforce\", y no nombra el servidor de ningún amigo de tu MX. Sin el MX viejo los grandes proveedores no pueden escribirte." \
-		"name your friends' mail servers by their own names, such as mail.ana.example, in the policy and in the MX, before the MX that you have" \
-		"nombra los servidores de correo de tus amigos por sus propios nombres, por ejemplo mail.ana.example, en la política y en el MX, antes del MX que tienes"
+	fault "$(translate "name your friends' mail servers by their own names, such as mail.ana.example, in the policy and in the MX, before the MX that you have")" \
+		"The MTA-STS policy of %s says \"enforce\", and names no friend's server of your MX. Without the old MX large providers can't write to you." "$domain"
 done
 case $(timedatectl show -p CanNTP -p NTPSynchronized --value 2>/dev/null | paste -sd:) in
 yes:no) cure="timedatectl set-ntp true" ;;
 no:no) cure="apt install systemd-timesyncd" ;;
 *) cure= ;;
 esac
-[ -z "$cure" ] || fault "Nobody sets this machine's clock. It says: $(date)" "Nadie pone en hora esta máquina. Su reloj dice: $(date)" "$cure"
+[ -z "$cure" ] || fault "$cure" \
+	"Nobody sets this machine's clock. It says: %s" "$(date)"
 
 # Who was sent here by `meshctl status` isn't sent back there. 6: from friends to this server.
 status=$(LC_ALL=${MESHD_LANGUAGE:-C} meshctl --net "$net" --json status 2>/dev/null)
@@ -276,22 +270,17 @@ words=$(printf '%s' "$status" | sed 's/","cure":"meshctl doctor".*//; s/.*"text"
 if [ $reasons = 0 ]; then
 	case $status in
 	*'"broken":6,'*)
-		fault "This machine is in order, but friends can't bring mail. $words" \
-			"Esta máquina está en orden, pero los amigos no pueden traer correo. $words" \
-			"let the addresses of your VPN reach port $ingress_port. A firewall or a rule of your mail server shuts them out" \
-			"deja que las direcciones de tu VPN lleguen al puerto $ingress_port. Un firewall o una regla de tu servidor de correo las excluye"
+		fault "$(translate "let the addresses of your VPN reach port %s. A firewall or a rule of your mail server shuts them out" "$ingress_port")" \
+			"This machine is in order, but friends can't bring mail. %s" "$words"
 		;;
 	*'"outside":true'*)
-		fault "This machine is in order, but the Internet doesn't reach it at $public4." "Esta máquina está en orden, pero Internet no llega a ella en $public4." \
-			"is this your public address? Then let port 25 through at your router, and ask your provider whether he shuts it. Who publishes needs port 53, too" \
-			"¿es esta tu dirección pública? Entonces abre el puerto 25 en tu router, y pregúntale a tu proveedor si lo cierra. Quien publica necesita también el puerto 53"
+		fault "$(translate "is this your public address? Then let port 25 through at your router, and ask your provider whether he shuts it. Who publishes needs port 53, too")" \
+			"This machine is in order, but the Internet doesn't reach it at %s." "$public4"
 		;;
 	*'"cure":"meshctl doctor"'*)
-		say "The doctor finds no reason for this: $words Have you just cured it? Then type: meshctl check" \
-			"El doctor no encuentra la causa de esto: $words ¿Lo acabas de arreglar? Entonces escribe: meshctl check"
+		info "The doctor finds no reason for this: %s Have you just cured it? Then type: meshctl check" "$words"
 		exit 1
 		;;
 	esac
 fi
-[ $faults = 0 ] && say "Nothing is wrong on this machine. To see whether mail arrives, type: meshctl status" \
-	"No hay nada mal en esta máquina. Para ver si llega el correo, escribe: meshctl status"
+[ $faults = 0 ] && info "Nothing is wrong on this machine. To see whether mail arrives, type: meshctl status"

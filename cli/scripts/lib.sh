@@ -11,12 +11,34 @@
 #	pools domains		names with blanks between: pool zones; domains whose mailboxes are here
 #	relay publish outbound_limit	yes or no; yes or no; a number of recipients a day
 
-# say ENGLISH SPANISH: without what a terminal would obey, since others' words may be in there.
-say() {
-	case ${MESHD_LANGUAGE:-${LANG:-}} in
-	es*) printf '%s\n' "$2" ;;
-	*) printf '%s\n' "$1" ;;
-	esac | tr -d '\000-\010\013-\037\177'
+# --- Messages ---
+#
+# A message is an English printf format and its arguments. dev/translations extracts it from the calls of
+# every function whose comment begins with its name and ends its synopsis as that of translate does.
+# The format is one double-quoted word without variables. Tabs in it are dropped, so it can be continued on
+# an indented line, after a backslash. Without the backslash the line break is part of the message.
+
+# translate FORMAT [ARG...]: prints the message in the language of MESHD_LANGUAGE or LANG. It stays English
+# if gettext or the catalogue is missing, as after the package was removed.
+translate() (
+	format=$(printf '%s' "$1" | tr -d '\t')
+	shift
+	language=${MESHD_LANGUAGE:-${LANG:-C}}
+	case $language in
+	en* | C | C.* | POSIX) ;;
+	*)
+		# cli/i18n.c explains the slash.
+		translated=$(env LC_ALL=/C.UTF-8 LANGUAGE="$language" TEXTDOMAINDIR="${MESHD_LOCALEDIR:-}" \
+			gettext --domain=meshd -- "$format" 2>/dev/null) && format=$translated
+		;;
+	esac
+	# shellcheck disable=SC2059 # the format is a literal of ours, or its translation
+	printf -- "$format\n" "$@"
+)
+
+# info FORMAT [ARG...]: prints the message without control characters; an argument may come from a peer.
+info() {
+	translate "$@" | tr -d '\000-\010\013-\037\177'
 }
 
 # as_meshd PROGRAM...: with the rights of user meshd. Without root's terminal, else it could type there. What user meshd may
@@ -28,13 +50,10 @@ as_meshd() {
 
 # The TLS keys of friends who let this server's mail out. meshd says them, so nothing else comes through.
 exits() {
-	[ -n "$pools" ] || refuse "Your community's zone leads to friends who let mail out. Write its name into $etc/meshd.conf: pool mx.libre.example" \
-		"La zona de tu comunidad lleva a los amigos que dejan salir correo. Escribe su nombre en $etc/meshd.conf: pool mx.libre.example"
-	[ -n "$domains" ] || refuse "First say which domains are yours. Type: meshctl claim DOMAIN" \
-		"Primero di qué dominios son tuyos. Escribe: meshctl claim DOMINIO"
-	meshctl --net "$net" exits | grep -x '[0-9a-f]\{64\}' || refuse \
-		"No friend lets your mail out yet. Ask one to write into meshd.conf: outbound_limit 200" \
-		"Ningún amigo deja salir tu correo todavía. Pídele a uno que escriba en meshd.conf: outbound_limit 200"
+	[ -n "$pools" ] || die "Your community's zone leads to friends who let mail out. Write its name into %s/meshd.conf: pool mx.libre.example" "$etc"
+	[ -n "$domains" ] || die "First say which domains are yours. Type: meshctl claim DOMAIN"
+	meshctl --net "$net" exits | grep -x '[0-9a-f]\{64\}' || die \
+		"No friend lets your mail out yet. Ask one to write into meshd.conf: outbound_limit 200"
 }
 
 # --- what setup changes ------------------------------------------------------------------------------------------
@@ -48,27 +67,26 @@ umask 022 # programs of other users read what setup writes
 notes=$(dirname "${etc:-/etc/meshd/x}")/undo # root's own notes, which undo.sh goes by: a file for each part
 tab=$(printf '\t')
 
-# todo ENGLISH SPANISH: says what isn't so yet, and whether to change it.
-todo() {
+# plan_change FORMAT [ARG...]: says what isn't so yet, and whether to change it.
+plan_change() {
 	case $missing$check in
-	nono) say "This changes:" "Esto cambia:" ;;
-	noyes) say "This is missing, and setup can write it for you:" "Falta esto, y setup puede escribirlo por ti:" ;;
+	nono) info "This changes:" ;;
+	noyes) info "This is missing, and setup can write it for you:" ;;
 	esac
 	missing=yes
-	say "$1" "$2"
+	info "$@"
 	[ $check = no ]
 }
 
-# refuse ENGLISH SPANISH: something has to be done by hand first.
-refuse() {
-	say "$1" "$2" >&2
+# die FORMAT [ARG...]: something has to be done by hand first.
+die() {
+	info "$@" >&2
 	exit 1
 }
-[ $check = yes ] || [ "$(id -u)" = 0 ] || refuse "Type it as root. With sudo, setup is: sudo meshctl setup ... | sudo sh" \
-	"Escríbelo como root. Con sudo, setup es: sudo meshctl setup ... | sudo sh"
+[ $check = yes ] || [ "$(id -u)" = 0 ] || die "Type it as root. With sudo, setup is: sudo meshctl setup ... | sudo sh"
 
-# note WORD FIELD...: a line for undo.sh. No field is empty.
-note() {
+# journal WORD FIELD...: a line for undo.sh. No field is empty.
+journal() {
 	mkdir -p "$notes"
 	line=$1
 	shift
@@ -83,14 +101,14 @@ has_line() {
 
 # add_line FILE LINE: at its end.
 add_line() {
-	note line "$1" "$2"
+	journal line "$1" "$2"
 	[ -z "$(tail -c 1 "$1" 2>/dev/null)" ] || echo >>"$1" # its last line had no end
 	printf '%s\n' "$2" >>"$1"
 }
 
 # change_line FILE OLD NEW
 change_line() {
-	note change "$1" "$2" "$3"
+	journal change "$1" "$2" "$3"
 	swap_line "$1" "$2" "$3"
 }
 
@@ -102,11 +120,10 @@ swap_line() {
 	printf '%s' "${swapped%.}" >"$1"
 }
 
-# offer SETTING VALUE: relay or publish is yes in meshd.conf. The Internet has to reach such a server.
-offer() {
-	[ -n "$public4" ] || refuse "For this a server needs a public IPv4 address. Write it into $etc/meshd.conf: public_address 203.0.113.21" \
-		"Para esto un servidor necesita una dirección IPv4 pública. Escríbela en $etc/meshd.conf: public_address 203.0.113.21"
-	[ "$2" != yes ] && todo "$1 yes in $etc/meshd.conf" "$1 yes en $etc/meshd.conf" || return 0
+# enable_role SETTING VALUE: relay or publish is yes in meshd.conf. The Internet has to reach such a server.
+enable_role() {
+	[ -n "$public4" ] || die "For this a server needs a public IPv4 address. Write it into %s/meshd.conf: public_address 203.0.113.21" "$etc"
+	[ "$2" != yes ] && plan_change "%s yes in %s/meshd.conf" "$1" "$etc" || return 0
 	old=$(grep "^$1[[:blank:]]" "$etc/meshd.conf" | head -n 1)
 	if [ -n "$old" ]; then change_line "$etc/meshd.conf" "$old" "$1 yes"; else add_line "$etc/meshd.conf" "$1 yes"; fi
 	systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || : # else it reads this some seconds later
@@ -114,22 +131,21 @@ offer() {
 
 # restart PROGRAM: now, and after undo.
 restart() {
-	note restart "$1"
-	service "$1" restart </dev/null >/dev/null 2>&1 || say "Restart $1 yourself, please." "Reinicia $1 tú, por favor."
+	journal restart "$1"
+	service "$1" restart </dev/null >/dev/null 2>&1 || info "Restart %s yourself, please." "$1"
 }
 
 # is_refused DOMAIN ANSWER: the mail server doesn't take this mail from a friend. No setting that is known here mends that.
 is_refused() {
 	[ $missing$check != yesyes ] || return 0 # what is missing may be why
 	refuses=yes
-	say "Friends can't bring mail for $1. Your mail server says: ${2#* }" \
-		"Los amigos no pueden traer correo para $1. Tu servidor de correo dice: ${2#* }"
+	info "Friends can't bring mail for %s. Your mail server says: %s" "$1" "${2#* }"
 }
 
 # The end: meshd looks at what has changed, and says what comes next. With --check: 1 something is missing, 3 mail is refused.
 finish() {
 	if [ $missing$refuses = nono ]; then
-		say "Nothing is missing." "No falta nada."
+		info "Nothing is missing."
 	elif [ $missing$check = noyes ]; then
 		exit 3
 	elif [ $check = yes ]; then
@@ -139,11 +155,10 @@ finish() {
 	fi
 }
 
-# own_tables GROUP: only the mail server's group can read what meshd writes into $tables, since friends' recipients are listed there.
+# ensure_tables_directory GROUP: only the mail server's group can read what meshd writes into $tables, since friends' recipients are listed there.
 # All is done as user meshd, to whom the place belongs. "/." is a directory, whatever meshd puts there.
-own_tables() {
-	[ "$(stat -c %G:%a "$tables" 2>/dev/null)" != "$1:2750" ] && todo "Tables in $tables, for $mta alone." \
-		"Tablas en $tables, solo para $mta." || return 0
+ensure_tables_directory() {
+	[ "$(stat -c %G:%a "$tables" 2>/dev/null)" != "$1:2750" ] && plan_change "Tables in %s, for %s alone." "$tables" "$mta" || return 0
 	as_meshd sh -euc 'mkdir -p "$3/tables"; touch "$3/tables/rows"; "$@" <"$3/tables/rows"' - \
 		"$share/$mta" tables "$var" "$etc" "$vpn_address" 0 >/dev/null
 	setsid -w setpriv --reuid "$(stat -c %u "$var")" --regid "$1" --clear-groups --no-new-privs \
@@ -156,8 +171,7 @@ own_tables() {
 # with its own address.
 vpn_networks() {
 	device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }')
-	[ -n "$device" ] || refuse "This machine doesn't have the address $vpn_address now. Start the VPN, then type this again." \
-		"Esta máquina no tiene ahora la dirección $vpn_address. Arranca la VPN y escribe esto otra vez."
+	[ -n "$device" ] || die "This machine doesn't have the address %s now. Start the VPN, then type this again." "$vpn_address"
 	{ ip -4 route show dev "$device"; ip -6 route show dev "$device"; } | awk '$1 ~ /\// && $1 !~ /^fe80:/ { print $1 }'
 	ip -4 route show default | awk '$2 == "via" { print $3; exit }'
 }
@@ -165,8 +179,7 @@ vpn_networks() {
 # friends_key FILE [GROUP]: the TLS key by which friends know this server. Nobody renews it, and it stays after undo.
 friends_key() {
 	[ ! -e "$1" ] || return 0
-	todo "$1: a TLS key for friends. By it they know this server, and give your mail to no other." \
-		"$1: una clave TLS para los amigos. Por ella conocen este servidor, y no dan tu correo a ningún otro." || return 0
+	plan_change "%s: a TLS key for friends. By it they know this server, and give your mail to no other." "$1" || return 0
 	(umask 077 && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 36500 -subj /CN=friends \
 		-keyout "$1.key" -out "$1.crt" </dev/null 2>/dev/null && cat "$1.key" "$1.crt" >"$1.new" && rm "$1.key" "$1.crt")
 	[ -z "${2:-}" ] || { chgrp "$2" "$1.new" && chmod 640 "$1.new"; }

@@ -12,7 +12,7 @@ node=$(echo "${2:-$vpn_address}" | tr : _)
 
 case $1 in
 make)
-	command -v tincd >/dev/null || apt-get install -y tinc || refuse "Install tinc first." "Instala tinc primero."
+	command -v tincd >/dev/null || apt-get install -y tinc || die "Install tinc first."
 	new=$tinc.new # a net that is broken off here is none
 	rm -rf "$new"
 	mkdir -p "$new/hosts"
@@ -30,10 +30,9 @@ make)
 	END
 	chmod 755 "$new/tinc-up"
 	printf 'Subnet = %s/128\n' "$vpn_address" >"$new/hosts/$node"
-	problem=$(tincd -c "$new" -K2048 </dev/null 2>&1) || refuse "$problem" "$problem"
+	problem=$(tincd -c "$new" -K2048 </dev/null 2>&1) || die "%s" "$problem"
 	mv -T "$new" "$tinc"
-	say "tinc makes a VPN. Its port 655 has to be open, for TCP and UDP." \
-		"tinc hace una VPN. Su puerto 655 tiene que estar abierto, para TCP y UDP."
+	info "tinc makes a VPN. Its port 655 has to be open, for TCP and UDP."
 	;;
 let-in)
 	{
@@ -44,21 +43,19 @@ let-in)
 	} >"$tinc/hosts/$node"
 	[ -z "$4" ] || has_line "$tinc/tinc.conf" "ConnectTo = $node" || echo "ConnectTo = $node" >>"$tinc/tinc.conf"
 	[ -n "$4$public4" ] || grep -q ^ConnectTo "$tinc/tinc.conf" ||
-		say "Neither of you has a public address, so you can't find each other yet. Begin with a friend who has one." \
-			"Ninguno de los dos tiene dirección pública, así que todavía no se encuentran. Empieza por un amigo que tenga una."
+		info "Neither of you has a public address, so you can't find each other yet. Begin with a friend who has one."
 	;;
 shut-out)
 	[ -e "$tinc/hosts/$node" ] || exit 0
 	rm "$tinc/hosts/$node"
 	sed -i "/^ConnectTo = $node\$/d" "$tinc/tinc.conf"
 	if ! grep -q ^ConnectTo "$tinc/tinc.conf" && { [ -z "$public4$public6" ] || [ "$(ls "$tinc/hosts")" = "$(echo "$vpn_address" | tr : _)" ]; }; then
-		say "Now no friend connects this server with the VPN. Exchange keys with another friend who has a public address. Type: meshctl friend" \
-			"Ahora ningún amigo conecta este servidor con la VPN. Intercambia claves con otro amigo que tenga dirección pública. Escribe: meshctl friend"
+		info "Now no friend connects this server with the VPN. Exchange keys with another friend who has a public address. Type: meshctl friend"
 	fi
 	;;
 esac
 
 # It isn't restarted for a friend: when tinc 1.0 starts twice in one second, others take its messages for old ones, and can crash.
-[ -d /run/systemd/system ] || refuse "Restart tinc yourself, please: tincd -n $net" "Reinicia tinc tú, por favor: tincd -n $net"
+[ -d /run/systemd/system ] || die "Restart tinc yourself, please: tincd -n %s" "$net"
 systemctl enable "tinc@$net" 2>/dev/null
 systemctl reload-or-restart "tinc@$net"

@@ -7,7 +7,7 @@ set -eu
 . "${share:=$(dirname "$0")}/lib.sh"
 export LC_ALL=C
 parts=${1:-$(ls "$notes" 2>/dev/null | grep -v '\.sh$' || :)}
-[ -n "$parts" ] || say "There is nothing to undo." "No hay nada que deshacer."
+[ -n "$parts" ] || info "There is nothing to undo."
 
 # --- Postfix ----------------------------------------------------------------------------------------------------
 
@@ -76,24 +76,20 @@ check_waiting() {
 	else
 		return 0
 	fi
-	[ "${relay:-no}" = no ] || refuse "Friends' mail still comes here. Write into $etc/meshd.conf: relay no. Wait ten minutes, then type this again." \
-		"El correo de tus amigos todavía llega aquí. Escribe en $etc/meshd.conf: relay no. Espera diez minutos, y escribe esto otra vez."
+	[ "${relay:-no}" = no ] || die "Friends' mail still comes here. Write into %s/meshd.conf: relay no. Wait ten minutes, then type this again." "$etc"
 	waiting=$(printf '%s\n' "$queue" | grep -oiF -e "${domains:-@/}" | tr -d '@"' | sort | uniq -c || :)
-	[ -z "$waiting" ] || refuse "Nothing was changed. Mail for friends waits here, and would go back to who wrote it:
-$waiting
-Type this again when it has left." "No se cambió nada. Aquí espera correo para amigos, y volvería a quien lo escribió:
-$waiting
-Escribe esto otra vez cuando haya salido."
+	[ -z "$waiting" ] || die "Nothing was changed. Mail for friends waits here, and would go back to who wrote it:
+%s
+Type this again when it has left." "$waiting"
 }
 
 # --- all parts --------------------------------------------------------------------------------------------------
 
 case " $(echo $parts) " in *" relay "*) [ ! -e "$notes/relay" ] || check_waiting ;; esac
 for part in $parts; do
-	case $part in */* | .*) refuse "There is no part $part." "No hay una parte $part." ;; esac
-	[ -e "$notes/$part" ] || refuse "There is nothing to undo for $part." "No hay nada que deshacer para $part."
-	[ "$part" != shared ] || [ -z "$(ls "$notes" | grep -x 'home\|out\|relay')" ] || refuse "The other parts need this. To undo all, type: meshctl undo" \
-		"Las otras partes lo necesitan. Para deshacer todo, escribe: meshctl undo"
+	case $part in */* | .*) die "There is no part %s." "$part" ;; esac
+	[ -e "$notes/$part" ] || die "There is nothing to undo for %s." "$part"
+	[ "$part" != shared ] || [ -z "$(ls "$notes" | grep -x 'home\|out\|relay')" ] || die "The other parts need this. To undo all, type: meshctl undo"
 	tac "$notes/$part" | {
 		programs=
 		while IFS=$tab read -r word a b c d; do
@@ -118,11 +114,10 @@ for part in $parts; do
 		for program in $programs; do service "$program" restart </dev/null >/dev/null 2>&1 || :; done
 	}
 	rm "$notes/$part"
-	say "$part: the settings are as they were before." "$part: los ajustes están como antes."
+	info "%s: the settings are as they were before." "$part"
 done
 for part in $(ls "$notes" 2>/dev/null | grep -x 'home\|relay\|out' || :); do
-	say "Other settings are left, which may need some of these. Type: meshctl setup $part | sh" \
-		"Quedan otros ajustes, que pueden necesitar algunos de estos. Escribe: meshctl setup $part | sh"
+	info "Other settings are left, which may need some of these. Type: meshctl setup %s | sh" "$part"
 done
 if postfix status 2>/dev/null; then postfix reload 2>/dev/null; fi
 # The package was removed before, and had left this file here.

@@ -47,7 +47,8 @@ def cures_of_status():
 def cures_of_doctor():
     """{the English cure: its pattern}"""
     script = read("cli/scripts/doctor.sh").replace("\\\n", "")
-    cures = re.findall(rf"\b(?:(?:fault|advise)\s+{TEXT}\s+{TEXT}\s+|cure=)({TEXT})", script)
+    cures = re.findall(rf'\b(?:fault |advise |cure=)(?:"?\$\(translate )?({TEXT})', script)
+    cures = [cure.replace("%s", "$x") for cure in cures]
     return {cure[1:-1]: ".*\n" + pattern(cure[1:-1]) for cure in cures if cure != '"$cure"'}
 
 

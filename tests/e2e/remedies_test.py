@@ -457,7 +457,7 @@ def the_mail_server_is_called_another_one(c):
     return "luz"
 
 
-@shows("write it into $tinc")
+@shows("write it into")
 def tinc_has_an_old_address(c):
     c.type("luz", f"sed -i 's/^Address.*/Address = 203.0.113.99/' {TINC}/hosts/luz")
     when_told(r"^write it into (\S+), .*: (Address = .*)", lambda path, line: c.type("luz", f"sed -i 's/^Address.*/{line}/' {path}"))

@@ -70,7 +70,7 @@ class Beginning(Server):
         self.init("--public-address", "203.0.113.21", "--pool", "mx.libre.example", "--ingress-port", "26")
         self.assertEqual(self.file("meshd.conf").split("\n")[0].split(), ["name", "luz"])
         self.assertNotIn("relay", self.file("meshd.conf"))
-        self.assertIn("\ndoor 26\n", self.file("meshd.conf"))
+        self.assertIn("\ningress_port 26\n", self.file("meshd.conf"))
         self.assertRegex(self.file("key"), "^[0-9a-f]{64}\n$")
         self.assertEqual(stat.S_IMODE(os.stat(f"{self.etc}/key").st_mode), 0o640)
         self.assertEqual([self.file(name) for name in ("friends", "domains", "denied")], ["", "", ""])
@@ -394,7 +394,7 @@ class Asking(Server):
         self.assertEqual(self.good("why", "luz.example\tx\ny"), "MAIL ARRIVES ñ\n")
         self.good("--json", "status", language="es_AR.UTF-8")
         self.good()
-        self.assertEqual(self.heard, ["C\ttext\twhy\tluz.example x y\n", "es_AR.UTF-8\tjson\tstatus\n", "C\ttext\tstatus\n"])
+        self.assertEqual(self.heard, ["en\ttext\twhy\tluz.example x y\n", "es\tjson\tstatus\n", "en\ttext\tstatus\n"])
 
     def test_others_words_cant_steer_the_terminal(self):
         self.listen(b"0\n\x1b]0;x\x07 \xc2\x9b31m \x7f\r\n")
@@ -444,10 +444,11 @@ class Scripts(Server):
         os.chmod(f"{self.share}/{name}", 0o755)
 
     def test_setup_prints_a_script_with_its_values(self):
-        self.write("setup/dns.sh", 'cat\necho "$net|$name|$vpn_address|$pools|$etc"\nsay yes sí\n')
+        os.symlink(f"{SHARE}/locale", f"{self.share}/locale")
+        self.write("setup/dns.sh", 'cat\necho "$net|$name|$vpn_address|$pools|$etc"\ninfo "Nothing is missing."\n')
         script = self.good("setup", "dns", share=self.share, language="es_AR.UTF-8")
         done = subprocess.run(["sh", "-s", "--", "--check"], input=script, capture_output=True, text=True, check=True)
-        self.assertEqual(done.stdout, f"libre|luz|10.66.0.21|mx.libre.example|{self.etc}\nsí\n")
+        self.assertEqual(done.stdout, f"libre|luz|10.66.0.21|mx.libre.example|{self.etc}\nNo falta nada.\n")
 
     def test_a_script_that_was_cut_does_nothing(self):
         self.write("setup/dns.sh", "echo done\necho more\n")

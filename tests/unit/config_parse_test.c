@@ -117,7 +117,7 @@ static void the_four_files_say_who_is_who(void **state)
 	(void)state;
 	assert_int_equal(
 	        read("\tname  luz\r\nvpn_address 10.66.0.21\r\npublic_address 8.8.8.8 # since "
-	             "\u201cMay\u201d\npool mx.libre.example\nrelay yes\nresolvers 127.0.0.1\nlet_out 200",
+	             "\u201cMay\u201d\npool mx.libre.example\nrelay yes\nresolvers 127.0.0.1\noutbound_limit 200",
 	                "ana " KEY " 10.66.0.11 10656\n", "luz.example\nlan.example from ana\n",
 	                OTHER " eva 2026-12-21\n"),
 	        RESULT_OK);

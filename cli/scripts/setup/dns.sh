@@ -7,9 +7,8 @@ set -eu
 
 # --- what is needed first ---------------------------------------------------------------------------------------
 
-[ -n "$pools" ] || refuse "Choose a name for your community's zone, such as mx.libre.example. Write into $etc/meshd.conf: pool mx.libre.example" \
-	"Elige un nombre para la zona de tu comunidad, como mx.libre.example. Escribe en $etc/meshd.conf: pool mx.libre.example"
-offer publish yes # not yet: this only looks for a public address
+[ -n "$pools" ] || die "Choose a name for your community's zone, such as mx.libre.example. Write into %s/meshd.conf: pool mx.libre.example" "$etc"
+enable_role publish yes # not yet: this only looks for a public address
 
 # --- which name server ------------------------------------------------------------------------------------------
 
@@ -28,32 +27,30 @@ find_server() {
 	server=
 }
 find_server
-[ -n "$server" ] || refuse "This machine has no name server. Type: apt install nsd. Then type this again." \
-	"Esta máquina no tiene servidor de nombres. Escribe: apt install nsd. Después escribe esto otra vez."
+[ -n "$server" ] || die "This machine has no name server. Type: apt install nsd. Then type this again."
 
 # --- its lines --------------------------------------------------------------------------------------------------
 
 is_new=no
 
-# put FILE CHECK... <text: the file has this text, and the server's own CHECK finds it good.
-put() {
+# ensure_config_file FILE CHECK... <text: the file has this text, and the server's own CHECK finds it good.
+ensure_config_file() {
 	file=$1 text=$(cat) before=$(cat "$1" 2>/dev/null || :)
 	shift
 	[ "$text" != "$before" ] || return 0
-	todo "$file:
-$text" "$file:
-$text" || return 0
-	[ -n "$before" ] || note file "$file"
+	plan_change "%s:
+%s" "$file" "$text" || return 0
+	[ -n "$before" ] || journal file "$file"
 	printf '%s\n' "$text" >"$file"
 	is_new=yes
 	problem=$("$@" 2>&1) && return
 	if [ -n "$before" ]; then printf '%s\n' "$before" >"$file"; else rm "$file"; fi
-	refuse "Nothing was changed. ${server#*:} would refuse it: $problem" "No se cambió nada. ${server#*:} lo rechazaría: $problem"
+	die "Nothing was changed. %s would refuse it: %s" "${server#*:}" "$problem"
 }
 
 # include FILE LINE
 include() {
-	if ! has_line "$1" "$2" && todo "$1: $2" "$1: $2"; then add_line "$1" "$2" && is_new=yes; fi
+	if ! has_line "$1" "$2" && plan_change "%s: %s" "$1" "$2"; then add_line "$1" "$2" && is_new=yes; fi
 }
 
 each_pool() {
@@ -62,7 +59,7 @@ each_pool() {
 
 case $server in
 nsd:*)
-	put /etc/nsd/nsd.conf.d/meshd.conf nsd-checkconf /etc/nsd/nsd.conf <<END
+	ensure_config_file /etc/nsd/nsd.conf.d/meshd.conf nsd-checkconf /etc/nsd/nsd.conf <<END
 server:
 	zonefiles-write: 5
 $(each_pool '%s\n' "zone:
@@ -78,7 +75,7 @@ knotd:*)
 	listen=
 	grep -qs '^[[:blank:]]*listen:' /etc/knot/knot.conf || listen='server:
     listen: [0.0.0.0@53, "::@53"]'
-	put /etc/knot/meshd.conf knotc -c /etc/knot/meshd.conf conf-check <<END
+	ensure_config_file /etc/knot/meshd.conf knotc -c /etc/knot/meshd.conf conf-check <<END
 $listen
 remote:
   - id: meshd
@@ -95,7 +92,7 @@ END
 	include /etc/knot/knot.conf 'include: "/etc/knot/meshd.conf"'
 	;;
 named:*)
-	put /etc/bind/meshd.conf named-checkconf /etc/bind/meshd.conf <<END
+	ensure_config_file /etc/bind/meshd.conf named-checkconf /etc/bind/meshd.conf <<END
 $(each_pool '%s\n' "zone \"POOL\" {
 	type secondary;
 	primaries port 42 { 127.0.0.1; };
@@ -108,10 +105,9 @@ END
 pdns_server:*)
 	settings=$(cat /etc/powerdns/pdns.conf /etc/powerdns/pdns.d/*.conf 2>/dev/null)
 	case $(printf '%s\n' "$settings" | sed -n 's/^launch+*=//p' | tr -d '\n ') in
-	'') refuse "PowerDNS has no backend yet, so it can't keep a zone. Type: apt install pdns-backend-bind. Then type this again." \
-		"PowerDNS todavía no tiene backend, así que no puede guardar una zona. Escribe: apt install pdns-backend-bind. Después escribe esto otra vez." ;;
+	'') die "PowerDNS has no backend yet, so it can't keep a zone. Type: apt install pdns-backend-bind. Then type this again." ;;
 	bind) # as its package installs it: pdnsutil adds no zone
-		put /etc/powerdns/meshd.zones true <<END
+		ensure_config_file /etc/powerdns/meshd.zones true <<END
 $(each_pool '%s\n' "zone \"POOL\" {
 	type slave;
 	masters { 127.0.0.1:42; };
@@ -123,20 +119,20 @@ END
 	*)
 		for pool in $pools; do
 			! pdnsutil list-all-zones 2>/dev/null | grep -qFx "$pool" || continue
-			todo "pdnsutil create-secondary-zone $pool 127.0.0.1:42" "pdnsutil create-secondary-zone $pool 127.0.0.1:42" || continue
+			plan_change "pdnsutil create-secondary-zone %s 127.0.0.1:42" "$pool" || continue
 			problem=$(pdnsutil create-secondary-zone "$pool" 127.0.0.1:42 2>&1) ||
-				refuse "PowerDNS refuses the zone $pool: $problem" "PowerDNS rechaza la zona $pool: $problem"
-			note powerdns "$pool"
+				die "PowerDNS refuses the zone %s: %s" "$pool" "$problem"
+			journal powerdns "$pool"
 			is_new=yes
 		done
 		;;
 	esac
-	put /etc/powerdns/pdns.d/meshd.conf true <<END
+	ensure_config_file /etc/powerdns/pdns.d/meshd.conf true <<END
 secondary=yes
 END
 	;;
 esac
-offer publish "$publish"
+enable_role publish "$publish"
 [ $is_new = no ] || restart "${server#*:}"
 server=${server#*:}
 [ $check = no ] || finish
@@ -151,9 +147,8 @@ for pool in $pools; do
 	tries=80
 	[ $check = no ] || tries=1
 	until [ "$(serial_of "$pool")" != 0 ] || [ $((tries -= 1)) = 0 ]; do sleep 1; done
-	[ $tries != 0 ] || refuse "$server doesn't answer for $pool yet. To see why, type: meshctl doctor" \
-		"$server todavía no responde por $pool. Para ver por qué, escribe: meshctl doctor"
-	say "$server answers for $pool." "$server responde por $pool."
+	[ $tries != 0 ] || die "%s doesn't answer for %s yet. To see why, type: meshctl doctor" "$server" "$pool"
+	info "%s answers for %s." "$server" "$pool"
 done
 
 # --- the zone above ---------------------------------------------------------------------------------------------
@@ -170,25 +165,23 @@ judge() {
 	while read -r pool word server address rest; do
 		above=${pool#*.}
 		if [ "$word" = hidden ]; then
-			say "  The name server $server has $above, too. So nobody sees what $above says about $pool." \
-				"  El servidor de nombres $server también tiene $above. Por eso nadie ve qué dice $above sobre $pool."
-			say "  Let this machine copy $above from it. In the settings of $above there: $transfer" \
-				"  Deja que esta máquina copie $above de él. En los ajustes de $above allí: $transfer"
+			info "  The name server %s has %s, too. So nobody sees what %s says about %s." "$server" "$above" "$above" "$pool"
+			info "  Let this machine copy %s from it. In the settings of %s there: %s" "$above" "$above" "$transfer"
 			continue
 		fi
 		printf '  %s. NS %s.   %s   ' "$pool" "$server" "$address"
 		case $word:$server:$address:$rest in
-		server:"$host.$pool":"$public4":*" $key"*) say "good: this server" "bien: este servidor" ;;
-		*:*-????????."$pool":"$public4":*) say "wrong: this is the address of this server, not of that one" "mal: esta es la dirección de este servidor, no del otro" ;;
-		server:*:"$public4":*" $key"*) say "good: this server" "bien: este servidor" ;;
-		*:*."$above.$above":*) say "wrong: the name had no dot at its end. Write: ${server%."$above"}." "mal: al nombre le faltó el punto final. Escribe: ${server%."$above"}." ;;
-		*:name."$pool":* | *:host."$pool":* | *:server."$pool":*) say "wrong: this is no server's name. Delete this line" "mal: no es el nombre de ningún servidor. Borra esta línea" ;;
-		*:"$host.$pool":"$public4":*) say "this server. It doesn't answer there: ${rest:--}" "este servidor. Ahí no responde: ${rest:--}" ;;
-		*:"$host.$pool":*) say "wrong: its address is missing or old. Write: $host.$pool. A $public4" "mal: su dirección falta o es vieja. Escribe: $host.$pool. A $public4" ;;
-		silent:*:-:*) say "wrong: its address is missing. Add it, or delete this line" "mal: falta su dirección. Agrégala, o borra esta línea" ;;
-		silent:*) say "it doesn't answer: $rest. Mend it, or delete this line" "no responde: $rest. Arréglalo, o borra esta línea" ;;
-		*" -"*) say "wrong: it doesn't have this zone from meshd. There type: meshctl setup dns | sh" "mal: no tiene esta zona de meshd. Allí escribe: meshctl setup dns | sh" ;;
-		*) say "good" "bien" ;;
+		server:"$host.$pool":"$public4":*" $key"*) info "good: this server" ;;
+		*:*-????????."$pool":"$public4":*) info "wrong: this is the address of this server, not of that one" ;;
+		server:*:"$public4":*" $key"*) info "good: this server" ;;
+		*:*."$above.$above":*) info "wrong: the name had no dot at its end. Write: %s." "${server%."$above"}" ;;
+		*:name."$pool":* | *:host."$pool":* | *:server."$pool":*) info "wrong: this is no server's name. Delete this line" ;;
+		*:"$host.$pool":"$public4":*) info "this server. It doesn't answer there: %s" "${rest:--}" ;;
+		*:"$host.$pool":*) info "wrong: its address is missing or old. Write: %s.%s. A %s" "$host" "$pool" "$public4" ;;
+		silent:*:-:*) info "wrong: its address is missing. Add it, or delete this line" ;;
+		silent:*) info "it doesn't answer: %s. Mend it, or delete this line" "$rest" ;;
+		*" -"*) info "wrong: it doesn't have this zone from meshd. There type: meshctl setup dns | sh" ;;
+		*) info "good" ;;
 		esac
 	done
 }
@@ -197,17 +190,17 @@ for pool in $pools; do
 	above=$(echo "$pool" | as_meshd meshd --net "$net" --job servers)
 	case $above in
 	*" error "*)
-		say "What ${pool#*.} says about $pool can't be found out: ${above#* error }" "No se puede saber qué dice ${pool#*.} sobre $pool: ${above#* error }"
+		info "What %s says about %s can't be found out: %s" "${pool#*.}" "$pool" "${above#* error }"
 		;;
 	*" none") ;;
 	*)
-		say "${pool#*.} says about $pool:" "${pool#*.} dice sobre $pool:"
+		info "%s says about %s:" "${pool#*.}" "$pool"
 		printf '%s\n' "$above" | judge
 		;;
 	esac
 	case $above in
 	*" $host.$pool "* | *" server "*" $public4 "*" $key"*) continue ;;
 	esac
-	say "Ask the person who manages ${pool#*.} to add these lines there:" "Pídele a quien administra ${pool#*.} que agregue ahí estas líneas:"
+	info "Ask the person who manages %s to add these lines there:" "${pool#*.}"
 	printf '  %s. NS %s.%s.\n  %s.%s. A %s\n' "$pool" "$host" "$pool" "$host" "$pool" "$public4"
 done

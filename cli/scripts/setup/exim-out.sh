@@ -7,7 +7,6 @@ keys=$(exits)
 friends_key $exim/friends.pem Debian-exim
 # The empty one: bounces have no sender.
 add_files SENDERS ": $(printf '*@%s : ' $domains)" HOST "$(printf %.16s "$key").${pools%% *}" KEYS "$(printf '%s\n' "$keys" | paste -sd,)"
-[ $check = yes ] || say "Receivers have to know that friends may send your mail. Is there an SPF record, \"v=spf1 ...\"? Add to it: include:_spf.${pools%% *}" \
-	"Los destinatarios tienen que saber que tus amigos pueden enviar tu correo. ¿Hay un registro SPF, \"v=spf1 ...\"? Agrégale: include:_spf.${pools%% *}"
+[ $check = yes ] || info "Receivers have to know that friends may send your mail. Is there an SPF record, \"v=spf1 ...\"? Add to it: include:_spf.%s" "${pools%% *}"
 apply
 finish

@@ -6,14 +6,12 @@ export LC_ALL=C
 part=shared # it stays until all parts are undone
 exim=/etc/exim4
 tables=$var/tables/exim
-[ -e $exim/update-exim4.conf.conf ] || refuse "Exim isn't installed as Debian does it." "Exim no está instalado como lo hace Debian."
-[ ! -e $exim/exim4.conf ] || refuse "Exim reads $exim/exim4.conf, which is all yours. meshd can only add to Debian's configuration." \
-	"Exim lee $exim/exim4.conf, que es todo tuyo. meshd solo puede agregar a la configuración de Debian."
+[ -e $exim/update-exim4.conf.conf ] || die "Exim isn't installed as Debian does it."
+[ ! -e $exim/exim4.conf ] || die "Exim reads %s/exim4.conf, which is all yours. meshd can only add to Debian's configuration." "$exim"
 . $exim/update-exim4.conf.conf
 case $dc_eximconfig_configtype in
 internet | smarthost) ;;
-*) refuse "This Exim is for local mail only. Type: dpkg-reconfigure exim4-config. Choose \"internet site\", or \"smarthost\"." \
-	"Este Exim es solo para correo local. Escribe: dpkg-reconfigure exim4-config. Elige \"internet site\", o \"smarthost\"." ;;
+*) die "This Exim is for local mail only. Type: dpkg-reconfigure exim4-config. Choose \"internet site\", or \"smarthost\"." ;;
 esac
 
 # An Exim that only this machine reaches is to listen everywhere. It can't where another program has port 25, and it doesn't where
@@ -24,11 +22,9 @@ if [ -z "$interfaces" ] || printf '%s\n' "$interfaces" | grep -qx "\[\{0,1\}\($a
 	listens=yes
 else
 	listens=no
-	[ -z "$(ss -Hlntp 'sport = :25' | grep pid= | grep -v '"exim4"' || :; printf '%s\n' "$interfaces" | grep -vx '127\.[0-9]*\.[0-9]*\.[0-9]*\|::1')" ] || refuse \
-		"Friends have to reach Exim at $vpn_address, port 25. Write into $exim/update-exim4.conf.conf: dc_local_interfaces='$dc_local_interfaces ; $vpn_address'
-Let Exim start after the VPN. Then type this again." \
-		"Los amigos tienen que llegar a Exim en $vpn_address, puerto 25. Escribe en $exim/update-exim4.conf.conf: dc_local_interfaces='$dc_local_interfaces ; $vpn_address'
-Haz que Exim arranque después de la VPN. Después escribe esto otra vez."
+	[ -z "$(ss -Hlntp 'sport = :25' | grep pid= | grep -v '"exim4"' || :; printf '%s\n' "$interfaces" | grep -vx '127\.[0-9]*\.[0-9]*\.[0-9]*\|::1')" ] || die \
+		"Friends have to reach Exim at %s, port 25. Write into %s/update-exim4.conf.conf: dc_local_interfaces='%s ; %s'
+Let Exim start after the VPN. Then type this again." "$vpn_address" "$exim" "$dc_local_interfaces" "$vpn_address"
 fi
 
 # If Exim doesn't take the new settings, the old ones come back: else it wouldn't start any more.
@@ -40,11 +36,10 @@ fi
 
 # --- Debian's configuration -------------------------------------------------------------------------------------
 
-# set_option NAME VALUE ENGLISH SPANISH: as dpkg-reconfigure exim4-config does.
+# set_option NAME VALUE FORMAT [ARG...]: as dpkg-reconfigure exim4-config does.
 set_option() {
-	todo "$1='$2' in $exim/update-exim4.conf.conf
-  $3" "$1='$2' en $exim/update-exim4.conf.conf
-  $4" || return 0
+	plan_change "%s='%s' in %s/update-exim4.conf.conf
+  %s" "$1" "$2" "$exim" "$(shift 2 && translate "$@")" || return 0
 	change_line $exim/update-exim4.conf.conf "$(grep "^$1=" $exim/update-exim4.conf.conf)" "$1='$2'"
 }
 
@@ -57,22 +52,19 @@ if [ "$dc_use_split_config" != true ]; then
 		cd $exim/conf.d/$section
 		settings_of $(ls | grep -x '[[:alnum:]_-]*' | grep -v meshd)
 	done)
-	[ "$small" = "$(settings_of $exim/exim4.conf.template)" ] || refuse \
-		"You have changed $exim/exim4.conf.template. Make the same changes in the small files in $exim/conf.d. Then type: dpkg-reconfigure exim4-config. Say yes to small files." \
-		"Cambiaste $exim/exim4.conf.template. Haz los mismos cambios en los archivos pequeños de $exim/conf.d. Después escribe: dpkg-reconfigure exim4-config. Di que sí a los archivos pequeños."
-	set_option dc_use_split_config true "Exim reads the same settings as before, but from small files. meshd adds some." \
-		"Exim lee los mismos ajustes que antes, pero de archivos pequeños. meshd agrega algunos."
+	[ "$small" = "$(settings_of $exim/exim4.conf.template)" ] || die \
+		"You have changed %s/exim4.conf.template. Make the same changes in the small files in %s/conf.d. Then type: dpkg-reconfigure exim4-config. Say yes to small files." "$exim" "$exim"
+	set_option dc_use_split_config true "Exim reads the same settings as before, but from small files. meshd adds some."
 	if [ $check = no ] && [ -e $exim/exim4.conf.localmacros ]; then
-		note file $exim/conf.d/main/00_meshd_localmacros
+		journal file $exim/conf.d/main/00_meshd_localmacros
 		echo ".include_if_exists $exim/exim4.conf.localmacros" >$exim/conf.d/main/00_meshd_localmacros
 	fi
 fi
 [ $listens = yes ] ||
-	set_option dc_local_interfaces '' "Friends and the Internet can reach Exim." "Los amigos e Internet pueden llegar a Exim."
-if ! id -nG meshd | grep -qw Debian-exim && todo "User meshd is in the group Debian-exim, which can see what waits in Exim's queue." \
-	"El usuario meshd está en el grupo Debian-exim, que puede ver qué espera en la cola de Exim."; then
+	set_option dc_local_interfaces '' "Friends and the Internet can reach Exim."
+if ! id -nG meshd | grep -qw Debian-exim && plan_change "User meshd is in the group Debian-exim, which can see what waits in Exim's queue."; then
 	usermod -aG Debian-exim meshd
-	note group meshd Debian-exim
+	journal group meshd Debian-exim
 	[ ! -d /run/systemd/system ] || systemctl try-restart "meshd@$net"
 fi
 
@@ -90,8 +82,8 @@ add_files() {
 		text=$(sed "$values" "$share/setup/exim/$part/$file")
 		to=$exim/conf.d/$file
 		[ "$text" != "$(cat "$to" 2>/dev/null)" ] || continue
-		todo "$to, which says itself what it is for." "$to, que dice para qué es." || continue
-		[ -e "$to" ] || note file "$to"
+		plan_change "%s, which says itself what it is for." "$to" || continue
+		[ -e "$to" ] || journal file "$to"
 		printf '%s\n' "$text" >"$to"
 	done
 }
@@ -103,9 +95,8 @@ apply() {
 	problem=$(update-exim4.conf 2>&1) || {
 		find $exim -type f -newer "$before" -delete
 		tar -C $exim -xf "$before"
-		refuse "$problem
-Exim doesn't take these settings. So its files are as they were before. If one of yours sets the same, take it out there. Then type this again." "$problem
-Exim no acepta estos ajustes. Por eso sus archivos están como antes. Si uno tuyo ajusta lo mismo, quítalo ahí. Después escribe esto otra vez."
+		die "%s
+Exim doesn't take these settings. So its files are as they were before. If one of yours sets the same, take it out there. Then type this again." "$problem"
 	}
 	restart exim4
 	tries=60

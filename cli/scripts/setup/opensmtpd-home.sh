@@ -6,18 +6,15 @@ set -eu
 export LC_ALL=C
 part=home
 conf=/etc/smtpd.conf friends=/etc/smtpd-friends.conf pem=/etc/smtpd-friends.pem any=0.0.0.0
-[ -e $conf ] || refuse "OpenSMTPD isn't installed." "OpenSMTPD no está instalado."
+[ -e $conf ] || die "OpenSMTPD isn't installed."
 case $(smtpd -h 2>&1) in
-*"OpenSMTPD "[1-6].*) refuse "This OpenSMTPD is too old: its TLS doesn't work, and friends know your server by its TLS key. Debian 13 has a newer one." \
-	"Este OpenSMTPD es demasiado viejo: su TLS no funciona, y los amigos conocen tu servidor por su clave TLS. Debian 13 tiene uno más nuevo." ;;
+*"OpenSMTPD "[1-6].*) die "This OpenSMTPD is too old: its TLS doesn't work, and friends know your server by its TLS key. Debian 13 has a newer one." ;;
 esac
-[ "$ingress_port" != 0 ] || refuse "OpenSMTPD needs a port for friends. Write into $etc/meshd.conf: ingress_port 2525" \
-	"OpenSMTPD necesita un puerto para los amigos. Escribe en $etc/meshd.conf: ingress_port 2525"
-[ -n "$domains" ] || refuse "Say first which domain is yours: meshctl claim DOMAIN" "Di primero qué dominio es tuyo: meshctl claim DOMINIO"
+[ "$ingress_port" != 0 ] || die "OpenSMTPD needs a port for friends. Write into %s/meshd.conf: ingress_port 2525" "$etc"
+[ -n "$domains" ] || die "Say first which domain is yours: meshctl claim DOMAIN"
 case $vpn_address in *:*) any=:: ;; esac
-ss -Hlnt "sport = :25" | grep -qF -e "$any:25 " -e "[$any]:25 " -e "*:25 " -e "$vpn_address:25 " -e "[$vpn_address]:25 " || refuse \
-	"OpenSMTPD doesn't listen at port 25 for others. Write into $conf: listen on $any. Then type: systemctl restart opensmtpd" \
-	"OpenSMTPD no escucha en el puerto 25 para otros. Escribe en $conf: listen on $any. Después escribe: systemctl restart opensmtpd"
+ss -Hlnt "sport = :25" | grep -qF -e "$any:25 " -e "[$any]:25 " -e "*:25 " -e "$vpn_address:25 " -e "[$vpn_address]:25 " || die \
+	"OpenSMTPD doesn't listen at port 25 for others. Write into %s: listen on %s. Then type: systemctl restart opensmtpd" "$conf" "$any"
 
 friends_key $pem
 
@@ -35,22 +32,20 @@ filter friends-domains phase rcpt-to match !rcpt-to { $(items $(printf '@%s ' $d
 filter friends chain { friends-vpn, friends-domains }
 # Not at the VPN's address: OpenSMTPD wouldn't start before the VPN is up.
 listen on $any port $ingress_port tls pki friends filter friends"
-if [ "$text" != "$(cat $friends 2>/dev/null)" ] && todo "$friends: port $ingress_port, where friends bring your mail." \
-	"$friends: el puerto $ingress_port, por donde los amigos traen tu correo."; then
-	[ -e $friends ] || note file $friends
+if [ "$text" != "$(cat $friends 2>/dev/null)" ] && plan_change "%s: port %s, where friends bring your mail." "$friends" "$ingress_port"; then
+	[ -e $friends ] || journal file $friends
 	printf '%s\n' "$text" >$friends
 fi
 line="include \"$friends\""
-if ! has_line $conf "$line" && todo "$conf includes $friends." "$conf incluye $friends."; then
+if ! has_line $conf "$line" && plan_change "%s includes %s." "$conf" "$friends"; then
 	add_line $conf "$line"
 fi
 
 if [ $check$missing = noyes ]; then
 	problem=$(smtpd -n 2>&1) || {
 		swap_line $conf "$line"
-		refuse "$problem
-OpenSMTPD doesn't take these settings, and goes on with the old ones." "$problem
-OpenSMTPD no acepta estos ajustes, y sigue con los de antes."
+		die "%s
+OpenSMTPD doesn't take these settings, and goes on with the old ones." "$problem"
 	}
 	restart opensmtpd
 	for _ in 1 2 3 4 5; do [ -z "$(ss -Hlnt "sport = :$ingress_port")" ] || break; sleep 1; done

@@ -21,8 +21,7 @@ if [ "$ingress_port" != 0 ]; then
 	# Mail that friends bring passes the same filters as other mail.
 	filters=$(printf '%s\n' "$options" | sed 's#^[^ ]*/##; s/ = */=/; s/[, ][, ]*/,/g' |
 		grep '^\(content_filter\|cleanup_service_name\|smtpd_milters\|smtpd_proxy_filter\)=' || :)
-	own_service "$ingress_port/inet" "n - $(chroot_of "$server") - -" smtpd "At this port friends' servers aren't refused like strangers. It takes mail for your own domains only." \
-		"En este puerto no se rechaza a los servidores de tus amigos como a desconocidos. Solo recibe correo para tus dominios." <<END
+	ensure_service "$ingress_port/inet" "n - $(chroot_of "$server") - -" smtpd "At this port friends' servers aren't refused like strangers. It takes mail for your own domains only." <<END
 syslog_name=friends
 mynetworks=$(printf '%s\n' "$networks" | in_brackets | paste -sd,)
 smtpd_peername_lookup=no
@@ -56,9 +55,9 @@ has() {
 	sed 's/^[[:blank:]]*#.*//' "$2" 2>/dev/null | grep -qF -e "$1"
 }
 
-# adapt PROGRAMS FILE OLD NEW ENGLISH SPANISH: this line of their settings changes. OLD is empty: it is added.
+# adapt PROGRAMS FILE OLD NEW FORMAT [ARG...]: this line of their settings changes. OLD is empty: it is added.
 adapt() {
-	todo "$5" "$6" || return 0
+	plan_change "%s" "$(shift 4 && translate "$@")" || return 0
 	if [ -n "$3" ]; then change_line "$2" "$3" "$4"; else add_line "$2" "$4"; fi
 	for program in $1; do restart "$program"; done
 }
@@ -66,36 +65,33 @@ adapt() {
 if [ -e /etc/rspamd/rspamd.conf ]; then
 	own=/etc/rspamd/local.d
 	has MESH $own/external_relay.conf || adapt rspamd $own/external_relay.conf '' 'enabled = true; rules { MESH { strategy = "local"; } }' \
-		"rspamd judges the sender, not the friend who brings the letter." "rspamd juzga al remitente, no al amigo que trae el mensaje."
+		"rspamd judges the sender, not the friend who brings the letter."
 	has MTA-Name $own/settings.conf || adapt rspamd $own/settings.conf '' \
 		'friends { priority = high; request_header = { "MTA-Name" = "^friends$"; } apply { actions { reject = null; "soft reject" = null; greylist = null; } } }' \
-		"rspamd only marks spam that friends bring." "rspamd solo marca el spam que traen los amigos."
+		"rspamd only marks spam that friends bring."
 fi
 if [ "$ingress_port" = 0 ]; then
 	# Friends come by port 25, as strangers do. Their networks have a setting of their own, since values in master.cf have no blanks.
-	add first smtpd_client_restrictions '$meshd_friends' "Rules against strangers don't hold for friends." \
-		"Las reglas contra desconocidos no valen para amigos."
-	put_at meshd_friends "check_client_access cidr:{$(printf '{%s OK} ' $networks)}" "These are friends." "Estos son amigos."
-	add first smtpd_client_event_limit_exceptions "$(printf '%s\n' "$networks" | in_brackets | paste -sd' ')" \
-		"A few friends bring the letters of all." "Unos pocos amigos traen los mensajes de todos."
+	ensure_list_item first smtpd_client_restrictions '$meshd_friends' "Rules against strangers don't hold for friends."
+	ensure_param_at meshd_friends "check_client_access cidr:{$(printf '{%s OK} ' $networks)}" "These are friends."
+	ensure_list_item first smtpd_client_event_limit_exceptions "$(printf '%s\n' "$networks" | in_brackets | paste -sd' ')" \
+		"A few friends bring the letters of all."
 fi
 for network in $networks; do
 	file=/etc/spamassassin/local.cf
 	[ ! -e $file ] || has "$network" $file || adapt "$(cd /etc/init.d && ls -d spamd spamassassin amavis 2>/dev/null)" $file '' \
-		"trusted_networks $network" "SpamAssassin judges the sender, not the friend who brings the letter." \
-		"SpamAssassin juzga al remitente, no al amigo que trae el mensaje."
+		"trusted_networks $network" "SpamAssassin judges the sender, not the friend who brings the letter."
 	[ "$ingress_port" = 0 ] || continue
 	file=/etc/postfix-policyd-spf-python/policyd-spf.conf
 	old=$(grep -s '^skip_addresses' $file || :)
 	[ -z "$old" ] || has "$network" $file || adapt '' $file "$old" "$old,$network" \
-		"SPF isn't asked about friends: they bring mail from everywhere." "No se pregunta por SPF a los amigos: traen correo de todas partes."
+		"SPF isn't asked about friends: they bring mail from everywhere."
 	file=/etc/postgrey/whitelist_clients
 	[ ! -e $file ] || has "$network" $file.local || adapt postgrey $file.local '' "$network" \
-		"postgrey doesn't let friends wait: this mail has waited already." "postgrey no hace esperar a los amigos: este correo ya esperó."
+		"postgrey doesn't let friends wait: this mail has waited already."
 	file=/etc/fail2ban/jail.d/meshd.local
-	if [ -e /etc/fail2ban/jail.conf ] && ! has "$network" $file && todo "fail2ban doesn't ban friends: they ask whether your users exist." \
-		"fail2ban no bloquea a los amigos: preguntan si tus usuarios existen."; then
-		note file $file
+	if [ -e /etc/fail2ban/jail.conf ] && ! has "$network" $file && plan_change "fail2ban doesn't ban friends: they ask whether your users exist."; then
+		journal file $file
 		printf '[postfix]\nignoreip = %s\n' "$(sed -n 's/^ignoreip *= *//p' /etc/fail2ban/jail.local 2>/dev/null) $(echo $networks)" >$file
 		restart fail2ban
 	fi
@@ -105,8 +101,7 @@ done
 only_marks() {
 	old=$(grep -sim 1 "^[[:blank:]]*$3" "$2" || :)
 	[ -z "$old" ] || adapt "$1" "$2" "$old" "$(printf '%s\n' "$old" | sed "$4")" \
-		"$1 only marks mail. What it refuses would stay in your friends' queues." \
-		"$1 solo marca el correo. Lo que rechaza quedaría en las colas de tus amigos."
+		"%s only marks mail. What it refuses would stay in your friends' queues." "$1"
 }
 only_marks opendmarc /etc/opendmarc.conf 'RejectFailures[[:blank:]]*[ty1]' 's/.*/RejectFailures false/'
 for event in $(grep -sio '^[[:blank:]]*On-[a-z]*[[:blank:]]*reject' /etc/opendkim.conf | grep -io 'On-[a-z]*'); do
@@ -127,8 +122,7 @@ for domain in ${mailman:+$domains}; do
 		esac || :
 	done)
 	[ -n "$mailboxes" ] || [ -z "$(postmap -q "$domain" "${mailman%lmtp}domains" 2>/dev/null)" ] ||
-		add last transport_maps "inline:{{$domain=error:5.1.1 User unknown}}" "Who writes to a list that doesn't exist hears it at once." \
-			"Quien escribe a una lista que no existe lo sabe enseguida."
+		ensure_list_item last transport_maps "inline:{{$domain=error:5.1.1 User unknown}}" "Who writes to a list that doesn't exist hears it at once."
 done
 reload_postfix
 port=$ingress_port
@@ -140,8 +134,7 @@ for domain in $domains; do
 	case $answer in
 	good) ;;
 	refused*postmaster*nknown*)
-		add last virtual_alias_maps "inline:{postmaster@$domain=postmaster}" "Friends test with postmaster@$domain whether your server takes their mail." \
-			"Con postmaster@$domain tus amigos prueban si tu servidor recibe su correo."
+		ensure_list_item last virtual_alias_maps "inline:{postmaster@$domain=postmaster}" "Friends test with postmaster@%s whether your server takes their mail." "$domain"
 		;;
 	*) is_refused "$domain" "$answer" ;;
 	esac

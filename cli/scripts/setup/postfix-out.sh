@@ -2,16 +2,13 @@
 #
 # Mail from this server's own domains leaves by friends. All other mail goes as before: friends would refuse it.
 part=out
-[ -z "$world" ] || refuse "Your transport_maps lead all mail to $world, so none would leave by friends. Take the line with * out of that table.
-Then type: postconf -e \"default_transport = $world\". Then type this again." \
-	"Tus transport_maps llevan todo el correo a $world, así que nada saldría por amigos. Quita de esa tabla la línea con *.
-Después escribe: postconf -e \"default_transport = $world\". Después escribe esto otra vez."
+[ -z "$world" ] || die "Your transport_maps lead all mail to %s, so none would leave by friends. Take the line with * out of that table.
+Then type: postconf -e \"default_transport = %s\". Then type this again." "$world" "$world"
 keys=$(exits)
 pool=${pools%% *}
 
 friends_key /etc/postfix/friends.pem
-own_service by-friends/unix "- - $(chroot_of smtp/unix) - -" smtp "It gives mail to friends only. It knows them by their TLS keys, and they know this server by its own." \
-	"Da correo solo a amigos. Los conoce por sus claves TLS, y ellos conocen a este servidor por la suya." <<END
+ensure_service by-friends/unix "- - $(chroot_of smtp/unix) - -" smtp "It gives mail to friends only. It knows them by their TLS keys, and they know this server by its own." <<END
 syslog_name=postfix/by-friends
 smtp_tls_security_level=fingerprint
 smtp_tls_policy_maps=
@@ -37,13 +34,12 @@ now=$(postconf -h sender_dependent_default_transport_maps)
 case $now in
 *"$map"*) ;;
 *by-friends:*)
-	put sender_dependent_default_transport_maps "$(printf '%s' "$now" | sed 's#inline:{[^}]*=by-friends:[^}]*}#'"$map#")" \
-		"Mail from your domains leaves by friends." "El correo de tus dominios sale por amigos."
+	ensure_param sender_dependent_default_transport_maps "$(printf '%s' "$now" | sed 's#inline:{[^}]*=by-friends:[^}]*}#'"$map#")" \
+		"Mail from your domains leaves by friends."
 	;;
 *)
-	add last sender_dependent_default_transport_maps "$map" "Mail from your domains leaves by friends." "El correo de tus dominios sale por amigos."
+	ensure_list_item last sender_dependent_default_transport_maps "$map" "Mail from your domains leaves by friends."
 	;;
 esac
-[ $check = yes ] || say "Receivers have to know that friends may send your mail. Is there an SPF record, \"v=spf1 ...\"? Add to it: include:_spf.$pool" \
-	"Los destinatarios tienen que saber que tus amigos pueden enviar tu correo. ¿Hay un registro SPF, \"v=spf1 ...\"? Agrégale: include:_spf.$pool"
+[ $check = yes ] || info "Receivers have to know that friends may send your mail. Is there an SPF record, \"v=spf1 ...\"? Add to it: include:_spf.%s" "$pool"
 finish_postfix

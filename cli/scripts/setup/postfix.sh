@@ -4,7 +4,7 @@
 set -eu
 export LC_ALL=C
 tables=$var/tables
-command -v postconf >/dev/null || refuse "Postfix isn't installed." "Postfix no está instalado."
+command -v postconf >/dev/null || die "Postfix isn't installed."
 
 # Where your own tables lead mail to all others: TRANSPORT:HOST, or nothing. They are read without Postfix, which may be stopped.
 world=$(postmap -q '*' "unionmap:{inline:{x=x},$(postconf -hx transport_maps | sed 's#proxy:lmdb:[^ ,]*/tables/transport##g; s/proxy://g')}" 2>/dev/null |
@@ -12,9 +12,8 @@ world=$(postmap -q '*' "unionmap:{inline:{x=x},$(postconf -hx transport_maps | s
 
 # Strangers come in by this service of master.cf. Its own options win over main.cf.
 server=$(postconf -M | awk '$2 == "inet" && $1 ~ /^(.*:)?(25|smtp)$/ { print $1 "/inet" }')
-[ "$(echo "$server" | grep -c .)" = 1 ] || refuse \
-	"/etc/postfix/master.cf must have exactly one service for port 25. Write it there, such as: smtp inet n - y - - smtpd" \
-	"/etc/postfix/master.cf debe tener exactamente un servicio para el puerto 25. Escríbelo ahí, por ejemplo: smtp inet n - y - - smtpd"
+[ "$(echo "$server" | grep -c .)" = 1 ] || die \
+	"/etc/postfix/master.cf must have exactly one service for port 25. Write it there, such as: smtp inet n - y - - smtpd"
 case $(postconf -M "$server") in *postscreen*) server=smtpd/pass ;; esac
 
 options=$(postconf -P "$server/*" 2>/dev/null)
@@ -58,21 +57,22 @@ change() {
 	*) [ -z "$(postconf -n "$1" 2>/dev/null)" ] || old="=$(get "$1")" ;;
 	esac
 	edit "$1" "$2"
-	note postfix "$1" "$old" "=$(get "$1")" "=${3:-}"
+	journal postfix "$1" "$old" "=$(get "$1")" "=${3:-}"
 }
 
-# put_at PLACE VALUE ENGLISH SPANISH: this setting has this value, for this reason.
-put_at() {
+# ensure_param_at PLACE VALUE FORMAT [ARG...]: this setting has this value, for this reason.
+ensure_param_at() {
 	[ "$(get "$1")" != "$2" ] || return 0
-	todo "$1 = $2
-  $3" "$1 = $2
-  $4" || return 0
+	plan_change "%s = %s
+  %s" "$1" "$2" "$(shift 2 && translate "$@")" || return 0
 	change "$1" "$2"
 }
 
-# put NAME VALUE ENGLISH SPANISH: the same, where it counts for strangers.
-put() {
-	put_at "$(place "$1")" "$2" "$3" "$4"
+# ensure_param NAME VALUE FORMAT [ARG...]: the same, where it counts for strangers.
+ensure_param() {
+	at=$(place "$1")
+	shift
+	ensure_param_at "$at" "$@"
 }
 
 # A list with one blank between its items.
@@ -80,14 +80,13 @@ words() {
 	printf '%s' "$1" | tr -s ', \t' ' '
 }
 
-# add_at first|last PLACE ITEM ENGLISH SPANISH: this list has this item.
-add_at() {
+# ensure_list_item_at first|last PLACE ITEM FORMAT [ARG...]: this list has this item.
+ensure_list_item_at() {
 	at=$2
 	now=$(get "$at")
 	case " $(words "$now") " in *" $(words "$3") "*) return 0 ;; esac
-	todo "$at: $3
-  $4" "$at: $3
-  $5" || return 0
+	plan_change "%s: %s
+  %s" "$at" "$3" "$(shift 3 && translate "$@")" || return 0
 	if [ -z "$now" ]; then
 		change "$at" "$3" "$3"
 	elif [ "$1" = first ]; then
@@ -97,31 +96,31 @@ add_at() {
 	fi
 }
 
-# add first|last NAME ITEM ENGLISH SPANISH: the same, where it counts for strangers.
-add() {
-	add_at "$1" "$(place "$2")" "$3" "$4" "$5"
+# ensure_list_item first|last NAME ITEM FORMAT [ARG...]: the same, where it counts for strangers.
+ensure_list_item() {
+	position=$1 at=$(place "$2")
+	shift 2
+	ensure_list_item_at "$position" "$at" "$@"
 }
 
 # own_port PORT SETTING: no other service has it. SETTING: what meshd.conf is to say otherwise.
 own_port() {
-	has_line "$notes/$part" "service$tab$1/inet" || [ -z "$(postconf -M "$1/inet" 2>/dev/null; ss -Hlnt "sport = :$1")" ] || refuse \
-		"Port $1 is taken by another service. Write into $etc/meshd.conf: $2. Then type this again." \
-		"Otro servicio usa el puerto $1. Escribe en $etc/meshd.conf: $2. Después escribe esto otra vez."
+	has_line "$notes/$part" "service$tab$1/inet" || [ -z "$(postconf -M "$1/inet" 2>/dev/null; ss -Hlnt "sport = :$1")" ] || die \
+		"Port %s is taken by another service. Write into %s/meshd.conf: %s. Then type this again." "$1" "$etc" "$2"
 }
 
-# own_service NAME/TYPE "PRIVATE UNPRIVILEGED CHROOT WAKEUP PROCESSES" COMMAND ENGLISH SPANISH <options: a service of our own in
-# master.cf, with options NAME=VALUE, a line each.
-own_service() {
+# ensure_service NAME/TYPE FIELDS COMMAND FORMAT [ARG...] <options: a service of our own in master.cf.
+# FIELDS is "PRIVATE UNPRIVILEGED CHROOT WAKEUP PROCESSES"; with options NAME=VALUE, a line each.
+ensure_service() {
 	line=$(postconf -M "$1" 2>/dev/null)
 	is=$(postconf -P "$1/*" 2>/dev/null | sed "s#^$1/##; s/ = \{0,1\}/=/")
 	lacks=$(while read -r option; do [ -z "$option" ] || printf '%s\n' "$is" | grep -qFx -e "$option" || echo "$1/$option"; done)
 	[ -z "$line" ] || [ -n "$lacks" ] || return 0
-	todo "$1 in master.cf
-  $4" "$1 en master.cf
-  $5" || return 0
+	plan_change "%s in master.cf
+  %s" "$1" "$(shift 3 && translate "$@")" || return 0
 	if [ -z "$line" ]; then
 		postconf -M "$1=${1%/*} ${1#*/} $2 $3"
-		note service "$1"
+		journal service "$1"
 	fi
 	[ -z "$lacks" ] || postconf -P $lacks
 	settle
@@ -132,12 +131,12 @@ chroot_of() {
 	postconf -F "$1/chroot" | sed 's/.*= //'
 }
 
-# own_file NAME ENGLISH SPANISH: /etc/postfix/meshd-NAME is a copy, which stays when meshd goes.
-own_file() {
+# install_file NAME FORMAT [ARG...]: /etc/postfix/meshd-NAME is a copy, which stays when meshd goes.
+install_file() {
 	if cmp -s "$share/setup/postfix-$1" "/etc/postfix/meshd-$1"; then return 0; fi
-	todo "/etc/postfix/meshd-$1: $2" "/etc/postfix/meshd-$1: $3" || return 0
+	plan_change "/etc/postfix/meshd-%s: %s" "$1" "$(shift && translate "$@")" || return 0
 	cp "$share/setup/postfix-$1" "/etc/postfix/meshd-$1"
-	note file "/etc/postfix/meshd-$1"
+	journal file "/etc/postfix/meshd-$1"
 }
 
 # As Postfix writes them: [fd42::]/64.
@@ -151,8 +150,7 @@ defer_strangers() {
 	rules=$(words "$(get "$(place smtpd_relay_restrictions)" -x) $(get "$(place smtpd_recipient_restrictions)" -x)")
 	for code in reject_unauth_destination/relay_domains_reject_code reject/reject_code; do
 		case " $rules " in *" ${code%/*} "*) ;; *) continue ;; esac
-		put_at "$server/${code#*/}" 454 "Mail for other domains gets \"try again later\", and isn't returned." \
-			"El correo para otros dominios recibe \"intenta más tarde\", y no se devuelve."
+		ensure_param_at "$server/${code#*/}" 454 "Mail for other domains gets \"try again later\", and isn't returned."
 	done
 }
 
@@ -170,11 +168,9 @@ free_port_25() {
 	now=$(words "$(postconf -hx inet_interfaces)")
 	case " $now " in *" all "* | *" $vpn_address "*) return 0 ;; esac
 	pid=$(cat "$(postconf -h queue_directory)/pid/master.pid" 2>/dev/null | tr -d ' ')
-	[ -z "$(ss -Hlntp 'sport = :25' | grep pid= | grep -vw "pid=$pid")" ] || refuse \
-		"Friends have to reach Postfix at $vpn_address. It can't listen at all addresses, since another program has port 25 at one of them.
-Let Postfix start after the VPN. Then type: postconf -e \"inet_interfaces = $now $vpn_address\"; postfix stop; postfix start. Then type this again." \
-		"Los amigos tienen que llegar a Postfix en $vpn_address. No puede escuchar en todas las direcciones: otro programa tiene el puerto 25 en una.
-Haz que Postfix arranque después de la VPN. Después escribe: postconf -e \"inet_interfaces = $now $vpn_address\"; postfix stop; postfix start. Después escribe esto otra vez."
+	[ -z "$(ss -Hlntp 'sport = :25' | grep pid= | grep -vw "pid=$pid")" ] || die \
+		"Friends have to reach Postfix at %s. It can't listen at all addresses, since another program has port 25 at one of them.
+Let Postfix start after the VPN. Then type: postconf -e \"inet_interfaces = %s %s\"; postfix stop; postfix start. Then type this again." "$vpn_address" "$now" "$vpn_address"
 }
 
 # Postfix listens at the VPN's address. By its name alone it wouldn't start before the VPN is up.
@@ -183,10 +179,9 @@ listen() {
 	*" all "* | *" $vpn_address "*) ;;
 	*)
 		from=$(only_addresses)
-		put inet_interfaces all "Friends reach this server by the VPN." "Los amigos llegan a este servidor por la VPN."
+		ensure_param inet_interfaces all "Friends reach this server by the VPN."
 		for setting in $from; do
-			put "${setting%%=*}" "${setting#*=}" "Your own mail leaves from the same address as before." \
-				"Tu propio correo sale de la misma dirección que antes."
+			ensure_param "${setting%%=*}" "${setting#*=}" "Your own mail leaves from the same address as before."
 		done
 		must_restart=yes
 		;;
@@ -194,9 +189,9 @@ listen() {
 	case $vpn_address/$(postconf -h inet_protocols) in
 	*:*/ipv4)
 		for client in $(postconf -M | awk '$8 == "smtp" && $1 !~ /^(mesh|by-friends)$/ { print $1 "/" $2 }'); do
-			put_at "$client/inet_protocols" ipv4 "Your own mail leaves by IPv4, as before." "Tu propio correo sale por IPv4, como antes."
+			ensure_param_at "$client/inet_protocols" ipv4 "Your own mail leaves by IPv4, as before."
 		done
-		put inet_protocols all "The VPN has IPv6 addresses." "La VPN tiene direcciones IPv6."
+		ensure_param inet_protocols all "The VPN has IPv6 addresses."
 		must_restart=yes
 		;;
 	esac
@@ -209,8 +204,7 @@ shut_out_vpn() {
 	for network in $(printf '%s\n' "$networks" | in_brackets); do
 		# Other ports can have lists of their own, such as 587.
 		for list in mynetworks $(postconf -P | sed -n '/^127\.\|^localhost:/d; s# = .*##; \#/mynetworks$#p'); do
-			[ "$(get "${list%mynetworks}syslog_name")" = friends ] || add_at first "$list" "!$network" "Nobody there can send mail to the world through this server." \
-				"Nadie de ahí puede enviar correo al mundo por este servidor."
+			[ "$(get "${list%mynetworks}syslog_name")" = friends ] || ensure_list_item_at first "$list" "!$network" "Nobody there can send mail to the world through this server."
 		done
 	done
 }

@@ -4,30 +4,28 @@
 part=tinc
 set -eu
 
-[ -e "$tinc/tinc.conf" ] || refuse "There is no tinc net $net here, so nothing is to be set up." \
-	"Aquí no hay una red de tinc $net, así que no hay nada que preparar."
+[ -e "$tinc/tinc.conf" ] || die "There is no tinc net %s here, so nothing is to be set up." "$net"
 
 # tinc waits longer after each try, by default up to 15 minutes.
-if ! grep -qi '^[[:blank:]]*MaxTimeout' "$tinc/tinc.conf" && todo "MaxTimeout = 30 in $tinc/tinc.conf: tinc tries again every 30 seconds at least." \
-	"MaxTimeout = 30 en $tinc/tinc.conf: tinc vuelve a intentar por lo menos cada 30 segundos."; then
+if ! grep -qi '^[[:blank:]]*MaxTimeout' "$tinc/tinc.conf" && plan_change "MaxTimeout = 30 in %s/tinc.conf: tinc tries again every 30 seconds at least." "$tinc"; then
 	add_line "$tinc/tinc.conf" "MaxTimeout = 30"
-	systemctl reload "tinc@$net" || say "Restart tinc yourself, please." "Reinicia tinc tú, por favor."
+	systemctl reload "tinc@$net" || info "Restart tinc yourself, please."
 fi
 
 # tinc runs this script when somebody is back. Behind its first line ours runs always, whatever comes then.
 hook=$(readlink -f "$tinc/host-up")
 line="systemctl try-reload-or-restart --no-block meshd@$net # somebody is back"
-if ! has_line "$hook" "$line" && todo "$hook: $line" "$hook: $line"; then
+if ! has_line "$hook" "$line" && plan_change "%s: %s" "$hook" "$line"; then
 	case $(head -n 1 "$hook" 2>/dev/null) in
 	'')
 		printf '#!/bin/sh\n%s\n' "$line" >"$hook"
-		note file "$hook"
+		journal file "$hook"
 		;;
 	'#!'*sh*)
-		note line "$hook" "$line"
+		journal line "$hook" "$line"
 		sed -i "1a $line" "$hook"
 		;;
-	*) refuse "$hook is no shell script. Make it run this: $line" "$hook no es un script de shell. Haz que ejecute esto: $line" ;;
+	*) die "%s is no shell script. Make it run this: %s" "$hook" "$line" ;;
 	esac
 	chmod a+x "$hook"
 fi
