@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Commands by which the operator decides. Each changes lines in root's files, and says what comes next.
+ * `meshctl friend` and `deny`: edit the files friends and denied.
  */
-#include <glob.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,9 +13,6 @@
 #include "cli/identity.h"
 #include "cli/tinc.h"
 #include "proto/wire/keyline.h"
-
-/* --- friends ---------------------------------------------------------------------------------------------
- */
 
 /* Mail programs wrap lines. So all counts that comes at once. */
 static void read_pasted(char *text, size_t size)
@@ -188,147 +184,6 @@ enum status command_deny(struct cli *cli)
 		       "them, type: meshctl members\n"
 		       "Was that server stolen? Then your friends type, too: meshctl deny %s\n"),
 		        cli->words[0], cli->words[0], key_text(key).text);
-	edit_fini(&edit);
-	return status;
-}
-
-/* --- domains ---------------------------------------------------------------------------------------------
- */
-
-static enum status change_claims(struct cli *cli, bool is_claim, const char *said)
-{
-	char domain[DOMAIN_LENGTH_MAX + 1];
-	struct edit edit;
-	bool good = edit_open(&edit, cli);
-	enum status status = FAILED;
-
-	for (unsigned i = 0; i < cli->count && good; i++) {
-		good = read_domain(cli->words[i], domain);
-		if (good && !edit_line(&edit, FILE_DOMAINS, 0, domain, is_claim ? domain : NULL) &&
-		        !is_claim) {
-			fail("meshctl status", _("%s wasn't claimed here"), domain);
-			good = false;
-		}
-	}
-	if (good)
-		status = edit_save(&edit);
-	if (status == GOOD)
-		tell("%s", said);
-	edit_fini(&edit);
-	return status;
-}
-
-enum status command_claim(struct cli *cli)
-{
-	return change_claims(cli, true,
-	        _("Done. Change nothing in DNS yet. To see what comes next, type: meshctl status\n"));
-}
-
-enum status command_release(struct cli *cli)
-{
-	return change_claims(cli, false,
-	        _("Done. Friends still hand its mail on to this server while its MX names you, for 30 days "
-	          "at most.\n"
-	          "Now set its MX to where its mailboxes are.\n"));
-}
-
-enum status command_accept(struct cli *cli)
-{
-	char domain[DOMAIN_LENGTH_MAX + 1], line[DOMAIN_LENGTH_MAX + MEMBER_NAME_BYTES + KEY_TEXT_BYTES];
-	uint8_t key[KEY_SIZE];
-	struct edit edit;
-	enum status status = FAILED;
-
-	if (strcmp(cli->words[1], "from") != 0)
-		return USAGE;
-	if (!edit_open(&edit, cli) || !read_domain(cli->words[0], domain)) {
-		;
-	} else if (!config_find_friend(&edit.config, cli->words[2], key)) {
-		fail("meshctl members", _("there is no friend %s"), cli->words[2]);
-	} else {
-		snprintf(line, sizeof line, "%s from %s", domain, cli->words[2]);
-		edit_line(&edit, FILE_DOMAINS, 0, domain, line);
-		status = edit_save(&edit);
-	}
-	if (status == GOOD)
-		tell(_("Done. This server takes mail for %s once %s claims it. To see it, type: meshctl "
-		       "why %s\n"),
-		        domain, cli->words[2], domain);
-	edit_fini(&edit);
-	return status;
-}
-
-/* --- going -----------------------------------------------------------------------------------------------
- */
-
-enum status command_drain(struct cli *cli)
-{
-	bool is_off = cli->count == 1;
-	struct edit edit;
-	enum status status = FAILED;
-
-	if (is_off && strcmp(cli->words[0], "off") != 0)
-		return USAGE;
-	if (edit_open(&edit, cli)) {
-		edit_line(&edit, FILE_CONF, 0, "drain", is_off ? NULL : "drain yes");
-		status = edit_save(&edit);
-	}
-	edit_fini(&edit);
-	if (status == GOOD && is_off)
-		tell("%s", _("Done. In some minutes senders find this server again.\n"));
-	else if (status == GOOD)
-		tell("%s", _("Done. In 5 minutes senders don't come here any more. What waits is still "
-		             "handed on: meshctl queue\n"
-		             "When this server is back, type: meshctl drain off\n"));
-	return status;
-}
-
-static bool has_other_net(const struct cli *cli)
-{
-	char pattern[PATH_SIZE + 32];
-	glob_t found = {.gl_pathc = 0};
-	bool has;
-
-	snprintf(pattern, sizeof pattern, "%s/etc/meshd/*/meshd.conf", cli->paths.prefix);
-	has = glob(pattern, 0, NULL, &found) == 0 && found.gl_pathc > 1;
-	globfree(&found);
-	return has;
-}
-
-/* It may be typed again at any time: it says what is still to be done. */
-enum status command_leave(struct cli *cli)
-{
-	struct edit edit;
-	enum status status = FAILED;
-	unsigned step = 1;
-
-	if (edit_open(&edit, cli)) {
-		edit_line(&edit, FILE_CONF, 0, "relay", "relay no");
-		edit_line(&edit, FILE_CONF, 0, "drain", "drain yes");
-		status = edit_save(&edit);
-	}
-	if (status == GOOD) {
-		tell("%s", _("This server takes no more mail for friends. What is left to do:\n"));
-		for (unsigned i = 0; i < edit.config.settings.domain_count; i++)
-			tell(_("%u. Let the MX of %s name only the server that has its mailboxes from now "
-			       "on. A day later type: meshctl release %s\n"),
-			        step++, edit.config.settings.domains[i].text,
-			        edit.config.settings.domains[i].text);
-		if (edit.config.settings.publish)
-			tell(_("%u. Ask whoever added the NS records of %s to delete the one of this "
-			       "server. Keep the name server running for two days after that.\n"),
-			        step++, edit.config.settings.pools[0].text);
-		tell(_("%u. Wait ten minutes, and until all friends' mail has left this server. To look, "
-		       "type: meshctl queue\n"),
-		        step++);
-		/* Setup's changes, and the package, are for all nets. */
-		tell(has_other_net(cli)
-		                ? _("%u. Then remove this net. Type: systemctl disable --now meshd@%s && "
-		                    "rm -r /etc/meshd/%s\n")
-		                : _("%u. Then undo the changes of setup, and remove meshd. Type: meshctl "
-		                    "undo && systemctl disable --now meshd@%s && apt purge meshd\n"),
-		        step, cli->paths.net, cli->paths.net);
-	}
 	edit_fini(&edit);
 	return status;
 }
