@@ -1,6 +1,5 @@
 subdir('mta')
 subdir('unit')
-subdir('e2e')
 subdir('dns')
 if get_option('fuzz')
   subdir('fuzz')

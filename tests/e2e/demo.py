@@ -1,75 +1,88 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""demo.py BUILD [--play] [--bridge]: tells the story: what happens, what people type, and what they see."""
+"""Narrates the scenario: what happens, what the operators type, and what they see. Run by dev/demo."""
 
-import os
+import argparse
+import collections
+import inspect
 import sys
 import textwrap
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
-from tests.e2e import machine, story  # noqa: E402
-from tests.e2e.community import Community  # noqa: E402
+from tests.e2e import scenario
+from tests.support import sandbox
+from tests.support.build import Build
+from tests.support.community import Community
+from tests.support.world import PUBLIC_NETWORK
 
 BOLD, DIM, GREEN, PLAIN = ("\033[1m", "\033[2m", "\033[32m", "\033[0m") if sys.stdout.isatty() else ("",) * 4
-SHOWN = ("meshctl status", "meshctl check", "meshctl queue")  # of all else only the line is shown that was typed
+SHOWN_WITH_OUTPUT = ("meshctl status", "meshctl check", "meshctl queue")
+LONG_WORD = 60  # such as a key line; its middle is left out
 
 
-def show(name, line, said):
-    line = line.replace(" --test-networks 203.0.113.0/24", "")
-    line = " ".join(word if len(word) < 60 else f"{word[:30]}...{word[-8:]}" for word in line.split())
+def show_command(name, line, output):
+    words = line.replace(f" --test-networks {PUBLIC_NETWORK}", "").split()
+    line = " ".join(word if len(word) < LONG_WORD else f"{word[:30]}...{word[-8:]}" for word in words)
     print(f"  {BOLD}{name}#{PLAIN} {line}")
-    if line in SHOWN:
-        print(textwrap.indent(said.rstrip(), f"      {DIM}", lambda _: True) + PLAIN)
-    sys.stdout.flush()
+    if line in SHOWN_WITH_OUTPUT:
+        print(textwrap.indent(output.rstrip(), f"      {DIM}", lambda _: True) + PLAIN)
 
 
-def print_table(community):
-    """Where each recipient's letters are."""
-    found, rows = community.letters.found(), {}
-    for number, recipient in community.letters.sent.items():
-        row = rows.setdefault(recipient, [0, 0, set()])
-        row[0] += 1
-        row[1] += len(found.get(number, ()))
-        row[2].update(found.get(number, ("nowhere",)))
-    print(f"\n{BOLD}{'letters to':24} {'sent':>5} {'arrived':>8}   in the mailbox{PLAIN}")
-    for recipient, (sent, arrived, places) in sorted(rows.items()):
-        print(f"{recipient:24} {sent:5} {arrived:8}   {', '.join(sorted(places))}")
-    returned = len(community.letters.returned())
-    print(f"{'all':24} {len(community.letters.sent):5} {sum(row[1] for row in rows.values()):8}   returned: {returned}")
+def show_deliveries(mail):
+    """Prints, for each recipient, how many messages were sent and where they are."""
+    delivered, mailboxes = mail.delivered(), collections.defaultdict(list)
+    for number, recipient in mail.sent.items():
+        mailboxes[recipient] += delivered.get(number, ())
+    print(f"\n{BOLD}{'recipient':24} {'sent':>5} {'arrived':>8}   mailbox{PLAIN}")
+    for recipient, sent in sorted(collections.Counter(mail.sent.values()).items()):
+        copies = mailboxes[recipient]
+        print(f"{recipient:24} {sent:5} {len(copies):8}   {', '.join(sorted(set(copies))) or 'none'}")
+    arrived = sum(map(len, mailboxes.values()))
+    print(f"{'total':24} {len(mail.sent):5} {arrived:8}   bounced: {len(mail.bounces())}")
 
 
-def play(community):
-    print(f"\n{BOLD}It goes on running.{PLAIN} To type at a machine, in another terminal, as root:")
-    print(f"  nsenter -t $(pgrep -P {os.environ['MESHD_LAB']}) -m -p {machine.LAB}/at-luz")
-    print(f"The others are {', '.join(name for name in community.friends if name != 'luz')}, outside and world.")
-    print("To end it: Ctrl-C", flush=True)
-    try:
-        time.sleep(7 * 86400)
-    except KeyboardInterrupt:
-        pass
+def play(community, sandbox_pid):
+    """Leaves the community running until Ctrl-C."""
+    others = ", ".join(name for name in community.members if name != "luz")
+    print(
+        f"\n{BOLD}The community is still running.{PLAIN} For a shell at luz, type as root in another terminal:"
+    )
+    print(f"  nsenter -t {sandbox_pid} -m -p {sandbox.SCRATCH}/at-luz")
+    print(f"The other machines are {others}, external and registrar.")
+    print("Press Ctrl-C to end it.")
+    while True:
+        time.sleep(3600)
 
 
-def main(build, *options):
-    machine.enter()
+def main():
+    parser = argparse.ArgumentParser(prog="dev/demo")
+    parser.add_argument("--build", required=True, help=argparse.SUPPRESS)
+    parser.add_argument("--play", action="store_true", help="leave the community running afterwards")
+    parser.add_argument("--bridge", action="store_true", help="use a bridge as the VPN, instead of tinc")
+    options = parser.parse_args()
+    sys.stdout.reconfigure(line_buffering=True)
+
+    sandbox_pid = sandbox.enter()
     began = time.monotonic()
-    print("Building a small Internet...", flush=True)
-    community = Community(build, "bridge" if "--bridge" in options else "tinc", show)
-    for step in story.STEPS:
-        print(f"\n{BOLD}{GREEN}{textwrap.fill(step.__doc__, 100)}{PLAIN}", flush=True)
-        start = time.monotonic()
+    print("Building a small Internet...")
+    community = Community(Build(options.build), "bridge" if options.bridge else "tinc", show_command)
+    for step in scenario.DEMO_STEPS:
+        print(f"\n{BOLD}{GREEN}{textwrap.fill(inspect.getdoc(step), 100)}{PLAIN}")
+        step_began = time.monotonic()
         try:
             step(community)
         except Exception as error:
-            print(f"\nThis went wrong: {error}")
-            community.explain()
+            print(f"\n{community.diagnostics()}\nThis step has failed: {error}")
             return 1
-        print(f"  {DIM}({time.monotonic() - start:.0f} s){PLAIN}", flush=True)
-    print_table(community)
+        print(f"  {DIM}({time.monotonic() - step_began:.0f} s){PLAIN}")
+    show_deliveries(community.mail)
     print(f"It took {(time.monotonic() - began) / 60:.1f} minutes.")
-    if "--play" in options:
-        play(community)
+    if options.play:
+        play(community, sandbox_pid)
     return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit(130)

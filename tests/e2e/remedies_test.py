@@ -14,10 +14,10 @@ import time
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 from tests.e2e import machine  # noqa: E402
-from tests.e2e.community import SECONDS, Community  # noqa: E402
+from tests.support.community import SECONDS, Community  # noqa: E402
 from tests.e2e.machine import Failed, wait_until  # noqa: E402
 from tests.e2e.reader import heal, shows, when_told  # noqa: E402
-from tests.e2e.world import NET, OUTSIDE, POOL, POOL_PARENT, REGISTRAR, RESOLVER, STRANGER  # noqa: E402
+from tests.support.world import NET, EXTERNAL, POOL, POOL_PARENT, REGISTRAR, RESOLVER, EXTERNAL_SENDER  # noqa: E402
 
 LUZ, SHOP, EVA = "luz.example", "tienda.example", "eva.example"
 LEAVE_SECONDS = 10  # `leave` says to wait ten minutes. Friends have heard of it after two seconds
@@ -31,20 +31,20 @@ APT = '#!/bin/sh\n[ "$*" = "install systemd-timesyncd" ] && rm /usr/local/bin/ti
 
 def begin(c):
     ana = c.join("ana", 11, "--public-address 203.0.113.11 --relay yes --publish yes")
-    c.relay("ana")
-    c.publish("ana", "nsd")
+    c.setup_relay("ana")
+    c.setup_publisher("ana", "nsd")
     wait_until("ana's name server has the zone", SECONDS, lambda: c.dig(POOL, "SOA", ana.public))
     c.delegate("ana")
     c.join("rosa", 12, "--public-address 203.0.113.12 --relay yes --publish no")
-    c.become_friends("ana", "rosa")
-    c.relay("rosa")
+    c.befriend("ana", "rosa")
+    c.setup_relay("rosa")
     c.join("luz", 21, "--public-address 203.0.113.21 --relay no --publish no")
-    c.home("luz", LUZ)
-    c.become_friends("luz", "ana")
-    c.become_friends("luz", "rosa")
+    c.host_domains("luz", LUZ)
+    c.befriend("luz", "ana")
+    c.befriend("luz", "rosa")
     c.type("luz", f"meshctl claim {LUZ}")
     c.type("luz", "meshctl setup home | sh")
-    c.name_mx(LUZ, f"10 {c.mx('luz')}.")
+    c.set_mx(LUZ, f"10 {c.mx('luz')}.")
     c.type("luz", "meshctl check")
     c.wait_for_status("luz", "MAIL ARRIVES")
 
@@ -65,7 +65,7 @@ def configure(c, name, setting, value):
 def change_address(c, new, old):
     for zone, lines in list(c.zones.items()):
         if old in lines:
-            c.registrar(zone, lines.replace(old, new))
+            c.set_zone(zone, lines.replace(old, new))
 
 
 def add_domain(c, domain):
@@ -75,21 +75,21 @@ def add_domain(c, domain):
 
 @shows("SERVER_DOWN", "systemctl restart $service")
 def the_mail_server_has_stopped(c):
-    c.friends["luz"].type("systemctl stop postfix")
+    c["luz"].sh("systemctl stop postfix")
     return "luz"
 
 
 @shows("HOME_IS_SILENT", "nft insert")
 def a_firewall_shuts_the_port_for_friends(c):
-    shut(c.friends["luz"], "tcp dport { 25, 10655 }")
+    shut(c["luz"], "tcp dport { 25, 10655 }")
     return "luz"
 
 
 @shows("DOESNT_LISTEN", "stop that program")
 def another_program_has_the_port(c):
-    luz = c.friends["luz"]
+    luz = c["luz"]
     listen = f"import socket, time; server = socket.create_server(('{luz.vpn}', 10655)); time.sleep(9999)"
-    luz.type(f'systemctl stop meshd@{NET}; setsid /usr/bin/python3 -c "{listen}" </dev/null >/dev/null 2>&1 & sleep 1; systemctl start meshd@{NET}')
+    luz.sh(f'systemctl stop meshd@{NET}; setsid /usr/bin/python3 -c "{listen}" </dev/null >/dev/null 2>&1 & sleep 1; systemctl start meshd@{NET}')
     return "luz"
 
 
@@ -102,68 +102,68 @@ def this_relay_drains(c):
 @shows("HOME_REFUSES", "meshctl setup $part")
 def the_mail_server_refuses_postmaster(c):
     """Its mailboxes have no postmaster, and nothing else knows him."""
-    c.friends["luz"].type("sed -i /^postmaster/d /etc/postfix/boxes; postconf -e virtual_alias_maps=; systemctl reload postfix")
+    c["luz"].sh("sed -i /^postmaster/d /etc/postfix/boxes; postconf -e virtual_alias_maps=; systemctl reload postfix")
     return "luz"
 
 
 @shows("HOME_REFUSES", "meshctl setup $part")
 def the_mail_server_has_another_tls_key(c):
-    c.friends["luz"].type("rm /etc/postfix/friends.pem; systemctl restart postfix")
+    c["luz"].sh("rm /etc/postfix/friends.pem; systemctl restart postfix")
     return "luz"
 
 
 @shows("MX_NO_DOT")
 def the_mx_has_no_final_dot(c):
-    c.name_mx(LUZ, f"10 {c.mx('luz')}")
+    c.set_mx(LUZ, f"10 {c.mx('luz')}")
     return "luz"
 
 
 @shows("MX_NO_DOT_YET")
 def the_new_mx_beside_the_old_one_has_no_final_dot(c):
-    c.name_mx(LUZ, "10 mail", f"50 {c.mx('luz')}.{LUZ}.")
+    c.set_mx(LUZ, "10 mail", f"50 {c.mx('luz')}.{LUZ}.")
     return "luz"
 
 
 @shows("MX_NONE")
 def the_mx_is_missing(c):
-    c.name_mx(LUZ)
+    c.set_mx(LUZ)
     return "luz"
 
 
 @shows("FILE_IS_WRONG")
 def meshd_cannot_read_a_file(c):
     """It goes on with its copy, also after a restart."""
-    c.friends["luz"].type(f"chown root:root /etc/meshd/{NET}/friends; chmod 600 /etc/meshd/{NET}/friends; systemctl restart meshd@{NET}")
+    c["luz"].sh(f"chown root:root /etc/meshd/{NET}/friends; chmod 600 /etc/meshd/{NET}/friends; systemctl restart meshd@{NET}")
     c.wait_for_status("luz", "MAIL ARRIVES")
     return "luz"
 
 
 @shows("DNS_POOL_SILENT", "systemctl restart $name_server")
 def the_name_server_has_stopped(c):
-    c.friends["ana"].type("systemctl stop nsd")
+    c["ana"].sh("systemctl stop nsd")
     return "luz"
 
 
 @shows("OWN_NAME_SERVER_IS_SILENT")
 def the_name_server_has_lost_its_copy(c):
-    c.friends["ana"].type("rm /etc/nsd/nsd.conf.d/meshd.conf; systemctl restart nsd")
+    c["ana"].sh("rm /etc/nsd/nsd.conf.d/meshd.conf; systemctl restart nsd")
     return "ana"
 
 
 @shows("DNS_POOL_LACKS_US")
 def the_name_server_has_a_zone_made_by_hand(c):
     """Its serial is a date, as many people write it. That is more than the clock says."""
-    ana = c.friends["ana"]
+    ana = c["ana"]
     ana.write("/etc/nsd/by-hand", f"$ORIGIN {POOL}.\n@ 60 SOA a b 2026122201 60 30 2419200 5\n@ 60 NS a\na 60 A {ana.public}\n")
     ana.write("/etc/nsd/nsd.conf.d/meshd.conf", f"zone:\n\tname: {POOL}\n\tzonefile: /etc/nsd/by-hand\n")
-    ana.type("systemctl restart nsd")
+    ana.sh("systemctl restart nsd")
     return "luz"
 
 
 @shows("SERVER_LACKS_DOMAIN")
 def the_machine_is_new(c):
     """luz's server has burnt down. She had a copy of her mailboxes, and that of `meshctl copy`."""
-    c.replace("luz", c.copy("luz"), lambda: c.mailboxes("luz", LUZ))
+    c.replace("luz", c.backup("luz"), lambda: c.add_mailboxes("luz", LUZ))
     when_told(NEW_DOMAIN, lambda domain: add_domain(c, domain))
     when_told(NEW_ADDRESS, lambda new, old: change_address(c, new, old))
     return "luz"
@@ -172,17 +172,17 @@ def the_machine_is_new(c):
 @shows("SERVER_IS_COPIED")
 def a_copy_of_the_server_runs(c):
     """Somebody has moved it to another machine, and forgotten the old one."""
-    c.restore("twin", 29, c.copy("luz"))
+    c.restore("twin", 29, c.backup("luz"))
     return "luz"
 
 
 @shows("CLOCK_IS_WRONG")
 def the_clock_is_wrong(c):
     """By a month, for meshd alone."""
-    luz = c.friends["luz"]
+    luz = c["luz"]
     luz.write("/usr/local/bin/timedatectl", TIMEDATECTL, 0o755)
     luz.write("/etc/clock", "+30d")
-    luz.type("export LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' FAKETIME_TIMESTAMP_FILE=/etc/clock FAKETIME_DONT_FAKE_MONOTONIC=1;"
+    luz.sh("export LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' FAKETIME_TIMESTAMP_FILE=/etc/clock FAKETIME_DONT_FAKE_MONOTONIC=1;"
              f"systemctl restart meshd@{NET}")
     return "luz"
 
@@ -191,24 +191,24 @@ def the_clock_is_wrong(c):
 def only_the_house_answers_for_the_domain(c):
     """Its zone is on a name server of luz's own."""
     zone = c.zones.pop(LUZ)
-    luz = c.friends["luz"]
-    luz.type("nft insert rule inet filter input meta l4proto { tcp, udp } th dport 53 accept", check=False)
-    luz.write("/etc/nsd/nsd.conf.d/luz.conf", f"zone:\n\tname: {LUZ}\n\tzonefile: /etc/nsd/luz\n\tprovide-xfr: {c.friends['ana'].public} NOKEY\n")
+    luz = c["luz"]
+    luz.sh("nft insert rule inet filter input meta l4proto { tcp, udp } th dport 53 accept", check=False)
+    luz.write("/etc/nsd/nsd.conf.d/luz.conf", f"zone:\n\tname: {LUZ}\n\tzonefile: /etc/nsd/luz\n\tprovide-xfr: {c['ana'].public} NOKEY\n")
     luz.write("/etc/nsd/luz", f"$ORIGIN {LUZ}.\n$TTL 20\n@ SOA a b 1 60 30 2419200 5\n@ NS ns\nns A {luz.public}\n{zone}")
-    luz.type("systemctl start nsd")
-    c.registrar("example", c.zones["example"] + f"{LUZ}. NS ns.{LUZ}.\nns.{LUZ}. A {luz.public}")
-    c.machine.type("systemctl restart nsd")
+    luz.sh("systemctl start nsd")
+    c.set_zone("example", c.zones["example"] + f"{LUZ}. NS ns.{LUZ}.\nns.{LUZ}. A {luz.public}")
+    c.registrar.sh("systemctl restart nsd")
     when_told("^let a friend's name server copy the zone", lambda: a_friend_copies_the_zone(c))
     return "luz"
 
 
 def a_friend_copies_the_zone(c):
     """The cure for that."""
-    ana, luz = c.friends["ana"], c.friends["luz"]
+    ana, luz = c["ana"], c["luz"]
     ana.write("/etc/nsd/nsd.conf.d/luz.conf", f"zone:\n\tname: {LUZ}\n\tzonefile: /var/lib/nsd/luz\n\trequest-xfr: AXFR {luz.public} NOKEY\n")
-    luz.type(f"sed -i 's/ b 1 / b 2 /; $ a@ NS ns2\\nns2 A {ana.public}' /etc/nsd/luz; systemctl restart nsd")
-    ana.type("systemctl restart nsd")
-    c.registrar("example", c.zones["example"] + f"{LUZ}. NS ns2.{LUZ}.\nns2.{LUZ}. A {ana.public}")
+    luz.sh(f"sed -i 's/ b 1 / b 2 /; $ a@ NS ns2\\nns2 A {ana.public}' /etc/nsd/luz; systemctl restart nsd")
+    ana.sh("systemctl restart nsd")
+    c.set_zone("example", c.zones["example"] + f"{LUZ}. NS ns2.{LUZ}.\nns2.{LUZ}. A {ana.public}")
     wait_until("resolvers know both", SECONDS, lambda: f"ns2.{LUZ}." in c.dig(LUZ, "NS"), 1)
 
 
@@ -222,27 +222,27 @@ def a_firewall_shuts_a_relay(c):
 def eva_has_only_typed_init(c):
     """Her first evening. All else is said by `status`."""
     c.join("eva", 22, "--relay no --publish no")
-    c.home("eva", EVA)
+    c.host_domains("eva", EVA)
     return "eva"
 
 
 @shows("SERVER_LACKS_DOMAIN")
 def the_mail_server_does_not_know_a_domain(c):
-    c.registrar(SHOP, "@ MX 10 mail\nmail A 203.0.113.21\n")
-    c.friends["luz"].type(f"meshctl claim {SHOP}")
+    c.set_zone(SHOP, "@ MX 10 mail\nmail A 203.0.113.21\n")
+    c["luz"].sh(f"meshctl claim {SHOP}")
     when_told(NEW_DOMAIN, lambda domain: add_domain(c, domain))
     return "luz"
 
 
 @shows("RELAYS_NO_VPN", "systemctl restart tinc")
 def the_vpn_is_down(c):
-    c.friends["luz"].type(f"systemctl stop tinc@{NET}")
+    c["luz"].sh(f"systemctl stop tinc@{NET}")
     return "luz"
 
 
 @shows("ADDRESS_HAS_CHANGED")
 def the_provider_gives_another_address(c):
-    c.friends["luz"].type("ip address add 203.0.113.31/24 dev wan; ip address del 203.0.113.21/24 dev wan; "
+    c["luz"].sh("ip address add 203.0.113.31/24 dev wan; ip address del 203.0.113.21/24 dev wan; "
                           "ip address add 203.0.113.31/24 dev wan", check=False)
     when_told(NEW_ADDRESS, lambda new, old: change_address(c, new, old))
     return "luz"
@@ -251,25 +251,25 @@ def the_provider_gives_another_address(c):
 @shows("MX_OTHER_MEMBER")
 def the_mx_names_a_friend(c):
     """Or a server that was stolen: its key isn't this one's."""
-    c.name_mx(LUZ, f"10 {c.mx('ana')}.")
+    c.set_mx(LUZ, f"10 {c.mx('ana')}.")
     return "luz"
 
 
 @shows("MX_MISSPELT")
 def the_mx_names_nobody(c):
-    c.name_mx(LUZ, f"10 {c.mx('luz')[1:]}.")
+    c.set_mx(LUZ, f"10 {c.mx('luz')[1:]}.")
     return "luz"
 
 
 @shows("ONLY_OBSERVES")
 def meshd_only_observes(c):
-    c.friends["luz"].type(f"echo 'observe yes' >>/etc/meshd/{NET}/meshd.conf")
+    c["luz"].sh(f"echo 'observe yes' >>/etc/meshd/{NET}/meshd.conf")
     return "luz"
 
 
 @shows("HOME_REFUSES", "does a service not run")
 def a_filter_has_stopped(c):
-    c.friends["luz"].type("postconf -e smtpd_milters=inet:127.0.0.1:8891; systemctl reload postfix")
+    c["luz"].sh("postconf -e smtpd_milters=inet:127.0.0.1:8891; systemctl reload postfix")
     when_told("^does a service not run", lambda: c.type("luz", "postconf -X smtpd_milters; systemctl reload postfix"))
     return "luz"
 
@@ -277,18 +277,18 @@ def a_filter_has_stopped(c):
 @shows("LETTERS_ARE_HELD")
 def a_filter_holds_letters(c):
     """Milters can do so, and then no letter comes back. ana's friends hear of it."""
-    ana = c.friends["ana"]
-    ana.type("postconf -e 'smtpd_sender_restrictions = check_sender_access static:HOLD'; systemctl restart postfix")
-    c.outside.type(f"smtp-source -f {STRANGER} -t marta@{LUZ} {ana.public}:25")
-    wait_until("ana's server holds the letter", SECONDS, lambda: '"hold"' in ana.type("postqueue -j"), 1)
-    ana.type("postconf -X smtpd_sender_restrictions; systemctl restart postfix")
+    ana = c["ana"]
+    ana.sh("postconf -e 'smtpd_sender_restrictions = check_sender_access static:HOLD'; systemctl restart postfix")
+    c.external.sh(f"smtp-source -f {EXTERNAL_SENDER} -t marta@{LUZ} {ana.public}:25")
+    wait_until("ana's server holds the letter", SECONDS, lambda: '"hold"' in ana.sh("postqueue -j"), 1)
+    ana.sh("postconf -X smtpd_sender_restrictions; systemctl restart postfix")
     return "luz"
 
 
 @shows("HOME_REFUSES", "delete what you don't need")
 def the_disk_is_full(c):
     """A small one, for the mail queue alone."""
-    c.friends["luz"].type("systemctl stop postfix; cp -a /var/spool /tmp; mount -t tmpfs -o size=230m,mode=755 spool /var/spool;"
+    c["luz"].sh("systemctl stop postfix; cp -a /var/spool /tmp; mount -t tmpfs -o size=230m,mode=755 spool /var/spool;"
                           "cp -a /tmp/spool /var; rm -r /tmp/spool; systemctl start postfix; head -c 300M /dev/zero >/var/spool/large", check=False)
     when_told("^delete what you don't need.* type: (.*)", lambda line: c.type("luz", f"rm $({line} | sed -n 's/.*[[:space:]]//; /large/p')"))
     return "luz"
@@ -297,8 +297,8 @@ def the_disk_is_full(c):
 @shows("RESOLVER_IS_SILENT", "write a resolver")
 def no_resolver_answers(c):
     """Not even at the start, when meshd knows nothing."""
-    c.friends["luz"].type(f"echo nameserver 203.0.113.99 >/etc/resolv.conf; systemctl restart meshd@{NET}")
-    when_told("^write a resolver there that answers", lambda: c.friends["luz"].write("/etc/resolv.conf", f"nameserver {RESOLVER}\n"))
+    c["luz"].sh(f"echo nameserver 203.0.113.99 >/etc/resolv.conf; systemctl restart meshd@{NET}")
+    when_told("^write a resolver there that answers", lambda: c["luz"].write("/etc/resolv.conf", f"nameserver {RESOLVER}\n"))
     return "luz"
 
 
@@ -306,9 +306,9 @@ def no_resolver_answers(c):
 def no_friend_relays(c):
     for friend in ("ana", "rosa"):
         configure(c, friend, "relay", "no")
-    c.friends["ana"].type("systemctl stop postfix")
+    c["ana"].sh("systemctl stop postfix")
     c.wait_for_status("luz", "none of them takes mail")
-    said = c.wait_for_status("ana", "You publish") + c.friends["ana"].type("meshctl doctor")
+    said = c.wait_for_status("ana", "You publish") + c["ana"].sh("meshctl doctor")
     if "mail server" in said:
         raise Failed(f"who only publishes needs none: {said}")
     return "luz"
@@ -317,14 +317,14 @@ def no_friend_relays(c):
 @shows("STRANGERS_OTHER_SERVER")
 def the_only_relay_has_a_wrong_public_address(c):
     """It is that of somebody else's mail server."""
-    configure(c, "rosa", "public_address", OUTSIDE)
-    when_told("^ask rosa to write the right public_address", lambda: configure(c, "rosa", "public_address", c.friends["rosa"].public))
+    configure(c, "rosa", "public_address", EXTERNAL)
+    when_told("^ask rosa to write the right public_address", lambda: configure(c, "rosa", "public_address", c["rosa"].public))
     return "luz"
 
 
 @shows("RELAYS_LOCAL")
 def the_relay_has_an_old_alias(c):
-    c.friends["rosa"].type(f"postconf -e 'virtual_alias_domains = {LUZ}'; systemctl reload postfix")
+    c["rosa"].sh(f"postconf -e 'virtual_alias_domains = {LUZ}'; systemctl reload postfix")
     when_told("take .* out of the settings of your mail server.* type: (.*)", lambda line: c.type(
         "rosa", f"{line} | grep main.cf && postconf -X virtual_alias_domains && systemctl reload postfix"))
     return "luz"
@@ -333,14 +333,14 @@ def the_relay_has_an_old_alias(c):
 @shows("RELAYS_NOT_CONNECTED")
 def the_vpn_of_all_friends_is_down(c):
     for friend in ("ana", "rosa"):
-        c.friends[friend].type(f"systemctl stop tinc@{NET}")
+        c[friend].sh(f"systemctl stop tinc@{NET}")
     return "luz"
 
 
 @shows("SERVER_IS_OPEN")
 def the_mail_server_is_an_open_relay(c):
     """It takes strangers for people of this house."""
-    c.friends["luz"].type("postconf -e \"mynetworks = $(postconf -h mynetworks), 203.0.113.0/24\"; systemctl reload postfix; meshctl setup relay | sh")
+    c["luz"].sh("postconf -e \"mynetworks = $(postconf -h mynetworks), 203.0.113.0/24\"; systemctl reload postfix; meshctl setup relay | sh")
     when_told("^take your router's address out of mynetworks", lambda: c.type(
         "luz", "postconf -e \"mynetworks = $(postconf -h mynetworks | sed 's/, 203.*//')\"; systemctl reload postfix"))
     return "luz"
@@ -349,7 +349,7 @@ def the_mail_server_is_an_open_relay(c):
 @shows("FRIEND_HAS_LEFT")
 def a_friend_has_left(c):
     """rosa does what `leave` says. ana relays again."""
-    c.relay("ana")
+    c.setup_relay("ana")
     c.type("rosa", "meshctl leave")
     time.sleep(LEAVE_SECONDS)
     c.type("rosa", f"meshctl undo && systemctl disable --now meshd@{NET}")
@@ -360,7 +360,7 @@ def a_friend_has_left(c):
 
 def install(c, *packages):
     """At luz's, who has no firewall until then."""
-    c.friends["luz"].run(os.path.join(machine.HERE, "beside.sh"), *packages)
+    c["luz"].run(os.path.join(machine.HERE, "beside.sh"), *packages)
     c.type("luz", "nft flush ruleset")
 
 
@@ -368,7 +368,7 @@ def install(c, *packages):
 def a_provider_shuts_port_25_of_the_only_relay(c):
     """On its way to rosa, where no doctor sees it."""
     subprocess.run(["nft", "add table bridge provider; add chain bridge provider way { type filter hook forward priority 0; };"
-                    f"add rule bridge provider way ip daddr {c.friends['rosa'].public} tcp dport 25 drop"], check=True)
+                    f"add rule bridge provider way ip daddr {c['rosa'].public} tcp dport 25 drop"], check=True)
     c.type("rosa", "nft flush ruleset")
     configure(c, "ana", "relay", "no")
     when_told("^is this your public address", lambda: subprocess.run(["nft", "flush ruleset"], check=True))
@@ -386,7 +386,7 @@ def iptables_drops_what_is_left(c):
 def a_log_watcher_has_rules_before_the_firewall(c):
     """As fail2ban has them."""
     c.type("luz", "nft 'flush ruleset; add table inet f2b-table; add chain inet f2b-table f2b-chain { type filter hook input priority -1; }'")
-    shut(c.friends["luz"], "tcp dport { 655, 10655 }", "udp dport 655", table="ip own")
+    shut(c["luz"], "tcp dport { 655, 10655 }", "udp dport 655", table="ip own")
     return "luz"
 
 
@@ -407,7 +407,7 @@ def ufw_shuts_the_port_for_friends(c):
 
 @shows("HOME_IS_SILENT", "firewall-cmd")
 def firewalld_shuts_the_port_for_friends(c):
-    c.friends["luz"].type("ufw disable", check=False)
+    c["luz"].sh("ufw disable", check=False)
     install(c, "firewalld", "python3-firewall")
     c.type("luz", "rm -f /usr/share/dbus-1/system-services/*; mkdir -p /run/dbus; dbus-uuidgen --ensure; dbus-daemon --system;"
                   "setsid firewalld --nofork </dev/null >/var/log/firewalld.log 2>&1 &")
@@ -466,17 +466,17 @@ def tinc_has_an_old_address(c):
 
 def exchange_host_files(c):
     for one, other in (("luz", "rosa"), ("rosa", "luz")):
-        c.friends[other].write(f"{TINC}/hosts/{one}", c.type(one, f"cat {TINC}/hosts/{one}"))
+        c[other].write(f"{TINC}/hosts/{one}", c.type(one, f"cat {TINC}/hosts/{one}"))
 
 
 def without_ana(c, line):
     """That is what a second way into the VPN is for."""
     c.type("ana", f"systemctl stop tinc@{NET}")
     c.type("luz", line)
-    wait_until("luz reaches rosa", 60, lambda: c.type("luz", f"ping -c1 -W1 {c.friends['rosa'].vpn}"))
+    wait_until("luz reaches rosa", 60, lambda: c.type("luz", f"ping -c1 -W1 {c['rosa'].vpn}"))
     c.type("ana", f"sleep 2; systemctl start tinc@{NET}")
     # Letters that meet a gap so short that nobody has noticed it are tried again early only once in five minutes.
-    wait_until("ana reaches luz", 60, lambda: c.type("ana", f"ping -c1 -W1 {c.friends['luz'].vpn}"))
+    wait_until("ana reaches luz", 60, lambda: c.type("ana", f"ping -c1 -W1 {c['luz'].vpn}"))
 
 
 @shows("choose a second friend")
@@ -495,8 +495,8 @@ def the_vpn_knows_a_second_friend_and_never_calls(c):
 
 @shows("add to it: ip4")
 def the_spf_record_says_mx(c):
-    c.registrar(LUZ, c.zones[LUZ] + '@ TXT "v=spf1 mx -all"')
-    when_told("^add to it: (.*)", lambda part: c.registrar(LUZ, c.zones[LUZ].replace(" -all", f" {part} -all")))
+    c.set_zone(LUZ, c.zones[LUZ] + '@ TXT "v=spf1 mx -all"')
+    when_told("^add to it: (.*)", lambda part: c.set_zone(LUZ, c.zones[LUZ].replace(" -all", f" {part} -all")))
     return "luz"
 
 
@@ -505,12 +505,12 @@ def an_mta_sts_policy_names_the_old_mx(c):
     """The doctor says it while the old MX is still there."""
     def publish(host):
         c.type("luz", f"printf 'version: STSv1\nmode: enforce\nmx: {host}\nmax_age: 86400\n' >/etc/sts/.well-known/mta-sts.txt")
-        c.name_mx(LUZ, f"5 {host}.", f"10 {c.mx('luz')}.")
-        c.registrar(LUZ, c.zones[LUZ] + f"mta-sts A {c.friends['luz'].public}")
+        c.set_mx(LUZ, f"5 {host}.", f"10 {c.mx('luz')}.")
+        c.set_zone(LUZ, c.zones[LUZ] + f"mta-sts A {c['luz'].public}")
     c.type("luz", f"""mkdir -p /etc/sts/.well-known && cd /etc/sts && openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out cert \
         -subj /CN=sts -addext subjectAltName=DNS:mta-sts.{LUZ} 2>/dev/null && cat cert >>/etc/ssl/certs/ca-certificates.crt
         setsid openssl s_server -accept 443 -cert cert -key key -WWW </dev/null >/dev/null 2>&1 &""")
-    c.registrar("rosa.example", f"mail A {c.friends['rosa'].public}")
+    c.set_zone("rosa.example", f"mail A {c['rosa'].public}")
     publish(f"mail.{LUZ}")
     when_told("^name your friends' mail servers by their own names", lambda: publish("mail.rosa.example"))
     return "luz"
@@ -518,14 +518,14 @@ def an_mta_sts_policy_names_the_old_mx(c):
 
 @shows("timedatectl set-ntp")
 def nobody_sets_the_clock(c):
-    c.friends["luz"].write("/usr/local/bin/timedatectl", TIMEDATECTL, 0o755)
+    c["luz"].write("/usr/local/bin/timedatectl", TIMEDATECTL, 0o755)
     return "luz"
 
 
 @shows("apt install systemd-timesyncd")
 def no_program_could_set_the_clock(c):
-    c.friends["luz"].write("/usr/local/bin/timedatectl", "#!/bin/sh\nprintf 'no\\nno\\n'\n", 0o755)
-    c.friends["luz"].write("/usr/local/bin/apt", APT, 0o755)
+    c["luz"].write("/usr/local/bin/timedatectl", "#!/bin/sh\nprintf 'no\\nno\\n'\n", 0o755)
+    c["luz"].write("/usr/local/bin/apt", APT, 0o755)
     return "luz"
 
 
@@ -534,9 +534,9 @@ def no_program_could_set_the_clock(c):
 def silence(c, zone):
     """The zone above it names a server that doesn't have it. Returns what mends that."""
     above, lines = c.zones["example"], c.zones.pop(zone)
-    c.registrar("example", above + f"{zone}. NS ns.{zone}.\nns.{zone}. A {OUTSIDE}")
-    c.machine.type("systemctl restart nsd unbound")
-    return lambda: (c.registrar("example", above), c.registrar(zone, lines), c.machine.type("systemctl restart unbound"))
+    c.set_zone("example", above + f"{zone}. NS ns.{zone}.\nns.{zone}. A {EXTERNAL}")
+    c.registrar.sh("systemctl restart nsd unbound")
+    return lambda: (c.set_zone("example", above), c.set_zone(zone, lines), c.registrar.sh("systemctl restart unbound"))
 
 
 @shows("DNS_SILENT")
@@ -549,15 +549,15 @@ def the_name_servers_of_the_domain_are_dead(c):
 def a_name_server_of_the_domain_has_missed_the_new_mx(c):
     """It is one of two, on the machine of the stranger."""
     def copy():
-        c.outside.write("/etc/nsd/luz", c.machine.type(f"cat /etc/nsd/{LUZ}.zone"))
-        c.outside.type("systemctl restart nsd")
-    c.outside.write("/etc/nsd/nsd.conf.d/luz.conf", f"zone:\n\tname: {LUZ}\n\tzonefile: /etc/nsd/luz\n")
-    second = f"mail A {c.friends['luz'].public}\n@ NS mail.outside.example."
-    c.registrar(LUZ, f"@ MX 10 mail\n{second}")
+        c.external.write("/etc/nsd/luz", c.registrar.sh(f"cat /etc/nsd/{LUZ}.zone"))
+        c.external.sh("systemctl restart nsd")
+    c.external.write("/etc/nsd/nsd.conf.d/luz.conf", f"zone:\n\tname: {LUZ}\n\tzonefile: /etc/nsd/luz\n")
+    second = f"mail A {c['luz'].public}\n@ NS mail.outside.example."
+    c.set_zone(LUZ, f"@ MX 10 mail\n{second}")
     copy()
-    c.machine.type("systemctl restart unbound")
+    c.registrar.sh("systemctl restart unbound")
     c.type("luz", "meshctl check")
-    c.registrar(LUZ, f"@ MX 10 {c.mx('luz')}.\n{second}")
+    c.set_zone(LUZ, f"@ MX 10 {c.mx('luz')}.\n{second}")
     when_told("report this to the provider", copy)
     return "luz"
 
@@ -577,7 +577,7 @@ def the_name_of_the_zone_is_missing(c):
 
 @shows("DNS_POOL_NOT_NAMED")
 def the_zone_above_has_lost_its_lines(c):
-    c.registrar(POOL_PARENT, "")
+    c.set_zone(POOL_PARENT, "")
     return "luz"
 
 
@@ -595,7 +595,7 @@ def the_zone_has_one_name_server(_):
 
 @shows("ZONE_ISNT_NAMED")
 def the_zone_above_has_lost_one_publisher(c):
-    c.registrar(POOL_PARENT, re.sub(".*rosa-.*", "", c.zones[POOL_PARENT]))
+    c.set_zone(POOL_PARENT, re.sub(".*rosa-.*", "", c.zones[POOL_PARENT]))
     return "rosa"
 
 
@@ -615,7 +615,7 @@ def a_name_server_goes_on_without_meshd(c):
 @shows("ZONE_ISNT_COPIED", "meshctl setup $part")
 def a_name_server_keeps_its_copy_for_ever(c):
     c.type("rosa", f"dig -p 42 @127.0.0.1 {POOL} AXFR +onesoa >/etc/nsd/old")
-    c.friends["rosa"].write("/etc/nsd/nsd.conf.d/meshd.conf", f"zone:\n\tname: {POOL}\n\tzonefile: /etc/nsd/old\n")
+    c["rosa"].write("/etc/nsd/nsd.conf.d/meshd.conf", f"zone:\n\tname: {POOL}\n\tzonefile: /etc/nsd/old\n")
     c.type("rosa", f"systemctl restart nsd meshd@{NET}")
     return "rosa"
 
@@ -624,7 +624,7 @@ def a_name_server_keeps_its_copy_for_ever(c):
 def a_publisher_has_left_and_is_still_named(c):
     c.type("luz", "meshctl check")
     c.type("rosa", f"meshctl leave; sleep {LEAVE_SECONDS}; systemctl stop nsd meshd@{NET}")
-    when_told(r"^ask the friend who has the domain \S+ to delete this DNS record: (.*)", lambda line: c.registrar(POOL_PARENT, c.zones[POOL_PARENT].replace(line, "")))
+    when_told(r"^ask the friend who has the domain \S+ to delete this DNS record: (.*)", lambda line: c.set_zone(POOL_PARENT, c.zones[POOL_PARENT].replace(line, "")))
     return "luz"
 
 
@@ -639,16 +639,16 @@ def the_mail_server_of_a_relay_has_stopped(c):
 @shows("NAME_SERVER_IS_OLD")
 def a_secondary_does_not_copy_any_more(c):
     """It is on the stranger's machine, and has its zone from ana's name server. She has to wait for three minutes."""
-    ana, zone = c.friends["ana"], f"zone:\n\tname: {POOL}\n\tzonefile: /var/lib/nsd/copy\n"
-    c.outside.write("/var/lib/nsd/copy", ana.type(f"dig -p 42 @127.0.0.1 {POOL} AXFR +onesoa"))
-    c.outside.write("/etc/nsd/nsd.conf.d/copy.conf", zone)
-    c.outside.type("systemctl restart nsd")
-    c.registrar(POOL_PARENT, c.zones[POOL_PARENT] + f"{POOL}. NS mail.outside.example.")
+    ana, zone = c["ana"], f"zone:\n\tname: {POOL}\n\tzonefile: /var/lib/nsd/copy\n"
+    c.external.write("/var/lib/nsd/copy", ana.sh(f"dig -p 42 @127.0.0.1 {POOL} AXFR +onesoa"))
+    c.external.write("/etc/nsd/nsd.conf.d/copy.conf", zone)
+    c.external.sh("systemctl restart nsd")
+    c.set_zone(POOL_PARENT, c.zones[POOL_PARENT] + f"{POOL}. NS mail.outside.example.")
 
     def copy_again():
-        ana.type(f"echo '\tprovide-xfr: {OUTSIDE} NOKEY' >>/etc/nsd/nsd.conf.d/meshd.conf; systemctl restart nsd")
-        c.outside.write("/etc/nsd/nsd.conf.d/copy.conf", f"{zone}\trequest-xfr: AXFR {ana.public} NOKEY\n")
-        c.outside.type("systemctl restart nsd")
+        ana.sh(f"echo '\tprovide-xfr: {EXTERNAL} NOKEY' >>/etc/nsd/nsd.conf.d/meshd.conf; systemctl restart nsd")
+        c.external.write("/etc/nsd/nsd.conf.d/copy.conf", f"{zone}\trequest-xfr: AXFR {ana.public} NOKEY\n")
+        c.external.sh("systemctl restart nsd")
     when_told("^ask who runs mail.outside.example to let it copy the zone from the name server of ana", copy_again)
     return "luz"
 
@@ -663,11 +663,11 @@ def a_relay_has_lost_a_setting(c):
 @shows("STRANGERS_NOT_TAKEN")
 def the_relays_could_not_ask_dns_for_a_moment(c):
     """Just when luz had a new domain."""
-    c.registrar(POOL_PARENT, c.zones[POOL_PARENT].replace(f"{POOL}. NS mail.outside.example.", ""))
+    c.set_zone(POOL_PARENT, c.zones[POOL_PARENT].replace(f"{POOL}. NS mail.outside.example.", ""))
     for relay in ("ana", "rosa"):
         c.type(relay, f"nft 'add table ip moment; add chain ip moment out {{ type filter hook output priority 0; }};"
                       f"add rule ip moment out ip daddr {REGISTRAR} tcp dport 53 reject'")
-    c.registrar(SHOP, f"@ MX 10 {c.mx('luz')}.")
+    c.set_zone(SHOP, f"@ MX 10 {c.mx('luz')}.")
     add_domain(c, SHOP)
     c.type("luz", f"meshctl claim {SHOP}")
     c.wait_for_status("luz", f"TAKE MAIL FOR {SHOP} YET")
@@ -677,7 +677,7 @@ def the_relays_could_not_ask_dns_for_a_moment(c):
 
 def write_to_ana(c):
     """A letter that waits there."""
-    c.outside.type(f"smtp-source -f {STRANGER} -t marta@{LUZ} {c.friends['ana'].public}:25")
+    c.external.sh(f"smtp-source -f {EXTERNAL_SENDER} -t marta@{LUZ} {c['ana'].public}:25")
     wait_until("ana has tried it", SECONDS, lambda: "delay_reason" in c.type("ana", "postqueue -j"), 1)
     c.type("ana", "meshctl check")
 
@@ -701,10 +701,10 @@ def letters_wait_for_somebody_who_is_denied(c):
 
 @shows("STRANGER_KNOCKS")
 def a_newcomer_has_the_line_of_ana_and_she_has_not_hers(c):
-    c.become_friends("luz", "ana")
+    c.befriend("luz", "ana")
     c.join("eva", 22, "--public-address 203.0.113.22 --relay no --publish no")
     c.type("eva", f"meshctl friend '{c.type('ana', 'meshctl key').splitlines()[0]}'")
-    when_told("^ask for the line that meshctl key prints there.* type: (.*)", lambda line: c.friends["ana"].run(
+    when_told("^ask for the line that meshctl key prints there.* type: (.*)", lambda line: c["ana"].run(
         "sh", "-c", line, text=c.type("eva", "meshctl key").splitlines()[0] + "\n"))
     return "ana"
 
@@ -712,7 +712,7 @@ def a_newcomer_has_the_line_of_ana_and_she_has_not_hers(c):
 @shows("ONLY_RELAYS", "MX_ELSEWHERE")
 def a_newcomer_has_begun_with_relaying(c):
     c.join("paz", 13, "--public-address 203.0.113.13 --relay yes --publish no")
-    c.home("paz", "paz.example")
+    c.host_domains("paz", "paz.example")
     c.type("paz", "meshctl setup relay | sh")
     return "paz"
 
@@ -721,10 +721,10 @@ def a_newcomer_has_begun_with_relaying(c):
 def the_server_was_stolen(c):
     """luz begins anew, as README says. ana has denied the old one, rosa hasn't yet."""
     c.join("new", 32, "--relay no --publish no --name luz")
-    c.friends["thief"], c.friends["luz"] = c.friends["luz"], c.friends.pop("new")
-    c.mailboxes("luz", LUZ)
+    c["thief"], c["luz"] = c["luz"], c.members.pop("new")
+    c.add_mailboxes("luz", LUZ)
     c.type("ana", "meshctl deny luz")
-    c.become_friends("luz", "ana")
+    c.befriend("luz", "ana")
     c.type("luz", f"meshctl claim {LUZ}; meshctl setup home | sh")
     c.type("thief", "systemctl stop postfix")
     return "luz"
@@ -765,15 +765,15 @@ def main(build, group, *names):
     c, status = Community(build), 0
     begin(c)
     if group in ("servers", "firewalls"):  # their last fault needs five minutes
-        shut(c.friends["rosa"], f"iifname {NET}")
-    known = {ALWAYS, *(remark["text"] for name in c.friends for remark in c.status(name)["remarks"])}
+        shut(c["rosa"], f"iifname {NET}")
+    known = {ALWAYS, *(remark["text"] for name in c.members for remark in c.status(name)["remarks"])}
     faults = [fault for fault in FAULTS[group] if not names or fault.__name__ in names]
     print(f"1..{len(faults)}")
     for number, fault in enumerate(faults, 1):
         what, start = fault.__name__.replace("_", " "), time.monotonic()
         try:
             done = heal(c, fault, known)
-            c.letters.wait(c.letters.send(f"marta@{LUZ}"), SECONDS)
+            c.mail.wait(c.mail.send(f"marta@{LUZ}"), SECONDS)
             print(f"ok {number} {what}: {done}\n# {time.monotonic() - start:.0f} s", flush=True)
         except Exception as error:
             print(f"not ok {number} {what}", flush=True)

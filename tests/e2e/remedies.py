@@ -14,7 +14,7 @@ import time
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 from tests.e2e.machine import HERE, SOURCE, Failed, wait_until  # noqa: E402
-from tests.e2e.world import NET, POOL_PARENT  # noqa: E402
+from tests.support.world import NET, POOL_PARENT  # noqa: E402
 
 SECONDS = 400  # until a fault is seen: what a publisher has met counts for five minutes
 CHECK_SECONDS = 12  # between two times `meshctl check`, which starts many programs
@@ -88,9 +88,9 @@ def write(c, name, cure):
     done = re.findall(r"^\S+\. MX .*$", cure, re.M)
     for domain in {record.partition(". ")[0] for record in done}:
         mail = re.search(r"^mail A .*$", c.zones[domain], re.M)[0]
-        c.registrar(domain, "\n".join([*(record for record in done if record.startswith(domain)), mail]))
+        c.set_zone(domain, "\n".join([*(record for record in done if record.startswith(domain)), mail]))
     for setting, value in re.findall(r"meshd\.conf: (\w+) (\S+)$", cure, re.M):
-        c.friends[name].type(f"sed -i 's/^{setting} .*/{setting} {value}/' /etc/meshd/{NET}/meshd.conf")
+        c[name].sh(f"sed -i 's/^{setting} .*/{setting} {value}/' /etc/meshd/{NET}/meshd.conf")
         done.append(f"{setting} {value}")
     for words, act in by_hand.items():
         found = re.search(words, cure)
@@ -109,15 +109,15 @@ def advice(said):
 def type_there(c, name, who, line):
     """who: as the cure calls whoever is to type this. Follows what the screen says then."""
     friends = {"a": ["rosa"], "your": ["ana", "rosa"], "the": ["ana"], "publishes": ["ana"], "the other machine": ["twin"],
-               "your friends and you": list(c.friends)}.get(who, [who or name])
+               "your friends and you": list(c.members)}.get(who, [who or name])
     whose = "ana" if friends == [name] else name
-    line = re.sub("LINE", lambda _: c.friends[whose].type("meshctl key").splitlines()[0], line).replace("DOMAIN", f"{name}.example")
+    line = re.sub("LINE", lambda _: c[whose].sh("meshctl key").splitlines()[0], line).replace("DOMAIN", f"{name}.example")
     asks, done = line.startswith(("meshctl doctor", "meshctl why")), []
     for friend in friends:
-        said = c.friends[friend].type(line, check=not asks and not line.startswith(("grep", "sed")))
+        said = c[friend].sh(line, check=not asks and not line.startswith(("grep", "sed")))
         what = f"{friend}: {line.partition(' ' + chr(39) + 'corr')[0]}"
         if "add these lines there" in said:
-            c.registrar(POOL_PARENT, c.zones[POOL_PARENT] + said.partition("add these lines there:")[2].replace("\n  ", "\n"))
+            c.set_zone(POOL_PARENT, c.zones[POOL_PARENT] + said.partition("add these lines there:")[2].replace("\n  ", "\n"))
         if asks and advice(said):
             done.append(f"{what} -> {follow(c, friend, '', advice(said))}")
         elif not asks:
@@ -159,7 +159,7 @@ def troubles(c, name, known, wanted=()):
 def ask_the_doctor(c, name, first):
     """What `status` doesn't see."""
     def cure():
-        return advice(c.friends[name].type("meshctl doctor", check=False)) or ""
+        return advice(c[name].sh("meshctl doctor", check=False)) or ""
     wait_until("the doctor says what is to be done", 60, lambda: is_cure(first, "", cure()), 2)
     done = follow(c, name, "", cure())
     wait_until(f"the doctor is content after: {done}", 60, lambda: not cure(), 2)
@@ -173,7 +173,7 @@ def read_status(c, name, wanted, known):
     def look():
         nonlocal checked
         if time.monotonic() > checked + CHECK_SECONDS:
-            c.friends[name].type("meshctl check", check=False)
+            c[name].sh("meshctl check", check=False)
             checked = time.monotonic()
         return troubles(c, name, known, wanted)
 
@@ -194,7 +194,7 @@ def read_status(c, name, wanted, known):
         if cure not in cures:
             do(text, cure)
         if found or troubles(c, "luz", known):
-            raise Failed(f"after {done}: " + c.friends[name].type("meshctl status", check=False))
+            raise Failed(f"after {done}: " + c[name].sh("meshctl status", check=False))
         return True
     do(*wait_until(f"{name}'s status says {wanted[0]}", SECONDS, is_there, 2))
     wait_until("all is well", 240, is_well, 2)

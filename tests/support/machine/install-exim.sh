@@ -1,10 +1,10 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# exim.sh DOMAIN...: on a machine of the lab, puts Exim into Postfix' place, as its package does for an "Internet site" with
-# mailboxes of these domains.
+# install-exim.sh DOMAIN...: replaces Postfix by Exim on a test machine, configured as the package does for
+# an "Internet site" with mailboxes for these domains.
 set -e
-"$(dirname "$0")/beside.sh" exim4-base exim4-config exim4-daemon-light
+"$(dirname "$0")/add-packages.sh" exim4-base exim4-config exim4-daemon-light
 rm -r /etc/postfix
 echo 'Debian-exim:x:64400:' >>/etc/group
 echo 'Debian-exim:x:64400:64400::/var/spool/exim4:/usr/sbin/nologin' >>/etc/passwd

@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Options and fixtures for all Python tests. The markers are listed in pyproject.toml.
+
+Examples, as root:
+
+    pytest tests/e2e/test_vpn.py                 one module
+    pytest tests/e2e -k domain_moves             one test, after the steps that it builds on
+    pytest tests/mta --jobs=4 --build=build/x    four sandboxes at a time, with another build
+"""
+
+import os
+
+import pytest
+
+pytest.register_assert_rewrite("tests.support", "tests.e2e.scenario", "tests.e2e.remedies")
+
+from tests.support import runner  # noqa: E402
+from tests.support.build import SOURCE, Build  # noqa: E402
+
+
+def pytest_addoption(parser):
+    group = parser.getgroup("correomesh")
+    group.addoption(
+        "--build",
+        default=os.environ.get("MESHD_BUILD", SOURCE / "build/dev"),
+        help="meson's build directory (default: $MESHD_BUILD, or build/dev)",
+    )
+    group.addoption("--jobs", type=int, default=1, help="number of sandboxes that run at a time")
+    group.addoption("--chaos-seconds", type=int, default=30, help="duration of the chaos test's faults")
+    group.addoption("--chaos-seed", type=int, default=1, help="seed of the chaos test's faults")
+    group.addoption("--deb", help="the package that tests/package installs")
+    group.addoption(
+        "--debian", action="append", default=[], help="root directory of a Debian system for tests/package"
+    )
+
+
+def pytest_configure(config):
+    config.pluginmanager.register(runner)
+
+
+@pytest.fixture(scope="session")
+def build(pytestconfig):
+    """The programs under test."""
+    return Build(pytestconfig.getoption("--build"))

@@ -1,0 +1,243 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The life of a small community, in steps. demo.py narrates them, and test_scenario.py runs them as tests.
+
+Each step takes the Community, and fails if what its docstring says does not come true. The docstring is
+the demo's narration. After the first five steps:
+
+    member  role                 friends
+    ana     relay, publisher     rosa, luz
+    rosa    relay, publisher     ana, paz, luz, eva
+    paz     relay                rosa, luz, eva
+    luz     home                 ana, rosa, paz
+    eva     home behind a NAT    rosa, paz
+"""
+
+import re
+
+from tests.support.community import CONF, SECONDS
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL_SENDER, NET, POOL
+
+LUZ, EVA, SHOP = "luz.example", "eva.example", "tienda.example"
+
+
+def wait_for_pool(community, name):
+    """Waits until the member's name server has transferred the pool."""
+    server = community[name].public
+    wait_until(f"{name}'s name server serves the pool", lambda: community.dig(POOL, "SOA", server), SECONDS)
+
+
+def ana_founds_the_community(community):
+    """ana is the first member. Her Postfix will relay for friends. Her NSD serves the pool: the DNS zone
+    that has an MX host name for each member."""
+    community.join("ana", 11, "--public-address 203.0.113.11 --relay yes --publish yes")
+    community.setup_relay("ana")
+    community.setup_publisher("ana", "nsd")
+    wait_for_pool(community, "ana")
+    community.delegate("ana")
+
+
+def rosa_and_paz_join(community):
+    """rosa exchanges keys with ana, by mail or by phone, and paz with rosa. Both relay. rosa also publishes
+    the pool, with Knot."""
+    community.join("rosa", 12, "--public-address 203.0.113.12 --relay yes --publish yes")
+    community.befriend("ana", "rosa")
+    community.setup_relay("rosa")
+    community.setup_publisher("rosa", "knot")
+    wait_for_pool(community, "rosa")
+    community.delegate("ana", "rosa")
+    community.type("rosa", "meshctl status")
+    community.join("paz", 13, "--public-address 203.0.113.13 --relay no --publish no")
+    community.befriend("rosa", "paz")
+    community.setup_relay("paz")  # turns `relay` on
+
+
+def luz_joins_with_her_domain(community):
+    """luz runs a mail server at home. Only friends carry mail, so she exchanges keys with all three relays.
+    Her MX is unchanged, and her mail arrives as before."""
+    community.join("luz", 21, "--public-address 203.0.113.21 --relay no --publish no")
+    community.host_domains("luz", LUZ, system_users=True)
+    community.befriend("luz", "ana", "rosa", "paz")
+    community.type("luz", f"meshctl claim {LUZ}")
+    community.type("luz", "meshctl setup home | sh")
+    community.mail.deliver(f"marta@{LUZ}")
+    community.wait_for_status("luz", community.mx("luz"))
+    community.type("luz", "meshctl status")
+
+
+def luz_changes_her_mx(community):
+    """She adds her name in the pool as a backup MX. When meshd confirms that mail arrives that way, she
+    makes it the only MX."""
+    community.set_mx(LUZ, "10 mail", f"50 {community.mx('luz')}.")
+    community.type("luz", "meshctl check")
+    community.wait_for_status("luz", "MAIL ARRIVES")
+    community.wait_for_status("luz", f"only while mail.{LUZ} ")
+    community.set_mx(LUZ, f"10 {community.mx('luz')}.")
+    community.mail.deliver(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 4)
+    community.type("luz", "meshctl status")
+
+
+def eva_joins_without_a_public_address(community):
+    """eva's provider blocks all incoming connections. Through rosa and paz, her two domains receive mail."""
+    eva = community.join("eva", 22, "--relay no --publish no")
+    community.host_domains("eva", EVA, SHOP)
+    eva.sh(f"postconf -e 'inet_interfaces = 127.0.0.1, {eva.vpn}'; systemctl restart postfix")
+    community.befriend("eva", "rosa", "paz")
+    community.type("eva", f"meshctl claim {EVA} {SHOP}")
+    community.type("eva", "meshctl setup home | sh")
+    for domain in (EVA, SHOP):
+        community.set_mx(domain, f"10 {community.mx('eva')}.")
+    community.type("eva", "meshctl check")
+    community.wait_for_status("eva", "MAIL ARRIVES")
+    community.mail.deliver(*[f"marta@{EVA}", f"pepe@{SHOP}"] * 4)
+    community.type("eva", "meshctl status")
+    assert community.delivering_relays("eva"), "`meshctl members` counts no delivery"
+    community.wait_for_relays("eva", ["paz", "rosa"])  # ana relays too, but is not her friend
+
+
+def eva_sends_through_rosa(community):
+    """Many servers refuse mail from a residential address. rosa offers to be her friends' smarthost. The
+    message does not reveal eva's address."""
+    community.type("rosa", f"echo 'outbound_limit 200' >>{CONF}; meshctl setup relay | sh")
+    eva = community["eva"]
+    wait_until("eva learns of rosa's offer", lambda: eva.sh("meshctl exits"), SECONDS)
+    community.type("eva", "meshctl setup out | sh")
+    text = f"From: marta@{EVA}\nSubject: from eva\n\nHello!\n"
+    eva.run("sendmail", "-f", f"marta@{EVA}", EXTERNAL_SENDER, input=text)
+
+    def received():
+        return [message for message in community.mail.inbox() if "\nSubject: from eva\n" in message]
+
+    (message,) = wait_until("eva's message arrives", received, SECONDS)
+    assert not re.search(r"10\.66\.|Received:.*eva", message), message
+
+
+def paz_mta_crashes(community):
+    """paz's Postfix crashes while she sleeps. Senders fall back to the other relays."""
+    community["paz"].sh("systemctl stop postfix")
+    community.mail.deliver(*[f"marta@{EVA}", f"marta@{LUZ}"] * 4)
+
+
+def luz_has_a_power_cut(community):
+    """luz's house is without power. Her friends queue her mail, and deliver it as soon as she is back."""
+    community["luz"].sh(f"systemctl stop postfix meshd@{NET}")
+    numbers = community.mail.send(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 4)
+    community.mail.wait_until_relayed()
+    relay = max(("ana", "rosa"), key=lambda name: len(community[name].sh("postqueue -j")))
+    community[relay].sh("meshctl check")
+    wait_until(f"{relay} counts the queue", lambda: community.status(relay)["queued_messages"], SECONDS)
+    community.type(relay, "meshctl status")
+    assert not set(numbers) & set(community.mail.delivered()), "mail arrived while the home was down"
+    community["luz"].sh(f"systemctl start postfix meshd@{NET}")
+    community.mail.wait(numbers)  # sooner than Postfix would retry by itself, after five minutes
+
+
+def a_domain_moves(community):
+    """eva hands her shop's domain over to luz. No message is lost on the way."""
+    numbers = community.mail.send(f"pepe@{SHOP}")
+    domains = f"$myhostname, localhost, {LUZ}, {SHOP}"
+    community["luz"].sh(f"postconf -e 'mydestination = {domains}'; systemctl reload postfix")
+    community.type("luz", f"meshctl claim {SHOP}")
+    community.set_mx(SHOP, f"10 {community.mx('luz')}.")
+    community.type("eva", f"meshctl release {SHOP}")
+    community.type("luz", "meshctl check")
+    numbers += community.mail.send(*[f"marta@{SHOP}"] * 4)
+    community.mail.wait(numbers)
+
+    def goes_to_luz():
+        (number,) = community.mail.send(f"marta@{SHOP}")
+        community.mail.wait([number])
+        return community.mail.delivered()[number] == ["luz/marta"]
+
+    wait_until("the shop's mail goes to luz", goes_to_luz)
+
+
+def ana_meshd_is_killed(community):
+    """ana's meshd is killed. Her name server goes on serving the pool, and her Postfix goes on relaying."""
+    ana = community["ana"]
+    ana.sh(f"kill -9 $(cat /run/meshd@{NET}.pid)")
+    assert community.published_relays("luz"), "ana's name server has lost luz's name"
+    community.mail.deliver(*[f"marta@{LUZ}", f"marta@{EVA}"] * 4)
+    ana.sh(f"systemctl start meshd@{NET}")
+
+
+def rosa_denies_eva(community):
+    """rosa no longer wants to carry eva's mail, which is her right. eva finds another friend in ana."""
+    community.type("rosa", "meshctl deny eva")
+    numbers = community.mail.send(*[f"marta@{EVA}"] * 6)
+    community.befriend("eva", "ana")
+    community.type("rosa", "meshctl queue release eva")
+    community.mail.wait(numbers)
+    wait_until(
+        "ana replaces rosa in DNS", lambda: set(community.published_relays("eva")) - {"paz"} == {"ana"}
+    )
+
+
+def paz_leaves_dns_and_returns(community):
+    """Meanwhile the publishers have withdrawn paz's address. She starts her Postfix, and it returns."""
+    community.wait_for_relays("luz", ["ana", "rosa"])
+    community.type("paz", "meshctl status")
+    community["paz"].sh("systemctl start postfix")
+    community.wait_for_relays("luz", ["ana", "paz", "rosa"])
+    community.wait_for_relays("eva", ["ana", "paz"])
+
+
+def nothing_was_lost(community):
+    """Every message is in exactly one mailbox, and none has bounced."""
+    delivered = community.mail.delivered()
+    wrong = {n: delivered.get(n) for n in community.mail.sent if len(delivered.get(n, ())) != 1}
+    assert not wrong, f"lost or duplicated: {wrong}"
+    assert not community.mail.bounces(), community.mail.bounces()
+
+
+def rosa_fails_for_good(community):
+    """rosa's machine is destroyed, with her relay and her name server."""
+    rosa = community["rosa"]
+    rosa.sh(f"ip link set wan down; systemctl stop postfix knot; kill -9 $(cat /run/meshd@{NET}.pid)")
+    community.mail.deliver(*[f"marta@{EVA}", f"marta@{LUZ}"] * 4)
+
+
+def paz_restores_her_backup(community):
+    """paz moves to a new machine with only her backup. The doctor names what else is missing. Her friends
+    do nothing."""
+    community.replace("paz", community.backup("paz"), lambda: community["paz"].sh("systemctl start postfix"))
+    community.type("paz", f"chmod o+r /etc/meshd/{NET}/key; chmod g+w {CONF}; systemctl stop meshd@{NET}")
+
+    def doctor_finds_nothing():
+        output = community["paz"].sh("meshctl doctor", check=False)
+        if remedy := re.search(r"^  To do: (.*)$", output, re.M):
+            community.type("paz", remedy[1])
+            raise AssertionError(output)
+        return True
+
+    wait_until("the doctor finds nothing", doctor_finds_nothing, SECONDS)
+    community["ana"].sh("systemctl stop postfix")
+    community.mail.deliver(f"marta@{EVA}", f"marta@{LUZ}")
+    community["ana"].sh("systemctl start postfix")
+
+
+def rosa_leaves_dns(community):
+    """Five minutes after her last beacon, rosa's address is withdrawn. Still no message is lost."""
+    community.wait_for_relays("luz", ["ana", "paz"], seconds=300 + SECONDS)
+    community.mail.deliver(f"marta@{EVA}", f"marta@{LUZ}")
+    nothing_was_lost(community)
+
+
+FOUNDING_STEPS = (
+    ana_founds_the_community,
+    rosa_and_paz_join,
+    luz_joins_with_her_domain,
+    luz_changes_her_mx,
+    eva_joins_without_a_public_address,
+)
+DEMO_STEPS = FOUNDING_STEPS + (
+    eva_sends_through_rosa,
+    paz_mta_crashes,
+    luz_has_a_power_cut,
+    a_domain_moves,
+    ana_meshd_is_killed,
+    rosa_denies_eva,
+    paz_leaves_dns_and_returns,
+    nothing_was_lost,
+)
+ALL_STEPS = DEMO_STEPS + (rosa_fails_for_good, paz_restores_her_backup, rosa_leaves_dns)

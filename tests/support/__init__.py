@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the Python tests share. Only runner.py imports pytest, so that the demo runs without it.
+
+build.py      where the sources and the programs under test are
+sandbox.py    namespaces that leave nothing behind; commands, files and waiting
+runner.py     pytest plugin: a sandbox for each module, parallel runs, ordered scenarios
+smtp.py       SMTP client
+machine.py    one of several Debian hosts in a sandbox
+world.py      a small Internet: registrar, resolver, external sender
+community.py  members in that Internet, driven by the commands of the README
+"""

@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Locates the sources and the programs under test."""
+
+from pathlib import Path
+
+SOURCE = Path(__file__).resolve().parents[2]
+UNPACKED = SOURCE / "build/beside"  # the packages of dev/packages.beside, one directory each
+
+
+class Build:
+    """A build directory of meson. All paths are absolute strings."""
+
+    def __init__(self, directory):
+        self.directory = str(Path(directory).resolve())
+
+    def path(self, name):
+        """Returns the path of a build product, such as "tests/dns/crowd". Fails if it is not built."""
+        path = Path(self.directory, name)
+        assert path.exists(), f"{path} is missing: build it, or name another directory with --build"
+        return str(path)
+
+    @property
+    def meshd(self):
+        return self.path("agent/meshd")
+
+    @property
+    def meshctl(self):
+        return self.path("cli/meshctl")
+
+    @property
+    def share(self):
+        """Drivers and scripts, laid out as they are installed. The value for MESHD_SHARE."""
+        return self.path("share")

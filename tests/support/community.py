@@ -1,0 +1,181 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A community in the World. Its operators type the commands of the README.
+
+Results are observed from outside: in mailboxes, in DNS answers and in the output of meshctl.
+"""
+
+import json
+import re
+from pathlib import Path
+from types import SimpleNamespace
+
+from tests.support import sandbox
+from tests.support.sandbox import wait_until
+from tests.support.world import NET, POOL, POOL_PARENT, PUBLIC_NETWORK, USERS, World
+
+SECONDS = 240  # limit for what meshd does by itself, on a busy machine
+CONF = f"/etc/meshd/{NET}/meshd.conf"
+
+_BACKUP = "/var/home/copy"
+_DIAGNOSTICS = (
+    "meshctl status",
+    "meshctl members",
+    "meshctl domains",
+    "meshctl queue",
+    f"tail -n 30 /var/log/meshd@{NET}.log",
+    f"tail -n 8 /var/log/tinc@{NET}.log",
+    "grep -sv 'connect from\\|qmgr' /var/log/mail.log /var/log/exim4/mainlog -h | tail -n 15",
+)
+
+
+class Community(World):
+    """`vpn`: see World.add_machine(). `on_command` is called with the arguments and result of type()."""
+
+    def __init__(self, build, vpn="tinc", on_command=lambda name, line, output: None):
+        super().__init__()
+        self.build, self._vpn, self._on_command = build, vpn, on_command
+        sandbox.on_failure(self.diagnostics)
+
+    def __getitem__(self, name):
+        """Returns the machine of a member."""
+        return self.members[name]
+
+    # --- what operators do ---
+
+    def type(self, name, line):
+        """Runs a command line as a member's operator; the demo shows it. Returns the output."""
+        output = self[name].sh(line)
+        self._on_command(name, line, output)
+        return output
+
+    def join(self, name, number, *options):
+        """Returns a new machine on which `meshctl init` has run with these further options."""
+        machine = self.add_machine(name, number, self._vpn)
+        machine.install(self.build)
+        init = f"meshctl --net {NET} init --yes --name {name} --vpn-address {machine.vpn} --pool {POOL}"
+        self.type(name, " ".join((init, *options, f"--test-networks {PUBLIC_NETWORK}")))
+        return machine
+
+    def key_line(self, name):
+        return self[name].sh("meshctl key").splitlines()[0]
+
+    def befriend(self, name, *others):
+        """Exchanges key lines between a member and each of the others."""
+        for other in others:
+            self.type(name, f"meshctl friend '{self.key_line(other)}'")
+            self.type(other, f"meshctl friend '{self.key_line(name)}'")
+
+    def setup_relay(self, name):
+        self.type(name, "systemctl start postfix")
+        self.type(name, "meshctl setup relay | sh")
+
+    def setup_publisher(self, name, unit):
+        """Starts the name server `unit`, and makes it a secondary for the pool. Returns the output."""
+        self.type(name, f"systemctl start {unit}")
+        return self.type(name, "meshctl setup dns | sh")
+
+    def delegate(self, *names):
+        """Delegates the pool to these members' name servers, in the parent zone."""
+        records = (f"{POOL}. NS {name}.{POOL}.\n{name}.{POOL}. A {self[name].public}\n" for name in names)
+        self.set_zone(POOL_PARENT, "".join(records))
+
+    def host_domains(self, name, *domains, system_users=False):
+        """Gives a member mailboxes, and domains whose MX is the member's own server, as before it joined."""
+        self.add_mailboxes(name, *domains, system_users=system_users)
+        for domain in domains:
+            self.set_zone(domain, f"@ MX 10 mail\nmail A {self[name].public}\n")
+
+    def add_mailboxes(self, name, *domains, system_users=False):
+        """Starts Postfix with a mailbox for each of USERS: for system users, or virtual ones."""
+        machine, names = self[name], ", ".join(domains)
+        for user in USERS[:2]:  # postmaster is an alias
+            machine.sh(f"useradd -m -d /var/home/{user} {user}")
+        if system_users:
+            machine.sh(f"postconf -e 'mydestination = $myhostname, localhost, {names}' home_mailbox=Maildir/")
+        else:
+            boxes = (f"{user}@{domain} {user}/Maildir/\n" for domain in domains for user in USERS)
+            machine.write("/etc/postfix/boxes", "".join(boxes))
+            machine.sh(
+                f"chmod -R a+rwX /var/home && postconf -e 'virtual_mailbox_domains = {names}' "
+                "virtual_mailbox_base=/var/home virtual_mailbox_maps=texthash:/etc/postfix/boxes "
+                "virtual_uid_maps=static:5000 virtual_gid_maps=static:5000"
+            )
+        machine.sh("systemctl start postfix")
+
+    def backup(self, name):
+        """Runs `meshctl copy`. Returns the file as .data, and the printed restore commands as .commands."""
+        output = self.type(name, f"rm -f {_BACKUP}; meshctl copy {_BACKUP}")
+        commands = re.findall(r"^  (.*)$", output, re.M)
+        return SimpleNamespace(data=Path(self[name].path(_BACKUP)).read_bytes(), commands=commands)
+
+    def restore(self, name, number, backup, prepare=lambda: None):
+        """Adds a machine, calls `prepare`, and types the backup's commands but for the last, the doctor."""
+        machine = self.add_machine(name, number, "none" if self._vpn == "tinc" else self._vpn)
+        machine.install(self.build)
+        prepare()
+        Path(machine.path(_BACKUP)).write_bytes(backup.data)
+        assert backup.commands[-1] == "meshctl doctor"
+        for line in backup.commands[:-1]:
+            self.type(name, line)
+
+    def replace(self, name, backup, prepare):
+        """Destroys a member's machine, and restores the backup on a new one with the same addresses."""
+        old = self[name]
+        old.sh(f"systemctl stop postfix meshd@{NET} tinc@{NET}")
+        old.sh(f"ip link delete wan; ip link delete {NET}", check=False)
+        self.restore(name, int(old.public.split(".")[-1]), backup, prepare)
+
+    # --- what can be observed ---
+
+    def query(self, name, command):
+        """Returns the parsed output of `meshctl --json COMMAND`."""
+        return json.loads(self[name].sh(f"meshctl --json {command}"))
+
+    def status(self, name):
+        return self.query(name, "status")
+
+    def mx(self, name):
+        """Returns the member's host name in the pool, KEY16.POOL."""
+        return self.status(name)["mx"]
+
+    def delivering_relays(self, name):
+        """Returns the names of the members that have delivered mail to this one."""
+        return sorted(member["name"] for member in self.query(name, "members") if member["letters"])
+
+    def published_relays(self, name, server=None):
+        """Returns the members whose addresses a name server (default: ana's) has for this member's MX."""
+        addresses = self.dig(self.mx(name), "A", server or self["ana"].public)
+        names = {machine.public: machine.name for machine in self.members.values()}
+        return sorted(names.get(address, address) for address in addresses)
+
+    def wait_for_relays(self, name, relays, server=None, seconds=SECONDS):
+        """Waits until published_relays() are exactly these. The resolver follows up to a minute later."""
+
+        def are_published():
+            published = self.published_relays(name, server)
+            assert published == sorted(relays), f"they are {published}"
+            return True
+
+        wait_until(f"{name}'s relays in DNS are {relays}", are_published, seconds, interval=1)
+
+    def wait_for_output(self, name, line, text, seconds=SECONDS):
+        """Repeats a command until its output has this text, however it is wrapped. Returns the output."""
+
+        def has_text():
+            output = self[name].sh(line, check=False)
+            if text not in " ".join(output.split()):
+                raise AssertionError(output)
+            return output
+
+        return wait_until(f"`{line}` at {name} prints {text!r}", has_text, seconds, interval=1)
+
+    def wait_for_status(self, name, text, seconds=SECONDS):
+        return self.wait_for_output(name, "meshctl status", text, seconds)
+
+    def diagnostics(self):
+        """Returns the status and the logs of all machines."""
+        parts = []
+        for name, machine in self.members.items():
+            parts += (f"=== {name}# {line}\n{machine.sh(line, check=False)}" for line in _DIAGNOSTICS)
+        parts.append("=== external\n" + self.external.sh("mailq; tail -n 15 /var/log/mail.log", check=False))
+        return "\n".join(parts)

@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One of several hosts in a sandbox.
+
+A machine has a network, a host name, and an /etc, /var, /run, /tmp and /usr/local of its own, like a
+Debian system on which the packages have just been installed. It shares the other directories with the
+host, and does not write to them. The scripts in machine/ run inside it.
+"""
+
+import contextlib
+import ctypes
+import os
+import shlex
+import shutil
+import subprocess
+import tempfile
+
+from tests.support import sandbox
+from tests.support.build import SOURCE
+
+SCRIPTS = SOURCE / "tests/support/machine"
+ENVIRONMENT = (
+    "LC_ALL=C.UTF-8",
+    "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+    "HOME=/var/home",
+    "TERM=xterm",
+    "MESHD_SHARE=/usr/local/share/meshd",
+)
+
+
+def _join_network(namespace):
+    if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), 0) != 0:
+        raise OSError(ctypes.get_errno(), "setns")
+
+
+class Machine:
+    """`name` is short, for reports; `host` is the fully qualified host name."""
+
+    def __init__(self, name, host):
+        self.name, self.host = name, host
+        self.directory = tempfile.mkdtemp(prefix=f"{name}-", dir=sandbox.SCRATCH)
+        os.chmod(self.directory, 0o755)
+        holder = subprocess.Popen(["unshare", "--net", "--mount", "--uts", "sleep", "infinity"], cwd="/")
+        self._holder, self.pid = holder, holder.pid  # keeps the namespaces alive
+        sandbox.wait_until(f"{name} has its namespaces", self._has_namespaces, interval=0.01)
+        self.run(f"{SCRIPTS}/boot.sh", self.directory, host)
+        login = f'#!/bin/sh\nexec {shlex.join(self._prefix())} "${{@:-sh}}"\n'
+        sandbox.write(f"{sandbox.SCRATCH}/at-{name}", login, 0o755)
+
+    def _has_namespaces(self):
+        return sandbox.read(f"/proc/{self.pid}/comm") == "sleep\n"
+
+    def _prefix(self):
+        """Returns the arguments that make the command after them run on this machine."""
+        return ["nsenter", "--target", str(self.pid), "--net", "--mount", "--uts", "env", "-i", *ENVIRONMENT]
+
+    def path(self, path):
+        """Returns the path at which the test sees one of the machine's files."""
+        return f"/proc/{self.pid}/root{path}"
+
+    def read(self, path):
+        return sandbox.read(self.path(path))
+
+    def write(self, path, text, mode=0o644):
+        sandbox.write(self.path(path), text, mode)
+
+    def run(self, *argv, input=None, check=True):
+        """Runs a program as root. Returns its stdout and stderr. With `check`, fails if the program does."""
+        done = sandbox.run(*self._prefix(), *argv, input=input, check=False, cwd="/")
+        if check and done.returncode != 0:
+            raise AssertionError(f"{self.name}: {' '.join(argv)}: status {done.returncode}: {done.stdout}")
+        return done.stdout
+
+    def sh(self, line, check=True):
+        """Runs a shell command line; otherwise like run()."""
+        return self.run("sh", "-c", line, check=check)
+
+    @contextlib.contextmanager
+    def network(self):
+        """Moves the calling thread into the machine's network. Sockets made meanwhile stay there."""
+        with open("/proc/thread-self/ns/net", "rb") as own, open(f"/proc/{self.pid}/ns/net", "rb") as other:
+            _join_network(other)
+            try:
+                yield
+            finally:
+                _join_network(own)
+
+    def install(self, build):
+        """Copies the programs and scripts of a Build to where `meson install` puts them."""
+        shutil.copy(build.meshd, self.path("/usr/local/sbin"))
+        shutil.copy(build.meshctl, self.path("/usr/local/bin"))
+        shutil.copytree(build.share, self.path("/usr/local/share/meshd"))
+
+    def add_packages(self, *packages):
+        """Adds the files of packages from dev/packages.beside. Their maintainer scripts do not run."""
+        self.run(f"{SCRIPTS}/add-packages.sh", *packages)
+
+    def install_exim(self, *domains):
+        """Replaces Postfix by an Exim that has mailboxes for these domains. Does not start it."""
+        self.run(f"{SCRIPTS}/install-exim.sh", *domains)

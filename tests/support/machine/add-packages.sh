@@ -1,0 +1,18 @@
+#!/bin/sh
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# add-packages.sh PACKAGE...: copies the files of these packages into a test machine. dev/install-packages
+# has unpacked them. Their maintainer scripts do not run.
+set -e
+if [ ! -e /run/usr ]; then
+	mkdir /run/usr /run/.usr /run/local
+	mount --bind /usr/local /run/local
+	mount -t overlay overlay -o lowerdir=/usr,upperdir=/run/usr,workdir=/run/.usr /usr
+	mount --move /run/local /usr/local
+fi
+for package; do
+	cd "$(dirname "$0")/../../../build/beside/$package"
+	for mapping in etc:/etc usr:/usr lib:/usr/lib; do
+		[ ! -d "${mapping%:*}" ] || cp -a --remove-destination "${mapping%:*}/." "${mapping#*:}"
+	done
+done

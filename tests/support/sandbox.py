@@ -1,0 +1,174 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The sandbox of all tests with real servers: new PID, mount, network and UTS namespaces.
+
+The first process of the PID namespace is ours. When it ends, for whatever reason, the kernel kills all
+other processes there, and networks, mounts and files go with them. So no test has to clean up.
+
+The host's files stay visible and writable: cover a directory with overlay() or tmpfs() before writing
+to it, or use machine.Machine, which does so.
+"""
+
+import ctypes
+import os
+import signal
+import subprocess
+import time
+
+SCRATCH = "/dev/shm/sandbox"  # in memory, readable by all, and seen only in the sandbox
+WAIT_SECONDS = 120  # default limit of wait_until(); generous, since it only matters when a test fails
+COMMAND_SECONDS = 300
+
+_NEW_NAMESPACES = 0x20000000 | 0x00020000 | 0x40000000 | 0x04000000  # CLONE_NEWPID, NEWNS, NEWNET, NEWUTS
+_PR_SET_PDEATHSIG = 1
+_libc = ctypes.CDLL(None, use_errno=True)
+_diagnostics = []
+
+
+# --- namespaces ---
+
+
+def enter():
+    """Continues the program in a new sandbox. Needs root, and a process without threads.
+
+    Returns in a grandchild. The calling process waits, and exits with the grandchild's status; killing
+    it ends the sandbox. The result is the host's process id of the sandbox's first process, for nsenter.
+    """
+    caller = os.getpid()
+    if _libc.unshare(_NEW_NAMESPACES) != 0:
+        raise OSError(ctypes.get_errno(), "cannot create namespaces")
+    if first := os.fork():
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
+        _reap_until(first)
+
+    die_with_parent()
+    with open("/proc/self/status", encoding="utf-8") as status:  # still the host's /proc
+        if f"\nPPid:\t{caller}\n" not in status.read():
+            os._exit(1)  # the caller was killed before die_with_parent()
+    first = int(os.readlink("/proc/self"))
+    if worker := os.fork():
+        signal.signal(signal.SIGINT, signal.SIG_IGN)
+        _reap_until(worker)
+
+    os.umask(0o022)
+    os.environ["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+    run("mount", "--make-rprivate", "/")
+    run("mount", "-t", "proc", "proc", "/proc")
+    run("mount", "-t", "tmpfs", "-o", "mode=1777", "sandbox", "/dev/shm")
+    run("ip", "link", "set", "lo", "up")
+    os.mkdir(SCRATCH)
+    return first
+
+
+def die_with_parent():
+    """Has the kernel kill this process when its parent ends."""
+    _libc.prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
+
+
+def _reap_until(child):
+    """Reaps orphans, as the first process of a namespace must. Exits with the status of `child`."""
+    while True:
+        pid, status = os.wait()
+        if pid == child:
+            os._exit(os.waitstatus_to_exitcode(status) & 0xFF)
+
+
+def _assert_inside():
+    assert os.path.isdir(SCRATCH), "this would change the host: mark the test with pytest.mark.sandbox"
+
+
+def overlay(*paths, layers=()):
+    """Keeps writes to these directories in the sandbox. `layers` are directories to show on top of them."""
+    _assert_inside()
+    for path in paths:
+        upper = f"{SCRATCH}/overlay-{time.monotonic_ns()}"
+        os.mkdir(upper)
+        os.mkdir(f"{upper}.work")
+        original = os.stat(path)
+        os.chown(upper, original.st_uid, original.st_gid)
+        os.chmod(upper, original.st_mode)
+        lower = ":".join(map(str, (*layers, path)))
+        options = f"lowerdir={lower},upperdir={upper},workdir={upper}.work"
+        run("mount", "-t", "overlay", "overlay", "-o", options, path)
+
+
+def tmpfs(*paths):
+    """Covers these directories with empty ones."""
+    _assert_inside()
+    for path in paths:
+        run("mount", "-t", "tmpfs", "-o", "mode=0755", "sandbox", path)
+
+
+def add_addresses(*addresses):
+    """Adds addresses to the loopback interface, so that one host can play several."""
+    _assert_inside()
+    for address in addresses:
+        run("ip", "address", "add", address, "dev", "lo", *(["nodad"] if ":" in address else []))
+
+
+# --- commands, files, waiting ---
+
+
+def run(*argv, check=True, **options):
+    """Runs a program to its end. Returns the CompletedProcess; its stdout is text, and includes stderr.
+
+    With `check`, a non-zero status is an AssertionError that quotes the output.
+    """
+    if options.get("input") is None:
+        options = {"stdin": subprocess.DEVNULL, **options}
+    options = {"timeout": COMMAND_SECONDS, "encoding": "utf-8", "errors": "replace", **options}
+    done = subprocess.run(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False, **options)
+    if check and done.returncode != 0:
+        raise AssertionError(f"{' '.join(map(str, argv))}: status {done.returncode}: {done.stdout.strip()}")
+    return done
+
+
+def read(path):
+    with open(path, encoding="utf-8", errors="replace") as file:
+        return file.read()
+
+
+def write(path, text, mode=0o644):
+    """Writes a file, and creates its directory if necessary."""
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    with open(path, "w", encoding="utf-8") as file:
+        file.write(text)
+    os.chmod(path, mode)
+
+
+def wait_until(what, predicate, seconds=WAIT_SECONDS, interval=0.3):
+    """Polls `predicate` until it returns a true value, and returns that value.
+
+    An AssertionError in the predicate means "not yet"; the last one is quoted if the time runs out.
+    `what` is the awaited state, as a sentence.
+    """
+    __tracebackhide__ = True
+    deadline = time.monotonic() + seconds
+    while True:
+        is_last_try = time.monotonic() > deadline
+        seen = ""
+        try:
+            if result := predicate():
+                return result
+        except AssertionError as error:
+            seen = f": {error}"
+        if is_last_try:
+            raise AssertionError(f"not within {seconds} s: {what}{seen}")
+        time.sleep(interval)
+
+
+# --- diagnostics ---
+
+
+def on_failure(describe):
+    """Registers a function that returns text for the report of a failed test, such as the end of a log."""
+    _diagnostics.append(describe)
+
+
+def show_logs_on_failure(*paths, lines=40):
+    """Adds the end of these files, as far as they exist, to the report of a failed test."""
+    on_failure(lambda: run("tail", "-v", "-n", str(lines), *paths, check=False).stdout)
+
+
+def diagnostics():
+    """Returns the text of all functions that on_failure() has registered."""
+    return "\n".join(describe() for describe in _diagnostics)

@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The tests' SMTP client. It sends commands as they are given, malformed ones too, which smtplib won't.
+
+All functions take the keyword arguments of Session.
+"""
+
+import contextlib
+import socket
+
+HELO_NAME = "sender.example"
+SENDER = f"x@{HELO_NAME}"
+REPLY_SECONDS = 60
+
+
+class Session:
+    """One connection to `to`, from the address `source`, or from the network of the Machine `machine`.
+
+    A reply is a string with all its lines, and empty if the server has closed the connection.
+    """
+
+    def __init__(self, to, source=None, port=25, machine=None):
+        with machine.network() if machine else contextlib.nullcontext():
+            self._socket = socket.create_connection((to, port), REPLY_SECONDS, source and (source, 0))
+        self._stream = self._socket.makefile("rb")
+        self.greeting = self._read_reply()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self._stream.close()
+        self._socket.close()
+
+    def _read_reply(self):
+        lines = [self._stream.readline()]
+        while lines[-1][3:4] == b"-":
+            lines.append(self._stream.readline())
+        return b"".join(lines).decode(errors="replace").strip()
+
+    def command(self, line):
+        """Sends a line, and returns the reply."""
+        self._socket.sendall(line.encode() + b"\r\n")
+        return self._read_reply()
+
+    def submit(self, recipient, body="x", sender=SENDER, subject="x"):
+        """Runs one transaction, after EHLO. Returns the first negative reply, or else the final one."""
+        content = f"Subject: {subject}\r\n\r\n{body}\r\n."
+        for line in (f"MAIL FROM:<{sender}>", f"RCPT TO:<{recipient}>", "DATA", content):
+            reply = self.command(line)
+            if not reply.startswith(("2", "3")):
+                with contextlib.suppress(OSError):
+                    self.command("RSET")
+                break
+        return reply
+
+
+def converse(*commands, **connection):
+    """Returns the greeting, followed by the reply to each command."""
+    with Session(**connection) as session:
+        return [session.greeting, *map(session.command, commands)]
+
+
+def rcpt(recipient, sender="", **connection):
+    """Returns the reply to RCPT TO. Sends no message."""
+    commands = f"EHLO {HELO_NAME}", f"MAIL FROM:<{sender}>", f"RCPT TO:<{recipient}>"
+    return converse(*commands, **connection)[-1]
+
+
+def send(recipient, body="x", sender=SENDER, **connection):
+    """Sends a message, and fails unless the server accepts it."""
+    with Session(**connection) as session:
+        session.command(f"EHLO {HELO_NAME}")
+        reply = session.submit(recipient, body, sender)
+    assert reply.startswith("250"), reply

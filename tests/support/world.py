@@ -1,0 +1,255 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A small Internet for a community, and the community's VPN.
+
+    registrar  NSD, with the root zone, .example and the members' domains; and Unbound, everybody's resolver
+    external   an external sender: a Postfix that knows only DNS, and retries within seconds
+    members    machines with a public address, a VPN address and Postfix
+
+Addresses and names are those reserved for documentation. The setting test_networks makes meshd treat
+them as public.
+"""
+
+import glob
+import re
+from types import SimpleNamespace
+
+from tests.support import sandbox
+from tests.support.machine import Machine
+from tests.support.sandbox import wait_until
+
+NET = "libre"
+POOL_PARENT, POOL = "libre.example", "mx.libre.example"
+PUBLIC_NETWORK = "203.0.113.0/24"
+REGISTRAR, RESOLVER, EXTERNAL = "203.0.113.2", "203.0.113.3", "203.0.113.4"
+EXTERNAL_SENDER = "nico@outside.example"
+USERS = ("marta", "pepe", "postmaster")
+
+_NSD_CONF = f"""server:
+    ip-address: {REGISTRAR}
+    ip-address: 127.0.0.1
+    rrl-ratelimit: 0
+    zonesdir: /etc/nsd
+remote-control:
+    control-enable: yes
+    control-interface: /run/nsd/control.sock
+"""
+_UNBOUND_CONF = f"""server:
+    interface: {RESOLVER}
+    access-control: 0.0.0.0/0 allow
+    chroot: ""
+    use-syslog: no
+    module-config: "iterator"
+    root-hints: /etc/unbound/root.hints
+    infra-host-ttl: 5
+    cache-max-negative-ttl: 5
+remote-control:
+    control-enable: no
+"""
+_TINC_CONF = """Name = {name}
+Interface = {net}
+Mode = router
+PingInterval = 5
+PingTimeout = 3
+MaxTimeout = 10
+"""
+_TINC_UP = """#!/bin/sh
+ip link set dev "$INTERFACE" up
+ip address add {address}/24 dev "$INTERFACE"
+"""
+
+
+def attach(machine, network, *addresses):
+    """Connects a machine to the bridge `network`, by an interface of the same name with these addresses."""
+    if sandbox.run("ip", "link", "show", network, check=False).returncode != 0:
+        sandbox.run("ip", "link", "add", "name", network, "up", "type", "bridge")
+    port, peer = f"{network}-{machine.name}", ("peer", "name", network, "netns", str(machine.pid))
+    sandbox.run("ip", "link", "add", "name", port, "type", "veth", *peer)
+    sandbox.run("ip", "link", "set", "dev", port, "master", network, "up")
+    for address in addresses:
+        machine.run("ip", "address", "add", f"{address}/24", "dev", network)
+    machine.run("ip", "link", "set", "dev", network, "up")
+
+
+def pings(machine, address):
+    return " 0% packet loss" in machine.run("ping", "-c1", "-W1", address, check=False)
+
+
+class World:
+    def __init__(self):
+        self.members = {}  # name: Machine, with the addresses .public and .vpn
+        self.zones = {  # name: records other than SOA and NS
+            ".": f"ns.example. A {REGISTRAR}\n",
+            "example": f"ns.example. A {REGISTRAR}\n",
+            POOL_PARENT: "",
+            "outside.example": f"@ MX 10 mail\nmail A {EXTERNAL}\n",
+        }
+        self._serial = 0
+        self.registrar = Machine("registrar", "ns.example")
+        self.external = Machine("external", "mail.outside.example")
+        self.mail = Mail(self)
+        self._start_registrar()
+        self._start_external()
+
+    def _start_registrar(self):
+        attach(self.registrar, "wan", REGISTRAR, RESOLVER)
+        self._write_zones()
+        hints = f". 3600 NS ns.example.\nns.example. 3600 A {REGISTRAR}\n"
+        self.registrar.write("/etc/unbound/root.hints", hints)
+        self.registrar.write("/etc/unbound/unbound.conf", _UNBOUND_CONF)
+        self.registrar.sh("systemctl start nsd unbound")
+
+    def _start_external(self):
+        attach(self.external, "wan", EXTERNAL)
+        self.external.write("/etc/resolv.conf", f"nameserver {RESOLVER}\n")
+        self.external.sh(
+            "postconf -e 'mydestination = outside.example, localhost' home_mailbox=Maildir/ "
+            "queue_run_delay=3s minimal_backoff_time=3s maximal_backoff_time=6s "
+            "smtp_connection_cache_on_demand=no smtp_connect_timeout=5s && "
+            "useradd -m -d /var/home/nico nico && systemctl start postfix"
+        )
+
+    # --- DNS ---
+
+    def _write_zones(self):
+        self._serial += 1
+        conf = _NSD_CONF
+        for zone, records in self.zones.items():
+            origin = zone.strip(".")
+            children = [other for other in self.zones if other != zone and other.partition(".")[2] == origin]
+            file = f"{origin or 'root'}.zone"
+            self.registrar.write(
+                f"/etc/nsd/{file}",
+                f"$ORIGIN {origin}.\n$TTL 20\n"
+                f"@ SOA ns.example. hostmaster.example. {self._serial} 3600 600 2419200 5\n"
+                "@ NS ns.example.\n" + "".join(f"{child}. NS ns.example.\n" for child in children) + records,
+            )
+            conf += f'zone:\n    name: "{zone}"\n    zonefile: "{file}"\n'
+        self.registrar.write("/etc/nsd/nsd.conf", conf)
+
+    def set_zone(self, zone, records):
+        """Replaces the records of a zone, or registers it. Returns when the registrar serves them."""
+        is_new = zone not in self.zones
+        self.zones[zone] = records + "\n"
+        self._write_zones()
+        self.registrar.sh("systemctl restart nsd" if is_new else f"nsd-control reload {zone}")
+        wait_until(
+            f"the registrar serves the new {zone}",
+            lambda: f" {self._serial} 3600 " in " ".join(self.dig(zone, "SOA", REGISTRAR)),
+            interval=0.1,
+        )
+
+    def set_mx(self, domain, *records):
+        """Replaces the MX records of a domain. Each is "PREFERENCE HOST"."""
+        address = re.search(r"^mail A .*$", self.zones[domain], re.M)[0]
+        self.set_zone(domain, "".join(f"@ MX {record}\n" for record in records) + address)
+
+    def dig(self, name, kind, server=RESOLVER):
+        """Returns the sorted values that a name server answers; none if it does not answer."""
+        output = self.external.run(
+            "dig", "+short", "+time=2", "+tries=1", f"@{server}", name, kind, check=False
+        )
+        return sorted(line for line in output.splitlines() if not line.startswith(";"))
+
+    # --- members' machines ---
+
+    def add_machine(self, name, number, vpn="tinc"):
+        """Returns a new machine whose addresses end in `number`. Its Postfix is not started.
+
+        vpn: "tinc" joins a tinc VPN that its operators run by hand, "bridge" stands in for one and is
+        faster, "none" leaves the VPN to `meshctl init`.
+        """
+        machine = Machine(name, f"mail.{name}.example")
+        machine.public, machine.vpn = f"203.0.113.{number}", f"10.66.0.{number}"
+        attach(machine, "wan", machine.public)
+        machine.write("/etc/resolv.conf", f"nameserver {RESOLVER}\n")
+        if vpn == "bridge":
+            attach(machine, NET, machine.vpn)
+        elif vpn == "tinc":
+            self._join_tinc(machine)
+        self.members[name] = machine
+        return machine
+
+    def _join_tinc(self, machine):
+        """Exchanges host files with the first member, through which tinc learns of the others."""
+        directory = f"/etc/tinc/{NET}"
+        first = next(iter(self.members.values()), None)
+        conf = _TINC_CONF.format(name=machine.name, net=NET)
+        machine.write(f"{directory}/tinc.conf", conf + (f"ConnectTo = {first.name}\n" if first else ""))
+        machine.write(
+            f"{directory}/hosts/{machine.name}",
+            f"Address = {machine.public}\nSubnet = {machine.vpn}/32\nTCPOnly = yes\n",
+        )
+        machine.write(f"{directory}/tinc-up", _TINC_UP.format(address=machine.vpn), 0o755)
+        machine.run("tincd", "-n", NET, "-K2048")
+        for one, other in ((machine, first), (first, machine)) if first else ():
+            other.write(f"{directory}/hosts/{one.name}", one.read(f"{directory}/hosts/{one.name}"))
+        machine.sh(f"systemctl start tinc@{NET}")
+        if first:
+            wait_until(f"{machine.name} reaches {first.name} in the VPN", lambda: pings(machine, first.vpn))
+
+
+class Bounced(Exception):
+    """A message was returned to its sender. Not an AssertionError, so that it ends any wait."""
+
+
+def _maildirs(machine):
+    """Yields each message in the machine's mailboxes, as .user and .text."""
+    base = machine.path("/var/home/")
+    for path in glob.glob(f"{base}*/Maildir/new/*"):
+        yield SimpleNamespace(user=path.removeprefix(base).partition("/")[0], text=sandbox.read(path))
+
+
+class Mail:
+    """Sends numbered messages from the external sender, and finds them in the members' mailboxes."""
+
+    def __init__(self, world):
+        self._world = world
+        self.sent = {}  # number: recipient
+
+    def send(self, *recipients):
+        """Sends one message to each recipient. Returns the messages' numbers."""
+        numbers = []
+        for recipient in recipients:
+            number = len(self.sent) + 1
+            self.sent[number] = recipient
+            text = f"From: {EXTERNAL_SENDER}\nTo: {recipient}\nSubject: message {number}\n\nHello!\n"
+            self._world.external.run("sendmail", "-f", EXTERNAL_SENDER, recipient, input=text)
+            numbers.append(number)
+        return numbers
+
+    def delivered(self):
+        """Returns {number: ["MEMBER/USER", ...]}, with one entry in the list for each copy."""
+        mailboxes = {}
+        for name, machine in self._world.members.items():
+            for message in _maildirs(machine):
+                if subject := re.search(r"^Subject: message (\d+)$", message.text, re.M):
+                    mailboxes.setdefault(int(subject[1]), []).append(f"{name}/{message.user}")
+        return mailboxes
+
+    def inbox(self):
+        """Returns the text of each message that the external sender has received."""
+        return [message.text for message in _maildirs(self._world.external)]
+
+    def bounces(self):
+        return [text for text in self.inbox() if text.startswith("Return-Path: <>")]
+
+    def wait(self, numbers, seconds=240):
+        """Waits until these messages are in a mailbox. Raises Bounced if any message has bounced."""
+
+        def have_arrived():
+            if bounces := self.bounces():
+                raise Bounced(bounces[0])
+            missing = sorted(set(numbers) - set(self.delivered()))
+            assert not missing, f"messages {missing} have not arrived"
+            return True
+
+        wait_until("the messages arrive", have_arrived, seconds, interval=0.5)
+
+    def deliver(self, *recipients):
+        """Sends one message to each recipient, and waits until all have arrived."""
+        self.wait(self.send(*recipients))
+
+    def wait_until_relayed(self):
+        """Waits until other servers have accepted all that the external sender has sent."""
+        external = self._world.external
+        wait_until("the external sender's queue is empty", lambda: not external.run("postqueue", "-j"), 240)
