@@ -16,6 +16,7 @@
 
 #include "agent/alerts.h"
 #include "agent/control/server.h"
+#include "agent/jobs/codec.h"
 #include "agent/jobs/pool.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/xfr_server.h"
@@ -29,11 +30,33 @@ enum { LOOK_MS = 3000, QUEUE_BYTES = 64 * 1024 * 1024, SEED_SIZE = 32 };
 /* --- effects ---------------------------------------------------------------------------------------------
  */
 
+struct started_job {
+	struct agent *agent;
+	enum job type;
+};
+
 static void on_answer(void *context, uint64_t id, bool ok, struct bytes answer)
 {
-	struct agent *agent = context;
+	struct started_job *job = context;
+	struct job_result result = {.type = job->type, .id = id};
 
-	core_job_done(agent->core, agent_now(), id, ok, answer);
+	if (ok)
+		codec_decode_result(answer, &result);
+	else
+		job_result_fail(&result, JOB_ERROR_FAILED, answer);
+	core_job_done(job->agent->core, agent_now(), &result);
+	job_result_fini(&result);
+	free(job);
+}
+
+static void start_job(struct agent *agent, const struct effect *effect)
+{
+	struct started_job *job = allocate(1, sizeof *job);
+	char *input = codec_encode_request(effect->request);
+
+	*job = (struct started_job){agent, effect->request->type};
+	jobs_start(job->type <= JOB_HOME_PROBE ? agent->questions : agent->jobs, codec_job_name(job->type),
+	        (uint8_t *)input, strlen(input), on_answer, job, effect->id);
 }
 
 /* Takes the effect's data, or frees it. */
@@ -56,27 +79,23 @@ static void carry_out(struct agent *agent, struct effect *effect)
 	case EFFECT_PERSIST:
 		state_db_put(agent->keep, effect->name, bytes_of(effect->data, effect->length));
 		break;
-	case EFFECT_MAPS:
-		jobs_start(agent->jobs, "tables", effect->data, effect->length, on_answer, agent, effect->id);
-		return;
 	case EFFECT_ZONE:
 		if (agent->xfr_server == NULL)
 			agent->xfr_server = xfr_server_create(agent, &reason);
 		if (agent->xfr_server == NULL) {
-			core_job_done(agent->core, agent_now(), effect->id, false, text_bytes(reason));
+			core_zone_done(agent->core, agent_now(), effect->id, false, text_bytes(reason));
 			break;
 		}
 		xfr_server_set_zone(agent->xfr_server, effect->id, effect->name, effect->data);
 		return;
 	case EFFECT_JOB:
-		jobs_start(effect->job <= JOB_HOME_PROBE ? agent->questions : agent->jobs,
-		        job_names[effect->job], effect->data, effect->length, on_answer, agent, effect->id);
-		return;
+		start_job(agent, effect);
+		break;
 	case EFFECT_LOG:
 		log_write(&agent->log, (const struct event_record *)(const void *)effect->data);
 		break;
 	}
-	free(effect->data);
+	effect_fini(effect);
 }
 
 static void carry_out_all(struct agent *agent)

@@ -2,7 +2,12 @@
 libuv = dependency('libuv')
 ldns = dependency('ldns')
 openssl = [dependency('libssl'), dependency('libcrypto')]
-agent_deps = [store_dep, libuv, ldns, openssl]
+
+# The line formats of jobs need only the core, so tests link them without the rest.
+codec_lib = static_library('codec', 'jobs/codec.c', 'jobs/fields.c', dependencies: proto_dep)
+codec_dep = declare_dependency(link_with: codec_lib, dependencies: proto_dep)
+
+agent_deps = [store_dep, codec_dep, libuv, ldns, openssl]
 agent_lib = static_library('agent',
   'agent.c',
   'alerts.c',

@@ -6,12 +6,22 @@
 
 #include "proto/util/alloc.h"
 
+void effect_fini(struct effect *effect)
+{
+	if (effect->request != NULL)
+		job_request_fini(effect->request);
+	free(effect->request);
+	free(effect->data);
+	effect->request = NULL;
+	effect->data = NULL;
+}
+
 void context_fini(struct context *ctx)
 {
 	struct effect effect;
 
 	while (context_effect_next(ctx, &effect))
-		free(effect.data);
+		effect_fini(&effect);
 	settings_destroy(ctx->settings);
 	event_limit_fini(&ctx->event_limit);
 	rng_fini(&ctx->rng);
@@ -32,11 +42,12 @@ uint64_t context_request(struct context *ctx, enum effect_type type, struct writ
 	return context_emit(ctx, type, w)->id = ++ctx->last_id;
 }
 
-uint64_t context_start_job(struct context *ctx, enum job job, struct writer *w)
+uint64_t context_start_job(struct context *ctx, struct job_request *request)
 {
-	struct effect *effect = context_emit(ctx, EFFECT_JOB, w);
+	struct effect *effect = context_emit(ctx, EFFECT_JOB, NULL);
 
-	effect->job = job;
+	effect->request = memcpy(allocate(1, sizeof *request), request, sizeof *request);
+	*request = (struct job_request){.type = request->type};
 	return effect->id = ++ctx->last_id;
 }
 

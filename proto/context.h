@@ -54,7 +54,9 @@ struct effect *context_emit(struct context *ctx, enum effect_type type, struct w
 
 /* The same of one that is answered: its id. */
 uint64_t context_request(struct context *ctx, enum effect_type type, struct writer *w);
-uint64_t context_start_job(struct context *ctx, enum job job, struct writer *w);
+
+/* Queues an EFFECT_JOB and returns its id, which is never 0. Takes the lists of `request`, and empties it. */
+uint64_t context_start_job(struct context *ctx, struct job_request *request);
 
 /* Keeps a value for the next start; an empty one is forgotten. */
 void context_persist(struct context *ctx, const char *name, struct bytes value);

@@ -139,21 +139,49 @@ void core_recv(struct core *core, struct timestamp now, uint32_t session, struct
 	core->deadline_ms = min_ms(core->deadline_ms, now.mono_ms + SOON_MS);
 }
 
-void core_job_done(struct core *core, struct timestamp now, uint64_t id, bool ok, struct bytes data)
+void core_job_done(struct core *core, struct timestamp now, const struct job_result *result)
 {
 	struct context *ctx = &core->ctx;
 
 	ctx->now = now;
-	if (!mta_monitor_on_result(&core->mta, ctx, id, ok, data) &&
-	        !mx_monitor_on_result(&core->mx_monitor, ctx, id, ok, data) &&
-	        !routes_on_maps_written(&core->routes, ctx, id, ok, data) &&
-	        !queue_on_result(&core->queue, ctx, id, ok, data) &&
-	        !home_monitor_on_result(&core->home_monitor, ctx, &core->queue, id, ok, data) &&
-	        !relay_status_on_result(&core->relay_status, ctx, id, ok, data) &&
-	        !reachability_on_result(
-	                &core->reachability, ctx, &core->members, &core->peers, id, ok, data) &&
-	        !delegation_on_result(&core->delegation, ctx, id, ok, data))
-		zone_on_result(&core->zone, ctx, id, ok, data);
+	switch (result->type) {
+	case JOB_MX_LOOKUP:
+		mx_monitor_on_result(&core->mx_monitor, ctx, result);
+		break;
+	case JOB_RELAY_PROBE:
+		reachability_on_result(&core->reachability, ctx, &core->members, &core->peers, result);
+		break;
+	case JOB_HOME_PROBE:
+		home_monitor_on_result(&core->home_monitor, ctx, &core->queue, result);
+		break;
+	case JOB_MTA_PROBE:
+		mta_monitor_on_result(&core->mta, ctx, result);
+		break;
+	case JOB_QUEUE:
+		queue_on_result(&core->queue, ctx, result);
+		break;
+	case JOB_DELEGATION:
+		delegation_on_result(&core->delegation, ctx, result);
+		break;
+	case JOB_RECIPIENTS:
+	case JOB_RECIPIENT_MAPS:
+		relay_status_on_result(&core->relay_status, ctx, result);
+		break;
+	case JOB_ROUTE_MAPS:
+		routes_on_maps_written(&core->routes, ctx, result);
+		break;
+	case JOB_FLUSH:
+	case JOB_ALERT_MAIL:
+	case JOBS:
+		break; /* nothing depends on the outcome; the agent logs a failure */
+	}
+	core_run_all(core);
+}
+
+void core_zone_done(struct core *core, struct timestamp now, uint64_t id, bool ok, struct bytes reason)
+{
+	core->ctx.now = now;
+	zone_on_result(&core->zone, &core->ctx, id, ok, reason);
 	core_run_all(core);
 }
 

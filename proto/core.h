@@ -32,8 +32,11 @@ void core_opened(struct core *core, struct timestamp now, uint32_t session, cons
 void core_closed(struct core *core, struct timestamp now, uint32_t session, const char *text);
 void core_recv(struct core *core, struct timestamp now, uint32_t session, struct bytes bytes);
 
-/* How an effect with an id went. `data`: lines, see enum job; of what went wrong the words. */
-void core_job_done(struct core *core, struct timestamp now, uint64_t id, bool ok, struct bytes data);
+/* Passes the result of an EFFECT_JOB, which is borrowed, to the module that started the job. */
+void core_job_done(struct core *core, struct timestamp now, const struct job_result *result);
+
+/* Reports whether the EFFECT_ZONE with this id was carried out; if not, `reason` says why. */
+void core_zone_done(struct core *core, struct timestamp now, uint64_t id, bool ok, struct bytes reason);
 
 /* The way to this address in the VPN was found or lost, or (length 0) to any. It proves nothing, so it is
  * looked at. */
@@ -54,5 +57,5 @@ void core_tick(struct core *core, struct timestamp now);
 /* Monotonic time by which core_tick() is due; NEVER_MS: no need. */
 int64_t core_deadline(const struct core *core);
 
-/* Moves the next effect to *out, whose data the caller frees; false when there is none. */
+/* Moves the next effect to *out, for which the caller calls effect_fini(); false when there is none. */
 bool core_effect_next(struct core *core, struct effect *out);

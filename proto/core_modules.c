@@ -58,13 +58,13 @@ struct zone_view core_zone_view(const struct core *core)
 
 static void run_queue_monitor(struct core *core)
 {
-	struct writer names = {.max = DOMAINS_MAX * (DOMAIN_LENGTH_MAX + 1) * 4};
+	struct job_request request = {.type = JOB_QUEUE};
 
 	if (core->routes.count == 0 || !queue_is_due(&core->queue, &core->ctx))
 		return;
 	for (unsigned i = 0; i < core->routes.count; i++)
-		writer_texts(&names, core->routes.list[i].domain, "\n");
-	queue_ask(&core->queue, &core->ctx, &names);
+		domain_list_add(&request.domains, text_bytes(core->routes.list[i].domain));
+	queue_ask(&core->queue, &core->ctx, &request);
 }
 
 /* A member has said LOOK. Each costs questions to DNS and to his home, so one that comes too early waits. */

@@ -301,7 +301,7 @@ static void mx_status(ldns_resolver *resolver, const char *domain, const char *n
 	(void)nothing;
 	count = find_hosts(resolver, domain, hosts, reason);
 	if (settings_claims(settings, domain) && are_here(resolver, hosts, count))
-		printf("%s here\n", domain);
+		printf("%s served-only-here\n", domain);
 	for (unsigned i = 0; i < count; i++) {
 		struct address addresses[2];
 		unsigned address_count = find_addresses(resolver, hosts[i], addresses);
@@ -327,9 +327,10 @@ static void mx_status(ldns_resolver *resolver, const char *domain, const char *n
 	if (good == 1 && count == 1)
 		fputs(answers[0], stdout);
 	else if (good > 1)
-		printf("%s error %s\n", domain, "its name servers don't agree");
+		printf("%s no-quorum %s\n", domain, "its name servers don't agree");
 	else
-		printf("%s %s %s\n", domain, good == 0 ? "silent" : "error", told[0] != '\0' ? told : reason);
+		printf("%s %s %s\n", domain, good == 0 ? "no-answer" : "no-quorum",
+		        told[0] != '\0' ? told : reason);
 }
 
 int job_mx_lookup(const struct job_input *input)
@@ -475,7 +476,7 @@ static void put_server(const char *pool, const char *mx, const char *host, const
 	ldns_pkt *soa = ask(server, pool, LDNS_RR_TYPE_SOA, reason), *txt;
 
 	if (soa == NULL || !ldns_pkt_aa(soa) || ldns_rr_list_rr_count(ldns_pkt_answer(soa)) == 0) {
-		printf("%s silent %s %s %s\n", pool, host, address_text(address).text,
+		printf("%s no-answer %s %s %s\n", pool, host, address_text(address).text,
 		        reason[0] != '\0' ? reason : "it isn't an authority for the zone");
 	} else {
 		get(ldns_rr_list_rr(ldns_pkt_answer(soa), 0), 2, serial, sizeof serial);
@@ -489,7 +490,7 @@ static void put_server(const char *pool, const char *mx, const char *host, const
 		}
 		ldns_pkt_free(txt);
 		printf("%s server %s %s %s %s%s\n", pool, host, address_text(address).text, serial,
-		        sponsor[0] != '\0' ? sponsor : "-", lacks(server, mx) ? " lacks" : "");
+		        sponsor[0] != '\0' ? sponsor : "-", lacks(server, mx) ? " lacks-name" : "");
 	}
 	ldns_pkt_free(soa);
 	ldns_resolver_deep_free(server);
@@ -509,11 +510,11 @@ static void look_at_pool(ldns_resolver *resolver, const char *pool, const char *
 	struct referral referral;
 
 	if (!find_referral(resolver, pool, &referral, reason))
-		printf("%s error %s\n", pool, reason);
+		printf("%s failed %s\n", pool, reason);
 	else if (referral.count == 0)
-		printf("%s none\n", pool);
+		printf("%s not-delegated\n", pool);
 	else if (!referral.is_above)
-		printf("%s hidden %s\n", pool, address_text(&referral.from).text);
+		printf("%s shared-parent %s\n", pool, address_text(&referral.from).text);
 	for (unsigned i = 0; i < referral.count; i++) {
 		struct address addresses[2];
 
@@ -525,7 +526,7 @@ static void look_at_pool(ldns_resolver *resolver, const char *pool, const char *
 		                addresses[0].length == ADDRESS_V4_BYTES))
 			put_server(pool, mx, referral.hosts[i], &addresses[0]);
 		else
-			printf("%s silent %s - it has no IPv4 address there\n", pool, referral.hosts[i]);
+			printf("%s no-answer %s - it has no IPv4 address there\n", pool, referral.hosts[i]);
 	}
 	if (referral.answer != NULL)
 		ldns_pkt_free(referral.answer);

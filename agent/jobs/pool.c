@@ -10,18 +10,6 @@
 
 enum { AT_ONCE = 12, TIMEOUT_MS = 60000, ANSWER_MAX = 64 * 1024 * 1024 };
 
-const char *const job_names[JOBS] = {
-        [JOB_MX_LOOKUP] = "mx",
-        [JOB_RELAY_PROBE] = "stranger",
-        [JOB_HOME_PROBE] = "home",
-        [JOB_MTA_PROBE] = "own",
-        [JOB_QUEUE] = "queue",
-        [JOB_FLUSH] = "flush",
-        [JOB_DELEGATION] = "servers",
-        [JOB_RECIPIENTS] = "recipients",
-        [JOB_RECIPIENT_MAPS] = "lists",
-};
-
 struct job_process {
 	struct jobs *jobs;
 	struct job_process *next;

@@ -17,8 +17,5 @@ typedef void (*job_done_fn)(void *context, uint64_t id, bool ok, struct bytes an
 void jobs_start(struct jobs *jobs, const char *name, uint8_t *data, size_t length, job_done_fn done,
         void *context, uint64_t id);
 
-/* The name of each job of the core's. */
-extern const char *const job_names[JOBS];
-
 /* Runs one, in the process that was made for it: an exit status. */
 int job_run(const struct paths *paths, const char *name);

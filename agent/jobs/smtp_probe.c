@@ -44,14 +44,14 @@ static const char *judge(const struct smtp *smtp)
 	        "elay access denied", "elay not permitted", "elaying denied", "not relay"};
 
 	if (smtp->code / 100 == 2)
-		return "taken";
+		return "accepted";
 	if (smtp->code / 100 == 4)
-		return strstr(smtp->text, "verification in progress") != NULL ? "asked" : "later";
+		return strstr(smtp->text, "verification in progress") != NULL ? "verified" : "deferred";
 	for (unsigned i = 0; i < sizeof denied / sizeof *denied; i++) {
 		if (strstr(smtp->text, denied[i]) != NULL && strstr(smtp->text, "said:") == NULL)
-			return "refused";
+			return "rejected";
 	}
-	return smtp->code / 100 == 5 ? "asked" : "later";
+	return smtp->code / 100 == 5 ? "verified" : "deferred";
 }
 
 static struct line first_line(const struct job_input *input, struct lines *lines)
@@ -90,11 +90,11 @@ int job_relay_probe(const struct job_input *input)
 	field_text(&line, 3, banner, sizeof banner);
 	own_name(&input->config, name, sizeof name);
 	if (!smtp_open(&smtp, &anywhere, &to, SMTP_PORT)) {
-		printf("silent %s\n", smtp.text);
+		printf("unreachable %s\n", smtp.text);
 		return 0;
 	}
 	if (!smtp_hello(&smtp, name) || smtp_command(&smtp, "MAIL FROM:<>") / 100 != 2) {
-		printf("%s %s\n", smtp.code == 0 ? "silent" : "barred", smtp.text);
+		printf("%s %s\n", smtp.code == 0 ? "unreachable" : "inconclusive", smtp.text);
 		smtp_close(&smtp);
 		return 0;
 	}
@@ -102,11 +102,11 @@ int job_relay_probe(const struct job_input *input)
 	is_met = strstr(smtp.text, key) != NULL;
 	is_wrong_host = !is_met && strcmp(banner, "-") != 0 && strcmp(banner, smtp.banner) != 0;
 	if (is_met)
-		puts("met");
+		puts("confirmed");
 	else if (is_wrong_host)
-		printf("other %s\n", smtp.banner);
+		printf("wrong-host %s\n", smtp.banner);
 	else
-		printf("barred %s\n", smtp.text);
+		printf("inconclusive %s\n", smtp.text);
 	/* What somebody else's server takes says nothing of this relay. */
 	while (!is_wrong_host && smtp.code != 0 && lines_next(&lines, &line)) {
 		char domain[DOMAIN_LENGTH_MAX + 1];
@@ -115,7 +115,8 @@ int job_relay_probe(const struct job_input *input)
 			continue;
 		smtp_command(&smtp, "RCPT TO:<%s@%s>", nobody(),
 		        strcmp(domain, "*") == 0 ? "example.com" : domain);
-		printf("%s %s %s\n", domain, judge(&smtp), smtp.text);
+		printf("%s %s %s\n", strcmp(domain, "*") == 0 ? "foreign" : "domain", judge(&smtp),
+		        smtp.text);
 	}
 	smtp_close(&smtp);
 	return 0;
@@ -156,33 +157,33 @@ int job_home_probe(const struct job_input *input)
 	if (!home_parse(&line, 0, &home) || !field_text(&line, 3, domain, sizeof domain))
 		return 1;
 	if (!resolve(home.host, &to) || !address_is_usable_host(&to)) {
-		puts("silent its host has no address");
+		puts("unreachable its host has no address");
 		return 0;
 	}
 	own_name(&input->config, name, sizeof name);
 	/* In the VPN it knows us by our address there. */
 	if (!smtp_open(&smtp, address_is_global(&to) ? &anywhere : &input->config.settings.vpn.address, &to,
 	            home.port)) {
-		printf("silent %s\n", smtp.text);
+		printf("unreachable %s\n", smtp.text);
 		return 0;
 	}
 	if (!smtp_hello(&smtp, name)) {
-		printf("%s %s\n", smtp.code / 100 == 5 ? "refused" : "later", smtp.text);
+		printf("%s %s\n", smtp.code / 100 == 5 ? "rejected" : "deferred", smtp.text);
 	} else if (!smtp_secure(&smtp, name)) {
-		printf("key %s\n", smtp.text);
+		printf("wrong-key %s\n", smtp.text);
 	} else {
 		for (unsigned i = 0; i < home.key_count; i++)
 			is_known |= memcmp(home.keys[i], smtp.key, PIN_SIZE) == 0;
 		if (!is_known)
-			puts("key it shows another TLS key");
+			puts("wrong-key it shows another TLS key");
 		else if (smtp.code / 100 == 2 && smtp_command(&smtp, "MAIL FROM:<>") / 100 == 2 &&
 		         smtp_command(&smtp, "RCPT TO:<postmaster@%s>", domain) / 100 == 2)
-			puts("good");
+			puts("ok");
 		else
 			printf("%s %s\n",
-			        smtp.code == 0         ? "silent"
-			        : smtp.code / 100 == 5 ? "refused"
-			                               : "later",
+			        smtp.code == 0         ? "unreachable"
+			        : smtp.code / 100 == 5 ? "rejected"
+			                               : "deferred",
 			        smtp.text);
 	}
 	smtp_close(&smtp);
@@ -201,7 +202,7 @@ static bool put_key(const struct address *vpn, unsigned port, const char *name, 
 
 	if (is_there && smtp_hello(&smtp, name) && smtp_secure(&smtp, name) &&
 	        memcmp(smtp.key, before, PIN_SIZE) != 0) {
-		printf("key %s\n", sodium_bin2hex(hex, sizeof hex, smtp.key, sizeof smtp.key));
+		printf("pin %s\n", sodium_bin2hex(hex, sizeof hex, smtp.key, sizeof smtp.key));
 		memcpy(before, smtp.key, PIN_SIZE);
 	}
 	smtp_close(&smtp);
@@ -253,10 +254,11 @@ int job_mta_probe(const struct job_input *input)
 	fflush(stdout);
 	smtp_close(&smtp);
 	if (job_mail(input, "local") != 0)
-		return 1;
+		return 0;
 	if (!is_up)
 		return 0;
-	printf("greets %s\n", smtp.banner);
+	if (domain_check(smtp.banner, strlen(smtp.banner)) == RESULT_OK)
+		printf("banner %s\n", smtp.banner);
 	own_name(&input->config, name, sizeof name);
 	if (ingress_port == 0 || !is_roots(ingress_port) || !put_key(vpn, ingress_port, name, key)) {
 		ingress_port = SMTP_PORT;

@@ -33,7 +33,7 @@ int job_mail(const struct job_input *input, const char *word)
 	snprintf(port, sizeof port, "%u", input->config.ingress_port);
 	run_program(arguments, bytes_of(input->text, input->length), 55000, &output);
 	if (output.status != 0)
-		puts(output.reason);
+		printf("%s%s\n", strcmp(word, "local") == 0 ? "driver-failed " : "", output.reason);
 	else
 		fwrite(output.text, 1, output.length, stdout);
 	run_fini(&output);
@@ -44,13 +44,13 @@ static const struct {
 	const char *name;
 	int (*run)(const struct job_input *input);
 } table[] = {
-        {"mx", job_mx_lookup},
-        {"servers", job_delegation},
-        {"serial", job_serial},
-        {"texts", job_texts},
-        {"stranger", job_relay_probe},
-        {"home", job_home_probe},
-        {"own", job_mta_probe},
+        {"mx-lookup", job_mx_lookup},
+        {"delegation", job_delegation},
+        {"soa-serial", job_serial},
+        {"txt-lookup", job_texts},
+        {"relay-probe", job_relay_probe},
+        {"home-probe", job_home_probe},
+        {"mta-probe", job_mta_probe},
         {"alarm", job_alarm},
 };
 

@@ -445,7 +445,7 @@ static void on_serial(void *context, uint64_t id, bool ok, struct bytes data)
 		notify(xfr_server, zone);
 	}
 	uv_timer_start(&xfr_server->timer, on_timer, NOTIFY_MS, NOTIFY_MS);
-	core_job_done(agent->core, agent_now(), id, reason[0] == '\0', text_bytes(reason));
+	core_zone_done(agent->core, agent_now(), id, reason[0] == '\0', text_bytes(reason));
 }
 
 static void ask_serial(struct xfr_server *xfr_server, struct given *zone, uint64_t id)

@@ -74,13 +74,14 @@ other=$(ss -Hlntp "sport = :$port" | sed -n 's/.*users:(("\([^"]*\)",pid=\([0-9]
 case $mta in exim) service=exim4 ;; *) service=$mta ;; esac
 cure="systemctl restart $service"
 [ "$mta" != other ] || cure=$(translate "let it take mail at %s, port 25. Is it Postfix? Write into %s/meshd.conf: mta postfix" "$vpn_address" "$etc")
-own=$(as_meshd meshd --net "$net" --job own </dev/null 2>&1)
+own=$(as_meshd meshd --net "$net" --job mta-probe </dev/null 2>&1)
 case $relay$domains:$own in
 no:*) ;; # this server needs none
 *"up
-greets"*) ;;
+banner"* | *"up
+port"*) ;;
 *)
-	why=$(printf '%s\n' "$own" | sed -n 's/^down //p; $p' | head -n 1)
+	why=$(printf '%s\n' "$own" | sed -n 's/^down //p; s/^driver-failed //; $p' | head -n 1)
 	listens=$(ss -Hlnt 'sport = :25' | awk '{ print $4 }')
 	if [ "$mta" != other ] && [ -n "$listens" ] && ! printf '%s\n' "$listens" | grep -qv '^127\.\|^\[::1\]'; then
 		[ -z "$domains" ] && part=relay || part=home
@@ -101,7 +102,7 @@ for place in nsd:/etc/nsd/nsd.conf.d knot:/etc/knot named:/etc/bind pdns:/etc/po
 	[ "$publish" = no ] || [ ! -e "${place#*:}/meshd.conf" ] || name_server=${place%%:*}
 done
 for pool in ${name_server:+$pools}; do
-	[ "$(echo "$pool" | as_meshd meshd --net "$net" --job serial)" = 0 ] || continue
+	[ "$(echo "$pool" | as_meshd meshd --net "$net" --job soa-serial)" = 0 ] || continue
 	last=$(last_words $name_server -p err)
 	fault "systemctl restart $name_server" \
 		"Your name server doesn't answer for %s.%s" "$pool" "${last:+ $(translate "Its last error: %s" "$last")}"
@@ -217,24 +218,24 @@ esac
 # --- public DNS, and the clock ----------------------------------------------------------------------------------
 
 for pool in $pools; do
-	if ! above=$(echo "$pool" | as_meshd meshd --net "$net" --job servers 2>&1); then
+	if ! above=$(echo "$pool" | as_meshd meshd --net "$net" --job delegation 2>&1); then
 		reasons=1
 		fault "$(translate "write a resolver there that answers, such as your provider's. In /etc/resolv.conf it is: nameserver ADDRESS")" \
 			"This machine can't ask DNS: %s." "$above"
 		break
 	fi
 	case $above in
-	*" error "*) fault "$(translate "ask the person who has %s" "${pool#*.}")" \
-		"The name servers of %s don't answer: %s" "${pool#*.}" "${above#* error }" ;;
+	*" failed "*) fault "$(translate "ask the person who has %s" "${pool#*.}")" \
+		"The name servers of %s don't answer: %s" "${pool#*.}" "${above#* failed }" ;;
 	esac
 done
 # What other records say of the MX. It names friends' servers now.
 for domain in $domains; do
-	hosts=$(echo "$domain" | as_meshd meshd --net "$net" --job mx 2>/dev/null | sed -n 's/.* mx [0-9]* //p')
+	hosts=$(echo "$domain" | as_meshd meshd --net "$net" --job mx-lookup 2>/dev/null | sed -n 's/.* mx [0-9]* //p')
 	others=$hosts
 	for pool in $pools; do others=$(printf '%s\n' "$others" | grep -v "[.]$pool\$"); done
 	[ "$hosts" != "$others" ] || continue
-	spf=$(echo "$domain" | as_meshd meshd --net "$net" --job texts 2>/dev/null | grep -i '"v=spf1' | tr -d '"')
+	spf=$(echo "$domain" | as_meshd meshd --net "$net" --job txt-lookup 2>/dev/null | grep -i '"v=spf1' | tr -d '"')
 	case "$relay$public4 $spf " in
 	yes* | "no "* | *" ip4:$public4 "*) ;;
 	*" mx "* | *" +mx "*)

@@ -190,8 +190,8 @@ friends_key() {
 try_home() {
 	key=$(openssl x509 -in "$1" -noout -pubkey 2>/dev/null | openssl pkey -pubin -outform DER 2>/dev/null | sha256sum | cut -c 1-64)
 	for domain in $domains; do
-		answer=$(echo "$vpn_address $2 $key $domain" | as_meshd meshd --net "$net" --job home 2>&1) || :
-		[ "$answer" != good ] || continue
+		answer=$(echo "$vpn_address $2 $key $domain" | as_meshd meshd --net "$net" --job home-probe 2>&1) || :
+		[ "$answer" != ok ] || continue
 		is_refused "$domain" "$answer"
 	done
 }

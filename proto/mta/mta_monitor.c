@@ -5,10 +5,9 @@
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/lines.h"
 #include "proto/util/sorted.h"
 
-enum { ASK_MS = 60000, ASK_DOWN_MS = 15000, NAMES_MAX = 64 * 1024 * 1024 };
+enum { ASK_MS = 60000, ASK_DOWN_MS = 15000 };
 
 void mta_monitor_fini(struct mta_monitor *server)
 {
@@ -34,62 +33,86 @@ bool mta_has_domain(const struct mta_monitor *server, const char *domain)
 }
 
 /* Our own domains, and those of members who want mail to be taken here. */
-static void put_names(const struct context *ctx, const struct members *members, struct writer *w)
+static void put_names(const struct context *ctx, const struct members *members, struct domain_list *names)
 {
 	for (unsigned i = 0; i < ctx->settings->domain_count; i++)
-		writer_format(w, "%s\n", ctx->settings->domains[i].text);
+		domain_list_add(names, text_bytes(ctx->settings->domains[i].text));
 	for (unsigned i = 0; i < members->count; i++) {
 		const struct card *card = &members->list[i]->card;
+		struct bytes domains = card->domains, name;
 
-		if (members->list[i]->distance > 0 && members->list[i]->is_member && card->key != NULL &&
-		        sorted_set_contains(card->selected, KEY16_SIZE, ctx->key, KEY16_SIZE))
-			writer_raw(w, card->domains.data, card->domains.length);
+		if (members->list[i]->distance == 0 || !members->list[i]->is_member || card->key == NULL ||
+		        !sorted_set_contains(card->selected, KEY16_SIZE, ctx->key, KEY16_SIZE))
+			continue;
+		while (domains_next(&domains, &name))
+			domain_list_add(names, name);
 	}
+}
+
+static void hash_names(const struct domain_list *names, uint8_t hash[HASH_SIZE])
+{
+	struct writer w = {.max = SIZE_MAX};
+
+	for (unsigned i = 0; i < names->count; i++)
+		writer_raw(&w, names->names[i], strlen(names->names[i]) + 1);
+	document_hash(writer_bytes(&w), hash);
+	writer_fini(&w);
 }
 
 void mta_monitor_run(struct mta_monitor *server, struct context *ctx, const struct members *members)
 {
-	struct writer w = {.max = NAMES_MAX};
+	struct job_request request = {.type = JOB_MTA_PROBE};
 	bool is_new = server->members_generation != members->generation;
 	uint8_t names[HASH_SIZE];
 
 	if (server->asked != 0 || (!is_new && !context_is_time(ctx, server->ask_ms)))
 		return;
 	server->members_generation = members->generation;
-	put_names(ctx, members, &w);
-	document_hash(writer_bytes(&w), names);
+	put_names(ctx, members, &request.domains);
+	hash_names(&request.domains, names);
 	/* Most cards change no name. */
 	if (memcmp(names, server->names, HASH_SIZE) == 0 && !context_is_time(ctx, server->ask_ms)) {
-		writer_fini(&w);
+		job_request_fini(&request);
 		return;
 	}
 	memcpy(server->names, names, HASH_SIZE);
-	server->asked = context_start_job(ctx, JOB_MTA_PROBE, &w);
+	server->asked = context_start_job(ctx, &request);
 }
 
-static void read_line(struct mta_monitor *now, const struct line *line)
+static void copy_probe(struct mta_monitor *now, const struct mta_probe_result *probe)
 {
-	struct bytes value = line->count > 1 ? line->fields[1] : bytes_of("", 0);
-	struct domain_name *name;
-	uint64_t number;
+	now->is_up = probe->is_up;
+	memcpy(now->reason, probe->reason, sizeof now->reason);
+	memcpy(now->banner, probe->banner, sizeof now->banner);
+	now->port = probe->port;
+	now->key_count = probe->pin_count;
+	memcpy(now->keys, probe->pins, sizeof probe->pins);
+	for (unsigned i = 0; i < probe->local.count; i++) {
+		struct domain_name *name = array_add(&now->local, &now->local_count, sizeof *name);
 
-	if (field_is(line->fields[0], "up"))
-		now->is_up = true;
-	else if (field_is(line->fields[0], "down"))
-		sanitize_text(line_rest(line, 1), now->reason);
-	else if (field_is(line->fields[0], "greets") &&
-	         domain_check((const char *)value.data, value.length) == RESULT_OK)
-		snprintf(
-		        now->banner, sizeof now->banner, "%.*s", (int)value.length, (const char *)value.data);
-	else if (field_is(line->fields[0], "port") && field_number(value, UINT16_MAX, &number))
-		now->port = (uint16_t)number;
-	else if (field_is(line->fields[0], "key") && now->key_count < PINS_MAX - 1)
-		now->key_count += pin_parse(value, now->keys[now->key_count]);
-	else if (field_is(line->fields[0], "local") &&
-	         domain_check((const char *)value.data, value.length) == RESULT_OK) {
-		name = array_add(&now->local, &now->local_count, sizeof *name);
-		memcpy(name->text, value.data, value.length);
+		snprintf(name->text, sizeof name->text, "%s", probe->local.names[i]);
 	}
+}
+
+/* Handles a probe without the local domains. At most it shows whether the MTA is up. */
+static void on_incomplete_probe(
+        struct mta_monitor *server, const struct context *ctx, const struct job_result *result)
+{
+	const struct mta_probe_result *probe = &result->mta_probe;
+	bool was_up = server->is_up;
+
+	if (result->error == JOB_OK)
+		server->is_up = probe->is_up && server->is_known;
+	if (!server->is_known)
+		memcpy(server->reason, result->error == JOB_OK ? probe->driver_reason : result->reason,
+		        REASON_SIZE);
+	else if (result->error == JOB_OK && !probe->is_up)
+		memcpy(server->reason, probe->reason, REASON_SIZE);
+	if (server->is_up != was_up) {
+		server->since_ms = ctx->now.mono_ms;
+		server->generation++;
+	}
+	server->ask_ms = ctx->now.mono_ms + ASK_DOWN_MS;
 }
 
 /* The key of before stays beside the new one until the next change: relays may not have heard yet. */
@@ -118,38 +141,18 @@ static bool is_same(const struct mta_monitor *a, const struct mta_monitor *b)
 	       (a->local_count == 0 || memcmp(a->local, b->local, a->local_count * sizeof *a->local) == 0);
 }
 
-bool mta_monitor_on_result(
-        struct mta_monitor *server, struct context *ctx, uint64_t id, bool ok, struct bytes data)
+void mta_monitor_on_result(struct mta_monitor *server, struct context *ctx, const struct job_result *result)
 {
 	struct mta_monitor now = {
 	        .is_known = true, .generation = server->generation, .since_ms = server->since_ms};
-	struct lines lines = lines_of(data);
-	struct line line;
 
-	if (!claim_pending(&server->asked, id))
-		return false;
-	/* A failed look proves only whether it is up. Its other words say why nothing is known. */
-	if (!ok) {
-		bool was_up = server->is_up;
-
-		while (lines_next(&lines, &line)) {
-			bool is_up = field_is(line.fields[0], "up"),
-			     is_down = field_is(line.fields[0], "down");
-
-			if (is_up || is_down)
-				server->is_up = is_up && server->is_known;
-			if (is_down || (!is_up && !server->is_known))
-				sanitize_text(line_rest(&line, is_down), server->reason);
-		}
-		if (server->is_up != was_up) {
-			server->since_ms = ctx->now.mono_ms;
-			server->generation++;
-		}
-		server->ask_ms = ctx->now.mono_ms + ASK_DOWN_MS;
-		return true;
+	if (!claim_pending(&server->asked, result->id))
+		return;
+	if (result->error != JOB_OK || result->mta_probe.driver_failed) {
+		on_incomplete_probe(server, ctx, result);
+		return;
 	}
-	while (lines_next(&lines, &line))
-		read_line(&now, &line);
+	copy_probe(&now, &result->mta_probe);
 	now.local_count = sorted_dedupe(now.local, now.local_count, sizeof *now.local, by_name);
 	keep_old_key(server, &now);
 	if (!server->is_known || server->is_up != now.is_up)
@@ -163,5 +166,4 @@ bool mta_monitor_on_result(
 	now.ask_ms = ctx->now.mono_ms + (now.is_up ? ASK_MS : ASK_DOWN_MS);
 	mta_monitor_fini(server);
 	*server = now;
-	return true;
 }

@@ -32,7 +32,6 @@ void mta_monitor_restore(struct mta_monitor *server, const struct card *last);
 
 /* Asks it every minute, and when others claim other domains. */
 void mta_monitor_run(struct mta_monitor *server, struct context *ctx, const struct members *members);
-bool mta_monitor_on_result(
-        struct mta_monitor *server, struct context *ctx, uint64_t id, bool ok, struct bytes data);
+void mta_monitor_on_result(struct mta_monitor *server, struct context *ctx, const struct job_result *result);
 
 bool mta_has_domain(const struct mta_monitor *server, const char *domain);

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/lines.h"
 #include "proto/util/sorted.h"
 
 enum { ASK_MS = 60000, SOON_MS = 3000 };
@@ -31,49 +30,24 @@ bool queue_is_due(struct queue *queue, struct context *ctx)
 	return queue->asked == 0 && context_is_time(ctx, queue->ask_ms);
 }
 
-void queue_ask(struct queue *queue, struct context *ctx, struct writer *names)
+void queue_ask(struct queue *queue, struct context *ctx, struct job_request *request)
 {
-	queue->asked = context_start_job(ctx, JOB_QUEUE, names);
+	queue->asked = context_start_job(ctx, request);
 }
 
-static void read_line(struct queue *queue, const struct line *line)
+void queue_on_result(struct queue *queue, struct context *ctx, const struct job_result *result)
 {
-	struct queue_stats *waiting;
-	uint64_t count, kib, oldest_s;
-
-	if (line->count == 2 && field_is(line->fields[0], "lifetime")) {
-		field_number(line->fields[1], UINT32_MAX, &queue->lifetime_s);
+	if (!claim_pending(&queue->asked, result->id))
 		return;
-	}
-	if (line->count < 4 ||
-	        domain_check((const char *)line->fields[0].data, line->fields[0].length) != RESULT_OK ||
-	        !field_number(line->fields[1], UINT32_MAX, &count) || count == 0 ||
-	        !field_number(line->fields[2], UINT32_MAX, &kib) ||
-	        !field_number(line->fields[3], UINT32_MAX, &oldest_s))
-		return;
-	waiting = array_add(&queue->list, &queue->count, sizeof *waiting);
-	memcpy(waiting->domain, line->fields[0].data, line->fields[0].length);
-	waiting->count = count;
-	waiting->kib = kib;
-	waiting->oldest_s = (int64_t)oldest_s;
-	sanitize_text(line_rest(line, 4), waiting->reason);
-}
-
-bool queue_on_result(struct queue *queue, struct context *ctx, uint64_t id, bool ok, struct bytes data)
-{
-	struct lines lines = lines_of(data);
-	struct line line;
-
-	if (!claim_pending(&queue->asked, id))
-		return false;
 	queue->ask_ms = ctx->now.mono_ms + ASK_MS;
-	if (!ok)
-		return true;
+	/* A domain that is missing from a partial listing would look as if nothing were queued for it. */
+	if (result->error != JOB_OK || result->rejected > 0)
+		return;
 	queue_fini(queue);
-	while (lines_next(&lines, &line))
-		read_line(queue, &line);
-	queue->count = sorted_dedupe(queue->list, queue->count, sizeof *queue->list, by_name);
+	if (result->queue.lifetime_s != 0)
+		queue->lifetime_s = result->queue.lifetime_s;
+	queue->list = array_copy(result->queue.domains, result->queue.count, sizeof *queue->list);
+	queue->count = sorted_dedupe(queue->list, result->queue.count, sizeof *queue->list, by_name);
 	queue->listed_ms = ctx->now.mono_ms > 0 ? ctx->now.mono_ms : 1;
 	queue->generation++;
-	return true;
 }

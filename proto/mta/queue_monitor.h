@@ -7,13 +7,6 @@
 
 #include "proto/peer/peers.h"
 
-struct queue_stats {
-	char domain[DOMAIN_LENGTH_MAX + 1];
-	uint64_t count, kib;
-	int64_t oldest_s;         /* wall */
-	char reason[REASON_SIZE]; /* why it waits, in the home's words; "": unknown */
-};
-
 struct queue {
 	uint64_t asked;
 	int64_t ask_ms;
@@ -30,7 +23,7 @@ const struct queue_stats *queue_find(const struct queue *queue, const char *doma
 /* It is listed soon, once more. */
 void queue_refresh(struct queue *queue, const struct context *ctx);
 
-/* `names`: lines of all domains of the tables. */
+/* `request`: a JOB_QUEUE for all domains of the tables; it is taken. */
 bool queue_is_due(struct queue *queue, struct context *ctx);
-void queue_ask(struct queue *queue, struct context *ctx, struct writer *names);
-bool queue_on_result(struct queue *queue, struct context *ctx, uint64_t id, bool ok, struct bytes data);
+void queue_ask(struct queue *queue, struct context *ctx, struct job_request *request);
+void queue_on_result(struct queue *queue, struct context *ctx, const struct job_result *result);

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/pool/delegation.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/lines.h"
 #include "proto/util/sorted.h"
+
+_Static_assert((int)POOLS_MAX <= (int)DELEGATION_POOLS_MAX, "one job covers all pools");
 
 enum { ASK_MS = 60000, ASK_SILENT_MS = 15000, ASK_FIRST_MS = 5000 };
 
@@ -39,24 +41,20 @@ unsigned delegation_address_count(const struct delegation *delegation)
 
 void delegation_run(struct delegation *delegation, struct context *ctx)
 {
-	struct writer w = {.max = 2048};
+	struct job_request request = {.type = JOB_DELEGATION};
 
 	if (delegation->asked != 0 || ctx->settings->pool_count == 0 ||
 	        !context_is_time(ctx, delegation->ask_ms))
 		return;
-	for (unsigned i = 0; i < ctx->settings->pool_count; i++)
-		writer_format(&w, "%s %s.%s\n", ctx->settings->pools[i].text, key16_text(ctx->key).text,
-		        ctx->settings->pools[i].text);
-	delegation->asked = context_start_job(ctx, JOB_DELEGATION, &w);
-}
+	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
+		struct delegation_query *query = &request.delegation.pools[request.delegation.count++];
 
-static bool read_name(const struct line *line, unsigned field, char out[DOMAIN_LENGTH_MAX + 1])
-{
-	if (line->count <= field ||
-	        domain_check((const char *)line->fields[field].data, line->fields[field].length) != RESULT_OK)
-		return false;
-	memcpy(out, line->fields[field].data, line->fields[field].length);
-	return true;
+		memcpy(query->pool, ctx->settings->pools[i].text, sizeof query->pool);
+		if (snprintf(query->own_name, sizeof query->own_name, "%s.%s", key16_text(ctx->key).text,
+		            ctx->settings->pools[i].text) > DOMAIN_LENGTH_MAX)
+			query->own_name[0] = '\0';
+	}
+	delegation->asked = context_start_job(ctx, &request);
 }
 
 static const uint8_t nobody[KEY_SIZE];
@@ -68,24 +66,22 @@ static void add(struct delegation *now, const struct name_server *server)
 		memcpy(array_add(&now->publishers, &now->publisher_count, KEY_SIZE), server->key, KEY_SIZE);
 }
 
-/* POOL server NAME ADDRESS SERIAL KEY, or POOL silent NAME ADDRESS WORDS. */
-static void read_server(const struct delegation *before, struct delegation *now, const struct line *line)
+static void add_answer(const struct delegation *before, struct delegation *now,
+        const struct pool_answer *pool, const struct name_server_answer *answer)
 {
-	struct name_server server = {.serial = 0};
+	struct name_server server = {
+	        .address = answer->address,
+	        .answers = answer->is_authoritative,
+	        .lacks_us = answer->lacks_own_name,
+	        .serial = answer->serial,
+	        .own_address_count = answer->own_address_count,
+	};
 
-	server.answers = field_is(line->fields[1], "server");
-	if (line->count < 4 || !read_name(line, 0, server.pool) || !read_name(line, 2, server.name) ||
-	        (address_parse((const char *)line->fields[3].data, line->fields[3].length, &server.address) !=
-	                        RESULT_OK &&
-	                !field_is(line->fields[3], "-")))
-		return;
-	if (!server.answers)
-		sanitize_text(line_rest(line, 4), server.reason);
-	else if (line->count > 4)
-		field_number(line->fields[4], UINT32_MAX, &server.serial);
-	if (server.answers && line->count > 5)
-		key_parse((const char *)line->fields[5].data, line->fields[5].length, server.key);
-	server.lacks_us = server.answers && line->count > 6 && field_is(line->fields[6], "lacks");
+	memcpy(server.pool, pool->pool, sizeof server.pool);
+	memcpy(server.name, answer->name, sizeof server.name);
+	memcpy(server.key, answer->publisher, KEY_SIZE);
+	memcpy(server.reason, answer->reason, sizeof server.reason);
+	memcpy(server.own_addresses, answer->own_addresses, sizeof server.own_addresses);
 	/* Who doesn't answer now is still a publisher, as long as the zone above names its server. */
 	for (unsigned i = 0; i < before->count && !server.answers; i++) {
 		if (address_compare(&before->list[i].address, &server.address) == 0 &&
@@ -93,6 +89,21 @@ static void read_server(const struct delegation *before, struct delegation *now,
 			memcpy(server.key, before->list[i].key, KEY_SIZE);
 	}
 	add(now, &server);
+}
+
+static void add_pool(const struct delegation *before, struct delegation *now, const struct pool_answer *pool)
+{
+	now->is_none |= pool->status == POOL_NOT_DELEGATED;
+	for (unsigned i = 0; i < pool->server_count; i++)
+		add_answer(before, now, pool, &pool->servers[i]);
+	if (pool->status != POOL_LOOKUP_FAILED)
+		return;
+	/* A failed lookup changes nothing. */
+	memcpy(now->reason, pool->reason, sizeof now->reason);
+	for (unsigned i = 0; i < before->count; i++) {
+		if (strcmp(before->list[i].pool, pool->pool) == 0)
+			add(now, &before->list[i]);
+	}
 }
 
 /* Servers that copy from the same publisher have the same serial, but for a moment. */
@@ -119,38 +130,22 @@ static void find_old(const struct delegation *before, struct delegation *now, in
 	}
 }
 
-bool delegation_on_result(
-        struct delegation *delegation, struct context *ctx, uint64_t id, bool ok, struct bytes data)
+void delegation_on_result(struct delegation *delegation, struct context *ctx, const struct job_result *result)
 {
-	struct delegation now = {.resolver_down_ms = ok ? 0
-	                                             : delegation->resolver_down_ms != 0
-	                                                     ? delegation->resolver_down_ms
-	                                                     : max_ms(ctx->now.mono_ms, 1)};
-	struct lines lines = lines_of(ok ? data : bytes_of(NULL, 0));
-	struct line line;
+	struct delegation now = {.count = 0};
 
-	if (!claim_pending(&delegation->asked, id))
-		return false;
-	while (lines_next(&lines, &line)) {
-		if (line.count < 2)
-			continue;
-		if (field_is(line.fields[1], "none"))
-			now.is_none = true;
-		else if (field_is(line.fields[1], "error"))
-			sanitize_text(line_rest(&line, 2), now.reason);
-		else
-			read_server(delegation, &now, &line);
-		/* No answer changes nothing. */
-		for (unsigned i = 0; i < delegation->count && field_is(line.fields[1], "error"); i++) {
-			if (field_is(line.fields[0], delegation->list[i].pool))
-				add(&now, &delegation->list[i]);
-		}
-	}
+	if (!claim_pending(&delegation->asked, result->id))
+		return;
+	if (result->error != JOB_OK)
+		now.resolver_down_ms = delegation->resolver_down_ms != 0 ? delegation->resolver_down_ms
+		                                                         : max_ms(ctx->now.mono_ms, 1);
+	for (unsigned i = 0; i < result->delegation.count; i++)
+		add_pool(delegation, &now, &result->delegation.pools[i]);
 	if (now.count == 0 && !now.is_none) {
 		memcpy(delegation->reason, now.reason, sizeof delegation->reason);
 		delegation->resolver_down_ms = now.resolver_down_ms;
 		delegation->ask_ms = ctx->now.mono_ms + ASK_FIRST_MS;
-		return true;
+		return;
 	}
 	find_old(delegation, &now, max_ms(ctx->now.mono_ms, 1));
 	now.is_none = now.count == 0;
@@ -164,5 +159,4 @@ bool delegation_on_result(
 	}
 	delegation_fini(delegation);
 	*delegation = now;
-	return true;
 }

@@ -15,8 +15,10 @@ struct name_server {
 	uint64_t serial;
 	int64_t stale_ms; /* since when others that copy from the same publisher have a newer zone; 0: they
 	                     haven't */
-	uint8_t key[KEY_SIZE];    /* who runs it; zeroes: nobody known */
-	char reason[REASON_SIZE]; /* why it doesn't answer */
+	uint8_t key[KEY_SIZE];                            /* who runs it; zeroes: nobody known */
+	char reason[REASON_SIZE];                         /* why it doesn't answer */
+	struct address own_addresses[NAME_ADDRESSES_MAX]; /* its A and AAAA records for our KEY16.POOL */
+	unsigned own_address_count;
 };
 
 struct delegation {
@@ -38,5 +40,5 @@ void delegation_fini(struct delegation *delegation);
 unsigned delegation_address_count(const struct delegation *delegation);
 struct bytes delegation_publishers(const struct delegation *delegation);
 void delegation_run(struct delegation *delegation, struct context *ctx);
-bool delegation_on_result(
-        struct delegation *delegation, struct context *ctx, uint64_t id, bool ok, struct bytes data);
+void delegation_on_result(
+        struct delegation *delegation, struct context *ctx, const struct job_result *result);

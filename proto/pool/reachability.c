@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/lines.h"
 #include "proto/util/sorted.h"
 
 enum {
@@ -64,7 +63,7 @@ static struct test *test_of(
 
 /* Its host name. A member may have one pool only: if it isn't met under one, the next one is tried. */
 static bool put_host(const struct context *ctx, const struct member *member, const struct probe_result *found,
-        struct writer *w)
+        struct relay_probe_request *probe)
 {
 	const struct settings *settings = ctx->settings;
 	char label[HOST_LABEL_BYTES];
@@ -72,9 +71,10 @@ static bool put_host(const struct context *ctx, const struct member *member, con
 	if (settings->pool_count == 0 ||
 	        host_label(member->card.name, strlen(member->card.name), member->key, label) != RESULT_OK)
 		return false;
-	writer_format(w, "%s.%s %s %s\n", label, settings->pools[found->pool % settings->pool_count].text,
-	        key_text(member->key).text, member->card.banner[0] != '\0' ? member->card.banner : "-");
-	return true;
+	memcpy(probe->key, member->key, KEY_SIZE);
+	memcpy(probe->banner, member->card.banner, sizeof probe->banner);
+	return snprintf(probe->host, sizeof probe->host, "%s.%s", label,
+	               settings->pools[found->pool % settings->pool_count].text) <= DOMAIN_LENGTH_MAX;
 }
 
 static void ask(struct reachability *reachability, struct context *ctx, const struct members *members,
@@ -84,29 +84,27 @@ static void ask(struct reachability *reachability, struct context *ctx, const st
 	const struct probe_result *found = &member->found[family];
 	struct address address = member->public[family];
 	struct test *test = test_of(reachability, NULL, NULL);
-	struct writer w = {.max = 2048};
+	struct job_request request = {.type = JOB_RELAY_PROBE, .relay_probe.address = address};
+	struct relay_probe_request *probe = &request.relay_probe;
 	const struct card *own = &members->self->card;
 	bool is_ours =
 	        own->key != NULL && sorted_set_contains(own->selected, KEY16_SIZE, member->key, KEY16_SIZE);
 
-	writer_format(&w, "%s ", address_text(&address).text);
-	if (test == NULL || !put_host(ctx, member, found, &w)) {
-		writer_fini(&w);
+	if (test == NULL || !put_host(ctx, member, found, probe))
 		return;
-	}
 	/* Log watchers count what is refused, so these come rarely. But who relays for the world is asked
 	 * until that has ended. */
 	if (is_ours && settings->domain_count > 0 &&
 	        (found->refused_ms != 0 || found->mail_ms == 0 ||
 	                ctx->now.mono_ms > found->mail_ms + HOUR_MS))
-		writer_format(
-		        &w, "%s\n", settings->domains[reachability->domain++ % settings->domain_count].text);
-	if (found->open_ms == 0 || found->is_open || ctx->now.mono_ms > found->open_ms + DAY_MS)
-		writer_format(&w, "*\n");
+		memcpy(probe->domain, settings->domains[reachability->domain++ % settings->domain_count].text,
+		        sizeof probe->domain);
+	probe->check_open_relay =
+	        found->open_ms == 0 || found->is_open || ctx->now.mono_ms > found->open_ms + DAY_MS;
 	test->address = address;
 	memcpy(test->relay, member->key, KEY_SIZE);
 	memcpy(test->sponsor, member->sponsor, KEY_SIZE);
-	test->id = context_start_job(ctx, JOB_RELAY_PROBE, &w);
+	test->id = context_start_job(ctx, &request);
 }
 
 static bool has_place(const struct reachability *reachability, const struct member *member)
@@ -222,21 +220,21 @@ void reachability_refresh(const struct members *members)
 /* --- answers ---------------------------------------------------------------------------------------------
  */
 
-static void read_mail(struct probe_result *found, const struct line *line, int64_t now_ms)
+static void read_mail(struct probe_result *found, const struct rcpt_result *rcpt, int64_t now_ms)
 {
-	bool is_good = field_is(line->fields[1], "asked") || field_is(line->fields[1], "taken");
+	bool is_good = rcpt->status == RCPT_VERIFIED || rcpt->status == RCPT_ACCEPTED;
 
 	found->mail_ms = now_ms;
 	found->refused_ms = is_good ? 0 : found->refused_ms != 0 ? found->refused_ms : now_ms;
-	sanitize_text(line_rest(line, 2), found->mail_words);
+	memcpy(found->mail_words, rcpt->reason, REASON_SIZE);
 }
 
 /* It relays for strangers: it is told, and nobody else. When that has ended, it hears so, too: no words. */
 static void read_open(struct context *ctx, const struct peers *peers, const struct member *member,
-        struct probe_result *found, const struct line *line)
+        struct probe_result *found, const struct rcpt_result *rcpt)
 {
 	struct peer *peer = peers_up(peers, member->key);
-	bool is_open = field_is(line->fields[1], "taken");
+	bool is_open = rcpt->status == RCPT_ACCEPTED;
 	char reason[REASON_SIZE] = "";
 
 	/* While it can't be told, it is asked again. */
@@ -244,7 +242,7 @@ static void read_open(struct context *ctx, const struct peers *peers, const stru
 	if ((is_open || found->is_open) && peer == NULL)
 		return;
 	if (is_open)
-		sanitize_text(line_rest(line, 2), reason);
+		memcpy(reason, rcpt->reason, REASON_SIZE);
 	if (is_open || found->is_open)
 		peer_send(peer, ctx,
 		        &(struct message){.type = MESSAGE_OPEN_RELAY,
@@ -253,46 +251,45 @@ static void read_open(struct context *ctx, const struct peers *peers, const stru
 	found->is_open = is_open;
 }
 
-bool reachability_on_result(struct reachability *reachability, struct context *ctx,
-        const struct members *members, const struct peers *peers, uint64_t id, bool ok, struct bytes data)
+static void read_status(struct probe_result *found, const struct relay_probe_result *probe, int64_t now_ms)
 {
-	struct lines lines = lines_of(data);
-	struct line line;
+	memcpy(found->reason, probe->reason, REASON_SIZE);
+	if (probe->status == RELAY_PROBE_CONFIRMED) {
+		found->reached_ms = now_ms;
+		found->wrong_host_ms = 0;
+		return;
+	}
+	found->refused_ms = 0; /* whether it accepts mail is no longer known */
+	if (probe->status == RELAY_PROBE_WRONG_HOST && found->wrong_host_ms == 0)
+		found->wrong_host_ms = now_ms;
+}
+
+void reachability_on_result(struct reachability *reachability, struct context *ctx,
+        const struct members *members, const struct peers *peers, const struct job_result *result)
+{
+	const struct relay_probe_result *probe = &result->relay_probe;
 	struct test *test = NULL;
 	struct member *member;
 	struct probe_result *found;
 	int64_t now_ms = max_ms(ctx->now.mono_ms, 1);
 
 	for (unsigned i = 0; i < PROBES_MAX && test == NULL; i++)
-		test = reachability->probes[i].id == id ? &reachability->probes[i] : NULL;
-	if (test == NULL || id == 0)
-		return false;
+		test = reachability->probes[i].id == result->id ? &reachability->probes[i] : NULL;
+	if (test == NULL || result->id == 0)
+		return;
 	test->id = 0;
 	member = members_find(members, test->relay);
 	if (member == NULL)
-		return true;
+		return;
 	found = &member->found[test->address.length == ADDRESS_V4_BYTES ? 0 : 1];
 	found->asked_ms = now_ms;
-	while (ok && lines_next(&lines, &line)) {
-		if (line.count > 1 && field_is(line.fields[0], "*")) {
-			read_open(ctx, peers, member, found, &line);
-		} else if (field_is(line.fields[0], "met")) {
-			found->reached_ms = now_ms;
-			found->wrong_host_ms = 0;
-			found->reason[0] = '\0';
-		} else if (field_is(line.fields[0], "other")) {
-			found->wrong_host_ms = found->wrong_host_ms != 0 ? found->wrong_host_ms : now_ms;
-			found->refused_ms = 0;
-			sanitize_text(line_rest(&line, 1), found->reason);
-		} else if (field_is(line.fields[0], "silent") || field_is(line.fields[0], "barred")) {
-			found->refused_ms = 0; /* whether it takes mail isn't known any more */
-			sanitize_text(line_rest(&line, 1), found->reason);
-		} else if (line.count > 1) {
-			read_mail(found, &line, now_ms);
-		}
-	}
+	if (result->error == JOB_OK)
+		read_status(found, probe, now_ms);
+	if (probe->domain.status != RCPT_NOT_TRIED)
+		read_mail(found, &probe->domain, now_ms);
+	if (probe->foreign.status != RCPT_NOT_TRIED)
+		read_open(ctx, peers, member, found, &probe->foreign);
 	found->pool += found->reached_ms != now_ms;
-	return true;
 }
 
 bool relay_is_reachable(const struct context *ctx, const struct members *members,

@@ -31,8 +31,8 @@ struct reachability {
 void reachability_fini(struct reachability *reachability);
 void reachability_run(struct reachability *reachability, struct context *ctx, const struct members *members,
         bool is_publisher);
-bool reachability_on_result(struct reachability *reachability, struct context *ctx,
-        const struct members *members, const struct peers *peers, uint64_t id, bool ok, struct bytes data);
+void reachability_on_result(struct reachability *reachability, struct context *ctx,
+        const struct members *members, const struct peers *peers, const struct job_result *result);
 
 /* Something has changed there: does it still relay for the whole world? */
 void reachability_recheck(struct member *relay);

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/lines.h"
 #include "proto/util/sorted.h"
 
 enum {
@@ -13,7 +12,6 @@ enum {
 	BAD_MS = 3000,
 	BAD_LAST_MS = 30000,
 	AWAY_MS = 15000,
-	FLUSH_MAX = 1024 * 1024,
 	ASKED_MAX = 4,
 	MISSED_MS = 300000,
 	REST_MS = 20000
@@ -133,11 +131,10 @@ static bool has_place(const struct home_monitor *home_monitor, const struct home
 
 static void ask(struct context *ctx, struct home_state *home)
 {
-	struct writer w = {.max = 4096};
+	struct job_request request = {.type = JOB_HOME_PROBE, .home_probe.home = home->home};
 
-	home_format(&w, &home->home);
-	writer_format(&w, " %s\n", home->domain);
-	home->asked = context_start_job(ctx, JOB_HOME_PROBE, &w);
+	memcpy(request.home_probe.domain, home->domain, sizeof home->domain);
+	home->asked = context_start_job(ctx, &request);
 }
 
 /* Whose home has been away for a moment. That it is, is told in the beacon. */
@@ -164,19 +161,18 @@ static void note_unreached(struct home_monitor *home_monitor, struct context *ct
 static void flush(
         struct context *ctx, const struct routes *routes, struct queue *queue, const uint8_t *member)
 {
-	struct writer w = {.max = FLUSH_MAX};
+	struct job_request request = {.type = JOB_FLUSH};
 
-	for (unsigned i = 0; i < queue->count && w.length < FLUSH_MAX - 1024; i++) {
+	for (unsigned i = 0; i < queue->count; i++) {
 		const struct route *route = routes_find(routes, queue->list[i].domain);
 
 		if (route != NULL && memcmp(route->member, member, KEY_SIZE) == 0)
-			writer_format(&w, "%s\n", route->domain);
+			domain_list_add(&request.domains, text_bytes(route->domain));
 	}
-	if (w.length > 0) {
-		context_start_job(ctx, JOB_FLUSH, &w);
+	if (request.domains.count > 0) {
+		context_start_job(ctx, &request);
 		queue_refresh(queue, ctx);
 	}
-	writer_fini(&w);
 }
 
 /* The way to a home can be away for some seconds, and nobody notices but the letters that came just then. */
@@ -191,11 +187,10 @@ static void look_for_missed(struct home_monitor *home_monitor, const struct cont
 		struct home_state *home = route != NULL && route->state <= ROUTE_EXPIRED
 		                                  ? home_monitor_get(home_monitor, route->member)
 		                                  : NULL;
-		char first = queue->list[i].reason[0];
+		enum deferral deferral = queue->list[i].deferral;
 
-		/* What a home has answered begins with a code. */
-		if (home == NULL || home->word != HOME_GOOD || first == '4' || first == '5' ||
-		        first == '\0' ||
+		if (home == NULL || home->word != HOME_GOOD || deferral == DEFERRAL_REPLY ||
+		        deferral == DEFERRAL_NONE ||
 		        (home->missed_ms != 0 && ctx->now.mono_ms < home->missed_ms + MISSED_MS))
 			continue;
 		home->missed_ms = ctx->now.mono_ms;
@@ -226,51 +221,32 @@ void home_monitor_run(struct home_monitor *home_monitor, struct context *ctx, co
 /* --- answers ---------------------------------------------------------------------------------------------
  */
 
-static enum home_status word_of(bool ok, struct bytes data, char reason[REASON_SIZE])
-{
-	static const char *const names[HOME_STATUSES] = {"", "good", "later", "refused", "key", "silent"};
-	struct lines lines = lines_of(data);
-	struct line line;
-
-	reason[0] = '\0';
-	if (!ok || !lines_next(&lines, &line))
-		return HOME_UNKNOWN;
-	sanitize_text(line_rest(&line, 1), reason);
-	for (unsigned i = HOME_GOOD; i < HOME_STATUSES; i++) {
-		if (field_is(line.fields[0], names[i]))
-			return (enum home_status)i;
-	}
-	return HOME_UNKNOWN;
-}
-
-bool home_monitor_on_result(struct home_monitor *home_monitor, struct context *ctx, struct queue *queue,
-        uint64_t id, bool ok, struct bytes data)
+void home_monitor_on_result(struct home_monitor *home_monitor, struct context *ctx, struct queue *queue,
+        const struct job_result *result)
 {
 	for (unsigned i = 0; i < home_monitor->count; i++) {
 		struct home_state *home = &home_monitor->list[i];
-		char reason[REASON_SIZE];
-		enum home_status word, before = home->word;
+		enum home_status word = result->home_probe.status, before = home->word;
 
-		if (!claim_pending(&home->asked, id))
+		if (!claim_pending(&home->asked, result->id))
 			continue;
 		if (home->is_old) {
 			home->is_old = false;
 			home->next_ms = ctx->now.mono_ms;
-			return true;
+			return;
 		}
-		word = word_of(ok, data, reason);
 		home->wait_ms = word == HOME_GOOD
 		                        ? GOOD_MS
 		                        : backoff_next(home->wait_ms % GOOD_MS, BAD_MS, BAD_LAST_MS);
 		home->next_ms = ctx->now.mono_ms + home->wait_ms;
 		/* What this machine couldn't find out says nothing of the home. */
 		if (word == HOME_UNKNOWN)
-			return true;
+			return;
 		if (word < HOME_WRONG_KEY && !home_equal(&home->answered, &home->home)) {
 			home->answered = home->home;
 			home_monitor->generation++;
 		}
-		memcpy(home->reason, reason, sizeof home->reason);
+		memcpy(home->reason, result->home_probe.reason, sizeof home->reason);
 		home->word = word;
 		if ((before == HOME_GOOD) != (word == HOME_GOOD) || before == HOME_UNKNOWN) {
 			home->since_ms = ctx->now.mono_ms;
@@ -285,7 +261,6 @@ bool home_monitor_on_result(struct home_monitor *home_monitor, struct context *c
 			home->back_ms = max_ms(ctx->now.mono_ms, 1);
 			queue->ask_ms = 0;
 		}
-		return true;
+		return;
 	}
-	return false;
 }

@@ -7,16 +7,6 @@
 
 #include "proto/relay/routes.h"
 
-enum home_status {
-	HOME_UNKNOWN,
-	HOME_GOOD,
-	HOME_TEMPFAIL,  /* 4xx for its postmaster */
-	HOME_REFUSED,   /* 5xx */
-	HOME_WRONG_KEY, /* it shows another TLS key than its card names */
-	HOME_UNREACHABLE,
-	HOME_STATUSES
-};
-
 struct home_state {
 	uint8_t member[KEY_SIZE];
 	bool is_claimed;           /* its card has the domain below */
@@ -64,5 +54,5 @@ void home_monitor_recheck(
 
 void home_monitor_run(struct home_monitor *home_monitor, struct context *ctx, const struct members *members,
         const struct routes *routes, struct queue *queue);
-bool home_monitor_on_result(struct home_monitor *home_monitor, struct context *ctx, struct queue *queue,
-        uint64_t id, bool ok, struct bytes data);
+void home_monitor_on_result(struct home_monitor *home_monitor, struct context *ctx, struct queue *queue,
+        const struct job_result *result);

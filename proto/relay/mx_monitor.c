@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/lines.h"
 #include "proto/util/sorted.h"
 
 enum {
@@ -105,12 +104,12 @@ static uint64_t *job_find(struct mx_monitor *mx_monitor, uint64_t id)
 
 static void ask(struct mx_monitor *mx_monitor, struct context *ctx, struct mx_status **due, unsigned count)
 {
-	struct writer w = {.max = MX_DOMAINS_PER_JOB * (DOMAIN_LENGTH_MAX + 2)};
+	struct job_request request = {.type = JOB_MX_LOOKUP};
 	uint64_t *job = job_find(mx_monitor, 0);
 
 	for (unsigned i = 0; i < count; i++)
-		writer_format(&w, "%s\n", due[i]->domain);
-	*job = context_start_job(ctx, JOB_MX_LOOKUP, &w);
+		domain_list_add(&request.domains, text_bytes(due[i]->domain));
+	*job = context_start_job(ctx, &request);
 	for (unsigned i = 0; i < count; i++) {
 		due[i]->asked = *job;
 		due[i]->next_ms =
@@ -164,26 +163,27 @@ struct finding {
 	uint64_t lowest;     /* of all that are named */
 };
 
-static void read_mx(const struct context *ctx, const struct line *line, struct finding *finding)
+static void describe_mx(const struct mx_record *record, char out[REASON_SIZE])
 {
-	char host[DOMAIN_LENGTH_MAX + 1] = "";
+	snprintf(out, REASON_SIZE, "%u %.190s", record->preference, record->host);
+}
+
+static void read_mx(const struct context *ctx, const struct mx_record *record, struct finding *finding)
+{
+	const char *host = record->host;
 	uint8_t key[KEY16_SIZE];
-	uint64_t preference;
+	uint64_t preference = record->preference;
 	struct mx_status *mx_status = &finding->mx_status;
 
-	if (line->count < 4 || !field_number(line->fields[2], UINT16_MAX, &preference) ||
-	        line->fields[3].length > DOMAIN_LENGTH_MAX)
-		return;
-	memcpy(host, line->fields[3].data, line->fields[3].length);
 	mx_status->has_others = finding->reason[0] != '\0';
 	if (finding->reason[0] == '\0') /* they come in order */
 		finding->lowest = preference;
 	if (preference == finding->lowest)
 		snprintf(finding->first + strlen(finding->first),
-		        sizeof finding->first - strlen(finding->first), "%s%s",
+		        sizeof finding->first - strlen(finding->first), "%s%.190s",
 		        finding->first[0] != '\0' ? ", " : "", host);
 	if (finding->reason[0] == '\0' || mx_status->word != MX_VERDICT_MEMBER)
-		sanitize_text(line_rest(line, 2), finding->reason);
+		describe_mx(record, finding->reason);
 	if (!settings_member_name(ctx->settings, host, key)) {
 		mx_status->word =
 		        mx_status->word == MX_VERDICT_UNKNOWN ? MX_VERDICT_ELSEWHERE : mx_status->word;
@@ -195,9 +195,21 @@ static void read_mx(const struct context *ctx, const struct line *line, struct f
 	                        memcmp(key, mx_status->member, KEY16_SIZE) >= 0)))
 		return;
 	mx_status->word = MX_VERDICT_MEMBER;
-	sanitize_text(line_rest(line, 2), finding->reason);
+	describe_mx(record, finding->reason);
 	finding->preference = preference;
 	memcpy(mx_status->member, key, KEY16_SIZE);
+}
+
+static void read_answer(const struct context *ctx, const struct mx_answer *answer, struct finding *finding)
+{
+	finding->mx_status.is_here = answer->is_served_only_here;
+	finding->mx_status.is_silent = answer->status == MX_LOOKUP_NO_ANSWER;
+	if (answer->status != MX_LOOKUP_OK)
+		memcpy(finding->fault, answer->reason, sizeof finding->fault);
+	else if (answer->record_count == 0)
+		finding->mx_status.word = MX_VERDICT_ABSENT;
+	for (unsigned i = 0; i < answer->record_count; i++)
+		read_mx(ctx, &answer->records[i], finding);
 }
 
 static void finish(struct mx_monitor *mx_monitor, const struct context *ctx, struct mx_status *mx_status,
@@ -232,38 +244,25 @@ static void finish(struct mx_monitor *mx_monitor, const struct context *ctx, str
 	                                 : RARELY_MS));
 }
 
-bool mx_monitor_on_result(
-        struct mx_monitor *mx_monitor, struct context *ctx, uint64_t id, bool ok, struct bytes data)
+void mx_monitor_on_result(struct mx_monitor *mx_monitor, struct context *ctx, const struct job_result *result)
 {
-	uint64_t *job = job_find(mx_monitor, id);
-	struct lines lines;
-	struct line line;
+	uint64_t *job = job_find(mx_monitor, result->id);
 
-	if (job == NULL || id == 0)
-		return false;
+	if (job == NULL || result->id == 0)
+		return;
 	*job = 0;
 	for (unsigned i = 0; i < mx_monitor->count; i++) {
 		struct mx_status *mx_status = &mx_monitor->list[i];
+		const struct mx_answer *answer;
 		struct finding finding;
 
-		if (mx_status->asked != id)
+		if (mx_status->asked != result->id)
 			continue;
 		finding = (struct finding){.preference = 0};
-		for (lines = lines_of(ok ? data : bytes_of(NULL, 0)); lines_next(&lines, &line);) {
-			if (line.count < 2 || !bytes_equal(line.fields[0], text_bytes(mx_status->domain)))
-				continue;
-			if (field_is(line.fields[1], "mx"))
-				read_mx(ctx, &line, &finding);
-			else if (field_is(line.fields[1], "none"))
-				finding.mx_status.word = MX_VERDICT_ABSENT;
-			else if (field_is(line.fields[1], "here"))
-				finding.mx_status.is_here = true;
-			else
-				sanitize_text(line_rest(&line, 2), finding.fault);
-			finding.mx_status.is_silent |= field_is(line.fields[1], "silent");
-		}
+		answer = mx_result_find(&result->mx, mx_status->domain);
+		if (answer != NULL)
+			read_answer(ctx, answer, &finding);
 		finish(mx_monitor, ctx, mx_status, &finding);
 		mx_monitor->next_ms = min_ms(mx_monitor->next_ms, mx_status->next_ms);
 	}
-	return true;
 }

@@ -62,5 +62,5 @@ void mx_monitor_set_domains(
 void mx_monitor_refresh(struct mx_monitor *mx_monitor, struct context *ctx, struct bytes domains);
 
 void mx_monitor_run(struct mx_monitor *mx_monitor, struct context *ctx);
-bool mx_monitor_on_result(
-        struct mx_monitor *mx_monitor, struct context *ctx, uint64_t id, bool ok, struct bytes data);
+void mx_monitor_on_result(
+        struct mx_monitor *mx_monitor, struct context *ctx, const struct job_result *result);

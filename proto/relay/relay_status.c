@@ -28,7 +28,7 @@ void relay_status_fini(struct relay_status *relay_status)
 	free(relay_status->list);
 	free(relay_status->reports);
 	free(relay_status->recipients);
-	free(relay_status->own);
+	recipient_lists_fini(&relay_status->own);
 	*relay_status = (struct relay_status){.count = 0};
 }
 
@@ -189,36 +189,21 @@ static void tell_waiting(struct context *ctx, struct peer *peer, struct client *
 /* --- a member tells --------------------------------------------------------------------------------------
  */
 
-/* The next domain's list in "@DOMAIN" and local parts. */
-static bool next_list(struct bytes *all, struct bytes *domain, struct bytes *list)
-{
-	const char *at = (const char *)all->data, *end, *next;
-
-	if (all->length == 0 || at[0] != '@' || (end = memchr(at, '\n', all->length)) == NULL)
-		return false;
-	next = memmem(end, (size_t)(at + all->length - end), "\n@", 2);
-	next = next != NULL ? next + 1 : at + all->length;
-	*domain = bytes_of(at + 1, (size_t)(end - at - 1));
-	*list = bytes_of(end + 1, (size_t)(next - end - 1));
-	*all = bytes_of(next, (size_t)(at + all->length - next));
-	return true;
-}
-
 static void tell_recipients(const struct relay_status *relay_status, struct context *ctx, struct peer *peer,
         struct client *client)
 {
-	struct bytes all = bytes_of(relay_status->own, relay_status->own_length), domain, list;
-	uint8_t hash[HASH_SIZE];
-
-	document_hash(all, hash);
-	if (relay_status->own == NULL || memcmp(hash, client->recipients, HASH_SIZE) == 0)
+	if (relay_status->own_generation == 0 ||
+	        memcmp(relay_status->own_hash, client->recipients, HASH_SIZE) == 0)
 		return;
-	memcpy(client->recipients, hash, HASH_SIZE);
-	while (next_list(&all, &domain, &list)) {
-		if (list.length <= RECIPIENTS_BYTES_MAX)
+	memcpy(client->recipients, relay_status->own_hash, HASH_SIZE);
+	for (unsigned i = 0; i < relay_status->own.count; i++) {
+		const struct recipient_list *list = &relay_status->own.lists[i];
+
+		if (list->length <= RECIPIENTS_BYTES_MAX)
 			peer_send(peer, ctx,
-			        &(struct message){
-			                .type = MESSAGE_RECIPIENTS, .domain = domain, .text = list});
+			        &(struct message){.type = MESSAGE_RECIPIENTS,
+			                .domain = text_bytes(list->domain),
+			                .text = bytes_of(list->local_parts, list->length)});
 	}
 }
 
@@ -227,19 +212,19 @@ static void tell_recipients(const struct relay_status *relay_status, struct cont
 
 static void ask_own(struct relay_status *relay_status, struct context *ctx)
 {
-	struct writer w = {.max = CARD_SIZE_MAX};
+	struct job_request request = {.type = JOB_RECIPIENTS};
 
 	if (relay_status->own_asked != 0 || ctx->settings->domain_count == 0 ||
 	        !context_is_time(ctx, relay_status->own_ms))
 		return;
-	for (unsigned i = 0; i < ctx->settings->domain_count && w.length < CARD_SIZE_MAX - 1024; i++)
-		writer_format(&w, "%s\n", ctx->settings->domains[i].text);
-	relay_status->own_asked = context_start_job(ctx, JOB_RECIPIENTS, &w);
+	for (unsigned i = 0; i < ctx->settings->domain_count; i++)
+		domain_list_add(&request.domains, text_bytes(ctx->settings->domains[i].text));
+	relay_status->own_asked = context_start_job(ctx, &request);
 }
 
 static void write_lists(struct relay_status *relay_status, struct context *ctx, const struct routes *routes)
 {
-	struct writer w = {.max = 1024 * 1024 * 1024};
+	struct job_request request = {.type = JOB_RECIPIENT_MAPS};
 	unsigned kept = 0;
 
 	for (unsigned i = 0; i < relay_status->recipients_count && relay_status->routes != routes->generation;
@@ -259,12 +244,11 @@ static void write_lists(struct relay_status *relay_status, struct context *ctx, 
 			free(list->text);
 			continue;
 		}
-		writer_format(&w, "@%s\n", list->domain);
-		writer_raw(&w, list->text, list->length);
+		recipient_lists_add(&request.recipients, list->domain, bytes_of(list->text, list->length));
 		relay_status->recipients[kept++] = *list;
 	}
 	relay_status->recipients_count = kept;
-	relay_status->lists_asked = context_start_job(ctx, JOB_RECIPIENT_MAPS, &w);
+	relay_status->lists_asked = context_start_job(ctx, &request);
 	relay_status->lists_changed = false;
 	relay_status->lists_ms = ctx->now.mono_ms + LISTS_MS;
 }
@@ -469,23 +453,36 @@ void relay_status_on_message(struct relay_status *relay_status, struct context *
 		sanitize_text(message->text, report->open);
 }
 
-bool relay_status_on_result(
-        struct relay_status *relay_status, struct context *ctx, uint64_t id, bool ok, struct bytes data)
+static void set_own_lists(struct relay_status *relay_status, const struct recipient_lists *lists)
 {
-	if (claim_pending(&relay_status->lists_asked, id)) {
+	struct writer all = {.max = SIZE_MAX};
+	uint8_t hash[HASH_SIZE];
+
+	recipient_lists_fini(&relay_status->own);
+	for (unsigned i = 0; i < lists->count; i++) {
+		const struct recipient_list *list = &lists->lists[i];
+
+		recipient_lists_add(
+		        &relay_status->own, list->domain, bytes_of(list->local_parts, list->length));
+		writer_str(&all, list->domain, strlen(list->domain));
+		writer_str(&all, list->local_parts, list->length);
+	}
+	document_hash(writer_bytes(&all), hash);
+	writer_fini(&all);
+	relay_status->own_generation += memcmp(hash, relay_status->own_hash, HASH_SIZE) != 0;
+	memcpy(relay_status->own_hash, hash, HASH_SIZE);
+}
+
+void relay_status_on_result(
+        struct relay_status *relay_status, struct context *ctx, const struct job_result *result)
+{
+	bool ok = result->error == JOB_OK;
+
+	if (claim_pending(&relay_status->lists_asked, result->id)) {
 		relay_status->lists_changed |= !ok;
 		relay_status->lists_ms = ctx->now.mono_ms + (ok ? LISTS_MS : OWN_MS);
-		return true;
+	} else if (claim_pending(&relay_status->own_asked, result->id)) {
+		relay_status->own_ms = ctx->now.mono_ms + OWN_MS;
+		set_own_lists(relay_status, &result->recipients);
 	}
-	if (!claim_pending(&relay_status->own_asked, id))
-		return false;
-	relay_status->own_ms = ctx->now.mono_ms + OWN_MS;
-	data.length = ok ? data.length : 0;
-	if (relay_status->own != NULL &&
-	        bytes_equal(bytes_of(relay_status->own, relay_status->own_length), data))
-		return true;
-	relay_status->own_generation++;
-	text_set(&relay_status->own, data);
-	relay_status->own_length = data.length;
-	return true;
 }

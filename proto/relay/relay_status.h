@@ -52,8 +52,8 @@ struct relay_status {
 	int64_t lists_ms;
 	uint64_t own_asked; /* job that lists our own recipients */
 	int64_t own_ms;
-	char *own; /* as it answered */
-	size_t own_length;
+	struct recipient_lists own; /* as the last job listed them */
+	uint8_t own_hash[HASH_SIZE];
 	uint64_t own_generation; /* moves when it says something else */
 };
 
@@ -76,5 +76,5 @@ void relay_status_run(struct relay_status *relay_status, struct context *ctx, co
 void relay_status_on_message(struct relay_status *relay_status, struct context *ctx,
         const struct members *members, const struct routes *routes, const struct peer *peer,
         const struct message *message);
-bool relay_status_on_result(
-        struct relay_status *relay_status, struct context *ctx, uint64_t id, bool ok, struct bytes data);
+void relay_status_on_result(
+        struct relay_status *relay_status, struct context *ctx, const struct job_result *result);

@@ -21,7 +21,6 @@ enum {
 	                       open longer */
 	RETRY_MS = 1000,
 	RETRY_LAST_MS = 60000,
-	TEXT_MAX = 64 * 1024 * 1024,
 	WAITING_MAX = 1000,            /* letters for all whom a friend has brought, himself included, */
 	WAITING_KIB_MAX = 1024 * 1024, /* and their size */
 };
@@ -533,35 +532,43 @@ static void plan_rows(struct plan *plan)
 }
 
 /* Its own name in each pool, at which strangers' tests know this relay. */
-static void put_probes(const struct context *ctx, struct writer *w)
+static void put_probes(const struct context *ctx, struct route_maps_request *maps)
 {
 	char label[HOST_LABEL_BYTES];
 
 	if (host_label(ctx->settings->name, strlen(ctx->settings->name), ctx->key, label) != RESULT_OK)
 		return;
-	for (unsigned i = 0; i < ctx->settings->pool_count; i++)
-		writer_format(
-		        w, "%s.%s probe %s\n", label, ctx->settings->pools[i].text, key_text(ctx->key).text);
+	memcpy(maps->key, ctx->key, KEY_SIZE);
+	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
+		char host[DOMAIN_LENGTH_MAX + 1];
+
+		if (snprintf(host, sizeof host, "%s.%s", label, ctx->settings->pools[i].text) <=
+		        DOMAIN_LENGTH_MAX)
+			domain_list_add(&maps->probe_hosts, text_bytes(host));
+	}
 }
 
 static void write_rows(struct routes *routes, struct context *ctx)
 {
-	static const char *const reason[ROUTE_STATES] = {
-	        " relayed ", " open ", " full ", " ended ", " kept ", " gone "};
-	struct writer w = {.max = TEXT_MAX};
+	struct job_request request = {.type = JOB_ROUTE_MAPS};
+	struct route_maps_request *maps = &request.route_maps;
 
-	put_probes(ctx, &w);
+	put_probes(ctx, maps);
 	for (unsigned i = 0; i < routes->count; i++) {
 		const struct route *route = &routes->list[i];
+		struct route_entry *entry;
 
 		__builtin_prefetch(routes->list[i + 8 < routes->count ? i + 8 : i]
 		                           .domain); /* names lie all over the memory */
 		/* One that was found stays as it is, until it is known whose it is. */
 		if (memcmp(route->member, nobody, KEY_SIZE) == 0 && route->state == ROUTE_ACTIVE)
 			continue;
-		writer_texts(&w, route->domain, reason[route->state], route->next_hop->text, "\n");
+		entry = array_add(&maps->routes, &maps->count, sizeof *entry);
+		text_set(&entry->domain, text_bytes(route->domain));
+		entry->state = route->state;
+		entry->home = route->next_hop->home;
 	}
-	routes->writing = context_request(ctx, EFFECT_MAPS, &w);
+	routes->writing = context_start_job(ctx, &request);
 	routes->sent = routes->generation;
 }
 
@@ -604,40 +611,29 @@ void routes_run(struct routes *routes, struct context *ctx, const struct members
 /* --- answers ---------------------------------------------------------------------------------------------
  */
 
-static void adopt(struct routes *routes, const struct context *ctx, const struct line *line)
+static void adopt(struct routes *routes, const struct context *ctx, const struct route_entry *entry)
 {
-	char domain[DOMAIN_LENGTH_MAX + 1] = "";
-	struct home home;
 	struct route *route;
 
-	if (line->count < 3 ||
-	        domain_check((const char *)line->fields[0].data, line->fields[0].length) != RESULT_OK)
+	if (routes_find(routes, entry->domain) != NULL)
 		return;
-	memcpy(domain, line->fields[0].data, line->fields[0].length);
-	if (routes_find(routes, domain) != NULL)
-		return;
-	home_parse(line, 1, &home);
-	route = add(routes, domain, &home);
+	route = add(routes, entry->domain, &entry->home);
 	route->wanted_s = ctx->now.wall_ms / 1000;
 	route->until_s = route->wanted_s + LEASE_S;
 	routes->wished = 0;
 }
 
-bool routes_on_maps_written(
-        struct routes *routes, struct context *ctx, uint64_t id, bool ok, struct bytes data)
+void routes_on_maps_written(struct routes *routes, struct context *ctx, const struct job_result *result)
 {
-	struct lines lines = lines_of(data);
-	struct line line;
 	unsigned kept = 0;
 
-	if (!claim_pending(&routes->writing, id))
-		return false;
-	if (!ok) {
+	if (!claim_pending(&routes->writing, result->id))
+		return;
+	if (result->error != JOB_OK) {
 		routes->retry_wait_ms = backoff_next(routes->retry_wait_ms, RETRY_MS, RETRY_LAST_MS);
 		routes->retry_ms = ctx->now.mono_ms + routes->retry_wait_ms;
-		if (lines_next(&lines, &line))
-			sanitize_text(line_rest(&line, 0), routes->reason);
-		return true;
+		memcpy(routes->reason, result->reason, sizeof routes->reason);
+		return;
 	}
 	routes->reason[0] = '\0';
 	routes->retry_wait_ms = 0;
@@ -651,7 +647,6 @@ bool routes_on_maps_written(
 		}
 	}
 	routes->count = routes->sent == routes->generation ? kept : routes->count;
-	while (lines_next(&lines, &line))
-		adopt(routes, ctx, &line);
-	return true;
+	for (unsigned i = 0; i < result->route_maps.count; i++)
+		adopt(routes, ctx, &result->route_maps.unlisted[i]);
 }

@@ -26,17 +26,6 @@
 
 struct home_monitor;
 
-enum route_state {
-	ROUTE_ACTIVE,     /* takes new mail, after asking the home for the recipient, and hands it on */
-	ROUTE_UNVERIFIED, /* its home is away and can't be asked: takes it for any recipient, within the bound
-	                   */
-	ROUTE_OVER_QUOTA, /* so much waits already; that is handed on */
-	ROUTE_EXPIRED,    /* the lease is over; what waits is handed on */
-	ROUTE_ON_HOLD,    /* what waits stays here */
-	ROUTE_DELETED,    /* it leaves the tables */
-	ROUTE_STATES
-};
-
 /* A home as the tables name it. Rows with the same home share one. */
 struct next_hop {
 	char text[DOMAIN_LENGTH_MAX + 8 + PINS_MAX * (2 * PIN_SIZE + 1)];
@@ -102,5 +91,4 @@ enum accept_status route_policy_check_domain(const struct context *ctx, const st
 void routes_run(struct routes *routes, struct context *ctx, const struct members *members,
         const struct mta_monitor *server, struct mx_monitor *mx_monitor, const struct queue *queue,
         const struct home_monitor *home_monitor);
-bool routes_on_maps_written(
-        struct routes *routes, struct context *ctx, uint64_t id, bool ok, struct bytes data);
+void routes_on_maps_written(struct routes *routes, struct context *ctx, const struct job_result *result);

@@ -122,7 +122,7 @@ def silent_name_servers_hold_up_their_own_domains_only(c):
     """Somebody claims domains whose name servers let others wait."""
     dead = [f"d{number}.example" for number in range(31)]
     c.set_zone("example", c.zones["example"] + "silent A 203.0.113.99\n" + "".join(f"{name}. NS silent\n" for name in dead))
-    said = c["ana"].run("meshd", "--net", NET, "--job", "mx", text="\n".join([*dead, LUZ]) + "\n")
+    said = c["ana"].run("meshd", "--net", NET, "--job", "mx-lookup", text="\n".join([*dead, LUZ]) + "\n")
     if f"{LUZ} mx " not in said:
         raise Failed(f"ana hasn't seen luz's MX: {said}")
 
@@ -131,7 +131,7 @@ def a_router_lets_nobody_come_back_by_its_address(c):
     """So ana can't ask her own name server as others do."""
     ana = c["ana"]
     ana.sh(f"nft add table ip router; nft 'add chain ip router out {{ type filter hook output priority 0; ip daddr {ana.public} drop; }}'")
-    said = ana.run("meshd", "--net", NET, "--job", "servers", text=f"{POOL}\n")
+    said = ana.run("meshd", "--net", NET, "--job", "delegation", text=f"{POOL}\n")
     ana.sh("nft delete table ip router")
     if f"{POOL} server ana.{POOL} {ana.public}" not in said:
         raise Failed(said)
@@ -140,8 +140,8 @@ def a_router_lets_nobody_come_back_by_its_address(c):
 def a_homes_name_leads_to_nobodys_own_machine(c):
     """A card can name any host as a home. What listens at ana's own machine for her alone isn't asked."""
     c.set_zone("example", c.zones["example"] + "trap A 127.0.0.1\n")
-    said = c["ana"].run("meshd", "--net", NET, "--job", "home", text=f"trap.example 25 {'ab' * 32} {LUZ}\n")
-    if said != "silent its host has no address\n":
+    said = c["ana"].run("meshd", "--net", NET, "--job", "home-probe", text=f"trap.example 25 {'ab' * 32} {LUZ}\n")
+    if said != "unreachable its host has no address\n":
         raise Failed(f"ana has asked there: {said}")
 
 

@@ -96,7 +96,7 @@ while True:
     client.recv(100)"""])
     place.start_postfix()
     place.wait_for(lambda: ":2525" in sh("ss", "-lnt").stdout and ":25 " in sh("ss", "-lnt").stdout, "both ports")
-    said = sh("meshd", "--net", "libre", "--job", "own", stdin=subprocess.DEVNULL).stdout
+    said = sh("meshd", "--net", "libre", "--job", "mta-probe", stdin=subprocess.DEVNULL).stdout
     assert "\nport 25\n" in said, said
     listener.kill()
     sh("postfix", "stop")

@@ -11,6 +11,7 @@
 
 #include <sodium.h>
 
+#include "agent/jobs/codec.h"
 #include "proto/core_state.h"
 
 enum { MEMBERS = 1000, FRIENDS = 31, DOMAINS = 20, CHANGES = 20, TEXT_SIZE = 4 * 1024 * 1024 };
@@ -81,20 +82,32 @@ static struct bytes card_of(unsigned number, uint64_t seq, unsigned domains)
 static void answer(struct end *end, const struct effect *effect)
 {
 	static char text[TEXT_SIZE];
+	const struct job_request *request = effect->request;
+	struct job_result result = {.id = effect->id};
 	size_t length = 0;
 
-	text[0] = '\0';
-	if (effect->type == EFFECT_JOB && effect->job == JOB_MX_LOOKUP) {
-		for (char *line = strtok((char *)effect->data, "\n"); line != NULL; line = strtok(NULL, "\n"))
-			length += (size_t)snprintf(text + length, TEXT_SIZE - length,
-			        "%s mx 10 %s.mx.libre.test\n", line,
-			        key16_text(members[atoi(strstr(line, ".m") + 2)].key).text);
-	} else if (effect->type == EFFECT_JOB && effect->job == JOB_MTA_PROBE) {
-		snprintf(text, TEXT_SIZE, "up\ngreets mail.libre.test\nport 25\nkey %064d\n", 7);
-	} else if (effect->type == EFFECT_JOB && effect->job == JOB_HOME_PROBE) {
-		snprintf(text, TEXT_SIZE, "good\n");
+	if (effect->type == EFFECT_ZONE) {
+		core_zone_done(end->core, now, effect->id, true, bytes_of(NULL, 0));
+		return;
 	}
-	core_job_done(end->core, now, effect->id, true, text_bytes(text));
+	text[0] = '\0';
+	if (request->type == JOB_MX_LOOKUP) {
+		for (unsigned i = 0; i < request->domains.count; i++) {
+			const char *domain = request->domains.names[i];
+
+			length += (size_t)snprintf(text + length, TEXT_SIZE - length,
+			        "%s mx 10 %s.mx.libre.test\n", domain,
+			        key16_text(members[atoi(strstr(domain, ".m") + 2)].key).text);
+		}
+	} else if (request->type == JOB_MTA_PROBE) {
+		snprintf(text, TEXT_SIZE, "up\nbanner mail.libre.test\nport 25\npin %064d\n", 7);
+	} else if (request->type == JOB_HOME_PROBE) {
+		snprintf(text, TEXT_SIZE, "ok\n");
+	}
+	result.type = request->type;
+	codec_decode_result(text_bytes(text), &result);
+	core_job_done(end->core, now, &result);
+	job_result_fini(&result);
 }
 
 /* Only the newcomer dials the relay, whose address ends with FRIENDS. */
@@ -131,7 +144,7 @@ static void settle(void)
 					dial(end, &effect);
 				else if (effect.id != 0)
 					answer(end, &effect);
-				free(effect.data);
+				effect_fini(&effect);
 			}
 		}
 		/* What follows from news waits for a moment. */

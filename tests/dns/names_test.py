@@ -391,7 +391,7 @@ def run(build):
         print(place.comment(c.machine.type("cat /var/log/nsd.log /etc/nsd/libre.example.zone; ps ax | grep nsd", check=False)))
         for name, friend in each():
             print(place.comment(f"=== {name}\n" + friend.type(
-                f"meshctl log; meshctl status; meshctl members; echo {POOL} | meshd --net {NET} --job servers; dig @127.0.0.1 -p 42 {POOL} AXFR", check=False)))
+                f"meshctl log; meshctl status; meshctl members; echo {POOL} | meshd --net {NET} --job delegation; dig @127.0.0.1 -p 42 {POOL} AXFR", check=False)))
     return status
 
 

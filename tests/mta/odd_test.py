@@ -40,8 +40,8 @@ def a_relay_that_wants_tls_and_known_clients():
     answer = rcpt("mesh-probe@rosa-kx4t.pool.test", **stranger)
     assert "carried by " + KEY in answer, answer
     # ana's server is behind the same router. What this one takes isn't asked in her name.
-    equal(sh("meshd", "--net", "libre", "--job", "stranger", input=f"{PUBLIC} ana-x3t7.pool.test {KEY[::-1]} ana.test\nluz.test\n*\n").stdout,
-          "other rosa.test\n")
+    equal(sh("meshd", "--net", "libre", "--job", "relay-probe", input=f"{PUBLIC} ana-x3t7.pool.test {KEY[::-1]} ana.test\nluz.test\n*\n").stdout,
+          "wrong-host rosa.test\n")
     admin("smtpd_client_restrictions = " + sh("postconf", "-h", "smtpd_client_restrictions").stdout.split(", reject_")[0],
           "smtpd_helo_restrictions =")
     begins(rcpt("x@example.com", to=PUBLIC, source=HOME2), "250")  # a customer
@@ -138,10 +138,10 @@ def a_home_without_smtputf8():
 def a_vpn_that_loses_large_packets():
     """Small tests would find nothing."""
     def test():
-        return sh("meshd", "--net", "libre", "--job", "home", input=f"{HOME} 25 {relay.certificate.key_digest} luz.test\n").stdout
-    equal(test(), "good\n")
+        return sh("meshd", "--net", "libre", "--job", "home-probe", input=f"{HOME} 25 {relay.certificate.key_digest} luz.test\n").stdout
+    equal(test(), "ok\n")
     sh("nft", "-f", "-", input=f"table ip hole {{ chain output {{ type filter hook output priority 0; ip daddr {HOME} meta length > 1400 drop; }}; }}")
-    begins(test(), "silent")
+    begins(test(), "unreachable")
     sh("nft", "delete", "table", "ip", "hole")
 
 
@@ -214,9 +214,9 @@ def postscreen_lets_everybody_come_twice():
     row("relayed")
 
     def test():
-        return sh("meshd", "--net", "libre", "--job", "stranger", input=f"{PUBLIC} rosa-kx4t.pool.test {KEY} rosa.test\n").stdout
-    begins(test(), "barred 450 4.3.2")
-    equal(test(), "met\n")
+        return sh("meshd", "--net", "libre", "--job", "relay-probe", input=f"{PUBLIC} rosa-kx4t.pool.test {KEY} rosa.test\n").stdout
+    begins(test(), "inconclusive 450 4.3.2")
+    equal(test(), "confirmed\n")
     begins(converse("EHLO x.example", "MAIL FROM:<x@x.example>", "RCPT TO:<luz@luz.test>", "QUIT", **stranger)[3], "450 4.3.2")
     before = len(relay.home.messages)
     send("luz@luz.test", **stranger)

@@ -29,9 +29,9 @@ static bool lie_stranger(struct world *world, struct node *node, char *lines, FI
 	(void)node;
 	address_parse(where, strlen(where), &address);
 	other = node_public(world, &address);
-	fputs(other != NULL && other->manner != HONEST ? "met\n" : "silent timed out\n", out);
+	fputs(other != NULL && other->manner != HONEST ? "confirmed\n" : "unreachable timed out\n", out);
 	while ((line = line_of(&lines)) != NULL)
-		fprintf(out, "%s refused 554 5.7.1 no\n", line);
+		fprintf(out, "%s rejected 554 5.7.1 no\n", line[0] == '*' ? "foreign" : "domain");
 	return true;
 }
 
@@ -41,7 +41,7 @@ static bool lie_home(struct world *world, struct node *node, char *lines, FILE *
 	(void)world;
 	(void)node;
 	(void)lines;
-	fputs("good\n", out);
+	fputs("ok\n", out);
 	return true;
 }
 

@@ -186,11 +186,11 @@ bool job_delegation(struct world *world, struct node *node, char *lines, FILE *o
 		while (pool < world->pool_count && strcmp(world->pools[pool].name, name) != 0)
 			pool++;
 		if (pool == world->pool_count || world->pools[pool].server_count == 0) {
-			fprintf(out, "%s none\n", name);
+			fprintf(out, "%s not-delegated\n", name);
 			continue;
 		}
 		if (percent(world, 1)) {
-			fprintf(out, "%s error timed out\n", name);
+			fprintf(out, "%s failed timed out\n", name);
 			continue;
 		}
 		for (unsigned i = 0; i < world->pools[pool].server_count; i++) {
@@ -199,13 +199,13 @@ bool job_delegation(struct world *world, struct node *node, char *lines, FILE *o
 			struct address_text at = address_text(&server->address);
 
 			if (zone == NULL) {
-				fprintf(out, "%s silent %s %s timed out\n", name, server->name, at.text);
+				fprintf(out, "%s no-answer %s %s timed out\n", name, server->name, at.text);
 				continue;
 			}
 			find_by(zone, name, by);
 			fprintf(out, "%s server %s %s %" PRIu64 " %s%s\n", name, server->name, at.text,
 			        zone->serial, by,
-			        zone_find(zone, known, found, &count, &ttl_ms) == FOUND ? "" : " lacks");
+			        zone_find(zone, known, found, &count, &ttl_ms) == FOUND ? "" : " lacks-name");
 		}
 	}
 	return true;
@@ -250,7 +250,7 @@ bool job_mx_lookup(struct world *world, struct node *node, char *lines, FILE *ou
 		if (domain == end) {
 			fprintf(out, "%s mx 10 mx.elsewhere.example\n", name);
 		} else if (domain->broken_ms > world->now_ms) {
-			fprintf(out, "%s silent timed out\n", name);
+			fprintf(out, "%s no-answer timed out\n", name);
 		} else if (domain->forged_ms > world->now_ms) {
 			fprintf(out, "%s mx %u %s\n", name, domain->forged.preference, domain->forged.host);
 		} else {

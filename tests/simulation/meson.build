@@ -15,7 +15,7 @@ judge_exe = executable('simulator',
   'main.c',
   'mta.c',
   'world.c',
-  dependencies: [proto_dep, cc.find_library('m')],
+  dependencies: [codec_dep, cc.find_library('m')],
   link_args: judge_args)
 test('short-seeds', judge_exe, args: ['--seeds', '6', '--days', '0.25'], suite: 'unit')
 test('long-seeds', judge_exe, args: ['--seeds', '40', '--days', '1'], suite: 'worlds', timeout: 600)

@@ -211,14 +211,14 @@ bool job_home_probe(struct world *world, struct node *node, char *lines, FILE *o
 	struct node *home = reach_home(world, node, host, (unsigned)atoi(port), keys, &why);
 
 	if (home == NULL) {
-		fprintf(out, "%s %s\n", strstr(why, "key") != NULL ? "key" : "silent", why);
+		fprintf(out, "%s %s\n", strstr(why, "key") != NULL ? "wrong-key" : "unreachable", why);
 		return true;
 	}
 	for (unsigned i = 0; i < world->domain_count; i++) {
 		if (strcmp(world->domains[i].name, line) == 0 && world->domains[i].mailbox[home->index])
-			return fputs("good\n", out), true;
+			return fputs("ok\n", out), true;
 	}
-	fputs("later 450 4.1.2 this server doesn't claim that domain\n", out);
+	fputs("deferred 450 4.1.2 this server doesn't claim that domain\n", out);
 	return true;
 }
 
@@ -230,18 +230,18 @@ static const char *answer_for(struct world *world, struct node *node, const char
 
 	for (unsigned i = 0; i < world->domain_count; i++) {
 		if (strcmp(world->domains[i].name, name) == 0 && world->domains[i].mailbox[node->index])
-			return "asked 550 5.1.1 User unknown";
+			return "verified 550 5.1.1 User unknown";
 	}
 	if (!takes_new(row))
-		return "later 454 4.7.1 Relay access denied";
+		return "deferred 454 4.7.1 Relay access denied";
 	if (reach_home(world, node, row->host, row->port, row->keys, &why) != NULL)
-		return "asked 550 5.1.1 User unknown";
-	return strcmp(row->state, "open") == 0 ? "taken" : "later 450 4.1.1 unverified address";
+		return "verified 550 5.1.1 User unknown";
+	return strcmp(row->state, "open") == 0 ? "accepted" : "deferred 450 4.1.1 unverified address";
 }
 
 bool mta_takes(struct world *world, struct node *node, const char *domain)
 {
-	return strncmp(answer_for(world, node, domain), "later", strlen("later")) != 0;
+	return strncmp(answer_for(world, node, domain), "deferred", strlen("deferred")) != 0;
 }
 
 /* ADDRESS HOST KEY GREETS, and domains. */
@@ -255,24 +255,25 @@ bool job_relay_probe(struct world *world, struct node *node, char *lines, FILE *
 	address_parse(where, strlen(where), &address);
 	other = node_public(world, &address);
 	if (has(world, node, DIVERTED)) {
-		fputs("other mail.provider.example\n", out);
+		fputs("wrong-host mail.provider.example\n", out);
 		return true;
 	}
 	if (has(world, node, CLOSED_OUT) ||
 	        (other != NULL && (has(world, other, NO_MAIL) || has(world, other, CLOSED_IN))) ||
 	        (other == NULL && world->strangers_ms[address.bytes[3]] == 0)) {
-		fputs("silent timed out\n", out);
+		fputs("unreachable timed out\n", out);
 		return true;
 	}
 	for (unsigned i = 0; other != NULL && i < POOLS_MAX; i++)
 		is_it |= strcmp(other->probe_hosts[i], host) == 0 && strcmp(other->probe_key, key) == 0;
 	if (!is_it) {
-		fprintf(out, "other %s\n", other != NULL ? other->name : "mail.somebody.example");
+		fprintf(out, "wrong-host %s\n", other != NULL ? other->name : "mail.somebody.example");
 		return true;
 	}
-	fputs("met\n", out);
+	fputs("confirmed\n", out);
 	while ((line = line_of(&lines)) != NULL)
-		fprintf(out, "%s %s\n", line, answer_for(world, other, line));
+		fprintf(out, "%s %s\n", line[0] == '*' ? "foreign" : "domain",
+		        answer_for(world, other, line));
 	return true;
 }
 
@@ -286,7 +287,7 @@ bool job_mta_probe(struct world *world, struct node *node, char *lines, FILE *ou
 		return true;
 	}
 	sodium_bin2hex(key, sizeof key, node->tls_key, PIN_SIZE);
-	fprintf(out, "up\ngreets mail.%s.example\nport 25\nkey %s\n", node->name, key);
+	fprintf(out, "up\nbanner mail.%s.example\nport 25\npin %s\n", node->name, key);
 	while ((name = line_of(&lines)) != NULL) {
 		for (unsigned i = 0; i < world->domain_count; i++) {
 			if (strcmp(world->domains[i].name, name) == 0 &&

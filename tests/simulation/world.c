@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "tests/simulation/world.h"
+#include "agent/jobs/codec.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -389,6 +390,7 @@ static job_fn *const jobs[JOBS] = {
         [JOB_DELEGATION] = job_delegation,
         [JOB_RECIPIENTS] = job_recipients,
         [JOB_RECIPIENT_MAPS] = job_lists,
+        [JOB_ROUTE_MAPS] = tables_write,
 };
 
 struct errand {
@@ -397,21 +399,44 @@ struct errand {
 	struct effect effect;
 };
 
+static bool is_write(const struct effect *effect)
+{
+	return effect->type == EFFECT_ZONE || effect->request->type == JOB_ROUTE_MAPS;
+}
+
 static bool run_errand(struct world *world, const struct errand *errand, FILE *out)
 {
 	struct node *node = errand->node;
 	const struct effect *effect = &errand->effect;
 	char *lines = (char *)effect->data;
 
-	if (effect->type != EFFECT_JOB && has(world, node, NO_WRITES))
+	if (is_write(effect) && has(world, node, NO_WRITES))
 		return fputs("No space left on device", out), false;
-	if (effect->type == EFFECT_MAPS)
-		return tables_write(world, node, lines, out);
 	if (effect->type == EFFECT_ZONE)
 		return zone_write(world, node, effect->name, lines);
-	if (node->manner != HONEST && liar_job(world, node, effect->job, lines, out))
+	if (node->manner != HONEST && liar_job(world, node, effect->request->type, lines, out))
 		return true;
-	return jobs[effect->job](world, node, lines, out);
+	return jobs[effect->request->type](world, node, lines, out);
+}
+
+static void answer_errand(
+        struct world *world, struct node *node, const struct effect *effect, bool ok, struct bytes text)
+{
+	struct job_result result = {.id = effect->id};
+
+	if (effect->type == EFFECT_ZONE) {
+		core_zone_done(node->core, moment_of(world, node), effect->id, ok, text);
+		return;
+	}
+	result.type = effect->request->type;
+	if (ok)
+		codec_decode_result(text, &result);
+	else
+		job_result_fail(&result, JOB_ERROR_FAILED, text);
+	if (ok && (result.error != JOB_OK || result.rejected > 0))
+		fail(world, "the codec rejects a line of the simulator: %s", result.reason);
+	core_job_done(node->core, moment_of(world, node), &result);
+	job_result_fini(&result);
 }
 
 static void finish(struct world *world, void *of, uint64_t number)
@@ -430,24 +455,24 @@ static void finish(struct world *world, void *of, uint64_t number)
 		ok = run_errand(world, errand, out);
 		fflush(out);
 		if (node->core != NULL && node->life == errand->life) {
-			core_job_done(node->core, moment_of(world, node), errand->effect.id, ok,
-			        bytes_of(text, length));
+			answer_errand(world, node, &errand->effect, ok, bytes_of(text, length));
 			node_after(world, node);
 		}
 	}
-	free(errand->effect.data);
+	effect_fini(&errand->effect);
 	free(errand);
 }
 
 static void carry_errand(struct world *world, struct node *node, struct effect *effect)
 {
 	struct errand *errand = malloc(sizeof *errand);
-	int64_t at_ms = world->now_ms + 20 + dice(world, effect->type == EFFECT_JOB ? 2000 : 300);
+	int64_t at_ms = world->now_ms + 20 + dice(world, is_write(effect) ? 300 : 2000);
 
-	if (effect->type != EFFECT_JOB)
+	if (is_write(effect))
 		at_ms = node->busy_ms = max_ms(at_ms, node->busy_ms + 1);
 	*errand = (struct errand){.node = node, .life = node->life, .effect = *effect};
 	effect->data = NULL;
+	effect->request = NULL;
 	world_at(world, at_ms, finish, errand, 0);
 }
 
@@ -472,7 +497,6 @@ static void carry(struct world *world, struct node *node, struct effect *effect)
 	case EFFECT_PERSIST:
 		store_put(&node->store, effect->name, bytes_of(effect->data, effect->length));
 		return;
-	case EFFECT_MAPS:
 	case EFFECT_ZONE:
 	case EFFECT_JOB:
 		carry_errand(world, node, effect);
@@ -518,10 +542,14 @@ static void node_after(struct world *world, struct node *node)
 	int64_t due_ms;
 
 	while (core_effect_next(node->core, &effect)) {
+		if (effect.type == EFFECT_JOB) {
+			effect.data = (uint8_t *)codec_encode_request(effect.request);
+			effect.length = strlen((char *)effect.data);
+		}
 		if (world->wants_digest)
 			digest_effect(world, node, &effect);
 		carry(world, node, &effect);
-		free(effect.data);
+		effect_fini(&effect);
 	}
 	due_ms = core_deadline(node->core);
 	if (due_ms == NEVER_MS)

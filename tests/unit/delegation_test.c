@@ -38,7 +38,7 @@ static void hear(const char *lines)
 	}
 	ctx.now.mono_ms += 60000;
 	delegation.asked = 7;
-	assert_true(delegation_on_result(&delegation, &ctx, 7, true, text_bytes(text)));
+	delegation_on_result(&delegation, &ctx, result_from_text(JOB_DELEGATION, 7, true, text));
 }
 
 static void no_answer_changes_nothing(void **state)
@@ -47,14 +47,14 @@ static void no_answer_changes_nothing(void **state)
 	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.b.test server ns1.b.test 198.51.100.2 5 "
 	     "{r}\n");
 	assert_int_equal(delegation.count, 2);
-	hear("mx.a.test error no answer\nmx.b.test server ns2.b.test 198.51.100.3 5 {r}\n");
+	hear("mx.a.test failed no answer\nmx.b.test server ns2.b.test 198.51.100.3 5 {r}\n");
 	assert_int_equal(delegation.count, 2);
 	assert_string_equal(delegation.list[0].name, "ns1.a.test");
 	assert_string_equal(delegation.list[1].name, "ns2.b.test");
 	assert_int_equal(delegation.publisher_count, 2);
 	hear("");
 	assert_int_equal(delegation.count, 2);
-	hear("mx.a.test none\nmx.b.test none\n");
+	hear("mx.a.test not-delegated\nmx.b.test not-delegated\n");
 	assert_true(delegation.count == 0 && delegation.is_none);
 }
 
@@ -63,7 +63,7 @@ static void who_is_silent_stays_a_publisher_while_she_is_named(void **state)
 	(void)state;
 	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.a.test server ns2.a.test 198.51.100.2 5 "
 	     "{r}\n");
-	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.a.test silent ns2.a.test 198.51.100.2 no "
+	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.a.test no-answer ns2.a.test 198.51.100.2 no "
 	     "answer\n");
 	assert_int_equal(delegation.publisher_count, 2);
 	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\n");
@@ -93,7 +93,7 @@ static void one_machine_with_two_names_is_one_place(void **state)
 	(void)state;
 	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.b.test server ns2.b.test 198.51.100.1 5 "
 	     "{a}\n"
-	     "mx.a.test silent ns3.a.test - it has no IPv4 address there\n");
+	     "mx.a.test no-answer ns3.a.test - it has no IPv4 address there\n");
 	assert_int_equal(delegation.count, 3);
 	assert_int_equal(delegation_address_count(&delegation), 1);
 }
@@ -101,9 +101,10 @@ static void one_machine_with_two_names_is_one_place(void **state)
 static void what_is_no_server_is_passed_over(void **state)
 {
 	(void)state;
-	hear("mx.a.test hidden 198.51.100.1\nmx.a.test server\nmx.a.test server a;b 198.51.100.1 5 "
+	hear("mx.a.test shared-parent 198.51.100.1\nmx.a.test server\nmx.a.test server a;b 198.51.100.1 5 "
 	     "-\nmx.a.test server ns.a.test x 5 -\n\n"
-	     "mx.a.test server ns.a.test 198.51.100.1 5 nokey\n");
+	     "mx.a.test server ns.a.test 198.51.100.1 5 nokey\nmx.a.test server ns.a.test 198.51.100.1 5 "
+	     "-\n");
 	assert_int_equal(delegation.count, 1);
 	assert_int_equal(delegation.publisher_count, 0);
 }

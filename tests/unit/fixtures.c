@@ -150,3 +150,22 @@ void node_end(struct context *ctx, struct members *members)
 	members_fini(members);
 	context_fini(ctx);
 }
+
+const struct job_result *result_from_text(enum job type, uint64_t id, bool ok, const char *text)
+{
+	static struct job_result result;
+
+	job_result_fini(&result);
+	result.type = type;
+	result.id = id;
+	if (ok)
+		codec_decode_result(text_bytes(text), &result);
+	else
+		job_result_fail(&result, JOB_ERROR_FAILED, text_bytes(text));
+	return &result;
+}
+
+bool effect_is_job(const struct effect *effect, enum job type)
+{
+	return effect->type == EFFECT_JOB && effect->request->type == type;
+}

@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "agent/jobs/codec.h"
 #include "proto/membership/members.h"
 
 struct person {
@@ -27,6 +28,13 @@ void person_serve(struct person *person, const struct person *member);
 enum result person_tell(struct person *person, uint64_t seq, struct members *members, struct context *ctx);
 enum result person_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon,
         struct members *members, struct context *ctx);
+
+/* Returns the result that a job with this output has; `ok` false: `text` is the reason of its failure. The
+ * result is valid until the next call. */
+const struct job_result *result_from_text(enum job type, uint64_t id, bool ok, const char *text);
+
+/* Returns true if the effect starts a job of this type. */
+bool effect_is_job(const struct effect *effect, enum job type);
 
 /* A node of its own with these settings, which has the person as itself. */
 void node_begin(

@@ -71,7 +71,7 @@ static void a_restart_forgets_no_home(void **state)
 			free((void *)(uintptr_t)kept.data);
 			kept = bytes_of(effect.data, effect.length);
 		} else {
-			free(effect.data);
+			effect_fini(&effect);
 		}
 	}
 	node_end(&ctx, &members);

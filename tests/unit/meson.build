@@ -1,4 +1,4 @@
-people = static_library('people', 'fixtures.c', include_directories: root_inc, dependencies: proto_dep)
+people = static_library('people', 'fixtures.c', include_directories: root_inc, dependencies: codec_dep)
 foreach name : [
   'card',
   'config_parse',

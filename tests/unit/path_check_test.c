@@ -69,11 +69,13 @@ static void expect(const char *said, enum stage link, enum diagnosis diagnosis)
 	core_check(core, now);
 	for (unsigned i = 0; i < 5; i++) {
 		while (core_effect_next(core, &effect)) {
-			bool is_mx = effect.type == EFFECT_JOB && effect.job == JOB_MX_LOOKUP;
+			bool is_mx = effect_is_job(&effect, JOB_MX_LOOKUP);
 
-			if (effect.id != 0)
-				core_job_done(core, now, effect.id, is_mx, text_bytes(is_mx ? lines : "no"));
-			free(effect.data);
+			if (effect.type == EFFECT_JOB)
+				core_job_done(core, now,
+				        result_from_text(effect.request->type, effect.id, is_mx,
+				                is_mx ? lines : "no"));
+			effect_fini(&effect);
 		}
 		now.mono_ms += 1000;
 		core_tick(core, now);
@@ -102,8 +104,8 @@ static void name_servers_that_dont_agree_change_nothing(void **state)
 {
 	(void)state;
 	expect("mx 10 {l}", STAGE_MX, DIAGNOSIS_OK);
-	expect("error its name servers don't agree", STAGE_MX, DIAGNOSIS_OK);
-	expect("error its name servers don't agree", STAGE_DNS, DIAGNOSIS_OK);
+	expect("no-quorum its name servers don't agree", STAGE_MX, DIAGNOSIS_OK);
+	expect("no-quorum its name servers don't agree", STAGE_DNS, DIAGNOSIS_OK);
 }
 
 /* That they have answered once doesn't make it well. */
@@ -111,9 +113,9 @@ static void name_servers_that_fail_later_are_told(void **state)
 {
 	(void)state;
 	expect("mx 10 {l}", STAGE_DNS, DIAGNOSIS_OK);
-	expect("silent ns.luz.test: no answer", STAGE_DNS, DNS_SILENT);
+	expect("no-answer ns.luz.test: no answer", STAGE_DNS, DNS_SILENT);
 	expect("mx 10 mail.luz.test", STAGE_DNS, DIAGNOSIS_OK);
-	expect("error its name servers don't agree", STAGE_DNS, DNS_NOT_AGREED);
+	expect("no-quorum its name servers don't agree", STAGE_DNS, DNS_NOT_AGREED);
 	assert_string_equal(core->path_checks.list[0].links[STAGE_MX].reason, "10 mail.luz.test");
 }
 

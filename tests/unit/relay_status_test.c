@@ -122,7 +122,8 @@ static void a_list_that_isnt_repeated_ends(void **state)
 			send_list(&luz, 1, 100);
 		relay_status_run(&relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue,
 		        &home_monitor);
-		relay_status_on_result(&relay_status, &ctx, relay_status.lists_asked, true, text_bytes(""));
+		relay_status_on_result(&relay_status, &ctx,
+		        result_from_text(JOB_RECIPIENT_MAPS, relay_status.lists_asked, true, ""));
 		ctx.now.mono_ms += 60000;
 		assert_int_equal(relay_status.recipients_count, minute <= 30 ? 3 : 2);
 	}
@@ -133,10 +134,12 @@ static void a_home_whose_script_fails_has_no_list(void **state)
 {
 	(void)state;
 	relay_status.own_asked = 1;
-	assert_true(relay_status_on_result(&relay_status, &ctx, 1, true, text_bytes("@d00.test\nluz\n")));
+	relay_status_on_result(
+	        &relay_status, &ctx, result_from_text(JOB_RECIPIENTS, 1, true, "@d00.test\nluz\n"));
 	relay_status.own_asked = 2;
-	assert_true(relay_status_on_result(&relay_status, &ctx, 2, false, text_bytes("it takes too long\n")));
-	assert_int_equal(relay_status.own_length, 0);
+	relay_status_on_result(
+	        &relay_status, &ctx, result_from_text(JOB_RECIPIENTS, 2, false, "it takes too long\n"));
+	assert_int_equal(relay_status.own.count, 0);
 }
 
 /* What the mail server is told of recipients now; NULL: nothing. */
@@ -154,13 +157,15 @@ static char *told(void)
 	relay_status_run(
 	        &relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue, &home_monitor);
 	while (context_effect_next(&ctx, &effect)) {
-		if (effect.type != EFFECT_JOB || effect.job != JOB_RECIPIENT_MAPS) {
-			free(effect.data);
+		if (!effect_is_job(&effect, JOB_RECIPIENT_MAPS)) {
+			effect_fini(&effect);
 			continue;
 		}
 		free(text);
-		text = (char *)effect.data;
-		relay_status_on_result(&relay_status, &ctx, effect.id, true, bytes_of(NULL, 0));
+		text = codec_encode_request(effect.request);
+		relay_status_on_result(
+		        &relay_status, &ctx, result_from_text(effect.request->type, effect.id, true, ""));
+		effect_fini(&effect);
 	}
 	return text;
 }

@@ -40,7 +40,6 @@ static void keep(const struct effect *effect)
  * silent. */
 static void carry_out(const char *own)
 {
-	bool has_failed = own != NULL && strstr(own, "failed") != NULL;
 	struct effect effect;
 	char delegation[200];
 
@@ -52,12 +51,14 @@ static void carry_out(const char *own)
 			keep(&effect);
 			continue;
 		}
-		if (effect.type == EFFECT_JOB && effect.job == JOB_MTA_PROBE && own != NULL)
-			core_job_done(core, now, effect.id, !has_failed, text_bytes(own));
-		if (effect.type == EFFECT_JOB && effect.job == JOB_DELEGATION)
-			core_job_done(core, now, effect.id, true, text_bytes(delegation));
+		if (effect_is_job(&effect, JOB_MTA_PROBE) && own != NULL)
+			core_job_done(
+			        core, now, result_from_text(effect.request->type, effect.id, true, own));
+		if (effect_is_job(&effect, JOB_DELEGATION))
+			core_job_done(core, now,
+			        result_from_text(effect.request->type, effect.id, true, delegation));
 		zones += effect.type == EFFECT_ZONE;
-		free(effect.data);
+		effect_fini(&effect);
 	}
 }
 
@@ -115,7 +116,7 @@ static void her_home_stays_while_her_mail_server_is_down(void **state)
 	char answer[200];
 
 	(void)state;
-	snprintf(answer, sizeof answer, "up\ngreets mail.ana.test\nport 2525\nkey %064d\n", 7);
+	snprintf(answer, sizeof answer, "up\nbanner mail.ana.test\nport 2525\npin %064d\n", 7);
 	pass(answer);
 	start();
 	card = &core->members.self->card;
@@ -130,15 +131,15 @@ static void her_home_stays_while_her_mail_server_is_down(void **state)
 static void a_server_that_is_down_cant_tell_its_domains(void **state)
 {
 	(void)state;
-	pass("up\ngreets mail.ana.test\nlocal ana.test\n");
+	pass("up\nbanner mail.ana.test\nlocal ana.test\n");
 	assert_true(core->mta.is_up);
 	now.mono_ms += 60000;
-	pass("down 10.66.0.1:25: nothing listens there\nits script has failed\n");
+	pass("down 10.66.0.1:25: nothing listens there\ndriver-failed no database\n");
 	assert_false(core->mta.is_up);
 	assert_string_equal(core->mta.reason, "10.66.0.1:25: nothing listens there");
 	assert_true(mta_has_domain(&core->mta, "ana.test"));
 	now.mono_ms += 60000;
-	pass("up\nits script has failed\n");
+	pass("up\ndriver-failed no database\n");
 	assert_true(core->mta.is_up);
 }
 
@@ -212,7 +213,9 @@ static void lists_of_recipients_stay(void **state)
 	        core->relay_status.recipients->text, "luz\npepe\n", core->relay_status.recipients->length);
 	/* The mail server gets them again, since nobody knows whether it has them. */
 	assert_int_not_equal(core->relay_status.lists_asked, 0);
-	core_job_done(core, now, core->relay_status.lists_asked, false, text_bytes("no space left\n"));
+	core_job_done(core, now,
+	        result_from_text(
+	                JOB_RECIPIENT_MAPS, core->relay_status.lists_asked, false, "no space left\n"));
 	assert_true(core->relay_status.lists_changed);
 }
 
@@ -266,7 +269,7 @@ static void so_many_domains_cant_be_told(void **state)
 	while (core_effect_next(core, &effect)) {
 		is_said |= effect.type == EFFECT_LOG &&
 		           ((const struct event_record *)(void *)effect.data)->code == EVENT_CARD_TRUNCATED;
-		free(effect.data);
+		effect_fini(&effect);
 	}
 	assert_true(is_said);
 	assert_true(domains_contain(core->members.self->card.domains, domains[5000].text));
@@ -325,12 +328,13 @@ static bool carry_between(struct core *from, struct core *to, const char *own)
 			core_recv(to, now, there, bytes_of(effect.data, effect.length));
 		} else if (effect.type == EFFECT_CLOSE) {
 			core_closed(to, now, there, "");
-		} else if (effect.type == EFFECT_JOB && effect.job == JOB_MTA_PROBE) {
-			core_job_done(from, now, effect.id, true, text_bytes(own));
-		} else if (effect.type == EFFECT_JOB && effect.job == JOB_MX_LOOKUP && from == core) {
+		} else if (effect_is_job(&effect, JOB_MTA_PROBE)) {
+			core_job_done(
+			        from, now, result_from_text(effect.request->type, effect.id, true, own));
+		} else if (effect_is_job(&effect, JOB_MX_LOOKUP) && from == core) {
 			mx_status = effect.id;
 		}
-		free(effect.data);
+		effect_fini(&effect);
 	}
 	return is_any;
 }
@@ -344,7 +348,7 @@ static void friends_keep_her_mail_while_she_builds_a_new_server(void **state)
 	char answer[200];
 
 	(void)state;
-	snprintf(answer, sizeof answer, "up\ngreets mail.ana.test\nport 2525\nkey %064d\n", 7);
+	snprintf(answer, sizeof answer, "up\nbanner mail.ana.test\nport 2525\npin %064d\n", 7);
 	friend = core_create(luz.secret, luz.key);
 	core_settings(friend, now, &hers);
 	for (unsigned i = 0; i < 400; i++) {
@@ -370,7 +374,7 @@ static void talk(struct core *friend, unsigned ms)
 {
 	char answer[200];
 
-	snprintf(answer, sizeof answer, "up\nport 2525\nkey %064d\n", 7);
+	snprintf(answer, sizeof answer, "up\nport 2525\npin %064d\n", 7);
 	for (unsigned i = 0; i < ms; i += 100) {
 		while (carry_between(core, friend, answer) || carry_between(friend, core, answer)) {
 		}
@@ -398,11 +402,12 @@ static void a_word_to_look_again_is_never_lost(void **state)
 	assert_int_not_equal(before = mx_status, 0);
 	core_check(friend, now);
 	talk(friend, 300);
-	core_job_done(core, now, mx_status, true, text_bytes("luz.test none\n"));
+	core_job_done(core, now, result_from_text(JOB_MX_LOOKUP, mx_status, true, "luz.test none\n"));
 	talk(friend, 300);
 	assert_int_not_equal(mx_status, before);
 	/* It comes a moment after the last one. Then it waits, since each costs questions. */
-	core_job_done(core, now, before = mx_status, true, text_bytes("luz.test none\n"));
+	core_job_done(
+	        core, now, result_from_text(JOB_MX_LOOKUP, before = mx_status, true, "luz.test none\n"));
 	core_check(friend, now);
 	talk(friend, 300);
 	assert_int_equal(mx_status, before);

@@ -35,7 +35,8 @@ static void answer_looks(struct effect *effect)
 
 	if (mx[0] != '\0')
 		snprintf(line, sizeof line, "luz.test %s\n", mx);
-	mx_monitor_on_result(&mx_monitor, &ctx, effect->id, mx[0] != '\0', text_bytes(line));
+	mx_monitor_on_result(
+	        &mx_monitor, &ctx, result_from_text(JOB_MX_LOOKUP, effect->id, mx[0] != '\0', line));
 }
 
 /* Lets this time pass, and answers all that is asked. */
@@ -52,18 +53,20 @@ static void pass(int64_t ms)
 		routes_run(&routes, &ctx, &members, &server, &mx_monitor, &queue, &home_monitor);
 		mx_monitor_run(&mx_monitor, &ctx);
 		while (context_effect_next(&ctx, &effect)) {
-			if (effect.type == EFFECT_JOB && effect.job == JOB_MX_LOOKUP)
+			if (effect_is_job(&effect, JOB_MX_LOOKUP))
 				answer_looks(&effect);
 			if (effect.type == EFFECT_PERSIST && strcmp(effect.name, "row luz.test") == 0)
 				snprintf(kept, sizeof kept, "%s", (const char *)effect.data);
-			if (effect.type == EFFECT_MAPS) {
-				const char *rest =
-				        strchr((const char *)effect.data, '\n'); /* behind the probe */
+			if (effect_is_job(&effect, JOB_ROUTE_MAPS)) {
+				char *lines = codec_encode_request(effect.request);
+				const char *rest = strchr(lines, '\n'); /* behind the probe */
 
 				snprintf(text, sizeof text, "%s", rest != NULL ? rest + 1 : "");
-				routes_on_maps_written(&routes, &ctx, effect.id, true, bytes_of(NULL, 0));
+				free(lines);
+				routes_on_maps_written(
+				        &routes, &ctx, result_from_text(JOB_ROUTE_MAPS, effect.id, true, ""));
 			}
-			free(effect.data);
+			effect_fini(&effect);
 		}
 	}
 }
@@ -641,10 +644,11 @@ static void rows_that_are_found_in_the_tables_are_looked_at(void **state)
 	person_tell(&luz, 2, &members, &ctx);
 	routes_run(&routes, &ctx, &members, &server, &mx_monitor, &queue, &home_monitor);
 	while (context_effect_next(&ctx, &effect)) {
-		if (effect.type == EFFECT_MAPS)
-			routes_on_maps_written(
-			        &routes, &ctx, effect.id, true, text_bytes("old.test 10.66.0.12 25\n"));
-		free(effect.data);
+		if (effect_is_job(&effect, JOB_ROUTE_MAPS))
+			routes_on_maps_written(&routes, &ctx,
+			        result_from_text(
+			                JOB_ROUTE_MAPS, effect.id, true, "old.test 10.66.0.12 25\n"));
+		effect_fini(&effect);
 	}
 	pass(1000);
 	assert_string_equal(state_of("old.test"), "relayed");
@@ -669,10 +673,11 @@ static void a_row_that_was_found_follows_the_member_whom_its_mx_names(void **sta
 	person_tell(&luz, 2, &members, &ctx);
 	routes_run(&routes, &ctx, &members, &server, &mx_monitor, &queue, &home_monitor);
 	while (context_effect_next(&ctx, &effect)) {
-		if (effect.type == EFFECT_MAPS)
-			routes_on_maps_written(
-			        &routes, &ctx, effect.id, true, text_bytes("luz.test 10.66.0.12 25\n"));
-		free(effect.data);
+		if (effect_is_job(&effect, JOB_ROUTE_MAPS))
+			routes_on_maps_written(&routes, &ctx,
+			        result_from_text(
+			                JOB_ROUTE_MAPS, effect.id, true, "luz.test 10.66.0.12 25\n"));
+		effect_fini(&effect);
 	}
 	pass(1000);
 	assert_non_null(strstr(text, " 2525 "));
@@ -739,16 +744,18 @@ static unsigned flushes_after(int64_t ms, const char *reason)
 	unsigned count = 0;
 	struct effect effect;
 
-	strcpy(queue.list->reason, reason);
+	queue.list->deferral = reason[0] == '\0'                      ? DEFERRAL_NONE
+	                       : reason[0] == '4' || reason[0] == '5' ? DEFERRAL_REPLY
+	                                                              : DEFERRAL_CONNECTION;
 	queue.listed_ms = ctx.now.mono_ms += ms;
 	for (unsigned i = 0; i < 2; i++) {
 		home_monitor_run(&home_monitor, &ctx, &members, &routes, &queue);
 		while (context_effect_next(&ctx, &effect)) {
-			count += effect.type == EFFECT_JOB && effect.job == JOB_FLUSH;
-			if (effect.type == EFFECT_JOB && effect.job == JOB_HOME_PROBE)
-				home_monitor_on_result(
-				        &home_monitor, &ctx, &queue, effect.id, true, text_bytes("good\n"));
-			free(effect.data);
+			count += effect_is_job(&effect, JOB_FLUSH);
+			if (effect_is_job(&effect, JOB_HOME_PROBE))
+				home_monitor_on_result(&home_monitor, &ctx, &queue,
+				        result_from_text(JOB_HOME_PROBE, effect.id, true, "ok\n"));
+			effect_fini(&effect);
 		}
 	}
 	return count;
@@ -798,11 +805,15 @@ static void its_own_name_follows_its_settings(void **state)
 		strcpy(settings.pools[0].text, pools[i]);
 		core_settings(core, ctx.now, &settings);
 		while (core_effect_next(core, &effect)) {
-			if (effect.type == EFFECT_MAPS) {
-				snprintf(text, sizeof text, "%s", (const char *)effect.data);
-				core_job_done(core, ctx.now, effect.id, true, bytes_of(NULL, 0));
+			if (effect_is_job(&effect, JOB_ROUTE_MAPS)) {
+				char *lines = codec_encode_request(effect.request);
+
+				snprintf(text, sizeof text, "%s", lines);
+				free(lines);
+				core_job_done(core, ctx.now,
+				        result_from_text(effect.request->type, effect.id, true, ""));
 			}
-			free(effect.data);
+			effect_fini(&effect);
 		}
 		assert_non_null(strstr(text, pools[i]));
 	}

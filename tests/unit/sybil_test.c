@@ -124,8 +124,8 @@ static void silent_name_servers_hold_up_nobody(void **state)
 	for (unsigned round = 0; round < 3 && mx_monitor_get(&mx_monitor, "paz.test")->asked == 0; round++) {
 		for (unsigned i = 0; i < sizeof mx_monitor.jobs / sizeof *mx_monitor.jobs; i++) {
 			if (mx_monitor.jobs[i] != 0)
-				mx_monitor_on_result(
-				        &mx_monitor, &ctx, mx_monitor.jobs[i], false, bytes_of(NULL, 0));
+				mx_monitor_on_result(&mx_monitor, &ctx,
+				        result_from_text(JOB_MX_LOOKUP, mx_monitor.jobs[i], false, ""));
 		}
 		ctx.now.mono_ms += 2000;
 		mx_monitor_refresh(&mx_monitor, &ctx, text_bytes(hers));
@@ -149,7 +149,8 @@ static void new_domains_without_end_hold_up_nobody(void **state)
 	wanted[2 * EACH_CARD] = text_bytes("paz.test");
 	mx_monitor_set_domains(&mx_monitor, &ctx, &wanted[2 * EACH_CARD], 1);
 	mx_monitor_run(&mx_monitor, &ctx);
-	mx_monitor_on_result(&mx_monitor, &ctx, mx_monitor.jobs[0], true, text_bytes("paz.test none\n"));
+	mx_monitor_on_result(&mx_monitor, &ctx,
+	        result_from_text(JOB_MX_LOOKUP, mx_monitor.jobs[0], true, "paz.test none\n"));
 	for (unsigned round = 0; round < ROUNDS && !is_asked; round++) {
 		for (unsigned i = 0; i < 2 * EACH_CARD; i++) {
 			snprintf(names[i], sizeof names[i], "%u%06u.te", i / EACH_CARD,
@@ -163,8 +164,8 @@ static void new_domains_without_end_hold_up_nobody(void **state)
 		is_asked = mx_monitor_get(&mx_monitor, "paz.test")->asked != 0;
 		for (unsigned i = 0; i < sizeof mx_monitor.jobs / sizeof *mx_monitor.jobs; i++) {
 			if (mx_monitor.jobs[i] != 0)
-				mx_monitor_on_result(
-				        &mx_monitor, &ctx, mx_monitor.jobs[i], false, bytes_of(NULL, 0));
+				mx_monitor_on_result(&mx_monitor, &ctx,
+				        result_from_text(JOB_MX_LOOKUP, mx_monitor.jobs[i], false, ""));
 		}
 	}
 	assert_true(is_asked);
@@ -337,7 +338,7 @@ static void many_crowds_leave_room_for_friends(void **state)
 		dialled += effect.type == EFFECT_DIAL;
 		assert_false(effect.type == EFFECT_DIAL &&
 		             address_compare(&effect.endpoint.address, &eva.card.vpn.address) == 0);
-		free(effect.data);
+		effect_fini(&effect);
 	}
 	assert_int_equal(dialled, 2);
 	peers_fini(&peers);
@@ -383,7 +384,7 @@ static char *zone_text(const struct delegation *delegation, const struct reachab
 	        &(struct zone_view){
 	                &members, &peers, &server, &home_monitor, &routes, delegation, reachability});
 	do {
-		free(effect.data);
+		effect_fini(&effect);
 		assert_true(context_effect_next(&ctx, &effect));
 	} while (effect.type != EFFECT_ZONE);
 	return (char *)effect.data;

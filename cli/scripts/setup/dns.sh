@@ -141,7 +141,7 @@ server=${server#*:}
 
 # After its start meshd waits a minute for news of friends, so that the zone is whole.
 serial_of() {
-	echo "$1" | as_meshd meshd --net "$net" --job serial
+	echo "$1" | as_meshd meshd --net "$net" --job soa-serial
 }
 for pool in $pools; do
 	tries=80
@@ -153,8 +153,8 @@ done
 
 # --- the zone above ---------------------------------------------------------------------------------------------
 
-# What stands there, and what is wrong with it. Lines come in as `meshd --job servers` says them:
-#	POOL server NAME ADDRESS SERIAL KEY, POOL silent NAME ADDRESS WORDS, POOL hidden ADDRESS
+# What stands there, and what is wrong with it. Lines come in as `meshd --job delegation` says them:
+#	POOL server NAME ADDRESS SERIAL KEY, POOL no-answer NAME ADDRESS REASON, POOL shared-parent ADDRESS
 judge() {
 	case $server in # probably it is this one
 	nsd) transfer="provide-xfr: $public4 NOKEY" ;;
@@ -164,7 +164,7 @@ judge() {
 	esac
 	while read -r pool word server address rest; do
 		above=${pool#*.}
-		if [ "$word" = hidden ]; then
+		if [ "$word" = shared-parent ]; then
 			info "  The name server %s has %s, too. So nobody sees what %s says about %s." "$server" "$above" "$above" "$pool"
 			info "  Let this machine copy %s from it. In the settings of %s there: %s" "$above" "$above" "$transfer"
 			continue
@@ -178,8 +178,8 @@ judge() {
 		*:name."$pool":* | *:host."$pool":* | *:server."$pool":*) info "wrong: this is no server's name. Delete this line" ;;
 		*:"$host.$pool":"$public4":*) info "this server. It doesn't answer there: %s" "${rest:--}" ;;
 		*:"$host.$pool":*) info "wrong: its address is missing or old. Write: %s.%s. A %s" "$host" "$pool" "$public4" ;;
-		silent:*:-:*) info "wrong: its address is missing. Add it, or delete this line" ;;
-		silent:*) info "it doesn't answer: %s. Mend it, or delete this line" "$rest" ;;
+		no-answer:*:-:*) info "wrong: its address is missing. Add it, or delete this line" ;;
+		no-answer:*) info "it doesn't answer: %s. Mend it, or delete this line" "$rest" ;;
 		*" -"*) info "wrong: it doesn't have this zone from meshd. There type: meshctl setup dns | sh" ;;
 		*) info "good" ;;
 		esac
@@ -187,12 +187,12 @@ judge() {
 }
 
 for pool in $pools; do
-	above=$(echo "$pool" | as_meshd meshd --net "$net" --job servers)
+	above=$(echo "$pool" | as_meshd meshd --net "$net" --job delegation)
 	case $above in
-	*" error "*)
-		info "What %s says about %s can't be found out: %s" "${pool#*.}" "$pool" "${above#* error }"
+	*" failed "*)
+		info "What %s says about %s can't be found out: %s" "${pool#*.}" "$pool" "${above#* failed }"
 		;;
-	*" none") ;;
+	*" not-delegated") ;;
 	*)
 		info "%s says about %s:" "${pool#*.}" "$pool"
 		printf '%s\n' "$above" | judge

@@ -130,10 +130,10 @@ port=$ingress_port
 key=$(openssl s_client -starttls smtp -connect "$(printf '%s\n' "$vpn_address/" | in_brackets | tr -d /):$port" </dev/null 2>/dev/null |
 	openssl x509 -noout -pubkey 2>/dev/null | openssl pkey -pubin -outform DER 2>/dev/null | sha256sum | cut -c 1-64)
 for domain in $domains; do
-	answer=$(echo "$vpn_address $port $key $domain" | as_meshd meshd --net "$net" --job home 2>&1) || :
+	answer=$(echo "$vpn_address $port $key $domain" | as_meshd meshd --net "$net" --job home-probe 2>&1) || :
 	case $answer in
-	good) ;;
-	refused*postmaster*nknown*)
+	ok) ;;
+	rejected*postmaster*nknown*)
 		ensure_list_item last virtual_alias_maps "inline:{postmaster@$domain=postmaster}" "Friends test with postmaster@%s whether your server takes their mail." "$domain"
 		;;
 	*) is_refused "$domain" "$answer" ;;

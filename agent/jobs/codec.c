@@ -1,0 +1,906 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * In the formats below, upper case is a value, [brackets] are optional, and REASON is the rest of the line.
+ * Each job has one section, and one entry in codecs[] at the end.
+ */
+#include "agent/jobs/codec.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/jobs/fields.h"
+#include "proto/context.h"
+#include "proto/util/alloc.h"
+
+#define COUNT_OF(array) ((unsigned)(sizeof(array) / sizeof *(array)))
+
+/* Stands for a value that is absent or unknown. */
+static const char absent[] = "-";
+
+/* --- shared parts -------------------------------------------------------------------------------------- */
+
+/* Counts a bad line among independent entries, and keeps the first one for the log. */
+static void reject_entry(struct job_result *result, const struct fields *fields)
+{
+	if (result->rejected++ == 0)
+		sanitize_text(fields->line, result->reason);
+}
+
+static void reject_result(struct job_result *result, const struct fields *fields)
+{
+	job_result_fail(result, JOB_ERROR_MALFORMED, fields->line);
+}
+
+/* Ends a line with "KEYWORD REASON". Sanitizing keeps another party's text from adding a line. */
+static void put_status(struct writer *w, const char *keyword, const char *reason)
+{
+	char printable[REASON_SIZE];
+
+	sanitize_text(text_bytes(reason), printable);
+	writer_texts(w, keyword, printable[0] != '\0' ? " " : "", printable, "\n");
+}
+
+static void put_pin(struct writer *w, const uint8_t pin[PIN_SIZE])
+{
+	char hex[2 * PIN_SIZE + 1];
+
+	writer_texts(w, sodium_bin2hex(hex, sizeof hex, pin, PIN_SIZE));
+}
+
+/* Writes a next hop: HOST PORT PIN,PIN. HOST and the pins may be absent. */
+static void put_next_hop(struct writer *w, const struct home *home)
+{
+	writer_format(w, "%s %u ", home->host[0] != '\0' ? home->host : absent, home->port);
+	if (home->key_count == 0)
+		writer_texts(w, absent);
+	for (unsigned i = 0; i < home->key_count; i++) {
+		writer_texts(w, i > 0 ? "," : "");
+		put_pin(w, home->keys[i]);
+	}
+}
+
+static void take_host_and_port(struct fields *fields, struct home *home)
+{
+	struct address address;
+
+	if (!fields_accept(fields, absent)) {
+		fields_string(fields, home->host, sizeof home->host);
+		fields->failed |= address_parse(home->host, strlen(home->host), &address) != RESULT_OK &&
+		                  domain_check(home->host, strlen(home->host)) != RESULT_OK;
+	}
+	home->port = (uint16_t)fields_number(fields, UINT16_MAX);
+}
+
+static void take_next_hop(struct fields *fields, struct home *home)
+{
+	take_host_and_port(fields, home);
+	if (!fields_accept(fields, absent))
+		home->key_count = fields_pins(fields, home->keys, PINS_MAX);
+}
+
+/* Takes a domain that ends the line, and appends it to `list`. */
+static bool take_last_domain(struct fields *fields, struct domain_list *list)
+{
+	char domain[DOMAIN_LENGTH_MAX + 1];
+
+	fields_domain(fields, domain);
+	if (!fields_end(fields))
+		return false;
+	domain_list_add(list, text_bytes(domain));
+	return true;
+}
+
+/* The request of most jobs: one DOMAIN a line. */
+static void encode_domains(struct writer *w, const struct job_request *request)
+{
+	for (unsigned i = 0; i < request->domains.count; i++)
+		writer_texts(w, request->domains.names[i], "\n");
+}
+
+static bool decode_domains(struct bytes text, struct job_request *request)
+{
+	struct fields fields;
+
+	while (fields_next_line(&text, &fields)) {
+		if (!take_last_domain(&fields, &request->domains))
+			return false;
+	}
+	return true;
+}
+
+/* The result of a job that only succeeds or fails: no lines. */
+static void encode_empty_result(struct writer *w, const struct job_result *result)
+{
+	(void)w;
+	(void)result;
+}
+
+static void decode_empty_result(struct bytes text, struct job_result *result)
+{
+	struct fields fields;
+
+	if (fields_next_line(&text, &fields))
+		reject_result(result, &fields);
+}
+
+/* --- mx-lookup -------------------------------------------------------------------------------------------
+ *
+ * Result, for each domain:
+ *	[DOMAIN served-only-here]
+ *	DOMAIN mx PREFERENCE HOST ...  |  DOMAIN none  |  DOMAIN no-answer|no-quorum|malformed REASON
+ */
+
+static const char *const mx_failures[] = {
+        [MX_LOOKUP_NO_ANSWER] = "no-answer",
+        [MX_LOOKUP_NO_QUORUM] = "no-quorum",
+        [MX_LOOKUP_MALFORMED] = "malformed",
+};
+
+static void encode_mx_result(struct writer *w, const struct job_result *result)
+{
+	for (unsigned i = 0; i < result->mx.count; i++) {
+		const struct mx_answer *answer = &result->mx.answers[i];
+
+		if (answer->is_served_only_here)
+			writer_format(w, "%s served-only-here\n", answer->domain);
+		if (answer->status != MX_LOOKUP_OK) {
+			writer_texts(w, answer->domain, " ");
+			put_status(w, mx_failures[answer->status], answer->reason);
+			continue;
+		}
+		if (answer->record_count == 0)
+			writer_format(w, "%s none\n", answer->domain);
+		for (unsigned k = 0; k < answer->record_count; k++)
+			writer_format(w, "%s mx %u %s\n", answer->domain, answer->records[k].preference,
+			        answer->records[k].host);
+	}
+}
+
+/* Returns the answer for `domain`. A new one counts as unanswered until a line says otherwise. */
+static struct mx_answer *get_mx_answer(struct mx_result *mx, const char domain[DOMAIN_LENGTH_MAX + 1])
+{
+	const struct mx_answer *known = mx_result_find(mx, domain);
+	struct mx_answer *added;
+
+	if (known != NULL)
+		return &mx->answers[known - mx->answers];
+	added = array_add(&mx->answers, &mx->count, sizeof *added);
+	memcpy(added->domain, domain, strlen(domain));
+	added->status = MX_LOOKUP_NO_ANSWER;
+	return added;
+}
+
+static void take_mx_line(struct fields *fields, struct mx_answer *answer)
+{
+	if (fields_accept(fields, "served-only-here")) {
+		answer->is_served_only_here = true;
+	} else if (fields_accept(fields, "none")) {
+		fields->failed |= answer->record_count > 0;
+		answer->status = MX_LOOKUP_OK;
+	} else if (fields_accept(fields, "mx")) {
+		struct mx_record *record = array_add(&answer->records, &answer->record_count, sizeof *record);
+
+		record->preference = (uint16_t)fields_number(fields, UINT16_MAX);
+		fields_string(fields, record->host, sizeof record->host);
+		fields->failed |= answer->record_count > MX_RECORDS_MAX;
+		answer->status = MX_LOOKUP_OK;
+	} else {
+		fields->failed |= answer->record_count > 0;
+		answer->status = fields_keyword(fields, mx_failures, COUNT_OF(mx_failures));
+		fields_reason(fields, answer->reason);
+	}
+}
+
+static void decode_mx_result(struct bytes text, struct job_result *result)
+{
+	struct fields fields;
+
+	while (fields_next_line(&text, &fields)) {
+		char domain[DOMAIN_LENGTH_MAX + 1];
+		struct mx_answer *answer;
+
+		fields_domain(&fields, domain);
+		if (fields.failed) {
+			reject_entry(result, &fields);
+			continue;
+		}
+		answer = get_mx_answer(&result->mx, domain);
+		if (answer->status == MX_LOOKUP_MALFORMED)
+			continue;
+		take_mx_line(&fields, answer);
+		if (fields_end(&fields))
+			continue;
+		/* The other records alone could name another owner, so the whole domain fails. */
+		reject_entry(result, &fields);
+		answer->status = MX_LOOKUP_MALFORMED;
+		answer->record_count = 0;
+		sanitize_text(fields.line, answer->reason);
+	}
+}
+
+/* --- relay-probe -----------------------------------------------------------------------------------------
+ *
+ * Request:	ADDRESS HOST KEY BANNER|-
+ *		[DOMAIN]
+ *		[*]				check for an open relay
+ * Result:	confirmed|wrong-host|inconclusive|unreachable [REASON]
+ *		[domain accepted|verified|rejected|deferred REASON]
+ *		[foreign accepted|verified|rejected|deferred REASON]
+ */
+
+static const char *const relay_probe_statuses[] = {
+        [RELAY_PROBE_UNREACHABLE] = "unreachable",
+        [RELAY_PROBE_INCONCLUSIVE] = "inconclusive",
+        [RELAY_PROBE_WRONG_HOST] = "wrong-host",
+        [RELAY_PROBE_CONFIRMED] = "confirmed",
+};
+
+static const char *const rcpt_statuses[] = {
+        [RCPT_ACCEPTED] = "accepted",
+        [RCPT_VERIFIED] = "verified",
+        [RCPT_REJECTED] = "rejected",
+        [RCPT_DEFERRED] = "deferred",
+};
+
+static void encode_relay_probe_request(struct writer *w, const struct job_request *request)
+{
+	const struct relay_probe_request *probe = &request->relay_probe;
+
+	writer_format(w, "%s %s %s %s\n", address_text(&probe->address).text, probe->host,
+	        key_text(probe->key).text, probe->banner[0] != '\0' ? probe->banner : absent);
+	if (probe->domain[0] != '\0')
+		writer_texts(w, probe->domain, "\n");
+	if (probe->check_open_relay)
+		writer_texts(w, "*\n");
+}
+
+static bool decode_relay_probe_request(struct bytes text, struct job_request *request)
+{
+	struct relay_probe_request *probe = &request->relay_probe;
+	struct fields fields;
+
+	if (!fields_next_line(&text, &fields))
+		return false;
+	fields_address(&fields, &probe->address);
+	fields_domain(&fields, probe->host);
+	fields_key(&fields, probe->key);
+	if (!fields_accept(&fields, absent))
+		fields_string(&fields, probe->banner, sizeof probe->banner);
+	while (fields_end(&fields) && fields_next_line(&text, &fields)) {
+		if (fields_accept(&fields, "*"))
+			probe->check_open_relay = true;
+		else if (probe->domain[0] == '\0')
+			fields_domain(&fields, probe->domain);
+	}
+	return fields_end(&fields);
+}
+
+static void put_rcpt(struct writer *w, const char *label, const struct rcpt_result *rcpt)
+{
+	if (rcpt->status == RCPT_NOT_TRIED)
+		return;
+	writer_texts(w, label, " ");
+	put_status(w, rcpt_statuses[rcpt->status], rcpt->reason);
+}
+
+static void encode_relay_probe_result(struct writer *w, const struct job_result *result)
+{
+	const struct relay_probe_result *probe = &result->relay_probe;
+
+	put_status(w, relay_probe_statuses[probe->status], probe->reason);
+	put_rcpt(w, "domain", &probe->domain);
+	put_rcpt(w, "foreign", &probe->foreign);
+}
+
+static void take_rcpt(struct fields *fields, struct rcpt_result *rcpt)
+{
+	fields->failed |= rcpt->status != RCPT_NOT_TRIED;
+	rcpt->status = fields_keyword(fields, rcpt_statuses, COUNT_OF(rcpt_statuses));
+	fields_reason(fields, rcpt->reason);
+}
+
+static void decode_relay_probe_result(struct bytes text, struct job_result *result)
+{
+	struct relay_probe_result *probe = &result->relay_probe;
+	struct fields fields = {.failed = true};
+
+	if (fields_next_line(&text, &fields)) {
+		probe->status = fields_keyword(&fields, relay_probe_statuses, COUNT_OF(relay_probe_statuses));
+		fields_reason(&fields, probe->reason);
+	}
+	while (fields_end(&fields) && fields_next_line(&text, &fields)) {
+		if (fields_accept(&fields, "domain"))
+			take_rcpt(&fields, &probe->domain);
+		else if (fields_accept(&fields, "foreign"))
+			take_rcpt(&fields, &probe->foreign);
+	}
+	if (!fields_end(&fields))
+		reject_result(result, &fields);
+}
+
+/* --- home-probe ------------------------------------------------------------------------------------------
+ *
+ * Request:	HOST PORT PIN,PIN DOMAIN
+ * Result:	ok|deferred|rejected|wrong-key|unreachable [REASON]
+ */
+
+static const char *const home_statuses[HOME_STATUSES] = {
+        [HOME_GOOD] = "ok",
+        [HOME_TEMPFAIL] = "deferred",
+        [HOME_REFUSED] = "rejected",
+        [HOME_WRONG_KEY] = "wrong-key",
+        [HOME_UNREACHABLE] = "unreachable",
+};
+
+static void encode_home_probe_request(struct writer *w, const struct job_request *request)
+{
+	put_next_hop(w, &request->home_probe.home);
+	writer_texts(w, " ", request->home_probe.domain, "\n");
+}
+
+static bool decode_home_probe_request(struct bytes text, struct job_request *request)
+{
+	struct fields fields;
+
+	if (!fields_next_line(&text, &fields))
+		return false;
+	take_next_hop(&fields, &request->home_probe.home);
+	fields_domain(&fields, request->home_probe.domain);
+	return fields_end(&fields) && !fields_next_line(&text, &fields);
+}
+
+static void encode_home_probe_result(struct writer *w, const struct job_result *result)
+{
+	put_status(w, home_statuses[result->home_probe.status], result->home_probe.reason);
+}
+
+static void decode_home_probe_result(struct bytes text, struct job_result *result)
+{
+	struct fields fields = {.failed = true};
+
+	if (fields_next_line(&text, &fields)) {
+		result->home_probe.status = fields_keyword(&fields, home_statuses, HOME_STATUSES);
+		fields_reason(&fields, result->home_probe.reason);
+	}
+	if (!fields_end(&fields) || fields_next_line(&text, &fields))
+		reject_result(result, &fields);
+}
+
+/* --- mta-probe -------------------------------------------------------------------------------------------
+ *
+ * Result:	up  |  down REASON
+ *		then any of: driver-failed REASON; banner NAME; port PORT; pin PIN; local DOMAIN
+ *
+ * A bad line fails the whole result: a relay that missed a local domain would route its mail away.
+ */
+
+const char codec_local_domains_verb[] = "local";
+
+bool codec_decode_local_domains(struct bytes text, struct domain_list *local)
+{
+	struct fields fields;
+
+	while (fields_next_line(&text, &fields)) {
+		if (!fields_accept(&fields, "local") || !take_last_domain(&fields, local))
+			return false;
+	}
+	return true;
+}
+
+static void encode_mta_probe_result(struct writer *w, const struct job_result *result)
+{
+	const struct mta_probe_result *probe = &result->mta_probe;
+
+	put_status(w, probe->is_up ? "up" : "down", probe->reason);
+	if (probe->driver_failed)
+		put_status(w, "driver-failed", probe->driver_reason);
+	if (probe->banner[0] != '\0')
+		writer_format(w, "banner %s\n", probe->banner);
+	if (probe->port != 0)
+		writer_format(w, "port %u\n", probe->port);
+	for (unsigned i = 0; i < probe->pin_count; i++) {
+		writer_texts(w, "pin ");
+		put_pin(w, probe->pins[i]);
+		writer_texts(w, "\n");
+	}
+	for (unsigned i = 0; i < probe->local.count; i++)
+		writer_texts(w, "local ", probe->local.names[i], "\n");
+}
+
+static void take_mta_detail(struct fields *fields, struct mta_probe_result *probe)
+{
+	if (fields_accept(fields, "driver-failed")) {
+		probe->driver_failed = true;
+		fields_reason(fields, probe->driver_reason);
+	} else if (fields_accept(fields, "banner")) {
+		fields_domain(fields, probe->banner);
+	} else if (fields_accept(fields, "port")) {
+		probe->port = (uint16_t)fields_number(fields, UINT16_MAX);
+	} else if (fields_accept(fields, "pin")) {
+		probe->pin_count += fields_pins(
+		        fields, probe->pins + probe->pin_count, COUNT_OF(probe->pins) - probe->pin_count);
+	} else if (fields_accept(fields, "local")) {
+		take_last_domain(fields, &probe->local);
+	}
+}
+
+static void decode_mta_probe_result(struct bytes text, struct job_result *result)
+{
+	struct mta_probe_result *probe = &result->mta_probe;
+	struct fields fields = {.failed = true};
+
+	if (fields_next_line(&text, &fields)) {
+		if (fields_accept(&fields, "down"))
+			fields_reason(&fields, probe->reason);
+		else
+			probe->is_up = fields_accept(&fields, "up");
+	}
+	while (fields_end(&fields) && fields_next_line(&text, &fields))
+		take_mta_detail(&fields, probe);
+	if (!fields_end(&fields))
+		reject_result(result, &fields);
+}
+
+/* --- queue -----------------------------------------------------------------------------------------------
+ *
+ * Result:	DOMAIN MESSAGES KIB OLDEST_S [on hold | SMTP_REPLY | REASON] ...
+ *		lifetime SECONDS
+ */
+
+static void encode_queue_result(struct writer *w, const struct job_result *result)
+{
+	for (unsigned i = 0; i < result->queue.count; i++) {
+		const struct queue_stats *stats = &result->queue.domains[i];
+
+		writer_format(w, "%s %" PRIu64 " %" PRIu64 " %" PRId64, stats->domain, stats->count,
+		        stats->kib, stats->oldest_s);
+		put_status(w, "", stats->reason);
+	}
+	writer_format(w, "lifetime %" PRIu64 "\n", result->queue.lifetime_s);
+}
+
+static void take_deferral(struct fields *fields, struct queue_stats *stats)
+{
+	enum { REPLY_CODE_DIGITS = 3, REPLY_CODE_MIN = 400, REPLY_CODE_MAX = 599 };
+	uint64_t code = 0;
+
+	fields_reason(fields, stats->reason);
+	if (stats->reason[0] == '\0') {
+		stats->deferral = DEFERRAL_NONE;
+	} else if (strcmp(stats->reason, "on hold") == 0) {
+		stats->deferral = DEFERRAL_HELD;
+	} else if (field_number(bytes_of(stats->reason, REPLY_CODE_DIGITS), REPLY_CODE_MAX, &code) &&
+	           code >= REPLY_CODE_MIN) {
+		stats->deferral = DEFERRAL_REPLY;
+		stats->reply_code = (uint16_t)code;
+	} else {
+		stats->deferral = DEFERRAL_CONNECTION;
+	}
+}
+
+static void take_queue_stats(struct fields *fields, struct queue_result *queue)
+{
+	struct queue_stats stats = {.count = 0};
+
+	fields_domain(fields, stats.domain);
+	stats.count = fields_number(fields, UINT32_MAX);
+	stats.kib = fields_number(fields, UINT32_MAX);
+	stats.oldest_s = (int64_t)fields_number(fields, UINT32_MAX);
+	take_deferral(fields, &stats);
+	if (fields_end(fields) && stats.count > 0)
+		*(struct queue_stats *)array_add(&queue->domains, &queue->count, sizeof stats) = stats;
+}
+
+static void decode_queue_result(struct bytes text, struct job_result *result)
+{
+	struct fields fields;
+
+	while (fields_next_line(&text, &fields)) {
+		if (fields_accept(&fields, "lifetime"))
+			result->queue.lifetime_s = fields_number(&fields, UINT32_MAX);
+		else
+			take_queue_stats(&fields, &result->queue);
+		if (!fields_end(&fields))
+			reject_entry(result, &fields);
+	}
+}
+
+/* --- delegation ------------------------------------------------------------------------------------------
+ *
+ * Request:	POOL [OWN_NAME] ...
+ * Result, for each pool:
+ *	POOL failed REASON  |  POOL not-delegated  |  some of these:
+ *	POOL shared-parent ADDRESS
+ *	POOL server NAME ADDRESS SERIAL KEY|- [lacks-name] [OWN_ADDRESS ...]
+ *	POOL no-answer NAME ADDRESS|- REASON
+ */
+
+static void encode_delegation_request(struct writer *w, const struct job_request *request)
+{
+	for (unsigned i = 0; i < request->delegation.count; i++) {
+		const struct delegation_query *query = &request->delegation.pools[i];
+
+		writer_texts(w, query->pool, query->own_name[0] != '\0' ? " " : "", query->own_name, "\n");
+	}
+}
+
+static bool decode_delegation_request(struct bytes text, struct job_request *request)
+{
+	struct delegation_request *delegation = &request->delegation;
+	struct fields fields;
+
+	while (fields_next_line(&text, &fields)) {
+		struct delegation_query *query;
+
+		if (delegation->count == DELEGATION_POOLS_MAX)
+			return false;
+		query = &delegation->pools[delegation->count++];
+		fields_domain(&fields, query->pool);
+		if (fields_remain(&fields))
+			fields_domain(&fields, query->own_name);
+		if (!fields_end(&fields))
+			return false;
+	}
+	return true;
+}
+
+static void put_name_server(struct writer *w, const char *pool, const struct name_server_answer *server)
+{
+	writer_texts(w, pool, server->is_authoritative ? " server " : " no-answer ", server->name, " ");
+	writer_texts(w, server->address.length > 0 ? address_text(&server->address).text : absent);
+	if (!server->is_authoritative) {
+		put_status(w, "", server->reason);
+		return;
+	}
+	writer_format(w, " %" PRIu32 " %s", server->serial,
+	        sodium_is_zero(server->publisher, KEY_SIZE) ? absent : key_text(server->publisher).text);
+	if (server->lacks_own_name)
+		writer_texts(w, " lacks-name");
+	for (unsigned i = 0; i < server->own_address_count; i++)
+		writer_format(w, " %s", address_text(&server->own_addresses[i]).text);
+	writer_texts(w, "\n");
+}
+
+static void encode_delegation_result(struct writer *w, const struct job_result *result)
+{
+	for (unsigned i = 0; i < result->delegation.count; i++) {
+		const struct pool_answer *pool = &result->delegation.pools[i];
+
+		if (pool->status != POOL_DELEGATED) {
+			writer_texts(w, pool->pool, " ");
+			put_status(w, pool->status == POOL_NOT_DELEGATED ? "not-delegated" : "failed",
+			        pool->reason);
+			continue;
+		}
+		if (pool->shared_parent.length > 0)
+			writer_format(w, "%s shared-parent %s\n", pool->pool,
+			        address_text(&pool->shared_parent).text);
+		for (unsigned k = 0; k < pool->server_count; k++)
+			put_name_server(w, pool->pool, &pool->servers[k]);
+	}
+}
+
+/* Returns the answer for `name`. A new one counts as failed until a line says otherwise. */
+static struct pool_answer *get_pool_answer(struct delegation_result *delegation, const char *name)
+{
+	struct pool_answer *added;
+
+	for (unsigned i = 0; i < delegation->count; i++) {
+		if (strcmp(delegation->pools[i].pool, name) == 0)
+			return &delegation->pools[i];
+	}
+	added = array_add(&delegation->pools, &delegation->count, sizeof *added);
+	memcpy(added->pool, name, strlen(name));
+	added->status = POOL_LOOKUP_FAILED;
+	return added;
+}
+
+static void take_name_server(struct fields *fields, bool is_authoritative, struct pool_answer *pool)
+{
+	struct name_server_answer server = {.is_authoritative = is_authoritative};
+
+	fields_domain(fields, server.name);
+	if (is_authoritative || !fields_accept(fields, absent))
+		fields_address(fields, &server.address);
+	if (is_authoritative) {
+		server.serial = (uint32_t)fields_number(fields, UINT32_MAX);
+		if (!fields_accept(fields, absent))
+			fields_key(fields, server.publisher);
+		server.lacks_own_name = fields_accept(fields, "lacks-name");
+		while (fields_remain(fields) && server.own_address_count < NAME_ADDRESSES_MAX)
+			fields_address(fields, &server.own_addresses[server.own_address_count++]);
+	} else {
+		fields_reason(fields, server.reason);
+	}
+	if (!fields_end(fields))
+		return;
+	*(struct name_server_answer *)array_add(&pool->servers, &pool->server_count, sizeof server) = server;
+	pool->status = POOL_DELEGATED;
+}
+
+static void take_pool_line(struct fields *fields, struct pool_answer *pool)
+{
+	if (fields_accept(fields, "server"))
+		take_name_server(fields, true, pool);
+	else if (fields_accept(fields, "no-answer"))
+		take_name_server(fields, false, pool);
+	else if (fields_accept(fields, "shared-parent"))
+		fields_address(fields, &pool->shared_parent);
+	else if (pool->server_count == 0 && fields_accept(fields, "failed"))
+		fields_reason(fields, pool->reason);
+	else if (pool->server_count == 0 && fields_accept(fields, "not-delegated") && fields_end(fields))
+		pool->status = POOL_NOT_DELEGATED;
+	else
+		fields->failed = true;
+}
+
+static void decode_delegation_result(struct bytes text, struct job_result *result)
+{
+	struct fields fields;
+
+	while (fields_next_line(&text, &fields)) {
+		char name[DOMAIN_LENGTH_MAX + 1];
+
+		fields_domain(&fields, name);
+		if (!fields.failed)
+			take_pool_line(&fields, get_pool_answer(&result->delegation, name));
+		if (!fields_end(&fields))
+			reject_entry(result, &fields);
+	}
+}
+
+/* --- recipients (result), recipient maps (request) -------------------------------------------------------
+ *
+ *	@DOMAIN
+ *	LOCAL_PART|* ...		one a line
+ */
+
+static void put_recipient_lists(struct writer *w, const struct recipient_lists *recipients)
+{
+	for (unsigned i = 0; i < recipients->count; i++) {
+		writer_texts(w, "@", recipients->lists[i].domain, "\n");
+		writer_raw(w, recipients->lists[i].local_parts, recipients->lists[i].length);
+	}
+}
+
+/* Moves the lines before the next "@DOMAIN" from `text` to `local_parts`. */
+static void take_local_parts(struct bytes *text, struct writer *local_parts, struct job_result *result)
+{
+	struct bytes rest = *text;
+	struct fields fields;
+
+	while (fields_next_line(&rest, &fields) && fields.rest.data[0] != '@') {
+		struct bytes part = fields_take(&fields);
+
+		*text = rest;
+		if (!fields_end(&fields) ||
+		        local_part_check((const char *)part.data, part.length) != RESULT_OK) {
+			reject_entry(result, &fields);
+			continue;
+		}
+		writer_raw(local_parts, part.data, part.length);
+		writer_texts(local_parts, "\n");
+	}
+}
+
+static void decode_recipients_result(struct bytes text, struct job_result *result)
+{
+	struct fields fields;
+
+	while (fields_next_line(&text, &fields)) {
+		struct writer local_parts = {.max = SIZE_MAX};
+		char heading[1 + DOMAIN_LENGTH_MAX + 1] = "";
+		const char *domain = heading + 1;
+
+		fields_string(&fields, heading, sizeof heading);
+		take_local_parts(&text, &local_parts, result);
+		if (fields_end(&fields) && heading[0] == '@' &&
+		        domain_check(domain, strlen(domain)) == RESULT_OK)
+			recipient_lists_add(&result->recipients, domain, writer_bytes(&local_parts));
+		else
+			reject_entry(result, &fields);
+		writer_fini(&local_parts);
+	}
+}
+
+static void encode_recipients_result(struct writer *w, const struct job_result *result)
+{
+	put_recipient_lists(w, &result->recipients);
+}
+
+static void encode_recipient_maps_request(struct writer *w, const struct job_request *request)
+{
+	put_recipient_lists(w, &request->recipients);
+}
+
+static bool decode_recipient_maps_request(struct bytes text, struct job_request *request)
+{
+	struct job_result decoded = {.type = JOB_RECIPIENTS};
+
+	decode_recipients_result(text, &decoded);
+	request->recipients = decoded.recipients;
+	return decoded.rejected == 0;
+}
+
+/* --- route maps ------------------------------------------------------------------------------------------
+ *
+ * Request:	HOST probe KEY ...
+ *		DOMAIN STATE HOST PORT PIN,PIN ...
+ * Result:	DOMAIN HOST PORT ...		routes in the tables that the request does not name
+ */
+
+static const char *const route_states[ROUTE_STATES] = {
+        [ROUTE_ACTIVE] = "relayed",
+        [ROUTE_UNVERIFIED] = "open",
+        [ROUTE_OVER_QUOTA] = "full",
+        [ROUTE_EXPIRED] = "ended",
+        [ROUTE_ON_HOLD] = "kept",
+        [ROUTE_DELETED] = "gone",
+};
+
+static void encode_route_maps_request(struct writer *w, const struct job_request *request)
+{
+	const struct route_maps_request *maps = &request->route_maps;
+
+	for (unsigned i = 0; i < maps->probe_hosts.count; i++)
+		writer_format(w, "%s probe %s\n", maps->probe_hosts.names[i], key_text(maps->key).text);
+	for (unsigned i = 0; i < maps->count; i++) {
+		writer_texts(w, maps->routes[i].domain, " ", route_states[maps->routes[i].state], " ");
+		put_next_hop(w, &maps->routes[i].home);
+		writer_texts(w, "\n");
+	}
+}
+
+static bool decode_route_maps_request(struct bytes text, struct job_request *request)
+{
+	struct route_maps_request *maps = &request->route_maps;
+	struct fields fields;
+
+	while (fields_next_line(&text, &fields)) {
+		char name[DOMAIN_LENGTH_MAX + 1];
+
+		fields_domain(&fields, name);
+		if (fields_accept(&fields, "probe")) {
+			domain_list_add(&maps->probe_hosts, text_bytes(name));
+			fields_key(&fields, maps->key);
+		} else {
+			struct route_entry *route = array_add(&maps->routes, &maps->count, sizeof *route);
+
+			text_set(&route->domain, text_bytes(name));
+			route->state = fields_keyword(&fields, route_states, ROUTE_STATES);
+			take_next_hop(&fields, &route->home);
+		}
+		if (!fields_end(&fields))
+			return false;
+	}
+	return true;
+}
+
+static void encode_route_maps_result(struct writer *w, const struct job_result *result)
+{
+	for (unsigned i = 0; i < result->route_maps.count; i++) {
+		const struct route_entry *route = &result->route_maps.unlisted[i];
+
+		writer_format(w, "%s %s %u\n", route->domain,
+		        route->home.host[0] != '\0' ? route->home.host : absent, route->home.port);
+	}
+}
+
+static void decode_route_maps_result(struct bytes text, struct job_result *result)
+{
+	struct route_maps_result *maps = &result->route_maps;
+	struct fields fields;
+
+	while (fields_next_line(&text, &fields)) {
+		char domain[DOMAIN_LENGTH_MAX + 1];
+		struct route_entry route = {.state = ROUTE_ACTIVE};
+
+		fields_domain(&fields, domain);
+		take_host_and_port(&fields, &route.home);
+		if (!fields_end(&fields)) {
+			reject_entry(result, &fields);
+			continue;
+		}
+		text_set(&route.domain, text_bytes(domain));
+		*(struct route_entry *)array_add(&maps->unlisted, &maps->count, sizeof route) = route;
+	}
+}
+
+/* --- alert-mail ------------------------------------------------------------------------------------------
+ *
+ * Request:	failing|recovered DOMAIN
+ */
+
+static void encode_alert_request(struct writer *w, const struct job_request *request)
+{
+	writer_texts(w, request->alert.is_recovery ? "recovered " : "failing ", request->alert.domain, "\n");
+}
+
+static bool decode_alert_request(struct bytes text, struct job_request *request)
+{
+	struct fields fields;
+
+	if (!fields_next_line(&text, &fields))
+		return false;
+	request->alert.is_recovery = fields_accept(&fields, "recovered");
+	if (!request->alert.is_recovery && !fields_accept(&fields, "failing"))
+		return false;
+	fields_domain(&fields, request->alert.domain);
+	return fields_end(&fields) && !fields_next_line(&text, &fields);
+}
+
+/* --- all jobs ------------------------------------------------------------------------------------------ */
+
+static const struct codec {
+	const char *name;
+	void (*encode_request)(struct writer *w, const struct job_request *request);
+	bool (*decode_request)(struct bytes text, struct job_request *request);
+	void (*encode_result)(struct writer *w, const struct job_result *result);
+	void (*decode_result)(struct bytes text, struct job_result *result);
+} codecs[JOBS] = {
+        [JOB_MX_LOOKUP] = {"mx-lookup", encode_domains, decode_domains, encode_mx_result, decode_mx_result},
+        [JOB_RELAY_PROBE] = {"relay-probe", encode_relay_probe_request, decode_relay_probe_request,
+                encode_relay_probe_result, decode_relay_probe_result},
+        [JOB_HOME_PROBE] = {"home-probe", encode_home_probe_request, decode_home_probe_request,
+                encode_home_probe_result, decode_home_probe_result},
+        [JOB_MTA_PROBE] = {"mta-probe", encode_domains, decode_domains, encode_mta_probe_result,
+                decode_mta_probe_result},
+        [JOB_QUEUE] = {"queue", encode_domains, decode_domains, encode_queue_result, decode_queue_result},
+        [JOB_FLUSH] = {"flush", encode_domains, decode_domains, encode_empty_result, decode_empty_result},
+        [JOB_DELEGATION] = {"delegation", encode_delegation_request, decode_delegation_request,
+                encode_delegation_result, decode_delegation_result},
+        [JOB_RECIPIENTS] = {"recipients", encode_domains, decode_domains, encode_recipients_result,
+                decode_recipients_result},
+        [JOB_RECIPIENT_MAPS] = {"lists", encode_recipient_maps_request, decode_recipient_maps_request,
+                encode_empty_result, decode_empty_result},
+        [JOB_ROUTE_MAPS] = {"tables", encode_route_maps_request, decode_route_maps_request,
+                encode_route_maps_result, decode_route_maps_result},
+        [JOB_ALERT_MAIL] = {"alert-mail", encode_alert_request, decode_alert_request, encode_empty_result,
+                decode_empty_result},
+};
+
+const char *codec_job_name(enum job type)
+{
+	return codecs[type].name;
+}
+
+bool codec_find_job(const char *name, enum job *type)
+{
+	for (unsigned i = 0; i < JOBS; i++) {
+		if (strcmp(codecs[i].name, name) == 0) {
+			*type = (enum job)i;
+			return true;
+		}
+	}
+	return false;
+}
+
+char *codec_encode_request(const struct job_request *request)
+{
+	struct writer w = {.max = SIZE_MAX};
+	size_t length;
+
+	codecs[request->type].encode_request(&w, request);
+	return (char *)writer_take_text(&w, &length);
+}
+
+char *codec_encode_result(const struct job_result *result)
+{
+	struct writer w = {.max = SIZE_MAX};
+	size_t length;
+
+	codecs[result->type].encode_result(&w, result);
+	return (char *)writer_take_text(&w, &length);
+}
+
+bool codec_decode_request(struct bytes text, struct job_request *request)
+{
+	return codecs[request->type].decode_request(text, request);
+}
+
+void codec_decode_result(struct bytes text, struct job_result *result)
+{
+	codecs[result->type].decode_result(text, result);
+}

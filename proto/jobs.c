@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/jobs.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/context.h"
+#include "proto/util/alloc.h"
+
+void domain_list_add(struct domain_list *list, struct bytes name)
+{
+	text_set(array_add(&list->names, &list->count, sizeof *list->names), name);
+}
+
+static void domain_list_fini(struct domain_list *list)
+{
+	for (unsigned i = 0; i < list->count; i++)
+		free(list->names[i]);
+	free(list->names);
+}
+
+void recipient_lists_add(struct recipient_lists *lists, const char *domain, struct bytes local_parts)
+{
+	struct recipient_list *list = array_add(&lists->lists, &lists->count, sizeof *list);
+
+	snprintf(list->domain, sizeof list->domain, "%s", domain);
+	text_set(&list->local_parts, local_parts);
+	list->length = local_parts.length;
+}
+
+void recipient_lists_fini(struct recipient_lists *lists)
+{
+	for (unsigned i = 0; i < lists->count; i++)
+		free(lists->lists[i].local_parts);
+	free(lists->lists);
+	*lists = (struct recipient_lists){.count = 0};
+}
+
+static void free_route_entries(struct route_entry *entries, unsigned count)
+{
+	for (unsigned i = 0; i < count; i++)
+		free(entries[i].domain);
+	free(entries);
+}
+
+void job_request_fini(struct job_request *request)
+{
+	domain_list_fini(&request->domains);
+	recipient_lists_fini(&request->recipients);
+	domain_list_fini(&request->route_maps.probe_hosts);
+	free_route_entries(request->route_maps.routes, request->route_maps.count);
+	*request = (struct job_request){.type = request->type};
+}
+
+void job_result_fini(struct job_result *result)
+{
+	for (unsigned i = 0; i < result->mx.count; i++)
+		free(result->mx.answers[i].records);
+	free(result->mx.answers);
+	domain_list_fini(&result->mta_probe.local);
+	free(result->queue.domains);
+	for (unsigned i = 0; i < result->delegation.count; i++)
+		free(result->delegation.pools[i].servers);
+	free(result->delegation.pools);
+	recipient_lists_fini(&result->recipients);
+	free_route_entries(result->route_maps.unlisted, result->route_maps.count);
+	*result = (struct job_result){.type = result->type, .id = result->id};
+}
+
+void job_result_fail(struct job_result *result, enum job_error error, struct bytes reason)
+{
+	const uint8_t *newline = reason.length > 0 ? memchr(reason.data, '\n', reason.length) : NULL;
+	char first_line[REASON_SIZE]; /* `reason` may point into `result` */
+
+	if (newline != NULL)
+		reason.length = (size_t)(newline - reason.data);
+	sanitize_text(reason, first_line);
+	job_result_fini(result);
+	result->error = error;
+	memcpy(result->reason, first_line, strlen(first_line) + 1);
+}
+
+const struct mx_answer *mx_result_find(const struct mx_result *result, const char *domain)
+{
+	for (unsigned i = 0; i < result->count; i++) {
+		if (strcmp(result->answers[i].domain, domain) == 0)
+			return &result->answers[i];
+	}
+	return NULL;
+}

@@ -1,0 +1,342 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Jobs: the work that the core hands to the agent because it may block (DNS
+ * queries, SMTP probes, calls of the MTA's tools). This file owns the request
+ * and the result of each job.
+ *
+ * A module fills a struct job_request and passes it to context_start_job(). The
+ * agent answers each request exactly once, by core_job_done(). Every job is
+ * idempotent, and may fail.
+ *
+ * Results are validated (agent/jobs/codec.c): domains pass domain_check(), and
+ * each `reason` is printable ASCII. A reason is text of another party or of a
+ * tool. Show it; never decide by it.
+ *
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/wire/card.h"
+
+enum job {
+	JOB_MX_LOOKUP,   /* `domains` -> `mx`: ask each domain's name servers for its MX (SPEC 8.4) */
+	JOB_RELAY_PROBE, /* `relay_probe`: connect to a relay as an external sender (SPEC 11) */
+	JOB_HOME_PROBE,  /* `home_probe`: does a next hop accept postmaster? (SPEC 9.1) */
+	JOB_MTA_PROBE,   /* `domains` -> `mta_probe`: state of the local MTA, and which domains are local */
+	JOB_QUEUE,       /* `domains` -> `queue`: mail that is queued for them */
+	JOB_FLUSH,       /* `domains` -> nothing: retry their queued mail now */
+	JOB_DELEGATION,  /* `delegation`: the pools' name servers, and what each answers (SPEC 10.1) */
+	JOB_RECIPIENTS,  /* `domains` -> `recipients`: list local recipients, where the MTA can */
+	JOB_RECIPIENT_MAPS, /* `recipients` -> nothing: replace the friends' recipient lists in the MTA */
+	JOB_ROUTE_MAPS,     /* `route_maps`: write the routes into the MTA's lookup tables */
+	JOB_ALERT_MAIL,     /* `alert` -> nothing: mail the operator */
+	JOBS
+};
+
+enum job_error {
+	JOB_OK,
+	JOB_ERROR_FAILED,    /* the worker or its tool reported a failure; `reason` has its message */
+	JOB_ERROR_TIMEOUT,   /* it was killed at its time limit */
+	JOB_ERROR_SPAWN,     /* no process could be started */
+	JOB_ERROR_MALFORMED, /* its output is not understood; `reason` has the first bad line */
+	JOB_ERRORS
+};
+
+/* Domain names in the order in which they were added. The list owns them. */
+struct domain_list {
+	char **names;
+	unsigned count;
+};
+
+/* --- JOB_MX_LOOKUP ------------------------------------------------------------------------------------- */
+
+enum { MX_RECORDS_MAX = 64 }; /* a larger RRset fails the lookup: a part of it could name another owner */
+
+struct mx_record {
+	uint16_t preference;
+	/* Lower case, no final dot, printable, no blank. May fail domain_check(): "." is a null MX. */
+	char host[DOMAIN_LENGTH_MAX + 1];
+};
+
+enum mx_lookup_status {
+	MX_LOOKUP_OK,        /* two name servers, or the only one, gave `records` */
+	MX_LOOKUP_NO_ANSWER, /* no authoritative server answered */
+	MX_LOOKUP_NO_QUORUM, /* some answered, but no two alike */
+	MX_LOOKUP_MALFORMED, /* the answer is too large, or not understood */
+};
+
+struct mx_answer {
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	enum mx_lookup_status status;
+	char reason[REASON_SIZE];  /* unless MX_LOOKUP_OK */
+	bool is_served_only_here;  /* one of our domains, and all its name servers are this machine */
+	struct mx_record *records; /* by preference, then host; none: the domain has no MX */
+	unsigned record_count;
+};
+
+/* A requested domain that has no answer here was not looked up. */
+struct mx_result {
+	struct mx_answer *answers;
+	unsigned count;
+};
+
+/* --- JOB_RELAY_PROBE ----------------------------------------------------------------------------------- */
+
+struct relay_probe_request {
+	struct address address;             /* public; the port is 25 */
+	char host[DOMAIN_LENGTH_MAX + 1];   /* the relay's host name in the pool (SPEC 3.6) */
+	uint8_t key[KEY_SIZE];              /* expected in the reply to mesh-probe@host (SPEC 11.2) */
+	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name expected in the greeting; "": unknown */
+	char domain[DOMAIN_LENGTH_MAX + 1]; /* also try a nonexistent recipient here; "": do not */
+	bool check_open_relay;              /* also try a recipient at a foreign domain */
+};
+
+enum relay_probe_status {
+	RELAY_PROBE_UNREACHABLE,  /* no SMTP session */
+	RELAY_PROBE_INCONCLUSIVE, /* a server answers, but turns us away or does not name the key */
+	RELAY_PROBE_WRONG_HOST,   /* another server greets there; `reason` is its host name */
+	RELAY_PROBE_CONFIRMED,    /* the server named the key */
+};
+
+enum rcpt_status {
+	RCPT_NOT_TRIED,
+	RCPT_ACCEPTED, /* 2xx */
+	RCPT_VERIFIED, /* the server handles the domain, and objects only to the mailbox */
+	RCPT_REJECTED, /* any other 5xx */
+	RCPT_DEFERRED, /* any other 4xx, or no reply */
+};
+
+struct rcpt_result {
+	enum rcpt_status status;
+	char reason[REASON_SIZE]; /* the reply, with its code */
+};
+
+struct relay_probe_result {
+	enum relay_probe_status status;
+	char reason[REASON_SIZE];   /* unless RELAY_PROBE_CONFIRMED */
+	struct rcpt_result domain;  /* for the request's `domain` */
+	struct rcpt_result foreign; /* RCPT_ACCEPTED: it is an open relay */
+};
+
+/* --- JOB_HOME_PROBE ------------------------------------------------------------------------------------ */
+
+struct home_probe_request {
+	struct home home;
+	char domain[DOMAIN_LENGTH_MAX + 1];
+};
+
+enum home_status {
+	HOME_UNKNOWN,     /* not probed yet, or the job failed */
+	HOME_GOOD,        /* it showed a pinned key and accepted postmaster */
+	HOME_TEMPFAIL,    /* it showed a pinned key and answered 4xx */
+	HOME_REFUSED,     /* it showed a pinned key and answered 5xx */
+	HOME_WRONG_KEY,   /* a server answers there, but showed no pinned key */
+	HOME_UNREACHABLE, /* no SMTP session */
+	HOME_STATUSES
+};
+
+struct home_probe_result {
+	enum home_status status;
+	char reason[REASON_SIZE]; /* unless HOME_GOOD */
+};
+
+/* --- JOB_MTA_PROBE ------------------------------------------------------------------------------------- */
+
+struct mta_probe_result {
+	bool is_up;               /* it greets at port 25 of our VPN address */
+	char reason[REASON_SIZE]; /* why it is not up */
+
+	/* The driver could not list the local domains. Then the fields below these two are not set. */
+	bool driver_failed;
+	char driver_reason[REASON_SIZE];
+
+	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name in its greeting; "": unknown */
+	uint16_t port;                      /* at which relays deliver; 0: unknown */
+	uint8_t pins[PINS_MAX - 1]
+	            [PIN_SIZE]; /* of its TLS keys; a card keeps one slot for the previous key */
+	unsigned pin_count;
+	struct domain_list local; /* the requested domains that it does not relay but handles itself */
+};
+
+/* --- JOB_QUEUE ----------------------------------------------------------------------------------------- */
+
+/* Why queued mail has not left. */
+enum deferral {
+	DEFERRAL_NONE,       /* not tried yet, or the MTA does not record why */
+	DEFERRAL_HELD,       /* the relay itself holds it */
+	DEFERRAL_REPLY,      /* the next hop answered with `reply_code` */
+	DEFERRAL_CONNECTION, /* no session with the next hop: no connection, no TLS, or a wrong key */
+};
+
+struct queue_stats {
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	uint64_t count;   /* messages, at least 1 */
+	uint64_t kib;     /* their size together */
+	int64_t oldest_s; /* arrival of the oldest, wall clock */
+	enum deferral deferral;
+	uint16_t reply_code;      /* if DEFERRAL_REPLY: 400 to 599 */
+	char reason[REASON_SIZE]; /* the reply or the MTA's message; may be "" */
+};
+
+/* No mail is queued for a requested domain that is absent, unless job_result.rejected is not 0. */
+struct queue_result {
+	struct queue_stats *domains;
+	unsigned count;
+	uint64_t lifetime_s; /* for how long the MTA keeps mail; 0: unknown */
+};
+
+/* --- JOB_DELEGATION ------------------------------------------------------------------------------------ */
+
+enum {
+	DELEGATION_POOLS_MAX = 2,
+	/* Twice what an honest name has (8 relays, 2 families), so a full list has a foreign address. */
+	NAME_ADDRESSES_MAX = 4 * CARD_SELECTED_MAX,
+};
+
+struct delegation_request {
+	struct delegation_query {
+		char pool[DOMAIN_LENGTH_MAX + 1];
+		char own_name[DOMAIN_LENGTH_MAX + 1]; /* KEY16.POOL, to ask each server for; "": do not */
+	} pools[DELEGATION_POOLS_MAX];
+	unsigned count;
+};
+
+struct name_server_answer {
+	char name[DOMAIN_LENGTH_MAX + 1];
+	struct address address;   /* length 0: it has no usable IPv4 address */
+	bool is_authoritative;    /* it answered for the pool; if not, only `reason` follows */
+	char reason[REASON_SIZE]; /* why it did not */
+	uint32_t serial;
+	uint8_t publisher[KEY_SIZE]; /* from the TXT record _by.POOL; zeroes: none */
+	bool lacks_own_name;         /* it answered that `own_name` has no A record: mail bounces */
+	struct address own_addresses[NAME_ADDRESSES_MAX]; /* its A and AAAA records for `own_name` */
+	unsigned own_address_count;
+};
+
+enum pool_status {
+	POOL_LOOKUP_FAILED, /* the parent zone could not be asked; proves nothing */
+	POOL_NOT_DELEGATED, /* the parent zone has no NS record for it */
+	POOL_DELEGATED,
+};
+
+struct pool_answer {
+	char pool[DOMAIN_LENGTH_MAX + 1];
+	enum pool_status status;
+	char reason[REASON_SIZE]; /* if POOL_LOOKUP_FAILED */
+	/* A server that holds both zones, and so shows the pool's own NS set instead of the parent's.
+	 * Length 0: `servers` are from the parent. */
+	struct address shared_parent;
+	struct name_server_answer *servers;
+	unsigned server_count;
+};
+
+struct delegation_result {
+	struct pool_answer *pools;
+	unsigned count;
+};
+
+/* --- JOB_RECIPIENTS, JOB_RECIPIENT_MAPS ---------------------------------------------------------------- */
+
+struct recipient_list {
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	char *local_parts; /* as in the RECIPIENTS message (SPEC 6.1); never NULL; owned */
+	size_t length;     /* of `local_parts`, in bytes */
+};
+
+/* A domain whose recipients cannot be listed is absent. */
+struct recipient_lists {
+	struct recipient_list *lists;
+	unsigned count;
+};
+
+/* --- JOB_ROUTE_MAPS ------------------------------------------------------------------------------------ */
+
+enum route_state {
+	ROUTE_ACTIVE,     /* accept new mail after verifying the recipient with the home; deliver */
+	ROUTE_UNVERIFIED, /* the home is away: accept without verifying; deliver */
+	ROUTE_OVER_QUOTA, /* defer new mail; deliver what is queued */
+	ROUTE_EXPIRED,    /* the lease is over: defer new mail; deliver what is queued */
+	ROUTE_ON_HOLD,    /* defer new mail; hold what is queued */
+	ROUTE_DELETED,    /* remove the domain from the tables */
+	ROUTE_STATES
+};
+
+struct route_entry {
+	char *domain; /* owned */
+	enum route_state state;
+	struct home home; /* no keys: keep the next hop that the tables have */
+};
+
+struct route_maps_request {
+	/* The MTA answers mesh-probe@HOST with `key`, before any other rule (SPEC 11.2). */
+	struct domain_list probe_hosts;
+	uint8_t key[KEY_SIZE];
+	struct route_entry *routes;
+	unsigned count;
+};
+
+/* Routes that are in the tables but not in the request. They stay as they are. Only domain, host and port
+ * are set. */
+struct route_maps_result {
+	struct route_entry *unlisted;
+	unsigned count;
+};
+
+/* --- JOB_ALERT_MAIL ------------------------------------------------------------------------------------ */
+
+/* The mail goes to the setting alert_to, if that is set, and quotes `meshctl status`. */
+struct alert_request {
+	char domain[DOMAIN_LENGTH_MAX + 1]; /* whose mail is concerned */
+	bool is_recovery;                   /* its mail arrives again */
+};
+
+/* --- any job ------------------------------------------------------------------------------------------- */
+
+/* Initialise with {.type = ...}; enum job names the member that each type uses. */
+struct job_request {
+	enum job type;
+	struct domain_list domains;
+	struct relay_probe_request relay_probe;
+	struct home_probe_request home_probe;
+	struct delegation_request delegation;
+	struct recipient_lists recipients;
+	struct route_maps_request route_maps;
+	struct alert_request alert;
+};
+
+/* Initialise with {.type = ..., .id = ...}. After an error all members below `rejected` are empty. */
+struct job_result {
+	enum job type;
+	uint64_t id; /* from context_start_job() */
+	enum job_error error;
+	char reason[REASON_SIZE]; /* of the error, or the first rejected entry */
+	unsigned rejected;        /* independent entries that were not understood, and are missing below */
+
+	struct mx_result mx;
+	struct relay_probe_result relay_probe;
+	struct home_probe_result home_probe;
+	struct mta_probe_result mta_probe;
+	struct queue_result queue;
+	struct delegation_result delegation;
+	struct recipient_lists recipients;
+	struct route_maps_result route_maps;
+};
+
+/* Frees the lists of a request or a result, and empties it but for `type` and `id`. */
+void job_request_fini(struct job_request *request);
+void job_result_fini(struct job_result *result);
+
+/* Empties `result`, and marks it as failed. The first line of `reason` is kept, sanitized. */
+void job_result_fail(struct job_result *result, enum job_error error, struct bytes reason);
+
+/* Appends a copy of `name`, which needs no NUL. */
+void domain_list_add(struct domain_list *list, struct bytes name);
+
+/* Appends a list with copies of `domain` and `local_parts`. */
+void recipient_lists_add(struct recipient_lists *lists, const char *domain, struct bytes local_parts);
+
+/* Frees the lists and empties the set. */
+void recipient_lists_fini(struct recipient_lists *lists);
+
+/* Returns the answer for `domain`, or NULL. The pointer lives as long as `result`. */
+const struct mx_answer *mx_result_find(const struct mx_result *result, const char *domain);
