@@ -23,7 +23,7 @@ static bool is_directly_reachable(struct core *core)
 	const struct settings *settings = ctx->settings;
 
 	/* Its mailboxes are elsewhere, and nobody has told this mail server the way. */
-	if (settings->home.port != 0 && core->mta.is_known && settings->domain_count > 0 &&
+	if (settings->home_server.port != 0 && core->mta.is_known && settings->domain_count > 0 &&
 	        !mta_has_domain(&core->mta, settings->domains->text))
 		return false;
 	if (relay_is_reachable(ctx, &core->members, &core->delegation, self, 0)) {

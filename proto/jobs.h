@@ -121,7 +121,7 @@ struct relay_probe_result {
 /* --- JOB_HOME_PROBE ------------------------------------------------------------------------------------ */
 
 struct home_probe_request {
-	struct home home;
+	struct next_hop next_hop;
 	char domain[DOMAIN_LENGTH_MAX + 1];
 };
 
@@ -264,7 +264,7 @@ enum route_state {
 struct route_entry {
 	char *domain; /* owned */
 	enum route_state state;
-	struct home home; /* no keys: keep the next hop that the tables have */
+	struct next_hop next_hop; /* no pins: keep the next hop that the tables have */
 };
 
 struct route_maps_request {

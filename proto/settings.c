@@ -49,6 +49,17 @@ const struct denied *settings_denied(const struct settings *settings, const uint
 	return sorted_find(settings->denied, settings->denied_count, sizeof *settings->denied, key, by_key);
 }
 
+struct queue_quota settings_queue_quota(const struct settings *settings, const uint8_t key[KEY_SIZE])
+{
+	const struct friend *friend = settings_friend(settings, key);
+
+	if (friend != NULL && friend->queue_quota.messages > 0)
+		return friend->queue_quota;
+	if (settings->queue_quota.messages > 0)
+		return settings->queue_quota;
+	return (struct queue_quota){QUOTA_DEFAULT_MESSAGES, QUOTA_DEFAULT_MIB};
+}
+
 bool settings_claims(const struct settings *settings, const char *domain)
 {
 	return sorted_find(settings->domains, settings->domain_count, sizeof *settings->domains, domain,

@@ -11,12 +11,30 @@ struct domain_name {
 	char text[DOMAIN_LENGTH_MAX + 1];
 };
 
+/* How much mail a relay queues for one friend (SPEC 8.12). */
+struct queue_quota {
+	uint32_t messages; /* 0: not set */
+	uint32_t mib;
+};
+
+/* Two weeks of about 700 messages and 290 MiB a day. */
+enum { QUOTA_DEFAULT_MESSAGES = 10000, QUOTA_DEFAULT_MIB = 4096 };
+
+/* The setting `home`: a server on another machine, to which the member's own MTA forwards. */
+struct home_server {
+	char host[DOMAIN_LENGTH_MAX + 1]; /* a name or an address */
+	uint16_t port;                    /* 0: not set */
+	uint8_t pins[PINS_MAX][PIN_SIZE];
+	unsigned pin_count;
+};
+
 /* Somebody with whom this operator has exchanged keys. */
 struct friend
 {
 	uint8_t key[KEY_SIZE];
-	char name[MEMBER_NAME_BYTES]; /* what this operator calls him */
-	struct endpoint endpoint;     /* where to dial him first */
+	char name[MEMBER_NAME_BYTES];   /* what this operator calls him */
+	struct endpoint endpoint;       /* where to dial it; the address is also its next hop */
+	struct queue_quota queue_quota; /* zeroes: as in struct settings */
 };
 
 struct denied {
@@ -46,7 +64,8 @@ struct settings {
 	bool drain;              /* about to stop relaying */
 	unsigned outbound_limit; /* recipients on the Internet to whom each friend may write in a day; 0: none
 	                          */
-	struct home home;        /* port 0: this machine's mail server, which the agent looks at */
+	struct home_server home_server; /* only for `meshctl setup home`; the core doesn't read it */
+	struct queue_quota queue_quota; /* for each friend that has none of its own; zeroes: the default */
 	const struct prefix *test_networks; /* whose addresses count as the Internet's */
 	unsigned test_network_count;
 
@@ -66,6 +85,8 @@ void settings_destroy(struct settings *settings);
 
 const struct friend *settings_friend(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 const struct denied *settings_denied(const struct settings *settings, const uint8_t key[KEY_SIZE]);
+/* Returns the queue quota for a member: its own, else the one for all friends, else the default. */
+struct queue_quota settings_queue_quota(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 bool settings_claims(const struct settings *settings, const char *domain);
 /* From whom the operator takes it, whatever public DNS says; NULL: he hasn't said. */
 const uint8_t *settings_accepted(const struct settings *settings, const char *domain);

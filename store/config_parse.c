@@ -195,7 +195,7 @@ static bool set_mta(struct reading *r)
 /* HOST PORT KEY... */
 static bool set_home(struct reading *r)
 {
-	struct home *home = &r->out->settings.home;
+	struct home_server *home = &r->out->settings.home_server;
 	struct word host = word_of(r->line, 1);
 
 	if (r->line->count < 4)
@@ -207,8 +207,8 @@ static bool set_home(struct reading *r)
 		return false;
 	snprintf(home->host, sizeof home->host, "%.253s", host.text);
 	for (unsigned i = 3; i < r->line->count && i < 3 + PINS_MAX; i++) {
-		home->key_count = i - 2;
-		if (!pin_parse(r->line->fields[i], home->keys[i - 3]))
+		home->pin_count = i - 2;
+		if (!pin_parse(r->line->fields[i], home->pins[i - 3]))
 			return fail(r, "",
 			        gettext("\"%s\" is no key. It has 64 characters, 0 to 9 and a to f"),
 			        word_of(r->line, i).text);

@@ -49,35 +49,44 @@ static void put_pin(struct writer *w, const uint8_t pin[PIN_SIZE])
 	writer_texts(w, sodium_bin2hex(hex, sizeof hex, pin, PIN_SIZE));
 }
 
-/* Writes a next hop: HOST PORT PIN,PIN. HOST and the pins may be absent. */
-static void put_next_hop(struct writer *w, const struct home *home)
+/* Writes ADDRESS PORT. ADDRESS may be absent. */
+static void put_address_and_port(struct writer *w, const struct next_hop *next_hop)
 {
-	writer_format(w, "%s %u ", home->host[0] != '\0' ? home->host : absent, home->port);
-	if (home->key_count == 0)
-		writer_texts(w, absent);
-	for (unsigned i = 0; i < home->key_count; i++) {
+	const struct address *address = &next_hop->address;
+
+	writer_format(
+	        w, "%s %u", address->length > 0 ? address_text(address).text : absent, next_hop->home.port);
+}
+
+/* Writes a next hop: ADDRESS PORT PIN,PIN. ADDRESS and the pins may be absent. */
+static void put_next_hop(struct writer *w, const struct next_hop *next_hop)
+{
+	const struct home *home = &next_hop->home;
+
+	put_address_and_port(w, next_hop);
+	writer_texts(w, " ", home->pin_count == 0 ? absent : "");
+	for (unsigned i = 0; i < home->pin_count; i++) {
 		writer_texts(w, i > 0 ? "," : "");
-		put_pin(w, home->keys[i]);
+		put_pin(w, home->pins[i]);
 	}
 }
 
-static void take_host_and_port(struct fields *fields, struct home *home)
+static void take_address_and_port(struct fields *fields, struct next_hop *next_hop)
 {
-	struct address address;
+	char text[ADDRESS_TEXT_BYTES] = "";
 
 	if (!fields_accept(fields, absent)) {
-		fields_string(fields, home->host, sizeof home->host);
-		fields->failed |= address_parse(home->host, strlen(home->host), &address) != RESULT_OK &&
-		                  domain_check(home->host, strlen(home->host)) != RESULT_OK;
+		fields_string(fields, text, sizeof text);
+		fields->failed |= address_parse(text, strlen(text), &next_hop->address) != RESULT_OK;
 	}
-	home->port = (uint16_t)fields_number(fields, UINT16_MAX);
+	next_hop->home.port = (uint16_t)fields_number(fields, UINT16_MAX);
 }
 
-static void take_next_hop(struct fields *fields, struct home *home)
+static void take_next_hop(struct fields *fields, struct next_hop *next_hop)
 {
-	take_host_and_port(fields, home);
+	take_address_and_port(fields, next_hop);
 	if (!fields_accept(fields, absent))
-		home->key_count = fields_pins(fields, home->keys, PINS_MAX);
+		next_hop->home.pin_count = fields_pins(fields, next_hop->home.pins, PINS_MAX);
 }
 
 /* Takes a domain that ends the line, and appends it to `list`. */
@@ -322,7 +331,7 @@ static void decode_relay_probe_result(struct bytes text, struct job_result *resu
 
 /* --- home-probe ------------------------------------------------------------------------------------------
  *
- * Request:	HOST PORT PIN,PIN DOMAIN
+ * Request:	ADDRESS PORT PIN,PIN DOMAIN
  * Result:	ok|deferred|rejected|wrong-key|unreachable [REASON]
  */
 
@@ -336,7 +345,7 @@ static const char *const home_statuses[HOME_STATUSES] = {
 
 static void encode_home_probe_request(struct writer *w, const struct job_request *request)
 {
-	put_next_hop(w, &request->home_probe.home);
+	put_next_hop(w, &request->home_probe.next_hop);
 	writer_texts(w, " ", request->home_probe.domain, "\n");
 }
 
@@ -346,7 +355,7 @@ static bool decode_home_probe_request(struct bytes text, struct job_request *req
 
 	if (!fields_next_line(&text, &fields))
 		return false;
-	take_next_hop(&fields, &request->home_probe.home);
+	take_next_hop(&fields, &request->home_probe.next_hop);
 	fields_domain(&fields, request->home_probe.domain);
 	return fields_end(&fields) && !fields_next_line(&text, &fields);
 }
@@ -748,7 +757,7 @@ static void encode_route_maps_request(struct writer *w, const struct job_request
 		writer_format(w, "%s probe %s\n", maps->probe_hosts.names[i], key_text(maps->key).text);
 	for (unsigned i = 0; i < maps->count; i++) {
 		writer_texts(w, maps->routes[i].domain, " ", route_states[maps->routes[i].state], " ");
-		put_next_hop(w, &maps->routes[i].home);
+		put_next_hop(w, &maps->routes[i].next_hop);
 		writer_texts(w, "\n");
 	}
 }
@@ -770,7 +779,7 @@ static bool decode_route_maps_request(struct bytes text, struct job_request *req
 
 			text_set(&route->domain, text_bytes(name));
 			route->state = fields_keyword(&fields, route_states, ROUTE_STATES);
-			take_next_hop(&fields, &route->home);
+			take_next_hop(&fields, &route->next_hop);
 		}
 		if (!fields_end(&fields))
 			return false;
@@ -783,8 +792,9 @@ static void encode_route_maps_result(struct writer *w, const struct job_result *
 	for (unsigned i = 0; i < result->route_maps.count; i++) {
 		const struct route_entry *route = &result->route_maps.unlisted[i];
 
-		writer_format(w, "%s %s %u\n", route->domain,
-		        route->home.host[0] != '\0' ? route->home.host : absent, route->home.port);
+		writer_texts(w, route->domain, " ");
+		put_address_and_port(w, &route->next_hop);
+		writer_texts(w, "\n");
 	}
 }
 
@@ -798,7 +808,7 @@ static void decode_route_maps_result(struct bytes text, struct job_result *resul
 		struct route_entry route = {.state = ROUTE_ACTIVE};
 
 		fields_domain(&fields, domain);
-		take_host_and_port(&fields, &route.home);
+		take_address_and_port(&fields, &route.next_hop);
 		if (!fields_end(&fields)) {
 			reject_entry(result, &fields);
 			continue;

@@ -125,45 +125,20 @@ int job_relay_probe(const struct job_input *input)
 /* --- a home ----------------------------------------------------------------------------------------------
  */
 
-static bool resolve(const char *host, struct address *out)
-{
-	struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found = NULL;
-	struct sockaddr_storage endpoint = {.ss_family = AF_UNSPEC};
-	uint16_t port;
-	bool good;
-
-	if (address_parse(host, strlen(host), out) == RESULT_OK)
-		return true;
-	good = getaddrinfo(host, NULL, &hints, &found) == 0;
-	if (good)
-		memcpy(&endpoint, found->ai_addr, found->ai_addrlen);
-	good = good && sockaddr_address(&endpoint, out, &port) == RESULT_OK;
-	if (found != NULL)
-		freeaddrinfo(found);
-	return good;
-}
-
 int job_home_probe(const struct job_input *input)
 {
-	const struct address anywhere = {.length = 0};
 	char name[DOMAIN_LENGTH_MAX + 1], domain[DOMAIN_LENGTH_MAX + 1];
 	struct lines lines;
 	struct line line = first_line(input, &lines);
 	bool is_known = false;
-	struct address to;
-	struct home home;
+	struct next_hop next_hop;
 	struct smtp smtp;
 
-	if (!home_parse(&line, 0, &home) || !field_text(&line, 3, domain, sizeof domain))
+	if (!next_hop_parse(&line, 0, &next_hop) || !field_text(&line, 3, domain, sizeof domain))
 		return 1;
-	if (!resolve(home.host, &to) || !address_is_usable_host(&to)) {
-		puts("unreachable its host has no address");
-		return 0;
-	}
 	own_name(&input->config, name, sizeof name);
 	/* In the VPN it knows us by our address there. */
-	if (!smtp_open(&smtp, address_is_global(&to) ? &anywhere : &input->config.settings.vpn.address, &to,
-	            home.port)) {
+	if (!smtp_open(&smtp, &input->config.settings.vpn.address, &next_hop.address, next_hop.home.port)) {
 		printf("unreachable %s\n", smtp.text);
 		return 0;
 	}
@@ -172,8 +147,8 @@ int job_home_probe(const struct job_input *input)
 	} else if (!smtp_secure(&smtp, name)) {
 		printf("wrong-key %s\n", smtp.text);
 	} else {
-		for (unsigned i = 0; i < home.key_count; i++)
-			is_known |= memcmp(home.keys[i], smtp.key, PIN_SIZE) == 0;
+		for (unsigned i = 0; i < next_hop.home.pin_count; i++)
+			is_known |= memcmp(next_hop.home.pins[i], smtp.key, PIN_SIZE) == 0;
 		if (!is_known)
 			puts("wrong-key it shows another TLS key");
 		else if (smtp.code / 100 == 2 && smtp_command(&smtp, "MAIL FROM:<>") / 100 == 2 &&

@@ -23,9 +23,9 @@ struct tally {
 
 static bool shows(const struct member *friend, const uint8_t tls_key[PIN_SIZE])
 {
-	for (unsigned k = 0; friend->distance == 1 && friend->is_member && k < friend->card.home.key_count;
+	for (unsigned k = 0; friend->distance == 1 && friend->is_member && k < friend->card.home.pin_count;
 	        k++) {
-		if (memcmp(friend->card.home.keys[k], tls_key, PIN_SIZE) == 0)
+		if (memcmp(friend->card.home.pins[k], tls_key, PIN_SIZE) == 0)
 			return true;
 	}
 	return false;
@@ -107,11 +107,11 @@ bool report_exits(struct agent *agent, const struct request *request, FILE *out)
 		const struct card *card = &members->list[i]->card;
 
 		for (unsigned k = 0; members->list[i]->distance == 1 && card->key != NULL &&
-		                     card->offers_outbound && k < card->home.key_count;
+		                     card->offers_outbound && k < card->home.pin_count;
 		        k++) {
 			char hex[2 * PIN_SIZE + 1];
 
-			fprintf(out, "%s\n", sodium_bin2hex(hex, sizeof hex, card->home.keys[k], PIN_SIZE));
+			fprintf(out, "%s\n", sodium_bin2hex(hex, sizeof hex, card->home.pins[k], PIN_SIZE));
 		}
 	}
 	return true;

@@ -149,7 +149,11 @@ bool report_domains(struct agent *agent, const struct request *request, FILE *ou
 			        "%s{\"domain\":\"%s\",\"member\":\"%s\",\"state\":\"%s\",\"home\":\"%s\","
 			        "\"port\":%u}",
 			        i > 0 ? "," : "", route->domain, key_text(route->member).text,
-			        reason[route->state], route->next_hop->home.host, route->next_hop->home.port);
+			        reason[route->state],
+			        route->next_hop.address.length > 0
+			                ? address_text(&route->next_hop.address).text
+			                : "",
+			        route->next_hop.home.port);
 		else
 			fprintf(out, "%-32s %-16s %s\n", route->domain, whose.text, reason[route->state]);
 	}

@@ -24,15 +24,13 @@ struct draft {
 	uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE];
 };
 
-static void put_home(const struct context *ctx, const struct mta_monitor *server, struct home *home)
+static void put_home(const struct mta_monitor *server, struct home *home)
 {
-	*home = ctx->settings->home;
-	if (home->port != 0 || server->port == 0)
+	if (server->port == 0)
 		return;
-	snprintf(home->host, sizeof home->host, "%s", address_text(&ctx->settings->vpn.address).text);
 	home->port = server->port;
-	home->key_count = server->key_count;
-	memcpy(home->keys, server->keys, sizeof home->keys);
+	home->pin_count = server->key_count;
+	memcpy(home->pins, server->keys, sizeof home->pins);
 }
 
 static void draft_init(struct draft *draft, const struct context *ctx, const struct members *members,
@@ -62,7 +60,7 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .domains = writer_bytes(&draft->domains)};
 	snprintf(card->name, sizeof card->name, "%s", settings->name);
 	snprintf(card->banner, sizeof card->banner, "%s", server->banner);
-	put_home(ctx, server, &card->home);
+	put_home(server, &card->home);
 }
 
 static void draft_fini(struct draft *draft)

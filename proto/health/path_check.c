@@ -51,7 +51,7 @@ static struct finding judge_server(
 	if (report != NULL)
 		return found(SERVER_IS_OPEN, members_find(view->zone.members, report->relay), report->open);
 	/* A home that meshd.conf names is judged by the relays. */
-	if (ctx->settings->home.port != 0)
+	if (ctx->settings->home_server.port != 0)
 		return fine;
 	if (!server->is_known)
 		return found(server->reason[0] != '\0' ? SERVER_DOWN : SERVER_UNKNOWN, NULL, server->reason);

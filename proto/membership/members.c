@@ -410,7 +410,7 @@ enum result members_accept_card(struct members *members, struct context *ctx, st
 		member->found[0] = (struct probe_result){.reached_ms = 0};
 	if (address_compare(&card.public6, &member->card.public6) != 0)
 		member->found[1] = (struct probe_result){.reached_ms = 0};
-	has_lost_home = card.home.key_count == 0 && member->card.home.key_count > 0;
+	has_lost_home = card.home.pin_count == 0 && member->card.home.pin_count > 0;
 	if (denied != NULL) { /* it says where his letters go. Whom he has brought stays for a while, whatever
 		                 he says */
 		member->card.home = has_lost_home ? member->card.home : card.home;

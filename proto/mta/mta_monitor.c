@@ -19,11 +19,9 @@ void mta_monitor_fini(struct mta_monitor *server)
 void mta_monitor_restore(struct mta_monitor *server, const struct card *last)
 {
 	memcpy(server->banner, last->banner, sizeof server->banner);
-	if (strcmp(last->home.host, address_text(&last->vpn.address).text) != 0)
-		return;
 	server->port = last->home.port;
-	server->key_count = last->home.key_count;
-	memcpy(server->keys, last->home.keys, sizeof server->keys);
+	server->key_count = last->home.pin_count;
+	memcpy(server->keys, last->home.pins, sizeof server->keys);
 }
 
 bool mta_has_domain(const struct mta_monitor *server, const char *domain)

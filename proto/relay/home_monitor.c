@@ -12,7 +12,6 @@ enum {
 	BAD_MS = 3000,
 	BAD_LAST_MS = 30000,
 	AWAY_MS = 15000,
-	ASKED_MAX = 4,
 	MISSED_MS = 300000,
 	REST_MS = 20000
 };
@@ -44,7 +43,7 @@ void home_monitor_hint(
 	for (unsigned i = 0; i < home_monitor->count; i++) {
 		struct home_state *home = &home_monitor->list[i];
 
-		if (address->length == 0 || strcmp(home->home.host, address_text(address).text) == 0) {
+		if (address->length == 0 || address_compare(&home->home.address, address) == 0) {
 			home->next_ms = ctx->now.mono_ms;
 			home->wait_ms = 0;
 		}
@@ -83,11 +82,11 @@ static void settle(struct home_monitor *home_monitor, const struct context *ctx,
 	for (unsigned i = 0; i < routes->count; i++) {
 		const struct route *route = &routes->list[i];
 		const struct member *member;
-		const struct home *endpoint;
+		struct next_hop endpoint;
 		struct home_state *home = home_monitor_for_route(home_monitor, route);
 
 		if ((home != NULL && home->is_claimed) || route->state >= ROUTE_ON_HOLD ||
-		        route->next_hop->home.key_count == 0)
+		        route->next_hop.home.pin_count == 0)
 			continue;
 		home = home != NULL ? home
 		                    : sorted_get_or_insert(&home_monitor->list, &home_monitor->count,
@@ -96,16 +95,14 @@ static void settle(struct home_monitor *home_monitor, const struct context *ctx,
 		home->is_claimed = member != NULL && domains_contain(member->card.domains, route->domain);
 		if (home->domain[0] != '\0' && !home->is_claimed)
 			continue;
-		endpoint = member != NULL && member->card.home.key_count > 0 ? &member->card.home
-		                                                             : &route->next_hop->home;
-		if (home->home.port == 0)
+		endpoint = routes_wanted_next_hop(ctx, route, member);
+		if (home->home.home.port == 0)
 			home->since_ms = ctx->now.mono_ms;
-		if (!home_equal(&home->home, endpoint)) {
+		if (!next_hop_equal(&home->home, &endpoint)) {
 			home->next_ms = ctx->now.mono_ms;
 			home->is_old = home->asked != 0;
 		}
-		home->home = *endpoint;
-		memcpy(home->sponsor, route->sponsor, KEY_SIZE);
+		home->home = endpoint;
 		snprintf(home->domain, sizeof home->domain, "%s", route->domain);
 	}
 	for (unsigned i = 0; i < home_monitor->count; i++) {
@@ -115,23 +112,9 @@ static void settle(struct home_monitor *home_monitor, const struct context *ctx,
 	home_monitor->count = kept;
 }
 
-/* Homes of whom a friend has brought are asked a few at a time: each can let us wait for a minute. Who waits
- * longer comes first. */
-static bool has_place(const struct home_monitor *home_monitor, const struct home_state *home)
-{
-	bool is_friend = memcmp(home->sponsor, home->member, KEY_SIZE) == 0;
-	unsigned asked = 0;
-
-	for (unsigned i = 0; i < home_monitor->count && asked < ASKED_MAX && !is_friend; i++)
-		asked +=
-		        (home_monitor->list[i].asked != 0 || home_monitor->list[i].next_ms < home->next_ms) &&
-		        memcmp(home->sponsor, home_monitor->list[i].sponsor, KEY_SIZE) == 0;
-	return asked < ASKED_MAX;
-}
-
 static void ask(struct context *ctx, struct home_state *home)
 {
-	struct job_request request = {.type = JOB_HOME_PROBE, .home_probe.home = home->home};
+	struct job_request request = {.type = JOB_HOME_PROBE, .home_probe.next_hop = home->home};
 
 	memcpy(request.home_probe.domain, home->domain, sizeof home->domain);
 	home->asked = context_start_job(ctx, &request);
@@ -206,7 +189,7 @@ void home_monitor_run(struct home_monitor *home_monitor, struct context *ctx, co
 	for (unsigned i = 0; i < home_monitor->count; i++) {
 		struct home_state *home = &home_monitor->list[i];
 
-		if (home->asked == 0 && context_is_time(ctx, home->next_ms) && has_place(home_monitor, home))
+		if (home->asked == 0 && context_is_time(ctx, home->next_ms))
 			ask(ctx, home);
 		/* The tables may have to name its new place first. */
 		if (home->back_ms == 0 || queue->listed_ms <= home->back_ms ||
@@ -242,7 +225,7 @@ void home_monitor_on_result(struct home_monitor *home_monitor, struct context *c
 		/* What this machine couldn't find out says nothing of the home. */
 		if (word == HOME_UNKNOWN)
 			return;
-		if (word < HOME_WRONG_KEY && !home_equal(&home->answered, &home->home)) {
+		if (word < HOME_WRONG_KEY && !next_hop_equal(&home->answered, &home->home)) {
 			home->answered = home->home;
 			home_monitor->generation++;
 		}

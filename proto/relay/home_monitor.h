@@ -9,10 +9,9 @@
 
 struct home_state {
 	uint8_t member[KEY_SIZE];
-	bool is_claimed;           /* its card has the domain below */
-	uint8_t sponsor[KEY_SIZE]; /* who has brought this member, also when he has left */
-	struct home home;          /* where it is asked */
-	struct home answered;      /* where it has answered last */
+	bool is_claimed;          /* its card has the domain below */
+	struct next_hop home;     /* where it is asked */
+	struct next_hop answered; /* where it has answered last */
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	enum home_status word;
 	int64_t since_ms;

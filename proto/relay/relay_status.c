@@ -396,7 +396,7 @@ static size_t listed_by(const struct relay_status *relay_status, const struct ro
 	for (unsigned i = 0; i < relay_status->recipients_count; i++) {
 		const struct route *route = routes_find(routes, relay_status->recipients[i].domain);
 
-		if (route != NULL && memcmp(route->sponsor, friend, KEY_SIZE) == 0 &&
+		if (route != NULL && memcmp(route->member, friend, KEY_SIZE) == 0 &&
 		        strcmp(route->domain, but) != 0)
 			length += relay_status->recipients[i].length;
 	}
@@ -414,7 +414,7 @@ static void hear_recipients(struct relay_status *relay_status, struct context *c
 	memcpy(domain, message->domain.data, message->domain.length);
 	route = row_of(routes, domain, member->key);
 	if (route == NULL || !is_recipients(message->text) ||
-	        listed_by(relay_status, routes, route->sponsor, domain) + message->text.length >
+	        listed_by(relay_status, routes, route->member, domain) + message->text.length >
 	                LISTS_BYTES_MAX)
 		return;
 	list = set_list(relay_status, domain, member->key, message->text);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/relay/home_monitor.h"
 
-#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -21,47 +20,14 @@ enum {
 	                       open longer */
 	RETRY_MS = 1000,
 	RETRY_LAST_MS = 60000,
-	WAITING_MAX = 1000,            /* letters for all whom a friend has brought, himself included, */
-	WAITING_KIB_MAX = 1024 * 1024, /* and their size */
 };
 
 static const uint8_t nobody[KEY_SIZE];
 
-static void leave_way(struct routes *routes, struct next_hop *next_hop)
-{
-	if (next_hop == NULL || --next_hop->routes > 0)
-		return;
-	tdelete(next_hop, &routes->next_hops, by_name);
-	free(next_hop);
-}
-
-static void set_way(struct routes *routes, struct route *route, const struct home *home)
-{
-	struct next_hop next_hop = {.home = *home}, **shared;
-	struct writer w = {.max = sizeof next_hop.text - 1};
-
-	home_format(&w, home);
-	memcpy(next_hop.text, w.data, w.length);
-	writer_fini(&w);
-	leave_way(routes, route->next_hop);
-	shared = tsearch(&next_hop, &routes->next_hops, by_name);
-	MEMORY(shared != NULL);
-	if (*shared == &next_hop) /* a new one: the tree gets a copy that lasts */
-		*shared = memcpy(allocate(1, sizeof next_hop), &next_hop, sizeof next_hop);
-	route->next_hop = *shared;
-	route->next_hop->routes++;
-}
-
-static void row_fini(struct routes *routes, struct route *route)
-{
-	leave_way(routes, route->next_hop);
-	free(route->domain);
-}
-
 void routes_fini(struct routes *routes)
 {
 	for (unsigned i = 0; i < routes->count; i++)
-		row_fini(routes, &routes->list[i]);
+		free(routes->list[i].domain);
 	free(routes->list);
 	free(routes->serves);
 	free(routes->wishes);
@@ -81,47 +47,46 @@ static void keep(struct context *ctx, const struct route *route)
 	char name[DOMAIN_LENGTH_MAX + 1];
 	struct writer w = {.max = 4096};
 
-	if (route->next != ROUTE_DELETED)
-		writer_format(&w, "%s %s %d %lld %lld %s", key_text(route->member).text,
-		        key_text(route->sponsor).text, route->next == ROUTE_ON_HOLD,
-		        (long long)route->until_s, (long long)route->wanted_s, route->next_hop->text);
+	if (route->next != ROUTE_DELETED) {
+		writer_format(&w, "%s %d %lld %lld ", key_text(route->member).text,
+		        route->next == ROUTE_ON_HOLD, (long long)route->until_s, (long long)route->wanted_s);
+		next_hop_format(&w, &route->next_hop);
+	}
 	snprintf(name, sizeof name, "row %.248s", route->domain);
 	context_persist(ctx, name, writer_bytes(&w));
 	writer_fini(&w);
 }
 
-static struct route *add(struct routes *routes, const char *domain, const struct home *home)
+static struct route *add(struct routes *routes, const char *domain, const struct next_hop *next_hop)
 {
 	struct route *route = array_insert(&routes->list, &routes->count,
 	        sorted_lower_bound(routes->list, routes->count, sizeof *routes->list, domain, by_name_at),
 	        sizeof *route);
 
 	text_set(&route->domain, text_bytes(domain));
-	set_way(routes, route, home);
+	route->next_hop = *next_hop;
 	return route;
 }
 
 void routes_restore(struct routes *routes, const char *domain, struct bytes value)
 {
 	struct lines lines = lines_of(value);
-	uint8_t member[KEY_SIZE], sponsor[KEY_SIZE];
-	struct home home;
+	uint8_t member[KEY_SIZE];
+	struct next_hop home;
 	struct line line;
 	struct route *route;
 	uint64_t is_restored, until_s, wanted_s;
 
 	if (domain_check(domain, strlen(domain)) != RESULT_OK || !lines_next(&lines, &line) ||
-	        line.count < 7 ||
+	        line.count < 6 ||
 	        key_parse((const char *)line.fields[0].data, line.fields[0].length, member) != RESULT_OK ||
-	        key_parse((const char *)line.fields[1].data, line.fields[1].length, sponsor) != RESULT_OK ||
-	        !field_number(line.fields[2], true, &is_restored) ||
-	        !field_number(line.fields[3], INT64_MAX, &until_s) ||
-	        !field_number(line.fields[4], INT64_MAX, &wanted_s) || !home_parse(&line, 5, &home) ||
+	        !field_number(line.fields[1], true, &is_restored) ||
+	        !field_number(line.fields[2], INT64_MAX, &until_s) ||
+	        !field_number(line.fields[3], INT64_MAX, &wanted_s) || !next_hop_parse(&line, 4, &home) ||
 	        routes_find(routes, domain) != NULL)
 		return;
 	route = add(routes, domain, &home);
 	memcpy(route->member, member, KEY_SIZE);
-	memcpy(route->sponsor, sponsor, KEY_SIZE);
 	route->state = is_restored ? ROUTE_ON_HOLD : ROUTE_ACTIVE;
 	route->until_s = (int64_t)until_s;
 	route->wanted_s = (int64_t)wanted_s;
@@ -129,18 +94,30 @@ void routes_restore(struct routes *routes, const char *domain, struct bytes valu
 
 /* --- the rule: plan_row() adds a domain if both of these say ACCEPT_OK, and there is room --------------- */
 
-/* First the member: it is a friend or a friend's friend, has chosen this relay, and has a home. */
+bool route_policy_next_hop(const struct context *ctx, const struct member *member, struct next_hop *out)
+{
+	const struct friend *friend = settings_friend(ctx->settings, member->key);
+
+	if (friend == NULL || member->card.home.port == 0 || member->card.home.pin_count == 0 ||
+	        address_compare(&friend->endpoint.address, &ctx->settings->vpn.address) == 0)
+		return false;
+	*out = (struct next_hop){friend->endpoint.address, member->card.home};
+	return true;
+}
+
+/* First the member: it is a friend, has chosen this relay, and has a home. */
 enum accept_status route_policy_check_member(
         const struct context *ctx, const struct mta_monitor *server, const struct member *member)
 {
 	const struct card *card = &member->card;
 	struct bytes domains, name;
 
-	if (!member->is_member || member->distance == 0 || member->distance > 2 || card->key == NULL ||
-	        !ctx->settings->relay || ctx->settings->observe ||
+	if (!member->is_member || member->distance != 1 || card->key == NULL ||
+	        !sorted_set_contains(card->friends, KEY_SIZE, ctx->key, KEY_SIZE) || !ctx->settings->relay ||
+	        ctx->settings->observe ||
 	        !sorted_set_contains(card->selected, KEY16_SIZE, ctx->key, KEY16_SIZE))
 		return ACCEPT_MX_ELSEWHERE;
-	if (card->home.port == 0 || card->home.key_count == 0)
+	if (!route_policy_next_hop(ctx, member, &(struct next_hop){.home.port = 0}))
 		return ACCEPT_NO_HOME;
 	/* Senders find this server by the member's name, for all domains of the member. So if the mailboxes
 	 * of one domain are here, none is taken. */
@@ -295,18 +272,27 @@ static void renew(struct plan *plan, struct route *route, bool is_wanted)
 	keep(plan->ctx, route);
 }
 
+struct next_hop routes_wanted_next_hop(
+        const struct context *ctx, const struct route *route, const struct member *member)
+{
+	struct next_hop wanted = route->next_hop;
+
+	if (member != NULL && !route_policy_next_hop(ctx, member, &wanted) && member->card.home.pin_count > 0)
+		wanted.home = member->card.home;
+	return wanted;
+}
+
 /* Its mail follows its member's home: to a new place once that has answered, since a firewall may shut it.
  * Returns ROUTE_UNVERIFIED while it is away. */
 static enum route_state follow(struct plan *plan, struct route *route, const struct member *member)
 {
-	const struct home *home = member != NULL && member->card.home.key_count > 0 ? &member->card.home
-	                                                                            : &route->next_hop->home;
+	struct next_hop wanted = routes_wanted_next_hop(plan->ctx, route, member);
 	const struct home_state *state = home_monitor_for_route(plan->home_monitor, route);
 
 	route->home_at = state != NULL ? (unsigned)(state - plan->home_monitor->list) : 0;
-	if (!home_equal(&route->next_hop->home, home) && state != NULL &&
-	        home_equal(&state->answered, home)) {
-		set_way(plan->routes, route, home);
+	if (!next_hop_equal(&route->next_hop, &wanted) && state != NULL &&
+	        next_hop_equal(&state->answered, &wanted)) {
+		route->next_hop = wanted;
 		route->next = ROUTE_ACTIVE;
 		keep(plan->ctx, route);
 		plan->changed = true;
@@ -319,11 +305,10 @@ static void give(struct plan *plan, struct route *route, const struct member *me
 {
 	if (memcmp(route->member, member->key, KEY_SIZE) != 0) {
 		memcpy(route->member, member->key, KEY_SIZE);
-		set_way(plan->routes, route, &member->card.home);
+		route_policy_next_hop(plan->ctx, member, &route->next_hop);
 		route->until_s = 0;
 		plan->changed = true;
 	}
-	memcpy(route->sponsor, member->sponsor, KEY_SIZE);
 	route->card_counter = member->card_counter;
 	route->moved_ms = route->closed_ms = 0;
 	route->next = follow(plan, route, member);
@@ -354,7 +339,9 @@ static const struct member *find_heir(
 	                                         : NULL;
 
 	return new_owner != NULL && new_owner->is_member && new_owner->distance > 0 &&
-	                       new_owner->card.key != NULL && new_owner->card.home.key_count > 0 &&
+	                       new_owner->card.key != NULL &&
+	                       route_policy_next_hop(
+	                               plan->ctx, new_owner, &(struct next_hop){.home.port = 0}) &&
 	                       domains_contain(new_owner->card.domains, route->domain)
 	               ? new_owner
 	               : NULL;
@@ -410,11 +397,11 @@ static bool has_room(struct plan *plan, const struct member *member)
 {
 	const struct routes *routes = plan->routes;
 	struct share *share =
-	        sorted_get_or_insert(&plan->shares, &plan->share_count, sizeof *share, member->sponsor);
+	        sorted_get_or_insert(&plan->shares, &plan->share_count, sizeof *share, member->key);
 	bool is_counted = share->count > 0; /* in this plan */
 
 	for (unsigned i = 0; i < routes->count && !is_counted; i++)
-		share->count += memcmp(routes->list[i].sponsor, member->sponsor, KEY_SIZE) == 0;
+		share->count += memcmp(routes->list[i].member, member->key, KEY_SIZE) == 0;
 	return share->count++ < DOMAINS_MAX / (plan->ctx->settings->friend_count + 1);
 }
 
@@ -423,7 +410,7 @@ static bool is_as_before(
         const struct route *route, const struct mx_status *mx_status, const struct member *member)
 {
 	return route->card_counter == member->card_counter && mx_names_member(mx_status, route->member) &&
-	       by_key(route->sponsor, member->sponsor) == 0 && route->state != ROUTE_OVER_QUOTA;
+	       route->state != ROUTE_OVER_QUOTA;
 }
 
 /* One domain, with the wishes for it. Here it enters the tables, or is let go. */
@@ -455,7 +442,8 @@ static void plan_row(
 	}
 	if (route == NULL && !has_room(plan, owner->member))
 		return;
-	route = route != NULL ? route : add(plan->routes, mx_status->domain, &owner->member->card.home);
+	route = route != NULL ? route
+	                      : add(plan->routes, mx_status->domain, &(struct next_hop){.home.port = 0});
 	route->mx_status = endpoint;
 	if (memcmp(route->member, owner->member->key, KEY_SIZE) != 0 &&
 	        is_held(plan, route, owner->member->key))
@@ -467,7 +455,14 @@ static void plan_row(
 /* --- how much may wait -----------------------------------------------------------------------------------
  */
 
-/* What a friend and all whom he brought may have waiting here is bounded together. */
+static bool is_over_quota(const struct plan *plan, const struct share *share)
+{
+	struct queue_quota quota = settings_queue_quota(plan->ctx->settings, share->friend);
+
+	return share->count >= quota.messages || share->kib >= (uint64_t)quota.mib * 1024;
+}
+
+/* Each friend has a quota of its own. */
 static void bound_waiting(struct plan *plan)
 {
 	struct share *shares = NULL;
@@ -479,20 +474,19 @@ static void bound_waiting(struct plan *plan)
 		const struct route *route = routes_find(plan->routes, waiting->domain);
 		struct share *share;
 
-		if (route == NULL || memcmp(route->sponsor, nobody, KEY_SIZE) == 0)
+		if (route == NULL || memcmp(route->member, nobody, KEY_SIZE) == 0)
 			continue;
-		share = sorted_get_or_insert(&shares, &share_count, sizeof *share, route->sponsor);
+		share = sorted_get_or_insert(&shares, &share_count, sizeof *share, route->member);
 		share->count += waiting->count;
 		share->kib += waiting->kib;
-		is_full |= share->count >= WAITING_MAX || share->kib >= WAITING_KIB_MAX;
+		is_full |= is_over_quota(plan, share);
 	}
 	for (unsigned i = 0; is_full && i < plan->routes->count; i++) {
 		struct route *route = &plan->routes->list[i];
 		const struct share *share =
-		        sorted_find(shares, share_count, sizeof *share, route->sponsor, by_key);
+		        sorted_find(shares, share_count, sizeof *share, route->member, by_key);
 
-		if (route->next <= ROUTE_UNVERIFIED && share != NULL &&
-		        (share->count >= WAITING_MAX || share->kib >= WAITING_KIB_MAX))
+		if (route->next <= ROUTE_UNVERIFIED && share != NULL && is_over_quota(plan, share))
 			route->next = ROUTE_OVER_QUOTA;
 	}
 	free(shares);
@@ -566,7 +560,7 @@ static void write_rows(struct routes *routes, struct context *ctx)
 		entry = array_add(&maps->routes, &maps->count, sizeof *entry);
 		text_set(&entry->domain, text_bytes(route->domain));
 		entry->state = route->state;
-		entry->home = route->next_hop->home;
+		entry->next_hop = route->next_hop;
 	}
 	routes->writing = context_start_job(ctx, &request);
 	routes->sent = routes->generation;
@@ -617,7 +611,7 @@ static void adopt(struct routes *routes, const struct context *ctx, const struct
 
 	if (routes_find(routes, entry->domain) != NULL)
 		return;
-	route = add(routes, entry->domain, &entry->home);
+	route = add(routes, entry->domain, &entry->next_hop);
 	route->wanted_s = ctx->now.wall_ms / 1000;
 	route->until_s = route->wanted_s + LEASE_S;
 	routes->wished = 0;
@@ -640,7 +634,7 @@ void routes_on_maps_written(struct routes *routes, struct context *ctx, const st
 	routes->written = routes->sent + 1;
 	for (unsigned i = 0; i < routes->count && routes->sent == routes->generation; i++) {
 		if (routes->list[i].state == ROUTE_DELETED) {
-			row_fini(routes, &routes->list[i]);
+			free(routes->list[i].domain);
 			routes->wished = 0;
 		} else if (kept++ != i) {
 			routes->list[kept - 1] = routes->list[i];

@@ -26,23 +26,15 @@
 
 struct home_monitor;
 
-/* A home as the tables name it. Rows with the same home share one. */
-struct next_hop {
-	char text[DOMAIN_LENGTH_MAX + 8 + PINS_MAX * (2 * PIN_SIZE + 1)];
-	struct home home;
-	unsigned routes; /* that go this way */
-};
-
 /* All are gone through at each change. So they are small. */
 struct route {
 	char *domain;                  /* its own */
-	struct next_hop *next_hop;     /* where its mail goes */
+	struct next_hop next_hop;      /* where its mail goes */
 	uint64_t card_counter;         /* of the card by which it was wanted in the last plan; 0: it wasn't */
 	unsigned mx_status;            /* its place among the looks, */
 	unsigned home_at;              /* and that of its member among the homes, as it was last */
 	enum route_state state, next;  /* as the tables are to say, and as the plan that is being made says */
 	uint8_t member[KEY_SIZE];      /* whose; zeroes: nobody knows yet, it was found in the tables */
-	uint8_t sponsor[KEY_SIZE];     /* who has brought this member; zeroes: not known */
 	int64_t until_s;               /* wall: when the lease is over */
 	int64_t wanted_s;              /* wall: when it was wanted last */
 	int64_t moved_ms;              /* since then another member is to have it; 0: none is */
@@ -53,7 +45,6 @@ struct route {
 struct routes {
 	struct route *list; /* in order of domain */
 	unsigned count;
-	void *next_hops;               /* a tree of tsearch(3) */
 	uint8_t (*serves)[KEY16_SIZE]; /* members for whom mail is taken here, in order */
 	unsigned serves_count;
 	struct wish *wishes; /* domains of these members and of this node, in order. They point into cards and
@@ -77,6 +68,13 @@ struct route *routes_find(const struct routes *routes, const char *domain);
 
 /* What was kept of a row: "row DOMAIN". */
 void routes_restore(struct routes *routes, const char *domain, struct bytes value);
+
+/* The next hop for a member (SPEC 8.10). False: it is no friend, or has no usable home. */
+bool route_policy_next_hop(const struct context *ctx, const struct member *member, struct next_hop *out);
+
+/* Where the route is to lead once the home has answered there. A former friend keeps its last address. */
+struct next_hop routes_wanted_next_hop(
+        const struct context *ctx, const struct route *route, const struct member *member);
 
 /* Whether this relay serves a member, and why not: ACCEPT_OK, ACCEPT_LOCAL_DOMAIN or ACCEPT_NO_HOME. Who
  * isn't asked to, or is too far away, gets ACCEPT_MX_ELSEWHERE. */

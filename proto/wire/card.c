@@ -104,20 +104,9 @@ static const struct value card_values[] = {
         C(FIELD_BIN, selected, CARD_SELECTED_MAX *KEY16_SIZE),
         C(FIELD_BIN, serves, CARD_SERVES_MAX *KEY16_SIZE),
         C(FIELD_STR, domains, CARD_SIZE_MAX),
-        C(FIELD_STRING, home.host, 0),
         C(FIELD_UINT, home.port, UINT16_MAX),
-        ARRAY_FIELD(struct card, home.keys, home.key_count, PINS_MAX, &schema_bytes),
+        ARRAY_FIELD(struct card, home.pins, home.pin_count, PINS_MAX, &schema_bytes),
 };
-
-/* Whom strangers or relays are sent to is a host, and what becomes a line of a table is a name or an address.
- */
-static bool is_host(const char *host)
-{
-	struct address address;
-
-	return host[0] == '\0' || domain_check(host, strlen(host)) == RESULT_OK ||
-	       (address_parse(host, strlen(host), &address) == RESULT_OK && address_is_usable_host(&address));
-}
 
 static bool is_place(const struct address *address, unsigned length)
 {
@@ -132,7 +121,6 @@ static enum result check_card(const void *record)
 	        address_is_usable_host(&card->vpn.address) && card->vpn.port > 0 &&
 	        is_place(&card->public4, ADDRESS_V4_BYTES) && is_place(&card->public6, ADDRESS_V6_BYTES) &&
 	        (card->banner[0] == '\0' || domain_check(card->banner, strlen(card->banner)) == RESULT_OK) &&
-	        is_host(card->home.host) && (card->home.host[0] == '\0') == (card->home.port == 0) &&
 	        is_list(card->friends, KEY_SIZE) && is_list(card->selected, KEY16_SIZE) &&
 	        is_list(card->serves, KEY16_SIZE) && is_domains(card->domains);
 
@@ -212,15 +200,20 @@ void attestation_entry(
 /* --- homes as text ---------------------------------------------------------------------------------------
  */
 
-void home_format(struct writer *w, const struct home *home)
+void next_hop_format(struct writer *w, const struct next_hop *next_hop)
 {
-	writer_format(w, "%s %u ", home->host[0] != '\0' ? home->host : "-", home->port);
-	for (unsigned i = 0; i < home->key_count; i++) {
+	const struct home *home = &next_hop->home;
+	struct address_text address = {"-"};
+
+	if (next_hop->address.length > 0)
+		address = address_text(&next_hop->address);
+	writer_format(w, "%s %u ", address.text, home->port);
+	for (unsigned i = 0; i < home->pin_count; i++) {
 		char hex[2 * PIN_SIZE + 1];
 
-		writer_texts(w, i > 0 ? "," : "", sodium_bin2hex(hex, sizeof hex, home->keys[i], PIN_SIZE));
+		writer_texts(w, i > 0 ? "," : "", sodium_bin2hex(hex, sizeof hex, home->pins[i], PIN_SIZE));
 	}
-	writer_raw(w, "-", home->key_count == 0);
+	writer_raw(w, "-", home->pin_count == 0);
 }
 
 bool pin_parse(struct bytes hex, uint8_t key[PIN_SIZE])
@@ -229,21 +222,22 @@ bool pin_parse(struct bytes hex, uint8_t key[PIN_SIZE])
 	       sodium_hex2bin(key, PIN_SIZE, (const char *)hex.data, hex.length, NULL, NULL, NULL) == 0;
 }
 
-bool home_parse(const struct line *line, unsigned field, struct home *home)
+bool next_hop_parse(const struct line *line, unsigned field, struct next_hop *next_hop)
 {
+	struct home *home = &next_hop->home;
 	struct bytes keys, part;
 	uint64_t port;
 
-	*home = (struct home){.port = 0};
-	if (line->count < field + 2 || line->fields[field].length > DOMAIN_LENGTH_MAX ||
-	        !field_number(line->fields[field + 1], UINT16_MAX, &port))
+	*next_hop = (struct next_hop){.home.port = 0};
+	if (line->count < field + 2 || !field_number(line->fields[field + 1], UINT16_MAX, &port))
 		return false;
-	if (port > 0)
-		memcpy(home->host, line->fields[field].data, line->fields[field].length);
+	if (port > 0 && address_parse((const char *)line->fields[field].data, line->fields[field].length,
+	                        &next_hop->address) != RESULT_OK)
+		return false;
 	home->port = (uint16_t)port;
 	keys = line->count > field + 2 ? line->fields[field + 2] : bytes_of(NULL, 0);
-	while (home->key_count < PINS_MAX && field_part(&keys, &part) &&
-	        pin_parse(part, home->keys[home->key_count]))
-		home->key_count++;
+	while (home->pin_count < PINS_MAX && field_part(&keys, &part) &&
+	        pin_parse(part, home->pins[home->pin_count]))
+		home->pin_count++;
 	return true;
 }

@@ -32,12 +32,17 @@ struct endpoint {
 	uint16_t port;
 };
 
-/* Where a member's mailboxes are. */
+/* Where, at its VPN address, a member accepts mail from its relays. A card names no host (SPEC 8.10). */
 struct home {
-	char host[DOMAIN_LENGTH_MAX + 1]; /* an address in the VPN, or a name outside of it; "": nowhere */
-	uint16_t port;
-	uint8_t keys[PINS_MAX][PIN_SIZE]; /* SHA-256 of the TLS keys that it may show */
-	unsigned key_count;
+	uint16_t port;                    /* 0: the member has no home */
+	uint8_t pins[PINS_MAX][PIN_SIZE]; /* SPKI pins (SHA-256) of the TLS keys that the home may show */
+	unsigned pin_count;
+};
+
+/* Where a relay delivers a friend's mail (SPEC 8.10). */
+struct next_hop {
+	struct address address; /* from the operator's `friends` file, never from a card */
+	struct home home;       /* from the friend's card */
 };
 
 /* Lists are strings of bytes, sorted, each entry once. So looking something up needs no other form. They are
@@ -93,16 +98,22 @@ bool domains_contain(struct bytes domains, const char *name);
 void attestation_entry(
         const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[ATTESTATION_SIZE]);
 
-/* Are they the same? Most of the space for a name is empty. */
+/* Returns true if both have the same port and the same pins in the same order. */
 static inline bool home_equal(const struct home *a, const struct home *b)
 {
-	return a->port == b->port && a->key_count == b->key_count && strcmp(a->host, b->host) == 0 &&
-	       memcmp(a->keys, b->keys, a->key_count * sizeof *a->keys) == 0;
+	return a->port == b->port && a->pin_count == b->pin_count &&
+	       memcmp(a->pins, b->pins, a->pin_count * sizeof *a->pins) == 0;
 }
 
-/* A home in a line of text: HOST PORT KEY,KEY ("-": none), and back from that field on. */
-void home_format(struct writer *w, const struct home *home);
-bool home_parse(const struct line *line, unsigned field, struct home *home);
+/* Returns true if both have the same address, port and pins. */
+static inline bool next_hop_equal(const struct next_hop *a, const struct next_hop *b)
+{
+	return address_compare(&a->address, &b->address) == 0 && home_equal(&a->home, &b->home);
+}
+
+/* Writes "ADDRESS PORT PIN,PIN" ("-": none), and reads it back from that field on. */
+void next_hop_format(struct writer *w, const struct next_hop *next_hop);
+bool next_hop_parse(const struct line *line, unsigned field, struct next_hop *next_hop);
 
 /* 64 hexadecimal digits. */
 bool pin_parse(struct bytes hex, uint8_t key[PIN_SIZE]);

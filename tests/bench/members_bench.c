@@ -51,7 +51,7 @@ static struct bytes card_of(unsigned number, uint64_t seq, unsigned domains)
 	struct card card = {.key = members[number].key,
 	        .seq = seq,
 	        .vpn = {{ADDRESS_V4_BYTES, {10, 66, 0, 1}}, 10655},
-	        .home = {.port = 25, .key_count = 1}};
+	        .home = {.port = 25, .pin_count = 1}};
 	unsigned count = 0;
 	size_t length;
 
@@ -67,8 +67,7 @@ static struct bytes card_of(unsigned number, uint64_t seq, unsigned domains)
 	for (unsigned i = 0; i < domains; i++)
 		snprintf(text + strlen(text), 32, "d%02u.m%u.example\n", i, number);
 	snprintf(card.name, sizeof card.name, "m%u", number);
-	snprintf(card.home.host, sizeof card.home.host, "10.66.%u.%u", 2 + number / 250, 1 + number % 250);
-	memcpy(card.home.keys[0], members[number].key, PIN_SIZE);
+	memcpy(card.home.pins[0], members[number].key, PIN_SIZE);
 	card.friends = bytes_of(friends, count * (size_t)KEY_SIZE);
 	card.selected = bytes_of(relay.key, KEY16_SIZE);
 	card.domains = text_bytes(text);

@@ -182,7 +182,6 @@ static void sign(struct input *input, struct core *core, uint64_t seq)
 
 	text(input, domains, sizeof domains);
 	text(input, card.banner, sizeof card.banner);
-	text(input, card.home.host, sizeof card.home.host);
 	text(input, card.name, sizeof card.name);
 	card.seq = seq;
 	card.friends = bytes_of(self.key, KEY_SIZE);

@@ -40,7 +40,7 @@ static void a_card_comes_back_as_it_was(void **state)
 	assert_memory_equal(card.key, luz.key, KEY_SIZE);
 	assert_int_equal(address_compare(&card.public4, &luz.card.public4), 0);
 	assert_int_equal(card.public6.length, 0);
-	assert_int_equal(card.home.key_count, 1);
+	assert_int_equal(card.home.pin_count, 1);
 	assert_true(domains_contain(card.domains, "luz.example") &&
 	            domains_contain(card.domains, "tienda.example"));
 	assert_false(
@@ -82,11 +82,11 @@ static void what_later_versions_add_is_passed_over(void **state)
 	struct card card;
 
 	(void)state;
-	/* One more key at the end of the map, whose header says how many there are: 17 (de 00 11). */
+	/* One more key at the end of the map, whose header says how many there are: 16 (de 00 10). */
 	memcpy(max_ms, document, body);
 	assert_int_equal(max_ms[0], 0xde);
 	max_ms[2]++;
-	memcpy(max_ms + body, "\x11\xa3new", 5);
+	memcpy(max_ms + body, "\x10\xa3new", 5);
 	memcpy(message, "correomesh card", 16);
 	memcpy(message + 16, max_ms, body + 5);
 	crypto_sign_detached(max_ms + body + 5, NULL, message, 16 + body + 5, luz.secret);
@@ -111,11 +111,6 @@ static void a_card_with_foreign_text_is_refused(void **state)
 		assert_int_equal(card_decode(bytes_of(other, other_length), false, &card), RESULT_MALFORMED);
 		free(other);
 	}
-	luz.card.domains = text_bytes("");
-	snprintf(luz.card.home.host, sizeof luz.card.home.host, "10.66.0.1]:25 x");
-	assert_int_equal(card_sign(&luz.card, luz.secret, &other, &other_length), RESULT_OK);
-	assert_int_equal(card_decode(bytes_of(other, other_length), false, &card), RESULT_MALFORMED);
-	free(other);
 }
 
 static void key16_is_the_beginning_of_a_key(void **state)

@@ -21,10 +21,9 @@ void person_init(struct person *person, char letter, const char *name)
 	person->card.vpn = (struct endpoint){{ADDRESS_V4_BYTES, {10, 66, 0, number}}, 10655};
 	person->card.public4 = (struct address){ADDRESS_V4_BYTES, {198, 51, 100, number}};
 	person->card.relays = true;
-	snprintf(person->card.home.host, sizeof person->card.home.host, "10.66.0.%u", number);
 	person->card.home.port = 25;
-	person->card.home.key_count = 1;
-	memset(person->card.home.keys[0], number, PIN_SIZE);
+	person->card.home.pin_count = 1;
+	memset(person->card.home.pins[0], number, PIN_SIZE);
 }
 
 static int compare_keys(const void *a, const void *b)
@@ -120,7 +119,12 @@ struct settings settings_of(const struct person *person)
 
 	memcpy(settings.name, person->card.name, sizeof settings.name);
 	for (unsigned i = 0; i < person->friend_count; i++) {
-		list[i] = (struct friend){.endpoint = {{ADDRESS_V4_BYTES, {10, 66, 0, 99}}, 10655}};
+		list[i] = (struct friend){
+		        .endpoint = {
+		                {ADDRESS_V4_BYTES,
+		                        {10, 66, 0,
+		                                (uint8_t)(key_text(person->friends[i]).text[0] - 'a' + 1)}},
+		                10655}};
 		memcpy(list[i].key, person->friends[i], KEY_SIZE);
 		snprintf(list[i].name, sizeof list[i].name, "friend%u", i);
 	}

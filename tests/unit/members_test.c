@@ -64,7 +64,7 @@ static void a_restart_forgets_no_home(void **state)
 	people();
 	settings = settings_of(&ana);
 	begin(&settings);
-	luz.card.home.key_count = 0;
+	luz.card.home.pin_count = 0;
 	person_tell(&luz, 2, &members, &ctx);
 	while (context_effect_next(&ctx, &effect)) {
 		if (effect.type == EFFECT_PERSIST && strstr(effect.name, key_text(luz.key).text) != NULL) {
@@ -78,7 +78,7 @@ static void a_restart_forgets_no_home(void **state)
 	node_begin(&ctx, &members, &ana, &settings);
 	assert_int_equal(members_accept_card(&members, &ctx, kept, true, &whose), RESULT_OK);
 	person_tell(&luz, 3, &members, &ctx);
-	assert_int_equal(members_find(&members, luz.key)->card.home.key_count, 1);
+	assert_int_equal(members_find(&members, luz.key)->card.home.pin_count, 1);
 	free((void *)(uintptr_t)kept.data);
 	node_end(&ctx, &members);
 }

@@ -64,7 +64,6 @@ static int begin(void **state)
 		snprintf(names[i].text, sizeof names[i].text, "d%02u.test", i);
 		list[i].domain = names[i].text;
 		memcpy(list[i].member, i < DOMAINS ? luz.key : paz.key, KEY_SIZE);
-		memcpy(list[i].sponsor, list[i].member, KEY_SIZE);
 	}
 	return 0;
 }

@@ -123,7 +123,7 @@ static void her_home_stays_while_her_mail_server_is_down(void **state)
 	assert_int_equal(card->home.port, 2525);
 	pass("down 10.66.0.1:25: nothing listens there\n");
 	assert_int_equal(card->home.port, 2525);
-	assert_int_equal(card->home.key_count, 1);
+	assert_int_equal(card->home.pin_count, 1);
 	assert_string_equal(card->banner, "mail.ana.test");
 }
 
@@ -176,7 +176,7 @@ static void her_own_server_relays_only_what_it_takes(void **state)
 	struct beacon beacon = {.mail_up = true};
 
 	(void)state;
-	settings.home = luz.card.home;
+	settings.home_server.port = 25;
 	settings.domains = &own;
 	settings.domain_count = 1;
 	core_settings(core, now, &settings);

@@ -338,7 +338,9 @@ static void it_also_goes_to_one_who_has_other_relays(void **state)
 	mx = mx_of(&paz);
 	pass_hours(6);
 	assert_string_equal(state_of("luz.test"), "relayed");
-	assert_string_equal(routes_find(&routes, "luz.test")->next_hop->home.host, paz.card.home.host);
+	assert_int_equal(
+	        address_compare(&routes_find(&routes, "luz.test")->next_hop.address, &paz.card.vpn.address),
+	        0);
 	pass_hours(50);
 	assert_string_equal(state_of("luz.test"), "ended");
 }
@@ -420,10 +422,10 @@ static void a_denied_members_mail_stays_here(void **state)
 	assert_string_equal(state_of("luz.test"), "kept");
 	assert_non_null(strstr(text, "luz.test kept"));
 	/* He may have it, and his mail server has a new key since. */
-	luz.card.home.keys[0][0]++;
+	luz.card.home.pins[0][0]++;
 	person_tell(&luz, 2, &members, &ctx);
 	memcpy(home.member, luz.key, KEY_SIZE);
-	home.answered = luz.card.home;
+	home.answered = (struct next_hop){luz.card.vpn.address, luz.card.home};
 	home_monitor = (struct home_monitor){.list = &home, .count = 1};
 	denied.is_released = true;
 	reload();
@@ -431,7 +433,7 @@ static void a_denied_members_mail_stays_here(void **state)
 	pass(1000);
 	assert_string_equal(state_of("luz.test"), "ended");
 	assert_memory_equal(
-	        &routes_find(&routes, "luz.test")->next_hop->home, &luz.card.home, sizeof luz.card.home);
+	        &routes_find(&routes, "luz.test")->next_hop.home, &luz.card.home, sizeof luz.card.home);
 	home_monitor = (struct home_monitor){.count = 0};
 	/* It was stolen. The MX names another server now, which gets what was let go as soon as it says that
 	 * the domain is there. */
@@ -511,82 +513,23 @@ static void mail_is_taken_while_its_home_is_away(void **state)
 	pass(HOUR_MS);
 	assert_string_equal(state_of("luz.test"), "open");
 	/* She builds a new one at another place. */
-	strcpy(luz.card.home.host, "10.66.0.77");
+	luz.card.home.port = 2525;
 	person_tell(&luz, 2, &members, &ctx);
 	pass(1000);
 	assert_string_equal(state_of("luz.test"), "open");
 	home_monitor = (struct home_monitor){.count = 0};
 }
 
-static void too_much_waiting_mail_stops_new_mail_of_all_whom_a_friend_brought(void **state)
+static void a_used_up_quota_defers_new_mail(void **state)
 {
 	(void)state;
 	pass(0);
-	wait_here(1000);
+	wait_here(QUOTA_DEFAULT_MESSAGES);
 	pass(1000);
 	assert_string_equal(state_of("luz.test"), "full");
 	wait_here(10);
 	pass(1000);
 	assert_string_equal(state_of("luz.test"), "relayed");
-}
-
-/* paz has brought eva, and forgets her when much waits. */
-static void a_crowd_is_counted_to_who_brought_it_though_it_has_gone(void **state)
-{
-	struct person eva;
-
-	(void)state;
-	person_init(&eva, 'e', "eva");
-	persons_befriend(&paz, &eva);
-	person_choose(&eva, &ana);
-	strcpy(eva.domains, "luz.test\n");
-	mx = mx_of(&eva);
-	person_tell(&paz, 2, &members, &ctx);
-	person_tell(&eva, 1, &members, &ctx);
-	pass(0);
-	wait_here(1000);
-	memcpy(paz.friends[0], ana.key, KEY_SIZE);
-	paz.friend_count = 1;
-	person_tell(&paz, 3, &members, &ctx);
-	assert_null(members_find(&members, eva.key));
-	pass(1000);
-	assert_string_equal(state_of("luz.test"), "full");
-	restart();
-	pass(1000);
-	assert_string_equal(state_of("luz.test"), "full");
-}
-
-/* eva is a friend of luz and of paz. She counts to luz while they both say so. */
-static void mail_is_counted_to_another_friend_at_once(void **state)
-{
-	static struct person eva;
-	char lines[300];
-
-	(void)state;
-	person_init(&eva, 'e', "eva");
-	persons_befriend(&paz, &eva);
-	persons_befriend(&luz, &eva);
-	person_choose(&eva, &ana);
-	strcpy(eva.domains, "luz.test\n");
-	strcpy(luz.domains, "arte.test\n");
-	snprintf(lines, sizeof lines, "%s\narte.test %s", mx_of(&eva), mx_of(&luz));
-	mx = lines;
-	person_tell(&paz, 2, &members, &ctx);
-	person_tell(&eva, 1, &members, &ctx);
-	pass(0);
-	assert_memory_equal(routes_find(&routes, "luz.test")->sponsor, paz.key, KEY_SIZE);
-	person_tell(&luz, 2, &members, &ctx);
-	pass(1000);
-	assert_memory_equal(routes_find(&routes, "luz.test")->sponsor, luz.key, KEY_SIZE);
-	wait_here(1000);
-	pass(1000);
-	assert_string_equal(state_of("arte.test"), "full");
-	eva.friend_count = 1;
-	memcpy(eva.friends[0], paz.key, KEY_SIZE);
-	person_tell(&eva, 2, &members, &ctx);
-	pass(1000);
-	assert_string_equal(state_of("arte.test"), "relayed");
-	assert_string_equal(state_of("luz.test"), "full");
 }
 
 /* Not with the plan of the next minute. */
@@ -598,7 +541,7 @@ static void a_row_follows_its_card_and_its_mx_at_once(void **state)
 	pass(0);
 	luz.card.home.port = 2525;
 	memcpy(home.member, luz.key, KEY_SIZE);
-	home.answered = luz.card.home;
+	home.answered = (struct next_hop){luz.card.vpn.address, luz.card.home};
 	home_monitor = (struct home_monitor){.list = &home, .count = 1};
 	person_tell(&luz, 2, &members, &ctx);
 	pass(1000);
@@ -693,20 +636,20 @@ static void a_new_port_is_used_once_it_has_answered(void **state)
 	(void)state;
 	pass(0);
 	memcpy(home.member, luz.key, KEY_SIZE);
-	home.answered = luz.card.home;
+	home.answered = (struct next_hop){luz.card.vpn.address, luz.card.home};
 	home_monitor = (struct home_monitor){.list = &home, .count = 1};
 	luz.card.home.port = 2525;
 	person_tell(&luz, 2, &members, &ctx);
 	pass(1000);
 	assert_null(strstr(text, " 2525 "));
 	assert_string_equal(state_of("luz.test"), "relayed");
-	home.answered = luz.card.home;
+	home.answered = (struct next_hop){luz.card.vpn.address, luz.card.home};
 	home_monitor.generation++;
 	pass(1000);
 	assert_non_null(strstr(text, " 2525 "));
 	/* Also for what waits at a relay that isn't chosen any more. */
 	luz.chosen_count = 0;
-	home.answered.port = luz.card.home.port = 2526;
+	home.answered.home.port = luz.card.home.port = 2526;
 	person_tell(&luz, 3, &members, &ctx);
 	pass(1000);
 	assert_non_null(strstr(text, " 2526 "));
@@ -838,9 +781,7 @@ UNIT_MAIN(ROWS_TEST(the_mx_is_the_word_of_ownership),
         ROWS_TEST(the_operators_word_stays_while_its_member_is_away),
         ROWS_TEST(a_row_stays_while_nobody_knows_what_waits),
         ROWS_TEST(what_is_delivered_here_leaves_the_tables), ROWS_TEST(mail_is_taken_while_its_home_is_away),
-        ROWS_TEST(too_much_waiting_mail_stops_new_mail_of_all_whom_a_friend_brought),
-        ROWS_TEST(a_crowd_is_counted_to_who_brought_it_though_it_has_gone),
-        ROWS_TEST(mail_is_counted_to_another_friend_at_once),
+        ROWS_TEST(a_used_up_quota_defers_new_mail),
         ROWS_TEST(a_row_that_was_found_follows_the_member_whom_its_mx_names),
         ROWS_TEST(a_row_follows_its_card_and_its_mx_at_once),
         ROWS_TEST(who_has_mailboxes_of_one_domain_serves_none_of_them),

@@ -83,8 +83,7 @@ static void one_friends_many_rows_leave_room_for_others(void **state)
 		char domain[16], kept[256];
 
 		snprintf(domain, sizeof domain, "%05u.te", i);
-		snprintf(kept, sizeof kept, "%s %s 0 %d 0 - 0 -", key_text(luz.key).text,
-		        key_text(luz.key).text, INT32_MAX);
+		snprintf(kept, sizeof kept, "%s 0 %d 0 - 0 -", key_text(luz.key).text, INT32_MAX);
 		routes_restore(&routes, domain, text_bytes(kept));
 	}
 	routes_run(&routes, &ctx, &members, &server, &mx_monitor, &queue, &home_monitor);
@@ -170,42 +169,6 @@ static void new_domains_without_end_hold_up_nobody(void **state)
 	}
 	assert_true(is_asked);
 	mx_monitor_fini(&mx_monitor);
-}
-
-/* Each server in the crowd lets ana's wait for a minute. */
-static void silent_homes_hold_up_their_own_friend_only(void **state)
-{
-	static struct person crowd[CROWD];
-	static struct next_hop next_hops[CROWD + 1];
-	static struct domain_name names[CROWD + 1];
-	static struct route list[CROWD + 1];
-	struct routes routes = {.list = list, .count = CROWD + 1};
-	struct queue queue = {.listed_ms = 1};
-	struct home_monitor home_monitor = {.count = 0};
-
-	(void)state;
-	for (unsigned i = 0; i < CROWD; i++) {
-		person_init(&crowd[i], (char)('b' + i), "crowd");
-		persons_befriend(&luz, &crowd[i]);
-	}
-	person_tell(&luz, 1, &members, &ctx);
-	person_tell(&paz, 1, &members, &ctx);
-	for (unsigned i = 0; i <= CROWD; i++) {
-		const struct person *person = i < CROWD ? &crowd[i] : &paz;
-
-		if (i < CROWD)
-			person_tell(&crowd[i], 1, &members, &ctx);
-		snprintf(names[i].text, sizeof names[i].text, "%c.test", 'a' + (char)i);
-		list[i] = (struct route){.domain = names[i].text, .next_hop = &next_hops[i]};
-		memcpy(list[i].member, person->key, KEY_SIZE);
-		memcpy(list[i].sponsor, i < CROWD ? luz.key : paz.key, KEY_SIZE);
-		next_hops[i].home = person->card.home;
-	}
-	home_monitor_run(&home_monitor, &ctx, &members, &routes, &queue);
-	assert_true(home_monitor_get(&home_monitor, paz.key)->asked != 0);
-	assert_true(home_monitor_get(&home_monitor, crowd[0].key)->asked != 0);
-	assert_true(home_monitor_get(&home_monitor, crowd[CROWD - 1].key)->asked == 0);
-	home_monitor_fini(&home_monitor);
 }
 
 static void who_asks_for_cards_without_end_is_left(void **state)
@@ -342,13 +305,6 @@ static void many_crowds_leave_room_for_friends(void **state)
 	}
 	assert_int_equal(dialled, 2);
 	peers_fini(&peers);
-}
-
-static void nobody_is_led_to_his_own_machine(void **state)
-{
-	(void)state;
-	strcpy(luz.card.home.host, "127.0.0.1");
-	assert_int_equal(person_tell(&luz, 1, &members, &ctx), RESULT_MALFORMED);
 }
 
 /* ana herself can't reach paz's mail server. luz, who publishes, has reached it. */
@@ -619,9 +575,8 @@ static void a_lost_address_leaves_all_names(void **state)
 #define EACH(test) cmocka_unit_test_setup_teardown(test, begin, end)
 UNIT_MAIN(EACH(one_friends_many_domains_leave_room_for_others),
         EACH(one_friends_many_rows_leave_room_for_others), EACH(silent_name_servers_hold_up_nobody),
-        EACH(new_domains_without_end_hold_up_nobody), EACH(silent_homes_hold_up_their_own_friend_only),
-        EACH(who_asks_for_cards_without_end_is_left), EACH(only_what_was_asked_for_is_an_answer),
-        EACH(only_relays_of_ones_own_report), EACH(nobody_is_led_to_his_own_machine),
+        EACH(new_domains_without_end_hold_up_nobody), EACH(who_asks_for_cards_without_end_is_left),
+        EACH(only_what_was_asked_for_is_an_answer), EACH(only_relays_of_ones_own_report),
         EACH(a_publisher_calls_all_relays_at_once), EACH(many_crowds_leave_room_for_friends),
         EACH(good_news_outweighs_bad_news), EACH(of_many_relays_each_is_met_at_ipv4),
         EACH(what_cant_be_reached_has_room_in_a_beacon), EACH(a_crowd_of_relays_pushes_nobody_out),

@@ -80,7 +80,7 @@ static void a_home_without_a_tls_key_gets_nothing(void **state)
 	(void)state;
 	assert_int_equal(
 	        route_policy_check_member(&ctx, &server, members_find(&members, ana.key)), ACCEPT_OK);
-	members_find(&members, ana.key)->card.home.key_count = 0;
+	members_find(&members, ana.key)->card.home.pin_count = 0;
 	assert_int_equal(
 	        route_policy_check_member(&ctx, &server, members_find(&members, ana.key)), ACCEPT_NO_HOME);
 }
