@@ -16,10 +16,21 @@ const char *const mta_names[MAIL_SERVERS] = {"postfix", "exim", "opensmtpd", "ot
 
 enum { MESH_PORT = 10655, INGRESS_PORT = 2525 };
 
+enum { QUOTA_MESSAGES_MAX = 10000000, QUOTA_MIB_MAX = 1024 * 1024 };
+
+/* A line `queue_quota MESSAGES MIB NAME`, until the file `friends` has been read. */
+struct named_quota {
+	char name[MEMBER_NAME_BYTES];
+	struct queue_quota quota;
+	unsigned line;
+};
+
 struct reading {
 	struct config *out;
 	struct fault *fault;
 	const struct line *line;
+	struct named_quota quotas[CARD_FRIENDS_MAX];
+	unsigned quota_count;
 	uint64_t seen; /* settings that came already, a bit each */
 };
 
@@ -168,6 +179,62 @@ static bool set_outbound_limit(struct reading *r)
 	return true;
 }
 
+/* MESSAGES MIB [NAME] */
+static bool set_queue_quota(struct reading *r)
+{
+	struct word name = word_of(r->line, 3);
+	uint64_t messages, mib;
+	struct named_quota named = {.line = r->fault->line};
+	bool is_repeated = r->line->count == 3 && r->out->settings.queue_quota.messages > 0;
+
+	if (r->line->count < 3 || !field_number(r->line->fields[1], QUOTA_MESSAGES_MAX, &messages) ||
+	        messages == 0 || !field_number(r->line->fields[2], QUOTA_MIB_MAX, &mib) || mib == 0 ||
+	        strlen(name.text) > MEMBER_NAME_MAX || r->quota_count == CARD_FRIENDS_MAX)
+		return fail(r, WRITE("queue_quota 10000 4096"),
+		        gettext("queue_quota needs a number of messages, a size in MiB, and perhaps a "
+		                "friend's name"));
+	for (unsigned i = 0; i < r->quota_count; i++)
+		is_repeated |= strcmp(r->quotas[i].name, name.text) == 0;
+	if (is_repeated)
+		return fail(r, gettext("delete one of the two lines"), gettext("%s stands there twice"),
+		        "queue_quota");
+	named.quota = (struct queue_quota){(uint32_t)messages, (uint32_t)mib};
+	if (r->line->count == 3) {
+		r->out->settings.queue_quota = named.quota;
+		return true;
+	}
+	memcpy(named.name, name.text, strlen(name.text) + 1);
+	r->quotas[r->quota_count++] = named;
+	return true;
+}
+
+/* Gives each named quota to its friend. A denied name is allowed, so that no quota blocks `meshctl deny`. */
+static bool assign_quotas(struct reading *r)
+{
+	const struct settings *settings = &r->out->settings;
+	struct friend *friends = (struct friend *)(uintptr_t)settings->friends;
+
+	for (unsigned i = 0; i < r->quota_count; i++) {
+		const struct named_quota *named = &r->quotas[i];
+		bool is_known = false;
+
+		for (unsigned k = 0; k < settings->denied_count; k++)
+			is_known |= strcmp(settings->denied[k].name, named->name) == 0;
+		for (unsigned k = 0; k < settings->friend_count; k++) {
+			if (strcmp(friends[k].name, named->name) == 0) {
+				friends[k].queue_quota = named->quota;
+				is_known = true;
+			}
+		}
+		if (!is_known) {
+			r->fault->file = FILE_CONF;
+			r->fault->line = named->line;
+			return fail(r, "", gettext("%s is nobody in the file friends"), named->name);
+		}
+	}
+	return true;
+}
+
 static bool set_alert_to(struct reading *r)
 {
 	struct word word = word_of(r->line, 1);
@@ -275,9 +342,10 @@ static const struct setting {
         {"publish", set_publish, 1, false},      /* give the zone to this machine's name server */
         {"outbound_limit", set_outbound_limit, 1,
                 false}, /* to how many recipients a day each friend may write by this server */
-        {"alert_to", set_alert_to, 1, false},    /* a mailbox at another server */
-        {"mta", set_mta, 1, false},              /* or other: one that meshd doesn't drive */
-        {"home", set_home, 2 + PINS_MAX, false}, /* HOST PORT KEY, if the mailboxes are at another server */
+        {"queue_quota", set_queue_quota, 3, true}, /* MESSAGES MIB [NAME] */
+        {"alert_to", set_alert_to, 1, false},      /* a mailbox at another server */
+        {"mta", set_mta, 1, false},                /* or other: one that meshd doesn't drive */
+        {"home", set_home, 2 + PINS_MAX, false},   /* HOST PORT KEY, if the mailboxes are at another server */
         {"ingress_port", set_ingress_port, 1, false}, /* port at which friends' mail comes in */
         {"port", set_port, 1, false},                 /* of meshd in the VPN */
         {"resolvers", set_resolvers, 3, false},
@@ -345,8 +413,8 @@ static bool read_friend(struct reading *r)
 	if (!read_key(r, 1, friend.key) || !read_address(r, 2, &friend.endpoint.address) ||
 	        (r->line->count > 3 && !read_port(r, 3, &friend.endpoint.port)))
 		return false;
-	if (memcmp(&friend.endpoint.address, &settings->vpn.address, sizeof(struct address)) == 0 &&
-	        friend.endpoint.port == settings->vpn.port)
+	/* A friend's address is its next hop: it must lead neither here nor to another friend's home. */
+	if (address_compare(&friend.endpoint.address, &settings->vpn.address) == 0)
 		return fail(r,
 		        gettext("delete this line. Your friend's line is what meshctl key prints there"),
 		        gettext("this is this server's own address"));
@@ -355,6 +423,9 @@ static bool read_friend(struct reading *r)
 		if (strcmp(list[i].name, friend.name) == 0 || memcmp(list[i].key, friend.key, KEY_SIZE) == 0)
 			return fail(r, gettext("delete one of the two lines"),
 			        gettext("%s and %s have the same name or key"), list[i].name, friend.name);
+		if (address_compare(&list[i].endpoint.address, &friend.endpoint.address) == 0)
+			return fail(r, gettext("delete one of the two lines"),
+			        gettext("%s and %s have the same VPN address"), list[i].name, friend.name);
 	}
 	*(struct friend *)array_add(&settings->friends, &settings->friend_count, sizeof friend) = friend;
 	return true;
@@ -537,7 +608,7 @@ enum result config_parse(const char *const texts[FILES], struct config *out, str
 			return RESULT_BAD_CONFIG;
 	}
 	out->settings.test_networks = out->test_networks;
-	return check(&r) ? RESULT_OK : RESULT_BAD_CONFIG;
+	return assign_quotas(&r) && check(&r) ? RESULT_OK : RESULT_BAD_CONFIG;
 }
 
 void config_fini(struct config *config)

@@ -68,6 +68,13 @@ static void each_mistake_is_named_with_its_line(void **state)
 	        {GOOD "alert_to eva@luz.example\n", "", "luz.example\n", "", FILE_CONF, 0, "another server"},
 	        {GOOD "mta sendmail\n", "", "", "", FILE_CONF, 3, "postfix"},
 	        {GOOD "home mail.luz.example 25\n", "", "", "", FILE_CONF, 3, "key"},
+	        {GOOD "queue_quota 500\n", "", "", "", FILE_CONF, 3, "MiB"},
+	        {GOOD "queue_quota 0 10\n", "", "", "", FILE_CONF, 3, "MiB"},
+	        {GOOD "queue_quota 5 5\nqueue_quota 6 6\n", "", "", "", FILE_CONF, 4, "twice"},
+	        {GOOD "queue_quota 5 5 eva\n", "ana " KEY " 10.66.0.11\n", "", "", FILE_CONF, 3, "eva"},
+	        {GOOD, "ana " KEY " 10.66.0.21 10656\n", "", "", FILE_FRIENDS, 1, "own address"},
+	        {GOOD, "ana " KEY " 10.66.0.11\neva " OTHER " 10.66.0.11 10656\n", "", "", FILE_FRIENDS, 2,
+	                "same VPN address"},
 	        {GOOD, "ana\n", "", "", FILE_FRIENDS, 1, "NAME KEY ADDRESS"},
 	        {GOOD, "correomesh1 ana " KEY " 10.66.0.11 10655\n", "", "", FILE_FRIENDS, 1,
 	                "then type: meshctl friend"},
@@ -132,4 +139,18 @@ static void the_four_files_say_who_is_who(void **state)
 	config_fini(&config);
 }
 
-UNIT_MAIN(T(each_mistake_is_named_with_its_line), T(the_four_files_say_who_is_who))
+static void a_friends_quota_overrides_the_general_one(void **state)
+{
+	const struct settings *settings = &config.settings;
+
+	(void)state;
+	assert_int_equal(read(GOOD "queue_quota 7 8 ana\nqueue_quota 500 60\nqueue_quota 1 1 eva\n",
+	                         "ana " KEY " 10.66.0.11\n", "", OTHER " eva\n"),
+	        RESULT_OK);
+	assert_int_equal(settings_queue_quota(settings, settings->friends[0].key).messages, 7);
+	assert_int_equal(settings_queue_quota(settings, settings->denied[0].key).mib, 60);
+	config_fini(&config);
+}
+
+UNIT_MAIN(T(a_friends_quota_overrides_the_general_one), T(each_mistake_is_named_with_its_line),
+        T(the_four_files_say_who_is_who))
