@@ -198,8 +198,8 @@ static void lists_of_recipients_stay(void **state)
 
 	(void)state;
 	person_tell(&luz, 1, &core->members, &core->ctx);
-	snprintf(route, sizeof route, "%s %s 0 1800100000 1800000000 10.66.0.12 25 %064d",
-	        key_text(luz.key).text, key_text(luz.key).text, 7);
+	snprintf(route, sizeof route, "%s 0 1800100000 1800000000 10.66.0.12 25 %064d",
+	        key_text(luz.key).text, 7);
 	core_restore(core, "row luz.test", text_bytes(route));
 	memcpy(peer.key, luz.key, KEY_SIZE);
 	relay_status_on_message(&core->relay_status, &core->ctx, &core->members, &core->routes, &peer,
