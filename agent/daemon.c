@@ -145,11 +145,11 @@ static void on_received(void *context, uint32_t id, struct bytes bytes)
 	carry_out_all(agent);
 }
 
-static void on_closed(void *context, uint32_t id, const char *text)
+static void on_closed(void *context, uint32_t id, enum disconnect cause)
 {
 	struct agent *agent = context;
 
-	core_closed(agent->core, agent_now(), id, text);
+	core_closed(agent->core, agent_now(), id, cause);
 }
 
 /* The VPN's address comes and goes. When it is back, everybody is tried at once. */

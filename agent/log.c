@@ -22,10 +22,14 @@ static const struct {
         [EVENT_PEER_UP] = {LOG_INFO, "peer up"},
         [EVENT_PEER_DOWN] = {LOG_NOTICE, "peer down"},
         [EVENT_PEER_REFUSED] = {LOG_NOTICE, "peer refused"},
+        [EVENT_DIAL_FAILED] = {LOG_NOTICE, "dial failed"},
         [EVENT_MESSAGE_REJECTED] = {LOG_WARNING, "message rejected"},
 
         [EVENT_MEMBER_ADDED] = {LOG_INFO, "member added"},
         [EVENT_MEMBER_REMOVED] = {LOG_INFO, "member removed"},
+        [EVENT_MEMBER_TURNED_AWAY] = {LOG_WARNING, "member not admitted"},
+        [EVENT_DOCUMENT_DEFERRED] = {LOG_INFO, "document deferred"},
+        [EVENT_CLONE_DETECTED] = {LOG_ERR, "another server signs with our key"},
         [EVENT_DOCUMENT_REJECTED] = {LOG_WARNING, "document rejected"},
         [EVENT_CARD_TRUNCATED] = {LOG_ERR, "own card has no space for all domains"},
 

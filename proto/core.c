@@ -33,6 +33,7 @@ void core_destroy(struct core *core)
 {
 	if (core == NULL)
 		return;
+	gossip_fini(&core->gossip);
 	peers_fini(&core->peers);
 	members_fini(&core->members);
 	mta_monitor_fini(&core->mta);
@@ -51,10 +52,9 @@ void core_destroy(struct core *core)
 
 void core_restore(struct core *core, const char *name, struct bytes value)
 {
-	struct member *whose;
-
 	if (strncmp(name, "card ", 5) == 0) {
-		members_accept_card(&core->members, &core->ctx, value, true, &whose);
+		const struct member *whose = documents_restore_card(&core->members, &core->ctx, value);
+
 		if (whose == core->members.self)
 			mta_monitor_restore(&core->mta, &whose->card);
 	} else if (strncmp(name, "row ", 4) == 0)
@@ -82,16 +82,16 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 void core_opened(struct core *core, struct timestamp now, uint32_t session, const struct endpoint *from)
 {
 	core->ctx.now = now;
-	peers_opened(&core->peers, &core->ctx, session, from);
+	peers_on_opened(&core->peers, &core->ctx, session, from);
 	core_run_all(core);
 }
 
-void core_closed(struct core *core, struct timestamp now, uint32_t session, const char *text)
+void core_closed(struct core *core, struct timestamp now, uint32_t session, enum disconnect cause)
 {
 	const struct peer *peer;
 
 	core->ctx.now = now;
-	peer = peers_closed(&core->peers, &core->ctx, session, text);
+	peer = peers_on_closed(&core->peers, &core->ctx, session, cause);
 	if (peer != NULL)
 		home_monitor_recheck(&core->home_monitor, &core->ctx, peer->key);
 	core_run_all(core);
@@ -104,10 +104,7 @@ static bool take(struct core *core, struct peer *peer, const struct message *mes
 
 	if (member != NULL)
 		member->heard_ms = max_ms(core->ctx.now.mono_ms, 1);
-	if (message->type == 0) {
-		gossip_on_peer_up(peer, &core->ctx, &core->members);
-		home_monitor_recheck(&core->home_monitor, &core->ctx, peer->key);
-	} else if (message->type <= MESSAGE_BEACON) {
+	if (message->type <= MESSAGE_BEACON) {
 		return gossip_on_message(
 		        &core->gossip, &core->ctx, &core->peers, &core->members, peer, message);
 	} else if (message->type == MESSAGE_REFRESH) {
@@ -125,12 +122,19 @@ void core_recv(struct core *core, struct timestamp now, uint32_t session, struct
 {
 	struct message message;
 	struct peer *peer;
+	enum peer_input input;
 	bool is_news = false;
 
 	core->ctx.now = now;
-	peer = peers_recv(&core->peers, &core->ctx, session, bytes);
-	while (peer != NULL && peers_next(&core->peers, &core->ctx, &core->members, peer, &message))
-		is_news |= take(core, peer, &message);
+	peer = peers_on_bytes(&core->peers, &core->ctx, session, bytes);
+	while (peer != NULL &&
+	        (input = peers_next(&core->peers, &core->ctx, peer, &message)) != PEER_INPUT_NONE) {
+		if (input == PEER_INPUT_UP) {
+			gossip_on_peer_up(&core->gossip, &core->ctx, &core->members, peer);
+			home_monitor_recheck(&core->home_monitor, &core->ctx, peer->key);
+		}
+		is_news |= input == PEER_INPUT_UP || take(core, peer, &message);
+	}
 	/* First others get what is new. What follows from it here can wait for a moment, also for more that
 	 * comes. */
 	if (!is_news && (peer == NULL || !peer->is_closed))
@@ -188,7 +192,7 @@ void core_zone_done(struct core *core, struct timestamp now, uint64_t id, bool o
 void core_route_hint(struct core *core, struct timestamp now, const struct address *address)
 {
 	core->ctx.now = now;
-	peers_hint(&core->peers, &core->ctx, &core->members, address);
+	dialer_expedite(&core->peers.dialer, &core->ctx, &core->members, address);
 	home_monitor_hint(&core->home_monitor, &core->ctx, address);
 	core_run_all(core);
 }

@@ -11,6 +11,7 @@
 #pragma once
 
 #include "proto/effect.h"
+#include "proto/peer/disconnect.h"
 #include "proto/settings.h"
 #include "proto/util/clock.h"
 
@@ -27,9 +28,9 @@ void core_restore(struct core *core, const char *name, struct bytes value);
 void core_settings(struct core *core, struct timestamp now, const struct settings *settings);
 
 /* A connection is there: one that EFFECT_DIAL asked for, or an incoming one with a number of the caller's
- * that has the highest bit set. And it is gone, or couldn't be made; `text`: why. */
+ * that has the highest bit set. And it is gone, or couldn't be made; `cause`: why. */
 void core_opened(struct core *core, struct timestamp now, uint32_t session, const struct endpoint *from);
-void core_closed(struct core *core, struct timestamp now, uint32_t session, const char *text);
+void core_closed(struct core *core, struct timestamp now, uint32_t session, enum disconnect cause);
 void core_recv(struct core *core, struct timestamp now, uint32_t session, struct bytes bytes);
 
 /* Passes the result of an EFFECT_JOB, which is borrowed, to the module that started the job. */

@@ -12,42 +12,35 @@ enum {
 	/* Later modules change the inputs of earlier ones. More passes wait for the next tick. */
 	PASSES_MAX = 4,
 	REFRESH_INTERVAL_MS = 2000, /* between two REFRESH requests of one peer */
-	/* A publisher that has just started has probed nobody. Our own MX stays selected for this long. */
-	FRONT_MS = 120000,
 };
 
-static bool is_directly_reachable(struct core *core)
+static struct announce_inputs announce_inputs_of(const struct core *core)
 {
-	const struct member *self = core->members.self;
-	struct context *ctx = &core->ctx;
-	const struct settings *settings = ctx->settings;
-
-	/* Its mailboxes are elsewhere, and nobody has told this mail server the way. */
-	if (settings->home_server.port != 0 && core->mta.is_known && settings->domain_count > 0 &&
-	        !mta_has_domain(&core->mta, settings->domains->text))
-		return false;
-	if (relay_is_reachable(ctx, &core->members, &core->delegation, self, 0)) {
-		core->announce.reachable_ms = ctx->now.mono_ms;
-		return true;
-	}
-	return self->card.key != NULL &&
-	       sorted_set_contains(self->card.selected, KEY16_SIZE, self->key, KEY16_SIZE) &&
-	       !context_is_time(ctx, max_ms(core->announce.reachable_ms, ctx->started_ms) + FRONT_MS);
-}
-
-static void run_announce(struct core *core)
-{
-	struct announce_inputs inputs = {
+	return (struct announce_inputs){
+	        .mta = &core->mta,
 	        .serves = bytes_of(core->routes.serves, core->routes.serves_count * (size_t)KEY16_SIZE),
 	        .unreachable = bytes_of(core->home_monitor.unreachable,
 	                core->home_monitor.unreachable_count * (size_t)KEY16_SIZE),
 	        .attested = bytes_of(core->reachability.attested,
 	                core->reachability.attested_count * (size_t)ATTESTATION_SIZE),
-	        .is_directly_reachable = is_directly_reachable(core),
+	        .peer_card_seq = core->gossip.own_card_seq,
+	        .is_reached = relay_is_reachable(
+	                &core->ctx, &core->members, &core->delegation, core->members.self, FAMILY_IPV4),
 	};
+}
 
-	announce_run(&core->announce, &core->ctx, &core->members, &core->peers, &core->gossip, &core->mta,
-	        &inputs);
+static void run_announce(struct core *core)
+{
+	struct announce_inputs inputs = announce_inputs_of(core);
+
+	announce_run(&core->announce, &core->ctx, &core->members, &core->peers, &inputs);
+}
+
+static int64_t announce_due(const struct core *core)
+{
+	struct announce_inputs inputs = announce_inputs_of(core);
+
+	return announce_deadline(&core->announce, &core->ctx, &core->members, &inputs);
 }
 
 struct zone_view core_zone_view(const struct core *core)
@@ -90,14 +83,30 @@ static void run_members(struct core *core)
 	members_run(&core->members, &core->ctx);
 }
 
+static int64_t members_due(const struct core *core)
+{
+	return trust_graph_deadline(&core->members);
+}
+
 static void run_peers(struct core *core)
 {
-	peers_run(&core->peers, &core->ctx, &core->members, delegation_publishers(&core->delegation));
+	peers_run(&core->peers, &core->ctx, &core->members);
+}
+
+static int64_t peers_due(const struct core *core)
+{
+	return peers_deadline(&core->peers);
 }
 
 static void run_gossip(struct core *core)
 {
-	gossip_run(&core->gossip, &core->ctx, &core->peers, &core->members);
+	if (gossip_run(&core->gossip, &core->ctx, &core->peers, &core->members))
+		core->is_dirty = true;
+}
+
+static int64_t gossip_due(const struct core *core)
+{
+	return gossip_deadline(&core->gossip, &core->members);
 }
 
 static void run_mta_monitor(struct core *core)
@@ -170,9 +179,9 @@ static const struct module {
 	int64_t (*deadline)(const struct core *core); /* NULL: run() still calls context_is_time() */
 } modules[] = {
         /* Who is a member, and the sessions with friends */
-        {run_members, NULL},
-        {run_peers, NULL},
-        {run_gossip, NULL},
+        {run_members, members_due},
+        {run_peers, peers_due},
+        {run_gossip, gossip_due},
         {run_refresh_requests, NULL},
 
         /* What the local MTA and public DNS say */
@@ -188,7 +197,7 @@ static const struct module {
         /* What this node tells others */
         {run_reachability, NULL},
         {run_relay_status, NULL},
-        {run_announce, NULL},
+        {run_announce, announce_due},
         {run_zone, NULL},
 
         /* What it tells its operator */

@@ -7,6 +7,7 @@
 #include "proto/announce/announce.h"
 #include "proto/core.h"
 #include "proto/health/path_check.h"
+#include "proto/membership/trust_graph.h"
 #include "proto/relay/relay_status.h"
 
 enum { CORE_MODULES_MAX = 32 };

@@ -20,12 +20,16 @@ enum event_code {
 	EVENT_PEER_UP,
 	EVENT_PEER_DOWN,
 	EVENT_PEER_REFUSED, /* by us */
+	EVENT_DIAL_FAILED,
 	EVENT_MESSAGE_REJECTED,
 
 	/* Membership (SPEC 4, 7) */
 	EVENT_MEMBER_ADDED,
 	EVENT_MEMBER_REMOVED,
+	EVENT_MEMBER_TURNED_AWAY, /* connected, but the table has no place for it (SPEC 7.5) */
 	EVENT_DOCUMENT_REJECTED,
+	EVENT_DOCUMENT_DEFERRED,
+	EVENT_CLONE_DETECTED,
 	EVENT_CARD_TRUNCATED, /* our own card has no space for all claimed domains */
 
 	/* Relaying (SPEC 8) */

@@ -110,7 +110,28 @@ static void connection_end(struct connection *connection)
 		uv_close((uv_handle_t *)&connection->timer, on_handle_closed);
 }
 
-static void connection_lost(struct connection *connection, const char *text)
+static enum disconnect cause_of(int uv_error)
+{
+	switch (uv_error) {
+	case UV_EOF:
+	case UV_ECONNRESET:
+	case UV_EPIPE:
+		return DISCONNECT_CLOSED;
+	case UV_ECONNREFUSED:
+		return DISCONNECT_NO_LISTENER;
+	case UV_ETIMEDOUT:
+		return DISCONNECT_TIMEOUT;
+	case UV_EHOSTUNREACH:
+	case UV_ENETUNREACH:
+		return DISCONNECT_NO_ROUTE;
+	case UV_EADDRNOTAVAIL:
+		return DISCONNECT_NO_LOCAL_ADDRESS;
+	default:
+		return DISCONNECT_NETWORK_ERROR;
+	}
+}
+
+static void connection_lost(struct connection *connection, enum disconnect cause)
 {
 	struct transport *transport = connection->transport;
 	uint32_t id = connection->id;
@@ -120,7 +141,7 @@ static void connection_lost(struct connection *connection, const char *text)
 		return;
 	connection_end(connection);
 	if (tell)
-		transport->calls.closed(transport->context, id, text);
+		transport->calls.closed(transport->context, id, cause);
 }
 
 static struct connection *connection_allocate(struct transport *transport)
@@ -168,8 +189,7 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 	clock_t began = clock();
 
 	if (length < 0)
-		connection_lost(connection,
-		        length == UV_EOF ? "closed by the other side" : sockaddr_error((int)-length));
+		connection_lost(connection, cause_of((int)length));
 	else if (length > 0 && !connection->closing)
 		transport->calls.received(
 		        transport->context, connection->id, bytes_of(buffer->base, (size_t)length));
@@ -194,7 +214,7 @@ static void on_sent(uv_write_t *write, int status)
 	free(send->data);
 	free(send);
 	if (status < 0 && status != UV_ECANCELED)
-		connection_lost(connection, sockaddr_error(-status));
+		connection_lost(connection, cause_of(status));
 }
 
 /* It has more than all others leave free. */
@@ -214,7 +234,7 @@ static void on_watch(uv_timer_t *timer)
 	connection->spent = 0;
 	uv_read_start((uv_stream_t *)&connection->tcp, on_alloc, on_read);
 	if (is_overfull(connection))
-		connection_lost(connection, "the other side doesn't take our data");
+		connection_lost(connection, DISCONNECT_STALLED);
 }
 
 void transport_send(struct transport *transport, uint32_t id, uint8_t *data, size_t length)
@@ -239,7 +259,7 @@ void transport_send(struct transport *transport, uint32_t id, uint8_t *data, siz
 
 static void on_lost(uv_timer_t *timer)
 {
-	connection_lost(timer->data, sockaddr_error(EADDRNOTAVAIL));
+	connection_lost(timer->data, DISCONNECT_NO_LOCAL_ADDRESS);
 }
 
 static void stop_listening(struct transport *transport)
@@ -302,7 +322,7 @@ static void connection_opened(struct connection *connection)
 	uint16_t port;
 
 	if (!get_peer(connection, &address, &port)) {
-		connection_lost(connection, "no address");
+		connection_lost(connection, DISCONNECT_CLOSED);
 		return;
 	}
 	connection->open = true;
@@ -321,14 +341,14 @@ static void on_connected(uv_connect_t *connect, int status)
 		return;
 	uv_timer_stop(&connection->timer);
 	if (status != 0)
-		connection_lost(connection, sockaddr_error(-status));
+		connection_lost(connection, cause_of(status));
 	else
 		connection_opened(connection);
 }
 
 static void on_dial_late(uv_timer_t *timer)
 {
-	connection_lost(timer->data, "no answer");
+	connection_lost(timer->data, DISCONNECT_TIMEOUT);
 }
 
 void transport_dial(struct transport *transport, uint32_t id, const struct address *from,

@@ -7,6 +7,7 @@
 
 #include <uv.h>
 
+#include "proto/peer/disconnect.h"
 #include "proto/types/address.h"
 #include "proto/util/bytes.h"
 
@@ -25,7 +26,7 @@ struct transport_calls {
 	void (*opened)(void *context, uint32_t id, const struct address *address, uint16_t port);
 	void (*received)(void *context, uint32_t id, struct bytes bytes);
 	/* The number is free from now on. Not called after transport_close(). */
-	void (*closed)(void *context, uint32_t id, const char *text);
+	void (*closed)(void *context, uint32_t id, enum disconnect cause);
 };
 
 struct transport;

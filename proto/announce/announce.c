@@ -5,49 +5,83 @@
 #include <stdlib.h>
 
 #include "proto/membership/relay_selection.h"
-#include "proto/util/alloc.h"
 
 enum {
-	BEACON_MS = 120000,
-	BEACON_EACH_MS = 7000, /* for each member: in large communities they come more rarely */
-	BEACON_REST_MS = 2000,
-	COPY_MS = 150000, /* two copies answer each other within 100 seconds (SPEC.md 7.7) */
-	LOOK_MS = 60000,
+	BEACON_INTERVAL_MS = 120000, /* one may be lost within ALIVE_MS */
+	BEACON_PER_MEMBER_MS = 7000, /* the interval of those whose liveness decides nothing */
+	BEACON_INTERVAL_MIN_MS = 2000,
+	CARD_CHECK_INTERVAL_MS = 60000, /* the week of the relay sample may end, or a relay become absent */
+	/* A publisher that has just started has probed nobody. Our own MX stays selected for this long. */
+	OWN_MX_HOLD_MS = 120000,
+	/* Two clones answer each other within the slowest rate limit, 60 s (SPEC 7.7), and a beacon's way. */
+	CONFLICT_WINDOW_MS = 150000,
+	DOMAINS_BYTES_MAX = CARD_SIZE_MAX / 2 - 1024,
 };
 
-/* --- card ------------------------------------------------------------------------------------------------
- */
-
-struct draft {
-	struct card card;
-	struct writer friends, domains;
-	uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE];
-};
-
-static void put_home(const struct mta_monitor *server, struct home *home)
+/* Returns a seq above `last`: the wall clock, unless that was set back (SPEC 4.4). */
+static uint64_t next_seq(const struct context *ctx, uint64_t last)
 {
-	if (server->port == 0)
-		return;
-	home->port = server->port;
-	home->pin_count = server->key_count;
-	memcpy(home->pins, server->keys, sizeof home->pins);
+	uint64_t wall_ms = (uint64_t)max_ms(ctx->now.wall_ms, 0);
+
+	return wall_ms > last ? wall_ms : last + 1;
 }
 
-static void draft_init(struct draft *draft, const struct context *ctx, const struct members *members,
-        const struct mta_monitor *server, const struct announce_inputs *reason)
+/* --- Card --- */
+
+/* A card that is not signed yet, with the storage of its lists. */
+struct draft {
+	struct card card;
+	struct writer friends;
+	struct writer domains;
+	uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE];
+	bool is_truncated; /* not all domains fit */
+};
+
+static int64_t own_mx_hold_end_ms(const struct announce *announce, const struct context *ctx)
+{
+	return max_ms(announce->reached_ms, ctx->started_ms) + OWN_MX_HOLD_MS;
+}
+
+/* Decides whether our own MTA is one of our relays. */
+static bool selects_own_mta(const struct announce *announce, const struct context *ctx,
+        const struct member *self, const struct announce_inputs *inputs)
 {
 	const struct settings *settings = ctx->settings;
-	struct card *card = &draft->card;
-	unsigned selected = relays_select(members, ctx, reason->is_directly_reachable, draft->selected);
 
-	draft->friends = draft->domains = (struct writer){.max = CARD_SIZE_MAX / 2};
+	/* The mailboxes are elsewhere, and this MTA has not been set up to forward there. */
+	if (settings->home_server.port != 0 && inputs->mta->is_known && settings->domain_count > 0 &&
+	        !mta_has_domain(inputs->mta, settings->domains[0].text))
+		return false;
+	if (inputs->is_reached)
+		return true;
+	return member_selects(self, self) && ctx->now.mono_ms < own_mx_hold_end_ms(announce, ctx);
+}
+
+static void write_lists(struct draft *draft, const struct settings *settings)
+{
+	draft->friends = (struct writer){.max = (size_t)CARD_FRIENDS_MAX * KEY_SIZE};
 	for (unsigned i = 0; i < settings->friend_count && i < CARD_FRIENDS_MAX; i++) {
 		if (settings_denied(settings, settings->friends[i].key) == NULL)
 			writer_raw(&draft->friends, settings->friends[i].key, KEY_SIZE);
 	}
-	for (unsigned i = 0; i < settings->domain_count && draft->domains.length < CARD_SIZE_MAX / 2 - 1024;
-	        i++)
-		writer_format(&draft->domains, "%s\n", settings->domains[i].text);
+	draft->domains = (struct writer){.max = CARD_SIZE_MAX / 2};
+	draft->is_truncated = false;
+	for (unsigned i = 0; i < settings->domain_count && !draft->is_truncated; i++) {
+		draft->is_truncated = draft->domains.length >= DOMAINS_BYTES_MAX;
+		if (!draft->is_truncated)
+			writer_texts(&draft->domains, settings->domains[i].text, "\n");
+	}
+}
+
+static void draft_init(struct draft *draft, const struct context *ctx, const struct members *members,
+        const struct announce_inputs *inputs, bool include_self)
+{
+	const struct settings *settings = ctx->settings;
+	const struct mta_monitor *mta = inputs->mta;
+	struct card *card = &draft->card;
+	size_t selected_count = relays_select(members, ctx, include_self, draft->selected);
+
+	write_lists(draft, settings);
 	*card = (struct card){.key = ctx->key,
 	        .vpn = settings->vpn,
 	        .public4 = settings->public4,
@@ -55,12 +89,16 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .relays = settings->relay && !settings->observe,
 	        .offers_outbound = settings->outbound_limit > 0 && !settings->observe,
 	        .friends = writer_bytes(&draft->friends),
-	        .selected = bytes_of(draft->selected, selected * KEY16_SIZE),
-	        .serves = reason->serves,
+	        .selected = bytes_of(draft->selected, selected_count * KEY16_SIZE),
+	        .serves = inputs->serves,
 	        .domains = writer_bytes(&draft->domains)};
 	snprintf(card->name, sizeof card->name, "%s", settings->name);
-	snprintf(card->banner, sizeof card->banner, "%s", server->banner);
-	put_home(server, &card->home);
+	snprintf(card->banner, sizeof card->banner, "%s", mta->banner);
+	if (mta->port != 0) {
+		card->home.port = mta->port;
+		card->home.pin_count = mta->key_count;
+		memcpy(card->home.pins, mta->keys, sizeof card->home.pins);
+	}
 }
 
 static void draft_fini(struct draft *draft)
@@ -69,124 +107,154 @@ static void draft_fini(struct draft *draft)
 	writer_fini(&draft->domains);
 }
 
-/* Signatures of one text are equal: so a card that says the same as the last one is the last one. */
-static bool says_the_same(const struct context *ctx, const struct member *self, struct card *card)
+/* Returns true if `card` says what our installed card says. Ed25519 is deterministic, so the bytes tell. */
+static bool equals_installed_card(const struct context *ctx, const struct member *self, struct card card)
 {
 	uint8_t *document = NULL;
-	size_t length;
-	bool same;
+	size_t length = 0;
+	bool is_equal;
 
-	if (self->card.key == NULL)
-		return false;
-	card->seq = self->card.seq;
-	same = card_sign(card, ctx->secret, &document, &length) == RESULT_OK &&
-	       length == self->card_raw.length && memcmp(document, self->card_raw.data, length) == 0;
+	card.seq = self->card.seq;
+	is_equal = card_sign(&card, ctx->secret, &document, &length) == RESULT_OK &&
+	           bytes_equal(bytes_of(document, length), raw_document_bytes(&self->card_raw));
 	free(document);
-	return same;
+	return is_equal;
 }
 
-static uint64_t next_seq(const struct context *ctx, uint64_t last)
+static void publish_card(
+        struct context *ctx, struct members *members, const struct peers *peers, const struct card *card)
 {
-	uint64_t now = ctx->now.wall_ms > 0 ? (uint64_t)ctx->now.wall_ms : 0;
-
-	return now > last ? now : last + 1;
-}
-
-/* To compare costs a signature, so it is done only when something may say otherwise. */
-static bool is_card_due(struct announce *own, struct context *ctx, const struct members *members,
-        const struct mta_monitor *server, const struct announce_inputs *reason)
-{
-	const struct card *card = &members->self->card;
-	uint64_t seen = members->generation + server->generation + ctx->settings_generation;
-	bool is_due = own->seen != seen || card->key == NULL || !bytes_equal(card->serves, reason->serves) ||
-	              sorted_set_contains(card->selected, KEY16_SIZE, ctx->key, KEY16_SIZE) !=
-	                      reason->is_directly_reachable;
-
-	own->seen = seen;
-	if (!is_due && !context_is_time(ctx, own->look_ms))
-		return false;
-	own->look_ms = ctx->now.mono_ms + LOOK_MS;
-	return true;
-}
-
-static void card_step(struct announce *own, struct context *ctx, struct members *members,
-        const struct peers *peers, const struct gossip *gossip, const struct mta_monitor *server,
-        const struct announce_inputs *reason)
-{
-	struct member *self = members->self, *whose;
-	bool is_older = self->card.key == NULL || self->card.seq < gossip->own_seq;
-	struct draft draft;
-	unsigned count = ctx->settings->domain_count;
+	struct document_update update;
 	uint8_t *document;
 	size_t length;
 
-	if (!is_card_due(own, ctx, members, server, reason) && !is_older)
+	if (card_sign(card, ctx->secret, &document, &length) != RESULT_OK)
 		return;
-	draft_init(&draft, ctx, members, server, reason);
-	own->offers_ms = !draft.card.relays    ? 0
-	                 : own->offers_ms != 0 ? own->offers_ms
-	                                       : max_ms(ctx->now.mono_ms, 1);
-	if (is_older || !says_the_same(ctx, self, &draft.card)) {
-		draft.card.seq =
-		        next_seq(ctx, self->card.key != NULL && !is_older ? self->card.seq : gossip->own_seq);
-		if (card_sign(&draft.card, ctx->secret, &document, &length) == RESULT_OK) {
-			members_accept_card(members, ctx, bytes_of(document, length), false, &whose);
-			gossip_push_card(ctx, peers, self, NULL);
-			free(document);
-		}
-		if (count > 0 && !domains_contain(self->card.domains, ctx->settings->domains[count - 1].text))
+	if (documents_accept_card(members, ctx, bytes_of(document, length), &update) == RESULT_OK)
+		gossip_push(ctx, peers, &update, NULL);
+	free(document);
+}
+
+static void update_card(struct announce *announce, struct context *ctx, struct members *members,
+        const struct peers *peers, const struct announce_inputs *inputs)
+{
+	const struct member *self = members->self;
+	uint64_t generation = members->generation + inputs->mta->generation + ctx->settings_generation;
+	bool include_self = selects_own_mta(announce, ctx, self, inputs);
+	bool is_superseded = !member_has_card(self) || self->card.seq < inputs->peer_card_seq;
+	bool may_differ = announce->inputs_generation != generation ||
+	                  member_selects(self, self) != include_self ||
+	                  !bytes_equal(self->card.serves, inputs->serves);
+	struct draft draft;
+
+	/* A comparison costs a signature. */
+	if (!is_superseded && !may_differ && ctx->now.mono_ms < announce->card_check_ms)
+		return;
+	announce->inputs_generation = generation;
+	announce->card_check_ms = ctx->now.mono_ms + CARD_CHECK_INTERVAL_MS;
+
+	draft_init(&draft, ctx, members, inputs, include_self);
+	if (!draft.card.relays)
+		announce->offers_ms = 0;
+	else if (announce->offers_ms == 0)
+		announce->offers_ms = max_ms(ctx->now.mono_ms, 1);
+	if (is_superseded || !equals_installed_card(ctx, self, draft.card)) {
+		draft.card.seq = next_seq(ctx, is_superseded ? inputs->peer_card_seq : self->card.seq);
+		publish_card(ctx, members, peers, &draft.card);
+		if (draft.is_truncated)
 			context_event(ctx, &(struct event){.code = EVENT_CARD_TRUNCATED});
 	}
 	draft_fini(&draft);
 }
 
-/* --- beacon ----------------------------------------------------------------------------------------------
- */
+/* --- Beacon --- */
 
-/* Once it can be a beacon from before the clock was set back. */
-bool announce_is_cloned(const struct announce *own, const struct context *ctx)
+static struct beacon draft_beacon(const struct context *ctx, const struct announce_inputs *inputs)
 {
-	return own->contests > 1 && ctx->now.mono_ms < own->contest_ms + COPY_MS;
+	return (struct beacon){.key = ctx->key,
+	        .mail_up = inputs->mta->is_up,
+	        .draining = ctx->settings->drain,
+	        .unreachable = inputs->unreachable,
+	        .attested = inputs->attested};
 }
 
-static void beacon_step(struct announce *own, struct context *ctx, struct members *members,
-        const struct peers *peers, const struct mta_monitor *server, const struct announce_inputs *reason)
+/* Returns true if the installed beacon has our key, but came from a peer. */
+static bool has_conflict(const struct announce *announce, const struct member *self)
 {
-	struct member *self = members->self, *whose;
-	struct beacon beacon = {.key = ctx->key,
-	        .mail_up = server->is_up,
-	        .draining = ctx->settings->drain,
-	        .unreachable = reason->unreachable,
-	        .attested = reason->attested};
-	/* What publishers have met counts for five minutes. */
-	int64_t rest_ms = reason->attested.length > 0
-	                          ? BEACON_MS
-	                          : max_ms(BEACON_MS, (int64_t)members->count * BEACON_EACH_MS);
-	bool is_foreign = self->beacon.key != NULL && self->beacon.seq != own->beacon_seq;
+	return member_has_beacon(self) && self->beacon.seq != announce->beacon_seq;
+}
+
+static int64_t next_beacon_ms(const struct announce *announce, const struct context *ctx,
+        const struct members *members, const struct announce_inputs *inputs)
+{
+	const struct member *self = members->self;
+	struct beacon beacon = draft_beacon(ctx, inputs);
+	int64_t interval_ms = BEACON_INTERVAL_MS;
+
+	if (announce->beacon_seq == 0)
+		return 0;
+	if (has_conflict(announce, self) || beacon_differs(&self->beacon, &beacon))
+		interval_ms = BEACON_INTERVAL_MIN_MS;
+	/* Publishers know by beacons alone who is alive. The number of members is in the hands of anybody. */
+	else if (!self->card.relays && !member_selects(self, self) && !ctx->settings->publish)
+		interval_ms = max_ms(interval_ms, (int64_t)members->ranked_count * BEACON_PER_MEMBER_MS);
+	return announce->beacon_ms + interval_ms;
+}
+
+bool announce_is_cloned(const struct announce *announce, const struct context *ctx)
+{
+	/* A single conflict can be a beacon from before the clock was set back. */
+	return announce->conflicts > 1 && ctx->now.mono_ms < announce->conflict_ms + CONFLICT_WINDOW_MS;
+}
+
+static void count_conflict(struct announce *announce, struct context *ctx)
+{
+	if (ctx->now.mono_ms >= announce->conflict_ms + CONFLICT_WINDOW_MS)
+		announce->conflicts = 0;
+	announce->conflict_ms = ctx->now.mono_ms;
+	if (++announce->conflicts == 2)
+		context_event(ctx, &(struct event){.code = EVENT_CLONE_DETECTED});
+}
+
+static void publish_beacon(struct announce *announce, struct context *ctx, struct members *members,
+        const struct peers *peers, const struct announce_inputs *inputs)
+{
+	struct beacon beacon = draft_beacon(ctx, inputs);
+	struct document_update update;
 	uint8_t *document;
 	size_t length;
 
-	if (is_foreign || beacon_differs(&self->beacon, &beacon))
-		rest_ms = BEACON_REST_MS;
-	if (self->beacon.key != NULL && !context_is_time(ctx, own->beacon_ms + rest_ms))
-		return;
-	if (is_foreign) {
-		own->contests = ctx->now.mono_ms < own->contest_ms + COPY_MS ? own->contests + 1 : 1;
-		own->contest_ms = ctx->now.mono_ms;
-	}
-	own->beacon_ms = ctx->now.mono_ms;
-	own->beacon_seq = beacon.seq = next_seq(ctx, self->beacon.key != NULL ? self->beacon.seq : 0);
+	if (has_conflict(announce, members->self))
+		count_conflict(announce, ctx);
+	beacon.seq = next_seq(ctx, members->self->beacon.seq);
+	announce->beacon_seq = beacon.seq;
+	announce->beacon_ms = ctx->now.mono_ms;
 	if (beacon_sign(&beacon, ctx->secret, &document, &length) != RESULT_OK)
 		return;
-	members_accept_beacon(members, ctx, bytes_of(document, length), &whose);
-	gossip_push_beacon(ctx, peers, self, NULL);
+	if (documents_accept_beacon(members, ctx, bytes_of(document, length), 0, &update) == RESULT_OK)
+		gossip_push(ctx, peers, &update, NULL);
 	free(document);
 }
 
-void announce_run(struct announce *own, struct context *ctx, struct members *members,
-        const struct peers *peers, const struct gossip *gossip, const struct mta_monitor *server,
-        const struct announce_inputs *reason)
+/* --- Scheduling --- */
+
+void announce_run(struct announce *announce, struct context *ctx, struct members *members,
+        const struct peers *peers, const struct announce_inputs *inputs)
 {
-	card_step(own, ctx, members, peers, gossip, server, reason);
-	beacon_step(own, ctx, members, peers, server, reason);
+	if (inputs->is_reached)
+		announce->reached_ms = ctx->now.mono_ms;
+	update_card(announce, ctx, members, peers, inputs);
+	if (next_beacon_ms(announce, ctx, members, inputs) <= ctx->now.mono_ms)
+		publish_beacon(announce, ctx, members, peers, inputs);
+}
+
+int64_t announce_deadline(const struct announce *announce, const struct context *ctx,
+        const struct members *members, const struct announce_inputs *inputs)
+{
+	int64_t deadline_ms = min_ms(announce->card_check_ms, next_beacon_ms(announce, ctx, members, inputs));
+	int64_t hold_end_ms = own_mx_hold_end_ms(announce, ctx);
+
+	if (member_selects(members->self, members->self) && hold_end_ms > ctx->now.mono_ms)
+		deadline_ms = min_ms(deadline_ms, hold_end_ms);
+	return deadline_ms;
 }

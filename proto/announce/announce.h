@@ -1,36 +1,48 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * This node's own card and beacon: signs them anew when they would say something else. Others may hold a
- * newer one of ours, from before a disk was lost: then ours is signed above it. If that goes on, a copy of
- * this node runs somewhere. Pure.
+ * Announce: signs our own card and beacon, and pushes them to the peers (SPEC 4).
+ *
+ * The card is signed whenever its content changes; the beacon also every two minutes. Peers may hold a newer
+ * document of ours, from before a disk was lost or the clock was set back. Then we sign one with a higher
+ * seq. If that happens again and again, a clone of this server is running (SPEC 4.8).
+ *
+ * Log events: EVENT_CARD_TRUNCATED, EVENT_CLONE_DETECTED.
+ * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
 #include "proto/mta/mta_monitor.h"
 #include "proto/peer/gossip.h"
 
+/* Zeroed, it has signed nothing. All times are monotonic; 0 means "never". */
 struct announce {
-	uint64_t seen;       /* what the card was last compared with */
-	int64_t look_ms;     /* it is compared again: the week may be over, a relay absent */
-	int64_t beacon_ms;   /* when the last one was signed */
-	uint64_t beacon_seq; /* its seq */
-	unsigned contests;   /* how often others had a newer one, lately */
-	int64_t contest_ms;
-	int64_t reachable_ms; /* when strangers have reached this node's own mail server */
-	int64_t offers_ms;    /* since when its card has said that it relays; 0: it doesn't */
+	uint64_t inputs_generation; /* sum of the generations that the card was last compared with */
+	int64_t card_check_ms;      /* when the card is compared again without any change of input */
+	int64_t beacon_ms;          /* when our last beacon was signed */
+	uint64_t beacon_seq;        /* its seq */
+	unsigned conflicts;         /* beacons in a row that had our key, and that we had not signed */
+	int64_t conflict_ms;        /* the latest of them */
+	int64_t reached_ms;         /* when our own MTA was last known to be reached from the Internet */
+	int64_t offers_ms;          /* since when our card says that we relay */
 };
 
-/* What a card and a beacon say beside what the settings and the mail server do. Lists as in struct card. */
+/* What the documents say besides the settings. All is borrowed. The lists are sorted, as in card.h. */
 struct announce_inputs {
-	struct bytes serves;        /* members for whom mail is taken here */
-	struct bytes unreachable;   /* of these, whose homes can't be reached */
-	struct bytes attested;      /* relays that this publisher has met as a stranger */
-	bool is_directly_reachable; /* strangers reach this node's own mail server, as far as it knows */
+	const struct mta_monitor *mta;
+	struct bytes serves;      /* KEY16s of the friends whose mail we accept */
+	struct bytes unreachable; /* KEY16s of those whose homes we cannot reach */
+	struct bytes attested;    /* relays that we have reached as a publisher */
+	uint64_t peer_card_seq;   /* the highest seq of a card of ours that a peer has shown */
+	bool is_reached;          /* our own MTA is reached from the Internet */
 };
 
-void announce_run(struct announce *own, struct context *ctx, struct members *members,
-        const struct peers *peers, const struct gossip *gossip, const struct mta_monitor *server,
-        const struct announce_inputs *reason);
+/* Signs, installs and pushes the documents that are due. Calling it early is harmless. */
+void announce_run(struct announce *announce, struct context *ctx, struct members *members,
+        const struct peers *peers, const struct announce_inputs *inputs);
 
-/* Does a copy of this node run somewhere? */
-bool announce_is_cloned(const struct announce *own, const struct context *ctx);
+/* Returns the monotonic time (ms) at which announce_run() next has work. */
+int64_t announce_deadline(const struct announce *announce, const struct context *ctx,
+        const struct members *members, const struct announce_inputs *inputs);
+
+/* Returns true while another running server signs beacons with our key. */
+bool announce_is_cloned(const struct announce *announce, const struct context *ctx);

@@ -124,12 +124,13 @@ static struct finding judge_relays(
 
 	if (ctx->settings->friend_count == 0)
 		return found(RELAYS_NO_FRIEND, NULL, "");
-	for (unsigned i = 0; i < peers->link_count && !is_connected(peers); i++) {
-		const struct dial_target *link = &peers->links[i];
+	for (unsigned i = 0; i < peers->dialer.count && !is_connected(peers); i++) {
+		const struct dial_target *link = &peers->dialer.targets[i];
 
-		if (link->diagnosis[0] != '\0')
-			return found(link->is_unknown ? RELAYS_KEY_UNKNOWN : RELAYS_NOT_CONNECTED,
-			        members_find(view->zone.members, link->key), link->diagnosis);
+		if (link->error != DISCONNECT_NONE)
+			return found(link->error == DISCONNECT_UNKNOWN_TO_PEER ? RELAYS_KEY_UNKNOWN
+			                                                       : RELAYS_NOT_CONNECTED,
+			        members_find(view->zone.members, link->key), disconnect_name(link->error));
 	}
 	while ((relay = next_relay(view, &at)) != NULL) {
 		if (relay == view->zone.members->self)

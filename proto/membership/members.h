@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Who is who: everybody whom this operator's friends, or their friends, connect to him, with the last card
- * and beacon of each. Friends bring friends. A friendship between others counts when both cards say so. Who
- * is denied brings nobody; whom only he brought stays for 14 days, so that they can exchange keys with
- * somebody else.
+ * The member table: one entry for each key that we know of, with its latest card and beacon (SPEC 7).
  *
- * What others bring is bounded for each friend of this operator, with all whom he brought: how many they are,
- * how large their cards, and how often they sign new documents. Pure.
+ * This file owns the entries and the questions that can be asked of them. trust_graph.c decides which entries
+ * exist and which of them are members; documents.c fills in cards and beacons.
+ *
+ * Not every entry is a member. A candidate is a key that a member lists as a friend, and whose own card has
+ * not confirmed that yet. A denied friend keeps its entry during the grace period (SPEC 7.3).
+ *
+ * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
@@ -14,50 +16,55 @@
 #include "proto/wire/signed_doc.h"
 
 enum {
-	MEMBERS_MAX = 1024,
-	MEMBERS_EACH_MIN = 32,              /* that a friend may bring, however many friends there are */
-	CARDS_BYTES_MAX = 64 * 1024 * 1024, /* of all whom friends bring */
-	DOMAINS_MAX = 65536,                /* the same */
-	DISTANCE_INFINITE = 1000,           /* steps of who isn't connected */
+	DOMAINS_MAX = 65536,       /* of all friends together; each has an equal part (SPEC 7.5) */
+	DISTANCE_INFINITE = 65535, /* no path of friendships leads to the entry */
+	ALIVE_MS = 5 * 60 * 1000,  /* a member that was heard is alive for this long (SPEC 10.4) */
 };
+
+enum family { FAMILY_IPV4, FAMILY_IPV6, FAMILIES };
 
 /* A document as it was signed. */
 struct raw_document {
 	uint8_t *data; /* owned; NULL: none */
 	size_t length;
 	struct version version;
+	int64_t received_ms; /* monotonic: when this version first arrived */
 };
 
-enum { FAMILIES = 2 }; /* IPv4, IPv6 */
+/* The rate limiter for one kind of document of one member; see documents.h. */
+struct document_limit {
+	int64_t paid_until_ms;        /* monotonic: the theoretical arrival time of GCRA */
+	struct raw_document deferred; /* the newest document that arrived too early */
+	int64_t deferred_signed_ms;   /* monotonic: when it was signed, if it is a beacon */
+};
 
 struct member {
 	uint8_t key[KEY_SIZE];
-	unsigned distance;         /* from this node: 1 a friend; 0 itself */
-	bool is_member;            /* it is a member; else its card is only looked for */
-	uint8_t sponsor[KEY_SIZE]; /* the friend of this operator who brought it; itself, if it is one */
-	unsigned turn;             /* as how many's one this friend brought it; 0: he is it himself */
-	unsigned subtree_size;     /* by this friend, */
-	size_t subtree_bytes;      /* of cards */
-	unsigned subtree_domains;  /* with his own */
-	bool in_grace_period;      /* only somebody who is denied brought it */
 
-	int64_t rate_limit_ms; /* monotonic: what it has signed was enough for the time until then */
+	/* Set by trust_graph.c */
+	bool is_member;
+	bool in_grace_period;      /* connected only through a denied key (SPEC 7.3) */
+	unsigned distance;         /* hops along its best path: 0 for ourselves, 1 for a friend */
+	uint8_t sponsor[KEY_SIZE]; /* our friend at the start of that path; a friend is its own sponsor */
+	double share;              /* its part of our resources, in (0, 1]; all shares sum to 1 at most */
+	bool has_seat;             /* it stays a member whatever its share */
+	bool is_turned_away;       /* a candidate that lacks only a seat */
+	struct address public[FAMILIES];              /* from its card, if public; length 0: none */
+	uint8_t attested[FAMILIES][ATTESTATION_SIZE]; /* how a beacon attests these addresses (SPEC 11.3) */
 
+	/* Set by documents.c */
 	struct raw_document card_raw;
-	struct card card;      /* view; key NULL: none. Of too many domains it has the first ones */
-	uint64_t card_counter; /* it came as this one of all `cards` */
-	struct bytes domains;  /* all of them */
+	struct card card;      /* a view of card_raw; `domains` is cut to the quota */
+	struct bytes domains;  /* all domains of the card */
+	uint64_t card_counter; /* value of members.card_counter when this card was installed */
+	struct document_limit card_limit;
 	struct raw_document beacon_raw;
-	struct beacon beacon; /* view; key NULL: none */
-	bool is_news;         /* it said something else than the one before */
-	int64_t beacon_ms;    /* when it came */
-	int64_t heard_ms; /* it was alive then: by a beacon, or by a word in a session; 0: not since the start
-	                   */
+	struct beacon beacon; /* a view of beacon_raw */
+	int64_t beacon_ms;    /* monotonic, may be negative: when it was signed, by its reported age */
+	struct document_limit beacon_limit;
+	int64_t heard_ms; /* monotonic: its latest beacon or message; 0: none */
 
-	struct address public[FAMILIES]; /* of its card, if strangers reach such an address; length 0: none */
-	uint8_t attested[FAMILIES][ATTESTATION_SIZE]; /* what beacons say when it was met there */
-	/* What this node has found at its public addresses, asking as a stranger does; forgotten when they
-	 * change. */
+	/* What this node has found at its public addresses; forgotten when they change. */
 	struct probe_result {
 		int64_t asked_ms, reached_ms; /* 0: never */
 		int64_t wrong_host_ms;        /* another server greeted there since; 0: no */
@@ -72,14 +79,43 @@ struct member {
 };
 
 struct members {
-	struct member **list; /* in order of key */
+	struct member **list; /* all entries, sorted by key */
 	unsigned count;
+	struct member **ranked; /* the members, ourselves first, then by descending share of their paths */
+	unsigned ranked_count;
 	struct member *self;
-	uint64_t generation; /* moves with each card, and when others are members */
-	uint64_t cards;      /* how many were taken */
-	bool is_stale;       /* a card has come since the last step */
-	int64_t walk_ms; /* when it is worked out again who counts; 0: at once, since friends have changed */
+	uint64_t generation;   /* grows when a card or the set of members has changed */
+	uint64_t card_counter; /* number of cards installed since the start */
+	size_t card_bytes;     /* size of all installed cards */
+	bool is_stale;         /* a card was installed, and `generation` has not grown yet */
+	int64_t walk_ms;       /* monotonic: when the trust graph is walked next; set it to 0 for "now" */
 };
+
+/* Sets up a zeroed table with one entry, for our own `key`. */
+void members_init(struct members *members, const uint8_t key[KEY_SIZE]);
+
+/* Frees all entries and zeroes the table. */
+void members_fini(struct members *members);
+
+/* Returns the entry for `key`, member or not, or NULL. It is valid until the next members_run(). */
+struct member *members_find(const struct members *members, const uint8_t key[KEY_SIZE]);
+
+/* Returns the entry with this KEY16 that has a signed card, or NULL (SPEC 10.3). */
+struct member *members_find16(const struct members *members, const uint8_t key[KEY16_SIZE]);
+
+/* Returns the entry for `key`. A new one is no member, and has DISTANCE_INFINITE. */
+struct member *members_get_or_add(struct members *members, const uint8_t key[KEY_SIZE]);
+
+/* Removes all entries with DISTANCE_INFINITE, and deletes their persisted cards. */
+void members_prune(struct members *members, struct context *ctx);
+
+/* Persists `card` as the card of `member`. An empty one deletes it. */
+void member_persist_card(struct context *ctx, const struct member *member, struct bytes card);
+
+static inline struct bytes raw_document_bytes(const struct raw_document *document)
+{
+	return bytes_of(document->data, document->length);
+}
 
 static inline bool member_is_self(const struct member *member)
 {
@@ -127,36 +163,10 @@ static inline bool member_serves(const struct member *relay, const struct member
 	       sorted_set_contains(relay->card.serves, KEY16_SIZE, member->key, KEY16_SIZE);
 }
 
-void members_init(struct members *members, const uint8_t key[KEY_SIZE]);
-void members_fini(struct members *members);
+/* Returns true if `member` signed a beacon or sent us a message less than ALIVE_MS before `now_ms`. */
+bool member_is_alive(const struct member *member, int64_t now_ms);
 
-struct member *members_find(const struct members *members, const uint8_t key[KEY_SIZE]);
-struct member *members_find16(const struct members *members, const uint8_t key[KEY16_SIZE]);
-
-/* What a friend may use up here is counted with all whom he has brought. Are these two of one friend's? */
-bool members_share_sponsor(
-        const struct members *members, const uint8_t a[KEY_SIZE], const uint8_t b[KEY_SIZE]);
-
-/* The list in another order, for free(): each friend in turn has one. So where room ends, nobody's crowd has
- * taken it. */
-struct member **members_round_robin(const struct members *members);
-
-/* Works out who counts, if anything has changed. Who doesn't any more is forgotten. */
-void members_run(struct members *members, struct context *ctx);
-
-/* When the next document of this member is taken, monotonic. Until then it isn't even asked for. */
-int64_t members_next_allowed_ms(const struct members *members, const struct member *member);
-
-/* Takes in a card. RESULT_STALE: one as new is held. RESULT_UNKNOWN_SIGNER: nobody needs it. RESULT_FULL: its
- * friend has brought too much, or it comes too early. Or what is wrong with it. `is_restored`: it was kept by
- * this node. */
-enum result members_accept_card(struct members *members, struct context *ctx, struct bytes document,
-        bool is_restored, struct member **whose);
-enum result members_accept_beacon(
-        struct members *members, struct context *ctx, struct bytes document, struct member **whose);
-
-/* The word for it in a text: the friend's name as this operator gave it. Others can call themselves like a
- * friend. So behind their names stands through whom this operator knows them. */
+/* The name of a member on a screen: a friend's as the operator gave it, any other with its sponsor. */
 struct member_display_name {
 	char text[2 * MEMBER_NAME_BYTES + 16];
 };

@@ -1,277 +1,340 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/peer/gossip.h"
 
+#include <stdlib.h>
+
+#include "proto/membership/trust_graph.h"
 #include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
 
 enum {
-	ASKED_MAX = 32,
-	AGAIN_MS = 5000,
-	AGAIN_LAST_MS = 300000,
-	LIST_AGAIN_MS = 600000,
-	SMALL = 4096,
-	SOME = 6,  /* neighbours get a beacon that says nothing new: a few of them may be hostile */
-	MANY = 16, /* get a small card. Most members have fewer, so hardly anybody has to ask for it */
+	FULL_HAVE_INTERVAL_MS = 10 * 60 * 1000,
+	PUSHED_CARD_MAX_BYTES = 4096,              /* a larger card is only announced */
+	OFFERS_MAX = MEMBERS_MAX + CANDIDATES_MAX, /* of one peer: as many cards as it can hold */
 };
 
-/* --- telling ---------------------------------------------------------------------------------------------
- */
+/* A card that a peer has announced. */
+struct offer {
+	uint8_t key[KEY_SIZE];
+	uint64_t seq;
+};
 
-/* Which cards are held here: all of them now and then, else those that it hasn't heard of. */
-static void tell_list(struct peer *peer, struct context *ctx, const struct members *members)
+struct gossip_peer {
+	uint8_t key[KEY_SIZE];
+	struct offer *offers; /* not requested yet; sorted by key */
+	unsigned offer_count;
+	uint8_t requested[WANT_ENTRIES_MAX][KEY_SIZE]; /* entries of our WANT that it has not answered */
+	unsigned requested_count;
+	uint64_t announced_counter; /* it was told of all cards up to this card_counter */
+	int64_t full_have_ms;       /* monotonic: when it is next told of all cards */
+	uint64_t served_read;       /* peer.reads when it last sent WANT, */
+	unsigned served_count;      /* and the cards that it requested in that read */
+};
+
+void gossip_fini(struct gossip *gossip)
 {
-	bool is_all = context_is_time(ctx, peer->list_ms);
+	for (unsigned i = 0; i < gossip->peer_count; i++)
+		free(gossip->peers[i].offers);
+	free(gossip->peers);
+	*gossip = (struct gossip){.peer_count = 0};
+}
+
+static struct gossip_peer *state_of(struct gossip *gossip, const struct peer *peer)
+{
+	return sorted_get_or_insert(&gossip->peers, &gossip->peer_count, sizeof *gossip->peers, peer->key);
+}
+
+/* --- Sending --- */
+
+static void send_beacon(struct peer *peer, struct context *ctx, const struct member *author)
+{
+	if (!member_has_beacon(author))
+		return;
+	peer_send(peer, ctx,
+	        &(struct message){.type = MESSAGE_BEACON,
+	                .document = raw_document_bytes(&author->beacon_raw),
+	                .age_ms = documents_beacon_age_ms(author, ctx->now.mono_ms)});
+}
+
+static void send_card(struct peer *peer, struct context *ctx, const struct member *author)
+{
+	peer_send(peer, ctx,
+	        &(struct message){.type = MESSAGE_CARD,
+	                .key = author->key,
+	                .document = raw_document_bytes(&author->card_raw)});
+	send_beacon(peer, ctx, author);
+}
+
+static void send_list(struct peer *peer, struct context *ctx, enum message_type type,
+        const struct have_entry *entries, unsigned count)
+{
+	if (count > 0)
+		peer_send(peer, ctx, &(struct message){.type = type, .entries = entries, .count = count});
+}
+
+/* Announces the cards of all members if that is due, and in any case the cards that are new. */
+static void announce_cards(
+        struct gossip_peer *state, struct peer *peer, struct context *ctx, const struct members *members)
+{
+	bool is_full = state->full_have_ms <= ctx->now.mono_ms;
 	struct have_entry entries[LIST_ENTRIES_MAX];
 	unsigned count = 0;
 
-	if (!is_all && peer->told == members->cards)
+	if (!is_full && state->announced_counter == members->card_counter)
 		return;
-	for (unsigned i = 0; i <= members->count; i++) {
-		const struct member *member = i < members->count ? members->list[i] : NULL;
+	for (unsigned i = 0; i < members->count; i++) {
+		const struct member *member = members->list[i];
+		bool is_new = member->card_counter > state->announced_counter;
 
-		if (count == LIST_ENTRIES_MAX || (member == NULL && count > 0)) {
-			peer_send(peer, ctx,
-			        &(struct message){.type = MESSAGE_HAVE, .entries = entries, .count = count});
+		if (!member_has_card(member) || !(is_new || (is_full && member->is_member)))
+			continue;
+		entries[count++] = (struct have_entry){.key = member->key, .seq = member->card.seq};
+		if (count == LIST_ENTRIES_MAX) {
+			send_list(peer, ctx, MESSAGE_HAVE, entries, count);
 			count = 0;
 		}
-		if (member != NULL && member->card.key != NULL &&
-		        (is_all ? member->is_member : member->card_counter > peer->told))
-			entries[count++] = (struct have_entry){.key = member->key, .seq = member->card.seq};
 	}
-	peer->told = members->cards;
-	peer->list_ms = is_all ? ctx->now.mono_ms + LIST_AGAIN_MS : peer->list_ms;
+	send_list(peer, ctx, MESSAGE_HAVE, entries, count);
+	state->announced_counter = members->card_counter;
+	if (is_full)
+		state->full_have_ms = ctx->now.mono_ms + FULL_HAVE_INTERVAL_MS;
 }
 
-static struct message beacon_of(const struct member *member)
+/* Requests offered cards that are newer than ours, unless the previous WANT is still unanswered. */
+static void request_cards(
+        struct gossip_peer *state, struct peer *peer, struct context *ctx, const struct members *members)
 {
-	return (struct message){.type = MESSAGE_BEACON,
-	        .document = bytes_of(member->beacon_raw.data, member->beacon_raw.length)};
-}
+	struct have_entry entries[WANT_ENTRIES_MAX];
+	unsigned remaining = 0;
 
-void gossip_on_peer_up(struct peer *peer, struct context *ctx, const struct members *members)
-{
-	tell_list(peer, ctx, members);
-	for (unsigned i = 0; i < members->count; i++) {
-		struct message message = beacon_of(members->list[i]);
-
-		if (members->list[i]->is_member && message.document.length > 0)
-			peer_send(peer, ctx, &message);
-	}
-}
-
-/* Tells so many neighbours, by chance. */
-static void spread(struct context *ctx, const struct peers *peers, const struct peer *but, unsigned most,
-        struct message message)
-{
-	unsigned first = rng_uniform(&ctx->rng, peers->count + 1);
-
-	for (unsigned i = 0; i < peers->count && most > 0; i++) {
-		struct peer *peer = peers->list[(first + i) % peers->count];
-
-		if (!peer->is_up || peer == but)
-			continue;
-		peer_send(peer, ctx, &message);
-		most--;
-	}
-}
-
-void gossip_push_card(
-        struct context *ctx, const struct peers *peers, const struct member *member, const struct peer *but)
-{
-	struct bytes card = bytes_of(member->card_raw.data, member->card_raw.length);
-
-	spread(ctx, peers, but, card.length <= SMALL ? MANY : 0,
-	        (struct message){.type = MESSAGE_CARD, .key = member->key, .document = card});
-}
-
-/* One that says nothing new only shows that its member is alive. */
-void gossip_push_beacon(
-        struct context *ctx, const struct peers *peers, const struct member *member, const struct peer *but)
-{
-	spread(ctx, peers, but, member->is_news || but == NULL ? peers->count : SOME, beacon_of(member));
-}
-
-/* --- asking ----------------------------------------------------------------------------------------------
- */
-
-static void want(struct peer *peer, const uint8_t key[KEY_SIZE])
-{
-	uint8_t(*added)[KEY_SIZE];
-
-	for (unsigned i = peer->asked; i < peer->wanted_count; i++) {
-		if (memcmp(peer->wanted[i], key, KEY_SIZE) == 0)
-			return;
-	}
-	added = array_add(&peer->wanted, &peer->wanted_count, sizeof *added);
-	memcpy(*added, key, KEY_SIZE);
-}
-
-/* A few at a time, so that a peer with much to give isn't drowned in its own answers. Cards of who signs too
- * many wait. */
-static void ask(struct peer *peer, struct context *ctx, const struct members *members)
-{
-	struct have_entry entries[ASKED_MAX];
-
-	if (peer->asked > 0)
+	if (state->requested_count > 0)
 		return;
-	for (unsigned i = 0; i < peer->wanted_count && peer->asked < ASKED_MAX; i++) {
-		const struct member *member = members_find(members, peer->wanted[i]);
+	for (unsigned i = 0; i < state->offer_count; i++) {
+		const struct offer *offer = &state->offers[i];
+		bool has_space = state->requested_count < WANT_ENTRIES_MAX;
+		const struct member *author = has_space ? members_find(members, offer->key) : NULL;
 
-		if (member == NULL) {
-			memmove(peer->wanted[i--], peer->wanted[--peer->wanted_count], KEY_SIZE);
-		} else if (context_is_time(ctx, members_next_allowed_ms(members, member))) {
-			memmove(peer->wanted[i], peer->wanted[peer->asked], KEY_SIZE);
-			memcpy(peer->wanted[peer->asked], member->key, KEY_SIZE);
-			entries[peer->asked++] = (struct have_entry){
-			        .key = member->key, .seq = member->card.key != NULL ? member->card.seq : 0};
+		if (author == NULL) {
+			state->offers[remaining++] = *offer;
+		} else if (offer->seq > documents_card_seq(author)) {
+			entries[state->requested_count] =
+			        (struct have_entry){.key = author->key, .seq = documents_card_seq(author)};
+			memcpy(state->requested[state->requested_count++], author->key, KEY_SIZE);
 		}
 	}
-	if (peer->asked > 0)
-		peer_send(peer, ctx,
-		        &(struct message){.type = MESSAGE_WANT, .entries = entries, .count = peer->asked});
+	state->offer_count = remaining;
+	send_list(peer, ctx, MESSAGE_WANT, entries, state->requested_count);
 }
 
-/* Cards come unasked, too. These are no answers: false. */
-static bool note_answer(struct peer *peer, const uint8_t key[KEY_SIZE])
+void gossip_on_peer_up(struct gossip *gossip, struct context *ctx, const struct members *members, struct peer *peer)
 {
-	for (unsigned i = 0; i < peer->asked; i++) {
-		if (memcmp(peer->wanted[i], key, KEY_SIZE) != 0)
+	struct gossip_peer *state = state_of(gossip, peer);
+
+	/* It may be that of a session which this one replaces. */
+	free(state->offers);
+	*state = (struct gossip_peer){.offers = NULL};
+	memcpy(state->key, peer->key, KEY_SIZE);
+
+	announce_cards(state, peer, ctx, members);
+	for (unsigned i = 0; i < members->ranked_count; i++)
+		send_beacon(peer, ctx, members->ranked[i]);
+}
+
+void gossip_push(struct context *ctx, const struct peers *peers, const struct document_update *update,
+        const struct peer *source)
+{
+	if (update->is_card && update->author->card_raw.length > PUSHED_CARD_MAX_BYTES)
+		return;
+	for (unsigned i = 0; i < peers->count; i++) {
+		struct peer *peer = peers->list[i];
+
+		if (!peer->is_up || peer == source)
 			continue;
-		memmove(peer->wanted[i], peer->wanted[--peer->asked], KEY_SIZE);
-		memmove(peer->wanted[peer->asked], peer->wanted[--peer->wanted_count], KEY_SIZE);
-		return true;
+		if (update->is_card)
+			send_card(peer, ctx, update->author);
+		else
+			send_beacon(peer, ctx, update->author);
+	}
+}
+
+/* --- Receiving --- */
+
+static void on_have(struct gossip_peer *state, const struct members *members, struct bytes list)
+{
+	struct cursor cursor = cursor_of(list);
+	struct have_entry entry;
+
+	while (have_next(&cursor, &entry)) {
+		const struct member *author = members_find(members, entry.key);
+		struct offer *offer;
+
+		if (author != NULL && entry.seq <= documents_card_seq(author))
+			continue;
+		/* So many are mostly out of date. The next full HAVE repeats those that still count. */
+		if (state->offer_count == OFFERS_MAX)
+			state->offer_count = 0;
+		offer = sorted_get_or_insert(&state->offers, &state->offer_count, sizeof *offer, entry.key);
+		offer->seq = entry.seq;
+	}
+}
+
+/* Answers each entry with a CARD. Returns RESULT_UNSOLICITED if the peer did not wait for its answers. */
+static enum result on_want(struct gossip_peer *state, struct peer *peer, struct context *ctx,
+        const struct members *members, struct bytes list)
+{
+	struct cursor cursor = cursor_of(list);
+	struct have_entry entry;
+
+	/* Our answers leave only after this read, so nothing but this count bounds their size. */
+	if (state->served_read != peer->reads) {
+		state->served_read = peer->reads;
+		state->served_count = 0;
+	}
+	while (have_next(&cursor, &entry)) {
+		const struct member *author = members_find(members, entry.key);
+
+		if (++state->served_count > WANT_ENTRIES_MAX)
+			return RESULT_UNSOLICITED;
+		if (author != NULL && member_has_card(author) && author->card.seq > entry.seq)
+			send_card(peer, ctx, author);
+		else
+			peer_send(peer, ctx, &(struct message){.type = MESSAGE_CARD, .key = entry.key});
+	}
+	return RESULT_OK;
+}
+
+/* Removes `key` from the unanswered requests. Returns false if its card was pushed, not requested. */
+static bool claim_request(struct gossip_peer *state, const uint8_t key[KEY_SIZE])
+{
+	for (unsigned i = 0; i < state->requested_count; i++) {
+		if (by_key(state->requested[i], key) == 0) {
+			memmove(state->requested[i], state->requested[--state->requested_count], KEY_SIZE);
+			return true;
+		}
 	}
 	return false;
 }
 
-/* Cards of whom friends name. At first whoever gave the last card is asked, then others in turn. */
-static void seek_missing(
-        struct gossip *gossip, struct context *ctx, const struct peers *peers, const struct members *members)
-{
-	bool is_new = gossip->generation != members->generation;
-	unsigned missing = 0;
-
-	if (!is_new && !context_is_time(ctx, gossip->again_ms))
-		return;
-	for (unsigned i = 0; i < members->count; i++) {
-		const struct member *member = members->list[i];
-
-		if (member->card.key != NULL || member->distance == 0)
-			continue;
-		missing++;
-		for (unsigned k = 0; k < peers->count; k++) {
-			struct peer *peer = peers->list[(k + i + gossip->round) % peers->count];
-
-			if (!peer->is_up || (is_new && gossip->source != 0 && peer->id != gossip->source))
-				continue;
-			want(peer, member->key);
-			break;
-		}
-	}
-	gossip->round += !is_new;
-	gossip->generation = members->generation;
-	/* Some friends never come. */
-	gossip->wait_ms = is_new ? AGAIN_MS : backoff_next(gossip->wait_ms, AGAIN_MS, AGAIN_LAST_MS);
-	gossip->again_ms = missing > 0 ? ctx->now.mono_ms + gossip->wait_ms : NEVER_MS;
-}
-
-void gossip_run(
-        struct gossip *gossip, struct context *ctx, const struct peers *peers, const struct members *members)
-{
-	seek_missing(gossip, ctx, peers, members);
-	for (unsigned i = 0; i < peers->count; i++) {
-		struct peer *peer = peers->list[i];
-
-		if (!peer->is_up)
-			continue;
-		tell_list(peer, ctx, members);
-		ask(peer, ctx, members);
-	}
-}
-
-/* --- hearing ---------------------------------------------------------------------------------------------
- */
-
-static void hear_list(const struct members *members, struct peer *peer, struct bytes list)
-{
-	struct cursor cursor = cursor_of(list);
-	struct have_entry entry;
-
-	while (have_next(&cursor, &entry)) {
-		const struct member *member = members_find(members, entry.key);
-
-		if (member != NULL && (member->card.key == NULL || member->card.seq < entry.seq))
-			want(peer, entry.key);
-	}
-}
-
-/* Only this node's own signature shows that there is a newer card of its own. */
-static void hear_own(struct gossip *gossip, const struct context *ctx, struct bytes document)
+/* Notes the seq of a card that we signed before our state was lost. announce.c then signs a higher one. */
+static enum result on_own_card(struct gossip *gossip, const struct member *self, struct bytes document)
 {
 	struct card card;
 
-	if (card_decode(document, false, &card) == RESULT_OK && memcmp(card.key, ctx->key, KEY_SIZE) == 0 &&
-	        card.seq > gossip->own_seq)
-		gossip->own_seq = card.seq;
+	if (bytes_equal(document, raw_document_bytes(&self->card_raw)))
+		return RESULT_STALE;
+	TRY(card_decode(document, false, &card));
+	if (card.seq <= gossip->own_card_seq)
+		return RESULT_STALE;
+	gossip->own_card_seq = card.seq;
+	return RESULT_OK;
 }
 
-/* Who asks for more before he has got all this could fill the memory of this machine. */
-static void give(struct context *ctx, const struct members *members, struct peer *peer, struct bytes list)
+/* Acts on the verdict about a document from `peer`. */
+static void handle_rejection(struct context *ctx, struct peers *peers, struct peer *peer,
+        const struct document_update *update, enum result result)
 {
-	struct cursor cursor = cursor_of(list);
-	struct have_entry entry;
-
-	while (have_next(&cursor, &entry)) {
-		const struct member *member = members_find(members, entry.key);
-		struct message message = {.type = MESSAGE_CARD, .key = entry.key};
-
-		if (peer->given++ == ASKED_MAX) {
-			peer_close(peer, ctx);
-			return;
-		}
-		if (member != NULL && member->card.key != NULL && member->card.seq > entry.seq)
-			message.document = bytes_of(member->card_raw.data, member->card_raw.length);
-		peer_send(peer, ctx, &message);
+	/* These are routine: peers differ in whom they know, and in what they hold. */
+	if (result == RESULT_OK || result == RESULT_STALE || result == RESULT_UNKNOWN_SIGNER)
+		return;
+	/* Honest peers verify before forwarding, so a bad signature closes the session. */
+	if (result == RESULT_BAD_SIGNATURE) {
+		peers_reject(peers, ctx, peer, result);
+		return;
 	}
+	context_event(ctx,
+	        &(struct event){.code = result == RESULT_FULL ? EVENT_DOCUMENT_DEFERRED : EVENT_DOCUMENT_REJECTED,
+	                .member = update->author != NULL ? update->author->key : NULL,
+	                .address = &peer->endpoint.address,
+	                .cause = result == RESULT_FULL ? "rate-limit" : result_text(result)});
 }
 
-bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers *peers,
-        struct members *members, struct peer *peer, const struct message *message)
+static bool on_card(struct gossip *gossip, struct context *ctx, struct peers *peers, struct members *members,
+        struct peer *peer, const struct message *message)
 {
-	enum result result = RESULT_OK;
-	struct member *whose;
+	bool was_requested = claim_request(state_of(gossip, peer), message->key);
+	const uint8_t *author = signed_doc_author(message->document);
+	struct document_update update = {.author = members->self};
+	enum result result;
 
-	if (message->type == MESSAGE_HAVE) {
-		hear_list(members, peer, message->list);
-	} else if (message->type == MESSAGE_WANT) {
-		give(ctx, members, peer, message->list);
-	} else if (message->type == MESSAGE_CARD) {
-		bool was_asked = note_answer(peer, message->key); /* then most others have it already */
-
-		whose = members_find(members, message->key);
-		if (whose != NULL && bytes_equal(message->document,
-		                             bytes_of(whose->card_raw.data, whose->card_raw.length)))
-			result = RESULT_STALE; /* some neighbours send the same one */
-		else if (whose == members->self)
-			hear_own(gossip, ctx, message->document);
-		else if ((result = members_accept_card(members, ctx, message->document, false, &whose)) ==
-		         RESULT_OK) {
-			gossip->source = peer->id;
-			if (!was_asked)
-				gossip_push_card(ctx, peers, whose, peer);
-		} else if (result == RESULT_FULL && message->document.length <= SMALL) {
-			want(peer, message->key); /* it came too early */
-		}
-	} else if (message->type == MESSAGE_BEACON) {
-		result = members_accept_beacon(members, ctx, message->document, &whose);
-		if (result == RESULT_OK)
-			gossip_push_beacon(ctx, peers, whose, peer);
+	if (author != NULL && by_key(author, ctx->key) == 0) {
+		result = on_own_card(gossip, members->self, message->document);
+	} else {
+		result = documents_accept_card(members, ctx, message->document, &update);
+		/* A card that we had to request is one that our other peers mostly hold. HAVE is enough. */
+		if (result == RESULT_OK && !was_requested)
+			gossip_push(ctx, peers, &update, peer);
 	}
-	/* Who is honest has looked before passing it on. */
-	if (result == RESULT_BAD_SIGNATURE)
-		peer_close(peer, ctx);
+	handle_rejection(ctx, peers, peer, &update, result);
+	/* A deferred document changes the deadline. */
+	return result == RESULT_OK || result == RESULT_FULL || members->is_stale;
+}
+
+static bool on_beacon(struct context *ctx, struct peers *peers, struct members *members, struct peer *peer,
+        const struct message *message)
+{
+	struct document_update update;
+	enum result result = documents_accept_beacon(members, ctx, message->document, message->age_ms, &update);
+
+	handle_rejection(ctx, peers, peer, &update, result);
+	if (result != RESULT_OK)
+		return result == RESULT_FULL;
+	gossip_push(ctx, peers, &update, peer);
+	return update.is_significant || member_is_self(update.author);
+}
+
+bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers *peers, struct members *members,
+        struct peer *peer, const struct message *message)
+{
+	struct gossip_peer *state = state_of(gossip, peer);
+	bool is_news = false;
+
 	if (message->type == MESSAGE_BEACON)
-		return result == RESULT_OK && (whose->is_news || whose == members->self);
-	ask(peer, ctx, members);
-	return (message->type == MESSAGE_CARD && result == RESULT_OK) ||
-	       (peer->asked == 0 && peer->wanted_count > 0);
+		return on_beacon(ctx, peers, members, peer, message);
+	if (message->type == MESSAGE_CARD)
+		is_news = on_card(gossip, ctx, peers, members, peer, message);
+	else if (message->type == MESSAGE_HAVE)
+		on_have(state, members, message->list);
+	else if (on_want(state, peer, ctx, members, message->list) != RESULT_OK)
+		peers_reject(peers, ctx, peer, RESULT_UNSOLICITED);
+	request_cards(state, peer, ctx, members);
+	return is_news;
+}
+
+/* --- Timers --- */
+
+bool gossip_run(struct gossip *gossip, struct context *ctx, const struct peers *peers, struct members *members)
+{
+	struct document_update update;
+	bool is_news = false;
+	unsigned count = 0;
+
+	while (documents_release(members, ctx, &update)) {
+		gossip_push(ctx, peers, &update, NULL);
+		is_news |= update.is_significant;
+	}
+	for (unsigned i = 0; i < gossip->peer_count; i++) {
+		struct gossip_peer *state = &gossip->peers[i];
+		struct peer *peer = peers_up(peers, state->key);
+
+		if (peer == NULL) {
+			free(state->offers);
+			continue;
+		}
+		announce_cards(state, peer, ctx, members);
+		request_cards(state, peer, ctx, members);
+		if (count != i)
+			gossip->peers[count] = *state;
+		count++;
+	}
+	gossip->peer_count = count;
+	return is_news;
+}
+
+int64_t gossip_deadline(const struct gossip *gossip, const struct members *members)
+{
+	int64_t deadline_ms = documents_deadline(members);
+
+	for (unsigned i = 0; i < gossip->peer_count; i++)
+		deadline_ms = min_ms(deadline_ms, gossip->peers[i].full_have_ms);
+	return deadline_ms;
 }

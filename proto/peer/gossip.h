@@ -1,35 +1,55 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Gossip: that all members get the same cards and beacons. What is new and small goes to some neighbours at
- * once, who pass it on. A moment later all neighbours hear which cards are new, and ask for what they lack.
- * So the first way is fast, and the second is sure. New neighbours tell each other all that they hold, and
- * again every ten minutes. Pure.
+ * Gossip: spreads cards and beacons over the sessions between friends (SPEC 6.1, 7.6).
+ *
+ * Push is the fast way: each new beacon and each new small card goes to all other peers at once. To all,
+ * because the graph of friendships is sparse, and we may be a peer's only link to the rest.
+ *
+ * Anti-entropy is the sure way: peers announce the cards that they hold with HAVE, and fetch newer ones with
+ * WANT. All cards are announced when a session comes up and every ten minutes, new ones at the next run. An
+ * offer of a card whose author we do not know yet is remembered, since the card that introduces the author
+ * may be on its way. A card is always followed by its author's beacon, for the same reason.
+ *
+ * Log events: EVENT_DOCUMENT_REJECTED.
+ * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
+#include "proto/membership/documents.h"
 #include "proto/peer/peers.h"
 
+enum { WANT_ENTRIES_MAX = 32 }; /* unanswered at a time, in each direction (SPEC 6.3) */
+
+struct gossip_peer;
+
+/* Zeroed, it is empty. */
 struct gossip {
-	uint64_t generation; /* of members, when missing cards were last asked for */
-	uint32_t source;  /* the peer whose card came last: most likely it has those whom that card names */
-	int64_t again_ms; /* then others are asked for what is still missing */
-	int64_t wait_ms;
-	unsigned round;
-	uint64_t own_seq; /* the highest that others hold of our own card */
+	struct gossip_peer *peers; /* one for each session that is up, sorted by key */
+	unsigned peer_count;
+	uint64_t own_card_seq; /* the highest seq of a card of ours that a peer has shown (SPEC 4.8) */
 };
 
-void gossip_on_peer_up(struct peer *peer, struct context *ctx, const struct members *members);
+void gossip_fini(struct gossip *gossip);
 
-/* Takes in HAVE, WANT, CARD and BEACON. False: nothing follows from it. */
-bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers *peers,
-        struct members *members, struct peer *peer, const struct message *message);
+/* Sends a peer whose session has just come up the list of our cards, and all beacons. */
+void gossip_on_peer_up(struct gossip *gossip, struct context *ctx, const struct members *members, struct peer *peer);
 
-/* Passes on a card or a beacon that is new here, but not to whom it came from (NULL: it is this node's own).
+/*
+ * Handles HAVE, WANT, CARD or BEACON from `peer`, and may close its session. Returns true if the modules must
+ * run because of it; false for the duplicates and routine beacons that are most of the traffic.
  */
-void gossip_push_card(
-        struct context *ctx, const struct peers *peers, const struct member *member, const struct peer *but);
-void gossip_push_beacon(
-        struct context *ctx, const struct peers *peers, const struct member *member, const struct peer *but);
+bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers *peers, struct members *members,
+        struct peer *peer, const struct message *message);
 
-void gossip_run(
-        struct gossip *gossip, struct context *ctx, const struct peers *peers, const struct members *members);
+/* Pushes a document that was just installed to all peers but `source`, which may be NULL. */
+void gossip_push(struct context *ctx, const struct peers *peers, const struct document_update *update,
+        const struct peer *source);
+
+/*
+ * Installs and pushes the deferred documents that are due, announces new cards, and requests offered ones.
+ * Returns true if the other modules must run because of an installed document.
+ */
+bool gossip_run(struct gossip *gossip, struct context *ctx, const struct peers *peers, struct members *members);
+
+/* Returns the monotonic time (ms) at which gossip_run() next has work, or NEVER_MS. */
+int64_t gossip_deadline(const struct gossip *gossip, const struct members *members);

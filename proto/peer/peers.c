@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/peer/peers.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include <sodium.h>
@@ -9,58 +8,16 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-#define INCOMING_BIT 0x80000000u
+#define INCOMING_BIT 0x80000000u /* in the id of a connection; see core_opened() */
 
 enum {
-	SESSIONS_MAX = 512,
-	HANDSHAKES_MAX = 64, /* of who hasn't said who he is: a flood pushes out its own, the oldest first */
-	ALL_MAX = 12,        /* members among whom everybody is a neighbour of everybody */
-	FRIENDS_NEAR = 16,
-	BY_CHANCE = 2,
-	PING_MS = 10000, /* all are told at the same moment, so that this node wakes up once. Nobody waits
-	                    longer than twice that */
-	SILENCE_MS = 40000,
-	HANDSHAKE_MS = 10000,
-	DIAL_FIRST_MS = 500,
-	DIAL_LAST_MS = 30000,
-	DRAW_MS = 3600000,   /* then others come by chance */
-	UNNEEDED_MS = 60000, /* a session that nobody here wants any more is kept so long */
-	CROWD_MAX = 32,      /* sessions with those whom one friend has brought, or his part of */
-	CROWDS_MAX = 256,
+	CONNECTIONS_MAX = 2 * CARD_FRIENDS_MAX, /* each friend and we may dial at the same moment */
+	REFUSAL_LOG_INTERVAL_MS = 3600 * 1000,  /* a refused key that stays away this long is logged again */
 };
 
-/* --- the list --------------------------------------------------------------------------------------------
- */
+/* --- The list of connections --- */
 
-static void sweep(struct peers *peers)
-{
-	unsigned kept = 0;
-
-	for (unsigned i = 0; i < peers->count; i++) {
-		struct peer *peer = peers->list[i];
-
-		if (!peer->is_closed) {
-			peers->list[kept++] = peer;
-			continue;
-		}
-		session_fini(&peer->session);
-		free(peer->wanted);
-		free(peer);
-	}
-	peers->count = kept;
-}
-
-void peers_fini(struct peers *peers)
-{
-	for (unsigned i = 0; i < peers->count; i++)
-		peers->list[i]->is_closed = true;
-	sweep(peers);
-	free(peers->list);
-	free(peers->links);
-	sodium_memzero(peers, sizeof *peers);
-}
-
-static struct peer *find(const struct peers *peers, uint32_t id)
+static struct peer *find_open(const struct peers *peers, uint32_t id)
 {
 	for (unsigned i = 0; i < peers->count; i++) {
 		if (peers->list[i]->id == id && !peers->list[i]->is_closed)
@@ -72,32 +29,78 @@ static struct peer *find(const struct peers *peers, uint32_t id)
 struct peer *peers_up(const struct peers *peers, const uint8_t key[KEY_SIZE])
 {
 	for (unsigned i = 0; i < peers->count; i++) {
-		if (peers->list[i]->is_up && memcmp(peers->list[i]->key, key, KEY_SIZE) == 0)
+		if (peers->list[i]->is_up && by_key(peers->list[i]->key, key) == 0)
 			return peers->list[i];
 	}
 	return NULL;
 }
 
-static struct peer *add(
+/* Returns true if a session with `key` is up, or we are dialling it. */
+static bool is_connected_or_dialling(const struct peers *peers, const uint8_t key[KEY_SIZE])
+{
+	for (unsigned i = 0; i < peers->count; i++) {
+		const struct peer *peer = peers->list[i];
+
+		if (!peer->is_closed && (peer->is_up || peer->is_outgoing) && by_key(peer->key, key) == 0)
+			return true;
+	}
+	return false;
+}
+
+static struct peer *add_peer(
         struct peers *peers, const struct context *ctx, uint32_t id, const struct endpoint *endpoint)
 {
-	struct peer *peer = allocate(1, sizeof *peer),
-	            **added = array_add(&peers->list, &peers->count, sizeof *added);
+	struct peer *peer = allocate(1, sizeof *peer);
+	struct peer **slot = array_add(&peers->list, &peers->count, sizeof(struct peer *));
 
-	*peer = (struct peer){.id = id, .outgoing = (id & INCOMING_BIT) == 0, .endpoint = *endpoint};
-	peer->opened_ms = peer->heard_ms = peer->sent_ms = ctx->now.mono_ms;
-	return *added = peer;
+	*peer = (struct peer){.id = id,
+	        .is_outgoing = (id & INCOMING_BIT) == 0,
+	        .endpoint = *endpoint,
+	        .opened_ms = ctx->now.mono_ms,
+	        .received_ms = ctx->now.mono_ms,
+	        .sent_ms = ctx->now.mono_ms};
+	*slot = peer;
+	return peer;
 }
 
-static struct dial_target *find_link(const struct peers *peers, const uint8_t *key)
+static void reap_closed(struct peers *peers)
 {
-	return sorted_find(peers->links, peers->link_count, sizeof *peers->links, key, by_key);
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < peers->count; i++) {
+		struct peer *peer = peers->list[i];
+
+		if (peer->is_closed) {
+			session_fini(&peer->session);
+			free(peer);
+		} else {
+			peers->list[count++] = peer;
+		}
+	}
+	peers->count = count;
 }
 
-/* --- saying ----------------------------------------------------------------------------------------------
- */
+void peers_fini(struct peers *peers)
+{
+	for (unsigned i = 0; i < peers->count; i++)
+		peers->list[i]->is_closed = true;
+	reap_closed(peers);
+	free(peers->list);
+	dialer_fini(&peers->dialer);
+	sodium_memzero(peers, sizeof *peers);
+}
 
-static void flush(struct peer *peer, struct context *ctx)
+static void log_peer(struct context *ctx, enum event_code code, const struct peer *peer, const char *cause)
+{
+	context_event(ctx, &(struct event){.code = code,
+	                           .member = peer->key,
+	                           .address = &peer->endpoint.address,
+	                           .cause = cause});
+}
+
+/* --- Sending --- */
+
+static void flush_output(struct peer *peer, struct context *ctx)
 {
 	struct writer *output = &peer->session.output;
 	struct effect *effect;
@@ -106,236 +109,129 @@ static void flush(struct peer *peer, struct context *ctx)
 		return;
 	effect = context_emit(ctx, EFFECT_SEND, NULL);
 	effect->session = peer->id;
-	if (writer_take(output, &effect->data, &effect->length) == RESULT_OK)
-		peer->sent_ms = ctx->now.mono_ms;
+	writer_take(output, &effect->data, &effect->length);
 }
 
 void peer_send(struct peer *peer, struct context *ctx, const struct message *message)
 {
-	struct writer w = {.max = MESSAGE_SIZE_MAX};
+	struct writer encoded = {.max = MESSAGE_SIZE_MAX};
 
-	message_write(&w, message);
-	if (w.error == RESULT_OK && !peer->is_closed && peer->session.state == SESSION_AUTHENTICATED &&
-	        session_send(&peer->session, writer_bytes(&w)) == RESULT_OK)
-		flush(peer, ctx);
-	writer_fini(&w);
+	if (peer->is_closed || peer->session.state != SESSION_AUTHENTICATED)
+		return;
+	message_write(&encoded, message);
+	if (encoded.error == RESULT_OK && session_send(&peer->session, writer_bytes(&encoded)) == RESULT_OK) {
+		flush_output(peer, ctx);
+		peer->sent_ms = ctx->now.mono_ms;
+	}
+	writer_fini(&encoded);
 }
 
-void peer_close(struct peer *peer, struct context *ctx)
+/* --- Closing --- */
+
+/* Marks the connection as closed, logs what has changed, and schedules the next dial. */
+static void mark_closed(struct peers *peers, struct context *ctx, struct peer *peer, enum disconnect cause)
+{
+	struct dial_target *target = dialer_find(&peers->dialer, peer->key);
+	bool was_up = peer->is_up;
+
+	peer->is_closed = true;
+	peer->is_up = false;
+	if ((!was_up && !peer->is_outgoing) || peers_up(peers, peer->key) != NULL)
+		return;
+	if (cause != DISCONNECT_DUPLICATE) {
+		if (was_up)
+			log_peer(ctx, EVENT_PEER_DOWN, peer, disconnect_name(cause));
+		else if (target != NULL && dialer_is_new_error(target, cause))
+			log_peer(ctx, EVENT_DIAL_FAILED, peer, disconnect_name(cause));
+	}
+	if (target != NULL)
+		dialer_on_failure(target, ctx, cause);
+}
+
+static void close_peer(struct peers *peers, struct context *ctx, struct peer *peer, enum disconnect cause)
 {
 	if (peer->is_closed)
 		return;
-	peer->is_closed = true;
-	peer->is_up = false;
+	mark_closed(peers, ctx, peer, cause);
 	context_emit(ctx, EFFECT_CLOSE, NULL)->session = peer->id;
 }
 
-static void refuse(struct peer *peer, struct context *ctx, enum refusal refusal)
+/* Closes the connection, and tells the peer why. `cause`: NOT_A_FRIEND, DENIED or DUPLICATE. */
+static void refuse(struct peers *peers, struct context *ctx, struct peer *peer, enum disconnect cause)
 {
-	peer_send(peer, ctx, &(struct message){.type = MESSAGE_REFUSE, .refusal = refusal});
-	peer_close(peer, ctx);
+	struct message message = {.type = MESSAGE_REFUSE, .refusal = REFUSAL_UNKNOWN_KEY};
+
+	if (cause == DISCONNECT_DENIED)
+		message.refusal = REFUSAL_DENIED;
+	else if (cause == DISCONNECT_DUPLICATE)
+		message.refusal = REFUSAL_DUPLICATE;
+	peer_send(peer, ctx, &message);
+	close_peer(peers, ctx, peer, cause);
 }
 
-/* --- links -----------------------------------------------------------------------------------------------
- */
-
-static void link_failed(struct dial_target *link, struct context *ctx, const char *diagnosis)
+static enum disconnect cause_of_refusal(enum refusal refusal)
 {
-	if (link == NULL)
-		return;
-	if (link->tries == 0)
-		link->since_ms = ctx->now.mono_ms;
-	link->tries++;
-	link->next_ms = ctx->now.mono_ms + context_jitter(ctx, link->wait_ms);
-	link->wait_ms = min_ms(link->wait_ms * 2, DIAL_LAST_MS);
-	snprintf(link->diagnosis, sizeof link->diagnosis, "%s", diagnosis);
-	link->is_unknown = false;
+	if (refusal == REFUSAL_UNKNOWN_KEY)
+		return DISCONNECT_UNKNOWN_TO_PEER;
+	if (refusal == REFUSAL_DENIED)
+		return DISCONNECT_DENIED_BY_PEER;
+	return refusal == REFUSAL_DUPLICATE ? DISCONNECT_DUPLICATE : DISCONNECT_REFUSED_BY_PEER;
 }
 
-static void link_came_up(struct dial_target *link, const struct context *ctx)
+void peers_reject(struct peers *peers, struct context *ctx, struct peer *peer, enum result error)
 {
-	if (link == NULL)
-		return;
-	link->since_ms = ctx->now.mono_ms;
-	link->wait_ms = DIAL_FIRST_MS;
-	link->tries = 0;
-	link->diagnosis[0] = '\0';
+	/* Before the session is up this is most often a port scan. */
+	if (peer->is_up)
+		log_peer(ctx, EVENT_MESSAGE_REJECTED, peer, result_text(error));
+	close_peer(peers, ctx, peer, DISCONNECT_PROTOCOL_ERROR);
 }
 
-/* Where its card says; while that fails, in turn where the friend's line says. */
-static struct endpoint place_of(
-        const struct context *ctx, const struct members *members, const struct dial_target *link)
+const struct peer *peers_on_closed(struct peers *peers, struct context *ctx, uint32_t id, enum disconnect cause)
 {
-	const struct friend *friend = settings_friend(ctx->settings, link->key);
-	const struct member *member = members_find(members, link->key);
-	bool has_card = member != NULL && member->card.key != NULL;
+	struct peer *peer = find_open(peers, id);
+	bool was_up;
 
-	if (friend != NULL && (!has_card || link->tries % 2 == 1))
-		return friend->endpoint;
-	return has_card ? member->card.vpn : (struct endpoint){.port = 0};
+	if (peer == NULL)
+		return NULL;
+	was_up = peer->is_up;
+	mark_closed(peers, ctx, peer, cause);
+	return was_up ? peer : NULL;
 }
 
-/* A crowd leaves room for others. */
-static bool has_room(const struct peers *peers, const struct context *ctx, const struct members *members,
-        const uint8_t key[KEY_SIZE])
-{
-	unsigned count = 0;
+/* --- Opening --- */
 
-	for (unsigned i = 0; i < peers->count; i++)
-		count += peers->list[i]->is_up && members_share_sponsor(members, peers->list[i]->key, key);
-	return settings_friend(ctx->settings, key) != NULL ||
-	       (peers->count < SESSIONS_MAX - 2 * HANDSHAKES_MAX &&
-	               (count < CROWD_MAX || count < CROWDS_MAX / (ctx->settings->friend_count + 1)));
-}
-
-static void dial(
-        struct peers *peers, struct context *ctx, const struct members *members, struct dial_target *link)
-{
-	struct endpoint endpoint = place_of(ctx, members, link);
-	struct effect *effect;
-
-	link->next_ms = ctx->now.mono_ms + HANDSHAKE_MS;
-	if (endpoint.port == 0 || peers->count >= SESSIONS_MAX || !has_room(peers, ctx, members, link->key))
-		return;
-	peers->last_id = (peers->last_id + 1) & ~INCOMING_BIT;
-	memcpy(add(peers, ctx, peers->last_id, &endpoint)->key, link->key, KEY_SIZE);
-	effect = context_emit(ctx, EFFECT_DIAL, NULL);
-	effect->session = peers->last_id;
-	effect->endpoint = endpoint;
-}
-
-static bool is_dialled(const struct peers *peers, const uint8_t *key)
-{
-	for (unsigned i = 0; i < peers->count; i++) {
-		const struct peer *peer = peers->list[i];
-
-		if (!peer->is_closed && (peer->is_up || peer->outgoing) &&
-		        memcmp(peer->key, key, KEY_SIZE) == 0)
-			return true;
-	}
-	return false;
-}
-
-void peers_hint(struct peers *peers, struct context *ctx, const struct members *members,
-        const struct address *address)
-{
-	for (unsigned i = 0; i < peers->link_count; i++) {
-		struct dial_target *link = &peers->links[i];
-		struct endpoint endpoint = place_of(ctx, members, link);
-
-		if (address->length != 0 && address_compare(&endpoint.address, address) != 0)
-			continue;
-		link->next_ms = ctx->now.mono_ms;
-		link->wait_ms = DIAL_FIRST_MS;
-	}
-}
-
-/* --- neighbours ------------------------------------------------------------------------------------------
- */
-
-/* Others come in an order that nobody can foresee, and that is another one each hour. */
-static uint32_t lot_of(const struct peers *peers, const struct member *member)
-{
-	uint32_t hash[4];
-
-	crypto_generichash(
-	        (uint8_t *)hash, sizeof hash, member->key, KEY_SIZE, peers->drawn, sizeof peers->drawn);
-	return hash[0];
-}
-
-static bool is_near(const struct members *members, const struct member *member, struct bytes publishers,
-        unsigned *friends)
-{
-	const struct card *own = &members->self->card;
-	bool i_publish = sorted_set_contains(publishers, KEY_SIZE, members->self->key, KEY_SIZE);
-
-	if (member->distance == 1 && (*friends)++ < FRIENDS_NEAR)
-		return true;
-	if (own->key != NULL && sorted_set_contains(own->selected, KEY16_SIZE, member->key, KEY16_SIZE))
-		return true;
-	/* A publisher is to hear at once of the relays that it names, and what others have met. */
-	return i_publish &&
-	       ((member->card.key != NULL && member->card.relays && member->card.serves.length > 0) ||
-	               sorted_set_contains(publishers, KEY_SIZE, member->key, KEY_SIZE));
-}
-
-static void want(
-        struct peers *peers, struct dial_target **links, unsigned *count, const struct member *member)
-{
-	const struct dial_target *before = find_link(peers, member->key);
-	struct dial_target *link = array_add(links, count, sizeof *link);
-
-	*link = before != NULL ? *before : (struct dial_target){.wait_ms = DIAL_FIRST_MS};
-	memcpy(link->key, member->key, KEY_SIZE);
-}
-
-static void choose(struct peers *peers, const struct members *members, struct bytes publishers)
-{
-	struct dial_target *links = NULL;
-	unsigned count = 0, friends = 0, all = 0;
-	const struct member *drawn[BY_CHANCE] = {NULL};
-	uint32_t lots[BY_CHANCE], lot;
-
-	for (unsigned i = 0; i < members->count; i++)
-		all += members->list[i]->is_member;
-	for (unsigned i = 0; i < members->count; i++) {
-		const struct member *member = members->list[i];
-
-		if (!member->is_member || member->distance == 0)
-			continue;
-		if (all <= ALL_MAX || is_near(members, member, publishers, &friends)) {
-			want(peers, &links, &count, member);
-			continue;
-		}
-		lot = lot_of(peers, member);
-		for (unsigned k = 0; k < BY_CHANCE; k++) {
-			if (drawn[k] != NULL && lots[k] <= lot)
-				continue;
-			drawn[k] = member;
-			lots[k] = lot;
-			break;
-		}
-	}
-	for (unsigned k = 0; k < BY_CHANCE; k++) {
-		if (drawn[k] != NULL)
-			want(peers, &links, &count, drawn[k]);
-	}
-	sorted_sort(links, count, sizeof *links, by_key);
-	free(peers->links);
-	peers->links = links;
-	peers->link_count = count;
-}
-
-/* --- opening and closing ---------------------------------------------------------------------------------
- */
-
-static void make_room(struct peers *peers, struct context *ctx)
+/* Closes the oldest incoming handshake if there are too many. So a flood mostly evicts its own. */
+static void evict_oldest_handshake(struct peers *peers, struct context *ctx)
 {
 	struct peer *oldest = NULL;
-	unsigned count = 0;
+	unsigned handshakes = 0;
 
+	reap_closed(peers);
 	for (unsigned i = 0; i < peers->count; i++) {
 		struct peer *peer = peers->list[i];
 
-		if (peer->outgoing || peer->is_up || peer->is_closed)
+		if (peer->is_outgoing || peer->is_up)
 			continue;
-		count++;
+		handshakes++;
 		if (oldest == NULL || peer->opened_ms < oldest->opened_ms)
 			oldest = peer;
 	}
-	if (oldest != NULL && (count >= HANDSHAKES_MAX || peers->count >= SESSIONS_MAX))
-		peer_close(oldest, ctx);
-	sweep(peers);
+	if (oldest != NULL && (handshakes >= HANDSHAKES_MAX || peers->count >= CONNECTIONS_MAX)) {
+		close_peer(peers, ctx, oldest, DISCONNECT_EVICTED);
+		reap_closed(peers);
+	}
 }
 
-void peers_opened(struct peers *peers, struct context *ctx, uint32_t id, const struct endpoint *from)
+void peers_on_opened(struct peers *peers, struct context *ctx, uint32_t id, const struct endpoint *from)
 {
-	struct peer *peer = find(peers, id);
+	struct peer *peer = find_open(peers, id);
 	uint8_t ephemeral[KEY_SIZE];
+	enum result result;
 
 	if (peer == NULL && (id & INCOMING_BIT) != 0) {
-		make_room(peers, ctx);
-		peer = peers->count < SESSIONS_MAX ? add(peers, ctx, id, from) : NULL;
+		evict_oldest_handshake(peers, ctx);
+		if (peers->count < CONNECTIONS_MAX)
+			peer = add_peer(peers, ctx, id, from);
 	}
 	if (peer == NULL) {
 		context_emit(ctx, EFFECT_CLOSE, NULL)->session = id;
@@ -343,234 +239,247 @@ void peers_opened(struct peers *peers, struct context *ctx, uint32_t id, const s
 	}
 	peer->opened_ms = ctx->now.mono_ms;
 	rng_bytes(&ctx->rng, ephemeral, sizeof ephemeral);
-	if (session_init(&peer->session, peer->outgoing, &peers->identity, ephemeral) != RESULT_OK)
-		peer_close(peer, ctx);
+	result = session_init(&peer->session, peer->is_outgoing, &peers->identity, ephemeral);
 	sodium_memzero(ephemeral, sizeof ephemeral);
-	flush(peer, ctx);
+	if (result != RESULT_OK)
+		peers_reject(peers, ctx, peer, result);
+	flush_output(peer, ctx);
 }
 
-const struct peer *peers_closed(struct peers *peers, struct context *ctx, uint32_t id, const char *text)
+static void dial(
+        struct peers *peers, struct context *ctx, const struct members *members, struct dial_target *target)
 {
-	struct peer *peer = find(peers, id);
-	bool was_up;
+	struct endpoint endpoint = dialer_endpoint(target, ctx, members);
+	struct effect *effect;
 
-	if (peer == NULL)
-		return NULL;
-	was_up = peer->is_up;
-	peer->is_up = false;
-	peer->is_closed = true;
-	if ((was_up || peer->outgoing) && peers_up(peers, peer->key) == NULL)
-		link_failed(find_link(peers, peer->key), ctx, text);
-	return was_up ? peer : NULL;
+	if (endpoint.port == 0 || peers->count >= CONNECTIONS_MAX) {
+		target->next_ms = ctx->now.mono_ms + HANDSHAKE_TIMEOUT_MS;
+		return;
+	}
+	peers->last_id = (peers->last_id + 1) & ~INCOMING_BIT;
+	memcpy(add_peer(peers, ctx, peers->last_id, &endpoint)->key, target->key, KEY_SIZE);
+	effect = context_emit(ctx, EFFECT_DIAL, NULL);
+	effect->session = peers->last_id;
+	effect->endpoint = endpoint;
 }
 
-struct peer *peers_recv(struct peers *peers, struct context *ctx, uint32_t id, struct bytes bytes)
-{
-	struct peer *peer = find(peers, id);
+/* --- Admission --- */
 
-	if (peer == NULL)
-		return NULL;
-	peer->heard_ms = ctx->now.mono_ms;
-	peer->given = 0;
-	if (session_feed(&peer->session, bytes) != RESULT_OK)
-		peer_close(peer, ctx);
-	return peer;
+/* Returns why `key` may have no session, or DISCONNECT_NONE (SPEC 5.6). */
+static enum disconnect check_admission(const struct context *ctx, const uint8_t key[KEY_SIZE])
+{
+	if (settings_denied(ctx->settings, key) != NULL)
+		return DISCONNECT_DENIED;
+	if (settings_friend(ctx->settings, key) == NULL || by_key(key, ctx->key) == 0)
+		return DISCONNECT_NOT_A_FRIEND;
+	return DISCONNECT_NONE;
 }
 
-/* --- who may have a session ------------------------------------------------------------------------------
- */
-
-static void note_stranger(struct peers *peers, const struct context *ctx, const struct peer *peer)
+/* Returns the entry for `address`, else a free one, else the oldest. */
+static struct unknown_peer *unknown_peer_entry(struct peers *peers, const struct address *address)
 {
-	unsigned endpoint = 0;
+	struct unknown_peer *oldest = &peers->unknown_peers[0];
 
-	while (endpoint < peers->unknown_peer_count &&
-	        address_compare(&peers->unknown_peers[endpoint].endpoint.address, &peer->endpoint.address) !=
-	                0)
-		endpoint++;
-	if (endpoint == UNKNOWN_PEERS_MAX)
-		endpoint = peer->id % UNKNOWN_PEERS_MAX;
-	else if (endpoint == peers->unknown_peer_count)
-		peers->unknown_peer_count++;
-	peers->unknown_peers[endpoint] =
-	        (struct unknown_peer){.endpoint = peer->endpoint, .seen_ms = ctx->now.mono_ms};
-	memcpy(peers->unknown_peers[endpoint].key, peer->key, KEY_SIZE);
+	for (unsigned i = 0; i < peers->unknown_peer_count; i++) {
+		struct unknown_peer *entry = &peers->unknown_peers[i];
+
+		if (address_compare(&entry->endpoint.address, address) == 0)
+			return entry;
+		if (entry->seen_ms < oldest->seen_ms)
+			oldest = entry;
+	}
+	if (peers->unknown_peer_count == UNKNOWN_PEERS_MAX)
+		return oldest;
+	return &peers->unknown_peers[peers->unknown_peer_count++];
 }
 
-static bool is_welcome(
-        struct peers *peers, struct context *ctx, const struct members *members, struct peer *peer)
+static void record_refusal(struct peers *peers, struct context *ctx, const struct peer *peer, enum disconnect cause)
 {
-	const struct member *member = members_find(members, peer->key);
-	bool is_denied = settings_denied(ctx->settings, peer->key) != NULL;
+	struct unknown_peer *entry = unknown_peer_entry(peers, &peer->endpoint.address);
 
-	if (member != NULL && member->is_member && member->distance > 0 && !is_denied)
+	if (by_key(entry->key, peer->key) != 0 || ctx->now.mono_ms >= entry->seen_ms + REFUSAL_LOG_INTERVAL_MS)
+		log_peer(ctx, EVENT_PEER_REFUSED, peer, disconnect_name(cause));
+	*entry = (struct unknown_peer){.endpoint = peer->endpoint, .seen_ms = ctx->now.mono_ms};
+	memcpy(entry->key, peer->key, KEY_SIZE);
+}
+
+/* Decides between two sessions with the same key (SPEC 5.7). Both sides come to the same result. */
+static bool replaces(const struct context *ctx, const struct peer *newer, const struct peer *older)
+{
+	bool has_lower_key = by_key(ctx->key, newer->key) < 0;
+
+	/* Nobody dials twice unless the first session is dead on its side. */
+	if (newer->is_outgoing == older->is_outgoing)
 		return true;
-	if (!is_denied && (member == NULL || member->distance > 0))
-		note_stranger(peers, ctx, peer);
-	refuse(peer, ctx, is_denied ? REFUSAL_DENIED : REFUSAL_UNKNOWN_KEY);
-	return false;
-}
-
-/* Of two sessions the one stays that the smaller key has dialled; of two by the same side the later one,
- * since nobody dials twice unless the first is dead to him. The same is true if the peer has started anew. If
- * it is a copy of the peer, both have their turn, and hear of each other. */
-static bool is_only(struct peers *peers, struct context *ctx, struct peer *peer)
-{
-	struct peer *old = peers_up(peers, peer->key);
-	bool is_ours = memcmp(ctx->key, peer->key, KEY_SIZE) < 0, stays;
-
-	if (old == NULL)
+	/* The peer has restarted. If it is a clone instead, the two alternate and so detect each other. */
+	if (memcmp(newer->session.instance_key, older->session.instance_key, KEY_SIZE) != 0)
 		return true;
-	stays = old->outgoing == peer->outgoing || peer->outgoing == is_ours ||
-	        memcmp(old->session.program, peer->session.program, KEY_SIZE) != 0;
-	refuse(stays ? old : peer, ctx, REFUSAL_DUPLICATE);
-	return stays;
+	return newer->is_outgoing == has_lower_key;
 }
 
-static bool come_up(
-        struct peers *peers, struct context *ctx, const struct members *members, struct peer *peer)
+/* Brings the session with an authenticated peer up. Returns false if it was refused instead. */
+static bool establish(struct peers *peers, struct context *ctx, struct peer *peer)
 {
-	if (!is_welcome(peers, ctx, members, peer) || !is_only(peers, ctx, peer))
+	enum disconnect objection = check_admission(ctx, peer->key);
+	struct peer *older = peers_up(peers, peer->key);
+	struct dial_target *target = dialer_find(&peers->dialer, peer->key);
+
+	if (objection != DISCONNECT_NONE) {
+		record_refusal(peers, ctx, peer, objection);
+		refuse(peers, ctx, peer, objection);
 		return false;
-	if (!has_room(peers, ctx, members, peer->key)) {
-		refuse(peer, ctx, REFUSAL_FULL);
+	}
+	if (older != NULL && !replaces(ctx, peer, older)) {
+		refuse(peers, ctx, peer, DISCONNECT_DUPLICATE);
 		return false;
 	}
 	peer->is_up = true;
-	peer->up_ms = ctx->now.mono_ms;
-	link_came_up(find_link(peers, peer->key), ctx);
-	if (!peer->outgoing)
+	if (older != NULL)
+		refuse(peers, ctx, older, DISCONNECT_DUPLICATE);
+	else
+		log_peer(ctx, EVENT_PEER_UP, peer, NULL);
+	if (target != NULL)
+		dialer_on_success(target, ctx);
+	if (!peer->is_outgoing)
 		peer_send(peer, ctx, &(struct message){.type = MESSAGE_PING});
 	return true;
 }
 
-static void be_refused(struct peers *peers, struct context *ctx, struct peer *peer, enum refusal refusal)
-{
-	struct dial_target *link = find_link(peers, peer->key);
-
-	peer_close(peer, ctx);
-	if (refusal == REFUSAL_DUPLICATE || refusal == REFUSAL_NOT_NEEDED ||
-	        peers_up(peers, peer->key) != NULL)
-		return;
-	link_failed(link, ctx,
-	        refusal == REFUSAL_UNKNOWN_KEY ? "it doesn't know this server's key"
-	        : refusal == REFUSAL_DENIED    ? "its operator denies this server"
-	                                       : "it has too many connections");
-	if (link != NULL)
-		link->is_unknown = refusal == REFUSAL_UNKNOWN_KEY;
-}
-
-/* Somebody else answers where a member was dialled. */
-static bool is_wrong_host(struct peers *peers, struct context *ctx, struct peer *peer)
-{
-	struct dial_target *link = find_link(peers, peer->key);
-	char diagnosis[REASON_SIZE];
-
-	if (!peer->outgoing || memcmp(peer->key, peer->session.peer, KEY_SIZE) == 0)
-		return false;
-	snprintf(diagnosis, sizeof diagnosis, "a server with another key answers there: %s",
-	        key_text(peer->session.peer).text);
-	link_failed(link, ctx, diagnosis);
-	peer_close(peer, ctx);
-	return true;
-}
-
-/* --- input -----------------------------------------------------------------------------------------------
+/*
+ * Handles the end of the handshake. Returns true if the session is up. The side that was dialled decides at
+ * once; the other learns from the first message whether it is welcome (SPEC 5.5).
  */
-
-/* Who was dialled is up at once. The dialler learns from the first word whether it is welcome. */
-bool peers_next(struct peers *peers, struct context *ctx, const struct members *members, struct peer *peer,
-        struct message *message)
+static bool on_authenticated(struct peers *peers, struct context *ctx, struct peer *peer)
 {
-	struct bytes bytes;
+	struct dial_target *target = dialer_find(&peers->dialer, peer->key);
 
-	while (!peer->is_closed && peer->session.state != SESSION_DEAD) {
-		bool was_up = peer->session.state == SESSION_AUTHENTICATED;
-		enum result result = session_next(&peer->session, &peers->identity, &bytes);
-
-		*message = (struct message){.count = 0};
-		if (result == RESULT_OK && bytes.length > 0)
-			result = message_read(bytes, message);
-		if (result == RESULT_UNKNOWN_FORMAT)
-			continue;
-		if (result != RESULT_OK) {
-			if (peer->outgoing || peer->is_up)
-				link_failed(find_link(peers, peer->key), ctx, result_text(result));
-			peer_close(peer, ctx);
-			return false;
-		}
-		if (!was_up && peer->session.state == SESSION_AUTHENTICATED) {
-			if (is_wrong_host(peers, ctx, peer))
-				return false;
-			memcpy(peer->key, peer->session.peer, KEY_SIZE);
-			flush(peer, ctx);
-			if (!peer->outgoing)
-				return come_up(peers, ctx, members, peer);
-			continue;
-		}
-		flush(peer, ctx);
-		if (bytes.length == 0)
-			return false;
-		if (message->type == MESSAGE_REFUSE) {
-			be_refused(peers, ctx, peer, message->refusal);
-			return false;
-		}
-		if (peer->is_up && message->type != MESSAGE_PING)
-			return true;
-		if (!peer->is_up) {
-			*message = (struct message){.count = 0}; /* it was a ping */
-			return come_up(peers, ctx, members, peer);
-		}
+	if (!peer->is_outgoing) {
+		memcpy(peer->key, peer->session.peer_key, KEY_SIZE);
+		return establish(peers, ctx, peer);
+	}
+	if (by_key(peer->key, peer->session.peer_key) != 0) {
+		if (target != NULL)
+			memcpy(target->other_key, peer->session.peer_key, KEY_SIZE);
+		close_peer(peers, ctx, peer, DISCONNECT_WRONG_KEY);
 	}
 	return false;
 }
 
-/* --- time ------------------------------------------------------------------------------------------------
- */
+/* --- Receiving --- */
 
-static void look_after(
-        struct peers *peers, struct context *ctx, const struct members *members, struct peer *peer)
+struct peer *peers_on_bytes(struct peers *peers, struct context *ctx, uint32_t id, struct bytes bytes)
 {
-	const struct member *member = members_find(members, peer->key);
+	struct peer *peer = find_open(peers, id);
+	enum result result;
 
-	if (peer->is_closed)
-		return;
-	if (peer->is_up && (member == NULL || !member->is_member)) {
-		refuse(peer, ctx,
-		        settings_denied(ctx->settings, peer->key) != NULL ? REFUSAL_DENIED
-		                                                          : REFUSAL_UNKNOWN_KEY);
-	} else if (context_is_time(
-	                   ctx, peer->is_up ? peer->heard_ms + SILENCE_MS : peer->opened_ms + HANDSHAKE_MS)) {
-		if (peer->is_up || peer->outgoing)
-			link_failed(find_link(peers, peer->key), ctx, "it is silent");
-		peer_close(peer, ctx);
-	} else if (peer->is_up && peer->outgoing && find_link(peers, peer->key) == NULL &&
-	           context_is_time(ctx, peer->up_ms + UNNEEDED_MS)) {
-		refuse(peer, ctx, REFUSAL_NOT_NEEDED);
-	} else if (peer->is_up && context_is_time(ctx, (peer->sent_ms / PING_MS + 2) * PING_MS)) {
+	if (peer == NULL)
+		return NULL;
+	peer->received_ms = ctx->now.mono_ms;
+	peer->reads++;
+	result = session_feed(&peer->session, bytes);
+	if (result != RESULT_OK)
+		peers_reject(peers, ctx, peer, result);
+	return peer;
+}
+
+/* Decodes one message, and handles it if it concerns the session itself. */
+static enum peer_input on_message(
+        struct peers *peers, struct context *ctx, struct peer *peer, struct bytes bytes, struct message *message)
+{
+	enum result result = message_read(bytes, message);
+
+	if (result == RESULT_UNKNOWN_FORMAT) /* of a later version (SPEC 13.2) */
+		return PEER_INPUT_NONE;
+	if (result != RESULT_OK) {
+		peers_reject(peers, ctx, peer, result);
+		return PEER_INPUT_NONE;
+	}
+	if (message->type == MESSAGE_REFUSE) {
+		close_peer(peers, ctx, peer, cause_of_refusal(message->refusal));
+		return PEER_INPUT_NONE;
+	}
+	if (!peer->is_up)
+		return establish(peers, ctx, peer) ? PEER_INPUT_UP : PEER_INPUT_NONE;
+	return message->type == MESSAGE_PING ? PEER_INPUT_NONE : PEER_INPUT_MESSAGE;
+}
+
+enum peer_input peers_next(struct peers *peers, struct context *ctx, struct peer *peer, struct message *message)
+{
+	enum peer_input input = PEER_INPUT_NONE;
+
+	while (input == PEER_INPUT_NONE && !peer->is_closed) {
+		enum session_state before = peer->session.state;
+		struct bytes bytes;
+		enum result result = session_next(&peer->session, &peers->identity, &bytes);
+
+		if (result != RESULT_OK) {
+			peers_reject(peers, ctx, peer, result);
+			break;
+		}
+		if (peer->session.state != before && on_authenticated(peers, ctx, peer))
+			input = PEER_INPUT_UP;
+		/* Only now: the last handshake message reveals our key, and a wrong host must not get it. */
+		flush_output(peer, ctx);
+		if (bytes.length > 0)
+			input = on_message(peers, ctx, peer, bytes, message);
+		else if (peer->session.state == before)
+			break;
+	}
+	return input;
+}
+
+/* --- Timers --- */
+
+static int64_t timeout_ms(const struct peer *peer)
+{
+	return peer->is_up ? peer->received_ms + SILENCE_MAX_MS : peer->opened_ms + HANDSHAKE_TIMEOUT_MS;
+}
+
+static int64_t keepalive_ms(const struct peer *peer)
+{
+	return peer->is_up ? peer->sent_ms + KEEPALIVE_MS : NEVER_MS;
+}
+
+static void maintain(struct peers *peers, struct context *ctx, struct peer *peer)
+{
+	enum disconnect objection = peer->is_up ? check_admission(ctx, peer->key) : DISCONNECT_NONE;
+
+	if (objection != DISCONNECT_NONE)
+		refuse(peers, ctx, peer, objection);
+	else if (timeout_ms(peer) <= ctx->now.mono_ms)
+		close_peer(peers, ctx, peer, peer->is_up ? DISCONNECT_SILENT : DISCONNECT_TIMEOUT);
+	else if (keepalive_ms(peer) <= ctx->now.mono_ms)
 		peer_send(peer, ctx, &(struct message){.type = MESSAGE_PING});
+}
+
+static int64_t dial_ms(const struct peers *peers, const struct dial_target *target)
+{
+	return is_connected_or_dialling(peers, target->key) ? NEVER_MS : target->next_ms;
+}
+
+void peers_run(struct peers *peers, struct context *ctx, const struct members *members)
+{
+	dialer_update(&peers->dialer, ctx, members);
+	for (unsigned i = 0; i < peers->count; i++)
+		maintain(peers, ctx, peers->list[i]);
+	reap_closed(peers);
+	for (unsigned i = 0; i < peers->dialer.count; i++) {
+		if (dial_ms(peers, &peers->dialer.targets[i]) <= ctx->now.mono_ms)
+			dial(peers, ctx, members, &peers->dialer.targets[i]);
 	}
 }
 
-void peers_run(
-        struct peers *peers, struct context *ctx, const struct members *members, struct bytes publishers)
+int64_t peers_deadline(const struct peers *peers)
 {
-	for (unsigned i = 0; i < peers->count; i++)
-		look_after(peers, ctx, members, peers->list[i]);
-	if (context_is_time(ctx, peers->draw_ms)) {
-		rng_bytes(&ctx->rng, peers->drawn, sizeof peers->drawn);
-		peers->draw_ms = ctx->now.mono_ms + DRAW_MS;
-		peers->chosen_generation = 0;
-	}
-	if (peers->chosen_generation != members->generation + publishers.length) {
-		peers->chosen_generation = members->generation + publishers.length;
-		choose(peers, members, publishers);
-	}
-	sweep(peers);
-	for (unsigned i = 0; i < peers->link_count; i++) {
-		struct dial_target *link = &peers->links[i];
+	int64_t deadline_ms = NEVER_MS;
 
-		if (!is_dialled(peers, link->key) && context_is_time(ctx, link->next_ms))
-			dial(peers, ctx, members, link);
+	for (unsigned i = 0; i < peers->count; i++) {
+		const struct peer *peer = peers->list[i];
+
+		if (!peer->is_closed)
+			deadline_ms = min_ms(deadline_ms, min_ms(timeout_ms(peer), keepalive_ms(peer)));
 	}
+	for (unsigned i = 0; i < peers->dialer.count; i++)
+		deadline_ms = min_ms(deadline_ms, dial_ms(peers, &peers->dialer.targets[i]));
+	return deadline_ms;
 }

@@ -1,88 +1,96 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Peers: connections to other members, who may have one, whom to dial and when. While there are few members
- * everybody is everybody's neighbour; then friends, one's own relays, and some by chance. Pure.
+ * Peers: the connections to other members, their admission and their keepalives (SPEC 5).
+ *
+ * We keep one session with each friend, and refuse everybody else. Other members are known by gossip only, so
+ * nobody can make us connect to an address of its choice, or use up our sessions, by inventing members.
+ *
+ * Effects: EFFECT_DIAL, EFFECT_SEND, EFFECT_CLOSE.
+ * Log events: EVENT_PEER_UP, EVENT_PEER_DOWN, EVENT_PEER_REFUSED, EVENT_DIAL_FAILED, EVENT_MESSAGE_REJECTED.
+ * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
-#include "proto/membership/members.h"
+#include "proto/peer/dialer.h"
 #include "proto/peer/session.h"
 #include "proto/wire/message.h"
 
+enum {
+	KEEPALIVE_MS = 20000,              /* after the last bytes that we sent (SPEC 5.8) */
+	SILENCE_MAX_MS = 2 * KEEPALIVE_MS, /* after the last bytes that we received */
+	HANDSHAKE_TIMEOUT_MS = 10000,
+	HANDSHAKES_MAX = 64, /* incoming, at once; a further one evicts the oldest */
+	UNKNOWN_PEERS_MAX = 16,
+};
+
+/* One connection. Pointers to it are valid until the next peers_run() or peers_on_opened(). */
 struct peer {
-	uint32_t id; /* of the connection */
+	uint32_t id; /* of the connection, as in core_opened() */
 	struct session session;
-	bool outgoing;
-	bool is_up;            /* both sides have accepted it */
-	bool is_closed;        /* it was closed; it is freed at the next step */
-	uint8_t key[KEY_SIZE]; /* who was dialled; who answered, once it is known */
+	uint8_t key[KEY_SIZE]; /* whom we dialled, or who has authenticated; else zeroes */
 	struct endpoint endpoint;
-	int64_t opened_ms, up_ms, heard_ms, sent_ms;
-	uint8_t (*wanted)[KEY_SIZE]; /* cards that are still to be asked of it */
-	unsigned wanted_count;
-	unsigned asked;     /* the first of them, which it owes us */
-	unsigned given;     /* cards, since it sent something the last time */
-	bool wants_refresh; /* it has said LOOK. That is done */
-	int64_t look_ms;    /* then, or later */
-	int64_t list_ms;    /* when it is told again which cards are held here */
-	uint64_t told;      /* it has heard of those up to this one: `nth` of a member */
+	bool is_outgoing;
+	bool is_up;        /* both sides have accepted the session */
+	bool is_closed;    /* waits to be freed */
+	int64_t opened_ms; /* monotonic, as are the next two */
+	int64_t received_ms;
+	int64_t sent_ms;
+	uint64_t reads;     /* number of calls of peers_on_bytes() */
+	bool wants_refresh; /* it has sent REFRESH, which is not carried out yet */
+	int64_t look_ms;    /* monotonic: the earliest time for that */
 };
 
-/* With whom a session is wanted. */
-struct dial_target {
-	uint8_t key[KEY_SIZE];
-	int64_t next_ms, wait_ms;    /* the next dial, and the wait after that */
-	int64_t since_ms;            /* up, or not, since then */
-	unsigned tries;              /* since the last session */
-	char diagnosis[REASON_SIZE]; /* why there is no session; "": not known yet */
-	bool is_unknown;             /* because the other one doesn't know this node's key */
-};
-
-/* Who came, and isn't known here. */
-enum { UNKNOWN_PEERS_MAX = 16 };
+/* A key that has authenticated and was refused. One entry for each source address. */
 struct unknown_peer {
 	uint8_t key[KEY_SIZE];
 	struct endpoint endpoint;
-	int64_t seen_ms;
+	int64_t seen_ms; /* monotonic */
 };
 
+/* Zero it, then set `identity`. */
 struct peers {
 	struct identity identity;
 	struct peer **list;
 	unsigned count;
-	struct dial_target *links; /* in order of key */
-	unsigned link_count;
-	uint64_t chosen_generation; /* of members, and how many publish, when the links were chosen */
-	uint8_t drawn[16];          /* for whom chance brings */
-	int64_t draw_ms;
-	uint32_t last_id;
+	struct dialer dialer;
+	uint32_t last_id; /* of outgoing connections */
 	struct unknown_peer unknown_peers[UNKNOWN_PEERS_MAX];
 	unsigned unknown_peer_count;
 };
 
+/* What peers_next() has found. */
+enum peer_input {
+	PEER_INPUT_NONE,    /* nothing is left, or the connection was closed */
+	PEER_INPUT_UP,      /* the session has just come up */
+	PEER_INPUT_MESSAGE, /* any message but PING and REFUSE, which are handled here */
+};
+
+/* Frees all connections without emitting effects, and wipes the secrets. */
 void peers_fini(struct peers *peers);
 
-void peers_opened(struct peers *peers, struct context *ctx, uint32_t id, const struct endpoint *from);
-/* The peer, if its session was up; valid until the next step. */
-const struct peer *peers_closed(struct peers *peers, struct context *ctx, uint32_t id, const char *text);
-/* The peer who has sent this; NULL: it is gone. */
-struct peer *peers_recv(struct peers *peers, struct context *ctx, uint32_t id, struct bytes bytes);
+/* Starts the handshake on connection `id`: one that we dialled, or an incoming one from `from`. */
+void peers_on_opened(struct peers *peers, struct context *ctx, uint32_t id, const struct endpoint *from);
 
-/* The next thing that this peer has sent: a message, borrowed until the next call; or, with type 0, that its
- * session is up. False: nothing is left. */
-bool peers_next(struct peers *peers, struct context *ctx, const struct members *members, struct peer *peer,
-        struct message *message);
+/* Notes that the transport has lost connection `id`. Returns the peer if its session was up, else NULL. */
+const struct peer *peers_on_closed(struct peers *peers, struct context *ctx, uint32_t id, enum disconnect cause);
 
-/* Chooses neighbours, dials, pings, and gives up who is silent. `publishers`: keys in order. */
-void peers_run(
-        struct peers *peers, struct context *ctx, const struct members *members, struct bytes publishers);
+/* Buffers `bytes` from connection `id`. Returns its peer, or NULL. Then call peers_next() until NONE. */
+struct peer *peers_on_bytes(struct peers *peers, struct context *ctx, uint32_t id, struct bytes bytes);
 
-/* The VPN has found the way to this address (length 0: to any): who is there is dialled at once. */
-void peers_hint(struct peers *peers, struct context *ctx, const struct members *members,
-        const struct address *address);
+/* Processes buffered bytes of `peer`. A `*message` is borrowed until the next call. */
+enum peer_input peers_next(struct peers *peers, struct context *ctx, struct peer *peer, struct message *message);
 
-void peer_send(struct peer *peer, struct context *ctx, const struct message *message);
-void peer_close(struct peer *peer, struct context *ctx);
+/* Sends keepalives, ends sessions that are silent or no longer allowed, and dials the friends that are due. */
+void peers_run(struct peers *peers, struct context *ctx, const struct members *members);
 
-/* The session that is up with a member; NULL: none. */
+/* Returns the monotonic time (ms) at which peers_run() next has work, or NEVER_MS. */
+int64_t peers_deadline(const struct peers *peers);
+
+/* Returns the peer whose session with `key` is up, or NULL. */
 struct peer *peers_up(const struct peers *peers, const uint8_t key[KEY_SIZE]);
+
+/* Sends `message`, which is borrowed. Does nothing before the handshake is complete or after a close. */
+void peer_send(struct peer *peer, struct context *ctx, const struct message *message);
+
+/* Closes the connection because `peer` has sent something that `error` describes, and logs that. */
+void peers_reject(struct peers *peers, struct context *ctx, struct peer *peer, enum result error);

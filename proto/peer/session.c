@@ -141,8 +141,8 @@ static enum result handshake_authenticate(struct session *session, struct bytes 
 	signed_bytes(proved, bytes);
 	if (crypto_sign_verify_detached(payload.data + KEY_SIZE, bytes, sizeof bytes, payload.data) != 0)
 		return RESULT_BAD_SIGNATURE;
-	memcpy(session->peer, payload.data, KEY_SIZE);
-	memcpy(session->program, proved, KEY_SIZE);
+	memcpy(session->peer_key, payload.data, KEY_SIZE);
+	memcpy(session->instance_key, proved, KEY_SIZE);
 	return RESULT_OK;
 }
 

@@ -35,9 +35,9 @@ struct session {
 	struct noise_handshake *handshake; /* until authenticated */
 	struct noise_cipher send;
 	struct noise_cipher recv;
-	uint8_t peer[KEY_SIZE];    /* from AUTHENTICATED on */
-	uint8_t program[KEY_SIZE]; /* the peer's session key: another one at each start */
-	uint8_t *input;            /* bytes not yet used */
+	uint8_t peer_key[KEY_SIZE];     /* from AUTHENTICATED on */
+	uint8_t instance_key[KEY_SIZE]; /* the peer's session key: another one at each start */
+	uint8_t *input;                 /* bytes not yet used */
 	size_t input_length;
 	size_t input_capacity;
 	struct writer message; /* parts of the message that is coming in */

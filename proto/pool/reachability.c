@@ -125,14 +125,12 @@ static int by_key16_met(const void *a, const void *b)
 static void note_met(struct reachability *reachability, struct context *ctx, const struct members *members,
         bool is_publisher)
 {
-	struct member **list = is_publisher ? members_round_robin(members) : NULL;
-
 	free(reachability->attested);
 	reachability->attested = allocate(members->count * FAMILIES + 1, ATTESTATION_SIZE);
 	reachability->attested_count = 0;
-	for (unsigned i = 0; i < members->count * FAMILIES && is_publisher; i++) {
-		const struct member *member = list[i % members->count];
-		unsigned family = i / members->count; /* first IPv4 of all */
+	for (unsigned i = 0; i < members->ranked_count * FAMILIES && is_publisher; i++) {
+		const struct member *member = members->ranked[i % members->ranked_count];
+		unsigned family = i / members->ranked_count; /* first IPv4 of all */
 		const struct probe_result *found = &member->found[family];
 
 		if (found->reached_ms == 0 || member->public[family].length == 0 ||
@@ -143,7 +141,6 @@ static void note_met(struct reachability *reachability, struct context *ctx, con
 		        ATTESTATION_SIZE);
 	}
 	qsort(reachability->attested, reachability->attested_count, ATTESTATION_SIZE, by_key16_met);
-	free(list);
 }
 
 /* At more than two thirds of the relays of more than half of the friends, each with all whom he has brought:

@@ -9,7 +9,6 @@
 #define TTL_S "60"
 
 enum {
-	HEARD_MS = 300000,
 	READY_MS = 60000, /* after a start, at most */
 	RETRY_MS = 5000,
 	LOOK_MS = 10000,
@@ -25,7 +24,7 @@ enum {
 static bool is_alive(const struct context *ctx, const struct zone_view *view, const struct member *relay)
 {
 	const struct beacon *beacon = &relay->beacon;
-	bool is_heard = ctx->now.mono_ms < relay->heard_ms + HEARD_MS && relay->heard_ms != 0;
+	bool is_heard = member_is_alive(relay, ctx->now.mono_ms);
 
 	if (relay->distance == 0)
 		return view->mta->is_up && !ctx->settings->drain;
@@ -228,18 +227,18 @@ static void put_hosts(struct text *text)
 static void put_spf(struct text *text)
 {
 	const struct members *members = text->view->members;
-	struct member **list = members_round_robin(members);
+	struct member **list = members->ranked;
 	size_t string = 6, all = 0;
 
 	writer_texts(&text->w, "_spf.", text->pool, ". " TTL_S " IN TXT \"v=spf1");
-	for (unsigned i = 0; i < 2 * members->count * FAMILIES && all < SPF_MAX; i++) {
-		const struct member *member = list[i / FAMILIES % members->count];
+	for (unsigned i = 0; i < 2 * members->ranked_count * FAMILIES && all < SPF_MAX; i++) {
+		const struct member *member = list[i / FAMILIES % members->ranked_count];
 		struct address address = member->public[i % FAMILIES];
 		char part[ADDRESS_TEXT_BYTES + 8];
 		size_t length;
 
 		if (!member->is_member || !member->card.relays || address.length == 0 ||
-		        member->card.offers_outbound != (i < members->count * FAMILIES))
+		        member->card.offers_outbound != (i < members->ranked_count * FAMILIES))
 			continue;
 		length = (size_t)snprintf(part, sizeof part, " ip%c:%s", i % FAMILIES == 0 ? '4' : '6',
 		        address_text(&address).text);
@@ -252,7 +251,6 @@ static void put_spf(struct text *text)
 		all += length;
 	}
 	writer_texts(&text->w, " -all\"\n");
-	free(list);
 }
 
 /* What the registrar says is true. */

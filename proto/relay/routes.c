@@ -579,7 +579,7 @@ void routes_run(struct routes *routes, struct context *ctx, const struct members
 	        .home_monitor = home_monitor,
 	        .now_s = ctx->now.wall_ms / 1000};
 	uint64_t wished =
-	        members->generation + members->cards + ctx->settings_generation + server->generation;
+	        members->generation + members->card_counter + ctx->settings_generation + server->generation;
 	uint64_t seen =
 	        ctx->settings_generation + server->generation + queue->generation + home_monitor->generation;
 

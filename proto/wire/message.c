@@ -51,7 +51,8 @@ bool accept_entry_next(struct cursor *cursor, struct accept_entry *out)
 
 static const struct value card_values[] = {M(FIELD_FIXED, key, KEY_SIZE),
         M(FIELD_BIN, document, CARD_SIZE_MAX)},
-                          beacon_values[] = {M(FIELD_BIN, document, BEACON_BYTES_MAX)},
+                          beacon_values[] = {M(FIELD_BIN, document, BEACON_BYTES_MAX),
+                                  M(FIELD_UINT, age_ms, UINT32_MAX)},
                           refuse_values[] = {M(FIELD_ENUM, refusal, REFUSALS)},
                           lifetime_values[] = {M(FIELD_UINT, lifetime_s, UINT32_MAX)},
                           recipients_values[] = {M(FIELD_DOMAIN, domain, 0),

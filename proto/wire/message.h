@@ -31,8 +31,6 @@ enum refusal {
 	REFUSAL_UNKNOWN_KEY = 1, /* the sender doesn't know you */
 	REFUSAL_DENIED = 2,
 	REFUSAL_DUPLICATE = 3, /* another session between the two stays */
-	REFUSAL_FULL = 4,
-	REFUSAL_NOT_NEEDED = 5,
 	REFUSALS
 };
 
@@ -75,6 +73,7 @@ struct message {
 	enum message_type type;
 	enum refusal refusal;
 	struct bytes document;     /* card, beacon */
+	uint32_t age_ms;           /* BEACON: since it was signed, as the sender has measured it (SPEC 7.8) */
 	const uint8_t *key;        /* card: whose */
 	uint64_t lifetime_s;       /* waiting: for how long mail is kept there */
 	struct bytes domain, text; /* recipients: a local part a line. open: what was said */

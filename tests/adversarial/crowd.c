@@ -120,14 +120,14 @@ static void hear(struct somebody *one, const struct address *from)
 		}
 		if (!was_up && one->session.state == SESSION_AUTHENTICATED) {
 			for (unsigned i = 0; i < count && all[count - 1].card == NULL; i++)
-				make_card(&all[i], from, one->session.peer);
+				make_card(&all[i], from, one->session.peer_key);
 			continue;
 		}
 		if (bytes.length == 0 || message_read(bytes, &message) != RESULT_OK)
 			return;
 		if (message.type == MESSAGE_WANT)
 			give(one, message.list);
-		one->has_no_room |= message.type == MESSAGE_REFUSE && message.refusal == REFUSAL_FULL;
+		one->has_no_room |= message.type == MESSAGE_REFUSE;
 		if (message.type == MESSAGE_PING) {
 			const struct have_entry entry = {
 			        .key = all[0].key, .seq = (uint64_t)time(NULL) * 1000};

@@ -116,7 +116,7 @@ static void dial(struct end *end, const struct effect *effect)
 		core_opened(relay.core, now, effect->session | 0x80000000, &effect->endpoint);
 		core_opened(newcomer.core, now, effect->session, &effect->endpoint);
 	} else {
-		core_closed(end->core, now, effect->session, "no way");
+		core_closed(end->core, now, effect->session, DISCONNECT_NO_ROUTE);
 	}
 }
 

@@ -316,7 +316,7 @@ static void arrive(struct world *world, void *of, uint64_t number)
 		uint32_t session = to->session;
 
 		end_close(to);
-		core_closed(node->core, moment_of(world, node), session, "the other side has closed it");
+		core_closed(node->core, moment_of(world, node), session, DISCONNECT_CLOSED);
 		node_after(world, node);
 	} else if (piece->length > 0 && other_end(to)->open && passes(world, other_end(to)->node, node)) {
 		send_piece(world, other_end(to), NULL, 0); /* nobody listens there any more */
@@ -341,7 +341,7 @@ static void dialled(struct world *world, void *of, uint64_t life)
 			core_opened(node->core, moment_of(world, node), session, &endpoint);
 		} else {
 			end_close(from);
-			core_closed(node->core, moment_of(world, node), session, "nobody answers");
+			core_closed(node->core, moment_of(world, node), session, DISCONNECT_TIMEOUT);
 		}
 		node_after(world, node);
 	}

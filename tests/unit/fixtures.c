@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/util/alloc.h"
+
 /* The first key that begins with the letter as its KEY does. */
 void person_init(struct person *person, char letter, const char *name)
 {
@@ -24,6 +26,22 @@ void person_init(struct person *person, char letter, const char *name)
 	person->card.home.port = 25;
 	person->card.home.pin_count = 1;
 	memset(person->card.home.pins[0], number, PIN_SIZE);
+}
+
+struct person *person_invent(unsigned number)
+{
+	struct person *person = allocate(1, sizeof *person);
+	uint8_t high = (uint8_t)(number >> 8);
+	uint8_t low = (uint8_t)number;
+	uint8_t seed[32] = {[30] = high, [31] = low, [29] = 1};
+
+	crypto_sign_seed_keypair(person->key, person->secret, seed);
+	snprintf(person->card.name, sizeof person->card.name, "sybil%u", number);
+	person->card.key = person->key;
+	person->card.vpn = (struct endpoint){{ADDRESS_V4_BYTES, {10, 67, high, low}}, 10655};
+	person->card.public4 = (struct address){ADDRESS_V4_BYTES, {11, 0, high, low}};
+	person->card.relays = true;
+	return person;
 }
 
 static int compare_keys(const void *a, const void *b)
@@ -63,7 +81,7 @@ void person_serve(struct person *person, const struct person *member)
 enum result person_tell(struct person *person, uint64_t seq, struct members *members, struct context *ctx)
 {
 	struct card card = person->card;
-	struct member *whose;
+	struct document_update update;
 	uint8_t *document;
 	size_t length;
 	enum result result;
@@ -76,7 +94,7 @@ enum result person_tell(struct person *person, uint64_t seq, struct members *mem
 	card.domains = text_bytes(person->domains);
 	result = card_sign(&card, person->secret, &document, &length);
 	if (result == RESULT_OK) {
-		result = members_accept_card(members, ctx, bytes_of(document, length), false, &whose);
+		result = documents_accept_card(members, ctx, bytes_of(document, length), &update);
 		free(document);
 	}
 	members_run(members, ctx);
@@ -87,7 +105,7 @@ enum result person_beacon(const struct person *person, uint64_t seq, const struc
         struct members *members, struct context *ctx)
 {
 	struct beacon signed_beacon = *beacon;
-	struct member *whose;
+	struct document_update update;
 	uint8_t *document;
 	size_t length;
 	enum result result;
@@ -96,7 +114,7 @@ enum result person_beacon(const struct person *person, uint64_t seq, const struc
 	signed_beacon.seq = seq;
 	result = beacon_sign(&signed_beacon, person->secret, &document, &length);
 	if (result == RESULT_OK) {
-		result = members_accept_beacon(members, ctx, bytes_of(document, length), &whose);
+		result = documents_accept_beacon(members, ctx, bytes_of(document, length), 0, &update);
 		free(document);
 	}
 	return result;
@@ -172,4 +190,18 @@ const struct job_result *result_from_text(enum job type, uint64_t id, bool ok, c
 bool effect_is_job(const struct effect *effect, enum job type)
 {
 	return effect->type == EFFECT_JOB && effect->request->type == type;
+}
+
+unsigned count_events(struct context *ctx, enum event_code code)
+{
+	struct effect effect;
+	unsigned count = 0;
+
+	while (context_effect_next(ctx, &effect)) {
+		const struct event_record *record = (const void *)effect.data;
+
+		count += effect.type == EFFECT_LOG && record->code == code;
+		effect_fini(&effect);
+	}
+	return count;
 }

@@ -5,12 +5,13 @@
 #pragma once
 
 #include "agent/jobs/codec.h"
-#include "proto/membership/members.h"
+#include "proto/membership/documents.h"
+#include "proto/membership/trust_graph.h"
 
 struct person {
 	uint8_t secret[64], key[KEY_SIZE];
 	struct card card; /* what it will sign; lists are set by hand, or by the functions below */
-	uint8_t friends[64][KEY_SIZE], selected[8][KEY16_SIZE], serves[8][KEY16_SIZE];
+	uint8_t friends[CARD_FRIENDS_MAX][KEY_SIZE], selected[8][KEY16_SIZE], serves[8][KEY16_SIZE];
 	unsigned friend_count, chosen_count, serves_count;
 	char domains[CARD_SIZE_MAX];
 };
@@ -18,6 +19,9 @@ struct person {
 /* Its key begins with the letter, so that people are in the order of their letters. Addresses: 10.66.0.N and
  * 198.51.100.N. */
 void person_init(struct person *person, char letter, const char *name);
+
+/* Returns a new person whose key follows from `number`, which also makes its addresses. Free it. */
+struct person *person_invent(unsigned number);
 
 /* Both count each other as friends from now on. */
 void persons_befriend(struct person *a, struct person *b);
@@ -40,6 +44,9 @@ bool effect_is_job(const struct effect *effect, enum job type);
 void node_begin(
         struct context *ctx, struct members *members, struct person *self, const struct settings *settings);
 void node_end(struct context *ctx, struct members *members);
+
+/* Discards all queued effects, and returns how many of them were log events with this code. */
+unsigned count_events(struct context *ctx, enum event_code code);
 
 /* Settings with the person's friends, and its addresses. The list is static: one at a time for each person.
  */

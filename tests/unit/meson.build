@@ -3,8 +3,8 @@ foreach name : [
   'card',
   'config_parse',
   'delegation',
+  'documents',
   'event_limit',
-  'members',
   'path_check',
   'relay_filter',
   'relay_selection',
@@ -13,6 +13,7 @@ foreach name : [
   'routes',
   'session',
   'sybil',
+  'trust_graph',
   'zone_builder',
 ]
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: people,

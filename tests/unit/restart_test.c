@@ -238,7 +238,6 @@ static void only_her_signature_shows_a_newer_card(void **state)
 	gossip_on_message(&core->gossip, &core->ctx, &core->peers, &core->members, &peer, &message);
 	pass(NULL);
 	assert_int_equal(core->members.self->card.seq, seq);
-	assert_int_equal(peer.asked, 1);
 	writer_fini(&w);
 	/* One that she has signed herself, before her disk was lost. */
 	ana.card.seq = seq + 1000000;
@@ -249,7 +248,6 @@ static void only_her_signature_shows_a_newer_card(void **state)
 	free(document);
 	pass(NULL);
 	assert_true(core->members.self->card.seq > seq + 1000000);
-	free(peer.wanted);
 }
 
 /* Those that her card doesn't have. She hears of it. */
@@ -327,7 +325,7 @@ static bool carry_between(struct core *from, struct core *to, const char *own)
 		} else if (effect.type == EFFECT_SEND) {
 			core_recv(to, now, there, bytes_of(effect.data, effect.length));
 		} else if (effect.type == EFFECT_CLOSE) {
-			core_closed(to, now, there, "");
+			core_closed(to, now, there, DISCONNECT_CLOSED);
 		} else if (effect_is_job(&effect, JOB_MTA_PROBE)) {
 			core_job_done(
 			        from, now, result_from_text(effect.request->type, effect.id, true, own));

@@ -83,8 +83,8 @@ static void both_know_each_other_whatever_the_pieces(void **state)
 
 	(void)state;
 	shake(1);
-	assert_memory_equal(caller.session.peer, callee.person.key, KEY_SIZE);
-	assert_memory_equal(callee.session.peer, caller.person.key, KEY_SIZE);
+	assert_memory_equal(caller.session.peer_key, callee.person.key, KEY_SIZE);
+	assert_memory_equal(callee.session.peer_key, caller.person.key, KEY_SIZE);
 	assert_int_equal(session_send(&caller.session, text_bytes("good day")), RESULT_OK);
 	assert_int_equal(pass(&caller, &callee, 1, text), RESULT_OK);
 	assert_string_equal(text, "good day");

@@ -171,51 +171,6 @@ static void new_domains_without_end_hold_up_nobody(void **state)
 	mx_monitor_fini(&mx_monitor);
 }
 
-static void who_asks_for_cards_without_end_is_left(void **state)
-{
-	const struct have_entry entry = {.key = luz.key};
-	struct writer w = {.max = 1000};
-	struct peers peers = {.count = 0};
-	struct gossip gossip = {.round = 0};
-	struct peer peer = {.id = 1, .is_up = true};
-	struct message message;
-
-	(void)state;
-	message_write(&w, &(struct message){.type = MESSAGE_WANT, .entries = &entry, .count = 1});
-	assert_int_equal(message_read(writer_bytes(&w), &message), RESULT_OK);
-	for (unsigned i = 0; i < 32; i++)
-		gossip_on_message(&gossip, &ctx, &peers, &members, &peer, &message);
-	assert_false(peer.is_closed);
-	gossip_on_message(&gossip, &ctx, &peers, &members, &peer, &message);
-	assert_true(peer.is_closed);
-	writer_fini(&w);
-}
-
-/* Neighbours send new cards unasked. Who took them for answers would ask for more too early, and be left. */
-static void only_what_was_asked_for_is_an_answer(void **state)
-{
-	const struct have_entry entry = {.key = luz.key, .seq = 1};
-	struct writer w = {.max = 1000};
-	struct peers peers = {.count = 0};
-	struct gossip gossip = {.round = 0};
-	struct peer peer = {.id = 1, .is_up = true};
-	struct message message;
-
-	(void)state;
-	message_write(&w, &(struct message){.type = MESSAGE_HAVE, .entries = &entry, .count = 1});
-	assert_int_equal(message_read(writer_bytes(&w), &message), RESULT_OK);
-	gossip_on_message(&gossip, &ctx, &peers, &members, &peer, &message);
-	assert_int_equal(peer.asked, 1);
-	gossip_on_message(&gossip, &ctx, &peers, &members, &peer,
-	        &(struct message){.type = MESSAGE_CARD, .key = paz.key});
-	assert_int_equal(peer.asked, 1);
-	gossip_on_message(&gossip, &ctx, &peers, &members, &peer,
-	        &(struct message){.type = MESSAGE_CARD, .key = luz.key});
-	assert_int_equal(peer.asked, 0);
-	free(peer.wanted);
-	writer_fini(&w);
-}
-
 /* What a relay says of its queue is kept. Anybody could say such things. */
 static void only_relays_of_ones_own_report(void **state)
 {
@@ -249,62 +204,6 @@ static void only_relays_of_ones_own_report(void **state)
 	        &relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue, &home_monitor);
 	assert_int_equal(relay_status.report_count, 0);
 	relay_status_fini(&relay_status);
-}
-
-/* ana learns that she is a publisher when the name servers answer, and then she wants to hear all relays. */
-static void a_publisher_calls_all_relays_at_once(void **state)
-{
-	enum { RELAYS = 20 };
-	static struct person relays[RELAYS];
-	struct peers peers = {.count = 0};
-
-	(void)state;
-	for (unsigned i = 0; i < RELAYS; i++) {
-		person_init(&relays[i], "bcdefghijkmnoqrstuvw"[i], "relay");
-		persons_befriend(&luz, &relays[i]);
-		person_serve(&relays[i], &luz);
-	}
-	person_tell(&luz, 1, &members, &ctx);
-	for (unsigned i = 0; i < RELAYS; i++)
-		person_tell(&relays[i], 1, &members, &ctx);
-	peers_run(&peers, &ctx, &members, bytes_of(NULL, 0));
-	assert_in_range(peers.link_count, 2, 5);
-	peers_run(&peers, &ctx, &members, bytes_of(ana.key, KEY_SIZE));
-	assert_in_range(peers.link_count, RELAYS, RELAYS + 2);
-	peers_fini(&peers);
-}
-
-/* Of many friends each has brought some relays, and ana publishes. Her friends still find a place. */
-static void many_crowds_leave_room_for_friends(void **state)
-{
-	enum { SESSIONS = 500 };
-	struct peers peers = {.count = 0};
-	struct person eva;
-	struct effect effect;
-	unsigned dialled = 0;
-
-	(void)state;
-	person_init(&eva, 'e', "eva");
-	persons_befriend(&luz, &eva);
-	person_tell(&luz, 1, &members, &ctx);
-	person_tell(&eva, 1, &members, &ctx);
-	for (unsigned i = 0; i < SESSIONS; i++) {
-		struct peer *peer = allocate(1, sizeof *peer);
-
-		*peer = (struct peer){
-		        .id = i + 1, .is_up = true, .heard_ms = ctx.now.mono_ms, .sent_ms = ctx.now.mono_ms};
-		memcpy(peer->key, ana.key, KEY_SIZE); /* somebody who counts */
-		*(struct peer **)array_add(&peers.list, &peers.count, sizeof peer) = peer;
-	}
-	peers_run(&peers, &ctx, &members, bytes_of(NULL, 0));
-	while (context_effect_next(&ctx, &effect)) {
-		dialled += effect.type == EFFECT_DIAL;
-		assert_false(effect.type == EFFECT_DIAL &&
-		             address_compare(&effect.endpoint.address, &eva.card.vpn.address) == 0);
-		effect_fini(&effect);
-	}
-	assert_int_equal(dialled, 2);
-	peers_fini(&peers);
 }
 
 /* ana herself can't reach paz's mail server. luz, who publishes, has reached it. */
@@ -367,38 +266,6 @@ static void a_name_server_has_its_addresses_from_above(void **state)
 	free(text);
 }
 
-/* A beacon has no room for both addresses of each. */
-static void of_many_relays_each_is_met_at_ipv4(void **state)
-{
-	enum { RELAYS = 400 };
-	static struct member relays[RELAYS];
-	struct member *list[RELAYS];
-	const struct members many = {.list = list, .count = RELAYS, .self = &relays[0]};
-	struct reachability reachability = {.attested_count = 0};
-	unsigned attested = 0;
-
-	(void)state;
-	for (unsigned i = 0; i < RELAYS; i++) {
-		list[i] = &relays[i];
-		relays[i].key[0] = (uint8_t)(i / 256);
-		relays[i].key[1] = (uint8_t)i;
-		for (unsigned family = 0; family < FAMILIES; family++) {
-			relays[i].public[family].length = family == 0 ? ADDRESS_V4_BYTES : ADDRESS_V6_BYTES;
-			relays[i].found[family].reached_ms = ctx.now.mono_ms;
-			attestation_entry(
-			        relays[i].key, &relays[i].public[family], relays[i].attested[family]);
-		}
-	}
-	reachability_run(&reachability, &ctx, &many, true);
-	for (unsigned i = 0; i < RELAYS; i++)
-		attested +=
-		        sorted_set_contains(bytes_of(reachability.attested,
-		                                    reachability.attested_count * (size_t)ATTESTATION_SIZE),
-		                ATTESTATION_SIZE, relays[i].attested[0], ATTESTATION_SIZE);
-	assert_int_equal(attested, RELAYS);
-	reachability_fini(&reachability);
-}
-
 /* ana has lost the VPN, and serves many. If she said nothing then, she would count as dead. */
 static void what_cant_be_reached_has_room_in_a_beacon(void **state)
 {
@@ -428,67 +295,6 @@ static void what_cant_be_reached_has_room_in_a_beacon(void **state)
 	assert_int_equal(beacon_sign(&beacon, ana.secret, &document, &length), RESULT_OK);
 	free(document);
 	home_monitor_fini(&home_monitor);
-}
-
-/* luz brings so many relays that they fill the SPF record. To test them takes long, and strangers' servers
- * greet there. */
-static void a_crowd_of_relays_pushes_nobody_out(void **state)
-{
-	static struct person shams[SHAMS];
-	struct delegation delegation = {.seen_ms = 1};
-	struct reachability reachability = {.has_round = true};
-	bool asked_paz = false;
-	struct person *last = NULL;
-	char *text, last_address[64];
-
-	(void)state;
-	for (unsigned i = 0; i < SHAMS; i++) {
-		person_init(&shams[i], 'c', "sham");
-		do
-			crypto_sign_keypair(shams[i].key, shams[i].secret);
-		while (memcmp(shams[i].key, paz.key, KEY_SIZE) > 0);
-		shams[i].card.public6 = (struct address){
-		        ADDRESS_V6_BYTES, {0x2a, 0x02, 0x11, 0x11, 0x22, 0x22, 0x33, 0x33, 0x44, 0x44, 0x55,
-		                                  0x55, 0x66, 0x66, 0x77, (uint8_t)(0x10 + i)}};
-		persons_befriend(&luz, &shams[i]);
-	}
-	person_tell(&luz, 1, &members, &ctx);
-	person_tell(&paz, 1, &members, &ctx);
-	for (unsigned i = 0; i < SHAMS; i++)
-		assert_int_equal(person_tell(&shams[i], 1, &members, &ctx), RESULT_OK);
-	for (unsigned i = 0; i < SHAMS; i++)
-		last = last == NULL || members_find(&members, shams[i].key)->turn >
-		                               members_find(&members, last->key)->turn
-		               ? &shams[i]
-		               : last;
-	snprintf(last_address, sizeof last_address, " ip6:%s", address_text(&last->card.public6).text);
-	reachability_run(&reachability, &ctx, &members, true);
-	for (unsigned i = 0; i < PROBES_MAX; i++)
-		asked_paz |= memcmp(reachability.probes[i].relay, paz.key, KEY_SIZE) == 0;
-	assert_true(asked_paz);
-	for (unsigned i = 0; i < members.count; i++) {
-		struct probe_result *found = &members.list[i]->found[0];
-
-		found->asked_ms = ctx.now.mono_ms;
-		found->wrong_host_ms = members.list[i]->distance > 1;
-	}
-	reachability_run(&reachability, &ctx, &members, true);
-	assert_false(reachability.is_intercepted);
-	members_find(&members, paz.key)->found[0].wrong_host_ms = 1;
-	reachability_run(&reachability, &ctx, &members, true);
-	assert_true(reachability.is_intercepted);
-	text = zone_text(&delegation, &reachability);
-	assert_non_null(strstr(strstr(text, "v=spf1"), " ip4:198.51.100.16")); /* paz */
-	assert_null(strstr(strstr(text, "v=spf1"), last_address));
-	free(text);
-	/* By this one members' mail leaves. Without its address there, receivers would send it back. */
-	last->card.offers_outbound = true;
-	assert_int_equal(person_tell(last, 2, &members, &ctx), RESULT_OK);
-	ctx.now.mono_ms += 60000;
-	text = zone_text(&delegation, &reachability);
-	assert_non_null(strstr(strstr(text, "v=spf1"), last_address));
-	free(text);
-	reachability_fini(&reachability);
 }
 
 /* luz and her friends have the same Internet provider, who has given two of three addresses to others. */
@@ -575,10 +381,7 @@ static void a_lost_address_leaves_all_names(void **state)
 #define EACH(test) cmocka_unit_test_setup_teardown(test, begin, end)
 UNIT_MAIN(EACH(one_friends_many_domains_leave_room_for_others),
         EACH(one_friends_many_rows_leave_room_for_others), EACH(silent_name_servers_hold_up_nobody),
-        EACH(new_domains_without_end_hold_up_nobody), EACH(who_asks_for_cards_without_end_is_left),
-        EACH(only_what_was_asked_for_is_an_answer), EACH(only_relays_of_ones_own_report),
-        EACH(a_publisher_calls_all_relays_at_once), EACH(many_crowds_leave_room_for_friends),
-        EACH(good_news_outweighs_bad_news), EACH(of_many_relays_each_is_met_at_ipv4),
-        EACH(what_cant_be_reached_has_room_in_a_beacon), EACH(a_crowd_of_relays_pushes_nobody_out),
+        EACH(new_domains_without_end_hold_up_nobody), EACH(only_relays_of_ones_own_report),
+        EACH(good_news_outweighs_bad_news), EACH(what_cant_be_reached_has_room_in_a_beacon),
         EACH(a_name_server_has_its_addresses_from_above), EACH(two_lost_addresses_of_three_are_lost),
         EACH(own_mail_looks_for_friends_alone), EACH(a_lost_address_leaves_all_names))

@@ -1,0 +1,338 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/membership/documents.h"
+
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+
+enum {
+	SMALL_CARD_BYTES = 16 * 1024, /* always fits */
+
+	/* A friend that introduces nobody may sign one document of each kind a second, and 16 kB a second. */
+	DOCUMENT_COST_MS = 1000,
+	BYTES_PER_MS = 16,
+	/* A smaller share pays more, but a beacon every two minutes must leave credit for changes. */
+	COST_FACTOR_MAX = 60,
+	BURST_DOCUMENTS = 30,
+
+	/* A lower age is passed on only in steps of this size: ALIVE_MS / 30 s = 10 times at most. */
+	AGE_CORRECTION_MIN_MS = 30000,
+};
+
+/* --- Rate limit --- */
+
+static int64_t cost_factor(const struct members *members, const struct member *author)
+{
+	/* Our own share equals that of a friend who introduces nobody. */
+	if (author->share * COST_FACTOR_MAX <= members->self->share)
+		return COST_FACTOR_MAX;
+	return max_ms(1, (int64_t)(members->self->share / author->share + 0.5));
+}
+
+/* Returns the monotonic time from which `limit` admits the next document. */
+static int64_t next_allowed_ms(
+        const struct members *members, const struct member *author, const struct document_limit *limit)
+{
+	if (member_is_self(author))
+		return 0;
+	return limit->paid_until_ms - cost_factor(members, author) * BURST_DOCUMENTS * DOCUMENT_COST_MS;
+}
+
+static void charge(const struct members *members, const struct context *ctx, const struct member *author,
+        struct document_limit *limit, size_t length)
+{
+	int64_t cost_ms = DOCUMENT_COST_MS + (int64_t)length / BYTES_PER_MS;
+
+	limit->paid_until_ms =
+	        max_ms(limit->paid_until_ms, ctx->now.mono_ms) + cost_factor(members, author) * cost_ms;
+}
+
+/* Returns the monotonic time at which the deferred document of `limit` is due, or NEVER_MS. */
+static int64_t release_ms(
+        const struct members *members, const struct member *author, const struct document_limit *limit)
+{
+	return limit->deferred.data != NULL ? next_allowed_ms(members, author, limit) : NEVER_MS;
+}
+
+/* --- Raw documents --- */
+
+static struct raw_document raw_document_of(const struct context *ctx, struct bytes document, uint64_t seq)
+{
+	struct raw_document raw = {.data = array_copy(document.data, document.length, 1),
+	        .length = document.length,
+	        .version.seq = seq,
+	        .received_ms = ctx->now.mono_ms};
+
+	document_hash(document, raw.version.hash);
+	return raw;
+}
+
+/* Moves `*from` to `*to`, whose previous content is freed. */
+static void raw_document_move(struct raw_document *to, struct raw_document *from)
+{
+	free(to->data);
+	*to = *from;
+	*from = (struct raw_document){.data = NULL};
+}
+
+static bool supersedes(const struct raw_document *document, const struct raw_document *held)
+{
+	return held->data == NULL || version_compare(&document->version, &held->version) > 0;
+}
+
+static bool is_same(struct bytes document, const struct raw_document *held)
+{
+	return bytes_equal(document, raw_document_bytes(held));
+}
+
+/* Makes a verified `document` the deferred one of `limit`. Returns false if it is not the newest. */
+static bool stage(const struct context *ctx, struct document_limit *limit,
+        const struct raw_document *installed, struct bytes document, uint64_t seq)
+{
+	struct raw_document raw = raw_document_of(ctx, document, seq);
+
+	if (!supersedes(&raw, installed) || !supersedes(&raw, &limit->deferred)) {
+		free(raw.data);
+		return false;
+	}
+	raw_document_move(&limit->deferred, &raw);
+	return true;
+}
+
+static struct member *find_author(const struct members *members, struct bytes document)
+{
+	const uint8_t *key = signed_doc_author(document);
+
+	return key != NULL ? members_find(members, key) : NULL;
+}
+
+/* --- Cards --- */
+
+/*
+ * Installs the staged card of `author`. Returns false if the card names no TLS key, and the home of the
+ * previous card stays in force: the member may be rebuilding its server, and its mail must wait for that.
+ */
+static bool install_card(struct members *members, struct member *author)
+{
+	struct raw_document *staged = &author->card_limit.deferred;
+	struct card card;
+	bool keeps_old_home;
+
+	card_decode(raw_document_bytes(staged), true, &card);
+	keeps_old_home = card.home.pin_count == 0 && author->card.home.pin_count > 0;
+	if (keeps_old_home)
+		card.home = author->card.home;
+	if (!member_has_card(author) || !bytes_equal(card.friends, author->card.friends))
+		members->walk_ms = 0;
+
+	members->card_bytes += staged->length - author->card_raw.length;
+	raw_document_move(&author->card_raw, staged);
+	author->card = card;
+	author->domains = card.domains;
+	author->card_counter = ++members->card_counter;
+	members->is_stale = true;
+	return !keeps_old_home;
+}
+
+static void release_card(
+        struct members *members, struct context *ctx, struct member *author, struct document_update *update)
+{
+	charge(members, ctx, author, &author->card_limit, author->card_limit.deferred.length);
+	if (install_card(members, author))
+		member_persist_card(ctx, author, raw_document_bytes(&author->card_raw));
+	*update = (struct document_update){.author = author, .is_card = true, .is_significant = true};
+}
+
+static bool fits_size_quota(const struct members *members, const struct member *author, size_t length)
+{
+	return author->distance <= 1 || length <= SMALL_CARD_BYTES ||
+	       (double)length <= author->share * CARDS_BYTES_MAX ||
+	       members->card_bytes - author->card_raw.length + length <= CARDS_BYTES_MAX;
+}
+
+/*
+ * Takes only the home from the card of a denied member whose queued mail the operator has released. Its list
+ * of friends stays as it was, so that it can neither add nor remove members during the grace period.
+ */
+static void update_denied_home(
+        struct members *members, const struct context *ctx, struct member *author, const struct card *card)
+{
+	if (card->seq <= author->card.seq || card->home.pin_count == 0 ||
+	        next_allowed_ms(members, author, &author->card_limit) > ctx->now.mono_ms)
+		return;
+	charge(members, ctx, author, &author->card_limit, 0);
+	author->card.home = card->home;
+	members->is_stale = true;
+}
+
+enum result documents_accept_card(
+        struct members *members, struct context *ctx, struct bytes document, struct document_update *update)
+{
+	struct member *author = find_author(members, document);
+	const struct denied *denied;
+	struct card card;
+
+	*update = (struct document_update){.author = author, .is_card = true};
+	if (author == NULL)
+		return RESULT_UNKNOWN_SIGNER;
+	denied = member_is_self(author) ? NULL : settings_denied(ctx->settings, author->key);
+	if (denied != NULL && !denied->is_released)
+		return RESULT_UNKNOWN_SIGNER;
+	/* Each peer sends the same card. Recognise it without verifying the signature again. */
+	if (is_same(document, &author->card_raw) || is_same(document, &author->card_limit.deferred))
+		return RESULT_STALE;
+	TRY(card_decode(document, false, &card));
+	if (denied != NULL) {
+		update_denied_home(members, ctx, author, &card);
+		return RESULT_STALE;
+	}
+	if (!fits_size_quota(members, author, document.length))
+		return RESULT_TOO_LARGE;
+	if (!stage(ctx, &author->card_limit, &author->card_raw, document, card.seq))
+		return RESULT_STALE;
+	if (release_ms(members, author, &author->card_limit) > ctx->now.mono_ms)
+		return RESULT_FULL;
+	release_card(members, ctx, author, update);
+	return RESULT_OK;
+}
+
+struct member *documents_restore_card(struct members *members, struct context *ctx, struct bytes document)
+{
+	struct member *author;
+	struct card card;
+
+	if (card_decode(document, false, &card) != RESULT_OK)
+		return NULL;
+	author = members_get_or_add(members, card.key);
+	if (!stage(ctx, &author->card_limit, &author->card_raw, document, card.seq))
+		return NULL;
+	install_card(members, author);
+	return author;
+}
+
+uint64_t documents_card_seq(const struct member *member)
+{
+	const struct raw_document *deferred = &member->card_limit.deferred;
+
+	return deferred->data != NULL ? deferred->version.seq : member->card.seq;
+}
+
+/* --- Beacons --- */
+
+static void set_signing_time(struct member *author, int64_t signed_ms)
+{
+	author->beacon_ms = signed_ms;
+	author->heard_ms = max_ms(author->heard_ms, signed_ms);
+}
+
+static void release_beacon(const struct members *members, const struct context *ctx, struct member *author,
+        struct document_update *update)
+{
+	struct document_limit *limit = &author->beacon_limit;
+	int64_t signed_ms = limit->deferred_signed_ms;
+	bool was_fresh = member_has_beacon(author) && ctx->now.mono_ms < author->beacon_ms + ALIVE_MS;
+	struct beacon beacon;
+
+	beacon_decode(raw_document_bytes(&limit->deferred), true, &beacon);
+	*update = (struct document_update){
+	        .author = author, .is_significant = !was_fresh || beacon_differs(&author->beacon, &beacon)};
+	/* Whatever its sender says, it was signed after the previous one. */
+	if (member_has_beacon(author))
+		signed_ms = max_ms(signed_ms, author->beacon_ms);
+	charge(members, ctx, author, limit, limit->deferred.length);
+	raw_document_move(&author->beacon_raw, &limit->deferred);
+	author->beacon = beacon;
+	set_signing_time(author, signed_ms);
+}
+
+/* Takes another report of when the installed beacon was signed. Returns true if it is worth passing on. */
+static bool correct_signing_time(const struct context *ctx, struct member *author, int64_t reported_ms)
+{
+	int64_t signed_ms = min_ms(reported_ms, author->beacon_raw.received_ms);
+
+	if (signed_ms < author->beacon_ms + AGE_CORRECTION_MIN_MS || ctx->now.mono_ms >= signed_ms + ALIVE_MS)
+		return false;
+	set_signing_time(author, signed_ms);
+	return true;
+}
+
+enum result documents_accept_beacon(struct members *members, struct context *ctx, struct bytes document,
+        uint32_t age_ms, struct document_update *update)
+{
+	struct member *author = find_author(members, document);
+	int64_t signed_ms = ctx->now.mono_ms - age_ms;
+	struct document_limit *limit;
+	struct beacon beacon;
+
+	*update = (struct document_update){.author = author};
+	if (author == NULL ||
+	        (!member_is_self(author) && settings_denied(ctx->settings, author->key) != NULL))
+		return RESULT_UNKNOWN_SIGNER;
+	limit = &author->beacon_limit;
+	if (is_same(document, &author->beacon_raw)) {
+		update->is_significant = correct_signing_time(ctx, author, signed_ms);
+		return update->is_significant ? RESULT_OK : RESULT_STALE;
+	}
+	if (is_same(document, &limit->deferred)) {
+		signed_ms = min_ms(signed_ms, limit->deferred.received_ms);
+		limit->deferred_signed_ms = max_ms(limit->deferred_signed_ms, signed_ms);
+		return RESULT_STALE;
+	}
+	TRY(beacon_decode(document, false, &beacon));
+	if (!stage(ctx, limit, &author->beacon_raw, document, beacon.seq))
+		return RESULT_STALE;
+	limit->deferred_signed_ms = signed_ms;
+	if (release_ms(members, author, limit) > ctx->now.mono_ms)
+		return RESULT_FULL;
+	release_beacon(members, ctx, author, update);
+	return RESULT_OK;
+}
+
+uint32_t documents_beacon_age_ms(const struct member *member, int64_t now_ms)
+{
+	return (uint32_t)min_ms(now_ms - member->beacon_ms, UINT32_MAX);
+}
+
+/* --- Deferred documents --- */
+
+static void drop_deferred(struct document_limit *limit)
+{
+	free(limit->deferred.data);
+	limit->deferred = (struct raw_document){.data = NULL};
+}
+
+bool documents_release(struct members *members, struct context *ctx, struct document_update *update)
+{
+	for (unsigned i = 0; i < members->count; i++) {
+		struct member *author = members->list[i];
+		bool is_card_due = release_ms(members, author, &author->card_limit) <= ctx->now.mono_ms;
+		bool is_beacon_due = release_ms(members, author, &author->beacon_limit) <= ctx->now.mono_ms;
+
+		if (!is_card_due && !is_beacon_due)
+			continue;
+		if (settings_denied(ctx->settings, author->key) != NULL) {
+			drop_deferred(&author->card_limit);
+			drop_deferred(&author->beacon_limit);
+			continue;
+		}
+		if (is_card_due)
+			release_card(members, ctx, author, update);
+		else
+			release_beacon(members, ctx, author, update);
+		return true;
+	}
+	return false;
+}
+
+int64_t documents_deadline(const struct members *members)
+{
+	int64_t deadline_ms = NEVER_MS;
+
+	for (unsigned i = 0; i < members->count; i++) {
+		const struct member *author = members->list[i];
+
+		deadline_ms = min_ms(deadline_ms, release_ms(members, author, &author->card_limit));
+		deadline_ms = min_ms(deadline_ms, release_ms(members, author, &author->beacon_limit));
+	}
+	return deadline_ms;
+}

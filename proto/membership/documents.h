@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Documents: verifies cards and beacons, rate-limits their authors, and installs them in the member table
+ * (SPEC 4, 7.6 to 7.8).
+ *
+ * Rate limit. Each member has one limiter (GCRA) for its cards and one for its beacons. The rate follows from
+ * the member's share (trust_graph.h). A document that arrives too early is deferred, and a newer one replaces
+ * it. Dropping it was rejected: a peer could replay old documents to use up the limit, and so keep the
+ * current one out.
+ *
+ * Freshness. Clocks of different members are never compared. A beacon travels with its age, which each member
+ * measures by its own monotonic clock. Of several reports the lowest age counts, but a beacon is never
+ * younger than its first arrival. So a peer that lies about the age cannot make a living member look dead,
+ * and can make a dead one look alive only once, for ALIVE_MS.
+ *
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/membership/members.h"
+
+enum { CARDS_BYTES_MAX = 64 * 1024 * 1024 }; /* beyond this, a large card must fit its author's share */
+
+/* What the installation of a document has changed. */
+struct document_update {
+	struct member *author; /* NULL if the table has no entry for it */
+	bool is_card;          /* else a beacon */
+	bool is_significant;   /* a card, or a beacon that says something new or shows its author alive again */
+};
+
+/*
+ * Verifies a card and installs it. `document` is copied. Sets `*update`, and returns:
+ *   RESULT_OK              installed; pass it on
+ *   RESULT_STALE           not newer than the one held
+ *   RESULT_FULL            deferred by the rate limit; documents_release() will install it
+ *   RESULT_TOO_LARGE       over the size quota (SPEC 7.5)
+ *   RESULT_UNKNOWN_SIGNER  the author has no entry, or is denied
+ *   any error of card_decode()
+ */
+enum result documents_accept_card(
+        struct members *members, struct context *ctx, struct bytes document, struct document_update *update);
+
+/*
+ * Does the same for a beacon that its sender reports to be `age_ms` old. RESULT_OK can also mean that the
+ * beacon was held already, and is now known to be much younger.
+ */
+enum result documents_accept_beacon(struct members *members, struct context *ctx, struct bytes document,
+        uint32_t age_ms, struct document_update *update);
+
+/*
+ * Installs a card from the state database, without limits; the settings may not be known yet. Returns its
+ * author, or NULL if the card is damaged or not newer than the one held.
+ */
+struct member *documents_restore_card(struct members *members, struct context *ctx, struct bytes document);
+
+/* Installs one deferred document that is due, and sets `*update`. Returns false if none is due. */
+bool documents_release(struct members *members, struct context *ctx, struct document_update *update);
+
+/* Returns the monotonic time (ms) at which the next deferred document is due, or NEVER_MS. */
+int64_t documents_deadline(const struct members *members);
+
+/* Returns the highest seq of the cards of `member` that we hold, installed or deferred; 0 if none. */
+uint64_t documents_card_seq(const struct member *member);
+
+/* Returns the age to send with the beacon of `member`. It saturates at 49 days. */
+uint32_t documents_beacon_age_ms(const struct member *member, int64_t now_ms);

@@ -1,0 +1,515 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/membership/trust_graph.h"
+
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
+
+#define GRACE_PERIOD_MS (INT64_C(14) * 24 * 3600 * 1000)
+enum { WALK_INTERVAL_MS = 3600 * 1000 }; /* without any change, to notice the end of a grace period */
+
+/* A path by which `member` can be admitted. Its last hop comes from `introducer`. */
+struct path {
+	double share;
+	struct member *member;
+	const struct member *introducer;
+};
+
+struct sponsor_seats {
+	uint8_t key[KEY_SIZE];
+	unsigned taken;
+};
+
+/* One walk of the graph: Dijkstra's algorithm, with the greatest share in place of the shortest distance. */
+struct walk {
+	struct members *members;
+	struct context *ctx;
+	struct path *heap; /* binary heap, the best path first */
+	unsigned heap_count;
+	struct sponsor_seats *sponsors; /* sorted by key */
+	unsigned sponsor_count;
+	unsigned seats_taken;
+	struct member **turned_away; /* entries that had a path but no seat; may hold one twice */
+	unsigned turned_away_count;
+};
+
+static unsigned listed_count(const struct member *member)
+{
+	return (unsigned)(member->card.friends.length / KEY_SIZE);
+}
+
+static const uint8_t *listed_key(const struct member *member, unsigned index)
+{
+	return member->card.friends.data + (size_t)index * KEY_SIZE;
+}
+
+static bool is_reached(const struct member *member)
+{
+	return member->distance != DISTANCE_INFINITE;
+}
+
+static bool is_denied(const struct walk *walk, const uint8_t key[KEY_SIZE])
+{
+	return settings_denied(walk->ctx->settings, key) != NULL;
+}
+
+static void append(struct member ***list, unsigned *count, struct member *member)
+{
+	struct member **slot = array_add(list, count, sizeof(struct member *));
+
+	*slot = member;
+}
+
+/* --- The heap of paths --- */
+
+static bool is_better(const struct path *a, const struct path *b)
+{
+	if (a->share != b->share)
+		return a->share > b->share;
+	if (a->member != b->member)
+		return by_key(a->member->key, b->member->key) < 0;
+	return by_key(a->introducer->key, b->introducer->key) < 0;
+}
+
+static void heap_push(struct walk *walk, struct path path)
+{
+	unsigned index = walk->heap_count;
+
+	array_add(&walk->heap, &walk->heap_count, sizeof path);
+	while (index > 0 && is_better(&path, &walk->heap[(index - 1) / 2])) {
+		walk->heap[index] = walk->heap[(index - 1) / 2];
+		index = (index - 1) / 2;
+	}
+	walk->heap[index] = path;
+}
+
+static struct path heap_pop(struct walk *walk)
+{
+	struct path best = walk->heap[0];
+	struct path last = walk->heap[--walk->heap_count];
+	unsigned index = 0;
+
+	for (unsigned child = 1; child < walk->heap_count; child = 2 * index + 1) {
+		if (child + 1 < walk->heap_count && is_better(&walk->heap[child + 1], &walk->heap[child]))
+			child++;
+		if (!is_better(&walk->heap[child], &last))
+			break;
+		walk->heap[index] = walk->heap[child];
+		index = child;
+	}
+	walk->heap[index] = last;
+	return best;
+}
+
+/* --- Seats --- */
+
+static struct sponsor_seats *seats_of(struct walk *walk, const uint8_t sponsor[KEY_SIZE])
+{
+	return sorted_get_or_insert(&walk->sponsors, &walk->sponsor_count, sizeof *walk->sponsors, sponsor);
+}
+
+/* Gives `member` one of the seats of `sponsor`, unless it has a seat. Returns false if none is free. */
+static bool take_seat(struct walk *walk, struct member *member, const uint8_t sponsor[KEY_SIZE])
+{
+	unsigned equal_part = SEATS_MAX / (walk->ctx->settings->friend_count + 1);
+	unsigned quota = equal_part > SPONSOR_SEATS_MIN ? equal_part : SPONSOR_SEATS_MIN;
+	struct sponsor_seats *seats;
+
+	if (member->has_seat)
+		return true;
+	seats = seats_of(walk, sponsor);
+	if (seats->taken >= quota || walk->seats_taken >= SEATS_MAX)
+		return false;
+	seats->taken++;
+	walk->seats_taken++;
+	member->has_seat = true;
+	return true;
+}
+
+/*
+ * Gives the free seats to members that were admitted by their share, in case it shrinks later. They come
+ * last, so that after a restart the members that depend on a seat find one again.
+ */
+static void assign_spare_seats(struct walk *walk)
+{
+	for (unsigned i = walk->members->ranked_count; i-- > 0;) {
+		struct member *member = walk->members->ranked[i];
+
+		if (member->distance > 1)
+			take_seat(walk, member, member->sponsor);
+	}
+}
+
+/* --- The walk --- */
+
+/* Divides the share of `introducer` between itself and its friends that no better path has reached. */
+static void introduce_friends(struct walk *walk, struct member *introducer)
+{
+	/* Others may have denied it too, and no longer name it. Its last card counts alone. */
+	bool needs_confirmation = !is_denied(walk, introducer->key);
+	struct member *friends[CARD_FRIENDS_MAX];
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < listed_count(introducer); i++) {
+		struct member *friend = members_find(walk->members, listed_key(introducer, i));
+
+		if (friend == NULL || is_reached(friend) || !member_has_card(friend) ||
+		        is_denied(walk, friend->key))
+			continue;
+		if (!needs_confirmation || member_names(friend, introducer->key))
+			friends[count++] = friend;
+	}
+	introducer->share /= count + 1;
+	for (unsigned i = 0; i < count; i++)
+		heap_push(walk, (struct path){introducer->share, friends[i], introducer});
+}
+
+/* Admits members along the paths in the heap, and along those that they add, the best first. */
+static void follow_paths(struct walk *walk, bool in_grace_period)
+{
+	struct members *members = walk->members;
+
+	while (walk->heap_count > 0) {
+		struct path path = heap_pop(walk);
+		struct member *member = path.member;
+
+		if (is_reached(member))
+			continue;
+		if (members->ranked_count >= MEMBERS_MAX ||
+		        (path.share < 1.0 / SHARED_PLACES && !take_seat(walk, member, path.introducer->sponsor))) {
+			append(&walk->turned_away, &walk->turned_away_count, member);
+			continue;
+		}
+		member->is_member = true;
+		member->in_grace_period = in_grace_period;
+		member->distance = path.introducer->distance + 1;
+		member->share = path.share;
+		memcpy(member->sponsor, path.introducer->sponsor, KEY_SIZE);
+		append(&members->ranked, &members->ranked_count, member);
+		introduce_friends(walk, member);
+	}
+}
+
+static void make_sponsor(struct member *member, double share)
+{
+	member->distance = 1;
+	member->share = share;
+	member->has_seat = false;
+	memcpy(member->sponsor, member->key, KEY_SIZE);
+}
+
+static void walk_from_friends(struct walk *walk)
+{
+	const struct settings *settings = walk->ctx->settings;
+	struct members *members = walk->members;
+
+	members->self->share = 1.0 / (settings->friend_count + 1);
+	append(&members->ranked, &members->ranked_count, members->self);
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		const uint8_t *key = settings->friends[i].key;
+		struct member *friend;
+
+		if (is_denied(walk, key) || by_key(key, members->self->key) == 0)
+			continue;
+		friend = members_get_or_add(members, key);
+		friend->is_member = true;
+		make_sponsor(friend, members->self->share);
+		append(&members->ranked, &members->ranked_count, friend);
+	}
+	for (unsigned i = 1; i < members->ranked_count; i++)
+		introduce_friends(walk, members->ranked[i]);
+	follow_paths(walk, false);
+}
+
+/* Admits those that only a recently denied key connects to us. Together they get our own share. */
+static void walk_from_denied(struct walk *walk)
+{
+	const struct settings *settings = walk->ctx->settings;
+
+	for (unsigned i = 0; i < settings->denied_count; i++) {
+		struct member *denied = members_find(walk->members, settings->denied[i].key);
+		int64_t end_ms = settings->denied[i].since_s * 1000 + GRACE_PERIOD_MS;
+
+		if (denied == NULL || member_is_self(denied) || walk->ctx->now.wall_ms > end_ms)
+			continue;
+		make_sponsor(denied, walk->members->self->share / settings->denied_count);
+		introduce_friends(walk, denied);
+	}
+	follow_paths(walk, true);
+}
+
+/* Returns the part of its share that `member` has for each key that it lists. */
+static double share_per_listed_key(const struct member *member)
+{
+	return member->share / (listed_count(member) + 1);
+}
+
+static int compare_listers(const void *a, const void *b)
+{
+	const struct member *left = *(struct member *const *)a;
+	const struct member *right = *(struct member *const *)b;
+
+	if (share_per_listed_key(left) != share_per_listed_key(right))
+		return share_per_listed_key(left) > share_per_listed_key(right) ? -1 : 1;
+	return by_key(left->key, right->key);
+}
+
+/* Adds entries for the keys that members list and that are no members, so that their cards are fetched. */
+static void add_candidates(struct walk *walk)
+{
+	struct members *members = walk->members;
+	struct member **listers = array_copy(members->ranked, members->ranked_count, sizeof(struct member *));
+	unsigned count = 0;
+
+	qsort(listers, members->ranked_count, sizeof(struct member *), compare_listers);
+	for (unsigned i = 0; i < members->ranked_count; i++) {
+		const struct member *lister = listers[i];
+
+		if (member_is_self(lister) || lister->in_grace_period)
+			continue;
+		for (unsigned k = 0; k < listed_count(lister) && count < CANDIDATES_MAX; k++) {
+			struct member *candidate;
+
+			if (is_denied(walk, listed_key(lister, k)))
+				continue;
+			candidate = members_get_or_add(members, listed_key(lister, k));
+			if (is_reached(candidate))
+				continue;
+			candidate->distance = lister->distance + 1;
+			candidate->share = share_per_listed_key(lister);
+			memcpy(candidate->sponsor, lister->sponsor, KEY_SIZE);
+			count++;
+		}
+	}
+	free(listers);
+}
+
+/* Counts the seats that are taken, and marks all entries but ours as not reached. */
+static void reset_entries(struct walk *walk)
+{
+	for (unsigned i = 0; i < walk->members->count; i++) {
+		struct member *member = walk->members->list[i];
+
+		if (member == walk->members->self)
+			continue;
+		if (member->has_seat) {
+			seats_of(walk, member->sponsor)->taken++;
+			walk->seats_taken++;
+		}
+		member->distance = DISTANCE_INFINITE;
+		member->is_member = false;
+		member->in_grace_period = false;
+	}
+}
+
+static void log_member(struct context *ctx, enum event_code code, const struct member *member, const char *cause)
+{
+	context_event(ctx, &(struct event){.code = code, .member = member->key, .cause = cause});
+}
+
+/* Logs the differences to `before`, the members of the previous walk, and frees the seats of those gone. */
+static void settle_changes(struct walk *walk, struct member **before, unsigned before_count)
+{
+	struct members *members = walk->members;
+	bool is_first_walk = before_count == 0;
+	uint8_t(*old_keys)[KEY_SIZE] = allocate(before_count, KEY_SIZE);
+
+	for (unsigned i = 0; i < before_count; i++) {
+		struct member *member = before[i];
+
+		memcpy(old_keys[i], member->key, KEY_SIZE);
+		if (member->is_member)
+			continue;
+		log_member(walk->ctx, EVENT_MEMBER_REMOVED, member,
+		        is_denied(walk, member->key) ? "denied" : "not-connected");
+		if (member->has_seat)
+			members->walk_ms = 0; /* a candidate may be waiting for this seat */
+		member->has_seat = false;
+	}
+	sorted_sort(old_keys, before_count, KEY_SIZE, by_key);
+	for (unsigned i = 0; i < members->ranked_count; i++) {
+		struct member *member = members->ranked[i];
+
+		member->is_turned_away = false;
+		if (!is_first_walk && sorted_find(old_keys, before_count, KEY_SIZE, member->key, by_key) == NULL)
+			log_member(walk->ctx, EVENT_MEMBER_ADDED, member, NULL);
+	}
+	for (unsigned i = 0; i < walk->turned_away_count; i++) {
+		struct member *member = walk->turned_away[i];
+
+		if (member->is_member || member->is_turned_away)
+			continue;
+		member->is_turned_away = true;
+		log_member(walk->ctx, EVENT_MEMBER_TURNED_AWAY, member, "no-seat");
+	}
+	free(old_keys);
+}
+
+static void walk_graph(struct members *members, struct context *ctx)
+{
+	struct walk walk = {.members = members, .ctx = ctx};
+	struct member **before = members->ranked;
+	unsigned before_count = members->ranked_count;
+
+	members->walk_ms = ctx->now.mono_ms + WALK_INTERVAL_MS;
+	members->ranked = NULL;
+	members->ranked_count = 0;
+	reset_entries(&walk);
+	walk_from_friends(&walk);
+	walk_from_denied(&walk);
+	assign_spare_seats(&walk);
+	add_candidates(&walk);
+	settle_changes(&walk, before, before_count);
+	members_prune(members, ctx);
+
+	free(before);
+	free(walk.heap);
+	free(walk.sponsors);
+	free(walk.turned_away);
+}
+
+/* --- What follows from a card and the settings --- */
+
+static void apply_domain_quota(struct member *member, const struct settings *settings)
+{
+	unsigned quota = DOMAINS_MAX / (settings->friend_count + 1);
+	struct bytes rest = member->domains;
+	struct bytes domain;
+
+	/* Fast path: the shortest entry, "a.b\n", has 4 bytes. */
+	if (member_is_self(member) || member->domains.length <= (size_t)quota * 4)
+		rest.length = 0;
+	while (quota > 0 && domains_next(&rest, &domain))
+		quota--;
+	member->card.domains.length = member->domains.length - rest.length;
+}
+
+static void set_public_addresses(struct member *member, const struct settings *settings)
+{
+	const struct address *claimed[FAMILIES] = {&member->card.public4, &member->card.public6};
+
+	for (unsigned family = 0; family < FAMILIES; family++) {
+		struct address address = {.length = 0};
+
+		if (settings_is_public(settings, claimed[family]))
+			address = *claimed[family];
+		if (address_compare(&address, &member->public[family]) == 0)
+			continue;
+		member->public[family] = address;
+		member->found[family] = (struct probe_result){.reached_ms = 0};
+		attestation_entry(member->key, &address, member->attested[family]);
+	}
+}
+
+void members_run(struct members *members, struct context *ctx)
+{
+	if (trust_graph_deadline(members) > ctx->now.mono_ms)
+		return;
+	while (members->walk_ms <= ctx->now.mono_ms)
+		walk_graph(members, ctx);
+	for (unsigned i = 0; i < members->count; i++) {
+		apply_domain_quota(members->list[i], ctx->settings);
+		set_public_addresses(members->list[i], ctx->settings);
+	}
+	members->is_stale = false;
+	members->generation++;
+}
+
+int64_t trust_graph_deadline(const struct members *members)
+{
+	return members->is_stale ? 0 : members->walk_ms;
+}
+
+/* --- Queries --- */
+
+/* A breadth-first search from our friends. The arrays are indexed like `queue`. */
+struct search {
+	const struct member **queue;
+	const struct member **first_hop; /* the friend through whom each was found */
+	unsigned count;
+	uint8_t (*visited)[KEY_SIZE]; /* sorted */
+	unsigned visited_count;
+};
+
+static void visit(struct search *search, const struct member *member, const struct member *first_hop)
+{
+	unsigned before = search->visited_count;
+
+	sorted_get_or_insert(&search->visited, &search->visited_count, KEY_SIZE, member->key);
+	if (search->visited_count == before)
+		return;
+	search->queue[search->count] = member;
+	search->first_hop[search->count++] = first_hop;
+}
+
+static bool is_listed(struct bytes keys, const struct member *member)
+{
+	return sorted_set_contains(keys, KEY_SIZE, member->key, KEY_SIZE);
+}
+
+/*
+ * Returns the first hop of a shortest path to one of `targets`, or NULL if there is none. No path leads
+ * through `avoided`, which may be NULL. It may end there, from another member, if that is the only target.
+ */
+static const struct member *find_first_hop(
+        const struct members *members, struct bytes targets, const struct member *avoided)
+{
+	struct search search = {.queue = allocate(members->count, sizeof(struct member *)),
+	        .first_hop = allocate(members->count, sizeof(struct member *))};
+	bool may_end_at_avoided = avoided != NULL && targets.length == KEY_SIZE && is_listed(targets, avoided);
+	const struct member *first_hop = NULL;
+
+	for (unsigned i = 0; i < members->ranked_count; i++) {
+		const struct member *friend = members->ranked[i];
+
+		if (member_is_friend(friend) && member_names(friend, members->self->key) && friend != avoided)
+			visit(&search, friend, friend);
+	}
+	for (unsigned i = 0; i < search.count && first_hop == NULL; i++) {
+		const struct member *member = search.queue[i];
+
+		if (is_listed(targets, member))
+			first_hop = search.first_hop[i];
+		for (unsigned k = 0; k < listed_count(member); k++) {
+			const struct member *next = members_find(members, listed_key(member, k));
+
+			if (next == NULL || !next->is_member || member_is_self(next) ||
+			        !member_names(next, member->key))
+				continue;
+			if (next != avoided || may_end_at_avoided)
+				visit(&search, next, search.first_hop[i]);
+		}
+	}
+	free(search.queue);
+	free(search.first_hop);
+	free(search.visited);
+	return first_hop;
+}
+
+const struct member *trust_graph_sole_link(const struct members *members, struct bytes publishers)
+{
+	const struct member *friend;
+
+	if (is_listed(publishers, members->self))
+		return NULL;
+	/* A cut vertex lies on every path, and a shortest path has only one friend. */
+	friend = find_first_hop(members, publishers, NULL);
+	if (friend == NULL || find_first_hop(members, publishers, friend) != NULL)
+		return NULL;
+	return friend;
+}
+
+unsigned trust_graph_friend_requests(
+        const struct members *members, const struct member **requests, unsigned max)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < members->ranked_count && count < max; i++) {
+		const struct member *member = members->ranked[i];
+
+		if (member->distance > 1 && member_names(member, members->self->key))
+			requests[count++] = member;
+	}
+	return count;
+}

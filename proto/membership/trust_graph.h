@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Trust graph: decides who is a member, and which share of our resources each member has (SPEC 7.2 to 7.5).
+ *
+ * A member is a key that a path of mutual friendships connects to us. Keys cost nothing, so any member can
+ * invent any number of others. The table is bounded, and the invented ones must not take the place of others.
+ *
+ * Shares. We have share 1. Each member keeps one equal part of the share that reaches it, and passes one to
+ * each friend that it introduces. Of several paths the one with the greatest share counts. So all that a
+ * member invents divide that member's own share, and nobody can lower the share of an honest path. Rate
+ * limits, probes and the places in bounded record sets follow the shares.
+ *
+ * Admission. A share of 1 / SHARED_PLACES admits a member; that many can have one. A member with less needs
+ * one of the seats of its sponsor, and keeps it for as long as it stays connected.
+ *
+ * Rejected: one quota for each of our friends and all that it introduces. One hostile member anywhere behind
+ * a friend used it up for all the others.
+ *
+ * Log events: EVENT_MEMBER_ADDED, EVENT_MEMBER_REMOVED, EVENT_MEMBER_TURNED_AWAY.
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/membership/members.h"
+
+enum {
+	SHARED_PLACES = 1024,
+	SEATS_MAX = 1024,       /* divided equally among our friends, */
+	SPONSOR_SEATS_MIN = 32, /* but each may fill this many while any are free */
+	MEMBERS_MAX = SHARED_PLACES + SEATS_MAX,
+	CANDIDATES_MAX = 1024, /* besides the members */
+};
+
+/*
+ * Brings the table up to date with the settings and the installed cards: adds and removes entries, and sets
+ * their fields that belong to this module. Invalidates pointers to entries. Calling it early is harmless.
+ */
+void members_run(struct members *members, struct context *ctx);
+
+/* Returns the monotonic time (ms) at which members_run() next has work. */
+int64_t trust_graph_deadline(const struct members *members);
+
+/*
+ * Returns the one friend through whom alone our cards and beacons reach `publishers` (keys of KEY_SIZE bytes,
+ * sorted): without it, no path of mutual friendships leads to any of them. If that friend is itself the only
+ * publisher, a second path to it is enough.
+ *
+ * Returns NULL if there is no such friend, if we publish, or if no publisher is connected at all.
+ */
+const struct member *trust_graph_sole_link(const struct members *members, struct bytes publishers);
+
+/*
+ * Finds the friend requests: members whose cards name us, and whom our `friends` file does not name. Writes
+ * at most `max` to `requests`, those with the greatest share first, and returns their number.
+ */
+unsigned trust_graph_friend_requests(
+        const struct members *members, const struct member **requests, unsigned max);

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Dialer: knows for each friend when and where to dial next, and why the last attempt failed (SPEC 5.9).
+ *
+ * Only friends are dialled. peers.c opens the connections and reports their outcome here. After a failure the
+ * dialer backs off from 0.5 s to 30 s.
+ *
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/membership/members.h"
+#include "proto/peer/disconnect.h"
+
+struct dial_target {
+	uint8_t key[KEY_SIZE];
+	int64_t next_ms;             /* monotonic: the next dial, unless a connection exists */
+	int64_t backoff_ms;          /* the latest wait; 0 after a success */
+	int64_t since_ms;            /* monotonic: connected, or not connected, since then */
+	unsigned failures;           /* since the last session */
+	enum disconnect error;       /* of the latest failure; DISCONNECT_NONE if connected or not tried */
+	uint32_t errors_seen;        /* since the last session: bit 1 << error */
+	uint8_t other_key[KEY_SIZE]; /* who answered, if DISCONNECT_WRONG_KEY */
+};
+
+/* Zeroed, it is empty. */
+struct dialer {
+	struct dial_target *targets; /* sorted by key */
+	unsigned count;
+	uint64_t members_generation; /* that `targets` was made from */
+};
+
+void dialer_fini(struct dialer *dialer);
+
+/* Makes the friends in `members` the targets. New ones are due at once; the others keep their state. */
+void dialer_update(struct dialer *dialer, const struct context *ctx, const struct members *members);
+
+/* Returns the target for `key`, or NULL if it is no friend. Valid until the next dialer_update(). */
+struct dial_target *dialer_find(const struct dialer *dialer, const uint8_t key[KEY_SIZE]);
+
+/*
+ * Returns where to dial `target`: the address in its card, and after every other failure the one in our
+ * `friends` file, since either can be out of date. Port 0 if it has ceased to be a friend.
+ */
+struct endpoint dialer_endpoint(
+        const struct dial_target *target, const struct context *ctx, const struct members *members);
+
+/* Records that a session with `target` is up. */
+void dialer_on_success(struct dial_target *target, const struct context *ctx);
+
+/* Returns true if `target` has not failed with `error` since its last session. */
+bool dialer_is_new_error(const struct dial_target *target, enum disconnect error);
+
+/* Records that a dial or a session failed, and schedules the next dial. */
+void dialer_on_failure(struct dial_target *target, struct context *ctx, enum disconnect error);
+
+/* Makes the targets at `address` due now, because the VPN has a new route to it. Length 0 means all. */
+void dialer_expedite(struct dialer *dialer, const struct context *ctx, const struct members *members,
+        const struct address *address);

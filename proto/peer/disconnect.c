@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/peer/disconnect.h"
+
+const char *disconnect_name(enum disconnect cause)
+{
+	static const char *const names[DISCONNECTS] = {
+	        [DISCONNECT_NONE] = "none",
+	        [DISCONNECT_CLOSED] = "closed",
+	        [DISCONNECT_NO_LISTENER] = "connection-refused",
+	        [DISCONNECT_TIMEOUT] = "timeout",
+	        [DISCONNECT_NO_ROUTE] = "no-route",
+	        [DISCONNECT_NO_LOCAL_ADDRESS] = "no-local-address",
+	        [DISCONNECT_STALLED] = "stalled",
+	        [DISCONNECT_NETWORK_ERROR] = "network-error",
+	        [DISCONNECT_SILENT] = "silent",
+	        [DISCONNECT_PROTOCOL_ERROR] = "protocol-error",
+	        [DISCONNECT_WRONG_KEY] = "wrong-key",
+	        [DISCONNECT_NOT_A_FRIEND] = "not-a-friend",
+	        [DISCONNECT_DENIED] = "denied",
+	        [DISCONNECT_DUPLICATE] = "duplicate",
+	        [DISCONNECT_EVICTED] = "evicted",
+	        [DISCONNECT_UNKNOWN_TO_PEER] = "unknown-to-peer",
+	        [DISCONNECT_DENIED_BY_PEER] = "denied-by-peer",
+	        [DISCONNECT_REFUSED_BY_PEER] = "refused-by-peer",
+	};
+
+	return names[cause];
+}

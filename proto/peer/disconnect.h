@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Why a connection to a peer ended, or never came about.
+ */
+#pragma once
+
+enum disconnect {
+	DISCONNECT_NONE,
+
+	/* Reported by the transport, through core_closed() */
+	DISCONNECT_CLOSED,           /* the other side closed or reset it */
+	DISCONNECT_NO_LISTENER,      /* ECONNREFUSED */
+	DISCONNECT_TIMEOUT,          /* no answer to the dial or the handshake */
+	DISCONNECT_NO_ROUTE,         /* EHOSTUNREACH, ENETUNREACH */
+	DISCONNECT_NO_LOCAL_ADDRESS, /* our own VPN address is missing */
+	DISCONNECT_STALLED,          /* the other side does not read what we send */
+	DISCONNECT_NETWORK_ERROR,    /* any other error of the socket */
+
+	/* Decided here */
+	DISCONNECT_SILENT,         /* no keepalive (SPEC 5.8) */
+	DISCONNECT_PROTOCOL_ERROR, /* bad handshake, frame, message or signature */
+	DISCONNECT_WRONG_KEY,      /* another key answers at the friend's address */
+	DISCONNECT_NOT_A_FRIEND,   /* our `friends` file does not name the peer */
+	DISCONNECT_DENIED,         /* we deny the peer */
+	DISCONNECT_DUPLICATE,      /* another session with the peer stays (SPEC 5.7) */
+	DISCONNECT_EVICTED,        /* too many handshakes at once */
+
+	/* Said by the peer, in REFUSE */
+	DISCONNECT_UNKNOWN_TO_PEER, /* its `friends` file does not name us */
+	DISCONNECT_DENIED_BY_PEER,
+	DISCONNECT_REFUSED_BY_PEER, /* for a reason that this version does not know */
+
+	DISCONNECTS
+};
+
+/* Returns the name of `cause` in logs and JSON, such as "no-route". Static storage. */
+const char *disconnect_name(enum disconnect cause);

@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Who is a member for ana. The friendships: ana - luz - paz - rosa. sybil_test.c has the attacks.
+ */
+#include "tests/unit/unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/util/sorted.h"
+#include "tests/unit/fixtures.h"
+
+static struct person ana, luz, paz, rosa, eva;
+static struct settings settings;
+static struct context ctx;
+static struct members members;
+
+static int setup(void **state)
+{
+	(void)state;
+	person_init(&ana, 'a', "ana");
+	person_init(&luz, 'l', "luz");
+	person_init(&paz, 'p', "paz");
+	person_init(&rosa, 'r', "rosa");
+	person_init(&eva, 'e', "eva");
+	persons_befriend(&ana, &luz);
+	persons_befriend(&luz, &paz);
+	persons_befriend(&paz, &rosa);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	node_end(&ctx, &members);
+	return 0;
+}
+
+static void deliver_cards(uint64_t seq)
+{
+	struct person *const people[] = {&luz, &eva, &paz, &rosa, &eva};
+
+	for (size_t i = 0; i < sizeof people / sizeof people[0]; i++)
+		person_tell(people[i], seq, &members, &ctx);
+}
+
+static void start(void)
+{
+	settings = settings_of(&ana);
+	node_begin(&ctx, &members, &ana, &settings);
+	deliver_cards(1);
+}
+
+static struct member *entry(const struct person *person)
+{
+	return members_find(&members, person->key);
+}
+
+static bool is_member(const struct person *person)
+{
+	return entry(person) != NULL && entry(person)->is_member;
+}
+
+/* Makes `person` list `other` as a friend, but not the other way round. */
+static void list_one_sided(struct person *person, const struct person *other)
+{
+	memcpy(person->friends[person->friend_count++], other->key, KEY_SIZE);
+	sorted_sort(person->friends, person->friend_count, KEY_SIZE, by_key);
+}
+
+static const struct member *sole_link_to(const struct person *publisher)
+{
+	return trust_graph_sole_link(&members, bytes_of(publisher->key, KEY_SIZE));
+}
+
+static void friends_of_friends_are_members(void **state)
+{
+	(void)state;
+	start();
+	assert_true(member_is_friend(entry(&luz)) && !member_is_friend(entry(&paz)));
+	assert_true(is_member(&rosa));
+	assert_int_equal(entry(&rosa)->distance, 3);
+	assert_memory_equal(entry(&rosa)->sponsor, luz.key, KEY_SIZE);
+	assert_true(entry(&luz)->share == 0.25 && entry(&rosa)->share == 0.125);
+	assert_int_equal(count_events(&ctx, EVENT_MEMBER_ADDED), 2);
+	assert_true(trust_graph_deadline(&members) > ctx.now.mono_ms);
+}
+
+static void a_friendship_needs_both_cards(void **state)
+{
+	(void)state;
+	list_one_sided(&luz, &eva);
+	start();
+	assert_true(member_has_card(entry(&eva)));
+	assert_false(is_member(&eva));
+}
+
+static void listing_a_key_does_not_make_one_its_sponsor(void **state)
+{
+	(void)state;
+	persons_befriend(&ana, &eva);
+	list_one_sided(&eva, &paz);
+	list_one_sided(&eva, &rosa);
+	start();
+	assert_int_equal(entry(&rosa)->distance, 3);
+	assert_memory_equal(entry(&rosa)->sponsor, luz.key, KEY_SIZE);
+}
+
+static void a_disconnected_member_is_removed(void **state)
+{
+	(void)state;
+	start();
+	luz.friend_count = 0;
+	person_tell(&luz, 2, &members, &ctx);
+	assert_null(entry(&paz));
+	assert_null(entry(&rosa));
+	assert_int_equal(count_events(&ctx, EVENT_MEMBER_REMOVED), 2);
+	assert_int_equal(members.card_bytes, entry(&luz)->card_raw.length);
+}
+
+static void those_behind_a_denied_friend_stay_for_14_days(void **state)
+{
+	struct denied denied = {.since_s = 1800000000};
+
+	(void)state;
+	start();
+	memcpy(denied.key, luz.key, KEY_SIZE);
+	settings.denied = &denied;
+	settings.denied_count = 1;
+	settings_destroy(ctx.settings);
+	ctx.settings = settings_copy(&settings);
+	members.walk_ms = 0;
+	members_run(&members, &ctx);
+	assert_false(is_member(&luz));
+	assert_true(is_member(&paz) && entry(&paz)->in_grace_period);
+
+	/* paz denies luz too, and befriends eva, who cannot join this way. */
+	paz.friend_count = 0;
+	list_one_sided(&paz, &rosa);
+	persons_befriend(&paz, &eva);
+	deliver_cards(2);
+	assert_true(is_member(&paz) && is_member(&rosa) && !is_member(&eva));
+
+	ctx.now.wall_ms += INT64_C(14) * 24 * 3600 * 1000 + 1;
+	ctx.now.mono_ms = trust_graph_deadline(&members);
+	members_run(&members, &ctx);
+	assert_int_equal(members.count, 1);
+}
+
+static void each_friend_has_an_equal_part_of_the_domains(void **state)
+{
+	enum { DOMAIN_BYTES = sizeof "00000.te\n" - 1, QUOTA = DOMAINS_MAX / 3 };
+
+	(void)state;
+	persons_befriend(&ana, &eva);
+	for (size_t i = 0; i < QUOTA + 10; i++)
+		snprintf(luz.domains + DOMAIN_BYTES * i, DOMAIN_BYTES + 1, "%05zu.te\n", i);
+	snprintf(eva.domains, sizeof eva.domains, "eva.test\n");
+	start();
+	assert_int_equal(entry(&luz)->card.domains.length, QUOTA * DOMAIN_BYTES);
+	assert_true(domains_contain(entry(&eva)->card.domains, "eva.test"));
+}
+
+static void the_only_friend_is_the_sole_link(void **state)
+{
+	(void)state;
+	start();
+	assert_ptr_equal(sole_link_to(&rosa), entry(&luz));
+	assert_ptr_equal(sole_link_to(&luz), entry(&luz));
+	assert_null(sole_link_to(&ana));
+	assert_null(sole_link_to(&eva));
+}
+
+static void a_second_friend_behind_the_first_is_no_second_link(void **state)
+{
+	(void)state;
+	persons_befriend(&ana, &eva);
+	persons_befriend(&eva, &luz);
+	start();
+	assert_ptr_equal(sole_link_to(&rosa), entry(&luz));
+	assert_null(sole_link_to(&luz));
+
+	list_one_sided(&eva, &rosa);
+	deliver_cards(2);
+	assert_ptr_equal(sole_link_to(&rosa), entry(&luz));
+	list_one_sided(&rosa, &eva);
+	deliver_cards(3);
+	assert_null(sole_link_to(&rosa));
+}
+
+static void a_member_that_names_us_requests_friendship(void **state)
+{
+	const struct member *requests[2];
+
+	(void)state;
+	list_one_sided(&rosa, &ana);
+	list_one_sided(&paz, &ana);
+	list_one_sided(&luz, &eva); /* eva is no member */
+	list_one_sided(&eva, &ana);
+	start();
+	assert_int_equal(trust_graph_friend_requests(&members, requests, 1), 1);
+	assert_ptr_equal(requests[0], entry(&paz));
+	assert_int_equal(trust_graph_friend_requests(&members, requests, 2), 2);
+	assert_ptr_equal(requests[1], entry(&rosa));
+}
+
+#define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+UNIT_MAIN(CASE(friends_of_friends_are_members), CASE(a_friendship_needs_both_cards),
+        CASE(listing_a_key_does_not_make_one_its_sponsor), CASE(a_disconnected_member_is_removed),
+        CASE(those_behind_a_denied_friend_stay_for_14_days),
+        CASE(each_friend_has_an_equal_part_of_the_domains), CASE(the_only_friend_is_the_sole_link),
+        CASE(a_second_friend_behind_the_first_is_no_second_link),
+        CASE(a_member_that_names_us_requests_friendship))
