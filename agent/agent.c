@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "store/tinc_config.h"
+
 #include "proto/util/say.h"
 
 struct timestamp agent_now(void)
@@ -44,6 +46,7 @@ bool agent_reload(struct agent *agent)
 	}
 	config_fini(&agent->config);
 	agent->config = config;
+	tinc_config_read_key(&agent->paths, &config.settings.vpn.address, &agent->config.settings.tinc_key);
 	agent->config.settings.test_networks = agent->config.test_networks;
 	agent_speak(agent, getenv("LANG"));
 	core_settings(agent->core, agent_now(), &agent->config.settings);

@@ -1,146 +1,137 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "cli/tinc.h"
 
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+
+#include <sodium.h>
 
 #include "cli/script.h"
+#include "store/tinc_config.h"
 
-/* The first line of its tinc.conf; tinc.sh writes it. */
-#define MARK "# Made by meshctl init."
+static const uint8_t managed_prefix[] = {0xfd, 0x42, 'm', 'e', 's', 'h', 0, 1}; /* fd42:6d65:7368:1::/64 */
 
-static const char *path_in_tinc(const struct paths *paths, const char *name)
-{
-	char directory[PATH_SIZE];
-
-	snprintf(directory, sizeof directory, "%s/etc/tinc/%s", paths->prefix, paths->net);
-	return path_of(directory, name);
-}
-
-static const uint8_t network[] = {0xfd, 0x42, 'm', 'e', 's', 'h', 0, 1};
-
+/* A hash, not the key's first bytes: anybody can write down a key that begins like another member's. */
 struct address vpn_address_of(const uint8_t key[KEY_SIZE])
 {
+	static const uint8_t label[] = "correomesh vpn address";
 	struct address address = {.length = ADDRESS_V6_BYTES};
+	crypto_generichash_state state;
+	uint8_t hash[crypto_generichash_BYTES];
 
-	memcpy(address.bytes, network, sizeof network);
-	memcpy(address.bytes + sizeof network, key, ADDRESS_V6_BYTES - sizeof network);
+	crypto_generichash_init(&state, NULL, 0, sizeof hash);
+	crypto_generichash_update(&state, label, sizeof label - 1);
+	crypto_generichash_update(&state, key, KEY_SIZE);
+	crypto_generichash_final(&state, hash, sizeof hash);
+	memcpy(address.bytes, managed_prefix, sizeof managed_prefix);
+	memcpy(address.bytes + sizeof managed_prefix, hash, ADDRESS_V6_BYTES - sizeof managed_prefix);
 	return address;
 }
 
-static bool is_in_network(const struct address *address)
+static bool is_managed_address(const struct address *address)
 {
-	return address->length == ADDRESS_V6_BYTES && memcmp(address->bytes, network, sizeof network) == 0;
-}
-
-bool vpn_is_missing(const struct paths *paths)
-{
-	return access(path_in_tinc(paths, "tinc.conf"), F_OK) != 0;
+	return address->length == ADDRESS_V6_BYTES &&
+	       memcmp(address->bytes, managed_prefix, sizeof managed_prefix) == 0;
 }
 
 bool vpn_is_unfinished(const struct paths *paths, const struct config *config)
 {
-	return is_in_network(&config->settings.vpn.address) && vpn_is_missing(paths);
+	return is_managed_address(&config->settings.vpn.address) && !tinc_config_exists(paths);
 }
 
-static bool is_ours(const struct paths *paths)
+enum status vpn_create(const struct cli *cli, const struct config *config)
 {
-	char *text = file_text(path_in_tinc(paths, "tinc.conf"));
-	bool is = text != NULL && strncmp(text, MARK, strlen(MARK)) == 0;
-
-	free(text);
-	return is;
+	return script_run(cli, config, "tinc.sh", (const char *const[]){"create", NULL});
 }
 
-enum status vpn_make(const struct cli *cli, const struct config *config)
+void vpn_print_key_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE])
 {
-	const char *const words[] = {"make", NULL};
+	const struct settings *settings = &config->settings;
+	struct keyline line = {.address = settings->vpn.address, .port = settings->vpn.port};
+	struct tinc_key tinc_key;
+	char text[KEYLINE_BYTES_MAX];
 
-	return script_run(cli, config, "tinc.sh", words);
-}
-
-/* What friends need to come in, if this net's VPN is one of ours. */
-static void describe(const struct cli *cli, const struct config *config, struct keyline *line)
-{
-	char name[sizeof(struct address_text) + 8];
-	char *text, *at;
-	size_t length = 0;
-
-	snprintf(name, sizeof name, "hosts/%s", address_text(&config->settings.vpn.address).text);
-	for (at = name; *at != '\0'; at++)
-		*at = *at == ':' ? '_' : *at;
-	text = is_ours(&cli->paths) ? file_text(path_in_tinc(&cli->paths, name)) : NULL;
-	at = text != NULL ? strstr(text, "KEY-----\n") : NULL;
-	for (at = at != NULL ? at + strlen("KEY-----\n") : NULL; at != NULL && *at != '\0' && *at != '-';
-	        at++) {
-		if (*at != '\n' && length < TINC_KEY_LENGTH)
-			line->tinc_key[length++] = *at;
+	memcpy(line.name, settings->name, sizeof line.name);
+	memcpy(line.key, key, KEY_SIZE);
+	if (tinc_config_read_key(&cli->paths, &settings->vpn.address, &tinc_key)) {
+		sodium_bin2base64(line.tinc_key, sizeof line.tinc_key, tinc_key.der, sizeof tinc_key.der,
+		        sodium_base64_VARIANT_ORIGINAL);
+		line.tinc_address = settings->public4.length > 0 ? settings->public4 : settings->public6;
 	}
-	if (length != TINC_KEY_LENGTH)
-		line->tinc_key[0] = '\0';
-	else
-		line->tinc_address = config->settings.public4.length > 0 ? config->settings.public4
-		                                                         : config->settings.public6;
-	free(text);
+	keyline_render(&line, text);
+	puts(text);
 }
 
-bool vpn_is_shared(const struct cli *cli, const struct config *config, const struct keyline *line)
+static void report_other_vpn(const struct cli *cli, const struct config *config, const struct keyline *line)
 {
-	char remedy[512] = "";
+	char remedy[512];
 
-	if (is_in_network(&line->address) && line->tinc_key[0] == '\0')
-		return fail(LINE_IS_CUT, "%s", _("the end of the line is missing")) == GOOD;
-	if (is_in_network(&config->settings.vpn.address) == is_in_network(&line->address))
-		return true;
-	if (is_in_network(&line->address) && vpn_is_missing(&cli->paths) &&
-	        config->settings.friend_count == 0)
-		snprintf(remedy, sizeof remedy,
-		        _("take that VPN, too. Type: rm %s/meshd.conf; meshctl --net %s init --vpn-address "
-		          "new. Then exchange keys"),
-		        cli->paths.etc, cli->paths.net);
-	else if (!is_in_network(&line->address))
+	if (!is_managed_address(&line->address))
 		snprintf(remedy, sizeof remedy, _("give %s your line. There, meshctl friend says what to do"),
 		        line->name);
+	else if (!tinc_config_exists(&cli->paths) && config->settings.friend_count == 0)
+		snprintf(remedy, sizeof remedy,
+		        _("take that VPN, too. Type: rm %s/meshd.conf; meshctl --net %s init --vpn-address "
+		          "new. "
+		          "Then exchange keys"),
+		        cli->paths.etc, cli->paths.net);
 	else
 		snprintf(remedy, sizeof remedy,
 		        _("let %s into your VPN. There write the new address into meshd.conf: vpn_address. "
 		          "Then exchange keys"),
 		        line->name);
 	fail(remedy, _("%s is in another VPN than this server"), line->name);
-	return false;
 }
 
-void vpn_print_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE])
+bool vpn_check_peer(const struct cli *cli, const struct config *config, const struct keyline *line)
 {
-	struct keyline line = {.address = config->settings.vpn.address, .port = config->settings.vpn.port};
-	char text[KEYLINE_BYTES_MAX];
+	const char *ask_again =
+	        _("ask your friend for the line that meshctl key prints there. Copy all of it");
+	struct address derived = vpn_address_of(line->key);
+	bool is_managed = is_managed_address(&line->address);
 
-	memcpy(line.name, config->settings.name, sizeof line.name);
-	memcpy(line.key, key, KEY_SIZE);
-	describe(cli, config, &line);
-	keyline_render(&line, text);
-	puts(text);
+	if (is_managed && line->tinc_key[0] == '\0') {
+		fail(ask_again, "%s", _("the end of the line is missing"));
+		return false;
+	}
+	if (is_managed != is_managed_address(&config->settings.vpn.address)) {
+		report_other_vpn(cli, config, line);
+		return false;
+	}
+	/* The address names the host file, so a wrong one would replace another friend's tinc key. */
+	if (is_managed && address_compare(&line->address, &derived) != 0) {
+		fail(ask_again, _("the VPN address %s does not belong to this key"),
+		        address_text(&line->address).text);
+		return false;
+	}
+	return true;
 }
 
-enum status vpn_let_in(const struct cli *cli, const struct config *config, const struct keyline *line)
+enum status vpn_add_peer(const struct cli *cli, const struct config *config, const struct keyline *line)
 {
-	struct address address =
-	        vpn_address_of(line->key); /* whatever the line says: nobody takes another's place in tinc */
+	struct address address = vpn_address_of(line->key);
 	struct address_text vpn = address_text(&address), public = {""};
-	const char *const words[] = {"let-in", vpn.text, line->tinc_key, public.text, NULL};
 
+	if (!tinc_config_is_managed(&cli->paths) || line->tinc_key[0] == '\0')
+		return GOOD;
 	if (line->tinc_address.length > 0)
 	public = address_text(&line->tinc_address);
-	return is_ours(&cli->paths) && line->tinc_key[0] != '\0' ? script_run(cli, config, "tinc.sh", words)
-	                                                         : GOOD;
+	return script_run(cli, config, "tinc.sh",
+	        (const char *const[]){"add-peer", vpn.text, line->tinc_key, public.text, NULL});
 }
 
-enum status vpn_shut_out(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE])
+enum status vpn_remove_peer(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE])
 {
 	struct address address = vpn_address_of(key);
 	struct address_text vpn = address_text(&address);
-	const char *const words[] = {"shut-out", vpn.text, NULL};
 
-	return is_ours(&cli->paths) ? script_run(cli, config, "tinc.sh", words) : GOOD;
+	if (!tinc_config_is_managed(&cli->paths))
+		return GOOD;
+	return script_run(cli, config, "tinc.sh", (const char *const[]){"remove-peer", vpn.text, NULL});
+}
+
+enum status vpn_stop(const struct cli *cli, const struct config *config)
+{
+	if (!tinc_config_is_managed(&cli->paths))
+		return GOOD;
+	return script_run(cli, config, "undo.sh", (const char *const[]){"vpn", NULL});
 }

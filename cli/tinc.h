@@ -1,36 +1,37 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A VPN for who has none: a tinc net that `init` makes, and to which `friend` adds friends. Nobody hands out
- * addresses, since each is made from a KEY. A net of the operator's own isn't touched. The work is done by
- * the shell file tinc.sh.
+ * The managed VPN: a tinc network that `init` creates for a community that has none. It links friends only
+ * (SPEC 3.9). Each address is derived from a member's key, so nobody assigns addresses. A network that the
+ * operator set up is never changed. cli/scripts/tinc.sh does the work.
+ *
+ * Functions that return FAILED or false have printed the error.
  */
 #pragma once
 
 #include "cli/cli.h"
 #include "proto/wire/keyline.h"
 
-/* The address in such a VPN: fd42:6d65:7368:1::/64 and the first 8 bytes of KEY. */
+/* Returns the address that the member with this key has in a managed VPN. */
 struct address vpn_address_of(const uint8_t key[KEY_SIZE]);
 
-/* Can one be made for this net? Not where tinc has a net of this name. */
-bool vpn_is_missing(const struct paths *paths);
-
-/* This server has an address in such a VPN, but `init` was broken off before the VPN was made. */
+/* Returns true if meshd.conf has an address of a managed VPN, but `init` was interrupted before creating it.
+ */
 bool vpn_is_unfinished(const struct paths *paths, const struct config *config);
 
-enum status vpn_make(const struct cli *cli, const struct config *config);
+/* Creates the managed VPN and starts it. */
+enum status vpn_create(const struct cli *cli, const struct config *config);
 
-/* Prints the line with which friends find this server, see proto/wire/keyline.h. They can come in by it, if
- * this net's VPN is such a one. */
-void vpn_print_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
+/* Prints this server's key line (SPEC 3.7), with the fields for tinc if the VPN is managed. */
+void vpn_print_key_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
 
-#define LINE_IS_CUT _("ask your friend for the line that meshctl key prints there. Copy all of it")
+/* Checks that the member of `line` is in the same VPN as this server, at an address that can be its own. */
+bool vpn_check_peer(const struct cli *cli, const struct config *config, const struct keyline *line);
 
-/* Are this server and the friend in one VPN? False: that was said. */
-bool vpn_is_shared(const struct cli *cli, const struct config *config, const struct keyline *line);
+/* Links a friend, whose line has passed vpn_check_peer(). Does nothing unless the VPN is managed. */
+enum status vpn_add_peer(const struct cli *cli, const struct config *config, const struct keyline *line);
 
-/* Lets a friend in, if this net's VPN is such a one, and his too. */
-enum status vpn_let_in(const struct cli *cli, const struct config *config, const struct keyline *line);
+/* Removes the link to the member with this key, if there is one. Does nothing unless the VPN is managed. */
+enum status vpn_remove_peer(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
 
-/* Takes that back. Who isn't let in by anybody any more is out. */
-enum status vpn_shut_out(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
+/* Stops the VPN, also for later boots; its keys stay. Does nothing unless it is managed. */
+enum status vpn_stop(const struct cli *cli, const struct config *config);

@@ -56,6 +56,7 @@ struct settings {
 	char name[MEMBER_NAME_BYTES];
 	struct endpoint vpn;
 	struct address public4, public6; /* length 0: none */
+	struct tinc_key tinc_key;        /* of the managed VPN; goes into the card */
 	struct domain_name pools[POOLS_MAX];
 	unsigned pool_count;
 	bool relay;              /* takes mail for friends */

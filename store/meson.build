@@ -4,5 +4,6 @@ store_lib = static_library('store',
   'config_files.c',
   'config_parse.c',
   'state_db.c',
+  'tinc_config.c',
   dependencies: [proto_dep, lmdb])
 store_dep = declare_dependency(link_with: store_lib, dependencies: [proto_dep, lmdb])

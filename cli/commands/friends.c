@@ -43,7 +43,8 @@ static bool read_line(struct cli *cli, struct keyline *line)
 	fault = keyline_parse(pasted, line);
 	if (fault.what == NULL)
 		return true;
-	fail(LINE_IS_CUT, "%s: %s", fault.field, fault.what);
+	fail(_("ask your friend for the line that meshctl key prints there. Copy all of it"), "%s: %s",
+	        fault.field, fault.what);
 	return false;
 }
 
@@ -83,7 +84,7 @@ static enum status put_friend(struct edit *edit, const struct keyline *line, con
 		return fail(
 		        remedy, _("you have another friend with the name %s and another key"), line->name);
 	}
-	if (!vpn_is_shared(edit->cli, &edit->config, line))
+	if (!vpn_check_peer(edit->cli, &edit->config, line))
 		return FAILED;
 	snprintf(text, sizeof text, "%s %s %s %u", line->name, key.text, address_text(&line->address).text,
 	        line->port);
@@ -91,7 +92,7 @@ static enum status put_friend(struct edit *edit, const struct keyline *line, con
 	edit_line(edit, FILE_DENIED, 0, key.text, NULL);
 	status = edit_save(edit);
 	if (status == GOOD)
-		status = vpn_let_in(edit->cli, &edit->config, line);
+		status = vpn_add_peer(edit->cli, &edit->config, line);
 	if (status != GOOD)
 		return status;
 	if (was_there)
@@ -99,7 +100,7 @@ static enum status put_friend(struct edit *edit, const struct keyline *line, con
 	else
 		tell(_("%s is your friend now.\n"), line->name);
 	tell(_("%s needs your line, too. Type there: meshctl friend, and paste this:\n"), line->name);
-	vpn_print_line(edit->cli, &edit->config, own);
+	vpn_print_key_line(edit->cli, &edit->config, own);
 	tell("%s", _("Then type here: meshctl status\n"));
 	return GOOD;
 }
@@ -174,7 +175,7 @@ enum status command_deny(struct cli *cli)
 		edit_line(&edit, FILE_DENIED, 0, key_text(key).text, line);
 		status = edit_save(&edit);
 		if (status == GOOD)
-			status = vpn_shut_out(cli, &edit.config, key);
+			status = vpn_remove_peer(cli, &edit.config, key);
 	}
 	if (status == GOOD)
 		tell(_("%s is denied. This server takes no new mail for it. Letters that wait here stay "

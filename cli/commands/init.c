@@ -14,6 +14,7 @@
 #include "cli/identity.h"
 #include "cli/script.h"
 #include "cli/tinc.h"
+#include "store/tinc_config.h"
 
 /* --- init ------------------------------------------------------------------------------------------------
  */
@@ -156,7 +157,8 @@ static bool take_answers(const struct cli *cli, struct answers *answers)
 		if (value[0] != '\0')
 			continue;
 		autodetect_setting(cli->paths.net, questions[i].name, value, VALUE_SIZE);
-		if (i == VPN_ADDRESS && value[0] == '\0' && answers->is_asked && vpn_is_missing(&cli->paths))
+		if (i == VPN_ADDRESS && value[0] == '\0' && answers->is_asked &&
+		        !tinc_config_exists(&cli->paths))
 			snprintf(value, VALUE_SIZE, NEW_VPN);
 		if (answers->is_asked)
 			good = ask(&questions[i], value, answers->others);
@@ -284,7 +286,7 @@ enum status command_init(struct cli *cli)
 		status = GOOD;
 	} else if (take_answers(cli, &answers)) {
 		is_new_vpn = strcmp(answers.values[VPN_ADDRESS], NEW_VPN) == 0;
-		if (is_new_vpn && !vpn_is_missing(&cli->paths))
+		if (is_new_vpn && tinc_config_exists(&cli->paths))
 			fail(_("start it, then type: meshctl init"), _("tinc has a net %s already"),
 			        cli->paths.net);
 		else
@@ -294,7 +296,7 @@ enum status command_init(struct cli *cli)
 	if (status == GOOD && (!load_config(cli, &config) || !identity_read(cli, stderr, key)))
 		status = FAILED;
 	if (status == GOOD && is_new_vpn) {
-		status = vpn_make(cli, &config);
+		status = vpn_create(cli, &config);
 		if (status != GOOD && !is_there)
 			unlink(path_of(cli->paths.etc, "meshd.conf")); /* so that init can be typed again */
 	}
@@ -304,7 +306,7 @@ enum status command_init(struct cli *cli)
 		start(cli);
 		tell("%s",
 		        _("Give this line to a friend who has meshd. There it goes into: meshctl friend\n"));
-		vpn_print_line(cli, &config, key);
+		vpn_print_key_line(cli, &config, key);
 		tell("%s", _("Then take your friend's line: meshctl friend\n"));
 	}
 	config_fini(&config);
@@ -319,7 +321,7 @@ enum status command_key(struct cli *cli)
 	bool good = load_config(cli, &config) && identity_read(cli, stderr, key);
 
 	if (good)
-		vpn_print_line(cli, &config, key);
+		vpn_print_key_line(cli, &config, key);
 	if (good && isatty(STDOUT_FILENO))
 		tell("%s", _("Give this line to a friend. There it goes into: meshctl friend\n"));
 	config_fini(&config);

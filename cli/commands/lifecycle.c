@@ -4,8 +4,13 @@
  */
 #include <glob.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/config_edit.h"
+#include "cli/tinc.h"
+#include "store/tinc_config.h"
+
+enum { FAREWELL_S = 3 }; /* meshd signs the beacon that announces the drain within two seconds */
 
 enum status command_drain(struct cli *cli)
 {
@@ -23,30 +28,81 @@ enum status command_drain(struct cli *cli)
 	if (status == GOOD && is_off)
 		tell("%s", _("Done. In some minutes senders find this server again.\n"));
 	else if (status == GOOD)
-		tell("%s", _("Done. In 5 minutes senders don't come here any more. What waits is still "
-		             "handed on: meshctl queue\n"
+		tell("%s", _("Done. In 5 minutes this server is out of DNS. Queued mail is still delivered: "
+		             "meshctl queue\n"
 		             "When this server is back, type: meshctl drain off\n"));
 	return status;
 }
 
-static bool has_other_net(const struct cli *cli)
+static bool has_other_instance(const struct cli *cli)
 {
 	char pattern[PATH_SIZE + 32];
 	glob_t found = {.gl_pathc = 0};
-	bool has;
+	bool has_other;
 
 	snprintf(pattern, sizeof pattern, "%s/etc/meshd/*/meshd.conf", cli->paths.prefix);
-	has = glob(pattern, 0, NULL, &found) == 0 && found.gl_pathc > 1;
+	has_other = glob(pattern, 0, NULL, &found) == 0 && found.gl_pathc > 1;
 	globfree(&found);
-	return has;
+	return has_other;
 }
 
-/* It may be typed again at any time: it says what is still to be done. */
+/* Returns true while the MTA has the settings of `setup relay`: it may still accept and queue mail. */
+static bool mta_is_relay(const struct cli *cli)
+{
+	char journal[PATH_SIZE + 32];
+
+	snprintf(journal, sizeof journal, "%s/etc/meshd/undo/relay", cli->paths.prefix);
+	return access(journal, F_OK) == 0;
+}
+
+static void print_remaining_steps(const struct cli *cli, const struct settings *settings)
+{
+	const char *net = cli->paths.net;
+	unsigned step = 1;
+
+	tell("%s", _("This server no longer offers to relay. What is left to do:\n"));
+	for (unsigned i = 0; i < settings->domain_count; i++)
+		tell(_("%u. Let the MX of %s name only the server that has its mailboxes from now "
+		       "on. A day later type: meshctl release %s\n"),
+		        step++, settings->domains[i].text, settings->domains[i].text);
+	if (settings->publish)
+		tell(_("%u. Ask whoever added the NS records of %s to delete the one of this "
+		       "server. Keep the name server running for two days after that.\n"),
+		        step++, settings->pools[0].text);
+	if (mta_is_relay(cli))
+		tell(_("%u. Wait ten minutes, and until no mail for friends is queued. To check, type: "
+		       "meshctl "
+		       "queue\n"),
+		        step++);
+	/* The changes of setup, and the package, serve all instances. */
+	if (has_other_instance(cli))
+		tell(_("%u. Then remove this net. Type: meshctl --net %s undo vpn && systemctl disable --now "
+		       "meshd@%s && rm -r /etc/meshd/%s\n"),
+		        step, net, net, net);
+	else
+		tell(_("%u. Then undo the changes of setup, and remove meshd. Type: meshctl "
+		       "undo && systemctl disable --now meshd@%s && apt purge meshd\n"),
+		        step, net);
+}
+
+/* Stops the managed VPN, unless that would strand mail or freeze the zone. */
+static enum status stop_vpn_if_unused(const struct cli *cli, const struct config *config)
+{
+	if (!tinc_config_is_managed(&cli->paths))
+		return GOOD;
+	if (config->settings.domain_count > 0 || config->settings.publish || mta_is_relay(cli)) {
+		tell("%s", _("Mail still needs the VPN. The last step stops it.\n"));
+		return GOOD;
+	}
+	sleep(FAREWELL_S);
+	return vpn_stop(cli, config);
+}
+
+/* Can be repeated at any time: it prints what is still to be done. */
 enum status command_leave(struct cli *cli)
 {
 	struct edit edit;
 	enum status status = FAILED;
-	unsigned step = 1;
 
 	if (edit_open(&edit, cli)) {
 		edit_line(&edit, FILE_CONF, 0, "relay", "relay no");
@@ -54,26 +110,8 @@ enum status command_leave(struct cli *cli)
 		status = edit_save(&edit);
 	}
 	if (status == GOOD) {
-		tell("%s", _("This server takes no more mail for friends. What is left to do:\n"));
-		for (unsigned i = 0; i < edit.config.settings.domain_count; i++)
-			tell(_("%u. Let the MX of %s name only the server that has its mailboxes from now "
-			       "on. A day later type: meshctl release %s\n"),
-			        step++, edit.config.settings.domains[i].text,
-			        edit.config.settings.domains[i].text);
-		if (edit.config.settings.publish)
-			tell(_("%u. Ask whoever added the NS records of %s to delete the one of this "
-			       "server. Keep the name server running for two days after that.\n"),
-			        step++, edit.config.settings.pools[0].text);
-		tell(_("%u. Wait ten minutes, and until all friends' mail has left this server. To look, "
-		       "type: meshctl queue\n"),
-		        step++);
-		/* Setup's changes, and the package, are for all nets. */
-		tell(has_other_net(cli)
-		                ? _("%u. Then remove this net. Type: systemctl disable --now meshd@%s && "
-		                    "rm -r /etc/meshd/%s\n")
-		                : _("%u. Then undo the changes of setup, and remove meshd. Type: meshctl "
-		                    "undo && systemctl disable --now meshd@%s && apt purge meshd\n"),
-		        step, cli->paths.net, cli->paths.net);
+		print_remaining_steps(cli, &edit.config.settings);
+		status = stop_vpn_if_unused(cli, &edit.config);
 	}
 	edit_fini(&edit);
 	return status;

@@ -94,6 +94,14 @@ journal() {
 	printf '%s\n' "$line" >>"$notes/$part"
 }
 
+# is_managed_vpn DIRECTORY: succeeds if `meshctl init` created the tinc network in this directory.
+is_managed_vpn() {
+	grep -qs '^# Made by meshctl init\.' "$1/tinc.conf"
+}
+
+# The line of tinc's host-up that makes meshd try its friends at once.
+tinc_hook="systemctl try-reload-or-restart --no-block meshd@${net:-} # a friend is back"
+
 # has_line FILE LINE
 has_line() {
 	grep -qsFx -e "$2" "$1"

@@ -7,7 +7,14 @@ set -eu
 . "${share:=$(dirname "$0")}/lib.sh"
 export LC_ALL=C
 parts=${1:-$(ls "$notes" 2>/dev/null | grep -v '\.sh$' || :)}
-[ -n "$parts" ] || info "There is nothing to undo."
+
+# The managed VPNs to stop: that of this instance, or all if the package has been removed.
+vpns=
+for directory in ${tinc:-/etc/tinc/*}; do
+	case ${1:-vpn} in vpn) ! is_managed_vpn "$directory" || vpns="$vpns ${directory##*/}" ;; esac
+done
+[ "${1:-}" != vpn ] || parts=
+[ -n "$parts$vpns" ] || info "There is nothing to undo."
 
 # --- Postfix ----------------------------------------------------------------------------------------------------
 
@@ -85,7 +92,7 @@ Type this again when it has left." "$waiting"
 
 # --- all parts --------------------------------------------------------------------------------------------------
 
-case " $(echo $parts) " in *" relay "*) [ ! -e "$notes/relay" ] || check_waiting ;; esac
+case " $(echo $parts ${vpns:+relay}) " in *" relay "*) [ ! -e "$notes/relay" ] || check_waiting ;; esac
 for part in $parts; do
 	case $part in */* | .*) die "There is no part %s." "$part" ;; esac
 	[ -e "$notes/$part" ] || die "There is nothing to undo for %s." "$part"
@@ -118,6 +125,10 @@ for part in $parts; do
 done
 for part in $(ls "$notes" 2>/dev/null | grep -x 'home\|relay\|out' || :); do
 	info "Other settings are left, which may need some of these. Type: meshctl setup %s | sh" "$part"
+done
+for vpn in $vpns; do
+	systemctl disable --now "tinc@$vpn" 2>/dev/null || die "Stop tinc yourself, please: tincd -n %s -k" "$vpn"
+	info "The VPN is stopped. Its keys stay. To start it again, type: systemctl enable --now tinc@%s" "$vpn"
 done
 if postfix status 2>/dev/null; then postfix reload 2>/dev/null; fi
 # The package was removed before, and had left this file here.

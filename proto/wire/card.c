@@ -106,6 +106,7 @@ static const struct value card_values[] = {
         C(FIELD_STR, domains, CARD_SIZE_MAX),
         C(FIELD_UINT, home.port, UINT16_MAX),
         ARRAY_FIELD(struct card, home.pins, home.pin_count, PINS_MAX, &schema_bytes),
+        C(FIELD_BIN, tinc_key, TINC_KEY_SIZE),
 };
 
 static bool is_place(const struct address *address, unsigned length)
@@ -122,7 +123,8 @@ static enum result check_card(const void *record)
 	        is_place(&card->public4, ADDRESS_V4_BYTES) && is_place(&card->public6, ADDRESS_V6_BYTES) &&
 	        (card->banner[0] == '\0' || domain_check(card->banner, strlen(card->banner)) == RESULT_OK) &&
 	        is_list(card->friends, KEY_SIZE) && is_list(card->selected, KEY16_SIZE) &&
-	        is_list(card->serves, KEY16_SIZE) && is_domains(card->domains);
+	        is_list(card->serves, KEY16_SIZE) && is_domains(card->domains) &&
+	        (card->tinc_key.length == 0 || card->tinc_key.length == TINC_KEY_SIZE);
 
 	return good ? RESULT_OK : RESULT_MALFORMED;
 }

@@ -27,6 +27,13 @@ enum {
 	ATTESTATION_SIZE = KEY16_SIZE + 4, /* whom a publisher has met, and the start of his address' hash */
 };
 
+/* An RSA public key of 2048 bits as tinc has it: PKCS #1 in DER. */
+enum { TINC_KEY_SIZE = 270 };
+struct tinc_key {
+	bool is_set;
+	uint8_t der[TINC_KEY_SIZE];
+};
+
 struct endpoint {
 	struct address address; /* length 0: nowhere */
 	uint16_t port;
@@ -60,6 +67,7 @@ struct card {
 	struct bytes serves;                /* members for whom it relays, KEY16_SIZE each */
 	struct bytes domains;               /* text: a name a line */
 	struct home home;
+	struct bytes tinc_key; /* TINC_KEY_SIZE bytes, or none: for the managed VPN (SPEC 3.9) */
 };
 
 /* A beacon says nothing bad of anybody else. `met` counts only from publishers, whom the zone above names. */

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """meshctl without a meshd, or with a false one: python3 cli_test.py MESHCTL SHARE"""
 import base64
+import hashlib
 import ipaddress
 import os
 import re
@@ -205,18 +206,19 @@ class Vpn(Server):
 
     def address_of(self, line):
         key = base64.b32decode(line.split()[2].upper() + "======")
-        return ipaddress.IPv6Address(bytes.fromhex("fd426d6573680001") + key[:8])
+        return ipaddress.IPv6Address(bytes.fromhex("fd426d6573680001") + hashlib.blake2b(b"correomesh vpn address" + key[:32], digest_size=32).digest()[:8])
 
     def test_the_line_brings_friends_into_the_vpn(self):
         self.assertEqual(self.good("key").split()[5:], ["203.0.113.21", self.KEY])
-        line = f"{self.line_of('ana', self.ANA)} - {self.KEY}"
+        line = self.line_of("ana", self.ANA)
+        line = f"{line.replace(self.ANA, str(self.address_of(line)))} - {self.KEY}"
         wrapped = "".join(f"> {part}\n" for part in re.findall(".{1,60}", line.replace(" ", "  ", 1)))
         said = self.good("friend", text=wrapped, share=self.share)
-        self.assertIn(f"{self.tinc}\n<let-in>\n<{self.address_of(line)}>\n<{self.KEY}>\n<>\n", said)
+        self.assertIn(f"{self.tinc}\n<add-peer>\n<{self.address_of(line)}>\n<{self.KEY}>\n<>\n", said)
 
     def test_who_is_denied_is_shut_out(self):
         line = self.line_of("ana")
-        self.assertIn(f"{self.tinc}\n<shut-out>\n<{self.address_of(line)}>\n", self.good("deny", line.split()[2], share=self.share))
+        self.assertIn(f"{self.tinc}\n<remove-peer>\n<{self.address_of(line)}>\n", self.good("deny", line.split()[2], share=self.share))
 
     def test_who_loses_the_vpn_with_a_friend_is_told(self):
         self.write("../../../share/tinc.sh", f"systemctl() {{ :; }}; sleep() {{ :; }}; share={SHARE}; . $share/tinc.sh\n")
@@ -232,7 +234,7 @@ class Vpn(Server):
         self.bad("is in the net libre already", *words, share=self.share)
         shutil.rmtree(self.tinc)
         said = self.good(*words, share=self.share)
-        self.assertIn(f"{self.tinc}\n<make>\n", said)
+        self.assertIn(f"{self.tinc}\n<create>\n", said)
         self.assertIn("correomesh1 luz ", said)
         self.assertEqual(self.all_files(), before)
 
@@ -253,7 +255,8 @@ class Vpn(Server):
     def test_a_net_of_the_operators_own_isnt_touched(self):
         self.write("tinc.conf", "Name = luz\n")
         self.assertEqual(len(self.good("key").split()), 5)
-        self.assertNotIn("let-in", self.good("friend", f"{self.line_of('ana', self.ANA)} - {self.KEY}", share=self.share))
+        line = self.line_of("ana", self.ANA)
+        self.assertNotIn("add-peer", self.good("friend", f"{line.replace(self.ANA, str(self.address_of(line)))} - {self.KEY}", share=self.share))
         os.remove(f"{self.etc}/meshd.conf")
         self.bad("tinc has a net libre already", "--net", "libre", "init", "--yes", "--name", "luz", "--vpn-address", "new")
 

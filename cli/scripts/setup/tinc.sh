@@ -1,32 +1,44 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2154,SC2034 # lib.sh lists the variables that meshctl sets, and reads `part`
 #
-# Friends who come back to the VPN are found at once. meshd works without this, too: then it takes up to a minute.
+# Makes tinc reconnect soon, and tell meshd when a friend is back. Without this, meshd notices within a
+# minute. For the managed VPN it also brings the firewall up to date.
 part=tinc
 set -eu
 
 [ -e "$tinc/tinc.conf" ] || die "There is no tinc net %s here, so nothing is to be set up." "$net"
 
-# tinc waits longer after each try, by default up to 15 minutes.
-if ! grep -qi '^[[:blank:]]*MaxTimeout' "$tinc/tinc.conf" && plan_change "MaxTimeout = 30 in %s/tinc.conf: tinc tries again every 30 seconds at least." "$tinc"; then
+# By default tinc's back-off grows to 15 minutes.
+if ! grep -qi '^[[:blank:]]*MaxTimeout' "$tinc/tinc.conf" &&
+	plan_change "MaxTimeout = 30 in %s/tinc.conf: tinc tries again every 30 seconds at least." "$tinc"; then
 	add_line "$tinc/tinc.conf" "MaxTimeout = 30"
 	systemctl reload "tinc@$net" || info "Restart tinc yourself, please."
 fi
 
-# tinc runs this script when somebody is back. Behind its first line ours runs always, whatever comes then.
+# Our line goes directly after the interpreter's, so that no `exit` or `exec` of the operator skips it.
 hook=$(readlink -f "$tinc/host-up")
-line="systemctl try-reload-or-restart --no-block meshd@$net # somebody is back"
-if ! has_line "$hook" "$line" && plan_change "%s: %s" "$hook" "$line"; then
+if ! has_line "$hook" "$tinc_hook" && plan_change "%s: %s" "$hook" "$tinc_hook"; then
 	case $(head -n 1 "$hook" 2>/dev/null) in
 	'')
-		printf '#!/bin/sh\n%s\n' "$line" >"$hook"
+		printf '#!/bin/sh\n%s\n' "$tinc_hook" >"$hook"
 		journal file "$hook"
 		;;
 	'#!'*sh*)
-		journal line "$hook" "$line"
-		sed -i "1a $line" "$hook"
+		journal line "$hook" "$tinc_hook"
+		sed -i "1a $tinc_hook" "$hook"
 		;;
-	*) die "%s is no shell script. Make it run this: %s" "$hook" "$line" ;;
+	*) die "%s is no shell script. Make it run this: %s" "$hook" "$tinc_hook" ;;
 	esac
 	chmod a+x "$hook"
+fi
+
+if is_managed_vpn "$tinc"; then
+	# shellcheck source=/dev/null
+	. "$share/tinc-firewall.sh"
+	if ! firewall_is_current &&
+		plan_change "The firewall of the VPN. It lets friends reach only meshd and the mail server."; then
+		firewall_rules >"$tinc/firewall.nft"
+		nft -f "$tinc/firewall.nft"
+	fi
 fi
 finish

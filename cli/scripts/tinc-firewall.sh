@@ -1,0 +1,42 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2154 # lib.sh lists the variables that meshctl sets
+#
+# The firewall of the managed VPN, for tinc.sh and setup/tinc.sh. Friends reach only the ports of meshd and
+# of the MTA, and nothing behind this machine. It is a table of its own, so it can only narrow what the
+# operator's firewall allows.
+
+firewall_table=meshd_$(printf '%s' "$net" | tr - _)
+vpn_interface=$(printf %.15s "$net")
+
+# firewall_rules: prints the file that `nft -f` loads. Loading it again replaces the table.
+firewall_rules() {
+	ports="25, $port"
+	case $ingress_port in 0 | 25) ;; *) ports="$ports, $ingress_port" ;; esac
+	cat <<END
+# Written by meshctl. Open more ports to your friends in firewall-local.nft.
+table inet $firewall_table
+delete table inet $firewall_table
+table inet $firewall_table {
+	chain input {
+		type filter hook input priority filter; policy accept;
+		iifname "$vpn_interface" jump from_vpn
+	}
+	chain forward {
+		type filter hook forward priority filter; policy accept;
+		iifname "$vpn_interface" drop
+	}
+	chain from_vpn {
+		ct state established,related accept
+		icmpv6 type echo-request accept
+		tcp dport { $ports, 2587 } accept
+		include "$tinc/firewall-local.nft"
+		drop
+	}
+}
+END
+}
+
+# firewall_is_current: succeeds if the file matches meshd.conf, and the kernel has the table.
+firewall_is_current() {
+	firewall_rules | cmp -s - "$tinc/firewall.nft" && nft list table inet "$firewall_table" >/dev/null 2>&1
+}
