@@ -12,7 +12,7 @@ import os
 
 import pytest
 
-pytest.register_assert_rewrite("tests.support", "tests.e2e.scenario", "tests.e2e.remedies")
+pytest.register_assert_rewrite("tests.support", "tests.e2e.scenario", "tests.e2e.operator")
 
 from tests.support import runner  # noqa: E402
 from tests.support.build import SOURCE, Build  # noqa: E402

@@ -43,9 +43,7 @@ def show_deliveries(mail):
 def play(community, sandbox_pid):
     """Leaves the community running until Ctrl-C."""
     others = ", ".join(name for name in community.members if name != "luz")
-    print(
-        f"\n{BOLD}The community is still running.{PLAIN} For a shell at luz, type as root in another terminal:"
-    )
+    print(f"\n{BOLD}The community is still running.{PLAIN} For a shell at luz, type as root elsewhere:")
     print(f"  nsenter -t {sandbox_pid} -m -p {sandbox.SCRATCH}/at-luz")
     print(f"The other machines are {others}, external and registrar.")
     print("Press Ctrl-C to end it.")

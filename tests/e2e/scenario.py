@@ -37,13 +37,13 @@ def ana_founds_the_community(community):
     community.delegate("ana")
 
 
-def rosa_and_paz_join(community):
+def rosa_and_paz_join(community, name_server="knot"):
     """rosa exchanges keys with ana, by mail or by phone, and paz with rosa. Both relay. rosa also publishes
     the pool, with Knot."""
     community.join("rosa", 12, "--public-address 203.0.113.12 --relay yes --publish yes")
     community.befriend("ana", "rosa")
     community.setup_relay("rosa")
-    community.setup_publisher("rosa", "knot")
+    community.setup_publisher("rosa", name_server)
     wait_for_pool(community, "rosa")
     community.delegate("ana", "rosa")
     community.type("rosa", "meshctl status")
@@ -100,7 +100,7 @@ def eva_sends_through_rosa(community):
     message does not reveal eva's address."""
     community.type("rosa", f"echo 'outbound_limit 200' >>{CONF}; meshctl setup relay | sh")
     eva = community["eva"]
-    wait_until("eva learns of rosa's offer", lambda: eva.sh("meshctl exits"), SECONDS)
+    wait_until("eva learns of rosa's offer", lambda: eva.sh("meshctl outbound-pins"), SECONDS)
     community.type("eva", "meshctl setup out | sh")
     text = f"From: marta@{EVA}\nSubject: from eva\n\nHello!\n"
     eva.run("sendmail", "-f", f"marta@{EVA}", EXTERNAL_SENDER, input=text)

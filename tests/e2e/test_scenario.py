@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the demo's scenario, and the steps that are too slow for the demo, with Postfix, tinc, NSD and Knot."""
+"""The demo's scenario, and the steps that are too slow for the demo, with Postfix, tinc, NSD and Knot."""
 
 import pytest
 

@@ -107,7 +107,9 @@ def test_a_key_line_replaces_no_other_tinc_key(community, victim, forgery):
     before = luz.sh(f"cat {TINC}/hosts/* /etc/meshd/{NET}/friends")
     line, genuine = community.key_line("another").split(), community.key_line(victim).split()
     line[1], line[3] = "nina", genuine[3]
-    line[2] = {"key prefix": key_with_prefix_of(genuine[2]), "whole key": genuine[2], "address": line[2]}[forgery]
+    line[2] = {"key prefix": key_with_prefix_of(genuine[2]), "whole key": genuine[2], "address": line[2]}[
+        forgery
+    ]
     assert "is your friend now" not in luz.sh(f"meshctl friend '{' '.join(line)}'", check=False)
     assert luz.sh(f"cat {TINC}/hosts/* /etc/meshd/{NET}/friends") == before
 

@@ -56,6 +56,11 @@ class Community(World):
         self.type(name, " ".join((init, *options, f"--test-networks {PUBLIC_NETWORK}")))
         return machine
 
+    def configure(self, name, setting, value):
+        """Replaces a setting in a member's meshd.conf, or with None removes it. meshd notices by itself."""
+        addition = f" -e '$a {setting} {value}'" if value is not None else ""
+        self.type(name, f"sed -i{addition} -e '/^{setting} /d' {CONF}")
+
     def key_line(self, name):
         return self[name].sh("meshctl key").splitlines()[0]
 
@@ -140,7 +145,9 @@ class Community(World):
 
     def delivering_relays(self, name):
         """Returns the names of the members that have delivered mail to this one."""
-        return sorted(member["name"] for member in self.query(name, "members") if member["letters"])
+        return sorted(
+            member["name"] for member in self.query(name, "members") if member["delivered_messages"]
+        )
 
     def published_relays(self, name, server=None):
         """Returns the members whose addresses a name server (default: ana's) has for this member's MX."""
@@ -171,6 +178,34 @@ class Community(World):
 
     def wait_for_status(self, name, text, seconds=SECONDS):
         return self.wait_for_output(name, "meshctl status", text, seconds)
+
+    def findings(self, name):
+        """Returns the diagnoses of a member's domains, then its warnings, as in the JSON of `status`."""
+        status = self.status(name)
+        return [domain["diagnosis"] for domain in status["domains"] if domain["diagnosis"]] + status[
+            "warnings"
+        ]
+
+    def wait_for_finding(self, name, code, seconds=SECONDS):
+        """Returns the member's first finding with this code, once there is one."""
+
+        def find():
+            findings = self.findings(name)
+            matching = [finding for finding in findings if finding["code"] == code]
+            assert matching, findings
+            return matching[0]
+
+        return wait_until(f"{name}'s status shows {code}", find, seconds, interval=1)
+
+    def wait_until_mail_arrives(self, name):
+        """Waits until a member's status says that mail arrives for all its domains."""
+
+        def arrives():
+            domains = self.status(name)["domains"]
+            assert domains and not any(domain["diagnosis"] for domain in domains), domains
+            return True
+
+        wait_until(f"{name}'s status says that mail arrives", arrives, SECONDS, interval=1)
 
     def diagnostics(self):
         """Returns the status and the logs of all machines."""

@@ -138,6 +138,22 @@ class World:
             interval=0.1,
         )
 
+    def add_records(self, zone, *records):
+        self.set_zone(zone, self.zones[zone] + "\n".join(records))
+
+    def break_delegation(self, zone):
+        """Makes the delegation of a zone under .example lame. Returns a function that undoes this."""
+        parent, records = self.zones["example"], self.zones.pop(zone)
+        self.add_records("example", f"{zone}. NS ns.{zone}.", f"ns.{zone}. A {EXTERNAL}")
+        self.registrar.sh("systemctl restart nsd unbound")
+
+        def restore():
+            self.set_zone("example", parent)
+            self.set_zone(zone, records)
+            self.registrar.sh("systemctl restart unbound")
+
+        return restore
+
     def set_mx(self, domain, *records):
         """Replaces the MX records of a domain. Each is "PREFERENCE HOST"."""
         address = re.search(r"^mail A .*$", self.zones[domain], re.M)[0]

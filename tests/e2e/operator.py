@@ -1,0 +1,214 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""An operator who does what meshctl tells them to, and nothing else. This tests that remedies work.
+
+Findings are identified by their code: that of `meshctl --json status`, or "doctor:" and the id of one of
+the doctor's checks. The remedy itself is read as a person would read it:
+
+    COMMAND    COMMENT            as the first line: a command to type here
+    ... type: COMMAND             the same
+    ask NAME to type: COMMAND     a command for NAME's machine
+    DOMAIN. MX ...                a record for the registrar
+    ... meshd.conf: NAME VALUE    a setting to change
+    If ...                        this and all later lines are for when the earlier ones have not helped
+
+A command that prints a further remedy, as the doctor does, is followed too. What cannot be typed, the test
+supplies by Operator.by_hand(). No remedy is applied twice: then it has not worked.
+"""
+
+import dataclasses
+import json
+import re
+import time
+
+from tests.support.community import CONF, SECONDS
+from tests.support.sandbox import wait_until
+from tests.support.world import POOL_PARENT
+
+DETECTION_SECONDS = 300 + SECONDS  # a successful reachability probe counts for five minutes
+CHECK_INTERVAL_SECONDS = 12  # between two `meshctl check`, which starts many processes
+
+# True of a small test community even when all is well.
+TOLERATED = {"single_name_server", "single_path_to_publishers", "no_domains", "port25_pending"}
+
+# Whose machines a remedy means where it gives no name.
+_ADDRESSEES = {
+    "ask a friend": ["rosa"],
+    "ask your friends": ["ana", "rosa"],
+    "ask the friends who publish": ["ana"],
+    "on a server that publishes": ["ana"],
+    "on the other machine": ["twin"],
+}
+
+
+@dataclasses.dataclass(frozen=True)
+class Finding:
+    code: str
+    remedy: str
+    text: str = ""
+
+    def extract(self, pattern):
+        """Returns the group of a regular expression in the remedy, or its groups if it has several."""
+        match = re.search(pattern, self.remedy, re.M)
+        assert match, f"the remedy lacks {pattern!r}: {self.remedy}"
+        return match[1] if len(match.groups()) == 1 else match.groups()
+
+    @property
+    def command(self):
+        return self.extract(r"[Tt]ype: (.*)")
+
+
+def _findings(objects, key="code", prefix=""):
+    return [Finding(prefix + each[key], each.get("remedy") or "", each["text"]) for each in objects]
+
+
+def status_findings(community, name):
+    return _findings(community.findings(name))
+
+
+def doctor_findings(community, name):
+    output = community[name].sh("meshctl --json doctor", check=False)
+    return _findings(json.loads(output), "id", "doctor:")
+
+
+class Operator:
+    """`expected`: the codes that have to be seen and followed. Nothing is done before the first appears."""
+
+    def __init__(self, community, expected):
+        self._community, self._expected = community, expected
+        self._actions, self._followed, self._next_check = {}, [], 0
+
+    def by_hand(self, code, action):
+        """Supplies the part of a remedy that is not a command. `action` is called with the Finding."""
+        self._actions[code] = action
+
+    def repair(self, name):
+        """Follows the remedies on a member's screens until all is well, and a message reaches luz."""
+        if self._expected[0].startswith("doctor:"):
+            self._repair_by_doctor(name)
+        else:
+            self._repair_by_status(name)
+        missing = set(self._expected) - {finding.code for finding in self._followed}
+        assert not missing, f"no screen has shown {missing}"
+        self._community.mail.deliver("marta@luz.example")
+
+    # --- reading the screens ---
+
+    def _repair_by_doctor(self, name):
+        def first_finding():
+            findings = doctor_findings(self._community, name)
+            assert findings and findings[0].code == self._expected[0], findings
+            return findings[0]
+
+        def is_repaired():
+            findings = doctor_findings(self._community, name)
+            assert not findings, findings
+            return True
+
+        self._follow(
+            name, wait_until(f"{name}'s doctor finds {self._expected[0]}", first_finding, interval=2)
+        )
+        wait_until(f"{name}'s doctor finds nothing", is_repaired, interval=2)
+
+    def _problems(self, name, tolerated):
+        return [each for each in status_findings(self._community, name) if each.code not in tolerated]
+
+    def _poll_status(self, name):
+        if time.monotonic() > self._next_check:
+            self._community[name].sh("meshctl check", check=False)
+            self._next_check = time.monotonic() + CHECK_INTERVAL_SECONDS
+        return self._problems(name, TOLERATED - set(self._expected))
+
+    def _repair_by_status(self, name):
+        def expected_finding():
+            problems = self._poll_status(name)
+            expected = [finding for finding in problems if finding.code == self._expected[0]]
+            assert expected, problems
+            return expected[0]
+
+        def is_repaired():
+            problems = self._poll_status(name)
+            first = next((finding for finding in problems if finding.remedy), None)
+            # A remedy takes a moment, so the finding may still be shown.
+            if first and not any((f.code, f.remedy) == (first.code, first.remedy) for f in self._followed):
+                self._follow(name, first)
+            assert not problems, problems
+            assert not self._problems("luz", TOLERATED)
+            return True
+
+        what = f"{name}'s status shows {self._expected[0]}"
+        self._follow(name, wait_until(what, expected_finding, DETECTION_SECONDS, interval=2))
+        wait_until(f"{name}'s status shows no problem", is_repaired, SECONDS, interval=2)
+
+    # --- following a remedy ---
+
+    def _follow(self, name, finding):
+        print(f"{name} reads {finding.code}: {finding.text}\n  {finding.remedy}")
+        self._followed.append(finding)
+        has_acted = self._set_records(finding.remedy) | self._change_settings(name, finding.remedy)
+        if finding.code in self._actions:
+            self._actions[finding.code](finding)
+            has_acted = True
+        for number, line in enumerate(finding.remedy.splitlines()):
+            if has_acted and line.startswith("If "):
+                break
+            command = self._command_in(line, is_first=number == 0 and not has_acted)
+            for addressee in self._addressees(name, line) if command else ():
+                has_acted |= self._type(name, addressee, command)
+        if not has_acted:
+            self._followed.pop()  # the doctor may know more later
+
+    def _set_records(self, remedy):
+        records = re.findall(r"^(\S+)\. MX (.*)$", remedy, re.M)
+        for domain in {domain for domain, _ in records}:
+            self._community.set_mx(domain, *(value for owner, value in records if owner == domain))
+        return bool(records)
+
+    def _change_settings(self, name, remedy):
+        settings = re.findall(r"meshd\.conf: (\w+) (\S+)$", remedy, re.M)
+        for setting, value in settings:
+            self._community[name].sh(f"sed -i 's/^{setting} .*/{setting} {value}/' {CONF}")
+        return bool(settings)
+
+    @staticmethod
+    def _command_in(line, is_first):
+        """Returns the line's command, unless it has none, or only the test knows what to fill in."""
+        if typed := re.search(r"(?:[Tt]ype|publishes it): (.*)", line):
+            command = typed[1]
+        elif "type the same" in line:
+            command = "meshctl doctor"
+        else:
+            command = line.partition("    ")[0] if is_first else ""
+        return "" if "NAME" in command or command.endswith("meshctl friend") else command
+
+    def _addressees(self, name, line):
+        """Returns the members who are to type the line's command."""
+        if "your friends and you" in line:
+            return list(self._community.members)
+        for phrase, names in _ADDRESSEES.items():
+            if phrase in line:
+                return names
+        asked = re.search(r"[Aa]sk (?:who runs )?(\w+)\S* to type", line)
+        return [asked[1] if asked else name]
+
+    def _type(self, name, addressee, command):
+        """Types a command of `name`'s remedy at the addressee's machine. Returns whether it did anything."""
+        community = self._community
+        if "LINE" in command:
+            command = command.replace("LINE", community.key_line("ana" if addressee == name else name))
+        command = command.replace("DOMAIN", f"{name}.example")
+        print(f"{addressee}# {command}")
+        if command == "meshctl doctor":
+            return self._follow_first(addressee, doctor_findings(community, addressee))
+        if command.startswith("meshctl why"):
+            remedies = re.findall(r"^  To do: (.*)$", community[addressee].sh(command, check=False), re.M)
+            return self._follow_first(addressee, [Finding("why", remedy) for remedy in remedies])
+        output = community[addressee].sh(command, check=not command.startswith(("grep", "sed")))
+        records = re.findall(r"^  (\S+\. (?:NS|A|AAAA) \S+)$", output, re.M)
+        if records and "setup dns" in command:
+            community.set_zone(POOL_PARENT, community.zones[POOL_PARENT] + "\n".join(records))
+        return True
+
+    def _follow_first(self, name, findings):
+        if findings:
+            self._follow(name, findings[0])
+        return bool(findings)

@@ -1,0 +1,31 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Every remedy that meshctl prints is tried here.
+
+A test causes a fault, and the Operator repairs it by following the screens. Each module has a community of
+its own, so that the modules can run in parallel.
+"""
+
+import pytest
+
+from tests.e2e import scenario
+from tests.e2e.scenario import LUZ
+from tests.support.community import Community
+
+
+@pytest.fixture(scope="module")
+def community(build):
+    """Three friends: ana relays and publishes, rosa relays, and luz has the mailboxes of luz.example."""
+    community = Community(build)
+    scenario.ana_founds_the_community(community)
+    community.join("rosa", 12, "--public-address 203.0.113.12 --relay yes --publish no")
+    community.befriend("ana", "rosa")
+    community.setup_relay("rosa")
+    community.join("luz", 21, "--public-address 203.0.113.21 --relay no --publish no")
+    community.host_domains("luz", LUZ)
+    community.befriend("luz", "ana", "rosa")
+    community.type("luz", f"meshctl claim {LUZ}")
+    community.type("luz", "meshctl setup home | sh")
+    community.set_mx(LUZ, f"10 {community.mx('luz')}.")
+    community.type("luz", "meshctl check")
+    community.wait_until_mail_arrives("luz")
+    return community

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Faults and repairs that several modules of remedy tests use."""
+
+from tests.e2e.scenario import LUZ
+from tests.support import smtp
+from tests.support.community import SECONDS
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL_SENDER, POOL, POOL_PARENT
+
+# The clock is the host's, and no test may set it. This reports that NTP is off. `set-ntp` resets the offset
+# that libfaketime reads from /etc/clock.
+FAKE_TIMEDATECTL = "#!/bin/sh\n[ $1 = set-ntp ] && echo +0 >/etc/clock && rm $0 || printf 'yes\\nno\\n'\n"
+
+
+def raise_firewall(machine, *allowed, table="inet filter"):
+    """Drops all incoming connections but those that match one of the `allowed` nftables expressions."""
+    rules = "".join(f"{match} accept\n" for match in ("ct state established,related", "iif lo", *allowed))
+    chain = f"chain input {{\ntype filter hook input priority 0; policy drop\n{rules}}}"
+    machine.run("nft", "-f", "-", input=f"table {table} {{\n{chain}\n}}\n")
+
+
+def add_domain_to_mta(community, domain):
+    """Gives luz's Postfix the mailboxes of luz.example at a further domain."""
+    luz = community["luz"]
+    boxes = luz.read("/etc/postfix/boxes")
+    more = (line.replace(LUZ, domain) + "\n" for line in boxes.splitlines() if LUZ in line)
+    luz.write("/etc/postfix/boxes", boxes + "".join(more))
+    domains = luz.sh("postconf -h virtual_mailbox_domains").strip()
+    luz.sh(f"postconf -e 'virtual_mailbox_domains = {domains}, {domain}'; systemctl reload postfix")
+
+
+def send_through(community, relay):
+    """Hands a message for luz to this relay. Retries while the relay is still verifying the recipient."""
+    connection = {"to": community[relay].public, "machine": community.external}
+
+    def is_accepted():
+        smtp.send(f"marta@{LUZ}", sender=EXTERNAL_SENDER, **connection)
+        return True
+
+    wait_until(f"{relay} accepts a message for luz", is_accepted, SECONDS, interval=1)
+
+
+def queue_at(community, relay, count=1):
+    """Hands messages for luz to a relay that cannot deliver them, and waits until it has tried."""
+    for _ in range(count):
+        send_through(community, relay)
+    wait_until(
+        f"{relay} has deferred the messages",
+        lambda: community[relay].sh("postqueue -j").count("delay_reason") >= count,
+        SECONDS,
+        interval=1,
+    )
+    community.type(relay, "meshctl check")
+
+
+def nsd_zone(name, file, *options):
+    """Returns a zone clause for nsd.conf."""
+    return "".join(f"{line}\n" for line in ("zone:", f"name: {name}", f"zonefile: {file}", *options))
+
+
+def dump_pool(publisher):
+    """Returns the zone of a publisher's meshd, as a zone file."""
+    return publisher.sh(f"dig -p 42 @127.0.0.1 {POOL} AXFR +onesoa")
+
+
+def delete_record(community, finding):
+    """Deletes the record that a remedy names from the pool's parent zone."""
+    record = finding.extract(r"delete this DNS record: (.*)")
+    assert record in community.zones[POOL_PARENT]
+    community.set_zone(POOL_PARENT, community.zones[POOL_PARENT].replace(record, ""))

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Checks that the `remedy` markers of the end-to-end tests name exactly the remedies that meshctl has."""
+
+import importlib
+import json
+import os
+
+import pytest
+
+from tests.support import sandbox
+from tests.support.build import SOURCE
+
+
+@pytest.fixture(scope="module")
+def tested():
+    codes = set()
+    for path in (SOURCE / "tests/e2e").rglob("test_*.py"):
+        module = importlib.import_module(".".join(path.relative_to(SOURCE).with_suffix("").parts))
+        for test in (value for name, value in vars(module).items() if name.startswith("test_")):
+            for marker in getattr(test, "pytestmark", ()):
+                codes.update(marker.args if marker.name == "remedy" else ())
+    return codes
+
+
+def test_each_remedy_of_status_is_tried(build, tested):
+    codes = json.loads(sandbox.run(build.meshctl, "codes").stdout)
+    with_remedy = {each["code"] for each in codes if each["has_remedy"]}
+    assert with_remedy == {code for code in tested if not code.startswith("doctor:")}
+
+
+def test_each_remedy_of_the_doctor_is_tried(build, tested):
+    environment = {**os.environ, "MESHD_SHARE": build.share}
+    ids = sandbox.run(build.meshctl, "doctor", "--list", env=environment).stdout.split()
+    assert set(ids) == {code.removeprefix("doctor:") for code in tested if code.startswith("doctor:")}

@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Remedies for what only `meshctl doctor` sees, or sees first."""
+
+import pytest
+
+from tests.e2e.remedies.helpers import FAKE_TIMEDATECTL
+from tests.e2e.scenario import LUZ
+from tests.support.sandbox import wait_until
+from tests.support.world import NET, pings
+
+pytestmark = pytest.mark.sandbox(seconds=450)
+
+TINC = f"/etc/tinc/{NET}"
+
+
+@pytest.fixture
+def luz(community):
+    return community["luz"]
+
+
+@pytest.mark.remedy("doctor:config_writable")
+def test_a_user_can_change_the_friends_file(luz, operator):
+    luz.sh(f"chown marta /etc/meshd/{NET}/friends")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("doctor:key_readable")
+def test_everybody_can_read_the_key(luz, operator):
+    luz.sh(f"chmod o+r /etc/meshd/{NET}/key")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("doctor:meshd_down")
+def test_meshd_has_stopped(luz, operator):
+    luz.sh(f"systemctl stop meshd@{NET}")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("maps_write_failed", "doctor:state_not_owned")
+def test_root_has_restored_the_lookup_tables(community, operator):
+    community["ana"].sh(f"chown -R root /var/lib/meshd/{NET}/tables; systemctl restart meshd@{NET}")
+    operator.repair("ana")
+
+
+@pytest.mark.remedy("vpn_down", "doctor:vpn_address_missing")
+def test_a_vpn_that_meshctl_does_not_know_is_down(luz, operator):
+    luz.sh(f"systemctl stop tinc@{NET}; mv {TINC} /etc/tinc/other")
+    operator.by_hand(
+        "doctor:vpn_address_missing",
+        lambda _: luz.sh(f"mv /etc/tinc/other {TINC}; systemctl start tinc@{NET}"),
+    )
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("doctor:other_mta_down")
+def test_an_mta_without_a_driver_does_not_listen_in_the_vpn(community, luz, operator):
+    def listen_at(interfaces):
+        luz.sh(f"postconf -e inet_interfaces={interfaces}; systemctl restart postfix")
+
+    listen_at("loopback-only")
+    community.configure("luz", "mta", "other")
+    operator.by_hand("doctor:other_mta_down", lambda _: listen_at("all"))
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("doctor:tinc_address_stale")
+def test_tinc_has_an_old_address(luz, operator):
+    def correct_address(finding):
+        path, line = finding.extract(r"(/etc/tinc/\S+), .*(Address = .*)")
+        luz.sh(f"sed -i 's/^Address.*/{line}/' {path}")
+
+    luz.sh(f"sed -i 's/^Address.*/Address = 203.0.113.99/' {TINC}/hosts/luz")
+    operator.by_hand("doctor:tinc_address_stale", correct_address)
+    operator.repair("luz")
+
+
+def exchange_host_files(community):
+    for one, other in (("luz", "rosa"), ("rosa", "luz")):
+        community[other].write(f"{TINC}/hosts/{one}", community[one].read(f"{TINC}/hosts/{one}"))
+
+
+def type_while_ana_is_down(community, command):
+    """Checks that the command gives luz a way into the VPN that does not depend on ana."""
+    ana, luz = community["ana"], community["luz"]
+    ana.sh(f"systemctl stop tinc@{NET}")
+    luz.sh(command)
+    wait_until("luz reaches rosa", lambda: pings(luz, community["rosa"].vpn))
+    ana.sh(f"systemctl start tinc@{NET}")
+    # A message that meets an outage too short to be noticed would stay queued for five minutes.
+    wait_until("ana reaches luz", lambda: pings(ana, luz.vpn))
+
+
+@pytest.mark.remedy("doctor:tinc_second_host_file")
+def test_tinc_knows_only_one_friend(community, luz, operator):
+    def add_rosa(finding):
+        exchange_host_files(community)
+        type_while_ana_is_down(community, finding.command.replace("NAME", "rosa"))
+
+    luz.sh(f"sed -i /^Address/d {TINC}/hosts/luz")
+    operator.by_hand("doctor:tinc_second_host_file", add_rosa)
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("doctor:tinc_single_connect")
+def test_tinc_knows_two_friends_and_connects_to_one(community, luz, operator):
+    luz.sh(f"sed -i /^Address/d {TINC}/hosts/luz; sed -i '/^ConnectTo = rosa/d' {TINC}/tinc.conf")
+    exchange_host_files(community)
+    operator.by_hand(
+        "doctor:tinc_single_connect", lambda finding: type_while_ana_is_down(community, finding.remedy)
+    )
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("doctor:spf_mx")
+def test_the_spf_record_relies_on_the_mx(community, operator):
+    def add_mechanism(finding):
+        mechanism = finding.extract(r"(ip4:\S+)")
+        community.set_zone(LUZ, community.zones[LUZ].replace(" -all", f" {mechanism} -all"))
+
+    community.add_records(LUZ, '@ TXT "v=spf1 mx -all"')
+    operator.by_hand("doctor:spf_mx", add_mechanism)
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("doctor:mta_sts_policy")
+def test_an_mta_sts_policy_names_only_the_old_mx(community, luz, operator):
+    """The doctor warns while the old MX is still there."""
+
+    def publish_policy(host):
+        policy = f"version: STSv1\nmode: enforce\nmx: {host}\nmax_age: 86400\n"
+        luz.write("/etc/sts/.well-known/mta-sts.txt", policy)
+        community.set_mx(LUZ, f"5 {host}.", f"10 {community.mx('luz')}.")
+        community.add_records(LUZ, f"mta-sts A {luz.public}")
+
+    community.set_zone("rosa.example", f"mail A {community['rosa'].public}")
+    publish_policy(f"mail.{LUZ}")
+    luz.sh(
+        "cd /etc/sts && openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out cert -subj /CN=sts "
+        f"-addext subjectAltName=DNS:mta-sts.{LUZ} && cat cert >>/etc/ssl/certs/ca-certificates.crt"
+    )
+    luz.sh("cd /etc/sts; setsid openssl s_server -accept 443 -cert cert -key key -WWW >/dev/null 2>&1 &")
+    operator.by_hand("doctor:mta_sts_policy", lambda _: publish_policy("mail.rosa.example"))
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("doctor:ntp_off")
+def test_ntp_is_off(luz, operator):
+    luz.write("/usr/local/bin/timedatectl", FAKE_TIMEDATECTL, 0o755)
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("doctor:ntp_missing")
+def test_no_ntp_client_is_installed(luz, operator):
+    apt = '#!/bin/sh\n[ "$*" = "install systemd-timesyncd" ] && rm /usr/local/bin/timedatectl $0\n'
+    luz.write("/usr/local/bin/timedatectl", "#!/bin/sh\nprintf 'no\\nno\\n'\n", 0o755)
+    luz.write("/usr/local/bin/apt", apt, 0o755)
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("publisher_silent", "doctor:meshd_down")
+def test_a_name_server_goes_on_without_meshd(community, operator):
+    """This is reported after three and a half minutes."""
+    community["ana"].sh(f"systemctl stop meshd@{NET}")
+    operator.repair("luz")

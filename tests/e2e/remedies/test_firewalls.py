@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Remedies for the common firewalls."""
+
+import pytest
+
+from tests.e2e.remedies.helpers import raise_firewall
+from tests.support import sandbox
+from tests.support.community import SECONDS
+from tests.support.sandbox import wait_until
+
+pytestmark = pytest.mark.sandbox(seconds=380)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def provider_blocks_port_25_of_rosa(community):
+    """Starts the last test's fault early, since it is only reported after five minutes.
+
+    The filter is on the bridge, where no doctor can see it.
+    """
+    sandbox.run(
+        "nft",
+        "add table bridge provider; add chain bridge provider path { type filter hook forward priority 0; };"
+        f"add rule bridge provider path ip daddr {community['rosa'].public} tcp dport 25 drop",
+    )
+
+
+@pytest.fixture
+def luz(community):
+    """luz's machine, without a firewall before and after the test."""
+    yield community["luz"]
+    community["luz"].sh("ufw disable; pkill -F /run/firewalld.pid; nft flush ruleset", check=False)
+
+
+@pytest.mark.remedy("home_unreachable", "doctor:firewall_iptables")
+def test_iptables_rejects_what_no_rule_accepts(luz, operator):
+    for match in (
+        "-i lo",
+        "-m conntrack --ctstate ESTABLISHED",
+        "-p tcp -m multiport --dports 655,10655",
+        "-p udp --dport 655",
+    ):
+        luz.sh(f"iptables -A INPUT {match} -j ACCEPT")
+    luz.sh("iptables -A INPUT -j REJECT")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("home_unreachable", "doctor:firewall_nftables")
+def test_fail2ban_has_a_chain_before_the_firewall(luz, operator):
+    luz.run("nft", "add table inet f2b-table")
+    luz.run("nft", "add chain inet f2b-table f2b-chain { type filter hook input priority -1; }")
+    raise_firewall(luz, "tcp dport { 655, 10655 }", "udp dport 655", table="ip own")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("home_unreachable", "doctor:home_port_blocked")
+def test_a_rule_rejects_only_the_ingress_port(luz, operator):
+    luz.run("nft", "add table inet own; add chain inet own in { type filter hook input priority 0; }")
+    luz.run("nft", "add rule inet own in iif != lo tcp dport 2525 reject")
+    operator.by_hand("doctor:home_port_blocked", lambda _: luz.sh("nft flush ruleset"))
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("home_unreachable", "doctor:firewall_ufw")
+def test_ufw_blocks_the_ingress_port(luz, operator):
+    luz.add_packages("ufw")
+    luz.sh("cp /usr/share/ufw/iptables/*.rules /usr/share/ufw/ufw.conf /etc/ufw")
+    luz.sh("ufw allow 655; ufw allow 10655/tcp; ufw --force enable")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("home_unreachable", "doctor:firewall_firewalld")
+def test_firewalld_blocks_the_ingress_port(luz, operator):
+    luz.add_packages("firewalld", "python3-firewall")
+    luz.sh("rm -f /usr/share/dbus-1/system-services/*; mkdir -p /run/dbus")
+    luz.sh("dbus-uuidgen --ensure; dbus-daemon --system")
+    luz.sh("setsid firewalld --nofork </dev/null >/var/log/firewalld.log 2>&1 &")
+    wait_until("firewalld is running", lambda: luz.sh("firewall-cmd --state"), SECONDS, interval=2)
+    luz.sh("firewall-cmd --permanent --add-port=655/tcp --add-port=655/udp --add-port=10655/tcp")
+    luz.sh("firewall-cmd --reload")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("relay_unreachable", "doctor:public_port_blocked")
+def test_the_provider_blocks_port_25_of_the_only_relay(community, operator):
+    community.configure("ana", "relay", "no")
+    operator.by_hand("doctor:public_port_blocked", lambda _: sandbox.run("nft", "flush ruleset"))
+    operator.repair("luz")

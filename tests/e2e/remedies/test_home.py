@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Remedies for what happens to a home over the years: new domains, addresses and machines."""
+
+import pytest
+
+from tests.e2e.remedies.helpers import FAKE_TIMEDATECTL, add_domain_to_mta
+from tests.e2e.scenario import EVA, LUZ, SHOP
+from tests.support.world import NET
+
+pytestmark = [pytest.mark.sandbox(seconds=350), pytest.mark.ordered]
+
+
+@pytest.fixture
+def operator(community, operator):
+    """The operator also knows how to add a domain to the MTA, and how to change an address in DNS."""
+
+    def change_address(finding):
+        new, old = finding.extract(r"write (\S+) wherever (\S+) stands")
+        for zone, records in list(community.zones.items()):
+            if old in records:
+                community.set_zone(zone, records.replace(old, new))
+
+    operator.by_hand("public_address_changed", change_address)
+    operator.by_hand(
+        "mta_domain_missing", lambda finding: add_domain_to_mta(community, finding.extract(r"^add (\S+)"))
+    )
+    return operator
+
+
+@pytest.mark.remedy("no_friends", "no_role", "mta_no_tls_key", "key_not_accepted", "mx_elsewhere")
+def test_status_leads_from_init_to_working_mail(community, operator):
+    community.join("eva", 22, "--relay no --publish no")
+    community.host_domains("eva", EVA)
+    operator.repair("eva")
+
+
+@pytest.mark.remedy("mta_domain_missing")
+def test_the_mta_lacks_a_claimed_domain(community, operator):
+    community.set_zone(SHOP, f"@ MX 10 mail\nmail A {community['luz'].public}\n")
+    community.type("luz", f"meshctl claim {SHOP}")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("vpn_down", "doctor:tinc_down")
+def test_the_vpn_is_down(community, operator):
+    community["luz"].sh(f"systemctl stop tinc@{NET}")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("public_address_changed")
+def test_the_provider_assigns_another_address(community, operator):
+    community["luz"].sh("ip address del 203.0.113.21/24 dev wan; ip address add 203.0.113.31/24 dev wan")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("observe_mode")
+def test_meshd_only_observes(community, operator):
+    community.configure("luz", "observe", "yes")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("clock_skew")
+def test_the_clock_is_a_month_ahead(community, operator):
+    luz = community["luz"]
+    luz.write("/usr/local/bin/timedatectl", FAKE_TIMEDATECTL, 0o755)
+    luz.write("/etc/clock", "+30d")
+    luz.sh(
+        "LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' FAKETIME_TIMESTAMP_FILE=/etc/clock "
+        f"FAKETIME_DONT_FAKE_MONOTONIC=1 systemctl restart meshd@{NET}"
+    )
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("identity_cloned")
+def test_a_copy_of_the_server_is_running(community, operator):
+    community.restore("twin", 29, community.backup("luz"))
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("mta_domain_missing")
+def test_the_server_is_restored_on_a_new_machine(community, operator):
+    community.replace("luz", community.backup("luz"), lambda: community.add_mailboxes("luz", LUZ))
+    operator.repair("luz")

@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Remedies for the pool's delegation and name servers. Halfway, rosa becomes the second publisher."""
+
+import re
+
+import pytest
+
+from tests.e2e.remedies.helpers import delete_record, dump_pool, nsd_zone
+from tests.support.world import NET, POOL, POOL_PARENT
+
+pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
+
+NSD_CONF = "/etc/nsd/nsd.conf.d/meshd.conf"
+
+
+@pytest.mark.remedy("doctor:parent_zone_down")
+def test_the_name_servers_of_the_parent_zone_are_down(community, operator):
+    restore = community.break_delegation(POOL_PARENT)
+    operator.by_hand("doctor:parent_zone_down", lambda _: restore())
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("pool_not_configured")
+def test_the_pool_is_not_configured(community, operator):
+    community.configure("luz", "pool", None)
+    operator.by_hand("pool_not_configured", lambda _: community.configure("luz", "pool", POOL))
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("pool_not_delegated")
+def test_the_delegation_is_lost(community, operator):
+    community.set_zone(POOL_PARENT, "")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("pool_publisher_down", "doctor:name_server_down")
+def test_the_name_server_has_stopped(community, operator):
+    community["ana"].sh("systemctl stop nsd")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("pool_no_answer", "doctor:name_server_down")
+def test_the_name_server_stopped_before_meshd_started(community, operator):
+    community["ana"].sh("systemctl stop nsd")
+    community["luz"].sh(f"systemctl restart meshd@{NET}")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("own_ns_down")
+def test_the_name_server_has_lost_its_configuration(community, operator):
+    community["ana"].sh(f"rm {NSD_CONF}; systemctl restart nsd")
+    operator.repair("ana")
+
+
+@pytest.mark.remedy("pool_name_missing")
+def test_the_name_server_has_a_zone_made_by_hand(community, operator):
+    """Its serial is a date, as is common, and so higher than meshd's, which is the time in seconds."""
+    ana = community["ana"]
+    zone = f"$ORIGIN {POOL}.\n$TTL 60\n@ SOA a b 2026122201 60 30 2419200 5\n@ NS a\na A {ana.public}\n"
+    ana.write("/etc/nsd/by-hand", zone)
+    ana.write(NSD_CONF, nsd_zone(POOL, "/etc/nsd/by-hand"))
+    ana.sh("systemctl restart nsd")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("single_name_server")
+def test_the_pool_has_one_name_server(operator):
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("own_ns_not_delegated")
+def test_the_delegation_has_lost_one_publisher(community, operator):
+    community.set_zone(POOL_PARENT, re.sub(".*rosa-.*", "", community.zones[POOL_PARENT]))
+    operator.repair("rosa")
+
+
+@pytest.mark.remedy("ns_down")
+def test_one_of_two_name_servers_has_stopped(community, operator):
+    community["rosa"].sh("systemctl stop nsd")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("zone_transfer_pending", "doctor:setup_missing")
+def test_a_name_server_no_longer_transfers_the_zone(community, operator):
+    rosa = community["rosa"]
+    rosa.write("/etc/nsd/old", dump_pool(rosa))
+    rosa.write(NSD_CONF, nsd_zone(POOL, "/etc/nsd/old"))
+    rosa.sh(f"systemctl restart nsd meshd@{NET}")
+    operator.repair("rosa")
+
+
+@pytest.mark.remedy("ns_abandoned", "friend_left")
+def test_a_publisher_has_left_and_is_still_delegated_to(community, operator):
+    community.type("luz", "meshctl check")
+    community.type("rosa", "meshctl leave")
+    community.wait_for_finding("luz", "friend_left")
+    community.type("rosa", f"systemctl stop nsd meshd@{NET}")
+    operator.by_hand("ns_abandoned", lambda finding: delete_record(community, finding))
+    operator.repair("luz")

@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Remedies for mail that stays in a relay's queue: filters, full disks and quotas."""
+
+import pytest
+
+from tests.e2e.remedies.helpers import queue_at, send_through
+from tests.support.community import CONF, SECONDS
+from tests.support.sandbox import wait_until
+
+pytestmark = pytest.mark.sandbox(seconds=400)
+
+END_OF_DATA = "2525/inet/smtpd_end_of_data_restrictions"
+QUOTA = 3  # messages
+
+
+def set_content_filter(community, action):
+    """Has luz's MTA answer the end of each relayed message with this action; None removes the filter."""
+    change = f"-P {END_OF_DATA}={action}" if action else f"-PX {END_OF_DATA}"
+    community.type("luz", f"postconf {change}; systemctl restart postfix")  # a reload would take a moment
+
+
+def use_up_quota(community, *relays):
+    set_content_filter(community, "defer")
+    for relay in relays:
+        community.configure(relay, "queue_quota", f"{QUOTA} 100")
+        queue_at(community, relay, QUOTA)
+
+
+def find_and_remove_filter(community, finding):
+    """Types the remedy's command, which has to quote the filter's reply."""
+    output = community.type("luz", finding.extract(r"^(.*?)    "))
+    assert "End-of-data rejected" in " ".join(output.split())
+    set_content_filter(community, None)
+
+
+@pytest.fixture
+def default_quota_afterwards(community):
+    yield
+    for relay in ("ana", "rosa"):
+        community.configure(relay, "queue_quota", None)
+
+
+@pytest.mark.remedy("home_refuses", "doctor:mta_refuses_friends")
+def test_a_milter_has_stopped(community, operator):
+    luz = community["luz"]
+    luz.sh("postconf -e smtpd_milters=inet:127.0.0.1:8891; systemctl reload postfix")
+    operator.by_hand(
+        "doctor:mta_refuses_friends", lambda _: luz.sh("postconf -X smtpd_milters; systemctl reload postfix")
+    )
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("messages_on_hold")
+def test_a_filter_at_a_relay_holds_messages(community, operator):
+    ana = community["ana"]
+    ana.sh("postconf -e 'smtpd_sender_restrictions = check_sender_access static:HOLD'")
+    ana.sh("systemctl restart postfix")
+    send_through(community, "ana")
+    wait_until("ana's MTA holds the message", lambda: '"hold"' in ana.sh("postqueue -j"), SECONDS, interval=1)
+    ana.sh("postconf -X smtpd_sender_restrictions; systemctl restart postfix")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("home_refuses", "doctor:disk_full")
+def test_the_disk_is_full(community, operator):
+    """Postfix's queue moves to a small file system."""
+    luz = community["luz"]
+    luz.sh("systemctl stop postfix; cp -a /var/spool /tmp")
+    luz.sh("mount -t tmpfs -o size=230m,mode=755 spool /var/spool; cp -a /tmp/spool /var; rm -r /tmp/spool")
+    luz.sh("systemctl start postfix")
+    luz.sh("head -c 300M /dev/zero >/var/spool/large", check=False)
+
+    def delete_the_large_file(finding):
+        assert "/var/spool/large" in luz.sh(finding.command)
+        luz.sh("rm /var/spool/large")
+
+    operator.by_hand("doctor:disk_full", delete_the_large_file)
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("messages_refused")
+def test_a_filter_at_the_home_refuses_messages(community, operator):
+    set_content_filter(community, "reject")
+    queue_at(community, "ana")
+    operator.by_hand("messages_refused", lambda _: set_content_filter(community, None))
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("friend_quota_used_up")
+def test_a_relay_raises_a_friends_quota(community, operator, default_quota_afterwards):
+    def raise_quota(finding):
+        setting = finding.extract(r"meshd\.conf: (.*)").replace("MESSAGES MIB", "100 100")
+        community.type("ana", f"echo {setting} >>{CONF}")
+        send_through(community, "ana")
+        set_content_filter(community, None)
+        community.type("luz", "meshctl check")
+
+    use_up_quota(community, "ana")
+    operator.by_hand("friend_quota_used_up", raise_quota)
+    operator.repair("ana")
+
+
+@pytest.mark.remedy("own_quota_used_up")
+def test_the_own_quota_is_used_up_at_one_relay(community, operator, default_quota_afterwards):
+    use_up_quota(community, "ana")
+    operator.by_hand("own_quota_used_up", lambda finding: find_and_remove_filter(community, finding))
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("quota_used_up")
+def test_the_own_quota_is_used_up_at_all_relays(community, operator, default_quota_afterwards):
+    use_up_quota(community, "ana", "rosa")
+    operator.by_hand("quota_used_up", lambda finding: find_and_remove_filter(community, finding))
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("relay_rejects_mail", "doctor:setup_missing")
+def test_a_relay_has_lost_a_setting(community, operator):
+    """This is reported after three minutes."""
+    community.type("rosa", "postconf -X relay_domains; systemctl reload postfix")
+    operator.repair("luz")

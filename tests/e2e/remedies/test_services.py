@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Remedies for services that have stopped or are misconfigured."""
+
+import pytest
+
+from tests.e2e.remedies.helpers import raise_firewall
+from tests.support.sandbox import wait_until
+from tests.support.world import NET
+
+pytestmark = pytest.mark.sandbox(seconds=380)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def firewall_at_rosa(community):
+    """Starts the last test's fault early, since it is only reported after five minutes."""
+    raise_firewall(community["rosa"], f"iifname {NET}")
+
+
+@pytest.mark.remedy("mta_down", "doctor:mta_down")
+def test_the_mta_has_stopped(community, operator):
+    community["luz"].sh("systemctl stop postfix")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("listen_failed", "doctor:port_in_use")
+def test_another_program_has_the_port(community, operator):
+    luz = community["luz"]
+    listen = f"import socket, time; server = socket.create_server(('{luz.vpn}', 10655)); time.sleep(9999)"
+    luz.sh(f'systemctl stop meshd@{NET}; setsid /usr/bin/python3 -c "{listen}" </dev/null >/dev/null 2>&1 &')
+    wait_until("the other program listens", lambda: luz.sh("ss -Hlnt 'sport = :10655'"))
+    luz.sh(f"systemctl start meshd@{NET}")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("draining")
+def test_the_relay_is_draining(community, operator):
+    community.type("ana", "meshctl drain")
+    operator.repair("ana")
+
+
+@pytest.mark.remedy("home_unreachable", "doctor:firewall_nftables")
+def test_a_firewall_blocks_the_ingress_port(community, operator):
+    raise_firewall(community["luz"], "tcp dport { 25, 10655 }")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("home_refuses", "doctor:setup_missing")
+def test_the_mta_refuses_postmaster(community, operator):
+    luz = community["luz"]
+    luz.sh("sed -i /^postmaster/d /etc/postfix/boxes")
+    luz.sh("postconf -e virtual_alias_maps=; systemctl reload postfix")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("home_refuses", "doctor:setup_missing")
+def test_the_mta_has_lost_its_tls_key(community, operator):
+    community["luz"].sh("rm /etc/postfix/friends.pem; systemctl restart postfix")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("config_invalid")
+def test_meshd_cannot_read_a_file(community, operator):
+    """It goes on with the last good copy, also after a restart."""
+    friends = f"/etc/meshd/{NET}/friends"
+    community["luz"].sh(f"chown root:root {friends}; chmod 600 {friends}; systemctl restart meshd@{NET}")
+    community.wait_until_mail_arrives("luz")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("port25_unreachable", "doctor:firewall_nftables")
+def test_a_firewall_blocks_port_25_of_a_relay(operator):
+    operator.repair("rosa")

@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`meshctl log` at a relay tells what has happened: a friend joins, has an outage, and the disk fills up."""
+
+import pytest
+
+from tests.e2e import scenario
+from tests.e2e.scenario import LUZ, SHOP
+from tests.support.community import Community
+from tests.support.world import NET
+
+pytestmark = [pytest.mark.sandbox(seconds=90), pytest.mark.ordered]
+
+
+@pytest.fixture(scope="module")
+def community(build):
+    community = Community(build, vpn="bridge")
+    scenario.ana_founds_the_community(community)
+    return community
+
+
+def wait_for_events(community, name, *events):
+    for event in events:
+        community.wait_for_output(name, "meshctl log", event)
+
+
+def test_a_join_is_logged(community):
+    community.join("luz", 21, "--relay no --publish no")
+    community.host_domains("luz", LUZ, SHOP)
+    community.type("luz", f"meshctl friend '{community.key_line('ana')}'")
+    wait_for_events(community, "ana", "peer refused")
+    community.type("ana", f"meshctl friend '{community.key_line('luz')}'")
+    community.set_mx(LUZ, f"10 {community.mx('luz')}.")
+    community.type("luz", f"meshctl claim {LUZ}; meshctl setup home | sh; meshctl check")
+    wait_for_events(
+        community,
+        "ana",
+        "member added member=luz",
+        "peer up member=luz",
+        f"route added domain={LUZ} member=luz",
+        "maps written",
+        "relay published member=luz",
+        "zone written",
+    )
+    wait_for_events(community, "luz", f"health ok domain={LUZ}")
+
+
+def test_an_outage_is_logged(community):
+    community["luz"].sh("systemctl stop postfix; meshctl check", check=False)
+    wait_for_events(community, "luz", f"health failed domain={LUZ}")
+    community["luz"].sh(f"systemctl stop meshd@{NET}")
+    wait_for_events(community, "ana", "peer down member=luz")
+    community["luz"].sh(f"systemctl start postfix meshd@{NET}")
+
+
+def test_a_full_disk_is_logged(community):
+    ana = community["ana"]
+    ana.sh(f"systemctl stop meshd@{NET}; cp -a /var/lib/meshd /tmp")
+    ana.sh("mount -t tmpfs -o size=8m,mode=755 small /var/lib/meshd; cp -a /tmp/meshd /var/lib")
+    ana.sh(f"systemctl start meshd@{NET}")
+    ana.sh("cat /dev/zero >/var/lib/meshd/large", check=False)
+    community.set_mx(SHOP, f"10 {community.mx('luz')}.")
+    community.type("luz", f"meshctl claim {SHOP}; meshctl check")
+    wait_for_events(community, "ana", "maps not written", "No space left on device")
+
+
+def test_the_log_can_be_searched(community):
+    lines = community["ana"].sh(f"meshctl log {SHOP}").splitlines()
+    assert lines and all(SHOP in line for line in lines)
