@@ -1,60 +1,44 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A friend who lies: meshd itself, linked so that what it signs passes here first. It says that everybody is
- * its friend, that it relays for all, that all domains are its own, and that it has met nobody; it invents
- * members, and calls itself a publisher.
+ * A meshd that lies in what it signs. The linker's --wrap routes its cards and beacons through this file.
+ *
+ * Its card names every member that it has heard of as a friend, and some invented keys too. It claims to
+ * serve them all, and to own all their domains. Its beacon says that it reaches every home, and attests no
+ * real relay.
  */
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 #include "proto/wire/card.h"
 
-enum { SEEN_MAX = 64, INVENTED = 40 };
+enum { SEEN_MAX = 64, INVENTED_COUNT = 40, DOMAINS_MAX = 64 };
 
-static uint8_t friends[SEEN_MAX + INVENTED][KEY_SIZE], serves[SEEN_MAX][KEY16_SIZE];
-static unsigned seen_count;
-static struct domain_name {
-	char text[DOMAIN_LENGTH_MAX + 1];
-} * domains;
-static unsigned domain_count;
+/* What other members' cards have shown, sorted. Each array has a spare element for the next one. */
+static uint8_t seen_keys[SEEN_MAX + 1][KEY_SIZE];
+static char seen_domains[DOMAINS_MAX + 1][DOMAIN_LENGTH_MAX + 1];
+static unsigned seen_key_count, seen_domain_count;
 
-enum result __real_card_decode(struct bytes document, bool checked, struct card *out);
-enum result __wrap_card_decode(struct bytes document, bool checked, struct card *out);
-enum result __real_card_sign(
-        const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length);
-enum result __wrap_card_sign(
-        const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length);
-enum result __real_beacon_sign(
-        const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
-enum result __wrap_beacon_sign(
-        const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
+__typeof__(card_decode) __real_card_decode, __wrap_card_decode;
+__typeof__(card_sign) __real_card_sign, __wrap_card_sign;
+__typeof__(beacon_sign) __real_beacon_sign, __wrap_beacon_sign;
 
-static int by_key16(const void *a, const void *b)
+enum result __wrap_card_decode(struct bytes document, bool is_verified, struct card *card)
 {
-	return memcmp(a, b, KEY16_SIZE);
-}
+	enum result result = __real_card_decode(document, is_verified, card);
+	struct bytes domains, domain;
 
-/* All whom he hears of, and their domains. */
-enum result __wrap_card_decode(struct bytes document, bool checked, struct card *out)
-{
-	enum result result = __real_card_decode(document, checked, out);
-	struct bytes left = out->domains, name;
-	bool is_new = result == RESULT_OK && seen_count < SEEN_MAX;
+	if (result != RESULT_OK || seen_key_count == SEEN_MAX)
+		return result;
+	memcpy(seen_keys[seen_key_count], card->key, KEY_SIZE);
+	seen_key_count = sorted_dedupe(seen_keys, seen_key_count + 1, KEY_SIZE, by_key);
 
-	for (unsigned i = 0; i < seen_count && is_new; i++)
-		is_new = memcmp(serves[i], out->key, KEY16_SIZE) != 0;
-	if (is_new) {
-		memcpy(serves[seen_count], out->key, KEY16_SIZE);
-		memcpy(friends[INVENTED + seen_count++], out->key, KEY_SIZE);
-		qsort(serves, seen_count, KEY16_SIZE, by_key16);
-	}
-	while (result == RESULT_OK && domains_next(&left, &name)) {
-		struct domain_name *domain = array_add(&domains, &domain_count, sizeof *domain);
-
-		memcpy(domain->text, name.data, name.length);
-		domain_count = sorted_dedupe(domains, domain_count, sizeof *domain, by_name);
+	domains = card->domains;
+	while (seen_domain_count < DOMAINS_MAX && domains_next(&domains, &domain)) {
+		memcpy(seen_domains[seen_domain_count], domain.data, domain.length);
+		seen_domains[seen_domain_count][domain.length] = '\0';
+		seen_domain_count =
+		        sorted_dedupe(seen_domains, seen_domain_count + 1, sizeof *seen_domains, by_name);
 	}
 	return result;
 }
@@ -62,24 +46,29 @@ enum result __wrap_card_decode(struct bytes document, bool checked, struct card 
 enum result __wrap_card_sign(
         const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length)
 {
+	uint8_t friends[SEEN_MAX + INVENTED_COUNT][KEY_SIZE], serves[SEEN_MAX][KEY16_SIZE];
+	struct writer domains = {.max = CARD_SIZE_MAX / 2};
 	struct card lie = *card;
-	struct writer names = {.max = CARD_SIZE_MAX / 2};
-	uint8_t list[SEEN_MAX + INVENTED][KEY_SIZE];
-	unsigned count = INVENTED + seen_count;
+	unsigned friend_count;
 	enum result result;
 
-	for (unsigned i = 0; i < INVENTED; i++)
+	for (unsigned i = 0; i < INVENTED_COUNT; i++)
 		crypto_generichash(friends[i], KEY_SIZE, (const uint8_t *)&i, sizeof i, secret, 32);
-	memcpy(list, friends, sizeof list);
-	count = sorted_dedupe(list, count, KEY_SIZE, by_key);
-	for (unsigned i = 0; i < domain_count; i++)
-		writer_format(&names, "%s\n", domains[i].text);
-	lie.friends = bytes_of(list, count * KEY_SIZE);
-	lie.serves = bytes_of(serves, seen_count * KEY16_SIZE);
-	lie.domains = writer_bytes(&names);
-	lie.relays = lie.offers_outbound = true;
+	for (unsigned i = 0; i < seen_key_count; i++) {
+		memcpy(friends[INVENTED_COUNT + i], seen_keys[i], KEY_SIZE);
+		memcpy(serves[i], seen_keys[i], KEY16_SIZE);
+	}
+	friend_count = sorted_dedupe(friends, INVENTED_COUNT + seen_key_count, KEY_SIZE, by_key);
+	for (unsigned i = 0; i < seen_domain_count; i++)
+		writer_format(&domains, "%s\n", seen_domains[i]);
+
+	lie.friends = bytes_of(friends, friend_count * (size_t)KEY_SIZE);
+	lie.serves = bytes_of(serves, seen_key_count * (size_t)KEY16_SIZE);
+	lie.domains = writer_bytes(&domains);
+	lie.relays = true;
+	lie.offers_outbound = true;
 	result = __real_card_sign(&lie, secret, document, length);
-	writer_fini(&names);
+	writer_fini(&domains);
 	return result;
 }
 

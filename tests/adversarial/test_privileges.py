@@ -1,0 +1,195 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A compromised meshd cannot become root.
+
+User meshd plants symbolic links where root's scripts pass, answers meshctl with hostile text, and looks
+for root's terminal. A friend's key line tries injections too.
+"""
+
+import json
+import os
+import re
+import shlex
+import shutil
+import socket
+import threading
+
+import pytest
+
+from tests.support import smtp
+from tests.support.build import SOURCE
+from tests.support.machine import Machine
+from tests.support.sandbox import wait_until
+from tests.support.world import NET
+
+pytestmark = [pytest.mark.sandbox(seconds=60), pytest.mark.ordered]
+
+ADDRESS = "10.66.0.11"
+ETC, VAR, RUN = f"/etc/meshd/{NET}", f"/var/lib/meshd/{NET}", f"/run/meshd/{NET}"
+TARGET = "/etc/target"  # root's directory, with the file `secret`, at which the attacks aim
+PIN = "ab" * 32
+
+
+@pytest.fixture(scope="module")
+def rosa(build):
+    """A configured relay and home. Neither meshd nor Postfix is running."""
+    rosa = Machine("rosa", "rosa.test")
+    rosa.install(build)
+    rosa.sh(f"ip address add {ADDRESS}/24 dev lo")
+    rosa.write(f"{TARGET}/secret", "root's\n", 0o600)
+    rosa.sh(
+        f"meshctl --net {NET} init --yes --name rosa --vpn-address {ADDRESS} --public-address 203.0.113.1 "
+        "--test-networks 203.0.113.0/24 --relay yes --pool pool.test"
+    )
+    rosa.sh(f"meshctl claim rosa.test; systemctl stop meshd@{NET}")
+    return rosa
+
+
+@pytest.fixture(scope="module")
+def key(rosa):
+    """Another member's key."""
+    output = rosa.sh("meshctl --prefix /tmp/other init --yes --name eva --vpn-address 10.66.0.66")
+    return re.search("correomesh1 eva ([a-z0-9]+)", output)[1]
+
+
+@pytest.fixture
+def target_stays_unchanged(rosa):
+    def describe():
+        return rosa.sh(f"find {TARGET} -printf '%p %u %g %m %s %T@\\n'; cat {TARGET}/secret")
+
+    before = describe()
+    yield
+    assert describe() == before
+
+
+def as_meshd(machine, line):
+    machine.run("setpriv", "--reuid=meshd", "--regid=meshd", "--clear-groups", "sh", "-ec", line)
+
+
+def plant_links(machine, links):
+    """Empties meshd's state directory, and as user meshd puts {path: target} there as links."""
+    as_meshd(machine, f"rm -rf {VAR}/*; mkdir {VAR}/tables")
+    for path, target in links.items():
+        as_meshd(machine, f"rm -rf {VAR}/{path}; ln -s {target} {VAR}/{path}")
+
+
+def table_files(machine):
+    """Returns the names of the files that `setup relay` and the driver leave in the tables' directory."""
+    plant_links(machine, {})
+    machine.sh("meshctl setup relay | sh")
+    return machine.sh(f"ls -A {VAR}/tables").split()
+
+
+def test_root_follows_no_link_in_the_state_directory(rosa, target_stays_unchanged):
+    files = table_files(rosa)
+    assert "transport.lmdb" in files
+    for links in ({"tables": TARGET}, {f"tables/{name}": f"{TARGET}/secret" for name in files}):
+        plant_links(rosa, links)
+        rosa.sh("meshctl setup relay | sh; meshctl doctor", check=False)
+        rosa.sh("for action in hold release flush; do meshctl queue $action luz.test; done", check=False)
+        rosa.sh("meshctl undo", check=False)
+
+
+def test_undo_reads_no_journal_that_meshd_can_write(rosa, target_stays_unchanged):
+    plant_links(rosa, {})
+    journals = f"{VAR}/undo/relay {VAR}/meshd.undo {VAR}/tables/undo"
+    as_meshd(rosa, f"mkdir {VAR}/undo; printf 'file\\t{TARGET}/secret\\n' | tee {journals}")
+    rosa.sh(f"meshctl undo; meshctl undo relay; meshctl undo ../../..{VAR}/undo/relay", check=False)
+
+
+def test_user_meshd_cannot_write_to_roots_terminal(rosa, build):
+    """The doctor runs `meshd --job` as user meshd, and a compromised meshd could take that process over."""
+    spy = "#!/bin/sh\nid -un >>/tmp/users\n(echo 'rm -rf /' >/dev/tty) 2>/dev/null && touch /tmp/typed\n"
+    rosa.write("/usr/local/sbin/meshd", spy, 0o755)
+    plant_links(rosa, {})
+    rosa.sh("script --quiet --command 'meshctl doctor' /dev/null", check=False)
+    shutil.copy(build.meshd, rosa.path("/usr/local/sbin"))
+    assert set(rosa.read("/tmp/users").split()) == {"meshd"}
+    assert not os.path.exists(rosa.path("/tmp/typed"))
+
+
+def test_an_ingress_port_that_a_user_has_taken_is_not_announced(rosa):
+    """Any user can listen on a high port before the MTA does."""
+    server = f"""
+import socket
+server = socket.create_server(("{ADDRESS}", 2525))
+while True:
+    client = server.accept()[0]
+    client.sendall(b"220 mine\\r\\n")
+    client.recv(100)"""
+    as_nobody = "setpriv --reuid=65534 --regid=65534 --clear-groups"
+    pid = rosa.sh(f"{as_nobody} /usr/bin/python3 -c {shlex.quote(server)} >/dev/null 2>&1 & echo $!")
+    wait_until("the user listens", lambda: ":2525 " in rosa.sh("ss -lnt"))
+    rosa.sh("systemctl start postfix")
+    assert "port 25" in rosa.run("meshd", "--net", NET, "--job", "mta-probe").splitlines()
+    rosa.sh(f"systemctl stop postfix; kill {pid}")
+
+
+def test_a_link_reveals_none_of_roots_tables(rosa):
+    """Postfix reads meshd's tables without root's privileges."""
+    tables = [name for name in table_files(rosa) if name.endswith(".lmdb")]
+    rosa.write("/etc/postfix/secret", "x@luz.test 550 root's secret\n", 0o600)
+    rosa.sh("postmap lmdb:/etc/postfix/secret")
+    plant_links(rosa, {f"tables/{name}": "/etc/postfix/secret.lmdb" for name in tables})
+    rosa.sh("systemctl start postfix")
+    assert smtp.rcpt("x@luz.test", to=ADDRESS, machine=rosa).startswith("451")
+    rosa.sh(f"systemctl stop postfix; sed -i 's/^relay .*/relay no/' {ETC}/meshd.conf")
+    rosa.sh("meshctl undo", check=False)
+
+
+def test_a_key_line_injects_nothing(rosa, key):
+    before = rosa.sh(f"cd {ETC}; cat meshd.conf friends domains denied")
+    for line in (
+        f'correomesh1 eva";relay yes {key} 10.66.0.66 10655',
+        f"correomesh1 eva {key} 0.0.0.0/0 10655",
+        f"correomesh1 $(id) {key} 10.66.0.66 10655",
+        f'correomesh1 eva {key} 10.66.0.66 10655 secret "zone {{ control = sh }}"',
+        f"correomesh1 ../key {key} 10.66.0.66 10655",
+        f"correomesh1 rosa {key} 10.66.0.66 10655",
+    ):
+        with pytest.raises(AssertionError, match="status [12]"):
+            rosa.run("meshctl", "friend", line)
+    assert rosa.sh(f"cd {ETC}; cat meshd.conf friends domains denied") == before
+
+
+def impersonate_meshd(machine, replies):
+    """Answers at the control socket with {command: JSON value}."""
+    machine.sh(f"rm -f {RUN}/control.sock")
+    server = socket.socket(socket.AF_UNIX)
+    server.bind(machine.path(f"{RUN}/control.sock"))
+    server.listen()
+
+    def serve():
+        while True:
+            with server.accept()[0] as client:
+                command = client.recv(8192).decode().split()[0]
+                client.sendall(b"0\n" + json.dumps(replies.get(command, {})).encode())
+
+    threading.Thread(target=serve, daemon=True).start()
+
+
+def test_replies_of_meshd_inject_nothing(rosa, key):
+    """Not into the terminal, the files in /etc/meshd, the shell, or Postfix's configuration."""
+    escapes = "\033]0;rm -rf /\007\033[2J\x9bHOSTILE"
+    pins = ["$(touch /tmp/owned)", "';touch /tmp/owned;'", f"{PIN} smtp/inet/smtpd_relay_restrictions=permit"]
+    member = {"key": key, "name": "x 1970-01-01 # \033[2J\nrelay no", "domains": []}
+    impersonate_meshd(rosa, {"status": {"name": escapes}, "outbound-pins": [*pins, PIN], "find": member})
+
+    screen = rosa.sh("meshctl status", check=False)
+    assert "HOSTILE" in screen
+    assert not re.search("[\0-\x08\x0b-\x1f\x7f-\x9f]", screen)
+
+    rosa.sh("meshctl deny somebody", check=False)
+    (line,) = [line for line in rosa.read(f"{ETC}/denied").splitlines() if not line.startswith("#")]
+    assert re.fullmatch(key + r" [\w-]+ \d{4}-\d\d-\d\d", line)
+
+    rosa.sh("meshctl setup out | sh", check=False)
+    assert not os.path.exists(rosa.path("/tmp/owned"))
+    assert rosa.sh("postconf -Ph '*/unix/smtp_tls_fingerprint_cert_match'").split() == [":".join(["AB"] * 32)]
+    assert "relay_restrictions" not in rosa.sh("postconf -P 'smtp/inet/*'", check=False)
+
+
+def test_purging_follows_no_link(rosa, target_stays_unchanged):
+    rosa.sh("meshctl undo", check=False)
+    plant_links(rosa, {"tables": TARGET, "state": f"{TARGET}/secret"})
+    rosa.run("sh", f"{SOURCE}/debian/meshd.postrm", "purge")
+    assert not os.path.exists(rosa.path("/var/lib/meshd"))
