@@ -1,60 +1,86 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whole Debians under a real systemd, as machines of the lab. Each is a layer in memory over files that stay as they are."""
+"""A Machine that is a whole Debian under a real systemd: an overlay in memory over a root directory."""
 
 import os
 import subprocess
 import time
 
-from tests.e2e.machine import LAB, Failed, Machine, wait_until
+from tests.support import sandbox
+from tests.support.build import SOURCE
+from tests.support.machine import Machine
+from tests.support.sandbox import wait_until
 
-HERE = os.path.dirname(os.path.abspath(__file__))
+CGROUPS = f"{sandbox.SCRATCH}/cgroup"
+ENVIRONMENT = (
+    "LC_ALL=C.UTF-8",
+    "PATH=/usr/sbin:/usr/bin:/sbin:/bin",
+    "HOME=/root",
+    "TERM=xterm",
+    "DEBIAN_FRONTEND=noninteractive",
+)
 
 
 class System(Machine):
-    """root: the directory with its files. wait_until_booted() comes next, so that several can boot at once."""
+    """Starts booting `root` up to `target`. Call wait_until_booted() next, and shut_down() at the end."""
 
     def __init__(self, name, host, root, target="multi-user.target"):
-        self.name, self.host, self._pid = name, host, None
-        self.directory = os.path.join(LAB, name)
-        groups = f"{LAB}/cgroup"
-        if not os.path.exists(groups):
-            os.mkdir(groups)
-            subprocess.run(["mount", "-t", "cgroup2", "cgroup", groups], check=True)
-        self._group = f"{groups}/meshd-{name}-{time.time_ns()}"
-        for place in (self._group, *(f"{self.directory}/{part}" for part in ("root", "layer", "work"))):
-            os.makedirs(place)
-        subprocess.run(["mount", "-t", "overlay", "overlay", "-o", f"lowerdir={root},upperdir={self.directory}/layer,"
-                        f"workdir={self.directory}/work", f"{self.directory}/root"], check=True)
-        self._holder = subprocess.Popen(["unshare", "--pid", "--mount", "--net", "--uts", "--ipc", "--fork", "--kill-child",
-                                         f"{HERE}/system.sh", f"{self.directory}/root", host, target, self._group], stdin=subprocess.DEVNULL)
-        wait_until(f"{name} has a systemd", 60, self._find)
+        self.name, self.host, self.pid = name, host, None
+        self.directory = f"{sandbox.SCRATCH}/{name}"
+        if not os.path.exists(CGROUPS):
+            os.mkdir(CGROUPS)
+            sandbox.run("mount", "-t", "cgroup2", "cgroup", CGROUPS)
+        self._cgroup = f"{CGROUPS}/meshd-{name}-{time.time_ns()}"
+        merged, upper, work = (f"{self.directory}/{part}" for part in ("root", "upper", "work"))
+        for directory in (self._cgroup, merged, upper, work):
+            os.makedirs(directory)
+        options = f"lowerdir={os.path.abspath(root)},upperdir={upper},workdir={work}"
+        sandbox.run("mount", "-t", "overlay", "overlay", "-o", options, merged)
+        unshare = ("unshare", "--pid", "--mount", "--net", "--uts", "--ipc", "--fork", "--kill-child")
+        boot = (SOURCE / "tests/package/boot.sh", merged, host, target, self._cgroup)
+        self._holder = subprocess.Popen([*unshare, *boot], stdin=subprocess.DEVNULL)
+        wait_until(f"{name} runs systemd", self._find_systemd)
 
-    def _find(self):
-        with open(f"/proc/{self._holder.pid}/task/{self._holder.pid}/children", encoding="ascii") as children:
-            for pid in children.read().split():
-                with open(f"/proc/{pid}/comm", encoding="ascii") as comm:
-                    self._pid = int(pid) if comm.read() == "systemd\n" else None
-        return self._pid and os.path.exists(self.path("/run/systemd/private"))
+    def _find_systemd(self):
+        holder = self._holder.pid
+        for pid in sandbox.read(f"/proc/{holder}/task/{holder}/children").split():
+            if sandbox.read(f"/proc/{pid}/comm") == "systemd\n":
+                self.pid = int(pid)
+        return self.pid and os.path.exists(self.path("/run/systemd/private"))
+
+    def _prefix(self):
+        namespaces = ("--mount", "--pid", "--net", "--uts", "--ipc", "--cgroup")
+        return [
+            "nsenter",
+            "--target",
+            str(self.pid),
+            *namespaces,
+            "--root",
+            "--wd",
+            "env",
+            "-i",
+            *ENVIRONMENT,
+        ]
 
     def wait_until_booted(self):
         def has_booted():
-            state = self.type("systemctl is-system-running", check=False).strip()
-            if state not in ("running", "degraded"):
-                raise Failed(state + self.type("systemctl list-jobs", check=False))
+            state = self.sh("systemctl is-system-running", check=False).strip()
+            assert state in ("running", "degraded"), self.sh("systemctl list-jobs", check=False)
             return True
-        wait_until(f"{self.name} has booted", 300, has_booted)
 
-    @property
-    def pid(self):
-        return self._pid
+        wait_until(f"{self.name} has booted", has_booted, 300)
 
-    def _way(self):
-        return ["nsenter", "--target", str(self.pid), "--mount", "--pid", "--net", "--uts", "--ipc", "--cgroup", "--root", "--wd",
-                "env", "-i", "LC_ALL=C.UTF-8", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "TERM=xterm", "DEBIAN_FRONTEND=noninteractive"]
+    def configure_postfix(self, mail_name):
+        """Configures Postfix as Debian's installer does for an "Internet Site"."""
+        answers = (
+            "postfix postfix/main_mailer_type select Internet Site\n"
+            f"postfix postfix/mailname string {mail_name}\n"
+        )
+        self.run("debconf-set-selections", input=answers)
+        self.sh("rm -f /etc/postfix/main.cf /usr/sbin/policy-rc.d; dpkg-reconfigure postfix")
 
-    def end(self):
-        """Its control groups would outlive it."""
+    def shut_down(self):
+        """Kills the system, and deletes its control groups, which would outlive the sandbox."""
         self._holder.kill()
         self._holder.wait()
-        wait_until("its control groups are gone", 20, lambda: subprocess.run(
-            ["find", self._group, "-depth", "-type", "d", "-delete"], stderr=subprocess.DEVNULL, check=False).returncode == 0)
+        delete = ("find", self._cgroup, "-depth", "-type", "d", "-delete")
+        wait_until(f"{self.name}'s control groups are deleted", lambda: sandbox.run(*delete))

@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Makes a minimal Debian what the installer leaves, with a mail server. What README has people install is only downloaded, since
-# the lab has no Internet. The package lies in /root.
+# Turns a minimal Debian, with the package in /root, into what the installer leaves: systemd and an MTA.
+# Only downloads what the README has people install, since the sandbox has no Internet.
 set -e
 export DEBIAN_FRONTEND=noninteractive
 printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d

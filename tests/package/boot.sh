@@ -1,9 +1,9 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# system.sh ROOT HOST TARGET GROUP: the first process of new namespaces. It becomes the systemd of the system in ROOT, which is
-# called HOST and starts what TARGET wants. The control group GROUP is the root of its own ones. What belongs to the host's kernel
-# is read-only or isn't there.
+# boot.sh ROOT HOST TARGET CGROUP: runs as the first process of new namespaces, and becomes the systemd of the
+# system in ROOT, which is named HOST and starts TARGET. CGROUP becomes its root control group. What belongs
+# to the host's kernel is read-only or absent.
 set -e
 root=$1 host=$2 target=$3
 if [ $# = 4 ]; then
@@ -32,5 +32,6 @@ for name in null zero full random urandom tty net/tun; do
 	mount --bind "/dev/$name" "$root/dev/$name"
 done
 ip link set lo up
-exec setpriv --bounding-set=-sys_module,-sys_time,-sys_rawio,-syslog env -i container=lxc PATH=/usr/sbin:/usr/bin:/sbin:/bin \
+exec setpriv --bounding-set=-sys_module,-sys_time,-sys_rawio,-syslog \
+	env -i container=lxc PATH=/usr/sbin:/usr/bin:/sbin:/bin \
 	chroot "$root" /lib/systemd/systemd --system --unit="$target" --log-target=journal

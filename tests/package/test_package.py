@@ -1,0 +1,132 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The package --deb under a real systemd, from installation to purge.
+
+The system is --debian, or else the host's own, under an overlay. It must have Postfix.
+"""
+
+import shutil
+import time
+
+import pytest
+
+from tests.package.system import System
+from tests.support import sandbox
+from tests.support.sandbox import wait_until
+
+pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=120), pytest.mark.ordered]
+
+UNIT = "meshd@libre"
+EXPOSURE_MAX = 2.0  # on the scale of `systemd-analyze security`, from 0 to 10
+WATCHDOG_SECONDS = 5
+
+
+def postfix_settings(debian):
+    return debian.sh("postconf -n; postconf -M; postconf -P")
+
+
+@pytest.fixture(scope="module")
+def debian(pytestconfig):
+    deb = pytestconfig.getoption("--deb")
+    if not deb:
+        pytest.skip("needs --deb; dev/package --test passes it")
+    (root,) = pytestconfig.getoption("--debian") or ["/"]
+    system = System("ana", "ana", root, "basic.target")
+    try:
+        system.wait_until_booted()
+        sandbox.on_failure(lambda: system.sh(f"meshctl status; journalctl -n 40 -u {UNIT}", check=False))
+        system.sh("ip address add 10.66.0.11/24 dev lo; rm -rf /etc/meshd /var/lib/meshd")
+        system.configure_postfix("ana.example")
+        system.sh("systemctl start postfix")
+        system.original_settings = postfix_settings(system)
+        shutil.copy(deb, system.path("/home/meshd.deb"))
+        yield system
+    finally:
+        system.shut_down()
+
+
+def test_installing_does_not_change_the_mta(debian):
+    debian.sh("apt-get -qq -y install /home/meshd.deb")
+    assert postfix_settings(debian) == debian.original_settings
+    assert "meshctl init" in debian.sh("meshctl status", check=False)
+
+
+def test_init_starts_the_unit(debian):
+    debian.sh(
+        "meshctl --net libre init --yes --name ana --vpn-address 10.66.0.11 --public-address 203.0.113.11 "
+        "--pool mx.libre.example --test-networks 203.0.113.0/24"
+    )
+    assert "ana in libre" in debian.sh("meshctl status")
+    assert debian.sh(f"systemctl is-enabled {UNIT}") == "enabled\n"
+
+
+def test_the_translation_is_installed(debian):
+    assert "ana en libre" in debian.sh("LC_ALL=es_ES.UTF-8 meshctl status")
+
+
+def test_the_unit_is_hardened(debian):
+    summary = debian.sh(f"systemd-analyze security --no-pager {UNIT}").split("exposure level")[-1]
+    assert float(summary.split()[2]) <= EXPOSURE_MAX
+
+
+def test_meshd_feeds_the_watchdog(debian):
+    debian.write(
+        f"/run/systemd/system/{UNIT}.service.d/x.conf", f"[Service]\nWatchdogSec={WATCHDOG_SECONDS}\n"
+    )
+    debian.sh(f"systemctl daemon-reload; systemctl restart {UNIT}")
+    time.sleep(2.5 * WATCHDOG_SECONDS)  # the test is that nothing happens
+    assert debian.sh(f"systemctl show -p NRestarts {UNIT}") == "NRestarts=0\n"
+
+
+def test_meshd_may_listen_for_zone_transfers(debian):
+    debian.sh("echo publish yes >>/etc/meshd/libre/meshd.conf")
+    wait_until("meshd listens on port 42", lambda: "127.0.0.1:42 " in debian.sh("ss -lnt"), 240)
+
+
+def test_meshd_writes_the_lookup_tables(debian):
+    debian.sh("meshctl setup relay | sh")
+    debian.sh("meshctl setup relay | sh -s -- --check")
+    debian.sh(f"rm -r /var/lib/meshd/libre/tables/*; systemctl restart {UNIT}")
+    probe_table = "lmdb:/var/lib/meshd/libre/tables/probe"
+    wait_until("the tables are written", lambda: "carried by" in debian.sh(f"postmap -s {probe_table}"))
+    assert "maps_write_failed" not in debian.sh("meshctl --json status")
+
+
+def test_events_reach_the_journal(debian):
+    assert "started" in debian.sh(f"journalctl -q -o cat -u {UNIT}.service _COMM=meshd")
+    assert "started" in debian.sh("meshctl log")
+
+
+def test_group_meshd_may_query_but_not_configure(debian):
+    debian.sh("useradd -m pepe; usermod -aG meshd pepe")
+    assert "ana in libre" in debian.sh("su - pepe -c 'meshctl status'")
+    assert "as root" in debian.sh("su - pepe -c 'meshctl claim ana.example'", check=False)
+    assert "group meshd" in debian.sh("su - nobody -s /bin/sh -c 'meshctl status'", check=False)
+
+
+def test_user_meshd_can_write_nothing_that_root_reads(debian):
+    paths = "/etc/meshd /usr/share/meshd /usr/sbin/meshd /etc/postfix"
+    assert (
+        debian.sh(f"setpriv --reuid meshd --regid meshd --init-groups find {paths} -writable ! -type l") == ""
+    )
+
+
+def test_an_upgrade_restarts_meshd(debian):
+    pid = debian.sh(f"systemctl show -p MainPID {UNIT}")
+    debian.sh("apt-get -qq -y install --reinstall /home/meshd.deb")
+    assert debian.sh(f"systemctl is-active {UNIT}") == "active\n"
+    assert debian.sh(f"systemctl show -p MainPID {UNIT}") != pid
+
+
+def test_the_mta_works_after_a_purge(debian):
+    settings = postfix_settings(debian)
+    assert "sh /etc/meshd/undo.sh" in debian.sh("apt-get -y remove meshd")
+    assert postfix_settings(debian) == settings
+    assert "sh /etc/meshd/undo.sh" in debian.sh("apt-get -y purge meshd")
+    debian.sh("systemctl restart postfix; echo hola | sendmail root@localhost")
+    read_mail = "cat /var/mail/root /var/mail/nobody /root/Maildir/new/*"
+    wait_until("the message is delivered", lambda: "hola" in debian.sh(read_mail, check=False))
+
+
+def test_undo_restores_the_original_settings(debian):
+    debian.sh("sh /etc/meshd/undo.sh")
+    assert postfix_settings(debian) == debian.original_settings
