@@ -23,10 +23,6 @@ test('cli', find_program('/usr/bin/python3'), args: ['-B', files('cli_test.py'),
   suite: 'unit', timeout: 120)
 test('noise', find_program('/usr/bin/python3'), protocol: 'tap', suite: 'unit', args: ['-B', files('noise_test.py'),
   executable('noise_main', 'noise_main.c', include_directories: root_inc, dependencies: proto_dep)])
-if get_option('b_sanitize') == 'none'
-  test('pure', find_program('/usr/bin/python3'), protocol: 'tap', suite: 'unit',
-    args: ['-B', files('pure_test.py'), meson.project_source_root(), proto_lib])
-endif
 foreach name : ['log', 'state_restore', 'trust']
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: [people, agent_lib],
     dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])

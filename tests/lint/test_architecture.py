@@ -1,0 +1,119 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The rules of doc/architecture.md, checked with the compiler's dependency output and with nm."""
+
+import graphlib
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.lint import sources
+from tests.support import sandbox
+from tests.support.build import SOURCE
+
+# A file includes only from its own layer and from those before it.
+LAYERS = (
+    "proto/util",
+    "proto/types",
+    "proto/wire",
+    "proto",  # settings, jobs, events, effects, context
+    "proto/membership",
+    "proto/peer",
+    "proto/mta",
+    "proto/relay",
+    "proto/pool",
+    "proto/announce",
+    "proto/health",
+    "proto/core",  # the files core*.[ch]
+    "store",
+    "agent",
+    "cli",
+)
+
+# What proto/ may use from other libraries: nothing that reads a clock, a file, a socket or a random device.
+PURE_SYMBOLS = re.compile(
+    r"""_GLOBAL_OFFSET_TABLE_ | __stack_chk_fail
+    | malloc | calloc | realloc | free | qsort | bsearch | tsearch | tdelete | bcmp
+    | (__)? mem (chr|cmp|cpy|mem|move|set) (_chk)?
+    | (__)? str (n?casecmp|r?chr|n?cmp|n?cpy|c?spn|n?len|n?cat|n?dup|str|pbrk|chrnul) (_chk)?
+    | (__)? stpcpy (_chk)?
+    | (__)? v?snprintf (_chk)? | (__isoc23_)? strtoul | inet_ntop | inet_pton | ntoh[ls] | hton[ls]
+    | sodium_ (memzero|memcmp|is_zero|increment|bin2hex|hex2bin)
+    | crypto_ (?!.*(keypair|keygen|random|seal)) \w+""",
+    re.VERBOSE,
+)
+ABORT_SYMBOLS = {"_Exit", "abort", "stderr", "fprintf", "__fprintf_chk", "fwrite"}  # for a failed assertion
+
+
+@pytest.fixture(scope="module")
+def includes():
+    """Returns {file: the project's headers that it includes, directly or not}."""
+    files = sources.c_files(sources.PRODUCT)
+    output = sandbox.run("gcc", "-MM", "-MG", "-nostdinc", "-I.", *files, cwd=SOURCE).stdout
+    rules = (rule.split()[1:] for rule in output.replace("\\\n", " ").splitlines())
+    found = {file: set(headers) & set(files) for file, *headers in rules}
+    assert sorted(found) == sorted(files)
+    return found
+
+
+@pytest.fixture(scope="module")
+def symbols(build):
+    """Returns the name and the section of each symbol in libproto.a. An imported one has section *UND*."""
+    output = sandbox.run("nm", "--format=sysv", build.path("proto/libproto.a")).stdout
+    table = [line.split("|") for line in output.splitlines() if "|" in line]
+    assert table
+    return [(fields[0].strip(), fields[-1].strip()) for fields in table]
+
+
+def module(file):
+    """A module is a header with the .c file of the same name. All of proto/core*.[ch] are one."""
+    return "proto/core" if file.startswith("proto/core") else str(Path(file).with_suffix(""))
+
+
+def layer(file):
+    if module(file) == "proto/core":
+        return LAYERS.index("proto/core")
+    path = Path(file)
+    return LAYERS.index(str(path.parent) if path.parts[0] == "proto" else path.parts[0])
+
+
+def test_includes_point_to_lower_layers(includes):
+    upward = [f"{file}: {h}" for file in includes for h in includes[file] if layer(h) > layer(file)]
+    assert not upward, "\n".join(upward)
+
+
+def test_meshctl_includes_nothing_of_meshd(includes):
+    """It talks to meshd through the control socket only."""
+    cli = (file for file in includes if file.startswith("cli/"))
+    wrong = [f"{file}: {h}" for file in cli for h in includes[file] if h.startswith("agent/")]
+    assert not wrong, "\n".join(wrong)
+
+
+def test_modules_form_no_cycle(includes):
+    sorter = graphlib.TopologicalSorter()
+    for file, headers in includes.items():
+        sorter.add(module(file), *{module(header) for header in headers} - {module(file)})
+    sorter.prepare()  # raises CycleError, which names the modules
+
+
+def test_the_state_of_the_core_is_private(includes):
+    """Others read it through proto/core_view.h."""
+    outside = (file for file in includes if not file.startswith("proto/"))
+    assert [file for file in outside if "proto/core_state.h" in includes[file]] == []
+
+
+def test_the_core_does_no_io(symbols):
+    imported = {name for name, section in symbols if section == "*UND*"}
+    imported -= {name for name, section in symbols if section != "*UND*"}
+    assert sorted(name for name in imported - ABORT_SYMBOLS if not PURE_SYMBOLS.fullmatch(name)) == []
+
+
+@pytest.mark.parametrize("name", ["time", "open", "socket", "getrandom", "randombytes_buf", "strftime"])
+def test_io_would_be_found(name):
+    assert not PURE_SYMBOLS.fullmatch(name)
+
+
+def test_the_core_has_no_writable_global(symbols):
+    """So that the simulator can run many cores in one process."""
+    writable = re.compile(r"\.t?(bss|data)(?!\.rel\.ro)|\*COM\*")
+    assert [name for name, section in symbols if writable.match(section)] == []
