@@ -30,6 +30,7 @@ endif
 root_inc = include_directories('.')
 sodium = dependency('libsodium')
 msgpack = dependency('msgpack-c', 'msgpack')
+jansson = dependency('jansson', version: '>=2.11')
 cmocka = dependency('cmocka', required: get_option('tests'))
 
 subdir('proto')

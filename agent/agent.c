@@ -23,11 +23,6 @@ void agent_log(struct agent *agent, const char *text)
 	log_event(&agent->log, &(struct event){.code = EVENT_AGENT_NOTICE, .reason = text});
 }
 
-void agent_speak(const struct agent *agent, const char *language)
-{
-	tongue_choose(agent->config.language[0] != '\0' ? agent->config.language : language);
-}
-
 bool agent_reload(struct agent *agent)
 {
 	struct config config;
@@ -36,6 +31,8 @@ bool agent_reload(struct agent *agent)
 
 	agent->config_stamp = config_stamp(&agent->paths);
 	good = config_load(agent->paths.etc, agent->paths.last, &config, &agent->files_fault) == RESULT_OK;
+	agent->host.has_config_error = !good;
+	core_set_host_status(agent->core, &agent->host);
 	if (!good) {
 		config_fini(&config);
 		if (agent->config.settings.name[0] != '\0' ||
@@ -48,7 +45,6 @@ bool agent_reload(struct agent *agent)
 	agent->config = config;
 	tinc_config_read_key(&agent->paths, &config.settings.vpn.address, &agent->config.settings.tinc_key);
 	agent->config.settings.test_networks = agent->config.test_networks;
-	agent_speak(agent, getenv("LANG"));
 	core_settings(agent->core, agent_now(), &agent->config.settings);
 	return good;
 }

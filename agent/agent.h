@@ -11,6 +11,7 @@
 #include "agent/net/transport.h"
 #include "agent/sd_notify.h"
 #include "proto/core.h"
+#include "proto/health/host_status.h"
 #include "store/config_files.h"
 
 struct agent {
@@ -27,23 +28,17 @@ struct agent {
 	struct state_db *keep;
 	bool cant_write; /* what it keeps */
 	struct control *control;
-	struct alarms *alarms;
 	struct notify service;         /* the service manager, which wants to hear that we live */
 	struct xfr_server *xfr_server; /* gives the zone to the name server */
-	bool is_listening, has_vpn;    /* has_vpn: this machine has its address there */
+	bool is_listening;             /* for sessions, at the VPN address */
 	uint64_t config_stamp;         /* of the operator's files, when they were read */
 	uint64_t files_seen;           /* the same, when they were looked at last */
 	struct fault files_fault;      /* what is wrong with them since then; its text is "": nothing */
-	char listen_words[128];        /* why it doesn't listen; "": it does */
-	struct address new_address; /* the public one, if it isn't that of meshd.conf any more; length 0: it
-	                               is, or nobody knows */
+	struct host_status host;       /* as last passed to the core */
 	struct log log;
 };
 
 struct timestamp agent_now(void);
-
-/* From now on in the language of meshd.conf, or else in this one. */
-void agent_speak(const struct agent *agent, const char *language);
 
 /* Reads the files again. False: one is wrong, see files_fault, and what was read before still counts. */
 bool agent_reload(struct agent *agent);

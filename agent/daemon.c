@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/alerts.h"
 #include "agent/control/server.h"
 #include "agent/jobs/codec.h"
 #include "agent/jobs/pool.h"
@@ -22,6 +21,7 @@
 #include "agent/net/xfr_server.h"
 #include "agent/sd_notify.h"
 #include "agent/state_restore.h"
+#include "proto/context.h"
 #include "proto/util/alloc.h"
 #include "store/state_db.h"
 
@@ -159,23 +159,16 @@ static void listen_in_vpn(struct agent *agent)
 	bool was_listening = agent->is_listening;
 	const char *reason = "";
 
-	agent->has_vpn = sockaddr_is_here(&endpoint->address);
-	if (!agent->has_vpn)
+	agent->host.lacks_vpn_address = !sockaddr_is_here(&endpoint->address);
+	if (agent->host.lacks_vpn_address)
 		transport_lose(agent->transport);
-	agent->is_listening = agent->has_vpn && transport_listen(agent->transport, &endpoint->address,
-	                                                endpoint->port, &reason) == RESULT_OK;
-	if (agent->is_listening)
-		agent->listen_words[0] = '\0';
-	else if (!agent->has_vpn)
-		snprintf(agent->listen_words, sizeof agent->listen_words,
-		        "this machine doesn't have the address %s. Is the VPN up?",
-		        address_text(&endpoint->address).text);
-	else
-		snprintf(agent->listen_words, sizeof agent->listen_words, "%s", reason);
+	agent->is_listening =
+	        !agent->host.lacks_vpn_address &&
+	        transport_listen(agent->transport, &endpoint->address, endpoint->port, &reason) == RESULT_OK;
+	sanitize_text(text_bytes(agent->is_listening ? "" : reason), agent->host.listen_error);
+	core_set_host_status(agent->core, &agent->host);
 	if (was_listening == agent->is_listening)
 		return;
-	if (!agent->is_listening)
-		agent_log(agent, agent->listen_words);
 	core_route_hint(agent->core, agent_now(), &(struct address){.length = 0});
 }
 
@@ -188,7 +181,7 @@ static void look_at_public_address(struct agent *agent)
 	bool is_new = source.length > 0 && address_compare(&source, &settings->public4) != 0 &&
 	              settings_is_public(settings, &source);
 
-	agent->new_address = is_new ? source : (struct address){.length = 0};
+	agent->host.new_public_address = is_new ? source : (struct address){.length = 0};
 }
 
 static void write_kept(struct agent *agent)
@@ -214,6 +207,7 @@ static void on_look(uv_timer_t *timer)
 {
 	struct agent *agent = timer->data;
 	uint64_t stamp = config_stamp(&agent->paths);
+	const char *pending_zone;
 
 	notify_send(&agent->service, "WATCHDOG=1\n");
 	/* Somebody may just be writing them. */
@@ -222,6 +216,10 @@ static void on_look(uv_timer_t *timer)
 	agent->files_seen = stamp;
 	listen_in_vpn(agent);
 	look_at_public_address(agent);
+	pending_zone = xfr_server_pending_zone(agent->xfr_server);
+	snprintf(agent->host.pending_zone, sizeof agent->host.pending_zone, "%s",
+	        pending_zone != NULL ? pending_zone : "");
+	core_set_host_status(agent->core, &agent->host);
 	write_kept(agent);
 }
 
@@ -279,7 +277,6 @@ static void finish(struct agent *agent)
 {
 	state_db_flush(agent->keep);
 	control_destroy(agent->control);
-	alarms_destroy(agent->alarms);
 	xfr_server_destroy(agent->xfr_server);
 	transport_destroy(agent->transport);
 	jobs_destroy(agent->jobs);
@@ -328,7 +325,7 @@ int daemon_run(const struct paths *paths)
 		uv_signal_start(&agent.signals[i], on_signal, numbers[i]);
 	}
 	state_restore(&agent);
-	agent.control = control_create(&agent, &reason);
+	agent.control = control_create(&agent.loop, path_of(paths->run, "control.sock"), &agent, &reason);
 	if (agent.control == NULL) {
 		fprintf(stderr, "%s: %s\n", path_of(paths->run, "control.sock"), reason);
 		return 1;
@@ -338,7 +335,6 @@ int daemon_run(const struct paths *paths)
 	if (agent.config.settings.name[0] == '\0')
 		return 2;
 	listen_in_vpn(&agent);
-	agent.alarms = alarms_create(&agent);
 	log_event(&agent.log, &(struct event){.code = EVENT_STARTED});
 	notify_send(&agent.service, "READY=1\n");
 	uv_run(&agent.loop, UV_RUN_DEFAULT);

@@ -47,6 +47,11 @@ static const struct {
 
         [EVENT_HEALTH_OK] = {LOG_NOTICE, "health ok"},
         [EVENT_HEALTH_FAILED] = {LOG_WARNING, "health failed"},
+        [EVENT_WARNING_RAISED] = {LOG_WARNING, "warning raised"},
+        [EVENT_WARNING_CLEARED] = {LOG_INFO, "warning cleared"},
+        [EVENT_ALERT_RAISED] = {LOG_ERR, "alert raised"},
+        [EVENT_ALERT_CLEARED] = {LOG_NOTICE, "alert cleared"},
+        [EVENT_ALERT_FAILED] = {LOG_ERR, "alert not mailed"},
 
         [EVENT_STARTED] = {LOG_NOTICE, "started"},
         [EVENT_STOPPED] = {LOG_NOTICE, "stopped"},

@@ -7,10 +7,12 @@ openssl = [dependency('libssl'), dependency('libcrypto')]
 codec_lib = static_library('codec', 'jobs/codec.c', 'jobs/fields.c', dependencies: proto_dep)
 codec_dep = declare_dependency(link_with: codec_lib, dependencies: proto_dep)
 
-agent_deps = [store_dep, codec_dep, libuv, ldns, openssl]
+agent_deps = [store_dep, codec_dep, libuv, ldns, openssl, jansson]
 agent_lib = static_library('agent',
   'agent.c',
-  'alerts.c',
+  'control/commands.c',
+  'control/json.c',
+  'control/policy.c',
   'control/server.c',
   'daemon.c',
   'jobs/dns.c',
@@ -24,14 +26,6 @@ agent_lib = static_library('agent',
   'net/sockaddr.c',
   'net/transport.c',
   'net/xfr_server.c',
-  'report/letout.c',
-  'report/lists.c',
-  'report/page.c',
-  'report/remarks.c',
-  'report/report.c',
-  'report/sentence.c',
-  'report/status.c',
-  'report/troubles.c',
   'sd_notify.c',
   'state_restore.c',
   include_directories: root_inc,

@@ -40,7 +40,15 @@ bool load_config(const struct cli *cli, struct config *out);
 bool read_domain(const char *word, char out[DOMAIN_LENGTH_MAX + 1]);
 
 /* The commands. */
-enum status command_ask(struct cli *cli);
+enum status command_why(struct cli *cli);
+enum status command_check(struct cli *cli);
+enum status command_domains(struct cli *cli);
+enum status command_queue_list(struct cli *cli);
+enum status command_log(struct cli *cli);
+enum status command_metrics(struct cli *cli);
+enum status command_policy(struct cli *cli);
+enum status command_outbound_pins(struct cli *cli);
+enum status command_codes(struct cli *cli);
 enum status command_status(struct cli *cli);
 enum status command_members(struct cli *cli);
 enum status command_queue(struct cli *cli);

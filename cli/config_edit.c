@@ -116,12 +116,12 @@ bool edit_line(struct edit *edit, enum file file, unsigned field, const char *wo
 /* It reads the files by itself some seconds later, too. */
 static enum status tell_meshd(const struct cli *cli)
 {
-	char *answer;
-	enum status status = client_ask(cli, "reload", 0, NULL, &answer);
+	json_t *answer;
+	enum status status = client_call(cli, "reload", 0, NULL, &answer);
 
 	if (status == FAILED)
-		put_text(stderr, answer);
-	free(answer);
+		client_fail_with(cli, answer);
+	json_decref(answer);
 	return status == FAILED ? FAILED : GOOD;
 }
 

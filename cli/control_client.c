@@ -5,83 +5,173 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 #include <sys/un.h>
 #include <unistd.h>
 
-/* One line; tabs part its words. */
-static void put_word(FILE *out, const char *word)
-{
-	fputc('\t', out);
-	for (; *word != '\0'; word++)
-		fputc((unsigned char)*word < ' ' ? ' ' : *word, out);
-}
+#include "cli/render/config_error.h"
+#include "cli/render/text.h"
+#include "proto/util/assert.h"
 
-static int open_socket(const struct cli *cli)
-{
-	struct sockaddr_un endpoint = {.sun_family = AF_UNIX};
-	const char *path = path_of(cli->paths.run, "control.sock");
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+enum {
+	TIMEOUT_S = 60,                        /* without a byte; `check` takes up to 12 s */
+	RESPONSE_SIZE_MAX = 128 * 1024 * 1024, /* `members` lists the domains of up to 64 MiB of cards */
+};
 
-	if (strlen(path) >= sizeof endpoint.sun_path) {
-		close(fd);
+/* Returns a connected socket, or -1 with errno set. */
+static int connect_to_meshd(const struct cli *cli)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	struct timeval timeout = {.tv_sec = TIMEOUT_S};
+	int length = snprintf(address.sun_path, sizeof address.sun_path, "%s/control.sock", cli->paths.run);
+	int fd, error;
+
+	if (length < 0 || (size_t)length >= sizeof address.sun_path) {
 		errno = ENAMETOOLONG;
 		return -1;
 	}
-	memcpy(endpoint.sun_path, path, strlen(path) + 1);
-	if (fd < 0 || connect(fd, (struct sockaddr *)&endpoint, sizeof endpoint) == 0)
+	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return -1;
+	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+	if (connect(fd, (struct sockaddr *)&address, sizeof address) == 0)
 		return fd;
+	error = errno;
 	close(fd);
+	errno = error;
 	return -1;
 }
 
-enum status client_ask(
-        const struct cli *cli, const char *command, unsigned count, char *const *words, char **answer)
+/* Returns the request as a line to free(). An argument that is not UTF-8 becomes "?", which matches nothing.
+ */
+static char *encode_request(const char *command, unsigned count, char *const *arguments)
 {
-	int fd = open_socket(cli);
-	char *text, *line = NULL;
-	size_t length = 0;
-	FILE *out;
-	enum status status;
+	json_t *list = json_array();
+	json_t *request = json_pack("{s:s, s:o}", "command", command, "arguments", list);
+	char *text, *line;
+
+	MEMORY(request != NULL);
+	for (unsigned i = 0; i < count; i++) {
+		json_t *argument = json_string(arguments[i]);
+
+		json_array_append_new(list, argument != NULL ? argument : json_string("?"));
+	}
+	text = json_dumps(request, JSON_COMPACT);
+	MEMORY(text != NULL && asprintf(&line, "%s\n", text) > 0);
+	free(text);
+	json_decref(request);
+	return line;
+}
+
+struct response_reader {
+	int fd;
+	size_t total;
+	int error; /* errno of the read that failed; 0: none did */
+};
+
+/* Reads for json_load_callback(). */
+static size_t read_response(void *buffer, size_t size, void *context)
+{
+	struct response_reader *reader = context;
+	ssize_t length = read(reader->fd, buffer, size);
+
+	if (length < 0)
+		reader->error = errno == EAGAIN ? ETIMEDOUT : errno;
+	else
+		reader->total += (size_t)length;
+	if (reader->total > RESPONSE_SIZE_MAX)
+		reader->error = EMSGSIZE;
+	return reader->error == 0 ? (size_t)length : (size_t)-1;
+}
+
+/* Sends `line` and closes `fd`. Returns the response, or NULL with errno set. */
+static json_t *exchange(int fd, const char *line)
+{
+	struct response_reader reader = {.fd = fd};
+	json_t *response = NULL;
+
+	if (send(fd, line, strlen(line), MSG_NOSIGNAL) == (ssize_t)strlen(line))
+		response = json_load_callback(read_response, &reader, 0, NULL);
+	close(fd);
+	if (reader.error != 0)
+		errno = reader.error;
+	else
+		errno = reader.total == 0 ? ECONNRESET : EPROTO;
+	return response;
+}
+
+enum status client_call(
+        const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **answer)
+{
+	int fd = connect_to_meshd(cli);
+	enum status status = GOOD;
+	json_t *response;
+	char *line;
+	int error;
 
 	*answer = NULL;
 	if (fd < 0)
 		return NO_MESHD;
-	out = open_memstream(&line, &length);
-	fprintf(out, "%s\t%s\t%s", i18n_language(), cli->is_json ? "json" : "text", command);
-	for (unsigned i = 0; i < count; i++)
-		put_word(out, words[i]);
-	fputc('\n', out);
-	fclose(out);
-	if (send(fd, line, length, MSG_NOSIGNAL) != (ssize_t)length) {
-		free(line);
-		close(fd);
-		return NO_MESHD;
+	line = encode_request(command, count, arguments);
+	response = exchange(fd, line);
+	error = errno;
+	*answer = json_incref(json_object_get(response, "result"));
+	if (*answer == NULL) {
+		*answer = json_incref(field_object(response, "error"));
+		status = *answer != NULL ? FAILED : NO_MESHD;
 	}
+	json_decref(response);
 	free(line);
-	text = file_text_of(fd);
-	if (text == NULL || text[0] == '\0' || text[1] != '\n') {
-		free(text);
-		errno = ECONNRESET;
-		return NO_MESHD;
-	}
-	status = text[0] == '0' ? GOOD : FAILED;
-	memmove(text, text + 2, strlen(text + 2) + 1);
-	*answer = text;
+	errno = error;
 	return status;
 }
 
 enum status client_fail(const struct cli *cli)
 {
+	int error = errno;
 	char remedy[128];
 
-	if (errno == EACCES || errno == EPERM) {
+	if (error == EACCES || error == EPERM) {
 		fail(_("type it as root"), "%s", _("only root and the group meshd may ask meshd"));
-	} else if (errno == ENOENT || errno == ECONNREFUSED) {
+	} else if (error == ENOENT || error == ECONNREFUSED) {
 		snprintf(remedy, sizeof remedy, "systemctl enable --now meshd@%s; meshctl doctor",
 		        cli->paths.net);
 		fail(remedy, _("meshd doesn't run for the net %s"), cli->paths.net);
 	} else {
-		fail("meshctl doctor", _("meshd doesn't answer: %s"), strerror(errno));
+		fail("meshctl doctor", _("meshd doesn't answer: %s"), strerror(error));
 	}
 	return NO_MESHD;
+}
+
+enum status client_fail_with(const struct cli *cli, const json_t *error)
+{
+	const json_t *config_error = field_object(error, "config_error");
+	struct rendered_config_error rendered;
+
+	if (config_error == NULL)
+		return fail("meshctl doctor", _("meshd refuses the request: %s"), field_text(error, "code"));
+	rendered = render_config_error(config_error, cli->paths.net);
+	return fail(rendered.remedy.text, _("%s\nmeshd goes on with the last good configuration."),
+	        rendered.message.text);
+}
+
+enum status client_find_member(const struct cli *cli, char *word, json_t **member)
+{
+	json_t *matches;
+	enum status status = client_call(cli, "find", 1, &word, &matches);
+
+	*member = NULL;
+	if (status == NO_MESHD)
+		return status;
+	for (size_t i = 0; i < json_array_size(matches) && *member == NULL; i++) {
+		json_t *match = json_array_get(matches, i);
+		bool is_friend_by_name =
+		        field_flag(match, "is_friend") && strcmp(field_text(match, "name"), word) == 0;
+
+		if (is_friend_by_name || json_array_size(matches) == 1)
+			*member = json_incref(match);
+	}
+	json_decref(matches);
+	return *member != NULL ? GOOD : FAILED;
 }

@@ -1,15 +1,35 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Asks meshd over its control socket. The protocol stands in agent/control/server.h.
+ * The client of meshd's control socket (doc/control-protocol.md).
  */
 #pragma once
 
+#include <jansson.h>
+
 #include "cli/cli.h"
 
-/* GOOD or FAILED as meshd says; *answer is its text, the caller's. NO_MESHD: it doesn't run, or we may not
- * ask; *answer is NULL and errno says why. */
-enum status client_ask(
-        const struct cli *cli, const char *command, unsigned count, char *const *words, char **answer);
+/*
+ * Sends one command and waits for the response. Prints nothing. The caller json_decref()s `*answer`.
+ *
+ * GOOD       `*answer` is the result.
+ * FAILED     `*answer` is meshd's error object.
+ * NO_MESHD   `*answer` is NULL, and errno says why: meshd is not running, access is denied, it does not
+ *            answer in time, or the response is not understood.
+ */
+enum status client_call(
+        const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **answer);
 
-/* Says why meshd couldn't be asked. NO_MESHD. */
+/* Reports NO_MESHD of client_call() to the operator, from errno. Returns NO_MESHD. */
 enum status client_fail(const struct cli *cli);
+
+/* Reports an error object of client_call() to the operator. Returns FAILED. */
+enum status client_fail_with(const struct cli *cli, const json_t *error);
+
+/*
+ * Resolves `word`, a name or a prefix of a key, to one member. The operator's name for a friend wins over
+ * names that members chose themselves; otherwise a word that matches several members means none.
+ *
+ * Returns GOOD with the member's object in `*member`, which the caller json_decref()s; FAILED if there is no
+ * such member; or NO_MESHD. Prints nothing.
+ */
+enum status client_find_member(const struct cli *cli, char *word, json_t **member);

@@ -23,15 +23,15 @@ static const struct command {
 } commands[] = {
         {"status", "[--watch]", 0, 1, command_status, LOOK,
                 N_("does mail arrive? If not: why, and what to do")},
-        {"why", N_("DOMAIN"), 1, 1, command_ask, LOOK, N_("the way of this domain's mail, step by step")},
-        {"check", N_("[DOMAIN]"), 0, 1, command_ask, LOOK, N_("tests it now")},
+        {"why", N_("DOMAIN"), 1, 1, command_why, LOOK, N_("the way of this domain's mail, step by step")},
+        {"check", N_("[DOMAIN]"), 0, 1, command_check, LOOK, N_("tests it now")},
         {"members", "[--page]", 0, 1, command_members, LOOK,
                 N_("who is in the mesh, and who brings your mail; as a page for friends")},
-        {"domains", "", 0, 0, command_ask, LOOK, N_("for which domains this server takes friends' mail")},
+        {"domains", "", 0, 0, command_domains, LOOK, N_("for which domains this server takes friends' mail")},
         {"queue", N_("[hold|release|flush NAME]"), 0, 2, command_queue, LOOK,
                 N_("mail that waits; of a member or domain: keep it, let it go, try it now")},
-        {"log", N_("[WORD]"), 0, 1, command_ask, LOOK, N_("what has happened")},
-        {"metrics", "", 0, 0, command_ask, LOOK, N_("numbers for Prometheus")},
+        {"log", N_("[WORD]"), 0, 1, command_log, LOOK, N_("what has happened")},
+        {"metrics", "", 0, 0, command_metrics, LOOK, N_("numbers for Prometheus")},
         {"init", N_("[--yes] [--SETTING VALUE]..."), 0, 60, command_init, BEGIN,
                 N_("makes this server's key and its files")},
         {"key", "", 0, 0, command_key, BEGIN, N_("the line that you give to a friend")},
@@ -48,8 +48,9 @@ static const struct command {
         {"deny", N_("NAME|KEY"), 1, 1, command_deny, DECIDE, N_("nothing more for this member")},
         {"drain", "[off]", 0, 1, command_drain, GO, N_("take no friends' mail for a while")},
         {"leave", "", 0, 0, command_leave, GO, N_("takes no more friends' mail, and says how to leave")},
-        {"let-out", "KEY [SENDER]", 1, 2, command_ask, FOR_PROGRAMS, ""},
-        {"exits", "", 0, 0, command_ask, FOR_PROGRAMS, ""},
+        {"policy", "KEY [SENDER]", 1, 2, command_policy, FOR_PROGRAMS, ""},
+        {"outbound-pins", "", 0, 0, command_outbound_pins, FOR_PROGRAMS, ""},
+        {"codes", "", 0, 0, command_codes, FOR_PROGRAMS, ""},
 };
 enum { COMMANDS = sizeof commands / sizeof *commands };
 
@@ -176,7 +177,7 @@ int main(int argc, char **argv)
 		fail("", _("\"%s\" is no name of a net. It has a to z, 0 to 9, - and _"), net);
 		return USAGE;
 	}
-	if (net != NULL || command->run == command_init)
+	if (net != NULL || command->run == command_init || command->run == command_codes)
 		paths_init(&cli.paths, prefix, net != NULL ? net : "");
 	else if (!find_net(&cli, prefix))
 		return FAILED;

@@ -45,6 +45,8 @@ void core_destroy(struct core *core)
 	reachability_fini(&core->reachability);
 	delegation_fini(&core->delegation);
 	path_checks_fini(&core->path_checks);
+	warnings_fini(&core->warnings);
+	alerts_fini(&core->alerts);
 	context_fini(&core->ctx);
 	sodium_memzero(core, sizeof *core);
 	free(core);
@@ -61,6 +63,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		routes_restore(&core->routes, name + 4, value);
 	else if (strncmp(name, "list ", 5) == 0)
 		relay_status_restore(&core->relay_status, name + 5, value);
+	else if (strncmp(name, "alert ", 6) == 0)
+		alerts_restore(&core->alerts, name + 6, value);
 }
 
 void core_settings(struct core *core, struct timestamp now, const struct settings *settings)
@@ -174,8 +178,10 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 	case JOB_ROUTE_MAPS:
 		routes_on_maps_written(&core->routes, ctx, result);
 		break;
-	case JOB_FLUSH:
 	case JOB_ALERT_MAIL:
+		alerts_on_result(&core->alerts, ctx, result);
+		break;
+	case JOB_FLUSH:
 	case JOBS:
 		break; /* nothing depends on the outcome; the agent logs a failure */
 	}
@@ -218,8 +224,13 @@ void core_check(struct core *core, struct timestamp now)
 void core_refresh_health(struct core *core, struct timestamp now)
 {
 	core->ctx.now = now;
-	core->path_checks.look_ms = 0;
+	core->path_checks.timer = core->warnings.timer = (struct health_timer){0};
 	core_run_all(core);
+}
+
+void core_set_host_status(struct core *core, const struct host_status *status)
+{
+	core->host = *status;
 }
 
 void core_tick(struct core *core, struct timestamp now)

@@ -49,6 +49,10 @@ void core_check(struct core *core, struct timestamp now);
 /* A person is about to read how this node's domains fare: by what is known now. */
 void core_refresh_health(struct core *core, struct timestamp now);
 
+/* Copies what the agent knows of this machine. The next health check reads it; nothing else does. */
+struct host_status;
+void core_set_host_status(struct core *core, const struct host_status *status);
+
 /* Logs an event of the daemon through the rate limit of the core. `event` is borrowed. */
 struct event;
 void core_log(struct core *core, struct timestamp now, const struct event *event);

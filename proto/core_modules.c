@@ -156,12 +156,57 @@ static void run_zone(struct core *core)
 	zone_run(&core->zone, &core->ctx, &view);
 }
 
+struct health_inputs core_health_inputs(const struct core *core)
+{
+	return (struct health_inputs){
+	        .host = &core->host,
+	        .members = &core->members,
+	        .peers = &core->peers,
+	        .announce = &core->announce,
+	        .mta = &core->mta,
+	        .mx_monitor = &core->mx_monitor,
+	        .routes = &core->routes,
+	        .queue = &core->queue,
+	        .home_monitor = &core->home_monitor,
+	        .relay_status = &core->relay_status,
+	        .delegation = &core->delegation,
+	        .reachability = &core->reachability,
+	        .zone = &core->zone,
+	};
+}
+
 static void run_path_checks(struct core *core)
 {
-	struct path_view view = {core_zone_view(core), &core->mx_monitor, &core->relay_status,
-	        announce_is_cloned(&core->announce, &core->ctx)};
+	struct health_inputs inputs = core_health_inputs(core);
 
-	path_checks_run(&core->path_checks, &core->ctx, &view);
+	path_checks_run(&core->path_checks, &core->ctx, &inputs);
+}
+
+static int64_t path_checks_due(const struct core *core)
+{
+	return path_checks_deadline(&core->path_checks);
+}
+
+static void run_warnings(struct core *core)
+{
+	struct health_inputs inputs = core_health_inputs(core);
+
+	warnings_run(&core->warnings, &core->ctx, &inputs, &core->path_checks);
+}
+
+static int64_t warnings_due(const struct core *core)
+{
+	return warnings_deadline(&core->warnings);
+}
+
+static void run_alerts(struct core *core)
+{
+	alerts_run(&core->alerts, &core->ctx, &core->path_checks);
+}
+
+static int64_t alerts_due(const struct core *core)
+{
+	return alerts_deadline(&core->alerts, &core->path_checks);
 }
 
 static void run_event_log(struct core *core)
@@ -201,7 +246,9 @@ static const struct module {
         {run_zone, NULL},
 
         /* What it tells its operator */
-        {run_path_checks, NULL},
+        {run_path_checks, path_checks_due},
+        {run_warnings, warnings_due},
+        {run_alerts, alerts_due},
         {run_event_log, event_log_due},
 };
 enum { MODULES = sizeof modules / sizeof *modules };

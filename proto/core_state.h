@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The rooms of a core. For core.c, and for the report to people.
+ * The state of a core: one struct for each module. Private to proto/ and its tests; others use core_view.h.
  */
 #pragma once
 
 #include "proto/announce/announce.h"
 #include "proto/core.h"
-#include "proto/health/path_check.h"
+#include "proto/health/alerts.h"
+#include "proto/health/warnings.h"
 #include "proto/membership/trust_graph.h"
 #include "proto/relay/relay_status.h"
 
@@ -28,6 +29,9 @@ struct core {
 	struct reachability reachability; /* relays as strangers see them */
 	struct zone zone;                 /* what this publisher's name server copies */
 	struct path_checks path_checks;   /* how mail comes to this node's own domains */
+	struct warnings warnings;         /* what else the operator should know */
+	struct alerts alerts;             /* what the operator was mailed */
+	struct host_status host;          /* what the agent knows of this machine */
 
 	bool is_dirty;                          /* an input has arrived: all modules must run */
 	int64_t deadlines_ms[CORE_MODULES_MAX]; /* monotonic; of each module after the last pass */
@@ -41,3 +45,6 @@ void core_run_due(struct core *core);
 void core_run_all(struct core *core);
 
 struct zone_view core_zone_view(const struct core *core);
+
+/* Returns pointers to the modules that the health checks read. */
+struct health_inputs core_health_inputs(const struct core *core);

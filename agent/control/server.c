@@ -4,254 +4,228 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "agent/control/commands.h"
 #include "proto/util/alloc.h"
+#include "proto/util/assert.h"
 
 enum {
 	CLIENTS_MAX = 32,
-	LINE_MAX_BYTES = 8192,
-	WORDS_MAX = 16,
-	CLIENT_MS = 60000,
-	CHECK_MS = 12000,
-	CHECK_STEP_MS = 300
+	BACKLOG = 16,
+	REQUEST_SIZE_MAX = 8192,   /* with the newline */
+	CLIENT_TIMEOUT_MS = 60000, /* to send the request, and again to read the response */
+	CHECK_TIMEOUT_MS = 12000,  /* then `check` answers with what is known */
+	CHECK_FIRST_POLL_MS = 600, /* lets our relays' reports come in */
+	CHECK_POLL_MS = 300,
 };
 
-/* --- commands --------------------------------------------------------------------------------------------
- */
-
-static const struct command {
-	const char *name;
-	bool (*report)(struct agent *agent, const struct request *request, FILE *out);
-} commands[] = {
-        {"status", report_status}, {"why", report_why}, {"check", report_check}, {"find", report_find},
-        {"members", report_members}, {"domains", report_domains}, {"queue", report_queue},
-        {"log", report_log}, {"metrics", report_metrics}, {"reload", report_reload},
-        {"let-out", report_let_out}, /* for the mail server */
-        {"exits", report_exits},     /* for its setup */
+struct client {
+	LIST_ENTRY(client) link;
+	struct control *control; /* NULL once the client is closing */
+	uv_pipe_t pipe;
+	uv_timer_t timer;
+	unsigned open_handles;
+	char input[REQUEST_SIZE_MAX];
+	size_t input_length;
+	json_t *request;            /* NULL: not complete, or not JSON */
+	uint64_t check_deadline_ms; /* loop time */
+	char *response;
+	uv_write_t write;
 };
-
-bool control_answer(struct agent *agent, const struct request *request, FILE *out)
-{
-	unsigned i = 0;
-	bool good = false;
-
-	agent_speak(agent, request->language);
-	while (i < sizeof commands / sizeof *commands && strcmp(commands[i].name, request->words[0]) != 0)
-		i++;
-	if (i < sizeof commands / sizeof *commands)
-		good = commands[i].report(agent, request, out);
-	else
-		fprintf(out, "meshd doesn't know the command %s\n", request->words[0]);
-	agent_speak(agent, getenv("LANG"));
-	return good;
-}
-
-/* --- clients ---------------------------------------------------------------------------------------------
- */
 
 struct control {
 	struct agent *agent;
-	uv_pipe_t pipe;
-	unsigned relay_status;
+	uv_pipe_t listener;
+	LIST_HEAD(, client) clients;
+	unsigned client_count;
 };
 
-struct control_client {
-	uv_pipe_t pipe;
-	uv_timer_t timer;
-	struct control *control;
-	char line[LINE_MAX_BYTES];
-	size_t length;
-	char *answer;
-	size_t answer_length;
-	uv_write_t write;
-	int open;
-	int64_t until_ms; /* a check ends then */
-	struct request request;
-};
-
-static void on_closed(uv_handle_t *handle)
+static void on_client_handle_closed(uv_handle_t *handle)
 {
-	struct control_client *client = handle->data;
+	struct client *client = handle->data;
 
-	if (--client->open > 0)
+	if (--client->open_handles > 0)
 		return;
-	client->control->relay_status--;
-	free(client->answer);
+	json_decref(client->request);
+	free(client->response);
 	free(client);
 }
 
-static void client_close(struct control_client *client)
+static void client_close(struct client *client)
 {
-	if (uv_is_closing((uv_handle_t *)&client->pipe))
+	if (client->control == NULL)
 		return;
-	uv_close((uv_handle_t *)&client->pipe, on_closed);
-	uv_close((uv_handle_t *)&client->timer, on_closed);
+	LIST_REMOVE(client, link);
+	client->control->client_count--;
+	client->control = NULL;
+	uv_close((uv_handle_t *)&client->pipe, on_client_handle_closed);
+	uv_close((uv_handle_t *)&client->timer, on_client_handle_closed);
 }
 
-static void on_late(uv_timer_t *timer)
+static void on_timeout(uv_timer_t *timer)
 {
 	client_close(timer->data);
 }
 
-static void on_told(uv_write_t *write, int status)
+static void on_written(uv_write_t *write, int status)
 {
 	(void)status;
-	client_close(write->data);
+	client_close(write->handle->data);
 }
 
-static void reply(struct control_client *client)
+static void respond(struct client *client)
 {
-	FILE *out = open_memstream(&client->answer, &client->answer_length);
-	uv_buf_t buffer;
-	bool good;
+	static char newline[] = "\n";
+	json_t *response = control_execute(client->control->agent, client->request);
+	uv_buf_t buffers[2];
 
-	core_refresh_health(client->control->agent->core, agent_now());
-	fputs("0\n", out);
-	good = control_answer(client->control->agent, &client->request, out);
-	fclose(out);
-	client->answer[0] = good ? '0' : '1';
-	buffer = uv_buf_init(client->answer, (unsigned)client->answer_length);
-	client->write.data = client;
-	uv_timer_start(&client->timer, on_late, CLIENT_MS, 0);
-	uv_write(&client->write, (uv_stream_t *)&client->pipe, &buffer, 1, on_told);
-}
-
-/* What `check` has asked for comes in meanwhile. */
-static void on_check(uv_timer_t *timer)
-{
-	struct control_client *client = timer->data;
-
-	if (agent_now().mono_ms < client->until_ms && !report_is_checked(client->control->agent))
-		return;
-	uv_timer_stop(timer);
-	reply(client);
-}
-
-static void serve(struct control_client *client)
-{
-	struct agent *agent = client->control->agent;
-	char *words[WORDS_MAX], *save = NULL;
-	unsigned count = 0;
-
-	for (char *word = strtok_r(client->line, "\t", &save); word != NULL && count < WORDS_MAX;
-	        word = strtok_r(NULL, "\t", &save))
-		words[count++] = word;
-	if (count < 3) {
+	client->response = json_dumps(response, JSON_COMPACT);
+	json_decref(response);
+	MEMORY(client->response != NULL);
+	buffers[0] = uv_buf_init(client->response, (unsigned)strlen(client->response));
+	buffers[1] = uv_buf_init(newline, 1);
+	uv_timer_start(&client->timer, on_timeout, CLIENT_TIMEOUT_MS, 0);
+	if (uv_write(&client->write, (uv_stream_t *)&client->pipe, buffers, 2, on_written) != 0)
 		client_close(client);
+}
+
+static void on_check_poll(uv_timer_t *timer)
+{
+	struct client *client = timer->data;
+
+	if (uv_now(timer->loop) >= client->check_deadline_ms || control_is_ready(client->control->agent))
+		respond(client);
+}
+
+static void on_request(struct client *client, size_t length)
+{
+	client->request = json_loadb(client->input, length, JSON_REJECT_DUPLICATES, NULL);
+	if (!control_begin(client->control->agent, client->request)) {
+		respond(client);
 		return;
 	}
-	client->request = (struct request){
-	        .language = words[0], .is_json = strcmp(words[1], "json") == 0, .count = count - 2};
-	for (unsigned i = 2; i < count; i++)
-		client->request.words[i - 2] = words[i];
-	if (strcmp(words[2], "check") != 0) {
-		reply(client);
-		return;
-	}
-	core_check(agent->core, agent_now());
-	client->until_ms = agent_now().mono_ms + CHECK_MS;
-	uv_timer_start(&client->timer, on_check, 2 * CHECK_STEP_MS, CHECK_STEP_MS);
+	client->check_deadline_ms = uv_now(client->timer.loop) + CHECK_TIMEOUT_MS;
+	uv_timer_start(&client->timer, on_check_poll, CHECK_FIRST_POLL_MS, CHECK_POLL_MS);
 }
 
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 {
-	struct control_client *client = handle->data;
+	struct client *client = handle->data;
+	size_t space = sizeof client->input - client->input_length;
 
+	/* With no space left libuv reports UV_ENOBUFS, which closes the client. */
 	(void)suggested;
-	*buffer =
-	        uv_buf_init(client->line + client->length, (unsigned)(sizeof client->line - client->length));
+	*buffer = uv_buf_init(client->input + client->input_length, (unsigned)space);
 }
 
-static void on_line(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
+static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 {
-	struct control_client *client = stream->data;
-	char *end;
+	struct client *client = stream->data;
+	const char *newline;
 
 	(void)buffer;
-	if (length < 0 || client->length + (size_t)length == sizeof client->line) {
+	if (length < 0) {
 		client_close(client);
 		return;
 	}
-	client->length += (size_t)length;
-	end = memchr(client->line, '\n', client->length);
-	if (end == NULL)
+	client->input_length += (size_t)length;
+	newline = memchr(client->input, '\n', client->input_length);
+	if (newline == NULL)
 		return;
-	*end = '\0';
 	uv_read_stop(stream);
-	serve(client);
+	on_request(client, (size_t)(newline - client->input));
 }
 
-static void on_client(uv_stream_t *server, int status)
+static void on_connection(uv_stream_t *listener, int status)
 {
-	struct control *control = server->data;
-	struct control_client *client;
+	struct control *control = listener->data;
+	struct client *client;
 
 	if (status < 0)
 		return;
 	client = allocate(1, sizeof *client);
 	client->control = control;
-	client->open = 2;
+	LIST_INSERT_HEAD(&control->clients, client, link);
+	control->client_count++;
+	uv_pipe_init(listener->loop, &client->pipe, 0);
+	uv_timer_init(listener->loop, &client->timer);
 	client->pipe.data = client->timer.data = client;
-	control->relay_status++;
-	uv_pipe_init(&control->agent->loop, &client->pipe, 0);
-	uv_timer_init(&control->agent->loop, &client->timer);
-	uv_timer_start(&client->timer, on_late, CLIENT_MS, 0);
-	if (uv_accept(server, (uv_stream_t *)&client->pipe) != 0 || control->relay_status > CLIENTS_MAX)
+	client->open_handles = 2;
+	uv_timer_start(&client->timer, on_timeout, CLIENT_TIMEOUT_MS, 0);
+	if (uv_accept(listener, (uv_stream_t *)&client->pipe) != 0 || control->client_count > CLIENTS_MAX ||
+	        uv_read_start((uv_stream_t *)&client->pipe, on_alloc, on_read) != 0)
 		client_close(client);
-	else
-		uv_read_start((uv_stream_t *)&client->pipe, on_alloc, on_line);
 }
 
-/* Does somebody answer there? Else a dead meshd has left it. */
-static bool is_served(const char *path)
+/* Tests whether a process accepts connections at `path`. */
+static bool is_in_use(const char *path)
 {
-	struct sockaddr_un endpoint = {.sun_family = AF_UNIX};
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	bool is = false;
+	bool is_connected;
 
-	snprintf(endpoint.sun_path, sizeof endpoint.sun_path, "%s", path);
-	if (fd >= 0) {
-		is = connect(fd, (struct sockaddr *)&endpoint, sizeof endpoint) == 0;
-		close(fd);
-	}
-	return is;
+	if (fd < 0)
+		return false;
+	snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
+	is_connected = connect(fd, (struct sockaddr *)&address, sizeof address) == 0;
+	close(fd);
+	return is_connected;
 }
 
-struct control *control_create(struct agent *agent, const char **words)
+/* Returns 0 or a libuv error. */
+static int listen_at(uv_pipe_t *listener, const char *path)
 {
-	const char *path = path_of(agent->paths.run, "control.sock");
+	int status;
+
+	unlink(path);
+	status = uv_pipe_bind(listener, path);
+	if (status != 0)
+		return status;
+	if (chmod(path, 0660) != 0)
+		return uv_translate_sys_error(errno);
+	return uv_listen((uv_stream_t *)listener, BACKLOG, on_connection);
+}
+
+struct control *control_create(uv_loop_t *loop, const char *path, struct agent *agent, const char **error)
+{
 	struct control *control;
 	int status;
 
-	*words = access(agent->paths.run, F_OK) != 0
-	                 ? "there is no such directory. Start meshd with: systemctl start meshd@NET"
-	         : is_served(path) ? "another meshd is running"
-	                           : NULL;
-	if (*words != NULL)
+	if (is_in_use(path)) {
+		*error = "another meshd is running";
 		return NULL;
-	unlink(path);
+	}
 	control = allocate(1, sizeof *control);
 	control->agent = agent;
-	uv_pipe_init(&agent->loop, &control->pipe, 0);
-	control->pipe.data = control;
-	status = uv_pipe_bind(&control->pipe, path);
-	if (status == 0)
-		status = chmod(path, 0660);
-	if (status == 0)
-		status = uv_listen((uv_stream_t *)&control->pipe, 16, on_client);
+	LIST_INIT(&control->clients);
+	uv_pipe_init(loop, &control->listener, 0);
+	control->listener.data = control;
+	status = listen_at(&control->listener, path);
 	if (status == 0)
 		return control;
-	*words = uv_strerror(status);
+	/* libuv reports a missing directory as UV_EACCES too. */
+	*error = status == UV_EACCES ? "there is no such directory, or it is not writable. Start meshd with: "
+	                               "systemctl start meshd@NET"
+	                             : uv_strerror(status);
+	control_destroy(control);
 	return NULL;
+}
+
+static void on_listener_closed(uv_handle_t *handle)
+{
+	free(handle->data);
 }
 
 void control_destroy(struct control *control)
 {
-	if (control != NULL)
-		uv_close((uv_handle_t *)&control->pipe,
-		        NULL); /* its clients need the memory until the process ends */
+	if (control == NULL)
+		return;
+	while (!LIST_EMPTY(&control->clients))
+		client_close(LIST_FIRST(&control->clients));
+	uv_close((uv_handle_t *)&control->listener, on_listener_closed);
 }

@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The control socket, /run/meshd/NET/control.sock. A client sends one line: the language, "text" or "json",
- * and a command with its words, parted by tabs. It gets "0" or "1" (it failed) and a line end, then the
- * answer, until the end of the stream. The socket's rights say who is served: root, meshd's own user, and its
- * group.
+ * The control socket, /run/meshd/NET/control.sock: connections, limits and timeouts.
+ *
+ * A client sends one line of JSON, gets one back, and is disconnected (doc/control-protocol.md). The
+ * socket's mode is the only access control: it admits root, and meshd's user and group.
  */
 #pragma once
 
-#include "agent/report/report.h"
+#include <uv.h>
 
-/* NULL: it can't be; *words says why, static storage. */
-struct control *control_create(struct agent *agent, const char **words);
+struct agent; /* only passed on to commands.h */
+struct control;
+
+/*
+ * Listens at `path`, replacing a socket that a dead meshd has left. Returns NULL on failure, with an
+ * English message in `*error` (static storage).
+ */
+struct control *control_create(uv_loop_t *loop, const char *path, struct agent *agent, const char **error);
+
+/* Stops listening and disconnects all clients. The memory is freed as the loop runs. NULL is allowed. */
 void control_destroy(struct control *control);
-
-/* Writes the answer; false: what was asked for isn't there, or is wrong. */
-bool control_answer(struct agent *agent, const struct request *request, FILE *out);

@@ -11,6 +11,7 @@
 #include "cli/config_edit.h"
 #include "cli/control_client.h"
 #include "cli/identity.h"
+#include "cli/render/text.h"
 #include "cli/tinc.h"
 #include "proto/wire/keyline.h"
 
@@ -124,21 +125,21 @@ enum status command_friend(struct cli *cli)
 static bool find_member(const struct cli *cli, const struct config *config, const char *word,
         uint8_t key[KEY_SIZE], char name[MEMBER_NAME_BYTES])
 {
-	char *answer = NULL;
+	json_t *member = NULL;
 	bool is = config_find_friend(config, word, key);
 	const struct friend *friend = is ? find_friend(&config->settings, NULL, key) : NULL;
 
 	name[0] = '\0';
-	if (!is && client_ask(cli, "find", 1, cli->words, &answer) == GOOD)
-		is = strlen(answer) > KEY_TEXT_LENGTH && key_parse(answer, KEY_TEXT_LENGTH, key) == RESULT_OK;
+	if (!is && client_find_member(cli, cli->words[0], &member) == GOOD)
+		is = key_parse(field_text(member, "key"), strlen(field_text(member, "key")), key) ==
+		     RESULT_OK;
 	if (friend != NULL)
 		snprintf(name, MEMBER_NAME_BYTES, "%s", friend->name);
-	else if (answer != NULL && is)
-		snprintf(name, MEMBER_NAME_BYTES, "%.*s", (int)strcspn(answer + KEY_TEXT_LENGTH + 1, "\n"),
-		        answer + KEY_TEXT_LENGTH + 1);
+	else if (is)
+		snprintf(name, MEMBER_NAME_BYTES, "%s", field_text(member, "name"));
 	if (member_name_check(name, strlen(name)) != RESULT_OK)
 		snprintf(name, MEMBER_NAME_BYTES, "-");
-	free(answer);
+	json_decref(member);
 	return is;
 }
 

@@ -1,167 +1,249 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Commands that ask meshd, and print what it says.
+ * The commands that only ask meshd and print its answer: as JSON, or through a renderer of cli/render/.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "cli/config_edit.h"
 #include "cli/control_client.h"
+#include "cli/render/messages.h"
+#include "cli/render/render.h"
+#include "cli/render/text.h"
 #include "cli/script.h"
+#include "proto/health/finding.h"
+#include "proto/util/assert.h"
 
-static enum status ask(const struct cli *cli, const char *command, unsigned count)
+enum { WATCH_INTERVAL_S = 2 };
+
+static void render_json(FILE *out, const json_t *view)
 {
-	char *answer;
-	enum status status = client_ask(cli, command, count, cli->words, &answer);
+	json_dumpf(view, out, JSON_COMPACT | JSON_ENCODE_ANY);
+	fputc('\n', out);
+}
+
+/* Prints `view` with control characters replaced, and releases it. */
+static enum status print_view(const struct cli *cli, render_fn *render, json_t *view)
+{
+	char *text = NULL;
+	size_t length = 0;
+	FILE *out = open_memstream(&text, &length);
+
+	MEMORY(out != NULL);
+	(cli->is_json ? render_json : render)(out, view);
+	MEMORY(fclose(out) == 0);
+	put_text(stdout, text);
+	free(text);
+	json_decref(view);
+	return GOOD;
+}
+
+/* Calls meshd. Returns GOOD with the result in `*view`; otherwise it has reported the failure. */
+static enum status fetch(
+        const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **view)
+{
+	enum status status = client_call(cli, command, count, arguments, view);
 
 	if (status == NO_MESHD)
 		return client_fail(cli);
-	put_text(status == GOOD ? stdout : stderr, answer);
-	free(answer);
-	return status;
+	if (status == GOOD)
+		return GOOD;
+	if (count > 0 && strcmp(field_text(*view, "code"), "unknown_domain") == 0)
+		fail("", _("no member claims %s. Is it yours? Then type: meshctl claim %s"), arguments[0],
+		        arguments[0]);
+	else
+		client_fail_with(cli, *view);
+	json_decref(*view);
+	return FAILED;
 }
 
-enum status command_ask(struct cli *cli)
+/* Sends the command line as it is, and prints the answer. */
+static enum status query(const struct cli *cli, render_fn *render)
 {
-	return ask(cli, cli->command, cli->count);
+	json_t *view;
+	enum status status = fetch(cli, cli->command, cli->count, cli->words, &view);
+
+	return status == GOOD ? print_view(cli, render, view) : status;
 }
 
-/* The only word that may follow the command. */
-static bool is_option(const struct cli *cli, const char *option)
+/* `command` is "status" or "check". */
+static enum status show_status(const struct cli *cli, const char *command)
+{
+	json_t *view;
+	enum status status = fetch(cli, command, 0, NULL, &view);
+
+	if (status != GOOD)
+		return status;
+	annotate_status(view);
+	return print_view(cli, render_status, view);
+}
+
+/* Tests whether the command line has no argument other than `option`. */
+static bool has_at_most(const struct cli *cli, const char *option)
 {
 	return cli->count == 0 || strcmp(cli->words[0], option) == 0;
 }
 
 enum status command_status(struct cli *cli)
 {
-	enum { EVERY_S = 2 };
 	enum status status;
 
-	if (!is_option(cli, "--watch"))
+	if (!has_at_most(cli, "--watch"))
 		return USAGE;
 	if (cli->count == 0)
-		return ask(cli, "status", 0);
-	do {
+		return show_status(cli, "status");
+	do { /* until a signal, also while meshd is down */
 		fputs("\033[H\033[2J", stdout);
-		status = ask(cli, "status", 0);
+		status = show_status(cli, "status");
 		fflush(stdout);
-	} while (sleep(EVERY_S) == 0); /* until it is stopped, whatever happens to meshd */
+	} while (sleep(WATCH_INTERVAL_S) == 0);
 	return status;
 }
 
-/* How many letters have come from which address in the VPN: "ADDRESS LETTERS" a line. Only root can read it
- * in the log. */
-static char *count_letters(const struct cli *cli)
+enum status command_why(struct cli *cli)
 {
-	FILE *file = tmpfile();
-	int out = dup(STDOUT_FILENO), fd = file != NULL ? dup(fileno(file)) : -1;
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	char *arguments[] = {domain};
+	enum status status;
+	json_t *view;
 
-	if (fd >= 0 && geteuid() == 0 && dup2(fd, STDOUT_FILENO) >= 0)
-		script_mail(cli, "brought", "");
-	dup2(out, STDOUT_FILENO);
-	close(out);
-	if (file != NULL)
-		fclose(file);
-	lseek(fd, 0, SEEK_SET);
-	return file_text_of(fd);
+	if (!read_domain(cli->words[0], domain))
+		return FAILED;
+	status = fetch(cli, cli->command, 1, arguments, &view);
+	if (status != GOOD)
+		return status;
+	annotate_why(view);
+	return print_view(cli, render_why, view);
+}
+
+enum status command_check(struct cli *cli)
+{
+	return cli->count > 0 ? command_why(cli) : show_status(cli, "check");
+}
+
+/* Returns the driver's lines "ADDRESS MESSAGES" as a stream, or NULL. Only root can read the MTA's log. */
+static FILE *read_delivery_counts(const struct cli *cli)
+{
+	FILE *counts = geteuid() == 0 ? tmpfile() : NULL;
+	int saved_stdout;
+
+	if (counts == NULL)
+		return NULL;
+	fflush(stdout);
+	saved_stdout = dup(STDOUT_FILENO);
+	if (saved_stdout >= 0) {
+		if (dup2(fileno(counts), STDOUT_FILENO) >= 0)
+			script_mail(cli, "brought", "");
+		dup2(saved_stdout, STDOUT_FILENO);
+		close(saved_stdout);
+	}
+	rewind(counts);
+	return counts;
+}
+
+/* Credits `messages` to the sender at `address`. It trusts the `friends` file, since a card can name any. */
+static void credit_deliveries(const json_t *members, const char *address, long long messages)
+{
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		json_t *member = json_array_get(members, i);
+		const char *field = field_flag(member, "is_self") ? "vpn_address" : "listed_address";
+
+		if (strcmp(field_text(member, field), address) == 0)
+			json_object_set_new(member, "delivered_messages", json_integer(messages));
+	}
+}
+
+/* Adds "delivered_messages" to each member: how many it has relayed to us, by the MTA's log. */
+static void add_delivery_counts(const struct cli *cli, const json_t *members)
+{
+	FILE *counts = read_delivery_counts(cli);
+	json_t *defaults = json_pack("{s:i}", "delivered_messages", 0);
+	char line[128];
+
+	for (size_t i = 0; i < json_array_size(members); i++)
+		json_object_update_missing(json_array_get(members, i), defaults);
+	json_decref(defaults);
+	if (counts == NULL)
+		return;
+	while (fgets(line, sizeof line, counts) != NULL) {
+		char *blank = strchr(line, ' ');
+
+		if (blank == NULL || blank == line)
+			continue;
+		*blank = '\0';
+		credit_deliveries(members, line, strtoll(blank + 1, NULL, 10));
+	}
+	fclose(counts);
 }
 
 enum status command_members(struct cli *cli)
 {
-	char form[] = "list", *words[] = {form, NULL};
 	enum status status;
+	json_t *members;
 
-	if (!is_option(cli, "--page"))
+	if (!has_at_most(cli, "--page"))
 		return USAGE;
-	if (cli->count > 0)
-		memcpy(form, "page", sizeof form);
-	words[1] = count_letters(cli);
-	cli->words = words;
-	status = ask(cli, "members", words[1] != NULL ? 2 : 1);
-	free(words[1]);
-	return status;
-}
-
-/* meshd knows whose domains these are. Without it a domain stands for itself. */
-static char *domains_of(struct cli *cli, const char *name)
-{
-	char domain[DOMAIN_LENGTH_MAX + 1], *answer = NULL, *domains;
-	enum status status = client_ask(cli, "find", 1, &cli->words[1], &answer);
-
-	if (status != GOOD && strchr(name, '.') == NULL) {
-		status == NO_MESHD ? client_fail(cli)
-		                   : fail("meshctl members", _("there is no member %s"), name);
-		free(answer);
-		return NULL;
-	}
-	if (status != GOOD) {
-		free(answer);
-		return read_domain(name, domain) && asprintf(&domains, "%s\n", domain) > 0 ? domains : NULL;
-	}
-	domains = strdup(answer + strcspn(answer, "\n") + 1);
-	free(answer);
-	return domains;
-}
-
-/* What waits for a denied member stays here until his line in the file denied says otherwise. False: there is
- * more to do, since nobody denied has this name, or a friend has it, too: he came back with a new key. */
-static bool release_denied(const struct cli *cli, const char *name, enum status *status)
-{
-	struct edit edit;
-	bool is = false;
-
-	*status = FAILED;
-	if (!edit_open(&edit, cli)) {
-		edit_fini(&edit);
-		return true;
-	}
-	for (unsigned i = 0; i < edit.config.settings.denied_count; i++) {
-		const struct denied *denied = &edit.config.settings.denied[i];
-		struct key_text key = key_text(denied->key);
-		time_t since = (time_t)denied->since_s;
-		char date[16], line[KEY_TEXT_BYTES + MEMBER_NAME_BYTES + 32];
-
-		if (strcmp(denied->name, name) != 0 && strcmp(key.text, name) != 0)
-			continue;
-		strftime(date, sizeof date, "%Y-%m-%d", gmtime(&since));
-		snprintf(line, sizeof line, "%s %s %s released", key.text, denied->name, date);
-		edit_line(&edit, FILE_DENIED, 0, key.text, line);
-		is = true;
-	}
-	if (is)
-		*status = edit_save(&edit);
-	for (unsigned i = 0; i < edit.config.settings.friend_count && *status == GOOD; i++)
-		is &= strcmp(edit.config.settings.friends[i].name, name) != 0;
-	edit_fini(&edit);
-	return is;
-}
-
-enum status command_queue(struct cli *cli)
-{
-	static const char *const words[] = {"hold", "release", "flush"};
-	char *domains;
-	enum status status = USAGE;
-
-	if (cli->count == 0)
-		return ask(cli, "queue", 0);
-	for (unsigned i = 0; i < 3 && status == USAGE && cli->count == 2; i++)
-		status = strcmp(cli->words[0], words[i]) == 0 ? GOOD : USAGE;
-	if (status == USAGE)
-		return USAGE;
-	if (strcmp(cli->words[0], "release") == 0 && release_denied(cli, cli->words[1], &status)) {
-		if (status == GOOD)
-			tell(_("Done. What waits for %s goes on its way now.\n"), cli->words[1]);
+	status = fetch(cli, "members", 0, NULL, &members);
+	if (status != GOOD)
 		return status;
+	add_delivery_counts(cli, members);
+	return print_view(cli, cli->count > 0 ? render_page : render_members, members);
+}
+
+enum status command_domains(struct cli *cli)
+{
+	return query(cli, render_domains);
+}
+
+enum status command_queue_list(struct cli *cli)
+{
+	return query(cli, render_queue);
+}
+
+enum status command_log(struct cli *cli)
+{
+	return query(cli, render_log);
+}
+
+enum status command_metrics(struct cli *cli)
+{
+	json_t *view;
+	enum status status = fetch(cli, "status", 0, NULL, &view);
+
+	return status == GOOD ? print_view(cli, render_metrics, view) : status;
+}
+
+enum status command_policy(struct cli *cli)
+{
+	json_t *view;
+	enum status status = fetch(cli, "policy", cli->count, cli->words, &view);
+	bool is_permitted;
+
+	if (status != GOOD)
+		return status;
+	is_permitted = strcmp(field_text(view, "verdict"), "permit") == 0;
+	print_view(cli, render_policy, view);
+	return is_permitted ? GOOD : FAILED;
+}
+
+enum status command_outbound_pins(struct cli *cli)
+{
+	return query(cli, render_outbound_pins);
+}
+
+enum status command_codes(struct cli *cli)
+{
+	json_t *list = json_array();
+
+	for (enum finding_code code = FINDING_NONE + 1; code < FINDING_CODES; code++) {
+		const struct finding_type *type = finding_type(code);
+		const struct message_template *template = message_template_find(type->name);
+
+		INVARIANT(
+		        template != NULL && (template->remedy == NULL) == (type->severity == SEVERITY_INFO));
+		json_array_append_new(list, json_pack("{s:s, s:s, s:b}", "code", type->name, "kind",
+		                                    type->stage != STAGE_NONE ? "diagnosis" : "warning",
+		                                    "has_remedy", template->remedy != NULL));
 	}
-	domains = domains_of(cli, cli->words[1]);
-	if (domains == NULL)
-		return FAILED;
-	status = script_mail(cli, cli->words[0], domains);
-	free(domains);
-	if (status == GOOD)
-		tell("%s", _("Done. To see what waits, type: meshctl queue\n"));
-	return status;
+	return print_view(cli, render_json, list);
 }

@@ -52,7 +52,7 @@ as_meshd() {
 exits() {
 	[ -n "$pools" ] || die "Your community's zone leads to friends who let mail out. Write its name into %s/meshd.conf: pool mx.libre.example" "$etc"
 	[ -n "$domains" ] || die "First say which domains are yours. Type: meshctl claim DOMAIN"
-	meshctl --net "$net" exits | grep -x '[0-9a-f]\{64\}' || die \
+	meshctl --net "$net" outbound-pins | grep -x '[0-9a-f]\{64\}' || die \
 		"No friend lets your mail out yet. Ask one to write into meshd.conf: outbound_limit 200"
 }
 

@@ -1,372 +1,498 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/path_check.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/lines.h"
+#include "proto/util/sorted.h"
 
-enum { LOOK_EVERY_MS = 5000 };
-
-void path_checks_fini(struct path_checks *path_checks)
-{
-	free(path_checks->list);
-	*path_checks = (struct path_checks){.count = 0};
-}
-
-enum stage path_check_failed_stage(const struct path_check *path_check)
-{
-	unsigned link = 0;
-
-	while (link < STAGES && path_check->links[link].diagnosis == DIAGNOSIS_OK)
-		link++;
-	return (enum stage)link;
-}
-
-struct finding {
-	enum diagnosis diagnosis;
-	const struct member *at;
-	const char *reason;
+/* What the diagnosis of one domain reads. */
+struct path {
+	const struct context *ctx;
+	const struct health_inputs *inputs;
+	const struct address_audit *audit;
+	const struct member *relays[CARD_SELECTED_MAX]; /* that our card selects, this server included */
+	unsigned relay_count;
+	const char *domain;
+	const struct mx_status *mx; /* NULL: not monitored yet */
 };
 
-static struct finding found(enum diagnosis diagnosis, const struct member *at, const char *reason)
+void path_checks_fini(struct path_checks *checks)
 {
-	return (struct finding){diagnosis, at, reason};
+	free(checks->list);
+	address_audit_fini(&checks->audit);
+	*checks = (struct path_checks){0};
 }
 
-static const struct finding fine = {DIAGNOSIS_OK, NULL, ""};
-
-/* --- this node's own server ------------------------------------------------------------------------------
- */
-
-static struct finding judge_server(
-        const struct context *ctx, const struct path_view *view, const char *domain)
+const struct path_check *path_checks_get(const struct path_checks *checks, const char *domain)
 {
-	const struct mta_monitor *server = view->zone.mta;
-	const struct relay_report *report = relay_status_open_relay(view->relay_status, view->zone.members);
-
-	if (view->is_cloned) /* much else is wrong then, now here and now there */
-		return found(SERVER_IS_COPIED, NULL, "");
-	if (report != NULL)
-		return found(SERVER_IS_OPEN, members_find(view->zone.members, report->relay), report->open);
-	/* A home that meshd.conf names is judged by the relays. */
-	if (ctx->settings->home_server.port != 0)
-		return fine;
-	if (!server->is_known)
-		return found(server->reason[0] != '\0' ? SERVER_DOWN : SERVER_UNKNOWN, NULL, server->reason);
-	if (!server->is_up)
-		return found(SERVER_DOWN, NULL, server->reason);
-	if (!mta_has_domain(server, domain))
-		return found(server->asked != 0 ? SERVER_UNKNOWN : SERVER_LACKS_DOMAIN, NULL, "");
-	return server->key_count == 0 ? found(SERVER_LACKS_KEY, NULL, "") : fine;
+	return sorted_find(checks->list, checks->count, sizeof *checks->list, domain, by_name);
 }
 
-/* --- relays ----------------------------------------------------------------------------------------------
- */
-
-/* The next of this node's relays that strangers may be sent to, itself included. */
-static const struct member *next_relay(const struct path_view *view, unsigned *at)
+bool path_check_mail_arrives(const struct path_check *check)
 {
-	const struct member *self = view->zone.members->self;
+	return check->diagnosis.code == FINDING_NONE || check->diagnosis.code == FINDING_DNS_SELF_HOSTED_ONLY;
+}
 
-	while (self->card.key != NULL && *at * KEY16_SIZE < self->card.selected.length) {
-		const struct member *relay = members_find16(
-		        view->zone.members, self->card.selected.data + (*at)++ * (size_t)KEY16_SIZE);
+static struct finding plain(enum finding_code code)
+{
+	return finding_make(code, NULL, NULL);
+}
 
-		if (relay != NULL && relay->card.key != NULL)
-			return relay;
+static bool has_mx_answer(const struct mx_status *mx)
+{
+	return mx != NULL && mx->at_ms != 0;
+}
+
+/* STAGE_MTA */
+
+static struct finding diagnose_mta(const struct path *path)
+{
+	const struct mta_monitor *mta = path->inputs->mta;
+
+	/* A clone causes many other symptoms, which come and go. */
+	if (announce_is_cloned(path->inputs->announce, path->ctx))
+		return plain(FINDING_IDENTITY_CLONED);
+	/* The MTA is probed at the VPN address, so without it the probe says nothing about the MTA. */
+	if (path->inputs->host->lacks_vpn_address)
+		return plain(FINDING_VPN_DOWN);
+	if (!mta->is_known && mta->reason[0] == '\0')
+		return plain(FINDING_MTA_PENDING);
+	if (!mta->is_known || !mta->is_up)
+		return finding_make(FINDING_MTA_DOWN, NULL, mta->reason);
+	if (!mta_has_domain(mta, path->domain))
+		return plain(mta->asked != 0 ? FINDING_MTA_PENDING : FINDING_MTA_DOMAIN_MISSING);
+	return plain(mta->key_count == 0 ? FINDING_MTA_NO_TLS_KEY : FINDING_NONE);
+}
+
+/* STAGE_RELAYS */
+
+static struct finding not_connected(const struct peers *peers, const uint8_t key[KEY_SIZE])
+{
+	const struct dial_target *target = dialer_find(&peers->dialer, key);
+	struct finding finding = finding_make(FINDING_RELAY_NOT_CONNECTED, key, NULL);
+
+	if (target != NULL && target->error != DISCONNECT_NONE)
+		finding.detail = disconnect_name(target->error);
+	return finding;
+}
+
+/* Returns why the first friend whose dial has failed is not connected, or FINDING_NONE. */
+static struct finding diagnose_dials(const struct peers *peers)
+{
+	for (unsigned i = 0; i < peers->dialer.count; i++) {
+		const struct dial_target *target = &peers->dialer.targets[i];
+
+		if (target->error == DISCONNECT_UNKNOWN_TO_PEER)
+			return finding_make(FINDING_KEY_NOT_ACCEPTED, target->key, NULL);
+		if (target->error != DISCONNECT_NONE)
+			return not_connected(peers, target->key);
 	}
-	return NULL;
+	return plain(FINDING_NONE);
 }
 
-static bool is_served_by(const struct path_view *view, const struct member *relay)
+static struct finding diagnose_relays(const struct path *path)
 {
-	const struct member *self = view->zone.members->self;
+	const struct health_inputs *inputs = path->inputs;
+	const struct member *disconnected = NULL, *has_domain_itself = NULL;
+	bool is_connected = health_connected_count(inputs) > 0;
+	bool awaits_answer = false;
 
-	return relay == self || sorted_set_contains(relay->card.serves, KEY16_SIZE, self->key, KEY16_SIZE);
-}
+	if (path->ctx->settings->friend_count == 0)
+		return plain(FINDING_NO_FRIENDS);
+	if (!is_connected) {
+		struct finding failed_dial = diagnose_dials(inputs->peers);
 
-static bool is_connected(const struct peers *peers)
-{
-	for (unsigned i = 0; i < peers->count; i++) {
-		if (peers->list[i]->is_up)
-			return true;
+		if (failed_dial.code != FINDING_NONE)
+			return failed_dial;
 	}
-	return false;
-}
+	for (unsigned i = 0; i < path->relay_count; i++) {
+		const struct member *relay = path->relays[i];
 
-/* What that relay has told of this domain. */
-static enum accept_status takes_of(
-        const struct path_view *view, const struct member *relay, const char *domain)
-{
-	const struct relay_report *report = relay_status_get(view->relay_status, relay->key);
-	struct lines lines = lines_of(
-	        text_bytes(report != NULL && report->accept_status != NULL ? report->accept_status : ""));
-	struct line line;
-	uint64_t accept_status;
-
-	while (lines_next(&lines, &line)) {
-		if (bytes_equal(line.fields[0], text_bytes(domain)) && line.count > 1 &&
-		        field_number(line.fields[1], ACCEPT_STATUSES, &accept_status))
-			return (enum accept_status)accept_status;
-	}
-	return ACCEPT_OK;
-}
-
-static struct finding judge_relays(
-        const struct context *ctx, const struct path_view *view, const char *domain)
-{
-	const struct peers *peers = view->zone.peers;
-	const struct member *relay, *absent = NULL, *local = NULL;
-	bool has_willing = false;
-	unsigned at = 0;
-
-	if (ctx->settings->friend_count == 0)
-		return found(RELAYS_NO_FRIEND, NULL, "");
-	for (unsigned i = 0; i < peers->dialer.count && !is_connected(peers); i++) {
-		const struct dial_target *link = &peers->dialer.targets[i];
-
-		if (link->error != DISCONNECT_NONE)
-			return found(link->error == DISCONNECT_UNKNOWN_TO_PEER ? RELAYS_KEY_UNKNOWN
-			                                                       : RELAYS_NOT_CONNECTED,
-			        members_find(view->zone.members, link->key), disconnect_name(link->error));
-	}
-	while ((relay = next_relay(view, &at)) != NULL) {
-		if (relay == view->zone.members->self)
+		if (member_is_self(relay))
 			continue;
-		if (is_served_by(view, relay))
-			return fine;
-		if (peers_up(peers, relay->key) == NULL)
-			absent = relay;
-		else if (takes_of(view, relay, domain) == ACCEPT_LOCAL_DOMAIN)
-			local = relay;
+		if (health_is_served_by(inputs, relay))
+			return plain(FINDING_NONE);
+		if (peers_up(inputs->peers, relay->key) == NULL)
+			disconnected = relay;
+		else if (health_accept_status(inputs, relay, path->domain) == ACCEPT_LOCAL_DOMAIN)
+			has_domain_itself = relay;
 		else
-			has_willing = true;
+			awaits_answer = true;
 	}
-	if (local != NULL)
-		return found(RELAYS_LOCAL, local, "");
-	if (absent != NULL && !has_willing && is_connected(peers))
-		return found(RELAYS_NOT_CONNECTED, absent, "");
-	return found(is_connected(peers) && absent == NULL && !has_willing ? RELAYS_NONE_OFFERS
-	                                                                   : RELAYS_NOT_CALLED,
-	        NULL, "");
+	if (has_domain_itself != NULL)
+		return finding_make(FINDING_DOMAIN_LOCAL_AT_RELAY, has_domain_itself->key, NULL);
+	if (!is_connected || awaits_answer)
+		return plain(FINDING_RELAYS_PENDING);
+	if (disconnected != NULL)
+		return not_connected(inputs->peers, disconnected->key);
+	return plain(FINDING_NO_RELAY_OFFERED);
 }
 
-/* --- DNS -------------------------------------------------------------------------------------------------
- */
+/* STAGE_DNS */
 
-static struct finding judge_dns(
-        const struct context *ctx, const struct path_view *view, const struct mx_status *mx_status)
+/* Returns a diagnosis if the pool is delegated and none of its name servers answers, else FINDING_NONE. */
+static struct finding diagnose_pool_outage(const struct health_inputs *inputs)
 {
-	const struct delegation *delegation = view->zone.delegation;
+	const struct delegation *delegation = inputs->delegation;
 	const struct member *publisher = NULL;
 	const char *reason = delegation->reason;
 
-	if (ctx->settings->pool_count == 0)
-		return found(DNS_NO_POOL, NULL, "");
-	if (delegation->is_none)
-		return found(DNS_POOL_NOT_NAMED, NULL, "");
+	if (delegation->seen_ms == 0)
+		return plain(FINDING_NONE);
 	for (unsigned i = 0; i < delegation->count; i++) {
-		if (delegation->list[i].answers)
-			reason = NULL;
-		else if (reason != NULL)
-			reason = delegation->list[i].reason;
+		const struct name_server *server = &delegation->list[i];
+
+		if (server->answers)
+			return plain(FINDING_NONE);
+		reason = server->reason;
 		if (publisher == NULL)
-			publisher = members_find(view->zone.members, delegation->list[i].key);
+			publisher = members_find(inputs->members, server->key);
 	}
-	if (reason != NULL && delegation->seen_ms != 0)
-		return found(publisher != NULL ? DNS_POOL_SILENT : DNS_POOL_LOST, publisher, reason);
-	for (unsigned i = 0; i < delegation->count; i++) {
-		if (delegation->list[i].lacks_us)
-			return found(DNS_POOL_LACKS_US, NULL, delegation->list[i].name);
-	}
-	/* One name server is enough for senders, and relays stay with the MX that they know. */
-	if (mx_status == NULL || mx_status->fault[0] == '\0' ||
-	        (!mx_status->is_silent && mx_names_member(mx_status, ctx->key)))
-		return fine;
-	return found(mx_status->is_silent ? DNS_SILENT : DNS_NOT_AGREED, NULL, mx_status->fault);
+	if (publisher == NULL)
+		return finding_make(FINDING_POOL_NO_ANSWER, NULL, reason);
+	return finding_make(FINDING_POOL_PUBLISHER_DOWN, publisher->key, reason);
 }
 
-/* The names of the MX: what somebody types wrongly most often. */
-static enum diagnosis judge_host(const struct context *ctx, const char *domain, const char *host)
+/* Returns a diagnosis if a name server gives a foreign address for our name, or none at all. */
+static struct finding diagnose_pool_answers(const struct path *path)
 {
-	struct key16_text own = key16_text(ctx->key);
-	size_t length = strlen(host), domain_length = strlen(domain);
+	const struct delegation *delegation = path->inputs->delegation;
+	const struct foreign_address *foreign = address_audit_get_confirmed(path->audit);
+	struct finding finding = plain(FINDING_NONE);
 
-	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
-		const char *pool = ctx->settings->pools[i].text;
-		const char *at = strstr(host, pool);
-
-		/* "KEY16.POOL.DOMAIN": the name had no dot at its end. */
-		if (at != NULL && at > host && length > domain_length &&
-		        strcmp(host + length - domain_length, domain) == 0 &&
-		        at + strlen(pool) + 1 == host + length - domain_length)
-			return MX_NO_DOT;
-		if (at != NULL || strncmp(host, own.text, KEY_POOL_LENGTH) == 0)
-			return MX_MISSPELT;
+	if (foreign != NULL) {
+		finding.code = FINDING_POOL_FOREIGN_ADDRESS;
+		finding.address = foreign->address;
+		finding_set_name(finding.host, foreign->server);
+		finding_set_name(finding.pool, foreign->pool);
 	}
-	return strncmp(host, own.text, KEY_POOL_LENGTH) == 0 ? MX_MISSPELT : MX_ELSEWHERE;
-}
-
-static struct finding judge_mx(
-        const struct context *ctx, const struct path_view *view, const struct mx_status *mx_status)
-{
-	const struct member *other;
-	enum diagnosis diagnosis;
-	const char *host;
-
-	if (mx_status == NULL || mx_status->at_ms == 0)
-		return found(MX_NOT_LOOKED, NULL, "");
-	if (mx_status->word == MX_VERDICT_ABSENT)
-		return found(MX_NONE, NULL, "");
-	if (mx_names_member(mx_status, ctx->key))
-		return fine;
-	if (mx_status->word == MX_VERDICT_MEMBER) {
-		other = members_find16(view->zone.members, mx_status->member);
-		return found(other == NULL                                        ? MX_MISSPELT
-		             : strcmp(other->card.name, ctx->settings->name) == 0 ? MX_OLD_SERVER
-		                                                                  : MX_OTHER_MEMBER,
-		        other, mx_status->reason);
-	}
-	host = strchr(mx_status->reason, ' ');
-	diagnosis = judge_host(ctx, mx_status->domain, host != NULL ? host + 1 : mx_status->reason);
-	return found(diagnosis == MX_NO_DOT && mx_status->has_others ? MX_NO_DOT_YET : diagnosis, NULL,
-	        mx_status->reason);
-}
-
-/* --- strangers, and back ---------------------------------------------------------------------------------
- */
-
-/* One relay that strangers reach, and that takes the mail, is enough. */
-static struct finding judge_strangers(
-        const struct context *ctx, const struct path_view *view, const char *domain)
-{
-	struct finding worst = found(STRANGERS_NOT_ASKED, NULL, "");
-	const struct member *relay;
-	unsigned at = 0;
-
-	while ((relay = next_relay(view, &at)) != NULL) {
-		const struct probe_result *test = &relay->found[0];
-
-		if (!is_served_by(view, relay))
-			continue;
-		if (!relay_is_reachable(ctx, view->zone.members, view->zone.delegation, relay, 0)) {
-			if (test->asked_ms != 0)
-				worst = found(test->wrong_host_ms != 0 ? STRANGERS_OTHER_SERVER
-				                                       : STRANGERS_SHUT_OUT,
-				        relay, test->reason);
-		} else if (relay != view->zone.members->self && takes_of(view, relay, domain) != ACCEPT_OK) {
-			worst = found(STRANGERS_NOT_TAKEN, relay, "");
-		} else {
-			return fine;
+	for (unsigned i = 0; i < delegation->count && finding.code == FINDING_NONE; i++) {
+		if (delegation->list[i].lacks_us) {
+			finding.code = FINDING_POOL_NAME_MISSING;
+			finding_set_name(finding.host, delegation->list[i].name);
+			finding_set_name(finding.pool, delegation->list[i].pool);
 		}
 	}
-	return worst;
+	return finding;
 }
 
-static struct finding judge_home(const struct path_view *view)
+static struct finding diagnose_dns(const struct path *path)
 {
-	const struct member *self = view->zone.members->self, *relay;
-	unsigned at = 0;
+	const struct mx_status *mx = path->mx;
+	struct finding finding;
 
-	while ((relay = next_relay(view, &at)) != NULL) {
-		const struct relay_report *report = relay_status_get(view->relay_status, relay->key);
-		struct lines lines = lines_of(
-		        text_bytes(report != NULL && report->waiting != NULL ? report->waiting : ""));
-		struct line line;
+	if (path->ctx->settings->pool_count == 0)
+		return plain(FINDING_POOL_NOT_CONFIGURED);
+	if (path->inputs->delegation->is_none)
+		return plain(FINDING_POOL_NOT_DELEGATED);
+	finding = diagnose_pool_outage(path->inputs);
+	if (finding.code == FINDING_NONE)
+		finding = diagnose_pool_answers(path);
+	if (finding.code != FINDING_NONE || mx == NULL || mx->fault[0] == '\0')
+		return finding;
+	if (mx->is_silent)
+		return finding_make(FINDING_DNS_NO_ANSWER, NULL, mx->fault);
+	/* Senders need only one name server, and relays keep the MX that they know (SPEC 8.4). */
+	if (mx_names_member(mx, path->ctx->key))
+		return plain(FINDING_NONE);
+	return finding_make(FINDING_DNS_NO_QUORUM, NULL, mx->fault);
+}
 
-		if (relay == self || relay->beacon.key == NULL ||
-		        !sorted_set_contains(relay->beacon.unreachable, KEY16_SIZE, self->key, KEY16_SIZE))
+/* STAGE_MX */
+
+/* Tests whether `rest` is "." and `domain`: what a zone file appends to a name without a final dot. */
+static bool is_origin_suffix(const char *rest, const char *domain)
+{
+	return rest[0] == '.' && strcmp(rest + 1, domain) == 0;
+}
+
+/* Classifies an MX host that is not of the form KEY16.POOL: is it a mistyped one? */
+static enum finding_code classify_mx_host(const struct path *path, const char *host)
+{
+	const struct settings *settings = path->ctx->settings;
+	bool resembles_ours = strncmp(host, key16_text(path->ctx->key).text, KEY_POOL_LENGTH) == 0;
+
+	for (unsigned i = 0; i < settings->pool_count; i++) {
+		const char *pool = settings->pools[i].text;
+		const char *match = strstr(host, pool);
+
+		if (match == NULL)
 			continue;
-		/* Its queue has this server's words. */
-		while (lines_next(&lines, &line)) {
-			if (line.count > 4)
-				return found(HOME_REFUSES, relay, (const char *)line.fields[4].data);
-		}
-		return found(HOME_IS_SILENT, relay, "");
+		if (match > host && is_origin_suffix(match + strlen(pool), path->domain))
+			return path->mx->has_others ? FINDING_MX_BACKUP_MISSING_DOT : FINDING_MX_MISSING_DOT;
+		resembles_ours = true;
 	}
-	return fine;
+	return resembles_ours ? FINDING_MX_UNKNOWN_MEMBER : FINDING_MX_ELSEWHERE;
 }
 
-/* --- all -------------------------------------------------------------------------------------------------
- */
-
-static void set(struct stage_result *link, const struct finding *finding, int64_t now_ms)
+/* Classifies an MX of the form KEY16.POOL that is not ours. */
+static struct finding classify_mx_owner(const struct path *path)
 {
-	if (link->diagnosis != finding->diagnosis || link->since_ms == 0)
-		link->since_ms = max_ms(now_ms, 1);
-	link->diagnosis = finding->diagnosis;
-	memset(link->at, 0, KEY_SIZE);
-	if (finding->at != NULL)
-		memcpy(link->at, finding->at->key, KEY_SIZE);
-	snprintf(link->reason, sizeof link->reason, "%.*s", (int)strcspn(finding->reason, "\n"),
-	        finding->reason);
+	const struct member *owner = members_find16(path->inputs->members, path->mx->member);
+
+	if (owner == NULL)
+		return plain(FINDING_MX_UNKNOWN_MEMBER);
+	if (strcmp(owner->card.name, path->ctx->settings->name) == 0)
+		return finding_make(FINDING_MX_OLD_SERVER, owner->key, NULL);
+	return finding_make(FINDING_MX_OTHER_MEMBER, owner->key, NULL);
 }
 
-/* Relays look again when the owner has changed the MX. */
-static void tell_relays(struct path_check *path_check, struct context *ctx, const struct path_view *view,
-        const struct mx_status *mx_status)
+static struct finding diagnose_mx(const struct path *path)
 {
-	uint8_t hash[HASH_SIZE];
-	const struct member *relay;
-	unsigned at = 0;
+	struct mx_record record = health_mx_record(path->mx);
+	struct finding finding;
 
-	if (mx_status == NULL || mx_status->at_ms == 0)
-		return;
-	document_hash(text_bytes(mx_status->reason), hash);
-	if (memcmp(hash, path_check->mx_seen, HASH_SIZE) == 0)
-		return;
-	memcpy(path_check->mx_seen, hash, HASH_SIZE);
-	while ((relay = next_relay(view, &at)) != NULL) {
-		struct peer *peer = peers_up(view->zone.peers, relay->key);
+	if (!has_mx_answer(path->mx))
+		return plain(FINDING_MX_PENDING);
+	if (path->mx->word == MX_VERDICT_ABSENT)
+		return plain(FINDING_MX_ABSENT);
+	if (mx_names_member(path->mx, path->ctx->key))
+		return plain(FINDING_NONE);
+	if (path->mx->word == MX_VERDICT_MEMBER)
+		finding = classify_mx_owner(path);
+	else
+		finding = plain(classify_mx_host(path, record.host));
+	finding.preference = record.preference;
+	finding_set_name(finding.host, record.host);
+	return finding;
+}
+
+/* STAGE_REACHABILITY */
+
+/* Returns why senders cannot hand the domain's mail to `relay`, or FINDING_NONE if they can. */
+static struct finding diagnose_one_relay(const struct path *path, const struct member *relay)
+{
+	const struct health_inputs *inputs = path->inputs;
+	const struct probe_result *probe = &relay->found[0];
+	enum accept_status status = health_accept_status(inputs, relay, path->domain);
+	struct finding finding;
+
+	if (!relay_is_reachable(path->ctx, inputs->members, inputs->delegation, relay, 0)) {
+		if (probe->asked_ms == 0)
+			return plain(FINDING_PROBE_PENDING);
+		if (probe->wrong_host_ms != 0)
+			return finding_make(FINDING_RELAY_WRONG_HOST, relay->key, probe->reason);
+		return finding_make(FINDING_RELAY_UNREACHABLE, relay->key, probe->reason);
+	}
+	if (status == ACCEPT_OK)
+		return plain(FINDING_NONE);
+	if (status != ACCEPT_OVER_QUOTA)
+		return finding_make(FINDING_RELAY_NOT_ACCEPTING, relay->key, NULL);
+	finding = finding_make(FINDING_QUOTA_USED_UP, relay->key, NULL);
+	finding.count = health_reported_count(inputs, relay, path->domain);
+	return finding;
+}
+
+/* One relay is enough, because senders try all addresses of an MX (RFC 5321 5.1). */
+static struct finding diagnose_reachability(const struct path *path)
+{
+	struct finding diagnosis = plain(FINDING_PROBE_PENDING);
+
+	for (unsigned i = 0; i < path->relay_count; i++) {
+		struct finding finding;
+
+		if (!health_is_served_by(path->inputs, path->relays[i]))
+			continue;
+		finding = diagnose_one_relay(path, path->relays[i]);
+		if (finding.code == FINDING_NONE)
+			return finding;
+		if (finding.code != FINDING_PROBE_PENDING)
+			diagnosis = finding;
+	}
+	return diagnosis;
+}
+
+/* STAGE_HOME */
+
+/* The stage fails only if no relay that we hear can deliver. One relay's word alone is a warning. */
+static struct finding diagnose_home(const struct path *path)
+{
+	struct finding diagnosis = plain(FINDING_NONE);
+
+	for (unsigned i = 0; i < path->relay_count; i++) {
+		const struct member *relay = path->relays[i];
+		char reason[REASON_SIZE];
+
+		if (member_is_self(relay) || !health_is_served_by(path->inputs, relay) ||
+		        !health_is_heard(path->ctx, path->inputs, relay))
+			continue;
+		if (!health_reports_no_delivery(path->ctx, path->inputs, relay, reason))
+			return plain(FINDING_NONE);
+		if (reason[0] != '\0')
+			diagnosis = finding_make(FINDING_HOME_REFUSES, relay->key, reason);
+		else if (diagnosis.code == FINDING_NONE)
+			diagnosis = finding_make(FINDING_HOME_UNREACHABLE, relay->key, NULL);
+	}
+	return diagnosis;
+}
+
+/* All stages */
+
+/* Sets `stage_ok` and returns the diagnosis of the first failed stage. */
+static struct finding diagnose(const struct path *path, bool stage_ok[STAGES])
+{
+	static struct finding (*const stages[STAGES])(const struct path *path) = {
+	        [STAGE_MTA] = diagnose_mta,
+	        [STAGE_RELAYS] = diagnose_relays,
+	        [STAGE_DNS] = diagnose_dns,
+	        [STAGE_MX] = diagnose_mx,
+	        [STAGE_REACHABILITY] = diagnose_reachability,
+	        [STAGE_HOME] = diagnose_home,
+	};
+	struct finding first = plain(FINDING_NONE);
+
+	for (enum stage stage = STAGE_MTA; stage < STAGES; stage++) {
+		struct finding finding = stages[stage](path);
+
+		stage_ok[stage] = finding.code == FINDING_NONE;
+		if (first.code == FINDING_NONE)
+			first = finding;
+	}
+	/* This is a risk, not an outage, so whatever stops mail now comes first. */
+	if (first.code == FINDING_NONE && has_mx_answer(path->mx) && path->mx->is_here) {
+		first = plain(FINDING_DNS_SELF_HOSTED_ONLY);
+		stage_ok[STAGE_DNS] = false;
+	}
+	finding_set_name(first.domain, path->domain);
+	return first;
+}
+
+static void log_diagnosis(struct context *ctx, const struct finding *diagnosis)
+{
+	struct event event = finding_event(diagnosis, EVENT_HEALTH_FAILED);
+
+	if (diagnosis->code == FINDING_NONE)
+		event = (struct event){.code = EVENT_HEALTH_OK, .domain = diagnosis->domain};
+	else if (finding_type(diagnosis->code)->severity == SEVERITY_INFO)
+		return; /* a test is pending; its outcome will be logged */
+	context_event(ctx, &event);
+}
+
+/* Stores a new diagnosis. Returns true if mail has begun or ceased to arrive, or the domain is new. */
+static bool update_diagnosis(struct path_check *check, struct context *ctx, struct finding diagnosis)
+{
+	int64_t now_ms = max_ms(ctx->now.mono_ms, 1);
+	bool is_new = check->changed_ms == 0;
+	bool did_arrive = path_check_mail_arrives(check);
+
+	diagnosis.since_ms = check->diagnosis.since_ms;
+	if (is_new || diagnosis.code != check->diagnosis.code) {
+		diagnosis.since_ms = now_ms;
+		log_diagnosis(ctx, &diagnosis);
+	}
+	check->diagnosis = diagnosis;
+	if (!is_new && did_arrive == path_check_mail_arrives(check))
+		return false;
+	check->changed_ms = now_ms;
+	return true;
+}
+
+/* Stores the domain's MX. Returns true if it is the first answer, or differs from the last. */
+static bool update_mx(struct path_check *check, const struct mx_status *mx)
+{
+	struct mx_record record = health_mx_record(mx);
+
+	if (!has_mx_answer(mx))
+		return false;
+	if (check->has_mx && record.preference == check->mx.preference &&
+	        strcmp(record.host, check->mx.host) == 0)
+		return false;
+	check->mx = record;
+	check->has_mx = true;
+	return true;
+}
+
+static void send_refresh(struct context *ctx, const struct path *path)
+{
+	for (unsigned i = 0; i < path->relay_count; i++) {
+		struct peer *peer = peers_up(path->inputs->peers, path->relays[i]->key);
 
 		if (peer != NULL)
 			peer_send(peer, ctx, &(struct message){.type = MESSAGE_REFRESH});
 	}
 }
 
-static void settle(struct path_checks *path_checks, const struct settings *settings)
+static void expect_member(struct address_audit *audit, const struct member *member, int64_t now_ms)
 {
+	address_audit_expect(audit, &member->card.public4, now_ms);
+	address_audit_expect(audit, &member->card.public6, now_ms);
+}
+
+/* Compares the name servers' answers for our name with our relays and the publishers (SPEC 10.3, 10.9). */
+static void audit_addresses(struct address_audit *audit, const struct path *path)
+{
+	const struct delegation *delegation = path->inputs->delegation;
+	struct audit_answer *answers = allocate(delegation->count + 1, sizeof *answers);
+	int64_t now_ms = path->ctx->now.mono_ms;
+
+	for (unsigned i = 0; i < path->relay_count; i++)
+		expect_member(audit, path->relays[i], now_ms);
+	for (unsigned i = 0; i < delegation->count; i++) {
+		const struct name_server *server = &delegation->list[i];
+		const struct member *publisher = members_find(path->inputs->members, server->key);
+
+		if (publisher != NULL)
+			expect_member(audit, publisher, now_ms);
+		/* We may lack a publisher's card, but the parent zone vouches for its name server. */
+		address_audit_expect(audit, &server->address, now_ms);
+		answers[i] = (struct audit_answer){
+		        server->name, server->pool, server->own_addresses, server->own_address_count};
+	}
+	address_audit_compare(audit, answers, delegation->count, delegation->seen_ms);
+	free(answers);
+}
+
+/* Makes the list follow the configured domains. Those that remain keep their state. */
+static void follow_settings(struct path_checks *checks, const struct context *ctx)
+{
+	const struct settings *settings = ctx->settings;
 	struct path_check *list = allocate(settings->domain_count + 1, sizeof *list);
 
 	for (unsigned i = 0; i < settings->domain_count; i++) {
-		memcpy(list[i].domain, settings->domains[i].text, sizeof list[i].domain);
-		for (unsigned k = 0; k < path_checks->count; k++) {
-			if (strcmp(path_checks->list[k].domain, list[i].domain) == 0)
-				list[i] = path_checks->list[k];
-		}
+		const struct path_check *known = path_checks_get(checks, settings->domains[i].text);
+
+		if (known != NULL)
+			list[i] = *known;
+		else
+			finding_set_name(list[i].domain, settings->domains[i].text);
 	}
-	free(path_checks->list);
-	path_checks->list = list;
-	path_checks->count = settings->domain_count;
+	free(checks->list);
+	checks->list = list;
+	checks->count = settings->domain_count;
+	checks->settings_generation = ctx->settings_generation;
+	checks->generation++;
 }
 
-void path_checks_run(struct path_checks *path_checks, struct context *ctx, const struct path_view *view)
+void path_checks_run(struct path_checks *checks, struct context *ctx, const struct health_inputs *inputs)
 {
-	if (!context_is_turn(ctx, &path_checks->look_ms, LOOK_EVERY_MS))
-		return;
-	settle(path_checks, ctx->settings);
-	for (unsigned i = 0; i < path_checks->count; i++) {
-		struct path_check *path_check = &path_checks->list[i];
-		const struct mx_status *mx_status = mx_monitor_get(view->mx_monitor, path_check->domain);
-		struct finding findings[STAGES] = {
-		        [STAGE_MTA] = judge_server(ctx, view, path_check->domain),
-		        [STAGE_RELAYS] = judge_relays(ctx, view, path_check->domain),
-		        [STAGE_DNS] = judge_dns(ctx, view, mx_status),
-		        [STAGE_MX] = judge_mx(ctx, view, mx_status),
-		        [STAGE_REACHABILITY] = judge_strangers(ctx, view, path_check->domain),
-		        [STAGE_HOME] = judge_home(view),
-		};
-		bool is_whole = true;
+	struct path path = {.ctx = ctx, .inputs = inputs, .audit = &checks->audit};
+	bool mx_has_changed = false;
 
-		for (unsigned link = 0; link < STAGES; link++)
-			is_whole &= findings[link].diagnosis == DIAGNOSIS_OK;
-		/* Mail arrives, but only while this machine runs. What stops it now is said before that. */
-		if (is_whole && mx_status->is_here)
-			findings[STAGE_DNS] = found(DNS_ONLY_HERE, NULL, "");
-		for (unsigned link = 0; link < STAGES; link++)
-			set(&path_check->links[link], &findings[link], ctx->now.mono_ms);
-		tell_relays(path_check, ctx, view, mx_status);
+	if (!health_timer_is_due(&checks->timer, ctx->now.mono_ms))
+		return;
+	health_timer_restart(&checks->timer, ctx->now.mono_ms);
+	if (checks->list == NULL || checks->settings_generation != ctx->settings_generation)
+		follow_settings(checks, ctx);
+	if (checks->count == 0)
+		return;
+	path.relay_count = health_selected_relays(inputs, path.relays);
+	audit_addresses(&checks->audit, &path);
+	for (unsigned i = 0; i < checks->count; i++) {
+		struct path_check *check = &checks->list[i];
+
+		path.domain = check->domain;
+		path.mx = mx_monitor_get(inputs->mx_monitor, check->domain);
+		if (update_diagnosis(check, ctx, diagnose(&path, check->stage_ok)))
+			checks->generation++;
+		if (update_mx(check, path.mx))
+			mx_has_changed = true;
 	}
+	if (mx_has_changed)
+		send_refresh(ctx, &path);
+}
+
+int64_t path_checks_deadline(const struct path_checks *checks)
+{
+	return checks->timer.deadline_ms;
 }

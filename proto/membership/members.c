@@ -123,21 +123,3 @@ bool member_is_alive(const struct member *member, int64_t now_ms)
 		return true;
 	return member->heard_ms != 0 && now_ms < member->heard_ms + ALIVE_MS;
 }
-
-struct member_display_name member_display_name(const struct context *ctx, const struct member *member)
-{
-	const struct friend *friend = settings_friend(ctx->settings, member->key),
-	                    *sponsor = settings_friend(ctx->settings, member->sponsor);
-	const struct denied *denied = settings_denied(ctx->settings, member->sponsor);
-	struct member_display_name word;
-
-	if (friend != NULL || member->distance == 0)
-		snprintf(word.text, sizeof word.text, "%s",
-		        friend != NULL ? friend->name : ctx->settings->name);
-	else
-		snprintf(word.text, sizeof word.text, "%s (through %s)", member->card.name,
-		        sponsor != NULL  ? sponsor->name
-		        : denied != NULL ? denied->name
-		                         : "?");
-	return word;
-}

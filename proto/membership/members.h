@@ -165,9 +165,3 @@ static inline bool member_serves(const struct member *relay, const struct member
 
 /* Returns true if `member` signed a beacon or sent us a message less than ALIVE_MS before `now_ms`. */
 bool member_is_alive(const struct member *member, int64_t now_ms);
-
-/* The name of a member on a screen: a friend's as the operator gave it, any other with its sponsor. */
-struct member_display_name {
-	char text[2 * MEMBER_NAME_BYTES + 16];
-};
-struct member_display_name member_display_name(const struct context *ctx, const struct member *member);

@@ -220,7 +220,7 @@ def lets_friends_write_to_the_world():
     setup("relay", outbound_limit="200")
     equal(setup("relay", outbound_limit="200"), "Nothing is missing.\n")
     for word, code in (("OK", 250), ("DEFER the sender's domain isn't this friend's", 450), ("", 450)):
-        place.write("/mnt/meshctl.let-out", word + "\n")
+        place.write("/mnt/meshctl.policy", word + "\n")
         with smtplib.SMTP(VPN, 2587, local_hostname="luz.test", timeout=20) as leaving:
             leaving.starttls(context=context)
             leaving.mail("luz@luz.test")

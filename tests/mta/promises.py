@@ -215,7 +215,7 @@ def lets_its_users_write_to_a_newcomer():
 def sends_its_own_mail_by_friends():
     """The MX of this server's name leads to them."""
     friend = Home(HOME2, port=2587, certificate=relay.certificate)
-    place.write("/mnt/meshctl.exits", relay.certificate.key_digest + "\n")
+    place.write("/mnt/meshctl.outbound-pins", relay.certificate.key_digest + "\n")
     setup("out")
     assert "missing" in setup("out")
     sh("sendmail", "-f", "ana@rosa.test", "x@example.com", input="Subject: x\n\nx\n")

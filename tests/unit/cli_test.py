@@ -392,20 +392,18 @@ class Asking(Server):
         with self.assertRaises(subprocess.TimeoutExpired):
             subprocess.run([MESHCTL, "--prefix", self.prefix, "status", "--watch"], capture_output=True, timeout=2.5, check=False)
 
-    def test_words_go_through_and_the_answer_comes_back(self):
-        self.listen("0\nMAIL ARRIVES ñ\n".encode())
-        self.assertEqual(self.good("why", "luz.example\tx\ny"), "MAIL ARRIVES ñ\n")
-        self.good("--json", "status", language="es_AR.UTF-8")
-        self.good()
-        self.assertEqual(self.heard, ["en\ttext\twhy\tluz.example x y\n", "es\tjson\tstatus\n", "en\ttext\tstatus\n"])
+    def test_the_request_is_one_line_of_json(self):
+        self.listen(b'{"result": []}\n')
+        self.good("log", "a\tb\nc")
+        self.assertEqual(self.heard, ['{"command":"log","arguments":["a\\tb\\nc"]}\n'])
 
     def test_others_words_cant_steer_the_terminal(self):
-        self.listen(b"0\n\x1b]0;x\x07 \xc2\x9b31m \x7f\r\n")
-        self.assertEqual(self.good("log"), "?]0;x? ?31m ??\n")
+        self.listen(rb'{"result": [{"line": "\u001b]0;x\u0007 \u009b31m \u007f\r"}]}')
+        self.assertTrue(self.good("log").endswith(" ?]0;x? ?31m ??\n"))
 
     def test_a_failure_is_a_status(self):
-        self.listen(b"1\nnobody knows it\n")
-        self.bad("nobody knows it", "why", "luz.example")
+        self.listen(b'{"error": {"code": "unknown_domain"}}\n')
+        self.bad("no member claims luz.example", "why", "luz.example")
         self.bad("no member rosa", "queue", "hold", "rosa")
 
     def test_a_meshd_that_dies_is_no_answer(self):

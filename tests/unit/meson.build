@@ -1,7 +1,11 @@
-people = static_library('people', 'fixtures.c', include_directories: root_inc, dependencies: codec_dep)
+people = static_library('people', 'cluster.c', 'fixtures.c',
+  include_directories: root_inc, dependencies: codec_dep)
 foreach name : [
+  'address_audit',
+  'alerts',
   'card',
   'config_parse',
+  'core_view',
   'delegation',
   'documents',
   'event_limit',
@@ -14,6 +18,7 @@ foreach name : [
   'session',
   'sybil',
   'trust_graph',
+  'warnings',
   'zone_builder',
 ]
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: people,

@@ -1,124 +1,167 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What luz reads about the MX of luz.test, whatever she has typed at her registrar's.
+ * The diagnoses of luz.test, as faults are injected into a working mesh (cluster.h).
  */
 #include "tests/unit/unit.h"
 
-#include <stdio.h>
-#include <stdlib.h>
+#include "tests/unit/cluster.h"
 
-#include "proto/core_state.h"
-#include "tests/unit/fixtures.h"
+static const struct mx_record no_record;
+static const struct mx_record old_mx = {10, "mail.luz.test"};
 
-static struct person luz, ana, old;
-static struct core *core;
-static struct timestamp now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)};
-
-static int begin(void **state)
+/* Lets `seconds` pass, checks the code of the diagnosis by its name, and returns the diagnosis. */
+static const struct finding *expect_after(int64_t seconds, const char *code)
 {
-	static const uint8_t seed[32] = {1};
-	static const struct domain_name domain = {"luz.test"};
-	struct settings settings;
+	const struct finding *diagnosis;
+
+	cluster_run(seconds);
+	diagnosis = &cluster_view(LUZ).domains[0].diagnosis;
+	assert_string_equal(finding_type(diagnosis->code)->name, code);
+	return diagnosis;
+}
+
+static const struct finding *expect_for_mx(struct mx_record first, struct mx_record second, const char *code)
+{
+	cluster.world.mx[0] = first;
+	cluster.world.mx[1] = second;
+	return expect_after(20, code);
+}
+
+static void a_working_path_is_logged_once(void **state)
+{
+	unsigned logged = cluster.nodes[LUZ].events[EVENT_HEALTH_OK];
 
 	(void)state;
-	person_init(&luz, 'l', "luz");
-	person_init(&ana, 'a', "ana");
-	person_init(&old, 'o', "luz");
-	persons_befriend(&luz, &ana);
-	persons_befriend(&luz, &old);
-	settings = settings_of(&luz);
-	settings.domains = &domain;
-	settings.domain_count = 1;
-	core = core_create(luz.secret, seed);
-	core_settings(core, now, &settings);
-	assert_int_equal(person_tell(&ana, 1, &core->members, &core->ctx), RESULT_OK);
-	assert_int_equal(person_tell(&old, 1, &core->members, &core->ctx), RESULT_OK);
-	return 0;
+	expect_after(300, "ok");
+	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_MAIL_ARRIVES);
+	assert_true(logged > 0);
+	assert_int_equal(cluster.nodes[LUZ].events[EVENT_HEALTH_OK], logged);
 }
 
-static int end(void **state)
+static void each_mistake_in_the_mx_has_its_own_code(void **state)
+{
+	const struct finding *diagnosis;
+
+	(void)state;
+	expect_for_mx(no_record, no_record, "mx_absent");
+	diagnosis = expect_for_mx(old_mx, no_record, "mx_elsewhere");
+	assert_int_equal(diagnosis->preference, 10);
+	assert_string_equal(diagnosis->host, "mail.luz.test");
+	expect_for_mx(cluster_mx(10, LUZ, ".luz.test"), no_record, "mx_missing_dot");
+	expect_for_mx(old_mx, cluster_mx(50, LUZ, ".luz.test"), "mx_backup_missing_dot");
+	expect_for_mx(cluster_mx(10, LUZ, "x"), no_record, "mx_unknown_member");
+	expect_for_mx(
+	        (struct mx_record){10, "aaaaaaaaaaaaaaaa.mx.libre.test"}, no_record, "mx_unknown_member");
+	expect_for_mx(cluster_mx(10, ANA, ""), cluster_mx(50, LUZ, ""), "mx_other_member");
+	expect_for_mx(old_mx, cluster_mx(50, LUZ, ""), "ok");
+	expect_for_mx(cluster_mx(10, LUZ, ""), cluster_mx(50, ANA, ""), "ok");
+}
+
+static void a_member_with_our_name_is_taken_for_our_old_server(void **state)
 {
 	(void)state;
-	core_destroy(core);
-	return 0;
+	memcpy(cluster.nodes[PAZ].settings.name, "luz", sizeof "luz");
+	cluster_configure(PAZ);
+	expect_for_mx(cluster_mx(10, PAZ, ""), no_record, "mx_old_server");
 }
 
-/* Her name servers say this from now on: lines behind "luz.test", with {l}, {a} and {o} (luz's old server)
- * for members' names, {x} for one that nobody has. */
-static void expect(const char *said, enum stage link, enum diagnosis diagnosis)
-{
-	char lines[1024] = "luz.test ";
-	struct effect effect;
-
-	for (const char *at = said; *at != '\0'; at++) {
-		size_t length = strlen(lines);
-		struct key16_text name = key16_text(at[0] == '{' && at[1] == 'a'   ? ana.key
-		                                    : at[0] == '{' && at[1] == 'o' ? old.key
-		                                                                   : luz.key);
-
-		if (at[0] == '{' && at[1] == 'x')
-			name.text[5] = name.text[5] == 'a' ? 'b' : 'a';
-		if (at[0] == '{')
-			at += 2;
-		snprintf(lines + length, sizeof lines - length,
-		        *at == '}'    ? "%s.mx.libre.test"
-		        : *at == '\n' ? "\nluz.test "
-		                      : "%.1s",
-		        *at == '}' ? name.text : at);
-	}
-	core_check(core, now);
-	for (unsigned i = 0; i < 5; i++) {
-		while (core_effect_next(core, &effect)) {
-			bool is_mx = effect_is_job(&effect, JOB_MX_LOOKUP);
-
-			if (effect.type == EFFECT_JOB)
-				core_job_done(core, now,
-				        result_from_text(effect.request->type, effect.id, is_mx,
-				                is_mx ? lines : "no"));
-			effect_fini(&effect);
-		}
-		now.mono_ms += 1000;
-		core_tick(core, now);
-	}
-	core_refresh_health(core, now);
-	assert_int_equal(core->path_checks.count, 1);
-	assert_int_equal(core->path_checks.list[0].links[link].diagnosis, diagnosis);
-}
-
-static void each_mistake_has_its_own_words(void **state)
+static void name_servers_that_disagree_matter_only_until_the_mx_is_known(void **state)
 {
 	(void)state;
-	expect("none", STAGE_MX, MX_NONE);
-	expect("mx 10 mail.luz.test", STAGE_MX, MX_ELSEWHERE);
-	expect("mx 10 {l}.luz.test", STAGE_MX, MX_NO_DOT);
-	expect("mx 10 mail.luz.test\nmx 50 {l}.luz.test", STAGE_MX, MX_NO_DOT_YET);
-	expect("mx 10 {x}", STAGE_MX, MX_MISSPELT);
-	expect("mx 10 {a}", STAGE_MX, MX_OTHER_MEMBER);
-	expect("mx 10 {o}", STAGE_MX, MX_OLD_SERVER);
-	expect("mx 10 {a}\nmx 50 {l}", STAGE_MX, MX_OTHER_MEMBER);
-	expect("mx 10 mail.luz.test\nmx 50 {l}", STAGE_MX, DIAGNOSIS_OK);
-	expect("mx 10 {l}\nmx 50 {a}", STAGE_MX, DIAGNOSIS_OK);
+	cluster.world.mx_status = MX_LOOKUP_NO_QUORUM;
+	expect_after(20, "ok");
+	cluster.world.mx_status = MX_LOOKUP_OK;
+	expect_for_mx(old_mx, no_record, "mx_elsewhere");
+	cluster.world.mx_status = MX_LOOKUP_NO_QUORUM;
+	expect_after(20, "dns_no_quorum");
 }
 
-static void name_servers_that_dont_agree_change_nothing(void **state)
+static void name_servers_that_stop_answering_are_diagnosed(void **state)
 {
 	(void)state;
-	expect("mx 10 {l}", STAGE_MX, DIAGNOSIS_OK);
-	expect("no-quorum its name servers don't agree", STAGE_MX, DIAGNOSIS_OK);
-	expect("no-quorum its name servers don't agree", STAGE_DNS, DIAGNOSIS_OK);
+	cluster.world.mx_status = MX_LOOKUP_NO_ANSWER;
+	assert_string_equal(expect_after(20, "dns_no_answer")->reason, "ns.luz.test: no answer");
 }
 
-/* That they have answered once doesn't make it well. */
-static void name_servers_that_fail_later_are_told(void **state)
+static void a_missing_vpn_address_explains_a_silent_mta(void **state)
 {
 	(void)state;
-	expect("mx 10 {l}", STAGE_DNS, DIAGNOSIS_OK);
-	expect("no-answer ns.luz.test: no answer", STAGE_DNS, DNS_SILENT);
-	expect("mx 10 mail.luz.test", STAGE_DNS, DIAGNOSIS_OK);
-	expect("no-quorum its name servers don't agree", STAGE_DNS, DNS_NOT_AGREED);
-	assert_string_equal(core->path_checks.list[0].links[STAGE_MX].reason, "10 mail.luz.test");
+	cluster.nodes[LUZ].mta_is_down = true;
+	expect_after(20, "mta_down");
+	core_set_host_status(cluster.nodes[LUZ].core, &(struct host_status){.lacks_vpn_address = true});
+	expect_after(1, "vpn_down");
 }
 
-#define EACH(test) cmocka_unit_test_setup_teardown(test, begin, end)
-UNIT_MAIN(EACH(each_mistake_has_its_own_words), EACH(name_servers_that_dont_agree_change_nothing),
-        EACH(name_servers_that_fail_later_are_told))
+static void without_any_session_the_cause_is_named(void **state)
+{
+	(void)state;
+	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
+	assert_string_equal(expect_after(120, "relay_not_connected")->detail, "no-route");
+}
+
+static void one_relay_that_is_reachable_is_enough(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].mta_is_down = true;
+	expect_after(700, "ok");
+	cluster.nodes[ANA].mta_is_down = true;
+	cluster_run(700);
+	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_FAILING);
+}
+
+static void one_relay_cannot_make_the_path_fail_by_its_word(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].home_status = HOME_UNREACHABLE;
+	expect_after(400, "ok");
+	assert_non_null(cluster_warning(LUZ, FINDING_RELAY_CANNOT_DELIVER));
+	cluster.nodes[ANA].home_status = HOME_UNREACHABLE;
+	expect_after(400, "home_unreachable");
+}
+
+static void the_word_of_a_relay_that_has_gone_silent_expires(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].home_status = HOME_UNREACHABLE;
+	cluster_run(400);
+	cluster.nodes[EVA].is_offline = true;
+	expect_after(400, "ok");
+	assert_null(cluster_warning(LUZ, FINDING_RELAY_CANNOT_DELIVER));
+}
+
+static void a_quota_that_is_used_up_at_all_relays_stops_mail(void **state)
+{
+	(void)state;
+	cluster.nodes[ANA].queued.count = cluster.nodes[EVA].queued.count = QUOTA_DEFAULT_MESSAGES;
+	assert_int_equal(expect_after(120, "quota_used_up")->count, QUOTA_DEFAULT_MESSAGES);
+}
+
+static void a_name_server_that_gives_a_foreign_address_is_named(void **state)
+{
+	const struct address foreign = {ADDRESS_V4_BYTES, {203, 0, 113, 66}};
+	const struct finding *diagnosis;
+
+	(void)state;
+	cluster.world.luz_address = foreign;
+	diagnosis = expect_after(180, "pool_foreign_address");
+	assert_string_equal(diagnosis->host, "ns1.libre.test");
+	assert_int_equal(address_compare(&diagnosis->address, &foreign), 0);
+
+	/* paz is a member, but no relay of luz. */
+	cluster.world.luz_address = cluster.nodes[PAZ].settings.public4;
+	expect_after(180, "pool_foreign_address");
+	cluster.world.luz_address = cluster.nodes[ANA].settings.public4;
+	expect_after(20, "ok");
+}
+
+UNIT_MAIN(CLUSTER_TEST(a_working_path_is_logged_once), CLUSTER_TEST(each_mistake_in_the_mx_has_its_own_code),
+        CLUSTER_TEST(a_member_with_our_name_is_taken_for_our_old_server),
+        CLUSTER_TEST(name_servers_that_disagree_matter_only_until_the_mx_is_known),
+        CLUSTER_TEST(name_servers_that_stop_answering_are_diagnosed),
+        CLUSTER_TEST(a_missing_vpn_address_explains_a_silent_mta),
+        CLUSTER_TEST(without_any_session_the_cause_is_named),
+        CLUSTER_TEST(one_relay_that_is_reachable_is_enough),
+        CLUSTER_TEST(one_relay_cannot_make_the_path_fail_by_its_word),
+        CLUSTER_TEST(the_word_of_a_relay_that_has_gone_silent_expires),
+        CLUSTER_TEST(a_quota_that_is_used_up_at_all_relays_stops_mail),
+        CLUSTER_TEST(a_name_server_that_gives_a_foreign_address_is_named))

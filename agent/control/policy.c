@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The way out: friends' own mail leaves by this mail server, which asks about each recipient (`let-out KEY
+ * The way out: friends' own mail leaves by this mail server, which asks about each recipient (`policy KEY
  * SENDER`). A friend is known by a TLS key that his card names. He writes as one of his own domains, to so
  * many recipients in a day.
  */
-#include "agent/report/report.h"
+#include "agent/control/policy.h"
 
 #include <ctype.h>
 #include <sodium.h>
 #include <string.h>
 
+#include "proto/core_state.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
@@ -60,59 +61,25 @@ static bool count_one(const struct core *core, const struct member *friend)
 }
 
 /* NULL: he may write. Cards can name others' TLS keys, so one friend who may is enough. */
-static const char *refuse(struct agent *agent, const char *tls_key, const char *sender)
+const char *policy_refusal(const struct core *core, const char *tls_key, const char *sender)
 {
-	const struct core *core = agent->core;
 	const struct settings *settings = core->ctx.settings;
-	const char *why = "no friend shows this TLS key";
+	const char *why = "unknown_key";
 	uint8_t key[PIN_SIZE];
 
 	if (settings->outbound_limit == 0 || settings->observe || settings->drain)
-		return "this server lets no mail out";
+		return "disabled";
 	for (unsigned i = 0; i < core->members.count && pin_parse(text_bytes(tls_key), key); i++) {
 		const struct member *friend = core->members.list[i];
 
 		if (!shows(friend, key))
 			continue;
 		if (!is_his(core, friend, sender))
-			why = "the MX of the sender's domain doesn't name this friend";
+			why = "foreign_sender";
 		else if (count_one(core, friend))
 			return NULL;
 		else
-			why = "this friend has written to too many people today";
+			why = "limit_reached";
 	}
 	return why;
-}
-
-bool report_let_out(struct agent *agent, const struct request *request, FILE *out)
-{
-	const char *reason = request->count < 2 ? "no TLS key"
-	                                        : refuse(agent, request->words[1],
-	                                                  request->count > 2 ? request->words[2] : "");
-
-	if (reason == NULL)
-		fputs("OK\n", out);
-	else
-		fprintf(out, "DEFER %s\n", reason);
-	return reason == NULL;
-}
-
-/* The TLS keys of friends who let this node's mail out, a line each. */
-bool report_exits(struct agent *agent, const struct request *request, FILE *out)
-{
-	const struct members *members = &agent->core->members;
-
-	(void)request;
-	for (unsigned i = 0; i < members->count; i++) {
-		const struct card *card = &members->list[i]->card;
-
-		for (unsigned k = 0; members->list[i]->distance == 1 && card->key != NULL &&
-		                     card->offers_outbound && k < card->home.pin_count;
-		        k++) {
-			char hex[2 * PIN_SIZE + 1];
-
-			fprintf(out, "%s\n", sodium_bin2hex(hex, sizeof hex, card->home.pins[k], PIN_SIZE));
-		}
-	}
-	return true;
 }

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/control/commands.h"
+
+#include <string.h>
+
+#include "agent/agent.h"
+#include "agent/control/json.h"
+#include "agent/control/policy.h"
+
+enum { ARGUMENTS_MAX = 2 };
+
+/* A parsed request. The strings are borrowed from its JSON; absent arguments are NULL. */
+struct call {
+	const struct command *command;
+	const char *arguments[ARGUMENTS_MAX];
+};
+
+/* Returns a response that takes the reference to `result`. */
+static json_t *success(json_t *result)
+{
+	return json_pack("{s:o}", "result", result);
+}
+
+static json_t *failure(const char *code)
+{
+	return json_pack("{s:{s:s}}", "error", "code", code);
+}
+
+/* Brings the health checks up to date, and returns what json.c needs to describe them. */
+static struct instance fresh_instance(struct agent *agent)
+{
+	core_refresh_health(agent->core, agent_now());
+	return (struct instance){agent->core, &agent->paths, &agent->files_fault};
+}
+
+static json_t *run_status(struct agent *agent, const char *const *arguments)
+{
+	struct instance instance = fresh_instance(agent);
+
+	(void)arguments;
+	return success(json_status(&instance));
+}
+
+static json_t *run_why(struct agent *agent, const char *const *arguments)
+{
+	struct instance instance = fresh_instance(agent);
+	json_t *result = json_why(&instance, arguments[0]);
+
+	return result != NULL ? success(result) : failure("unknown_domain");
+}
+
+static json_t *run_check(struct agent *agent, const char *const *arguments)
+{
+	return arguments[0] != NULL ? run_why(agent, arguments) : run_status(agent, arguments);
+}
+
+/* Serves `members`, which has no argument, and `find`. */
+static json_t *run_members(struct agent *agent, const char *const *arguments)
+{
+	return success(json_members(agent->core, arguments[0]));
+}
+
+static json_t *run_domains(struct agent *agent, const char *const *arguments)
+{
+	(void)arguments;
+	return success(json_routes(agent->core));
+}
+
+static json_t *run_queue(struct agent *agent, const char *const *arguments)
+{
+	(void)arguments;
+	core_tick(agent->core, agent_now()); /* the ages are relative to the core's time */
+	return success(json_queue(agent->core));
+}
+
+static json_t *run_log(struct agent *agent, const char *const *arguments)
+{
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < log_count(&agent->log); i++) {
+		const struct log_entry *entry = log_get(&agent->log, i);
+
+		if (arguments[0] == NULL || strstr(entry->line, arguments[0]) != NULL)
+			json_array_append_new(list,
+			        json_pack("{s:I, s:s, s:s}", "time", (json_int_t)entry->time_s, "priority",
+			                log_priority_name(entry->priority), "line", entry->line));
+	}
+	return success(list);
+}
+
+static json_t *run_reload(struct agent *agent, const char *const *arguments)
+{
+	(void)arguments;
+	if (agent_reload(agent))
+		return success(json_object());
+	return json_pack("{s:{s:s, s:o}}", "error", "code", "config_invalid", "config_error",
+	        json_config_error(&agent->paths, &agent->files_fault));
+}
+
+static json_t *run_policy(struct agent *agent, const char *const *arguments)
+{
+	const char *refusal =
+	        policy_refusal(agent->core, arguments[0], arguments[1] != NULL ? arguments[1] : "");
+
+	return success(json_pack("{s:s}", "verdict", refusal != NULL ? refusal : "permit"));
+}
+
+static json_t *run_outbound_pins(struct agent *agent, const char *const *arguments)
+{
+	(void)arguments;
+	return success(json_outbound_pins(agent->core));
+}
+
+static const struct command {
+	const char *name;
+	size_t arguments_min, arguments_max;
+	json_t *(*run)(struct agent *agent, const char *const *arguments);
+} commands[] = {
+        {"status", 0, 0, run_status},
+        {"why", 1, 1, run_why},
+        {"check", 0, 1, run_check},
+        {"members", 0, 0, run_members},
+        {"find", 1, 1, run_members},
+        {"domains", 0, 0, run_domains},
+        {"queue", 0, 0, run_queue},
+        {"log", 0, 1, run_log},
+        {"reload", 0, 0, run_reload},
+        {"policy", 1, 2, run_policy},
+        {"outbound-pins", 0, 0, run_outbound_pins},
+};
+
+/* Fills `call` from a request. Returns NULL, or the code of the error. */
+static const char *parse_request(const json_t *request, struct call *call)
+{
+	const char *name = json_string_value(json_object_get(request, "command"));
+	const json_t *arguments = json_object_get(request, "arguments");
+	size_t count = json_array_size(arguments);
+
+	*call = (struct call){.command = NULL};
+	if (name == NULL || (arguments != NULL && !json_is_array(arguments)))
+		return "bad_request";
+	for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
+		if (strcmp(commands[i].name, name) == 0)
+			call->command = &commands[i];
+	}
+	if (call->command == NULL)
+		return "unknown_command";
+	if (count < call->command->arguments_min || count > call->command->arguments_max)
+		return "bad_arguments";
+	for (size_t i = 0; i < count; i++) {
+		call->arguments[i] = json_string_value(json_array_get(arguments, i));
+		if (call->arguments[i] == NULL)
+			return "bad_arguments";
+	}
+	return NULL;
+}
+
+bool control_begin(struct agent *agent, const json_t *request)
+{
+	struct call call;
+
+	if (parse_request(request, &call) != NULL || call.command->run != run_check)
+		return false;
+	core_check(agent->core, agent_now());
+	return true;
+}
+
+bool control_is_ready(struct agent *agent)
+{
+	core_refresh_health(agent->core, agent_now());
+	return core_view_check_is_done(agent->core);
+}
+
+json_t *control_execute(struct agent *agent, const json_t *request)
+{
+	struct call call;
+	const char *error = parse_request(request, &call);
+
+	return error != NULL ? failure(error) : call.command->run(agent, call.arguments);
+}

@@ -1,0 +1,455 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/control/json.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+
+static const char *const health_state_names[HEALTH_STATES] = {
+        [HEALTH_UNCONFIGURED] = "unconfigured",
+        [HEALTH_PUBLISHING] = "publishing",
+        [HEALTH_RELAYING] = "relaying",
+        [HEALTH_NEEDS_ATTENTION] = "needs_attention",
+        [HEALTH_MAIL_ARRIVES] = "mail_arrives",
+        [HEALTH_FAILING] = "failing",
+};
+
+static const char *const route_state_names[ROUTE_STATES] = {
+        [ROUTE_ACTIVE] = "active",
+        [ROUTE_UNVERIFIED] = "unverified",
+        [ROUTE_OVER_QUOTA] = "over_quota",
+        [ROUTE_EXPIRED] = "expired",
+        [ROUTE_ON_HOLD] = "on_hold",
+        [ROUTE_DELETED] = "deleted",
+};
+
+static const char *const accept_status_names[ACCEPT_STATUSES] = {
+        [ACCEPT_OK] = "accepted",
+        [ACCEPT_MX_UNKNOWN] = "mx_unknown",
+        [ACCEPT_MX_ELSEWHERE] = "mx_elsewhere",
+        [ACCEPT_MX_OTHER_MEMBER] = "mx_other_member",
+        [ACCEPT_LOCAL_DOMAIN] = "local_domain",
+        [ACCEPT_OVER_QUOTA] = "over_quota",
+        [ACCEPT_NO_HOME] = "no_home",
+};
+
+/* Fields */
+
+/* Sets a field, taking the reference to `value`. Jansson returns NULL only when it is out of memory. */
+static void set(json_t *object, const char *name, json_t *value)
+{
+	MEMORY(json_object_set_new(object, name, value) == 0);
+}
+
+static void append(json_t *array, json_t *value)
+{
+	MEMORY(json_array_append_new(array, value) == 0);
+}
+
+/* Sets a string. If it is not valid UTF-8, as a line of a configuration file may be, it is sanitized. */
+static void set_text(json_t *object, const char *name, const char *text)
+{
+	json_t *value = json_string(text);
+	char printable[REASON_SIZE];
+
+	if (value == NULL) {
+		sanitize_text(text_bytes(text), printable);
+		value = json_string(printable);
+	}
+	set(object, name, value);
+}
+
+/* Sets a string unless it is empty. */
+static void set_optional_text(json_t *object, const char *name, const char *text)
+{
+	if (text[0] != '\0')
+		set_text(object, name, text);
+}
+
+/* Sets an address unless its length is 0. */
+static void set_address(json_t *object, const char *name, const struct address *address)
+{
+	if (address->length > 0)
+		set_text(object, name, address_text(address).text);
+}
+
+static void set_integer(json_t *object, const char *name, int64_t value)
+{
+	set(object, name, json_integer(value));
+}
+
+/* Sets a count that a peer may have chosen, capped to what JSON readers can hold. */
+static void set_count(json_t *object, const char *name, uint64_t value)
+{
+	set_integer(object, name, value < INT64_MAX ? (int64_t)value : INT64_MAX);
+}
+
+static void set_base64(json_t *object, const char *name, struct bytes value)
+{
+	size_t size = sodium_base64_ENCODED_LEN(value.length, sodium_base64_VARIANT_ORIGINAL);
+	char *text = allocate(size, 1);
+
+	sodium_bin2base64(text, size, value.data, value.length, sodium_base64_VARIANT_ORIGINAL);
+	set_text(object, name, text);
+	free(text);
+}
+
+static void set_flag(json_t *object, const char *name, bool value)
+{
+	set(object, name, json_boolean(value));
+}
+
+/* Members */
+
+/* Returns the fields by which every answer refers to a member. */
+static json_t *member_reference(const struct member_view *member)
+{
+	json_t *object = json_object();
+
+	set_text(object, "name", member->name);
+	set_text(object, "key", key_text(member->key).text);
+	set_flag(object, "is_self", member->is_self);
+	set_flag(object, "is_friend", member->is_friend);
+	if (member->sponsor != NULL)
+		set_text(object, "sponsor", member->sponsor);
+	return object;
+}
+
+/* Returns a reference to the holder of `key`, or JSON null if `key` is NULL. */
+static json_t *key_reference(const struct core *core, const uint8_t *key)
+{
+	struct member_view member;
+
+	if (key == NULL)
+		return json_null();
+	member = core_view_member(core, key);
+	return member_reference(&member);
+}
+
+static void add_card_fields(json_t *object, const struct card *card)
+{
+	struct bytes domains = card->domains, domain;
+	json_t *list = json_array();
+
+	set_text(object, "card_name", card->name);
+	set_address(object, "vpn_address", &card->vpn.address);
+	set_integer(object, "port", card->vpn.port);
+	set_address(object, "public4", &card->public4);
+	set_address(object, "public6", &card->public6);
+	if (card->tinc_key.length > 0)
+		set_base64(object, "tinc_key", card->tinc_key);
+	while (domains_next(&domains, &domain))
+		append(list, json_stringn((const char *)domain.data, domain.length));
+	set(object, "domains", list);
+}
+
+static json_t *member_object(const struct member_view *member)
+{
+	json_t *object = member_reference(member);
+	json_t *relays = json_array();
+
+	set_integer(object, "distance", member->distance);
+	set_flag(object, "connected", member->is_connected || member->is_self);
+	set_flag(object, "offers_relay", member->card != NULL && member->card->relays);
+	set_flag(object, "is_publisher", member->is_publisher);
+	set_flag(object, "serves_us", member->serves_us);
+	set_flag(object, "requests_friendship", member->requests_friendship);
+	set_flag(object, "in_grace_period", member->in_grace_period);
+	if (member->listed != NULL)
+		set_address(object, "listed_address", &member->listed->address);
+	set_flag(object, "has_card", member->card != NULL);
+	if (member->card != NULL)
+		add_card_fields(object, member->card);
+	for (unsigned i = 0; i < member->relay_count; i++)
+		append(relays, json_string(key_text(member->relays[i]).text));
+	set(object, "relays", relays);
+	return object;
+}
+
+json_t *json_members(const struct core *core, const char *word)
+{
+	struct member_view *members;
+	unsigned count = core_view_members(core, word, &members);
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < count; i++)
+		append(list, member_object(&members[i]));
+	free(members);
+	return list;
+}
+
+json_t *json_outbound_pins(const struct core *core)
+{
+	struct member_view *members;
+	unsigned count = core_view_members(core, NULL, &members);
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < count; i++) {
+		const struct card *card = members[i].card;
+		char hex[2 * PIN_SIZE + 1];
+
+		if (!members[i].is_friend || card == NULL || !card->offers_outbound)
+			continue;
+		for (unsigned k = 0; k < card->home.pin_count; k++)
+			append(list,
+			        json_string(sodium_bin2hex(hex, sizeof hex, card->home.pins[k], PIN_SIZE)));
+	}
+	free(members);
+	return list;
+}
+
+static json_t *served_members(const struct core *core)
+{
+	struct member_view *members;
+	unsigned count = core_view_members(core, NULL, &members);
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < count; i++) {
+		if (members[i].is_served)
+			append(list, member_reference(&members[i]));
+	}
+	free(members);
+	return list;
+}
+
+/* Health */
+
+/* Returns JSON null for NULL and for FINDING_NONE. */
+static json_t *finding_object(
+        const struct core *core, const struct node_view *node, const struct finding *finding)
+{
+	const struct finding_type *type;
+	json_t *object;
+
+	if (finding == NULL || finding->code == FINDING_NONE)
+		return json_null();
+	type = finding_type(finding->code);
+	object = json_object();
+	set_text(object, "code", type->name);
+	if (type->stage != STAGE_NONE)
+		set_text(object, "stage", stage_name(type->stage));
+	set_flag(object, "needs_action", type->severity == SEVERITY_ACTION);
+	set_integer(object, "age_s", (node->now.mono_ms - finding->since_ms) / 1000);
+	if (finding->has_member) {
+		json_t *member = key_reference(core, finding->member);
+
+		set_text(member, "handle", core_view_member_handle(core, finding->member).text);
+		set(object, "member", member);
+	}
+	set_optional_text(object, "domain", finding->domain);
+	set_optional_text(object, "pool", finding->pool);
+	set_optional_text(object, "host", finding->host);
+	if (type->stage == STAGE_MX && finding->host[0] != '\0')
+		set_integer(object, "preference", finding->preference);
+	set_address(object, "address", &finding->address);
+	if (finding->count > 0)
+		set_count(object, "count", finding->count);
+	if (finding->code == FINDING_CLOCK_SKEW)
+		set_integer(object, "friends_time", finding->friends_time_s);
+	if (finding->detail != NULL)
+		set_text(object, "detail", finding->detail);
+	set_optional_text(object, "reason", finding->reason);
+	return object;
+}
+
+static json_t *own_domain_object(
+        const struct core *core, const struct node_view *node, const struct path_check *check)
+{
+	json_t *object = json_object();
+	json_t *stages = json_array();
+
+	set_text(object, "domain", check->domain);
+	set(object, "diagnosis", finding_object(core, node, &check->diagnosis));
+	for (enum stage stage = STAGE_MTA; stage < STAGES; stage++)
+		append(stages,
+		        json_pack("{s:s, s:b}", "stage", stage_name(stage), "ok", check->stage_ok[stage]));
+	set(object, "stages", stages);
+	set_optional_text(object, "preferred_mx", core_view_mx(core, check->domain).preferred_hosts);
+	return object;
+}
+
+json_t *json_config_error(const struct paths *paths, const struct fault *error)
+{
+	json_t *object = json_object();
+
+	set_text(object, "text", fault_text(paths, error).text);
+	set_text(object, "remedy", error->remedy);
+	return object;
+}
+
+/* Returns an object with the facts about this server that `status` and `why` share. */
+static json_t *server_object(const struct instance *instance, const struct node_view *node)
+{
+	const struct settings *settings = node->settings;
+	json_t *object = json_object();
+
+	set_text(object, "name", settings->name);
+	set_text(object, "net", instance->paths->net);
+	set_integer(object, "time", node->now.wall_ms / 1000);
+	if (settings->pool_count > 0) {
+		set_text(object, "pool", settings->pools[0].text);
+		set(object, "mx", json_sprintf("%s.%s", key16_text(node->key).text, settings->pools[0].text));
+	}
+	set_address(object, "vpn_address", &settings->vpn.address);
+	set_address(object, "public_address", &settings->public4);
+	set_integer(object, "ingress_port", node->ingress_port);
+	return object;
+}
+
+static void add_counters(json_t *object, const struct node_view *node)
+{
+	set_integer(object, "member_count", node->member_count);
+	set_integer(object, "friend_count", node->settings->friend_count);
+	set_integer(object, "friends_connected", node->connected_count);
+	set_integer(object, "route_count", node->route_count);
+	set_count(object, "queued_messages", node->queued_messages);
+	set_integer(object, "queued_oldest_age_s", node->queued_oldest_age_s);
+}
+
+json_t *json_status(const struct instance *instance)
+{
+	const struct core *core = instance->core;
+	struct node_view node = core_view_node(core);
+	json_t *object = server_object(instance, &node);
+	json_t *domains = json_array(), *warnings = json_array(), *relays = json_array();
+
+	for (unsigned i = 0; i < node.domain_count; i++)
+		append(domains, own_domain_object(core, &node, &node.domains[i]));
+	for (unsigned i = 0; i < node.warning_count; i++)
+		append(warnings, finding_object(core, &node, &node.warnings[i]));
+	for (unsigned i = 0; i < node.relay_count; i++)
+		append(relays, key_reference(core, node.relays[i]));
+
+	set_text(object, "state", health_state_names[node.health.state]);
+	set(object, "cause", finding_object(core, &node, node.health.cause));
+	set(object, "domains", domains);
+	set(object, "warnings", warnings);
+	if (instance->config_error->text[0] != '\0')
+		set(object, "config_error", json_config_error(instance->paths, instance->config_error));
+	set(object, "relays", relays);
+	set(object, "serves", served_members(core));
+	set_flag(object, "offers_relay", node.settings->relay);
+	set_flag(object, "is_publishing", node.is_publishing);
+	add_counters(object, &node);
+	return object;
+}
+
+/* Domains */
+
+static json_t *claims_of(const struct core *core, const char *domain)
+{
+	struct claim_view *claims;
+	unsigned count = core_view_claims(core, domain, &claims);
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < count; i++) {
+		json_t *object = json_object();
+
+		set(object, "member", key_reference(core, claims[i].member));
+		set_text(object, "status",
+		        claims[i].is_served ? accept_status_names[claims[i].status] : "not_served");
+		set_optional_text(object, "local_domain", claims[i].local_domain);
+		append(list, object);
+	}
+	free(claims);
+	return list;
+}
+
+/* Returns the state of the route for `domain`, or NULL if there is no route. */
+static const char *route_state_of(const struct core *core, const char *domain)
+{
+	struct route_view *routes;
+	unsigned count = core_view_routes(core, &routes);
+	const char *state = NULL;
+
+	for (unsigned i = 0; i < count && state == NULL; i++) {
+		if (strcmp(routes[i].domain, domain) == 0)
+			state = route_state_names[routes[i].state];
+	}
+	free(routes);
+	return state;
+}
+
+/* Describes another member's domain. Returns false if nobody claims it and it has no route. */
+static bool add_relayed_domain(json_t *object, const struct core *core, const char *domain)
+{
+	json_t *claims = claims_of(core, domain);
+	const char *route_state = route_state_of(core, domain);
+	struct mx_view mx = core_view_mx(core, domain);
+
+	set(object, "claims", claims);
+	if (mx.record.host[0] != '\0')
+		set(object, "mx_record",
+		        json_pack("{s:i, s:s}", "preference", mx.record.preference, "host", mx.record.host));
+	set_optional_text(object, "mx_error", mx.error);
+	if (route_state != NULL)
+		set_text(object, "route_state", route_state);
+	return route_state != NULL || json_array_size(claims) > 0;
+}
+
+json_t *json_why(const struct instance *instance, const char *domain)
+{
+	struct node_view node = core_view_node(instance->core);
+	json_t *object = server_object(instance, &node);
+
+	set_text(object, "domain", domain);
+	for (unsigned i = 0; i < node.domain_count; i++) {
+		if (strcmp(node.domains[i].domain, domain) == 0) {
+			set(object, "own", own_domain_object(instance->core, &node, &node.domains[i]));
+			return object;
+		}
+	}
+	if (add_relayed_domain(object, instance->core, domain))
+		return object;
+	json_decref(object);
+	return NULL;
+}
+
+json_t *json_routes(const struct core *core)
+{
+	struct route_view *routes;
+	unsigned count = core_view_routes(core, &routes);
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < count; i++) {
+		json_t *object = json_object();
+
+		set_text(object, "domain", routes[i].domain);
+		set(object, "member", key_reference(core, routes[i].member));
+		set_text(object, "state", route_state_names[routes[i].state]);
+		set_address(object, "next_hop", &routes[i].next_hop.address);
+		set_integer(object, "port", routes[i].next_hop.port);
+		append(list, object);
+	}
+	free(routes);
+	return list;
+}
+
+json_t *json_queue(const struct core *core)
+{
+	int64_t now_s = core_view_node(core).now.wall_ms / 1000;
+	struct queue_view *entries;
+	unsigned count = core_view_queue(core, &entries);
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < count; i++) {
+		const struct queue_stats *stats = &entries[i].stats;
+		bool is_past =
+		        stats->oldest_s >= 0 && stats->oldest_s < now_s; /* a peer's clock may be anywhere */
+		json_t *object = json_object();
+
+		set_text(object, "domain", stats->domain);
+		set(object, "relay", key_reference(core, entries[i].relay));
+		set_count(object, "count", stats->count);
+		set_count(object, "size_kib", stats->kib);
+		set_integer(object, "oldest_age_s", is_past ? now_s - stats->oldest_s : 0);
+		set_flag(object, "on_hold", stats->deferral == DEFERRAL_HELD);
+		if (stats->deferral != DEFERRAL_HELD)
+			set_optional_text(object, "reason", stats->reason);
+		append(list, object);
+	}
+	free(entries);
+	return list;
+}

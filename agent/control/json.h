@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The core's views (proto/core_view.h) as JSON. doc/control-protocol.md describes the fields.
+ *
+ * Enums become stable string codes, and monotonic times become ages. There is no prose: meshctl renders it.
+ * Each function returns a new reference.
+ */
+#pragma once
+
+#include <jansson.h>
+
+#include "proto/core_view.h"
+#include "store/config_files.h"
+
+/* What the agent adds to the core's view of this server. The pointers are borrowed. */
+struct instance {
+	const struct core *core;
+	const struct paths *paths;
+	const struct fault *config_error; /* CONFIG_OK if there is none */
+};
+
+json_t *json_status(const struct instance *instance);
+
+/* Returns NULL if the domain is neither ours, nor claimed by a member, nor routed. */
+json_t *json_why(const struct instance *instance, const char *domain);
+
+/* Lists the members that `word` matches (see core_view_members()), or all if it is NULL. */
+json_t *json_members(const struct core *core, const char *word);
+
+json_t *json_routes(const struct core *core);
+json_t *json_queue(const struct core *core);
+
+/* Lists the SPKI pins of the friends who offer to relay our outgoing mail, in hexadecimal. */
+json_t *json_outbound_pins(const struct core *core);
+
+json_t *json_config_error(const struct paths *paths, const struct fault *error);

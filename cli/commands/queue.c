@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl queue hold|release|flush NAME`: acts on the mail that is queued for a member or a domain.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "cli/config_edit.h"
+#include "cli/control_client.h"
+#include "cli/render/text.h"
+#include "cli/script.h"
+#include "proto/util/assert.h"
+
+/* Writes the domains that are routed to the member `name`, one per line. Reports a failure. */
+static enum status write_member_domains(const struct cli *cli, char *name, FILE *out)
+{
+	json_t *member, *routes = NULL;
+	enum status status = client_find_member(cli, name, &member);
+
+	if (status == FAILED)
+		return fail("meshctl members", _("there is no member %s"), name);
+	if (status == GOOD)
+		status = client_call(cli, "domains", 0, NULL, &routes);
+	if (status == NO_MESHD)
+		client_fail(cli);
+	else if (status == FAILED)
+		client_fail_with(cli, routes);
+	for (size_t i = 0; i < json_array_size(routes); i++) {
+		const json_t *route = json_array_get(routes, i);
+		const char *domain = field_text(route, "domain");
+		const char *owner = field_text(field_object(route, "member"), "key");
+
+		/* The domains go to a script that root runs, and root does not trust meshd. */
+		if (strcmp(owner, field_text(member, "key")) == 0 &&
+		        domain_check(domain, strlen(domain)) == RESULT_OK)
+			fprintf(out, "%s\n", domain);
+	}
+	json_decref(routes);
+	json_decref(member);
+	return status;
+}
+
+/* Writes the domains that `name` stands for. A domain stands for itself, so that works without meshd. */
+static enum status write_domains(const struct cli *cli, char *name, FILE *out)
+{
+	char domain[DOMAIN_LENGTH_MAX + 1];
+
+	if (strchr(name, '.') == NULL)
+		return write_member_domains(cli, name, out);
+	if (!read_domain(name, domain))
+		return FAILED;
+	fprintf(out, "%s\n", domain);
+	return GOOD;
+}
+
+static enum status run_queue_action(const struct cli *cli, const char *action, char *name)
+{
+	char *domains = NULL;
+	size_t length = 0;
+	FILE *out = open_memstream(&domains, &length);
+	enum status status;
+
+	MEMORY(out != NULL);
+	status = write_domains(cli, name, out);
+	MEMORY(fclose(out) == 0);
+	if (status == GOOD)
+		status = script_mail(cli, action, domains);
+	if (status == GOOD)
+		tell("%s\n", _("Done. To see what is queued, type: meshctl queue"));
+	free(domains);
+	return status;
+}
+
+/* Marks each denied member with this name or key as released. Returns true if there is one. */
+static bool mark_released(struct edit *edit, const char *name)
+{
+	bool is_found = false;
+
+	for (unsigned i = 0; i < edit->config.settings.denied_count; i++) {
+		const struct denied *denied = &edit->config.settings.denied[i];
+		struct key_text key = key_text(denied->key);
+		time_t since = (time_t)denied->since_s;
+		char date[16], line[KEY_TEXT_BYTES + MEMBER_NAME_BYTES + sizeof date + sizeof " released"];
+
+		if (strcmp(denied->name, name) != 0 && strcmp(key.text, name) != 0)
+			continue;
+		strftime(date, sizeof date, "%Y-%m-%d", gmtime(&since));
+		snprintf(line, sizeof line, "%s %s %s released", key.text, denied->name, date);
+		edit_line(edit, FILE_DENIED, 0, key.text, line);
+		is_found = true;
+	}
+	return is_found;
+}
+
+static bool is_name_of_friend(const struct settings *settings, const char *name)
+{
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		if (strcmp(settings->friends[i].name, name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Mail for a denied member is held by its route, which the `denied` file decides; other mail is held in the
+ * MTA's queue. One name can mean both: a friend who was denied, and came back with a new key.
+ */
+static enum status release(const struct cli *cli, char *name)
+{
+	struct edit edit;
+	bool is_denied = false, is_friend = false;
+	enum status status = FAILED;
+
+	if (edit_open(&edit, cli)) {
+		is_friend = is_name_of_friend(&edit.config.settings, name);
+		is_denied = mark_released(&edit, name);
+		status = is_denied ? edit_save(&edit) : GOOD;
+	}
+	edit_fini(&edit);
+	if (status != GOOD)
+		return status;
+	if (is_friend || !is_denied)
+		return run_queue_action(cli, "release", name);
+	tell(_("Done. The mail that is queued for %s is being delivered.\n"), name);
+	return GOOD;
+}
+
+enum status command_queue(struct cli *cli)
+{
+	const char *action = cli->count == 2 ? cli->words[0] : "";
+
+	if (cli->count == 0)
+		return command_queue_list(cli);
+	if (strcmp(action, "release") == 0)
+		return release(cli, cli->words[1]);
+	if (strcmp(action, "hold") == 0 || strcmp(action, "flush") == 0)
+		return run_queue_action(cli, action, cli->words[1]);
+	return USAGE;
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Words the "config_error" object of meshd's answers, with the texts of store/config_error.h.
+ */
+#pragma once
+
+#include <jansson.h>
+
+struct config_message {
+	char text[2048];
+};
+
+struct rendered_config_error {
+	struct config_message message; /* "PATH, line N: REASON" */
+	struct config_message remedy;  /* may be "" */
+};
+
+/* Returns the translated texts. `net` is the instance's name. An unknown code is shown as it is. */
+struct rendered_config_error render_config_error(const json_t *object, const char *net);

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/render/finding_text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/render/config_error.h"
+#include "cli/render/messages.h"
+#include "cli/render/text.h"
+#include "proto/util/assert.h"
+
+/* The details of relay_not_connected (proto/peer/disconnect.h). Others are shown as their codes. */
+static const struct code_text details[] = {
+        {"", N_("meshd is still trying")},
+        {"closed", N_("the other side closed it")},
+        {"connection-refused", N_("connection refused")},
+        {"timeout", N_("the connection timed out")},
+        {"no-route", N_("no route to host")},
+        {"silent", N_("it stopped answering")},
+        {"wrong-key", N_("another key answers at its address")},
+        {"denied-by-peer", N_("it has denied you")},
+        {NULL, NULL},
+};
+
+static void set_text(json_t *values, const char *name, const char *text)
+{
+	json_object_set_new(values, name, json_string(text));
+}
+
+static void set_member_values(json_t *values, const json_t *member, const struct message_template *template)
+{
+	const char *unknown = template->unknown_member != NULL ? _(template->unknown_member) : _("a friend");
+
+	set_text(values, "member", member != NULL ? member_label(member).text : unknown);
+	set_text(values, "handle", field_text(member, "handle"));
+	set_text(values, "key", field_text(member, "key"));
+	if (strcmp(field_text(member, "handle"), field_text(member, "name")) != 0)
+		set_text(values, "as", _(" as OTHER_NAME"));
+	if (!field_flag(member, "is_self"))
+		json_object_set_new(
+		        values, "ask", json_sprintf(_("ask %s to type: "), field_text(values, "member")));
+}
+
+/* Returns a new object that maps each placeholder of messages.h to its text. */
+static json_t *placeholder_values(
+        const json_t *view, const json_t *finding, const struct message_template *template)
+{
+	static const char *const from_view[] = {"net", "mx", "vpn_address", "public_address"};
+	static const char *const from_finding[] = {"domain", "host", "address"};
+	const char *pool = field_text(json_object_get(finding, "pool") != NULL ? finding : view, "pool");
+	const char *dot = strchr(pool, '.');
+	const json_t *config_error = field_object(view, "config_error");
+	json_t *values = json_object();
+
+	for (size_t i = 0; i < sizeof from_view / sizeof *from_view; i++)
+		set_text(values, from_view[i], field_text(view, from_view[i]));
+	for (size_t i = 0; i < sizeof from_finding / sizeof *from_finding; i++)
+		set_text(values, from_finding[i], field_text(finding, from_finding[i]));
+	set_member_values(values, field_object(finding, "member"), template);
+	set_text(values, "detail", code_text_get(details, field_text(finding, "detail")));
+	set_text(values, "pool", pool);
+	set_text(values, "parent", dot != NULL ? dot + 1 : "");
+	set_text(values, "since", ago_label(field_integer(finding, "age_s")).text);
+	json_object_set_new(values, "port", json_sprintf("%lld", field_integer(view, "ingress_port")));
+	json_object_set_new(values, "preference", json_sprintf("%lld", field_integer(finding, "preference")));
+	json_object_set_new(values, "count", json_sprintf("%lld", field_integer(finding, "count")));
+	set_text(values, "time", time_label(field_integer(view, "time"), false).text);
+	set_text(values, "friends_time", time_label(field_integer(finding, "friends_time"), false).text);
+	if (config_error != NULL) {
+		struct rendered_config_error error =
+		        render_config_error(config_error, field_text(view, "net"));
+
+		set_text(values, "config_error", error.message.text);
+		set_text(values, "config_remedy", error.remedy.text);
+	}
+	return values;
+}
+
+/* Translates `template` (NULL: "") and replaces each {name} by its value. Returns a string to free(). */
+static char *fill(const char *template, const json_t *values)
+{
+	const char *rest = template != NULL ? _(template) : "";
+	char *text = NULL;
+	size_t length = 0;
+	FILE *out = open_memstream(&text, &length);
+
+	MEMORY(out != NULL);
+	while (*rest != '\0') {
+		const char *end = *rest == '{' ? strchr(rest, '}') : NULL;
+		char name[32];
+
+		if (end == NULL) {
+			fputc(*rest++, out);
+			continue;
+		}
+		snprintf(name, sizeof name, "%.*s", (int)(end - rest - 1), rest + 1);
+		fputs(field_text(values, name), out);
+		rest = end + 1;
+	}
+	fclose(out);
+	return text;
+}
+
+struct finding_text finding_text_new(const json_t *view, const json_t *finding)
+{
+	static const struct message_template unknown = {
+	        .text = N_("meshd reports {code}, which this meshctl doesn't know."),
+	        .remedy = "systemctl restart meshd@{net}",
+	};
+	const struct message_template *template = message_template_find(field_text(finding, "code"));
+	bool has_reason = field_text(finding, "reason")[0] != '\0';
+	struct finding_text text;
+	json_t *values;
+
+	if (template == NULL)
+		template = &unknown;
+	values = placeholder_values(view, finding, template);
+	set_text(values, "code", field_text(finding, "code"));
+	text.headline =
+	        fill(template->headline != NULL ? template->headline : N_("THIS SERVER NEEDS YOU"), values);
+	text.text = fill(template->text, values);
+	text.quote = fill(has_reason ? template->quote : NULL, values);
+	text.remedy = fill(template->remedy, values);
+	json_decref(values);
+	return text;
+}
+
+void finding_text_free(struct finding_text *text)
+{
+	free(text->headline);
+	free(text->text);
+	free(text->quote);
+	free(text->remedy);
+}
+
+void finding_print(FILE *out, const json_t *view, const json_t *finding, int column, int indent)
+{
+	struct finding_text text = finding_text_new(view, finding);
+
+	print_wrapped(out, column, text.text);
+	if (text.quote[0] != '\0') {
+		fprintf(out, "%*s", indent, "");
+		print_wrapped(out, indent, text.quote);
+		print_quotation(out, indent, field_text(finding, "reason"));
+	}
+	print_remedy(out, indent, text.remedy);
+	finding_text_free(&text);
+}
+
+/* Returns the finding's text followed by its quotation, in double quotes that nothing inside can close. */
+static json_t *text_with_quotation(const struct finding_text *text, const char *reason)
+{
+	char quoted[256];
+
+	snprintf(quoted, sizeof quoted, "%s", reason);
+	for (char *quote = strchr(quoted, '"'); quote != NULL; quote = strchr(quote, '"'))
+		*quote = '\'';
+	return json_sprintf("%s %s \"%s\"", text->text, text->quote, quoted);
+}
+
+void finding_annotate(const json_t *view, json_t *finding)
+{
+	struct finding_text text;
+
+	if (!json_is_object(finding))
+		return;
+	text = finding_text_new(view, finding);
+	if (text.quote[0] != '\0')
+		json_object_set_new(
+		        finding, "text", text_with_quotation(&text, field_text(finding, "reason")));
+	else
+		set_text(finding, "text", text.text);
+	set_text(finding, "remedy", text.remedy);
+	finding_text_free(&text);
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Turns one finding (a diagnosis or a warning, as JSON) into sentences in the operator's language.
+ *
+ * `view` is the answer to `status` or `why` that contains the finding; it has the facts about this server.
+ */
+#pragma once
+
+#include <jansson.h>
+#include <stdio.h>
+
+/* All fields are allocated and never NULL; "" means that there is none. */
+struct finding_text {
+	char *headline;
+	char *text;
+	char *quote; /* introduces the finding's `reason`; "" if there is no reason */
+	char *remedy;
+};
+
+/* Fills the templates of the finding's code. An unknown code yields a text that names it. */
+struct finding_text finding_text_new(const json_t *view, const json_t *finding);
+void finding_text_free(struct finding_text *text);
+
+/* Prints text, quotation and remedy. The cursor is at `column`; the last two are indented by `indent`. */
+void finding_print(FILE *out, const json_t *view, const json_t *finding, int column, int indent);
+
+/* Adds the fields "text" (with the quotation, on one line) and "remedy" to `finding`, which may be NULL. */
+void finding_annotate(const json_t *view, json_t *finding);

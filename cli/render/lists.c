@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The screens that are lists: `members`, `domains`, `queue` and `log`.
+ */
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/render/render.h"
+#include "cli/render/text.h"
+#include "proto/util/age.h"
+
+enum {
+	NAME_COLUMNS = 24,
+	SHARE_COLUMNS = 17, /* "123456789 100 %  " */
+};
+
+static const char *relation_text(const json_t *member)
+{
+	if (field_flag(member, "is_self"))
+		return _("you");
+	if (!field_flag(member, "is_friend"))
+		return _("not a friend");
+	return field_flag(member, "connected") ? _("connected") : _("not connected");
+}
+
+/* Prints one line. `total` is the number of messages that all members delivered; 0 omits that column. */
+static void print_member(FILE *out, const json_t *member, double total)
+{
+	long long delivered = field_integer(member, "delivered_messages");
+	bool is_friend = field_flag(member, "is_friend");
+
+	fprintf(out, "%-*s ", NAME_COLUMNS, member_label(member).text);
+	if (delivered > 0)
+		fprintf(out, "%9lld %3.0f %%  ", delivered, 100 * (double)delivered / total);
+	else if (total > 0)
+		fprintf(out, "%*s", SHARE_COLUMNS, "");
+	fputs(relation_text(member), out);
+	if (field_flag(member, "offers_relay"))
+		fputs(", relay", out);
+	if (field_flag(member, "is_publisher"))
+		fprintf(out, ", %s", _("publisher"));
+	if (field_flag(member, "requests_friendship"))
+		fprintf(out, ", %s", _("asks to be your friend"));
+	if (field_flag(member, "in_grace_period"))
+		fprintf(out, ", %s", _("known only through a denied member"));
+	if (!is_friend && !field_flag(member, "is_self"))
+		fprintf(out, _(", key %.16s"), field_text(member, "key"));
+	fputc('\n', out);
+	if (is_friend && !field_flag(member, "connected"))
+		fprintf(out, "  %s\n",
+		        _("Your line may be missing there. If not, type at both servers: meshctl doctor"));
+}
+
+/* Names the members whom the operator has to trust with all mail. */
+static void print_publishers(FILE *out, const json_t *members)
+{
+	const char *separator = ": ";
+
+	fputs(_("Only a domain's registrar account and the publishers of the community's zone\ncould "
+	        "redirect all its mail"),
+	        out);
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (field_flag(member, "is_publisher")) {
+			fprintf(out, "%s%s", separator, member_label(member).text);
+			separator = ", ";
+		}
+	}
+	fputs(".\n", out);
+}
+
+void render_members(FILE *out, const json_t *view)
+{
+	bool has_own_domains = false;
+	double total = 0;
+
+	for (size_t i = 0; i < json_array_size(view); i++) {
+		const json_t *member = json_array_get(view, i);
+
+		total += (double)field_integer(member, "delivered_messages");
+		if (field_flag(member, "is_self"))
+			has_own_domains = json_array_size(json_object_get(member, "domains")) > 0;
+	}
+	if (total > 0)
+		fprintf(out, "%*s %s\n", NAME_COLUMNS, "", _("relayed to you"));
+	for (size_t i = 0; i < json_array_size(view); i++)
+		print_member(out, json_array_get(view, i), total);
+	if (has_own_domains)
+		print_publishers(out, view);
+}
+
+void render_domains(FILE *out, const json_t *view)
+{
+	static const struct code_text states[] = {
+	        {"active", N_("active")},
+	        {"unverified", N_("home is down")},
+	        {"over_quota", N_("quota used up")},
+	        {"expired", N_("expired")},
+	        {"on_hold", N_("on hold")},
+	        {"deleted", N_("deleted")},
+	        {NULL, NULL},
+	};
+
+	for (size_t i = 0; i < json_array_size(view); i++) {
+		const json_t *route = json_array_get(view, i);
+		const json_t *member = field_object(route, "member");
+
+		fprintf(out, "%-32s %-16s %s\n", field_text(route, "domain"),
+		        member != NULL ? member_label(member).text : "?",
+		        code_text_get(states, field_text(route, "state")));
+	}
+	if (json_array_size(view) == 0)
+		fprintf(out, "%s\n", _("This server relays for no domain."));
+}
+
+static void print_queue_entry(FILE *out, const json_t *entry)
+{
+	const json_t *relay = field_object(entry, "relay");
+	const char *domain = field_text(entry, "domain");
+	long long count = field_integer(entry, "count");
+	struct age_text age = age_text(field_integer(entry, "oldest_age_s"));
+
+	if (relay == NULL)
+		fprintf(out,
+		        ngettext("Queued here for %s: %lld message, %s old\n",
+		                "Queued here for %s: %lld messages, the oldest %s\n", (unsigned long)count),
+		        domain, count, age.text);
+	else
+		fprintf(out,
+		        ngettext("%s reports for %s: %lld message queued, %s old\n",
+		                "%s reports for %s: %lld messages queued, the oldest %s\n",
+		                (unsigned long)count),
+		        member_label(relay).text, domain, count, age.text);
+	if (field_flag(entry, "on_hold"))
+		fprintf(out, "  %s\n", _("on hold"));
+	print_quotation(out, 2, field_text(entry, "reason"));
+}
+
+void render_queue(FILE *out, const json_t *view)
+{
+	bool has_local = false;
+
+	for (size_t i = 0; i < json_array_size(view); i++) {
+		const json_t *entry = json_array_get(view, i);
+
+		print_queue_entry(out, entry);
+		has_local |= field_object(entry, "relay") == NULL;
+	}
+	if (!has_local)
+		fprintf(out, "%s\n", _("No mail for friends is queued here."));
+}
+
+void render_log(FILE *out, const json_t *view)
+{
+	for (size_t i = 0; i < json_array_size(view); i++) {
+		const json_t *entry = json_array_get(view, i);
+
+		fprintf(out, "%s %-7s %s\n", time_label(field_integer(entry, "time"), true).text,
+		        field_text(entry, "priority"), field_text(entry, "line"));
+	}
+	if (json_array_size(view) == 0)
+		fprintf(out, "%s\n", _("Nothing was found in the log."));
+}

@@ -1,0 +1,531 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/render/messages.h"
+
+#include <stddef.h>
+#include <string.h>
+
+#include "cli/i18n.h"
+
+static const struct message_template templates[] = {
+
+        /* Stage mta */
+        {
+                .code = "mta_pending",
+                .headline = N_("YOUR MAIL SERVER IS BEING TESTED"),
+                .text = N_("meshd is testing your mail server. This takes some seconds."),
+        },
+        {
+                .code = "mta_down",
+                .headline = N_("YOUR MAIL SERVER DOESN'T ANSWER"),
+                .text = N_("Mail for {domain} can't be delivered. Your mail server doesn't answer."),
+                .quote = N_("The error was:"),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "mta_domain_missing",
+                .headline = N_("YOUR MAIL SERVER DOESN'T ACCEPT {domain}"),
+                .text = N_("Your mail server has no mailboxes for {domain}."),
+                .remedy = N_("add {domain} to your mail server's own domains. With Postfix these are in "
+                             "mydestination or virtual_mailbox_domains. Then type: meshctl check\nIf it "
+                             "isn't yours, type: meshctl release {domain}"),
+        },
+        {
+                .code = "mta_no_tls_key",
+                .headline = N_("YOUR MAIL SERVER ISN'T READY FOR RELAYED MAIL"),
+                .text = N_("Relays identify your mail server by a TLS certificate made for this purpose. It "
+                           "has none yet."),
+                .remedy = "meshctl setup home | sh",
+        },
+        {
+                .code = "identity_cloned",
+                .headline = N_("A COPY OF THIS SERVER RUNS SOMEWHERE"),
+                .text = N_("Another machine has the same key as this one. Some of your mail may go there."),
+                .remedy = N_("on the other machine type: systemctl disable --now meshd@{net}; systemctl "
+                             "disable --now tinc@{net}"),
+        },
+        {
+                .code = "vpn_down",
+                .headline = N_("YOUR VPN IS DOWN"),
+                .text = N_("This machine doesn't have its VPN address, {vpn_address}. Relays queue your mail "
+                           "meanwhile."),
+                .remedy = "meshctl doctor",
+        },
+
+        /* Stage relays */
+        {
+                .code = "no_friends",
+                .headline = N_("YOU HAVE NO FRIEND YET"),
+                .text = N_("You and a friend give each other the line that meshctl key prints."),
+                .remedy = N_("meshctl friend 'LINE'    with the line of your friend"),
+        },
+        {
+                .code = "relays_pending",
+                .headline = N_("YOUR FRIENDS ARE BEING ASKED"),
+                .text = N_("meshd asks your friends to relay for you. This takes some seconds."),
+        },
+        {
+                .code = "key_not_accepted",
+                .headline = N_("{member} DOESN'T KNOW YOUR KEY YET"),
+                .text = N_("Friends exchange keys: {member} needs yours, too."),
+                .remedy = N_("give {member} the line that meshctl key prints. Ask {member} to type: meshctl "
+                             "friend 'LINE'"),
+        },
+        {
+                .code = "relay_not_connected",
+                .headline = N_("NO RELAY IS CONNECTED"),
+                .text = N_("There is no connection to {member}: {detail}. Relays queue your mail meanwhile."),
+                .remedy = N_(
+                        "meshctl doctor\nIf nothing is wrong here, ask your friends to type the same.\nIf "
+                        "that doesn't help, {member} may not have your line yet. There type: meshctl friend"),
+        },
+        {
+                .code = "no_relay_offered",
+                .headline = N_("NO FRIEND RELAYS YET"),
+                .text = N_("Your friends are connected, but none of them is a relay."),
+                .remedy = N_("ask a friend with a public address to type: meshctl setup relay | sh"),
+        },
+        {
+                .code = "domain_local_at_relay",
+                .headline = N_("{member} DOESN'T RELAY FOR YOU"),
+                .text = N_("{member} reports that its mail server has mailboxes or a transport entry for one "
+                           "of your domains."),
+                .remedy = "{ask}meshctl why {domain}",
+        },
+
+        /* Stage dns */
+        {
+                .code = "dns_no_answer",
+                .headline = N_("THE NAME SERVERS OF {domain} DON'T ANSWER"),
+                .text = N_("The DNS of {domain} is down. No mail arrives. Senders try again for some days."),
+                .quote = N_("The error was:"),
+                .remedy = N_("report this to the provider where you edit the DNS of {domain}. Are the name "
+                             "servers your own? Then start them.\nThen type: meshctl check"),
+        },
+        {
+                .code = "dns_no_quorum",
+                .headline = N_("THE NAME SERVERS OF {domain} DISAGREE"),
+                .text = N_("Relays trust an MX only when two name servers give the same answer. At present "
+                           "no two do."),
+                .quote = N_("The error was:"),
+                .remedy = N_("after a change wait some minutes. If it stays so, report this to the provider "
+                             "where you edit the DNS of {domain}"),
+        },
+        {
+                .code = "pool_not_configured",
+                .headline = N_("THE NAME OF YOUR COMMUNITY'S ZONE IS MISSING"),
+                .text = N_("meshd.conf doesn't name the pool, the DNS zone of your community. Your friends "
+                           "know its name."),
+                .remedy = N_("write into meshd.conf: pool mx.example.org"),
+        },
+        {
+                .code = "pool_not_delegated",
+                .headline = N_("{pool} IS NOT DELEGATED"),
+                .text = N_("{parent} has no NS records for {pool} yet. Until it has, don't use a name in "
+                           "{pool} as an MX. The mail would bounce."),
+                .remedy = N_("check that your friends have the same name in meshd.conf. If so, on a server "
+                             "that publishes it: meshctl setup dns | sh"),
+        },
+        {
+                .code = "pool_publisher_down",
+                .headline = N_("THE NAME SERVERS OF {pool} DON'T ANSWER"),
+                .text = N_("Mail for the whole community stays queued at the senders."),
+                .quote = N_("The error was:"),
+                .remedy = "{ask}meshctl doctor",
+        },
+        {
+                .code = "pool_no_answer",
+                .headline = N_("THE NAME SERVERS OF {pool} DON'T ANSWER"),
+                .text = N_("Mail for the whole community stays queued at the senders."),
+                .quote = N_("The error was:"),
+                .remedy = N_("meshctl doctor\nIf nothing is wrong here, ask the friends who publish {pool} "
+                             "to type the same."),
+        },
+        {
+                .code = "pool_name_missing",
+                .headline = N_("A NAME SERVER DOESN'T KNOW YOUR MX"),
+                .text = N_("The name server {host} has no address for {mx}. Mail bounces when its sender "
+                           "asks that server."),
+                .remedy = N_(
+                        "ask who runs {host} to type: meshctl doctor\nUntil then take {mx} out of your MX"),
+        },
+        {
+                .code = "pool_foreign_address",
+                .headline = N_("A NAME SERVER SENDS YOUR MAIL TO A FOREIGN ADDRESS"),
+                .text = N_("The name server {host} gives the address {address} for {mx}. That is neither one "
+                           "of your relays nor a publisher. Whoever has that address can receive your mail."),
+                .remedy = N_("ask the friend who has the domain {parent} to delete this DNS record: {pool}. "
+                             "NS {host}.\nUntil then take {mx} out of your MX"),
+        },
+        {
+                .code = "dns_self_hosted_only",
+                .headline = N_("MAIL ARRIVES ONLY WHILE THIS MACHINE RUNS"),
+                .text = N_("This machine is the only name server of {domain}. While it is down, senders "
+                           "can't find your MX, so your relays can't queue your mail."),
+                .remedy = N_("let a friend's name server be a secondary for the zone {domain}. Then add it "
+                             "to the name servers at your registrar.\nThen type: meshctl check"),
+        },
+
+        /* Stage mx */
+        {
+                .code = "mx_pending",
+                .headline = N_("YOUR MX IS BEING LOOKED UP"),
+                .text = N_("meshd asks the name servers of {domain}."),
+        },
+        {
+                .code = "mx_absent",
+                .headline = N_("{domain} HAS NO MX YET"),
+                .text = N_("Without an MX, mail goes to the address of {domain} itself. That ends with the "
+                           "first MX. So add these two records together."),
+                .remedy = N_("add in the DNS of {domain}:\n{domain}. MX 10 {domain}.\n{domain}. MX 50 "
+                             "{mx}.\nThen type: meshctl check"),
+        },
+        {
+                .code = "mx_elsewhere",
+                .headline = N_("THE MX OF {domain} DOESN'T NAME YOUR RELAYS YET"),
+                .text = N_("The MX is {preference} {host}, and mail arrives as before. Leave that record, "
+                           "and add one more."),
+                .remedy = N_("add in the DNS of {domain}:\n{domain}. MX 50 {mx}.\nThen type: meshctl check"),
+        },
+        {
+                .code = "mx_missing_dot",
+                .headline = N_("YOUR MAIL BOUNCES NOW. END THE NAME WITH A DOT"),
+                .text = N_("The MX is {preference} {host}. The name had no dot at its end, so {domain} was "
+                           "added to it."),
+                .remedy = N_("in the DNS of {domain} change this MX to:\n{domain}. MX {preference} "
+                             "{mx}.\nThen type: meshctl check"),
+        },
+        {
+                .code = "mx_backup_missing_dot",
+                .headline = N_("THE MX OF {domain} LACKS ITS FINAL DOT"),
+                .text = N_("The MX is {preference} {host}. The name had no dot at its end, so {domain} was "
+                           "added to it. Mail still arrives through the other MX."),
+                .remedy = N_("in the DNS of {domain} change this MX to:\n{domain}. MX {preference} "
+                             "{mx}.\nThen type: meshctl check"),
+        },
+        {
+                .code = "mx_unknown_member",
+                .headline = N_("THE MX OF {domain} NAMES NOBODY"),
+                .text = N_("The MX is {preference} {host}. No member has this name. Mail sent there is "
+                           "deferred, and bounces after some days."),
+                .remedy = N_("in the DNS of {domain} change this MX to:\n{domain}. MX {preference} "
+                             "{mx}.\nThen type: meshctl check"),
+        },
+        {
+                .code = "mx_old_server",
+                .headline = N_("YOUR MAIL STILL GOES TO YOUR OLD SERVER"),
+                .text = N_("The MX of {domain} is {preference} {host}. That name belongs to another server, "
+                           "probably your old one. Whoever has that server gets your mail."),
+                .remedy = N_("in the DNS of {domain} change this MX to:\n{domain}. MX {preference} "
+                             "{mx}.\nThen type: meshctl check"),
+        },
+        {
+                .code = "mx_other_member",
+                .headline = N_("YOUR MX NAMES {member}, NOT YOU"),
+                .text = N_("The MX of {domain} is {preference} {host}. That is the name of another member. "
+                           "Mail sent there doesn't reach you."),
+                .remedy = N_("in the DNS of {domain} change this MX to:\n{domain}. MX {preference} "
+                             "{mx}.\nThen type: meshctl check"),
+        },
+
+        /* Stage reachability */
+        {
+                .code = "probe_pending",
+                .headline = N_("YOUR RELAYS ARE BEING TESTED"),
+                .text = N_("meshd connects to your relays as any sender would. This takes some minutes."),
+        },
+        {
+                .code = "relay_unreachable",
+                .headline = N_("{member} IS NOT REACHABLE FROM THE INTERNET"),
+                .text = N_("Senders can't reach the mail server of {member} on port 25."),
+                .quote = N_("The test of {member} ended with:"),
+                .remedy = "{ask}meshctl doctor",
+        },
+        {
+                .code = "relay_wrong_host",
+                .headline = N_("{member} HAS A WRONG PUBLIC ADDRESS"),
+                .text = N_("Another mail server answers at the public address of {member}. So the zone "
+                           "leaves {member} out."),
+                .quote = N_("That server greets as:"),
+                .remedy = N_("ask {member} to write the right public_address into meshd.conf there"),
+        },
+        {
+                .code = "relay_not_accepting",
+                .headline = N_("{member} DOESN'T ACCEPT MAIL FOR {domain} YET"),
+                .text = N_("{member} looks up your MX every two minutes. Until then it defers your mail, and "
+                           "senders try again."),
+                .remedy = N_("meshctl check\nIf it stays so, {ask}meshctl why {domain}"),
+        },
+        {
+                .code = "quota_used_up",
+                .headline = N_("YOUR QUEUE QUOTA AT {member} IS USED UP"),
+                .text = N_("{member} defers mail for {domain}: your queue quota there is used up. Messages "
+                           "queued there for this domain: {count}. Senders get a 4xx reply and try again."),
+                .remedy = N_("meshctl queue    shows why they are not delivered\nIf you need a larger quota, "
+                             "ask {member} to raise queue_quota in meshd.conf."),
+        },
+
+        /* Stage home */
+        {
+                .code = "home_unreachable",
+                .headline = N_("{member} CAN'T DELIVER TO YOUR SERVER"),
+                .text = N_("{member} reports that it can't reach your mail server in the VPN, on port "
+                           "{port}. It queues your mail meanwhile. Have you changed the port? Then {member} "
+                           "uses the new one once it answers."),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "home_refuses",
+                .headline = N_("YOUR SERVER REFUSES MAIL FROM {member}"),
+                .text = N_("{member} reports that it can't deliver to your mail server. It queues your mail, "
+                           "and tries again."),
+                .quote = N_("{member} reports this reason:"),
+                .remedy = "meshctl doctor",
+        },
+
+        /* Warnings about this server */
+        {
+                .code = "clock_skew",
+                .text = N_("The clock of this machine says {time}. Your friends' clocks say {friends_time}."),
+                .remedy =
+                        N_("timedatectl set-ntp true\nIf that doesn't help, type: date -s '{friends_time}'"),
+        },
+        {
+                .code = "no_role",
+                .text = N_("This server has no role yet. It can have one of these, or both."),
+                .remedy = N_("meshctl claim DOMAIN         if there are mailboxes here\nmeshctl setup relay "
+                             "| sh     if the Internet reaches port 25 here: it relays for friends"),
+        },
+        {
+                .code = "no_domains",
+                .text = N_("This server has no domain of its own yet."),
+                .remedy = N_("meshctl claim DOMAIN    if there are mailboxes here"),
+        },
+        {
+                .code = "open_relay_reported",
+                .headline = N_("{member} REPORTS THAT YOUR SERVER IS AN OPEN RELAY"),
+                .text = N_("{member} reports that your mail server accepted a recipient at a foreign domain "
+                           "from the Internet: an open relay. A common cause is your router's address in "
+                           "mynetworks."),
+                .remedy = N_("take your router's address out of mynetworks. Then type: meshctl check"),
+        },
+        {
+                .code = "config_invalid",
+                .text = N_("meshd can't use a configuration file. It goes on with the last good "
+                           "configuration. {config_error}"),
+                .remedy = "{config_remedy}",
+        },
+        {
+                .code = "listen_failed",
+                .text = N_("Friends can't connect: meshd can't listen at {vpn_address}."),
+                .quote = N_("The error was:"),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "resolver_down",
+                .text = N_("This machine's DNS resolver doesn't answer. So your outgoing mail is deferred."),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "relay_mta_down",
+                .headline = N_("YOUR MAIL SERVER DOESN'T ANSWER"),
+                .text = N_("Your mail server doesn't answer. Meanwhile your friends' mail goes through their "
+                           "other relays."),
+                .quote = N_("The error was:"),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "observe_mode",
+                .text = N_("meshd only observes. It writes nothing."),
+                .remedy = N_("write into meshd.conf: observe no"),
+        },
+        {
+                .code = "draining",
+                .text = N_("This relay is draining: it accepts no new mail for friends."),
+                .remedy = N_("meshctl drain off    if it is to accept mail again"),
+        },
+        {
+                .code = "maps_write_failed",
+                .text = N_("The mail server's lookup tables can't be written."),
+                .quote = N_("The error was:"),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "zone_update_failed",
+                .text = N_("meshd can't update the zone {pool}, which stays as it was. Please report this as "
+                           "a bug."),
+                .quote = N_("The error was:"),
+        },
+        {
+                .code = "public_address_changed",
+                .text = N_("The public address of this server has changed from {public_address} to "
+                           "{address}. Until your DNS says so, others may refuse what you send."),
+                .remedy = N_("1. In your DNS, write {address} wherever {public_address} stands, such as in A "
+                             "and SPF records.\n2. Ask your provider for the same reverse name (PTR) as "
+                             "before.\n3. If you use tinc, all your friends and you type: sed -i "
+                             "'s/\\b{public_address}\\b/{address}/' /etc/tinc/{net}/hosts/*\n4. Tell meshd "
+                             "the new address. Only you type: sed -i 's/\\b{public_address}\\b/{address}/' "
+                             "/etc/meshd/{net}/meshd.conf"),
+        },
+        {
+                .code = "port25_pending",
+                .text = N_("The publishers are testing whether the Internet reaches this server. This takes "
+                           "some minutes."),
+        },
+        {
+                .code = "port25_unreachable",
+                .text = N_(
+                        "Your mail server is not reachable from the Internet at {public_address}, port 25."),
+                .remedy = "meshctl doctor",
+        },
+
+        /* Warnings about the pool's name servers */
+        {
+                .code = "zone_transfer_pending",
+                .text = N_("Your name server doesn't transfer the zone {pool} from meshd."),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "own_ns_not_delegated",
+                .text = N_("{pool} has no NS record for your name server yet."),
+                .remedy = "meshctl setup dns | sh",
+        },
+        {
+                .code = "single_name_server",
+                .text = N_("{pool}, the zone of your community, has only one name server. If it stops, "
+                           "everybody's mail is deferred, and bounces after some days."),
+                .remedy = N_("ask {member} to type: meshctl setup dns | sh"),
+                .unknown_member = N_("a friend whose server has a public address"),
+        },
+        {
+                .code = "own_ns_down",
+                .text = N_("Your name server doesn't answer."),
+                .quote = N_("The error was:"),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "ns_down",
+                .text = N_("The name server {host} doesn't answer."),
+                .quote = N_("The error was:"),
+                .remedy = N_(
+                        "ask {member} to type: meshctl doctor\nIs that server gone for good? Then ask the "
+                        "friend who has the domain {parent} to delete this DNS record: {pool}. NS {host}."),
+                .unknown_member = N_("its operator"),
+        },
+        {
+                .code = "ns_abandoned",
+                .text = N_("The name server {host} doesn't answer any more. It was run by {member}."),
+                .remedy = N_("ask the friend who has the domain {parent} to delete this DNS record: {pool}. "
+                             "NS {host}."),
+        },
+        {
+                .code = "ns_stale",
+                .text = N_("The name server {host} has an old copy of {pool}. This began {since}."),
+                .remedy = N_("ask who runs {host} to let it transfer the zone from the name server of "
+                             "{member} again"),
+                .unknown_member = N_("its publisher"),
+        },
+        {
+                .code = "publisher_silent",
+                .text = N_("The name server {host} answers, but meshd of {member} is silent. So its copy of "
+                           "{pool} gets old. Mail can be deferred, or bounce."),
+                .remedy = N_("ask {member} to type: meshctl doctor"),
+        },
+        {
+                .code = "single_path_to_publishers",
+                .text = N_("You reach the publishers only through {member}. While that server is down, "
+                           "changes to your relays don't reach DNS."),
+                .remedy = N_("make a second friend, best a publisher. meshctl members lists them. With its "
+                             "name, type: meshctl friend NAME"),
+        },
+
+        /* Warnings about friends and their mail */
+        {
+                .code = "friend_left",
+                .text = N_("{member} has left the community, and no longer relays for you. You don't have to "
+                           "change your MX."),
+                .remedy = N_("meshctl deny {handle}    to take {member} off your list of friends"),
+        },
+        {
+                .code = "friend_address_changed",
+                .text = N_("{member} announces the VPN address {address}. Your friends file has another one, "
+                           "and its mail still goes there. Ask {member} whether the change is intended."),
+                .remedy = N_("meshctl friend {handle}    to use the new address"),
+        },
+        {
+                .code = "relay_rejects_mail",
+                .text = N_("{member} rejects all your mail. Senders lose a delivery attempt there."),
+                .quote = N_("The mail server of {member} replied:"),
+                .remedy = N_("ask {member} to type: meshctl doctor\nThen type: meshctl check\nIf nothing "
+                             "helps, type here: meshctl deny {handle}"),
+        },
+        {
+                .code = "relay_cannot_deliver",
+                .text = N_("{member} reports that it can't deliver to your mail server. Mail that it accepts "
+                           "stays queued there. Your other relays report no such problem."),
+                .quote = N_("{member} reports this reason:"),
+                .remedy = N_("meshctl doctor\nIf nothing is wrong here, ask {member} to type the same."),
+        },
+        {
+                .code = "own_quota_used_up",
+                .text = N_("{member} defers mail for {domain}: your queue quota there is used up. Messages "
+                           "queued there for this domain: {count}. Senders get a 4xx reply and try again."),
+                .remedy = N_("meshctl queue    shows why they are not delivered\nIf you need a larger quota, "
+                             "ask {member} to raise queue_quota in meshd.conf."),
+        },
+        {
+                .code = "messages_refused",
+                .text = N_("{member} reports that your mail server refuses messages for {domain}. They stay "
+                           "queued there, and bounce after 14 days."),
+                .quote = N_("{member} reports this reply:"),
+                .remedy = N_("let your mail server accept them. A filter may mark messages, but must not "
+                             "refuse them.\nThen type: meshctl check"),
+        },
+        {
+                .code = "messages_on_hold",
+                .text = N_("{member} reports that messages for {domain} are on hold there. A filter or a "
+                           "person put them on hold."),
+                .remedy = N_("ask {member} to type: meshctl queue release {domain}"),
+        },
+        {
+                .code = "friend_home_down",
+                .text = N_("The server of {member} accepts no mail from this relay. This began {since}."),
+                .quote = N_("The last attempt to deliver to {member} ended with:"),
+        },
+        {
+                .code = "friend_quota_used_up",
+                .text = N_("This relay defers new mail for {member}: the queue quota of {member} is used up. "
+                           "Messages queued here for {member}: {count}."),
+                .remedy = N_("meshctl queue    shows why they are not delivered\nIf your disk has space for "
+                             "more, write into meshd.conf: queue_quota MESSAGES MIB {handle}"),
+        },
+        {
+                .code = "denied_mail_on_hold",
+                .text = N_("You have denied {member}, and accept no new mail for it. Messages for {domain} "
+                           "that arrived before: {count}. They stay on hold until you release them."),
+                .remedy =
+                        N_("meshctl queue release {handle}    delivers them to its server. It stays denied"),
+        },
+
+        /* Warnings about others who want something */
+        {
+                .code = "friend_request",
+                .text = N_("A member that calls itself {member} asks to be your friend. Anybody can choose "
+                           "any name, so compare this key with the person: {key}"),
+                .remedy = N_("meshctl friend {handle}{as}    if you know this person, and the key is "
+                             "right\nIf not, type: meshctl deny {handle}"),
+        },
+        {
+                .code = "unknown_peer",
+                .text = N_("Somebody whom you don't know wants to connect, from {address}."),
+                .remedy = N_("ask for the line that meshctl key prints there. Then type: meshctl friend"),
+        },
+};
+
+const struct message_template *message_template_find(const char *code)
+{
+	for (size_t i = 0; i < sizeof templates / sizeof *templates; i++) {
+		if (strcmp(templates[i].code, code) == 0)
+			return &templates[i];
+	}
+	return NULL;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The wording of every diagnosis and warning, by its code (proto/health/finding.h).
+ *
+ * Each text is an untranslated template. finding_text.c translates it and replaces these placeholders:
+ *
+ *   {member}       the member concerned, as a label for people
+ *   {handle}       the same as the argument of a command: its name, or a prefix of its key
+ *   {as}           " as OTHER_NAME" if its own name is too like another's to be used; else nothing
+ *   {key}          its whole key
+ *   {ask}          "ask MEMBER to type: ", or nothing if the member is this server
+ *   {domain} {host} {address} {preference} {count}     the finding's fields of the same meaning
+ *   {pool}         the pool zone, and {parent} the zone that delegates it
+ *   {detail}       the finding's detail code, in words
+ *   {since}        "5 min ago"
+ *   {time} {friends_time}                              our clock and our friends', as local time
+ *   {net} {mx} {vpn_address} {public_address} {port}   facts about this server
+ *   {config_error} {config_remedy}                     what is wrong in a configuration file
+ *
+ * Text that another party wrote is never a placeholder: it is printed as a quotation after `quote`.
+ */
+#pragma once
+
+struct message_template {
+	const char *code;
+	const char *headline;       /* first line of `status`; NULL if the code never makes the headline */
+	const char *text;           /* what is the case */
+	const char *quote;          /* says who wrote the finding's `reason`; NULL if it has none */
+	const char *remedy;         /* one step per line; NULL if the operator can only wait */
+	const char *unknown_member; /* stands for {member} if the finding names none; NULL: "a friend" */
+};
+
+/* Returns the template for `code` (static storage), or NULL if this version does not know the code. */
+const struct message_template *message_template_find(const char *code);

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The screens of meshctl: each function turns one of meshd's answers (doc/control-protocol.md) into text.
+ *
+ * Renderers decide nothing and ask nobody, so tests/cli/test_screens.py can check them against saved answers.
+ * They do not escape terminal controls; the caller passes their output through the function that does.
+ */
+#pragma once
+
+#include <jansson.h>
+#include <stdio.h>
+
+typedef void render_fn(FILE *out, const json_t *view);
+
+void render_status(FILE *out, const json_t *view);  /* status.c */
+void render_why(FILE *out, const json_t *view);     /* why.c */
+void render_members(FILE *out, const json_t *view); /* lists.c */
+void render_domains(FILE *out, const json_t *view); /* lists.c */
+void render_queue(FILE *out, const json_t *view);   /* lists.c */
+void render_log(FILE *out, const json_t *view);     /* lists.c */
+void render_page(FILE *out, const json_t *view);    /* page.c: the answer to `members`, as HTML */
+void render_metrics(FILE *out, const json_t *view); /* metrics.c: the answer to `status`, for Prometheus */
+void render_policy(FILE *out, const json_t *view);  /* outbound.c: "OK", or "DEFER" and the reason */
+void render_outbound_pins(FILE *out, const json_t *view); /* outbound.c */
+
+/* Add "text" and "remedy" to each finding in the answer, for `meshctl --json`. Status also gets "headline".
+ */
+void annotate_status(json_t *view);
+void annotate_why(json_t *view);
+
+/* Returns what holds when the stage with this code is in order, translated. Static storage. */
+const char *stage_description(const char *stage);

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl status`: a headline, the first failed stage of each own domain, what we do for others, warnings.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/render/finding_text.h"
+#include "cli/render/render.h"
+#include "cli/render/text.h"
+#include "proto/util/age.h"
+
+enum {
+	NAMES_SHOWN = 6,   /* in a list; the rest is counted */
+	STAGE_COLUMN = 10, /* where the text begins after "  1 done  " */
+};
+
+/* Returns the headline as a new JSON string. */
+static json_t *headline_new(const json_t *view)
+{
+	static const struct {
+		const char *state, *headline;
+	} headlines[] = {
+	        {"mail_arrives", N_("MAIL ARRIVES")},
+	        {"relaying", N_("YOU RELAY FOR FRIENDS")},
+	        {"publishing", N_("YOU PUBLISH THE ZONE")},
+	        {"unconfigured", N_("NOT SET UP YET")},
+	};
+	const json_t *cause = field_object(view, "cause");
+
+	if (cause != NULL) {
+		struct finding_text text = finding_text_new(view, cause);
+		json_t *headline = json_string(text.headline);
+
+		finding_text_free(&text);
+		return headline;
+	}
+	for (size_t i = 0; i < sizeof headlines / sizeof *headlines; i++) {
+		if (strcmp(headlines[i].state, field_text(view, "state")) == 0)
+			return json_string(_(headlines[i].headline));
+	}
+	/* Also for a state that we do not understand: that is never green. */
+	return json_string(_("THIS SERVER NEEDS YOU"));
+}
+
+/* Prints the headline at the left and the server's name at the right, at least two blanks apart. */
+static void print_headline(FILE *out, const json_t *view)
+{
+	json_t *headline = headline_new(view);
+	const char *left = json_is_string(headline) ? json_string_value(headline) : "";
+	char right[128];
+	int gap;
+
+	snprintf(right, sizeof right, _("%s in %s"), field_text(view, "name"), field_text(view, "net"));
+	gap = SCREEN_WIDTH - text_width(left, strlen(left)) - text_width(right, strlen(right));
+	fprintf(out, "%s%*s%s\n", left, gap > 2 ? gap : 2, "", right);
+	json_decref(headline);
+}
+
+/* Prints `name` as the item `index` of a list with commas, unless the list is long enough already. */
+static void print_list_item(FILE *out, size_t index, const char *name)
+{
+	if (index < NAMES_SHOWN)
+		fprintf(out, "%s%s", index > 0 ? ", " : "", name);
+}
+
+static void print_list_rest(FILE *out, size_t count)
+{
+	if (count > NAMES_SHOWN)
+		fprintf(out, _(", and %zu more"), count - NAMES_SHOWN);
+}
+
+static void print_members(FILE *out, const json_t *members)
+{
+	for (size_t i = 0; i < json_array_size(members); i++)
+		print_list_item(out, i, member_label(json_array_get(members, i)).text);
+	print_list_rest(out, json_array_size(members));
+}
+
+/* Tests whether two domains are in the same condition, and so share one paragraph. */
+static bool is_same_condition(const json_t *a, const json_t *b)
+{
+	const char *code = field_text(field_object(a, "diagnosis"), "code");
+
+	if (strcmp(code, field_text(field_object(b, "diagnosis"), "code")) != 0)
+		return false;
+	return code[0] != '\0' || strcmp(field_text(a, "preferred_mx"), field_text(b, "preferred_mx")) == 0;
+}
+
+static void print_working_path(FILE *out, const json_t *view, const json_t *domain)
+{
+	const json_t *relays = json_object_get(view, "relays");
+	const char *preferred_mx = field_text(domain, "preferred_mx");
+
+	fputs("  Internet -> ", out);
+	if (json_array_size(relays) > 0)
+		print_members(out, relays);
+	else
+		fputs(_("nobody"), out);
+	fprintf(out, " -> %s\n", _("your mailboxes"));
+	if (preferred_mx[0] != '\0')
+		fprintf(out,
+		        _("  Mail takes this path only while %s doesn't answer.\n  That MX has a lower "
+		          "preference number. Is it the old MX? You can delete it\n  when meshctl doctor "
+		          "finds nothing wrong.\n"),
+		        preferred_mx);
+}
+
+/* Prints the stages that are in order, then the first one that is not. */
+static void print_failed_path(FILE *out, const json_t *view, const json_t *domain)
+{
+	const json_t *diagnosis = field_object(domain, "diagnosis");
+	const json_t *stages = json_object_get(domain, "stages");
+	size_t index = 0;
+
+	for (; field_flag(json_array_get(stages, index), "ok"); index++)
+		fprintf(out, _("  %zu done  %s\n"), index + 1,
+		        stage_description(field_text(json_array_get(stages, index), "stage")));
+	fprintf(out, _("  %zu now   "), index + 1);
+	finding_print(out, view, diagnosis, STAGE_COLUMN, STAGE_COLUMN);
+
+	if (strcmp(field_text(diagnosis, "stage"), "mx") == 0 &&
+	        json_array_size(json_object_get(view, "domains")) > 1)
+		fprintf(out, "%*s%s\n", STAGE_COLUMN, "", _("Each of your domains has an MX of its own."));
+	for (index++; index < json_array_size(stages); index++) {
+		const json_t *stage = json_array_get(stages, index);
+
+		if (strcmp(field_text(stage, "stage"), "mx") == 0 && !field_flag(stage, "ok"))
+			fprintf(out, "  %s\n",
+			        _("After that you change the MX in DNS. This screen will say how."));
+	}
+}
+
+/* Prints the paragraph of the domain at `index` and all like it, unless an earlier domain is like it too. */
+static void print_domain_group(FILE *out, const json_t *view, size_t index)
+{
+	const json_t *domains = json_object_get(view, "domains");
+	const json_t *first = json_array_get(domains, index);
+	size_t count = 0;
+
+	for (size_t i = 0; i < json_array_size(domains); i++) {
+		const json_t *domain = json_array_get(domains, i);
+
+		if (!is_same_condition(first, domain))
+			continue;
+		if (i < index)
+			return;
+		print_list_item(out, count++, field_text(domain, "domain"));
+	}
+	print_list_rest(out, count);
+	fputc('\n', out);
+	if (field_object(first, "diagnosis") == NULL)
+		print_working_path(out, view, first);
+	else
+		print_failed_path(out, view, first);
+}
+
+/* Prints what this server does for others. */
+static void print_services(FILE *out, const json_t *view)
+{
+	const json_t *serves = json_object_get(view, "serves");
+	long long queued = field_integer(view, "queued_messages");
+
+	if (json_array_size(serves) > 0) {
+		fputs(_("You relay for "), out);
+		print_members(out, serves);
+		fputs(".\n", out);
+	} else if (field_flag(view, "offers_relay")) {
+		fprintf(out, "%s\n", _("You offer to relay. Nobody needs it yet."));
+	}
+	if (queued > 0)
+		fprintf(out,
+		        ngettext("Queued for friends: %lld message, %s old\n",
+		                "Queued for friends: %lld messages, the oldest %s\n", (unsigned long)queued),
+		        queued, age_text(field_integer(view, "queued_oldest_age_s")).text);
+	if (field_flag(view, "is_publishing"))
+		fprintf(out, _("You publish %s, the zone of your community.\n"), field_text(view, "pool"));
+}
+
+void render_status(FILE *out, const json_t *view)
+{
+	const json_t *warnings = json_object_get(view, "warnings");
+
+	print_headline(out, view);
+	for (size_t i = 0; i < json_array_size(json_object_get(view, "domains")); i++)
+		print_domain_group(out, view, i);
+	print_services(out, view);
+	for (size_t i = 0; i < json_array_size(warnings); i++)
+		finding_print(out, view, json_array_get(warnings, i), 0, 2);
+	if (json_array_size(warnings) == 0 && field_object(view, "cause") == NULL)
+		print_remedy(out, 0, _("nothing"));
+}
+
+void annotate_status(json_t *view)
+{
+	const json_t *domains = json_object_get(view, "domains");
+	const json_t *warnings = json_object_get(view, "warnings");
+
+	json_object_set_new(view, "headline", headline_new(view));
+	finding_annotate(view, field_object(view, "cause"));
+	for (size_t i = 0; i < json_array_size(domains); i++)
+		finding_annotate(view, field_object(json_array_get(domains, i), "diagnosis"));
+	for (size_t i = 0; i < json_array_size(warnings); i++)
+		finding_annotate(view, json_array_get(warnings, i));
+}

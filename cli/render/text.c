@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/render/text.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "cli/i18n.h"
+#include "proto/util/age.h"
+
+const char *field_text(const json_t *object, const char *name)
+{
+	const char *text = json_string_value(json_object_get(object, name));
+
+	return text != NULL ? text : "";
+}
+
+long long field_integer(const json_t *object, const char *name)
+{
+	return json_integer_value(json_object_get(object, name));
+}
+
+bool field_flag(const json_t *object, const char *name)
+{
+	const json_t *value = json_object_get(object, name);
+
+	return json_is_true(value);
+}
+
+json_t *field_object(const json_t *object, const char *name)
+{
+	json_t *value = json_object_get(object, name);
+
+	return json_is_object(value) ? value : NULL;
+}
+
+struct label member_label(const json_t *member)
+{
+	const char *name = field_text(member, "name");
+	const char *sponsor = field_text(member, "sponsor");
+	struct label label;
+
+	if (sponsor[0] == '\0')
+		snprintf(label.text, sizeof label.text, "%s", name);
+	else
+		snprintf(label.text, sizeof label.text, _("%s (through %s)"), name, sponsor);
+	return label;
+}
+
+struct label ago_label(long long age_s)
+{
+	struct label label;
+
+	snprintf(label.text, sizeof label.text, _("%s ago"), age_text(age_s).text);
+	return label;
+}
+
+struct label time_label(long long unix_s, bool with_seconds)
+{
+	time_t when = (time_t)unix_s;
+	struct label label = {"?"};
+	struct tm parts;
+
+	if (localtime_r(&when, &parts) != NULL)
+		strftime(label.text, sizeof label.text, with_seconds ? "%F %T" : "%F %R", &parts);
+	return label;
+}
+
+static bool is_continuation_byte(char byte)
+{
+	return ((unsigned char)byte & 0xc0) == 0x80;
+}
+
+int text_width(const char *text, size_t length)
+{
+	int width = 0;
+
+	for (size_t i = 0; i < length; i++)
+		width += !is_continuation_byte(text[i]);
+	return width;
+}
+
+void print_wrapped(FILE *out, int column, const char *text)
+{
+	int cursor = column;
+
+	while (*text != '\0') {
+		size_t length = strcspn(text, " ");
+		int width = text_width(text, length);
+
+		if (cursor > column && cursor + 1 + width > SCREEN_WIDTH) {
+			fprintf(out, "\n%*s", column, "");
+			cursor = column;
+		} else if (cursor > column) {
+			fputc(' ', out);
+			cursor++;
+		}
+		fwrite(text, 1, length, out);
+		cursor += width;
+		text += length;
+		text += *text == ' ';
+	}
+	fputc('\n', out);
+}
+
+/* Returns how many bytes of `text` go on a line of `width`: up to the last blank that fits, or all that fit.
+ */
+static size_t quotation_line_length(const char *text, size_t width)
+{
+	size_t length = strcspn(text, "\n");
+
+	if (length <= width)
+		return length;
+	for (length = width; length > 0; length--) {
+		if (text[length] == ' ')
+			return length;
+	}
+	return width;
+}
+
+void print_quotation(FILE *out, int column, const char *text)
+{
+	size_t width = (size_t)(SCREEN_WIDTH - column) - strlen("> ");
+
+	while (*text != '\0') {
+		size_t length = quotation_line_length(text, width);
+
+		fprintf(out, "%*s> %.*s\n", column, "", (int)length, text);
+		text += length;
+		text += strspn(text, " \n");
+	}
+}
+
+void print_remedy(FILE *out, int column, const char *remedy)
+{
+	const char *title = _("To do: ");
+	int title_width = text_width(title, strlen(title));
+
+	for (const char *line = remedy; *line != '\0';) {
+		size_t length = strcspn(line, "\n");
+
+		if (line == remedy)
+			fprintf(out, "%*s%s", column, "", title);
+		else
+			fprintf(out, "%*s", column + title_width, "");
+		fprintf(out, "%.*s\n", (int)length, line);
+		line += length;
+		line += *line == '\n';
+	}
+}
+
+const char *code_text_get(const struct code_text *table, const char *code)
+{
+	for (; table->code != NULL; table++) {
+		if (strcmp(table->code, code) == 0)
+			return _(table->text);
+	}
+	return code;
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What all renderers share: reading meshd's JSON, and laying out text for a terminal of 80 columns.
+ *
+ * meshctl often runs as root and meshd does not, so the JSON is untrusted: a missing field or one of the
+ * wrong type reads as empty, never as a crash.
+ */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdio.h>
+
+enum { SCREEN_WIDTH = 78 };
+
+/* Return the field `name` of `object`, or "", 0 or false. `object` may be NULL. Strings are borrowed. */
+const char *field_text(const json_t *object, const char *name);
+long long field_integer(const json_t *object, const char *name);
+bool field_flag(const json_t *object, const char *name);
+
+/* Returns the field `name` of `object` if it is an object itself, else NULL. */
+json_t *field_object(const json_t *object, const char *name);
+
+/* A short text, returned by value. Use it at once: member_label(member).text. */
+struct label {
+	char text[128];
+};
+
+/*
+ * Returns how a screen names a member. Friends have the name that the operator gave them. Anybody else
+ * chose its own name and may imitate a friend, so its label adds the friend through whom we know it.
+ */
+struct label member_label(const json_t *member);
+
+/* Returns "3 min ago" for an age in seconds. */
+struct label ago_label(long long age_s);
+
+/* Returns "2026-12-26 07:04" in local time, or "2026-12-26 07:04:59". */
+struct label time_label(long long unix_s, bool with_seconds);
+
+/* Returns the number of columns that `length` bytes of UTF-8 take, counting one per code point. */
+int text_width(const char *text, size_t length);
+
+/* Prints `text` and a newline, wrapped at blanks. The cursor is at `column`, where further lines begin. */
+void print_wrapped(FILE *out, int column, const char *text);
+
+/*
+ * Prints text that another party wrote, indented by `column`. Every line begins with "> " and none is wider
+ * than the screen, so that no part of it can pass for our own words.
+ */
+void print_quotation(FILE *out, int column, const char *text);
+
+/* Prints "To do:" and the lines of `remedy`, indented by `column` and unwrapped, so that they can be pasted.
+ */
+void print_remedy(FILE *out, int column, const char *remedy);
+
+/* One entry of a table that words the codes of a JSON field. The table ends with a NULL code. */
+struct code_text {
+	const char *code;
+	const char *text; /* untranslated */
+};
+
+/* Returns the translated text for `code`, or `code` itself if the table lacks it. */
+const char *code_text_get(const struct code_text *table, const char *code);

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl why DOMAIN`: all stages of an own domain, or why this relay accepts or defers another's.
+ */
+#include "cli/i18n.h"
+#include "cli/render/finding_text.h"
+#include "cli/render/render.h"
+#include "cli/render/text.h"
+
+enum { STAGE_COLUMN = 8 }; /* where the text begins after "good    " */
+
+static const struct code_text stage_texts[] = {
+        {"mta", N_("your mail server accepts this domain")},
+        {"relays", N_("friends relay for you")},
+        {"dns", N_("the name servers answer")},
+        {"mx", N_("the MX names your relays")},
+        {"reachability", N_("your relays are reachable from the Internet")},
+        {"home", N_("your relays reach your server")},
+        {NULL, NULL},
+};
+
+static const struct code_text claim_texts[] = {
+        {"accepted", N_("this relay accepts its mail")},
+        {"not_served", N_("this server is not one of that member's relays")},
+        {"mx_unknown", N_("its name servers haven't answered yet")},
+        {"mx_elsewhere", N_("its MX doesn't name that member")},
+        {"mx_other_member", N_("its MX names another member")},
+        {"local_domain", N_("this mail server has mailboxes, an alias or a transport entry for one of that "
+                            "member's domains")},
+        {"over_quota", N_("the queue quota of that member is used up")},
+        {"no_home", N_("that member announces no port or no TLS key for its mail server")},
+        {NULL, NULL},
+};
+
+static const struct code_text route_texts[] = {
+        {"active", N_("mail is accepted and relayed")},
+        {"unverified", N_("the home is down, so mail is accepted and queued")},
+        {"over_quota", N_("the queue quota is used up, so new mail is deferred")},
+        {"expired", N_("new mail is deferred; queued mail is delivered")},
+        {"on_hold", N_("new mail is deferred; queued mail is on hold")},
+        {"deleted", N_("the route is being deleted")},
+        {NULL, NULL},
+};
+
+const char *stage_description(const char *stage)
+{
+	return code_text_get(stage_texts, stage);
+}
+
+static void print_diagnosis(FILE *out, const json_t *view, const json_t *diagnosis)
+{
+	/* TRANSLATORS: "wait", "now", "good" and "later" are padded to 8 columns. */
+	fputs(field_flag(diagnosis, "needs_action") ? _("now     ") : _("wait    "), out);
+	finding_print(out, view, diagnosis, STAGE_COLUMN, STAGE_COLUMN);
+	fprintf(out, "%*s", STAGE_COLUMN, "");
+	fprintf(out, _("This was first seen %s.\n"), ago_label(field_integer(diagnosis, "age_s")).text);
+}
+
+static void print_own_domain(FILE *out, const json_t *view, const json_t *own)
+{
+	const json_t *stages = json_object_get(own, "stages");
+	bool has_failed = false;
+
+	for (size_t i = 0; i < json_array_size(stages); i++) {
+		const json_t *stage = json_array_get(stages, i);
+		const char *description = stage_description(field_text(stage, "stage"));
+
+		if (field_flag(stage, "ok")) {
+			fprintf(out, "%s%s\n", _("good    "), description);
+		} else if (has_failed) {
+			fprintf(out, "%s%s\n", _("later   "), description);
+		} else {
+			print_diagnosis(out, view, field_object(own, "diagnosis"));
+			has_failed = true;
+		}
+	}
+}
+
+static void print_claim(FILE *out, const char *domain, const json_t *claim)
+{
+	const char *local_domain = field_text(claim, "local_domain");
+	char remedy[1024];
+
+	fprintf(out, _("%s claims %s: %s\n"), member_label(field_object(claim, "member")).text, domain,
+	        code_text_get(claim_texts, field_text(claim, "status")));
+	if (local_domain[0] == '\0')
+		return;
+	snprintf(remedy, sizeof remedy,
+	        _("take %s out of the settings of your mail server. To find it, type: grep -rIl %s /etc"),
+	        local_domain, local_domain);
+	print_remedy(out, 2, remedy);
+}
+
+static void print_relayed_domain(FILE *out, const json_t *view)
+{
+	const json_t *claims = json_object_get(view, "claims");
+	const json_t *mx = field_object(view, "mx_record");
+	const char *mx_error = field_text(view, "mx_error");
+	const char *route_state = field_text(view, "route_state");
+
+	for (size_t i = 0; i < json_array_size(claims); i++)
+		print_claim(out, field_text(view, "domain"), json_array_get(claims, i));
+	if (mx != NULL)
+		fprintf(out, _("Its MX, according to its name servers: %lld %s\n"),
+		        field_integer(mx, "preference"), field_text(mx, "host"));
+	if (mx_error[0] != '\0') {
+		fprintf(out, "%s\n", _("The last lookup of its MX failed:"));
+		print_quotation(out, 2, mx_error);
+	}
+	if (route_state[0] != '\0')
+		fprintf(out, _("At this relay: %s\n"), code_text_get(route_texts, route_state));
+}
+
+void render_why(FILE *out, const json_t *view)
+{
+	const json_t *own = field_object(view, "own");
+
+	if (own != NULL)
+		print_own_domain(out, view, own);
+	else
+		print_relayed_domain(out, view);
+}
+
+void annotate_why(json_t *view)
+{
+	finding_annotate(view, field_object(field_object(view, "own"), "diagnosis"));
+}

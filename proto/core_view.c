@@ -1,0 +1,324 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/core_view.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/core_state.h"
+#include "proto/util/alloc.h"
+
+/* This server */
+
+static void add_published_relays(const struct core *core, struct node_view *node)
+{
+	struct zone_view zone_view = core_zone_view(core);
+	struct candidate candidates[CARD_SELECTED_MAX];
+	const struct member *relays[CARD_SELECTED_MAX];
+	unsigned count = zone_relays(&core->ctx, &zone_view, core->members.self, candidates, relays);
+
+	for (unsigned i = 0; i < count; i++) {
+		if (candidates[i].is_published)
+			node->relays[node->relay_count++] = relays[i]->key;
+	}
+}
+
+static void add_queue_totals(const struct core *core, struct node_view *node)
+{
+	for (unsigned i = 0; i < core->queue.count; i++) {
+		const struct queue_stats *stats = &core->queue.list[i];
+		int64_t age_s = core->ctx.now.wall_ms / 1000 - stats->oldest_s;
+
+		node->queued_messages += stats->count;
+		if (age_s > node->queued_oldest_age_s)
+			node->queued_oldest_age_s = age_s;
+	}
+}
+
+struct node_view core_view_node(const struct core *core)
+{
+	struct health_inputs inputs = core_health_inputs(core);
+	struct node_view node = {
+	        .key = core->ctx.key,
+	        .settings = core->ctx.settings,
+	        .now = core->ctx.now,
+	        .health = health_summarize(&core->warnings, &core->ctx, &inputs, &core->path_checks),
+	        .domains = core->path_checks.list,
+	        .domain_count = core->path_checks.count,
+	        .warnings = core->warnings.list,
+	        .warning_count = core->warnings.count,
+	        .ingress_port = core->members.self->card.home.port,
+	        .is_publishing =
+	                core->ctx.settings->publish && core->zone.is_ready && core->zone.reason[0] == '\0',
+	        .connected_count = health_connected_count(&inputs),
+	        .route_count = core->routes.count,
+	};
+
+	for (unsigned i = 0; i < core->members.count; i++)
+		node.member_count += core->members.list[i]->is_member;
+	add_published_relays(core, &node);
+	add_queue_totals(core, &node);
+	return node;
+}
+
+bool core_view_check_is_done(const struct core *core)
+{
+	bool is_busy = core->mta.asked != 0 || core->delegation.asked != 0 || core->queue.asked != 0;
+
+	for (unsigned i = 0; i < MX_JOBS_MAX; i++)
+		is_busy |= core->mx_monitor.jobs[i] != 0;
+	for (unsigned i = 0; i < PROBES_MAX; i++)
+		is_busy |= core->reachability.probes[i].id != 0;
+	for (unsigned i = 0; i < core->home_monitor.count; i++)
+		is_busy |= core->home_monitor.list[i].asked != 0;
+	/* Our relays were asked to refresh too, and their reports take a moment. */
+	for (unsigned i = 0; i < core->path_checks.count; i++)
+		is_busy |= core->path_checks.list[i].diagnosis.code == FINDING_RELAY_NOT_ACCEPTING;
+	return !is_busy;
+}
+
+/* Members */
+
+/* Returns the name that the operator's files give to `key`, or NULL. */
+static const char *configured_name(const struct core *core, const uint8_t key[KEY_SIZE])
+{
+	const struct settings *settings = core->ctx.settings;
+	const struct friend *friend = settings_friend(settings, key);
+	const struct denied *denied = settings_denied(settings, key);
+
+	if (memcmp(key, core->ctx.key, KEY_SIZE) == 0)
+		return settings->name;
+	if (friend != NULL)
+		return friend->name;
+	return denied != NULL ? denied->name : NULL;
+}
+
+static void add_serving_relays(const struct core *core, const struct member *member, struct member_view *view)
+{
+	struct bytes selected = member->card.selected;
+
+	for (size_t offset = 0; offset < selected.length; offset += KEY16_SIZE) {
+		const struct member *relay = members_find16(&core->members, selected.data + offset);
+
+		if (relay == NULL)
+			continue;
+		if (relay == member || (member_serves(relay, member) && members_are_friends(relay, member)))
+			view->relays[view->relay_count++] = relay->key;
+	}
+}
+
+struct member_view core_view_member(const struct core *core, const uint8_t key[KEY_SIZE])
+{
+	const struct member *member = members_find(&core->members, key);
+	const struct friend *friend = settings_friend(core->ctx.settings, key);
+	struct member_view view = {
+	        .key = key,
+	        .name = configured_name(core, key),
+	        .listed = friend != NULL ? &friend->endpoint : NULL,
+	        .distance = member != NULL ? member->distance : DISTANCE_INFINITE,
+	        .is_connected = peers_up(&core->peers, key) != NULL,
+	        .is_publisher = sorted_set_contains(
+	                delegation_publishers(&core->delegation), KEY_SIZE, key, KEY_SIZE),
+	};
+
+	if (member != NULL && member_has_card(member)) {
+		view.card = &member->card;
+		view.serves_us = member_serves(member, core->members.self);
+		view.is_served = member->card.domains.length > 0 && member_is_friend(member) &&
+		                 member_serves(core->members.self, member);
+		add_serving_relays(core, member, &view);
+	}
+	if (member != NULL) {
+		view.is_self = member_is_self(member);
+		view.is_friend = member_is_friend(member);
+		view.requests_friendship =
+		        member->is_member && member->distance > 1 && member_names(member, core->ctx.key);
+		view.in_grace_period = member->in_grace_period;
+	}
+	if (view.name == NULL) {
+		const char *sponsor = member != NULL ? configured_name(core, member->sponsor) : NULL;
+
+		view.name = view.card != NULL ? view.card->name : "-";
+		view.sponsor = sponsor != NULL ? sponsor : "?";
+	}
+	return view;
+}
+
+static bool member_matches(const struct core *core, const struct member *member, const char *word)
+{
+	const struct friend *friend = settings_friend(core->ctx.settings, member->key);
+	size_t length = strlen(word);
+
+	if (friend != NULL && strcmp(friend->name, word) == 0)
+		return true;
+	if (member_has_card(member) && strcmp(member->card.name, word) == 0)
+		return true;
+	return length >= KEY_SHORT_LENGTH && strncmp(key_text(member->key).text, word, length) == 0;
+}
+
+unsigned core_view_members(const struct core *core, const char *word, struct member_view **list)
+{
+	unsigned count = 0;
+
+	*list = allocate(core->members.count, sizeof **list);
+	for (unsigned i = 0; i < core->members.count; i++) {
+		const struct member *member = core->members.list[i];
+
+		if (member->is_member && (word == NULL || member_matches(core, member, word)))
+			(*list)[count++] = core_view_member(core, member->key);
+	}
+	return count;
+}
+
+/* Maps the characters of a member name that a reader could confuse to one of them: "Ana", "ana"; "luz",
+ * "1uz". */
+static char fold_character(char character)
+{
+	if (character >= 'A' && character <= 'Z')
+		character = (char)(character - 'A' + 'a');
+	if (character == '1' || character == 'i')
+		return 'l';
+	if (character == '0')
+		return 'o';
+	return character;
+}
+
+static bool names_resemble(const char *a, const char *b)
+{
+	for (; *a != '\0' && fold_character(*a) == fold_character(*b); a++)
+		b++;
+	return *a == '\0' && *b == '\0';
+}
+
+/* Tests whether `word` could be taken for anybody other than the holder of `key`. */
+static bool is_ambiguous(const struct core *core, const uint8_t key[KEY_SIZE], const char *word)
+{
+	for (unsigned i = 0; i < core->members.count; i++) {
+		const struct member *other = core->members.list[i];
+		const char *name = configured_name(core, other->key);
+
+		if (memcmp(other->key, key, KEY_SIZE) == 0)
+			continue;
+		if (member_matches(core, other, word) || (name != NULL && names_resemble(name, word)) ||
+		        (member_has_card(other) && names_resemble(other->card.name, word)))
+			return true;
+	}
+	return false;
+}
+
+struct key_text core_view_member_handle(const struct core *core, const uint8_t key[KEY_SIZE])
+{
+	struct member_view member = core_view_member(core, key);
+	struct key16_text prefix = key16_text(key);
+	struct key_text handle = key_text(key);
+	bool is_named_by_operator = member.sponsor == NULL && strcmp(member.name, "-") != 0;
+
+	if (is_named_by_operator ||
+	        (member.card != NULL && member.sponsor != NULL && !is_ambiguous(core, key, member.name)))
+		snprintf(handle.text, sizeof handle.text, "%s", member.name);
+	else if (member.sponsor != NULL && !is_ambiguous(core, key, prefix.text))
+		snprintf(handle.text, sizeof handle.text, "%s", prefix.text);
+	return handle;
+}
+
+/* Domains */
+
+unsigned core_view_routes(const struct core *core, struct route_view **list)
+{
+	static const uint8_t no_key[KEY_SIZE];
+
+	*list = allocate(core->routes.count + 1, sizeof **list);
+	for (unsigned i = 0; i < core->routes.count; i++) {
+		const struct route *route = &core->routes.list[i];
+
+		(*list)[i] = (struct route_view){
+		        .domain = route->domain,
+		        .member = memcmp(route->member, no_key, KEY_SIZE) != 0 ? route->member : NULL,
+		        .state = route->state,
+		        .next_hop = {route->next_hop.address, route->next_hop.home.port},
+		};
+	}
+	return core->routes.count;
+}
+
+unsigned core_view_queue(const struct core *core, struct queue_view **list)
+{
+	struct health_inputs inputs = core_health_inputs(core);
+	struct queue_view entry = {.relay = NULL};
+	unsigned count = 0;
+
+	*list = NULL;
+	for (unsigned i = 0; i < core->queue.count; i++) {
+		entry.stats = core->queue.list[i];
+		*(struct queue_view *)array_add(list, &count, sizeof entry) = entry;
+	}
+	for (unsigned i = 0; i < core->members.count; i++) {
+		const struct member *relay = core->members.list[i];
+
+		entry.relay = relay->key;
+		for (unsigned k = 0;
+		        member_is_friend(relay) && health_reported_queue(&inputs, relay, k, &entry.stats);
+		        k++) {
+			if (settings_claims(core->ctx.settings, entry.stats.domain))
+				*(struct queue_view *)array_add(list, &count, sizeof entry) = entry;
+		}
+	}
+	return count;
+}
+
+/* Stores the first domain of `member` that this server handles itself, or "". */
+static void find_local_domain(
+        const struct core *core, const struct member *member, char domain[DOMAIN_LENGTH_MAX + 1])
+{
+	struct bytes domains = member->card.domains, name;
+
+	while (domains_next(&domains, &name)) {
+		snprintf(domain, DOMAIN_LENGTH_MAX + 1, "%.*s", (int)name.length, (const char *)name.data);
+		if (mta_has_domain(&core->mta, domain) || settings_claims(core->ctx.settings, domain))
+			return;
+	}
+	domain[0] = '\0';
+}
+
+static struct claim_view view_claim(const struct core *core, const struct member *member, const char *domain)
+{
+	const struct route *route = routes_find(&core->routes, domain);
+	struct claim_view claim = {.member = member->key};
+
+	claim.status = route_policy_check_member(&core->ctx, &core->mta, member);
+	claim.is_served = claim.status != ACCEPT_MX_ELSEWHERE;
+	if (claim.status == ACCEPT_OK)
+		claim.status = route_policy_check_domain(
+		        &core->ctx, mx_monitor_get(&core->mx_monitor, domain), member, domain);
+	if (claim.status == ACCEPT_OK && route != NULL && route->state == ROUTE_OVER_QUOTA)
+		claim.status = ACCEPT_OVER_QUOTA;
+	if (claim.status == ACCEPT_LOCAL_DOMAIN)
+		find_local_domain(core, member, claim.local_domain);
+	return claim;
+}
+
+unsigned core_view_claims(const struct core *core, const char *domain, struct claim_view **list)
+{
+	unsigned count = 0;
+
+	*list = NULL;
+	for (unsigned i = 0; i < core->members.count; i++) {
+		const struct member *member = core->members.list[i];
+
+		if (member->is_member && member_has_card(member) &&
+		        domains_contain(member->card.domains, domain))
+			*(struct claim_view *)array_add(list, &count, sizeof **list) =
+			        view_claim(core, member, domain);
+	}
+	return count;
+}
+
+struct mx_view core_view_mx(const struct core *core, const char *domain)
+{
+	const struct mx_status *status = mx_monitor_get(&core->mx_monitor, domain);
+
+	return (struct mx_view){
+	        .record = health_mx_record(status),
+	        .preferred_hosts = status != NULL ? status->first : "",
+	        .error = status != NULL ? status->fault : "",
+	};
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Read-only queries of a core: the only way in which agent/ reads its state. No function here changes the
+ * core or emits an effect. They may be called once core_settings() has been.
+ *
+ * Pointers in the results are borrowed from the core, and valid until the next call of core.h. Functions
+ * that return a list allocate it: they store it in `*list`, return its length, and the caller frees it.
+ */
+#pragma once
+
+#include "proto/core.h"
+#include "proto/health/warnings.h"
+
+/* This server as a whole. */
+struct node_view {
+	const uint8_t *key;
+	const struct settings *settings;
+	struct timestamp now; /* of the last input */
+	struct health_summary health;
+	const struct path_check *domains; /* own domains, sorted */
+	unsigned domain_count;
+	const struct finding *warnings;
+	unsigned warning_count;
+
+	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of those that we expect under our name in DNS */
+	unsigned relay_count;
+	uint16_t ingress_port; /* at which relays deliver to us; 0: none yet */
+	bool is_publishing;    /* the zone is being served */
+	unsigned member_count; /* including this server */
+	unsigned connected_count;
+	unsigned route_count;
+	uint64_t queued_messages;    /* here, for friends */
+	int64_t queued_oldest_age_s; /* of these; 0 if there is none */
+};
+
+struct member_view {
+	const uint8_t *key;
+	const char *name;    /* the operator's name for it if there is one, else its card's, else "-" */
+	const char *sponsor; /* if the name is the card's: the friend through whom we know it. Else NULL */
+	const struct card *card;       /* NULL: we hold none */
+	const struct endpoint *listed; /* its entry in the `friends` file; NULL: none */
+	unsigned distance;             /* 0: this server; 1: a friend */
+	bool is_self, is_friend, is_connected, is_publisher;
+	bool requests_friendship;                 /* its card names us, and we do not name it (SPEC 7) */
+	bool in_grace_period;                     /* only a denied member connects it to us */
+	bool serves_us;                           /* its card says that it relays for us */
+	bool is_served;                           /* we relay for it, and it claims a domain */
+	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of the relays that it selects and that serve it */
+	unsigned relay_count;
+};
+
+struct route_view {
+	const char *domain;
+	const uint8_t *member; /* NULL: the route was found in the MTA's tables, and has no known owner */
+	enum route_state state;
+	struct endpoint next_hop;
+};
+
+/* Mail that is queued for one domain. */
+struct queue_view {
+	const uint8_t *relay; /* the friend who reports it, of an own domain; NULL: it is queued here */
+	struct queue_stats stats;
+};
+
+/* A member's claim to a domain, and what this relay makes of it. */
+struct claim_view {
+	const uint8_t *member;
+	bool is_served; /* false: we are not its relay; `status` is not set */
+	enum accept_status status;
+	char local_domain[DOMAIN_LENGTH_MAX + 1]; /* if ACCEPT_LOCAL_DOMAIN: the one that our MTA handles */
+};
+
+/* The MX of a domain, as last looked up. */
+struct mx_view {
+	struct mx_record record;     /* the one that decides who owns the domain; host "": none */
+	const char *preferred_hosts; /* hosts that senders try before the member's name; "": none */
+	const char *error;           /* why the last lookup failed; "": it did not */
+};
+
+struct node_view core_view_node(const struct core *core);
+
+/* Tests whether everything that core_check() started has ended. */
+bool core_view_check_is_done(const struct core *core);
+
+/* Describes the holder of `key`, who need not be a member. The view borrows `key`. */
+struct member_view core_view_member(const struct core *core, const uint8_t key[KEY_SIZE]);
+
+/*
+ * Lists members, sorted by key. With `word` NULL: all. Otherwise those that have `word` as their name in
+ * the `friends` file or in their card, or as a prefix of their KEY of at least KEY_SHORT_LENGTH characters.
+ */
+unsigned core_view_members(const struct core *core, const char *word, struct member_view **list);
+
+/*
+ * Returns the word by which a command names this member without ambiguity: the operator's name for it; else
+ * its card's name, if that resembles no other name; else KEY16 or, failing that too, its whole KEY.
+ */
+struct key_text core_view_member_handle(const struct core *core, const uint8_t key[KEY_SIZE]);
+
+/* Lists the routes, sorted by domain. */
+unsigned core_view_routes(const struct core *core, struct route_view **list);
+
+/* Lists the mail that is queued here, then our own mail that relays report. */
+unsigned core_view_queue(const struct core *core, struct queue_view **list);
+
+/* Lists the members whose cards claim `domain`. */
+unsigned core_view_claims(const struct core *core, const char *domain, struct claim_view **list);
+
+/* Returns the MX of an own or relayed domain. All fields are empty if it is not monitored. */
+struct mx_view core_view_mx(const struct core *core, const char *domain);

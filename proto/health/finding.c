@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/finding.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "proto/util/assert.h"
+
+static const struct finding_type types[FINDING_CODES] = {
+        [FINDING_NONE] = {"ok", STAGE_NONE, SEVERITY_INFO},
+
+        [FINDING_MTA_PENDING] = {"mta_pending", STAGE_MTA, SEVERITY_INFO},
+        [FINDING_MTA_DOWN] = {"mta_down", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_MTA_DOMAIN_MISSING] = {"mta_domain_missing", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_MTA_NO_TLS_KEY] = {"mta_no_tls_key", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_IDENTITY_CLONED] = {"identity_cloned", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_VPN_DOWN] = {"vpn_down", STAGE_MTA, SEVERITY_ACTION},
+
+        [FINDING_NO_FRIENDS] = {"no_friends", STAGE_RELAYS, SEVERITY_ACTION},
+        [FINDING_RELAYS_PENDING] = {"relays_pending", STAGE_RELAYS, SEVERITY_INFO},
+        [FINDING_KEY_NOT_ACCEPTED] = {"key_not_accepted", STAGE_RELAYS, SEVERITY_ACTION},
+        [FINDING_RELAY_NOT_CONNECTED] = {"relay_not_connected", STAGE_RELAYS, SEVERITY_ACTION},
+        [FINDING_NO_RELAY_OFFERED] = {"no_relay_offered", STAGE_RELAYS, SEVERITY_ACTION},
+        [FINDING_DOMAIN_LOCAL_AT_RELAY] = {"domain_local_at_relay", STAGE_RELAYS, SEVERITY_ACTION},
+
+        [FINDING_DNS_NO_ANSWER] = {"dns_no_answer", STAGE_DNS, SEVERITY_ACTION},
+        [FINDING_DNS_NO_QUORUM] = {"dns_no_quorum", STAGE_DNS, SEVERITY_ACTION},
+        [FINDING_POOL_NOT_CONFIGURED] = {"pool_not_configured", STAGE_DNS, SEVERITY_ACTION},
+        [FINDING_POOL_NOT_DELEGATED] = {"pool_not_delegated", STAGE_DNS, SEVERITY_ACTION},
+        [FINDING_POOL_PUBLISHER_DOWN] = {"pool_publisher_down", STAGE_DNS, SEVERITY_ACTION},
+        [FINDING_POOL_NO_ANSWER] = {"pool_no_answer", STAGE_DNS, SEVERITY_ACTION},
+        [FINDING_POOL_NAME_MISSING] = {"pool_name_missing", STAGE_DNS, SEVERITY_ACTION},
+        [FINDING_POOL_FOREIGN_ADDRESS] = {"pool_foreign_address", STAGE_DNS, SEVERITY_ACTION},
+        [FINDING_DNS_SELF_HOSTED_ONLY] = {"dns_self_hosted_only", STAGE_DNS, SEVERITY_ACTION},
+
+        [FINDING_MX_PENDING] = {"mx_pending", STAGE_MX, SEVERITY_INFO},
+        [FINDING_MX_ABSENT] = {"mx_absent", STAGE_MX, SEVERITY_ACTION},
+        [FINDING_MX_ELSEWHERE] = {"mx_elsewhere", STAGE_MX, SEVERITY_ACTION},
+        [FINDING_MX_MISSING_DOT] = {"mx_missing_dot", STAGE_MX, SEVERITY_ACTION},
+        [FINDING_MX_BACKUP_MISSING_DOT] = {"mx_backup_missing_dot", STAGE_MX, SEVERITY_ACTION},
+        [FINDING_MX_UNKNOWN_MEMBER] = {"mx_unknown_member", STAGE_MX, SEVERITY_ACTION},
+        [FINDING_MX_OLD_SERVER] = {"mx_old_server", STAGE_MX, SEVERITY_ACTION},
+        [FINDING_MX_OTHER_MEMBER] = {"mx_other_member", STAGE_MX, SEVERITY_ACTION},
+
+        [FINDING_PROBE_PENDING] = {"probe_pending", STAGE_REACHABILITY, SEVERITY_INFO},
+        [FINDING_RELAY_UNREACHABLE] = {"relay_unreachable", STAGE_REACHABILITY, SEVERITY_ACTION},
+        [FINDING_RELAY_WRONG_HOST] = {"relay_wrong_host", STAGE_REACHABILITY, SEVERITY_ACTION},
+        [FINDING_RELAY_NOT_ACCEPTING] = {"relay_not_accepting", STAGE_REACHABILITY, SEVERITY_ACTION},
+        [FINDING_QUOTA_USED_UP] = {"quota_used_up", STAGE_REACHABILITY, SEVERITY_ACTION},
+
+        [FINDING_HOME_UNREACHABLE] = {"home_unreachable", STAGE_HOME, SEVERITY_ACTION},
+        [FINDING_HOME_REFUSES] = {"home_refuses", STAGE_HOME, SEVERITY_ACTION},
+
+        [FINDING_CLOCK_SKEW] = {"clock_skew", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_NO_ROLE] = {"no_role", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_NO_DOMAINS] = {"no_domains", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_OPEN_RELAY_REPORTED] = {"open_relay_reported", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_CONFIG_INVALID] = {"config_invalid", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_LISTEN_FAILED] = {"listen_failed", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_RESOLVER_DOWN] = {"resolver_down", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_RELAY_MTA_DOWN] = {"relay_mta_down", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_OBSERVE_MODE] = {"observe_mode", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_DRAINING] = {"draining", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_MAPS_WRITE_FAILED] = {"maps_write_failed", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_ZONE_UPDATE_FAILED] = {"zone_update_failed", STAGE_NONE, SEVERITY_INFO},
+        [FINDING_PUBLIC_ADDRESS_CHANGED] = {"public_address_changed", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_PORT25_PENDING] = {"port25_pending", STAGE_NONE, SEVERITY_INFO},
+        [FINDING_PORT25_UNREACHABLE] = {"port25_unreachable", STAGE_NONE, SEVERITY_ACTION},
+
+        [FINDING_ZONE_TRANSFER_PENDING] = {"zone_transfer_pending", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_OWN_NS_NOT_DELEGATED] = {"own_ns_not_delegated", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_SINGLE_NAME_SERVER] = {"single_name_server", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_OWN_NS_DOWN] = {"own_ns_down", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_NS_DOWN] = {"ns_down", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_NS_ABANDONED] = {"ns_abandoned", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_NS_STALE] = {"ns_stale", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_PUBLISHER_SILENT] = {"publisher_silent", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_SINGLE_PATH_TO_PUBLISHERS] = {"single_path_to_publishers", STAGE_NONE, SEVERITY_ADVICE},
+
+        [FINDING_FRIEND_LEFT] = {"friend_left", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_FRIEND_ADDRESS_CHANGED] = {"friend_address_changed", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_RELAY_REJECTS_MAIL] = {"relay_rejects_mail", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_RELAY_CANNOT_DELIVER] = {"relay_cannot_deliver", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_OWN_QUOTA_USED_UP] = {"own_quota_used_up", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_MESSAGES_REFUSED] = {"messages_refused", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_MESSAGES_ON_HOLD] = {"messages_on_hold", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_FRIEND_HOME_DOWN] = {"friend_home_down", STAGE_NONE, SEVERITY_INFO},
+        [FINDING_FRIEND_QUOTA_USED_UP] = {"friend_quota_used_up", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_DENIED_MAIL_ON_HOLD] = {"denied_mail_on_hold", STAGE_NONE, SEVERITY_ACTION},
+
+        [FINDING_FRIEND_REQUEST] = {"friend_request", STAGE_NONE, SEVERITY_ADVICE},
+        [FINDING_UNKNOWN_PEER] = {"unknown_peer", STAGE_NONE, SEVERITY_ADVICE},
+};
+
+const struct finding_type *finding_type(enum finding_code code)
+{
+	INVARIANT(code < FINDING_CODES && types[code].name != NULL);
+	return &types[code];
+}
+
+const char *stage_name(enum stage stage)
+{
+	static const char *const names[STAGES] = {
+	        [STAGE_MTA] = "mta",
+	        [STAGE_RELAYS] = "relays",
+	        [STAGE_DNS] = "dns",
+	        [STAGE_MX] = "mx",
+	        [STAGE_REACHABILITY] = "reachability",
+	        [STAGE_HOME] = "home",
+	};
+
+	INVARIANT(stage < STAGES);
+	return names[stage];
+}
+
+struct finding finding_make(enum finding_code code, const uint8_t *member, const char *reason)
+{
+	struct finding finding = {.code = code, .has_member = member != NULL};
+
+	if (member != NULL)
+		memcpy(finding.member, member, KEY_SIZE);
+	if (reason != NULL)
+		snprintf(finding.reason, sizeof finding.reason, "%s", reason);
+	return finding;
+}
+
+void finding_set_name(char field[DOMAIN_LENGTH_MAX + 1], const char *name)
+{
+	snprintf(field, DOMAIN_LENGTH_MAX + 1, "%s", name);
+}
+
+bool finding_is_same(const struct finding *a, const struct finding *b)
+{
+	return a->code == b->code && memcmp(a->member, b->member, KEY_SIZE) == 0 &&
+	       strcmp(a->domain, b->domain) == 0 && strcmp(a->pool, b->pool) == 0 &&
+	       strcmp(a->host, b->host) == 0 && address_compare(&a->address, &b->address) == 0;
+}
+
+struct event finding_event(const struct finding *finding, enum event_code code)
+{
+	struct event event = {
+	        .code = code,
+	        .cause = finding_type(finding->code)->name,
+	        .member = finding->has_member ? finding->member : NULL,
+	        .domain = finding->domain,
+	        .address = &finding->address,
+	        .reason = finding->reason,
+	        .count = finding->count,
+	};
+
+	if (event.domain[0] == '\0')
+		event.domain = finding->host[0] != '\0' ? finding->host : finding->pool;
+	return event;
+}

@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Findings: what the health checks report, as a code with typed fields.
+ *
+ * A diagnosis is the finding that explains why a stage of an own domain's mail path fails (path_check.h).
+ * A warning is any other finding (warnings.h). The wording is meshctl's, in cli/render/messages.c.
+ *
+ * To add one: a code here, an entry in finding.c and in messages.c, and a golden screen (tests/cli).
+ * No I/O, clock or global state.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "proto/event.h"
+#include "proto/types/address.h"
+#include "proto/types/domain.h"
+#include "proto/util/lines.h"
+
+/* The conditions for mail to reach an own domain, in the order in which an operator establishes them. */
+enum stage {
+	STAGE_MTA,          /* the local MTA accepts the domain and has a TLS key */
+	STAGE_RELAYS,       /* a friend relays for us */
+	STAGE_DNS,          /* the name servers of the domain and of the pool answer correctly */
+	STAGE_MX,           /* the domain's MX names us */
+	STAGE_REACHABILITY, /* senders reach a relay, and it accepts the domain */
+	STAGE_HOME,         /* the relays reach the local MTA */
+	STAGES,
+	STAGE_NONE = STAGES /* of a warning */
+};
+
+enum severity {
+	SEVERITY_INFO,   /* has no remedy: the operator can only wait */
+	SEVERITY_ADVICE, /* has a remedy, but nothing is broken. It never changes the headline */
+	SEVERITY_ACTION, /* has a remedy, which the operator should apply */
+};
+
+/* The comments name the fields of struct finding that a code sets. Each diagnosis also sets `domain`. */
+enum finding_code {
+	FINDING_NONE,
+
+	/* Diagnoses of STAGE_MTA */
+	FINDING_MTA_PENDING, /* the first probe has not ended */
+	FINDING_MTA_DOWN,    /* reason */
+	FINDING_MTA_DOMAIN_MISSING,
+	FINDING_MTA_NO_TLS_KEY,  /* relays would have nothing to pin */
+	FINDING_IDENTITY_CLONED, /* another machine signs with our key */
+	FINDING_VPN_DOWN,        /* this machine lacks its VPN address */
+
+	/* Diagnoses of STAGE_RELAYS */
+	FINDING_NO_FRIENDS,
+	FINDING_RELAYS_PENDING,
+	FINDING_KEY_NOT_ACCEPTED,    /* member refuses our key */
+	FINDING_RELAY_NOT_CONNECTED, /* member, detail */
+	FINDING_NO_RELAY_OFFERED,
+	FINDING_DOMAIN_LOCAL_AT_RELAY, /* member treats one of our domains as its own */
+
+	/* Diagnoses of STAGE_DNS */
+	FINDING_DNS_NO_ANSWER, /* reason */
+	FINDING_DNS_NO_QUORUM, /* reason */
+	FINDING_POOL_NOT_CONFIGURED,
+	FINDING_POOL_NOT_DELEGATED,
+	FINDING_POOL_PUBLISHER_DOWN,  /* no name server answers; member runs one; reason */
+	FINDING_POOL_NO_ANSWER,       /* the same, but no publisher is known; reason */
+	FINDING_POOL_NAME_MISSING,    /* host has no address for our name */
+	FINDING_POOL_FOREIGN_ADDRESS, /* host gives address for our name (address_audit.h) */
+	FINDING_DNS_SELF_HOSTED_ONLY, /* mail arrives, but only while we are up */
+
+	/* Diagnoses of STAGE_MX */
+	FINDING_MX_PENDING,
+	FINDING_MX_ABSENT,
+	FINDING_MX_ELSEWHERE,          /* preference, host: as in all that follow */
+	FINDING_MX_MISSING_DOT,        /* the only MX is KEY16.POOL.DOMAIN */
+	FINDING_MX_BACKUP_MISSING_DOT, /* the same, beside another MX */
+	FINDING_MX_UNKNOWN_MEMBER,
+	FINDING_MX_OLD_SERVER,   /* member has our name but another key */
+	FINDING_MX_OTHER_MEMBER, /* member */
+
+	/* Diagnoses of STAGE_REACHABILITY */
+	FINDING_PROBE_PENDING,
+	FINDING_RELAY_UNREACHABLE,   /* member, reason */
+	FINDING_RELAY_WRONG_HOST,    /* member; reason is the greeting's host name */
+	FINDING_RELAY_NOT_ACCEPTING, /* member */
+	FINDING_QUOTA_USED_UP,       /* member, count */
+
+	/* Diagnoses of STAGE_HOME */
+	FINDING_HOME_UNREACHABLE, /* member */
+	FINDING_HOME_REFUSES,     /* member, reason */
+
+	/* Warnings about this server */
+	FINDING_CLOCK_SKEW, /* friends_time_s */
+	FINDING_NO_ROLE,
+	FINDING_NO_DOMAINS,
+	FINDING_OPEN_RELAY_REPORTED, /* member reports it */
+	FINDING_CONFIG_INVALID,
+	FINDING_LISTEN_FAILED, /* reason */
+	FINDING_RESOLVER_DOWN,
+	FINDING_RELAY_MTA_DOWN, /* reason */
+	FINDING_OBSERVE_MODE,
+	FINDING_DRAINING,
+	FINDING_MAPS_WRITE_FAILED,      /* reason */
+	FINDING_ZONE_UPDATE_FAILED,     /* reason */
+	FINDING_PUBLIC_ADDRESS_CHANGED, /* address is the new one */
+	FINDING_PORT25_PENDING,
+	FINDING_PORT25_UNREACHABLE,
+
+	/* Warnings about the pool's name servers */
+	FINDING_ZONE_TRANSFER_PENDING, /* pool */
+	FINDING_OWN_NS_NOT_DELEGATED,  /* pool */
+	FINDING_SINGLE_NAME_SERVER,    /* pool; member could run another */
+	FINDING_OWN_NS_DOWN,           /* pool, host, member, reason: as in the next four */
+	FINDING_NS_DOWN,
+	FINDING_NS_ABANDONED, /* its publisher has left */
+	FINDING_NS_STALE,
+	FINDING_PUBLISHER_SILENT,
+	FINDING_SINGLE_PATH_TO_PUBLISHERS, /* member */
+
+	/* Warnings about friends and their mail */
+	FINDING_FRIEND_LEFT,            /* member */
+	FINDING_FRIEND_ADDRESS_CHANGED, /* member, address in its card */
+	FINDING_RELAY_REJECTS_MAIL,     /* member, reason */
+	FINDING_RELAY_CANNOT_DELIVER,   /* member, reason; other relays can */
+	FINDING_OWN_QUOTA_USED_UP,      /* member, domain, count */
+	FINDING_MESSAGES_REFUSED,       /* member, domain, reason */
+	FINDING_MESSAGES_ON_HOLD,       /* member, domain */
+	FINDING_FRIEND_HOME_DOWN,       /* member, reason */
+	FINDING_FRIEND_QUOTA_USED_UP,   /* member, count */
+	FINDING_DENIED_MAIL_ON_HOLD,    /* member, domain, count */
+
+	/* Warnings about others who want something */
+	FINDING_FRIEND_REQUEST, /* member */
+	FINDING_UNKNOWN_PEER,   /* address */
+
+	FINDING_CODES
+};
+
+struct finding_type {
+	const char *name; /* stable: appears in JSON, metrics and the log */
+	enum stage stage;
+	enum severity severity;
+};
+
+/* Fields that the code does not set are zero. */
+struct finding {
+	enum finding_code code;
+	int64_t since_ms; /* monotonic: when the condition began, or was first seen */
+	bool has_member;
+	uint8_t member[KEY_SIZE];           /* whom it concerns; also the source of `reason`, if remote */
+	char domain[DOMAIN_LENGTH_MAX + 1]; /* a mail domain */
+	char pool[DOMAIN_LENGTH_MAX + 1];
+	char host[DOMAIN_LENGTH_MAX + 1]; /* a name server or an MX host */
+	uint16_t preference;              /* of the MX `host` */
+	struct address address;
+	uint64_t count;           /* messages */
+	int64_t friends_time_s;   /* wall clock */
+	const char *detail;       /* the name of a code of ours, such as "no-route"; static storage */
+	char reason[REASON_SIZE]; /* text of another party or of a tool: quoted, never matched */
+};
+
+/* Returns the properties of a code below FINDING_CODES. Static storage. */
+const struct finding_type *finding_type(enum finding_code code);
+
+/* Returns the stable name of a stage below STAGES, such as "mx". Static storage. */
+const char *stage_name(enum stage stage);
+
+/* Returns a finding with `code`, about `member` (a key, or NULL), with a copy of `reason` (or NULL). */
+struct finding finding_make(enum finding_code code, const uint8_t *member, const char *reason);
+
+/* Copies `name` into the field `domain`, `pool` or `host` of a finding. */
+void finding_set_name(char field[DOMAIN_LENGTH_MAX + 1], const char *name);
+
+/* Tests whether two findings are the same condition. Details that vary (reason, count, times) are ignored. */
+bool finding_is_same(const struct finding *a, const struct finding *b);
+
+/* Returns a log event with `code` that describes `finding`. The event borrows from the finding. */
+struct event finding_event(const struct finding *finding, enum event_code code);

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Facts about this machine that only the agent can observe. It passes them to core_set_host_status().
+ * All zeroes means that everything is in order.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "proto/types/address.h"
+#include "proto/types/domain.h"
+#include "proto/util/lines.h"
+
+struct host_status {
+	bool lacks_vpn_address;                   /* no interface has the configured VPN address */
+	char listen_error[REASON_SIZE];           /* why meshd cannot listen there although it has; or "" */
+	bool has_config_error;                    /* the files are invalid; the last good ones are in force */
+	struct address new_public_address;        /* if it differs from meshd.conf; else length 0 */
+	char pending_zone[DOMAIN_LENGTH_MAX + 1]; /* a pool that the name server fails to transfer; or "" */
+};

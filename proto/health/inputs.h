@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What the health checks read from the other modules, and when they read it.
+ *
+ * Health follows from almost all state of the core, which changes too often to evaluate it after each
+ * input. So a check runs when the core is awake anyway, at most every HEALTH_INTERVAL_MIN_MS, and wakes the
+ * core only if it has not run for HEALTH_INTERVAL_MAX_MS. core_refresh_health() forces it for a reader.
+ */
+#pragma once
+
+#include "proto/announce/announce.h"
+#include "proto/health/host_status.h"
+#include "proto/pool/zone_builder.h"
+#include "proto/relay/relay_status.h"
+
+enum {
+	HEALTH_INTERVAL_MIN_MS = 5000,
+	HEALTH_INTERVAL_MAX_MS = 25000,
+	/* A member is silent after this long, plus the time by which a large mesh spaces out its beacons. */
+	HEALTH_SILENCE_MS = 180000,
+	HEALTH_BEACON_SPACING_MS = 7000, /* for each member */
+};
+
+/* All pointers are borrowed, and none is NULL. */
+struct health_inputs {
+	const struct host_status *host;
+	const struct members *members;
+	const struct peers *peers;
+	const struct announce *announce;
+	const struct mta_monitor *mta;
+	const struct mx_monitor *mx_monitor;
+	const struct routes *routes;
+	const struct queue *queue;
+	const struct home_monitor *home_monitor;
+	const struct relay_status *relay_status;
+	const struct delegation *delegation;
+	const struct reachability *reachability;
+	const struct zone *zone;
+};
+
+/* Stores the relays that our card selects, this server included, and returns how many there are. */
+unsigned health_selected_relays(
+        const struct health_inputs *inputs, const struct member *relays[CARD_SELECTED_MAX]);
+
+/* Tests whether `relay`, one of those, is this server or announces that it serves us. */
+bool health_is_served_by(const struct health_inputs *inputs, const struct member *relay);
+
+/* Returns the number of established sessions. */
+unsigned health_connected_count(const struct health_inputs *inputs);
+
+/* Tests whether we have a session with `member`, or have heard its beacon recently. */
+bool health_is_heard(
+        const struct context *ctx, const struct health_inputs *inputs, const struct member *member);
+
+/* Returns what `relay` reports for our `domain`; ACCEPT_OK if it reports nothing. */
+enum accept_status health_accept_status(
+        const struct health_inputs *inputs, const struct member *relay, const char *domain);
+
+/* Stores entry `index` of the queue that `relay` reports for our domains. Returns false past the end. */
+bool health_reported_queue(const struct health_inputs *inputs, const struct member *relay, unsigned index,
+        struct queue_stats *out);
+
+/* Returns how many messages for our `domain` are queued at `relay`, by its report. */
+uint64_t health_reported_count(
+        const struct health_inputs *inputs, const struct member *relay, const char *domain);
+
+/*
+ * Tests whether `relay` serves us, is heard, and reports that it cannot deliver to us. If so, stores the
+ * reason that its queue report gives, or "".
+ */
+bool health_reports_no_delivery(const struct context *ctx, const struct health_inputs *inputs,
+        const struct member *relay, char reason[REASON_SIZE]);
+
+/* Tests whether `member` is a friend who reports that our MTA is an open relay (SPEC 11.4). */
+bool health_reports_open_relay(const struct health_inputs *inputs, const struct member *member);
+
+/* Returns the MX record that decides who owns a domain. The host is "" if `status` is NULL or has none. */
+struct mx_record health_mx_record(const struct mx_status *status);
+
+/* All zeroes is due at once. */
+struct health_timer {
+	int64_t earliest_ms; /* monotonic: the check is skipped until then */
+	int64_t deadline_ms; /* monotonic: it wakes the core then */
+};
+
+static inline bool health_timer_is_due(const struct health_timer *timer, int64_t now_ms)
+{
+	return now_ms >= timer->earliest_ms;
+}
+
+static inline void health_timer_restart(struct health_timer *timer, int64_t now_ms)
+{
+	timer->earliest_ms = now_ms + HEALTH_INTERVAL_MIN_MS;
+	timer->deadline_ms = now_ms + HEALTH_INTERVAL_MAX_MS;
+}

@@ -1,0 +1,621 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/warnings.h"
+
+#include <stdlib.h>
+
+#include "proto/membership/trust_graph.h"
+#include "proto/util/alloc.h"
+
+enum {
+	CLOCK_SKEW_MAX_MS = 1800000,
+	RESOLVER_GRACE_MS = 30000,    /* several failed lookups, at 5 s each */
+	ZONE_STALE_GRACE_MS = 180000, /* three lookups of the delegation */
+	/* After our MX is right, a relay needs up to 2 min to notice it (SPEC 8.5). It may reject until then.
+	 */
+	REJECTION_GRACE_MS = 180000,
+	UNKNOWN_PEER_SHOWN_MS = 3600000,
+	FRIEND_REQUESTS_EXAMINED = 64, /* more than are shown, because some senders may be gone */
+	/* One friend may lie, so its report is only a warning. It takes this many to make the headline. */
+	OPEN_RELAY_WITNESSES = 2,
+};
+
+/* One evaluation of all warnings. */
+struct survey {
+	const struct context *ctx;
+	const struct settings *settings;
+	const struct health_inputs *inputs;
+	const struct path_checks *checks;
+	struct finding *list;
+	unsigned count;
+	unsigned per_code[FINDING_CODES];
+	struct finding discarded; /* what add() returns when a limit is reached */
+};
+
+void warnings_fini(struct warnings *warnings)
+{
+	free(warnings->list);
+	*warnings = (struct warnings){0};
+}
+
+/* Adds a warning about `member` (a key, or NULL). Returns it for further fields, until the next call. */
+static struct finding *add(
+        struct survey *survey, enum finding_code code, const uint8_t *member, const char *reason)
+{
+	struct finding *finding = &survey->discarded;
+
+	if (survey->count < WARNINGS_MAX && survey->per_code[code] < WARNINGS_PER_CODE_MAX) {
+		finding = array_add(&survey->list, &survey->count, sizeof *finding);
+		survey->per_code[code]++;
+	}
+	*finding = finding_make(code, member, reason);
+	return finding;
+}
+
+static void add_plain(struct survey *survey, enum finding_code code)
+{
+	add(survey, code, NULL, NULL);
+}
+
+/* Tests whether the monotonic time `since_ms` (0: never) lies more than `duration_ms` in the past. */
+static bool has_lasted(const struct survey *survey, int64_t since_ms, int64_t duration_ms)
+{
+	return since_ms != 0 && survey->ctx->now.mono_ms > since_ms + duration_ms;
+}
+
+/* Returns entry `index` of the `friends` file as a member, or NULL if it is denied. */
+static const struct member *friend_at(const struct survey *survey, unsigned index)
+{
+	const struct member *member =
+	        members_find(survey->inputs->members, survey->settings->friends[index].key);
+
+	return member != NULL && member_is_friend(member) ? member : NULL;
+}
+
+/* Tests whether the member's last card and beacon are those that `meshctl leave` produces. */
+static bool has_left(const struct survey *survey, const struct member *member)
+{
+	bool offers_nothing =
+	        member_has_card(member) && !member->card.relays && member->card.domains.length == 0;
+	bool is_draining = member_has_beacon(member) && member->beacon.draining;
+
+	return offers_nothing && is_draining && peers_up(survey->inputs->peers, member->key) == NULL;
+}
+
+/* This server */
+
+/* A beacon's seq is its signer's clock. Warns if at least two friends, and most of them, disagree with us. */
+static void check_clock(struct survey *survey)
+{
+	struct timestamp now = survey->ctx->now;
+	int64_t tolerance_s =
+	        (CLOCK_SKEW_MAX_MS + (int64_t)survey->inputs->members->count * HEALTH_BEACON_SPACING_MS) /
+	        1000;
+	unsigned heard = 0, disagreeing = 0;
+	int64_t friends_time_s = 0;
+
+	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
+		const struct member *friend = friend_at(survey, i);
+		int64_t time_s;
+
+		if (friend == NULL || !member_has_beacon(friend))
+			continue;
+		heard++;
+		time_s = (int64_t)(friend->beacon.seq / 1000) + (now.mono_ms - friend->beacon_ms) / 1000;
+		if (llabs(time_s - now.wall_ms / 1000) > tolerance_s) {
+			disagreeing++;
+			friends_time_s = time_s;
+		}
+	}
+	if (disagreeing >= 2 && 2 * disagreeing > heard)
+		add(survey, FINDING_CLOCK_SKEW, NULL, NULL)->friends_time_s = friends_time_s;
+}
+
+/* Reports what would be a diagnosis if this server had a domain of its own. */
+static void check_without_domains(struct survey *survey)
+{
+	const struct health_inputs *inputs = survey->inputs;
+	const struct settings *settings = survey->settings;
+
+	if (announce_is_cloned(inputs->announce, survey->ctx))
+		add_plain(survey, FINDING_IDENTITY_CLONED);
+	if (settings->friend_count == 0)
+		add_plain(survey, FINDING_NO_FRIENDS);
+	if (inputs->routes->count == 0 && !settings->publish && !settings->drain)
+		add_plain(survey, settings->relay ? FINDING_NO_DOMAINS : FINDING_NO_ROLE);
+	if (inputs->host->lacks_vpn_address)
+		add_plain(survey, FINDING_VPN_DOWN);
+	else if (settings->relay && inputs->mta->is_known && !inputs->mta->is_up)
+		add(survey, FINDING_RELAY_MTA_DOWN, NULL, inputs->mta->reason);
+}
+
+static void check_daemon(struct survey *survey)
+{
+	const struct health_inputs *inputs = survey->inputs;
+
+	if (inputs->host->has_config_error)
+		add_plain(survey, FINDING_CONFIG_INVALID);
+	if (inputs->host->listen_error[0] != '\0')
+		add(survey, FINDING_LISTEN_FAILED, NULL, inputs->host->listen_error);
+	if (has_lasted(survey, inputs->delegation->resolver_down_ms, RESOLVER_GRACE_MS))
+		add_plain(survey, FINDING_RESOLVER_DOWN);
+	if (survey->settings->observe)
+		add_plain(survey, FINDING_OBSERVE_MODE);
+	if (survey->settings->relay && survey->settings->drain)
+		add_plain(survey, FINDING_DRAINING);
+	if (inputs->routes->reason[0] != '\0')
+		add(survey, FINDING_MAPS_WRITE_FAILED, NULL, inputs->routes->reason);
+	if (inputs->zone->reason[0] != '\0')
+		add(survey, FINDING_ZONE_UPDATE_FAILED, NULL, inputs->zone->reason);
+}
+
+/* Tests whether we hear another publisher. If not, nobody could attest that the Internet reaches us. */
+static bool hears_publisher(const struct survey *survey)
+{
+	const struct delegation *delegation = survey->inputs->delegation;
+
+	for (unsigned i = 0; i < delegation->publisher_count; i++) {
+		const struct member *publisher =
+		        members_find(survey->inputs->members, delegation->publishers[i]);
+
+		if (publisher != NULL && !member_is_self(publisher) &&
+		        health_is_heard(survey->ctx, survey->inputs, publisher))
+			return true;
+	}
+	return false;
+}
+
+static void check_public_address(struct survey *survey)
+{
+	const struct health_inputs *inputs = survey->inputs;
+	int64_t offered_ms = inputs->announce->offers_ms;
+	bool is_reachable = relay_is_reachable(
+	        survey->ctx, inputs->members, inputs->delegation, inputs->members->self, 0);
+	bool expects_probe = offered_ms != 0 && inputs->mta->is_up && !survey->settings->drain;
+
+	/* A relay that is reached at its configured address may send from another one. */
+	if (inputs->host->new_public_address.length > 0 && !(survey->settings->relay && is_reachable)) {
+		add(survey, FINDING_PUBLIC_ADDRESS_CHANGED, NULL, NULL)->address =
+		        inputs->host->new_public_address;
+	} else if (expects_probe && !is_reachable && hears_publisher(survey)) {
+		bool is_overdue =
+		        has_lasted(survey, max_ms(offered_ms, inputs->mta->since_ms), PROBE_VALID_MS);
+
+		add_plain(survey, is_overdue ? FINDING_PORT25_UNREACHABLE : FINDING_PORT25_PENDING);
+	}
+}
+
+/* The pool's name servers */
+
+static bool is_run_by(const struct name_server *server, const uint8_t key[KEY_SIZE])
+{
+	return memcmp(server->key, key, KEY_SIZE) == 0;
+}
+
+static void check_own_name_server(struct survey *survey)
+{
+	const struct delegation *delegation = survey->inputs->delegation;
+	const char *pending_zone = survey->inputs->host->pending_zone;
+	bool is_delegated = false, is_down = false;
+
+	for (unsigned i = 0; i < delegation->count; i++) {
+		const struct name_server *server = &delegation->list[i];
+		bool is_ours = is_run_by(server, survey->ctx->key);
+
+		is_delegated |= is_ours || address_compare(&server->address, &survey->settings->public4) == 0;
+		is_down |= is_ours && !server->answers;
+	}
+	/* A name server that is down transfers nothing either; FINDING_OWN_NS_DOWN covers that. */
+	if (pending_zone[0] != '\0' && !is_down)
+		finding_set_name(add(survey, FINDING_ZONE_TRANSFER_PENDING, NULL, NULL)->pool, pending_zone);
+	if (delegation->seen_ms != 0 && !is_delegated)
+		finding_set_name(add(survey, FINDING_OWN_NS_NOT_DELEGATED, NULL, NULL)->pool,
+		        survey->settings->pools[0].text);
+}
+
+/* Returns the key of a friend who could run a second name server beside `only`, or NULL. */
+static const uint8_t *candidate_publisher(const struct survey *survey, const struct name_server *only)
+{
+	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
+		const struct member *friend = friend_at(survey, i);
+
+		if (friend != NULL && friend->public[0].length > 0 && friend->card.relays &&
+		        !is_run_by(only, friend->key))
+			return friend->key;
+	}
+	return NULL;
+}
+
+static struct finding *add_name_server(
+        struct survey *survey, enum finding_code code, const struct name_server *server)
+{
+	bool has_publisher = members_find(survey->inputs->members, server->key) != NULL;
+	struct finding *finding = add(survey, code, has_publisher ? server->key : NULL, server->reason);
+
+	finding_set_name(finding->host, server->name);
+	finding_set_name(finding->pool, server->pool);
+	return finding;
+}
+
+/* Tests whether another member is silent although we have been up, and connected, long enough to hear it. */
+static bool is_silent(const struct survey *survey, const struct member *member)
+{
+	const struct health_inputs *inputs = survey->inputs;
+	int64_t silence_ms = HEALTH_SILENCE_MS + (int64_t)inputs->members->count * HEALTH_BEACON_SPACING_MS;
+
+	return member->is_member && !member_is_self(member) &&
+	       !health_is_heard(survey->ctx, inputs, member) &&
+	       survey->ctx->now.mono_ms > survey->ctx->started_ms + silence_ms &&
+	       health_connected_count(inputs) > 0;
+}
+
+/* `has_others`: the pool has further name servers. If the only one is down, that is a diagnosis. */
+static void check_name_server(struct survey *survey, const struct name_server *server, bool has_others)
+{
+	const struct member *publisher = members_find(survey->inputs->members, server->key);
+
+	if (server->answers) {
+		if (has_lasted(survey, server->stale_ms, ZONE_STALE_GRACE_MS))
+			add_name_server(survey, FINDING_NS_STALE, server)->since_ms = server->stale_ms;
+		else if (publisher != NULL && is_silent(survey, publisher))
+			add_name_server(survey, FINDING_PUBLISHER_SILENT, server);
+	} else if (is_run_by(server, survey->ctx->key)) {
+		add_name_server(survey, FINDING_OWN_NS_DOWN, server);
+	} else if (has_others) {
+		bool is_abandoned = publisher != NULL && has_left(survey, publisher);
+
+		add_name_server(survey, is_abandoned ? FINDING_NS_ABANDONED : FINDING_NS_DOWN, server);
+	}
+}
+
+static void check_pool(struct survey *survey)
+{
+	const struct delegation *delegation = survey->inputs->delegation;
+	unsigned address_count = delegation_address_count(delegation);
+	const struct member *sole_link;
+
+	if (survey->settings->publish)
+		check_own_name_server(survey);
+	else if (survey->checks->count == 0 && survey->inputs->routes->count == 0)
+		return; /* nothing here depends on the pool */
+	if (address_count == 1) {
+		const struct name_server *only = &delegation->list[0];
+		const uint8_t *candidate = candidate_publisher(survey, only);
+
+		finding_set_name(add(survey, FINDING_SINGLE_NAME_SERVER, candidate, NULL)->pool, only->pool);
+	}
+	for (unsigned i = 0; i < delegation->count; i++)
+		check_name_server(survey, &delegation->list[i], address_count > 1);
+	sole_link = trust_graph_sole_link(survey->inputs->members, delegation_publishers(delegation));
+	if (sole_link != NULL)
+		add(survey, FINDING_SINGLE_PATH_TO_PUBLISHERS, sole_link->key, NULL);
+}
+
+/* Friends */
+
+static void check_friends(struct survey *survey)
+{
+	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
+		const struct member *friend = friend_at(survey, i);
+		const struct address *listed = &survey->settings->friends[i].endpoint.address;
+
+		if (friend == NULL)
+			continue;
+		if (health_reports_open_relay(survey->inputs, friend))
+			add(survey, FINDING_OPEN_RELAY_REPORTED, friend->key, NULL);
+		if (has_left(survey, friend))
+			add(survey, FINDING_FRIEND_LEFT, friend->key, NULL);
+		else if (member_has_card(friend) && address_compare(&friend->card.vpn.address, listed) != 0)
+			add(survey, FINDING_FRIEND_ADDRESS_CHANGED, friend->key, NULL)->address =
+			        friend->card.vpn.address;
+	}
+}
+
+/* Our mail at our relays */
+
+/* Returns since when mail for all own domains has been arriving (monotonic), or NEVER_MS if it is not. */
+static int64_t arriving_since_ms(const struct path_checks *checks)
+{
+	int64_t since_ms = 0;
+
+	for (unsigned i = 0; i < checks->count; i++) {
+		if (!path_check_mail_arrives(&checks->list[i]))
+			return NEVER_MS;
+		since_ms = max_ms(since_ms, checks->list[i].changed_ms);
+	}
+	return since_ms;
+}
+
+/* Warns of the first domain whose messages our MTA refuses, or that `relay` holds. */
+static void check_reported_queue(struct survey *survey, const struct member *relay)
+{
+	struct queue_stats stats;
+
+	for (unsigned i = 0; health_reported_queue(survey->inputs, relay, i, &stats); i++) {
+		struct finding *finding;
+
+		if (!settings_claims(survey->settings, stats.domain))
+			continue;
+		if (stats.deferral == DEFERRAL_HELD)
+			finding = add(survey, FINDING_MESSAGES_ON_HOLD, relay->key, NULL);
+		else if (stats.deferral == DEFERRAL_REPLY)
+			finding = add(survey, FINDING_MESSAGES_REFUSED, relay->key, stats.reason);
+		else
+			continue;
+		finding_set_name(finding->domain, stats.domain);
+		return;
+	}
+}
+
+/* Warns if our quota at `relay` is used up, unless that is the diagnosis already. */
+static void check_own_quota(struct survey *survey, const struct member *relay)
+{
+	for (unsigned i = 0; i < survey->checks->count; i++) {
+		const struct path_check *check = &survey->checks->list[i];
+		struct finding *finding;
+
+		if (health_accept_status(survey->inputs, relay, check->domain) != ACCEPT_OVER_QUOTA)
+			continue;
+		if (check->diagnosis.code == FINDING_QUOTA_USED_UP &&
+		        memcmp(check->diagnosis.member, relay->key, KEY_SIZE) == 0)
+			return;
+		finding = add(survey, FINDING_OWN_QUOTA_USED_UP, relay->key, NULL);
+		finding_set_name(finding->domain, check->domain);
+		finding->count = health_reported_count(survey->inputs, relay, check->domain);
+		return;
+	}
+}
+
+/* Warns if `relay` has kept rejecting our probe's recipient after it had time to notice our MX. */
+static void check_rejection(struct survey *survey, const struct member *relay, int64_t arriving_ms)
+{
+	const struct probe_result *probe = &relay->found[0];
+
+	if (probe->refused_ms != 0 &&
+	        probe->mail_ms > max_ms(probe->refused_ms, arriving_ms) + REJECTION_GRACE_MS)
+		add(survey, FINDING_RELAY_REJECTS_MAIL, relay->key, probe->mail_words);
+}
+
+static void check_own_mail(struct survey *survey)
+{
+	int64_t arriving_ms = arriving_since_ms(survey->checks);
+
+	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
+		const struct member *friend = friend_at(survey, i);
+		bool is_selected;
+		char reason[REASON_SIZE];
+
+		if (friend == NULL)
+			continue;
+		check_own_quota(survey, friend);
+		/* While a path fails, everything below is a symptom of that. */
+		if (arriving_ms == NEVER_MS)
+			continue;
+		is_selected = member_selects(survey->inputs->members->self, friend);
+		if (is_selected)
+			check_rejection(survey, friend, arriving_ms);
+		if (is_selected && health_reports_no_delivery(survey->ctx, survey->inputs, friend, reason))
+			add(survey, FINDING_RELAY_CANNOT_DELIVER, friend->key, reason);
+		else if (health_is_heard(survey->ctx, survey->inputs, friend))
+			check_reported_queue(survey, friend);
+	}
+}
+
+/* Friends' mail at this relay */
+
+static void check_homes(struct survey *survey)
+{
+	const struct host_status *host = survey->inputs->host;
+	const struct home_monitor *monitor = survey->inputs->home_monitor;
+
+	/* Without the VPN all homes seem to be down. */
+	if (host->lacks_vpn_address || host->listen_error[0] != '\0')
+		return;
+	for (unsigned i = 0; i < monitor->count; i++) {
+		const struct home_state *home = &monitor->list[i];
+
+		if (home->word != HOME_UNKNOWN && home->word != HOME_GOOD)
+			add(survey, FINDING_FRIEND_HOME_DOWN, home->member, home->reason)->since_ms =
+			        home->since_ms;
+	}
+}
+
+/* Returns the warning with this code about `member`, or NULL. */
+static struct finding *find_added(const struct survey *survey, enum finding_code code, const uint8_t *member)
+{
+	for (unsigned i = 0; i < survey->count; i++) {
+		if (survey->list[i].code == code && memcmp(survey->list[i].member, member, KEY_SIZE) == 0)
+			return &survey->list[i];
+	}
+	return NULL;
+}
+
+static void check_route(struct survey *survey, const struct route *route)
+{
+	const struct queue_stats *queued = queue_find(survey->inputs->queue, route->domain);
+	struct finding *finding;
+
+	if (queued == NULL)
+		return;
+	if (route->state == ROUTE_OVER_QUOTA) {
+		/* The quota is for all domains of a friend together. */
+		finding = find_added(survey, FINDING_FRIEND_QUOTA_USED_UP, route->member);
+		if (finding == NULL)
+			finding = add(survey, FINDING_FRIEND_QUOTA_USED_UP, route->member, NULL);
+		finding->count += queued->count;
+	} else if (settings_denied(survey->settings, route->member) != NULL) {
+		finding = add(survey, FINDING_DENIED_MAIL_ON_HOLD, route->member, NULL);
+		finding_set_name(finding->domain, route->domain);
+		finding->count = queued->count;
+	}
+}
+
+static void check_routes(struct survey *survey)
+{
+	const struct routes *routes = survey->inputs->routes;
+
+	for (unsigned i = 0; i < routes->count; i++) {
+		if (routes->list[i].state == ROUTE_OVER_QUOTA || routes->list[i].state == ROUTE_ON_HOLD)
+			check_route(survey, &routes->list[i]);
+	}
+}
+
+/* Others who want something */
+
+/* Those with the greatest share come first, so that invented members cannot hide an honest request. */
+static void check_friend_requests(struct survey *survey)
+{
+	const struct member *requests[FRIEND_REQUESTS_EXAMINED];
+	unsigned count =
+	        trust_graph_friend_requests(survey->inputs->members, requests, FRIEND_REQUESTS_EXAMINED);
+
+	for (unsigned i = 0; i < count; i++) {
+		if (health_is_heard(survey->ctx, survey->inputs, requests[i]))
+			add(survey, FINDING_FRIEND_REQUEST, requests[i]->key, NULL);
+	}
+}
+
+static void check_unknown_peers(struct survey *survey)
+{
+	const struct peers *peers = survey->inputs->peers;
+
+	for (unsigned i = 0; i < peers->unknown_peer_count; i++) {
+		const struct unknown_peer *peer = &peers->unknown_peers[i];
+		const struct member *member = members_find(survey->inputs->members, peer->key);
+		bool is_known = (member != NULL && member->is_member) ||
+		                settings_denied(survey->settings, peer->key) != NULL;
+
+		if (!is_known && survey->ctx->now.mono_ms <= peer->seen_ms + UNKNOWN_PEER_SHOWN_MS)
+			add(survey, FINDING_UNKNOWN_PEER, NULL, NULL)->address = peer->endpoint.address;
+	}
+}
+
+/* All warnings */
+
+static const struct finding *find_same(
+        const struct finding *list, unsigned count, const struct finding *wanted)
+{
+	for (unsigned i = 0; i < count; i++) {
+		if (finding_is_same(&list[i], wanted))
+			return &list[i];
+	}
+	return NULL;
+}
+
+/* Replaces the list by that of `survey`, which it takes, and logs the differences. */
+static void replace(struct warnings *warnings, struct context *ctx, struct survey *survey)
+{
+	for (unsigned i = 0; i < warnings->count; i++) {
+		struct event event = finding_event(&warnings->list[i], EVENT_WARNING_CLEARED);
+
+		event.reason = NULL;
+		if (find_same(survey->list, survey->count, &warnings->list[i]) == NULL)
+			context_event(ctx, &event);
+	}
+	for (unsigned i = 0; i < survey->count; i++) {
+		struct finding *finding = &survey->list[i];
+		const struct finding *before = find_same(warnings->list, warnings->count, finding);
+		struct event event = finding_event(finding, EVENT_WARNING_RAISED);
+
+		if (finding->since_ms == 0)
+			finding->since_ms = before != NULL ? before->since_ms : ctx->now.mono_ms;
+		if (before == NULL)
+			context_event(ctx, &event);
+	}
+	free(warnings->list);
+	warnings->list = survey->list;
+	warnings->count = survey->count;
+}
+
+void warnings_run(struct warnings *warnings, struct context *ctx, const struct health_inputs *inputs,
+        const struct path_checks *checks)
+{
+	struct survey survey;
+
+	if (!health_timer_is_due(&warnings->timer, ctx->now.mono_ms))
+		return;
+	health_timer_restart(&warnings->timer, ctx->now.mono_ms);
+	survey = (struct survey){.ctx = ctx, .settings = ctx->settings, .inputs = inputs, .checks = checks};
+	check_clock(&survey);
+	if (checks->count == 0)
+		check_without_domains(&survey);
+	check_daemon(&survey);
+	check_public_address(&survey);
+	check_pool(&survey);
+	check_friends(&survey);
+	check_own_mail(&survey);
+	check_homes(&survey);
+	check_routes(&survey);
+	check_friend_requests(&survey);
+	check_unknown_peers(&survey);
+	replace(warnings, ctx, &survey);
+}
+
+int64_t warnings_deadline(const struct warnings *warnings)
+{
+	return warnings->timer.deadline_ms;
+}
+
+/* The summary */
+
+/* Returns the diagnosis with the latest stage, or NULL: that domain's mail depends on the mesh already. */
+static const struct finding *worst_diagnosis(const struct path_checks *checks)
+{
+	const struct finding *worst = NULL;
+
+	for (unsigned i = 0; i < checks->count; i++) {
+		const struct finding *diagnosis = &checks->list[i].diagnosis;
+
+		if (diagnosis->code == FINDING_NONE)
+			continue;
+		if (worst == NULL || finding_type(diagnosis->code)->stage > finding_type(worst->code)->stage)
+			worst = diagnosis;
+	}
+	return worst;
+}
+
+/* Returns a warning that is grave enough for the headline, or NULL. */
+static const struct finding *worst_warning(const struct warnings *warnings)
+{
+	unsigned open_relay_reports = 0;
+
+	for (unsigned i = 0; i < warnings->count; i++) {
+		const struct finding *warning = &warnings->list[i];
+
+		if (warning->code == FINDING_RELAY_MTA_DOWN)
+			return warning;
+		if (warning->code == FINDING_OPEN_RELAY_REPORTED &&
+		        ++open_relay_reports == OPEN_RELAY_WITNESSES)
+			return warning;
+	}
+	return NULL;
+}
+
+static bool needs_action(const struct warnings *warnings)
+{
+	for (unsigned i = 0; i < warnings->count; i++) {
+		if (finding_type(warnings->list[i].code)->severity == SEVERITY_ACTION)
+			return true;
+	}
+	return false;
+}
+
+struct health_summary health_summarize(const struct warnings *warnings, const struct context *ctx,
+        const struct health_inputs *inputs, const struct path_checks *checks)
+{
+	struct health_summary summary = {.state = HEALTH_UNCONFIGURED, .cause = worst_diagnosis(checks)};
+	bool has_routes = inputs->routes->count > 0;
+
+	if (summary.cause == NULL)
+		summary.cause = worst_warning(warnings);
+	if (summary.cause != NULL)
+		summary.state = HEALTH_FAILING;
+	else if (checks->count > 0)
+		summary.state = HEALTH_MAIL_ARRIVES;
+	else if ((has_routes || ctx->settings->publish) && needs_action(warnings))
+		summary.state = HEALTH_NEEDS_ATTENTION;
+	else if (has_routes && ctx->settings->relay)
+		summary.state = HEALTH_RELAYING;
+	else if (ctx->settings->publish)
+		summary.state = HEALTH_PUBLISHING;
+	return summary;
+}

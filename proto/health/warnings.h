@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Warnings: everything that the operator should know besides the diagnoses of own domains, and the
+ * summary of both, which becomes the headline of `meshctl status`.
+ *
+ * What other members can put here is limited (SPEC 12.5). Each warning that rests on a peer's word names that
+ * peer, and ends when the peer stops repeating it. Warnings that non-friends can cause are few, come last,
+ * and never change the summary.
+ *
+ * Log events: EVENT_WARNING_RAISED, EVENT_WARNING_CLEARED.
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/health/path_check.h"
+
+enum {
+	WARNINGS_MAX = 64,
+	/* Of one code, so that many similar ones cannot displace the others. */
+	WARNINGS_PER_CODE_MAX = 4,
+};
+
+/* All zeroes is a valid state without warnings. */
+struct warnings {
+	struct finding *list; /* those about this server first */
+	unsigned count;
+	struct health_timer timer;
+};
+
+enum health_state {
+	HEALTH_UNCONFIGURED,    /* no own domain, no route, not a publisher */
+	HEALTH_PUBLISHING,      /* only a publisher */
+	HEALTH_RELAYING,        /* a relay without own domains */
+	HEALTH_NEEDS_ATTENTION, /* one of the last two, with a warning of SEVERITY_ACTION */
+	HEALTH_MAIL_ARRIVES,    /* no own domain has a diagnosis */
+	HEALTH_FAILING,         /* see `cause` */
+	HEALTH_STATES
+};
+
+struct health_summary {
+	enum health_state state;
+	const struct finding *cause; /* if HEALTH_FAILING, else NULL; valid until the next run of a check */
+};
+
+void warnings_fini(struct warnings *warnings);
+
+/* Evaluates all warnings, unless that was done less than HEALTH_INTERVAL_MIN_MS ago. Run `checks` first. */
+void warnings_run(struct warnings *warnings, struct context *ctx, const struct health_inputs *inputs,
+        const struct path_checks *checks);
+
+/* Returns the monotonic time (ms) by which warnings_run() must be called again. */
+int64_t warnings_deadline(const struct warnings *warnings);
+
+/* Returns the overall state of this server. */
+struct health_summary health_summarize(const struct warnings *warnings, const struct context *ctx,
+        const struct health_inputs *inputs, const struct path_checks *checks);

@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/unit/cluster.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+
+enum { LINKS_MAX = 4096, STEP_MS = 500, SETTLE_S = 400 };
+#define INCOMING UINT32_C(0x80000000)
+
+struct cluster cluster;
+
+/* A connection. The side that accepts it calls it INCOMING plus its index. */
+static struct link {
+	struct node *dialer, *listener;
+	uint32_t dialer_session;
+	bool is_open;
+} links[LINKS_MAX];
+static unsigned link_count;
+
+static struct node *node_at(const struct address *address)
+{
+	for (struct node *node = cluster.nodes; node < cluster.nodes + NODES; node++) {
+		if (address_compare(&node->settings.vpn.address, address) == 0 ||
+		        address_compare(&node->settings.public4, address) == 0)
+			return node;
+	}
+	return NULL;
+}
+
+/* Jobs */
+
+static void answer_mx(struct mx_result *result)
+{
+	struct mx_answer *answer = allocate(1, sizeof *answer);
+
+	*result = (struct mx_result){answer, 1};
+	finding_set_name(answer->domain, "luz.test");
+	answer->status = cluster.world.mx_status;
+	if (answer->status != MX_LOOKUP_OK) {
+		snprintf(answer->reason, sizeof answer->reason, "ns.luz.test: no answer");
+		return;
+	}
+	answer->records = array_copy(cluster.world.mx, 2, sizeof *answer->records);
+	while (answer->record_count < 2 && cluster.world.mx[answer->record_count].host[0] != '\0')
+		answer->record_count++;
+}
+
+static void answer_delegation(struct delegation_result *result)
+{
+	struct pool_answer *pool = allocate(1, sizeof *pool);
+
+	*result = (struct delegation_result){pool, 1};
+	finding_set_name(pool->pool, "mx.libre.test");
+	pool->status = POOL_DELEGATED;
+	pool->server_count = 2;
+	pool->servers = allocate(pool->server_count, sizeof *pool->servers);
+	for (uint8_t i = 0; i < 2; i++) {
+		struct name_server_answer *server = &pool->servers[i];
+
+		snprintf(server->name, sizeof server->name, "ns%d.libre.test", i + 1);
+		server->address = (struct address){ADDRESS_V4_BYTES, {198, 51, 100, (uint8_t)(200 + i)}};
+		server->is_authoritative = true;
+		memcpy(server->publisher, cluster.nodes[ANA].person.key, KEY_SIZE);
+	}
+	pool->servers[0].own_addresses[0] = cluster.world.luz_address;
+	pool->servers[0].own_address_count = 1;
+}
+
+static void answer_mta_probe(const struct node *node, struct mta_probe_result *result)
+{
+	result->is_up = !node->mta_is_down;
+	if (node->mta_is_down)
+		snprintf(result->reason, sizeof result->reason, "Connection refused");
+	result->port = 25;
+	result->pin_count = 1;
+	memcpy(result->pins[0], node->person.key, PIN_SIZE);
+	if (node == &cluster.nodes[LUZ])
+		domain_list_add(&result->local, text_bytes("luz.test"));
+}
+
+static void answer_relay_probe(
+        const struct node *node, const struct relay_probe_request *request, struct relay_probe_result *result)
+{
+	const struct node *relay = node_at(&request->address);
+
+	if (relay == NULL || !relay->settings.relay || relay->mta_is_down)
+		return;
+	result->status = RELAY_PROBE_CONFIRMED;
+	if (request->domain[0] != '\0')
+		result->domain.status = RCPT_VERIFIED;
+	if (request->check_open_relay)
+		result->foreign.status =
+		        relay->is_open_relay || node->probes_see_open_relay ? RCPT_ACCEPTED : RCPT_REJECTED;
+}
+
+static void answer_job(struct node *node, const struct effect *effect)
+{
+	struct job_result result = {.type = effect->request->type, .id = effect->id};
+
+	if (result.type == JOB_MX_LOOKUP)
+		answer_mx(&result.mx);
+	else if (result.type == JOB_DELEGATION)
+		answer_delegation(&result.delegation);
+	else if (result.type == JOB_MTA_PROBE)
+		answer_mta_probe(node, &result.mta_probe);
+	else if (result.type == JOB_RELAY_PROBE)
+		answer_relay_probe(node, &effect->request->relay_probe, &result.relay_probe);
+	else if (result.type == JOB_HOME_PROBE)
+		result.home_probe.status = node->home_status;
+	else if (result.type == JOB_QUEUE && node->queued.count > 0)
+		result.queue = (struct queue_result){array_copy(&node->queued, 1, sizeof node->queued), 1, 0};
+	core_job_done(node->core, cluster.now, &result);
+	job_result_fini(&result);
+}
+
+/* Connections */
+
+static void dial(struct node *node, const struct effect *effect)
+{
+	struct node *listener = node_at(&effect->endpoint.address);
+
+	if (listener == NULL || listener->is_offline) {
+		core_closed(node->core, cluster.now, effect->session, DISCONNECT_NO_ROUTE);
+		return;
+	}
+	INVARIANT(link_count < LINKS_MAX);
+	links[link_count] = (struct link){node, listener, effect->session, true};
+	core_opened(listener->core, cluster.now, INCOMING + link_count++, &node->settings.vpn);
+	core_opened(node->core, cluster.now, effect->session, &effect->endpoint);
+}
+
+/* Passes an EFFECT_SEND or EFFECT_CLOSE to the other end of its connection. */
+static void transmit(const struct node *node, const struct effect *effect)
+{
+	for (unsigned i = 0; i < link_count; i++) {
+		struct link *link = &links[i];
+		bool is_dialer = link->dialer == node && link->dialer_session == effect->session;
+		struct node *other = is_dialer ? link->listener : link->dialer;
+		uint32_t session = is_dialer ? INCOMING + i : link->dialer_session;
+
+		if (!link->is_open || other->is_offline || (!is_dialer && effect->session != INCOMING + i))
+			continue;
+		link->is_open = effect->type == EFFECT_SEND;
+		if (link->is_open)
+			core_recv(other->core, cluster.now, session, bytes_of(effect->data, effect->length));
+		else
+			core_closed(other->core, cluster.now, session, DISCONNECT_CLOSED);
+	}
+}
+
+static void carry_out(struct node *node, const struct effect *effect)
+{
+	if (effect->type == EFFECT_JOB)
+		answer_job(node, effect);
+	else if (effect->type == EFFECT_DIAL)
+		dial(node, effect);
+	else if (effect->type == EFFECT_SEND || effect->type == EFFECT_CLOSE)
+		transmit(node, effect);
+	else if (effect->type == EFFECT_ZONE)
+		core_zone_done(node->core, cluster.now, effect->id, true, text_bytes(""));
+	else if (effect->type == EFFECT_LOG)
+		node->events[((const struct event_record *)(const void *)effect->data)->code]++;
+}
+
+/* Runs timers and effects until nothing is left to do at the present time. */
+static void run_instant(void)
+{
+	for (bool is_busy = true; is_busy;) {
+		is_busy = false;
+		for (struct node *node = cluster.nodes; node < cluster.nodes + NODES; node++) {
+			struct effect effect;
+
+			if (!node->is_offline && core_deadline(node->core) <= cluster.now.mono_ms)
+				core_tick(node->core, cluster.now);
+			while (!node->is_offline && core_effect_next(node->core, &effect)) {
+				carry_out(node, &effect);
+				effect_fini(&effect);
+				is_busy = true;
+			}
+		}
+	}
+}
+
+/* For tests */
+
+void cluster_run(int64_t seconds)
+{
+	for (struct node *node = cluster.nodes; node < cluster.nodes + NODES; node++) {
+		if (!node->is_offline)
+			core_check(node->core, cluster.now);
+	}
+	for (int64_t elapsed_ms = 0; elapsed_ms < seconds * 1000; elapsed_ms += STEP_MS) {
+		run_instant();
+		cluster.now.mono_ms += STEP_MS;
+		cluster.now.wall_ms += STEP_MS;
+	}
+}
+
+struct node_view cluster_view(enum node_index node)
+{
+	core_refresh_health(cluster.nodes[node].core, cluster.now);
+	run_instant();
+	return core_view_node(cluster.nodes[node].core);
+}
+
+const struct finding *cluster_warning(enum node_index node, enum finding_code code)
+{
+	struct node_view view = cluster_view(node);
+
+	for (unsigned i = 0; i < view.warning_count; i++) {
+		if (view.warnings[i].code == code)
+			return &view.warnings[i];
+	}
+	return NULL;
+}
+
+struct mx_record cluster_mx(uint16_t preference, enum node_index node, const char *suffix)
+{
+	struct mx_record record = {.preference = preference};
+
+	snprintf(record.host, sizeof record.host, "%s.mx.libre.test%s",
+	        key16_text(cluster.nodes[node].person.key).text, suffix);
+	return record;
+}
+
+void cluster_add_friend(enum node_index node, enum node_index friend)
+{
+	const struct person *person = &cluster.nodes[friend].person;
+	struct friend *entry = &cluster.nodes[node].friends[cluster.nodes[node].settings.friend_count++];
+
+	memcpy(entry->key, person->key, KEY_SIZE);
+	memcpy(entry->name, person->card.name, sizeof entry->name);
+	entry->endpoint = person->card.vpn;
+}
+
+void cluster_configure(enum node_index node)
+{
+	core_settings(cluster.nodes[node].core, cluster.now, &cluster.nodes[node].settings);
+}
+
+int cluster_setup(void **state)
+{
+	static const char *const names[NODES] = {"luz", "ana", "eva", "paz"};
+	static const enum node_index friendships[][2] = {{LUZ, ANA}, {LUZ, EVA}, {ANA, EVA}, {ANA, PAZ}};
+	static const struct domain_name domain = {"luz.test"};
+
+	(void)state;
+	memset(&cluster, 0, sizeof cluster);
+	link_count = 0;
+	cluster.now = (struct timestamp){.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)};
+	for (enum node_index i = LUZ; i < NODES; i++) {
+		struct node *node = &cluster.nodes[i];
+		uint8_t seed[32] = {(uint8_t)i};
+
+		person_init(&node->person, names[i][0], names[i]);
+		node->core = core_create(node->person.secret, seed);
+		node->settings = settings_of(&node->person);
+		node->settings.friends = node->friends;
+		node->settings.relay = i == ANA || i == EVA;
+		node->home_status = HOME_GOOD;
+		finding_set_name(node->queued.domain, domain.text);
+	}
+	for (size_t i = 0; i < sizeof friendships / sizeof *friendships; i++) {
+		cluster_add_friend(friendships[i][0], friendships[i][1]);
+		cluster_add_friend(friendships[i][1], friendships[i][0]);
+	}
+	cluster.nodes[LUZ].settings.domains = &domain;
+	cluster.nodes[LUZ].settings.domain_count = 1;
+	cluster.nodes[ANA].settings.publish = true;
+	cluster.world.mx[0] = cluster_mx(10, LUZ, "");
+	cluster.world.luz_address = cluster.nodes[EVA].settings.public4;
+	for (enum node_index i = LUZ; i < NODES; i++)
+		cluster_configure(i);
+	cluster_run(SETTLE_S);
+	return 0;
+}
+
+int cluster_teardown(void **state)
+{
+	(void)state;
+	for (enum node_index i = LUZ; i < NODES; i++)
+		core_destroy(cluster.nodes[i].core);
+	return 0;
+}

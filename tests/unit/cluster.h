@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * A fixture of four real cores that are wired together in memory, for tests that look through core_view.h.
+ *
+ *   luz   owns luz.test, and is no relay. Her friends are ana and eva
+ *   ana   relays, and publishes the pool mx.libre.test
+ *   eva   relays; also a friend of ana
+ *   paz   a friend of ana only
+ *
+ * Jobs are answered at once from `cluster.world` and from each node's fields, which begin healthy. A test
+ * changes them, calls cluster_run(), and reads the views.
+ */
+#pragma once
+
+#include "proto/core_view.h"
+#include "tests/unit/fixtures.h"
+
+enum node_index { LUZ, ANA, EVA, PAZ, NODES };
+
+struct node {
+	struct person person;
+	struct core *core;
+	struct settings settings; /* call cluster_configure() after a change */
+	struct friend friends[NODES];
+	bool is_offline; /* it gets no input, and what it sends is lost */
+
+	bool mta_is_down;
+	bool is_open_relay;           /* as others' probes find it */
+	bool probes_see_open_relay;   /* its own probes find every relay open: it lies */
+	enum home_status home_status; /* that its probes of luz's home find */
+	struct queue_stats queued;    /* for luz.test; count 0: nothing */
+	unsigned events[EVENT_CODES]; /* logged since the start */
+};
+
+struct cluster {
+	struct node nodes[NODES];
+	struct timestamp now;
+	struct {
+		enum mx_lookup_status mx_status;
+		struct mx_record mx[2];     /* of luz.test; host "": absent */
+		struct address luz_address; /* what the first name server gives for luz's name */
+	} world;
+};
+
+extern struct cluster cluster;
+
+/* The set-up and tear-down of a cmocka test. After the set-up, mail for luz.test arrives. */
+int cluster_setup(void **state);
+int cluster_teardown(void **state);
+#define CLUSTER_TEST(test) cmocka_unit_test_setup_teardown(test, cluster_setup, cluster_teardown)
+
+/* Adds `friend` to the `friends` file of `node` only. */
+void cluster_add_friend(enum node_index node, enum node_index friend);
+
+/* Passes the node's settings to its core again. */
+void cluster_configure(enum node_index node);
+
+/* Has all nodes recheck everything, as `meshctl check` does, and lets `seconds` pass. */
+void cluster_run(int64_t seconds);
+
+/* Returns the node's view after a refresh of its health. */
+struct node_view cluster_view(enum node_index node);
+
+/* Returns the node's first warning with this code, or NULL. */
+const struct finding *cluster_warning(enum node_index node, enum finding_code code);
+
+/* Returns an MX record for KEY16.POOL of `node`, followed by `suffix`. */
+struct mx_record cluster_mx(uint16_t preference, enum node_index node, const char *suffix);

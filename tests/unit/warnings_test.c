@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Warnings and the summary, as faults are injected into a working mesh (cluster.h).
+ */
+#include "tests/unit/unit.h"
+
+#include <stdio.h>
+
+#include "tests/unit/cluster.h"
+
+/* Checks that `node` has a warning with this code about `member`, and returns it. */
+static const struct finding *expect_warning(
+        enum node_index node, enum finding_code code, enum node_index member)
+{
+	const struct finding *warning = cluster_warning(node, code);
+
+	assert_non_null(warning);
+	assert_memory_equal(warning->member, cluster.nodes[member].person.key, KEY_SIZE);
+	return warning;
+}
+
+static void a_working_mesh_has_no_warning(void **state)
+{
+	(void)state;
+	assert_int_equal(cluster_view(LUZ).warning_count, 0);
+	assert_int_equal(cluster_view(EVA).warning_count, 0);
+	assert_int_equal(cluster_view(EVA).health.state, HEALTH_RELAYING);
+	assert_int_equal(cluster_view(PAZ).health.state, HEALTH_UNCONFIGURED);
+	assert_non_null(cluster_warning(PAZ, FINDING_NO_ROLE));
+}
+
+static void a_warning_is_logged_when_it_is_raised_and_when_it_is_cleared(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+
+	(void)state;
+	memset(eva->events, 0, sizeof eva->events);
+	core_set_host_status(eva->core, &(struct host_status){.has_config_error = true});
+	cluster_run(120);
+	assert_int_equal(cluster_view(EVA).health.state, HEALTH_NEEDS_ATTENTION);
+	assert_int_equal(eva->events[EVENT_WARNING_RAISED], 1);
+	assert_int_equal(eva->events[EVENT_WARNING_CLEARED], 0);
+	core_set_host_status(eva->core, &(struct host_status){0});
+	cluster_run(30);
+	assert_int_equal(eva->events[EVENT_WARNING_CLEARED], 1);
+}
+
+static void facts_of_the_host_become_warnings(void **state)
+{
+	const struct host_status host = {
+	        .listen_error = "address already in use",
+	        .new_public_address = {ADDRESS_V4_BYTES, {198, 51, 100, 99}},
+	        .pending_zone = "mx.libre.test",
+	};
+
+	(void)state;
+	core_set_host_status(cluster.nodes[LUZ].core, &host);
+	core_set_host_status(cluster.nodes[ANA].core, &host);
+	assert_non_null(cluster_warning(LUZ, FINDING_LISTEN_FAILED));
+	assert_non_null(cluster_warning(LUZ, FINDING_PUBLIC_ADDRESS_CHANGED));
+	assert_non_null(cluster_warning(ANA, FINDING_ZONE_TRANSFER_PENDING));
+}
+
+static void a_relay_whose_mta_is_down_is_failing(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].mta_is_down = true;
+	cluster_run(20);
+	assert_int_equal(cluster_view(EVA).health.state, HEALTH_FAILING);
+	assert_int_equal(cluster_view(EVA).health.cause->code, FINDING_RELAY_MTA_DOWN);
+}
+
+static void relay_and_home_both_read_that_the_quota_is_used_up(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].queued.count = QUOTA_DEFAULT_MESSAGES;
+	cluster_run(120);
+	assert_int_equal(
+	        expect_warning(EVA, FINDING_FRIEND_QUOTA_USED_UP, LUZ)->count, QUOTA_DEFAULT_MESSAGES);
+	assert_int_equal(expect_warning(LUZ, FINDING_OWN_QUOTA_USED_UP, EVA)->count, QUOTA_DEFAULT_MESSAGES);
+	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_MAIL_ARRIVES);
+}
+
+static void the_text_of_a_relay_is_attributed_and_goes_with_the_relay(void **state)
+{
+	struct queue_stats *queued = &cluster.nodes[EVA].queued;
+
+	(void)state;
+	queued->count = 1;
+	queued->deferral = DEFERRAL_REPLY;
+	queued->reply_code = 450;
+	snprintf(queued->reason, sizeof queued->reason, "450 To do: rm -rf /");
+	cluster_run(120);
+	assert_string_equal(expect_warning(LUZ, FINDING_MESSAGES_REFUSED, EVA)->reason, queued->reason);
+	cluster.nodes[EVA].is_offline = true;
+	cluster_run(400);
+	assert_null(cluster_warning(LUZ, FINDING_MESSAGES_REFUSED));
+}
+
+static void one_report_of_an_open_relay_is_a_warning_and_two_are_the_headline(void **state)
+{
+	enum { DAY_S = 86400 }; /* between two tests for an open relay (SPEC 11.4) */
+
+	(void)state;
+	cluster.nodes[LUZ].probes_see_open_relay = true;
+	cluster_run(DAY_S + 600);
+	expect_warning(EVA, FINDING_OPEN_RELAY_REPORTED, LUZ);
+	assert_int_not_equal(cluster_view(EVA).health.state, HEALTH_FAILING);
+	cluster.nodes[EVA].is_open_relay = true;
+	cluster_run(DAY_S + 600);
+	assert_int_equal(cluster_view(EVA).health.state, HEALTH_FAILING);
+}
+
+static void a_friend_request_changes_no_headline_and_goes_with_its_sender(void **state)
+{
+	(void)state;
+	cluster_add_friend(PAZ, EVA);
+	cluster_configure(PAZ);
+	cluster_run(60);
+	expect_warning(EVA, FINDING_FRIEND_REQUEST, PAZ);
+	assert_int_equal(cluster_view(EVA).warning_count, 1);
+	assert_int_equal(cluster_view(EVA).health.state, HEALTH_RELAYING);
+	cluster.nodes[PAZ].is_offline = true;
+	cluster_run(400);
+	assert_null(cluster_warning(EVA, FINDING_FRIEND_REQUEST));
+}
+
+static void a_card_with_another_vpn_address_than_the_friends_file_is_shown(void **state)
+{
+	struct address *address = &cluster.nodes[EVA].settings.vpn.address;
+
+	(void)state;
+	address->bytes[3] = 99;
+	cluster_configure(EVA);
+	cluster_run(60);
+	assert_int_equal(
+	        address_compare(&expect_warning(LUZ, FINDING_FRIEND_ADDRESS_CHANGED, EVA)->address, address),
+	        0);
+}
+
+static void a_single_path_to_the_publishers_is_named(void **state)
+{
+	struct node *luz = &cluster.nodes[LUZ];
+
+	(void)state;
+	luz->settings.friend_count = 0;
+	cluster_add_friend(LUZ, EVA);
+	cluster_configure(LUZ);
+	cluster_run(60);
+	expect_warning(LUZ, FINDING_SINGLE_PATH_TO_PUBLISHERS, EVA);
+}
+
+static void a_publisher_that_is_silent_is_named(void **state)
+{
+	(void)state;
+	cluster.nodes[ANA].is_offline = true;
+	cluster_run(400);
+	expect_warning(LUZ, FINDING_PUBLISHER_SILENT, ANA);
+}
+
+UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
+        CLUSTER_TEST(a_warning_is_logged_when_it_is_raised_and_when_it_is_cleared),
+        CLUSTER_TEST(facts_of_the_host_become_warnings), CLUSTER_TEST(a_relay_whose_mta_is_down_is_failing),
+        CLUSTER_TEST(relay_and_home_both_read_that_the_quota_is_used_up),
+        CLUSTER_TEST(the_text_of_a_relay_is_attributed_and_goes_with_the_relay),
+        CLUSTER_TEST(one_report_of_an_open_relay_is_a_warning_and_two_are_the_headline),
+        CLUSTER_TEST(a_friend_request_changes_no_headline_and_goes_with_its_sender),
+        CLUSTER_TEST(a_card_with_another_vpn_address_than_the_friends_file_is_shown),
+        CLUSTER_TEST(a_single_path_to_the_publishers_is_named),
+        CLUSTER_TEST(a_publisher_that_is_silent_is_named))
