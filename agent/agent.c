@@ -26,7 +26,7 @@ void agent_log(struct agent *agent, const char *text)
 bool agent_reload(struct agent *agent)
 {
 	struct config config;
-	struct fault older;
+	struct config_error older;
 	bool good;
 
 	agent->config_stamp = config_stamp(&agent->paths);
@@ -44,7 +44,6 @@ bool agent_reload(struct agent *agent)
 	config_fini(&agent->config);
 	agent->config = config;
 	tinc_config_read_key(&agent->paths, &config.settings.vpn.address, &agent->config.settings.tinc_key);
-	agent->config.settings.test_networks = agent->config.test_networks;
 	core_settings(agent->core, agent_now(), &agent->config.settings);
 	return good;
 }

@@ -33,7 +33,7 @@ struct agent {
 	bool is_listening;             /* for sessions, at the VPN address */
 	uint64_t config_stamp;         /* of the operator's files, when they were read */
 	uint64_t files_seen;           /* the same, when they were looked at last */
-	struct fault files_fault;      /* what is wrong with them since then; its text is "": nothing */
+	struct config_error files_fault;      /* what is wrong with them since then; CONFIG_OK: nothing */
 	struct host_status host;       /* as last passed to the core */
 	struct log log;
 };

@@ -23,6 +23,7 @@
 #include "agent/state_restore.h"
 #include "proto/context.h"
 #include "proto/util/alloc.h"
+#include "store/identity.h"
 #include "store/state_db.h"
 
 enum { LOOK_MS = 3000, QUEUE_BYTES = 64 * 1024 * 1024, SEED_SIZE = 32 };
@@ -200,7 +201,7 @@ static void write_kept(struct agent *agent)
 static void read_again(struct agent *agent)
 {
 	if (!agent_reload(agent))
-		agent_log(agent, fault_text(&agent->paths, &agent->files_fault).text);
+		agent_log(agent, config_error_text(&agent->paths, &agent->files_fault).text);
 }
 
 static void on_look(uv_timer_t *timer)
@@ -236,26 +237,15 @@ static void on_signal(uv_signal_t *signal, int number)
 	core_route_hint(agent->core, agent_now(), &(struct address){.length = 0});
 }
 
-/* The node's own key: a seed in hexadecimal, root's file that meshd may read. */
-static bool read_secret(const struct paths *paths, uint8_t secret[crypto_sign_SECRETKEYBYTES])
+static bool read_secret(const struct paths *paths, uint8_t secret[IDENTITY_SECRET_SIZE])
 {
-	uint8_t seed[SEED_SIZE], public[crypto_sign_PUBLICKEYBYTES];
-	char *text = file_text(path_of(paths->etc, "key"));
-	size_t length = 0;
-	bool good = text != NULL &&
-	            sodium_hex2bin(seed, sizeof seed, text, strcspn(text, "\n"), NULL, &length, NULL) == 0 &&
-	            length == sizeof seed;
+	uint8_t public_key[KEY_SIZE];
+	enum result result = identity_load(paths, public_key, secret);
 
-	if (good)
-		crypto_sign_seed_keypair(public, secret, seed);
-	else
+	if (result != RESULT_OK)
 		fprintf(stderr, "%s/key can't be read: %s. Type as root: meshctl init\n", paths->etc,
-		        text == NULL ? strerror(errno) : "it is no key");
-	if (text != NULL)
-		sodium_memzero(text, strlen(text));
-	free(text);
-	sodium_memzero(seed, sizeof seed);
-	return good;
+		        result == RESULT_IO ? strerror(errno) : "it is not a key");
+	return result == RESULT_OK;
 }
 
 static void start_timer(struct agent *agent, uv_timer_t *timer, uv_timer_cb call, uint64_t every_ms)
@@ -325,9 +315,9 @@ int daemon_run(const struct paths *paths)
 		uv_signal_start(&agent.signals[i], on_signal, numbers[i]);
 	}
 	state_restore(&agent);
-	agent.control = control_create(&agent.loop, path_of(paths->run, "control.sock"), &agent, &reason);
+	agent.control = control_create(&agent.loop, path_join(paths->run, "control.sock").text, &agent, &reason);
 	if (agent.control == NULL) {
-		fprintf(stderr, "%s: %s\n", path_of(paths->run, "control.sock"), reason);
+		fprintf(stderr, "%s: %s\n", path_join(paths->run, "control.sock").text, reason);
 		return 1;
 	}
 	read_again(&agent);

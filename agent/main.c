@@ -40,7 +40,7 @@ int main(int argc, char **argv)
 		else
 			return usage();
 	}
-	if (net == NULL || optind != argc || !net_name_is_good(net) || sodium_init() < 0)
+	if (net == NULL || optind != argc || !net_name_is_valid(net) || sodium_init() < 0)
 		return usage();
 	paths_init(&paths, prefix, net);
 	return job != NULL ? job_run(&paths, job) : daemon_run(&paths);

@@ -19,7 +19,7 @@ static void print_kept(void *context, const char *name, struct bytes value)
 
 int state_dump(const struct paths *paths)
 {
-	state_db_read(path_of(paths->var, "kept"), print_kept, NULL);
+	state_db_read(path_join(paths->var, "kept").text, print_kept, NULL);
 	return fflush(stdout) == 0 ? 0 : 1;
 }
 
@@ -30,7 +30,7 @@ void state_restore(struct agent *agent)
 	struct run_output output;
 	const char *at, *end;
 
-	agent->keep = state_db_create(path_of(agent->paths.var, "kept"));
+	agent->keep = state_db_create(path_join(agent->paths.var, "kept").text);
 	run_program(arguments, bytes_of(NULL, 0), READ_MS, &output);
 	for (at = output.text, end = output.text + output.length; at < end;) {
 		const char *line = memchr(at, '\n', (size_t)(end - at));

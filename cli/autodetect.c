@@ -3,106 +3,139 @@
 
 #include <dirent.h>
 #include <ifaddrs.h>
+#include <limits.h>
 #include <net/if.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-void autodetect_net(struct paths *paths)
+#include "store/file.h"
+
+struct net_list autodetect_nets(const char *prefix, const char *program)
 {
-	char directory[PATH_SIZE], prefix[sizeof paths->prefix], net[33] = "mesh";
-	unsigned count = 0;
-	struct dirent *entry;
-	DIR *nets;
+	struct net_list nets = {0};
+	struct dirent **entries = NULL;
+	char path[PATH_MAX];
 
-	memcpy(prefix, paths->prefix, sizeof prefix);
-	snprintf(directory, sizeof directory, "%s/etc/tinc", prefix);
-	nets = opendir(directory);
-	while (nets != NULL && (entry = readdir(nets)) != NULL) {
-		char conf[2 * PATH_SIZE];
+	snprintf(path, sizeof path, "%s/etc/%s", prefix, program);
+	int count = scandir(path, &entries, NULL, alphasort);
 
-		snprintf(conf, sizeof conf, "%s/%.60s/tinc.conf", directory, entry->d_name);
-		if (!net_name_is_good(entry->d_name) || access(conf, F_OK) != 0)
-			continue;
-		snprintf(net, sizeof net, "%.32s", entry->d_name);
-		count++;
+	for (int i = 0; i < count; i++) {
+		const char *net = entries[i]->d_name;
+		size_t used = strlen(nets.names);
+
+		snprintf(path, sizeof path, "%s/etc/%s/%s/%s.conf", prefix, program, net, program);
+		if (net_name_is_valid(net) && access(path, F_OK) == 0)
+			snprintf(nets.names + used, sizeof nets.names - used, "%s%s",
+			        nets.count++ > 0 ? " " : "", net);
+		free(entries[i]);
 	}
-	if (nets != NULL)
-		closedir(nets);
-	paths_init(paths, prefix, count == 1 ? net : "mesh");
+	free(entries);
+	return nets;
 }
 
-/* tinc names its interface like the net. Others are known by having no broadcast (WireGuard), or a driver in
- * user space. */
-static bool is_vpn(const struct ifaddrs *at, const char *net)
+/* Takes tinc's node name. The host name would be a poor default, since so many hosts are called "mail". */
+void autodetect_name(const struct paths *paths, char *out, size_t size)
 {
-	char path[PATH_SIZE];
+	static const char generated[] = "fd42_"; /* tinc.sh names a node after its address */
+	char path[PATH_MAX];
 
-	snprintf(path, sizeof path, "/sys/class/net/%.32s/tun_flags", at->ifa_name);
-	return strcmp(at->ifa_name, net) == 0 || (at->ifa_flags & IFF_POINTOPOINT) != 0 ||
-	       access(path, F_OK) == 0;
-}
+	out[0] = '\0';
+	snprintf(path, sizeof path, "%s/etc/tinc/%s/tinc.conf", paths->prefix, paths->net);
+	char *text = file_read(path);
+	const char *name = text != NULL ? strstr(text, "Name") : NULL;
 
-static void guess_address(const char *net, bool is_public, char *out, size_t size)
-{
-	struct ifaddrs *all = NULL;
-
-	if (getifaddrs(&all) != 0)
-		return;
-	for (const struct ifaddrs *at = all; at != NULL; at = at->ifa_next) {
-		struct address address;
-		char text[NI_MAXHOST];
-
-		if (at->ifa_addr == NULL ||
-		        getnameinfo(at->ifa_addr, sizeof(struct sockaddr_in6), text, sizeof text, NULL, 0,
-		                NI_NUMERICHOST) != 0 ||
-		        address_parse(text, strlen(text), &address) != RESULT_OK ||
-		        !address_is_usable_host(&address) ||
-		        (is_public ? address.length != ADDRESS_V4_BYTES || !address_is_global(&address)
-		                   : !is_vpn(at, net)))
-			continue;
-		/* The interface with the net's name is surely it. */
-		if (out[0] == '\0' || (!is_public && strcmp(at->ifa_name, net) == 0))
-			snprintf(out, size, "%s", text);
-	}
-	freeifaddrs(all);
-}
-
-/* Not that of the host: many are called mail. */
-static void guess_name(const char *net, char *out, size_t size)
-{
-	char path[PATH_SIZE], *text, *name;
-
-	snprintf(path, sizeof path, "/etc/tinc/%s/tinc.conf", net);
-	text = file_text(path);
-	name = text != NULL ? strstr(text, "Name") : NULL;
 	if (name != NULL) {
-		name += strlen("Name") + strspn(name + strlen("Name"), " \t=");
-		if (strncmp(name, "fd42_", strlen("fd42_")) != 0) /* tinc.sh writes an address there */
+		name += strlen("Name");
+		name += strspn(name, " \t=");
+		if (strncmp(name, generated, strlen(generated)) != 0)
 			snprintf(out, size, "%.*s", (int)strcspn(name, " \t\r\n"), name);
 	}
 	free(text);
 }
 
+/* How well an address of an interface fits what is sought. */
+enum match { MATCH_NONE, MATCH_POSSIBLE, MATCH_CERTAIN };
+typedef enum match matcher(const struct ifaddrs *interface, const struct address *address, const char *net);
+
+/* tinc names its interface after the net. Other VPNs are point-to-point (WireGuard) or use TUN/TAP. */
+static enum match match_vpn(const struct ifaddrs *interface, const struct address *address, const char *net)
+{
+	char tun_flags[PATH_MAX];
+
+	(void)address;
+	if (strcmp(interface->ifa_name, net) == 0)
+		return MATCH_CERTAIN;
+	snprintf(tun_flags, sizeof tun_flags, "/sys/class/net/%s/tun_flags", interface->ifa_name);
+	if ((interface->ifa_flags & IFF_POINTOPOINT) != 0 || access(tun_flags, F_OK) == 0)
+		return MATCH_POSSIBLE;
+	return MATCH_NONE;
+}
+
+static enum match match_public(
+        const struct ifaddrs *interface, const struct address *address, const char *net)
+{
+	(void)interface;
+	(void)net;
+	return address->length == ADDRESS_V4_BYTES && address_is_global(address) ? MATCH_POSSIBLE
+	                                                                         : MATCH_NONE;
+}
+
+static enum result decode_sockaddr(const void *sockaddr, struct address *out)
+{
+	const struct sockaddr_in *v4 = sockaddr;
+	const struct sockaddr_in6 *v6 = sockaddr;
+
+	if (sockaddr != NULL && v4->sin_family == AF_INET)
+		return address_decode((const uint8_t *)&v4->sin_addr, ADDRESS_V4_BYTES, out);
+	if (sockaddr != NULL && v4->sin_family == AF_INET6)
+		return address_decode(v6->sin6_addr.s6_addr, ADDRESS_V6_BYTES, out);
+	return RESULT_MALFORMED;
+}
+
+/* Writes the first of the local addresses that match best. */
+static void find_address(matcher *match, const char *net, char *out, size_t size)
+{
+	struct ifaddrs *interfaces;
+	enum match best = MATCH_NONE;
+
+	out[0] = '\0';
+	if (getifaddrs(&interfaces) != 0)
+		return;
+	for (const struct ifaddrs *interface = interfaces; interface != NULL;
+	        interface = interface->ifa_next) {
+		struct address address;
+
+		if (decode_sockaddr(interface->ifa_addr, &address) != RESULT_OK ||
+		        !address_is_usable_host(&address))
+			continue;
+		enum match found = match(interface, &address, net);
+
+		if (found > best) {
+			best = found;
+			snprintf(out, size, "%s", address_text(&address).text);
+		}
+	}
+	freeifaddrs(interfaces);
+}
+
+void autodetect_vpn_address(const struct paths *paths, char *out, size_t size)
+{
+	find_address(match_vpn, paths->net, out, size);
+}
+
+void autodetect_public_address(const struct paths *paths, char *out, size_t size)
+{
+	find_address(match_public, paths->net, out, size);
+}
+
 enum mta autodetect_mta(void)
 {
 	if (access("/usr/sbin/postfix", X_OK) == 0)
-		return MAIL_SERVER_POSTFIX;
-	return access("/usr/sbin/exim4", X_OK) == 0     ? MAIL_SERVER_EXIM
-	       : access("/usr/sbin/smtpctl", X_OK) == 0 ? MAIL_SERVER_OPENSMTPD
-	                                                : MAIL_SERVER_OTHER;
-}
-
-void autodetect_setting(const char *net, const char *setting, char *out, size_t size)
-{
-	out[0] = '\0';
-	if (strcmp(setting, "name") == 0)
-		guess_name(net, out, size);
-	else if (strcmp(setting, "vpn_address") == 0)
-		guess_address(net, false, out, size);
-	else if (strcmp(setting, "public_address") == 0)
-		guess_address(net, true, out, size);
+		return MTA_POSTFIX;
+	if (access("/usr/sbin/exim4", X_OK) == 0)
+		return MTA_EXIM;
+	return access("/usr/sbin/smtpctl", X_OK) == 0 ? MTA_OPENSMTPD : MTA_OTHER;
 }

@@ -1,17 +1,26 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What this machine says of itself, so that `init` has to ask less. All of it is a guess that the operator
- * may change.
+ * Inspects this machine for what the operator has not stated: the net, and the defaults of `meshctl init`.
  */
 #pragma once
 
-#include "store/config_files.h"
+#include <stddef.h>
 
-/* The net of the only tinc that is set up here, or "mesh". */
-void autodetect_net(struct paths *paths);
+#include "store/config_parse.h"
+#include "store/paths.h"
 
-/* A value for that setting; "": nothing is known. */
-void autodetect_setting(const char *net, const char *setting, char *out, size_t size);
+struct net_list {
+	unsigned count;
+	char names[512]; /* sorted, separated by spaces; cut if there are very many */
+};
 
-/* The one that is installed. */
+/* Lists each valid NET for which PREFIX/etc/PROGRAM/NET/PROGRAM.conf exists. PROGRAM is meshd or tinc. */
+struct net_list autodetect_nets(const char *prefix, const char *program);
+
+/* These write a default for the setting in their name to `out`, or "" if they find none. */
+void autodetect_name(const struct paths *paths, char *out, size_t size);
+void autodetect_vpn_address(const struct paths *paths, char *out, size_t size);
+void autodetect_public_address(const struct paths *paths, char *out, size_t size);
+
+/* Returns the installed MTA, or MTA_OTHER. */
 enum mta autodetect_mta(void);

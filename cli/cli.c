@@ -2,98 +2,50 @@
 #include "cli/cli.h"
 
 #include <errno.h>
-#include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-void put_text(FILE *out, const char *text)
-{
-	const unsigned char *at = (const unsigned char *)text;
-
-	for (; *at != '\0'; at++) {
-		bool is_wide_control = at[0] == 0xc2 && at[1] >= 0x80 && at[1] < 0xa0;
-
-		fputc((*at < ' ' && *at != '\n' && *at != '\t') || *at == 0x7f || is_wide_control ? '?' : *at,
-		        out);
-		at += is_wide_control;
-	}
-}
-
-static void put_format(FILE *out, const char *format, va_list arguments)
-        __attribute__((format(printf, 2, 0)));
-static void put_format(FILE *out, const char *format, va_list arguments)
-{
-	char *text = NULL;
-
-	if (vasprintf(&text, format, arguments) >= 0)
-		put_text(out, text);
-	free(text);
-}
-
-void tell(const char *format, ...)
-{
-	va_list arguments;
-
-	va_start(arguments, format);
-	put_format(stdout, format, arguments);
-	va_end(arguments);
-}
-
-enum status fail(const char *remedy, const char *format, ...)
-{
-	va_list arguments;
-
-	fflush(stdout);
-	fputs("meshctl: ", stderr);
-	va_start(arguments, format);
-	put_format(stderr, format, arguments);
-	va_end(arguments);
-	fputc('\n', stderr);
-	if (remedy[0] == '\0')
-		return FAILED;
-	fputs(_("To do: "), stderr);
-	put_text(stderr, remedy);
-	fputc('\n', stderr);
-	return FAILED;
-}
-
-enum status fail_file(const char *path)
-{
-	int error = errno;
-	bool is_rights = (error == EACCES || error == EPERM) && geteuid() != 0;
-
-	if (error == ELOOP || error == ENOTDIR)
-		return fail(_("remove it"), _("%s is a symbolic link, or something else than it should be"),
-		        path);
-	return fail(is_rights         ? _("type it as root")
-	            : error == ENOENT ? "meshctl init"
-	                              : "",
-	        "%s: %s", path, strerror(error));
-}
+#include "store/identity.h"
 
 bool load_config(const struct cli *cli, struct config *out)
 {
-	struct fault fault;
+	struct config_error error;
 
-	if (config_load(cli->paths.etc, NULL, out, &fault) == RESULT_OK)
+	if (config_load(cli->paths.etc, NULL, out, &error) == RESULT_OK)
 		return true;
-	fail(fault.remedy, "%s", fault_text(&cli->paths, &fault).text);
+	fail(config_error_remedy(&cli->paths, &error).text, "%s",
+	        config_error_text(&cli->paths, &error).text);
 	return false;
 }
 
-bool read_domain(const char *word, char out[DOMAIN_LENGTH_MAX + 1])
+bool load_public_key(const struct cli *cli, uint8_t key[KEY_SIZE])
 {
-	size_t length = strlen(word);
-	const char *wrong;
+	struct path path = path_join(cli->paths.etc, IDENTITY_FILE);
+	enum result result = identity_load(&cli->paths, key, NULL);
 
-	if (length > 1 && word[length - 1] == '.')
+	if (result == RESULT_BAD_KEY)
+		fail(_("restore the file from a backup"), _("%s is not a key"), path.text);
+	else if (result == RESULT_IO && errno == ENOENT)
+		fail(_("restore the file from a backup. Without one, create a new key: meshctl init"),
+		        _("%s is missing"), path.text);
+	else if (result == RESULT_IO)
+		fail_file(path.text);
+	return result == RESULT_OK;
+}
+
+bool read_domain(const char *typed, char out[DOMAIN_LENGTH_MAX + 1])
+{
+	size_t length = strlen(typed);
+	enum domain_error error = DOMAIN_TOO_LONG;
+
+	if (length > 1 && typed[length - 1] == '.')
 		length--;
-	snprintf(out, DOMAIN_LENGTH_MAX + 1, "%.*s", (int)length, word);
-	for (char *at = out; *at != '\0'; at++)
-		*at = *at >= 'A' && *at <= 'Z' ? (char)(*at + 32) : *at;
-	wrong = domain_fault(out, length);
-	if (wrong != NULL)
-		fail("", "%s: %s", word, wrong);
-	return wrong == NULL;
+	if (length <= DOMAIN_LENGTH_MAX) {
+		for (size_t i = 0; i < length; i++)
+			out[i] = (char)(typed[i] >= 'A' && typed[i] <= 'Z' ? typed[i] - 'A' + 'a' : typed[i]);
+		out[length] = '\0';
+		error = domain_diagnose(out, length);
+	}
+	if (error != DOMAIN_VALID)
+		fail("", _("invalid domain \"%s\": %s"), typed, domain_error_text(error));
+	return error == DOMAIN_VALID;
 }

@@ -1,45 +1,48 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshctl: one table of commands, in main.c. What they share is in cli.c. Those that look ask meshd. Those
- * that decide edit the operator's files, which are root's. Exit status: see enum status.
+ * What meshctl's commands share: the parsed command line, and helpers that load something or print why they
+ * cannot. The table of commands is in main.c. Queries go to meshd's control socket; all other commands edit
+ * root's files or run a script, and work without meshd.
  */
 #pragma once
 
-#include <stdio.h>
-
 #include "cli/i18n.h"
+#include "cli/output.h"
 #include "store/config_files.h"
 
-enum status { GOOD, FAILED, USAGE, NO_MESHD }; /* USAGE: main() says what the right one is */
-
 struct cli {
-	struct paths paths; /* etc is "" until the net is known: only for `init` */
-	bool is_json;
-	const char *command;
-	unsigned count; /* words behind the command */
-	char **words;
+	struct paths paths;  /* of the selected net; for `init` without --net, paths.net is "" */
+	bool is_json;        /* --json */
+	const char *command; /* its name */
+	union {
+		unsigned argc; /* number of arguments after the command; within the bounds of its table entry
+		                */
+		unsigned count;
+	};
+	union {
+		char **argv; /* NULL-terminated; argv[-1] is the name of the command */
+		char **words;
+	};
 };
 
-/* Writes a text to a terminal or file. It may hold words of others: control characters become "?". */
-void put_text(FILE *out, const char *text);
+/* Former names, until their last users are converted. */
+#define GOOD EXIT_OK
+#define FAILED EXIT_FAILED
+#define USAGE EXIT_USAGE
+#define NO_MESHD EXIT_NO_DAEMON
+#define tell print
+#define put_text print_escaped
 
-/* The same with a format. */
-void tell(const char *format, ...) __attribute__((format(printf, 1, 2)));
-
-/* "meshctl: what is wrong", and what to do about it (""; nothing is known). FAILED. */
-enum status fail(const char *remedy, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-/* errno as a failure at that file. Who isn't root is told to be. */
-enum status fail_file(const char *path);
-
-/* Reads the operator's files, or says what is wrong with them. config_fini() is due in any case. */
+/* Loads the configuration, or prints its error and returns false. Call config_fini() in either case. */
 bool load_config(const struct cli *cli, struct config *out);
 
-/* Ends in a carriage return, blanks and a dot, and upper case: a domain as people type it. False: it is none,
- * and that was said. */
-bool read_domain(const char *word, char out[DOMAIN_LENGTH_MAX + 1]);
+/* Loads this member's public key, or prints the error and returns false. */
+bool load_public_key(const struct cli *cli, uint8_t key[KEY_SIZE]);
 
-/* The commands. */
+/* Converts a domain as typed to lower case and drops a final dot. Prints the error if it is invalid. */
+bool read_domain(const char *typed, char out[DOMAIN_LENGTH_MAX + 1]);
+
+/* The commands, in commands/. meshctl(1) describes them. */
 enum status command_why(struct cli *cli);
 enum status command_check(struct cli *cli);
 enum status command_domains(struct cli *cli);

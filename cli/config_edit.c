@@ -10,22 +10,37 @@
 #include <unistd.h>
 
 #include "cli/control_client.h"
-#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+#include "proto/util/lines.h"
+#include "store/file.h"
 
-int directory_open(const struct cli *cli)
+static bool check_directory(int directory, const char *path)
 {
-	int directory = open(cli->paths.etc, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	struct stat stat;
+	struct stat status;
 	char remedy[2 * PATH_SIZE + 64];
 
-	if (directory < 0 || fstat(directory, &stat) != 0) {
+	if (fstat(directory, &status) != 0) {
+		fail_file(path);
+		return false;
+	}
+	bool is_owner_trusted = status.st_uid == 0 || status.st_uid == geteuid();
+
+	if (is_owner_trusted && (status.st_mode & (S_IWGRP | S_IWOTH)) == 0)
+		return true;
+	snprintf(remedy, sizeof remedy, "chown root: %s; chmod 755 %s", path, path);
+	fail(remedy, _("%s is writable by users other than root"), path);
+	return false;
+}
+
+int config_directory_open(const struct cli *cli)
+{
+	int directory = open(cli->paths.etc, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+	if (directory < 0) {
 		fail_file(cli->paths.etc);
 		return -1;
 	}
-	if ((stat.st_uid != 0 && stat.st_uid != geteuid()) || (stat.st_mode & 022) != 0) {
-		snprintf(remedy, sizeof remedy, "chown root: %s; chmod 755 %s", cli->paths.etc,
-		        cli->paths.etc);
-		fail(remedy, _("not only root can change %s"), cli->paths.etc);
+	if (!check_directory(directory, cli->paths.etc)) {
 		close(directory);
 		return -1;
 	}
@@ -33,115 +48,110 @@ int directory_open(const struct cli *cli)
 	return directory;
 }
 
-bool file_replace(int directory, const char *name, const char *text, const struct stat *like, unsigned mode,
-        unsigned group)
-{
-	char new_name[64];
-	size_t length = strlen(text);
-	bool good;
-	int fd;
-
-	snprintf(new_name, sizeof new_name, ".%s.new", name);
-	unlinkat(directory, new_name, 0); /* of a meshctl that was killed */
-	fd = openat(directory, new_name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return false;
-	good = fchown(fd, like != NULL ? like->st_uid : (uid_t)-1, like != NULL ? like->st_gid : group) ==
-	               0 &&
-	       fchmod(fd, like != NULL ? like->st_mode & 0777 : mode) == 0 &&
-	       write(fd, text, length) == (ssize_t)length && fsync(fd) == 0;
-	close(fd);
-	if (good && renameat(directory, new_name, directory, name) == 0 && fsync(directory) == 0)
-		return true;
-	unlinkat(directory, new_name, 0);
-	return false;
-}
-
 bool edit_open(struct edit *edit, const struct cli *cli)
 {
-	*edit = (struct edit){.cli = cli, .directory = directory_open(cli)};
+	*edit = (struct edit){.cli = cli, .directory = config_directory_open(cli)};
 	if (edit->directory < 0)
 		return false;
-	for (unsigned i = 0; i < FILES; i++) {
-		edit->texts[i] = file_text_of(openat(
-		        edit->directory, file_names[i], O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-		if (edit->texts[i] != NULL || errno == ENOENT)
-			continue;
-		fail_file(path_of(cli->paths.etc, file_names[i]));
-		return false;
+	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++) {
+		struct path path = path_join(cli->paths.etc, config_file_names[file]);
+
+		edit->texts[file] = file_read_at(edit->directory, config_file_names[file]);
+		/* load_config() reports a missing file, with its remedy. */
+		if (edit->texts[file] == NULL && errno != ENOENT) {
+			fail_file(path.text);
+			return false;
+		}
 	}
 	return load_config(cli, &edit->config);
 }
 
 void edit_fini(struct edit *edit)
 {
-	for (unsigned i = 0; i < FILES; i++)
-		free(edit->texts[i]);
+	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++)
+		free(edit->texts[file]);
 	config_fini(&edit->config);
 	if (edit->directory >= 0)
 		close(edit->directory);
 }
 
-bool edit_line(struct edit *edit, enum file file, unsigned field, const char *word, const char *line)
+static bool line_matches(const char *text, unsigned field, const char *value)
 {
-	const char *from = edit->texts[file];
-	char *text = NULL;
-	size_t length = 0;
-	FILE *out = open_memstream(&text, &length);
-	bool was_there = false;
+	struct line line;
 
-	while (*from != '\0') {
-		size_t size = strcspn(from, "\n");
-		struct line fields;
-
-		line_split(from, from + size, &fields);
-		if (field >= fields.count || !field_is(fields.fields[field], word)) {
-			fprintf(out, "%.*s\n", (int)size, from);
-		} else {
-			if (line != NULL && !was_there)
-				fprintf(out, "%s\n", line);
-			was_there = true;
-		}
-		from += size + (from[size] == '\n');
-	}
-	if (line != NULL && !was_there)
-		fprintf(out, "%s\n", line);
-	fclose(out);
-	free(edit->texts[file]);
-	edit->texts[file] = text;
-	edit->is_changed[file] |= line != NULL || was_there;
-	return was_there;
+	line_split(text, text + strcspn(text, "#\n"), &line);
+	return field < line.count && field_is(line.fields[field], value);
 }
 
-/* It reads the files by itself some seconds later, too. */
-static enum status tell_meshd(const struct cli *cli)
+bool edit_line(
+        struct edit *edit, enum config_file file, unsigned field, const char *value, const char *replacement)
+{
+	char *text = NULL;
+	size_t size = 0;
+	FILE *out = open_memstream(&text, &size);
+	bool has_matched = false;
+
+	MEMORY(out != NULL);
+	for (const char *line = edit->texts[file]; *line != '\0';) {
+		size_t length = strcspn(line, "\n");
+
+		if (!line_matches(line, field, value)) {
+			fprintf(out, "%.*s\n", (int)length, line);
+		} else if (!has_matched) {
+			has_matched = true;
+			if (replacement != NULL)
+				fprintf(out, "%s\n", replacement);
+		}
+		line += length + (line[length] == '\n');
+	}
+	if (!has_matched && replacement != NULL)
+		fprintf(out, "%s\n", replacement);
+	MEMORY(fclose(out) == 0);
+
+	free(edit->texts[file]);
+	edit->texts[file] = text;
+	edit->is_changed[file] |= has_matched || replacement != NULL;
+	return has_matched;
+}
+
+/* Without meshd this is no failure: it reads the files when it starts. */
+static enum status reload_daemon(const struct cli *cli)
 {
 	json_t *answer;
 	enum status status = client_call(cli, "reload", 0, NULL, &answer);
 
-	if (status == FAILED)
+	if (status == EXIT_FAILED)
 		client_fail_with(cli, answer);
 	json_decref(answer);
-	return status == FAILED ? FAILED : GOOD;
+	return status == EXIT_FAILED ? EXIT_FAILED : EXIT_OK;
+}
+
+static bool save_file(const struct edit *edit, enum config_file file)
+{
+	const char *name = config_file_names[file];
+	struct file_access access = FILE_ACCESS(0644);
+	struct stat old;
+
+	if (fstatat(edit->directory, name, &old, AT_SYMLINK_NOFOLLOW) == 0)
+		access = (struct file_access){old.st_uid, old.st_gid, old.st_mode & 0777};
+	return file_replace(edit->directory, name, edit->texts[file], access);
 }
 
 enum status edit_save(struct edit *edit)
 {
-	struct config after;
-	struct fault fault;
-	bool good = config_parse((const char *const *)edit->texts, &after, &fault) == RESULT_OK;
+	const struct paths *paths = &edit->cli->paths;
+	struct config config;
+	struct config_error error;
+	enum result result = config_parse((const char *const *)edit->texts, &config, &error);
 
-	config_fini(&after);
-	if (!good)
-		return fail(fault.remedy, _("Nothing was changed. It would be wrong: %s"),
-		        fault_text(&edit->cli->paths, &fault).text);
-	for (unsigned i = 0; i < FILES; i++) {
-		struct stat stat;
-		bool is_there = fstatat(edit->directory, file_names[i], &stat, AT_SYMLINK_NOFOLLOW) == 0;
-
-		if (edit->is_changed[i] && !file_replace(edit->directory, file_names[i], edit->texts[i],
-		                                   is_there ? &stat : NULL, 0644, (gid_t)-1))
-			return fail_file(path_of(edit->cli->paths.etc, file_names[i]));
+	config_fini(&config);
+	if (result != RESULT_OK)
+		return fail(config_error_remedy(paths, &error).text,
+		        _("Nothing was changed. The result would be invalid: %s"),
+		        config_error_text(paths, &error).text);
+	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++) {
+		if (edit->is_changed[file] && !save_file(edit, file))
+			return fail_file(path_join(paths->etc, config_file_names[file]).text);
 	}
-	return tell_meshd(edit->cli);
+	return reload_daemon(edit->cli);
 }

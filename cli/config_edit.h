@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Changes lines in the operator's files. They are changed in memory, read as meshd would read them, and only
- * then replaced, each at once by a new file with the owner and the rights of the old one. A mistake changes
- * nothing. No symbolic link is followed, and a directory that others than root may write to is refused.
+ * A transaction on the operator's four configuration files.
+ *
+ * Lines are changed in memory, and the result is parsed as meshd would parse it. Only if it is valid is each
+ * changed file replaced, atomically, with its owner, mode and comments intact. Since this runs as root, it
+ * follows no symbolic link, and refuses a directory to which others can write.
+ *
+ * A function that fails has printed the error.
  */
 #pragma once
 
@@ -10,28 +14,27 @@
 
 struct edit {
 	const struct cli *cli;
-	int directory; /* locked until the end */
-	char *texts[FILES];
-	bool is_changed[FILES];
-	struct config config; /* as the files say, before the change */
+	int directory; /* /etc/meshd/NET, locked until edit_fini() */
+	char *texts[CONFIG_FILE_COUNT];
+	bool is_changed[CONFIG_FILE_COUNT];
+	struct config config; /* before the change */
 };
 
-/* False: it can't be, and that was said. edit_fini() is due in any case. */
+/* Locks and loads the files, which must be valid. Call edit_fini() whether or not it succeeds. */
 bool edit_open(struct edit *edit, const struct cli *cli);
+
+/* Unlocks the files and drops unsaved changes. */
 void edit_fini(struct edit *edit);
 
-/* Puts `line` (NULL: nothing) in place of all lines that have `word` as that field (counted from 0), or at
- * the end. Whether there were such lines. */
-bool edit_line(struct edit *edit, enum file file, unsigned field, const char *word, const char *line);
+/*
+ * Replaces all lines whose field number `field` (from 0) equals `value` with the one line `replacement`, or
+ * appends that line if there are none. A NULL replacement deletes them. Returns true if a line matched.
+ */
+bool edit_line(
+        struct edit *edit, enum config_file file, unsigned field, const char *value, const char *replacement);
 
-/* Checks and writes all; meshd reads it at once if it runs. */
+/* Validates and writes the changes, then asks meshd to reload if it is running. */
 enum status edit_save(struct edit *edit);
 
-/* Opens /etc/meshd/NET and locks it; -1: it can't be, and that was said. */
-int directory_open(const struct cli *cli);
-
-/* Writes a file whole, or not at all. `like`: NULL, or whose owner and rights it gets. The group: -1: this
- * process' own. */
-struct stat;
-bool file_replace(int directory, const char *name, const char *text, const struct stat *like, unsigned mode,
-        unsigned group);
+/* Opens /etc/meshd/NET, checks its owner and mode, and locks it until it is closed. Returns -1 on failure. */
+int config_directory_open(const struct cli *cli);

@@ -1,186 +1,241 @@
-/* SPDX-License-Identifier: GPL-3.0-or-later */
-#include <dirent.h>
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * meshctl: the table of commands, the global options, and the choice of the net.
+ */
+#include <getopt.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "cli/autodetect.h"
 #include "cli/cli.h"
-#include "proto/util/spelling.h"
+#include "proto/util/alloc.h"
+#include "store/spelling.h"
 
-/* --- the table -------------------------------------------------------------------------------------------
- */
+enum group { GROUP_INSPECT, GROUP_SET_UP, GROUP_CONFIGURE, GROUP_STOP, GROUP_HIDDEN };
 
-enum group { LOOK, BEGIN, DECIDE, GO, GROUPS, FOR_PROGRAMS = GROUPS };
+static const char *const group_titles[GROUP_HIDDEN] = {
+        [GROUP_INSPECT] = N_("Inspect:"),
+        [GROUP_SET_UP] = N_("Set up:"),
+        [GROUP_CONFIGURE] = N_("Domains and members:"),
+        [GROUP_STOP] = N_("Stop relaying:"),
+};
 
+enum { MANY = 60 }; /* as max_arguments */
+
+/* A new command is one entry here, one function in commands/, and a paragraph in meshctl(1). */
 static const struct command {
 	const char *name;
-	const char *synopsis; /* what may follow it */
-	unsigned least, most; /* so many words */
 	enum status (*run)(struct cli *cli);
+	unsigned min_arguments, max_arguments;
 	enum group group;
+	const char *synopsis; /* of the arguments; completion.bash offers its lower-case words */
 	const char *summary;
 } commands[] = {
-        {"status", "[--watch]", 0, 1, command_status, LOOK,
-                N_("does mail arrive? If not: why, and what to do")},
-        {"why", N_("DOMAIN"), 1, 1, command_why, LOOK, N_("the way of this domain's mail, step by step")},
-        {"check", N_("[DOMAIN]"), 0, 1, command_check, LOOK, N_("tests it now")},
-        {"members", "[--page]", 0, 1, command_members, LOOK,
-                N_("who is in the mesh, and who brings your mail; as a page for friends")},
-        {"domains", "", 0, 0, command_domains, LOOK, N_("for which domains this server takes friends' mail")},
-        {"queue", N_("[hold|release|flush NAME]"), 0, 2, command_queue, LOOK,
-                N_("mail that waits; of a member or domain: keep it, let it go, try it now")},
-        {"log", N_("[WORD]"), 0, 1, command_log, LOOK, N_("what has happened")},
-        {"metrics", "", 0, 0, command_metrics, LOOK, N_("numbers for Prometheus")},
-        {"init", N_("[--yes] [--SETTING VALUE]..."), 0, 60, command_init, BEGIN,
-                N_("makes this server's key and its files")},
-        {"key", "", 0, 0, command_key, BEGIN, N_("the line that you give to a friend")},
-        {"friend", N_("[LINE]"), 0, 60, command_friend, BEGIN, N_("takes the line of a friend")},
-        {"setup", "relay|home|out|dns|tinc", 1, 1, command_setup, BEGIN,
-                N_("prints a script that prepares this machine; | sh runs it")},
-        {"doctor", "", 0, 0, command_doctor, BEGIN, N_("looks for what is wrong on this machine")},
-        {"copy", N_("FILE"), 1, 1, command_copy, BEGIN, N_("saves what brings this server back")},
-        {"undo", N_("[PART]"), 0, 1, command_undo, BEGIN, N_("gives the mail server its old settings back")},
-        {"claim", N_("DOMAIN"), 1, 60, command_claim, DECIDE, N_("its mailboxes are here")},
-        {"release", N_("DOMAIN"), 1, 60, command_release, DECIDE, N_("they aren't any more")},
-        {"accept", N_("DOMAIN from NAME"), 3, 3, command_accept, DECIDE,
-                N_("a domain is a friend's, though public DNS doesn't know it")},
-        {"deny", N_("NAME|KEY"), 1, 1, command_deny, DECIDE, N_("nothing more for this member")},
-        {"drain", "[off]", 0, 1, command_drain, GO, N_("take no friends' mail for a while")},
-        {"leave", "", 0, 0, command_leave, GO, N_("takes no more friends' mail, and says how to leave")},
-        {"policy", "KEY [SENDER]", 1, 2, command_policy, FOR_PROGRAMS, ""},
-        {"outbound-pins", "", 0, 0, command_outbound_pins, FOR_PROGRAMS, ""},
-        {"codes", "", 0, 0, command_codes, FOR_PROGRAMS, ""},
+        {"status", command_status, 0, 1, GROUP_INSPECT, "[--watch]",
+                N_("show whether mail arrives; if not, why and what to do")},
+        {"why", command_why, 1, 1, GROUP_INSPECT, N_("DOMAIN"),
+                N_("explain the delivery path of a domain, step by step")},
+        {"check", command_check, 0, 1, GROUP_INSPECT, N_("[DOMAIN]"), N_("run the checks now")},
+        {"members", command_members, 0, 1, GROUP_INSPECT, "[--page]",
+                N_("list the members and your relays; --page: as a web page")},
+        {"domains", command_domains, 0, 0, GROUP_INSPECT, "", N_("list the domains that this server relays")},
+        {"queue", command_queue, 0, 2, GROUP_INSPECT, N_("[hold|release|flush NAME]"),
+                N_("show the queued mail; hold, release or retry that of a member or domain")},
+        {"log", command_log, 0, 1, GROUP_INSPECT, N_("[WORD]"), N_("show recent events")},
+        {"metrics", command_metrics, 0, 0, GROUP_INSPECT, "", N_("print metrics for Prometheus")},
+
+        {"init", command_init, 0, MANY, GROUP_SET_UP, N_("[--yes] [--SETTING VALUE]..."),
+                N_("create this server's key and configuration")},
+        {"key", command_key, 0, 0, GROUP_SET_UP, "", N_("print the key line to give to a friend")},
+        {"friend", command_friend, 0, MANY, GROUP_SET_UP, N_("[NAME|LINE]"),
+                N_("add a friend, by key line or as a known member")},
+        {"setup", command_setup, 1, 1, GROUP_SET_UP, "relay|home|out|dns|tinc",
+                N_("print a script that configures this machine; | sh runs it")},
+        {"doctor", command_doctor, 0, 0, GROUP_SET_UP, "", N_("check this machine for problems")},
+        {"copy", command_copy, 1, 1, GROUP_SET_UP, N_("FILE"), N_("back up the key and the configuration")},
+        {"undo", command_undo, 0, 1, GROUP_SET_UP, N_("[PART]"), N_("revert the changes made by setup")},
+
+        {"claim", command_claim, 1, MANY, GROUP_CONFIGURE, N_("DOMAIN..."),
+                N_("add a domain whose mailboxes are here")},
+        {"release", command_release, 1, MANY, GROUP_CONFIGURE, N_("DOMAIN..."), N_("remove such a domain")},
+        {"accept", command_accept, 3, 3, GROUP_CONFIGURE, N_("DOMAIN from NAME"),
+                N_("route a domain to a friend without checking its MX")},
+        {"deny", command_deny, 1, 1, GROUP_CONFIGURE, N_("NAME|KEY"), N_("block a member")},
+
+        {"drain", command_drain, 0, 1, GROUP_STOP, "[off]", N_("stop relaying for a while")},
+        {"leave", command_leave, 0, 0, GROUP_STOP, "",
+                N_("stop relaying for good, and list the remaining steps")},
+
+        /* For the MTA, the setup scripts and the tests. */
+        {"policy", command_policy, 1, 2, GROUP_HIDDEN, "KEY [SENDER]", ""},
+        {"outbound-pins", command_outbound_pins, 0, 0, GROUP_HIDDEN, "", ""},
+{"codes", command_codes, 0, 0, GROUP_HIDDEN, "", ""},
 };
-enum { COMMANDS = sizeof commands / sizeof *commands };
 
-static enum status help(void)
+struct options {
+	const char *net; /* NULL: not given */
+	const char *prefix;
+	bool is_json, wants_help, wants_version;
+	char **operands; /* the command's name, its arguments and its own options, then NULL; to be freed */
+	unsigned operand_count;
+};
+
+static enum status print_help(void)
 {
-	const char *const titles[GROUPS] = {_("look"), _("begin"), _("decide"), _("go")};
-
-	printf("%s", _("usage: meshctl [--net NET] [--json] COMMAND\n"));
-	for (unsigned group = 0; group < GROUPS; group++) {
-		printf("\n%s\n", titles[group]);
-		for (unsigned i = 0; i < COMMANDS; i++) {
-			if (commands[i].group == group)
-				printf("  %s %s\n        %s\n", commands[i].name,
-				        translate(commands[i].synopsis), _(commands[i].summary));
+	print("%s", _("usage: meshctl [--net NET] [--json] COMMAND\n"));
+	for (enum group group = 0; group < GROUP_HIDDEN; group++) {
+		print("\n%s\n", _(group_titles[group]));
+		for (const struct command *command = commands; command < commands + ARRAY_COUNT(commands);
+		        command++) {
+			if (command->group == group)
+				print("  %s%s%s\n        %s\n", command->name,
+				        command->synopsis[0] != '\0' ? " " : "", translate(command->synopsis),
+				        _(command->summary));
 		}
 	}
-	return GOOD;
+	return EXIT_OK;
 }
 
-static const struct command *find(const char *name)
+/* Returns the command with this name, or prints an error and returns NULL. */
+static const struct command *find_command(const char *name)
 {
-	const char *near = NULL;
-	char remedy[64] = "meshctl --help";
+	const char *suggestion = "--help";
+	char remedy[64];
 
-	for (unsigned i = 0; i < COMMANDS; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(commands); i++) {
 		if (strcmp(commands[i].name, name) == 0)
 			return &commands[i];
 		if (spelling_is_near(name, commands[i].name))
-			near = commands[i].name;
+			suggestion = commands[i].name;
 	}
-	if (near != NULL)
-		snprintf(remedy, sizeof remedy, "meshctl %s", near);
-	fail(remedy, _("there is no command \"%s\""), name);
+	snprintf(remedy, sizeof remedy, "meshctl %s", suggestion);
+	fail(remedy, _("unknown command \"%s\""), name);
 	return NULL;
 }
 
-/* --- which net -------------------------------------------------------------------------------------------
- */
-
-/* The only one that is there; false: there is none or several, and that was said. */
-static bool find_net(struct cli *cli, const char *prefix)
+/* Takes the global options from anywhere on the command line. Other long options belong to the command. */
+static bool parse_options(int argc, char **argv, struct options *options)
 {
-	char path[PATH_SIZE], names[512] = "", found[33] = "";
-	unsigned count = 0;
-	struct dirent *entry;
-	DIR *directory;
+	enum { OPERAND = 1, OPTION_NET = 256, OPTION_PREFIX, OPTION_JSON, OPTION_VERSION };
+	static const struct option table[] = {
+	        {"net", required_argument, NULL, OPTION_NET},
+	        {"prefix", required_argument, NULL, OPTION_PREFIX},
+	        {"json", no_argument, NULL, OPTION_JSON},
+	        {"help", no_argument, NULL, 'h'},
+	        {"version", no_argument, NULL, OPTION_VERSION},
+	        {NULL, 0, NULL, 0},
+	};
+	int option;
 
-	snprintf(path, sizeof path, "%s/etc/meshd", prefix);
-	directory = opendir(path);
-	while (directory != NULL && (entry = readdir(directory)) != NULL) {
-		size_t used = strlen(names);
-		char conf[PATH_SIZE + 300];
-
-		snprintf(conf, sizeof conf, "%s/%s/meshd.conf", path, entry->d_name);
-		if (!net_name_is_good(entry->d_name) || access(conf, F_OK) != 0)
-			continue;
-		snprintf(found, sizeof found, "%.32s", entry->d_name);
-		snprintf(names + used, sizeof names - used, " %s", found);
-		count++;
+	*options = (struct options){.prefix = "", .operands = allocate((size_t)argc + 1, sizeof(char *))};
+	while ((option = getopt_long(argc, argv, "-:h", table, NULL)) != -1) {
+		if (option == OPTION_NET) {
+			options->net = optarg;
+		} else if (option == OPTION_PREFIX) {
+			options->prefix = optarg;
+		} else if (option == OPTION_JSON) {
+			options->is_json = true;
+		} else if (option == 'h') {
+			options->wants_help = true;
+		} else if (option == OPTION_VERSION) {
+			options->wants_version = true;
+		} else if (option == ':') {
+			fail("", _("%s needs a value"), argv[optind - 1]);
+			return false;
+		} else if (option == OPERAND || optopt == 0) {
+			options->operands[options->operand_count++] = argv[optind - 1];
+		} else {
+			fail("meshctl --help", "%s", _("invalid option"));
+			return false;
+		}
 	}
-	if (directory != NULL)
-		closedir(directory);
-	if (count == 1)
-		paths_init(&cli->paths, prefix, found);
-	else if (count == 0)
-		fail(_("as root: meshctl init"), "%s", _("this server is in no mesh yet"));
-	else
-		fail("meshctl --net NET ...", _("this server is in several nets. Say which one:%s"), names);
-	return count == 1;
+	while (optind < argc)
+		options->operands[options->operand_count++] = argv[optind++];
+	return true;
 }
 
-/* Its options may stand anywhere; what follows `init` may have others. */
-static int take_options(
-        int argc, char **argv, struct cli *cli, const char **net, const char **prefix, const char **name)
+/* Selects the net of --net, or else the only one that is configured. Prints an error if it cannot. */
+static enum status select_net(struct cli *cli, const struct options *options, bool needs_net)
 {
-	cli->words = argv; /* is filled from its start, behind where we read */
-	for (int i = 1; i < argc; i++) {
-		const char **value = strcmp(argv[i], "--net") == 0      ? net
-		                     : strcmp(argv[i], "--prefix") == 0 ? prefix
-		                                                        : NULL;
-
-		if (value != NULL && i + 1 < argc)
-			*value = argv[++i];
-		else if (strcmp(argv[i], "--json") == 0)
-			cli->is_json = true;
-		else if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0)
-			return (int)help();
-		else if (strcmp(argv[i], "--version") == 0)
-			return puts("meshctl " CORREOMESH_VERSION) < 0;
-		else if (*name == NULL)
-			*name = argv[i];
-		else
-			cli->words[cli->count++] = argv[i];
+	if (options->net != NULL && !net_name_is_valid(options->net)) {
+		fail("", _("\"%s\" is not a net name. Use a to z, 0 to 9, - and _"), options->net);
+		return EXIT_USAGE;
 	}
-	return -1;
+	if (options->net != NULL || !needs_net) {
+		paths_init(&cli->paths, options->prefix, options->net != NULL ? options->net : "");
+		return EXIT_OK;
+	}
+	struct net_list nets = autodetect_nets(options->prefix, "meshd");
+
+	if (nets.count == 0)
+		return fail(_("as root: meshctl init"), "%s", _("this server is not in a mesh yet"));
+	if (nets.count > 1)
+		return fail("meshctl --net NET ...", _("this server is in several nets. Choose one of: %s"),
+		        nets.names);
+	paths_init(&cli->paths, options->prefix, nets.names);
+	return EXIT_OK;
 }
 
-static int usage(const struct command *command)
+/* Applies the setting `language`. Errors in the files are left for the command to report. */
+static void select_language(const struct cli *cli)
 {
-	fail("", "%s meshctl %s %s", _("it is:"), command->name, translate(command->synopsis));
-	return USAGE;
+	struct config config;
+	struct config_error error;
+
+	config_load(cli->paths.etc, NULL, &config, &error);
+	if (config.language[0] != '\0')
+		i18n_init(config.language);
+	config_fini(&config);
+}
+
+static enum status fail_usage(const struct command *command)
+{
+	fail("", _("usage: meshctl %s %s"), command->name, translate(command->synopsis));
+	return EXIT_USAGE;
+}
+
+static enum status dispatch(const struct options *options)
+{
+	if (options->wants_help)
+		return print_help();
+	if (options->wants_version) {
+		puts("meshctl " CORREOMESH_VERSION);
+		return EXIT_OK;
+	}
+	bool has_name = options->operand_count > 0;
+	const struct command *command = find_command(has_name ? options->operands[0] : "status");
+
+	if (command == NULL)
+		return EXIT_USAGE;
+	struct cli cli = {
+	        .is_json = options->is_json,
+	        .command = command->name,
+	        .argc = has_name ? options->operand_count - 1 : 0,
+	        .argv = options->operands + 1,
+	};
+
+	if (cli.argc < command->min_arguments || cli.argc > command->max_arguments)
+		return fail_usage(command);
+	bool needs_net = command->run != command_init && command->run != command_codes;
+	enum status status = select_net(&cli, options, needs_net);
+
+	if (status != EXIT_OK)
+		return status;
+	select_language(&cli);
+	status = command->run(&cli);
+	return status == EXIT_USAGE ? fail_usage(command) : status;
 }
 
 int main(int argc, char **argv)
 {
-	struct cli cli = {0};
-	const char *net = NULL, *prefix = "", *name = NULL;
-	const struct command *command;
-	int done;
+	struct options options;
 
 	i18n_init(NULL);
 	if (sodium_init() < 0)
-		return FAILED;
-	done = take_options(argc, argv, &cli, &net, &prefix, &name);
-	if (done >= 0)
-		return done;
-	command = find(name != NULL ? name : "status");
-	if (command == NULL)
-		return USAGE;
-	cli.command = command->name;
-	if (cli.count < command->least || cli.count > command->most)
-		return usage(command);
-	if (net != NULL && !net_name_is_good(net)) {
-		fail("", _("\"%s\" is no name of a net. It has a to z, 0 to 9, - and _"), net);
-		return USAGE;
-	}
-	if (net != NULL || command->run == command_init || command->run == command_codes)
-		paths_init(&cli.paths, prefix, net != NULL ? net : "");
-	else if (!find_net(&cli, prefix))
-		return FAILED;
-	done = (int)command->run(&cli);
-	return done == USAGE ? usage(command) : done;
+		return EXIT_FAILED;
+	enum status status = parse_options(argc, argv, &options) ? dispatch(&options) : EXIT_USAGE;
+
+	free(options.operands);
+	return (int)status;
 }

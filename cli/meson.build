@@ -1,18 +1,20 @@
-# meshctl: thin. It edits root's files itself, and asks meshd for the rest.
-meshctl = executable('meshctl',
+# meshctl edits root's files itself, and asks meshd for the rest. Tests link the library.
+cli_lib = static_library('cli',
   'autodetect.c',
   'cli.c',
+  'commands/backup.c',
   'commands/domains.c',
   'commands/friends.c',
   'commands/init.c',
   'commands/lifecycle.c',
   'commands/query.c',
   'commands/queue.c',
+  'commands/setup.c',
   'config_edit.c',
   'control_client.c',
   'i18n.c',
-  'identity.c',
-  'main.c',
+  'keyline.c',
+  'output.c',
   'render/config_error.c',
   'render/finding_text.c',
   'render/lists.c',
@@ -30,8 +32,11 @@ meshctl = executable('meshctl',
     '-DMESHD_SHARE="@0@"'.format(get_option('prefix') / get_option('datadir') / 'meshd'),
     '-DMESHD_LOCALEDIR="@0@"'.format(get_option('prefix') / get_option('localedir')),
   ],
-  dependencies: [store_dep, jansson], install: true)
-install_data('completion.bash', rename: 'meshctl', install_dir: get_option('datadir') / 'bash-completion/completions')
+  dependencies: [store_dep, jansson])
+cli_dep = declare_dependency(link_with: cli_lib, dependencies: [store_dep, jansson])
+meshctl = executable('meshctl', 'main.c', dependencies: cli_dep, install: true)
+install_data('completion.bash', rename: 'meshctl',
+  install_dir: get_option('datadir') / 'bash-completion/completions')
 
 # The scripts that root runs.
 install_subdir('scripts', install_dir: get_option('datadir') / 'meshd', strip_directory: true)

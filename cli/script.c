@@ -8,7 +8,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli/identity.h"
+#include "store/file.h"
+#include "store/identity.h"
 
 bool script_find(const char *file, char path[PATH_SIZE])
 {
@@ -84,7 +85,7 @@ static void put_values(const struct cli *cli, const struct config *config, put_f
 	snprintf(tinc, sizeof tinc, "%s/etc/tinc/%s", cli->paths.prefix, cli->paths.net);
 	put("tinc", tinc);
 	put("name", settings->name);
-	put("key", identity_read(cli, NULL, key) ? key_text(key).text : "");
+	put("key", identity_load(&cli->paths, key, NULL) == RESULT_OK ? key_text(key).text : "");
 	put("mta", mta_names[config->mta]);
 	put("vpn_address", address_text(&settings->vpn.address).text);
 	put_number(put, "port", settings->vpn.port);
@@ -102,7 +103,7 @@ static void put_values(const struct cli *cli, const struct config *config, put_f
 static bool put_file(const char *file)
 {
 	char path[PATH_SIZE];
-	char *text = script_find(file, path) ? file_text(path) : NULL;
+	char *text = script_find(file, path) ? file_read(path) : NULL;
 
 	if (text != NULL)
 		fputs(text, stdout);

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "cli/cli.h"
-#include "proto/wire/keyline.h"
+#include "cli/keyline.h"
 
 /* Returns the address that the member with this key has in a managed VPN. */
 struct address vpn_address_of(const uint8_t key[KEY_SIZE]);

@@ -27,15 +27,20 @@ struct settings *settings_copy(const struct settings *settings)
 	return copy;
 }
 
+void settings_free_lists(struct settings *settings)
+{
+	free(unconst(settings->friends));
+	free(unconst(settings->denied));
+	free(unconst(settings->domains));
+	free(unconst(settings->accepts));
+	free(unconst(settings->test_networks));
+}
+
 void settings_destroy(struct settings *settings)
 {
 	if (settings == NULL)
 		return;
-	free((void *)(uintptr_t)settings->friends);
-	free((void *)(uintptr_t)settings->denied);
-	free((void *)(uintptr_t)settings->domains);
-	free((void *)(uintptr_t)settings->accepts);
-	free((void *)(uintptr_t)settings->test_networks);
+	settings_free_lists(settings);
 	free(settings);
 }
 

@@ -83,6 +83,7 @@ struct settings {
 /* A copy that owns its lists, each in order and each entry once. */
 struct settings *settings_copy(const struct settings *settings);
 void settings_destroy(struct settings *settings);
+void settings_free_lists(struct settings *settings);
 
 const struct friend *settings_friend(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 const struct denied *settings_denied(const struct settings *settings, const uint8_t key[KEY_SIZE]);

@@ -1,22 +1,26 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "store/config_parse.h"
 
-#include <libintl.h>
-#include <stdarg.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "proto/util/alloc.h"
 #include "proto/util/lines.h"
-#include "proto/util/spelling.h"
-#include "proto/wire/keyline.h"
+#include "store/spelling.h"
 
-const char *const file_names[FILES] = {"meshd.conf", "friends", "domains", "denied"};
-const char *const mta_names[MAIL_SERVERS] = {"postfix", "exim", "opensmtpd", "other"};
+const char *const mta_names[MTA_COUNT] = {"postfix", "exim", "opensmtpd", "other"};
 
-enum { MESH_PORT = 10655, INGRESS_PORT = 2525 };
-
-enum { QUOTA_MESSAGES_MAX = 10000000, QUOTA_MIB_MAX = 1024 * 1024 };
+enum {
+	DEFAULT_MESH_PORT = 10655,
+	DEFAULT_INGRESS_PORT = 2525,
+	OUTBOUND_LIMIT_MAX = 100000,
+	QUOTA_MESSAGES_MAX = 10000000,
+	QUOTA_MIB_MAX = 1024 * 1024,
+	TEST_NETWORKS_MAX = 4,
+	FIELD_SIZE = 512, /* longer than any valid field, so a field that is cut to this stays invalid */
+};
 
 /* A line `queue_quota MESSAGES MIB NAME`, until the file `friends` has been read. */
 struct named_quota {
@@ -25,620 +29,661 @@ struct named_quota {
 	unsigned line;
 };
 
-struct reading {
-	struct config *out;
-	struct fault *fault;
-	const struct line *line;
-	struct named_quota quotas[CARD_FRIENDS_MAX];
+struct parser {
+	struct config *config;
+	struct settings *settings;                /* of `config` */
+	struct config_error *error;               /* its file and line are always the current ones */
+	char fields[LINE_FIELDS_MAX][FIELD_SIZE]; /* of the current line; "" beyond field_count */
+	unsigned field_count;
+	uint32_t seen_settings; /* one bit for each entry of known_settings[] */
+	struct named_quota *quotas;
 	unsigned quota_count;
-	uint64_t seen; /* settings that came already, a bit each */
 };
 
-/* A cure: this line. */
-#define WRITE(line) "write: " line
+/* --- Errors. These return false, like every function below that has found an error. --- */
 
-__attribute__((format(printf, 3, 4))) static bool fail(
-        struct reading *r, const char *remedy, const char *format, ...)
+static bool reject(struct parser *p, enum config_error_code code, const char *subject)
 {
-	va_list arguments;
-
-	va_start(arguments, format);
-	vsnprintf(r->fault->text, sizeof r->fault->text, format, arguments);
-	va_end(arguments);
-	snprintf(r->fault->remedy, sizeof r->fault->remedy, "%s", remedy);
+	p->error->code = code;
+	snprintf(p->error->subject, sizeof p->error->subject, "%.*s", CONFIG_ARGUMENT_SIZE - 1, subject);
 	return false;
 }
 
-/* A field as text. It is cut where it is longer than all that can be right. */
-struct word {
-	char text[512];
-};
-static struct word word_of(const struct line *line, unsigned field)
+static bool reject_pair(struct parser *p, enum config_error_code code, const char *subject, const char *other)
 {
-	struct word word = {""};
-
-	if (field < line->count)
-		snprintf(word.text, sizeof word.text, "%.*s", (int)line->fields[field].length,
-		        (const char *)line->fields[field].data);
-	return word;
+	snprintf(p->error->other, sizeof p->error->other, "%s", other);
+	return reject(p, code, subject);
 }
 
-/* --- meshd.conf ------------------------------------------------------------------------------------------
- */
-
-static bool read_yes(struct reading *r, bool *out)
+static bool reject_detail(struct parser *p, enum config_error_code code, const char *subject, int detail)
 {
-	*out = field_is(r->line->fields[1], "yes");
-	return *out || field_is(r->line->fields[1], "no") ||
-	       fail(r, "", gettext("%s is \"%s\". It can be yes or no"), word_of(r->line, 0).text,
-	               word_of(r->line, 1).text);
+	p->error->detail = detail;
+	return reject(p, code, subject);
 }
 
-static bool read_port(struct reading *r, unsigned field, uint16_t *out)
+/* --- Values --- */
+
+static bool is(const char *a, const char *b)
+{
+	return strcmp(a, b) == 0;
+}
+
+static bool is_number(const char *text, uint64_t min, uint64_t max, uint64_t *out)
+{
+	return field_number(text_bytes(text), max, out) && *out >= min;
+}
+
+static bool parse_bool(struct parser *p, bool *out)
+{
+	*out = is(p->fields[1], "yes");
+	return *out || is(p->fields[1], "no") || reject_pair(p, CONFIG_BAD_CHOICE, p->fields[0], "yes, no");
+}
+
+static bool parse_port(struct parser *p, const char *text, uint16_t *out)
 {
 	uint64_t port;
 
-	if (!field_number(r->line->fields[field], UINT16_MAX, &port) || port == 0)
-		return fail(r, "", gettext("the port is \"%s\". It has to be a number from 1 to 65535"),
-		        word_of(r->line, field).text);
+	if (!is_number(text, 1, UINT16_MAX, &port))
+		return reject(p, CONFIG_BAD_PORT, text);
 	*out = (uint16_t)port;
 	return true;
 }
 
-static bool read_address(struct reading *r, unsigned field, struct address *out)
+static bool parse_host_address(struct parser *p, const char *text, struct address *out)
 {
-	struct word word = word_of(r->line, field);
-
-	return address_parse(word.text, strlen(word.text), out) == RESULT_OK &&
-	                       (address_is_usable_host(out) ||
-	                               (address_is_loopback(out) &&
-	                                       field_is(r->line->fields[0], "resolvers")))
-	               ? true
-	               : fail(r, "",
-	                         gettext("\"%s\" is no address of a host. It has to look like 10.66.0.21 or "
-	                                 "fd42::1"),
-	                         word.text);
-}
-
-static bool set_name(struct reading *r)
-{
-	struct word word = word_of(r->line, 1);
-	const char *wrong = member_name_fault(word.text, strlen(word.text));
-
-	if (wrong != NULL)
-		return fail(r, "", "name \"%s\": %s", word.text, wrong);
-	snprintf(r->out->settings.name, sizeof r->out->settings.name, "%.32s", word.text);
+	if (address_parse(text, strlen(text), out) != RESULT_OK || !address_is_usable_host(out))
+		return reject(p, CONFIG_BAD_ADDRESS, text);
 	return true;
 }
 
-static bool set_vpn(struct reading *r)
+static bool parse_domain(struct parser *p, const char *text, struct domain_name *out)
 {
-	return read_address(r, 1, &r->out->settings.vpn.address);
+	enum domain_error error = domain_diagnose(text, strlen(text));
+
+	if (error != DOMAIN_VALID)
+		return reject_detail(p, CONFIG_BAD_DOMAIN, text, (int)error);
+	memcpy(out->text, text, strlen(text) + 1);
+	return true;
 }
 
-static bool set_public(struct reading *r)
+static bool parse_name(struct parser *p, const char *text, char out[MEMBER_NAME_BYTES])
 {
-	struct settings *settings = &r->out->settings;
+	enum member_name_error error = member_name_diagnose(text, strlen(text));
+
+	if (error != MEMBER_NAME_VALID)
+		return reject_detail(p, CONFIG_BAD_NAME, text, (int)error);
+	memcpy(out, text, strlen(text) + 1);
+	return true;
+}
+
+static bool parse_key(struct parser *p, const char *text, uint8_t out[KEY_SIZE])
+{
+	if (key_parse(text, strlen(text), out) != RESULT_OK)
+		return reject_detail(p, CONFIG_BAD_KEY, "", (int)key_diagnose(text, strlen(text)));
+	return true;
+}
+
+static bool parse_pin(struct parser *p, const char *text, uint8_t out[PIN_SIZE])
+{
+	size_t length = strlen(text);
+
+	if (length != (size_t)2 * PIN_SIZE ||
+	        sodium_hex2bin(out, PIN_SIZE, text, length, NULL, NULL, NULL) != 0)
+		return reject(p, CONFIG_BAD_PIN, text);
+	return true;
+}
+
+/* Converts YYYY-MM-DD to the seconds since 1970 at which that day begins in UTC. */
+static bool parse_date(struct parser *p, const char *text, int64_t *out_s)
+{
+	struct tm date = {0};
+	const char *end = strptime(text, "%Y-%m-%d", &date);
+
+	if (end == NULL || *end != '\0')
+		return reject(p, CONFIG_BAD_DATE, text);
+	*out_s = timegm(&date);
+	return true;
+}
+
+/* --- meshd.conf --- */
+
+static bool set_name(struct parser *p)
+{
+	return parse_name(p, p->fields[1], p->settings->name);
+}
+
+static bool set_vpn_address(struct parser *p)
+{
+	return parse_host_address(p, p->fields[1], &p->settings->vpn.address);
+}
+
+static bool set_port(struct parser *p)
+{
+	return parse_port(p, p->fields[1], &p->settings->vpn.port);
+}
+
+static bool set_public_address(struct parser *p)
+{
 	struct address address;
-	struct address *endpoint;
 
-	if (!read_address(r, 1, &address))
+	if (!parse_host_address(p, p->fields[1], &address))
 		return false;
-	endpoint = address.length == ADDRESS_V4_BYTES ? &settings->public4 : &settings->public6;
-	if (endpoint->length != 0)
-		return fail(r, gettext("delete one of the two lines"),
-		        gettext("there is a public_address of this kind already"));
-	*endpoint = address;
+	bool is_v4 = address.length == ADDRESS_V4_BYTES;
+	struct address *slot = is_v4 ? &p->settings->public4 : &p->settings->public6;
+
+	if (slot->length != 0)
+		return reject(p, CONFIG_SECOND_PUBLIC_ADDRESS, is_v4 ? "IPv4" : "IPv6");
+	*slot = address;
 	return true;
 }
 
-static bool set_pool(struct reading *r)
+static bool set_pool(struct parser *p)
 {
-	struct settings *settings = &r->out->settings;
-	struct word word = word_of(r->line, 1);
-	const char *wrong = domain_fault(word.text, strlen(word.text));
+	struct settings *settings = p->settings;
 
-	if (wrong != NULL)
-		return fail(r, "", "pool %s: %s", word.text, wrong);
 	if (settings->pool_count == POOLS_MAX)
-		return fail(r, gettext("delete one of the lines"), gettext("there can be only two pools"));
-	snprintf(settings->pools[settings->pool_count++].text, sizeof settings->pools->text, "%.253s",
-	        word.text);
+		return reject(p, CONFIG_TOO_MANY_POOLS, "");
+	for (unsigned i = 0; i < settings->pool_count; i++) {
+		if (is(settings->pools[i].text, p->fields[1]))
+			return reject(p, CONFIG_DUPLICATE, p->fields[1]);
+	}
+	return parse_domain(p, p->fields[1], &settings->pools[settings->pool_count++]);
+}
+
+static bool set_relay(struct parser *p)
+{
+	return parse_bool(p, &p->settings->relay);
+}
+
+static bool set_publish(struct parser *p)
+{
+	return parse_bool(p, &p->settings->publish);
+}
+
+static bool set_observe(struct parser *p)
+{
+	return parse_bool(p, &p->settings->observe);
+}
+
+static bool set_drain(struct parser *p)
+{
+	return parse_bool(p, &p->settings->drain);
+}
+
+static bool set_outbound_limit(struct parser *p)
+{
+	uint64_t limit = 0;
+
+	if (!is(p->fields[1], "no") && !is_number(p->fields[1], 0, OUTBOUND_LIMIT_MAX, &limit))
+		return reject_detail(p, CONFIG_BAD_LIMIT, p->fields[0], OUTBOUND_LIMIT_MAX);
+	p->settings->outbound_limit = (unsigned)limit;
 	return true;
 }
 
-static bool set_relay(struct reading *r)
+static bool add_named_quota(struct parser *p, const char *name, struct queue_quota quota)
 {
-	return read_yes(r, &r->out->settings.relay);
+	for (unsigned i = 0; i < p->quota_count; i++) {
+		if (is(p->quotas[i].name, name))
+			return reject(p, CONFIG_DUPLICATE, p->fields[0]);
+	}
+	struct named_quota *named = array_add(&p->quotas, &p->quota_count, sizeof *named);
+
+	named->quota = quota;
+	named->line = p->error->line;
+	return parse_name(p, name, named->name);
 }
 
-static bool set_publish(struct reading *r)
+static bool set_queue_quota(struct parser *p)
 {
-	return read_yes(r, &r->out->settings.publish);
-}
-
-static bool set_observe(struct reading *r)
-{
-	return read_yes(r, &r->out->settings.observe);
-}
-
-static bool set_drain(struct reading *r)
-{
-	return read_yes(r, &r->out->settings.drain);
-}
-
-static bool set_outbound_limit(struct reading *r)
-{
-	uint64_t number = 0;
-
-	if (!field_is(r->line->fields[1], "no") && !field_number(r->line->fields[1], 100000, &number))
-		return fail(r, "",
-		        gettext("outbound_limit is \"%s\". It can be no, or a number up to 100000"),
-		        word_of(r->line, 1).text);
-	r->out->settings.outbound_limit = (unsigned)number;
-	return true;
-}
-
-/* MESSAGES MIB [NAME] */
-static bool set_queue_quota(struct reading *r)
-{
-	struct word name = word_of(r->line, 3);
 	uint64_t messages, mib;
-	struct named_quota named = {.line = r->fault->line};
-	bool is_repeated = r->line->count == 3 && r->out->settings.queue_quota.messages > 0;
 
-	if (r->line->count < 3 || !field_number(r->line->fields[1], QUOTA_MESSAGES_MAX, &messages) ||
-	        messages == 0 || !field_number(r->line->fields[2], QUOTA_MIB_MAX, &mib) || mib == 0 ||
-	        strlen(name.text) > MEMBER_NAME_MAX || r->quota_count == CARD_FRIENDS_MAX)
-		return fail(r, WRITE("queue_quota 10000 4096"),
-		        gettext("queue_quota needs a number of messages, a size in MiB, and perhaps a "
-		                "friend's name"));
-	for (unsigned i = 0; i < r->quota_count; i++)
-		is_repeated |= strcmp(r->quotas[i].name, name.text) == 0;
-	if (is_repeated)
-		return fail(r, gettext("delete one of the two lines"), gettext("%s stands there twice"),
-		        "queue_quota");
-	named.quota = (struct queue_quota){(uint32_t)messages, (uint32_t)mib};
-	if (r->line->count == 3) {
-		r->out->settings.queue_quota = named.quota;
-		return true;
-	}
-	memcpy(named.name, name.text, strlen(name.text) + 1);
-	r->quotas[r->quota_count++] = named;
+	if (!is_number(p->fields[1], 1, QUOTA_MESSAGES_MAX, &messages) ||
+	        !is_number(p->fields[2], 1, QUOTA_MIB_MAX, &mib))
+		return reject(p, CONFIG_BAD_QUOTA, "");
+	struct queue_quota quota = {.messages = (uint32_t)messages, .mib = (uint32_t)mib};
+
+	if (p->field_count > 3)
+		return add_named_quota(p, p->fields[3], quota);
+	if (p->settings->queue_quota.messages > 0)
+		return reject(p, CONFIG_DUPLICATE, p->fields[0]);
+	p->settings->queue_quota = quota;
 	return true;
 }
 
-/* Gives each named quota to its friend. A denied name is allowed, so that no quota blocks `meshctl deny`. */
-static bool assign_quotas(struct reading *r)
+static bool set_alert_to(struct parser *p)
 {
-	const struct settings *settings = &r->out->settings;
-	struct friend *friends = (struct friend *)(uintptr_t)settings->friends;
+	const char *address = p->fields[1];
 
-	for (unsigned i = 0; i < r->quota_count; i++) {
-		const struct named_quota *named = &r->quotas[i];
-		bool is_known = false;
+	if (mail_address_check(address, strlen(address)) != RESULT_OK)
+		return reject(p, CONFIG_BAD_MAIL_ADDRESS, address);
+	memcpy(p->config->alert_to, address, strlen(address) + 1);
+	return true;
+}
 
-		for (unsigned k = 0; k < settings->denied_count; k++)
-			is_known |= strcmp(settings->denied[k].name, named->name) == 0;
-		for (unsigned k = 0; k < settings->friend_count; k++) {
-			if (strcmp(friends[k].name, named->name) == 0) {
-				friends[k].queue_quota = named->quota;
-				is_known = true;
-			}
-		}
-		if (!is_known) {
-			r->fault->file = FILE_CONF;
-			r->fault->line = named->line;
-			return fail(r, "", gettext("%s is nobody in the file friends"), named->name);
+static bool set_mta(struct parser *p)
+{
+	for (enum mta mta = 0; mta < MTA_COUNT; mta++) {
+		if (is(p->fields[1], mta_names[mta])) {
+			p->config->mta = mta;
+			return true;
 		}
 	}
-	return true;
+	return reject_pair(p, CONFIG_BAD_CHOICE, p->fields[0], "postfix, exim, opensmtpd, other");
 }
 
-static bool set_alert_to(struct reading *r)
+static bool set_home(struct parser *p)
 {
-	struct word word = word_of(r->line, 1);
+	enum { FIRST_PIN = 3 };
+	struct home_server *home = &p->settings->home_server;
+	const char *host = p->fields[1];
+	struct address address;
 
-	if (mail_address_check(word.text, strlen(word.text)) != RESULT_OK)
-		return fail(r, "",
-		        gettext("\"%s\" is no mail address. It has to look like luz@another.example"),
-		        word.text);
-	snprintf(r->out->alert_to, sizeof r->out->alert_to, "%.250s", word.text);
-	return true;
-}
-
-static bool set_mta(struct reading *r)
-{
-	for (unsigned i = 0; i < MAIL_SERVERS; i++) {
-		if (!field_is(r->line->fields[1], mta_names[i]))
-			continue;
-		r->out->mta = (enum mta)i;
-		return true;
-	}
-	return fail(r, "", gettext("mta is \"%s\". It can be postfix, exim, opensmtpd or other"),
-	        word_of(r->line, 1).text);
-}
-
-/* HOST PORT KEY... */
-static bool set_home(struct reading *r)
-{
-	struct home_server *home = &r->out->settings.home_server;
-	struct word host = word_of(r->line, 1);
-
-	if (r->line->count < 4)
-		return fail(r, WRITE("home mail.luz.example 25 KEY"),
-		        gettext("home needs a host, a port, and the key that its server shows"));
-	if ((domain_check(host.text, strlen(host.text)) != RESULT_OK &&
-	            !read_address(r, 1, &(struct address){0})) ||
-	        !read_port(r, 2, &home->port))
+	if (p->field_count <= FIRST_PIN)
+		return reject(p, CONFIG_BAD_HOME, "");
+	if (domain_check(host, strlen(host)) != RESULT_OK && !parse_host_address(p, host, &address))
 		return false;
-	snprintf(home->host, sizeof home->host, "%.253s", host.text);
-	for (unsigned i = 3; i < r->line->count && i < 3 + PINS_MAX; i++) {
-		home->pin_count = i - 2;
-		if (!pin_parse(r->line->fields[i], home->pins[i - 3]))
-			return fail(r, "",
-			        gettext("\"%s\" is no key. It has 64 characters, 0 to 9 and a to f"),
-			        word_of(r->line, i).text);
-	}
-	return true;
-}
-
-static bool set_ingress_port(struct reading *r)
-{
-	r->out->ingress_port = 0;
-	return field_is(r->line->fields[1], "no") || read_port(r, 1, &r->out->ingress_port);
-}
-
-static bool set_port(struct reading *r)
-{
-	return read_port(r, 1, &r->out->settings.vpn.port);
-}
-
-static bool set_resolvers(struct reading *r)
-{
-	for (unsigned i = 1; i < r->line->count; i++) {
-		if (!read_address(r, i, &r->out->resolvers[r->out->resolver_count++]))
+	memcpy(home->host, host, strlen(host) + 1);
+	if (!parse_port(p, p->fields[2], &home->port))
+		return false;
+	for (unsigned i = FIRST_PIN; i < p->field_count; i++) {
+		if (!parse_pin(p, p->fields[i], home->pins[home->pin_count++]))
 			return false;
 	}
 	return true;
 }
 
-static bool set_language(struct reading *r)
+static bool set_ingress_port(struct parser *p)
 {
-	if (!field_is(r->line->fields[1], "en") && !field_is(r->line->fields[1], "es"))
-		return fail(
-		        r, "", gettext("language is \"%s\". It can be en or es"), word_of(r->line, 1).text);
-	snprintf(r->out->language, sizeof r->out->language, "%.2s", word_of(r->line, 1).text);
-	return true;
+	p->config->ingress_port = 0;
+	return is(p->fields[1], "no") || parse_port(p, p->fields[1], &p->config->ingress_port);
 }
 
-static bool set_test_networks(struct reading *r)
+static bool set_resolvers(struct parser *p)
 {
-	struct settings *settings = &r->out->settings;
+	for (unsigned i = 1; i < p->field_count; i++) {
+		const char *text = p->fields[i];
+		struct address *resolver = &p->config->resolvers[p->config->resolver_count++];
+		bool is_local = address_parse(text, strlen(text), resolver) == RESULT_OK &&
+		                address_is_loopback(resolver);
 
-	for (unsigned i = 1; i < r->line->count; i++) {
-		struct word word = word_of(r->line, i);
-
-		if (prefix_parse(word.text, strlen(word.text),
-		            &r->out->test_networks[settings->test_network_count++]) != RESULT_OK)
-			return fail(r, "",
-			        gettext("\"%s\" is no network. It has to look like 198.51.100.0/24"),
-			        word.text);
+		if (!is_local && !parse_host_address(p, text, resolver))
+			return false;
 	}
 	return true;
 }
 
+static bool set_language(struct parser *p)
+{
+	if (!is(p->fields[1], "en") && !is(p->fields[1], "es"))
+		return reject_pair(p, CONFIG_BAD_CHOICE, p->fields[0], "en, es");
+	memcpy(p->config->language, p->fields[1], sizeof p->config->language);
+	return true;
+}
+
+static bool set_test_networks(struct parser *p)
+{
+	struct settings *settings = p->settings;
+
+	for (unsigned i = 1; i < p->field_count; i++) {
+		struct prefix *network =
+		        array_add(&settings->test_networks, &settings->test_network_count, sizeof *network);
+
+		if (prefix_parse(p->fields[i], strlen(p->fields[i]), network) != RESULT_OK)
+			return reject(p, CONFIG_BAD_NETWORK, p->fields[i]);
+	}
+	return true;
+}
+
+enum repetition { ONCE, REPEATABLE };
+
+/* A new setting is one entry here, one function above, and a paragraph in meshd.conf(5). */
 static const struct setting {
 	const char *name;
-	bool (*set)(struct reading *r);
-	unsigned most; /* so many values */
-	bool is_repeated;
-} table[] = {
-        {"name", set_name, 1, false},            /* what friends call this server */
-        {"vpn_address", set_vpn, 1, false},      /* where friends' servers find it */
-        {"public_address", set_public, 1, true}, /* where the Internet finds it: IPv4, IPv6, or none */
-        {"pool", set_pool, 1, true},             /* the zone with the names of all members */
-        {"relay", set_relay, 1, false},          /* take mail for friends */
-        {"publish", set_publish, 1, false},      /* give the zone to this machine's name server */
-        {"outbound_limit", set_outbound_limit, 1,
-                false}, /* to how many recipients a day each friend may write by this server */
-        {"queue_quota", set_queue_quota, 3, true}, /* MESSAGES MIB [NAME] */
-        {"alert_to", set_alert_to, 1, false},      /* a mailbox at another server */
-        {"mta", set_mta, 1, false},                /* or other: one that meshd doesn't drive */
-        {"home", set_home, 2 + PINS_MAX, false},   /* HOST PORT KEY, if the mailboxes are at another server */
-        {"ingress_port", set_ingress_port, 1, false}, /* port at which friends' mail comes in */
-        {"port", set_port, 1, false},                 /* of meshd in the VPN */
-        {"resolvers", set_resolvers, 3, false},
-        {"observe", set_observe, 1, false}, /* write nothing, only say what would be written */
-        {"drain", set_drain, 1, false},     /* about to stop relaying */
-        {"language", set_language, 1, false},
-        {"test_networks", set_test_networks, 4,
-                false}, /* whose addresses count as the Internet's, for tests */
+	bool (*set)(struct parser *p); /* called with 1 to max_values values, from fields[1] on */
+	unsigned max_values;
+	enum repetition repetition;
+} known_settings[] = {
+        {"name", set_name, 1, ONCE},
+        {"vpn_address", set_vpn_address, 1, ONCE},
+        {"public_address", set_public_address, 1, REPEATABLE},
+        {"pool", set_pool, 1, REPEATABLE},
+        {"relay", set_relay, 1, ONCE},
+        {"publish", set_publish, 1, ONCE},
+        {"outbound_limit", set_outbound_limit, 1, ONCE},
+        {"queue_quota", set_queue_quota, 3, REPEATABLE},
+        {"alert_to", set_alert_to, 1, ONCE},
+        {"mta", set_mta, 1, ONCE},
+        {"home", set_home, 2 + PINS_MAX, ONCE},
+        {"ingress_port", set_ingress_port, 1, ONCE},
+        {"port", set_port, 1, ONCE},
+        {"resolvers", set_resolvers, RESOLVERS_MAX, ONCE},
+        {"observe", set_observe, 1, ONCE},
+        {"drain", set_drain, 1, ONCE},
+        {"language", set_language, 1, ONCE},
+        {"test_networks", set_test_networks, TEST_NETWORKS_MAX, ONCE},
 };
-enum { SETTINGS = sizeof table / sizeof *table };
 
-static bool read_conf(struct reading *r)
+enum { SETTING_COUNT = sizeof known_settings / sizeof *known_settings };
+
+_Static_assert(SETTING_COUNT <= 32, "seen_settings has one bit for each");
+
+const char *config_setting_name(unsigned index)
 {
-	const char *near = NULL;
-	struct word name = word_of(r->line, 0);
+	return index < SETTING_COUNT ? known_settings[index].name : NULL;
+}
 
-	for (unsigned i = 0; i < SETTINGS; i++) {
-		if (near == NULL && spelling_is_near(name.text, table[i].name))
-			near = table[i].name;
-		if (strcmp(name.text, table[i].name) != 0)
-			continue;
-		if (r->line->count < 2)
-			return fail(r, gettext("write a value behind it, or delete the line"),
-			        gettext("%s has no value"), name.text);
-		if ((r->seen >> i & 1) != 0 && !table[i].is_repeated)
-			return fail(r, gettext("delete one of the two lines"),
-			        gettext("%s stands there twice"), name.text);
-		r->seen |= UINT64_C(1) << i;
-		if (r->line->count - 1 > table[i].most)
-			return fail(r, table[i].is_repeated ? gettext("write a line for each") : "",
-			        gettext("%s has too many values. It takes only %u"), name.text,
-			        table[i].most);
-		return table[i].set(r);
+static bool apply_setting(struct parser *p, unsigned index)
+{
+	const struct setting *setting = &known_settings[index];
+	uint32_t bit = UINT32_C(1) << index;
+	unsigned value_count = p->field_count - 1;
+
+	if (value_count == 0)
+		return reject(p, CONFIG_NO_VALUE, setting->name);
+	if ((p->seen_settings & bit) != 0 && setting->repetition == ONCE)
+		return reject(p, CONFIG_DUPLICATE, setting->name);
+	if (value_count > 1 && setting->max_values == 1 && setting->repetition == REPEATABLE)
+		return reject(p, CONFIG_ONE_PER_LINE, setting->name);
+	if (value_count > setting->max_values)
+		return reject_detail(p, CONFIG_TOO_MANY_VALUES, setting->name, (int)setting->max_values);
+	p->seen_settings |= bit;
+	return setting->set(p);
+}
+
+static bool parse_setting_line(struct parser *p)
+{
+	const char *name = p->fields[0];
+
+	for (unsigned i = 0; i < SETTING_COUNT; i++) {
+		if (is(name, known_settings[i].name))
+			return apply_setting(p, i);
 	}
-	return near != NULL
-	               ? fail(r, "", gettext("there is no setting \"%s\". Do you mean %s?"), name.text, near)
-	               : fail(r, "man meshd.conf", gettext("there is no setting \"%s\""), name.text);
+	for (unsigned i = 0; i < SETTING_COUNT; i++) {
+		if (spelling_is_near(name, known_settings[i].name))
+			return reject_pair(p, CONFIG_MISSPELT_SETTING, name, known_settings[i].name);
+	}
+	return reject(p, CONFIG_UNKNOWN_SETTING, name);
 }
 
-/* --- the lists -------------------------------------------------------------------------------------------
- */
+/* --- friends, domains, denied --- */
 
-static bool read_key(struct reading *r, unsigned field, uint8_t key[KEY_SIZE])
+/* Rejects a friend that cannot be told from another one, or from this server. */
+static bool check_friend_is_distinct(struct parser *p, const struct friend *friend)
 {
-	struct word word = word_of(r->line, field);
-	const char *wrong = key_fault(word.text, strlen(word.text));
+	const struct settings *settings = p->settings;
 
-	return wrong == NULL ? key_parse(word.text, strlen(word.text), key) == RESULT_OK
-	                     : fail(r, "", "KEY: %s", wrong);
-}
-
-static bool read_friend(struct reading *r)
-{
-	struct settings *settings = &r->out->settings;
-	struct word name = word_of(r->line, 0);
-	const char *wrong = member_name_fault(name.text, strlen(name.text));
-	struct friend friend = {.endpoint.port = MESH_PORT},
-	              *list = (struct friend *)(uintptr_t)settings->friends;
-
-	if (r->line->count < 3 || r->line->count > 4 || strcmp(name.text, "correomesh1") == 0)
-		return fail(r, gettext("delete this line, then type: meshctl friend"),
-		        gettext("a friend is NAME KEY ADDRESS, and perhaps a PORT"));
-	if (wrong != NULL)
-		return fail(r, "", "%s: %s", name.text, wrong);
-	if (!read_key(r, 1, friend.key) || !read_address(r, 2, &friend.endpoint.address) ||
-	        (r->line->count > 3 && !read_port(r, 3, &friend.endpoint.port)))
-		return false;
 	/* A friend's address is its next hop: it must lead neither here nor to another friend's home. */
-	if (address_compare(&friend.endpoint.address, &settings->vpn.address) == 0)
-		return fail(r,
-		        gettext("delete this line. Your friend's line is what meshctl key prints there"),
-		        gettext("this is this server's own address"));
-	memcpy(friend.name, name.text, strlen(name.text) + 1);
+	if (address_compare(&friend->endpoint.address, &settings->vpn.address) == 0)
+		return reject(p, CONFIG_OWN_ADDRESS, friend->name);
 	for (unsigned i = 0; i < settings->friend_count; i++) {
-		if (strcmp(list[i].name, friend.name) == 0 || memcmp(list[i].key, friend.key, KEY_SIZE) == 0)
-			return fail(r, gettext("delete one of the two lines"),
-			        gettext("%s and %s have the same name or key"), list[i].name, friend.name);
-		if (address_compare(&list[i].endpoint.address, &friend.endpoint.address) == 0)
-			return fail(r, gettext("delete one of the two lines"),
-			        gettext("%s and %s have the same VPN address"), list[i].name, friend.name);
+		const struct friend *other = &settings->friends[i];
+
+		if (is(other->name, friend->name) || memcmp(other->key, friend->key, KEY_SIZE) == 0)
+			return reject_pair(p, CONFIG_SAME_NAME_OR_KEY, other->name, friend->name);
+		if (address_compare(&other->endpoint.address, &friend->endpoint.address) == 0)
+			return reject_pair(p, CONFIG_SAME_ADDRESS, other->name, friend->name);
 	}
+	return true;
+}
+
+static bool parse_friend_line(struct parser *p)
+{
+	struct settings *settings = p->settings;
+	struct friend friend = {.endpoint.port = DEFAULT_MESH_PORT};
+	bool is_pasted_key_line = is(p->fields[0], "correomesh1");
+
+	if (p->field_count < 3 || p->field_count > 4 || is_pasted_key_line)
+		return reject(p, CONFIG_BAD_FRIEND_LINE, "");
+	if (!parse_name(p, p->fields[0], friend.name) || !parse_key(p, p->fields[1], friend.key) ||
+	        !parse_host_address(p, p->fields[2], &friend.endpoint.address))
+		return false;
+	if (p->field_count == 4 && !parse_port(p, p->fields[3], &friend.endpoint.port))
+		return false;
+	if (!check_friend_is_distinct(p, &friend))
+		return false;
 	*(struct friend *)array_add(&settings->friends, &settings->friend_count, sizeof friend) = friend;
 	return true;
 }
 
-static bool read_domain(struct reading *r)
+/* Like settings_claims(), which needs the sorted lists of settings_copy(). */
+static bool is_claimed(const struct settings *settings, const char *domain)
 {
-	struct settings *settings = &r->out->settings;
-	struct word name = word_of(r->line, 0), from = word_of(r->line, 2);
-	const char *wrong = domain_fault(name.text, strlen(name.text));
-	struct accept accept = {.domain = {""}};
-	bool is_own = r->line->count == 1, is_twice = false;
-
-	if (wrong != NULL)
-		return fail(r, "", "%s: %s", name.text, wrong);
-	memcpy(accept.domain.text, name.text, strlen(name.text) + 1);
-	for (unsigned i = 0; i < settings->accept_count; i++)
-		is_twice |= strcmp(settings->accepts[i].domain.text, name.text) == 0;
-	for (unsigned i = 0; i < settings->domain_count && !is_own; i++)
-		is_twice |= strcmp(settings->domains[i].text, name.text) == 0;
-	if (is_twice)
-		return fail(r, gettext("delete one of the two lines"), gettext("%s stands there twice"),
-		        name.text);
-	if (is_own) {
-		*(struct domain_name *)array_add(&settings->domains, &settings->domain_count,
-		        sizeof(struct domain_name)) = accept.domain;
-		return true;
+	for (unsigned i = 0; i < settings->domain_count; i++) {
+		if (is(settings->domains[i].text, domain))
+			return true;
 	}
-	if (r->line->count != 3 || !field_is(r->line->fields[1], "from"))
-		return fail(r, "", gettext("each domain has a line of its own: DOMAIN, or DOMAIN from NAME"));
-	if (!config_find_friend(r->out, from.text, accept.member))
-		return fail(r, "", gettext("%s is nobody in the file friends"), from.text);
-	*(struct accept *)array_add(&settings->accepts, &settings->accept_count, sizeof accept) = accept;
+	return false;
+}
+
+static bool has_static_route(const struct settings *settings, const char *domain)
+{
+	for (unsigned i = 0; i < settings->accept_count; i++) {
+		if (is(settings->accepts[i].domain.text, domain))
+			return true;
+	}
+	return false;
+}
+
+static bool add_static_route(struct parser *p, const struct domain_name *domain)
+{
+	struct settings *settings = p->settings;
+	struct accept route = {.domain = *domain};
+
+	if (p->field_count != 3 || !is(p->fields[1], "from"))
+		return reject(p, CONFIG_BAD_DOMAIN_LINE, "");
+	if (is_claimed(settings, domain->text))
+		return reject(p, CONFIG_DUPLICATE, domain->text);
+	if (!config_find_friend(p->config, p->fields[2], route.member))
+		return reject(p, CONFIG_UNKNOWN_FRIEND, p->fields[2]);
+	*(struct accept *)array_add(&settings->accepts, &settings->accept_count, sizeof route) = route;
 	return true;
 }
 
-/* "2026-12-21" as seconds since 1970. */
-static bool read_date(struct reading *r, unsigned field, int64_t *out)
+static bool parse_domain_line(struct parser *p)
 {
-	int year, month, day, length = 0;
-	struct word word = word_of(r->line, field);
+	struct settings *settings = p->settings;
+	struct domain_name domain = {""};
 
-	if (sscanf(word.text, "%4d-%2d-%2d%n", &year, &month, &day, &length) != 3 ||
-	        word.text[length] != '\0' || month < 1 || month > 12)
-		return fail(r, "", gettext("\"%s\" is no date. It has to look like 2026-12-21"), word.text);
-	year -= month <= 2;
-	month += month <= 2 ? 9 : -3;
-	*out = ((int64_t)year * 365 + year / 4 - year / 100 + year / 400 + (month * 153 + 2) / 5 + day - 1 -
-	               719468) *
-	       86400;
+	if (!parse_domain(p, p->fields[0], &domain))
+		return false;
+	if (has_static_route(settings, domain.text))
+		return reject(p, CONFIG_DUPLICATE, domain.text);
+	if (p->field_count > 1)
+		return add_static_route(p, &domain);
+	/* A repeated claim is harmless: settings_copy() drops it. */
+	*(struct domain_name *)array_add(&settings->domains, &settings->domain_count, sizeof domain) = domain;
 	return true;
 }
 
-static bool read_denied(struct reading *r)
+static bool parse_denied_line(struct parser *p)
 {
-	struct settings *settings = &r->out->settings;
-	struct denied denied = {.is_released = r->line->count == 4};
+	struct settings *settings = p->settings;
+	struct denied denied = {.is_released = p->field_count == 4};
 
-	if (r->line->count < 2 || r->line->count > 4 ||
-	        (denied.is_released && !field_is(r->line->fields[3], "released")))
-		return fail(r, gettext("delete this line, then type: meshctl deny NAME"),
-		        gettext("who is denied is KEY NAME, and perhaps a date and the word released"));
-	if (!read_key(r, 0, denied.key) || (r->line->count > 2 && !read_date(r, 2, &denied.since_s)))
+	if (p->field_count < 2 || p->field_count > 4 || (denied.is_released && !is(p->fields[3], "released")))
+		return reject(p, CONFIG_BAD_DENIED_LINE, "");
+	if (!parse_key(p, p->fields[0], denied.key))
+		return false;
+	if (p->field_count > 2 && !parse_date(p, p->fields[2], &denied.since_s))
 		return false;
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		if (memcmp(settings->friends[i].key, denied.key, KEY_SIZE) == 0)
-			return fail(r, gettext("delete this line, or that of the friend"),
-			        gettext("%s stands in the file friends, too"), settings->friends[i].name);
+			return reject(p, CONFIG_FRIEND_IS_DENIED, settings->friends[i].name);
 	}
-	snprintf(denied.name, sizeof denied.name, "%.32s", word_of(r->line, 1).text);
+	snprintf(denied.name, sizeof denied.name, "%.*s", MEMBER_NAME_MAX, p->fields[1]);
 	*(struct denied *)array_add(&settings->denied, &settings->denied_count, sizeof denied) = denied;
 	return true;
 }
 
-/* --- all -------------------------------------------------------------------------------------------------
- */
+/* --- Whole files --- */
 
-/* What comes into a file by habit, or unseen by another editor or a web page: = and quotes, blanks that
- * aren't the usual one. */
-static bool check_characters(struct reading *r)
+/* Returns true for a control character, and for the UTF-8 that word processors and web pages insert. */
+static bool is_invisible(const unsigned char *at)
 {
-	const struct bytes *last = &r->line->fields[r->line->count - 1];
-	const unsigned char *at = r->line->fields[0].data, *end = last->data + last->length;
+	bool is_latin1_sign =
+	        at[0] == 0xc2 && at[1] <= 0xad; /* U+0080 to U+00AD: no-break space, soft hyphen */
+	bool is_punctuation = at[0] == 0xe2 && at[1] == 0x80; /* U+2000 to U+203F: spaces, dashes, quotes */
+	bool is_special = at[0] == 0xef;                      /* U+F000 to U+FFFF: byte order mark */
 
-	for (; at < end; at++) {
-		if (memchr("\"'=,;", *at, 5) != NULL)
-			return fail(r, "",
-			        gettext("%c doesn't belong here. Write only the words, with blanks between "
-			                "them"),
-			        *at);
-		if ((*at < ' ' && *at != '\t' && *at != '\r') || (*at == 0xc2 && at[1] <= 0xad) ||
-		        (*at == 0xe2 && at[1] == 0x80) || *at == 0xef)
-			return fail(r, "",
-			        gettext("there is a character that can't be seen, or a quote. Delete the "
-			                "line, "
-			                "and type it anew"));
+	return at[0] < ' ' || is_latin1_sign || is_punctuation || is_special;
+}
+
+/* Names the characters that would otherwise cause a confusing error, such as the "=" of other formats. */
+static bool check_characters(struct parser *p, const char *field)
+{
+	for (const char *at = field; *at != '\0'; at++) {
+		if (strchr("\"'=,;", *at) != NULL)
+			return reject(p, CONFIG_PUNCTUATION, (char[]){*at, '\0'});
+		if (is_invisible((const unsigned char *)at))
+			return reject(p, CONFIG_INVISIBLE_CHARACTER, "");
 	}
 	return true;
 }
 
-static bool read_file(struct reading *r, const char *text, bool (*read)(struct reading *r))
+static bool load_fields(struct parser *p, const struct line *line)
 {
+	p->field_count = line->count;
+	for (unsigned i = 0; i < LINE_FIELDS_MAX; i++) {
+		struct bytes field = i < line->count ? line->fields[i] : text_bytes("");
+
+		snprintf(p->fields[i], FIELD_SIZE, "%.*s", (int)field.length, (const char *)field.data);
+		if (!check_characters(p, p->fields[i]))
+			return false;
+	}
+	return true;
+}
+
+static bool parse_file(struct parser *p, enum config_file file, const char *text)
+{
+	static bool (*const parse_line[CONFIG_FILE_COUNT])(struct parser *) = {
+	        [FILE_CONF] = parse_setting_line,
+	        [FILE_FRIENDS] = parse_friend_line,
+	        [FILE_DOMAINS] = parse_domain_line,
+	        [FILE_DENIED] = parse_denied_line,
+	};
 	struct lines lines = lines_of(text_bytes(text));
 	struct line line;
 
-	r->line = &line;
+	p->error->file = file;
 	while (lines_next(&lines, &line)) {
-		r->fault->line = lines.number;
-		if (!check_characters(r) || !read(r))
+		p->error->line = lines.number;
+		if (!load_fields(p, &line) || !parse_line[file](p))
 			return false;
 	}
-	r->fault->line = 0;
 	return true;
 }
 
-static bool check(struct reading *r)
+/* Gives a named quota to its friend. A denied name is allowed, so that no quota blocks `meshctl deny`. */
+static bool assign_quota(struct parser *p, const struct named_quota *named)
 {
-	const struct settings *settings = &r->out->settings;
-	const char *at = strchr(r->out->alert_to, '@');
+	const struct settings *settings = p->settings;
+	struct friend *friends = unconst(settings->friends);
 
-	r->fault->file = FILE_CONF;
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		if (is(friends[i].name, named->name)) {
+			friends[i].queue_quota = named->quota;
+			return true;
+		}
+	}
+	for (unsigned i = 0; i < settings->denied_count; i++) {
+		if (is(settings->denied[i].name, named->name))
+			return true;
+	}
+	p->error->line = named->line;
+	return reject(p, CONFIG_UNKNOWN_FRIEND, named->name);
+}
+
+static bool check_public_address(struct parser *p, const struct address *address)
+{
+	if (address->length > 0 && !settings_is_public(p->settings, address))
+		return reject(p, CONFIG_ADDRESS_NOT_PUBLIC, address_text(address).text);
+	return true;
+}
+
+/* Checks the rules that involve more than one line. */
+static bool check_consistency(struct parser *p)
+{
+	const struct settings *settings = p->settings;
+	enum mta mta = p->config->mta;
+	const char *alert_at = strchr(p->config->alert_to, '@');
+
 	if (settings->name[0] == '\0')
-		return fail(r, WRITE("name luz"), gettext("there is no line with the name of this server"));
+		return reject(p, CONFIG_NO_NAME, "");
 	if (settings->vpn.address.length == 0)
-		return fail(r, WRITE("vpn_address 10.66.0.21"),
-		        gettext("there is no line with this server's address in the VPN"));
-	if (settings->relay && r->out->mta >= RELAY_SERVERS)
-		return fail(r, WRITE("relay no"),
-		        gettext("relay is yes, but meshd can't tell this mail server whose mail to take. It "
-		                "can "
-		                "with postfix and exim"));
+		return reject(p, CONFIG_NO_VPN_ADDRESS, "");
+	if (settings->relay && mta != MTA_POSTFIX && mta != MTA_EXIM)
+		return reject(p, CONFIG_MTA_CANNOT_RELAY, mta_names[mta]);
 	if (settings->publish && settings->pool_count == 0)
-		return fail(r, WRITE("pool mx.libre.example"),
-		        gettext("publish is yes, but there is no pool to publish"));
+		return reject(p, CONFIG_NO_POOL, "");
 	if ((settings->publish || settings->relay) && settings->public4.length == 0)
-		return fail(r, WRITE("public_address 203.0.113.21"),
-		        gettext("%s is yes, but this server has no public IPv4 address"),
-		        settings->publish ? "publish" : "relay");
-	for (unsigned i = 0; i < 2; i++) {
-		const struct address *address = i == 0 ? &settings->public4 : &settings->public6;
-
-		if (address->length > 0 && !settings_is_public(settings, address))
-			return fail(r,
-			        gettext("write the address that your router has outside. If it has none, "
-			                "delete "
-			                "the line"),
-			        gettext("public_address is %s, which the Internet doesn't know"),
-			        address_text(address).text);
-	}
+		return reject(p, CONFIG_NO_PUBLIC_ADDRESS, settings->publish ? "publish" : "relay");
+	if (!check_public_address(p, &settings->public4) || !check_public_address(p, &settings->public6))
+		return false;
 	for (unsigned i = 0; i < settings->pool_count; i++) {
-		if (settings_claims(settings, settings->pools[i].text))
-			return fail(r, gettext("claim another domain, or give the zone a name of its own"),
-			        gettext("%s is the zone of your community (pool), so it can't have "
-			                "mailboxes"),
-			        settings->pools[i].text);
+		if (is_claimed(settings, settings->pools[i].text))
+			return reject(p, CONFIG_POOL_IS_CLAIMED, settings->pools[i].text);
 	}
-	if (at != NULL && settings_claims(settings, at + 1))
-		return fail(r, gettext("write a mailbox at another server"),
-		        gettext("alert_to is at %s. When its mail doesn't come, the alarm doesn't come "
-		                "either"),
-		        at + 1);
+	if (alert_at != NULL && is_claimed(settings, alert_at + 1))
+		return reject(p, CONFIG_ALERT_TO_OWN_DOMAIN, alert_at + 1);
 	return true;
 }
 
-enum result config_parse(const char *const texts[FILES], struct config *out, struct fault *fault)
+static bool parse_all(struct parser *p, const char *const texts[CONFIG_FILE_COUNT])
 {
-	static bool (*const readers[FILES])(struct reading *) = {
-	        read_conf, read_friend, read_domain, read_denied};
-	struct reading r = {.out = out, .fault = fault};
+	if (texts[FILE_CONF] == NULL)
+		return reject(p, CONFIG_FILE_MISSING, "");
+	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++) {
+		if (texts[file] != NULL && !parse_file(p, file, texts[file]))
+			return false;
+	}
+	p->error->file = FILE_CONF;
+	p->error->line = 0;
+	for (unsigned i = 0; i < p->quota_count; i++) {
+		if (!assign_quota(p, &p->quotas[i]))
+			return false;
+	}
+	return check_consistency(p);
+}
 
-	*out = (struct config){.ingress_port = INGRESS_PORT, .settings.vpn.port = MESH_PORT};
-	*fault = (struct fault){.file = FILE_CONF};
-	if (texts[FILE_CONF] == NULL) {
-		fail(&r, "meshctl init", gettext("the file is missing"));
-		return RESULT_BAD_CONFIG;
-	}
-	for (unsigned i = 0; i < FILES; i++) {
-		fault->file = (enum file)i;
-		if (texts[i] != NULL && !read_file(&r, texts[i], readers[i]))
-			return RESULT_BAD_CONFIG;
-	}
-	out->settings.test_networks = out->test_networks;
-	return assign_quotas(&r) && check(&r) ? RESULT_OK : RESULT_BAD_CONFIG;
+enum result config_parse(
+        const char *const texts[CONFIG_FILE_COUNT], struct config *out, struct config_error *error)
+{
+	struct parser parser = {.config = out, .settings = &out->settings, .error = error};
+
+	*out = (struct config){.ingress_port = DEFAULT_INGRESS_PORT, .settings.vpn.port = DEFAULT_MESH_PORT};
+	*error = (struct config_error){.code = CONFIG_OK, .file = FILE_CONF};
+	bool is_valid = parse_all(&parser, texts);
+
+	free(parser.quotas);
+	return is_valid ? RESULT_OK : RESULT_BAD_CONFIG;
 }
 
 void config_fini(struct config *config)
 {
-	free((void *)(uintptr_t)config->settings.friends);
-	free((void *)(uintptr_t)config->settings.domains);
-	free((void *)(uintptr_t)config->settings.accepts);
-	free((void *)(uintptr_t)config->settings.denied);
-	*config = (struct config){.ingress_port = 0};
+	settings_free_lists(&config->settings);
+	*config = (struct config){0};
 }
 
-bool config_find_friend(const struct config *config, const char *word, uint8_t key[KEY_SIZE])
+bool config_find_friend(const struct config *config, const char *text, uint8_t key[KEY_SIZE])
 {
 	const struct settings *settings = &config->settings;
-	const struct friend *found = NULL;
-	unsigned count = 0;
+	size_t length = strlen(text);
+	const struct friend *match = NULL;
 
-	if (key_parse(word, strlen(word), key) == RESULT_OK)
+	if (key_parse(text, length, key) == RESULT_OK)
 		return true;
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		const struct friend *friend = &settings->friends[i];
-		bool is_start = strlen(word) >= KEY_SHORT_LENGTH &&
-		                strncmp(key_text(friend->key).text, word, strlen(word)) == 0;
+		bool is_key_prefix =
+		        length >= KEY_SHORT_LENGTH && strncmp(key_text(friend->key).text, text, length) == 0;
 
-		if (strcmp(friend->name, word) != 0 && !is_start)
+		if (!is(friend->name, text) && !is_key_prefix)
 			continue;
-		found = friend;
-		count++;
+		if (match != NULL)
+			return false;
+		match = friend;
 	}
-	if (count == 1)
-		memcpy(key, found->key, KEY_SIZE);
-	return count == 1;
+	if (match != NULL)
+		memcpy(key, match->key, KEY_SIZE);
+	return match != NULL;
 }

@@ -1,58 +1,52 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The four files in which an operator decides, as text: meshd.conf, friends, domains and denied. meshd reads
- *them, meshctl edits them; this is the one reader. A line is an entry; "#" begins a comment. Pure.
+ * The one parser of the operator's four configuration files; meshd.conf(5) describes them. No I/O.
  *
- *	meshd.conf	SETTING VALUE		see the table in files.c
- *	friends		NAME KEY ADDRESS [PORT]
- *	domains		DOMAIN			its mailboxes are at this node's home
- *			DOMAIN from NAME	hers, though public DNS doesn't know it
- *	denied		KEY NAME [YYYY-MM-DD [released]]	released: what waited for him is handed on
+ * Each line is one entry, blanks separate its fields, and "#" begins a comment.
+ *
+ *   meshd.conf   SETTING VALUE...                    see the table in config_parse.c
+ *   friends      NAME KEY ADDRESS [PORT]
+ *   domains      DOMAIN                              a claim: the mailboxes are at our home
+ *                DOMAIN from NAME                    a static route to a friend, whatever the MX is
+ *   denied       KEY NAME [YYYY-MM-DD [released]]    released: its queued mail is delivered, not held
  */
 #pragma once
 
 #include "proto/settings.h"
+#include "store/config_error.h"
 
-enum file { FILE_CONF, FILE_FRIENDS, FILE_DOMAINS, FILE_DENIED, FILES };
-extern const char *const file_names[FILES];
+enum mta { MTA_POSTFIX, MTA_EXIM, MTA_OPENSMTPD, MTA_OTHER, MTA_COUNT };
 
-/* For people: "friends, line 3: KEY: it is cut" */
-struct fault {
-	enum file file;
-	unsigned line;    /* 0: the file as a whole */
-	char text[512];   /* what is wrong, and what was expected */
-	char remedy[256]; /* what is to be done; "": the text says it */
-};
+/* The values of the setting `mta`, which are also the names of the drivers and setup scripts. */
+extern const char *const mta_names[MTA_COUNT];
 
-/* In meshd.conf, and the script in cli/scripts/, they have these names. */
-/* Those before RELAY_SERVERS can be relays, the others only homes. */
-enum mta {
-	MAIL_SERVER_POSTFIX,
-	MAIL_SERVER_EXIM,
-	RELAY_SERVERS,
-	MAIL_SERVER_OPENSMTPD = RELAY_SERVERS,
-	MAIL_SERVER_OTHER,
-	MAIL_SERVERS
-};
-extern const char *const mta_names[MAIL_SERVERS];
+enum { RESOLVERS_MAX = 3 }; /* as in resolv.conf(5) */
 
-/* All that the files say. */
 struct config {
-	struct settings settings; /* its lists are owned here */
+	struct settings settings; /* for the core. Its lists are owned by this struct, and in file order */
 	enum mta mta;
-	uint16_t ingress_port; /* port at which friends' mail comes in; 0: the same as everybody's */
-	char alert_to[256];    /* a mailbox elsewhere; "": nowhere */
-	char language[8];      /* "": as the machine's */
-	struct address resolvers[3];
-	unsigned resolver_count;
-	struct prefix test_networks[4];
+	uint16_t ingress_port;               /* where relays deliver our mail; 0: port 25, like any sender */
+	char alert_to[MAIL_ADDRESS_MAX + 1]; /* recipient of alerts; "": none are sent */
+	char language[sizeof "en"];          /* of meshctl and alerts; "": that of the environment */
+	struct address resolvers[RESOLVERS_MAX];
+	unsigned resolver_count; /* 0: use /etc/resolv.conf */
 };
 
-/* Reads the texts; one may be NULL: the file is missing, which only meshd.conf may not be. RESULT_OK, or the
- * fault. config_fini() is due in any case. */
-enum result config_parse(const char *const texts[FILES], struct config *out, struct fault *fault);
+/*
+ * Parses the contents of the four files. A NULL text counts as empty, except that of meshd.conf.
+ * Returns RESULT_OK, or RESULT_BAD_CONFIG with the first error. Call config_fini() in either case.
+ */
+enum result config_parse(
+        const char *const texts[CONFIG_FILE_COUNT], struct config *out, struct config_error *error);
+
+/* Returns the name of the setting with this index, from 0, or NULL after the last. */
+const char *config_setting_name(unsigned index);
+
+/* Frees the lists and zeroes `config`. A zeroed struct is allowed. */
 void config_fini(struct config *config);
 
-/* The name of a member as people type it: a friend's name, or a KEY, or the first 8 characters or more of one
- * of a friend. False: it is nobody's. */
-bool config_find_friend(const struct config *config, const char *word, uint8_t key[KEY_SIZE]);
+/*
+ * Resolves what an operator typed for a member: a friend's name, any whole KEY, or at least the first
+ * KEY_SHORT_LENGTH characters of a friend's KEY. Returns false if that matches no friend, or several.
+ */
+bool config_find_friend(const struct config *config, const char *text, uint8_t key[KEY_SIZE]);

@@ -1,8 +1,13 @@
 # Files on disk, for both programs: configuration, key and the LMDB cache.
 lmdb = cc.find_library('lmdb')
 store_lib = static_library('store',
+  'config_error.c',
   'config_files.c',
   'config_parse.c',
+  'file.c',
+  'identity.c',
+  'paths.c',
+  'spelling.c',
   'state_db.c',
   'tinc_config.c',
   dependencies: [proto_dep, lmdb])

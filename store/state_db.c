@@ -8,21 +8,22 @@
 
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
-#include "store/config_files.h"
+#include "store/paths.h"
 
-#define MAP_BYTES ((size_t)1024 * 1024 * 1024)
-enum { NAME_MAX_BYTES = 255, FILE_MODE = 0600, FLAGS = MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOMETASYNC };
+#define MAP_BYTES ((size_t)1024 * 1024 * 1024) /* address space only; the file grows as needed */
 
-struct put {
-	char name[NAME_MAX_BYTES + 1];
+enum { FILE_MODE = 0600, FLAGS = MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOMETASYNC };
+
+struct change {
+	char name[STATE_DB_NAME_MAX + 1];
 	uint8_t *data;
-	size_t length;
+	size_t length; /* 0: delete the entry */
 };
 
 struct state_db {
-	char path[PATH_SIZE + 64];
-	MDB_env *env;     /* NULL: the new file isn't there yet */
-	struct put *puts; /* that wait, in order of name */
+	char path[sizeof(struct path)];
+	MDB_env *env;           /* NULL until the first flush has created the file */
+	struct change *changes; /* not yet flushed; sorted by name */
 	unsigned count;
 };
 
@@ -44,56 +45,58 @@ static MDB_env *env_open(const char *path, unsigned flags)
 
 struct state_db *state_db_create(const char *path)
 {
-	struct state_db *keep = allocate(1, sizeof *keep);
+	struct state_db *db = allocate(1, sizeof *db);
 
-	snprintf(keep->path, sizeof keep->path, "%s", path);
-	return keep;
+	snprintf(db->path, sizeof db->path, "%s", path);
+	return db;
 }
 
-static void forget_puts(struct state_db *keep)
+static void drop_changes(struct state_db *db)
 {
-	while (keep->count > 0)
-		free(keep->puts[--keep->count].data);
-	free(keep->puts);
-	keep->puts = NULL;
+	while (db->count > 0)
+		free(db->changes[--db->count].data);
+	free(db->changes);
+	db->changes = NULL;
 }
 
-void state_db_close(struct state_db *keep)
+void state_db_close(struct state_db *db)
 {
-	forget_puts(keep);
-	if (keep->env != NULL)
-		mdb_env_close(keep->env);
-	free(keep);
+	drop_changes(db);
+	if (db->env != NULL)
+		mdb_env_close(db->env);
+	free(db);
 }
 
-void state_db_put(struct state_db *keep, const char *name, struct bytes value)
+void state_db_put(struct state_db *db, const char *name, struct bytes value)
 {
-	unsigned endpoint = sorted_lower_bound(keep->puts, keep->count, sizeof *keep->puts, name, by_name);
-	struct put *put = keep->puts + endpoint;
+	unsigned index = sorted_lower_bound(db->changes, db->count, sizeof *db->changes, name, by_name);
+	struct change *change = db->changes + index;
 
-	if (endpoint == keep->count || strcmp(put->name, name) != 0) {
-		put = array_insert(&keep->puts, &keep->count, endpoint, sizeof *put);
-		snprintf(put->name, sizeof put->name, "%s", name);
+	if (index == db->count || strcmp(change->name, name) != 0) {
+		change = array_insert(&db->changes, &db->count, index, sizeof *change);
+		snprintf(change->name, sizeof change->name, "%s", name);
 	}
-	free(put->data);
-	put->data = array_copy(value.data, value.length, 1);
-	put->length = value.length;
+	free(change->data);
+	change->data = array_copy(value.data, value.length, 1);
+	change->length = value.length;
 }
 
-static bool write_puts(const struct state_db *keep)
+static bool write_changes(const struct state_db *db)
 {
 	MDB_txn *txn;
 	MDB_dbi dbi;
-	int status = mdb_txn_begin(keep->env, NULL, 0, &txn);
+	int status = mdb_txn_begin(db->env, NULL, 0, &txn);
 
 	if (status != 0)
 		return false;
 	status = mdb_dbi_open(txn, NULL, 0, &dbi);
-	for (const struct put *put = keep->puts; status == 0 && put < keep->puts + keep->count; put++) {
-		MDB_val key = {.mv_data = (void *)(uintptr_t)put->name, .mv_size = strlen(put->name)};
-		MDB_val data = {.mv_data = put->data, .mv_size = put->length};
+	for (const struct change *change = db->changes; status == 0 && change < db->changes + db->count;
+	        change++) {
+		MDB_val key = {.mv_data = unconst(change->name), .mv_size = strlen(change->name)};
+		MDB_val data = {.mv_data = change->data, .mv_size = change->length};
 
-		status = put->length > 0 ? mdb_put(txn, dbi, &key, &data, 0) : mdb_del(txn, dbi, &key, NULL);
+		status = change->length > 0 ? mdb_put(txn, dbi, &key, &data, 0)
+		                            : mdb_del(txn, dbi, &key, NULL);
 		status = status == MDB_NOTFOUND ? 0 : status;
 	}
 	if (status != 0)
@@ -101,53 +104,61 @@ static bool write_puts(const struct state_db *keep)
 	return status == 0 && mdb_txn_commit(txn) == 0;
 }
 
-/* The old file stays until all of the new one is on the disk. */
-static bool begin_file(struct state_db *keep)
+/* Writes the changes to a new file, which replaces the old one only once it is completely on disk. */
+static bool create_file(struct state_db *db)
 {
-	char fresh[sizeof keep->path + 4];
+	char temporary[sizeof db->path + sizeof ".new"];
 
-	snprintf(fresh, sizeof fresh, "%s.new", keep->path);
-	unlink(fresh);
-	keep->env = env_open(fresh, 0);
-	if (keep->env != NULL && write_puts(keep) && mdb_env_sync(keep->env, 1) == 0 &&
-	        rename(fresh, keep->path) == 0)
+	snprintf(temporary, sizeof temporary, "%s.new", db->path);
+	unlink(temporary);
+	db->env = env_open(temporary, 0);
+	if (db->env != NULL && write_changes(db) && mdb_env_sync(db->env, 1) == 0 &&
+	        rename(temporary, db->path) == 0)
 		return true;
-	if (keep->env != NULL)
-		mdb_env_close(keep->env);
-	keep->env = NULL;
-	unlink(fresh);
+	if (db->env != NULL)
+		mdb_env_close(db->env);
+	db->env = NULL;
+	unlink(temporary);
 	return false;
 }
 
-bool state_db_flush(struct state_db *keep)
+bool state_db_flush(struct state_db *db)
 {
-	bool is_written = keep->count == 0 || (keep->env != NULL ? write_puts(keep) : begin_file(keep));
+	bool is_written = db->count == 0 || (db->env != NULL ? write_changes(db) : create_file(db));
 
 	if (is_written)
-		forget_puts(keep);
+		drop_changes(db);
 	return is_written;
 }
 
-void state_db_read(
-        const char *path, void (*each)(void *context, const char *name, struct bytes value), void *context)
+static void visit_entries(MDB_txn *txn, state_db_visitor *visit, void *context)
 {
-	MDB_env *env = env_open(path, MDB_RDONLY);
-	MDB_txn *txn = NULL;
-	MDB_cursor *cursor = NULL;
 	MDB_dbi dbi;
+	MDB_cursor *cursor;
 	MDB_val key, value;
-	char name[NAME_MAX_BYTES + 1];
+	char name[STATE_DB_NAME_MAX + 1];
 
-	if (env == NULL || mdb_txn_begin(env, NULL, MDB_RDONLY, &txn) != 0 ||
-	        mdb_dbi_open(txn, NULL, 0, &dbi) != 0 || mdb_cursor_open(txn, dbi, &cursor) != 0)
+	if (mdb_dbi_open(txn, NULL, 0, &dbi) != 0 || mdb_cursor_open(txn, dbi, &cursor) != 0)
 		return;
 	while (mdb_cursor_get(cursor, &key, &value, MDB_NEXT) == 0) {
-		if (key.mv_size > NAME_MAX_BYTES)
+		if (key.mv_size > STATE_DB_NAME_MAX)
 			continue;
 		snprintf(name, sizeof name, "%.*s", (int)key.mv_size, (const char *)key.mv_data);
-		each(context, name, bytes_of(value.mv_data, value.mv_size));
+		visit(context, name, bytes_of(value.mv_data, value.mv_size));
 	}
 	mdb_cursor_close(cursor);
-	mdb_txn_abort(txn);
+}
+
+void state_db_read(const char *path, state_db_visitor *visit, void *context)
+{
+	MDB_env *env = env_open(path, MDB_RDONLY);
+	MDB_txn *txn;
+
+	if (env == NULL)
+		return;
+	if (mdb_txn_begin(env, NULL, MDB_RDONLY, &txn) == 0) {
+		visit_entries(txn, visit, context);
+		mdb_txn_abort(txn);
+	}
 	mdb_env_close(env);
 }

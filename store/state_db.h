@@ -1,30 +1,39 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the program itself remembers from one start to the next: names and values, in LMDB. Nothing here
- * decides anything. If it is lost, or can't be read, it is learned again.
+ * The state DB: what meshd persists across restarts, as names and values in one LMDB file. It is a cache.
+ * If it is lost or damaged, meshd learns everything again from its peers and from DNS.
  *
- * LMDB has no checksums, and a damaged file can kill whoever maps it. So a process writes only a file that it
- * has made itself. What the process before has kept is read by another process, which may die of it.
+ * LMDB has no checksums, and a damaged file can crash the process that maps it. So meshd only writes to a
+ * file that it has created itself, and reads the file of its previous run in a child process.
  *
- * Puts wait in memory until they are written. Not pure: files, blocking.
+ * Changes are buffered in memory until state_db_flush(). Flushing and reading block.
  */
 #pragma once
 
+#include <stdbool.h>
+
 #include "proto/util/bytes.h"
-#include "proto/util/error.h"
+
+enum { STATE_DB_NAME_MAX = 255 };
 
 struct state_db;
 
-/* The first flush makes a new file, in place of one that is there. */
+typedef void state_db_visitor(void *context, const char *name, struct bytes value);
+
+/* Returns an empty DB, never NULL. Its first flush replaces the file at `path`. */
 struct state_db *state_db_create(const char *path);
-void state_db_close(struct state_db *keep);
 
-/* An empty value: it is forgotten. */
-void state_db_put(struct state_db *keep, const char *name, struct bytes value);
+/* Frees the DB. Changes that were not flushed are lost. */
+void state_db_close(struct state_db *db);
 
-/* Writes all that waits, in one step. False: the disk is full, or the like; then it goes on waiting. */
-bool state_db_flush(struct state_db *keep);
+/* Buffers a copy of `value` under `name` (1 to STATE_DB_NAME_MAX bytes). An empty value deletes the entry. */
+void state_db_put(struct state_db *db, const char *name, struct bytes value);
 
-/* Calls it for each name and value of a file. For a process that may die of it. */
-void state_db_read(
-        const char *path, void (*each)(void *context, const char *name, struct bytes value), void *context);
+/* Writes all buffered changes in one transaction. Returns false on an I/O error; they stay buffered then. */
+bool state_db_flush(struct state_db *db);
+
+/*
+ * Calls `visit` for each entry of the file, in order of name; the arguments are valid during the call only.
+ * A missing or unreadable file has no entries. May crash on a damaged file: call it in a child process.
+ */
+void state_db_read(const char *path, state_db_visitor *visit, void *context);

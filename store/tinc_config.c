@@ -6,6 +6,8 @@
 
 #include <sodium.h>
 
+#include "store/file.h"
+
 static const char managed_marker[] = "# Made by meshctl init."; /* begins tinc.conf */
 static const char pem_begin[] = "-----BEGIN RSA PUBLIC KEY-----";
 
@@ -15,7 +17,7 @@ static char *read_tinc_file(const struct paths *paths, const char *name)
 	char path[2 * PATH_SIZE];
 
 	snprintf(path, sizeof path, "%s/etc/tinc/%s/%s", paths->prefix, paths->net, name);
-	return file_text(path);
+	return file_read(path);
 }
 
 bool tinc_config_exists(const struct paths *paths)

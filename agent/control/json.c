@@ -270,12 +270,17 @@ static json_t *own_domain_object(
 	return object;
 }
 
-json_t *json_config_error(const struct paths *paths, const struct fault *error)
+json_t *json_config_error(const struct paths *paths, const struct config_error *error)
 {
 	json_t *object = json_object();
 
-	set_text(object, "text", fault_text(paths, error).text);
-	set_text(object, "remedy", error->remedy);
+	set_text(object, "code", config_error_name(error->code));
+	set_text(object, "directory", paths->etc);
+	set_text(object, "file", config_file_names[error->file]);
+	json_object_set_new(object, "line", json_integer(error->line));
+	set_text(object, "subject", error->subject);
+	set_text(object, "other", error->other);
+	json_object_set_new(object, "detail", json_integer(error->detail));
 	return object;
 }
 
@@ -326,7 +331,7 @@ json_t *json_status(const struct instance *instance)
 	set(object, "cause", finding_object(core, &node, node.health.cause));
 	set(object, "domains", domains);
 	set(object, "warnings", warnings);
-	if (instance->config_error->text[0] != '\0')
+	if (instance->config_error->code != CONFIG_OK)
 		set(object, "config_error", json_config_error(instance->paths, instance->config_error));
 	set(object, "relays", relays);
 	set(object, "serves", served_members(core));

@@ -16,7 +16,7 @@
 struct instance {
 	const struct core *core;
 	const struct paths *paths;
-	const struct fault *config_error; /* CONFIG_OK if there is none */
+	const struct config_error *config_error; /* CONFIG_OK if there is none */
 };
 
 json_t *json_status(const struct instance *instance);
@@ -33,4 +33,4 @@ json_t *json_queue(const struct core *core);
 /* Lists the SPKI pins of the friends who offer to relay our outgoing mail, in hexadecimal. */
 json_t *json_outbound_pins(const struct core *core);
 
-json_t *json_config_error(const struct paths *paths, const struct fault *error);
+json_t *json_config_error(const struct paths *paths, const struct config_error *error);

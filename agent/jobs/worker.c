@@ -12,24 +12,24 @@
 #include "proto/util/alloc.h"
 #include "proto/util/say.h"
 
-const char *share_path(const char *name)
+struct path share_path(const char *name)
 {
 	const char *share = getenv("MESHD_SHARE");
 
-	return path_of(share != NULL ? share : MESHD_SHARE, name);
+	return path_join(share != NULL ? share : MESHD_SHARE, name);
 }
 
 /* The script prints its answer; what it complains of are the words of the failure. */
 int job_mail(const struct job_input *input, const char *word)
 {
-	char script[PATH_SIZE + 64], key[KEY_TEXT_BYTES + 8] = "-", port[16];
+	char script[sizeof(struct path)], key[KEY_TEXT_BYTES + 8] = "-", port[16];
 	const struct settings *settings = &input->config.settings;
 	struct run_output output;
 	struct address_text vpn = address_text(&settings->vpn.address);
 	const char *arguments[] = {
 	        script, word, input->paths.var, input->paths.etc, vpn.text, port, key, NULL};
 
-	snprintf(script, sizeof script, "%s", share_path(mta_names[input->config.mta]));
+	snprintf(script, sizeof script, "%s", share_path(mta_names[input->config.mta]).text);
 	snprintf(port, sizeof port, "%u", input->config.ingress_port);
 	run_program(arguments, bytes_of(input->text, input->length), 55000, &output);
 	if (output.status != 0)
@@ -70,7 +70,7 @@ static void read_input(struct job_input *input)
 int job_run(const struct paths *paths, const char *name)
 {
 	static struct job_input input;
-	struct fault fault, older;
+	struct config_error fault, older;
 
 	input.paths = *paths;
 	if (strcmp(name, "keep") == 0)
@@ -78,7 +78,7 @@ int job_run(const struct paths *paths, const char *name)
 	read_input(&input);
 	if (config_load(paths->etc, NULL, &input.config, &fault) != RESULT_OK &&
 	        config_load(paths->last, NULL, &input.config, &older) != RESULT_OK) {
-		puts(fault_text(paths, &fault).text);
+		puts(config_error_text(paths, &fault).text);
 		return 1;
 	}
 	if (input.config.language[0] != '\0')

@@ -36,4 +36,4 @@ unsigned dns_exchangers(
 int job_mail(const struct job_input *input, const char *word);
 
 /* Where the scripts are. */
-const char *share_path(const char *name);
+struct path share_path(const char *name);

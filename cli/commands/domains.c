@@ -1,70 +1,99 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl claim`, `release` and `accept`: edit the file domains.
+ * `meshctl claim`, `release` and `accept`: the commands that edit the file `domains`.
  */
 #include <string.h>
 
 #include "cli/config_edit.h"
 
-static enum status change_claims(struct cli *cli, bool is_claim, const char *said)
-{
-	char domain[DOMAIN_LENGTH_MAX + 1];
-	struct edit edit;
-	bool good = edit_open(&edit, cli);
-	enum status status = FAILED;
+/* Changes the lines in memory. Returns false after printing an error. */
+typedef bool change_fn(struct edit *edit, const struct cli *cli);
 
-	for (unsigned i = 0; i < cli->count && good; i++) {
-		good = read_domain(cli->words[i], domain);
-		if (good && !edit_line(&edit, FILE_DOMAINS, 0, domain, is_claim ? domain : NULL) &&
-		        !is_claim) {
-			fail("meshctl status", _("%s wasn't claimed here"), domain);
-			good = false;
-		}
-	}
-	if (good)
-		status = edit_save(&edit);
-	if (status == GOOD)
-		tell("%s", said);
+static enum status apply(const struct cli *cli, change_fn *change)
+{
+	struct edit edit;
+	enum status status = edit_open(&edit, cli) && change(&edit, cli) ? edit_save(&edit) : EXIT_FAILED;
+
 	edit_fini(&edit);
 	return status;
 }
 
+static bool add_claims(struct edit *edit, const struct cli *cli)
+{
+	char domain[DOMAIN_LENGTH_MAX + 1];
+
+	for (unsigned i = 0; i < cli->argc; i++) {
+		if (!read_domain(cli->argv[i], domain))
+			return false;
+		edit_line(edit, FILE_DOMAINS, 0, domain, domain);
+	}
+	return true;
+}
+
+static bool remove_domains(struct edit *edit, const struct cli *cli)
+{
+	char domain[DOMAIN_LENGTH_MAX + 1];
+
+	for (unsigned i = 0; i < cli->argc; i++) {
+		if (!read_domain(cli->argv[i], domain))
+			return false;
+		if (!edit_line(edit, FILE_DOMAINS, 0, domain, NULL)) {
+			fail("meshctl status", _("%s is not claimed here"), domain);
+			return false;
+		}
+	}
+	return true;
+}
+
+/* Takes the arguments DOMAIN from NAME. */
+static bool add_static_route(struct edit *edit, const struct cli *cli)
+{
+	const char *friend = cli->argv[2];
+	char domain[DOMAIN_LENGTH_MAX + 1], line[DOMAIN_LENGTH_MAX + sizeof " from " + KEY_TEXT_LENGTH];
+	uint8_t key[KEY_SIZE];
+
+	if (!read_domain(cli->argv[0], domain))
+		return false;
+	if (!config_find_friend(&edit->config, friend, key)) {
+		fail("meshctl members", _("there is no friend %s"), friend);
+		return false;
+	}
+	snprintf(line, sizeof line, "%s from %s", domain, friend);
+	edit_line(edit, FILE_DOMAINS, 0, domain, line);
+	return true;
+}
+
 enum status command_claim(struct cli *cli)
 {
-	return change_claims(cli, true,
-	        _("Done. Change nothing in DNS yet. To see what comes next, type: meshctl status\n"));
+	enum status status = apply(cli, add_claims);
+
+	if (status == EXIT_OK)
+		print("%s", _("Done. Do not change DNS yet. For the next step, type: meshctl status\n"));
+	return status;
 }
 
 enum status command_release(struct cli *cli)
 {
-	return change_claims(cli, false,
-	        _("Done. Friends still hand its mail on to this server while its MX names you, for 30 days "
-	          "at most.\n"
-	          "Now set its MX to where its mailboxes are.\n"));
+	enum status status = apply(cli, remove_domains);
+
+	if (status == EXIT_OK)
+		print("%s",
+		        _("Done. Relays still deliver its mail here while its MX names you, for 30 days at "
+		          "most.\nNow point its MX to the server that has its mailboxes.\n"));
+	return status;
 }
 
 enum status command_accept(struct cli *cli)
 {
-	char domain[DOMAIN_LENGTH_MAX + 1], line[DOMAIN_LENGTH_MAX + MEMBER_NAME_BYTES + KEY_TEXT_BYTES];
-	uint8_t key[KEY_SIZE];
-	struct edit edit;
-	enum status status = FAILED;
+	const char *domain = cli->argv[0], *friend = cli->argv[2];
 
-	if (strcmp(cli->words[1], "from") != 0)
-		return USAGE;
-	if (!edit_open(&edit, cli) || !read_domain(cli->words[0], domain)) {
-		;
-	} else if (!config_find_friend(&edit.config, cli->words[2], key)) {
-		fail("meshctl members", _("there is no friend %s"), cli->words[2]);
-	} else {
-		snprintf(line, sizeof line, "%s from %s", domain, cli->words[2]);
-		edit_line(&edit, FILE_DOMAINS, 0, domain, line);
-		status = edit_save(&edit);
-	}
-	if (status == GOOD)
-		tell(_("Done. This server takes mail for %s once %s claims it. To see it, type: meshctl "
-		       "why %s\n"),
-		        domain, cli->words[2], domain);
-	edit_fini(&edit);
+	if (strcmp(cli->argv[1], "from") != 0)
+		return EXIT_USAGE;
+	enum status status = apply(cli, add_static_route);
+
+	if (status == EXIT_OK)
+		print(_("Done. This server accepts mail for %s once %s claims it. To check, type: meshctl "
+		        "why %s\n"),
+		        domain, friend, domain);
 	return status;
 }

@@ -10,10 +10,10 @@
 
 #include "cli/config_edit.h"
 #include "cli/control_client.h"
-#include "cli/identity.h"
+#include "store/identity.h"
 #include "cli/render/text.h"
 #include "cli/tinc.h"
-#include "proto/wire/keyline.h"
+#include "cli/keyline.h"
 
 /* Mail programs wrap lines. So all counts that comes at once. */
 static void read_pasted(char *text, size_t size)
@@ -115,7 +115,7 @@ enum status command_friend(struct cli *cli)
 
 	if (!read_line(cli, &line))
 		return FAILED;
-	if (edit_open(&edit, cli) && identity_read(cli, stderr, own))
+	if (edit_open(&edit, cli) && load_public_key(cli, own))
 		status = put_friend(&edit, &line, own);
 	edit_fini(&edit);
 	return status;
@@ -168,7 +168,7 @@ enum status command_deny(struct cli *cli)
 		;
 	} else if (!find_member(cli, &edit.config, cli->words[0], key, name)) {
 		fail("meshctl members", _("there is no member %s"), cli->words[0]);
-	} else if (identity_read(cli, NULL, own) && memcmp(own, key, KEY_SIZE) == 0) {
+	} else if (identity_load(&cli->paths, own, NULL) == RESULT_OK && memcmp(own, key, KEY_SIZE) == 0) {
 		fail(_("to leave the mesh, type: meshctl leave"), "%s", _("this is this server's own key"));
 	} else {
 		forget_friend(&edit, key);

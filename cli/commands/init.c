@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Commands with which a server begins, and those that run root's shell files.
+ * `meshctl init` creates a member: its key, its configuration and, on request, its VPN.
+ * `meshctl key` prints its key line.
  */
 #include <fcntl.h>
+#include <getopt.h>
 #include <grp.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,400 +13,440 @@
 
 #include "cli/autodetect.h"
 #include "cli/config_edit.h"
-#include "cli/identity.h"
 #include "cli/script.h"
 #include "cli/tinc.h"
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+#include "store/file.h"
+#include "store/identity.h"
 #include "store/tinc_config.h"
 
-/* --- init ------------------------------------------------------------------------------------------------
- */
+#define DEFAULT_NET "mesh"
+#define NEW_VPN "new" /* as vpn_address: create a VPN, and derive the address from the key */
 
-/* The settings that are asked for. Any other may be given, too: --mta exim. What others need of this
- * server, such as relay, is set to yes by its `meshctl setup`. */
+enum { VALUE_SIZE = 300, SETTINGS_MAX = 32, SETTING_NAME_SIZE = 32 };
+
+enum question_id { ASK_NAME, ASK_VPN_ADDRESS, ASK_PUBLIC_ADDRESS, ASK_POOL, QUESTION_COUNT };
+
+/* The settings that init asks for. Any other can be given as an option, such as --mta exim. */
 static const struct question {
-	const char *name;
+	const char *setting;
 	const char *prompt;
-	const char *comment; /* stands behind it in the file */
-	bool is_needed;
-} questions[] = {
-        {"name", N_("A name for this server, as friends will call it"), "", true},
-        {"vpn_address", N_("Its address in the VPN. Is there no VPN yet? new makes one"), "", true},
-        {"public_address",
-                N_("Its public address, where the Internet finds its mail server. None: leave it empty"),
-                N_("where the Internet finds this server"), false},
-        {"pool",
-                N_("The name of your community's zone, such as mx.libre.example. Your friends know it. Not "
-                   "yet: leave it empty"),
-                N_("the zone with the names of all members"), false},
+	const char *comment; /* for the line in meshd.conf; NULL: none */
+	void (*autodetect)(const struct paths *paths, char *out, size_t size); /* NULL: no default */
+	bool is_required;
+} questions[QUESTION_COUNT] = {
+        [ASK_NAME] = {"name", N_("Name of this server, as your friends will see it"), NULL, autodetect_name,
+                true},
+        [ASK_VPN_ADDRESS] = {"vpn_address", N_("Its address in the VPN (\"new\" creates a VPN)"), NULL,
+                autodetect_vpn_address, true},
+        [ASK_PUBLIC_ADDRESS] = {"public_address", N_("Its public IP address (empty if it has none)"),
+                N_("where senders reach this server"), autodetect_public_address, false},
+        [ASK_POOL] = {"pool",
+                N_("Your community's pool zone, such as mx.libre.example (empty if there is none yet)"),
+                N_("the DNS zone with a name for each member"), NULL, false},
 };
-enum { VPN_ADDRESS = 1, QUESTIONS = sizeof questions / sizeof *questions, VALUE_SIZE = 300 };
-
-/* Instead of an address: one is made, with a VPN. */
-#define NEW_VPN "new"
 
 struct answers {
-	char values[QUESTIONS][VALUE_SIZE];
-	char *others;  /* lines of other settings */
-	bool is_asked; /* a person is there */
+	char values[QUESTION_COUNT][VALUE_SIZE];
+	bool is_given[QUESTION_COUNT];   /* by an option, perhaps as "": neither detected nor asked */
+	char *extra_lines;               /* of meshd.conf, from the other options; to be freed */
+	bool has_mta, has_test_networks; /* among those */
+	bool is_interactive;
 };
 
-/* Is that line good, whatever else is in the file? */
-static bool is_good_line(const char *name, const char *value, struct fault *fault)
-{
-	char line[VALUE_SIZE + 64];
-	const char *const texts[FILES] = {line};
-	struct config config;
-	bool good;
+/* --- Options and questions --- */
 
-	if (strcmp(name, "vpn_address") == 0 && strcmp(value, NEW_VPN) == 0)
+/* Checks one line of meshd.conf by itself. Errors that concern the whole file are ignored. */
+static bool is_valid_setting(const char *setting, const char *value, struct config_error *error)
+{
+	char line[SETTING_NAME_SIZE + VALUE_SIZE];
+	const char *const texts[CONFIG_FILE_COUNT] = {[FILE_CONF] = line};
+	struct config config;
+
+	if (strcmp(setting, "vpn_address") == 0 && strcmp(value, NEW_VPN) == 0)
 		return true;
-	snprintf(line, sizeof line, "%s %s\n", name, value);
-	good = config_parse(texts, &config, fault) == RESULT_OK || fault->line == 0;
+	snprintf(line, sizeof line, "%s %s", setting, value);
+	enum result result = config_parse(texts, &config, error);
+
 	config_fini(&config);
-	return good;
+	return result == RESULT_OK || error->line == 0;
 }
 
-/* --vpn-address 10.66.0.21, or --vpn_address=10.66.0.21 */
-static bool take_option(struct answers *answers, const char *option, const char *value, FILE *others)
+static enum status fail_setting(const struct cli *cli, const struct config_error *error)
 {
-	char name[64];
-	struct fault fault;
+	return fail(config_error_remedy(&cli->paths, error).text, "%s", config_error_reason(error).text);
+}
 
-	snprintf(name, sizeof name, "%.60s", option + 2);
-	for (char *at = name; *at != '\0'; at++)
-		*at = *at == '-' ? '_' : *at;
-	if (value == NULL || strpbrk(value, "\n#") != NULL) {
-		fail("", _("%s needs a value"), option);
+static enum status take_option(
+        const struct cli *cli, struct answers *answers, const char *setting, const char *value, FILE *extra)
+{
+	struct config_error error;
+
+	if (strpbrk(value, "\n#") != NULL || strlen(value) >= VALUE_SIZE)
+		return fail("", _("the value of %s must be one short line without #"), setting);
+	if (value[0] != '\0' && !is_valid_setting(setting, value, &error))
+		return fail_setting(cli, &error);
+	for (enum question_id id = 0; id < QUESTION_COUNT; id++) {
+		if (strcmp(questions[id].setting, setting) == 0) {
+			snprintf(answers->values[id], VALUE_SIZE, "%s", value);
+			answers->is_given[id] = true;
+			return EXIT_OK;
+		}
+	}
+	if (value[0] != '\0') {
+		fprintf(extra, "%s %s\n", setting, value);
+		answers->has_mta |= strcmp(setting, "mta") == 0;
+		answers->has_test_networks |= strcmp(setting, "test_networks") == 0;
+	}
+	return EXIT_OK;
+}
+
+/* An option for each setting, with "-" for "_", and --yes. getopt_long() returns these codes. */
+enum { OPTION_YES = 256, OPTION_FIRST_SETTING };
+
+struct option_table {
+	char names[SETTINGS_MAX][SETTING_NAME_SIZE];
+	struct option options[SETTINGS_MAX + 2];
+};
+
+static void build_option_table(struct option_table *table)
+{
+	*table = (struct option_table){.options[0] = {"yes", no_argument, NULL, OPTION_YES}};
+	for (unsigned i = 0; i < SETTINGS_MAX && config_setting_name(i) != NULL; i++) {
+		char *name = table->names[i];
+
+		snprintf(name, SETTING_NAME_SIZE, "%s", config_setting_name(i));
+		for (char *at = strchr(name, '_'); at != NULL; at = strchr(at, '_'))
+			*at = '-';
+		table->options[i + 1] =
+		        (struct option){name, required_argument, NULL, OPTION_FIRST_SETTING + (int)i};
+	}
+}
+
+static enum status parse_options(const struct cli *cli, struct answers *answers)
+{
+	char **argv = cli->argv - 1; /* from the command's name, as getopt_long() expects */
+	struct option_table table;
+	size_t size;
+	FILE *extra = open_memstream(&answers->extra_lines, &size);
+	enum status status = EXIT_OK;
+	int option;
+
+	MEMORY(extra != NULL);
+	build_option_table(&table);
+	answers->is_interactive = isatty(STDIN_FILENO);
+	optind = 0;
+	while (status == EXIT_OK &&
+	        (option = getopt_long((int)cli->argc + 1, argv, "-:", table.options, NULL)) != -1) {
+		if (option == OPTION_YES)
+			answers->is_interactive = false;
+		else if (option >= OPTION_FIRST_SETTING)
+			status = take_option(cli, answers,
+			        config_setting_name((unsigned)(option - OPTION_FIRST_SETTING)), optarg,
+			        extra);
+		else if (option == ':')
+			status = fail("", _("%s needs a value"), argv[optind - 1]);
+		else
+			status = fail(_("see the settings in: man meshd.conf"),
+			        _("init has no option \"%s\""), argv[optind - 1]);
+	}
+	MEMORY(fclose(extra) == 0);
+	return status;
+}
+
+/* Returns true if the answer is acceptable; otherwise prints why, if that is not obvious. */
+static bool check_answer(const struct answers *answers, enum question_id id, const char *answer)
+{
+	struct config_error error;
+	struct address address;
+
+	if (answer[0] == '\0')
+		return !questions[id].is_required;
+	if (!is_valid_setting(questions[id].setting, answer, &error)) {
+		print("%s\n", config_error_reason(&error).text);
 		return false;
 	}
-	if (value[0] != '\0' && !is_good_line(name, value, &fault)) {
-		fail(fault.remedy, "%s", fault.text);
+	if (id == ASK_PUBLIC_ADDRESS && !answers->has_test_networks &&
+	        address_parse(answer, strlen(answer), &address) == RESULT_OK &&
+	        !address_is_global(&address)) {
+		print(_("%s is not a public address. Use the external address of your router.\n"), answer);
 		return false;
 	}
-	for (unsigned i = 0; i < QUESTIONS; i++) {
-		if (strcmp(questions[i].name, name) != 0)
-			continue;
-		snprintf(answers->values[i], VALUE_SIZE, "%s", value[0] != '\0' ? value : "-");
-		return true;
-	}
-	if (value[0] != '\0')
-		fprintf(others, "%s %s\n", name, value);
 	return true;
 }
 
-static bool ask(const struct question *question, char value[VALUE_SIZE], const char *others)
+/* Asks until the answer is acceptable; an empty one takes the default. Returns false at end of input. */
+static bool ask(struct answers *answers, enum question_id id)
 {
-	char line[VALUE_SIZE];
-	struct fault fault;
-	struct address address;
+	char *value = answers->values[id];
+	char answer[VALUE_SIZE];
 
-	for (;;) {
-		printf("%s%s%s%s: ", _(question->prompt), value[0] != '\0' ? " [" : "", value,
-		        value[0] != '\0' ? "]" : "");
-		fflush(stdout);
-		if (fgets(line, sizeof line, stdin) == NULL)
-			return false;
-		line[strcspn(line, "\r\n#")] = '\0';
-		if (line[0] == '\0')
-			snprintf(line, sizeof line, "%s", value);
-		if (line[0] == '\0' && !question->is_needed)
-			return true;
-		if (line[0] == '\0')
-			continue;
-		if (!is_good_line(question->name, line, &fault)) {
-			tell("%s\n", fault.text);
-		} else if (strcmp(question->name, "public_address") == 0 &&
-		           address_parse(line, strlen(line), &address) == RESULT_OK &&
-		           !address_is_global(&address) &&
-		           others[0] == '\0') { /* they may have test_networks */
-			tell(_("%s is an address inside your network. The Internet finds you at that of "
-			       "your router\n"),
-			        line);
-		} else {
-			memcpy(value, line, sizeof line);
-			return true;
-		}
-	}
-}
-
-static bool take_answers(const struct cli *cli, struct answers *answers)
-{
-	size_t length;
-	FILE *others = open_memstream(&answers->others, &length);
-	bool good = true;
-
-	answers->is_asked = isatty(STDIN_FILENO);
-	for (unsigned i = 0; i < cli->count && good; i++) {
-		if (strcmp(cli->words[i], "--yes") == 0) {
-			answers->is_asked = false;
-		} else if (strncmp(cli->words[i], "--", 2) == 0) {
-			good = take_option(answers, cli->words[i],
-			        i + 1 < cli->count ? cli->words[i + 1] : NULL, others);
-			i++;
-		} else {
-			fail("meshctl init --name luz", _("init doesn't know \"%s\""), cli->words[i]);
-			good = false;
-		}
-	}
-	fclose(others);
-	for (unsigned i = 0; i < QUESTIONS && good; i++) {
-		char *value = answers->values[i];
-
-		if (strcmp(value, "-") == 0) {
-			value[0] = '\0';
-			continue;
-		}
+	do {
 		if (value[0] != '\0')
-			continue;
-		autodetect_setting(cli->paths.net, questions[i].name, value, VALUE_SIZE);
-		if (i == VPN_ADDRESS && value[0] == '\0' && answers->is_asked &&
-		        !tinc_config_exists(&cli->paths))
-			snprintf(value, VALUE_SIZE, NEW_VPN);
-		if (answers->is_asked)
-			good = ask(&questions[i], value, answers->others);
-		if (value[0] == '\0' && questions[i].is_needed && good) {
-			if (i == VPN_ADDRESS)
-				fail(_("start the VPN. Is there none yet? Then type: meshctl init "
-				       "--vpn-address new"),
-				        "%s", _("this server's address in the VPN isn't found"));
-			else
-				fail("meshctl init --name luz", "%s", _("this server needs a name"));
-			good = false;
-		}
-	}
-	return good;
+			print("%s [%s]: ", _(questions[id].prompt), value);
+		else
+			print("%s: ", _(questions[id].prompt));
+		fflush(stdout);
+		if (fgets(answer, sizeof answer, stdin) == NULL)
+			return false;
+		answer[strcspn(answer, "\r\n#")] = '\0';
+		if (answer[0] == '\0')
+			memcpy(answer, value, VALUE_SIZE);
+	} while (!check_answer(answers, id, answer));
+	memcpy(value, answer, VALUE_SIZE);
+	return true;
 }
 
-static char *write_conf(const struct answers *answers)
+/* Fills in what no option has given, by detection and, on a terminal, by asking. */
+static enum status complete_answers(const struct cli *cli, struct answers *answers)
+{
+	for (enum question_id id = 0; id < QUESTION_COUNT; id++) {
+		char *value = answers->values[id];
+
+		if (answers->is_given[id])
+			continue;
+		if (questions[id].autodetect != NULL)
+			questions[id].autodetect(&cli->paths, value, VALUE_SIZE);
+		if (!answers->is_interactive)
+			continue;
+		if (id == ASK_VPN_ADDRESS && value[0] == '\0' && !tinc_config_exists(&cli->paths))
+			snprintf(value, VALUE_SIZE, NEW_VPN);
+		if (!ask(answers, id))
+			return EXIT_FAILED;
+	}
+	if (answers->values[ASK_NAME][0] == '\0')
+		return fail("meshctl init --name luz", "%s", _("this server needs a name"));
+	if (answers->values[ASK_VPN_ADDRESS][0] == '\0')
+		return fail(_("start the VPN. If there is none yet, type: meshctl init --vpn-address new"),
+		        "%s", _("no VPN address was found on this machine"));
+	return EXIT_OK;
+}
+
+/* --- Files --- */
+
+/* Returns the text of meshd.conf, which the caller frees. */
+static char *render_conf(const struct answers *answers)
 {
 	char *text = NULL;
-	size_t length;
-	FILE *out = open_memstream(&text, &length);
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
 
-	fputs(_("# What you decide for this server. meshd reads it again when it changes. All settings: "
-	        "man meshd.conf\n"),
+	MEMORY(out != NULL);
+	fputs(_("# Settings of this server: see man meshd.conf. meshd reloads this file when it changes.\n"),
 	        out);
-	for (unsigned i = 0; i < QUESTIONS; i++) {
-		const char *after = translate(questions[i].comment);
+	for (enum question_id id = 0; id < QUESTION_COUNT; id++) {
+		const struct question *question = &questions[id];
+		const char *value = answers->values[id];
 
-		if (answers->values[i][0] != '\0')
-			fprintf(out, after[0] != '\0' ? "%-15s %-17s # %s\n" : "%-15s %s%s\n",
-			        questions[i].name, answers->values[i], after);
+		if (value[0] != '\0' && question->comment != NULL)
+			fprintf(out, "%-15s %-17s # %s\n", question->setting, value, _(question->comment));
+		else if (value[0] != '\0')
+			fprintf(out, "%-15s %s\n", question->setting, value);
 	}
-	if (autodetect_mta() != MAIL_SERVER_POSTFIX && strstr(answers->others, "mta ") == NULL)
+	if (!answers->has_mta && autodetect_mta() != MTA_POSTFIX)
 		fprintf(out, "%-15s %s\n", "mta", mta_names[autodetect_mta()]);
-	fputs(answers->others, out);
-	fclose(out);
+	fputs(answers->extra_lines, out);
+	MEMORY(fclose(out) == 0);
 	return text;
 }
 
-/* What is there already stays. */
-static enum status write_files(const struct cli *cli, struct answers *answers, unsigned group)
+/* Writes those of the four files that do not exist. meshd.conf comes last, since it marks init as done. */
+static enum status write_config(const struct cli *cli, int directory, const char *conf)
 {
-	const char *texts[FILES] = {NULL,
-	        _("# Friends, a line each: NAME KEY ADDRESS PORT. Added by: meshctl friend\n"),
-	        _("# Domains whose mailboxes are here, a line each. Added by: meshctl claim\n"),
-	        _("# Keys for which this server does nothing. Added by: meshctl deny\n")};
-	char *vpn = answers->values[VPN_ADDRESS], *conf;
-	struct config config = {.ingress_port = 0};
-	struct fault fault = {.text = ""};
-	uint8_t key[KEY_SIZE];
-	struct stat stat;
-	int directory;
-	bool good;
+	const char *const texts[CONFIG_FILE_COUNT] = {
+	        [FILE_CONF] = conf,
+	        [FILE_FRIENDS] =
+	                _("# One friend per line: NAME KEY ADDRESS PORT. Added by: meshctl friend\n"),
+	        [FILE_DOMAINS] =
+	                _("# One domain per line, with its mailboxes here. Added by: meshctl claim\n"),
+	        [FILE_DENIED] = _("# One denied key per line. Added by: meshctl deny\n"),
+	};
+	struct config config;
+	struct config_error error;
+	enum result result = config_parse(texts, &config, &error);
 
-	for (char *at = strchr(cli->paths.etc + 1, '/'); at != NULL; at = strchr(at + 1, '/')) {
-		*at = '\0';
-		mkdir(cli->paths.etc, 0755);
-		*at = '/';
-	}
-	mkdir(cli->paths.etc, 0755);
-	directory = directory_open(cli);
-	if (directory < 0)
-		return FAILED;
-	good = identity_create(directory, group) && identity_read(cli, stderr, key);
-	if (good && strcmp(vpn, NEW_VPN) == 0) {
-		struct address address = vpn_address_of(key);
-
-		snprintf(vpn, VALUE_SIZE, "%s", address_text(&address).text);
-	}
-	texts[FILE_CONF] = conf = write_conf(answers);
-	good = good && config_parse(texts, &config, &fault) == RESULT_OK;
 	config_fini(&config);
-	for (unsigned i = FILES; i-- > 0 && good;)
-		good = fstatat(directory, file_names[i], &stat, AT_SYMLINK_NOFOLLOW) == 0 ||
-		       file_replace(directory, file_names[i], texts[i], NULL, 0644, (gid_t)-1);
-	close(directory);
-	free(conf);
-	return good                    ? GOOD
-	       : fault.text[0] != '\0' ? fail(fault.remedy, "%s", fault.text)
-	                               : fail_file(cli->paths.etc);
+	if (result != RESULT_OK)
+		return fail_setting(cli, &error);
+	for (unsigned file = CONFIG_FILE_COUNT; file-- > 0;) {
+		const char *name = config_file_names[file];
+		struct stat status;
+
+		if (fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW) != 0 &&
+		        !file_replace(directory, name, texts[file], FILE_ACCESS(0644)))
+			return fail_file(path_join(cli->paths.etc, name).text);
+	}
+	return EXIT_OK;
 }
 
-/* With a prefix it is a test. Without systemd the operator starts it. It may run already, with another key.
- */
-static void start(const struct cli *cli)
+/* Works like `mkdir -p`. A failure shows when the directory is opened. */
+static void make_directories(const char *directory)
 {
-	char unit[64];
-	const char *const enable[] = {"systemctl", "enable", unit, NULL}, *const restart[] = {"systemctl",
-	                                                                          "restart", unit, NULL};
+	struct path path = path_join(directory, "");
+
+	for (char *slash = strchr(path.text + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+		*slash = '\0';
+		mkdir(path.text, 0755);
+		*slash = '/';
+	}
+}
+
+static bool wants_new_vpn(const struct answers *answers)
+{
+	return strcmp(answers->values[ASK_VPN_ADDRESS], NEW_VPN) == 0;
+}
+
+static enum status write_key_and_config(
+        const struct cli *cli, int directory, struct answers answers, gid_t group)
+{
+	uint8_t key[KEY_SIZE];
+
+	if (!identity_create(directory, group))
+		return fail_file(cli->paths.etc);
+	if (!load_public_key(cli, key))
+		return EXIT_FAILED;
+	if (wants_new_vpn(&answers)) {
+		struct address address = vpn_address_of(key);
+
+		snprintf(answers.values[ASK_VPN_ADDRESS], VALUE_SIZE, "%s", address_text(&address).text);
+	}
+	char *conf = render_conf(&answers);
+	enum status status = write_config(cli, directory, conf);
+
+	free(conf);
+	return status;
+}
+
+/* Creates what is missing in /etc/meshd/NET. `group` may read the key. */
+static enum status create_files(const struct cli *cli, const struct answers *answers, gid_t group)
+{
+	if (wants_new_vpn(answers) && tinc_config_exists(&cli->paths))
+		return fail(_("start it, then type: meshctl init"), _("tinc already has a net %s"),
+		        cli->paths.net);
+	make_directories(cli->paths.etc);
+	int directory = config_directory_open(cli);
+
+	if (directory < 0)
+		return EXIT_FAILED;
+	enum status status = write_key_and_config(cli, directory, *answers, group);
+
+	close(directory);
+	return status;
+}
+
+/* --- Commands --- */
+
+static bool is_test(const struct cli *cli)
+{
+	return cli->paths.prefix[0] != '\0';
+}
+
+/* Uses "restart", since meshd may already be running with another key. */
+static void start_daemon(const struct cli *cli)
+{
+	char unit[sizeof "meshd@" + NET_NAME_MAX];
+	const char *const enable[] = {"systemctl", "enable", unit, NULL};
+	const char *const restart[] = {"systemctl", "restart", unit, NULL};
 
 	snprintf(unit, sizeof unit, "meshd@%s", cli->paths.net);
-	if (cli->paths.prefix[0] != '\0' || access("/run/systemd/system", F_OK) != 0)
-		tell(_("Start it: meshd --net %s\n"), cli->paths.net);
+	if (is_test(cli) || access("/run/systemd/system", F_OK) != 0)
+		print(_("To start meshd, type: meshd --net %s\n"), cli->paths.net);
 	else if (run(enable, NULL) == 0 && run(restart, NULL) == 0)
-		tell("%s", _("meshd runs now, and from now on at each start of this machine.\n"));
+		print("%s", _("meshd is running, and will start at every boot.\n"));
 	else
-		tell(_("meshd doesn't start. To see why, type: journalctl -u %s\n"), unit);
+		print(_("meshd did not start. To see why, type: journalctl -u %s\n"), unit);
+}
+
+/* Creates the VPN if asked to, starts meshd, and prints the next steps. */
+static enum status bring_up(const struct cli *cli, bool needs_vpn)
+{
+	struct config config;
+	uint8_t key[KEY_SIZE];
+	enum status status = load_config(cli, &config) && load_public_key(cli, key) ? EXIT_OK : EXIT_FAILED;
+
+	if (status == EXIT_OK && needs_vpn)
+		status = vpn_create(cli, &config);
+	if (status == EXIT_OK) {
+		print(_("This server is %s in the net %s. Its files are in %s\n"), config.settings.name,
+		        cli->paths.net, cli->paths.etc);
+		start_daemon(cli);
+		print("%s", _("Give this key line to a friend, who pastes it into: meshctl friend\n"));
+		vpn_print_key_line(cli, &config, key);
+		print("%s", _("Then paste your friend's key line into: meshctl friend\n"));
+	}
+	config_fini(&config);
+	return status;
+}
+
+static enum status create_member(const struct cli *cli, gid_t group)
+{
+	struct answers answers = {0};
+	enum status status = parse_options(cli, &answers);
+
+	if (status == EXIT_OK)
+		status = complete_answers(cli, &answers);
+	if (status == EXIT_OK)
+		status = create_files(cli, &answers, group);
+	if (status == EXIT_OK) {
+		status = bring_up(cli, wants_new_vpn(&answers));
+		/* Without meshd.conf, init can be repeated with other answers. */
+		if (status != EXIT_OK && wants_new_vpn(&answers))
+			unlink(path_join(cli->paths.etc, config_file_names[FILE_CONF]).text);
+	}
+	free(answers.extra_lines);
+	return status;
+}
+
+static bool member_exists(const struct cli *cli)
+{
+	return access(path_join(cli->paths.etc, config_file_names[FILE_CONF]).text, F_OK) == 0 &&
+	       access(path_join(cli->paths.etc, IDENTITY_FILE).text, F_OK) == 0;
+}
+
+/* Returns true if an earlier init was interrupted after writing the files, and before creating the VPN. */
+static bool was_interrupted(const struct cli *cli)
+{
+	struct config config;
+	bool is_unfinished = load_config(cli, &config) && vpn_is_unfinished(&cli->paths, &config);
+
+	config_fini(&config);
+	return is_unfinished;
 }
 
 enum status command_init(struct cli *cli)
 {
 	const struct group *group = getgrnam("meshd");
-	struct answers answers = {.others = NULL};
-	struct config config = {.ingress_port = 0};
-	uint8_t key[KEY_SIZE];
-	enum status status = FAILED;
-	bool is_new_vpn = false, is_there;
 
-	if (cli->paths.net[0] == '\0')
-		autodetect_net(&cli->paths);
-	is_there = access(path_of(cli->paths.etc, "meshd.conf"), F_OK) == 0 &&
-	           access(path_of(cli->paths.etc, "key"), F_OK) == 0;
-	if (is_there && load_config(cli, &config))
-		is_new_vpn = vpn_is_unfinished(&cli->paths, &config);
-	config_fini(&config);
-	if (is_there && !is_new_vpn)
-		return fail("meshctl key",
-		        _("this server is in the net %s already. What you decide for it stands in %s"),
+	if (cli->paths.net[0] == '\0') {
+		struct net_list nets = autodetect_nets(cli->paths.prefix, "tinc");
+
+		paths_init(&cli->paths, cli->paths.prefix, nets.count == 1 ? nets.names : DEFAULT_NET);
+	}
+	bool exists = member_exists(cli);
+
+	if (exists && !was_interrupted(cli))
+		return fail("meshctl key", _("this server is already in the net %s. Its files are in %s"),
 		        cli->paths.net, cli->paths.etc);
-	if (geteuid() != 0 && cli->paths.prefix[0] == '\0')
-		return fail(_("type it as root"), _("only root can write into %s"), cli->paths.etc);
-	if (group == NULL && cli->paths.prefix[0] == '\0')
-		return fail("systemd-sysusers", "%s", _("there is no group meshd"));
-	if (is_there) {
-		status = GOOD;
-	} else if (take_answers(cli, &answers)) {
-		is_new_vpn = strcmp(answers.values[VPN_ADDRESS], NEW_VPN) == 0;
-		if (is_new_vpn && tinc_config_exists(&cli->paths))
-			fail(_("start it, then type: meshctl init"), _("tinc has a net %s already"),
-			        cli->paths.net);
-		else
-			status = write_files(
-			        cli, &answers, group != NULL && geteuid() == 0 ? group->gr_gid : (gid_t)-1);
-	}
-	if (status == GOOD && (!load_config(cli, &config) || !identity_read(cli, stderr, key)))
-		status = FAILED;
-	if (status == GOOD && is_new_vpn) {
-		status = vpn_create(cli, &config);
-		if (status != GOOD && !is_there)
-			unlink(path_of(cli->paths.etc, "meshd.conf")); /* so that init can be typed again */
-	}
-	if (status == GOOD) {
-		tell(_("This server is %s in the net %s. Its files are in %s\n"), config.settings.name,
-		        cli->paths.net, cli->paths.etc);
-		start(cli);
-		tell("%s",
-		        _("Give this line to a friend who has meshd. There it goes into: meshctl friend\n"));
-		vpn_print_key_line(cli, &config, key);
-		tell("%s", _("Then take your friend's line: meshctl friend\n"));
-	}
-	config_fini(&config);
-	free(answers.others);
-	return status;
+	if (geteuid() != 0 && !is_test(cli))
+		return fail(_("type it as root"), _("only root can write to %s"), cli->paths.etc);
+	if (group == NULL && !is_test(cli))
+		return fail("systemd-sysusers", "%s", _("the group meshd does not exist"));
+	if (exists)
+		return bring_up(cli, true);
+	return create_member(cli, group != NULL && geteuid() == 0 ? group->gr_gid : (gid_t)-1);
 }
 
 enum status command_key(struct cli *cli)
 {
 	struct config config;
 	uint8_t key[KEY_SIZE];
-	bool good = load_config(cli, &config) && identity_read(cli, stderr, key);
+	bool is_loaded = load_config(cli, &config) && load_public_key(cli, key);
 
-	if (good)
+	if (is_loaded)
 		vpn_print_key_line(cli, &config, key);
-	if (good && isatty(STDOUT_FILENO))
-		tell("%s", _("Give this line to a friend. There it goes into: meshctl friend\n"));
+	if (is_loaded && isatty(STDOUT_FILENO))
+		print("%s", _("Give this key line to a friend, who pastes it into: meshctl friend\n"));
 	config_fini(&config);
-	return good ? GOOD : FAILED;
-}
-
-/* --- root's shell files ----------------------------------------------------------------------------------
- */
-
-enum status command_setup(struct cli *cli)
-{
-	static const char *const parts[] = {"relay", "home", "out", "dns", "tinc"};
-	struct config config;
-	enum status status = FAILED;
-	bool is_part = false;
-
-	for (unsigned i = 0; i < sizeof parts / sizeof *parts; i++)
-		is_part |= strcmp(cli->words[0], parts[i]) == 0;
-	if (!is_part)
-		return USAGE;
-	if (load_config(cli, &config))
-		status = script_setup(cli, &config, cli->words[0]);
-	if (status == GOOD && isatty(STDOUT_FILENO))
-		fprintf(stderr,
-		        _("\nNothing is done yet. To see what is missing, type as root: meshctl setup %s | "
-		          "sh -s -- --check\nTo do it: meshctl setup %s | sh\n"),
-		        cli->words[0], cli->words[0]);
-	config_fini(&config);
-	return status;
-}
-
-static enum status run_file(struct cli *cli, const char *file)
-{
-	const char *const words[] = {cli->count > 0 ? cli->words[0] : NULL, NULL};
-	struct config config;
-	enum status status = FAILED;
-
-	if (load_config(cli, &config))
-		status = script_run(cli, &config, file, words);
-	config_fini(&config);
-	return status;
-}
-
-enum status command_doctor(struct cli *cli)
-{
-	return run_file(cli, "doctor.sh");
-}
-
-enum status command_undo(struct cli *cli)
-{
-	return run_file(cli, "undo.sh");
-}
-
-enum status command_copy(struct cli *cli)
-{
-	char root[PATH_SIZE], etc[PATH_SIZE], tinc[PATH_SIZE], path[PATH_SIZE];
-	const char *arguments[] = {"tar", "-C", root, "-cpf", cli->words[0], etc, tinc, NULL};
-
-	snprintf(root, sizeof root, "%s/", cli->paths.prefix);
-	snprintf(etc, sizeof etc, "etc/meshd/%s", cli->paths.net);
-	snprintf(tinc, sizeof tinc, "etc/tinc/%s", cli->paths.net);
-	snprintf(path, sizeof path, "%.100s/%.100s", cli->paths.prefix, tinc);
-	if (access(path, F_OK) != 0)
-		arguments[6] = NULL;
-	if (access(path_of(cli->paths.etc, "key"), R_OK) != 0)
-		return fail_file(path_of(cli->paths.etc, "key"));
-	if (access(cli->words[0], F_OK) == 0)
-		return fail(_("take another name"), _("%s is there already"), cli->words[0]);
-	umask(077);
-	if (run(arguments, NULL) != 0)
-		return fail("", _("%s couldn't be written"), cli->words[0]);
-	snprintf(path, sizeof path, arguments[6] != NULL ? "tinc@%s meshd@%s" : "%.0smeshd@%s",
-	        cli->paths.net, cli->paths.net);
-	tell(_("%s has this server's secret key. Keep it at another place, where nobody else can read it.\n"
-	       "It doesn't have your mailboxes, nor the other settings of your mail server.\n"
-	       "If this server dies: install the same packages on a new one, and set up its mail server. "
-	       "There type as root:\n"
-	       "  tar -C / -xpf %s\n"
-	       "  systemctl enable %s && systemctl restart %s\n"
-	       "  meshctl doctor\n"
-	       "Never let two servers run with the same key.\n"),
-	        cli->words[0], cli->words[0], path, path);
-	if (arguments[6] == NULL)
-		tell("%s", _("The keys of your VPN aren't in it, either. Keep a copy of them, too.\n"));
-	return GOOD;
+	return is_loaded ? EXIT_OK : EXIT_FAILED;
 }

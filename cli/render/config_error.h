@@ -6,9 +6,7 @@
 
 #include <jansson.h>
 
-struct config_message {
-	char text[2048];
-};
+#include "store/config_error.h"
 
 struct rendered_config_error {
 	struct config_message message; /* "PATH, line N: REASON" */

@@ -2,15 +2,13 @@
 #include "proto/types/address.h"
 
 #include <arpa/inet.h>
-#include <stdio.h>
+#include <limits.h>
 #include <string.h>
 
+#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
-#include "proto/util/lines.h"
 
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
-
-/* Whether the first bits are those of pattern, which is a whole number of bytes or more. */
+/* Returns true if the first `bits` bits of both are equal. */
 static bool bits_equal(const uint8_t *bytes, const uint8_t *pattern, unsigned bits)
 {
 	unsigned rest = bits % 8;
@@ -29,55 +27,33 @@ static bool is_mapped(const struct address *address)
 	return address->length == ADDRESS_V6_BYTES && bits_equal(address->bytes, mapped, 96);
 }
 
-/* The one reader of literals: fills out, or says what is wrong. */
-static const char *address_read(const char *text, size_t length, struct address *out)
-{
-	char copy[ADDRESS_TEXT_BYTES];
-	bool v6 = length > 0 && memchr(text, ':', length) != NULL;
-
-	if (length == 0)
-		return "it is empty. Write an IP address, such as 10.66.0.21";
-	if (length >= sizeof copy || memchr(text, '\0', length) != NULL)
-		return "it isn't an IP address. Write one such as 10.66.0.21 or fd66::21";
-	memcpy(copy, text, length);
-	copy[length] = '\0';
-	memset(out, 0, sizeof *out);
-	out->length = v6 ? ADDRESS_V6_BYTES : ADDRESS_V4_BYTES;
-	if (inet_pton(v6 ? AF_INET6 : AF_INET, copy, out->bytes) != 1)
-		return "it isn't an IP address. Write one such as 10.66.0.21 or fd66::21, no host name";
-	if (is_mapped(out))
-		return "it is an IPv4 address written as IPv6. Write it as IPv4";
-	return NULL;
-}
-
 enum result address_parse(const char *text, size_t length, struct address *out)
 {
-	struct address read;
+	char literal[ADDRESS_TEXT_BYTES];
+	uint8_t bytes[ADDRESS_V6_BYTES];
 
-	if (address_read(text, length, &read) != NULL)
+	if (length == 0 || length >= sizeof literal || memchr(text, '\0', length) != NULL)
 		return RESULT_MALFORMED;
-	*out = read;
-	return RESULT_OK;
-}
+	memcpy(literal, text, length);
+	literal[length] = '\0';
+	bool is_v6 = strchr(literal, ':') != NULL;
 
-const char *address_fault(const char *text, size_t length)
-{
-	struct address read;
-
-	return address_read(text, length, &read);
+	if (inet_pton(is_v6 ? AF_INET6 : AF_INET, literal, bytes) != 1)
+		return RESULT_MALFORMED;
+	return address_decode(bytes, is_v6 ? ADDRESS_V6_BYTES : ADDRESS_V4_BYTES, out);
 }
 
 enum result address_decode(const uint8_t *bytes, size_t length, struct address *out)
 {
-	struct address read = {0};
+	struct address address = {0};
 
 	if (length != ADDRESS_V4_BYTES && length != ADDRESS_V6_BYTES)
 		return RESULT_MALFORMED;
-	read.length = (uint8_t)length;
-	memcpy(read.bytes, bytes, length);
-	if (is_mapped(&read))
+	address.length = (uint8_t)length;
+	memcpy(address.bytes, bytes, length);
+	if (is_mapped(&address))
 		return RESULT_MALFORMED;
-	*out = read;
+	*out = address;
 	return RESULT_OK;
 }
 
@@ -98,56 +74,57 @@ int address_compare(const struct address *a, const struct address *b)
 	return memcmp(a->bytes, b->bytes, a->length);
 }
 
-static const struct prefix loopback[] = {
-        {{ADDRESS_V4_BYTES, {127}}, 8},
-        {{ADDRESS_V6_BYTES, {[15] = 1}}, 128},
-};
+#define V4(bits, ...) {{ADDRESS_V4_BYTES, {__VA_ARGS__}}, bits}
+#define V6(bits, ...) {{ADDRESS_V6_BYTES, {__VA_ARGS__}}, bits}
+
+static const struct prefix loopback[] = {V4(8, 127), V6(128, [15] = 1)};
 
 static const struct prefix unusable[] = {
-        {{ADDRESS_V4_BYTES, {0}}, 8},           /* RFC 1122 §3.2.1.3: this network, unspecified */
-        {{ADDRESS_V4_BYTES, {224}}, 4},         /* multicast */
-        {{ADDRESS_V4_BYTES, {240}}, 4},         /* RFC 1112 §4: reserved; broadcast */
-        {{ADDRESS_V6_BYTES, {0}}, 96},          /* unspecified, IPv4-compatible; ::1 is asked before */
-        {{ADDRESS_V6_BYTES, {0xfe, 0x80}}, 10}, /* RFC 4291 §2.5.6: link-local */
-        {{ADDRESS_V6_BYTES, {0xff}}, 8},        /* multicast */
+        V4(8, 0),           /* "this network", unspecified (RFC 1122 3.2.1.3) */
+        V4(4, 224),         /* multicast */
+        V4(4, 240),         /* reserved, broadcast (RFC 1112 4) */
+        V6(96, 0),          /* unspecified, IPv4-compatible */
+        V6(10, 0xfe, 0x80), /* link-local (RFC 4291 2.5.6) */
+        V6(8, 0xff),        /* multicast */
 };
 
-/* RFC 6890 and what was added to its registries, besides those above. */
-static const struct prefix special[] = {
-        {{ADDRESS_V4_BYTES, {10}}, 8},         /* private */
-        {{ADDRESS_V4_BYTES, {100, 64}}, 10},   /* shared behind providers' translators */
-        {{ADDRESS_V4_BYTES, {169, 254}}, 16},  /* link-local */
-        {{ADDRESS_V4_BYTES, {172, 16}}, 12},   /* private */
-        {{ADDRESS_V4_BYTES, {192, 0, 0}}, 24}, /* of protocols */
-        {{ADDRESS_V4_BYTES, {192, 0, 2}}, 24}, /* documentation */
-        {{ADDRESS_V4_BYTES, {192, 88, 99}}, 24}, {{ADDRESS_V4_BYTES, {192, 168}}, 16}, /* private */
-        {{ADDRESS_V4_BYTES, {198, 18}}, 15},                                           /* benchmarks */
-        {{ADDRESS_V4_BYTES, {198, 51, 100}}, 24},                                      /* documentation */
-        {{ADDRESS_V4_BYTES, {203, 0, 113}}, 24},                                       /* documentation */
-        {{ADDRESS_V6_BYTES, {0x20, 0x01}}, 23},             /* of protocols, and tunnels */
-        {{ADDRESS_V6_BYTES, {0x20, 0x01, 0x0d, 0xb8}}, 32}, /* documentation */
-        {{ADDRESS_V6_BYTES, {0x20, 0x02}}, 16},             /* tunnels */
-        {{ADDRESS_V6_BYTES, {0x3f, 0xff}}, 20},             /* documentation */
+/* The rest of IANA's special-purpose registries (RFC 6890). */
+static const struct prefix special_purpose[] = {
+        V4(8, 10),                      /* private */
+        V4(10, 100, 64),                /* carrier-grade NAT */
+        V4(16, 169, 254),               /* link-local */
+        V4(12, 172, 16),                /* private */
+        V4(24, 192, 0, 0),              /* IETF protocol assignments */
+        V4(24, 192, 0, 2),              /* documentation */
+        V4(24, 192, 88, 99),            /* 6to4 relays */
+        V4(16, 192, 168),               /* private */
+        V4(15, 198, 18),                /* benchmarking */
+        V4(24, 198, 51, 100),           /* documentation */
+        V4(24, 203, 0, 113),            /* documentation */
+        V6(23, 0x20, 0x01),             /* IETF protocol assignments, Teredo */
+        V6(32, 0x20, 0x01, 0x0d, 0xb8), /* documentation */
+        V6(16, 0x20, 0x02),             /* 6to4 */
+        V6(20, 0x3f, 0xff),             /* documentation */
 };
 
-/* RFC 4291 §2.4: all IPv6 addresses of the Internet are in it today. */
-static const struct prefix global_v6 = {{ADDRESS_V6_BYTES, {0x20}}, 3};
+/* 2000::/3, the only IPv6 range that is allocated for global unicast (RFC 4291 2.4). */
+static const struct prefix global_v6 = V6(3, 0x20);
 
 bool address_is_global(const struct address *address)
 {
 	return address_is_usable_host(address) &&
 	       (address->length == ADDRESS_V4_BYTES || prefix_contains(&global_v6, address)) &&
-	       !prefixes_contain(special, COUNT(special), address);
+	       !prefixes_contain(special_purpose, ARRAY_COUNT(special_purpose), address);
 }
 
 bool address_is_loopback(const struct address *address)
 {
-	return prefixes_contain(loopback, COUNT(loopback), address);
+	return prefixes_contain(loopback, ARRAY_COUNT(loopback), address);
 }
 
 bool address_is_usable_host(const struct address *address)
 {
-	return !address_is_loopback(address) && !prefixes_contain(unusable, COUNT(unusable), address);
+	return !address_is_loopback(address) && !prefixes_contain(unusable, ARRAY_COUNT(unusable), address);
 }
 
 static bool host_bits_are_zero(const struct prefix *prefix)
@@ -159,14 +136,31 @@ static bool host_bits_are_zero(const struct prefix *prefix)
 	return true;
 }
 
+/* Parses 1 to 3 decimal digits without a leading zero. Returns UINT_MAX for anything else. */
+static unsigned parse_prefix_length(const char *at, const char *end)
+{
+	unsigned bits = 0;
+
+	if (at == end || end - at > 3 || (at[0] == '0' && end - at > 1))
+		return UINT_MAX;
+	for (; at < end; at++) {
+		if (*at < '0' || *at > '9')
+			return UINT_MAX;
+		bits = 10 * bits + (unsigned)(*at - '0');
+	}
+	return bits;
+}
+
 enum result prefix_parse(const char *text, size_t length, struct prefix *out)
 {
 	const char *slash = length > 0 ? memchr(text, '/', length) : NULL;
-	uint64_t bits;
 
-	if (slash == NULL || address_parse(text, (size_t)(slash - text), &out->address) != RESULT_OK ||
-	        !field_number(bytes_of(slash + 1, length - (size_t)(slash + 1 - text)),
-	                out->address.length * 8U, &bits))
+	if (slash == NULL)
+		return RESULT_MALFORMED;
+	TRY(address_parse(text, (size_t)(slash - text), &out->address));
+	unsigned bits = parse_prefix_length(slash + 1, text + length);
+
+	if (bits > out->address.length * 8U)
 		return RESULT_MALFORMED;
 	out->bits = (uint8_t)bits;
 	return host_bits_are_zero(out) ? RESULT_OK : RESULT_MALFORMED;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Owns IP addresses and prefixes as bytes, and their literal form. Pure: nothing is resolved.
+ * IP addresses and prefixes, their literal form, and their classification. Pure: nothing is resolved.
  *
- * An IPv4 address has one form only, its 4 bytes: IPv4-mapped IPv6 (::ffff:a.b.c.d) is refused at
- * every door, so that comparing bytes is comparing addresses.
+ * An IPv4 address has one representation, its 4 bytes. Both parsers reject IPv4-mapped IPv6 addresses
+ * (::ffff:a.b.c.d), so equal addresses have equal bytes.
  */
 #pragma once
 
@@ -15,56 +15,54 @@
 
 #define ADDRESS_V4_BYTES 4
 #define ADDRESS_V6_BYTES 16
-#define ADDRESS_TEXT_BYTES 46 /* longest IPv6 literal, 45 characters, and NUL */
+#define ADDRESS_TEXT_BYTES 46 /* INET6_ADDRSTRLEN */
 
-/* Network byte order; the bytes beyond length are zero. */
 struct address {
-	uint8_t length; /* ADDRESS_V4_BYTES or ADDRESS_V6_BYTES */
-	uint8_t bytes[ADDRESS_V6_BYTES];
+	uint8_t length;                  /* ADDRESS_V4_BYTES or ADDRESS_V6_BYTES; 0: no address */
+	uint8_t bytes[ADDRESS_V6_BYTES]; /* network byte order; zero beyond `length` */
 };
 
-/* The bits of the address beyond the first are zero. */
 struct prefix {
-	struct address address;
-	uint8_t bits; /* 0 to 8 × address.length */
+	struct address address; /* the host bits are zero */
+	uint8_t bits;           /* 0 to 8 x address.length */
 };
 
-/* Reads a literal: "10.66.0.21", "fd66::21"; no zone, brackets, octal or blanks. The text may hold
- * NUL and needs none at its end. RESULT_OK or RESULT_MALFORMED (*out is then unchanged). */
-enum result address_parse(const char *text, size_t length, struct address *out);
-
-/* Why address_parse() refuses, and what to do, as a sentence that stands behind the field's name and
- * a colon; NULL if it doesn't refuse. Static storage. */
-const char *address_fault(const char *text, size_t length);
-
-/* From bytes off the wire. RESULT_OK or RESULT_MALFORMED (length, or IPv4-mapped). */
-enum result address_decode(const uint8_t *bytes, size_t length, struct address *out);
-
-/* Lower case, zeros compressed: what address_parse() reads back. To be used at once:
- * address_text(&address).text. */
+/* A string returned by value. `address_text(a).text` lives until the end of the full expression. */
 struct address_text {
 	char text[ADDRESS_TEXT_BYTES];
 };
+
+/*
+ * Parses a literal such as "10.66.0.21" or "fd66::21": no zone, brackets, octal or blanks. The text needs
+ * no terminator. Returns RESULT_OK, or RESULT_MALFORMED and leaves `out` unchanged.
+ */
+enum result address_parse(const char *text, size_t length, struct address *out);
+
+/* Takes an address from its 4 or 16 bytes. Returns RESULT_OK, or RESULT_MALFORMED with `out` unchanged. */
+enum result address_decode(const uint8_t *bytes, size_t length, struct address *out);
+
+/* Returns the canonical literal (RFC 5952). The address must not be empty. */
 struct address_text address_text(const struct address *address);
 
-/* A total order, IPv4 before IPv6: negative, 0 or positive. */
+/* Compares like memcmp(); the empty address sorts first, then IPv4, then IPv6. */
 int address_compare(const struct address *a, const struct address *b);
 
-/* 127.0.0.0/8 and ::1. */
+/* Returns true for 127.0.0.0/8 and ::1. */
 bool address_is_loopback(const struct address *address);
 
-/* Whether one host can be reached at it: not unspecified, "this network" (0.0.0.0/8), multicast,
- * reserved (240.0.0.0/4, broadcast), link-local IPv6 (needs an interface) or IPv4-compatible
- * IPv6. Nor loopback: who says it would lead others to servers of their own machine. */
+/*
+ * Returns true if the address can be that of one other host. It is not unspecified, in 0.0.0.0/8, multicast,
+ * reserved, broadcast, link-local IPv6 or IPv4-compatible. Nor is it loopback, with which a peer could point
+ * us at our own services.
+ */
 bool address_is_usable_host(const struct address *address);
 
-/* Whether the whole Internet reaches one host at it: none of the ranges that are private, shared, of
- * documentation, tests, tunnels or the like (IANA's special-purpose registries). */
+/* Returns true if the address is usable and in none of IANA's special-purpose ranges (RFC 6890). */
 bool address_is_global(const struct address *address);
 
-/* Reads "10.66.0.0/16"; RESULT_OK or RESULT_MALFORMED, also when host bits are set. */
+/* Parses "10.66.0.0/16". Returns RESULT_OK, or RESULT_MALFORMED, also if a host bit is set. */
 enum result prefix_parse(const char *text, size_t length, struct prefix *out);
 
-/* False for an address of the other family. */
+/* Return true if the address is in the prefix, or in one of `count` prefixes. The families must match. */
 bool prefix_contains(const struct prefix *prefix, const struct address *address);
 bool prefixes_contain(const struct prefix *prefixes, unsigned count, const struct address *address);

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The problem: a name that slips through ends in a table of the MTA or in a zone, where a line
- * break once made a "*" entry and re-routed all outbound mail. The choice: an allow list of bytes,
- * then of shapes, with a sentence for each refusal; the check is "no sentence", so that the two can't
- * drift apart. Rejected: libidn2 (accepts and maps far more; serves as the fuzzer's oracle).
+ * A name that passes these checks is written to the MTA's lookup tables and to the zone. A line break in it
+ * could add a "*" entry there and reroute all outbound mail. So the checks are allow lists: first of bytes,
+ * then of shapes. libidn2 was rejected because it accepts, and maps, far more.
  */
 #include "proto/types/domain.h"
 
@@ -12,6 +11,7 @@
 
 #include "proto/types/address.h"
 
+/* <ctype.h> depends on the locale. */
 static bool is_digit(char c)
 {
 	return c >= '0' && c <= '9';
@@ -27,122 +27,125 @@ static bool is_upper(char c)
 	return c >= 'A' && c <= 'Z';
 }
 
-/* Why a byte is in no domain name. */
-static const char *character_fault(char c)
+static bool is_alphanumeric(char c)
+{
+	return is_lower(c) || is_upper(c) || is_digit(c);
+}
+
+static bool is_one_of(char c, const char *set)
+{
+	return c != '\0' && strchr(set, c) != NULL;
+}
+
+static enum domain_error diagnose_character(char c)
 {
 	if (is_lower(c) || is_digit(c) || c == '-' || c == '.')
-		return NULL;
+		return DOMAIN_VALID;
 	if (is_upper(c))
-		return "it has an upper-case letter. Write it in lower case";
+		return DOMAIN_UPPER_CASE;
 	if ((unsigned char)c <= ' ' || c == 0x7f)
-		return "it has a blank or control character. Leave it out";
+		return DOMAIN_CONTROL_CHARACTER;
 	if ((unsigned char)c >= 0x80)
-		return "it has a character beyond ASCII. Write its labels in the xn-- form";
+		return DOMAIN_NOT_ASCII;
 	if (c == '*')
-		return "it has a wildcard, which can't be claimed. Name each domain";
-	if (c == '_')
-		return "it has an underscore, which no mail domain has";
-	if (c == '@')
-		return "it has an @. Write only what comes after it";
-	return "it has a character other than letters, digits, hyphens and dots";
+		return DOMAIN_WILDCARD;
+	return c == '@' ? DOMAIN_AT_SIGN : DOMAIN_BAD_CHARACTER;
 }
 
-static const char *label_fault(const char *label, size_t length)
+static enum domain_error diagnose_label(const char *label, size_t length)
 {
 	if (length == 0)
-		return "it has an empty label. Dots stand singly, between labels";
+		return DOMAIN_EMPTY_LABEL;
 	if (length > DOMAIN_LABEL_MAX)
-		return "it has a label of more than 63 characters";
+		return DOMAIN_LABEL_TOO_LONG;
 	if (label[0] == '-' || label[length - 1] == '-')
-		return "it has a label that begins or ends with a hyphen";
+		return DOMAIN_HYPHEN_AT_EDGE;
 	if (length > 4 && memcmp(label + 2, "--", 2) == 0 && memcmp(label, "xn", 2) != 0)
-		return "it has a label with hyphens as 3rd and 4th character, allowed only after xn";
-	return NULL;
+		return DOMAIN_RESERVED_HYPHENS;
+	return DOMAIN_VALID;
 }
 
-/* Decimal, or 0x and perhaps hexadecimal digits: inet_aton() and URL parsers take both. */
-static bool label_is_number(const char *label, size_t length)
+static bool is_numeric_label(const char *label, size_t length)
 {
-	bool hex = length >= 2 && label[0] == '0' && label[1] == 'x';
+	bool is_hex = length >= 2 && label[0] == '0' && label[1] == 'x';
 
-	for (size_t i = hex ? 2 : 0; i < length; i++) {
-		if (!is_digit(label[i]) && !(hex && label[i] >= 'a' && label[i] <= 'f'))
+	for (size_t i = is_hex ? 2 : 0; i < length; i++) {
+		if (!is_digit(label[i]) && !(is_hex && is_one_of(label[i], "abcdef")))
 			return false;
 	}
 	return true;
 }
 
-/* All bytes are known to be good. */
-static const char *labels_fault(const char *name, size_t length)
+static enum domain_error diagnose_labels(const char *name, size_t length)
 {
 	const char *end = name + length;
 	const char *label = name;
 	const char *dot;
 
 	while ((dot = memchr(label, '.', (size_t)(end - label))) != NULL) {
-		const char *fault = label_fault(label, (size_t)(dot - label));
+		enum domain_error error = diagnose_label(label, (size_t)(dot - label));
 
-		if (fault != NULL)
-			return fault;
+		if (error != DOMAIN_VALID)
+			return error;
 		label = dot + 1;
 	}
 	if (label == name)
-		return "it has one label only. A domain has two or more, such as example.org";
+		return DOMAIN_SINGLE_LABEL;
 	if (label == end)
-		return "it ends in a dot. Leave it out";
-	if (label_is_number(label, (size_t)(end - label)))
-		return "it ends in a number, as only IP addresses do";
-	return label_fault(label, (size_t)(end - label));
+		return DOMAIN_TRAILING_DOT;
+	if (is_numeric_label(label, (size_t)(end - label)))
+		return DOMAIN_NUMERIC_TLD;
+	return diagnose_label(label, (size_t)(end - label));
 }
 
-const char *domain_fault(const char *name, size_t length)
+enum domain_error domain_diagnose(const char *name, size_t length)
 {
-	if (length == 0)
-		return "it is empty. Write a domain, such as example.org";
-	if (length > DOMAIN_LENGTH_MAX)
-		return "it is longer than 253 characters";
-	if (address_fault(name, length) == NULL)
-		return "it is an IP address. Write a domain, such as example.org";
-	for (size_t i = 0; i < length; i++) {
-		const char *fault = character_fault(name[i]);
+	enum domain_error error = DOMAIN_VALID;
+	struct address address;
 
-		if (fault != NULL)
-			return fault;
-	}
-	return labels_fault(name, length);
+	if (length == 0)
+		return DOMAIN_EMPTY;
+	if (length > DOMAIN_LENGTH_MAX)
+		return DOMAIN_TOO_LONG;
+	for (size_t i = 0; i < length && error == DOMAIN_VALID; i++)
+		error = diagnose_character(name[i]);
+	if (error == DOMAIN_VALID)
+		error = diagnose_labels(name, length);
+	/* Every IP literal breaks one of the rules above; this only makes the error more specific. */
+	if (error != DOMAIN_VALID && address_parse(name, length, &address) == RESULT_OK)
+		return DOMAIN_IS_ADDRESS;
+	return error;
 }
 
 enum result domain_check(const char *name, size_t length)
 {
-	return domain_fault(name, length) == NULL ? RESULT_OK : RESULT_BAD_NAME;
+	return domain_diagnose(name, length) == DOMAIN_VALID ? RESULT_OK : RESULT_BAD_NAME;
 }
 
-const char *member_name_fault(const char *name, size_t length)
+enum member_name_error member_name_diagnose(const char *name, size_t length)
 {
 	if (length == 0)
-		return "it is empty";
+		return MEMBER_NAME_EMPTY;
 	if (length > MEMBER_NAME_MAX)
-		return "it is longer than 32 characters";
+		return MEMBER_NAME_TOO_LONG;
 	for (size_t i = 0; i < length; i++) {
-		if (!is_lower(name[i]) && !is_upper(name[i]) && !is_digit(name[i]) && name[i] != '_')
-			return "it has a character other than letters, digits and underscores";
+		if (!is_alphanumeric(name[i]) && name[i] != '_')
+			return MEMBER_NAME_BAD_CHARACTER;
 	}
-	return NULL;
+	return MEMBER_NAME_VALID;
 }
 
 enum result member_name_check(const char *name, size_t length)
 {
-	return member_name_fault(name, length) == NULL ? RESULT_OK : RESULT_BAD_NAME;
+	return member_name_diagnose(name, length) == MEMBER_NAME_VALID ? RESULT_OK : RESULT_BAD_NAME;
 }
 
 enum result local_part_check(const char *name, size_t length)
 {
-	static const char marks[] = "!$%&'*+-./=?^_`{|}~";
-
 	if (length == 0 || length > LOCAL_PART_MAX)
 		return RESULT_BAD_NAME;
 	for (size_t i = 0; i < length; i++) {
-		if (!is_lower(name[i]) && !is_digit(name[i]) && !memchr(marks, name[i], sizeof marks - 1))
+		if (!is_lower(name[i]) && !is_digit(name[i]) && !is_one_of(name[i], "!$%&'*+-./=?^_`{|}~"))
 			return RESULT_BAD_NAME;
 	}
 	return RESULT_OK;
@@ -151,40 +154,38 @@ enum result local_part_check(const char *name, size_t length)
 enum result mail_address_check(const char *text, size_t length)
 {
 	const char *at = memchr(text, '@', length);
-	size_t local = at != NULL ? (size_t)(at - text) : 0;
+	size_t local_length = at != NULL ? (size_t)(at - text) : 0;
 
-	if (local == 0 || local > LOCAL_PART_MAX)
+	if (local_length == 0 || local_length > LOCAL_PART_MAX)
 		return RESULT_BAD_NAME;
-	for (size_t i = 0; i < local; i++) {
-		if (!is_lower(text[i]) && !is_digit(text[i]) && !(text[i] >= 'A' && text[i] <= 'Z') &&
-		        !memchr("-_.+", text[i], 4))
+	for (size_t i = 0; i < local_length; i++) {
+		if (!is_alphanumeric(text[i]) && !is_one_of(text[i], "-_.+"))
 			return RESULT_BAD_NAME;
 	}
-	return domain_check(at + 1, length - local - 1);
+	return domain_check(at + 1, length - local_length - 1);
 }
 
-/* Appends a hyphen, unless it would be the first or the second in a row; returns the new end. */
-static size_t hyphen_put(char *out, size_t end)
+/* Appends a hyphen, unless it would come first or follow another one. Returns the new length. */
+static size_t append_hyphen(char *label, size_t length)
 {
-	if (end > 0 && out[end - 1] != '-')
-		out[end++] = '-';
-	return end;
+	if (length > 0 && label[length - 1] != '-')
+		label[length++] = '-';
+	return length;
 }
 
 enum result host_label(
         const char *name, size_t length, const uint8_t key[KEY_SIZE], char out[HOST_LABEL_BYTES])
 {
-	size_t end = 0;
+	size_t used = 0;
 
-	if (member_name_check(name, length) != RESULT_OK)
-		return RESULT_BAD_NAME;
+	TRY(member_name_check(name, length));
 	for (size_t i = 0; i < length; i++) {
 		if (name[i] == '_')
-			end = hyphen_put(out, end);
+			used = append_hyphen(out, used);
 		else
-			out[end++] = (char)(is_upper(name[i]) ? name[i] - 'A' + 'a' : name[i]);
+			out[used++] = (char)(is_upper(name[i]) ? name[i] - 'A' + 'a' : name[i]);
 	}
-	end = hyphen_put(out, end);
-	memcpy(out + end, key_short_text(key).text, KEY_SHORT_LENGTH + 1);
+	used = append_hyphen(out, used);
+	memcpy(out + used, key_short_text(key).text, KEY_SHORT_LENGTH + 1);
 	return RESULT_OK;
 }

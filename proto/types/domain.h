@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Owns the syntax of names: domains, members, local parts, and the host label made of a member's name. Pure.
+ * The syntax of names: domains, member names, local parts, mail addresses and host labels. Pure.
  *
- * domain_check() is the one validator of domain names, used at every door: what comes from a peer,
- * a file or a command, and once more before a name is written to a table or a zone. It only knows
- * syntax; what may be claimed is policy, which lives elsewhere.
+ * domain_check() is the only validator of domain names. It is applied to everything from a peer, a file or
+ * a command line, and again before a name is written to a lookup table or a zone. It knows syntax only;
+ * which domains may be claimed is policy, in relay/.
  *
- * Texts come as pointer and length; they may hold any bytes, NUL too, and need none at their end.
- * The faults are sentences that stand behind the name and a colon: "it has an upper-case letter. Write it in
- * lower case". Static storage, NULL when nothing is wrong.
+ * Every text is a pointer and a length. It may hold any bytes, including NUL, and needs no terminator.
  */
 #pragma once
 
@@ -18,38 +16,76 @@
 #include "proto/types/key.h"
 #include "proto/util/error.h"
 
-#define DOMAIN_LENGTH_MAX 253 /* RFC 1035 §2.3.4's 255 on the wire, without root and first length */
-#define DOMAIN_LABEL_MAX 63   /* RFC 1035 §2.3.4 */
-#define MEMBER_NAME_MAX 32
-#define LOCAL_PART_MAX 64 /* RFC 5321 §4.5.3.1.1 */
+#define DOMAIN_LENGTH_MAX 253 /* RFC 1035 2.3.4: 255 on the wire, less the first length byte and the root */
+#define DOMAIN_LABEL_MAX 63   /* RFC 1035 2.3.4 */
+#define LOCAL_PART_MAX 64     /* RFC 5321 4.5.3.1.1 */
 #define MAIL_ADDRESS_MAX (LOCAL_PART_MAX + 1 + DOMAIN_LENGTH_MAX)
+#define MEMBER_NAME_MAX 32
 #define MEMBER_NAME_BYTES (MEMBER_NAME_MAX + 1)
-#define HOST_LABEL_BYTES (MEMBER_NAME_MAX + 1 + KEY_SHORT_LENGTH + 1) /* "name-key", NUL */
+#define HOST_LABEL_BYTES (MEMBER_NAME_MAX + 1 + KEY_SHORT_LENGTH + 1) /* name, "-", short key, NUL */
 
-/* RESULT_OK iff the text is two or more labels joined by single dots, DOMAIN_LENGTH_MAX bytes at
- * most; each label 1 to DOMAIN_LABEL_MAX of a-z, 0-9 and "-", with no "-" first or last, and "--"
- * in places 3 and 4 only after "xn" and before at least one more character (RFC 5890 §2.3.1); the
- * last label no number, decimal or 0x hexadecimal, which some would take for an IP address.
- * Else RESULT_BAD_NAME. Punycode isn't decoded: a well-formed but meaningless xn-- label passes. */
+/* Every rule that a domain must meet. store/config_error.c has the texts. */
+enum domain_error {
+	DOMAIN_VALID,
+	DOMAIN_EMPTY,
+	DOMAIN_TOO_LONG,   /* above DOMAIN_LENGTH_MAX */
+	DOMAIN_IS_ADDRESS, /* an IP literal */
+
+	/* A byte other than a-z, 0-9, "-" and ".". The common mistakes have codes of their own. */
+	DOMAIN_UPPER_CASE,
+	DOMAIN_CONTROL_CHARACTER, /* or a space */
+	DOMAIN_NOT_ASCII,
+	DOMAIN_WILDCARD,
+	DOMAIN_AT_SIGN,
+	DOMAIN_BAD_CHARACTER,
+
+	DOMAIN_SINGLE_LABEL,
+	DOMAIN_TRAILING_DOT,
+	DOMAIN_NUMERIC_TLD, /* decimal or 0x...: inet_aton() would read the name as an address */
+	DOMAIN_EMPTY_LABEL,
+	DOMAIN_LABEL_TOO_LONG, /* above DOMAIN_LABEL_MAX */
+	DOMAIN_HYPHEN_AT_EDGE,
+	DOMAIN_RESERVED_HYPHENS, /* "??--" other than "xn--" (RFC 5890 2.3.1) */
+	DOMAIN_ERROR_COUNT
+};
+
+enum member_name_error {
+	MEMBER_NAME_VALID,
+	MEMBER_NAME_EMPTY,
+	MEMBER_NAME_TOO_LONG,      /* above MEMBER_NAME_MAX */
+	MEMBER_NAME_BAD_CHARACTER, /* other than A-Z, a-z, 0-9 and "_", the set of tinc's node names */
+	MEMBER_NAME_ERROR_COUNT
+};
+
+/* Returns the first rule that the name breaks, or DOMAIN_VALID. Punycode is not decoded. */
+enum domain_error domain_diagnose(const char *name, size_t length);
+
+/* Returns RESULT_OK if domain_diagnose() finds no error, else RESULT_BAD_NAME. */
 enum result domain_check(const char *name, size_t length);
-const char *domain_fault(const char *name, size_t length);
 
-/* RESULT_OK iff 1 to MEMBER_NAME_MAX of A-Z, a-z, 0-9 and "_", as in tinc; else RESULT_BAD_NAME. */
+/* Returns the first rule that the name breaks, or MEMBER_NAME_VALID. */
+enum member_name_error member_name_diagnose(const char *name, size_t length);
+
+/* Returns RESULT_OK if member_name_diagnose() finds no error, else RESULT_BAD_NAME. */
 enum result member_name_check(const char *name, size_t length);
-const char *member_name_fault(const char *name, size_t length);
 
-/* RESULT_OK iff what stands before the "@" may stand in a list of recipients, and so in a table of the MTA: 1
- * to LOCAL_PART_MAX of a-z, 0-9 and "!$%&'*+-./=?^_`{|}~"; else RESULT_BAD_NAME. Upper case, quoted and
- * internationalised ones are good addresses too: they stand in no list. */
+/*
+ * Returns RESULT_OK if a local part is safe in a recipient map: 1 to LOCAL_PART_MAX of a-z, 0-9 and
+ * "!$%&'*+-./=?^_`{|}~". Else RESULT_BAD_NAME; upper-case, quoted and UTF-8 local parts are legal in SMTP,
+ * but are never listed.
+ */
 enum result local_part_check(const char *name, size_t length);
 
-/* RESULT_OK iff it is an address that stands in a mail's header and in SMTP as it is, else RESULT_BAD_NAME.
+/*
+ * Returns RESULT_OK if an address needs no quoting in SMTP or in a header: 1 to LOCAL_PART_MAX letters,
+ * digits and "-_.+", then "@" and a valid domain. Else RESULT_BAD_NAME.
  */
 enum result mail_address_check(const char *text, size_t length);
 
-/* The label under which a host stands in the pool zone: the member's name in lower case with each
- * run of "_" as one "-" (none first), "-", and key_short_text() of its key. Always a label that
- * domain_check() takes, which "_" → "-" alone would not be for names like "_a", "ab_" or "xn__a".
- * NUL-terminated. RESULT_OK, or RESULT_BAD_NAME as member_name_check(). */
+/*
+ * Writes the NUL-terminated label of a member's host in the pool zone: the name in lower case, "-", and the
+ * short form of the key. Each run of "_" becomes one "-", and none comes first, so that names like "_a" and
+ * "ab__c" also give a valid label. Returns RESULT_OK, or RESULT_BAD_NAME as member_name_check() does.
+ */
 enum result host_label(
         const char *name, size_t length, const uint8_t key[KEY_SIZE], char out[HOST_LABEL_BYTES]);

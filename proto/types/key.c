@@ -4,60 +4,79 @@
 #include <sodium.h>
 #include <string.h>
 
-#define PAYLOAD_BYTES (KEY_SIZE + KEY_CHECK_BYTES)
+#include "proto/util/sorted.h"
+
+enum {
+	CHECKSUM_SIZE = 4,
+	PAYLOAD_SIZE = KEY_SIZE + CHECKSUM_SIZE,
+	DIGIT_BITS = 5,
+};
+
+_Static_assert(KEY_SIZE == SORTED_KEY_SIZE, "by_key() compares whole keys");
 
 static const char alphabet[] = "abcdefghijklmnopqrstuvwxyz234567";
 
-static void check_compute(const uint8_t key[KEY_SIZE], uint8_t out[KEY_CHECK_BYTES])
+static void compute_checksum(const uint8_t key[KEY_SIZE], uint8_t out[CHECKSUM_SIZE])
 {
-	static const uint8_t prefix[] = {"correomesh key line"};
+	static const uint8_t prefix[] = "correomesh key line";
 	crypto_generichash_state state;
-	uint8_t hash[32];
+	uint8_t hash[crypto_generichash_BYTES];
 
 	crypto_generichash_init(&state, NULL, 0, sizeof hash);
 	crypto_generichash_update(&state, prefix, sizeof prefix - 1);
 	crypto_generichash_update(&state, key, KEY_SIZE);
 	crypto_generichash_final(&state, hash, sizeof hash);
-	memcpy(out, hash, KEY_CHECK_BYTES);
+	memcpy(out, hash, CHECKSUM_SIZE);
 }
 
-/* So many characters for these bytes. Bits behind them are zero. */
-static void base32_put(const uint8_t *bytes, unsigned size, unsigned count, char *out)
+/* A base32 digit spans at most two bytes. Returns the index of the first. */
+static unsigned digit_byte(unsigned digit)
 {
-	for (unsigned i = 0; i < count; i++) {
-		unsigned at = i * 5 / 8,
-		         pair = (unsigned)bytes[at] << 8 | (at + 1 < size ? bytes[at + 1] : 0);
-
-		out[i] = alphabet[pair >> (11 - i * 5 % 8) & 31];
-	}
-	out[count] = '\0';
+	return digit * DIGIT_BITS / 8;
 }
 
-/* Adds the characters to `out`, which has room for a byte more than they fill. Returns the first one that is
- * none; NULL: all are. */
-static const char *base32_read(const char *text, unsigned count, uint8_t *out)
+/* Returns the position of a digit's lowest bit in those two bytes, read as a big-endian number. */
+static unsigned digit_shift(unsigned digit)
 {
-	for (unsigned i = 0; i < count; i++) {
-		const char *at = memchr(alphabet, text[i], sizeof alphabet - 1);
-		unsigned pair;
+	return 16 - DIGIT_BITS - digit * DIGIT_BITS % 8;
+}
 
-		if (at == NULL)
-			return &text[i];
-		pair = (unsigned)(at - alphabet) << (11 - i * 5 % 8);
-		out[i * 5 / 8] |= (uint8_t)(pair >> 8);
-		out[i * 5 / 8 + 1] |= (uint8_t)pair;
+/* Writes the first `length` digits of `size` bytes, padded with zero bits, and a NUL. */
+static void base32_encode(const uint8_t *bytes, unsigned size, unsigned length, char *out)
+{
+	for (unsigned i = 0; i < length; i++) {
+		unsigned at = digit_byte(i);
+		unsigned pair = (unsigned)bytes[at] << 8 | (at + 1 < size ? bytes[at + 1] : 0);
+
+		out[i] = alphabet[pair >> digit_shift(i) & 0x1f];
 	}
-	return NULL;
+	out[length] = '\0';
+}
+
+/* Decodes `length` digits into `out`, which is zeroed and has one spare byte. Fails on a non-digit. */
+static bool base32_decode(const char *text, unsigned length, uint8_t *out)
+{
+	for (unsigned i = 0; i < length; i++) {
+		const char *digit = memchr(alphabet, text[i], sizeof alphabet - 1);
+
+		if (digit == NULL)
+			return false;
+		unsigned pair = (unsigned)(digit - alphabet) << digit_shift(i);
+
+		out[digit_byte(i)] |= (uint8_t)(pair >> 8);
+		out[digit_byte(i) + 1] |= (uint8_t)pair;
+	}
+	return true;
 }
 
 struct key_text key_text(const uint8_t key[KEY_SIZE])
 {
 	struct key_text out;
-	uint8_t payload[PAYLOAD_BYTES];
+	uint8_t payload[PAYLOAD_SIZE];
 
 	memcpy(payload, key, KEY_SIZE);
-	check_compute(key, payload + KEY_SIZE);
-	base32_put(payload, sizeof payload, KEY_TEXT_LENGTH, out.text);
+	compute_checksum(key, payload + KEY_SIZE);
+	base32_encode(payload, sizeof payload, KEY_TEXT_LENGTH, out.text);
 	return out;
 }
 
@@ -65,7 +84,7 @@ struct key_text key_short_text(const uint8_t key[KEY_SIZE])
 {
 	struct key_text out;
 
-	base32_put(key, KEY_SIZE, KEY_SHORT_LENGTH, out.text);
+	base32_encode(key, KEY_SIZE, KEY_SHORT_LENGTH, out.text);
 	return out;
 }
 
@@ -73,59 +92,44 @@ struct key16_text key16_text(const uint8_t key[KEY16_SIZE])
 {
 	struct key16_text out;
 
-	base32_put(key, KEY16_SIZE, KEY_POOL_LENGTH, out.text);
+	base32_encode(key, KEY16_SIZE, KEY_POOL_LENGTH, out.text);
 	return out;
+}
+
+static enum key_error decode_key(const char *text, size_t length, uint8_t out[KEY_SIZE])
+{
+	uint8_t payload[PAYLOAD_SIZE + 1] = {0}; /* the last byte receives the padding bits */
+	uint8_t checksum[CHECKSUM_SIZE];
+
+	if (length != KEY_TEXT_LENGTH)
+		return length < KEY_TEXT_LENGTH ? KEY_TRUNCATED : KEY_TOO_LONG;
+	if (!base32_decode(text, KEY_TEXT_LENGTH, payload))
+		return KEY_BAD_CHARACTER;
+	compute_checksum(payload, checksum);
+	if (payload[PAYLOAD_SIZE] != 0 || memcmp(checksum, payload + KEY_SIZE, CHECKSUM_SIZE) != 0)
+		return KEY_BAD_CHECKSUM;
+	memcpy(out, payload, KEY_SIZE);
+	return KEY_VALID;
+}
+
+enum result key_parse(const char *text, size_t length, uint8_t out[KEY_SIZE])
+{
+	return decode_key(text, length, out) == KEY_VALID ? RESULT_OK : RESULT_BAD_KEY;
+}
+
+enum key_error key_diagnose(const char *text, size_t length)
+{
+	uint8_t key[KEY_SIZE];
+
+	return decode_key(text, length, key);
 }
 
 bool key16_parse(const char *text, size_t length, uint8_t out[KEY16_SIZE])
 {
 	uint8_t key[KEY16_SIZE + 1] = {0};
 
-	if (length != KEY_POOL_LENGTH || base32_read(text, KEY_POOL_LENGTH, key) != NULL)
+	if (length != KEY_POOL_LENGTH || !base32_decode(text, KEY_POOL_LENGTH, key))
 		return false;
 	memcpy(out, key, KEY16_SIZE);
 	return true;
-}
-
-static const char *character_fault(char c)
-{
-	if (c >= 'A' && c <= 'Z')
-		return "it has an upper-case letter. Write it in lower case";
-	if (c == '0' || c == '1' || c == '8' || c == '9')
-		return "it has a 0, 1, 8 or 9, which no KEY has. Copy it again";
-	return "it has a character other than a to z and 2 to 7. Copy it again, without quotes or blanks";
-}
-
-/* The one reader of KEY: fills out, or says what is wrong. */
-static const char *key_read(const char *text, size_t length, uint8_t out[KEY_SIZE])
-{
-	uint8_t payload[PAYLOAD_BYTES + 1] = {0}, check[KEY_CHECK_BYTES];
-	const char *wrong;
-
-	if (length < KEY_TEXT_LENGTH)
-		return "it is cut. It has 58 characters when whole";
-	if (length > KEY_TEXT_LENGTH)
-		return "it is too long. It has 58 characters";
-	wrong = base32_read(text, KEY_TEXT_LENGTH, payload);
-	if (wrong != NULL)
-		return character_fault(*wrong);
-	if (payload[PAYLOAD_BYTES] != 0)
-		return "it was mistyped. Its last character can't be right";
-	check_compute(payload, check);
-	if (memcmp(check, payload + KEY_SIZE, KEY_CHECK_BYTES) != 0)
-		return "it was mistyped. Its check characters don't fit. Copy it again";
-	memcpy(out, payload, KEY_SIZE);
-	return NULL;
-}
-
-enum result key_parse(const char *text, size_t length, uint8_t out[KEY_SIZE])
-{
-	return key_read(text, length, out) == NULL ? RESULT_OK : RESULT_BAD_KEY;
-}
-
-const char *key_fault(const char *text, size_t length)
-{
-	uint8_t key[KEY_SIZE];
-
-	return key_read(text, length, key);
 }

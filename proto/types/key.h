@@ -1,45 +1,61 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Owns the written form of an identity: KEY, the root key R (Ed25519, 32 bytes) as people exchange
- * it in key lines, TXT records and commands. Pure.
+ * A member's identity, an Ed25519 public key, and its three written forms (SPEC 3). Pure.
  *
- * KEY = base32(R ‖ check), check = the first 4 bytes of BLAKE2b-256("correomesh key line" ‖ R).
- * Base32 is RFC 4648 §6 in lower case without padding: 36 bytes are 57.6 characters, hence 58, and
- * the last 2 bits are zero. One R has exactly one KEY.
+ *   KEY         base32(key ‖ checksum), 58 characters: in key lines, files, commands and TXT records
+ *   KEY16       its first 16 characters (80 bits): the member's label in the pool zone
+ *   short form  its first 8 characters (40 bits): for display only, since it can be forged in a day
+ *
+ * The checksum is the first 4 bytes of BLAKE2b-256("correomesh key line" ‖ key). Base32 is that of
+ * RFC 4648 6, in lower case and without padding. 36 bytes are 57.6 characters; the last 2 bits must be
+ * zero, so each key has exactly one KEY.
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "proto/util/error.h"
 
-#define KEY_SIZE 32 /* Ed25519 and X25519 public keys */
-#define KEY_CHECK_BYTES 4
+#define KEY_SIZE 32 /* bytes of an Ed25519 or X25519 public key */
 #define KEY_TEXT_LENGTH 58
-#define KEY_TEXT_BYTES (KEY_TEXT_LENGTH + 1) /* and NUL */
-#define KEY_SHORT_LENGTH 8                   /* 40 bits: enough to tell members apart, no proof */
-#define KEY_POOL_LENGTH 16 /* KEY16, a member's name in DNS. 80 bits: 8 characters can be forged in a day */
-#define KEY16_SIZE 10      /* the same as bytes, in lists */
+#define KEY_TEXT_BYTES (KEY_TEXT_LENGTH + 1)
+#define KEY_SHORT_LENGTH 8
+#define KEY_POOL_LENGTH 16 /* characters of a KEY16 */
+#define KEY16_SIZE 10      /* bytes of a KEY16: 16 x 5 bits */
 
-/* KEY, and its first characters, to be used at once: key_text(key).text. */
+enum key_error {
+	KEY_VALID,
+	KEY_TRUNCATED,
+	KEY_TOO_LONG,
+	KEY_BAD_CHARACTER,
+	KEY_BAD_CHECKSUM, /* or the padding bits are not zero */
+	KEY_ERROR_COUNT
+};
+
+/* Strings returned by value. `key_text(key).text` lives until the end of the full expression. */
 struct key_text {
 	char text[KEY_TEXT_BYTES];
 };
-struct key_text key_text(const uint8_t key[KEY_SIZE]);
-struct key_text key_short_text(const uint8_t key[KEY_SIZE]);
 
-/* KEY16 as text, and back. False: *out is unchanged. */
 struct key16_text {
 	char text[KEY_POOL_LENGTH + 1];
 };
-struct key16_text key16_text(const uint8_t key[KEY16_SIZE]);
-bool key16_parse(const char *text, size_t length, uint8_t out[KEY16_SIZE]);
 
-/* Reads KEY; text may hold NUL and needs none at its end. RESULT_OK, or RESULT_BAD_KEY: then *out is
- * unchanged. Whether R is a point of the curve is for who verifies with it. */
+/* Return KEY, the short form, and KEY16. A whole key may be passed to key16_text(). */
+struct key_text key_text(const uint8_t key[KEY_SIZE]);
+struct key_text key_short_text(const uint8_t key[KEY_SIZE]);
+struct key16_text key16_text(const uint8_t key[KEY16_SIZE]);
+
+/*
+ * Parses a KEY of `length` bytes, which need no terminator. Returns RESULT_OK, or RESULT_BAD_KEY and leaves
+ * `out` unchanged. Does not check that the key is a curve point; signature verification does.
+ */
 enum result key_parse(const char *text, size_t length, uint8_t out[KEY_SIZE]);
 
-/* Why key_parse() refuses, and what to do, as a sentence that stands behind "KEY" and a colon; NULL if it
- * doesn't refuse. Static storage. */
-const char *key_fault(const char *text, size_t length);
+/* Returns why key_parse() rejects the text, or KEY_VALID. */
+enum key_error key_diagnose(const char *text, size_t length);
+
+/* Parses a KEY16. Returns false, and leaves `out` unchanged, if the text is none. */
+bool key16_parse(const char *text, size_t length, uint8_t out[KEY16_SIZE]);

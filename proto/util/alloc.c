@@ -8,7 +8,7 @@
 
 #include "proto/util/assert.h"
 
-enum { BUFFER_FIRST = 256 };
+enum { INITIAL_CAPACITY = 256 };
 
 void *allocate(size_t count, size_t size)
 {
@@ -18,41 +18,40 @@ void *allocate(size_t count, size_t size)
 	return memory;
 }
 
-void *array_copy(const void *list, size_t count, size_t size)
+void *array_copy(const void *elements, size_t count, size_t size)
 {
 	void *copy = allocate(count + 1, size);
 
 	if (count > 0)
-		memcpy(copy, list, count * size);
+		memcpy(copy, elements, count * size);
 	return copy;
 }
 
-void text_set(char **text, struct bytes to)
+void text_set(char **text, struct bytes value)
 {
 	free(*text);
-	*text = array_copy(to.data, to.length, 1);
+	*text = array_copy(value.data, value.length, 1);
 }
 
-/* Returns the new place of what `list` points to. */
-static uint8_t *resize(void *list, size_t size)
+/* Reallocates `*array`. The pointer is copied with memcpy(), since its real type is not known here. */
+static void resize(void *array, size_t size)
 {
 	void *old, *grown;
 
-	memcpy(&old, list, sizeof old);
+	memcpy(&old, array, sizeof old);
 	grown = realloc(old, size);
 	MEMORY(grown != NULL);
-	memcpy(list, &grown, sizeof grown);
-	return grown;
+	memcpy(array, &grown, sizeof grown);
 }
 
-void *array_insert(void *list, unsigned *count, unsigned index, size_t size)
+void *array_insert(void *array, unsigned *count, unsigned index, size_t size)
 {
 	bool is_full = (*count & (*count - 1)) == 0; /* at 0 and the powers of two */
 	uint8_t *first, *at;
 
 	if (is_full)
-		resize(list, (*count > 0 ? 2 * (size_t)*count : 1) * size);
-	memcpy(&first, list, sizeof first);
+		resize(array, (*count > 0 ? 2 * (size_t)*count : 1) * size);
+	memcpy(&first, array, sizeof first);
 	at = first + index * size;
 	memmove(at + size, at, (*count - index) * size);
 	memset(at, 0, size);
@@ -60,18 +59,18 @@ void *array_insert(void *list, unsigned *count, unsigned index, size_t size)
 	return at;
 }
 
-void *array_add(void *list, unsigned *count, size_t size)
+void *array_add(void *array, unsigned *count, size_t size)
 {
-	return array_insert(list, count, *count, size);
+	return array_insert(array, count, *count, size);
 }
 
-void buffer_reserve(void *buffer, size_t *capacity, size_t wanted)
+void buffer_reserve(void *array, size_t *capacity, size_t wanted)
 {
-	size_t room = *capacity > 0 ? *capacity : BUFFER_FIRST;
+	size_t size = *capacity > 0 ? *capacity : INITIAL_CAPACITY;
 
-	while (room < wanted)
-		room *= 2;
-	if (room > *capacity)
-		resize(buffer, room);
-	*capacity = room;
+	while (size < wanted)
+		size *= 2;
+	if (size > *capacity)
+		resize(array, size);
+	*capacity = size;
 }

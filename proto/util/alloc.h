@@ -1,24 +1,39 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Memory, and arrays and buffers that grow. A process that gets none ends (proto/util/assert.h). Pure.
- * `list` and `buffer` are the addresses of the pointers, which begin as NULL and are the caller's to free().
+ * Allocation that cannot fail, and growing arrays. Without memory the process exits (assert.h), so no
+ * function here returns NULL. The caller releases every result with free().
  */
 #pragma once
 
 #include "proto/util/bytes.h"
 
-/* Zeroes, for free(). */
+#define ARRAY_COUNT(array) (sizeof(array) / sizeof(array)[0])
+
+/* Returns zeroed memory for `count` elements of `size` bytes; `count` may be 0. */
 void *allocate(size_t count, size_t size) __attribute__((returns_nonnull));
 
-/* A copy, for free(). An element of zeroes stands behind it, so that text ends there. */
-void *array_copy(const void *list, size_t count, size_t size) __attribute__((returns_nonnull));
+/* Returns a copy of `count` elements, followed by one zeroed element, so a copy of characters is a string. */
+void *array_copy(const void *elements, size_t count, size_t size) __attribute__((returns_nonnull));
 
-/* Gives `*text` a copy of these bytes, for free(). What it had before is freed. */
-void text_set(char **text, struct bytes to);
+/* Frees `*text` (NULL is allowed) and replaces it with a NUL-terminated copy of `value`. */
+void text_set(char **text, struct bytes value);
 
-/* A new element of zeroes, at the end or at a place. The list must have got all its room here: it doubles. */
-void *array_add(void *list, unsigned *count, size_t size) __attribute__((returns_nonnull));
-void *array_insert(void *list, unsigned *count, unsigned index, size_t size) __attribute__((returns_nonnull));
+/*
+ * Append a zeroed element, or insert one at `index` (0 to *count); increment *count; return the element.
+ *
+ * `array` is the address of the pointer to the elements, which may move. The capacity is not stored: it is
+ * the count rounded up to a power of two. So the array must start as NULL and grow only by these functions.
+ * The caller may lower *count.
+ */
+void *array_add(void *array, unsigned *count, size_t size) __attribute__((returns_nonnull));
+void *array_insert(void *array, unsigned *count, unsigned index, size_t size)
+        __attribute__((returns_nonnull));
 
-/* Room for so many bytes. */
-void buffer_reserve(void *buffer, size_t *capacity, size_t wanted);
+/* Grows a byte array to at least `wanted` bytes. `array` is the address of its pointer, initially NULL. */
+void buffer_reserve(void *array, size_t *capacity, size_t wanted);
+
+/* Drops const, for the owner of memory that others see as read-only, and for APIs that lack const. */
+static inline void *unconst(const void *pointer)
+{
+	return (void *)(uintptr_t)pointer;
+}

@@ -4,14 +4,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-void invariant_failed(const char *text, const char *file, int line)
+void invariant_failed(const char *condition, const char *file, int line)
 {
-	fprintf(stderr, "invariant failed: %s (%s:%d)\n", text, file, line);
+	fprintf(stderr, "invariant failed: %s (%s:%d)\n", condition, file, line);
 	abort();
 }
 
-void memory_lost(const char *file, int line)
+void out_of_memory(const char *file, int line)
 {
-	fprintf(stderr, "meshd: out of memory (%s:%d)\n", file, line);
+	fprintf(stderr, "out of memory (%s:%d)\n", file, line);
 	_Exit(EXIT_FAILURE);
 }

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Assertions of invariants; on in release builds too. Never for input of any kind. Pure.
+ * The two ways in which the core ends the process. Both are enabled in release builds.
  *
- * And of memory: a process that gets none says so in a line and ends with status 1. A power cut may end it at
- * any moment, too: files are whole at all times, and the service manager starts it again.
+ * Exiting is safe at any point: files are replaced atomically, and the service manager restarts meshd.
  */
 #pragma once
 
-_Noreturn void invariant_failed(const char *text, const char *file, int line);
+/* Aborts if `condition` is false. For bugs only: no input from a peer, a file or a clock may trigger it. */
+#define INVARIANT(condition) ((condition) ? (void)0 : invariant_failed(#condition, __FILE__, __LINE__))
 
-#define INVARIANT(cond) ((cond) ? (void)0 : invariant_failed(#cond, __FILE__, __LINE__))
+/* Exits with status 1, without a core dump, if `condition` is false because an allocation has failed. */
+#define MEMORY(condition) ((condition) ? (void)0 : out_of_memory(__FILE__, __LINE__))
 
-_Noreturn void memory_lost(const char *file, int line);
-
-#define MEMORY(cond) ((cond) ? (void)0 : memory_lost(__FILE__, __LINE__))
+/* Write one line to stderr and end the process. Use the macros above. */
+_Noreturn void invariant_failed(const char *condition, const char *file, int line);
+_Noreturn void out_of_memory(const char *file, int line);

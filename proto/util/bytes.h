@@ -1,29 +1,33 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A borrowed run of bytes. It lives as long as what it points into; whoever returns one says how long.
+ * A borrowed range of bytes. It is valid as long as the memory that it points into; a function that
+ * returns one states how long that is.
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
 struct bytes {
-	const uint8_t *data; /* may be NULL when length is 0 */
+	const uint8_t *data; /* may be NULL if length is 0 */
 	size_t length;
 };
 
+/* Returns a view of `length` bytes at `data`. */
 static inline struct bytes bytes_of(const void *data, size_t length)
 {
 	return (struct bytes){.data = data, .length = length};
 }
 
+/* Returns a view of a string, without its NUL. */
 static inline struct bytes text_bytes(const char *text)
 {
 	return bytes_of(text, strlen(text));
 }
 
-/* Order of memcmp, a prefix before its continuation. */
+/* Compares like memcmp(); a prefix sorts before the longer range. */
 static inline int bytes_compare(struct bytes a, struct bytes b)
 {
 	size_t common = a.length < b.length ? a.length : b.length;
@@ -32,7 +36,8 @@ static inline int bytes_compare(struct bytes a, struct bytes b)
 	return order != 0 ? order : (a.length > b.length) - (a.length < b.length);
 }
 
-static inline int bytes_equal(struct bytes a, struct bytes b)
+/* Returns true if both have the same length and content. Not constant-time. */
+static inline bool bytes_equal(struct bytes a, struct bytes b)
 {
 	return a.length == b.length && bytes_compare(a, b) == 0;
 }

@@ -6,10 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/types/key.h"
 #include "proto/util/alloc.h"
 
-/* Keys look like chance: mostly the first eight bytes tell. */
+/* Keys are random, so the first 8 bytes nearly always decide. This is faster than calling memcmp(). */
 int by_key(const void *a, const void *b)
 {
 	uint64_t left, right;
@@ -18,7 +17,7 @@ int by_key(const void *a, const void *b)
 	memcpy(&right, b, sizeof right);
 	if (left != right)
 		return be64toh(left) < be64toh(right) ? -1 : 1;
-	return memcmp(a, b, KEY_SIZE);
+	return memcmp(a, b, SORTED_KEY_SIZE);
 }
 
 int by_name(const void *a, const void *b)
@@ -26,44 +25,43 @@ int by_name(const void *a, const void *b)
 	return strcmp(a, b);
 }
 
-int by_name_at(const void *a, const void *b)
+int by_name_at(const void *element, const void *name)
 {
-	return strcmp(*(const char *const *)a, b);
+	return strcmp(*(const char *const *)element, name);
 }
 
-/* What comes from a file or from ourselves mostly is in order. */
-void sorted_sort(void *table, size_t count, size_t size, order_fn order)
+void sorted_sort(void *array, size_t count, size_t size, order_fn order)
 {
-	const char *entry = table;
+	const char *element = array;
 	size_t i = 1;
 
-	for (; i < count && order(entry, entry + size) <= 0; i++)
-		entry += size;
+	for (; i < count && order(element, element + size) <= 0; i++)
+		element += size;
 	if (i < count)
-		qsort(table, count, size, order);
+		qsort(array, count, size, order);
 }
 
-unsigned sorted_dedupe(void *table, size_t count, size_t size, order_fn order)
+unsigned sorted_dedupe(void *array, size_t count, size_t size, order_fn order)
 {
-	char *first = table;
-	size_t kept = 0;
+	char *first = array;
+	size_t unique = 0;
 
-	sorted_sort(table, count, size, order);
+	sorted_sort(array, count, size, order);
 	for (size_t i = 0; i < count; i++) {
-		if (kept == 0 || order(first + (kept - 1) * size, first + i * size) != 0)
-			memmove(first + kept++ * size, first + i * size, size);
+		if (unique == 0 || order(first + (unique - 1) * size, first + i * size) != 0)
+			memmove(first + unique++ * size, first + i * size, size);
 	}
-	return (unsigned)kept;
+	return (unsigned)unique;
 }
 
-unsigned sorted_lower_bound(const void *table, size_t count, size_t size, const void *wanted, order_fn order)
+unsigned sorted_lower_bound(const void *array, size_t count, size_t size, const void *wanted, order_fn order)
 {
 	size_t low = 0, high = count;
 
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
-		if (order((const char *)table + middle * size, wanted) < 0)
+		if (order((const char *)array + middle * size, wanted) < 0)
 			low = middle + 1;
 		else
 			high = middle;
@@ -71,24 +69,28 @@ unsigned sorted_lower_bound(const void *table, size_t count, size_t size, const 
 	return (unsigned)low;
 }
 
-void *sorted_find(const void *table, size_t count, size_t size, const void *wanted, order_fn order)
+void *sorted_find(const void *array, size_t count, size_t size, const void *wanted, order_fn order)
 {
-	unsigned index = sorted_lower_bound(table, count, size, wanted, order);
-	uintptr_t entry = (uintptr_t)table + index * size;
+	unsigned index = sorted_lower_bound(array, count, size, wanted, order);
 
-	return index < count && order((const void *)entry, wanted) == 0 ? (void *)entry : NULL;
+	if (index == count)
+		return NULL;
+	const char *element = (const char *)array + index * size;
+
+	return order(element, wanted) == 0 ? unconst(element) : NULL;
 }
 
-void *sorted_get_or_insert(void *list, unsigned *count, size_t size, const uint8_t *key)
+void *sorted_get_or_insert(void *array, unsigned *count, size_t size, const uint8_t *key)
 {
-	const void *table;
-	void *entry;
+	const void *elements;
+	void *element;
 
-	memcpy(&table, list, sizeof table);
-	entry = sorted_find(table, *count, size, key, by_key);
-	if (entry == NULL) {
-		entry = array_insert(list, count, sorted_lower_bound(table, *count, size, key, by_key), size);
-		memcpy(entry, key, KEY_SIZE);
+	memcpy(&elements, array, sizeof elements);
+	element = sorted_find(elements, *count, size, key, by_key);
+	if (element == NULL) {
+		element = array_insert(
+		        array, count, sorted_lower_bound(elements, *count, size, key, by_key), size);
+		memcpy(element, key, SORTED_KEY_SIZE);
 	}
-	return entry;
+	return element;
 }

@@ -1,32 +1,43 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Sorts arrays, and finds rows in sorted arrays. Most rows begin with the key or name by which they are
- * sorted. Pure.
+ * Sorted arrays: sort, deduplicate, binary search, insert. Pure.
+ *
+ * An element begins with the key or name by which it is sorted, so the same comparison function takes an
+ * element or a bare key. Everywhere, `size` is that of one element, in bytes.
  */
 #pragma once
 
 #include <stddef.h>
 #include <stdint.h>
 
-/* As qsort() takes it. */
+enum { SORTED_KEY_SIZE = 32 }; /* equal to KEY_SIZE; types/key.c asserts it */
+
+/* A comparison function as for qsort(). */
 typedef int (*order_fn)(const void *a, const void *b);
 
-/* Of rows that begin with a key; with a domain's name or any other text; with a pointer to a text, when a
- * text is wanted. */
+/* Compares elements that begin with SORTED_KEY_SIZE bytes, like memcmp(). */
 int by_key(const void *a, const void *b);
+
+/* Compares elements that begin with a string in a char array, like strcmp(). */
 int by_name(const void *a, const void *b);
-int by_name_at(const void *a, const void *b);
-void sorted_sort(void *table, size_t count, size_t size, order_fn order);
 
-/* The same, and of equal rows only one stays. How many are left. */
-unsigned sorted_dedupe(void *table, size_t count, size_t size, order_fn order);
+/* Compares an element that begins with a `const char *` to a bare string. For searching only. */
+int by_name_at(const void *element, const void *name);
 
-/* The place of the first row that isn't before `wanted`, which begins as rows do. */
-unsigned sorted_lower_bound(const void *table, size_t count, size_t size, const void *wanted, order_fn order);
+/* Sorts in place, not stably. Takes linear time if the array is sorted already, as most are. */
+void sorted_sort(void *array, size_t count, size_t size, order_fn order);
 
-/* The first row that equals it; NULL: none does. */
-void *sorted_find(const void *table, size_t count, size_t size, const void *wanted, order_fn order);
+/* Sorts, and removes all but one of equal elements. Returns the new count. */
+unsigned sorted_dedupe(void *array, size_t count, size_t size, order_fn order);
 
-/* The row of a key in a list that array_add() made, whose rows begin with their keys; a new one of zeroes if
- * there is none. */
-void *sorted_get_or_insert(void *list, unsigned *count, size_t size, const uint8_t *key);
+/* Returns the index of the first element that is not less than `wanted`, or `count`. */
+unsigned sorted_lower_bound(const void *array, size_t count, size_t size, const void *wanted, order_fn order);
+
+/* Returns the first element that equals `wanted`, or NULL. */
+void *sorted_find(const void *array, size_t count, size_t size, const void *wanted, order_fn order);
+
+/*
+ * Returns the element with `key` of an array in by_key() order; inserts one, zeroed but for the key, if
+ * there is none. `array` and `count` are as for array_insert(), and elements may move.
+ */
+void *sorted_get_or_insert(void *array, unsigned *count, size_t size, const uint8_t *key);

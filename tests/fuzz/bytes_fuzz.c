@@ -5,8 +5,8 @@
  */
 #include <stdlib.h>
 
+#include "cli/keyline.h"
 #include "proto/peer/session.h"
-#include "proto/wire/keyline.h"
 #include "store/config_parse.h"
 #include "tests/unit/fixtures.h"
 
@@ -74,13 +74,13 @@ static void read_files(struct bytes bytes)
 	char *text = malloc(bytes.length + 1);
 	struct config config;
 	struct keyline keyline;
-	struct fault fault;
+	struct config_error fault;
 
 	memcpy(text, bytes.data, bytes.length);
 	text[bytes.length] = '\0';
 	keyline_parse(text, &keyline);
 	for (enum file file = 0; file < FILES; file++) {
-		const char *texts[FILES] = {[FILE_CONF] = "name luz\nvpn_address 10.66.0.1\n"};
+		const char *texts[CONFIG_FILE_COUNT] = {[FILE_CONF] = "name luz\nvpn_address 10.66.0.1\n"};
 
 		texts[file] = text;
 		config_parse(texts, &config, &fault);

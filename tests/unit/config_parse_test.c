@@ -1,156 +1,283 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "tests/unit/unit.h"
 
-#include <stdio.h>
 #include <string.h>
 
+#include "proto/util/alloc.h"
 #include "store/config_parse.h"
 
-#define GOOD "name luz\nvpn_address 10.66.0.21\n"
-#define KEY "5pph6s2ksmbi7fhi3nql3qwxogwbyabc7ajyd2fawkmuqfkbzv3cbqzki4"
-#define LONG "a234567890123456789012345678901234567890123456789012345678901"
-#define OTHER "v5arvzjs2qgj3en4lc6zyjowpqxctbyhgcsnwulrmvqgtueqjhm4czb4fm"
+#define MINIMAL "name luz\nvpn_address 10.66.0.21\n"
+#define ANA_KEY "5pph6s2ksmbi7fhi3nql3qwxogwbyabc7ajyd2fawkmuqfkbzv3cbqzki4"
+#define EVA_KEY "v5arvzjs2qgj3en4lc6zyjowpqxctbyhgcsnwulrmvqgtueqjhm4czb4fm"
+#define ANA "ana " ANA_KEY " 10.66.0.11\n"
+#define PIN "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
+
+struct invalid {
+	const char *text;
+	enum config_error_code code;
+	unsigned line;
+};
 
 static struct config config;
-static struct fault fault;
+static struct config_error error;
 
-static enum result read(const char *conf, const char *friends, const char *domains, const char *denied)
+static enum result parse(const char *conf, const char *friends, const char *domains, const char *denied)
 {
-	const char *const texts[FILES] = {conf, friends, domains, denied};
-	enum result result = config_parse(texts, &config, &fault);
+	const char *const texts[CONFIG_FILE_COUNT] = {conf, friends, domains, denied};
 
-	return result;
+	config_fini(&config);
+	return config_parse(texts, &config, &error);
 }
 
-static void each_mistake_is_named_with_its_line(void **state)
+/* Tries each case as one of the files. Otherwise the configuration is minimal, with the friend ana. */
+static void expect_errors(enum config_file file, const struct invalid *cases, size_t count)
 {
-	static const struct {
-		const char *conf, *friends, *domains, *denied;
-		enum file file;
-		unsigned line;
-		const char *says;
-	} table[] = {
-	        {NULL, "", "", "", FILE_CONF, 0, "missing"},
-	        {"", "", "", "", FILE_CONF, 0, "name"},
-	        {"name luz\n", "", "", "", FILE_CONF, 0, "address in the VPN"},
-	        {GOOD "relai yes\n", "", "", "", FILE_CONF, 3, "Do you mean relay?"},
-	        {GOOD "Relay yes\n", "", "", "", FILE_CONF, 3, "Do you mean relay?"},
-	        {GOOD "relay: yes\n", "", "", "", FILE_CONF, 3, "Do you mean relay?"},
-	        {GOOD "colour red\n", "", "", "", FILE_CONF, 3, "man meshd.conf"},
-	        {GOOD "relay\n", "", "", "", FILE_CONF, 3, "no value"},
-	        {GOOD "relay maybe\n", "", "", "", FILE_CONF, 3, "yes or no"},
-	        {GOOD "relay = yes\n", "", "", "", FILE_CONF, 3, "= doesn't belong"},
-	        {GOOD "relay=yes\n", "", "", "", FILE_CONF, 3, "= doesn't belong"},
-	        {GOOD "pool \"mx.libre.example\"\n", "", "", "", FILE_CONF, 3, "\" doesn't belong"},
-	        {GOOD "; a word\n", "", "", "", FILE_CONF, 3, "; doesn't belong"},
-	        {GOOD "relay\u00a0yes\n", "", "", "", FILE_CONF, 3, "can't be seen"},
-	        {GOOD "pool \u201cmx.libre.example\u201d\n", "", "", "", FILE_CONF, 3, "can't be seen"},
-	        {GOOD "relay no\n\1\1\1\1", "", "", "", FILE_CONF, 4, "can't be seen"},
-	        {GOOD "relay no yes\n", "", "", "", FILE_CONF, 3, "only 1"},
-	        {GOOD "# words\n\nname eva\n", "", "", "", FILE_CONF, 5, "twice"},
-	        {"name mail-1\n", "", "", "", FILE_CONF, 1, "underscores"},
-	        {GOOD "public_address 10.66\n", "", "", "", FILE_CONF, 3, "10.66.0.21"},
-	        {GOOD "public_address 203.0.113.21/24\n", "", "", "", FILE_CONF, 3, "10.66.0.21"},
-	        {GOOD "public_address mail.luz.example\n", "", "", "", FILE_CONF, 3, "10.66.0.21"},
-	        {GOOD "public_address 8.8.8.8 2001:db8::1\n", "", "", "", FILE_CONF, 3, "a line for each"},
-	        {GOOD "public_address 8.8.8.8\npublic_address 8.8.4.4\n", "", "", "", FILE_CONF, 4,
-	                "delete one"},
-	        {GOOD "public_address 192.168.1.5\n", "", "", "", FILE_CONF, 0, "your router"},
-	        {GOOD "pool libre\n", "", "", "", FILE_CONF, 3, "pool"},
-	        {GOOD "pool mx.libre.example.\n", "", "", "", FILE_CONF, 3, "ends in a dot"},
-	        {GOOD "publish yes\n", "", "", "", FILE_CONF, 0, "pool"},
-	        {GOOD "relay yes\n", "", "", "", FILE_CONF, 0, "no public IPv4"},
-	        {GOOD "port 0\n", "", "", "", FILE_CONF, 3, "from 1 to 65535"},
-	        {GOOD "ingress_port 25000000\n", "", "", "", FILE_CONF, 3, "from 1 to 65535"},
-	        {GOOD "outbound_limit yes\n", "", "", "", FILE_CONF, 3, "no, or a number"},
-	        {GOOD "resolvers 9.9.9.9 1.1.1.1 8.8.8.8 8.8.4.4\n", "", "", "", FILE_CONF, 3, "only 3"},
-	        {GOOD "alert_to luz\n", "", "", "", FILE_CONF, 3, "mail address"},
-	        {GOOD "alert_to eva@luz.example\n", "", "luz.example\n", "", FILE_CONF, 0, "another server"},
-	        {GOOD "mta sendmail\n", "", "", "", FILE_CONF, 3, "postfix"},
-	        {GOOD "home mail.luz.example 25\n", "", "", "", FILE_CONF, 3, "key"},
-	        {GOOD "queue_quota 500\n", "", "", "", FILE_CONF, 3, "MiB"},
-	        {GOOD "queue_quota 0 10\n", "", "", "", FILE_CONF, 3, "MiB"},
-	        {GOOD "queue_quota 5 5\nqueue_quota 6 6\n", "", "", "", FILE_CONF, 4, "twice"},
-	        {GOOD "queue_quota 5 5 eva\n", "ana " KEY " 10.66.0.11\n", "", "", FILE_CONF, 3, "eva"},
-	        {GOOD, "ana " KEY " 10.66.0.21 10656\n", "", "", FILE_FRIENDS, 1, "own address"},
-	        {GOOD, "ana " KEY " 10.66.0.11\neva " OTHER " 10.66.0.11 10656\n", "", "", FILE_FRIENDS, 2,
-	                "same VPN address"},
-	        {GOOD, "ana\n", "", "", FILE_FRIENDS, 1, "NAME KEY ADDRESS"},
-	        {GOOD, "correomesh1 ana " KEY " 10.66.0.11 10655\n", "", "", FILE_FRIENDS, 1,
-	                "then type: meshctl friend"},
-	        {GOOD, "ana " KEY "x 10.66.0.11\n", "", "", FILE_FRIENDS, 1, "KEY"},
-	        {GOOD, "ana " KEY " 10.66.0.11 mesh\n", "", "", FILE_FRIENDS, 1, "from 1 to 65535"},
-	        {GOOD, "ana " KEY " 10.66.0.11\nana " OTHER " 10.66.0.12\n", "", "", FILE_FRIENDS, 2,
-	                "same name"},
-	        {GOOD, "a-na " KEY " 10.66.0.11\n", "", "", FILE_FRIENDS, 1, "a-na"},
-	        {GOOD, "luz " KEY " 10.66.0.21\n", "", "", FILE_FRIENDS, 1, "own address"},
-	        {GOOD, "", "Luz.example\n", "", FILE_DOMAINS, 1, "upper-case"},
-	        {GOOD, "", "\nluz.example.\n", "", FILE_DOMAINS, 2, "ends in a dot"},
-	        {GOOD, "", "pe\u00f1a.example\n", "", FILE_DOMAINS, 1, "xn--"},
-	        {GOOD, "", "marta@luz.example\n", "", FILE_DOMAINS, 1, "has an @"},
-	        {GOOD, "", "luz.example tienda.example\n", "", FILE_DOMAINS, 1, "a line of its own"},
-	        {GOOD, "", LONG "." LONG "." LONG "." LONG "." LONG "\n", "", FILE_DOMAINS, 1, "longer"},
-	        {GOOD, "", "luz.example from ana\n", "", FILE_DOMAINS, 1, "nobody"},
-	        {GOOD, "", "luz.example ana\n", "", FILE_DOMAINS, 1, "from"},
-	        {GOOD, "ana " KEY " 10.66.0.11\n", "luz.example\nluz.example from ana\n", "", FILE_DOMAINS, 2,
-	                "twice"},
-	        {GOOD, "ana " KEY " 10.66.0.11\n", "luz.example from ana\nluz.example\n", "", FILE_DOMAINS, 2,
-	                "twice"},
-	        {GOOD, "", "", "ana\n", FILE_DENIED, 1, "then type: meshctl deny"},
-	        {GOOD, "", "", KEY " ana 21.12.2026\n", FILE_DENIED, 1, "2026-12-21"},
-	        {GOOD, "", "", KEY " ana 2026-12-21 relased\n", FILE_DENIED, 1, "the word released"},
-	        {GOOD, "ana " KEY " 10.66.0.11\n", "", KEY " ana\n", FILE_DENIED, 1, "in the file friends"},
-	};
+	for (size_t i = 0; i < count; i++) {
+		const char *texts[CONFIG_FILE_COUNT] = {MINIMAL, ANA};
 
-	(void)state;
-	for (unsigned i = 0; i < sizeof table / sizeof *table; i++) {
-		enum result result = read(table[i].conf, table[i].friends, table[i].domains, table[i].denied);
-
-		print_message("# %s: %s [%s]\n", file_names[fault.file], fault.text, fault.remedy);
-		assert_int_not_equal(result, RESULT_OK);
-		assert_int_equal(fault.file, table[i].file);
-		assert_int_equal(fault.line, table[i].line);
-		assert_non_null(strstr(fault.text, table[i].says) != NULL
-		                        ? fault.text
-		                        : strstr(fault.remedy, table[i].says));
-		config_fini(&config);
+		texts[file] = cases[i].text;
+		parse(texts[FILE_CONF], texts[FILE_FRIENDS], texts[FILE_DOMAINS], texts[FILE_DENIED]);
+		if (error.code != cases[i].code || error.file != file || error.line != cases[i].line)
+			fail_msg("case %zu: %s in line %u", i, config_error_name(error.code), error.line);
 	}
 }
 
-static void the_four_files_say_who_is_who(void **state)
+static void reports_an_invalid_setting_with_its_line(void **state)
 {
-	uint8_t key[KEY_SIZE];
+	static const struct invalid cases[] = {
+	        {MINIMAL "relai yes\n", CONFIG_MISSPELT_SETTING, 3},
+	        {MINIMAL "Relay yes\n", CONFIG_MISSPELT_SETTING, 3},
+	        {MINIMAL "relay: yes\n", CONFIG_MISSPELT_SETTING, 3},
+	        {MINIMAL "colour red\n", CONFIG_UNKNOWN_SETTING, 3},
+	        {MINIMAL "relay\n", CONFIG_NO_VALUE, 3},
+	        {MINIMAL "relay maybe\n", CONFIG_BAD_CHOICE, 3},
+	        {MINIMAL "relay no yes\n", CONFIG_TOO_MANY_VALUES, 3},
+	        {MINIMAL "# comment\n\nname eva\n", CONFIG_DUPLICATE, 5},
+	        {"name mail-1\n", CONFIG_BAD_NAME, 1},
+	        {MINIMAL "public_address 10.66\n", CONFIG_BAD_ADDRESS, 3},
+	        {MINIMAL "public_address 127.0.0.1\n", CONFIG_BAD_ADDRESS, 3},
+	        {MINIMAL "public_address 203.0.113.21/24\n", CONFIG_BAD_ADDRESS, 3},
+	        {MINIMAL "public_address mail.luz.example\n", CONFIG_BAD_ADDRESS, 3},
+	        {MINIMAL "public_address 8.8.8.8 2001:db8::1\n", CONFIG_ONE_PER_LINE, 3},
+	        {MINIMAL "public_address 8.8.8.8\npublic_address 8.8.4.4\n", CONFIG_SECOND_PUBLIC_ADDRESS, 4},
+	        {MINIMAL "pool libre\n", CONFIG_BAD_DOMAIN, 3},
+	        {MINIMAL "pool a.example\npool a.example\n", CONFIG_DUPLICATE, 4},
+	        {MINIMAL "pool a.example\npool b.example\npool c.example\n", CONFIG_TOO_MANY_POOLS, 5},
+	        {MINIMAL "port 0\n", CONFIG_BAD_PORT, 3},
+	        {MINIMAL "ingress_port 65536\n", CONFIG_BAD_PORT, 3},
+	        {MINIMAL "outbound_limit yes\n", CONFIG_BAD_LIMIT, 3},
+	        {MINIMAL "queue_quota 100\n", CONFIG_BAD_QUOTA, 3},
+	        {MINIMAL "queue_quota 0 100\n", CONFIG_BAD_QUOTA, 3},
+	        {MINIMAL "queue_quota 1 1\nqueue_quota 2 2\n", CONFIG_DUPLICATE, 4},
+	        {MINIMAL "queue_quota 1 1 ana\nqueue_quota 2 2 ana\n", CONFIG_DUPLICATE, 4},
+	        {MINIMAL "queue_quota 1 1 rosa\nrelay no\n", CONFIG_UNKNOWN_FRIEND, 3},
+	        {MINIMAL "resolvers 9.9.9.9 1.1.1.1 8.8.8.8 8.8.4.4\n", CONFIG_TOO_MANY_VALUES, 3},
+	        {MINIMAL "resolvers 0.0.0.0\n", CONFIG_BAD_ADDRESS, 3},
+	        {MINIMAL "alert_to luz\n", CONFIG_BAD_MAIL_ADDRESS, 3},
+	        {MINIMAL "mta sendmail\n", CONFIG_BAD_CHOICE, 3},
+	        {MINIMAL "language xx\n", CONFIG_BAD_CHOICE, 3},
+	        {MINIMAL "test_networks 10.0.0.1/8\n", CONFIG_BAD_NETWORK, 3},
+	        {MINIMAL "home mail.luz.example 25\n", CONFIG_BAD_HOME, 3},
+	        {MINIMAL "home 127.0.0.1 25 " PIN "\n", CONFIG_BAD_ADDRESS, 3},
+	        {MINIMAL "home mail.luz.example 25 " PIN "0\n", CONFIG_BAD_PIN, 3},
+	};
 
 	(void)state;
-	assert_int_equal(
-	        read("\tname  luz\r\nvpn_address 10.66.0.21\r\npublic_address 8.8.8.8 # since "
-	             "\u201cMay\u201d\npool mx.libre.example\nrelay yes\nresolvers 127.0.0.1\noutbound_limit 200",
-	                "ana " KEY " 10.66.0.11 10656\n", "luz.example\nlan.example from ana\n",
-	                OTHER " eva 2026-12-21\n"),
-	        RESULT_OK);
-	assert_string_equal(config.settings.name, "luz");
-	assert_int_equal(config.settings.friends[0].endpoint.port, 10656);
-	assert_int_equal(config.settings.domain_count, 1);
-	assert_string_equal(config.settings.accepts[0].domain.text, "lan.example");
-	assert_int_equal(config.settings.denied[0].since_s, 1797811200);
-	assert_int_equal(config.settings.outbound_limit, 200);
-	assert_true(config_find_friend(&config, "ana", key) && config_find_friend(&config, "5pph6s2k", key));
-	assert_false(config_find_friend(&config, "eva", key));
-	config_fini(&config);
+	expect_errors(FILE_CONF, cases, ARRAY_COUNT(cases));
 }
 
-static void a_friends_quota_overrides_the_general_one(void **state)
+static void names_characters_from_other_formats_and_word_processors(void **state)
+{
+	static const struct invalid cases[] = {
+	        {MINIMAL "relay = yes\n", CONFIG_PUNCTUATION, 3},
+	        {MINIMAL "relay=yes\n", CONFIG_PUNCTUATION, 3},
+	        {MINIMAL "pool \"mx.libre.example\"\n", CONFIG_PUNCTUATION, 3},
+	        {MINIMAL "; comment\n", CONFIG_PUNCTUATION, 3},
+	        {MINIMAL "relay\u00a0yes\n", CONFIG_INVISIBLE_CHARACTER, 3},
+	        {MINIMAL "pool \u201cmx.libre.example\u201d\n", CONFIG_INVISIBLE_CHARACTER, 3},
+	        {MINIMAL "relay no\n\1\1\1\1", CONFIG_INVISIBLE_CHARACTER, 4},
+	};
+
+	(void)state;
+	expect_errors(FILE_CONF, cases, ARRAY_COUNT(cases));
+}
+
+static void reports_missing_and_conflicting_settings(void **state)
+{
+	static const struct invalid cases[] = {
+	        {NULL, CONFIG_FILE_MISSING, 0},
+	        {"", CONFIG_NO_NAME, 0},
+	        {"name luz\n", CONFIG_NO_VPN_ADDRESS, 0},
+	        {MINIMAL "public_address 192.168.1.5\n", CONFIG_ADDRESS_NOT_PUBLIC, 0},
+	        {MINIMAL "publish yes\n", CONFIG_NO_POOL, 0},
+	        {MINIMAL "relay yes\n", CONFIG_NO_PUBLIC_ADDRESS, 0},
+	        {MINIMAL "relay yes\nmta opensmtpd\n", CONFIG_MTA_CANNOT_RELAY, 0},
+	};
+
+	(void)state;
+	expect_errors(FILE_CONF, cases, ARRAY_COUNT(cases));
+}
+
+static void finds_a_conflicting_claim_in_an_unsorted_file(void **state)
+{
+	static const char domains[] = "x.example\ny.example\nz.example\na.example\n";
+
+	(void)state;
+	parse(MINIMAL "alert_to eva@a.example\n", "", domains, "");
+	assert_int_equal(error.code, CONFIG_ALERT_TO_OWN_DOMAIN);
+	parse(MINIMAL "pool a.example\n", "", domains, "");
+	assert_int_equal(error.code, CONFIG_POOL_IS_CLAIMED);
+	assert_string_equal(error.subject, "a.example");
+}
+
+static void reports_an_invalid_friend(void **state)
+{
+	static const struct invalid cases[] = {
+	        {"ana\n", CONFIG_BAD_FRIEND_LINE, 1},
+	        {"correomesh1 ana " ANA_KEY " 10.66.0.11\n", CONFIG_BAD_FRIEND_LINE, 1},
+	        {"ana " ANA_KEY "x 10.66.0.11\n", CONFIG_BAD_KEY, 1},
+	        {"ana " ANA_KEY " 10.66.0.11 mesh\n", CONFIG_BAD_PORT, 1},
+	        {"a-na " ANA_KEY " 10.66.0.11\n", CONFIG_BAD_NAME, 1},
+	        {ANA "ana " EVA_KEY " 10.66.0.12\n", CONFIG_SAME_NAME_OR_KEY, 2},
+	        {ANA "eva " ANA_KEY " 10.66.0.12\n", CONFIG_SAME_NAME_OR_KEY, 2},
+	};
+
+	(void)state;
+	expect_errors(FILE_FRIENDS, cases, ARRAY_COUNT(cases));
+}
+
+static void rejects_two_members_at_one_vpn_address(void **state)
+{
+	static const struct invalid cases[] = {
+	        {ANA "eva " EVA_KEY " 10.66.0.11\n", CONFIG_SAME_ADDRESS, 2},
+	        {ANA "eva " EVA_KEY " 10.66.0.11 10656\n", CONFIG_SAME_ADDRESS, 2},
+	        {"eva " EVA_KEY " 10.66.0.21\n", CONFIG_OWN_ADDRESS, 1},
+	        {"eva " EVA_KEY " 10.66.0.21 10656\n", CONFIG_OWN_ADDRESS, 1},
+	};
+
+	(void)state;
+	expect_errors(FILE_FRIENDS, cases, ARRAY_COUNT(cases));
+}
+
+static void reports_an_invalid_domain_line(void **state)
+{
+	static const struct invalid cases[] = {
+	        {"\nluz.example.\n", CONFIG_BAD_DOMAIN, 2},
+	        {"luz.example tienda.example\n", CONFIG_BAD_DOMAIN_LINE, 1},
+	        {"luz.example to ana\n", CONFIG_BAD_DOMAIN_LINE, 1},
+	        {"luz.example from rosa\n", CONFIG_UNKNOWN_FRIEND, 1},
+	        {"luz.example\nluz.example from ana\n", CONFIG_DUPLICATE, 2},
+	        {"luz.example from ana\nluz.example\n", CONFIG_DUPLICATE, 2},
+	};
+
+	(void)state;
+	expect_errors(FILE_DOMAINS, cases, ARRAY_COUNT(cases));
+}
+
+static void reports_an_invalid_denied_line(void **state)
+{
+	static const struct invalid cases[] = {
+	        {"eva\n", CONFIG_BAD_DENIED_LINE, 1},
+	        {"eva " EVA_KEY "\n", CONFIG_BAD_KEY, 1},
+	        {EVA_KEY " eva 21.12.2026\n", CONFIG_BAD_DATE, 1},
+	        {EVA_KEY " eva 2026-12-32\n", CONFIG_BAD_DATE, 1},
+	        {EVA_KEY " eva 2026-12-21 relased\n", CONFIG_BAD_DENIED_LINE, 1},
+	        {ANA_KEY " ana\n", CONFIG_FRIEND_IS_DENIED, 1},
+	};
+
+	(void)state;
+	expect_errors(FILE_DENIED, cases, ARRAY_COUNT(cases));
+}
+
+static void applies_the_defaults(void **state)
+{
+	(void)state;
+	assert_int_equal(parse(MINIMAL, ANA, NULL, NULL), RESULT_OK);
+	assert_int_equal(error.code, CONFIG_OK);
+	assert_int_equal(config.settings.vpn.port, 10655);
+	assert_int_equal(config.settings.friends[0].endpoint.port, 10655);
+	assert_int_equal(config.ingress_port, 2525);
+	assert_int_equal(config.mta, MTA_POSTFIX);
+	assert_false(config.settings.relay || config.settings.publish || config.settings.drain);
+}
+
+static void parses_every_setting(void **state)
+{
+	static const char conf[] = "\tname  luz\r\nvpn_address 10.66.0.21\r\nport 10656\n"
+	                           "public_address 203.0.113.21 # since \u201cMay\u201d\n"
+	                           "public_address 2a00::1\ntest_networks 203.0.113.0/24\n"
+	                           "pool mx.libre.example\nrelay yes\npublish yes\nobserve yes\ndrain yes\n"
+	                           "resolvers 127.0.0.1 9.9.9.9\nalert_to luz@other.example\nmta exim\n"
+	                           "home mail.luz.example 587 " PIN "\ningress_port no\nlanguage es\n"
+	                           "outbound_limit 200";
+	const struct settings *settings = &config.settings;
+
+	(void)state;
+	assert_int_equal(parse(conf, "", "", ""), RESULT_OK);
+	assert_string_equal(settings->name, "luz");
+	assert_int_equal(settings->vpn.port, 10656);
+	assert_string_equal(address_text(&settings->public4).text, "203.0.113.21");
+	assert_string_equal(address_text(&settings->public6).text, "2a00::1");
+	assert_string_equal(settings->pools[0].text, "mx.libre.example");
+	assert_true(settings->relay && settings->publish && settings->observe && settings->drain);
+	assert_int_equal(settings->outbound_limit, 200);
+	assert_int_equal(settings->home_server.port, 587);
+	assert_int_equal(settings->home_server.pins[0][1], 0x11);
+	assert_int_equal(config.resolver_count, 2);
+	assert_string_equal(config.alert_to, "luz@other.example");
+	assert_int_equal(config.mta, MTA_EXIM);
+	assert_int_equal(config.ingress_port, 0);
+	assert_string_equal(config.language, "es");
+}
+
+static void parses_friends_domains_and_denied(void **state)
 {
 	const struct settings *settings = &config.settings;
 
 	(void)state;
-	assert_int_equal(read(GOOD "queue_quota 7 8 ana\nqueue_quota 500 60\nqueue_quota 1 1 eva\n",
-	                         "ana " KEY " 10.66.0.11\n", "", OTHER " eva\n"),
+	assert_int_equal(parse(MINIMAL, "ana " ANA_KEY " 10.66.0.11 10656\n",
+	                         "luz.example\nlan.example from ana\n", EVA_KEY " eva 2026-12-21 released\n"),
 	        RESULT_OK);
-	assert_int_equal(settings_queue_quota(settings, settings->friends[0].key).messages, 7);
-	assert_int_equal(settings_queue_quota(settings, settings->denied[0].key).mib, 60);
-	config_fini(&config);
+	assert_int_equal(settings->friends[0].endpoint.port, 10656);
+	assert_int_equal(settings->domain_count, 1);
+	assert_string_equal(settings->accepts[0].domain.text, "lan.example");
+	assert_memory_equal(settings->accepts[0].member, settings->friends[0].key, KEY_SIZE);
+	assert_int_equal(settings->denied[0].since_s, 1797811200);
+	assert_true(settings->denied[0].is_released);
 }
 
-UNIT_MAIN(T(a_friends_quota_overrides_the_general_one), T(each_mistake_is_named_with_its_line),
-        T(the_four_files_say_who_is_who))
+static void assigns_quotas_and_tolerates_that_of_a_denied_member(void **state)
+{
+	(void)state;
+	assert_int_equal(parse(MINIMAL "queue_quota 5 6 ana\nqueue_quota 7 8\nqueue_quota 1 1 eva\n", ANA, "",
+	                         EVA_KEY " eva\n"),
+	        RESULT_OK);
+	assert_int_equal(config.settings.friends[0].queue_quota.messages, 5);
+	assert_int_equal(config.settings.friends[0].queue_quota.mib, 6);
+	assert_int_equal(config.settings.queue_quota.messages, 7);
+}
+
+static void finds_a_friend_by_name_key_or_key_prefix(void **state)
+{
+	uint8_t key[KEY_SIZE];
+
+	(void)state;
+	assert_int_equal(parse(MINIMAL, ANA, "", ""), RESULT_OK);
+	assert_true(config_find_friend(&config, "ana", key));
+	assert_true(config_find_friend(&config, "5pph6s2k", key));
+	assert_string_equal(key_text(key).text, ANA_KEY);
+	assert_true(config_find_friend(&config, EVA_KEY, key));
+	assert_false(config_find_friend(&config, "5pph6s2", key));
+	assert_false(config_find_friend(&config, "eva", key));
+
+	assert_int_equal(parse(MINIMAL, ANA "5pph6s2k " EVA_KEY " 10.66.0.12\n", "", ""), RESULT_OK);
+	assert_false(config_find_friend(&config, "5pph6s2k", key));
+}
+
+UNIT_MAIN(T(reports_an_invalid_setting_with_its_line),
+        T(names_characters_from_other_formats_and_word_processors),
+        T(reports_missing_and_conflicting_settings), T(finds_a_conflicting_claim_in_an_unsorted_file),
+        T(reports_an_invalid_friend), T(rejects_two_members_at_one_vpn_address),
+        T(reports_an_invalid_domain_line), T(reports_an_invalid_denied_line), T(applies_the_defaults),
+        T(parses_every_setting), T(parses_friends_domains_and_denied),
+        T(assigns_quotas_and_tolerates_that_of_a_denied_member), T(finds_a_friend_by_name_key_or_key_prefix))

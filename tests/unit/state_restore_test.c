@@ -24,7 +24,7 @@ static void count(void *context, const char *name, struct bytes value)
 static bool is_remembered(const char *name)
 {
 	found = 0;
-	state_db_read(path_of(agent.paths.var, "kept"), count, (void *)(uintptr_t)name);
+	state_db_read(path_join(agent.paths.var, "kept").text, count, (void *)(uintptr_t)name);
 	return found == 1;
 }
 
@@ -65,18 +65,18 @@ static void nothing_is_forgotten_before_it_is_written_anew(void **state)
 	}
 	/* As if the disk were full: no file can be made there. What is learnt meanwhile is written when it
 	 * has room again. */
-	assert_int_equal(mkdir(path_of(directory, "kept.new"), 0700), 0);
+	assert_int_equal(mkdir(path_join(directory, "kept.new").text, 0700), 0);
 	start();
 	state_db_put(agent.keep, "row paz.test", text_bytes("yes"));
 	state_db_put(agent.keep, "row luz.test", text_bytes(""));
 	assert_false(state_db_flush(agent.keep));
 	assert_true(is_remembered("row luz.test"));
-	assert_int_equal(rmdir(path_of(directory, "kept.new")), 0);
+	assert_int_equal(rmdir(path_join(directory, "kept.new").text), 0);
 	assert_true(state_db_flush(agent.keep));
 	stop();
 	assert_true(is_remembered("row paz.test"));
 	assert_false(is_remembered("row luz.test"));
-	unlink(path_of(directory, "kept"));
+	unlink(path_join(directory, "kept").text);
 	rmdir(directory);
 }
 

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl setup`, `doctor` and `undo`: the commands that are shell scripts, in cli/scripts/.
+ */
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/script.h"
+#include "proto/util/alloc.h"
+
+static bool is_part(const char *name)
+{
+	static const char *const parts[] = {"relay", "home", "out", "dns", "tinc"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
+		if (strcmp(name, parts[i]) == 0)
+			return true;
+	}
+	return false;
+}
+
+enum status command_setup(struct cli *cli)
+{
+	const char *part = cli->argv[0];
+	struct config config;
+
+	if (!is_part(part))
+		return EXIT_USAGE;
+	enum status status = load_config(cli, &config) ? script_setup(cli, &config, part) : EXIT_FAILED;
+
+	if (status == EXIT_OK && isatty(STDOUT_FILENO))
+		fprintf(stderr,
+		        _("\nThis script has not been run. To see what it would change, type as root: "
+		          "meshctl setup %s | sh -s -- --check\nTo run it: meshctl setup %s | sh\n"),
+		        part, part);
+	config_fini(&config);
+	return status;
+}
+
+static enum status run_with_arguments(const struct cli *cli, const char *script)
+{
+	struct config config;
+	enum status status = EXIT_FAILED;
+
+	if (load_config(cli, &config))
+		status = script_run(cli, &config, script, (const char *const *)cli->argv);
+	config_fini(&config);
+	return status;
+}
+
+enum status command_doctor(struct cli *cli)
+{
+	return run_with_arguments(cli, "doctor.sh");
+}
+
+enum status command_undo(struct cli *cli)
+{
+	return run_with_arguments(cli, "undo.sh");
+}

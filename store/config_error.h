@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * An error in the configuration as data, and its text.
+ *
+ * The texts are here, and not in cli/, because both programs show them. They pass through gettext():
+ * meshctl translates them; meshd selects no language, so its log has the English.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "proto/types/address.h"
+#include "proto/types/domain.h"
+#include "proto/types/key.h"
+#include "store/paths.h"
+
+enum config_file { FILE_CONF, FILE_FRIENDS, FILE_DOMAINS, FILE_DENIED, CONFIG_FILE_COUNT };
+
+/* "meshd.conf", "friends", "domains", "denied". */
+extern const char *const config_file_names[CONFIG_FILE_COUNT];
+
+/* The comments name the arguments: subject; other or detail. */
+enum config_error_code {
+	CONFIG_OK,
+
+	CONFIG_FILE_MISSING,
+	CONFIG_UNREADABLE,  /* -; errno */
+	CONFIG_PUNCTUATION, /* the character */
+	CONFIG_INVISIBLE_CHARACTER,
+
+	CONFIG_UNKNOWN_SETTING,  /* setting */
+	CONFIG_MISSPELT_SETTING, /* setting; the probable one */
+	CONFIG_NO_VALUE,         /* setting */
+	CONFIG_TOO_MANY_VALUES,  /* setting; the maximum */
+	CONFIG_ONE_PER_LINE,     /* setting */
+	CONFIG_DUPLICATE,        /* setting or domain */
+	CONFIG_BAD_CHOICE,       /* setting; the valid values */
+	CONFIG_BAD_PORT,         /* value */
+	CONFIG_BAD_ADDRESS,      /* value */
+	CONFIG_BAD_NETWORK,      /* value */
+	CONFIG_BAD_MAIL_ADDRESS, /* value */
+	CONFIG_BAD_PIN,          /* value */
+	CONFIG_BAD_DATE,         /* value */
+	CONFIG_BAD_DOMAIN,       /* value; enum domain_error */
+	CONFIG_BAD_NAME,         /* value; enum member_name_error */
+	CONFIG_BAD_KEY,          /* -; enum key_error */
+	CONFIG_BAD_LIMIT,        /* setting; the maximum */
+	CONFIG_BAD_QUOTA,
+	CONFIG_BAD_HOME,
+	CONFIG_SECOND_PUBLIC_ADDRESS, /* "IPv4" or "IPv6" */
+	CONFIG_TOO_MANY_POOLS,
+
+	CONFIG_BAD_FRIEND_LINE,
+	CONFIG_BAD_DOMAIN_LINE,
+	CONFIG_BAD_DENIED_LINE,
+	CONFIG_OWN_ADDRESS,      /* friend */
+	CONFIG_SAME_NAME_OR_KEY, /* friend; friend */
+	CONFIG_SAME_ADDRESS,     /* friend; friend */
+	CONFIG_UNKNOWN_FRIEND,   /* name */
+	CONFIG_FRIEND_IS_DENIED, /* friend */
+
+	CONFIG_NO_NAME,
+	CONFIG_NO_VPN_ADDRESS,
+	CONFIG_MTA_CANNOT_RELAY, /* MTA */
+	CONFIG_NO_POOL,
+	CONFIG_NO_PUBLIC_ADDRESS,   /* the setting that needs it */
+	CONFIG_ADDRESS_NOT_PUBLIC,  /* address */
+	CONFIG_POOL_IS_CLAIMED,     /* domain */
+	CONFIG_ALERT_TO_OWN_DOMAIN, /* domain */
+
+	CONFIG_ERROR_COUNT
+};
+
+enum { CONFIG_ARGUMENT_SIZE = 256 };
+
+struct config_error {
+	enum config_error_code code; /* CONFIG_OK: there is no error */
+	enum config_file file;
+	unsigned line;                      /* from 1; 0: the file as a whole */
+	char subject[CONFIG_ARGUMENT_SIZE]; /* as the operator wrote it, so not always valid UTF-8; may be cut
+	                                     */
+	char other[CONFIG_ARGUMENT_SIZE];
+	int detail;
+};
+
+/* A text returned by value. `function(...).text` lives until the end of the full expression. */
+struct config_message {
+	char text[2048];
+};
+
+/* Returns the name of a code in JSON, such as "bad_port". */
+const char *config_error_name(enum config_error_code code);
+
+/* Returns the code with that name, or CONFIG_ERROR_COUNT if there is none. */
+enum config_error_code config_error_from_name(const char *name);
+
+/* Returns what is wrong, without the location. `error->code` must be below CONFIG_ERROR_COUNT. */
+struct config_message config_error_reason(const struct config_error *error);
+
+/* Returns "PATH, line N: REASON". */
+struct config_message config_error_text(const struct paths *paths, const struct config_error *error);
+
+/* Returns what to do about it; "" if the reason already implies that. */
+struct config_message config_error_remedy(const struct paths *paths, const struct config_error *error);
+
+/* Return why a value is invalid, as a clause to follow "VALUE: ". Static storage; "" for no error. */
+const char *domain_error_text(enum domain_error error);
+const char *member_name_error_text(enum member_name_error error);
+const char *key_error_text(enum key_error error);

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "store/file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "proto/util/alloc.h"
+
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+
+enum {
+	READ_SIZE = 65536,
+	READ_FLAGS = O_RDONLY | O_CLOEXEC | O_NONBLOCK, /* a FIFO must not block us */
+};
+
+/* Turns `length` bytes, with space for one more, into a string. */
+static void make_string(char *text, size_t length)
+{
+	size_t mark = strlen(BYTE_ORDER_MARK);
+
+	for (size_t i = 0; i < length; i++) {
+		if (text[i] == '\0')
+			text[i] = '\1';
+	}
+	text[length] = '\0';
+	if (strncmp(text, BYTE_ORDER_MARK, mark) == 0)
+		memmove(text, text + mark, length - mark + 1);
+}
+
+char *file_read_fd(int fd)
+{
+	char *text = NULL;
+	size_t capacity = 0, length = 0;
+	int error = 0;
+
+	if (fd < 0)
+		return NULL;
+	while (error == 0) {
+		buffer_reserve(&text, &capacity, length + READ_SIZE + 1);
+		ssize_t count = read(fd, text + length, READ_SIZE);
+
+		if (count == 0)
+			break;
+		if (count < 0)
+			error = errno;
+		else if ((length += (size_t)count) > FILE_SIZE_MAX)
+			error = EFBIG;
+	}
+	close(fd);
+	if (error != 0) {
+		free(text);
+		errno = error;
+		return NULL;
+	}
+	make_string(text, length);
+	return text;
+}
+
+char *file_read(const char *path)
+{
+	return file_read_fd(open(path, READ_FLAGS));
+}
+
+char *file_read_at(int directory, const char *name)
+{
+	return file_read_fd(openat(directory, name, READ_FLAGS | O_NOFOLLOW));
+}
+
+static bool write_all(int fd, const char *data, size_t length)
+{
+	while (length > 0) {
+		ssize_t count = write(fd, data, length);
+
+		if (count < 0)
+			return false;
+		data += count;
+		length -= (size_t)count;
+	}
+	return true;
+}
+
+bool file_replace(int directory, const char *name, const char *text, struct file_access access)
+{
+	char temporary[NAME_MAX + 1];
+	bool keeps_owner = access.owner == (uid_t)-1 && access.group == (gid_t)-1;
+
+	snprintf(temporary, sizeof temporary, ".%s.new", name);
+	unlinkat(directory, temporary, 0); /* left by a writer that was killed */
+	int fd = openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return false;
+	/* meshd's system call filter forbids fchown(), even one that changes nothing. */
+	bool is_done = (keeps_owner || fchown(fd, access.owner, access.group) == 0) &&
+	               fchmod(fd, access.mode) == 0 && write_all(fd, text, strlen(text)) && fsync(fd) == 0 &&
+	               renameat(directory, temporary, directory, name) == 0 && fsync(directory) == 0;
+	int error = errno;
+
+	close(fd);
+	if (!is_done)
+		unlinkat(directory, temporary, 0);
+	errno = error;
+	return is_done;
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Small text files: read whole, replaced atomically. All calls block, and set errno when they fail.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+enum { FILE_SIZE_MAX = 16 * 1024 * 1024 };
+
+/* Owner and mode of a new file. */
+struct file_access {
+	uid_t owner; /* (uid_t)-1: that of this process */
+	gid_t group; /* (gid_t)-1: that of this process */
+	mode_t mode;
+};
+
+#define FILE_ACCESS(permissions) ((struct file_access){(uid_t) - 1, (gid_t) - 1, (permissions)})
+
+/*
+ * Returns the content as a string that the caller frees, or NULL (EFBIG above FILE_SIZE_MAX).
+ * A leading byte order mark is dropped. NUL bytes become 0x01, so that they cannot hide the rest.
+ */
+char *file_read(const char *path);
+
+/* Like file_read() for a descriptor, which it closes. Fails if `fd` is negative, and leaves errno alone. */
+char *file_read_fd(int fd);
+
+/* Like file_read() for a file in an open directory, but refuses a symbolic link (ELOOP). */
+char *file_read_at(int directory, const char *name);
+
+/*
+ * Creates or replaces a file in an open directory, by way of ".NAME.new", fsync() and rename(). After a
+ * crash the file is either old or new. Follows no symbolic link. The caller excludes other writers.
+ */
+bool file_replace(int directory, const char *name, const char *text, struct file_access access);

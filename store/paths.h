@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The directories of one instance ("net") of meshd. Builds names only; no I/O.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+enum {
+	NET_NAME_MAX = 32,
+	PREFIX_SIZE = 128,
+	PATH_SIZE = 256, /* a prefix, "/var/lib/meshd/", a net name and a subdirectory */
+};
+
+struct paths {
+	char prefix[PREFIX_SIZE];   /* --prefix, in front of every path; "" outside of tests */
+	char net[NET_NAME_MAX + 1]; /* name of the instance */
+	char etc[PATH_SIZE];        /* /etc/meshd/NET: configuration and key; only root writes here */
+	char var[PATH_SIZE];        /* /var/lib/meshd/NET: state and lookup tables; meshd writes here */
+	char last[PATH_SIZE];       /* VAR/last: copy of the last valid configuration; root never reads it */
+	char run[PATH_SIZE];        /* /run/meshd/NET: the control socket */
+};
+
+/* A path returned by value. `path_join(...).text` lives until the end of the full expression. */
+struct path {
+	char text[2 * PATH_SIZE];
+};
+
+/* Returns true if `net` is 1 to NET_NAME_MAX characters of a-z, 0-9, "_" and "-". */
+bool net_name_is_valid(const char *net);
+
+/* Fills in all paths. `prefix` and `net` are copied, and may point into `paths`. */
+void paths_init(struct paths *paths, const char *prefix, const char *net);
+
+/* Returns "DIRECTORY/NAME", or "" if that is too long: a truncated path could name another file. */
+struct path path_join(const char *directory, const char *name);
