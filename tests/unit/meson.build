@@ -24,10 +24,7 @@ foreach name : [
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: people,
     dependencies: [store_dep, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
 endforeach
-test('cli', find_program('/usr/bin/python3'), args: ['-B', files('cli_test.py'), meshctl, share_dir],
-  suite: 'unit', timeout: 120)
-test('noise', find_program('/usr/bin/python3'), protocol: 'tap', suite: 'unit', args: ['-B', files('noise_test.py'),
-  executable('noise_main', 'noise_main.c', include_directories: root_inc, dependencies: proto_dep)])
+executable('noise_main', 'noise_main.c', dependencies: proto_dep) # for test_noise.py
 foreach name : ['log', 'state_restore', 'trust']
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: [people, agent_lib],
     dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Fixtures for the tests of meshctl alone."""
+
+import tempfile
+
+import pytest
+
+pytest.register_assert_rewrite("tests.cli.server")
+
+from tests.cli.server import Server  # noqa: E402
+
+
+@pytest.fixture
+def blank(build):
+    """A server before `meshctl init`. Its prefix is short enough for the path of a socket."""
+    with tempfile.TemporaryDirectory(prefix="meshctl-") as prefix:
+        yield Server(build, prefix)
+
+
+@pytest.fixture
+def server(blank):
+    """The member luz, at 10.66.0.21."""
+    blank.init()
+    return blank
+
+
+@pytest.fixture
+def key_line_of(build):
+    """A function that creates another member, and returns its key line."""
+
+    def create(name, address="10.66.0.11"):
+        with tempfile.TemporaryDirectory(prefix="meshctl-") as prefix:
+            other = Server(build, prefix)
+            other.init(name=name, address=address)
+            return other.key_line()
+
+    return create

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs meshctl below a temporary --prefix, without meshd and without root."""
+
+import os
+import subprocess
+from pathlib import Path
+
+NET = "libre"
+EXIT_FAILED, EXIT_USAGE, EXIT_NO_DAEMON = 1, 2, 3
+
+
+class Server:
+    """The files of one member."""
+
+    def __init__(self, build, prefix):
+        self.meshctl = build.meshctl
+        self.share = Path(build.share)
+        self.prefix = Path(prefix)
+        self.etc = self.prefix / "etc/meshd" / NET
+
+    def run(self, *arguments, stdin="", lang="C", uid=None):
+        """Returns the exit status, and stdout and stderr together."""
+        command = [self.meshctl, "--prefix", self.prefix, *arguments]
+        if uid is not None:
+            command = ["setpriv", f"--reuid={uid}", f"--regid={uid}", "--clear-groups", *command]
+        done = subprocess.run(
+            command,
+            input=stdin,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            encoding="utf-8",
+            errors="replace",
+            env={"LANG": lang, "MESHD_SHARE": str(self.share), "PATH": os.environ["PATH"]},
+            timeout=60,
+            check=False,
+        )
+        return done.returncode, done.stdout
+
+    def ok(self, *arguments, **options):
+        """Asserts that the command succeeds. Returns its output."""
+        status, output = self.run(*arguments, **options)
+        assert status == 0, output
+        return output
+
+    def fails(self, *arguments, status=EXIT_FAILED, **options):
+        """Asserts that the command exits with `status`. Returns its output."""
+        actual, output = self.run(*arguments, **options)
+        assert actual == status, output
+        return output
+
+    def init(self, *options, name="luz", address="10.66.0.21"):
+        identity = ["--name", name, "--vpn-address", address]
+        defaults = ["--public-address", "", "--test-networks", "203.0.113.0/24", "--mta", "postfix"]
+        return self.ok("--net", NET, "init", "--yes", *identity, *defaults, *options)
+
+    def key_line(self):
+        return self.ok("key").strip()
+
+    def read(self, name):
+        """Returns a file of /etc/meshd/NET without its comment lines."""
+        lines = (self.etc / name).read_text(encoding="utf-8").splitlines(keepends=True)
+        return "".join(line for line in lines if not line.startswith("#"))
+
+    def append(self, name, text):
+        with open(self.etc / name, "a", encoding="utf-8") as file:
+            file.write(text)
+
+    def snapshot(self):
+        return {path.name: path.read_bytes() for path in self.etc.iterdir()}
+
+    def stub_script(self, name, text):
+        """Switches to a share directory with only lib.sh, the catalogues and the stubs, and adds one."""
+        stubs = self.prefix / "share"
+        if self.share != stubs:
+            (stubs / "setup").mkdir(parents=True)
+            for shared in ("lib.sh", "locale"):
+                (stubs / shared).symlink_to(self.share / shared)
+            self.share = stubs
+        (stubs / name).write_text(text, encoding="utf-8")
+        (stubs / name).chmod(0o755)

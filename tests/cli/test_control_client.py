@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""meshctl against a missing or fake meshd."""
+
+import socketserver
+import subprocess
+import threading
+
+import pytest
+
+from tests.cli.server import EXIT_NO_DAEMON, NET
+
+
+@pytest.fixture
+def daemon(server):
+    """A control socket that records each request in .requests, and sends .reply."""
+
+    class Handler(socketserver.StreamRequestHandler):
+        def handle(self):
+            self.server.requests.append(self.rfile.readline().decode())
+            self.wfile.write(self.server.reply)
+
+    directory = server.prefix / "run/meshd" / NET
+    directory.mkdir(parents=True)
+    with socketserver.UnixStreamServer(str(directory / "control.sock"), Handler) as fake:
+        fake.requests, fake.reply = [], b""
+        threading.Thread(target=fake.serve_forever, args=[0.01]).start()
+        yield fake
+        fake.shutdown()
+
+
+@pytest.mark.parametrize(
+    "command", ["status", "why luz.example", "check", "members", "domains", "queue", "log", "metrics"]
+)
+def test_a_query_without_meshd_names_its_unit(server, command):
+    assert "meshd@libre" in server.fails(*command.split(), status=EXIT_NO_DAEMON)
+
+
+def test_watch_keeps_running_without_meshd(server):
+    command = [server.meshctl, "--prefix", server.prefix, "status", "--watch"]
+    with pytest.raises(subprocess.TimeoutExpired):
+        subprocess.run(command, capture_output=True, timeout=2.5, check=False)
+
+
+def test_an_empty_reply_counts_as_no_meshd(server, daemon):
+    server.fails("status", status=EXIT_NO_DAEMON)
+
+
+def test_the_request_is_one_line_of_json(server, daemon):
+    daemon.reply = b'{"result": []}\n'
+    server.ok("log", "a\tb\nc")
+    assert daemon.requests == ['{"command":"log","arguments":["a\\tb\\nc"]}\n']
+
+
+def test_a_reply_cannot_control_the_terminal(server, daemon):
+    daemon.reply = rb'{"result": [{"line": "\u001b]0;x\u0007 \u009b31m \u007f\r"}]}'
+    assert server.ok("log").endswith(" ?]0;x? ?31m ??\n")
+
+
+def test_an_error_reply_fails_the_command(server, daemon):
+    daemon.reply = b'{"error": {"code": "unknown_domain"}}\n'
+    assert "no member claims luz.example" in server.fails("why", "luz.example")

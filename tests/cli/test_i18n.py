@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Translation in C and in the shell, without a generated Spanish locale."""
+
+import subprocess
+
+import pytest
+
+SPANISH = "es_AR.UTF-8"
+
+
+def run_lib(server, code, language):
+    """Runs shell code after lib.sh, as undo.sh does."""
+    environment = {"PATH": "/usr/bin:/bin", "LANG": language, "MESHD_LOCALEDIR": f"{server.share}/locale"}
+    command = ["sh", "-c", f". {server.share}/lib.sh\n{code}", "sh", "--check"]
+    return subprocess.run(command, env=environment, capture_output=True, encoding="utf-8", check=True).stdout
+
+
+@pytest.mark.parametrize(
+    "lang, usage", [(SPANISH, "uso:"), ("es", "uso:"), ("fr_FR", "usage:"), ("", "usage:")]
+)
+def test_lang_selects_the_language(blank, lang, usage):
+    assert blank.ok("--help", lang=lang).startswith(usage)
+
+
+def test_spanish_is_utf8(blank):
+    assert "todavía" in blank.fails("key", lang=SPANISH)
+
+
+@pytest.mark.parametrize("setting, lang, prefix", [("es", "C", "Por hacer:"), ("en", SPANISH, "To do:")])
+def test_the_setting_overrides_lang(server, setting, lang, prefix):
+    server.append("meshd.conf", f"language {setting}\n")
+    assert prefix in server.fails("release", "luz.example", lang=lang)
+
+
+def test_a_setup_script_keeps_the_language_of_meshctl(server):
+    server.stub_script("setup/dns.sh", 'info "Nothing is missing."\n')
+    script = server.ok("setup", "dns", lang=SPANISH)
+    done = subprocess.run(["sh", "-s", "--", "--check"], input=script, capture_output=True, encoding="utf-8")
+    assert done.stdout == "No falta nada.\n"
+
+
+def test_a_shell_message_may_be_continued_on_an_indented_line(blank):
+    assert run_lib(blank, 'info "Nothing is \\\n\t\tmissing."', SPANISH) == "No falta nada.\n"
+
+
+def test_shell_arguments_are_neither_formats_nor_terminal_codes(blank):
+    assert run_lib(blank, "info '<%s>' '%s \\n \x1b[31m'", "C") == "<%s \\n [31m>\n"
+
+
+@pytest.mark.parametrize("removal", ["MESHD_LOCALEDIR=/nonexistent", "env() { return 127; }"])
+def test_the_shell_falls_back_to_english_without_the_package(blank, removal):
+    assert run_lib(blank, f'{removal}\ninfo "Nothing is missing."', SPANISH) == "Nothing is missing.\n"

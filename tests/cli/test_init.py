@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""meshctl init, key and copy."""
+
+import os
+import pty
+import re
+import stat
+import subprocess
+
+import pytest
+
+from tests.cli.server import NET, Server
+
+
+def test_init_creates_all_files_and_protects_the_key(blank):
+    blank.init("--public-address", "203.0.113.21", "--pool=mx.libre.example", "--ingress-port", "26")
+    settings = dict(line.split()[:2] for line in blank.read("meshd.conf").splitlines())
+    assert settings["name"] == "luz"
+    assert settings["public_address"] == "203.0.113.21"
+    assert settings["pool"] == "mx.libre.example"
+    assert settings["ingress_port"] == "26"
+    assert "relay" not in settings
+    assert re.fullmatch("[0-9a-f]{64}\n", blank.read("key"))
+    assert stat.S_IMODE((blank.etc / "key").stat().st_mode) == 0o640
+    assert [blank.read(name) for name in ("friends", "domains", "denied")] == ["", "", ""]
+
+
+def test_init_asks_on_a_terminal_until_the_answer_is_valid(blank):
+    keyboard, terminal = pty.openpty()
+    os.write(keyboard, b"\nmail-1\nluz\n10.66.0.21\n192.168.1.5\n8.8.8.8\n\n")
+    command = [blank.meshctl, "--prefix", blank.prefix, "--net", NET, "init"]
+    done = subprocess.run(command, stdin=terminal, capture_output=True, text=True, env={}, timeout=60)
+    os.close(keyboard)
+    os.close(terminal)
+    assert done.returncode == 0, done.stderr
+    assert 'invalid name "mail-1"' in done.stdout
+    assert "192.168.1.5 is not a public address" in done.stdout
+    assert blank.read("meshd.conf").split()[:6:2] == ["name", "vpn_address", "public_address"]
+    assert "8.8.8.8" in blank.read("meshd.conf")
+
+
+def test_init_never_replaces_a_key(server):
+    key = server.read("key")
+    assert "is already in the net libre" in server.fails("--net", NET, "init", "--yes")
+    (server.etc / "meshd.conf").unlink()
+    server.init()
+    assert server.read("key") == key
+
+
+@pytest.mark.parametrize(
+    "options, message",
+    [
+        (["--vpn-address", "10.66.0.300"], "is not the IP address"),
+        (["--vpn-address", "10.66.0.21"], "needs a name"),
+        (["--colour", "red"], 'no option "--colour"'),
+        (["--name"], "needs a value"),
+        (["--name", "luz\npublish yes"], "one short line"),
+        (["luz"], 'no option "luz"'),
+    ],
+)
+def test_init_writes_nothing_after_an_invalid_option(blank, options, message):
+    assert message in blank.fails("init", "--yes", *options)
+    assert not (blank.prefix / "etc").exists()
+
+
+@pytest.mark.parametrize("command", ["status", "key", "claim luz.example", "setup dns", "doctor"])
+def test_other_commands_point_to_init(blank, command):
+    assert "meshctl init" in blank.fails(*command.split())
+
+
+def test_one_of_several_nets_must_be_chosen(server):
+    server.ok("--net", "otra", "init", "--yes", "--name", "luz", "--vpn-address", "10.67.0.21")
+    assert "Choose one of: libre otra" in server.fails("key")
+    assert "10.67.0.21" in server.ok("key", "--net=otra")
+
+
+def test_a_damaged_or_missing_key_is_reported(server):
+    (server.etc / "key").write_text("0123\n")
+    assert "is not a key" in server.fails("key")
+    (server.etc / "key").unlink()
+    assert "key is missing" in server.fails("key")
+
+
+def test_a_backup_restores_the_member(server, build):
+    archive = server.prefix / "backup.tar"
+    assert "secret key" in server.ok("copy", archive)
+    assert stat.S_IMODE(archive.stat().st_mode) == 0o600
+    assert "already exists" in server.fails("copy", archive)
+
+    restored = Server(build, server.prefix / "new")
+    restored.prefix.mkdir()
+    subprocess.run(["tar", "-C", restored.prefix, "-xpf", archive], check=True)
+    assert restored.key_line() == server.key_line()

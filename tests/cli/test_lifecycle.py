@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""meshctl drain and leave."""
+
+
+def test_drain_is_switched_on_and_off(server):
+    server.ok("drain")
+    assert "\ndrain yes\n" in server.read("meshd.conf")
+    server.ok("drain", "off")
+    assert "drain" not in server.read("meshd.conf")
+
+
+def test_leave_stops_relaying_and_lists_the_remaining_steps(server):
+    server.ok("claim", "luz.example")
+    assert "MX of luz.example" in server.ok("leave")
+    assert "\nrelay no\n" in server.read("meshd.conf")
+    server.ok("leave")

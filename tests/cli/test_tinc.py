@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""meshctl with the VPN that `init` creates. tinc.sh is a stub that prints its arguments."""
+
+import base64
+import hashlib
+import ipaddress
+import re
+import shutil
+import textwrap
+
+import pytest
+
+from tests.cli.server import NET
+
+TINC_KEY = "MIIBCgKCAQEA" + "ab/+" * 87
+LUZ_ADDRESS = "fd42:6d65:7368:1::21"
+LUZ_HOST = LUZ_ADDRESS.replace(":", "_")
+
+
+def derived_address(key_line):
+    key = base64.b32decode(key_line.split()[2].upper() + "======")[:32]
+    digest = hashlib.blake2b(b"correomesh vpn address" + key, digest_size=32).digest()
+    return str(ipaddress.IPv6Address(bytes.fromhex("fd426d6573680001") + digest[:8]))
+
+
+@pytest.fixture
+def tinc(blank):
+    """The directory of luz's tinc network."""
+    directory = blank.prefix / "etc/tinc" / NET
+    pem = f"-----BEGIN RSA PUBLIC KEY-----\n{textwrap.fill(TINC_KEY, 64)}\n-----END RSA PUBLIC KEY-----\n"
+    blank.init("--public-address", "203.0.113.21", address=LUZ_ADDRESS)
+    blank.stub_script("tinc.sh", 'echo "$tinc"; for argument; do echo "<$argument>"; done\n')
+    (directory / "hosts").mkdir(parents=True)
+    (directory / "tinc.conf").write_text(f"# Made by meshctl init.\nName = {LUZ_HOST}\n")
+    (directory / "hosts" / LUZ_HOST).write_text(f"Subnet = {LUZ_ADDRESS}/128\n\n{pem}")
+    return directory
+
+
+@pytest.fixture
+def ana(key_line_of):
+    """The first five fields of the key line of a member in such a VPN."""
+    line = key_line_of("ana")
+    return line.replace("10.66.0.11", derived_address(line))
+
+
+def test_our_key_line_has_the_fields_for_tinc(blank, tinc):
+    assert blank.key_line().split()[5:] == ["203.0.113.21", TINC_KEY]
+
+
+def test_friend_adds_the_peer_from_a_wrapped_line(blank, tinc, ana):
+    wrapped = "".join(f"> {part}\n" for part in [*ana.split(), "-", *re.findall(".{1,60}", TINC_KEY)])
+    output = blank.ok("friend", stdin=wrapped)
+    assert f"{tinc}\n<add-peer>\n<{derived_address(ana)}>\n<{TINC_KEY}>\n<>\n" in output
+
+
+def test_friend_refuses_an_address_that_is_not_derived_from_the_key(blank, tinc, key_line_of):
+    output = blank.fails("friend", f"{key_line_of('ana', 'fd42:6d65:7368:1::11')} - {TINC_KEY}")
+    assert "<add-peer>" not in output
+    assert blank.read("friends") == ""
+
+
+def test_deny_removes_the_peer(blank, tinc, ana):
+    assert f"{tinc}\n<remove-peer>\n<{derived_address(ana)}>\n" in blank.ok("deny", ana.split()[2])
+
+
+def test_deny_warns_when_the_last_peer_goes(build, blank, tinc, key_line_of):
+    stubs = "systemctl() { :; }; sleep() { :; }"
+    blank.stub_script("tinc.sh", f"{stubs}; share={build.share}; . $share/tinc.sh\n")
+    lines = [key_line_of("ana"), key_line_of("rosa")]
+    for line in lines:
+        (tinc / "hosts" / derived_address(line).replace(":", "_")).touch()
+    first, last = (blank.run("deny", line.split()[2])[1] for line in lines)
+    assert "meshctl friend" not in first
+    assert "meshctl friend" in last
+
+
+def test_an_interrupted_init_resumes(blank, tinc):
+    before = blank.snapshot()
+    assert "is already in the net" in blank.fails("--net", NET, "init", "--yes")
+    shutil.rmtree(tinc)
+    output = blank.ok("--net", NET, "init", "--yes")
+    assert f"{tinc}\n<create>\n" in output
+    assert "correomesh1 luz " in output
+    assert blank.snapshot() == before
+
+
+@pytest.mark.parametrize(
+    "tail",
+    ["", "203.0.113.1", f"x {TINC_KEY}", f"- {TINC_KEY[1:]}", "- " + "$(id)" * 72, f"- {TINC_KEY} more"],
+    ids=["none", "no key", "bad address", "short key", "not base64", "trailing text"],
+)
+def test_invalid_tinc_fields_change_nothing(blank, tinc, ana, tail):
+    blank.fails("friend", f"{ana} {tail}")
+    assert blank.read("friends") == ""
+
+
+def test_a_member_of_another_vpn_is_refused(blank, tinc, key_line_of):
+    assert "another VPN" in blank.fails("friend", key_line_of("ana"))
+
+
+def test_a_new_member_is_shown_how_to_join_the_friends_vpn(server, ana):
+    assert "init --vpn-address new" in server.fails("friend", f"{ana} - {TINC_KEY}")
+    assert server.read("friends") == ""
+
+
+def test_the_operators_own_tinc_network_is_left_alone(blank, tinc, ana):
+    (tinc / "tinc.conf").write_text("Name = luz\n")
+    assert len(blank.key_line().split()) == 5
+    assert "<add-peer>" not in blank.ok("friend", f"{ana} - {TINC_KEY}")
+    (blank.etc / "meshd.conf").unlink()
+    assert "tinc already has a net" in blank.fails("init", "--yes", "--vpn-address", "new")
