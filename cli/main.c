@@ -70,7 +70,7 @@ static const struct command {
         /* For the MTA, the setup scripts and the tests. */
         {"policy", command_policy, 1, 2, GROUP_HIDDEN, "KEY [SENDER]", ""},
         {"outbound-pins", command_outbound_pins, 0, 0, GROUP_HIDDEN, "", ""},
-{"codes", command_codes, 0, 0, GROUP_HIDDEN, "", ""},
+        {"codes", command_codes, 0, 0, GROUP_HIDDEN, "", ""},
 };
 
 struct options {

@@ -16,7 +16,8 @@ struct rendered_config_error render_config_error(const json_t *object, const cha
 	struct paths paths = {0};
 
 	if (error.code == CONFIG_ERROR_COUNT) {
-		snprintf(rendered.message.text, sizeof rendered.message.text, "%s: %s", field_text(object, "file"), field_text(object, "code"));
+		snprintf(rendered.message.text, sizeof rendered.message.text, "%s: %s",
+		        field_text(object, "file"), field_text(object, "code"));
 		return rendered;
 	}
 	for (enum config_file file = FILE_CONF; file < CONFIG_FILE_COUNT; file++) {
