@@ -51,7 +51,7 @@ struct endpoint dialer_endpoint(
 	if (friend == NULL)
 		return (struct endpoint){.port = 0};
 	if (member != NULL && member_has_card(member) && target->failures % 2 == 0)
-		return member->card.vpn;
+		return (struct endpoint){.address = friend->endpoint.address, .port = member->card.vpn.port};
 	return friend->endpoint;
 }
 

@@ -39,8 +39,9 @@ void dialer_update(struct dialer *dialer, const struct context *ctx, const struc
 struct dial_target *dialer_find(const struct dialer *dialer, const uint8_t key[KEY_SIZE]);
 
 /*
- * Returns where to dial `target`: the address in its card, and after every other failure the one in our
- * `friends` file, since either can be out of date. Port 0 if it has ceased to be a friend.
+ * Returns where to dial `target`. The address is always that of our `friends` file: a card could name any
+ * host. The port is in turn the card's and the file's, since either can be out of date. Port 0 if the target
+ * has ceased to be a friend.
  */
 struct endpoint dialer_endpoint(
         const struct dial_target *target, const struct context *ctx, const struct members *members);
