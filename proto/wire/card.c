@@ -129,7 +129,7 @@ static enum result check_card(const void *record)
 	return good ? RESULT_OK : RESULT_MALFORMED;
 }
 
-static const struct record card_record = {
+const struct record card_schema = {
         RECORD(struct card, card_values), .is_map = true, .check = check_card};
 
 #define B(form, member, most) VALUE(form, struct beacon, member, most)
@@ -151,7 +151,7 @@ static enum result check_beacon(const void *record)
 	               : RESULT_MALFORMED;
 }
 
-static const struct record beacon_record = {
+const struct record beacon_schema = {
         RECORD(struct beacon, beacon_values), .is_map = true, .check = check_beacon};
 
 enum result card_decode(struct bytes document, bool checked, struct card *out)
@@ -159,12 +159,12 @@ enum result card_decode(struct bytes document, bool checked, struct card *out)
 	*out = (struct card){.seq = 0};
 	return document.length > CARD_SIZE_MAX
 	               ? RESULT_TOO_LARGE
-	               : signed_doc_decode(card_kind, &card_record, document, checked, out);
+	               : signed_doc_decode(card_kind, &card_schema, document, checked, out);
 }
 
 enum result card_sign(const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length)
 {
-	return signed_doc_sign(card_kind, &card_record, card, CARD_SIZE_MAX, secret, document, length);
+	return signed_doc_sign(card_kind, &card_schema, card, CARD_SIZE_MAX, secret, document, length);
 }
 
 enum result beacon_decode(struct bytes document, bool checked, struct beacon *out)
@@ -172,14 +172,14 @@ enum result beacon_decode(struct bytes document, bool checked, struct beacon *ou
 	*out = (struct beacon){.seq = 0};
 	return document.length > BEACON_BYTES_MAX
 	               ? RESULT_TOO_LARGE
-	               : signed_doc_decode(beacon_kind, &beacon_record, document, checked, out);
+	               : signed_doc_decode(beacon_kind, &beacon_schema, document, checked, out);
 }
 
 enum result beacon_sign(
         const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length)
 {
 	return signed_doc_sign(
-	        beacon_kind, &beacon_record, beacon, BEACON_BYTES_MAX, secret, document, length);
+	        beacon_kind, &beacon_schema, beacon, BEACON_BYTES_MAX, secret, document, length);
 }
 
 bool beacon_differs(const struct beacon *last, const struct beacon *now)

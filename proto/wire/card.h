@@ -92,6 +92,10 @@ enum result card_sign(const struct card *card, const uint8_t secret[64], uint8_t
 enum result beacon_sign(
         const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length);
 
+/* The fields of the two documents, for generators of test input. See schema.h. */
+struct record;
+extern const struct record card_schema, beacon_schema;
+
 /* Does it say something else than the last one? */
 bool beacon_differs(const struct beacon *last, const struct beacon *now);
 

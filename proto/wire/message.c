@@ -119,3 +119,13 @@ void message_write(struct writer *w, const struct message *message)
 	if (entry->list != NULL)
 		list_write(w, entry->list, message->entries, message->count);
 }
+
+const struct record *message_schema(enum message_type type)
+{
+	return &table[type].record;
+}
+
+const struct record *message_list_schema(enum message_type type)
+{
+	return table[type].list;
+}

@@ -90,3 +90,7 @@ void message_write(struct writer *w, const struct message *message);
 bool have_next(struct cursor *cursor, struct have_entry *out);
 bool queue_entry_next(struct cursor *cursor, struct queue_entry *out);
 bool accept_entry_next(struct cursor *cursor, struct accept_entry *out);
+
+/* Return the fields of a message type, and those of the entries of its list (NULL: it has none). */
+const struct record *message_schema(enum message_type type);
+const struct record *message_list_schema(enum message_type type);
