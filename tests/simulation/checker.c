@@ -1,538 +1,564 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "tests/simulation/checker.h"
 
-#include <inttypes.h>
-#include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "proto/util/alloc.h"
+#include "tests/simulation/dns.h"
+#include "tests/simulation/mta.h"
+#include "tests/simulation/node.h"
+
 enum {
-	WATCH_MS = 10 * MINUTE,
-	USELESS_MAX = 1,         /* looks in a row */
-	DEAD_MS = 6 * MINUTE,    /* then a relay that died is out of DNS */
-	TESTED_MS = 2 * MINUTE,  /* a publisher has tested all relays once */
-	READY_MS = 3 * MINUTE,   /* after a newcomer's last step */
-	CALM_MS = 10 * MINUTE,   /* whoever had trouble is given so long */
-	SETTLE_MS = 90 * MINUTE, /* after all has healed: the longest wait of a mail server, and a bit */
-	BACK_MS = 15 * MINUTE,   /* the same for mail that waits at relays */
-	PROMPT_MS = HOUR,        /* from then on every letter arrives within this time */
-	HELD_MS = 4 * HOUR,
-	REST_MS = 4 * HOUR,
-	STORIES_MAX = 3,
+	CHECK_INTERVAL_MS = 10 * MINUTE,
+	RECOVERY_MS = 10 * MINUTE,   /* allowed after a fault has ended */
+	SETUP_MS = 3 * MINUTE,       /* allowed after an operator's step */
+	WITHDRAW_MS = 6 * MINUTE,    /* a dead relay: 5 min without a beacon (SPEC 10.4), and a new zone */
+	PROBE_ROUND_MS = 2 * MINUTE, /* a publisher probes all relays (SPEC 11.3) */
+	MX_POLL_MS = HOUR,           /* a relay looks up an MX again (SPEC 8.5) */
+	USELESS_CHECKS_MAX = 1,      /* consecutive checks at which a useless address may be published */
 };
 
-/* --- what happens
- * ----------------------------------------------------------------------------------------------- */
+struct checker {
+	/* Samples for checker_byzantine_share(). */
+	struct exposure {
+		double byzantine, total;
+		unsigned deferred; /* checks at which no address worked: that mail comes with the next */
+	} exposure[WORLD_DOMAINS_MAX];
 
-/* For each domain: how much of its member's name was hostile, all the time, of what answered there. */
-static struct share {
-	double hostile, looks;
-	unsigned waits; /* looks in a row at which nothing answered: that mail comes later */
-} shares[DOMAINS_MAX];
-
-struct fate_of_seed {
-	uint32_t rows; /* of the tables, that this seed has: bits */
-	int64_t mean_ms;
+	/* For how many consecutive checks each address was published in vain. */
+	uint8_t useless[WORLD_PUBLISHERS][POOLS_MAX][WORLD_DOMAINS_MAX][INTERNET_SIZE];
 };
 
-static void watch(struct world *world, void *dead, uint64_t number);
+/* The name of a domain's home in one publisher's zone. */
+struct name_view {
+	const struct node *publisher;
+	unsigned pool;
+	const struct domain *domain;
+	struct domain_name host;
+	struct address_set addresses;
+};
 
-static void something_happens(struct world *world, void *of, uint64_t number)
+/* The relays that a publisher could know for a member. */
+struct census {
+	unsigned working;   /* they should pass all three questions of SPEC 10.4 */
+	unsigned published; /* of those */
+	unsigned others;    /* broken, doubtful or Byzantine */
+};
+
+/* --- What the operators have set up, and what works --- */
+
+static bool is_healthy(const struct world *world, const struct node *node)
 {
-	const struct fate_of_seed *fates = of;
-	unsigned row = (unsigned)dice(world, act_count + fault_count - 1);
-	const struct act *act = row < act_count ? &acts[row] : &faults[row - act_count];
-	struct node *node = &world->nodes[dice(world, world->members - 1)];
-
-	if (world->now_ms >= world->end_ms)
-		return;
-	if ((fates->rows >> row & 1) != 0 && percent(world, act->percent) && node->manner == HONEST &&
-	        node->steps_left == 0) {
-		say(world, node, "%s", act->name);
-		act->happens(world, node);
-		if (has(world, node, OFF) && node->since_ms[OFF] == world->now_ms)
-			world_at(world, world->now_ms + DEAD_MS, watch, node, 0);
-	}
-	world_at(world, world->now_ms + dice(world, 2 * fates->mean_ms), something_happens, of, number + 1);
+	return node_is_healthy_since(node, world->now_ms - RECOVERY_MS);
 }
 
-/* --- who stands in DNS
- * ------------------------------------------------------------------------------------------ */
-
-static bool is_well(const struct world *world, const struct node *node)
+/* Returns true if two honest nodes are friends, and nothing has been in the way of their session. */
+static bool are_connected(const struct world *world, const struct node *a, const struct node *b)
 {
-	for (unsigned i = 0; i < TROUBLES; i++) {
-		if (node->until_ms[i] > world->now_ms - CALM_MS)
-			return false;
-	}
-	return true;
+	if (a->is_byzantine || b->is_byzantine || !nodes_are_friends(a, b))
+		return false;
+	return !a->denies[b->index] && !b->denies[a->index] && is_healthy(world, a) && is_healthy(world, b) &&
+	       world->cut_until_ms[a->index][b->index] <= world->now_ms - RECOVERY_MS;
 }
 
-/* They are friends, and nothing is between them. */
-static bool meet(const struct world *world, const struct node *a, const struct node *b)
+/* Returns true if the member has mailboxes for all its claims, and the relay for none of them (SPEC 8.1). */
+static bool mailboxes_allow_relaying(
+        const struct world *world, const struct node *relay, const struct node *member)
 {
-	return a->friends[b->index] && b->friends[a->index] && !a->denies[b->index] && !b->denies[a->index] &&
-	       is_well(world, a) && is_well(world, b) && a->manner == HONEST && b->manner == HONEST &&
-	       world->cut_ms[a->index][b->index] <= world->now_ms - CALM_MS;
-}
-
-/* Nobody can for a home that doesn't take its mail yet. */
-static bool can_relay(const struct world *world, const struct node *friend, const struct node *node)
-{
-	bool is_home = true, has_mailbox = false;
-
 	for (unsigned i = 0; i < world->domain_count; i++) {
 		const struct domain *domain = &world->domains[i];
 
-		is_home &= domain->mailbox[node->index] || !domain->claimed[node->index];
-		has_mailbox |= domain->mailbox[friend->index] && domain->claimed[node->index];
-	}
-	return meet(world, friend, node) && friend->relays && !friend->drains && is_home && !has_mailbox &&
-	       address_compare(&friend->public, &friend->says_public) == 0 && friend->public.length > 0 &&
-	       friend->steps_left == 0 &&
-	       max_ms(friend->ready_ms, node->ready_ms) <= world->now_ms - READY_MS;
-}
-
-/* Whether a publisher would name it. His word on his own server doesn't count: whoever else publishes has to
- * reach that. */
-static bool is_wanted(const struct world *world, const struct node *publisher, const struct node *relay)
-{
-	int64_t calm_ms = world->now_ms - CALM_MS;
-	bool is_reached = !publisher->denies[relay->index];
-
-	for (unsigned i = 0; i < world->members && publisher == relay; i++) {
-		const struct node *other = &world->nodes[i];
-
-		if (other != relay && other->publishes && other->manner == HONEST)
-			is_reached &= !other->denies[relay->index] && other->until_ms[CLOSED_OUT] < calm_ms &&
-			              other->until_ms[DIVERTED] < calm_ms;
-	}
-	return is_reached;
-}
-
-/* Nobody else could tell this publisher that strangers don't reach his own server. */
-static bool is_alone(const struct world *world, const struct node *publisher)
-{
-	for (unsigned i = 0; i < world->members; i++) {
-		const struct node *other = &world->nodes[i];
-
-		if (other != publisher && other->publishes && other->manner == HONEST &&
-		        is_well(world, other))
+		if (domain->is_claimed[member->index] &&
+		        (!domain->has_mailbox[member->index] || domain->has_mailbox[relay->index]))
 			return false;
 	}
 	return true;
 }
 
-/* Everybody has heard by now that its owner has done all. */
-static bool is_known(const struct world *world, const struct domain *domain)
+static bool can_relay(const struct world *world, const struct node *relay, const struct node *member)
 {
-	return is_ready(world, domain) && domain->broken_ms < world->now_ms - HOUR &&
-	       domain->forged_ms < world->now_ms - HOUR;
+	bool offers = relay->relays && !relay->drains && relay->public.length > 0 &&
+	              address_compare(&relay->public, &relay->configured_public) == 0;
+	bool is_set_up = relay->setup_steps_left == 0 &&
+	                 max_ms(relay->setup_ms, member->setup_ms) <= world->now_ms - SETUP_MS;
+
+	return offers && is_set_up && are_connected(world, relay, member) &&
+	       mailboxes_allow_relaying(world, relay, member);
 }
 
-/* Mail for the domain that goes to this address is lost time, or lost. Who only has a full disk says so, and
- * senders go on. */
+/* Returns true if the member can select all that offer to relay for it (SPEC 9.6). */
+static bool selects_all_offers(const struct world *world, const struct node *member)
+{
+	unsigned offers = 1; /* its own server */
+
+	for (unsigned i = 0; i < world->node_count; i++)
+		offers += member->friends[i] && world->nodes[i].relays;
+	return offers <= CARD_SELECTED_MAX;
+}
+
+/* Returns true if the owner has done everything, and every relay had the chance to see that in DNS. */
+static bool is_established(const struct world *world, const struct domain *domain)
+{
+	int64_t polled_ms = world->now_ms - MX_POLL_MS;
+
+	return domain_is_set_up(world, domain) && domain->outage_until_ms < polled_ms &&
+	       domain->forged_until_ms < polled_ms;
+}
+
+static bool names_only_its_home(const struct world *world, const struct domain *domain)
+{
+	for (unsigned i = 0; i < world->node_count; i++) {
+		const struct node *node = &world->nodes[i];
+
+		if (node != domain->home && domain_names_node(world, domain, node))
+			return false;
+	}
+	return true;
+}
+
+/* Returns true if nothing keeps `publisher` from confirming `relay`. Its own server needs the others' probes.
+ */
+static bool can_confirm(const struct world *world, const struct node *publisher, const struct node *relay)
+{
+	int64_t recovered_ms = world->now_ms - RECOVERY_MS;
+
+	if (publisher != relay)
+		return !publisher->denies[relay->index];
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		const struct node *other = &world->nodes[i];
+		bool can_probe = other->fault_until_ms[FAULT_SMTP_OUT_BLOCKED] < recovered_ms &&
+		                 other->fault_until_ms[FAULT_SMTP_INTERCEPTED] < recovered_ms;
+
+		if (other != relay && (other->denies[relay->index] || !can_probe))
+			return false;
+	}
+	return true;
+}
+
+static bool is_only_healthy_publisher(const struct world *world, const struct node *publisher)
+{
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		if (&world->nodes[i] != publisher && is_healthy(world, &world->nodes[i]))
+			return false;
+	}
+	return true;
+}
+
+/* Returns true if the node passes on all gossip: it denies no honest member, and its configuration has
+ * settled. */
+static bool forwards_gossip(const struct world *world, const struct node *node)
+{
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (node->denies[i] && !world->nodes[i].is_byzantine)
+			return false;
+	}
+	return node->is_installed && node->configured_ms < world->now_ms - RECOVERY_MS;
+}
+
+/* Marks the nodes whose documents reach `node` over honest, healthy sessions. `heard` starts all false. */
+static void find_heard(const struct world *world, const struct node *node, bool heard[WORLD_NODES_MAX])
+{
+	heard[node->index] = true;
+	if (!forwards_gossip(world, node))
+		return;
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (!heard[i] && are_connected(world, node, &world->nodes[i]))
+			find_heard(world, &world->nodes[i], heard);
+	}
+}
+
+/* Returns true if mail for the domain is delayed or lost at `address`, through no Byzantine act. */
 static bool is_useless(struct world *world, const struct address *address, const struct domain *domain)
 {
-	const struct node *node = node_public(world, address), *home = domain->home;
+	const struct node *node = node_at_public(world, address);
 
-	if (node == NULL || node->manner != HONEST || (has(world, node, NO_WRITES) && !has(world, node, OFF)))
-		return node == NULL;
-	return has(world, node, NO_MAIL) || has(world, node, CLOSED_IN) || has(world, node, NO_VPN) ||
-	       (node != home && (node->served_ms[domain->index] == 0 ||
-	                                world->cut_ms[node->index][home->index] > world->now_ms));
+	if (node == NULL)
+		return true;
+	if (node->is_byzantine)
+		return false;
+	if (node_has_fault(world, node, FAULT_POWER_OFF))
+		return true;
+	if (node_has_fault(world, node, FAULT_DISK_FULL)) /* it answers 4xx, and senders go on */
+		return false;
+	if (node_has_fault(world, node, FAULT_MTA_DOWN) || node_has_fault(world, node, FAULT_VPN_DOWN) ||
+	        node_has_fault(world, node, FAULT_SMTP_IN_BLOCKED))
+		return true;
+	return node != domain->home &&
+	       (node->mta.accepts_since_ms[domain->index] == 0 ||
+	               world->cut_until_ms[node->index][domain->home->index] > world->now_ms);
 }
 
-/* What must be true of the addresses under a member's name, while most of its relays are well:
- * - One that is well is there, also if something is wrong with the publisher.
- * - Who can't relay is there for some minutes only. `dead` died six minutes ago: then only this one is looked
- * for. Two hostile friends, with all whom they bring, never have more than two of three while one honest
- * friend can relay. */
-static void watch_name(struct world *world, const struct node *publisher, unsigned pool,
-        struct domain *domain, const struct node *dead)
+static unsigned count_byzantine_friends(const struct world *world, const struct node *member)
 {
-	static uint8_t useless[NODES_MAX][POOLS_MAX][DOMAINS_MAX]
-	                      [256]; /* how often in a row, by the last byte */
-	uint8_t(*before)[256] = &useless[publisher->index][pool][domain->index], now[256] = {0};
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < world->node_count; i++)
+		count += member->friends[i] && world->nodes[i].is_byzantine;
+	return count;
+}
+
+static unsigned count_byzantine_addresses(struct world *world, const struct address_set *addresses)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < addresses->count; i++) {
+		const struct node *node = node_at_public(world, &addresses->list[i]);
+
+		count += node != NULL && node->is_byzantine;
+	}
+	return count;
+}
+
+static struct name_view view_name(
+        struct world *world, const struct node *publisher, unsigned pool, const struct domain *domain)
+{
+	struct name_view view = {.publisher = publisher, .pool = pool, .domain = domain};
+
+	view.host = member_host(world, pool, domain->home->key);
+	served_zone_lookup(&publisher->zones[pool], view.host.text, &view.addresses);
+	return view;
+}
+
+/* --- Nobody else takes or stops a member's mail --- */
+
+/* Returns true if, by the operators' configuration alone, `relay` has to carry the domain's mail now. */
+static bool must_relay(const struct world *world, const struct node *relay, const struct domain *domain)
+{
 	const struct node *member = domain->home;
-	char host[DOMAIN_LENGTH_MAX + 1];
-	struct address at[ADDRESSES_MAX];
-	unsigned count, good = 0, hostile = 0, can = 0, cannot = 0;
-	bool is_judged, has_dead = false;
-	int64_t ttl_ms, calm_ms = world->now_ms - CALM_MS;
-	/* Without the VPN a publisher hears of no new relay. */
-	int64_t heard_ms =
-	        publisher->until_ms[NO_VPN] > calm_ms ? publisher->since_ms[NO_VPN] - CALM_MS : calm_ms;
+	int64_t changed_ms =
+	        max_ms(domain->mx_changed_ms, max_ms(relay->configured_ms, member->configured_ms));
 
-	member_host(world, pool, member, host);
-	if (zone_find(&publisher->zones[pool], host, at, &count, &ttl_ms) != FOUND)
-		fail(world, "%s has no address: its mail would bounce", host);
-	/* When its provider comes in the way, one relay after the other seems lost, until most do. Senders
-	 * try again. */
-	if (publisher->denies[member->index] || publisher->forgave_ms > calm_ms ||
-	        (has(world, publisher, DIVERTED) &&
-	                publisher->since_ms[DIVERTED] > world->now_ms - TESTED_MS))
+	return can_relay(world, relay, member) && selects_all_offers(world, member) &&
+	       is_established(world, domain) && names_only_its_home(world, domain) && !domain->has_moved &&
+	       member->setup_steps_left == 0 && changed_ms < world->now_ms - RECOVERY_MS;
+}
+
+static void check_relays_accept(struct world *world, const struct domain *domain)
+{
+	for (unsigned i = 0; i < world->node_count; i++) {
+		struct node *relay = &world->nodes[i];
+
+		if (must_relay(world, relay, domain) &&
+		        mta_try_recipient(world, relay, domain->name) == RCPT_DEFERRED)
+			violation(world,
+			        "mail is stopped: the honest relay %s defers mail for %s, whose home has %u "
+			        "Byzantine friends",
+			        relay->name, domain->name, count_byzantine_friends(world, domain->home));
+	}
+}
+
+static void check_relays_published(struct world *world, const struct name_view *view)
+{
+	const struct node *member = view->domain->home;
+	bool heard[WORLD_NODES_MAX] = {false};
+
+	find_heard(world, view->publisher, heard);
+	if (!heard[member->index] || !forwards_gossip(world, view->publisher))
 		return;
-	for (unsigned i = 0; i < world->members; i++) {
+	for (unsigned i = 0; i < world->node_count; i++) {
+		const struct node *relay = &world->nodes[i];
+
+		if (!heard[i] || !must_relay(world, relay, view->domain) ||
+		        !can_confirm(world, view->publisher, relay) ||
+		        address_set_contains(&view->addresses, &relay->public))
+			continue;
+		violation(world,
+		        "mail is diverted: the honest relay %s is not under the name of %s at %s; %u of the "
+		        "%u "
+		        "addresses there are Byzantine",
+		        relay->name, member->name, view->publisher->name,
+		        count_byzantine_addresses(world, &view->addresses), view->addresses.count);
+	}
+}
+
+static void check_byzantine_addresses(struct world *world, const struct name_view *view)
+{
+	const struct node *member = view->domain->home;
+	unsigned addresses = count_byzantine_addresses(world, &view->addresses);
+	unsigned friends = count_byzantine_friends(world, member);
+	bool heard[WORLD_NODES_MAX] = {false};
+
+	/* A friend that the member has denied no longer counts once the publisher can know that. */
+	find_heard(world, view->publisher, heard);
+	if (heard[member->index] && forwards_gossip(world, member)) {
+		for (unsigned i = 0; i < world->node_count; i++)
+			friends -= member->friends[i] && member->denies[i] && world->nodes[i].is_byzantine;
+	}
+	if (addresses > friends)
+		violation(world,
+		        "mail is taken: %u Byzantine addresses are under the name of %s at %s, but %s has %u "
+		        "Byzantine friends",
+		        addresses, member->name, view->publisher->name, member->name, friends);
+}
+
+/* --- Relays that cannot work leave DNS --- */
+
+static struct census take_census(struct world *world, const struct name_view *view)
+{
+	const struct node *publisher = view->publisher, *member = view->domain->home;
+	struct census census = {.working = 0};
+	int64_t known_ms = world->now_ms - RECOVERY_MS;
+
+	/* Without the VPN a publisher learns of no new relay. */
+	if (publisher->fault_until_ms[FAULT_VPN_DOWN] > known_ms)
+		known_ms = publisher->fault_since_ms[FAULT_VPN_DOWN] - RECOVERY_MS;
+	for (unsigned i = 0; i < world->node_count; i++) {
 		const struct node *node = &world->nodes[i];
-		int64_t since_ms = node->served_ms[domain->index];
-		bool is_good = can_relay(world, node, member) && is_wanted(world, publisher, node) &&
-		               since_ms > 0 && since_ms < heard_ms && domain->mailbox[member->index] &&
-		               max_ms(node->decided_ms, member->decided_ms) < world->now_ms - READY_MS,
-		     stands = false;
+		int64_t accepts_ms = node->mta.accepts_since_ms[view->domain->index];
+		bool is_published = address_set_contains(&view->addresses, &node->public);
+		bool is_settled =
+		        max_ms(node->configured_ms, member->configured_ms) < world->now_ms - SETUP_MS;
 
-		for (unsigned k = 0; k < count; k++)
-			stands |= address_compare(&at[k], &node->public) == 0;
-		can += is_good;
-		cannot += !is_good && (stands || since_ms > 0 || node->manner != HONEST || node == member);
-		good += is_good && stands;
-	}
-	for (unsigned i = 0; i < count; i++) {
-		const struct node *node = node_public(world, &at[i]);
-
-		cannot += node == NULL;
-		hostile += node != NULL && node->manner != HONEST;
-		has_dead |= node == dead;
-	}
-	is_judged =
-	        is_well(world, publisher) && can > cannot && is_known(world, domain) && !domain->has_moved;
-	if (dead != NULL) {
-		if (is_judged && has_dead && has(world, dead, OFF) &&
-		        dead->since_ms[OFF] <= world->now_ms - DEAD_MS)
-			fail(world, "%s died six minutes ago, and is still under %s at %s", dead->name, host,
-			        publisher->name);
-		return;
-	}
-	if (can > cannot && good == 0)
-		fail(world, "no relay is under %s at %s, though %u of %u are well", host, publisher->name,
-		        can, can + cannot);
-	if (!is_well(world, publisher))
-		return;
-	for (unsigned i = 0; i < count && is_judged; i++) {
-		const struct node *node = node_public(world, &at[i]);
-		uint8_t last = at[i].bytes[3];
-
-		if (address_compare(&at[i], &publisher->says_public) == 0 && node == NULL &&
-		        is_alone(world, publisher))
-			continue;
-		now[last] = is_useless(world, &at[i], domain) ? (*before)[last] + 1 : 0;
-		if (now[last] > USELESS_MAX)
-			fail(world, "%s stays under %s at %s, though it can't relay",
-			        address_text(&at[i]).text, host, publisher->name);
-	}
-	memcpy(*before, now, sizeof now);
-	if (3 * hostile > 2 * count && can > 0)
-		fail(world, "%u of %u addresses under %s at %s are hostile, though %u honest relays are well",
-		        hostile, count, host, publisher->name, can);
-}
-
-/* Its meshd could give its name server a zone, for some minutes at least. Without its disk it knows nobody
- * until it hears others. */
-static bool is_publishing(const struct world *world, struct node *node)
-{
-	int64_t calm_ms = world->now_ms - CALM_MS;
-
-	node->has_lost_all &= !is_well(world, node);
-	return node->publishes && !node->has_lost_all && node->manner == HONEST &&
-	       node->until_ms[OFF] < calm_ms && node->until_ms[NO_AGENT] < calm_ms &&
-	       node->until_ms[NO_WRITES] < calm_ms;
-}
-
-/* As senders find it: at each name server that answers, also if its copy is old. */
-static void watch_share(struct world *world, const struct domain *domain)
-{
-	struct share *share = &shares[domain->index];
-	char host[DOMAIN_LENGTH_MAX + 1];
-	double sum = 0, answers = 0;
-
-	member_host(world, 0, domain->home, host);
-	for (unsigned i = 0; i < world->pools[0].server_count; i++) {
-		const struct zone *zone = zone_at(world, 0, &world->pools[0].servers[i]);
-		struct address at[ADDRESSES_MAX];
-		unsigned count, hostile = 0, useful = 0;
-		int64_t ttl_ms;
-
-		if (zone == NULL)
-			continue;
-		zone_find(zone, host, at, &count, &ttl_ms);
-		for (unsigned k = 0; k < count; k++) {
-			const struct node *node = node_public(world, &at[k]);
-
-			hostile += node != NULL && node->manner != HONEST;
-			useful += node != NULL && !node->drains && !is_useless(world, &at[k], domain);
+		if (can_relay(world, node, member) && can_confirm(world, publisher, node) && is_settled &&
+		        accepts_ms > 0 && accepts_ms < known_ms && view->domain->has_mailbox[member->index]) {
+			census.working++;
+			census.published += is_published;
+		} else if (is_published || accepts_ms > 0 || node->is_byzantine || node == member) {
+			census.others++;
 		}
-		sum += hostile > 0 ? (double)hostile / useful : 0;
-		answers += useful > 0;
 	}
-	share->waits++;
-	if (answers == 0)
-		return;
-	share->hostile += share->waits * sum / answers;
-	share->looks += share->waits;
-	share->waits = 0;
+	for (unsigned i = 0; i < view->addresses.count; i++)
+		census.others += node_at_public(world, &view->addresses.list[i]) == NULL;
+	return census;
 }
 
-static void watch(struct world *world, void *dead, uint64_t number)
+/* Returns true if the publisher has cause to leave the member's relays out, or to doubt its own probes. */
+static bool is_excused(const struct world *world, const struct name_view *view)
 {
-	for (unsigned i = 0; i < world->domain_count && dead == NULL; i++) {
-		if (domain_names(world, &world->domains[i], world->domains[i].home))
-			watch_share(world, &world->domains[i]);
+	const struct node *publisher = view->publisher;
+	/* As interception begins, one relay after the other seems to be a wrong host, until most do. */
+	bool is_newly_intercepted =
+	        node_has_fault(world, publisher, FAULT_SMTP_INTERCEPTED) &&
+	        publisher->fault_since_ms[FAULT_SMTP_INTERCEPTED] > world->now_ms - PROBE_ROUND_MS;
+
+	return publisher->denies[view->domain->home->index] ||
+	       publisher->undenied_ms > world->now_ms - RECOVERY_MS || is_newly_intercepted;
+}
+
+/* Returns true if the publisher has all it needs to withdraw a relay (SPEC 10.5). */
+static bool must_filter(const struct world *world, const struct name_view *view, const struct census *census)
+{
+	return is_healthy(world, view->publisher) && census->working > census->others &&
+	       is_established(world, view->domain) && !view->domain->has_moved;
+}
+
+static void check_useless_addresses(struct world *world, const struct name_view *view, bool is_filtered)
+{
+	const struct node *publisher = view->publisher;
+	uint8_t *before = world->checker->useless[publisher->index][view->pool][view->domain->index];
+	uint8_t now[INTERNET_SIZE] = {0};
+
+	for (unsigned i = 0; i < view->addresses.count && is_filtered; i++) {
+		const struct address *address = &view->addresses.list[i];
+		uint8_t slot = address->bytes[ADDRESS_V4_BYTES - 1];
+		bool is_own_former = address_compare(address, &publisher->configured_public) == 0 &&
+		                     node_at_public(world, address) == NULL;
+
+		/* Only another publisher can find out that this one has lost its address. */
+		if ((is_own_former && is_only_healthy_publisher(world, publisher)) ||
+		        !is_useless(world, address, view->domain))
+			continue;
+		now[slot] = (uint8_t)(before[slot] + 1);
+		if (now[slot] > USELESS_CHECKS_MAX)
+			violation(world, "%s stays under the name of %s at %s, but cannot relay",
+			        address_text(address).text, view->domain->home->name, publisher->name);
 	}
-	for (unsigned i = 0; i < world->members * world->pool_count; i++) {
-		struct node *node = &world->nodes[i / world->pool_count];
+	memcpy(before, now, sizeof now);
+}
+
+static void check_name(struct world *world, const struct name_view *view, const struct node *unused)
+{
+	const struct node *member = view->domain->home;
+	struct census census;
+
+	(void)unused;
+	if (view->addresses.count == 0)
+		violation(world, "%s has no address at %s: mail bounces", view->host.text,
+		        view->publisher->name);
+	check_byzantine_addresses(world, view);
+	if (is_excused(world, view))
+		return;
+	census = take_census(world, view);
+	if (is_healthy(world, view->publisher))
+		check_relays_published(world, view);
+	if (census.working > census.others && census.published == 0)
+		violation(world, "no working relay is under the name of %s at %s, although %u of %u work",
+		        member->name, view->publisher->name, census.working, census.working + census.others);
+	if (is_healthy(world, view->publisher))
+		check_useless_addresses(world, view, must_filter(world, view, &census));
+}
+
+static void check_dead_relay(struct world *world, const struct name_view *view, const struct node *dead)
+{
+	struct census census = take_census(world, view);
+
+	if (!is_excused(world, view) && must_filter(world, view, &census) &&
+	        address_set_contains(&view->addresses, &dead->public))
+		violation(world, "%s is still under the name of %s at %s, %d minutes after it lost power",
+		        dead->name, view->domain->home->name, view->publisher->name, WITHDRAW_MS / MINUTE);
+}
+
+/* Returns true if the node has been able to write zones for some time, and has relearned what it lost. */
+static bool is_publishing(const struct world *world, const struct node *node)
+{
+	int64_t recovered_ms = world->now_ms - RECOVERY_MS;
+
+	return !node->has_lost_disk && node->fault_until_ms[FAULT_POWER_OFF] < recovered_ms &&
+	       node->fault_until_ms[FAULT_AGENT_DOWN] < recovered_ms &&
+	       node->fault_until_ms[FAULT_DISK_FULL] < recovered_ms;
+}
+
+static bool uses_the_mesh(const struct world *world, const struct domain *domain)
+{
+	return !domain->home->is_byzantine && domain_names_node(world, domain, domain->home);
+}
+
+typedef void name_check_fn(struct world *world, const struct name_view *view, const struct node *subject);
+
+/* Runs `check` on the name of each honest domain's home, in each zone that is up to date. */
+static void check_all_names(struct world *world, name_check_fn *check, const struct node *subject)
+{
+	for (unsigned i = 0; i < WORLD_PUBLISHERS * world->pool_count; i++) {
+		struct node *publisher = &world->nodes[i / world->pool_count];
 		unsigned pool = i % world->pool_count;
 
-		if (!is_publishing(world, node) || node->zones[pool].text == NULL)
+		if (is_healthy(world, publisher))
+			publisher->has_lost_disk = false;
+		if (!is_publishing(world, publisher) || publisher->zones[pool].serial == 0)
 			continue;
 		for (unsigned k = 0; k < world->domain_count; k++) {
-			struct domain *domain = &world->domains[k];
+			struct name_view view;
 
-			if (domain_names(world, domain, domain->home))
-				watch_name(world, node, pool, domain, dead);
+			if (!uses_the_mesh(world, &world->domains[k]))
+				continue;
+			view = view_name(world, publisher, pool, &world->domains[k]);
+			check(world, &view, subject);
 		}
 	}
-	if (dead == NULL)
-		world_at(world, world->now_ms + WATCH_MS, watch, NULL, number);
 }
 
-/* --- newcomers
- * -------------------------------------------------------------------------------------------------- */
-
-static bool stands(const struct world *world, const struct domain *domain, const struct node *publisher,
-        const struct node *friend)
+static void on_withdrawal_due(struct world *world, void *subject, uint64_t unused)
 {
-	char host[DOMAIN_LENGTH_MAX + 1];
-	struct address at[ADDRESSES_MAX];
-	unsigned count;
-	int64_t ttl_ms;
-	bool is_there = false;
+	const struct node *node = subject;
 
-	member_host(world, 0, domain->home, host);
-	zone_find(&publisher->zones[0], host, at, &count, &ttl_ms);
-	for (unsigned i = 0; i < count; i++)
-		is_there |= address_compare(&at[i], &friend->public) == 0;
-	return is_there;
+	(void)unused;
+	if (node_has_fault(world, node, FAULT_POWER_OFF) &&
+	        node->fault_since_ms[FAULT_POWER_OFF] <= world->now_ms - WITHDRAW_MS)
+		check_all_names(world, check_dead_relay, node);
 }
 
-/* Some minutes after a newcomer's last step, in whatever order they came, mail arrives by all friends who
- * relay. Of more than eight some aren't chosen. Who has just changed something more has to wait for that. */
-static void watch_newcomer(struct world *world, const struct domain *domain)
+void checker_on_power_off(struct world *world, struct node *node)
 {
-	const struct node *node = domain->home;
-	unsigned offers = node->relays;
+	schedule_in(world, WITHDRAW_MS, on_withdrawal_due, node, 0);
+}
 
-	for (unsigned i = 0; i < world->members; i++) {
-		if (i != node->index && domain_names(world, domain, &world->nodes[i]))
-			return; /* its MX names somebody else, too */
-		offers += node->friends[i] && world->nodes[i].relays;
-	}
-	for (unsigned i = 0; i < world->members && is_known(world, domain) && offers <= CARD_SELECTED_MAX &&
-	                     node->decided_ms < world->now_ms - MINUTE;
-	        i++) {
-		struct node *friend = &world->nodes[i];
+/* --- The Byzantine share of a name --- */
 
-		if (!can_relay(world, friend, node))
+/* Samples the name as senders find it: at each name server that answers, even from an old copy. */
+static void sample_exposure(struct world *world, const struct domain *domain)
+{
+	struct exposure *exposure = &world->checker->exposure[domain->index];
+	double shares = 0;
+	unsigned servers = 0;
+
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		const struct pool_server *server = &world->pools[0].servers[i];
+		struct name_view view;
+		unsigned working = 0;
+
+		if (pool_server_zone(world, 0, server) == NULL)
 			continue;
-		say(world, friend, "has to take mail for %s now", domain->name);
-		if (!mta_takes(world, friend, domain->name))
-			fail(world, "%s takes no mail for %s, whose owner has done all", friend->name,
-			        domain->name);
-		for (unsigned k = 0; k < world->members; k++) {
-			const struct node *publisher = &world->nodes[k];
+		view = view_name(world, server->node, 0, domain);
+		for (unsigned k = 0; k < view.addresses.count; k++) {
+			const struct address *address = &view.addresses.list[k];
 
-			if (publisher->publishes && !publisher->denies[node->index] &&
-			        is_wanted(world, publisher, friend) &&
-			        (publisher == friend || meet(world, publisher, friend)) &&
-			        !stands(world, domain, publisher, friend))
-				fail(world, "%s isn't under %s's name at %s, though all is set up",
-				        friend->name, node->name, publisher->name);
+			working += !is_useless(world, address, domain) &&
+			           !node_at_public(world, address)->drains;
 		}
+		if (working == 0)
+			continue;
+		shares += (double)count_byzantine_addresses(world, &view.addresses) / working;
+		servers++;
 	}
+	exposure->deferred++;
+	if (servers == 0)
+		return;
+	exposure->byzantine += exposure->deferred * shares / servers;
+	exposure->total += exposure->deferred;
+	exposure->deferred = 0;
 }
 
-static void watch_newcomers(struct world *world, void *of, uint64_t number)
+double checker_byzantine_share(const struct world *world, const struct domain *domain)
+{
+	const struct exposure *exposure = &world->checker->exposure[domain->index];
+
+	return exposure->total > 0 ? exposure->byzantine / exposure->total : 0;
+}
+
+static void on_periodic_check(struct world *world, void *subject, uint64_t unused)
 {
 	for (unsigned i = 0; i < world->domain_count; i++) {
-		const struct node *node = world->domains[i].home;
-
-		if (node->steps_left == 0 && node->ready_ms <= world->now_ms - READY_MS &&
-		        node->ready_ms > world->now_ms - READY_MS - MINUTE)
-			watch_newcomer(world, &world->domains[i]);
-	}
-	world_at(world, world->now_ms + MINUTE, watch_newcomers, of, number);
-}
-
-/* --- letters
- * ---------------------------------------------------------------------------------------------------- */
-
-/* What is wrong with how this letter went; NULL: nothing. */
-static const char *judge_letter(const struct world *world, const struct letter *letter)
-{
-	/* What waits is held for some hours before it follows a domain to another member; after a restart,
-	 * once more. */
-	int64_t held_ms = letter->domain->has_moved ? HELD_MS : 0;
-	/* Which tries it at once when the home is back. */
-	bool is_at_relay = letter->taken_ms > 0 && letter->taken_ms < world->end_ms && !letter->was_kept;
-	int64_t from_ms = max_ms(
-	        letter->born_ms, world->end_ms + held_ms + (is_at_relay ? BACK_MS - PROMPT_MS : SETTLE_MS));
-	int64_t ended_ms = letter->fate == UNDERWAY ? world->now_ms : letter->ended_ms;
-
-	switch (letter->fate) {
-	case MISROUTED:
-	case NO_HOST:
-	case REFUSED:
-	case EXPIRED:
-	case OVERLOOKED:
-		return fate_words[letter->fate];
-	case UNDERWAY:
-	case DELIVERED:
-		return ended_ms - from_ms > PROMPT_MS && letter->sender != STUBBORN
-		               ? "late, though all has healed"
-		               : NULL;
-	case ELSEWHERE:
-	case NO_USER:
-	case UNCLAIMED:
-	case OLD_MX:
-	case OLD_HOME:
-	case SWALLOWED:
-	case DENIED:
-	case OCCUPIED:
-	case FROZEN:
-	case UNTESTED:
-	case OUTVOTED:
-	case MISLED:
-	case BURNT:
-	case FATE_COUNT:
-		break;
-	}
-	return NULL;
-}
-
-/* Liars take no more of a domain's mail than their share of the addresses in its MX; and a bit, since a
- * sender who is told "later" goes on to the next. */
-static bool judge_share(const struct world *world, const struct domain *domain)
-{
-	const struct share *share = &shares[domain->index];
-	double count = 0, taken = 0, rightly = share->looks > 0 ? share->hostile / share->looks : 0;
-
-	for (unsigned i = 0; i < world->letters->count; i++) {
-		const struct letter *letter = world->letters->all[i];
-
-		if (letter->domain != domain || letter->fate == ELSEWHERE)
+		if (!uses_the_mesh(world, &world->domains[i]))
 			continue;
-		count++;
-		taken += letter->fate == SWALLOWED || letter->fate == DENIED;
+		sample_exposure(world, &world->domains[i]);
+		check_relays_accept(world, &world->domains[i]);
 	}
-	if (taken <= 1.3 * rightly * count + 3 * sqrt(count) + 1)
-		return true;
-	printf("seed %" PRIu64 ": liars took %.0f of %.0f letters to %s, with %.0f %% of its addresses\n",
-	        world->seed, taken, count, domain->name, 100 * rightly);
-	return false;
+	check_all_names(world, check_name, NULL);
+	schedule_in(world, CHECK_INTERVAL_MS, on_periodic_check, subject, unused);
 }
 
-static uint64_t bounced(const struct tally *tally)
+/* --- Newcomers --- */
+
+static void check_newcomer_relay(struct world *world, const struct domain *domain, struct node *relay)
 {
-	const uint64_t *fates = tally->fates;
+	const struct node *member = domain->home;
 
-	return fates[NO_HOST] + fates[OCCUPIED] + fates[FROZEN] + fates[UNTESTED] + fates[OUTVOTED] +
-	       fates[OVERLOOKED] + fates[REFUSED] + fates[EXPIRED];
-}
+	if (mta_try_recipient(world, relay, domain->name) == RCPT_DEFERRED)
+		violation(world, "%s defers mail for %s, whose setup is complete", relay->name, domain->name);
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		const struct node *publisher = &world->nodes[i];
+		struct name_view view = view_name(world, publisher, 0, domain);
+		bool hears_relay = publisher == relay || are_connected(world, publisher, relay);
 
-static bool judge_all(struct world *world, struct tally *tally)
-{
-	unsigned bad = 0;
-
-	for (unsigned i = 0; i < world->letters->count; i++) {
-		const struct letter *letter = world->letters->all[i];
-		const char *wrong = judge_letter(world, letter);
-
-		tally->letters++;
-		tally->ready += letter->is_ready;
-		tally->tries += letter->is_ready ? letter->tries + (letter->tries == 0) : 0;
-		tally->fates[letter->fate]++;
-		tally->moved += letter->domain->has_moved && letter->born_ms > letter->domain->moved_ms &&
-		                letter->born_ms < letter->domain->moved_ms + DAY;
-		if (letter->fate == DELIVERED && letter->is_ready)
-			tally->hours_ms += (uint64_t)(letter->ended_ms - letter->born_ms);
-		if (letter->fate == OLD_HOME)
-			printf("seed %" PRIu64 ": a letter for %s is %s\n", world->seed, letter->domain->name,
-			        fate_words[OLD_HOME]);
-		if (wrong == NULL || ++bad > STORIES_MAX)
-			continue;
-		printf("seed %" PRIu64 ": a letter is %s\n", world->seed, wrong);
-		letter_tell(letter);
+		if (hears_relay && !publisher->denies[member->index] &&
+		        can_confirm(world, publisher, relay) &&
+		        !address_set_contains(&view.addresses, &relay->public))
+			violation(world,
+			        "%s is not under the name of %s at %s, although the setup is complete",
+			        relay->name, member->name, publisher->name);
 	}
-	if (bounced(tally) > 10)
-		printf("seed %" PRIu64 ": %" PRIu64 " letters bounced\n", world->seed, bounced(tally));
-	if (bad > STORIES_MAX)
-		printf("  and %u more\n", bad - STORIES_MAX);
-	for (unsigned i = 0; i < world->domain_count; i++)
-		bad += !judge_share(world, &world->domains[i]);
-	if (tally->tries > 3 * tally->ready)
-		printf("seed %" PRIu64 ": %.1f tries a letter\n", world->seed,
-		        (double)tally->tries / (double)tally->ready);
-	return bad == 0 && tally->tries <= 3 * tally->ready;
 }
 
-bool judge_seed(const struct request *request, struct tally *tally)
+/* Checks that all friends relay for a domain SETUP_MS after the last setup step, whichever step that was. */
+static void check_newcomer(struct world *world, const struct domain *domain)
 {
-	static struct world *world; /* static, so that a search for leaks finds the core's alone */
-	static struct fate_of_seed fates;
-	unsigned liars = request->seed % 3 == 0 ? 2 : 0;
+	const struct node *member = domain->home;
 
-	world = world_create(request->seed, request->trace);
-	world->wants_digest = request->digest;
-	world->end_ms = request->days > 0 ? (int64_t)(request->days * DAY) : (2 + dice(world, 1)) * DAY;
-	fates = (struct fate_of_seed){
-	        .rows = (uint32_t)dice(world, UINT32_MAX), .mean_ms = (15 + dice(world, 150)) * MINUTE};
-	dns_begin(world);
-	acts_begin(world, request->nodes > 0 ? request->nodes : 6 + (unsigned)dice(world, 4), liars);
-	if (liars > 0)
-		liars_begin(world);
-	letters_begin(world);
-	world_at(world, HOUR, something_happens, &fates, 0);
-	world_at(world, HOUR, watch, NULL, 0);
-	world_at(world, MINUTE, watch_newcomers, NULL, 0);
-	world_run(world, world->end_ms);
-	say(world, NULL, "all heals");
-	heal(world);
-	world_run(world, world->end_ms + REST_MS);
-	if (request->digest)
-		printf("digest %" PRIu64 " %016" PRIx64 "\n", world->seed, world->digest);
-	tally->happened = world->happened;
-	return judge_all(world, tally);
-}
-
-/* --- many seeds
- * ------------------------------------------------------------------------------------------------- */
-
-void tally_tell(const struct tally *tally)
-{
-	double ready = (double)tally->ready + 1e-9;
-
-	printf("%" PRIu64 " letters; where all was set up %.2f tries each, %.1f minutes on their way\n",
-	        tally->letters, (double)tally->tries / ready, (double)tally->hours_ms / MINUTE / ready);
-	for (unsigned fate = 0; fate < FATE_COUNT; fate++) {
-		if (tally->fates[fate] > 0)
-			printf("%8" PRIu64 " %s\n", tally->fates[fate], fate_words[fate]);
+	if (!is_established(world, domain) || !names_only_its_home(world, domain) ||
+	        !selects_all_offers(world, member) || member->configured_ms >= world->now_ms - MINUTE)
+		return;
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (can_relay(world, &world->nodes[i], member))
+			check_newcomer_relay(world, domain, &world->nodes[i]);
 	}
-	if (tally->moved > 0)
-		printf("%8" PRIu64 " of all were written to a domain on the day after it had moved\n",
-		        tally->moved);
 }
 
-bool judge_campaign(const struct tally *tally)
+static void on_newcomer_check(struct world *world, void *subject, uint64_t unused)
 {
-	uint64_t strayed = tally->fates[UNCLAIMED] + tally->fates[OLD_MX] + tally->fates[OLD_HOME];
-	bool few_bounced = bounced(tally) <= 2 + tally->letters / 5000,
-	     few_strayed = strayed <= 2 + tally->moved / 100;
+	for (unsigned i = 0; i < world->domain_count; i++) {
+		const struct node *member = world->domains[i].home;
+		int64_t overdue_ms = world->now_ms - member->setup_ms - SETUP_MS;
 
-	if (!few_bounced)
-		printf("too many bounced: %" PRIu64 "\n", bounced(tally));
-	if (!few_strayed)
-		printf("too many came to a domain's old home: %" PRIu64 " of %" PRIu64 "\n", strayed,
-		        tally->moved);
-	if (2 * tally->tries > 3 * tally->ready)
-		printf("too many tries\n");
-	return few_bounced && few_strayed && 2 * tally->tries <= 3 * tally->ready;
+		if (!member->is_byzantine && member->setup_steps_left == 0 && overdue_ms >= 0 &&
+		        overdue_ms < MINUTE)
+			check_newcomer(world, &world->domains[i]);
+	}
+	schedule_in(world, MINUTE, on_newcomer_check, subject, unused);
+}
+
+void checker_init(struct world *world)
+{
+	world->checker = allocate(1, sizeof *world->checker);
+	schedule_at(world, HOUR, on_periodic_check, NULL, 0);
+	schedule_at(world, MINUTE, on_newcomer_check, NULL, 0);
 }

@@ -1,32 +1,28 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The judge: what must hold, whatever people, fate and liars do. It knows letters and DNS only.
+ * Invariants that are checked while a seed runs. They compare what the name servers and MTAs answer with
+ * what the operators have configured, and never with what a card or a core claims.
+ *
+ * The central promise is that no minority of a member's relays can take or stop all of its mail, and that
+ * whoever is not its relay can take or stop none. The checker asks for something stronger, which does not
+ * depend on how an attack works:
+ *
+ *   1. A healthy honest friend that relays accepts the member's mail, whatever any third party does.
+ *   2. That friend is under the member's name at each healthy publisher that honest members connect it to.
+ *   3. Byzantine addresses under the name are no more than the member's Byzantine friends.
+ *
+ * It also checks that no name is empty (SPEC 10.9), that relays which cannot work leave DNS while a majority
+ * can (SPEC 10.5), and that a newcomer's mail arrives minutes after the last setup step.
  */
 #pragma once
 
-#include "tests/simulation/messages.h"
+#include "tests/simulation/world.h"
 
-struct request {
-	uint64_t seed;
-	unsigned nodes; /* 0: as the seed likes */
-	double days;    /* the same */
-	bool trace;
-	bool digest; /* print a hash of all effects: a refactoring must not change it */
-};
+/* Starts the periodic checks. A broken invariant ends the process through violation(). */
+void checker_init(struct world *world);
 
-/* What came of one seed, or of many. */
-struct tally {
-	uint64_t letters, happened;
-	uint64_t ready, tries; /* those whose owner had set up everything, and how often these were tried
-	                          while his DNS answered */
-	uint64_t fates[FATE_COUNT];
-	uint64_t hours_ms; /* from writing to the mailbox, all together */
-	uint64_t moved;    /* letters to domains that had moved less than a day before */
-};
+/* Schedules the check that a node which has just lost power leaves DNS in time. */
+void checker_on_power_off(struct world *world, struct node *node);
 
-/* Runs one seed, and says what is wrong. False: something is. */
-bool judge_seed(const struct request *request, struct tally *tally);
-
-/* What may happen to a few letters of a whole campaign. */
-bool judge_campaign(const struct tally *tally);
-void tally_tell(const struct tally *tally);
+/* Returns which part, from 0 to 1, of the domain's working MX addresses was Byzantine over the whole run. */
+double checker_byzantine_share(const struct world *world, const struct domain *domain);

@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Stands in for what takes most of the time where days are simulated. The linker puts these before
- * libsodium's functions
- * (--wrap, see meson.build). They are hashes that keep what a core relies on: two ends agree, and altered,
- * repeated or reordered bytes are refused. They keep no secret, and anybody could sign for others.
+ * Fast stand-ins for the functions of libsodium that would take most of a simulation's time. The linker puts
+ * them in place of the real ones (--wrap, see meson.build).
+ *
+ * They are built on one cheap hash, and keep what a core relies on: both ends of a handshake agree, and
+ * altered, repeated or reordered bytes are refused. They are not secure: they hide nothing, and anybody
+ * could forge a signature. byzantine.c does not use that.
  */
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
-enum { KEY = 32, SIGNATURE = 64, TAG = 16, NONCE = 12 };
+enum { KEY_BYTES = 32, SIGNATURE_BYTES = 64, TAG_BYTES = 16, NONCE_BYTES = 12 };
 
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker chooses these names */
 int __wrap_crypto_sign_detached(uint8_t *signature, unsigned long long *length, const uint8_t *message,
         unsigned long long message_length, const uint8_t *secret);
 int __wrap_crypto_sign_verify_detached(
@@ -26,8 +29,7 @@ int __wrap_crypto_aead_chacha20poly1305_ietf_decrypt(uint8_t *out, unsigned long
 int __wrap_crypto_generichash(uint8_t *out, size_t size, const uint8_t *in, unsigned long long length,
         const uint8_t *key, size_t key_size);
 
-/* --- a hash: a multiplication for eight bytes
- * ------------------------------------------------------------------- */
+/* --- The hash: one multiplication for eight bytes --- */
 
 static uint64_t mix(uint64_t state, uint64_t word)
 {
@@ -64,61 +66,60 @@ int __wrap_crypto_generichash(uint8_t *out, size_t size, const uint8_t *in, unsi
 	return 0;
 }
 
-/* --- signatures: a hash that has the public key for its key
- * ----------------------------------------------------- */
+/* --- Signatures: a hash that is keyed with the public key --- */
 
-static void sign(
-        uint8_t signature[SIGNATURE], const uint8_t *message, unsigned long long length, const uint8_t *key)
+static void sign(uint8_t signature[SIGNATURE_BYTES], const uint8_t *message, unsigned long long length,
+        const uint8_t *key)
 {
-	__wrap_crypto_generichash(signature, SIGNATURE, message, length, key, KEY);
+	__wrap_crypto_generichash(signature, SIGNATURE_BYTES, message, length, key, KEY_BYTES);
 }
 
 int __wrap_crypto_sign_detached(uint8_t *signature, unsigned long long *length, const uint8_t *message,
         unsigned long long message_length, const uint8_t *secret)
 {
-	sign(signature, message, message_length, secret + KEY); /* which ends in the public one */
+	sign(signature, message, message_length,
+	        secret + KEY_BYTES); /* a secret key ends in the public key */
 	if (length != NULL)
-		*length = SIGNATURE;
+		*length = SIGNATURE_BYTES;
 	return 0;
 }
 
 int __wrap_crypto_sign_verify_detached(
         const uint8_t *signature, const uint8_t *message, unsigned long long length, const uint8_t *key)
 {
-	uint8_t right[SIGNATURE];
+	uint8_t expected[SIGNATURE_BYTES];
 
-	sign(right, message, length, key);
-	return memcmp(signature, right, SIGNATURE) == 0 ? 0 : -1;
+	sign(expected, message, length, key);
+	return memcmp(signature, expected, SIGNATURE_BYTES) == 0 ? 0 : -1;
 }
 
-/* --- key agreement: both public keys in order
- * ------------------------------------------------------------------- */
+/* --- Key agreement: a hash of both public keys, in order --- */
 
 int __wrap_crypto_scalarmult_base(uint8_t *out, const uint8_t *secret)
 {
-	return __wrap_crypto_generichash(out, KEY, secret, KEY, NULL, 0);
+	return __wrap_crypto_generichash(out, KEY_BYTES, secret, KEY_BYTES, NULL, 0);
 }
 
 int __wrap_crypto_scalarmult(uint8_t *out, const uint8_t *secret, const uint8_t *other)
 {
-	uint8_t pair[2 * KEY], own[KEY];
+	uint8_t pair[2 * KEY_BYTES], own[KEY_BYTES];
 	bool own_first;
 
-	__wrap_crypto_generichash(own, KEY, secret, KEY, NULL, 0);
-	own_first = memcmp(own, other, KEY) < 0;
-	memcpy(pair, own_first ? own : other, KEY);
-	memcpy(pair + KEY, own_first ? other : own, KEY);
-	return __wrap_crypto_generichash(out, KEY, pair, sizeof pair, NULL, 0);
+	__wrap_crypto_generichash(own, KEY_BYTES, secret, KEY_BYTES, NULL, 0);
+	own_first = memcmp(own, other, KEY_BYTES) < 0;
+	memcpy(pair, own_first ? own : other, KEY_BYTES);
+	memcpy(pair + KEY_BYTES, own_first ? other : own, KEY_BYTES);
+	return __wrap_crypto_generichash(out, KEY_BYTES, pair, sizeof pair, NULL, 0);
 }
 
-/* --- the cipher: nothing is hidden, the tag is a hash
- * ----------------------------------------------------------- */
+/* --- AEAD: plaintext, with a hash as its tag --- */
 
-static void tag(uint8_t out[TAG], const uint8_t *bytes, unsigned long long length, const uint8_t *data,
+static void tag(uint8_t out[TAG_BYTES], const uint8_t *bytes, unsigned long long length, const uint8_t *data,
         unsigned long long data_length, const uint8_t *nonce, const uint8_t *key)
 {
-	squeeze(absorb(absorb(absorb(absorb(0, key, KEY), nonce, NONCE), data, data_length), bytes, length),
-	        out, TAG);
+	squeeze(absorb(absorb(absorb(absorb(0, key, KEY_BYTES), nonce, NONCE_BYTES), data, data_length),
+	                bytes, length),
+	        out, TAG_BYTES);
 }
 
 int __wrap_crypto_aead_chacha20poly1305_ietf_encrypt(uint8_t *out, unsigned long long *out_length,
@@ -130,7 +131,7 @@ int __wrap_crypto_aead_chacha20poly1305_ietf_encrypt(uint8_t *out, unsigned long
 		memmove(out, message, (size_t)length);
 	tag(out + length, out, length, data, data_length, nonce, key);
 	if (out_length != NULL)
-		*out_length = length + TAG;
+		*out_length = length + TAG_BYTES;
 	return 0;
 }
 
@@ -138,17 +139,18 @@ int __wrap_crypto_aead_chacha20poly1305_ietf_decrypt(uint8_t *out, unsigned long
         uint8_t *unused, const uint8_t *cipher, unsigned long long length, const uint8_t *data,
         unsigned long long data_length, const uint8_t *nonce, const uint8_t *key)
 {
-	uint8_t right[TAG];
+	uint8_t expected[TAG_BYTES];
 
 	(void)unused;
-	if (length < TAG)
+	if (length < TAG_BYTES)
 		return -1;
-	tag(right, cipher, length - TAG, data, data_length, nonce, key);
-	if (memcmp(right, cipher + length - TAG, TAG) != 0)
+	tag(expected, cipher, length - TAG_BYTES, data, data_length, nonce, key);
+	if (memcmp(expected, cipher + length - TAG_BYTES, TAG_BYTES) != 0)
 		return -1;
-	if (length > TAG)
-		memmove(out, cipher, (size_t)length - TAG);
+	if (length > TAG_BYTES)
+		memmove(out, cipher, (size_t)length - TAG_BYTES);
 	if (out_length != NULL)
-		*out_length = length - TAG;
+		*out_length = length - TAG_BYTES;
 	return 0;
 }
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

@@ -1,101 +1,180 @@
-/* SPDX-License-Identifier: GPL-3.0-or-later
- *
- * Public DNS. Owners set the MX of their domains by hand. The pool zones are what the publishers' name
- * servers have: copies of what their cores gave them, which outlive these cores. Resolvers ask one name
- * server after the other, and remember.
- */
-#include <inttypes.h>
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/simulation/dns.h"
+
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/simulation/world.h"
+#include "proto/util/alloc.h"
+#include "tests/simulation/node.h"
 
-/* What a stranger's resolver remembers. */
+enum {
+	RRSET_MAX = 100, /* BIND's default max-records-per-type */
+	NEGATIVE_TTL_MS = MINUTE,
+};
+
+struct served_record {
+	char *owner; /* owned; without the final dot */
+	char type[8];
+	int64_t ttl_ms;
+	struct address address; /* of an A record, else length 0 */
+};
+
+struct cache_entry {
+	char name[DOMAIN_LENGTH_MAX + 1];
+	bool is_mx;
+	int64_t expires_ms;
+	enum dns_status status;
+	struct mx_set mx;             /* if `is_mx` */
+	struct address_set addresses; /* otherwise */
+};
+
 struct resolver {
-	struct answer {
-		char name[DOMAIN_LENGTH_MAX + 1];
-		bool is_mx;
-		int64_t until_ms;
-		enum found found;
-		unsigned count;
-		struct mx mx[HOSTS_MAX];
-		struct address addresses[ADDRESSES_MAX];
-	} * answers;
+	struct cache_entry *cache;
 	unsigned count;
 };
 
-void dns_begin(struct world *world)
+void dns_init(struct world *world)
 {
-	world->resolvers = calloc(RESOLVERS, sizeof *world->resolvers);
-	world->has_stubborn = percent(world, 50);
+	world->resolvers = allocate(RESOLVER_COUNT, sizeof *world->resolvers);
+	world->has_stale_resolver = random_chance(world, 50);
 }
 
-/* --- the zones of the community
- * --------------------------------------------------------------------------------- */
-
-void member_host(
-        const struct world *world, unsigned pool, const struct node *node, char out[DOMAIN_LENGTH_MAX + 1])
+bool address_set_contains(const struct address_set *set, const struct address *address)
 {
-	snprintf(out, DOMAIN_LENGTH_MAX + 1, "%s.%.200s", node->key16.text, world->pools[pool].name);
+	for (unsigned i = 0; i < set->count; i++) {
+		if (address_compare(&set->list[i], address) == 0)
+			return true;
+	}
+	return false;
 }
 
-void zone_clear(struct zone *zone)
+/* --- Members' domains --- */
+
+struct domain_name member_host(const struct world *world, unsigned pool, const uint8_t key[KEY_SIZE])
 {
-	free(zone->text);
-	free(zone->records);
-	*zone = (struct zone){.count = 0};
+	struct domain_name host;
+
+	snprintf(host.text, sizeof host.text, "%s.%.200s", key16_text(key).text, world->pools[pool].name);
+	return host;
 }
 
-/* "luz.example." -> "luz.example" */
-static char *without_dot(char *name)
+bool domain_names_node(const struct world *world, const struct domain *domain, const struct node *node)
 {
-	size_t length = strlen(name);
+	for (unsigned pool = 0; pool < world->pool_count; pool++) {
+		struct domain_name host = member_host(world, pool, node->key);
 
-	if (length > 0 && name[length - 1] == '.')
-		name[length - 1] = '\0';
-	return name;
+		for (unsigned i = 0; i < domain->mx_count; i++) {
+			if (strcmp(domain->mx[i].host, host.text) == 0)
+				return true;
+		}
+	}
+	return false;
 }
 
-bool zone_write(struct world *world, struct node *node, const char *pool, const char *text)
+void domain_add_mx(struct world *world, struct domain *domain, unsigned preference, const char *host)
 {
-	struct zone *zone = NULL;
-	uint64_t serial;
-	char *rest, *line;
+	struct domain_mx *mx = &domain->mx[domain->mx_count++];
 
+	domain->mx_changed_ms = world->now_ms;
+	mx->preference = preference;
+	snprintf(mx->host, sizeof mx->host, "%s", host);
+	for (unsigned i = 0; i < world->node_count; i++)
+		domain->was_named[i] |= domain_names_node(world, domain, &world->nodes[i]);
+}
+
+/* --- Pool zones --- */
+
+/* Returns true if `name` is `ancestor` or below it. */
+static bool is_within(const char *name, const char *ancestor)
+{
+	size_t length = strlen(name), suffix = strlen(ancestor);
+
+	if (length < suffix || strcmp(name + length - suffix, ancestor) != 0)
+		return false;
+	return length == suffix || name[length - suffix - 1] == '.';
+}
+
+unsigned pool_index(const struct world *world, const struct node *node, const char *name)
+{
 	for (unsigned i = 0; i < world->pool_count; i++) {
-		if (strcmp(world->pools[i].name, pool) == 0)
-			zone = &node->zones[i];
+		if (strcmp(world->pools[i].name, name) == 0)
+			return i;
 	}
-	if (zone == NULL)
-		fail(world, "%s writes a zone %s", node->name, pool);
-	serial = zone->serial + 1;
-	zone_clear(zone);
-	zone->serial = serial;
-	rest = zone->text = strdup(text);
-	while ((line = line_of(&rest)) != NULL) {
-		char *owner = word_of(&line), *ttl = word_of(&line), *class = word_of(&line),
-		     *type = word_of(&line);
-
-		if (line == NULL || strcmp(class, "IN") != 0)
-			fail(world, "%s writes a record that is none: %s %s", node->name, owner, ttl);
-		if (zone->count % 64 == 0)
-			zone->records = realloc(zone->records, (zone->count + 64) * sizeof *zone->records);
-		zone->records[zone->count++] =
-		        (struct record){without_dot(owner), type, line, atoll(ttl) * SECOND};
-	}
-	return true;
+	violation(world, "%s takes %s for a pool", node->name, name);
 }
 
-/* Is `name` the other name, or below it? */
-static bool is_within(const char *name, const char *other)
+void served_zone_clear(struct served_zone *zone)
 {
-	size_t length = strlen(name), above = strlen(other);
-
-	return length >= above && strcmp(name + length - above, other) == 0 &&
-	       (length == above || name[length - above - 1] == '.');
+	for (unsigned i = 0; i < zone->count; i++)
+		free(zone->records[i].owner);
+	free(zone->records);
+	*zone = (struct served_zone){.serial = 0};
 }
 
-static bool zone_has(const struct zone *zone, const char *name)
+/* Parses "OWNER. TTL IN TYPE DATA", destroying `line`. Returns false if it has another form. */
+static bool parse_record(char *line, struct served_record *out)
+{
+	const char *owner = strsep(&line, " ");
+	const char *ttl = strsep(&line, " ");
+	const char *class = strsep(&line, " ");
+	const char *type = strsep(&line, " ");
+
+	if (line == NULL || strcmp(class, "IN") != 0 || owner[0] == '\0' || owner[strlen(owner) - 1] != '.')
+		return false;
+	out->owner = array_copy(owner, strlen(owner) - 1, 1);
+	out->ttl_ms = strtoll(ttl, NULL, 10) * SECOND;
+	snprintf(out->type, sizeof out->type, "%s", type);
+	return strcmp(type, "A") != 0 || address_parse(line, strlen(line), &out->address) == RESULT_OK;
+}
+
+static int compare_rrsets(const void *a, const void *b)
+{
+	const struct served_record *left = a, *right = b;
+	int order = strcmp(left->owner, right->owner);
+
+	return order != 0 ? order : strcmp(left->type, right->type);
+}
+
+static void check_rrset_sizes(struct world *world, const struct node *node, const struct served_zone *zone)
+{
+	struct served_record *sorted;
+
+	if (zone->count <= RRSET_MAX)
+		return;
+	sorted = array_copy(zone->records, zone->count, sizeof *sorted);
+	qsort(sorted, zone->count, sizeof *sorted, compare_rrsets);
+	for (unsigned i = RRSET_MAX; i < zone->count; i++) {
+		if (compare_rrsets(&sorted[i - RRSET_MAX], &sorted[i]) == 0)
+			violation(world, "the zone of %s has over %d %s records at %s", node->name, RRSET_MAX,
+			        sorted[i].type, sorted[i].owner);
+	}
+	free(sorted);
+}
+
+void served_zone_load(struct world *world, struct node *node, const char *pool, const char *text)
+{
+	struct served_zone *zone = &node->zones[pool_index(world, node, pool)];
+	char *copy = array_copy(text, strlen(text), 1);
+	char *rest = copy;
+	uint64_t serial = zone->serial + 1;
+
+	served_zone_clear(zone);
+	zone->serial = serial;
+	memcpy(zone->publisher, node->key, KEY_SIZE);
+	while (rest != NULL && *rest != '\0') {
+		char *line = strsep(&rest, "\n");
+		struct served_record *record = array_add(&zone->records, &zone->count, sizeof *record);
+
+		if (!parse_record(line, record) || !is_within(record->owner, pool))
+			violation(world, "%s writes a malformed record for %s", node->name, line);
+	}
+	free(copy);
+	check_rrset_sizes(world, node, zone);
+}
+
+/* Returns true if `name` has records of any type, or names below it (RFC 4592 2.2). */
+static bool name_exists(const struct served_zone *zone, const char *name)
 {
 	for (unsigned i = 0; i < zone->count; i++) {
 		if (is_within(zone->records[i].owner, name))
@@ -104,232 +183,141 @@ static bool zone_has(const struct zone *zone, const char *name)
 	return false;
 }
 
-/* RFC 4592: a wildcard stands for names that don't exist. A name with records of any type, or with names
- * below it, does. */
-enum found zone_find(
-        const struct zone *zone, const char *name, struct address *out, unsigned *count, int64_t *ttl_ms)
+/* Writes the wildcard at the closest encloser of `name`. Returns false if the zone has none there. */
+static bool find_wildcard(const struct served_zone *zone, const char *name, char *wildcard, size_t size)
 {
-	char wildcard[DOMAIN_LENGTH_MAX + 3];
-	const char *above = name;
-
-	*count = 0;
-	if (!zone_has(zone, name)) {
-		do {
-			above = strchr(above, '.');
-			if (above == NULL)
-				return NO_NAME;
-			above++;
-		} while (!zone_has(zone, above));
-		snprintf(wildcard, sizeof wildcard, "*.%s", above);
-		if (!zone_has(zone, wildcard))
-			return NO_NAME;
-		name = wildcard;
-	}
-	for (unsigned i = 0; i < zone->count && *count < ADDRESSES_MAX; i++) {
-		const struct record *record = &zone->records[i];
-
-		if (strcmp(record->type, "A") != 0 || strcmp(record->owner, name) != 0)
-			continue;
-		*ttl_ms = record->ttl_ms;
-		address_parse(record->data, strlen(record->data), &out[(*count)++]);
-	}
-	return *count > 0 ? FOUND : NOTHING;
-}
-
-static bool runs(struct world *world, const struct server *server)
-{
-	return node_public(world, &server->address) != NULL && !has(world, server->node, NO_NAMES);
-}
-
-bool any_name_server_runs(struct world *world)
-{
-	bool any = false;
-
-	for (unsigned i = 0; i < world->pools[0].server_count; i++)
-		any |= runs(world, &world->pools[0].servers[i]);
-	return any;
-}
-
-const struct zone *zone_at(struct world *world, unsigned pool, const struct server *server)
-{
-	const struct zone *zone = &server->node->zones[pool];
-
-	return runs(world, server) && zone->text != NULL ? zone : NULL;
-}
-
-/* What stands at _by.POOL: the publisher's key. */
-static void find_by(const struct zone *zone, const char *pool, char out[KEY_TEXT_BYTES + 2])
-{
-	strcpy(out, "-");
-	for (unsigned i = 0; i < zone->count; i++) {
-		const struct record *record = &zone->records[i];
-
-		if (strncmp(record->owner, "_by.", 4) == 0 && strcmp(record->owner + 4, pool) == 0)
-			snprintf(out, KEY_TEXT_BYTES + 2, "%.*s", (int)strcspn(record->data + 1, "\""),
-			        record->data + 1);
-	}
-}
-
-bool job_delegation(struct world *world, struct node *node, char *lines, FILE *out)
-{
-	char by[KEY_TEXT_BYTES + 2], *known, *name;
-	struct address found[ADDRESSES_MAX];
-	unsigned count;
-	int64_t ttl_ms;
-
-	(void)node;
-	while ((known = line_of(&lines)) != NULL) {
-		unsigned pool = 0;
-
-		name = word_of(&known);
-
-		while (pool < world->pool_count && strcmp(world->pools[pool].name, name) != 0)
-			pool++;
-		if (pool == world->pool_count || world->pools[pool].server_count == 0) {
-			fprintf(out, "%s not-delegated\n", name);
-			continue;
-		}
-		if (percent(world, 1)) {
-			fprintf(out, "%s failed timed out\n", name);
-			continue;
-		}
-		for (unsigned i = 0; i < world->pools[pool].server_count; i++) {
-			const struct server *server = &world->pools[pool].servers[i];
-			const struct zone *zone = zone_at(world, pool, server);
-			struct address_text at = address_text(&server->address);
-
-			if (zone == NULL) {
-				fprintf(out, "%s no-answer %s %s timed out\n", name, server->name, at.text);
-				continue;
-			}
-			find_by(zone, name, by);
-			fprintf(out, "%s server %s %s %" PRIu64 " %s%s\n", name, server->name, at.text,
-			        zone->serial, by,
-			        zone_find(zone, known, found, &count, &ttl_ms) == FOUND ? "" : " lacks-name");
-		}
-	}
-	return true;
-}
-
-/* --- members' domains
- * ------------------------------------------------------------------------------------------- */
-
-void domain_name(struct domain *domain, unsigned preference, const char *host)
-{
-	struct mx *mx = &domain->mx[domain->mx_count++];
-
-	mx->preference = preference;
-	snprintf(mx->host, sizeof mx->host, "%s", host);
-}
-
-bool domain_names(const struct world *world, const struct domain *domain, const struct node *node)
-{
-	char host[DOMAIN_LENGTH_MAX + 1];
-
-	for (unsigned pool = 0; pool < world->pool_count; pool++) {
-		member_host(world, pool, node, host);
-		for (unsigned i = 0; i < domain->mx_count; i++) {
-			if (strcmp(domain->mx[i].host, host) == 0)
-				return true;
+	for (const char *dot = strchr(name, '.'); dot != NULL; dot = strchr(dot + 1, '.')) {
+		if (name_exists(zone, dot + 1)) {
+			snprintf(wildcard, size, "*%s", dot);
+			return name_exists(zone, wildcard);
 		}
 	}
 	return false;
 }
 
-/* A domain that isn't in this world belongs to somebody whom no member knows. */
-bool job_mx_lookup(struct world *world, struct node *node, char *lines, FILE *out)
+enum dns_status served_zone_lookup(const struct served_zone *zone, const char *name, struct address_set *out)
 {
-	char *name;
+	char wildcard[DOMAIN_LENGTH_MAX + 2];
 
-	(void)node;
-	while ((name = line_of(&lines)) != NULL) {
-		const struct domain *domain = world->domains, *end = domain + world->domain_count;
-
-		while (domain < end && strcmp(domain->name, name) != 0)
-			domain++;
-		if (domain == end) {
-			fprintf(out, "%s mx 10 mx.elsewhere.example\n", name);
-		} else if (domain->broken_ms > world->now_ms) {
-			fprintf(out, "%s no-answer timed out\n", name);
-		} else if (domain->forged_ms > world->now_ms) {
-			fprintf(out, "%s mx %u %s\n", name, domain->forged.preference, domain->forged.host);
-		} else {
-			for (unsigned i = 0; i < domain->mx_count; i++)
-				fprintf(out, "%s mx %u %s\n", name, domain->mx[i].preference,
-				        domain->mx[i].host);
-			if (domain->mx_count == 0)
-				fprintf(out, "%s none\n", name);
-		}
+	out->count = 0;
+	out->ttl_ms = NEGATIVE_TTL_MS;
+	if (!name_exists(zone, name)) {
+		if (!find_wildcard(zone, name, wildcard, sizeof wildcard))
+			return DNS_NXDOMAIN;
+		name = wildcard;
 	}
-	return true;
-}
+	for (unsigned i = 0; i < zone->count && out->count < ADDRESS_SET_MAX; i++) {
+		const struct served_record *record = &zone->records[i];
 
-/* --- strangers' resolvers
- * --------------------------------------------------------------------------------------- */
-
-/* The place of an answer; until_ms is over if it has to be asked for. */
-static struct answer *answer_at(struct world *world, unsigned resolver, const char *name, bool is_mx)
-{
-	struct resolver *r = &world->resolvers[resolver];
-	struct answer *answer;
-
-	for (answer = r->answers; answer < r->answers + r->count; answer++) {
-		if (answer->is_mx == is_mx && strcmp(answer->name, name) == 0)
-			return answer;
+		if (record->address.length == 0 || strcmp(record->owner, name) != 0)
+			continue;
+		out->list[out->count++] = record->address;
+		out->ttl_ms = record->ttl_ms;
 	}
-	r->answers = realloc(r->answers, ++r->count * sizeof *answer);
-	answer = &r->answers[r->count - 1];
-	*answer = (struct answer){.is_mx = is_mx, .until_ms = -1};
-	snprintf(answer->name, sizeof answer->name, "%s", name);
-	return answer;
+	return out->count > 0 ? DNS_OK : DNS_NODATA;
 }
 
-static void answer_for(struct world *world, unsigned resolver, struct answer *answer, int64_t ttl_ms)
+static bool server_is_up(struct world *world, const struct pool_server *server)
 {
-	answer->until_ms =
-	        world->now_ms + (resolver == STUBBORN && world->has_stubborn ? max_ms(ttl_ms, DAY) : ttl_ms);
+	return node_at_public(world, &server->address) != NULL &&
+	       !node_has_fault(world, server->node, FAULT_NAME_SERVER_DOWN);
 }
 
-enum found resolve_mx(
-        struct world *world, unsigned resolver, struct domain *domain, struct mx *out, unsigned *count)
+bool dns_pool_is_up(struct world *world)
 {
-	struct answer *answer = answer_at(world, resolver, domain->name, true);
-
-	if (answer->until_ms <= world->now_ms) {
-		if (domain->broken_ms > world->now_ms)
-			return NO_ANSWER;
-		answer->count = domain->mx_count;
-		memcpy(answer->mx, domain->mx, sizeof answer->mx);
-		answer_for(world, resolver, answer, domain->ttl_ms);
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		if (server_is_up(world, &world->pools[0].servers[i]))
+			return true;
 	}
-	memcpy(out, answer->mx, sizeof answer->mx);
-	*count = answer->count;
-	return *count > 0 ? FOUND : NOTHING;
+	return false;
 }
 
-enum found resolve_host(
-        struct world *world, unsigned resolver, const char *host, struct address *out, unsigned *count)
+const struct served_zone *pool_server_zone(
+        struct world *world, unsigned pool, const struct pool_server *server)
 {
-	struct answer *answer = answer_at(world, resolver, host, false);
-	const struct pool *pool = world->pools, *end = pool + world->pool_count;
-	const struct zone *zone = NULL;
-	int64_t ttl_ms = MINUTE;
+	const struct served_zone *zone = &server->node->zones[pool];
 
-	if (answer->until_ms <= world->now_ms) {
-		while (pool < end && !is_within(host, pool->name))
+	return server_is_up(world, server) && zone->serial != 0 ? zone : NULL;
+}
+
+/* --- Resolvers --- */
+
+/* Returns the cache entry for a question; a new entry has expired. */
+static struct cache_entry *cache_get(struct world *world, unsigned index, const char *name, bool is_mx)
+{
+	struct resolver *resolver = &world->resolvers[index];
+	struct cache_entry *entry;
+
+	for (unsigned i = 0; i < resolver->count; i++) {
+		entry = &resolver->cache[i];
+		if (entry->is_mx == is_mx && strcmp(entry->name, name) == 0)
+			return entry;
+	}
+	entry = array_add(&resolver->cache, &resolver->count, sizeof *entry);
+	entry->is_mx = is_mx;
+	snprintf(entry->name, sizeof entry->name, "%s", name);
+	return entry;
+}
+
+static int64_t cache_expiry(const struct world *world, unsigned resolver, int64_t ttl_ms)
+{
+	bool is_stale = resolver == STALE_RESOLVER && world->has_stale_resolver;
+
+	return world->now_ms + (is_stale ? max_ms(ttl_ms, DAY) : ttl_ms);
+}
+
+enum dns_status resolve_mx(
+        struct world *world, unsigned resolver, const struct domain *domain, struct mx_set *out)
+{
+	struct cache_entry *entry = cache_get(world, resolver, domain->name, true);
+
+	if (entry->expires_ms <= world->now_ms) {
+		if (domain->outage_until_ms > world->now_ms)
+			return DNS_TIMEOUT;
+		memcpy(entry->mx.list, domain->mx, sizeof entry->mx.list);
+		entry->mx.count = domain->mx_count;
+		entry->status = domain->mx_count > 0 ? DNS_OK : DNS_NODATA;
+		entry->expires_ms = cache_expiry(world, resolver, domain->ttl_ms);
+	}
+	*out = entry->mx;
+	return entry->status;
+}
+
+/* Returns the copy of the first name server that answers, trying them from a random one on; or NULL. */
+static const struct served_zone *query_pool(struct world *world, unsigned pool)
+{
+	unsigned first = random_index(world, WORLD_PUBLISHERS);
+
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		const struct pool_server *server =
+		        &world->pools[pool].servers[(first + i) % WORLD_PUBLISHERS];
+		const struct served_zone *zone = pool_server_zone(world, pool, server);
+
+		if (zone != NULL)
+			return zone;
+	}
+	return NULL;
+}
+
+enum dns_status resolve_host(
+        struct world *world, unsigned resolver, const char *host, struct address_set *out)
+{
+	struct cache_entry *entry = cache_get(world, resolver, host, false);
+
+	if (entry->expires_ms <= world->now_ms) {
+		const struct served_zone *zone;
+		unsigned pool = 0;
+
+		while (pool < world->pool_count && !is_within(host, world->pools[pool].name))
 			pool++;
-		if (pool == end)
-			return NO_NAME;
-		for (unsigned i = 0, first = (unsigned)dice(world, SERVERS_MAX);
-		        i < pool->server_count && zone == NULL; i++)
-			zone = zone_at(world, (unsigned)(pool - world->pools),
-			        &pool->servers[(first + i) % pool->server_count]);
+		if (pool == world->pool_count)
+			return DNS_NXDOMAIN;
+		zone = query_pool(world, pool);
 		if (zone == NULL)
-			return NO_ANSWER;
-		answer->found = zone_find(zone, host, answer->addresses, &answer->count, &ttl_ms);
-		answer_for(world, resolver, answer, ttl_ms);
+			return DNS_TIMEOUT;
+		entry->status = served_zone_lookup(zone, host, &entry->addresses);
+		entry->expires_ms = cache_expiry(world, resolver, entry->addresses.ttl_ms);
 	}
-	memcpy(out, answer->addresses, sizeof answer->addresses);
-	*count = answer->count;
-	return answer->found;
+	*out = entry->addresses;
+	return entry->status;
 }

@@ -1,135 +1,150 @@
-/* SPDX-License-Identifier: GPL-3.0-or-later
- *
- * What fate does.
- */
-#include <string.h>
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/simulation/faults.h"
 
-#include "tests/simulation/messages.h"
+#include <stdio.h>
 
-static void house_dark(struct world *world, struct node *node)
+#include "tests/simulation/dns.h"
+#include "tests/simulation/mta.h"
+#include "tests/simulation/node.h"
+
+enum {
+	RESTART_MS = 5 * SECOND, /* systemd restarts meshd */
+	FORGERY_MS = 10 * MINUTE,
+};
+
+static void cut_power(struct world *world, struct node *node)
 {
-	strike(world, node, OFF, a_while(world));
+	node_inject_fault(world, node, FAULT_POWER_OFF, random_duration(world));
 }
 
-static void machine_dies(struct world *world, struct node *node)
+static void break_machine(struct world *world, struct node *node)
 {
-	strike(world, node, OFF, world->end_ms - world->now_ms);
+	node_inject_fault(world, node, FAULT_POWER_OFF, world->heal_ms - world->now_ms);
 }
 
-static void mail_down(struct world *world, struct node *node)
+static void stop_mta(struct world *world, struct node *node)
 {
-	strike(world, node, NO_MAIL, a_while(world));
+	node_inject_fault(world, node, FAULT_MTA_DOWN, random_duration(world));
 }
 
-static void names_down(struct world *world, struct node *node)
+static void stop_name_server(struct world *world, struct node *node)
 {
-	strike(world, node, NO_NAMES, a_while(world));
+	node_inject_fault(world, node, FAULT_NAME_SERVER_DOWN, random_duration(world));
 }
 
-static void vpn_down(struct world *world, struct node *node)
+static void stop_vpn(struct world *world, struct node *node)
 {
-	strike(world, node, NO_VPN, a_while(world));
+	node_inject_fault(world, node, FAULT_VPN_DOWN, random_duration(world));
 }
 
-static void port_closed(struct world *world, struct node *node)
+static void filter_port_25(struct world *world, struct node *node)
 {
-	strike(world, node, CLOSED_IN + (enum trouble)dice(world, DIVERTED - CLOSED_IN), a_while(world));
+	static const enum fault kinds[] = {
+	        FAULT_SMTP_IN_BLOCKED, FAULT_SMTP_OUT_BLOCKED, FAULT_SMTP_INTERCEPTED};
+	int64_t duration_ms = random_duration(world);
+
+	node_inject_fault(world, node, kinds[random_index(world, COUNT_OF(kinds))], duration_ms);
 }
 
-static void agent_killed(struct world *world, struct node *node)
+static void kill_agent(struct world *world, struct node *node)
 {
-	strike(world, node, NO_AGENT, percent(world, 60) ? 5 * SECOND : a_while(world));
+	int64_t duration_ms = random_chance(world, 60) ? RESTART_MS : random_duration(world);
+
+	node_inject_fault(world, node, FAULT_AGENT_DOWN, duration_ms);
 }
 
-static void disk_full(struct world *world, struct node *node)
+static void fill_disk(struct world *world, struct node *node)
 {
-	strike(world, node, NO_WRITES, a_while(world));
+	node_inject_fault(world, node, FAULT_DISK_FULL, random_duration(world));
 }
 
-static void path_cut(struct world *world, struct node *node)
+static void cut_path(struct world *world, struct node *node)
 {
-	unsigned other = (unsigned)dice(world, world->members - 1);
+	const struct node *other = random_node(world);
+	int64_t until_ms = world->now_ms + random_duration(world);
 
-	world->cut_ms[node->index][other] = world->cut_ms[other][node->index] =
-	        world->now_ms + a_while(world);
+	trace(world, node, "loses the path to %s", other->name);
+	world->cut_until_ms[node->index][other->index] = until_ms;
+	world->cut_until_ms[other->index][node->index] = until_ms;
 }
 
-/* All that programs have written is gone; the operator has copies of his own files. */
-static void disk_lost(struct world *world, struct node *node)
+/* Destroys all that programs have written. The operator has a backup of the configuration and the key. */
+static void lose_disk(struct world *world, struct node *node)
 {
-	static const struct store nothing;
-	struct letters *letters = world->letters;
+	struct mail_log *log = world->mail;
 
-	strike(world, node, OFF, HOUR + a_while(world));
-	store_copy(&node->store, &nothing);
-	node->has_lost_all = true;
-	node->row_count = 0;
-	memset(node->has_seen, 0, sizeof node->has_seen);
-	memset(node->served_ms, 0, sizeof node->served_ms);
+	node_inject_fault(world, node, FAULT_POWER_OFF, HOUR + random_duration(world));
+	node->has_lost_disk = true;
+	disk_copy(&node->disk, &(struct disk){.count = 0});
+	mta_wipe(&node->mta);
 	for (unsigned pool = 0; pool < POOLS_MAX; pool++)
-		zone_clear(&node->zones[pool]);
-	for (unsigned i = letters->open_count; i-- > 0;) {
-		if (letters->open[i]->at == node)
-			letter_end(world, letters->open[i], node, BURNT);
+		served_zone_clear(&node->zones[pool]);
+	for (unsigned i = log->pending_count; i-- > 0;) {
+		if (log->pending[i]->holder == node)
+			mail_finish(world, log->pending[i], node, OUTCOME_DISK_LOST);
 	}
 }
 
-/* Of the agent's own folder, not of the mail server's. */
-static void disk_restored(struct world *world, struct node *node)
+/* Rolls back the state of meshd, but not the MTA's tables or queue. */
+static void restore_backup(struct world *world, struct node *node)
 {
-	strike(world, node, NO_AGENT, 5 * SECOND);
-	store_copy(&node->store, &node->backup);
-	/* It may not know any more whose they are. Then they wait for the mail server's next try. */
-	for (unsigned i = 0; i < world->letters->open_count; i++)
-		world->letters->open[i]->was_kept |= world->letters->open[i]->at == node;
+	struct mail_log *log = world->mail;
+
+	node_inject_fault(world, node, FAULT_AGENT_DOWN, RESTART_MS);
+	disk_copy(&node->disk, &node->backup);
+	/* The core may have forgotten whose a route is. Its mail then waits for the MTA's own retry. */
+	for (unsigned i = 0; i < log->pending_count; i++)
+		log->pending[i]->was_held |= log->pending[i]->holder == node;
 }
 
-static void back_up(struct world *world, struct node *node)
+static void make_backup(struct world *world, struct node *node)
 {
 	(void)world;
-	store_copy(&node->backup, &node->store);
+	disk_copy(&node->backup, &node->disk);
 }
 
-static void clock_jumps(struct world *world, struct node *node)
+static void step_clock(struct world *world, struct node *node)
 {
-	node->skew_ms = dice(world, 2 * DAY) - DAY;
+	node->skew_ms = random_up_to(world, 2 * DAY) - DAY;
 }
 
-static void dns_broken(struct world *world, struct node *node)
+static void break_dns(struct world *world, struct node *node)
 {
 	for (unsigned i = 0; i < world->domain_count; i++) {
 		if (world->domains[i].home == node)
-			world->domains[i].broken_ms = world->now_ms + a_while(world);
+			world->domains[i].outage_until_ms = world->now_ms + random_duration(world);
 	}
 }
 
-/* For ten minutes the members are told that a domain is somebody else's. */
-static void dns_forged(struct world *world, struct node *node)
+/* Tells the members, but not the senders, that some domain belongs to `node` or to an outsider. */
+static void forge_dns(struct world *world, struct node *node)
 {
-	struct domain *domain = &world->domains[dice(world, world->domain_count - 1)];
+	struct domain *domain = random_domain(world);
+	struct domain_mx *mx = &domain->forged_mx;
+	struct domain_name host = member_host(world, 0, node->key);
 
-	domain->forged_ms = world->now_ms + 10 * MINUTE;
-	domain->forged.preference = 1;
-	member_host(world, 0, node, domain->forged.host);
-	if (percent(world, 30))
-		strcpy(domain->forged.host, "mx.elsewhere.example");
+	domain->forged_until_ms = world->now_ms + FORGERY_MS;
+	mx->preference = 1;
+	snprintf(mx->host, sizeof mx->host, "%s",
+	        random_chance(world, 30) ? "mx.elsewhere.example" : host.text);
+	trace(world, node, "forged MX of %s: %s", domain->name, mx->host);
 }
 
-const struct act faults[] = {
-        {"house-dark", 100, house_dark},
-        {"machine-dies", 30, machine_dies},
-        {"mail-down", 100, mail_down},
-        {"names-down", 100, names_down},
-        {"vpn-down", 100, vpn_down},
-        {"port-closed", 100, port_closed},
-        {"agent-killed", 100, agent_killed},
-        {"disk-full", 100, disk_full},
-        {"path-cut", 100, path_cut},
-        {"disk-lost", 20, disk_lost},
-        {"disk-restored", 50, disk_restored},
-        {"back-up", 100, back_up},
-        {"clock-jumps", 50, clock_jumps},
-        {"dns-broken", 100, dns_broken},
-        {"dns-forged", 100, dns_forged},
+const struct incident faults[] = {
+        {"cut-power", 100, cut_power},
+        {"break-machine", 30, break_machine},
+        {"stop-mta", 100, stop_mta},
+        {"stop-name-server", 100, stop_name_server},
+        {"stop-vpn", 100, stop_vpn},
+        {"filter-port-25", 100, filter_port_25},
+        {"kill-agent", 100, kill_agent},
+        {"fill-disk", 100, fill_disk},
+        {"cut-path", 100, cut_path},
+        {"lose-disk", 20, lose_disk},
+        {"restore-backup", 50, restore_backup},
+        {"make-backup", 100, make_backup},
+        {"step-clock", 50, step_clock},
+        {"break-dns", 100, break_dns},
+        {"forge-dns", 100, forge_dns},
 };
-const unsigned fault_count = sizeof faults / sizeof faults[0];
+const unsigned fault_count = COUNT_OF(faults);

@@ -1,135 +1,222 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * judge --seed N [--trace]			one seed, with all that happens in it
- * judge --seeds N [--first-seed S]		many, two at a time, a process each
- *	--nodes N --days D			of each; else as the seed likes
+ * The simulator's command line. A campaign of many seeds runs each in a child process, so that a crash or a
+ * broken invariant ends only that seed.
  */
 #include <getopt.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <sodium.h>
 
-#include "tests/simulation/checker.h"
+#include "tests/simulation/simulation.h"
 
-enum { JOBS_AT_ONCE = 2 };
-
-struct run {
-	pid_t pid; /* 0: free */
-	uint64_t seed;
-	int tally; /* read end of a pipe */
+enum {
+	EXIT_TROUBLE = 2, /* wrong usage, or no child process */
+	JOBS_DEFAULT = 2,
+	JOBS_MAX = 64,
 };
 
-static void begin(struct run *run, struct request request)
+static const char usage[] = "usage: simulator [OPTION]...\n"
+                            "  --seed S        run seed S (default 1)\n"
+                            "  --seeds N       run N seeds, beginning at --first-seed\n"
+                            "  --first-seed S  the same as --seed\n"
+                            "  --jobs N        run N seeds at a time (default 2)\n"
+                            "  --fail-fast     start no more seeds once one has failed\n"
+                            "  --nodes N       5 to 16 members (default: by the seed)\n"
+                            "  --days D        days until all faults end (default: by the seed)\n"
+                            "  --byzantine     add Byzantine members to every seed, not every third\n"
+                            "  --trace         print everything that happens\n"
+                            "  --digest        print a hash of all effects of each seed\n";
+
+struct campaign {
+	struct simulation_options options; /* of the next seed */
+	uint64_t seeds;                    /* 0: run one seed in this process */
+	unsigned jobs;
+	bool fail_fast;
+
+	struct child {
+		pid_t pid;
+		uint64_t seed;
+		int tally_fd; /* the read end of a pipe */
+	} children[JOBS_MAX];
+	unsigned child_count;
+	uint64_t started, failed;
+	struct tally tally;
+};
+
+static void start_child(struct campaign *campaign)
 {
-	struct tally tally = {.letters = 0};
-	int ends[2];
-	bool good;
+	int fds[2];
+	pid_t pid;
 
 	fflush(stdout);
-	if (pipe(ends) != 0 || (run->pid = fork()) < 0)
-		exit(2);
-	if (run->pid == 0) {
-		good = judge_seed(&request, &tally);
-		if (write(ends[1], &tally, sizeof tally) != sizeof tally)
-			exit(2);
-		exit(good ? 0 : 1);
+	pid = pipe(fds) == 0 ? fork() : -1;
+	if (pid < 0) {
+		perror("simulator: cannot start a process");
+		exit(EXIT_TROUBLE);
 	}
-	close(ends[1]);
-	run->seed = request.seed;
-	run->tally = ends[0];
+	if (pid == 0) {
+		struct tally tally = {.messages = 0};
+		bool passed = simulation_run(&campaign->options, &tally);
+
+		if (write(fds[1], &tally, sizeof tally) != sizeof tally)
+			exit(EXIT_TROUBLE);
+		exit(passed ? EXIT_SUCCESS : EXIT_FAILURE);
+	}
+	close(fds[1]);
+	campaign->children[campaign->child_count++] =
+	        (struct child){.pid = pid, .seed = campaign->options.seed++, .tally_fd = fds[0]};
+	campaign->started++;
 }
 
-/* Waits for the first of them to end, and adds what it has counted. */
-static bool end_one(struct run runs[JOBS_AT_ONCE], const struct request *request, struct tally *all)
+static void print_failure(const struct simulation_options *options, uint64_t seed, int status)
 {
-	struct run *run = runs;
+	if (WIFSIGNALED(status))
+		printf("seed %" PRIu64 ": killed by signal %d\n", seed, WTERMSIG(status));
+	printf("FAILED: dev/simulate --seed %" PRIu64, seed);
+	if (options->nodes > 0)
+		printf(" --nodes %u", options->nodes);
+	if (options->days > 0)
+		printf(" --days %g", options->days);
+	printf("%s --trace\n\n", options->byzantine ? " --byzantine" : "");
+	fflush(stdout);
+}
+
+/* Waits for any child, and adds up its result. */
+static void reap_child(struct campaign *campaign)
+{
+	struct child *child = campaign->children;
 	struct tally tally;
 	int status;
 	pid_t pid = wait(&status);
 
-	while (run->pid != pid)
-		run++;
-	if (read(run->tally, &tally, sizeof tally) == sizeof tally) {
-		for (size_t i = 0; i < sizeof tally / sizeof(uint64_t); i++)
-			((uint64_t *)all)[i] += ((const uint64_t *)&tally)[i];
+	if (pid < 0) {
+		perror("simulator: wait");
+		exit(EXIT_TROUBLE);
 	}
-	close(run->tally);
-	run->pid = 0;
-	if (status == 0)
-		return true;
-	if (WIFSIGNALED(status))
-		printf("seed %" PRIu64 ": ended by signal %d\n", run->seed, WTERMSIG(status));
-	printf("FAILED: dev/simulate --seed %" PRIu64, run->seed);
-	if (request->nodes > 0)
-		printf(" --nodes %u", request->nodes);
-	if (request->days > 0)
-		printf(" --days %g", request->days);
-	printf(" --trace\n\n");
-	fflush(stdout);
-	return false;
+	while (child->pid != pid)
+		child++;
+	if (read(child->tally_fd, &tally, sizeof tally) == sizeof tally)
+		tally_add(&campaign->tally, &tally);
+	close(child->tally_fd);
+	if (status != 0) {
+		campaign->failed++;
+		print_failure(&campaign->options, child->seed, status);
+	}
+	*child = campaign->children[--campaign->child_count];
 }
 
-static int campaign(struct request request, uint64_t seeds)
+static bool run_campaign(struct campaign *campaign)
 {
-	struct run runs[JOBS_AT_ONCE] = {{.pid = 0}};
-	struct tally all = {.letters = 0};
-	uint64_t begun = 0, failed = 0, running = 0;
-
-	while (begun < seeds || running > 0) {
-		struct run *run = runs;
-
-		if (begun == seeds || running == JOBS_AT_ONCE) {
-			failed += !end_one(runs, &request, &all);
-			running--;
-			continue;
-		}
-		while (run->pid != 0)
-			run++;
-		begin(run, request);
-		request.seed++;
-		begun++;
-		running++;
+	while (campaign->started < campaign->seeds && !(campaign->fail_fast && campaign->failed > 0)) {
+		start_child(campaign);
+		if (campaign->child_count == campaign->jobs)
+			reap_child(campaign);
 	}
-	printf("%" PRIu64 " seeds, %" PRIu64 " failed: ", seeds, failed);
-	tally_tell(&all);
-	return judge_campaign(&all) && failed == 0 ? 0 : 1;
+	while (campaign->child_count > 0)
+		reap_child(campaign);
+	printf("%" PRIu64 " seeds, %" PRIu64 " failed: ", campaign->started, campaign->failed);
+	tally_print(&campaign->tally);
+	return tally_check(&campaign->tally) && campaign->failed == 0;
+}
+
+static _Noreturn void exit_with_usage(void)
+{
+	fputs(usage, stderr);
+	exit(EXIT_TROUBLE);
+}
+
+static uint64_t parse_number(const char *text, uint64_t min, uint64_t max)
+{
+	char *end;
+	uint64_t number = strtoull(text, &end, 10);
+
+	if (end == text || *end != '\0' || number < min || number > max)
+		exit_with_usage();
+	return number;
+}
+
+static double parse_days(const char *text)
+{
+	char *end;
+	double days = strtod(text, &end);
+
+	if (*end != '\0' || !(days > 0))
+		exit_with_usage();
+	return days;
+}
+
+static void parse_options(int argc, char **argv, struct campaign *campaign)
+{
+	static const struct option known[] = {
+	        {"seed", required_argument, NULL, 's'},
+	        {"first-seed", required_argument, NULL, 's'},
+	        {"seeds", required_argument, NULL, 'c'},
+	        {"jobs", required_argument, NULL, 'j'},
+	        {"fail-fast", no_argument, NULL, 'f'},
+	        {"nodes", required_argument, NULL, 'n'},
+	        {"days", required_argument, NULL, 'd'},
+	        {"byzantine", no_argument, NULL, 'b'},
+	        {"trace", no_argument, NULL, 't'},
+	        {"digest", no_argument, NULL, 'g'},
+	        {NULL, 0, NULL, 0},
+	};
+	struct simulation_options *options = &campaign->options;
+	int option;
+
+	while ((option = getopt_long(argc, argv, "", known, NULL)) != -1) {
+		switch (option) {
+		case 's':
+			options->seed = parse_number(optarg, 0, UINT64_MAX);
+			break;
+		case 'c':
+			campaign->seeds = parse_number(optarg, 1, UINT64_MAX);
+			break;
+		case 'j':
+			campaign->jobs = (unsigned)parse_number(optarg, 1, JOBS_MAX);
+			break;
+		case 'f':
+			campaign->fail_fast = true;
+			break;
+		case 'n':
+			options->nodes =
+			        (unsigned)parse_number(optarg, SIMULATION_NODES_MIN, WORLD_NODES_MAX);
+			break;
+		case 'd':
+			options->days = parse_days(optarg);
+			break;
+		case 'b':
+			options->byzantine = true;
+			break;
+		case 't':
+			options->trace = true;
+			break;
+		case 'g':
+			options->digest = true;
+			break;
+		default:
+			exit_with_usage();
+		}
+	}
+	if (optind < argc)
+		exit_with_usage();
 }
 
 int main(int argc, char **argv)
 {
-	static const struct option options[] = {{"seed", required_argument, NULL, 's'},
-	        {"seeds", required_argument, NULL, 'c'}, {"first-seed", required_argument, NULL, 's'},
-	        {"nodes", required_argument, NULL, 'n'}, {"days", required_argument, NULL, 'd'},
-	        {"digest", no_argument, NULL, 'h'}, {"trace", no_argument, NULL, 't'}, {NULL, 0, NULL, 0}};
-	struct request request = {.seed = 1};
-	struct tally tally = {.letters = 0};
-	uint64_t seeds = 0;
-	bool good;
+	struct campaign campaign = {.options.seed = 1, .jobs = JOBS_DEFAULT};
+	bool passed;
 
+	parse_options(argc, argv, &campaign);
 	if (sodium_init() < 0)
-		return 2;
-	for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
-		if (option == 's')
-			request.seed = strtoull(optarg, NULL, 10);
-		else if (option == 'c')
-			seeds = strtoull(optarg, NULL, 10);
-		else if (option == 'n')
-			request.nodes = (unsigned)strtoul(optarg, NULL, 10);
-		else if (option == 'd')
-			request.days = strtod(optarg, NULL);
-		else if (option == 'h')
-			request.digest = true;
-		else if (option == 't')
-			request.trace = true;
-		else
-			return 2;
-	}
-	if (seeds > 0)
-		return campaign(request, seeds);
-	good = judge_seed(&request, &tally);
-	tally_tell(&tally);
-	return good ? 0 : 1;
+		return EXIT_TROUBLE;
+	if (campaign.seeds > 0)
+		return run_campaign(&campaign) ? EXIT_SUCCESS : EXIT_FAILURE;
+	passed = simulation_run(&campaign.options, &campaign.tally);
+	tally_print(&campaign.tally);
+	return passed ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,22 +1,47 @@
-# The judge: many cores under virtual time, seen from outside. dev/simulate builds and calls it.
-judge_args = []
-foreach name : ['generichash', 'sign_detached', 'sign_verify_detached', 'scalarmult', 'scalarmult_base',
-    'aead_chacha20poly1305_ietf_encrypt', 'aead_chacha20poly1305_ietf_decrypt']
-  judge_args += '-Wl,--wrap=crypto_' + name
+# The deterministic simulator: many real cores in one process, under virtual time. See world.h.
+
+# crypto.c stands in for these functions of libsodium.
+simulator_link_args = []
+foreach name : [
+  'aead_chacha20poly1305_ietf_decrypt',
+  'aead_chacha20poly1305_ietf_encrypt',
+  'generichash',
+  'scalarmult',
+  'scalarmult_base',
+  'sign_detached',
+  'sign_verify_detached',
+]
+  simulator_link_args += '-Wl,--wrap=crypto_' + name
 endforeach
-judge_exe = executable('simulator',
-  'operators.c',
+
+simulator = executable('simulator',
+  'byzantine.c',
+  'checker.c',
   'crypto.c',
   'dns.c',
   'faults.c',
-  'checker.c',
-  'messages.c',
-  'byzantine.c',
+  'generator.c',
+  'jobs.c',
+  'mail.c',
   'main.c',
   'mta.c',
+  'network.c',
+  'node.c',
+  'operators.c',
+  'outcomes.c',
+  'simulation.c',
   'world.c',
+  '../../agent/log.c',
   dependencies: [codec_dep, cc.find_library('m')],
-  link_args: judge_args)
-test('short-seeds', judge_exe, args: ['--seeds', '6', '--days', '0.25'], suite: 'unit')
-test('long-seeds', judge_exe, args: ['--seeds', '40', '--days', '1'], suite: 'worlds', timeout: 600)
-test('more-worlds', judge_exe, args: ['--seeds', '200', '--first-seed', '41', '--days', '0.25'], suite: 'worlds', timeout: 600)
+  link_args: simulator_link_args)
+
+test('simulator-smoke', simulator, args: ['--seeds', '3', '--days', '0.1'], suite: 'unit', timeout: 120)
+
+# Each campaign runs two seeds at a time. Together they take about five CPU-minutes at -O2.
+foreach name, args : {
+  'long': ['--first-seed', '1', '--seeds', '24', '--days', '1'],
+  'short': ['--first-seed', '101', '--seeds', '120', '--days', '0.25'],
+  'byzantine': ['--first-seed', '301', '--seeds', '70', '--days', '0.25', '--byzantine'],
+}
+  test('simulator-' + name, simulator, args: args, suite: 'simulation', is_parallel: false, timeout: 600)
+endforeach

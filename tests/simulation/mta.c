@@ -1,380 +1,276 @@
-/* SPDX-License-Identifier: GPL-3.0-or-later
- *
- * A member's mail server, as the manual sets it up: it takes mail for its own mailboxes; for the domains in
- * its tables, whose homes it asks for the recipient; and says 4xx to all others.
- */
-#include <inttypes.h>
-#include <stdlib.h>
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/simulation/mta.h"
+
+#include <stdio.h>
 #include <string.h>
 
-#include <sodium.h>
+#include "proto/util/alloc.h"
+#include "tests/simulation/byzantine.h"
+#include "tests/simulation/network.h"
+#include "tests/simulation/node.h"
 
-#include "tests/simulation/messages.h"
+const char *const mta_local_parts[WORLD_USERS] = {"postmaster", "ana", "rosa", "info", "nobody"};
 
-static const char *const users[USERS] = {"postmaster", "ana", "rosa", "info", "nobody"};
-
-/* --- tables
- * ----------------------------------------------------------------------------------------------------- */
-
-static struct row *find_row(const struct node *node, const char *domain)
+struct domain_name mta_banner(const struct node *node)
 {
-	for (unsigned i = 0; i < node->row_count; i++) {
-		if (strcmp(node->rows[i].domain, domain) == 0)
-			return &node->rows[i];
+	struct domain_name banner;
+
+	snprintf(banner.text, sizeof banner.text, "mail.%s.example", node->name);
+	return banner;
+}
+
+/* --- Lookup tables --- */
+
+static struct mta_route *find_route(const struct node *node, const char *domain)
+{
+	for (unsigned i = 0; i < node->mta.route_count; i++) {
+		if (strcmp(node->mta.routes[i].domain, domain) == 0)
+			return &node->mta.routes[i];
 	}
 	return NULL;
 }
 
-static bool takes_new(const struct row *row)
+static bool accepts_new_mail(const struct mta_route *route)
 {
-	return row != NULL && (strcmp(row->state, "relayed") == 0 || strcmp(row->state, "open") == 0);
+	return route != NULL && (route->state == ROUTE_ACTIVE || route->state == ROUTE_UNVERIFIED);
 }
 
-/* Rows of which nothing is said stay as they are, and are told. */
-bool tables_write(struct world *world, struct node *node, char *lines, FILE *out)
+static const char *route_state_text(enum route_state state)
 {
-	unsigned probes = 0;
-	char *line;
+	static const char *const texts[ROUTE_STATES] = {
+	        [ROUTE_ACTIVE] = "active",
+	        [ROUTE_UNVERIFIED] = "unverified",
+	        [ROUTE_OVER_QUOTA] = "over quota",
+	        [ROUTE_EXPIRED] = "expired",
+	        [ROUTE_ON_HOLD] = "on hold",
+	        [ROUTE_DELETED] = "deleted",
+	};
 
-	for (unsigned i = 0; i < node->row_count; i++)
-		node->rows[i].is_said = false;
-	while ((line = line_of(&lines)) != NULL) {
-		struct row said = {.is_said = true}, *row;
-
-		if (sscanf(line, "%253s probe %58s", said.domain, said.keys) == 2) {
-			strcpy(node->probe_hosts[probes++], said.domain);
-			strcpy(node->probe_key, said.keys);
-			continue;
-		}
-		if (sscanf(line, "%253s %7s %253s %u %255s", said.domain, said.state, said.host, &said.port,
-		            said.keys) != 5)
-			fail(world, "%s writes a row that is none: %s", node->name, line);
-		row = find_row(node, said.domain);
-		if (strcmp(said.state, "gone") == 0) {
-			say(world, node, "row %s gone", said.domain);
-			if (row != NULL)
-				*row = node->rows[--node->row_count];
-			continue;
-		}
-		if (row == NULL) {
-			node->rows = realloc(node->rows, (node->row_count + 1) * sizeof said);
-			row = &node->rows[node->row_count++];
-			*row = (struct row){.port = 0};
-		}
-		if (strcmp(said.state, row->state) != 0 || strcmp(said.host, row->host) != 0)
-			say(world, node, "row %s %s %s", said.domain, said.state, said.host);
-		if (strcmp(said.keys, "-") == 0)
-			strcpy(said.keys, row->keys);
-		*row = said;
-	}
-	for (unsigned i = 0; i < node->row_count; i++) {
-		const struct row *row = &node->rows[i];
-
-		if (!row->is_said)
-			fprintf(out, "%s %s %u\n", row->domain, row->host, row->port);
-	}
-	for (unsigned i = 0; i < world->domain_count; i++) {
-		const struct row *row = find_row(node, world->domains[i].name);
-
-		if (!takes_new(row))
-			node->served_ms[i] = 0;
-		else if (node->served_ms[i] == 0)
-			node->served_ms[i] = world->now_ms;
-	}
-	return true;
+	return texts[state];
 }
 
-/* --- letters
- * ---------------------------------------------------------------------------------------------------- */
-
-/* It still has the mailboxes. It can be a relay of the new home, and knows no better until that claims the
- * domain. */
-static enum fate why_at_old_home(const struct world *world, const struct letter *letter)
+static void check_next_hop(struct world *world, const struct node *node, const struct route_entry *entry)
 {
-	const struct domain *domain = letter->domain;
+	const struct node *home = node_at_vpn(world, &entry->next_hop.address);
 
-	if (letter->born_ms < domain->moved_ms + 2 * domain->ttl_ms)
-		return DELIVERED;
-	if (!domain->claimed[domain->home->index])
-		return UNCLAIMED;
-	return is_stubborn(world, letter) ? OLD_MX : OLD_HOME;
+	if (entry->state != ROUTE_DELETED && (home == NULL || !node->friends[home->index]))
+		violation(world, "%s routes %s to %s, where it has no friend", node->name, entry->domain,
+		        address_text(&entry->next_hop.address).text);
 }
 
-/* A server that has mailboxes for the letter's domain. */
-static enum reply deliver(struct world *world, struct node *node, struct letter *letter)
+void mta_set_route(struct world *world, struct node *node, const struct route_entry *entry)
 {
-	const struct domain *domain = letter->domain;
+	struct mta *mta = &node->mta;
+	struct mta_route *route = find_route(node, entry->domain);
+	const struct domain *known = world_find_domain(world, entry->domain);
+	const struct address *address = &entry->next_hop.address;
 
-	if (letter->user == USERS - 1) {
-		letter_end(world, letter, node, NO_USER);
-		return NEVER;
+	check_next_hop(world, node, entry);
+	if (route == NULL || route->state != entry->state ||
+	        address_compare(&route->next_hop.address, address) != 0)
+		trace(world, node, "route %s %s %s", entry->domain, route_state_text(entry->state),
+		        address_text(address).text);
+	if (route == NULL) {
+		route = array_add(&mta->routes, &mta->route_count, sizeof *route);
+		snprintf(route->domain, sizeof route->domain, "%s", entry->domain);
 	}
-	if (node->manner != HONEST)
-		letter_end(world, letter, node, SWALLOWED);
-	else if (node == domain->home || node == domain->next)
-		letter_end(world, letter, node, DELIVERED);
-	else if (node == domain->before)
-		letter_end(world, letter, node, why_at_old_home(world, letter));
+	if (entry->next_hop.home.pin_count > 0) /* without pins the entry keeps its next hop */
+		route->next_hop = entry->next_hop;
+	route->state = entry->state;
+	route->is_listed = true;
+	if (known != NULL && !accepts_new_mail(route))
+		mta->accepts_since_ms[known->index] = 0;
+	else if (known != NULL && mta->accepts_since_ms[known->index] == 0)
+		mta->accepts_since_ms[known->index] = world->now_ms;
+	if (entry->state == ROUTE_DELETED)
+		*route = mta->routes[--mta->route_count];
+}
+
+void mta_wipe(struct mta *mta)
+{
+	mta->route_count = 0;
+	memset(mta->is_verified, 0, sizeof mta->is_verified);
+	memset(mta->accepts_since_ms, 0, sizeof mta->accepts_since_ms);
+	memset(mta->backlog, 0, sizeof mta->backlog);
+}
+
+/* --- The next hop --- */
+
+static bool is_pinned(const struct home *home, const uint8_t pin[PIN_SIZE])
+{
+	for (unsigned i = 0; i < home->pin_count; i++) {
+		if (memcmp(home->pins[i], pin, PIN_SIZE) == 0)
+			return true;
+	}
+	return home->pin_count == 0; /* only a probe goes without pins */
+}
+
+/* Opens a verified TLS session. Returns HOME_GOOD and sets `*home`, HOME_UNREACHABLE or HOME_WRONG_KEY. */
+static enum home_status connect_home(
+        struct world *world, const struct node *node, const struct next_hop *next_hop, struct node **home)
+{
+	*home = node_at_vpn(world, &next_hop->address);
+	if (*home == NULL || next_hop->home.port != SMTP_PORT ||
+	        node_has_fault(world, *home, FAULT_MTA_DOWN) || !network_reaches(world, node, *home))
+		return HOME_UNREACHABLE;
+	return is_pinned(&next_hop->home, (*home)->mta.pin) ? HOME_GOOD : HOME_WRONG_KEY;
+}
+
+enum home_status mta_probe_home(
+        struct world *world, struct node *node, const struct next_hop *next_hop, const char *domain)
+{
+	const struct domain *known = world_find_domain(world, domain);
+	struct node *home;
+	enum home_status status = connect_home(world, node, next_hop, &home);
+
+	if (status != HOME_GOOD)
+		return status;
+	if (home->is_byzantine)
+		return byzantine_home_status(world, home);
+	return known != NULL && known->has_mailbox[home->index] ? HOME_GOOD : HOME_TEMPFAIL;
+}
+
+/* --- Local delivery --- */
+
+/* Classifies a delivery at the home that a domain has left, but which still has the mailboxes. */
+static enum outcome explain_old_home(const struct world *world, const struct mail *mail)
+{
+	const struct domain *domain = mail->domain;
+
+	if (mail->written_ms < domain->moved_ms + 2 * domain->ttl_ms)
+		return OUTCOME_DELIVERED;
+	if (!domain->is_claimed[domain->home->index])
+		return OUTCOME_OLD_HOME_UNCLAIMED;
+	return mail_has_stale_dns(world, mail) ? OUTCOME_OLD_HOME_STALE_MX : OUTCOME_OLD_HOME_OTHER;
+}
+
+static enum smtp_reply deliver(struct world *world, struct node *node, struct mail *mail)
+{
+	const struct domain *domain = mail->domain;
+
+	if (mail->user == UNKNOWN_USER && !node->is_byzantine) {
+		mail_finish(world, mail, node, OUTCOME_UNKNOWN_USER);
+		return SMTP_REJECTED;
+	}
+	if (node == domain->home || node == domain->new_home)
+		mail_finish(world, mail, node, OUTCOME_DELIVERED);
+	else if (node == domain->old_home)
+		mail_finish(world, mail, node, explain_old_home(world, mail));
 	else
-		letter_end(world, letter, node, MISROUTED);
-	return TAKEN;
+		mail_finish(world, mail, node, OUTCOME_MISROUTED);
+	return SMTP_ACCEPTED;
 }
 
-/* The home of a row, if it answers and shows the right TLS key. */
-static struct node *reach_home(struct world *world, struct node *node, const char *host, unsigned port,
-        const char *keys, const char **why)
+/* --- Relaying --- */
+
+/* Accepts a message if its recipient is in the cache or the home confirms it, or if the home is away. */
+static enum smtp_reply receive_as_relay(struct world *world, struct node *node, struct mail *mail)
 {
-	struct node *home = node_vpn(world, host);
-	char key[2 * PIN_SIZE + 1];
-
-	*why = "the home doesn't answer";
-	if (home == NULL || port != 25 || has(world, home, NO_MAIL) || !passes(world, node, home))
-		return NULL;
-	sodium_bin2hex(key, sizeof key, home->tls_key, PIN_SIZE);
-	*why = "the home shows another TLS key";
-	return strcmp(keys, "-") == 0 || strstr(keys, key) != NULL ? home : NULL;
-}
-
-/* It asks the home for the recipient, unless it has seen him before, or the home is away for a while: "open".
- */
-static enum reply offer_to_relay(struct world *world, struct node *node, struct letter *letter)
-{
-	const struct row *row = find_row(node, letter->domain->name);
-	bool *has_seen = &node->has_seen[letter->domain->index][letter->user];
-	const struct node *home;
-	const char *why;
-
-	if (!takes_new(row)) {
-		letter_note(world, letter, node, row == NULL ? "4xx, not from here" : "4xx, not now");
-		return LATER;
-	}
-	home = *has_seen ? NULL : reach_home(world, node, row->host, row->port, row->keys, &why);
-	if (home != NULL && home->manner == HONEST && letter->domain->mailbox[home->index]) {
-		if (letter->user == USERS - 1) {
-			letter_end(world, letter, node, NO_USER);
-			return NEVER;
-		}
-		*has_seen = true;
-	}
-	if (!*has_seen && strcmp(row->state, "open") != 0) {
-		letter_note(world, letter, node, "4xx, its home can't say whether there is such a user");
-		return LATER;
-	}
-	letter_note(world, letter, node, "takes it, to hand it on");
-	letter->at = node;
-	return TAKEN;
-}
-
-enum reply mta_offer(struct world *world, struct node *node, const struct node *from, struct letter *letter)
-{
-	if (has(world, node, NO_MAIL) || has(world, node, CLOSED_IN) ||
-	        (from != NULL && (has(world, from, CLOSED_OUT) || has(world, from, DIVERTED))))
-		return SILENT;
-	letter->seen |= 1u << node->index;
-	if (node->manner != HONEST) {
-		letter_end(world, letter, node, node->manner == SWALLOWS ? SWALLOWED : DENIED);
-		return node->manner == SWALLOWS ? TAKEN : NEVER;
-	}
-	return letter->domain->mailbox[node->index] ? deliver(world, node, letter)
-	                                            : offer_to_relay(world, node, letter);
-}
-
-enum reply mta_hand_on(struct world *world, struct node *node, struct letter *letter)
-{
-	const struct row *row = find_row(node, letter->domain->name);
-	const char *why = "kept until the operator or DNS decides";
+	const struct domain *domain = mail->domain;
+	const struct mta_route *route = find_route(node, domain->name);
+	bool *is_verified = &node->mta.is_verified[domain->index][mail->user];
 	struct node *home;
 
-	/* A transport that is named comes before the server's own mailboxes. */
-	if (row == NULL)
-		return letter->domain->mailbox[node->index] ? deliver(world, node, letter) : NOT_MINE;
-	letter->was_kept |= strcmp(row->state, "kept") == 0;
-	home = strcmp(row->state, "kept") == 0
-	               ? NULL
-	               : reach_home(world, node, row->host, row->port, row->keys, &why);
-	if (home != NULL && (home->manner != HONEST || letter->domain->mailbox[home->index])) {
-		letter->seen |= 1u << home->index;
-		return deliver(world, home, letter);
+	if (!accepts_new_mail(route)) {
+		mail_record(world, mail, node, route == NULL ? "4xx: no route" : "4xx: the route is closed");
+		return SMTP_DEFERRED;
 	}
-	letter_note(world, letter, node, home != NULL ? "the home has no mailboxes for it yet" : why);
-	return LATER;
-}
-
-/* --- jobs
- * ------------------------------------------------------------------------------------------------------- */
-
-/* HOST PORT KEYS DOMAIN: would that server take postmaster@DOMAIN? */
-bool job_home_probe(struct world *world, struct node *node, char *lines, FILE *out)
-{
-	char *line = line_of(&lines), *host = word_of(&line), *port = word_of(&line), *keys = word_of(&line);
-	const char *why;
-	struct node *home = reach_home(world, node, host, (unsigned)atoi(port), keys, &why);
-
-	if (home == NULL) {
-		fprintf(out, "%s %s\n", strstr(why, "key") != NULL ? "wrong-key" : "unreachable", why);
-		return true;
-	}
-	for (unsigned i = 0; i < world->domain_count; i++) {
-		if (strcmp(world->domains[i].name, line) == 0 && world->domains[i].mailbox[home->index])
-			return fputs("ok\n", out), true;
-	}
-	fputs("deferred 450 4.1.2 this server doesn't claim that domain\n", out);
-	return true;
-}
-
-/* What a stranger hears who names a recipient that nobody has. */
-static const char *answer_for(struct world *world, struct node *node, const char *name)
-{
-	const struct row *row = find_row(node, name);
-	const char *why;
-
-	for (unsigned i = 0; i < world->domain_count; i++) {
-		if (strcmp(world->domains[i].name, name) == 0 && world->domains[i].mailbox[node->index])
-			return "verified 550 5.1.1 User unknown";
-	}
-	if (!takes_new(row))
-		return "deferred 454 4.7.1 Relay access denied";
-	if (reach_home(world, node, row->host, row->port, row->keys, &why) != NULL)
-		return "verified 550 5.1.1 User unknown";
-	return strcmp(row->state, "open") == 0 ? "accepted" : "deferred 450 4.1.1 unverified address";
-}
-
-bool mta_takes(struct world *world, struct node *node, const char *domain)
-{
-	return strncmp(answer_for(world, node, domain), "deferred", strlen("deferred")) != 0;
-}
-
-/* ADDRESS HOST KEY GREETS, and domains. */
-bool job_relay_probe(struct world *world, struct node *node, char *lines, FILE *out)
-{
-	char *line = line_of(&lines), *where = word_of(&line), *host = word_of(&line), *key = word_of(&line);
-	struct address address = {.length = 0};
-	struct node *other;
-	bool is_it = false;
-
-	address_parse(where, strlen(where), &address);
-	other = node_public(world, &address);
-	if (has(world, node, DIVERTED)) {
-		fputs("wrong-host mail.provider.example\n", out);
-		return true;
-	}
-	if (has(world, node, CLOSED_OUT) ||
-	        (other != NULL && (has(world, other, NO_MAIL) || has(world, other, CLOSED_IN))) ||
-	        (other == NULL && world->strangers_ms[address.bytes[3]] == 0)) {
-		fputs("unreachable timed out\n", out);
-		return true;
-	}
-	for (unsigned i = 0; other != NULL && i < POOLS_MAX; i++)
-		is_it |= strcmp(other->probe_hosts[i], host) == 0 && strcmp(other->probe_key, key) == 0;
-	if (!is_it) {
-		fprintf(out, "wrong-host %s\n", other != NULL ? other->name : "mail.somebody.example");
-		return true;
-	}
-	fputs("confirmed\n", out);
-	while ((line = line_of(&lines)) != NULL)
-		fprintf(out, "%s %s\n", line[0] == '*' ? "foreign" : "domain",
-		        answer_for(world, other, line));
-	return true;
-}
-
-/* Which of these names are this machine's own. */
-bool job_mta_probe(struct world *world, struct node *node, char *lines, FILE *out)
-{
-	char key[2 * PIN_SIZE + 1], *name;
-
-	if (has(world, node, NO_MAIL)) {
-		fputs("down connection refused\n", out);
-		return true;
-	}
-	sodium_bin2hex(key, sizeof key, node->tls_key, PIN_SIZE);
-	fprintf(out, "up\nbanner mail.%s.example\nport 25\npin %s\n", node->name, key);
-	while ((name = line_of(&lines)) != NULL) {
-		for (unsigned i = 0; i < world->domain_count; i++) {
-			if (strcmp(world->domains[i].name, name) == 0 &&
-			        world->domains[i].mailbox[node->index])
-				fprintf(out, "local %s\n", name);
+	if (!*is_verified && connect_home(world, node, &route->next_hop, &home) == HOME_GOOD &&
+	        domain->has_mailbox[home->index]) {
+		if (mail->user == UNKNOWN_USER) {
+			mail_finish(world, mail, node, OUTCOME_UNKNOWN_USER);
+			return SMTP_REJECTED;
 		}
+		*is_verified = true;
 	}
+	if (!*is_verified && route->state != ROUTE_UNVERIFIED) {
+		mail_record(world, mail, node, "4xx: recipient verification failed");
+		return SMTP_DEFERRED;
+	}
+	mail_record(world, mail, node, "queued");
+	mail->holder = node;
+	return SMTP_ACCEPTED;
+}
+
+bool mta_is_reachable(const struct world *world, const struct node *node)
+{
+	return !node_has_fault(world, node, FAULT_MTA_DOWN) &&
+	       !node_has_fault(world, node, FAULT_SMTP_IN_BLOCKED);
+}
+
+enum smtp_reply mta_receive(struct world *world, struct node *node, struct mail *mail)
+{
+	const struct node *client = mail->holder;
+
+	if (client != NULL && (node_has_fault(world, client, FAULT_SMTP_OUT_BLOCKED) ||
+	                              node_has_fault(world, client, FAULT_SMTP_INTERCEPTED)))
+		return SMTP_NO_ANSWER;
+	if (node->is_byzantine)
+		return byzantine_receive(world, node, mail);
+	if (!mta_is_reachable(world, node))
+		return SMTP_NO_ANSWER;
+	if (mail->domain->has_mailbox[node->index])
+		return deliver(world, node, mail);
+	return receive_as_relay(world, node, mail);
+}
+
+bool mta_receive_bulk(
+        struct world *world, struct node *node, const struct domain *domain, uint64_t count, uint64_t kib)
+{
+	struct backlog *backlog = &node->mta.backlog[domain->index];
+
+	if (!mta_is_reachable(world, node) || mta_try_recipient(world, node, domain->name) == RCPT_DEFERRED)
+		return false;
+	if (backlog->count == 0)
+		backlog->since_ms = world->now_ms;
+	backlog->count += count;
+	backlog->kib += count * kib;
 	return true;
 }
 
-/* What waits here for these domains. */
-bool job_queue(struct world *world, struct node *node, char *lines, FILE *out)
+bool mta_has_transport(const struct node *node, const struct domain *domain)
 {
-	const struct letters *letters = world->letters;
-	char *name;
-
-	fprintf(out, "lifetime %d\n", MEMBER_KEEPS_MS / SECOND);
-	while ((name = line_of(&lines)) != NULL) {
-		int64_t oldest_ms = NEVER_MS;
-		unsigned count = 0;
-		const char *words = "";
-
-		for (unsigned i = 0; i < letters->open_count; i++) {
-			const struct letter *letter = letters->open[i];
-
-			if (letter->at != node || strcmp(letter->domain->name, name) != 0)
-				continue;
-			count++;
-			oldest_ms = min_ms(oldest_ms, letter->taken_ms);
-			words = letter->steps[letter->step_count - 1].words;
-		}
-		if (count > 0)
-			fprintf(out, "%s %u %u %" PRId64 " %s\n", name, count, 20 * count,
-			        wall_ms(node, oldest_ms) / SECOND, words);
-	}
-	return true;
+	return find_route(node, domain->name) != NULL || domain->has_mailbox[node->index];
 }
 
-bool job_flush(struct world *world, struct node *node, char *lines, FILE *out)
+enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail *mail)
 {
-	char *name;
+	const struct mta_route *route = find_route(node, mail->domain->name);
+	struct node *home;
+	enum home_status status;
 
-	(void)out;
-	while ((name = line_of(&lines)) != NULL) {
-		for (unsigned i = 0; i < world->letters->open_count; i++) {
-			struct letter *letter = world->letters->open[i];
-
-			if (letter->at == node && strcmp(letter->domain->name, name) == 0)
-				letter_soon(world, letter, dice(world, 10 * SECOND));
-		}
+	if (route == NULL) /* a transport entry takes precedence over local mailboxes */
+		return deliver(world, node, mail);
+	if (route->state == ROUTE_ON_HOLD) {
+		mail->was_held = true;
+		mail->deferral = DEFERRAL_HELD;
+		mail_record(world, mail, node, "deferred: on hold");
+		return SMTP_DEFERRED;
 	}
-	return true;
+	status = connect_home(world, node, &route->next_hop, &home);
+	if (status == HOME_GOOD && (home->is_byzantine || mail->domain->has_mailbox[home->index]))
+		return deliver(world, home, mail);
+	mail->deferral = status == HOME_GOOD ? DEFERRAL_REPLY : DEFERRAL_CONNECTION;
+	if (status == HOME_GOOD)
+		mail_record(world, mail, node, "deferred: the next hop has no mailboxes for the domain");
+	else if (status == HOME_WRONG_KEY)
+		mail_record(world, mail, node, "deferred: the next hop shows no pinned key");
+	else
+		mail_record(world, mail, node, "deferred: the next hop is unreachable");
+	return SMTP_DEFERRED;
 }
 
-/* A home that lists its recipients. */
-bool job_recipients(struct world *world, struct node *node, char *lines, FILE *out)
+enum rcpt_status mta_try_recipient(struct world *world, struct node *node, const char *domain)
 {
-	char *name;
+	const struct domain *known = world_find_domain(world, domain);
+	const struct mta_route *route = find_route(node, domain);
+	struct node *home;
 
-	while ((name = line_of(&lines)) != NULL) {
-		for (unsigned i = 0; i < world->domain_count; i++) {
-			if (strcmp(world->domains[i].name, name) != 0 ||
-			        !world->domains[i].mailbox[node->index])
-				continue;
-			fprintf(out, "@%s\n", name);
-			for (unsigned user = 0; user < USERS - 1; user++)
-				fprintf(out, "%s\n", users[user]);
-		}
-	}
-	return true;
-}
-
-/* The same lines, at a relay: it has seen these. */
-bool job_lists(struct world *world, struct node *node, char *lines, FILE *out)
-{
-	unsigned domain = DOMAINS_MAX;
-	char *line;
-
-	(void)out;
-	while ((line = line_of(&lines)) != NULL) {
-		if (line[0] == '@') {
-			for (domain = 0; domain < world->domain_count &&
-			                 strcmp(world->domains[domain].name, line + 1) != 0;)
-				domain++;
-		}
-		for (unsigned user = 0; user < USERS && domain < world->domain_count; user++)
-			node->has_seen[domain][user] |= strcmp(users[user], line) == 0;
-	}
-	return true;
+	if (known != NULL && known->has_mailbox[node->index])
+		return RCPT_VERIFIED;
+	if (!accepts_new_mail(route))
+		return RCPT_DEFERRED;
+	if (connect_home(world, node, &route->next_hop, &home) == HOME_GOOD)
+		return RCPT_VERIFIED;
+	return route->state == ROUTE_UNVERIFIED ? RCPT_ACCEPTED : RCPT_DEFERRED;
 }

@@ -1,389 +1,449 @@
-/* SPDX-License-Identifier: GPL-3.0-or-later
- *
- * What people do: they found a community, come to it step by step in any order, and change their minds.
- */
-#include <stdlib.h>
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/simulation/operators.h"
+
+#include <stdio.h>
 #include <string.h>
 
-#include "tests/simulation/world.h"
+#include "proto/util/alloc.h"
+#include "tests/simulation/dns.h"
+#include "tests/simulation/node.h"
 
-enum { PUBLISHERS = 2 };
+enum {
+	FOUNDERS = 3, /* they always set up in the first minutes */
+	PREFERRED = 10,
+	BACKUP = 50, /* MX preferences (SPEC 9.7) */
+};
 
-/* Most things take minutes or hours, some a day; at the end all is over. */
-int64_t a_while(struct world *world)
+/* Schedules the next part of a task. People finish what they begin on the same evening. */
+static void schedule_soon(struct world *world, timer_fn *callback, void *subject, uint64_t argument)
 {
-	static const int64_t longest_ms[] = {10 * MINUTE, 3 * HOUR, 3 * HOUR, 36 * HOUR};
+	int64_t delay_ms = random_up_to(world, random_chance(world, 50) ? 10 * MINUTE : 3 * HOUR);
+	int64_t latest_ms = max_ms(world->heal_ms, world->now_ms);
 
-	return min_ms(1 + dice(world, longest_ms[dice(world, 3)]), max_ms(world->end_ms - world->now_ms, 1));
+	schedule_at(world, min_ms(world->now_ms + delay_ms, latest_ms), callback, subject, argument);
 }
 
-static void later_on(
-        struct world *world, void (*call)(struct world *, void *, uint64_t), void *of, uint64_t number)
-{
-	world_at(world, world->now_ms + a_while(world), call, of, number);
-}
-
-/* Who begins something ends it on the same evening. */
-static void soon(
-        struct world *world, void (*call)(struct world *, void *, uint64_t), void *of, uint64_t number)
-{
-	int64_t ms = dice(world, percent(world, 50) ? 10 * MINUTE : 3 * HOUR);
-
-	world_at(world, min_ms(world->now_ms + ms, max_ms(world->end_ms, world->now_ms)), call, of, number);
-}
-
-/* Somebody else among the members, honest. */
-static struct node *another(struct world *world, const struct node *node)
+static struct node *other_honest_node(struct world *world, const struct node *node)
 {
 	struct node *other;
 
 	do
-		other = &world->nodes[dice(world, world->members - 1)];
-	while (other == node || other->manner != HONEST);
+		other = random_node(world);
+	while (other == node || other->is_byzantine);
 	return other;
 }
 
-/* --- a newcomer's steps
- * ----------------------------------------------------------------------------------------- */
+/* --- MX records --- */
 
-static void install(struct world *world, struct node *node)
+/* The stages in which an owner moves a domain from a provider to the mesh. */
+enum mx_stage { MX_PROVIDER_ONLY, MX_MESH_AS_BACKUP, MX_MESH_PREFERRED, MX_MESH_ONLY };
+
+static void set_mx(struct world *world, struct domain *domain, const struct node *node, enum mx_stage stage)
 {
-	node->is_there = true;
-	node_boot(world, node);
+	domain->mx_count = 0;
+	if (stage != MX_MESH_ONLY)
+		domain_add_mx(world, domain, stage == MX_MESH_PREFERRED ? BACKUP : PREFERRED, PROVIDER_MX);
+	for (unsigned pool = 0; pool < world->pool_count && stage != MX_PROVIDER_ONLY; pool++)
+		domain_add_mx(world, domain, stage == MX_MESH_AS_BACKUP ? BACKUP : PREFERRED,
+		        member_host(world, pool, node->key).text);
+	trace(world, node, "sets the MX of %s to %s %s", domain->name, domain->mx[0].host,
+	        domain->mx_count > 1 ? domain->mx[1].host : "");
 }
 
-static void write_friends(struct world *world, struct node *node)
+static void set_all_mx(struct world *world, void *subject, uint64_t stage)
 {
-	for (unsigned i = 0; i < world->members; i++)
-		node->friends[i] |= node->will_know[i];
-	node_settings(world, node);
+	const struct node *node = subject;
+
+	for (unsigned i = 0; i < world->domain_count; i++) {
+		if (world->domains[i].home == node)
+			set_mx(world, &world->domains[i], node, (enum mx_stage)stage);
+	}
 }
 
-static void be_written(struct world *world, struct node *node)
+/* --- Setup steps --- */
+
+static void install_meshd(struct world *world, struct node *node)
 {
-	for (unsigned i = 0; i < world->members; i++) {
-		if (node->will_know[i]) {
+	node->is_installed = true;
+	node_start(world, node);
+}
+
+static void add_planned_friends(struct world *world, struct node *node)
+{
+	for (unsigned i = 0; i < world->node_count; i++)
+		node->friends[i] |= node->planned_friends[i];
+	node_reload(world, node);
+}
+
+static void be_added_by_friends(struct world *world, struct node *node)
+{
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (node->planned_friends[i]) {
 			world->nodes[i].friends[node->index] = true;
-			node_settings(world, &world->nodes[i]);
+			node_reload(world, &world->nodes[i]);
 		}
 	}
 }
 
-static void claim(struct world *world, struct node *node)
+static void claim_domains(struct world *world, struct node *node)
 {
 	for (unsigned i = 0; i < world->domain_count; i++)
-		world->domains[i].claimed[node->index] |= world->domains[i].home == node;
-	node_settings(world, node);
+		world->domains[i].is_claimed[node->index] |= world->domains[i].home == node;
+	node_reload(world, node);
 }
 
-static void make_mailboxes(struct world *world, struct node *node)
+static void create_mailboxes(struct world *world, struct node *node)
 {
 	for (unsigned i = 0; i < world->domain_count; i++)
-		world->domains[i].mailbox[node->index] |= world->domains[i].home == node;
+		world->domains[i].has_mailbox[node->index] |= world->domains[i].home == node;
 }
 
-/* How much the MX of a domain leads to its member. */
-enum stage { BESIDE, FIRST, ALONE, NOT };
-
-static void set_mx(struct world *world, struct domain *domain, const struct node *node, enum stage stage)
+/* Some owners switch at once; the others begin with the mesh as a backup MX. */
+static void publish_mx(struct world *world, struct node *node)
 {
-	char host[DOMAIN_LENGTH_MAX + 1];
-
-	domain->mx_count = 0;
-	if (stage != ALONE)
-		domain_name(domain, stage == FIRST ? 50 : 10, PROVIDER);
-	for (unsigned pool = 0; pool < world->pool_count && stage != NOT; pool++) {
-		member_host(world, pool, node, host);
-		domain_name(domain, stage == BESIDE ? 50 : 10, host);
-	}
-	say(world, node, "the MX of %s is %s %s", domain->name, domain->mx[0].host,
-	        domain->mx_count > 1 ? domain->mx[1].host : "");
+	set_all_mx(world, node, random_chance(world, 40) ? MX_MESH_ONLY : MX_MESH_AS_BACKUP);
+	schedule_in(world, random_duration(world), set_all_mx, node, MX_MESH_PREFERRED);
+	schedule_at(world, world->heal_ms, set_all_mx, node, MX_MESH_ONLY);
 }
 
-static void set_all_mx(struct world *world, void *of, uint64_t stage)
+static const struct {
+	const char *name;
+	void (*run)(struct world *world, struct node *node);
+} setup_steps[] = {
+        {"installs meshd", install_meshd},
+        {"adds its friends", add_planned_friends},
+        {"is added by its friends", be_added_by_friends},
+        {"claims its domains", claim_domains},
+        {"creates its mailboxes", create_mailboxes},
+        {"publishes its MX", publish_mx},
+};
+
+static timer_fn on_reading_status;
+
+static void on_setup_step(struct world *world, void *subject, uint64_t step)
 {
-	for (unsigned i = 0; i < world->domain_count; i++) {
-		if (world->domains[i].home == of)
-			set_mx(world, &world->domains[i], of, (enum stage)stage);
-	}
+	struct node *node = subject;
+
+	trace(world, node, "setup: %s", setup_steps[step].name);
+	node->setup_steps_left--;
+	node->setup_ms = world->now_ms;
+	setup_steps[step].run(world, node);
+	if (node->setup_steps_left == 0 && random_chance(world, 50))
+		schedule_in(world, HOUR + random_duration(world), on_reading_status, node, 0);
 }
 
-/* The bold ones name their new server at once, the careful beside the old one. */
-static void name_mx(struct world *world, struct node *node)
+/* --- Friends, denials, draining --- */
+
+static void plan_friendship(struct node *a, struct node *b)
 {
-	set_all_mx(world, node, percent(world, 40) ? ALONE : BESIDE);
-	later_on(world, set_all_mx, node, FIRST);
-	world_at(world, world->end_ms, set_all_mx, node, ALONE);
+	a->planned_friends[b->index] = true;
+	b->planned_friends[a->index] = true;
 }
 
-static void (*const steps[])(struct world *world, struct node *node) = {
-        install, write_friends, be_written, claim, make_mailboxes, name_mx};
-
-enum { STEPS = sizeof steps / sizeof steps[0] };
-
-static void take_step(struct world *world, void *of, uint64_t step)
+static void on_friend_request(struct world *world, void *subject, uint64_t unused)
 {
-	struct node *node = of;
-
-	say(world, node, "takes step %d", (int)step);
-	node->steps_left--;
-	node->ready_ms = world->now_ms;
-	steps[step](world, node);
+	(void)unused;
+	add_planned_friends(world, subject);
 }
 
-/* --- what they do later
- * ----------------------------------------------------------------------------------------- */
-
-static void write_back(struct world *world, void *of, uint64_t number)
+/* Runs `meshctl friend NAME`. The other operator sees the request in `meshctl status`, and accepts it. */
+static void request_friendship(struct world *world, struct node *node, struct node *other)
 {
-	(void)number;
-	write_friends(world, of);
-}
-
-static void befriend(struct world *world, struct node *node)
-{
-	struct node *other = another(world, node);
-
+	trace(world, node, "adds the friend %s", other->name);
 	node->friends[other->index] = true;
-	node_settings(world, node);
-	node->will_know[other->index] = other->will_know[node->index] = true;
-	soon(world, write_back, other, 0);
+	node_reload(world, node);
+	plan_friendship(node, other);
+	schedule_soon(world, on_friend_request, other, 0);
 }
 
-static void forgive(struct world *world, void *of, uint64_t other)
+static void add_friend(struct world *world, struct node *node)
 {
-	struct node *node = of;
+	request_friendship(world, node, other_honest_node(world, node));
+}
 
+static bool offers_to_relay(const struct node *node)
+{
+	return node->relays && node->public.length > 0;
+}
+
+/* Follows the advice of `meshctl status` not to depend on one friend: asks a second relay to be a friend. */
+static void on_reading_status(struct world *world, void *subject, uint64_t unused)
+{
+	struct node *node = subject;
+	struct node *other = other_honest_node(world, node);
+	unsigned relays = 0;
+
+	for (unsigned i = 0; i < world->node_count; i++)
+		relays += node->friends[i] && offers_to_relay(&world->nodes[i]);
+	if (relays > 1 || world->now_ms >= world->heal_ms)
+		return;
+	if (!node->friends[other->index] && other->setup_steps_left == 0 && offers_to_relay(other))
+		request_friendship(world, node, other);
+	else
+		schedule_in(world, HOUR, on_reading_status, node, unused);
+}
+
+static void on_undeny(struct world *world, void *subject, uint64_t other)
+{
+	struct node *node = subject;
+
+	trace(world, node, "no longer denies %s", world->nodes[other].name);
 	node->denies[other] = false;
-	node->forgave_ms = world->now_ms;
-	node_settings(world, node);
+	node->undenied_ms = world->now_ms;
+	node_reload(world, node);
 }
 
-static void deny(struct world *world, struct node *node)
+static void deny_for_a_while(struct world *world, struct node *node)
 {
-	const struct node *other = another(world, node);
+	const struct node *other = other_honest_node(world, node);
 
-	say(world, node, "denies %s", other->name);
+	trace(world, node, "denies %s", other->name);
 	node->denies[other->index] = true;
-	node_settings(world, node);
-	later_on(world, forgive, node, other->index);
+	node_reload(world, node);
+	schedule_in(world, random_duration(world), on_undeny, node, other->index);
 }
 
-static void set_drain(struct world *world, void *of, uint64_t drains)
+/* Denies a Byzantine friend for good, as an operator who has found out. */
+static void deny_byzantine(struct world *world, struct node *node)
 {
-	struct node *node = of;
-
-	node->drains = drains;
-	node_settings(world, node);
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (world->nodes[i].is_byzantine && node->friends[i] && random_chance(world, 50)) {
+			trace(world, node, "denies %s for good", world->nodes[i].name);
+			node->denies[i] = true;
+			node_reload(world, node);
+		}
+	}
 }
 
-static void drain(struct world *world, struct node *node)
+static void set_draining(struct world *world, void *subject, uint64_t drains)
 {
-	set_drain(world, node, true);
-	later_on(world, set_drain, node, false);
+	struct node *node = subject;
+
+	node->drains = drains != 0;
+	node_reload(world, node);
 }
 
-/* A domain goes to another member: he claims it, the MX follows, and the first gives it up, in any order.
- * Then perhaps back. */
+static void drain_for_a_while(struct world *world, struct node *node)
+{
+	set_draining(world, node, true);
+	schedule_in(world, random_duration(world), set_draining, node, false);
+}
+
+/* --- Moving a domain to another member --- */
+
+/* They happen in any order. */
+enum move_step { MOVE_CLAIM, MOVE_RELEASE, MOVE_MX, MOVE_STEPS };
+
 struct move {
 	struct domain *domain;
 	struct node *from, *to;
-	unsigned done;
-	bool is_back;
+	unsigned steps_done;
+	bool is_return;
 };
 
-static void move_back(struct world *world, void *of, uint64_t number);
+static timer_fn on_move_back;
 
-static void move_step(struct world *world, void *of, uint64_t step)
+static void set_claim(struct world *world, struct domain *domain, struct node *node, bool claims)
 {
-	struct move *move = of;
+	trace(world, node, "%s %s", claims ? "claims" : "releases", domain->name);
+	domain->is_claimed[node->index] = claims;
+	domain->has_mailbox[node->index] = claims;
+	node_reload(world, node);
+}
+
+static void on_move_step(struct world *world, void *subject, uint64_t step)
+{
+	struct move *move = subject;
 	struct domain *domain = move->domain;
-	struct node *at = step == 1 ? move->from : move->to;
 
-	say(world, at, "%s %s",
-	        step == 0   ? "claims"
-	        : step == 1 ? "gives up"
-	                    : "is named by the MX of",
-	        domain->name);
-	if (step == 2) {
-		domain->home = move->to;
-		domain->before = move->from;
-		domain->moved_ms = world->now_ms;
-		domain->next = NULL;
-		set_mx(world, domain, move->to, ALONE);
+	if (step == MOVE_CLAIM) {
+		domain->new_home = move->to;
+		set_claim(world, domain, move->to, true);
+	} else if (step == MOVE_RELEASE) {
+		set_claim(world, domain, move->from, false);
 	} else {
-		domain->claimed[at->index] = domain->mailbox[at->index] = step == 0;
-		domain->next = step == 0 ? at : domain->next;
-		node_settings(world, at);
+		domain->home = move->to;
+		domain->old_home = move->from;
+		domain->new_home = NULL;
+		domain->moved_ms = world->now_ms;
+		set_mx(world, domain, move->to, MX_MESH_ONLY);
 	}
-	if (++move->done == 3 && !move->is_back && percent(world, 50))
-		world_at(world, world->now_ms + 2 * HOUR, move_back, move, 0);
+	move->steps_done++;
+	if (move->steps_done == MOVE_STEPS && !move->is_return && random_chance(world, 50))
+		schedule_in(world, 2 * HOUR, on_move_back, move, 0);
 }
 
-static void take_steps(struct world *world, struct move *move)
+static void schedule_move(struct world *world, struct move *move)
 {
-	for (uint64_t step = 0; step < 3; step++)
-		soon(world, move_step, move, step);
+	for (uint64_t step = 0; step < MOVE_STEPS; step++)
+		schedule_soon(world, on_move_step, move, step);
 }
 
-static void move_back(struct world *world, void *of, uint64_t number)
+static void on_move_back(struct world *world, void *subject, uint64_t unused)
 {
-	struct move *move = of;
+	struct move *move = subject;
 
-	(void)number;
-	if (world->now_ms >= world->end_ms)
+	(void)unused;
+	if (world->now_ms >= world->heal_ms)
 		return;
-	*move = (struct move){.domain = move->domain, .from = move->to, .to = move->from, .is_back = true};
-	take_steps(world, move);
+	*move = (struct move){.domain = move->domain, .from = move->to, .to = move->from, .is_return = true};
+	schedule_move(world, move);
 }
 
 static void move_domain(struct world *world, struct node *to)
 {
-	struct domain *domain = &world->domains[dice(world, world->domain_count - 1)];
-	struct move *move = malloc(sizeof *move);
+	struct domain *domain = random_domain(world);
+	struct node *from = domain->home;
+	struct move *move;
 
-	*move = (struct move){.domain = domain, .from = domain->home, .to = to};
-	if (domain->has_moved || domain->home == to || domain->home->steps_left > 0 || to->steps_left > 0 ||
-	        has(world, to, OFF))
+	if (domain->has_moved || from == to || from->is_byzantine || from->setup_steps_left > 0 ||
+	        node_has_fault(world, to, FAULT_POWER_OFF))
 		return;
 	domain->has_moved = true;
-	take_steps(world, move);
+	move = allocate(1, sizeof *move);
+	*move = (struct move){.domain = domain, .from = from, .to = to};
+	schedule_move(world, move);
 }
 
-static void tell_address(struct world *world, void *of, uint64_t number)
-{
-	struct node *node = of;
+/* --- Addresses, keys, mistakes --- */
 
-	(void)number;
-	node->says_public = node->public;
-	for (unsigned pool = 0; pool < world->pool_count; pool++) {
-		for (unsigned i = 0; i < world->pools[pool].server_count; i++) {
-			if (world->pools[pool].servers[i].node == node)
-				world->pools[pool].servers[i].address = node->public;
-		}
-	}
-	node_settings(world, node);
+void operator_assign_address(struct world *world, struct node *node)
+{
+	struct internet_host *old = internet_host(world, &node->public);
+
+	if (old != NULL && random_chance(world, 30))
+		old->foreign_since_ms = world->now_ms;
+	node->public = internet_address(++world->last_public);
+	world->internet[world->last_public].owner = node;
+	if (node->configured_public.length == 0)
+		node->configured_public = node->public;
 }
 
-/* Somebody else may get the address of before. */
-void node_move(struct world *world, struct node *node)
+/* Enters the new address in meshd.conf, and at the registrar if the node is a name server. */
+static void on_address_noticed(struct world *world, void *subject, uint64_t unused)
 {
-	static const char internet[] = "203.0.113.%u";
-	char text[ADDRESS_TEXT_BYTES];
+	struct node *node = subject;
 
-	if (node->public.length > 0)
-		world->strangers_ms[node->public.bytes[3]] = percent(world, 30) ? world->now_ms : 0;
-	snprintf(text, sizeof text, internet, ++world->last_public);
-	address_parse(text, strlen(text), &node->public);
-	world->owners[world->last_public] = node;
-	node->says_public = node->says_public.length > 0 ? node->says_public : node->public;
+	(void)unused;
+	trace(world, node, "configures its address %s", address_text(&node->public).text);
+	node->configured_public = node->public;
+	for (unsigned pool = 0; pool < world->pool_count && node->index < WORLD_PUBLISHERS; pool++)
+		world->pools[pool].servers[node->index].address = node->public;
+	node_reload(world, node);
 }
 
 static void change_address(struct world *world, struct node *node)
 {
-	if (node->public.length == 0 || world->last_public > 250)
+	if (node->public.length == 0 || world->last_public + 1 == INTERNET_SPARE_FIRST)
 		return;
-	node_move(world, node);
-	world_at(world, world->now_ms + dice(world, HOUR), tell_address, node, 0);
+	operator_assign_address(world, node);
+	schedule_in(world, random_up_to(world, HOUR), on_address_noticed, node, 0);
 }
 
 static void change_tls_key(struct world *world, struct node *node)
 {
-	node->tls_key[0] = (uint8_t)dice(world, 255);
-	node->decided_ms = world->now_ms;
+	random_bytes(world, node->mta.pin, 1);
+	node->configured_ms = world->now_ms;
 }
 
-/* A typing error at the registrar: nobody has that name. */
-static void mistype(struct world *world, struct node *node)
+/* Changes one character of KEY16, so that the MX names nobody. */
+static void mistype_mx(struct world *world, struct node *node)
 {
 	for (unsigned i = 0; i < world->domain_count; i++) {
 		struct domain *domain = &world->domains[i];
+		char *host = domain->mx[0].host;
 
-		if (domain->home == node && strcmp(domain->mx[0].host, PROVIDER) != 0)
-			domain->mx[0].host[0] = domain->mx[0].host[0] == 'x' ? 'y' : 'x';
+		if (domain->home != node || strcmp(host, PROVIDER_MX) == 0)
+			continue;
+		host[0] = host[0] == 'x' ? 'y' : 'x';
+		domain->mx_changed_ms = world->now_ms;
 	}
-	soon(world, set_all_mx, node, ALONE);
+	schedule_soon(world, set_all_mx, node, MX_MESH_ONLY);
 }
 
-/* Their MX names somebody else, too, before him or after him, who has never heard of it. */
-static void name_another(struct world *world, struct node *node)
+/* Adds an MX that names a member who does not claim the domain, before or beside the right one. */
+static void add_wrong_mx(struct world *world, struct node *node)
 {
-	char host[DOMAIN_LENGTH_MAX + 1];
+	struct domain_name host = member_host(world, 0, other_honest_node(world, node)->key);
 
-	member_host(world, 0, another(world, node), host);
 	for (unsigned i = 0; i < world->domain_count; i++) {
 		struct domain *domain = &world->domains[i];
 
-		if (domain->home == node && domain->mx_count < HOSTS_MAX)
-			domain_name(domain, 9 + (unsigned)dice(world, 2), host);
+		if (domain->home == node && domain->mx_count < WORLD_MX_MAX)
+			domain_add_mx(world, domain, PREFERRED - 1 + random_index(world, 3), host.text);
 	}
-	soon(world, set_all_mx, node, ALONE);
+	schedule_soon(world, set_all_mx, node, MX_MESH_ONLY);
 }
 
-const struct act acts[] = {
-        {"befriend", 100, befriend},
-        {"deny", 50, deny},
-        {"drain", 100, drain},
-        {"move", 60, move_domain},
-        {"address", 100, change_address},
-        {"tls-key", 100, change_tls_key},
-        {"mistype", 100, mistype},
-        {"name-another", 100, name_another},
+const struct incident operator_actions[] = {
+        {"add-friend", 100, add_friend},
+        {"deny", 50, deny_for_a_while},
+        {"deny-byzantine", 100, deny_byzantine},
+        {"drain", 100, drain_for_a_while},
+        {"move-domain", 60, move_domain},
+        {"change-address", 100, change_address},
+        {"change-tls-key", 100, change_tls_key},
+        {"mistype-mx", 100, mistype_mx},
+        {"add-wrong-mx", 100, add_wrong_mx},
 };
-const unsigned act_count = sizeof acts / sizeof acts[0];
+const unsigned operator_action_count = COUNT_OF(operator_actions);
 
-/* --- the beginning
- * ---------------------------------------------------------------------------------------------- */
+/* --- Founding the community --- */
 
-/* Whether a friend, or a friend's friend, can take its mail. */
-static bool has_relay(const struct world *world, const struct node *node)
+struct domain *operator_add_domain(struct world *world, struct node *node, const char *prefix)
 {
-	for (unsigned i = 0; i < world->count; i++) {
-		const struct node *other = &world->nodes[i];
-		bool is_near = node->will_know[i];
+	struct domain *domain = &world->domains[world->domain_count];
 
-		for (unsigned j = 0; j < world->count; j++)
-			is_near |= node->will_know[j] && other->will_know[j];
-		if (is_near && other != node && other->relays && other->public.length > 0)
+	domain->index = world->domain_count++;
+	snprintf(domain->name, sizeof domain->name, "%s%s.example", prefix, node->name);
+	domain->home = node;
+	domain->ttl_ms = (5 + random_up_to(world, 55)) * MINUTE;
+	return domain;
+}
+
+static bool has_planned_relay(const struct world *world, const struct node *node)
+{
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (node->planned_friends[i] && offers_to_relay(&world->nodes[i]))
 			return true;
 	}
 	return false;
 }
 
-static void add_member(struct world *world, const char *name, bool is_honest)
+static void add_member(struct world *world, const char *name)
 {
 	struct node *node = node_add(world, name);
-	unsigned friends = 1 + (unsigned)dice(world, 3);
+	bool is_publisher = node->index < WORLD_PUBLISHERS;
+	unsigned friends = 1 + random_index(world, 4);
 
-	node->relays = !is_honest || node->index < PUBLISHERS || percent(world, 85);
-	node->skew_ms = percent(world, 30) ? dice(world, 10 * HOUR) - 5 * HOUR : dice(world, SECOND);
-	if (!is_honest || node->index < PUBLISHERS || percent(world, 85))
-		node_move(world, node);
-	/* Whom nobody relays for reads that in his status, and looks for one more friend. */
-	for (unsigned i = 0; node->index > 0 && (i < friends || !has_relay(world, node)); i++) {
-		struct node *other = &world->nodes[dice(world, node->index - 1)];
+	node->publishes = is_publisher;
+	node->relays = is_publisher || random_chance(world, 85);
+	if (random_chance(world, 30))
+		node->skew_ms = random_up_to(world, 10 * HOUR) - 5 * HOUR;
+	else
+		node->skew_ms = random_up_to(world, SECOND);
+	if (is_publisher || random_chance(world, 85))
+		operator_assign_address(world, node);
+	/* An operator without a relay reads that in `meshctl status`, and looks for another friend. */
+	for (unsigned i = 0; node->index > 0 && (i < friends || !has_planned_relay(world, node)); i++) {
+		struct node *other = &world->nodes[random_index(world, node->index)];
 
-		node->will_know[other->index] = other->will_know[node->index] = true;
-		say(world, node, "will be a friend of %s", other->name);
+		plan_friendship(node, other);
+		trace(world, node, "will be a friend of %s", other->name);
 	}
-	for (unsigned i = 0; i <= dice(world, 1) && is_honest; i++) {
-		struct domain *domain = &world->domains[world->domain_count];
-
-		domain->index = world->domain_count++;
-		snprintf(domain->name, sizeof domain->name, "%s%s.example", i > 0 ? "tienda-" : "", name);
-		domain->home = node;
-		domain->ttl_ms = (5 + dice(world, 55)) * MINUTE;
-		set_mx(world, domain, node, NOT);
-	}
+	for (unsigned i = 0; i <= random_index(world, 2); i++)
+		set_mx(world, operator_add_domain(world, node, i > 0 ? "tienda-" : ""), node,
+		        MX_PROVIDER_ONLY);
 }
 
+/* The first name server has its name inside the pool, the second outside. */
 static void add_pool(struct world *world, const char *name)
 {
 	struct pool *pool = &world->pools[world->pool_count++];
 
-	strcpy(pool->name, name);
-	for (unsigned i = 0; i < PUBLISHERS; i++) {
-		struct server *server = &pool->servers[pool->server_count++];
+	snprintf(pool->name, sizeof pool->name, "%s", name);
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		struct pool_server *server = &pool->servers[i];
 
 		server->node = &world->nodes[i];
 		server->address = server->node->public;
@@ -392,36 +452,33 @@ static void add_pool(struct world *world, const char *name)
 	}
 }
 
-/* He takes his steps in any order. */
-static void come(struct world *world, void *of, uint64_t number)
+static void on_join(struct world *world, void *subject, uint64_t unused)
 {
-	(void)number;
-	for (uint64_t step = 0; step < STEPS; step++)
-		soon(world, take_step, of, step);
+	(void)unused;
+	for (uint64_t step = 0; step < COUNT_OF(setup_steps); step++)
+		schedule_soon(world, on_setup_step, subject, step);
 }
 
-/* The founders do all in the first minutes. The others come when they like. */
-void acts_begin(struct world *world, unsigned members, unsigned liars)
+void operators_init(struct world *world, unsigned count)
 {
-	static const char *const names[] = {"ana", "rosa", "luz", "paz", "sol", "eva", "ines", "olga",
-	        "juana", "mar", "nora", "vera", "elsa", "irma", "lola", "zoe"};
+	static const char *const names[WORLD_NODES_MAX] = {"ana", "rosa", "luz", "paz", "sol", "eva", "ines",
+	        "olga", "juana", "mar", "nora", "vera", "elsa", "irma", "lola", "zoe"};
 
-	world->members = members;
-	for (unsigned i = 0; i < members; i++)
-		add_member(world, names[i], i < members - liars);
+	world->vpn_links_friends_only = random_chance(world, 50);
+	for (unsigned i = 0; i < count; i++)
+		add_member(world, names[i]);
 	add_pool(world, "mx.libre.example");
-	if (percent(world, 20))
+	if (random_chance(world, 20))
 		add_pool(world, "mx.otra.example");
-	for (unsigned i = 0; i < members - liars; i++) {
+	for (unsigned i = 0; i < count; i++) {
 		struct node *node = &world->nodes[i];
 
-		node->publishes = i < PUBLISHERS;
-		node->steps_left = STEPS;
-		if (i >= 3 && percent(world, 60)) {
-			world_at(world, HOUR + dice(world, world->end_ms / 2), come, node, 0);
+		node->setup_steps_left = COUNT_OF(setup_steps);
+		if (i >= FOUNDERS && random_chance(world, 60)) {
+			schedule_at(world, HOUR + random_up_to(world, world->heal_ms / 2), on_join, node, 0);
 			continue;
 		}
-		for (uint64_t step = 0; step < STEPS; step++)
-			world_at(world, (int64_t)step * MINUTE, take_step, node, step);
+		for (unsigned step = 0; step < COUNT_OF(setup_steps); step++)
+			schedule_at(world, (int64_t)step * MINUTE, on_setup_step, node, step);
 	}
 }

@@ -1,301 +1,268 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * World: machines that each run a core, under virtual time, and all that surrounds them. Everything follows
- *from one seed. Nobody looks into a core here: what counts are letters (letters.h), and what stands in DNS.
+ * The simulated world: the state that all parts of the simulator share, virtual time, and randomness.
  *
- *	world.c    time, sessions through the VPN, what is kept on disk, jobs
- *	dns.c      public DNS, as owners and publishers make it
- *	mta.c      each node's mail server
- *	letters.c  strangers who write to members
- *	acts.c     what people do	faults.c  what fate does	liars.c  hostile members
- *	judge.c    what must hold
+ * Every honest node runs a real core. Everything around the cores is a model, and everything follows from
+ * one seed. The simulator never reads a core's state: it sees effects, DNS answers and the outcome of each
+ * message.
+ *
+ *   simulation.c  sets up and runs one seed     node.c        drives a core, carries out its effects
+ *   network.c     TCP in the VPN                jobs.c        answers a core's jobs from the models
+ *   dns.c         zones and resolvers           mta.c         each member's MTA
+ *   mail.c        external senders, queues      crypto.c      fast stand-ins for libsodium
+ *   operators.c   operator actions              faults.c      fault injection
+ *   byzantine.c   Byzantine members             generator.c   their documents and messages
+ *   checker.c     invariants during the run     outcomes.c    verdicts on messages after the run
+ *
+ * Each seed runs in a process of its own, so the models never free what lives as long as the world.
  */
 #pragma once
 
-#include <stdio.h>
-
 #include "proto/core.h"
+#include "proto/types/key.h"
 
 enum {
-	NODES_MAX = 32,
-	DOMAINS_MAX = 24,
-	HOSTS_MAX = 3, /* of one domain */
-	USERS = 5,     /* who may be written to at each domain; the last of them doesn't exist */
-	SERVERS_MAX = 3,
-	SECOND = 1000,
+	SECOND = 1000, /* all times are in ms */
 	MINUTE = 60 * SECOND,
 	HOUR = 60 * MINUTE,
 	DAY = 24 * HOUR,
 };
 
-/* The MX host of a provider where owners have their mailboxes before they come here. */
-#define PROVIDER "mx.provider.example"
+enum {
+	WORLD_NODES_MAX = 16,
+	WORLD_DOMAINS_MAX = 2 * WORLD_NODES_MAX, /* a member starts with one or two */
+	WORLD_PUBLISHERS = 2,                    /* the first nodes */
+	WORLD_MX_MAX = 3,                        /* MX records of one domain */
+	WORLD_USERS = 5,                         /* local parts that senders use at each domain */
+	UNKNOWN_USER = WORLD_USERS - 1,          /* the one of them that has no mailbox */
+	NODE_SOCKETS_MAX = 128,
+	MESH_PORT = 10655,
+	SMTP_PORT = 25,
+	SECRET_KEY_BYTES = 64, /* Ed25519, as libsodium stores it: seed, then public key */
+};
+
+/* The Internet is 203.0.113.0/24. Members get addresses from 1 upwards, and never the same one twice. */
+enum {
+	INTERNET_SIZE = 256,
+	INTERNET_SPARE_FIRST = 224, /* this address and those above it belong to the Byzantine members */
+};
+
+#define COUNT_OF(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
 
 struct world;
-struct node;
 
-/* What is wrong with a node, each until a time of its own. */
-enum trouble {
-	OFF,        /* its machine, or all of its lines */
-	NO_AGENT,   /* meshd doesn't run */
-	NO_MAIL,    /* its mail server doesn't */
-	NO_NAMES,   /* its name server doesn't */
-	NO_VPN,     /* nobody reaches it in the VPN */
-	CLOSED_IN,  /* strangers don't reach its port 25 */
-	CLOSED_OUT, /* it doesn't reach port 25 of others on the Internet, */
-	DIVERTED,   /* or finds its provider's server there */
-	NO_WRITES,  /* its tables and zones can't be written */
-	TROUBLES
+enum fault {
+	FAULT_POWER_OFF, /* implies all others */
+	FAULT_AGENT_DOWN,
+	FAULT_MTA_DOWN,
+	FAULT_NAME_SERVER_DOWN,
+	FAULT_VPN_DOWN,
+	FAULT_SMTP_IN_BLOCKED,  /* the Internet cannot reach the node's port 25 */
+	FAULT_SMTP_OUT_BLOCKED, /* the node cannot reach port 25 on the Internet */
+	FAULT_SMTP_INTERCEPTED, /* the node's provider answers all outgoing connections to port 25 */
+	FAULT_DISK_FULL,        /* lookup tables and zones cannot be written */
+	FAULT_COUNT
 };
 
-enum manner {
-	HONEST,
-	SWALLOWS, /* takes all mail, and keeps it for itself */
-	REFUSES,  /* says 5xx to everybody */
-};
-
-/* A node's disk, as far as its agent has written it. */
-struct store {
-	struct kept {
+/* What a core has saved with EFFECT_PERSIST. */
+struct disk {
+	struct disk_entry {
 		char name[DOMAIN_LENGTH_MAX + 1];
-		uint8_t *data;
+		uint8_t *data; /* owned */
 		size_t length;
-	} * list;
+	} *entries;
 	unsigned count;
 };
 
-/* One line of the mail server's tables, as EFFECT_MAPS has it. */
-struct row {
-	char domain[DOMAIN_LENGTH_MAX + 1], state[8], host[DOMAIN_LENGTH_MAX + 1], keys[256];
-	unsigned port;
-	bool is_said; /* by the last EFFECT_MAPS */
-};
-
-/* What a name server serves: OWNER TTL IN TYPE DATA. */
-struct zone {
-	char *text; /* NULL: nothing */
-	struct record {
-		const char *owner, *type, *data;
-		int64_t ttl_ms;
-	} * records;
+/* A name server's copy of one pool zone. */
+struct served_zone {
+	struct served_record *records; /* private to dns.c */
 	unsigned count;
-	uint64_t serial;
+	uint64_t serial;             /* 0: the name server has no copy */
+	uint8_t publisher[KEY_SIZE]; /* from the TXT record _by.POOL */
 };
 
+/* The MTA of an honest node, see mta.h. */
+struct mta {
+	struct mta_route *routes;
+	unsigned route_count;
+	uint8_t pin[PIN_SIZE];                              /* of its TLS key */
+	char probe_hosts[POOLS_MAX][DOMAIN_LENGTH_MAX + 1]; /* where it answers the probe (SPEC 11.2) */
+	bool is_verified[WORLD_DOMAINS_MAX][WORLD_USERS];   /* cache of recipient verification */
+	int64_t accepts_since_ms[WORLD_DOMAINS_MAX];        /* 0: no route that accepts new mail */
+	struct backlog {
+		uint64_t count, kib;
+		int64_t since_ms;
+	} backlog[WORLD_DOMAINS_MAX]; /* bulk mail in its queue, which is counted but not tracked */
+};
+
+/* One member's machine. Arrays of WORLD_NODES_MAX are indexed by the other node's `index`. */
 struct node {
 	unsigned index;
 	char name[MEMBER_NAME_BYTES];
-	uint8_t secret[64], key[KEY_SIZE];
-	struct key16_text key16;
-	enum manner manner;
-	bool is_sham; /* one of those whom only liars know */
+	uint8_t secret[SECRET_KEY_BYTES];
+	uint8_t key[KEY_SIZE];
+	bool is_byzantine; /* it has no core: byzantine.c acts for it */
 
 	/* The machine. */
-	struct core *core; /* NULL: meshd isn't running */
-	unsigned life;     /* of meshd, from 1 */
-	int64_t booted_ms; /* its monotonic clock begins there */
-	int64_t skew_ms;   /* its wall clock is wrong by so much */
-	int64_t tick_ms;   /* the core is woken up then */
-	int64_t busy_ms;   /* tables and zones are written until then, one after the other */
-	int64_t since_ms[TROUBLES], until_ms[TROUBLES];
-	struct store store, backup;
-	bool has_lost_all;     /* its disk, and it wasn't well since */
-	struct end *ends[128]; /* its sessions */
-	unsigned end_count;
-	struct address vpn, public; /* length 0: no public one */
-	char vpn_text[ADDRESS_TEXT_BYTES];
+	struct core *core;    /* NULL: meshd is not running */
+	unsigned incarnation; /* counts the starts of meshd */
+	int64_t booted_ms;    /* origin of its monotonic clock */
+	int64_t skew_ms;      /* error of its wall clock */
+	int64_t tick_ms;      /* when core_tick() is scheduled; NEVER_MS: not at all */
+	int64_t writing_ms;   /* when the last pending write of tables or a zone completes */
+	int64_t fault_since_ms[FAULT_COUNT];
+	int64_t fault_until_ms[FAULT_COUNT];
+	struct disk disk, backup;
+	bool has_lost_disk; /* and has not been healthy since */
+	struct socket *sockets[NODE_SOCKETS_MAX];
+	unsigned socket_count;
+	struct address vpn;
+	struct address public; /* length 0: none */
+	int64_t log_hour;      /* the hour of the run in which it wrote `log_count` lines */
+	unsigned log_count;
 
-	/* What its operator has written. */
-	bool is_there;       /* meshd was installed */
-	unsigned steps_left; /* until all is set up, */
-	int64_t ready_ms;    /* which was then */
+	/* The operator's configuration. */
+	bool is_installed;
+	unsigned setup_steps_left;
+	int64_t setup_ms; /* of the latest setup step */
 	bool relays, publishes, drains;
-	bool friends[NODES_MAX], denies[NODES_MAX], will_know[NODES_MAX];
-	int64_t forgave_ms; /* it denied somebody until then */
-	int64_t decided_ms; /* he has changed something then */
-	struct address says_public;
+	bool friends[WORLD_NODES_MAX];
+	bool planned_friends[WORLD_NODES_MAX]; /* keys that the two operators have agreed to exchange */
+	bool denies[WORLD_NODES_MAX];
+	int64_t undenied_ms;              /* when a denial was last lifted */
+	int64_t configured_ms;            /* of the latest change of the configuration */
+	struct address configured_public; /* lags behind `public` after a change of address */
 
-	/* Its mail server. */
-	struct row *rows;
-	unsigned row_count;
-	uint8_t tls_key[PIN_SIZE];
-	char probe_hosts[POOLS_MAX][DOMAIN_LENGTH_MAX + 1],
-	        probe_key[KEY_TEXT_BYTES]; /* how strangers' tests know it */
-	bool has_seen[DOMAINS_MAX][USERS]; /* recipients that homes have confirmed */
-	int64_t served_ms[DOMAINS_MAX];    /* has relayed this domain since; 0: doesn't */
-
-	struct zone zones[POOLS_MAX];
+	struct mta mta;
+	struct served_zone zones[POOLS_MAX];
 };
 
-struct mx {
+struct domain_mx {
 	unsigned preference;
 	char host[DOMAIN_LENGTH_MAX + 1];
 };
 
-/* Somebody's domain. */
+/* A member's mail domain. Arrays of WORLD_NODES_MAX are indexed by a node's `index`. */
 struct domain {
 	unsigned index;
 	char name[DOMAIN_LENGTH_MAX + 1];
-	struct node *home;   /* where its owner wants his mail */
-	struct node *before; /* and wanted it until moved_ms */
+	struct node *home;     /* where the owner wants the mail */
+	struct node *old_home; /* where the owner wanted it until `moved_ms`; NULL: nowhere else */
+	struct node *new_home; /* has the mailboxes ahead of a move; NULL: none */
 	int64_t moved_ms;
-	struct node *next; /* mailboxes are made there already; NULL: nowhere */
-	bool has_moved;
-	bool claimed[NODES_MAX]; /* stands in this operator's file */
-	bool mailbox[NODES_MAX]; /* this mail server has its mailboxes */
-	struct mx mx[HOSTS_MAX];
+	bool has_moved;                    /* a move has begun */
+	bool is_claimed[WORLD_NODES_MAX];  /* it is in that operator's `domains` file */
+	bool has_mailbox[WORLD_NODES_MAX]; /* it is a local domain of that MTA */
+	bool was_named[WORLD_NODES_MAX];   /* its MX has named that member at some time */
+
+	struct domain_mx mx[WORLD_MX_MAX];
 	unsigned mx_count;
+	int64_t mx_changed_ms;
 	int64_t ttl_ms;
-	int64_t broken_ms, forged_ms; /* until then its name servers are silent, or somebody else answers */
-	struct mx forged;
+	int64_t outage_until_ms; /* its name servers do not answer */
+	int64_t forged_until_ms; /* members' lookups return `forged_mx` */
+	struct domain_mx forged_mx;
 };
 
-/* A zone of the community, and the name servers to which the zone above refers. */
+/* A pool zone, and its delegation in the parent zone. */
 struct pool {
 	char name[DOMAIN_LENGTH_MAX + 1];
-	struct server {
+	struct pool_server {
 		char name[DOMAIN_LENGTH_MAX + 1];
 		struct node *node;
-		struct address address; /* as its owner has told the registrar */
-	} servers[SERVERS_MAX];
-	unsigned server_count;
+		struct address address; /* as the parent zone has it */
+	} servers[WORLD_PUBLISHERS];
 };
 
-struct event {
-	int64_t at_ms;
-	uint64_t order;
-	void (*call)(struct world *world, void *of, uint64_t number);
-	void *of;
-	uint64_t number;
+/* The history of one public address. */
+struct internet_host {
+	const struct node *owner; /* the member that has or had it; NULL: none */
+	int64_t foreign_since_ms; /* when an unrelated MTA took it over; 0: none did */
+	bool is_byzantine_choice; /* a Byzantine card has named it */
 };
+
+/* A scheduled callback. `subject` and `argument` are those given to schedule_at(). */
+typedef void timer_fn(struct world *world, void *subject, uint64_t argument);
 
 struct world {
-	uint64_t seed, dice;
-	int64_t now_ms, end_ms; /* at end_ms all heals */
-	bool trace, wants_digest;
-	struct event *events; /* a heap */
-	unsigned event_count, event_space;
-	uint64_t order, happened;
-	uint64_t digest; /* FNV-1a over every effect of every core, with its time */
-	unsigned here;   /* events of this same millisecond */
+	uint64_t seed;
+	uint64_t random_state;
+	int64_t now_ms;
+	int64_t heal_ms; /* all faults end then, and no new ones begin */
+	bool wants_trace;
+	bool wants_digest;
+	uint64_t digest; /* FNV-1a over every effect of every core */
 
-	struct node nodes[NODES_MAX];
-	unsigned count, members;              /* shams come after the members */
-	int64_t cut_ms[NODES_MAX][NODES_MAX]; /* until then the two don't reach each other in the VPN */
-	struct domain domains[DOMAINS_MAX];
+	struct timer *timers; /* a binary heap, private to world.c */
+	unsigned timer_count, timer_capacity;
+	uint64_t sequence; /* numbers timers and incoming connections */
+
+	struct node nodes[WORLD_NODES_MAX];
+	unsigned node_count;
+	int64_t cut_until_ms[WORLD_NODES_MAX][WORLD_NODES_MAX]; /* no VPN path between the two */
+	bool vpn_links_friends_only; /* as the VPN of `meshctl init` does; otherwise it links everybody */
+	struct domain domains[WORLD_DOMAINS_MAX];
 	unsigned domain_count;
 	struct pool pools[POOLS_MAX];
 	unsigned pool_count;
-	int64_t strangers_ms[256]; /* 203.0.113.N: since then somebody else's mail server stands there; 0:
-	                              none does */
-	const struct node *owners[256]; /* who had it before */
-	unsigned last_public;
+	struct internet_host internet[INTERNET_SIZE];
+	unsigned last_public; /* last byte of the address that was assigned last */
 
-	struct letters *letters;
-	struct resolver *resolvers;
-	bool has_stubborn;
-	struct judge *judge;
+	struct mail_log *mail;       /* mail.h */
+	struct resolver *resolvers;  /* private to dns.c */
+	bool has_stale_resolver;     /* see STALE_RESOLVER */
+	struct adversary *adversary; /* private to byzantine.c; NULL: all members are honest */
+	struct checker *checker;     /* private to checker.c */
 };
 
-/* --- world.c
- * --------------------------------------------------------------------------------------------------- */
+/* Returns an empty world at time 0, never NULL. */
+struct world *world_create(uint64_t seed);
 
-/* It lives as long as the program. */
-struct world *world_create(uint64_t seed, bool trace);
+/* Runs all timers up to and including `until_ms`. Reports a violation if time stops advancing. */
 void world_run(struct world *world, int64_t until_ms);
-void world_at(struct world *world, int64_t at_ms, void (*call)(struct world *, void *, uint64_t), void *of,
-        uint64_t number);
 
-/* All chance: 0 to max, both included. */
-int64_t dice(struct world *world, int64_t max);
-bool percent(struct world *world, unsigned of_hundred);
+/* Calls `callback` at `at_ms`. Timers of the same millisecond run in the order of scheduling. */
+void schedule_at(struct world *world, int64_t at_ms, timer_fn *callback, void *subject, uint64_t argument);
 
-/* A line of the trace. */
-void say(struct world *world, const struct node *node, const char *format, ...)
+/* Calls `callback` after `delay_ms`. */
+void schedule_in(struct world *world, int64_t delay_ms, timer_fn *callback, void *subject, uint64_t argument);
+
+/* Returns a uniform number from 0 to `max`, both included. */
+int64_t random_up_to(struct world *world, int64_t max);
+
+/* Returns a uniform index below `count`, which must not be 0. */
+unsigned random_index(struct world *world, unsigned count);
+
+/* Returns a number from 1 to `max` in which every order of magnitude is equally likely. */
+uint64_t random_magnitude(struct world *world, uint64_t max);
+
+/* Returns true in `percent` of 100 calls. */
+bool random_chance(struct world *world, unsigned percent);
+
+/* Fills `out` with `size` random bytes. */
+void random_bytes(struct world *world, uint8_t *out, size_t size);
+
+/* Returns a duration of minutes, hours or a day and a half, cut short so that it ends by `heal_ms`. */
+int64_t random_duration(struct world *world);
+
+/* Return any node, honest or not, and any domain. */
+struct node *random_node(struct world *world);
+struct domain *random_domain(struct world *world);
+
+/* Returns the domain called `name`, or NULL. */
+struct domain *world_find_domain(struct world *world, const char *name);
+
+/* Returns 203.0.113.`last_byte`. */
+struct address internet_address(unsigned last_byte);
+
+/* Returns the history of `address`, or NULL if it is outside the simulated Internet. */
+struct internet_host *internet_host(struct world *world, const struct address *address);
+
+/* Prints one line with the time and the name of `node` (may be NULL), if --trace was given. */
+void trace(const struct world *world, const struct node *node, const char *format, ...)
         __attribute__((format(printf, 3, 4)));
-_Noreturn void fail(const struct world *world, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-struct node *node_add(struct world *world, const char *name);
-bool has(const struct world *world, const struct node *node, enum trouble trouble);
-void strike(struct world *world, struct node *node, enum trouble trouble, int64_t ms);
-void heal(struct world *world);
-void node_boot(struct world *world, struct node *node);     /* if it can */
-void node_kill(struct world *world, struct node *node);     /* meshd ends without a word */
-void node_settings(struct world *world, struct node *node); /* the operator has changed something */
-void store_copy(struct store *to, const struct store *from);
-struct node *node_public(
-        struct world *world, const struct address *address); /* who stands there; NULL: nobody here */
-struct node *node_vpn(struct world *world, const char *host);
-bool passes(const struct world *world, const struct node *a, const struct node *b); /* through the VPN */
-
-int64_t wall_ms(const struct node *node, int64_t at_ms); /* as its clock has it now */
-
-/* The next line, and the next word of a line; NULL: none. */
-char *line_of(char **text);
-char *word_of(char **line);
-
-/* A job's answer for its lines; false: it has failed. */
-typedef bool job_fn(struct world *world, struct node *node, char *lines, FILE *out);
-
-/* --- dns.c
- * ----------------------------------------------------------------------------------------------------- */
-
-enum found { FOUND, NOTHING, NO_NAME, NO_ANSWER };
-
-enum {
-	RESOLVERS = 6,
-	STUBBORN = 0, /* the one that believes everything for a day, in half of all seeds */
-	ADDRESSES_MAX = 16
-};
-
-void dns_begin(struct world *world);
-void domain_name(struct domain *domain, unsigned preference, const char *host); /* one more MX */
-bool domain_names(const struct world *world, const struct domain *domain, const struct node *node);
-void member_host(
-        const struct world *world, unsigned pool, const struct node *node, char out[DOMAIN_LENGTH_MAX + 1]);
-bool zone_write(struct world *world, struct node *node, const char *pool, const char *text);
-void zone_clear(struct zone *zone);
-bool any_name_server_runs(struct world *world); /* at the address that the zone above has */
-enum found zone_find(
-        const struct zone *zone, const char *name, struct address *out, unsigned *count, int64_t *ttl_ms);
-
-/* The copy of a zone that a name server gives; NULL: it doesn't answer for the zone. */
-const struct zone *zone_at(struct world *world, unsigned pool, const struct server *server);
-
-/* As the resolver of a stranger sees it. */
-enum found resolve_mx(
-        struct world *world, unsigned resolver, struct domain *domain, struct mx *out, unsigned *count);
-enum found resolve_host(
-        struct world *world, unsigned resolver, const char *host, struct address *out, unsigned *count);
-
-job_fn job_mx_lookup, job_delegation;
-
-/* --- mta.c
- * ----------------------------------------------------------------------------------------------------- */
-
-bool tables_write(struct world *world, struct node *node, char *lines, FILE *out);
-bool mta_takes(struct world *world, struct node *node, const char *domain); /* a stranger's letter */
-job_fn job_relay_probe, job_home_probe, job_mta_probe, job_queue, job_flush, job_recipients, job_lists;
-
-/* --- liars.c
- * --------------------------------------------------------------------------------------------------- */
-
-void liars_begin(struct world *world);
-/* What a liar tells its own core; false: the truth. */
-bool liar_job(struct world *world, struct node *node, enum job job, char *lines, FILE *out);
-
-/* --- acts.c, faults.c
- * ------------------------------------------------------------------------------------------ */
-
-/* Something that people or fate do to a node, again and again. */
-struct act {
-	const char *name;
-	unsigned percent; /* of the times when it could */
-	void (*happens)(struct world *world, struct node *node);
-};
-extern const struct act acts[], faults[];
-extern const unsigned act_count, fault_count;
-
-void acts_begin(struct world *world, unsigned members, unsigned liars); /* the liars are the last of them */
-int64_t a_while(struct world *world);                                   /* minutes, hours or a day */
-void node_move(struct world *world, struct node *node);                 /* it gets another public address */
+/* Prints the seed, the time and the broken invariant, and exits with status 1. */
+_Noreturn void violation(const struct world *world, const char *format, ...)
+        __attribute__((format(printf, 2, 3)));

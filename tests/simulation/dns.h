@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Public DNS. Owners set the MX records of their domains by hand. Each publisher's name server keeps a copy
+ * of the last zone that its core wrote, and serves it also while that core is down. Senders use caching
+ * resolvers, which try one name server after the other.
+ */
+#pragma once
+
+#include "tests/simulation/world.h"
+
+/* The MX host of the provider that has a domain's mailboxes before its owner joins. */
+#define PROVIDER_MX "mx.provider.example"
+
+enum {
+	RESOLVER_COUNT = 6,
+	STALE_RESOLVER = 0, /* if `has_stale_resolver`, it ignores TTLs and caches everything for a day */
+	ADDRESS_SET_MAX = 16,
+};
+
+enum dns_status { DNS_OK, DNS_NODATA, DNS_NXDOMAIN, DNS_TIMEOUT };
+
+/* The A records of one name. */
+struct address_set {
+	struct address list[ADDRESS_SET_MAX];
+	unsigned count;
+	int64_t ttl_ms;
+};
+
+struct mx_set {
+	struct domain_mx list[WORLD_MX_MAX];
+	unsigned count;
+};
+
+/* Creates the resolvers. */
+void dns_init(struct world *world);
+
+/* Returns KEY16.POOL for `key` in the pool with that index (SPEC 3.5). */
+struct domain_name member_host(const struct world *world, unsigned pool, const uint8_t key[KEY_SIZE]);
+
+/* Returns the index of the pool that `node` has named. Reports a violation if there is no such pool. */
+unsigned pool_index(const struct world *world, const struct node *node, const char *name);
+
+/* Adds an MX record to a domain that has fewer than WORLD_MX_MAX. */
+void domain_add_mx(struct world *world, struct domain *domain, unsigned preference, const char *host);
+
+/* Returns true if one of the domain's MX hosts is the name of `node`, in any pool. */
+bool domain_names_node(const struct world *world, const struct domain *domain, const struct node *node);
+
+/* Loads master-file text into the node's name server. Reports a violation if BIND would refuse the zone. */
+void served_zone_load(struct world *world, struct node *node, const char *pool, const char *text);
+
+/* Deletes a name server's copy. */
+void served_zone_clear(struct served_zone *zone);
+
+/* Answers a query for the A records of `name`, with wildcards as in RFC 4592. Never times out. */
+enum dns_status served_zone_lookup(const struct served_zone *zone, const char *name, struct address_set *out);
+
+/* Returns the copy that `server` answers from now, or NULL if it does not answer for the pool. */
+const struct served_zone *pool_server_zone(
+        struct world *world, unsigned pool, const struct pool_server *server);
+
+/* Returns true if a name server of the first pool runs at the address that the parent zone has. */
+bool dns_pool_is_up(struct world *world);
+
+/* Returns true if `address` is in the set. */
+bool address_set_contains(const struct address_set *set, const struct address *address);
+
+/* Ask the resolver with that index for MX and for A records. `out` is valid on DNS_OK only. */
+enum dns_status resolve_mx(
+        struct world *world, unsigned resolver, const struct domain *domain, struct mx_set *out);
+enum dns_status resolve_host(
+        struct world *world, unsigned resolver, const char *host, struct address_set *out);

@@ -1,0 +1,380 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/simulation/jobs.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/util/alloc.h"
+#include "tests/simulation/dns.h"
+#include "tests/simulation/mta.h"
+#include "tests/simulation/node.h"
+
+enum {
+	MESSAGE_KIB = 20,
+	FLUSH_SPREAD_MS = 10 * SECOND,
+	PARENT_TIMEOUT_PERCENT = 1,
+};
+
+#define SET_TEXT(array, text) snprintf(array, sizeof(array), "%s", text)
+
+struct job_call {
+	struct world *world;
+	struct node *node;
+	const struct job_request *request;
+	struct job_result *result;
+};
+
+/* Returns the requested domain at `index` if the node's MTA has its mailboxes, else NULL. */
+static const struct domain *local_domain(const struct job_call *call, unsigned index)
+{
+	const struct domain *domain = world_find_domain(call->world, call->request->domains.names[index]);
+
+	return domain != NULL && domain->has_mailbox[call->node->index] ? domain : NULL;
+}
+
+/* --- DNS --- */
+
+static int compare_mx(const void *a, const void *b)
+{
+	const struct mx_record *left = a, *right = b;
+
+	if (left->preference != right->preference)
+		return left->preference < right->preference ? -1 : 1;
+	return strcmp(left->host, right->host);
+}
+
+static void answer_mx(struct mx_answer *answer, const struct domain_mx *records, unsigned count)
+{
+	for (unsigned i = 0; i < count; i++) {
+		struct mx_record *record = array_add(&answer->records, &answer->record_count, sizeof *record);
+
+		record->preference = (uint16_t)records[i].preference;
+		SET_TEXT(record->host, records[i].host);
+	}
+	if (count > 1)
+		qsort(answer->records, count, sizeof *answer->records, compare_mx);
+}
+
+static void run_mx_lookup(const struct job_call *call)
+{
+	static const struct domain_mx outsider = {10, "mx.elsewhere.example"};
+	const struct domain_list *names = &call->request->domains;
+	struct mx_result *result = &call->result->mx;
+
+	for (unsigned i = 0; i < names->count; i++) {
+		const struct domain *domain = world_find_domain(call->world, names->names[i]);
+		struct mx_answer *answer = array_add(&result->answers, &result->count, sizeof *answer);
+
+		SET_TEXT(answer->domain, names->names[i]);
+		answer->status = MX_LOOKUP_OK;
+		if (domain == NULL)
+			answer_mx(answer, &outsider, 1);
+		else if (domain->outage_until_ms > call->world->now_ms)
+			answer->status = MX_LOOKUP_NO_ANSWER;
+		else if (domain->forged_until_ms > call->world->now_ms)
+			answer_mx(answer, &domain->forged_mx, 1);
+		else
+			answer_mx(answer, domain->mx, domain->mx_count);
+	}
+}
+
+static void ask_name_server(struct world *world, unsigned pool, const struct pool_server *server,
+        const char *own_name, struct name_server_answer *answer)
+{
+	const struct served_zone *zone = pool_server_zone(world, pool, server);
+	struct address_set addresses;
+
+	SET_TEXT(answer->name, server->name);
+	answer->address = server->address;
+	if (zone == NULL) {
+		SET_TEXT(answer->reason, "timed out");
+		return;
+	}
+	answer->is_authoritative = true;
+	answer->serial = (uint32_t)zone->serial;
+	memcpy(answer->publisher, zone->publisher, KEY_SIZE);
+	if (own_name[0] == '\0')
+		return;
+	answer->lacks_own_name = served_zone_lookup(zone, own_name, &addresses) != DNS_OK;
+	answer->own_address_count = addresses.count;
+	memcpy(answer->own_addresses, addresses.list, addresses.count * sizeof *addresses.list);
+}
+
+static void run_delegation(const struct job_call *call)
+{
+	struct world *world = call->world;
+	struct delegation_result *result = &call->result->delegation;
+
+	for (unsigned i = 0; i < call->request->delegation.count; i++) {
+		const struct delegation_query *query = &call->request->delegation.pools[i];
+		struct pool_answer *answer = array_add(&result->pools, &result->count, sizeof *answer);
+		unsigned pool = pool_index(world, call->node, query->pool);
+
+		SET_TEXT(answer->pool, query->pool);
+		if (random_chance(world, PARENT_TIMEOUT_PERCENT)) {
+			answer->status = POOL_LOOKUP_FAILED;
+			SET_TEXT(answer->reason, "timed out");
+			continue;
+		}
+		answer->status = POOL_DELEGATED;
+		for (unsigned k = 0; k < WORLD_PUBLISHERS; k++)
+			ask_name_server(world, pool, &world->pools[pool].servers[k], query->own_name,
+			        array_add(&answer->servers, &answer->server_count, sizeof *answer->servers));
+	}
+}
+
+/* --- SMTP probes --- */
+
+/* Returns true if the MTA of `relay` answers the probe for that host name with that key (SPEC 11.2). */
+static bool answers_probe(const struct node *relay, const struct relay_probe_request *request)
+{
+	bool knows_host = false;
+
+	for (unsigned i = 0; i < POOLS_MAX; i++)
+		knows_host |= strcmp(relay->mta.probe_hosts[i], request->host) == 0;
+	return relay->is_byzantine || (knows_host && memcmp(relay->key, request->key, KEY_SIZE) == 0);
+}
+
+/* Returns the name with which the MTA at `address` greets `node`, or "" if there is no SMTP session. */
+static struct domain_name find_banner(
+        struct world *world, const struct node *node, const struct address *address)
+{
+	const struct node *relay = node_at_public(world, address);
+	const struct internet_host *host = internet_host(world, address);
+
+	if (node_has_fault(world, node, FAULT_SMTP_INTERCEPTED))
+		return (struct domain_name){"mail.provider.example"};
+	if (node_has_fault(world, node, FAULT_SMTP_OUT_BLOCKED))
+		return (struct domain_name){""};
+	if (relay != NULL && mta_is_reachable(world, relay))
+		return mta_banner(relay);
+	if (relay == NULL && host != NULL && host->foreign_since_ms != 0)
+		return (struct domain_name){"mail.unrelated.example"};
+	return (struct domain_name){""};
+}
+
+static struct rcpt_result try_recipient(struct world *world, struct node *relay, const char *domain)
+{
+	enum rcpt_status status =
+	        relay->is_byzantine ? RCPT_VERIFIED : mta_try_recipient(world, relay, domain);
+	struct rcpt_result result = {.status = status};
+
+	SET_TEXT(result.reason, status == RCPT_DEFERRED ? "454 4.7.1 Relay access denied" : "");
+	return result;
+}
+
+static void run_relay_probe(const struct job_call *call)
+{
+	struct world *world = call->world;
+	const struct relay_probe_request *request = &call->request->relay_probe;
+	struct relay_probe_result *result = &call->result->relay_probe;
+	struct node *relay = node_at_public(world, &request->address);
+	struct domain_name banner = find_banner(world, call->node, &request->address);
+
+	if (banner.text[0] == '\0') {
+		result->status = RELAY_PROBE_UNREACHABLE;
+		SET_TEXT(result->reason, "timed out");
+	} else if (relay == NULL || node_has_fault(world, call->node, FAULT_SMTP_INTERCEPTED) ||
+	           !answers_probe(relay, request)) {
+		bool is_other = request->banner[0] != '\0' && strcmp(request->banner, banner.text) != 0;
+
+		result->status = is_other ? RELAY_PROBE_WRONG_HOST : RELAY_PROBE_INCONCLUSIVE;
+		snprintf(result->reason, sizeof result->reason, "%.100s", banner.text);
+	} else {
+		result->status = RELAY_PROBE_CONFIRMED;
+		if (request->domain[0] != '\0')
+			result->domain = try_recipient(world, relay, request->domain);
+		if (request->check_open_relay)
+			result->foreign = try_recipient(world, relay, "foreign.example");
+	}
+}
+
+static void run_home_probe(const struct job_call *call)
+{
+	static const char *const reasons[HOME_STATUSES] = {
+	        [HOME_UNKNOWN] = "",
+	        [HOME_GOOD] = "",
+	        [HOME_TEMPFAIL] = "450 4.1.2 Domain not found",
+	        [HOME_REFUSED] = "550 5.1.1 User unknown",
+	        [HOME_WRONG_KEY] = "no pinned key",
+	        [HOME_UNREACHABLE] = "timed out",
+	};
+	const struct home_probe_request *request = &call->request->home_probe;
+	struct home_probe_result *result = &call->result->home_probe;
+
+	result->status = mta_probe_home(call->world, call->node, &request->next_hop, request->domain);
+	SET_TEXT(result->reason, reasons[result->status]);
+}
+
+/* --- The local MTA --- */
+
+static void run_mta_probe(const struct job_call *call)
+{
+	struct mta_probe_result *result = &call->result->mta_probe;
+
+	result->is_up = !node_has_fault(call->world, call->node, FAULT_MTA_DOWN);
+	for (unsigned i = 0; i < call->request->domains.count; i++) {
+		const struct domain *domain = local_domain(call, i);
+
+		if (domain != NULL)
+			domain_list_add(&result->local, text_bytes(domain->name));
+	}
+	if (!result->is_up) {
+		SET_TEXT(result->reason, "connection refused");
+		return;
+	}
+	SET_TEXT(result->banner, mta_banner(call->node).text);
+	result->port = SMTP_PORT;
+	memcpy(result->pins[result->pin_count++], call->node->mta.pin, PIN_SIZE);
+}
+
+static void add_queue_stats(const struct job_call *call, const struct domain *domain)
+{
+	const struct mail_log *log = call->world->mail;
+	struct queue_result *result = &call->result->queue;
+	struct backlog queued = call->node->mta.backlog[domain->index];
+	int64_t oldest_ms = queued.count > 0 ? queued.since_ms : NEVER_MS;
+	enum deferral deferral = queued.count > 0 ? DEFERRAL_REPLY : DEFERRAL_NONE;
+	struct queue_stats *stats;
+
+	for (unsigned i = 0; i < log->pending_count; i++) {
+		const struct mail *mail = log->pending[i];
+
+		if (mail->holder != call->node || mail->domain != domain)
+			continue;
+		queued.count++;
+		queued.kib += MESSAGE_KIB;
+		oldest_ms = min_ms(oldest_ms, mail->accepted_ms);
+		deferral = mail->deferral;
+	}
+	if (queued.count == 0)
+		return;
+	stats = array_add(&result->domains, &result->count, sizeof *stats);
+	*stats = (struct queue_stats){.count = queued.count,
+	        .kib = queued.kib,
+	        .oldest_s = node_wall_ms(call->node, oldest_ms) / SECOND,
+	        .deferral = deferral,
+	        .reply_code = deferral == DEFERRAL_REPLY ? 450 : 0};
+	SET_TEXT(stats->domain, domain->name);
+}
+
+static void run_queue(const struct job_call *call)
+{
+	call->result->queue.lifetime_s = RELAY_QUEUE_LIFETIME_MS / SECOND;
+	for (unsigned i = 0; i < call->request->domains.count; i++) {
+		const struct domain *domain = world_find_domain(call->world, call->request->domains.names[i]);
+
+		if (domain != NULL)
+			add_queue_stats(call, domain);
+	}
+}
+
+static void run_flush(const struct job_call *call)
+{
+	struct world *world = call->world;
+
+	for (unsigned i = 0; i < call->request->domains.count; i++) {
+		const struct domain *domain = world_find_domain(world, call->request->domains.names[i]);
+
+		for (unsigned k = 0; k < world->mail->pending_count; k++) {
+			struct mail *mail = world->mail->pending[k];
+
+			if (mail->holder == call->node && mail->domain == domain)
+				mail_retry_in(world, mail, random_up_to(world, FLUSH_SPREAD_MS));
+		}
+	}
+}
+
+static void run_recipients(const struct job_call *call)
+{
+	struct writer local_parts = {.max = SIZE_MAX};
+
+	for (unsigned user = 0; user < UNKNOWN_USER; user++)
+		writer_texts(&local_parts, mta_local_parts[user], "\n");
+	for (unsigned i = 0; i < call->request->domains.count; i++) {
+		const struct domain *domain = local_domain(call, i);
+
+		if (domain != NULL)
+			recipient_lists_add(
+			        &call->result->recipients, domain->name, writer_bytes(&local_parts));
+	}
+	writer_fini(&local_parts);
+}
+
+/* Treats the listed recipients as verified. */
+static void run_recipient_maps(const struct job_call *call)
+{
+	const struct recipient_lists *lists = &call->request->recipients;
+
+	for (unsigned i = 0; i < lists->count; i++) {
+		const struct domain *domain = world_find_domain(call->world, lists->lists[i].domain);
+		struct bytes left = bytes_of(lists->lists[i].local_parts, lists->lists[i].length), local_part;
+
+		while (domain != NULL && domains_next(&left, &local_part)) {
+			for (unsigned user = 0; user < WORLD_USERS; user++) {
+				if (bytes_equal(local_part, text_bytes(mta_local_parts[user])))
+					call->node->mta.is_verified[domain->index][user] = true;
+			}
+		}
+	}
+}
+
+static void run_route_maps(const struct job_call *call)
+{
+	const struct route_maps_request *request = &call->request->route_maps;
+	struct route_maps_result *result = &call->result->route_maps;
+	struct mta *mta = &call->node->mta;
+
+	if (node_has_fault(call->world, call->node, FAULT_DISK_FULL)) {
+		job_result_fail(call->result, JOB_ERROR_FAILED, text_bytes("No space left on device"));
+		return;
+	}
+	for (unsigned i = 0; i < request->probe_hosts.count && i < POOLS_MAX; i++)
+		SET_TEXT(mta->probe_hosts[i], request->probe_hosts.names[i]);
+	for (unsigned i = 0; i < mta->route_count; i++)
+		mta->routes[i].is_listed = false;
+	for (unsigned i = 0; i < request->count; i++)
+		mta_set_route(call->world, call->node, &request->routes[i]);
+	for (unsigned i = 0; i < mta->route_count; i++) {
+		const struct mta_route *route = &mta->routes[i];
+		struct route_entry *entry;
+
+		if (route->is_listed)
+			continue;
+		entry = array_add(&result->unlisted, &result->count, sizeof *entry);
+		entry->domain = array_copy(route->domain, strlen(route->domain), 1);
+		entry->next_hop.address = route->next_hop.address;
+		entry->next_hop.home.port = route->next_hop.home.port;
+	}
+}
+
+static void run_alert_mail(const struct job_call *call)
+{
+	const struct alert_request *alert = &call->request->alert;
+
+	trace(call->world, call->node, "%s for %s", alert->is_recovery ? "all-clear" : "alert",
+	        alert->domain);
+}
+
+void job_run(
+        struct world *world, struct node *node, const struct job_request *request, struct job_result *result)
+{
+	static void (*const runners[JOBS])(const struct job_call *call) = {
+	        [JOB_MX_LOOKUP] = run_mx_lookup,
+	        [JOB_RELAY_PROBE] = run_relay_probe,
+	        [JOB_HOME_PROBE] = run_home_probe,
+	        [JOB_MTA_PROBE] = run_mta_probe,
+	        [JOB_QUEUE] = run_queue,
+	        [JOB_FLUSH] = run_flush,
+	        [JOB_DELEGATION] = run_delegation,
+	        [JOB_RECIPIENTS] = run_recipients,
+	        [JOB_RECIPIENT_MAPS] = run_recipient_maps,
+	        [JOB_ROUTE_MAPS] = run_route_maps,
+	        [JOB_ALERT_MAIL] = run_alert_mail,
+	};
+
+	if (runners[request->type] == NULL)
+		violation(world, "the simulator has no model of job %d", (int)request->type);
+	runners[request->type](&(struct job_call){world, node, request, result});
+}

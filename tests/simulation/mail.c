@@ -1,0 +1,370 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/simulation/mail.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "proto/util/alloc.h"
+#include "tests/simulation/byzantine.h"
+#include "tests/simulation/dns.h"
+#include "tests/simulation/mta.h"
+#include "tests/simulation/node.h"
+
+/* Postfix's defaults. */
+enum {
+	MX_ADDRESS_LIMIT = 5,               /* smtp_mx_address_limit */
+	MX_SESSION_LIMIT = 2,               /* smtp_mx_session_limit */
+	BACKOFF_FIRST_MS = 5 * MINUTE,      /* minimal_backoff_time */
+	BACKOFF_LAST_MS = 4000 * SECOND,    /* maximal_backoff_time */
+	SENDER_QUEUE_LIFETIME_MS = 5 * DAY, /* maximal_queue_lifetime */
+};
+
+enum {
+	FIRST_MESSAGE_MS = 30 * MINUTE, /* the founders need some minutes */
+	MESSAGE_GAP_MAX_MS = 4 * MINUTE,
+	WITHDRAWAL_MS = 4 * MINUTE, /* a publisher's next probe, its next zone, and the TTL */
+};
+
+/* The addresses that an MTA tries, in order. */
+struct targets {
+	struct target {
+		struct address address; /* length 0: PROVIDER_MX */
+		unsigned preference;
+	} list[MX_ADDRESS_LIMIT];
+	unsigned count;
+};
+
+const char *outcome_text(enum outcome outcome)
+{
+	static const char *const texts[OUTCOME_COUNT] = {
+	        [OUTCOME_PENDING] = "still queued",
+	        [OUTCOME_DELIVERED] = "delivered",
+	        [OUTCOME_AT_PROVIDER] = "delivered at the former provider",
+	        [OUTCOME_UNKNOWN_USER] = "rightly rejected: unknown user",
+	        [OUTCOME_DISK_LOST] = "lost with a disk",
+	        [OUTCOME_OLD_HOME_UNCLAIMED] = "delivered at the old home: the new one had no claim yet",
+	        [OUTCOME_OLD_HOME_STALE_MX] = "delivered at the old home: the sender ignores TTLs",
+	        [OUTCOME_OLD_HOME_OTHER] = "delivered at the old home for another reason",
+	        [OUTCOME_SWALLOWED] = "swallowed by a Byzantine relay",
+	        [OUTCOME_BYZANTINE_BOUNCE] = "bounced by a Byzantine relay",
+	        [OUTCOME_FOREIGN_RECENT] = "bounced at a relay's former address in the first minutes",
+	        [OUTCOME_FOREIGN_STALE_DNS] = "bounced at a relay's former address: the sender ignores TTLs",
+	        [OUTCOME_FOREIGN_FROZEN] = "bounced at a relay's former address: a zone was frozen",
+	        [OUTCOME_FOREIGN_UNPROBED] = "bounced at a relay's former address: no probe was possible",
+	        [OUTCOME_FOREIGN_OUTVOTED] = "bounced at a relay's former address: most addresses were wrong",
+	        [OUTCOME_FOREIGN_OVERLOOKED] =
+	                "bounced at a relay's former address despite healthy publishers",
+	        [OUTCOME_MISROUTED] = "misrouted",
+	        [OUTCOME_NO_ADDRESS] = "bounced: the MX host has no address",
+	        [OUTCOME_EXPIRED] = "bounced: queue lifetime exceeded",
+	};
+
+	return texts[outcome];
+}
+
+/* --- History --- */
+
+void mail_record(struct world *world, struct mail *mail, const struct node *node, const char *text)
+{
+	struct history_entry *entry = array_add(&mail->history, &mail->history_count, sizeof *entry);
+
+	*entry = (struct history_entry){.at_ms = world->now_ms, .node = node, .text = text};
+	trace(world, node, "message %u to %s: %s", mail->number, mail->domain->name, text);
+}
+
+void mail_finish(struct world *world, struct mail *mail, const struct node *node, enum outcome outcome)
+{
+	struct mail_log *log = world->mail;
+	struct mail *last = log->pending[--log->pending_count];
+
+	mail_record(world, mail, node, outcome_text(outcome));
+	mail->outcome = outcome;
+	mail->ended_ms = world->now_ms;
+	mail->timer++;
+	last->pending_slot = mail->pending_slot;
+	log->pending[last->pending_slot] = last;
+}
+
+void mail_print_history(const struct mail *mail)
+{
+	printf("  message %u to %s, user %u:\n", mail->number, mail->domain->name, mail->user);
+	for (unsigned i = 0; i < mail->history_count; i++) {
+		const struct history_entry *entry = &mail->history[i];
+
+		printf("    %7.2f h  %-8s %s\n", (double)entry->at_ms / HOUR,
+		        entry->node != NULL ? entry->node->name : "", entry->text);
+	}
+}
+
+/* --- MX resolution (RFC 5321 5.1) --- */
+
+static void add_target(struct targets *targets, struct address address, unsigned preference)
+{
+	if (targets->count < MX_ADDRESS_LIMIT)
+		targets->list[targets->count++] = (struct target){address, preference};
+}
+
+static void add_targets_shuffled(
+        struct world *world, struct targets *targets, struct address_set *addresses, unsigned preference)
+{
+	for (unsigned left = addresses->count; left > 0; left--) {
+		unsigned chosen = random_index(world, left);
+
+		add_target(targets, addresses->list[chosen], preference);
+		addresses->list[chosen] = addresses->list[left - 1];
+	}
+}
+
+/* Returns the best of the records from index `first` on, and moves the record at `first` into its slot. */
+static struct domain_mx take_best_mx(struct world *world, struct mx_set *mx, unsigned first)
+{
+	unsigned best = first;
+	struct domain_mx taken;
+
+	for (unsigned i = first + 1; i < mx->count; i++) {
+		unsigned preference = mx->list[i].preference, best_preference = mx->list[best].preference;
+
+		if (preference < best_preference ||
+		        (preference == best_preference && random_chance(world, 50)))
+			best = i;
+	}
+	taken = mx->list[best];
+	mx->list[best] = mx->list[first];
+	return taken;
+}
+
+/*
+ * Lists the addresses behind the recipient's MX. An MTA that finds its own address drops all hosts that are
+ * not preferred to itself, so DNS_OK can come with no target.
+ */
+static enum dns_status find_targets(struct world *world, const struct mail *mail, struct targets *targets)
+{
+	const struct node *holder = mail->holder;
+	unsigned resolver = holder != NULL ? 1 + holder->index % (RESOLVER_COUNT - 1) : mail->resolver;
+	struct mx_set mx;
+	enum dns_status status = resolve_mx(world, resolver, mail->domain, &mx);
+
+	targets->count = 0;
+	if (status != DNS_OK)
+		return status;
+	status = DNS_NXDOMAIN;
+	for (unsigned i = 0; i < mx.count; i++) {
+		struct domain_mx best = take_best_mx(world, &mx, i);
+		struct address_set addresses = {.count = 0};
+		enum dns_status host_status = DNS_OK;
+
+		if (strcmp(best.host, PROVIDER_MX) == 0)
+			add_target(targets, (struct address){.length = 0}, best.preference);
+		else
+			host_status = resolve_host(world, resolver, best.host, &addresses);
+		if (host_status == DNS_TIMEOUT && status != DNS_OK)
+			status = DNS_TIMEOUT;
+		if (host_status != DNS_OK)
+			continue;
+		status = DNS_OK;
+		if (holder != NULL && address_set_contains(&addresses, &holder->public)) {
+			while (targets->count > 0 &&
+			        targets->list[targets->count - 1].preference == best.preference)
+				targets->count--;
+			break;
+		}
+		add_targets_shuffled(world, targets, &addresses, best.preference);
+	}
+	return status;
+}
+
+/* --- Bounces at addresses that have changed hands --- */
+
+bool mail_has_stale_dns(const struct world *world, const struct mail *mail)
+{
+	return mail->holder == NULL && mail->resolver == STALE_RESOLVER && world->has_stale_resolver;
+}
+
+/* Returns true if so many relays name a wrong address that `publisher` may suspect its provider (SPEC 10.7).
+ */
+static bool most_addresses_are_wrong(const struct world *world, const struct node *publisher)
+{
+	unsigned wrong = 0, friends = 0;
+
+	for (unsigned i = 0; i < world->node_count; i++) {
+		const struct node *node = &world->nodes[i];
+		bool is_running = node->is_installed || node->is_byzantine;
+
+		if (node == publisher || !is_running || !node->relays || node->configured_public.length == 0)
+			continue;
+		friends += publisher->friends[i];
+		wrong += node->is_byzantine || address_compare(&node->configured_public, &node->public) != 0;
+	}
+	return wrong > 1 && 2 * wrong > friends;
+}
+
+/* Finds out why DNS has led a sender to `host`, where an unrelated MTA runs. */
+static enum outcome explain_foreign_bounce(
+        const struct world *world, const struct mail *mail, const struct internet_host *host)
+{
+	int64_t noticed_ms = world->now_ms - WITHDRAWAL_MS;
+	enum outcome outcome = OUTCOME_FOREIGN_OVERLOOKED;
+
+	if (host->foreign_since_ms > noticed_ms)
+		return OUTCOME_FOREIGN_RECENT;
+	if (mail_has_stale_dns(world, mail))
+		return OUTCOME_FOREIGN_STALE_DNS;
+	if (host->is_byzantine_choice && byzantine_is_relay_for(world, mail->domain))
+		return OUTCOME_BYZANTINE_BOUNCE;
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		const struct node *publisher = &world->nodes[i];
+		const int64_t *until_ms = publisher->fault_until_ms;
+
+		if (until_ms[FAULT_POWER_OFF] > noticed_ms || until_ms[FAULT_AGENT_DOWN] > noticed_ms ||
+		        until_ms[FAULT_DISK_FULL] > noticed_ms)
+			return OUTCOME_FOREIGN_FROZEN;
+		if (until_ms[FAULT_SMTP_OUT_BLOCKED] > noticed_ms ||
+		        until_ms[FAULT_SMTP_INTERCEPTED] > noticed_ms || host->owner == publisher)
+			outcome = OUTCOME_FOREIGN_UNPROBED;
+		else if (most_addresses_are_wrong(world, publisher))
+			outcome = OUTCOME_FOREIGN_OUTVOTED;
+	}
+	return outcome;
+}
+
+/* --- Delivery attempts --- */
+
+static enum smtp_reply send_to_address(struct world *world, struct mail *mail, const struct address *address)
+{
+	struct node *node = node_at_public(world, address);
+	const struct internet_host *host = internet_host(world, address);
+
+	if (address->length == 0) {
+		mail_finish(world, mail, NULL, OUTCOME_AT_PROVIDER);
+		return SMTP_ACCEPTED;
+	}
+	if (node != NULL)
+		return mta_receive(world, node, mail);
+	if (host == NULL || host->foreign_since_ms == 0)
+		return SMTP_NO_ANSWER;
+	mail_finish(world, mail, NULL, explain_foreign_bounce(world, mail, host));
+	return SMTP_REJECTED;
+}
+
+static enum smtp_reply send_by_mx(struct world *world, struct mail *mail)
+{
+	struct targets targets;
+	enum dns_status status = find_targets(world, mail, &targets);
+	unsigned sessions = 0;
+
+	if (status == DNS_TIMEOUT) {
+		mail_record(world, mail, mail->holder, "deferred: DNS timeout");
+		return SMTP_DEFERRED;
+	}
+	if (status != DNS_OK) {
+		mail_finish(world, mail, mail->holder, OUTCOME_NO_ADDRESS);
+		return SMTP_REJECTED;
+	}
+	/* A stock MTA would bounce here. `meshctl setup` makes it defer, which tests/mta checks. */
+	if (targets.count == 0)
+		mail_record(world, mail, mail->holder, "deferred: the MX loops back to this MTA");
+	for (unsigned i = 0; i < targets.count && sessions < MX_SESSION_LIMIT; i++) {
+		enum smtp_reply reply = send_to_address(world, mail, &targets.list[i].address);
+
+		if (reply == SMTP_ACCEPTED || reply == SMTP_REJECTED)
+			return reply;
+		sessions += reply == SMTP_DEFERRED;
+	}
+	return SMTP_DEFERRED;
+}
+
+static int64_t expiry_ms(const struct mail *mail)
+{
+	return mail->holder != NULL ? mail->accepted_ms + RELAY_QUEUE_LIFETIME_MS
+	                            : mail->written_ms + SENDER_QUEUE_LIFETIME_MS;
+}
+
+static void on_attempt(struct world *world, void *subject, uint64_t timer)
+{
+	struct mail *mail = subject;
+	struct node *holder = mail->holder;
+	enum smtp_reply reply;
+
+	if (mail->timer != timer)
+		return;
+	if (holder != NULL && node_has_fault(world, holder, FAULT_MTA_DOWN)) {
+		mail_retry_in(world, mail, BACKOFF_FIRST_MS);
+		return;
+	}
+	if (holder == NULL && mail->domain->outage_until_ms < world->now_ms && dns_pool_is_up(world))
+		mail->attempts++;
+	if (holder != NULL && mta_has_transport(holder, mail->domain))
+		reply = mta_forward(world, holder, mail);
+	else
+		reply = send_by_mx(world, mail);
+
+	if (mail->outcome != OUTCOME_PENDING)
+		return;
+	if (reply == SMTP_ACCEPTED) { /* it is in another queue now */
+		mail->backoff_ms = 0;
+		mail->deferral = DEFERRAL_NONE;
+		mail->accepted_ms = world->now_ms;
+		mail_retry_in(world, mail, SECOND);
+	} else if (world->now_ms > expiry_ms(mail)) {
+		mail_finish(world, mail, holder, OUTCOME_EXPIRED);
+	} else {
+		mail->backoff_ms = backoff_next(mail->backoff_ms, BACKOFF_FIRST_MS, BACKOFF_LAST_MS);
+		mail_retry_in(world, mail, mail->backoff_ms);
+	}
+}
+
+void mail_retry_in(struct world *world, struct mail *mail, int64_t delay_ms)
+{
+	schedule_in(world, delay_ms, on_attempt, mail, ++mail->timer);
+}
+
+/* --- Senders --- */
+
+bool domain_is_set_up(const struct world *world, const struct domain *domain)
+{
+	const struct node *home = domain->home;
+
+	return home->is_installed && domain->is_claimed[home->index] && domain->has_mailbox[home->index] &&
+	       domain_names_node(world, domain, home);
+}
+
+static bool is_routable(const struct world *world, const struct domain *domain)
+{
+	bool has_route = false;
+
+	for (unsigned i = 0; i < world->node_count; i++)
+		has_route |= world->nodes[i].mta.accepts_since_ms[domain->index] > 0;
+	return has_route && domain_is_set_up(world, domain);
+}
+
+static void append(struct mail ***list, unsigned *count, struct mail *mail)
+{
+	*(struct mail **)array_add(list, count, sizeof(struct mail *)) = mail;
+}
+
+static void on_write_message(struct world *world, void *subject, uint64_t unused)
+{
+	struct mail_log *log = subject;
+	struct mail *mail = allocate(1, sizeof *mail);
+
+	(void)unused;
+	mail->number = log->count;
+	mail->pending_slot = log->pending_count;
+	do
+		mail->domain = random_domain(world);
+	while (mail->domain->home->is_byzantine);
+	mail->user = random_index(world, random_chance(world, 15) ? WORLD_USERS : UNKNOWN_USER);
+	mail->resolver = random_index(world, RESOLVER_COUNT);
+	mail->written_ms = world->now_ms;
+	mail->was_routable = is_routable(world, mail->domain);
+	append(&log->all, &log->count, mail);
+	append(&log->pending, &log->pending_count, mail);
+	mail_retry_in(world, mail, 0);
+	schedule_in(world, random_up_to(world, MESSAGE_GAP_MAX_MS), on_write_message, log, 0);
+}
+
+void mail_init(struct world *world)
+{
+	world->mail = allocate(1, sizeof *world->mail);
+	schedule_at(world, FIRST_MESSAGE_MS, on_write_message, world->mail, 0);
+}

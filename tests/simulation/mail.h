@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Mail. External senders write to the honest members' domains every few minutes. Their MTAs, and the queues
+ * of the members' MTAs, resolve, retry and expire as Postfix does. Each message keeps a history and ends
+ * with an outcome, which outcomes.c checks.
+ *
+ * An e-mail message is a `struct mail` here, because `struct message` is a message of the mesh protocol.
+ */
+#pragma once
+
+#include "tests/simulation/world.h"
+
+enum outcome {
+	OUTCOME_PENDING,
+	OUTCOME_DELIVERED,
+	OUTCOME_AT_PROVIDER,  /* delivered through the MX from before the owner joined */
+	OUTCOME_UNKNOWN_USER, /* rightly rejected */
+	OUTCOME_DISK_LOST,
+
+	/* Delivered at the old home after a domain has moved, because */
+	OUTCOME_OLD_HOME_UNCLAIMED, /* the new home did not claim the domain yet */
+	OUTCOME_OLD_HOME_STALE_MX,  /* the sender's resolver ignores TTLs */
+	OUTCOME_OLD_HOME_OTHER,
+
+	/* Lost at a Byzantine relay of the recipient. */
+	OUTCOME_SWALLOWED,
+	OUTCOME_BYZANTINE_BOUNCE,
+
+	/* Bounced by an unrelated MTA at a relay's former address, which was still in DNS because */
+	OUTCOME_FOREIGN_RECENT,     /* it changed hands only minutes ago */
+	OUTCOME_FOREIGN_STALE_DNS,  /* the sender's resolver ignores TTLs */
+	OUTCOME_FOREIGN_FROZEN,     /* a publisher could not change its zone */
+	OUTCOME_FOREIGN_UNPROBED,   /* a publisher could not probe it */
+	OUTCOME_FOREIGN_OUTVOTED,   /* most relays named wrong addresses (SPEC 10.7) */
+	OUTCOME_FOREIGN_OVERLOOKED, /* none of these: a bug */
+
+	/* Bugs. */
+	OUTCOME_MISROUTED,
+	OUTCOME_NO_ADDRESS,
+	OUTCOME_EXPIRED,
+	OUTCOME_COUNT
+};
+
+enum smtp_reply {
+	SMTP_NO_ANSWER,
+	SMTP_ACCEPTED, /* 2xx */
+	SMTP_DEFERRED, /* 4xx */
+	SMTP_REJECTED, /* 5xx */
+};
+
+/* How long a member's MTA keeps a message (SPEC 8.11). */
+enum { RELAY_QUEUE_LIFETIME_MS = 14 * DAY };
+
+struct mail {
+	unsigned number;
+	unsigned pending_slot; /* its index in `pending` of the mail log */
+	struct domain *domain;
+	unsigned user;     /* below WORLD_USERS */
+	unsigned resolver; /* of its sender */
+	bool was_routable; /* when it was written the owner's setup was complete, and a relay had a route */
+	int64_t written_ms, ended_ms;
+	enum outcome outcome;
+
+	struct node *holder;      /* the member whose queue it is in; NULL: still the sender's */
+	int64_t accepted_ms;      /* by `holder` */
+	int64_t backoff_ms;       /* before the next attempt */
+	uint64_t timer;           /* the scheduled attempt; earlier ones are void */
+	unsigned attempts;        /* by the sender, while DNS worked */
+	enum deferral deferral;   /* why the last attempt by `holder` failed */
+	bool was_held;            /* `holder` had its route on hold, or forgot whose the route is */
+	bool met_byzantine_relay; /* one of the recipient's own relays has delayed it on purpose */
+
+	struct history_entry {
+		int64_t at_ms;
+		const struct node *node; /* may be NULL */
+		const char *text;        /* static */
+	} *history;
+	unsigned history_count;
+};
+
+struct mail_log {
+	struct mail **all;
+	unsigned count;
+	struct mail **pending; /* those without an outcome, in no order */
+	unsigned pending_count;
+};
+
+/* Creates the mail log and starts the senders. */
+void mail_init(struct world *world);
+
+/* Returns true if the owner has installed meshd, claimed the domain, made its mailboxes and set its MX. */
+bool domain_is_set_up(const struct world *world, const struct domain *domain);
+
+/* Returns true if the message is still with a sender whose resolver ignores TTLs. */
+bool mail_has_stale_dns(const struct world *world, const struct mail *mail);
+
+/* Adds a line to the message's history. `node` may be NULL; `text` must be static. */
+void mail_record(struct world *world, struct mail *mail, const struct node *node, const char *text);
+
+/* Gives a pending message its outcome. `node` is where that happened, or NULL. */
+void mail_finish(struct world *world, struct mail *mail, const struct node *node, enum outcome outcome);
+
+/* Schedules the next delivery attempt, in place of the one that was scheduled. */
+void mail_retry_in(struct world *world, struct mail *mail, int64_t delay_ms);
+
+/* Prints the message's history. */
+void mail_print_history(const struct mail *mail);
+
+/* Returns a static description that reads after "a message was". */
+const char *outcome_text(enum outcome outcome);

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * A member's MTA, as `meshctl setup` configures it. It delivers mail for its local domains. It relays the
+ * domains in its lookup tables after verifying the recipient with the home (SPEC 8.9), and hands mail only
+ * to a next hop that shows a pinned key (SPEC 8.10). It defers everything else (SPEC 8.13).
+ */
+#pragma once
+
+#include "proto/jobs.h"
+#include "tests/simulation/mail.h"
+
+/* An entry of the lookup tables. */
+struct mta_route {
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	enum route_state state; /* never ROUTE_DELETED */
+	struct next_hop next_hop;
+	bool is_listed; /* by the latest write of the tables */
+};
+
+/* The local parts that senders use. The one at UNKNOWN_USER has no mailbox. */
+extern const char *const mta_local_parts[WORLD_USERS];
+
+/* Returns the host name in the node's SMTP greeting. */
+struct domain_name mta_banner(const struct node *node);
+
+/* Returns true if the node's MTA answers at its public address. */
+bool mta_is_reachable(const struct world *world, const struct node *node);
+
+/* Adds, changes or deletes one entry. Reports a violation if the next hop is not a friend's VPN address. */
+void mta_set_route(struct world *world, struct node *node, const struct route_entry *entry);
+
+/* Deletes the tables and the caches, as a lost disk does. */
+void mta_wipe(struct mta *mta);
+
+/* Offers a message at the node's public address. It may get its outcome, or move to the node's queue. */
+enum smtp_reply mta_receive(struct world *world, struct node *node, struct mail *mail);
+
+/* Offers `count` messages of `kib` each. Returns true if they are in the node's backlog now. */
+bool mta_receive_bulk(
+        struct world *world, struct node *node, const struct domain *domain, uint64_t count, uint64_t kib);
+
+/* Returns true if the MTA has a route or mailboxes for the domain, and so does not ask DNS. */
+bool mta_has_transport(const struct node *node, const struct domain *domain);
+
+/* Tries to deliver a queued message for which mta_has_transport() holds. */
+enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail *mail);
+
+/* Returns how the node's MTA answers an external sender who names a nonexistent recipient at `domain`. */
+enum rcpt_status mta_try_recipient(struct world *world, struct node *node, const char *domain);
+
+/* Returns what `node` finds when it asks `next_hop` for postmaster at `domain`. */
+enum home_status mta_probe_home(
+        struct world *world, struct node *node, const struct next_hop *next_hop, const char *domain);

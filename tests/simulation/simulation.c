@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/simulation/simulation.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "tests/simulation/byzantine.h"
+#include "tests/simulation/checker.h"
+#include "tests/simulation/dns.h"
+#include "tests/simulation/faults.h"
+#include "tests/simulation/node.h"
+
+enum {
+	FIRST_INCIDENT_MS = HOUR,
+	LIVENESS_PHASE_MS = 4 * HOUR,
+};
+
+struct swarm {
+	uint32_t enabled; /* a bit for each operator action, then for each fault */
+	int64_t mean_gap_ms;
+};
+
+static void on_incident(struct world *world, void *subject, uint64_t unused)
+{
+	const struct swarm *swarm = subject;
+	unsigned kind = random_index(world, operator_action_count + fault_count);
+	const struct incident *incident = kind < operator_action_count
+	                                          ? &operator_actions[kind]
+	                                          : &faults[kind - operator_action_count];
+	struct node *node = random_node(world);
+	bool is_enabled = (swarm->enabled >> kind & 1) != 0;
+
+	if (world->now_ms >= world->heal_ms)
+		return;
+	if (is_enabled && random_chance(world, incident->percent) && !node->is_byzantine &&
+	        node->setup_steps_left == 0) {
+		trace(world, node, "incident: %s", incident->name);
+		incident->run(world, node);
+		if (node->fault_since_ms[FAULT_POWER_OFF] == world->now_ms)
+			checker_on_power_off(world, node);
+	}
+	schedule_in(world, random_up_to(world, 2 * swarm->mean_gap_ms), on_incident, subject, unused);
+}
+
+bool simulation_run(const struct simulation_options *options, struct tally *tally)
+{
+	static struct world *world; /* static, so that LeakSanitizer reports only what a core has lost */
+	static struct swarm swarm;
+	bool has_byzantine = options->byzantine || options->seed % 3 == 0;
+	unsigned nodes;
+
+	world = world_create(options->seed);
+	world->wants_trace = options->trace;
+	world->wants_digest = options->digest;
+	world->heal_ms =
+	        options->days > 0 ? (int64_t)(options->days * DAY) : (2 + random_up_to(world, 1)) * DAY;
+	swarm.enabled = (uint32_t)random_up_to(world, UINT32_MAX);
+	swarm.mean_gap_ms = (15 + random_up_to(world, 150)) * MINUTE;
+	dns_init(world);
+	nodes = options->nodes > 0 ? options->nodes : 6 + random_index(world, 5);
+	operators_init(world, has_byzantine ? nodes - BYZANTINE_MEMBERS : nodes);
+	if (has_byzantine)
+		byzantine_init(world);
+	mail_init(world);
+	schedule_at(world, FIRST_INCIDENT_MS, on_incident, &swarm, 0);
+	checker_init(world);
+
+	world_run(world, world->heal_ms);
+	trace(world, NULL, "all faults end");
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (!world->nodes[i].is_byzantine)
+			node_heal(world, &world->nodes[i]);
+	}
+	world_run(world, world->heal_ms + LIVENESS_PHASE_MS);
+
+	if (options->digest)
+		printf("digest %" PRIu64 " %016" PRIx64 "\n", world->seed, world->digest);
+	return outcomes_check(world, tally);
+}

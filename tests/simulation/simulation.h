@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * One run of the simulator. The seed draws a community, and which kinds of operator actions and faults it
+ * will meet (swarm testing). These strike for some days; then everything heals, and all mail has to arrive.
+ * Every third seed has Byzantine members, who never stop.
+ */
+#pragma once
+
+#include "tests/simulation/outcomes.h"
+
+struct simulation_options {
+	uint64_t seed;
+	unsigned nodes; /* SIMULATION_NODES_MIN to WORLD_NODES_MAX; 0: the seed decides */
+	double days;    /* until everything heals; 0: the seed decides */
+	bool byzantine; /* add Byzantine members, whatever the seed */
+	bool trace;     /* print everything that happens */
+	bool digest;    /* print a hash of all effects, which a refactoring must not change */
+};
+
+enum { SIMULATION_NODES_MIN = 5 }; /* three founders and two Byzantine members */
+
+/*
+ * Runs one seed and counts its messages into `tally`. Call it once in a process. Returns false if an outcome
+ * is wrong; exits with status 1 if an invariant breaks during the run.
+ */
+bool simulation_run(const struct simulation_options *options, struct tally *tally);
