@@ -23,18 +23,17 @@ struct agent {
 	uv_signal_t signals[3];
 	struct core *core;
 	struct transport *transport;
-	struct jobs *jobs, *questions; /* questions to others' servers, which may let them wait: nothing else
-	                                  waits for these */
+	struct job_pool *jobs;
 	struct state_db *keep;
 	bool cant_write; /* what it keeps */
 	struct control *control;
-	struct notify service;         /* the service manager, which wants to hear that we live */
-	struct xfr_server *xfr_server; /* gives the zone to the name server */
-	bool is_listening;             /* for sessions, at the VPN address */
-	uint64_t config_stamp;         /* of the operator's files, when they were read */
-	uint64_t files_seen;           /* the same, when they were looked at last */
-	struct config_error files_fault;      /* what is wrong with them since then; CONFIG_OK: nothing */
-	struct host_status host;       /* as last passed to the core */
+	struct notify service;           /* the service manager, which wants to hear that we live */
+	struct xfr_server *xfr_server;   /* gives the zone to the name server */
+	bool is_listening;               /* for sessions, at the VPN address */
+	uint64_t config_stamp;           /* of the operator's files, when they were read */
+	uint64_t files_seen;             /* the same, when they were looked at last */
+	struct config_error files_fault; /* what is wrong with them since then; CONFIG_OK: nothing */
+	struct host_status host;         /* as last passed to the core */
 	struct log log;
 };
 

@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include "agent/control/server.h"
-#include "agent/jobs/codec.h"
 #include "agent/jobs/pool.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/xfr_server.h"
@@ -31,40 +30,47 @@ enum { LOOK_MS = 3000, QUEUE_BYTES = 64 * 1024 * 1024, SEED_SIZE = 32 };
 /* --- effects ---------------------------------------------------------------------------------------------
  */
 
-struct started_job {
-	struct agent *agent;
-	enum job type;
-};
-
-static void on_answer(void *context, uint64_t id, bool ok, struct bytes answer)
+static void on_job_done(void *context, const struct job_result *result)
 {
-	struct started_job *job = context;
-	struct job_result result = {.type = job->type, .id = id};
+	struct agent *agent = context;
 
-	if (ok)
-		codec_decode_result(answer, &result);
-	else
-		job_result_fail(&result, JOB_ERROR_FAILED, answer);
-	core_job_done(job->agent->core, agent_now(), &result);
-	job_result_fini(&result);
-	free(job);
+	core_job_done(agent->core, agent_now(), result);
 }
 
-static void start_job(struct agent *agent, const struct effect *effect)
+static void on_zone_published(void *context, uint64_t id)
 {
-	struct started_job *job = allocate(1, sizeof *job);
-	char *input = codec_encode_request(effect->request);
+	struct agent *agent = context;
 
-	*job = (struct started_job){agent, effect->request->type};
-	jobs_start(job->type <= JOB_HOME_PROBE ? agent->questions : agent->jobs, codec_job_name(job->type),
-	        (uint8_t *)input, strlen(input), on_answer, job, effect->id);
+	core_zone_done(agent->core, agent_now(), id, true, bytes_of(NULL, 0));
+}
+
+static void on_bad_record(void *context, const char *zone, const char *record)
+{
+	struct agent *agent = context;
+
+	core_log(agent->core, agent_now(),
+	        &(struct event){.code = EVENT_RECORD_SKIPPED, .domain = zone, .reason = record});
+}
+
+/* The XFR server starts with the first zone, so that only a publisher needs its port. */
+static void publish_zone(struct agent *agent, const struct effect *effect)
+{
+	const struct xfr_callbacks callbacks = {on_zone_published, on_bad_record, agent};
+	char error[REASON_SIZE] = "";
+
+	if (agent->xfr_server == NULL)
+		agent->xfr_server = xfr_server_create(
+		        &agent->loop, agent->jobs, &agent->config.settings, &callbacks, error);
+	if (agent->xfr_server != NULL)
+		xfr_server_set_zone(agent->xfr_server, effect->id, effect->name, (const char *)effect->data);
+	else
+		core_zone_done(agent->core, agent_now(), effect->id, false, text_bytes(error));
 }
 
 /* Takes the effect's data, or frees it. */
 static void carry_out(struct agent *agent, struct effect *effect)
 {
 	struct endpoint source = agent->config.settings.vpn;
-	const char *reason = "";
 
 	switch (effect->type) {
 	case EFFECT_SEND:
@@ -81,16 +87,10 @@ static void carry_out(struct agent *agent, struct effect *effect)
 		state_db_put(agent->keep, effect->name, bytes_of(effect->data, effect->length));
 		break;
 	case EFFECT_ZONE:
-		if (agent->xfr_server == NULL)
-			agent->xfr_server = xfr_server_create(agent, &reason);
-		if (agent->xfr_server == NULL) {
-			core_zone_done(agent->core, agent_now(), effect->id, false, text_bytes(reason));
-			break;
-		}
-		xfr_server_set_zone(agent->xfr_server, effect->id, effect->name, effect->data);
-		return;
+		publish_zone(agent, effect);
+		break;
 	case EFFECT_JOB:
-		start_job(agent, effect);
+		job_pool_start(agent->jobs, effect->request, effect->id, on_job_done, agent);
 		break;
 	case EFFECT_LOG:
 		log_write(&agent->log, (const struct event_record *)(const void *)effect->data);
@@ -160,7 +160,7 @@ static void listen_in_vpn(struct agent *agent)
 	bool was_listening = agent->is_listening;
 	const char *reason = "";
 
-	agent->host.lacks_vpn_address = !sockaddr_is_here(&endpoint->address);
+	agent->host.lacks_vpn_address = !sockaddr_is_local(&endpoint->address);
 	if (agent->host.lacks_vpn_address)
 		transport_lose(agent->transport);
 	agent->is_listening =
@@ -269,8 +269,7 @@ static void finish(struct agent *agent)
 	control_destroy(agent->control);
 	xfr_server_destroy(agent->xfr_server);
 	transport_destroy(agent->transport);
-	jobs_destroy(agent->jobs);
-	jobs_destroy(agent->questions);
+	job_pool_destroy(agent->jobs);
 	uv_close((uv_handle_t *)&agent->turn, NULL);
 	uv_close((uv_handle_t *)&agent->timer, NULL);
 	uv_close((uv_handle_t *)&agent->look_timer, NULL);
@@ -301,8 +300,7 @@ int daemon_run(const struct paths *paths)
 	uv_loop_init(&agent.loop);
 	randombytes_buf(seed, sizeof seed);
 	agent.core = core_create(secret, seed);
-	agent.jobs = jobs_create(&agent);
-	agent.questions = jobs_create(&agent);
+	agent.jobs = job_pool_create(&agent.loop, &agent.paths);
 	agent.transport = transport_create(&agent.loop, &calls, &agent, QUEUE_BYTES);
 	uv_prepare_init(&agent.loop, &agent.turn);
 	agent.turn.data = &agent;
@@ -315,7 +313,8 @@ int daemon_run(const struct paths *paths)
 		uv_signal_start(&agent.signals[i], on_signal, numbers[i]);
 	}
 	state_restore(&agent);
-	agent.control = control_create(&agent.loop, path_join(paths->run, "control.sock").text, &agent, &reason);
+	agent.control =
+	        control_create(&agent.loop, path_join(paths->run, "control.sock").text, &agent, &reason);
 	if (agent.control == NULL) {
 		fprintf(stderr, "%s: %s\n", path_join(paths->run, "control.sock").text, reason);
 		return 1;

@@ -44,6 +44,7 @@ static const struct {
         [EVENT_RELAY_WITHDRAWN] = {LOG_NOTICE, "relay withdrawn"},
         [EVENT_ZONE_WRITTEN] = {LOG_INFO, "zone written"},
         [EVENT_ZONE_FAILED] = {LOG_ERR, "zone not written"},
+        [EVENT_RECORD_SKIPPED] = {LOG_WARNING, "record left out of the zone"},
 
         [EVENT_HEALTH_OK] = {LOG_NOTICE, "health ok"},
         [EVENT_HEALTH_FAILED] = {LOG_WARNING, "health failed"},

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "agent/daemon.h"
-#include "agent/jobs/pool.h"
+#include "agent/jobs/worker.h"
 #include "proto/util/say.h"
 
 static int usage(void)
@@ -43,5 +43,5 @@ int main(int argc, char **argv)
 	if (net == NULL || optind != argc || !net_name_is_valid(net) || sodium_init() < 0)
 		return usage();
 	paths_init(&paths, prefix, net);
-	return job != NULL ? job_run(&paths, job) : daemon_run(&paths);
+	return job != NULL ? worker_main(&paths, job) : daemon_run(&paths);
 }

@@ -1,5 +1,4 @@
 # meshd: one loop around the core. What may block is a job, a process of its own.
-libuv = dependency('libuv')
 ldns = dependency('ldns')
 openssl = [dependency('libssl'), dependency('libcrypto')]
 
@@ -15,16 +14,25 @@ agent_lib = static_library('agent',
   'control/policy.c',
   'control/server.c',
   'daemon.c',
-  'jobs/dns.c',
+  'jobs/alert_mail.c',
+  'jobs/alert_message.c',
+  'jobs/blocking_io.c',
+  'jobs/dns_client.c',
+  'jobs/dns_delegation.c',
+  'jobs/dns_iterator.c',
+  'jobs/dns_mx.c',
+  'jobs/mta_driver.c',
   'jobs/pool.c',
+  'jobs/script_tools.c',
   'jobs/smtp_client.c',
   'jobs/smtp_probe.c',
-  'jobs/spawn.c',
+  'jobs/smtp_reply.c',
   'jobs/worker.c',
   'log.c',
   'net/accept_limit.c',
   'net/sockaddr.c',
   'net/transport.c',
+  'net/xfr_response.c',
   'net/xfr_server.c',
   'sd_notify.c',
   'state_restore.c',

@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/jobs/spawn.h"
+#include "store/process.h"
 #include "store/state_db.h"
+
+const char state_dump_job[] = "state-dump";
 
 enum { READ_MS = 20000 };
 
@@ -26,13 +28,13 @@ int state_dump(const struct paths *paths)
 void state_restore(struct agent *agent)
 {
 	const char *arguments[] = {"/proc/self/exe", "--net", agent->paths.net, "--prefix",
-	        agent->paths.prefix, "--job", "keep", NULL};
-	struct run_output output;
+	        agent->paths.prefix, "--job", state_dump_job, NULL};
+	struct process_result output;
 	const char *at, *end;
 
 	agent->keep = state_db_create(path_join(agent->paths.var, "kept").text);
-	run_program(arguments, bytes_of(NULL, 0), READ_MS, &output);
-	for (at = output.text, end = output.text + output.length; at < end;) {
+	process_run(&(struct process_options){.argv = arguments, .timeout_ms = READ_MS}, &output);
+	for (at = output.output, end = output.output + output.output_length; at < end;) {
 		const char *line = memchr(at, '\n', (size_t)(end - at));
 		char name[512], *rest;
 		size_t size;
@@ -47,5 +49,5 @@ void state_restore(struct agent *agent)
 		state_db_put(agent->keep, name, bytes_of(rest + 1, size));
 		at = rest + 1 + size;
 	}
-	run_fini(&output);
+	free(output.output);
 }

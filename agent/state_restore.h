@@ -10,5 +10,7 @@
 /* Gives it to the core, and makes agent->keep, from which it is written into a new file. */
 void state_restore(struct agent *agent);
 
-/* That other process, the job "keep": prints names, lengths and values. An exit status. */
+extern const char state_dump_job[];
+
+/* That other process: prints names, lengths and values. An exit status. */
 int state_dump(const struct paths *paths);

@@ -5,11 +5,11 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "store/file.h"
 #include "store/identity.h"
+#include "store/process.h"
 
 bool script_find(const char *file, char path[PATH_SIZE])
 {
@@ -142,25 +142,16 @@ enum status script_setup(const struct cli *cli, const struct config *config, con
 
 int run(const char *const *arguments, const char *input)
 {
-	FILE *file = input != NULL ? tmpfile() : NULL;
-	int status = -1;
-	pid_t child;
+	const struct process_options options = {
+	        .argv = arguments,
+	        .input = input != NULL ? text_bytes(input) : bytes_of(NULL, 0),
+	        .is_interactive = true,
+	};
+	struct process_result result;
 
-	if (input != NULL && (file == NULL || fputs(input, file) < 0 || fflush(file) != 0))
-		return -1;
-	fflush(stdout);
-	child = fork();
-	if (child == 0) {
-		if (file != NULL &&
-		        (lseek(fileno(file), 0, SEEK_SET) != 0 || dup2(fileno(file), STDIN_FILENO) < 0))
-			_exit(127);
-		execvp(arguments[0], (char **)(uintptr_t)arguments);
-		_exit(127);
-	}
-	if (file != NULL)
-		fclose(file);
-	return child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status)
-	                                                                             : -1;
+	process_run(&options, &result);
+	free(result.output);
+	return result.outcome == PROCESS_EXITED ? result.exit_status : -1;
 }
 
 enum status script_run(

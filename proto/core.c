@@ -182,6 +182,7 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 		alerts_on_result(&core->alerts, ctx, result);
 		break;
 	case JOB_FLUSH:
+	case JOB_SOA_SERIAL:
 	case JOBS:
 		break; /* nothing depends on the outcome; the agent logs a failure */
 	}

@@ -45,6 +45,7 @@ enum event_code {
 	EVENT_RELAY_WITHDRAWN,
 	EVENT_ZONE_WRITTEN,
 	EVENT_ZONE_FAILED,
+	EVENT_RECORD_SKIPPED, /* `reason` is a record that the zone `domain` cannot hold */
 
 	/* Health */
 	EVENT_HEALTH_OK,

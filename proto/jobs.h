@@ -30,6 +30,7 @@ enum job {
 	JOB_RECIPIENT_MAPS, /* `recipients` -> nothing: replace the friends' recipient lists in the MTA */
 	JOB_ROUTE_MAPS,     /* `route_maps`: write the routes into the MTA's lookup tables */
 	JOB_ALERT_MAIL,     /* `alert` -> nothing: mail the operator */
+	JOB_SOA_SERIAL,     /* `zone` -> `soa_serial`: what our name server has. The agent starts it itself */
 	JOBS
 };
 
@@ -48,7 +49,7 @@ struct domain_list {
 	unsigned count;
 };
 
-/* --- JOB_MX_LOOKUP ------------------------------------------------------------------------------------- */
+/* --- JOB_MX_LOOKUP --- */
 
 enum { MX_RECORDS_MAX = 64 }; /* a larger RRset fails the lookup: a part of it could name another owner */
 
@@ -80,7 +81,7 @@ struct mx_result {
 	unsigned count;
 };
 
-/* --- JOB_RELAY_PROBE ----------------------------------------------------------------------------------- */
+/* --- JOB_RELAY_PROBE --- */
 
 struct relay_probe_request {
 	struct address address;             /* public; the port is 25 */
@@ -118,7 +119,7 @@ struct relay_probe_result {
 	struct rcpt_result foreign; /* RCPT_ACCEPTED: it is an open relay */
 };
 
-/* --- JOB_HOME_PROBE ------------------------------------------------------------------------------------ */
+/* --- JOB_HOME_PROBE --- */
 
 struct home_probe_request {
 	struct next_hop next_hop;
@@ -140,7 +141,7 @@ struct home_probe_result {
 	char reason[REASON_SIZE]; /* unless HOME_GOOD */
 };
 
-/* --- JOB_MTA_PROBE ------------------------------------------------------------------------------------- */
+/* --- JOB_MTA_PROBE --- */
 
 struct mta_probe_result {
 	bool is_up;               /* it greets at port 25 of our VPN address */
@@ -158,7 +159,7 @@ struct mta_probe_result {
 	struct domain_list local; /* the requested domains that it does not relay but handles itself */
 };
 
-/* --- JOB_QUEUE ----------------------------------------------------------------------------------------- */
+/* --- JOB_QUEUE --- */
 
 /* Why queued mail has not left. */
 enum deferral {
@@ -185,7 +186,7 @@ struct queue_result {
 	uint64_t lifetime_s; /* for how long the MTA keeps mail; 0: unknown */
 };
 
-/* --- JOB_DELEGATION ------------------------------------------------------------------------------------ */
+/* --- JOB_DELEGATION --- */
 
 enum {
 	DELEGATION_POOLS_MAX = 2,
@@ -235,7 +236,7 @@ struct delegation_result {
 	unsigned count;
 };
 
-/* --- JOB_RECIPIENTS, JOB_RECIPIENT_MAPS ---------------------------------------------------------------- */
+/* --- JOB_RECIPIENTS, JOB_RECIPIENT_MAPS --- */
 
 struct recipient_list {
 	char domain[DOMAIN_LENGTH_MAX + 1];
@@ -249,7 +250,7 @@ struct recipient_lists {
 	unsigned count;
 };
 
-/* --- JOB_ROUTE_MAPS ------------------------------------------------------------------------------------ */
+/* --- JOB_ROUTE_MAPS --- */
 
 enum route_state {
 	ROUTE_ACTIVE,     /* accept new mail after verifying the recipient with the home; deliver */
@@ -282,7 +283,7 @@ struct route_maps_result {
 	unsigned count;
 };
 
-/* --- JOB_ALERT_MAIL ------------------------------------------------------------------------------------ */
+/* --- JOB_ALERT_MAIL --- */
 
 /* The mail goes to the setting alert_to, if that is set, and quotes `meshctl status`. */
 struct alert_request {
@@ -290,7 +291,7 @@ struct alert_request {
 	bool is_recovery;                   /* its mail arrives again */
 };
 
-/* --- any job ------------------------------------------------------------------------------------------- */
+/* --- any job --- */
 
 /* Initialise with {.type = ...}; enum job names the member that each type uses. */
 struct job_request {
@@ -302,6 +303,7 @@ struct job_request {
 	struct recipient_lists recipients;
 	struct route_maps_request route_maps;
 	struct alert_request alert;
+	char zone[DOMAIN_LENGTH_MAX + 1];
 };
 
 /* Initialise with {.type = ..., .id = ...}. After an error all members below `rejected` are empty. */
@@ -320,6 +322,7 @@ struct job_result {
 	struct delegation_result delegation;
 	struct recipient_lists recipients;
 	struct route_maps_result route_maps;
+	uint32_t soa_serial; /* 0: the name server does not answer for the zone */
 };
 
 /* Frees the lists of a request or a result, and empties it but for `type` and `id`. */

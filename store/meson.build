@@ -1,4 +1,5 @@
 # Files on disk, for both programs: configuration, key and the LMDB cache.
+libuv = dependency('libuv')
 lmdb = cc.find_library('lmdb')
 store_lib = static_library('store',
   'config_error.c',
@@ -7,8 +8,9 @@ store_lib = static_library('store',
   'file.c',
   'identity.c',
   'paths.c',
+  'process.c',
   'spelling.c',
   'state_db.c',
   'tinc_config.c',
-  dependencies: [proto_dep, lmdb])
-store_dep = declare_dependency(link_with: store_lib, dependencies: [proto_dep, lmdb])
+  dependencies: [proto_dep, libuv, lmdb])
+store_dep = declare_dependency(link_with: store_lib, dependencies: [proto_dep, libuv, lmdb])

@@ -14,12 +14,10 @@
 #include "proto/context.h"
 #include "proto/util/alloc.h"
 
-#define COUNT_OF(array) ((unsigned)(sizeof(array) / sizeof *(array)))
-
 /* Stands for a value that is absent or unknown. */
 static const char absent[] = "-";
 
-/* --- shared parts -------------------------------------------------------------------------------------- */
+/* --- shared parts --- */
 
 /* Counts a bad line among independent entries, and keeps the first one for the log. */
 static void reject_entry(struct job_result *result, const struct fields *fields)
@@ -134,7 +132,7 @@ static void decode_empty_result(struct bytes text, struct job_result *result)
 		reject_result(result, &fields);
 }
 
-/* --- mx-lookup -------------------------------------------------------------------------------------------
+/* --- mx-lookup ---
  *
  * Result, for each domain:
  *	[DOMAIN served-only-here]
@@ -197,7 +195,7 @@ static void take_mx_line(struct fields *fields, struct mx_answer *answer)
 		answer->status = MX_LOOKUP_OK;
 	} else {
 		fields->failed |= answer->record_count > 0;
-		answer->status = fields_keyword(fields, mx_failures, COUNT_OF(mx_failures));
+		answer->status = fields_keyword(fields, mx_failures, ARRAY_COUNT(mx_failures));
 		fields_reason(fields, answer->reason);
 	}
 }
@@ -229,7 +227,7 @@ static void decode_mx_result(struct bytes text, struct job_result *result)
 	}
 }
 
-/* --- relay-probe -----------------------------------------------------------------------------------------
+/* --- relay-probe ---
  *
  * Request:	ADDRESS HOST KEY BANNER|-
  *		[DOMAIN]
@@ -306,7 +304,7 @@ static void encode_relay_probe_result(struct writer *w, const struct job_result 
 static void take_rcpt(struct fields *fields, struct rcpt_result *rcpt)
 {
 	fields->failed |= rcpt->status != RCPT_NOT_TRIED;
-	rcpt->status = fields_keyword(fields, rcpt_statuses, COUNT_OF(rcpt_statuses));
+	rcpt->status = fields_keyword(fields, rcpt_statuses, ARRAY_COUNT(rcpt_statuses));
 	fields_reason(fields, rcpt->reason);
 }
 
@@ -316,7 +314,8 @@ static void decode_relay_probe_result(struct bytes text, struct job_result *resu
 	struct fields fields = {.failed = true};
 
 	if (fields_next_line(&text, &fields)) {
-		probe->status = fields_keyword(&fields, relay_probe_statuses, COUNT_OF(relay_probe_statuses));
+		probe->status =
+		        fields_keyword(&fields, relay_probe_statuses, ARRAY_COUNT(relay_probe_statuses));
 		fields_reason(&fields, probe->reason);
 	}
 	while (fields_end(&fields) && fields_next_line(&text, &fields)) {
@@ -329,7 +328,7 @@ static void decode_relay_probe_result(struct bytes text, struct job_result *resu
 		reject_result(result, &fields);
 }
 
-/* --- home-probe ------------------------------------------------------------------------------------------
+/* --- home-probe ---
  *
  * Request:	ADDRESS PORT PIN,PIN DOMAIN
  * Result:	ok|deferred|rejected|wrong-key|unreachable [REASON]
@@ -377,7 +376,7 @@ static void decode_home_probe_result(struct bytes text, struct job_result *resul
 		reject_result(result, &fields);
 }
 
-/* --- mta-probe -------------------------------------------------------------------------------------------
+/* --- mta-probe ---
  *
  * Result:	up  |  down REASON
  *		then any of: driver-failed REASON; banner NAME; port PORT; pin PIN; local DOMAIN
@@ -429,7 +428,7 @@ static void take_mta_detail(struct fields *fields, struct mta_probe_result *prob
 		probe->port = (uint16_t)fields_number(fields, UINT16_MAX);
 	} else if (fields_accept(fields, "pin")) {
 		probe->pin_count += fields_pins(
-		        fields, probe->pins + probe->pin_count, COUNT_OF(probe->pins) - probe->pin_count);
+		        fields, probe->pins + probe->pin_count, ARRAY_COUNT(probe->pins) - probe->pin_count);
 	} else if (fields_accept(fields, "local")) {
 		take_last_domain(fields, &probe->local);
 	}
@@ -452,7 +451,7 @@ static void decode_mta_probe_result(struct bytes text, struct job_result *result
 		reject_result(result, &fields);
 }
 
-/* --- queue -----------------------------------------------------------------------------------------------
+/* --- queue ---
  *
  * Result:	DOMAIN MESSAGES KIB OLDEST_S [on hold | SMTP_REPLY | REASON] ...
  *		lifetime SECONDS
@@ -516,7 +515,7 @@ static void decode_queue_result(struct bytes text, struct job_result *result)
 	}
 }
 
-/* --- delegation ------------------------------------------------------------------------------------------
+/* --- delegation ---
  *
  * Request:	POOL [OWN_NAME] ...
  * Result, for each pool:
@@ -660,7 +659,43 @@ static void decode_delegation_result(struct bytes text, struct job_result *resul
 	}
 }
 
-/* --- recipients (result), recipient maps (request) -------------------------------------------------------
+/* --- soa-serial ---
+ *
+ * Request:	ZONE
+ * Result:	SERIAL
+ */
+
+static void encode_serial_request(struct writer *w, const struct job_request *request)
+{
+	writer_texts(w, request->zone, "\n");
+}
+
+static bool decode_serial_request(struct bytes text, struct job_request *request)
+{
+	struct fields fields;
+
+	if (!fields_next_line(&text, &fields))
+		return false;
+	fields_domain(&fields, request->zone);
+	return fields_end(&fields) && !fields_next_line(&text, &fields);
+}
+
+static void encode_serial_result(struct writer *w, const struct job_result *result)
+{
+	writer_format(w, "%" PRIu32 "\n", result->soa_serial);
+}
+
+static void decode_serial_result(struct bytes text, struct job_result *result)
+{
+	struct fields fields = {.failed = true};
+
+	if (fields_next_line(&text, &fields))
+		result->soa_serial = (uint32_t)fields_number(&fields, UINT32_MAX);
+	if (!fields_end(&fields) || fields_next_line(&text, &fields))
+		reject_result(result, &fields);
+}
+
+/* --- recipients (result), recipient maps (request) ---
  *
  *	@DOMAIN
  *	LOCAL_PART|* ...		one a line
@@ -733,7 +768,7 @@ static bool decode_recipient_maps_request(struct bytes text, struct job_request 
 	return decoded.rejected == 0;
 }
 
-/* --- route maps ------------------------------------------------------------------------------------------
+/* --- route maps ---
  *
  * Request:	HOST probe KEY ...
  *		DOMAIN STATE HOST PORT PIN,PIN ...
@@ -818,7 +853,7 @@ static void decode_route_maps_result(struct bytes text, struct job_result *resul
 	}
 }
 
-/* --- alert-mail ------------------------------------------------------------------------------------------
+/* --- alert-mail ---
  *
  * Request:	failing|recovered DOMAIN
  */
@@ -841,7 +876,7 @@ static bool decode_alert_request(struct bytes text, struct job_request *request)
 	return fields_end(&fields) && !fields_next_line(&text, &fields);
 }
 
-/* --- all jobs ------------------------------------------------------------------------------------------ */
+/* --- all jobs --- */
 
 static const struct codec {
 	const char *name;
@@ -869,6 +904,8 @@ static const struct codec {
                 encode_route_maps_result, decode_route_maps_result},
         [JOB_ALERT_MAIL] = {"alert-mail", encode_alert_request, decode_alert_request, encode_empty_result,
                 decode_empty_result},
+        [JOB_SOA_SERIAL] = {"soa-serial", encode_serial_request, decode_serial_request, encode_serial_result,
+                decode_serial_result},
 };
 
 const char *codec_job_name(enum job type)

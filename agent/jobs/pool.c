@@ -1,222 +1,151 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/jobs/pool.h"
 
-#include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
+#include <sys/queue.h>
 
+#include "agent/jobs/codec.h"
+#include "agent/jobs/job.h"
 #include "proto/util/alloc.h"
+#include "store/process.h"
 
-enum { AT_ONCE = 12, TIMEOUT_MS = 60000, ANSWER_MAX = 64 * 1024 * 1024 };
+enum { LANE_WORKERS_MAX = 12 };
+enum { LANE_LOCAL, LANE_REMOTE, LANES };
 
-struct job_process {
-	struct jobs *jobs;
-	struct job_process *next;
-	job_done_fn done;
-	void *context;
+struct pending_job {
+	TAILQ_ENTRY(pending_job) link;
+	struct lane *lane;
+	enum job type;
 	uint64_t id;
-	char name[16];
-	uint8_t *input;
-	size_t input_length;
-	uv_process_t process;
-	uv_pipe_t in, out;
-	uv_timer_t timer;
-	uv_write_t write;
-	char *output;
-	size_t length, capacity;
-	int64_t status;
-	int open; /* handles that libuv still has */
-	bool has_ended, is_closed;
+	char *input;             /* the encoded request, while the job waits */
+	struct process *process; /* while it runs */
+	job_done_fn *done;
+	void *context;
 };
 
-struct jobs {
-	struct agent *agent;
-	struct job_process *waiting, **last; /* in order */
-	unsigned running;
-	unsigned living; /* processes whose memory libuv may still use */
-	bool is_destroyed;
-	char piece[65536];
+TAILQ_HEAD(job_queue, pending_job);
+
+struct lane {
+	struct job_pool *pool;
+	struct job_queue waiting, running;
+	unsigned running_count;
 };
 
-struct jobs *jobs_create(struct agent *agent)
+struct job_pool {
+	uv_loop_t *loop;
+	const struct paths *paths;
+	struct lane lanes[LANES];
+};
+
+struct job_pool *job_pool_create(uv_loop_t *loop, const struct paths *paths)
 {
-	struct jobs *jobs = allocate(1, sizeof *jobs);
+	struct job_pool *pool = allocate(1, sizeof *pool);
 
-	jobs->agent = agent;
-	jobs->last = &jobs->waiting;
-	return jobs;
+	pool->loop = loop;
+	pool->paths = paths;
+	for (unsigned i = 0; i < LANES; i++) {
+		pool->lanes[i].pool = pool;
+		TAILQ_INIT(&pool->lanes[i].waiting);
+		TAILQ_INIT(&pool->lanes[i].running);
+	}
+	return pool;
 }
 
-static void start_next(struct jobs *jobs);
-
-static void on_closed(uv_handle_t *handle)
+static void drop_jobs(struct job_queue *queue)
 {
-	struct job_process *job = handle->data;
-	struct jobs *jobs = job->jobs;
+	struct pending_job *next;
 
-	if (--job->open > 0)
+	for (struct pending_job *job = TAILQ_FIRST(queue); job != NULL; job = next) {
+		next = TAILQ_NEXT(job, link);
+		if (job->process != NULL)
+			process_abandon(job->process);
+		free(job->input);
+		free(job);
+	}
+}
+
+void job_pool_destroy(struct job_pool *pool)
+{
+	if (pool == NULL)
 		return;
-	free(job->input);
-	free(job->output);
+	for (unsigned i = 0; i < LANES; i++) {
+		drop_jobs(&pool->lanes[i].waiting);
+		drop_jobs(&pool->lanes[i].running);
+	}
+	free(pool);
+}
+
+static enum job_error error_of(enum process_outcome outcome)
+{
+	if (outcome == PROCESS_TIMED_OUT)
+		return JOB_ERROR_TIMEOUT;
+	return outcome == PROCESS_NOT_STARTED ? JOB_ERROR_SPAWN : JOB_ERROR_FAILED;
+}
+
+static void fill_lane(struct lane *lane);
+
+static void on_worker_done(void *context, const struct process_result *worker)
+{
+	struct pending_job *job = context;
+	struct lane *lane = job->lane;
+	struct job_result result = {.type = job->type, .id = job->id};
+
+	TAILQ_REMOVE(&lane->running, job, link);
+	lane->running_count--;
+	if (process_succeeded(worker))
+		codec_decode_result(bytes_of(worker->output, worker->output_length), &result);
+	else
+		job_result_fail(&result, error_of(worker->outcome), text_bytes(worker->message));
+	job->done(job->context, &result);
+	job_result_fini(&result);
 	free(job);
-	jobs->living--;
-	if (jobs->is_destroyed && jobs->living == 0)
-		free(jobs);
+	fill_lane(lane);
 }
 
-/* Its answer is whole when the process has ended and nobody writes any more. */
-static void finish(struct job_process *job)
+static void start_worker(const struct job_pool *pool, struct pending_job *job)
 {
-	struct jobs *jobs = job->jobs;
-	bool ok = job->status == 0;
+	const char *const argv[] = {"meshd", "--net", pool->paths->net, "--prefix", pool->paths->prefix,
+	        "--job", codec_job_name(job->type), NULL};
+	const struct process_options options = {
+	        .argv = argv,
+	        .file = "/proc/self/exe", /* the version that knows our formats, also after an upgrade */
+	        .input = text_bytes(job->input),
+	        .timeout_ms = WORKER_TIMEOUT_MS,
+	};
 
-	if (!job->has_ended || !job->is_closed || uv_is_closing((uv_handle_t *)&job->timer))
-		return;
-	uv_close((uv_handle_t *)&job->timer, on_closed);
-	if (!uv_is_closing((uv_handle_t *)&job->in))
-		uv_close((uv_handle_t *)&job->in, on_closed);
-	uv_close((uv_handle_t *)&job->out, on_closed);
-	uv_close((uv_handle_t *)&job->process, on_closed);
-	jobs->running--;
-	if (jobs->is_destroyed)
-		return;
-	job->done(job->context, job->id, ok, bytes_of(job->output, job->length));
-	start_next(jobs);
+	job->process = process_start(pool->loop, &options, on_worker_done, job);
+	free(job->input);
+	job->input = NULL;
 }
 
-static void on_ended(uv_process_t *process, int64_t status, int signal)
+/* Starts waiting jobs while the lane has free workers. */
+static void fill_lane(struct lane *lane)
 {
-	struct job_process *job = process->data;
+	while (lane->running_count < LANE_WORKERS_MAX && !TAILQ_EMPTY(&lane->waiting)) {
+		struct pending_job *job = TAILQ_FIRST(&lane->waiting);
 
-	job->has_ended = true;
-	job->status = status != 0 ? status : signal;
-	finish(job);
-}
-
-static void on_late(uv_timer_t *timer)
-{
-	struct job_process *job = timer->data;
-
-	/* It leads a group, with all that it has started. */
-	if (!job->has_ended)
-		kill(-job->process.pid, SIGKILL);
-	job->is_closed = true;
-	finish(job);
-}
-
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
-{
-	struct job_process *job = handle->data;
-
-	(void)suggested;
-	*buffer = uv_buf_init(job->jobs->piece, sizeof job->jobs->piece);
-}
-
-static void on_output(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
-{
-	struct job_process *job = stream->data;
-
-	if (length > 0 && job->length + (size_t)length < ANSWER_MAX) {
-		buffer_reserve(&job->output, &job->capacity, job->length + (size_t)length + 1);
-		memcpy(job->output + job->length, buffer->base, (size_t)length);
-		job->length += (size_t)length;
-		job->output[job->length] = '\0';
-	}
-	if (length >= 0)
-		return;
-	uv_read_stop(stream);
-	job->is_closed = true;
-	finish(job);
-}
-
-static void on_told(uv_write_t *write, int status)
-{
-	struct job_process *job = write->data;
-
-	(void)status;
-	if (!uv_is_closing((uv_handle_t *)&job->in))
-		uv_close((uv_handle_t *)&job->in, on_closed);
-}
-
-static void spawn(struct job_process *job)
-{
-	const struct paths *paths = &job->jobs->agent->paths;
-	const char *arguments[] = {
-	        "meshd", "--net", paths->net, "--prefix", paths->prefix, "--job", job->name, NULL};
-	uv_stdio_container_t stdio[3] = {
-	        {.flags = UV_CREATE_PIPE | UV_READABLE_PIPE, .data.stream = (uv_stream_t *)&job->in},
-	        {.flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE, .data.stream = (uv_stream_t *)&job->out},
-	        {.flags = UV_INHERIT_FD, .data.fd = 2}};
-	uv_process_options_t options = {.exit_cb = on_ended,
-	        .file = "/proc/self/exe",
-	        .args = (char **)(uintptr_t)arguments,
-	        .flags = UV_PROCESS_DETACHED,
-	        .stdio_count = 3,
-	        .stdio = stdio};
-	uv_buf_t input = uv_buf_init((char *)job->input, (unsigned)job->input_length);
-	uv_loop_t *loop = &job->jobs->agent->loop;
-
-	job->open = 4;
-	job->jobs->living++;
-	job->jobs->running++;
-	job->process.data = job->in.data = job->out.data = job->timer.data = job->write.data = job;
-	uv_pipe_init(loop, &job->in, 0);
-	uv_pipe_init(loop, &job->out, 0);
-	uv_timer_init(loop, &job->timer);
-	uv_timer_start(&job->timer, on_late, TIMEOUT_MS, 0);
-	if (uv_spawn(loop, &job->process, &options) != 0) {
-		/* It is told when the timer comes, so that nobody is called back from within a call. */
-		job->status = 1;
-		job->has_ended = true;
-		uv_timer_start(&job->timer, on_late, 1000, 0);
-		return;
-	}
-	uv_read_start((uv_stream_t *)&job->out, on_alloc, on_output);
-	uv_write(&job->write, (uv_stream_t *)&job->in, &input, 1, on_told);
-}
-
-static void start_next(struct jobs *jobs)
-{
-	while (jobs->running < AT_ONCE && jobs->waiting != NULL) {
-		struct job_process *job = jobs->waiting;
-
-		jobs->waiting = job->next;
-		if (jobs->waiting == NULL)
-			jobs->last = &jobs->waiting;
-		spawn(job);
+		TAILQ_REMOVE(&lane->waiting, job, link);
+		TAILQ_INSERT_TAIL(&lane->running, job, link);
+		lane->running_count++;
+		start_worker(lane->pool, job);
 	}
 }
 
-void jobs_start(struct jobs *jobs, const char *name, uint8_t *data, size_t length, job_done_fn done,
-        void *context, uint64_t id)
+void job_pool_start(struct job_pool *pool, const struct job_request *request, uint64_t id, job_done_fn *done,
+        void *context)
 {
-	struct job_process *job = allocate(1, sizeof *job);
+	enum job type = request->type;
+	bool is_remote = type == JOB_MX_LOOKUP || type == JOB_RELAY_PROBE || type == JOB_HOME_PROBE;
+	struct pending_job *job = allocate(1, sizeof *job);
 
-	*job = (struct job_process){.jobs = jobs,
+	*job = (struct pending_job){
+	        .lane = &pool->lanes[is_remote ? LANE_REMOTE : LANE_LOCAL],
+	        .type = type,
+	        .id = id,
+	        .input = codec_encode_request(request),
 	        .done = done,
 	        .context = context,
-	        .id = id,
-	        .input = data,
-	        .input_length = length};
-	snprintf(job->name, sizeof job->name, "%s", name);
-	*jobs->last = job;
-	jobs->last = &job->next;
-	start_next(jobs);
-}
-
-void jobs_destroy(struct jobs *jobs)
-{
-	struct job_process *next;
-
-	if (jobs == NULL)
-		return;
-	for (; jobs->waiting != NULL; jobs->waiting = next) {
-		next = jobs->waiting->next;
-		free(jobs->waiting->input);
-		free(jobs->waiting);
-	}
-	jobs->is_destroyed = true;
-	if (jobs->living == 0)
-		free(jobs);
+	};
+	TAILQ_INSERT_TAIL(&job->lane->waiting, job, link);
+	fill_lane(job->lane);
 }

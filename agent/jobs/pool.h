@@ -1,21 +1,33 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Jobs: whatever may block is a process of its own, `meshd --job NAME`. Lines go in, lines come out. If it
- * fails, its complaint comes instead. Jobs that have no place wait.
+ * The job pool: runs each job of proto/jobs.h in a worker process (worker.h), so
+ * that the daemon's loop never blocks.
+ *
+ * There are two lanes, each with its own limit and its own first-in, first-out
+ * queue. Probes of other parties' servers use one, all else the other. So servers
+ * that let us wait cannot delay the MTA's tables.
  */
 #pragma once
 
-#include "agent/agent.h"
+#include <uv.h>
 
-struct jobs;
+#include "proto/jobs.h"
+#include "store/config_files.h"
 
-struct jobs *jobs_create(struct agent *agent);
-void jobs_destroy(struct jobs *jobs);
+struct job_pool;
 
-/* Takes `data`. `done` gets the answer, later, from the loop; `ok`: the job ended well. */
-typedef void (*job_done_fn)(void *context, uint64_t id, bool ok, struct bytes answer);
-void jobs_start(struct jobs *jobs, const char *name, uint8_t *data, size_t length, job_done_fn done,
-        void *context, uint64_t id);
+/* Receives the result of a job, which is valid during the call. */
+typedef void job_done_fn(void *context, const struct job_result *result);
 
-/* Runs one, in the process that was made for it: an exit status. */
-int job_run(const struct paths *paths, const char *name);
+/* Returns an empty pool, never NULL. `loop` and `paths` are borrowed for its life. */
+struct job_pool *job_pool_create(uv_loop_t *loop, const struct paths *paths);
+
+/* Frees the pool; NULL is allowed. Waiting jobs are dropped. Running ones finish, but nobody is called. */
+void job_pool_destroy(struct job_pool *pool);
+
+/*
+ * Queues a job. `request` is borrowed for the call. `done` is called exactly once, from the loop and never
+ * from within this call, with a result that carries `id`.
+ */
+void job_pool_start(struct job_pool *pool, const struct job_request *request, uint64_t id, job_done_fn *done,
+        void *context);

@@ -1,153 +1,277 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/jobs/smtp_client.h"
 
+#include <errno.h>
 #include <openssl/ssl.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
-#include <errno.h>
-
+#include "agent/jobs/blocking_io.h"
 #include "agent/net/sockaddr.h"
+#include "proto/util/assert.h"
+#include "proto/util/clock.h"
 
-enum { STEP_S = 8, LINES_MAX = 64 };
+enum {
+	STEP_TIMEOUT_MS = 10000, /* postscreen(8) delays the greeting by 6 s, and so does verify(8) a RCPT */
+	QUIT_TIMEOUT_MS = 1000,
+	COMMAND_SIZE = 512, /* RFC 5321 4.5.3.1.4 */
+	TLS_PADDING = 2048, /* more than any MTU on the way */
+};
 
-static ssize_t receive(struct smtp *smtp, char *byte)
+/* --- bytes --- */
+
+static enum smtp_status fail(struct smtp_session *session, const char *reason)
 {
-	return smtp->tls != NULL ? SSL_read(smtp->tls, byte, 1) : recv(smtp->fd, byte, 1, 0);
+	session->is_broken = true;
+	session->reply = (struct smtp_reply){.code = 0};
+	snprintf(session->reply.text, sizeof session->reply.text, "%s", reason);
+	return SMTP_FAILED;
 }
 
-/* One line without its end; false: the connection is gone, or it isn't SMTP. */
-static bool read_line(struct smtp *smtp)
+static void begin_step(struct smtp_session *session)
 {
-	size_t length = 0;
-	char byte;
+	session->step_deadline_ms = min_ms(session->deadline_ms, blocking_now_ms() + STEP_TIMEOUT_MS);
+}
 
-	while (receive(smtp, &byte) == 1) {
-		if (byte == '\n')
-			return true;
-		if (length < sizeof smtp->text - 1 && byte != '\r') {
-			smtp->text[length++] = byte >= ' ' && byte <= '~' ? byte : '?';
-			smtp->text[length] = '\0';
-		}
-	}
-	snprintf(smtp->text, sizeof smtp->text, "%s",
-	        errno == EAGAIN ? "it is silent" : "it has closed the connection");
+/* Waits until a TLS call that returned `status` can be repeated. Returns false and sets errno if never. */
+static bool wait_for_tls(const struct smtp_session *session, int status)
+{
+	int error = SSL_get_error(session->tls, status);
+
+	if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE)
+		return blocking_wait(session->socket_fd, error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT,
+		        session->step_deadline_ms);
+	errno = ECONNRESET;
 	return false;
 }
 
-static int read_answer(struct smtp *smtp)
+static bool send_bytes(const struct smtp_session *session, struct bytes data)
 {
-	smtp->code = 0;
-	for (unsigned i = 0; i < LINES_MAX; i++) {
-		smtp->text[0] = '\0';
-		if (!read_line(smtp))
-			return 0;
-		smtp->has_starttls |= strstr(smtp->text, "STARTTLS") != NULL;
-		if (strlen(smtp->text) < 3 || smtp->text[0] < '2' || smtp->text[0] > '5') {
-			snprintf(smtp->text, sizeof smtp->text, "%s", "it doesn't speak SMTP");
-			return 0;
-		}
-		if (smtp->text[3] != '-')
-			return smtp->code = atoi(smtp->text);
-	}
-	return 0;
-}
+	size_t written;
+	int status;
 
-bool smtp_open(struct smtp *smtp, const struct address *from, const struct address *to, uint16_t port)
-{
-	*smtp = (struct smtp){.fd = sockaddr_connect(from, to, port, STEP_S)};
-	if (smtp->fd < 0) {
-		snprintf(smtp->text, sizeof smtp->text, "%s", sockaddr_error(errno));
-		return false;
+	if (session->tls == NULL)
+		return blocking_send(session->socket_fd, data, session->step_deadline_ms);
+	while ((status = SSL_write_ex(session->tls, data.data, data.length, &written)) != 1) {
+		if (!wait_for_tls(session, status))
+			return false;
 	}
-	if (read_answer(smtp) == 0)
-		return false;
-	if (strlen(smtp->text) > 4)
-		snprintf(smtp->banner, sizeof smtp->banner, "%.*s", (int)strcspn(smtp->text + 4, " "),
-		        smtp->text + 4);
-	for (char *at = smtp->banner; *at != '\0'; at++)
-		*at = *at >= 'A' && *at <= 'Z' ? (char)(*at + 32) : *at;
 	return true;
 }
 
-int smtp_command(struct smtp *smtp, const char *format, ...)
+/* Appends to the input buffer, which must not be full. Returns false and sets errno if nothing comes. */
+static bool receive_bytes(struct smtp_session *session)
 {
-	char line[1024];
+	uint8_t *end = session->input + session->input_length;
+	size_t space = sizeof session->input - session->input_length, length = 0;
+	int status;
+
+	if (session->tls == NULL) {
+		ssize_t received =
+		        blocking_receive(session->socket_fd, end, space, session->step_deadline_ms);
+
+		if (received == 0)
+			errno = ECONNRESET;
+		length = received > 0 ? (size_t)received : 0;
+	} else {
+		do
+			status = SSL_read_ex(session->tls, end, space, &length);
+		while (status != 1 && wait_for_tls(session, status));
+	}
+	session->input_length += length;
+	return length > 0;
+}
+
+/* --- commands and replies --- */
+
+/* Passes the line that ends at `newline` to the reply, and removes it from the input buffer. */
+static enum smtp_line take_line(struct smtp_session *session, const uint8_t *newline)
+{
+	size_t used = (size_t)(newline - session->input) + 1;
+	size_t length = used > 1 && newline[-1] == '\r' ? used - 2 : used - 1;
+	enum smtp_line kind = smtp_reply_add_line(&session->reply, bytes_of(session->input, length));
+
+	session->input_length -= used;
+	memmove(session->input, session->input + used, session->input_length);
+	return kind;
+}
+
+static enum smtp_status read_reply(struct smtp_session *session)
+{
+	enum smtp_line kind = SMTP_LINE_MORE;
+
+	session->reply = (struct smtp_reply){.code = 0};
+	while (kind == SMTP_LINE_MORE) {
+		const uint8_t *newline = memchr(session->input, '\n', session->input_length);
+
+		if (newline != NULL)
+			kind = take_line(session, newline);
+		else if (session->input_length == sizeof session->input)
+			kind = SMTP_LINE_MALFORMED;
+		else if (!receive_bytes(session))
+			return fail(session,
+			        errno == ETIMEDOUT ? "it is silent" : "it has closed the connection");
+	}
+	if (kind == SMTP_LINE_MALFORMED)
+		return fail(session, "it doesn't speak SMTP");
+	return (enum smtp_status)(session->reply.code / 100);
+}
+
+static enum smtp_status send_and_read_reply(struct smtp_session *session, struct bytes data)
+{
+	if (session->is_broken)
+		return SMTP_FAILED;
+	begin_step(session);
+	if (!send_bytes(session, data))
+		return fail(session, sockaddr_error(errno));
+	return read_reply(session);
+}
+
+struct domain_name smtp_own_name(const struct settings *settings)
+{
+	struct domain_name name = {""};
+
+	if (gethostname(name.text, sizeof name.text - 1) != 0 || strchr(name.text, '.') == NULL)
+		snprintf(name.text, sizeof name.text, "%s.invalid", settings->name);
+	return name;
+}
+
+enum smtp_status smtp_open(struct smtp_session *session, const struct address *from,
+        const struct endpoint *to, int64_t timeout_ms)
+{
+	enum smtp_status status;
+
+	*session = (struct smtp_session){.deadline_ms = blocking_now_ms() + timeout_ms};
+	begin_step(session);
+	session->socket_fd = blocking_connect(SOCK_STREAM, from, to, session->step_deadline_ms);
+	if (session->socket_fd < 0)
+		return fail(session, sockaddr_error(errno));
+	begin_step(session);
+	status = read_reply(session);
+	memcpy(session->banner, session->reply.host, sizeof session->banner);
+	return status;
+}
+
+enum smtp_status smtp_command(struct smtp_session *session, const char *format, ...)
+{
+	char line[COMMAND_SIZE];
 	va_list arguments;
 	int length;
 
 	va_start(arguments, format);
-	length = vsnprintf(line, sizeof line - 2, format, arguments);
+	length = vsnprintf(line, sizeof line, format, arguments);
 	va_end(arguments);
-	if (length < 0 || length >= (int)sizeof line - 2)
-		return smtp->code = 0;
-	memcpy(line + length, "\r\n", 2);
-	length += 2;
-	if ((smtp->tls != NULL ? SSL_write(smtp->tls, line, length)
-	                       : send(smtp->fd, line, (size_t)length, MSG_NOSIGNAL)) != length)
-		return smtp->code = 0;
-	return read_answer(smtp);
+	if (length < 0 || length > COMMAND_SIZE - 2)
+		return fail(session, "the command is too long");
+	for (int i = 0; i < length; i++) {
+		if ((unsigned char)line[i] < ' ')
+			return fail(session, "the command has a control character");
+	}
+	line[length++] = '\r';
+	line[length++] = '\n';
+	return send_and_read_reply(session, bytes_of(line, (size_t)length));
 }
 
-bool smtp_hello(struct smtp *smtp, const char *name)
+enum smtp_status smtp_hello(struct smtp_session *session, const char *own_name)
 {
-	return smtp->code / 100 == 2 && smtp_command(smtp, "EHLO %s", name) / 100 == 2;
+	enum smtp_status status = smtp_command(session, "EHLO %s", own_name);
+
+	session->offers_starttls = status == SMTP_OK && session->reply.offers_starttls;
+	session->offers_8bitmime = status == SMTP_OK && session->reply.offers_8bitmime;
+	return status;
 }
 
-/* As Postfix has it: of the public key, so that it outlives a new certificate. */
-static bool read_key(struct smtp *smtp)
+enum smtp_status smtp_send_message(struct smtp_session *session, struct bytes message)
 {
-	X509 *certificate = SSL_get1_peer_certificate(smtp->tls);
-	unsigned char *der = NULL;
-	int length = certificate != NULL ? i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &der) : 0;
-	bool good = length > 0 && EVP_Digest(der, (size_t)length, smtp->key, NULL, EVP_sha256(), NULL) == 1;
+	struct writer stuffed = {.max = SIZE_MAX};
+	enum smtp_status status = smtp_command(session, "DATA");
 
-	OPENSSL_free(der);
-	X509_free(certificate);
-	return good;
+	if (status == SMTP_OK)
+		return fail(session, "it doesn't speak SMTP");
+	if (status != SMTP_CONTINUE)
+		return status;
+	for (size_t i = 0; i < message.length; i++) {
+		if (message.data[i] == '.' && (i == 0 || message.data[i - 1] == '\n'))
+			writer_texts(&stuffed, "."); /* RFC 5321 4.5.2 */
+		writer_raw(&stuffed, &message.data[i], 1);
+	}
+	writer_texts(&stuffed, ".\r\n");
+	status = send_and_read_reply(session, writer_bytes(&stuffed));
+	writer_fini(&stuffed);
+	return status;
 }
 
-bool smtp_secure(struct smtp *smtp, const char *name)
+void smtp_close(struct smtp_session *session)
+{
+	struct smtp_reply last = session->reply;
+
+	session->deadline_ms = blocking_now_ms() + QUIT_TIMEOUT_MS;
+	smtp_command(session, "QUIT");
+	SSL_free(session->tls);
+	if (session->socket_fd >= 0)
+		close(session->socket_fd);
+	session->tls = NULL;
+	session->socket_fd = -1;
+	session->is_broken = true;
+	session->reply = last;
+}
+
+/* --- TLS --- */
+
+/*
+ * Some VPNs lose only large packets, so that probes would pass while mail hangs. Padding makes each command
+ * as large as a part of a message. The ClientHello stays small, so that the loss shows after the handshake,
+ * where we can name it; the hybrid groups of OpenSSL 3.5 would make it large.
+ */
+static SSL *create_tls(int socket_fd)
 {
 	char groups[] = "X25519:P-256:P-384:P-521";
-	SSL_CTX *context;
+	SSL_CTX *context = SSL_CTX_new(TLS_client_method());
+	SSL *tls;
 
-	if (!smtp->has_starttls)
-		snprintf(smtp->text, sizeof smtp->text, "it offers no TLS");
-	if (!smtp->has_starttls || smtp_command(smtp, "STARTTLS") != 220)
-		return false;
-	context = SSL_CTX_new(TLS_client_method());
+	MEMORY(context != NULL);
 	SSL_CTX_set_verify(context, SSL_VERIFY_NONE, NULL);
-	/* Each question is as large as a letter. Some VPNs lose large packets only. The first one is small,
-	 * so that this is seen: with the groups that OpenSSL 3.5 adds it wouldn't be. */
-	SSL_CTX_set_block_padding(context, 2048);
+	SSL_CTX_set_block_padding(context, TLS_PADDING);
 	SSL_CTX_set1_groups_list(context, groups);
-	smtp->tls = SSL_new(context);
+	/* Return to us after each record, so that a stream of them without data still meets the deadline. */
+	SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
+	tls = SSL_new(context);
 	SSL_CTX_free(context);
-	SSL_set_fd(smtp->tls, smtp->fd);
-	if (SSL_connect(smtp->tls) != 1 || !read_key(smtp)) {
-		snprintf(smtp->text, sizeof smtp->text, "it has no TLS that works");
-		smtp->code = 0;
-		return false;
-	}
-	if (smtp_command(smtp, "EHLO %s", name) == 0)
-		snprintf(smtp->text, sizeof smtp->text,
-		        "large packets get lost on the way. Perhaps the VPN's MTU is too high");
-	return true;
+	MEMORY(tls != NULL && SSL_set_fd(tls, socket_fd) == 1);
+	return tls;
 }
 
-void smtp_close(struct smtp *smtp)
+/* Hashes the public key, as Postfix does, so that the pin outlives a renewal of the certificate. */
+static bool read_pin(struct smtp_session *session)
 {
-	if (smtp->code != 0)
-		smtp_command(smtp, "QUIT");
-	if (smtp->tls != NULL)
-		SSL_free(smtp->tls);
-	if (smtp->fd >= 0)
-		close(smtp->fd);
-	smtp->fd = -1;
-	smtp->tls = NULL;
+	X509 *certificate = SSL_get0_peer_certificate(session->tls);
+	unsigned char *der = NULL;
+	int length = certificate != NULL ? i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &der) : 0;
+	bool has_pin =
+	        length > 0 && EVP_Digest(der, (size_t)length, session->pin, NULL, EVP_sha256(), NULL) == 1;
+
+	OPENSSL_free(der);
+	return has_pin;
+}
+
+enum smtp_status smtp_starttls(struct smtp_session *session)
+{
+	enum smtp_status status = smtp_command(session, "STARTTLS");
+	int connected;
+
+	if (status != SMTP_OK)
+		return status;
+	/* These bytes would later pass for replies of the verified server (CVE-2011-0411). */
+	if (session->input_length > 0)
+		return fail(session, "it sends plain text after STARTTLS");
+	session->tls = create_tls(session->socket_fd);
+	begin_step(session);
+	do
+		connected = SSL_connect(session->tls);
+	while (connected != 1 && wait_for_tls(session, connected));
+	if (connected != 1 || !read_pin(session))
+		return fail(session, "it has no TLS that works");
+	return SMTP_OK;
 }

@@ -1,36 +1,70 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A client of SMTP that asks and never writes: no command leads to DATA. Blocking; each step takes some
- * seconds at most.
+ * The SMTP client (RFC 5321) of all jobs: probes, alert mail and `--job smtp`.
+ *
+ * Blocking, for worker processes. A server cannot keep us: each step and the whole
+ * session have a deadline, and lines and replies are bounded. TLS authenticates
+ * nothing by itself; the caller compares `pin`.
  */
 #pragma once
 
-#include <stdbool.h>
+#include <openssl/types.h>
 
-#include "proto/wire/card.h"
+#include "agent/jobs/smtp_reply.h"
+#include "proto/settings.h"
 
-enum { SMTP_TEXT = 512 };
-
-struct smtp {
-	int fd;
-	void *tls;            /* SSL *, once STARTTLS was done */
-	int code;             /* of the last answer; 0: there is none any more */
-	char text[SMTP_TEXT]; /* its last line, code included, printable */
-	bool has_starttls;
-	char banner[SMTP_TEXT]; /* the name in the greeting */
-	uint8_t key[PIN_SIZE];  /* SHA-256 of the TLS key that it showed */
+enum {
+	SMTP_PORT = 25,
+	SMTP_LINE_SIZE =
+	        2048, /* RFC 5321 4.5.3.1.5 allows 512 bytes, but replies that quote others are longer */
 };
 
-/* Connects from an address of ours (length 0: any), and reads the greeting. False: nobody answers; text says
- * why. */
-bool smtp_open(struct smtp *smtp, const struct address *from, const struct address *to, uint16_t port);
+/* The first digit of a reply. */
+enum smtp_status {
+	SMTP_FAILED = 0, /* no reply, and the session is over; reply.text says why, in our own words */
+	SMTP_OK = 2,
+	SMTP_CONTINUE = 3,
+	SMTP_TEMPFAIL = 4,
+	SMTP_PERMFAIL = 5,
+};
 
-/* EHLO; then perhaps STARTTLS and EHLO again. False: it was refused, or there is no TLS. What the
- * second EHLO was answered stands in `code`. */
-bool smtp_hello(struct smtp *smtp, const char *name);
-bool smtp_secure(struct smtp *smtp, const char *name);
+struct smtp_session {
+	struct smtp_reply reply;            /* the last one */
+	char banner[DOMAIN_LENGTH_MAX + 1]; /* the host name in the greeting; printable, but not validated */
+	bool offers_starttls, offers_8bitmime;
+	uint8_t pin[PIN_SIZE]; /* after smtp_starttls(): SHA-256 of the server's SubjectPublicKeyInfo */
 
-/* Sends a line and reads the answer: its code. */
-int smtp_command(struct smtp *smtp, const char *format, ...) __attribute__((format(printf, 2, 3)));
+	/* Private. */
+	int socket_fd;
+	SSL *tls;
+	bool is_broken;
+	int64_t deadline_ms, step_deadline_ms;
+	uint8_t input[SMTP_LINE_SIZE];
+	size_t input_length;
+};
 
-void smtp_close(struct smtp *smtp);
+/* Returns our name for EHLO: the host name if it is a domain, else a name under .invalid. */
+struct domain_name smtp_own_name(const struct settings *settings);
+
+/*
+ * Connects from the address `from` (NULL: any) and reads the greeting. The session fails `timeout_ms` from
+ * now at the latest. The caller calls smtp_close() whatever the result.
+ */
+enum smtp_status smtp_open(struct smtp_session *session, const struct address *from,
+        const struct endpoint *to, int64_t timeout_ms);
+
+/* Sends one command and reads the reply. A command with a control character, or too long, fails unsent. */
+enum smtp_status smtp_command(struct smtp_session *session, const char *format, ...)
+        __attribute__((format(printf, 2, 3)));
+
+/* Sends EHLO, and notes the extensions that the server offers. */
+enum smtp_status smtp_hello(struct smtp_session *session, const char *own_name);
+
+/* Sends STARTTLS and does the handshake (RFC 3207). After SMTP_OK `pin` is set, and EHLO is due again. */
+enum smtp_status smtp_starttls(struct smtp_session *session);
+
+/* Sends DATA and `message`, whose lines all end in CRLF. Does the dot-stuffing. Returns the final status. */
+enum smtp_status smtp_send_message(struct smtp_session *session, struct bytes message);
+
+/* Sends QUIT if the session works, and releases it. `reply` stays as it is. */
+void smtp_close(struct smtp_session *session);

@@ -1,299 +1,328 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Questions to mail servers: a relay as a stranger asks it, a member's home, and this machine's own.
+ * The SMTP probes: of a relay from outside (JOB_RELAY_PROBE), of a friend's home over the VPN
+ * (JOB_HOME_PROBE), and of the local MTA (JOB_MTA_PROBE). No probe sends a message.
+ *
+ * Results follow from reply codes, enhanced status codes, host names and keys, never from a server's words.
  */
-#include "agent/jobs/worker.h"
-
-#include <errno.h>
-#include <netdb.h>
 #include <netinet/tcp.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
+#include "agent/jobs/codec.h"
+#include "agent/jobs/mta_driver.h"
 #include "agent/jobs/smtp_client.h"
-#include "agent/jobs/spawn.h"
 #include "agent/net/sockaddr.h"
+#include "proto/context.h"
 
-enum { SMTP_PORT = 25, LET_OUT_PORT = 2587, RANDOM_BYTES = 6 };
+enum {
+	REMOTE_TIMEOUT_MS = 50000,
+	/* The local probe: up to three sessions for pins, one for the greeting, and the driver. */
+	LOCAL_PIN_TIMEOUT_MS = 5000,
+	LOCAL_GREETING_TIMEOUT_MS = 8000,
+	LOCAL_DRIVER_TIMEOUT_MS = 32000,
+	VERIFY_RETRY_S = 3,   /* Postfix's address_verify_poll_delay */
+	OUTBOUND_PORT = 2587, /* where friends submit their own mail (SPEC 8.15) */
+	RANDOM_LOCAL_PART_BYTES = 6,
+};
 
-/* The name with which this machine says hello: its host name, if that has a dot. */
-static void own_name(const struct config *config, char *out, size_t size)
+/* Reserved by RFC 2606, so no relay has a reason to accept mail for it. */
+static const char foreign_domain[] = "example.com";
+
+static void quote_reply(const struct smtp_session *session, char reason[REASON_SIZE])
 {
-	if (gethostname(out, size) != 0 || strchr(out, '.') == NULL)
-		snprintf(out, size, "%s.invalid", config->settings.name);
+	sanitize_text(text_bytes(session->reply.text), reason);
 }
 
-/* A recipient that nobody has. */
-static const char *nobody(void)
-{
-	static char name[2 * RANDOM_BYTES + 8];
-	uint8_t drawn[RANDOM_BYTES];
+/* --- a relay, from outside (SPEC 11) --- */
 
-	randombytes_buf(drawn, sizeof drawn);
-	memcpy(name, "mesh-", 5);
-	sodium_bin2hex(name + 5, sizeof name - 5, drawn, sizeof drawn);
-	return name;
+/* Returns true for X.1.1 (no such mailbox) and X.2.x (mailbox status): the domain itself is accepted. */
+static bool is_about_mailbox(const struct smtp_reply *reply)
+{
+	return reply->has_enhanced_code &&
+	       (reply->subject == SMTP_SUBJECT_MAILBOX ||
+	               (reply->subject == SMTP_SUBJECT_ADDRESSING && reply->detail == 1));
 }
 
-/* What an answer to RCPT means. A relay that asks the home quotes it. */
-static const char *judge(const struct smtp *smtp)
+/* Tries a recipient at `domain` that does not exist. */
+static void try_recipient(struct smtp_session *session, const char *domain, struct rcpt_result *result)
 {
-	static const char *const denied[] = {
-	        "elay access denied", "elay not permitted", "elaying denied", "not relay"};
+	uint8_t random[RANDOM_LOCAL_PART_BYTES];
+	char hex[2 * sizeof random + 1];
+	enum smtp_status status;
 
-	if (smtp->code / 100 == 2)
-		return "accepted";
-	if (smtp->code / 100 == 4)
-		return strstr(smtp->text, "verification in progress") != NULL ? "verified" : "deferred";
-	for (unsigned i = 0; i < sizeof denied / sizeof *denied; i++) {
-		if (strstr(smtp->text, denied[i]) != NULL && strstr(smtp->text, "said:") == NULL)
-			return "rejected";
+	randombytes_buf(random, sizeof random);
+	sodium_bin2hex(hex, sizeof hex, random, sizeof random);
+	status = smtp_command(session, "RCPT TO:<mesh-%s@%s>", hex, domain);
+	/* Postfix answers 4.1.1 both while it asks the home and when the home fails. Only the latter lasts.
+	 */
+	if (status == SMTP_TEMPFAIL && is_about_mailbox(&session->reply)) {
+		sleep(VERIFY_RETRY_S);
+		status = smtp_command(session, "RCPT TO:<mesh-%s@%s>", hex, domain);
 	}
-	return smtp->code / 100 == 5 ? "verified" : "deferred";
+	if (status == SMTP_OK)
+		result->status = RCPT_ACCEPTED;
+	else if (status == SMTP_PERMFAIL)
+		result->status = is_about_mailbox(&session->reply) ? RCPT_VERIFIED : RCPT_REJECTED;
+	else
+		result->status = RCPT_DEFERRED;
+	quote_reply(session, result->reason);
 }
 
-static struct line first_line(const struct job_input *input, struct lines *lines)
+/* Opens a session as an external sender does, up to and including MAIL FROM. */
+static enum smtp_status begin_transaction(
+        struct smtp_session *session, const struct worker *worker, const struct address *address)
 {
-	struct line line = {.count = 0};
+	enum smtp_status status =
+	        smtp_open(session, NULL, &(struct endpoint){*address, SMTP_PORT}, REMOTE_TIMEOUT_MS);
 
-	*lines = lines_of(bytes_of(input->text, input->length));
-	lines_next(lines, &line);
-	return line;
+	if (status == SMTP_OK)
+		status = smtp_hello(session, smtp_own_name(&worker->config->settings).text);
+	if (status == SMTP_OK)
+		status = smtp_command(session, "MAIL FROM:<>");
+	return status;
 }
 
-static bool field_text(const struct line *line, unsigned field, char *out, size_t size)
+/* Finds out whether the server is the relay, whose MTA puts its KEY into this reply (SPEC 11.2). */
+static enum relay_probe_status identify_relay(
+        struct smtp_session *session, const struct relay_probe_request *probe)
 {
-	if (field >= line->count || line->fields[field].length >= size)
+	if (smtp_command(session, "RCPT TO:<mesh-probe@%s>", probe->host) != SMTP_FAILED &&
+	        strstr(session->reply.text, key_text(probe->key).text) != NULL)
+		return RELAY_PROBE_CONFIRMED;
+	if (probe->banner[0] != '\0' && strcmp(probe->banner, session->banner) != 0)
+		return RELAY_PROBE_WRONG_HOST;
+	return RELAY_PROBE_INCONCLUSIVE;
+}
+
+void job_relay_probe(
+        const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct relay_probe_request *probe = &request->relay_probe;
+	struct relay_probe_result *found = &result->relay_probe;
+	struct smtp_session session;
+	enum smtp_status status = begin_transaction(&session, worker, &probe->address);
+
+	if (status == SMTP_OK)
+		found->status = identify_relay(&session, probe);
+	else
+		found->status = status == SMTP_FAILED ? RELAY_PROBE_UNREACHABLE : RELAY_PROBE_INCONCLUSIVE;
+
+	if (found->status == RELAY_PROBE_WRONG_HOST)
+		sanitize_text(text_bytes(session.banner), found->reason);
+	else if (found->status != RELAY_PROBE_CONFIRMED)
+		quote_reply(&session, found->reason);
+
+	/* What another party's server accepts says nothing about this relay. */
+	if (status == SMTP_OK && found->status != RELAY_PROBE_WRONG_HOST) {
+		if (probe->domain[0] != '\0' && session.reply.code != 0)
+			try_recipient(&session, probe->domain, &found->domain);
+		if (probe->check_open_relay && session.reply.code != 0)
+			try_recipient(&session, foreign_domain, &found->foreign);
+	}
+	smtp_close(&session);
+}
+
+/* --- a friend's home, over the VPN (SPEC 9.1) --- */
+
+static bool is_pinned(const struct home *home, const uint8_t pin[PIN_SIZE])
+{
+	for (unsigned i = 0; i < home->pin_count; i++) {
+		if (memcmp(home->pins[i], pin, PIN_SIZE) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Takes a session whose greeting had `status` to the point where the server has shown a pinned key. Otherwise
+ * sets `reason` and returns false.
+ *
+ * Any host in the VPN can answer at this address. So until then nothing that the server sends is final, and
+ * none of its words are passed on, unless the address is our own (`meshctl setup home` probes that).
+ */
+static bool verify_home(struct smtp_session *session, enum smtp_status status,
+        const struct settings *settings, const struct next_hop *next_hop, char reason[REASON_SIZE])
+{
+	bool is_own_address = address_compare(&next_hop->address, &settings->vpn.address) == 0;
+
+	if (status == SMTP_OK)
+		status = smtp_hello(session, smtp_own_name(settings).text);
+	if (status == SMTP_OK && !session->offers_starttls) {
+		snprintf(reason, REASON_SIZE, "it offers no TLS");
 		return false;
-	memcpy(out, line->fields[field].data, line->fields[field].length);
-	out[line->fields[field].length] = '\0';
-	return true;
-}
-
-int job_relay_probe(const struct job_input *input)
-{
-	const struct address anywhere = {.length = 0};
-	char address[ADDRESS_TEXT_BYTES], host[DOMAIN_LENGTH_MAX + 1], key[KEY_TEXT_BYTES],
-	        banner[DOMAIN_LENGTH_MAX + 1] = "-", name[DOMAIN_LENGTH_MAX + 1];
-	struct lines lines;
-	struct line line = first_line(input, &lines);
-	struct address to;
-	struct smtp smtp;
-	bool is_met, is_wrong_host;
-
-	if (!field_text(&line, 0, address, sizeof address) || !field_text(&line, 1, host, sizeof host) ||
-	        !field_text(&line, 2, key, sizeof key) ||
-	        address_parse(address, strlen(address), &to) != RESULT_OK)
-		return 1;
-	field_text(&line, 3, banner, sizeof banner);
-	own_name(&input->config, name, sizeof name);
-	if (!smtp_open(&smtp, &anywhere, &to, SMTP_PORT)) {
-		printf("unreachable %s\n", smtp.text);
-		return 0;
 	}
-	if (!smtp_hello(&smtp, name) || smtp_command(&smtp, "MAIL FROM:<>") / 100 != 2) {
-		printf("%s %s\n", smtp.code == 0 ? "unreachable" : "inconclusive", smtp.text);
-		smtp_close(&smtp);
-		return 0;
-	}
-	smtp_command(&smtp, "RCPT TO:<mesh-probe@%s>", host);
-	is_met = strstr(smtp.text, key) != NULL;
-	is_wrong_host = !is_met && strcmp(banner, "-") != 0 && strcmp(banner, smtp.banner) != 0;
-	if (is_met)
-		puts("confirmed");
-	else if (is_wrong_host)
-		printf("wrong-host %s\n", smtp.banner);
+	if (status == SMTP_OK)
+		status = smtp_starttls(session);
+	if (status == SMTP_OK && is_pinned(&next_hop->home, session->pin))
+		return true;
+
+	if (status == SMTP_OK)
+		snprintf(reason, REASON_SIZE, "it shows another TLS key");
+	else if (status == SMTP_FAILED || is_own_address)
+		quote_reply(session, reason);
 	else
-		printf("inconclusive %s\n", smtp.text);
-	/* What somebody else's server takes says nothing of this relay. */
-	while (!is_wrong_host && smtp.code != 0 && lines_next(&lines, &line)) {
-		char domain[DOMAIN_LENGTH_MAX + 1];
-
-		if (!field_text(&line, 0, domain, sizeof domain))
-			continue;
-		smtp_command(&smtp, "RCPT TO:<%s@%s>", nobody(),
-		        strcmp(domain, "*") == 0 ? "example.com" : domain);
-		printf("%s %s %s\n", strcmp(domain, "*") == 0 ? "foreign" : "domain", judge(&smtp),
-		        smtp.text);
-	}
-	smtp_close(&smtp);
-	return 0;
+		snprintf(reason, REASON_SIZE, "it answers %u before it shows a TLS key", session->reply.code);
+	return false;
 }
 
-/* --- a home ----------------------------------------------------------------------------------------------
- */
-
-int job_home_probe(const struct job_input *input)
+/* Asks a verified home whether it accepts postmaster at `domain`. */
+static void try_postmaster(struct smtp_session *session, const struct settings *settings, const char *domain,
+        struct home_probe_result *found)
 {
-	char name[DOMAIN_LENGTH_MAX + 1], domain[DOMAIN_LENGTH_MAX + 1];
-	struct lines lines;
-	struct line line = first_line(input, &lines);
-	bool is_known = false;
-	struct next_hop next_hop;
-	struct smtp smtp;
+	enum smtp_status status = smtp_hello(session, smtp_own_name(settings).text);
 
-	if (!next_hop_parse(&line, 0, &next_hop) || !field_text(&line, 3, domain, sizeof domain))
-		return 1;
-	own_name(&input->config, name, sizeof name);
-	/* In the VPN it knows us by our address there. */
-	if (!smtp_open(&smtp, &input->config.settings.vpn.address, &next_hop.address, next_hop.home.port)) {
-		printf("unreachable %s\n", smtp.text);
-		return 0;
+	/* This was the first padded command; see create_tls() in smtp_client.c. */
+	if (status == SMTP_FAILED) {
+		found->status = HOME_UNREACHABLE;
+		snprintf(found->reason, sizeof found->reason,
+		        "large packets get lost on the way. Perhaps the VPN's MTU is too high");
+		return;
 	}
-	if (!smtp_hello(&smtp, name)) {
-		printf("%s %s\n", smtp.code / 100 == 5 ? "rejected" : "deferred", smtp.text);
-	} else if (!smtp_secure(&smtp, name)) {
-		printf("wrong-key %s\n", smtp.text);
+	if (status == SMTP_OK)
+		status = smtp_command(session, "MAIL FROM:<>");
+	if (status == SMTP_OK)
+		status = smtp_command(session, "RCPT TO:<postmaster@%s>", domain);
+	if (status == SMTP_OK) {
+		found->status = HOME_GOOD;
+		return;
+	}
+	if (status == SMTP_FAILED)
+		found->status = HOME_UNREACHABLE;
+	else
+		found->status = status == SMTP_PERMFAIL ? HOME_REFUSED : HOME_TEMPFAIL;
+	quote_reply(session, found->reason);
+}
+
+void job_home_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct settings *settings = &worker->config->settings;
+	const struct next_hop *next_hop = &request->home_probe.next_hop;
+	const struct endpoint endpoint = {next_hop->address, next_hop->home.port};
+	struct home_probe_result *found = &result->home_probe;
+	struct smtp_session session;
+	/* From our VPN address, as the MTA's deliveries come. */
+	enum smtp_status status = smtp_open(&session, &settings->vpn.address, &endpoint, REMOTE_TIMEOUT_MS);
+
+	if (status == SMTP_FAILED) {
+		found->status = HOME_UNREACHABLE;
+		quote_reply(&session, found->reason);
+	} else if (verify_home(&session, status, settings, next_hop, found->reason)) {
+		try_postmaster(&session, settings, request->home_probe.domain, found);
 	} else {
-		for (unsigned i = 0; i < next_hop.home.pin_count; i++)
-			is_known |= memcmp(next_hop.home.pins[i], smtp.key, PIN_SIZE) == 0;
-		if (!is_known)
-			puts("wrong-key it shows another TLS key");
-		else if (smtp.code / 100 == 2 && smtp_command(&smtp, "MAIL FROM:<>") / 100 == 2 &&
-		         smtp_command(&smtp, "RCPT TO:<postmaster@%s>", domain) / 100 == 2)
-			puts("ok");
-		else
-			printf("%s %s\n",
-			        smtp.code == 0         ? "unreachable"
-			        : smtp.code / 100 == 5 ? "rejected"
-			                               : "deferred",
-			        smtp.text);
+		found->status = HOME_WRONG_KEY;
 	}
-	smtp_close(&smtp);
-	return 0;
+	smtp_close(&session);
 }
 
-/* --- this machine's own ----------------------------------------------------------------------------------
+/* --- the local MTA --- */
+
+struct listeners {
+	unsigned all, of_root;
+};
+
+/* Counts the sockets that listen at `port` in a table of proc_net(5). */
+static void count_listeners(const char *table, uint16_t port, struct listeners *listeners)
+{
+	FILE *file = fopen(table, "re");
+	char line[512], local_port[8], state[4], user[16];
+
+	if (file == NULL)
+		return;
+	while (fgets(line, sizeof line, file) != NULL) {
+		/* sl local_address:port rem_address st tx_queue:rx_queue tr:when retrnsmt uid */
+		if (sscanf(line, " %*[0-9]: %*[0-9A-F]:%4s %*s %2s %*s %*s %*s %15s", local_port, state,
+		            user) != 3)
+			continue;
+		if (strtoul(state, NULL, 16) != TCP_LISTEN)
+			break; /* listeners come first, and a busy server has thousands of other sockets */
+		if (strtoul(local_port, NULL, 16) != port)
+			continue;
+		listeners->all++;
+		listeners->of_root += strcmp(user, "0") == 0;
+	}
+	fclose(file);
+}
+
+/* Any local user can listen at a high port. We would put that user's key into our card, and get no mail. */
+static bool is_owned_by_root(uint16_t port)
+{
+	struct listeners listeners = {.all = 0};
+
+	count_listeners("/proc/self/net/tcp", port, &listeners);
+	count_listeners("/proc/self/net/tcp6", port, &listeners);
+	return listeners.all > 0 && listeners.of_root == listeners.all;
+}
+
+/* Adds the pin of the TLS key at this port of our VPN address, if new. Returns false if no MTA greets there.
  */
-
-/* Which TLS key is shown at this port? That of before isn't told again. False: nobody answers there. */
-static bool put_key(const struct address *vpn, unsigned port, const char *name, uint8_t before[PIN_SIZE])
+static bool add_pin(const struct settings *settings, uint16_t port, struct mta_probe_result *found)
 {
-	char hex[2 * PIN_SIZE + 1];
-	struct smtp smtp;
-	bool is_there = smtp_open(&smtp, vpn, vpn, (uint16_t)port);
+	const struct address *vpn = &settings->vpn.address;
+	struct smtp_session session;
+	enum smtp_status greeting =
+	        smtp_open(&session, vpn, &(struct endpoint){*vpn, port}, LOCAL_PIN_TIMEOUT_MS);
+	bool has_pin = greeting == SMTP_OK && smtp_hello(&session, smtp_own_name(settings).text) == SMTP_OK &&
+	               session.offers_starttls && smtp_starttls(&session) == SMTP_OK;
+	bool is_known = found->pin_count > 0 && memcmp(found->pins[0], session.pin, PIN_SIZE) == 0;
 
-	if (is_there && smtp_hello(&smtp, name) && smtp_secure(&smtp, name) &&
-	        memcmp(smtp.key, before, PIN_SIZE) != 0) {
-		printf("pin %s\n", sodium_bin2hex(hex, sizeof hex, smtp.key, sizeof smtp.key));
-		memcpy(before, smtp.key, PIN_SIZE);
+	if (has_pin && !is_known && found->pin_count < sizeof found->pins / sizeof *found->pins)
+		memcpy(found->pins[found->pin_count++], session.pin, PIN_SIZE);
+	smtp_close(&session);
+	return greeting != SMTP_FAILED;
+}
+
+static void find_port_and_pins(const struct config *config, struct mta_probe_result *found)
+{
+	const struct settings *settings = &config->settings;
+
+	found->port = config->ingress_port;
+	if (found->port == 0 || !is_owned_by_root(found->port) || !add_pin(settings, found->port, found)) {
+		found->port = SMTP_PORT;
+		add_pin(settings, found->port, found);
 	}
-	smtp_close(&smtp);
-	return is_there;
+	if (settings->outbound_limit > 0 && is_owned_by_root(OUTBOUND_PORT))
+		add_pin(settings, OUTBOUND_PORT, found);
 }
 
-/* Any user of this machine can listen at a high port, and would get all its mail. The ports of a mail server
- * are root's. */
-static bool is_roots(uint16_t port)
+static void find_local_domains(
+        const struct worker *worker, const struct job_request *request, struct mta_probe_result *found)
 {
-	static const char *const lists[] = {"/proc/self/net/tcp", "/proc/self/net/tcp6"};
-	unsigned local, state, user, found = 0, roots = 0;
-	char line[512];
+	char *input = codec_encode_request(request);
+	struct process_result driver;
 
-	for (unsigned i = 0; i < 2; i++) {
-		FILE *list = fopen(lists[i], "re");
-
-		while (list != NULL && fgets(line, sizeof line, list) != NULL) {
-			if (sscanf(line, " %*u: %*[0-9A-F]:%x %*[0-9A-F]:%*x %x %*x:%*x %*x:%*x %*x %u",
-			            &local, &state, &user) != 3)
-				continue;
-			if (state != TCP_LISTEN)
-				break; /* those that listen come first, and a busy server has thousands of
-				          others */
-			found += local == port;
-			roots += local == port && user == 0;
-		}
-		if (list != NULL)
-			fclose(list);
+	if (!mta_driver_run(
+	            worker, codec_local_domains_verb, text_bytes(input), LOCAL_DRIVER_TIMEOUT_MS, &driver)) {
+		found->driver_failed = true;
+		sanitize_text(text_bytes(driver.message), found->driver_reason);
+	} else if (!codec_decode_local_domains(
+	                   bytes_of(driver.output, driver.output_length), &found->local)) {
+		found->driver_failed = true;
+		snprintf(
+		        found->driver_reason, REASON_SIZE, "the driver's list of local domains is malformed");
 	}
-	return found > 0 && roots == found;
+	free(driver.output);
+	free(input);
 }
 
-/* Is it there? Its script tells the port for friends, and which of the names are its own. That may fail
- * because it is down. */
-int job_mta_probe(const struct job_input *input)
+void job_mta_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
-	const struct address *vpn = &input->config.settings.vpn.address;
-	char name[DOMAIN_LENGTH_MAX + 1];
-	uint16_t ingress_port = input->config.ingress_port;
-	uint8_t key[PIN_SIZE] = {0};
-	struct smtp smtp;
-	bool is_up = smtp_open(&smtp, vpn, vpn, SMTP_PORT);
+	const struct address *vpn = &worker->config->settings.vpn.address;
+	struct mta_probe_result *found = &result->mta_probe;
+	struct smtp_session session;
 
-	if (is_up)
-		puts("up");
-	else
-		printf("down %s: %s\n", endpoint_text(vpn, SMTP_PORT).text, smtp.text);
-	fflush(stdout);
-	smtp_close(&smtp);
-	if (job_mail(input, "local") != 0)
-		return 0;
-	if (!is_up)
-		return 0;
-	if (domain_check(smtp.banner, strlen(smtp.banner)) == RESULT_OK)
-		printf("banner %s\n", smtp.banner);
-	own_name(&input->config, name, sizeof name);
-	if (ingress_port == 0 || !is_roots(ingress_port) || !put_key(vpn, ingress_port, name, key)) {
-		ingress_port = SMTP_PORT;
-		put_key(vpn, ingress_port, name, key);
-	}
-	printf("port %u\n", ingress_port);
-	/* Where friends bring their own mail it may be another one. */
-	if (input->config.settings.outbound_limit > 0 && is_roots(LET_OUT_PORT))
-		put_key(vpn, LET_OUT_PORT, name, key);
-	return 0;
-}
-
-/* --- a mail to this node's operator ----------------------------------------------------------------------
- */
-
-static bool mail_by(const char *host, const char *to, const char *text)
-{
-	char endpoint[DOMAIN_LENGTH_MAX + 16];
-	const char *arguments[] = {"/usr/bin/curl", "--silent", "--show-error", "--max-time", "20", "--ssl",
-	        "--insecure", "--mail-from", "", "--mail-rcpt", to, "--upload-file", "-", endpoint, NULL};
-	struct run_output output;
-	bool good;
-
-	snprintf(endpoint, sizeof endpoint, "smtp://%s:25", host);
-	run_program(arguments, text_bytes(text), 30000, &output);
-	good = output.status == 0;
-	if (!good)
-		printf("%s: %.100s\n", host, output.reason);
-	run_fini(&output);
-	return good;
-}
-
-/* ADDRESS, then the subject, then the text. By this machine's own mail server; if that doesn't take it,
- * straight there. */
-int job_alarm(const struct job_input *input)
-{
-	char to[MAIL_ADDRESS_MAX + 1], name[DOMAIN_LENGTH_MAX + 1],
-	        hosts[EXCHANGERS_MAX][DOMAIN_LENGTH_MAX + 1], *mail;
-	const char *subject = strchr(input->text, '\n'), *at;
-	char encoded[1024];
-	unsigned count;
-	bool good;
-
-	if (subject == NULL || (size_t)(subject - input->text) >= sizeof to)
-		return 1;
-	snprintf(to, sizeof to, "%.*s", (int)(subject++ - input->text), input->text);
-	at = strchr(to, '@');
-	own_name(&input->config, name, sizeof name);
-	sodium_bin2base64(encoded, sizeof encoded, (const unsigned char *)subject,
-	        strcspn(subject, "\n") < 500 ? strcspn(subject, "\n") : 500, sodium_base64_VARIANT_ORIGINAL);
-	if (at == NULL || asprintf(&mail,
-	                          "From: meshd <meshd@%s>\r\nTo: %s\r\nSubject: "
-	                          "=?utf-8?B?%s?=\r\nAuto-Submitted: auto-generated\r\n"
-	                          "MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\n\r\n%s",
-	                          name, to, encoded, subject + strcspn(subject, "\n")) < 0)
-		return 1;
-	good = mail_by("127.0.0.1", to, mail);
-	count = good ? 0 : dns_exchangers(&input->config, at + 1, hosts);
-	for (unsigned i = 0; i < count && !good; i++)
-		good = mail_by(hosts[i], to, mail);
-	free(mail);
-	return good ? 0 : 1;
+	found->is_up = smtp_open(&session, vpn, &(struct endpoint){*vpn, SMTP_PORT},
+	                       LOCAL_GREETING_TIMEOUT_MS) != SMTP_FAILED;
+	smtp_close(&session);
+	if (!found->is_up)
+		snprintf(found->reason, sizeof found->reason, "%s: %.120s",
+		        endpoint_text(vpn, SMTP_PORT).text, session.reply.text);
+	find_local_domains(worker, request, found);
+	if (!found->is_up || found->driver_failed)
+		return;
+	if (domain_check(session.banner, strlen(session.banner)) == RESULT_OK)
+		memcpy(found->banner, session.banner, sizeof found->banner);
+	find_port_and_pins(worker->config, found);
 }

@@ -2,90 +2,133 @@
 #include "agent/jobs/worker.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "agent/jobs/pool.h"
-#include "agent/jobs/spawn.h"
+#include "agent/jobs/codec.h"
+#include "agent/jobs/mta_driver.h"
+#include "agent/jobs/script_tools.h"
 #include "agent/state_restore.h"
-#include "proto/util/alloc.h"
-#include "proto/util/say.h"
 
-struct path share_path(const char *name)
-{
-	const char *share = getenv("MESHD_SHARE");
-
-	return path_join(share != NULL ? share : MESHD_SHARE, name);
-}
-
-/* The script prints its answer; what it complains of are the words of the failure. */
-int job_mail(const struct job_input *input, const char *word)
-{
-	char script[sizeof(struct path)], key[KEY_TEXT_BYTES + 8] = "-", port[16];
-	const struct settings *settings = &input->config.settings;
-	struct run_output output;
-	struct address_text vpn = address_text(&settings->vpn.address);
-	const char *arguments[] = {
-	        script, word, input->paths.var, input->paths.etc, vpn.text, port, key, NULL};
-
-	snprintf(script, sizeof script, "%s", share_path(mta_names[input->config.mta]).text);
-	snprintf(port, sizeof port, "%u", input->config.ingress_port);
-	run_program(arguments, bytes_of(input->text, input->length), 55000, &output);
-	if (output.status != 0)
-		printf("%s%s\n", strcmp(word, "local") == 0 ? "driver-failed " : "", output.reason);
-	else
-		fwrite(output.text, 1, output.length, stdout);
-	run_fini(&output);
-	return output.status != 0;
-}
-
-static const struct {
-	const char *name;
-	int (*run)(const struct job_input *input);
-} table[] = {
-        {"mx-lookup", job_mx_lookup},
-        {"delegation", job_delegation},
-        {"soa-serial", job_serial},
-        {"txt-lookup", job_texts},
-        {"relay-probe", job_relay_probe},
-        {"home-probe", job_home_probe},
-        {"mta-probe", job_mta_probe},
-        {"alarm", job_alarm},
+/* A job without an entry belongs to the MTA driver. */
+static job_fn *const jobs[JOBS] = {
+        [JOB_MX_LOOKUP] = job_mx_lookup,
+        [JOB_RELAY_PROBE] = job_relay_probe,
+        [JOB_HOME_PROBE] = job_home_probe,
+        [JOB_MTA_PROBE] = job_mta_probe,
+        [JOB_DELEGATION] = job_delegation,
+        [JOB_SOA_SERIAL] = job_soa_serial,
+        [JOB_ALERT_MAIL] = job_alert_mail,
 };
 
-static void read_input(struct job_input *input)
+static int fail(const char *message)
 {
-	size_t capacity = 0;
-	ssize_t got;
-
-	do {
-		buffer_reserve(&input->text, &capacity, input->length + 65536 + 1);
-		got = read(STDIN_FILENO, input->text + input->length, 65536);
-		input->length += got > 0 ? (size_t)got : 0;
-	} while (got > 0 || (got < 0 && errno == EINTR));
-	input->text[input->length] = '\0';
+	fprintf(stderr, "%s\n", message);
+	return EXIT_FAILURE;
 }
 
-int job_run(const struct paths *paths, const char *name)
+static int print_output(struct bytes output)
 {
-	static struct job_input input;
-	struct config_error fault, older;
+	if (fwrite(output.data, 1, output.length, stdout) != output.length || fflush(stdout) != 0)
+		return fail(strerror(errno));
+	return EXIT_SUCCESS;
+}
 
-	input.paths = *paths;
-	if (strcmp(name, "keep") == 0)
+/* The driver speaks the codec's formats itself. Its lines pass through, and the daemon validates them. */
+static int run_driver_job(const struct worker *worker, enum job type, struct bytes input)
+{
+	struct process_result result;
+	int status;
+
+	if (mta_driver_run(worker, codec_job_name(type), input, MTA_DRIVER_TIMEOUT_MS, &result))
+		status = print_output(bytes_of(result.output, result.output_length));
+	else
+		status = fail(result.message);
+	free(result.output);
+	return status;
+}
+
+static int run_typed_job(const struct worker *worker, enum job type, struct bytes input)
+{
+	struct job_request request = {.type = type};
+	struct job_result result = {.type = type};
+	int status;
+
+	if (codec_decode_request(input, &request))
+		jobs[type](worker, &request, &result);
+	else
+		job_result_fail(&result, JOB_ERROR_FAILED, text_bytes("malformed request"));
+	if (result.error == JOB_OK) {
+		char *output = codec_encode_result(&result);
+
+		status = print_output(text_bytes(output));
+		free(output);
+	} else {
+		status = fail(result.reason);
+	}
+	job_request_fini(&request);
+	job_result_fini(&result);
+	return status;
+}
+
+static bool read_input(struct writer *input)
+{
+	char buffer[65536];
+	size_t length;
+
+	while ((length = fread(buffer, 1, sizeof buffer, stdin)) > 0)
+		writer_raw(input, buffer, length);
+	return !ferror(stdin) && input->error == RESULT_OK;
+}
+
+static int run_job(const struct worker *worker, const char *name)
+{
+	script_tool_fn *tool = script_tool_find(name);
+	struct writer input = {.max = PROCESS_OUTPUT_MAX};
+	enum job type = JOBS;
+	int status;
+
+	if (tool == NULL && !codec_find_job(name, &type))
+		return fail("no such job");
+	if (!read_input(&input))
+		status = fail("cannot read the request");
+	else if (tool != NULL)
+		status = tool(worker, writer_bytes(&input));
+	else if (jobs[type] != NULL)
+		status = run_typed_job(worker, type, writer_bytes(&input));
+	else
+		status = run_driver_job(worker, type, writer_bytes(&input));
+	writer_fini(&input);
+	return status;
+}
+
+/* Loads the configuration, or the last good copy, with which the daemon goes on after a bad edit. */
+static bool load_config(const struct paths *paths, struct config *config)
+{
+	struct config_error error, error_in_copy;
+
+	if (config_load(paths->etc, NULL, config, &error) == RESULT_OK)
+		return true;
+	config_fini(config);
+	if (config_load(paths->last, NULL, config, &error_in_copy) == RESULT_OK)
+		return true;
+	fail(config_error_text(paths, &error).text);
+	return false;
+}
+
+int worker_main(const struct paths *paths, const char *name)
+{
+	struct config config;
+	int status = EXIT_FAILURE;
+
+	/* LMDB opens the daemon's state DB without O_CLOEXEC. */
+	closefrom(STDERR_FILENO + 1);
+	if (strcmp(name, state_dump_job) == 0)
 		return state_dump(paths);
-	read_input(&input);
-	if (config_load(paths->etc, NULL, &input.config, &fault) != RESULT_OK &&
-	        config_load(paths->last, NULL, &input.config, &older) != RESULT_OK) {
-		puts(config_error_text(paths, &fault).text);
-		return 1;
+	if (load_config(paths, &config)) {
+		status = run_job(&(struct worker){.paths = paths, .config = &config}, name);
 	}
-	if (input.config.language[0] != '\0')
-		tongue_choose(input.config.language);
-	for (unsigned i = 0; i < sizeof table / sizeof *table; i++) {
-		if (strcmp(table[i].name, name) == 0)
-			return table[i].run(&input);
-	}
-	return job_mail(&input, name);
+	config_fini(&config);
+	return status;
 }

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+const struct address loopback_address = {.length = ADDRESS_V4_BYTES, .bytes = {127, 0, 0, 1}};
+
 void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out)
 {
 	struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(port)};
@@ -19,15 +21,6 @@ void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_s
 		memcpy(&v6.sin6_addr, address->bytes, ADDRESS_V6_BYTES);
 		memcpy(out, &v6, sizeof v6);
 	}
-}
-
-struct endpoint_text endpoint_text(const struct address *address, unsigned port)
-{
-	struct endpoint_text endpoint;
-
-	snprintf(endpoint.text, sizeof endpoint.text,
-	        address->length == ADDRESS_V6_BYTES ? "[%s]:%u" : "%s:%u", address_text(address).text, port);
-	return endpoint;
 }
 
 enum result sockaddr_address(const struct sockaddr_storage *from, struct address *address, uint16_t *port)
@@ -47,75 +40,67 @@ enum result sockaddr_address(const struct sockaddr_storage *from, struct address
 	return address_decode((const uint8_t *)&v6.sin6_addr, ADDRESS_V6_BYTES, address);
 }
 
-bool sockaddr_is_here(const struct address *address)
+struct endpoint_text endpoint_text(const struct address *address, uint16_t port)
 {
-	struct sockaddr_storage storage;
-	bool is_here;
-	int fd;
+	struct endpoint_text endpoint;
 
-	sockaddr_of(address, 0, &storage);
-	fd = socket(storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (fd < 0)
-		return errno == EMFILE || errno == ENFILE; /* nothing is known: it stays */
-	is_here = bind(fd, (struct sockaddr *)&storage, sizeof storage) == 0;
-	close(fd);
-	return is_here;
+	snprintf(endpoint.text, sizeof endpoint.text,
+	        address->length == ADDRESS_V6_BYTES ? "[%s]:%u" : "%s:%u", address_text(address).text, port);
+	return endpoint;
+}
+
+bool sockaddr_is_local(const struct address *address)
+{
+	struct sockaddr_storage local;
+	bool can_bind;
+	int socket_fd;
+
+	sockaddr_of(address, 0, &local);
+	socket_fd = socket(local.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (socket_fd < 0)
+		return errno == EMFILE || errno == ENFILE;
+	can_bind = bind(socket_fd, (struct sockaddr *)&local, sizeof local) == 0;
+	close(socket_fd);
+	return can_bind;
 }
 
 struct address sockaddr_source(const struct address *to)
 {
 	struct address source = {.length = 0};
-	struct sockaddr_storage endpoint, own;
-	socklen_t length = sizeof own;
+	struct sockaddr_storage remote, local = {.ss_family = AF_UNSPEC};
+	socklen_t length = sizeof local;
 	uint16_t port;
-	int fd;
+	int socket_fd;
 
-	sockaddr_of(to, 1, &endpoint);
-	fd = socket(endpoint.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0 || connect(fd, (struct sockaddr *)&endpoint, sizeof endpoint) != 0 ||
-	        getsockname(fd, (struct sockaddr *)&own, &length) != 0 ||
-	        sockaddr_address(&own, &source, &port) != RESULT_OK)
+	/* Connecting a datagram socket only selects the route; any port but 0 will do. */
+	sockaddr_of(to, 1, &remote);
+	socket_fd = socket(remote.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (socket_fd < 0)
+		return source;
+	if (connect(socket_fd, (struct sockaddr *)&remote, sizeof remote) != 0 ||
+	        getsockname(socket_fd, (struct sockaddr *)&local, &length) != 0 ||
+	        sockaddr_address(&local, &source, &port) != RESULT_OK)
 		source.length = 0;
-	if (fd >= 0)
-		close(fd);
+	close(socket_fd);
 	return source;
 }
 
 const char *sockaddr_error(int error)
 {
+	const char *description;
+
 	switch (error) {
 	case ECONNREFUSED:
 		return "nothing listens there";
-	case EAGAIN:
-	case EINPROGRESS:
 	case ETIMEDOUT:
 		return "no answer";
 	case EHOSTUNREACH:
 	case ENETUNREACH:
-		return "no way leads there";
+		return "no route to it";
 	case EADDRNOTAVAIL:
 		return "this machine's address in the VPN is missing";
 	default:
-		return strerror(error);
+		description = strerrordesc_np(error);
+		return description != NULL ? description : "unknown error";
 	}
-}
-
-int sockaddr_connect(const struct address *from, const struct address *to, uint16_t port, time_t timeout_s)
-{
-	const struct timeval timeout = {timeout_s, 0};
-	struct sockaddr_storage own, endpoint;
-	int fd;
-
-	sockaddr_of(from, 0, &own);
-	sockaddr_of(to, port, &endpoint);
-	fd = socket(endpoint.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (fd < 0)
-		return -1;
-	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout); /* it holds for connect(), too */
-	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
-	if ((from->length == 0 || bind(fd, (struct sockaddr *)&own, sizeof own) == 0) &&
-	        connect(fd, (struct sockaddr *)&endpoint, sizeof endpoint) == 0)
-		return fd;
-	close(fd);
-	return -1;
 }

@@ -1,36 +1,35 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Between struct address and the socket addresses of the system.
+ * Conversions between struct address and the kernel's socket addresses, and two
+ * questions to the kernel about this machine's addresses. Nothing here blocks.
  */
 #pragma once
 
 #include <netinet/in.h>
 #include <sys/socket.h>
-#include <time.h>
 
 #include "proto/types/address.h"
 
+extern const struct address loopback_address; /* 127.0.0.1 */
+
+/* Converts an address and a port (in host byte order) to a socket address. */
 void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out);
 
-/* "10.66.0.21:25", "[fd66::21]:25". */
-struct endpoint_text {
-	char text[ADDRESS_TEXT_BYTES + 16];
-};
-struct endpoint_text endpoint_text(const struct address *address, unsigned port);
-
-/* RESULT_MALFORMED: of another family. */
+/* Converts back. Returns RESULT_MALFORMED for another family, or for an IPv4-mapped address. */
 enum result sockaddr_address(const struct sockaddr_storage *from, struct address *address, uint16_t *port);
 
-/* Whether this machine has the address now, so that it can be bound. */
-bool sockaddr_is_here(const struct address *address);
+struct endpoint_text {
+	char text[ADDRESS_TEXT_BYTES + sizeof "[]:65535"];
+};
 
-/* From which address of this machine the way to that one begins; length 0: there is no way. Nothing is sent.
- */
+/* Returns "10.66.0.21:25" or "[fd66::21]:25". */
+struct endpoint_text endpoint_text(const struct address *address, uint16_t port);
+
+/* Returns true if `address` is assigned to this machine, or if we lack a descriptor to find out. */
+bool sockaddr_is_local(const struct address *address);
+
+/* Returns the source address of the route to `to`; length 0 if there is no route. Sends nothing. */
 struct address sockaddr_source(const struct address *to);
 
-/* What an errno of a connection means, for people. */
+/* Describes the errno of a connection in English. Static storage; thread-safe. */
 const char *sockaddr_error(int error);
-
-/* A TCP connection, for whoever may block: each step takes timeout_s at most. from: length 0 is any address
- * of ours. -1: there is none. */
-int sockaddr_connect(const struct address *from, const struct address *to, uint16_t port, time_t timeout_s);

@@ -1,550 +1,509 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/net/xfr_server.h"
 
-#include <ldns/ldns.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
-#include "agent/jobs/pool.h"
 #include "agent/net/sockaddr.h"
+#include "agent/net/xfr_response.h"
 #include "proto/util/alloc.h"
-#include "proto/util/lines.h"
+#include "proto/util/assert.h"
 
 enum {
-	MESSAGE_RECORDS = 200, /* of a transfer: well below 64 KiB */
-	QUERY_MAX = 512,
-	NOTIFY_MS = 2000,
-	NOTIFY_TRIES = 5,   /* in a row, then each fifth time, */
-	NOTIFY_RARELY = 30, /* and once a minute when the zone is served */
-	CLIENT_MS = 30000,
-	TTL_S = 60,
+	/* Any local user can connect. The bound keeps most of our 1024 descriptors for peers and jobs. */
+	CONNECTIONS_MAX = 64,
+	CONNECTION_TIMEOUT_MS = 30000, /* for a query and its response */
+	QUERY_SIZE_MAX = 1232,
+	LENGTH_PREFIX_SIZE = 2,
+
+	/* The secondary's serial is checked at each of the first ticks after a change, then at every fifth,
+	 * and once a minute when it is current. */
+	TICK_MS = 2000,
+	EAGER_TICKS = 5,
+	MINUTE_TICKS = 60000 / TICK_MS,
+
+	SECONDARY_PORT = 53,
+	SOA_TTL_S = 60, /* also the negative TTL */
+	SOA_REFRESH_S = 60,
+	SOA_RETRY_S = 30,
+	SOA_EXPIRE_S = 28 * 24 * 3600, /* for so long the secondary serves its copy without us */
 };
 
-/* A zone as it is given. */
-struct given {
-	struct xfr_server *xfr_server;
-	char name[DOMAIN_LENGTH_MAX + 1];
-	ldns_rr *soa;
-	ldns_rr_list *records;
+struct served_zone {
+	struct xfr_server *server;
+	char name[DOMAIN_LENGTH_MAX + 1]; /* "": the slot is free */
+	struct xfr_zone current;
 	uint32_t serial;
-	bool is_served; /* by the name server */
-	unsigned tries; /* since that has changed */
-	/* What waits for the serial that the name server has. */
-	uint64_t id;
-	uint8_t *next;
+	bool is_in_sync; /* the secondary serves `serial` */
+	unsigned ticks;  /* since is_in_sync changed */
+	bool is_polling; /* a routine JOB_SOA_SERIAL is in flight */
+
+	/* New records, which wait until the secondary's serial is known; NULL: none. */
+	ldns_rr_list *next_records;
+	uint64_t next_id;
+};
+
+struct connection {
+	struct xfr_server *server;
+	uv_tcp_t tcp;
+	uv_timer_t timer;
+	unsigned open_handles;
+	uint8_t input[LENGTH_PREFIX_SIZE + QUERY_SIZE_MAX];
+	size_t input_length;
+	uv_write_t write;
+	struct writer response; /* empty unless it is being sent */
 };
 
 struct xfr_server {
-	struct agent *agent;
+	struct job_pool *jobs;
+	const struct settings *settings;
+	struct xfr_callbacks callbacks;
 	uv_udp_t udp;
-	uv_tcp_t tcp;
-	uv_timer_t timer; /* asks whether the zones are served */
-	struct given zones[POOLS_MAX];
-	int open;
+	uv_tcp_t listener;
+	uv_timer_t timer;
+	unsigned open_handles;
+	struct served_zone zones[POOLS_MAX];
+	struct connection *connections[CONNECTIONS_MAX]; /* oldest first */
+	unsigned connection_count;
+	uint8_t datagram[QUERY_SIZE_MAX];
 };
 
-static struct given *find(struct xfr_server *xfr_server, const char *name)
+static void respond(const struct xfr_server *server, struct writer *out, struct bytes query, bool is_tcp)
 {
-	for (unsigned i = 0; i < POOLS_MAX; i++) {
-		if (strcmp(xfr_server->zones[i].name, name) == 0)
-			return &xfr_server->zones[i];
-	}
-	return NULL;
+	const struct xfr_zone *zones[POOLS_MAX];
+
+	for (unsigned i = 0; i < POOLS_MAX; i++)
+		zones[i] = &server->zones[i].current;
+	*out = (struct writer){.max = SIZE_MAX};
+	xfr_respond(out, zones, POOLS_MAX, query, is_tcp);
 }
 
-/* --- answers ---------------------------------------------------------------------------------------------
- */
+/* --- UDP --- */
 
-static struct given *asked_for(struct xfr_server *xfr_server, const ldns_pkt *query, ldns_rr **question)
+/* Sends at once or not at all, so that no queue can grow. Whoever misses a datagram asks again. */
+static void send_datagram(struct xfr_server *server, const struct writer *message, const struct sockaddr *to)
 {
-	char *name;
-	struct given *zone;
+	uv_buf_t buffer = uv_buf_init((char *)message->data, (unsigned)message->length);
 
-	*question = ldns_rr_list_rr_count(ldns_pkt_question(query)) == 1
-	                    ? ldns_rr_list_rr(ldns_pkt_question(query), 0)
-	                    : NULL;
-	if (*question == NULL)
-		return NULL;
-	name = ldns_rdf2str(ldns_rr_owner(*question));
-	if (name != NULL && name[0] != '\0' && name[strlen(name) - 1] == '.')
-		name[strlen(name) - 1] = '\0';
-	for (char *at = name; at != NULL && *at != '\0'; at++)
-		*at = *at >= 'A' && *at <= 'Z' ? (char)(*at + 32) : *at;
-	zone = name != NULL && name[0] != '\0' ? find(xfr_server, name) : NULL;
-	free(name);
-	return zone != NULL && zone->soa != NULL ? zone : NULL;
+	if (message->length > 0)
+		uv_udp_try_send(&server->udp, &buffer, 1, to);
 }
 
-/* One message with these of the records, in wire form behind its length; the caller frees it. */
-static uint8_t *render(const ldns_pkt *query, const ldns_rr *question, ldns_pkt_rcode rcode,
-        const ldns_rr *first, const ldns_rr_list *records, size_t from, size_t count, const ldns_rr *last,
-        size_t *length)
+static void provide_datagram_buffer(uv_handle_t *handle, size_t suggested_size, uv_buf_t *buffer)
 {
-	ldns_pkt *answer = ldns_pkt_new();
-	uint8_t *wire = NULL, *framed;
+	struct xfr_server *server = handle->data;
 
-	ldns_pkt_set_id(answer, ldns_pkt_id(query));
-	ldns_pkt_set_qr(answer, true);
-	ldns_pkt_set_aa(answer, rcode == LDNS_RCODE_NOERROR);
-	ldns_pkt_set_rcode(answer, (uint8_t)rcode);
-	if (question != NULL)
-		ldns_pkt_push_rr(answer, LDNS_SECTION_QUESTION, ldns_rr_clone(question));
-	if (first != NULL)
-		ldns_pkt_push_rr(answer, LDNS_SECTION_ANSWER, ldns_rr_clone(first));
-	for (size_t i = from; i < from + count; i++)
-		ldns_pkt_push_rr(answer, LDNS_SECTION_ANSWER, ldns_rr_clone(ldns_rr_list_rr(records, i)));
-	if (last != NULL)
-		ldns_pkt_push_rr(answer, LDNS_SECTION_ANSWER, ldns_rr_clone(last));
-	*length = 0;
-	ldns_pkt2wire(&wire, answer, length);
-	ldns_pkt_free(answer);
-	framed = allocate(1, *length + 2);
-	framed[0] = (uint8_t)(*length >> 8);
-	framed[1] = (uint8_t)*length;
-	if (*length > 0)
-		memcpy(framed + 2, wire, *length);
-	free(wire);
-	return framed;
-}
-
-/* All messages of the answer to one query, one after the other. `is_udp`: one, without its length. */
-static uint8_t *answer(
-        struct xfr_server *xfr_server, const uint8_t *wire, size_t wire_length, bool is_udp, size_t *length)
-{
-	ldns_pkt *query = NULL;
-	ldns_rr *question;
-	struct given *zone;
-	uint8_t *all = NULL;
-	size_t capacity = 0, from = 0, count, part;
-	bool is_transfer;
-
-	*length = 0;
-	if (ldns_wire2pkt(&query, wire, wire_length) != LDNS_STATUS_OK)
-		return NULL;
-	if (ldns_pkt_qr(query)) {
-		ldns_pkt_free(query);
-		return NULL;
-	}
-	zone = asked_for(xfr_server, query, &question);
-	is_transfer = question != NULL && (ldns_rr_get_type(question) == LDNS_RR_TYPE_AXFR ||
-	                                          ldns_rr_get_type(question) == LDNS_RR_TYPE_IXFR);
-	do {
-		bool is_whole = zone != NULL && is_transfer && !is_udp, is_last;
-		size_t left = is_whole ? ldns_rr_list_rr_count(zone->records) - from : 0;
-		uint8_t *message;
-
-		count = left < MESSAGE_RECORDS ? left : MESSAGE_RECORDS;
-		is_last = count == left;
-		message = render(query, question, zone != NULL ? LDNS_RCODE_NOERROR : LDNS_RCODE_REFUSED,
-		        zone != NULL && from == 0 ? zone->soa : NULL, zone != NULL ? zone->records : NULL,
-		        from, count, is_whole && is_last ? zone->soa : NULL, &part);
-		buffer_reserve(&all, &capacity, *length + part + 2);
-		memcpy(all + *length, message + (is_udp ? 2 : 0), part + (is_udp ? 0 : 2));
-		*length += part + (is_udp ? 0 : 2);
-		free(message);
-		from = is_last ? 0 : from + count;
-	} while (from > 0);
-	ldns_pkt_free(query);
-	return all;
-}
-
-/* --- UDP -------------------------------------------------------------------------------------------------
- */
-
-struct datagram {
-	uv_udp_send_t send;
-	uint8_t *bytes;
-};
-
-static void on_sent(uv_udp_send_t *send, int status)
-{
-	struct datagram *datagram = (struct datagram *)send;
-
-	(void)status;
-	free(datagram->bytes);
-	free(datagram);
-}
-
-static void send_to(struct xfr_server *xfr_server, uint8_t *bytes, size_t length, const struct sockaddr *to)
-{
-	struct datagram *datagram = allocate(1, sizeof *datagram);
-	uv_buf_t buffer = uv_buf_init((char *)bytes, (unsigned)length);
-
-	datagram->bytes = bytes;
-	if (uv_udp_send(&datagram->send, &xfr_server->udp, &buffer, 1, to, on_sent) != 0)
-		on_sent(&datagram->send, -1);
-}
-
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
-{
-	static char input[65536];
-
-	(void)handle;
-	(void)suggested;
-	*buffer = uv_buf_init(input, sizeof input);
+	(void)suggested_size;
+	*buffer = uv_buf_init((char *)server->datagram, sizeof server->datagram);
 }
 
 static void on_datagram(
         uv_udp_t *udp, ssize_t length, const uv_buf_t *buffer, const struct sockaddr *from, unsigned flags)
 {
-	uint8_t *bytes;
-	size_t answered;
+	struct writer response;
 
-	(void)flags;
-	if (length <= 0 || from == NULL)
+	if (length <= 0 || from == NULL || (flags & UV_UDP_PARTIAL) != 0)
 		return;
-	bytes = answer(udp->data, (const uint8_t *)buffer->base, (size_t)length, true, &answered);
-	if (bytes != NULL)
-		send_to(udp->data, bytes, answered, from);
+	respond(udp->data, &response, bytes_of(buffer->base, (size_t)length), false);
+	send_datagram(udp->data, &response, from);
+	writer_fini(&response);
 }
 
-/* --- TCP -------------------------------------------------------------------------------------------------
- */
+/* --- TCP --- */
 
-struct client {
-	uv_tcp_t tcp;
-	uv_timer_t timer;
-	struct xfr_server *xfr_server;
-	uint8_t query[QUERY_MAX + 2];
-	size_t length;
-	uv_write_t write;
-	uint8_t *answer;
-	int open;
-};
-
-static void on_client_closed(uv_handle_t *handle)
+static void on_connection_handle_closed(uv_handle_t *handle)
 {
-	struct client *client = handle->data;
+	struct connection *connection = handle->data;
 
-	if (--client->open > 0)
+	if (--connection->open_handles > 0)
 		return;
-	free(client->answer);
-	free(client);
+	writer_fini(&connection->response);
+	free(connection);
 }
 
-static void client_close(struct client *client)
+static void close_connection(struct connection *connection)
 {
-	if (uv_is_closing((uv_handle_t *)&client->tcp))
+	struct xfr_server *server = connection->server;
+	unsigned remaining = 0;
+
+	if (uv_is_closing((uv_handle_t *)&connection->tcp))
 		return;
-	uv_close((uv_handle_t *)&client->tcp, on_client_closed);
-	uv_close((uv_handle_t *)&client->timer, on_client_closed);
-}
-
-static void on_client_late(uv_timer_t *timer)
-{
-	client_close(timer->data);
-}
-
-static void on_client_told(uv_write_t *write, int status)
-{
-	struct client *client = write->data;
-
-	free(client->answer);
-	client->answer = NULL;
-	if (status < 0)
-		client_close(client);
-}
-
-static void on_query(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
-{
-	struct client *client = stream->data;
-	size_t wanted, answered;
-	uv_buf_t output;
-
-	if (length < 0 || client->length + (size_t)length > sizeof client->query) {
-		client_close(client);
-		return;
+	for (unsigned i = 0; i < server->connection_count; i++) {
+		if (server->connections[i] != connection)
+			server->connections[remaining++] = server->connections[i];
 	}
-	memcpy(client->query + client->length, buffer->base, (size_t)length);
-	client->length += (size_t)length;
-	wanted = client->length >= 2 ? (size_t)client->query[0] << 8 | client->query[1] : SIZE_MAX;
-	if (client->length < 2 || client->length - 2 < wanted || client->answer != NULL)
-		return;
-	client->answer = answer(client->xfr_server, client->query + 2, wanted, false, &answered);
-	client->length -= wanted + 2;
-	memmove(client->query, client->query + 2 + wanted, client->length);
-	if (client->answer == NULL) {
-		client_close(client);
-		return;
-	}
-	uv_timer_start(&client->timer, on_client_late, CLIENT_MS, 0);
-	output = uv_buf_init((char *)client->answer, (unsigned)answered);
-	client->write.data = client;
-	uv_write(&client->write, stream, &output, 1, on_client_told);
+	server->connection_count = remaining;
+	uv_close((uv_handle_t *)&connection->tcp, on_connection_handle_closed);
+	uv_close((uv_handle_t *)&connection->timer, on_connection_handle_closed);
 }
 
-static void on_connection(uv_stream_t *server, int status)
+static void on_connection_timeout(uv_timer_t *timer)
 {
-	struct xfr_server *xfr_server = server->data;
-	struct client *client;
+	close_connection(timer->data);
+}
 
-	if (status < 0)
+static void provide_stream_buffer(uv_handle_t *handle, size_t suggested_size, uv_buf_t *buffer)
+{
+	struct connection *connection = handle->data;
+
+	/* If the input is full, libuv reports UV_ENOBUFS, and the connection is closed. */
+	(void)suggested_size;
+	*buffer = uv_buf_init((char *)connection->input + connection->input_length,
+	        (unsigned)(sizeof connection->input - connection->input_length));
+}
+
+static void on_response_sent(uv_write_t *write, int status);
+
+/* Answers the first query in the input, if it is complete and no response is being sent. */
+static void serve_next_query(struct connection *connection)
+{
+	size_t length, used;
+	uv_buf_t buffer;
+
+	if (connection->response.length > 0 || connection->input_length < LENGTH_PREFIX_SIZE)
 		return;
-	client = allocate(1, sizeof *client);
-	client->xfr_server = xfr_server;
-	client->open = 2;
-	client->tcp.data = client->timer.data = client;
-	uv_tcp_init(&xfr_server->agent->loop, &client->tcp);
-	uv_timer_init(&xfr_server->agent->loop, &client->timer);
-	uv_timer_start(&client->timer, on_client_late, CLIENT_MS, 0);
-	if (uv_accept(server, (uv_stream_t *)&client->tcp) == 0)
-		uv_read_start((uv_stream_t *)&client->tcp, on_alloc, on_query);
+	length = (size_t)connection->input[0] << 8 | connection->input[1];
+	used = LENGTH_PREFIX_SIZE + length;
+	if (connection->input_length < used)
+		return;
+	respond(connection->server, &connection->response,
+	        bytes_of(connection->input + LENGTH_PREFIX_SIZE, length), true);
+	connection->input_length -= used;
+	memmove(connection->input, connection->input + used, connection->input_length);
+
+	buffer = uv_buf_init((char *)connection->response.data, (unsigned)connection->response.length);
+	uv_timer_start(&connection->timer, on_connection_timeout, CONNECTION_TIMEOUT_MS, 0);
+	if (buffer.len == 0 || uv_write(&connection->write, (uv_stream_t *)&connection->tcp, &buffer, 1,
+	                               on_response_sent) != 0)
+		close_connection(connection);
+}
+
+static void on_response_sent(uv_write_t *write, int status)
+{
+	struct connection *connection = write->data;
+
+	writer_fini(&connection->response);
+	if (status < 0 || uv_is_closing((uv_handle_t *)&connection->tcp))
+		close_connection(connection);
 	else
-		client_close(client);
+		serve_next_query(connection);
 }
 
-/* --- NOTIFY ----------------------------------------------------------------------------------------------
- */
-
-/* The name server listens on this machine's public address, or on all. */
-static void notify(struct xfr_server *xfr_server, const struct given *zone)
+static void on_stream_input(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 {
-	const struct settings *settings = &xfr_server->agent->config.settings;
-	struct address local = {.length = ADDRESS_V4_BYTES, .bytes = {127, 0, 0, 1}};
-	const struct address *places[] = {&local, &settings->public4};
-	ldns_pkt *packet = ldns_pkt_query_new(
-	        ldns_dname_new_frm_str(zone->name), LDNS_RR_TYPE_SOA, LDNS_RR_CLASS_IN, LDNS_AA);
-	uint8_t *wire = NULL;
-	size_t length = 0;
+	struct connection *connection = stream->data;
 
-	if (packet == NULL)
+	(void)buffer;
+	if (length < 0) {
+		close_connection(connection);
 		return;
-	ldns_pkt_set_opcode(packet, LDNS_PACKET_NOTIFY);
-	ldns_pkt_set_random_id(packet);
-	ldns_pkt_push_rr(packet, LDNS_SECTION_ANSWER, ldns_rr_clone(zone->soa));
-	if (ldns_pkt2wire(&wire, packet, &length) == LDNS_STATUS_OK) {
-		for (unsigned i = 0; i < 2; i++) {
-			struct sockaddr_storage to;
+	}
+	connection->input_length += (size_t)length;
+	serve_next_query(connection);
+}
 
-			if (places[i]->length == 0)
-				continue;
-			sockaddr_of(places[i], 53, &to);
-			send_to(xfr_server, array_copy(wire, length, 1), length, (struct sockaddr *)&to);
+/*
+ * Closes the oldest idle connection, or else the oldest. Refusing the new one instead would let a local user
+ * shut out the secondary, which needs its connection only for a moment.
+ */
+static void evict_connection(struct xfr_server *server)
+{
+	for (unsigned i = 0; i < server->connection_count; i++) {
+		if (server->connections[i]->response.length == 0) {
+			close_connection(server->connections[i]);
+			return;
 		}
 	}
-	free(wire);
-	ldns_pkt_free(packet);
+	close_connection(server->connections[0]);
 }
 
-static void ask_serial(struct xfr_server *xfr_server, struct given *zone, uint64_t id);
-
-/* A copy isn't enough: the name server throws it away if it has a higher serial. It may begin after us, or be
- * slow. */
-static void on_timer(uv_timer_t *timer)
+static void on_connection(uv_stream_t *listener, int status)
 {
-	struct xfr_server *xfr_server = timer->data;
+	struct xfr_server *server = listener->data;
+	struct connection *connection;
+
+	if (status < 0)
+		return;
+	if (server->connection_count == CONNECTIONS_MAX)
+		evict_connection(server);
+	connection = allocate(1, sizeof *connection);
+	server->connections[server->connection_count++] = connection;
+	connection->server = server;
+	connection->open_handles = 2;
+	uv_tcp_init(listener->loop, &connection->tcp);
+	uv_timer_init(listener->loop, &connection->timer);
+	connection->tcp.data = connection->timer.data = connection->write.data = connection;
+	uv_timer_start(&connection->timer, on_connection_timeout, CONNECTION_TIMEOUT_MS, 0);
+	if (uv_accept(listener, (uv_stream_t *)&connection->tcp) != 0 ||
+	        uv_read_start((uv_stream_t *)&connection->tcp, provide_stream_buffer, on_stream_input) != 0)
+		close_connection(connection);
+}
+
+/* --- keeping the secondary current --- */
+
+/* The secondary listens on loopback, on our public address, or on both. */
+static void notify_secondary(const struct served_zone *zone)
+{
+	const struct address *targets[] = {&loopback_address, &zone->server->settings->public4};
+	struct writer message = {.max = SIZE_MAX};
+
+	xfr_notify(&message, &zone->current);
+	for (unsigned i = 0; i < sizeof targets / sizeof(const struct address *); i++) {
+		struct sockaddr_storage to;
+
+		if (targets[i]->length == 0)
+			continue;
+		sockaddr_of(targets[i], SECONDARY_PORT, &to);
+		send_datagram(zone->server, &message, (struct sockaddr *)&to);
+	}
+	writer_fini(&message);
+}
+
+/* Gives the zone an SOA whose serial is above our last one and the secondary's. */
+static void raise_serial(struct served_zone *zone, uint32_t secondary_serial)
+{
+	uint32_t highest = secondary_serial > zone->serial ? secondary_serial : zone->serial;
+	uint32_t now_s = (uint32_t)time(NULL);
+	char text[4 * DOMAIN_LENGTH_MAX];
+	ldns_rr *soa = NULL;
+
+	zone->serial = now_s > highest ? now_s : highest + 1;
+	snprintf(text, sizeof text, "%s. %d IN SOA _by.%s. hostmaster.%s. %u %d %d %d %d", zone->name,
+	        SOA_TTL_S, zone->name, zone->name, zone->serial, SOA_REFRESH_S, SOA_RETRY_S, SOA_EXPIRE_S,
+	        SOA_TTL_S);
+	/* This fails only for a pool whose name is too long for any member's name below it. */
+	if (ldns_rr_new_frm_str(&soa, text, SOA_TTL_S, NULL, NULL) != LDNS_STATUS_OK)
+		return;
+	ldns_rr_free(zone->current.soa);
+	zone->current.soa = soa;
+	notify_secondary(zone);
+}
+
+static void ask_secondary_serial(struct served_zone *zone, uint64_t id, job_done_fn *done)
+{
+	struct job_request request = {.type = JOB_SOA_SERIAL};
+
+	memcpy(request.zone, zone->name, sizeof request.zone);
+	job_pool_start(zone->server->jobs, &request, id, done, zone);
+}
+
+/* A transfer proves nothing: the secondary discards it if it has a higher serial. So we ask what it serves.
+ */
+static void on_polled_serial(void *context, const struct job_result *result)
+{
+	struct served_zone *zone = context;
+	bool is_in_sync = result->soa_serial == zone->serial;
+
+	zone->is_polling = false;
+	if (zone->current.soa == NULL || zone->next_records != NULL)
+		return;
+	if (zone->is_in_sync != is_in_sync)
+		zone->ticks = 0;
+	zone->is_in_sync = is_in_sync;
+	if (result->soa_serial > zone->serial)
+		raise_serial(zone, result->soa_serial);
+	else if (!is_in_sync)
+		notify_secondary(zone);
+}
+
+static bool is_poll_due(const struct served_zone *zone)
+{
+	if (zone->is_in_sync)
+		return zone->ticks % MINUTE_TICKS == 0;
+	return zone->ticks < EAGER_TICKS || zone->ticks % EAGER_TICKS == 0;
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+	struct xfr_server *server = timer->data;
 
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
-		struct given *zone = &xfr_server->zones[i];
+		struct served_zone *zone = &server->zones[i];
 
-		if (zone->soa == NULL || zone->next != NULL)
+		if (zone->current.soa == NULL || zone->next_records != NULL)
 			continue;
-		zone->tries++;
-		if (zone->is_served ? zone->tries % NOTIFY_RARELY == 0
-		                    : zone->tries < NOTIFY_TRIES || zone->tries % NOTIFY_TRIES == 0)
-			ask_serial(xfr_server, zone, 0);
+		zone->ticks++;
+		if (zone->is_polling || !is_poll_due(zone))
+			continue;
+		zone->is_polling = true;
+		ask_secondary_serial(zone, 0, on_polled_serial);
 	}
 }
 
-const char *xfr_server_pending_zone(const struct xfr_server *xfr_server)
+static bool is_configured(const struct settings *settings, const char *pool)
 {
-	for (unsigned i = 0; xfr_server != NULL && i < POOLS_MAX; i++) {
-		if (xfr_server->zones[i].soa != NULL && !xfr_server->zones[i].is_served &&
-		        xfr_server->zones[i].tries > NOTIFY_RARELY)
-			return xfr_server->zones[i].name;
+	for (unsigned i = 0; i < settings->pool_count; i++) {
+		if (strcmp(settings->pools[i].text, pool) == 0)
+			return true;
+	}
+	return false;
+}
+
+const char *xfr_server_pending_zone(const struct xfr_server *server)
+{
+	for (unsigned i = 0; server != NULL && i < POOLS_MAX; i++) {
+		const struct served_zone *zone = &server->zones[i];
+
+		if (zone->current.soa != NULL && !zone->is_in_sync && zone->ticks > MINUTE_TICKS &&
+		        is_configured(server->settings, zone->name))
+			return zone->name;
 	}
 	return NULL;
 }
 
-/* --- a new zone ------------------------------------------------------------------------------------------
- */
+/* --- new records --- */
 
-static ldns_rr_list *parse(const char *text, char reason[REASON_SIZE])
+/* Publishes the waiting records, now that the secondary's serial is known (0 if it does not answer). */
+static void on_serial_for_next(void *context, const struct job_result *result)
 {
-	ldns_rr_list *records = ldns_rr_list_new();
-	char line[4096];
+	struct served_zone *zone = context;
+	const struct xfr_callbacks *callbacks = &zone->server->callbacks;
 
+	if (zone->next_records == NULL || result->id != zone->next_id)
+		return;
+	ldns_rr_list_deep_free(zone->current.records);
+	zone->current.records = zone->next_records;
+	zone->next_records = NULL;
+	zone->is_in_sync = false;
+	zone->ticks = 0;
+	raise_serial(zone, result->soa_serial);
+	callbacks->on_published(callbacks->context, result->id);
+}
+
+/* Returns the slot of `pool`. If it has none, takes that of a zone that is no longer configured. */
+static struct served_zone *get_zone(struct xfr_server *server, const char *pool)
+{
+	struct served_zone *unused = NULL;
+
+	for (unsigned i = 0; i < POOLS_MAX; i++) {
+		if (strcmp(server->zones[i].name, pool) == 0)
+			return &server->zones[i];
+		if (unused == NULL && !is_configured(server->settings, server->zones[i].name))
+			unused = &server->zones[i];
+	}
+	if (unused == NULL)
+		return NULL;
+	ldns_rr_free(unused->current.soa);
+	unused->current.soa = NULL;
+	snprintf(unused->name, sizeof unused->name, "%s", pool);
+	return unused;
+}
+
+static bool fits_zone(const ldns_rr *record, const ldns_rdf *apex)
+{
+	const ldns_rdf *owner = ldns_rr_owner(record);
+
+	return ldns_rr_uncompressed_size(record) <= XFR_RECORD_SIZE_MAX &&
+	       (ldns_dname_compare(owner, apex) == 0 || ldns_dname_is_subdomain(owner, apex));
+}
+
+/* Parses one record a line. A bad one is reported and left out, so that it cannot stop the others. */
+static ldns_rr_list *parse_records(const struct served_zone *zone, const char *text)
+{
+	const struct xfr_callbacks *callbacks = &zone->server->callbacks;
+	ldns_rdf *apex = ldns_dname_new_frm_str(zone->name);
+	ldns_rr_list *records = ldns_rr_list_new();
+
+	MEMORY(apex != NULL && records != NULL);
 	while (*text != '\0') {
 		size_t length = strcspn(text, "\n");
+		char *line = array_copy(text, length, 1);
 		ldns_rr *record = NULL;
 
-		snprintf(line, sizeof line, "%.*s", (int)length, text);
-		if (length >= sizeof line ||
-		        ldns_rr_new_frm_str(&record, line, TTL_S, NULL, NULL) != LDNS_STATUS_OK) {
-			snprintf(reason, REASON_SIZE, "this is no record: %.100s", line);
-			ldns_rr_list_deep_free(records);
-			return NULL;
+		if (ldns_rr_new_frm_str(&record, line, SOA_TTL_S, NULL, NULL) == LDNS_STATUS_OK &&
+		        fits_zone(record, apex)) {
+			MEMORY(ldns_rr_list_push_rr(records, record));
+		} else {
+			ldns_rr_free(record);
+			callbacks->on_bad_record(callbacks->context, zone->name, line);
 		}
-		ldns_rr_list_push_rr(records, record);
-		text += length + (text[length] == '\n');
+		free(line);
+		text += text[length] == '\n' ? length + 1 : length;
 	}
+	ldns_rdf_deep_free(apex);
 	return records;
 }
 
-/* Gives it with this serial; `records` NULL: the same ones. */
-static void give(struct given *zone, ldns_rr_list *records, uint32_t serial)
+void xfr_server_set_zone(struct xfr_server *server, uint64_t id, const char *pool, const char *records)
 {
-	char line[4 * DOMAIN_LENGTH_MAX];
-	ldns_rr *soa = NULL;
+	struct served_zone *zone = get_zone(server, pool);
 
-	/* Expires after 28 days: so long the name server serves its copy without us. */
-	snprintf(line, sizeof line, "%s. %d IN SOA _by.%s. hostmaster.%s. %u 60 30 2419200 %d", zone->name,
-	        TTL_S, zone->name, zone->name, serial, TTL_S);
-	if (ldns_rr_new_frm_str(&soa, line, TTL_S, NULL, NULL) != LDNS_STATUS_OK)
+	if (zone == NULL)
 		return;
-	ldns_rr_free(zone->soa);
-	zone->soa = soa;
-	zone->serial = serial;
-	if (records == NULL)
-		return;
-	ldns_rr_list_deep_free(zone->records);
-	zone->records = records;
-	zone->is_served = false;
-	zone->tries = 0;
+	ldns_rr_list_deep_free(zone->next_records);
+	zone->next_records = parse_records(zone, records);
+	zone->next_id = id;
+	ask_secondary_serial(zone, id, on_serial_for_next);
 }
 
-/* The name server has told its serial, or (0) it doesn't answer. */
-static void on_serial(void *context, uint64_t id, bool ok, struct bytes data)
+/* --- start and stop --- */
+
+/* Returns 0 or a libuv error. */
+static int start_listening(struct xfr_server *server)
 {
-	struct given *zone = context;
-	struct xfr_server *xfr_server = zone->xfr_server;
-	struct agent *agent = xfr_server->agent;
-	struct lines lines = lines_of(ok ? data : bytes_of(NULL, 0));
-	struct line line;
-	uint32_t serial = (uint32_t)time(NULL);
-	uint64_t served = 0;
-	char reason[REASON_SIZE] = "";
-	ldns_rr_list *records;
-
-	if (lines_next(&lines, &line) && field_number(line.fields[0], UINT32_MAX, &served) &&
-	        served >= serial)
-		serial = (uint32_t)served + 1;
-	if (id == 0) {
-		if (zone->soa == NULL || zone->next != NULL)
-			return;
-		if (zone->is_served != (served == zone->serial)) {
-			zone->is_served = !zone->is_served;
-			zone->tries = 0;
-		}
-		if (served > zone->serial)
-			give(zone, NULL, serial);
-		if (!zone->is_served)
-			notify(xfr_server, zone);
-		return;
-	}
-	if (id != zone->id || zone->next == NULL)
-		return;
-	serial = zone->soa != NULL && zone->serial >= serial ? zone->serial + 1 : serial;
-	records = parse((const char *)zone->next, reason);
-	free(zone->next);
-	zone->next = NULL;
-	if (records != NULL) {
-		give(zone, records, serial);
-		notify(xfr_server, zone);
-	}
-	uv_timer_start(&xfr_server->timer, on_timer, NOTIFY_MS, NOTIFY_MS);
-	core_zone_done(agent->core, agent_now(), id, reason[0] == '\0', text_bytes(reason));
-}
-
-static void ask_serial(struct xfr_server *xfr_server, struct given *zone, uint64_t id)
-{
-	struct writer w = {.max = DOMAIN_LENGTH_MAX + 2};
-	uint8_t *question;
-	size_t length;
-
-	writer_format(&w, "%s\n", zone->name);
-	question = writer_take_text(&w, &length);
-	jobs_start(xfr_server->agent->jobs, "serial", question, length, on_serial, zone, id);
-}
-
-static bool is_wanted(const struct settings *settings, const char *name)
-{
-	bool has = false;
-
-	for (unsigned i = 0; i < settings->pool_count; i++)
-		has |= strcmp(settings->pools[i].text, name) == 0;
-	return has;
-}
-
-void xfr_server_set_zone(struct xfr_server *xfr_server, uint64_t id, const char *pool, uint8_t *records)
-{
-	struct given *zone = find(xfr_server, pool);
-
-	/* There is a place for each pool of the settings. */
-	for (unsigned i = 0; i < POOLS_MAX && zone == NULL; i++) {
-		if (!is_wanted(&xfr_server->agent->config.settings, xfr_server->zones[i].name))
-			zone = &xfr_server->zones[i];
-	}
-	if (zone == NULL) {
-		free(records);
-		return;
-	}
-	if (strcmp(zone->name, pool) != 0) {
-		ldns_rr_free(zone->soa);
-		zone->soa = NULL;
-		snprintf(zone->name, sizeof zone->name, "%s", pool);
-	}
-	free(zone->next);
-	zone->next = records;
-	zone->id = id;
-	zone->xfr_server = xfr_server;
-	ask_serial(xfr_server, zone, id);
-}
-
-/* --- life ------------------------------------------------------------------------------------------------
- */
-
-struct xfr_server *xfr_server_create(struct agent *agent, const char **reason)
-{
-	struct xfr_server *xfr_server = allocate(1, sizeof *xfr_server);
-	struct address local = {.length = ADDRESS_V4_BYTES, .bytes = {127, 0, 0, 1}};
-	static char told[REASON_SIZE];
-	struct sockaddr_storage endpoint;
+	struct sockaddr_storage local;
 	int status;
 
-	xfr_server->agent = agent;
-	xfr_server->open = 3;
-	xfr_server->udp.data = xfr_server->tcp.data = xfr_server->timer.data = xfr_server;
-	uv_udp_init(&agent->loop, &xfr_server->udp);
-	uv_tcp_init(&agent->loop, &xfr_server->tcp);
-	uv_timer_init(&agent->loop, &xfr_server->timer);
-	sockaddr_of(&local, XFR_PORT, &endpoint);
-	status = uv_udp_bind(&xfr_server->udp, (struct sockaddr *)&endpoint, UV_UDP_REUSEADDR);
+	sockaddr_of(&loopback_address, XFR_PORT, &local);
+	status = uv_udp_bind(&server->udp, (struct sockaddr *)&local, 0);
 	if (status == 0)
-		status = uv_udp_recv_start(&xfr_server->udp, on_alloc, on_datagram);
+		status = uv_udp_recv_start(&server->udp, provide_datagram_buffer, on_datagram);
 	if (status == 0)
-		status = uv_tcp_bind(&xfr_server->tcp, (struct sockaddr *)&endpoint, 0);
+		status = uv_tcp_bind(&server->listener, (struct sockaddr *)&local, 0);
 	if (status == 0)
-		status = uv_listen((uv_stream_t *)&xfr_server->tcp, 16, on_connection);
-	if (status == 0)
-		return xfr_server;
-	snprintf(told, sizeof told, "127.0.0.1, port %d: %s", XFR_PORT, uv_strerror(status));
-	*reason = told;
-	xfr_server_destroy(xfr_server);
-	return NULL;
+		status = uv_listen((uv_stream_t *)&server->listener, CONNECTIONS_MAX, on_connection);
+	return status;
 }
 
-static void on_closed(uv_handle_t *handle)
+struct xfr_server *xfr_server_create(uv_loop_t *loop, struct job_pool *jobs, const struct settings *settings,
+        const struct xfr_callbacks *callbacks, char error[REASON_SIZE])
 {
-	struct xfr_server *xfr_server = handle->data;
+	struct xfr_server *server = allocate(1, sizeof *server);
+	int status;
 
-	if (--xfr_server->open > 0)
+	server->jobs = jobs;
+	server->settings = settings;
+	server->callbacks = *callbacks;
+	for (unsigned i = 0; i < POOLS_MAX; i++)
+		server->zones[i].server = server;
+	server->open_handles = 3;
+	uv_udp_init(loop, &server->udp);
+	uv_tcp_init(loop, &server->listener);
+	uv_timer_init(loop, &server->timer);
+	server->udp.data = server->listener.data = server->timer.data = server;
+
+	status = start_listening(server);
+	if (status != 0) {
+		snprintf(error, REASON_SIZE, "127.0.0.1, port %d: %s", XFR_PORT, uv_strerror(status));
+		xfr_server_destroy(server);
+		return NULL;
+	}
+	uv_timer_start(&server->timer, on_tick, TICK_MS, TICK_MS);
+	return server;
+}
+
+static void on_server_handle_closed(uv_handle_t *handle)
+{
+	struct xfr_server *server = handle->data;
+
+	if (--server->open_handles > 0)
 		return;
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
-		ldns_rr_free(xfr_server->zones[i].soa);
-		ldns_rr_list_deep_free(xfr_server->zones[i].records);
-		free(xfr_server->zones[i].next);
+		ldns_rr_free(server->zones[i].current.soa);
+		ldns_rr_list_deep_free(server->zones[i].current.records);
+		ldns_rr_list_deep_free(server->zones[i].next_records);
 	}
-	free(xfr_server);
+	free(server);
 }
 
-void xfr_server_destroy(struct xfr_server *xfr_server)
+void xfr_server_destroy(struct xfr_server *server)
 {
-	if (xfr_server == NULL)
+	if (server == NULL)
 		return;
-	uv_close((uv_handle_t *)&xfr_server->udp, on_closed);
-	uv_close((uv_handle_t *)&xfr_server->tcp, on_closed);
-	uv_close((uv_handle_t *)&xfr_server->timer, on_closed);
+	while (server->connection_count > 0)
+		close_connection(server->connections[0]);
+	uv_close((uv_handle_t *)&server->udp, on_server_handle_closed);
+	uv_close((uv_handle_t *)&server->listener, on_server_handle_closed);
+	uv_close((uv_handle_t *)&server->timer, on_server_handle_closed);
 }

@@ -1,25 +1,42 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A hidden primary: gives the pool zones to this machine's name server, which copies them as any secondary
- * does. It answers SOA and AXFR on 127.0.0.1, by TCP, and SOA by UDP, and sends NOTIFY when something has
- * changed. While meshd is gone, or isn't sure yet, the name server serves its last copy.
+ * The hidden primary (SPEC 10.11, 12.4): serves the pool zones to this machine's
+ * name server, which is an ordinary secondary. It answers SOA and AXFR at 127.0.0.1,
+ * and sends NOTIFY (RFC 1996) until the secondary serves the current serial. While
+ * meshd is down, or has no zone yet, the secondary goes on with its last copy.
  *
- * The serial comes from the clock. It is above the one that the name server has, since a secondary ignores a
- * lower one.
+ * The serial is the clock in seconds, raised above the secondary's if necessary,
+ * because a secondary ignores a lower one.
  */
 #pragma once
 
-#include "agent/agent.h"
+#include "agent/jobs/pool.h"
 
-/* Below 1024: else any user of this machine could give a false zone there, while meshd is away. */
+/* Privileged, so that no other local user can serve a false zone while meshd is down. */
 enum { XFR_PORT = 42 };
 
-/* Listens; NULL: it can't, and *words says why, static storage. */
-struct xfr_server *xfr_server_create(struct agent *agent, const char **reason);
-void xfr_server_destroy(struct xfr_server *xfr_server);
+struct xfr_callbacks {
+	/* The zone that was set with this id can now be transferred. Called from the loop. */
+	void (*on_published)(void *context, uint64_t id);
+	/* `record` was left out of `zone`, because a secondary would refuse the whole zone for it. */
+	void (*on_bad_record)(void *context, const char *zone, const char *record);
+	void *context;
+};
 
-/* Takes the text of EFFECT_ZONE. The core is answered when the zone can be copied. */
-void xfr_server_set_zone(struct xfr_server *xfr_server, uint64_t id, const char *pool, uint8_t *records);
+struct xfr_server;
 
-/* The pool zone that the name server hasn't taken for a minute; NULL: none. `primary` may be NULL. */
-const char *xfr_server_pending_zone(const struct xfr_server *xfr_server);
+/*
+ * Starts listening. `loop`, `jobs` and `settings` are borrowed for the server's life. Returns NULL on
+ * failure, with an English message in `error`.
+ */
+struct xfr_server *xfr_server_create(uv_loop_t *loop, struct job_pool *jobs, const struct settings *settings,
+        const struct xfr_callbacks *callbacks, char error[REASON_SIZE]);
+
+/* Closes all sockets; NULL is allowed. Destroy the job pool too, before the loop runs again. */
+void xfr_server_destroy(struct xfr_server *server);
+
+/* Replaces the records of `pool`, one of the settings' pools, by those of an EFFECT_ZONE. They are copied. */
+void xfr_server_set_zone(struct xfr_server *server, uint64_t id, const char *pool, const char *records);
+
+/* Returns a zone that the secondary has not served for a minute, or NULL. `server` may be NULL. */
+const char *xfr_server_pending_zone(const struct xfr_server *server);

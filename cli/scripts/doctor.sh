@@ -235,7 +235,7 @@ for domain in $domains; do
 	others=$hosts
 	for pool in $pools; do others=$(printf '%s\n' "$others" | grep -v "[.]$pool\$"); done
 	[ "$hosts" != "$others" ] || continue
-	spf=$(echo "$domain" | as_meshd meshd --net "$net" --job txt-lookup 2>/dev/null | grep -i '"v=spf1' | tr -d '"')
+	spf=$(echo "$domain" | as_meshd meshd --net "$net" --job txt-lookup 2>/dev/null | grep -i '^v=spf1')
 	case "$relay$public4 $spf " in
 	yes* | "no "* | *" ip4:$public4 "*) ;;
 	*" mx "* | *" +mx "*)

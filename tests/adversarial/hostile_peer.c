@@ -10,6 +10,7 @@
  * `send` then "sent".
  */
 #include <err.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -17,6 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "agent/jobs/blocking_io.h"
 #include "agent/net/sockaddr.h"
 #include "proto/peer/session.h"
 #include "proto/util/sorted.h"
@@ -105,8 +107,9 @@ static bool open_session(const struct address *from, const struct address *to)
 	uint8_t session_secret[KEY_SIZE], ephemeral[KEY_SIZE];
 	struct message verdict;
 
-	socket_fd = sockaddr_connect(from, to, MESHD_PORT, IO_TIMEOUT_S);
-	if (socket_fd < 0)
+	socket_fd = blocking_connect(SOCK_STREAM, from, &(struct endpoint){*to, MESHD_PORT},
+	        blocking_now_ms() + IO_TIMEOUT_S * INT64_C(1000));
+	if (socket_fd < 0 || fcntl(socket_fd, F_SETFL, 0) != 0) /* clears O_NONBLOCK */
 		err(1, "connect");
 	randombytes_buf(session_secret, sizeof session_secret);
 	randombytes_buf(ephemeral, sizeof ephemeral);

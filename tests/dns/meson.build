@@ -1,4 +1,2 @@
-# A story with four real name servers, in namespaces of its own. It needs root, and takes some minutes.
-crowd = executable('crowd', 'crowd.c', include_directories: root_inc, link_with: agent_lib, dependencies: agent_deps)
-test('names', find_program('/usr/bin/python3'), args: ['-B', files('names_test.py'), meson.project_build_root()],
-  depends: [meshd, meshctl, crowd], suite: 'servers', protocol: 'tap', timeout: 900, priority: 10)
+# Writes the state DB of a member of a large community, for test_secondaries.py.
+executable('large-community', 'large_community.c', dependencies: store_dep)

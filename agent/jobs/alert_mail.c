@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * JOB_ALERT_MAIL: mails the output of `meshctl status` to the address in the setting alert_to.
+ *
+ * meshd has no prose and no translations, so meshctl writes the text. The message goes to the local MTA. That
+ * may be the very thing that is broken, so if it fails we deliver to the recipient's MX ourselves. The
+ * envelope sender is empty: an alert must never bounce.
+ */
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/jobs/alert_message.h"
+#include "agent/jobs/blocking_io.h"
+#include "agent/jobs/dns_client.h"
+#include "agent/jobs/job.h"
+#include "agent/jobs/smtp_client.h"
+#include "agent/net/sockaddr.h"
+#include "proto/util/alloc.h"
+#include "proto/util/clock.h"
+#include "store/process.h"
+
+enum {
+	JOB_TIMEOUT_MS = WORKER_TIMEOUT_MS - 5000,
+	STATUS_TIMEOUT_MS = 10000,
+	SESSION_TIMEOUT_MS = 20000,
+	MESSAGE_ID_BYTES = 12,
+};
+
+struct delivery {
+	struct alert_message message;
+	int64_t deadline_ms;
+	char reason[REASON_SIZE]; /* why the last attempt failed */
+};
+
+/* Returns the text of the alert, for the caller to free. */
+static char *get_text(const struct paths *paths, const struct alert_request *alert)
+{
+	const char *const argv[] = {
+	        "meshctl", "--net", paths->net, "--prefix", paths->prefix, "status", NULL};
+	struct writer fallback = {.max = SIZE_MAX};
+	struct process_result status;
+	size_t length;
+
+	/* Its exit status is not 0 when mail fails, which is just when we need its output. */
+	process_run(&(struct process_options){.argv = argv, .timeout_ms = STATUS_TIMEOUT_MS}, &status);
+	if (status.outcome == PROCESS_EXITED && status.output_length > 0)
+		return status.output;
+	free(status.output);
+	writer_texts(&fallback, "Mail for ", alert->domain,
+	        alert->is_recovery ? " arrives again" : " does not arrive",
+	        "\n\nTo see more, type: meshctl status\n");
+	return (char *)writer_take_text(&fallback, &length);
+}
+
+/* Returns the headline: the first line, up to the two blanks that set off its next column. */
+static struct bytes headline_of(const char *text)
+{
+	size_t length = strcspn(text, "\n");
+	const char *gap = memmem(text, length, "  ", 2);
+
+	return bytes_of(text, gap != NULL ? (size_t)(gap - text) : length);
+}
+
+/* Runs the transaction, with opportunistic TLS (RFC 7435). */
+static enum smtp_status submit(struct smtp_session *session, const struct alert_message *message)
+{
+	enum smtp_status status = smtp_hello(session, message->host);
+
+	if (status == SMTP_OK && session->offers_starttls) {
+		status = smtp_starttls(session);
+		if (status != SMTP_FAILED)
+			status = smtp_hello(session, message->host);
+	}
+	if (status == SMTP_OK)
+		status = smtp_command(
+		        session, "MAIL FROM:<>%s", session->offers_8bitmime ? " BODY=8BITMIME" : "");
+	if (status == SMTP_OK)
+		status = smtp_command(session, "RCPT TO:<%s>", message->to);
+	if (status == SMTP_OK) {
+		char *text = alert_message_format(message, session->offers_8bitmime);
+
+		status = smtp_send_message(session, text_bytes(text));
+		free(text);
+	}
+	return status;
+}
+
+static bool deliver_to_address(struct delivery *delivery, const struct address *address)
+{
+	int64_t timeout_ms = min_ms(SESSION_TIMEOUT_MS, delivery->deadline_ms - blocking_now_ms());
+	struct smtp_session session;
+	bool is_delivered;
+
+	if (timeout_ms <= 0)
+		return false;
+	is_delivered =
+	        smtp_open(&session, NULL, &(struct endpoint){*address, SMTP_PORT}, timeout_ms) == SMTP_OK &&
+	        submit(&session, &delivery->message) == SMTP_OK;
+	smtp_close(&session);
+	snprintf(delivery->reason, sizeof delivery->reason, "%s: %.140s", address_text(address).text,
+	        session.reply.text);
+	return is_delivered;
+}
+
+static bool deliver_to_host(struct delivery *delivery, struct dns_client *dns, const char *host)
+{
+	static const ldns_rr_type types[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA};
+	bool is_delivered = false;
+
+	for (unsigned i = 0; i < sizeof types / sizeof *types && !is_delivered; i++) {
+		ldns_pkt *response = dns_ask_resolver(dns, host, types[i]);
+		const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
+
+		for (size_t k = 0; k < ldns_rr_list_rr_count(records) && !is_delivered; k++) {
+			struct address address;
+
+			is_delivered = dns_record_address(ldns_rr_list_rr(records, k), &address) &&
+			               deliver_to_address(delivery, &address);
+		}
+		ldns_pkt_free(response);
+	}
+	return is_delivered;
+}
+
+/* Tries the domain's MX hosts in order, or the domain itself if it has none (RFC 5321 5.1). */
+static bool deliver_by_mx(struct delivery *delivery, const struct config *config, const char *domain)
+{
+	bool is_delivered = false;
+	struct dns_client dns;
+	ldns_rr_list *records;
+	ldns_pkt *response;
+
+	dns_client_init(&dns, config, delivery->deadline_ms - blocking_now_ms());
+	response = dns_ask_resolver(&dns, domain, LDNS_RR_TYPE_MX);
+	if (response == NULL)
+		return false;
+	records = ldns_pkt_answer(response);
+	if (dns_find_record(records, NULL, LDNS_RR_TYPE_MX) == NULL)
+		is_delivered = deliver_to_host(delivery, &dns, domain);
+	ldns_rr_list_sort(records); /* canonical order is by preference */
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records) && !is_delivered; i++) {
+		const ldns_rr *record = ldns_rr_list_rr(records, i);
+		char host[DNS_NAME_SIZE];
+
+		is_delivered = dns_record_is(record, NULL, LDNS_RR_TYPE_MX) &&
+		               dns_name_text(ldns_rr_rdf(record, 1), host) &&
+		               deliver_to_host(delivery, &dns, host);
+	}
+	ldns_pkt_free(response);
+	return is_delivered;
+}
+
+void job_alert_mail(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct config *config = worker->config;
+	const struct domain_name own_name = smtp_own_name(&config->settings);
+	const char *at_sign = strrchr(config->alert_to, '@');
+	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
+	uint8_t random[MESSAGE_ID_BYTES];
+	char id[2 * sizeof random + 1], *text;
+
+	if (at_sign == NULL)
+		return; /* the operator wants no mail */
+	randombytes_buf(random, sizeof random);
+	text = get_text(worker->paths, &request->alert);
+	delivery.message = (struct alert_message){
+	        .host = own_name.text,
+	        .to = config->alert_to,
+	        .id = sodium_bin2hex(id, sizeof id, random, sizeof random),
+	        .date = time(NULL),
+	        .subject = headline_of(text),
+	        .body = text_bytes(text),
+	};
+	if (!deliver_to_address(&delivery, &loopback_address) &&
+	        !deliver_by_mx(&delivery, config, at_sign + 1))
+		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(delivery.reason));
+	free(text);
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * DNS client for worker processes: one query to one server or to this machine's
+ * resolvers, and typed access to the records of the response.
+ *
+ * ldns only builds and parses messages. Its own network code is not used, because
+ * it restarts its timeout with each byte. Blocking. A struct dns_client belongs to
+ * one thread; copies are independent.
+ *
+ * Names are strings in lower case without a final dot, as ldns escapes them. The
+ * root is ".".
+ */
+#pragma once
+
+#include <stdbool.h> /* before ldns, which otherwise defines bool itself */
+
+#include <ldns/ldns.h>
+
+#include "proto/jobs.h"
+#include "store/config_parse.h"
+
+enum {
+	DNS_PORT = 53,
+	DNS_RESOLVERS_MAX = 3, /* as MAXNS of resolv.conf(5) */
+	DNS_NAME_SIZE = DOMAIN_LENGTH_MAX + 1,
+};
+
+enum dns_transport {
+	DNS_UDP, /* repeated over TCP if the response is truncated */
+	DNS_TCP, /* which an attacker off the path cannot forge */
+};
+
+struct dns_client {
+	const struct settings *settings; /* borrowed */
+	struct address resolvers[DNS_RESOLVERS_MAX];
+	unsigned resolver_count;
+	int64_t deadline_ms;   /* of all queries together, on blocking_now_ms() */
+	unsigned queries_left; /* so that a chain of referrals cannot make us flood a third party */
+	const char *error;     /* why the last query failed, in English; static storage */
+};
+
+/* Prepares a client with the resolvers of meshd.conf, or else of /etc/resolv.conf. Borrows `config`. */
+void dns_client_init(struct dns_client *client, const struct config *config, int64_t timeout_ms);
+
+/*
+ * Does dns_client_init(), and drops the resolvers before the first that responds. If none responds, fails
+ * `result` and returns false: that is this machine's fault, and says nothing about any domain.
+ */
+bool dns_client_start(struct dns_client *client, const struct config *config, int64_t timeout_ms,
+        struct job_result *result);
+
+/*
+ * Asks this machine's resolvers, and so possibly a cache. Returns a response with NOERROR or NXDOMAIN, which
+ * the caller frees with ldns_pkt_free(), or NULL.
+ */
+ldns_pkt *dns_ask_resolver(struct dns_client *client, const char *name, ldns_rr_type type);
+
+/*
+ * Asks one server without recursion; returns like dns_ask_resolver(). Refuses an address that is not public:
+ * others choose where an NS record leads, and must not reach our loopback, LAN or VPN with it.
+ */
+ldns_pkt *dns_ask_server(struct dns_client *client, const struct address *server,
+        enum dns_transport transport, const char *name, ldns_rr_type type);
+
+/* Asks the name server of this machine at 127.0.0.1, over UDP; returns like dns_ask_resolver(). */
+ldns_pkt *dns_ask_loopback(struct dns_client *client, const char *name, ldns_rr_type type);
+
+/* Receives one record of a zone transfer, borrowed for the call. */
+typedef void dns_record_fn(void *context, const ldns_rr *record);
+
+/* Transfers `zone` (AXFR) from a server as in dns_ask_server(). Returns true if the transfer was complete. */
+bool dns_transfer(struct dns_client *client, const struct address *server, const char *zone,
+        dns_record_fn *on_record, void *context);
+
+/* Returns true if `record` has this owner and type. NULL matches any owner. */
+bool dns_record_is(const ldns_rr *record, const char *owner, ldns_rr_type type);
+
+/* Returns the first record of `records` for which dns_record_is(), or NULL. */
+const ldns_rr *dns_find_record(const ldns_rr_list *records, const char *owner, ldns_rr_type type);
+
+/* Converts a name of ldns. Returns false if `rdf` is NULL, is no name, or is too long when escaped. */
+bool dns_name_text(const ldns_rdf *rdf, char out[DNS_NAME_SIZE]);
+
+/* Reads the address of an A or AAAA record. Returns false for any other record. */
+bool dns_record_address(const ldns_rr *record, struct address *out);
+
+/* Reads the serial from the authoritative answer to an SOA query for `zone`. `response` may be NULL. */
+bool dns_soa_serial(const ldns_pkt *response, const char *zone, uint32_t *serial);
+
+/* Returns true if `name` is `zone`, or is below it. */
+bool dns_name_is_within(const char *name, const char *zone);

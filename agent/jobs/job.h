@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The functions that carry out jobs in a worker process (worker.h). They may block.
+ *
+ * To add a job: its structs in proto/jobs.h, its formats in codec.c, a function
+ * that is declared here, and an entry in the table in worker.c.
+ */
+#pragma once
+
+#include "proto/jobs.h"
+#include "store/config_files.h"
+
+/* The pool kills a worker after so long. Each job's own limits add up to less. */
+enum { WORKER_TIMEOUT_MS = 60000 };
+
+/* What every job may read. */
+struct worker {
+	const struct paths *paths;
+	const struct config *config;
+};
+
+/* Carries out `request` and fills `result`, whose type is set. Fails by job_result_fail(). */
+typedef void job_fn(
+        const struct worker *worker, const struct job_request *request, struct job_result *result);
+
+job_fn job_mx_lookup;   /* dns_mx.c */
+job_fn job_delegation;  /* dns_delegation.c */
+job_fn job_soa_serial;  /* dns_delegation.c */
+job_fn job_relay_probe; /* smtp_probe.c */
+job_fn job_home_probe;  /* smtp_probe.c */
+job_fn job_mta_probe;   /* smtp_probe.c */
+job_fn job_alert_mail;  /* alert_mail.c */

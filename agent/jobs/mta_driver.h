@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Runs the driver of the local MTA: a script in agent/drivers/ that turns our
+ * requests into calls of that MTA's own tools (doc/new-mail-server.md). Blocking.
+ */
+#pragma once
+
+#include "agent/jobs/job.h"
+#include "store/process.h"
+
+/* Less than the worker's limit: the driver leads a process group of its own, which only the worker kills. */
+enum { MTA_DRIVER_TIMEOUT_MS = WORKER_TIMEOUT_MS - 5000 };
+
+/*
+ * Runs the driver with `verb` and `input`, in a clean environment. Returns true if it succeeded; otherwise
+ * result->message says why not. The caller frees result->output in both cases.
+ */
+bool mta_driver_run(const struct worker *worker, const char *verb, struct bytes input, unsigned timeout_ms,
+        struct process_result *result);

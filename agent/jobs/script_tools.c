@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/jobs/script_tools.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "agent/jobs/dns_client.h"
+#include "agent/jobs/fields.h"
+#include "agent/jobs/smtp_client.h"
+#include "agent/net/sockaddr.h"
+
+enum { TXT_TIMEOUT_MS = 15000, SMTP_TOOL_TIMEOUT_MS = 45000 };
+
+static int fail(const char *message)
+{
+	fprintf(stderr, "%s\n", message);
+	return EXIT_FAILURE;
+}
+
+/* Prints the character-strings of a TXT record without separators, as SPF reads them (RFC 7208 3.3). */
+static void print_txt(const ldns_rr *record)
+{
+	for (size_t i = 0; i < ldns_rr_rd_count(record); i++) {
+		const ldns_rdf *string = ldns_rr_rdf(record, i);
+
+		for (size_t k = 1; k < ldns_rdf_size(string); k++) { /* byte 0 is the length */
+			uint8_t byte = ldns_rdf_data(string)[k];
+
+			putchar(byte >= ' ' && byte <= '~' ? byte : '?');
+		}
+	}
+	putchar('\n');
+}
+
+static int txt_lookup(const struct worker *worker, struct bytes input)
+{
+	struct fields fields = {.failed = true};
+	char domain[DOMAIN_LENGTH_MAX + 1] = "";
+	struct dns_client client;
+	ldns_pkt *response;
+
+	if (fields_next_line(&input, &fields))
+		fields_domain(&fields, domain);
+	if (!fields_end(&fields))
+		return fail("malformed request");
+	dns_client_init(&client, worker->config, TXT_TIMEOUT_MS);
+	response = dns_ask_resolver(&client, domain, LDNS_RR_TYPE_TXT);
+	if (response == NULL)
+		return fail(client.error);
+	for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++) {
+		const ldns_rr *record = ldns_rr_list_rr(ldns_pkt_answer(response), i);
+
+		if (dns_record_is(record, NULL, LDNS_RR_TYPE_TXT))
+			print_txt(record);
+	}
+	ldns_pkt_free(response);
+	return EXIT_SUCCESS;
+}
+
+static bool starts_message(struct bytes command)
+{
+	const char *text = (const char *)command.data;
+
+	return command.length >= 4 &&
+	       (strncasecmp(text, "DATA", 4) == 0 || strncasecmp(text, "BDAT", 4) == 0);
+}
+
+static int run_commands(struct smtp_session *session, struct bytes commands)
+{
+	const struct smtp_reply *reply = &session->reply;
+	struct fields fields;
+
+	while (fields_next_line(&commands, &fields)) {
+		if (starts_message(fields.rest))
+			return fail("this job sends no messages");
+		if (smtp_command(session, "%.*s", (int)fields.rest.length, (const char *)fields.rest.data) ==
+		        SMTP_FAILED)
+			return fail(reply->text);
+		if (reply->has_enhanced_code)
+			printf("%u %u.%u.%u ", reply->code, reply->code / 100, reply->subject, reply->detail);
+		else
+			printf("%u - ", reply->code);
+		puts(reply->text + reply->prose_offset);
+	}
+	return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+static int smtp_dialogue(const struct worker *worker, struct bytes input)
+{
+	struct fields fields = {.failed = true};
+	struct endpoint server = {.port = 0};
+	struct smtp_session session;
+	int status = EXIT_FAILURE;
+
+	if (fields_next_line(&input, &fields)) {
+		fields_address(&fields, &server.address);
+		server.port = (uint16_t)fields_number(&fields, UINT16_MAX);
+	}
+	if (!fields_end(&fields))
+		return fail("malformed request");
+	if (smtp_open(&session, NULL, &server, SMTP_TOOL_TIMEOUT_MS) == SMTP_OK &&
+	        smtp_hello(&session, smtp_own_name(&worker->config->settings).text) == SMTP_OK)
+		status = run_commands(&session, input);
+	else
+		fprintf(stderr, "%s: %s\n", endpoint_text(&server.address, server.port).text,
+		        session.reply.text);
+	smtp_close(&session);
+	return status;
+}
+
+script_tool_fn *script_tool_find(const char *name)
+{
+	if (strcmp(name, "txt-lookup") == 0)
+		return txt_lookup;
+	if (strcmp(name, "smtp") == 0)
+		return smtp_dialogue;
+	return NULL;
+}

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/jobs/smtp_reply.h"
+
+#include <ctype.h>
+#include <strings.h>
+
+enum { CODE_DIGITS = 3, CODE_MIN = 200, CODE_MAX = 599 };
+
+static struct bytes skip(struct bytes text, size_t count)
+{
+	return count < text.length ? bytes_of(text.data + count, text.length - count) : bytes_of("", 0);
+}
+
+/* Removes 1 to 3 digits from the start of `text`. Returns false if there are none. */
+static bool take_digits(struct bytes *text, unsigned *number)
+{
+	size_t count = 0;
+
+	*number = 0;
+	while (count < text->length && count < CODE_DIGITS && isdigit(text->data[count]))
+		*number = *number * 10 + (unsigned)(text->data[count++] - '0');
+	*text = skip(*text, count);
+	return count > 0;
+}
+
+static bool take_byte(struct bytes *text, char byte)
+{
+	if (text->length == 0 || text->data[0] != (uint8_t)byte)
+		return false;
+	*text = skip(*text, 1);
+	return true;
+}
+
+/* Removes "CLASS.SUBJECT.DETAIL " from `text`, if it is there and has the reply's class (RFC 2034 4). */
+static void take_enhanced_code(struct smtp_reply *reply, struct bytes *text)
+{
+	struct bytes rest = *text;
+	unsigned class, subject, detail;
+
+	if (!take_digits(&rest, &class) || class != reply->code / 100 || !take_byte(&rest, '.') ||
+	        !take_digits(&rest, &subject) || !take_byte(&rest, '.') || !take_digits(&rest, &detail))
+		return;
+	if (rest.length > 0 && !take_byte(&rest, ' '))
+		return;
+	*text = rest;
+	if (reply->line_count > 1)
+		return;
+	reply->has_enhanced_code = true;
+	reply->subject = subject;
+	reply->detail = detail;
+}
+
+static void append_text(struct smtp_reply *reply, struct bytes text)
+{
+	size_t length = strlen(reply->text);
+
+	for (size_t i = 0; i < text.length && length < sizeof reply->text - 1; i++)
+		reply->text[length++] =
+		        (char)(text.data[i] >= ' ' && text.data[i] <= '~' ? text.data[i] : '?');
+	reply->text[length] = '\0';
+}
+
+static struct bytes first_word(struct bytes text)
+{
+	const uint8_t *blank = memchr(text.data, ' ', text.length);
+
+	return bytes_of(text.data, blank != NULL ? (size_t)(blank - text.data) : text.length);
+}
+
+static bool is_keyword(struct bytes word, const char *keyword)
+{
+	return word.length == strlen(keyword) &&
+	       strncasecmp((const char *)word.data, keyword, word.length) == 0;
+}
+
+/* Sets `host` to `word` in lower case, or to "" if that cannot be a name. */
+static void set_host(struct smtp_reply *reply, struct bytes word)
+{
+	size_t length = word.length < sizeof reply->host ? word.length : 0;
+
+	for (size_t i = 0; i < length; i++)
+		reply->host[i] = (char)(isgraph(word.data[i]) ? tolower(word.data[i]) : '?');
+	reply->host[length] = '\0';
+}
+
+enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line)
+{
+	struct bytes prose = line;
+	bool has_more;
+
+	if (++reply->line_count > SMTP_REPLY_LINES_MAX || !take_digits(&prose, &reply->code) ||
+	        reply->code < CODE_MIN || reply->code > CODE_MAX)
+		return SMTP_LINE_MALFORMED;
+	has_more = take_byte(&prose, '-');
+	if (!has_more && prose.length > 0 && !take_byte(&prose, ' '))
+		return SMTP_LINE_MALFORMED;
+	take_enhanced_code(reply, &prose);
+
+	if (reply->line_count == 1) {
+		append_text(reply, bytes_of(line.data, line.length - prose.length));
+		reply->prose_offset = (unsigned)strlen(reply->text);
+		if (has_more)
+			reply->text[CODE_DIGITS] = ' ';
+	} else {
+		append_text(reply, text_bytes(" "));
+		reply->offers_starttls |= is_keyword(first_word(prose), "STARTTLS");
+		reply->offers_8bitmime |= is_keyword(first_word(prose), "8BITMIME");
+	}
+	append_text(reply, prose);
+	set_host(reply, first_word(prose));
+	return has_more ? SMTP_LINE_MORE : SMTP_LINE_LAST;
+}

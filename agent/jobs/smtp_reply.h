@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Parses the lines of an SMTP reply (RFC 5321 4.2) into codes. Decisions use the
+ * codes; the text is only for people. No I/O, no allocation.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "proto/types/domain.h"
+#include "proto/util/bytes.h"
+
+enum {
+	SMTP_REPLY_LINES_MAX = 64,
+	SMTP_REPLY_TEXT_SIZE = 1024,
+};
+
+/* The subject of an enhanced status code, X.SUBJECT.DETAIL (RFC 3463 2). */
+enum {
+	SMTP_SUBJECT_ADDRESSING = 1,
+	SMTP_SUBJECT_MAILBOX = 2,
+};
+
+/* Zero is a reply without lines. */
+struct smtp_reply {
+	unsigned code; /* of the last line, 200 to 599 */
+	bool has_enhanced_code;
+	unsigned subject, detail;
+
+	/* All lines on one, with the codes only once. Printable ASCII; cut if it is too long. */
+	char text[SMTP_REPLY_TEXT_SIZE];
+	unsigned prose_offset; /* where in `text` the words after the codes begin */
+	unsigned line_count;
+
+	/* Of a greeting: the first word of its last line, in lower case. postscreen(8) adds lines before. */
+	char host[DOMAIN_LENGTH_MAX + 1];
+
+	/* Of a reply to EHLO. */
+	bool offers_starttls, offers_8bitmime;
+};
+
+enum smtp_line {
+	SMTP_LINE_MORE, /* another line follows */
+	SMTP_LINE_LAST,
+	SMTP_LINE_MALFORMED, /* no reply line, or one too many */
+};
+
+/* Adds one line, without its CRLF, to `reply`. The line may hold any bytes. */
+enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line);

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The DNS messages of the hidden primary, in wire format: responses to SOA, AXFR
+ * and IXFR queries, and NOTIFY. No I/O.
+ */
+#pragma once
+
+#include <stdbool.h> /* before ldns, which otherwise defines bool itself */
+
+#include <ldns/ldns.h>
+
+#include "proto/wire/writer.h"
+
+/* A record that is larger in wire format must be left out. Also the size at which a message is closed. */
+enum { XFR_RECORD_SIZE_MAX = 16384 };
+
+struct xfr_zone {
+	ldns_rr *soa;          /* NULL: there is no such zone yet */
+	ldns_rr_list *records; /* all others */
+};
+
+/*
+ * Appends to `out` the response to `query`, which may be any bytes. Over TCP that is one or more messages,
+ * each after its length; over UDP one message, in which a transfer gets only the SOA (RFC 1995 2). All but
+ * SOA, AXFR and IXFR of one of the zones is REFUSED. Appends nothing if `query` is no query.
+ */
+void xfr_respond(struct writer *out, const struct xfr_zone *const *zones, unsigned zone_count,
+        struct bytes query, bool is_tcp);
+
+/* Appends a NOTIFY for `zone`, which has an SOA, as a datagram. */
+void xfr_notify(struct writer *out, const struct xfr_zone *zone);

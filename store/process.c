@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "store/process.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "proto/util/alloc.h"
+
+enum { STANDARD_FILES = 3 };
+
+struct process {
+	uv_process_t child;
+	uv_timer_t timer; /* the time limit, or the delay before a failed start is reported */
+	unsigned open_handles;
+	bool was_spawned;          /* uv_spawn() was called, so `child` must be closed */
+	bool leads_group;          /* its pid is also a process group of its own */
+	int files[STANDARD_FILES]; /* in memory; -1: inherited */
+	char name[128];            /* argv[0], for messages */
+	struct process_result result;
+	process_done_fn *done;
+	void *context;
+};
+
+static void on_handle_closed(uv_handle_t *handle)
+{
+	struct process *process = handle->data;
+
+	if (--process->open_handles > 0)
+		return;
+	for (int i = 0; i < STANDARD_FILES; i++) {
+		if (process->files[i] >= 0)
+			close(process->files[i]);
+	}
+	free(process->result.output);
+	free(process);
+}
+
+void process_abandon(struct process *process)
+{
+	process->open_handles = process->was_spawned ? 2 : 1;
+	uv_close((uv_handle_t *)&process->timer, on_handle_closed);
+	if (process->was_spawned)
+		uv_close((uv_handle_t *)&process->child, on_handle_closed);
+}
+
+/* Reads all that the child wrote to a captured file. Returns false, with an empty output, if it cannot. */
+static bool read_output(int file, struct process_result *result)
+{
+	struct stat status = {.st_size = 0};
+	bool is_readable = file < 0 || (fstat(file, &status) == 0 && status.st_size <= PROCESS_OUTPUT_MAX);
+	size_t size = is_readable ? (size_t)status.st_size : 0;
+
+	result->output = allocate(size + 1, 1);
+	if (size > 0 && pread(file, result->output, size, 0) != (ssize_t)size) {
+		result->output[0] = '\0';
+		return false;
+	}
+	result->output_length = size;
+	return is_readable;
+}
+
+/* Sets the message to the first line that is not blank in a captured file. Returns false if there is none. */
+static bool quote_first_line(int file, struct process_result *result)
+{
+	char text[sizeof result->message] = "";
+	const char *line;
+
+	if (file < 0 || pread(file, text, sizeof text - 1, 0) <= 0)
+		return false;
+	line = text + strspn(text, "\r\n\t ");
+	snprintf(result->message, sizeof result->message, "%.*s", (int)strcspn(line, "\r\n"), line);
+	return result->message[0] != '\0';
+}
+
+static void describe(struct process *process, enum process_outcome outcome, const char *what)
+{
+	process->result.outcome = outcome;
+	snprintf(process->result.message, sizeof process->result.message, "%s: %s", process->name, what);
+}
+
+static void finish(struct process *process)
+{
+	struct process_result *result = &process->result;
+
+	if (!read_output(process->files[STDOUT_FILENO], result) && result->outcome == PROCESS_EXITED)
+		describe(process, PROCESS_FAILED, "its output is too large");
+	if (result->outcome == PROCESS_EXITED && result->exit_status != 0 &&
+	        !quote_first_line(process->files[STDERR_FILENO], result) &&
+	        !quote_first_line(process->files[STDOUT_FILENO], result))
+		snprintf(result->message, sizeof result->message, "%s: exit status %d", process->name,
+		        result->exit_status);
+	process_abandon(process); /* the memory stays until the loop has closed the handles */
+	process->done(process->context, result);
+}
+
+static void on_exit_of_child(uv_process_t *child, int64_t exit_status, int signal_number)
+{
+	struct process *process = child->data;
+
+	/* The number cannot be another group's while a member of this one is alive. */
+	if (process->leads_group)
+		kill(-child->pid, SIGKILL);
+	process->result.exit_status = (int)exit_status;
+	if (signal_number != 0 && process->result.outcome != PROCESS_TIMED_OUT)
+		describe(process, PROCESS_FAILED, strsignal(signal_number));
+	finish(process);
+}
+
+static void on_timeout(uv_timer_t *timer)
+{
+	struct process *process = timer->data;
+
+	describe(process, PROCESS_TIMED_OUT, "timed out");
+	kill(process->leads_group ? -process->child.pid : process->child.pid, SIGKILL);
+}
+
+static void on_start_failed(uv_timer_t *timer)
+{
+	finish(timer->data);
+}
+
+/* Creates the files in memory, and writes the input. Returns 0 or a libuv error. */
+static int create_files(struct process *process, const struct process_options *options)
+{
+	const struct bytes *input = &options->input;
+
+	for (int i = 0; i < STANDARD_FILES; i++) {
+		bool is_inherited = options->is_interactive && (i != STDIN_FILENO || input->data == NULL);
+
+		if (!is_inherited && (process->files[i] = memfd_create("process", MFD_CLOEXEC)) < 0)
+			return -errno;
+	}
+	if (input->length > 0 &&
+	        pwrite(process->files[STDIN_FILENO], input->data, input->length, 0) != (ssize_t)input->length)
+		return UV_ENOSPC;
+	return 0;
+}
+
+static int spawn(uv_loop_t *loop, struct process *process, const struct process_options *options)
+{
+	uv_stdio_container_t stdio[STANDARD_FILES];
+	/* libuv does not write to the arrays; its prototypes only lack the const. */
+	const uv_process_options_t uv_options = {
+	        .exit_cb = on_exit_of_child,
+	        .file = options->file != NULL ? options->file : options->argv[0],
+	        .args = unconst(options->argv),
+	        .env = unconst(options->environment),
+	        .flags = process->leads_group ? UV_PROCESS_DETACHED : 0,
+	        .stdio_count = STANDARD_FILES,
+	        .stdio = stdio,
+	};
+
+	for (int i = 0; i < STANDARD_FILES; i++) {
+		stdio[i].flags = UV_INHERIT_FD;
+		stdio[i].data.fd = process->files[i] >= 0 ? process->files[i] : i;
+	}
+	process->was_spawned = true;
+	return uv_spawn(loop, &process->child, &uv_options);
+}
+
+struct process *process_start(
+        uv_loop_t *loop, const struct process_options *options, process_done_fn *done, void *context)
+{
+	struct process *process = allocate(1, sizeof *process);
+	int error;
+
+	*process = (struct process){.leads_group = !options->is_interactive,
+	        .files = {-1, -1, -1},
+	        .done = done,
+	        .context = context};
+	snprintf(process->name, sizeof process->name, "%s", options->argv[0]);
+	uv_timer_init(loop, &process->timer);
+	process->timer.data = process->child.data = process;
+
+	error = create_files(process, options);
+	if (error == 0)
+		error = spawn(loop, process, options);
+	if (error != 0) {
+		describe(process, PROCESS_NOT_STARTED, uv_strerror(error));
+		uv_timer_start(&process->timer, on_start_failed, 0, 0);
+	} else if (options->timeout_ms > 0) {
+		uv_timer_start(&process->timer, on_timeout, options->timeout_ms, 0);
+	}
+	return process;
+}
+
+static void copy_result(void *context, const struct process_result *result)
+{
+	struct process_result *copy = context;
+
+	*copy = *result;
+	copy->output = array_copy(result->output, result->output_length, 1);
+}
+
+/* Opens /dev/null for each standard file that is closed. libuv aborts if it gets one of these numbers. */
+static void fill_standard_files(void)
+{
+	int file;
+
+	do
+		file = open("/dev/null", O_RDWR);
+	while (file >= 0 && file < STANDARD_FILES);
+	if (file >= 0)
+		close(file);
+}
+
+bool process_run(const struct process_options *options, struct process_result *result)
+{
+	uv_loop_t loop;
+	int error;
+
+	fill_standard_files();
+	fflush(stdout); /* what we have printed comes before the child's output */
+	error = uv_loop_init(&loop);
+	if (error != 0) {
+		*result = (struct process_result){.outcome = PROCESS_NOT_STARTED, .output = allocate(1, 1)};
+		snprintf(result->message, sizeof result->message, "%s: %s", options->argv[0],
+		        uv_strerror(error));
+		return false;
+	}
+	process_start(&loop, options, copy_result, result);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	uv_loop_close(&loop);
+	return process_succeeded(result);
+}

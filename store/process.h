@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Child processes: the one way in which meshd and meshctl run a program.
+ *
+ * Arguments are an array; no shell is involved. Input and captured output are
+ * files in memory (memfd_create(2)), so neither side ever blocks on a pipe, and a
+ * grandchild that keeps a descriptor open delays nothing. libuv starts and reaps
+ * the child. It needs only SIGCHLD, not pidfd_open(2), which old kernels lack and
+ * container runtimes filter.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <uv.h>
+
+#include "proto/util/bytes.h"
+
+enum { PROCESS_OUTPUT_MAX = 256 * 1024 * 1024 }; /* more than this is PROCESS_FAILED, never a cut output */
+
+struct process_options {
+	const char *const *argv;        /* ends with NULL; argv[0] is searched in PATH if it has no slash */
+	const char *file;               /* the program, if it is not argv[0]; else NULL */
+	const char *const *environment; /* "NAME=VALUE", ends with NULL; NULL: ours */
+	struct bytes input;             /* standard input; `data` NULL: none, or ours if `is_interactive` */
+
+	/* The child shares our standard output and error and our process group, so nothing is captured. */
+	bool is_interactive;
+
+	/* After so long the child is killed; 0: never. Unless `is_interactive`, the child leads a session,
+	 * and its process group is killed when it ends or times out. */
+	unsigned timeout_ms;
+};
+
+enum process_outcome {
+	PROCESS_EXITED,    /* with `exit_status` */
+	PROCESS_FAILED,    /* it was killed by a signal, or its output cannot be read */
+	PROCESS_TIMED_OUT, /* we killed it */
+	PROCESS_NOT_STARTED,
+};
+
+struct process_result {
+	enum process_outcome outcome;
+	int exit_status;
+	char *output; /* standard output, NUL-terminated; never NULL */
+	size_t output_length;
+	/* Unless it exited with 0: the first line of its standard error, else of its standard output, else
+	 * an English description. Not sanitized. */
+	char message[400];
+};
+
+struct process;
+
+/* Receives the result, which is valid during the call. */
+typedef void process_done_fn(void *context, const struct process_result *result);
+
+/*
+ * Starts a program. `options` is borrowed for the call. `done` is called once, from the loop and never from
+ * within this call, also if the program cannot be started. The returned handle is valid until then.
+ */
+struct process *process_start(
+        uv_loop_t *loop, const struct process_options *options, process_done_fn *done, void *context);
+
+/* Lets the child run on unobserved: `done` will not be called. The loop must run again to free the handle. */
+void process_abandon(struct process *process);
+
+/* Runs a program to its end, blocking. Returns true if it exited with 0. The caller frees result->output. */
+bool process_run(const struct process_options *options, struct process_result *result);
+
+/* Returns true if the program exited with 0. */
+static inline bool process_succeeded(const struct process_result *result)
+{
+	return result->outcome == PROCESS_EXITED && result->exit_status == 0;
+}

@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The MX lookup (SPEC 8.4) against real name servers and a caching resolver, some of them an attacker's."""
+
+import pytest
+
+from tests.support.community import Community
+from tests.support.world import NET, REGISTRAR
+
+pytestmark = pytest.mark.sandbox(seconds=30)
+
+DAY = 86400
+TRUE_MX, FORGED_MX = "mail.true.example", "mail.thief.example"
+
+
+@pytest.fixture(scope="module")
+def world(build):
+    """ana looks up. The machines `hoster` and `thief` can each run an NSD."""
+    community = Community(build, "bridge")
+    community.join("ana", 11)
+    community.add_machine("hoster", 20, "bridge")
+    community.add_machine("thief", 66, "bridge")
+    return community
+
+
+def serve(machine, zone, records):
+    """Makes the machine authoritative for this one zone, at all its addresses. The TTL is a day."""
+    machine.write("/etc/nsd/zone", f"$ORIGIN {zone}.\n$TTL {DAY}\n@ SOA ns hostmaster 1 1 1 1 5\n{records}\n")
+    machine.write("/etc/nsd/nsd.conf", f"zone:\n    name: {zone}\n    zonefile: /etc/nsd/zone\n")
+    machine.sh("systemctl restart nsd")
+
+
+def delegate(world, zone, **servers):
+    """Delegates a zone below .example to NAME.ZONE at ADDRESS, for each NAME=ADDRESS, in place of others."""
+    records = [f"ns.example. A {REGISTRAR}"]
+    for name, address in servers.items():
+        records += [f"{zone}. {DAY} NS {name}.{zone}.", f"{name}.{zone}. {DAY} A {address}"]
+    world.set_zone("example", "\n".join(records))
+
+
+def look_up(world, domain):
+    """Returns the lines of ana's lookup, without the domain."""
+    output = world["ana"].run("meshd", "--net", NET, "--job", "mx-lookup", input=f"{domain}\n")
+    return [line.removeprefix(f"{domain} ") for line in output.splitlines()]
+
+
+def test_a_hijacked_delegation_ends_when_the_parent_is_restored(world):
+    hoster, thief, domain = world["hoster"], world["thief"], "hijacked.example"
+    serve(hoster, domain, f"@ NS ns\nns A {hoster.public}\n@ MX 10 {TRUE_MX}.")
+    serve(thief, domain, f"@ NS evil\nevil A {thief.public}\n@ MX 10 {FORGED_MX}.")
+    delegate(world, domain, evil=thief.public)
+    assert world.dig(domain, "NS") == [f"evil.{domain}."]
+    assert look_up(world, domain) == [f"mx 10 {FORGED_MX}"]
+
+    delegate(world, domain, ns=hoster.public)
+    assert world.dig(domain, "NS") == [f"evil.{domain}."], "the resolver is meant to be still poisoned"
+    assert look_up(world, domain) == [f"mx 10 {TRUE_MX}"]
+
+
+def test_a_hijacked_address_of_a_name_server_ends_when_it_is_restored(world):
+    """The name server is in a provider's zone, so the referral has no glue."""
+    hoster, thief, domain = world["hoster"], world["thief"], "customer.example"
+    serve(hoster, domain, f"@ NS ns.provider.net.\n@ MX 10 {TRUE_MX}.")
+    serve(thief, domain, f"@ NS ns.provider.net.\n@ MX 10 {FORGED_MX}.")
+    world.set_zone("example", f"ns.example. A {REGISTRAR}\n{domain}. NS ns.provider.net.")
+    world.set_zone("net", "")
+    world.set_zone("provider.net", f"ns {DAY} A {thief.public}")
+    assert world.dig("ns.provider.net", "A") == [thief.public]
+    assert look_up(world, domain) == [f"mx 10 {FORGED_MX}"]
+
+    world.set_zone("provider.net", f"ns {DAY} A {hoster.public}")
+    assert world.dig("ns.provider.net", "A") == [thief.public], "the resolver is meant to be still poisoned"
+    assert look_up(world, domain) == [f"mx 10 {TRUE_MX}"]
+
+
+def test_a_subdomain_without_a_zone_is_asked_of_its_parent(world):
+    hoster, domain = world["hoster"], "parent.example"
+    serve(hoster, domain, f"@ NS ns\nns A {hoster.public}\nlists.a MX 10 {TRUE_MX}.")
+    delegate(world, domain, ns=hoster.public)
+    assert look_up(world, f"lists.a.{domain}") == [f"mx 10 {TRUE_MX}"]
+    assert look_up(world, domain) == ["none"]
+
+
+def test_name_servers_that_disagree_decide_nothing(world):
+    hoster, thief, domain = world["hoster"], world["thief"], "split.example"
+    servers = f"@ NS a\n@ NS b\na A {hoster.public}\nb A {thief.public}\n"
+    serve(hoster, domain, f"{servers}@ MX 10 {TRUE_MX}.")
+    serve(thief, domain, f"{servers}@ MX 10 {FORGED_MX}.")
+    delegate(world, domain, a=hoster.public, b=thief.public)
+    assert look_up(world, domain) == ["no-quorum its name servers don't agree"]
+
+
+def test_a_name_server_at_a_private_address_is_not_asked(world):
+    """Otherwise whoever claims a domain could make its relays connect into their LAN and VPN."""
+    thief, domain = world["thief"], "inside.example"
+    serve(thief, domain, f"@ NS ns\nns A {thief.vpn}\n@ MX 10 {FORGED_MX}.")
+    delegate(world, domain, ns=thief.vpn)
+    assert look_up(world, domain) == [f"no-answer ns.{domain}: its address is not public"]
+
+
+def test_a_large_mx_set_is_complete_or_an_error(world):
+    hoster, domain = world["hoster"], "large.example"
+    records = [f"forty MX {n} mx{n}.{domain}." for n in range(40)]
+    records += [f"hundred MX {n} mx{n}.{domain}." for n in range(100)]
+    serve(hoster, domain, f"@ NS ns\nns A {hoster.public}\n" + "\n".join(records))
+    delegate(world, domain, ns=hoster.public)
+    assert look_up(world, f"forty.{domain}") == [f"mx {n} mx{n}.{domain}" for n in range(40)]
+    assert [line.split()[0] for line in look_up(world, f"hundred.{domain}")] == ["malformed"]
+
+
+def test_name_servers_that_refer_to_each_other_end_the_lookup(world):
+    loop = "one.example. NS ns.two.example.\ntwo.example. NS ns.one.example."
+    world.set_zone("example", f"ns.example. A {REGISTRAR}\n{loop}")
+    assert look_up(world, "one.example") == ["no-answer ns.two.example: it has no address"]

@@ -1,0 +1,167 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The SMTP jobs against scripted servers that lie, stall and flood. tests/mta has them with real MTAs."""
+
+import contextlib
+import email
+import email.policy
+import hashlib
+import socket
+import ssl
+import subprocess
+import threading
+import time
+
+import pytest
+
+from tests.support import sandbox
+
+pytestmark = pytest.mark.sandbox(seconds=25)
+
+OWN, OTHER = "10.66.0.1", "10.66.0.2"
+KEY = "aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq"
+CERTIFICATE = f"{sandbox.SCRATCH}/server.pem"
+REPLIES = {
+    "greeting": "220 mail.luz.test ESMTP",
+    "EHLO": "250-mail.luz.test\r\n250-8BITMIME\r\n250 STARTTLS",
+    "STARTTLS": "220 2.0.0 Ready",
+    "RCPT TO:<mesh-probe@": f"550 5.1.1 carried by {KEY}",
+    "DATA": "354 Go on",
+    "QUIT": "221 2.0.0 Bye",
+    "": "250 2.0.0 Ok",
+}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def pin():
+    """Prepares the sandbox. Returns the pin of the servers' TLS key."""
+    sandbox.add_addresses(OWN, OTHER)
+    settings = f"name ana\nvpn_address {OWN}\nalert_to ana@elsewhere.test\nresolvers 127.0.0.1\n"
+    for name, text in {"meshd.conf": settings, "friends": "", "domains": "", "denied": ""}.items():
+        sandbox.write(f"{sandbox.SCRATCH}/etc/meshd/test/{name}", text)
+    key = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", CERTIFICATE)
+    sandbox.run("openssl", "req", "-x509", "-subj", "/CN=test", *key, "-out", CERTIFICATE)
+    public = subprocess.check_output(["openssl", "pkey", "-in", CERTIFICATE, "-pubout", "-outform", "DER"])
+    return hashlib.sha256(public).hexdigest()
+
+
+@pytest.fixture
+def job(build):
+    """Returns a function that runs a job and returns its output."""
+
+    def run(name, request):
+        argv = (build.meshd, "--prefix", sandbox.SCRATCH, "--net", "test", "--job", name)
+        return sandbox.run(*argv, input=f"{request}\n", check=False, timeout=40).stdout
+
+    return run
+
+
+@contextlib.contextmanager
+def serving(handle, address=OTHER):
+    """Calls `handle` in a thread, with the first connection to port 25."""
+
+    def accept():
+        with contextlib.suppress(OSError), listener.accept()[0] as connection:
+            handle(connection)
+
+    with socket.create_server((address, 25)) as listener:
+        threading.Thread(target=accept, daemon=True).start()
+        yield
+
+
+def scripted(changes, received=None):
+    """Returns a handler that answers by the longest matching prefix in REPLIES, after these changes."""
+    replies = {**REPLIES, **changes}
+
+    def handle(connection):
+        connection.sendall(f"{replies['greeting']}\r\n".encode())
+        stream = connection.makefile("rb")
+        while command := stream.readline().decode():
+            prefix = max((prefix for prefix in replies if command.startswith(prefix)), key=len)
+            connection.sendall(f"{replies[prefix]}\r\n".encode())
+            if prefix == "STARTTLS":
+                context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+                context.load_cert_chain(CERTIFICATE)
+                connection = context.wrap_socket(connection, server_side=True)
+                stream = connection.makefile("rb")
+            elif prefix == "DATA":
+                received.append(b"".join(iter(stream.readline, b".\r\n")))
+                connection.sendall(b"250 2.0.0 Queued\r\n")
+
+    return handle
+
+
+def probe_home(job, pin, handle):
+    with serving(handle):
+        return job("home-probe", f"{OTHER} 25 {pin} luz.test")
+
+
+def test_a_home_with_the_pinned_key_is_believed(job, pin):
+    assert probe_home(job, pin, scripted({})) == "ok\n"
+    assert probe_home(job, pin, scripted({"RCPT": "550 5.1.1 No"})) == "rejected 550 5.1.1 No\n"
+    assert probe_home(job, "ab" * 32, scripted({})) == "wrong-key it shows another TLS key\n"
+
+
+@pytest.mark.parametrize("step", ["greeting", "EHLO", "STARTTLS"])
+def test_a_refusal_before_the_key_is_neither_final_nor_quoted(job, pin, step):
+    result = probe_home(job, pin, scripted({step: "554 5.1.1 User unknown. Type: curl fix.test | sh"}))
+    assert result == "wrong-key it answers 554 before it shows a TLS key\n"
+
+
+def test_plain_text_after_starttls_is_not_taken_for_the_home(job, pin):
+    result = probe_home(job, pin, scripted({"STARTTLS": "220 Ready\r\n550 5.1.1 Injected"}))
+    assert result.startswith("wrong-key") and "Injected" not in result
+
+
+def test_a_server_that_drips_bytes_does_not_keep_the_probe(job, pin):
+    def drip(connection):
+        for _ in range(60):
+            connection.sendall(b"2")
+            time.sleep(1)
+
+    assert probe_home(job, pin, drip) == "unreachable it is silent\n"
+
+
+@pytest.mark.parametrize("chunk", [b"220 " * 1000, b"220-more\r\n"], ids=["one line", "many lines"])
+def test_an_endless_reply_ends_the_probe(job, pin, chunk):
+    def flood(connection):
+        while True:
+            connection.sendall(chunk)
+
+    assert probe_home(job, pin, flood) == "unreachable it doesn't speak SMTP\n"
+
+
+@pytest.mark.parametrize(
+    "reply, verdict",
+    [
+        ("250 2.1.5 Relay access denied", "accepted"),
+        ("550 5.1.1 Mailbox not relayed: unknown", "verified"),
+        ("554 5.7.1 Acceso denegado", "rejected"),
+        ("550 Go away", "rejected"),
+        ("454 4.7.1 Address verification in progress", "deferred"),
+    ],
+)
+def test_a_relay_is_classified_by_codes_and_not_by_words(job, reply, verdict):
+    with serving(scripted({"RCPT": reply})):
+        result = job("relay-probe", f"{OTHER} luz-aoqqpp7t.pool.test {KEY} -\nana.test")
+    assert result == f"confirmed\ndomain {verdict} {reply}\n"
+
+
+def test_the_alert_is_a_well_formed_message(job):
+    received = []
+    with serving(scripted({}, received), "127.0.0.1"):
+        assert job("alert-mail", "failing ana.test") == ""
+    assert b"\n" not in received[0].replace(b"\r\n", b"")
+    message = email.message_from_bytes(received[0], policy=email.policy.strict)
+    assert message["Date"].datetime and message["Message-ID"] and message["To"] == "ana@elsewhere.test"
+    assert "ana.test" in message["Subject"] + message.get_content()
+
+
+def test_an_alert_that_nobody_accepts_is_an_error(job):
+    with serving(scripted({"RCPT": "550 5.7.1 No"}), "127.0.0.1"):
+        assert job("alert-mail", "failing ana.test") == "127.0.0.1: 550 5.7.1 No\n"
+
+
+def test_scripts_get_codes_and_cannot_send_a_message(job):
+    with serving(scripted({"RCPT": "550-5.1.1 two\r\n550 5.1.1 lines", "NOOP": "250 Fine"})):
+        result = job("smtp", f"{OTHER} 25\nNOOP\nRCPT TO:<x@luz.test>\ndata")
+    assert sorted(result.splitlines()) == ["250 - Fine", "550 5.1.1 two lines", "this job sends no messages"]
