@@ -52,7 +52,7 @@ static const struct command {
                 N_("add a friend, by key line or as a known member")},
         {"setup", command_setup, 1, 1, GROUP_SET_UP, "relay|home|out|dns|tinc",
                 N_("print a script that configures this machine; | sh runs it")},
-        {"doctor", command_doctor, 0, 0, GROUP_SET_UP, "", N_("check this machine for problems")},
+        {"doctor", command_doctor, 0, 1, GROUP_SET_UP, "[--list]", N_("check this machine for problems")},
         {"copy", command_copy, 1, 1, GROUP_SET_UP, N_("FILE"), N_("back up the key and the configuration")},
         {"undo", command_undo, 0, 1, GROUP_SET_UP, N_("[PART]"), N_("revert the changes made by setup")},
 
@@ -177,6 +177,14 @@ static enum status select_net(struct cli *cli, const struct options *options, bo
 	return EXIT_OK;
 }
 
+/* Returns false for the commands that work before `init`: itself, and those that list what meshctl knows. */
+static bool command_needs_net(const struct command *command, const struct cli *cli)
+{
+	if (command->run == command_doctor)
+		return cli->argc == 0;
+	return command->run != command_init && command->run != command_codes;
+}
+
 /* Applies the setting `language`. Errors in the files are left for the command to report. */
 static void select_language(const struct cli *cli)
 {
@@ -217,8 +225,7 @@ static enum status dispatch(const struct options *options)
 
 	if (cli.argc < command->min_arguments || cli.argc > command->max_arguments)
 		return fail_usage(command);
-	bool needs_net = command->run != command_init && command->run != command_codes;
-	enum status status = select_net(&cli, options, needs_net);
+	enum status status = select_net(&cli, options, command_needs_net(command, &cli));
 
 	if (status != EXIT_OK)
 		return status;

@@ -1,28 +1,39 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Alert rules of Prometheus for `meshctl metrics`. meshctl(1) says how the figures get there.
+# Prometheus alerting rules for `meshctl metrics`. meshctl(1) shows how to export the metrics.
 groups:
 - name: meshd
   rules:
-  - alert: MeshdSilent
+  - alert: MeshdMetricsStale
     expr: time() - node_textfile_mtime_seconds{file=~".*/meshd.prom"} > 900
     annotations:
-      summary: 'meshd on {{ $labels.instance }} has said nothing for 15 minutes'
-      description: 'Mail goes on with the last tables. Type there: meshctl doctor'
-  - alert: MailDoesNotArrive
-    expr: meshd_broken_link > 0
+      summary: 'meshd on {{ $labels.instance }} has not answered for 15 minutes'
+      description: 'The MTA goes on with its last lookup tables. Run there: meshctl doctor'
+  - alert: MeshdDomainFailing
+    expr: meshd_domain_healthy == 0
     for: 30m
     annotations:
-      summary: 'mail for {{ $labels.domain }} doesn''t arrive by friends: step {{ $value }} fails'
-      description: 'Type on {{ $labels.instance }}: meshctl why {{ $labels.domain }}'
-  - alert: NoFriendConnected
-    expr: meshd_connected == 0
+      summary: 'The mail path of {{ $labels.domain }} is failing'
+      description: 'Run on {{ $labels.instance }}: meshctl why {{ $labels.domain }}'
+  - alert: MeshdNoFriendConnected
+    expr: meshd_friends_connected == 0
     for: 15m
     annotations:
-      summary: '{{ $labels.instance }} has no connection to any friend'
-      description: 'Is the VPN up? Type there: meshctl doctor'
-  - alert: FriendsMailWaits
-    expr: min_over_time(meshd_waiting_letters[1d]) > 0
+      summary: '{{ $labels.instance }} has no session with any friend'
+      description: 'Is the VPN up? Run there: meshctl doctor'
+  - alert: MeshdQueueOld
+    expr: meshd_queued_oldest_age_seconds > 86400
     annotations:
-      summary: 'friends'' mail has been waiting at {{ $labels.instance }} for a day'
-      description: 'For whom, and why? Type there: meshctl queue'
+      summary: 'Mail for a friend has been queued at {{ $labels.instance }} for a day'
+      description: 'To see for whom and why, run there: meshctl queue'
+  - alert: MeshdQuotaUsedUp
+    expr: meshd_warnings{code=~"own_quota_used_up|friend_quota_used_up"} > 0
+    for: 15m
+    annotations:
+      summary: 'A queue quota is used up, and new mail is deferred'
+      description: 'Run on {{ $labels.instance }}: meshctl status'
+  - alert: MeshdOpenRelayReported
+    expr: meshd_warnings{code="open_relay_reported"} > 0
+    annotations:
+      summary: 'A friend reports that {{ $labels.instance }} is an open relay'
+      description: 'Run there: meshctl status'

@@ -13,6 +13,7 @@ enum { ARGUMENTS_MAX = 2 };
 struct call {
 	const struct command *command;
 	const char *arguments[ARGUMENTS_MAX];
+	struct timestamp now;
 };
 
 /* Returns a response that takes the reference to `result`. */
@@ -27,60 +28,58 @@ static json_t *failure(const char *code)
 }
 
 /* Brings the health checks up to date, and returns what json.c needs to describe them. */
-static struct instance fresh_instance(struct agent *agent)
+static struct instance fresh_instance(struct agent *agent, const struct call *call)
 {
-	core_refresh_health(agent->core, agent_now());
+	core_refresh_health(agent->core, call->now);
 	return (struct instance){agent->core, &agent->paths, &agent->files_fault};
 }
 
-static json_t *run_status(struct agent *agent, const char *const *arguments)
+static json_t *run_status(struct agent *agent, const struct call *call)
 {
-	struct instance instance = fresh_instance(agent);
+	struct instance instance = fresh_instance(agent, call);
 
-	(void)arguments;
 	return success(json_status(&instance));
 }
 
-static json_t *run_why(struct agent *agent, const char *const *arguments)
+static json_t *run_why(struct agent *agent, const struct call *call)
 {
-	struct instance instance = fresh_instance(agent);
-	json_t *result = json_why(&instance, arguments[0]);
+	struct instance instance = fresh_instance(agent, call);
+	json_t *result = json_why(&instance, call->arguments[0]);
 
 	return result != NULL ? success(result) : failure("unknown_domain");
 }
 
-static json_t *run_check(struct agent *agent, const char *const *arguments)
+static json_t *run_check(struct agent *agent, const struct call *call)
 {
-	return arguments[0] != NULL ? run_why(agent, arguments) : run_status(agent, arguments);
+	return call->arguments[0] != NULL ? run_why(agent, call) : run_status(agent, call);
 }
 
 /* Serves `members`, which has no argument, and `find`. */
-static json_t *run_members(struct agent *agent, const char *const *arguments)
+static json_t *run_members(struct agent *agent, const struct call *call)
 {
-	return success(json_members(agent->core, arguments[0]));
+	return success(json_members(agent->core, call->arguments[0]));
 }
 
-static json_t *run_domains(struct agent *agent, const char *const *arguments)
+static json_t *run_domains(struct agent *agent, const struct call *call)
 {
-	(void)arguments;
+	(void)call;
 	return success(json_routes(agent->core));
 }
 
-static json_t *run_queue(struct agent *agent, const char *const *arguments)
+static json_t *run_queue(struct agent *agent, const struct call *call)
 {
-	(void)arguments;
-	core_tick(agent->core, agent_now()); /* the ages are relative to the core's time */
+	core_tick(agent->core, call->now); /* the ages are relative to the core's time */
 	return success(json_queue(agent->core));
 }
 
-static json_t *run_log(struct agent *agent, const char *const *arguments)
+static json_t *run_log(struct agent *agent, const struct call *call)
 {
 	json_t *list = json_array();
 
 	for (size_t i = 0; i < log_count(&agent->log); i++) {
 		const struct log_entry *entry = log_get(&agent->log, i);
 
-		if (arguments[0] == NULL || strstr(entry->line, arguments[0]) != NULL)
+		if (call->arguments[0] == NULL || strstr(entry->line, call->arguments[0]) != NULL)
 			json_array_append_new(list,
 			        json_pack("{s:I, s:s, s:s}", "time", (json_int_t)entry->time_s, "priority",
 			                log_priority_name(entry->priority), "line", entry->line));
@@ -88,33 +87,33 @@ static json_t *run_log(struct agent *agent, const char *const *arguments)
 	return success(list);
 }
 
-static json_t *run_reload(struct agent *agent, const char *const *arguments)
+static json_t *run_reload(struct agent *agent, const struct call *call)
 {
-	(void)arguments;
+	(void)call;
 	if (agent_reload(agent))
 		return success(json_object());
 	return json_pack("{s:{s:s, s:o}}", "error", "code", "config_invalid", "config_error",
 	        json_config_error(&agent->paths, &agent->files_fault));
 }
 
-static json_t *run_policy(struct agent *agent, const char *const *arguments)
+static json_t *run_policy(struct agent *agent, const struct call *call)
 {
-	const char *refusal =
-	        policy_refusal(agent->core, arguments[0], arguments[1] != NULL ? arguments[1] : "");
+	const char *refusal = policy_refusal(
+	        agent->core, call->arguments[0], call->arguments[1] != NULL ? call->arguments[1] : "");
 
 	return success(json_pack("{s:s}", "verdict", refusal != NULL ? refusal : "permit"));
 }
 
-static json_t *run_outbound_pins(struct agent *agent, const char *const *arguments)
+static json_t *run_outbound_pins(struct agent *agent, const struct call *call)
 {
-	(void)arguments;
+	(void)call;
 	return success(json_outbound_pins(agent->core));
 }
 
 static const struct command {
 	const char *name;
 	size_t arguments_min, arguments_max;
-	json_t *(*run)(struct agent *agent, const char *const *arguments);
+	json_t *(*run)(struct agent *agent, const struct call *call);
 } commands[] = {
         {"status", 0, 0, run_status},
         {"why", 1, 1, run_why},
@@ -155,26 +154,27 @@ static const char *parse_request(const json_t *request, struct call *call)
 	return NULL;
 }
 
-bool control_begin(struct agent *agent, const json_t *request)
+bool control_begin(struct agent *agent, struct timestamp now, const json_t *request)
 {
 	struct call call;
 
 	if (parse_request(request, &call) != NULL || call.command->run != run_check)
 		return false;
-	core_check(agent->core, agent_now());
+	core_check(agent->core, now);
 	return true;
 }
 
-bool control_is_ready(struct agent *agent)
+bool control_is_ready(struct agent *agent, struct timestamp now)
 {
-	core_refresh_health(agent->core, agent_now());
+	core_refresh_health(agent->core, now);
 	return core_view_check_is_done(agent->core);
 }
 
-json_t *control_execute(struct agent *agent, const json_t *request)
+json_t *control_execute(struct agent *agent, struct timestamp now, const json_t *request)
 {
 	struct call call;
 	const char *error = parse_request(request, &call);
 
-	return error != NULL ? failure(error) : call.command->run(agent, call.arguments);
+	call.now = now;
+	return error != NULL ? failure(error) : call.command->run(agent, &call);
 }

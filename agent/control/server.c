@@ -10,6 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "agent/agent.h"
 #include "agent/control/commands.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
@@ -81,7 +82,7 @@ static void on_written(uv_write_t *write, int status)
 static void respond(struct client *client)
 {
 	static char newline[] = "\n";
-	json_t *response = control_execute(client->control->agent, client->request);
+	json_t *response = control_execute(client->control->agent, agent_now(), client->request);
 	uv_buf_t buffers[2];
 
 	client->response = json_dumps(response, JSON_COMPACT);
@@ -98,14 +99,15 @@ static void on_check_poll(uv_timer_t *timer)
 {
 	struct client *client = timer->data;
 
-	if (uv_now(timer->loop) >= client->check_deadline_ms || control_is_ready(client->control->agent))
+	if (uv_now(timer->loop) >= client->check_deadline_ms ||
+	        control_is_ready(client->control->agent, agent_now()))
 		respond(client);
 }
 
 static void on_request(struct client *client, size_t length)
 {
 	client->request = json_loadb(client->input, length, JSON_REJECT_DUPLICATES, NULL);
-	if (!control_begin(client->control->agent, client->request)) {
+	if (!control_begin(client->control->agent, agent_now(), client->request)) {
 		respond(client);
 		return;
 	}

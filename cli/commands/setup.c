@@ -37,23 +37,33 @@ enum status command_setup(struct cli *cli)
 	return status;
 }
 
-static enum status run_with_arguments(const struct cli *cli, const char *script)
+static enum status run_with_arguments(const struct cli *cli, const char *script, const char *const *arguments)
 {
 	struct config config;
 	enum status status = EXIT_FAILED;
 
 	if (load_config(cli, &config))
-		status = script_run(cli, &config, script, (const char *const *)cli->argv);
+		status = script_run(cli, &config, script, arguments);
 	config_fini(&config);
 	return status;
 }
 
 enum status command_doctor(struct cli *cli)
 {
-	return run_with_arguments(cli, "doctor.sh");
+	char path[PATH_SIZE];
+
+	if (cli->argc == 0)
+		return run_with_arguments(
+		        cli, "doctor.sh", (const char *[]){cli->is_json ? "--json" : NULL, NULL});
+	if (strcmp(cli->argv[0], "--list") != 0)
+		return EXIT_USAGE;
+	/* The list needs no configuration. */
+	if (!script_find("doctor.sh", path))
+		return fail_file(path);
+	return run((const char *[]){"sh", path, "--list", NULL}, NULL) == 0 ? EXIT_OK : EXIT_FAILED;
 }
 
 enum status command_undo(struct cli *cli)
 {
-	return run_with_arguments(cli, "undo.sh");
+	return run_with_arguments(cli, "undo.sh", (const char *const *)cli->argv);
 }

@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Fixtures for the tests of meshctl alone."""
 
+import socketserver
 import tempfile
+import threading
 
 import pytest
 
 pytest.register_assert_rewrite("tests.cli.server")
 
-from tests.cli.server import Server  # noqa: E402
+from tests.cli.server import NET, Server  # noqa: E402
 
 
 @pytest.fixture
@@ -35,3 +37,21 @@ def key_line_of(build):
             return other.key_line()
 
     return create
+
+
+@pytest.fixture
+def daemon(server):
+    """A control socket that records each request in .requests, and sends .reply."""
+
+    class Handler(socketserver.StreamRequestHandler):
+        def handle(self):
+            self.server.requests.append(self.rfile.readline().decode())
+            self.wfile.write(self.server.reply)
+
+    directory = server.prefix / "run/meshd" / NET
+    directory.mkdir(parents=True)
+    with socketserver.UnixStreamServer(str(directory / "control.sock"), Handler) as fake:
+        fake.requests, fake.reply = [], b""
+        threading.Thread(target=fake.serve_forever, args=[0.01]).start()
+        yield fake
+        fake.shutdown()

@@ -1,31 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """meshctl against a missing or fake meshd."""
 
-import socketserver
 import subprocess
-import threading
 
 import pytest
 
-from tests.cli.server import EXIT_NO_DAEMON, NET
-
-
-@pytest.fixture
-def daemon(server):
-    """A control socket that records each request in .requests, and sends .reply."""
-
-    class Handler(socketserver.StreamRequestHandler):
-        def handle(self):
-            self.server.requests.append(self.rfile.readline().decode())
-            self.wfile.write(self.server.reply)
-
-    directory = server.prefix / "run/meshd" / NET
-    directory.mkdir(parents=True)
-    with socketserver.UnixStreamServer(str(directory / "control.sock"), Handler) as fake:
-        fake.requests, fake.reply = [], b""
-        threading.Thread(target=fake.serve_forever, args=[0.01]).start()
-        yield fake
-        fake.shutdown()
+from tests.cli.server import EXIT_NO_DAEMON
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+#
+# If `meshctl status` says that others cannot reach this machine, and nothing here explains it, then
+# something in between blocks them. An operator whom status has sent to the doctor is not sent back.
+findings='home_port_blocked public_port_blocked'
+
+# The faults that have no bearing on whether this machine can be reached.
+unrelated='"tinc_address_stale", "parent_zone_down", "spf_mx", "mta_sts_policy", "ntp_off", "ntp_missing"'
+
+# status_text CODES: prints the text of the first finding of `status` with one of these codes, given as JSON.
+status_text() {
+	printf '%s' "$status" |
+		jq -r "first(.domains[].diagnosis, .warnings[] | select(.code | IN($1))).text"
+}
+
+run_check() {
+	! was_reported ".severity == \"fault\" and (.id | IN($unrelated) | not)" || return 0
+	status=$(translated_meshctl --json status 2>/dev/null)
+
+	text=$(status_text '"home_unreachable", "home_refuses", "relay_cannot_deliver"')
+	if [ -n "$text" ]; then
+		[ "$ingress_port" != 0 ] || ingress_port=25
+		remedy=$(translate "let the addresses of your VPN reach port %s. A firewall or a rule of \
+			your mail server blocks them" "$ingress_port")
+		fault home_port_blocked "$remedy" \
+			"This machine is in order, but relays can't deliver to it. %s" "$text"
+	elif [ -n "$(status_text '"port25_unreachable", "own_ns_down"')" ]; then
+		remedy=$(translate "is this your public address? Then let port 25 through at your router, \
+			and ask whether your provider blocks it. A publisher needs port 53, too")
+		fault public_port_blocked "$remedy" \
+			"This machine is in order, but the Internet doesn't reach it at %s." "$public4"
+	fi
+}
