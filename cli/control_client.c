@@ -105,21 +105,21 @@ enum status client_call(
         const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **answer)
 {
 	int fd = connect_to_meshd(cli);
-	enum status status = GOOD;
+	enum status status = EXIT_OK;
 	json_t *response;
 	char *line;
 	int error;
 
 	*answer = NULL;
 	if (fd < 0)
-		return NO_MESHD;
+		return EXIT_NO_DAEMON;
 	line = encode_request(command, count, arguments);
 	response = exchange(fd, line);
 	error = errno;
 	*answer = json_incref(json_object_get(response, "result"));
 	if (*answer == NULL) {
 		*answer = json_incref(field_object(response, "error"));
-		status = *answer != NULL ? FAILED : NO_MESHD;
+		status = *answer != NULL ? EXIT_FAILED : EXIT_NO_DAEMON;
 	}
 	json_decref(response);
 	free(line);
@@ -141,7 +141,7 @@ enum status client_fail(const struct cli *cli)
 	} else {
 		fail("meshctl doctor", _("meshd doesn't answer: %s"), strerror(error));
 	}
-	return NO_MESHD;
+	return EXIT_NO_DAEMON;
 }
 
 enum status client_fail_with(const struct cli *cli, const json_t *error)
@@ -162,7 +162,7 @@ enum status client_find_member(const struct cli *cli, char *word, json_t **membe
 	enum status status = client_call(cli, "find", 1, &word, &matches);
 
 	*member = NULL;
-	if (status == NO_MESHD)
+	if (status == EXIT_NO_DAEMON)
 		return status;
 	for (size_t i = 0; i < json_array_size(matches) && *member == NULL; i++) {
 		json_t *match = json_array_get(matches, i);
@@ -173,5 +173,5 @@ enum status client_find_member(const struct cli *cli, char *word, json_t **membe
 			*member = json_incref(match);
 	}
 	json_decref(matches);
-	return *member != NULL ? GOOD : FAILED;
+	return *member != NULL ? EXIT_OK : EXIT_FAILED;
 }

@@ -11,25 +11,25 @@
 /*
  * Sends one command and waits for the response. Prints nothing. The caller json_decref()s `*answer`.
  *
- * GOOD       `*answer` is the result.
- * FAILED     `*answer` is meshd's error object.
- * NO_MESHD   `*answer` is NULL, and errno says why: meshd is not running, access is denied, it does not
- *            answer in time, or the response is not understood.
+ * EXIT_OK          `*answer` is the result.
+ * EXIT_FAILED      `*answer` is meshd's error object.
+ * EXIT_NO_DAEMON   `*answer` is NULL, and errno says why: meshd is not running, access is denied, it does
+ *                  not answer in time, or the response is not understood.
  */
 enum status client_call(
         const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **answer);
 
-/* Reports NO_MESHD of client_call() to the operator, from errno. Returns NO_MESHD. */
+/* Reports EXIT_NO_DAEMON of client_call() to the operator, from errno. Returns EXIT_NO_DAEMON. */
 enum status client_fail(const struct cli *cli);
 
-/* Reports an error object of client_call() to the operator. Returns FAILED. */
+/* Reports an error object of client_call() to the operator. Returns EXIT_FAILED. */
 enum status client_fail_with(const struct cli *cli, const json_t *error);
 
 /*
  * Resolves `word`, a name or a prefix of a key, to one member. The operator's name for a friend wins over
  * names that members chose themselves; otherwise a word that matches several members means none.
  *
- * Returns GOOD with the member's object in `*member`, which the caller json_decref()s; FAILED if there is no
- * such member; or NO_MESHD. Prints nothing.
+ * Returns EXIT_OK with the member's object in `*member`, which the caller json_decref()s; EXIT_FAILED if
+ * there is no such member; or EXIT_NO_DAEMON. Prints nothing.
  */
 enum status client_find_member(const struct cli *cli, char *word, json_t **member);

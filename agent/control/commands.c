@@ -6,6 +6,7 @@
 #include "agent/agent.h"
 #include "agent/control/json.h"
 #include "agent/control/policy.h"
+#include "proto/util/alloc.h"
 
 enum { ARGUMENTS_MAX = 2 };
 
@@ -138,7 +139,7 @@ static const char *parse_request(const json_t *request, struct call *call)
 	*call = (struct call){.command = NULL};
 	if (name == NULL || (arguments != NULL && !json_is_array(arguments)))
 		return "bad_request";
-	for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(commands); i++) {
 		if (strcmp(commands[i].name, name) == 0)
 			call->command = &commands[i];
 	}

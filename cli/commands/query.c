@@ -32,38 +32,38 @@ static enum status print_view(const struct cli *cli, render_fn *render, json_t *
 	MEMORY(out != NULL);
 	(cli->is_json ? render_json : render)(out, view);
 	MEMORY(fclose(out) == 0);
-	put_text(stdout, text);
+	print_escaped(stdout, text);
 	free(text);
 	json_decref(view);
-	return GOOD;
+	return EXIT_OK;
 }
 
-/* Calls meshd. Returns GOOD with the result in `*view`; otherwise it has reported the failure. */
+/* Calls meshd. Returns EXIT_OK with the result in `*view`; otherwise it has reported the failure. */
 static enum status fetch(
         const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **view)
 {
 	enum status status = client_call(cli, command, count, arguments, view);
 
-	if (status == NO_MESHD)
+	if (status == EXIT_NO_DAEMON)
 		return client_fail(cli);
-	if (status == GOOD)
-		return GOOD;
+	if (status == EXIT_OK)
+		return EXIT_OK;
 	if (count > 0 && strcmp(field_text(*view, "code"), "unknown_domain") == 0)
 		fail("", _("no member claims %s. Is it yours? Then type: meshctl claim %s"), arguments[0],
 		        arguments[0]);
 	else
 		client_fail_with(cli, *view);
 	json_decref(*view);
-	return FAILED;
+	return EXIT_FAILED;
 }
 
 /* Sends the command line as it is, and prints the answer. */
 static enum status query(const struct cli *cli, render_fn *render)
 {
 	json_t *view;
-	enum status status = fetch(cli, cli->command, cli->count, cli->words, &view);
+	enum status status = fetch(cli, cli->command, cli->argc, cli->argv, &view);
 
-	return status == GOOD ? print_view(cli, render, view) : status;
+	return status == EXIT_OK ? print_view(cli, render, view) : status;
 }
 
 /* `command` is "status" or "check". */
@@ -72,7 +72,7 @@ static enum status show_status(const struct cli *cli, const char *command)
 	json_t *view;
 	enum status status = fetch(cli, command, 0, NULL, &view);
 
-	if (status != GOOD)
+	if (status != EXIT_OK)
 		return status;
 	annotate_status(view);
 	return print_view(cli, render_status, view);
@@ -81,7 +81,7 @@ static enum status show_status(const struct cli *cli, const char *command)
 /* Tests whether the command line has no argument other than `option`. */
 static bool has_at_most(const struct cli *cli, const char *option)
 {
-	return cli->count == 0 || strcmp(cli->words[0], option) == 0;
+	return cli->argc == 0 || strcmp(cli->argv[0], option) == 0;
 }
 
 enum status command_status(struct cli *cli)
@@ -89,8 +89,8 @@ enum status command_status(struct cli *cli)
 	enum status status;
 
 	if (!has_at_most(cli, "--watch"))
-		return USAGE;
-	if (cli->count == 0)
+		return EXIT_USAGE;
+	if (cli->argc == 0)
 		return show_status(cli, "status");
 	do { /* until a signal, also while meshd is down */
 		fputs("\033[H\033[2J", stdout);
@@ -107,10 +107,10 @@ enum status command_why(struct cli *cli)
 	enum status status;
 	json_t *view;
 
-	if (!read_domain(cli->words[0], domain))
-		return FAILED;
+	if (!read_domain(cli->argv[0], domain))
+		return EXIT_FAILED;
 	status = fetch(cli, cli->command, 1, arguments, &view);
-	if (status != GOOD)
+	if (status != EXIT_OK)
 		return status;
 	annotate_why(view);
 	return print_view(cli, render_why, view);
@@ -118,7 +118,7 @@ enum status command_why(struct cli *cli)
 
 enum status command_check(struct cli *cli)
 {
-	return cli->count > 0 ? command_why(cli) : show_status(cli, "check");
+	return cli->argc > 0 ? command_why(cli) : show_status(cli, "check");
 }
 
 /* Returns the driver's lines "ADDRESS MESSAGES" as a stream, or NULL. Only root can read the MTA's log. */
@@ -182,12 +182,12 @@ enum status command_members(struct cli *cli)
 	json_t *members;
 
 	if (!has_at_most(cli, "--page"))
-		return USAGE;
+		return EXIT_USAGE;
 	status = fetch(cli, "members", 0, NULL, &members);
-	if (status != GOOD)
+	if (status != EXIT_OK)
 		return status;
 	add_delivery_counts(cli, members);
-	return print_view(cli, cli->count > 0 ? render_page : render_members, members);
+	return print_view(cli, cli->argc > 0 ? render_page : render_members, members);
 }
 
 enum status command_domains(struct cli *cli)
@@ -210,20 +210,20 @@ enum status command_metrics(struct cli *cli)
 	json_t *view;
 	enum status status = fetch(cli, "status", 0, NULL, &view);
 
-	return status == GOOD ? print_view(cli, render_metrics, view) : status;
+	return status == EXIT_OK ? print_view(cli, render_metrics, view) : status;
 }
 
 enum status command_policy(struct cli *cli)
 {
 	json_t *view;
-	enum status status = fetch(cli, "policy", cli->count, cli->words, &view);
+	enum status status = fetch(cli, "policy", cli->argc, cli->argv, &view);
 	bool is_permitted;
 
-	if (status != GOOD)
+	if (status != EXIT_OK)
 		return status;
 	is_permitted = strcmp(field_text(view, "verdict"), "permit") == 0;
 	print_view(cli, render_policy, view);
-	return is_permitted ? GOOD : FAILED;
+	return is_permitted ? EXIT_OK : EXIT_FAILED;
 }
 
 enum status command_outbound_pins(struct cli *cli)

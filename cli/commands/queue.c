@@ -18,13 +18,13 @@ static enum status write_member_domains(const struct cli *cli, char *name, FILE 
 	json_t *member, *routes = NULL;
 	enum status status = client_find_member(cli, name, &member);
 
-	if (status == FAILED)
+	if (status == EXIT_FAILED)
 		return fail("meshctl members", _("there is no member %s"), name);
-	if (status == GOOD)
+	if (status == EXIT_OK)
 		status = client_call(cli, "domains", 0, NULL, &routes);
-	if (status == NO_MESHD)
+	if (status == EXIT_NO_DAEMON)
 		client_fail(cli);
-	else if (status == FAILED)
+	else if (status == EXIT_FAILED)
 		client_fail_with(cli, routes);
 	for (size_t i = 0; i < json_array_size(routes); i++) {
 		const json_t *route = json_array_get(routes, i);
@@ -49,9 +49,9 @@ static enum status write_domains(const struct cli *cli, char *name, FILE *out)
 	if (strchr(name, '.') == NULL)
 		return write_member_domains(cli, name, out);
 	if (!read_domain(name, domain))
-		return FAILED;
+		return EXIT_FAILED;
 	fprintf(out, "%s\n", domain);
-	return GOOD;
+	return EXIT_OK;
 }
 
 static enum status run_queue_action(const struct cli *cli, const char *action, char *name)
@@ -64,10 +64,10 @@ static enum status run_queue_action(const struct cli *cli, const char *action, c
 	MEMORY(out != NULL);
 	status = write_domains(cli, name, out);
 	MEMORY(fclose(out) == 0);
-	if (status == GOOD)
+	if (status == EXIT_OK)
 		status = script_mail(cli, action, domains);
-	if (status == GOOD)
-		tell("%s\n", _("Done. To see what is queued, type: meshctl queue"));
+	if (status == EXIT_OK)
+		print("%s\n", _("Done. To see what is queued, type: meshctl queue"));
 	free(domains);
 	return status;
 }
@@ -110,31 +110,31 @@ static enum status release(const struct cli *cli, char *name)
 {
 	struct edit edit;
 	bool is_denied = false, is_friend = false;
-	enum status status = FAILED;
+	enum status status = EXIT_FAILED;
 
 	if (edit_open(&edit, cli)) {
 		is_friend = is_name_of_friend(&edit.config.settings, name);
 		is_denied = mark_released(&edit, name);
-		status = is_denied ? edit_save(&edit) : GOOD;
+		status = is_denied ? edit_save(&edit) : EXIT_OK;
 	}
 	edit_fini(&edit);
-	if (status != GOOD)
+	if (status != EXIT_OK)
 		return status;
 	if (is_friend || !is_denied)
 		return run_queue_action(cli, "release", name);
-	tell(_("Done. The mail that is queued for %s is being delivered.\n"), name);
-	return GOOD;
+	print(_("Done. The mail that is queued for %s is being delivered.\n"), name);
+	return EXIT_OK;
 }
 
 enum status command_queue(struct cli *cli)
 {
-	const char *action = cli->count == 2 ? cli->words[0] : "";
+	const char *action = cli->argc == 2 ? cli->argv[0] : "";
 
-	if (cli->count == 0)
+	if (cli->argc == 0)
 		return command_queue_list(cli);
 	if (strcmp(action, "release") == 0)
-		return release(cli, cli->words[1]);
+		return release(cli, cli->argv[1]);
 	if (strcmp(action, "hold") == 0 || strcmp(action, "flush") == 0)
-		return run_queue_action(cli, action, cli->words[1]);
-	return USAGE;
+		return run_queue_action(cli, action, cli->argv[1]);
+	return EXIT_USAGE;
 }

@@ -8,6 +8,7 @@
 #include "cli/render/config_error.h"
 #include "cli/render/messages.h"
 #include "cli/render/text.h"
+#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
 /* The details of relay_not_connected (proto/peer/disconnect.h). Others are shown as their codes. */
@@ -53,9 +54,9 @@ static json_t *placeholder_values(
 	const json_t *config_error = field_object(view, "config_error");
 	json_t *values = json_object();
 
-	for (size_t i = 0; i < sizeof from_view / sizeof *from_view; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(from_view); i++)
 		set_text(values, from_view[i], field_text(view, from_view[i]));
-	for (size_t i = 0; i < sizeof from_finding / sizeof *from_finding; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(from_finding); i++)
 		set_text(values, from_finding[i], field_text(finding, from_finding[i]));
 	set_member_values(values, field_object(finding, "member"), template);
 	set_text(values, "detail", code_text_get(details, field_text(finding, "detail")));

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/i18n.h"
+#include "proto/util/alloc.h"
 
 static const struct message_template templates[] = {
 
@@ -523,7 +524,7 @@ static const struct message_template templates[] = {
 
 const struct message_template *message_template_find(const char *code)
 {
-	for (size_t i = 0; i < sizeof templates / sizeof *templates; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(templates); i++) {
 		if (strcmp(templates[i].code, code) == 0)
 			return &templates[i];
 	}

@@ -3,11 +3,12 @@
  * `meshctl metrics`: the answer to `status` in Prometheus' text exposition format, version 0.0.4.
  * Never translated. doc/alerts.yml has rules for these metrics.
  */
+#include <string.h>
+
 #include "cli/render/render.h"
 #include "cli/render/text.h"
 #include "proto/health/finding.h"
-
-#include <string.h>
+#include "proto/util/alloc.h"
 
 /* The gauges that are one integer field of `status`. */
 static const struct {
@@ -72,7 +73,7 @@ void render_metrics(FILE *out, const json_t *view)
 
 	print_header(out, "meshd_up", "1 if meshd answers on its control socket.");
 	fprintf(out, "meshd_up{net=\"%s\"} 1\n", net);
-	for (size_t i = 0; i < sizeof plain_gauges / sizeof *plain_gauges; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(plain_gauges); i++) {
 		print_header(out, plain_gauges[i].name, plain_gauges[i].help);
 		fprintf(out, "%s{net=\"%s\"} %lld\n", plain_gauges[i].name, net,
 		        field_integer(view, plain_gauges[i].field));

@@ -7,6 +7,7 @@
 
 #include "cli/render/render.h"
 #include "cli/render/text.h"
+#include "proto/util/alloc.h"
 
 static const struct code_text deferrals[] = {
         {"disabled", "this server relays no outgoing mail"},
@@ -25,7 +26,7 @@ void render_policy(FILE *out, const json_t *view)
 		fputs("OK\n", out);
 		return;
 	}
-	for (size_t i = 0; i < sizeof deferrals / sizeof *deferrals; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(deferrals); i++) {
 		if (strcmp(deferrals[i].code, verdict) == 0)
 			reason = deferrals[i].text;
 	}

@@ -158,8 +158,8 @@ static void print_band(FILE *out, struct diagram *diagram, const struct band *ba
 	double to = home->top + home->filled;
 
 	/* The upper edge from left to right, down by the band's width, and the lower edge back. */
-	fprintf(out, "<path fill=\"%s\" d=\"M%d %.1f",
-	        colours[band->relay % (sizeof colours / sizeof *colours)], LEFT, from);
+	fprintf(out, "<path fill=\"%s\" d=\"M%d %.1f", colours[band->relay % ARRAY_COUNT(colours)], LEFT,
+	        from);
 	fprintf(out, "C%d %.1f %d %.1f %d %.1fv%.1f", MIDDLE, from, MIDDLE, to, RIGHT, to, band->width);
 	fprintf(out, "C%d %.1f %d %.1f %d %.1fz\"/>\n", MIDDLE, to + band->width, MIDDLE, from + band->width,
 	        LEFT, from + band->width);

@@ -10,6 +10,7 @@
 #include "cli/render/render.h"
 #include "cli/render/text.h"
 #include "proto/util/age.h"
+#include "proto/util/alloc.h"
 
 enum {
 	NAMES_SHOWN = 6,   /* in a list; the rest is counted */
@@ -36,7 +37,7 @@ static json_t *headline_new(const json_t *view)
 		finding_text_free(&text);
 		return headline;
 	}
-	for (size_t i = 0; i < sizeof headlines / sizeof *headlines; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(headlines); i++) {
 		if (strcmp(headlines[i].state, field_text(view, "state")) == 0)
 			return json_string(_(headlines[i].headline));
 	}
