@@ -48,7 +48,7 @@ static const struct command {
         {"init", command_init, 0, MANY, GROUP_SET_UP, N_("[--yes] [--SETTING VALUE]..."),
                 N_("create this server's key and configuration")},
         {"key", command_key, 0, 0, GROUP_SET_UP, "", N_("print the key line to give to a friend")},
-        {"friend", command_friend, 0, MANY, GROUP_SET_UP, N_("[NAME|LINE]"),
+        {"friend", command_friend, 0, MANY, GROUP_SET_UP, N_("[LINE | NAME [as OTHER_NAME]]"),
                 N_("add a friend, by key line or as a known member")},
         {"setup", command_setup, 1, 1, GROUP_SET_UP, "relay|home|out|dns|tinc",
                 N_("print a script that configures this machine; | sh runs it")},

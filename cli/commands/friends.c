@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl friend` and `deny`: edit the files friends and denied.
+ * `meshctl friend` and `deny`: edit the files `friends` and `denied`, and the managed VPN with them.
+ *
+ * A friend is added from a pasted key line, or from the card of a member that meshd knows. Either comes from
+ * another party, so it never replaces what belongs to a different friend.
  */
+#include <netdb.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,28 +14,35 @@
 
 #include "cli/config_edit.h"
 #include "cli/control_client.h"
-#include "store/identity.h"
+#include "cli/keyline.h"
 #include "cli/render/text.h"
 #include "cli/tinc.h"
-#include "cli/keyline.h"
+#include "store/identity.h"
 
-/* Mail programs wrap lines. So all counts that comes at once. */
-static void read_pasted(char *text, size_t size)
+enum { PASTE_PAUSE_MS = 300 }; /* mail programs wrap lines; input without such a pause is one paste */
+
+/* --- a key line --- */
+
+static void read_paste(char *text, size_t size)
 {
-	enum { PAUSE_MS = 300 };
 	struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
 	size_t used = 0;
-	ssize_t got;
 
 	fputs(_("Paste the line of your friend, and press Enter:\n"), stderr);
-	do {
-		got = read(STDIN_FILENO, text + used, size - 1 - used);
-		used += got > 0 ? (size_t)got : 0;
-	} while (got > 0 && used + 1 < size && (text[used - 1] != '\n' || poll(&input, 1, PAUSE_MS) > 0));
+	while (used + 1 < size) {
+		ssize_t length = read(STDIN_FILENO, text + used, size - 1 - used);
+
+		if (length <= 0)
+			break;
+		used += (size_t)length;
+		if (text[used - 1] == '\n' && poll(&input, 1, PASTE_PAUSE_MS) <= 0)
+			break;
+	}
 	text[used] = '\0';
 }
 
-static bool read_line(struct cli *cli, struct keyline *line)
+/* Reads a key line from the arguments or, without any, from standard input. */
+static bool read_key_line(const struct cli *cli, struct keyline *line)
 {
 	char pasted[4 * KEYLINE_BYTES_MAX] = "";
 	struct keyline_fault fault;
@@ -40,7 +51,7 @@ static bool read_line(struct cli *cli, struct keyline *line)
 	for (unsigned i = 0; i < cli->count && used < sizeof pasted; i++)
 		used += (size_t)snprintf(pasted + used, sizeof pasted - used, "%s ", cli->words[i]);
 	if (cli->count == 0)
-		read_pasted(pasted, sizeof pasted);
+		read_paste(pasted, sizeof pasted);
 	fault = keyline_parse(pasted, line);
 	if (fault.what == NULL)
 		return true;
@@ -49,102 +60,260 @@ static bool read_line(struct cli *cli, struct keyline *line)
 	return false;
 }
 
-/* By its name, or by its key; the other one is NULL. */
-static const struct friend *find_friend(const struct settings *settings, const char *name, const uint8_t *key)
+/* --- a member's card --- */
+
+/* Returns the one member that `word` names, by its name or the start of its key, for json_decref(). */
+static json_t *find_member(const struct cli *cli, char *word)
+{
+	json_t *matches = NULL, *match = NULL;
+	enum status status = client_call(cli, "find", 1, &word, &matches);
+	size_t count = status == GOOD ? json_array_size(matches) : 0;
+
+	if (status == NO_MESHD) {
+		fail("meshctl status", _("%s cannot be looked up, because meshd does not answer"), word);
+	} else if (count == 0) {
+		fail("meshctl members", _("there is no member %s"), word);
+	} else if (count == 1) {
+		match = json_incref(json_array_get(matches, 0));
+	} else {
+		fail(_("ask your friend which key meshctl key prints there. Type that key instead of the "
+		       "name"),
+		        _("%s fits several members:"), word);
+		for (size_t i = 0; i < count; i++)
+			fprintf(stderr, "  %s\n", field_text(json_array_get(matches, i), "key"));
+	}
+	json_decref(matches);
+	return match;
+}
+
+/* Builds the key line that `meshctl key` would print at that member. Fails if its card isn't known. */
+static bool key_line_of_member(const json_t *member, struct keyline *line)
+{
+	const char *public4 = field_text(member, "public4"), *public6 = field_text(member, "public6");
+	const char *tinc_key = field_text(member, "tinc_key");
+	const char *public = public4[0] != '\0' ? public4 : public6[0] != '\0' ? public6 : "-";
+	bool is_friend = json_is_true(json_object_get(member, "is_friend"));
+	char text[KEYLINE_BYTES_MAX];
+
+	snprintf(text, sizeof text, "correomesh1 %s %s %s %d %s %s",
+	        field_text(member, is_friend ? "name" : "card_name"), field_text(member, "key"),
+	        field_text(member, "vpn_address"), (int)json_integer_value(json_object_get(member, "port")),
+	        tinc_key[0] != '\0' ? public : "", tinc_key);
+	if (keyline_parse(text, line).what == NULL)
+		return true;
+	fail(_("ask your friend for the line that meshctl key prints there. Then type: meshctl friend"), "%s",
+	        _("meshd does not have the card of this member yet"));
+	return false;
+}
+
+/* Checks that the kernel would send packets for `peer` from our VPN address. Nothing is sent. */
+static bool is_routed_through_vpn(const struct address *peer, const struct address *own)
+{
+	const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
+	struct addrinfo *target;
+	struct sockaddr_storage source;
+	socklen_t length = sizeof source;
+	char source_text[ADDRESS_TEXT_BYTES] = "";
+	int fd;
+
+	if (getaddrinfo(address_text(peer).text, "25", &hints, &target) != 0)
+		return false;
+	fd = socket(target->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd >= 0 && connect(fd, target->ai_addr, target->ai_addrlen) == 0 &&
+	        getsockname(fd, (struct sockaddr *)&source, &length) == 0)
+		getnameinfo((struct sockaddr *)&source, length, source_text, sizeof source_text, NULL, 0,
+		        NI_NUMERICHOST);
+	if (fd >= 0)
+		close(fd);
+	freeaddrinfo(target);
+	return strcmp(source_text, address_text(own).text) == 0;
+}
+
+/* Shows the key, because any member can choose any name. On a terminal, asks whether to go on. */
+static bool confirm_key(const struct keyline *line)
+{
+	char answer[16];
+
+	tell(_("%s has the VPN address %s and this key:\n  %s\n"), line->name,
+	        address_text(&line->address).text, key_text(line->key).text);
+	if (!isatty(STDIN_FILENO))
+		return true;
+	tell("%s", _("Anybody can choose that name. Is this the key that meshctl key prints there? [y/N] "));
+	fflush(stdout);
+	if (fgets(answer, sizeof answer, stdin) != NULL && strchr("yYsS", answer[0]) != NULL)
+		return true;
+	fail("", "%s", _("nothing was changed"));
+	return false;
+}
+
+static bool rename_member(struct keyline *line, const char *name)
+{
+	if (member_name_check(name, strlen(name)) != RESULT_OK) {
+		fail("", _("\"%s\" is no name. A name has 1 to 32 of A-Z, a-z, 0-9 and _"), name);
+		return false;
+	}
+	snprintf(line->name, sizeof line->name, "%s", name);
+	return true;
+}
+
+/* Makes a key line from the card of the member that the first argument names. */
+static bool read_member(const struct cli *cli, struct keyline *line, bool *has_asked_us)
+{
+	json_t *member = find_member(cli, cli->words[0]);
+	struct config config = {.ingress_port = 0};
+	bool is_good = member != NULL && key_line_of_member(member, line) && load_config(cli, &config);
+
+	*has_asked_us = json_is_true(json_object_get(member, "requests_friendship"));
+	if (is_good && cli->count == 3)
+		is_good = rename_member(line, cli->words[2]);
+	/* The address becomes a next hop. A card could name a host of our own LAN. */
+	if (is_good && !is_routed_through_vpn(&line->address, &config.settings.vpn.address)) {
+		fail(_("let this member into your VPN first"),
+		        _("%s has the address %s, which is not in your VPN"), line->name,
+		        address_text(&line->address).text);
+		is_good = false;
+	}
+	config_fini(&config);
+	json_decref(member);
+	return is_good && confirm_key(line);
+}
+
+/* --- friend --- */
+
+static const struct friend *friend_by_key(const struct settings *settings, const uint8_t key[KEY_SIZE])
 {
 	for (unsigned i = 0; i < settings->friend_count; i++) {
-		const struct friend *friend = &settings->friends[i];
-
-		if (name != NULL ? strcmp(friend->name, name) == 0 : memcmp(friend->key, key, KEY_SIZE) == 0)
-			return friend;
+		if (memcmp(settings->friends[i].key, key, KEY_SIZE) == 0)
+			return &settings->friends[i];
 	}
 	return NULL;
 }
 
-static enum status put_friend(struct edit *edit, const struct keyline *line, const uint8_t own[KEY_SIZE])
+static bool has_friend_named(const struct settings *settings, const char *name)
 {
-	const struct settings *settings = &edit->config.settings;
-	const struct friend *same = find_friend(settings, line->name, NULL);
-	struct key_text key = key_text(line->key);
-	char text[KEYLINE_BYTES_MAX], remedy[256];
-	enum status status;
-	bool was_there;
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		if (strcmp(settings->friends[i].name, name) == 0)
+			return true;
+	}
+	return false;
+}
 
-	if (memcmp(own, line->key, KEY_SIZE) == 0)
+/* Checks that the line is a new friend's, or has both the name and the key of one that we have. */
+static enum status check_identity(
+        const struct settings *settings, const struct keyline *line, const uint8_t own_key[KEY_SIZE])
+{
+	const struct friend *same_key = friend_by_key(settings, line->key);
+	char remedy[512];
+
+	if (memcmp(own_key, line->key, KEY_SIZE) == 0)
 		return fail(_("give it to your friend, and take the line that meshctl key prints there"),
 		        "%s", _("this is this server's own line"));
-	/* In all reports this name means this server. */
 	if (strcmp(line->name, settings->name) == 0)
 		return fail(_("ask your friend for a line with another name"),
 		        _("this server itself has the name %s"), line->name);
-	if (same != NULL && memcmp(same->key, line->key, KEY_SIZE) != 0) {
+	if (same_key != NULL && strcmp(same_key->name, line->name) != 0) {
 		snprintf(remedy, sizeof remedy,
-		        _("the same line, with another name instead of %s. Is the old server of %s no "
-		          "more? Then first type: meshctl deny %s"),
-		        line->name, line->name, line->name);
+		        _("did %s send it? Then write the name %s into the line. If not, do not use it"),
+		        same_key->name, same_key->name);
+		return fail(remedy, _("this line has the name %s, but the key of your friend %s"), line->name,
+		        same_key->name);
+	}
+	if (same_key == NULL && has_friend_named(settings, line->name)) {
+		snprintf(remedy, sizeof remedy,
+		        _("write another name into the line, or type: meshctl friend %s as OTHER_NAME\n"
+		          "Is the old server of %s gone? Then first type: meshctl deny %s"),
+		        key16_text(line->key).text, line->name, line->name);
 		return fail(
 		        remedy, _("you have another friend with the name %s and another key"), line->name);
 	}
-	if (!vpn_check_peer(edit->cli, &edit->config, line))
+	return GOOD;
+}
+
+static enum status add_friend(struct edit *edit, const struct keyline *line, const uint8_t own_key[KEY_SIZE])
+{
+	struct key_text key = key_text(line->key);
+	char entry[KEYLINE_BYTES_MAX];
+	bool was_friend, was_denied;
+
+	if (check_identity(&edit->config.settings, line, own_key) != GOOD ||
+	        !vpn_check_peer(edit->cli, &edit->config, line))
 		return FAILED;
-	snprintf(text, sizeof text, "%s %s %s %u", line->name, key.text, address_text(&line->address).text,
+	snprintf(entry, sizeof entry, "%s %s %s %u", line->name, key.text, address_text(&line->address).text,
 	        line->port);
-	was_there = edit_line(edit, FILE_FRIENDS, 1, key.text, text);
-	edit_line(edit, FILE_DENIED, 0, key.text, NULL);
-	status = edit_save(edit);
-	if (status == GOOD)
-		status = vpn_add_peer(edit->cli, &edit->config, line);
-	if (status != GOOD)
-		return status;
-	if (was_there)
-		tell(_("%s stood there already. The new line has taken its place.\n"), line->name);
+	was_friend = edit_line(edit, FILE_FRIENDS, 1, key.text, entry);
+	was_denied = edit_line(edit, FILE_DENIED, 0, key.text, NULL);
+	if (edit_save(edit) != GOOD || vpn_add_peer(edit->cli, &edit->config, line) != GOOD)
+		return FAILED;
+	if (was_denied)
+		tell("%s", _("You had denied this key. It is no longer denied.\n"));
+	if (was_friend)
+		tell(_("%s was your friend already. The addresses are updated.\n"), line->name);
 	else
 		tell(_("%s is your friend now.\n"), line->name);
-	tell(_("%s needs your line, too. Type there: meshctl friend, and paste this:\n"), line->name);
-	vpn_print_key_line(edit->cli, &edit->config, own);
-	tell("%s", _("Then type here: meshctl status\n"));
 	return GOOD;
+}
+
+/* Recognises "NAME" and "NAME as OTHER". A key line has more words, and begins with its version. */
+static bool names_a_member(const struct cli *cli)
+{
+	if (cli->count == 3)
+		return strcmp(cli->words[1], "as") == 0;
+	return cli->count == 1 && strpbrk(cli->words[0], " \t\n") == NULL &&
+	       strncmp(cli->words[0], "correomesh1", strlen("correomesh1")) != 0;
 }
 
 enum status command_friend(struct cli *cli)
 {
+	bool is_by_name = names_a_member(cli), has_asked_us = false;
 	struct keyline line;
 	struct edit edit;
-	uint8_t own[KEY_SIZE];
+	uint8_t own_key[KEY_SIZE];
 	enum status status = FAILED;
 
-	if (!read_line(cli, &line))
+	if (is_by_name ? !read_member(cli, &line, &has_asked_us) : !read_key_line(cli, &line))
 		return FAILED;
-	if (edit_open(&edit, cli) && load_public_key(cli, own))
-		status = put_friend(&edit, &line, own);
+	if (edit_open(&edit, cli) && load_public_key(cli, own_key))
+		status = add_friend(&edit, &line, own_key);
+	if (status == GOOD && !is_by_name) {
+		tell(_("%s needs your line, too. Type there: meshctl friend, and paste this:\n"), line.name);
+		vpn_print_key_line(cli, &edit.config, own_key);
+	} else if (status == GOOD && !has_asked_us &&
+	           friend_by_key(&edit.config.settings, line.key) == NULL) {
+		tell(_("%s sees your request in meshctl status, with your key:\n  %s\n"), line.name,
+		        key_text(own_key).text);
+	}
+	if (status == GOOD)
+		tell("%s", _("Then type here: meshctl status\n"));
 	edit_fini(&edit);
 	return status;
 }
 
-/* Somebody in the mesh who isn't a friend is known to meshd alone. */
-static bool find_member(const struct cli *cli, const struct config *config, const char *word,
-        uint8_t key[KEY_SIZE], char name[MEMBER_NAME_BYTES])
-{
-	json_t *member = NULL;
-	bool is = config_find_friend(config, word, key);
-	const struct friend *friend = is ? find_friend(&config->settings, NULL, key) : NULL;
+/* --- deny --- */
 
-	name[0] = '\0';
-	if (!is && client_find_member(cli, cli->words[0], &member) == GOOD)
-		is = key_parse(field_text(member, "key"), strlen(field_text(member, "key")), key) ==
-		     RESULT_OK;
-	if (friend != NULL)
-		snprintf(name, MEMBER_NAME_BYTES, "%s", friend->name);
-	else if (is)
-		snprintf(name, MEMBER_NAME_BYTES, "%s", field_text(member, "name"));
+/* Resolves a friend's name or a full KEY by the files alone, so that `deny` works while meshd is down. */
+static bool resolve_member(const struct cli *cli, const struct config *config, uint8_t key[KEY_SIZE],
+        char name[MEMBER_NAME_BYTES])
+{
+	json_t *member;
+	bool is_found;
+
+	if (config_find_friend(config, cli->words[0], key)) {
+		const struct friend *friend = friend_by_key(&config->settings, key);
+
+		snprintf(name, MEMBER_NAME_BYTES, "%s", friend != NULL ? friend->name : "-");
+		return true;
+	}
+	member = find_member(cli, cli->words[0]);
+	snprintf(name, MEMBER_NAME_BYTES, "%s", field_text(member, "card_name"));
 	if (member_name_check(name, strlen(name)) != RESULT_OK)
 		snprintf(name, MEMBER_NAME_BYTES, "-");
+	is_found = key_parse(field_text(member, "key"), strlen(field_text(member, "key")), key) == RESULT_OK;
 	json_decref(member);
-	return is;
+	return is_found;
 }
 
-/* Its domains that were accepted by hand go with it: the file names it by a name that nobody has any more. */
-static void forget_friend(struct edit *edit, const uint8_t key[KEY_SIZE])
+/* Removes the friend, and the lines of other files that refer to it by name. */
+static void remove_friend(struct edit *edit, const uint8_t key[KEY_SIZE])
 {
 	const struct settings *settings = &edit->config.settings;
 
@@ -155,37 +324,42 @@ static void forget_friend(struct edit *edit, const uint8_t key[KEY_SIZE])
 	edit_line(edit, FILE_FRIENDS, 1, key_text(key).text, NULL);
 }
 
+static enum status deny(struct edit *edit, const uint8_t key[KEY_SIZE], const char *name)
+{
+	char entry[KEYLINE_BYTES_MAX], date[sizeof "2026-12-21"];
+	uint8_t own_key[KEY_SIZE];
+	time_t now = time(NULL);
+
+	if (identity_load(&edit->cli->paths, own_key, NULL) == RESULT_OK &&
+	        memcmp(own_key, key, KEY_SIZE) == 0)
+		return fail(_("to leave the mesh, type: meshctl leave"), "%s",
+		        _("this is this server's own key"));
+	remove_friend(edit, key);
+	strftime(date, sizeof date, "%Y-%m-%d", gmtime(&now));
+	snprintf(entry, sizeof entry, "%s %s %s", key_text(key).text, name, date);
+	edit_line(edit, FILE_DENIED, 0, key_text(key).text, entry);
+	if (edit_save(edit) != GOOD)
+		return FAILED;
+	return vpn_remove_peer(edit->cli, &edit->config, key);
+}
+
 enum status command_deny(struct cli *cli)
 {
 	struct edit edit;
-	uint8_t key[KEY_SIZE], own[KEY_SIZE];
-	char name[MEMBER_NAME_BYTES], line[KEYLINE_BYTES_MAX], date[16];
-	time_t now = time(NULL);
+	uint8_t key[KEY_SIZE];
+	char name[MEMBER_NAME_BYTES];
 	enum status status = FAILED;
 
-	strftime(date, sizeof date, "%Y-%m-%d", gmtime(&now));
-	if (!edit_open(&edit, cli)) {
-		;
-	} else if (!find_member(cli, &edit.config, cli->words[0], key, name)) {
-		fail("meshctl members", _("there is no member %s"), cli->words[0]);
-	} else if (identity_load(&cli->paths, own, NULL) == RESULT_OK && memcmp(own, key, KEY_SIZE) == 0) {
-		fail(_("to leave the mesh, type: meshctl leave"), "%s", _("this is this server's own key"));
-	} else {
-		forget_friend(&edit, key);
-		snprintf(line, sizeof line, "%s %s %s", key_text(key).text, name, date);
-		edit_line(&edit, FILE_DENIED, 0, key_text(key).text, line);
-		status = edit_save(&edit);
-		if (status == GOOD)
-			status = vpn_remove_peer(cli, &edit.config, key);
-	}
-	if (status == GOOD)
-		tell(_("%s is denied. This server takes no new mail for it. Letters that wait here stay "
-		       "here, until you type: meshctl queue release %s\n"
-		       "Do you know other members only through it? Your VPN may lose them now, and this "
-		       "server forgets them after 14 days. To keep them, exchange keys with them. To see "
-		       "them, type: meshctl members\n"
-		       "Was that server stolen? Then your friends type, too: meshctl deny %s\n"),
-		        cli->words[0], cli->words[0], key_text(key).text);
+	if (edit_open(&edit, cli) && resolve_member(cli, &edit.config, key, name))
+		status = deny(&edit, key, name);
 	edit_fini(&edit);
-	return status;
+	if (status != GOOD)
+		return status;
+	tell(_("%s is denied. This server accepts no new mail for it.\n"
+	       "Its queued messages stay here until you type: meshctl queue release %s\n"
+	       "Members that you know only through it are forgotten after 14 days. To see them, type: "
+	       "meshctl members\n"
+	       "Was that server stolen? Then ask your friends to type: meshctl deny %s\n"),
+	        cli->words[0], cli->words[0], key_text(key).text);
+	return GOOD;
 }

@@ -91,15 +91,6 @@ def test_a_friend_reaches_only_our_ports(community):
         assert can_connect(ana, vpn_address(luz), 22)
 
 
-def test_doctor_notices_a_flushed_firewall(community):
-    ana, luz = community["ana"], community["luz"]
-    with listen(luz, 6379):
-        luz.sh("nft flush ruleset")
-        assert "meshctl setup tinc | sh" in luz.sh("meshctl doctor", check=False)
-        luz.sh("meshctl setup tinc | sh")
-        assert not can_connect(ana, vpn_address(luz), 6379)
-
-
 @pytest.mark.parametrize("victim", ["ana", "luz"])
 @pytest.mark.parametrize("forgery", ["key prefix", "whole key", "address"])
 def test_a_key_line_replaces_no_other_tinc_key(community, victim, forgery):
@@ -107,9 +98,8 @@ def test_a_key_line_replaces_no_other_tinc_key(community, victim, forgery):
     before = luz.sh(f"cat {TINC}/hosts/* /etc/meshd/{NET}/friends")
     line, genuine = community.key_line("another").split(), community.key_line(victim).split()
     line[1], line[3] = "nina", genuine[3]
-    line[2] = {"key prefix": key_with_prefix_of(genuine[2]), "whole key": genuine[2], "address": line[2]}[
-        forgery
-    ]
+    if forgery != "address":
+        line[2] = genuine[2] if forgery == "whole key" else key_with_prefix_of(genuine[2])
     assert "is your friend now" not in luz.sh(f"meshctl friend '{' '.join(line)}'", check=False)
     assert luz.sh(f"cat {TINC}/hosts/* /etc/meshd/{NET}/friends") == before
 
@@ -169,3 +159,12 @@ def test_a_relay_keeps_the_vpn_until_undo(community):
     assert tinc_runs(community["rosa"])
     community.type("rosa", "meshctl undo")
     assert not tinc_runs(community["rosa"])
+
+
+def test_doctor_notices_a_flushed_firewall(community):
+    ana, luz = community["ana"], community["luz"]
+    with listen(luz, 6379):
+        luz.sh("nft flush ruleset")
+        assert "meshctl setup tinc | sh" in luz.sh("meshctl doctor", check=False)
+        luz.sh("meshctl setup tinc | sh")
+        assert not can_connect(ana, vpn_address(luz), 6379)
