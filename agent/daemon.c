@@ -62,7 +62,7 @@ static void publish_zone(struct agent *agent, const struct effect *effect)
 		agent->xfr_server = xfr_server_create(
 		        &agent->loop, agent->jobs, &agent->config.settings, &callbacks, error);
 	if (agent->xfr_server != NULL)
-		xfr_server_set_zone(agent->xfr_server, effect->id, effect->name, (const char *)effect->data);
+		xfr_server_set_zone(agent->xfr_server, effect);
 	else
 		core_zone_done(agent->core, agent_now(), effect->id, false, text_bytes(error));
 }

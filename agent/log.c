@@ -43,6 +43,8 @@ static const struct {
         [EVENT_RELAY_PUBLISHED] = {LOG_INFO, "relay published"},
         [EVENT_RELAY_WITHDRAWN] = {LOG_NOTICE, "relay withdrawn"},
         [EVENT_ZONE_WRITTEN] = {LOG_INFO, "zone written"},
+        [EVENT_PROBE_CHANGED] = {LOG_INFO, "relay probe changed"},
+        [EVENT_INTERCEPTION_CHANGED] = {LOG_WARNING, "outgoing port 25 changed"},
         [EVENT_ZONE_FAILED] = {LOG_ERR, "zone not written"},
         [EVENT_RECORD_SKIPPED] = {LOG_WARNING, "record left out of the zone"},
 

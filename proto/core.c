@@ -44,6 +44,7 @@ void core_destroy(struct core *core)
 	relay_status_fini(&core->relay_status);
 	reachability_fini(&core->reachability);
 	delegation_fini(&core->delegation);
+	zone_publisher_fini(&core->zone);
 	path_checks_fini(&core->path_checks);
 	warnings_fini(&core->warnings);
 	alerts_fini(&core->alerts);
@@ -79,7 +80,8 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	core->ctx.settings_generation++;
 	core->members.walk_ms = 0;
 	core->routes.generation++; /* they have this node's own name */
-	core->mta.ask_ms = core->delegation.ask_ms = 0;
+	core->mta.ask_ms = 0;
+	delegation_refresh(&core->delegation);
 	core_run_all(core);
 }
 
@@ -192,7 +194,7 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 void core_zone_done(struct core *core, struct timestamp now, uint64_t id, bool ok, struct bytes reason)
 {
 	core->ctx.now = now;
-	zone_on_result(&core->zone, &core->ctx, id, ok, reason);
+	zone_publisher_on_result(&core->zone, &core->ctx, id, ok, reason);
 	core_run_all(core);
 }
 
@@ -210,8 +212,9 @@ void core_check(struct core *core, struct timestamp now)
 	struct context *ctx = &core->ctx;
 
 	ctx->now = now;
-	core->mta.ask_ms = core->delegation.ask_ms = core->queue.ask_ms = core->mx_monitor.next_ms = 0;
-	reachability_refresh(&core->members);
+	core->mta.ask_ms = core->queue.ask_ms = core->mx_monitor.next_ms = 0;
+	delegation_refresh(&core->delegation);
+	reachability_refresh(&core->reachability);
 	home_monitor_hint(&core->home_monitor, ctx, &everywhere);
 	for (unsigned i = 0; i < core->peers.count; i++) {
 		if (core->peers.list[i]->is_up)

@@ -24,8 +24,7 @@ static struct announce_inputs announce_inputs_of(const struct core *core)
 	        .attested = bytes_of(core->reachability.attested,
 	                core->reachability.attested_count * (size_t)ATTESTATION_SIZE),
 	        .peer_card_seq = core->gossip.own_card_seq,
-	        .is_reached = relay_is_reachable(
-	                &core->ctx, &core->members, &core->delegation, core->members.self, FAMILY_IPV4),
+	        .is_reached = relay_is_reachable(&core->reachability, &core->ctx, &core->members, &core->delegation, core->members.self, FAMILY_IPV4),
 	};
 }
 
@@ -45,8 +44,7 @@ static int64_t announce_due(const struct core *core)
 
 struct zone_view core_zone_view(const struct core *core)
 {
-	return (struct zone_view){&core->members, &core->peers, &core->mta, &core->home_monitor,
-	        &core->routes, &core->delegation, &core->reachability};
+	return (struct zone_view){.members = &core->members, .delegation = &core->delegation, .reachability = &core->reachability, .is_mta_known = core->mta.is_known, .is_mta_up = core->mta.is_up};
 }
 
 static void run_queue_monitor(struct core *core)
@@ -71,7 +69,7 @@ static void run_refresh_requests(struct core *core)
 			continue;
 		peer->wants_refresh = false;
 		peer->look_ms = core->ctx.now.mono_ms + REFRESH_INTERVAL_MS;
-		reachability_recheck(member);
+		reachability_recheck(&core->reachability, member->key);
 		mx_monitor_refresh(&core->mx_monitor, &core->ctx, member->card.domains);
 		home_monitor_recheck(&core->home_monitor, &core->ctx, member->key);
 		core->is_dirty = true;
@@ -119,6 +117,11 @@ static void run_delegation(struct core *core)
 	delegation_run(&core->delegation, &core->ctx);
 }
 
+static int64_t delegation_due(const struct core *core)
+{
+	return delegation_deadline(&core->delegation, &core->ctx);
+}
+
 static void run_routes(struct core *core)
 {
 	routes_run(&core->routes, &core->ctx, &core->members, &core->mta, &core->mx_monitor, &core->queue,
@@ -137,10 +140,12 @@ static void run_home_monitor(struct core *core)
 
 static void run_reachability(struct core *core)
 {
-	const struct settings *settings = core->ctx.settings;
+	reachability_run(&core->reachability, &core->ctx, &core->members);
+}
 
-	reachability_run(
-	        &core->reachability, &core->ctx, &core->members, settings->publish && !settings->observe);
+static int64_t reachability_due(const struct core *core)
+{
+	return reachability_deadline(&core->reachability);
 }
 
 static void run_relay_status(struct core *core)
@@ -153,7 +158,12 @@ static void run_zone(struct core *core)
 {
 	struct zone_view view = core_zone_view(core);
 
-	zone_run(&core->zone, &core->ctx, &view);
+	zone_publisher_run(&core->zone, &core->ctx, &view);
+}
+
+static int64_t zone_due(const struct core *core)
+{
+	return zone_publisher_deadline(&core->zone);
 }
 
 struct health_inputs core_health_inputs(const struct core *core)
@@ -231,7 +241,7 @@ static const struct module {
 
         /* What the local MTA and public DNS say */
         {run_mta_monitor, NULL},
-        {run_delegation, NULL},
+        {run_delegation, delegation_due},
 
         /* Relaying */
         {run_routes, NULL},
@@ -240,10 +250,10 @@ static const struct module {
         {run_home_monitor, NULL},
 
         /* What this node tells others */
-        {run_reachability, NULL},
+        {run_reachability, reachability_due},
         {run_relay_status, NULL},
         {run_announce, announce_due},
-        {run_zone, NULL},
+        {run_zone, zone_due},
 
         /* What it tells its operator */
         {run_path_checks, path_checks_due},

@@ -9,6 +9,7 @@
 #include "proto/health/alerts.h"
 #include "proto/health/warnings.h"
 #include "proto/membership/trust_graph.h"
+#include "proto/pool/zone_publisher.h"
 #include "proto/relay/relay_status.h"
 
 enum { CORE_MODULES_MAX = 32 };
@@ -27,7 +28,7 @@ struct core {
 	struct relay_status relay_status; /* what relays and members tell each other */
 	struct delegation delegation;     /* of the pool zones */
 	struct reachability reachability; /* relays as strangers see them */
-	struct zone zone;                 /* what this publisher's name server copies */
+	struct zone_publisher zone;                 /* what this publisher's name server copies */
 	struct path_checks path_checks;   /* how mail comes to this node's own domains */
 	struct warnings warnings;         /* what else the operator should know */
 	struct alerts alerts;             /* what the operator was mailed */

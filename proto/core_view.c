@@ -12,13 +12,12 @@
 static void add_published_relays(const struct core *core, struct node_view *node)
 {
 	struct zone_view zone_view = core_zone_view(core);
-	struct candidate candidates[CARD_SELECTED_MAX];
-	const struct member *relays[CARD_SELECTED_MAX];
-	unsigned count = zone_relays(&core->ctx, &zone_view, core->members.self, candidates, relays);
+	struct relay_verdict verdicts[CARD_SELECTED_MAX];
+	unsigned count = zone_relays(&core->ctx, &zone_view, core->members.self, verdicts);
 
 	for (unsigned i = 0; i < count; i++) {
-		if (candidates[i].is_published)
-			node->relays[node->relay_count++] = relays[i]->key;
+		if (relay_is_published(&verdicts[i]))
+			node->relays[node->relay_count++] = verdicts[i].relay->key;
 	}
 }
 
@@ -62,12 +61,11 @@ struct node_view core_view_node(const struct core *core)
 
 bool core_view_check_is_done(const struct core *core)
 {
-	bool is_busy = core->mta.asked != 0 || core->delegation.asked != 0 || core->queue.asked != 0;
+	bool is_busy = core->mta.asked != 0 || core->delegation.job_id != 0 || core->queue.asked != 0;
 
 	for (unsigned i = 0; i < MX_JOBS_MAX; i++)
 		is_busy |= core->mx_monitor.jobs[i] != 0;
-	for (unsigned i = 0; i < PROBES_MAX; i++)
-		is_busy |= core->reachability.probes[i].id != 0;
+	is_busy |= reachability_is_busy(&core->reachability);
 	for (unsigned i = 0; i < core->home_monitor.count; i++)
 		is_busy |= core->home_monitor.list[i].asked != 0;
 	/* Our relays were asked to refresh too, and their reports take a moment. */

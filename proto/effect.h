@@ -12,8 +12,7 @@ enum effect_type {
 	EFFECT_CLOSE,   /* session, after what was sent */
 	EFFECT_PERSIST, /* data under `name` for the next start; empty: forget it. May be lost: then it is
 	                   learned again */
-	EFFECT_ZONE, /* id: make the pool zone `name` hold these records: OWNER TTL IN TYPE DATA, names with a
-	                final dot */
+	EFFECT_ZONE, /* id: serve the pool zone `name`; data: its records (pool/zone_record.h) */
 	EFFECT_JOB,  /* id: run `request`, and answer by core_job_done() */
 	EFFECT_LOG,  /* data: a struct event_record (event.h) */
 };

@@ -45,7 +45,9 @@ enum event_code {
 	EVENT_RELAY_WITHDRAWN,
 	EVENT_ZONE_WRITTEN,
 	EVENT_ZONE_FAILED,
-	EVENT_RECORD_SKIPPED, /* `reason` is a record that the zone `domain` cannot hold */
+	EVENT_RECORD_SKIPPED, /* `reason` is the owner of a record that the zone `domain` cannot hold */
+	EVENT_PROBE_CHANGED,  /* `cause` is the new status of the probes of `member` at `address` */
+	EVENT_INTERCEPTION_CHANGED,
 
 	/* Health */
 	EVENT_HEALTH_OK,

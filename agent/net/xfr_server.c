@@ -7,6 +7,7 @@
 
 #include "agent/net/sockaddr.h"
 #include "agent/net/xfr_response.h"
+#include "agent/net/zone_rr.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
@@ -399,42 +400,39 @@ static bool fits_zone(const ldns_rr *record, const ldns_rdf *apex)
 }
 
 /* Parses one record a line. A bad one is reported and left out, so that it cannot stop the others. */
-static ldns_rr_list *parse_records(const struct served_zone *zone, const char *text)
+static ldns_rr_list *convert_records(const struct served_zone *zone, const struct effect *effect)
 {
+	size_t count;
+	const struct zone_record *typed = zone_records_of(effect, &count);
 	const struct xfr_callbacks *callbacks = &zone->server->callbacks;
 	ldns_rdf *apex = ldns_dname_new_frm_str(zone->name);
 	ldns_rr_list *records = ldns_rr_list_new();
 
 	MEMORY(apex != NULL && records != NULL);
-	while (*text != '\0') {
-		size_t length = strcspn(text, "\n");
-		char *line = array_copy(text, length, 1);
-		ldns_rr *record = NULL;
+	for (size_t i = 0; i < count; i++) {
+		ldns_rr *record = zone_rr_new(&typed[i]);
 
-		if (ldns_rr_new_frm_str(&record, line, SOA_TTL_S, NULL, NULL) == LDNS_STATUS_OK &&
-		        fits_zone(record, apex)) {
+		if (record != NULL && fits_zone(record, apex)) {
 			MEMORY(ldns_rr_list_push_rr(records, record));
 		} else {
 			ldns_rr_free(record);
-			callbacks->on_bad_record(callbacks->context, zone->name, line);
+			callbacks->on_bad_record(callbacks->context, zone->name, typed[i].owner);
 		}
-		free(line);
-		text += text[length] == '\n' ? length + 1 : length;
 	}
 	ldns_rdf_deep_free(apex);
 	return records;
 }
 
-void xfr_server_set_zone(struct xfr_server *server, uint64_t id, const char *pool, const char *records)
+void xfr_server_set_zone(struct xfr_server *server, const struct effect *effect)
 {
-	struct served_zone *zone = get_zone(server, pool);
+	struct served_zone *zone = get_zone(server, effect->name);
 
 	if (zone == NULL)
 		return;
 	ldns_rr_list_deep_free(zone->next_records);
-	zone->next_records = parse_records(zone, records);
-	zone->next_id = id;
-	ask_secondary_serial(zone, id, on_serial_for_next);
+	zone->next_records = convert_records(zone, effect);
+	zone->next_id = effect->id;
+	ask_secondary_serial(zone, effect->id, on_serial_for_next);
 }
 
 /* --- start and stop --- */

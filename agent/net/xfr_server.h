@@ -11,6 +11,7 @@
 #pragma once
 
 #include "agent/jobs/pool.h"
+#include "proto/effect.h"
 
 /* Privileged, so that no other local user can serve a false zone while meshd is down. */
 enum { XFR_PORT = 42 };
@@ -18,8 +19,8 @@ enum { XFR_PORT = 42 };
 struct xfr_callbacks {
 	/* The zone that was set with this id can now be transferred. Called from the loop. */
 	void (*on_published)(void *context, uint64_t id);
-	/* `record` was left out of `zone`, because a secondary would refuse the whole zone for it. */
-	void (*on_bad_record)(void *context, const char *zone, const char *record);
+	/* A record of `owner` was left out, because a secondary would refuse all of `zone` for it. */
+	void (*on_bad_record)(void *context, const char *zone, const char *owner);
 	void *context;
 };
 
@@ -35,8 +36,8 @@ struct xfr_server *xfr_server_create(uv_loop_t *loop, struct job_pool *jobs, con
 /* Closes all sockets; NULL is allowed. Destroy the job pool too, before the loop runs again. */
 void xfr_server_destroy(struct xfr_server *server);
 
-/* Replaces the records of `pool`, one of the settings' pools, by those of an EFFECT_ZONE. They are copied. */
-void xfr_server_set_zone(struct xfr_server *server, uint64_t id, const char *pool, const char *records);
+/* Replaces the records of one of the settings' pools by those of an EFFECT_ZONE. They are copied. */
+void xfr_server_set_zone(struct xfr_server *server, const struct effect *effect);
 
 /* Returns a zone that the secondary has not served for a minute, or NULL. `server` may be NULL. */
 const char *xfr_server_pending_zone(const struct xfr_server *server);

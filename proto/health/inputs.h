@@ -10,7 +10,7 @@
 
 #include "proto/announce/announce.h"
 #include "proto/health/host_status.h"
-#include "proto/pool/zone_builder.h"
+#include "proto/pool/zone_publisher.h"
 #include "proto/relay/relay_status.h"
 
 enum {
@@ -35,7 +35,7 @@ struct health_inputs {
 	const struct relay_status *relay_status;
 	const struct delegation *delegation;
 	const struct reachability *reachability;
-	const struct zone *zone;
+	const struct zone_publisher *zone;
 };
 
 /* Stores the relays that our card selects, this server included, and returns how many there are. */

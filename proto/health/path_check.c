@@ -143,7 +143,7 @@ static struct finding diagnose_pool_outage(const struct health_inputs *inputs)
 	for (unsigned i = 0; i < delegation->count; i++) {
 		const struct name_server *server = &delegation->list[i];
 
-		if (server->answers)
+		if (server->is_authoritative)
 			return plain(FINDING_NONE);
 		reason = server->reason;
 		if (publisher == NULL)
@@ -168,7 +168,7 @@ static struct finding diagnose_pool_answers(const struct path *path)
 		finding_set_name(finding.pool, foreign->pool);
 	}
 	for (unsigned i = 0; i < delegation->count && finding.code == FINDING_NONE; i++) {
-		if (delegation->list[i].lacks_us) {
+		if (delegation->list[i].lacks_own_name) {
 			finding.code = FINDING_POOL_NAME_MISSING;
 			finding_set_name(finding.host, delegation->list[i].name);
 			finding_set_name(finding.pool, delegation->list[i].pool);
@@ -184,7 +184,7 @@ static struct finding diagnose_dns(const struct path *path)
 
 	if (path->ctx->settings->pool_count == 0)
 		return plain(FINDING_POOL_NOT_CONFIGURED);
-	if (path->inputs->delegation->is_none)
+	if (path->inputs->delegation->is_undelegated)
 		return plain(FINDING_POOL_NOT_DELEGATED);
 	finding = diagnose_pool_outage(path->inputs);
 	if (finding.code == FINDING_NONE)
@@ -264,12 +264,12 @@ static struct finding diagnose_mx(const struct path *path)
 static struct finding diagnose_one_relay(const struct path *path, const struct member *relay)
 {
 	const struct health_inputs *inputs = path->inputs;
-	const struct probe_result *probe = &relay->found[0];
+	const struct probe_result *probe = reachability_get(inputs->reachability, relay, FAMILY_IPV4);
 	enum accept_status status = health_accept_status(inputs, relay, path->domain);
 	struct finding finding;
 
-	if (!relay_is_reachable(path->ctx, inputs->members, inputs->delegation, relay, 0)) {
-		if (probe->asked_ms == 0)
+	if (!relay_is_reachable(inputs->reachability, path->ctx, inputs->members, inputs->delegation, relay, FAMILY_IPV4)) {
+		if (probe->probed_ms == 0)
 			return plain(FINDING_PROBE_PENDING);
 		if (probe->wrong_host_ms != 0)
 			return finding_make(FINDING_RELAY_WRONG_HOST, relay->key, probe->reason);

@@ -169,7 +169,7 @@ static void check_public_address(struct survey *survey)
 	const struct health_inputs *inputs = survey->inputs;
 	int64_t offered_ms = inputs->announce->offers_ms;
 	bool is_reachable = relay_is_reachable(
-	        survey->ctx, inputs->members, inputs->delegation, inputs->members->self, 0);
+	        inputs->reachability, survey->ctx, inputs->members, inputs->delegation, inputs->members->self, FAMILY_IPV4);
 	bool expects_probe = offered_ms != 0 && inputs->mta->is_up && !survey->settings->drain;
 
 	/* A relay that is reached at its configured address may send from another one. */
@@ -202,7 +202,7 @@ static void check_own_name_server(struct survey *survey)
 		bool is_ours = is_run_by(server, survey->ctx->key);
 
 		is_delegated |= is_ours || address_compare(&server->address, &survey->settings->public4) == 0;
-		is_down |= is_ours && !server->answers;
+		is_down |= is_ours && !server->is_authoritative;
 	}
 	/* A name server that is down transfers nothing either; FINDING_OWN_NS_DOWN covers that. */
 	if (pending_zone[0] != '\0' && !is_down)
@@ -253,7 +253,7 @@ static void check_name_server(struct survey *survey, const struct name_server *s
 {
 	const struct member *publisher = members_find(survey->inputs->members, server->key);
 
-	if (server->answers) {
+	if (server->is_authoritative) {
 		if (has_lasted(survey, server->stale_ms, ZONE_STALE_GRACE_MS))
 			add_name_server(survey, FINDING_NS_STALE, server)->since_ms = server->stale_ms;
 		else if (publisher != NULL && is_silent(survey, publisher))
@@ -368,11 +368,11 @@ static void check_own_quota(struct survey *survey, const struct member *relay)
 /* Warns if `relay` has kept rejecting our probe's recipient after it had time to notice our MX. */
 static void check_rejection(struct survey *survey, const struct member *relay, int64_t arriving_ms)
 {
-	const struct probe_result *probe = &relay->found[0];
+	const struct probe_result *probe = reachability_get(survey->inputs->reachability, relay, FAMILY_IPV4);
 
-	if (probe->refused_ms != 0 &&
-	        probe->mail_ms > max_ms(probe->refused_ms, arriving_ms) + REJECTION_GRACE_MS)
-		add(survey, FINDING_RELAY_REJECTS_MAIL, relay->key, probe->mail_words);
+	if (probe->rcpt_rejected_ms != 0 &&
+	        probe->rcpt_checked_ms > max_ms(probe->rcpt_rejected_ms, arriving_ms) + REJECTION_GRACE_MS)
+		add(survey, FINDING_RELAY_REJECTS_MAIL, relay->key, probe->rcpt_reply);
 }
 
 static void check_own_mail(struct survey *survey)

@@ -63,19 +63,6 @@ struct member {
 	int64_t beacon_ms;    /* monotonic, may be negative: when it was signed, by its reported age */
 	struct document_limit beacon_limit;
 	int64_t heard_ms; /* monotonic: its latest beacon or message; 0: none */
-
-	/* What this node has found at its public addresses; forgotten when they change. */
-	struct probe_result {
-		int64_t asked_ms, reached_ms; /* 0: never */
-		int64_t wrong_host_ms;        /* another server greeted there since; 0: no */
-		char reason[REASON_SIZE];     /* what was said, if it wasn't met */
-		unsigned pool;                /* under whose name it is asked */
-		int64_t mail_ms;              /* it was asked for mail of this node's; */
-		int64_t refused_ms;           /* since then it takes none, 0: it does, */
-		char mail_words[REASON_SIZE]; /* and says this */
-		int64_t open_ms;              /* it was asked for mail to strangers; 0: never */
-		bool is_open;                 /* and took it: it relays for the whole world */
-	} found[FAMILIES];
 };
 
 struct members {

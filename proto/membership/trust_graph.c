@@ -397,7 +397,6 @@ static void set_public_addresses(struct member *member, const struct settings *s
 		if (address_compare(&address, &member->public[family]) == 0)
 			continue;
 		member->public[family] = address;
-		member->found[family] = (struct probe_result){.reached_ms = 0};
 		attestation_entry(member->key, &address, member->attested[family]);
 	}
 }

@@ -1,44 +1,63 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The name servers of the pool zones, as the zone above names them, and who runs them: the publishers. Nobody
- * becomes one by saying so. Pure.
+ * Delegation: polls which name servers the parent zones name for the pools, and what each of them answers.
+ * The members that run them are the publishers (SPEC 10.1); nobody becomes one by saying so.
+ *
+ * It polls every minute; every 15 s while a name server is down or lacks our name; after 5 s if the lookup
+ * failed. A failed lookup changes nothing.
+ *
+ * Effects: JOB_DELEGATION, one at a time.
+ * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
-#include "proto/membership/members.h"
+#include "proto/context.h"
 
+/* One name server of one pool. */
 struct name_server {
-	char pool[DOMAIN_LENGTH_MAX + 1], name[DOMAIN_LENGTH_MAX + 1];
-	struct address address; /* length 0: it has none */
-	bool answers;
-	bool lacks_us; /* it says that there is no host with this node's name: mail bounces */
-	uint64_t serial;
-	int64_t stale_ms; /* since when others that copy from the same publisher have a newer zone; 0: they
-	                     haven't */
-	uint8_t key[KEY_SIZE];                            /* who runs it; zeroes: nobody known */
-	char reason[REASON_SIZE];                         /* why it doesn't answer */
-	struct address own_addresses[NAME_ADDRESSES_MAX]; /* its A and AAAA records for our KEY16.POOL */
+	char pool[DOMAIN_LENGTH_MAX + 1];
+	char name[DOMAIN_LENGTH_MAX + 1];
+	struct address address;   /* length 0: it has no usable IPv4 address */
+	uint8_t key[KEY_SIZE];    /* its publisher, as it last said; zeroes: unknown */
+	bool is_authoritative;    /* it has answered for the pool; the fields after `reason` need this */
+	char reason[REASON_SIZE]; /* why it has not */
+	uint32_t serial;
+	int64_t stale_ms;    /* monotonic: since when another server of its publisher is ahead; 0: none is */
+	bool lacks_own_name; /* it has no address for our KEY16.POOL, so our mail bounces */
+	struct address own_addresses[NAME_ADDRESSES_MAX]; /* its A and AAAA records for that name */
 	unsigned own_address_count;
 };
 
+/* Zeroed, it knows nothing and is due. All times are monotonic. */
 struct delegation {
-	uint64_t asked;
-	int64_t ask_ms;
-	int64_t seen_ms;          /* the last answer that names servers; 0: none since the start */
-	int64_t resolver_down_ms; /* since when this machine's resolvers don't answer; 0: they do */
+	uint64_t job_id;          /* in flight; 0: none */
+	int64_t next_ms;          /* the next lookup */
+	int64_t seen_ms;          /* the latest answer of a parent zone; 0: none since the start */
+	int64_t resolver_down_ms; /* since when the job fails; 0: it does not */
+	char reason[REASON_SIZE]; /* why a parent zone could not be asked; else "" */
+	bool is_undelegated;      /* the parent zones name no name server */
 	struct name_server *list;
 	unsigned count;
-	char reason[REASON_SIZE];        /* why nothing is known */
-	bool is_none;                    /* the zones above name no name server */
-	uint8_t (*publishers)[KEY_SIZE]; /* in order */
+	uint8_t (*publishers)[KEY_SIZE]; /* sorted, each once */
 	unsigned publisher_count;
 };
 
 void delegation_fini(struct delegation *delegation);
 
-/* How many places answer for the pool zones, as the zones above say. */
-unsigned delegation_address_count(const struct delegation *delegation);
-struct bytes delegation_publishers(const struct delegation *delegation);
+/* Starts the lookup if it is due. Calling it early is harmless. */
 void delegation_run(struct delegation *delegation, struct context *ctx);
-void delegation_on_result(
-        struct delegation *delegation, struct context *ctx, const struct job_result *result);
+
+/* Returns the monotonic time (ms) at which delegation_run() next has work, or NEVER_MS. */
+int64_t delegation_deadline(const struct delegation *delegation, const struct context *ctx);
+
+/* Makes the lookup due now. */
+void delegation_refresh(struct delegation *delegation);
+
+/* Stores the result of a JOB_DELEGATION, which is borrowed. Invalidates `list` and `publishers`. */
+void delegation_on_result(struct delegation *delegation, struct context *ctx, const struct job_result *result);
+
+/* Returns the number of different addresses among the name servers of all pools. */
+unsigned delegation_address_count(const struct delegation *delegation);
+
+/* Returns `publishers` as a byte range. */
+struct bytes delegation_publishers(const struct delegation *delegation);

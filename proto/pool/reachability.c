@@ -8,311 +8,481 @@
 #include "proto/util/sorted.h"
 
 enum {
-	PUBLISHER_MS = 100000,
-	MEMBER_MS = 300000,
-	BAD_MS = 15000, /* one that wasn't met is asked again, doubled up to the above */
-	HOUR_MS = 3600000,
-	DAY_MS = 24 * HOUR_MS,
-	ASKED_MAX = 4, /* at a time, of a friend and all whom he has brought: each can let this node wait for
-	                  a minute */
+	PUBLISHER_INTERVAL_MS = 100000, /* two may fail within PROBE_VALID_MS */
+	MEMBER_INTERVAL_MS = 300000,
+	RETRY_MIN_MS = 15000,
+	/* Log watchers count rejected recipients, so these checks are rare while all is well. */
+	RCPT_CHECK_INTERVAL_MS = 3600 * 1000,
+	OPEN_RELAY_CHECK_INTERVAL_MS = 24 * 3600 * 1000,
+	/* For scheduling, a probe takes at least this long, and the first one as long as a job may. */
+	DURATION_MIN_MS = 1000,
+	DURATION_UNKNOWN_MS = 60000,
 };
 
 void reachability_fini(struct reachability *reachability)
 {
-	free(reachability->attested);
-	reachability->attested = NULL;
+	free(reachability->targets);
+	*reachability = (struct reachability){.target_count = 0};
 }
 
-/* --- whom to ask -----------------------------------------------------------------------------------------
- */
-
-static bool is_wanted(const struct members *members, const struct member *member, bool is_publisher)
+static bool is_publisher(const struct context *ctx)
 {
-	const struct card *own = &members->self->card;
+	return ctx->settings->publish && !ctx->settings->observe;
+}
 
-	if (!member->is_member || member->distance == 0 || member->card.key == NULL || !member->card.relays)
+static int64_t interval_ms(const struct context *ctx)
+{
+	return is_publisher(ctx) ? PUBLISHER_INTERVAL_MS : MEMBER_INTERVAL_MS;
+}
+
+/* --- Targets --- */
+
+static struct probe_target *find_target(const struct reachability *reachability, const uint8_t key[KEY_SIZE])
+{
+	return sorted_find(
+	        reachability->targets, reachability->target_count, sizeof(struct probe_target), key, by_key);
+}
+
+static bool is_target(const struct context *ctx, const struct members *members, const struct member *member)
+{
+	if (!member->is_member || member_is_self(member) || !member->card.relays)
 		return false;
-	return is_publisher ||
-	       (own->key != NULL && sorted_set_contains(own->selected, KEY16_SIZE, member->key, KEY16_SIZE));
+	return is_publisher(ctx) || member_selects(members->self, member);
 }
 
-static int64_t next_ms(const struct probe_result *found, bool is_publisher)
+static void update_targets(struct reachability *reachability, const struct context *ctx, const struct members *members)
 {
-	int64_t rest_ms = is_publisher ? PUBLISHER_MS : MEMBER_MS;
+	struct probe_target *targets = NULL;
+	unsigned count = 0;
 
-	if (found->asked_ms == 0)
-		return 0;
-	if (found->reached_ms != found->asked_ms)
-		rest_ms = min_ms(rest_ms, BAD_MS + (found->asked_ms - found->reached_ms) / 4);
-	return found->asked_ms + rest_ms;
-}
+	/* New settings also start a new generation. */
+	if (reachability->members_generation == members->generation)
+		return;
+	for (unsigned i = 0; i < members->count; i++) {
+		const struct member *relay = members->list[i];
+		struct probe_target *target;
 
-static struct test *test_of(
-        struct reachability *reachability, const uint8_t relay[KEY_SIZE], const struct address *address)
-{
-	for (unsigned i = 0; i < PROBES_MAX; i++) {
-		struct test *test = &reachability->probes[i];
-
-		if (relay == NULL ? test->id == 0
-		                  : test->id != 0 && memcmp(test->relay, relay, KEY_SIZE) == 0 &&
-		                            address_compare(&test->address, address) == 0)
-			return test;
+		if (!is_target(ctx, members, relay))
+			continue;
+		target = array_add(&targets, &count, sizeof *target);
+		memcpy(target->key, relay->key, KEY_SIZE);
+		for (enum family family = 0; family < FAMILIES; family++) {
+			target->results[family] = *reachability_get(reachability, relay, family);
+			target->results[family].address = relay->public[family];
+		}
 	}
-	return NULL;
+	free(reachability->targets);
+	reachability->targets = targets;
+	reachability->target_count = count;
+	reachability->members_generation = members->generation;
 }
 
-/* Its host name. A member may have one pool only: if it isn't met under one, the next one is tried. */
-static bool put_host(const struct context *ctx, const struct member *member, const struct probe_result *found,
-        struct relay_probe_request *probe)
+const struct probe_result *reachability_get(
+        const struct reachability *reachability, const struct member *relay, enum family family)
 {
-	const struct settings *settings = ctx->settings;
+	static const struct probe_result not_probed;
+	const struct probe_target *target = find_target(reachability, relay->key);
+
+	if (target == NULL || address_compare(&target->results[family].address, &relay->public[family]) != 0)
+		return &not_probed;
+	return &target->results[family];
+}
+
+/* --- Starting probes --- */
+
+/* Returns the index of the slot whose job is `id`, or PROBES_MAX. Id 0 finds a free one. */
+static unsigned find_slot(const struct reachability *reachability, uint64_t id)
+{
+	unsigned slot = 0;
+
+	while (slot < PROBES_MAX && reachability->probes[slot].id != id)
+		slot++;
+	return slot;
+}
+
+/* Returns when the next probe of `target` in this family is due; NEVER_MS while one is in flight. */
+static int64_t next_probe_ms(
+        const struct reachability *reachability, const struct probe_target *target, enum family family)
+{
+	if (target->results[family].address.length == 0)
+		return NEVER_MS;
+	for (unsigned slot = 0; slot < PROBES_MAX; slot++) {
+		const struct probe *probe = &reachability->probes[slot];
+
+		if (probe->id != 0 && probe->family == family && by_key(probe->relay, target->key) == 0 &&
+		        address_compare(&probe->address, &target->results[family].address) == 0)
+			return NEVER_MS;
+	}
+	return target->results[family].due_ms;
+}
+
+/* Writes the relay's host name (SPEC 3.6). Returns false if it has none. */
+static bool write_host_name(const struct settings *settings, const struct member *relay,
+        const struct probe_result *result, char host[DOMAIN_LENGTH_MAX + 1])
+{
 	char label[HOST_LABEL_BYTES];
+	const char *pool;
 
 	if (settings->pool_count == 0 ||
-	        host_label(member->card.name, strlen(member->card.name), member->key, label) != RESULT_OK)
+	        host_label(relay->card.name, strlen(relay->card.name), relay->key, label) != RESULT_OK)
 		return false;
-	memcpy(probe->key, member->key, KEY_SIZE);
-	memcpy(probe->banner, member->card.banner, sizeof probe->banner);
-	return snprintf(probe->host, sizeof probe->host, "%s.%s", label,
-	               settings->pools[found->pool % settings->pool_count].text) <= DOMAIN_LENGTH_MAX;
+	pool = settings->pools[result->pool_index % settings->pool_count].text;
+	return snprintf(host, DOMAIN_LENGTH_MAX + 1, "%s.%s", label, pool) <= DOMAIN_LENGTH_MAX;
 }
 
-static void ask(struct reachability *reachability, struct context *ctx, const struct members *members,
-        const struct member *member, unsigned family)
+static bool is_check_due(const struct context *ctx, int64_t checked_ms, int64_t check_interval_ms)
+{
+	return checked_ms == 0 || ctx->now.mono_ms > checked_ms + check_interval_ms;
+}
+
+/* Adds the optional recipients (SPEC 11.4). A check that has found a fault is repeated in every probe. */
+static void add_recipient_checks(struct reachability *reachability, const struct context *ctx,
+        const struct member *self, const struct member *relay, const struct probe_result *result,
+        struct relay_probe_request *request)
 {
 	const struct settings *settings = ctx->settings;
-	const struct probe_result *found = &member->found[family];
-	struct address address = member->public[family];
-	struct test *test = test_of(reachability, NULL, NULL);
-	struct job_request request = {.type = JOB_RELAY_PROBE, .relay_probe.address = address};
-	struct relay_probe_request *probe = &request.relay_probe;
-	const struct card *own = &members->self->card;
-	bool is_ours =
-	        own->key != NULL && sorted_set_contains(own->selected, KEY16_SIZE, member->key, KEY16_SIZE);
 
-	if (test == NULL || !put_host(ctx, member, found, probe))
-		return;
-	/* Log watchers count what is refused, so these come rarely. But who relays for the world is asked
-	 * until that has ended. */
-	if (is_ours && settings->domain_count > 0 &&
-	        (found->refused_ms != 0 || found->mail_ms == 0 ||
-	                ctx->now.mono_ms > found->mail_ms + HOUR_MS))
-		memcpy(probe->domain, settings->domains[reachability->domain++ % settings->domain_count].text,
-		        sizeof probe->domain);
-	probe->check_open_relay =
-	        found->open_ms == 0 || found->is_open || ctx->now.mono_ms > found->open_ms + DAY_MS;
-	test->address = address;
-	memcpy(test->relay, member->key, KEY_SIZE);
-	memcpy(test->sponsor, member->sponsor, KEY_SIZE);
-	test->id = context_start_job(ctx, &request);
+	if (member_selects(self, relay) && settings->domain_count > 0 &&
+	        (result->rcpt_rejected_ms != 0 || is_check_due(ctx, result->rcpt_checked_ms, RCPT_CHECK_INTERVAL_MS))) {
+		unsigned index = reachability->domain_index++ % settings->domain_count;
+
+		memcpy(request->domain, settings->domains[index].text, sizeof request->domain);
+	}
+	/* Only a friend could be told of the outcome. */
+	request->check_open_relay =
+	        member_is_friend(relay) &&
+	        (result->is_open_relay || is_check_due(ctx, result->open_relay_checked_ms, OPEN_RELAY_CHECK_INTERVAL_MS));
 }
 
-static bool has_place(const struct reachability *reachability, const struct member *member)
+static void start_probe(struct reachability *reachability, struct context *ctx, const struct members *members,
+        struct probe_target *target, enum family family)
 {
-	unsigned asked = 0;
+	const struct member *relay = members_find(members, target->key);
+	struct probe_result *result = &target->results[family];
+	struct probe *probe = &reachability->probes[find_slot(reachability, 0)];
+	struct job_request job = {.type = JOB_RELAY_PROBE, .relay_probe.address = result->address};
+	struct relay_probe_request *request = &job.relay_probe;
 
-	for (unsigned i = 0; i < PROBES_MAX; i++)
-		asked += reachability->probes[i].id != 0 &&
-		         memcmp(reachability->probes[i].sponsor, member->sponsor, KEY_SIZE) == 0;
-	return asked < ASKED_MAX;
+	if (!write_host_name(ctx->settings, relay, result, request->host)) {
+		result->due_ms = ctx->now.mono_ms + interval_ms(ctx);
+		return;
+	}
+	memcpy(request->key, relay->key, KEY_SIZE);
+	memcpy(request->banner, relay->card.banner, sizeof request->banner);
+	add_recipient_checks(reachability, ctx, members->self, relay, result, request);
+	*probe = (struct probe){.id = context_start_job(ctx, &job),
+	        .family = family,
+	        .address = result->address,
+	        .started_ms = ctx->now.mono_ms};
+	memcpy(probe->relay, relay->key, KEY_SIZE);
 }
 
-static int by_key16_met(const void *a, const void *b)
+/* Starts the due probe with the highest priority. Returns false if none is due. */
+static bool start_best_probe(struct reachability *reachability, struct context *ctx, const struct members *members)
+{
+	struct probe_target *best = NULL;
+	enum family best_family = FAMILY_IPV4;
+	double best_priority = -1;
+
+	for (unsigned i = 0; i < reachability->target_count; i++) {
+		struct probe_target *target = &reachability->targets[i];
+
+		for (enum family family = 0; family < FAMILIES; family++) {
+			const struct probe_result *result = &target->results[family];
+			int64_t duration_ms = result->duration_ms != 0 ? result->duration_ms : DURATION_UNKNOWN_MS;
+			double priority;
+
+			if (result->due_ms > ctx->now.mono_ms ||
+			        next_probe_ms(reachability, target, family) == NEVER_MS)
+				continue;
+			priority = members_find(members, target->key)->share / (double)duration_ms;
+			if (priority > best_priority) {
+				best = target;
+				best_family = family;
+				best_priority = priority;
+			}
+		}
+	}
+	if (best != NULL)
+		start_probe(reachability, ctx, members, best, best_family);
+	return best != NULL;
+}
+
+/* --- What follows from the results --- */
+
+static bool is_recently_reached(const struct probe_result *result, const struct context *ctx)
+{
+	return result->reached_ms != 0 && ctx->now.mono_ms < result->reached_ms + PROBE_VALID_MS;
+}
+
+static int compare_attestations(const void *a, const void *b)
 {
 	return memcmp(a, b, ATTESTATION_SIZE);
 }
 
-static void note_met(struct reachability *reachability, struct context *ctx, const struct members *members,
-        bool is_publisher)
+/* Lists the relays that we have reached. If not all fit: IPv4 before IPv6, then the greater share. */
+static void update_attestations(
+        struct reachability *reachability, const struct context *ctx, const struct members *members)
 {
-	free(reachability->attested);
-	reachability->attested = allocate(members->count * FAMILIES + 1, ATTESTATION_SIZE);
 	reachability->attested_count = 0;
-	for (unsigned i = 0; i < members->ranked_count * FAMILIES && is_publisher; i++) {
-		const struct member *member = members->ranked[i % members->ranked_count];
-		unsigned family = i / members->ranked_count; /* first IPv4 of all */
-		const struct probe_result *found = &member->found[family];
+	reachability->attested_until_ms = NEVER_MS;
+	if (!is_publisher(ctx))
+		return;
+	for (enum family family = 0; family < FAMILIES; family++) {
+		for (unsigned i = 0; i < members->ranked_count; i++) {
+			const struct member *relay = members->ranked[i];
+			const struct probe_result *result = reachability_get(reachability, relay, family);
 
-		if (found->reached_ms == 0 || member->public[family].length == 0 ||
-		        context_is_time(ctx, found->reached_ms + PROBE_VALID_MS) ||
-		        reachability->attested_count == BEACON_BYTES_MAX / 2 / ATTESTATION_SIZE)
-			continue;
-		memcpy(reachability->attested[reachability->attested_count++], member->attested[family],
-		        ATTESTATION_SIZE);
-	}
-	qsort(reachability->attested, reachability->attested_count, ATTESTATION_SIZE, by_key16_met);
-}
-
-/* At more than two thirds of the relays of more than half of the friends, each with all whom he has brought:
- * some can lose their addresses at once. */
-static bool is_led_astray(const struct members *members)
-{
-	struct vote {
-		uint8_t friend[KEY_SIZE];
-		int others;
-	} *votes = NULL;
-	unsigned count = 0, seen = 0;
-	int others = 0;
-
-	for (unsigned i = 0; i < members->count; i++) {
-		const struct member *member = members->list[i];
-		bool is_wrong_host = member->found[0].wrong_host_ms != 0;
-
-		seen += is_wrong_host;
-		if (member->public[0].length > 0 && member->distance > 0 && member->card.relays)
-			((struct vote *)sorted_get_or_insert(&votes, &count, sizeof *votes, member->sponsor))
-			        ->others += is_wrong_host ? 1 : -2;
-	}
-	for (unsigned i = 0; i < count; i++)
-		others += votes[i].others > 0 ? 1 : -1;
-	free(votes);
-	return others > 0 && seen > 1; /* one relay alone proves nothing */
-}
-
-void reachability_run(struct reachability *reachability, struct context *ctx, const struct members *members,
-        bool is_publisher)
-{
-	bool has_round = true;
-	uint64_t first = ctx->last_id; /* another one each time, so that nobody is always the last */
-
-	for (unsigned i = 0; i < members->count; i++) {
-		struct member *member = members->list[(first + i) % members->count];
-
-		if (!is_wanted(members, member, is_publisher))
-			continue;
-		for (unsigned family = 0; family < FAMILIES; family++) {
-			struct address address = member->public[family];
-
-			if (address.length == 0)
+			if (!is_recently_reached(result, ctx) || reachability->attested_count == ATTESTATIONS_MAX)
 				continue;
-			has_round &= member->found[family].asked_ms != 0;
-			if (test_of(reachability, member->key, &address) == NULL &&
-			        context_is_time(ctx, next_ms(&member->found[family], is_publisher)) &&
-			        has_place(reachability, member))
-				ask(reachability, ctx, members, member, family);
+			memcpy(reachability->attested[reachability->attested_count++], relay->attested[family],
+			        ATTESTATION_SIZE);
+			reachability->attested_until_ms =
+			        min_ms(reachability->attested_until_ms, result->reached_ms + PROBE_VALID_MS);
 		}
 	}
-	reachability->has_round |= has_round;
-	note_met(reachability, ctx, members, is_publisher);
-	reachability->is_intercepted = is_led_astray(members);
+	qsort(reachability->attested, reachability->attested_count, ATTESTATION_SIZE, compare_attestations);
 }
 
-void reachability_recheck(struct member *relay)
+static bool detect_interception(
+        const struct reachability *reachability, const struct context *ctx, const struct members *members)
 {
-	for (unsigned family = 0; family < FAMILIES; family++) {
-		if (relay->found[family].is_open)
-			relay->found[family].asked_ms = relay->found[family].open_ms = 0;
+	unsigned wrong_hosts = 0;
+	unsigned friends = 0;
+	unsigned wrong_friends = 0;
+	bool is_any_confirmed = false;
+
+	for (unsigned i = 0; i < reachability->target_count; i++) {
+		const struct probe_target *target = &reachability->targets[i];
+		const struct probe_result *result = &target->results[FAMILY_IPV4];
+		bool is_wrong_host = result->wrong_host_ms != 0;
+
+		is_any_confirmed |= result->failing_ms == 0 && is_recently_reached(result, ctx);
+		wrong_hosts += is_wrong_host;
+		if (result->address.length != 0 && member_is_friend(members_find(members, target->key))) {
+			friends++;
+			wrong_friends += is_wrong_host;
+		}
+	}
+	/* One wrong host proves nothing, and two of three may have lost their addresses together. */
+	return (wrong_hosts > 1 && !is_any_confirmed) || (wrong_friends > 1 && 3 * wrong_friends > 2 * friends);
+}
+
+static bool has_probed_all(const struct reachability *reachability)
+{
+	for (unsigned i = 0; i < reachability->target_count; i++) {
+		for (enum family family = 0; family < FAMILIES; family++) {
+			const struct probe_result *result = &reachability->targets[i].results[family];
+
+			if (result->address.length != 0 && result->probed_ms == 0)
+				return false;
+		}
+	}
+	return true;
+}
+
+void reachability_run(struct reachability *reachability, struct context *ctx, const struct members *members)
+{
+	bool is_intercepted;
+
+	update_targets(reachability, ctx, members);
+	while (find_slot(reachability, 0) < PROBES_MAX && start_best_probe(reachability, ctx, members))
+		continue;
+	reachability->has_probed_all = reachability->has_probed_all || has_probed_all(reachability);
+	update_attestations(reachability, ctx, members);
+
+	is_intercepted = detect_interception(reachability, ctx, members);
+	if (is_intercepted != reachability->is_intercepted)
+		context_event(ctx, &(struct event){.code = EVENT_INTERCEPTION_CHANGED,
+		                           .cause = is_intercepted ? "intercepted" : "clear"});
+	reachability->is_intercepted = is_intercepted;
+}
+
+int64_t reachability_deadline(const struct reachability *reachability)
+{
+	int64_t deadline_ms = reachability->attested_count > 0 ? reachability->attested_until_ms : NEVER_MS;
+
+	if (find_slot(reachability, 0) == PROBES_MAX)
+		return deadline_ms;
+	for (unsigned i = 0; i < reachability->target_count; i++) {
+		const struct probe_target *target = &reachability->targets[i];
+
+		for (enum family family = 0; family < FAMILIES; family++) {
+			if (target->results[family].due_ms < deadline_ms)
+				deadline_ms = min_ms(deadline_ms, next_probe_ms(reachability, target, family));
+		}
+	}
+	return deadline_ms;
+}
+
+void reachability_recheck(struct reachability *reachability, const uint8_t relay[KEY_SIZE])
+{
+	struct probe_target *target = find_target(reachability, relay);
+
+	for (enum family family = 0; target != NULL && family < FAMILIES; family++) {
+		if (target->results[family].is_open_relay)
+			target->results[family].due_ms = 0;
 	}
 }
 
-void reachability_refresh(const struct members *members)
+void reachability_refresh(struct reachability *reachability)
 {
-	for (unsigned i = 0; i < members->count; i++) {
-		for (unsigned family = 0; family < FAMILIES; family++)
-			members->list[i]->found[family].asked_ms = members->list[i]->found[family].mail_ms =
-			        0;
+	for (unsigned i = 0; i < reachability->target_count; i++) {
+		for (enum family family = 0; family < FAMILIES; family++) {
+			struct probe_result *result = &reachability->targets[i].results[family];
+
+			result->due_ms = 0;
+			result->probed_ms = 0;
+			result->rcpt_checked_ms = 0;
+		}
 	}
 }
 
-/* --- answers ---------------------------------------------------------------------------------------------
- */
-
-static void read_mail(struct probe_result *found, const struct rcpt_result *rcpt, int64_t now_ms)
+bool reachability_is_busy(const struct reachability *reachability)
 {
-	bool is_good = rcpt->status == RCPT_VERIFIED || rcpt->status == RCPT_ACCEPTED;
-
-	found->mail_ms = now_ms;
-	found->refused_ms = is_good ? 0 : found->refused_ms != 0 ? found->refused_ms : now_ms;
-	memcpy(found->mail_words, rcpt->reason, REASON_SIZE);
+	for (unsigned slot = 0; slot < PROBES_MAX; slot++) {
+		if (reachability->probes[slot].id != 0)
+			return true;
+	}
+	return false;
 }
 
-/* It relays for strangers: it is told, and nobody else. When that has ended, it hears so, too: no words. */
-static void read_open(struct context *ctx, const struct peers *peers, const struct member *member,
-        struct probe_result *found, const struct rcpt_result *rcpt)
+/* --- Results --- */
+
+static void log_status(struct context *ctx, const struct probe *probe, const struct relay_probe_result *outcome)
 {
-	struct peer *peer = peers_up(peers, member->key);
+	static const char *const names[] = {
+	        [RELAY_PROBE_UNREACHABLE] = "unreachable",
+	        [RELAY_PROBE_INCONCLUSIVE] = "inconclusive",
+	        [RELAY_PROBE_WRONG_HOST] = "wrong-host",
+	        [RELAY_PROBE_CONFIRMED] = "reached",
+	};
+
+	context_event(ctx, &(struct event){.code = EVENT_PROBE_CHANGED,
+	                           .member = probe->relay,
+	                           .address = &probe->address,
+	                           .cause = names[outcome->status],
+	                           .reason = outcome->reason});
+}
+
+static void store_status(struct probe_result *result, const struct relay_probe_result *outcome)
+{
+	result->has_status = true;
+	result->status = outcome->status;
+	memcpy(result->reason, outcome->reason, REASON_SIZE);
+	if (outcome->status == RELAY_PROBE_CONFIRMED) {
+		result->reached_ms = result->probed_ms;
+		result->wrong_host_ms = 0;
+		return;
+	}
+	result->rcpt_rejected_ms = 0; /* whether it accepts our mail is no longer known */
+	if (outcome->status == RELAY_PROBE_WRONG_HOST && result->wrong_host_ms == 0)
+		result->wrong_host_ms = result->probed_ms;
+}
+
+static void store_rcpt_check(struct probe_result *result, const struct rcpt_result *rcpt)
+{
+	result->rcpt_checked_ms = result->probed_ms;
+	memcpy(result->rcpt_reply, rcpt->reason, REASON_SIZE);
+	if (rcpt->status == RCPT_VERIFIED || rcpt->status == RCPT_ACCEPTED)
+		result->rcpt_rejected_ms = 0;
+	else if (result->rcpt_rejected_ms == 0)
+		result->rcpt_rejected_ms = result->probed_ms;
+}
+
+static void send_open_relay_report(struct peer *peer, struct context *ctx, bool is_open)
+{
+	peer_send(peer, ctx, &(struct message){.type = MESSAGE_OPEN_RELAY, .text = text_bytes(is_open ? "250 Ok" : "")});
+}
+
+/* Tells an open relay, and nobody else, that it is one; also when it has ceased to be one (SPEC 11.4). */
+static void store_open_relay_check(
+        struct probe_result *result, struct context *ctx, struct peer *peer, const struct rcpt_result *rcpt)
+{
 	bool is_open = rcpt->status == RCPT_ACCEPTED;
-	char reason[REASON_SIZE] = "";
 
-	/* While it can't be told, it is asked again. */
-	found->open_ms = 0;
-	if ((is_open || found->is_open) && peer == NULL)
-		return;
-	if (is_open)
-		memcpy(reason, rcpt->reason, REASON_SIZE);
-	if (is_open || found->is_open)
-		peer_send(peer, ctx,
-		        &(struct message){.type = MESSAGE_OPEN_RELAY,
-		                .text = text_bytes(is_open && reason[0] == '\0' ? "250 Ok" : reason)});
-	found->open_ms = max_ms(ctx->now.mono_ms, 1);
-	found->is_open = is_open;
+	if (is_open || result->is_open_relay) {
+		if (peer == NULL) {
+			result->open_relay_checked_ms = 0; /* check again until it can be told */
+			return;
+		}
+		send_open_relay_report(peer, ctx, is_open);
+	}
+	result->open_relay_checked_ms = result->probed_ms;
+	result->is_open_relay = is_open;
 }
 
-static void read_status(struct probe_result *found, const struct relay_probe_result *probe, int64_t now_ms)
+static void schedule_next_probe(struct probe_result *result, const struct context *ctx, const struct probe *probe)
 {
-	memcpy(found->reason, probe->reason, REASON_SIZE);
-	if (probe->status == RELAY_PROBE_CONFIRMED) {
-		found->reached_ms = now_ms;
-		found->wrong_host_ms = 0;
-		return;
+	int64_t duration_ms = max_ms(ctx->now.mono_ms - probe->started_ms, DURATION_MIN_MS);
+	int64_t wait_ms = interval_ms(ctx);
+
+	/* It decays slowly, so that alternating fast and slow answers gain no priority. */
+	result->duration_ms = max_ms(duration_ms, result->duration_ms * 3 / 4);
+	if (result->reached_ms == result->probed_ms) {
+		result->failing_ms = 0;
+	} else {
+		if (result->failing_ms == 0)
+			result->failing_ms = result->probed_ms;
+		wait_ms = min_ms(wait_ms, RETRY_MIN_MS + (result->probed_ms - result->failing_ms) / 4);
+		result->pool_index++; /* the relay may know only one of our pools */
 	}
-	found->refused_ms = 0; /* whether it accepts mail is no longer known */
-	if (probe->status == RELAY_PROBE_WRONG_HOST && found->wrong_host_ms == 0)
-		found->wrong_host_ms = now_ms;
+	result->due_ms = ctx->now.mono_ms + wait_ms;
 }
 
 void reachability_on_result(struct reachability *reachability, struct context *ctx,
-        const struct members *members, const struct peers *peers, const struct job_result *result)
+        const struct members *members, const struct peers *peers, const struct job_result *job)
 {
-	const struct relay_probe_result *probe = &result->relay_probe;
-	struct test *test = NULL;
-	struct member *member;
-	struct probe_result *found;
-	int64_t now_ms = max_ms(ctx->now.mono_ms, 1);
+	const struct relay_probe_result *outcome = &job->relay_probe;
+	unsigned slot = find_slot(reachability, job->id);
+	struct probe_target *target;
+	struct probe_result *result;
+	struct probe probe;
 
-	for (unsigned i = 0; i < PROBES_MAX && test == NULL; i++)
-		test = reachability->probes[i].id == result->id ? &reachability->probes[i] : NULL;
-	if (test == NULL || result->id == 0)
+	if (job->id == 0 || slot == PROBES_MAX)
 		return;
-	test->id = 0;
-	member = members_find(members, test->relay);
-	if (member == NULL)
+	probe = reachability->probes[slot];
+	reachability->probes[slot].id = 0;
+	update_targets(reachability, ctx, members);
+	target = find_target(reachability, probe.relay);
+	if (target == NULL || address_compare(&target->results[probe.family].address, &probe.address) != 0)
 		return;
-	found = &member->found[test->address.length == ADDRESS_V4_BYTES ? 0 : 1];
-	found->asked_ms = now_ms;
-	if (result->error == JOB_OK)
-		read_status(found, probe, now_ms);
-	if (probe->domain.status != RCPT_NOT_TRIED)
-		read_mail(found, &probe->domain, now_ms);
-	if (probe->foreign.status != RCPT_NOT_TRIED)
-		read_open(ctx, peers, member, found, &probe->foreign);
-	found->pool += found->reached_ms != now_ms;
+
+	result = &target->results[probe.family];
+	result->probed_ms = max_ms(ctx->now.mono_ms, 1);
+	if (job->error == JOB_OK) {
+		if (!result->has_status || result->status != outcome->status)
+			log_status(ctx, &probe, outcome);
+		store_status(result, outcome);
+	}
+	if (outcome->domain.status != RCPT_NOT_TRIED)
+		store_rcpt_check(result, &outcome->domain);
+	if (outcome->foreign.status != RCPT_NOT_TRIED)
+		store_open_relay_check(result, ctx, peers_up(peers, probe.relay), &outcome->foreign);
+	schedule_next_probe(result, ctx, &probe);
 }
 
-bool relay_is_reachable(const struct context *ctx, const struct members *members,
-        const struct delegation *delegation, const struct member *relay, unsigned family)
+bool relay_is_reachable(const struct reachability *reachability, const struct context *ctx,
+        const struct members *members, const struct delegation *delegation, const struct member *relay,
+        enum family family)
 {
-	bool has_others = false;
+	bool hears_other_publisher = false;
 
 	if (relay->public[family].length == 0)
 		return false;
-	if (relay->found[family].reached_ms != 0 &&
-	        ctx->now.mono_ms < relay->found[family].reached_ms + PROBE_VALID_MS)
+	if (is_recently_reached(reachability_get(reachability, relay, family), ctx))
 		return true;
 	for (unsigned i = 0; i < delegation->publisher_count; i++) {
 		const struct member *publisher = members_find(members, delegation->publishers[i]);
 
-		if (publisher == NULL || publisher == relay || publisher->beacon.key == NULL ||
+		if (publisher == NULL || publisher == relay || !publisher->is_member || !member_has_beacon(publisher) ||
 		        ctx->now.mono_ms >= publisher->beacon_ms + PROBE_VALID_MS)
 			continue;
-		has_others = true;
-		if (sorted_set_contains(publisher->beacon.attested, ATTESTATION_SIZE, relay->attested[family],
-		            ATTESTATION_SIZE))
+		hears_other_publisher = true;
+		if (sorted_set_contains(
+		            publisher->beacon.attested, ATTESTATION_SIZE, relay->attested[family], ATTESTATION_SIZE))
 			return true;
 	}
-	/* Nobody tells: then it is as the last card says. */
-	return relay == members->self && !has_others &&
-	       (ctx->settings->publish ||
-	               (relay->card.key != NULL && sorted_set_contains(relay->card.selected, KEY16_SIZE,
-	                                                   relay->key, KEY16_SIZE)));
+	return member_is_self(relay) && !hears_other_publisher &&
+	       (ctx->settings->publish || member_selects(relay, relay));
 }

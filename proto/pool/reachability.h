@@ -1,8 +1,20 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Asks relays at their public addresses, as strangers' mail servers do: publishers all whom they may name,
- * members those that they have chosen. What is found stands in struct member. Only good news is told to
- * others. Pure.
+ * Reachability: probes relays at their public addresses, as an external sender would, and owns the results
+ * (SPEC 11). A publisher probes all relays every 100 s; any other member its own, every 5 minutes. After a
+ * failure the interval starts at 15 s. Only successes are told to others, as attestations in the beacon.
+ *
+ * Scheduling. A probe can take a minute, and a member can invent relays that make it do so. When more probes
+ * are due than slots are free, those go first that have the greatest share (trust_graph.h) for each second
+ * that they have taken lately.
+ *
+ * Interception. Some providers redirect port 25 to an MTA of their own. Then every relay looks like a wrong
+ * host. This is not decided by a vote of all relays, which anybody can invent: one probe that names the right
+ * key shows that our connections get through, and only our direct friends can outvote that (SPEC 10.7).
+ *
+ * Effects: JOB_RELAY_PROBE, and OPEN_RELAY to a friend.
+ * Log events: EVENT_PROBE_CHANGED, EVENT_INTERCEPTION_CHANGED.
+ * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
@@ -10,38 +22,95 @@
 #include "proto/pool/delegation.h"
 
 enum {
-	PROBE_VALID_MS = 300000, /* good news counts for so long */
-	PROBES_MAX = 32,         /* at a time */
+	PROBE_VALID_MS = 5 * 60 * 1000, /* a success or an attestation counts for this long */
+	PROBES_MAX = 32,                /* in flight */
+	ATTESTATIONS_MAX = BEACON_BYTES_MAX / 2 / ATTESTATION_SIZE,
 };
 
+/* What the probes of one address of one relay have found. Times are monotonic; 0 means "never" or "not so". */
+struct probe_result {
+	struct address address; /* all else is reset when it changes; length 0: nothing to probe */
+	int64_t due_ms;         /* the next probe */
+	int64_t duration_ms;    /* of a recent slow probe; it decays */
+	unsigned pool_index;    /* the pool of the host name to ask for, modulo their number */
+
+	int64_t probed_ms;              /* the latest probe ended; 0 also after reachability_refresh() */
+	bool has_status;                /* a probe has run without an error of the job */
+	enum relay_probe_status status; /* of the latest such probe */
+	char reason[REASON_SIZE];       /* unless RELAY_PROBE_CONFIRMED */
+	int64_t reached_ms;             /* the latest success */
+	int64_t failing_ms;             /* the first failure since */
+	int64_t wrong_host_ms;          /* another MTA has greeted there, first at this time; a success clears it */
+
+	int64_t rcpt_checked_ms;      /* a recipient at one of our domains was tried */
+	int64_t rcpt_rejected_ms;     /* it has not been accepted or verified since then */
+	char rcpt_reply[REASON_SIZE]; /* the latest reply to it */
+
+	int64_t open_relay_checked_ms; /* a recipient at a foreign domain was tried */
+	bool is_open_relay;            /* it was accepted */
+};
+
+struct probe_target {
+	uint8_t key[KEY_SIZE];
+	struct probe_result results[FAMILIES];
+};
+
+struct probe {
+	uint64_t id; /* of the job; 0: the slot is free */
+	uint8_t relay[KEY_SIZE];
+	enum family family;
+	struct address address;
+	int64_t started_ms; /* monotonic */
+};
+
+/* Zeroed, it is empty. */
 struct reachability {
-	struct test {
-		uint64_t id;
-		uint8_t relay[KEY_SIZE], sponsor[KEY_SIZE]; /* by: who has brought it */
-		struct address address;
-	} probes[PROBES_MAX];
-	uint8_t (*attested)[ATTESTATION_SIZE]; /* whom this publisher has met lately, in order */
+	struct probe_target *targets; /* sorted by key */
+	unsigned target_count;
+	uint64_t members_generation; /* that `targets` was made from */
+	struct probe probes[PROBES_MAX];
+	unsigned domain_index; /* which of our domains is tried next, modulo their number */
+
+	uint8_t attested[ATTESTATIONS_MAX][ATTESTATION_SIZE]; /* for our beacon, sorted; none unless we publish */
 	unsigned attested_count;
-	unsigned domain;     /* which of its own a member asks for next */
-	bool has_round;      /* everybody who is to be asked was asked once */
-	bool is_intercepted; /* strangers' servers greet nearly everywhere: this node's own provider is in the
-	                        way */
+	int64_t attested_until_ms; /* monotonic: the first of them expires */
+	bool has_probed_all;       /* since the start */
+	bool is_intercepted;       /* our own connections to port 25 seem to be redirected */
 };
 
 void reachability_fini(struct reachability *reachability);
-void reachability_run(struct reachability *reachability, struct context *ctx, const struct members *members,
-        bool is_publisher);
+
+/* Follows the member table, starts the probes that are due, and updates `attested` and `is_intercepted`. */
+void reachability_run(struct reachability *reachability, struct context *ctx, const struct members *members);
+
+/* Returns the monotonic time (ms) at which reachability_run() next has work, or NEVER_MS. */
+int64_t reachability_deadline(const struct reachability *reachability);
+
+/* Stores the result of a JOB_RELAY_PROBE, unless the relay has changed its address meanwhile. */
 void reachability_on_result(struct reachability *reachability, struct context *ctx,
-        const struct members *members, const struct peers *peers, const struct job_result *result);
+        const struct members *members, const struct peers *peers, const struct job_result *job);
 
-/* Something has changed there: does it still relay for the whole world? */
-void reachability_recheck(struct member *relay);
+/* Makes the probes of `relay` due if it was found to be an open relay; its operator may have mended that. */
+void reachability_recheck(struct reachability *reachability, const uint8_t relay[KEY_SIZE]);
 
-/* All are asked anew, soon. */
-void reachability_refresh(const struct members *members);
+/* Makes all probes due, each with a recipient of ours where that applies. */
+void reachability_refresh(struct reachability *reachability);
 
-/* Do strangers reach a relay at its address of that family? By this node's own tests, or by a publisher's
- * beacon. Nobody's word on himself counts; while no other publisher is heard, a publisher's own server counts
- * as reached. */
-bool relay_is_reachable(const struct context *ctx, const struct members *members,
-        const struct delegation *delegation, const struct member *relay, unsigned family);
+/* Returns true while any probe is in flight. */
+bool reachability_is_busy(const struct reachability *reachability);
+
+/*
+ * Returns what our own probes have found at the current address of `relay`. Never NULL: all zeroes if it is
+ * not probed. Valid until the next reachability_run().
+ */
+const struct probe_result *reachability_get(
+        const struct reachability *reachability, const struct member *relay, enum family family);
+
+/*
+ * Returns true if `relay` is reached from the Internet, by our own probe or by a publisher's attestation. No
+ * publisher attests itself. While no other publisher is heard, our own MTA counts as reached if we publish,
+ * or if our card selects it (SPEC 11.3).
+ */
+bool relay_is_reachable(const struct reachability *reachability, const struct context *ctx,
+        const struct members *members, const struct delegation *delegation, const struct member *relay,
+        enum family family);

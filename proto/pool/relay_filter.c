@@ -1,25 +1,58 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/pool/relay_filter.h"
 
-unsigned relay_filter(struct candidate *relays, unsigned count)
+/* Returns why `relay` is left out whatever the majority, or EXCLUSION_NONE. */
+static enum exclusion check_address(const struct relay_verdict *relay, bool is_any_reached)
 {
-	unsigned left = 0, all = 0;
+	if (relay->is_wrong_host)
+		return EXCLUSION_WRONG_HOST;
+	if (relay->meets[CRITERION_REACHED])
+		return EXCLUSION_NONE;
+	if (relay->in_grace_period || (relay->lacks_banner && is_any_reached))
+		return EXCLUSION_UNVERIFIED;
+	return EXCLUSION_NONE;
+}
 
+void relay_filter(struct relay_verdict *relays, unsigned count)
+{
+	static const enum exclusion exclusions[CRITERIA] = {
+	        [CRITERION_ALIVE] = EXCLUSION_NOT_ALIVE,
+	        [CRITERION_REACHED] = EXCLUSION_NOT_REACHED,
+	        [CRITERION_REACHES_HOME] = EXCLUSION_HOME_UNREACHABLE,
+	};
+	bool is_any_reached = false;
+	unsigned electorate = 0;
+
+	for (unsigned i = 0; i < count; i++)
+		is_any_reached |= relays[i].meets[CRITERION_REACHED] && !relays[i].is_wrong_host;
 	for (unsigned i = 0; i < count; i++) {
-		relays[i].is_published = !relays[i].is_wrong_host;
-		all += relays[i].is_published;
+		relays[i].exclusion = check_address(&relays[i], is_any_reached);
+		electorate += relay_is_published(&relays[i]);
 	}
-	left = all;
-	for (unsigned question = 0; question < QUESTIONS; question++) {
-		unsigned pass = 0;
+	for (unsigned criterion = 0; criterion < CRITERIA; criterion++) {
+		unsigned remaining = 0;
 
 		for (unsigned i = 0; i < count; i++)
-			pass += relays[i].is_published && relays[i].passes[question];
-		if (2 * pass <= all)
+			remaining += relay_is_published(&relays[i]) && relays[i].meets[criterion];
+		if (2 * remaining <= electorate)
 			continue;
-		for (unsigned i = 0; i < count; i++)
-			relays[i].is_published &= relays[i].passes[question];
-		left = pass;
+		for (unsigned i = 0; i < count; i++) {
+			if (relay_is_published(&relays[i]) && !relays[i].meets[criterion])
+				relays[i].exclusion = exclusions[criterion];
+		}
 	}
-	return left;
+}
+
+const char *exclusion_name(enum exclusion exclusion)
+{
+	static const char *const names[EXCLUSIONS] = {
+	        [EXCLUSION_NONE] = "none",
+	        [EXCLUSION_NOT_ALIVE] = "not-alive",
+	        [EXCLUSION_NOT_REACHED] = "not-reached",
+	        [EXCLUSION_HOME_UNREACHABLE] = "home-unreachable",
+	        [EXCLUSION_WRONG_HOST] = "wrong-host",
+	        [EXCLUSION_UNVERIFIED] = "unverified",
+	};
+
+	return names[exclusion];
 }

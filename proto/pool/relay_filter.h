@@ -1,32 +1,56 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Who stands in DNS under a member's name. A relay at whose address another mail server greets is left out at
- * once. The others are asked three questions, in order. Those who fail one go, but only if more than half of
- * all these are left then. Else the question is ignored. So one dead relay of three goes, and one of two
- * stays. All that are left stand in DNS.
+ * Relay filter: decides which of a member's relays are published under its name (SPEC 10.4 to 10.7).
  *
- * So a minority can't take the others out, by lies or by silence. A publisher that is cut off hears nobody:
- * then no question is used, and all stay. It needs no memory. Pure.
+ * A relay at whose address mail would bounce is left out in any case. The others are tested against three
+ * criteria, in order. Those that fail one are withdrawn, but only if more than half of all are left; else the
+ * criterion is ignored. So one dead relay of three is withdrawn, and one of two stays.
+ *
+ * Hence a minority cannot remove the others, by lies or by silence. A publisher that is cut off hears nobody,
+ * uses no criterion, and publishes all. No state, no I/O.
  */
 #pragma once
 
 #include <stdbool.h>
 
-/* zone_relays() finds the answers. */
-enum question {
-	IS_ALIVE,     /* it was heard in the last five minutes, and its mail server is up */
-	IS_REACHED,   /* a publisher has reached it from the Internet in the last five minutes */
-	REACHES_HOME, /* it doesn't say that it can't reach the member's home */
-	QUESTIONS
+struct member; /* proto/membership/members.h */
+
+enum criterion {
+	CRITERION_ALIVE,        /* heard in the last five minutes, MTA up, not draining */
+	CRITERION_REACHED,      /* a publisher has reached it from the Internet in the last five minutes */
+	CRITERION_REACHES_HOME, /* its beacon does not list the member's home as unreachable */
+	CRITERIA
 };
 
-/* What a publisher knows of one relay of a member. */
-struct candidate {
-	bool passes[QUESTIONS];
-	bool is_wrong_host; /* a stranger's server stands at its address: mail would bounce there. It isn't
-	                       named */
-	bool is_published;  /* the result */
+/* Why a relay is not published. */
+enum exclusion {
+	EXCLUSION_NONE,
+	EXCLUSION_NOT_ALIVE,
+	EXCLUSION_NOT_REACHED,
+	EXCLUSION_HOME_UNREACHABLE,
+	EXCLUSION_WRONG_HOST, /* another MTA greets at its address */
+	EXCLUSION_UNVERIFIED, /* not reached, and in a grace period or without a banner */
+	EXCLUSIONS
 };
 
-/* Returns how many stand. */
-unsigned relay_filter(struct candidate *relays, unsigned count);
+/* What a publisher knows of one relay of a member, and what follows from that. */
+struct relay_verdict {
+	const struct member *relay; /* not read by the filter */
+	bool meets[CRITERIA];
+	bool is_wrong_host;
+	bool in_grace_period; /* it may be the invention of a denied member */
+	bool lacks_banner;    /* its card has none, so a wrong host would go unnoticed */
+
+	enum exclusion exclusion; /* the result */
+};
+
+/* Sets `exclusion` in each of the `count` relays of one member. */
+void relay_filter(struct relay_verdict *relays, unsigned count);
+
+static inline bool relay_is_published(const struct relay_verdict *verdict)
+{
+	return verdict->exclusion == EXCLUSION_NONE;
+}
+
+/* Returns the name of `exclusion` in the log, such as "not-alive". Static storage. */
+const char *exclusion_name(enum exclusion exclusion);

@@ -2,378 +2,370 @@
 #include "proto/pool/zone_builder.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
-#include "proto/util/lines.h"
-
-#define TTL_S "60"
+#include "proto/util/alloc.h"
 
 enum {
-	READY_MS = 60000, /* after a start, at most */
-	RETRY_MS = 5000,
-	LOOK_MS = 10000,
-	ZONE_MAX = 64 * 1024 * 1024,
-	SPF_STRING = 255 - 8, /* with " -all" behind it */
-	SPF_MAX = 3500,
-	EXITS_MAX = 10, /* mail servers don't try more at once */
+	KEY8_SIZE = KEY_SHORT_LENGTH * 5 / 8,                    /* bytes of a key that a host label shows */
+	LABELS_SIZE = sizeof "_spf." + KEY_POOL_LENGTH + sizeof ".out", /* enough for either, with KEY16 */
 };
 
-/* --- who stands under a member's name --------------------------------------------------------------------
- */
+/* --- The relays of a member --- */
 
-static bool is_alive(const struct context *ctx, const struct zone_view *view, const struct member *relay)
+static bool is_reached(
+        const struct context *ctx, const struct zone_view *view, const struct member *relay, enum family family)
 {
-	const struct beacon *beacon = &relay->beacon;
-	bool is_heard = member_is_alive(relay, ctx->now.mono_ms);
-
-	if (relay->distance == 0)
-		return view->mta->is_up && !ctx->settings->drain;
-	return (is_heard || peers_up(view->peers, relay->key) != NULL) && beacon->key != NULL &&
-	       beacon->mail_up && !beacon->draining;
+	return relay_is_reachable(view->reachability, ctx, view->members, view->delegation, relay, family);
 }
 
-static bool reaches(const struct zone_view *view, const struct member *relay, const struct member *member)
+static bool is_up(const struct context *ctx, const struct zone_view *view, const struct member *relay)
 {
-	struct bytes unreachable =
-	        relay->distance == 0 ? bytes_of(view->home_monitor->unreachable,
-	                                       view->home_monitor->unreachable_count * (size_t)KEY16_SIZE)
-	                             : relay->beacon.unreachable;
-
-	return relay == member || !sorted_set_contains(unreachable, KEY16_SIZE, member->key, KEY16_SIZE);
+	if (member_is_self(relay))
+		return view->is_mta_up && !ctx->settings->drain;
+	return member_is_alive(relay, ctx->now.mono_ms) && relay->beacon.mail_up && !relay->beacon.draining;
 }
 
-static bool serves(const struct zone_view *view, const struct member *relay, const struct member *member)
-{
-	if (relay == member)
-		return true;
-	if (relay->distance == 0)
-		return sorted_set_contains(
-		        bytes_of(view->routes->serves, view->routes->serves_count * (size_t)KEY16_SIZE),
-		        KEY16_SIZE, member->key, KEY16_SIZE);
-	return relay->card.relays &&
-	       sorted_set_contains(relay->card.serves, KEY16_SIZE, member->key, KEY16_SIZE);
-}
-
-/* At its address is a stranger's mail server, which sends its mail back. */
 static bool is_wrong_host(const struct zone_view *view, const struct member *relay)
 {
-	return relay->found[0].wrong_host_ms != 0 && !view->reachability->is_intercepted;
+	return reachability_get(view->reachability, relay, FAMILY_IPV4)->wrong_host_ms != 0 &&
+	       !view->reachability->is_intercepted;
+}
+
+static bool has_public_address(const struct member *member)
+{
+	return member != NULL && member->is_member && member->public[FAMILY_IPV4].length != 0;
+}
+
+static bool qualifies_as_relay(const struct member *relay, const struct member *member)
+{
+	if (!has_public_address(relay))
+		return false;
+	return relay == member || (members_are_friends(relay, member) && member_serves(relay, member));
 }
 
 unsigned zone_relays(const struct context *ctx, const struct zone_view *view, const struct member *member,
-        struct candidate candidates[CARD_SELECTED_MAX], const struct member *relays[CARD_SELECTED_MAX])
+        struct relay_verdict verdicts[CARD_SELECTED_MAX])
 {
 	struct bytes selected = member->card.selected;
 	unsigned count = 0;
 
-	for (size_t at = 0; at < selected.length; at += KEY16_SIZE) {
-		const struct member *relay = members_find16(view->members, selected.data + at);
+	for (size_t offset = 0; offset < selected.length; offset += KEY16_SIZE) {
+		const struct member *relay = members_find16(view->members, selected.data + offset);
+		struct relay_verdict *verdict = &verdicts[count];
 
-		if (relay == NULL || !relay->is_member || relay->public[0].length == 0 ||
-		        (relay != member && !members_are_friends(relay, member)) ||
-		        !serves(view, relay, member))
+		if (!qualifies_as_relay(relay, member))
 			continue;
-		relays[count] = relay;
-		candidates[count++] =
-		        (struct candidate){.passes = {[IS_ALIVE] = is_alive(ctx, view, relay),
-		                                   [IS_REACHED] = relay_is_reachable(
-		                                           ctx, view->members, view->delegation, relay, 0),
-		                                   [REACHES_HOME] = reaches(view, relay, member)},
-		                .is_wrong_host = is_wrong_host(view, relay)};
+		*verdict = (struct relay_verdict){.relay = relay,
+		        .is_wrong_host = is_wrong_host(view, relay),
+		        .in_grace_period = relay->in_grace_period,
+		        .lacks_banner = relay->card.banner[0] == '\0'};
+		verdict->meets[CRITERION_ALIVE] = is_up(ctx, view, relay);
+		verdict->meets[CRITERION_REACHED] = is_reached(ctx, view, relay, FAMILY_IPV4);
+		verdict->meets[CRITERION_REACHES_HOME] =
+		        relay == member ||
+		        !sorted_set_contains(relay->beacon.unreachable, KEY16_SIZE, member->key, KEY16_SIZE);
+		count++;
 	}
-	relay_filter(candidates, count);
+	relay_filter(verdicts, count);
 	return count;
 }
 
-/* --- records ---------------------------------------------------------------------------------------------
- */
+/* --- Adding records --- */
 
-struct text {
-	struct writer w;
+struct builder {
 	const struct context *ctx;
 	const struct zone_view *view;
 	const char *pool;
+	struct zone_record *records;
+	unsigned count;
 };
 
-static void put_address(struct text *text, const char *owner, const struct address *address)
+/* A fully qualified name. Empty if it would be too long. */
+struct name {
+	char text[DOMAIN_LENGTH_MAX + 1];
+};
+
+static struct name name_in_pool(const struct builder *builder, const char *labels)
 {
-	if (address->length != 0)
-		writer_texts(&text->w, owner, owner[0] != '\0' ? "." : "", text->pool, ". " TTL_S " IN ",
-		        address->length == ADDRESS_V4_BYTES ? "A " : "AAAA ", address_text(address).text,
-		        "\n");
+	struct name name;
+
+	if (snprintf(name.text, sizeof name.text, "%s.%s", labels, builder->pool) > DOMAIN_LENGTH_MAX)
+		name.text[0] = '\0';
+	return name;
 }
 
-static bool host_of(const struct member *member, char out[HOST_LABEL_BYTES])
+/* Returns PREFIX KEY16 SUFFIX.POOL for `member`. */
+static struct name member_name(
+        const struct builder *builder, const char *prefix, const struct member *member, const char *suffix)
 {
-	return host_label(member->card.name, strlen(member->card.name), member->key, out) == RESULT_OK;
+	char labels[LABELS_SIZE];
+
+	snprintf(labels, sizeof labels, "%s%s%s", prefix, key16_text(member->key).text, suffix);
+	return name_in_pool(builder, labels);
 }
 
-/* One that has a name of its own. */
-static bool is_host(const struct member *member, char out[HOST_LABEL_BYTES])
+/* Returns NAME-KEY8.POOL for `member`. */
+static struct name host_name(const struct builder *builder, const struct member *member)
 {
-	return member->is_member && member->card.key != NULL && member->public[0].length != 0 &&
-	       member->card.relays && host_of(member, out);
+	char label[HOST_LABEL_BYTES];
+
+	if (host_label(member->card.name, strlen(member->card.name), member->key, label) != RESULT_OK)
+		return (struct name){""};
+	return name_in_pool(builder, label);
 }
 
-/* The publishers, whose servers answer 4xx to foreign domains. This one is among them. */
-static void put_publishers(struct text *text, const char *owner)
+/* Appends a record whose data is zero. Returns NULL if `owner` is empty. */
+static struct zone_record *add_record(struct builder *builder, const char *owner, enum zone_type type)
 {
-	const struct delegation *delegation = text->view->delegation;
-	struct address own = text->ctx->settings->public4;
+	struct zone_record *record;
 
-	put_address(text, owner, &own);
-	for (unsigned i = 0; i < delegation->publisher_count; i++) {
-		const struct member *publisher = members_find(text->view->members, delegation->publishers[i]);
-		struct address address = publisher != NULL && !is_wrong_host(text->view, publisher)
-		                                 ? publisher->public[0]
-		                                 : (struct address){.length = 0};
+	if (owner[0] == '\0')
+		return NULL;
+	record = array_add(&builder->records, &builder->count, sizeof *record);
+	snprintf(record->owner, sizeof record->owner, "%s", owner);
+	record->type = type;
+	return record;
+}
 
-		if (address.length != 0 && address_compare(&address, &own) != 0)
-			put_address(text, owner, &address);
+/* Adds an A or AAAA record, unless `address` is empty or among the last records of this owner. */
+static void add_address(struct builder *builder, const char *owner, const struct address *address)
+{
+	struct zone_record *record;
+
+	if (address->length == 0)
+		return;
+	for (unsigned i = builder->count; i > 0 && strcmp(builder->records[i - 1].owner, owner) == 0; i--) {
+		record = &builder->records[i - 1];
+		if (record->type == ZONE_ADDRESS && address_compare(&record->address, address) == 0)
+			return;
+	}
+	record = add_record(builder, owner, ZONE_ADDRESS);
+	if (record != NULL)
+		record->address = *address;
+}
+
+/* Adds an NS, MX or SRV record, unless `target` is empty. */
+static void add_pointer(struct builder *builder, const char *owner, enum zone_type type, const char *target)
+{
+	struct zone_record *record = target[0] != '\0' ? add_record(builder, owner, type) : NULL;
+
+	if (record != NULL)
+		snprintf(record->target, sizeof record->target, "%s", target);
+}
+
+/* --- The names of members --- */
+
+/* Adds the addresses of the publishers, ours first. */
+static void add_publishers(struct builder *builder, const char *owner)
+{
+	const struct zone_view *view = builder->view;
+	unsigned end = builder->count + ZONE_PUBLISHERS_MAX;
+
+	add_address(builder, owner, &builder->ctx->settings->public4);
+	for (unsigned i = 0; i < view->delegation->publisher_count && builder->count < end; i++) {
+		const struct member *publisher = members_find(view->members, view->delegation->publishers[i]);
+
+		if (has_public_address(publisher) && !is_wrong_host(view, publisher))
+			add_address(builder, owner, &publisher->public[FAMILY_IPV4]);
 	}
 }
 
-/* Only friends let its mail out, so it needn't look for them among all who do this for somebody. */
-static void put_exits(struct text *text, const char *owner, const struct member *member)
+static void add_relay_addresses(struct builder *builder, const char *owner, const struct member *member)
 {
-	struct bytes friends = member->card.friends;
-	char host[HOST_LABEL_BYTES];
-
-	for (size_t at = 0, count = 0; at < friends.length && count < EXITS_MAX; at += KEY_SIZE) {
-		const struct member *friend = members_find(text->view->members, friends.data + at);
-
-		if (friend == NULL || !friend->card.offers_outbound || !is_host(friend, host))
-			continue;
-		writer_texts(&text->w, owner, ".", text->pool, ". " TTL_S " IN MX 10 ", host, ".out.",
-		        text->pool, ".\n");
-		count++;
-	}
-}
-
-static void put_member(struct text *text, const struct member *member)
-{
-	struct candidate candidates[CARD_SELECTED_MAX];
-	const struct member *relays[CARD_SELECTED_MAX];
-	unsigned count = zone_relays(text->ctx, text->view, member, candidates, relays), named = 0;
-	struct key16_text owner = key16_text(member->key);
-	bool has_ipv6 = true;
+	struct relay_verdict verdicts[CARD_SELECTED_MAX];
+	unsigned count = zone_relays(builder->ctx, builder->view, member, verdicts);
+	bool is_any_published = false;
+	bool do_all_have_ipv6 = true;
 
 	for (unsigned i = 0; i < count; i++) {
-		struct address address = relays[i]->public[0];
-
-		if (!candidates[i].is_published)
+		if (!relay_is_published(&verdicts[i]))
 			continue;
-		put_address(text, owner.text, &address);
-		named++;
-		has_ipv6 &= relay_is_reachable(
-		        text->ctx, text->view->members, text->view->delegation, relays[i], 1);
+		add_address(builder, owner, &verdicts[i].relay->public[FAMILY_IPV4]);
+		is_any_published = true;
+		do_all_have_ipv6 &= is_reached(builder->ctx, builder->view, verdicts[i].relay, FAMILY_IPV6);
 	}
-	if (named == 0)
-		put_publishers(text, owner.text);
-	/* Some senders prefer IPv6: if only some relays had it, these would get most of the mail. */
-	for (unsigned i = 0; named > 0 && has_ipv6 && i < count; i++) {
-		struct address address = relays[i]->public[1];
-
-		if (candidates[i].is_published)
-			put_address(text, owner.text, &address);
+	if (!is_any_published)
+		add_publishers(builder, owner);
+	/* Many senders prefer IPv6. If only some relays had it, they would get most of the mail (SPEC 10.8). */
+	for (unsigned i = 0; i < count && do_all_have_ipv6; i++) {
+		if (relay_is_published(&verdicts[i]))
+			add_address(builder, owner, &verdicts[i].relay->public[FAMILY_IPV6]);
 	}
-	put_exits(text, owner.text, member);
 }
 
-/* Then its addresses are there already, as the zone above has them. Somebody else can have made a key with
- * the same label. */
-static bool is_name_server(const struct text *text, const char *host)
+static bool is_exit(const struct builder *builder, const struct member *member)
 {
-	const struct delegation *delegation = text->view->delegation;
-	size_t length = strlen(host);
+	if (!has_public_address(member) || !member->card.relays || !member->card.offers_outbound)
+		return false;
+	return !member->in_grace_period || is_reached(builder->ctx, builder->view, member, FAMILY_IPV4);
+}
 
-	for (unsigned i = 0; i < delegation->count; i++) {
-		const struct name_server *server = &delegation->list[i];
+/* Adds the MX records and the SPF record of `member`. Both name the same exits. */
+static void add_exits(struct builder *builder, const char *owner, const struct member *member)
+{
+	const struct member *exits[ZONE_EXITS_MAX];
+	struct bytes friends = member->card.friends;
+	struct zone_record *record;
+	unsigned count = 0;
 
-		if (strncmp(server->name, host, length) == 0 && server->name[length] == '.' &&
-		        strcmp(server->name + length + 1, text->pool) == 0 && server->address.length != 0)
+	for (size_t offset = 0; offset < friends.length && count < ZONE_EXITS_MAX; offset += KEY_SIZE) {
+		const struct member *friend = members_find(builder->view->members, friends.data + offset);
+
+		if (!is_exit(builder, friend) || friend == member || !member_names(friend, member->key))
+			continue;
+		exits[count++] = friend;
+		add_pointer(builder, owner, ZONE_MX, member_name(builder, "", friend, ".out").text);
+	}
+	record = add_record(builder, member_name(builder, "_spf.", member, "").text, ZONE_SPF);
+	for (unsigned i = 0; record != NULL && i < count; i++) {
+		for (enum family family = 0; family < FAMILIES; family++) {
+			if (exits[i]->public[family].length != 0)
+				record->spf.addresses[record->spf.count++] = exits[i]->public[family];
+		}
+	}
+}
+
+static void add_member(struct builder *builder, const struct member *member)
+{
+	struct name owner = member_name(builder, "", member, "");
+
+	/* Somebody can make two keys of its own with one KEY16. Their RRsets must not add up. */
+	if (members_find16(builder->view->members, member->key) != member)
+		return;
+	add_relay_addresses(builder, owner.text, member);
+	add_exits(builder, owner.text, member);
+	if (is_exit(builder, member))
+		add_address(builder, member_name(builder, "", member, ".out").text, &member->card.vpn.address);
+}
+
+/* --- The host names of relays --- */
+
+static bool claims_host_name(const struct member *member)
+{
+	return has_public_address(member) && member->card.relays && !member->in_grace_period;
+}
+
+/*
+ * Returns true if another relay has the same host name. KEY8 can be forged, and nothing shows which of the
+ * two was first, so neither gets the name. No mail depends on it.
+ */
+static bool is_contested(const struct builder *builder, const struct member *member, const char *host)
+{
+	const struct members *members = builder->view->members;
+
+	for (unsigned i = 0; i < members->ranked_count; i++) {
+		const struct member *other = members->ranked[i];
+
+		if (other != member && memcmp(other->key, member->key, KEY8_SIZE) == 0 &&
+		        claims_host_name(other) && strcmp(host_name(builder, other).text, host) == 0)
 			return true;
 	}
 	return false;
 }
 
-static void put_hosts(struct text *text)
+/* Returns true if the parent zone gives an address for `host`. Then no card can add one. */
+static bool has_glue(const struct builder *builder, const char *host)
 {
-	const struct members *members = text->view->members;
-	char host[HOST_LABEL_BYTES], exit[HOST_LABEL_BYTES + 8];
-
-	for (unsigned i = 0; i < members->count; i++) {
-		const struct member *member = members->list[i];
-
-		if (!is_host(member, host))
-			continue;
-		for (unsigned k = 0; k < FAMILIES && !is_name_server(text, host); k++) {
-			if (k == 0 ||
-			        relay_is_reachable(text->ctx, members, text->view->delegation, member, k))
-				put_address(text, host, &member->public[k]);
-		}
-		if (is_alive(text->ctx, text->view, member))
-			writer_texts(&text->w, "_relays._smtp._tcp.", text->pool,
-			        ". " TTL_S " IN SRV 0 1 25 ", host, ".", text->pool, ".\n");
-		if (!member->card.offers_outbound)
-			continue;
-		snprintf(exit, sizeof exit, "%s.out", host);
-		put_address(text, exit, &member->card.vpn.address);
-	}
-}
-
-/* From where members' mail may come: first who lets it out today, then every relay, since it may do so
- * tomorrow. */
-static void put_spf(struct text *text)
-{
-	const struct members *members = text->view->members;
-	struct member **list = members->ranked;
-	size_t string = 6, all = 0;
-
-	writer_texts(&text->w, "_spf.", text->pool, ". " TTL_S " IN TXT \"v=spf1");
-	for (unsigned i = 0; i < 2 * members->ranked_count * FAMILIES && all < SPF_MAX; i++) {
-		const struct member *member = list[i / FAMILIES % members->ranked_count];
-		struct address address = member->public[i % FAMILIES];
-		char part[ADDRESS_TEXT_BYTES + 8];
-		size_t length;
-
-		if (!member->is_member || !member->card.relays || address.length == 0 ||
-		        member->card.offers_outbound != (i < members->ranked_count * FAMILIES))
-			continue;
-		length = (size_t)snprintf(part, sizeof part, " ip%c:%s", i % FAMILIES == 0 ? '4' : '6',
-		        address_text(&address).text);
-		if (string + length > SPF_STRING) {
-			writer_texts(&text->w, "\" \"");
-			string = 0;
-		}
-		writer_texts(&text->w, part);
-		string += length;
-		all += length;
-	}
-	writer_texts(&text->w, " -all\"\n");
-}
-
-/* What the registrar says is true. */
-static void put_name_servers(struct text *text)
-{
-	const struct delegation *delegation = text->view->delegation;
-	size_t pool = strlen(text->pool);
-	char own[HOST_LABEL_BYTES] = "";
-	bool has_any = false;
+	const struct delegation *delegation = builder->view->delegation;
 
 	for (unsigned i = 0; i < delegation->count; i++) {
-		const struct name_server *server = &delegation->list[i];
-		size_t length = strlen(server->name);
-		bool is_new = true;
-
-		if (strcmp(server->pool, text->pool) != 0)
-			continue;
-		has_any = true;
-		for (unsigned k = 0; k < i; k++)
-			is_new &= strcmp(delegation->list[k].name, server->name) != 0 ||
-			          strcmp(delegation->list[k].pool, server->pool) != 0;
-		if (is_new)
-			writer_texts(&text->w, text->pool, ". " TTL_S " IN NS ", server->name, ".\n");
-		if (is_new && server->address.length != 0 && length > pool + 1 &&
-		        strcmp(server->name + length - pool, text->pool) == 0 &&
-		        server->name[length - pool - 1] == '.')
-			writer_texts(&text->w, server->name,
-			        server->address.length == ADDRESS_V4_BYTES ? ". " TTL_S " IN A "
-			                                                   : ". " TTL_S " IN AAAA ",
-			        address_text(&server->address).text, "\n");
-	}
-	if (!has_any && host_of(text->view->members->self, own)) {
-		writer_texts(&text->w, text->pool, ". " TTL_S " IN NS ", own, ".", text->pool, ".\n");
-		if (!text->view->members->self->card.relays)
-			put_address(text, own, &text->ctx->settings->public4);
-	}
-	writer_texts(
-	        &text->w, "_by.", text->pool, ". " TTL_S " IN TXT \"", key_text(text->ctx->key).text, "\"\n");
-}
-
-static void put_zone(struct text *text)
-{
-	const struct members *members = text->view->members;
-
-	put_name_servers(text);
-	put_publishers(text, "*");
-	for (unsigned i = 0; i < members->count; i++) {
-		const struct member *member = members->list[i];
-
-		if (member->is_member && member->card.key != NULL)
-			put_member(text, member);
-	}
-	put_hosts(text);
-	put_spf(text);
-}
-
-/* --- giving it -------------------------------------------------------------------------------------------
- */
-
-/* Until then the name server serves its last copy. Who has lost the disk knows nobody, but other name servers
- * may. */
-static bool is_ready(struct zone *zone, struct context *ctx, const struct zone_view *view)
-{
-	bool has_heard = ctx->settings->friend_count == 0, can_wait = !has_heard, others_answer = false;
-
-	for (unsigned i = 0; i < view->members->count; i++) {
-		const struct member *member = view->members->list[i];
-
-		has_heard |= member->distance > 0 && member->beacon.key != NULL;
-		can_wait &= member->distance == 0 || member->card.key == NULL;
-	}
-	for (unsigned i = 0; i < view->delegation->count; i++)
-		others_answer |= view->delegation->list[i].answers &&
-		                 memcmp(view->delegation->list[i].key, ctx->key, KEY_SIZE) != 0;
-	zone->is_ready |= (has_heard && view->reachability->has_round && view->mta->is_known &&
-	                          view->delegation->seen_ms != 0) ||
-	                  (context_is_time(ctx, ctx->started_ms + READY_MS) && !(can_wait && others_answer));
-	return zone->is_ready;
-}
-
-void zone_run(struct zone *zone, struct context *ctx, const struct zone_view *view)
-{
-	const struct settings *settings = ctx->settings;
-
-	if (!settings->publish || settings->observe || !settings_is_public(settings, &settings->public4) ||
-	        view->members->self->card.key == NULL || !is_ready(zone, ctx, view) ||
-	        !context_is_turn(ctx, &zone->look_ms, LOOK_MS))
-		return;
-	for (unsigned i = 0; i < settings->pool_count; i++) {
-		struct text text = {
-		        .w = {.max = ZONE_MAX}, .ctx = ctx, .view = view, .pool = settings->pools[i].text};
-		uint8_t hash[HASH_SIZE];
-
-		if (zone->asked[i] != 0 || !context_is_time(ctx, zone->retry_ms))
-			continue;
-		put_zone(&text);
-		document_hash(writer_bytes(&text.w), hash);
-		if (memcmp(hash, zone->given[i], HASH_SIZE) != 0) {
-			struct effect *effect = context_emit(ctx, EFFECT_ZONE, &text.w);
-
-			effect->id = zone->asked[i] = ++ctx->last_id;
-			snprintf(effect->name, sizeof effect->name, "%s", text.pool);
-			memcpy(zone->giving[i], hash, HASH_SIZE);
-		}
-		writer_fini(&text.w);
-	}
-}
-
-bool zone_on_result(struct zone *zone, struct context *ctx, uint64_t id, bool ok, struct bytes data)
-{
-	struct lines lines = lines_of(data);
-	struct line line;
-
-	for (unsigned i = 0; i < POOLS_MAX; i++) {
-		if (!claim_pending(&zone->asked[i], id))
-			continue;
-		zone->reason[0] = '\0';
-		if (ok)
-			memcpy(zone->given[i], zone->giving[i], HASH_SIZE);
-		else if (lines_next(&lines, &line))
-			sanitize_text(line_rest(&line, 0), zone->reason);
-		zone->retry_ms = ok ? 0 : ctx->now.mono_ms + RETRY_MS;
-		return true;
+		if (delegation->list[i].address.length != 0 && strcmp(delegation->list[i].name, host) == 0)
+			return true;
 	}
 	return false;
+}
+
+/* Adds the host names, and SRV records for the relays with the greatest shares. */
+static void add_hosts(struct builder *builder)
+{
+	const struct context *ctx = builder->ctx;
+	const struct zone_view *view = builder->view;
+	unsigned srv_count = 0;
+
+	for (unsigned i = 0; i < view->members->ranked_count; i++) {
+		const struct member *relay = view->members->ranked[i];
+		struct name host;
+
+		if (!claims_host_name(relay))
+			continue;
+		host = host_name(builder, relay);
+		if (!member_is_self(relay) && is_contested(builder, relay, host.text))
+			continue;
+		if (!has_glue(builder, host.text)) {
+			add_address(builder, host.text, &relay->public[FAMILY_IPV4]);
+			if (is_reached(ctx, view, relay, FAMILY_IPV6))
+				add_address(builder, host.text, &relay->public[FAMILY_IPV6]);
+		}
+		if (srv_count < ZONE_SRV_MAX && is_up(ctx, view, relay) && is_reached(ctx, view, relay, FAMILY_IPV4)) {
+			add_pointer(builder, name_in_pool(builder, "_relays._smtp._tcp").text, ZONE_SRV, host.text);
+			srv_count++;
+		}
+	}
+}
+
+/* --- The apex --- */
+
+static bool is_below_pool(const struct builder *builder, const char *name)
+{
+	size_t length = strlen(name);
+	size_t pool_length = strlen(builder->pool);
+
+	return length > pool_length + 1 && name[length - pool_length - 1] == '.' &&
+	       strcmp(name + length - pool_length, builder->pool) == 0;
+}
+
+/* Returns true if entry `index` of the delegation repeats the name of an earlier one in the same pool. */
+static bool is_repeated(const struct delegation *delegation, unsigned index)
+{
+	const struct name_server *server = &delegation->list[index];
+
+	for (unsigned i = 0; i < index; i++) {
+		if (strcmp(delegation->list[i].name, server->name) == 0 &&
+		        strcmp(delegation->list[i].pool, server->pool) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void add_name_servers(struct builder *builder)
+{
+	const struct delegation *delegation = builder->view->delegation;
+	const struct member *self = builder->view->members->self;
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < delegation->count && count < ZONE_NS_MAX; i++) {
+		const struct name_server *server = &delegation->list[i];
+
+		if (strcmp(server->pool, builder->pool) != 0 || is_repeated(delegation, i))
+			continue;
+		add_pointer(builder, builder->pool, ZONE_NS, server->name);
+		if (is_below_pool(builder, server->name))
+			add_address(builder, server->name, &server->address);
+		count++;
+	}
+	if (count > 0)
+		return;
+	add_pointer(builder, builder->pool, ZONE_NS, host_name(builder, self).text);
+	if (!claims_host_name(self))
+		add_address(builder, host_name(builder, self).text, &builder->ctx->settings->public4);
+}
+
+struct zone_record *zone_build(
+        const struct context *ctx, const struct zone_view *view, const char *pool, unsigned *count)
+{
+	struct builder builder = {.ctx = ctx, .view = view, .pool = pool};
+	struct zone_record *record;
+
+	add_name_servers(&builder);
+	record = add_record(&builder, name_in_pool(&builder, "_by").text, ZONE_PUBLISHER);
+	if (record != NULL)
+		memcpy(record->publisher, ctx->key, KEY_SIZE);
+	add_publishers(&builder, name_in_pool(&builder, "*").text);
+	for (unsigned i = 0; i < view->members->count; i++) {
+		if (view->members->list[i]->is_member)
+			add_member(&builder, view->members->list[i]);
+	}
+	add_hosts(&builder);
+	*count = builder.count;
+	return builder.records;
 }

@@ -1,49 +1,41 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The pool zone as this publisher gives it to its name server. Under each member's name, KEY16.POOL, stand
- *the addresses of its relays. `*` has the publishers' own: whoever isn't known here yet, or not any more,
- *gets 4xx or silence there, and no bounce. A name that would be empty has these, too. Pure.
+ * Zone builder: computes the records of a pool zone from what this publisher knows (SPEC 10.2).
  *
- *	POOL			NS, as the zone above has them; until there are any, this publisher alone
- *	_by.POOL		TXT: the KEY of the publisher from whom this name server copies
- *	NAME-KEY8.POOL		A, AAAA: each relay's host
- *	NAME-KEY8.out.POOL	A, AAAA: who lets friends' mail out, in the VPN
- *	KEY16.POOL, *.POOL	A, AAAA
- *	KEY16.POOL		MX: friends by whom this member's own mail leaves
- *	_relays._smtp._tcp.POOL	SRV: relays that are up, for programs
- *	_spf.POOL		TXT: from which addresses members' own mail comes
+ *   POOL                      NS       as in the parent zone; until it has any, this publisher
+ *   _by.POOL                  TXT      this publisher's KEY
+ *   KEY16.POOL                A, AAAA  the member's published relays (relay_filter.h), else as *.POOL
+ *   KEY16.POOL                MX       its exits: the friends through whom its own mail can leave
+ *   _spf.KEY16.POOL           TXT      the public addresses of these exits
+ *   KEY16.out.POOL            A, AAAA  an exit's VPN address
+ *   NAME-KEY8.POOL            A, AAAA  a relay's public addresses
+ *   _relays._smtp._tcp.POOL   SRV      relays that are up and reached, for programs
+ *   *.POOL                    A        the publishers, whose MTAs answer 4xx, so that no mail bounces
+ *
+ * Every RRset has a bound (zone_record.h). What lies under a member's name depends only on that member and
+ * its mutual friends. A record whose name would be too long is left out.
+ *
+ * No state, no I/O. Aborts when out of memory.
  */
 #pragma once
 
 #include "proto/pool/reachability.h"
 #include "proto/pool/relay_filter.h"
-#include "proto/relay/home_monitor.h"
-
-struct zone {
-	uint64_t asked[POOLS_MAX];
-	uint8_t given[POOLS_MAX][HASH_SIZE],
-	        giving[POOLS_MAX][HASH_SIZE]; /* of the text that was taken, or is being */
-	int64_t retry_ms;
-	bool is_ready;            /* enough was heard since the start */
-	char reason[REASON_SIZE]; /* why no zone is given; "": it is */
-	int64_t look_ms;
-};
+#include "proto/pool/zone_record.h"
 
 /* All that a zone is made from. */
 struct zone_view {
 	const struct members *members;
-	const struct peers *peers;
-	const struct mta_monitor *mta;
-	const struct home_monitor *home_monitor;
-	const struct routes *routes;
 	const struct delegation *delegation;
 	const struct reachability *reachability;
+	bool is_mta_known; /* our own MTA has been probed since the start */
+	bool is_mta_up;
 };
 
-/* Which relays stand under a member's name, and why not the others; candidates and relays in the same order.
- * Returns how many relays it has. */
+/* Writes one verdict for each relay of `member` that qualifies by SPEC 10.3, and returns their number. */
 unsigned zone_relays(const struct context *ctx, const struct zone_view *view, const struct member *member,
-        struct candidate candidates[CARD_SELECTED_MAX], const struct member *relays[CARD_SELECTED_MAX]);
+        struct relay_verdict verdicts[CARD_SELECTED_MAX]);
 
-void zone_run(struct zone *zone, struct context *ctx, const struct zone_view *view);
-bool zone_on_result(struct zone *zone, struct context *ctx, uint64_t id, bool ok, struct bytes data);
+/* Returns the records of the zone `pool`, and their number in `*count`. The caller frees them. */
+struct zone_record *zone_build(
+        const struct context *ctx, const struct zone_view *view, const char *pool, unsigned *count);

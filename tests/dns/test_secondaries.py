@@ -168,7 +168,7 @@ def knot_and_bind_follow_with_a_full_disk():
             c.friends["luz"].type(f"sed -i 's/^relay .*/relay {relays}/' /etc/meshd/{NET}/meshd.conf")
             for friend in friends:
                 wait_until(f"{SERVERS[friend.name]} has the change", MINUTE, lambda friend=friend, relays=relays: (
-                    f"ip4:{c.friends['luz'].public}" in "".join(ask(friend, f"_spf.{POOL}", "TXT"))) == (relays == "yes"))
+                    " luz-" in "".join(ask(friend, f"_relays._smtp._tcp.{POOL}", "SRV"))) == (relays == "yes"))
     finally:
         restart(f"umount --lazy {places}")
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/pool/zone_record.h"
 #include "proto/util/alloc.h"
 #include "tests/simulation/node.h"
 
@@ -112,20 +113,22 @@ void served_zone_clear(struct served_zone *zone)
 	*zone = (struct served_zone){.serial = 0};
 }
 
-/* Parses "OWNER. TTL IN TYPE DATA", destroying `line`. Returns false if it has another form. */
-static bool parse_record(char *line, struct served_record *out)
+static struct served_record served_record_of(const struct zone_record *record)
 {
-	const char *owner = strsep(&line, " ");
-	const char *ttl = strsep(&line, " ");
-	const char *class = strsep(&line, " ");
-	const char *type = strsep(&line, " ");
+	static const char *const type_names[] = {[ZONE_ADDRESS] = "AAAA",
+	        [ZONE_NS] = "NS",
+	        [ZONE_MX] = "MX",
+	        [ZONE_SRV] = "SRV",
+	        [ZONE_PUBLISHER] = "TXT",
+	        [ZONE_SPF] = "TXT"};
+	bool is_a = record->type == ZONE_ADDRESS && record->address.length == ADDRESS_V4_BYTES;
+	struct served_record served = {
+	        .owner = array_copy(record->owner, strlen(record->owner), 1), .ttl_ms = ZONE_TTL_S * SECOND};
 
-	if (line == NULL || strcmp(class, "IN") != 0 || owner[0] == '\0' || owner[strlen(owner) - 1] != '.')
-		return false;
-	out->owner = array_copy(owner, strlen(owner) - 1, 1);
-	out->ttl_ms = strtoll(ttl, NULL, 10) * SECOND;
-	snprintf(out->type, sizeof out->type, "%s", type);
-	return strcmp(type, "A") != 0 || address_parse(line, strlen(line), &out->address) == RESULT_OK;
+	snprintf(served.type, sizeof served.type, "%s", is_a ? "A" : type_names[record->type]);
+	if (is_a)
+		served.address = record->address;
+	return served;
 }
 
 static int compare_rrsets(const void *a, const void *b)
@@ -152,24 +155,25 @@ static void check_rrset_sizes(struct world *world, const struct node *node, cons
 	free(sorted);
 }
 
-void served_zone_load(struct world *world, struct node *node, const char *pool, const char *text)
+void served_zone_load(struct world *world, struct node *node, const struct effect *effect)
 {
+	const char *pool = effect->name;
 	struct served_zone *zone = &node->zones[pool_index(world, node, pool)];
-	char *copy = array_copy(text, strlen(text), 1);
-	char *rest = copy;
+	size_t count;
+	const struct zone_record *records = zone_records_of(effect, &count);
 	uint64_t serial = zone->serial + 1;
 
 	served_zone_clear(zone);
 	zone->serial = serial;
 	memcpy(zone->publisher, node->key, KEY_SIZE);
-	while (rest != NULL && *rest != '\0') {
-		char *line = strsep(&rest, "\n");
+	for (size_t i = 0; i < count; i++) {
 		struct served_record *record = array_add(&zone->records, &zone->count, sizeof *record);
 
-		if (!parse_record(line, record) || !is_within(record->owner, pool))
-			violation(world, "%s writes a malformed record for %s", node->name, line);
+		*record = served_record_of(&records[i]);
+		if (!is_within(record->owner, pool))
+			violation(world, "%s writes a record for %s, outside of the zone", node->name,
+			        record->owner);
 	}
-	free(copy);
 	check_rrset_sizes(world, node, zone);
 }
 

@@ -46,8 +46,8 @@ void domain_add_mx(struct world *world, struct domain *domain, unsigned preferen
 /* Returns true if one of the domain's MX hosts is the name of `node`, in any pool. */
 bool domain_names_node(const struct world *world, const struct domain *domain, const struct node *node);
 
-/* Loads master-file text into the node's name server. Reports a violation if BIND would refuse the zone. */
-void served_zone_load(struct world *world, struct node *node, const char *pool, const char *text);
+/* Loads an EFFECT_ZONE into the node's name server. Reports a violation if BIND would refuse the zone. */
+void served_zone_load(struct world *world, struct node *node, const struct effect *effect);
 
 /* Deletes a name server's copy. */
 void served_zone_clear(struct served_zone *zone);

@@ -148,7 +148,7 @@ static void complete_zone(struct world *world, const struct pending_job *job)
 	bool ok = !node_has_fault(world, node, FAULT_DISK_FULL);
 
 	if (ok)
-		served_zone_load(world, node, job->effect.name, (const char *)job->effect.data);
+		served_zone_load(world, node, &job->effect);
 	if (is_waiting_for(job))
 		core_zone_done(node->core, node_now(world, node), job->effect.id, ok,
 		        text_bytes(ok ? "" : "No space left on device"));

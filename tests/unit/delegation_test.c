@@ -1,115 +1,149 @@
-/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Two pools, A and B. Name server N is nsN.test at 198.51.100.N.
+ */
 #include "tests/unit/unit.h"
-
-#include "tests/unit/fixtures.h"
 
 #include <stdio.h>
 
 #include "proto/pool/delegation.h"
+#include "tests/unit/fixtures.h"
 
-static struct delegation delegation;
-static struct context ctx;
 static struct person ana, rosa;
+static struct context ctx;
+static struct members members;
+static struct delegation delegation;
 
-static int begin(void **state)
+/* The result that the next lookup() delivers. */
+static struct name_server_answer servers[2][4];
+static struct pool_answer pools[2];
+static struct pool_answer *const pool_a = &pools[0];
+static struct pool_answer *const pool_b = &pools[1];
+
+static void reset_answers(void)
 {
+	*pool_a = (struct pool_answer){.pool = "mx.a.test", .status = POOL_NOT_DELEGATED, .servers = servers[0]};
+	*pool_b = (struct pool_answer){.pool = "mx.b.test", .status = POOL_NOT_DELEGATED, .servers = servers[1]};
+}
+
+static int setup(void **state)
+{
+	struct settings settings;
+
 	(void)state;
-	delegation_fini(&delegation);
-	ctx = (struct context){.now.mono_ms = 1000000};
 	person_init(&ana, 'a', "ana");
 	person_init(&rosa, 'r', "rosa");
+	settings = settings_of(&ana);
+	node_begin(&ctx, &members, &ana, &settings);
+	reset_answers();
 	return 0;
 }
 
-/* The job's answer, a minute after the last one. {a} and {r} are the KEYs of ana and rosa. */
-static void hear(const char *lines)
-{
-	char text[2048] = "";
-
-	for (; *lines != '\0'; lines++) {
-		size_t length = strlen(text);
-
-		if (*lines == '{')
-			snprintf(text + length, sizeof text - length, "%s",
-			        key_text(lines[1] == 'a' ? ana.key : rosa.key).text);
-		else
-			snprintf(text + length, sizeof text - length, "%c", *lines);
-		lines += *lines == '{' ? 2 : 0;
-	}
-	ctx.now.mono_ms += 60000;
-	delegation.asked = 7;
-	delegation_on_result(&delegation, &ctx, result_from_text(JOB_DELEGATION, 7, true, text));
-}
-
-static void no_answer_changes_nothing(void **state)
+static int teardown(void **state)
 {
 	(void)state;
-	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.b.test server ns1.b.test 198.51.100.2 5 "
-	     "{r}\n");
-	assert_int_equal(delegation.count, 2);
-	hear("mx.a.test failed no answer\nmx.b.test server ns2.b.test 198.51.100.3 5 {r}\n");
-	assert_int_equal(delegation.count, 2);
-	assert_string_equal(delegation.list[0].name, "ns1.a.test");
-	assert_string_equal(delegation.list[1].name, "ns2.b.test");
-	assert_int_equal(delegation.publisher_count, 2);
-	hear("");
-	assert_int_equal(delegation.count, 2);
-	hear("mx.a.test not-delegated\nmx.b.test not-delegated\n");
-	assert_true(delegation.count == 0 && delegation.is_none);
+	delegation_fini(&delegation);
+	node_end(&ctx, &members);
+	return 0;
 }
 
-static void who_is_silent_stays_a_publisher_while_she_is_named(void **state)
+/* Adds name server `number` to the next answer. Without a `publisher` it is down. */
+static void add_server(struct pool_answer *pool, uint8_t number, const struct person *publisher, uint32_t serial)
+{
+	struct name_server_answer *server = &pool->servers[pool->server_count++];
+
+	pool->status = POOL_DELEGATED;
+	*server = (struct name_server_answer){.address = {ADDRESS_V4_BYTES, {198, 51, 100, number}},
+	        .is_authoritative = publisher != NULL,
+	        .serial = serial};
+	snprintf(server->name, sizeof server->name, "ns%u.test", number);
+	if (publisher != NULL)
+		memcpy(server->publisher, publisher->key, KEY_SIZE);
+}
+
+/* Waits for the next lookup, and ends it. Returns the time until the one after it, in ms. */
+static int64_t lookup(enum job_error error)
+{
+	struct job_result result = {.error = error, .delegation = {pools, error == JOB_OK ? 2 : 0}};
+
+	ctx.now.mono_ms = max_ms(ctx.now.mono_ms, delegation_deadline(&delegation, &ctx));
+	delegation_run(&delegation, &ctx);
+	assert_int_equal(delegation_deadline(&delegation, &ctx), NEVER_MS);
+	result.id = delegation.job_id;
+	delegation_on_result(&delegation, &ctx, &result);
+	reset_answers();
+	return delegation_deadline(&delegation, &ctx) - ctx.now.mono_ms;
+}
+
+static void a_failed_lookup_changes_nothing(void **state)
 {
 	(void)state;
-	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.a.test server ns2.a.test 198.51.100.2 5 "
-	     "{r}\n");
-	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.a.test no-answer ns2.a.test 198.51.100.2 no "
-	     "answer\n");
+	add_server(pool_a, 1, &ana, 5);
+	add_server(pool_b, 2, &rosa, 5);
+	assert_int_equal(lookup(JOB_OK), 60000);
+
+	*pool_a = (struct pool_answer){.pool = "mx.a.test", .status = POOL_LOOKUP_FAILED, .reason = "timeout"};
+	add_server(pool_b, 3, &rosa, 5);
+	assert_int_equal(lookup(JOB_OK), 5000);
+	assert_string_equal(delegation.list[0].name, "ns1.test");
+	assert_string_equal(delegation.list[1].name, "ns3.test");
+
+	assert_int_equal(lookup(JOB_ERROR_TIMEOUT), 5000);
+	assert_int_equal(delegation_publishers(&delegation).length, 2 * KEY_SIZE);
+	assert_int_equal(delegation.resolver_down_ms, ctx.now.mono_ms);
+
+	lookup(JOB_OK);
+	assert_true(delegation.count == 0 && delegation.is_undelegated && delegation.resolver_down_ms == 0);
+}
+
+static void a_server_that_is_down_keeps_its_publisher_while_it_is_delegated(void **state)
+{
+	(void)state;
+	add_server(pool_a, 1, &ana, 5);
+	add_server(pool_a, 2, &rosa, 5);
+	lookup(JOB_OK);
+	add_server(pool_a, 1, &ana, 5);
+	add_server(pool_a, 2, NULL, 0);
+	assert_int_equal(lookup(JOB_OK), 15000);
 	assert_int_equal(delegation.publisher_count, 2);
-	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\n");
+	add_server(pool_a, 1, &ana, 5);
+	lookup(JOB_OK);
 	assert_int_equal(delegation.publisher_count, 1);
 }
 
-static void an_old_copy_is_seen(void **state)
+static void a_secondary_is_stale_from_when_it_first_lagged(void **state)
 {
 	int64_t since_ms;
 
 	(void)state;
-	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.a.test server ns2.a.test 198.51.100.2 4 "
-	     "{a}\n"
-	     "mx.a.test server ns3.a.test 198.51.100.3 3 {r}\n");
+	add_server(pool_a, 1, &ana, 0);
+	add_server(pool_a, 2, &ana, UINT32_MAX); /* the serial has wrapped */
+	add_server(pool_a, 3, &rosa, 3);
+	lookup(JOB_OK);
 	since_ms = ctx.now.mono_ms;
 	assert_true(delegation.list[0].stale_ms == 0 && delegation.list[2].stale_ms == 0);
-	hear("mx.a.test server ns1.a.test 198.51.100.1 6 {a}\nmx.a.test server ns2.a.test 198.51.100.2 4 "
-	     "{a}\n");
+	add_server(pool_a, 1, &ana, 6);
+	add_server(pool_a, 2, &ana, UINT32_MAX);
+	lookup(JOB_OK);
 	assert_int_equal(delegation.list[1].stale_ms, since_ms);
-	hear("mx.a.test server ns1.a.test 198.51.100.1 6 {a}\nmx.a.test server ns2.a.test 198.51.100.2 6 "
-	     "{a}\n");
+	add_server(pool_a, 1, &ana, 6);
+	add_server(pool_a, 2, &ana, 6);
+	lookup(JOB_OK);
 	assert_int_equal(delegation.list[1].stale_ms, 0);
 }
 
-static void one_machine_with_two_names_is_one_place(void **state)
+static void one_server_of_two_pools_has_one_address(void **state)
 {
 	(void)state;
-	hear("mx.a.test server ns1.a.test 198.51.100.1 5 {a}\nmx.b.test server ns2.b.test 198.51.100.1 5 "
-	     "{a}\n"
-	     "mx.a.test no-answer ns3.a.test - it has no IPv4 address there\n");
+	add_server(pool_a, 1, &ana, 5);
+	add_server(pool_b, 1, &ana, 5);
+	add_server(pool_b, 2, NULL, 0);
+	servers[1][1].address.length = 0;
+	lookup(JOB_OK);
 	assert_int_equal(delegation.count, 3);
 	assert_int_equal(delegation_address_count(&delegation), 1);
 }
 
-static void what_is_no_server_is_passed_over(void **state)
-{
-	(void)state;
-	hear("mx.a.test shared-parent 198.51.100.1\nmx.a.test server\nmx.a.test server a;b 198.51.100.1 5 "
-	     "-\nmx.a.test server ns.a.test x 5 -\n\n"
-	     "mx.a.test server ns.a.test 198.51.100.1 5 nokey\nmx.a.test server ns.a.test 198.51.100.1 5 "
-	     "-\n");
-	assert_int_equal(delegation.count, 1);
-	assert_int_equal(delegation.publisher_count, 0);
-}
-
-#define S(test) cmocka_unit_test_setup(test, begin)
-UNIT_MAIN(S(no_answer_changes_nothing), S(who_is_silent_stays_a_publisher_while_she_is_named),
-        S(an_old_copy_is_seen), S(one_machine_with_two_names_is_one_place),
-        S(what_is_no_server_is_passed_over))
+#define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+UNIT_MAIN(CASE(a_failed_lookup_changes_nothing), CASE(a_server_that_is_down_keeps_its_publisher_while_it_is_delegated),
+        CASE(a_secondary_is_stale_from_when_it_first_lagged), CASE(one_server_of_two_pools_has_one_address))

@@ -1,15 +1,20 @@
-people = static_library('people', 'cluster.c', 'fixtures.c',
+people = static_library('people', 'cluster.c', 'fixtures.c', 'network.c',
   include_directories: root_inc, dependencies: codec_dep)
 foreach name : [
   'address_audit',
   'alerts',
+  'announce',
   'card',
   'config_parse',
   'core_view',
   'delegation',
+  'dialer',
   'documents',
   'event_limit',
+  'gossip',
   'path_check',
+  'peers',
+  'reachability',
   'relay_filter',
   'relay_selection',
   'relay_status',
@@ -20,12 +25,13 @@ foreach name : [
   'trust_graph',
   'warnings',
   'zone_builder',
+  'zone_publisher',
 ]
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: people,
     dependencies: [store_dep, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
 endforeach
 executable('noise_main', 'noise_main.c', dependencies: proto_dep) # for test_noise.py
-foreach name : ['control', 'log', 'state_restore', 'trust']
+foreach name : ['control', 'log', 'state_restore', 'trust', 'zone_rr']
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: [people, agent_lib],
     dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
 endforeach

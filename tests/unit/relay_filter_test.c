@@ -1,74 +1,90 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "tests/unit/unit.h"
 
-#include "proto/pool/relay_filter.h"
-
 #include <string.h>
 
-/* A relay in a row is four letters: a alive, m met, r reaches the home, o a stranger's server stands there.
+#include "proto/pool/relay_filter.h"
+
+/*
+ * Checks which relays are published ("1") and which are not ("0"). `relays` has four characters and a blank
+ * for each: "a" alive, "r" reached, "h" reaches the home; then "w" wrong host, "g" in a grace period, or "b"
+ * no banner.
  */
-static void expect(const char *relays, const char *standing)
+static void expect(const char *relays, const char *published)
 {
-	struct candidate candidates[8] = {{.is_published = false}};
-	unsigned count = 0;
+	struct relay_verdict verdicts[8];
 	char result[9] = "";
+	unsigned count = (unsigned)(strlen(relays) + 1) / 5;
 
-	for (const char *at = relays; *at != '\0'; at += 5, count++) {
-		candidates[count].passes[IS_ALIVE] = at[0] == 'a';
-		candidates[count].passes[IS_REACHED] = at[1] == 'm';
-		candidates[count].passes[REACHES_HOME] = at[2] == 'r';
-		candidates[count].is_wrong_host = at[3] == 'o';
-		if (at[4] == '\0') {
-			count++;
-			break;
-		}
+	for (size_t i = 0; i < count; i++) {
+		const char *flags = relays + 5 * i;
+
+		verdicts[i] = (struct relay_verdict){.meets = {flags[0] == 'a', flags[1] == 'r', flags[2] == 'h'},
+		        .is_wrong_host = flags[3] == 'w',
+		        .in_grace_period = flags[3] == 'g',
+		        .lacks_banner = flags[3] == 'b'};
 	}
-	relay_filter(candidates, count);
-	for (unsigned i = 0; i < count; i++)
-		result[i] = candidates[i].is_published ? '1' : '0';
-	assert_string_equal(result, standing);
+	relay_filter(verdicts, count);
+	for (unsigned i = 0; i < count; i++) {
+		result[i] = relay_is_published(&verdicts[i]) ? '1' : '0';
+		assert_non_null(exclusion_name(verdicts[i].exclusion));
+	}
+	assert_string_equal(result, published);
 }
 
-static void who_is_dead_goes_while_most_live(void **state)
+static void a_dead_relay_is_withdrawn_while_most_are_alive(void **state)
 {
 	(void)state;
-	expect("amr- amr- amr-", "111");
-	expect("amr- amr- -mr-", "110");
-	expect("amr- -mr- -mr-", "111");
-	expect("amr- -mr-", "11"); /* half isn't more than half */
+	expect("arh- arh- arh-", "111");
+	expect("arh- arh- -rh-", "110");
+	expect("arh- -rh- -rh-", "111");
+	expect("arh- -rh-", "11"); /* half is not more than half */
 }
 
-static void a_publisher_that_is_cut_off_takes_nobody_out(void **state)
+static void a_publisher_that_is_cut_off_withdraws_nobody(void **state)
 {
 	(void)state;
-	expect("---- ---- ----", "111");
-	expect("amr- ---- ---- ----", "1111");
+	expect("---- ---- ---b", "111");
+	expect("arh- ---- ---- ----", "1111");
 }
 
-static void two_liars_of_five_never_stand_alone(void **state)
+static void two_relays_of_five_are_never_left_alone(void **state)
 {
 	(void)state;
-	/* They say that they have met each other only; nobody has met the honest ones. */
-	expect("amr- amr- a-r- a-r- a-r-", "11111");
-	/* All have been met but one of the honest ones. */
-	expect("amr- amr- amr- amr- a-r-", "11110");
+	expect("arh- arh- a-h- a-h- a-h-", "11111");
+	expect("arh- arh- arh- arh- a-h-", "11110");
 }
 
-static void questions_are_used_one_after_the_other(void **state)
+static void criteria_apply_in_order(void **state)
 {
 	(void)state;
-	expect("amr- amr- amr- a-r- -mr-", "11100");
-	expect("amr- amr- a-r- a-r- -mr-", "11110");
-	expect("am-- am-- amr-", "111");
+	expect("arh- arh- arh- a-h- -rh-", "11100");
+	expect("arh- arh- a-h- a-h- -rh-", "11110");
+	expect("ar-- ar-- arh-", "111");
 }
 
-static void a_strangers_server_is_never_named(void **state)
+static void a_wrong_host_is_never_published(void **state)
 {
 	(void)state;
-	expect("amr- amr- amro", "110");
-	expect("amro", "0");
+	expect("arh- arh- arhw", "110");
+	expect("arhw", "0");
 }
 
-UNIT_MAIN(T(who_is_dead_goes_while_most_live), T(a_publisher_that_is_cut_off_takes_nobody_out),
-        T(two_liars_of_five_never_stand_alone), T(questions_are_used_one_after_the_other),
-        T(a_strangers_server_is_never_named))
+/* Without a banner, a card can name a third party's MTA, and no probe calls that a wrong host. */
+static void a_relay_without_a_banner_must_be_reached(void **state)
+{
+	(void)state;
+	expect("arh- a-hb", "10");
+	expect("arh- arhb", "11");
+}
+
+static void a_relay_in_a_grace_period_must_be_reached(void **state)
+{
+	(void)state;
+	expect("a-hg", "0");
+	expect("arhg", "1");
+}
+
+UNIT_MAIN(T(a_dead_relay_is_withdrawn_while_most_are_alive), T(a_publisher_that_is_cut_off_withdraws_nobody),
+        T(two_relays_of_five_are_never_left_alone), T(criteria_apply_in_order), T(a_wrong_host_is_never_published),
+        T(a_relay_without_a_banner_must_be_reached), T(a_relay_in_a_grace_period_must_be_reached))

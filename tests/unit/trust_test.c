@@ -42,38 +42,6 @@ static int end(void **state)
 	return 0;
 }
 
-static void nobody_vouches_for_her_own_server(void **state)
-{
-	const struct member *relay = members_find(&members, ana.key);
-	struct beacon beacon = {.mail_up = true, .attested = bytes_of(relay->attested[0], ATTESTATION_SIZE)};
-	struct delegation delegation = {.publishers = &ana.key, .publisher_count = 1};
-
-	(void)state;
-	assert_int_equal(person_beacon(&ana, 1, &beacon, &members, &ctx), RESULT_OK);
-	assert_false(relay_is_reachable(&ctx, &members, &delegation, relay, 0));
-	delegation.publishers = &paz.key;
-	assert_false(relay_is_reachable(&ctx, &members, &delegation, relay, 0));
-	assert_int_equal(person_beacon(&paz, 1, &beacon, &members, &ctx), RESULT_OK);
-	assert_true(relay_is_reachable(&ctx, &members, &delegation, relay, 0));
-}
-
-static void who_publishes_alone_vouches_for_herself(void **state)
-{
-	uint8_t keys[2][KEY_SIZE];
-	struct beacon beacon = {.mail_up = true};
-	struct delegation delegation = {.publishers = keys, .publisher_count = 2};
-
-	(void)state;
-	memcpy(keys[0], luz.key, KEY_SIZE);
-	memcpy(keys[1], ana.key, KEY_SIZE);
-	ctx.settings->publish = true;
-	assert_int_equal(person_tell(&luz, 1, &members, &ctx), RESULT_OK);
-	assert_int_equal(person_beacon(&ana, 1, &beacon, &members, &ctx), RESULT_OK);
-	assert_false(relay_is_reachable(&ctx, &members, &delegation, members.self, 0));
-	ctx.now.mono_ms += PROBE_VALID_MS; /* the other one is away */
-	assert_true(relay_is_reachable(&ctx, &members, &delegation, members.self, 0));
-}
-
 static void a_home_without_a_tls_key_gets_nothing(void **state)
 {
 	struct mta_monitor server = {.is_known = true};
@@ -110,5 +78,4 @@ static void only_friends_write_out(void **state)
 }
 
 #define EACH(test) cmocka_unit_test_setup_teardown(test, begin, end)
-UNIT_MAIN(EACH(nobody_vouches_for_her_own_server), EACH(who_publishes_alone_vouches_for_herself),
-        EACH(a_home_without_a_tls_key_gets_nothing), EACH(only_friends_write_out))
+UNIT_MAIN(EACH(a_home_without_a_tls_key_gets_nothing), EACH(only_friends_write_out))

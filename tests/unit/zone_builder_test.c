@@ -1,142 +1,394 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * ana publishes. What she knows of bea, cas and dia decides which of them stand under luz's name.
+ * The zone that ana builds. luz and the relays bea, cas and dia are friends of ana; the three serve luz.
  */
 #include "tests/unit/unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "proto/pool/zone_builder.h"
 #include "tests/unit/fixtures.h"
 
-enum { PEOPLE = 3, CAS = 1 };
+#define POOL "mx.libre.test"
+#define SRV_NAME "_relays._smtp._tcp." POOL
+enum { RELAYS = 3, SYBILS = 120 };
 
-static struct person ana, luz, people[PEOPLE];
+static struct person ana, luz, bea, cas, dia;
+static struct person *const relays[RELAYS] = {&bea, &cas, &dia};
+static const struct beacon healthy = {.mail_up = true};
+static struct settings settings;
 static struct context ctx;
 static struct members members;
-static bool is_cas_met;
+static struct delegation delegation;
+static struct reachability reachability;
+static struct zone_record *records;
+static unsigned record_count;
+static uint64_t seq;
 
-static int begin(void **state)
+static void send_card(struct person *person)
 {
-	struct settings settings;
+	assert_int_equal(person_tell(person, ++seq, &members, &ctx), RESULT_OK);
+}
 
+static void send_beacon(const struct person *person, const struct beacon *beacon)
+{
+	assert_int_equal(person_beacon(person, ++seq, beacon, &members, &ctx), RESULT_OK);
+}
+
+/* Probes all relays. That of `odd_one` ends with `status`; all others succeed. */
+static void probe_all(const struct person *odd_one, enum relay_probe_status status)
+{
+	static const struct peers no_peers;
+
+	reachability_refresh(&reachability);
+	reachability_run(&reachability, &ctx, &members);
+	for (unsigned i = 0; reachability_is_busy(&reachability); i = (i + 1) % PROBES_MAX) {
+		const struct probe *probe = &reachability.probes[i];
+		bool is_odd = odd_one != NULL && memcmp(probe->relay, odd_one->key, KEY_SIZE) == 0;
+		struct job_result result = {.id = probe->id, .relay_probe.status = is_odd ? status : RELAY_PROBE_CONFIRMED};
+
+		reachability_on_result(&reachability, &ctx, &members, &no_peers, &result);
+		reachability_run(&reachability, &ctx, &members);
+	}
+}
+
+static int setup(void **state)
+{
 	(void)state;
-	is_cas_met = true;
 	person_init(&ana, 'a', "ana");
 	person_init(&luz, 'l', "luz");
+	person_init(&bea, 'b', "bea");
+	person_init(&cas, 'c', "cas");
+	person_init(&dia, 'd', "dia");
+	luz.card.relays = false;
 	persons_befriend(&ana, &luz);
-	for (unsigned i = 0; i < PEOPLE; i++) {
-		person_init(&people[i], (char)('b' + i), "x");
-		persons_befriend(&ana, &people[i]);
-		persons_befriend(&luz, &people[i]);
-		person_choose(&luz, &people[i]);
-		person_serve(&people[i], &luz);
+	for (unsigned i = 0; i < RELAYS; i++) {
+		snprintf(relays[i]->card.banner, sizeof relays[i]->card.banner, "mail.relay.test");
+		persons_befriend(&ana, relays[i]);
+		persons_befriend(&luz, relays[i]);
+		person_choose(&luz, relays[i]);
+		person_serve(relays[i], &luz);
 	}
 	settings = settings_of(&ana);
+	settings.publish = true;
 	node_begin(&ctx, &members, &ana, &settings);
-	person_tell(&luz, 1, &members, &ctx);
-	for (unsigned i = 0; i < PEOPLE; i++)
-		person_tell(&people[i], 1, &members, &ctx);
+	send_card(&ana);
+	send_card(&luz);
+	for (unsigned i = 0; i < RELAYS; i++) {
+		send_card(relays[i]);
+		send_beacon(relays[i], &healthy);
+	}
+	delegation = (struct delegation){.count = 0};
+	probe_all(NULL, RELAY_PROBE_CONFIRMED);
 	return 0;
 }
 
-static int end(void **state)
+static int teardown(void **state)
 {
 	(void)state;
+	free(records);
+	records = NULL;
+	reachability_fini(&reachability);
 	node_end(&ctx, &members);
 	return 0;
 }
 
-/* All are well, but for what cas says, if he says anything. */
-static void expect(const struct beacon *cas, const char *standing)
+static void build_pool(const char *pool)
 {
-	static const struct beacon well = {.mail_up = true};
-	static const struct delegation delegation;
-	static const struct peers peers;
-	static uint64_t seq;
-	struct reachability reachability = {.attested = NULL};
-	struct zone_view view = {.members = &members,
-	        .peers = &peers,
-	        .delegation = &delegation,
-	        .reachability = &reachability};
-	struct candidate candidates[CARD_SELECTED_MAX];
-	const struct member *relays[CARD_SELECTED_MAX];
-	char result[PEOPLE + 1] = "";
-	unsigned count;
+	struct zone_view view = {.members = &members, .delegation = &delegation, .reachability = &reachability};
 
-	ctx.now.mono_ms += PROBE_VALID_MS;
-	seq++;
-	for (unsigned i = 0; i < PEOPLE; i++) {
-		struct probe_result *found = &members_find(&members, people[i].key)->found[0];
+	free(records);
+	records = zone_build(&ctx, &view, pool, &record_count);
+}
 
-		found->asked_ms = ctx.now.mono_ms;
-		if (i != CAS || is_cas_met)
-			found->reached_ms = found->asked_ms;
-		if (i != CAS || cas != NULL)
-			assert_int_equal(
-			        person_beacon(&people[i], seq, i == CAS ? cas : &well, &members, &ctx),
-			        RESULT_OK);
+/* Builds the zone, and returns the data of the RRset, with a blank before each address or name. */
+static const char *lookup(const char *owner, enum zone_type type)
+{
+	static char text[8192];
+	FILE *out = fmemopen(text, sizeof text, "w");
+
+	text[0] = '\0';
+	build_pool(POOL);
+	for (const struct zone_record *record = records; record < records + record_count; record++) {
+		if (record->type != type || strcmp(record->owner, owner) != 0)
+			continue;
+		if (type != ZONE_SPF) {
+			fprintf(out, " %s", type == ZONE_ADDRESS ? address_text(&record->address).text : record->target);
+			continue;
+		}
+		fputs("spf", out);
+		for (unsigned i = 0; i < record->spf.count; i++)
+			fprintf(out, " %s", address_text(&record->spf.addresses[i]).text);
 	}
-	reachability_run(&reachability, &ctx, &members, false);
-	count = zone_relays(&ctx, &view, members_find(&members, luz.key), candidates, relays);
-	reachability_fini(&reachability);
-	for (unsigned i = 0; i < count; i++)
-		result[i] = candidates[i].is_published ? '1' : '0';
-	assert_string_equal(result, standing);
+	fclose(out);
+	return text;
 }
 
-static void who_cant_relay_leaves(void **state)
+/* Returns PREFIX KEY16 SUFFIX.POOL. Valid until the next call. */
+static const char *name_of(const char *prefix, const struct person *person, const char *suffix)
+{
+	static char name[DOMAIN_LENGTH_MAX + 1];
+
+	snprintf(name, sizeof name, "%s%s%s." POOL, prefix, key16_text(person->key).text, suffix);
+	return name;
+}
+
+static const char *host_of(const struct person *person)
+{
+	static char name[DOMAIN_LENGTH_MAX + 1];
+
+	snprintf(name, sizeof name, "%s-%.8s." POOL, person->card.name, key_text(person->key).text);
+	return name;
+}
+
+static const char *addresses_of(const struct person *person)
+{
+	return lookup(name_of("", person, ""), ZONE_ADDRESS);
+}
+
+static unsigned count_entries(const char *rrset)
+{
+	unsigned count = 0;
+
+	for (; *rrset != '\0'; rrset++)
+		count += *rrset == ' ';
+	return count;
+}
+
+#define ANA " 198.51.100.1"
+#define BEA " 198.51.100.2"
+#define CAS " 198.51.100.3"
+#define DIA " 198.51.100.4"
+
+static void a_relay_that_cannot_relay_is_withdrawn(void **state)
+{
+	const struct beacon unfit[] = {{.mail_up = false}, {.mail_up = true, .draining = true},
+	        {.mail_up = true, .unreachable = bytes_of(luz.key, KEY16_SIZE)}};
+
+	(void)state;
+	assert_string_equal(addresses_of(&luz), BEA CAS DIA);
+	for (size_t i = 0; i < sizeof unfit / sizeof unfit[0]; i++) {
+		send_beacon(&cas, &unfit[i]);
+		assert_string_equal(addresses_of(&luz), BEA DIA);
+	}
+	send_beacon(&cas, &healthy);
+	ctx.now.mono_ms += ALIVE_MS;
+	send_beacon(&bea, &healthy);
+	send_beacon(&dia, &healthy);
+	assert_string_equal(addresses_of(&luz), BEA DIA);
+	send_beacon(&cas, &healthy);
+	probe_all(&cas, RELAY_PROBE_UNREACHABLE);
+	assert_string_equal(addresses_of(&luz), BEA DIA);
+}
+
+static void a_relay_must_serve_the_member_and_name_it_as_a_friend(void **state)
 {
 	(void)state;
-	expect(&(struct beacon){.mail_up = true}, "111");
-	expect(NULL, "101");
-	expect(&(struct beacon){.mail_up = true, .unreachable = bytes_of(luz.key, KEY16_SIZE)}, "101");
-	expect(&(struct beacon){.mail_up = false}, "101");
-	expect(&(struct beacon){.mail_up = true, .draining = true}, "101");
-	is_cas_met = false;
-	expect(&(struct beacon){.mail_up = true}, "101");
+	cas.serves_count = 0;
+	send_card(&cas);
+	dia.friend_count = 0;
+	send_card(&dia);
+	assert_string_equal(addresses_of(&luz), BEA);
 }
 
-static void where_strangers_greet_nobody_is_named_unless_they_greet_everywhere(void **state)
-{
-	(void)state;
-	members_find(&members, people[CAS].key)->found[0].wrong_host_ms = 1;
-	expect(&(struct beacon){.mail_up = true}, "101");
-	for (unsigned i = 0; i < PEOPLE; i++)
-		members_find(&members, people[i].key)->found[0].wrong_host_ms = 1;
-	expect(&(struct beacon){.mail_up = true}, "111");
-}
-
-static void who_serves_nobody_stands_nowhere(void **state)
-{
-	(void)state;
-	people[CAS].serves_count = 0;
-	person_tell(&people[CAS], 2, &members, &ctx);
-	expect(&(struct beacon){.mail_up = true}, "11");
-}
-
-/* cas lists as friends keys that begin like those of the other relays and sort before them. */
+/* cas lists as friends keys that begin like those of the other relays, and sort before them. */
 static void keys_without_a_card_shadow_no_relay(void **state)
 {
 	static struct person phantom;
 
 	(void)state;
-	for (unsigned i = 0; i < PEOPLE; i += 2) {
-		memcpy(phantom.key, people[i].key, KEY16_SIZE);
-		persons_befriend(&people[CAS], &phantom);
-	}
-	person_tell(&people[CAS], 2, &members, &ctx);
-	assert_ptr_equal(members_find16(&members, people[0].key), members_find(&members, people[0].key));
-	expect(&(struct beacon){.mail_up = true}, "111");
+	memcpy(phantom.key, bea.key, KEY16_SIZE);
+	persons_befriend(&cas, &phantom);
+	memcpy(phantom.key, dia.key, KEY16_SIZE);
+	persons_befriend(&cas, &phantom);
+	send_card(&cas);
+	assert_string_equal(addresses_of(&luz), BEA CAS DIA);
 }
 
-static void a_relay_must_name_the_member_as_a_friend(void **state)
+static void a_wrong_host_leaves_all_names_and_no_name_is_empty(void **state)
 {
 	(void)state;
-	people[CAS].friend_count = 0;
-	person_tell(&people[CAS], 2, &members, &ctx);
-	expect(&(struct beacon){.mail_up = true}, "11");
+	delegation = (struct delegation){.publishers = &bea.key, .publisher_count = 1};
+	luz.chosen_count = 1;
+	send_card(&luz);
+	assert_string_equal(lookup("*." POOL, ZONE_ADDRESS), ANA BEA);
+	probe_all(&bea, RELAY_PROBE_WRONG_HOST);
+	assert_string_equal(lookup("*." POOL, ZONE_ADDRESS), ANA);
+	assert_string_equal(addresses_of(&luz), ANA);
+	reachability.is_intercepted = true;
+	assert_string_equal(addresses_of(&luz), BEA);
 }
 
-#define EACH(test) cmocka_unit_test_setup_teardown(test, begin, end)
-UNIT_MAIN(EACH(keys_without_a_card_shadow_no_relay), EACH(a_relay_must_name_the_member_as_a_friend),
-        EACH(who_cant_relay_leaves), EACH(where_strangers_greet_nobody_is_named_unless_they_greet_everywhere),
-        EACH(who_serves_nobody_stands_nowhere))
+static void a_third_partys_address_is_not_published_beside_one_relay(void **state)
+{
+	(void)state;
+	luz.chosen_count = 2;
+	send_card(&luz);
+	cas.card.public4.bytes[3] = 200;
+	cas.card.banner[0] = '\0';
+	send_card(&cas);
+	probe_all(&cas, RELAY_PROBE_INCONCLUSIVE);
+	assert_string_equal(addresses_of(&luz), BEA);
+}
+
+static void two_relays_at_one_address_make_one_record(void **state)
+{
+	(void)state;
+	dia.card.public4 = bea.card.public4;
+	send_card(&dia);
+	probe_all(NULL, RELAY_PROBE_CONFIRMED);
+	assert_string_equal(addresses_of(&luz), BEA CAS);
+}
+
+static void ipv6_is_published_only_if_all_relays_are_reached_there(void **state)
+{
+	(void)state;
+	for (uint8_t i = 0; i < RELAYS; i++) {
+		assert_string_equal(addresses_of(&luz), BEA CAS DIA);
+		relays[i]->card.public6 = (struct address){ADDRESS_V6_BYTES, {0x2a, 0x02, [15] = i + 1}};
+		send_card(relays[i]);
+		probe_all(NULL, RELAY_PROBE_CONFIRMED);
+	}
+	assert_string_equal(addresses_of(&luz), BEA CAS DIA " 2a02::1 2a02::2 2a02::3");
+	assert_string_equal(lookup(host_of(&bea), ZONE_ADDRESS), BEA " 2a02::1");
+}
+
+static void spf_and_mx_name_only_the_members_own_exits(void **state)
+{
+	(void)state;
+	bea.card.offers_outbound = true;
+	send_card(&bea);
+	cas.card.offers_outbound = true;
+	cas.friend_count = 0; /* luz still names cas */
+	send_card(&cas);
+	assert_string_equal(lookup(name_of("_spf.", &luz, ""), ZONE_SPF), "spf" BEA);
+	assert_string_equal(lookup(name_of("_spf.", &dia, ""), ZONE_SPF), "spf");
+	assert_string_equal(lookup("_spf." POOL, ZONE_SPF), "");
+	assert_int_equal(count_entries(lookup(name_of("", &luz, ""), ZONE_MX)), 1);
+	assert_non_null(strstr(lookup(name_of("", &luz, ""), ZONE_MX), key16_text(bea.key).text));
+	assert_string_equal(lookup(name_of("", &bea, ".out"), ZONE_ADDRESS), " 10.66.0.2");
+}
+
+/* Lets cas invent relays that select themselves, offer outbound relaying, and are up. */
+static void invent_relays(unsigned count)
+{
+	struct person *sybils[SYBILS];
+
+	for (unsigned i = 0; i < count; i++) {
+		sybils[i] = person_invent(i);
+		sybils[i]->card.offers_outbound = true;
+		person_choose(sybils[i], sybils[i]);
+		persons_befriend(&cas, sybils[i]);
+	}
+	send_card(&cas);
+	for (unsigned i = 0; i < count; i++) {
+		send_card(sybils[i]);
+		send_beacon(sybils[i], &healthy);
+		free(sybils[i]);
+	}
+}
+
+static void invented_relays_overfill_no_rrset_and_displace_nobody(void **state)
+{
+	(void)state;
+	invent_relays(SYBILS);
+	assert_int_equal(count_entries(lookup(SRV_NAME, ZONE_SRV)), RELAYS); /* none of them was reached */
+	probe_all(NULL, RELAY_PROBE_CONFIRMED);
+	assert_int_equal(count_entries(lookup(SRV_NAME, ZONE_SRV)), ZONE_SRV_MAX);
+	assert_non_null(strstr(lookup(SRV_NAME, ZONE_SRV), host_of(&dia)));
+	assert_int_equal(count_entries(lookup(name_of("", &cas, ""), ZONE_MX)), ZONE_EXITS_MAX);
+	assert_int_equal(count_entries(lookup(name_of("_spf.", &cas, ""), ZONE_SPF)), ZONE_EXITS_MAX);
+	assert_string_equal(lookup(name_of("_spf.", &luz, ""), ZONE_SPF), "spf");
+}
+
+static bool zone_has_address(const struct address *address)
+{
+	build_pool(POOL);
+	for (unsigned i = 0; i < record_count; i++) {
+		if (records[i].type == ZONE_ADDRESS && address_compare(&records[i].address, address) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void the_invented_relay_of_a_denied_member_leaves_at_once(void **state)
+{
+	struct denied denied = {.since_s = ctx.now.wall_ms / 1000};
+	struct person *sybil = person_invent(0);
+
+	(void)state;
+	invent_relays(1);
+	assert_true(zone_has_address(&sybil->card.public4));
+	memcpy(denied.key, cas.key, KEY_SIZE);
+	settings.denied = &denied;
+	settings.denied_count = 1;
+	settings_destroy(ctx.settings);
+	ctx.settings = settings_copy(&settings);
+	members.walk_ms = 0;
+	members_run(&members, &ctx);
+	assert_true(members_find(&members, sybil->key)->in_grace_period);
+	assert_false(zone_has_address(&sybil->card.public4));
+	assert_false(zone_has_address(&sybil->card.vpn.address));
+	assert_false(zone_has_address(&cas.card.public4));
+
+	/* An honest member behind cas proves its address, and keeps its mail for the grace period. */
+	probe_all(NULL, RELAY_PROBE_CONFIRMED);
+	assert_string_equal(addresses_of(sybil), " 11.0.0.0");
+	assert_string_equal(lookup(host_of(sybil), ZONE_ADDRESS), "");
+	free(sybil);
+}
+
+/* The table is edited by hand: a key with a given KEY8 takes a day to make. */
+static void a_forged_host_name_gets_no_address(void **state)
+{
+	struct member *forger = members_find(&members, cas.key);
+
+	(void)state;
+	memcpy(forger->key, bea.key, 5);
+	forger->key[5] = UINT8_MAX; /* keeps the table sorted */
+	snprintf(forger->card.name, sizeof forger->card.name, "bea");
+	assert_string_equal(lookup(host_of(&bea), ZONE_ADDRESS), "");
+	assert_non_null(strstr(addresses_of(&luz), BEA));
+}
+
+static void name_servers_are_as_in_the_parent_zone(void **state)
+{
+	static struct name_server servers[2 * ZONE_NS_MAX];
+
+	(void)state;
+	assert_string_equal(lookup(POOL, ZONE_NS) + 1, host_of(&ana));
+	for (unsigned i = 0; i < 2 * ZONE_NS_MAX; i++) {
+		servers[i] = (struct name_server){.pool = POOL, .address = {ADDRESS_V4_BYTES, {192, 0, 2, 1}}};
+		snprintf(servers[i].name, sizeof servers[i].name, "ns%u.test", i);
+	}
+	snprintf(servers[0].name, sizeof servers[0].name, "%s", host_of(&bea));
+	servers[1] = servers[0];
+	delegation = (struct delegation){.list = servers, .count = 2 * ZONE_NS_MAX};
+	assert_int_equal(count_entries(lookup(POOL, ZONE_NS)), ZONE_NS_MAX);
+	assert_string_equal(lookup(host_of(&bea), ZONE_ADDRESS), " 192.0.2.1");
+}
+
+static void a_name_that_is_too_long_is_left_out_alone(void **state)
+{
+	char pool[DOMAIN_LENGTH_MAX - 25] = "";
+	unsigned before;
+
+	(void)state;
+	memset(pool, 'p', sizeof pool - 1);
+	build_pool(pool);
+	before = record_count;
+	snprintf(cas.card.name, sizeof cas.card.name, "a_name_of_thirty_two_characters_");
+	send_card(&cas);
+	build_pool(pool);
+	assert_int_equal(record_count, before - 2); /* its A and SRV records */
+}
+
+#define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+UNIT_MAIN(CASE(a_relay_that_cannot_relay_is_withdrawn), CASE(a_relay_must_serve_the_member_and_name_it_as_a_friend),
+        CASE(keys_without_a_card_shadow_no_relay), CASE(a_wrong_host_leaves_all_names_and_no_name_is_empty),
+        CASE(a_third_partys_address_is_not_published_beside_one_relay), CASE(two_relays_at_one_address_make_one_record),
+        CASE(ipv6_is_published_only_if_all_relays_are_reached_there), CASE(spf_and_mx_name_only_the_members_own_exits),
+        CASE(invented_relays_overfill_no_rrset_and_displace_nobody), CASE(the_invented_relay_of_a_denied_member_leaves_at_once),
+        CASE(a_forged_host_name_gets_no_address), CASE(name_servers_are_as_in_the_parent_zone),
+        CASE(a_name_that_is_too_long_is_left_out_alone))

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/net/zone_rr.h"
+
+#include <stdio.h>
+
+#include "proto/util/assert.h"
+
+enum {
+	MX_PREFERENCE = 10,
+	SRV_PRIORITY = 0,
+	SRV_WEIGHT = 1,
+	SMTP_PORT = 25,
+	TXT_STRING_MAX = 255, /* RFC 1035 3.3 */
+	SPF_TEXT_SIZE = sizeof "v=spf1 -all" + ZONE_SPF_ADDRESSES_MAX * (sizeof " ip6:" + ADDRESS_TEXT_BYTES),
+};
+
+/* Appends `field`, which `rr` then owns. Returns false if it is NULL. */
+static bool push(ldns_rr *rr, ldns_rdf *field)
+{
+	return field != NULL && ldns_rr_push_rdf(rr, field);
+}
+
+static bool push_uint16(ldns_rr *rr, uint16_t value)
+{
+	return push(rr, ldns_native2rdf_int16(LDNS_RDF_TYPE_INT16, value));
+}
+
+static bool push_name(ldns_rr *rr, const char *name)
+{
+	return push(rr, ldns_dname_new_frm_str(name));
+}
+
+/* Appends `text` as strings of at most 255 bytes, which readers join again (RFC 7208 3.3). */
+static bool push_text(ldns_rr *rr, const char *text)
+{
+	uint8_t string[1 + TXT_STRING_MAX];
+
+	for (size_t left = strlen(text); left > 0; left -= string[0], text += string[0]) {
+		string[0] = (uint8_t)(left < TXT_STRING_MAX ? left : TXT_STRING_MAX);
+		memcpy(string + 1, text, string[0]);
+		if (!push(rr, ldns_rdf_new_frm_data(LDNS_RDF_TYPE_STR, 1 + (size_t)string[0], string)))
+			return false;
+	}
+	return true;
+}
+
+static bool push_spf(ldns_rr *rr, const struct zone_record *record)
+{
+	char text[SPF_TEXT_SIZE] = "v=spf1";
+
+	for (unsigned i = 0; i < record->spf.count; i++) {
+		const struct address *address = &record->spf.addresses[i];
+
+		snprintf(text + strlen(text), sizeof text - strlen(text), " ip%d:%s",
+		        address->length == ADDRESS_V4_BYTES ? 4 : 6, address_text(address).text);
+	}
+	snprintf(text + strlen(text), sizeof text - strlen(text), " -all");
+	return push_text(rr, text);
+}
+
+static bool push_address(ldns_rr *rr, const struct address *address)
+{
+	bool is_ipv4 = address->length == ADDRESS_V4_BYTES;
+
+	ldns_rr_set_type(rr, is_ipv4 ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA);
+	return push(rr, ldns_rdf_new_frm_data(is_ipv4 ? LDNS_RDF_TYPE_A : LDNS_RDF_TYPE_AAAA, address->length,
+	                        address->bytes));
+}
+
+/* Sets the type and the data of `rr`. Returns false if ldns refuses a field. */
+static bool set_data(ldns_rr *rr, const struct zone_record *record)
+{
+	switch (record->type) {
+	case ZONE_ADDRESS:
+		return push_address(rr, &record->address);
+	case ZONE_NS:
+		ldns_rr_set_type(rr, LDNS_RR_TYPE_NS);
+		return push_name(rr, record->target);
+	case ZONE_MX:
+		ldns_rr_set_type(rr, LDNS_RR_TYPE_MX);
+		return push_uint16(rr, MX_PREFERENCE) && push_name(rr, record->target);
+	case ZONE_SRV:
+		ldns_rr_set_type(rr, LDNS_RR_TYPE_SRV);
+		return push_uint16(rr, SRV_PRIORITY) && push_uint16(rr, SRV_WEIGHT) &&
+		       push_uint16(rr, SMTP_PORT) && push_name(rr, record->target);
+	case ZONE_PUBLISHER:
+		ldns_rr_set_type(rr, LDNS_RR_TYPE_TXT);
+		return push_text(rr, key_text(record->publisher).text);
+	case ZONE_SPF:
+		ldns_rr_set_type(rr, LDNS_RR_TYPE_TXT);
+		return push_spf(rr, record);
+	}
+	return false;
+}
+
+ldns_rr *zone_rr_new(const struct zone_record *record)
+{
+	ldns_rr *rr = ldns_rr_new();
+
+	MEMORY(rr != NULL);
+	ldns_rr_set_owner(rr, ldns_dname_new_frm_str(record->owner));
+	ldns_rr_set_ttl(rr, ZONE_TTL_S);
+	if (ldns_rr_owner(rr) != NULL && set_data(rr, record))
+		return rr;
+	ldns_rr_free(rr);
+	return NULL;
+}

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/pool/zone_publisher.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
+
+enum {
+	WARM_UP_MAX_MS = 60000,
+	BUILD_INTERVAL_MIN_MS = 10000,
+	BUILD_INTERVAL_MAX_MS = 50000,
+};
+
+/* `relay` is published under the name of `member`. */
+struct publication {
+	uint8_t member[KEY_SIZE];
+	uint8_t relay[KEY_SIZE];
+};
+
+void zone_publisher_fini(struct zone_publisher *publisher)
+{
+	free(publisher->publications);
+	*publisher = (struct zone_publisher){.publication_count = 0};
+}
+
+/* --- Logging what changes --- */
+
+static int compare_publications(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct publication));
+}
+
+static bool contains(const struct publication *list, unsigned count, const struct publication *wanted)
+{
+	return sorted_find(list, count, sizeof *list, wanted, compare_publications) != NULL;
+}
+
+/* Returns the name of the cause for which `publication` has ended. */
+static const char *cause_of_withdrawal(
+        const struct context *ctx, const struct zone_view *view, const struct publication *publication)
+{
+	const struct member *member = members_find(view->members, publication->member);
+	const struct member *relay = members_find(view->members, publication->relay);
+	struct relay_verdict verdicts[CARD_SELECTED_MAX];
+	unsigned count;
+
+	if (member == NULL || !member->is_member)
+		return "member-removed";
+	if (relay == NULL || !relay->is_member)
+		return "relay-removed";
+	count = zone_relays(ctx, view, member, verdicts);
+	for (unsigned i = 0; i < count; i++) {
+		if (verdicts[i].relay == relay)
+			return exclusion_name(verdicts[i].exclusion);
+	}
+	return member_selects(member, relay) ? "not-serving" : "not-selected";
+}
+
+static struct publication *list_publications(const struct context *ctx, const struct zone_view *view, unsigned *count)
+{
+	struct publication *list = NULL;
+
+	*count = 0;
+	for (unsigned i = 0; i < view->members->ranked_count; i++) {
+		const struct member *member = view->members->ranked[i];
+		struct relay_verdict verdicts[CARD_SELECTED_MAX];
+		unsigned relay_count = zone_relays(ctx, view, member, verdicts);
+
+		for (unsigned k = 0; k < relay_count; k++) {
+			struct publication *publication;
+
+			if (!relay_is_published(&verdicts[k]))
+				continue;
+			publication = array_add(&list, count, sizeof *publication);
+			memcpy(publication->member, member->key, KEY_SIZE);
+			memcpy(publication->relay, verdicts[k].relay->key, KEY_SIZE);
+		}
+	}
+	sorted_sort(list, *count, sizeof *list, compare_publications);
+	return list;
+}
+
+static void log_changes(struct zone_publisher *publisher, struct context *ctx, const struct zone_view *view)
+{
+	unsigned count;
+	struct publication *current = list_publications(ctx, view, &count);
+
+	for (unsigned i = 0; i < publisher->publication_count; i++) {
+		const struct publication *old = &publisher->publications[i];
+
+		if (!contains(current, count, old))
+			context_event(ctx, &(struct event){.code = EVENT_RELAY_WITHDRAWN,
+			                           .member = old->member,
+			                           .relay = old->relay,
+			                           .cause = cause_of_withdrawal(ctx, view, old)});
+	}
+	for (unsigned i = 0; i < count; i++) {
+		if (!contains(publisher->publications, publisher->publication_count, &current[i]))
+			context_event(ctx, &(struct event){.code = EVENT_RELAY_PUBLISHED,
+			                           .member = current[i].member,
+			                           .relay = current[i].relay});
+	}
+	free(publisher->publications);
+	publisher->publications = current;
+	publisher->publication_count = count;
+}
+
+/* --- Publishing --- */
+
+static bool may_publish(const struct context *ctx, const struct zone_view *view)
+{
+	const struct settings *settings = ctx->settings;
+
+	return settings->publish && !settings->observe && settings_is_public(settings, &settings->public4) &&
+	       member_has_card(view->members->self);
+}
+
+static bool is_served_by_others(const struct context *ctx, const struct delegation *delegation)
+{
+	for (unsigned i = 0; i < delegation->count; i++) {
+		if (delegation->list[i].is_authoritative && by_key(delegation->list[i].key, ctx->key) != 0)
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if we know enough to replace the name server's copy (SPEC 10.10). */
+static bool is_warmed_up(const struct context *ctx, const struct zone_view *view)
+{
+	bool is_alone = ctx->settings->friend_count == 0;
+	bool has_any_beacon = false;
+	bool has_any_card = false;
+
+	for (unsigned i = 0; i < view->members->count; i++) {
+		const struct member *member = view->members->list[i];
+
+		if (member_is_self(member))
+			continue;
+		has_any_beacon |= member_has_beacon(member);
+		has_any_card |= member_has_card(member);
+	}
+	if ((is_alone || (has_any_beacon && has_any_card)) && view->reachability->has_probed_all &&
+	        view->is_mta_known && view->delegation->seen_ms != 0)
+		return true;
+	/* With a lost disk our zone would be empty. That is better than none only if nobody else serves one. */
+	if (!is_alone && !has_any_card && is_served_by_others(ctx, view->delegation))
+		return false;
+	return ctx->now.mono_ms >= ctx->started_ms + WARM_UP_MAX_MS;
+}
+
+static void publish_if_changed(
+        struct pool_zone *zone, struct context *ctx, const struct zone_view *view, const char *pool)
+{
+	unsigned count;
+	struct zone_record *records = zone_build(ctx, view, pool, &count);
+	struct effect *effect;
+
+	document_hash(bytes_of(records, count * sizeof *records), zone->pending_hash);
+	if (memcmp(zone->pending_hash, zone->served_hash, HASH_SIZE) == 0 && !zone->is_failing) {
+		free(records);
+		return;
+	}
+	zone->pending_id = ++ctx->last_id;
+	zone->pending_count = count;
+	effect = context_emit(ctx, EFFECT_ZONE, NULL);
+	effect->id = zone->pending_id;
+	effect->data = (uint8_t *)records;
+	effect->length = count * sizeof *records;
+	snprintf(effect->name, sizeof effect->name, "%s", pool);
+}
+
+void zone_publisher_run(struct zone_publisher *publisher, struct context *ctx, const struct zone_view *view)
+{
+	int64_t now_ms = ctx->now.mono_ms;
+
+	publisher->next_ms = NEVER_MS;
+	if (!may_publish(ctx, view))
+		return;
+	publisher->is_ready = publisher->is_ready || is_warmed_up(ctx, view);
+	if (!publisher->is_ready) {
+		if (now_ms < ctx->started_ms + WARM_UP_MAX_MS)
+			publisher->next_ms = ctx->started_ms + WARM_UP_MAX_MS;
+		return;
+	}
+	if (publisher->built_ms != 0 && now_ms < publisher->built_ms + BUILD_INTERVAL_MIN_MS) {
+		publisher->next_ms = publisher->built_ms + BUILD_INTERVAL_MIN_MS;
+		return;
+	}
+	publisher->built_ms = max_ms(now_ms, 1);
+	publisher->next_ms = now_ms + BUILD_INTERVAL_MAX_MS;
+	log_changes(publisher, ctx, view);
+	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
+		if (publisher->zones[i].pending_id == 0)
+			publish_if_changed(&publisher->zones[i], ctx, view, ctx->settings->pools[i].text);
+	}
+}
+
+int64_t zone_publisher_deadline(const struct zone_publisher *publisher)
+{
+	return publisher->next_ms;
+}
+
+void zone_publisher_on_result(
+        struct zone_publisher *publisher, struct context *ctx, uint64_t id, bool is_ok, struct bytes reason)
+{
+	for (unsigned i = 0; i < POOLS_MAX; i++) {
+		struct pool_zone *zone = &publisher->zones[i];
+		const char *pool = ctx->settings->pools[i].text;
+
+		if (!claim_pending(&zone->pending_id, id))
+			continue;
+		sanitize_text(is_ok ? bytes_of(NULL, 0) : reason, publisher->reason);
+		if (is_ok) {
+			memcpy(zone->served_hash, zone->pending_hash, HASH_SIZE);
+			context_event(ctx, &(struct event){.code = EVENT_ZONE_WRITTEN, .domain = pool, .count = zone->pending_count});
+		} else if (!zone->is_failing) {
+			context_event(ctx, &(struct event){.code = EVENT_ZONE_FAILED, .domain = pool, .reason = publisher->reason});
+		}
+		zone->is_failing = !is_ok;
+	}
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Zone publisher: decides when the pool zones are built, hands each changed one to the agent, and logs which
+ * relays have entered or left DNS, and why.
+ *
+ * After a start the name server goes on serving its last copy until we know enough (SPEC 10.10). From then on
+ * the zones are rebuilt at most 10 s after any input, and every 50 s, because beacons and probes expire.
+ *
+ * Effects: EFFECT_ZONE.
+ * Log events: EVENT_RELAY_PUBLISHED, EVENT_RELAY_WITHDRAWN, EVENT_ZONE_WRITTEN, EVENT_ZONE_FAILED.
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/pool/zone_builder.h"
+
+struct publication;
+
+/* Zeroed, it has published nothing. */
+struct zone_publisher {
+	struct pool_zone {
+		uint64_t pending_id;             /* of the EFFECT_ZONE in flight; 0: none */
+		uint8_t pending_hash[HASH_SIZE]; /* of its records */
+		unsigned pending_count;          /* their number */
+		uint8_t served_hash[HASH_SIZE];  /* of the records that the agent has accepted */
+		bool is_failing;
+	} zones[POOLS_MAX];               /* indexed like the pools in the settings */
+	struct publication *publications; /* the published relays at the latest build, sorted */
+	unsigned publication_count;
+	bool is_ready;            /* enough is known since the start */
+	int64_t built_ms;         /* monotonic: the latest build; 0: none */
+	int64_t next_ms;          /* monotonic: the deadline */
+	char reason[REASON_SIZE]; /* why the agent has refused the latest zone; "": it has not */
+};
+
+void zone_publisher_fini(struct zone_publisher *publisher);
+
+/* Builds the zones if we publish and it is time. Call it after every input that may change them. */
+void zone_publisher_run(struct zone_publisher *publisher, struct context *ctx, const struct zone_view *view);
+
+/* Returns the monotonic time (ms) at which zone_publisher_run() next has work, or NEVER_MS. */
+int64_t zone_publisher_deadline(const struct zone_publisher *publisher);
+
+/* Takes the agent's answer to the EFFECT_ZONE `id`. A zone that has failed is sent again at the next build. */
+void zone_publisher_on_result(
+        struct zone_publisher *publisher, struct context *ctx, uint64_t id, bool is_ok, struct bytes reason);

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Sessions. The friendships: ana - bea - cas.
+ */
+#include "tests/unit/unit.h"
+
+#include "tests/unit/network.h"
+
+static struct host *const ana = &hosts[0];
+static struct host *const bea = &hosts[1];
+static struct host *const cas = &hosts[2];
+
+static int setup(void **state)
+{
+	network_setup(state);
+	hosts_befriend(ana, bea);
+	hosts_befriend(bea, cas);
+	host_start(ana);
+	host_start(bea);
+	host_start(cas);
+	network_run(5000);
+	return 0;
+}
+
+static const struct dial_target *target(const struct host *host, const struct host *other)
+{
+	return dialer_find(&host->core->peers.dialer, other->person.key);
+}
+
+static void friends_that_dial_each_other_keep_one_session(void **state)
+{
+	(void)state;
+	network_run(600000);
+	assert_int_equal(ana->core->peers.count, 1);
+	assert_int_equal(bea->core->peers.count, 2);
+	assert_int_equal(ana->events[EVENT_PEER_UP], 1);
+	assert_int_equal(ana->events[EVENT_PEER_DOWN], 0);
+	assert_int_equal(target(ana, bea)->error, DISCONNECT_NONE);
+}
+
+static void a_member_that_is_no_friend_is_not_dialled(void **state)
+{
+	(void)state;
+	network_run(60000);
+	assert_true(host_entry(ana, cas)->is_member);
+	assert_null(host_session(ana, cas));
+	assert_int_equal(ana->dials, 1);
+}
+
+static void a_member_that_is_no_friend_is_refused_and_logged_once(void **state)
+{
+	(void)state;
+	host_stop(cas);
+	hosts_befriend(cas, ana); /* ana has not reloaded its settings */
+	host_start(cas);
+	network_run(600000);
+	assert_null(host_session(ana, cas));
+	assert_int_equal(target(cas, ana)->error, DISCONNECT_UNKNOWN_TO_PEER);
+	assert_int_equal(ana->core->peers.unknown_peer_count, 1);
+	assert_int_equal(ana->events[EVENT_PEER_REFUSED], 1);
+	assert_int_equal(cas->events[EVENT_DIAL_FAILED], 1);
+}
+
+static void denying_a_friend_ends_its_session(void **state)
+{
+	struct denied denied = {.since_s = 0};
+
+	(void)state;
+	memcpy(denied.key, bea->person.key, KEY_SIZE);
+	ana->settings.denied = &denied;
+	ana->settings.denied_count = 1;
+	host_reload(ana);
+	network_run(60000);
+	assert_null(host_session(ana, bea));
+	assert_int_equal(ana->dials, 1);
+	assert_int_equal(target(bea, ana)->error, DISCONNECT_DENIED_BY_PEER);
+}
+
+static void a_keepalive_follows_20_seconds_of_idleness(void **state)
+{
+	(void)state;
+	network_run(10000); /* until the start-up traffic has ended, and well before the next beacon */
+	for (unsigned i = 0; i < 3; i++) {
+		int64_t sent_ms = ana->sent_ms;
+
+		network_run(sent_ms + 19999 - network_now.mono_ms);
+		assert_int_equal(ana->sent_ms, sent_ms);
+		network_run(1);
+		assert_int_equal(ana->sent_ms, sent_ms + 20000);
+	}
+}
+
+static void a_session_ends_after_40_seconds_of_silence(void **state)
+{
+	int64_t received_ms = host_session(ana, bea)->received_ms;
+
+	(void)state;
+	bea->is_cut_off = true;
+	network_run(received_ms + 39999 - network_now.mono_ms);
+	assert_non_null(host_session(ana, bea));
+	network_run(1);
+	assert_int_equal(target(ana, bea)->error, DISCONNECT_SILENT);
+	assert_int_equal(ana->events[EVENT_PEER_DOWN], 1);
+	network_run(20000);
+	assert_int_equal(target(ana, bea)->error, DISCONNECT_TIMEOUT);
+	bea->is_cut_off = false;
+	network_run(60000);
+	assert_non_null(host_session(ana, bea));
+}
+
+static void a_restarted_peer_replaces_its_dead_session(void **state)
+{
+	uint32_t old_id = host_session(ana, bea)->id;
+
+	(void)state;
+	bea->is_cut_off = true;
+	host_stop(bea);
+	bea->is_cut_off = false;
+	host_start(bea);
+	network_run(1000);
+	assert_int_not_equal(host_session(ana, bea)->id, old_id);
+	assert_non_null(host_session(bea, ana));
+}
+
+static void another_key_at_the_friends_address_gets_no_session(void **state)
+{
+	(void)state;
+	host_stop(bea);
+	cas->person.card.vpn = bea->person.card.vpn;
+	network_run(5000);
+	assert_int_equal(target(ana, bea)->error, DISCONNECT_WRONG_KEY);
+	assert_memory_equal(target(ana, bea)->other_key, cas->person.key, KEY_SIZE);
+	assert_int_equal(cas->core->peers.unknown_peer_count, 0); /* it has not learned who dialled */
+}
+
+static void send_raw(struct host *from, const struct host *to, struct bytes bytes)
+{
+	assert_int_equal(session_send(&host_session(from, to)->session, bytes), RESULT_OK);
+	host_send(from, to, &(struct message){.type = MESSAGE_PING});
+}
+
+static void an_unknown_message_is_ignored_and_a_malformed_one_ends_the_session(void **state)
+{
+	(void)state;
+	send_raw(bea, ana, text_bytes("\x91\x7f"));
+	assert_non_null(host_session(ana, bea));
+	send_raw(bea, ana, text_bytes("\x91\x04"));
+	assert_int_equal(target(ana, bea)->error, DISCONNECT_PROTOCOL_ERROR);
+	assert_int_equal(ana->events[EVENT_MESSAGE_REJECTED], 1);
+}
+
+static void a_flood_of_handshakes_evicts_no_session(void **state)
+{
+	(void)state;
+	for (uint32_t i = 0; i < 4 * HANDSHAKES_MAX; i++)
+		core_opened(ana->core, network_now, 0x90000000U + i, &cas->person.card.vpn);
+	assert_int_equal(ana->core->peers.count, 1 + HANDSHAKES_MAX);
+	network_run(HANDSHAKE_TIMEOUT_MS);
+	assert_int_equal(ana->core->peers.count, 1);
+	assert_non_null(host_session(ana, bea));
+}
+
+#define CASE(test) cmocka_unit_test_setup_teardown(test, setup, network_teardown)
+UNIT_MAIN(CASE(friends_that_dial_each_other_keep_one_session),
+        CASE(a_member_that_is_no_friend_is_not_dialled),
+        CASE(a_member_that_is_no_friend_is_refused_and_logged_once), CASE(denying_a_friend_ends_its_session),
+        CASE(a_keepalive_follows_20_seconds_of_idleness), CASE(a_session_ends_after_40_seconds_of_silence),
+        CASE(a_restarted_peer_replaces_its_dead_session),
+        CASE(another_key_at_the_friends_address_gets_no_session),
+        CASE(an_unknown_message_is_ignored_and_a_malformed_one_ends_the_session),
+        CASE(a_flood_of_handshakes_evicts_no_session))
