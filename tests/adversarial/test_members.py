@@ -114,7 +114,7 @@ def test_phantom_keys_displace_no_relay(community):
     """eva lists friends whose keys begin like those of the honest relays."""
     eva, path = community["eva"], f"/etc/meshd/{NET}/friends"
     original = eva.read(path)
-    phantoms = {f"not-{name}": phantom_key(community, name) for name in HONEST - {"ana"}}
+    phantoms = {f"not_{name}": phantom_key(community, name) for name in HONEST - {"ana"}}
     lines = (f"{name} {key} 10.99.0.{n} 10655\n" for n, (name, key) in enumerate(phantoms.items(), 1))
     eva.write(path, original + "".join(lines))
     eva.sh(f"systemctl reload meshd@{NET}")

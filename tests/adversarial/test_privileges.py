@@ -161,8 +161,8 @@ def impersonate_meshd(machine, replies):
     def serve():
         while True:
             with server.accept()[0] as client:
-                command = client.recv(8192).decode().split()[0]
-                client.sendall(b"0\n" + json.dumps(replies.get(command, {})).encode())
+                command = json.loads(client.recv(8192))["command"]
+                client.sendall(json.dumps({"result": replies.get(command, {})}).encode() + b"\n")
 
     threading.Thread(target=serve, daemon=True).start()
 
@@ -172,7 +172,7 @@ def test_replies_of_meshd_inject_nothing(rosa, key):
     escapes = "\033]0;rm -rf /\007\033[2J\x9bHOSTILE"
     pins = ["$(touch /tmp/owned)", "';touch /tmp/owned;'", f"{PIN} smtp/inet/smtpd_relay_restrictions=permit"]
     member = {"key": key, "name": "x 1970-01-01 # \033[2J\nrelay no", "domains": []}
-    impersonate_meshd(rosa, {"status": {"name": escapes}, "outbound-pins": [*pins, PIN], "find": member})
+    impersonate_meshd(rosa, {"status": {"name": escapes}, "outbound-pins": [*pins, PIN], "find": [member]})
 
     screen = rosa.sh("meshctl status", check=False)
     assert "HOSTILE" in screen
