@@ -128,13 +128,25 @@ swap_line() {
 	printf '%s' "${swapped%.}" >"$1"
 }
 
-# enable_role SETTING VALUE: relay or publish is yes in meshd.conf. The Internet has to reach such a server.
+# require_public_address: exits unless meshd.conf has a public IPv4 address.
+require_public_address() {
+	[ -n "$public4" ] || die "This needs a public IPv4 address. \
+		Write it into %s/meshd.conf: public_address 203.0.113.21" "$etc"
+}
+
+# enable_role SETTING VALUE: sets "relay" or "publish" to yes in meshd.conf, unless VALUE is yes already.
 enable_role() {
-	[ -n "$public4" ] || die "For this a server needs a public IPv4 address. Write it into %s/meshd.conf: public_address 203.0.113.21" "$etc"
-	[ "$2" != yes ] && plan_change "%s yes in %s/meshd.conf" "$1" "$etc" || return 0
-	old=$(grep "^$1[[:blank:]]" "$etc/meshd.conf" | head -n 1)
-	if [ -n "$old" ]; then change_line "$etc/meshd.conf" "$old" "$1 yes"; else add_line "$etc/meshd.conf" "$1 yes"; fi
-	systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || : # else it reads this some seconds later
+	require_public_address
+	[ "$2" != yes ] || return 0
+	plan_change "%s yes in %s/meshd.conf" "$1" "$etc" || return 0
+	old_line=$(grep "^$1[[:blank:]]" "$etc/meshd.conf" | head -n 1)
+	if [ -n "$old_line" ]; then
+		change_line "$etc/meshd.conf" "$old_line" "$1 yes"
+	else
+		add_line "$etc/meshd.conf" "$1 yes"
+	fi
+	# Without systemd, meshd notices the change within seconds.
+	systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
 }
 
 # restart PROGRAM: now, and after undo.

@@ -371,7 +371,7 @@ def one_server_may_hold_both_zones():
     del c.zones[POOL_PARENT]
     c.registrar("example", c.zones["example"] + f"{POOL_PARENT}. NS ns.{POOL_PARENT}.\nns.{POOL_PARENT}. A {paz.public}")
     c.machine.type("systemctl restart nsd")
-    wait_until("setup sees it", 60, lambda: "nobody sees" in paz.type("meshctl setup dns | sh"), 2)
+    wait_until("setup sees it", 60, lambda: "hides the delegation" in paz.type("meshctl setup dns | sh"), 2)
     paz.write("/etc/bind/above.conf", above % (POOL_PARENT, paz.public))
     paz.type("systemctl restart named")
     names = sorted(lines[name].split()[2] for name in ("paz", "luz"))

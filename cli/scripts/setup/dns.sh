@@ -1,80 +1,89 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh source-path=SCRIPTDIR
+# shellcheck disable=SC2154 # meshctl sets the inputs that lib.sh lists
 #
-# This machine's name server copies the pool zone from meshd, which gives it on 127.0.0.1, port 42. It goes on serving its copy
-# when meshd stops. At the end stands what the zone above needs.
-part=dns
+# meshctl setup dns: makes this machine's name server (NSD, Knot, BIND or PowerDNS) a secondary for the pool
+# zone. meshd is its hidden primary, at 127.0.0.1 port 42; the name server keeps serving if meshd stops.
+# Then checks the delegation in the parent zone, and prints the records that are missing there.
 set -eu
+# shellcheck disable=SC2034 # for journal, in lib.sh
+part=dns
 
-# --- what is needed first ---------------------------------------------------------------------------------------
+# --- The name server's configuration ---
 
-[ -n "$pools" ] || die "Choose a name for your community's zone, such as mx.libre.example. Write into %s/meshd.conf: pool mx.libre.example" "$etc"
-enable_role publish yes # not yet: this only looks for a public address
-
-# --- which name server ------------------------------------------------------------------------------------------
-
-# The one that answers at port 53, or one that runs, or one that is installed.
-find_server() {
-	listening=$(ss -Hlunp 'sport = :53')
-	for server in nsd:nsd knotd:knot named:named pdns_server:pdns; do
-		case $listening in *"\"${server%:*}"*) return ;; esac # nsd calls itself "nsd: main"
+# Prints the service name of the name server that listens on port 53, else of one that is running, else of
+# one that is installed.
+find_name_server() {
+	candidates='nsd:nsd knotd:knot named:named pdns_server:pdns' # PROGRAM:SERVICE
+	listeners=$(ss -Hlunp 'sport = :53')
+	for evidence in listening running installed; do
+		for candidate in $candidates; do
+			case $evidence in
+			listening) printf '%s\n' "$listeners" | grep -qF "\"${candidate%:*}" ;;
+			running) systemctl is-active --quiet "${candidate#*:}" 2>/dev/null ;;
+			installed) command -v "${candidate%:*}" >/dev/null ;;
+			esac || continue
+			echo "${candidate#*:}"
+			return
+		done
 	done
-	for server in nsd:nsd knotd:knot named:named pdns_server:pdns; do
-		! systemctl is-active --quiet "${server#*:}" 2>/dev/null || return 0
-	done
-	for server in nsd:nsd knotd:knot named:named pdns_server:pdns; do
-		! command -v "${server%:*}" >/dev/null || return 0
-	done
-	server=
 }
-find_server
-[ -n "$server" ] || die "This machine has no name server. Type: apt install nsd. Then type this again."
 
-# --- its lines --------------------------------------------------------------------------------------------------
-
-is_new=no
-
-# ensure_config_file FILE CHECK... <text: the file has this text, and the server's own CHECK finds it good.
+# ensure_config_file FILE CHECKER... <TEXT: gives FILE this text. If CHECKER then fails, restores FILE.
 ensure_config_file() {
-	file=$1 text=$(cat) before=$(cat "$1" 2>/dev/null || :)
+	file=$1
 	shift
-	[ "$text" != "$before" ] || return 0
-	plan_change "%s:
-%s" "$file" "$text" || return 0
-	[ -n "$before" ] || journal file "$file"
-	printf '%s\n' "$text" >"$file"
-	is_new=yes
-	problem=$("$@" 2>&1) && return
-	if [ -n "$before" ]; then printf '%s\n' "$before" >"$file"; else rm "$file"; fi
-	die "Nothing was changed. %s would refuse it: %s" "${server#*:}" "$problem"
+	new_text=$(cat)
+	old_text=$(cat "$file" 2>/dev/null || :)
+	[ "$new_text" != "$old_text" ] || return 0
+	plan_change "%s" "$file:
+$new_text" || return 0
+	[ -n "$old_text" ] || journal file "$file"
+	printf '%s\n' "$new_text" >"$file"
+	needs_restart=yes
+	error=$("$@" 2>&1) && return
+	if [ -n "$old_text" ]; then printf '%s\n' "$old_text" >"$file"; else rm "$file"; fi
+	die "Nothing was changed. %s rejects the configuration: %s" "$name_server" "$error"
 }
 
-# include FILE LINE
-include() {
-	if ! has_line "$1" "$2" && plan_change "%s: %s" "$1" "$2"; then add_line "$1" "$2" && is_new=yes; fi
+# ensure_include FILE LINE: appends LINE to FILE, unless it is there.
+ensure_include() {
+	if ! has_line "$1" "$2" && plan_change "%s: %s" "$1" "$2"; then
+		add_line "$1" "$2"
+		needs_restart=yes
+	fi
 }
 
-each_pool() {
-	for pool in $pools; do printf "$@" | sed "s/POOL/$pool/g"; done
+# for_each_pool TEMPLATE: prints TEMPLATE once for each pool, with the pool's name in place of POOL.
+for_each_pool() {
+	for pool in $pools; do
+		printf '%s\n' "$1" | sed "s/POOL/$pool/g"
+	done
 }
 
-case $server in
-nsd:*)
-	ensure_config_file /etc/nsd/nsd.conf.d/meshd.conf nsd-checkconf /etc/nsd/nsd.conf <<END
-server:
-	zonefiles-write: 5
-$(each_pool '%s\n' "zone:
+configure_nsd() {
+	zones=$(for_each_pool "zone:
 	name: POOL
 	zonefile: /var/lib/nsd/POOL.zone
 	request-xfr: AXFR 127.0.0.1@42 NOKEY
 	allow-notify: 127.0.0.1 NOKEY
 	allow-notify: $public4 NOKEY")
+	ensure_config_file /etc/nsd/nsd.conf.d/meshd.conf nsd-checkconf /etc/nsd/nsd.conf <<END
+server:
+	zonefiles-write: 5
+$zones
 END
-	grep -qs '^include:.*/etc/nsd/nsd.conf.d/' /etc/nsd/nsd.conf || include /etc/nsd/nsd.conf 'include: "/etc/nsd/nsd.conf.d/*.conf"'
-	;;
-knotd:*)
+	grep -qs '^include:.*/etc/nsd/nsd.conf.d/' /etc/nsd/nsd.conf ||
+		ensure_include /etc/nsd/nsd.conf 'include: "/etc/nsd/nsd.conf.d/*.conf"'
+}
+
+configure_knot() {
 	listen=
 	grep -qs '^[[:blank:]]*listen:' /etc/knot/knot.conf || listen='server:
     listen: [0.0.0.0@53, "::@53"]'
+	zones=$(for_each_pool '  - domain: POOL
+    master: meshd
+    acl: meshd')
 	ensure_config_file /etc/knot/meshd.conf knotc -c /etc/knot/meshd.conf conf-check <<END
 $listen
 remote:
@@ -85,122 +94,171 @@ acl:
     address: [127.0.0.1, $public4]
     action: notify
 zone:
-$(each_pool '%s\n' "  - domain: POOL
-    master: meshd
-    acl: meshd")
+$zones
 END
-	include /etc/knot/knot.conf 'include: "/etc/knot/meshd.conf"'
-	;;
-named:*)
-	ensure_config_file /etc/bind/meshd.conf named-checkconf /etc/bind/meshd.conf <<END
-$(each_pool '%s\n' "zone \"POOL\" {
+	ensure_include /etc/knot/knot.conf 'include: "/etc/knot/meshd.conf"'
+}
+
+configure_bind() {
+	zones=$(for_each_pool "zone \"POOL\" {
 	type secondary;
 	primaries port 42 { 127.0.0.1; };
 	allow-notify { 127.0.0.1; $public4; };
 	file \"/var/cache/bind/POOL.zone\";
 };")
+	ensure_config_file /etc/bind/meshd.conf named-checkconf /etc/bind/meshd.conf <<END
+$zones
 END
-	include /etc/bind/named.conf.local 'include "/etc/bind/meshd.conf";'
-	;;
-pdns_server:*)
-	settings=$(cat /etc/powerdns/pdns.conf /etc/powerdns/pdns.d/*.conf 2>/dev/null)
-	case $(printf '%s\n' "$settings" | sed -n 's/^launch+*=//p' | tr -d '\n ') in
-	'') die "PowerDNS has no backend yet, so it can't keep a zone. Type: apt install pdns-backend-bind. Then type this again." ;;
-	bind) # as its package installs it: pdnsutil adds no zone
-		ensure_config_file /etc/powerdns/meshd.zones true <<END
-$(each_pool '%s\n' "zone \"POOL\" {
+	ensure_include /etc/bind/named.conf.local 'include "/etc/bind/meshd.conf";'
+}
+
+# powerdns_setting PATTERN: prints each value of the settings that match the regular expression.
+powerdns_setting() {
+	cat /etc/powerdns/pdns.conf /etc/powerdns/pdns.d/*.conf 2>/dev/null | sed -n "s/^$1=//p"
+}
+
+# Configures the BIND backend, Debian's default, to which pdnsutil cannot add a zone.
+configure_powerdns_files() {
+	zones=$(for_each_pool 'zone "POOL" {
 	type slave;
 	masters { 127.0.0.1:42; };
-	file \"/var/lib/powerdns/POOL.zone\";
-};")
+	file "/var/lib/powerdns/POOL.zone";
+};')
+	ensure_config_file /etc/powerdns/meshd.zones true <<END
+$zones
 END
-		include "$(printf '%s\n' "$settings" | sed -n 's/^bind-config=//p' | tail -n 1)" 'include "/etc/powerdns/meshd.zones";'
-		;;
-	*)
-		for pool in $pools; do
-			! pdnsutil list-all-zones 2>/dev/null | grep -qFx "$pool" || continue
-			plan_change "pdnsutil create-secondary-zone %s 127.0.0.1:42" "$pool" || continue
-			problem=$(pdnsutil create-secondary-zone "$pool" 127.0.0.1:42 2>&1) ||
-				die "PowerDNS refuses the zone %s: %s" "$pool" "$problem"
-			journal powerdns "$pool"
-			is_new=yes
-		done
-		;;
+	ensure_include "$(powerdns_setting bind-config | tail -n 1)" 'include "/etc/powerdns/meshd.zones";'
+}
+
+configure_powerdns_database() {
+	for pool in $pools; do
+		if pdnsutil list-all-zones 2>/dev/null | grep -qFx "$pool"; then continue; fi
+		plan_change "%s" "pdnsutil create-secondary-zone $pool 127.0.0.1:42" || continue
+		error=$(pdnsutil create-secondary-zone "$pool" 127.0.0.1:42 2>&1) ||
+			die "PowerDNS rejects the zone %s: %s" "$pool" "$error"
+		journal powerdns "$pool"
+		needs_restart=yes
+	done
+}
+
+configure_powerdns() {
+	case $(powerdns_setting 'launch+*' | tr -d '\n ') in
+	'') die "PowerDNS has no backend. Type: apt install pdns-backend-bind. Then type this again." ;;
+	bind) configure_powerdns_files ;;
+	*) configure_powerdns_database ;;
 	esac
 	ensure_config_file /etc/powerdns/pdns.d/meshd.conf true <<END
 secondary=yes
 END
-	;;
-esac
-enable_role publish "$publish"
-[ $is_new = no ] || restart "${server#*:}"
-server=${server#*:}
-[ $check = no ] || finish
-
-# --- does it answer? --------------------------------------------------------------------------------------------
-
-# After its start meshd waits a minute for news of friends, so that the zone is whole.
-serial_of() {
-	echo "$1" | as_meshd meshd --net "$net" --job soa-serial
 }
-for pool in $pools; do
-	tries=80
-	[ $check = no ] || tries=1
-	until [ "$(serial_of "$pool")" != 0 ] || [ $((tries -= 1)) = 0 ]; do sleep 1; done
-	[ $tries != 0 ] || die "%s doesn't answer for %s yet. To see why, type: meshctl doctor" "$server" "$pool"
-	info "%s answers for %s." "$server" "$pool"
-done
 
-# --- the zone above ---------------------------------------------------------------------------------------------
+# --- Checks ---
 
-# What stands there, and what is wrong with it. Lines come in as `meshd --job delegation` says them:
-#	POOL server NAME ADDRESS SERIAL KEY, POOL no-answer NAME ADDRESS REASON, POOL shared-parent ADDRESS
-judge() {
-	case $server in # probably it is this one
-	nsd) transfer="provide-xfr: $public4 NOKEY" ;;
-	knot) transfer="acl, with address: $public4 and action: transfer" ;;
-	named) transfer="allow-transfer { $public4; };" ;;
-	*) transfer="allow-axfr-ips=127.0.0.0/8,::1,$public4" ;;
+# run_job JOB POOL: runs one of meshd's DNS jobs. agent/jobs/codec.c describes the output.
+run_job() {
+	echo "$2" | as_meshd meshd --net "$net" --job "$1"
+}
+
+# wait_for_zone POOL: waits until the name server answers for the zone. After its start, meshd collects
+# cards for a minute before it publishes.
+wait_for_zone() {
+	seconds_left=80
+	[ "$check" = no ] || seconds_left=1
+	while [ "$(run_job soa-serial "$1")" = 0 ]; do
+		seconds_left=$((seconds_left - 1))
+		[ $seconds_left != 0 ] ||
+			die "%s doesn't answer for %s yet. To see why, type: meshctl doctor" \
+				"$name_server" "$1"
+		sleep 1
+	done
+	info "%s answers for %s." "$name_server" "$1"
+}
+
+# explain_shared_parent POOL ADDRESS: covers a parent's name server that also serves the pool. It hides the
+# delegation, so meshd needs a zone transfer. It probably runs the same software as this machine.
+explain_shared_parent() {
+	case $name_server in
+	nsd) setting="provide-xfr: $public4 NOKEY" ;;
+	knot) setting="acl: address: $public4, action: transfer" ;;
+	named) setting="allow-transfer { $public4; };" ;;
+	*) setting="allow-axfr-ips=127.0.0.0/8,::1,$public4" ;;
 	esac
-	while read -r pool word server address rest; do
-		above=${pool#*.}
-		if [ "$word" = shared-parent ]; then
-			info "  The name server %s has %s, too. So nobody sees what %s says about %s." "$server" "$above" "$above" "$pool"
-			info "  Let this machine copy %s from it. In the settings of %s there: %s" "$above" "$above" "$transfer"
-			continue
+	info "  The name server %s serves both %s and %s, which hides the delegation." "$2" "${1#*.}" "$1"
+	info "  Allow this machine to transfer %s from it (AXFR). In that zone's configuration: %s" \
+		"${1#*.}" "$setting"
+}
+
+# diagnose_ns_record POOL STATUS HOST ADDRESS DETAIL: prints the verdict on one NS record of the delegation.
+# STATUS is "server", with the DETAIL "SERIAL KEY", or "no-answer", with a reason.
+diagnose_ns_record() {
+	parent=${1#*.} our_host=$host.$1
+	case $2:$3:$4:$5 in
+	server:"$our_host":"$public4":*" $key"*) info "good: this server" ;;
+	*:*-????????."$1":"$public4":*) info "wrong: this server's address, but another's name" ;;
+	server:*:"$public4":*" $key"*) info "good: this server" ;;
+	*:*."$parent.$parent":*) info "wrong: the name lacks its final dot. Write: %s." "${3%."$parent"}" ;;
+	*:name."$1":* | *:host."$1":* | *:server."$1":*)
+		info "wrong: this is a placeholder, not a host name. Delete the record"
+		;;
+	*:"$our_host":"$public4":*) info "this server, but it doesn't answer there: %s" "${5:--}" ;;
+	*:"$our_host":*)
+		info "wrong: the glue record is missing or old. Write: %s. A %s" "$our_host" "$public4"
+		;;
+	no-answer:*:-:*) info "wrong: the glue record is missing. Add it, or delete the NS record" ;;
+	no-answer:*) info "no answer: %s. Repair that server, or delete the record" "$5" ;;
+	*" -"*) info "wrong: its zone is not from meshd. There, type: meshctl setup dns | sh" ;;
+	*) info "good" ;;
+	esac
+}
+
+# Reads the lines of the job "delegation", and prints each NS record with its verdict.
+print_delegation() {
+	while read -r zone status ns_host address detail; do
+		if [ "$status" = shared-parent ]; then
+			explain_shared_parent "$zone" "$ns_host"
+		else
+			printf '  %s. NS %s.   %s   ' "$zone" "$ns_host" "$address"
+			diagnose_ns_record "$zone" "$status" "$ns_host" "$address" "$detail"
 		fi
-		printf '  %s. NS %s.   %s   ' "$pool" "$server" "$address"
-		case $word:$server:$address:$rest in
-		server:"$host.$pool":"$public4":*" $key"*) info "good: this server" ;;
-		*:*-????????."$pool":"$public4":*) info "wrong: this is the address of this server, not of that one" ;;
-		server:*:"$public4":*" $key"*) info "good: this server" ;;
-		*:*."$above.$above":*) info "wrong: the name had no dot at its end. Write: %s." "${server%."$above"}" ;;
-		*:name."$pool":* | *:host."$pool":* | *:server."$pool":*) info "wrong: this is no server's name. Delete this line" ;;
-		*:"$host.$pool":"$public4":*) info "this server. It doesn't answer there: %s" "${rest:--}" ;;
-		*:"$host.$pool":*) info "wrong: its address is missing or old. Write: %s.%s. A %s" "$host" "$pool" "$public4" ;;
-		no-answer:*:-:*) info "wrong: its address is missing. Add it, or delete this line" ;;
-		no-answer:*) info "it doesn't answer: %s. Mend it, or delete this line" "$rest" ;;
-		*" -"*) info "wrong: it doesn't have this zone from meshd. There type: meshctl setup dns | sh" ;;
-		*) info "good" ;;
-		esac
 	done
 }
 
-for pool in $pools; do
-	above=$(echo "$pool" | as_meshd meshd --net "$net" --job delegation)
-	case $above in
-	*" failed "*)
-		info "What %s says about %s can't be found out: %s" "${pool#*.}" "$pool" "${above#* failed }"
-		;;
-	*" not-delegated") ;;
+# check_delegation POOL: prints the delegation, and the records to add unless it names this server.
+check_delegation() {
+	delegation=$(run_job delegation "$1")
+	case $delegation in
+	"$1 failed "*) info "The delegation of %s cannot be looked up: %s" "$1" "${delegation#* failed }" ;;
+	"$1 not-delegated") ;;
 	*)
-		info "%s says about %s:" "${pool#*.}" "$pool"
-		printf '%s\n' "$above" | judge
+		info "%s delegates %s to:" "${1#*.}" "$1"
+		printf '%s\n' "$delegation" | print_delegation
 		;;
 	esac
-	case $above in
-	*" $host.$pool "* | *" server "*" $public4 "*" $key"*) continue ;;
+	case $delegation in
+	*" $host.$1 "* | *" server "*" $public4 "*" $key"*) return ;;
 	esac
-	info "Ask the person who manages %s to add these lines there:" "${pool#*.}"
-	printf '  %s. NS %s.%s.\n  %s.%s. A %s\n' "$pool" "$host" "$pool" "$host" "$pool" "$public4"
-done
+	info "Ask whoever manages %s to add these records:" "${1#*.}"
+	printf '  %s. NS %s.\n  %s. A %s\n' "$1" "$host.$1" "$host.$1" "$public4"
+}
+
+# --- Main ---
+
+[ -n "$pools" ] ||
+	die "Choose a name for the pool zone. Write it into %s/meshd.conf: pool mx.libre.example" "$etc"
+require_public_address
+name_server=$(find_name_server)
+[ -n "$name_server" ] || die "This machine has no name server. Type: apt install nsd. Then type this again."
+
+needs_restart=no
+case $name_server in
+nsd) configure_nsd ;;
+knot) configure_knot ;;
+named) configure_bind ;;
+pdns) configure_powerdns ;;
+esac
+enable_role publish "$publish"
+[ $needs_restart = no ] || restart "$name_server"
+
+[ "$check" = no ] || finish
+for pool in $pools; do wait_for_zone "$pool"; done
+for pool in $pools; do check_delegation "$pool"; done
