@@ -1,191 +1,273 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""mesh.py BUILD [COUNT]: many real agents on one machine, each with three friends or more. One changes its card: when has the
-last one got it? Then nothing happens: what do they need? Packets are seen on the wire, so no agent is asked. Then the same of
-serf, if it is installed (apt install serf): its agents tell each other an event. Other work on this machine slows both down.
-Each agent has a session of its own, as a daemon has. Linux gives each session the same part of the processors."""
+"""mesh.py BUILD [COUNT]: benchmarks gossip among COUNT real meshd processes on this machine.
+
+Each has three friends or more. One changes its card: how long until the last one has it? What do they use
+while idle? The figures come from the packets on the loopback device, so no daemon is queried. If serf is
+installed (apt install serf), its agents are measured in the same way, spreading a user event.
+
+Needs root and an idle machine. Exits with 1 if a figure is above its limit. dev/bench runs it.
+"""
 
 import contextlib
+import itertools
 import os
 import random
 import secrets
 import shutil
 import socket
+import statistics
 import struct
 import subprocess
 import sys
 import tempfile
 import threading
 import time
+from pathlib import Path
 
-IDLE = 20  # seconds
-CHANGES = 15  # the middle one counts
+IDLE_SECONDS = 20
+CHANGES = 15
+SPREAD_TIMEOUT_SECONDS = 20
 SO_TIMESTAMP, SO_RCVBUFFORCE = 29, 33
-FIGURES = (("one change is everywhere", "ms", 30), ("the same, the slowest one", "ms", None), ("the same, processor time of each", "ms", None),
-           ("idle: bytes of each", "B/s", 250), ("idle: processor time of each", "%", 0.03), ("memory of each alone", "MiB", 3))
+ETH_P_IP, ETHERNET_HEADER_BYTES = 0x0800, 14
+TYPE_A, TYPE_NS = b"\0\1", b"\0\2"
+
+# Name, unit and limit, in the order in which measure() returns them.
+FIGURES = (
+    ("one change reaches all, median", "ms", 30),
+    ("one change reaches all, slowest", "ms", None),
+    ("one change, CPU time of each", "ms", None),
+    ("idle, traffic of each", "B/s", 250),
+    ("idle, CPU of each", "%", 0.03),
+    ("private memory of each", "MiB", 3),
+)
 
 
-class Wire:
-    """All that passes the loopback device. The kernel notes when, and keeps it until it is read: who reads meanwhile takes one of
-    two cores from the agents."""
+class Capture:
+    """Captures the loopback device.
+
+    The kernel stamps and buffers the packets, so that no reader competes with the daemons for a CPU.
+    """
 
     def __init__(self):
-        self.socket = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.ntohs(0x0800))
+        self.socket = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.ntohs(ETH_P_IP))
         self.socket.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 1 << 28)
         self.socket.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMP, 1)
         self.socket.setblocking(False)
 
     def read(self):
-        """Seconds, receiver and bytes of each packet since the last time."""
+        """Returns (time in seconds, destination, size) of each packet since the previous call."""
+        packets = []
         with contextlib.suppress(BlockingIOError):
             while True:
-                packet, ((_, _, stamp),), _, _ = self.socket.recvmsg(65535, 64)
+                frame, ((_, _, stamp),), _, _ = self.socket.recvmsg(65535, 64)
                 seconds, microseconds = struct.unpack("ll", stamp)
-                yield seconds + microseconds / 1e6, packet[30:34], len(packet) - 14
+                packet = frame[ETHERNET_HEADER_BYTES:]
+                packets.append((seconds + microseconds / 1e6, socket.inet_ntoa(packet[16:20]), len(packet)))
+        return packets
 
 
 def address(number):
     return f"10.66.{number // 250}.{number % 250 + 1}"
 
 
-def be_mail_server():
-    """For all of them. It only greets: this isn't about its own work."""
+def serve_smtp():
+    """Stands in for the MTAs of all daemons. It only greets."""
     with socket.create_server(("", 25), backlog=200) as server:
         while True:
             with server.accept()[0] as client:
                 client.sendall(b"220 mail.example\r\n")
 
 
-def be_name_server():
-    """For all of them: the zone above is served here, and doesn't name the pool yet."""
+def dns_reply(query):
+    """Answers as the server of the parent zone, which does not delegate the pool yet."""
+    name, rest = query[12:].split(b"\0", 1)
+    qtype, data = rest[:2], b""
+    if qtype == TYPE_NS and name == b"\5libre\4test":
+        data = b"\2ns\xc0\x0c"
+    elif qtype == TYPE_A:
+        data = socket.inet_aton(address(0))
+    header = query[:2] + struct.pack("!5H", 0x8580, 1, 1 if data else 0, 0, 0)
+    answer = b"\xc0\x0c" + qtype + struct.pack("!HIH", 1, 60, len(data)) + data if data else b""
+    return header + name + b"\0" + rest[:4] + answer
+
+
+def serve_dns():
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as server:
         server.bind((address(0), 53))
         while True:
             query, client = server.recvfrom(512)
-            name, end = query[12:].split(b"\0", 1)
-            kind, answer = end[:2], b""
-            if kind == b"\0\2" and name == b"\5libre\4test":
-                answer = b"\2ns\xc0\x0c"
-            elif kind == b"\0\1":
-                answer = socket.inet_aton(address(0))
-            record = b"\xc0\x0c" + kind + b"\0\1\0\0\0\x3c" + len(answer).to_bytes(2, "big") + answer if answer else b""
-            server.sendto(query[:2] + b"\x85\x80\0\1" + (b"\0\1" if answer else b"\0\0") + b"\0\0\0\0" + name + b"\0" + end[:4] + record, client)
+            server.sendto(dns_reply(query), client)
 
 
-def used(pids):
-    """Seconds of a processor: the clock of each process, as clock_getcpuclockid(3) makes its number."""
+def cpu_seconds(pids):
+    """Returns the CPU time of the processes together. The clock ids are those of clock_getcpuclockid(3)."""
     return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
 
 
-def memory(pid):
-    with open(f"/proc/{pid}/smaps_rollup", encoding="ascii") as file:
-        return sum(int(line.split()[1]) for line in file if line.startswith("Private")) / 1024
+def private_mib(pid):
+    lines = Path(f"/proc/{pid}/smaps_rollup").read_text().splitlines()
+    return sum(int(line.split()[1]) for line in lines if line.startswith("Private")) / 1024
 
 
-def spread(wire, count, sizes, change):
-    """Milliseconds from the first packet that tells the change until the last agent has one; None: after twenty seconds somebody hasn't."""
-    first, others = {}, {socket.inet_aton(address(number)) for number in range(1, count)}
-    list(wire.read())
+def spread_ms(capture, count, sizes, change):
+    """Calls change(), and returns the time from the first to the last receiver of a packet of such a size."""
+    arrivals, receivers = {}, {address(number) for number in range(1, count)}
+    capture.read()
     change()
-    for _ in range(20):
+    for _ in range(SPREAD_TIMEOUT_SECONDS):
         time.sleep(1)
-        for seconds, receiver, size in wire.read():
-            if size in sizes and receiver in others:
-                first.setdefault(receiver, seconds)
-        if len(first) == count - 1:
-            return 1000 * (max(first.values()) - min(first.values()))
-    return None
+        for seconds, receiver, size in capture.read():
+            if size in sizes and receiver in receivers:
+                arrivals.setdefault(receiver, seconds)
+        if len(arrivals) == len(receivers):
+            return 1000 * (max(arrivals.values()) - min(arrivals.values()))
+    return float("inf")
 
 
-def measure(wire, processes, sizes, change):
-    """The figures. They begin when all have found each other."""
-    pids = [process.pid for process in processes]
+def measure(capture, pids, sizes, change):
+    """Returns the FIGURES. It first waits until a change reaches all processes."""
+    count = len(pids)
+    for _ in range(30):
+        if spread_ms(capture, count, sizes, change) != float("inf"):
+            break
+    time.sleep(IDLE_SECONDS)
+
+    capture.read()
+    cpu_before = cpu_seconds(pids)
+    time.sleep(IDLE_SECONDS)
+    idle_load = (cpu_seconds(pids) - cpu_before) / IDLE_SECONDS / count
+    idle_traffic = sum(size for _, _, size in capture.read()) / IDLE_SECONDS / count
+
+    cpu_before, began, spreads = cpu_seconds(pids), time.monotonic(), []
+    for _ in range(CHANGES):
+        spreads.append(spread_ms(capture, count, sizes, change))
+        time.sleep(1)
+    busy_seconds = (cpu_seconds(pids) - cpu_before) / count - idle_load * (time.monotonic() - began)
+    return (
+        statistics.median(spreads),
+        max(spreads),
+        1000 * busy_seconds / CHANGES,
+        idle_traffic,
+        100 * idle_load,
+        statistics.mean(map(private_mib, pids)),
+    )
+
+
+@contextlib.contextmanager
+def running(commands, environment=None):
+    """Runs the commands, and yields their pids.
+
+    Each gets a session of its own, like a daemon: Linux shares the CPUs among sessions.
+    """
+    quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
+    processes = [
+        subprocess.Popen(argv, env=environment, start_new_session=True, **quiet) for argv in commands
+    ]
     try:
-        for _ in range(30):
-            if spread(wire, len(pids), sizes, change) is not None:
-                break
-        time.sleep(IDLE)
-        list(wire.read())
-        start = used(pids)
-        time.sleep(IDLE)
-        idle, sent = (used(pids) - start) / IDLE / len(pids), sum(size for _, _, size in wire.read()) / IDLE / len(pids)
-        start, begin, spreads = used(pids), time.monotonic(), []
-        for _ in range(CHANGES):
-            spreads.append(spread(wire, len(pids), sizes, change) or float("inf"))
-            time.sleep(1)
-        busy = (used(pids) - start) / len(pids) - idle * (time.monotonic() - begin)
-        return sorted(spreads)[CHANGES // 2], max(spreads), 1000 * busy / CHANGES, sent, 100 * idle, sum(map(memory, pids)) / len(pids)
+        yield [process.pid for process in processes]
     finally:
         for process in processes:
             process.kill()
             process.wait()
 
 
-def mesh(build, count, wire, place):
-    lines, processes, changes = [], [], []
-    threading.Thread(target=be_mail_server, daemon=True).start()
-    threading.Thread(target=be_name_server, daemon=True).start()
-    os.mkdir(f"{place}/share")
-    os.symlink("/bin/true", f"{place}/share/postfix")
-    environment = {"MESHD_SHARE": f"{place}/share", "PATH": "/usr/bin:/bin"}
+def append(path, text):
+    with path.open("a", encoding="ascii") as file:
+        file.write(text)
+
+
+def init_member(build, prefix, number, environment):
+    """Runs `meshctl init`. Returns the member's line for the `friends` files of others."""
+    (prefix / "run/meshd/bench").mkdir(parents=True)
+    (prefix / "var/lib/meshd/bench").mkdir(parents=True)
+    command = [build / "cli/meshctl", "--prefix", prefix, "--net", "bench", "init", "--yes"]
+    command += ["--name", f"m{number}", "--vpn-address", address(number), "--pool", "mx.libre.test"]
+    command += ["--relay", "no", "--publish", "no"]
+    output = subprocess.run(command, env=environment, check=True, text=True, stdout=subprocess.PIPE).stdout
+    append(prefix / "etc/meshd/bench/meshd.conf", f"resolvers {address(0)}\n")
+    return next(line.split(" ", 1)[1] for line in output.splitlines() if line.startswith("correomesh1 "))
+
+
+def friendships(count):
+    """Returns the pairs of a ring, and of two random friends for each member."""
+    pairs = set()
     for number in range(count):
-        os.makedirs(f"{place}/{number}/run/meshd/bench")
-        os.makedirs(f"{place}/{number}/var/lib/meshd/bench")
-        said = subprocess.run([f"{build}/cli/meshctl", "--prefix", f"{place}/{number}", "--net", "bench", "init", "--yes", "--name", f"m{number}",
-                               "--vpn-address", address(number), "--pool", "mx.libre.test", "--relay", "no", "--publish", "no"],
-                              env=environment, check=True, text=True, stdout=subprocess.PIPE).stdout
-        lines.append(next(line.split(" ", 1)[1] for line in said.splitlines() if line.startswith("correomesh1 ")))
-    friends = [{(number + 1) % count, *random.sample(range(count), 2)} for number in range(count)]
-    for number in range(count):
-        with open(f"{place}/{number}/etc/meshd/bench/meshd.conf", "a", encoding="ascii") as file:
-            file.write(f"resolvers {address(0)}\n")
-        with open(f"{place}/{number}/etc/meshd/bench/friends", "a", encoding="ascii") as file:
-            file.writelines(lines[other] + "\n" for other in range(count) if other != number and (other in friends[number] or number in friends[other]))
-    for number in range(count):
-        with open(f"{place}/{number}/log", "w", encoding="utf-8") as log:
-            processes.append(subprocess.Popen([f"{build}/agent/meshd", "--net", "bench", "--prefix", f"{place}/{number}"], stdout=log,
-                                              stderr=log, env=environment, start_new_session=True))
+        for other in ((number + 1) % count, *random.sample(range(count), 2)):
+            if other != number:
+                pairs |= {(number, other), (other, number)}
+    return pairs
+
+
+def measure_meshd(build, count, capture, directory):
+    threading.Thread(target=serve_smtp, daemon=True).start()
+    threading.Thread(target=serve_dns, daemon=True).start()
+    (directory / "share/postfix").mkdir(parents=True)
+    (directory / "share/postfix/driver").symlink_to("/bin/true")
+    environment = {"MESHD_SHARE": str(directory / "share"), "PATH": "/usr/bin:/bin"}
+    prefixes = [directory / str(number) for number in range(count)]
+    lines = [init_member(build, prefix, number, environment) for number, prefix in enumerate(prefixes)]
+    for number, friend in friendships(count):
+        append(prefixes[number] / "etc/meshd/bench/friends", lines[friend] + "\n")
+    serials = itertools.count()
 
     def change():
-        """A claim of long names, so that the card is seen on the wire. meshd looks at its files every few seconds."""
-        changes.append(len(changes))
-        with open(f"{place}/0/etc/meshd/bench/domains", "w", encoding="ascii") as file:
-            file.writelines(f"{'a' * 60}.{'b' * 60}.n{changes[-1]}.d{line}.example\n" for line in range(12))
+        """Claims long domains, so that the card is recognised by its size. meshd polls its files."""
+        stem = f"{'a' * 60}.{'b' * 60}.n{next(serials)}"
+        domains = "".join(f"{stem}.d{index}.example\n" for index in range(12))
+        (prefixes[0] / "etc/meshd/bench/domains").write_text(domains)
 
-    return measure(wire, processes, range(1500, 3000), change)
+    commands = [[build / "agent/meshd", "--net", "bench", "--prefix", prefix] for prefix in prefixes]
+    with running(commands, environment) as pids:
+        return measure(capture, pids, range(1500, 3000), change)
 
 
-def serf(count, wire):
-    processes = [subprocess.Popen(["serf", "agent", f"-node=s{number}", f"-bind={address(number)}:7946", f"-rpc-addr=127.0.0.1:{20000 + number}",
-                                   "-profile=lan", "-log-level=err", *([f"-retry-join={address(0)}:7946", "-retry-interval=1s"] if number else [])],
-                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True) for number in range(count)]
-    changes = []
+def serf_command(number):
+    command = ["serf", "agent", f"-node=s{number}", f"-bind={address(number)}:7946"]
+    command += [f"-rpc-addr=127.0.0.1:{20000 + number}", "-profile=lan", "-log-level=err"]
+    if number > 0:
+        command += [f"-retry-join={address(0)}:7946", "-retry-interval=1s"]
+    return command
+
+
+def measure_serf(count, capture):
+    serials = itertools.count()
 
     def change():
-        """400 characters that serf can't make shorter. It takes 512 at most."""
-        changes.append(len(changes))
-        subprocess.run(["serf", "event", "-rpc-addr=127.0.0.1:20000", f"e{changes[-1]}", secrets.token_urlsafe(300)], check=True, stdout=subprocess.DEVNULL)
+        """Sends 400 characters that serf cannot compress. It allows 512."""
+        command = [
+            "serf",
+            "event",
+            "-rpc-addr=127.0.0.1:20000",
+            f"e{next(serials)}",
+            secrets.token_urlsafe(300),
+        ]
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
 
-    return measure(wire, processes, range(400, 65535), change)
+    with running(map(serf_command, range(count))) as pids:
+        return measure(capture, pids, range(400, 65535), change)
+
+
+def enter_namespaces():
+    if "BENCH_INSIDE" not in os.environ:
+        os.environ["BENCH_INSIDE"] = "1"
+        options = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
+        os.execvp("unshare", ["unshare", *options, sys.executable, "-B", *sys.argv])
 
 
 def main(build, count="100"):
-    if "BENCH_INSIDE" not in os.environ:
-        os.environ["BENCH_INSIDE"] = "1"
-        os.execvp("unshare", ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", sys.executable, "-B", *sys.argv])
+    enter_namespaces()
     count = int(count)
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     for number in range(count):
         subprocess.run(["ip", "address", "add", address(number) + "/16", "dev", "lo"], check=True)
-    wire = Wire()
-    place = tempfile.mkdtemp(dir="/dev/shm")
-    try:
-        ours = mesh(os.path.abspath(build), count, wire, place)
-    finally:
-        shutil.rmtree(place)
-    theirs = serf(count, wire) if shutil.which("serf") else [float("nan")] * len(FIGURES)
-    print(f"{f'{count} agents':<36}{'meshd':>10}{'limit':>10}{'serf':>10}{'meshd/serf':>12}")
-    for (what, unit, limit), our, their in zip(FIGURES, ours, theirs):
-        print(f"{f'{what}, {unit}':<36}{our:10.3f}{limit or '':>10}{their:10.3f}{our / their:12.3f}")
+    capture = Capture()
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as directory:
+        ours = measure_meshd(Path(build).resolve(), count, capture, Path(directory))
+    theirs = measure_serf(count, capture) if shutil.which("serf") else [float("nan")] * len(FIGURES)
+
+    print(f"{f'{count} processes':<40}{'meshd':>10}{'limit':>10}{'serf':>10}{'meshd/serf':>12}")
+    for (name, unit, limit), our, their in zip(FIGURES, ours, theirs):
+        print(f"{f'{name}, {unit}':<40}{our:10.3f}{limit or '':>10}{their:10.3f}{our / their:12.3f}")
     return any(limit and our > limit for (_, _, limit), our in zip(FIGURES, ours))
 
 

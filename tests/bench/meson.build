@@ -1,1 +1,1 @@
-executable('members_bench', 'members_bench.c', include_directories: root_inc, dependencies: codec_dep, build_by_default: false)
+executable('members_bench', 'members_bench.c', dependencies: proto_dep, build_by_default: false)
