@@ -12,7 +12,7 @@ enum {
 	TOKENS_MAX = 4,
 };
 
-/* Noise §7.5. In each but the first message all from its first key exchange on is encrypted. */
+/* The XX pattern (Noise §7.5), and the size of each message without its payload. */
 enum token { END, E, S, EE, ES, SE };
 static const enum token messages[NOISE_MESSAGES][TOKENS_MAX] = {{E}, {E, EE, S, ES}, {S, SE}};
 static const size_t overheads[NOISE_MESSAGES] = {
@@ -32,16 +32,16 @@ static void hmac_begin(crypto_generichash_state *state, const uint8_t key[NOISE_
 	sodium_memzero(block, sizeof block);
 }
 
-/* Of the data, and of the byte `last` unless it is 0, which HKDF never counts. */
+/* Computes the HMAC of `data`, followed by the byte `counter` unless that is 0. */
 static void hmac(
-        const uint8_t key[NOISE_HASH_SIZE], struct bytes data, uint8_t last, uint8_t out[NOISE_HASH_SIZE])
+        const uint8_t key[NOISE_HASH_SIZE], struct bytes data, uint8_t counter, uint8_t out[NOISE_HASH_SIZE])
 {
 	crypto_generichash_state state;
 	uint8_t inner[NOISE_HASH_SIZE];
 
 	hmac_begin(&state, key, 0x36);
 	crypto_generichash_update(&state, data.data, data.length);
-	crypto_generichash_update(&state, &last, last != 0);
+	crypto_generichash_update(&state, &counter, counter != 0);
 	crypto_generichash_final(&state, inner, sizeof inner);
 	hmac_begin(&state, key, 0x5c);
 	crypto_generichash_update(&state, inner, sizeof inner);
@@ -63,38 +63,39 @@ static void hkdf(
 
 /* --- cipher: Noise §5.1 --- */
 
-static void cipher_key(struct noise_cipher *cipher, const uint8_t key[NOISE_KEY_SIZE])
+static void cipher_init(struct noise_cipher *cipher, const uint8_t key[NOISE_KEY_SIZE])
 {
-	*cipher = (struct noise_cipher){.keyed = true};
+	*cipher = (struct noise_cipher){.has_key = true};
 	memcpy(cipher->key, key, NOISE_KEY_SIZE);
 }
 
-/* Noise §12.3: 32 zero bits, then the counter, little-endian. It would be used up after 2^64 messages. */
+/* Noise §12.3: 32 zero bits, then the counter, little-endian. 2^64 - 1 is reserved. */
 static void next_nonce(struct noise_cipher *cipher, uint8_t out[NONCE_SIZE])
 {
-	INVARIANT(cipher->keyed && cipher->nonce < UINT64_MAX);
+	INVARIANT(cipher->has_key && cipher->nonce < UINT64_MAX);
 	memset(out, 0, 4);
 	for (unsigned i = 0; i < 8; i++)
 		out[4 + i] = (uint8_t)(cipher->nonce >> (8 * i));
 	cipher->nonce++;
 }
 
-static void seal(struct noise_cipher *cipher, struct bytes with, struct bytes plain, uint8_t *out)
+static void seal(struct noise_cipher *cipher, struct bytes associated, struct bytes plain, uint8_t *out)
 {
 	uint8_t nonce[NONCE_SIZE];
 
 	next_nonce(cipher, nonce);
-	crypto_aead_chacha20poly1305_ietf_encrypt(
-	        out, NULL, plain.data, plain.length, with.data, with.length, NULL, nonce, cipher->key);
+	crypto_aead_chacha20poly1305_ietf_encrypt(out, NULL, plain.data, plain.length, associated.data,
+	        associated.length, NULL, nonce, cipher->key);
 }
 
-static enum result unseal(struct noise_cipher *cipher, struct bytes with, struct bytes sealed, uint8_t *out)
+static enum result unseal(
+        struct noise_cipher *cipher, struct bytes associated, struct bytes sealed, uint8_t *out)
 {
 	uint8_t nonce[NONCE_SIZE];
 
 	next_nonce(cipher, nonce);
 	return crypto_aead_chacha20poly1305_ietf_decrypt(out, NULL, NULL, sealed.data, sealed.length,
-	               with.data, with.length, nonce, cipher->key) == 0
+	               associated.data, associated.length, nonce, cipher->key) == 0
 	               ? RESULT_OK
 	               : RESULT_DECRYPT;
 }
@@ -136,16 +137,16 @@ static void mix_key(struct noise_handshake *handshake, const uint8_t shared[NOIS
 
 	hkdf(handshake->chaining_key, bytes_of(shared, NOISE_KEY_SIZE), out);
 	memcpy(handshake->chaining_key, out[0], NOISE_HASH_SIZE);
-	cipher_key(&handshake->cipher, out[1]);
+	cipher_init(&handshake->cipher, out[1]);
 	sodium_memzero(out, sizeof out);
 }
 
-/* Both go on behind what they wrote, or read. Before the first key all is plain. */
-static void put_sealed(struct noise_handshake *handshake, struct bytes plain, uint8_t **out)
+/* EncryptAndHash(): appends `plain` at `*out`, and advances it. Before the first key nothing is encrypted. */
+static void encrypt_and_hash(struct noise_handshake *handshake, struct bytes plain, uint8_t **out)
 {
-	size_t length = plain.length + (handshake->cipher.keyed ? NOISE_TAG_SIZE : 0);
+	size_t length = plain.length + (handshake->cipher.has_key ? NOISE_TAG_SIZE : 0);
 
-	if (handshake->cipher.keyed)
+	if (handshake->cipher.has_key)
 		seal(&handshake->cipher, bytes_of(handshake->hash, NOISE_HASH_SIZE), plain, *out);
 	else if (plain.length > 0)
 		memcpy(*out, plain.data, plain.length);
@@ -153,12 +154,13 @@ static void put_sealed(struct noise_handshake *handshake, struct bytes plain, ui
 	*out += length;
 }
 
-static enum result get_sealed(
+/* DecryptAndHash(): reads `plain_length` bytes and their tag at `*in`, and advances it. */
+static enum result decrypt_and_hash(
         struct noise_handshake *handshake, const uint8_t **in, size_t plain_length, uint8_t *out)
 {
-	struct bytes sealed = bytes_of(*in, plain_length + (handshake->cipher.keyed ? NOISE_TAG_SIZE : 0));
+	struct bytes sealed = bytes_of(*in, plain_length + (handshake->cipher.has_key ? NOISE_TAG_SIZE : 0));
 
-	if (handshake->cipher.keyed)
+	if (handshake->cipher.has_key)
 		TRY(unseal(&handshake->cipher, bytes_of(handshake->hash, NOISE_HASH_SIZE), sealed, out));
 	else if (plain_length > 0)
 		memcpy(out, sealed.data, plain_length);
@@ -169,57 +171,59 @@ static enum result get_sealed(
 
 /* --- handshake: Noise §5.3 --- */
 
-/* "es" is the initiator's ephemeral key and the responder's static one, "se" the other way round. */
-static enum result mix_exchange(struct noise_handshake *handshake, enum token token)
+/* Mixes in one DH result. In "es" and "se" the first letter is the initiator's key, the second the
+ * responder's. */
+static enum result mix_dh(struct noise_handshake *handshake, enum token token)
 {
-	bool own_static = token == (handshake->initiator ? SE : ES),
-	     remote_static = token == (handshake->initiator ? ES : SE);
+	bool uses_local_static = token == (handshake->is_initiator ? SE : ES);
+	bool uses_remote_static = token == (handshake->is_initiator ? ES : SE);
 	uint8_t shared[NOISE_KEY_SIZE];
 
-	if (crypto_scalarmult(shared, own_static ? handshake->own_static : handshake->own_ephemeral,
-	            remote_static ? handshake->remote_static : handshake->remote_ephemeral) != 0)
+	if (crypto_scalarmult(shared,
+	            uses_local_static ? handshake->local_static : handshake->local_ephemeral,
+	            uses_remote_static ? handshake->remote_static : handshake->remote_ephemeral) != 0)
 		return RESULT_BAD_KEY;
 	mix_key(handshake, shared);
 	sodium_memzero(shared, sizeof shared);
 	return RESULT_OK;
 }
 
-static void put_key(struct noise_handshake *handshake, enum token token, uint8_t **out)
+static void write_key(struct noise_handshake *handshake, enum token token, uint8_t **out)
 {
-	uint8_t public[NOISE_KEY_SIZE];
+	uint8_t public_key[NOISE_KEY_SIZE];
 
-	crypto_scalarmult_base(public, token == E ? handshake->own_ephemeral : handshake->own_static);
+	crypto_scalarmult_base(public_key, token == E ? handshake->local_ephemeral : handshake->local_static);
 	if (token == S) {
-		put_sealed(handshake, bytes_of(public, sizeof public), out);
+		encrypt_and_hash(handshake, bytes_of(public_key, sizeof public_key), out);
 		return;
 	}
-	memcpy(*out, public, sizeof public);
-	*out += sizeof public;
-	mix_hash(handshake, bytes_of(public, sizeof public));
+	memcpy(*out, public_key, sizeof public_key);
+	*out += sizeof public_key;
+	mix_hash(handshake, bytes_of(public_key, sizeof public_key));
 }
 
-static enum result get_key(struct noise_handshake *handshake, enum token token, const uint8_t **in)
+static enum result read_key(struct noise_handshake *handshake, enum token token, const uint8_t **in)
 {
 	if (token == S)
-		return get_sealed(handshake, in, NOISE_KEY_SIZE, handshake->remote_static);
+		return decrypt_and_hash(handshake, in, NOISE_KEY_SIZE, handshake->remote_static);
 	memcpy(handshake->remote_ephemeral, *in, NOISE_KEY_SIZE);
 	*in += NOISE_KEY_SIZE;
 	mix_hash(handshake, bytes_of(handshake->remote_ephemeral, NOISE_KEY_SIZE));
 	return RESULT_OK;
 }
 
-void noise_init(struct noise_handshake *handshake, bool initiator, struct bytes prologue,
+void noise_init(struct noise_handshake *handshake, bool is_initiator, struct bytes prologue,
         const uint8_t static_secret[NOISE_KEY_SIZE], const uint8_t ephemeral_secret[NOISE_KEY_SIZE])
 {
-	static const char name[] =
-	        "Noise_XX_25519_ChaChaPoly_BLAKE2b"; /* shorter than a hash: filled up with zeros */
+	/* Shorter than a hash, so it is padded with zeroes (Noise §5.2). */
+	static const char name[] = "Noise_XX_25519_ChaChaPoly_BLAKE2b";
 
-	*handshake = (struct noise_handshake){.initiator = initiator};
+	*handshake = (struct noise_handshake){.is_initiator = is_initiator};
 	memcpy(handshake->hash, name, sizeof name - 1);
 	memcpy(handshake->chaining_key, handshake->hash, NOISE_HASH_SIZE);
 	mix_hash(handshake, prologue);
-	memcpy(handshake->own_static, static_secret, NOISE_KEY_SIZE);
-	memcpy(handshake->own_ephemeral, ephemeral_secret, NOISE_KEY_SIZE);
+	memcpy(handshake->local_static, static_secret, NOISE_KEY_SIZE);
+	memcpy(handshake->local_ephemeral, ephemeral_secret, NOISE_KEY_SIZE);
 }
 
 void noise_fini(struct noise_handshake *handshake)
@@ -234,7 +238,7 @@ bool noise_is_complete(const struct noise_handshake *handshake)
 
 bool noise_is_writer(const struct noise_handshake *handshake)
 {
-	return !noise_is_complete(handshake) && (handshake->message % 2 == 0) == handshake->initiator;
+	return !noise_is_complete(handshake) && (handshake->message % 2 == 0) == handshake->is_initiator;
 }
 
 enum result noise_write(struct noise_handshake *handshake, struct bytes payload, uint8_t *out, size_t *length)
@@ -246,11 +250,11 @@ enum result noise_write(struct noise_handshake *handshake, struct bytes payload,
 		enum token token = messages[handshake->message][i];
 
 		if (token == E || token == S)
-			put_key(handshake, token, &at);
+			write_key(handshake, token, &at);
 		else if (token != END)
-			TRY(mix_exchange(handshake, token));
+			TRY(mix_dh(handshake, token));
 	}
-	put_sealed(handshake, payload, &at);
+	encrypt_and_hash(handshake, payload, &at);
 	handshake->message++;
 	*length = (size_t)(at - out);
 	return RESULT_OK;
@@ -267,20 +271,20 @@ enum result noise_read(struct noise_handshake *handshake, struct bytes message, 
 		enum token token = messages[handshake->message][i];
 
 		if (token == E || token == S)
-			TRY(get_key(handshake, token, &at));
+			TRY(read_key(handshake, token, &at));
 		else if (token != END)
-			TRY(mix_exchange(handshake, token));
+			TRY(mix_dh(handshake, token));
 	}
 	*length = message.length - overheads[handshake->message];
-	TRY(get_sealed(handshake, &at, *length, out));
+	TRY(decrypt_and_hash(handshake, &at, *length, out));
 	handshake->message++;
 	return RESULT_OK;
 }
 
-/* The exchange after "s", and the payload behind it, prove the key. */
 const uint8_t *noise_remote(const struct noise_handshake *handshake)
 {
-	return handshake->message >= (handshake->initiator ? 2 : 3) ? handshake->remote_static : NULL;
+	/* The key is proved by the DH after the token "s", and by the payload that decrypts under it. */
+	return handshake->message >= (handshake->is_initiator ? 2 : 3) ? handshake->remote_static : NULL;
 }
 
 void noise_split(
@@ -290,7 +294,7 @@ void noise_split(
 
 	INVARIANT(noise_is_complete(handshake));
 	hkdf(handshake->chaining_key, bytes_of(NULL, 0), out);
-	cipher_key(send, out[handshake->initiator ? 0 : 1]);
-	cipher_key(receive, out[handshake->initiator ? 1 : 0]);
+	cipher_init(send, out[handshake->is_initiator ? 0 : 1]);
+	cipher_init(receive, out[handshake->is_initiator ? 1 : 0]);
 	sodium_memzero(out, sizeof out);
 }

@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Noise_XX_25519_ChaChaPoly_BLAKE2b: the handshake, and the two ciphers that it ends in. Source: The Noise
- *Protocol Framework, revision 34, called "Noise" below. Pure: the caller brings the ephemeral key and moves
- *the bytes.
+ * Noise_XX_25519_ChaChaPoly_BLAKE2b: the handshake, and the two ciphers that result from it. "Noise" in the
+ * comments is The Noise Protocol Framework, revision 34.
  *
- *	initiator                responder
- *	write   --- e --->       read
- *	read    <-- e ee s es -- write
- *	write   --- s se --->    read
- *	split                    split
+ *   initiator                 responder
+ *   write   --- e ---------->  read
+ *   read    <-- e ee s es ---  write
+ *   write   --- s se ------->  read
+ *   split                      split
  *
- * After any refusal the handshake, or the cipher, is of no more use. Both hold secrets: end them with their
- *fini.
+ * After any error a handshake or a cipher must not be used again. Both hold secrets: call their fini.
+ * No I/O, randomness or allocation: the caller supplies the ephemeral key and moves the bytes.
  */
 #pragma once
 
@@ -25,48 +24,74 @@ enum {
 	NOISE_HASH_SIZE = 64,
 	NOISE_TAG_SIZE = 16,
 	NOISE_MESSAGE_MAX = 65535,
-	NOISE_OVERHEAD_MAX = 96, /* what a handshake message has beside its payload, at most */
-	NOISE_MESSAGES = 3,
+	NOISE_OVERHEAD_MAX = 2 * NOISE_KEY_SIZE + 2 * NOISE_TAG_SIZE, /* of a handshake message */
+	NOISE_MESSAGES = 3,                                           /* in the handshake */
 };
 
+/* CipherState (Noise §5.1). */
 struct noise_cipher {
 	uint8_t key[NOISE_KEY_SIZE];
 	uint64_t nonce; /* of the next message */
-	bool keyed;
+	bool has_key;
 };
 
+/* HandshakeState with its SymmetricState (Noise §5.2, §5.3). */
 struct noise_handshake {
-	bool initiator;
-	unsigned message; /* written and read so far */
+	bool is_initiator;
+	unsigned message; /* number of messages written and read so far */
 	struct noise_cipher cipher;
-	uint8_t chaining_key[NOISE_HASH_SIZE], hash[NOISE_HASH_SIZE];
-	uint8_t own_static[NOISE_KEY_SIZE], own_ephemeral[NOISE_KEY_SIZE]; /* secret */
-	uint8_t remote_static[NOISE_KEY_SIZE], remote_ephemeral[NOISE_KEY_SIZE];
+	uint8_t chaining_key[NOISE_HASH_SIZE];
+	uint8_t hash[NOISE_HASH_SIZE];
+	uint8_t local_static[NOISE_KEY_SIZE];    /* secret */
+	uint8_t local_ephemeral[NOISE_KEY_SIZE]; /* secret */
+	uint8_t remote_static[NOISE_KEY_SIZE];
+	uint8_t remote_ephemeral[NOISE_KEY_SIZE];
 };
 
-/* Both secrets: X25519, random; the ephemeral one is used once. */
-void noise_init(struct noise_handshake *handshake, bool initiator, struct bytes prologue,
+/* Starts a handshake. Both secrets are random X25519 keys, and are copied. Never reuse the ephemeral one. */
+void noise_init(struct noise_handshake *handshake, bool is_initiator, struct bytes prologue,
         const uint8_t static_secret[NOISE_KEY_SIZE], const uint8_t ephemeral_secret[NOISE_KEY_SIZE]);
+
+/* Wipes the handshake. */
 void noise_fini(struct noise_handshake *handshake);
 
-/* Whose turn it is. Neither, once it is complete. */
+/* Returns true if the next message is ours to write. False once the handshake is complete. */
 bool noise_is_writer(const struct noise_handshake *handshake);
+
+/* Returns true once all three messages have been written or read. */
 bool noise_is_complete(const struct noise_handshake *handshake);
 
-/* The next message. `out` has room for the payload and NOISE_OVERHEAD_MAX. RESULT_BAD_KEY: the peer's key
- * gives no secret. */
+/*
+ * Writes the next message to `out`, which must hold the payload plus NOISE_OVERHEAD_MAX bytes. Returns
+ * RESULT_OK, or RESULT_BAD_KEY if the peer's key is of low order.
+ */
 enum result noise_write(
         struct noise_handshake *handshake, struct bytes payload, uint8_t *out, size_t *length);
-/* `out` has room for the whole message. RESULT_TRUNCATED, RESULT_BAD_KEY, RESULT_DECRYPT. */
+
+/*
+ * Reads the next message, and writes its payload to `out`, which must be as large as the message. Returns
+ * RESULT_OK, RESULT_TRUNCATED, RESULT_BAD_KEY or RESULT_DECRYPT.
+ */
 enum result noise_read(struct noise_handshake *handshake, struct bytes message, uint8_t *out, size_t *length);
 
-/* The peer's static key, once its owner has proved that it has the secret; else NULL. */
+/* Returns the peer's static key once the peer has proved that it holds the secret; NULL before. */
 const uint8_t *noise_remote(const struct noise_handshake *handshake);
-/* Once it is complete. */
+
+/* Derives the two transport ciphers from a complete handshake. */
 void noise_split(
         const struct noise_handshake *handshake, struct noise_cipher *send, struct noise_cipher *receive);
 
-/* `out` has NOISE_TAG_SIZE more than comes in, or less; it may be the input itself. */
+/*
+ * Encrypts `plain` to `out`, which must be NOISE_TAG_SIZE bytes larger and may be the same buffer. Returns
+ * RESULT_OK, or RESULT_TOO_LARGE if the message would exceed NOISE_MESSAGE_MAX.
+ */
 enum result noise_encrypt(struct noise_cipher *cipher, struct bytes plain, uint8_t *out);
+
+/*
+ * Decrypts `message` to `out`, which gets NOISE_TAG_SIZE bytes less and may be the same buffer. Returns
+ * RESULT_OK, RESULT_TRUNCATED or RESULT_DECRYPT.
+ */
 enum result noise_decrypt(struct noise_cipher *cipher, struct bytes message, uint8_t *out);
+
+/* Wipes the cipher. */
 void noise_cipher_fini(struct noise_cipher *cipher);

@@ -8,36 +8,39 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
-static const char prologue[] = "correomesh 2", proof_kind[] = "correomesh session";
+static const char prologue[] = "correomesh 2";
+static const char proof_kind[] = "correomesh session";
 
 enum {
 	LENGTH_SIZE = 2,
-	PART_MAX =
-	        16 * 1024 - 1, /* of a message in one frame that we send; a frame may be NOISE_MESSAGE_MAX */
-	/* One whole frame and the read after it: nothing is fed before the last one was used up. */
+	PART_MAX = 16 * 1024 - 1, /* bytes of a message in a frame that we send; we accept larger ones */
+	/* The caller processes all input before it feeds more, so one frame and one read would be enough. */
 	INPUT_MAX = 4 * (LENGTH_SIZE + NOISE_MESSAGE_MAX),
-	OUTPUT_MAX = 64 * 1024 * 1024, /* the real bound is the shell's queue */
+	OUTPUT_MAX = 64 * 1024 * 1024, /* the effective bound is the transport's queue */
 };
+enum { FLAG_LAST_PART = 0, FLAG_MORE_PARTS = 1 };
 
-/* What the signature of an identity is over. */
-static void signed_bytes(const uint8_t session_key[KEY_SIZE], uint8_t out[sizeof proof_kind + KEY_SIZE])
+/* Writes the bytes that the signature in a proof covers (SPEC 5.3). */
+static void write_signed_bytes(
+        const uint8_t instance_key[KEY_SIZE], uint8_t out[sizeof proof_kind + KEY_SIZE])
 {
 	memcpy(out, proof_kind, sizeof proof_kind);
-	memcpy(out + sizeof proof_kind, session_key, KEY_SIZE);
+	memcpy(out + sizeof proof_kind, instance_key, KEY_SIZE);
 }
 
-void identity_init(struct identity *identity, const uint8_t secret[64], const uint8_t drawn[KEY_SIZE])
+void identity_init(struct identity *identity, const uint8_t secret[64], const uint8_t random[KEY_SIZE])
 {
-	uint8_t session_key[KEY_SIZE], bytes[sizeof proof_kind + KEY_SIZE];
+	uint8_t instance_key[KEY_SIZE];
+	uint8_t bytes[sizeof proof_kind + KEY_SIZE];
 
-	memcpy(identity->session_secret, drawn, KEY_SIZE);
-	crypto_scalarmult_base(session_key, drawn);
-	signed_bytes(session_key, bytes);
-	memcpy(identity->proof, secret + 32, KEY_SIZE);
+	memcpy(identity->instance_secret, random, KEY_SIZE);
+	crypto_scalarmult_base(instance_key, random);
+	write_signed_bytes(instance_key, bytes);
+	memcpy(identity->proof, secret + crypto_sign_SEEDBYTES, KEY_SIZE);
 	crypto_sign_detached(identity->proof + KEY_SIZE, NULL, bytes, sizeof bytes, secret);
 }
 
-static enum result put_frame(struct session *session, const uint8_t *frame, size_t length)
+static enum result write_frame(struct session *session, const uint8_t *frame, size_t length)
 {
 	uint8_t prefix[LENGTH_SIZE] = {(uint8_t)(length >> 8), (uint8_t)length};
 
@@ -52,20 +55,18 @@ static enum result handshake_write(struct session *session, struct bytes payload
 	size_t length;
 
 	TRY(noise_write(session->handshake, payload, frame, &length));
-	return put_frame(session, frame, length);
+	return write_frame(session, frame, length);
 }
 
-enum result session_init(struct session *session, bool initiator, const struct identity *identity,
+enum result session_init(struct session *session, bool is_initiator, const struct identity *identity,
         const uint8_t ephemeral[KEY_SIZE])
 {
-	*session = (struct session){.state = SESSION_HANDSHAKE,
-	        .initiator = initiator,
-	        .message.max = MESSAGE_SIZE_MAX,
-	        .output.max = OUTPUT_MAX};
+	*session = (struct session){
+	        .state = SESSION_HANDSHAKE, .message.max = MESSAGE_SIZE_MAX, .output.max = OUTPUT_MAX};
 	session->handshake = allocate(1, sizeof *session->handshake);
-	noise_init(session->handshake, initiator, bytes_of(prologue, sizeof prologue - 1),
-	        identity->session_secret, ephemeral);
-	return initiator ? handshake_write(session, bytes_of(NULL, 0)) : RESULT_OK;
+	noise_init(session->handshake, is_initiator, bytes_of(prologue, sizeof prologue - 1),
+	        identity->instance_secret, ephemeral);
+	return is_initiator ? handshake_write(session, bytes_of(NULL, 0)) : RESULT_OK;
 }
 
 static void handshake_drop(struct session *session)
@@ -106,8 +107,8 @@ enum result session_feed(struct session *session, struct bytes bytes)
 	return RESULT_OK;
 }
 
-/* The next whole frame at the front of the input; false when it isn't all there. */
-static bool input_frame(struct session *session, uint8_t **frame, size_t *length)
+/* Finds the first frame in the input. Returns false if it is not complete yet. */
+static bool peek_frame(struct session *session, uint8_t **frame, size_t *length)
 {
 	if (session->input_length < LENGTH_SIZE)
 		return false;
@@ -116,7 +117,7 @@ static bool input_frame(struct session *session, uint8_t **frame, size_t *length
 	return session->input_length - LENGTH_SIZE >= *length;
 }
 
-static void input_used(struct session *session, size_t length)
+static void consume_frame(struct session *session, size_t length)
 {
 	size_t used = LENGTH_SIZE + length;
 
@@ -129,20 +130,19 @@ static void input_used(struct session *session, size_t length)
 	}
 }
 
-/* The identity in a handshake's payload must have signed the session key that Noise has proved. What later
- * versions have added stands behind it. */
+/* Checks that the proof in `payload` covers the key that Noise has authenticated. Extra bytes are ignored. */
 static enum result handshake_authenticate(struct session *session, struct bytes payload)
 {
-	const uint8_t *proved = noise_remote(session->handshake);
+	const uint8_t *instance_key = noise_remote(session->handshake);
 	uint8_t bytes[sizeof proof_kind + KEY_SIZE];
 
-	if (payload.length < PROOF_SIZE || proved == NULL)
+	if (payload.length < PROOF_SIZE || instance_key == NULL)
 		return RESULT_TRUNCATED;
-	signed_bytes(proved, bytes);
+	write_signed_bytes(instance_key, bytes);
 	if (crypto_sign_verify_detached(payload.data + KEY_SIZE, bytes, sizeof bytes, payload.data) != 0)
 		return RESULT_BAD_SIGNATURE;
 	memcpy(session->peer_key, payload.data, KEY_SIZE);
-	memcpy(session->instance_key, proved, KEY_SIZE);
+	memcpy(session->instance_key, instance_key, KEY_SIZE);
 	return RESULT_OK;
 }
 
@@ -153,7 +153,7 @@ static void handshake_complete(struct session *session)
 	handshake_drop(session);
 }
 
-/* An initiator reads message 2; a responder message 1, where only later versions say something, and 3. */
+/* Reads one handshake message, and writes the reply if there is one. The payload of the first is ignored. */
 static enum result handshake_read(
         struct session *session, const struct identity *identity, const uint8_t *frame, size_t length)
 {
@@ -170,39 +170,39 @@ static enum result handshake_read(
 	return RESULT_OK;
 }
 
-/* Decrypts one frame in place and adds it to the message. */
-static enum result frame_read(struct session *session, uint8_t *frame, size_t length)
+/* Decrypts one frame in place, and appends its part to the incoming message. */
+static enum result read_frame(struct session *session, uint8_t *frame, size_t length)
 {
 	TRY(noise_decrypt(&session->recv, bytes_of(frame, length), frame));
-	if (length < NOISE_TAG_SIZE + 2 || frame[0] > 1)
+	if (length < NOISE_TAG_SIZE + 2 || frame[0] > FLAG_MORE_PARTS)
 		return RESULT_MALFORMED;
 	writer_raw(&session->message, frame + 1, length - NOISE_TAG_SIZE - 1);
-	session->message_whole = frame[0] == 0;
+	session->is_message_complete = frame[0] == FLAG_LAST_PART;
 	return session->message.error;
 }
 
-static enum result session_step(
+static enum result process_input(
         struct session *session, const struct identity *identity, struct bytes *message)
 {
 	uint8_t *frame;
 	size_t length;
 	enum result result = RESULT_OK;
 
-	if (session->message_whole) {
+	if (session->is_message_complete) {
 		writer_fini(&session->message);
 		session->message.max = MESSAGE_SIZE_MAX;
-		session->message_whole = false;
+		session->is_message_complete = false;
 	}
-	while (result == RESULT_OK && !session->message_whole && input_frame(session, &frame, &length)) {
-		bool handshaking = session->state == SESSION_HANDSHAKE;
+	while (result == RESULT_OK && !session->is_message_complete && peek_frame(session, &frame, &length)) {
+		bool was_handshaking = session->state == SESSION_HANDSHAKE;
 
-		result = handshaking ? handshake_read(session, identity, frame, length)
-		                     : frame_read(session, frame, length);
-		input_used(session, length);
-		if (handshaking && session->state == SESSION_AUTHENTICATED)
+		result = was_handshaking ? handshake_read(session, identity, frame, length)
+		                         : read_frame(session, frame, length);
+		consume_frame(session, length);
+		if (was_handshaking && session->state == SESSION_AUTHENTICATED)
 			return result;
 	}
-	if (result == RESULT_OK && session->message_whole)
+	if (result == RESULT_OK && session->is_message_complete)
 		*message = writer_bytes(&session->message);
 	return result;
 }
@@ -213,7 +213,7 @@ enum result session_next(struct session *session, const struct identity *identit
 
 	*message = bytes_of(NULL, 0);
 	if (session->state != SESSION_DEAD)
-		result = session_step(session, identity, message);
+		result = process_input(session, identity, message);
 	if (result != RESULT_OK)
 		session->state = SESSION_DEAD;
 	return result;
@@ -227,10 +227,10 @@ enum result session_send(struct session *session, struct bytes message)
 	while (message.length > 0) {
 		size_t part = message.length < PART_MAX ? message.length : PART_MAX;
 
-		frame[0] = part < message.length;
+		frame[0] = part < message.length ? FLAG_MORE_PARTS : FLAG_LAST_PART;
 		memcpy(frame + 1, message.data, part);
 		TRY(noise_encrypt(&session->send, bytes_of(frame, part + 1), frame));
-		TRY(put_frame(session, frame, part + 1 + NOISE_TAG_SIZE));
+		TRY(write_frame(session, frame, part + 1 + NOISE_TAG_SIZE));
 		message = bytes_of(message.data + part, message.length - part);
 	}
 	return RESULT_OK;

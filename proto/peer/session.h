@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Session: one TCP connection between two nodes. Noise XX with an identity in the payload, then
- * encrypted frames, of which one or more make a message. Pure: bytes in, bytes out.
+ * Session: the handshake, encryption and framing of one connection (SPEC 5.2 to 5.4). Bytes in, bytes out.
  *
- * On the wire each Noise message stands behind its length in 2 bytes, big-endian. The plaintext of a
- * transport message is one byte, 1 if more of the message follows and 0 in its last frame, then a part of the
- * message. Memory grows with bytes that have come in, never on the word of a length.
+ * Each Noise message is preceded by its length, in 2 bytes, big-endian; together they are a frame. After the
+ * handshake a frame's plaintext is one flag byte (1: the message continues, 0: it ends) and a part of a
+ * message. Buffers grow with the bytes that have arrived, never by a length that the peer has announced.
+ *
+ * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
@@ -13,51 +14,63 @@
 #include "proto/wire/message.h"
 #include "proto/wire/writer.h"
 
-/* How a node shows who it is. Noise proves that it has the secret of a session key; the payload has the
- * node's own key, and its signature over that session key. */
 enum { PROOF_SIZE = KEY_SIZE + 64 };
+
+/*
+ * How this process proves who it is. Noise proves that it holds the secret of its instance key, which is new
+ * at each start. The proof binds that key to the member's.
+ */
 struct identity {
-	uint8_t session_secret[KEY_SIZE]; /* X25519, drawn at each start */
-	uint8_t proof[PROOF_SIZE];
+	uint8_t instance_secret[KEY_SIZE]; /* X25519 */
+	uint8_t proof[PROOF_SIZE];         /* the member's key, then its signature over the instance key */
 };
-/* `secret`: 64 bytes, Ed25519; `drawn`: 32 random bytes. */
-void identity_init(struct identity *identity, const uint8_t secret[64], const uint8_t drawn[KEY_SIZE]);
+
+/* Sets up `identity` from the member's Ed25519 `secret` and 32 random bytes. */
+void identity_init(struct identity *identity, const uint8_t secret[64], const uint8_t random[KEY_SIZE]);
 
 enum session_state {
 	SESSION_HANDSHAKE,
 	SESSION_AUTHENTICATED, /* the peer has proved its key; messages flow */
-	SESSION_DEAD,
+	SESSION_DEAD,          /* after any error */
 };
 
 struct session {
 	enum session_state state;
-	bool initiator;
-	struct noise_handshake *handshake; /* until authenticated */
+	struct noise_handshake *handshake; /* owned; NULL once authenticated */
 	struct noise_cipher send;
 	struct noise_cipher recv;
-	uint8_t peer_key[KEY_SIZE];     /* from AUTHENTICATED on */
-	uint8_t instance_key[KEY_SIZE]; /* the peer's session key: another one at each start */
-	uint8_t *input;                 /* bytes not yet used */
+	uint8_t peer_key[KEY_SIZE];     /* valid once authenticated */
+	uint8_t instance_key[KEY_SIZE]; /* the peer's; it changes when the peer restarts */
+	uint8_t *input;                 /* received, not yet processed */
 	size_t input_length;
 	size_t input_capacity;
-	struct writer message; /* parts of the message that is coming in */
-	bool message_whole;    /* it was the last part; the next step starts anew */
-	struct writer output;  /* to be sent */
+	struct writer message;    /* the parts of the incoming message so far */
+	bool is_message_complete; /* it was returned; the next call starts another */
+	struct writer output;     /* to be sent; the caller takes it */
 };
 
-/* Starts one; an initiator's first message is then in the output. `ephemeral`: 32 random bytes.
- * RESULT_BAD_KEY. session_fini() is due in any case. */
-enum result session_init(struct session *session, bool initiator, const struct identity *identity,
+/*
+ * Starts a session; an initiator's first frame is then in `output`. `ephemeral` is 32 random bytes. Returns
+ * RESULT_OK or RESULT_BAD_KEY. Call session_fini() in either case.
+ */
+enum result session_init(struct session *session, bool is_initiator, const struct identity *identity,
         const uint8_t ephemeral[KEY_SIZE]);
+
+/* Frees the buffers and wipes the secrets. A zeroed session is allowed. */
 void session_fini(struct session *session);
 
-/* Takes in bytes from the connection. RESULT_TOO_LARGE: more than a peer may be ahead. */
+/*
+ * Copies received `bytes` into the input buffer. Returns RESULT_TOO_LARGE if more than four frames of the
+ * largest size would be waiting, RESULT_UNSOLICITED if the session is dead.
+ */
 enum result session_feed(struct session *session, struct bytes bytes);
 
-/* Goes on with what was fed: RESULT_OK with a message in *message (borrowed until the next call), or with
- * an empty one when more bytes are needed or the state has just become AUTHENTICATED. Anything else: the
- * peer's fault, or ours; the session is dead. */
+/*
+ * Processes buffered input; handshake replies go to `output`. Sets `*message`, which is borrowed until the
+ * next call. It is empty if more bytes are needed, or if the state has just become SESSION_AUTHENTICATED.
+ * After any result but RESULT_OK the session is dead.
+ */
 enum result session_next(struct session *session, const struct identity *identity, struct bytes *message);
 
-/* Encrypts a message into the output; only when AUTHENTICATED. */
+/* Encrypts a non-empty `message` into `output`. The session must be authenticated. */
 enum result session_send(struct session *session, struct bytes message);

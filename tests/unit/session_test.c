@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Two ends of a session, and bytes that go wrong between them.
+ * The two ends of a session, and faults in the bytes between them.
  */
 #include "proto/peer/session.h"
 #include "tests/unit/fixtures.h"
@@ -12,45 +12,46 @@ struct end {
 	struct person person;
 };
 
-static struct end caller, callee;
+static struct end initiator, responder;
 
-static void begin(struct end *end, char letter, bool initiator)
+static void end_init(struct end *end, char letter, bool is_initiator)
 {
-	uint8_t session_secret[KEY_SIZE], ephemeral[KEY_SIZE];
+	uint8_t instance_secret[KEY_SIZE], ephemeral[KEY_SIZE];
 
 	person_init(&end->person, letter, "somebody");
-	randombytes_buf(session_secret, sizeof session_secret);
+	randombytes_buf(instance_secret, sizeof instance_secret);
 	randombytes_buf(ephemeral, sizeof ephemeral);
-	identity_init(&end->identity, end->person.secret, session_secret);
-	assert_int_equal(session_init(&end->session, initiator, &end->identity, ephemeral), RESULT_OK);
+	identity_init(&end->identity, end->person.secret, instance_secret);
+	assert_int_equal(session_init(&end->session, is_initiator, &end->identity, ephemeral), RESULT_OK);
 }
 
-static int begin_both(void **state)
+static int setup(void **state)
 {
 	(void)state;
-	begin(&caller, 'a', true);
-	begin(&callee, 'b', false);
+	end_init(&initiator, 'a', true);
+	end_init(&responder, 'b', false);
 	return 0;
 }
 
-static int end_both(void **state)
+static int teardown(void **state)
 {
 	(void)state;
-	session_fini(&caller.session);
-	session_fini(&callee.session);
+	session_fini(&initiator.session);
+	session_fini(&responder.session);
 	return 0;
 }
 
-/* All that `from` has written, in pieces of so many bytes; the last message that came, or an error. */
-static enum result pass(struct end *from, struct end *to, size_t piece, char *text)
+/* Feeds the output of `from` to `to` in chunks. Writes the start of the last message to `text` (16 bytes). */
+static enum result transfer(struct end *from, struct end *to, size_t chunk_size, char *text)
 {
 	struct bytes bytes = writer_bytes(&from->session.output), message;
 	enum result result = RESULT_OK;
 
 	*text = 0;
-	for (size_t at = 0; at < bytes.length && result == RESULT_OK; at += piece) {
+	for (size_t at = 0; at < bytes.length && result == RESULT_OK; at += chunk_size) {
 		result = session_feed(&to->session,
-		        bytes_of(bytes.data + at, bytes.length - at < piece ? bytes.length - at : piece));
+		        bytes_of(bytes.data + at,
+		                bytes.length - at < chunk_size ? bytes.length - at : chunk_size));
 		while (result == RESULT_OK) {
 			enum session_state before = to->session.state;
 
@@ -66,86 +67,85 @@ static enum result pass(struct end *from, struct end *to, size_t piece, char *te
 	return result;
 }
 
-static void shake(size_t piece)
+static void run_handshake(size_t chunk_size)
 {
 	char text[16];
 
-	assert_int_equal(pass(&caller, &callee, piece, text), RESULT_OK);
-	assert_int_equal(pass(&callee, &caller, piece, text), RESULT_OK);
-	assert_int_equal(pass(&caller, &callee, piece, text), RESULT_OK);
-	assert_int_equal(caller.session.state, SESSION_AUTHENTICATED);
-	assert_int_equal(callee.session.state, SESSION_AUTHENTICATED);
+	assert_int_equal(transfer(&initiator, &responder, chunk_size, text), RESULT_OK);
+	assert_int_equal(transfer(&responder, &initiator, chunk_size, text), RESULT_OK);
+	assert_int_equal(transfer(&initiator, &responder, chunk_size, text), RESULT_OK);
+	assert_int_equal(initiator.session.state, SESSION_AUTHENTICATED);
+	assert_int_equal(responder.session.state, SESSION_AUTHENTICATED);
 }
 
-static void both_know_each_other_whatever_the_pieces(void **state)
+static void authenticates_both_sides_byte_by_byte(void **state)
 {
 	char text[16];
 
 	(void)state;
-	shake(1);
-	assert_memory_equal(caller.session.peer_key, callee.person.key, KEY_SIZE);
-	assert_memory_equal(callee.session.peer_key, caller.person.key, KEY_SIZE);
-	assert_int_equal(session_send(&caller.session, text_bytes("good day")), RESULT_OK);
-	assert_int_equal(pass(&caller, &callee, 1, text), RESULT_OK);
+	run_handshake(1);
+	assert_memory_equal(initiator.session.peer_key, responder.person.key, KEY_SIZE);
+	assert_memory_equal(responder.session.peer_key, initiator.person.key, KEY_SIZE);
+	assert_int_equal(session_send(&initiator.session, text_bytes("good day")), RESULT_OK);
+	assert_int_equal(transfer(&initiator, &responder, 1, text), RESULT_OK);
 	assert_string_equal(text, "good day");
 }
 
-static void a_long_message_comes_whole(void **state)
+static void reassembles_a_message_of_several_frames(void **state)
 {
 	static uint8_t data[100000];
 	struct bytes message, bytes;
 
 	(void)state;
-	shake(1000);
+	run_handshake(1000);
 	randombytes_buf(data, sizeof data);
-	assert_int_equal(session_send(&callee.session, bytes_of(data, sizeof data)), RESULT_OK);
-	bytes = writer_bytes(&callee.session.output);
-	assert_int_equal(session_feed(&caller.session, bytes), RESULT_OK);
-	assert_int_equal(session_next(&caller.session, &caller.identity, &message), RESULT_OK);
+	assert_int_equal(session_send(&responder.session, bytes_of(data, sizeof data)), RESULT_OK);
+	bytes = writer_bytes(&responder.session.output);
+	assert_int_equal(session_feed(&initiator.session, bytes), RESULT_OK);
+	assert_int_equal(session_next(&initiator.session, &initiator.identity, &message), RESULT_OK);
 	assert_int_equal(message.length, sizeof data);
 	assert_memory_equal(message.data, data, sizeof data);
 }
 
-static void who_has_signed_nothing_is_nobody(void **state)
+static void rejects_a_proof_for_another_key(void **state)
 {
 	char text[16];
 
 	(void)state;
-	callee.identity.proof[0] ^= 1; /* somebody else's key over the same signature */
-	assert_int_equal(pass(&caller, &callee, 1000, text), RESULT_OK);
-	assert_int_equal(pass(&callee, &caller, 1000, text), RESULT_BAD_SIGNATURE);
-	assert_int_equal(caller.session.state, SESSION_DEAD);
+	responder.identity.proof[0] ^= 1; /* somebody else's key over the same signature */
+	assert_int_equal(transfer(&initiator, &responder, 1000, text), RESULT_OK);
+	assert_int_equal(transfer(&responder, &initiator, 1000, text), RESULT_BAD_SIGNATURE);
+	assert_int_equal(initiator.session.state, SESSION_DEAD);
 }
 
-static void a_changed_byte_ends_the_session(void **state)
+static void rejects_a_modified_frame(void **state)
 {
 	char text[16];
 
 	(void)state;
-	shake(1000);
-	assert_int_equal(session_send(&caller.session, text_bytes("good day")), RESULT_OK);
-	caller.session.output.data[5] ^= 1;
-	assert_int_equal(pass(&caller, &callee, 1000, text), RESULT_DECRYPT);
-	assert_int_equal(callee.session.state, SESSION_DEAD);
+	run_handshake(1000);
+	assert_int_equal(session_send(&initiator.session, text_bytes("good day")), RESULT_OK);
+	initiator.session.output.data[5] ^= 1;
+	assert_int_equal(transfer(&initiator, &responder, 1000, text), RESULT_DECRYPT);
+	assert_int_equal(responder.session.state, SESSION_DEAD);
 }
 
-static void what_is_said_twice_is_heard_once(void **state)
+static void rejects_a_replayed_frame(void **state)
 {
 	char text[16];
 	struct writer copy;
 
 	(void)state;
-	shake(1000);
-	assert_int_equal(session_send(&caller.session, text_bytes("good day")), RESULT_OK);
+	run_handshake(1000);
+	assert_int_equal(session_send(&initiator.session, text_bytes("good day")), RESULT_OK);
 	copy = (struct writer){.max = 1000};
-	writer_raw(&copy, caller.session.output.data, caller.session.output.length);
-	assert_int_equal(pass(&caller, &callee, 1000, text), RESULT_OK);
-	writer_raw(&caller.session.output, copy.data, copy.length);
-	assert_int_equal(pass(&caller, &callee, 1000, text), RESULT_DECRYPT);
+	writer_raw(&copy, initiator.session.output.data, initiator.session.output.length);
+	assert_int_equal(transfer(&initiator, &responder, 1000, text), RESULT_OK);
+	writer_raw(&initiator.session.output, copy.data, copy.length);
+	assert_int_equal(transfer(&initiator, &responder, 1000, text), RESULT_DECRYPT);
 	writer_fini(&copy);
 }
 
-#define EACH(test) cmocka_unit_test_setup_teardown(test, begin_both, end_both)
-UNIT_MAIN(EACH(both_know_each_other_whatever_the_pieces), EACH(a_long_message_comes_whole),
-        EACH(who_has_signed_nothing_is_nobody), EACH(a_changed_byte_ends_the_session),
-        EACH(what_is_said_twice_is_heard_once))
+#define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+UNIT_MAIN(CASE(authenticates_both_sides_byte_by_byte), CASE(reassembles_a_message_of_several_frames),
+        CASE(rejects_a_proof_for_another_key), CASE(rejects_a_modified_frame), CASE(rejects_a_replayed_frame))
