@@ -44,3 +44,11 @@ def test_an_invalid_global_option_is_a_usage_error(server, command):
 
 def test_version(blank):
     assert re.fullmatch(r"meshctl \d+\.\d+.*\n", blank.ok("--version"))
+
+
+@pytest.mark.parametrize("manual", ["doc/meshd.conf.5", "doc/es/meshd.conf.5"])
+def test_every_setting_in_the_manual_exists(blank, manual):
+    settings = re.findall(r"^\.It Cm ([a-z_]+)", (SOURCE / manual).read_text("utf-8"), re.MULTILINE)
+    assert "vpn_address" in settings
+    for setting in settings:
+        assert "needs a value" in blank.fails("init", "--" + setting.replace("_", "-"))
