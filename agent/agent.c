@@ -1,49 +1,67 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/agent.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <time.h>
-
 #include "store/tinc_config.h"
-
-#include "proto/util/say.h"
 
 struct timestamp agent_now(void)
 {
 	uv_timeval64_t wall;
 
 	uv_gettimeofday(&wall);
-	return (struct timestamp){.mono_ms = (int64_t)(uv_hrtime() / 1000000),
-	        .wall_ms = wall.tv_sec * 1000 + wall.tv_usec / 1000};
+	return (struct timestamp){
+	        .mono_ms = (int64_t)(uv_hrtime() / 1000000),
+	        .wall_ms = wall.tv_sec * 1000 + wall.tv_usec / 1000,
+	};
 }
 
-void agent_log(struct agent *agent, const char *text)
+void agent_log(struct agent *agent, const struct event *event)
 {
-	log_event(&agent->log, &(struct event){.code = EVENT_AGENT_NOTICE, .reason = text});
+	core_log(agent->core, agent_now(), event);
+}
+
+/* Loads the files in `directory` and, if they are valid, puts them into force. */
+static bool apply_config(
+        struct agent *agent, const char *directory, const char *backup_directory, struct config_error *error)
+{
+	struct config config;
+
+	if (config_load(directory, backup_directory, &config, error) != RESULT_OK) {
+		config_fini(&config);
+		return false;
+	}
+	tinc_config_read_key(&agent->paths, &config.settings.vpn.address, &config.settings.tinc_key);
+	config_fini(&agent->config);
+	agent->config = config;
+	agent->has_config = true;
+	core_settings(agent->core, agent_now(), &agent->config.settings);
+	return true;
 }
 
 bool agent_reload(struct agent *agent)
 {
-	struct config config;
-	struct config_error older;
-	bool good;
+	const struct paths *paths = &agent->paths;
+	uint64_t stamp = config_stamp(paths);
+	/* tinc's hooks send SIGHUP whenever a host comes or goes. That is no event unless a file has changed.
+	 */
+	bool has_changed = !agent->has_config || stamp != agent->config_stamp;
+	bool is_first = !agent->has_config;
+	struct config_error error_in_backup;
+	bool is_valid;
 
-	agent->config_stamp = config_stamp(&agent->paths);
-	good = config_load(agent->paths.etc, agent->paths.last, &config, &agent->files_fault) == RESULT_OK;
-	agent->host.has_config_error = !good;
+	agent->config_stamp = stamp;
+	is_valid = apply_config(agent, paths->etc, paths->last, &agent->config_error);
+	if (!is_valid && is_first)
+		apply_config(agent, paths->last, NULL, &error_in_backup);
+	agent->host.has_config_error = !is_valid;
 	core_set_host_status(agent->core, &agent->host);
-	if (!good) {
-		config_fini(&config);
-		if (agent->config.settings.name[0] != '\0' ||
-		        config_load(agent->paths.last, NULL, &config, &older) != RESULT_OK) {
-			config_fini(&config);
-			return false;
-		}
-	}
-	config_fini(&agent->config);
-	agent->config = config;
-	tinc_config_read_key(&agent->paths, &config.settings.vpn.address, &agent->config.settings.tinc_key);
-	core_settings(agent->core, agent_now(), &agent->config.settings);
-	return good;
+
+	/* The operator causes these, so they bypass the rate limit. */
+	if (has_changed && !is_valid)
+		log_event(
+		        &agent->log, &(struct event){.code = EVENT_CONFIG_ERROR,
+		                             .cause = config_error_name(agent->config_error.code),
+		                             .reason = config_error_text(paths, &agent->config_error).text});
+	else if (has_changed && !is_first)
+		log_event(&agent->log, &(struct event){.code = EVENT_CONFIG_RELOADED});
+	return is_valid;
 }

@@ -1,7 +1,14 @@
-/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The life cycle of meshd: start, signals and stop. SIGTERM and SIGINT stop it.
+ * SIGHUP reloads the configuration and retries all peers.
+ */
 #pragma once
 
-#include "store/config_files.h"
+#include "store/paths.h"
 
-/* Runs until it is told to end; an exit status. */
+/* Exit status for wrong usage or an invalid configuration. systemd does not restart meshd after it. */
+enum { EXIT_MISCONFIGURED = 2 };
+
+/* Runs the daemon of this instance until it is stopped. Returns the exit status. */
 int daemon_run(const struct paths *paths);

@@ -58,7 +58,19 @@ static const struct {
 
         [EVENT_STARTED] = {LOG_NOTICE, "started"},
         [EVENT_STOPPED] = {LOG_NOTICE, "stopped"},
-        [EVENT_AGENT_NOTICE] = {LOG_NOTICE, "notice"},
+        [EVENT_CONFIG_RELOADED] = {LOG_INFO, "configuration reloaded"},
+        [EVENT_CONFIG_ERROR] = {LOG_ERR, "configuration rejected"},
+        [EVENT_VPN_ADDRESS_LOST] = {LOG_WARNING, "VPN address missing"},
+        [EVENT_VPN_ADDRESS_BACK] = {LOG_NOTICE, "VPN address back"},
+        [EVENT_LISTEN_FAILED] = {LOG_ERR, "cannot listen for sessions"},
+        [EVENT_PUBLIC_ADDRESS_CHANGED] = {LOG_WARNING, "public address differs from meshd.conf"},
+        [EVENT_STATE_DB_DAMAGED] = {LOG_WARNING, "state DB damaged"},
+        [EVENT_STATE_DB_FAILED] = {LOG_ERR, "state DB not written"},
+        [EVENT_STATE_DB_RECOVERED] = {LOG_NOTICE, "state DB written again"},
+        [EVENT_JOB_FAILED] = {LOG_WARNING, "job failed"},
+        [EVENT_JOB_TIMED_OUT] = {LOG_WARNING, "job timed out"},
+        [EVENT_JOB_MALFORMED] = {LOG_ERR, "job output not understood"},
+        [EVENT_JOB_RECOVERED] = {LOG_NOTICE, "job works again"},
 };
 
 static void print_field(FILE *out, const char *name, const char *value)
@@ -99,6 +111,7 @@ int log_format(const struct event_record *record, char line[LOG_LINE_SIZE])
 		print_field(out, "address", address_text(&record->address).text);
 	if (record->count > 0)
 		fprintf(out, " count=%" PRIu64, record->count);
+	print_field(out, "job", record->job);
 	print_field(out, "cause", record->cause);
 	print_quoted_field(out, "reason", record->reason);
 	fclose(out);

@@ -1,47 +1,65 @@
-/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * meshd(8): parses the options, and runs either the daemon or one job.
+ */
 #include <getopt.h>
 #include <signal.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "agent/daemon.h"
 #include "agent/jobs/worker.h"
-#include "proto/util/say.h"
 
-static int usage(void)
+static const struct option options[] = {
+        {"net", required_argument, NULL, 'n'},
+        {"prefix", required_argument, NULL, 'p'}, /* for tests */
+        {"job", required_argument, NULL, 'j'},    /* for the daemon itself, and for scripts */
+        {"version", no_argument, NULL, 'v'},
+        {"help", no_argument, NULL, 'h'},
+        {NULL, 0, NULL, 0},
+};
+
+static int usage(FILE *out, int status)
 {
 	fputs("usage: meshd --net NET\nRuns the agent of that net. Everything else is done by meshctl.\n",
-	        stderr);
-	return 2;
+	        out);
+	return status;
 }
 
 int main(int argc, char **argv)
 {
-	static const struct option options[] = {{"net", required_argument, NULL, 'n'},
-	        {"prefix", required_argument, NULL, 'p'}, {"job", required_argument, NULL, 'j'},
-	        {"version", no_argument, NULL, 'v'}, {"help", no_argument, NULL, 'h'}, {0}};
 	const char *net = NULL, *prefix = "", *job = NULL;
 	struct paths paths;
 	int option;
 
-	tongue_choose(getenv("LANG"));
-	signal(SIGPIPE, SIG_IGN); /* others close connections while something is written to them */
 	while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
-		if (option == 'v')
-			return puts("meshd " CORREOMESH_VERSION) < 0;
-		if (option == 'n')
+		switch (option) {
+		case 'n':
 			net = optarg;
-		else if (option == 'p')
+			break;
+		case 'p':
 			prefix = optarg;
-		else if (option == 'j')
+			break;
+		case 'j':
 			job = optarg;
-		else
-			return usage();
+			break;
+		case 'v':
+			puts("meshd " CORREOMESH_VERSION);
+			return EXIT_SUCCESS;
+		case 'h':
+			return usage(stdout, EXIT_SUCCESS);
+		default:
+			return usage(stderr, EXIT_MISCONFIGURED);
+		}
 	}
-	if (net == NULL || optind != argc || !net_name_is_valid(net) || sodium_init() < 0)
-		return usage();
+	if (net == NULL || optind != argc || !net_name_is_valid(net))
+		return usage(stderr, EXIT_MISCONFIGURED);
+	if (sodium_init() < 0) {
+		fputs("cannot initialise libsodium\n", stderr);
+		return EXIT_FAILURE;
+	}
+	signal(SIGPIPE, SIG_IGN); /* a peer that closes its connection must not kill us */
 	paths_init(&paths, prefix, net);
 	return job != NULL ? worker_main(&paths, job) : daemon_run(&paths);
 }

@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What a service manager is told, by sd_notify(3)'s protocol: one datagram of lines to the socket that
- * NOTIFY_SOCKET names. Without that variable nothing is done.
+ * The protocol of sd_notify(3), without libsystemd: datagrams to the socket that
+ * NOTIFY_SOCKET names. Without that variable nothing is sent.
  */
 #pragma once
 
 #include <sys/socket.h>
 #include <sys/un.h>
 
-struct notify {
-	int fd; /* -1: nobody wants to know */
+struct sd_notify {
+	int socket_fd; /* -1: there is no service manager */
 	struct sockaddr_un address;
-	socklen_t length;
+	socklen_t address_length;
 };
 
-/* Reads NOTIFY_SOCKET, and takes it out of the environment, lest our
- * children speak in our name. A path, or "@" and an abstract name; anything else counts as none. Lives as
- * long as the program. */
-void notify_open(struct notify *notify);
+/*
+ * Reads NOTIFY_SOCKET: a path, or "@" and an abstract name. Removes it from the environment, so that child
+ * processes do not use it. The socket stays open until the process exits.
+ */
+void sd_notify_open(struct sd_notify *notify);
 
-/* Never waits; what can't be sent is lost. */
-void notify_send(const struct notify *notify, const char *lines);
+/* Sends assignments such as "READY=1\n". Never blocks; what cannot be sent is dropped. */
+void sd_notify_send(const struct sd_notify *notify, const char *assignments);

@@ -3,51 +3,80 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "store/process.h"
 #include "store/state_db.h"
 
+enum { DUMP_TIMEOUT_MS = 20000 };
+
 const char state_dump_job[] = "state-dump";
 
-enum { READ_MS = 20000 };
+/* Precedes the name and the value of each entry in the dump. Both ends are the same program. */
+struct entry_header {
+	size_t name_length, value_length;
+};
 
-static void print_kept(void *context, const char *name, struct bytes value)
+static void dump_entry(void *context, const char *name, struct bytes value)
 {
-	(void)context;
-	printf("%s\n%zu\n", name, value.length);
-	fwrite(value.data, 1, value.length, stdout);
+	const struct entry_header header = {strlen(name), value.length};
+
+	fwrite(&header, sizeof header, 1, context);
+	fwrite(name, 1, header.name_length, context);
+	fwrite(value.data, 1, value.length, context);
 }
 
 int state_dump(const struct paths *paths)
 {
-	state_db_read(path_join(paths->var, "kept").text, print_kept, NULL);
-	return fflush(stdout) == 0 ? 0 : 1;
+	state_db_read(path_join(paths->var, STATE_DB_FILE).text, dump_entry, stdout);
+	return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+/* Removes `length` bytes from the start of `dump`. Returns false if it is shorter. */
+static bool take_bytes(struct bytes *dump, size_t length, struct bytes *taken)
+{
+	if (length > dump->length)
+		return false;
+	*taken = bytes_of(dump->data, length);
+	*dump = bytes_of(dump->data + length, dump->length - length);
+	return true;
+}
+
+/* Takes the next entry. Returns false at the end, and at an entry that is cut or has no valid name. */
+static bool take_entry(struct bytes *dump, char name[STATE_DB_NAME_MAX + 1], struct bytes *value)
+{
+	struct entry_header header;
+	struct bytes field;
+
+	if (!take_bytes(dump, sizeof header, &field))
+		return false;
+	memcpy(&header, field.data, sizeof header);
+	if (header.name_length == 0 || header.name_length > STATE_DB_NAME_MAX ||
+	        !take_bytes(dump, header.name_length, &field))
+		return false;
+	memcpy(name, field.data, field.length);
+	name[field.length] = '\0';
+	return take_bytes(dump, header.value_length, value);
 }
 
 void state_restore(struct agent *agent)
 {
-	const char *arguments[] = {"/proc/self/exe", "--net", agent->paths.net, "--prefix",
-	        agent->paths.prefix, "--job", state_dump_job, NULL};
-	struct process_result output;
-	const char *at, *end;
+	const struct paths *paths = &agent->paths;
+	const char *const argv[] = {
+	        "meshd", "--net", paths->net, "--prefix", paths->prefix, "--job", state_dump_job, NULL};
+	const struct process_options options = {
+	        .argv = argv, .file = "/proc/self/exe", .timeout_ms = DUMP_TIMEOUT_MS};
+	char name[STATE_DB_NAME_MAX + 1];
+	struct process_result reader;
+	struct bytes dump, value;
 
-	agent->keep = state_db_create(path_join(agent->paths.var, "kept").text);
-	process_run(&(struct process_options){.argv = arguments, .timeout_ms = READ_MS}, &output);
-	for (at = output.output, end = output.output + output.output_length; at < end;) {
-		const char *line = memchr(at, '\n', (size_t)(end - at));
-		char name[512], *rest;
-		size_t size;
-
-		if (line == NULL || (size_t)(line - at) >= sizeof name)
-			break;
-		snprintf(name, sizeof name, "%.*s", (int)(line - at), at);
-		size = strtoul(line + 1, &rest, 10);
-		if (*rest != '\n' || size > (size_t)(end - rest - 1))
-			break;
-		core_restore(agent->core, name, bytes_of(rest + 1, size));
-		state_db_put(agent->keep, name, bytes_of(rest + 1, size));
-		at = rest + 1 + size;
+	agent->state_db = state_db_create(path_join(paths->var, STATE_DB_FILE).text);
+	if (!process_run(&options, &reader))
+		log_event(&agent->log,
+		        &(struct event){.code = EVENT_STATE_DB_DAMAGED, .reason = reader.message});
+	dump = bytes_of(reader.output, reader.output_length);
+	while (take_entry(&dump, name, &value)) {
+		core_restore(agent->core, name, value);
+		state_db_put(agent->state_db, name, value);
 	}
-	free(output.output);
+	free(reader.output);
 }

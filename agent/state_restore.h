@@ -1,16 +1,23 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * At the start: what the process before has kept. Another process reads that file, since a damaged one may
- * kill it.
+ * Restores the core from the state DB of the previous run. A damaged LMDB file can
+ * crash its reader (store/state_db.h), so a child process reads it and passes the
+ * entries on. Whatever arrives before a crash is used.
  */
 #pragma once
 
 #include "agent/agent.h"
 
-/* Gives it to the core, and makes agent->keep, from which it is written into a new file. */
+#define STATE_DB_FILE "state.db" /* in the instance's var directory */
+
+/*
+ * Creates agent->state_db, and passes each saved entry to it and to agent->core. The file is replaced only at
+ * the next flush. Blocks; call it before the loop runs.
+ */
 void state_restore(struct agent *agent);
 
+/* The name with which that child is started: `meshd --job state-dump`. */
 extern const char state_dump_job[];
 
-/* That other process: prints names, lengths and values. An exit status. */
+/* Is that child: writes all entries to standard output. Returns the exit status. */
 int state_dump(const struct paths *paths);

@@ -65,6 +65,7 @@ struct event_record event_record_of(const struct event *event)
 {
 	struct event_record record = {.code = event->code, .cause = event->cause, .count = event->count};
 
+	record.job = event->job;
 	if (event->member != NULL)
 		memcpy(record.member.key, key16_text(event->member).text, sizeof record.member.key);
 	if (event->relay != NULL)
@@ -154,13 +155,4 @@ bool context_effect_next(struct context *ctx, struct effect *out)
 int64_t context_jitter(struct context *ctx, int64_t ms)
 {
 	return ms + rng_uniform(&ctx->rng, (uint32_t)(ms / 4 + 1));
-}
-
-void sanitize_text(struct bytes reason, char out[REASON_SIZE])
-{
-	size_t length = reason.length < REASON_SIZE - 1 ? reason.length : REASON_SIZE - 1;
-
-	for (size_t i = 0; i < length; i++)
-		out[i] = reason.data[i] >= ' ' && reason.data[i] <= '~' ? (char)reason.data[i] : '?';
-	out[length] = '\0';
 }

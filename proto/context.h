@@ -9,6 +9,7 @@
 #include "proto/event_limit.h"
 #include "proto/settings.h"
 #include "proto/util/clock.h"
+#include "proto/util/reason.h"
 #include "proto/util/rng.h"
 #include "proto/wire/writer.h"
 
@@ -83,6 +84,3 @@ static inline bool claim_pending(uint64_t *waited, uint64_t id)
 	*waited = is ? 0 : *waited;
 	return is;
 }
-
-/* Somebody else's words, without control characters, and short enough for a line. */
-void sanitize_text(struct bytes reason, char out[REASON_SIZE]);

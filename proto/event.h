@@ -61,7 +61,19 @@ enum event_code {
 	/* The daemon around the core */
 	EVENT_STARTED,
 	EVENT_STOPPED,
-	EVENT_AGENT_NOTICE, /* for agent_log(), until its callers have codes */
+	EVENT_CONFIG_RELOADED,
+	EVENT_CONFIG_ERROR,
+	EVENT_VPN_ADDRESS_LOST,
+	EVENT_VPN_ADDRESS_BACK,
+	EVENT_LISTEN_FAILED,
+	EVENT_PUBLIC_ADDRESS_CHANGED,
+	EVENT_STATE_DB_DAMAGED, /* its reader failed at the start */
+	EVENT_STATE_DB_FAILED,  /* it cannot be written */
+	EVENT_STATE_DB_RECOVERED,
+	EVENT_JOB_FAILED,
+	EVENT_JOB_TIMED_OUT,
+	EVENT_JOB_MALFORMED, /* `reason` is the first line of its output that is not understood */
+	EVENT_JOB_RECOVERED,
 
 	EVENT_CODES
 };
@@ -73,6 +85,7 @@ struct event {
 	const uint8_t *relay;          /* KEY_SIZE bytes: a relay of that member */
 	const char *domain;            /* a domain, zone or host name */
 	const struct address *address; /* length 0 also means "not set" */
+	const char *job;               /* the name of a job; static storage */
 	const char *cause;             /* the name of a code of ours, such as "timeout"; static storage */
 	const char *reason;            /* another party's text, such as an SMTP reply; any bytes */
 	uint64_t count;
@@ -91,7 +104,7 @@ struct event_record {
 	struct event_party member, relay;
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	struct address address;
-	const char *cause;
+	const char *job, *cause;
 	char reason[REASON_SIZE]; /* printable ASCII */
 	uint64_t count;
 };

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/context.h"
 #include "proto/util/alloc.h"
 
 void domain_list_add(struct domain_list *list, struct bytes name)

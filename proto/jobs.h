@@ -16,6 +16,7 @@
  */
 #pragma once
 
+#include "proto/util/reason.h"
 #include "proto/wire/card.h"
 
 enum job {

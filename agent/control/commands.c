@@ -32,7 +32,7 @@ static json_t *failure(const char *code)
 static struct instance fresh_instance(struct agent *agent, const struct call *call)
 {
 	core_refresh_health(agent->core, call->now);
-	return (struct instance){agent->core, &agent->paths, &agent->files_fault};
+	return (struct instance){agent->core, &agent->paths, &agent->config_error};
 }
 
 static json_t *run_status(struct agent *agent, const struct call *call)
@@ -94,7 +94,7 @@ static json_t *run_reload(struct agent *agent, const struct call *call)
 	if (agent_reload(agent))
 		return success(json_object());
 	return json_pack("{s:{s:s, s:o}}", "error", "code", "config_invalid", "config_error",
-	        json_config_error(&agent->paths, &agent->files_fault));
+	        json_config_error(&agent->paths, &agent->config_error));
 }
 
 static json_t *run_policy(struct agent *agent, const struct call *call)

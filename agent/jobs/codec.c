@@ -11,7 +11,6 @@
 #include <stdlib.h>
 
 #include "agent/jobs/fields.h"
-#include "proto/context.h"
 #include "proto/util/alloc.h"
 
 /* Stands for a value that is absent or unknown. */

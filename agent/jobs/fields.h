@@ -9,6 +9,7 @@
  */
 #pragma once
 
+#include "proto/util/reason.h"
 #include "proto/wire/card.h"
 
 struct fields {

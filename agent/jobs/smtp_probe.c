@@ -15,7 +15,6 @@
 #include "agent/jobs/mta_driver.h"
 #include "agent/jobs/smtp_client.h"
 #include "agent/net/sockaddr.h"
-#include "proto/context.h"
 
 enum {
 	REMOTE_TIMEOUT_MS = 50000,

@@ -1,44 +1,44 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/net/accept_limit.h"
 
-bool accept_limit_moment(struct accept_limit *limit, int64_t now_ms)
+#include "proto/util/clock.h"
+
+bool accept_limit_admit_any(struct accept_limit *limit, int64_t now_ms)
 {
-	if (now_ms - limit->moment_ms >= ACCEPT_MOMENT_MS) {
-		limit->moment_ms = now_ms;
-		limit->in_moment = 0;
+	if (now_ms - limit->window_start_ms >= ACCEPT_WINDOW_MS) {
+		limit->window_start_ms = now_ms;
+		limit->window_count = 0;
 	}
-	if (limit->in_moment == ACCEPT_MOMENT_MAX)
+	if (limit->window_count == ACCEPT_WINDOW_MAX)
 		return false;
-	limit->in_moment++;
+	limit->window_count++;
 	return true;
 }
 
-/* In the place of whoever was quiet for longest, when there is no other. */
-static struct accept_source *source_get(
-        struct accept_limit *limit, int64_t now_ms, const struct address *address)
+/* Returns the entry of `address`. A new one takes a free slot, or else that of the quietest source. */
+static struct accept_source *get_source(struct accept_limit *limit, const struct address *address)
 {
-	struct accept_source *quietest = &limit->sources[0];
+	struct accept_source *slot = &limit->sources[0];
 
-	for (unsigned i = 0; i < limit->count; i++) {
+	for (unsigned i = 0; i < limit->source_count; i++) {
 		if (address_compare(&limit->sources[i].address, address) == 0)
 			return &limit->sources[i];
-		if (limit->sources[i].empty_ms < quietest->empty_ms)
-			quietest = &limit->sources[i];
+		if (limit->sources[i].refilled_ms < slot->refilled_ms)
+			slot = &limit->sources[i];
 	}
-	if (limit->count < ACCEPT_SOURCES_MAX)
-		quietest = &limit->sources[limit->count++];
-	*quietest = (struct accept_source){.address = *address, .empty_ms = now_ms};
-	return quietest;
+	if (limit->source_count < ACCEPT_SOURCES_MAX)
+		slot = &limit->sources[limit->source_count++];
+	*slot = (struct accept_source){.address = *address};
+	return slot;
 }
 
-bool accept_limit_source(struct accept_limit *limit, int64_t now_ms, const struct address *address)
+bool accept_limit_admit_source(struct accept_limit *limit, int64_t now_ms, const struct address *address)
 {
-	struct accept_source *source = source_get(limit, now_ms, address);
+	struct accept_source *source = get_source(limit, address);
+	int64_t refilled_ms = max_ms(source->refilled_ms, now_ms) + ACCEPT_INTERVAL_MS;
 
-	if (source->empty_ms < now_ms)
-		source->empty_ms = now_ms;
-	if (source->empty_ms + ACCEPT_INTERVAL_MS > now_ms + ACCEPT_BURST * ACCEPT_INTERVAL_MS)
+	if (refilled_ms > now_ms + ACCEPT_BURST * ACCEPT_INTERVAL_MS)
 		return false;
-	source->empty_ms += ACCEPT_INTERVAL_MS;
+	source->refilled_ms = refilled_ms;
 	return true;
 }

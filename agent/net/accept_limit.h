@@ -1,36 +1,38 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * How many incoming connections are taken: so many of one address that it can't fill the places for
- * handshakes (limits.handshakes_max, 10 s each), and so many in a moment that the loop has time for what it
- * is there for. Pure.
+ * Rate limits for incoming sessions. One address must not fill the core's slots for
+ * handshakes, and all addresses together must not keep the loop from its other
+ * work. No I/O or clock; times are monotonic.
  */
 #pragma once
 
 #include "proto/types/address.h"
 
 enum {
-	ACCEPT_BURST = 8,          /* of one address at once: a redial that backs off makes five in 4 s */
-	ACCEPT_INTERVAL_MS = 1000, /* then one in this time: with the burst 18 in a handshake's 10 s, of 32 */
-	ACCEPT_SOURCES_MAX = 128,  /* addresses remembered */
-	ACCEPT_MOMENT_MS = 20,     /* in so long a moment */
-	ACCEPT_MOMENT_MAX = 16,    /* so many are taken, of whomever: 800 a second cost 1 % of a core */
+	ACCEPT_BURST = 8,          /* from one address at once; a peer that backs off dials 5 times in 4 s */
+	ACCEPT_INTERVAL_MS = 1000, /* after that one in this time: 18 during a handshake's 10 s */
+	ACCEPT_SOURCES_MAX = 128,  /* addresses that are tracked; the one that was quiet longest is dropped */
+
+	/* From all addresses: 800 a second, which cost 1 % of a CPU core. */
+	ACCEPT_WINDOW_MS = 20,
+	ACCEPT_WINDOW_MAX = 16,
 };
 
 struct accept_source {
 	struct address address;
-	int64_t empty_ms; /* when all of its burst has grown back; later: so much is used up */
+	int64_t refilled_ms; /* when its whole burst is available again (GCRA) */
 };
 
-/* Zero is a fresh one. */
+/* Zero is the initial state. */
 struct accept_limit {
 	struct accept_source sources[ACCEPT_SOURCES_MAX];
-	unsigned count;
-	int64_t moment_ms;
-	unsigned in_moment;
+	unsigned source_count;
+	int64_t window_start_ms;
+	unsigned window_count;
 };
 
-/* Whether another may be looked at in this moment. */
-bool accept_limit_moment(struct accept_limit *limit, int64_t now_ms);
+/* Counts one more accept() in the current window. Returns false, counting nothing, if the window is full. */
+bool accept_limit_admit_any(struct accept_limit *limit, int64_t now_ms);
 
-/* Whether one more of this address may be kept; it is counted then. */
-bool accept_limit_source(struct accept_limit *limit, int64_t now_ms, const struct address *address);
+/* Counts one more connection from `address`. Returns false, counting nothing, if that is over its rate. */
+bool accept_limit_admit_source(struct accept_limit *limit, int64_t now_ms, const struct address *address);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/net/transport.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -9,64 +8,84 @@
 #include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
 
-enum { CLOSE_MS = 1000, SPENT_MAX = CLOCKS_PER_SEC / 50 };
+enum {
+	LISTEN_BACKLOG = 64,
+	LINGER_MS = 1000, /* for the last bytes of a connection that we close */
+	READ_BUFFER_SIZE = 16 * 1024,
 
+	/* A connection whose input costs more than 2 % of a CPU core in one window is not read for the next.
+	 */
+	CPU_WINDOW_MS = 1000,
+	CPU_TICKS_PER_WINDOW = CLOCKS_PER_SEC / 50,
+};
+
+/* A connection, or the listener. */
 struct connection {
-	uv_tcp_t tcp;
-	uv_timer_t timer; /* of the dial, then of a look at it, then of closing */
-	int handles;      /* not yet closed */
 	struct transport *transport;
+	uint32_t id;
+	uv_tcp_t tcp;
+	uv_timer_t timer; /* one use at a time: dial timeout, pause, deferred error, linger */
+	unsigned open_handles;
 	uv_connect_t connect;
 	uv_shutdown_t shutdown;
-	uint32_t id;
-	bool open;         /* the other end is there */
-	bool closing;      /* the last bytes are on their way */
-	clock_t spent;     /* processor time for what came, */
-	uint64_t since_ms; /* within a second from then on */
-	/* Of one that listens. Its timer is that of a pause: too many came in a moment. */
-	struct address address;
-	uint16_t port;
+	bool is_established;
+	bool is_lingering; /* after transport_close(): no more callbacks */
+	enum disconnect deferred_cause;
+	clock_t cpu_ticks; /* spent on its input since cpu_window_start_ms */
+	uint64_t cpu_window_start_ms;
 };
 
 struct transport {
 	uv_loop_t *loop;
-	struct transport_calls calls;
-	void *context;
-	size_t queue_bytes, queued;
-	struct connection *connections[TRANSPORT_CONNECTIONS_MAX];
-	struct connection *listener; /* NULL: none */
-	struct accept_limit limit;
-	uint32_t next_incoming;
-	unsigned living; /* connections and listeners that libuv still holds */
-	bool destroyed;
-	char input[16 * 1024];
+	struct transport_callbacks callbacks;
+	size_t send_queue_bytes, queued_bytes;
+	struct connection *connections[TRANSPORT_CONNECTIONS_MAX]; /* NULL: a free slot */
+	struct connection *listener;                               /* NULL: none */
+	struct endpoint listen_endpoint;
+	struct accept_limit accept_limit;
+	uint32_t last_incoming_id;
+	unsigned references; /* the owner's, and one for each connection that libuv has not released */
+	char read_buffer[READ_BUFFER_SIZE];
 };
 
-struct send {
-	uv_write_t write;
+struct write_request {
+	uv_write_t write; /* first, so that libuv's pointer is one to the whole */
 	uint8_t *data;
 	size_t length;
 };
 
-/* --- life -------------------------------------------------------------------------------------------- */
-
-struct transport *transport_create(
-        uv_loop_t *loop, const struct transport_calls *calls, void *context, size_t queue_bytes)
-{
-	struct transport *transport = allocate(1, sizeof *transport);
-
-	transport->loop = loop;
-	transport->calls = *calls;
-	transport->context = context;
-	transport->queue_bytes = queue_bytes;
-	return transport;
-}
+/* --- connections --- */
 
 static void transport_release(struct transport *transport)
 {
-	transport->living--;
-	if (transport->destroyed && transport->living == 0)
+	if (--transport->references == 0)
 		free(transport);
+}
+
+static struct connection *connection_allocate(struct transport *transport)
+{
+	struct connection *connection = allocate(1, sizeof *connection);
+
+	connection->transport = transport;
+	connection->open_handles = 2;
+	uv_tcp_init(transport->loop, &connection->tcp);
+	uv_timer_init(transport->loop, &connection->timer);
+	connection->tcp.data = connection->timer.data = connection;
+	transport->references++;
+	return connection;
+}
+
+/* Returns a new connection in a free slot, or NULL if there is none. */
+static struct connection *connection_create(struct transport *transport, uint32_t id)
+{
+	for (unsigned i = 0; i < TRANSPORT_CONNECTIONS_MAX; i++) {
+		if (transport->connections[i] != NULL)
+			continue;
+		transport->connections[i] = connection_allocate(transport);
+		transport->connections[i]->id = id;
+		return transport->connections[i];
+	}
+	return NULL;
 }
 
 static struct connection *connection_find(const struct transport *transport, uint32_t id)
@@ -80,34 +99,60 @@ static struct connection *connection_find(const struct transport *transport, uin
 	return NULL;
 }
 
-static void connection_forget(struct connection *connection)
+static bool is_destroyed(const struct connection *connection)
 {
-	struct transport *transport = connection->transport;
-
-	for (unsigned i = 0; i < TRANSPORT_CONNECTIONS_MAX; i++) {
-		if (transport->connections[i] == connection)
-			transport->connections[i] = NULL;
-	}
+	return uv_is_closing((const uv_handle_t *)&connection->tcp);
 }
 
 static void on_handle_closed(uv_handle_t *handle)
 {
 	struct connection *connection = handle->data;
 
-	if (--connection->handles > 0)
+	if (--connection->open_handles > 0)
 		return;
 	transport_release(connection->transport);
 	free(connection);
 }
 
-/* Ends it in libuv; its number is free at once. */
-static void connection_end(struct connection *connection)
+/* Closes the socket without a callback. Slot and id are free at once, the memory when the loop has run. */
+static void connection_destroy(struct connection *connection)
 {
-	connection_forget(connection);
-	if (!uv_is_closing((uv_handle_t *)&connection->tcp))
-		uv_close((uv_handle_t *)&connection->tcp, on_handle_closed);
-	if (!uv_is_closing((uv_handle_t *)&connection->timer))
-		uv_close((uv_handle_t *)&connection->timer, on_handle_closed);
+	struct transport *transport = connection->transport;
+
+	if (is_destroyed(connection))
+		return;
+	for (unsigned i = 0; i < TRANSPORT_CONNECTIONS_MAX; i++) {
+		if (transport->connections[i] == connection)
+			transport->connections[i] = NULL;
+	}
+	uv_close((uv_handle_t *)&connection->tcp, on_handle_closed);
+	uv_close((uv_handle_t *)&connection->timer, on_handle_closed);
+}
+
+/* Destroys the connection and reports that. Only for callbacks of the loop. */
+static void connection_fail(struct connection *connection, enum disconnect cause)
+{
+	const struct transport_callbacks *callbacks = &connection->transport->callbacks;
+
+	if (is_destroyed(connection))
+		return;
+	connection_destroy(connection);
+	if (!connection->is_lingering)
+		callbacks->on_closed(callbacks->context, connection->id, cause);
+}
+
+static void on_deferred_failure(uv_timer_t *timer)
+{
+	struct connection *connection = timer->data;
+
+	connection_fail(connection, connection->deferred_cause);
+}
+
+/* Fails the connection after `delay_ms`, from the loop, so that no caller of ours is called back. */
+static void connection_fail_later(struct connection *connection, enum disconnect cause, uint64_t delay_ms)
+{
+	connection->deferred_cause = cause;
+	uv_timer_start(&connection->timer, on_deferred_failure, delay_ms, 0);
 }
 
 static enum disconnect cause_of(int uv_error)
@@ -131,366 +176,303 @@ static enum disconnect cause_of(int uv_error)
 	}
 }
 
-static void connection_lost(struct connection *connection, enum disconnect cause)
-{
-	struct transport *transport = connection->transport;
-	uint32_t id = connection->id;
-	bool tell = !connection->closing && !transport->destroyed;
+/* --- receiving --- */
 
-	if (uv_is_closing((uv_handle_t *)&connection->tcp))
-		return;
-	connection_end(connection);
-	if (tell)
-		transport->calls.closed(transport->context, id, cause);
-}
-
-static struct connection *connection_allocate(struct transport *transport)
-{
-	struct connection *connection = allocate(1, sizeof *connection);
-
-	connection->transport = transport;
-	connection->handles = 2;
-	uv_tcp_init(transport->loop, &connection->tcp);
-	uv_timer_init(transport->loop, &connection->timer);
-	connection->tcp.data = connection->timer.data = connection;
-	transport->living++;
-	return connection;
-}
-
-static struct connection *connection_create(struct transport *transport, uint32_t id)
-{
-	unsigned endpoint = 0;
-
-	while (endpoint < TRANSPORT_CONNECTIONS_MAX && transport->connections[endpoint] != NULL)
-		endpoint++;
-	if (endpoint == TRANSPORT_CONNECTIONS_MAX)
-		return NULL;
-	transport->connections[endpoint] = connection_allocate(transport);
-	transport->connections[endpoint]->id = id;
-	return transport->connections[endpoint];
-}
-
-/* --- bytes ------------------------------------------------------------------------------------------- */
-
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
+static void provide_buffer(uv_handle_t *handle, size_t suggested_size, uv_buf_t *buffer)
 {
 	struct connection *connection = handle->data;
 
-	(void)suggested;
-	*buffer = uv_buf_init(connection->transport->input, sizeof connection->transport->input);
+	(void)suggested_size;
+	*buffer = uv_buf_init(connection->transport->read_buffer, READ_BUFFER_SIZE);
 }
 
-static void on_watch(uv_timer_t *timer);
+static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer);
+
+static void on_read_pause_over(uv_timer_t *timer)
+{
+	struct connection *connection = timer->data;
+
+	uv_read_start((uv_stream_t *)&connection->tcp, provide_buffer, on_read);
+}
+
+/* Charges CPU time to the connection, and pauses it when it is over its budget. */
+static void charge_cpu(struct connection *connection, clock_t ticks)
+{
+	uint64_t now_ms = uv_now(connection->transport->loop);
+
+	if (now_ms >= connection->cpu_window_start_ms + CPU_WINDOW_MS) {
+		connection->cpu_window_start_ms = now_ms;
+		connection->cpu_ticks = 0;
+	}
+	connection->cpu_ticks += ticks;
+	if (connection->cpu_ticks <= CPU_TICKS_PER_WINDOW || is_destroyed(connection))
+		return;
+	uv_read_stop((uv_stream_t *)&connection->tcp);
+	/* A running timer is about to end the connection, and must not be replaced. */
+	if (!uv_is_active((uv_handle_t *)&connection->timer))
+		uv_timer_start(&connection->timer, on_read_pause_over, CPU_WINDOW_MS, 0);
+}
 
 static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 {
 	struct connection *connection = stream->data;
-	struct transport *transport = connection->transport;
-	clock_t began = clock();
+	const struct transport_callbacks *callbacks = &connection->transport->callbacks;
+	clock_t start = clock();
 
-	if (length < 0)
-		connection_lost(connection, cause_of((int)length));
-	else if (length > 0 && !connection->closing)
-		transport->calls.received(
-		        transport->context, connection->id, bytes_of(buffer->base, (size_t)length));
-	if (uv_now(transport->loop) >= connection->since_ms + CLOSE_MS) {
-		connection->since_ms = uv_now(transport->loop);
-		connection->spent = 0;
-	}
-	/* Who floods this node waits for a second, and costs a fiftieth of a core. */
-	connection->spent += clock() - began;
-	if (connection->spent <= SPENT_MAX || connection->closing || uv_is_closing((uv_handle_t *)stream))
-		return;
-	uv_read_stop(stream);
-	uv_timer_start(&connection->timer, on_watch, CLOSE_MS, 0);
-}
-
-static void on_sent(uv_write_t *write, int status)
-{
-	struct send *send = (struct send *)write;
-	struct connection *connection = write->handle->data;
-
-	connection->transport->queued -= send->length;
-	free(send->data);
-	free(send);
-	if (status < 0 && status != UV_ECANCELED)
-		connection_lost(connection, cause_of(status));
-}
-
-/* It has more than all others leave free. */
-static bool is_overfull(const struct connection *connection)
-{
-	size_t own = uv_stream_get_write_queue_size((const uv_stream_t *)&connection->tcp),
-	       all = connection->transport->queue_bytes;
-
-	return own > all / TRANSPORT_CONNECTIONS_MAX && own + connection->transport->queued > all;
-}
-
-/* A peer that doesn't read is closed from a timer, so that nobody is called back from within a call. */
-static void on_watch(uv_timer_t *timer)
-{
-	struct connection *connection = timer->data;
-
-	connection->spent = 0;
-	uv_read_start((uv_stream_t *)&connection->tcp, on_alloc, on_read);
-	if (is_overfull(connection))
-		connection_lost(connection, DISCONNECT_STALLED);
-}
-
-void transport_send(struct transport *transport, uint32_t id, uint8_t *data, size_t length)
-{
-	struct connection *connection = connection_find(transport, id);
-	struct send *send = allocate(1, sizeof *send);
-	uv_buf_t buffer = uv_buf_init((char *)data, (unsigned)length);
-	bool is_open = connection != NULL && connection->open;
-
-	send->data = data;
-	if (is_open && is_overfull(connection)) {
-		uv_timer_start(&connection->timer, on_watch, 0, 0);
-	} else if (is_open &&
-	           uv_write(&send->write, (uv_stream_t *)&connection->tcp, &buffer, 1, on_sent) == 0) {
-		send->length = length;
-		transport->queued += length;
+	if (length < 0) {
+		connection_fail(connection, cause_of((int)length));
 		return;
 	}
-	free(data);
-	free(send);
+	if (length > 0 && !connection->is_lingering)
+		callbacks->on_received(
+		        callbacks->context, connection->id, bytes_of(buffer->base, (size_t)length));
+	charge_cpu(connection, clock() - start);
 }
 
-static void on_lost(uv_timer_t *timer)
-{
-	connection_lost(timer->data, DISCONNECT_NO_LOCAL_ADDRESS);
-}
-
-static void stop_listening(struct transport *transport)
-{
-	if (transport->listener != NULL)
-		connection_end(transport->listener);
-	transport->listener = NULL;
-}
-
-void transport_lose(struct transport *transport)
-{
-	stop_listening(transport);
-	for (unsigned i = 0; i < TRANSPORT_CONNECTIONS_MAX; i++) {
-		if (transport->connections[i] != NULL)
-			uv_timer_start(&transport->connections[i]->timer, on_lost, 0, 0);
-	}
-}
-
-static void on_close_late(uv_timer_t *timer)
-{
-	connection_end(timer->data);
-}
-
-/* The other side is left the time to read what was sent: closing with its bytes unread would reset it. Its
- * end of the stream, or the timer, closes. */
-static void on_shutdown(uv_shutdown_t *shutdown, int status)
-{
-	if (status < 0 && !uv_is_closing((uv_handle_t *)shutdown->handle))
-		connection_end(shutdown->handle->data);
-}
-
-void transport_close(struct transport *transport, uint32_t id)
-{
-	struct connection *connection = connection_find(transport, id);
-
-	if (connection == NULL || connection->closing)
-		return;
-	connection->closing = true;
-	if (!connection->open || is_overfull(connection) ||
-	        uv_shutdown(&connection->shutdown, (uv_stream_t *)&connection->tcp, on_shutdown) != 0) {
-		connection_end(connection);
-		return;
-	}
-	uv_timer_start(&connection->timer, on_close_late, CLOSE_MS, 0);
-}
-
-static bool get_peer(const struct connection *connection, struct address *address, uint16_t *port)
+static bool get_remote(const struct connection *connection, struct endpoint *remote)
 {
 	struct sockaddr_storage storage;
 	int length = sizeof storage;
 
 	return uv_tcp_getpeername(&connection->tcp, (struct sockaddr *)&storage, &length) == 0 &&
-	       sockaddr_address(&storage, address, port) == RESULT_OK;
+	       sockaddr_address(&storage, &remote->address, &remote->port) == RESULT_OK;
 }
 
-static void connection_opened(struct connection *connection)
+static void connection_establish(struct connection *connection, const struct endpoint *remote)
 {
-	struct transport *transport = connection->transport;
-	struct address address;
-	uint16_t port;
+	const struct transport_callbacks *callbacks = &connection->transport->callbacks;
 
-	if (!get_peer(connection, &address, &port)) {
-		connection_lost(connection, DISCONNECT_CLOSED);
-		return;
-	}
-	connection->open = true;
+	connection->is_established = true;
 	uv_tcp_nodelay(&connection->tcp, 1);
-	uv_read_start((uv_stream_t *)&connection->tcp, on_alloc, on_read);
-	transport->calls.opened(transport->context, connection->id, &address, port);
+	uv_read_start((uv_stream_t *)&connection->tcp, provide_buffer, on_read);
+	callbacks->on_opened(callbacks->context, connection->id, remote);
 }
 
-/* --- dialling ---------------------------------------------------------------------------------------- */
+/* --- sending and closing --- */
+
+/* Returns true if the connection has more unsent bytes than its equal share, and than all leave free. */
+static bool is_stalled(const struct connection *connection)
+{
+	const struct transport *transport = connection->transport;
+	size_t unsent = uv_stream_get_write_queue_size((const uv_stream_t *)&connection->tcp);
+
+	return unsent > transport->send_queue_bytes / TRANSPORT_CONNECTIONS_MAX &&
+	       unsent + transport->queued_bytes > transport->send_queue_bytes;
+}
+
+static void on_written(uv_write_t *write, int status)
+{
+	struct write_request *request = (struct write_request *)write;
+	struct connection *connection = write->handle->data;
+
+	connection->transport->queued_bytes -= request->length;
+	free(request->data);
+	free(request);
+	if (status < 0)
+		connection_fail(connection, cause_of(status));
+}
+
+/* Returns true if libuv has taken `data`. Otherwise the stream has a gap now, so the connection fails. */
+static bool start_write(struct connection *connection, uint8_t *data, size_t length)
+{
+	uv_buf_t buffer = uv_buf_init((char *)data, (unsigned)length);
+	struct write_request *request;
+	int status;
+
+	if (is_stalled(connection)) {
+		connection->is_established = false;
+		connection_fail_later(connection, DISCONNECT_STALLED, 0);
+		return false;
+	}
+	request = allocate(1, sizeof *request);
+	request->data = data;
+	request->length = length;
+	status = uv_write(&request->write, (uv_stream_t *)&connection->tcp, &buffer, 1, on_written);
+	if (status != 0) {
+		free(request);
+		connection->is_established = false;
+		connection_fail_later(connection, cause_of(status), 0);
+		return false;
+	}
+	connection->transport->queued_bytes += length;
+	return true;
+}
+
+void transport_send(struct transport *transport, uint32_t id, uint8_t *data, size_t length)
+{
+	struct connection *connection = connection_find(transport, id);
+	bool is_open = connection != NULL && connection->is_established && !connection->is_lingering;
+
+	if (!is_open || !start_write(connection, data, length))
+		free(data);
+}
+
+static void on_shutdown(uv_shutdown_t *shutdown, int status)
+{
+	if (status < 0)
+		connection_destroy(shutdown->handle->data);
+}
+
+/* Closing with input unread would reset the connection, and the peer could lose our last message. So we only
+ * shut down our side, and wait for the peer's end of stream or for the timer. */
+void transport_close(struct transport *transport, uint32_t id)
+{
+	struct connection *connection = connection_find(transport, id);
+
+	if (connection == NULL || connection->is_lingering)
+		return;
+	connection->is_lingering = true;
+	if (connection->is_established && !is_stalled(connection) &&
+	        uv_shutdown(&connection->shutdown, (uv_stream_t *)&connection->tcp, on_shutdown) == 0)
+		connection_fail_later(connection, DISCONNECT_TIMEOUT, LINGER_MS);
+	else
+		connection_destroy(connection);
+}
+
+/* --- dialling --- */
 
 static void on_connected(uv_connect_t *connect, int status)
 {
 	struct connection *connection = connect->handle->data;
+	struct endpoint remote;
 
-	if (status == UV_ECANCELED || uv_is_closing((uv_handle_t *)connect->handle))
+	if (is_destroyed(connection))
 		return;
 	uv_timer_stop(&connection->timer);
 	if (status != 0)
-		connection_lost(connection, cause_of(status));
+		connection_fail(connection, cause_of(status));
+	else if (!get_remote(connection, &remote))
+		connection_fail(connection, DISCONNECT_CLOSED);
 	else
-		connection_opened(connection);
+		connection_establish(connection, &remote);
 }
 
-static void on_dial_late(uv_timer_t *timer)
-{
-	connection_lost(timer->data, DISCONNECT_TIMEOUT);
-}
-
-void transport_dial(struct transport *transport, uint32_t id, const struct address *from,
-        const struct address *to, uint16_t port)
+void transport_dial(
+        struct transport *transport, uint32_t id, const struct address *from, const struct endpoint *to)
 {
 	struct connection *connection = connection_create(transport, id);
 	struct sockaddr_storage source, target;
 	int status;
 
 	if (connection == NULL)
-		return; /* its session times out in the core */
+		return; /* the session times out in the core */
 	sockaddr_of(from, 0, &source);
-	sockaddr_of(to, port, &target);
+	sockaddr_of(&to->address, to->port, &target);
 	status = uv_tcp_bind(&connection->tcp, (struct sockaddr *)&source, 0);
 	if (status == 0)
 		status = uv_tcp_connect(
 		        &connection->connect, &connection->tcp, (struct sockaddr *)&target, on_connected);
 	if (status == 0)
-		uv_timer_start(&connection->timer, on_dial_late, TRANSPORT_DIAL_MS, 0);
+		connection_fail_later(connection, DISCONNECT_TIMEOUT, TRANSPORT_DIAL_TIMEOUT_MS);
 	else
-		uv_timer_start(&connection->timer, on_lost, 0, 0); /* told from the loop all the same */
+		connection_fail_later(connection, cause_of(status), 0);
 }
 
-/* --- listening --------------------------------------------------------------------------------------- */
+/* --- listening --- */
 
-static void on_dropped(uv_handle_t *handle)
-{
-	free(handle);
-}
-
-/* Full: the connection is taken and dropped, else it would wait in the backlog. It has to be taken by libuv,
- * which otherwise never looks at this listener again. */
-static void drop_incoming(struct connection *listener)
-{
-	uv_tcp_t *tcp = allocate(1, sizeof *tcp);
-
-	uv_tcp_init(listener->transport->loop, tcp);
-	uv_accept((uv_stream_t *)&listener->tcp, (uv_stream_t *)tcp);
-	uv_close((uv_handle_t *)tcp, on_dropped);
-}
-
-static bool is_too_eager(struct connection *connection)
-{
-	struct transport *transport = connection->transport;
-	struct address address;
-	uint16_t port;
-
-	return !get_peer(connection, &address, &port) ||
-	       !accept_limit_source(&transport->limit, (int64_t)uv_now(transport->loop), &address);
-}
-
-static void on_pause_over(uv_timer_t *timer);
-
-static void listener_pause(struct connection *listener)
-{
-	uv_timer_start(&listener->timer, on_pause_over, ACCEPT_MOMENT_MS, 0);
-}
-
-/* Takes the one that waits. */
-static void take_incoming(struct connection *listener)
+/* Accepts the pending connection. If all slots are in use, or its source is over its rate, closes it. */
+static void accept_pending(struct connection *listener)
 {
 	struct transport *transport = listener->transport;
-	struct connection *connection;
+	uint32_t id = ++transport->last_incoming_id | TRANSPORT_INCOMING;
+	struct connection *connection = connection_create(transport, id);
+	bool has_slot = connection != NULL;
+	struct endpoint remote;
 
-	transport->next_incoming++;
-	connection = connection_create(transport, transport->next_incoming | TRANSPORT_INCOMING);
-	if (connection == NULL) {
-		drop_incoming(listener);
-	} else if (uv_accept((uv_stream_t *)&listener->tcp, (uv_stream_t *)&connection->tcp) != 0 ||
-	           is_too_eager(connection)) {
-		connection_end(connection);
-	} else {
-		connection_opened(connection);
-	}
+	if (!has_slot) /* accept it all the same: until then libuv does not watch the listener */
+		connection = connection_allocate(transport);
+	if (uv_accept((uv_stream_t *)&listener->tcp, (uv_stream_t *)&connection->tcp) == 0 && has_slot &&
+	        get_remote(connection, &remote) &&
+	        accept_limit_admit_source(
+	                &transport->accept_limit, (int64_t)uv_now(transport->loop), &remote.address))
+		connection_establish(connection, &remote);
+	else
+		connection_destroy(connection);
 }
 
-/* libuv goes on accepting within one turn as long as somebody connects: one that isn't taken makes it stop,
- * and taking it makes it go on. */
-static void on_incoming(uv_stream_t *server, int status)
+static void on_accept_pause_over(uv_timer_t *timer);
+
+/* libuv goes on accepting in one iteration for as long as connections come. Leaving one pending stops that.
+ */
+static void on_incoming(uv_stream_t *stream, int status)
 {
-	struct connection *listener = server->data;
+	struct connection *listener = stream->data;
 	struct transport *transport = listener->transport;
 
 	if (status < 0)
 		return;
-	if (accept_limit_moment(&transport->limit, (int64_t)uv_now(transport->loop)))
-		take_incoming(listener);
+	if (accept_limit_admit_any(&transport->accept_limit, (int64_t)uv_now(transport->loop)))
+		accept_pending(listener);
 	else
-		listener_pause(listener);
+		uv_timer_start(&listener->timer, on_accept_pause_over, ACCEPT_WINDOW_MS, 0);
 }
 
-static void on_pause_over(uv_timer_t *timer)
+static void on_accept_pause_over(uv_timer_t *timer)
 {
 	struct connection *listener = timer->data;
 
 	on_incoming((uv_stream_t *)&listener->tcp, 0);
 }
 
-static int listener_start(struct connection *listener)
+static void stop_listening(struct transport *transport)
 {
+	if (transport->listener != NULL)
+		connection_destroy(transport->listener);
+	transport->listener = NULL;
+}
+
+int transport_listen(struct transport *transport, const struct endpoint *local)
+{
+	const struct endpoint *current = &transport->listen_endpoint;
 	struct sockaddr_storage storage;
 	int status;
 
-	sockaddr_of(&listener->address, listener->port, &storage);
-	status = uv_tcp_bind(&listener->tcp, (struct sockaddr *)&storage, 0);
+	if (transport->listener != NULL && current->port == local->port &&
+	        address_compare(&current->address, &local->address) == 0)
+		return 0;
+	stop_listening(transport);
+	transport->listener = connection_allocate(transport);
+	transport->listen_endpoint = *local;
+	sockaddr_of(&local->address, local->port, &storage);
+	status = uv_tcp_bind(&transport->listener->tcp, (struct sockaddr *)&storage, 0);
 	if (status == 0)
-		status = uv_listen((uv_stream_t *)&listener->tcp, TRANSPORT_BACKLOG, on_incoming);
-	return status;
+		status = uv_listen((uv_stream_t *)&transport->listener->tcp, LISTEN_BACKLOG, on_incoming);
+	if (status != 0)
+		stop_listening(transport);
+	return -status; /* libuv's errors are negated errnos */
 }
 
-enum result transport_listen(
-        struct transport *transport, const struct address *address, uint16_t port, const char **text)
-{
-	struct connection *listener = transport->listener;
-	int status;
+/* --- the whole transport --- */
 
-	if (listener != NULL && listener->port == port && address_compare(&listener->address, address) == 0)
-		return RESULT_OK;
+struct transport *transport_create(
+        uv_loop_t *loop, const struct transport_callbacks *callbacks, size_t send_queue_bytes)
+{
+	struct transport *transport = allocate(1, sizeof *transport);
+
+	transport->loop = loop;
+	transport->callbacks = *callbacks;
+	transport->send_queue_bytes = send_queue_bytes;
+	transport->references = 1;
+	return transport;
+}
+
+void transport_drop_all(struct transport *transport)
+{
 	stop_listening(transport);
-	listener = connection_allocate(transport);
-	listener->address = *address;
-	listener->port = port;
-	status = listener_start(listener);
-	if (status != 0) {
-		*text = sockaddr_error(-status);
-		connection_end(listener);
-		return RESULT_IO;
+	for (unsigned i = 0; i < TRANSPORT_CONNECTIONS_MAX; i++) {
+		if (transport->connections[i] != NULL)
+			connection_fail_later(transport->connections[i], DISCONNECT_NO_LOCAL_ADDRESS, 0);
 	}
-	transport->listener = listener;
-	return RESULT_OK;
 }
 
 void transport_destroy(struct transport *transport)
 {
 	if (transport == NULL)
 		return;
-	transport->destroyed = true;
-	transport->living++;
 	stop_listening(transport);
 	for (unsigned i = 0; i < TRANSPORT_CONNECTIONS_MAX; i++) {
 		if (transport->connections[i] != NULL)
-			connection_end(transport->connections[i]);
+			connection_destroy(transport->connections[i]);
 	}
 	transport_release(transport);
 }

@@ -1,57 +1,60 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Transport: the TCP connections between nodes over libuv. It knows numbers of connections and bytes,
- * nothing of what they mean. Connections that were accepted have TRANSPORT_INCOMING set in their number.
+ * The TCP connections of sessions (SPEC 5.1), on libuv. The transport knows session
+ * ids and bytes, and nothing of what they mean.
+ *
+ * It bounds what a peer can cost before the core sees it: connections
+ * (accept_limit.h), CPU time for each connection, and unsent bytes.
  */
 #pragma once
 
 #include <uv.h>
 
 #include "proto/peer/disconnect.h"
-#include "proto/types/address.h"
-#include "proto/util/bytes.h"
+#include "proto/wire/card.h"
 
+/* Set in the ids of accepted connections. The core chooses those of dialled ones, without this bit. */
 #define TRANSPORT_INCOMING 0x80000000u
 
 enum {
-	TRANSPORT_BACKLOG = 64,
-	TRANSPORT_CONNECTIONS_MAX =
-	        512,              /* open ones, whatever their state; more are closed unread, and so are
-	                             those of one address that come too fast: agent/net/accept_limit.h */
-	TRANSPORT_DIAL_MS = 3500, /* a connect that hangs, as before tinc's host-down */
+	TRANSPORT_CONNECTIONS_MAX = 512,  /* in any state; further ones are closed unread */
+	TRANSPORT_DIAL_TIMEOUT_MS = 3500, /* lets TCP repeat the SYN twice */
 };
 
 /* Called from the loop, never from within a transport_*() call. */
-struct transport_calls {
-	void (*opened)(void *context, uint32_t id, const struct address *address, uint16_t port);
-	void (*received)(void *context, uint32_t id, struct bytes bytes);
-	/* The number is free from now on. Not called after transport_close(). */
-	void (*closed)(void *context, uint32_t id, enum disconnect cause);
+struct transport_callbacks {
+	void (*on_opened)(void *context, uint32_t id, const struct endpoint *remote);
+	void (*on_received)(
+	        void *context, uint32_t id, struct bytes data); /* `data` is valid during the call */
+	void (*on_closed)(
+	        void *context, uint32_t id, enum disconnect cause); /* not after transport_close() */
+	void *context;
 };
 
 struct transport;
 
-/* queue_bytes: of unsent bytes. A connection that has more than all others leave free is closed. NULL without
- * memory. */
+/*
+ * Returns a transport without connections, never NULL. `send_queue_bytes` is the space for unsent bytes of
+ * all connections. One that holds more than the others leave free is closed.
+ */
 struct transport *transport_create(
-        uv_loop_t *loop, const struct transport_calls *calls, void *context, size_t queue_bytes);
+        uv_loop_t *loop, const struct transport_callbacks *callbacks, size_t send_queue_bytes);
 
-/* Closes everything; the memory is freed as the loop runs on. */
+/* Closes everything, without callbacks; NULL is allowed. The memory is freed as the loop runs. */
 void transport_destroy(struct transport *transport);
 
-/* Listens there, and nowhere else any more. RESULT_IO: *text says why, static storage. */
-enum result transport_listen(
-        struct transport *transport, const struct address *address, uint16_t port, const char **text);
+/* Listens at `local`, and nowhere else. Does nothing if it does so already. Returns 0 or an errno. */
+int transport_listen(struct transport *transport, const struct endpoint *local);
 
-/* Connects from `from` to `to`; ends in opened or closed. */
-void transport_dial(struct transport *transport, uint32_t id, const struct address *from,
-        const struct address *to, uint16_t port);
+/* Connects from our address `from`. Ends in on_opened or on_closed, unless all connections are in use. */
+void transport_dial(
+        struct transport *transport, uint32_t id, const struct address *from, const struct endpoint *to);
 
-/* This machine has lost its address: it doesn't listen any more, and all connections end, which is told. */
-void transport_lose(struct transport *transport);
+/* Stops listening and ends all connections, with on_closed, because our address is gone. */
+void transport_drop_all(struct transport *transport);
 
-/* Takes data, which was malloc'd. */
+/* Queues `data` and takes it; it is freed with free(). Data for an id that is not open is dropped. */
 void transport_send(struct transport *transport, uint32_t id, uint8_t *data, size_t length);
 
-/* Closes after what was sent, within a second. */
+/* Closes a connection once its queued data is sent, and within a second in any case. */
 void transport_close(struct transport *transport, uint32_t id);

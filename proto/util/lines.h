@@ -7,10 +7,10 @@
 
 #include "proto/util/bytes.h"
 #include "proto/util/error.h"
+#include "proto/util/reason.h"
 
 enum {
 	LINE_FIELDS_MAX = 12,
-	REASON_SIZE = 200, /* somebody else's words, cut and made printable: one line */
 };
 
 struct lines {

@@ -78,7 +78,7 @@ class Chaos:
 
     def state_loss(self, name):
         self._kill(name, MESHD)
-        self.community[name].sh(f"rm -rf /var/lib/meshd/{NET}/kept* /var/lib/meshd/{NET}/state*")
+        self.community[name].sh(f"rm -rf /var/lib/meshd/{NET}/state*")
         return f"systemctl start {MESHD}"
 
     def operator_mistake(self, name):

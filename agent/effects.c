@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/effects.h"
+
+#include "agent/jobs/codec.h"
+#include "agent/jobs/pool.h"
+#include "agent/net/transport.h"
+#include "agent/net/xfr_server.h"
+#include "store/state_db.h"
+
+enum { SEND_QUEUE_BYTES = 64 * 1024 * 1024 }; /* of all sessions together */
+
+/* --- jobs --- */
+
+/* Logs when the jobs of a type begin to fail and when they work again, not each repetition. */
+static void log_job_result(struct effects *effects, const struct job_result *result)
+{
+	bool is_failing = result->error != JOB_OK || result->rejected > 0;
+	struct event event = {.job = codec_job_name(result->type), .reason = result->reason};
+
+	if (is_failing == effects->is_failing[result->type])
+		return;
+	effects->is_failing[result->type] = is_failing;
+	if (!is_failing)
+		event.code = EVENT_JOB_RECOVERED;
+	else if (result->error == JOB_ERROR_TIMEOUT)
+		event.code = EVENT_JOB_TIMED_OUT;
+	else if (result->error == JOB_ERROR_MALFORMED || result->error == JOB_OK)
+		event.code = EVENT_JOB_MALFORMED;
+	else
+		event.code = EVENT_JOB_FAILED;
+	agent_log(effects->agent, &event);
+}
+
+static void on_job_done(void *context, const struct job_result *result)
+{
+	struct effects *effects = context;
+
+	log_job_result(effects, result);
+	core_job_done(effects->agent->core, agent_now(), result);
+}
+
+/* --- zones --- */
+
+static void on_zone_published(void *context, uint64_t id)
+{
+	struct agent *agent = context;
+
+	core_zone_done(agent->core, agent_now(), id, true, bytes_of(NULL, 0));
+}
+
+static void on_bad_record(void *context, const char *zone, const char *record)
+{
+	agent_log(context, &(struct event){.code = EVENT_RECORD_SKIPPED, .domain = zone, .reason = record});
+}
+
+/* The XFR server starts with the first zone, so that only a publisher needs its port. */
+static void publish_zone(struct agent *agent, const struct effect *effect)
+{
+	const struct xfr_callbacks callbacks = {on_zone_published, on_bad_record, agent};
+	char error[REASON_SIZE] = "";
+
+	if (agent->xfr_server == NULL)
+		agent->xfr_server = xfr_server_create(
+		        &agent->loop, agent->jobs, &agent->config.settings, &callbacks, error);
+	if (agent->xfr_server != NULL)
+		xfr_server_set_zone(agent->xfr_server, effect);
+	else
+		core_zone_done(agent->core, agent_now(), effect->id, false, text_bytes(error));
+}
+
+/* --- effects and time --- */
+
+static void carry_out(struct effects *effects, struct effect *effect)
+{
+	struct agent *agent = effects->agent;
+
+	switch (effect->type) {
+	case EFFECT_SEND:
+		transport_send(agent->transport, effect->session, effect->data, effect->length);
+		effect->data = NULL;
+		break;
+	case EFFECT_DIAL:
+		transport_dial(agent->transport, effect->session, &agent->config.settings.vpn.address,
+		        &effect->endpoint);
+		break;
+	case EFFECT_CLOSE:
+		transport_close(agent->transport, effect->session);
+		break;
+	case EFFECT_PERSIST:
+		state_db_put(agent->state_db, effect->name, bytes_of(effect->data, effect->length));
+		break;
+	case EFFECT_ZONE:
+		publish_zone(agent, effect);
+		break;
+	case EFFECT_JOB:
+		job_pool_start(agent->jobs, effect->request, effect->id, on_job_done, effects);
+		break;
+	case EFFECT_LOG:
+		log_write(&agent->log, (const struct event_record *)(const void *)effect->data);
+		break;
+	}
+}
+
+static void carry_out_queued(struct effects *effects)
+{
+	struct effect effect;
+
+	while (core_effect_next(effects->agent->core, &effect)) {
+		carry_out(effects, &effect);
+		effect_fini(&effect);
+	}
+}
+
+static void on_deadline(uv_timer_t *timer)
+{
+	const struct effects *effects = timer->data;
+
+	core_tick(effects->agent->core, agent_now());
+}
+
+static void on_before_sleep(uv_prepare_t *prepare)
+{
+	struct effects *effects = prepare->data;
+	int64_t deadline_ms;
+
+	carry_out_queued(effects);
+	deadline_ms = core_deadline(effects->agent->core);
+	if (deadline_ms == NEVER_MS) {
+		uv_timer_stop(&effects->deadline_timer);
+		return;
+	}
+	uv_update_time(prepare->loop); /* timers count from the loop's cached time */
+	uv_timer_start(&effects->deadline_timer, on_deadline,
+	        (uint64_t)max_ms(deadline_ms - agent_now().mono_ms, 0), 0);
+}
+
+/* --- sessions --- */
+
+static void on_opened(void *context, uint32_t session, const struct endpoint *remote)
+{
+	const struct effects *effects = context;
+
+	core_opened(effects->agent->core, agent_now(), session, remote);
+}
+
+static void on_received(void *context, uint32_t session, struct bytes data)
+{
+	struct effects *effects = context;
+
+	core_recv(effects->agent->core, agent_now(), session, data);
+	/* Before more is read: only the transport's send queue bounds how much a peer can ask for. */
+	carry_out_queued(effects);
+}
+
+static void on_closed(void *context, uint32_t session, enum disconnect cause)
+{
+	const struct effects *effects = context;
+
+	core_closed(effects->agent->core, agent_now(), session, cause);
+}
+
+/* --- start and stop --- */
+
+void effects_start(struct effects *effects, struct agent *agent)
+{
+	const struct transport_callbacks callbacks = {on_opened, on_received, on_closed, effects};
+
+	*effects = (struct effects){.agent = agent};
+	agent->jobs = job_pool_create(&agent->loop, &agent->paths);
+	agent->transport = transport_create(&agent->loop, &callbacks, SEND_QUEUE_BYTES);
+	uv_timer_init(&agent->loop, &effects->deadline_timer);
+	uv_prepare_init(&agent->loop, &effects->before_sleep);
+	effects->deadline_timer.data = effects->before_sleep.data = effects;
+	uv_prepare_start(&effects->before_sleep, on_before_sleep);
+}
+
+void effects_stop(struct effects *effects)
+{
+	struct agent *agent = effects->agent;
+	struct effect effect;
+
+	/* Only what leaves a record. Nobody would wait for the result of anything else. */
+	while (core_effect_next(agent->core, &effect)) {
+		if (effect.type == EFFECT_PERSIST || effect.type == EFFECT_LOG)
+			carry_out(effects, &effect);
+		effect_fini(&effect);
+	}
+	uv_close((uv_handle_t *)&effects->before_sleep, NULL);
+	uv_close((uv_handle_t *)&effects->deadline_timer, NULL);
+	xfr_server_destroy(agent->xfr_server);
+	transport_destroy(agent->transport);
+	job_pool_destroy(agent->jobs);
+	agent->xfr_server = NULL;
+	agent->transport = NULL;
+	agent->jobs = NULL;
+}

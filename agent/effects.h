@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Connects the core to the world: carries out its effects (proto/effect.h), and
+ * feeds back the bytes of sessions, the results of jobs, and time.
+ *
+ * Before the loop sleeps, all queued effects are carried out and a timer is set to
+ * the core's deadline. So any callback may call the core, and need do nothing else.
+ */
+#pragma once
+
+#include "agent/agent.h"
+
+/* The fields are private. */
+struct effects {
+	struct agent *agent;
+	uv_prepare_t before_sleep;
+	uv_timer_t deadline_timer;
+	bool is_failing[JOBS]; /* the last job of this type failed, and that is in the log */
+};
+
+/* Creates the agent's transport and job pool, and begins to serve its core. */
+void effects_start(struct effects *effects, struct agent *agent);
+
+/* Saves and logs what is still queued; destroys transport, job pool and XFR server. The loop must run again
+ * before `effects` is freed. */
+void effects_stop(struct effects *effects);

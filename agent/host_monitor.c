@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/host_monitor.h"
+
+#include <stdio.h>
+
+#include "agent/net/sockaddr.h"
+#include "agent/net/transport.h"
+#include "agent/net/xfr_server.h"
+#include "store/state_db.h"
+
+/* Reloads changed files once they have been stable for one interval: an editor may still be writing. */
+static void poll_config(struct host_monitor *monitor, struct agent *agent)
+{
+	uint64_t stamp = config_stamp(&agent->paths);
+
+	if (stamp != agent->config_stamp && stamp == monitor->polled_config_stamp)
+		agent_reload(agent);
+	monitor->polled_config_stamp = stamp;
+}
+
+static void poll_vpn_address(struct agent *agent)
+{
+	const struct address *address = &agent->config.settings.vpn.address;
+	bool is_missing = !sockaddr_is_local(address);
+
+	if (is_missing != agent->host.lacks_vpn_address)
+		agent_log(agent,
+		        &(struct event){.code = is_missing ? EVENT_VPN_ADDRESS_LOST : EVENT_VPN_ADDRESS_BACK,
+		                .address = address});
+	agent->host.lacks_vpn_address = is_missing;
+	if (is_missing)
+		transport_drop_all(agent->transport);
+}
+
+static void poll_listener(struct host_monitor *monitor, struct agent *agent)
+{
+	static const struct address any_address;
+	const struct endpoint *vpn = &agent->config.settings.vpn;
+	int error = agent->host.lacks_vpn_address ? 0 : transport_listen(agent->transport, vpn);
+	const char *reason = error != 0 ? sockaddr_error(error) : "";
+	bool is_listening = !agent->host.lacks_vpn_address && error == 0;
+
+	if (error != 0 && agent->host.listen_error[0] == '\0')
+		agent_log(agent,
+		        &(struct event){
+		                .code = EVENT_LISTEN_FAILED, .address = &vpn->address, .reason = reason});
+	snprintf(agent->host.listen_error, sizeof agent->host.listen_error, "%s", reason);
+	/* When the VPN is back, all peers and homes are tried at once. */
+	if (is_listening != monitor->is_listening)
+		core_route_hint(agent->core, agent_now(), &any_address);
+	monitor->is_listening = is_listening;
+}
+
+/*
+ * The route to one of our own addresses has that address as its source. If it has another public one, that is
+ * our address now. Behind NAT the source is private, and we learn nothing.
+ */
+static void poll_public_address(struct agent *agent)
+{
+	const struct settings *settings = &agent->config.settings;
+	struct address found = {.length = 0};
+
+	if (settings->public4.length > 0)
+		found = sockaddr_source(&settings->public4);
+	if (address_compare(&found, &settings->public4) == 0 || !settings_is_public(settings, &found))
+		found = (struct address){.length = 0};
+	if (found.length > 0 && address_compare(&found, &agent->host.new_public_address) != 0)
+		agent_log(agent, &(struct event){.code = EVENT_PUBLIC_ADDRESS_CHANGED, .address = &found});
+	agent->host.new_public_address = found;
+}
+
+static void poll_name_server(struct agent *agent)
+{
+	const char *zone = xfr_server_pending_zone(agent->xfr_server);
+
+	snprintf(agent->host.pending_zone, sizeof agent->host.pending_zone, "%s", zone != NULL ? zone : "");
+}
+
+static void flush_state_db(struct host_monitor *monitor, struct agent *agent)
+{
+	bool fails = !state_db_flush(agent->state_db);
+
+	if (fails != monitor->state_db_fails)
+		agent_log(agent,
+		        &(struct event){.code = fails ? EVENT_STATE_DB_FAILED : EVENT_STATE_DB_RECOVERED});
+	monitor->state_db_fails = fails;
+}
+
+void host_monitor_poll(struct host_monitor *monitor, struct agent *agent)
+{
+	poll_config(monitor, agent);
+	poll_vpn_address(agent);
+	poll_listener(monitor, agent);
+	poll_public_address(agent);
+	poll_name_server(agent);
+	core_set_host_status(agent->core, &agent->host);
+	flush_state_db(monitor, agent);
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Watches what can change on this machine without notice, and reports it to the
+ * core (proto/health/host_status.h): the configuration files, the VPN address, the
+ * public address, and whether the name server takes our zone. It also listens for
+ * sessions whenever the VPN address is there, and flushes the state DB.
+ */
+#pragma once
+
+#include "agent/agent.h"
+
+enum { HOST_POLL_MS = 3000 };
+
+/* Zero is the initial state. The fields are private. */
+struct host_monitor {
+	uint64_t polled_config_stamp; /* of the files at the previous poll */
+	bool is_listening;
+	bool state_db_fails;
+};
+
+/* Checks everything once, and logs what has changed. Call it every HOST_POLL_MS once a config is in force. */
+void host_monitor_poll(struct host_monitor *monitor, struct agent *agent);

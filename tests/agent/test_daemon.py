@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One meshd without peers: what it logs of its own machine, and how it starts and stops."""
+
+import os
+import signal
+import subprocess
+
+import pytest
+
+from tests.support import sandbox
+
+pytestmark = [pytest.mark.sandbox(seconds=25), pytest.mark.ordered]
+
+VPN_ADDRESS = "10.66.0.1"
+ETC, VAR = f"{sandbox.SCRATCH}/etc/meshd/test", f"{sandbox.SCRATCH}/var/lib/meshd/test"
+LOG = f"{sandbox.SCRATCH}/meshd.log"
+SETTINGS = f"name ana\nvpn_address {VPN_ADDRESS}\nmta other\n"
+SETTINGS += "pool mx.test.example\nresolvers 127.0.0.1\n"  # where nothing listens
+
+
+def command(build):
+    return [build.meshd, "--prefix", sandbox.SCRATCH, "--net", "test"]
+
+
+@pytest.fixture(scope="module")
+def meshd(build):
+    """Starts meshd without its VPN address, and without the directory for its state."""
+    files = {"meshd.conf": SETTINGS, "friends": "", "domains": "", "denied": "", "key": "01" * 32 + "\n"}
+    for name, text in files.items():
+        sandbox.write(f"{ETC}/{name}", text)
+    os.makedirs(f"{sandbox.SCRATCH}/run/meshd")
+    sandbox.show_logs_on_failure(LOG)
+    with open(LOG, "w", encoding="utf-8") as log:
+        return subprocess.Popen(command(build), stderr=log, env={**os.environ, "MESHD_SHARE": build.share})
+
+
+def wait_for_log(text):
+    sandbox.wait_until(f"the log has {text!r}", lambda: text in sandbox.read(LOG), seconds=30)
+
+
+def test_the_start_is_logged(meshd):
+    wait_for_log("notice: started")
+
+
+def test_the_vpn_address_is_logged_when_it_is_missing_and_when_it_is_back(meshd):
+    wait_for_log(f"warning: VPN address missing address={VPN_ADDRESS}")
+    sandbox.add_addresses(VPN_ADDRESS)
+    wait_for_log(f"notice: VPN address back address={VPN_ADDRESS}")
+    assert f"{VPN_ADDRESS}:10655" in sandbox.run("ss", "-lnt").stdout
+
+
+def test_a_state_db_that_cannot_be_written_is_logged_once(meshd):
+    wait_for_log("error: state DB not written")
+    os.makedirs(VAR)
+    wait_for_log("notice: state DB written again")
+    assert sandbox.read(LOG).count("state DB not written") == 1
+
+
+def test_a_job_that_keeps_failing_is_logged_once(meshd):
+    wait_for_log('warning: job failed job=delegation reason="no resolver that meshd.conf names answers"')
+    assert sandbox.read(LOG).count("job=delegation") == 1
+
+
+def test_a_bad_edit_is_logged_with_its_line_and_survived(meshd):
+    sandbox.write(f"{ETC}/meshd.conf", "nonsense 1\n" + SETTINGS)
+    wait_for_log(f'error: configuration rejected cause=unknown_setting reason="{ETC}/meshd.conf, line 1:')
+    sandbox.write(f"{ETC}/meshd.conf", SETTINGS)
+    wait_for_log("info: configuration reloaded")
+
+
+def test_a_second_daemon_does_not_start(meshd, build):
+    second = sandbox.run(*command(build), check=False)
+    assert second.returncode == 1 and "control.sock" in second.stdout
+
+
+def test_sighup_without_a_change_is_no_event_and_sigterm_stops(meshd):
+    meshd.send_signal(signal.SIGHUP)
+    meshd.send_signal(signal.SIGTERM)
+    assert meshd.wait(timeout=30) == 0
+    assert "notice: stopped" in sandbox.read(LOG)
+    assert sandbox.read(LOG).count("configuration reloaded") == 1
+
+
+def test_without_any_valid_configuration_it_exits_for_good(meshd, build):
+    sandbox.write(f"{ETC}/meshd.conf", "nonsense 1\n")
+    sandbox.run("rm", "-rf", f"{VAR}/last")
+    assert sandbox.run(*command(build), check=False).returncode == 2  # RestartPreventExitStatus
