@@ -9,6 +9,7 @@
 
 #include <sodium.h>
 
+#include "proto/relay/persist.h"
 #include "proto/util/alloc.h"
 
 enum { SOON_MS = 50 };
@@ -39,7 +40,12 @@ void core_destroy(struct core *core)
 	mta_monitor_fini(&core->mta);
 	mx_monitor_fini(&core->mx_monitor);
 	routes_fini(&core->routes);
-	queue_fini(&core->queue);
+	queue_monitor_fini(&core->queue);
+	queue_flush_fini(&core->queue_flush);
+	recipient_maps_fini(&core->recipient_maps);
+	local_recipients_fini(&core->local_recipients);
+	feeds_fini(&core->report_feeds);
+	outbound_policy_fini(&core->outbound_policy);
 	home_monitor_fini(&core->home_monitor);
 	relay_status_fini(&core->relay_status);
 	reachability_fini(&core->reachability);
@@ -53,19 +59,27 @@ void core_destroy(struct core *core)
 	free(core);
 }
 
+static bool has_prefix(const char *name, const char *prefix)
+{
+	return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
 void core_restore(struct core *core, const char *name, struct bytes value)
 {
-	if (strncmp(name, "card ", 5) == 0) {
+	if (has_prefix(name, "card ")) {
 		const struct member *whose = documents_restore_card(&core->members, &core->ctx, value);
 
 		if (whose == core->members.self)
 			mta_monitor_restore(&core->mta, &whose->card);
-	} else if (strncmp(name, "row ", 4) == 0)
-		routes_restore(&core->routes, name + 4, value);
-	else if (strncmp(name, "list ", 5) == 0)
-		relay_status_restore(&core->relay_status, name + 5, value);
-	else if (strncmp(name, "alert ", 6) == 0)
-		alerts_restore(&core->alerts, name + 6, value);
+	} else if (has_prefix(name, "alert ")) {
+		alerts_restore(&core->alerts, name + strlen("alert "), value);
+	} else if (has_prefix(name, PERSIST_ROUTE)) {
+		routes_restore_route(&core->routes, value);
+	} else if (has_prefix(name, PERSIST_NEXT_HOP)) {
+		routes_restore_next_hop(&core->routes, value);
+	} else if (has_prefix(name, PERSIST_RECIPIENTS)) {
+		recipient_maps_restore(&core->recipient_maps, value);
+	}
 }
 
 void core_settings(struct core *core, struct timestamp now, const struct settings *settings)
@@ -79,8 +93,7 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	core->ctx.settings = copy;
 	core->ctx.settings_generation++;
 	core->members.walk_ms = 0;
-	core->routes.generation++; /* they have this node's own name */
-	core->mta.ask_ms = 0;
+	mta_monitor_refresh(&core->mta);
 	delegation_refresh(&core->delegation);
 	core_run_all(core);
 }
@@ -117,9 +130,10 @@ static bool take(struct core *core, struct peer *peer, const struct message *mes
 		if (peer->wants_refresh)
 			return false;
 		peer->wants_refresh = true;
-	} else {
-		relay_status_on_message(
-		        &core->relay_status, &core->ctx, &core->members, &core->routes, peer, message);
+	} else if (member != NULL && message->type == MESSAGE_RECIPIENTS) {
+		recipient_maps_on_message(&core->recipient_maps, &core->ctx, &core->routes, member, message);
+	} else if (member != NULL) {
+		relay_status_on_message(&core->relay_status, &core->ctx, &core->members, member, message);
 	}
 	return true;
 }
@@ -162,23 +176,25 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 		reachability_on_result(&core->reachability, ctx, &core->members, &core->peers, result);
 		break;
 	case JOB_HOME_PROBE:
-		home_monitor_on_result(&core->home_monitor, ctx, &core->queue, result);
+		home_monitor_on_result(&core->home_monitor, ctx, result);
 		break;
 	case JOB_MTA_PROBE:
 		mta_monitor_on_result(&core->mta, ctx, result);
 		break;
 	case JOB_QUEUE:
-		queue_on_result(&core->queue, ctx, result);
+		queue_monitor_on_result(&core->queue, ctx, result);
 		break;
 	case JOB_DELEGATION:
 		delegation_on_result(&core->delegation, ctx, result);
 		break;
 	case JOB_RECIPIENTS:
+		local_recipients_on_result(&core->local_recipients, ctx, result);
+		break;
 	case JOB_RECIPIENT_MAPS:
-		relay_status_on_result(&core->relay_status, ctx, result);
+		recipient_maps_on_result(&core->recipient_maps, ctx, result);
 		break;
 	case JOB_ROUTE_MAPS:
-		routes_on_maps_written(&core->routes, ctx, result);
+		route_maps_on_result(&core->route_maps, ctx, &core->routes, result);
 		break;
 	case JOB_ALERT_MAIL:
 		alerts_on_result(&core->alerts, ctx, result);
@@ -212,7 +228,9 @@ void core_check(struct core *core, struct timestamp now)
 	struct context *ctx = &core->ctx;
 
 	ctx->now = now;
-	core->mta.ask_ms = core->queue.ask_ms = core->mx_monitor.next_ms = 0;
+	mta_monitor_refresh(&core->mta);
+	queue_monitor_refresh(&core->queue, now.mono_ms);
+	mx_monitor_refresh_all(&core->mx_monitor, ctx);
 	delegation_refresh(&core->delegation);
 	reachability_refresh(&core->reachability);
 	home_monitor_hint(&core->home_monitor, ctx, &everywhere);
@@ -220,8 +238,6 @@ void core_check(struct core *core, struct timestamp now)
 		if (core->peers.list[i]->is_up)
 			peer_send(core->peers.list[i], ctx, &(struct message){.type = MESSAGE_REFRESH});
 	}
-	for (unsigned i = 0; i < core->mx_monitor.count; i++)
-		core->mx_monitor.list[i].next_ms = 0;
 	core_run_all(core);
 }
 
@@ -235,6 +251,18 @@ void core_refresh_health(struct core *core, struct timestamp now)
 void core_set_host_status(struct core *core, const struct host_status *status)
 {
 	core->host = *status;
+}
+
+enum outbound_verdict core_outbound_check(
+        struct core *core, struct timestamp now, const uint8_t *pin, const char *sender)
+{
+	enum outbound_verdict verdict;
+
+	core->ctx.now = now;
+	verdict = outbound_policy_check(
+	        &core->outbound_policy, &core->ctx, &core->members, &core->routes, pin, sender);
+	core->deadline_ms = min_ms(core->deadline_ms, event_limit_deadline(&core->ctx.event_limit));
+	return verdict;
 }
 
 void core_tick(struct core *core, struct timestamp now)

@@ -12,6 +12,7 @@
 
 #include "proto/effect.h"
 #include "proto/peer/disconnect.h"
+#include "proto/relay/outbound_verdict.h"
 #include "proto/settings.h"
 #include "proto/util/clock.h"
 
@@ -56,6 +57,14 @@ void core_set_host_status(struct core *core, const struct host_status *status);
 /* Logs an event of the daemon through the rate limit of the core. `event` is borrowed. */
 struct event;
 void core_log(struct core *core, struct timestamp now, const struct event *event);
+
+/*
+ * Decides whether a friend may send to one more recipient through this relay, and counts it (SPEC 8.15).
+ * `pin` (PIN_SIZE bytes) identifies the client's TLS key; NULL: it showed none. `sender` is the envelope
+ * sender.
+ */
+enum outbound_verdict core_outbound_check(
+        struct core *core, struct timestamp now, const uint8_t *pin, const char *sender);
 
 void core_tick(struct core *core, struct timestamp now);
 

@@ -47,17 +47,6 @@ struct zone_view core_zone_view(const struct core *core)
 	return (struct zone_view){.members = &core->members, .delegation = &core->delegation, .reachability = &core->reachability, .is_mta_known = core->mta.is_known, .is_mta_up = core->mta.is_up};
 }
 
-static void run_queue_monitor(struct core *core)
-{
-	struct job_request request = {.type = JOB_QUEUE};
-
-	if (core->routes.count == 0 || !queue_is_due(&core->queue, &core->ctx))
-		return;
-	for (unsigned i = 0; i < core->routes.count; i++)
-		domain_list_add(&request.domains, text_bytes(core->routes.list[i].domain));
-	queue_ask(&core->queue, &core->ctx, &request);
-}
-
 /* A member has said LOOK. Each costs questions to DNS and to his home, so one that comes too early waits. */
 static void run_refresh_requests(struct core *core)
 {
@@ -112,6 +101,11 @@ static void run_mta_monitor(struct core *core)
 	mta_monitor_run(&core->mta, &core->ctx, &core->members);
 }
 
+static int64_t mta_monitor_due(const struct core *core)
+{
+	return mta_monitor_deadline(&core->mta);
+}
+
 static void run_delegation(struct core *core)
 {
 	delegation_run(&core->delegation, &core->ctx);
@@ -122,10 +116,42 @@ static int64_t delegation_due(const struct core *core)
 	return delegation_deadline(&core->delegation, &core->ctx);
 }
 
+static struct route_inputs route_inputs_of(struct core *core)
+{
+	return (struct route_inputs){
+	        &core->members, &core->mta, &core->mx_monitor, &core->home_monitor, &core->queue};
+}
+
 static void run_routes(struct core *core)
 {
-	routes_run(&core->routes, &core->ctx, &core->members, &core->mta, &core->mx_monitor, &core->queue,
-	        &core->home_monitor);
+	struct route_inputs inputs = route_inputs_of(core);
+
+	routes_run(&core->routes, &core->ctx, &inputs);
+}
+
+static int64_t routes_due(const struct core *core)
+{
+	return routes_deadline(&core->routes);
+}
+
+static void run_route_maps(struct core *core)
+{
+	route_maps_run(&core->route_maps, &core->ctx, &core->routes);
+}
+
+static int64_t route_maps_due(const struct core *core)
+{
+	return route_maps_deadline(&core->route_maps, &core->ctx, &core->routes);
+}
+
+static void run_recipient_maps(struct core *core)
+{
+	recipient_maps_run(&core->recipient_maps, &core->ctx, &core->peers, &core->members, &core->routes);
+}
+
+static int64_t recipient_maps_due(const struct core *core)
+{
+	return recipient_maps_deadline(&core->recipient_maps, &core->ctx);
 }
 
 static void run_mx_monitor(struct core *core)
@@ -133,9 +159,41 @@ static void run_mx_monitor(struct core *core)
 	mx_monitor_run(&core->mx_monitor, &core->ctx);
 }
 
+static int64_t mx_monitor_due(const struct core *core)
+{
+	return mx_monitor_deadline(&core->mx_monitor);
+}
+
 static void run_home_monitor(struct core *core)
 {
-	home_monitor_run(&core->home_monitor, &core->ctx, &core->members, &core->routes, &core->queue);
+	home_monitor_run(&core->home_monitor, &core->ctx);
+}
+
+static int64_t home_monitor_due(const struct core *core)
+{
+	return home_monitor_deadline(&core->home_monitor);
+}
+
+static void run_queue_flush(struct core *core)
+{
+	queue_flush_run(&core->queue_flush, &core->ctx, &core->routes, &core->route_maps, &core->home_monitor,
+	        &core->queue);
+}
+
+static int64_t never_due(const struct core *core)
+{
+	(void)core;
+	return NEVER_MS;
+}
+
+static void run_queue_monitor(struct core *core)
+{
+	queue_monitor_run(&core->queue, &core->ctx);
+}
+
+static int64_t queue_monitor_due(const struct core *core)
+{
+	return queue_monitor_deadline(&core->queue);
 }
 
 static void run_reachability(struct core *core)
@@ -148,10 +206,36 @@ static int64_t reachability_due(const struct core *core)
 	return reachability_deadline(&core->reachability);
 }
 
+static void run_relay_reporter(struct core *core)
+{
+	struct route_inputs inputs = route_inputs_of(core);
+
+	relay_reporter_run(&core->report_feeds, &core->ctx, &core->peers, &core->routes, &inputs);
+}
+
+static int64_t relay_reporter_due(const struct core *core)
+{
+	return feeds_deadline(&core->report_feeds);
+}
+
+static void run_local_recipients(struct core *core)
+{
+	local_recipients_run(&core->local_recipients, &core->ctx, &core->peers, &core->members);
+}
+
+static int64_t local_recipients_due(const struct core *core)
+{
+	return local_recipients_deadline(&core->local_recipients, &core->ctx);
+}
+
 static void run_relay_status(struct core *core)
 {
-	relay_status_run(&core->relay_status, &core->ctx, &core->peers, &core->members, &core->mta,
-	        &core->routes, &core->mx_monitor, &core->queue, &core->home_monitor);
+	relay_status_run(&core->relay_status, &core->ctx, &core->members);
+}
+
+static int64_t relay_status_due(const struct core *core)
+{
+	return relay_status_deadline(&core->relay_status);
 }
 
 static void run_zone(struct core *core)
@@ -176,6 +260,7 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .mta = &core->mta,
 	        .mx_monitor = &core->mx_monitor,
 	        .routes = &core->routes,
+	        .route_maps = &core->route_maps,
 	        .queue = &core->queue,
 	        .home_monitor = &core->home_monitor,
 	        .relay_status = &core->relay_status,
@@ -240,22 +325,27 @@ static const struct module {
         {run_refresh_requests, NULL},
 
         /* What the local MTA and public DNS say */
-        {run_mta_monitor, NULL},
+        {run_mta_monitor, mta_monitor_due},
         {run_delegation, delegation_due},
 
         /* Relaying */
-        {run_routes, NULL},
-        {run_mx_monitor, NULL},
-        {run_queue_monitor, NULL},
-        {run_home_monitor, NULL},
+        {run_routes, routes_due},
+        {run_route_maps, route_maps_due},
+        {run_recipient_maps, recipient_maps_due},
+        {run_mx_monitor, mx_monitor_due},
+        {run_home_monitor, home_monitor_due},
+        {run_queue_flush, never_due},
+        {run_queue_monitor, queue_monitor_due},
 
         /* What this node tells others */
         {run_reachability, reachability_due},
-        {run_relay_status, NULL},
+        {run_relay_reporter, relay_reporter_due},
+        {run_local_recipients, local_recipients_due},
         {run_announce, announce_due},
         {run_zone, zone_due},
 
         /* What it tells its operator */
+        {run_relay_status, relay_status_due},
         {run_path_checks, path_checks_due},
         {run_warnings, warnings_due},
         {run_alerts, alerts_due},

@@ -10,29 +10,40 @@
 #include "proto/health/warnings.h"
 #include "proto/membership/trust_graph.h"
 #include "proto/pool/zone_publisher.h"
+#include "proto/relay/local_recipients.h"
+#include "proto/relay/outbound_policy.h"
+#include "proto/relay/queue_flush.h"
+#include "proto/relay/recipient_maps.h"
+#include "proto/relay/relay_reporter.h"
 #include "proto/relay/relay_status.h"
 
 enum { CORE_MODULES_MAX = 32 };
 
 struct core {
 	struct context ctx;
-	struct members members;           /* who is who */
-	struct peers peers;               /* who is connected */
-	struct gossip gossip;             /* that all get the same */
-	struct announce announce;         /* what this node says of itself */
-	struct mta_monitor mta;           /* this machine's mail server */
-	struct mx_monitor mx_monitor;     /* what the MX of each domain says */
-	struct routes routes;             /* whose mail is taken here, and where it goes */
-	struct queue queue;               /* mail that waits */
-	struct home_monitor home_monitor; /* are they up, what do they say */
-	struct relay_status relay_status; /* what relays and members tell each other */
-	struct delegation delegation;     /* of the pool zones */
-	struct reachability reachability; /* relays as strangers see them */
-	struct zone_publisher zone;                 /* what this publisher's name server copies */
-	struct path_checks path_checks;   /* how mail comes to this node's own domains */
-	struct warnings warnings;         /* what else the operator should know */
-	struct alerts alerts;             /* what the operator was mailed */
-	struct host_status host;          /* what the agent knows of this machine */
+	struct members members;                   /* who is who */
+	struct peers peers;                       /* who is connected */
+	struct gossip gossip;                     /* that all get the same */
+	struct announce announce;                 /* what this node says of itself */
+	struct mta_monitor mta;                   /* the local MTA */
+	struct queue_monitor queue;               /* its queue, by relayed domain */
+	struct mx_monitor mx_monitor;             /* whom the MX of each domain names */
+	struct home_monitor home_monitor;         /* health of the next hops */
+	struct routes routes;                     /* the domains that we relay */
+	struct route_maps route_maps;             /* their copy in the MTA */
+	struct queue_flush queue_flush;           /* retries when a home is back */
+	struct recipient_maps recipient_maps;     /* friends' recipient lists */
+	struct local_recipients local_recipients; /* our own, for our relays */
+	struct feeds report_feeds;                /* what we report as a relay */
+	struct relay_status relay_status;         /* what friends report to us */
+	struct outbound_policy outbound_policy;   /* friends' own mail through us */
+	struct delegation delegation;             /* of the pool zones */
+	struct reachability reachability;         /* relays as strangers see them */
+	struct zone_publisher zone;               /* what this publisher's name server copies */
+	struct path_checks path_checks;           /* how mail comes to this node's own domains */
+	struct warnings warnings;                 /* what else the operator should know */
+	struct alerts alerts;                     /* what the operator was mailed */
+	struct host_status host;                  /* what the agent knows of this machine */
 
 	bool is_dirty;                          /* an input has arrived: all modules must run */
 	int64_t deadlines_ms[CORE_MODULES_MAX]; /* monotonic; of each module after the last pass */

@@ -61,13 +61,13 @@ struct node_view core_view_node(const struct core *core)
 
 bool core_view_check_is_done(const struct core *core)
 {
-	bool is_busy = core->mta.asked != 0 || core->delegation.job_id != 0 || core->queue.asked != 0;
+	bool is_busy = core->mta.job_id != 0 || core->delegation.job_id != 0 || core->queue.job_id != 0;
 
 	for (unsigned i = 0; i < MX_JOBS_MAX; i++)
 		is_busy |= core->mx_monitor.jobs[i] != 0;
 	is_busy |= reachability_is_busy(&core->reachability);
 	for (unsigned i = 0; i < core->home_monitor.count; i++)
-		is_busy |= core->home_monitor.list[i].asked != 0;
+		is_busy |= core->home_monitor.list[i].job_id != 0;
 	/* Our relays were asked to refresh too, and their reports take a moment. */
 	for (unsigned i = 0; i < core->path_checks.count; i++)
 		is_busy |= core->path_checks.list[i].diagnosis.code == FINDING_RELAY_NOT_ACCEPTING;
@@ -222,17 +222,16 @@ struct key_text core_view_member_handle(const struct core *core, const uint8_t k
 
 unsigned core_view_routes(const struct core *core, struct route_view **list)
 {
-	static const uint8_t no_key[KEY_SIZE];
-
 	*list = allocate(core->routes.count + 1, sizeof **list);
 	for (unsigned i = 0; i < core->routes.count; i++) {
 		const struct route *route = &core->routes.list[i];
+		struct next_hop next_hop = routes_next_hop(&core->routes, route);
 
 		(*list)[i] = (struct route_view){
 		        .domain = route->domain,
-		        .member = memcmp(route->member, no_key, KEY_SIZE) != 0 ? route->member : NULL,
+		        .member = route_has_owner(route) ? route->member : NULL,
 		        .state = route->state,
-		        .next_hop = {route->next_hop.address, route->next_hop.home.port},
+		        .next_hop = {next_hop.address, next_hop.home.port},
 		};
 	}
 	return core->routes.count;
@@ -279,16 +278,11 @@ static void find_local_domain(
 
 static struct claim_view view_claim(const struct core *core, const struct member *member, const char *domain)
 {
-	const struct route *route = routes_find(&core->routes, domain);
 	struct claim_view claim = {.member = member->key};
 
-	claim.status = route_policy_check_member(&core->ctx, &core->mta, member);
-	claim.is_served = claim.status != ACCEPT_MX_ELSEWHERE;
-	if (claim.status == ACCEPT_OK)
-		claim.status = route_policy_check_domain(
-		        &core->ctx, mx_monitor_get(&core->mx_monitor, domain), member, domain);
-	if (claim.status == ACCEPT_OK && route != NULL && route->state == ROUTE_OVER_QUOTA)
-		claim.status = ACCEPT_OVER_QUOTA;
+	claim.is_served = route_policy_check_member(&core->ctx, &core->mta, member) != ACCEPT_MX_ELSEWHERE;
+	claim.status = relay_reporter_accept_status(
+	        &core->ctx, &core->routes, &core->mta, &core->mx_monitor, member, domain);
 	if (claim.status == ACCEPT_LOCAL_DOMAIN)
 		find_local_domain(core, member, claim.local_domain);
 	return claim;
@@ -313,10 +307,14 @@ unsigned core_view_claims(const struct core *core, const char *domain, struct cl
 struct mx_view core_view_mx(const struct core *core, const char *domain)
 {
 	const struct mx_status *status = mx_monitor_get(&core->mx_monitor, domain);
+	struct mx_view view = {
+	        .record = health_mx_record(status), .error = status != NULL ? status->reason : ""};
 
-	return (struct mx_view){
-	        .record = health_mx_record(status),
-	        .preferred_hosts = status != NULL ? status->first : "",
-	        .error = status != NULL ? status->fault : "",
-	};
+	for (unsigned i = 0; status != NULL && i < status->preferred_count; i++) {
+		size_t length = strlen(view.preferred_hosts);
+
+		snprintf(view.preferred_hosts + length, sizeof view.preferred_hosts - length, "%s%s",
+		        i > 0 ? ", " : "", status->preferred[i]);
+	}
+	return view;
 }

@@ -72,9 +72,9 @@ struct claim_view {
 
 /* The MX of a domain, as last looked up. */
 struct mx_view {
-	struct mx_record record;     /* the one that decides who owns the domain; host "": none */
-	const char *preferred_hosts; /* hosts that senders try before the member's name; "": none */
-	const char *error;           /* why the last lookup failed; "": it did not */
+	struct mx_record record;           /* the one that decides who owns the domain; host "": none */
+	char preferred_hosts[REASON_SIZE]; /* hosts that senders try before the member's name; "": none */
+	const char *error;                 /* why the last lookup failed; "": it did not */
 };
 
 struct node_view core_view_node(const struct core *core);

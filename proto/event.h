@@ -39,6 +39,25 @@ enum event_code {
 	EVENT_ROUTE_DELETED,
 	EVENT_MAPS_WRITTEN,
 	EVENT_MAPS_FAILED,
+	EVENT_ROUTE_MOVED,   /* to `member` */
+	EVENT_ROUTE_RESUMED, /* after a hold or an expiry */
+	EVENT_NEXT_HOP_CHANGED,
+	EVENT_QUOTA_EXCEEDED, /* `count` messages are queued for `member` */
+	EVENT_QUOTA_OK,
+	EVENT_HOME_UP,
+	EVENT_HOME_DOWN,
+	EVENT_QUEUE_FLUSHED,
+	EVENT_MX_CHANGED,
+	EVENT_MX_LOOKUP_FAILED,
+	EVENT_OPEN_RELAY_REPORTED, /* by `member`, of our MTA */
+	EVENT_OUTBOUND_DEFERRED,
+
+	/* The local MTA */
+	EVENT_MTA_UP,
+	EVENT_MTA_DOWN,
+	EVENT_MTA_DRIVER_FAILED,
+	EVENT_QUEUE_LISTING_FAILED,
+	EVENT_QUEUE_LISTING_OK,
 
 	/* Publishing (SPEC 10, 11) */
 	EVENT_RELAY_PUBLISHED, /* `relay` stands under the name of `member` */

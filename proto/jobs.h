@@ -162,7 +162,7 @@ struct mta_probe_result {
 
 /* --- JOB_QUEUE --- */
 
-/* Why queued mail has not left. */
+/* Why queued mail has not left. The numbers are sent in QUEUE messages (SPEC 6.2). */
 enum deferral {
 	DEFERRAL_NONE,       /* not tried yet, or the MTA does not record why */
 	DEFERRAL_HELD,       /* the relay itself holds it */

@@ -7,10 +7,6 @@
 
 #include "proto/wire/card.h"
 
-struct domain_name {
-	char text[DOMAIN_LENGTH_MAX + 1];
-};
-
 /* How much mail a relay queues for one friend (SPEC 8.12). */
 struct queue_quota {
 	uint32_t messages; /* 0: not set */

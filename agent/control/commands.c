@@ -5,7 +5,6 @@
 
 #include "agent/agent.h"
 #include "agent/control/json.h"
-#include "agent/control/policy.h"
 #include "proto/util/alloc.h"
 
 enum { ARGUMENTS_MAX = 2 };
@@ -99,10 +98,21 @@ static json_t *run_reload(struct agent *agent, const struct call *call)
 
 static json_t *run_policy(struct agent *agent, const struct call *call)
 {
-	const char *refusal = policy_refusal(
-	        agent->core, call->arguments[0], call->arguments[1] != NULL ? call->arguments[1] : "");
+	static const char *const verdict_names[OUTBOUND_VERDICTS] = {
+	        [OUTBOUND_OK] = "permit",
+	        [OUTBOUND_DISABLED] = "disabled",
+	        [OUTBOUND_UNKNOWN_KEY] = "unknown_key",
+	        [OUTBOUND_NULL_SENDER] = "null_sender",
+	        [OUTBOUND_FOREIGN_SENDER] = "foreign_sender",
+	        [OUTBOUND_LIMIT_REACHED] = "limit_reached",
+	};
+	uint8_t pin[PIN_SIZE];
+	bool has_pin = pin_parse(text_bytes(call->arguments[0]), pin);
+	const char *sender = call->arguments[1] != NULL ? call->arguments[1] : "";
+	enum outbound_verdict verdict =
+	        core_outbound_check(agent->core, agent_now(), has_pin ? pin : NULL, sender);
 
-	return success(json_pack("{s:s}", "verdict", refusal != NULL ? refusal : "permit"));
+	return success(json_pack("{s:s}", "verdict", verdict_names[verdict]));
 }
 
 static json_t *run_outbound_pins(struct agent *agent, const struct call *call)

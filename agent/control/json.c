@@ -33,6 +33,8 @@ static const char *const accept_status_names[ACCEPT_STATUSES] = {
         [ACCEPT_LOCAL_DOMAIN] = "local_domain",
         [ACCEPT_OVER_QUOTA] = "over_quota",
         [ACCEPT_NO_HOME] = "no_home",
+        [ACCEPT_ON_HOLD] = "on_hold",
+        [ACCEPT_TOO_MANY_DOMAINS] = "too_many_domains",
 };
 
 /* Fields */

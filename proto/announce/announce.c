@@ -95,11 +95,8 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .domains = writer_bytes(&draft->domains)};
 	snprintf(card->name, sizeof card->name, "%s", settings->name);
 	snprintf(card->banner, sizeof card->banner, "%s", mta->banner);
-	if (mta->port != 0) {
-		card->home.port = mta->port;
-		card->home.pin_count = mta->key_count;
-		memcpy(card->home.pins, mta->keys, sizeof card->home.pins);
-	}
+	if (mta->home.port != 0)
+		card->home = mta->home;
 }
 
 static void draft_fini(struct draft *draft)

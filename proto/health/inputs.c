@@ -2,7 +2,6 @@
 #include "proto/health/inputs.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 unsigned health_selected_relays(
         const struct health_inputs *inputs, const struct member *relays[CARD_SELECTED_MAX])
@@ -46,44 +45,18 @@ bool health_is_heard(
 enum accept_status health_accept_status(
         const struct health_inputs *inputs, const struct member *relay, const char *domain)
 {
-	const struct relay_report *report = relay_status_get(inputs->relay_status, relay->key);
-	struct lines lines = lines_of(
-	        text_bytes(report != NULL && report->accept_status != NULL ? report->accept_status : ""));
-	struct line line;
-	uint64_t status;
-
-	while (lines_next(&lines, &line)) {
-		if (field_is(line.fields[0], domain) && line.count > 1 &&
-		        field_number(line.fields[1], ACCEPT_STATUSES, &status))
-			return (enum accept_status)status;
-	}
-	return ACCEPT_OK;
+	return relay_status_accepts(inputs->relay_status, relay->key, domain);
 }
 
 bool health_reported_queue(const struct health_inputs *inputs, const struct member *relay, unsigned index,
         struct queue_stats *out)
 {
 	const struct relay_report *report = relay_status_get(inputs->relay_status, relay->key);
-	struct lines lines =
-	        lines_of(text_bytes(report != NULL && report->waiting != NULL ? report->waiting : ""));
-	struct line line;
-	uint64_t oldest_s = 0;
 
-	while (lines_next(&lines, &line)) {
-		if (line.count < 4 || field_is(line.fields[1], "0") || index-- > 0)
+	for (unsigned i = 0; report != NULL && i < report->queued_count; i++) {
+		if (report->queued[i].count == 0 || index-- > 0)
 			continue;
-		*out = (struct queue_stats){.deferral = DEFERRAL_CONNECTION};
-		snprintf(out->domain, sizeof out->domain, "%.*s", (int)line.fields[0].length,
-		        (const char *)line.fields[0].data);
-		field_number(line.fields[1], INT64_MAX, &out->count);
-		field_number(line.fields[2], INT64_MAX, &out->kib);
-		field_number(line.fields[3], INT64_MAX, &oldest_s);
-		out->oldest_s = (int64_t)oldest_s;
-		sanitize_text(line_rest(&line, 4), out->reason);
-		if (strcmp(out->reason, "on hold") == 0)
-			out->deferral = DEFERRAL_HELD;
-		else if (out->reason[0] == '4' || out->reason[0] == '5')
-			out->deferral = DEFERRAL_REPLY;
+		*out = report->queued[i];
 		return true;
 	}
 	return false;
@@ -105,14 +78,14 @@ bool health_reports_no_delivery(const struct context *ctx, const struct health_i
         const struct member *relay, char reason[REASON_SIZE])
 {
 	const struct member *self = inputs->members->self;
-	struct queue_stats stats;
+	const struct relay_report *report = relay_status_get(inputs->relay_status, relay->key);
 
 	if (relay == self || !member_serves(relay, self) || !health_is_heard(ctx, inputs, relay) ||
 	        !sorted_set_contains(relay->beacon.unreachable, KEY16_SIZE, self->key, KEY16_SIZE))
 		return false;
 	reason[0] = '\0';
-	for (unsigned i = 0; reason[0] == '\0' && health_reported_queue(inputs, relay, i, &stats); i++)
-		memcpy(reason, stats.reason, REASON_SIZE);
+	for (unsigned i = 0; reason[0] == '\0' && report != NULL && i < report->queued_count; i++)
+		memcpy(reason, report->queued[i].reason, REASON_SIZE);
 	return true;
 }
 
@@ -120,17 +93,16 @@ bool health_reports_open_relay(const struct health_inputs *inputs, const struct 
 {
 	const struct relay_report *report = relay_status_get(inputs->relay_status, member->key);
 
-	return member_is_friend(member) && report != NULL && report->open[0] != '\0';
+	return member_is_friend(member) && report != NULL && report->open_relay_expires_ms != 0;
 }
 
 struct mx_record health_mx_record(const struct mx_status *status)
 {
 	struct mx_record record = {0};
-	char *host;
 
-	if (status == NULL || status->reason[0] == '\0')
+	if (status == NULL)
 		return record;
-	record.preference = (uint16_t)strtoul(status->reason, &host, 10);
-	snprintf(record.host, sizeof record.host, "%s", host + (*host == ' '));
+	record.preference = status->preference;
+	snprintf(record.host, sizeof record.host, "%s", status->host);
 	return record;
 }

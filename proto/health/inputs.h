@@ -12,6 +12,7 @@
 #include "proto/health/host_status.h"
 #include "proto/pool/zone_publisher.h"
 #include "proto/relay/relay_status.h"
+#include "proto/relay/route_maps.h"
 
 enum {
 	HEALTH_INTERVAL_MIN_MS = 5000,
@@ -30,7 +31,8 @@ struct health_inputs {
 	const struct mta_monitor *mta;
 	const struct mx_monitor *mx_monitor;
 	const struct routes *routes;
-	const struct queue *queue;
+	const struct route_maps *route_maps;
+	const struct queue_monitor *queue;
 	const struct home_monitor *home_monitor;
 	const struct relay_status *relay_status;
 	const struct delegation *delegation;

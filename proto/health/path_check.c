@@ -41,7 +41,7 @@ static struct finding plain(enum finding_code code)
 
 static bool has_mx_answer(const struct mx_status *mx)
 {
-	return mx != NULL && mx->at_ms != 0;
+	return mx != NULL && mx->verdict != MX_VERDICT_UNKNOWN;
 }
 
 /* STAGE_MTA */
@@ -61,8 +61,8 @@ static struct finding diagnose_mta(const struct path *path)
 	if (!mta->is_known || !mta->is_up)
 		return finding_make(FINDING_MTA_DOWN, NULL, mta->reason);
 	if (!mta_has_domain(mta, path->domain))
-		return plain(mta->asked != 0 ? FINDING_MTA_PENDING : FINDING_MTA_DOMAIN_MISSING);
-	return plain(mta->key_count == 0 ? FINDING_MTA_NO_TLS_KEY : FINDING_NONE);
+		return plain(mta->job_id != 0 ? FINDING_MTA_PENDING : FINDING_MTA_DOMAIN_MISSING);
+	return plain(mta->home.pin_count == 0 ? FINDING_MTA_NO_TLS_KEY : FINDING_NONE);
 }
 
 /* STAGE_RELAYS */
@@ -189,14 +189,14 @@ static struct finding diagnose_dns(const struct path *path)
 	finding = diagnose_pool_outage(path->inputs);
 	if (finding.code == FINDING_NONE)
 		finding = diagnose_pool_answers(path);
-	if (finding.code != FINDING_NONE || mx == NULL || mx->fault[0] == '\0')
+	if (finding.code != FINDING_NONE || mx == NULL || mx->last_lookup == MX_LOOKUP_OK)
 		return finding;
-	if (mx->is_silent)
-		return finding_make(FINDING_DNS_NO_ANSWER, NULL, mx->fault);
+	if (mx->last_lookup == MX_LOOKUP_NO_ANSWER)
+		return finding_make(FINDING_DNS_NO_ANSWER, NULL, mx->reason);
 	/* Senders need only one name server, and relays keep the MX that they know (SPEC 8.4). */
 	if (mx_names_member(mx, path->ctx->key))
 		return plain(FINDING_NONE);
-	return finding_make(FINDING_DNS_NO_QUORUM, NULL, mx->fault);
+	return finding_make(FINDING_DNS_NO_QUORUM, NULL, mx->reason);
 }
 
 /* STAGE_MX */
@@ -220,7 +220,8 @@ static enum finding_code classify_mx_host(const struct path *path, const char *h
 		if (match == NULL)
 			continue;
 		if (match > host && is_origin_suffix(match + strlen(pool), path->domain))
-			return path->mx->has_others ? FINDING_MX_BACKUP_MISSING_DOT : FINDING_MX_MISSING_DOT;
+			return path->mx->record_count > 1 ? FINDING_MX_BACKUP_MISSING_DOT
+			                                  : FINDING_MX_MISSING_DOT;
 		resembles_ours = true;
 	}
 	return resembles_ours ? FINDING_MX_UNKNOWN_MEMBER : FINDING_MX_ELSEWHERE;
@@ -229,7 +230,7 @@ static enum finding_code classify_mx_host(const struct path *path, const char *h
 /* Classifies an MX of the form KEY16.POOL that is not ours. */
 static struct finding classify_mx_owner(const struct path *path)
 {
-	const struct member *owner = members_find16(path->inputs->members, path->mx->member);
+	const struct member *owner = members_find16(path->inputs->members, path->mx->owner);
 
 	if (owner == NULL)
 		return plain(FINDING_MX_UNKNOWN_MEMBER);
@@ -245,11 +246,11 @@ static struct finding diagnose_mx(const struct path *path)
 
 	if (!has_mx_answer(path->mx))
 		return plain(FINDING_MX_PENDING);
-	if (path->mx->word == MX_VERDICT_ABSENT)
+	if (path->mx->verdict == MX_VERDICT_ABSENT)
 		return plain(FINDING_MX_ABSENT);
 	if (mx_names_member(path->mx, path->ctx->key))
 		return plain(FINDING_NONE);
-	if (path->mx->word == MX_VERDICT_MEMBER)
+	if (path->mx->verdict == MX_VERDICT_MEMBER)
 		finding = classify_mx_owner(path);
 	else
 		finding = plain(classify_mx_host(path, record.host));
@@ -350,7 +351,7 @@ static struct finding diagnose(const struct path *path, bool stage_ok[STAGES])
 			first = finding;
 	}
 	/* This is a risk, not an outage, so whatever stops mail now comes first. */
-	if (first.code == FINDING_NONE && has_mx_answer(path->mx) && path->mx->is_here) {
+	if (first.code == FINDING_NONE && has_mx_answer(path->mx) && path->mx->is_served_only_here) {
 		first = plain(FINDING_DNS_SELF_HOSTED_ONLY);
 		stage_ok[STAGE_DNS] = false;
 	}

@@ -142,8 +142,8 @@ static void check_daemon(struct survey *survey)
 		add_plain(survey, FINDING_OBSERVE_MODE);
 	if (survey->settings->relay && survey->settings->drain)
 		add_plain(survey, FINDING_DRAINING);
-	if (inputs->routes->reason[0] != '\0')
-		add(survey, FINDING_MAPS_WRITE_FAILED, NULL, inputs->routes->reason);
+	if (inputs->route_maps->is_failing)
+		add(survey, FINDING_MAPS_WRITE_FAILED, NULL, inputs->route_maps->reason);
 	if (inputs->zone->reason[0] != '\0')
 		add(survey, FINDING_ZONE_UPDATE_FAILED, NULL, inputs->zone->reason);
 }
@@ -413,8 +413,8 @@ static void check_homes(struct survey *survey)
 	for (unsigned i = 0; i < monitor->count; i++) {
 		const struct home_state *home = &monitor->list[i];
 
-		if (home->word != HOME_UNKNOWN && home->word != HOME_GOOD)
-			add(survey, FINDING_FRIEND_HOME_DOWN, home->member, home->reason)->since_ms =
+		if (home->status != HOME_UNKNOWN && home->status != HOME_GOOD)
+			add(survey, FINDING_FRIEND_HOME_DOWN, home->target.member, home->reason)->since_ms =
 			        home->since_ms;
 	}
 }
@@ -431,7 +431,7 @@ static struct finding *find_added(const struct survey *survey, enum finding_code
 
 static void check_route(struct survey *survey, const struct route *route)
 {
-	const struct queue_stats *queued = queue_find(survey->inputs->queue, route->domain);
+	const struct queue_stats *queued = queue_monitor_get(survey->inputs->queue, route->domain);
 	struct finding *finding;
 
 	if (queued == NULL)

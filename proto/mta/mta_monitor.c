@@ -4,164 +4,191 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include <sodium.h>
+
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-enum { ASK_MS = 60000, ASK_DOWN_MS = 15000 };
+enum {
+	PROBE_INTERVAL_MS = 60 * 1000,
+	PROBE_RETRY_MS = 15 * 1000, /* while the MTA is down or the probe fails */
+};
 
-void mta_monitor_fini(struct mta_monitor *server)
+void mta_monitor_fini(struct mta_monitor *mta)
 {
-	free(server->local);
-	server->local = NULL;
-	server->local_count = 0;
+	free(mta->local);
+	mta->local = NULL;
+	mta->local_count = 0;
 }
 
-void mta_monitor_restore(struct mta_monitor *server, const struct card *last)
+void mta_monitor_restore(struct mta_monitor *mta, const struct card *last)
 {
-	memcpy(server->banner, last->banner, sizeof server->banner);
-	server->port = last->home.port;
-	server->key_count = last->home.pin_count;
-	memcpy(server->keys, last->home.pins, sizeof server->keys);
+	memcpy(mta->banner, last->banner, sizeof mta->banner);
+	mta->home = last->home;
 }
 
-bool mta_has_domain(const struct mta_monitor *server, const char *domain)
+bool mta_has_domain(const struct mta_monitor *mta, const char *domain)
 {
-	return sorted_find(server->local, server->local_count, sizeof *server->local, domain, by_name) !=
-	       NULL;
+	return sorted_find(mta->local, mta->local_count, sizeof *mta->local, domain, by_name) != NULL;
 }
 
-/* Our own domains, and those of members who want mail to be taken here. */
-static void put_names(const struct context *ctx, const struct members *members, struct domain_list *names)
+void mta_monitor_refresh(struct mta_monitor *mta)
+{
+	mta->next_probe_ms = 0;
+}
+
+int64_t mta_monitor_deadline(const struct mta_monitor *mta)
+{
+	return mta->job_id != 0 ? NEVER_MS : mta->next_probe_ms;
+}
+
+/* Lists our own domains, and those of the friends that select us as a relay. */
+static void list_claimed_domains(
+        const struct context *ctx, const struct members *members, struct domain_list *out)
 {
 	for (unsigned i = 0; i < ctx->settings->domain_count; i++)
-		domain_list_add(names, text_bytes(ctx->settings->domains[i].text));
-	for (unsigned i = 0; i < members->count; i++) {
-		const struct card *card = &members->list[i]->card;
-		struct bytes domains = card->domains, name;
+		domain_list_add(out, text_bytes(ctx->settings->domains[i].text));
 
-		if (members->list[i]->distance == 0 || !members->list[i]->is_member || card->key == NULL ||
-		        !sorted_set_contains(card->selected, KEY16_SIZE, ctx->key, KEY16_SIZE))
+	for (unsigned i = 0; i < members->count; i++) {
+		const struct member *member = members->list[i];
+		struct bytes domains = member->card.domains, domain;
+
+		if (!member_is_friend(member) || !member_selects(member, members->self))
 			continue;
-		while (domains_next(&domains, &name))
-			domain_list_add(names, name);
+		while (domains_next(&domains, &domain))
+			domain_list_add(out, domain);
 	}
 }
 
-static void hash_names(const struct domain_list *names, uint8_t hash[HASH_SIZE])
+static void hash_domains(const struct domain_list *domains, uint8_t hash[HASH_SIZE])
 {
-	struct writer w = {.max = SIZE_MAX};
+	crypto_generichash_state state;
 
-	for (unsigned i = 0; i < names->count; i++)
-		writer_raw(&w, names->names[i], strlen(names->names[i]) + 1);
-	document_hash(writer_bytes(&w), hash);
-	writer_fini(&w);
+	crypto_generichash_init(&state, NULL, 0, HASH_SIZE);
+	for (unsigned i = 0; i < domains->count; i++)
+		crypto_generichash_update(
+		        &state, (const uint8_t *)domains->names[i], strlen(domains->names[i]) + 1);
+	crypto_generichash_final(&state, hash, HASH_SIZE);
 }
 
-void mta_monitor_run(struct mta_monitor *server, struct context *ctx, const struct members *members)
+void mta_monitor_run(struct mta_monitor *mta, struct context *ctx, const struct members *members)
 {
 	struct job_request request = {.type = JOB_MTA_PROBE};
-	bool is_new = server->members_generation != members->generation;
-	uint8_t names[HASH_SIZE];
+	bool is_due = ctx->now.mono_ms >= mta->next_probe_ms;
+	uint8_t hash[HASH_SIZE];
 
-	if (server->asked != 0 || (!is_new && !context_is_time(ctx, server->ask_ms)))
+	if (mta->job_id != 0 || (!is_due && mta->members_generation == members->generation))
 		return;
-	server->members_generation = members->generation;
-	put_names(ctx, members, &request.domains);
-	hash_names(&request.domains, names);
-	/* Most cards change no name. */
-	if (memcmp(names, server->names, HASH_SIZE) == 0 && !context_is_time(ctx, server->ask_ms)) {
-		job_request_fini(&request);
+	mta->members_generation = members->generation;
+
+	list_claimed_domains(ctx, members, &request.domains);
+	hash_domains(&request.domains, hash);
+	if (!is_due && memcmp(hash, mta->request_hash, HASH_SIZE) == 0) {
+		job_request_fini(&request); /* most cards change no domain */
 		return;
 	}
-	memcpy(server->names, names, HASH_SIZE);
-	server->asked = context_start_job(ctx, &request);
+	memcpy(mta->request_hash, hash, HASH_SIZE);
+	mta->job_id = context_start_job(ctx, &request);
+	mta->next_probe_ms = NEVER_MS; /* the result sets it, unless a refresh comes first */
 }
 
-static void copy_probe(struct mta_monitor *now, const struct mta_probe_result *probe)
+/* Stores the port and pins of a probe. Previous pins fill the free slots: relays may have our older card. */
+static void update_home(struct mta_monitor *mta, const struct mta_probe_result *probe)
 {
-	now->is_up = probe->is_up;
-	memcpy(now->reason, probe->reason, sizeof now->reason);
-	memcpy(now->banner, probe->banner, sizeof now->banner);
-	now->port = probe->port;
-	now->key_count = probe->pin_count;
-	memcpy(now->keys, probe->pins, sizeof probe->pins);
-	for (unsigned i = 0; i < probe->local.count; i++) {
-		struct domain_name *name = array_add(&now->local, &now->local_count, sizeof *name);
+	struct home home = {
+	        .port = probe->port != 0 ? probe->port : mta->home.port, .pin_count = probe->pin_count};
 
-		snprintf(name->text, sizeof name->text, "%s", probe->local.names[i]);
+	memcpy(home.pins, probe->pins, probe->pin_count * sizeof *probe->pins);
+	for (unsigned i = 0; i < mta->home.pin_count && home.pin_count < PINS_MAX; i++) {
+		if (!home_has_pin(&home, mta->home.pins[i]))
+			memcpy(home.pins[home.pin_count++], mta->home.pins[i], PIN_SIZE);
 	}
+	if (!home_equal(&home, &mta->home))
+		mta->generation++;
+	mta->home = home;
 }
 
-/* Handles a probe without the local domains. At most it shows whether the MTA is up. */
-static void on_incomplete_probe(
-        struct mta_monitor *server, const struct context *ctx, const struct job_result *result)
+static void update_banner(struct mta_monitor *mta, const char *banner)
+{
+	if (banner[0] == '\0' || strcmp(banner, mta->banner) == 0)
+		return;
+	snprintf(mta->banner, sizeof mta->banner, "%s", banner);
+	mta->generation++;
+}
+
+static void update_local_domains(struct mta_monitor *mta, const struct domain_list *domains)
+{
+	struct domain_name *local = allocate(domains->count + 1, sizeof *local);
+	unsigned count;
+
+	for (unsigned i = 0; i < domains->count; i++)
+		snprintf(local[i].text, sizeof local[i].text, "%s", domains->names[i]);
+	count = sorted_dedupe(local, domains->count, sizeof *local, by_name);
+
+	if (!bytes_equal(bytes_of(local, count * sizeof *local),
+	            bytes_of(mta->local, mta->local_count * sizeof *local)))
+		mta->generation++;
+	free(mta->local);
+	mta->local = local;
+	mta->local_count = count;
+}
+
+static void set_up(struct mta_monitor *mta, struct context *ctx, bool is_up)
+{
+	mta->is_up = is_up;
+	mta->since_ms = ctx->now.mono_ms;
+	mta->generation++;
+	context_event(
+	        ctx, &(struct event){.code = is_up ? EVENT_MTA_UP : EVENT_MTA_DOWN, .reason = mta->reason});
+}
+
+static void on_complete_probe(
+        struct mta_monitor *mta, struct context *ctx, const struct mta_probe_result *probe)
+{
+	snprintf(mta->reason, sizeof mta->reason, "%s", probe->is_up ? "" : probe->reason);
+	if (!mta->is_known || mta->is_up != probe->is_up)
+		set_up(mta, ctx, probe->is_up);
+	mta->is_known = true;
+	mta->has_driver_failed = false;
+	update_banner(mta, probe->banner);
+	update_home(mta, probe);
+	update_local_domains(mta, &probe->local);
+}
+
+/* Handles a probe that could not list the local domains. At most it shows whether the MTA is up. */
+static void on_incomplete_probe(struct mta_monitor *mta, struct context *ctx, const struct job_result *result)
 {
 	const struct mta_probe_result *probe = &result->mta_probe;
-	bool was_up = server->is_up;
+	bool has_run = result->error == JOB_OK;
+	const char *failure = has_run ? probe->driver_reason : result->reason;
 
-	if (result->error == JOB_OK)
-		server->is_up = probe->is_up && server->is_known;
-	if (!server->is_known)
-		memcpy(server->reason, result->error == JOB_OK ? probe->driver_reason : result->reason,
-		        REASON_SIZE);
-	else if (result->error == JOB_OK && !probe->is_up)
-		memcpy(server->reason, probe->reason, REASON_SIZE);
-	if (server->is_up != was_up) {
-		server->since_ms = ctx->now.mono_ms;
-		server->generation++;
-	}
-	server->ask_ms = ctx->now.mono_ms + ASK_DOWN_MS;
+	if (!mta->has_driver_failed)
+		context_event(ctx, &(struct event){.code = EVENT_MTA_DRIVER_FAILED, .reason = failure});
+	mta->has_driver_failed = true;
+
+	if (has_run && !probe->is_up)
+		snprintf(mta->reason, sizeof mta->reason, "%s", probe->reason);
+	else if (!mta->is_known)
+		snprintf(mta->reason, sizeof mta->reason, "%s", failure);
+	else if (has_run)
+		mta->reason[0] = '\0';
+
+	if (has_run && mta->is_known && mta->is_up != probe->is_up)
+		set_up(mta, ctx, probe->is_up);
 }
 
-/* The key of before stays beside the new one until the next change: relays may not have heard yet. */
-static void keep_old_key(const struct mta_monitor *before, struct mta_monitor *now)
+void mta_monitor_on_result(struct mta_monitor *mta, struct context *ctx, const struct job_result *result)
 {
-	if (now->key_count == 0) {
-		now->key_count = before->key_count;
-		memcpy(now->keys, before->keys, sizeof now->keys);
+	bool is_complete = result->error == JOB_OK && !result->mta_probe.driver_failed;
+	int64_t interval_ms;
+
+	if (!claim_pending(&mta->job_id, result->id))
 		return;
-	}
-	for (unsigned i = 0; i < before->key_count && now->key_count < PINS_MAX; i++) {
-		bool is_there = false;
+	if (is_complete)
+		on_complete_probe(mta, ctx, &result->mta_probe);
+	else
+		on_incomplete_probe(mta, ctx, result);
 
-		for (unsigned k = 0; k < now->key_count; k++)
-			is_there |= memcmp(now->keys[k], before->keys[i], PIN_SIZE) == 0;
-		if (!is_there)
-			memcpy(now->keys[now->key_count++], before->keys[i], PIN_SIZE);
-	}
-}
-
-static bool is_same(const struct mta_monitor *a, const struct mta_monitor *b)
-{
-	return a->is_known == b->is_known && a->is_up == b->is_up && a->port == b->port &&
-	       strcmp(a->banner, b->banner) == 0 && a->key_count == b->key_count &&
-	       memcmp(a->keys, b->keys, sizeof a->keys) == 0 && a->local_count == b->local_count &&
-	       (a->local_count == 0 || memcmp(a->local, b->local, a->local_count * sizeof *a->local) == 0);
-}
-
-void mta_monitor_on_result(struct mta_monitor *server, struct context *ctx, const struct job_result *result)
-{
-	struct mta_monitor now = {
-	        .is_known = true, .generation = server->generation, .since_ms = server->since_ms};
-
-	if (!claim_pending(&server->asked, result->id))
-		return;
-	if (result->error != JOB_OK || result->mta_probe.driver_failed) {
-		on_incomplete_probe(server, ctx, result);
-		return;
-	}
-	copy_probe(&now, &result->mta_probe);
-	now.local_count = sorted_dedupe(now.local, now.local_count, sizeof *now.local, by_name);
-	keep_old_key(server, &now);
-	if (!server->is_known || server->is_up != now.is_up)
-		now.since_ms = ctx->now.mono_ms;
-	if (now.banner[0] == '\0')
-		memcpy(now.banner, server->banner, sizeof now.banner);
-	now.port = now.port > 0 ? now.port : server->port;
-	now.generation += !is_same(server, &now);
-	now.members_generation = server->members_generation;
-	memcpy(now.names, server->names, HASH_SIZE);
-	now.ask_ms = ctx->now.mono_ms + (now.is_up ? ASK_MS : ASK_DOWN_MS);
-	mta_monitor_fini(server);
-	*server = now;
+	interval_ms = is_complete && mta->is_up ? PROBE_INTERVAL_MS : PROBE_RETRY_MS;
+	mta->next_probe_ms = min_ms(mta->next_probe_ms, ctx->now.mono_ms + interval_ms);
 }

@@ -1,37 +1,60 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * This machine's mail server, as it answers: whether it is up, by which name it greets, where relays bring
- * mail, which TLS keys it shows there, and which domains have their mailboxes here. Pure.
+ * MTA monitor: probes the local MTA and caches whether it is up, its banner,
+ * the port and TLS keys at which relays deliver, and which domains are local.
+ *
+ * It probes every minute, every 15 s while the MTA is down, and at once when
+ * we or a friend that selects us claim other domains.
+ *
+ * Invariant: a failed probe never clears what is known. Friends accept mail
+ * only for a member whose card names a home (SPEC 8.1), and they are needed
+ * most while its MTA is down.
+ *
+ * Effects: JOB_MTA_PROBE (one in flight).
+ * Log events: EVENT_MTA_UP, EVENT_MTA_DOWN, EVENT_MTA_DRIVER_FAILED.
+ * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
 #include "proto/membership/members.h"
 
+/* All zeroes is a monitor that knows nothing, and is due. */
 struct mta_monitor {
-	uint64_t asked;           /* id of the job; 0: none is out */
-	uint8_t names[HASH_SIZE]; /* of the names with which it was asked */
-	int64_t ask_ms;
-	bool is_known; /* it was asked once */
-	bool is_up;
-	int64_t since_ms;         /* is_up is so since then */
-	char reason[REASON_SIZE]; /* why it isn't up */
-	char banner[DOMAIN_LENGTH_MAX + 1];
-	uint16_t port;
-	uint8_t keys[PINS_MAX][PIN_SIZE];
-	unsigned key_count;
-	struct domain_name *local; /* in order */
+	bool is_known;            /* a probe has listed the local domains since the start */
+	bool is_up;               /* it greets; false until `is_known` */
+	int64_t since_ms;         /* monotonic: when `is_up` last changed */
+	char reason[REASON_SIZE]; /* why it is down or not known; else "" */
+	bool has_driver_failed;   /* in the latest probe, so `local` may be out of date */
+
+	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name in its greeting; "": unknown */
+	struct home home;                   /* for our card; includes the previous pin (SPEC 9.4) */
+	struct domain_name *local;          /* sorted: those of the probed domains that it handles itself */
 	unsigned local_count;
-	uint64_t generation;         /* moves with each change of these */
-	uint64_t members_generation; /* of the names that were asked for */
+	uint64_t generation; /* changes with `is_known`, `is_up`, `banner`, `home` and `local` */
+
+	uint64_t job_id; /* the probe in flight; 0: none */
+	int64_t next_probe_ms;
+	uint64_t members_generation;     /* for which `request_hash` was last compared */
+	uint8_t request_hash[HASH_SIZE]; /* of the domains in the latest probe */
 };
 
-void mta_monitor_fini(struct mta_monitor *server);
+/* Frees the list of local domains. */
+void mta_monitor_fini(struct mta_monitor *mta);
 
-/* Until it answers it is as this node's last card says: its friends take mail only for who has a home. */
-void mta_monitor_restore(struct mta_monitor *server, const struct card *last);
+/* Takes banner and home from our last card. They hold until a probe finds others. */
+void mta_monitor_restore(struct mta_monitor *mta, const struct card *last);
 
-/* Asks it every minute, and when others claim other domains. */
-void mta_monitor_run(struct mta_monitor *server, struct context *ctx, const struct members *members);
-void mta_monitor_on_result(struct mta_monitor *server, struct context *ctx, const struct job_result *result);
+/* Returns true if the MTA has mailboxes, an alias or a transport of its own for `domain`. */
+bool mta_has_domain(const struct mta_monitor *mta, const char *domain);
 
-bool mta_has_domain(const struct mta_monitor *server, const char *domain);
+/* Schedules a probe now, or after the one in flight. */
+void mta_monitor_refresh(struct mta_monitor *mta);
+
+/* Returns the monotonic time (ms) of the next periodic probe, or NEVER_MS while one is in flight. */
+int64_t mta_monitor_deadline(const struct mta_monitor *mta);
+
+/* Starts a probe if one is due, or if the set of claimed domains has changed. */
+void mta_monitor_run(struct mta_monitor *mta, struct context *ctx, const struct members *members);
+
+/* Stores the result of JOB_MTA_PROBE, which is borrowed. */
+void mta_monitor_on_result(struct mta_monitor *mta, struct context *ctx, const struct job_result *result);

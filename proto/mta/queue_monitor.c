@@ -6,48 +6,117 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-enum { ASK_MS = 60000, SOON_MS = 3000 };
+enum {
+	LISTING_INTERVAL_MS = 60 * 1000,
+	LISTING_VALID_MS = 10 * LISTING_INTERVAL_MS,
+};
 
-void queue_fini(struct queue *queue)
+static void free_domains(struct queue_monitor *queue)
 {
-	free(queue->list);
-	queue->list = NULL;
-	queue->count = 0;
+	for (unsigned i = 0; i < queue->domain_count; i++)
+		free(queue->domains[i]);
+	free(queue->domains);
 }
 
-const struct queue_stats *queue_find(const struct queue *queue, const char *domain)
+void queue_monitor_fini(struct queue_monitor *queue)
+{
+	free_domains(queue);
+	free(queue->list);
+	*queue = (struct queue_monitor){.count = 0};
+}
+
+/* Drops the entries of domains that are no longer monitored. */
+static void drop_unmonitored(struct queue_monitor *queue)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < queue->count; i++) {
+		const char *domain = queue->list[i].domain;
+
+		if (sorted_find(queue->domains, queue->domain_count, sizeof *queue->domains, domain,
+		            by_name_at) != NULL)
+			queue->list[count++] = queue->list[i];
+	}
+	queue->count = count;
+}
+
+void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *domains, unsigned count)
+{
+	free_domains(queue);
+	queue->domains = allocate(count + 1, sizeof *queue->domains);
+	queue->domain_count = count;
+	for (unsigned i = 0; i < count; i++)
+		text_set(&queue->domains[i], text_bytes(domains[i]));
+	drop_unmonitored(queue);
+}
+
+const struct queue_stats *queue_monitor_get(const struct queue_monitor *queue, const char *domain)
 {
 	return sorted_find(queue->list, queue->count, sizeof *queue->list, domain, by_name);
 }
 
-void queue_refresh(struct queue *queue, const struct context *ctx)
+bool queue_monitor_may_have_mail(
+        const struct queue_monitor *queue, const struct context *ctx, const char *domain)
 {
-	queue->ask_ms = min_ms(queue->ask_ms, ctx->now.mono_ms + SOON_MS);
+	bool is_recent = queue->listed_ms != 0 && ctx->now.mono_ms <= queue->listed_ms + LISTING_VALID_MS;
+
+	return queue->is_failing || !is_recent || queue_monitor_get(queue, domain) != NULL;
 }
 
-bool queue_is_due(struct queue *queue, struct context *ctx)
+void queue_monitor_refresh(struct queue_monitor *queue, int64_t at_ms)
 {
-	return queue->asked == 0 && context_is_time(ctx, queue->ask_ms);
+	queue->next_listing_ms = min_ms(queue->next_listing_ms, at_ms);
 }
 
-void queue_ask(struct queue *queue, struct context *ctx, struct job_request *request)
+int64_t queue_monitor_deadline(const struct queue_monitor *queue)
 {
-	queue->asked = context_start_job(ctx, request);
+	return queue->job_id != 0 || queue->domain_count == 0 ? NEVER_MS : queue->next_listing_ms;
 }
 
-void queue_on_result(struct queue *queue, struct context *ctx, const struct job_result *result)
+void queue_monitor_run(struct queue_monitor *queue, struct context *ctx)
 {
-	if (!claim_pending(&queue->asked, result->id))
+	struct job_request request = {.type = JOB_QUEUE};
+
+	if (ctx->now.mono_ms < queue_monitor_deadline(queue))
 		return;
-	queue->ask_ms = ctx->now.mono_ms + ASK_MS;
-	/* A domain that is missing from a partial listing would look as if nothing were queued for it. */
-	if (result->error != JOB_OK || result->rejected > 0)
+	for (unsigned i = 0; i < queue->domain_count; i++)
+		domain_list_add(&request.domains, text_bytes(queue->domains[i]));
+	queue->job_id = context_start_job(ctx, &request);
+	queue->started_ms = max_ms(ctx->now.mono_ms, 1);
+	queue->next_listing_ms = NEVER_MS; /* the result sets it, unless a refresh comes first */
+}
+
+static void store_listing(struct queue_monitor *queue, const struct queue_result *listing)
+{
+	free(queue->list);
+	queue->list = array_copy(listing->domains, listing->count, sizeof *queue->list);
+	queue->count = sorted_dedupe(queue->list, listing->count, sizeof *queue->list, by_name);
+	drop_unmonitored(queue);
+	if (listing->lifetime_s != 0)
+		queue->lifetime_s = listing->lifetime_s;
+}
+
+void queue_monitor_on_result(
+        struct queue_monitor *queue, struct context *ctx, const struct job_result *result)
+{
+	bool is_failing = result->error != JOB_OK || result->rejected > 0;
+
+	if (!claim_pending(&queue->job_id, result->id))
 		return;
-	queue_fini(queue);
-	if (result->queue.lifetime_s != 0)
-		queue->lifetime_s = result->queue.lifetime_s;
-	queue->list = array_copy(result->queue.domains, result->queue.count, sizeof *queue->list);
-	queue->count = sorted_dedupe(queue->list, result->queue.count, sizeof *queue->list, by_name);
-	queue->listed_ms = ctx->now.mono_ms > 0 ? ctx->now.mono_ms : 1;
+	queue_monitor_refresh(queue, ctx->now.mono_ms + LISTING_INTERVAL_MS);
+	queue->attempted_ms = queue->started_ms;
 	queue->generation++;
+
+	/* An incomplete listing is stored too: one bad entry must not freeze the quotas of all friends. */
+	if (result->error == JOB_OK)
+		store_listing(queue, &result->queue);
+	if (!is_failing)
+		queue->listed_ms = queue->started_ms;
+
+	sanitize_text(text_bytes(is_failing ? result->reason : ""), queue->reason);
+	if (is_failing != queue->is_failing)
+		context_event(ctx, &(struct event){.code = is_failing ? EVENT_QUEUE_LISTING_FAILED
+		                                                      : EVENT_QUEUE_LISTING_OK,
+		                           .reason = queue->reason});
+	queue->is_failing = is_failing;
 }

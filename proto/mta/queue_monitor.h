@@ -1,29 +1,61 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Queue: mail that waits here for members' domains, how much of it there may be, and that their owners hear
- * of it. Pure.
+ * Queue monitor: lists, once a minute, how much mail the local MTA has queued
+ * for each relayed domain.
+ *
+ * routes.c counts this against the quotas (SPEC 8.12), and asks it before a
+ * route is deleted or changes its owner (SPEC 8.7, 8.8).
+ *
+ * Invariant: a listing that fails, or is not wholly understood, never counts
+ * as an empty queue. Mail for a deleted route would bounce.
+ *
+ * Effects: JOB_QUEUE (one in flight).
+ * Log events: EVENT_QUEUE_LISTING_FAILED, EVENT_QUEUE_LISTING_OK.
+ * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
-#include "proto/peer/peers.h"
+#include "proto/context.h"
 
-struct queue {
-	uint64_t asked;
-	int64_t ask_ms;
-	int64_t listed_ms; /* the last good listing; 0: none since the start */
-	uint64_t lifetime_s;
-	struct queue_stats *list; /* in order of domain */
+/* All zeroes is a monitor without domains. All times are monotonic. */
+struct queue_monitor {
+	struct queue_stats *list; /* sorted by domain; only domains with queued mail */
 	unsigned count;
-	uint64_t generation;
+	uint64_t lifetime_s;      /* for how long the MTA keeps mail; 0: unknown */
+	bool is_failing;          /* the latest listing failed or was incomplete: `list` may miss mail */
+	char reason[REASON_SIZE]; /* why; else "" */
+	int64_t listed_ms;        /* start of the latest complete listing; 0: none yet */
+	int64_t attempted_ms;     /* start of the latest listing that has ended, however it did */
+	uint64_t generation;      /* changes with each listing that ends */
+
+	char **domains; /* to be listed */
+	unsigned domain_count;
+	uint64_t job_id; /* the listing in flight; 0: none */
+	int64_t started_ms, next_listing_ms;
 };
 
-void queue_fini(struct queue *queue);
-const struct queue_stats *queue_find(const struct queue *queue, const char *domain);
+/* Frees all lists and leaves the monitor without domains. */
+void queue_monitor_fini(struct queue_monitor *queue);
 
-/* It is listed soon, once more. */
-void queue_refresh(struct queue *queue, const struct context *ctx);
+/* Replaces the domains to be listed with copies of `domains`, which are sorted. */
+void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *domains, unsigned count);
 
-/* `request`: a JOB_QUEUE for all domains of the tables; it is taken. */
-bool queue_is_due(struct queue *queue, struct context *ctx);
-void queue_ask(struct queue *queue, struct context *ctx, struct job_request *request);
-void queue_on_result(struct queue *queue, struct context *ctx, const struct job_result *result);
+/* Returns what the latest listing found for `domain`, or NULL. Valid until the next non-const call. */
+const struct queue_stats *queue_monitor_get(const struct queue_monitor *queue, const char *domain);
+
+/* Returns false only if a recent, complete listing shows no mail for `domain`. */
+bool queue_monitor_may_have_mail(
+        const struct queue_monitor *queue, const struct context *ctx, const char *domain);
+
+/* Schedules a listing for `at_ms` at the latest. A listing in flight doesn't count. */
+void queue_monitor_refresh(struct queue_monitor *queue, int64_t at_ms);
+
+/* Returns the monotonic time (ms) of the next listing, or NEVER_MS. */
+int64_t queue_monitor_deadline(const struct queue_monitor *queue);
+
+/* Starts a listing if one is due. */
+void queue_monitor_run(struct queue_monitor *queue, struct context *ctx);
+
+/* Stores the result of JOB_QUEUE, which is borrowed. */
+void queue_monitor_on_result(
+        struct queue_monitor *queue, struct context *ctx, const struct job_result *result);

@@ -390,11 +390,6 @@ static void store_rcpt_check(struct probe_result *result, const struct rcpt_resu
 		result->rcpt_rejected_ms = result->probed_ms;
 }
 
-static void send_open_relay_report(struct peer *peer, struct context *ctx, bool is_open)
-{
-	peer_send(peer, ctx, &(struct message){.type = MESSAGE_OPEN_RELAY, .text = text_bytes(is_open ? "250 Ok" : "")});
-}
-
 /* Tells an open relay, and nobody else, that it is one; also when it has ceased to be one (SPEC 11.4). */
 static void store_open_relay_check(
         struct probe_result *result, struct context *ctx, struct peer *peer, const struct rcpt_result *rcpt)
@@ -406,7 +401,7 @@ static void store_open_relay_check(
 			result->open_relay_checked_ms = 0; /* check again until it can be told */
 			return;
 		}
-		send_open_relay_report(peer, ctx, is_open);
+		peer_send(peer, ctx, &(struct message){.type = MESSAGE_OPEN_RELAY, .is_open_relay = is_open});
 	}
 	result->open_relay_checked_ms = result->probed_ms;
 	result->is_open_relay = is_open;

@@ -1,57 +1,87 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Homes: whether the mail servers of the members whom this relay serves take mail from here. When one is
- * back, its mail is tried at once. Pure.
+ * Home monitor: health checks of the next hops. It asks the home of each
+ * member that has routes here whether it accepts postmaster (SPEC 9.1).
+ *
+ * routes.c supplies the targets, and reads which homes are down and which next
+ * hops have answered. queue_flush.c reads which have recovered. Our beacon
+ * lists those that fail (SPEC 10.4).
+ *
+ * A good home is probed every minute; any other with back-off from 3 to 30 s.
+ * Each member has at most one probe in flight, so a home that never answers
+ * delays no other.
+ *
+ * Effects: JOB_HOME_PROBE. Log events: EVENT_HOME_UP, EVENT_HOME_DOWN.
+ * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
-#include "proto/relay/routes.h"
+#include "proto/context.h"
 
-struct home_state {
+struct home_target {
 	uint8_t member[KEY_SIZE];
-	bool is_claimed;          /* its card has the domain below */
-	struct next_hop home;     /* where it is asked */
-	struct next_hop answered; /* where it has answered last */
-	char domain[DOMAIN_LENGTH_MAX + 1];
-	enum home_status word;
-	int64_t since_ms;
-	char reason[REASON_SIZE]; /* what it said, if it isn't good */
-	uint64_t asked;
-	bool is_old; /* it was asked at its last place: that answer doesn't count */
-	int64_t next_ms, wait_ms;
-	bool is_away;    /* silent for a while */
-	bool was_lost;   /* it may have been away since it was asked last */
-	int64_t back_ms; /* since when it is back; 0: its mail was tried since */
-	int64_t rest_ms; /* until then it isn't tried once more: its member can say LOOK as often as he likes
-	                  */
-	int64_t missed_ms; /* when letters waited that hadn't reached it, though it is well */
+	struct next_hop next_hop;           /* where to probe; the maps may still have an older one */
+	char domain[DOMAIN_LENGTH_MAX + 1]; /* whose postmaster to ask for */
 };
 
+/* All times are monotonic. */
+struct home_state {
+	struct home_target target;
+	enum home_status status;  /* from the latest probe that ran */
+	char reason[REASON_SIZE]; /* the home's reply or the error, unless HOME_GOOD */
+	int64_t since_ms;         /* when it became good, or stopped being good */
+	struct next_hop verified; /* the latest next hop that showed a pinned key */
+	bool is_failing;          /* not good for 15 s */
+	bool is_down;             /* failing, and HOME_UNREACHABLE: it can't verify recipients (SPEC 8.9) */
+	unsigned recoveries;      /* how often it was found good after a possible outage */
+
+	uint64_t job_id;   /* the probe in flight; 0: none */
+	bool is_job_stale; /* that probe went to a previous next hop */
+	int64_t next_probe_ms, backoff_ms;
+	bool may_have_failed;     /* since the last recovery */
+	int64_t next_recovery_ms; /* rate limit: each recovery costs a queue flush */
+};
+
+/* All zeroes is a monitor without targets. */
 struct home_monitor {
-	struct home_state *list; /* in order of member */
+	struct home_state *list; /* sorted by member */
 	unsigned count;
-	int64_t listed_ms;                  /* the queue that was looked at last */
-	uint64_t seen;                      /* generations of members and rows */
-	uint8_t (*unreachable)[KEY16_SIZE]; /* of these, in order */
+	uint8_t (*unreachable)[KEY16_SIZE]; /* sorted: the members whose homes are failing, for our beacon */
 	unsigned unreachable_count;
-	uint64_t generation; /* moves when one is away or back, or answers at a new place */
+	uint64_t generation; /* changes with `status`, `verified`, `is_failing` or `is_down` of a home */
 };
 
-void home_monitor_fini(struct home_monitor *home_monitor);
-struct home_state *home_monitor_get(const struct home_monitor *home_monitor, const uint8_t member[KEY_SIZE]);
-/* The same of a row's member, mostly without a search. */
-struct home_state *home_monitor_for_route(const struct home_monitor *home_monitor, const struct route *route);
+/* Frees all states. Results of probes still in flight will be ignored. */
+void home_monitor_fini(struct home_monitor *monitor);
 
-/* The way to an address was found or lost (length 0: to any). */
+/* Returns the state of the member's home, or NULL if it is no target. Valid until the next non-const call. */
+const struct home_state *home_monitor_get(const struct home_monitor *monitor, const uint8_t member[KEY_SIZE]);
+
+/*
+ * Replaces the targets, which are copied and must be sorted by member. Members
+ * that stay keep their state. A new or changed next hop is due at once.
+ */
+void home_monitor_set_targets(struct home_monitor *monitor, const struct context *ctx,
+        const struct home_target *targets, unsigned count);
+
+/* Schedules a probe of the home at `address` now; of all homes if its length is 0. */
 void home_monitor_hint(
-        struct home_monitor *home_monitor, const struct context *ctx, const struct address *address);
+        struct home_monitor *monitor, const struct context *ctx, const struct address *address);
 
-/* Its home may have been away, or mended: its session has come up or ended, or it has said LOOK. If it
- * answers, what waits is tried. */
+/*
+ * Schedules a probe of the member's home now, and counts a good result as a
+ * recovery. For signs of an outage that the probes may have missed: a session
+ * that opens or closes, a REFRESH request.
+ */
 void home_monitor_recheck(
-        struct home_monitor *home_monitor, const struct context *ctx, const uint8_t member[KEY_SIZE]);
+        struct home_monitor *monitor, const struct context *ctx, const uint8_t member[KEY_SIZE]);
 
-void home_monitor_run(struct home_monitor *home_monitor, struct context *ctx, const struct members *members,
-        const struct routes *routes, struct queue *queue);
-void home_monitor_on_result(struct home_monitor *home_monitor, struct context *ctx, struct queue *queue,
-        const struct job_result *result);
+/* Returns the monotonic time (ms) at which home_monitor_run() next has work, or NEVER_MS. */
+int64_t home_monitor_deadline(const struct home_monitor *monitor);
+
+/* Starts the probes that are due, and marks the homes that have failed for long enough. */
+void home_monitor_run(struct home_monitor *monitor, struct context *ctx);
+
+/* Stores the result of one JOB_HOME_PROBE, which is borrowed. */
+void home_monitor_on_result(
+        struct home_monitor *monitor, struct context *ctx, const struct job_result *result);

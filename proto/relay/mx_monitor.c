@@ -1,268 +1,368 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/relay/mx_monitor.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
 enum {
-	OFTEN_MS = 120000,
-	OFTEN_FOR_MS = 3600000,
-	RARELY_MS = 3600000,
-	ERROR_MS = 60000,
-	AHEAD_MS = 600000, /* new ones come before those that have waited less than that */
-	EACH_MS = 120, /* between those that come at once: so long a look takes if nobody answers. Who comes
-	                  later finds a place */
+	FAST_INTERVAL_MS = 2 * 60 * 1000,
+	FAST_PERIOD_MS = 60 * 60 * 1000,
+	SLOW_INTERVAL_MS = 60 * 60 * 1000,
+	RETRY_FIRST_MS = 60 * 1000,
+	BACKLOG_PAUSE_MS = 1000, /* so at most 4 x 32 lookups a second, however many domains are due */
 };
 
-static void look_fini(struct mx_status *mx_status)
+static void clear_preferred(struct mx_status *status)
 {
-	free(mx_status->domain);
-	free(mx_status->first);
-	free(mx_status->reason);
-	free(mx_status->fault);
+	for (unsigned i = 0; i < status->preferred_count; i++) {
+		free(status->preferred[i]);
+		status->preferred[i] = NULL;
+	}
+	status->preferred_count = 0;
 }
 
-void mx_monitor_fini(struct mx_monitor *mx_monitor)
+static void status_fini(struct mx_status *status)
 {
-	for (unsigned i = 0; i < mx_monitor->count; i++)
-		look_fini(&mx_monitor->list[i]);
-	free(mx_monitor->list);
-	*mx_monitor = (struct mx_monitor){.count = 0};
+	clear_preferred(status);
+	free(status->domain);
+	free(status->host);
+	free(status->reason);
 }
 
-struct mx_status *mx_monitor_get(const struct mx_monitor *mx_monitor, const char *domain)
+void mx_monitor_fini(struct mx_monitor *monitor)
 {
-	return sorted_find(mx_monitor->list, mx_monitor->count, sizeof *mx_monitor->list, domain, by_name_at);
+	for (unsigned i = 0; i < monitor->count; i++)
+		status_fini(&monitor->list[i]);
+	free(monitor->list);
+	*monitor = (struct mx_monitor){.count = 0};
+}
+
+static struct mx_status *find_status(const struct mx_monitor *monitor, const char *domain)
+{
+	return sorted_find(monitor->list, monitor->count, sizeof *monitor->list, domain, by_name_at);
+}
+
+const struct mx_status *mx_monitor_get(const struct mx_monitor *monitor, const char *domain)
+{
+	return find_status(monitor, domain);
+}
+
+/* --- schedule --- */
+
+static void update_next_lookup(struct mx_monitor *monitor)
+{
+	monitor->next_lookup_ms = NEVER_MS;
+	for (unsigned i = 0; i < monitor->count; i++) {
+		if (monitor->list[i].job_id == 0)
+			monitor->next_lookup_ms =
+			        min_ms(monitor->next_lookup_ms, monitor->list[i].next_lookup_ms);
+	}
+}
+
+static int compare_numbers(int64_t a, int64_t b)
+{
+	return (a > b) - (a < b);
+}
+
+static int by_domain_and_priority(const void *a, const void *b)
+{
+	const struct mx_target *left = a, *right = b;
+	int order = bytes_compare(left->domain, right->domain);
+
+	if (order == 0)
+		order = compare_numbers((int64_t)left->priority, (int64_t)right->priority);
+	return order != 0 ? order : memcmp(left->claimant, right->claimant, KEY16_SIZE);
+}
+
+static struct mx_status new_status(const struct context *ctx, struct bytes domain)
+{
+	struct mx_status status = {
+	        .next_lookup_ms = ctx->now.mono_ms, .fast_until_ms = ctx->now.mono_ms + FAST_PERIOD_MS};
+
+	text_set(&status.domain, domain);
+	text_set(&status.host, text_bytes(""));
+	text_set(&status.reason, text_bytes(""));
+	return status;
 }
 
 void mx_monitor_set_domains(
-        struct mx_monitor *mx_monitor, struct context *ctx, const struct bytes *wanted, unsigned count)
+        struct mx_monitor *monitor, const struct context *ctx, struct mx_target *targets, unsigned count)
 {
-	struct mx_status *list = allocate(count, sizeof *list);
-	unsigned old = 0, fresh = 0;
+	struct mx_status *merged = allocate(count + 1, sizeof *merged);
+	unsigned merged_count = 0, old = 0;
 
+	sorted_sort(targets, count, sizeof *targets, by_domain_and_priority);
 	for (unsigned i = 0; i < count; i++) {
-		int order = -1;
+		struct bytes domain = targets[i].domain;
 
-		while (old < mx_monitor->count &&
-		        (order = bytes_compare(text_bytes(mx_monitor->list[old].domain), wanted[i])) < 0)
-			look_fini(&mx_monitor->list[old++]);
-		if (order == 0) {
-			list[i] = mx_monitor->list[old++];
+		if (i > 0 && bytes_equal(domain, targets[i - 1].domain))
 			continue;
-		}
-		list[i] = (struct mx_status){
-		        .first = allocate(1, 1), .reason = allocate(1, 1), .fault = allocate(1, 1)};
-		text_set(&list[i].domain, wanted[i]);
-		list[i].next_ms = ctx->now.mono_ms - AHEAD_MS +
-		                  (settings_claims(ctx->settings, list[i].domain) ? 0 : EACH_MS * fresh++);
-		list[i].often_ms = ctx->now.mono_ms + OFTEN_FOR_MS;
+		while (old < monitor->count &&
+		        bytes_compare(text_bytes(monitor->list[old].domain), domain) < 0)
+			status_fini(&monitor->list[old++]);
+		if (old < monitor->count && bytes_equal(text_bytes(monitor->list[old].domain), domain))
+			merged[merged_count] = monitor->list[old++];
+		else
+			merged[merged_count] = new_status(ctx, domain);
+		memcpy(merged[merged_count++].claimant, targets[i].claimant, KEY16_SIZE);
 	}
-	while (old < mx_monitor->count)
-		look_fini(&mx_monitor->list[old++]);
-	free(mx_monitor->list);
-	mx_monitor->list = list;
-	mx_monitor->count = count;
-	mx_monitor->next_ms = 0;
+	while (old < monitor->count)
+		status_fini(&monitor->list[old++]);
+
+	free(monitor->list);
+	monitor->list = merged;
+	monitor->count = merged_count;
+	update_next_lookup(monitor);
 }
 
-void mx_monitor_refresh(struct mx_monitor *mx_monitor, struct context *ctx, struct bytes domains)
+void mx_monitor_refresh(struct mx_monitor *monitor, const struct context *ctx, struct bytes domains)
 {
-	struct bytes name;
-	unsigned count = 0;
+	struct domain_name domain;
 
-	mx_monitor->next_ms = 0;
-	while (domains_next(&domains, &name)) {
-		char text[DOMAIN_LENGTH_MAX + 1] = "";
-		struct mx_status *mx_status;
+	while (domains_next_name(&domains, &domain)) {
+		struct mx_status *status = find_status(monitor, domain.text);
 
-		memcpy(text, name.data, name.length);
-		mx_status = mx_monitor_get(mx_monitor, text);
-		if (mx_status == NULL)
+		if (status == NULL)
 			continue;
-		mx_status->next_ms = min_ms(mx_status->next_ms, ctx->now.mono_ms + EACH_MS * count++);
-		mx_status->wait_ms = 0;
-		mx_status->often_ms = ctx->now.mono_ms + OFTEN_FOR_MS;
+		status->next_lookup_ms = min_ms(status->next_lookup_ms, ctx->now.mono_ms);
+		status->backoff_ms = 0;
+		status->fast_until_ms = ctx->now.mono_ms + FAST_PERIOD_MS;
 	}
+	update_next_lookup(monitor);
 }
 
-/* --- asking ----------------------------------------------------------------------------------------------
- */
-
-/* Where a job is under way, or none; NULL: there is no such place. */
-static uint64_t *job_find(struct mx_monitor *mx_monitor, uint64_t id)
+void mx_monitor_refresh_all(struct mx_monitor *monitor, const struct context *ctx)
 {
-	for (unsigned i = 0; i < MX_JOBS_MAX; i++) {
-		if (mx_monitor->jobs[i] == id)
-			return &mx_monitor->jobs[i];
-	}
-	return NULL;
+	for (unsigned i = 0; i < monitor->count; i++)
+		monitor->list[i].next_lookup_ms = min_ms(monitor->list[i].next_lookup_ms, ctx->now.mono_ms);
+	update_next_lookup(monitor);
 }
 
-static void ask(struct mx_monitor *mx_monitor, struct context *ctx, struct mx_status **due, unsigned count)
+/* Returns the slot that holds job `id` (0: a free slot), or MX_JOBS_MAX if there is none. */
+static unsigned find_slot(const struct mx_monitor *monitor, uint64_t id)
 {
-	struct job_request request = {.type = JOB_MX_LOOKUP};
-	uint64_t *job = job_find(mx_monitor, 0);
+	unsigned slot = 0;
 
-	for (unsigned i = 0; i < count; i++)
-		domain_list_add(&request.domains, text_bytes(due[i]->domain));
-	*job = context_start_job(ctx, &request);
-	for (unsigned i = 0; i < count; i++) {
-		due[i]->asked = *job;
-		due[i]->next_ms =
-		        NEVER_MS; /* unless somebody hurries meanwhile: this answer may be too old for him */
-	}
+	while (slot < MX_JOBS_MAX && monitor->jobs[slot] != id)
+		slot++;
+	return slot;
 }
 
-static int by_time(const void *a, const void *b)
+int64_t mx_monitor_deadline(const struct mx_monitor *monitor)
 {
-	const struct mx_status *one = *(struct mx_status *const *)a, *other = *(struct mx_status *const *)b;
-
-	return one->next_ms != other->next_ms
-	               ? (one->next_ms > other->next_ms) - (one->next_ms < other->next_ms)
-	               : (one > other) - (one < other);
+	if (monitor->count == 0 || find_slot(monitor, 0) == MX_JOBS_MAX)
+		return NEVER_MS;
+	return max_ms(monitor->next_lookup_ms, monitor->paused_until_ms);
 }
 
-/* Who waits longest comes first: so a member with many silent name servers holds up nobody. */
-void mx_monitor_run(struct mx_monitor *mx_monitor, struct context *ctx)
-{
-	struct mx_status **due = NULL;
-	unsigned count = 0;
+/* --- lookups --- */
 
-	if (job_find(mx_monitor, 0) == NULL || !context_is_time(ctx, mx_monitor->next_ms))
-		return;
-	mx_monitor->next_ms = NEVER_MS;
-	for (unsigned i = 0; i < mx_monitor->count; i++) {
-		struct mx_status *mx_status = &mx_monitor->list[i];
-
-		if (mx_status->asked != 0)
-			continue;
-		mx_monitor->next_ms = min_ms(mx_monitor->next_ms, mx_status->next_ms);
-		if (context_is_time(ctx, mx_status->next_ms))
-			*(struct mx_status **)array_add(&due, &count, sizeof(struct mx_status *)) = mx_status;
-	}
-	if (count > 0)
-		qsort(due, count, sizeof(struct mx_status *), by_time);
-	for (unsigned at = 0, part; at < count && job_find(mx_monitor, 0) != NULL; at += part) {
-		part = count - at < MX_DOMAINS_PER_JOB ? count - at : MX_DOMAINS_PER_JOB;
-		ask(mx_monitor, ctx, due + at, part);
-	}
-	free(due);
-}
-
-/* --- answers ---------------------------------------------------------------------------------------------
- */
-
-struct finding {
-	struct mx_status mx_status; /* its texts are here: */
-	char first[REASON_SIZE], reason[REASON_SIZE], fault[REASON_SIZE];
-	uint64_t preference; /* of the member that is named first */
-	uint64_t lowest;     /* of all that are named */
+struct due_lookup {
+	struct mx_status *status;
+	unsigned rank; /* among the due lookups of its claimant, from 0, longest overdue first */
 };
 
-static void describe_mx(const struct mx_record *record, char out[REASON_SIZE])
+static int by_overdue(const struct due_lookup *left, const struct due_lookup *right)
 {
-	snprintf(out, REASON_SIZE, "%u %.190s", record->preference, record->host);
+	int order = compare_numbers(left->status->next_lookup_ms, right->status->next_lookup_ms);
+
+	return order != 0 ? order : strcmp(left->status->domain, right->status->domain);
 }
 
-static void read_mx(const struct context *ctx, const struct mx_record *record, struct finding *finding)
+static int by_claimant(const void *a, const void *b)
 {
-	const char *host = record->host;
-	uint8_t key[KEY16_SIZE];
-	uint64_t preference = record->preference;
-	struct mx_status *mx_status = &finding->mx_status;
+	const struct due_lookup *left = a, *right = b;
+	int order = memcmp(left->status->claimant, right->status->claimant, KEY16_SIZE);
 
-	mx_status->has_others = finding->reason[0] != '\0';
-	if (finding->reason[0] == '\0') /* they come in order */
-		finding->lowest = preference;
-	if (preference == finding->lowest)
-		snprintf(finding->first + strlen(finding->first),
-		        sizeof finding->first - strlen(finding->first), "%s%.190s",
-		        finding->first[0] != '\0' ? ", " : "", host);
-	if (finding->reason[0] == '\0' || mx_status->word != MX_VERDICT_MEMBER)
-		describe_mx(record, finding->reason);
-	if (!settings_member_name(ctx->settings, host, key)) {
-		mx_status->word =
-		        mx_status->word == MX_VERDICT_UNKNOWN ? MX_VERDICT_ELSEWHERE : mx_status->word;
-		return;
+	return order != 0 ? order : by_overdue(left, right);
+}
+
+static int by_rank(const void *a, const void *b)
+{
+	const struct due_lookup *left = a, *right = b;
+	int order = compare_numbers(left->rank, right->rank);
+
+	return order != 0 ? order : by_overdue(left, right);
+}
+
+/* Returns the due lookups in round-robin order of their claimants. The caller frees the list. */
+static struct due_lookup *list_due(const struct mx_monitor *monitor, int64_t now_ms, unsigned *count)
+{
+	struct due_lookup *due = allocate(monitor->count + 1, sizeof *due);
+
+	*count = 0;
+	for (unsigned i = 0; i < monitor->count; i++) {
+		if (monitor->list[i].job_id == 0 && monitor->list[i].next_lookup_ms <= now_ms)
+			due[(*count)++].status = &monitor->list[i];
 	}
-	if (mx_status->word == MX_VERDICT_MEMBER &&
-	        (preference > finding->preference ||
-	                (preference == finding->preference &&
-	                        memcmp(key, mx_status->member, KEY16_SIZE) >= 0)))
-		return;
-	mx_status->word = MX_VERDICT_MEMBER;
-	describe_mx(record, finding->reason);
-	finding->preference = preference;
-	memcpy(mx_status->member, key, KEY16_SIZE);
-}
-
-static void read_answer(const struct context *ctx, const struct mx_answer *answer, struct finding *finding)
-{
-	finding->mx_status.is_here = answer->is_served_only_here;
-	finding->mx_status.is_silent = answer->status == MX_LOOKUP_NO_ANSWER;
-	if (answer->status != MX_LOOKUP_OK)
-		memcpy(finding->fault, answer->reason, sizeof finding->fault);
-	else if (answer->record_count == 0)
-		finding->mx_status.word = MX_VERDICT_ABSENT;
-	for (unsigned i = 0; i < answer->record_count; i++)
-		read_mx(ctx, &answer->records[i], finding);
-}
-
-static void finish(struct mx_monitor *mx_monitor, const struct context *ctx, struct mx_status *mx_status,
-        const struct finding *finding)
-{
-	int64_t now_ms = ctx->now.mono_ms;
-	const struct mx_status *found = &finding->mx_status;
-
-	mx_status->asked = 0;
-	mx_status->is_silent = found->is_silent;
-	text_set(&mx_status->fault, text_bytes(finding->fault));
-	if (found->word == MX_VERDICT_UNKNOWN) {
-		mx_status->wait_ms = backoff_next(mx_status->wait_ms, ERROR_MS,
-		        settings_claims(ctx->settings, mx_status->domain) ? ERROR_MS : RARELY_MS);
-		mx_status->next_ms = min_ms(mx_status->next_ms, now_ms + mx_status->wait_ms);
-		return;
+	sorted_sort(due, *count, sizeof *due, by_claimant);
+	for (unsigned i = 1; i < *count; i++) {
+		if (memcmp(due[i].status->claimant, due[i - 1].status->claimant, KEY16_SIZE) == 0)
+			due[i].rank = due[i - 1].rank + 1;
 	}
-	mx_status->wait_ms = 0;
-	mx_monitor->generation += mx_status->at_ms == 0 || mx_status->word != found->word ||
-	                          memcmp(mx_status->member, found->member, KEY16_SIZE) != 0;
-	mx_status->word = found->word;
-	text_set(&mx_status->reason, text_bytes(finding->reason));
-	mx_status->has_others = found->has_others;
-	mx_status->is_here = found->is_here;
-	text_set(&mx_status->first, text_bytes(finding->lowest < finding->preference ? finding->first : ""));
-	memcpy(mx_status->member, found->member, KEY16_SIZE);
-	mx_status->at_ms = now_ms > 0 ? now_ms : 1;
-	/* Who changes the MX of his own domain waits for what it does. */
-	mx_status->next_ms = min_ms(mx_status->next_ms,
-	        now_ms + (now_ms < mx_status->often_ms || settings_claims(ctx->settings, mx_status->domain)
-	                                 ? OFTEN_MS
-	                                 : RARELY_MS));
+	sorted_sort(due, *count, sizeof *due, by_rank);
+	return due;
 }
 
-void mx_monitor_on_result(struct mx_monitor *mx_monitor, struct context *ctx, const struct job_result *result)
+static uint64_t start_lookups(struct context *ctx, const struct due_lookup *due, unsigned count)
 {
-	uint64_t *job = job_find(mx_monitor, result->id);
+	struct job_request request = {.type = JOB_MX_LOOKUP};
+	uint64_t job;
 
-	if (job == NULL || result->id == 0)
+	for (unsigned i = 0; i < count; i++)
+		domain_list_add(&request.domains, text_bytes(due[i].status->domain));
+	job = context_start_job(ctx, &request);
+	for (unsigned i = 0; i < count; i++) {
+		due[i].status->job_id = job;
+		due[i].status->next_lookup_ms =
+		        NEVER_MS; /* the result sets it, unless a refresh comes first */
+	}
+	return job;
+}
+
+void mx_monitor_run(struct mx_monitor *monitor, struct context *ctx)
+{
+	struct due_lookup *due;
+	unsigned count, started = 0;
+
+	if (ctx->now.mono_ms < mx_monitor_deadline(monitor))
 		return;
-	*job = 0;
-	for (unsigned i = 0; i < mx_monitor->count; i++) {
-		struct mx_status *mx_status = &mx_monitor->list[i];
-		const struct mx_answer *answer;
-		struct finding finding;
+	due = list_due(monitor, ctx->now.mono_ms, &count);
+	for (unsigned slot = 0; slot < MX_JOBS_MAX && started < count; slot++) {
+		unsigned batch = count - started < MX_DOMAINS_PER_JOB ? count - started : MX_DOMAINS_PER_JOB;
 
-		if (mx_status->asked != result->id)
+		if (monitor->jobs[slot] != 0)
 			continue;
-		finding = (struct finding){.preference = 0};
-		answer = mx_result_find(&result->mx, mx_status->domain);
-		if (answer != NULL)
-			read_answer(ctx, answer, &finding);
-		finish(mx_monitor, ctx, mx_status, &finding);
-		mx_monitor->next_ms = min_ms(mx_monitor->next_ms, mx_status->next_ms);
+		monitor->jobs[slot] = start_lookups(ctx, due + started, batch);
+		started += batch;
 	}
+	if (started < count)
+		monitor->paused_until_ms = ctx->now.mono_ms + BACKLOG_PAUSE_MS;
+	free(due);
+	update_next_lookup(monitor);
+}
+
+/* --- results --- */
+
+/* Returns the record that names the owner (SPEC 8.3) and sets `owner`, or returns NULL. */
+static const struct mx_record *find_owner(
+        const struct settings *settings, const struct mx_answer *answer, uint8_t owner[KEY16_SIZE])
+{
+	const struct mx_record *best = NULL;
+
+	for (unsigned i = 0; i < answer->record_count; i++) {
+		const struct mx_record *record = &answer->records[i];
+		uint8_t key[KEY16_SIZE];
+
+		if (!settings_member_name(settings, record->host, key))
+			continue;
+		if (best == NULL || record->preference < best->preference ||
+		        (record->preference == best->preference && memcmp(key, owner, KEY16_SIZE) < 0)) {
+			best = record;
+			memcpy(owner, key, KEY16_SIZE);
+		}
+	}
+	return best;
+}
+
+/* Stores the hosts with the lowest preference, if that is lower than the owner's. */
+static void store_preferred(
+        struct mx_status *status, const struct mx_answer *answer, const struct mx_record *owner_record)
+{
+	clear_preferred(status);
+	if (owner_record == NULL)
+		return;
+	for (unsigned i = 0; i < answer->record_count && i < MX_PREFERRED_MAX; i++) {
+		const struct mx_record *record = &answer->records[i];
+
+		if (record->preference == answer->records[0].preference &&
+		        record->preference < owner_record->preference)
+			text_set(&status->preferred[status->preferred_count++], text_bytes(record->host));
+	}
+}
+
+static void store_answer(struct mx_monitor *monitor, struct context *ctx, struct mx_status *status,
+        const struct mx_answer *answer)
+{
+	static const struct mx_record no_record;
+	static const char *const verdict_names[] = {[MX_VERDICT_MEMBER] = "member",
+	        [MX_VERDICT_ELSEWHERE] = "elsewhere",
+	        [MX_VERDICT_ABSENT] = "absent"};
+	uint8_t owner[KEY16_SIZE] = {0};
+	const struct mx_record *owner_record = find_owner(ctx->settings, answer, owner);
+	const struct mx_record *shown = &no_record;
+	enum mx_verdict verdict = MX_VERDICT_ABSENT;
+
+	if (owner_record != NULL) {
+		verdict = MX_VERDICT_MEMBER;
+		shown = owner_record;
+	} else if (answer->record_count > 0) {
+		verdict = MX_VERDICT_ELSEWHERE;
+		shown = &answer->records[answer->record_count - 1];
+	}
+
+	if (verdict != status->verdict || memcmp(owner, status->owner, KEY16_SIZE) != 0) {
+		monitor->generation++;
+		/* The new answer may be forged. Then the true one must not wait for the hourly lookup. */
+		status->fast_until_ms = ctx->now.mono_ms + FAST_PERIOD_MS;
+		if (status->verdict != MX_VERDICT_UNKNOWN)
+			context_event(ctx, &(struct event){.code = EVENT_MX_CHANGED,
+			                           .domain = status->domain,
+			                           .cause = verdict_names[verdict],
+			                           .reason = shown->host});
+	}
+	status->verdict = verdict;
+	memcpy(status->owner, owner, KEY16_SIZE);
+	text_set(&status->host, text_bytes(shown->host));
+	status->preference = shown->preference;
+	status->record_count = answer->record_count;
+	status->is_served_only_here = answer->is_served_only_here;
+	store_preferred(status, answer, owner_record);
+}
+
+/* Applies the outcome of one lookup. `answer` is NULL if the job returned none for this domain. */
+static void finish_lookup(struct mx_monitor *monitor, struct context *ctx, struct mx_status *status,
+        const struct mx_answer *answer)
+{
+	bool is_own = settings_claims(ctx->settings, status->domain);
+	enum mx_lookup_status outcome = answer != NULL ? answer->status : MX_LOOKUP_OK;
+	int64_t interval_ms;
+
+	text_set(&status->reason, text_bytes(outcome != MX_LOOKUP_OK ? answer->reason : ""));
+	if (outcome != MX_LOOKUP_OK && status->last_lookup == MX_LOOKUP_OK)
+		context_event(ctx, &(struct event){.code = EVENT_MX_LOOKUP_FAILED,
+		                           .domain = status->domain,
+		                           .reason = status->reason});
+	status->last_lookup = outcome;
+
+	if (answer != NULL && outcome == MX_LOOKUP_OK) {
+		store_answer(monitor, ctx, status, answer);
+		status->backoff_ms = 0;
+		interval_ms = is_own || ctx->now.mono_ms < status->fast_until_ms ? FAST_INTERVAL_MS
+		                                                                 : SLOW_INTERVAL_MS;
+	} else {
+		status->backoff_ms = backoff_next(
+		        status->backoff_ms, RETRY_FIRST_MS, is_own ? RETRY_FIRST_MS : SLOW_INTERVAL_MS);
+		interval_ms = status->backoff_ms;
+	}
+	status->job_id = 0;
+	status->next_lookup_ms = min_ms(status->next_lookup_ms, ctx->now.mono_ms + interval_ms);
+}
+
+void mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const struct job_result *result)
+{
+	unsigned slot = find_slot(monitor, result->id);
+
+	if (result->id == 0 || slot == MX_JOBS_MAX)
+		return;
+	monitor->jobs[slot] = 0;
+	for (unsigned i = 0; i < monitor->count; i++) {
+		struct mx_status *status = &monitor->list[i];
+
+		if (status->job_id == result->id)
+			finish_lookup(monitor, ctx, status, mx_result_find(&result->mx, status->domain));
+	}
+	update_next_lookup(monitor);
 }

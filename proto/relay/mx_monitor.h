@@ -1,66 +1,122 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Looks: what the MX of each domain says whose mail members want to be taken here, by the domain's own name
- * servers. This is the word of ownership: who names a member's name in the MX gives that member the domain's
- * mail. Pure.
+ * MX monitor: polls the MX records of a set of domains and caches, for each,
+ * which member they name.
+ *
+ * An MX host of the form KEY16.POOL is the only proof that a domain belongs to
+ * a member (SPEC 8.2). routes.c decides from this cache whose mail to accept,
+ * and path_check.c whether our own MX is right. This module decides neither.
+ *
+ * Polling (SPEC 8.5):
+ *   new domain, or mx_monitor_refresh()   now, then every 2 min for 1 h
+ *   the verdict or the owner changed      every 2 min for 1 h
+ *   after that                            hourly; our own domains every 2 min
+ *   lookup failed                         back off from 1 min to 1 h;
+ *                                         our own domains every minute
+ *
+ * When more lookups are due than fit into the jobs, the members that claim the
+ * domains take turns. So a friend with thousands of silent domains delays the
+ * others by one job at most.
+ *
+ * Invariant (SPEC 8.4): a failed lookup never changes a verdict. A DNS outage
+ * must not make a relay reject mail.
+ *
+ * Effects: JOB_MX_LOOKUP (32 domains per job, 4 jobs in flight).
+ * Log events: EVENT_MX_CHANGED, EVENT_MX_LOOKUP_FAILED.
+ * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
-#include "proto/membership/members.h"
+#include "proto/context.h"
+
+enum { MX_JOBS_MAX = 4, MX_DOMAINS_PER_JOB = 32, MX_PREFERRED_MAX = 3 };
 
 enum mx_verdict {
-	MX_VERDICT_UNKNOWN,   /* not looked yet, or nobody answered: proves nothing */
-	MX_VERDICT_MEMBER,    /* the MX names this member */
-	MX_VERDICT_ELSEWHERE, /* it names nobody's name here */
-	MX_VERDICT_ABSENT,    /* there is none: mail goes to the domain's own address */
+	MX_VERDICT_UNKNOWN,   /* no lookup has succeeded since the start */
+	MX_VERDICT_MEMBER,    /* at least one MX host is KEY16.POOL */
+	MX_VERDICT_ELSEWHERE, /* there are MX records, but none of that form */
+	MX_VERDICT_ABSENT,    /* no MX record; senders use the A record (RFC 5321 5.1) */
 };
 
-/* A relay goes through all of them at each change, so they are small. Their texts are their own, and never
- * NULL. */
 struct mx_status {
 	char *domain;
-	uint8_t member[KEY16_SIZE]; /* MX_VERDICT_MEMBER: whom; of several the one with the lowest preference,
-	                               then key */
-	enum mx_verdict word;
-	bool has_others;  /* it names other hosts besides that of `words` */
-	bool is_here;     /* an own domain: only this machine answers for it */
-	bool is_silent;   /* none of its name servers has answered the last look */
-	int64_t at_ms;    /* the last good answer; 0: none since the start */
-	int64_t next_ms;  /* when it is looked again */
-	int64_t wait_ms;  /* since nobody answered: the wait until then */
-	int64_t often_ms; /* until then every two minutes */
-	uint64_t asked;   /* id of the job that looks; 0: none */
-	char *first; /* the hosts with the lowest preference, if the member isn't among them: mail goes there.
-	                Else "" */
-	char *reason; /* the MX as it is: "10 mx.luz.example" */
-	char *fault;  /* why the last look has found nothing; "": it has, or this machine couldn't ask */
+
+	/* From the latest successful lookup */
+	enum mx_verdict verdict;
+	uint8_t owner[KEY16_SIZE]; /* if MX_VERDICT_MEMBER: lowest preference, then lowest key (SPEC 8.3) */
+	char *host;                /* the MX host that names the owner, else the least preferred; "": none */
+	uint16_t preference;       /* of `host` */
+	unsigned record_count;
+	char *preferred[MX_PREFERRED_MAX]; /* the hosts that senders try first, unless the owner is one of
+	                                      them */
+	unsigned preferred_count;
+	bool is_served_only_here; /* one of our domains, and all its name servers are this machine */
+
+	/* From the latest lookup. A job that fails as a whole shows nothing about a domain: MX_LOOKUP_OK. */
+	enum mx_lookup_status last_lookup;
+	char *reason; /* why it failed; else "" */
+
+	uint8_t claimant[KEY16_SIZE]; /* in whose turn it is looked up */
+	uint64_t job_id;              /* the lookup in flight; 0: none */
+	int64_t next_lookup_ms, backoff_ms;
+	int64_t fast_until_ms; /* end of polling every 2 min */
 };
 
-static inline bool mx_names_member(const struct mx_status *mx_status, const uint8_t key[KEY_SIZE])
+/* All zeroes is a monitor without domains. */
+struct mx_monitor {
+	struct mx_status *list; /* sorted by domain */
+	unsigned count;
+	uint64_t generation; /* changes with a verdict or an owner */
+
+	uint64_t jobs[MX_JOBS_MAX]; /* in flight; 0: a free slot */
+	int64_t next_lookup_ms;     /* the earliest of the domains that are not in flight */
+	int64_t paused_until_ms;    /* while there is a backlog */
+};
+
+/* A domain to be monitored. The pointers are borrowed for the call. */
+struct mx_target {
+	struct bytes domain;     /* passes domain_check() */
+	const uint8_t *claimant; /* KEY16_SIZE bytes: the member on whose behalf it is monitored */
+	size_t priority;         /* of several claimants of one domain, the one with the lowest counts */
+};
+
+/* Frees all statuses. Results of jobs still in flight will be ignored. */
+void mx_monitor_fini(struct mx_monitor *monitor);
+
+/* Returns the cached status, or NULL if `domain` is not monitored. Valid until the next non-const call. */
+const struct mx_status *mx_monitor_get(const struct mx_monitor *monitor, const char *domain);
+
+/* Returns true if the MX makes the member with `key` the owner of the domain. */
+static inline bool mx_names_member(const struct mx_status *status, const uint8_t key[KEY16_SIZE])
 {
-	return mx_status->word == MX_VERDICT_MEMBER && memcmp(key, mx_status->member, KEY16_SIZE) == 0;
+	return status->verdict == MX_VERDICT_MEMBER && memcmp(key, status->owner, KEY16_SIZE) == 0;
 }
 
-enum { MX_JOBS_MAX = 4, MX_DOMAINS_PER_JOB = 32 };
-
-struct mx_monitor {
-	struct mx_status *list; /* in order of domain */
-	unsigned count;
-	uint64_t jobs[MX_JOBS_MAX]; /* that are under way; 0: a free place */
-	int64_t next_ms;            /* none is due before */
-	uint64_t generation;        /* moves when a look says something else */
-};
-
-void mx_monitor_fini(struct mx_monitor *mx_monitor);
-struct mx_status *mx_monitor_get(const struct mx_monitor *mx_monitor, const char *domain);
-
-/* Looks at just these from now on: names in order, each once. */
+/*
+ * Replaces the set of monitored domains. Domains that stay keep their status
+ * and schedule; new ones start as MX_VERDICT_UNKNOWN and are due at once.
+ *
+ * `targets` may be in any order and may repeat domains. It is sorted in place.
+ */
 void mx_monitor_set_domains(
-        struct mx_monitor *mx_monitor, struct context *ctx, const struct bytes *wanted, unsigned count);
+        struct mx_monitor *monitor, const struct context *ctx, struct mx_target *targets, unsigned count);
 
-/* Something has changed there: it is looked at now, and often for an hour. */
-void mx_monitor_refresh(struct mx_monitor *mx_monitor, struct context *ctx, struct bytes domains);
+/*
+ * Schedules a lookup of `domains` (in the form of card.domains) now; ignores
+ * those that are not monitored. If a lookup is in flight another one follows,
+ * because the first may predate the change. Not rate-limited: callers that act
+ * for a peer must limit it.
+ */
+void mx_monitor_refresh(struct mx_monitor *monitor, const struct context *ctx, struct bytes domains);
 
-void mx_monitor_run(struct mx_monitor *mx_monitor, struct context *ctx);
-void mx_monitor_on_result(
-        struct mx_monitor *mx_monitor, struct context *ctx, const struct job_result *result);
+/* Schedules one lookup of every domain now. */
+void mx_monitor_refresh_all(struct mx_monitor *monitor, const struct context *ctx);
+
+/* Returns the monotonic time (ms) at which mx_monitor_run() next has work, or NEVER_MS. */
+int64_t mx_monitor_deadline(const struct mx_monitor *monitor);
+
+/* Starts the lookups that are due. Calling it early is harmless. */
+void mx_monitor_run(struct mx_monitor *monitor, struct context *ctx);
+
+/* Stores the result of one JOB_MX_LOOKUP, which is borrowed, and schedules the next lookups. */
+void mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const struct job_result *result);

@@ -1,646 +1,668 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/relay/home_monitor.h"
+#include "proto/relay/routes.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/relay/persist.h"
 #include "proto/util/alloc.h"
-#include "proto/util/assert.h"
-#include "proto/util/lines.h"
 #include "proto/util/sorted.h"
 
 enum {
-	HOUR_S = 3600,
-	LEASE_S = 48 * HOUR_S,
-	RENEW_S = 36 * HOUR_S,       /* what is kept on disk is written anew when so much is left */
-	LAST_S = 30 * 24 * HOUR_S,   /* since it was wanted */
-	HOLD_MS = 4 * HOUR_S * 1000, /* what waits, before it goes to another member */
-	PLAN_MS = 60000,
-	CLOSED_MS = 600000, /* mail servers remember for a while that they took its mail, so the way out stays
-	                       open longer */
-	RETRY_MS = 1000,
-	RETRY_LAST_MS = 60000,
+	PASS_INTERVAL_MS = 60 * 1000,
+	HOLD_MS = 4 * 60 * 60 * 1000,
+	/* The MTA caches that it accepts a domain, so mail can still come in after a route has closed. */
+	DELETE_DELAY_MS = 10 * 60 * 1000,
 };
 
-static const uint8_t nobody[KEY_SIZE];
+/* --- the table --- */
 
 void routes_fini(struct routes *routes)
 {
 	for (unsigned i = 0; i < routes->count; i++)
 		free(routes->list[i].domain);
 	free(routes->list);
+	free(routes->owners);
 	free(routes->serves);
-	free(routes->wishes);
 	*routes = (struct routes){.count = 0};
 }
 
-struct route *routes_find(const struct routes *routes, const char *domain)
+static struct route *find_route(const struct routes *routes, const char *domain)
 {
 	return sorted_find(routes->list, routes->count, sizeof *routes->list, domain, by_name_at);
 }
 
-/* --- text ------------------------------------------------------------------------------------------------
- */
-
-static void keep(struct context *ctx, const struct route *route)
+static struct route_owner *find_owner(const struct routes *routes, const uint8_t member[KEY_SIZE])
 {
-	char name[DOMAIN_LENGTH_MAX + 1];
-	struct writer w = {.max = 4096};
-
-	if (route->next != ROUTE_DELETED) {
-		writer_format(&w, "%s %d %lld %lld ", key_text(route->member).text,
-		        route->next == ROUTE_ON_HOLD, (long long)route->until_s, (long long)route->wanted_s);
-		next_hop_format(&w, &route->next_hop);
-	}
-	snprintf(name, sizeof name, "row %.248s", route->domain);
-	context_persist(ctx, name, writer_bytes(&w));
-	writer_fini(&w);
+	return sorted_find(routes->owners, routes->owner_count, sizeof *routes->owners, member, by_key);
 }
 
-static struct route *add(struct routes *routes, const char *domain, const struct next_hop *next_hop)
+static struct route_owner *get_or_add_owner(struct routes *routes, const uint8_t member[KEY_SIZE])
 {
-	struct route *route = array_insert(&routes->list, &routes->count,
-	        sorted_lower_bound(routes->list, routes->count, sizeof *routes->list, domain, by_name_at),
-	        sizeof *route);
+	return sorted_get_or_insert(&routes->owners, &routes->owner_count, sizeof *routes->owners, member);
+}
+
+static bool is_owned_by(const struct route *route, const uint8_t member[KEY_SIZE])
+{
+	return memcmp(route->member, member, KEY_SIZE) == 0;
+}
+
+const struct route *routes_find(const struct routes *routes, const char *domain)
+{
+	return find_route(routes, domain);
+}
+
+const struct route_owner *routes_find_owner(const struct routes *routes, const uint8_t member[KEY_SIZE])
+{
+	return find_owner(routes, member);
+}
+
+const struct route *routes_find_owned(
+        const struct routes *routes, const char *domain, const uint8_t member[KEY_SIZE])
+{
+	const struct route *route = find_route(routes, domain);
+
+	return route != NULL && is_owned_by(route, member) ? route : NULL;
+}
+
+struct next_hop routes_next_hop(const struct routes *routes, const struct route *route)
+{
+	const struct route_owner *owner = find_owner(routes, route->member);
+
+	return owner != NULL ? owner->next_hop : (struct next_hop){.home.port = 0};
+}
+
+bool route_has_owner(const struct route *route)
+{
+	static const uint8_t nobody[KEY_SIZE];
+
+	return !is_owned_by(route, nobody);
+}
+
+/* Inserts an active route without an owner or a lease. Invalidates pointers to other routes. */
+static struct route *insert_route(struct routes *routes, const char *domain)
+{
+	unsigned index =
+	        sorted_lower_bound(routes->list, routes->count, sizeof *routes->list, domain, by_name_at);
+	struct route *route = array_insert(&routes->list, &routes->count, index, sizeof *route);
 
 	text_set(&route->domain, text_bytes(domain));
-	route->next_hop = *next_hop;
+	route->state = ROUTE_ACTIVE;
+	routes->has_other_domains = true;
 	return route;
 }
 
-void routes_restore(struct routes *routes, const char *domain, struct bytes value)
+static void log_route(struct context *ctx, const struct route *route, enum event_code code, const char *cause)
 {
-	struct lines lines = lines_of(value);
-	uint8_t member[KEY_SIZE];
-	struct next_hop home;
-	struct line line;
+	context_event(ctx, &(struct event){.code = code,
+	                           .member = route_has_owner(route) ? route->member : NULL,
+	                           .domain = route->domain,
+	                           .cause = cause});
+}
+
+void routes_import(struct routes *routes, struct context *ctx, const char *domain)
+{
 	struct route *route;
-	uint64_t is_restored, until_s, wanted_s;
 
-	if (domain_check(domain, strlen(domain)) != RESULT_OK || !lines_next(&lines, &line) ||
-	        line.count < 6 ||
-	        key_parse((const char *)line.fields[0].data, line.fields[0].length, member) != RESULT_OK ||
-	        !field_number(line.fields[1], true, &is_restored) ||
-	        !field_number(line.fields[2], INT64_MAX, &until_s) ||
-	        !field_number(line.fields[3], INT64_MAX, &wanted_s) || !next_hop_parse(&line, 4, &home) ||
-	        routes_find(routes, domain) != NULL)
+	if (find_route(routes, domain) != NULL)
 		return;
-	route = add(routes, domain, &home);
-	memcpy(route->member, member, KEY_SIZE);
-	route->state = is_restored ? ROUTE_ON_HOLD : ROUTE_ACTIVE;
-	route->until_s = (int64_t)until_s;
-	route->wanted_s = (int64_t)wanted_s;
+	route = insert_route(routes, domain);
+	lease_renew(&route->lease, ctx->now.wall_ms / 1000, true);
+	log_route(ctx, route, EVENT_ROUTE_ADDED, "found-in-maps");
+	routes->next_pass_ms = 0;
 }
 
-/* --- the rule: plan_row() adds a domain if both of these say ACCEPT_OK, and there is room --------------- */
-
-bool route_policy_next_hop(const struct context *ctx, const struct member *member, struct next_hop *out)
+void routes_purge(struct routes *routes, uint64_t written_generation)
 {
-	const struct friend *friend = settings_friend(ctx->settings, member->key);
-
-	if (friend == NULL || member->card.home.port == 0 || member->card.home.pin_count == 0 ||
-	        address_compare(&friend->endpoint.address, &ctx->settings->vpn.address) == 0)
-		return false;
-	*out = (struct next_hop){friend->endpoint.address, member->card.home};
-	return true;
-}
-
-/* First the member: it is a friend, has chosen this relay, and has a home. */
-enum accept_status route_policy_check_member(
-        const struct context *ctx, const struct mta_monitor *server, const struct member *member)
-{
-	const struct card *card = &member->card;
-	struct bytes domains, name;
-
-	if (!member->is_member || member->distance != 1 || card->key == NULL ||
-	        !sorted_set_contains(card->friends, KEY_SIZE, ctx->key, KEY_SIZE) || !ctx->settings->relay ||
-	        ctx->settings->observe ||
-	        !sorted_set_contains(card->selected, KEY16_SIZE, ctx->key, KEY16_SIZE))
-		return ACCEPT_MX_ELSEWHERE;
-	if (!route_policy_next_hop(ctx, member, &(struct next_hop){.home.port = 0}))
-		return ACCEPT_NO_HOME;
-	/* Senders find this server by the member's name, for all domains of the member. So if the mailboxes
-	 * of one domain are here, none is taken. */
-	for (unsigned i = 0; i < server->local_count; i++) {
-		if (domains_contain(card->domains, server->local[i].text))
-			return ACCEPT_LOCAL_DOMAIN;
-	}
-	for (domains = card->domains; ctx->settings->domain_count > 0 && domains_next(&domains, &name);) {
-		char text[DOMAIN_LENGTH_MAX + 1] = "";
-
-		memcpy(text, name.data, name.length);
-		if (settings_claims(ctx->settings, text))
-			return ACCEPT_LOCAL_DOMAIN;
-	}
-	return ACCEPT_OK;
-}
-
-/* Then the domain: its MX names this member, or the operator has accepted it. */
-enum accept_status route_policy_check_domain(const struct context *ctx, const struct mx_status *mx_status,
-        const struct member *member, const char *domain)
-{
-	const uint8_t *accepted = settings_accepted(ctx->settings, domain);
-
-	if (accepted != NULL)
-		return memcmp(accepted, member->key, KEY_SIZE) == 0 ? ACCEPT_OK : ACCEPT_MX_OTHER_MEMBER;
-	if (mx_status == NULL || mx_status->at_ms == 0)
-		return ACCEPT_MX_UNKNOWN;
-	if (mx_names_member(mx_status, member->key))
-		return ACCEPT_OK;
-	return mx_status->word == MX_VERDICT_MEMBER ? ACCEPT_MX_OTHER_MEMBER : ACCEPT_MX_ELSEWHERE;
-}
-
-/* --- what is wanted --------------------------------------------------------------------------------------
- */
-
-struct wish {
-	struct bytes domain;         /* as the card has it */
-	const struct member *member; /* the node itself: its own domains are only looked at */
-	unsigned mx_status;          /* its place among the looks */
-};
-
-static int by_bytes(const void *a, const void *b)
-{
-	return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
-/* What a friend uses here, with all whom he has brought. */
-struct share {
-	uint8_t friend[KEY_SIZE];
-	uint64_t count, kib;
-};
-
-struct plan {
-	struct routes *routes;
-	struct context *ctx;
-	const struct members *members;
-	const struct mta_monitor *server;
-	struct mx_monitor *mx_monitor;
-	const struct queue *queue;
-	const struct home_monitor *home_monitor;
-	struct share *shares; /* how many rows, of friends who get a new one */
-	unsigned share_count;
-	int64_t now_s;
-	bool is_all; /* else only cards and looks have changed */
-	bool changed;
-};
-
-static void wish(struct routes *routes, struct bytes domain, const struct member *member)
-{
-	buffer_reserve(
-	        &routes->wishes, &routes->wish_bytes, (routes->wish_count + 1) * sizeof *routes->wishes);
-	routes->wishes[routes->wish_count++] = (struct wish){domain, member, 0};
-}
-
-static void collect(struct plan *plan)
-{
-	const struct settings *settings = plan->ctx->settings;
-	struct bytes served = plan->members->self->card.serves;
-	struct routes *routes = plan->routes;
-
-	routes->wish_count = 0;
-	for (unsigned i = 0; i < settings->domain_count; i++)
-		wish(routes, text_bytes(settings->domains[i].text), plan->members->self);
-	free(routes->serves);
-	routes->serves = allocate(plan->members->count + 1, KEY16_SIZE);
-	routes->serves_count = 0;
-	for (unsigned i = 0; i < plan->members->count; i++) {
-		const struct member *member = plan->members->list[i];
-		struct bytes domains = member->card.domains, name;
-
-		/* Before this mail server has said whose mailboxes it has, only those are served who were
-		 * before the start. */
-		if (route_policy_check_member(plan->ctx, plan->server, member) != ACCEPT_OK ||
-		        routes->serves_count == CARD_SERVES_MAX ||
-		        (!plan->server->is_known &&
-		                !sorted_set_contains(served, KEY16_SIZE, member->key, KEY16_SIZE)))
-			continue;
-		memcpy(routes->serves[routes->serves_count++], member->key, KEY16_SIZE);
-		while (domains_next(&domains, &name))
-			wish(routes, name, member);
-	}
-	sorted_sort(routes->wishes, routes->wish_count, sizeof *routes->wishes, by_bytes);
-}
-
-/* Public DNS is looked at for what is wanted, for what is in the tables, and for this node's own domains. */
-static void settle_looks(const struct plan *plan)
-{
-	const struct routes *routes = plan->routes;
-	struct wish *wishes = routes->wishes;
-	struct bytes *names = allocate(routes->wish_count + routes->count, sizeof *names);
 	unsigned count = 0;
 
-	for (unsigned wish = 0, route = 0; wish < routes->wish_count || route < routes->count;) {
-		struct bytes in_rows =
-		        route < routes->count ? text_bytes(routes->list[route].domain) : wishes[wish].domain;
-		int order = wish < routes->wish_count ? bytes_compare(wishes[wish].domain, in_rows) : 1;
-
-		names[count] = order <= 0 ? wishes[wish].domain : in_rows;
-		count += count == 0 || !bytes_equal(names[count], names[count - 1]);
-		if (order <= 0)
-			wishes[wish++].mx_status = count - 1;
-		if (order >= 0 && route < routes->count)
-			routes->list[route++].mx_status = count - 1;
-	}
-	mx_monitor_set_domains(plan->mx_monitor, plan->ctx, names, count);
-	free(names);
-}
-
-/* --- one row ---------------------------------------------------------------------------------------------
- */
-
-/* Whether mail waits for it. If the mail server hasn't told its queue lately, that has to be assumed. */
-static bool waits_for(const struct plan *plan, const char *domain)
-{
-	return plan->queue->listed_ms == 0 || plan->ctx->now.mono_ms > plan->queue->listed_ms + CLOSED_MS ||
-	       queue_find(plan->queue, domain) != NULL;
-}
-
-static void renew(struct plan *plan, struct route *route, bool is_wanted)
-{
-	int64_t until_s = plan->now_s + LEASE_S;
-	/* A clock that was ahead can have been set back. */
-	bool is_due = route->until_s < plan->now_s + RENEW_S || route->until_s > until_s;
-
-	if (is_wanted || route->wanted_s > plan->now_s)
-		route->wanted_s = plan->now_s;
-	else
-		until_s = until_s < route->wanted_s + LAST_S ? until_s : route->wanted_s + LAST_S;
-	if (!is_due || until_s == route->until_s)
-		return;
-	route->until_s = until_s;
-	keep(plan->ctx, route);
-}
-
-struct next_hop routes_wanted_next_hop(
-        const struct context *ctx, const struct route *route, const struct member *member)
-{
-	struct next_hop wanted = route->next_hop;
-
-	if (member != NULL && !route_policy_next_hop(ctx, member, &wanted) && member->card.home.pin_count > 0)
-		wanted.home = member->card.home;
-	return wanted;
-}
-
-/* Its mail follows its member's home: to a new place once that has answered, since a firewall may shut it.
- * Returns ROUTE_UNVERIFIED while it is away. */
-static enum route_state follow(struct plan *plan, struct route *route, const struct member *member)
-{
-	struct next_hop wanted = routes_wanted_next_hop(plan->ctx, route, member);
-	const struct home_state *state = home_monitor_for_route(plan->home_monitor, route);
-
-	route->home_at = state != NULL ? (unsigned)(state - plan->home_monitor->list) : 0;
-	if (!next_hop_equal(&route->next_hop, &wanted) && state != NULL &&
-	        next_hop_equal(&state->answered, &wanted)) {
-		route->next_hop = wanted;
-		route->next = ROUTE_ACTIVE;
-		keep(plan->ctx, route);
-		plan->changed = true;
-	}
-	return state != NULL && state->is_away ? ROUTE_UNVERIFIED : ROUTE_ACTIVE;
-}
-
-/* Mail for the row's domain goes to this member now. */
-static void give(struct plan *plan, struct route *route, const struct member *member)
-{
-	if (memcmp(route->member, member->key, KEY_SIZE) != 0) {
-		memcpy(route->member, member->key, KEY_SIZE);
-		route_policy_next_hop(plan->ctx, member, &route->next_hop);
-		route->until_s = 0;
-		plan->changed = true;
-	}
-	route->card_counter = member->card_counter;
-	route->moved_ms = route->closed_ms = 0;
-	route->next = follow(plan, route, member);
-	renew(plan, route, true);
-}
-
-/* Another member is to have it. What waits here is held for a while, anew for each, unless the operator has
- * let it go. */
-static bool is_held(struct plan *plan, struct route *route, const uint8_t new_owner[KEY16_SIZE])
-{
-	const struct denied *denied = settings_denied(plan->ctx->settings, route->member);
-
-	if (memcmp(route->member, nobody, KEY_SIZE) == 0 || !waits_for(plan, route->domain) ||
-	        (denied != NULL && denied->is_released))
-		return false;
-	if (route->moved_ms == 0 || memcmp(route->new_owner, new_owner, KEY16_SIZE) != 0)
-		route->moved_ms = max_ms(plan->ctx->now.mono_ms, 1);
-	memcpy(route->new_owner, new_owner, KEY16_SIZE);
-	return !context_is_time(plan->ctx, route->moved_ms + HOLD_MS);
-}
-
-/* The member whom the MX names, if it claims the domain and has a home, though it doesn't want this relay. */
-static const struct member *find_heir(
-        const struct plan *plan, const struct route *route, const struct mx_status *mx_status)
-{
-	const struct member *new_owner = mx_status->word == MX_VERDICT_MEMBER
-	                                         ? members_find16(plan->members, mx_status->member)
-	                                         : NULL;
-
-	return new_owner != NULL && new_owner->is_member && new_owner->distance > 0 &&
-	                       new_owner->card.key != NULL &&
-	                       route_policy_next_hop(
-	                               plan->ctx, new_owner, &(struct next_hop){.home.port = 0}) &&
-	                       domains_contain(new_owner->card.domains, route->domain)
-	               ? new_owner
-	               : NULL;
-}
-
-/* Nobody wants new mail for it to be taken here. */
-static void let_go(struct plan *plan, struct route *route, const struct mx_status *mx_status)
-{
-	bool is_nobodys = memcmp(route->member, nobody, KEY_SIZE) == 0;
-	bool is_served =
-	        sorted_set_contains(bytes_of(plan->routes->serves, plan->routes->serves_count * KEY16_SIZE),
-	                KEY16_SIZE, route->member, KEY16_SIZE);
-	bool is_unknown = mx_status->at_ms == 0; /* since the start: what was kept stays kept */
-	bool is_moved = is_unknown ? route->state == ROUTE_ON_HOLD
-	                           : !is_nobodys && mx_status->word == MX_VERDICT_MEMBER &&
-	                                     !mx_names_member(mx_status, route->member);
-	const struct member *new_owner = is_moved || is_nobodys ? find_heir(plan, route, mx_status) : NULL;
-	const struct denied *denied = settings_denied(plan->ctx->settings, route->member);
-	bool is_released = denied != NULL && denied->is_released,
-	     is_waiting = is_moved && is_held(plan, route, mx_status->member);
-	bool is_own = settings_claims(plan->ctx->settings, route->domain);
-
-	if (new_owner != NULL && !is_waiting && !is_own) {
-		give(plan, route, new_owner);
-		return;
-	}
-	if (!is_moved)
-		route->moved_ms = 0;
-	if (is_own || is_moved || (denied != NULL && !is_released)) {
-		/* Its mailboxes are here now, so what waits is delivered here. Before they are, the mail
-		 * server would send it back. */
-		route->next =
-		        is_own && mta_has_domain(plan->server, route->domain) ? ROUTE_DELETED : ROUTE_ON_HOLD;
-	} else {
-		enum route_state taken = follow(plan, route, members_find(plan->members, route->member));
-
-		if (is_unknown || (is_served && mx_names_member(mx_status, route->member)))
-			renew(plan, route, false);
-		route->next =
-		        !is_released && (is_unknown || plan->now_s < route->until_s) ? taken : ROUTE_EXPIRED;
-	}
-	if (route->next <= ROUTE_UNVERIFIED)
-		route->closed_ms = 0;
-	else if (route->closed_ms == 0)
-		route->closed_ms = max_ms(plan->ctx->now.mono_ms, 1);
-	if (route->next > ROUTE_UNVERIFIED && plan->queue->listed_ms >= route->closed_ms + CLOSED_MS &&
-	        !waits_for(plan, route->domain))
-		route->next = ROUTE_DELETED;
-}
-
-/* A row stays for its lease. So who claims other domains again and again could fill the tables. */
-static bool has_room(struct plan *plan, const struct member *member)
-{
-	const struct routes *routes = plan->routes;
-	struct share *share =
-	        sorted_get_or_insert(&plan->shares, &plan->share_count, sizeof *share, member->key);
-	bool is_counted = share->count > 0; /* in this plan */
-
-	for (unsigned i = 0; i < routes->count && !is_counted; i++)
-		share->count += memcmp(routes->list[i].member, member->key, KEY_SIZE) == 0;
-	return share->count++ < DOMAINS_MAX / (plan->ctx->settings->friend_count + 1);
-}
-
-/* So it is with nearly all rows. Whether one is still full depends on the others. */
-static bool is_as_before(
-        const struct route *route, const struct mx_status *mx_status, const struct member *member)
-{
-	return route->card_counter == member->card_counter && mx_names_member(mx_status, route->member) &&
-	       route->state != ROUTE_OVER_QUOTA;
-}
-
-/* One domain, with the wishes for it. Here it enters the tables, or is let go. */
-static void plan_row(
-        struct plan *plan, unsigned endpoint, struct route *route, const struct wish *wishes, unsigned count)
-{
-	const struct mx_status *mx_status = &plan->mx_monitor->list[endpoint];
-	const struct wish *owner = NULL;
-
-	if (route != NULL && count == 1 && !plan->is_all && is_as_before(route, mx_status, wishes->member))
-		return;
-	if (route != NULL)
-		route->card_counter = 0;
-	for (unsigned i = 0; i < count && owner == NULL; i++) {
-		if (wishes[i].member->distance > 0 &&
-		        route_policy_check_domain(
-		                plan->ctx, mx_status, wishes[i].member, mx_status->domain) == ACCEPT_OK)
-			owner = &wishes[i];
-	}
-	if (owner == NULL && route == NULL)
-		return;
-	if (owner == NULL) {
-		const uint8_t *accepted = settings_accepted(plan->ctx->settings, mx_status->domain);
-		struct mx_status said = {.word = MX_VERDICT_MEMBER, .at_ms = 1}; /* by the operator */
-
-		memcpy(said.member, accepted != NULL ? accepted : mx_status->member, KEY16_SIZE);
-		let_go(plan, route, accepted != NULL ? &said : mx_status);
-		return;
-	}
-	if (route == NULL && !has_room(plan, owner->member))
-		return;
-	route = route != NULL ? route
-	                      : add(plan->routes, mx_status->domain, &(struct next_hop){.home.port = 0});
-	route->mx_status = endpoint;
-	if (memcmp(route->member, owner->member->key, KEY_SIZE) != 0 &&
-	        is_held(plan, route, owner->member->key))
-		route->next = ROUTE_ON_HOLD;
-	else
-		give(plan, route, owner->member);
-}
-
-/* --- how much may wait -----------------------------------------------------------------------------------
- */
-
-static bool is_over_quota(const struct plan *plan, const struct share *share)
-{
-	struct queue_quota quota = settings_queue_quota(plan->ctx->settings, share->friend);
-
-	return share->count >= quota.messages || share->kib >= (uint64_t)quota.mib * 1024;
-}
-
-/* Each friend has a quota of its own. */
-static void bound_waiting(struct plan *plan)
-{
-	struct share *shares = NULL;
-	unsigned share_count = 0;
-	bool is_full = false;
-
-	for (unsigned i = 0; i < plan->queue->count; i++) {
-		const struct queue_stats *waiting = &plan->queue->list[i];
-		const struct route *route = routes_find(plan->routes, waiting->domain);
-		struct share *share;
-
-		if (route == NULL || memcmp(route->member, nobody, KEY_SIZE) == 0)
-			continue;
-		share = sorted_get_or_insert(&shares, &share_count, sizeof *share, route->member);
-		share->count += waiting->count;
-		share->kib += waiting->kib;
-		is_full |= is_over_quota(plan, share);
-	}
-	for (unsigned i = 0; is_full && i < plan->routes->count; i++) {
-		struct route *route = &plan->routes->list[i];
-		const struct share *share =
-		        sorted_find(shares, share_count, sizeof *share, route->member, by_key);
-
-		if (route->next <= ROUTE_UNVERIFIED && share != NULL && is_over_quota(plan, share))
-			route->next = ROUTE_OVER_QUOTA;
-	}
-	free(shares);
-}
-
-/* --- all of them -----------------------------------------------------------------------------------------
- */
-
-static void plan_rows(struct plan *plan)
-{
-	struct routes *routes = plan->routes;
-	unsigned at = 0, wish = 0, count;
-
-	/* Rows and wishes are both in order; looks are for all of them. */
-	for (unsigned i = 0; i < plan->mx_monitor->count; i++, wish += count) {
-		while (at < routes->count && routes->list[at].mx_status < i)
-			at++;
-		for (count = 0;
-		        wish + count < routes->wish_count && routes->wishes[wish + count].mx_status == i;)
-			count++;
-		plan_row(plan, i,
-		        at < routes->count && routes->list[at].mx_status == i ? &routes->list[at] : NULL,
-		        &routes->wishes[wish], count);
-	}
-	bound_waiting(plan);
-	for (unsigned i = 0; i < plan->routes->count; i++) {
-		struct route *route = &plan->routes->list[i];
-
-		if (route->state == route->next)
-			continue;
-		if (route->state >= ROUTE_ON_HOLD || route->next >= ROUTE_ON_HOLD)
-			keep(plan->ctx, route);
-		plan->changed = true;
-		route->state = route->next;
-	}
-	free(plan->shares);
-}
-
-/* Its own name in each pool, at which strangers' tests know this relay. */
-static void put_probes(const struct context *ctx, struct route_maps_request *maps)
-{
-	char label[HOST_LABEL_BYTES];
-
-	if (host_label(ctx->settings->name, strlen(ctx->settings->name), ctx->key, label) != RESULT_OK)
-		return;
-	memcpy(maps->key, ctx->key, KEY_SIZE);
-	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
-		char host[DOMAIN_LENGTH_MAX + 1];
-
-		if (snprintf(host, sizeof host, "%s.%s", label, ctx->settings->pools[i].text) <=
-		        DOMAIN_LENGTH_MAX)
-			domain_list_add(&maps->probe_hosts, text_bytes(host));
-	}
-}
-
-static void write_rows(struct routes *routes, struct context *ctx)
-{
-	struct job_request request = {.type = JOB_ROUTE_MAPS};
-	struct route_maps_request *maps = &request.route_maps;
-
-	put_probes(ctx, maps);
 	for (unsigned i = 0; i < routes->count; i++) {
-		const struct route *route = &routes->list[i];
-		struct route_entry *entry;
+		struct route *route = &routes->list[i];
 
-		__builtin_prefetch(routes->list[i + 8 < routes->count ? i + 8 : i]
-		                           .domain); /* names lie all over the memory */
-		/* One that was found stays as it is, until it is known whose it is. */
-		if (memcmp(route->member, nobody, KEY_SIZE) == 0 && route->state == ROUTE_ACTIVE)
-			continue;
-		entry = array_add(&maps->routes, &maps->count, sizeof *entry);
-		text_set(&entry->domain, text_bytes(route->domain));
-		entry->state = route->state;
-		entry->next_hop = route->next_hop;
+		if (route->state == ROUTE_DELETED && route->generation <= written_generation)
+			free(route->domain);
+		else
+			routes->list[count++] = *route;
 	}
-	routes->writing = context_start_job(ctx, &request);
-	routes->sent = routes->generation;
+	if (count == routes->count)
+		return;
+	routes->count = count;
+	routes->has_other_domains = true;
+	routes->next_pass_ms = 0;
 }
 
-void routes_run(struct routes *routes, struct context *ctx, const struct members *members,
-        const struct mta_monitor *server, struct mx_monitor *mx_monitor, const struct queue *queue,
-        const struct home_monitor *home_monitor)
-{
-	struct plan plan = {.routes = routes,
-	        .ctx = ctx,
-	        .members = members,
-	        .server = server,
-	        .mx_monitor = mx_monitor,
-	        .queue = queue,
-	        .home_monitor = home_monitor,
-	        .now_s = ctx->now.wall_ms / 1000};
-	uint64_t wished =
-	        members->generation + members->card_counter + ctx->settings_generation + server->generation;
-	uint64_t seen =
-	        ctx->settings_generation + server->generation + queue->generation + home_monitor->generation;
+/* --- persistence --- */
 
-	plan.is_all = routes->seen != seen || context_is_time(ctx, routes->plan_ms);
-	if (plan.is_all)
-		routes->plan_ms = ctx->now.mono_ms + PLAN_MS;
-	if (routes->wished != wished) {
-		collect(&plan);
-		settle_looks(&plan);
-	}
-	if (plan.is_all || routes->wished != wished || routes->looked != mx_monitor->generation)
-		plan_rows(&plan);
-	routes->generation += plan.changed;
-	routes->seen = seen;
-	routes->wished = wished;
-	routes->looked = mx_monitor->generation;
-	/* Who relays for nobody, and never has, leaves the mail server alone. */
-	if (routes->writing == 0 && !ctx->settings->observe && (routes->count > 0 || ctx->settings->relay) &&
-	        (routes->written != routes->generation + 1) && context_is_time(ctx, routes->retry_ms))
-		write_rows(routes, ctx);
+struct stored_route {
+	struct bytes domain;
+	uint8_t member[KEY_SIZE];
+	bool is_on_hold;
+	struct lease lease;
+};
+
+static const struct value route_fields[] = {
+        VALUE(FIELD_DOMAIN, struct stored_route, domain, 0),
+        VALUE(FIELD_COPY, struct stored_route, member, 0),
+        VALUE(FIELD_FLAG, struct stored_route, is_on_hold, 0),
+        VALUE(FIELD_UINT, struct stored_route, lease.expires_s, INT64_MAX),
+        VALUE(FIELD_UINT, struct stored_route, lease.confirmed_s, INT64_MAX),
+};
+static const struct record route_schema = {RECORD(struct stored_route, route_fields)};
+
+static void persist_route(struct context *ctx, const struct route *route)
+{
+	struct stored_route stored = {.domain = text_bytes(route->domain),
+	        .is_on_hold = route->state == ROUTE_ON_HOLD,
+	        .lease = route->lease};
+
+	memcpy(stored.member, route->member, KEY_SIZE);
+	if (route->state == ROUTE_DELETED)
+		persist_delete(ctx, PERSIST_ROUTE, stored.domain);
+	else
+		persist_put(ctx, PERSIST_ROUTE, stored.domain, &route_schema, &stored);
 }
 
-/* --- answers ---------------------------------------------------------------------------------------------
- */
-
-static void adopt(struct routes *routes, const struct context *ctx, const struct route_entry *entry)
+void routes_restore_route(struct routes *routes, struct bytes value)
 {
+	struct stored_route stored;
+	struct domain_name domain;
 	struct route *route;
 
-	if (routes_find(routes, entry->domain) != NULL)
+	if (!persist_decode(value, &route_schema, &stored))
 		return;
-	route = add(routes, entry->domain, &entry->next_hop);
-	route->wanted_s = ctx->now.wall_ms / 1000;
-	route->until_s = route->wanted_s + LEASE_S;
-	routes->wished = 0;
+	domain = domain_name_of(stored.domain);
+	if (find_route(routes, domain.text) != NULL)
+		return;
+	route = insert_route(routes, domain.text);
+	memcpy(route->member, stored.member, KEY_SIZE);
+	route->state = stored.is_on_hold ? ROUTE_ON_HOLD : ROUTE_ACTIVE;
+	route->lease = stored.lease;
 }
 
-void routes_on_maps_written(struct routes *routes, struct context *ctx, const struct job_result *result)
+void routes_restore_next_hop(struct routes *routes, struct bytes value)
 {
-	unsigned kept = 0;
+	struct route_owner owner;
 
-	if (!claim_pending(&routes->writing, result->id))
+	if (route_owner_decode(value, &owner))
+		*get_or_add_owner(routes, owner.member) = owner;
+}
+
+/* --- changes of one route --- */
+
+/* One recomputation of the table. */
+struct pass {
+	struct routes *routes;
+	struct context *ctx;
+	const struct route_inputs *inputs;
+	const struct member **served; /* sorted by key */
+	unsigned served_count;
+};
+
+static void mark_changed(struct routes *routes, struct route *route)
+{
+	struct route_owner *owner = find_owner(routes, route->member);
+
+	route->generation = ++routes->generation;
+	if (owner != NULL)
+		owner->generation = routes->generation;
+}
+
+/* Sets the state. `cause` goes to the log, if the change is one that is logged. */
+static void set_state(struct pass *pass, struct route *route, enum route_state state, const char *cause)
+{
+	enum route_state previous = route->state;
+
+	if (route_state_is_leased(state))
+		route->closed_ms = 0;
+	else if (route->closed_ms == 0)
+		route->closed_ms = max_ms(pass->ctx->now.mono_ms, 1);
+	if (state == previous)
 		return;
-	if (result->error != JOB_OK) {
-		routes->retry_wait_ms = backoff_next(routes->retry_wait_ms, RETRY_MS, RETRY_LAST_MS);
-		routes->retry_ms = ctx->now.mono_ms + routes->retry_wait_ms;
-		memcpy(routes->reason, result->reason, sizeof routes->reason);
-		return;
+
+	route->state = state;
+	mark_changed(pass->routes, route);
+	if (!route_state_delivers(previous) || !route_state_delivers(state))
+		persist_route(pass->ctx, route);
+
+	if (state == ROUTE_ON_HOLD)
+		log_route(pass->ctx, route, EVENT_ROUTE_HELD, cause);
+	else if (state == ROUTE_EXPIRED)
+		log_route(pass->ctx, route, EVENT_ROUTE_EXPIRED, cause);
+	else if (state == ROUTE_DELETED)
+		log_route(pass->ctx, route, EVENT_ROUTE_DELETED, cause);
+	else if (!route_state_is_leased(previous))
+		log_route(pass->ctx, route, EVENT_ROUTE_RESUMED, NULL);
+}
+
+/* Keeps a route open. update_leased_states() then picks among the states in which the lease runs. */
+static void open_route(struct pass *pass, struct route *route)
+{
+	if (!route_state_is_leased(route->state))
+		set_state(pass, route, ROUTE_ACTIVE, NULL);
+}
+
+/* Returns true if the route has been closed for so long that no mail can come in by it. */
+static bool is_fully_closed(const struct pass *pass, const struct route *route)
+{
+	return route->closed_ms != 0 && pass->inputs->queue->listed_ms >= route->closed_ms + DELETE_DELAY_MS;
+}
+
+/* Closes a route with `state`, or deletes it if no mail is left. */
+static void close_route(struct pass *pass, struct route *route, enum route_state state, const char *cause)
+{
+	if (is_fully_closed(pass, route) &&
+	        !queue_monitor_may_have_mail(pass->inputs->queue, pass->ctx, route->domain))
+		state = ROUTE_DELETED;
+	set_state(pass, route, state, cause);
+}
+
+static void renew_route(struct pass *pass, struct route *route, bool is_confirmed)
+{
+	if (lease_renew(&route->lease, pass->ctx->now.wall_ms / 1000, is_confirmed))
+		persist_route(pass->ctx, route);
+}
+
+/* Gives the route to `member`, or confirms that it has it. */
+static void assign_route(struct pass *pass, struct route *route, const struct member *member)
+{
+	if (!is_owned_by(route, member->key)) {
+		enum event_code code = route_has_owner(route) ? EVENT_ROUTE_MOVED : EVENT_ROUTE_ADDED;
+
+		get_or_add_owner(pass->routes, member->key)->route_count++;
+		memcpy(route->member, member->key, KEY_SIZE);
+		route->lease.expires_s = 0; /* so that it is renewed, and the new owner is persisted */
+		mark_changed(pass->routes, route);
+		log_route(pass->ctx, route, code, NULL);
 	}
-	routes->reason[0] = '\0';
-	routes->retry_wait_ms = 0;
-	routes->written = routes->sent + 1;
-	for (unsigned i = 0; i < routes->count && routes->sent == routes->generation; i++) {
-		if (routes->list[i].state == ROUTE_DELETED) {
-			free(routes->list[i].domain);
-			routes->wished = 0;
-		} else if (kept++ != i) {
-			routes->list[kept - 1] = routes->list[i];
+	route->hold_until_ms = 0;
+	open_route(pass, route);
+	renew_route(pass, route, true);
+}
+
+/* Returns true if the operator has denied the route's owner, but has released its queued mail. */
+static bool is_released(const struct pass *pass, const struct route *route)
+{
+	const struct denied *denied = settings_denied(pass->ctx->settings, route->member);
+
+	return denied != NULL && denied->is_released;
+}
+
+/* Begins or continues the hold before queued mail follows the MX. Returns true while it lasts (SPEC 8.8). */
+static bool hold_for_successor(struct pass *pass, struct route *route, const uint8_t successor[KEY16_SIZE])
+{
+	int64_t now_ms = pass->ctx->now.mono_ms;
+
+	if (!route_has_owner(route) || is_released(pass, route) ||
+	        !queue_monitor_may_have_mail(pass->inputs->queue, pass->ctx, route->domain))
+		return false;
+	/* Each successor waits anew: an attacker must not profit from the hold of another. */
+	if (route->hold_until_ms == 0 || memcmp(route->successor, successor, KEY16_SIZE) != 0) {
+		route->hold_until_ms = now_ms + HOLD_MS;
+		memcpy(route->successor, successor, KEY16_SIZE);
+	}
+	return now_ms < route->hold_until_ms;
+}
+
+/* --- claimed domains --- */
+
+/* Adds or confirms the route for a domain that a served friend claims, if the policy accepts the claim. */
+static void add_claimed_route(struct pass *pass, const struct member *member, const char *domain)
+{
+	const struct mx_status *mx = mx_monitor_get(pass->inputs->mx, domain);
+	struct route *route;
+
+	if (route_policy_check_domain(pass->ctx, mx, member, domain) != ACCEPT_OK)
+		return;
+	route = find_route(pass->routes, domain);
+	if (route == NULL) {
+		const struct route_owner *owner = find_owner(pass->routes, member->key);
+
+		if (owner != NULL && owner->route_count >= route_policy_route_limit(pass->ctx->settings))
+			return;
+		route = insert_route(pass->routes, domain);
+	} else if (route->is_confirmed) {
+		return; /* two friends have the same KEY16; the lower key has the domain */
+	}
+
+	route->is_confirmed = true;
+	if (!is_owned_by(route, member->key) && hold_for_successor(pass, route, member->key))
+		set_state(pass, route, ROUTE_ON_HOLD, "mx-moved");
+	else
+		assign_route(pass, route, member);
+}
+
+static void add_claimed_routes(struct pass *pass)
+{
+	for (unsigned i = 0; i < pass->routes->count; i++)
+		pass->routes->list[i].is_confirmed = false;
+
+	for (unsigned i = 0; i < pass->served_count; i++) {
+		struct bytes domains = pass->served[i]->card.domains;
+		struct domain_name domain;
+
+		while (domains_next_name(&domains, &domain))
+			add_claimed_route(pass, pass->served[i], domain.text);
+	}
+}
+
+/* --- routes without a valid claim --- */
+
+/* Returns the friend with this KEY16 if we can deliver the domain's mail to it, else NULL. */
+static const struct member *find_friend_for(
+        const struct pass *pass, const uint8_t key[KEY16_SIZE], const char *domain)
+{
+	const struct member *member = members_find16(pass->inputs->members, key);
+	struct next_hop next_hop;
+
+	if (member == NULL || !route_policy_next_hop(pass->ctx, member, &next_hop))
+		return NULL;
+	return domains_contain(member->card.domains, domain) ? member : NULL;
+}
+
+/* Handles a route whose MX names `successor`, a member that we don't serve for this domain (SPEC 8.8). */
+static void follow_mx(struct pass *pass, struct route *route, const uint8_t successor[KEY16_SIZE])
+{
+	const struct members *members = pass->inputs->members;
+	const struct member *friend = find_friend_for(pass, successor, route->domain);
+	const struct member *member = members_find16(members, successor);
+	bool is_held = hold_for_successor(pass, route, successor);
+
+	if (!is_held && friend != NULL)
+		assign_route(pass, route, friend);
+	else if (!is_held && member != NULL && is_fully_closed(pass, route) &&
+	         route_policy_can_deliver_by_mx(members, member, route->domain))
+		set_state(pass, route, ROUTE_DELETED, "delivered-by-mx");
+	else
+		close_route(pass, route, ROUTE_ON_HOLD, "mx-moved");
+}
+
+static bool is_served(const struct routes *routes, const uint8_t member[KEY_SIZE])
+{
+	struct bytes serves = bytes_of(routes->serves, routes->serves_count * (size_t)KEY16_SIZE);
+
+	return sorted_set_contains(serves, KEY16_SIZE, member, KEY16_SIZE);
+}
+
+/* Lets the lease run (SPEC 8.7). It is extended while DNS is silent, or still sends the owner's mail here. */
+static void run_out_lease(struct pass *pass, struct route *route, const struct mx_status *mx)
+{
+	bool is_unknown = mx->verdict == MX_VERDICT_UNKNOWN;
+
+	if (is_unknown || (is_served(pass->routes, route->member) && mx_names_member(mx, route->member)))
+		renew_route(pass, route, false);
+	if (is_unknown || pass->ctx->now.wall_ms / 1000 < route->lease.expires_s)
+		open_route(pass, route);
+	else
+		close_route(pass, route, ROUTE_EXPIRED, "lease-over");
+}
+
+/* Returns the verdict and owner of the domain's MX, or what the operator's `accept` puts in their place. */
+static struct mx_status effective_mx(const struct pass *pass, const char *domain)
+{
+	const uint8_t *accepted_from = settings_accepted(pass->ctx->settings, domain);
+	const struct mx_status *status = mx_monitor_get(pass->inputs->mx, domain);
+	struct mx_status mx = {.verdict = MX_VERDICT_UNKNOWN};
+
+	if (accepted_from != NULL) {
+		mx.verdict = MX_VERDICT_MEMBER;
+		memcpy(mx.owner, accepted_from, KEY16_SIZE);
+	} else if (status != NULL) {
+		mx = *status;
+	}
+	return mx;
+}
+
+/* Decides what becomes of a route that no served friend has a valid claim to. */
+static void wind_down_route(struct pass *pass, struct route *route)
+{
+	const struct settings *settings = pass->ctx->settings;
+	struct mx_status mx = effective_mx(pass, route->domain);
+	bool names_other = mx.verdict == MX_VERDICT_MEMBER && !mx_names_member(&mx, route->member);
+	const struct member *friend = names_other ? find_friend_for(pass, mx.owner, route->domain) : NULL;
+
+	if (!names_other)
+		route->hold_until_ms = 0;
+
+	if (settings_claims(settings, route->domain)) {
+		/* The domain is ours now. Until the MTA has its mailboxes, it would bounce the queued mail.
+		 */
+		bool is_local = mta_has_domain(pass->inputs->mta, route->domain);
+
+		close_route(pass, route, is_local ? ROUTE_DELETED : ROUTE_ON_HOLD, "own-domain");
+	} else if (names_other && route_has_owner(route)) {
+		follow_mx(pass, route, mx.owner);
+	} else if (friend != NULL) {
+		assign_route(pass, route, friend); /* an imported route has found its owner */
+	} else if (mx.verdict == MX_VERDICT_UNKNOWN && route->state == ROUTE_ON_HOLD) {
+		close_route(pass, route, ROUTE_ON_HOLD, "mx-unknown"); /* a restart must not end a hold */
+	} else if (is_released(pass, route)) {
+		close_route(pass, route, ROUTE_EXPIRED, "denied");
+	} else if (settings_denied(settings, route->member) != NULL) {
+		close_route(pass, route, ROUTE_ON_HOLD, "denied");
+	} else {
+		run_out_lease(pass, route, &mx);
+	}
+}
+
+/* --- owners --- */
+
+/* Counts each owner's routes and queued mail, and drops the owners that have no routes. */
+static void count_routes(struct pass *pass)
+{
+	struct routes *routes = pass->routes;
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < routes->owner_count; i++) {
+		routes->owners[i].route_count = 0;
+		routes->owners[i].queued_messages = routes->owners[i].queued_kib = 0;
+	}
+	for (unsigned i = 0; i < routes->count; i++) {
+		const struct route *route = &routes->list[i];
+		const struct queue_stats *queued = queue_monitor_get(pass->inputs->queue, route->domain);
+		struct route_owner *owner;
+
+		if (!route_has_owner(route))
+			continue;
+		owner = get_or_add_owner(routes, route->member);
+		owner->route_count++;
+		if (queued != NULL) {
+			owner->queued_messages += queued->count;
+			owner->queued_kib += queued->kib;
 		}
 	}
-	routes->count = routes->sent == routes->generation ? kept : routes->count;
-	for (unsigned i = 0; i < result->route_maps.count; i++)
-		adopt(routes, ctx, &result->route_maps.unlisted[i]);
+	for (unsigned i = 0; i < routes->owner_count; i++) {
+		if (routes->owners[i].route_count > 0)
+			routes->owners[count++] = routes->owners[i];
+		else
+			route_owner_forget(&routes->owners[i], pass->ctx);
+	}
+	routes->owner_count = count;
+}
+
+static void update_owners(struct pass *pass)
+{
+	struct routes *routes = pass->routes;
+
+	count_routes(pass);
+	for (unsigned i = 0; i < routes->owner_count; i++) {
+		struct route_owner *owner = &routes->owners[i];
+
+		route_owner_update_quota(owner, pass->ctx);
+		if (route_owner_update_next_hop(owner, pass->ctx, pass->inputs->members, pass->inputs->homes))
+			owner->generation = ++routes->generation;
+	}
+}
+
+/* Sets the state of each open route from its owner's quota (SPEC 8.12) and home (SPEC 8.9). */
+static void update_leased_states(struct pass *pass)
+{
+	for (unsigned i = 0; i < pass->routes->count; i++) {
+		struct route *route = &pass->routes->list[i];
+		const struct route_owner *owner = find_owner(pass->routes, route->member);
+		const struct home_state *home = home_monitor_get(pass->inputs->homes, route->member);
+
+		if (!route_state_is_leased(route->state))
+			continue;
+		if (owner != NULL && owner->is_over_quota)
+			set_state(pass, route, ROUTE_OVER_QUOTA, NULL);
+		else if (home != NULL && home->is_down)
+			set_state(pass, route, ROUTE_UNVERIFIED, NULL);
+		else
+			set_state(pass, route, ROUTE_ACTIVE, NULL);
+	}
+}
+
+/* --- what the monitors watch --- */
+
+/* Monitors the MX of our own domains, of all routes, and of all domains that served friends claim. */
+static void set_mx_targets(const struct pass *pass)
+{
+	const struct settings *settings = pass->ctx->settings;
+	struct mx_target *targets = NULL;
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < settings->domain_count; i++)
+		*(struct mx_target *)array_add(&targets, &count, sizeof *targets) =
+		        (struct mx_target){text_bytes(settings->domains[i].text), pass->ctx->key, 0};
+
+	for (unsigned i = 0; i < pass->routes->count; i++) {
+		const struct route *route = &pass->routes->list[i];
+
+		*(struct mx_target *)array_add(&targets, &count, sizeof *targets) =
+		        (struct mx_target){text_bytes(route->domain), route->member, 0};
+	}
+
+	/* A domain that two friends claim is looked up in the turn of the one with the shorter list.
+	 * Otherwise a friend could bury another's domain among thousands of its own. */
+	for (unsigned i = 0; i < pass->served_count; i++) {
+		const struct member *member = pass->served[i];
+		struct bytes domains = member->card.domains, domain;
+
+		while (domains_next(&domains, &domain))
+			*(struct mx_target *)array_add(&targets, &count, sizeof *targets) =
+			        (struct mx_target){domain, member->key, member->card.domains.length};
+	}
+	mx_monitor_set_domains(pass->inputs->mx, pass->ctx, targets, count);
+	free(targets);
+}
+
+/* Returns, by owner, the route to probe with: the first that its card still claims, else the first. */
+static const struct route **choose_probe_routes(const struct routes *routes)
+{
+	const struct route **chosen = allocate(routes->owner_count + 1, sizeof(const struct route *));
+
+	for (unsigned i = 0; i < routes->count; i++) {
+		const struct route *route = &routes->list[i];
+		const struct route_owner *owner = find_owner(routes, route->member);
+		const struct route **slot;
+
+		if (owner == NULL || !route_state_delivers(route->state))
+			continue;
+		slot = &chosen[owner - routes->owners];
+		if (*slot == NULL || (route->is_confirmed && !(*slot)->is_confirmed))
+			*slot = route;
+	}
+	return chosen;
+}
+
+static void set_home_targets(const struct pass *pass)
+{
+	const struct routes *routes = pass->routes;
+	const struct route **chosen = choose_probe_routes(routes);
+	struct home_target *targets = allocate(routes->owner_count + 1, sizeof *targets);
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < routes->owner_count; i++) {
+		const struct route_owner *owner = &routes->owners[i];
+		struct home_target *target = &targets[count];
+
+		if (chosen[i] == NULL || owner->next_hop.home.pin_count == 0)
+			continue;
+		memcpy(target->member, owner->member, KEY_SIZE);
+		memcpy(target->domain, chosen[i]->domain, strlen(chosen[i]->domain) + 1);
+		target->next_hop = route_owner_wanted_next_hop(owner, pass->ctx, pass->inputs->members);
+		count++;
+	}
+	home_monitor_set_targets(pass->inputs->homes, pass->ctx, targets, count);
+	free(targets);
+	free(chosen);
+}
+
+static void set_queue_domains(const struct pass *pass)
+{
+	struct routes *routes = pass->routes;
+	const char **domains;
+
+	if (!routes->has_other_domains)
+		return;
+	routes->has_other_domains = false;
+	domains = allocate(routes->count + 1, sizeof *domains);
+	for (unsigned i = 0; i < routes->count; i++)
+		domains[i] = routes->list[i].domain;
+	queue_monitor_set_domains(pass->inputs->queue, domains, routes->count);
+	free(domains);
+}
+
+/* --- the pass --- */
+
+static void find_served_friends(struct pass *pass)
+{
+	const struct members *members = pass->inputs->members;
+	const struct mta_monitor *mta = pass->inputs->mta;
+	struct routes *routes = pass->routes;
+
+	free(routes->serves);
+	routes->serves = allocate(members->count + 1, KEY16_SIZE);
+	routes->serves_count = 0;
+	for (unsigned i = 0; i < members->count && pass->served_count < CARD_SERVES_MAX; i++) {
+		const struct member *member = members->list[i];
+
+		if (route_policy_check_member(pass->ctx, mta, member) != ACCEPT_OK)
+			continue;
+		/* Until the MTA has listed its local domains, serve only those that our last card served. */
+		if (!mta->is_known && !member_serves(members->self, member))
+			continue;
+		pass->served[pass->served_count++] = member;
+		if (!is_served(routes, member->key)) /* a card may list a KEY16 only once */
+			memcpy(routes->serves[routes->serves_count++], member->key, KEY16_SIZE);
+	}
+}
+
+static void run_pass(struct routes *routes, struct context *ctx, const struct route_inputs *inputs)
+{
+	struct pass pass = {.routes = routes, .ctx = ctx, .inputs = inputs};
+
+	pass.served = allocate(inputs->members->count + 1, sizeof(const struct member *));
+	find_served_friends(&pass);
+	set_mx_targets(&pass);
+
+	count_routes(&pass);
+	add_claimed_routes(&pass);
+	for (unsigned i = 0; i < routes->count; i++) {
+		if (!routes->list[i].is_confirmed)
+			wind_down_route(&pass, &routes->list[i]);
+	}
+	update_owners(&pass);
+	update_leased_states(&pass);
+
+	set_home_targets(&pass);
+	set_queue_domains(&pass);
+	free(pass.served);
+}
+
+int64_t routes_deadline(const struct routes *routes)
+{
+	return routes->next_pass_ms;
+}
+
+void routes_run(struct routes *routes, struct context *ctx, const struct route_inputs *inputs)
+{
+	uint64_t input_generation = ctx->settings_generation + inputs->members->generation +
+	                            inputs->mta->generation + inputs->mx->generation +
+	                            inputs->homes->generation + inputs->queue->generation;
+
+	if (input_generation == routes->input_generation && ctx->now.mono_ms < routes->next_pass_ms)
+		return;
+	routes->input_generation = input_generation;
+	routes->next_pass_ms = ctx->now.mono_ms + PASS_INTERVAL_MS;
+	run_pass(routes, ctx, inputs);
 }

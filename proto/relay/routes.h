@@ -1,92 +1,115 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Rows: where the mail of each domain goes that this relay takes for members. One row a domain; all rows
- * together are the mail server's tables.
+ * Route table: the domains that this relay handles for its friends, each with
+ * its owner and its state. route_maps.c writes it into the MTA's lookup tables.
  *
- * A domain comes in when three things are true. A member's card claims it. That member has chosen this relay.
- * And the domain's own MX names that member, or the operator has accepted the domain for it. Each friend has
- * room for so many.
+ * A route is added when a friend that we serve claims the domain, and the MX
+ * names that friend (route_policy.h). No message removes a route, because
+ * queued mail without one would bounce. A route runs out instead:
  *
- * Nobody takes a domain out: a row has a lease of two days. It is renewed while the three things are true. It
- * is also renewed, for 30 days at most, while public DNS doesn't answer, or still sends the mail here though
- * the card has lost the domain. When the lease is over, new mail gets 4xx, and what waits is still handed on.
- * When nothing waits any more, the row goes. After a restart a row stays as it was until DNS answers. Rows
- * that are found in the tables without a lease are looked at like new ones.
+ *                   lease over (SPEC 8.7)
+ *   ACTIVE       ----------------------------> EXPIRED ---+  nothing is
+ *   UNVERIFIED                                            +------------> DELETED
+ *   OVER_QUOTA   ----------------------------> ON_HOLD ---+  queued
+ *                   the MX names another member,
+ *                   or the owner is denied (SPEC 8.8)
  *
- * An MX that names another member ends a lease at once. What waits is held for some hours before it goes to
- * the new one, so that ten minutes of forged DNS don't give away two weeks of waiting mail. Postfix can't
- * tell new mail from old when it chooses the way, so new mail gets 4xx meanwhile, at the relays where mail
- * waits. Pure.
+ * When the MX names another member, queued mail is held for 4 h before it
+ * follows. So a few minutes of forged DNS don't give away two weeks of mail.
+ * Postfix can't route new mail apart from old mail, so new mail is deferred
+ * meanwhile, at the relays that have some queued.
+ *
+ * This module also tells the three monitors what to watch.
+ *
+ * Effects: EFFECT_PERSIST. Log events: EVENT_ROUTE_*.
+ * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
-#include "proto/mta/mta_monitor.h"
 #include "proto/mta/queue_monitor.h"
-#include "proto/relay/mx_monitor.h"
+#include "proto/relay/route_owner.h"
 
-struct home_monitor;
-
-/* All are gone through at each change. So they are small. */
 struct route {
-	char *domain;                  /* its own */
-	struct next_hop next_hop;      /* where its mail goes */
-	uint64_t card_counter;         /* of the card by which it was wanted in the last plan; 0: it wasn't */
-	unsigned mx_status;            /* its place among the looks, */
-	unsigned home_at;              /* and that of its member among the homes, as it was last */
-	enum route_state state, next;  /* as the tables are to say, and as the plan that is being made says */
-	uint8_t member[KEY_SIZE];      /* whose; zeroes: nobody knows yet, it was found in the tables */
-	int64_t until_s;               /* wall: when the lease is over */
-	int64_t wanted_s;              /* wall: when it was wanted last */
-	int64_t moved_ms;              /* since then another member is to have it; 0: none is */
-	uint8_t new_owner[KEY16_SIZE]; /* that one */
-	int64_t closed_ms;             /* since then no new mail is taken; 0: it is */
+	char *domain;
+	uint8_t member[KEY_SIZE]; /* its owner; zeroes: imported from the maps, and not known yet */
+	enum route_state state;
+	struct lease lease;
+	uint64_t generation; /* of the table, when the owner or the state last changed */
+
+	int64_t closed_ms;             /* monotonic: since then it defers new mail; 0: it accepts it */
+	int64_t hold_until_ms;         /* monotonic: end of the hold for `successor`; 0: no hold has begun */
+	uint8_t successor[KEY16_SIZE]; /* the other member that the MX names */
+	bool is_confirmed;             /* a served friend's claim passed the policy in the latest pass */
 };
 
+/* All zeroes is an empty table. */
 struct routes {
-	struct route *list; /* in order of domain */
+	struct route *list; /* sorted by domain */
 	unsigned count;
-	uint8_t (*serves)[KEY16_SIZE]; /* members for whom mail is taken here, in order */
+	struct route_owner *owners; /* sorted by member: those that have routes */
+	unsigned owner_count;
+	uint8_t (*serves)[KEY16_SIZE]; /* sorted: the friends that we serve, for our card (SPEC 8.14) */
 	unsigned serves_count;
-	struct wish *wishes; /* domains of these members and of this node, in order. They point into cards and
-	                        settings, */
-	unsigned wish_count;
-	size_t wish_bytes;   /* room for them */
-	uint64_t wished;     /* whose generations were these */
-	uint64_t looked;     /* generation of the looks in the last plan, */
-	uint64_t seen;       /* and of all else that rows follow from */
-	int64_t plan_ms;     /* when all are planned again */
-	uint64_t generation; /* moves when the tables are to say something else */
-	uint64_t writing;    /* id of the effect that writes them */
-	uint64_t written;    /* the generation that was last written well */
-	uint64_t sent;       /* the one that is being written */
-	int64_t retry_ms, retry_wait_ms;
-	char reason[REASON_SIZE]; /* why they couldn't be written; "": they could */
+	uint64_t generation; /* changes whenever the maps must change */
+
+	uint64_t input_generation; /* sum of the inputs' generations in the latest pass */
+	int64_t next_pass_ms;
+	bool has_other_domains; /* routes were added or removed since the queue monitor was told */
 };
 
+/* The modules that the table is computed from. It sets the targets of the three monitors. */
+struct route_inputs {
+	const struct members *members;
+	const struct mta_monitor *mta;
+	struct mx_monitor *mx;
+	struct home_monitor *homes;
+	struct queue_monitor *queue;
+};
+
+/* Frees the table and leaves it empty. */
 void routes_fini(struct routes *routes);
-struct route *routes_find(const struct routes *routes, const char *domain);
 
-/* What was kept of a row: "row DOMAIN". */
-void routes_restore(struct routes *routes, const char *domain, struct bytes value);
+/* Each returns NULL if there is no such entry. The pointer is valid until the next non-const call. */
+const struct route *routes_find(const struct routes *routes, const char *domain);
+const struct route_owner *routes_find_owner(const struct routes *routes, const uint8_t member[KEY_SIZE]);
 
-/* The next hop for a member (SPEC 8.10). False: it is no friend, or has no usable home. */
-bool route_policy_next_hop(const struct context *ctx, const struct member *member, struct next_hop *out);
+/* Returns the route for `domain` if `member` owns it, else NULL. */
+const struct route *routes_find_owned(
+        const struct routes *routes, const char *domain, const uint8_t member[KEY_SIZE]);
 
-/* Where the route is to lead once the home has answered there. A former friend keeps its last address. */
-struct next_hop routes_wanted_next_hop(
-        const struct context *ctx, const struct route *route, const struct member *member);
+/* Returns the next hop of `route`; all zeroes if it is not known. */
+struct next_hop routes_next_hop(const struct routes *routes, const struct route *route);
 
-/* Whether this relay serves a member, and why not: ACCEPT_OK, ACCEPT_LOCAL_DOMAIN or ACCEPT_NO_HOME. Who
- * isn't asked to, or is too far away, gets ACCEPT_MX_ELSEWHERE. */
-enum accept_status route_policy_check_member(
-        const struct context *ctx, const struct mta_monitor *server, const struct member *member);
+/* Returns false for an imported route whose owner is not known yet. */
+bool route_has_owner(const struct route *route);
 
-/* Whether a domain of a member that is served comes here. `look` is what its MX says; NULL: nobody has
- * looked. */
-enum accept_status route_policy_check_domain(const struct context *ctx, const struct mx_status *mx_status,
-        const struct member *member, const char *domain);
+/* Returns true in the states in which the lease runs, whether or not the quota is used up. */
+static inline bool route_state_is_leased(enum route_state state)
+{
+	return state == ROUTE_ACTIVE || state == ROUTE_UNVERIFIED || state == ROUTE_OVER_QUOTA;
+}
 
-void routes_run(struct routes *routes, struct context *ctx, const struct members *members,
-        const struct mta_monitor *server, struct mx_monitor *mx_monitor, const struct queue *queue,
-        const struct home_monitor *home_monitor);
-void routes_on_maps_written(struct routes *routes, struct context *ctx, const struct job_result *result);
+/* Returns true in the states in which the MTA delivers queued mail to the next hop. */
+static inline bool route_state_delivers(enum route_state state)
+{
+	return route_state_is_leased(state) || state == ROUTE_EXPIRED;
+}
+
+/* Restore a record of kind PERSIST_ROUTE or PERSIST_NEXT_HOP, in any order. A damaged one is ignored. */
+void routes_restore_route(struct routes *routes, struct bytes value);
+void routes_restore_next_hop(struct routes *routes, struct bytes value);
+
+/*
+ * Adds a route without an owner for a domain that was found in the maps, as
+ * after the loss of the state DB. Does nothing if the domain has a route.
+ */
+void routes_import(struct routes *routes, struct context *ctx, const char *domain);
+
+/* Frees the deleted routes that the maps no longer have, now that `written_generation` is written. */
+void routes_purge(struct routes *routes, uint64_t written_generation);
+
+/* Returns the monotonic time (ms) of the next periodic pass, which ends leases and holds. */
+int64_t routes_deadline(const struct routes *routes);
+
+/* Recomputes the table if an input has changed or the periodic pass is due. */
+void routes_run(struct routes *routes, struct context *ctx, const struct route_inputs *inputs);

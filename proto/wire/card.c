@@ -5,6 +5,7 @@
 
 #include <sodium.h>
 
+#include "proto/util/assert.h"
 #include "proto/wire/signed_doc.h"
 
 static const char card_kind[] = "correomesh card", beacon_kind[] = "correomesh beacon";
@@ -45,6 +46,26 @@ bool domains_next(struct bytes *domains, struct bytes *name)
 		return false;
 	*name = bytes_of(domains->data, (size_t)(end - domains->data));
 	*domains = bytes_of(end + 1, domains->length - name->length - 1);
+	return true;
+}
+
+struct domain_name domain_name_of(struct bytes name)
+{
+	struct domain_name copy;
+
+	INVARIANT(name.length <= DOMAIN_LENGTH_MAX);
+	memset(&copy, 0, sizeof copy);
+	memcpy(copy.text, name.data, name.length);
+	return copy;
+}
+
+bool domains_next_name(struct bytes *domains, struct domain_name *name)
+{
+	struct bytes view;
+
+	if (!domains_next(domains, &view))
+		return false;
+	*name = domain_name_of(view);
 	return true;
 }
 
@@ -129,8 +150,7 @@ static enum result check_card(const void *record)
 	return good ? RESULT_OK : RESULT_MALFORMED;
 }
 
-const struct record card_schema = {
-        RECORD(struct card, card_values), .is_map = true, .check = check_card};
+const struct record card_schema = {RECORD(struct card, card_values), .is_map = true, .check = check_card};
 
 #define B(form, member, most) VALUE(form, struct beacon, member, most)
 static const struct value beacon_values[] = {
@@ -202,20 +222,13 @@ void attestation_entry(
 /* --- homes as text ---------------------------------------------------------------------------------------
  */
 
-void next_hop_format(struct writer *w, const struct next_hop *next_hop)
+bool home_has_pin(const struct home *home, const uint8_t pin[PIN_SIZE])
 {
-	const struct home *home = &next_hop->home;
-	struct address_text address = {"-"};
-
-	if (next_hop->address.length > 0)
-		address = address_text(&next_hop->address);
-	writer_format(w, "%s %u ", address.text, home->port);
 	for (unsigned i = 0; i < home->pin_count; i++) {
-		char hex[2 * PIN_SIZE + 1];
-
-		writer_texts(w, i > 0 ? "," : "", sodium_bin2hex(hex, sizeof hex, home->pins[i], PIN_SIZE));
+		if (memcmp(home->pins[i], pin, PIN_SIZE) == 0)
+			return true;
 	}
-	writer_raw(w, "-", home->pin_count == 0);
+	return false;
 }
 
 bool pin_parse(struct bytes hex, uint8_t key[PIN_SIZE])

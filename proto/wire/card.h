@@ -34,6 +34,11 @@ struct tinc_key {
 	uint8_t der[TINC_KEY_SIZE];
 };
 
+/* A domain as a C string, by value. */
+struct domain_name {
+	char text[DOMAIN_LENGTH_MAX + 1];
+};
+
 struct endpoint {
 	struct address address; /* length 0: nowhere */
 	uint16_t port;
@@ -104,6 +109,10 @@ bool sorted_set_contains(struct bytes list, size_t entry, const void *wanted, si
 
 /* The next name of `domains`, which loses it; false at the end. Not NUL-terminated. */
 bool domains_next(struct bytes *domains, struct bytes *name);
+/* Does the same, but copies the name. */
+bool domains_next_name(struct bytes *domains, struct domain_name *name);
+/* Returns a copy of `name`, which has at most DOMAIN_LENGTH_MAX bytes. */
+struct domain_name domain_name_of(struct bytes name);
 bool domains_contain(struct bytes domains, const char *name);
 
 /* What stands in `met` for a relay at that address. */
@@ -117,14 +126,16 @@ static inline bool home_equal(const struct home *a, const struct home *b)
 	       memcmp(a->pins, b->pins, a->pin_count * sizeof *a->pins) == 0;
 }
 
+/* Returns true if `pin` is one of the home's. */
+bool home_has_pin(const struct home *home, const uint8_t pin[PIN_SIZE]);
+
 /* Returns true if both have the same address, port and pins. */
 static inline bool next_hop_equal(const struct next_hop *a, const struct next_hop *b)
 {
 	return address_compare(&a->address, &b->address) == 0 && home_equal(&a->home, &b->home);
 }
 
-/* Writes "ADDRESS PORT PIN,PIN" ("-": none), and reads it back from that field on. */
-void next_hop_format(struct writer *w, const struct next_hop *next_hop);
+/* Reads "ADDRESS PORT PIN,PIN" ("-": none) from that field on. */
 bool next_hop_parse(const struct line *line, unsigned field, struct next_hop *next_hop);
 
 /* 64 hexadecimal digits. */

@@ -6,6 +6,8 @@
 /* --- lists -----------------------------------------------------------------------------------------------
  */
 
+enum { SMTP_CODE_MAX = 599 };
+
 static const struct value have_values[] = {
         VALUE(FIELD_FIXED, struct have_entry, key, KEY_SIZE),
         VALUE(FIELD_UINT, struct have_entry, seq, INT64_MAX),
@@ -16,6 +18,8 @@ static const struct value waiting_values[] = {
         VALUE(FIELD_UINT, struct queue_entry, kib, UINT32_MAX),
         VALUE(FIELD_UINT, struct queue_entry, oldest_s, UINT32_MAX),
         VALUE(FIELD_STR, struct queue_entry, reason, REASON_SIZE),
+        VALUE(FIELD_UINT, struct queue_entry, deferral, UINT8_MAX),
+        VALUE(FIELD_UINT, struct queue_entry, reply_code, SMTP_CODE_MAX),
 };
 static const struct value takes_values[] = {
         VALUE(FIELD_DOMAIN, struct accept_entry, domain, 0),
@@ -44,20 +48,19 @@ bool accept_entry_next(struct cursor *cursor, struct accept_entry *out)
  */
 
 #define M(form, member, most) VALUE(form, struct message, member, most)
-#define VALUES(values)                                                                                       \
-	{                                                                                                    \
-		RECORD(struct message, values), .is_bare = true                                              \
-	}
+#define VALUES(values) {RECORD(struct message, values), .is_bare = true}
 
 static const struct value card_values[] = {M(FIELD_FIXED, key, KEY_SIZE),
         M(FIELD_BIN, document, CARD_SIZE_MAX)},
                           beacon_values[] = {M(FIELD_BIN, document, BEACON_BYTES_MAX),
                                   M(FIELD_UINT, age_ms, UINT32_MAX)},
                           refuse_values[] = {M(FIELD_ENUM, refusal, REFUSALS)},
-                          lifetime_values[] = {M(FIELD_UINT, lifetime_s, UINT32_MAX)},
+                          lifetime_values[] = {M(FIELD_UINT, lifetime_s, UINT32_MAX),
+                                  M(FIELD_UINT, quota_messages, UINT32_MAX),
+                                  M(FIELD_UINT, quota_mib, UINT32_MAX)},
                           recipients_values[] = {M(FIELD_DOMAIN, domain, 0),
                                   M(FIELD_STR, text, RECIPIENTS_BYTES_MAX)},
-                          open_values[] = {M(FIELD_STR, text, REASON_SIZE)};
+                          open_values[] = {M(FIELD_FLAG, is_open_relay, 0)};
 
 static const struct entry {
 	struct record record;
@@ -76,7 +79,7 @@ static const struct entry {
         [MESSAGE_OPEN_RELAY] = {VALUES(open_values), NULL},
 };
 
-enum { VALUES_MAX = 4 };
+enum { VALUES_MAX = 5 };
 
 static unsigned value_count(const struct entry *entry)
 {

@@ -23,7 +23,7 @@ enum message_type {
 	MESSAGE_REFRESH = 9,       /* the sender's DNS has changed: look at it now */
 	MESSAGE_RECIPIENTS = 10,   /* the recipients of one domain of the sender's; none: ask for each */
 	/* From who has asked a relay as strangers do. */
-	MESSAGE_OPEN_RELAY = 11, /* your mail server relays for the whole world: its answer */
+	MESSAGE_OPEN_RELAY = 11, /* the receiver's MTA accepts mail for foreign domains */
 	MESSAGE_TYPES
 };
 
@@ -37,12 +37,14 @@ enum refusal {
 /* Whether a relay takes new mail for a domain, and if not, why. */
 enum accept_status {
 	ACCEPT_OK = 1,
-	ACCEPT_MX_UNKNOWN = 2,      /* public DNS hasn't answered yet */
-	ACCEPT_MX_ELSEWHERE = 3,    /* its MX doesn't name the member */
-	ACCEPT_MX_OTHER_MEMBER = 4, /* its MX names another member */
-	ACCEPT_LOCAL_DOMAIN = 5,    /* the relay has mailboxes of that domain itself */
-	ACCEPT_OVER_QUOTA = 6,      /* too much mail waits already */
-	ACCEPT_NO_HOME = 7,         /* the member's card names no home, or no TLS key of it */
+	ACCEPT_MX_UNKNOWN = 2,       /* public DNS hasn't answered yet */
+	ACCEPT_MX_ELSEWHERE = 3,     /* its MX doesn't name the member */
+	ACCEPT_MX_OTHER_MEMBER = 4,  /* its MX names another member */
+	ACCEPT_LOCAL_DOMAIN = 5,     /* the relay has mailboxes of that domain itself */
+	ACCEPT_OVER_QUOTA = 6,       /* the member's queue quota is used up (SPEC 8.12) */
+	ACCEPT_NO_HOME = 7,          /* the member's card names no home, or no TLS key of it */
+	ACCEPT_ON_HOLD = 8,          /* mail for the domain's previous owner is still held (SPEC 8.8) */
+	ACCEPT_TOO_MANY_DOMAINS = 9, /* the member has as many routes here as one friend may have */
 	ACCEPT_STATUSES
 };
 
@@ -61,7 +63,9 @@ struct queue_entry {
 	struct bytes domain;
 	uint64_t count, kib;
 	uint64_t oldest_s;   /* wall */
-	struct bytes reason; /* why, in the home's words */
+	struct bytes reason; /* the home's reply or the MTA's message, by the relay's account */
+	uint8_t deferral;    /* an enum deferral (proto/jobs.h), or a value of a later version */
+	uint16_t reply_code; /* of the home; 0: none, or not known */
 };
 
 struct accept_entry {
@@ -72,12 +76,14 @@ struct accept_entry {
 struct message {
 	enum message_type type;
 	enum refusal refusal;
-	struct bytes document;     /* card, beacon */
-	uint32_t age_ms;           /* BEACON: since it was signed, as the sender has measured it (SPEC 7.8) */
-	const uint8_t *key;        /* card: whose */
-	uint64_t lifetime_s;       /* waiting: for how long mail is kept there */
-	struct bytes domain, text; /* recipients: a local part a line. open: what was said */
-	const void *entries;       /* of one to be written: `count` of them */
+	struct bytes document; /* card, beacon */
+	uint32_t age_ms;       /* BEACON: since it was signed, as the sender has measured it (SPEC 7.8) */
+	const uint8_t *key;    /* card: whose */
+	uint64_t lifetime_s;   /* waiting: for how long mail is kept there */
+	uint32_t quota_messages, quota_mib; /* queue: the receiver's quota there */
+	bool is_open_relay;                 /* open relay: false withdraws the report */
+	struct bytes domain, text;          /* recipients: a local part a line */
+	const void *entries;                /* of one to be written: `count` of them */
 	unsigned count;
 	struct bytes list; /* of one that was read */
 };

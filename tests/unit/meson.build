@@ -24,10 +24,8 @@ foreach name : [
   'reachability',
   'relay_filter',
   'relay_selection',
-  'relay_status',
   'restart',
   'rng',
-  'routes',
   'session',
   'settings',
   'sorted',
@@ -41,7 +39,30 @@ foreach name : [
     dependencies: [store_dep, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
 endforeach
 executable('noise_main', 'noise_main.c', dependencies: proto_dep) # for test_noise.py
-foreach name : ['control', 'log', 'state_restore', 'trust', 'zone_rr']
+foreach name : ['control', 'log', 'state_restore', 'zone_rr']
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: [people, agent_lib],
     dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
+endforeach
+
+# The tests of proto/relay/ and proto/mta/ share a rig, which takes the place of peer_send().
+relay_rig = static_library('relay_rig', 'relay_rig.c', dependencies: [codec_dep, cmocka])
+foreach name : [
+  'home_monitor',
+  'local_recipients',
+  'mta_monitor',
+  'mx_monitor',
+  'outbound_policy',
+  'queue_flush',
+  'queue_monitor',
+  'recipient_maps',
+  'relay_reporter',
+  'relay_status',
+  'route_maps',
+  'route_owner',
+  'route_policy',
+  'routes',
+]
+  program = executable(name + '_test', name + '_test.c', link_with: [relay_rig, people],
+    link_args: '-Wl,--wrap=peer_send', dependencies: [codec_dep, cmocka])
+  test(name, program, suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
 endforeach

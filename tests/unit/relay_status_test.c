@@ -1,197 +1,138 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * ana relays for luz and paz, who send her lists of their recipients.
+ * Relay status: whose reports count, and for how long.
  */
 #include "tests/unit/unit.h"
 
-#include <stdio.h>
-#include <stdlib.h>
+#include "tests/unit/relay_rig.h"
 
-#include "proto/relay/relay_status.h"
-#include "tests/unit/fixtures.h"
-
-enum { DOMAINS = 20, PART = 200 * 1024, MOST = 2 * 1024 * 1024 };
-
-static struct person ana, luz, paz;
-static struct context ctx;
-static struct members members;
-static struct relay_status relay_status;
-static struct domain_name names[DOMAINS + 1];
-static struct route list[DOMAINS + 1];
-static struct routes routes = {.list = list, .count = DOMAINS + 1};
-
-/* That many bytes of users for the list[domain]. */
-static void send_list(const struct person *from, unsigned domain, size_t length)
+static void report_open_relay(const struct person *person, bool is_open)
 {
-	struct peer peer = {.id = 1};
-	struct writer users = {.max = MOST};
-
-	memcpy(peer.key, from->key, KEY_SIZE);
-	for (unsigned i = 0; users.length < length; i++)
-		writer_format(&users, "user%u\n", i);
-	relay_status_on_message(&relay_status, &ctx, &members, &routes, &peer,
-	        &(struct message){.type = MESSAGE_RECIPIENTS,
-	                .domain = text_bytes(list[domain].domain),
-	                .text = writer_bytes(&users)});
-	writer_fini(&users);
+	rig_receive(person, &(struct message){.type = MESSAGE_OPEN_RELAY, .is_open_relay = is_open});
 }
 
-static size_t listed(void)
+static void report_status_and_queue(const struct person *person)
 {
-	size_t length = 0;
+	const struct accept_entry refusals[] = {
+	        {text_bytes("call-me.test"), ACCEPT_NO_HOME}, {text_bytes("ana.test"), ACCEPT_OVER_QUOTA}};
+	const struct queue_entry queued = {.domain = text_bytes("ana.test"),
+	        .count = 7,
+	        .reason = text_bytes("451\n\033[2J"),
+	        .deferral = 200};
 
-	for (unsigned i = 0; i < relay_status.recipients_count; i++)
-		length += relay_status.recipients[i].length;
-	return length;
+	rig_receive(
+	        person, &(struct message){.type = MESSAGE_ACCEPT_STATUS, .entries = refusals, .count = 2});
+	rig_receive(
+	        person, &(struct message){
+	                        .type = MESSAGE_QUEUE, .quota_messages = 7, .entries = &queued, .count = 1});
 }
 
-static int begin(void **state)
+/* Lets ana claim ana.test, and select luz as her relay. */
+static void become_a_home(void)
 {
-	struct settings settings;
+	static const struct domain_name own = {"ana.test"};
+
+	rig.settings.domains = &own;
+	rig.settings.domain_count = 1;
+	person_choose(&ana, &luz);
+	rig_send_card(&ana, NULL);
+	rig_reload();
+}
+
+static void stores_a_relays_report_as_typed_and_sanitized_values(void **state)
+{
+	const struct relay_report *report;
 
 	(void)state;
-	person_init(&ana, 'a', "ana");
-	person_init(&luz, 'l', "luz");
-	person_init(&paz, 'p', "paz");
-	persons_befriend(&ana, &luz);
-	persons_befriend(&ana, &paz);
-	person_choose(&luz, &ana);
-	settings = settings_of(&ana);
-	node_begin(&ctx, &members, &ana, &settings);
-	person_tell(&luz, 1, &members, &ctx);
-	person_tell(&paz, 1, &members, &ctx);
-	for (unsigned i = 0; i <= DOMAINS; i++) {
-		snprintf(names[i].text, sizeof names[i].text, "d%02u.test", i);
-		list[i].domain = names[i].text;
-		memcpy(list[i].member, i < DOMAINS ? luz.key : paz.key, KEY_SIZE);
-	}
-	return 0;
+	become_a_home();
+	report_status_and_queue(&luz);
+	report = relay_status_get(&rig.status, luz.key);
+	assert_int_equal(relay_status_accepts(&rig.status, luz.key, "ana.test"), ACCEPT_OVER_QUOTA);
+	assert_int_equal(report->refusal_count, 1);
+	assert_int_equal(report->quota.messages, 7);
+	assert_int_equal(report->queued[0].count, 7);
+	assert_int_equal(report->queued[0].deferral, DEFERRAL_NONE);
+	assert_string_equal(report->queued[0].reason, "451??[2J");
 }
 
-static int end(void **state)
+static void rejects_the_report_of_a_friend_that_is_not_our_relay(void **state)
 {
 	(void)state;
-	relay_status_fini(&relay_status);
-	node_end(&ctx, &members);
-	return 0;
+	become_a_home();
+	report_status_and_queue(&paz);
+	assert_null(relay_status_get(&rig.status, paz.key));
+	assert_int_equal(relay_status_accepts(&rig.status, paz.key, "ana.test"), ACCEPT_OK);
+	rig_pass(0);
+	assert_int_equal(rig.record.events[EVENT_MESSAGE_REJECTED], 2);
 }
 
-static void many_lists_of_one_friend_leave_room_for_others(void **state)
-{
-	size_t before;
-
-	(void)state;
-	for (unsigned i = 0; i < DOMAINS; i++)
-		send_list(&luz, i, PART);
-	before = listed();
-	assert_in_range(before, MOST - 2 * PART, MOST);
-	send_list(&paz, DOMAINS, PART);
-	assert_true(listed() > before);
-	/* One that is full may still say something else. */
-	send_list(&luz, 0, PART / 2);
-	assert_in_range(listed(), before + PART / 2 - 100, before + PART / 2 + 100);
-}
-
-static void only_the_owner_lists_recipients(void **state)
+static void a_report_expires_unless_it_is_repeated(void **state)
 {
 	(void)state;
-	send_list(&paz, 0, 100);
-	assert_int_equal(listed(), 0);
+	become_a_home();
+	report_status_and_queue(&luz);
+	rig_pass(20 * MINUTE_MS);
+	report_status_and_queue(&luz);
+	rig_pass(29 * MINUTE_MS);
+	assert_non_null(relay_status_get(&rig.status, luz.key));
+	rig_pass(MINUTE_MS);
+	assert_null(relay_status_get(&rig.status, luz.key));
 }
 
-/* After 30 minutes of a session in which luz can't list them any more, her new users get mail as if there had
- * been no list. */
-static void a_list_that_isnt_repeated_ends(void **state)
-{
-	struct peer peer = {.id = 1, .is_up = true}, *peer_list = &peer;
-	const struct peers peers = {.list = &peer_list, .count = 1};
-	const struct mta_monitor server = {.is_up = true};
-	const struct mx_monitor mx_monitor = {.count = 0};
-	const struct queue queue = {.count = 0};
-	const struct home_monitor home_monitor = {.count = 0};
-
-	(void)state;
-	memcpy(peer.key, luz.key, KEY_SIZE);
-	send_list(&luz, 0, 100);
-	send_list(&luz, 1, 100);
-	send_list(&paz, DOMAINS, 100);
-	for (unsigned minute = 0; minute < 100; minute++) {
-		peer.is_up = minute < 35; /* While she is away, they stay. */
-		if (minute % 10 == 5 && peer.is_up)
-			send_list(&luz, 1, 100);
-		relay_status_run(&relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue,
-		        &home_monitor);
-		relay_status_on_result(&relay_status, &ctx,
-		        result_from_text(JOB_RECIPIENT_MAPS, relay_status.lists_asked, true, ""));
-		ctx.now.mono_ms += 60000;
-		assert_int_equal(relay_status.recipients_count, minute <= 30 ? 3 : 2);
-	}
-	assert_string_equal(relay_status.recipients[0].domain, list[1].domain);
-}
-
-static void a_home_whose_script_fails_has_no_list(void **state)
+static void a_report_goes_when_its_relay_is_no_longer_selected(void **state)
 {
 	(void)state;
-	relay_status.own_asked = 1;
-	relay_status_on_result(
-	        &relay_status, &ctx, result_from_text(JOB_RECIPIENTS, 1, true, "@d00.test\nluz\n"));
-	relay_status.own_asked = 2;
-	relay_status_on_result(
-	        &relay_status, &ctx, result_from_text(JOB_RECIPIENTS, 2, false, "it takes too long\n"));
-	assert_int_equal(relay_status.own.count, 0);
+	become_a_home();
+	report_status_and_queue(&luz);
+	ana.chosen_count = 0;
+	rig_send_card(&ana, NULL);
+	rig_pass(0);
+	assert_null(relay_status_get(&rig.status, luz.key));
 }
 
-/* What the mail server is told of recipients now; NULL: nothing. */
-static char *told(void)
+static void an_open_relay_report_counts_only_from_a_friend(void **state)
 {
-	struct peers peers = {.count = 0};
-	struct mta_monitor server = {.is_known = true};
-	struct mx_monitor mx_monitor = {.count = 0};
-	struct queue queue = {.listed_ms = 0};
-	struct home_monitor home_monitor = {.count = 0};
-	struct effect effect;
-	char *text = NULL;
-
-	ctx.now.mono_ms += 10000;
-	relay_status_run(
-	        &relay_status, &ctx, &peers, &members, &server, &routes, &mx_monitor, &queue, &home_monitor);
-	while (context_effect_next(&ctx, &effect)) {
-		if (!effect_is_job(&effect, JOB_RECIPIENT_MAPS)) {
-			effect_fini(&effect);
-			continue;
-		}
-		free(text);
-		text = codec_encode_request(effect.request);
-		relay_status_on_result(
-		        &relay_status, &ctx, result_from_text(effect.request->type, effect.id, true, ""));
-		effect_fini(&effect);
-	}
-	return text;
+	(void)state;
+	report_open_relay(&eva, true);
+	assert_null(relay_status_open_relay(&rig.status));
+	report_open_relay(&paz, true);
+	assert_memory_equal(relay_status_open_relay(&rig.status)->relay, paz.key, KEY_SIZE);
+	rig.settings.friend_count = 1; /* luz stays */
+	rig_reload();
+	assert_null(relay_status_open_relay(&rig.status));
 }
 
-static void a_domain_that_moves_leaves_its_list_behind(void **state)
+static void an_open_relay_report_expires_or_is_withdrawn(void **state)
 {
-	char *text;
+	(void)state;
+	report_open_relay(&paz, true);
+	rig_pass(14 * MINUTE_MS);
+	assert_non_null(relay_status_open_relay(&rig.status));
+	rig_pass(MINUTE_MS);
+	assert_null(relay_status_open_relay(&rig.status));
+
+	report_open_relay(&paz, true);
+	report_open_relay(&paz, false);
+	assert_null(relay_status_open_relay(&rig.status));
+}
+
+static void an_open_relay_report_cannot_carry_text(void **state)
+{
+	struct writer writer = {.max = 100};
+	struct message message;
 
 	(void)state;
-	send_list(&luz, 0, 100);
-	ctx.settings->observe = true; /* then nothing is written */
-	assert_null(told());
-	ctx.settings->observe = false;
-	text = told();
-	assert_non_null(strstr(text, "@d00.test\nuser0\n"));
-	free(text);
-	assert_null(told());
-	memcpy(list[0].member, paz.key, KEY_SIZE);
-	routes.generation++;
-	text = told();
-	assert_non_null(text);
-	assert_string_equal(text, "");
-	free(text);
+	writer_array(&writer, 2);
+	writer_uint(&writer, MESSAGE_OPEN_RELAY);
+	writer_str(&writer, "type this", strlen("type this"));
+	assert_int_equal(message_read(writer_bytes(&writer), &message), RESULT_MALFORMED);
+	writer_fini(&writer);
 }
 
-UNIT_MAIN(cmocka_unit_test_setup_teardown(a_domain_that_moves_leaves_its_list_behind, begin, end),
-        cmocka_unit_test_setup_teardown(many_lists_of_one_friend_leave_room_for_others, begin, end),
-        cmocka_unit_test_setup_teardown(only_the_owner_lists_recipients, begin, end),
-        cmocka_unit_test_setup_teardown(a_list_that_isnt_repeated_ends, begin, end),
-        cmocka_unit_test_setup_teardown(a_home_whose_script_fails_has_no_list, begin, end))
+UNIT_MAIN(RIG_TEST(stores_a_relays_report_as_typed_and_sanitized_values),
+        RIG_TEST(rejects_the_report_of_a_friend_that_is_not_our_relay),
+        RIG_TEST(a_report_expires_unless_it_is_repeated),
+        RIG_TEST(a_report_goes_when_its_relay_is_no_longer_selected),
+        RIG_TEST(an_open_relay_report_counts_only_from_a_friend),
+        RIG_TEST(an_open_relay_report_expires_or_is_withdrawn),
+        RIG_TEST(an_open_relay_report_cannot_carry_text))

@@ -191,34 +191,6 @@ static void her_own_server_relays_only_what_it_takes(void **state)
 	assert_true(sorted_set_contains(core->members.self->card.selected, KEY16_SIZE, ana.key, KEY16_SIZE));
 }
 
-static void lists_of_recipients_stay(void **state)
-{
-	struct peer peer = {.id = 1};
-	char route[300];
-
-	(void)state;
-	person_tell(&luz, 1, &core->members, &core->ctx);
-	snprintf(route, sizeof route, "%s 0 1800100000 1800000000 10.66.0.12 25 %064d",
-	        key_text(luz.key).text, 7);
-	core_restore(core, "row luz.test", text_bytes(route));
-	memcpy(peer.key, luz.key, KEY_SIZE);
-	relay_status_on_message(&core->relay_status, &core->ctx, &core->members, &core->routes, &peer,
-	        &(struct message){.type = MESSAGE_RECIPIENTS,
-	                .domain = text_bytes("luz.test"),
-	                .text = text_bytes("luz\npepe\n")});
-	carry_out(NULL);
-	start();
-	assert_int_equal(core->relay_status.recipients_count, 1);
-	assert_memory_equal(
-	        core->relay_status.recipients->text, "luz\npepe\n", core->relay_status.recipients->length);
-	/* The mail server gets them again, since nobody knows whether it has them. */
-	assert_int_not_equal(core->relay_status.lists_asked, 0);
-	core_job_done(core, now,
-	        result_from_text(
-	                JOB_RECIPIENT_MAPS, core->relay_status.lists_asked, false, "no space left\n"));
-	assert_true(core->relay_status.lists_changed);
-}
-
 /* If anybody could say how new ana's last card is, nobody would take her next one. */
 static void only_her_signature_shows_a_newer_card(void **state)
 {
@@ -436,7 +408,7 @@ static void a_large_card_comes_at_once_too(void **state)
 
 #define R(test) cmocka_unit_test_setup_teardown(test, begin, end)
 UNIT_MAIN(R(her_home_stays_while_her_mail_server_is_down), R(a_server_that_is_down_cant_tell_its_domains),
-        R(lists_of_recipients_stay), R(a_word_to_look_again_is_never_lost), R(a_large_card_comes_at_once_too),
+        R(a_word_to_look_again_is_never_lost), R(a_large_card_comes_at_once_too),
         R(her_own_server_stays_among_her_relays), R(only_her_signature_shows_a_newer_card),
         R(her_own_server_relays_only_what_it_takes), R(friends_keep_her_mail_while_she_builds_a_new_server),
         R(so_many_domains_cant_be_told), R(a_copy_of_her_server_is_noticed),

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Stores the relay's records across restarts, encoded by their msgpack schema.
+ *
+ * The name of a record in the state DB is its kind, a blank, and a hash of its
+ * identity; a domain can be longer than a name may be. The value repeats the
+ * identity.
+ *
+ * Effects: EFFECT_PERSIST.
+ */
+#pragma once
+
+#include "proto/context.h"
+#include "proto/wire/schema.h"
+
+/* The kinds, as prefixes of the names. core_restore() dispatches by them. */
+#define PERSIST_ROUTE "route "
+#define PERSIST_NEXT_HOP "next-hop "
+#define PERSIST_RECIPIENTS "recipients "
+
+/* Stores `record`, which `schema` describes, in place of the one with the same kind and identity. */
+void persist_put(struct context *ctx, const char *kind, struct bytes identity, const struct record *schema,
+        const void *record);
+
+/* Deletes a stored record. */
+void persist_delete(struct context *ctx, const char *kind, struct bytes identity);
+
+/* Decodes a stored value into `record`, whose views then point into `value`. Returns false if it is damaged.
+ */
+bool persist_decode(struct bytes value, const struct record *schema, void *record);

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/relay/queue_flush.h"
+
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
+
+enum {
+	SETTLE_MS = 3 * 1000, /* for the MTA's deliveries to succeed or fail, before the queue is listed */
+	MISSED_OUTAGE_INTERVAL_MS = 5 * 60 * 1000,
+};
+
+struct flush_state {
+	uint8_t member[KEY_SIZE];
+	bool is_wanted;
+	int64_t wanted_ms;       /* the flush waits for a listing that started at this time or later */
+	int64_t next_missed_ms;  /* earliest time of another flush for a missed outage */
+	unsigned recoveries;     /* of the home, as last seen */
+	enum home_status status; /* of the home, as last seen */
+};
+
+void queue_flush_fini(struct queue_flush *flush)
+{
+	free(flush->list);
+	*flush = (struct queue_flush){.count = 0};
+}
+
+static struct flush_state *find_state(const struct queue_flush *flush, const uint8_t member[KEY_SIZE])
+{
+	return sorted_find(flush->list, flush->count, sizeof *flush->list, member, by_key);
+}
+
+/* Keeps one state for each monitored home, and notes what has happened to the homes. */
+static void follow_homes(struct queue_flush *flush, const struct context *ctx,
+        const struct home_monitor *homes, struct queue_monitor *queue)
+{
+	struct flush_state *list = allocate(homes->count + 1, sizeof *list);
+
+	for (unsigned i = 0; i < homes->count; i++) {
+		const struct home_state *home = &homes->list[i];
+		const struct flush_state *old = find_state(flush, home->target.member);
+		struct flush_state *state = &list[i];
+
+		if (old != NULL)
+			*state = *old;
+		memcpy(state->member, home->target.member, KEY_SIZE);
+
+		if ((state->status == HOME_GOOD) != (home->status == HOME_GOOD))
+			queue_monitor_refresh(queue, ctx->now.mono_ms + SETTLE_MS);
+		if (state->recoveries != home->recoveries) {
+			state->is_wanted = true;
+			state->wanted_ms = ctx->now.mono_ms;
+			queue_monitor_refresh(queue, ctx->now.mono_ms);
+		}
+		state->status = home->status;
+		state->recoveries = home->recoveries;
+	}
+	free(flush->list);
+	flush->list = list;
+	flush->count = homes->count;
+}
+
+/* Wants a flush for each good home to which queued mail could not connect. */
+static void find_missed_outages(struct queue_flush *flush, const struct context *ctx,
+        const struct routes *routes, const struct queue_monitor *queue)
+{
+	for (unsigned i = 0; i < queue->count; i++) {
+		const struct route *route = routes_find(routes, queue->list[i].domain);
+		struct flush_state *state;
+
+		if (queue->list[i].deferral != DEFERRAL_CONNECTION || route == NULL ||
+		        !route_state_delivers(route->state))
+			continue;
+		state = find_state(flush, route->member);
+		if (state == NULL || state->status != HOME_GOOD || ctx->now.mono_ms < state->next_missed_ms)
+			continue;
+		state->is_wanted = true;
+		state->next_missed_ms = ctx->now.mono_ms + MISSED_OUTAGE_INTERVAL_MS;
+	}
+}
+
+static void start_flush(struct context *ctx, const struct routes *routes, struct queue_monitor *queue,
+        const uint8_t member[KEY_SIZE])
+{
+	struct job_request request = {.type = JOB_FLUSH};
+	uint64_t messages = 0;
+
+	for (unsigned i = 0; i < queue->count; i++) {
+		const struct queue_stats *queued = &queue->list[i];
+
+		if (routes_find_owned(routes, queued->domain, member) == NULL)
+			continue;
+		domain_list_add(&request.domains, text_bytes(queued->domain));
+		messages += queued->count;
+	}
+	if (request.domains.count == 0)
+		return;
+	context_start_job(ctx, &request);
+	context_event(ctx, &(struct event){.code = EVENT_QUEUE_FLUSHED, .member = member, .count = messages});
+	queue_monitor_refresh(queue, ctx->now.mono_ms + SETTLE_MS);
+}
+
+void queue_flush_run(struct queue_flush *flush, struct context *ctx, const struct routes *routes,
+        const struct route_maps *maps, const struct home_monitor *homes, struct queue_monitor *queue)
+{
+	follow_homes(flush, ctx, homes, queue);
+	if (flush->queue_generation != queue->generation)
+		find_missed_outages(flush, ctx, routes, queue);
+	flush->queue_generation = queue->generation;
+
+	for (unsigned i = 0; i < flush->count; i++) {
+		struct flush_state *state = &flush->list[i];
+		const struct route_owner *owner = routes_find_owner(routes, state->member);
+
+		if (!state->is_wanted || queue->attempted_ms < state->wanted_ms)
+			continue;
+		/* Only this owner's changes count. Another friend could keep the whole table changing. */
+		if (owner != NULL && owner->generation > maps->written_generation)
+			continue;
+		state->is_wanted = false;
+		start_flush(ctx, routes, queue, state->member);
+	}
+}

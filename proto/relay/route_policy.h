@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Route policy: the rules by which a relay accepts mail, as pure functions.
+ * routes.c applies them; relay_reporter.c and the control commands ask them
+ * why a domain is not accepted.
+ *
+ * A domain gets a route if route_policy_check_member() accepts the member that
+ * claims it, and route_policy_check_domain() accepts the claim.
+ *
+ * No state, no effects.
+ */
+#pragma once
+
+#include "proto/mta/mta_monitor.h"
+#include "proto/relay/mx_monitor.h"
+#include "proto/wire/message.h"
+
+/* For how long a route accepts mail (SPEC 8.7). Wall-clock seconds, because it outlasts restarts. */
+struct lease {
+	int64_t expires_s;
+	int64_t confirmed_s; /* when both checks last passed */
+};
+
+/*
+ * Sets `out` to the next hop for `member` (SPEC 8.10): the address from our
+ * `friends` file, with port and pins from its card.
+ *
+ * Returns false, and leaves `out` alone, if the friendship is not mutual, the
+ * card has no port or no pin, or the address is our own.
+ */
+bool route_policy_next_hop(const struct context *ctx, const struct member *member, struct next_hop *out);
+
+/*
+ * Decides whether this relay serves `member` (SPEC 8.1). Returns ACCEPT_OK,
+ * ACCEPT_NO_HOME or ACCEPT_LOCAL_DOMAIN; or ACCEPT_MX_ELSEWHERE if we don't
+ * relay, or the member is no mutual friend or doesn't select us.
+ */
+enum accept_status route_policy_check_member(
+        const struct context *ctx, const struct mta_monitor *mta, const struct member *member);
+
+/*
+ * Decides whether `domain` belongs to `member`: by the operator's `accept`
+ * (SPEC 8.6), else by its MX (SPEC 8.2). `mx` is NULL if it is not monitored.
+ * Returns ACCEPT_OK or one of ACCEPT_MX_*.
+ */
+enum accept_status route_policy_check_domain(const struct context *ctx, const struct mx_status *mx,
+        const struct member *member, const char *domain);
+
+/*
+ * Returns true if mail for `domain`, whose MX names `member`, can be sent by
+ * that MX (SPEC 8.8). The member must claim the domain and have a relay other
+ * than this one. A name without relays has the publishers' addresses
+ * (SPEC 10.9), and an MTA that finds itself behind an MX bounces the mail.
+ */
+bool route_policy_can_deliver_by_mx(
+        const struct members *members, const struct member *member, const char *domain);
+
+/* Returns how many routes one friend may have. Routes outlive claims, so a card's size doesn't bound them. */
+unsigned route_policy_route_limit(const struct settings *settings);
+
+/* Returns true if so much queued mail uses up `quota` (SPEC 8.12). */
+bool route_policy_is_over_quota(struct queue_quota quota, uint64_t messages, uint64_t kib);
+
+/*
+ * Extends a lease to 48 h once less than 36 h are left. Unless `is_confirmed`,
+ * it ends 30 days after the last confirmation at the latest.
+ *
+ * Returns true if `expires_s` has changed. The caller must then persist it.
+ */
+bool lease_renew(struct lease *lease, int64_t now_s, bool is_confirmed);

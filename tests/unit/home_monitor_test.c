@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Home monitor: the probe schedule, and when a home counts as failing or down.
+ */
+#include "tests/unit/unit.h"
+
+#include "tests/unit/relay_rig.h"
+
+#include <stdlib.h>
+
+static const struct home_state *home_of_luz(void)
+{
+	return home_monitor_get(&rig.homes, luz.key);
+}
+
+static void a_home_is_down_after_15_seconds(void **state)
+{
+	(void)state;
+	rig.world.home_status = HOME_UNREACHABLE;
+	rig_pass(14 * SECOND_MS);
+	assert_false(home_of_luz()->is_down);
+	assert_int_equal(rig.homes.unreachable_count, 0);
+	rig_pass(SECOND_MS);
+	assert_true(home_of_luz()->is_down);
+	assert_int_equal(rig.homes.unreachable_count, 1);
+
+	rig_pass(HOUR_MS);
+	rig.world.home_status = HOME_GOOD;
+	rig_pass(30 * SECOND_MS);
+	assert_int_equal(rig.homes.unreachable_count, 0);
+	assert_int_equal(rig.record.events[EVENT_HOME_DOWN], 1);
+	assert_int_equal(rig.record.events[EVENT_HOME_UP], 1);
+}
+
+static void a_server_with_another_key_is_failing_but_not_verified(void **state)
+{
+	(void)state;
+	rig.world.home_status = HOME_WRONG_KEY;
+	rig_pass(MINUTE_MS);
+	assert_true(home_of_luz()->is_failing);
+	assert_false(home_of_luz()->is_down);
+	assert_int_equal(home_of_luz()->verified.home.port, 0);
+}
+
+static void a_probe_that_cannot_run_changes_nothing(void **state)
+{
+	(void)state;
+	rig_pass(0);
+	rig.world.fails[JOB_HOME_PROBE] = true;
+	rig_pass(5 * MINUTE_MS);
+	assert_int_equal(home_of_luz()->status, HOME_GOOD);
+}
+
+static void a_hint_probes_only_the_home_at_that_address(void **state)
+{
+	(void)state;
+	rig_send_card(&paz, "paz.test\n");
+	rig_pass(SECOND_MS);
+	home_monitor_hint(&rig.homes, &rig.ctx, &luz.card.vpn.address);
+	rig_pass(0);
+	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 3);
+}
+
+static void a_home_that_never_answers_holds_one_probe(void **state)
+{
+	(void)state;
+	rig.world.hangs[JOB_HOME_PROBE] = true;
+	for (uint16_t port = 3000; port < 3010; port++) {
+		luz.card.home.port = port;
+		rig_send_card(&luz, "arte.test\nluz.test\n");
+		home_monitor_recheck(&rig.homes, &rig.ctx, luz.key);
+		rig_pass(MINUTE_MS);
+	}
+	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 1);
+	rig_send_card(&paz, "paz.test\n");
+	rig_pass(0);
+	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 2);
+}
+
+static void a_probe_in_flight_is_not_credited_to_a_new_next_hop(void **state)
+{
+	struct job_result result = {.type = JOB_HOME_PROBE, .home_probe.status = HOME_GOOD};
+
+	(void)state;
+	rig.world.hangs[JOB_HOME_PROBE] = true;
+	rig_pass(0);
+	result.id = rig.record.latest_id[JOB_HOME_PROBE];
+	luz.card.home.port = 2525;
+	rig_send_card(&luz, NULL);
+	rig_pass(0);
+	home_monitor_on_result(&rig.homes, &rig.ctx, &result);
+	rig_pass(0);
+	assert_int_equal(rig_mapped("luz.test")->next_hop.home.port, 25);
+	assert_int_equal(rig.record.latest[JOB_HOME_PROBE].home_probe.next_hop.home.port, 2525);
+}
+
+static void the_list_of_failing_homes_fits_a_beacon(void **state)
+{
+	enum { HOMES = 2000 };
+	static struct home_target targets[HOMES];
+	struct beacon beacon = {.key = ana.key};
+	uint8_t *document;
+	size_t length;
+
+	(void)state;
+	for (unsigned i = 0; i < HOMES; i++)
+		targets[i] = (struct home_target){.member = {(uint8_t)(i >> 8), (uint8_t)i}};
+	home_monitor_set_targets(&rig.homes, &rig.ctx, targets, HOMES);
+	for (unsigned i = 0; i < HOMES; i++)
+		rig.homes.list[i].is_failing = true;
+	home_monitor_set_targets(&rig.homes, &rig.ctx, targets, HOMES);
+
+	assert_in_range(rig.homes.unreachable_count, CARD_FRIENDS_MAX, HOMES);
+	beacon.unreachable =
+	        bytes_of(rig.homes.unreachable, rig.homes.unreachable_count * (size_t)KEY16_SIZE);
+	assert_int_equal(beacon_sign(&beacon, ana.secret, &document, &length), RESULT_OK);
+	free(document);
+}
+
+UNIT_MAIN(RIG_TEST(a_home_is_down_after_15_seconds),
+        RIG_TEST(a_server_with_another_key_is_failing_but_not_verified),
+        RIG_TEST(a_probe_that_cannot_run_changes_nothing),
+        RIG_TEST(a_hint_probes_only_the_home_at_that_address),
+        RIG_TEST(a_home_that_never_answers_holds_one_probe),
+        RIG_TEST(a_probe_in_flight_is_not_credited_to_a_new_next_hop),
+        RIG_TEST(the_list_of_failing_homes_fits_a_beacon))
