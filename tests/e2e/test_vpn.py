@@ -97,9 +97,13 @@ def test_a_key_line_replaces_no_other_tinc_key(community, victim, forgery):
     luz = community["luz"]
     before = luz.sh(f"cat {TINC}/hosts/* /etc/meshd/{NET}/friends")
     line, genuine = community.key_line("another").split(), community.key_line(victim).split()
-    line[1], line[3] = "nina", genuine[3]
-    if forgery != "address":
-        line[2] = genuine[2] if forgery == "whole key" else key_with_prefix_of(genuine[2])
+    line[1] = "nina"
+    if forgery == "key prefix":
+        line[2], line[3] = key_with_prefix_of(genuine[2]), "fd42:6d65:7368:1::99"
+    elif forgery == "whole key":
+        line[2], line[3] = genuine[2], genuine[3]
+    else:
+        line[3] = genuine[3]
     assert "is your friend now" not in luz.sh(f"meshctl friend '{' '.join(line)}'", check=False)
     assert luz.sh(f"cat {TINC}/hosts/* /etc/meshd/{NET}/friends") == before
 
