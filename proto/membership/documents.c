@@ -123,7 +123,7 @@ static bool install_card(struct members *members, struct member *author)
 	if (keeps_old_home)
 		card.home = author->card.home;
 	if (!member_has_card(author) || !bytes_equal(card.friends, author->card.friends))
-		members->walk_ms = 0;
+		members->walk_ms = min_ms(members->walk_ms, members->walk_allowed_ms);
 
 	members->card_bytes += staged->length - author->card_raw.length;
 	raw_document_move(&author->card_raw, staged);

@@ -71,11 +71,12 @@ struct members {
 	struct member **ranked; /* the members, ourselves first, then by descending share of their paths */
 	unsigned ranked_count;
 	struct member *self;
-	uint64_t generation;   /* grows when a card or the set of members has changed */
-	uint64_t card_counter; /* number of cards installed since the start */
-	size_t card_bytes;     /* size of all installed cards */
-	bool is_stale;         /* a card was installed, and `generation` has not grown yet */
-	int64_t walk_ms;       /* monotonic: when the trust graph is walked next; set it to 0 for "now" */
+	uint64_t generation;     /* grows when a card or the set of members has changed */
+	uint64_t card_counter;   /* number of cards installed since the start */
+	size_t card_bytes;       /* size of all installed cards */
+	bool is_stale;           /* a card was installed, and `generation` has not grown yet */
+	int64_t walk_allowed_ms; /* monotonic: a changed card does not bring the next walk before this */
+	int64_t walk_ms;         /* monotonic: when the trust graph is walked next; set it to 0 for "now" */
 };
 
 /* Sets up a zeroed table with one entry, for our own `key`. */

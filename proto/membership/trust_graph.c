@@ -7,7 +7,13 @@
 #include "proto/util/sorted.h"
 
 #define GRACE_PERIOD_MS (INT64_C(14) * 24 * 3600 * 1000)
-enum { WALK_INTERVAL_MS = 3600 * 1000 }; /* without any change, to notice the end of a grace period */
+enum {
+	WALK_INTERVAL_MS = 3600 * 1000, /* without any change, to notice the end of a grace period */
+	/* A walk costs about 0.2 µs for each listed key. Beyond the free ones it is followed by a pause of 50
+	 * times that, so that invented members cannot keep the CPU busy with new lists of friends. */
+	FREE_LISTED_KEYS = 4096,
+	LISTED_KEYS_PER_MS = 100,
+};
 
 /* A path by which `member` can be admitted. Its last hop comes from `introducer`. */
 struct path {
@@ -177,7 +183,8 @@ static void follow_paths(struct walk *walk, bool in_grace_period)
 		if (is_reached(member))
 			continue;
 		if (members->ranked_count >= MEMBERS_MAX ||
-		        (path.share < 1.0 / SHARED_PLACES && !take_seat(walk, member, path.introducer->sponsor))) {
+		        (path.share < 1.0 / SHARED_PLACES &&
+		                !take_seat(walk, member, path.introducer->sponsor))) {
 			append(&walk->turned_away, &walk->turned_away_count, member);
 			continue;
 		}
@@ -303,7 +310,8 @@ static void reset_entries(struct walk *walk)
 	}
 }
 
-static void log_member(struct context *ctx, enum event_code code, const struct member *member, const char *cause)
+static void log_member(
+        struct context *ctx, enum event_code code, const struct member *member, const char *cause)
 {
 	context_event(ctx, &(struct event){.code = code, .member = member->key, .cause = cause});
 }
@@ -332,7 +340,8 @@ static void settle_changes(struct walk *walk, struct member **before, unsigned b
 		struct member *member = members->ranked[i];
 
 		member->is_turned_away = false;
-		if (!is_first_walk && sorted_find(old_keys, before_count, KEY_SIZE, member->key, by_key) == NULL)
+		if (!is_first_walk &&
+		        sorted_find(old_keys, before_count, KEY_SIZE, member->key, by_key) == NULL)
 			log_member(walk->ctx, EVENT_MEMBER_ADDED, member, NULL);
 	}
 	for (unsigned i = 0; i < walk->turned_away_count; i++) {
@@ -344,6 +353,15 @@ static void settle_changes(struct walk *walk, struct member **before, unsigned b
 		log_member(walk->ctx, EVENT_MEMBER_TURNED_AWAY, member, "no-seat");
 	}
 	free(old_keys);
+}
+
+static int64_t pause_after_walk_ms(const struct members *members)
+{
+	int64_t listed = 0;
+
+	for (unsigned i = 0; i < members->ranked_count; i++)
+		listed += listed_count(members->ranked[i]);
+	return max_ms(listed - FREE_LISTED_KEYS, 0) / LISTED_KEYS_PER_MS;
 }
 
 static void walk_graph(struct members *members, struct context *ctx)
@@ -362,6 +380,7 @@ static void walk_graph(struct members *members, struct context *ctx)
 	add_candidates(&walk);
 	settle_changes(&walk, before, before_count);
 	members_prune(members, ctx);
+	members->walk_allowed_ms = ctx->now.mono_ms + pause_after_walk_ms(members);
 
 	free(before);
 	free(walk.heap);
@@ -456,7 +475,8 @@ static const struct member *find_first_hop(
 {
 	struct search search = {.queue = allocate(members->count, sizeof(struct member *)),
 	        .first_hop = allocate(members->count, sizeof(struct member *))};
-	bool may_end_at_avoided = avoided != NULL && targets.length == KEY_SIZE && is_listed(targets, avoided);
+	bool may_end_at_avoided =
+	        avoided != NULL && targets.length == KEY_SIZE && is_listed(targets, avoided);
 	const struct member *first_hop = NULL;
 
 	for (unsigned i = 0; i < members->ranked_count; i++) {

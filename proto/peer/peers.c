@@ -186,7 +186,8 @@ void peers_reject(struct peers *peers, struct context *ctx, struct peer *peer, e
 	close_peer(peers, ctx, peer, DISCONNECT_PROTOCOL_ERROR);
 }
 
-const struct peer *peers_on_closed(struct peers *peers, struct context *ctx, uint32_t id, enum disconnect cause)
+const struct peer *peers_on_closed(
+        struct peers *peers, struct context *ctx, uint32_t id, enum disconnect cause)
 {
 	struct peer *peer = find_open(peers, id);
 	bool was_up;
@@ -293,11 +294,13 @@ static struct unknown_peer *unknown_peer_entry(struct peers *peers, const struct
 	return &peers->unknown_peers[peers->unknown_peer_count++];
 }
 
-static void record_refusal(struct peers *peers, struct context *ctx, const struct peer *peer, enum disconnect cause)
+static void record_refusal(
+        struct peers *peers, struct context *ctx, const struct peer *peer, enum disconnect cause)
 {
 	struct unknown_peer *entry = unknown_peer_entry(peers, &peer->endpoint.address);
 
-	if (by_key(entry->key, peer->key) != 0 || ctx->now.mono_ms >= entry->seen_ms + REFUSAL_LOG_INTERVAL_MS)
+	if (by_key(entry->key, peer->key) != 0 ||
+	        ctx->now.mono_ms >= entry->seen_ms + REFUSAL_LOG_INTERVAL_MS)
 		log_peer(ctx, EVENT_PEER_REFUSED, peer, disconnect_name(cause));
 	*entry = (struct unknown_peer){.endpoint = peer->endpoint, .seen_ms = ctx->now.mono_ms};
 	memcpy(entry->key, peer->key, KEY_SIZE);
@@ -383,8 +386,8 @@ struct peer *peers_on_bytes(struct peers *peers, struct context *ctx, uint32_t i
 }
 
 /* Decodes one message, and handles it if it concerns the session itself. */
-static enum peer_input on_message(
-        struct peers *peers, struct context *ctx, struct peer *peer, struct bytes bytes, struct message *message)
+static enum peer_input on_message(struct peers *peers, struct context *ctx, struct peer *peer,
+        struct bytes bytes, struct message *message)
 {
 	enum result result = message_read(bytes, message);
 
@@ -403,7 +406,8 @@ static enum peer_input on_message(
 	return message->type == MESSAGE_PING ? PEER_INPUT_NONE : PEER_INPUT_MESSAGE;
 }
 
-enum peer_input peers_next(struct peers *peers, struct context *ctx, struct peer *peer, struct message *message)
+enum peer_input peers_next(
+        struct peers *peers, struct context *ctx, struct peer *peer, struct message *message)
 {
 	enum peer_input input = PEER_INPUT_NONE;
 
@@ -418,7 +422,7 @@ enum peer_input peers_next(struct peers *peers, struct context *ctx, struct peer
 		}
 		if (peer->session.state != before && on_authenticated(peers, ctx, peer))
 			input = PEER_INPUT_UP;
-		/* Only now: the last handshake message reveals our key, and a wrong host must not get it. */
+		/* Not earlier: the last handshake message reveals our key, also to a wrong host. */
 		flush_output(peer, ctx);
 		if (bytes.length > 0)
 			input = on_message(peers, ctx, peer, bytes, message);

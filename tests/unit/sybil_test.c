@@ -185,7 +185,55 @@ static void a_hostile_shortcut_starves_nobody(void **state)
 	assert_true(is_member(&rosa) && is_member(&teo));
 }
 
+static void long_lists_of_friends_make_the_walks_rarer(void **state)
+{
+	unsigned first = invented_count;
+
+	(void)state;
+	for (unsigned i = 0; i < 200; i++) {
+		struct person *sybil = invent(&eva);
+
+		for (unsigned k = first; k + 1 < invented_count; k++)
+			persons_befriend(sybil, invented[k]);
+	}
+	announce(&eva);
+	for (unsigned i = first; i < invented_count; i++)
+		announce(invented[i]);
+	assert_int_equal(person_tell(&paz, 1, &members, &ctx), RESULT_OK);
+	assert_false(is_member(&paz));
+	ctx.now.mono_ms += 100;
+	members_run(&members, &ctx);
+	assert_true(is_member(&paz));
+}
+
+/* This is the limit of the defence: a share below 1 / SHARED_PLACES, while the sponsor's seats are taken. */
+static void a_member_without_share_or_seat_is_turned_away_until_a_seat_is_free(void **state)
+{
+	struct person *last = &teo;
+	unsigned first;
+
+	(void)state;
+	announce_sybils();
+	first = invented_count;
+	for (unsigned i = 0; i < 3; i++)
+		last = invent(last);
+	announce_honest_members();
+	count_events(&ctx, EVENT_MEMBER_TURNED_AWAY);
+	for (unsigned i = first; i < invented_count; i++)
+		announce(invented[i]);
+	assert_false(is_member(last));
+	assert_int_equal(count_events(&ctx, EVENT_MEMBER_TURNED_AWAY), 1);
+
+	eva.friend_count = 0;
+	announce(&eva);
+	for (unsigned i = first; i < invented_count; i++)
+		announce(invented[i]);
+	assert_true(is_member(last));
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(sybils_evict_no_member), CASE(sybils_do_not_lock_out_a_newcomer),
+UNIT_MAIN(CASE(long_lists_of_friends_make_the_walks_rarer),
+        CASE(a_member_without_share_or_seat_is_turned_away_until_a_seat_is_free),
+        CASE(sybils_evict_no_member), CASE(sybils_do_not_lock_out_a_newcomer),
         CASE(sybils_evict_no_member_however_distant), CASE(listed_keys_do_not_lock_out_a_newcomer),
         CASE(sybils_do_not_lower_the_rate_limit_of_others), CASE(a_hostile_shortcut_starves_nobody))
