@@ -139,6 +139,12 @@ class Community(World):
     def status(self, name):
         return self.query(name, "status")
 
+    def member(self, name, other):
+        """Returns the entry for `other` in a member's `meshctl members`. Fails if there is none."""
+        entries = [entry for entry in self.query(name, "members") if entry["name"] == other]
+        assert entries, f"{name} does not know {other}"
+        return entries[0]
+
     def mx(self, name):
         """Returns the member's host name in the pool, KEY16.POOL."""
         return self.status(name)["mx"]

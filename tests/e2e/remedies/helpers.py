@@ -53,6 +53,12 @@ def queue_at(community, relay, count=1):
     community.type(relay, "meshctl check")
 
 
+def leave(community, name):
+    """Types `meshctl leave`, and waits until luz has the news, as its instructions to wait intend."""
+    community.type(name, "meshctl leave")
+    wait_until(f"luz knows that {name} leaves", lambda: not community.member("luz", name)["offers_relay"])
+
+
 def nsd_zone(name, file, *options):
     """Returns a zone clause for nsd.conf."""
     return "".join(f"{line}\n" for line in ("zone:", f"name: {name}", f"zonefile: {file}", *options))

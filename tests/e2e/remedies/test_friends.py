@@ -15,13 +15,6 @@ pytestmark = [pytest.mark.sandbox(seconds=500), pytest.mark.ordered]
 SECONDARY_CONF, SECONDARY_ZONE = "/etc/nsd/nsd.conf.d/pool.conf", "/var/lib/nsd/pool"
 
 
-def wait_until_connected(community, name, friend):
-    def is_connected():
-        return any(m["name"] == friend and m["connected"] for m in community.query(name, "members"))
-
-    wait_until(f"{name} has a session with {friend}", is_connected)
-
-
 @pytest.mark.remedy("relay_mta_down")
 def test_the_mta_of_a_relay_has_stopped(community, operator):
     community["rosa"].sh("systemctl stop postfix")
@@ -105,12 +98,12 @@ def test_a_newcomer_has_anas_key_line_but_not_the_reverse(community, operator):
 
 @pytest.mark.remedy("friend_request")
 def test_a_friends_friend_asks_for_friendship(community, operator):
-    community.wait_for_output("eva", "meshctl members", "rosa")
+    wait_until("eva has rosa's card", lambda: community.member("eva", "rosa")["has_card"])
     community.type("eva", "meshctl friend rosa")
     finding = community.wait_for_finding("rosa", "friend_request")
     assert community.key_line("eva").split()[2] in finding["text"]
     operator.repair("rosa")
-    wait_until_connected(community, "eva", "rosa")
+    wait_until("eva has a session with rosa", lambda: community.member("eva", "rosa")["connected"])
 
 
 @pytest.mark.remedy("no_domains", "mx_elsewhere")
@@ -130,6 +123,7 @@ def test_a_member_reaches_the_publishers_through_one_friend(community, operator)
     community.join("teo", 14, "--public-address 203.0.113.14 --relay yes --publish no")
     community.setup_relay("teo")
     community.befriend("teo", "rosa")
+    wait_until("ana has teo's card", lambda: community.member("ana", "teo")["has_card"])
     operator.by_hand("single_path_to_publishers", befriend_the_publisher)
     operator.repair("teo")
 

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from tests.e2e.remedies.helpers import delete_record, dump_pool, nsd_zone
+from tests.e2e.remedies.helpers import delete_record, dump_pool, leave, nsd_zone
 from tests.support.world import NET, POOL, POOL_PARENT
 
 pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
@@ -92,8 +92,7 @@ def test_a_name_server_no_longer_transfers_the_zone(community, operator):
 @pytest.mark.remedy("ns_abandoned", "friend_left")
 def test_a_publisher_has_left_and_is_still_delegated_to(community, operator):
     community.type("luz", "meshctl check")
-    community.type("rosa", "meshctl leave")
-    community.wait_for_finding("luz", "friend_left")
+    leave(community, "rosa")
     community.type("rosa", f"systemctl stop nsd meshd@{NET}")
     operator.by_hand("ns_abandoned", lambda finding: delete_record(community, finding))
     operator.repair("luz")

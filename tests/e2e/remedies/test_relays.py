@@ -3,6 +3,7 @@
 
 import pytest
 
+from tests.e2e.remedies.helpers import leave
 from tests.e2e.scenario import LUZ
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, NET, PUBLIC_NETWORK
@@ -69,7 +70,6 @@ def test_the_mta_is_an_open_relay(community, operator):
 @pytest.mark.remedy("friend_left")
 def test_a_friend_has_left(community, operator):
     community.setup_relay("ana")
-    community.type("rosa", "meshctl leave")
-    community.wait_for_finding("luz", "friend_left")
+    leave(community, "rosa")
     community.type("rosa", f"meshctl undo && systemctl disable --now meshd@{NET}")
     operator.repair("luz")

@@ -38,6 +38,13 @@ def test_the_relay_is_draining(community, operator):
     operator.repair("ana")
 
 
+@pytest.mark.remedy("relay_cannot_deliver", "doctor:firewall_nftables")
+def test_a_firewall_blocks_one_relay(community, operator):
+    raise_firewall(community["luz"], "tcp dport 10655", f"ip saddr {community['ana'].vpn}")
+    operator.repair("luz")
+    community["luz"].sh("nft flush ruleset")
+
+
 @pytest.mark.remedy("home_unreachable", "doctor:firewall_nftables")
 def test_a_firewall_blocks_the_ingress_port(community, operator):
     raise_firewall(community["luz"], "tcp dport { 25, 10655 }")
@@ -52,7 +59,7 @@ def test_the_mta_refuses_postmaster(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("home_refuses", "doctor:setup_missing")
+@pytest.mark.remedy("home_unreachable", "doctor:setup_missing")
 def test_the_mta_has_lost_its_tls_key(community, operator):
     community["luz"].sh("rm /etc/postfix/friends.pem; systemctl restart postfix")
     operator.repair("luz")
