@@ -47,22 +47,35 @@ struct zone_view core_zone_view(const struct core *core)
 	return (struct zone_view){.members = &core->members, .delegation = &core->delegation, .reachability = &core->reachability, .is_mta_known = core->mta.is_known, .is_mta_up = core->mta.is_up};
 }
 
-/* A member has said LOOK. Each costs questions to DNS and to his home, so one that comes too early waits. */
+/* Carries out REFRESH requests. Each costs DNS queries and a probe, so one that comes too early waits. */
 static void run_refresh_requests(struct core *core)
 {
 	for (unsigned i = 0; i < core->peers.count; i++) {
 		struct peer *peer = core->peers.list[i];
 		struct member *member = peer->wants_refresh ? members_find(&core->members, peer->key) : NULL;
 
-		if (member == NULL || !context_is_time(&core->ctx, peer->look_ms))
+		if (member == NULL || peer->refresh_allowed_ms > core->ctx.now.mono_ms)
 			continue;
 		peer->wants_refresh = false;
-		peer->look_ms = core->ctx.now.mono_ms + REFRESH_INTERVAL_MS;
+		peer->refresh_allowed_ms = core->ctx.now.mono_ms + REFRESH_INTERVAL_MS;
 		reachability_recheck(&core->reachability, member->key);
 		mx_monitor_refresh(&core->mx_monitor, &core->ctx, member->card.domains);
 		home_monitor_recheck(&core->home_monitor, &core->ctx, member->key);
 		core->is_dirty = true;
 	}
+}
+
+static int64_t refresh_requests_due(const struct core *core)
+{
+	int64_t deadline_ms = NEVER_MS;
+
+	for (unsigned i = 0; i < core->peers.count; i++) {
+		const struct peer *peer = core->peers.list[i];
+
+		if (peer->is_up && peer->wants_refresh)
+			deadline_ms = min_ms(deadline_ms, peer->refresh_allowed_ms);
+	}
+	return deadline_ms;
 }
 
 static void run_members(struct core *core)
@@ -322,7 +335,7 @@ static const struct module {
         {run_members, members_due},
         {run_peers, peers_due},
         {run_gossip, gossip_due},
-        {run_refresh_requests, NULL},
+        {run_refresh_requests, refresh_requests_due},
 
         /* What the local MTA and public DNS say */
         {run_mta_monitor, mta_monitor_due},

@@ -73,6 +73,11 @@ struct member *members_find16(const struct members *members, const uint8_t key[K
 	return NULL;
 }
 
+void members_invalidate(struct members *members)
+{
+	members->walk_ms = 0;
+}
+
 struct member *members_get_or_add(struct members *members, const uint8_t key[KEY_SIZE])
 {
 	struct member *member = members_find(members, key);

@@ -76,7 +76,7 @@ struct members {
 	size_t card_bytes;       /* size of all installed cards */
 	bool is_stale;           /* a card was installed, and `generation` has not grown yet */
 	int64_t walk_allowed_ms; /* monotonic: a changed card does not bring the next walk before this */
-	int64_t walk_ms;         /* monotonic: when the trust graph is walked next; set it to 0 for "now" */
+	int64_t walk_ms;         /* monotonic: when the trust graph is walked next */
 };
 
 /* Sets up a zeroed table with one entry, for our own `key`. */
@@ -90,6 +90,9 @@ struct member *members_find(const struct members *members, const uint8_t key[KEY
 
 /* Returns the entry with this KEY16 that has a signed card, or NULL (SPEC 10.3). */
 struct member *members_find16(const struct members *members, const uint8_t key[KEY16_SIZE]);
+
+/* Makes the next trust_graph_run() walk the graph. Call it when the settings have changed. */
+void members_invalidate(struct members *members);
 
 /* Returns the entry for `key`. A new one is no member, and has DISTANCE_INFINITE. */
 struct member *members_get_or_add(struct members *members, const uint8_t key[KEY_SIZE]);

@@ -37,7 +37,7 @@ struct peer {
 	int64_t sent_ms;
 	uint64_t reads;     /* number of calls of peers_on_bytes() */
 	bool wants_refresh; /* it has sent REFRESH, which is not carried out yet */
-	int64_t look_ms;    /* monotonic: the earliest time for that */
+	int64_t refresh_allowed_ms; /* monotonic: the earliest time for that */
 };
 
 /* A key that has authenticated and was refused. One entry for each source address. */

@@ -7,17 +7,16 @@
 
 #include "proto/util/alloc.h"
 
-/* The first key that begins with the letter as its KEY does. */
-void person_init(struct person *person, char letter, const char *name)
+void person_init(struct person *person, char initial, const char *name)
 {
 	uint8_t seed[32] = {0};
-	uint8_t number = (uint8_t)(letter - 'a' + 1);
+	uint8_t number = (uint8_t)(initial - 'a' + 1);
 
 	*person = (struct person){.friend_count = 0};
 	do {
 		sodium_increment(seed, sizeof seed);
 		crypto_sign_seed_keypair(person->key, person->secret, seed);
-	} while (key_text(person->key).text[0] != letter);
+	} while (key_text(person->key).text[0] != initial);
 	snprintf(person->card.name, sizeof person->card.name, "%s", name);
 	person->card.key = person->key;
 	person->card.vpn = (struct endpoint){{ADDRESS_V4_BYTES, {10, 66, 0, number}}, 10655};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * People for unit tests: keys from a letter, and cards and beacons that they have signed.
+ * Fixtures for unit tests: persons with fixed keys who sign cards and beacons, and a node that receives them.
  */
 #pragma once
 
@@ -9,26 +9,33 @@
 #include "proto/membership/trust_graph.h"
 
 struct person {
-	uint8_t secret[64], key[KEY_SIZE];
-	struct card card; /* what it will sign; lists are set by hand, or by the functions below */
-	uint8_t friends[CARD_FRIENDS_MAX][KEY_SIZE], selected[8][KEY16_SIZE], serves[8][KEY16_SIZE];
-	unsigned friend_count, chosen_count, serves_count;
-	char domains[CARD_SIZE_MAX];
+	uint8_t secret[64];
+	uint8_t key[KEY_SIZE];
+	struct card card; /* the next card, but for the lists below */
+	uint8_t friends[CARD_FRIENDS_MAX][KEY_SIZE];
+	unsigned friend_count;
+	uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE];
+	unsigned selected_count;
+	uint8_t serves[8][KEY16_SIZE];
+	unsigned serves_count;
+	char domains[CARD_SIZE_MAX]; /* as in a card */
 };
 
-/* Its key begins with the letter, so that people are in the order of their letters. Addresses: 10.66.0.N and
- * 198.51.100.N. */
-void person_init(struct person *person, char letter, const char *name);
+/*
+ * Sets up a relay whose KEY begins with `initial` (a to z), so that persons sort by it. For the Nth character
+ * of the alphabet its addresses are 10.66.0.N and 198.51.100.N.
+ */
+void person_init(struct person *person, char initial, const char *name);
 
 /* Returns a new person whose key follows from `number`, which also makes its addresses. Free it. */
 struct person *person_invent(unsigned number);
 
-/* Both count each other as friends from now on. */
+/* These add to the lists of the next cards: of friends, of selected relays, and of served members. */
 void persons_befriend(struct person *a, struct person *b);
 void person_choose(struct person *person, const struct person *relay);
 void person_serve(struct person *person, const struct person *member);
 
-/* Signs the card with that seq, and has these members take it. */
+/* These sign a document with this seq, and offer it to `members`. After a card the table is updated. */
 enum result person_tell(struct person *person, uint64_t seq, struct members *members, struct context *ctx);
 enum result person_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon,
         struct members *members, struct context *ctx);
@@ -40,7 +47,7 @@ const struct job_result *result_from_text(enum job type, uint64_t id, bool ok, c
 /* Returns true if the effect starts a job of this type. */
 bool effect_is_job(const struct effect *effect, enum job type);
 
-/* A node of its own with these settings, which has the person as itself. */
+/* These set up and free the context and the member table of `self`. */
 void node_begin(
         struct context *ctx, struct members *members, struct person *self, const struct settings *settings);
 void node_end(struct context *ctx, struct members *members);
@@ -48,6 +55,5 @@ void node_end(struct context *ctx, struct members *members);
 /* Discards all queued effects, and returns how many of them were log events with this code. */
 unsigned count_events(struct context *ctx, enum event_code code);
 
-/* Settings with the person's friends, and its addresses. The list is static: one at a time for each person.
- */
+/* Returns settings with the person's friends and addresses. The next call for that initial overwrites them. */
 struct settings settings_of(const struct person *person);

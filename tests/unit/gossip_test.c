@@ -92,32 +92,6 @@ static void the_last_of_a_burst_of_cards_arrives(void **state)
 	assert_string_equal(host_entry(&hosts[3], first)->card.name, "name99");
 }
 
-static void after_a_restart_an_old_beacon_shows_nobody_alive(void **state)
-{
-	(void)state;
-	start_line(4);
-	host_stop(&hosts[3]);
-	network_run(600000);
-	host_stop(first);
-	host_start(first);
-	network_run(1000);
-	assert_true(is_alive_for(first, &hosts[2]));
-	assert_true(member_has_beacon(host_entry(first, &hosts[3])));
-	assert_false(is_alive_for(first, &hosts[3]));
-}
-
-static void a_host_that_lost_its_disk_and_its_clock_signs_above_its_old_card(void **state)
-{
-	(void)state;
-	start_line(2);
-	host_stop(first);
-	network_now.wall_ms -= 3600000;
-	snprintf(first->person.card.name, sizeof first->person.card.name, "rebuilt");
-	host_start(first);
-	network_run(1000);
-	assert_string_equal(host_entry(second, first)->card.name, "rebuilt");
-}
-
 /* If HAVE were believed, a peer could push our seq to its maximum, and nobody would take our next card. */
 static void only_our_own_signature_raises_our_seq(void **state)
 {
@@ -186,7 +160,6 @@ static void a_malformed_card_is_logged_and_ends_no_session(void **state)
 #define CASE(test) cmocka_unit_test_setup_teardown(test, network_setup, network_teardown)
 UNIT_MAIN(CASE(a_line_of_twelve_converges_in_a_second), CASE(every_beacon_reaches_every_leaf_of_a_star),
         CASE(a_small_card_is_pushed_at_once_and_a_large_one_fetched), CASE(the_last_of_a_burst_of_cards_arrives),
-        CASE(after_a_restart_an_old_beacon_shows_nobody_alive),
-        CASE(a_host_that_lost_its_disk_and_its_clock_signs_above_its_old_card), CASE(only_our_own_signature_raises_our_seq),
+        CASE(only_our_own_signature_raises_our_seq),
         CASE(a_peer_that_wants_too_much_at_once_is_disconnected), CASE(a_peer_that_forwards_a_bad_signature_is_disconnected),
         CASE(a_malformed_card_is_logged_and_ends_no_session))

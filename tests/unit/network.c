@@ -31,8 +31,10 @@ int network_setup(void **state)
 int network_teardown(void **state)
 {
 	(void)state;
-	for (unsigned i = 0; i < HOSTS_MAX; i++)
+	for (unsigned i = 0; i < HOSTS_MAX; i++) {
 		core_destroy(hosts[i].core);
+		host_lose_disk(&hosts[i]);
+	}
 	return 0;
 }
 
@@ -51,7 +53,18 @@ void host_start(struct host *host)
 	for (unsigned i = 0; i < host->settings.friend_count; i++)
 		host->friends[i].endpoint = hosts[key_text(host->friends[i].key).text[0] - 'a'].person.card.vpn;
 	host->core = core_create(host->person.secret, seed);
+	for (const struct effect *entry = host->persisted; entry < host->persisted + PERSISTED_MAX; entry++) {
+		if (entry->length > 0)
+			core_restore(host->core, entry->name, bytes_of(entry->data, entry->length));
+	}
 	host_reload(host);
+}
+
+void host_lose_disk(struct host *host)
+{
+	for (unsigned i = 0; i < PERSISTED_MAX; i++)
+		effect_fini(&host->persisted[i]);
+	memset(host->persisted, 0, sizeof host->persisted);
 }
 
 void host_reload(struct host *host)
@@ -117,6 +130,28 @@ static void transmit(struct host *from, const struct effect *effect)
 	}
 }
 
+/* Stores an EFFECT_PERSIST, and takes its data. */
+static void persist(struct host *host, struct effect *effect)
+{
+	struct effect *entry = host->persisted;
+
+	while (entry->name[0] != '\0' && strcmp(entry->name, effect->name) != 0) {
+		entry++;
+		INVARIANT(entry < host->persisted + PERSISTED_MAX);
+	}
+	effect_fini(entry);
+	*entry = *effect;
+	effect->data = NULL;
+}
+
+static void start_job(struct host *host, const struct effect *effect)
+{
+	if (effect->request->type == JOB_MX_LOOKUP)
+		host->mx_job_id = effect->id;
+	if (effect->request->type == JOB_MTA_PROBE && host->mta != NULL)
+		core_job_done(host->core, network_now, &(struct job_result){.type = JOB_MTA_PROBE, .id = effect->id, .mta_probe = *host->mta});
+}
+
 /* Carries out the queued effects of `host`. Returns false if there were none. */
 static bool carry_out(struct host *host)
 {
@@ -128,6 +163,10 @@ static bool carry_out(struct host *host)
 			dial(host, &effect);
 		else if (effect.type == EFFECT_SEND || effect.type == EFFECT_CLOSE)
 			transmit(host, &effect);
+		else if (effect.type == EFFECT_PERSIST)
+			persist(host, &effect);
+		else if (effect.type == EFFECT_JOB)
+			start_job(host, &effect);
 		else if (effect.type == EFFECT_LOG)
 			host->events[((const struct event_record *)(const void *)effect.data)->code]++;
 		effect_fini(&effect);

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * A few whole cores on a network in memory, for the tests of sessions and gossip. Bytes arrive at once, and
- * jobs are never answered. The simulator (tests/simulation) is the thorough version of this.
+ * only probes of the local MTA are answered. The simulator (tests/simulation) is the thorough version of this.
  */
 #pragma once
 
 #include "proto/core_state.h"
 #include "tests/unit/fixtures.h"
 
-enum { HOSTS_MAX = 12 };
+enum { HOSTS_MAX = 12, PERSISTED_MAX = 2 * HOSTS_MAX };
 
 struct host {
 	struct person person;         /* its friends and addresses become the settings */
@@ -19,6 +19,10 @@ struct host {
 	unsigned dials;               /* that it has made */
 	int64_t sent_ms;              /* monotonic: when it last sent bytes */
 	unsigned events[EVENT_CODES]; /* that it has logged */
+
+	const struct mta_probe_result *mta; /* the answer to JOB_MTA_PROBE; NULL: none comes */
+	uint64_t mx_job_id;                 /* of its latest JOB_MX_LOOKUP */
+	struct effect persisted[PERSISTED_MAX]; /* the latest EFFECT_PERSIST for each name */
 };
 
 extern struct host hosts[HOSTS_MAX];
@@ -31,8 +35,11 @@ int network_teardown(void **state);
 /* Makes two hosts name each other as friends. It takes effect at their next start. */
 void hosts_befriend(struct host *a, struct host *b);
 
-/* Starts a new core without any persisted state. */
+/* Starts a new core, with the state that earlier ones have persisted. */
 void host_start(struct host *host);
+
+/* Deletes the persisted state. */
+void host_lose_disk(struct host *host);
 
 /* Hands the edited settings to the running core. */
 void host_reload(struct host *host);

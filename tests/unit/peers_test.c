@@ -160,8 +160,47 @@ static void a_flood_of_handshakes_evicts_no_session(void **state)
 	assert_non_null(host_session(ana, bea));
 }
 
+/* Ends the pending MX lookup of ana, lets bea send REFRESH, and returns the id of that lookup. */
+static uint64_t finish_lookup_and_request_refresh(void)
+{
+	struct mx_answer answer = {.domain = "bea.test"};
+	uint64_t id = ana->mx_job_id;
+
+	core_job_done(ana->core, network_now, &(struct job_result){.type = JOB_MX_LOOKUP, .id = id, .mx = {&answer, 1}});
+	host_send(bea, ana, &(struct message){.type = MESSAGE_REFRESH});
+	return id;
+}
+
+static void a_refresh_that_comes_too_early_is_delayed_and_not_lost(void **state)
+{
+	static const struct domain_name domain = {"bea.test"};
+	static const struct mta_probe_result mta = {.is_up = true, .port = 25, .pin_count = 1};
+	uint64_t finished;
+
+	(void)state;
+	ana->mta = &mta;
+	bea->mta = &mta;
+	host_stop(ana);
+	host_stop(bea);
+	host_start(ana);
+	host_start(bea);
+	bea->settings.domains = &domain;
+	bea->settings.domain_count = 1;
+	host_reload(bea);
+	network_run(20000);
+
+	finished = finish_lookup_and_request_refresh();
+	network_run(500);
+	assert_int_not_equal(ana->mx_job_id, finished);
+	finished = finish_lookup_and_request_refresh();
+	network_run(500);
+	assert_int_equal(ana->mx_job_id, finished);
+	network_run(2000);
+	assert_int_not_equal(ana->mx_job_id, finished);
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, network_teardown)
-UNIT_MAIN(CASE(friends_that_dial_each_other_keep_one_session),
+UNIT_MAIN(CASE(a_refresh_that_comes_too_early_is_delayed_and_not_lost), CASE(friends_that_dial_each_other_keep_one_session),
         CASE(a_member_that_is_no_friend_is_not_dialled),
         CASE(a_member_that_is_no_friend_is_refused_and_logged_once), CASE(denying_a_friend_ends_its_session),
         CASE(a_keepalive_follows_20_seconds_of_idleness), CASE(a_session_ends_after_40_seconds_of_silence),

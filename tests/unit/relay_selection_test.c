@@ -1,95 +1,103 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Whom ana chooses for her own mail.
+ * The relays that ana selects among ten others.
  */
 #include "tests/unit/unit.h"
 
 #include "proto/membership/relay_selection.h"
 #include "tests/unit/fixtures.h"
 
-enum { PEOPLE = 10, DAY_MS = 86400000 };
+enum { OTHERS = 10, DAY_MS = 24 * 3600 * 1000 };
 
-static struct person ana, people[PEOPLE];
+static struct person ana, others[OTHERS];
 static struct context ctx;
 static struct members members;
 static uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE];
+static unsigned selected_count;
 
-static void begin(void)
+static int setup(void **state)
 {
+	(void)state;
 	person_init(&ana, 'a', "ana");
-	for (unsigned i = 0; i < PEOPLE; i++)
-		person_init(&people[i], (char)('b' + i), "x");
+	for (unsigned i = 0; i < OTHERS; i++)
+		person_init(&others[i], (char)('b' + i), "other");
+	persons_befriend(&ana, &others[0]);
+	persons_befriend(&ana, &others[1]);
+	return 0;
 }
 
-static void tell_all(void)
+static int teardown(void **state)
+{
+	(void)state;
+	node_end(&ctx, &members);
+	return 0;
+}
+
+static void start(void)
 {
 	struct settings settings = settings_of(&ana);
 
 	node_begin(&ctx, &members, &ana, &settings);
-	for (unsigned round = 0; round < 2; round++) {
-		for (unsigned i = 0; i < PEOPLE; i++)
-			person_tell(&people[i], 1, &members, &ctx);
-	}
+	for (unsigned i = 0; i < OTHERS; i++)
+		person_tell(&others[i], 1, &members, &ctx);
 }
 
-static bool has_chosen(unsigned count, const struct person *person)
+static unsigned select_relays(bool include_self)
 {
-	return sorted_set_contains(
-	        bytes_of(selected, count * (size_t)KEY16_SIZE), KEY16_SIZE, person->key, KEY16_SIZE);
+	selected_count = relays_select(&members, &ctx, include_self, selected);
+	return selected_count;
+}
+
+static bool is_selected(const struct person *person)
+{
+	struct bytes list = bytes_of(selected, selected_count * (size_t)KEY16_SIZE);
+
+	return sorted_set_contains(list, KEY16_SIZE, person->key, KEY16_SIZE);
 }
 
 static void only_mutual_friends_are_selected(void **state)
 {
 	(void)state;
-	begin();
-	persons_befriend(&ana, &people[0]);
-	persons_befriend(&ana, &people[1]);
-	people[1].friend_count = 0; /* ana names this one, but is not named in return */
-	for (unsigned i = 2; i < PEOPLE; i++)
-		persons_befriend(&people[0], &people[i]);
-	tell_all();
-	assert_int_equal(relays_select(&members, &ctx, false, selected), 1);
-	assert_true(has_chosen(1, &people[0]));
-	assert_int_equal(relays_select(&members, &ctx, true, selected), 2);
-	assert_true(has_chosen(2, &people[0]) && has_chosen(2, &ana));
-	node_end(&ctx, &members);
+	others[1].friend_count = 0; /* ana names this one, but is not named in return */
+	for (unsigned i = 2; i < OTHERS; i++)
+		persons_befriend(&others[0], &others[i]);
+	start();
+	assert_int_equal(select_relays(false), 1);
+	assert_true(is_selected(&others[0]));
+	assert_int_equal(select_relays(true), 2);
+	assert_true(is_selected(&others[0]) && is_selected(&ana));
 }
 
-static void who_was_away_for_two_days_is_left_out(void **state)
+static void a_relay_that_was_absent_for_two_days_is_left_out(void **state)
 {
 	(void)state;
-	begin();
-	persons_befriend(&ana, &people[0]);
-	persons_befriend(&ana, &people[1]);
-	tell_all();
-	ctx.now.mono_ms += 2 * DAY_MS;
-	assert_int_equal(relays_select(&members, &ctx, false, selected), 2);
+	start();
+	ctx.now.mono_ms += INT64_C(2) * DAY_MS;
+	assert_int_equal(select_relays(false), 2);
 	ctx.now.mono_ms++;
-	members_find(&members, people[1].key)->heard_ms = ctx.now.mono_ms;
-	assert_int_equal(relays_select(&members, &ctx, false, selected), 1);
-	assert_true(has_chosen(1, &people[1]));
-	node_end(&ctx, &members);
+	person_beacon(&others[1], 1, &(struct beacon){.mail_up = true}, &members, &ctx);
+	assert_int_equal(select_relays(false), 1);
+	assert_true(is_selected(&others[1]));
 }
 
-static void of_many_friends_others_are_drawn_each_week(void **state)
+static void another_sample_is_drawn_each_week(void **state)
 {
-	unsigned weeks[PEOPLE] = {0};
+	unsigned weeks[OTHERS] = {0};
 
 	(void)state;
-	begin();
-	for (unsigned i = 0; i < PEOPLE; i++)
-		persons_befriend(&ana, &people[i]);
-	tell_all();
+	for (unsigned i = 2; i < OTHERS; i++)
+		persons_befriend(&ana, &others[i]);
+	start();
 	for (unsigned week = 0; week < 30; week++) {
-		assert_int_equal(relays_select(&members, &ctx, false, selected), CARD_SELECTED_MAX);
-		for (unsigned i = 0; i < PEOPLE; i++)
-			weeks[i] += has_chosen(CARD_SELECTED_MAX, &people[i]);
+		assert_int_equal(select_relays(false), CARD_SELECTED_MAX);
+		for (unsigned i = 0; i < OTHERS; i++)
+			weeks[i] += is_selected(&others[i]);
 		ctx.now.wall_ms += INT64_C(7) * DAY_MS;
 	}
-	for (unsigned i = 0; i < PEOPLE; i++)
+	for (unsigned i = 0; i < OTHERS; i++)
 		assert_in_range(weeks[i], 15, 29);
-	node_end(&ctx, &members);
 }
 
-UNIT_MAIN(T(only_mutual_friends_are_selected), T(who_was_away_for_two_days_is_left_out),
-        T(of_many_friends_others_are_drawn_each_week))
+#define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+UNIT_MAIN(CASE(only_mutual_friends_are_selected), CASE(a_relay_that_was_absent_for_two_days_is_left_out),
+        CASE(another_sample_is_drawn_each_week))

@@ -14,11 +14,11 @@ struct end {
 
 static struct end initiator, responder;
 
-static void end_init(struct end *end, char letter, bool is_initiator)
+static void end_init(struct end *end, char initial, bool is_initiator)
 {
 	uint8_t instance_secret[KEY_SIZE], ephemeral[KEY_SIZE];
 
-	person_init(&end->person, letter, "somebody");
+	person_init(&end->person, initial, "somebody");
 	randombytes_buf(instance_secret, sizeof instance_secret);
 	randombytes_buf(ephemeral, sizeof ephemeral);
 	identity_init(&end->identity, end->person.secret, instance_secret);
