@@ -92,7 +92,7 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	settings_destroy(core->ctx.settings);
 	core->ctx.settings = copy;
 	core->ctx.settings_generation++;
-	core->members.walk_ms = 0;
+	members_invalidate(&core->members);
 	mta_monitor_refresh(&core->mta);
 	delegation_refresh(&core->delegation);
 	core_run_all(core);

@@ -24,7 +24,8 @@ static struct announce_inputs announce_inputs_of(const struct core *core)
 	        .attested = bytes_of(core->reachability.attested,
 	                core->reachability.attested_count * (size_t)ATTESTATION_SIZE),
 	        .peer_card_seq = core->gossip.own_card_seq,
-	        .is_reached = relay_is_reachable(&core->reachability, &core->ctx, &core->members, &core->delegation, core->members.self, FAMILY_IPV4),
+	        .is_reached = relay_is_reachable(&core->reachability, &core->ctx, &core->members,
+	                &core->delegation, core->members.self, FAMILY_IPV4),
 	};
 }
 
@@ -44,7 +45,11 @@ static int64_t announce_due(const struct core *core)
 
 struct zone_view core_zone_view(const struct core *core)
 {
-	return (struct zone_view){.members = &core->members, .delegation = &core->delegation, .reachability = &core->reachability, .is_mta_known = core->mta.is_known, .is_mta_up = core->mta.is_up};
+	return (struct zone_view){.members = &core->members,
+	        .delegation = &core->delegation,
+	        .reachability = &core->reachability,
+	        .is_mta_known = core->mta.is_known,
+	        .is_mta_up = core->mta.is_up};
 }
 
 /* Carries out REFRESH requests. Each costs DNS queries and a probe, so one that comes too early waits. */
@@ -80,7 +85,7 @@ static int64_t refresh_requests_due(const struct core *core)
 
 static void run_members(struct core *core)
 {
-	members_run(&core->members, &core->ctx);
+	trust_graph_run(&core->members, &core->ctx);
 }
 
 static int64_t members_due(const struct core *core)

@@ -85,7 +85,7 @@ void members_init(struct members *members, const uint8_t key[KEY_SIZE]);
 /* Frees all entries and zeroes the table. */
 void members_fini(struct members *members);
 
-/* Returns the entry for `key`, member or not, or NULL. It is valid until the next members_run(). */
+/* Returns the entry for `key`, member or not, or NULL. It is valid until the next trust_graph_run(). */
 struct member *members_find(const struct members *members, const uint8_t key[KEY_SIZE]);
 
 /* Returns the entry with this KEY16 that has a signed card, or NULL (SPEC 10.3). */

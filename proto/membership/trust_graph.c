@@ -420,7 +420,7 @@ static void set_public_addresses(struct member *member, const struct settings *s
 	}
 }
 
-void members_run(struct members *members, struct context *ctx)
+void trust_graph_run(struct members *members, struct context *ctx)
 {
 	if (trust_graph_deadline(members) > ctx->now.mono_ms)
 		return;

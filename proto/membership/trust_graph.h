@@ -35,9 +35,9 @@ enum {
  * Brings the table up to date with the settings and the installed cards: adds and removes entries, and sets
  * their fields that belong to this module. Invalidates pointers to entries. Calling it early is harmless.
  */
-void members_run(struct members *members, struct context *ctx);
+void trust_graph_run(struct members *members, struct context *ctx);
 
-/* Returns the monotonic time (ms) at which members_run() next has work. */
+/* Returns the monotonic time (ms) at which trust_graph_run() next has work. */
 int64_t trust_graph_deadline(const struct members *members);
 
 /*

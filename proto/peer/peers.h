@@ -35,8 +35,8 @@ struct peer {
 	int64_t opened_ms; /* monotonic, as are the next two */
 	int64_t received_ms;
 	int64_t sent_ms;
-	uint64_t reads;     /* number of calls of peers_on_bytes() */
-	bool wants_refresh; /* it has sent REFRESH, which is not carried out yet */
+	uint64_t reads;             /* number of calls of peers_on_bytes() */
+	bool wants_refresh;         /* it has sent REFRESH, which is not carried out yet */
 	int64_t refresh_allowed_ms; /* monotonic: the earliest time for that */
 };
 
@@ -72,15 +72,18 @@ void peers_fini(struct peers *peers);
 void peers_on_opened(struct peers *peers, struct context *ctx, uint32_t id, const struct endpoint *from);
 
 /* Notes that the transport has lost connection `id`. Returns the peer if its session was up, else NULL. */
-const struct peer *peers_on_closed(struct peers *peers, struct context *ctx, uint32_t id, enum disconnect cause);
+const struct peer *peers_on_closed(
+        struct peers *peers, struct context *ctx, uint32_t id, enum disconnect cause);
 
 /* Buffers `bytes` from connection `id`. Returns its peer, or NULL. Then call peers_next() until NONE. */
 struct peer *peers_on_bytes(struct peers *peers, struct context *ctx, uint32_t id, struct bytes bytes);
 
 /* Processes buffered bytes of `peer`. A `*message` is borrowed until the next call. */
-enum peer_input peers_next(struct peers *peers, struct context *ctx, struct peer *peer, struct message *message);
+enum peer_input peers_next(
+        struct peers *peers, struct context *ctx, struct peer *peer, struct message *message);
 
-/* Sends keepalives, ends sessions that are silent or no longer allowed, and dials the friends that are due. */
+/* Sends keepalives, ends sessions that are silent or no longer allowed, and dials the friends that are due.
+ */
 void peers_run(struct peers *peers, struct context *ctx, const struct members *members);
 
 /* Returns the monotonic time (ms) at which peers_run() next has work, or NEVER_MS. */

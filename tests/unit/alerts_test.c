@@ -24,7 +24,7 @@ static int setup(void **state)
 	(void)state;
 	person_init(&luz, 'l', "luz");
 	settings = settings_of(&luz);
-	node_begin(&ctx, &members, &luz, &settings);
+	node_init(&ctx, &members, &luz, &settings);
 	domains[0] = (struct path_check){.domain = "a.test", .diagnosis.code = FINDING_MX_ABSENT};
 	domains[1] = (struct path_check){.domain = "b.test", .diagnosis.code = FINDING_MX_ABSENT};
 	checks = (struct path_checks){.list = domains, .count = 2, .generation = 1};
@@ -36,7 +36,7 @@ static int teardown(void **state)
 {
 	(void)state;
 	alerts_fini(&alerts);
-	node_end(&ctx, &members);
+	node_fini(&ctx, &members);
 	return 0;
 }
 

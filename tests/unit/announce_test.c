@@ -24,7 +24,7 @@ static void run_after(int64_t delay_ms)
 	ctx.now.mono_ms += delay_ms;
 	ctx.now.wall_ms += delay_ms;
 	announce_run(&announce, &ctx, &members, &no_peers, &inputs);
-	members_run(&members, &ctx);
+	trust_graph_run(&members, &ctx);
 	assert_true(announce_deadline(&announce, &ctx, &members, &inputs) > ctx.now.mono_ms);
 }
 
@@ -41,7 +41,7 @@ static int setup(void **state)
 	(void)state;
 	person_init(&ana, 'a', "ana");
 	settings = settings_of(&ana);
-	node_begin(&ctx, &members, &ana, &settings);
+	node_init(&ctx, &members, &ana, &settings);
 	mta = (struct mta_monitor){.is_known = true, .is_up = true};
 	announce = (struct announce){.beacon_seq = 0};
 	inputs = (struct announce_inputs){.mta = &mta};
@@ -52,7 +52,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	(void)state;
-	node_end(&ctx, &members);
+	node_fini(&ctx, &members);
 	return 0;
 }
 
@@ -105,7 +105,7 @@ static void a_large_community_slows_no_relays_beacon(void **state)
 		friends[i].key[0] = (uint8_t)i;
 	settings.friends = friends;
 	settings.friend_count = FRIENDS;
-	members.walk_ms = 0;
+	members_invalidate(&members);
 	reload();
 	assert_true(signs_beacon_after(120000));
 	settings.relay = false;
@@ -164,7 +164,8 @@ static void the_second_foreign_beacon_with_our_key_shows_a_clone(void **state)
 	(void)state;
 	for (unsigned i = 0; i < 3; i++) {
 		assert_int_equal(announce_is_cloned(&announce, &ctx), i >= 2);
-		person_beacon(&ana, members.self->beacon.seq + 1, &(struct beacon){.mail_up = true}, &members, &ctx);
+		person_send_beacon(&ana, members.self->beacon.seq + 1, &(struct beacon){.mail_up = true},
+		        &members, &ctx);
 		assert_true(signs_beacon_after(2000));
 	}
 	assert_int_equal(count_events(&ctx, EVENT_CLONE_DETECTED), 1);
@@ -173,7 +174,8 @@ static void the_second_foreign_beacon_with_our_key_shows_a_clone(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(the_card_is_signed_only_when_it_changes), CASE(a_beacon_is_signed_every_two_minutes_and_soon_after_a_change),
+UNIT_MAIN(CASE(the_card_is_signed_only_when_it_changes),
+        CASE(a_beacon_is_signed_every_two_minutes_and_soon_after_a_change),
         CASE(a_large_community_slows_no_relays_beacon), CASE(our_own_mta_stays_selected_for_two_minutes),
-        CASE(our_own_mta_is_not_selected_until_it_forwards_to_the_home), CASE(domains_that_do_not_fit_are_logged),
-        CASE(the_second_foreign_beacon_with_our_key_shows_a_clone))
+        CASE(our_own_mta_is_not_selected_until_it_forwards_to_the_home),
+        CASE(domains_that_do_not_fit_are_logged), CASE(the_second_foreign_beacon_with_our_key_shows_a_clone))

@@ -22,8 +22,10 @@ static struct pool_answer *const pool_b = &pools[1];
 
 static void reset_answers(void)
 {
-	*pool_a = (struct pool_answer){.pool = "mx.a.test", .status = POOL_NOT_DELEGATED, .servers = servers[0]};
-	*pool_b = (struct pool_answer){.pool = "mx.b.test", .status = POOL_NOT_DELEGATED, .servers = servers[1]};
+	*pool_a = (struct pool_answer){
+	        .pool = "mx.a.test", .status = POOL_NOT_DELEGATED, .servers = servers[0]};
+	*pool_b = (struct pool_answer){
+	        .pool = "mx.b.test", .status = POOL_NOT_DELEGATED, .servers = servers[1]};
 }
 
 static int setup(void **state)
@@ -34,7 +36,7 @@ static int setup(void **state)
 	person_init(&ana, 'a', "ana");
 	person_init(&rosa, 'r', "rosa");
 	settings = settings_of(&ana);
-	node_begin(&ctx, &members, &ana, &settings);
+	node_init(&ctx, &members, &ana, &settings);
 	reset_answers();
 	return 0;
 }
@@ -43,12 +45,13 @@ static int teardown(void **state)
 {
 	(void)state;
 	delegation_fini(&delegation);
-	node_end(&ctx, &members);
+	node_fini(&ctx, &members);
 	return 0;
 }
 
 /* Adds name server `number` to the next answer. Without a `publisher` it is down. */
-static void add_server(struct pool_answer *pool, uint8_t number, const struct person *publisher, uint32_t serial)
+static void add_server(
+        struct pool_answer *pool, uint8_t number, const struct person *publisher, uint32_t serial)
 {
 	struct name_server_answer *server = &pool->servers[pool->server_count++];
 
@@ -82,7 +85,8 @@ static void a_failed_lookup_changes_nothing(void **state)
 	add_server(pool_b, 2, &rosa, 5);
 	assert_int_equal(lookup(JOB_OK), 60000);
 
-	*pool_a = (struct pool_answer){.pool = "mx.a.test", .status = POOL_LOOKUP_FAILED, .reason = "timeout"};
+	*pool_a =
+	        (struct pool_answer){.pool = "mx.a.test", .status = POOL_LOOKUP_FAILED, .reason = "timeout"};
 	add_server(pool_b, 3, &rosa, 5);
 	assert_int_equal(lookup(JOB_OK), 5000);
 	assert_string_equal(delegation.list[0].name, "ns1.test");
@@ -145,5 +149,6 @@ static void one_server_of_two_pools_has_one_address(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(a_failed_lookup_changes_nothing), CASE(a_server_that_is_down_keeps_its_publisher_while_it_is_delegated),
+UNIT_MAIN(CASE(a_failed_lookup_changes_nothing),
+        CASE(a_server_that_is_down_keeps_its_publisher_while_it_is_delegated),
         CASE(a_secondary_is_stale_from_when_it_first_lagged), CASE(one_server_of_two_pools_has_one_address))

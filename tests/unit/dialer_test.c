@@ -22,9 +22,9 @@ static int setup(void **state)
 	person_init(&luz, 'l', "luz");
 	persons_befriend(&ana, &luz);
 	settings = settings_of(&ana);
-	node_begin(&ctx, &members, &ana, &settings);
+	node_init(&ctx, &members, &ana, &settings);
 	luz.card.vpn = (struct endpoint){{ADDRESS_V4_BYTES, {10, 66, 7, 7}}, 777};
-	person_tell(&luz, 1, &members, &ctx);
+	person_send_card(&luz, 1, &members, &ctx);
 	dialer_update(&dialer, &ctx, &members);
 	target = dialer_find(&dialer, luz.key);
 	return 0;
@@ -34,7 +34,7 @@ static int teardown(void **state)
 {
 	(void)state;
 	dialer_fini(&dialer);
-	node_end(&ctx, &members);
+	node_fini(&ctx, &members);
 	return 0;
 }
 

@@ -26,16 +26,16 @@ static int setup(void **state)
 	persons_befriend(&ana, &luz);
 	persons_befriend(&luz, &paz);
 	settings = settings_of(&ana);
-	node_begin(&ctx, &members, &ana, &settings);
-	person_tell(&luz, 1, &members, &ctx);
-	person_tell(&paz, 1, &members, &ctx);
+	node_init(&ctx, &members, &ana, &settings);
+	person_send_card(&luz, 1, &members, &ctx);
+	person_send_card(&paz, 1, &members, &ctx);
 	return 0;
 }
 
 static int teardown(void **state)
 {
 	(void)state;
-	node_end(&ctx, &members);
+	node_fini(&ctx, &members);
 	return 0;
 }
 
@@ -54,8 +54,8 @@ static void deny_luz(bool is_released)
 	changed.denied_count = 1;
 	settings_destroy(ctx.settings);
 	ctx.settings = settings_copy(&changed);
-	members.walk_ms = 0;
-	members_run(&members, &ctx);
+	members_invalidate(&members);
+	trust_graph_run(&members, &ctx);
 }
 
 /* Delivers the beacon of `author` with this seq, from a peer that reports it to be `age_ms` old. */
@@ -80,9 +80,9 @@ static bool is_alive(const struct person *person)
 static void only_a_newer_card_replaces_the_one_held(void **state)
 {
 	(void)state;
-	assert_int_equal(person_tell(&luz, 1, &members, &ctx), RESULT_STALE);
-	assert_int_equal(person_tell(&luz, 0, &members, &ctx), RESULT_STALE);
-	assert_int_equal(person_tell(&luz, 2, &members, &ctx), RESULT_OK);
+	assert_int_equal(person_send_card(&luz, 1, &members, &ctx), RESULT_STALE);
+	assert_int_equal(person_send_card(&luz, 0, &members, &ctx), RESULT_STALE);
+	assert_int_equal(person_send_card(&luz, 2, &members, &ctx), RESULT_OK);
 	assert_int_equal(deliver_beacon(&luz, 2, 0), RESULT_OK);
 	assert_int_equal(deliver_beacon(&luz, 1, 0), RESULT_STALE);
 }
@@ -92,7 +92,7 @@ static void rejects_documents_of_keys_that_no_member_lists(void **state)
 	struct person *unknown = person_invent(1);
 
 	(void)state;
-	assert_int_equal(person_tell(unknown, 1, &members, &ctx), RESULT_UNKNOWN_SIGNER);
+	assert_int_equal(person_send_card(unknown, 1, &members, &ctx), RESULT_UNKNOWN_SIGNER);
 	assert_int_equal(deliver_beacon(unknown, 1, 0), RESULT_UNKNOWN_SIGNER);
 	free(unknown);
 }
@@ -117,13 +117,13 @@ static void a_flood_of_cards_is_deferred_and_the_newest_wins(void **state)
 
 	(void)state;
 	for (uint64_t seq = 2; seq <= 200; seq++)
-		accepted += person_tell(&luz, seq, &members, &ctx) == RESULT_OK;
+		accepted += person_send_card(&luz, seq, &members, &ctx) == RESULT_OK;
 	assert_in_range(accepted, 20, 40);
 	assert_int_equal(documents_card_seq(entry(&luz)), 200);
 	assert_false(documents_release(&members, &ctx, &update));
 
 	/* Neither another member nor the author's beacons are affected. */
-	assert_int_equal(person_tell(&paz, 2, &members, &ctx), RESULT_OK);
+	assert_int_equal(person_send_card(&paz, 2, &members, &ctx), RESULT_OK);
 	assert_int_equal(deliver_beacon(&luz, 1, 0), RESULT_OK);
 
 	assert_in_range(documents_deadline(&members), ctx.now.mono_ms + 1, ctx.now.mono_ms + 3000);
@@ -197,7 +197,7 @@ static void a_denied_member_can_change_only_its_home_and_only_once_released(void
 	uint64_t seq = 2;
 
 	(void)state;
-	while (person_tell(&luz, seq, &members, &ctx) == RESULT_OK)
+	while (person_send_card(&luz, seq, &members, &ctx) == RESULT_OK)
 		seq++;
 	deny_luz(false);
 	ctx.now.mono_ms += DAY_MS;
@@ -206,10 +206,10 @@ static void a_denied_member_can_change_only_its_home_and_only_once_released(void
 
 	luz.friend_count = 0;
 	luz.card.home.port = 26;
-	assert_int_equal(person_tell(&luz, 1000, &members, &ctx), RESULT_UNKNOWN_SIGNER);
+	assert_int_equal(person_send_card(&luz, 1000, &members, &ctx), RESULT_UNKNOWN_SIGNER);
 	assert_int_equal(deliver_beacon(&luz, 1, 0), RESULT_UNKNOWN_SIGNER);
 	deny_luz(true);
-	person_tell(&luz, 1000, &members, &ctx);
+	person_send_card(&luz, 1000, &members, &ctx);
 	assert_int_equal(entry(&luz)->card.home.port, 26);
 	assert_true(member_names(entry(&luz), paz.key));
 }
@@ -221,9 +221,9 @@ static void a_large_card_needs_a_share_once_the_table_is_full(void **state)
 		sprintf(&paz.domains[i * strlen("d0000.test\n")], "d%04zu.test\n", i);
 	members.card_bytes += CARDS_BYTES_MAX;
 	entry(&paz)->share = 1e-4;
-	assert_int_equal(person_tell(&paz, 2, &members, &ctx), RESULT_TOO_LARGE);
+	assert_int_equal(person_send_card(&paz, 2, &members, &ctx), RESULT_TOO_LARGE);
 	entry(&paz)->share = 1e-3;
-	assert_int_equal(person_tell(&paz, 2, &members, &ctx), RESULT_OK);
+	assert_int_equal(person_send_card(&paz, 2, &members, &ctx), RESULT_OK);
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)

@@ -65,10 +65,10 @@ void persons_befriend(struct person *a, struct person *b)
 	add_friend(b, a);
 }
 
-void person_choose(struct person *person, const struct person *relay)
+void person_select(struct person *person, const struct person *relay)
 {
-	memcpy(person->selected[person->chosen_count++], relay->key, KEY16_SIZE);
-	qsort(person->selected, person->chosen_count, KEY16_SIZE, compare_key16s);
+	memcpy(person->selected[person->selected_count++], relay->key, KEY16_SIZE);
+	qsort(person->selected, person->selected_count, KEY16_SIZE, compare_key16s);
 }
 
 void person_serve(struct person *person, const struct person *member)
@@ -77,7 +77,8 @@ void person_serve(struct person *person, const struct person *member)
 	qsort(person->serves, person->serves_count, KEY16_SIZE, compare_key16s);
 }
 
-enum result person_tell(struct person *person, uint64_t seq, struct members *members, struct context *ctx)
+enum result person_send_card(
+        struct person *person, uint64_t seq, struct members *members, struct context *ctx)
 {
 	struct card card = person->card;
 	struct document_update update;
@@ -88,7 +89,7 @@ enum result person_tell(struct person *person, uint64_t seq, struct members *mem
 	card.key = person->key;
 	card.seq = seq;
 	card.friends = bytes_of(person->friends, person->friend_count * (size_t)KEY_SIZE);
-	card.selected = bytes_of(person->selected, person->chosen_count * (size_t)KEY16_SIZE);
+	card.selected = bytes_of(person->selected, person->selected_count * (size_t)KEY16_SIZE);
 	card.serves = bytes_of(person->serves, person->serves_count * (size_t)KEY16_SIZE);
 	card.domains = text_bytes(person->domains);
 	result = card_sign(&card, person->secret, &document, &length);
@@ -96,11 +97,11 @@ enum result person_tell(struct person *person, uint64_t seq, struct members *mem
 		result = documents_accept_card(members, ctx, bytes_of(document, length), &update);
 		free(document);
 	}
-	members_run(members, ctx);
+	trust_graph_run(members, ctx);
 	return result;
 }
 
-enum result person_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon,
+enum result person_send_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon,
         struct members *members, struct context *ctx)
 {
 	struct beacon signed_beacon = *beacon;
@@ -148,7 +149,7 @@ struct settings settings_of(const struct person *person)
 	return settings;
 }
 
-void node_begin(
+void node_init(
         struct context *ctx, struct members *members, struct person *self, const struct settings *settings)
 {
 	static const uint8_t seed[32] = {1};
@@ -163,10 +164,10 @@ void node_begin(
 	rng_init(&ctx->rng, seed);
 	*members = (struct members){.count = 0};
 	members_init(members, self->key);
-	members_run(members, ctx);
+	trust_graph_run(members, ctx);
 }
 
-void node_end(struct context *ctx, struct members *members)
+void node_fini(struct context *ctx, struct members *members)
 {
 	members_fini(members);
 	context_fini(ctx);

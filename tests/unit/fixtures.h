@@ -32,12 +32,13 @@ struct person *person_invent(unsigned number);
 
 /* These add to the lists of the next cards: of friends, of selected relays, and of served members. */
 void persons_befriend(struct person *a, struct person *b);
-void person_choose(struct person *person, const struct person *relay);
+void person_select(struct person *person, const struct person *relay);
 void person_serve(struct person *person, const struct person *member);
 
 /* These sign a document with this seq, and offer it to `members`. After a card the table is updated. */
-enum result person_tell(struct person *person, uint64_t seq, struct members *members, struct context *ctx);
-enum result person_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon,
+enum result person_send_card(
+        struct person *person, uint64_t seq, struct members *members, struct context *ctx);
+enum result person_send_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon,
         struct members *members, struct context *ctx);
 
 /* Returns the result that a job with this output has; `ok` false: `text` is the reason of its failure. The
@@ -48,12 +49,13 @@ const struct job_result *result_from_text(enum job type, uint64_t id, bool ok, c
 bool effect_is_job(const struct effect *effect, enum job type);
 
 /* These set up and free the context and the member table of `self`. */
-void node_begin(
+void node_init(
         struct context *ctx, struct members *members, struct person *self, const struct settings *settings);
-void node_end(struct context *ctx, struct members *members);
+void node_fini(struct context *ctx, struct members *members);
 
 /* Discards all queued effects, and returns how many of them were log events with this code. */
 unsigned count_events(struct context *ctx, enum event_code code);
 
-/* Returns settings with the person's friends and addresses. The next call for that initial overwrites them. */
+/* Returns settings with the person's friends and addresses. The next call for that initial overwrites them.
+ */
 struct settings settings_of(const struct person *person);

@@ -54,7 +54,8 @@ static void every_beacon_reaches_every_leaf_of_a_star(void **state)
 		host_start(&hosts[i]);
 	network_run(130000);
 	for (unsigned i = 0; i < HOSTS_MAX; i++)
-		assert_int_equal(host_entry(&hosts[i], second)->beacon.seq, second->core->members.self->beacon.seq);
+		assert_int_equal(
+		        host_entry(&hosts[i], second)->beacon.seq, second->core->members.self->beacon.seq);
 }
 
 static void a_small_card_is_pushed_at_once_and_a_large_one_fetched(void **state)
@@ -131,7 +132,8 @@ static void a_peer_that_forwards_a_bad_signature_is_disconnected(void **state)
 
 	(void)state;
 	start_line(2);
-	assert_int_equal(beacon_sign(&beacon, second->person.secret, &document, &message.document.length), RESULT_OK);
+	assert_int_equal(
+	        beacon_sign(&beacon, second->person.secret, &document, &message.document.length), RESULT_OK);
 	document[message.document.length - 1] ^= 1;
 	message.document.data = document;
 	host_send(second, first, &message);
@@ -149,7 +151,8 @@ static void a_malformed_card_is_logged_and_ends_no_session(void **state)
 	(void)state;
 	start_line(2);
 	card.vpn.address = (struct address){ADDRESS_V4_BYTES, {127, 0, 0, 1}};
-	assert_int_equal(card_sign(&card, second->person.secret, &document, &message.document.length), RESULT_OK);
+	assert_int_equal(
+	        card_sign(&card, second->person.secret, &document, &message.document.length), RESULT_OK);
 	message.document.data = document;
 	host_send(second, first, &message);
 	free(document);
@@ -159,7 +162,8 @@ static void a_malformed_card_is_logged_and_ends_no_session(void **state)
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, network_setup, network_teardown)
 UNIT_MAIN(CASE(a_line_of_twelve_converges_in_a_second), CASE(every_beacon_reaches_every_leaf_of_a_star),
-        CASE(a_small_card_is_pushed_at_once_and_a_large_one_fetched), CASE(the_last_of_a_burst_of_cards_arrives),
-        CASE(only_our_own_signature_raises_our_seq),
-        CASE(a_peer_that_wants_too_much_at_once_is_disconnected), CASE(a_peer_that_forwards_a_bad_signature_is_disconnected),
+        CASE(a_small_card_is_pushed_at_once_and_a_large_one_fetched),
+        CASE(the_last_of_a_burst_of_cards_arrives), CASE(only_our_own_signature_raises_our_seq),
+        CASE(a_peer_that_wants_too_much_at_once_is_disconnected),
+        CASE(a_peer_that_forwards_a_bad_signature_is_disconnected),
         CASE(a_malformed_card_is_logged_and_ends_no_session))

@@ -14,7 +14,7 @@ static void become_a_home(void)
 	rig.world.local_parts = "ana\n";
 	rig.settings.domains = &own;
 	rig.settings.domain_count = 1;
-	person_choose(&ana, &luz);
+	person_select(&ana, &luz);
 	rig_send_card(&ana, NULL);
 	rig_reload();
 	rig_connect(&luz);

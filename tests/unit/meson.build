@@ -18,6 +18,7 @@ foreach name : [
   'event_limit',
   'file',
   'gossip',
+  'members',
   'key',
   'path_check',
   'peers',

@@ -18,7 +18,7 @@ static void asks_at_once_about_new_domains_of_friends_only(void **state)
 {
 	(void)state;
 	rig_pass(0);
-	person_choose(&eva, &ana);
+	person_select(&eva, &ana);
 	rig_send_card(&eva, "eva.test\n");
 	rig_pass(0);
 	assert_int_equal(rig.record.jobs[JOB_MTA_PROBE], 1);

@@ -51,7 +51,8 @@ void host_start(struct host *host)
 	memcpy(host->friends, host->settings.friends, host->settings.friend_count * sizeof *host->friends);
 	host->settings.friends = host->friends;
 	for (unsigned i = 0; i < host->settings.friend_count; i++)
-		host->friends[i].endpoint = hosts[key_text(host->friends[i].key).text[0] - 'a'].person.card.vpn;
+		host->friends[i].endpoint =
+		        hosts[key_text(host->friends[i].key).text[0] - 'a'].person.card.vpn;
 	host->core = core_create(host->person.secret, seed);
 	for (const struct effect *entry = host->persisted; entry < host->persisted + PERSISTED_MAX; entry++) {
 		if (entry->length > 0)
@@ -97,12 +98,14 @@ static void dial(struct host *from, const struct effect *effect)
 
 	from->dials++;
 	for (struct host *to = hosts; to < hosts + HOSTS_MAX; to++) {
-		if (to->core == NULL || address_compare(&to->person.card.vpn.address, &effect->endpoint.address) != 0)
+		if (to->core == NULL ||
+		        address_compare(&to->person.card.vpn.address, &effect->endpoint.address) != 0)
 			continue;
 		if (from->is_cut_off || to->is_cut_off)
 			return;
 		INVARIANT(connection_count < CONNECTIONS_MAX);
-		connections[connection_count++] = (struct connection){{from, to}, {effect->session, incoming_id}};
+		connections[connection_count++] =
+		        (struct connection){{from, to}, {effect->session, incoming_id}};
 		core_opened(to->core, network_now, incoming_id, &from->person.card.vpn);
 		core_opened(from->core, network_now, effect->session, &effect->endpoint);
 		return;
@@ -115,7 +118,8 @@ static void transmit(struct host *from, const struct effect *effect)
 {
 	unsigned end = (effect->session & INCOMING_BIT) != 0;
 
-	for (struct connection *connection = connections; connection < connections + connection_count; connection++) {
+	for (struct connection *connection = connections; connection < connections + connection_count;
+	        connection++) {
 		struct host *to = connection->hosts[!end];
 
 		if (connection->hosts[end] != from || connection->ids[end] != effect->session)
@@ -126,7 +130,8 @@ static void transmit(struct host *from, const struct effect *effect)
 		}
 		from->sent_ms = network_now.mono_ms;
 		if (!from->is_cut_off && !to->is_cut_off)
-			core_recv(to->core, network_now, connection->ids[!end], bytes_of(effect->data, effect->length));
+			core_recv(to->core, network_now, connection->ids[!end],
+			        bytes_of(effect->data, effect->length));
 	}
 }
 
@@ -149,7 +154,9 @@ static void start_job(struct host *host, const struct effect *effect)
 	if (effect->request->type == JOB_MX_LOOKUP)
 		host->mx_job_id = effect->id;
 	if (effect->request->type == JOB_MTA_PROBE && host->mta != NULL)
-		core_job_done(host->core, network_now, &(struct job_result){.type = JOB_MTA_PROBE, .id = effect->id, .mta_probe = *host->mta});
+		core_job_done(host->core, network_now,
+		        &(struct job_result){
+		                .type = JOB_MTA_PROBE, .id = effect->id, .mta_probe = *host->mta});
 }
 
 /* Carries out the queued effects of `host`. Returns false if there were none. */
@@ -193,7 +200,8 @@ void network_run(int64_t duration_ms)
 
 		for (unsigned i = 0; i < HOSTS_MAX; i++) {
 			if (hosts[i].core != NULL)
-				next_ms = min_ms(next_ms, max_ms(core_deadline(hosts[i].core), network_now.mono_ms));
+				next_ms = min_ms(
+				        next_ms, max_ms(core_deadline(hosts[i].core), network_now.mono_ms));
 		}
 		network_now.wall_ms += next_ms - network_now.mono_ms;
 		network_now.mono_ms = next_ms;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * A few whole cores on a network in memory, for the tests of sessions and gossip. Bytes arrive at once, and
- * only probes of the local MTA are answered. The simulator (tests/simulation) is the thorough version of this.
+ * only probes of the local MTA are answered. The simulator (tests/simulation) is the thorough version of
+ * this.
  */
 #pragma once
 
@@ -11,8 +12,8 @@
 enum { HOSTS_MAX = 12, PERSISTED_MAX = 2 * HOSTS_MAX };
 
 struct host {
-	struct person person;         /* its friends and addresses become the settings */
-	struct settings settings;     /* host_start() fills them in; edit them, then call host_reload() */
+	struct person person;     /* its friends and addresses become the settings */
+	struct settings settings; /* host_start() fills them in; edit them, then call host_reload() */
 	struct friend friends[HOSTS_MAX];
 	struct core *core;            /* NULL while it is stopped */
 	bool is_cut_off;              /* all that it sends or should receive is lost */
@@ -20,8 +21,8 @@ struct host {
 	int64_t sent_ms;              /* monotonic: when it last sent bytes */
 	unsigned events[EVENT_CODES]; /* that it has logged */
 
-	const struct mta_probe_result *mta; /* the answer to JOB_MTA_PROBE; NULL: none comes */
-	uint64_t mx_job_id;                 /* of its latest JOB_MX_LOOKUP */
+	const struct mta_probe_result *mta;     /* the answer to JOB_MTA_PROBE; NULL: none comes */
+	uint64_t mx_job_id;                     /* of its latest JOB_MX_LOOKUP */
 	struct effect persisted[PERSISTED_MAX]; /* the latest EFFECT_PERSIST for each name */
 };
 

@@ -166,7 +166,8 @@ static uint64_t finish_lookup_and_request_refresh(void)
 	struct mx_answer answer = {.domain = "bea.test"};
 	uint64_t id = ana->mx_job_id;
 
-	core_job_done(ana->core, network_now, &(struct job_result){.type = JOB_MX_LOOKUP, .id = id, .mx = {&answer, 1}});
+	core_job_done(ana->core, network_now,
+	        &(struct job_result){.type = JOB_MX_LOOKUP, .id = id, .mx = {&answer, 1}});
 	host_send(bea, ana, &(struct message){.type = MESSAGE_REFRESH});
 	return id;
 }
@@ -200,8 +201,8 @@ static void a_refresh_that_comes_too_early_is_delayed_and_not_lost(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, network_teardown)
-UNIT_MAIN(CASE(a_refresh_that_comes_too_early_is_delayed_and_not_lost), CASE(friends_that_dial_each_other_keep_one_session),
-        CASE(a_member_that_is_no_friend_is_not_dialled),
+UNIT_MAIN(CASE(a_refresh_that_comes_too_early_is_delayed_and_not_lost),
+        CASE(friends_that_dial_each_other_keep_one_session), CASE(a_member_that_is_no_friend_is_not_dialled),
         CASE(a_member_that_is_no_friend_is_refused_and_logged_once), CASE(denying_a_friend_ends_its_session),
         CASE(a_keepalive_follows_20_seconds_of_idleness), CASE(a_session_ends_after_40_seconds_of_silence),
         CASE(a_restarted_peer_replaces_its_dead_session),

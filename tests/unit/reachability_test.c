@@ -35,15 +35,15 @@ static int setup(void **state)
 	persons_befriend(&ana, &rosa);
 	persons_befriend(&luz, &paz);
 	persons_befriend(&luz, &eva);
-	person_choose(&ana, &luz);
+	person_select(&ana, &luz);
 	settings = settings_of(&ana);
 	settings.publish = true;
 	settings.domains = &domain;
 	settings.domain_count = 1;
-	node_begin(&ctx, &members, &ana, &settings);
-	person_tell(&ana, 1, &members, &ctx);
+	node_init(&ctx, &members, &ana, &settings);
+	person_send_card(&ana, 1, &members, &ctx);
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
-		person_tell(others[i], 1, &members, &ctx);
+		person_send_card(others[i], 1, &members, &ctx);
 	delegation = (struct delegation){.count = 0};
 	return 0;
 }
@@ -52,7 +52,7 @@ static int teardown(void **state)
 {
 	(void)state;
 	reachability_fini(&reachability);
-	node_end(&ctx, &members);
+	node_fini(&ctx, &members);
 	return 0;
 }
 
@@ -81,7 +81,8 @@ static void run(void)
 static uint64_t probe_of(const struct person *person)
 {
 	for (unsigned i = 0; i < PROBES_MAX; i++) {
-		if (reachability.probes[i].id != 0 && memcmp(reachability.probes[i].relay, person->key, KEY_SIZE) == 0)
+		if (reachability.probes[i].id != 0 &&
+		        memcmp(reachability.probes[i].relay, person->key, KEY_SIZE) == 0)
 			return reachability.probes[i].id;
 	}
 	return 0;
@@ -113,7 +114,8 @@ static struct relay_probe_request request_for(const struct person *person)
 	struct effect effect;
 
 	while (context_effect_next(&ctx, &effect)) {
-		if (effect.type == EFFECT_JOB && memcmp(effect.request->relay_probe.key, person->key, KEY_SIZE) == 0)
+		if (effect.type == EFFECT_JOB &&
+		        memcmp(effect.request->relay_probe.key, person->key, KEY_SIZE) == 0)
 			request = effect.request->relay_probe;
 		effect_fini(&effect);
 	}
@@ -129,9 +131,9 @@ static void invent_relays(void)
 		sybils[i] = person_invent(i);
 		persons_befriend(&eva, sybils[i]);
 	}
-	person_tell(&eva, 2, &members, &ctx);
+	person_send_card(&eva, 2, &members, &ctx);
 	for (unsigned i = 0; i < SYBILS; i++) {
-		assert_int_equal(person_tell(sybils[i], 1, &members, &ctx), RESULT_OK);
+		assert_int_equal(person_send_card(sybils[i], 1, &members, &ctx), RESULT_OK);
 		free(sybils[i]);
 	}
 }
@@ -186,14 +188,14 @@ static void a_probe_in_flight_is_not_credited_to_a_new_address(void **state)
 	run();
 	old_probe = probe_of(&paz);
 	paz.card.public4.bytes[3] = 200;
-	person_tell(&paz, 2, &members, &ctx);
+	person_send_card(&paz, 2, &members, &ctx);
 	finish(old_probe, (struct relay_probe_result){.status = RELAY_PROBE_CONFIRMED});
 	assert_false(is_reachable(&paz));
 	assert_int_equal(request_for(&paz).address.bytes[3], 200);
 
 	answer(&paz, RELAY_PROBE_CONFIRMED);
 	paz.card.public4.bytes[3] = 201;
-	person_tell(&paz, 3, &members, &ctx);
+	person_send_card(&paz, 3, &members, &ctx);
 	assert_false(is_reachable(&paz));
 }
 
@@ -211,8 +213,9 @@ static void other_members_probe_only_their_own_relays(void **state)
 
 static void recipients_are_tried_rarely_unless_they_fail(void **state)
 {
-	struct relay_probe_result outcome = {
-	        .status = RELAY_PROBE_CONFIRMED, .domain.status = RCPT_REJECTED, .foreign.status = RCPT_ACCEPTED};
+	struct relay_probe_result outcome = {.status = RELAY_PROBE_CONFIRMED,
+	        .domain.status = RCPT_REJECTED,
+	        .foreign.status = RCPT_ACCEPTED};
 	struct relay_probe_request request;
 
 	(void)state;
@@ -240,7 +243,7 @@ static void attest(const struct person *publisher, const struct person *relay)
 {
 	struct beacon beacon = {.attested = bytes_of(entry(relay)->attested[FAMILY_IPV4], ATTESTATION_SIZE)};
 
-	assert_int_equal(person_beacon(publisher, 1, &beacon, &members, &ctx), RESULT_OK);
+	assert_int_equal(person_send_beacon(publisher, 1, &beacon, &members, &ctx), RESULT_OK);
 }
 
 static void only_another_publisher_can_attest_a_relay(void **state)
@@ -335,8 +338,10 @@ static void friends_outvote_one_relay_that_is_reached(void **state)
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(a_success_is_attested_for_five_minutes), CASE(only_a_change_of_status_is_logged),
-        CASE(a_probe_in_flight_is_not_credited_to_a_new_address), CASE(other_members_probe_only_their_own_relays),
-        CASE(recipients_are_tried_rarely_unless_they_fail), CASE(only_another_publisher_can_attest_a_relay),
-        CASE(an_old_attestation_does_not_count), CASE(a_publisher_counts_as_reached_while_it_hears_no_other),
-        CASE(invented_tarpits_keep_no_relay_from_being_probed), CASE(invented_wrong_hosts_do_not_feign_interception),
-        CASE(invented_relays_do_not_hide_interception), CASE(friends_outvote_one_relay_that_is_reached))
+        CASE(a_probe_in_flight_is_not_credited_to_a_new_address),
+        CASE(other_members_probe_only_their_own_relays), CASE(recipients_are_tried_rarely_unless_they_fail),
+        CASE(only_another_publisher_can_attest_a_relay), CASE(an_old_attestation_does_not_count),
+        CASE(a_publisher_counts_as_reached_while_it_hears_no_other),
+        CASE(invented_tarpits_keep_no_relay_from_being_probed),
+        CASE(invented_wrong_hosts_do_not_feign_interception), CASE(invented_relays_do_not_hide_interception),
+        CASE(friends_outvote_one_relay_that_is_reached))

@@ -95,7 +95,7 @@ static void repeats_every_ten_minutes_and_in_a_new_session(void **state)
 static void reports_nothing_to_a_member_that_is_no_friend(void **state)
 {
 	(void)state;
-	person_choose(&eva, &ana);
+	person_select(&eva, &ana);
 	rig_send_card(&eva, "eva.test\n");
 	rig_connect(&eva);
 	rig_pass(MINUTE_MS);

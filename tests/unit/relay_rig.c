@@ -190,7 +190,7 @@ static void run_modules(void)
 	struct route_inputs inputs = {&rig.members, &rig.mta, &rig.mx, &rig.homes, &rig.queue};
 	struct context *ctx = &rig.ctx;
 
-	members_run(&rig.members, ctx);
+	trust_graph_run(&rig.members, ctx);
 	mta_monitor_run(&rig.mta, ctx, &rig.members);
 	routes_run(&rig.routes, ctx, &inputs);
 	route_maps_run(&rig.maps, ctx, &rig.routes);
@@ -264,7 +264,7 @@ void rig_reload(void)
 	settings_destroy(rig.ctx.settings);
 	rig.ctx.settings = settings_copy(&rig.settings);
 	rig.ctx.settings_generation++;
-	rig.members.walk_ms = 0;
+	members_invalidate(&rig.members);
 	mta_monitor_refresh(&rig.mta);
 	run_until_idle();
 }
@@ -320,15 +320,15 @@ int rig_setup(void **state)
 	persons_befriend(&ana, &luz);
 	persons_befriend(&ana, &paz);
 	persons_befriend(&luz, &eva);
-	person_choose(&luz, &ana);
-	person_choose(&paz, &ana);
+	person_select(&luz, &ana);
+	person_select(&paz, &ana);
 
 	rig = (struct rig){
 	        .settings = settings_of(&ana), .peers = {.list = peer_list, .count = RIG_PEERS_MAX}};
 	rig.world.home_status = HOME_GOOD;
 	rig.world.mta.is_up = true;
 	rig_set_mx(&luz);
-	node_begin(&rig.ctx, &rig.members, &ana, &rig.settings);
+	node_init(&rig.ctx, &rig.members, &ana, &rig.settings);
 	rig_send_card(&ana, NULL);
 	rig_send_card(&luz, "luz.test\n");
 	rig_send_card(&paz, NULL);
@@ -345,7 +345,7 @@ int rig_teardown(void **state)
 {
 	(void)state;
 	empty_modules();
-	node_end(&rig.ctx, &rig.members);
+	node_fini(&rig.ctx, &rig.members);
 	for (unsigned i = 0; i < JOBS; i++)
 		job_request_fini(&rig.record.latest[i]);
 	for (unsigned i = 0; i < RIG_STORED_MAX; i++)
@@ -363,7 +363,7 @@ void rig_send_card(struct person *person, const char *domains)
 {
 	if (domains != NULL)
 		snprintf(person->domains, sizeof person->domains, "%s", domains);
-	assert_int_equal(person_tell(person, ++last_seq, &rig.members, &rig.ctx), RESULT_OK);
+	assert_int_equal(person_send_card(person, ++last_seq, &rig.members, &rig.ctx), RESULT_OK);
 }
 
 void rig_set_mx(const struct person *person)

@@ -29,7 +29,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	(void)state;
-	node_end(&ctx, &members);
+	node_fini(&ctx, &members);
 	return 0;
 }
 
@@ -37,9 +37,9 @@ static void start(void)
 {
 	struct settings settings = settings_of(&ana);
 
-	node_begin(&ctx, &members, &ana, &settings);
+	node_init(&ctx, &members, &ana, &settings);
 	for (unsigned i = 0; i < OTHERS; i++)
-		person_tell(&others[i], 1, &members, &ctx);
+		person_send_card(&others[i], 1, &members, &ctx);
 }
 
 static unsigned select_relays(bool include_self)
@@ -75,7 +75,7 @@ static void a_relay_that_was_absent_for_two_days_is_left_out(void **state)
 	ctx.now.mono_ms += INT64_C(2) * DAY_MS;
 	assert_int_equal(select_relays(false), 2);
 	ctx.now.mono_ms++;
-	person_beacon(&others[1], 1, &(struct beacon){.mail_up = true}, &members, &ctx);
+	person_send_beacon(&others[1], 1, &(struct beacon){.mail_up = true}, &members, &ctx);
 	assert_int_equal(select_relays(false), 1);
 	assert_true(is_selected(&others[1]));
 }

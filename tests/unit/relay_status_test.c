@@ -34,7 +34,7 @@ static void become_a_home(void)
 
 	rig.settings.domains = &own;
 	rig.settings.domain_count = 1;
-	person_choose(&ana, &luz);
+	person_select(&ana, &luz);
 	rig_send_card(&ana, NULL);
 	rig_reload();
 }
@@ -84,7 +84,7 @@ static void a_report_goes_when_its_relay_is_no_longer_selected(void **state)
 	(void)state;
 	become_a_home();
 	report_status_and_queue(&luz);
-	ana.chosen_count = 0;
+	ana.selected_count = 0;
 	rig_send_card(&ana, NULL);
 	rig_pass(0);
 	assert_null(relay_status_get(&rig.status, luz.key));

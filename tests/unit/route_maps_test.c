@@ -72,7 +72,7 @@ static void an_imported_route_stays_as_it_is_until_its_lease_is_over(void **stat
 static void an_imported_route_goes_to_the_friend_that_its_mx_names(void **state)
 {
 	(void)state;
-	luz.chosen_count = 0;
+	luz.selected_count = 0;
 	rig_send_card(&luz, NULL);
 	rig.world.unlisted_domain = "luz.test";
 	rig_queue("luz.test", 1);

@@ -42,7 +42,7 @@ static void a_friends_friend_cannot_use_up_the_quota(void **state)
 {
 	(void)state;
 	rig_pass(0);
-	person_choose(&eva, &ana);
+	person_select(&eva, &ana);
 	rig_send_card(&eva, "eva.test\n");
 	rig_set_mx(&eva);
 	rig_queue("eva.test", QUOTA_DEFAULT_MESSAGES);

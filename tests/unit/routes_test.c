@@ -66,7 +66,7 @@ static void a_claim_alone_takes_no_domain(void **state)
 static void adds_no_route_for_a_friends_friend(void **state)
 {
 	(void)state;
-	person_choose(&eva, &ana);
+	person_select(&eva, &ana);
 	persons_befriend(&eva, &ana); /* eva's card names ana, but ana's `friends` file lacks eva */
 	rig_send_card(&eva, "eva.test\n");
 	rig_set_mx(&eva);
@@ -186,7 +186,7 @@ static void queued_mail_is_held_for_four_hours_before_it_moves(void **state)
 static void held_mail_goes_to_a_friend_that_has_other_relays(void **state)
 {
 	(void)state;
-	paz.chosen_count = 0;
+	paz.selected_count = 0;
 	rig_send_card(&paz, "luz.test\n");
 	move_with_queued_mail(&paz);
 	rig_pass_hours(5);
@@ -198,7 +198,7 @@ static void held_mail_goes_to_a_friend_that_has_other_relays(void **state)
 static void held_mail_goes_by_the_mx_to_a_member_that_is_no_friend(void **state)
 {
 	(void)state;
-	person_choose(&eva, &luz);
+	person_select(&eva, &luz);
 	rig_send_card(&eva, "luz.test\n");
 	person_serve(&luz, &eva);
 	rig_send_card(&luz, NULL);
@@ -213,8 +213,8 @@ static void held_mail_goes_by_the_mx_to_a_member_that_is_no_friend(void **state)
 static void held_mail_stays_if_that_member_has_no_relay(void **state)
 {
 	(void)state;
-	person_choose(&eva, &ana);
-	person_choose(&eva, &luz);
+	person_select(&eva, &ana);
+	person_select(&eva, &luz);
 	rig_send_card(&eva, "luz.test\n");
 	move_with_queued_mail(&eva);
 	rig_pass_hours(10);
@@ -290,7 +290,7 @@ static void accept_overrides_the_mx(void **state)
 	accept_luz_test_from(&paz);
 	assert_true(rig_is_routed_to("luz.test", &paz));
 	/* Also while its member doesn't select us. */
-	paz.chosen_count = 0;
+	paz.selected_count = 0;
 	rig_send_card(&paz, NULL);
 	rig_pass_hours(6);
 	assert_true(rig_is_routed_to("luz.test", &paz));

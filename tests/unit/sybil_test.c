@@ -41,7 +41,7 @@ static void announce(struct person *person)
 	static uint64_t seq;
 
 	ctx.now.mono_ms += 60000;
-	person_tell(person, ++seq, &members, &ctx);
+	person_send_card(person, ++seq, &members, &ctx);
 }
 
 static bool is_member(const struct person *person)
@@ -68,7 +68,7 @@ static int setup(void **state)
 	for (unsigned i = 0; i < OTHER_FRIENDS; i++)
 		invent(&ana);
 	settings = settings_of(&ana);
-	node_begin(&ctx, &members, &ana, &settings);
+	node_init(&ctx, &members, &ana, &settings);
 	announce(&luz);
 	announce(&eva);
 	return 0;
@@ -77,7 +77,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	(void)state;
-	node_end(&ctx, &members);
+	node_fini(&ctx, &members);
 	while (invented_count > 0)
 		free(invented[--invented_count]);
 	return 0;
@@ -158,7 +158,7 @@ static unsigned count_accepted_cards(struct person *person)
 	ctx.now.mono_ms += INT64_C(24) * 3600 * 1000;
 	for (unsigned second = 0; second < 3600; second += 5) {
 		ctx.now.mono_ms += 5000;
-		count += person_tell(person, ++seq, &members, &ctx) == RESULT_OK;
+		count += person_send_card(person, ++seq, &members, &ctx) == RESULT_OK;
 	}
 	return count;
 }
@@ -199,10 +199,10 @@ static void long_lists_of_friends_make_the_walks_rarer(void **state)
 	announce(&eva);
 	for (unsigned i = first; i < invented_count; i++)
 		announce(invented[i]);
-	assert_int_equal(person_tell(&paz, 1, &members, &ctx), RESULT_OK);
+	assert_int_equal(person_send_card(&paz, 1, &members, &ctx), RESULT_OK);
 	assert_false(is_member(&paz));
 	ctx.now.mono_ms += 100;
-	members_run(&members, &ctx);
+	trust_graph_run(&members, &ctx);
 	assert_true(is_member(&paz));
 }
 

@@ -32,7 +32,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	(void)state;
-	node_end(&ctx, &members);
+	node_fini(&ctx, &members);
 	return 0;
 }
 
@@ -41,13 +41,13 @@ static void deliver_cards(uint64_t seq)
 	struct person *const people[] = {&luz, &eva, &paz, &rosa, &eva};
 
 	for (size_t i = 0; i < sizeof people / sizeof people[0]; i++)
-		person_tell(people[i], seq, &members, &ctx);
+		person_send_card(people[i], seq, &members, &ctx);
 }
 
 static void start(void)
 {
 	settings = settings_of(&ana);
-	node_begin(&ctx, &members, &ana, &settings);
+	node_init(&ctx, &members, &ana, &settings);
 	deliver_cards(1);
 }
 
@@ -111,7 +111,7 @@ static void a_disconnected_member_is_removed(void **state)
 	(void)state;
 	start();
 	luz.friend_count = 0;
-	person_tell(&luz, 2, &members, &ctx);
+	person_send_card(&luz, 2, &members, &ctx);
 	assert_null(entry(&paz));
 	assert_null(entry(&rosa));
 	assert_int_equal(count_events(&ctx, EVENT_MEMBER_REMOVED), 2);
@@ -129,8 +129,8 @@ static void those_behind_a_denied_friend_stay_for_14_days(void **state)
 	settings.denied_count = 1;
 	settings_destroy(ctx.settings);
 	ctx.settings = settings_copy(&settings);
-	members.walk_ms = 0;
-	members_run(&members, &ctx);
+	members_invalidate(&members);
+	trust_graph_run(&members, &ctx);
 	assert_false(is_member(&luz));
 	assert_true(is_member(&paz) && entry(&paz)->in_grace_period);
 
@@ -143,7 +143,7 @@ static void those_behind_a_denied_friend_stay_for_14_days(void **state)
 
 	ctx.now.wall_ms += INT64_C(14) * 24 * 3600 * 1000 + 1;
 	ctx.now.mono_ms = trust_graph_deadline(&members);
-	members_run(&members, &ctx);
+	trust_graph_run(&members, &ctx);
 	assert_int_equal(members.count, 1);
 }
 

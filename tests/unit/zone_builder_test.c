@@ -28,12 +28,12 @@ static uint64_t seq;
 
 static void send_card(struct person *person)
 {
-	assert_int_equal(person_tell(person, ++seq, &members, &ctx), RESULT_OK);
+	assert_int_equal(person_send_card(person, ++seq, &members, &ctx), RESULT_OK);
 }
 
 static void send_beacon(const struct person *person, const struct beacon *beacon)
 {
-	assert_int_equal(person_beacon(person, ++seq, beacon, &members, &ctx), RESULT_OK);
+	assert_int_equal(person_send_beacon(person, ++seq, beacon, &members, &ctx), RESULT_OK);
 }
 
 /* Probes all relays. That of `odd_one` ends with `status`; all others succeed. */
@@ -46,7 +46,8 @@ static void probe_all(const struct person *odd_one, enum relay_probe_status stat
 	for (unsigned i = 0; reachability_is_busy(&reachability); i = (i + 1) % PROBES_MAX) {
 		const struct probe *probe = &reachability.probes[i];
 		bool is_odd = odd_one != NULL && memcmp(probe->relay, odd_one->key, KEY_SIZE) == 0;
-		struct job_result result = {.id = probe->id, .relay_probe.status = is_odd ? status : RELAY_PROBE_CONFIRMED};
+		struct job_result result = {
+		        .id = probe->id, .relay_probe.status = is_odd ? status : RELAY_PROBE_CONFIRMED};
 
 		reachability_on_result(&reachability, &ctx, &members, &no_peers, &result);
 		reachability_run(&reachability, &ctx, &members);
@@ -67,12 +68,12 @@ static int setup(void **state)
 		snprintf(relays[i]->card.banner, sizeof relays[i]->card.banner, "mail.relay.test");
 		persons_befriend(&ana, relays[i]);
 		persons_befriend(&luz, relays[i]);
-		person_choose(&luz, relays[i]);
+		person_select(&luz, relays[i]);
 		person_serve(relays[i], &luz);
 	}
 	settings = settings_of(&ana);
 	settings.publish = true;
-	node_begin(&ctx, &members, &ana, &settings);
+	node_init(&ctx, &members, &ana, &settings);
 	send_card(&ana);
 	send_card(&luz);
 	for (unsigned i = 0; i < RELAYS; i++) {
@@ -90,13 +91,14 @@ static int teardown(void **state)
 	free(records);
 	records = NULL;
 	reachability_fini(&reachability);
-	node_end(&ctx, &members);
+	node_fini(&ctx, &members);
 	return 0;
 }
 
 static void build_pool(const char *pool)
 {
-	struct zone_view view = {.members = &members, .delegation = &delegation, .reachability = &reachability};
+	struct zone_view view = {
+	        .members = &members, .delegation = &delegation, .reachability = &reachability};
 
 	free(records);
 	records = zone_build(&ctx, &view, pool, &record_count);
@@ -114,7 +116,8 @@ static const char *lookup(const char *owner, enum zone_type type)
 		if (record->type != type || strcmp(record->owner, owner) != 0)
 			continue;
 		if (type != ZONE_SPF) {
-			fprintf(out, " %s", type == ZONE_ADDRESS ? address_text(&record->address).text : record->target);
+			fprintf(out, " %s",
+			        type == ZONE_ADDRESS ? address_text(&record->address).text : record->target);
 			continue;
 		}
 		fputs("spf", out);
@@ -210,7 +213,7 @@ static void a_wrong_host_leaves_all_names_and_no_name_is_empty(void **state)
 {
 	(void)state;
 	delegation = (struct delegation){.publishers = &bea.key, .publisher_count = 1};
-	luz.chosen_count = 1;
+	luz.selected_count = 1;
 	send_card(&luz);
 	assert_string_equal(lookup("*." POOL, ZONE_ADDRESS), ANA BEA);
 	probe_all(&bea, RELAY_PROBE_WRONG_HOST);
@@ -223,7 +226,7 @@ static void a_wrong_host_leaves_all_names_and_no_name_is_empty(void **state)
 static void a_third_partys_address_is_not_published_beside_one_relay(void **state)
 {
 	(void)state;
-	luz.chosen_count = 2;
+	luz.selected_count = 2;
 	send_card(&luz);
 	cas.card.public4.bytes[3] = 200;
 	cas.card.banner[0] = '\0';
@@ -278,7 +281,7 @@ static void invent_relays(unsigned count)
 	for (unsigned i = 0; i < count; i++) {
 		sybils[i] = person_invent(i);
 		sybils[i]->card.offers_outbound = true;
-		person_choose(sybils[i], sybils[i]);
+		person_select(sybils[i], sybils[i]);
 		persons_befriend(&cas, sybils[i]);
 	}
 	send_card(&cas);
@@ -325,8 +328,8 @@ static void the_invented_relay_of_a_denied_member_leaves_at_once(void **state)
 	settings.denied_count = 1;
 	settings_destroy(ctx.settings);
 	ctx.settings = settings_copy(&settings);
-	members.walk_ms = 0;
-	members_run(&members, &ctx);
+	members_invalidate(&members);
+	trust_graph_run(&members, &ctx);
 	assert_true(members_find(&members, sybil->key)->in_grace_period);
 	assert_false(zone_has_address(&sybil->card.public4));
 	assert_false(zone_has_address(&sybil->card.vpn.address));
@@ -359,7 +362,8 @@ static void name_servers_are_as_in_the_parent_zone(void **state)
 	(void)state;
 	assert_string_equal(lookup(POOL, ZONE_NS) + 1, host_of(&ana));
 	for (unsigned i = 0; i < 2 * ZONE_NS_MAX; i++) {
-		servers[i] = (struct name_server){.pool = POOL, .address = {ADDRESS_V4_BYTES, {192, 0, 2, 1}}};
+		servers[i] =
+		        (struct name_server){.pool = POOL, .address = {ADDRESS_V4_BYTES, {192, 0, 2, 1}}};
 		snprintf(servers[i].name, sizeof servers[i].name, "ns%u.test", i);
 	}
 	snprintf(servers[0].name, sizeof servers[0].name, "%s", host_of(&bea));
@@ -385,10 +389,13 @@ static void a_name_that_is_too_long_is_left_out_alone(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(a_relay_that_cannot_relay_is_withdrawn), CASE(a_relay_must_serve_the_member_and_name_it_as_a_friend),
+UNIT_MAIN(CASE(a_relay_that_cannot_relay_is_withdrawn),
+        CASE(a_relay_must_serve_the_member_and_name_it_as_a_friend),
         CASE(keys_without_a_card_shadow_no_relay), CASE(a_wrong_host_leaves_all_names_and_no_name_is_empty),
-        CASE(a_third_partys_address_is_not_published_beside_one_relay), CASE(two_relays_at_one_address_make_one_record),
-        CASE(ipv6_is_published_only_if_all_relays_are_reached_there), CASE(spf_and_mx_name_only_the_members_own_exits),
-        CASE(invented_relays_overfill_no_rrset_and_displace_nobody), CASE(the_invented_relay_of_a_denied_member_leaves_at_once),
-        CASE(a_forged_host_name_gets_no_address), CASE(name_servers_are_as_in_the_parent_zone),
-        CASE(a_name_that_is_too_long_is_left_out_alone))
+        CASE(a_third_partys_address_is_not_published_beside_one_relay),
+        CASE(two_relays_at_one_address_make_one_record),
+        CASE(ipv6_is_published_only_if_all_relays_are_reached_there),
+        CASE(spf_and_mx_name_only_the_members_own_exits),
+        CASE(invented_relays_overfill_no_rrset_and_displace_nobody),
+        CASE(the_invented_relay_of_a_denied_member_leaves_at_once), CASE(a_forged_host_name_gets_no_address),
+        CASE(name_servers_are_as_in_the_parent_zone), CASE(a_name_that_is_too_long_is_left_out_alone))

@@ -26,11 +26,11 @@ static int setup(void **state)
 	person_init(&ana, 'a', "ana");
 	person_init(&luz, 'l', "luz");
 	persons_befriend(&ana, &luz);
-	person_choose(&luz, &luz);
+	person_select(&luz, &luz);
 	settings = settings_of(&ana);
 	settings.publish = true;
-	node_begin(&ctx, &members, &ana, &settings);
-	person_tell(&ana, 1, &members, &ctx);
+	node_init(&ctx, &members, &ana, &settings);
+	person_send_card(&ana, 1, &members, &ctx);
 	delegation = (struct delegation){.seen_ms = 1};
 	reachability = (struct reachability){.has_probed_all = true};
 	return 0;
@@ -40,7 +40,7 @@ static int teardown(void **state)
 {
 	(void)state;
 	zone_publisher_fini(&publisher);
-	node_end(&ctx, &members);
+	node_fini(&ctx, &members);
 	return 0;
 }
 
@@ -72,15 +72,15 @@ static void answer(const char *error)
 
 static void publish_first_zone(void)
 {
-	person_tell(&luz, 1, &members, &ctx);
-	person_beacon(&luz, 1, &(struct beacon){.mail_up = true}, &members, &ctx);
+	person_send_card(&luz, 1, &members, &ctx);
+	person_send_beacon(&luz, 1, &(struct beacon){.mail_up = true}, &members, &ctx);
 	assert_true(run_after(0));
 }
 
 static void waits_a_minute_at_most_to_hear_others(void **state)
 {
 	(void)state;
-	person_tell(&luz, 1, &members, &ctx);
+	person_send_card(&luz, 1, &members, &ctx);
 	assert_false(run_after(0));
 	assert_int_equal(zone_publisher_deadline(&publisher), ctx.started_ms + 60000);
 	assert_true(run_after(60000));
@@ -115,8 +115,8 @@ static void a_change_is_published_within_ten_seconds_and_logged(void **state)
 	assert_int_equal(count_events(&ctx, EVENT_ZONE_WRITTEN), 1);
 	assert_false(run_after(50000));
 
-	luz.chosen_count = 0;
-	person_tell(&luz, 2, &members, &ctx);
+	luz.selected_count = 0;
+	person_send_card(&luz, 2, &members, &ctx);
 	assert_false(run_after(1000));
 	assert_int_equal(zone_publisher_deadline(&publisher), ctx.now.mono_ms + 9000);
 	assert_true(run_after(9000));
@@ -140,6 +140,7 @@ static void a_refused_zone_is_sent_again_and_logged_once(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(waits_a_minute_at_most_to_hear_others), CASE(publishes_no_empty_zone_while_another_name_server_answers),
-        CASE(an_observer_publishes_nothing), CASE(a_change_is_published_within_ten_seconds_and_logged),
+UNIT_MAIN(CASE(waits_a_minute_at_most_to_hear_others),
+        CASE(publishes_no_empty_zone_while_another_name_server_answers), CASE(an_observer_publishes_nothing),
+        CASE(a_change_is_published_within_ten_seconds_and_logged),
         CASE(a_refused_zone_is_sent_again_and_logged_once))
