@@ -237,26 +237,29 @@ unsigned core_view_routes(const struct core *core, struct route_view **list)
 	return core->routes.count;
 }
 
+static void add_queue_entry(
+        struct queue_view **list, unsigned *count, const uint8_t *relay, const struct queue_stats *stats)
+{
+	struct queue_view *entry = array_add(list, count, sizeof *entry);
+
+	*entry = (struct queue_view){relay, *stats};
+}
+
 unsigned core_view_queue(const struct core *core, struct queue_view **list)
 {
-	struct health_inputs inputs = core_health_inputs(core);
-	struct queue_view entry = {.relay = NULL};
 	unsigned count = 0;
 
 	*list = NULL;
-	for (unsigned i = 0; i < core->queue.count; i++) {
-		entry.stats = core->queue.list[i];
-		*(struct queue_view *)array_add(list, &count, sizeof entry) = entry;
-	}
-	for (unsigned i = 0; i < core->members.count; i++) {
-		const struct member *relay = core->members.list[i];
+	for (unsigned i = 0; i < core->queue.count; i++)
+		add_queue_entry(list, &count, NULL, &core->queue.list[i]);
+	for (unsigned i = 0; i < core->relay_status.report_count; i++) {
+		const struct relay_report *report = &core->relay_status.reports[i];
 
-		entry.relay = relay->key;
-		for (unsigned k = 0;
-		        member_is_friend(relay) && health_reported_queue(&inputs, relay, k, &entry.stats);
-		        k++) {
-			if (settings_claims(core->ctx.settings, entry.stats.domain))
-				*(struct queue_view *)array_add(list, &count, sizeof entry) = entry;
+		for (unsigned k = 0; k < report->queued_count; k++) {
+			const struct queue_stats *stats = &report->queued[k];
+
+			if (stats->count > 0 && settings_claims(core->ctx.settings, stats->domain))
+				add_queue_entry(list, &count, report->relay, stats);
 		}
 	}
 	return count;

@@ -110,7 +110,7 @@ static json_t *run_policy(struct agent *agent, const struct call *call)
 	bool has_pin = pin_parse(text_bytes(call->arguments[0]), pin);
 	const char *sender = call->arguments[1] != NULL ? call->arguments[1] : "";
 	enum outbound_verdict verdict =
-	        core_outbound_check(agent->core, agent_now(), has_pin ? pin : NULL, sender);
+	        core_outbound_check(agent->core, call->now, has_pin ? pin : NULL, sender);
 
 	return success(json_pack("{s:s}", "verdict", verdict_names[verdict]));
 }

@@ -25,18 +25,6 @@ static const char *const route_state_names[ROUTE_STATES] = {
         [ROUTE_DELETED] = "deleted",
 };
 
-static const char *const accept_status_names[ACCEPT_STATUSES] = {
-        [ACCEPT_OK] = "accepted",
-        [ACCEPT_MX_UNKNOWN] = "mx_unknown",
-        [ACCEPT_MX_ELSEWHERE] = "mx_elsewhere",
-        [ACCEPT_MX_OTHER_MEMBER] = "mx_other_member",
-        [ACCEPT_LOCAL_DOMAIN] = "local_domain",
-        [ACCEPT_OVER_QUOTA] = "over_quota",
-        [ACCEPT_NO_HOME] = "no_home",
-        [ACCEPT_ON_HOLD] = "on_hold",
-        [ACCEPT_TOO_MANY_DOMAINS] = "too_many_domains",
-};
-
 /* Fields */
 
 /* Sets a field, taking the reference to `value`. Jansson returns NULL only when it is out of memory. */
@@ -264,7 +252,7 @@ static json_t *own_domain_object(
 
 	set_text(object, "domain", check->domain);
 	set(object, "diagnosis", finding_object(core, node, &check->diagnosis));
-	for (enum stage stage = STAGE_MTA; stage < STAGES; stage++)
+	for (enum stage stage = STAGE_MTA; stage < STAGE_NONE; stage++)
 		append(stages,
 		        json_pack("{s:s, s:b}", "stage", stage_name(stage), "ok", check->stage_ok[stage]));
 	set(object, "stages", stages);
@@ -279,10 +267,10 @@ json_t *json_config_error(const struct paths *paths, const struct config_error *
 	set_text(object, "code", config_error_name(error->code));
 	set_text(object, "directory", paths->etc);
 	set_text(object, "file", config_file_names[error->file]);
-	json_object_set_new(object, "line", json_integer(error->line));
+	set_integer(object, "line", error->line);
 	set_text(object, "subject", error->subject);
 	set_text(object, "other", error->other);
-	json_object_set_new(object, "detail", json_integer(error->detail));
+	set_integer(object, "detail", error->detail);
 	return object;
 }
 
@@ -356,7 +344,7 @@ static json_t *claims_of(const struct core *core, const char *domain)
 
 		set(object, "member", key_reference(core, claims[i].member));
 		set_text(object, "status",
-		        claims[i].is_served ? accept_status_names[claims[i].status] : "not_served");
+		        claims[i].is_served ? accept_status_name(claims[i].status) : "not_served");
 		set_optional_text(object, "local_domain", claims[i].local_domain);
 		append(list, object);
 	}

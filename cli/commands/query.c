@@ -137,8 +137,10 @@ static FILE *read_delivery_counts(const struct cli *cli)
 		dup2(saved_stdout, STDOUT_FILENO);
 		close(saved_stdout);
 	}
-	rewind(counts);
-	return counts;
+	if (fseek(counts, 0, SEEK_SET) == 0)
+		return counts;
+	fclose(counts);
+	return NULL;
 }
 
 /* Credits `messages` to the sender at `address`. It trusts the `friends` file, since a card can name any. */

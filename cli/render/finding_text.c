@@ -11,8 +11,9 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
-/* The details of relay_not_connected (proto/peer/disconnect.h). Others are shown as their codes. */
+/* The details of findings. Rare ones are shown as their codes. */
 static const struct code_text details[] = {
+        /* Of relay_not_connected */
         {"", N_("meshd is still trying")},
         {"closed", N_("the other side closed it")},
         {"connection-refused", N_("connection refused")},
@@ -21,6 +22,13 @@ static const struct code_text details[] = {
         {"silent", N_("it stopped answering")},
         {"wrong-key", N_("another key answers at its address")},
         {"denied-by-peer", N_("it has denied you")},
+
+        /* Of relay_not_accepting */
+        {"mx_unknown", N_("it has not looked up your MX yet")},
+        {"mx_elsewhere", N_("at its last lookup your MX didn't name you")},
+        {"mx_other_member", N_("at its last lookup your MX named another member")},
+        {"on_hold", N_("mail for the previous owner of the domain is still on hold")},
+        {"too_many_domains", N_("you have too many domains there")},
         {NULL, NULL},
 };
 

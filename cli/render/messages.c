@@ -252,8 +252,7 @@ static const struct message_template templates[] = {
         {
                 .code = "relay_not_accepting",
                 .headline = N_("{member} DOESN'T ACCEPT MAIL FOR {domain} YET"),
-                .text = N_("{member} looks up your MX every two minutes. Until then it defers your mail, and "
-                           "senders try again."),
+                .text = N_("{member} reports that it defers your mail: {detail}. Senders try again."),
                 .remedy = N_("meshctl check\nIf it stays so, {ask}meshctl why {domain}"),
         },
         {
@@ -343,6 +342,17 @@ static const struct message_template templates[] = {
                 .code = "draining",
                 .text = N_("This relay is draining: it accepts no new mail for friends."),
                 .remedy = N_("meshctl drain off    if it is to accept mail again"),
+        },
+        {
+                .code = "mta_driver_failed",
+                .text = N_("meshd can't read the settings of your mail server. It goes on with what it read "
+                           "before. meshctl log shows the error."),
+        },
+        {
+                .code = "queue_listing_failed",
+                .text = N_("meshd can't list the mail queue. So it can't enforce queue quotas, or tell "
+                           "friends what is queued for them."),
+                .quote = N_("The error was:"),
         },
         {
                 .code = "maps_write_failed",

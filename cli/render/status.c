@@ -17,8 +17,8 @@ enum {
 	STAGE_COLUMN = 10, /* where the text begins after "  1 done  " */
 };
 
-/* Returns the headline as a new JSON string. */
-static json_t *headline_new(const json_t *view)
+/* Returns the headline for a state that is no problem, or NULL. An unknown state counts as a problem. */
+static const char *calm_headline(const json_t *view)
 {
 	static const struct {
 		const char *state, *headline;
@@ -28,21 +28,28 @@ static json_t *headline_new(const json_t *view)
 	        {"publishing", N_("YOU PUBLISH THE ZONE")},
 	        {"unconfigured", N_("NOT SET UP YET")},
 	};
-	const json_t *cause = field_object(view, "cause");
 
-	if (cause != NULL) {
-		struct finding_text text = finding_text_new(view, cause);
-		json_t *headline = json_string(text.headline);
-
-		finding_text_free(&text);
-		return headline;
-	}
 	for (size_t i = 0; i < ARRAY_COUNT(headlines); i++) {
 		if (strcmp(headlines[i].state, field_text(view, "state")) == 0)
-			return json_string(_(headlines[i].headline));
+			return _(headlines[i].headline);
 	}
-	/* Also for a state that we do not understand: that is never green. */
-	return json_string(_("THIS SERVER NEEDS YOU"));
+	return NULL;
+}
+
+/* Returns the headline as a new JSON string. */
+static json_t *headline_new(const json_t *view)
+{
+	const json_t *cause = field_object(view, "cause");
+	const char *calm = calm_headline(view);
+	struct finding_text text;
+	json_t *headline;
+
+	if (cause == NULL)
+		return json_string(calm != NULL ? calm : _("THIS SERVER NEEDS YOU"));
+	text = finding_text_new(view, cause);
+	headline = json_string(text.headline);
+	finding_text_free(&text);
+	return headline;
 }
 
 /* Prints the headline at the left and the server's name at the right, at least two blanks apart. */
@@ -189,7 +196,7 @@ void render_status(FILE *out, const json_t *view)
 	print_services(out, view);
 	for (size_t i = 0; i < json_array_size(warnings); i++)
 		finding_print(out, view, json_array_get(warnings, i), 0, 2);
-	if (json_array_size(warnings) == 0 && field_object(view, "cause") == NULL)
+	if (json_array_size(warnings) == 0 && calm_headline(view) != NULL)
 		print_remedy(out, 0, _("nothing"));
 }
 

@@ -61,6 +61,8 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_RELAY_MTA_DOWN] = {"relay_mta_down", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_OBSERVE_MODE] = {"observe_mode", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_DRAINING] = {"draining", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_MTA_DRIVER_FAILED] = {"mta_driver_failed", STAGE_NONE, SEVERITY_INFO},
+        [FINDING_QUEUE_LISTING_FAILED] = {"queue_listing_failed", STAGE_NONE, SEVERITY_INFO},
         [FINDING_MAPS_WRITE_FAILED] = {"maps_write_failed", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_ZONE_UPDATE_FAILED] = {"zone_update_failed", STAGE_NONE, SEVERITY_INFO},
         [FINDING_PUBLIC_ADDRESS_CHANGED] = {"public_address_changed", STAGE_NONE, SEVERITY_ACTION},
@@ -109,7 +111,7 @@ const char *stage_name(enum stage stage)
 	        [STAGE_HOME] = "home",
 	};
 
-	INVARIANT(stage < STAGES);
+	INVARIANT(stage < STAGE_NONE);
 	return names[stage];
 }
 

@@ -26,9 +26,9 @@ enum stage {
 	STAGE_MX,           /* the domain's MX names us */
 	STAGE_REACHABILITY, /* senders reach a relay, and it accepts the domain */
 	STAGE_HOME,         /* the relays reach the local MTA */
-	STAGES,
-	STAGE_NONE = STAGES /* of a warning */
+	STAGE_NONE,         /* of a warning */
 };
+enum { STAGES = STAGE_NONE };
 
 enum severity {
 	SEVERITY_INFO,   /* has no remedy: the operator can only wait */
@@ -81,7 +81,7 @@ enum finding_code {
 	FINDING_PROBE_PENDING,
 	FINDING_RELAY_UNREACHABLE,   /* member, reason */
 	FINDING_RELAY_WRONG_HOST,    /* member; reason is the greeting's host name */
-	FINDING_RELAY_NOT_ACCEPTING, /* member */
+	FINDING_RELAY_NOT_ACCEPTING, /* member; detail is its accept status */
 	FINDING_QUOTA_USED_UP,       /* member, count */
 
 	/* Diagnoses of STAGE_HOME */
@@ -99,6 +99,8 @@ enum finding_code {
 	FINDING_RELAY_MTA_DOWN, /* reason */
 	FINDING_OBSERVE_MODE,
 	FINDING_DRAINING,
+	FINDING_MTA_DRIVER_FAILED,      /* what we know of the MTA may be out of date */
+	FINDING_QUEUE_LISTING_FAILED,   /* reason */
 	FINDING_MAPS_WRITE_FAILED,      /* reason */
 	FINDING_ZONE_UPDATE_FAILED,     /* reason */
 	FINDING_PUBLIC_ADDRESS_CHANGED, /* address is the new one */
@@ -161,7 +163,7 @@ struct finding {
 /* Returns the properties of a code below FINDING_CODES. Static storage. */
 const struct finding_type *finding_type(enum finding_code code);
 
-/* Returns the stable name of a stage below STAGES, such as "mx". Static storage. */
+/* Returns the stable name of a stage other than STAGE_NONE, such as "mx". Static storage. */
 const char *stage_name(enum stage stage);
 
 /* Returns a finding with `code`, about `member` (a key, or NULL), with a copy of `reason` (or NULL). */

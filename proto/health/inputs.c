@@ -42,34 +42,22 @@ bool health_is_heard(
 	return peers_up(inputs->peers, member->key) != NULL;
 }
 
-enum accept_status health_accept_status(
-        const struct health_inputs *inputs, const struct member *relay, const char *domain)
+const struct relay_report *health_report_of(const struct health_inputs *inputs, const struct member *relay)
 {
-	return relay_status_accepts(inputs->relay_status, relay->key, domain);
-}
-
-bool health_reported_queue(const struct health_inputs *inputs, const struct member *relay, unsigned index,
-        struct queue_stats *out)
-{
+	static const struct relay_report empty;
 	const struct relay_report *report = relay_status_get(inputs->relay_status, relay->key);
 
-	for (unsigned i = 0; report != NULL && i < report->queued_count; i++) {
-		if (report->queued[i].count == 0 || index-- > 0)
-			continue;
-		*out = report->queued[i];
-		return true;
-	}
-	return false;
+	return report != NULL ? report : &empty;
 }
 
 uint64_t health_reported_count(
         const struct health_inputs *inputs, const struct member *relay, const char *domain)
 {
-	struct queue_stats stats;
+	const struct relay_report *report = health_report_of(inputs, relay);
 
-	for (unsigned i = 0; health_reported_queue(inputs, relay, i, &stats); i++) {
-		if (strcmp(stats.domain, domain) == 0)
-			return stats.count;
+	for (unsigned i = 0; i < report->queued_count; i++) {
+		if (strcmp(report->queued[i].domain, domain) == 0)
+			return report->queued[i].count;
 	}
 	return 0;
 }
@@ -78,22 +66,15 @@ bool health_reports_no_delivery(const struct context *ctx, const struct health_i
         const struct member *relay, char reason[REASON_SIZE])
 {
 	const struct member *self = inputs->members->self;
-	const struct relay_report *report = relay_status_get(inputs->relay_status, relay->key);
+	const struct relay_report *report = health_report_of(inputs, relay);
 
 	if (relay == self || !member_serves(relay, self) || !health_is_heard(ctx, inputs, relay) ||
 	        !sorted_set_contains(relay->beacon.unreachable, KEY16_SIZE, self->key, KEY16_SIZE))
 		return false;
 	reason[0] = '\0';
-	for (unsigned i = 0; reason[0] == '\0' && report != NULL && i < report->queued_count; i++)
+	for (unsigned i = 0; reason[0] == '\0' && i < report->queued_count; i++)
 		memcpy(reason, report->queued[i].reason, REASON_SIZE);
 	return true;
-}
-
-bool health_reports_open_relay(const struct health_inputs *inputs, const struct member *member)
-{
-	const struct relay_report *report = relay_status_get(inputs->relay_status, member->key);
-
-	return member_is_friend(member) && report != NULL && report->open_relay_expires_ms != 0;
 }
 
 struct mx_record health_mx_record(const struct mx_status *status)

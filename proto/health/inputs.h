@@ -54,13 +54,8 @@ unsigned health_connected_count(const struct health_inputs *inputs);
 bool health_is_heard(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *member);
 
-/* Returns what `relay` reports for our `domain`; ACCEPT_OK if it reports nothing. */
-enum accept_status health_accept_status(
-        const struct health_inputs *inputs, const struct member *relay, const char *domain);
-
-/* Stores entry `index` of the queue that `relay` reports for our domains. Returns false past the end. */
-bool health_reported_queue(const struct health_inputs *inputs, const struct member *relay, unsigned index,
-        struct queue_stats *out);
+/* Returns what `relay` currently reports to us; an empty report if nothing. Never NULL. */
+const struct relay_report *health_report_of(const struct health_inputs *inputs, const struct member *relay);
 
 /* Returns how many messages for our `domain` are queued at `relay`, by its report. */
 uint64_t health_reported_count(
@@ -72,9 +67,6 @@ uint64_t health_reported_count(
  */
 bool health_reports_no_delivery(const struct context *ctx, const struct health_inputs *inputs,
         const struct member *relay, char reason[REASON_SIZE]);
-
-/* Tests whether `member` is a friend who reports that our MTA is an open relay (SPEC 11.4). */
-bool health_reports_open_relay(const struct health_inputs *inputs, const struct member *member);
 
 /* Returns the MX record that decides who owns a domain. The host is "" if `status` is NULL or has none. */
 struct mx_record health_mx_record(const struct mx_status *status);

@@ -115,7 +115,8 @@ static struct finding diagnose_relays(const struct path *path)
 			return plain(FINDING_NONE);
 		if (peers_up(inputs->peers, relay->key) == NULL)
 			disconnected = relay;
-		else if (health_accept_status(inputs, relay, path->domain) == ACCEPT_LOCAL_DOMAIN)
+		else if (relay_status_accepts(inputs->relay_status, relay->key, path->domain) ==
+		         ACCEPT_LOCAL_DOMAIN)
 			has_domain_itself = relay;
 		else
 			awaits_answer = true;
@@ -266,10 +267,11 @@ static struct finding diagnose_one_relay(const struct path *path, const struct m
 {
 	const struct health_inputs *inputs = path->inputs;
 	const struct probe_result *probe = reachability_get(inputs->reachability, relay, FAMILY_IPV4);
-	enum accept_status status = health_accept_status(inputs, relay, path->domain);
+	enum accept_status status = relay_status_accepts(inputs->relay_status, relay->key, path->domain);
 	struct finding finding;
 
-	if (!relay_is_reachable(inputs->reachability, path->ctx, inputs->members, inputs->delegation, relay, FAMILY_IPV4)) {
+	if (!relay_is_reachable(inputs->reachability, path->ctx, inputs->members, inputs->delegation, relay,
+	            FAMILY_IPV4)) {
 		if (probe->probed_ms == 0)
 			return plain(FINDING_PROBE_PENDING);
 		if (probe->wrong_host_ms != 0)
@@ -278,10 +280,13 @@ static struct finding diagnose_one_relay(const struct path *path, const struct m
 	}
 	if (status == ACCEPT_OK)
 		return plain(FINDING_NONE);
-	if (status != ACCEPT_OVER_QUOTA)
-		return finding_make(FINDING_RELAY_NOT_ACCEPTING, relay->key, NULL);
-	finding = finding_make(FINDING_QUOTA_USED_UP, relay->key, NULL);
-	finding.count = health_reported_count(inputs, relay, path->domain);
+	if (status == ACCEPT_OVER_QUOTA) {
+		finding = finding_make(FINDING_QUOTA_USED_UP, relay->key, NULL);
+		finding.count = health_reported_count(inputs, relay, path->domain);
+	} else {
+		finding = finding_make(FINDING_RELAY_NOT_ACCEPTING, relay->key, NULL);
+		finding.detail = accept_status_name(status);
+	}
 	return finding;
 }
 
@@ -343,7 +348,7 @@ static struct finding diagnose(const struct path *path, bool stage_ok[STAGES])
 	};
 	struct finding first = plain(FINDING_NONE);
 
-	for (enum stage stage = STAGE_MTA; stage < STAGES; stage++) {
+	for (enum stage stage = STAGE_MTA; stage < STAGE_NONE; stage++) {
 		struct finding finding = stages[stage](path);
 
 		stage_ok[stage] = finding.code == FINDING_NONE;

@@ -142,6 +142,10 @@ static void check_daemon(struct survey *survey)
 		add_plain(survey, FINDING_OBSERVE_MODE);
 	if (survey->settings->relay && survey->settings->drain)
 		add_plain(survey, FINDING_DRAINING);
+	if (inputs->mta->is_known && inputs->mta->has_driver_failed)
+		add_plain(survey, FINDING_MTA_DRIVER_FAILED);
+	if (inputs->queue->is_failing)
+		add(survey, FINDING_QUEUE_LISTING_FAILED, NULL, inputs->queue->reason);
 	if (inputs->route_maps->is_failing)
 		add(survey, FINDING_MAPS_WRITE_FAILED, NULL, inputs->route_maps->reason);
 	if (inputs->zone->reason[0] != '\0')
@@ -168,8 +172,8 @@ static void check_public_address(struct survey *survey)
 {
 	const struct health_inputs *inputs = survey->inputs;
 	int64_t offered_ms = inputs->announce->offers_ms;
-	bool is_reachable = relay_is_reachable(
-	        inputs->reachability, survey->ctx, inputs->members, inputs->delegation, inputs->members->self, FAMILY_IPV4);
+	bool is_reachable = relay_is_reachable(inputs->reachability, survey->ctx, inputs->members,
+	        inputs->delegation, inputs->members->self, FAMILY_IPV4);
 	bool expects_probe = offered_ms != 0 && inputs->mta->is_up && !survey->settings->drain;
 
 	/* A relay that is reached at its configured address may send from another one. */
@@ -300,7 +304,7 @@ static void check_friends(struct survey *survey)
 
 		if (friend == NULL)
 			continue;
-		if (health_reports_open_relay(survey->inputs, friend))
+		if (health_report_of(survey->inputs, friend)->open_relay_expires_ms != 0)
 			add(survey, FINDING_OPEN_RELAY_REPORTED, friend->key, NULL);
 		if (has_left(survey, friend))
 			add(survey, FINDING_FRIEND_LEFT, friend->key, NULL);
@@ -328,20 +332,21 @@ static int64_t arriving_since_ms(const struct path_checks *checks)
 /* Warns of the first domain whose messages our MTA refuses, or that `relay` holds. */
 static void check_reported_queue(struct survey *survey, const struct member *relay)
 {
-	struct queue_stats stats;
+	const struct relay_report *report = health_report_of(survey->inputs, relay);
 
-	for (unsigned i = 0; health_reported_queue(survey->inputs, relay, i, &stats); i++) {
+	for (unsigned i = 0; i < report->queued_count; i++) {
+		const struct queue_stats *stats = &report->queued[i];
 		struct finding *finding;
 
-		if (!settings_claims(survey->settings, stats.domain))
+		if (stats->count == 0 || !settings_claims(survey->settings, stats->domain))
 			continue;
-		if (stats.deferral == DEFERRAL_HELD)
+		if (stats->deferral == DEFERRAL_HELD)
 			finding = add(survey, FINDING_MESSAGES_ON_HOLD, relay->key, NULL);
-		else if (stats.deferral == DEFERRAL_REPLY)
-			finding = add(survey, FINDING_MESSAGES_REFUSED, relay->key, stats.reason);
+		else if (stats->deferral == DEFERRAL_REPLY)
+			finding = add(survey, FINDING_MESSAGES_REFUSED, relay->key, stats->reason);
 		else
 			continue;
-		finding_set_name(finding->domain, stats.domain);
+		finding_set_name(finding->domain, stats->domain);
 		return;
 	}
 }
@@ -353,7 +358,8 @@ static void check_own_quota(struct survey *survey, const struct member *relay)
 		const struct path_check *check = &survey->checks->list[i];
 		struct finding *finding;
 
-		if (health_accept_status(survey->inputs, relay, check->domain) != ACCEPT_OVER_QUOTA)
+		if (relay_status_accepts(survey->inputs->relay_status, relay->key, check->domain) !=
+		        ACCEPT_OVER_QUOTA)
 			continue;
 		if (check->diagnosis.code == FINDING_QUOTA_USED_UP &&
 		        memcmp(check->diagnosis.member, relay->key, KEY_SIZE) == 0)
@@ -419,43 +425,36 @@ static void check_homes(struct survey *survey)
 	}
 }
 
-/* Returns the warning with this code about `member`, or NULL. */
-static struct finding *find_added(const struct survey *survey, enum finding_code code, const uint8_t *member)
+static void check_quotas(struct survey *survey)
 {
-	for (unsigned i = 0; i < survey->count; i++) {
-		if (survey->list[i].code == code && memcmp(survey->list[i].member, member, KEY_SIZE) == 0)
-			return &survey->list[i];
-	}
-	return NULL;
-}
+	const struct routes *routes = survey->inputs->routes;
 
-static void check_route(struct survey *survey, const struct route *route)
-{
-	const struct queue_stats *queued = queue_monitor_get(survey->inputs->queue, route->domain);
-	struct finding *finding;
+	for (unsigned i = 0; i < routes->owner_count; i++) {
+		const struct route_owner *owner = &routes->owners[i];
 
-	if (queued == NULL)
-		return;
-	if (route->state == ROUTE_OVER_QUOTA) {
-		/* The quota is for all domains of a friend together. */
-		finding = find_added(survey, FINDING_FRIEND_QUOTA_USED_UP, route->member);
-		if (finding == NULL)
-			finding = add(survey, FINDING_FRIEND_QUOTA_USED_UP, route->member, NULL);
-		finding->count += queued->count;
-	} else if (settings_denied(survey->settings, route->member) != NULL) {
-		finding = add(survey, FINDING_DENIED_MAIL_ON_HOLD, route->member, NULL);
-		finding_set_name(finding->domain, route->domain);
-		finding->count = queued->count;
+		if (owner->is_over_quota && settings_friend(survey->settings, owner->member) != NULL)
+			add(survey, FINDING_FRIEND_QUOTA_USED_UP, owner->member, NULL)->count =
+			        owner->queued_messages;
 	}
 }
 
-static void check_routes(struct survey *survey)
+static void check_denied_mail(struct survey *survey)
 {
 	const struct routes *routes = survey->inputs->routes;
 
 	for (unsigned i = 0; i < routes->count; i++) {
-		if (routes->list[i].state == ROUTE_OVER_QUOTA || routes->list[i].state == ROUTE_ON_HOLD)
-			check_route(survey, &routes->list[i]);
+		const struct route *route = &routes->list[i];
+		const struct queue_stats *queued;
+		struct finding *finding;
+
+		if (route->state != ROUTE_ON_HOLD || settings_denied(survey->settings, route->member) == NULL)
+			continue;
+		queued = queue_monitor_get(survey->inputs->queue, route->domain);
+		if (queued == NULL)
+			continue;
+		finding = add(survey, FINDING_DENIED_MAIL_ON_HOLD, route->member, NULL);
+		finding_set_name(finding->domain, route->domain);
+		finding->count = queued->count;
 	}
 }
 
@@ -544,7 +543,8 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_friends(&survey);
 	check_own_mail(&survey);
 	check_homes(&survey);
-	check_routes(&survey);
+	check_quotas(&survey);
+	check_denied_mail(&survey);
 	check_friend_requests(&survey);
 	check_unknown_peers(&survey);
 	replace(warnings, ctx, &survey);

@@ -197,3 +197,20 @@ void relay_status_run(struct relay_status *status, const struct context *ctx, co
 	}
 	status->report_count = count;
 }
+
+const char *accept_status_name(enum accept_status status)
+{
+	static const char *const names[ACCEPT_STATUSES] = {
+	        [ACCEPT_OK] = "accepted",
+	        [ACCEPT_MX_UNKNOWN] = "mx_unknown",
+	        [ACCEPT_MX_ELSEWHERE] = "mx_elsewhere",
+	        [ACCEPT_MX_OTHER_MEMBER] = "mx_other_member",
+	        [ACCEPT_LOCAL_DOMAIN] = "local_domain",
+	        [ACCEPT_OVER_QUOTA] = "over_quota",
+	        [ACCEPT_NO_HOME] = "no_home",
+	        [ACCEPT_ON_HOLD] = "on_hold",
+	        [ACCEPT_TOO_MANY_DOMAINS] = "too_many_domains",
+	};
+
+	return status < ACCEPT_STATUSES && names[status] != NULL ? names[status] : "unknown";
+}

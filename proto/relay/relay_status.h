@@ -68,3 +68,6 @@ int64_t relay_status_deadline(const struct relay_status *status);
 
 /* Drops the reports that have expired, or whose senders are no longer entitled to them. */
 void relay_status_run(struct relay_status *status, const struct context *ctx, const struct members *members);
+
+/* Returns the name of `status` in JSON, such as "over_quota". Static storage. */
+const char *accept_status_name(enum accept_status status);
