@@ -48,9 +48,9 @@ static void on_zone_published(void *context, uint64_t id)
 	core_zone_done(agent->core, agent_now(), id, true, bytes_of(NULL, 0));
 }
 
-static void on_bad_record(void *context, const char *zone, const char *record)
+static void on_bad_record(void *context, const char *zone, const char *owner)
 {
-	agent_log(context, &(struct event){.code = EVENT_RECORD_SKIPPED, .domain = zone, .reason = record});
+	agent_log(context, &(struct event){.code = EVENT_RECORD_SKIPPED, .domain = zone, .reason = owner});
 }
 
 /* The XFR server starts with the first zone, so that only a publisher needs its port. */

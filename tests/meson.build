@@ -1,9 +1,7 @@
 subdir('mta')
 subdir('unit')
 subdir('dns')
-if get_option('fuzz')
-  subdir('fuzz')
-endif
+subdir('fuzz')
 subdir('adversarial')
 subdir('bench')
 subdir('simulation')

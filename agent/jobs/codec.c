@@ -575,10 +575,13 @@ static void encode_delegation_result(struct writer *w, const struct job_result *
 	for (unsigned i = 0; i < result->delegation.count; i++) {
 		const struct pool_answer *pool = &result->delegation.pools[i];
 
-		if (pool->status != POOL_DELEGATED) {
+		if (pool->status == POOL_NOT_DELEGATED) {
+			writer_format(w, "%s not-delegated\n", pool->pool);
+			continue;
+		}
+		if (pool->status == POOL_LOOKUP_FAILED) {
 			writer_texts(w, pool->pool, " ");
-			put_status(w, pool->status == POOL_NOT_DELEGATED ? "not-delegated" : "failed",
-			        pool->reason);
+			put_status(w, "failed", pool->reason);
 			continue;
 		}
 		if (pool->shared_parent.length > 0)
@@ -635,7 +638,7 @@ static void take_pool_line(struct fields *fields, struct pool_answer *pool)
 		take_name_server(fields, false, pool);
 	else if (fields_accept(fields, "shared-parent"))
 		fields_address(fields, &pool->shared_parent);
-	else if (pool->server_count == 0 && fields_accept(fields, "failed"))
+	else if (pool->status == POOL_LOOKUP_FAILED && fields_accept(fields, "failed"))
 		fields_reason(fields, pool->reason);
 	else if (pool->server_count == 0 && fields_accept(fields, "not-delegated") && fields_end(fields))
 		pool->status = POOL_NOT_DELEGATED;

@@ -35,12 +35,13 @@ static struct bytes split(struct bytes *text, char separator)
 bool fields_next_line(struct bytes *text, struct fields *fields)
 {
 	while (text->length > 0) {
-		struct bytes line = split(text, '\n');
+		struct bytes line = split(text, '\n'), rest = line;
 
-		*fields = (struct fields){.line = line, .rest = line};
-		skip_blanks(&fields->rest);
-		if (fields_remain(fields))
+		skip_blanks(&rest);
+		if (rest.length > 0) {
+			*fields = (struct fields){.line = line, .rest = rest};
 			return true;
+		}
 	}
 	return false;
 }

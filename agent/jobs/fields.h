@@ -18,7 +18,8 @@ struct fields {
 	bool failed;
 };
 
-/* Removes the next line that is not blank from `text`, and opens it. Returns false at the end. */
+/* Removes the next line that is not blank from `text`, and opens it. At the end returns false, and
+ * leaves `fields` alone. */
 bool fields_next_line(struct bytes *text, struct fields *fields);
 
 /* Returns true if a field is left. */

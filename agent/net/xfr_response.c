@@ -5,6 +5,9 @@
 
 #include "proto/util/assert.h"
 
+/* A message of a transfer is closed at this size, well below the 64 KiB that TCP allows. */
+enum { TRANSFER_MESSAGE_BYTES = 16384 };
+
 static void add_copy(ldns_pkt *message, ldns_pkt_section section, const ldns_rr *record)
 {
 	MEMORY(ldns_pkt_push_rr(message, section, ldns_rr_clone(record)));
@@ -59,7 +62,7 @@ static void put_transfer(struct writer *out, const ldns_pkt *query, const struct
 	for (size_t i = 0; i < ldns_rr_list_rr_count(zone->records); i++) {
 		const ldns_rr *record = ldns_rr_list_rr(zone->records, i);
 
-		if (size >= XFR_RECORD_SIZE_MAX) { /* so a message has about 32 KiB at most */
+		if (size >= TRANSFER_MESSAGE_BYTES) {
 			put_message(out, message, true);
 			message = create_response(query, LDNS_RCODE_NOERROR);
 			size = 0;

@@ -11,12 +11,9 @@
 
 #include "proto/wire/writer.h"
 
-/* A record that is larger in wire format must be left out. Also the size at which a message is closed. */
-enum { XFR_RECORD_SIZE_MAX = 16384 };
-
 struct xfr_zone {
 	ldns_rr *soa;          /* NULL: there is no such zone yet */
-	ldns_rr_list *records; /* all others */
+	ldns_rr_list *records; /* all others; each of a few KiB at most */
 };
 
 /*

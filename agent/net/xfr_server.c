@@ -9,7 +9,6 @@
 #include "agent/net/xfr_response.h"
 #include "agent/net/zone_rr.h"
 #include "proto/util/alloc.h"
-#include "proto/util/assert.h"
 
 enum {
 	/* Any local user can connect. The bound keeps most of our 1024 descriptors for peers and jobs. */
@@ -391,38 +390,6 @@ static struct served_zone *get_zone(struct xfr_server *server, const char *pool)
 	return unused;
 }
 
-static bool fits_zone(const ldns_rr *record, const ldns_rdf *apex)
-{
-	const ldns_rdf *owner = ldns_rr_owner(record);
-
-	return ldns_rr_uncompressed_size(record) <= XFR_RECORD_SIZE_MAX &&
-	       (ldns_dname_compare(owner, apex) == 0 || ldns_dname_is_subdomain(owner, apex));
-}
-
-/* Parses one record a line. A bad one is reported and left out, so that it cannot stop the others. */
-static ldns_rr_list *convert_records(const struct served_zone *zone, const struct effect *effect)
-{
-	size_t count;
-	const struct zone_record *typed = zone_records_of(effect, &count);
-	const struct xfr_callbacks *callbacks = &zone->server->callbacks;
-	ldns_rdf *apex = ldns_dname_new_frm_str(zone->name);
-	ldns_rr_list *records = ldns_rr_list_new();
-
-	MEMORY(apex != NULL && records != NULL);
-	for (size_t i = 0; i < count; i++) {
-		ldns_rr *record = zone_rr_new(&typed[i]);
-
-		if (record != NULL && fits_zone(record, apex)) {
-			MEMORY(ldns_rr_list_push_rr(records, record));
-		} else {
-			ldns_rr_free(record);
-			callbacks->on_bad_record(callbacks->context, zone->name, typed[i].owner);
-		}
-	}
-	ldns_rdf_deep_free(apex);
-	return records;
-}
-
 void xfr_server_set_zone(struct xfr_server *server, const struct effect *effect)
 {
 	struct served_zone *zone = get_zone(server, effect->name);
@@ -430,7 +397,8 @@ void xfr_server_set_zone(struct xfr_server *server, const struct effect *effect)
 	if (zone == NULL)
 		return;
 	ldns_rr_list_deep_free(zone->next_records);
-	zone->next_records = convert_records(zone, effect);
+	zone->next_records =
+	        zone_rr_list_new(effect, server->callbacks.on_bad_record, server->callbacks.context);
 	zone->next_id = effect->id;
 	ask_secondary_serial(zone, effect->id, on_serial_for_next);
 }

@@ -105,3 +105,31 @@ ldns_rr *zone_rr_new(const struct zone_record *record)
 	ldns_rr_free(rr);
 	return NULL;
 }
+
+static bool is_in_zone(const ldns_rr *rr, const ldns_rdf *apex)
+{
+	return ldns_dname_compare(ldns_rr_owner(rr), apex) == 0 ||
+	       ldns_dname_is_subdomain(ldns_rr_owner(rr), apex);
+}
+
+ldns_rr_list *zone_rr_list_new(const struct effect *effect, zone_rr_skipped_fn *on_skipped, void *context)
+{
+	size_t count;
+	const struct zone_record *records = zone_records_of(effect, &count);
+	ldns_rdf *apex = ldns_dname_new_frm_str(effect->name);
+	ldns_rr_list *list = ldns_rr_list_new();
+
+	MEMORY(apex != NULL && list != NULL);
+	for (size_t i = 0; i < count; i++) {
+		ldns_rr *rr = zone_rr_new(&records[i]);
+
+		if (rr != NULL && is_in_zone(rr, apex)) {
+			MEMORY(ldns_rr_list_push_rr(list, rr));
+		} else {
+			ldns_rr_free(rr);
+			on_skipped(context, effect->name, records[i].owner);
+		}
+	}
+	ldns_rdf_deep_free(apex);
+	return list;
+}

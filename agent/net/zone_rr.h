@@ -12,3 +12,12 @@
 
 /* Returns `record` as a new RR, to be freed with ldns_rr_free(); NULL if DNS cannot express it. */
 ldns_rr *zone_rr_new(const struct zone_record *record);
+
+/* Is told of a record of `owner` that was left out of `zone`. */
+typedef void zone_rr_skipped_fn(void *context, const char *zone, const char *owner);
+
+/*
+ * Returns the records of an EFFECT_ZONE, to be freed with ldns_rr_list_deep_free(); never NULL. A record that
+ * DNS cannot express, or that is outside of the zone, is left out: a secondary would refuse the zone for it.
+ */
+ldns_rr_list *zone_rr_list_new(const struct effect *effect, zone_rr_skipped_fn *on_skipped, void *context);

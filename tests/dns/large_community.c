@@ -1,80 +1,91 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * crowd FILE: a large community, as a node remembers it that has known it before. FRIENDS relay, and each
- * serves OTHERS who have chosen it. FILE is what meshd keeps; the friends' lines for the operator's file are
- * printed.
+ * large-community FILE: writes the state DB of a member that has known a large community.
+ *
+ * It has RELAYS friends. Each of them serves MEMBERS_PER_RELAY friends of its own, who have selected it.
+ * Prints the lines for the member's `friends` file.
  */
+#include <err.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "proto/wire/card.h"
-#include "proto/wire/writer.h"
 #include "store/state_db.h"
 
-enum { FRIENDS = 50, OTHERS = 19, SEQ = 1000 };
+enum { RELAYS = 50, MEMBERS_PER_RELAY = 19, CARD_SEQ = 1000, MESHD_PORT = 10655, FIRST_PUBLIC_HOST = 100 };
 
-struct person {
-	uint8_t key[KEY_SIZE], secret[64];
+struct key_pair {
+	uint8_t key[KEY_SIZE], secret[crypto_sign_SECRETKEYBYTES];
 };
 
-static int compare(const void *a, const void *b)
+static int compare_keys(const void *a, const void *b)
 {
 	return memcmp(a, b, KEY_SIZE);
 }
 
-static void tell(struct state_db *keep, const struct person *person, struct card *card, unsigned number)
+/* Completes `card` with key, seq and a VPN address of its own, signs it, and saves it. */
+static void save_card(struct state_db *db, const struct key_pair *author, struct card *card)
 {
-	char name[KEY_TEXT_BYTES + 8];
+	static unsigned count;
+	char name[sizeof "card " + KEY_TEXT_LENGTH];
 	uint8_t *document;
 	size_t length;
 
-	card->key = person->key;
-	card->seq = SEQ;
-	card->vpn = (struct endpoint){
-	        {ADDRESS_V4_BYTES, {10, 67, (uint8_t)(number >> 8), (uint8_t)number}}, 10655};
-	snprintf(name, sizeof name, "card %s", key_text(person->key).text);
-	if (card_sign(card, person->secret, &document, &length) != RESULT_OK)
-		exit(1);
-	state_db_put(keep, name, bytes_of(document, length));
+	count++;
+	card->key = author->key;
+	card->seq = CARD_SEQ;
+	card->vpn.address =
+	        (struct address){ADDRESS_V4_BYTES, {10, 67, (uint8_t)(count >> 8), (uint8_t)count}};
+	card->vpn.port = MESHD_PORT;
+	if (card_sign(card, author->secret, &document, &length) != RESULT_OK)
+		errx(EXIT_FAILURE, "cannot sign a card");
+	snprintf(name, sizeof name, "card %s", key_text(author->key).text);
+	state_db_put(db, name, bytes_of(document, length));
 	free(document);
 }
 
-int main(int count, char **arguments)
+static void add_relay(struct state_db *db, unsigned number)
 {
-	struct state_db *keep = count == 2 && sodium_init() >= 0 ? state_db_create(arguments[1]) : NULL;
-	unsigned number = 0;
+	struct key_pair relay, members[MEMBERS_PER_RELAY];
+	uint8_t friends[MEMBERS_PER_RELAY][KEY_SIZE] = {{0}}, serves[MEMBERS_PER_RELAY][KEY16_SIZE] = {{0}};
+	struct card relay_card = {
+	        .public4 = {ADDRESS_V4_BYTES, {203, 0, 113, (uint8_t)(FIRST_PUBLIC_HOST + number)}},
+	        .relays = true,
+	        .friends = bytes_of(friends, sizeof friends),
+	        .serves = bytes_of(serves, sizeof serves),
+	};
 
-	if (keep == NULL)
-		return 1;
-	for (unsigned i = 0; i < FRIENDS; i++) {
-		static struct person people[OTHERS + 1];
-		uint8_t friends[OTHERS][KEY_SIZE], serves[OTHERS][KEY16_SIZE];
-		struct card friend = {
-		        .public4 = {ADDRESS_V4_BYTES, {203, 0, 113, (uint8_t)(100 + i)}}, .relays = true};
+	crypto_sign_keypair(relay.key, relay.secret);
+	for (unsigned i = 0; i < MEMBERS_PER_RELAY; i++)
+		crypto_sign_keypair(members[i].key, members[i].secret);
+	qsort(members, MEMBERS_PER_RELAY, sizeof *members, compare_keys); /* lists in cards are sorted */
+	for (unsigned i = 0; i < MEMBERS_PER_RELAY; i++) {
+		struct card card = {.friends = bytes_of(relay.key, KEY_SIZE),
+		        .selected = bytes_of(relay.key, KEY16_SIZE)};
 
-		for (unsigned k = 0; k <= OTHERS; k++)
-			crypto_sign_keypair(people[k].key, people[k].secret);
-		qsort(people + 1, OTHERS, sizeof *people, compare);
-		for (unsigned k = 0; k < OTHERS; k++) {
-			struct card other = {.friends = bytes_of(people[0].key, KEY_SIZE),
-			        .selected = bytes_of(people[0].key, KEY16_SIZE)};
-
-			memcpy(friends[k], people[k + 1].key, KEY_SIZE);
-			memcpy(serves[k], people[k + 1].key, KEY16_SIZE);
-			snprintf(other.name, sizeof other.name, "other%u", number);
-			tell(keep, &people[k + 1], &other, ++number);
-		}
-		friend.friends = bytes_of(friends, sizeof friends);
-		friend.serves = bytes_of(serves, sizeof serves);
-		snprintf(friend.name, sizeof friend.name, "friend%u", i);
-		tell(keep, &people[0], &friend, ++number);
-		printf("%s %s %s\n", friend.name, key_text(people[0].key).text,
-		        address_text(&friend.vpn.address).text);
+		memcpy(friends[i], members[i].key, KEY_SIZE);
+		memcpy(serves[i], members[i].key, KEY16_SIZE);
+		snprintf(card.name, sizeof card.name, "member%u_%u", number, i);
+		save_card(db, &members[i], &card);
 	}
-	if (!state_db_flush(keep))
-		return 1;
-	state_db_close(keep);
-	return 0;
+	snprintf(relay_card.name, sizeof relay_card.name, "relay%u", number);
+	save_card(db, &relay, &relay_card);
+	printf("%s %s %s\n", relay_card.name, key_text(relay.key).text,
+	        address_text(&relay_card.vpn.address).text);
+}
+
+int main(int argc, char **argv)
+{
+	struct state_db *db;
+
+	if (argc != 2 || sodium_init() < 0)
+		errx(EXIT_FAILURE, "usage: large-community FILE");
+	db = state_db_create(argv[1]);
+	for (unsigned i = 0; i < RELAYS; i++)
+		add_relay(db, i);
+	if (!state_db_flush(db))
+		errx(EXIT_FAILURE, "cannot write %s", argv[1]);
+	state_db_close(db);
+	return EXIT_SUCCESS;
 }

@@ -8,6 +8,7 @@ foreach name : [
   'announce',
   'assert',
   'card',
+  'codec',
   'config_error',
   'config_parse',
   'core_view',
@@ -22,6 +23,7 @@ foreach name : [
   'key',
   'path_check',
   'peers',
+  'process',
   'reachability',
   'relay_filter',
   'relay_selection',
@@ -40,7 +42,16 @@ foreach name : [
     dependencies: [store_dep, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
 endforeach
 executable('noise_main', 'noise_main.c', dependencies: proto_dep) # for test_noise.py
-foreach name : ['control', 'log', 'state_restore', 'zone_rr']
+foreach name : [
+  'accept_limit',
+  'alert_message',
+  'control',
+  'log',
+  'smtp_reply',
+  'state_restore',
+  'xfr_response',
+  'zone_rr',
+]
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: [people, agent_lib],
     dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
 endforeach
