@@ -36,6 +36,12 @@ def test_meshd_has_stopped(luz, operator):
     operator.repair("luz")
 
 
+@pytest.mark.remedy("relay_mta_down")
+def test_the_mta_of_a_relay_has_stopped(community, operator):
+    community["rosa"].sh("systemctl stop postfix")
+    operator.repair("rosa")
+
+
 @pytest.mark.remedy("maps_write_failed", "doctor:state_not_owned")
 def test_root_has_restored_the_lookup_tables(community, operator):
     community["ana"].sh(f"chown -R root /var/lib/meshd/{NET}/tables; systemctl restart meshd@{NET}")

@@ -3,11 +3,11 @@
 
 import pytest
 
-from tests.e2e.remedies.helpers import nsd_zone
-from tests.e2e.scenario import LUZ
+from tests.e2e.remedies.helpers import add_domain_to_mta, nsd_zone
+from tests.e2e.scenario import LUZ, SHOP
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
-from tests.support.world import NET, RESOLVER
+from tests.support.world import NET, REGISTRAR, RESOLVER
 
 pytestmark = pytest.mark.sandbox(seconds=200)
 
@@ -80,6 +80,28 @@ def test_one_of_two_name_servers_has_the_old_mx(community, operator):
     operator.by_hand("dns_no_quorum", transfer_zone)
     operator.repair("luz")
     community.set_zone(LUZ, original)
+
+
+@pytest.mark.remedy("relay_not_accepting")
+def test_the_relays_could_not_look_up_a_new_domain(community, operator):
+    relays = community["ana"], community["rosa"]
+
+    def end_outage(finding):
+        for relay in relays:
+            relay.sh("nft delete table ip outage")
+        community.type("luz", finding.remedy.splitlines()[0])
+
+    for relay in relays:
+        relay.run(
+            "nft", "add table ip outage; add chain ip outage out { type filter hook output priority 0; }"
+        )
+        relay.run("nft", f"add rule ip outage out ip daddr {REGISTRAR} th dport 53 reject")
+    community.set_zone(SHOP, f"@ MX 10 {community.mx('luz')}.")
+    add_domain_to_mta(community, SHOP)
+    community.type("luz", f"meshctl claim {SHOP}")
+    community.wait_for_finding("luz", "relay_not_accepting")
+    operator.by_hand("relay_not_accepting", end_outage)
+    operator.repair("luz")
 
 
 @pytest.mark.remedy("dns_self_hosted_only")

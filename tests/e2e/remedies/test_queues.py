@@ -114,6 +114,17 @@ def test_the_own_quota_is_used_up_at_all_relays(community, operator, default_quo
     operator.repair("luz")
 
 
+@pytest.mark.remedy("denied_mail_on_hold")
+def test_mail_is_queued_for_a_denied_member(community, operator):
+    community["luz"].sh("systemctl stop postfix")
+    queue_at(community, "ana")
+    community.type("ana", "meshctl deny luz")
+    community["luz"].sh("systemctl start postfix")
+    operator.repair("ana")
+    community.befriend("luz", "ana")
+    community.wait_for_relays("luz", ["ana", "rosa"])
+
+
 @pytest.mark.remedy("relay_rejects_mail", "doctor:setup_missing")
 def test_a_relay_has_lost_a_setting(community, operator):
     """This is reported after three minutes."""

@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Remedies for a secondary name server of the pool that no member runs."""
+
+import re
+
+import pytest
+
+from tests.e2e.remedies.helpers import delete_record, dump_pool, nsd_zone
+from tests.support.world import EXTERNAL, POOL, POOL_PARENT
+
+pytestmark = [pytest.mark.sandbox(seconds=350), pytest.mark.ordered]
+
+SECONDARY_CONF, SECONDARY_ZONE = "/etc/nsd/nsd.conf.d/pool.conf", "/var/lib/nsd/pool"
+
+
+@pytest.mark.remedy("ns_stale")
+def test_a_secondary_no_longer_transfers_the_zone(community, operator):
+    """It runs on the external sender's machine, behind ana's NSD. This is reported after three minutes."""
+    ana, secondary = community["ana"], community.external
+
+    def allow_transfers(_):
+        ana.sh(f"echo '\tprovide-xfr: {EXTERNAL} NOKEY' >>/etc/nsd/nsd.conf.d/meshd.conf")
+        ana.sh("systemctl restart nsd")
+        secondary.write(
+            SECONDARY_CONF, nsd_zone(POOL, SECONDARY_ZONE, f"request-xfr: AXFR {ana.public} NOKEY")
+        )
+        secondary.sh("systemctl restart nsd")
+
+    secondary.write(SECONDARY_ZONE, dump_pool(ana))
+    secondary.write(SECONDARY_CONF, nsd_zone(POOL, SECONDARY_ZONE))
+    secondary.sh("systemctl restart nsd")
+    community.add_records(POOL_PARENT, f"{POOL}. NS mail.outside.example.")
+    operator.by_hand("ns_stale", allow_transfers)
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("pool_foreign_address")
+def test_a_secondary_gives_a_foreign_address(community, operator):
+    secondary, mx = community.external, community.mx("luz")
+    zone = re.sub(rf"^({mx}\.\s.*\sA\s+).*", r"\g<1>203.0.113.66", dump_pool(community["ana"]), flags=re.M)
+    secondary.write("/etc/nsd/forged", zone)
+    secondary.write(SECONDARY_CONF, nsd_zone(POOL, "/etc/nsd/forged"))
+    secondary.sh("systemctl restart nsd")
+    operator.by_hand("pool_foreign_address", lambda finding: delete_record(community, finding))
+    operator.repair("luz")
