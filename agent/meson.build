@@ -3,8 +3,8 @@ ldns = dependency('ldns')
 openssl = [dependency('libssl'), dependency('libcrypto')]
 
 # The line formats of jobs need only the core, so tests link them without the rest.
-codec_lib = static_library('codec', 'jobs/codec.c', 'jobs/fields.c', dependencies: proto_dep)
-codec_dep = declare_dependency(link_with: codec_lib, dependencies: proto_dep)
+codec_lib = static_library('codec', 'jobs/codec.c', 'jobs/fields.c', dependencies: store_dep)
+codec_dep = declare_dependency(link_with: codec_lib, dependencies: store_dep)
 
 agent_deps = [store_dep, codec_dep, libuv, ldns, openssl, jansson]
 agent_lib = static_library('agent',

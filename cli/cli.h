@@ -14,24 +14,9 @@ struct cli {
 	struct paths paths;  /* of the selected net; for `init` without --net, paths.net is "" */
 	bool is_json;        /* --json */
 	const char *command; /* its name */
-	union {
-		unsigned argc; /* number of arguments after the command; within the bounds of its table entry
-		                */
-		unsigned count;
-	};
-	union {
-		char **argv; /* NULL-terminated; argv[-1] is the name of the command */
-		char **words;
-	};
+	unsigned argc;       /* number of arguments after the command; within the bounds of its table entry */
+	char **argv;         /* NULL-terminated; argv[-1] is the name of the command */
 };
-
-/* Former names, until their last users are converted. */
-#define GOOD EXIT_OK
-#define FAILED EXIT_FAILED
-#define USAGE EXIT_USAGE
-#define NO_MESHD EXIT_NO_DAEMON
-#define tell print
-#define put_text print_escaped
 
 /* Loads the configuration, or prints its error and returns false. Call config_fini() in either case. */
 bool load_config(const struct cli *cli, struct config *out);
@@ -43,28 +28,28 @@ bool load_public_key(const struct cli *cli, uint8_t key[KEY_SIZE]);
 bool read_domain(const char *typed, char out[DOMAIN_LENGTH_MAX + 1]);
 
 /* The commands, in commands/. meshctl(1) describes them. */
-enum status command_why(struct cli *cli);
-enum status command_check(struct cli *cli);
-enum status command_domains(struct cli *cli);
-enum status command_queue_list(struct cli *cli);
-enum status command_log(struct cli *cli);
-enum status command_metrics(struct cli *cli);
-enum status command_policy(struct cli *cli);
-enum status command_outbound_pins(struct cli *cli);
-enum status command_codes(struct cli *cli);
-enum status command_status(struct cli *cli);
-enum status command_members(struct cli *cli);
-enum status command_queue(struct cli *cli);
-enum status command_init(struct cli *cli);
-enum status command_key(struct cli *cli);
-enum status command_friend(struct cli *cli);
-enum status command_setup(struct cli *cli);
-enum status command_doctor(struct cli *cli);
-enum status command_copy(struct cli *cli);
-enum status command_undo(struct cli *cli);
-enum status command_claim(struct cli *cli);
-enum status command_release(struct cli *cli);
-enum status command_accept(struct cli *cli);
-enum status command_deny(struct cli *cli);
-enum status command_drain(struct cli *cli);
-enum status command_leave(struct cli *cli);
+enum exit_status command_why(struct cli *cli);
+enum exit_status command_check(struct cli *cli);
+enum exit_status command_domains(struct cli *cli);
+enum exit_status command_queue_list(struct cli *cli);
+enum exit_status command_log(struct cli *cli);
+enum exit_status command_metrics(struct cli *cli);
+enum exit_status command_policy(struct cli *cli);
+enum exit_status command_outbound_pins(struct cli *cli);
+enum exit_status command_codes(struct cli *cli);
+enum exit_status command_status(struct cli *cli);
+enum exit_status command_members(struct cli *cli);
+enum exit_status command_queue(struct cli *cli);
+enum exit_status command_init(struct cli *cli);
+enum exit_status command_key(struct cli *cli);
+enum exit_status command_friend(struct cli *cli);
+enum exit_status command_setup(struct cli *cli);
+enum exit_status command_doctor(struct cli *cli);
+enum exit_status command_copy(struct cli *cli);
+enum exit_status command_undo(struct cli *cli);
+enum exit_status command_claim(struct cli *cli);
+enum exit_status command_release(struct cli *cli);
+enum exit_status command_accept(struct cli *cli);
+enum exit_status command_deny(struct cli *cli);
+enum exit_status command_drain(struct cli *cli);
+enum exit_status command_leave(struct cli *cli);

@@ -11,8 +11,8 @@
 
 #include "cli/control_client.h"
 #include "proto/util/assert.h"
-#include "proto/util/lines.h"
 #include "store/file.h"
+#include "store/lines.h"
 
 static bool check_directory(int directory, const char *path)
 {
@@ -115,10 +115,10 @@ bool edit_line(
 }
 
 /* Without meshd this is no failure: it reads the files when it starts. */
-static enum status reload_daemon(const struct cli *cli)
+static enum exit_status reload_daemon(const struct cli *cli)
 {
 	json_t *answer;
-	enum status status = client_call(cli, "reload", 0, NULL, &answer);
+	enum exit_status status = client_call(cli, "reload", 0, NULL, &answer);
 
 	if (status == EXIT_FAILED)
 		client_fail_with(cli, answer);
@@ -137,7 +137,7 @@ static bool save_file(const struct edit *edit, enum config_file file)
 	return file_replace(edit->directory, name, edit->texts[file], access);
 }
 
-enum status edit_save(struct edit *edit)
+enum exit_status edit_save(struct edit *edit)
 {
 	const struct paths *paths = &edit->cli->paths;
 	struct config config;

@@ -34,7 +34,7 @@ bool edit_line(
         struct edit *edit, enum config_file file, unsigned field, const char *value, const char *replacement);
 
 /* Validates and writes the changes, then asks meshd to reload if it is running. */
-enum status edit_save(struct edit *edit);
+enum exit_status edit_save(struct edit *edit);
 
 /* Opens /etc/meshd/NET, checks its owner and mode, and locks it until it is closed. Returns -1 on failure. */
 int config_directory_open(const struct cli *cli);

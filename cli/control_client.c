@@ -101,11 +101,11 @@ static json_t *exchange(int fd, const char *line)
 	return response;
 }
 
-enum status client_call(
+enum exit_status client_call(
         const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **answer)
 {
 	int fd = connect_to_meshd(cli);
-	enum status status = EXIT_OK;
+	enum exit_status status = EXIT_OK;
 	json_t *response;
 	char *line;
 	int error;
@@ -127,7 +127,7 @@ enum status client_call(
 	return status;
 }
 
-enum status client_fail(const struct cli *cli)
+enum exit_status client_fail(const struct cli *cli)
 {
 	int error = errno;
 	char remedy[128];
@@ -144,7 +144,7 @@ enum status client_fail(const struct cli *cli)
 	return EXIT_NO_DAEMON;
 }
 
-enum status client_fail_with(const struct cli *cli, const json_t *error)
+enum exit_status client_fail_with(const struct cli *cli, const json_t *error)
 {
 	const json_t *config_error = field_object(error, "config_error");
 	struct rendered_config_error rendered;
@@ -156,10 +156,10 @@ enum status client_fail_with(const struct cli *cli, const json_t *error)
 	        rendered.message.text);
 }
 
-enum status client_find_member(const struct cli *cli, char *word, json_t **member)
+enum exit_status client_find_member(const struct cli *cli, char *word, json_t **member)
 {
 	json_t *matches;
-	enum status status = client_call(cli, "find", 1, &word, &matches);
+	enum exit_status status = client_call(cli, "find", 1, &word, &matches);
 
 	*member = NULL;
 	if (status == EXIT_NO_DAEMON)

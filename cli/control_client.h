@@ -16,14 +16,14 @@
  * EXIT_NO_DAEMON   `*answer` is NULL, and errno says why: meshd is not running, access is denied, it does
  *                  not answer in time, or the response is not understood.
  */
-enum status client_call(
+enum exit_status client_call(
         const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **answer);
 
 /* Reports EXIT_NO_DAEMON of client_call() to the operator, from errno. Returns EXIT_NO_DAEMON. */
-enum status client_fail(const struct cli *cli);
+enum exit_status client_fail(const struct cli *cli);
 
 /* Reports an error object of client_call() to the operator. Returns EXIT_FAILED. */
-enum status client_fail_with(const struct cli *cli, const json_t *error);
+enum exit_status client_fail_with(const struct cli *cli, const json_t *error);
 
 /*
  * Resolves `word`, a name or a prefix of a key, to one member. The operator's name for a friend wins over
@@ -32,4 +32,4 @@ enum status client_fail_with(const struct cli *cli, const json_t *error);
  * Returns EXIT_OK with the member's object in `*member`, which the caller json_decref()s; EXIT_FAILED if
  * there is no such member; or EXIT_NO_DAEMON. Prints nothing.
  */
-enum status client_find_member(const struct cli *cli, char *word, json_t **member);
+enum exit_status client_find_member(const struct cli *cli, char *word, json_t **member);

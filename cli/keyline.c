@@ -6,8 +6,8 @@
 
 #include "cli/i18n.h"
 #include "proto/util/assert.h"
-#include "proto/util/lines.h"
 #include "store/config_error.h"
+#include "store/lines.h"
 
 #define MAGIC_FAMILY "correomesh"
 #define MAGIC MAGIC_FAMILY "1"

@@ -26,7 +26,7 @@ enum { MANY = 60 }; /* as max_arguments */
 /* A new command is one entry here, one function in commands/, and a paragraph in meshctl(1). */
 static const struct command {
 	const char *name;
-	enum status (*run)(struct cli *cli);
+	enum exit_status (*run)(struct cli *cli);
 	unsigned min_arguments, max_arguments;
 	enum group group;
 	const char *synopsis; /* of the arguments; completion.bash offers its lower-case words */
@@ -81,7 +81,7 @@ struct options {
 	unsigned operand_count;
 };
 
-static enum status print_help(void)
+static enum exit_status print_help(void)
 {
 	print("%s", _("usage: meshctl [--net NET] [--json] COMMAND\n"));
 	for (enum group group = 0; group < GROUP_HIDDEN; group++) {
@@ -156,7 +156,7 @@ static bool parse_options(int argc, char **argv, struct options *options)
 }
 
 /* Selects the net of --net, or else the only one that is configured. Prints an error if it cannot. */
-static enum status select_net(struct cli *cli, const struct options *options, bool needs_net)
+static enum exit_status select_net(struct cli *cli, const struct options *options, bool needs_net)
 {
 	if (options->net != NULL && !net_name_is_valid(options->net)) {
 		fail("", _("\"%s\" is not a net name. Use a to z, 0 to 9, - and _"), options->net);
@@ -197,13 +197,13 @@ static void select_language(const struct cli *cli)
 	config_fini(&config);
 }
 
-static enum status fail_usage(const struct command *command)
+static enum exit_status fail_usage(const struct command *command)
 {
 	fail("", _("usage: meshctl %s %s"), command->name, translate(command->synopsis));
 	return EXIT_USAGE;
 }
 
-static enum status dispatch(const struct options *options)
+static enum exit_status dispatch(const struct options *options)
 {
 	if (options->wants_help)
 		return print_help();
@@ -225,7 +225,7 @@ static enum status dispatch(const struct options *options)
 
 	if (cli.argc < command->min_arguments || cli.argc > command->max_arguments)
 		return fail_usage(command);
-	enum status status = select_net(&cli, options, command_needs_net(command, &cli));
+	enum exit_status status = select_net(&cli, options, command_needs_net(command, &cli));
 
 	if (status != EXIT_OK)
 		return status;
@@ -241,7 +241,7 @@ int main(int argc, char **argv)
 	i18n_init(NULL);
 	if (sodium_init() < 0)
 		return EXIT_FAILED;
-	enum status status = parse_options(argc, argv, &options) ? dispatch(&options) : EXIT_USAGE;
+	enum exit_status status = parse_options(argc, argv, &options) ? dispatch(&options) : EXIT_USAGE;
 
 	free(options.operands);
 	return (int)status;

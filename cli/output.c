@@ -41,7 +41,7 @@ void print(const char *format, ...)
 	va_end(arguments);
 }
 
-enum status fail(const char *remedy, const char *format, ...)
+enum exit_status fail(const char *remedy, const char *format, ...)
 {
 	va_list arguments;
 
@@ -59,7 +59,7 @@ enum status fail(const char *remedy, const char *format, ...)
 	return EXIT_FAILED;
 }
 
-enum status fail_file(const char *path)
+enum exit_status fail_file(const char *path)
 {
 	int error = errno;
 	const char *remedy = "";

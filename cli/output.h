@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 /* The result of a command, which is also meshctl's exit status. */
-enum status {
+enum exit_status {
 	EXIT_OK,
 	EXIT_FAILED,    /* the error has been printed */
 	EXIT_USAGE,     /* main() prints the command's synopsis */
@@ -22,7 +22,7 @@ void print_escaped(FILE *out, const char *text);
 void print(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Prints "meshctl: MESSAGE" and, unless `remedy` is "", "To do: REMEDY" to stderr. Returns EXIT_FAILED. */
-enum status fail(const char *remedy, const char *format, ...) __attribute__((format(printf, 2, 3)));
+enum exit_status fail(const char *remedy, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Like fail(), for errno after an operation on `path`, with a remedy for the common errors. */
-enum status fail_file(const char *path);
+enum exit_status fail_file(const char *path);

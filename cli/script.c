@@ -111,7 +111,7 @@ static bool put_file(const char *file)
 	return text != NULL;
 }
 
-enum status script_setup(const struct cli *cli, const struct config *config, const char *part)
+enum exit_status script_setup(const struct cli *cli, const struct config *config, const char *part)
 {
 	const char *server = mta_names[config->mta];
 	char common[64], file[64], path[PATH_SIZE];
@@ -137,7 +137,7 @@ enum status script_setup(const struct cli *cli, const struct config *config, con
 	if (!good)
 		return fail_file(file);
 	puts("} </dev/null");
-	return GOOD;
+	return EXIT_OK;
 }
 
 int run(const char *const *arguments, const char *input)
@@ -154,7 +154,7 @@ int run(const char *const *arguments, const char *input)
 	return result.outcome == PROCESS_EXITED ? result.exit_status : -1;
 }
 
-enum status script_run(
+enum exit_status script_run(
         const struct cli *cli, const struct config *config, const char *file, const char *const *words)
 {
 	enum { WORDS_MAX = 8 };
@@ -166,14 +166,14 @@ enum status script_run(
 	for (unsigned i = 0; words[i] != NULL && i < WORDS_MAX; i++)
 		arguments[i + 2] = words[i];
 	put_values(cli, config, put_environment);
-	return run(arguments, NULL) == 0 ? GOOD : FAILED;
+	return run(arguments, NULL) == 0 ? EXIT_OK : EXIT_FAILED;
 }
 
-enum status script_mail(const struct cli *cli, const char *word, const char *input)
+enum exit_status script_mail(const struct cli *cli, const char *word, const char *input)
 {
 	char path[PATH_SIZE], ingress_port[16];
 	struct config config;
-	enum status status = FAILED;
+	enum exit_status status = EXIT_FAILED;
 
 	if (load_config(cli, &config)) {
 		struct address_text vpn = address_text(&config.settings.vpn.address);
@@ -185,7 +185,7 @@ enum status script_mail(const struct cli *cli, const char *word, const char *inp
 			status = fail_file(path);
 		else
 			status = run(arguments, input) == 0
-			                 ? GOOD
+			                 ? EXIT_OK
 			                 : fail(geteuid() != 0 ? _("type it as root") : "meshctl doctor",
 			                           "%s", _("the mail server didn't do it"));
 	}

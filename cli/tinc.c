@@ -38,7 +38,7 @@ bool vpn_is_unfinished(const struct paths *paths, const struct config *config)
 	return is_managed_address(&config->settings.vpn.address) && !tinc_config_exists(paths);
 }
 
-enum status vpn_create(const struct cli *cli, const struct config *config)
+enum exit_status vpn_create(const struct cli *cli, const struct config *config)
 {
 	return script_run(cli, config, "tinc.sh", (const char *const[]){"create", NULL});
 }
@@ -106,32 +106,33 @@ bool vpn_check_peer(const struct cli *cli, const struct config *config, const st
 	return true;
 }
 
-enum status vpn_add_peer(const struct cli *cli, const struct config *config, const struct keyline *line)
+enum exit_status vpn_add_peer(const struct cli *cli, const struct config *config, const struct keyline *line)
 {
 	struct address address = vpn_address_of(line->key);
 	struct address_text vpn = address_text(&address), public = {""};
 
 	if (!tinc_config_is_managed(&cli->paths) || line->tinc_key[0] == '\0')
-		return GOOD;
+		return EXIT_OK;
 	if (line->tinc_address.length > 0)
 	public = address_text(&line->tinc_address);
 	return script_run(cli, config, "tinc.sh",
 	        (const char *const[]){"add-peer", vpn.text, line->tinc_key, public.text, NULL});
 }
 
-enum status vpn_remove_peer(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE])
+enum exit_status vpn_remove_peer(
+        const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE])
 {
 	struct address address = vpn_address_of(key);
 	struct address_text vpn = address_text(&address);
 
 	if (!tinc_config_is_managed(&cli->paths))
-		return GOOD;
+		return EXIT_OK;
 	return script_run(cli, config, "tinc.sh", (const char *const[]){"remove-peer", vpn.text, NULL});
 }
 
-enum status vpn_stop(const struct cli *cli, const struct config *config)
+enum exit_status vpn_stop(const struct cli *cli, const struct config *config)
 {
 	if (!tinc_config_is_managed(&cli->paths))
-		return GOOD;
+		return EXIT_OK;
 	return script_run(cli, config, "undo.sh", (const char *const[]){"vpn", NULL});
 }

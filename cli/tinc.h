@@ -4,7 +4,7 @@
  * (SPEC 3.9). Each address is derived from a member's key, so nobody assigns addresses. A network that the
  * operator set up is never changed. cli/scripts/tinc.sh does the work.
  *
- * Functions that return FAILED or false have printed the error.
+ * Functions that return EXIT_FAILED or false have printed the error.
  */
 #pragma once
 
@@ -19,7 +19,7 @@ struct address vpn_address_of(const uint8_t key[KEY_SIZE]);
 bool vpn_is_unfinished(const struct paths *paths, const struct config *config);
 
 /* Creates the managed VPN and starts it. */
-enum status vpn_create(const struct cli *cli, const struct config *config);
+enum exit_status vpn_create(const struct cli *cli, const struct config *config);
 
 /* Prints this server's key line (SPEC 3.7), with the fields for tinc if the VPN is managed. */
 void vpn_print_key_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
@@ -28,10 +28,11 @@ void vpn_print_key_line(const struct cli *cli, const struct config *config, cons
 bool vpn_check_peer(const struct cli *cli, const struct config *config, const struct keyline *line);
 
 /* Links a friend, whose line has passed vpn_check_peer(). Does nothing unless the VPN is managed. */
-enum status vpn_add_peer(const struct cli *cli, const struct config *config, const struct keyline *line);
+enum exit_status vpn_add_peer(const struct cli *cli, const struct config *config, const struct keyline *line);
 
 /* Removes the link to the member with this key, if there is one. Does nothing unless the VPN is managed. */
-enum status vpn_remove_peer(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
+enum exit_status vpn_remove_peer(
+        const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
 
 /* Stops the VPN, also for later boots; its keys stay. Does nothing unless it is managed. */
-enum status vpn_stop(const struct cli *cli, const struct config *config);
+enum exit_status vpn_stop(const struct cli *cli, const struct config *config);

@@ -27,17 +27,17 @@ void context_fini(struct context *ctx)
 	rng_fini(&ctx->rng);
 }
 
-struct effect *context_emit(struct context *ctx, enum effect_type type, struct writer *w)
+struct effect *context_emit(struct context *ctx, enum effect_type type, struct buffer *w)
 {
 	struct effect *effect = array_add(&ctx->effects, &ctx->effect_count, sizeof *effect);
 
 	effect->type = type;
 	if (w != NULL)
-		effect->data = writer_take_text(w, &effect->length);
+		effect->data = buffer_take_text(w, &effect->length);
 	return effect;
 }
 
-uint64_t context_request(struct context *ctx, enum effect_type type, struct writer *w)
+uint64_t context_request(struct context *ctx, enum effect_type type, struct buffer *w)
 {
 	return context_emit(ctx, type, w)->id = ++ctx->last_id;
 }
@@ -53,10 +53,10 @@ uint64_t context_start_job(struct context *ctx, struct job_request *request)
 
 void context_persist(struct context *ctx, const char *name, struct bytes value)
 {
-	struct writer w = {.max = value.length + 1};
+	struct buffer w = {.max = value.length + 1};
 	struct effect *effect;
 
-	writer_raw(&w, value.data, value.length);
+	buffer_append(&w, value.data, value.length);
 	effect = context_emit(ctx, EFFECT_PERSIST, &w);
 	snprintf(effect->name, sizeof effect->name, "%s", name);
 }

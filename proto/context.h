@@ -8,10 +8,10 @@
 #include "proto/effect.h"
 #include "proto/event_limit.h"
 #include "proto/settings.h"
+#include "proto/util/buffer.h"
 #include "proto/util/clock.h"
 #include "proto/util/reason.h"
 #include "proto/util/rng.h"
-#include "proto/wire/writer.h"
 
 struct context {
 	uint8_t key[KEY_SIZE];
@@ -51,10 +51,10 @@ static inline bool context_is_turn(struct context *ctx, int64_t *last_ms, int64_
 }
 
 /* Queues an effect with what was written as its data, which is taken; NULL: it has none. */
-struct effect *context_emit(struct context *ctx, enum effect_type type, struct writer *w);
+struct effect *context_emit(struct context *ctx, enum effect_type type, struct buffer *w);
 
 /* The same of one that is answered: its id. */
-uint64_t context_request(struct context *ctx, enum effect_type type, struct writer *w);
+uint64_t context_request(struct context *ctx, enum effect_type type, struct buffer *w);
 
 /* Queues an EFFECT_JOB and returns its id, which is never 0. Takes the lists of `request`, and empties it. */
 uint64_t context_start_job(struct context *ctx, struct job_request *request);

@@ -11,7 +11,7 @@
 
 #include "proto/types/address.h"
 #include "proto/types/domain.h"
-#include "proto/util/lines.h"
+#include "proto/util/reason.h"
 
 enum event_code {
 	EVENT_SUPPRESSED, /* `count` events like the one in `suppressed` were dropped by the rate limit */

@@ -6,22 +6,24 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-/* Each list begins with the key or the name by which it is in order. */
-#define COPY(copy, list, count, order)                                                                       \
-	do {                                                                                                 \
-		void *table = array_copy((copy)->list, (copy)->count, sizeof *(copy)->list);                 \
-		(copy)->count = sorted_dedupe(table, (copy)->count, sizeof *(copy)->list, order);            \
-		(copy)->list = table;                                                                        \
-	} while (0)
+/* Returns a sorted copy of a list without its duplicates, and updates *count. */
+static void *copy_sorted(const void *list, unsigned *count, size_t size, order_fn order)
+{
+	void *copy = array_copy(list, *count, size);
+
+	*count = sorted_dedupe(copy, *count, size, order);
+	return copy;
+}
 
 struct settings *settings_copy(const struct settings *settings)
 {
 	struct settings *copy = array_copy(settings, 1, sizeof *settings);
 
-	COPY(copy, friends, friend_count, by_key);
-	COPY(copy, denied, denied_count, by_key);
-	COPY(copy, domains, domain_count, by_name);
-	COPY(copy, accepts, accept_count, by_name);
+	copy->friends = copy_sorted(copy->friends, &copy->friend_count, sizeof *copy->friends, by_key);
+	copy->denied = copy_sorted(copy->denied, &copy->denied_count, sizeof *copy->denied, by_key);
+	copy->domains = copy_sorted(copy->domains, &copy->domain_count, sizeof *copy->domains, by_name);
+	copy->static_routes = copy_sorted(
+	        copy->static_routes, &copy->static_route_count, sizeof *copy->static_routes, by_name);
 	copy->test_networks =
 	        array_copy(copy->test_networks, copy->test_network_count, sizeof *copy->test_networks);
 	return copy;
@@ -32,7 +34,7 @@ void settings_free_lists(struct settings *settings)
 	free(unconst(settings->friends));
 	free(unconst(settings->denied));
 	free(unconst(settings->domains));
-	free(unconst(settings->accepts));
+	free(unconst(settings->static_routes));
 	free(unconst(settings->test_networks));
 }
 
@@ -71,12 +73,12 @@ bool settings_claims(const struct settings *settings, const char *domain)
 	               by_name) != NULL;
 }
 
-const uint8_t *settings_accepted(const struct settings *settings, const char *domain)
+const uint8_t *settings_static_route(const struct settings *settings, const char *domain)
 {
-	const struct accept *accept = sorted_find(
-	        settings->accepts, settings->accept_count, sizeof *settings->accepts, domain, by_name);
+	const struct static_route *route = sorted_find(settings->static_routes, settings->static_route_count,
+	        sizeof *settings->static_routes, domain, by_name);
 
-	return accept != NULL ? accept->member : NULL;
+	return route != NULL ? route->member : NULL;
 }
 
 bool settings_is_public(const struct settings *settings, const struct address *address)

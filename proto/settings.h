@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What this operator has decided: meshd.conf, friends, domains and denied as one value. A core copies it
- * whole, so that a reload is one step. Pure.
+ * The operator's configuration, as far as the core needs it, as one value. store/config_parse.c fills it
+ * in, and meshd.conf(5) describes it. The core keeps its own copy, so a reload is atomic. Pure.
  */
 #pragma once
 
 #include "proto/wire/card.h"
+
+enum { POOLS_MAX = 2 }; /* one pool, and a spare at another registrar */
 
 /* How much mail a relay queues for one friend (SPEC 8.12). */
 struct queue_quota {
@@ -24,73 +26,82 @@ struct home_server {
 	unsigned pin_count;
 };
 
-/* Somebody with whom this operator has exchanged keys. */
+/* A line of `friends`: a member with whose operator ours has exchanged keys. */
 struct friend
 {
 	uint8_t key[KEY_SIZE];
-	char name[MEMBER_NAME_BYTES];   /* what this operator calls him */
+	char name[MEMBER_NAME_BYTES];   /* our operator's name for it; its card may have another */
 	struct endpoint endpoint;       /* where to dial it; the address is also its next hop */
-	struct queue_quota queue_quota; /* zeroes: as in struct settings */
+	struct queue_quota queue_quota; /* zeroed: as in struct settings */
 };
 
+/* A line of `denied`: a member that gets no session, route or DNS record from us. */
 struct denied {
 	uint8_t key[KEY_SIZE];
-	char name[MEMBER_NAME_BYTES];
-	int64_t since_s;  /* wall; 0: long ago */
-	bool is_released; /* what waits for him is handed on */
+	char name[MEMBER_NAME_BYTES]; /* for display only; not validated */
+	int64_t since_s;              /* seconds since 1970; 0: unknown, and taken as long ago */
+	bool is_released;             /* its queued mail is delivered, not held */
 };
 
-/* "lan.example from ana": hers, though public DNS doesn't know it. */
-struct accept {
+/* A line "DOMAIN from NAME" of `domains`: the domain belongs to that member, whatever its MX is. */
+struct static_route {
 	struct domain_name domain;
 	uint8_t member[KEY_SIZE];
 };
 
-enum { POOLS_MAX = 2 };
-
 struct settings {
 	char name[MEMBER_NAME_BYTES];
-	struct endpoint vpn;
-	struct address public4, public6; /* length 0: none */
+	struct endpoint vpn;             /* where meshd listens */
+	struct address public4, public6; /* where senders reach our MTA; length 0: none */
 	struct tinc_key tinc_key;        /* of the managed VPN; goes into the card */
 	struct domain_name pools[POOLS_MAX];
 	unsigned pool_count;
-	bool relay;              /* takes mail for friends */
-	bool publish;            /* gives the zone to this machine's name server */
-	bool observe;            /* writes nothing, offers nothing */
-	bool drain;              /* about to stop relaying */
-	unsigned outbound_limit; /* recipients on the Internet to whom each friend may write in a day; 0: none
-	                          */
-	struct home_server home_server; /* only for `meshctl setup home`; the core doesn't read it */
-	struct queue_quota queue_quota; /* for each friend that has none of its own; zeroes: the default */
-	const struct prefix *test_networks; /* whose addresses count as the Internet's */
-	unsigned test_network_count;
+	bool relay;                     /* accept inbound mail for friends */
+	bool publish;                   /* serve the pool zone to the local name server */
+	bool observe;                   /* write no tables or zones, and offer no service */
+	bool drain;                     /* ask to be taken out of DNS */
+	unsigned outbound_limit;        /* external recipients per friend and day; 0: no outbound mail */
+	struct home_server home_server; /* only for `meshctl setup home`; the core does not read it */
+	struct queue_quota queue_quota; /* for each friend that has none of its own; zeroed: the default */
 
+	const struct prefix *test_networks; /* addresses that count as public, for tests */
+	unsigned test_network_count;
 	const struct friend *friends;
 	unsigned friend_count;
 	const struct denied *denied;
 	unsigned denied_count;
-	const struct domain_name *domains; /* whose mailboxes are at its home */
+	const struct domain_name *domains; /* our claims: the mailboxes are at our home */
 	unsigned domain_count;
-	const struct accept *accepts;
-	unsigned accept_count;
+	const struct static_route *static_routes;
+	unsigned static_route_count;
 };
 
-/* A copy that owns its lists, each in order and each entry once. */
+/* Returns a deep copy, with its lists sorted and free of duplicates. Free it with settings_destroy(). */
 struct settings *settings_copy(const struct settings *settings);
+
+/* Frees a copy; NULL is allowed. */
 void settings_destroy(struct settings *settings);
+
+/* Frees only the lists, for an owner that has allocated them itself. */
 void settings_free_lists(struct settings *settings);
 
+/* The next five are binary searches, so they need the sorted lists of settings_copy(). */
+
+/* Return the entry with this key, or NULL. */
 const struct friend *settings_friend(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 const struct denied *settings_denied(const struct settings *settings, const uint8_t key[KEY_SIZE]);
+
 /* Returns the queue quota for a member: its own, else the one for all friends, else the default. */
 struct queue_quota settings_queue_quota(const struct settings *settings, const uint8_t key[KEY_SIZE]);
-bool settings_claims(const struct settings *settings, const char *domain);
-/* From whom the operator takes it, whatever public DNS says; NULL: he hasn't said. */
-const uint8_t *settings_accepted(const struct settings *settings, const char *domain);
 
-/* Whether strangers reach a host at it. */
+/* Returns true if we claim the domain. */
+bool settings_claims(const struct settings *settings, const char *domain);
+
+/* Returns the key of the member to which the domain has a static route, or NULL. */
+const uint8_t *settings_static_route(const struct settings *settings, const char *domain);
+
+/* Returns true if the address is global, or in one of the test networks. */
 bool settings_is_public(const struct settings *settings, const struct address *address);
 
-/* Whose name in DNS it is: KEY16.POOL, for one of the pools. False: nobody's. */
+/* Returns true, and sets `key16`, if `host` is KEY16.POOL for one of our pools (SPEC 8.2). */
 bool settings_member_name(const struct settings *settings, const char *host, uint8_t key16[KEY16_SIZE]);

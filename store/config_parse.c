@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "store/config_parse.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/lines.h"
+#include "store/lines.h"
 #include "store/spelling.h"
 
 const char *const mta_names[MTA_COUNT] = {"postfix", "exim", "opensmtpd", "other"};
@@ -125,10 +124,7 @@ static bool parse_key(struct parser *p, const char *text, uint8_t out[KEY_SIZE])
 
 static bool parse_pin(struct parser *p, const char *text, uint8_t out[PIN_SIZE])
 {
-	size_t length = strlen(text);
-
-	if (length != (size_t)2 * PIN_SIZE ||
-	        sodium_hex2bin(out, PIN_SIZE, text, length, NULL, NULL, NULL) != 0)
+	if (!field_hex(text_bytes(text), out, PIN_SIZE))
 		return reject(p, CONFIG_BAD_PIN, text);
 	return true;
 }
@@ -457,8 +453,8 @@ static bool is_claimed(const struct settings *settings, const char *domain)
 
 static bool has_static_route(const struct settings *settings, const char *domain)
 {
-	for (unsigned i = 0; i < settings->accept_count; i++) {
-		if (is(settings->accepts[i].domain.text, domain))
+	for (unsigned i = 0; i < settings->static_route_count; i++) {
+		if (is(settings->static_routes[i].domain.text, domain))
 			return true;
 	}
 	return false;
@@ -467,7 +463,7 @@ static bool has_static_route(const struct settings *settings, const char *domain
 static bool add_static_route(struct parser *p, const struct domain_name *domain)
 {
 	struct settings *settings = p->settings;
-	struct accept route = {.domain = *domain};
+	struct static_route route = {.domain = *domain};
 
 	if (p->field_count != 3 || !is(p->fields[1], "from"))
 		return reject(p, CONFIG_BAD_DOMAIN_LINE, "");
@@ -475,7 +471,8 @@ static bool add_static_route(struct parser *p, const struct domain_name *domain)
 		return reject(p, CONFIG_DUPLICATE, domain->text);
 	if (!config_find_friend(p->config, p->fields[2], route.member))
 		return reject(p, CONFIG_UNKNOWN_FRIEND, p->fields[2]);
-	*(struct accept *)array_add(&settings->accepts, &settings->accept_count, sizeof route) = route;
+	*(struct static_route *)array_add(
+	        &settings->static_routes, &settings->static_route_count, sizeof route) = route;
 	return true;
 }
 

@@ -42,7 +42,7 @@ char *file_read_fd(int fd)
 	if (fd < 0)
 		return NULL;
 	while (error == 0) {
-		buffer_reserve(&text, &capacity, length + READ_SIZE + 1);
+		array_reserve(&text, &capacity, length + READ_SIZE + 1);
 		ssize_t count = read(fd, text + length, READ_SIZE);
 
 		if (count == 0)

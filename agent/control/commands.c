@@ -6,6 +6,7 @@
 #include "agent/agent.h"
 #include "agent/control/json.h"
 #include "proto/util/alloc.h"
+#include "store/lines.h"
 
 enum { ARGUMENTS_MAX = 2 };
 
@@ -107,7 +108,7 @@ static json_t *run_policy(struct agent *agent, const struct call *call)
 	        [OUTBOUND_LIMIT_REACHED] = "limit_reached",
 	};
 	uint8_t pin[PIN_SIZE];
-	bool has_pin = pin_parse(text_bytes(call->arguments[0]), pin);
+	bool has_pin = field_hex(text_bytes(call->arguments[0]), pin, PIN_SIZE);
 	const char *sender = call->arguments[1] != NULL ? call->arguments[1] : "";
 	enum outbound_verdict verdict =
 	        core_outbound_check(agent->core, call->now, has_pin ? pin : NULL, sender);

@@ -38,7 +38,7 @@ static char *get_text(const struct paths *paths, const struct alert_request *ale
 {
 	const char *const argv[] = {
 	        "meshctl", "--net", paths->net, "--prefix", paths->prefix, "status", NULL};
-	struct writer fallback = {.max = SIZE_MAX};
+	struct buffer fallback = {.max = SIZE_MAX};
 	struct process_result status;
 	size_t length;
 
@@ -47,10 +47,10 @@ static char *get_text(const struct paths *paths, const struct alert_request *ale
 	if (status.outcome == PROCESS_EXITED && status.output_length > 0)
 		return status.output;
 	free(status.output);
-	writer_texts(&fallback, "Mail for ", alert->domain,
+	buffer_append_texts(&fallback, "Mail for ", alert->domain,
 	        alert->is_recovery ? " arrives again" : " does not arrive",
 	        "\n\nTo see more, type: meshctl status\n");
-	return (char *)writer_take_text(&fallback, &length);
+	return (char *)buffer_take_text(&fallback, &length);
 }
 
 /* Returns the headline: the first line, up to the two blanks that set off its next column. */

@@ -3,7 +3,7 @@
 
 #include <sodium.h>
 
-#include "proto/wire/writer.h"
+#include "proto/util/buffer.h"
 
 enum {
 	SUBJECT_BYTES_MAX = 300,
@@ -45,12 +45,12 @@ static bool is_plain(struct bytes text)
 }
 
 /* Writes the subject as it is, or as encoded-words (RFC 2047) that each have a line. */
-static void put_subject(struct writer *w, struct bytes subject)
+static void put_subject(struct buffer *w, struct bytes subject)
 {
 	subject.length = cut_length(subject, SUBJECT_BYTES_MAX);
-	writer_texts(w, "Subject:");
+	buffer_append_texts(w, "Subject:");
 	if (is_plain(subject)) {
-		writer_format(w, " %.*s\r\n", (int)subject.length, (const char *)subject.data);
+		buffer_printf(w, " %.*s\r\n", (int)subject.length, (const char *)subject.data);
 		return;
 	}
 	while (subject.length > 0) {
@@ -59,13 +59,13 @@ static void put_subject(struct writer *w, struct bytes subject)
 
 		sodium_bin2base64(
 		        base64, sizeof base64, subject.data, length, sodium_base64_VARIANT_ORIGINAL);
-		writer_format(w, " =?utf-8?B?%s?=\r\n", base64);
+		buffer_printf(w, " =?utf-8?B?%s?=\r\n", base64);
 		subject = bytes_of(subject.data + length, subject.length - length);
 	}
 }
 
 /* Writes the date in UTC, with English names whatever the locale (RFC 5322 3.3). */
-static void put_date(struct writer *w, time_t date)
+static void put_date(struct buffer *w, time_t date)
 {
 	static const char *const days[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
 	static const char *const months[] = {
@@ -73,22 +73,22 @@ static void put_date(struct writer *w, time_t date)
 	struct tm utc = {.tm_mday = 1};
 
 	gmtime_r(&date, &utc);
-	writer_format(w, "Date: %s, %d %s %d %02d:%02d:%02d +0000\r\n", days[utc.tm_wday], utc.tm_mday,
+	buffer_printf(w, "Date: %s, %d %s %d %02d:%02d:%02d +0000\r\n", days[utc.tm_wday], utc.tm_mday,
 	        months[utc.tm_mon], utc.tm_year + 1900, utc.tm_hour, utc.tm_min, utc.tm_sec);
 }
 
-static void put_line(struct writer *w, struct bytes line, bool allows_8bit)
+static void put_line(struct buffer *w, struct bytes line, bool allows_8bit)
 {
 	for (size_t i = 0; i < line.length; i++) {
 		uint8_t byte = line.data[i];
 		bool is_allowed = byte == '\t' || (!is_control(byte) && (allows_8bit || byte <= '~'));
 
-		writer_raw(w, is_allowed ? (const char *)&byte : "?", 1);
+		buffer_append(w, is_allowed ? (const char *)&byte : "?", 1);
 	}
-	writer_texts(w, "\r\n");
+	buffer_append_texts(w, "\r\n");
 }
 
-static void put_body(struct writer *w, struct bytes body, bool allows_8bit)
+static void put_body(struct buffer *w, struct bytes body, bool allows_8bit)
 {
 	while (body.length > 0) {
 		const uint8_t *newline = memchr(body.data, '\n', body.length);
@@ -105,18 +105,18 @@ static void put_body(struct writer *w, struct bytes body, bool allows_8bit)
 
 char *alert_message_format(const struct alert_message *alert, bool allows_8bit)
 {
-	struct writer w = {.max = SIZE_MAX};
+	struct buffer w = {.max = SIZE_MAX};
 	size_t length;
 
 	put_date(&w, alert->date);
-	writer_texts(&w, "From: meshd <meshd@", alert->host, ">\r\n");
-	writer_texts(&w, "To: ", alert->to, "\r\n");
+	buffer_append_texts(&w, "From: meshd <meshd@", alert->host, ">\r\n");
+	buffer_append_texts(&w, "To: ", alert->to, "\r\n");
 	put_subject(&w, alert->subject);
-	writer_texts(&w, "Message-ID: <", alert->id, "@", alert->host, ">\r\n");
-	writer_texts(&w, "Auto-Submitted: auto-generated\r\n"); /* RFC 3834: no vacation replies */
-	writer_texts(&w, "MIME-Version: 1.0\r\n");
-	writer_texts(&w, "Content-Type: text/plain; charset=utf-8\r\n");
-	writer_texts(&w, "Content-Transfer-Encoding: ", allows_8bit ? "8bit" : "7bit", "\r\n\r\n");
+	buffer_append_texts(&w, "Message-ID: <", alert->id, "@", alert->host, ">\r\n");
+	buffer_append_texts(&w, "Auto-Submitted: auto-generated\r\n"); /* RFC 3834: no vacation replies */
+	buffer_append_texts(&w, "MIME-Version: 1.0\r\n");
+	buffer_append_texts(&w, "Content-Type: text/plain; charset=utf-8\r\n");
+	buffer_append_texts(&w, "Content-Transfer-Encoding: ", allows_8bit ? "8bit" : "7bit", "\r\n\r\n");
 	put_body(&w, alert->body, allows_8bit);
-	return (char *)writer_take_text(&w, &length);
+	return (char *)buffer_take_text(&w, &length);
 }

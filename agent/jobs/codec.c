@@ -12,6 +12,7 @@
 
 #include "agent/jobs/fields.h"
 #include "proto/util/alloc.h"
+#include "store/lines.h"
 
 /* Stands for a value that is absent or unknown. */
 static const char absent[] = "-";
@@ -31,39 +32,39 @@ static void reject_result(struct job_result *result, const struct fields *fields
 }
 
 /* Ends a line with "KEYWORD REASON". Sanitizing keeps another party's text from adding a line. */
-static void put_status(struct writer *w, const char *keyword, const char *reason)
+static void put_status(struct buffer *w, const char *keyword, const char *reason)
 {
 	char printable[REASON_SIZE];
 
 	sanitize_text(text_bytes(reason), printable);
-	writer_texts(w, keyword, printable[0] != '\0' ? " " : "", printable, "\n");
+	buffer_append_texts(w, keyword, printable[0] != '\0' ? " " : "", printable, "\n");
 }
 
-static void put_pin(struct writer *w, const uint8_t pin[PIN_SIZE])
+static void put_pin(struct buffer *w, const uint8_t pin[PIN_SIZE])
 {
 	char hex[2 * PIN_SIZE + 1];
 
-	writer_texts(w, sodium_bin2hex(hex, sizeof hex, pin, PIN_SIZE));
+	buffer_append_texts(w, sodium_bin2hex(hex, sizeof hex, pin, PIN_SIZE));
 }
 
 /* Writes ADDRESS PORT. ADDRESS may be absent. */
-static void put_address_and_port(struct writer *w, const struct next_hop *next_hop)
+static void put_address_and_port(struct buffer *w, const struct next_hop *next_hop)
 {
 	const struct address *address = &next_hop->address;
 
-	writer_format(
+	buffer_printf(
 	        w, "%s %u", address->length > 0 ? address_text(address).text : absent, next_hop->home.port);
 }
 
 /* Writes a next hop: ADDRESS PORT PIN,PIN. ADDRESS and the pins may be absent. */
-static void put_next_hop(struct writer *w, const struct next_hop *next_hop)
+static void put_next_hop(struct buffer *w, const struct next_hop *next_hop)
 {
 	const struct home *home = &next_hop->home;
 
 	put_address_and_port(w, next_hop);
-	writer_texts(w, " ", home->pin_count == 0 ? absent : "");
+	buffer_append_texts(w, " ", home->pin_count == 0 ? absent : "");
 	for (unsigned i = 0; i < home->pin_count; i++) {
-		writer_texts(w, i > 0 ? "," : "");
+		buffer_append_texts(w, i > 0 ? "," : "");
 		put_pin(w, home->pins[i]);
 	}
 }
@@ -99,10 +100,10 @@ static bool take_last_domain(struct fields *fields, struct domain_list *list)
 }
 
 /* The request of most jobs: one DOMAIN a line. */
-static void encode_domains(struct writer *w, const struct job_request *request)
+static void encode_domains(struct buffer *w, const struct job_request *request)
 {
 	for (unsigned i = 0; i < request->domains.count; i++)
-		writer_texts(w, request->domains.names[i], "\n");
+		buffer_append_texts(w, request->domains.names[i], "\n");
 }
 
 static bool decode_domains(struct bytes text, struct job_request *request)
@@ -117,7 +118,7 @@ static bool decode_domains(struct bytes text, struct job_request *request)
 }
 
 /* The result of a job that only succeeds or fails: no lines. */
-static void encode_empty_result(struct writer *w, const struct job_result *result)
+static void encode_empty_result(struct buffer *w, const struct job_result *result)
 {
 	(void)w;
 	(void)result;
@@ -144,22 +145,22 @@ static const char *const mx_failures[] = {
         [MX_LOOKUP_MALFORMED] = "malformed",
 };
 
-static void encode_mx_result(struct writer *w, const struct job_result *result)
+static void encode_mx_result(struct buffer *w, const struct job_result *result)
 {
 	for (unsigned i = 0; i < result->mx.count; i++) {
 		const struct mx_answer *answer = &result->mx.answers[i];
 
 		if (answer->is_served_only_here)
-			writer_format(w, "%s served-only-here\n", answer->domain);
+			buffer_printf(w, "%s served-only-here\n", answer->domain);
 		if (answer->status != MX_LOOKUP_OK) {
-			writer_texts(w, answer->domain, " ");
+			buffer_append_texts(w, answer->domain, " ");
 			put_status(w, mx_failures[answer->status], answer->reason);
 			continue;
 		}
 		if (answer->record_count == 0)
-			writer_format(w, "%s none\n", answer->domain);
+			buffer_printf(w, "%s none\n", answer->domain);
 		for (unsigned k = 0; k < answer->record_count; k++)
-			writer_format(w, "%s mx %u %s\n", answer->domain, answer->records[k].preference,
+			buffer_printf(w, "%s mx %u %s\n", answer->domain, answer->records[k].preference,
 			        answer->records[k].host);
 	}
 }
@@ -250,16 +251,16 @@ static const char *const rcpt_statuses[] = {
         [RCPT_DEFERRED] = "deferred",
 };
 
-static void encode_relay_probe_request(struct writer *w, const struct job_request *request)
+static void encode_relay_probe_request(struct buffer *w, const struct job_request *request)
 {
 	const struct relay_probe_request *probe = &request->relay_probe;
 
-	writer_format(w, "%s %s %s %s\n", address_text(&probe->address).text, probe->host,
+	buffer_printf(w, "%s %s %s %s\n", address_text(&probe->address).text, probe->host,
 	        key_text(probe->key).text, probe->banner[0] != '\0' ? probe->banner : absent);
 	if (probe->domain[0] != '\0')
-		writer_texts(w, probe->domain, "\n");
+		buffer_append_texts(w, probe->domain, "\n");
 	if (probe->check_open_relay)
-		writer_texts(w, "*\n");
+		buffer_append_texts(w, "*\n");
 }
 
 static bool decode_relay_probe_request(struct bytes text, struct job_request *request)
@@ -283,15 +284,15 @@ static bool decode_relay_probe_request(struct bytes text, struct job_request *re
 	return fields_end(&fields);
 }
 
-static void put_rcpt(struct writer *w, const char *label, const struct rcpt_result *rcpt)
+static void put_rcpt(struct buffer *w, const char *label, const struct rcpt_result *rcpt)
 {
 	if (rcpt->status == RCPT_NOT_TRIED)
 		return;
-	writer_texts(w, label, " ");
+	buffer_append_texts(w, label, " ");
 	put_status(w, rcpt_statuses[rcpt->status], rcpt->reason);
 }
 
-static void encode_relay_probe_result(struct writer *w, const struct job_result *result)
+static void encode_relay_probe_result(struct buffer *w, const struct job_result *result)
 {
 	const struct relay_probe_result *probe = &result->relay_probe;
 
@@ -341,10 +342,10 @@ static const char *const home_statuses[HOME_STATUSES] = {
         [HOME_UNREACHABLE] = "unreachable",
 };
 
-static void encode_home_probe_request(struct writer *w, const struct job_request *request)
+static void encode_home_probe_request(struct buffer *w, const struct job_request *request)
 {
 	put_next_hop(w, &request->home_probe.next_hop);
-	writer_texts(w, " ", request->home_probe.domain, "\n");
+	buffer_append_texts(w, " ", request->home_probe.domain, "\n");
 }
 
 static bool decode_home_probe_request(struct bytes text, struct job_request *request)
@@ -358,7 +359,7 @@ static bool decode_home_probe_request(struct bytes text, struct job_request *req
 	return fields_end(&fields) && !fields_next_line(&text, &fields);
 }
 
-static void encode_home_probe_result(struct writer *w, const struct job_result *result)
+static void encode_home_probe_result(struct buffer *w, const struct job_result *result)
 {
 	put_status(w, home_statuses[result->home_probe.status], result->home_probe.reason);
 }
@@ -396,7 +397,7 @@ bool codec_decode_local_domains(struct bytes text, struct domain_list *local)
 	return true;
 }
 
-static void encode_mta_probe_result(struct writer *w, const struct job_result *result)
+static void encode_mta_probe_result(struct buffer *w, const struct job_result *result)
 {
 	const struct mta_probe_result *probe = &result->mta_probe;
 
@@ -404,16 +405,16 @@ static void encode_mta_probe_result(struct writer *w, const struct job_result *r
 	if (probe->driver_failed)
 		put_status(w, "driver-failed", probe->driver_reason);
 	if (probe->banner[0] != '\0')
-		writer_format(w, "banner %s\n", probe->banner);
+		buffer_printf(w, "banner %s\n", probe->banner);
 	if (probe->port != 0)
-		writer_format(w, "port %u\n", probe->port);
+		buffer_printf(w, "port %u\n", probe->port);
 	for (unsigned i = 0; i < probe->pin_count; i++) {
-		writer_texts(w, "pin ");
+		buffer_append_texts(w, "pin ");
 		put_pin(w, probe->pins[i]);
-		writer_texts(w, "\n");
+		buffer_append_texts(w, "\n");
 	}
 	for (unsigned i = 0; i < probe->local.count; i++)
-		writer_texts(w, "local ", probe->local.names[i], "\n");
+		buffer_append_texts(w, "local ", probe->local.names[i], "\n");
 }
 
 static void take_mta_detail(struct fields *fields, struct mta_probe_result *probe)
@@ -456,16 +457,16 @@ static void decode_mta_probe_result(struct bytes text, struct job_result *result
  *		lifetime SECONDS
  */
 
-static void encode_queue_result(struct writer *w, const struct job_result *result)
+static void encode_queue_result(struct buffer *w, const struct job_result *result)
 {
 	for (unsigned i = 0; i < result->queue.count; i++) {
 		const struct queue_stats *stats = &result->queue.domains[i];
 
-		writer_format(w, "%s %" PRIu64 " %" PRIu64 " %" PRId64, stats->domain, stats->count,
+		buffer_printf(w, "%s %" PRIu64 " %" PRIu64 " %" PRId64, stats->domain, stats->count,
 		        stats->kib, stats->oldest_s);
 		put_status(w, "", stats->reason);
 	}
-	writer_format(w, "lifetime %" PRIu64 "\n", result->queue.lifetime_s);
+	buffer_printf(w, "lifetime %" PRIu64 "\n", result->queue.lifetime_s);
 }
 
 static void take_deferral(struct fields *fields, struct queue_stats *stats)
@@ -524,12 +525,13 @@ static void decode_queue_result(struct bytes text, struct job_result *result)
  *	POOL no-answer NAME ADDRESS|- REASON
  */
 
-static void encode_delegation_request(struct writer *w, const struct job_request *request)
+static void encode_delegation_request(struct buffer *w, const struct job_request *request)
 {
 	for (unsigned i = 0; i < request->delegation.count; i++) {
 		const struct delegation_query *query = &request->delegation.pools[i];
 
-		writer_texts(w, query->pool, query->own_name[0] != '\0' ? " " : "", query->own_name, "\n");
+		buffer_append_texts(
+		        w, query->pool, query->own_name[0] != '\0' ? " " : "", query->own_name, "\n");
 	}
 }
 
@@ -553,39 +555,40 @@ static bool decode_delegation_request(struct bytes text, struct job_request *req
 	return true;
 }
 
-static void put_name_server(struct writer *w, const char *pool, const struct name_server_answer *server)
+static void put_name_server(struct buffer *w, const char *pool, const struct name_server_answer *server)
 {
-	writer_texts(w, pool, server->is_authoritative ? " server " : " no-answer ", server->name, " ");
-	writer_texts(w, server->address.length > 0 ? address_text(&server->address).text : absent);
+	buffer_append_texts(
+	        w, pool, server->is_authoritative ? " server " : " no-answer ", server->name, " ");
+	buffer_append_texts(w, server->address.length > 0 ? address_text(&server->address).text : absent);
 	if (!server->is_authoritative) {
 		put_status(w, "", server->reason);
 		return;
 	}
-	writer_format(w, " %" PRIu32 " %s", server->serial,
+	buffer_printf(w, " %" PRIu32 " %s", server->serial,
 	        sodium_is_zero(server->publisher, KEY_SIZE) ? absent : key_text(server->publisher).text);
 	if (server->lacks_own_name)
-		writer_texts(w, " lacks-name");
+		buffer_append_texts(w, " lacks-name");
 	for (unsigned i = 0; i < server->own_address_count; i++)
-		writer_format(w, " %s", address_text(&server->own_addresses[i]).text);
-	writer_texts(w, "\n");
+		buffer_printf(w, " %s", address_text(&server->own_addresses[i]).text);
+	buffer_append_texts(w, "\n");
 }
 
-static void encode_delegation_result(struct writer *w, const struct job_result *result)
+static void encode_delegation_result(struct buffer *w, const struct job_result *result)
 {
 	for (unsigned i = 0; i < result->delegation.count; i++) {
 		const struct pool_answer *pool = &result->delegation.pools[i];
 
 		if (pool->status == POOL_NOT_DELEGATED) {
-			writer_format(w, "%s not-delegated\n", pool->pool);
+			buffer_printf(w, "%s not-delegated\n", pool->pool);
 			continue;
 		}
 		if (pool->status == POOL_LOOKUP_FAILED) {
-			writer_texts(w, pool->pool, " ");
+			buffer_append_texts(w, pool->pool, " ");
 			put_status(w, "failed", pool->reason);
 			continue;
 		}
 		if (pool->shared_parent.length > 0)
-			writer_format(w, "%s shared-parent %s\n", pool->pool,
+			buffer_printf(w, "%s shared-parent %s\n", pool->pool,
 			        address_text(&pool->shared_parent).text);
 		for (unsigned k = 0; k < pool->server_count; k++)
 			put_name_server(w, pool->pool, &pool->servers[k]);
@@ -667,9 +670,9 @@ static void decode_delegation_result(struct bytes text, struct job_result *resul
  * Result:	SERIAL
  */
 
-static void encode_serial_request(struct writer *w, const struct job_request *request)
+static void encode_serial_request(struct buffer *w, const struct job_request *request)
 {
-	writer_texts(w, request->zone, "\n");
+	buffer_append_texts(w, request->zone, "\n");
 }
 
 static bool decode_serial_request(struct bytes text, struct job_request *request)
@@ -682,9 +685,9 @@ static bool decode_serial_request(struct bytes text, struct job_request *request
 	return fields_end(&fields) && !fields_next_line(&text, &fields);
 }
 
-static void encode_serial_result(struct writer *w, const struct job_result *result)
+static void encode_serial_result(struct buffer *w, const struct job_result *result)
 {
-	writer_format(w, "%" PRIu32 "\n", result->soa_serial);
+	buffer_printf(w, "%" PRIu32 "\n", result->soa_serial);
 }
 
 static void decode_serial_result(struct bytes text, struct job_result *result)
@@ -703,16 +706,16 @@ static void decode_serial_result(struct bytes text, struct job_result *result)
  *	LOCAL_PART|* ...		one a line
  */
 
-static void put_recipient_lists(struct writer *w, const struct recipient_lists *recipients)
+static void put_recipient_lists(struct buffer *w, const struct recipient_lists *recipients)
 {
 	for (unsigned i = 0; i < recipients->count; i++) {
-		writer_texts(w, "@", recipients->lists[i].domain, "\n");
-		writer_raw(w, recipients->lists[i].local_parts, recipients->lists[i].length);
+		buffer_append_texts(w, "@", recipients->lists[i].domain, "\n");
+		buffer_append(w, recipients->lists[i].local_parts, recipients->lists[i].length);
 	}
 }
 
 /* Moves the lines before the next "@DOMAIN" from `text` to `local_parts`. */
-static void take_local_parts(struct bytes *text, struct writer *local_parts, struct job_result *result)
+static void take_local_parts(struct bytes *text, struct buffer *local_parts, struct job_result *result)
 {
 	struct bytes rest = *text;
 	struct fields fields;
@@ -726,8 +729,8 @@ static void take_local_parts(struct bytes *text, struct writer *local_parts, str
 			reject_entry(result, &fields);
 			continue;
 		}
-		writer_raw(local_parts, part.data, part.length);
-		writer_texts(local_parts, "\n");
+		buffer_append(local_parts, part.data, part.length);
+		buffer_append_texts(local_parts, "\n");
 	}
 }
 
@@ -736,7 +739,7 @@ static void decode_recipients_result(struct bytes text, struct job_result *resul
 	struct fields fields;
 
 	while (fields_next_line(&text, &fields)) {
-		struct writer local_parts = {.max = SIZE_MAX};
+		struct buffer local_parts = {.max = SIZE_MAX};
 		char heading[1 + DOMAIN_LENGTH_MAX + 1] = "";
 		const char *domain = heading + 1;
 
@@ -744,19 +747,19 @@ static void decode_recipients_result(struct bytes text, struct job_result *resul
 		take_local_parts(&text, &local_parts, result);
 		if (fields_end(&fields) && heading[0] == '@' &&
 		        domain_check(domain, strlen(domain)) == RESULT_OK)
-			recipient_lists_add(&result->recipients, domain, writer_bytes(&local_parts));
+			recipient_lists_add(&result->recipients, domain, buffer_bytes(&local_parts));
 		else
 			reject_entry(result, &fields);
-		writer_fini(&local_parts);
+		buffer_fini(&local_parts);
 	}
 }
 
-static void encode_recipients_result(struct writer *w, const struct job_result *result)
+static void encode_recipients_result(struct buffer *w, const struct job_result *result)
 {
 	put_recipient_lists(w, &result->recipients);
 }
 
-static void encode_recipient_maps_request(struct writer *w, const struct job_request *request)
+static void encode_recipient_maps_request(struct buffer *w, const struct job_request *request)
 {
 	put_recipient_lists(w, &request->recipients);
 }
@@ -786,16 +789,16 @@ static const char *const route_states[ROUTE_STATES] = {
         [ROUTE_DELETED] = "gone",
 };
 
-static void encode_route_maps_request(struct writer *w, const struct job_request *request)
+static void encode_route_maps_request(struct buffer *w, const struct job_request *request)
 {
 	const struct route_maps_request *maps = &request->route_maps;
 
 	for (unsigned i = 0; i < maps->probe_hosts.count; i++)
-		writer_format(w, "%s probe %s\n", maps->probe_hosts.names[i], key_text(maps->key).text);
+		buffer_printf(w, "%s probe %s\n", maps->probe_hosts.names[i], key_text(maps->key).text);
 	for (unsigned i = 0; i < maps->count; i++) {
-		writer_texts(w, maps->routes[i].domain, " ", route_states[maps->routes[i].state], " ");
+		buffer_append_texts(w, maps->routes[i].domain, " ", route_states[maps->routes[i].state], " ");
 		put_next_hop(w, &maps->routes[i].next_hop);
-		writer_texts(w, "\n");
+		buffer_append_texts(w, "\n");
 	}
 }
 
@@ -824,14 +827,14 @@ static bool decode_route_maps_request(struct bytes text, struct job_request *req
 	return true;
 }
 
-static void encode_route_maps_result(struct writer *w, const struct job_result *result)
+static void encode_route_maps_result(struct buffer *w, const struct job_result *result)
 {
 	for (unsigned i = 0; i < result->route_maps.count; i++) {
 		const struct route_entry *route = &result->route_maps.unlisted[i];
 
-		writer_texts(w, route->domain, " ");
+		buffer_append_texts(w, route->domain, " ");
 		put_address_and_port(w, &route->next_hop);
-		writer_texts(w, "\n");
+		buffer_append_texts(w, "\n");
 	}
 }
 
@@ -860,9 +863,10 @@ static void decode_route_maps_result(struct bytes text, struct job_result *resul
  * Request:	failing|recovered DOMAIN
  */
 
-static void encode_alert_request(struct writer *w, const struct job_request *request)
+static void encode_alert_request(struct buffer *w, const struct job_request *request)
 {
-	writer_texts(w, request->alert.is_recovery ? "recovered " : "failing ", request->alert.domain, "\n");
+	buffer_append_texts(
+	        w, request->alert.is_recovery ? "recovered " : "failing ", request->alert.domain, "\n");
 }
 
 static bool decode_alert_request(struct bytes text, struct job_request *request)
@@ -882,9 +886,9 @@ static bool decode_alert_request(struct bytes text, struct job_request *request)
 
 static const struct codec {
 	const char *name;
-	void (*encode_request)(struct writer *w, const struct job_request *request);
+	void (*encode_request)(struct buffer *w, const struct job_request *request);
 	bool (*decode_request)(struct bytes text, struct job_request *request);
-	void (*encode_result)(struct writer *w, const struct job_result *result);
+	void (*encode_result)(struct buffer *w, const struct job_result *result);
 	void (*decode_result)(struct bytes text, struct job_result *result);
 } codecs[JOBS] = {
         [JOB_MX_LOOKUP] = {"mx-lookup", encode_domains, decode_domains, encode_mx_result, decode_mx_result},
@@ -928,20 +932,20 @@ bool codec_find_job(const char *name, enum job *type)
 
 char *codec_encode_request(const struct job_request *request)
 {
-	struct writer w = {.max = SIZE_MAX};
+	struct buffer w = {.max = SIZE_MAX};
 	size_t length;
 
 	codecs[request->type].encode_request(&w, request);
-	return (char *)writer_take_text(&w, &length);
+	return (char *)buffer_take_text(&w, &length);
 }
 
 char *codec_encode_result(const struct job_result *result)
 {
-	struct writer w = {.max = SIZE_MAX};
+	struct buffer w = {.max = SIZE_MAX};
 	size_t length;
 
 	codecs[result->type].encode_result(&w, result);
-	return (char *)writer_take_text(&w, &length);
+	return (char *)buffer_take_text(&w, &length);
 }
 
 bool codec_decode_request(struct bytes text, struct job_request *request)

@@ -120,18 +120,18 @@ static ldns_pkt *create_query(const char *name, ldns_rr_type type, bool wants_re
 
 static bool send_query(const struct exchange *exchange)
 {
-	struct writer frame = {.max = 2 + DNS_MESSAGE_MAX};
+	struct buffer frame = {.max = 2 + DNS_MESSAGE_MAX};
 	uint8_t *wire = NULL;
 	size_t length = 0;
 	bool is_sent;
 
 	MEMORY(ldns_pkt2wire(&wire, exchange->query, &length) == LDNS_STATUS_OK);
 	if (exchange->transport == DNS_TCP) /* RFC 1035 4.2.2 */
-		writer_raw(&frame, (const uint8_t[]){(uint8_t)(length >> 8), (uint8_t)length}, 2);
-	writer_raw(&frame, wire, length);
+		buffer_append(&frame, (const uint8_t[]){(uint8_t)(length >> 8), (uint8_t)length}, 2);
+	buffer_append(&frame, wire, length);
 	free(wire);
-	is_sent = blocking_send(exchange->socket_fd, writer_bytes(&frame), exchange->deadline_ms);
-	writer_fini(&frame);
+	is_sent = blocking_send(exchange->socket_fd, buffer_bytes(&frame), exchange->deadline_ms);
+	buffer_fini(&frame);
 	return is_sent;
 }
 

@@ -3,7 +3,7 @@
 
 #include <sodium.h>
 
-#include "proto/util/lines.h"
+#include "store/lines.h"
 
 static bool is_blank(uint8_t byte)
 {

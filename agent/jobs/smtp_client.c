@@ -185,7 +185,7 @@ enum smtp_status smtp_hello(struct smtp_session *session, const char *own_name)
 
 enum smtp_status smtp_send_message(struct smtp_session *session, struct bytes message)
 {
-	struct writer stuffed = {.max = SIZE_MAX};
+	struct buffer stuffed = {.max = SIZE_MAX};
 	enum smtp_status status = smtp_command(session, "DATA");
 
 	if (status == SMTP_OK)
@@ -194,12 +194,12 @@ enum smtp_status smtp_send_message(struct smtp_session *session, struct bytes me
 		return status;
 	for (size_t i = 0; i < message.length; i++) {
 		if (message.data[i] == '.' && (i == 0 || message.data[i - 1] == '\n'))
-			writer_texts(&stuffed, "."); /* RFC 5321 4.5.2 */
-		writer_raw(&stuffed, &message.data[i], 1);
+			buffer_append_texts(&stuffed, "."); /* RFC 5321 4.5.2 */
+		buffer_append(&stuffed, &message.data[i], 1);
 	}
-	writer_texts(&stuffed, ".\r\n");
-	status = send_and_read_reply(session, writer_bytes(&stuffed));
-	writer_fini(&stuffed);
+	buffer_append_texts(&stuffed, ".\r\n");
+	status = send_and_read_reply(session, buffer_bytes(&stuffed));
+	buffer_fini(&stuffed);
 	return status;
 }
 

@@ -72,20 +72,20 @@ static int run_typed_job(const struct worker *worker, enum job type, struct byte
 	return status;
 }
 
-static bool read_input(struct writer *input)
+static bool read_input(struct buffer *input)
 {
 	char buffer[65536];
 	size_t length;
 
 	while ((length = fread(buffer, 1, sizeof buffer, stdin)) > 0)
-		writer_raw(input, buffer, length);
+		buffer_append(input, buffer, length);
 	return !ferror(stdin) && input->error == RESULT_OK;
 }
 
 static int run_job(const struct worker *worker, const char *name)
 {
 	script_tool_fn *tool = script_tool_find(name);
-	struct writer input = {.max = PROCESS_OUTPUT_MAX};
+	struct buffer input = {.max = PROCESS_OUTPUT_MAX};
 	enum job type = JOBS;
 	int status;
 
@@ -94,12 +94,12 @@ static int run_job(const struct worker *worker, const char *name)
 	if (!read_input(&input))
 		status = fail("cannot read the request");
 	else if (tool != NULL)
-		status = tool(worker, writer_bytes(&input));
+		status = tool(worker, buffer_bytes(&input));
 	else if (jobs[type] != NULL)
-		status = run_typed_job(worker, type, writer_bytes(&input));
+		status = run_typed_job(worker, type, buffer_bytes(&input));
 	else
-		status = run_driver_job(worker, type, writer_bytes(&input));
-	writer_fini(&input);
+		status = run_driver_job(worker, type, buffer_bytes(&input));
+	buffer_fini(&input);
 	return status;
 }
 

@@ -14,7 +14,7 @@ static void add_copy(ldns_pkt *message, ldns_pkt_section section, const ldns_rr 
 }
 
 /* Appends `message` to `out`, and frees it. */
-static void put_message(struct writer *out, ldns_pkt *message, bool is_tcp)
+static void put_message(struct buffer *out, ldns_pkt *message, bool is_tcp)
 {
 	uint8_t *wire = NULL;
 	size_t length = 0;
@@ -22,8 +22,8 @@ static void put_message(struct writer *out, ldns_pkt *message, bool is_tcp)
 	MEMORY(ldns_pkt2wire(&wire, message, &length) == LDNS_STATUS_OK);
 	INVARIANT(length <= UINT16_MAX);
 	if (is_tcp) /* RFC 1035 4.2.2 */
-		writer_raw(out, (const uint8_t[]){(uint8_t)(length >> 8), (uint8_t)length}, 2);
-	writer_raw(out, wire, length);
+		buffer_append(out, (const uint8_t[]){(uint8_t)(length >> 8), (uint8_t)length}, 2);
+	buffer_append(out, wire, length);
 	free(wire);
 	ldns_pkt_free(message);
 }
@@ -53,7 +53,7 @@ static ldns_pkt *create_response(const ldns_pkt *query, ldns_pkt_rcode rcode)
 }
 
 /* Appends the SOA, all records, and the SOA again (RFC 5936 2.2). That also answers IXFR (RFC 1995 4). */
-static void put_transfer(struct writer *out, const ldns_pkt *query, const struct xfr_zone *zone)
+static void put_transfer(struct buffer *out, const ldns_pkt *query, const struct xfr_zone *zone)
 {
 	ldns_pkt *message = create_response(query, LDNS_RCODE_NOERROR);
 	size_t size = 0;
@@ -97,7 +97,7 @@ static const struct xfr_zone *find_zone(
 	return NULL;
 }
 
-static void put_response(struct writer *out, const ldns_pkt *query, const struct xfr_zone *zone, bool is_tcp)
+static void put_response(struct buffer *out, const ldns_pkt *query, const struct xfr_zone *zone, bool is_tcp)
 {
 	ldns_pkt *response;
 
@@ -111,7 +111,7 @@ static void put_response(struct writer *out, const ldns_pkt *query, const struct
 	put_message(out, response, is_tcp);
 }
 
-void xfr_respond(struct writer *out, const struct xfr_zone *const *zones, unsigned zone_count,
+void xfr_respond(struct buffer *out, const struct xfr_zone *const *zones, unsigned zone_count,
         struct bytes query, bool is_tcp)
 {
 	ldns_pkt *parsed = NULL;
@@ -123,7 +123,7 @@ void xfr_respond(struct writer *out, const struct xfr_zone *const *zones, unsign
 	ldns_pkt_free(parsed);
 }
 
-void xfr_notify(struct writer *out, const struct xfr_zone *zone)
+void xfr_notify(struct buffer *out, const struct xfr_zone *zone)
 {
 	ldns_pkt *message = ldns_pkt_query_new(
 	        ldns_rdf_clone(ldns_rr_owner(zone->soa)), LDNS_RR_TYPE_SOA, LDNS_RR_CLASS_IN, LDNS_AA);

@@ -9,7 +9,7 @@
 
 #include <ldns/ldns.h>
 
-#include "proto/wire/writer.h"
+#include "proto/util/buffer.h"
 
 struct xfr_zone {
 	ldns_rr *soa;          /* NULL: there is no such zone yet */
@@ -21,8 +21,8 @@ struct xfr_zone {
  * each after its length; over UDP one message, in which a transfer gets only the SOA (RFC 1995 2). All but
  * SOA, AXFR and IXFR of one of the zones is REFUSED. Appends nothing if `query` is no query.
  */
-void xfr_respond(struct writer *out, const struct xfr_zone *const *zones, unsigned zone_count,
+void xfr_respond(struct buffer *out, const struct xfr_zone *const *zones, unsigned zone_count,
         struct bytes query, bool is_tcp);
 
 /* Appends a NOTIFY for `zone`, which has an SOA, as a datagram. */
-void xfr_notify(struct writer *out, const struct xfr_zone *zone);
+void xfr_notify(struct buffer *out, const struct xfr_zone *zone);

@@ -52,7 +52,7 @@ struct connection {
 	uint8_t input[LENGTH_PREFIX_SIZE + QUERY_SIZE_MAX];
 	size_t input_length;
 	uv_write_t write;
-	struct writer response; /* empty unless it is being sent */
+	struct buffer response; /* empty unless it is being sent */
 };
 
 struct xfr_server {
@@ -69,20 +69,20 @@ struct xfr_server {
 	uint8_t datagram[QUERY_SIZE_MAX];
 };
 
-static void respond(const struct xfr_server *server, struct writer *out, struct bytes query, bool is_tcp)
+static void respond(const struct xfr_server *server, struct buffer *out, struct bytes query, bool is_tcp)
 {
 	const struct xfr_zone *zones[POOLS_MAX];
 
 	for (unsigned i = 0; i < POOLS_MAX; i++)
 		zones[i] = &server->zones[i].current;
-	*out = (struct writer){.max = SIZE_MAX};
+	*out = (struct buffer){.max = SIZE_MAX};
 	xfr_respond(out, zones, POOLS_MAX, query, is_tcp);
 }
 
 /* --- UDP --- */
 
 /* Sends at once or not at all, so that no queue can grow. Whoever misses a datagram asks again. */
-static void send_datagram(struct xfr_server *server, const struct writer *message, const struct sockaddr *to)
+static void send_datagram(struct xfr_server *server, const struct buffer *message, const struct sockaddr *to)
 {
 	uv_buf_t buffer = uv_buf_init((char *)message->data, (unsigned)message->length);
 
@@ -101,13 +101,13 @@ static void provide_datagram_buffer(uv_handle_t *handle, size_t suggested_size, 
 static void on_datagram(
         uv_udp_t *udp, ssize_t length, const uv_buf_t *buffer, const struct sockaddr *from, unsigned flags)
 {
-	struct writer response;
+	struct buffer response;
 
 	if (length <= 0 || from == NULL || (flags & UV_UDP_PARTIAL) != 0)
 		return;
 	respond(udp->data, &response, bytes_of(buffer->base, (size_t)length), false);
 	send_datagram(udp->data, &response, from);
-	writer_fini(&response);
+	buffer_fini(&response);
 }
 
 /* --- TCP --- */
@@ -118,7 +118,7 @@ static void on_connection_handle_closed(uv_handle_t *handle)
 
 	if (--connection->open_handles > 0)
 		return;
-	writer_fini(&connection->response);
+	buffer_fini(&connection->response);
 	free(connection);
 }
 
@@ -183,7 +183,7 @@ static void on_response_sent(uv_write_t *write, int status)
 {
 	struct connection *connection = write->data;
 
-	writer_fini(&connection->response);
+	buffer_fini(&connection->response);
 	if (status < 0 || uv_is_closing((uv_handle_t *)&connection->tcp))
 		close_connection(connection);
 	else
@@ -246,7 +246,7 @@ static void on_connection(uv_stream_t *listener, int status)
 static void notify_secondary(const struct served_zone *zone)
 {
 	const struct address *targets[] = {&loopback_address, &zone->server->settings->public4};
-	struct writer message = {.max = SIZE_MAX};
+	struct buffer message = {.max = SIZE_MAX};
 
 	xfr_notify(&message, &zone->current);
 	for (unsigned i = 0; i < sizeof targets / sizeof(const struct address *); i++) {
@@ -257,7 +257,7 @@ static void notify_secondary(const struct served_zone *zone)
 		sockaddr_of(targets[i], SECONDARY_PORT, &to);
 		send_datagram(zone->server, &message, (struct sockaddr *)&to);
 	}
-	writer_fini(&message);
+	buffer_fini(&message);
 }
 
 /* Gives the zone an SOA whose serial is above our last one and the secondary's. */

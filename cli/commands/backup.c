@@ -30,7 +30,7 @@ static void print_instructions(const char *archive, const char *net, bool has_ti
 		print("%s", _("It does not hold the keys of your VPN either. Back them up too.\n"));
 }
 
-enum status command_copy(struct cli *cli)
+enum exit_status command_copy(struct cli *cli)
 {
 	const char *archive = cli->argv[0];
 	struct path key = path_join(cli->paths.etc, IDENTITY_FILE);

@@ -9,10 +9,11 @@
 /* Changes the lines in memory. Returns false after printing an error. */
 typedef bool change_fn(struct edit *edit, const struct cli *cli);
 
-static enum status apply(const struct cli *cli, change_fn *change)
+static enum exit_status apply(const struct cli *cli, change_fn *change)
 {
 	struct edit edit;
-	enum status status = edit_open(&edit, cli) && change(&edit, cli) ? edit_save(&edit) : EXIT_FAILED;
+	enum exit_status status =
+	        edit_open(&edit, cli) && change(&edit, cli) ? edit_save(&edit) : EXIT_FAILED;
 
 	edit_fini(&edit);
 	return status;
@@ -63,18 +64,18 @@ static bool add_static_route(struct edit *edit, const struct cli *cli)
 	return true;
 }
 
-enum status command_claim(struct cli *cli)
+enum exit_status command_claim(struct cli *cli)
 {
-	enum status status = apply(cli, add_claims);
+	enum exit_status status = apply(cli, add_claims);
 
 	if (status == EXIT_OK)
 		print("%s", _("Done. Do not change DNS yet. For the next step, type: meshctl status\n"));
 	return status;
 }
 
-enum status command_release(struct cli *cli)
+enum exit_status command_release(struct cli *cli)
 {
-	enum status status = apply(cli, remove_domains);
+	enum exit_status status = apply(cli, remove_domains);
 
 	if (status == EXIT_OK)
 		print("%s",
@@ -83,13 +84,13 @@ enum status command_release(struct cli *cli)
 	return status;
 }
 
-enum status command_accept(struct cli *cli)
+enum exit_status command_accept(struct cli *cli)
 {
 	const char *domain = cli->argv[0], *friend = cli->argv[2];
 
 	if (strcmp(cli->argv[1], "from") != 0)
 		return EXIT_USAGE;
-	enum status status = apply(cli, add_static_route);
+	enum exit_status status = apply(cli, add_static_route);
 
 	if (status == EXIT_OK)
 		print(_("Done. This server accepts mail for %s once %s claims it. To check, type: meshctl "

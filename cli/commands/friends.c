@@ -48,9 +48,9 @@ static bool read_key_line(const struct cli *cli, struct keyline *line)
 	struct keyline_fault fault;
 	size_t used = 0;
 
-	for (unsigned i = 0; i < cli->count && used < sizeof pasted; i++)
-		used += (size_t)snprintf(pasted + used, sizeof pasted - used, "%s ", cli->words[i]);
-	if (cli->count == 0)
+	for (unsigned i = 0; i < cli->argc && used < sizeof pasted; i++)
+		used += (size_t)snprintf(pasted + used, sizeof pasted - used, "%s ", cli->argv[i]);
+	if (cli->argc == 0)
 		read_paste(pasted, sizeof pasted);
 	fault = keyline_parse(pasted, line);
 	if (fault.what == NULL)
@@ -66,10 +66,10 @@ static bool read_key_line(const struct cli *cli, struct keyline *line)
 static json_t *find_member(const struct cli *cli, char *word)
 {
 	json_t *matches = NULL, *match = NULL;
-	enum status status = client_call(cli, "find", 1, &word, &matches);
-	size_t count = status == GOOD ? json_array_size(matches) : 0;
+	enum exit_status status = client_call(cli, "find", 1, &word, &matches);
+	size_t count = status == EXIT_OK ? json_array_size(matches) : 0;
 
-	if (status == NO_MESHD) {
+	if (status == EXIT_NO_DAEMON) {
 		fail("meshctl status", _("%s cannot be looked up, because meshd does not answer"), word);
 	} else if (count == 0) {
 		fail("meshctl members", _("there is no member %s"), word);
@@ -134,11 +134,11 @@ static bool confirm_key(const struct keyline *line)
 {
 	char answer[16];
 
-	tell(_("%s has the VPN address %s and this key:\n  %s\n"), line->name,
+	print(_("%s has the VPN address %s and this key:\n  %s\n"), line->name,
 	        address_text(&line->address).text, key_text(line->key).text);
 	if (!isatty(STDIN_FILENO))
 		return true;
-	tell("%s", _("Anybody can choose that name. Is this the key that meshctl key prints there? [y/N] "));
+	print("%s", _("Anybody can choose that name. Is this the key that meshctl key prints there? [y/N] "));
 	fflush(stdout);
 	if (fgets(answer, sizeof answer, stdin) != NULL && strchr("yYsS", answer[0]) != NULL)
 		return true;
@@ -159,13 +159,13 @@ static bool rename_member(struct keyline *line, const char *name)
 /* Makes a key line from the card of the member that the first argument names. */
 static bool read_member(const struct cli *cli, struct keyline *line, bool *has_asked_us)
 {
-	json_t *member = find_member(cli, cli->words[0]);
+	json_t *member = find_member(cli, cli->argv[0]);
 	struct config config = {.ingress_port = 0};
 	bool is_good = member != NULL && key_line_of_member(member, line) && load_config(cli, &config);
 
 	*has_asked_us = json_is_true(json_object_get(member, "requests_friendship"));
-	if (is_good && cli->count == 3)
-		is_good = rename_member(line, cli->words[2]);
+	if (is_good && cli->argc == 3)
+		is_good = rename_member(line, cli->argv[2]);
 	/* The address becomes a next hop. A card could name a host of our own LAN. */
 	if (is_good && !is_routed_through_vpn(&line->address, &config.settings.vpn.address)) {
 		fail(_("let this member into your VPN first"),
@@ -199,7 +199,7 @@ static bool has_friend_named(const struct settings *settings, const char *name)
 }
 
 /* Checks that the line is a new friend's, or has both the name and the key of one that we have. */
-static enum status check_identity(
+static enum exit_status check_identity(
         const struct settings *settings, const struct keyline *line, const uint8_t own_key[KEY_SIZE])
 {
 	const struct friend *same_key = friend_by_key(settings, line->key);
@@ -226,64 +226,65 @@ static enum status check_identity(
 		return fail(
 		        remedy, _("you have another friend with the name %s and another key"), line->name);
 	}
-	return GOOD;
+	return EXIT_OK;
 }
 
-static enum status add_friend(struct edit *edit, const struct keyline *line, const uint8_t own_key[KEY_SIZE])
+static enum exit_status add_friend(
+        struct edit *edit, const struct keyline *line, const uint8_t own_key[KEY_SIZE])
 {
 	struct key_text key = key_text(line->key);
 	char entry[KEYLINE_BYTES_MAX];
 	bool was_friend, was_denied;
 
-	if (check_identity(&edit->config.settings, line, own_key) != GOOD ||
+	if (check_identity(&edit->config.settings, line, own_key) != EXIT_OK ||
 	        !vpn_check_peer(edit->cli, &edit->config, line))
-		return FAILED;
+		return EXIT_FAILED;
 	snprintf(entry, sizeof entry, "%s %s %s %u", line->name, key.text, address_text(&line->address).text,
 	        line->port);
 	was_friend = edit_line(edit, FILE_FRIENDS, 1, key.text, entry);
 	was_denied = edit_line(edit, FILE_DENIED, 0, key.text, NULL);
-	if (edit_save(edit) != GOOD || vpn_add_peer(edit->cli, &edit->config, line) != GOOD)
-		return FAILED;
+	if (edit_save(edit) != EXIT_OK || vpn_add_peer(edit->cli, &edit->config, line) != EXIT_OK)
+		return EXIT_FAILED;
 	if (was_denied)
-		tell("%s", _("You had denied this key. It is no longer denied.\n"));
+		print("%s", _("You had denied this key. It is no longer denied.\n"));
 	if (was_friend)
-		tell(_("%s was your friend already. The addresses are updated.\n"), line->name);
+		print(_("%s was your friend already. The addresses are updated.\n"), line->name);
 	else
-		tell(_("%s is your friend now.\n"), line->name);
-	return GOOD;
+		print(_("%s is your friend now.\n"), line->name);
+	return EXIT_OK;
 }
 
 /* Recognises "NAME" and "NAME as OTHER". A key line has more words, and begins with its version. */
 static bool names_a_member(const struct cli *cli)
 {
-	if (cli->count == 3)
-		return strcmp(cli->words[1], "as") == 0;
-	return cli->count == 1 && strpbrk(cli->words[0], " \t\n") == NULL &&
-	       strncmp(cli->words[0], "correomesh1", strlen("correomesh1")) != 0;
+	if (cli->argc == 3)
+		return strcmp(cli->argv[1], "as") == 0;
+	return cli->argc == 1 && strpbrk(cli->argv[0], " \t\n") == NULL &&
+	       strncmp(cli->argv[0], "correomesh1", strlen("correomesh1")) != 0;
 }
 
-enum status command_friend(struct cli *cli)
+enum exit_status command_friend(struct cli *cli)
 {
 	bool is_by_name = names_a_member(cli), has_asked_us = false;
 	struct keyline line;
 	struct edit edit;
 	uint8_t own_key[KEY_SIZE];
-	enum status status = FAILED;
+	enum exit_status status = EXIT_FAILED;
 
 	if (is_by_name ? !read_member(cli, &line, &has_asked_us) : !read_key_line(cli, &line))
-		return FAILED;
+		return EXIT_FAILED;
 	if (edit_open(&edit, cli) && load_public_key(cli, own_key))
 		status = add_friend(&edit, &line, own_key);
-	if (status == GOOD && !is_by_name) {
-		tell(_("%s needs your line, too. Type there: meshctl friend, and paste this:\n"), line.name);
+	if (status == EXIT_OK && !is_by_name) {
+		print(_("%s needs your line, too. Type there: meshctl friend, and paste this:\n"), line.name);
 		vpn_print_key_line(cli, &edit.config, own_key);
-	} else if (status == GOOD && !has_asked_us &&
+	} else if (status == EXIT_OK && !has_asked_us &&
 	           friend_by_key(&edit.config.settings, line.key) == NULL) {
-		tell(_("%s sees your request in meshctl status, with your key:\n  %s\n"), line.name,
+		print(_("%s sees your request in meshctl status, with your key:\n  %s\n"), line.name,
 		        key_text(own_key).text);
 	}
-	if (status == GOOD)
-		tell("%s", _("Then type here: meshctl status\n"));
+	if (status == EXIT_OK)
+		print("%s", _("Then type here: meshctl status\n"));
 	edit_fini(&edit);
 	return status;
 }
@@ -297,13 +298,13 @@ static bool resolve_member(const struct cli *cli, const struct config *config, u
 	json_t *member;
 	bool is_found;
 
-	if (config_find_friend(config, cli->words[0], key)) {
+	if (config_find_friend(config, cli->argv[0], key)) {
 		const struct friend *friend = friend_by_key(&config->settings, key);
 
 		snprintf(name, MEMBER_NAME_BYTES, "%s", friend != NULL ? friend->name : "-");
 		return true;
 	}
-	member = find_member(cli, cli->words[0]);
+	member = find_member(cli, cli->argv[0]);
 	snprintf(name, MEMBER_NAME_BYTES, "%s", field_text(member, "card_name"));
 	if (member_name_check(name, strlen(name)) != RESULT_OK)
 		snprintf(name, MEMBER_NAME_BYTES, "-");
@@ -317,14 +318,14 @@ static void remove_friend(struct edit *edit, const uint8_t key[KEY_SIZE])
 {
 	const struct settings *settings = &edit->config.settings;
 
-	for (unsigned i = 0; i < settings->accept_count; i++) {
-		if (memcmp(settings->accepts[i].member, key, KEY_SIZE) == 0)
-			edit_line(edit, FILE_DOMAINS, 0, settings->accepts[i].domain.text, NULL);
+	for (unsigned i = 0; i < settings->static_route_count; i++) {
+		if (memcmp(settings->static_routes[i].member, key, KEY_SIZE) == 0)
+			edit_line(edit, FILE_DOMAINS, 0, settings->static_routes[i].domain.text, NULL);
 	}
 	edit_line(edit, FILE_FRIENDS, 1, key_text(key).text, NULL);
 }
 
-static enum status deny(struct edit *edit, const uint8_t key[KEY_SIZE], const char *name)
+static enum exit_status deny(struct edit *edit, const uint8_t key[KEY_SIZE], const char *name)
 {
 	char entry[KEYLINE_BYTES_MAX], date[sizeof "2026-12-21"];
 	uint8_t own_key[KEY_SIZE];
@@ -338,28 +339,28 @@ static enum status deny(struct edit *edit, const uint8_t key[KEY_SIZE], const ch
 	strftime(date, sizeof date, "%Y-%m-%d", gmtime(&now));
 	snprintf(entry, sizeof entry, "%s %s %s", key_text(key).text, name, date);
 	edit_line(edit, FILE_DENIED, 0, key_text(key).text, entry);
-	if (edit_save(edit) != GOOD)
-		return FAILED;
+	if (edit_save(edit) != EXIT_OK)
+		return EXIT_FAILED;
 	return vpn_remove_peer(edit->cli, &edit->config, key);
 }
 
-enum status command_deny(struct cli *cli)
+enum exit_status command_deny(struct cli *cli)
 {
 	struct edit edit;
 	uint8_t key[KEY_SIZE];
 	char name[MEMBER_NAME_BYTES];
-	enum status status = FAILED;
+	enum exit_status status = EXIT_FAILED;
 
 	if (edit_open(&edit, cli) && resolve_member(cli, &edit.config, key, name))
 		status = deny(&edit, key, name);
 	edit_fini(&edit);
-	if (status != GOOD)
+	if (status != EXIT_OK)
 		return status;
-	tell(_("%s is denied. This server accepts no new mail for it.\n"
-	       "Its queued messages stay here until you type: meshctl queue release %s\n"
-	       "Members that you know only through it are forgotten after 14 days. To see them, type: "
-	       "meshctl members\n"
-	       "Was that server stolen? Then ask your friends to type: meshctl deny %s\n"),
-	        cli->words[0], cli->words[0], key_text(key).text);
-	return GOOD;
+	print(_("%s is denied. This server accepts no new mail for it.\n"
+	        "Its queued messages stay here until you type: meshctl queue release %s\n"
+	        "Members that you know only through it are forgotten after 14 days. To see them, type: "
+	        "meshctl members\n"
+	        "Was that server stolen? Then ask your friends to type: meshctl deny %s\n"),
+	        cli->argv[0], cli->argv[0], key_text(key).text);
+	return EXIT_OK;
 }

@@ -73,12 +73,12 @@ static bool is_valid_setting(const char *setting, const char *value, struct conf
 	return result == RESULT_OK || error->line == 0;
 }
 
-static enum status fail_setting(const struct cli *cli, const struct config_error *error)
+static enum exit_status fail_setting(const struct cli *cli, const struct config_error *error)
 {
 	return fail(config_error_remedy(&cli->paths, error).text, "%s", config_error_reason(error).text);
 }
 
-static enum status take_option(
+static enum exit_status take_option(
         const struct cli *cli, struct answers *answers, const char *setting, const char *value, FILE *extra)
 {
 	struct config_error error;
@@ -124,13 +124,13 @@ static void build_option_table(struct option_table *table)
 	}
 }
 
-static enum status parse_options(const struct cli *cli, struct answers *answers)
+static enum exit_status parse_options(const struct cli *cli, struct answers *answers)
 {
 	char **argv = cli->argv - 1; /* from the command's name, as getopt_long() expects */
 	struct option_table table;
 	size_t size;
 	FILE *extra = open_memstream(&answers->extra_lines, &size);
-	enum status status = EXIT_OK;
+	enum exit_status status = EXIT_OK;
 	int option;
 
 	MEMORY(extra != NULL);
@@ -199,7 +199,7 @@ static bool ask(struct answers *answers, enum question_id id)
 }
 
 /* Fills in what no option has given, by detection and, on a terminal, by asking. */
-static enum status complete_answers(const struct cli *cli, struct answers *answers)
+static enum exit_status complete_answers(const struct cli *cli, struct answers *answers)
 {
 	for (enum question_id id = 0; id < QUESTION_COUNT; id++) {
 		char *value = answers->values[id];
@@ -252,7 +252,7 @@ static char *render_conf(const struct answers *answers)
 }
 
 /* Writes those of the four files that do not exist. meshd.conf comes last, since it marks init as done. */
-static enum status write_config(const struct cli *cli, int directory, const char *conf)
+static enum exit_status write_config(const struct cli *cli, int directory, const char *conf)
 {
 	const char *const texts[CONFIG_FILE_COUNT] = {
 	        [FILE_CONF] = conf,
@@ -297,7 +297,7 @@ static bool wants_new_vpn(const struct answers *answers)
 	return strcmp(answers->values[ASK_VPN_ADDRESS], NEW_VPN) == 0;
 }
 
-static enum status write_key_and_config(
+static enum exit_status write_key_and_config(
         const struct cli *cli, int directory, struct answers answers, gid_t group)
 {
 	uint8_t key[KEY_SIZE];
@@ -312,14 +312,14 @@ static enum status write_key_and_config(
 		snprintf(answers.values[ASK_VPN_ADDRESS], VALUE_SIZE, "%s", address_text(&address).text);
 	}
 	char *conf = render_conf(&answers);
-	enum status status = write_config(cli, directory, conf);
+	enum exit_status status = write_config(cli, directory, conf);
 
 	free(conf);
 	return status;
 }
 
 /* Creates what is missing in /etc/meshd/NET. `group` may read the key. */
-static enum status create_files(const struct cli *cli, const struct answers *answers, gid_t group)
+static enum exit_status create_files(const struct cli *cli, const struct answers *answers, gid_t group)
 {
 	if (wants_new_vpn(answers) && tinc_config_exists(&cli->paths))
 		return fail(_("start it, then type: meshctl init"), _("tinc already has a net %s"),
@@ -329,7 +329,7 @@ static enum status create_files(const struct cli *cli, const struct answers *ans
 
 	if (directory < 0)
 		return EXIT_FAILED;
-	enum status status = write_key_and_config(cli, directory, *answers, group);
+	enum exit_status status = write_key_and_config(cli, directory, *answers, group);
 
 	close(directory);
 	return status;
@@ -359,11 +359,12 @@ static void start_daemon(const struct cli *cli)
 }
 
 /* Creates the VPN if asked to, starts meshd, and prints the next steps. */
-static enum status bring_up(const struct cli *cli, bool needs_vpn)
+static enum exit_status bring_up(const struct cli *cli, bool needs_vpn)
 {
 	struct config config;
 	uint8_t key[KEY_SIZE];
-	enum status status = load_config(cli, &config) && load_public_key(cli, key) ? EXIT_OK : EXIT_FAILED;
+	enum exit_status status =
+	        load_config(cli, &config) && load_public_key(cli, key) ? EXIT_OK : EXIT_FAILED;
 
 	if (status == EXIT_OK && needs_vpn)
 		status = vpn_create(cli, &config);
@@ -379,10 +380,10 @@ static enum status bring_up(const struct cli *cli, bool needs_vpn)
 	return status;
 }
 
-static enum status create_member(const struct cli *cli, gid_t group)
+static enum exit_status create_member(const struct cli *cli, gid_t group)
 {
 	struct answers answers = {0};
-	enum status status = parse_options(cli, &answers);
+	enum exit_status status = parse_options(cli, &answers);
 
 	if (status == EXIT_OK)
 		status = complete_answers(cli, &answers);
@@ -414,7 +415,7 @@ static bool was_interrupted(const struct cli *cli)
 	return is_unfinished;
 }
 
-enum status command_init(struct cli *cli)
+enum exit_status command_init(struct cli *cli)
 {
 	const struct group *group = getgrnam("meshd");
 
@@ -437,7 +438,7 @@ enum status command_init(struct cli *cli)
 	return create_member(cli, group != NULL && geteuid() == 0 ? group->gr_gid : (gid_t)-1);
 }
 
-enum status command_key(struct cli *cli)
+enum exit_status command_key(struct cli *cli)
 {
 	struct config config;
 	uint8_t key[KEY_SIZE];

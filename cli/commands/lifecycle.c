@@ -12,25 +12,25 @@
 
 enum { FAREWELL_S = 3 }; /* meshd signs the beacon that announces the drain within two seconds */
 
-enum status command_drain(struct cli *cli)
+enum exit_status command_drain(struct cli *cli)
 {
-	bool is_off = cli->count == 1;
+	bool is_off = cli->argc == 1;
 	struct edit edit;
-	enum status status = FAILED;
+	enum exit_status status = EXIT_FAILED;
 
-	if (is_off && strcmp(cli->words[0], "off") != 0)
-		return USAGE;
+	if (is_off && strcmp(cli->argv[0], "off") != 0)
+		return EXIT_USAGE;
 	if (edit_open(&edit, cli)) {
 		edit_line(&edit, FILE_CONF, 0, "drain", is_off ? NULL : "drain yes");
 		status = edit_save(&edit);
 	}
 	edit_fini(&edit);
-	if (status == GOOD && is_off)
-		tell("%s", _("Done. In some minutes senders find this server again.\n"));
-	else if (status == GOOD)
-		tell("%s", _("Done. In 5 minutes this server is out of DNS. Queued mail is still delivered: "
-		             "meshctl queue\n"
-		             "When this server is back, type: meshctl drain off\n"));
+	if (status == EXIT_OK && is_off)
+		print("%s", _("Done. In some minutes senders find this server again.\n"));
+	else if (status == EXIT_OK)
+		print("%s", _("Done. In 5 minutes this server is out of DNS. Queued mail is still delivered: "
+		              "meshctl queue\n"
+		              "When this server is back, type: meshctl drain off\n"));
 	return status;
 }
 
@@ -60,56 +60,57 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 	const char *net = cli->paths.net;
 	unsigned step = 1;
 
-	tell("%s", _("This server no longer offers to relay. What is left to do:\n"));
+	print("%s", _("This server no longer offers to relay. What is left to do:\n"));
 	for (unsigned i = 0; i < settings->domain_count; i++)
-		tell(_("%u. Let the MX of %s name only the server that has its mailboxes from now "
-		       "on. A day later type: meshctl release %s\n"),
+		print(_("%u. Let the MX of %s name only the server that has its mailboxes from now "
+		        "on. A day later type: meshctl release %s\n"),
 		        step++, settings->domains[i].text, settings->domains[i].text);
 	if (settings->publish)
-		tell(_("%u. Ask whoever added the NS records of %s to delete the one of this "
-		       "server. Keep the name server running for two days after that.\n"),
+		print(_("%u. Ask whoever added the NS records of %s to delete the one of this "
+		        "server. Keep the name server running for two days after that.\n"),
 		        step++, settings->pools[0].text);
 	if (mta_is_relay(cli))
-		tell(_("%u. Wait ten minutes, and until no mail for friends is queued. To check, type: "
-		       "meshctl "
-		       "queue\n"),
+		print(_("%u. Wait ten minutes, and until no mail for friends is queued. To check, type: "
+		        "meshctl "
+		        "queue\n"),
 		        step++);
 	/* The changes of setup, and the package, serve all instances. */
 	if (has_other_instance(cli))
-		tell(_("%u. Then remove this net. Type: meshctl --net %s undo vpn && systemctl disable --now "
-		       "meshd@%s && rm -r /etc/meshd/%s\n"),
+		print(_("%u. Then remove this net. Type: meshctl --net %s undo vpn && systemctl disable "
+		        "--now "
+		        "meshd@%s && rm -r /etc/meshd/%s\n"),
 		        step, net, net, net);
 	else
-		tell(_("%u. Then undo the changes of setup, and remove meshd. Type: meshctl "
-		       "undo && systemctl disable --now meshd@%s && apt purge meshd\n"),
+		print(_("%u. Then undo the changes of setup, and remove meshd. Type: meshctl "
+		        "undo && systemctl disable --now meshd@%s && apt purge meshd\n"),
 		        step, net);
 }
 
 /* Stops the managed VPN, unless that would strand mail or freeze the zone. */
-static enum status stop_vpn_if_unused(const struct cli *cli, const struct config *config)
+static enum exit_status stop_vpn_if_unused(const struct cli *cli, const struct config *config)
 {
 	if (!tinc_config_is_managed(&cli->paths))
-		return GOOD;
+		return EXIT_OK;
 	if (config->settings.domain_count > 0 || config->settings.publish || mta_is_relay(cli)) {
-		tell("%s", _("Mail still needs the VPN. The last step stops it.\n"));
-		return GOOD;
+		print("%s", _("Mail still needs the VPN. The last step stops it.\n"));
+		return EXIT_OK;
 	}
 	sleep(FAREWELL_S);
 	return vpn_stop(cli, config);
 }
 
 /* Can be repeated at any time: it prints what is still to be done. */
-enum status command_leave(struct cli *cli)
+enum exit_status command_leave(struct cli *cli)
 {
 	struct edit edit;
-	enum status status = FAILED;
+	enum exit_status status = EXIT_FAILED;
 
 	if (edit_open(&edit, cli)) {
 		edit_line(&edit, FILE_CONF, 0, "relay", "relay no");
 		edit_line(&edit, FILE_CONF, 0, "drain", "drain yes");
 		status = edit_save(&edit);
 	}
-	if (status == GOOD) {
+	if (status == EXIT_OK) {
 		print_remaining_steps(cli, &edit.config.settings);
 		status = stop_vpn_if_unused(cli, &edit.config);
 	}

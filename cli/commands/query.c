@@ -23,7 +23,7 @@ static void render_json(FILE *out, const json_t *view)
 }
 
 /* Prints `view` with control characters replaced, and releases it. */
-static enum status print_view(const struct cli *cli, render_fn *render, json_t *view)
+static enum exit_status print_view(const struct cli *cli, render_fn *render, json_t *view)
 {
 	char *text = NULL;
 	size_t length = 0;
@@ -39,10 +39,10 @@ static enum status print_view(const struct cli *cli, render_fn *render, json_t *
 }
 
 /* Calls meshd. Returns EXIT_OK with the result in `*view`; otherwise it has reported the failure. */
-static enum status fetch(
+static enum exit_status fetch(
         const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **view)
 {
-	enum status status = client_call(cli, command, count, arguments, view);
+	enum exit_status status = client_call(cli, command, count, arguments, view);
 
 	if (status == EXIT_NO_DAEMON)
 		return client_fail(cli);
@@ -58,19 +58,19 @@ static enum status fetch(
 }
 
 /* Sends the command line as it is, and prints the answer. */
-static enum status query(const struct cli *cli, render_fn *render)
+static enum exit_status query(const struct cli *cli, render_fn *render)
 {
 	json_t *view;
-	enum status status = fetch(cli, cli->command, cli->argc, cli->argv, &view);
+	enum exit_status status = fetch(cli, cli->command, cli->argc, cli->argv, &view);
 
 	return status == EXIT_OK ? print_view(cli, render, view) : status;
 }
 
 /* `command` is "status" or "check". */
-static enum status show_status(const struct cli *cli, const char *command)
+static enum exit_status show_status(const struct cli *cli, const char *command)
 {
 	json_t *view;
-	enum status status = fetch(cli, command, 0, NULL, &view);
+	enum exit_status status = fetch(cli, command, 0, NULL, &view);
 
 	if (status != EXIT_OK)
 		return status;
@@ -84,9 +84,9 @@ static bool has_at_most(const struct cli *cli, const char *option)
 	return cli->argc == 0 || strcmp(cli->argv[0], option) == 0;
 }
 
-enum status command_status(struct cli *cli)
+enum exit_status command_status(struct cli *cli)
 {
-	enum status status;
+	enum exit_status status;
 
 	if (!has_at_most(cli, "--watch"))
 		return EXIT_USAGE;
@@ -100,11 +100,11 @@ enum status command_status(struct cli *cli)
 	return status;
 }
 
-enum status command_why(struct cli *cli)
+enum exit_status command_why(struct cli *cli)
 {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	char *arguments[] = {domain};
-	enum status status;
+	enum exit_status status;
 	json_t *view;
 
 	if (!read_domain(cli->argv[0], domain))
@@ -116,7 +116,7 @@ enum status command_why(struct cli *cli)
 	return print_view(cli, render_why, view);
 }
 
-enum status command_check(struct cli *cli)
+enum exit_status command_check(struct cli *cli)
 {
 	return cli->argc > 0 ? command_why(cli) : show_status(cli, "check");
 }
@@ -178,9 +178,9 @@ static void add_delivery_counts(const struct cli *cli, const json_t *members)
 	fclose(counts);
 }
 
-enum status command_members(struct cli *cli)
+enum exit_status command_members(struct cli *cli)
 {
-	enum status status;
+	enum exit_status status;
 	json_t *members;
 
 	if (!has_at_most(cli, "--page"))
@@ -192,33 +192,33 @@ enum status command_members(struct cli *cli)
 	return print_view(cli, cli->argc > 0 ? render_page : render_members, members);
 }
 
-enum status command_domains(struct cli *cli)
+enum exit_status command_domains(struct cli *cli)
 {
 	return query(cli, render_domains);
 }
 
-enum status command_queue_list(struct cli *cli)
+enum exit_status command_queue_list(struct cli *cli)
 {
 	return query(cli, render_queue);
 }
 
-enum status command_log(struct cli *cli)
+enum exit_status command_log(struct cli *cli)
 {
 	return query(cli, render_log);
 }
 
-enum status command_metrics(struct cli *cli)
+enum exit_status command_metrics(struct cli *cli)
 {
 	json_t *view;
-	enum status status = fetch(cli, "status", 0, NULL, &view);
+	enum exit_status status = fetch(cli, "status", 0, NULL, &view);
 
 	return status == EXIT_OK ? print_view(cli, render_metrics, view) : status;
 }
 
-enum status command_policy(struct cli *cli)
+enum exit_status command_policy(struct cli *cli)
 {
 	json_t *view;
-	enum status status = fetch(cli, "policy", cli->argc, cli->argv, &view);
+	enum exit_status status = fetch(cli, "policy", cli->argc, cli->argv, &view);
 	bool is_permitted;
 
 	if (status != EXIT_OK)
@@ -228,12 +228,12 @@ enum status command_policy(struct cli *cli)
 	return is_permitted ? EXIT_OK : EXIT_FAILED;
 }
 
-enum status command_outbound_pins(struct cli *cli)
+enum exit_status command_outbound_pins(struct cli *cli)
 {
 	return query(cli, render_outbound_pins);
 }
 
-enum status command_codes(struct cli *cli)
+enum exit_status command_codes(struct cli *cli)
 {
 	json_t *list = json_array();
 

@@ -13,10 +13,10 @@
 #include "proto/util/assert.h"
 
 /* Writes the domains that are routed to the member `name`, one per line. Reports a failure. */
-static enum status write_member_domains(const struct cli *cli, char *name, FILE *out)
+static enum exit_status write_member_domains(const struct cli *cli, char *name, FILE *out)
 {
 	json_t *member, *routes = NULL;
-	enum status status = client_find_member(cli, name, &member);
+	enum exit_status status = client_find_member(cli, name, &member);
 
 	if (status == EXIT_FAILED)
 		return fail("meshctl members", _("there is no member %s"), name);
@@ -42,7 +42,7 @@ static enum status write_member_domains(const struct cli *cli, char *name, FILE 
 }
 
 /* Writes the domains that `name` stands for. A domain stands for itself, so that works without meshd. */
-static enum status write_domains(const struct cli *cli, char *name, FILE *out)
+static enum exit_status write_domains(const struct cli *cli, char *name, FILE *out)
 {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 
@@ -54,12 +54,12 @@ static enum status write_domains(const struct cli *cli, char *name, FILE *out)
 	return EXIT_OK;
 }
 
-static enum status run_queue_action(const struct cli *cli, const char *action, char *name)
+static enum exit_status run_queue_action(const struct cli *cli, const char *action, char *name)
 {
 	char *domains = NULL;
 	size_t length = 0;
 	FILE *out = open_memstream(&domains, &length);
-	enum status status;
+	enum exit_status status;
 
 	MEMORY(out != NULL);
 	status = write_domains(cli, name, out);
@@ -106,11 +106,11 @@ static bool is_name_of_friend(const struct settings *settings, const char *name)
  * Mail for a denied member is held by its route, which the `denied` file decides; other mail is held in the
  * MTA's queue. One name can mean both: a friend who was denied, and came back with a new key.
  */
-static enum status release(const struct cli *cli, char *name)
+static enum exit_status release(const struct cli *cli, char *name)
 {
 	struct edit edit;
 	bool is_denied = false, is_friend = false;
-	enum status status = EXIT_FAILED;
+	enum exit_status status = EXIT_FAILED;
 
 	if (edit_open(&edit, cli)) {
 		is_friend = is_name_of_friend(&edit.config.settings, name);
@@ -126,7 +126,7 @@ static enum status release(const struct cli *cli, char *name)
 	return EXIT_OK;
 }
 
-enum status command_queue(struct cli *cli)
+enum exit_status command_queue(struct cli *cli)
 {
 	const char *action = cli->argc == 2 ? cli->argv[0] : "";
 

@@ -19,14 +19,14 @@ static bool is_part(const char *name)
 	return false;
 }
 
-enum status command_setup(struct cli *cli)
+enum exit_status command_setup(struct cli *cli)
 {
 	const char *part = cli->argv[0];
 	struct config config;
 
 	if (!is_part(part))
 		return EXIT_USAGE;
-	enum status status = load_config(cli, &config) ? script_setup(cli, &config, part) : EXIT_FAILED;
+	enum exit_status status = load_config(cli, &config) ? script_setup(cli, &config, part) : EXIT_FAILED;
 
 	if (status == EXIT_OK && isatty(STDOUT_FILENO))
 		fprintf(stderr,
@@ -37,10 +37,11 @@ enum status command_setup(struct cli *cli)
 	return status;
 }
 
-static enum status run_with_arguments(const struct cli *cli, const char *script, const char *const *arguments)
+static enum exit_status run_with_arguments(
+        const struct cli *cli, const char *script, const char *const *arguments)
 {
 	struct config config;
-	enum status status = EXIT_FAILED;
+	enum exit_status status = EXIT_FAILED;
 
 	if (load_config(cli, &config))
 		status = script_run(cli, &config, script, arguments);
@@ -48,7 +49,7 @@ static enum status run_with_arguments(const struct cli *cli, const char *script,
 	return status;
 }
 
-enum status command_doctor(struct cli *cli)
+enum exit_status command_doctor(struct cli *cli)
 {
 	char path[PATH_SIZE];
 
@@ -63,7 +64,7 @@ enum status command_doctor(struct cli *cli)
 	return run((const char *[]){"sh", path, "--list", NULL}, NULL) == 0 ? EXIT_OK : EXIT_FAILED;
 }
 
-enum status command_undo(struct cli *cli)
+enum exit_status command_undo(struct cli *cli)
 {
 	return run_with_arguments(cli, "undo.sh", (const char *const *)cli->argv);
 }

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "cli/i18n.h"
+#include "cli/render/age.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
-#include "proto/util/age.h"
 
 enum {
 	NAME_COLUMNS = 24,

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "cli/i18n.h"
+#include "cli/render/age.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
-#include "proto/util/age.h"
 #include "proto/util/alloc.h"
 
 enum {

@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "cli/i18n.h"
-#include "proto/util/age.h"
+#include "cli/render/age.h"
 
 const char *field_text(const json_t *object, const char *name)
 {

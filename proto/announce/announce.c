@@ -31,8 +31,8 @@ static uint64_t next_seq(const struct context *ctx, uint64_t last)
 /* A card that is not signed yet, with the storage of its lists. */
 struct draft {
 	struct card card;
-	struct writer friends;
-	struct writer domains;
+	struct buffer friends;
+	struct buffer domains;
 	uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE];
 	bool is_truncated; /* not all domains fit */
 };
@@ -59,17 +59,17 @@ static bool selects_own_mta(const struct announce *announce, const struct contex
 
 static void write_lists(struct draft *draft, const struct settings *settings)
 {
-	draft->friends = (struct writer){.max = (size_t)CARD_FRIENDS_MAX * KEY_SIZE};
+	draft->friends = (struct buffer){.max = (size_t)CARD_FRIENDS_MAX * KEY_SIZE};
 	for (unsigned i = 0; i < settings->friend_count && i < CARD_FRIENDS_MAX; i++) {
 		if (settings_denied(settings, settings->friends[i].key) == NULL)
-			writer_raw(&draft->friends, settings->friends[i].key, KEY_SIZE);
+			buffer_append(&draft->friends, settings->friends[i].key, KEY_SIZE);
 	}
-	draft->domains = (struct writer){.max = CARD_SIZE_MAX / 2};
+	draft->domains = (struct buffer){.max = CARD_SIZE_MAX / 2};
 	draft->is_truncated = false;
 	for (unsigned i = 0; i < settings->domain_count && !draft->is_truncated; i++) {
 		draft->is_truncated = draft->domains.length >= DOMAINS_BYTES_MAX;
 		if (!draft->is_truncated)
-			writer_texts(&draft->domains, settings->domains[i].text, "\n");
+			buffer_append_texts(&draft->domains, settings->domains[i].text, "\n");
 	}
 }
 
@@ -89,10 +89,10 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .public6 = settings->public6,
 	        .relays = settings->relay && !settings->observe,
 	        .offers_outbound = settings->outbound_limit > 0 && !settings->observe,
-	        .friends = writer_bytes(&draft->friends),
+	        .friends = buffer_bytes(&draft->friends),
 	        .selected = bytes_of(draft->selected, selected_count * KEY16_SIZE),
 	        .serves = inputs->serves,
-	        .domains = writer_bytes(&draft->domains)};
+	        .domains = buffer_bytes(&draft->domains)};
 	snprintf(card->name, sizeof card->name, "%s", settings->name);
 	snprintf(card->banner, sizeof card->banner, "%s", mta->banner);
 	if (mta->home.port != 0)
@@ -101,8 +101,8 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 
 static void draft_fini(struct draft *draft)
 {
-	writer_fini(&draft->friends);
-	writer_fini(&draft->domains);
+	buffer_fini(&draft->friends);
+	buffer_fini(&draft->domains);
 }
 
 /* Returns true if `card` says what our installed card says. Ed25519 is deterministic, so the bytes tell. */

@@ -16,7 +16,7 @@
 #include "proto/event.h"
 #include "proto/types/address.h"
 #include "proto/types/domain.h"
-#include "proto/util/lines.h"
+#include "proto/util/reason.h"
 
 /* The conditions for mail to reach an own domain, in the order in which an operator establishes them. */
 enum stage {

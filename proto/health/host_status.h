@@ -9,7 +9,7 @@
 
 #include "proto/types/address.h"
 #include "proto/types/domain.h"
-#include "proto/util/lines.h"
+#include "proto/util/reason.h"
 
 struct host_status {
 	bool lacks_vpn_address;                   /* no interface has the configured VPN address */

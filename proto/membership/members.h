@@ -13,7 +13,7 @@
 #pragma once
 
 #include "proto/context.h"
-#include "proto/wire/signed_doc.h"
+#include "proto/wire/beacon.h"
 
 enum {
 	DOMAINS_MAX = 65536,       /* of all friends together; each has an equal part (SPEC 7.5) */

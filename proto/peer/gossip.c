@@ -126,7 +126,8 @@ static void request_cards(
 	send_list(peer, ctx, MESSAGE_WANT, entries, state->requested_count);
 }
 
-void gossip_on_peer_up(struct gossip *gossip, struct context *ctx, const struct members *members, struct peer *peer)
+void gossip_on_peer_up(
+        struct gossip *gossip, struct context *ctx, const struct members *members, struct peer *peer)
 {
 	struct gossip_peer *state = state_of(gossip, peer);
 
@@ -241,11 +242,11 @@ static void handle_rejection(struct context *ctx, struct peers *peers, struct pe
 		peers_reject(peers, ctx, peer, result);
 		return;
 	}
-	context_event(ctx,
-	        &(struct event){.code = result == RESULT_FULL ? EVENT_DOCUMENT_DEFERRED : EVENT_DOCUMENT_REJECTED,
-	                .member = update->author != NULL ? update->author->key : NULL,
-	                .address = &peer->endpoint.address,
-	                .cause = result == RESULT_FULL ? "rate-limit" : result_text(result)});
+	context_event(ctx, &(struct event){.code = result == RESULT_FULL ? EVENT_DOCUMENT_DEFERRED
+	                                                                 : EVENT_DOCUMENT_REJECTED,
+	                           .member = update->author != NULL ? update->author->key : NULL,
+	                           .address = &peer->endpoint.address,
+	                           .cause = result == RESULT_FULL ? "rate-limit" : result_name(result)});
 }
 
 static bool on_card(struct gossip *gossip, struct context *ctx, struct peers *peers, struct members *members,
@@ -273,7 +274,8 @@ static bool on_beacon(struct context *ctx, struct peers *peers, struct members *
         const struct message *message)
 {
 	struct document_update update;
-	enum result result = documents_accept_beacon(members, ctx, message->document, message->age_ms, &update);
+	enum result result =
+	        documents_accept_beacon(members, ctx, message->document, message->age_ms, &update);
 
 	handle_rejection(ctx, peers, peer, &update, result);
 	if (result != RESULT_OK)
@@ -282,8 +284,8 @@ static bool on_beacon(struct context *ctx, struct peers *peers, struct members *
 	return update.is_significant || member_is_self(update.author);
 }
 
-bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers *peers, struct members *members,
-        struct peer *peer, const struct message *message)
+bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers *peers,
+        struct members *members, struct peer *peer, const struct message *message)
 {
 	struct gossip_peer *state = state_of(gossip, peer);
 	bool is_news = false;
@@ -302,7 +304,8 @@ bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers 
 
 /* --- Timers --- */
 
-bool gossip_run(struct gossip *gossip, struct context *ctx, const struct peers *peers, struct members *members)
+bool gossip_run(
+        struct gossip *gossip, struct context *ctx, const struct peers *peers, struct members *members)
 {
 	struct document_update update;
 	bool is_news = false;

@@ -102,28 +102,28 @@ static void log_peer(struct context *ctx, enum event_code code, const struct pee
 
 static void flush_output(struct peer *peer, struct context *ctx)
 {
-	struct writer *output = &peer->session.output;
+	struct buffer *output = &peer->session.output;
 	struct effect *effect;
 
 	if (output->length == 0 || peer->is_closed)
 		return;
 	effect = context_emit(ctx, EFFECT_SEND, NULL);
 	effect->session = peer->id;
-	writer_take(output, &effect->data, &effect->length);
+	buffer_take(output, &effect->data, &effect->length);
 }
 
 void peer_send(struct peer *peer, struct context *ctx, const struct message *message)
 {
-	struct writer encoded = {.max = MESSAGE_SIZE_MAX};
+	struct buffer encoded = {.max = MESSAGE_SIZE_MAX};
 
 	if (peer->is_closed || peer->session.state != SESSION_AUTHENTICATED)
 		return;
 	message_write(&encoded, message);
-	if (encoded.error == RESULT_OK && session_send(&peer->session, writer_bytes(&encoded)) == RESULT_OK) {
+	if (encoded.error == RESULT_OK && session_send(&peer->session, buffer_bytes(&encoded)) == RESULT_OK) {
 		flush_output(peer, ctx);
 		peer->sent_ms = ctx->now.mono_ms;
 	}
-	writer_fini(&encoded);
+	buffer_fini(&encoded);
 }
 
 /* --- Closing --- */
@@ -182,7 +182,7 @@ void peers_reject(struct peers *peers, struct context *ctx, struct peer *peer, e
 {
 	/* Before the session is up this is most often a port scan. */
 	if (peer->is_up)
-		log_peer(ctx, EVENT_MESSAGE_REJECTED, peer, result_text(error));
+		log_peer(ctx, EVENT_MESSAGE_REJECTED, peer, result_name(error));
 	close_peer(peers, ctx, peer, DISCONNECT_PROTOCOL_ERROR);
 }
 

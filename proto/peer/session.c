@@ -44,8 +44,8 @@ static enum result write_frame(struct session *session, const uint8_t *frame, si
 {
 	uint8_t prefix[LENGTH_SIZE] = {(uint8_t)(length >> 8), (uint8_t)length};
 
-	writer_raw(&session->output, prefix, sizeof prefix);
-	writer_raw(&session->output, frame, length);
+	buffer_append(&session->output, prefix, sizeof prefix);
+	buffer_append(&session->output, frame, length);
 	return session->output.error;
 }
 
@@ -86,8 +86,8 @@ void session_fini(struct session *session)
 	if (session->input != NULL)
 		sodium_memzero(session->input, session->input_capacity);
 	free(session->input);
-	writer_fini(&session->message);
-	writer_fini(&session->output);
+	buffer_fini(&session->message);
+	buffer_fini(&session->output);
 	session->input = NULL;
 	session->state = SESSION_DEAD;
 }
@@ -100,7 +100,7 @@ enum result session_feed(struct session *session, struct bytes bytes)
 		return RESULT_UNSOLICITED;
 	if (needed > INPUT_MAX)
 		return RESULT_TOO_LARGE;
-	buffer_reserve(&session->input, &session->input_capacity, needed);
+	array_reserve(&session->input, &session->input_capacity, needed);
 	if (bytes.length > 0)
 		memcpy(session->input + session->input_length, bytes.data, bytes.length);
 	session->input_length = needed;
@@ -176,7 +176,7 @@ static enum result read_frame(struct session *session, uint8_t *frame, size_t le
 	TRY(noise_decrypt(&session->recv, bytes_of(frame, length), frame));
 	if (length < NOISE_TAG_SIZE + 2 || frame[0] > FLAG_MORE_PARTS)
 		return RESULT_MALFORMED;
-	writer_raw(&session->message, frame + 1, length - NOISE_TAG_SIZE - 1);
+	buffer_append(&session->message, frame + 1, length - NOISE_TAG_SIZE - 1);
 	session->is_message_complete = frame[0] == FLAG_LAST_PART;
 	return session->message.error;
 }
@@ -189,7 +189,7 @@ static enum result process_input(
 	enum result result = RESULT_OK;
 
 	if (session->is_message_complete) {
-		writer_fini(&session->message);
+		buffer_fini(&session->message);
 		session->message.max = MESSAGE_SIZE_MAX;
 		session->is_message_complete = false;
 	}
@@ -203,7 +203,7 @@ static enum result process_input(
 			return result;
 	}
 	if (result == RESULT_OK && session->is_message_complete)
-		*message = writer_bytes(&session->message);
+		*message = buffer_bytes(&session->message);
 	return result;
 }
 

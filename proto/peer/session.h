@@ -11,8 +11,8 @@
 #pragma once
 
 #include "proto/peer/noise.h"
+#include "proto/util/buffer.h"
 #include "proto/wire/message.h"
-#include "proto/wire/writer.h"
 
 enum { PROOF_SIZE = KEY_SIZE + 64 };
 
@@ -44,9 +44,9 @@ struct session {
 	uint8_t *input;                 /* received, not yet processed */
 	size_t input_length;
 	size_t input_capacity;
-	struct writer message;    /* the parts of the incoming message so far */
+	struct buffer message;    /* the parts of the incoming message so far */
 	bool is_message_complete; /* it was returned; the next call starts another */
-	struct writer output;     /* to be sent; the caller takes it */
+	struct buffer output;     /* to be sent; the caller takes it */
 };
 
 /*

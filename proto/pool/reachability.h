@@ -24,10 +24,11 @@
 enum {
 	PROBE_VALID_MS = 5 * 60 * 1000, /* a success or an attestation counts for this long */
 	PROBES_MAX = 32,                /* in flight */
-	ATTESTATIONS_MAX = BEACON_BYTES_MAX / 2 / ATTESTATION_SIZE,
+	ATTESTATIONS_MAX = BEACON_SIZE_MAX / 2 / ATTESTATION_SIZE,
 };
 
-/* What the probes of one address of one relay have found. Times are monotonic; 0 means "never" or "not so". */
+/* What the probes of one address of one relay have found. Times are monotonic; 0 means "never" or "not so".
+ */
 struct probe_result {
 	struct address address; /* all else is reset when it changes; length 0: nothing to probe */
 	int64_t due_ms;         /* the next probe */
@@ -40,7 +41,7 @@ struct probe_result {
 	char reason[REASON_SIZE];       /* unless RELAY_PROBE_CONFIRMED */
 	int64_t reached_ms;             /* the latest success */
 	int64_t failing_ms;             /* the first failure since */
-	int64_t wrong_host_ms;          /* another MTA has greeted there, first at this time; a success clears it */
+	int64_t wrong_host_ms; /* another MTA has greeted there, first at this time; a success clears it */
 
 	int64_t rcpt_checked_ms;      /* a recipient at one of our domains was tried */
 	int64_t rcpt_rejected_ms;     /* it has not been accepted or verified since then */
@@ -71,7 +72,8 @@ struct reachability {
 	struct probe probes[PROBES_MAX];
 	unsigned domain_index; /* which of our domains is tried next, modulo their number */
 
-	uint8_t attested[ATTESTATIONS_MAX][ATTESTATION_SIZE]; /* for our beacon, sorted; none unless we publish */
+	uint8_t attested[ATTESTATIONS_MAX]
+	                [ATTESTATION_SIZE]; /* for our beacon, sorted; none unless we publish */
 	unsigned attested_count;
 	int64_t attested_until_ms; /* monotonic: the first of them expires */
 	bool has_probed_all;       /* since the start */

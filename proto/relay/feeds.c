@@ -69,12 +69,12 @@ void feeds_run(struct feeds *feeds, struct context *ctx, const struct peers *pee
 void feed_send_if_changed(struct feed *feed, unsigned channel, struct context *ctx, struct peer *peer,
         const struct message *message)
 {
-	struct writer writer = {.max = MESSAGE_SIZE_MAX};
+	struct buffer writer = {.max = MESSAGE_SIZE_MAX};
 	uint8_t digest[HASH_SIZE];
 
 	message_write(&writer, message);
-	document_hash(writer_bytes(&writer), digest);
-	writer_fini(&writer);
+	document_hash(buffer_bytes(&writer), digest);
+	buffer_fini(&writer);
 	if (memcmp(digest, feed->digests[channel], HASH_SIZE) == 0)
 		return;
 	memcpy(feed->digests[channel], digest, HASH_SIZE);

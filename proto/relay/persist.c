@@ -16,14 +16,14 @@ static void store(struct context *ctx, const char *kind, struct bytes identity, 
 	context_persist(ctx, name, value);
 }
 
-void persist_put(struct context *ctx, const char *kind, struct bytes identity, const struct record *schema,
+void persist_put(struct context *ctx, const char *kind, struct bytes identity, const struct schema *schema,
         const void *record)
 {
-	struct writer writer = {.max = MESSAGE_SIZE_MAX}; /* the largest record holds one message */
+	struct buffer writer = {.max = MESSAGE_SIZE_MAX}; /* the largest record holds one message */
 
 	schema_write(&writer, schema, record);
-	store(ctx, kind, identity, writer_bytes(&writer));
-	writer_fini(&writer);
+	store(ctx, kind, identity, buffer_bytes(&writer));
+	buffer_fini(&writer);
 }
 
 void persist_delete(struct context *ctx, const char *kind, struct bytes identity)
@@ -31,7 +31,7 @@ void persist_delete(struct context *ctx, const char *kind, struct bytes identity
 	store(ctx, kind, identity, text_bytes(""));
 }
 
-bool persist_decode(struct bytes value, const struct record *schema, void *record)
+bool persist_decode(struct bytes value, const struct schema *schema, void *record)
 {
 	struct reader reader;
 

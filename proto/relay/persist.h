@@ -19,7 +19,7 @@
 #define PERSIST_RECIPIENTS "recipients "
 
 /* Stores `record`, which `schema` describes, in place of the one with the same kind and identity. */
-void persist_put(struct context *ctx, const char *kind, struct bytes identity, const struct record *schema,
+void persist_put(struct context *ctx, const char *kind, struct bytes identity, const struct schema *schema,
         const void *record);
 
 /* Deletes a stored record. */
@@ -27,4 +27,4 @@ void persist_delete(struct context *ctx, const char *kind, struct bytes identity
 
 /* Decodes a stored value into `record`, whose views then point into `value`. Returns false if it is damaged.
  */
-bool persist_decode(struct bytes value, const struct record *schema, void *record);
+bool persist_decode(struct bytes value, const struct schema *schema, void *record);

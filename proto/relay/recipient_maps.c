@@ -22,12 +22,12 @@ struct stored_recipients {
 	struct bytes local_parts;
 };
 
-static const struct value recipients_fields[] = {
-        VALUE(FIELD_DOMAIN, struct stored_recipients, domain, 0),
-        VALUE(FIELD_FIXED, struct stored_recipients, member, KEY_SIZE),
-        VALUE(FIELD_STR, struct stored_recipients, local_parts, RECIPIENTS_BYTES_MAX),
+static const struct field recipients_fields[] = {
+        FIELD(FIELD_DOMAIN, struct stored_recipients, domain, 0),
+        FIELD(FIELD_FIXED, struct stored_recipients, member, KEY_SIZE),
+        FIELD(FIELD_STR, struct stored_recipients, local_parts, RECIPIENTS_BYTES_MAX),
 };
-static const struct record recipients_schema = {RECORD(struct stored_recipients, recipients_fields)};
+static const struct schema recipients_schema = {SCHEMA(struct stored_recipients, recipients_fields)};
 
 void recipient_maps_fini(struct recipient_maps *maps)
 {

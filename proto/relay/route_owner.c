@@ -9,13 +9,13 @@ enum {
 	CHANGE_BURST_MS = 3 * PORT_CHANGE_COST_MS, /* three ports at once, then one in 10 min */
 };
 
-static const struct value owner_fields[] = {
-        VALUE(FIELD_COPY, struct route_owner, member, 0),
-        VALUE(FIELD_ADDRESS, struct route_owner, next_hop.address, 0),
-        VALUE(FIELD_UINT, struct route_owner, next_hop.home.port, UINT16_MAX),
-        ARRAY_FIELD(struct route_owner, next_hop.home.pins, next_hop.home.pin_count, PINS_MAX, &schema_bytes),
+static const struct field owner_fields[] = {
+        FIELD(FIELD_COPY, struct route_owner, member, 0),
+        FIELD(FIELD_ADDRESS, struct route_owner, next_hop.address, 0),
+        FIELD(FIELD_UINT, struct route_owner, next_hop.home.port, UINT16_MAX),
+        ARRAY_FIELD(struct route_owner, next_hop.home.pins, next_hop.home.pin_count, PINS_MAX, &pin_schema),
 };
-static const struct record owner_schema = {RECORD(struct route_owner, owner_fields)};
+static const struct schema owner_schema = {SCHEMA(struct route_owner, owner_fields)};
 
 bool route_owner_decode(struct bytes value, struct route_owner *out)
 {

@@ -63,7 +63,7 @@ enum accept_status route_policy_check_member(
 enum accept_status route_policy_check_domain(const struct context *ctx, const struct mx_status *mx,
         const struct member *member, const char *domain)
 {
-	const uint8_t *accepted_from = settings_accepted(ctx->settings, domain);
+	const uint8_t *accepted_from = settings_static_route(ctx->settings, domain);
 
 	if (accepted_from != NULL)
 		return memcmp(accepted_from, member->key, KEY_SIZE) == 0 ? ACCEPT_OK : ACCEPT_MX_OTHER_MEMBER;

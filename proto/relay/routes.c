@@ -139,14 +139,14 @@ struct stored_route {
 	struct lease lease;
 };
 
-static const struct value route_fields[] = {
-        VALUE(FIELD_DOMAIN, struct stored_route, domain, 0),
-        VALUE(FIELD_COPY, struct stored_route, member, 0),
-        VALUE(FIELD_FLAG, struct stored_route, is_on_hold, 0),
-        VALUE(FIELD_UINT, struct stored_route, lease.expires_s, INT64_MAX),
-        VALUE(FIELD_UINT, struct stored_route, lease.confirmed_s, INT64_MAX),
+static const struct field route_fields[] = {
+        FIELD(FIELD_DOMAIN, struct stored_route, domain, 0),
+        FIELD(FIELD_COPY, struct stored_route, member, 0),
+        FIELD(FIELD_FLAG, struct stored_route, is_on_hold, 0),
+        FIELD(FIELD_UINT, struct stored_route, lease.expires_s, INT64_MAX),
+        FIELD(FIELD_UINT, struct stored_route, lease.confirmed_s, INT64_MAX),
 };
-static const struct record route_schema = {RECORD(struct stored_route, route_fields)};
+static const struct schema route_schema = {SCHEMA(struct stored_route, route_fields)};
 
 static void persist_route(struct context *ctx, const struct route *route)
 {
@@ -398,7 +398,7 @@ static void run_out_lease(struct pass *pass, struct route *route, const struct m
 /* Returns the verdict and owner of the domain's MX, or what the operator's `accept` puts in their place. */
 static struct mx_status effective_mx(const struct pass *pass, const char *domain)
 {
-	const uint8_t *accepted_from = settings_accepted(pass->ctx->settings, domain);
+	const uint8_t *accepted_from = settings_static_route(pass->ctx->settings, domain);
 	const struct mx_status *status = mx_monitor_get(pass->inputs->mx, domain);
 	struct mx_status mx = {.verdict = MX_VERDICT_UNKNOWN};
 

@@ -22,6 +22,12 @@ struct address {
 	uint8_t bytes[ADDRESS_V6_BYTES]; /* network byte order; zero beyond `length` */
 };
 
+/* An address and a TCP port. */
+struct endpoint {
+	struct address address;
+	uint16_t port; /* host byte order */
+};
+
 struct prefix {
 	struct address address; /* the host bits are zero */
 	uint8_t bits;           /* 0 to 8 x address.length */

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "proto/types/address.h"
+#include "proto/util/assert.h"
 
 /* <ctype.h> depends on the locale. */
 static bool is_digit(char c)
@@ -120,6 +121,16 @@ enum domain_error domain_diagnose(const char *name, size_t length)
 enum result domain_check(const char *name, size_t length)
 {
 	return domain_diagnose(name, length) == DOMAIN_VALID ? RESULT_OK : RESULT_BAD_NAME;
+}
+
+struct domain_name domain_name_of(struct bytes name)
+{
+	struct domain_name copy = {""};
+
+	INVARIANT(name.length <= DOMAIN_LENGTH_MAX);
+	if (name.length > 0)
+		memcpy(copy.text, name.data, name.length);
+	return copy;
 }
 
 enum member_name_error member_name_diagnose(const char *name, size_t length)

@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "proto/types/key.h"
+#include "proto/util/bytes.h"
 #include "proto/util/error.h"
 
 #define DOMAIN_LENGTH_MAX 253 /* RFC 1035 2.3.4: 255 on the wire, less the first length byte and the root */
@@ -23,6 +24,11 @@
 #define MEMBER_NAME_MAX 32
 #define MEMBER_NAME_BYTES (MEMBER_NAME_MAX + 1)
 #define HOST_LABEL_BYTES (MEMBER_NAME_MAX + 1 + KEY_SHORT_LENGTH + 1) /* name, "-", short key, NUL */
+
+/* A domain as a string, by value. */
+struct domain_name {
+	char text[DOMAIN_LENGTH_MAX + 1];
+};
 
 /* Every rule that a domain must meet. store/config_error.c has the texts. */
 enum domain_error {
@@ -62,6 +68,9 @@ enum domain_error domain_diagnose(const char *name, size_t length);
 
 /* Returns RESULT_OK if domain_diagnose() finds no error, else RESULT_BAD_NAME. */
 enum result domain_check(const char *name, size_t length);
+
+/* Returns a copy of `name`, padded with NULs. It must have at most DOMAIN_LENGTH_MAX bytes. */
+struct domain_name domain_name_of(struct bytes name);
 
 /* Returns the first rule that the name breaks, or MEMBER_NAME_VALID. */
 enum member_name_error member_name_diagnose(const char *name, size_t length);

@@ -64,7 +64,7 @@ void *array_add(void *array, unsigned *count, size_t size)
 	return array_insert(array, count, *count, size);
 }
 
-void buffer_reserve(void *array, size_t *capacity, size_t wanted)
+void array_reserve(void *array, size_t *capacity, size_t wanted)
 {
 	size_t size = *capacity > 0 ? *capacity : INITIAL_CAPACITY;
 

@@ -30,7 +30,7 @@ void *array_insert(void *array, unsigned *count, unsigned index, size_t size)
         __attribute__((returns_nonnull));
 
 /* Grows a byte array to at least `wanted` bytes. `array` is the address of its pointer, initially NULL. */
-void buffer_reserve(void *array, size_t *capacity, size_t wanted);
+void array_reserve(void *array, size_t *capacity, size_t wanted);
 
 /* Drops const, for the owner of memory that others see as read-only, and for APIs that lack const. */
 static inline void *unconst(const void *pointer)

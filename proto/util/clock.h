@@ -1,31 +1,35 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Time as the core sees it. Pure: time is an argument.
- * Monotonic milliseconds run timers, wall milliseconds go into statements; the two never convert.
+ * Time as the core sees it: the caller reads the clocks and passes the values in. Pure.
+ *
+ * Timers use monotonic time. Whatever is signed or persisted uses wall time. The two are never converted.
  */
 #pragma once
 
 #include <stdint.h>
 
 struct timestamp {
-	int64_t mono_ms; /* since some start, never back */
-	int64_t wall_ms; /* since 1970 UTC, may jump */
+	int64_t mono_ms; /* since an arbitrary start; never decreases */
+	int64_t wall_ms; /* since 1970 UTC; may jump either way */
 };
 
+/* The deadline of something that is not scheduled. Adding to it overflows. */
 #define NEVER_MS INT64_MAX
 
+/* Returns the earlier time, or the shorter duration. */
 static inline int64_t min_ms(int64_t a_ms, int64_t b_ms)
 {
 	return a_ms < b_ms ? a_ms : b_ms;
 }
 
+/* Returns the later time, or the longer duration. */
 static inline int64_t max_ms(int64_t a_ms, int64_t b_ms)
 {
 	return a_ms > b_ms ? a_ms : b_ms;
 }
 
-/* The wait after wait_ms (0: there was none yet) in a row that doubles, but is never longer than last_ms. */
-static inline int64_t backoff_next(int64_t wait_ms, int64_t first_ms, int64_t last_ms)
+/* Returns the next delay of an exponential back-off: `first_ms` after 0, then double, up to `limit_ms`. */
+static inline int64_t backoff_next(int64_t previous_ms, int64_t first_ms, int64_t limit_ms)
 {
-	return min_ms(wait_ms > 0 ? 2 * wait_ms : first_ms, last_ms);
+	return min_ms(previous_ms > 0 ? 2 * previous_ms : first_ms, limit_ms);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The one set of results that every function of proto/, store/ and agent/ returns. Pure.
- * Zero is success.
+ * The result codes of proto/, store/ and agent/, grouped by who is at fault. Pure.
  */
 #pragma once
 
@@ -10,33 +9,35 @@
 enum result {
 	RESULT_OK = 0,
 
-	/* The bytes' author or sender did wrong: drop, count, never retry. */
-	RESULT_TRUNCATED,      /* ends before a value that must be there */
-	RESULT_TRAILING,       /* bytes left over after the last value */
-	RESULT_NONCANONICAL,   /* not the shortest form, or not in order */
-	RESULT_MALFORMED,      /* wrong type, length or range of a value */
-	RESULT_UNKNOWN_FORMAT, /* format number, or an odd extension key, that we don't know */
-	RESULT_BAD_NAME,       /* a domain or host name that the validator refuses */
+	/* The author or sender of the input is at fault: drop it, and do not retry. */
+	RESULT_TRUNCATED,      /* the input ends before a required value */
+	RESULT_TRAILING,       /* bytes follow the last value */
+	RESULT_NONCANONICAL,   /* a value is not in its shortest form */
+	RESULT_MALFORMED,      /* a value has the wrong type, length, range or order */
+	RESULT_UNKNOWN_FORMAT, /* a message type of a later version */
+	RESULT_BAD_NAME,       /* a name that types/domain.h rejects */
 	RESULT_BAD_SIGNATURE,
-	RESULT_BAD_KEY, /* not a usable public key, or check bytes wrong */
-	RESULT_DECRYPT,
-	RESULT_UNSOLICITED,    /* a message that nothing of ours asked for */
-	RESULT_STALE,          /* older than, or the same as, what is held */
-	RESULT_UNKNOWN_SIGNER, /* its author is no member's friend */
+	RESULT_BAD_KEY,        /* not a usable key, or its checksum is wrong */
+	RESULT_DECRYPT,        /* a Noise message fails authentication */
+	RESULT_UNSOLICITED,    /* a reply to no request of ours */
+	RESULT_STALE,          /* a document that is not newer than the one we hold */
+	RESULT_UNKNOWN_SIGNER, /* a document whose author is not a member */
 
-	/* Our own bound was reached: refuse this one, go on. */
-	RESULT_TOO_LARGE,
-	RESULT_FULL,
+	/* One of our limits is reached: reject this input, and go on. */
+	RESULT_TOO_LARGE, /* of size */
+	RESULT_FULL,      /* of count or rate */
 
-	/* Something of this machine failed: report, retry with back-off. */
+	/* This machine is at fault: report it, and retry with back-off. */
 	RESULT_IO,
 	RESULT_BAD_CONFIG,
+
+	RESULT_COUNT
 };
 
-/* A short lower-case phrase for logs and `status`, static storage, never NULL. */
-const char *result_text(enum result r);
+/* Returns the code's name as a value for a log field, such as "bad-signature". Static storage. */
+const char *result_name(enum result result);
 
-/* Ends this function with what the call says, unless that is RESULT_OK. */
+/* Evaluates an expression, and returns its result from the calling function unless it is RESULT_OK. */
 #define TRY(...)                                                                                             \
 	do {                                                                                                 \
 		enum result tried = (__VA_ARGS__);                                                           \

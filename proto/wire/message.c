@@ -1,134 +1,149 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/wire/message.h"
 
-#include "proto/wire/schema.h"
-
-/* --- lists -----------------------------------------------------------------------------------------------
- */
-
 enum { SMTP_CODE_MAX = 599 };
 
-static const struct value have_values[] = {
-        VALUE(FIELD_FIXED, struct have_entry, key, KEY_SIZE),
-        VALUE(FIELD_UINT, struct have_entry, seq, INT64_MAX),
+/* --- List entries --- */
+
+static const struct field have_entry_fields[] = {
+        FIELD(FIELD_FIXED, struct have_entry, key, KEY_SIZE),
+        FIELD(FIELD_UINT, struct have_entry, seq, INT64_MAX),
 };
-static const struct value waiting_values[] = {
-        VALUE(FIELD_DOMAIN, struct queue_entry, domain, 0),
-        VALUE(FIELD_UINT, struct queue_entry, count, UINT32_MAX),
-        VALUE(FIELD_UINT, struct queue_entry, kib, UINT32_MAX),
-        VALUE(FIELD_UINT, struct queue_entry, oldest_s, UINT32_MAX),
-        VALUE(FIELD_STR, struct queue_entry, reason, REASON_SIZE),
-        VALUE(FIELD_UINT, struct queue_entry, deferral, UINT8_MAX),
-        VALUE(FIELD_UINT, struct queue_entry, reply_code, SMTP_CODE_MAX),
+
+static const struct field queue_entry_fields[] = {
+        FIELD(FIELD_DOMAIN, struct queue_entry, domain, 0),
+        FIELD(FIELD_UINT, struct queue_entry, count, UINT32_MAX),
+        FIELD(FIELD_UINT, struct queue_entry, kib, UINT32_MAX),
+        FIELD(FIELD_UINT, struct queue_entry, oldest_s, UINT32_MAX),
+        FIELD(FIELD_STR, struct queue_entry, reason, REASON_SIZE),
+        FIELD(FIELD_UINT, struct queue_entry, deferral, UINT8_MAX),
+        FIELD(FIELD_UINT, struct queue_entry, reply_code, SMTP_CODE_MAX),
 };
-static const struct value takes_values[] = {
-        VALUE(FIELD_DOMAIN, struct accept_entry, domain, 0),
-        VALUE(FIELD_ENUM, struct accept_entry, accept_status, ACCEPT_STATUSES),
+
+static const struct field accept_entry_fields[] = {
+        FIELD(FIELD_DOMAIN, struct accept_entry, domain, 0),
+        FIELD(FIELD_ENUM, struct accept_entry, accept_status, ACCEPT_STATUSES),
 };
-static const struct record have = {RECORD(struct have_entry, have_values)},
-                           waiting = {RECORD(struct queue_entry, waiting_values)},
-                           accept_status = {RECORD(struct accept_entry, takes_values)};
+
+static const struct schema have_entry_schema = {SCHEMA(struct have_entry, have_entry_fields)};
+static const struct schema queue_entry_schema = {SCHEMA(struct queue_entry, queue_entry_fields)};
+static const struct schema accept_entry_schema = {SCHEMA(struct accept_entry, accept_entry_fields)};
 
 bool have_next(struct cursor *cursor, struct have_entry *out)
 {
-	return list_next(cursor, &have, out);
+	return list_next(cursor, &have_entry_schema, out);
 }
 
 bool queue_entry_next(struct cursor *cursor, struct queue_entry *out)
 {
-	return list_next(cursor, &waiting, out);
+	return list_next(cursor, &queue_entry_schema, out);
 }
 
 bool accept_entry_next(struct cursor *cursor, struct accept_entry *out)
 {
-	return list_next(cursor, &accept_status, out);
+	return list_next(cursor, &accept_entry_schema, out);
 }
 
-/* --- messages --------------------------------------------------------------------------------------------
- */
+/* --- Messages --- */
 
-#define M(form, member, most) VALUE(form, struct message, member, most)
-#define VALUES(values) {RECORD(struct message, values), .is_bare = true}
-
-static const struct value card_values[] = {M(FIELD_FIXED, key, KEY_SIZE),
-        M(FIELD_BIN, document, CARD_SIZE_MAX)},
-                          beacon_values[] = {M(FIELD_BIN, document, BEACON_BYTES_MAX),
-                                  M(FIELD_UINT, age_ms, UINT32_MAX)},
-                          refuse_values[] = {M(FIELD_ENUM, refusal, REFUSALS)},
-                          lifetime_values[] = {M(FIELD_UINT, lifetime_s, UINT32_MAX),
-                                  M(FIELD_UINT, quota_messages, UINT32_MAX),
-                                  M(FIELD_UINT, quota_mib, UINT32_MAX)},
-                          recipients_values[] = {M(FIELD_DOMAIN, domain, 0),
-                                  M(FIELD_STR, text, RECIPIENTS_BYTES_MAX)},
-                          open_values[] = {M(FIELD_FLAG, is_open_relay, 0)};
-
-static const struct entry {
-	struct record record;
-	const struct record *list; /* NULL: it has none */
-} table[MESSAGE_TYPES] = {
-        [MESSAGE_HAVE] = {{.is_bare = true}, &have},
-        [MESSAGE_WANT] = {{.is_bare = true}, &have},
-        [MESSAGE_CARD] = {VALUES(card_values), NULL},
-        [MESSAGE_BEACON] = {VALUES(beacon_values), NULL},
-        [MESSAGE_PING] = {{.is_bare = true}, NULL},
-        [MESSAGE_REFUSE] = {VALUES(refuse_values), NULL},
-        [MESSAGE_QUEUE] = {VALUES(lifetime_values), &waiting},
-        [MESSAGE_ACCEPT_STATUS] = {{.is_bare = true}, &accept_status},
-        [MESSAGE_REFRESH] = {{.is_bare = true}, NULL},
-        [MESSAGE_RECIPIENTS] = {VALUES(recipients_values), NULL},
-        [MESSAGE_OPEN_RELAY] = {VALUES(open_values), NULL},
+static const struct field card_fields[] = {
+        FIELD(FIELD_FIXED, struct message, key, KEY_SIZE),
+        FIELD(FIELD_BIN, struct message, document, CARD_SIZE_MAX),
 };
 
-enum { VALUES_MAX = 5 };
+static const struct field beacon_fields[] = {
+        FIELD(FIELD_BIN, struct message, document, BEACON_SIZE_MAX),
+        FIELD(FIELD_UINT, struct message, age_ms, UINT32_MAX),
+};
 
-static unsigned value_count(const struct entry *entry)
+static const struct field refuse_fields[] = {
+        FIELD(FIELD_ENUM, struct message, refusal, REFUSALS),
+};
+
+static const struct field queue_fields[] = {
+        FIELD(FIELD_UINT, struct message, lifetime_s, UINT32_MAX),
+        FIELD(FIELD_UINT, struct message, quota_messages, UINT32_MAX),
+        FIELD(FIELD_UINT, struct message, quota_mib, UINT32_MAX),
+};
+
+static const struct field recipients_fields[] = {
+        FIELD(FIELD_DOMAIN, struct message, domain, 0),
+        FIELD(FIELD_STR, struct message, text, RECIPIENTS_BYTES_MAX),
+};
+
+static const struct field open_relay_fields[] = {
+        FIELD(FIELD_FLAG, struct message, is_open_relay, 0),
+};
+
+#define FIELDS(table) {SCHEMA(struct message, table), .framing = FRAMING_NONE}
+#define NO_FIELDS {.framing = FRAMING_NONE}
+
+static const struct layout {
+	struct schema fields;
+	const struct schema *list_entry; /* NULL: no list */
+} layouts[MESSAGE_TYPES] = {
+        [MESSAGE_HAVE] = {NO_FIELDS, &have_entry_schema},
+        [MESSAGE_WANT] = {NO_FIELDS, &have_entry_schema},
+        [MESSAGE_CARD] = {FIELDS(card_fields), NULL},
+        [MESSAGE_BEACON] = {FIELDS(beacon_fields), NULL},
+        [MESSAGE_PING] = {NO_FIELDS, NULL},
+        [MESSAGE_REFUSE] = {FIELDS(refuse_fields), NULL},
+        [MESSAGE_QUEUE] = {FIELDS(queue_fields), &queue_entry_schema},
+        [MESSAGE_ACCEPT_STATUS] = {NO_FIELDS, &accept_entry_schema},
+        [MESSAGE_REFRESH] = {NO_FIELDS, NULL},
+        [MESSAGE_RECIPIENTS] = {FIELDS(recipients_fields), NULL},
+        [MESSAGE_OPEN_RELAY] = {FIELDS(open_relay_fields), NULL},
+};
+
+enum { KNOWN_VALUES_MAX = 5 }; /* of QUEUE: the type, three fields and the list */
+
+/* Returns the length of the message's array in this version. */
+static unsigned known_values(const struct layout *layout)
 {
-	return 1 + entry->record.count + (entry->list != NULL);
+	return 1 + layout->fields.count + (layout->list_entry != NULL);
 }
 
-enum result message_read(struct bytes bytes, struct message *out)
+enum result message_read(struct bytes input, struct message *out)
 {
-	const struct entry *entry;
-	struct reader r;
-	unsigned count;
-	uint64_t type;
+	struct reader reader;
 
-	*out = (struct message){.count = 0};
-	reader_init(&r, bytes);
-	count = reader_array(&r, 1, VALUES_MAX + EXTENSIONS_MAX);
-	type = reader_uint(&r, UINT32_MAX);
-	if (r.error == RESULT_OK && (type == 0 || type >= MESSAGE_TYPES))
+	*out = (struct message){0};
+	reader_init(&reader, input);
+	unsigned count = reader_array(&reader, 1, KNOWN_VALUES_MAX + EXTENSIONS_MAX);
+	uint64_t type = reader_uint(&reader, UINT32_MAX);
+
+	TRY(reader.error);
+	if (type == 0 || type >= MESSAGE_TYPES)
 		return RESULT_UNKNOWN_FORMAT;
-	entry = &table[type];
-	if (r.error == RESULT_OK && count < value_count(entry))
+	const struct layout *layout = &layouts[type];
+
+	if (count < known_values(layout))
 		return RESULT_MALFORMED;
-	if (r.error != RESULT_OK)
-		return r.error;
 	out->type = (enum message_type)type;
-	schema_read(&r, &entry->record, out);
-	if (entry->list != NULL)
-		out->list = list_read(&r, entry->list, LIST_ENTRIES_MAX);
-	reader_skip_extensions(&r, count - value_count(entry));
-	return reader_end(&r);
+	schema_read(&reader, &layout->fields, out);
+	if (layout->list_entry != NULL)
+		out->list = list_read(&reader, layout->list_entry, LIST_ENTRIES_MAX);
+	reader_skip_extensions(&reader, count - known_values(layout));
+	return reader_end(&reader);
 }
 
-void message_write(struct writer *w, const struct message *message)
+void message_write(struct buffer *out, const struct message *message)
 {
-	const struct entry *entry = &table[message->type];
+	const struct layout *layout = &layouts[message->type];
 
-	writer_array(w, value_count(entry));
-	writer_uint(w, message->type);
-	schema_write(w, &entry->record, message);
-	if (entry->list != NULL)
-		list_write(w, entry->list, message->entries, message->count);
+	pack_array(out, known_values(layout));
+	pack_uint(out, message->type);
+	schema_write(out, &layout->fields, message);
+	if (layout->list_entry != NULL)
+		list_write(out, layout->list_entry, message->entries, message->count);
 }
 
-const struct record *message_schema(enum message_type type)
+const struct schema *message_schema(enum message_type type)
 {
-	return &table[type].record;
+	return &layouts[type].fields;
 }
 
-const struct record *message_list_schema(enum message_type type)
+const struct schema *message_list_schema(enum message_type type)
 {
-	return table[type].list;
+	return layouts[type].list_entry;
 }

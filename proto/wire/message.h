@@ -1,102 +1,122 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What passes in a session: a message is an array of its type, its values, and perhaps a list. One table has
- * them all. Values that a later version has added to the end are passed over, and so are messages of unknown
- * types. Pure.
+ * The messages of a session (SPEC 6). Each is a msgpack array: its type, its fields, and for some types a
+ * list of entries. One table in message.c describes them all. Pure.
  */
 #pragma once
 
+#include "proto/util/reason.h"
+#include "proto/wire/beacon.h"
 #include "proto/wire/card.h"
-#include "proto/wire/reader.h"
-#include "proto/wire/writer.h"
 
 enum message_type {
-	MESSAGE_HAVE = 1,   /* cards that the sender holds */
-	MESSAGE_WANT = 2,   /* give me these cards, if yours are newer. Each is answered by a card */
-	MESSAGE_CARD = 3,   /* a card; an empty one: I have none that is newer */
-	MESSAGE_BEACON = 4, /* a beacon that the receiver may not have */
-	MESSAGE_PING = 5,
-	MESSAGE_REFUSE = 6, /* why the sender closes */
-	/* Between a relay and a member whom it serves. */
-	MESSAGE_QUEUE = 7,         /* mail for the receiver that waits here: all of it */
-	MESSAGE_ACCEPT_STATUS = 8, /* the receiver's domains, and whether their mail is taken here */
-	MESSAGE_REFRESH = 9,       /* the sender's DNS has changed: look at it now */
-	MESSAGE_RECIPIENTS = 10,   /* the recipients of one domain of the sender's; none: ask for each */
-	/* From who has asked a relay as strangers do. */
-	MESSAGE_OPEN_RELAY = 11, /* the receiver's MTA accepts mail for foreign domains */
+	/* Gossip, between any two friends. */
+	MESSAGE_HAVE = 1,   /* list: the cards that the sender holds */
+	MESSAGE_WANT = 2,   /* list: requests newer versions of these cards; each gets one MESSAGE_CARD */
+	MESSAGE_CARD = 3,   /* a card; empty in a reply if the sender has no newer one */
+	MESSAGE_BEACON = 4, /* a beacon and its age */
+
+	/* Session control. */
+	MESSAGE_PING = 5,   /* keepalive */
+	MESSAGE_REFUSE = 6, /* why the sender is closing the session */
+
+	/* From a relay to a member that it serves. */
+	MESSAGE_QUEUE = 7,         /* list: all mail that is queued for the member, by domain */
+	MESSAGE_ACCEPT_STATUS = 8, /* list: the member's domains for which it does not accept mail, and why */
+
+	/* From a member to its relays. */
+	MESSAGE_REFRESH = 9,     /* asks to check the member's MX and home now */
+	MESSAGE_RECIPIENTS = 10, /* the valid recipients of one domain (SPEC 8.9) */
+
+	/* From a member that has probed the receiver. */
+	MESSAGE_OPEN_RELAY = 11, /* the receiver's MTA accepts mail for foreign domains (SPEC 11.4) */
+
 	MESSAGE_TYPES
 };
 
 enum refusal {
-	REFUSAL_UNKNOWN_KEY = 1, /* the sender doesn't know you */
-	REFUSAL_DENIED = 2,
-	REFUSAL_DUPLICATE = 3, /* another session between the two stays */
+	REFUSAL_UNKNOWN_KEY = 1, /* the receiver is not the sender's friend */
+	REFUSAL_DENIED = 2,      /* the receiver is in the sender's `denied` file */
+	REFUSAL_DUPLICATE = 3,   /* the two have another session, which stays */
 	REFUSALS
 };
 
-/* Whether a relay takes new mail for a domain, and if not, why. */
+/* Whether a relay accepts new mail for a domain, and if not, why (SPEC 6.2). */
 enum accept_status {
 	ACCEPT_OK = 1,
-	ACCEPT_MX_UNKNOWN = 2,       /* public DNS hasn't answered yet */
-	ACCEPT_MX_ELSEWHERE = 3,     /* its MX doesn't name the member */
-	ACCEPT_MX_OTHER_MEMBER = 4,  /* its MX names another member */
-	ACCEPT_LOCAL_DOMAIN = 5,     /* the relay has mailboxes of that domain itself */
+	ACCEPT_MX_UNKNOWN = 2,       /* no MX lookup has succeeded yet */
+	ACCEPT_MX_ELSEWHERE = 3,     /* the MX does not name the member */
+	ACCEPT_MX_OTHER_MEMBER = 4,  /* the MX names another member */
+	ACCEPT_LOCAL_DOMAIN = 5,     /* the relay's MTA treats the domain as its own */
 	ACCEPT_OVER_QUOTA = 6,       /* the member's queue quota is used up (SPEC 8.12) */
-	ACCEPT_NO_HOME = 7,          /* the member's card names no home, or no TLS key of it */
+	ACCEPT_NO_HOME = 7,          /* the member's card has no home, or no pin for it */
 	ACCEPT_ON_HOLD = 8,          /* mail for the domain's previous owner is still held (SPEC 8.8) */
 	ACCEPT_TOO_MANY_DOMAINS = 9, /* the member has as many routes here as one friend may have */
 	ACCEPT_STATUSES
 };
 
 enum {
-	MESSAGE_SIZE_MAX = CARD_SIZE_MAX + 1024,
+	MESSAGE_SIZE_MAX = CARD_SIZE_MAX + 1024, /* the largest card, with space for the fields around it */
 	LIST_ENTRIES_MAX = 512,
 	RECIPIENTS_BYTES_MAX = 200 * 1024,
 };
 
+/* An entry of HAVE and WANT. */
 struct have_entry {
-	const uint8_t *key;
-	uint64_t seq;
+	const uint8_t *key; /* KEY_SIZE bytes */
+	uint64_t seq;       /* of the card that the sender holds; 0: none */
 };
 
+/* An entry of QUEUE. */
 struct queue_entry {
 	struct bytes domain;
-	uint64_t count, kib;
-	uint64_t oldest_s;   /* wall */
-	struct bytes reason; /* the home's reply or the MTA's message, by the relay's account */
-	uint8_t deferral;    /* an enum deferral (proto/jobs.h), or a value of a later version */
+	uint64_t count;    /* messages */
+	uint64_t kib;      /* their total size */
+	uint64_t oldest_s; /* arrival of the oldest, in seconds since 1970 */
+	struct bytes
+	        reason;   /* the home's reply or the MTA's message, by the relay's account; not sanitised */
+	uint8_t deferral; /* an enum deferral (proto/jobs.h), or a value of a later version */
 	uint16_t reply_code; /* of the home; 0: none, or not known */
 };
 
+/* An entry of ACCEPT_STATUS. */
 struct accept_entry {
 	struct bytes domain;
 	enum accept_status accept_status;
 };
 
+/* Each member is used by the types named. After message_read(), all views point into its input. */
 struct message {
 	enum message_type type;
-	enum refusal refusal;
-	struct bytes document; /* card, beacon */
-	uint32_t age_ms;       /* BEACON: since it was signed, as the sender has measured it (SPEC 7.8) */
-	const uint8_t *key;    /* card: whose */
-	uint64_t lifetime_s;   /* waiting: for how long mail is kept there */
-	uint32_t quota_messages, quota_mib; /* queue: the receiver's quota there */
-	bool is_open_relay;                 /* open relay: false withdraws the report */
-	struct bytes domain, text;          /* recipients: a local part a line */
-	const void *entries;                /* of one to be written: `count` of them */
+	const uint8_t *key;    /* CARD: the card's author */
+	struct bytes document; /* CARD, BEACON: signed, and not yet verified */
+	uint32_t age_ms;       /* BEACON: since signing, as the sender has measured it (SPEC 7.8) */
+	enum refusal refusal;  /* REFUSE; 0: a reason of a later version */
+	uint64_t lifetime_s;   /* QUEUE: how long the relay queues a message */
+	uint32_t quota_messages, quota_mib; /* QUEUE: the member's quota at the relay */
+	struct bytes domain;                /* RECIPIENTS */
+	struct bytes text;                  /* RECIPIENTS: local parts, each followed by a line feed */
+	bool is_open_relay;                 /* OPEN_RELAY: false withdraws the report */
+
+	const void *entries; /* for message_write(): the list, as an array of `count` entry structs */
 	unsigned count;
-	struct bytes list; /* of one that was read */
+	struct bytes list; /* from message_read(): the validated list, for cursor_of() */
 };
 
-/* RESULT_UNKNOWN_FORMAT: of a type that a later version has added. */
-enum result message_read(struct bytes bytes, struct message *out);
-void message_write(struct writer *w, const struct message *message);
+/*
+ * Decodes one message, which must fill `input`. Returns RESULT_OK, an error of the reader, or
+ * RESULT_UNKNOWN_FORMAT for a type of a later version, which the caller ignores (SPEC 13.2).
+ */
+enum result message_read(struct bytes input, struct message *out);
 
-/* The next entry of cursor_of(message.list). */
+/* Appends the message. A list must have at most LIST_ENTRIES_MAX entries. */
+void message_write(struct buffer *out, const struct message *message);
+
+/* Read the next entry from cursor_of(message.list). Return false at the end. */
 bool have_next(struct cursor *cursor, struct have_entry *out);
 bool queue_entry_next(struct cursor *cursor, struct queue_entry *out);
 bool accept_entry_next(struct cursor *cursor, struct accept_entry *out);
 
-/* Return the fields of a message type, and those of the entries of its list (NULL: it has none). */
-const struct record *message_schema(enum message_type type);
-const struct record *message_list_schema(enum message_type type);
+/* Return the schema of a type's fields, and that of its list's entries (NULL: it has no list). For tests. */
+const struct schema *message_schema(enum message_type type);
+const struct schema *message_list_schema(enum message_type type);

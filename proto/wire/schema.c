@@ -3,226 +3,230 @@
 
 #include "proto/util/assert.h"
 
-enum { ENTRY_SIZE_MAX = 384 };
+enum { LIST_ENTRY_SIZE_MAX = 384 }; /* of the struct into which list_read() validates each entry */
 
-static const struct value bytes_value[] = {{FIELD_COPY, 0, KEY_SIZE, 0, NULL}};
-const struct record schema_bytes = {RECORD(uint8_t[KEY_SIZE], bytes_value), .is_bare = true};
-
-/* --- reading ----------------------------------------------------------------------------------------- */
-
-static void store(void *at, size_t size, uint64_t number)
+static void store_uint(void *member, size_t size, uint64_t number)
 {
 	if (size == sizeof(uint64_t))
-		*(uint64_t *)at = number;
+		*(uint64_t *)member = number;
 	else if (size == sizeof(uint32_t))
-		*(uint32_t *)at = (uint32_t)number;
+		*(uint32_t *)member = (uint32_t)number;
 	else if (size == sizeof(uint16_t))
-		*(uint16_t *)at = (uint16_t)number;
+		*(uint16_t *)member = (uint16_t)number;
 	else
-		*(uint8_t *)at = (uint8_t)number;
+		*(uint8_t *)member = (uint8_t)number;
 }
 
-static uint64_t read_known(struct reader *r, uint64_t things)
+static uint64_t load_uint(const void *member, size_t size)
 {
-	uint64_t thing = reader_uint(r, UINT32_MAX);
-
-	if (thing == 0)
-		reader_fail(r, RESULT_MALFORMED);
-	return thing < things ? thing : 0;
+	if (size == sizeof(uint64_t))
+		return *(const uint64_t *)member;
+	if (size == sizeof(uint32_t))
+		return *(const uint32_t *)member;
+	if (size == sizeof(uint16_t))
+		return *(const uint16_t *)member;
+	return *(const uint8_t *)member;
 }
 
-static void read_string(struct reader *r, char *out, size_t size)
-{
-	struct bytes text = reader_str(r, 0, size - 1);
+/* --- Reading --- */
 
-	if (text.length > 0 && memchr(text.data, '\0', text.length) != NULL)
-		reader_fail(r, RESULT_MALFORMED);
-	else if (text.length > 0)
+/* Returns 0 for a value of a later version. On the wire, 0 is invalid. */
+static uint64_t read_enum(struct reader *reader, uint64_t first_unknown)
+{
+	uint64_t value = reader_uint(reader, UINT32_MAX);
+
+	if (value == 0)
+		reader_fail(reader, RESULT_MALFORMED);
+	return value < first_unknown ? value : 0;
+}
+
+static void read_copy(struct reader *reader, uint8_t *out, size_t size)
+{
+	const uint8_t *bytes = reader_fixed(reader, size);
+
+	if (bytes != NULL)
+		memcpy(out, bytes, size);
+}
+
+static void read_string(struct reader *reader, char *out, size_t size)
+{
+	struct bytes text = reader_str(reader, 0, size - 1);
+
+	if (text.length > 0)
 		memcpy(out, text.data, text.length);
 	out[text.length] = '\0';
+	if (strlen(out) != text.length)
+		reader_fail(reader, RESULT_MALFORMED);
 }
 
-static unsigned read_rows(struct reader *r, const struct value *value, uint8_t *table)
+static void read_array(struct reader *reader, const struct field *field, uint8_t *record)
 {
-	unsigned count = reader_array(r, 0, (unsigned)value->most);
+	unsigned count = reader_array(reader, 0, (unsigned)field->max);
 
 	for (unsigned i = 0; i < count; i++)
-		schema_read(r, value->of, table + i * value->of->size);
-	return count;
+		schema_read(reader, field->element, record + field->offset + i * field->element->size);
+	store_uint(record + field->count_offset, sizeof count, count);
 }
 
-static void read_maybe(struct reader *r, struct address *out)
+static void read_field(struct reader *reader, const struct field *field, uint8_t *record)
 {
-	struct reader none = *r;
+	void *member = record + field->offset;
 
-	reader_bin(&none, 0, 0);
-	if (none.error != RESULT_OK) {
-		reader_address(r, out);
-		return;
-	}
-	*r = none;
-	*out = (struct address){.length = 0};
-}
-
-static void value_read(struct reader *r, const struct value *value, uint8_t *out)
-{
-	void *at = out + value->offset;
-
-	switch (value->form) {
+	switch (field->type) {
 	case FIELD_UINT:
-		store(at, value->size, reader_uint(r, value->most));
+		store_uint(member, field->size, reader_uint(reader, field->max));
 		break;
 	case FIELD_ENUM:
-		store(at, value->size, read_known(r, value->most));
+		store_uint(member, field->size, read_enum(reader, field->max));
 		break;
 	case FIELD_FLAG:
-		*(bool *)at = reader_uint(r, UINT32_MAX) % 2 != 0;
+		*(bool *)member = (reader_uint(reader, UINT32_MAX) & 1) != 0;
 		break;
 	case FIELD_COPY:
-		reader_copy(r, at, value->size);
+		read_copy(reader, member, field->size);
 		break;
 	case FIELD_FIXED:
-		*(const uint8_t **)at = reader_fixed(r, (size_t)value->most);
+		*(const uint8_t **)member = reader_fixed(reader, (size_t)field->max);
 		break;
 	case FIELD_BIN:
-		*(struct bytes *)at = reader_bin(r, 0, (size_t)value->most);
+		*(struct bytes *)member = reader_bin(reader, 0, (size_t)field->max);
 		break;
 	case FIELD_STR:
-		*(struct bytes *)at = reader_str(r, 0, (size_t)value->most);
+		*(struct bytes *)member = reader_str(reader, 0, (size_t)field->max);
 		break;
 	case FIELD_DOMAIN:
-		*(struct bytes *)at = reader_domain(r);
+		*(struct bytes *)member = reader_domain(reader);
 		break;
 	case FIELD_STRING:
-		read_string(r, at, value->size);
+		read_string(reader, member, field->size);
 		break;
 	case FIELD_ADDRESS:
-		reader_address(r, at);
-		break;
 	case FIELD_OPTIONAL_ADDRESS:
-		read_maybe(r, at);
+		*(struct address *)member = reader_address(reader, field->type == FIELD_OPTIONAL_ADDRESS);
 		break;
 	case FIELD_ARRAY:
-		*(unsigned *)(void *)(out + value->size) = read_rows(r, value, at);
+		read_array(reader, field, record);
 		break;
 	}
 }
 
-bool schema_read(struct reader *r, const struct record *record, void *out)
+/* Reads the header of the array or map. Returns the number of values after the known fields, keys included.
+ */
+static unsigned read_framing(struct reader *reader, const struct schema *schema)
 {
-	unsigned more = record->is_bare  ? 0
-	                : record->is_map ? reader_map(r, record->count + EXTENSIONS_MAX) - record->count
-	                                 : reader_record(r, record->count);
+	unsigned known = schema->count;
+
+	if (schema->framing == FRAMING_NONE)
+		return 0;
+	bool is_map = schema->framing == FRAMING_MAP;
+	unsigned count = is_map ? reader_map(reader, known, known + EXTENSIONS_MAX)
+	                        : reader_array(reader, known, known + EXTENSIONS_MAX);
+
+	if (reader->error != RESULT_OK)
+		return 0;
+	return is_map ? 2 * (count - known) : count - known;
+}
+
+bool schema_read(struct reader *reader, const struct schema *schema, void *out)
+{
+	unsigned extensions = read_framing(reader, schema);
 	bool is_known = true;
 
-	if (record->is_map && more > EXTENSIONS_MAX)
-		reader_fail(r, RESULT_MALFORMED);
+	for (unsigned i = 0; i < schema->count; i++) {
+		const struct field *field = &schema->fields[i];
 
-	for (unsigned i = 0; i < record->count; i++) {
-		const struct value *value = &record->values[i];
-
-		if (record->is_map && reader_uint(r, UINT32_MAX) != i)
-			reader_fail(r, RESULT_MALFORMED);
-		value_read(r, value, out);
-		is_known &= value->form != FIELD_ENUM ||
-		            *(const uint32_t *)(const void *)((uint8_t *)out + value->offset) != 0;
+		if (schema->framing == FRAMING_MAP && reader_uint(reader, UINT32_MAX) != i)
+			reader_fail(reader, RESULT_MALFORMED);
+		read_field(reader, field, out);
+		if (field->type == FIELD_ENUM && load_uint((uint8_t *)out + field->offset, field->size) == 0)
+			is_known = false;
 	}
-	reader_skip_extensions(r, record->is_map && r->error == RESULT_OK ? 2 * more : more);
-	if (r->error == RESULT_OK && !r->is_checked && record->check != NULL &&
-	        record->check(out) != RESULT_OK)
-		reader_fail(r, record->check(out));
+	reader_skip_extensions(reader, extensions);
+	if (reader->error == RESULT_OK && !reader->is_validated && schema->is_valid != NULL &&
+	        !schema->is_valid(out))
+		reader_fail(reader, RESULT_MALFORMED);
 	return is_known;
 }
 
-struct bytes list_read(struct reader *r, const struct record *record, unsigned most)
+struct bytes list_read(struct reader *reader, const struct schema *schema, unsigned max)
 {
-	_Alignas(uint64_t) uint8_t entry[ENTRY_SIZE_MAX];
-	const uint8_t *start = r->at;
+	_Alignas(max_align_t) uint8_t entry[LIST_ENTRY_SIZE_MAX];
+	const uint8_t *start = reader->at;
 
-	INVARIANT(record->size <= sizeof entry);
-	for (unsigned left = reader_array(r, 0, most); left > 0; left--) {
-		schema_read(r, record, entry);
-		if (r->error != RESULT_OK)
-			return bytes_of(NULL, 0);
-	}
-	return bytes_of(start, (size_t)(r->at - start));
+	INVARIANT(schema->size <= sizeof entry);
+	for (unsigned left = reader_array(reader, 0, max); left > 0 && reader->error == RESULT_OK; left--)
+		schema_read(reader, schema, entry);
+	return reader->error == RESULT_OK ? bytes_of(start, (size_t)(reader->at - start)) : bytes_of(NULL, 0);
 }
 
-bool list_next(struct cursor *cursor, const struct record *record, void *out)
+bool list_next(struct cursor *cursor, const struct schema *schema, void *out)
 {
 	while (cursor_next(cursor)) {
-		if (schema_read(&cursor->reader, record, out))
+		if (schema_read(&cursor->reader, schema, out))
 			return cursor->reader.error == RESULT_OK;
 	}
 	return false;
 }
 
-/* --- writing ----------------------------------------------------------------------------------------- */
+/* --- Writing --- */
 
-static uint64_t load(const void *at, size_t size)
+static void write_field(struct buffer *out, const struct field *field, const uint8_t *record)
 {
-	return size == sizeof(uint64_t)   ? *(const uint64_t *)at
-	       : size == sizeof(uint32_t) ? *(const uint32_t *)at
-	       : size == sizeof(uint16_t) ? *(const uint16_t *)at
-	                                  : *(const uint8_t *)at;
-}
+	const void *member = record + field->offset;
+	const struct bytes *bytes = member;
+	const struct address *address = member;
 
-static void value_put(struct writer *w, const struct value *value, const uint8_t *in)
-{
-	const void *at = in + value->offset;
-	const struct bytes *bytes = at;
-	const struct address *address = at;
-
-	switch (value->form) {
+	switch (field->type) {
 	case FIELD_UINT:
 	case FIELD_ENUM:
-		writer_uint(w, load(at, value->size));
+		pack_uint(out, load_uint(member, field->size));
 		break;
 	case FIELD_FLAG:
-		writer_uint(w, *(const bool *)at);
+		pack_uint(out, *(const bool *)member);
 		break;
 	case FIELD_COPY:
-		writer_bin(w, at, value->size);
+		pack_bin(out, member, field->size);
 		break;
 	case FIELD_FIXED:
-		writer_bin(w, *(const uint8_t *const *)at, (size_t)value->most);
+		pack_bin(out, *(const uint8_t *const *)member, (size_t)field->max);
 		break;
 	case FIELD_BIN:
-		writer_bin(w, bytes->data, bytes->length);
+		pack_bin(out, bytes->data, bytes->length);
 		break;
 	case FIELD_STR:
 	case FIELD_DOMAIN:
-		writer_str(w, (const char *)bytes->data, bytes->length);
+		pack_str(out, (const char *)bytes->data, bytes->length);
 		break;
 	case FIELD_STRING:
-		writer_str(w, at, strlen(at));
+		pack_str(out, member, strlen(member));
 		break;
 	case FIELD_ADDRESS:
 	case FIELD_OPTIONAL_ADDRESS:
-		writer_bin(w, address->bytes, address->length);
+		pack_bin(out, address->bytes, address->length);
 		break;
 	case FIELD_ARRAY:
-		list_write(w, value->of, at, *(const unsigned *)(const void *)(in + value->size));
+		list_write(out, field->element, member,
+		        (unsigned)load_uint(record + field->count_offset, sizeof(unsigned)));
 		break;
 	}
 }
 
-void schema_write(struct writer *w, const struct record *record, const void *in)
+void schema_write(struct buffer *out, const struct schema *schema, const void *record)
 {
-	if (record->is_map)
-		writer_map(w, record->count);
-	else if (!record->is_bare)
-		writer_array(w, record->count);
-	for (unsigned i = 0; i < record->count; i++) {
-		if (record->is_map)
-			writer_uint(w, i);
-		value_put(w, &record->values[i], in);
+	if (schema->framing == FRAMING_MAP)
+		pack_map(out, schema->count);
+	else if (schema->framing == FRAMING_ARRAY)
+		pack_array(out, schema->count);
+	for (unsigned i = 0; i < schema->count; i++) {
+		if (schema->framing == FRAMING_MAP)
+			pack_uint(out, i);
+		write_field(out, &schema->fields[i], record);
 	}
 }
 
-void list_write(struct writer *w, const struct record *record, const void *entries, unsigned count)
+void list_write(struct buffer *out, const struct schema *schema, const void *records, unsigned count)
 {
-	writer_array(w, count);
+	pack_array(out, count);
 	for (unsigned i = 0; i < count; i++)
-		schema_write(w, record, (const uint8_t *)entries + i * record->size);
+		schema_write(out, schema, (const uint8_t *)records + i * schema->size);
 }

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/wire/signed_doc.h"
 
-#include <stdlib.h>
-
 #include <sodium.h>
 
-#include "proto/util/alloc.h"
+enum { AUTHOR_KEY = 0 }; /* in the map */
 
 int version_compare(const struct version *a, const struct version *b)
 {
-	return a->seq != b->seq ? (a->seq < b->seq ? -1 : 1) : memcmp(a->hash, b->hash, HASH_SIZE);
+	if (a->seq != b->seq)
+		return a->seq < b->seq ? -1 : 1;
+	return memcmp(a->hash, b->hash, HASH_SIZE);
 }
 
 void document_hash(struct bytes document, uint8_t hash[HASH_SIZE])
@@ -17,72 +17,72 @@ void document_hash(struct bytes document, uint8_t hash[HASH_SIZE])
 	crypto_generichash(hash, HASH_SIZE, document.data, document.length, NULL, 0);
 }
 
-/* kind ‖ NUL ‖ body: so nothing that was signed for one purpose serves another. */
-static uint8_t *signed_bytes(const char *kind, struct bytes body, size_t *length)
+/* Returns the bytes that the signature covers. The caller calls buffer_fini(). */
+static struct buffer signing_input(const struct document_type *type, struct bytes body)
 {
-	size_t prefix = strlen(kind) + 1;
-	uint8_t *bytes = allocate(1, prefix + body.length);
+	struct buffer input = {.max = SIZE_MAX};
 
-	memcpy(bytes, kind, prefix);
-	memcpy(bytes + prefix, body.data, body.length);
-	*length = prefix + body.length;
-	return bytes;
+	buffer_append(&input, type->context, strlen(type->context) + 1);
+	buffer_append(&input, body.data, body.length);
+	return input;
 }
 
 const uint8_t *signed_doc_author(struct bytes document)
 {
-	struct reader r;
+	struct reader reader;
 
-	reader_init(&r, document);
-	reader_map(&r, UINT16_MAX);
-	if (reader_uint(&r, UINT64_MAX) != 0)
+	reader_init(&reader, document);
+	reader_map(&reader, 1, UINT16_MAX);
+	if (reader_uint(&reader, UINT64_MAX) != AUTHOR_KEY)
 		return NULL;
-	return reader_fixed(&r, SIGNING_KEY_BYTES);
+	return reader_fixed(&reader, KEY_SIZE);
 }
 
-static bool is_signed(const char *kind, struct bytes body, const uint8_t *signature)
+static bool verify(const struct document_type *type, struct bytes body, const uint8_t *signature)
 {
 	const uint8_t *author = signed_doc_author(body);
-	size_t length;
-	uint8_t *bytes;
-	bool good;
 
 	if (author == NULL)
 		return false;
-	bytes = signed_bytes(kind, body, &length);
-	good = crypto_sign_verify_detached(signature, bytes, length, author) == 0;
-	free(bytes);
-	return good;
+	struct buffer input = signing_input(type, body);
+	bool is_valid = crypto_sign_verify_detached(signature, input.data, input.length, author) == 0;
+
+	buffer_fini(&input);
+	return is_valid;
 }
 
 enum result signed_doc_decode(
-        const char *kind, const struct record *record, struct bytes document, bool is_checked, void *out)
+        const struct document_type *type, struct bytes document, bool is_verified, void *out)
 {
-	struct bytes body = bytes_of(document.data, document.length - SIGNATURE_BYTES);
-	struct reader r;
+	struct reader reader;
 
-	if (document.length <= SIGNATURE_BYTES)
+	memset(out, 0, type->schema->size);
+	if (document.length > type->max_size)
+		return RESULT_TOO_LARGE;
+	if (document.length <= SIGNATURE_SIZE)
 		return RESULT_TRUNCATED;
-	if (!is_checked && !is_signed(kind, body, document.data + body.length))
+	struct bytes body = bytes_of(document.data, document.length - SIGNATURE_SIZE);
+
+	if (!is_verified && !verify(type, body, body.data + body.length))
 		return RESULT_BAD_SIGNATURE;
-	reader_init(&r, body);
-	schema_read(&r, record, out);
-	return reader_end(&r);
+	reader_init(&reader, body);
+	schema_read(&reader, type->schema, out);
+	return reader_end(&reader);
 }
 
-enum result signed_doc_sign(const char *kind, const struct record *record, const void *in, size_t max,
-        const uint8_t secret[64], uint8_t **document, size_t *length)
+enum result signed_doc_sign(const struct document_type *type, const void *record,
+        const uint8_t secret[SECRET_KEY_SIZE], uint8_t **document, size_t *length)
 {
-	struct writer w = {.max = max};
-	uint8_t signature[SIGNATURE_BYTES] = {0}, *bytes;
-	size_t signed_length;
+	struct buffer out = {.max = type->max_size};
+	uint8_t signature[SIGNATURE_SIZE];
 
-	schema_write(&w, record, in);
-	if (w.error == RESULT_OK) {
-		bytes = signed_bytes(kind, writer_bytes(&w), &signed_length);
-		crypto_sign_detached(signature, NULL, bytes, signed_length, secret);
-		free(bytes);
+	schema_write(&out, type->schema, record);
+	if (out.error == RESULT_OK) {
+		struct buffer input = signing_input(type, buffer_bytes(&out));
+
+		crypto_sign_detached(signature, NULL, input.data, input.length, secret);
+		buffer_fini(&input);
+		buffer_append(&out, signature, sizeof signature);
 	}
-	writer_raw(&w, signature, sizeof signature);
-	return writer_take(&w, document, length);
+	return buffer_take(&out, document, length);
 }

@@ -1,30 +1,52 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Signed documents: a map, then a signature by the key with which the map begins. Pure.
+ * The envelope of cards and beacons (SPEC 4.1 to 4.5). Pure.
+ *
+ *   document  = body ‖ signature
+ *   body      = a msgpack map whose key 0 is the author's public key
+ *   signature = Ed25519 over context ‖ NUL ‖ body
+ *
+ * The context names the kind of document, so that a signature for one kind is invalid for any other.
  */
 #pragma once
 
 #include "proto/wire/schema.h"
 
-enum { SIGNATURE_BYTES = 64, SIGNING_KEY_BYTES = 32, HASH_SIZE = 32 }; /* the hash: BLAKE2b */
+enum {
+	SIGNATURE_SIZE = 64,
+	SECRET_KEY_SIZE = 64, /* Ed25519, in libsodium's form: seed and public key */
+	HASH_SIZE = 32,       /* BLAKE2b-256 */
+};
 
-/* Which of two documents of one author and kind replaces the other: the higher seq, of equal ones the higher
- * hash. */
+struct document_type {
+	const char *context; /* such as "correomesh card" */
+	const struct schema *schema;
+	size_t max_size; /* bytes, including the signature */
+};
+
+/* Orders the documents of one author and kind. */
 struct version {
 	uint64_t seq;
-	uint8_t hash[HASH_SIZE];
+	uint8_t hash[HASH_SIZE]; /* of the whole document; breaks ties */
 };
+
+/* Compares like memcmp(). The greater version replaces the other (SPEC 4.5). */
 int version_compare(const struct version *a, const struct version *b);
+
+/* Computes the BLAKE2b-256 hash of any bytes. */
 void document_hash(struct bytes document, uint8_t hash[HASH_SIZE]);
 
-/* Whose key the map begins with, a view; NULL: nobody's. Nothing is proved yet. */
+/* Returns a view of the KEY_SIZE bytes that the document claims as its author, or NULL. Verifies nothing. */
 const uint8_t *signed_doc_author(struct bytes document);
 
-/* Reads a document of that kind ("correomesh card"). The signature is checked before anything else is read,
- * unless `is_checked`. RESULT_BAD_SIGNATURE, or what is wrong with the record. */
+/*
+ * Verifies the signature, and only then decodes the body into `out` (SPEC 4.3), whose views point into
+ * `document`. `is_verified` skips the signature, for a document that has passed before.
+ * Returns RESULT_OK, RESULT_TOO_LARGE, RESULT_BAD_SIGNATURE, or an error of the reader.
+ */
 enum result signed_doc_decode(
-        const char *kind, const struct record *record, struct bytes document, bool is_checked, void *out);
+        const struct document_type *type, struct bytes document, bool is_verified, void *out);
 
-/* Writes and signs one of `max` bytes at most, which the caller frees. RESULT_TOO_LARGE. */
-enum result signed_doc_sign(const char *kind, const struct record *record, const void *in, size_t max,
-        const uint8_t secret[64], uint8_t **document, size_t *length);
+/* Encodes and signs `record`. Returns RESULT_OK, and the caller frees *document; or RESULT_TOO_LARGE. */
+enum result signed_doc_sign(const struct document_type *type, const void *record,
+        const uint8_t secret[SECRET_KEY_SIZE], uint8_t **document, size_t *length);

@@ -70,11 +70,11 @@ static void send_encoded(struct bytes encoded)
 
 static void send_message(const struct message *message)
 {
-	struct writer writer = {.max = MESSAGE_SIZE_MAX};
+	struct buffer writer = {.max = MESSAGE_SIZE_MAX};
 
 	message_write(&writer, message);
-	send_encoded(writer_bytes(&writer));
-	writer_fini(&writer);
+	send_encoded(buffer_bytes(&writer));
+	buffer_fini(&writer);
 }
 
 /* Returns the next message, valid until the next call, or false if no bytes arrive within timeout_ms. */

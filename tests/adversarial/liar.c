@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "proto/util/sorted.h"
+#include "proto/wire/beacon.h"
 #include "proto/wire/card.h"
 
 enum { SEEN_MAX = 64, INVENTED_COUNT = 40, DOMAINS_MAX = 64 };
@@ -47,7 +48,7 @@ enum result __wrap_card_sign(
         const struct card *card, const uint8_t secret[64], uint8_t **document, size_t *length)
 {
 	uint8_t friends[SEEN_MAX + INVENTED_COUNT][KEY_SIZE], serves[SEEN_MAX][KEY16_SIZE];
-	struct writer domains = {.max = CARD_SIZE_MAX / 2};
+	struct buffer domains = {.max = CARD_SIZE_MAX / 2};
 	struct card lie = *card;
 	unsigned friend_count;
 	enum result result;
@@ -60,15 +61,15 @@ enum result __wrap_card_sign(
 	}
 	friend_count = sorted_dedupe(friends, INVENTED_COUNT + seen_key_count, KEY_SIZE, by_key);
 	for (unsigned i = 0; i < seen_domain_count; i++)
-		writer_format(&domains, "%s\n", seen_domains[i]);
+		buffer_printf(&domains, "%s\n", seen_domains[i]);
 
 	lie.friends = bytes_of(friends, friend_count * (size_t)KEY_SIZE);
 	lie.serves = bytes_of(serves, seen_key_count * (size_t)KEY16_SIZE);
-	lie.domains = writer_bytes(&domains);
+	lie.domains = buffer_bytes(&domains);
 	lie.relays = true;
 	lie.offers_outbound = true;
 	result = __real_card_sign(&lie, secret, document, length);
-	writer_fini(&domains);
+	buffer_fini(&domains);
 	return result;
 }
 

@@ -69,7 +69,7 @@ static void make_key(struct node *node, uint32_t number)
 static void install_card(unsigned number, uint64_t seq, unsigned domain_count)
 {
 	uint8_t friends[2 + MEMBERS / FRIENDS][KEY_SIZE];
-	struct writer domains = {.max = CARD_SIZE_MAX};
+	struct buffer domains = {.max = CARD_SIZE_MAX};
 	struct card card = {.key = members[number].key,
 	        .seq = seq,
 	        .vpn = endpoint_of(number),
@@ -89,16 +89,16 @@ static void install_card(unsigned number, uint64_t seq, unsigned domain_count)
 	}
 	sorted_sort(friends, friend_count, KEY_SIZE, by_key);
 	for (unsigned i = 0; i < domain_count; i++)
-		writer_format(&domains, "d%03u.m%u.example\n", i, number);
+		buffer_printf(&domains, "d%03u.m%u.example\n", i, number);
 	snprintf(card.name, sizeof card.name, "m%u", number);
 	memcpy(card.home.pins[0], members[number].key, PIN_SIZE);
 	card.friends = bytes_of(friends, friend_count * KEY_SIZE);
-	card.domains = writer_bytes(&domains);
+	card.domains = buffer_bytes(&domains);
 
 	INVARIANT(card_sign(&card, members[number].secret, &document, &length) == RESULT_OK);
 	core_restore(relay.core, "card ", bytes_of(document, length));
 	free(document);
-	writer_fini(&domains);
+	buffer_fini(&domains);
 }
 
 /* Answers that the MX of each domain names the member whose number is in the domain. */

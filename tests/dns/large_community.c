@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/util/buffer.h"
 #include "proto/wire/card.h"
 #include "store/state_db.h"
 

@@ -74,13 +74,13 @@ static void check_xfr_query(struct bytes input)
 {
 	static struct xfr_zone zone;
 	const struct xfr_zone *const zones[] = {&zone};
-	struct writer response = {.max = SIZE_MAX};
+	struct buffer response = {.max = SIZE_MAX};
 
 	if (zone.soa == NULL)
 		ldns_rr_new_frm_str(&zone.soa, "pool.test. SOA a. b. 7 1 1 1 1", 60, NULL, NULL);
 	xfr_respond(&response, zones, 1, input, true);
 	xfr_respond(&response, zones, 1, input, false);
-	writer_fini(&response);
+	buffer_fini(&response);
 }
 
 static void check_referral(struct bytes input)

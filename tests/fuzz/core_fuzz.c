@@ -110,21 +110,21 @@ static void restore_card(struct run *run, struct bytes *input)
 	free(document);
 }
 
-static void expand_keys(struct writer *out, struct bytes text)
+static void expand_keys(struct buffer *out, struct bytes text)
 {
 	for (size_t i = 0; i < text.length; i++) {
 		if (text.data[i] == '$')
-			writer_format(out, "%s", key16_text(friend.key).text);
+			buffer_printf(out, "%s", key16_text(friend.key).text);
 		else if (text.data[i] == '%')
-			writer_format(out, "%s", key_text(self.key).text);
+			buffer_printf(out, "%s", key_text(self.key).text);
 		else
-			writer_raw(out, &text.data[i], 1);
+			buffer_append(out, &text.data[i], 1);
 	}
 }
 
 static void answer_jobs(struct run *run, struct bytes step)
 {
-	struct writer output = {.max = SIZE_MAX};
+	struct buffer output = {.max = SIZE_MAX};
 	enum job type;
 	char name[32];
 
@@ -138,11 +138,11 @@ static void answer_jobs(struct run *run, struct bytes step)
 		if (result.id == 0 || run->pending[i].type != type)
 			continue;
 		run->pending[i].id = 0;
-		codec_decode_result(writer_bytes(&output), &result);
+		codec_decode_result(buffer_bytes(&output), &result);
 		core_job_done(run->agent.core, run->now, &result);
 		job_result_fini(&result);
 	}
-	writer_fini(&output);
+	buffer_fini(&output);
 }
 
 static void start(struct run *run, struct bytes *input)

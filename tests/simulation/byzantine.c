@@ -182,7 +182,7 @@ static void link_flush(struct world *world, struct link *link)
 	size_t length;
 
 	if (link->session.output.length == 0 ||
-	        writer_take(&link->session.output, &data, &length) != RESULT_OK)
+	        buffer_take(&link->session.output, &data, &length) != RESULT_OK)
 		return;
 	network_send(world, link->persona->host, link->id, bytes_of(data, length));
 	free(data);
@@ -196,12 +196,12 @@ static void link_send_encoded(struct world *world, struct link *link, struct byt
 
 static void link_send(struct world *world, struct link *link, const struct message *message)
 {
-	struct writer encoded = {.max = MESSAGE_SIZE_MAX};
+	struct buffer encoded = {.max = MESSAGE_SIZE_MAX};
 
 	message_write(&encoded, message);
 	if (encoded.error == RESULT_OK)
-		link_send_encoded(world, link, writer_bytes(&encoded));
-	writer_fini(&encoded);
+		link_send_encoded(world, link, buffer_bytes(&encoded));
+	buffer_fini(&encoded);
 }
 
 static struct bytes document_bytes(const struct document *document)
@@ -235,7 +235,7 @@ static void broadcast(struct world *world, enum document_kind kind, const struct
 
 /* --- Documents --- */
 
-static const struct record *schema_of(enum document_kind kind)
+static const struct schema *schema_of(enum document_kind kind)
 {
 	return kind == CARD ? &card_schema : &beacon_schema;
 }
@@ -375,7 +375,7 @@ static void mutate_field(
         struct world *world, const struct persona *persona, enum document_kind kind, union fields *draft)
 {
 	struct adversary *adversary = world->adversary;
-	const struct record *schema = schema_of(kind);
+	const struct schema *schema = schema_of(kind);
 	unsigned index = random_index(world, schema->count);
 
 	for (unsigned attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -384,9 +384,9 @@ static void mutate_field(
 		union fields changed = *draft, donor;
 
 		if (random_chance(world, 10) && decode(kind, document_bytes(overheard), &donor))
-			generator_splice(&schema->values[index], &changed, &donor);
+			generator_splice(&schema->fields[index], &changed, &donor);
 		else
-			generator_mutate(&adversary->generator, &schema->values[index], &changed);
+			generator_mutate(&adversary->generator, &schema->fields[index], &changed);
 		if (is_well_formed(persona, kind, &changed)) {
 			trace(world, persona->host, "%s changes field %u of its %s", persona->name, index,
 			        kind == CARD ? "card" : "beacon");
@@ -699,20 +699,20 @@ static void step_send_messages(struct world *world)
 	bool repeats = random_chance(world, 50);
 
 	for (unsigned attempt = 0; link != NULL && count > 0 && attempt < ATTEMPTS_MAX; attempt++) {
-		struct writer encoded = {.max = MESSAGE_SIZE_MAX};
+		struct buffer encoded = {.max = MESSAGE_SIZE_MAX};
 		struct message message;
 
 		generator_write_message(generator, &encoded);
 		if (encoded.error == RESULT_OK &&
-		        message_read(writer_bytes(&encoded), &message) == RESULT_OK) {
+		        message_read(buffer_bytes(&encoded), &message) == RESULT_OK) {
 			uint64_t copies = repeats ? count : 1;
 
 			trace(world, link->persona->host, "sends %" PRIu64 " of message type %d", copies,
 			        (int)message.type);
 			for (count -= copies; copies > 0; copies--)
-				link_send_encoded(world, link, writer_bytes(&encoded));
+				link_send_encoded(world, link, buffer_bytes(&encoded));
 		}
-		writer_fini(&encoded);
+		buffer_fini(&encoded);
 	}
 }
 

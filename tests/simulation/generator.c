@@ -29,7 +29,7 @@ enum word_kind {
 
 enum list_edit { LIST_ADD, LIST_REMOVE, LIST_REPLACE, LIST_EDITS };
 
-static void fill_record(struct generator *generator, const struct record *schema, void *record);
+static void fill_record(struct generator *generator, const struct schema *schema, void *record);
 
 /* --- Memory and the dictionary --- */
 
@@ -357,28 +357,28 @@ static uint8_t *fill_fixed(struct generator *generator, uint8_t *out, size_t siz
 	return out;
 }
 
-static void fill_array(struct generator *generator, const struct value *field, uint8_t *record)
+static void fill_array(struct generator *generator, const struct field *field, uint8_t *record)
 {
-	unsigned count = random_index(generator->world, (unsigned)field->most + 1);
+	unsigned count = random_index(generator->world, (unsigned)field->max + 1);
 
-	memcpy(record + field->size, &count, sizeof count);
+	memcpy(record + field->count_offset, &count, sizeof count);
 	for (unsigned i = 0; i < count; i++)
-		fill_record(generator, field->of, record + field->offset + i * field->of->size);
+		fill_record(generator, field->element, record + field->offset + i * field->element->size);
 }
 
-void generator_mutate(struct generator *generator, const struct value *field, void *record)
+void generator_mutate(struct generator *generator, const struct field *field, void *record)
 {
 	struct world *world = generator->world;
 	void *at = (uint8_t *)record + field->offset;
 	struct bytes *view = at;
-	size_t max = (size_t)field->most;
+	size_t max = (size_t)field->max;
 
-	switch (field->form) {
+	switch (field->type) {
 	case FIELD_UINT:
-		store_number(at, field->size, generate_number(world, field->most));
+		store_number(at, field->size, generate_number(world, field->max));
 		break;
 	case FIELD_ENUM: /* also the first value of a later version */
-		store_number(at, field->size, 1 + random_index(world, (unsigned)field->most));
+		store_number(at, field->size, 1 + random_index(world, (unsigned)field->max));
 		break;
 	case FIELD_FLAG:
 		*(bool *)at = random_chance(world, 50);
@@ -414,31 +414,28 @@ void generator_mutate(struct generator *generator, const struct value *field, vo
 	}
 }
 
-void generator_splice(const struct value *field, void *record, const void *donor)
+void generator_splice(const struct field *field, void *record, const void *donor)
 {
 	uint8_t *to = record;
 	const uint8_t *from = donor;
-	size_t size = field->size;
 
-	if (field->form == FIELD_ARRAY) {
-		memcpy(to + field->size, from + field->size, sizeof(unsigned));
-		size = (size_t)field->most * field->of->size;
-	}
-	memcpy(to + field->offset, from + field->offset, size);
+	if (field->type == FIELD_ARRAY)
+		memcpy(to + field->count_offset, from + field->count_offset, sizeof(unsigned));
+	memcpy(to + field->offset, from + field->offset, field->size);
 }
 
 /* Generates all fields of a zeroed record. */
-static void fill_record(struct generator *generator, const struct record *schema, void *record)
+static void fill_record(struct generator *generator, const struct schema *schema, void *record)
 {
 	for (unsigned i = 0; i < schema->count; i++)
-		generator_mutate(generator, &schema->values[i], record);
+		generator_mutate(generator, &schema->fields[i], record);
 }
 
-void generator_write_message(struct generator *generator, struct writer *out)
+void generator_write_message(struct generator *generator, struct buffer *out)
 {
 	struct world *world = generator->world;
 	struct message message = {.type = (enum message_type)(1 + random_index(world, MESSAGE_TYPES - 1))};
-	const struct record *entry_schema = message_list_schema(message.type);
+	const struct schema *entry_schema = message_list_schema(message.type);
 
 	fill_record(generator, message_schema(message.type), &message);
 	if (entry_schema != NULL) {

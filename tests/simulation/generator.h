@@ -34,13 +34,13 @@ void generator_learn_document(struct generator *generator, struct bytes document
 struct bytes generator_document(struct generator *generator);
 
 /* Changes one field of `record`. A list is edited or replaced; any other value is replaced. */
-void generator_mutate(struct generator *generator, const struct value *field, void *record);
+void generator_mutate(struct generator *generator, const struct field *field, void *record);
 
 /* Copies one field from `donor`, a record of the same schema. Views into the donor stay views. */
-void generator_splice(const struct value *field, void *record, const void *donor);
+void generator_splice(const struct field *field, void *record, const void *donor);
 
 /* Encodes a message of any type, with generated values in all fields. */
-void generator_write_message(struct generator *generator, struct writer *out);
+void generator_write_message(struct generator *generator, struct buffer *out);
 
 /* Returns the union of two lists of `entry_size` entries, sorted and without duplicates (SPEC 4.6). */
 struct bytes generator_merge(struct generator *generator, struct bytes a, struct bytes b, size_t entry_size);

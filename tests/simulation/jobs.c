@@ -288,18 +288,18 @@ static void run_flush(const struct job_call *call)
 
 static void run_recipients(const struct job_call *call)
 {
-	struct writer local_parts = {.max = SIZE_MAX};
+	struct buffer local_parts = {.max = SIZE_MAX};
 
 	for (unsigned user = 0; user < UNKNOWN_USER; user++)
-		writer_texts(&local_parts, mta_local_parts[user], "\n");
+		buffer_append_texts(&local_parts, mta_local_parts[user], "\n");
 	for (unsigned i = 0; i < call->request->domains.count; i++) {
 		const struct domain *domain = local_domain(call, i);
 
 		if (domain != NULL)
 			recipient_lists_add(
-			        &call->result->recipients, domain->name, writer_bytes(&local_parts));
+			        &call->result->recipients, domain->name, buffer_bytes(&local_parts));
 	}
-	writer_fini(&local_parts);
+	buffer_fini(&local_parts);
 }
 
 /* Treats the listed recipients as verified. */

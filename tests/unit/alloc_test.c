@@ -50,9 +50,9 @@ static void reserving_never_shrinks(void **state)
 	size_t capacity = 0;
 
 	(void)state;
-	buffer_reserve(&bytes, &capacity, 1000);
+	array_reserve(&bytes, &capacity, 1000);
 	bytes[999] = 'x';
-	buffer_reserve(&bytes, &capacity, 1);
+	array_reserve(&bytes, &capacity, 1);
 	assert_int_equal(capacity, 1024);
 	assert_int_equal(bytes[999], 'x');
 	free(bytes);

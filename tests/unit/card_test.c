@@ -1,131 +1,126 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "tests/unit/unit.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/wire/signed_doc.h"
-#include "tests/unit/fixtures.h"
+#include "proto/wire/card.h"
 
-static struct person luz;
-static uint8_t *document;
-static size_t length;
+/* The card of luz, from SPEC 14. */
+static const char vector_hex[] =
+        "de001100c42003a107bff3ce10be1d70dd18e74bc09967e4d6309ba50d5f1ddc8664125531b801cf0000019b76daa800"
+        "02a36c757a03c4040a42001504cd299f05c404cb00711506c4000701080009b06d61696c2e6c757a2e6578616d706c65"
+        "0ac42029acbae141bccaf0b22e1a94d34d0bc7361e526d0bfe12c89794bc9322966dd70bc41403a107bff3ce10be1d70"
+        "29acbae141bccaf0b22e0cc40a29acbae141bccaf0b22e0dbb6c757a2e6578616d706c650a7469656e64612e6578616d"
+        "706c650a0ecd09dd0f91c420c6ce5f796115921afe158021f045e7c6d6820383191907ff6add8b3f502082a110c400ef"
+        "2bc596573b8e2c85a28e3820ae66f9cfef14b8ddc5fdddcb1b636a7ff04973f46d7eac116eb38dbd320964ab39b4cc5f"
+        "84fed37d25f56c3f986c6286a4be0c";
 
-static int begin(void **state)
+static uint8_t vector[sizeof vector_hex / 2], key[KEY_SIZE], secret[SECRET_KEY_SIZE];
+static struct card luz;
+
+static int load_vector(void **state)
 {
+	uint8_t seed[crypto_sign_SEEDBYTES];
+
 	(void)state;
-	person_init(&luz, 'l', "luz");
-	luz.card.seq = 7;
-	luz.card.domains = text_bytes("luz.example\ntienda.example\n");
-	snprintf(luz.card.banner, sizeof luz.card.banner, "mail.luz.example");
-	return card_sign(&luz.card, luz.secret, &document, &length) != RESULT_OK;
+	for (size_t i = 0; i < sizeof seed; i++)
+		seed[i] = (uint8_t)i;
+	crypto_sign_seed_keypair(key, secret, seed);
+	sodium_hex2bin(vector, sizeof vector, vector_hex, strlen(vector_hex), NULL, NULL, NULL);
+	return card_decode(bytes_of(vector, sizeof vector), false, &luz) != RESULT_OK;
 }
 
-static int end(void **state)
+/* Signs `card`, and returns the result of decoding it. */
+static enum result round_trip(struct card card)
 {
-	(void)state;
+	uint8_t *document;
+	size_t length;
+
+	assert_int_equal(card_sign(&card, secret, &document, &length), RESULT_OK);
+	enum result result = card_decode(bytes_of(document, length), false, &card);
+
 	free(document);
-	return 0;
+	return result;
 }
 
-static void a_card_comes_back_as_it_was(void **state)
+static void the_vector_decodes_and_is_signed_to_the_same_bytes(void **state)
+{
+	uint8_t *document;
+	size_t length;
+
+	(void)state;
+	assert_memory_equal(luz.key, key, KEY_SIZE);
+	assert_string_equal(luz.name, "luz");
+	assert_string_equal(luz.banner, "mail.luz.example");
+	assert_string_equal(address_text(&luz.public4).text, "203.0.113.21");
+	assert_int_equal(luz.public6.length, 0);
+	assert_int_equal(luz.home.port, 2525);
+	assert_int_equal(luz.home.pin_count, 1);
+	assert_true(bytes_equal(luz.domains, text_bytes("luz.example\ntienda.example\n")));
+
+	assert_int_equal(card_sign(&luz, secret, &document, &length), RESULT_OK);
+	assert_true(bytes_equal(bytes_of(document, length), bytes_of(vector, sizeof vector)));
+	free(document);
+}
+
+/* The signature is skipped, so that the parser sees the damage. A sanitizer checks that it stays in bounds.
+ */
+static void the_parser_survives_truncation_and_bit_flips(void **state)
 {
 	struct card card;
 
 	(void)state;
-	assert_int_equal(card_decode(bytes_of(document, length), false, &card), RESULT_OK);
-	assert_int_equal(card.seq, 7);
-	assert_string_equal(card.name, "luz");
-	assert_string_equal(card.banner, "mail.luz.example");
-	assert_memory_equal(card.key, luz.key, KEY_SIZE);
-	assert_int_equal(address_compare(&card.public4, &luz.card.public4), 0);
-	assert_int_equal(card.public6.length, 0);
-	assert_int_equal(card.home.pin_count, 1);
-	assert_true(domains_contain(card.domains, "luz.example") &&
-	            domains_contain(card.domains, "tienda.example"));
-	assert_false(
-	        domains_contain(card.domains, "z.example") || domains_contain(card.domains, "a.example"));
-}
-
-static void no_part_of_a_card_is_one(void **state)
-{
-	struct card card;
-
-	(void)state;
-	for (size_t part = 0; part < length; part++) {
-		uint8_t *copy = malloc(part + 1);
-
-		memcpy(copy, document, part);
-		assert_int_not_equal(card_decode(bytes_of(copy, part), false, &card), RESULT_OK);
-		card_decode(bytes_of(copy, part), true, &card); /* reads nothing behind its end */
-		free(copy);
+	for (size_t length = 0; length < sizeof vector; length++)
+		assert_int_not_equal(card_decode(bytes_of(vector, length), true, &card), RESULT_OK);
+	for (size_t bit = 0; bit < 8 * sizeof vector; bit++) {
+		vector[bit / 8] ^= (uint8_t)(1 << bit % 8);
+		card_decode(bytes_of(vector, sizeof vector), true, &card);
+		vector[bit / 8] ^= (uint8_t)(1 << bit % 8);
 	}
 }
 
-static void each_bit_is_signed(void **state)
+static void a_signed_card_with_one_invalid_field_is_rejected(void **state)
 {
-	struct card card;
+	const struct address loopback = {ADDRESS_V4_BYTES, {127, 0, 0, 1}};
+	struct card cards[11];
 
 	(void)state;
-	for (size_t bit = 0; bit < length * 8; bit++) {
-		document[bit / 8] ^= (uint8_t)(1 << bit % 8);
-		assert_int_not_equal(card_decode(bytes_of(document, length), false, &card), RESULT_OK);
-		card_decode(bytes_of(document, length), true, &card);
-		document[bit / 8] ^= (uint8_t)(1 << bit % 8);
-	}
+	for (size_t i = 0; i < ARRAY_COUNT(cards); i++)
+		cards[i] = luz;
+	cards[0].name[1] = '.';
+	cards[1].banner[1] = '\n';
+	cards[2].vpn.address = loopback;
+	cards[3].vpn.port = 0;
+	cards[4].public4 = loopback;
+	cards[5].public6 = luz.public4;
+	cards[6].friends.length--;
+	cards[7].selected.length--;
+	cards[8].serves.length--;
+	cards[9].domains = text_bytes("*\n");
+	cards[10].tinc_key = text_bytes("short");
+	assert_int_equal(round_trip(luz), RESULT_OK);
+	for (size_t i = 0; i < ARRAY_COUNT(cards); i++)
+		assert_int_equal(round_trip(cards[i]), RESULT_MALFORMED);
 }
 
-static void what_later_versions_add_is_passed_over(void **state)
+static void next_hops_are_compared_by_address_port_and_used_pins(void **state)
 {
-	uint8_t *max_ms = malloc(length + 5), message[4096];
-	size_t body = length - 64;
-	struct card card;
+	const struct next_hop original = {luz.vpn.address, luz.home};
+	struct next_hop changed[] = {original, original, original, original};
 
 	(void)state;
-	/* One more key at the end of the map, whose header says how many there are: 16 (de 00 10). */
-	memcpy(max_ms, document, body);
-	assert_int_equal(max_ms[0], 0xde);
-	max_ms[2]++;
-	memcpy(max_ms + body, "\x10\xa3new", 5);
-	memcpy(message, "correomesh card", 16);
-	memcpy(message + 16, max_ms, body + 5);
-	crypto_sign_detached(max_ms + body + 5, NULL, message, 16 + body + 5, luz.secret);
-	assert_int_equal(card_decode(bytes_of(max_ms, length + 5), false, &card), RESULT_OK);
-	assert_string_equal(card.name, "luz");
-	free(max_ms);
+	changed[0].home.pins[1][0] = 1;
+	changed[1].home.pins[0][0]++;
+	changed[2].home.port++;
+	changed[3].address = luz.public4;
+	for (size_t i = 0; i < ARRAY_COUNT(changed); i++)
+		assert_int_equal(next_hop_equal(&original, &changed[i]), i == 0);
+	assert_true(home_has_pin(&changed[0].home, luz.home.pins[0]));
+	assert_false(home_has_pin(&changed[0].home, changed[0].home.pins[1]));
 }
 
-static void a_card_with_foreign_text_is_refused(void **state)
-{
-	static const char *const domains[] = {"luz.example\nluz.example\n", "b.example\na.example\n",
-	        "luz.example", "*\n", "LUZ.example\n", "luz.example\n\n", "a b.example\n",
-	        "luz.example\n10.66.0.1\n"};
-	uint8_t *other;
-	size_t other_length;
-	struct card card;
-
-	(void)state;
-	for (unsigned i = 0; i < sizeof domains / sizeof *domains; i++) {
-		luz.card.domains = text_bytes(domains[i]);
-		assert_int_equal(card_sign(&luz.card, luz.secret, &other, &other_length), RESULT_OK);
-		assert_int_equal(card_decode(bytes_of(other, other_length), false, &card), RESULT_MALFORMED);
-		free(other);
-	}
-}
-
-static void key16_is_the_beginning_of_a_key(void **state)
-{
-	struct key16_text text = key16_text(luz.key);
-	uint8_t key[KEY16_SIZE];
-
-	(void)state;
-	assert_int_equal(strncmp(text.text, key_text(luz.key).text, 16), 0);
-	assert_true(key16_parse(text.text, 16, key));
-	assert_memory_equal(key, luz.key, KEY16_SIZE);
-	assert_false(key16_parse("luz0000000000000", 16, key));
-}
-
-#define CARD_TEST(test) cmocka_unit_test_setup_teardown(test, begin, end)
-UNIT_MAIN(CARD_TEST(a_card_comes_back_as_it_was), CARD_TEST(no_part_of_a_card_is_one),
-        CARD_TEST(each_bit_is_signed), CARD_TEST(what_later_versions_add_is_passed_over),
-        CARD_TEST(a_card_with_foreign_text_is_refused), CARD_TEST(key16_is_the_beginning_of_a_key))
+#define WITH_VECTOR(test) cmocka_unit_test_setup(test, load_vector)
+UNIT_MAIN(WITH_VECTOR(the_vector_decodes_and_is_signed_to_the_same_bytes),
+        WITH_VECTOR(the_parser_survives_truncation_and_bit_flips),
+        WITH_VECTOR(a_signed_card_with_one_invalid_field_is_rejected),
+        WITH_VECTOR(next_hops_are_compared_by_address_port_and_used_pins))

@@ -240,8 +240,8 @@ static void parses_friends_domains_and_denied(void **state)
 	        RESULT_OK);
 	assert_int_equal(settings->friends[0].endpoint.port, 10656);
 	assert_int_equal(settings->domain_count, 1);
-	assert_string_equal(settings->accepts[0].domain.text, "lan.example");
-	assert_memory_equal(settings->accepts[0].member, settings->friends[0].key, KEY_SIZE);
+	assert_string_equal(settings->static_routes[0].domain.text, "lan.example");
+	assert_memory_equal(settings->static_routes[0].member, settings->friends[0].key, KEY_SIZE);
 	assert_int_equal(settings->denied[0].since_s, 1797811200);
 	assert_true(settings->denied[0].is_released);
 }

@@ -7,6 +7,7 @@
 #include "agent/jobs/codec.h"
 #include "proto/membership/documents.h"
 #include "proto/membership/trust_graph.h"
+#include "proto/wire/beacon.h"
 
 struct person {
 	uint8_t secret[64];

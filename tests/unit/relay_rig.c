@@ -24,11 +24,11 @@ __typeof__(peer_send) __wrap_peer_send; // NOLINT(*-reserved-identifier,cert-dcl
 
 void __wrap_peer_send(struct peer *peer, struct context *ctx, const struct message *message)
 {
-	struct writer *latest = &rig.record.latest_sent[peer - peer_slots][message->type];
+	struct buffer *latest = &rig.record.latest_sent[peer - peer_slots][message->type];
 
 	(void)ctx;
-	writer_fini(latest);
-	*latest = (struct writer){.max = MESSAGE_SIZE_MAX};
+	buffer_fini(latest);
+	*latest = (struct buffer){.max = MESSAGE_SIZE_MAX};
 	message_write(latest, message);
 	rig.record.sent[message->type]++;
 }
@@ -352,7 +352,7 @@ int rig_teardown(void **state)
 		free(rig.record.stored[i].data);
 	for (unsigned i = 0; i < RIG_PEERS_MAX; i++) {
 		for (unsigned type = 0; type < MESSAGE_TYPES; type++)
-			writer_fini(&rig.record.latest_sent[i][type]);
+			buffer_fini(&rig.record.latest_sent[i][type]);
 	}
 	return 0;
 }
@@ -424,25 +424,25 @@ void rig_disconnect(const struct person *person)
 
 void rig_receive(const struct person *person, const struct message *message)
 {
-	struct writer writer = {.max = MESSAGE_SIZE_MAX};
+	struct buffer writer = {.max = MESSAGE_SIZE_MAX};
 	struct message decoded;
 
 	message_write(&writer, message);
-	assert_int_equal(message_read(writer_bytes(&writer), &decoded), RESULT_OK);
+	assert_int_equal(message_read(buffer_bytes(&writer), &decoded), RESULT_OK);
 	if (decoded.type == MESSAGE_RECIPIENTS)
 		recipient_maps_on_message(
 		        &rig.recipients, &rig.ctx, &rig.routes, rig_member(person), &decoded);
 	else
 		relay_status_on_message(&rig.status, &rig.ctx, &rig.members, rig_member(person), &decoded);
-	writer_fini(&writer);
+	buffer_fini(&writer);
 }
 
 struct message rig_sent(const struct person *person, enum message_type type)
 {
-	const struct writer *latest = &rig.record.latest_sent[peer_of(person) - peer_slots][type];
+	const struct buffer *latest = &rig.record.latest_sent[peer_of(person) - peer_slots][type];
 	struct message message;
 
-	assert_int_equal(message_read(writer_bytes(latest), &message), RESULT_OK);
+	assert_int_equal(message_read(buffer_bytes(latest), &message), RESULT_OK);
 	return message;
 }
 

@@ -49,7 +49,7 @@ struct rig_record {
 	uint64_t latest_id[JOBS];
 	unsigned events[EVENT_CODES];
 	unsigned sent[MESSAGE_TYPES];                            /* how many messages, to all peers */
-	struct writer latest_sent[RIG_PEERS_MAX][MESSAGE_TYPES]; /* encoded; by index in `peers` */
+	struct buffer latest_sent[RIG_PEERS_MAX][MESSAGE_TYPES]; /* encoded; by index in `peers` */
 	struct effect stored[RIG_STORED_MAX];                    /* the state DB; what doesn't fit is lost */
 };
 

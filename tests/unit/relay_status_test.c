@@ -118,15 +118,15 @@ static void an_open_relay_report_expires_or_is_withdrawn(void **state)
 
 static void an_open_relay_report_cannot_carry_text(void **state)
 {
-	struct writer writer = {.max = 100};
+	struct buffer writer = {.max = 100};
 	struct message message;
 
 	(void)state;
-	writer_array(&writer, 2);
-	writer_uint(&writer, MESSAGE_OPEN_RELAY);
-	writer_str(&writer, "type this", strlen("type this"));
-	assert_int_equal(message_read(writer_bytes(&writer), &message), RESULT_MALFORMED);
-	writer_fini(&writer);
+	pack_array(&writer, 2);
+	pack_uint(&writer, MESSAGE_OPEN_RELAY);
+	pack_str(&writer, "type this", strlen("type this"));
+	assert_int_equal(message_read(buffer_bytes(&writer), &message), RESULT_MALFORMED);
+	buffer_fini(&writer);
 }
 
 UNIT_MAIN(RIG_TEST(stores_a_relays_report_as_typed_and_sanitized_values),

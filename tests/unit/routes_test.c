@@ -26,11 +26,11 @@ static void deny_luz(bool is_released)
 
 static void accept_luz_test_from(const struct person *person)
 {
-	static struct accept accept = {.domain = {"luz.test"}};
+	static struct static_route accept = {.domain = {"luz.test"}};
 
 	memcpy(accept.member, person->key, KEY_SIZE);
-	rig.settings.accepts = &accept;
-	rig.settings.accept_count = 1;
+	rig.settings.static_routes = &accept;
+	rig.settings.static_route_count = 1;
 	rig_reload();
 }
 

@@ -44,7 +44,7 @@ static int teardown(void **state)
 /* Feeds the output of `from` to `to` in chunks. Writes the start of the last message to `text` (16 bytes). */
 static enum result transfer(struct end *from, struct end *to, size_t chunk_size, char *text)
 {
-	struct bytes bytes = writer_bytes(&from->session.output), message;
+	struct bytes bytes = buffer_bytes(&from->session.output), message;
 	enum result result = RESULT_OK;
 
 	*text = 0;
@@ -62,8 +62,8 @@ static enum result transfer(struct end *from, struct end *to, size_t chunk_size,
 				break;
 		}
 	}
-	writer_fini(&from->session.output);
-	from->session.output = (struct writer){.max = 1 << 20};
+	buffer_fini(&from->session.output);
+	from->session.output = (struct buffer){.max = 1 << 20};
 	return result;
 }
 
@@ -100,7 +100,7 @@ static void reassembles_a_message_of_several_frames(void **state)
 	run_handshake(1000);
 	randombytes_buf(data, sizeof data);
 	assert_int_equal(session_send(&responder.session, bytes_of(data, sizeof data)), RESULT_OK);
-	bytes = writer_bytes(&responder.session.output);
+	bytes = buffer_bytes(&responder.session.output);
 	assert_int_equal(session_feed(&initiator.session, bytes), RESULT_OK);
 	assert_int_equal(session_next(&initiator.session, &initiator.identity, &message), RESULT_OK);
 	assert_int_equal(message.length, sizeof data);
@@ -133,17 +133,17 @@ static void rejects_a_modified_frame(void **state)
 static void rejects_a_replayed_frame(void **state)
 {
 	char text[16];
-	struct writer copy;
+	struct buffer copy;
 
 	(void)state;
 	run_handshake(1000);
 	assert_int_equal(session_send(&initiator.session, text_bytes("good day")), RESULT_OK);
-	copy = (struct writer){.max = 1000};
-	writer_raw(&copy, initiator.session.output.data, initiator.session.output.length);
+	copy = (struct buffer){.max = 1000};
+	buffer_append(&copy, initiator.session.output.data, initiator.session.output.length);
 	assert_int_equal(transfer(&initiator, &responder, 1000, text), RESULT_OK);
-	writer_raw(&initiator.session.output, copy.data, copy.length);
+	buffer_append(&initiator.session.output, copy.data, copy.length);
 	assert_int_equal(transfer(&initiator, &responder, 1000, text), RESULT_DECRYPT);
-	writer_fini(&copy);
+	buffer_fini(&copy);
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)

@@ -8,15 +8,15 @@ static void a_copy_can_be_searched_whatever_the_order_of_the_original(void **sta
 	const struct friend friends[] = {{.key = {3}, .name = "eva"}, {.key = {1}, .name = "ana"}};
 	const struct denied denied[] = {{.key = {9}}, {.key = {7}}};
 	const struct domain_name domains[] = {{"z.example"}, {"a.example"}, {"z.example"}};
-	const struct accept accepts[] = {{{"y.example"}, {3}}, {{"b.example"}, {1}}};
+	const struct static_route routes[] = {{{"y.example"}, {3}}, {{"b.example"}, {1}}};
 	struct settings *copy = settings_copy(&(struct settings){.friends = friends,
 	        .friend_count = 2,
 	        .denied = denied,
 	        .denied_count = 2,
 	        .domains = domains,
 	        .domain_count = 3,
-	        .accepts = accepts,
-	        .accept_count = 2});
+	        .static_routes = routes,
+	        .static_route_count = 2});
 
 	(void)state;
 	assert_string_equal(settings_friend(copy, friends[1].key)->name, "ana");
@@ -25,8 +25,8 @@ static void a_copy_can_be_searched_whatever_the_order_of_the_original(void **sta
 	assert_int_equal(copy->domain_count, 2);
 	assert_true(settings_claims(copy, "a.example"));
 	assert_false(settings_claims(copy, "b.example"));
-	assert_memory_equal(settings_accepted(copy, "b.example"), friends[1].key, KEY_SIZE);
-	assert_null(settings_accepted(copy, "a.example"));
+	assert_memory_equal(settings_static_route(copy, "b.example"), friends[1].key, KEY_SIZE);
+	assert_null(settings_static_route(copy, "a.example"));
 	settings_destroy(copy);
 	settings_destroy(NULL);
 }

@@ -65,7 +65,7 @@ static struct response ask(const char *name, ldns_rr_type type, bool is_tcp)
 {
 	ldns_pkt *query = ldns_pkt_query_new(ldns_dname_new_frm_str(name), type, LDNS_RR_CLASS_IN, 0);
 	struct response response = {.message_count = 0};
-	struct writer out = {.max = SIZE_MAX};
+	struct buffer out = {.max = SIZE_MAX};
 	uint8_t *wire = NULL;
 	size_t length = 0;
 
@@ -77,7 +77,7 @@ static struct response ask(const char *name, ldns_rr_type type, bool is_tcp)
 		length = (size_t)out.data[at] << 8 | out.data[at + 1];
 		add_message(&response, out.data + at + 2, length);
 	}
-	writer_fini(&out);
+	buffer_fini(&out);
 	free(wire);
 	ldns_pkt_free(query);
 	return response;

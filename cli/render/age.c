@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/util/age.h"
+#include "cli/render/age.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Durations for the screen, rounded down to one or two units. The units are the same in all languages.
+ */
+#pragma once
+
+#include <stdint.h>
+
+/* A string returned by value. `age_text(s).text` lives until the end of the full expression. */
+struct age_text {
+	char text[24];
+};
+
+/* Returns a text such as "42 s", "12 min", "1 h 50", "23 h" or "13 d". A negative duration is "0 s". */
+struct age_text age_text(int64_t seconds);

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/wire/beacon.h"
+
+enum { UNREACHABLE_SIZE_MAX = CARD_SERVES_MAX * KEY16_SIZE };
+
+/* The index is the key in the map. New fields go at the end (SPEC 13.4). */
+static const struct field beacon_fields[] = {
+        FIELD(FIELD_FIXED, struct beacon, key, KEY_SIZE),
+        FIELD(FIELD_UINT, struct beacon, seq, INT64_MAX),
+        FIELD(FIELD_FLAG, struct beacon, mail_up, 0),
+        FIELD(FIELD_FLAG, struct beacon, draining, 0),
+        FIELD(FIELD_BIN, struct beacon, unreachable, UNREACHABLE_SIZE_MAX),
+        FIELD(FIELD_BIN, struct beacon, attested, BEACON_SIZE_MAX),
+};
+
+static bool is_valid_beacon(const void *record)
+{
+	const struct beacon *beacon = record;
+
+	return sorted_set_is_valid(beacon->unreachable, KEY16_SIZE) &&
+	       sorted_set_is_valid(beacon->attested, ATTESTATION_SIZE);
+}
+
+const struct schema beacon_schema = {
+        SCHEMA(struct beacon, beacon_fields), .framing = FRAMING_MAP, .is_valid = is_valid_beacon};
+
+static const struct document_type beacon_type = {"correomesh beacon", &beacon_schema, BEACON_SIZE_MAX};
+
+enum result beacon_decode(struct bytes document, bool is_verified, struct beacon *out)
+{
+	return signed_doc_decode(&beacon_type, document, is_verified, out);
+}
+
+enum result beacon_sign(const struct beacon *beacon, const uint8_t secret[SECRET_KEY_SIZE],
+        uint8_t **document, size_t *length)
+{
+	return signed_doc_sign(&beacon_type, beacon, secret, document, length);
+}
+
+bool beacon_differs(const struct beacon *previous, const struct beacon *current)
+{
+	return previous->key == NULL || previous->mail_up != current->mail_up ||
+	       previous->draining != current->draining ||
+	       !bytes_equal(previous->unreachable, current->unreachable) ||
+	       !bytes_equal(previous->attested, current->attested);
+}
+
+void attestation_entry(
+        const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[ATTESTATION_SIZE])
+{
+	uint8_t hash[HASH_SIZE];
+
+	document_hash(bytes_of(address->bytes, address->length), hash);
+	memcpy(out, key, KEY16_SIZE);
+	memcpy(out + KEY16_SIZE, hash, ATTESTATION_SIZE - KEY16_SIZE);
+}

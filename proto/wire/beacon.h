@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The beacon: a member's signed statement of its current health, renewed every few minutes (SPEC 4). Pure.
+ *
+ * A beacon cannot accuse another member (SPEC 4.7). `unreachable` only takes its own author out of DNS, and
+ * `attested` is good news, which counts only from a publisher.
+ */
+#pragma once
+
+#include "proto/wire/card.h"
+
+enum {
+	BEACON_SIZE_MAX = 16 * 1024,
+	ATTESTATION_SIZE = KEY16_SIZE + 4, /* a relay's KEY16, and the first 4 bytes of its address's hash */
+};
+
+/* After beacon_decode(), `key` and the sets point into the document. */
+struct beacon {
+	const uint8_t *key;       /* KEY_SIZE bytes: the author */
+	uint64_t seq;             /* as in a card */
+	bool mail_up;             /* its MTA answers */
+	bool draining;            /* it is about to stop relaying */
+	struct bytes unreachable; /* set of KEY16s: members that it serves, and whose homes it cannot reach */
+	struct bytes attested; /* set of attestations: relays that passed its reachability probe (SPEC 11) */
+};
+
+/* The fields of a beacon; exported for generators of test input. */
+extern const struct schema beacon_schema;
+
+/* Decodes a beacon; see signed_doc_decode(). */
+enum result beacon_decode(struct bytes document, bool is_verified, struct beacon *out);
+
+/* Encodes and signs a beacon, without validating it; see signed_doc_sign(). */
+enum result beacon_sign(const struct beacon *beacon, const uint8_t secret[SECRET_KEY_SIZE],
+        uint8_t **document, size_t *length);
+
+/* Returns true if the two differ in more than `seq`, or if `previous` is zeroed. */
+bool beacon_differs(const struct beacon *previous, const struct beacon *current);
+
+/* Writes the entry of `attested` for the relay with this KEY16, reached at `address`. */
+void attestation_entry(
+        const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[ATTESTATION_SIZE]);

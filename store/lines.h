@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * A tokenizer for line-based text: the configuration files, key lines, and the lines of jobs. Pure; all
+ * results are views into the input.
+ *
+ * Spaces, tabs and carriage returns separate fields. There is no quoting.
+ */
+#pragma once
+
+#include "proto/util/bytes.h"
+
+enum { LINE_FIELDS_MAX = 12 };
+
+/* An iterator over the lines of a text. */
+struct lines {
+	const char *at;
+	const char *end;
+	unsigned number; /* of the line last returned, from 1 */
+};
+
+struct line {
+	struct bytes
+	        fields[LINE_FIELDS_MAX]; /* none is empty; the last holds all the rest of a longer line */
+	unsigned count;
+};
+
+/* Returns an iterator at the start of `text`, which is borrowed. */
+struct lines lines_of(struct bytes text);
+
+/* Splits the next line that has a field, without its comment from "#" on. Returns false at the end. */
+bool lines_next(struct lines *lines, struct line *out);
+
+/* Splits the text from `at` up to `end` into fields. Here, "#" is an ordinary character. */
+void line_split(const char *at, const char *end, struct line *out);
+
+/* Returns true if the field equals `text`. */
+bool field_is(struct bytes field, const char *text);
+
+/* Parses a decimal number of at most `max`, without sign or leading zero. Leaves `out` alone on failure. */
+bool field_number(struct bytes field, uint64_t max, uint64_t *out);
+
+/* Parses exactly `size` bytes of hexadecimal digits, in either case. May change `out` on failure. */
+bool field_hex(struct bytes field, uint8_t *out, size_t size);

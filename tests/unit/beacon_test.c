@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/unit/unit.h"
+
+#include <stdlib.h>
+
+#include "proto/wire/beacon.h"
+
+/* The beacon of ana, from SPEC 14. It attests luz at 203.0.113.21, whose home it cannot reach. */
+static const char vector_hex[] =
+        "8600c42029acbae141bccaf0b22e1a94d34d0bc7361e526d0bfe12c89794bc9322966dd701cf0000019b76daa8010201"
+        "030004c40a03a107bff3ce10be1d7005c40e03a107bff3ce10be1d7082a2dc4b0eeda62ff63ed8ac38d48dcd4f90866f"
+        "d6b6b33d08ee40bcdc9fbfa65a4f048a587131768440d7a89c5b02795234729b6d837850196b4a81a7608d7ab2ecb80a";
+
+static uint8_t vector[sizeof vector_hex / 2], key[KEY_SIZE], secret[SECRET_KEY_SIZE];
+static struct beacon ana;
+
+static int load_vector(void **state)
+{
+	uint8_t seed[crypto_sign_SEEDBYTES];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof seed; i++)
+		seed[i] = (uint8_t)(0x20 + i);
+	crypto_sign_seed_keypair(key, secret, seed);
+	sodium_hex2bin(vector, sizeof vector, vector_hex, strlen(vector_hex), NULL, NULL, NULL);
+	return beacon_decode(bytes_of(vector, sizeof vector), false, &ana) != RESULT_OK;
+}
+
+static void the_vector_decodes_and_is_signed_to_the_same_bytes(void **state)
+{
+	const struct address address = {ADDRESS_V4_BYTES, {203, 0, 113, 21}};
+	uint8_t attestation[ATTESTATION_SIZE], *document;
+	size_t length;
+
+	(void)state;
+	assert_true(ana.mail_up && !ana.draining);
+	attestation_entry(ana.unreachable.data, &address, attestation);
+	assert_true(bytes_equal(ana.attested, bytes_of(attestation, sizeof attestation)));
+
+	assert_int_equal(beacon_sign(&ana, secret, &document, &length), RESULT_OK);
+	assert_true(bytes_equal(bytes_of(document, length), bytes_of(vector, sizeof vector)));
+	free(document);
+}
+
+static void a_partial_entry_in_a_set_is_rejected(void **state)
+{
+	struct beacon beacons[] = {ana, ana}, decoded;
+	uint8_t *document;
+	size_t length;
+
+	(void)state;
+	beacons[0].unreachable.length--;
+	beacons[1].attested.length--;
+	for (size_t i = 0; i < ARRAY_COUNT(beacons); i++) {
+		assert_int_equal(beacon_sign(&beacons[i], secret, &document, &length), RESULT_OK);
+		assert_int_equal(
+		        beacon_decode(bytes_of(document, length), false, &decoded), RESULT_MALFORMED);
+		free(document);
+	}
+}
+
+static void every_field_but_seq_makes_a_difference(void **state)
+{
+	struct beacon previous[] = {ana, ana, ana, ana, ana, ana};
+
+	(void)state;
+	previous[0].seq--;
+	previous[1].key = NULL;
+	previous[2].mail_up = false;
+	previous[3].draining = true;
+	previous[4].unreachable.length = 0;
+	previous[5].attested.length = 0;
+	for (size_t i = 0; i < ARRAY_COUNT(previous); i++)
+		assert_int_equal(beacon_differs(&previous[i], &ana), i > 0);
+}
+
+#define WITH_VECTOR(test) cmocka_unit_test_setup(test, load_vector)
+UNIT_MAIN(WITH_VECTOR(the_vector_decodes_and_is_signed_to_the_same_bytes),
+        WITH_VECTOR(a_partial_entry_in_a_set_is_rejected),
+        WITH_VECTOR(every_field_but_seq_makes_a_difference))

@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/unit/unit.h"
+
+#include "proto/wire/message.h"
+
+#define BYTES(literal) {(const uint8_t *)(literal), sizeof(literal) - 1}
+#define READ(literal, out) message_read((struct bytes)BYTES(literal), out)
+#define KEY "kkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkk"
+
+static const struct have_entry have = {(const uint8_t *)KEY, 7};
+static const struct queue_entry queued = {BYTES("x.y"), 2, 3, 4, BYTES("no"), 1, 451};
+static const struct accept_entry deferred = {BYTES("x.y"), ACCEPT_OVER_QUOTA};
+
+/* One message of each type, with bytes written by hand from SPEC 6.1. */
+static const struct {
+	struct message message;
+	struct bytes wire;
+} vectors[] = {
+        {{MESSAGE_HAVE, .entries = &have, .count = 1}, BYTES("\x92\x01\x91\x92\xc4\x20" KEY "\x07")},
+        {{MESSAGE_WANT, .count = 0}, BYTES("\x92\x02\x90")},
+        {{MESSAGE_CARD, .key = (const uint8_t *)KEY}, BYTES("\x93\x03\xc4\x20" KEY "\xc4\x00")},
+        {{MESSAGE_BEACON, .document = BYTES("x"), .age_ms = 256}, BYTES("\x93\x04\xc4\x01x\xcd\x01\x00")},
+        {{MESSAGE_PING, .count = 0}, BYTES("\x91\x05")},
+        {{MESSAGE_REFUSE, .refusal = REFUSAL_DENIED}, BYTES("\x92\x06\x02")},
+        {{MESSAGE_QUEUE, .lifetime_s = 60, .quota_messages = 9, .quota_mib = 8, .entries = &queued,
+                 .count = 1},
+                BYTES("\x95\x07\x3c\x09\x08\x91\x97\xa3x.y\x02\x03\x04\xa2no\x01\xcd\x01\xc3")},
+        {{MESSAGE_ACCEPT_STATUS, .entries = &deferred, .count = 1}, BYTES("\x92\x08\x91\x92\xa3x.y\x06")},
+        {{MESSAGE_REFRESH, .count = 0}, BYTES("\x91\x09")},
+        {{MESSAGE_RECIPIENTS, .domain = BYTES("x.y"), .text = BYTES("luz\n")},
+                BYTES("\x93\x0a\xa3x.y\xa4luz\n")},
+        {{MESSAGE_OPEN_RELAY, .is_open_relay = true}, BYTES("\x92\x0b\x01")},
+};
+
+static struct bytes wire_of(enum message_type type)
+{
+	return vectors[type - 1].wire;
+}
+
+static void each_type_is_written_as_its_vector(void **state)
+{
+	(void)state;
+	assert_int_equal(ARRAY_COUNT(vectors), MESSAGE_TYPES - 1);
+	for (size_t i = 0; i < ARRAY_COUNT(vectors); i++) {
+		struct buffer buffer = {.max = MESSAGE_SIZE_MAX};
+
+		message_write(&buffer, &vectors[i].message);
+		assert_true(bytes_equal(buffer_bytes(&buffer), vectors[i].wire));
+		buffer_fini(&buffer);
+	}
+}
+
+static void each_vector_is_read_but_no_part_of_it(void **state)
+{
+	struct message message;
+
+	(void)state;
+	for (enum message_type type = MESSAGE_HAVE; type < MESSAGE_TYPES; type++) {
+		struct bytes wire = wire_of(type);
+
+		assert_int_equal(message_read(wire, &message), RESULT_OK);
+		assert_int_equal(message.type, type);
+		assert_int_equal(message.list.length > 0, message_list_schema(type) != NULL);
+		for (size_t length = 0; length < wire.length; length++)
+			assert_int_equal(
+			        message_read(bytes_of(wire.data, length), &message), RESULT_TRUNCATED);
+	}
+}
+
+static struct cursor list_of(enum message_type type)
+{
+	struct message message;
+
+	assert_int_equal(message_read(wire_of(type), &message), RESULT_OK);
+	return cursor_of(message.list);
+}
+
+static void lists_are_iterated(void **state)
+{
+	struct cursor haves = list_of(MESSAGE_HAVE), queue = list_of(MESSAGE_QUEUE);
+	struct cursor statuses = list_of(MESSAGE_ACCEPT_STATUS);
+	struct have_entry have_entry;
+	struct queue_entry queue_entry;
+	struct accept_entry accept_entry;
+
+	(void)state;
+	assert_true(have_next(&haves, &have_entry));
+	assert_int_equal(have_entry.seq, 7);
+	assert_false(have_next(&haves, &have_entry));
+	assert_true(queue_entry_next(&queue, &queue_entry));
+	assert_int_equal(queue_entry.reply_code, 451);
+	assert_true(accept_entry_next(&statuses, &accept_entry));
+	assert_int_equal(accept_entry.accept_status, ACCEPT_OVER_QUOTA);
+}
+
+static void tolerates_later_versions(void **state)
+{
+	struct message message;
+
+	(void)state;
+	assert_int_equal(READ("\x92\x63\xa3new", &message), RESULT_UNKNOWN_FORMAT);
+	assert_int_equal(READ("\x92\x05\xa3new", &message), RESULT_OK);
+	assert_int_equal(READ("\x92\x06\x63", &message), RESULT_OK);
+	assert_int_equal(message.refusal, 0);
+}
+
+static void rejects_missing_fields_and_invalid_entries(void **state)
+{
+	struct message message;
+
+	(void)state;
+	assert_int_equal(READ("\x91\x06\x02", &message), RESULT_MALFORMED);
+	assert_int_equal(READ("\x91\x05\x00", &message), RESULT_TRAILING);
+	assert_int_equal(READ("\x92\x08\x91\x92\xa3*.y\x06", &message), RESULT_BAD_NAME);
+	assert_int_equal(READ("\x92\x01\xdc\x02\x01", &message), RESULT_TOO_LARGE);
+}
+
+UNIT_MAIN(T(each_type_is_written_as_its_vector), T(each_vector_is_read_but_no_part_of_it),
+        T(lists_are_iterated), T(tolerates_later_versions), T(rejects_missing_fields_and_invalid_entries))
