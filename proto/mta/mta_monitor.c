@@ -116,6 +116,18 @@ static void update_banner(struct mta_monitor *mta, const char *banner)
 	mta->generation++;
 }
 
+static bool has_same_local_domains(
+        const struct mta_monitor *mta, const struct domain_name *local, unsigned count)
+{
+	if (count != mta->local_count)
+		return false;
+	for (unsigned i = 0; i < count; i++) {
+		if (!mta_has_domain(mta, local[i].text))
+			return false;
+	}
+	return true;
+}
+
 static void update_local_domains(struct mta_monitor *mta, const struct domain_list *domains)
 {
 	struct domain_name *local = allocate(domains->count + 1, sizeof *local);
@@ -125,8 +137,7 @@ static void update_local_domains(struct mta_monitor *mta, const struct domain_li
 		snprintf(local[i].text, sizeof local[i].text, "%s", domains->names[i]);
 	count = sorted_dedupe(local, domains->count, sizeof *local, by_name);
 
-	if (!bytes_equal(bytes_of(local, count * sizeof *local),
-	            bytes_of(mta->local, mta->local_count * sizeof *local)))
+	if (!has_same_local_domains(mta, local, count))
 		mta->generation++;
 	free(mta->local);
 	mta->local = local;

@@ -164,6 +164,14 @@ static void store(struct effect *effect)
 	}
 }
 
+static void count_event(const struct effect *effect)
+{
+	struct event_record record;
+
+	memcpy(&record, effect->data, sizeof record);
+	rig.record.events[record.code]++;
+}
+
 /* Carries out all effects. Returns true if there were any. */
 static bool carry_out_effects(void)
 {
@@ -177,7 +185,7 @@ static bool carry_out_effects(void)
 		else if (effect.type == EFFECT_PERSIST)
 			store(&effect);
 		else if (effect.type == EFFECT_LOG)
-			rig.record.events[((const struct event_record *)(void *)effect.data)->code]++;
+			count_event(&effect);
 		effect_fini(&effect);
 	}
 	return had_effects;
