@@ -6,7 +6,7 @@
  * A publisher, or whoever takes over its name server, could send all our mail to an address of its choice.
  * We cannot prevent that, but we can notice it.
  *
- * Two rules keep honest changes from raising the alarm. An address stays expected for an hour after we last
+ * Two rules keep honest changes from being reported. An address stays expected for an hour after we last
  * expected it, because secondaries lag. And a foreign address counts only when a later lookup confirms it,
  * because a publisher may learn of a relay's new address before we do, and because a restart forgets the
  * past.

@@ -5,6 +5,7 @@
 
 #include "proto/membership/trust_graph.h"
 #include "proto/util/alloc.h"
+#include "proto/util/assert.h"
 
 enum {
 	CLOCK_SKEW_MAX_MS = 1800000,
@@ -510,6 +511,7 @@ static void replace(struct warnings *warnings, struct context *ctx, struct surve
 		if (find_same(survey->list, survey->count, &warnings->list[i]) == NULL)
 			context_event(ctx, &event);
 	}
+	INVARIANT(survey->list != NULL || survey->count == 0);
 	for (unsigned i = 0; i < survey->count; i++) {
 		struct finding *finding = &survey->list[i];
 		const struct finding *before = find_same(warnings->list, warnings->count, finding);

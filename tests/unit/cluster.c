@@ -110,6 +110,8 @@ static void answer_job(struct node *node, const struct effect *effect)
 		answer_relay_probe(node, &effect->request->relay_probe, &result.relay_probe);
 	else if (result.type == JOB_HOME_PROBE)
 		result.home_probe.status = node->home_status;
+	else if (result.type == JOB_QUEUE && node->queue_job_fails)
+		result.error = JOB_ERROR_MALFORMED;
 	else if (result.type == JOB_QUEUE && node->queued.count > 0)
 		result.queue = (struct queue_result){array_copy(&node->queued, 1, sizeof node->queued), 1, 0};
 	core_job_done(node->core, cluster.now, &result);
@@ -151,6 +153,14 @@ static void transmit(const struct node *node, const struct effect *effect)
 	}
 }
 
+static void count_event(struct node *node, const struct effect *effect)
+{
+	struct event_record record;
+
+	memcpy(&record, effect->data, sizeof record);
+	node->events[record.code]++;
+}
+
 static void carry_out(struct node *node, const struct effect *effect)
 {
 	if (effect->type == EFFECT_JOB)
@@ -162,7 +172,7 @@ static void carry_out(struct node *node, const struct effect *effect)
 	else if (effect->type == EFFECT_ZONE)
 		core_zone_done(node->core, cluster.now, effect->id, true, text_bytes(""));
 	else if (effect->type == EFFECT_LOG)
-		node->events[((const struct event_record *)(const void *)effect->data)->code]++;
+		count_event(node, effect);
 }
 
 /* Runs timers and effects until nothing is left to do at the present time. */
@@ -241,7 +251,7 @@ void cluster_configure(enum node_index node)
 	core_settings(cluster.nodes[node].core, cluster.now, &cluster.nodes[node].settings);
 }
 
-int cluster_setup(void **state)
+int cluster_setup_stopped(void **state)
 {
 	static const char *const names[NODES] = {"luz", "ana", "eva", "paz"};
 	static const enum node_index friendships[][2] = {{LUZ, ANA}, {LUZ, EVA}, {ANA, EVA}, {ANA, PAZ}};
@@ -272,9 +282,20 @@ int cluster_setup(void **state)
 	cluster.nodes[ANA].settings.publish = true;
 	cluster.world.mx[0] = cluster_mx(10, LUZ, "");
 	cluster.world.luz_address = cluster.nodes[EVA].settings.public4;
+	return 0;
+}
+
+void cluster_start(void)
+{
 	for (enum node_index i = LUZ; i < NODES; i++)
 		cluster_configure(i);
 	cluster_run(SETTLE_S);
+}
+
+int cluster_setup(void **state)
+{
+	cluster_setup_stopped(state);
+	cluster_start();
 	return 0;
 }
 

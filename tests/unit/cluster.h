@@ -25,6 +25,7 @@ struct node {
 	bool is_offline; /* it gets no input, and what it sends is lost */
 
 	bool mta_is_down;
+	bool queue_job_fails;
 	bool is_open_relay;           /* as others' probes find it */
 	bool probes_see_open_relay;   /* its own probes find every relay open: it lies */
 	enum home_status home_status; /* that its probes of luz's home find */
@@ -48,6 +49,12 @@ extern struct cluster cluster;
 int cluster_setup(void **state);
 int cluster_teardown(void **state);
 #define CLUSTER_TEST(test) cmocka_unit_test_setup_teardown(test, cluster_setup, cluster_teardown)
+
+/* The same in two steps, for a fault that must be there from the start. The test calls cluster_start(). */
+int cluster_setup_stopped(void **state);
+void cluster_start(void);
+#define STOPPED_CLUSTER_TEST(test)                                                                           \
+	cmocka_unit_test_setup_teardown(test, cluster_setup_stopped, cluster_teardown)
 
 /* Adds `friend` to the `friends` file of `node` only. */
 void cluster_add_friend(enum node_index node, enum node_index friend);

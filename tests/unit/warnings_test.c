@@ -97,18 +97,82 @@ static void the_text_of_a_relay_is_attributed_and_goes_with_the_relay(void **sta
 	assert_null(cluster_warning(LUZ, FINDING_MESSAGES_REFUSED));
 }
 
-static void one_report_of_an_open_relay_is_a_warning_and_two_are_the_headline(void **state)
+static void one_friends_report_of_an_open_relay_is_only_a_warning(void **state)
 {
-	enum { DAY_S = 86400 }; /* between two tests for an open relay (SPEC 11.4) */
-
 	(void)state;
 	cluster.nodes[LUZ].probes_see_open_relay = true;
-	cluster_run(DAY_S + 600);
+	cluster_start();
 	expect_warning(EVA, FINDING_OPEN_RELAY_REPORTED, LUZ);
 	assert_int_not_equal(cluster_view(EVA).health.state, HEALTH_FAILING);
+}
+
+static void two_friends_reports_of_an_open_relay_make_the_headline(void **state)
+{
+	(void)state;
 	cluster.nodes[EVA].is_open_relay = true;
-	cluster_run(DAY_S + 600);
+	cluster_start();
 	assert_int_equal(cluster_view(EVA).health.state, HEALTH_FAILING);
+	assert_int_equal(cluster_view(EVA).health.cause->code, FINDING_OPEN_RELAY_REPORTED);
+}
+
+static void a_queue_that_cannot_be_listed_is_not_taken_for_empty(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].queue_job_fails = true;
+	cluster_run(120);
+	assert_non_null(cluster_warning(EVA, FINDING_QUEUE_LISTING_FAILED));
+}
+
+static void a_clock_that_most_friends_contradict_is_reported(void **state)
+{
+	struct timestamp wrong = {cluster.now.mono_ms, cluster.now.wall_ms + 7200000};
+	struct core *core = cluster.nodes[LUZ].core;
+
+	(void)state;
+	core_refresh_health(core, wrong);
+	assert_true(core_view_node(core).warning_count > 0);
+	assert_int_equal(core_view_node(core).warnings[0].code, FINDING_CLOCK_SKEW);
+}
+
+static void a_home_that_is_down_is_named_at_its_relay(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].home_status = HOME_UNREACHABLE;
+	cluster_run(120);
+	expect_warning(EVA, FINDING_FRIEND_HOME_DOWN, LUZ);
+}
+
+static void mail_for_a_denied_member_is_reported_as_held(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+	struct denied denied = {.name = "luz"};
+
+	(void)state;
+	eva->queued.count = 3;
+	cluster_run(120);
+	memcpy(denied.key, cluster.nodes[LUZ].person.key, KEY_SIZE);
+	eva->settings.friend_count = 0;
+	cluster_add_friend(EVA, ANA);
+	eva->settings.denied = &denied;
+	eva->settings.denied_count = 1;
+	cluster_configure(EVA);
+	cluster_run(60);
+	assert_int_equal(expect_warning(EVA, FINDING_DENIED_MAIL_ON_HOLD, LUZ)->count, 3);
+	assert_null(cluster_warning(EVA, FINDING_UNKNOWN_PEER));
+}
+
+static void a_friend_who_has_left_is_named(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+
+	(void)state;
+	eva->settings.relay = false;
+	eva->settings.drain = true;
+	cluster_configure(EVA);
+	cluster_run(60);
+	eva->is_offline = true;
+	cluster_run(120);
+	expect_warning(LUZ, FINDING_FRIEND_LEFT, EVA);
 }
 
 static void a_friend_request_changes_no_headline_and_goes_with_its_sender(void **state)
@@ -163,7 +227,13 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(facts_of_the_host_become_warnings), CLUSTER_TEST(a_relay_whose_mta_is_down_is_failing),
         CLUSTER_TEST(relay_and_home_both_read_that_the_quota_is_used_up),
         CLUSTER_TEST(the_text_of_a_relay_is_attributed_and_goes_with_the_relay),
-        CLUSTER_TEST(one_report_of_an_open_relay_is_a_warning_and_two_are_the_headline),
+        STOPPED_CLUSTER_TEST(one_friends_report_of_an_open_relay_is_only_a_warning),
+        STOPPED_CLUSTER_TEST(two_friends_reports_of_an_open_relay_make_the_headline),
+        CLUSTER_TEST(a_queue_that_cannot_be_listed_is_not_taken_for_empty),
+        CLUSTER_TEST(a_clock_that_most_friends_contradict_is_reported),
+        CLUSTER_TEST(a_home_that_is_down_is_named_at_its_relay),
+        CLUSTER_TEST(mail_for_a_denied_member_is_reported_as_held),
+        CLUSTER_TEST(a_friend_who_has_left_is_named),
         CLUSTER_TEST(a_friend_request_changes_no_headline_and_goes_with_its_sender),
         CLUSTER_TEST(a_card_with_another_vpn_address_than_the_friends_file_is_shown),
         CLUSTER_TEST(a_single_path_to_the_publishers_is_named),
