@@ -6,14 +6,14 @@
 #include "proto/util/alloc.h"
 
 enum {
-	KEY8_SIZE = KEY_SHORT_LENGTH * 5 / 8,                    /* bytes of a key that a host label shows */
+	KEY8_SIZE = KEY_SHORT_LENGTH * 5 / 8, /* bytes of a key that a host label shows */
 	LABELS_SIZE = sizeof "_spf." + KEY_POOL_LENGTH + sizeof ".out", /* enough for either, with KEY16 */
 };
 
 /* --- The relays of a member --- */
 
-static bool is_reached(
-        const struct context *ctx, const struct zone_view *view, const struct member *relay, enum family family)
+static bool is_reached(const struct context *ctx, const struct zone_view *view, const struct member *relay,
+        enum family family)
 {
 	return relay_is_reachable(view->reachability, ctx, view->members, view->delegation, relay, family);
 }
@@ -186,7 +186,8 @@ static void add_relay_addresses(struct builder *builder, const char *owner, cons
 	}
 	if (!is_any_published)
 		add_publishers(builder, owner);
-	/* Many senders prefer IPv6. If only some relays had it, they would get most of the mail (SPEC 10.8). */
+	/* Many senders prefer IPv6. If only some relays had it, they would get most of the mail (SPEC 10.8).
+	 */
 	for (unsigned i = 0; i < count && do_all_have_ipv6; i++) {
 		if (relay_is_published(&verdicts[i]))
 			add_address(builder, owner, &verdicts[i].relay->public[FAMILY_IPV6]);
@@ -211,7 +212,8 @@ static void add_exits(struct builder *builder, const char *owner, const struct m
 	for (size_t offset = 0; offset < friends.length && count < ZONE_EXITS_MAX; offset += KEY_SIZE) {
 		const struct member *friend = members_find(builder->view->members, friends.data + offset);
 
-		if (!is_exit(builder, friend) || friend == member || !member_names(friend, member->key))
+		if (friend == NULL || friend == member || !member_names(friend, member->key) ||
+		        !is_exit(builder, friend))
 			continue;
 		exits[count++] = friend;
 		add_pointer(builder, owner, ZONE_MX, member_name(builder, "", friend, ".out").text);
@@ -235,7 +237,8 @@ static void add_member(struct builder *builder, const struct member *member)
 	add_relay_addresses(builder, owner.text, member);
 	add_exits(builder, owner.text, member);
 	if (is_exit(builder, member))
-		add_address(builder, member_name(builder, "", member, ".out").text, &member->card.vpn.address);
+		add_address(
+		        builder, member_name(builder, "", member, ".out").text, &member->card.vpn.address);
 }
 
 /* --- The host names of relays --- */
@@ -296,8 +299,10 @@ static void add_hosts(struct builder *builder)
 			if (is_reached(ctx, view, relay, FAMILY_IPV6))
 				add_address(builder, host.text, &relay->public[FAMILY_IPV6]);
 		}
-		if (srv_count < ZONE_SRV_MAX && is_up(ctx, view, relay) && is_reached(ctx, view, relay, FAMILY_IPV4)) {
-			add_pointer(builder, name_in_pool(builder, "_relays._smtp._tcp").text, ZONE_SRV, host.text);
+		if (srv_count < ZONE_SRV_MAX && is_up(ctx, view, relay) &&
+		        is_reached(ctx, view, relay, FAMILY_IPV4)) {
+			add_pointer(builder, name_in_pool(builder, "_relays._smtp._tcp").text, ZONE_SRV,
+			        host.text);
 			srv_count++;
 		}
 	}
