@@ -13,7 +13,6 @@
 
 enum { KEY_BYTES = 32, SIGNATURE_BYTES = 64, TAG_BYTES = 16, NONCE_BYTES = 12 };
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker chooses these names */
 int __wrap_crypto_sign_detached(uint8_t *signature, unsigned long long *length, const uint8_t *message,
         unsigned long long message_length, const uint8_t *secret);
 int __wrap_crypto_sign_verify_detached(
@@ -153,4 +152,3 @@ int __wrap_crypto_aead_chacha20poly1305_ietf_decrypt(uint8_t *out, unsigned long
 		*out_length = length - TAG_BYTES;
 	return 0;
 }
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
