@@ -44,7 +44,7 @@ void i18n_init(const char *language)
 	/* The detour through "C" makes gettext forget the translations that it has cached. */
 	setlocale(LC_MESSAGES, "C");
 	if (setlocale(LC_MESSAGES, FALLBACK_LOCALE) == NULL)
-		setlocale(LC_MESSAGES, name);
+		setlocale(LC_MESSAGES, "");
 	setlocale(LC_CTYPE, "C.UTF-8");
 
 	bindtextdomain(TEXT_DOMAIN, i18n_directory());

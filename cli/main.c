@@ -117,7 +117,8 @@ static const struct command *find_command(const char *name)
 /* Takes the global options from anywhere on the command line. Other long options belong to the command. */
 static bool parse_options(int argc, char **argv, struct options *options)
 {
-	enum { OPERAND = 1, OPTION_NET = 256, OPTION_PREFIX, OPTION_JSON, OPTION_VERSION };
+	enum { OPERAND = 1 }; /* what getopt_long() returns for a non-option */
+	enum { OPTION_NET = 256, OPTION_PREFIX, OPTION_JSON, OPTION_VERSION };
 	static const struct option table[] = {
 	        {"net", required_argument, NULL, OPTION_NET},
 	        {"prefix", required_argument, NULL, OPTION_PREFIX},

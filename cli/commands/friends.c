@@ -28,7 +28,7 @@ static void read_paste(char *text, size_t size)
 	struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
 	size_t used = 0;
 
-	fputs(_("Paste the line of your friend, and press Enter:\n"), stderr);
+	fputs(_("Paste your friend's key line, and press Enter:\n"), stderr);
 	while (used + 1 < size) {
 		ssize_t length = read(STDIN_FILENO, text + used, size - 1 - used);
 
@@ -78,7 +78,7 @@ static json_t *find_member(const struct cli *cli, char *word)
 	} else {
 		fail(_("ask your friend which key meshctl key prints there. Type that key instead of the "
 		       "name"),
-		        _("%s fits several members:"), word);
+		        _("%s matches several members:"), word);
 		for (size_t i = 0; i < count; i++)
 			fprintf(stderr, "  %s\n", field_text(json_array_get(matches, i), "key"));
 	}
@@ -148,8 +148,10 @@ static bool confirm_key(const struct keyline *line)
 
 static bool rename_member(struct keyline *line, const char *name)
 {
-	if (member_name_check(name, strlen(name)) != RESULT_OK) {
-		fail("", _("\"%s\" is no name. A name has 1 to 32 of A-Z, a-z, 0-9 and _"), name);
+	enum member_name_error error = member_name_diagnose(name, strlen(name));
+
+	if (error != MEMBER_NAME_VALID) {
+		fail("", _("invalid name \"%s\": %s"), name, member_name_error_text(error));
 		return false;
 	}
 	snprintf(line->name, sizeof line->name, "%s", name);

@@ -31,14 +31,14 @@ enum message_type {
 	/* From a member that has probed the receiver. */
 	MESSAGE_OPEN_RELAY = 11, /* the receiver's MTA accepts mail for foreign domains (SPEC 11.4) */
 
-	MESSAGE_TYPES
+	MESSAGE_TYPES = MESSAGE_OPEN_RELAY + 1
 };
 
 enum refusal {
 	REFUSAL_UNKNOWN_KEY = 1, /* the receiver is not the sender's friend */
 	REFUSAL_DENIED = 2,      /* the receiver is in the sender's `denied` file */
 	REFUSAL_DUPLICATE = 3,   /* the two have another session, which stays */
-	REFUSALS
+	REFUSALS = REFUSAL_DUPLICATE + 1
 };
 
 /* Whether a relay accepts new mail for a domain, and if not, why (SPEC 6.2). */
@@ -52,7 +52,7 @@ enum accept_status {
 	ACCEPT_NO_HOME = 7,          /* the member's card has no home, or no pin for it */
 	ACCEPT_ON_HOLD = 8,          /* mail for the domain's previous owner is still held (SPEC 8.8) */
 	ACCEPT_TOO_MANY_DOMAINS = 9, /* the member has as many routes here as one friend may have */
-	ACCEPT_STATUSES
+	ACCEPT_STATUSES = ACCEPT_TOO_MANY_DOMAINS + 1
 };
 
 enum {
