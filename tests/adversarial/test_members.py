@@ -46,6 +46,7 @@ def community(build):
         community.join(name, number, f"--public-address 203.0.113.{number} --relay yes --publish no")
         community.setup_relay(name)
         community.befriend(name, "luz", "ana")
+    community.type("eva", "meshctl setup home | sh; meshctl check")  # gives her a TLS key
     community.join("leo", 33, "--relay no --publish no")
     community.host_domains("leo", LEO)
     community.befriend("leo", "luz", "ana")
@@ -152,7 +153,6 @@ def test_a_liar_cannot_send_from_anothers_domain(community):
 
     community.configure("ana", "outbound_limit", 200)
     wait_until("luz may send through ana", lambda: policy("luz", f"marta@{LUZ}") == "OK\n", SECONDS)
-    community.type("eva", "meshctl setup home | sh")
     unknown_key = community["ana"].sh(f"meshctl policy {'0' * 64} marta@{LUZ}", check=False)
     wait_until("ana knows eva's TLS key", lambda: policy("eva", f"marta@{LUZ}") != unknown_key, SECONDS)
     assert policy("eva", f"marta@{LUZ}").startswith("DEFER")

@@ -40,7 +40,7 @@ def default_quota_afterwards(community):
         community.configure(relay, "queue_quota", None)
 
 
-@pytest.mark.remedy("home_unreachable", "doctor:mta_refuses_friends")
+@pytest.mark.remedy("home_refuses", "doctor:mta_refuses_friends")
 def test_a_milter_has_stopped(community, operator):
     luz = community["luz"]
     luz.sh("postconf -e smtpd_milters=inet:127.0.0.1:8891; systemctl reload postfix")

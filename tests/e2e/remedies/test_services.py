@@ -59,7 +59,7 @@ def test_the_mta_refuses_postmaster(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("home_unreachable", "doctor:setup_missing")
+@pytest.mark.remedy("home_refuses", "doctor:setup_missing")
 def test_the_mta_has_lost_its_tls_key(community, operator):
     community["luz"].sh("rm /etc/postfix/friends.pem; systemctl restart postfix")
     operator.repair("luz")
