@@ -96,7 +96,7 @@ static void carry_out(struct effects *effects, struct effect *effect)
 		job_pool_start(agent->jobs, effect->request, effect->id, on_job_done, effects);
 		break;
 	case EFFECT_LOG:
-		log_write(&agent->log, (const struct event_record *)(const void *)effect->data);
+		log_write(&agent->log, (const void *)effect->data);
 		break;
 	}
 }

@@ -17,7 +17,7 @@ struct pending_job {
 	struct lane *lane;
 	enum job type;
 	uint64_t id;
-	char *input;             /* the encoded request, while the job waits */
+	char *input;             /* the encoded request */
 	struct process *process; /* while it runs */
 	job_done_fn *done;
 	void *context;
@@ -98,6 +98,7 @@ static void on_worker_done(void *context, const struct process_result *worker)
 		job_result_fail(&result, error_of(worker->outcome), text_bytes(worker->message));
 	job->done(job->context, &result);
 	job_result_fini(&result);
+	free(job->input);
 	free(job);
 	fill_lane(lane);
 }
@@ -114,8 +115,6 @@ static void start_worker(const struct job_pool *pool, struct pending_job *job)
 	};
 
 	job->process = process_start(pool->loop, &options, on_worker_done, job);
-	free(job->input);
-	job->input = NULL;
 }
 
 /* Starts waiting jobs while the lane has free workers. */

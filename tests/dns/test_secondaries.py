@@ -96,9 +96,9 @@ def control_meshd(action, machines):
         machine.sh(f"systemctl {action} {MESHD}")
 
 
-def rename(machine, name):
-    """Changes a member's name, and so its host name in every publisher's zone."""
-    machine.sh(f"sed -i 's/^name .*/name {name}/' {CONF}")
+def reconfigure(machine, name, relay):
+    """Sets a member's name, and whether it relays. Every publisher's zone has the host names of relays."""
+    machine.sh(f"sed -i 's/^name .*/name {name}/; s/^relay .*/relay {relay}/' {CONF}")
 
 
 def has_host(machine, name, *options):
@@ -173,9 +173,9 @@ def test_a_change_is_served_at_once(c):
                     lag[name] = asked - since
         return not waiting
 
-    rename(c["paz"], "renamed")
+    reconfigure(c["paz"], "renamed", relay="yes")
     wait_until("all secondaries serve the change", are_all_served, interval=0.05)
-    rename(c["paz"], "paz")
+    reconfigure(c["paz"], "paz", relay="no")
     assert max(lag.values()) < 5, lag
 
 
@@ -201,10 +201,10 @@ def test_knot_and_bind_stay_in_sync_with_a_full_disk(c):
     for machine in machines:
         machine.sh(f"for at in {directories}; do cat /dev/zero >$at/large; done", check=False)
     for name in ("changed", "again"):
-        rename(c["luz"], name)
+        reconfigure(c["luz"], name, relay="yes")
         for machine in machines:
             wait_until(f"{UNITS[machine.name]} serves the name {name}", serves_host, machine, name)
-    rename(c["luz"], "luz")
+    reconfigure(c["luz"], "luz", relay="no")
     restart(f"umount --lazy {directories}")
 
 
@@ -345,7 +345,7 @@ def test_a_silent_name_server_is_a_warning_until_the_doctors_remedy(c):
     c["paz"].sh("kill -STOP $(cat /run/named.pid)")
     c["ana"].sh("meshctl check")
     wait_until("ana is warned", has_warning, c, "ana", "ns_down", interval=1)
-    c["paz"].sh(re.search("To do: (.* named)", c["paz"].sh("meshctl doctor", check=False))[1])
+    c["paz"].sh(re.search(r"systemctl \w+ named", c["paz"].sh("meshctl doctor", check=False))[0])
     wait_until("the warning ends", lambda: not has_warning(c, "ana", "ns_down"), interval=1)
 
 
@@ -354,7 +354,7 @@ def corrected_delegation(advice):
     corrected = set()
     for record, address, verdict in re.findall(r"^  (\S+ NS \S+) +(\S+) +(.*)$", advice, re.M):
         replacement = re.search("Write: (.*)", verdict)
-        if "delete this" in verdict.lower():
+        if "delete the" in verdict.lower():
             continue
         if replacement and " " not in replacement[1]:  # a host name
             corrected.add(f"{POOL}. NS {replacement[1]}")
