@@ -74,6 +74,15 @@ static const struct {
         [EVENT_ALERT_CLEARED] = {LOG_NOTICE, "alert cleared"},
         [EVENT_ALERT_FAILED] = {LOG_ERR, "alert not mailed"},
 
+        [EVENT_INGRESS_LISTENING] = {LOG_INFO, "listening for relays"},
+        [EVENT_INGRESS_LISTEN_FAILED] = {LOG_ERR, "cannot listen for relays"},
+        [EVENT_INGRESS_CONFIG_INVALID] = {LOG_ERR, "configuration invalid, see meshctl status"},
+        [EVENT_RELAY_REFUSED] = {LOG_NOTICE, "connection refused"},
+        [EVENT_SERVER_OK] = {LOG_NOTICE, "mail server ok"},
+        [EVENT_SERVER_FAILED] = {LOG_ERR, "mail server failed"},
+        [EVENT_ROUTING_RULE_MISSING] = {LOG_ERR, "routing rule missing"},
+        [EVENT_SPOOL_FAILED] = {LOG_ERR, "message not stored"},
+
         [EVENT_STARTED] = {LOG_NOTICE, "started"},
         [EVENT_STOPPED] = {LOG_NOTICE, "stopped"},
         [EVENT_CONFIG_RELOADED] = {LOG_INFO, "configuration reloaded"},

@@ -27,11 +27,11 @@ agent_lib = static_library('agent',
   'jobs/script_tools.c',
   'jobs/smtp_client.c',
   'jobs/smtp_probe.c',
-  'jobs/smtp_reply.c',
   'jobs/worker.c',
   'log.c',
   'net/accept_limit.c',
   'net/sockaddr.c',
+  'net/tls.c',
   'net/transport.c',
   'net/xfr_response.c',
   'net/xfr_server.c',
@@ -43,6 +43,17 @@ agent_lib = static_library('agent',
   dependencies: agent_deps)
 meshd = executable('meshd', 'main.c', include_directories: root_inc, link_with: agent_lib, dependencies: agent_deps,
   install: true, install_dir: get_option('sbindir'))
+
+# The ingress: a process of its own, without meshd's key or state.
+meshd_ingress = executable('meshd-ingress',
+  'ingress/connection.c',
+  'ingress/main.c',
+  'ingress/records.c',
+  'ingress/server_monitor.c',
+  'ingress/stream.c',
+  'ingress/transparent.c',
+  'ingress/upstream.c',
+  link_with: agent_lib, dependencies: agent_deps, install: true, install_dir: get_option('sbindir'))
 
 # For systemd, which looks below /usr and /usr/local; without it two files that nobody reads.
 configure_file(input: 'systemd/meshd@.service.in', output: 'meshd@.service',

@@ -18,12 +18,14 @@ struct queue_quota {
 /* Two weeks of about 700 messages and 290 MiB a day. */
 enum { QUOTA_DEFAULT_MESSAGES = 10000, QUOTA_DEFAULT_MIB = 4096 };
 
-/* The setting `home`: a server on another machine, to which the member's own MTA forwards. */
+/* The setting `home`: where the ingress finds the server with the mailboxes, if not at the local port 25. */
 struct home_server {
 	char host[DOMAIN_LENGTH_MAX + 1]; /* a name or an address */
 	uint16_t port;                    /* 0: not set */
 	uint8_t pins[PINS_MAX][PIN_SIZE];
-	unsigned pin_count;
+	unsigned pin_count; /* 0: its certificate must be valid for `host` */
+	bool uses_proxy;    /* it expects the PROXY protocol */
+	bool is_container;  /* its packets pass through this machine, so it is connected transparently */
 };
 
 /* A line of `friends`: a member with whose operator ours has exchanged keys. */
@@ -61,8 +63,10 @@ struct settings {
 	bool observe;                   /* write no tables or zones, and offer no service */
 	bool drain;                     /* ask to be taken out of DNS */
 	unsigned outbound_limit;        /* external recipients per friend and day; 0: no outbound mail */
-	struct home_server home_server; /* only for `meshctl setup home`; the core does not read it */
+	struct home_server home_server; /* where the ingress delivers; the core does not read it */
 	struct queue_quota queue_quota; /* for each friend that has none of its own; zeroed: the default */
+	unsigned quarantine_days;       /* how long the ingress keeps a refused message */
+	unsigned quarantine_mib;        /* size limit of the quarantine */
 
 	const struct prefix *test_networks; /* addresses that count as public, for tests */
 	unsigned test_network_count;

@@ -47,6 +47,7 @@ enum config_error_code {
 	CONFIG_BAD_LIMIT,        /* setting; the maximum */
 	CONFIG_BAD_QUOTA,
 	CONFIG_BAD_HOME,
+	CONFIG_BAD_QUARANTINE,
 	CONFIG_SECOND_PUBLIC_ADDRESS, /* "IPv4" or "IPv6" */
 	CONFIG_TOO_MANY_POOLS,
 

@@ -14,6 +14,8 @@ const char *const mta_names[MTA_COUNT] = {"postfix", "exim", "opensmtpd", "other
 enum {
 	DEFAULT_MESH_PORT = 10655,
 	DEFAULT_INGRESS_PORT = 2525,
+	DEFAULT_QUARANTINE_DAYS = 30,
+	DEFAULT_QUARANTINE_MIB = 1024,
 	OUTBOUND_LIMIT_MAX = 100000,
 	QUOTA_MESSAGES_MAX = 10000000,
 	QUOTA_MIB_MAX = 1024 * 1024,
@@ -267,22 +269,28 @@ static bool set_mta(struct parser *p)
 	return reject_pair(p, CONFIG_BAD_CHOICE, p->fields[0], "postfix, exim, opensmtpd, other");
 }
 
+/* home HOST PORT [pin HEX]... [proxy] [container] */
 static bool set_home(struct parser *p)
 {
-	enum { FIRST_PIN = 3 };
+	enum { FIRST_OPTION = 3 };
 	struct home_server *home = &p->settings->home_server;
 	const char *host = p->fields[1];
 	struct address address;
+	bool is_address = address_parse(host, strlen(host), &address) == RESULT_OK;
 
-	if (p->field_count <= FIRST_PIN)
+	if (p->field_count < FIRST_OPTION || (!is_address && domain_check(host, strlen(host)) != RESULT_OK))
 		return reject(p, CONFIG_BAD_HOME, "");
-	if (domain_check(host, strlen(host)) != RESULT_OK && !parse_host_address(p, host, &address))
-		return false;
 	memcpy(home->host, host, strlen(host) + 1);
 	if (!parse_port(p, p->fields[2], &home->port))
 		return false;
-	for (unsigned i = FIRST_PIN; i < p->field_count; i++) {
-		if (!parse_pin(p, p->fields[i], home->pins[home->pin_count++]))
+	for (unsigned i = FIRST_OPTION; i < p->field_count; i++) {
+		if (is(p->fields[i], "proxy"))
+			home->uses_proxy = true;
+		else if (is(p->fields[i], "container") && is_address)
+			home->is_container = true;
+		else if (!is(p->fields[i], "pin") || ++i == p->field_count || home->pin_count == PINS_MAX)
+			return reject(p, CONFIG_BAD_HOME, "");
+		else if (!parse_pin(p, p->fields[i], home->pins[home->pin_count++]))
 			return false;
 	}
 	return true;
@@ -290,8 +298,20 @@ static bool set_home(struct parser *p)
 
 static bool set_ingress_port(struct parser *p)
 {
-	p->config->ingress_port = 0;
-	return is(p->fields[1], "no") || parse_port(p, p->fields[1], &p->config->ingress_port);
+	return parse_port(p, p->fields[1], &p->config->ingress_port);
+}
+
+static bool set_quarantine(struct parser *p)
+{
+	enum { DAYS_MAX = 3650, MIB_MAX = 1024 * 1024 };
+	uint64_t days, mib;
+
+	if (p->field_count != 3 || !is_number(p->fields[1], 1, DAYS_MAX, &days) ||
+	        !is_number(p->fields[2], 1, MIB_MAX, &mib))
+		return reject(p, CONFIG_BAD_QUARANTINE, "");
+	p->settings->quarantine_days = (unsigned)days;
+	p->settings->quarantine_mib = (unsigned)mib;
+	return true;
 }
 
 static bool set_resolvers(struct parser *p)
@@ -349,7 +369,8 @@ static const struct setting {
         {"queue_quota", set_queue_quota, 3, REPEATABLE},
         {"alert_to", set_alert_to, 1, ONCE},
         {"mta", set_mta, 1, ONCE},
-        {"home", set_home, 2 + PINS_MAX, ONCE},
+        {"home", set_home, 7, ONCE},
+        {"quarantine", set_quarantine, 2, ONCE},
         {"ingress_port", set_ingress_port, 1, ONCE},
         {"port", set_port, 1, ONCE},
         {"resolvers", set_resolvers, RESOLVERS_MAX, ONCE},
@@ -647,7 +668,10 @@ enum result config_parse(
 {
 	struct parser parser = {.config = out, .settings = &out->settings, .error = error};
 
-	*out = (struct config){.ingress_port = DEFAULT_INGRESS_PORT, .settings.vpn.port = DEFAULT_MESH_PORT};
+	*out = (struct config){.ingress_port = DEFAULT_INGRESS_PORT,
+	        .settings = {.vpn.port = DEFAULT_MESH_PORT,
+	                .quarantine_days = DEFAULT_QUARANTINE_DAYS,
+	                .quarantine_mib = DEFAULT_QUARANTINE_MIB}};
 	*error = (struct config_error){.code = CONFIG_OK, .file = FILE_CONF};
 	bool is_valid = parse_all(&parser, texts);
 

@@ -7,11 +7,15 @@ store_lib = static_library('store',
   'config_parse.c',
   'file.c',
   'identity.c',
+  'ingress_relays.c',
+  'ingress_status.c',
+  'json_file.c',
   'lines.c',
   'paths.c',
   'process.c',
+  'quarantine.c',
   'spelling.c',
   'state_db.c',
   'tinc_config.c',
-  dependencies: [proto_dep, libuv, lmdb])
-store_dep = declare_dependency(link_with: store_lib, dependencies: [proto_dep, libuv, lmdb])
+  dependencies: [proto_dep, libuv, lmdb, jansson])
+store_dep = declare_dependency(link_with: store_lib, dependencies: [proto_dep, libuv, lmdb, jansson])

@@ -10,8 +10,8 @@
 
 #include <openssl/types.h>
 
-#include "agent/jobs/smtp_reply.h"
 #include "proto/settings.h"
+#include "proto/wire/smtp_reply.h"
 
 enum {
 	SMTP_PORT = 25,

@@ -8,7 +8,7 @@
 #include "agent/jobs/alert_message.h"
 #include "agent/jobs/codec.h"
 #include "agent/jobs/dns_iterator.h"
-#include "agent/jobs/smtp_reply.h"
+#include "proto/wire/smtp_reply.h"
 #include "agent/net/xfr_response.h"
 #include "tests/fuzz/fuzz.h"
 

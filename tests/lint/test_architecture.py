@@ -17,6 +17,7 @@ LAYERS = (
     "proto/types",
     "proto/wire",
     "proto",  # settings, jobs, events, effects, context
+    "proto/ingress",
     "proto/membership",
     "proto/peer",
     "proto/mta",

@@ -4,7 +4,7 @@
  */
 #include "tests/unit/unit.h"
 
-#include "agent/jobs/smtp_reply.h"
+#include "proto/wire/smtp_reply.h"
 #include "proto/util/alloc.h"
 
 static struct smtp_reply reply;

@@ -36,7 +36,7 @@ struct smtp_reply {
 	char host[DOMAIN_LENGTH_MAX + 1];
 
 	/* Of a reply to EHLO. */
-	bool offers_starttls, offers_8bitmime;
+	bool offers_starttls, offers_8bitmime, offers_smtputf8, offers_size;
 };
 
 enum smtp_line {

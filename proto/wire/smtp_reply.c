@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "agent/jobs/smtp_reply.h"
+#include "proto/wire/smtp_reply.h"
 
-#include <ctype.h>
 #include <strings.h>
 
 enum { CODE_DIGITS = 3, CODE_MIN = 200, CODE_MAX = 599 };
@@ -17,7 +16,8 @@ static bool take_digits(struct bytes *text, unsigned *number)
 	size_t count = 0;
 
 	*number = 0;
-	while (count < text->length && count < CODE_DIGITS && isdigit(text->data[count]))
+	while (count < text->length && count < CODE_DIGITS && text->data[count] >= '0' &&
+	        text->data[count] <= '9')
 		*number = *number * 10 + (unsigned)(text->data[count++] - '0');
 	*text = skip(*text, count);
 	return count > 0;
@@ -74,12 +74,19 @@ static bool is_keyword(struct bytes word, const char *keyword)
 }
 
 /* Sets `host` to `word` in lower case, or to "" if that cannot be a name. */
+static char host_character(uint8_t c)
+{
+	if (c <= ' ' || c > '~')
+		return '?';
+	return (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+}
+
 static void set_host(struct smtp_reply *reply, struct bytes word)
 {
 	size_t length = word.length < sizeof reply->host ? word.length : 0;
 
 	for (size_t i = 0; i < length; i++)
-		reply->host[i] = (char)(isgraph(word.data[i]) ? tolower(word.data[i]) : '?');
+		reply->host[i] = host_character(word.data[i]);
 	reply->host[length] = '\0';
 }
 
@@ -105,6 +112,8 @@ enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line)
 		append_text(reply, text_bytes(" "));
 		reply->offers_starttls |= is_keyword(first_word(prose), "STARTTLS");
 		reply->offers_8bitmime |= is_keyword(first_word(prose), "8BITMIME");
+		reply->offers_smtputf8 |= is_keyword(first_word(prose), "SMTPUTF8");
+		reply->offers_size |= is_keyword(first_word(prose), "SIZE");
 	}
 	append_text(reply, prose);
 	set_host(reply, first_word(prose));

@@ -1,0 +1,450 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/connection.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "agent/ingress/records.h"
+#include "agent/ingress/server_monitor.h"
+#include "agent/ingress/stream.h"
+#include "agent/ingress/transparent.h"
+#include "agent/ingress/upstream.h"
+#include "agent/net/tls.h"
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+
+enum {
+	CONNECTIONS_PER_RELAY_MAX = 32, /* a relay opens 10 for mail, and some for probes */
+	HANDSHAKES_MAX = 64,            /* beyond that the oldest one is dropped */
+	HANDSHAKES_PER_SOURCE_MAX = 24,
+	HANDSHAKE_TIMEOUT_MS = 20000,
+	COMMAND_TIMEOUT_MS = 120000,  /* for a whole command */
+	MESSAGE_TIMEOUT_MS = 1800000, /* for a whole message: 50 MB at 30 kB/s */
+	INPUT_SIZE = 4096,
+	STEPS_PER_TURN = 64, /* before other connections get their turn */
+};
+
+/* The message being received or decided about. */
+struct spool {
+	int fd; /* -1: there is none */
+	bool has_failed;
+	struct message_record record;
+	struct header_counter passes;
+	crypto_generichash_state *hash; /* of envelope and message, which identifies a retry */
+};
+
+struct connection {
+	struct connection *next;
+	struct ingress *ingress;
+	struct stream *stream;
+	struct address source;
+	bool is_admitted;
+	uint8_t pin[PIN_SIZE];       /* of its certificate */
+	struct admitted_relay relay; /* if it is admitted */
+
+	struct relay_session session;
+	struct spool spool;
+	struct exchange_result result; /* the server's reply, while postmaster is being probed */
+	struct bytes input, output;    /* not yet consumed; not yet sent */
+	uint8_t buffer[INPUT_SIZE];
+};
+
+static void on_stream(void *owner, bool has_timed_out);
+
+/* --- the spool file --- */
+
+static void spool_close(struct connection *connection)
+{
+	struct spool *spool = &connection->spool;
+
+	if (spool->fd < 0)
+		return;
+	close(spool->fd);
+	quarantine_discard_spool(&connection->ingress->paths, spool->record.id);
+	free(spool->hash);
+	spool->fd = -1;
+}
+
+static void spool_write(struct connection *connection, struct bytes data)
+{
+	struct spool *spool = &connection->spool;
+
+	spool->record.size += data.length;
+	spool->has_failed |= spool->record.size > INGRESS_MESSAGE_MAX;
+	if (spool->has_failed)
+		return;
+	crypto_generichash_update(spool->hash, data.data, data.length);
+	errno = ENOSPC; /* for a short write */
+	if (write(spool->fd, data.data, data.length) != (ssize_t)data.length) {
+		spool->has_failed = true;
+		ingress_log(connection->ingress,
+		        &(struct event){.code = EVENT_SPOOL_FAILED, .reason = strerror(errno)});
+	}
+}
+
+static bool spool_open(struct connection *connection)
+{
+	struct ingress *ingress = connection->ingress;
+	const struct envelope *envelope = &connection->session.envelope;
+	const struct friend *friend = settings_friend(ingress->settings, connection->relay.key);
+	struct spool *spool = &connection->spool;
+	struct message_record *record = &spool->record;
+
+	*spool = (struct spool){.passes.line = ingress->loop_header, .record.time_s = time(NULL)};
+	quarantine_new_id(record->time_s, record->id);
+	spool->fd = quarantine_open_spool(&ingress->paths, record->id);
+	if (spool->fd < 0) {
+		ingress_log(ingress, &(struct event){.code = EVENT_SPOOL_FAILED, .reason = strerror(errno)});
+		return false;
+	}
+	memcpy(record->relay, friend->name, sizeof record->relay);
+	memcpy(record->relay_key, key_text(friend->key).text, sizeof record->relay_key);
+	memcpy(record->sender, envelope->sender, sizeof record->sender);
+	memcpy(record->recipient, envelope->recipient, sizeof record->recipient);
+	spool->hash = aligned_alloc(_Alignof(crypto_generichash_state), sizeof *spool->hash);
+	MEMORY(spool->hash != NULL);
+	crypto_generichash_init(spool->hash, friend->key, KEY_SIZE, MESSAGE_ID_SIZE);
+	crypto_generichash_update(
+	        spool->hash, (const uint8_t *)record->recipient, strlen(record->recipient) + 1);
+	spool_write(connection, text_bytes(ingress->loop_header));
+	return true;
+}
+
+/* --- requests of the session --- */
+
+/* Answers the pending request, and lets the session go on from the loop. */
+static void answer(struct connection *connection, enum answer answer)
+{
+	relay_session_answer(&connection->session, answer);
+	stream_set_timeout(connection->stream,
+	        connection->session.state == RELAY_IN_DATA ? MESSAGE_TIMEOUT_MS : COMMAND_TIMEOUT_MS);
+	stream_wait_writable(connection->stream);
+}
+
+static void probe_postmaster(struct connection *connection, const char *domain, upstream_done_fn *done)
+{
+	struct upstream_request request = upstream_probe_of("postmaster", domain);
+
+	upstream_start(connection->ingress, &request, done, connection);
+}
+
+static void on_greeting_probe(void *context, const struct exchange_result *result)
+{
+	struct connection *connection = context;
+
+	server_monitor_record(connection->ingress, result);
+	answer(connection,
+	        connection->ingress->status.server == SERVER_STATE_DOWN ? ANSWER_SERVER_DOWN : ANSWER_OK);
+}
+
+/* A server that was down is probed at once, so that a relay's first attempt after its return succeeds. */
+static void greet(struct connection *connection)
+{
+	struct ingress *ingress = connection->ingress;
+	enum server_state state = ingress->status.server;
+
+	if (ingress->settings->domain_count == 0 || !server_monitor_check_rule(ingress))
+		answer(connection, ANSWER_SERVER_DOWN);
+	else if (state == SERVER_STATE_DOWN || state == SERVER_STATE_UNKNOWN)
+		probe_postmaster(connection, ingress->settings->domains[0].text, on_greeting_probe);
+	else
+		answer(connection, ANSWER_OK);
+}
+
+static void conclude_message(struct connection *connection, struct verdict verdict)
+{
+	struct ingress *ingress = connection->ingress;
+	struct message_record *record = &connection->spool.record;
+	enum answer reply = verdict_answer(verdict);
+
+	snprintf(record->cause, sizeof record->cause, "%s", refusal_cause_name(verdict.cause));
+	snprintf(record->outcome, sizeof record->outcome, "%s", outcome_name(verdict.outcome));
+	if (verdict.outcome == OUTCOME_QUARANTINED &&
+	        !records_quarantine(ingress, connection->spool.fd, record)) {
+		verdict.outcome = OUTCOME_DEFERRED;
+		snprintf(record->outcome, sizeof record->outcome, "%s", outcome_name(verdict.outcome));
+		reply = ANSWER_NO_SPACE;
+	}
+	records_log(ingress, record, connection->relay.key, verdict.outcome);
+	spool_close(connection);
+	if (reply == ANSWER_DEFERRED && ingress->status.server == SERVER_STATE_DOWN)
+		reply = ANSWER_SERVER_DOWN;
+	answer(connection, reply);
+}
+
+/* Decides about the probe or the message whose reply is in `connection->result`. */
+static void decide(struct connection *connection, bool accepts_postmaster)
+{
+	struct ingress *ingress = connection->ingress;
+	const struct exchange_result *result = &connection->result;
+	uint8_t id[MESSAGE_ID_SIZE];
+
+	if (connection->session.request == REQUEST_PROBE) {
+		bool is_down = result->code == 0 && ingress->status.server == SERVER_STATE_DOWN;
+
+		answer(connection,
+		        is_down ? ANSWER_SERVER_DOWN : verdict_of_probe(result, accepts_postmaster));
+		return;
+	}
+	crypto_generichash_final(connection->spool.hash, id, sizeof id);
+	sanitize_text(text_bytes(result->text), connection->spool.record.reply);
+	conclude_message(connection, verdict_after_delivery(&ingress->deferrals, ingress_now_ms(ingress), id,
+	                                     &connection->session.envelope, result, accepts_postmaster));
+}
+
+static void on_postmaster_result(void *context, const struct exchange_result *result)
+{
+	struct connection *connection = context;
+
+	server_monitor_record(connection->ingress, result);
+	decide(connection, result->code / 100 == 2);
+}
+
+static void on_result(void *context, const struct exchange_result *result)
+{
+	struct connection *connection = context;
+
+	connection->result = *result;
+	if (verdict_needs_postmaster(result))
+		probe_postmaster(connection, connection->session.envelope.domain, on_postmaster_result);
+	else
+		decide(connection, false);
+}
+
+static void probe_recipient(struct connection *connection)
+{
+	const struct envelope *envelope = &connection->session.envelope;
+	struct upstream_request request = upstream_probe_of("", envelope->domain);
+
+	if (!recipient_is_safe(envelope)) {
+		answer(connection, ANSWER_NO_RECIPIENT);
+		return;
+	}
+	memcpy(request.plan.envelope.recipient, envelope->recipient, sizeof envelope->recipient);
+	request.plan.envelope.is_utf8 = envelope->is_utf8;
+	upstream_start(connection->ingress, &request, on_result, connection);
+}
+
+static void deliver(struct connection *connection)
+{
+	struct ingress *ingress = connection->ingress;
+	const struct envelope *envelope = &connection->session.envelope;
+	struct spool *spool = &connection->spool;
+	struct local_networks networks = local_networks_read();
+	struct client client = admission_choose_client(
+	        ingress->settings, networks, &connection->relay, envelope, ingress->status.accepts_ipv6);
+	struct upstream_request request = {
+	        .plan = {.envelope = *envelope, .size = spool->record.size},
+	        .client = client.address,
+	        .message_fd = spool->fd,
+	};
+	struct verdict verdict;
+
+	free(unconst(networks.prefixes));
+	memcpy(request.plan.helo, client.helo, sizeof client.helo);
+	spool->record.client = client.address;
+	if (spool->has_failed) {
+		spool_close(connection);
+		answer(connection, ANSWER_NO_SPACE);
+	} else if (verdict_before_delivery(envelope, spool->passes.count, &verdict)) {
+		conclude_message(connection, verdict);
+	} else if (client.address.length == 0) {
+		conclude_message(connection, (struct verdict){OUTCOME_DEFERRED, CAUSE_NONE});
+	} else {
+		upstream_start(ingress, &request, on_result, connection);
+	}
+}
+
+/* Looks the relay up again, because it may have been denied since the handshake. */
+static bool admit(struct connection *connection)
+{
+	struct ingress *ingress = connection->ingress;
+	const struct admitted_relay *relay = admission_find(ingress->relays, ingress->relay_count,
+	        ingress->settings, connection->pin, &connection->source, time(NULL));
+
+	if (relay != NULL)
+		connection->relay = *relay;
+	return relay != NULL;
+}
+
+/* No deadline runs and nothing is read until answer(), so the connection outlives its upstreams. */
+static void handle_request(struct connection *connection)
+{
+	stream_set_timeout(connection->stream, 0);
+	if (!admit(connection)) {
+		answer(connection, ANSWER_SERVER_DOWN);
+		return;
+	}
+	switch (connection->session.request) {
+	case REQUEST_GREETING:
+		greet(connection);
+		break;
+	case REQUEST_PROBE:
+		probe_recipient(connection);
+		break;
+	case REQUEST_SPOOL:
+		answer(connection, spool_open(connection) ? ANSWER_OK : ANSWER_NO_SPACE);
+		break;
+	case REQUEST_DELIVERY:
+		deliver(connection);
+		break;
+	case REQUEST_NONE:
+		break;
+	}
+}
+
+/* --- the socket --- */
+
+static void connection_close(struct connection *connection)
+{
+	struct connection **link = &connection->ingress->connections;
+
+	while (*link != connection)
+		link = &(*link)->next;
+	*link = connection->next;
+	spool_close(connection);
+	stream_close(connection->stream);
+	free(connection);
+}
+
+static void log_refusal(struct ingress *ingress, const struct address *source, const char *cause)
+{
+	ingress_log(ingress, &(struct event){.code = EVENT_RELAY_REFUSED, .address = source, .cause = cause});
+}
+
+static unsigned count_connections_of(const struct ingress *ingress, const uint8_t relay[KEY_SIZE])
+{
+	unsigned count = 0;
+
+	for (const struct connection *other = ingress->connections; other != NULL; other = other->next)
+		count += other->is_admitted && memcmp(other->relay.key, relay, KEY_SIZE) == 0;
+	return count;
+}
+
+/* Returns 0, STREAM_AGAIN or STREAM_FAILED, as all steps do. */
+static int step_handshake(struct connection *connection)
+{
+	int result = stream_handshake(connection->stream);
+	const char *cause = NULL;
+
+	if (result == STREAM_AGAIN)
+		return result;
+	if (result == STREAM_FAILED)
+		cause = "tls-handshake";
+	else if (!tls_pin_of(SSL_get0_peer_certificate(stream_tls(connection->stream)), connection->pin) ||
+	         !admit(connection))
+		cause = "not-our-relay";
+	else if (count_connections_of(connection->ingress, connection->relay.key) >=
+	         CONNECTIONS_PER_RELAY_MAX)
+		cause = "too-many-connections";
+	if (cause != NULL) {
+		log_refusal(connection->ingress, &connection->source, cause);
+		return STREAM_FAILED;
+	}
+	connection->is_admitted = true;
+	return 0;
+}
+
+static int step_input(struct connection *connection)
+{
+	uint8_t data[INPUT_SIZE + 1];
+	size_t length;
+
+	if (connection->input.length == 0) {
+		int count = stream_read(connection->stream, connection->buffer, sizeof connection->buffer);
+
+		if (count < 0)
+			return count;
+		connection->input = bytes_of(connection->buffer, (size_t)count);
+	}
+	length = relay_session_feed(
+	        &connection->session, connection->ingress->settings, &connection->input, data);
+	if (length > 0) {
+		header_counter_feed(&connection->spool.passes, bytes_of(data, length));
+		spool_write(connection, bytes_of(data, length));
+	}
+	if (connection->session.output != NULL)
+		stream_set_timeout(connection->stream, COMMAND_TIMEOUT_MS);
+	return 0;
+}
+
+static int step(struct connection *connection)
+{
+	struct relay_session *session = &connection->session;
+
+	if (!connection->is_admitted)
+		return step_handshake(connection);
+	if (session->output != NULL) {
+		connection->output = text_bytes(session->output);
+		session->output = NULL;
+	}
+	if (connection->output.length > 0)
+		return stream_write(connection->stream, &connection->output);
+	if (session->state == RELAY_CLOSED)
+		return STREAM_FAILED;
+	if (session->request == REQUEST_NONE)
+		return step_input(connection);
+	handle_request(connection);
+	return STREAM_AGAIN;
+}
+
+static void on_stream(void *owner, bool has_timed_out)
+{
+	struct connection *connection = owner;
+	int result = has_timed_out ? STREAM_FAILED : 0;
+
+	for (unsigned i = 0; i < STEPS_PER_TURN && result == 0; i++)
+		result = step(connection);
+	if (result == STREAM_FAILED)
+		connection_close(connection);
+	else if (result == 0)
+		stream_wait_writable(connection->stream);
+}
+
+/* Bounds the connections that have shown no certificate yet. Returns false if `source` has too many. */
+static bool make_space_for_handshake(struct ingress *ingress, const struct address *source)
+{
+	struct connection *oldest = NULL;
+	unsigned all = 0, of_source = 0;
+
+	for (struct connection *other = ingress->connections; other != NULL; other = other->next) {
+		if (other->is_admitted)
+			continue;
+		oldest = other; /* the newest is first in the list */
+		all++;
+		of_source += address_compare(&other->source, source) == 0;
+	}
+	if (of_source >= HANDSHAKES_PER_SOURCE_MAX)
+		return false;
+	if (all >= HANDSHAKES_MAX)
+		connection_close(oldest);
+	return true;
+}
+
+void connection_accept(struct ingress *ingress, int fd, const struct address *source)
+{
+	struct connection *connection;
+
+	if (!make_space_for_handshake(ingress, source)) {
+		log_refusal(ingress, source, "too-many-handshakes");
+		close(fd);
+		return;
+	}
+	connection = allocate(1, sizeof *connection);
+	connection->next = ingress->connections;
+	ingress->connections = connection;
+	connection->ingress = ingress;
+	connection->source = *source;
+	connection->spool.fd = -1;
+	relay_session_init(&connection->session);
+	connection->stream = stream_open(&ingress->loop, fd, on_stream, connection);
+	stream_start_tls(connection->stream, SSL_new(ingress->relay_tls));
+	SSL_set_accept_state(stream_tls(connection->stream));
+	stream_set_timeout(connection->stream, HANDSHAKE_TIMEOUT_MS);
+	stream_wait_writable(connection->stream);
+}

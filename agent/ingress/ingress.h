@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * meshd-ingress: the SMTP proxy through which a home receives the mail that its relays bring (SPEC 9).
+ * This is the state that its parts share.
+ *
+ *   main.c            configuration, the listener, timers and signals
+ *   connection.c      one relay's connection: TLS, the spool file, and the way to a verdict
+ *   upstream.c        one connection to the home's server
+ *   server_monitor.c  probes that server, for the greeting and for `meshctl status`
+ *   records.c         the quarantine, messages.log and the counts for each relay
+ *
+ * All decisions are made in proto/ingress.
+ */
+#pragma once
+
+#include <openssl/ssl.h>
+#include <uv.h>
+
+#include "agent/log.h"
+#include "proto/event_limit.h"
+#include "proto/ingress/admission.h"
+#include "proto/ingress/eviction.h"
+#include "proto/ingress/status.h"
+#include "proto/ingress/verdict.h"
+#include "store/paths.h"
+
+struct ingress {
+	uv_loop_t loop;
+	struct paths paths;
+	struct settings *settings;
+	uint16_t port; /* the setting ingress_port */
+	struct admitted_relay *relays;
+	unsigned relay_count;
+
+	SSL_CTX *relay_tls, *server_tls;
+	char loop_header[64];           /* the line that is added to each message, with its LF */
+	struct connection *connections; /* a list */
+
+	struct deferrals deferrals;
+	struct quarantine_index quarantine;
+	uint64_t quarantine_stamp; /* of the directory when the index last matched it */
+	struct ingress_status status;
+	bool is_status_dirty;
+	bool is_monitor_busy;
+
+	struct log log;
+	struct event_limit event_limit;
+};
+
+/* Returns the loop's monotonic time in ms. */
+static inline int64_t ingress_now_ms(const struct ingress *ingress)
+{
+	return (int64_t)uv_now(&ingress->loop);
+}
+
+/* Logs an event, unless too many with its code have just been logged. */
+static inline void ingress_log(struct ingress *ingress, const struct event *event)
+{
+	if (event_limit_admit(
+	            &ingress->event_limit, ingress_now_ms(ingress), event->code, EVENT_SOURCE_LOCAL, NULL))
+		log_event(&ingress->log, event);
+}

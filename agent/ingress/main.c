@@ -1,0 +1,351 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Starts meshd-ingress, and keeps its configuration, its listener and its status file up to date.
+ */
+#include <errno.h>
+#include <getopt.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "agent/ingress/connection.h"
+#include "agent/ingress/records.h"
+#include "agent/ingress/server_monitor.h"
+#include "agent/ingress/upstream.h"
+#include "agent/net/sockaddr.h"
+#include "agent/net/tls.h"
+#include "agent/sd_notify.h"
+#include "proto/util/assert.h"
+#include "store/config_files.h"
+#include "store/ingress_relays.h"
+#include "store/ingress_status.h"
+
+enum {
+	EXIT_USAGE = 2,
+	TICK_MS = 1000,
+	PROBE_INTERVAL_MS = 60000,
+	PROBE_RETRY_MS = 5000, /* while the server is not well */
+	BACKLOG = 128,
+	ACCEPTS_PER_TURN = 16,
+	LOOP_TAG_BYTES = 8, /* of our pin, in the header that detects loops */
+};
+
+struct service {
+	struct ingress ingress;
+	struct sd_notify notify;
+	uv_timer_t tick;
+	uv_signal_t terminate, interrupt;
+	uint64_t config_stamp, relays_stamp; /* of the files when they were last read */
+	int64_t probed_ms;                   /* monotonic; 0: probe now */
+
+	uv_poll_t *listener; /* NULL: not listening */
+	int listener_fd;
+	struct endpoint listener_endpoint;
+};
+
+/* --- configuration --- */
+
+/* After an error the last good configuration stays. meshd reports the details. */
+static void load_config(struct service *service)
+{
+	struct ingress *ingress = &service->ingress;
+	struct config config;
+	struct config_error error;
+
+	service->config_stamp = config_stamp(&ingress->paths);
+	if (config_load(ingress->paths.etc, NULL, &config, &error) == RESULT_OK) {
+		settings_destroy(ingress->settings);
+		ingress->settings = settings_copy(&config.settings);
+		ingress->port = config.ingress_port;
+		service->probed_ms = 0;
+	} else {
+		ingress_log(ingress, &(struct event){.code = EVENT_INGRESS_CONFIG_INVALID});
+	}
+	config_fini(&config);
+}
+
+static void load_relays(struct service *service)
+{
+	struct ingress *ingress = &service->ingress;
+	struct admitted_relay *previous = ingress->relays;
+
+	service->relays_stamp = ingress_relays_stamp(&ingress->paths);
+	if (ingress_relays_read(&ingress->paths, &ingress->relays, &ingress->relay_count))
+		free(previous);
+}
+
+static void reload_if_changed(struct service *service)
+{
+	if (service->config_stamp != config_stamp(&service->ingress.paths))
+		load_config(service);
+	if (service->relays_stamp != ingress_relays_stamp(&service->ingress.paths))
+		load_relays(service);
+}
+
+/* Certificates are self-signed. The handshake proves the key, and connection.c checks its pin. */
+static int accept_any_issuer(int is_verified, X509_STORE_CTX *store)
+{
+	(void)is_verified;
+	(void)store;
+	return 1;
+}
+
+static bool init_tls(struct ingress *ingress)
+{
+	SSL_CTX *context = ingress->relay_tls = SSL_CTX_new(TLS_server_method());
+	uint8_t pin[PIN_SIZE];
+	char tag[2 * LOOP_TAG_BYTES + 1];
+
+	ingress->server_tls = SSL_CTX_new(TLS_client_method());
+	MEMORY(context != NULL && ingress->server_tls != NULL);
+	SSL_CTX_set_min_proto_version(ingress->server_tls, TLS1_2_VERSION);
+	SSL_CTX_set_default_verify_paths(ingress->server_tls);
+	SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+	SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, accept_any_issuer);
+	SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
+	SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+	SSL_CTX_set_num_tickets(context, 0);
+	if (!tls_use_own_certificate(context, &ingress->paths) ||
+	        !tls_pin_of(SSL_CTX_get0_certificate(context), pin))
+		return false;
+	snprintf(ingress->loop_header, sizeof ingress->loop_header, "X-Mesh-Ingress: %s\n",
+	        sodium_bin2hex(tag, sizeof tag, pin, LOOP_TAG_BYTES));
+	return true;
+}
+
+/* --- the listener --- */
+
+static void on_listener(uv_poll_t *poll, int status, int events)
+{
+	struct service *service = poll->data;
+
+	(void)status;
+	(void)events;
+	reload_if_changed(service); /* a new relay may connect before the next tick */
+	for (unsigned i = 0; i < ACCEPTS_PER_TURN; i++) {
+		struct sockaddr_storage peer;
+		socklen_t length = sizeof peer;
+		int fd = accept4(service->listener_fd, (struct sockaddr *)&peer, &length,
+		        SOCK_NONBLOCK | SOCK_CLOEXEC);
+		struct address source;
+		uint16_t port;
+
+		if (fd < 0) {
+			if (errno == EMFILE || errno == ENFILE)
+				uv_poll_stop(poll); /* until the next tick */
+			return;
+		}
+		if (sockaddr_address(&peer, &source, &port) == RESULT_OK)
+			connection_accept(&service->ingress, fd, &source);
+		else
+			close(fd);
+	}
+}
+
+/* Binds with IP_FREEBIND, so it doesn't matter whether the VPN is up. Returns the socket, or -1. */
+static int listen_at(const struct endpoint *endpoint)
+{
+	struct sockaddr_storage address;
+	int fd, error;
+
+	sockaddr_of(&endpoint->address, endpoint->port, &address);
+	fd = socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return -1;
+	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+	setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &(int){1}, sizeof(int));
+	if (bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, BACKLOG) == 0)
+		return fd;
+	error = errno;
+	close(fd);
+	errno = error;
+	return -1;
+}
+
+static void free_handle(uv_handle_t *handle)
+{
+	free(handle);
+}
+
+static void set_listen_status(struct service *service, const char *failure)
+{
+	struct ingress *ingress = &service->ingress;
+	struct ingress_status *status = &ingress->status;
+	bool is_listening = failure[0] == '\0';
+
+	if (status->is_listening == is_listening && strcmp(status->listen_reason, failure) == 0)
+		return;
+	status->is_listening = is_listening;
+	sanitize_text(text_bytes(failure), status->listen_reason);
+	ingress->is_status_dirty = true;
+	ingress_log(ingress,
+	        &(struct event){.code = is_listening ? EVENT_INGRESS_LISTENING : EVENT_INGRESS_LISTEN_FAILED,
+	                .address = &service->listener_endpoint.address,
+	                .reason = failure});
+}
+
+static void update_listener(struct service *service)
+{
+	struct ingress *ingress = &service->ingress;
+	struct endpoint wanted = {ingress->settings->vpn.address, ingress->port};
+	struct endpoint *current = &service->listener_endpoint;
+
+	if (service->listener != NULL &&
+	        (current->port != wanted.port || address_compare(&current->address, &wanted.address) != 0)) {
+		uv_close((uv_handle_t *)service->listener, free_handle);
+		close(service->listener_fd);
+		service->listener = NULL;
+	}
+	if (service->listener == NULL) {
+		*current = wanted;
+		service->listener_fd = listen_at(current);
+		set_listen_status(service, service->listener_fd < 0 ? strerror(errno) : "");
+		if (service->listener_fd < 0)
+			return;
+		service->listener = malloc(sizeof *service->listener);
+		MEMORY(service->listener != NULL);
+		INVARIANT(uv_poll_init_socket(&ingress->loop, service->listener, service->listener_fd) == 0);
+		service->listener->data = service;
+	}
+	uv_poll_start(service->listener, UV_READABLE, on_listener);
+}
+
+/* --- the loop --- */
+
+static void write_status(struct ingress *ingress)
+{
+	struct ingress_status *status = &ingress->status;
+	int64_t now_s = time(NULL);
+
+	if (!ingress->is_status_dirty && llabs(now_s - status->time_s) < INGRESS_STATUS_INTERVAL_S)
+		return;
+	status->time_s = now_s;
+	ingress->is_status_dirty = !ingress_status_write(&ingress->paths, status);
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+	struct service *service = timer->data;
+	struct ingress *ingress = &service->ingress;
+	int64_t now_ms = ingress_now_ms(ingress);
+	int64_t interval_ms = ingress->status.server == SERVER_STATE_OK ? PROBE_INTERVAL_MS : PROBE_RETRY_MS;
+
+	sd_notify_send(&service->notify, "WATCHDOG=1\n");
+	reload_if_changed(service);
+	update_listener(service);
+	server_monitor_check_rule(ingress);
+	if (service->probed_ms == 0 || now_ms >= service->probed_ms + interval_ms) {
+		service->probed_ms = now_ms;
+		server_monitor_run(ingress);
+	}
+	records_maintain(ingress);
+	write_status(ingress);
+}
+
+static void on_signal(uv_signal_t *signal, int number)
+{
+	(void)number;
+	uv_stop(signal->loop);
+}
+
+static bool prepare(struct service *service)
+{
+	struct ingress *ingress = &service->ingress;
+	struct ingress_status last;
+
+	if (!init_tls(ingress)) {
+		fprintf(stderr, "meshd-ingress: %s/tls.pem cannot be read\n", ingress->paths.etc);
+		return false;
+	}
+	if (!quarantine_prepare(&ingress->paths)) {
+		fprintf(stderr, "meshd-ingress: %s/quarantine: %s\n", ingress->paths.ingress,
+		        strerror(errno));
+		return false;
+	}
+	if (ingress_status_read(&ingress->paths, &last)) {
+		ingress->status.counts = last.counts;
+		ingress->status.count_count = last.count_count;
+		ingress->status.accepts_ipv6 = last.accepts_ipv6;
+	}
+	load_relays(service);
+	return true;
+}
+
+/* Open connections are simply dropped at the end: their relays still have the messages. */
+static int run(struct service *service)
+{
+	struct ingress *ingress = &service->ingress;
+
+	if (!prepare(service))
+		return EXIT_FAILURE;
+	sd_notify_open(&service->notify);
+	uv_signal_init(&ingress->loop, &service->terminate);
+	uv_signal_init(&ingress->loop, &service->interrupt);
+	uv_signal_start(&service->terminate, on_signal, SIGTERM);
+	uv_signal_start(&service->interrupt, on_signal, SIGINT);
+	uv_timer_init(&ingress->loop, &service->tick);
+	service->tick.data = service;
+	uv_timer_start(&service->tick, on_tick, TICK_MS, TICK_MS);
+	log_event(&ingress->log, &(struct event){.code = EVENT_STARTED});
+	on_tick(&service->tick);
+	sd_notify_send(&service->notify, "READY=1\n");
+	uv_run(&ingress->loop, UV_RUN_DEFAULT);
+	ingress->status.is_listening = false;
+	ingress->is_status_dirty = true;
+	write_status(ingress);
+	log_event(&ingress->log, &(struct event){.code = EVENT_STOPPED});
+	return EXIT_SUCCESS;
+}
+
+static int usage(FILE *out)
+{
+	fputs("usage: meshd-ingress --net NET [--server-port]\n"
+	      "Receives the mail that relays bring, and passes it to this home's mail server.\n",
+	        out);
+	return out == stdout ? EXIT_SUCCESS : EXIT_USAGE;
+}
+
+int main(int argc, char **argv)
+{
+	static const struct option options[] = {
+	        {"net", required_argument, NULL, 'n'},
+	        {"prefix", required_argument, NULL, 'p'},
+	        {"server-port", no_argument, NULL, 's'}, /* for ingress-rules.sh */
+	        {"version", no_argument, NULL, 'v'},
+	        {"help", no_argument, NULL, 'h'},
+	        {NULL, 0, NULL, 0},
+	};
+	static struct service service;
+	const char *net = NULL, *prefix = "";
+	bool wants_port = false;
+	int option;
+
+	while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
+		if (option == 'n')
+			net = optarg;
+		else if (option == 'p')
+			prefix = optarg;
+		else if (option == 's')
+			wants_port = true;
+		else if (option == 'v')
+			return puts("meshd-ingress " CORREOMESH_VERSION) < 0;
+		else
+			return usage(option == 'h' ? stdout : stderr);
+	}
+	if (net == NULL || optind != argc || !net_name_is_valid(net))
+		return usage(stderr);
+	if (sodium_init() < 0 || uv_loop_init(&service.ingress.loop) != 0)
+		return EXIT_FAILURE;
+	signal(SIGPIPE, SIG_IGN);
+	paths_init(&service.ingress.paths, prefix, net);
+	load_config(&service);
+	if (service.ingress.settings == NULL)
+		return EXIT_FAILURE;
+	if (wants_port)
+		return printf("%u\n", upstream_port(service.ingress.settings)) < 0;
+	return run(&service);
+}

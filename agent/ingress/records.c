@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/records.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "proto/util/alloc.h"
+
+enum {
+	DAY_S = 86400,
+	MESSAGE_LOG_MAX = 32 * 1024 * 1024, /* about 100,000 lines; then it becomes messages.log.1 */
+};
+
+static void index_message(void *context, const struct message_record *record, bool has_content)
+{
+	quarantine_index_add(
+	        context, record->id, record->time_s, &record->client, has_content ? record->size : 0);
+}
+
+static void enforce_limits(struct ingress *ingress)
+{
+	const struct settings *settings = ingress->settings;
+	struct quarantine_limits limits = {settings->quarantine_days, settings->quarantine_mib};
+	struct quarantine_index *index = &ingress->quarantine;
+	struct ingress_status *status = &ingress->status;
+	char id[QUARANTINE_ID_SIZE];
+	enum eviction what;
+
+	while ((what = quarantine_index_evict(index, limits, time(NULL), id)) != EVICT_NOTHING)
+		quarantine_delete(&ingress->paths, id, what);
+	ingress->quarantine_stamp = quarantine_stamp(&ingress->paths);
+	ingress->is_status_dirty |=
+	        status->quarantine_count != index->count || status->quarantine_bytes != index->bytes;
+	status->quarantine_count = index->count;
+	status->quarantine_bytes = index->bytes;
+	status->quarantine_newest_s = index->count > 0 ? index->items[index->count - 1].time_s : 0;
+}
+
+static void reindex_if_changed(struct ingress *ingress)
+{
+	if (ingress->quarantine_stamp == quarantine_stamp(&ingress->paths))
+		return;
+	quarantine_index_fini(&ingress->quarantine);
+	quarantine_list(&ingress->paths, index_message, &ingress->quarantine);
+}
+
+static void drop_old_counts(struct ingress_status *status)
+{
+	int64_t today = time(NULL) / DAY_S;
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < status->count_count; i++) {
+		if (today - status->counts[i].day < RELAY_COUNT_DAYS)
+			status->counts[count++] = status->counts[i];
+	}
+	status->count_count = count;
+}
+
+void records_maintain(struct ingress *ingress)
+{
+	reindex_if_changed(ingress);
+	enforce_limits(ingress);
+	drop_old_counts(&ingress->status);
+}
+
+bool records_quarantine(struct ingress *ingress, int spool_fd, const struct message_record *record)
+{
+	reindex_if_changed(ingress);
+	if (!quarantine_commit(&ingress->paths, spool_fd, record)) {
+		ingress_log(ingress, &(struct event){.code = EVENT_SPOOL_FAILED, .reason = strerror(errno)});
+		return false;
+	}
+	index_message(&ingress->quarantine, record, true);
+	enforce_limits(ingress);
+	return true;
+}
+
+static void count_message(struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t day)
+{
+	struct relay_count *count;
+
+	for (unsigned i = 0; i < status->count_count; i++) {
+		count = &status->counts[i];
+		if (count->day == day && memcmp(count->key, relay, KEY_SIZE) == 0) {
+			count->messages++;
+			return;
+		}
+	}
+	count = array_add(&status->counts, &status->count_count, sizeof *count);
+	memcpy(count->key, relay, KEY_SIZE);
+	count->day = day;
+	count->messages = 1;
+}
+
+static void append_line(const struct paths *paths, const char *line)
+{
+	struct path path = path_join(paths->ingress, "messages.log");
+	int fd = open(path.text, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return;
+	dprintf(fd, "%s\n", line);
+	if (lseek(fd, 0, SEEK_END) > MESSAGE_LOG_MAX)
+		rename(path.text, path_join(paths->ingress, "messages.log.1").text);
+	close(fd);
+}
+
+void records_log(struct ingress *ingress, const struct message_record *record, const uint8_t relay[KEY_SIZE],
+        enum outcome outcome)
+{
+	json_t *object = message_record_to_json(record);
+	char *line = json_dumps(object, JSON_COMPACT | JSON_ENSURE_ASCII);
+
+	if (line != NULL) {
+		append_line(&ingress->paths, line);
+		fprintf(stderr, "message %s %s\n", record->outcome, line);
+	}
+	free(line);
+	json_decref(object);
+	if (outcome != OUTCOME_DEFERRED) {
+		count_message(&ingress->status, relay, record->time_s / DAY_S);
+		ingress->is_status_dirty = true;
+	}
+}

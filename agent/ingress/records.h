@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What the ingress keeps on disk about messages: the quarantine within its limits, one line in messages.log
+ * for each message, and the number of messages that each relay has brought. All calls block.
+ */
+#pragma once
+
+#include "agent/ingress/ingress.h"
+#include "store/quarantine.h"
+
+/* Reads the quarantine again if `meshctl quarantine` has changed it, and drops what has expired. */
+void records_maintain(struct ingress *ingress);
+
+/* Moves a spooled message into the quarantine, and evicts others. Returns false if it isn't on disk. */
+bool records_quarantine(struct ingress *ingress, int spool_fd, const struct message_record *record);
+
+/* Logs a message to standard error and messages.log. Unless it was deferred, it counts for its relay. */
+void records_log(struct ingress *ingress, const struct message_record *record, const uint8_t relay[KEY_SIZE],
+        enum outcome outcome);

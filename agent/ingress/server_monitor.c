@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/server_monitor.h"
+
+#include "agent/ingress/transparent.h"
+#include "agent/ingress/upstream.h"
+
+/* Any foreign addresses, to ask the kernel about (RFC 5737, RFC 3849). */
+static const struct address sample_client4 = {ADDRESS_V4_BYTES, {192, 0, 2, 1}};
+static const struct address sample_client6 = {ADDRESS_V6_BYTES, {0x20, 0x01, 0x0d, 0xb8, [15] = 1}};
+
+static enum server_state state_of(const struct exchange_result *result)
+{
+	if (result->code / 100 == 2)
+		return SERVER_STATE_OK;
+	return result->code != 0 && result->step >= STEP_MAIL ? SERVER_STATE_NO_POSTMASTER
+	                                                      : SERVER_STATE_DOWN;
+}
+
+void server_monitor_record(struct ingress *ingress, const struct exchange_result *result)
+{
+	struct ingress_status *status = &ingress->status;
+	enum server_state state = state_of(result);
+
+	sanitize_text(text_bytes(state == SERVER_STATE_OK ? "" : result->text), status->server_reason);
+	if (state == status->server)
+		return;
+	status->server = state;
+	ingress->is_status_dirty = true;
+	ingress_log(ingress, &(struct event){
+	                             .code = state == SERVER_STATE_OK ? EVENT_SERVER_OK : EVENT_SERVER_FAILED,
+	                             .cause = state == SERVER_STATE_NO_POSTMASTER ? "no-postmaster" : NULL,
+	                             .reason = status->server_reason,
+	                     });
+}
+
+static enum client_visibility visibility_of(const struct settings *settings)
+{
+	if (settings->home_server.uses_proxy)
+		return CLIENT_VISIBLE;
+	if (!upstream_is_local(settings))
+		return CLIENT_REMOTE;
+	return transparent_is_ready(&sample_client4, upstream_port(settings)) ? CLIENT_VISIBLE
+	                                                                      : CLIENT_NO_RULE;
+}
+
+bool server_monitor_check_rule(struct ingress *ingress)
+{
+	enum client_visibility visibility = visibility_of(ingress->settings);
+
+	if (visibility != ingress->status.visibility) {
+		ingress->status.visibility = visibility;
+		ingress->is_status_dirty = true;
+		if (visibility == CLIENT_NO_RULE)
+			ingress_log(ingress, &(struct event){.code = EVENT_ROUTING_RULE_MISSING});
+	}
+	return visibility != CLIENT_NO_RULE;
+}
+
+static void finish_round(struct ingress *ingress, bool accepts_ipv6)
+{
+	ingress->is_status_dirty |= ingress->status.accepts_ipv6 != accepts_ipv6;
+	ingress->status.accepts_ipv6 = accepts_ipv6;
+	ingress->is_monitor_busy = false;
+}
+
+static void on_ipv6_probe(void *context, const struct exchange_result *result)
+{
+	finish_round(context, result->code != 0);
+}
+
+static void on_probe(void *context, const struct exchange_result *result)
+{
+	struct ingress *ingress = context;
+	const struct settings *settings = ingress->settings;
+	struct upstream_request request;
+
+	server_monitor_record(ingress, result);
+	if (ingress->status.server == SERVER_STATE_DOWN || settings->domain_count == 0) {
+		finish_round(ingress, ingress->status.accepts_ipv6);
+	} else if (settings->home_server.uses_proxy || !upstream_is_local(settings)) {
+		finish_round(ingress, true);
+	} else if (!transparent_is_ready(&sample_client6, upstream_port(settings))) {
+		finish_round(ingress, false);
+	} else {
+		request = upstream_probe_of("postmaster", settings->domains[0].text);
+		request.is_ipv6_only = true;
+		upstream_start(ingress, &request, on_ipv6_probe, ingress);
+	}
+}
+
+void server_monitor_run(struct ingress *ingress)
+{
+	struct upstream_request request;
+
+	if (ingress->is_monitor_busy || ingress->settings->domain_count == 0)
+		return;
+	ingress->is_monitor_busy = true;
+	request = upstream_probe_of("postmaster", ingress->settings->domains[0].text);
+	upstream_start(ingress, &request, on_probe, ingress);
+}

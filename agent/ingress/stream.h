@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * A non-blocking TCP socket with optional TLS and one deadline, on libuv's poll handle.
+ *
+ * An operation either makes progress or returns STREAM_AGAIN. In that case the owner's callback runs when it
+ * is worth trying again. So the owner reads only as fast as it can write, and nothing piles up in memory.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include <openssl/ssl.h>
+#include <uv.h>
+
+#include "proto/util/bytes.h"
+
+enum { STREAM_AGAIN = -1, STREAM_FAILED = -2 }; /* STREAM_FAILED includes the end of the input */
+
+struct stream;
+
+/* Called from the loop when the socket is ready, or with `has_timed_out` when the deadline has passed. */
+typedef void stream_fn(void *owner, bool has_timed_out);
+
+/* Takes `fd`, which is non-blocking. */
+struct stream *stream_open(uv_loop_t *loop, int fd, stream_fn *callback, void *owner);
+
+/* Closes the socket at once. The callback doesn't run again. NULL is allowed. */
+void stream_close(struct stream *stream);
+
+/* Sets the deadline to `timeout_ms` from now. 0 clears it. */
+void stream_set_timeout(struct stream *stream, uint64_t timeout_ms);
+
+/* Runs the callback when the socket is writable: after a connect, or to let other streams have their turn. */
+void stream_wait_writable(struct stream *stream);
+
+/* Returns the errno of a finished connect; 0: it is established. */
+int stream_connect_error(const struct stream *stream);
+
+/* Takes `tls`, whose role is set. From now on all bytes go through it. */
+void stream_start_tls(struct stream *stream, SSL *tls);
+
+/* Returns 0 when the handshake is complete, or STREAM_AGAIN or STREAM_FAILED. */
+int stream_handshake(struct stream *stream);
+
+/* Returns the TLS session, borrowed; NULL before stream_start_tls(). */
+SSL *stream_tls(const struct stream *stream);
+
+/* Returns the number of bytes read, at least 1, or STREAM_AGAIN or STREAM_FAILED. */
+int stream_read(struct stream *stream, uint8_t *buffer, size_t size);
+
+/* Writes and advances `*pending`. Returns 0 once it is empty, or STREAM_AGAIN or STREAM_FAILED. */
+int stream_write(struct stream *stream, struct bytes *pending);

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/transparent.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <linux/rtnetlink.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "agent/net/sockaddr.h"
+#include "proto/util/alloc.h"
+
+enum { PORT_COUNT = TRANSPARENT_PORT_LAST - TRANSPARENT_PORT_FIRST + 1 };
+
+const struct address transparent_target4 = {ADDRESS_V4_BYTES, {169, 254, 25, 25}};
+const struct address transparent_target6 = {
+        ADDRESS_V6_BYTES, {0xfd, 0x42, 'm', 'e', 's', 'h', 0xff, 0xff, [15] = 0x25}};
+
+static int family_of(const struct address *address)
+{
+	return address->length == ADDRESS_V4_BYTES ? AF_INET : AF_INET6;
+}
+
+struct route_message {
+	struct nlmsghdr header;
+	struct rtmsg route;
+	uint8_t attributes[1024];
+};
+
+static void add_attribute(struct route_message *message, unsigned short type, const void *value, size_t size)
+{
+	struct rtattr attribute = {.rta_len = (unsigned short)RTA_LENGTH(size), .rta_type = type};
+	uint8_t *end = (uint8_t *)message + message->header.nlmsg_len;
+
+	memcpy(end, &attribute, sizeof attribute);
+	memcpy(end + RTA_LENGTH(0), value, size);
+	message->header.nlmsg_len += (uint32_t)RTA_SPACE(size);
+}
+
+/* Asks the kernel (rtnetlink(7)) where a packet from the server's port to ours at `client` would go. */
+static bool replies_stay_local(const struct address *client, uint16_t server_port)
+{
+	struct route_message message = {
+	        .header = {.nlmsg_len = NLMSG_LENGTH(sizeof(struct rtmsg)),
+	                .nlmsg_type = RTM_GETROUTE,
+	                .nlmsg_flags = NLM_F_REQUEST},
+	        .route = {.rtm_family = (unsigned char)family_of(client),
+	                .rtm_dst_len = (unsigned char)(8 * client->length)},
+	};
+	int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_ROUTE);
+	bool is_local;
+
+	if (fd < 0)
+		return false;
+	add_attribute(&message, RTA_DST, client->bytes, client->length);
+	add_attribute(&message, RTA_IP_PROTO, &(uint8_t){IPPROTO_TCP}, sizeof(uint8_t));
+	add_attribute(&message, RTA_SPORT, &(uint16_t){htons(server_port)}, sizeof(uint16_t));
+	add_attribute(&message, RTA_DPORT, &(uint16_t){htons(TRANSPARENT_PORT_FIRST)}, sizeof(uint16_t));
+	is_local = send(fd, &message, message.header.nlmsg_len, 0) > 0 &&
+	           recv(fd, &message, sizeof message, MSG_DONTWAIT) >=
+	                   (ssize_t)NLMSG_LENGTH(sizeof(struct rtmsg)) &&
+	           message.header.nlmsg_type == RTM_NEWROUTE && message.route.rtm_type == RTN_LOCAL;
+	close(fd);
+	return is_local;
+}
+
+static int close_keeping_errno(int fd)
+{
+	int error = errno;
+
+	close(fd);
+	errno = error;
+	return -1;
+}
+
+/* Returns a socket, bound to `source` and `port` unless `source` is NULL; or -1. */
+static int open_socket(int family, const struct address *source, uint16_t port)
+{
+	int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	int level = family == AF_INET ? IPPROTO_IP : IPPROTO_IPV6;
+	int option = family == AF_INET ? IP_TRANSPARENT : IPV6_TRANSPARENT;
+	struct sockaddr_storage address;
+
+	if (fd < 0 || source == NULL)
+		return fd;
+	sockaddr_of(source, port, &address);
+	if (setsockopt(fd, level, option, &(int){1}, sizeof(int)) != 0 ||
+	        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) != 0 ||
+	        bind(fd, (struct sockaddr *)&address, sizeof address) != 0)
+		return close_keeping_errno(fd);
+	return fd;
+}
+
+bool transparent_is_ready(const struct address *client, uint16_t server_port)
+{
+	int fd = open_socket(family_of(client), client, TRANSPARENT_PORT_FIRST);
+
+	if (fd >= 0)
+		close(fd);
+	else if (errno != EADDRINUSE)
+		return false;
+	return replies_stay_local(client, server_port);
+}
+
+int transparent_connect(const struct address *source, const struct address *server, uint16_t port)
+{
+	unsigned first = randombytes_uniform(PORT_COUNT);
+	struct sockaddr_storage target;
+
+	sockaddr_of(server, port, &target);
+	for (unsigned i = 0; i < PORT_COUNT; i++) {
+		uint16_t source_port = (uint16_t)(TRANSPARENT_PORT_FIRST + (first + i) % PORT_COUNT);
+		int fd = open_socket(family_of(server), source, source_port);
+
+		if (fd >= 0 &&
+		        (connect(fd, (struct sockaddr *)&target, sizeof target) == 0 || errno == EINPROGRESS))
+			return fd;
+		if (fd >= 0)
+			close_keeping_errno(fd);
+		if (source == NULL || (errno != EADDRINUSE && errno != EADDRNOTAVAIL))
+			return -1;
+	}
+	errno = EADDRINUSE;
+	return -1;
+}
+
+/* Returns the bytes of an AF_INET or AF_INET6 address. */
+static const uint8_t *bytes_in(const struct sockaddr *address, int family)
+{
+	return (const uint8_t *)address + (family == AF_INET ? offsetof(struct sockaddr_in, sin_addr)
+	                                                     : offsetof(struct sockaddr_in6, sin6_addr));
+}
+
+struct local_networks local_networks_read(void)
+{
+	struct ifaddrs *interfaces = NULL;
+	struct prefix *prefixes = NULL;
+	unsigned count = 0;
+
+	getifaddrs(&interfaces);
+	for (const struct ifaddrs *entry = interfaces; entry != NULL; entry = entry->ifa_next) {
+		int family = entry->ifa_addr != NULL ? entry->ifa_addr->sa_family : AF_UNSPEC;
+		struct prefix *prefix;
+
+		if ((family != AF_INET && family != AF_INET6) || entry->ifa_netmask == NULL)
+			continue;
+		prefix = array_add(&prefixes, &count, sizeof *prefix);
+		prefix->address.length = family == AF_INET ? ADDRESS_V4_BYTES : ADDRESS_V6_BYTES;
+		memcpy(prefix->address.bytes, bytes_in(entry->ifa_addr, family), prefix->address.length);
+		for (unsigned i = 0; i < prefix->address.length; i++)
+			prefix->bits += (uint8_t)__builtin_popcount(bytes_in(entry->ifa_netmask, family)[i]);
+	}
+	freeifaddrs(interfaces);
+	return (struct local_networks){prefixes, count};
+}

@@ -1,0 +1,412 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/upstream.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "agent/ingress/stream.h"
+#include "agent/ingress/transparent.h"
+#include "agent/net/sockaddr.h"
+#include "agent/net/tls.h"
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+
+enum {
+	SMTP_PORT = 25,
+	CANDIDATES_MAX = 8,
+	CONNECT_TIMEOUT_MS = 10000,
+	PROBE_TIMEOUT_MS = 40000,     /* for the whole dialogue; some servers delay a refusal by 25 s */
+	DELIVERY_TIMEOUT_MS = 480000, /* likewise; a relay waits 600 s for our reply (RFC 5321 4.5.3.2.6) */
+	QUIT_TIMEOUT_MS = 2000,       /* the server should close first, or our few ports end in TIME_WAIT */
+	PIECE_SIZE = 4096,            /* of the message; it is encoded into twice that */
+	STEPS_PER_TURN = 64,          /* before other connections get their turn */
+	PROXY_SOURCE_PORT = 25025,    /* the original port isn't known */
+};
+
+enum phase { PHASE_CONNECTING, PHASE_DIALOGUE, PHASE_HANDSHAKE, PHASE_MESSAGE, PHASE_QUITTING };
+
+/* What a step leaves to do. */
+enum progress { PROGRESS_MADE, PROGRESS_BLOCKED, PROGRESS_ENDED };
+
+struct upstream {
+	struct ingress *ingress;
+	upstream_done_fn *done; /* NULL once it was called */
+	void *context;
+	struct home_server server; /* a copy: the settings may be reloaded */
+	bool is_local, is_ipv6_only;
+	struct address client;
+
+	uv_timer_t start_timer;
+	uv_getaddrinfo_t lookup;
+	struct address candidates[CANDIDATES_MAX];
+	unsigned candidate_count, tried;
+
+	struct stream *stream;
+	enum phase phase;
+	struct exchange exchange;
+	int message_fd;
+	off_t message_offset;
+	bool is_line_start;
+	struct bytes pending; /* to be written before anything else happens */
+	uint8_t buffer[2 * PIECE_SIZE];
+};
+
+static const struct address loopback6 = {ADDRESS_V6_BYTES, {[15] = 1}};
+
+bool upstream_is_local(const struct settings *settings)
+{
+	const struct home_server *server = &settings->home_server;
+	struct address address;
+
+	if (server->port == 0 || server->is_container)
+		return true;
+	return address_parse(server->host, strlen(server->host), &address) == RESULT_OK &&
+	       sockaddr_is_local(&address);
+}
+
+uint16_t upstream_port(const struct settings *settings)
+{
+	return settings->home_server.port != 0 ? settings->home_server.port : SMTP_PORT;
+}
+
+struct upstream_request upstream_probe_of(const char *local_part, const char *domain)
+{
+	struct upstream_request request = {.plan.is_probe = true, .message_fd = -1};
+	struct exchange_plan *plan = &request.plan;
+
+	snprintf(plan->envelope.recipient, sizeof plan->envelope.recipient, "%s@%s", local_part, domain);
+	snprintf(plan->helo, sizeof plan->helo, "ingress.%.240s", domain);
+	return request;
+}
+
+/* --- the end --- */
+
+static void on_timer_closed(uv_handle_t *handle)
+{
+	free(handle->data);
+}
+
+static void report(struct upstream *upstream)
+{
+	upstream_done_fn *done = upstream->done;
+
+	upstream->done = NULL;
+	if (done != NULL)
+		done(upstream->context, &upstream->exchange.result);
+}
+
+/* Ends the exchange. `reason` explains it if no result was reported before. */
+static enum progress end(struct upstream *upstream, const char *reason)
+{
+	struct exchange_result *result = &upstream->exchange.result;
+
+	snprintf(result->text, sizeof result->text, "%s", reason);
+	report(upstream);
+	stream_close(upstream->stream);
+	if (upstream->message_fd >= 0)
+		close(upstream->message_fd);
+	uv_close((uv_handle_t *)&upstream->start_timer, on_timer_closed);
+	return PROGRESS_ENDED;
+}
+
+/* --- the dialogue --- */
+
+static void start_tls(struct upstream *upstream)
+{
+	SSL *tls = SSL_new(upstream->ingress->server_tls);
+	char *host = upstream->server.host;
+
+	MEMORY(tls != NULL);
+	SSL_set_connect_state(tls);
+	if (domain_check(host, strlen(host)) == RESULT_OK)
+		SSL_set_tlsext_host_name(tls, host);
+	MEMORY(SSL_set1_host(tls, host) == 1);
+	stream_start_tls(upstream->stream, tls);
+	upstream->phase = PHASE_HANDSHAKE;
+}
+
+static bool is_verified(const struct upstream *upstream)
+{
+	SSL *tls = stream_tls(upstream->stream);
+	uint8_t pin[PIN_SIZE];
+
+	if (!tls_pin_of(SSL_get0_peer_certificate(tls), pin))
+		return false;
+	for (unsigned i = 0; i < upstream->server.pin_count; i++) {
+		if (memcmp(upstream->server.pins[i], pin, PIN_SIZE) == 0)
+			return true;
+	}
+	return upstream->server.pin_count == 0 && SSL_get_verify_result(tls) == X509_V_OK;
+}
+
+static enum progress act(struct upstream *upstream, enum exchange_action action)
+{
+	switch (action) {
+	case ACTION_READ:
+		break;
+	case ACTION_SEND_COMMAND:
+		upstream->pending = text_bytes(upstream->exchange.line);
+		break;
+	case ACTION_START_TLS:
+		start_tls(upstream);
+		break;
+	case ACTION_SEND_MESSAGE:
+		upstream->phase = PHASE_MESSAGE;
+		break;
+	case ACTION_DONE:
+		upstream->phase = PHASE_QUITTING;
+		upstream->pending = text_bytes("QUIT\r\n");
+		stream_set_timeout(upstream->stream, QUIT_TIMEOUT_MS);
+		report(upstream);
+		break;
+	}
+	return PROGRESS_MADE;
+}
+
+static enum progress step_handshake(struct upstream *upstream)
+{
+	int result = stream_handshake(upstream->stream);
+
+	if (result == STREAM_AGAIN)
+		return PROGRESS_BLOCKED;
+	if (result == STREAM_FAILED)
+		return end(upstream, "the TLS handshake failed");
+	if (!is_verified(upstream))
+		return end(upstream, upstream->server.pin_count > 0
+		                             ? "its TLS key does not match the pin"
+		                             : "its certificate is not valid for its name");
+	upstream->phase = PHASE_DIALOGUE;
+	return act(upstream, exchange_tls_ready(&upstream->exchange));
+}
+
+static enum progress step_message(struct upstream *upstream)
+{
+	uint8_t piece[PIECE_SIZE];
+	ssize_t length = pread(upstream->message_fd, piece, sizeof piece, upstream->message_offset);
+
+	if (length < 0)
+		return end(upstream, strerror(errno));
+	upstream->message_offset += length;
+	if (length > 0) {
+		size_t encoded = data_encode(
+		        &upstream->is_line_start, bytes_of(piece, (size_t)length), upstream->buffer);
+
+		upstream->pending = bytes_of(upstream->buffer, encoded);
+	} else {
+		upstream->pending = text_bytes(upstream->is_line_start ? ".\r\n" : "\r\n.\r\n");
+		upstream->phase = PHASE_DIALOGUE;
+	}
+	return PROGRESS_MADE;
+}
+
+static enum progress step_read(struct upstream *upstream)
+{
+	int length = stream_read(upstream->stream, upstream->buffer, sizeof upstream->buffer);
+
+	if (length == STREAM_AGAIN)
+		return PROGRESS_BLOCKED;
+	if (length == STREAM_FAILED)
+		return end(upstream, "it closed the connection");
+	if (upstream->phase == PHASE_QUITTING)
+		return PROGRESS_MADE;
+	return act(upstream, exchange_feed(&upstream->exchange, bytes_of(upstream->buffer, (size_t)length)));
+}
+
+static enum progress step(struct upstream *upstream)
+{
+	int result = stream_write(upstream->stream, &upstream->pending);
+
+	if (result == STREAM_AGAIN)
+		return PROGRESS_BLOCKED;
+	if (result == STREAM_FAILED) {
+		/* A server that refuses in the middle of the message may have said why before it closed. */
+		upstream->pending.length = 0;
+		upstream->phase = upstream->phase == PHASE_QUITTING ? PHASE_QUITTING : PHASE_DIALOGUE;
+	}
+	if (upstream->phase == PHASE_HANDSHAKE)
+		return step_handshake(upstream);
+	return upstream->phase == PHASE_MESSAGE ? step_message(upstream) : step_read(upstream);
+}
+
+/* --- connecting --- */
+
+/* Writes the header of the PROXY protocol, version 1. Both addresses must be of one family. */
+static struct bytes proxy_header(struct upstream *upstream)
+{
+	const struct address *client = &upstream->client,
+	                     *server = &upstream->candidates[upstream->tried - 1];
+	bool is_ipv4 = client->length == ADDRESS_V4_BYTES;
+	struct address source = client->length > 0 ? *client : sockaddr_source(server);
+	char *header = (char *)upstream->buffer;
+
+	if (source.length != server->length)
+		server = is_ipv4 ? &transparent_target4 : &transparent_target6;
+	if (source.length == 0)
+		return text_bytes("PROXY UNKNOWN\r\n");
+	snprintf(header, sizeof upstream->buffer, "PROXY TCP%d %s %s %d %u\r\n",
+	        source.length == ADDRESS_V4_BYTES ? 4 : 6, address_text(&source).text,
+	        address_text(server).text, PROXY_SOURCE_PORT, upstream->server.port);
+	return text_bytes(header);
+}
+
+static void on_stream(void *owner, bool has_timed_out);
+
+/* Tries the next address. `error` is the errno of the last attempt. */
+static void connect_next(struct upstream *upstream, int error)
+{
+	bool is_transparent =
+	        upstream->is_local && !upstream->server.uses_proxy && upstream->client.length > 0;
+
+	stream_close(upstream->stream);
+	upstream->stream = NULL;
+	if (is_transparent && !transparent_is_ready(&upstream->client, upstream->server.port)) {
+		end(upstream, "the routing rule of the ingress is missing");
+		return;
+	}
+	while (upstream->tried < upstream->candidate_count) {
+		const struct address *server = &upstream->candidates[upstream->tried++];
+		int fd;
+
+		if (is_transparent && server->length != upstream->client.length)
+			continue;
+		fd = transparent_connect(
+		        is_transparent ? &upstream->client : NULL, server, upstream->server.port);
+		if (fd >= 0) {
+			upstream->stream = stream_open(&upstream->ingress->loop, fd, on_stream, upstream);
+			stream_set_timeout(upstream->stream, CONNECT_TIMEOUT_MS);
+			stream_wait_writable(upstream->stream);
+			return;
+		}
+		error = errno;
+	}
+	end(upstream, sockaddr_error(error));
+}
+
+/* Returns false if the connection has failed, and the next address is being tried. */
+static bool finish_connect(struct upstream *upstream, bool has_timed_out)
+{
+	int error = has_timed_out ? ETIMEDOUT : stream_connect_error(upstream->stream);
+
+	if (error != 0) {
+		connect_next(upstream, error);
+		return false;
+	}
+	upstream->phase = PHASE_DIALOGUE;
+	if (upstream->server.uses_proxy)
+		upstream->pending = proxy_header(upstream);
+	stream_set_timeout(
+	        upstream->stream, upstream->message_fd < 0 ? PROBE_TIMEOUT_MS : DELIVERY_TIMEOUT_MS);
+	return true;
+}
+
+static void on_stream(void *owner, bool has_timed_out)
+{
+	struct upstream *upstream = owner;
+
+	if (upstream->phase == PHASE_CONNECTING && !finish_connect(upstream, has_timed_out))
+		return;
+	if (has_timed_out) {
+		end(upstream, "it did not reply in time");
+		return;
+	}
+	for (unsigned i = 0; i < STEPS_PER_TURN; i++) {
+		if (step(upstream) != PROGRESS_MADE)
+			return;
+	}
+	stream_wait_writable(upstream->stream);
+}
+
+/* --- finding the server --- */
+
+static void add_candidate(struct upstream *upstream, const struct address *address)
+{
+	if (upstream->candidate_count < CANDIDATES_MAX &&
+	        (!upstream->is_ipv6_only || address->length == ADDRESS_V6_BYTES))
+		upstream->candidates[upstream->candidate_count++] = *address;
+}
+
+/*
+ * Probes prefer loopback, which servers trust, so that no greylisting answers them. Messages avoid it:
+ * Docker passes loopback connections through a proxy that hides the client.
+ */
+static void add_local_candidates(struct upstream *upstream)
+{
+	const struct settings *settings = upstream->ingress->settings;
+	const struct address *const for_probes[] = {&loopback_address, &loopback6, &transparent_target4,
+	        &transparent_target6, &settings->public4, &settings->public6};
+	const struct address *const for_messages[] = {&transparent_target4, &transparent_target6,
+	        &settings->public4, &settings->public6, &loopback_address, &loopback6};
+
+	for (size_t i = 0; i < sizeof for_probes / sizeof *for_probes; i++) {
+		const struct address *address = upstream->client.length > 0 ? for_messages[i] : for_probes[i];
+
+		if (address->length > 0 && sockaddr_is_local(address))
+			add_candidate(upstream, address);
+	}
+}
+
+static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *results)
+{
+	struct upstream *upstream = lookup->data;
+
+	for (const struct addrinfo *result = results; result != NULL; result = result->ai_next) {
+		struct sockaddr_storage storage = {.ss_family = AF_UNSPEC};
+		struct address address;
+		uint16_t port;
+
+		memcpy(&storage, result->ai_addr, result->ai_addrlen);
+		if (sockaddr_address(&storage, &address, &port) == RESULT_OK)
+			add_candidate(upstream, &address);
+	}
+	uv_freeaddrinfo(results);
+	if (status != 0)
+		end(upstream, uv_strerror(status));
+	else
+		connect_next(upstream, ENETUNREACH);
+}
+
+static void on_start(uv_timer_t *timer)
+{
+	static const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+	struct upstream *upstream = timer->data;
+	const char *host = upstream->server.host;
+	struct address address;
+
+	if (host[0] == '\0') {
+		add_local_candidates(upstream);
+	} else if (address_parse(host, strlen(host), &address) == RESULT_OK) {
+		add_candidate(upstream, &address);
+	} else {
+		upstream->lookup.data = upstream;
+		if (uv_getaddrinfo(timer->loop, &upstream->lookup, on_resolved, host, NULL, &hints) != 0)
+			end(upstream, "its name cannot be resolved");
+		return;
+	}
+	connect_next(upstream, ENETUNREACH);
+}
+
+void upstream_start(struct ingress *ingress, const struct upstream_request *request, upstream_done_fn *done,
+        void *context)
+{
+	struct upstream *upstream = allocate(1, sizeof *upstream);
+
+	upstream->ingress = ingress;
+	upstream->done = done;
+	upstream->context = context;
+	upstream->server = ingress->settings->home_server;
+	upstream->server.port = upstream_port(ingress->settings);
+	upstream->is_local = upstream_is_local(ingress->settings);
+	upstream->is_ipv6_only = request->is_ipv6_only;
+	upstream->client = request->client;
+	/* If this fails, reading the message does, and the final dot is never sent. */
+	upstream->message_fd = request->message_fd >= 0 ? fcntl(request->message_fd, F_DUPFD_CLOEXEC, 0) : -1;
+	upstream->is_line_start = true;
+	exchange_init(&upstream->exchange, &request->plan);
+	upstream->exchange.plan.needs_tls = !upstream->is_local;
+	uv_timer_init(&ingress->loop, &upstream->start_timer);
+	upstream->start_timer.data = upstream;
+	uv_timer_start(&upstream->start_timer, on_start, 0, 0);
+}

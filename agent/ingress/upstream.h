@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * One connection from the ingress to the home's server: finds the server, and runs one exchange with it.
+ *
+ * A server on this machine or in a container is connected from the client's address. Any other is connected
+ * with STARTTLS, verified by pin or by name, after a PROXY header if the setting `home` asks for one.
+ */
+#pragma once
+
+#include "agent/ingress/ingress.h"
+
+struct upstream_request {
+	struct exchange_plan plan;
+	struct address client; /* whom the server is to see; length 0: this machine itself */
+	bool is_ipv6_only;     /* for a probe without a client: try only the IPv6 addresses */
+	int message_fd;        /* the spool file, which is duplicated; -1 for a probe */
+};
+
+/* Receives the result, borrowed. A failure to connect has code 0 and STEP_GREETING. */
+typedef void upstream_done_fn(void *context, const struct exchange_result *result);
+
+/* Returns true if the server is on this machine or in one of its containers. */
+bool upstream_is_local(const struct settings *settings);
+
+/* Returns the server's port. */
+uint16_t upstream_port(const struct settings *settings);
+
+/* Starts the exchange. `done` is called once, from the loop, and never from within this call. */
+void upstream_start(struct ingress *ingress, const struct upstream_request *request, upstream_done_fn *done,
+        void *context);
+
+/* Returns the request that asks, from this machine's own address, for `local_part`@`domain`. */
+struct upstream_request upstream_probe_of(const char *local_part, const char *domain);

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/net/tls.h"
+
+bool tls_use_own_certificate(SSL_CTX *context, const struct paths *paths)
+{
+	struct path file = path_join(paths->etc, "tls.pem");
+
+	return SSL_CTX_use_certificate_chain_file(context, file.text) == 1 &&
+	       SSL_CTX_use_PrivateKey_file(context, file.text, SSL_FILETYPE_PEM) == 1;
+}
+
+bool tls_pin_of(X509 *certificate, uint8_t pin[PIN_SIZE])
+{
+	unsigned char *der = NULL;
+	int length = certificate != NULL ? i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &der) : 0;
+	bool is_done = length > 0 && EVP_Digest(der, (size_t)length, pin, NULL, EVP_sha256(), NULL) == 1;
+
+	OPENSSL_free(der);
+	return is_done;
+}

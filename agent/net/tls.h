@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What meshd and the ingress share of OpenSSL: this node's certificate, and SPKI pins.
+ */
+#pragma once
+
+#include <openssl/ssl.h>
+
+#include "proto/wire/card.h"
+#include "store/paths.h"
+
+/* Makes `context` show the certificate of /etc/meshd/NET/tls.pem. Returns false if it can't be read. */
+bool tls_use_own_certificate(SSL_CTX *context, const struct paths *paths);
+
+/* Computes the SHA-256 of the certificate's public key in DER. Returns false if `certificate` is NULL. */
+bool tls_pin_of(X509 *certificate, uint8_t pin[PIN_SIZE]);

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Which relays the ingress admits, and from which address it connects on their behalf (SPEC 9.1, 9.4).
+ * No I/O, clock or global state.
+ */
+#pragma once
+
+#include "proto/ingress/envelope.h"
+#include "proto/settings.h"
+
+/* A friend that is one of our relays, or was one so recently that it may still have our mail queued. */
+struct admitted_relay {
+	uint8_t key[KEY_SIZE];
+	uint8_t pin[PIN_SIZE];           /* of its client certificate, from its card */
+	struct address public4, public6; /* from its card; length 0: none */
+	int64_t until_s;                 /* since 1970: when it stops being admitted; 0: it is a relay now */
+};
+
+/*
+ * Returns the relay that has shown a certificate with this pin, or NULL. It must be a friend now, and not
+ * denied. A card can name another member's pin: then the friend whose VPN address is `source` wins.
+ */
+const struct admitted_relay *admission_find(const struct admitted_relay *relays, unsigned count,
+        const struct settings *settings, const uint8_t pin[PIN_SIZE], const struct address *source,
+        int64_t now_s);
+
+/* The networks of this machine's interfaces. Each prefix keeps its host bits: the interface's address. */
+struct local_networks {
+	const struct prefix *prefixes;
+	unsigned count;
+};
+
+/* Whom the home's server is to see as the client. */
+struct client {
+	struct address address; /* length 0: there is no usable address; defer the message */
+	char helo[HELO_SIZE];
+};
+
+/*
+ * Returns the original client if its address is public and on none of our links, which the server may
+ * trust. Otherwise, and for the relay's own users, the relay's public address and name stand in.
+ * `server_has_ipv6` says whether an IPv6 address can be used.
+ */
+struct client admission_choose_client(const struct settings *settings, struct local_networks networks,
+        const struct admitted_relay *relay, const struct envelope *envelope, bool server_has_ipv6);

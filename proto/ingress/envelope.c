@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/ingress/envelope.h"
+
+enum { FIRST_NON_ASCII = 0x80, DELETE = 0x7f };
+
+static bool is_alphanumeric(uint8_t c)
+{
+	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+}
+
+/* Checks that `text` is not empty, and has only letters, digits, `marks` and, if allowed, non-ASCII bytes. */
+static bool consists_of(struct bytes text, const char *marks, bool allows_utf8)
+{
+	for (size_t i = 0; i < text.length; i++) {
+		uint8_t c = text.data[i];
+		bool is_mark = c != '\0' && strchr(marks, c) != NULL;
+
+		if (!is_alphanumeric(c) && !is_mark && !(allows_utf8 && c >= FIRST_NON_ASCII))
+			return false;
+	}
+	return text.length > 0;
+}
+
+/* Returns the index of the ">" that ends the path, or 0. One inside a quoted string doesn't count. */
+static size_t find_path_end(struct bytes text)
+{
+	bool is_quoted = false, is_escaped = false;
+
+	for (size_t i = 1; i < text.length; i++) {
+		uint8_t c = text.data[i];
+
+		if (c < ' ' || c == DELETE)
+			return 0;
+		if (is_escaped)
+			is_escaped = false;
+		else if (c == '\\')
+			is_escaped = true;
+		else if (c == '"')
+			is_quoted = !is_quoted;
+		else if (c == '>' && !is_quoted)
+			return i;
+	}
+	return 0;
+}
+
+bool path_parse(struct bytes *text, char mailbox[MAILBOX_SIZE])
+{
+	size_t start = 1, end = text->length > 0 && text->data[0] == '<' ? find_path_end(*text) : 0;
+	const uint8_t *colon;
+
+	if (end == 0)
+		return false;
+	colon = text->data[start] == '@' ? memchr(text->data, ':', end) : NULL;
+	if (colon != NULL)
+		start = (size_t)(colon - text->data) + 1;
+	if (end - start >= MAILBOX_SIZE)
+		return false;
+	memcpy(mailbox, text->data + start, end - start);
+	mailbox[end - start] = '\0';
+	*text = bytes_of(text->data + end + 1, text->length - end - 1);
+	return true;
+}
+
+bool envelope_set_domain(struct envelope *envelope)
+{
+	char *at = strrchr(envelope->recipient, '@');
+
+	if (at == NULL)
+		return false;
+	for (char *c = at + 1; *c != '\0'; c++) {
+		if (*c >= 'A' && *c <= 'Z')
+			*c = (char)(*c - 'A' + 'a');
+	}
+	if (domain_check(at + 1, strlen(at + 1)) != RESULT_OK)
+		return false;
+	memcpy(envelope->domain, at + 1, strlen(at + 1) + 1);
+	return true;
+}
+
+bool recipient_is_safe(const struct envelope *envelope)
+{
+	size_t local_length = strlen(envelope->recipient) - strlen(envelope->domain) - 1;
+	struct bytes local = bytes_of(envelope->recipient, local_length);
+
+	/* A delivery program could take a leading hyphen for an option. */
+	return consists_of(local, "._+=-'&#*~", envelope->is_utf8) && local.data[0] != '-';
+}
+
+bool sender_is_safe(const struct envelope *envelope)
+{
+	const char *at = strrchr(envelope->sender, '@');
+	struct bytes local;
+
+	if (at == NULL)
+		return envelope->sender[0] == '\0';
+	if (!consists_of(text_bytes(at + 1), "._-[]:", envelope->is_utf8))
+		return false;
+	local = bytes_of(envelope->sender, (size_t)(at - envelope->sender));
+	if (local.length > 2 && local.data[0] == '"' && local.data[local.length - 1] == '"')
+		return consists_of(bytes_of(local.data + 1, local.length - 2), " .,;:()#$&'*+-/=?^_`{|}~",
+		        envelope->is_utf8);
+	return consists_of(local, ".!#$%&'*+-/=?^_`{|}~", envelope->is_utf8);
+}
+
+static bool is_ascii(const char *text)
+{
+	for (; *text != '\0'; text++) {
+		if ((uint8_t)*text >= FIRST_NON_ASCII)
+			return false;
+	}
+	return true;
+}
+
+bool envelope_needs_utf8(const struct envelope *envelope)
+{
+	return !is_ascii(envelope->sender) || !is_ascii(envelope->recipient);
+}
+
+bool helo_is_safe(struct bytes name)
+{
+	return name.length < HELO_SIZE && consists_of(name, "._-[]:", false);
+}

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The envelope of a message that a relay delivers to the ingress, and the checks on its parts.
+ *
+ * The ingress connects to the home's server from an address that the relay names, so it must assume that
+ * the server trusts that address (SPEC 9.4). Then a "%", "!", quote or comment in a recipient would route
+ * the message to an outsider. So every part is matched against an allow list. No I/O, no allocation.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "proto/types/address.h"
+#include "proto/types/domain.h"
+#include "proto/util/bytes.h"
+
+enum {
+	MAILBOX_SIZE = 512, /* twice the 256 of RFC 5321 4.5.3.1.3, which mailing lists exceed */
+	HELO_SIZE = 256,
+};
+
+/* Where the relay got the message from. */
+struct origin {
+	bool is_local_user;     /* the author is a user of the relay, so a bounce goes to a real sender */
+	struct address address; /* of the original client; length 0: unknown */
+	char helo[HELO_SIZE];   /* the client's HELO name, if it passed helo_is_safe(); otherwise "" */
+};
+
+struct envelope {
+	struct origin origin;
+	char relay_helo[HELO_SIZE];         /* the relay's own name; "" if unknown */
+	char sender[MAILBOX_SIZE];          /* without brackets or source route; "": the null sender */
+	char recipient[MAILBOX_SIZE];       /* likewise; the domain is in lower case */
+	char domain[DOMAIN_LENGTH_MAX + 1]; /* of the recipient */
+	bool is_8bit;                       /* BODY=8BITMIME (RFC 6152) */
+	bool is_utf8;                       /* SMTPUTF8 (RFC 6531) */
+};
+
+/*
+ * Parses "<mailbox>" at the start of `*text` (RFC 5321 4.1.2), drops a source route, and advances `*text`.
+ * Returns false if there is no such path, it is too long, or it has a control character.
+ */
+bool path_parse(struct bytes *text, char mailbox[MAILBOX_SIZE]);
+
+/*
+ * Lowers the case of the recipient's domain, and copies it to `envelope->domain`. Returns false if the
+ * recipient has no domain that passes domain_check().
+ */
+bool envelope_set_domain(struct envelope *envelope);
+
+/* Returns true if no MTA can read the recipient as another address. The domain must be set. */
+bool recipient_is_safe(const struct envelope *envelope);
+
+/* Returns true if the sender is null, or a dot-atom or a plain quoted string with a domain. */
+bool sender_is_safe(const struct envelope *envelope);
+
+/* Returns true if the sender or the recipient is not ASCII. */
+bool envelope_needs_utf8(const struct envelope *envelope);
+
+/* Returns true if `name` has 1 to 255 of the characters of host names and address literals. */
+bool helo_is_safe(struct bytes name);

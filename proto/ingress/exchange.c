@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/ingress/exchange.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum {
+	SMTP_READY = 220,
+	SMTP_SEND_DATA = 354,
+	SMTP_BAD_MAILBOX_NAME = 553, /* what RFC 6531 3.2 has a server without SMTPUTF8 reply */
+};
+
+static bool is_unverified(const struct exchange *exchange)
+{
+	return exchange->plan.needs_tls && !exchange->is_tls_ready;
+}
+
+/* Ends the exchange without a reply that counts. The last reply stays as the explanation. */
+static enum exchange_action finish_without_reply(struct exchange *exchange)
+{
+	memcpy(exchange->result.text, exchange->reply.text, sizeof exchange->result.text);
+	return ACTION_DONE;
+}
+
+/* Ends the exchange with the last reply. A positive one counts only where it completes the exchange. */
+static enum exchange_action finish(struct exchange *exchange)
+{
+	const struct smtp_reply *reply = &exchange->reply;
+	struct exchange_result *result = &exchange->result;
+	bool is_last_step = result->step == (exchange->plan.is_probe ? STEP_RCPT : STEP_MESSAGE);
+	bool is_negative = reply->code >= 400, is_complete = is_last_step && reply->code / 100 == 2;
+
+	if (!is_unverified(exchange) && (is_negative || is_complete)) {
+		result->code = reply->code;
+		result->is_unknown_user = reply->has_enhanced_code &&
+		                          reply->subject == SMTP_SUBJECT_ADDRESSING && reply->detail == 1;
+	}
+	return finish_without_reply(exchange);
+}
+
+static enum exchange_action send_command(
+        struct exchange *exchange, enum exchange_step step, const char *verb, const char *argument)
+{
+	snprintf(exchange->line, sizeof exchange->line, "%s%s\r\n", verb, argument);
+	exchange->result.step = step;
+	return ACTION_SEND_COMMAND;
+}
+
+static enum exchange_action send_mail(struct exchange *exchange)
+{
+	const struct envelope *envelope = &exchange->plan.envelope;
+	char size[sizeof " SIZE=18446744073709551615"] = "", argument[MAILBOX_SIZE + 64];
+
+	if (envelope_needs_utf8(envelope) && !exchange->offers_smtputf8) {
+		exchange->result =
+		        (struct exchange_result){STEP_RCPT, SMTP_BAD_MAILBOX_NAME, false, "SMTPUTF8"};
+		return ACTION_DONE;
+	}
+	if (exchange->offers_size && !exchange->plan.is_probe)
+		snprintf(size, sizeof size, " SIZE=%" PRIu64, exchange->plan.size);
+	snprintf(argument, sizeof argument, "<%s>%s%s%s", envelope->sender, size,
+	        envelope->is_8bit && exchange->offers_8bitmime ? " BODY=8BITMIME" : "",
+	        envelope->is_utf8 && exchange->offers_smtputf8 ? " SMTPUTF8" : "");
+	return send_command(exchange, STEP_MAIL, "MAIL FROM:", argument);
+}
+
+static enum exchange_action on_ehlo_reply(struct exchange *exchange)
+{
+	const struct smtp_reply *reply = &exchange->reply;
+
+	if (reply->code / 100 == 5 && !exchange->plan.needs_tls)
+		return send_command(exchange, STEP_HELO, "HELO ", exchange->plan.helo);
+	if (reply->code / 100 != 2)
+		return finish(exchange);
+	if (is_unverified(exchange))
+		return send_command(exchange, STEP_STARTTLS, "STARTTLS", "");
+	exchange->offers_8bitmime = reply->offers_8bitmime;
+	exchange->offers_smtputf8 = reply->offers_smtputf8;
+	exchange->offers_size = reply->offers_size;
+	return send_mail(exchange);
+}
+
+static enum exchange_action on_reply(struct exchange *exchange)
+{
+	unsigned code = exchange->reply.code;
+	bool is_positive = code / 100 == 2;
+	char path[MAILBOX_SIZE + 2];
+
+	switch (exchange->result.step) {
+	case STEP_GREETING:
+		return is_positive ? send_command(exchange, STEP_EHLO, "EHLO ", exchange->plan.helo)
+		                   : finish(exchange);
+	case STEP_EHLO:
+		return on_ehlo_reply(exchange);
+	case STEP_HELO:
+		return is_positive ? send_mail(exchange) : finish(exchange);
+	case STEP_STARTTLS:
+		return code == SMTP_READY ? ACTION_START_TLS : finish(exchange);
+	case STEP_MAIL:
+		snprintf(path, sizeof path, "<%s>", exchange->plan.envelope.recipient);
+		return is_positive ? send_command(exchange, STEP_RCPT, "RCPT TO:", path) : finish(exchange);
+	case STEP_RCPT:
+		return is_positive && !exchange->plan.is_probe ? send_command(exchange, STEP_DATA, "DATA", "")
+		                                               : finish(exchange);
+	case STEP_DATA:
+		if (code != SMTP_SEND_DATA)
+			break;
+		exchange->result.step = STEP_MESSAGE;
+		return ACTION_SEND_MESSAGE;
+	case STEP_MESSAGE:
+		break;
+	}
+	return finish(exchange);
+}
+
+void exchange_init(struct exchange *exchange, const struct exchange_plan *plan)
+{
+	*exchange = (struct exchange){.plan = *plan, .result.step = STEP_GREETING};
+}
+
+enum exchange_action exchange_feed(struct exchange *exchange, struct bytes input)
+{
+	for (size_t i = 0; i < input.length; i++) {
+		enum exchange_action action;
+		enum smtp_line kind;
+
+		if (input.data[i] != '\n') {
+			if (input.data[i] != '\r' && exchange->line_length < sizeof exchange->line)
+				exchange->line[exchange->line_length++] = (char)input.data[i];
+			continue;
+		}
+		kind = smtp_reply_add_line(&exchange->reply, bytes_of(exchange->line, exchange->line_length));
+		exchange->line_length = 0;
+		if (kind == SMTP_LINE_MORE)
+			continue;
+		action = kind == SMTP_LINE_LAST ? on_reply(exchange) : finish_without_reply(exchange);
+		exchange->reply = (struct smtp_reply){.code = 0};
+		return action;
+	}
+	return ACTION_READ;
+}
+
+enum exchange_action exchange_tls_ready(struct exchange *exchange)
+{
+	exchange->is_tls_ready = true;
+	return send_command(exchange, STEP_EHLO, "EHLO ", exchange->plan.helo);
+}

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The SMTP client side of the ingress: one connection to the home's server, for one message or one probe.
+ *
+ * Every command is rebuilt from checked values (SPEC 9.4), nothing is pipelined, and no byte of the message
+ * is sent before the server's 354. If TLS is required, nothing that the server says before it is verified
+ * counts as a reply. No I/O, clock or allocation.
+ */
+#pragma once
+
+#include "proto/ingress/envelope.h"
+#include "proto/wire/smtp_reply.h"
+
+enum { EXCHANGE_LINE_SIZE = 1024 }; /* holds any command of ours; a longer reply line is cut */
+
+/* Which reply is awaited, in the order of the dialogue. */
+enum exchange_step {
+	STEP_GREETING,
+	STEP_EHLO,
+	STEP_HELO, /* after EHLO was refused */
+	STEP_STARTTLS,
+	STEP_MAIL,
+	STEP_RCPT,
+	STEP_DATA,
+	STEP_MESSAGE, /* the reply to the final dot */
+};
+
+/* What the caller must do next. */
+enum exchange_action {
+	ACTION_READ,
+	ACTION_SEND_COMMAND, /* send `line`, then read */
+	ACTION_START_TLS,    /* handshake and verify, then call exchange_tls_ready() */
+	ACTION_SEND_MESSAGE, /* send the message with its final dot, then read */
+	ACTION_DONE,         /* `result` is final; send QUIT */
+};
+
+struct exchange_plan {
+	struct envelope envelope; /* sender and recipient have passed their checks */
+	char helo[HELO_SIZE];
+	bool is_probe; /* stop after RCPT */
+	bool needs_tls;
+	uint64_t size; /* of the message in bytes, for SIZE= */
+};
+
+struct exchange_result {
+	enum exchange_step step;         /* at which it ended */
+	unsigned code;                   /* of the decisive reply; 0: there is none */
+	bool is_unknown_user;            /* that reply has the enhanced code X.1.1 */
+	char text[SMTP_REPLY_TEXT_SIZE]; /* that reply, or why there is none; only for people */
+};
+
+struct exchange {
+	struct exchange_plan plan;
+	struct exchange_result result;
+	bool is_tls_ready;
+	bool offers_8bitmime, offers_smtputf8, offers_size;
+	struct smtp_reply reply;
+	char line[EXCHANGE_LINE_SIZE]; /* the command to send, or the reply line being read */
+	size_t line_length;            /* of the reply line */
+};
+
+/* Starts an exchange on a new connection. The first action is ACTION_READ. `plan` is copied. */
+void exchange_init(struct exchange *exchange, const struct exchange_plan *plan);
+
+/* Consumes all of `input`. Bytes after a complete reply were not asked for, and are dropped. */
+enum exchange_action exchange_feed(struct exchange *exchange, struct bytes input);
+
+/* Goes on after ACTION_START_TLS, once the server's key or name is verified. */
+enum exchange_action exchange_tls_ready(struct exchange *exchange);

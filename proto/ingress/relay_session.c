@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/ingress/relay_session.h"
+
+#include <strings.h>
+
+#include <sodium.h>
+
+#include "proto/util/assert.h"
+
+static const char probe_helo[] = "probe.invalid";
+
+static const char reply_greeting[] = "220 ingress.invalid ESMTP\r\n";
+static const char reply_ehlo[] = "250-ingress.invalid\r\n"
+                                 "250-PIPELINING\r\n"
+                                 "250-SIZE 104857600\r\n"
+                                 "250-8BITMIME\r\n"
+                                 "250-SMTPUTF8\r\n"
+                                 "250-ENHANCEDSTATUSCODES\r\n"
+                                 "250 XFORWARD ADDR HELO SOURCE\r\n";
+static const char reply_ok[] = "250 2.0.0 Ok\r\n";
+static const char reply_send_data[] = "354 End data with <CR><LF>.<CR><LF>\r\n";
+static const char reply_bye[] = "221 2.0.0 Bye\r\n";
+static const char reply_bad_command[] = "451 4.5.1 Command not understood here\r\n";
+static const char reply_too_many_errors[] = "421 4.7.0 Too many errors\r\n";
+static const char reply_one_recipient[] = "452 4.5.3 One recipient for each message\r\n";
+static const char reply_not_claimed[] = "451 4.1.2 This home does not claim the domain\r\n";
+static const char *const answer_replies[ANSWERS] = {
+        [ANSWER_OK] = reply_ok,
+        [ANSWER_DEFERRED] = "451 4.3.0 Deferred by the recipient's server\r\n",
+        [ANSWER_NO_SPACE] = "452 4.3.1 No space for the message at the home\r\n",
+        [ANSWER_SERVER_DOWN] = "421 4.4.1 The recipient's server is not available\r\n",
+        [ANSWER_NO_RECIPIENT] = "550 5.1.1 No such recipient\r\n",
+        [ANSWER_REFUSED] = "554 5.7.1 Refused by the recipient's server\r\n",
+};
+
+/* --- words of a command --- */
+
+/* Removes `prefix` from the start of `*text`, ignoring case. Returns false if it isn't there. */
+static bool skip_prefix(struct bytes *text, const char *prefix)
+{
+	size_t length = strlen(prefix);
+
+	if (text->length < length || strncasecmp((const char *)text->data, prefix, length) != 0)
+		return false;
+	*text = bytes_of(text->data + length, text->length - length);
+	return true;
+}
+
+static bool is_word(struct bytes text, const char *word)
+{
+	return skip_prefix(&text, word) && text.length == 0;
+}
+
+/* Removes and returns what stands before the next `separator`. */
+static struct bytes take_word(struct bytes *text, char separator)
+{
+	const uint8_t *end = memchr(text->data, separator, text->length);
+	struct bytes word = bytes_of(text->data, end != NULL ? (size_t)(end - text->data) : text->length);
+	size_t used = word.length + (end != NULL);
+
+	*text = bytes_of(text->data + used, text->length - used);
+	return word;
+}
+
+/* --- the original client --- */
+
+/* Decodes xtext (RFC 3461 4), and keeps the name only if it is safe. */
+static void set_helo(char out[HELO_SIZE], struct bytes xtext)
+{
+	uint8_t name[HELO_SIZE];
+	size_t length = 0;
+
+	out[0] = '\0';
+	if (is_word(xtext, "[UNAVAILABLE]"))
+		return;
+	for (size_t i = 0; i < xtext.length && length < sizeof name; i++, length++) {
+		name[length] = xtext.data[i];
+		if (xtext.data[i] == '+' && i + 2 < xtext.length &&
+		        sodium_hex2bin(
+		                &name[length], 1, (const char *)&xtext.data[i + 1], 2, NULL, NULL, NULL) == 0)
+			i += 2;
+	}
+	if (!helo_is_safe(bytes_of(name, length)))
+		return;
+	memcpy(out, name, length);
+	out[length] = '\0';
+}
+
+/* Reads ADDR=, HELO= and SOURCE= as XFORWARD defines them. Other attributes are ignored. */
+static void parse_attributes(struct origin *origin, struct bytes text, char separator)
+{
+	while (text.length > 0) {
+		struct bytes value = take_word(&text, separator);
+
+		if (skip_prefix(&value, "ADDR=")) {
+			skip_prefix(&value, "IPv6:");
+			if (address_parse((const char *)value.data, value.length, &origin->address) !=
+			        RESULT_OK)
+				origin->address = (struct address){.length = 0};
+		} else if (skip_prefix(&value, "HELO=")) {
+			set_helo(origin->helo, value);
+		} else if (skip_prefix(&value, "SOURCE=")) {
+			origin->is_local_user = is_word(value, "LOCAL");
+		}
+	}
+}
+
+/* --- commands; each returns false if it is malformed or out of sequence --- */
+
+static void end_transaction(struct relay_session *session)
+{
+	struct envelope next = {.origin = session->ehlo_origin};
+
+	memcpy(next.relay_helo, session->envelope.relay_helo, sizeof next.relay_helo);
+	session->envelope = next;
+	session->state = RELAY_READY;
+}
+
+/* Exim has no XFORWARD, so its EHLO name carries the same attributes, separated by slashes. */
+static bool on_ehlo(struct relay_session *session, const struct settings *settings, struct bytes name)
+{
+	struct origin *origin = &session->ehlo_origin;
+
+	(void)settings;
+	*origin = (struct origin){.is_local_user = false};
+	session->is_probe = session->is_probe || is_word(name, probe_helo);
+	parse_attributes(origin, name, '/');
+	set_helo(session->envelope.relay_helo, origin->is_local_user ? text_bytes(origin->helo) : name);
+	end_transaction(session);
+	session->output = reply_ehlo;
+	return true;
+}
+
+static bool on_xforward(struct relay_session *session, const struct settings *settings, struct bytes text)
+{
+	(void)settings;
+	if (session->state != RELAY_READY)
+		return false;
+	parse_attributes(&session->envelope.origin, text, ' ');
+	session->output = reply_ok;
+	return true;
+}
+
+static bool parse_path_argument(struct bytes *text, const char *keyword, char mailbox[MAILBOX_SIZE])
+{
+	if (!skip_prefix(text, keyword))
+		return false;
+	skip_prefix(text, " ");
+	return path_parse(text, mailbox);
+}
+
+/* Parameters other than BODY and SMTPUTF8 are dropped. Those of DSN would cause backscatter. */
+static bool on_mail(struct relay_session *session, const struct settings *settings, struct bytes text)
+{
+	struct envelope *envelope = &session->envelope;
+	struct origin *origin = &envelope->origin;
+
+	(void)settings;
+	if (session->state != RELAY_READY || !parse_path_argument(&text, "FROM:", envelope->sender))
+		return false;
+	while (text.length > 0) {
+		struct bytes parameter = take_word(&text, ' ');
+
+		envelope->is_8bit |= is_word(parameter, "BODY=8BITMIME");
+		envelope->is_utf8 |= is_word(parameter, "SMTPUTF8");
+	}
+	/* A content filter that loses the client makes every message look like local mail from loopback. */
+	if (origin->address.length > 0 && address_is_loopback(&origin->address))
+		origin->is_local_user = false;
+	session->state = RELAY_HAS_SENDER;
+	session->output = reply_ok;
+	return true;
+}
+
+static bool on_rcpt(struct relay_session *session, const struct settings *settings, struct bytes text)
+{
+	struct envelope *envelope = &session->envelope;
+
+	if (session->state == RELAY_HAS_RECIPIENT) {
+		session->output = reply_one_recipient;
+		return true;
+	}
+	if (session->state != RELAY_HAS_SENDER || !parse_path_argument(&text, "TO:", envelope->recipient))
+		return false;
+	if (!envelope_set_domain(envelope) || !settings_claims(settings, envelope->domain)) {
+		session->output = reply_not_claimed;
+	} else if (session->is_probe) {
+		session->request = REQUEST_PROBE;
+	} else {
+		session->state = RELAY_HAS_RECIPIENT;
+		session->output = reply_ok;
+	}
+	return true;
+}
+
+static bool on_data(struct relay_session *session, const struct settings *settings, struct bytes text)
+{
+	(void)settings;
+	if (session->state != RELAY_HAS_RECIPIENT || text.length > 0)
+		return false;
+	session->request = REQUEST_SPOOL;
+	return true;
+}
+
+static bool on_noop(struct relay_session *session, const struct settings *settings, struct bytes text)
+{
+	(void)settings;
+	(void)text;
+	session->output = reply_ok;
+	return true;
+}
+
+static bool on_rset(struct relay_session *session, const struct settings *settings, struct bytes text)
+{
+	if (session->state != RELAY_NEW)
+		end_transaction(session);
+	return on_noop(session, settings, text);
+}
+
+static bool on_quit(struct relay_session *session, const struct settings *settings, struct bytes text)
+{
+	(void)settings;
+	(void)text;
+	session->state = RELAY_CLOSED;
+	session->output = reply_bye;
+	return true;
+}
+
+static const struct command {
+	const char *verb;
+	bool (*run)(struct relay_session *session, const struct settings *settings, struct bytes arguments);
+} commands[] = {
+        {"EHLO", on_ehlo},
+        {"XFORWARD", on_xforward},
+        {"MAIL", on_mail},
+        {"RCPT", on_rcpt},
+        {"DATA", on_data},
+        {"RSET", on_rset},
+        {"NOOP", on_noop},
+        {"QUIT", on_quit},
+};
+
+static bool run_command(struct relay_session *session, const struct settings *settings, struct bytes line)
+{
+	struct bytes verb;
+
+	if (line.length == 0 || line.length == COMMAND_LINE_MAX || line.data[line.length - 1] != '\r')
+		return false;
+	line.length--;
+	verb = take_word(&line, ' ');
+	for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
+		if (is_word(verb, commands[i].verb))
+			return commands[i].run(session, settings, line);
+	}
+	return false;
+}
+
+static void feed_command(struct relay_session *session, const struct settings *settings, struct bytes *input)
+{
+	size_t available = input->length, space = COMMAND_LINE_MAX - session->line_length;
+	struct bytes part = take_word(input, '\n');
+	size_t length = part.length < space ? part.length : space;
+
+	memcpy(session->line + session->line_length, part.data, length);
+	session->line_length += length;
+	if (part.length == available)
+		return; /* the line goes on */
+	if (!run_command(session, settings, bytes_of(session->line, session->line_length)))
+		session->output =
+		        ++session->errors < SESSION_ERRORS_MAX ? reply_bad_command : reply_too_many_errors;
+	if (session->errors >= SESSION_ERRORS_MAX)
+		session->state = RELAY_CLOSED;
+	session->line_length = 0;
+}
+
+void relay_session_init(struct relay_session *session)
+{
+	*session = (struct relay_session){.state = RELAY_NEW, .request = REQUEST_GREETING};
+}
+
+size_t relay_session_feed(
+        struct relay_session *session, const struct settings *settings, struct bytes *input, uint8_t *data)
+{
+	size_t written;
+
+	INVARIANT(session->request == REQUEST_NONE && session->output == NULL &&
+	          session->state != RELAY_CLOSED);
+	if (input->length == 0)
+		return 0;
+	if (session->state != RELAY_IN_DATA) {
+		feed_command(session, settings, input);
+		return 0;
+	}
+	written = data_decode(&session->data_state, input, data);
+	if (session->data_state == DATA_END)
+		session->request = REQUEST_DELIVERY;
+	return written;
+}
+
+void relay_session_answer(struct relay_session *session, enum answer answer)
+{
+	enum request request = session->request;
+
+	INVARIANT(request != REQUEST_NONE);
+	session->request = REQUEST_NONE;
+	session->output = answer_replies[answer];
+	if (answer == ANSWER_SERVER_DOWN) {
+		session->state = RELAY_CLOSED;
+	} else if (request == REQUEST_GREETING) {
+		session->output = reply_greeting;
+	} else if (request == REQUEST_SPOOL && answer == ANSWER_OK) {
+		session->state = RELAY_IN_DATA;
+		session->data_state = DATA_LINE_START;
+		session->output = reply_send_data;
+	} else if (request != REQUEST_PROBE) {
+		end_transaction(session);
+	}
+}

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The SMTP server side of the ingress: one session with a relay, inside TLS (SPEC 9.2, 9.3).
+ *
+ * Bytes go in by relay_session_feed(). Replies are left in `output`. What needs the outside world comes out
+ * as a request, which the caller answers with relay_session_answer(). A transaction has one recipient, so the
+ * reply to the final dot is that recipient's own verdict.
+ *
+ * Replies are fixed texts: nothing that the home's server says reaches the relay or a bounce. No reply is 5xx
+ * unless the caller's verdict is. No I/O, clock or allocation.
+ */
+#pragma once
+
+#include "proto/ingress/data_codec.h"
+#include "proto/ingress/envelope.h"
+#include "proto/settings.h"
+
+enum {
+	COMMAND_LINE_MAX = 2048,                 /* with CRLF; RFC 5321 4.5.3.1.4 and extensions */
+	INGRESS_MESSAGE_MAX = 100 * 1024 * 1024, /* announced as SIZE; twice what a relay accepts */
+	SESSION_ERRORS_MAX = 20,                 /* bad commands, before the session is closed */
+};
+
+/* The caller's answer to a request. */
+enum answer {
+	ANSWER_OK,
+	ANSWER_DEFERRED,     /* 451: the server didn't accept it now */
+	ANSWER_NO_SPACE,     /* 452: it can't be spooled or quarantined */
+	ANSWER_SERVER_DOWN,  /* 421, and the session ends */
+	ANSWER_NO_RECIPIENT, /* 550 5.1.1 */
+	ANSWER_REFUSED,      /* 554 5.7.1 */
+	ANSWERS
+};
+
+enum request {
+	REQUEST_NONE,
+	REQUEST_GREETING, /* is the home's server up? */
+	REQUEST_PROBE,    /* does the recipient of `envelope` exist? */
+	REQUEST_SPOOL,    /* open a file for the message */
+	REQUEST_DELIVERY, /* the message is complete: decide about it */
+};
+
+enum relay_state {
+	RELAY_NEW,
+	RELAY_READY, /* after EHLO, between transactions */
+	RELAY_HAS_SENDER,
+	RELAY_HAS_RECIPIENT,
+	RELAY_IN_DATA,
+	RELAY_CLOSED, /* send `output`, then close */
+};
+
+struct relay_session {
+	enum relay_state state;
+	enum request request; /* unanswered; no input is consumed meanwhile */
+	const char *output;   /* to be sent before more is fed; static storage; NULL: nothing */
+	struct envelope envelope;
+
+	bool is_probe;             /* the session can never carry a message */
+	struct origin ehlo_origin; /* what EHLO said; XFORWARD overrides it for one transaction */
+	enum data_state data_state;
+	unsigned errors;
+	char line[COMMAND_LINE_MAX];
+	size_t line_length; /* COMMAND_LINE_MAX: too long; the rest is skipped */
+};
+
+/* Starts a session. Its first request is REQUEST_GREETING. */
+void relay_session_init(struct relay_session *session);
+
+/*
+ * Consumes one command from `*input`, or message data, and advances `*input`. Call it only while `request`
+ * and `output` are clear; the caller clears `output` after sending it.
+ *
+ * Message data is decoded into `data`, which has space for input->length + 1 bytes. Returns how many bytes
+ * were written there. `settings` says which domains are claimed.
+ */
+size_t relay_session_feed(
+        struct relay_session *session, const struct settings *settings, struct bytes *input, uint8_t *data);
+
+/* Answers the pending request, and sets `output`. */
+void relay_session_answer(struct relay_session *session, enum answer answer);

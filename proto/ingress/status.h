@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The state of the ingress as it reports it to meshd, which shows it in `status` and `members`.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "proto/types/key.h"
+#include "proto/util/reason.h"
+
+enum {
+	INGRESS_STATUS_INTERVAL_S =
+	        60, /* a report that is much older comes from an ingress that has stopped */
+	RELAY_COUNT_DAYS = 30,
+};
+
+/* The result of the last probe for postmaster. */
+enum server_state {
+	SERVER_STATE_UNKNOWN, /* not probed yet, or no domain is claimed */
+	SERVER_STATE_OK,
+	SERVER_STATE_NO_POSTMASTER, /* it greets, but does not accept postmaster: no refusal is final */
+	SERVER_STATE_DOWN,          /* no connection, greeting or verified TLS: relays get 421 */
+	SERVER_STATES
+};
+
+/* Whether the home's server sees the original client's address. */
+enum client_visibility {
+	CLIENT_VISIBLE,
+	CLIENT_NO_RULE, /* the routing rule or a capability is missing: relays get 421 */
+	CLIENT_PROXIED, /* a proxy on this machine, such as docker-proxy, hides it */
+	CLIENT_REMOTE,  /* the server is on another machine, without the PROXY protocol */
+	CLIENT_VISIBILITIES
+};
+
+/* Messages that one relay has brought on one day, delivered or quarantined. */
+struct relay_count {
+	uint8_t key[KEY_SIZE];
+	int64_t day; /* days since 1970 */
+	uint64_t messages;
+};
+
+struct ingress_status {
+	int64_t time_s; /* since 1970: when it was written */
+	bool is_listening;
+	char listen_reason[REASON_SIZE]; /* why not */
+	enum server_state server;
+	char server_reason[REASON_SIZE]; /* its reply, or why there is none; "" if SERVER_STATE_OK */
+	enum client_visibility visibility;
+	bool accepts_ipv6; /* the server can see an IPv6 client */
+	uint64_t quarantine_count, quarantine_bytes;
+	int64_t quarantine_newest_s; /* since 1970; 0: it is empty */
+	struct relay_count *counts;  /* of the last RELAY_COUNT_DAYS; grown by array_add() */
+	unsigned count_count;
+};

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/ingress/verdict.h"
+
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
+
+const char *outcome_name(enum outcome outcome)
+{
+	static const char *const names[OUTCOMES] = {"delivered", "deferred", "bounced", "quarantined"};
+
+	return names[outcome];
+}
+
+const char *refusal_cause_name(enum refusal_cause cause)
+{
+	static const char *const names[REFUSAL_CAUSES] = {
+	        "", "refused", "unknown-user", "unsafe-address", "loop", "deferred-too-long"};
+
+	return names[cause];
+}
+
+void deferrals_fini(struct deferrals *deferrals)
+{
+	free(deferrals->entries);
+	*deferrals = (struct deferrals){.count = 0};
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+	return memcmp(a, b, MESSAGE_ID_SIZE);
+}
+
+static void drop_stale_deferrals(struct deferrals *deferrals, int64_t now_ms)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < deferrals->count; i++) {
+		if (now_ms - deferrals->entries[i].last_ms <= DEFERRAL_GAP_MS)
+			deferrals->entries[count++] = deferrals->entries[i];
+	}
+	deferrals->count = count;
+}
+
+/* Records a deferral, and returns true if the message is overdue. A full table keeps its older entries. */
+static bool record_deferral(struct deferrals *deferrals, int64_t now_ms, const uint8_t id[MESSAGE_ID_SIZE])
+{
+	struct deferral *entry;
+	unsigned index;
+
+	drop_stale_deferrals(deferrals, now_ms);
+	index = sorted_lower_bound(deferrals->entries, deferrals->count, sizeof *entry, id, compare_ids);
+	if (index < deferrals->count && compare_ids(&deferrals->entries[index], id) == 0) {
+		entry = &deferrals->entries[index];
+		entry->last_ms = now_ms;
+		return now_ms - entry->first_ms >= DEFERRAL_LIMIT_MS &&
+		       deferrals->accepted_ms > entry->first_ms;
+	}
+	if (deferrals->count < DEFERRALS_MAX) {
+		entry = array_insert(&deferrals->entries, &deferrals->count, index, sizeof *entry);
+		memcpy(entry->id, id, MESSAGE_ID_SIZE);
+		entry->first_ms = entry->last_ms = now_ms;
+	}
+	return false;
+}
+
+static struct verdict refuse(const struct envelope *envelope, enum refusal_cause cause)
+{
+	return (struct verdict){
+	        envelope->origin.is_local_user ? OUTCOME_BOUNCED : OUTCOME_QUARANTINED, cause};
+}
+
+bool verdict_before_delivery(const struct envelope *envelope, unsigned passes, struct verdict *out)
+{
+	if (!sender_is_safe(envelope) || !recipient_is_safe(envelope))
+		*out = refuse(envelope, CAUSE_UNSAFE_ADDRESS);
+	else if (passes >= PASSES_BEFORE_LOOP)
+		*out = (struct verdict){OUTCOME_QUARANTINED, CAUSE_LOOP}; /* the home submitted it last */
+	else
+		return false;
+	return true;
+}
+
+bool verdict_needs_postmaster(const struct exchange_result *result)
+{
+	return result->code / 100 != 2 && result->code / 100 != 4;
+}
+
+struct verdict verdict_after_delivery(struct deferrals *deferrals, int64_t now_ms,
+        const uint8_t id[MESSAGE_ID_SIZE], const struct envelope *envelope,
+        const struct exchange_result *result, bool accepts_postmaster)
+{
+	if (result->code / 100 == 2) {
+		deferrals->accepted_ms = now_ms;
+		return (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE};
+	}
+	if (result->code / 100 == 5 && accepts_postmaster)
+		return refuse(envelope, result->is_unknown_user ? CAUSE_UNKNOWN_USER : CAUSE_REFUSED);
+	if (!envelope->origin.is_local_user && record_deferral(deferrals, now_ms, id))
+		return (struct verdict){OUTCOME_QUARANTINED, CAUSE_DEFERRED_TOO_LONG};
+	return (struct verdict){OUTCOME_DEFERRED, CAUSE_NONE};
+}
+
+enum answer verdict_answer(struct verdict verdict)
+{
+	if (verdict.outcome == OUTCOME_DEFERRED)
+		return ANSWER_DEFERRED;
+	if (verdict.outcome == OUTCOME_BOUNCED)
+		return verdict.cause == CAUSE_UNKNOWN_USER ? ANSWER_NO_RECIPIENT : ANSWER_REFUSED;
+	return ANSWER_OK;
+}
+
+enum answer verdict_of_probe(const struct exchange_result *result, bool accepts_postmaster)
+{
+	if (result->code / 100 == 2)
+		return ANSWER_OK;
+	if (result->code / 100 == 5 && result->step == STEP_RCPT && accepts_postmaster)
+		return ANSWER_NO_RECIPIENT;
+	return ANSWER_DEFERRED;
+}

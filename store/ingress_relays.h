@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The list of admitted relays, /var/lib/meshd/NET/ingress-relays.json. meshd writes it and the ingress reads
+ * it, so the ingress goes on while meshd is down. All calls block.
+ */
+#pragma once
+
+#include "proto/ingress/admission.h"
+#include "store/paths.h"
+
+/* Replaces the file atomically. Returns false and sets errno. */
+bool ingress_relays_write(const struct paths *paths, const struct admitted_relay *relays, unsigned count);
+
+/* Reads the file into an array for free(). Returns false, and sets nothing, if it is missing or malformed. */
+bool ingress_relays_read(const struct paths *paths, struct admitted_relay **relays, unsigned *count);
+
+/* Returns a value that changes when the file is replaced. */
+uint64_t ingress_relays_stamp(const struct paths *paths);

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "store/ingress_status.h"
+
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+#include "store/json_file.h"
+
+#define STATUS_FORMAT "{s:I,s:b,s:s,s:s,s:s,s:s,s:b,s:I,s:I,s:I,s:o}"
+
+static const char file_name[] = "status.json";
+static const char *const server_names[SERVER_STATES] = {"unknown", "ok", "no-postmaster", "down"};
+static const char *const visibility_names[CLIENT_VISIBILITIES] = {"visible", "no-rule", "proxied", "remote"};
+
+bool ingress_status_write(const struct paths *paths, const struct ingress_status *status)
+{
+	json_t *counts = json_array();
+
+	for (unsigned i = 0; i < status->count_count; i++) {
+		const struct relay_count *count = &status->counts[i];
+
+		json_array_append_new(counts, json_pack("[s,I,I]", key_text(count->key).text,
+		                                      (json_int_t)count->day, (json_int_t)count->messages));
+	}
+	return json_file_write(paths->ingress, file_name,
+	        json_pack(STATUS_FORMAT, "time", (json_int_t)status->time_s, "listening",
+	                status->is_listening, "listen_reason", status->listen_reason, "server",
+	                server_names[status->server], "server_reason", status->server_reason, "client",
+	                visibility_names[status->visibility], "ipv6", status->accepts_ipv6,
+	                "quarantine_count", (json_int_t)status->quarantine_count, "quarantine_bytes",
+	                (json_int_t)status->quarantine_bytes, "quarantine_newest",
+	                (json_int_t)status->quarantine_newest_s, "relay_counts", counts),
+	        0640);
+}
+
+/* Returns the index of `name`, or `count` if it is unknown. */
+static unsigned index_of(const char *name, const char *const *names, unsigned count)
+{
+	unsigned index = 0;
+
+	while (index < count && strcmp(names[index], name) != 0)
+		index++;
+	return index;
+}
+
+static bool parse_counts(const json_t *list, struct ingress_status *out)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		struct relay_count *count = array_add(&out->counts, &out->count_count, sizeof *count);
+		json_int_t day, messages;
+		const char *key;
+
+		if (json_unpack(json_array_get(list, i), "[s,I,I]", &key, &day, &messages) != 0 ||
+		        key_parse(key, strlen(key), count->key) != RESULT_OK)
+			return false;
+		count->day = day;
+		count->messages = (uint64_t)messages;
+	}
+	return json_is_array(list);
+}
+
+static bool parse_status(json_t *object, struct ingress_status *out)
+{
+	json_int_t time_s, count, bytes, newest_s;
+	const char *listen_reason, *server, *server_reason, *visibility;
+	int is_listening, accepts_ipv6;
+	json_t *counts;
+
+	if (json_unpack(object, STATUS_FORMAT, "time", &time_s, "listening", &is_listening, "listen_reason",
+	            &listen_reason, "server", &server, "server_reason", &server_reason, "client", &visibility,
+	            "ipv6", &accepts_ipv6, "quarantine_count", &count, "quarantine_bytes", &bytes,
+	            "quarantine_newest", &newest_s, "relay_counts", &counts) != 0)
+		return false;
+	*out = (struct ingress_status){
+	        .time_s = time_s,
+	        .is_listening = is_listening,
+	        .server = (enum server_state)index_of(server, server_names, SERVER_STATES),
+	        .visibility =
+	                (enum client_visibility)index_of(visibility, visibility_names, CLIENT_VISIBILITIES),
+	        .accepts_ipv6 = accepts_ipv6,
+	        .quarantine_count = (uint64_t)count,
+	        .quarantine_bytes = (uint64_t)bytes,
+	        .quarantine_newest_s = newest_s,
+	};
+	sanitize_text(text_bytes(listen_reason), out->listen_reason);
+	sanitize_text(text_bytes(server_reason), out->server_reason);
+	return out->server < SERVER_STATES && out->visibility < CLIENT_VISIBILITIES &&
+	       parse_counts(counts, out);
+}
+
+bool ingress_status_read(const struct paths *paths, struct ingress_status *out)
+{
+	json_t *object = json_file_read(paths->ingress, file_name);
+	bool is_valid;
+
+	*out = (struct ingress_status){.time_s = 0};
+	is_valid = parse_status(object, out);
+	json_decref(object);
+	if (!is_valid) {
+		free(out->counts);
+		*out = (struct ingress_status){.time_s = 0};
+	}
+	return is_valid;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What the ingress knows, for meshd: /var/lib/meshd-ingress/NET/status.json. The ingress replaces the file
+ * at each change, and at least every INGRESS_STATUS_INTERVAL_S. All calls block.
+ */
+#pragma once
+
+#include "proto/ingress/status.h"
+#include "store/paths.h"
+
+/* Replaces the file atomically. Returns false and sets errno. */
+bool ingress_status_write(const struct paths *paths, const struct ingress_status *status);
+
+/*
+ * Reads the file. Returns false, and leaves `*out` zeroed, if it is missing or malformed. Otherwise the
+ * caller frees `out->counts`.
+ */
+bool ingress_status_read(const struct paths *paths, struct ingress_status *out);

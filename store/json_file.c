@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "store/json_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "proto/util/alloc.h"
+#include "store/file.h"
+#include "store/paths.h"
+
+json_t *json_file_read(const char *directory, const char *name)
+{
+	char *text = file_read_at(AT_FDCWD, path_join(directory, name).text);
+	json_t *value = text != NULL ? json_loads(text, 0, NULL) : NULL;
+
+	free(text);
+	return value;
+}
+
+bool json_file_write(const char *directory, const char *name, json_t *value, mode_t mode)
+{
+	char *text = value != NULL ? json_dumps(value, JSON_COMPACT) : NULL;
+	int fd = text != NULL ? open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+	bool is_written =
+	        fd >= 0 && file_replace(fd, name, text, (struct file_access){(uid_t)-1, (gid_t)-1, mode});
+	int error = errno;
+
+	if (fd >= 0)
+		close(fd);
+	free(text);
+	json_decref(value);
+	errno = error;
+	return is_written;
+}
+
+json_t *json_of_address(const struct address *address)
+{
+	return address->length > 0 ? json_string(address_text(address).text) : json_null();
+}
+
+bool json_to_address(const json_t *value, struct address *out)
+{
+	*out = (struct address){.length = 0};
+	if (!json_is_string(value))
+		return json_is_null(value);
+	return address_parse(json_string_value(value), json_string_length(value), out) == RESULT_OK;
+}
+
+json_t *json_of_foreign_text(const char *text)
+{
+	json_t *value = json_string(text);
+	char *ascii;
+
+	if (value != NULL)
+		return value;
+	ascii = array_copy(text, strlen(text), 1);
+	for (char *c = ascii; *c != '\0'; c++) {
+		if ((unsigned char)*c > '~')
+			*c = '?';
+	}
+	value = json_string(ascii);
+	free(ascii);
+	return value;
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "store/quarantine.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "store/json_file.h"
+
+json_t *message_record_to_json(const struct message_record *record)
+{
+	return json_pack("{s:s,s:I,s:s,s:s,s:o,s:o,s:o,s:I,s:s,s:s,s:s}", "id", record->id, "time",
+	        (json_int_t)record->time_s, "relay", record->relay, "relay_key", record->relay_key, "client",
+	        json_of_address(&record->client), "sender", json_of_foreign_text(record->sender), "recipient",
+	        json_of_foreign_text(record->recipient), "size", (json_int_t)record->size, "outcome",
+	        record->outcome, "cause", record->cause, "reply", record->reply);
+}
+
+static bool copy_string(const json_t *object, const char *field, char *out, size_t size)
+{
+	const char *text = json_string_value(json_object_get(object, field));
+
+	return text != NULL && (size_t)snprintf(out, size, "%s", text) < size;
+}
+
+bool message_record_from_json(json_t *object, struct message_record *out)
+{
+	json_int_t time_s, size;
+
+	if (json_unpack(object, "{s:I,s:I}", "time", &time_s, "size", &size) != 0)
+		return false;
+	out->time_s = time_s;
+	out->size = (uint64_t)size;
+	return copy_string(object, "id", out->id, sizeof out->id) && quarantine_id_is_valid(out->id) &&
+	       copy_string(object, "relay", out->relay, sizeof out->relay) &&
+	       copy_string(object, "relay_key", out->relay_key, sizeof out->relay_key) &&
+	       json_to_address(json_object_get(object, "client"), &out->client) &&
+	       copy_string(object, "sender", out->sender, sizeof out->sender) &&
+	       copy_string(object, "recipient", out->recipient, sizeof out->recipient) &&
+	       copy_string(object, "outcome", out->outcome, sizeof out->outcome) &&
+	       copy_string(object, "cause", out->cause, sizeof out->cause) &&
+	       copy_string(object, "reply", out->reply, sizeof out->reply);
+}
+
+void quarantine_new_id(int64_t time_s, char id[QUARANTINE_ID_SIZE])
+{
+	time_t time = (time_t)time_s;
+	struct tm utc;
+	size_t length = strftime(id, QUARANTINE_ID_SIZE, "%Y%m%d-%H%M%S-", gmtime_r(&time, &utc));
+
+	snprintf(id + length, QUARANTINE_ID_SIZE - length, "%08x", randombytes_random());
+}
+
+bool quarantine_id_is_valid(const char *text)
+{
+	return strlen(text) == QUARANTINE_ID_SIZE - 1 && strspn(text, "0123456789abcdef-") == strlen(text);
+}
+
+/* Returns the path of a subdirectory or, unless `id` is "", of a file in it. */
+static struct path path_in(const struct paths *paths, const char *directory, const char *id)
+{
+	struct path path;
+
+	snprintf(path.text, sizeof path.text, "%s/quarantine/%s/%s", paths->ingress, directory, id);
+	return path;
+}
+
+static int is_id(const struct dirent *entry)
+{
+	return quarantine_id_is_valid(entry->d_name);
+}
+
+bool quarantine_prepare(const struct paths *paths)
+{
+	static const char *const directories[] = {"", "tmp", "new", "cur", "envelopes"};
+	struct dirent **entries;
+	int count;
+
+	for (size_t i = 0; i < sizeof directories / sizeof *directories; i++) {
+		if (mkdir(path_in(paths, directories[i], "").text, 0700) != 0 && errno != EEXIST)
+			return false;
+	}
+	count = scandir(path_in(paths, "tmp", "").text, &entries, is_id, NULL);
+	if (count < 0)
+		return false;
+	for (int i = 0; i < count; i++) {
+		quarantine_discard_spool(paths, entries[i]->d_name);
+		free(entries[i]);
+	}
+	free((void *)entries);
+	return true;
+}
+
+int quarantine_open_spool(const struct paths *paths, const char *id)
+{
+	return open(path_in(paths, "tmp", id).text, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+}
+
+void quarantine_discard_spool(const struct paths *paths, const char *id)
+{
+	unlink(path_in(paths, "tmp", id).text);
+}
+
+static bool sync_directory(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	bool is_synced = fd >= 0 && fsync(fd) == 0;
+
+	if (fd >= 0)
+		close(fd);
+	return is_synced;
+}
+
+/* The envelope comes first, so that a crash never leaves content that nothing counts or expires. */
+bool quarantine_commit(const struct paths *paths, int spool_fd, const struct message_record *record)
+{
+	const char *id = record->id;
+	int error;
+
+	if (fsync(spool_fd) == 0 &&
+	        json_file_write(
+	                path_in(paths, "envelopes", "").text, id, message_record_to_json(record), 0600) &&
+	        rename(path_in(paths, "tmp", id).text, path_in(paths, "new", id).text) == 0 &&
+	        sync_directory(path_in(paths, "new", "").text))
+		return true;
+	error = errno;
+	quarantine_delete(paths, id, EVICT_ALL);
+	errno = error;
+	return false;
+}
+
+bool quarantine_read_record(const struct paths *paths, const char *id, struct message_record *out)
+{
+	json_t *object = json_file_read(path_in(paths, "envelopes", "").text, id);
+	bool is_valid = message_record_from_json(object, out) && strcmp(out->id, id) == 0;
+
+	json_decref(object);
+	return is_valid;
+}
+
+bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void *context)
+{
+	struct dirent **entries;
+	int count = scandir(path_in(paths, "envelopes", "").text, &entries, is_id, alphasort);
+
+	if (count < 0)
+		return false;
+	for (int i = 0; i < count; i++) {
+		struct message_record record;
+
+		if (quarantine_read_record(paths, entries[i]->d_name, &record))
+			visit(context, &record, access(path_in(paths, "new", record.id).text, F_OK) == 0);
+		free(entries[i]);
+	}
+	free((void *)entries);
+	return true;
+}
+
+int quarantine_open_message(const struct paths *paths, const char *id)
+{
+	return open(path_in(paths, "new", id).text, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+}
+
+static bool delete_file(const char *path)
+{
+	return unlink(path) == 0 || errno == ENOENT;
+}
+
+bool quarantine_delete(const struct paths *paths, const char *id, enum eviction what)
+{
+	return delete_file(path_in(paths, "new", id).text) &&
+	       (what != EVICT_ALL || delete_file(path_in(paths, "envelopes", id).text));
+}
+
+uint64_t quarantine_stamp(const struct paths *paths)
+{
+	struct stat status;
+
+	if (stat(path_in(paths, "envelopes", "").text, &status) != 0)
+		return 0;
+	return (uint64_t)status.st_mtim.tv_sec * 1000000000 + (uint64_t)status.st_mtim.tv_nsec;
+}

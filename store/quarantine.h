@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The quarantine on disk, /var/lib/meshd-ingress/NET/quarantine: a Maildir, and the envelopes beside it.
+ *
+ *   tmp/        messages that the ingress is receiving
+ *   new/ID      a quarantined message, with LF line ends; missing if it was evicted for space
+ *   envelopes/ID   its record as JSON (see struct message_record)
+ *
+ * The directory belongs to the ingress' user, so root calls these functions only with that user's rights.
+ * All calls block, and set errno when they fail.
+ */
+#pragma once
+
+#include <jansson.h>
+
+#include "proto/ingress/envelope.h"
+#include "proto/ingress/eviction.h"
+#include "proto/util/reason.h"
+#include "store/paths.h"
+
+/* What happened to one message. It is a line of messages.log, and the envelope in the quarantine. */
+struct message_record {
+	char id[QUARANTINE_ID_SIZE];
+	int64_t time_s; /* since 1970 */
+	char relay[MEMBER_NAME_BYTES], relay_key[KEY_TEXT_BYTES];
+	struct address client; /* whom the server saw, or would have seen; length 0: none */
+	char sender[MAILBOX_SIZE], recipient[MAILBOX_SIZE];
+	uint64_t size;               /* in bytes */
+	char outcome[16], cause[24]; /* outcome_name() and refusal_cause_name() */
+	char reply[REASON_SIZE];     /* of the home's server */
+};
+
+/* Returns the record as a new JSON object. */
+json_t *message_record_to_json(const struct message_record *record);
+
+/* Parses such an object. Returns false if it is malformed. The texts may hold any bytes but NUL. */
+bool message_record_from_json(json_t *object, struct message_record *out);
+
+/* Writes a new id for a message that arrives at `time_s`. */
+void quarantine_new_id(int64_t time_s, char id[QUARANTINE_ID_SIZE]);
+
+/* Returns true if `text` has the form of an id, and so is a harmless file name. */
+bool quarantine_id_is_valid(const char *text);
+
+/* Creates the directories, and deletes what an ingress that was killed has left in tmp/. */
+bool quarantine_prepare(const struct paths *paths);
+
+/* Creates tmp/ID, and returns a descriptor to read and write it, or -1. */
+int quarantine_open_spool(const struct paths *paths, const char *id);
+
+/* Deletes tmp/ID, if it is still there. */
+void quarantine_discard_spool(const struct paths *paths, const char *id);
+
+/* Moves the spooled message `record->id` into the quarantine. If it returns true, both files are on disk. */
+bool quarantine_commit(const struct paths *paths, int spool_fd, const struct message_record *record);
+
+/* Calls `visit` for each readable envelope, oldest first. `has_content` is false if the message was evicted.
+ */
+typedef void quarantine_visit_fn(void *context, const struct message_record *record, bool has_content);
+bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void *context);
+
+/* Reads one envelope. Returns false if it is missing or malformed. */
+bool quarantine_read_record(const struct paths *paths, const char *id, struct message_record *out);
+
+/* Returns a descriptor to read the message, or -1. */
+int quarantine_open_message(const struct paths *paths, const char *id);
+
+/* Deletes the message, and with EVICT_ALL its envelope. A file that is missing is no error. */
+bool quarantine_delete(const struct paths *paths, const char *id, enum eviction what);
+
+/* Returns a value that changes when an envelope is added or deleted. */
+uint64_t quarantine_stamp(const struct paths *paths);
