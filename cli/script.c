@@ -67,6 +67,23 @@ static void put_names(put_fn *put, const char *name, const struct domain_name *n
 	free(text);
 }
 
+static void put_home_server(put_fn *put, const struct home_server *home)
+{
+	enum { PIN_TEXT_LENGTH = 2 * PIN_SIZE };
+	char pins[PINS_MAX * (PIN_TEXT_LENGTH + 1)] = "";
+
+	for (size_t i = 0; i < home->pin_count; i++) {
+		char *text = pins + i * (PIN_TEXT_LENGTH + 1);
+
+		if (i > 0)
+			text[-1] = ' ';
+		sodium_bin2hex(text, PIN_TEXT_LENGTH + 1, home->pins[i], PIN_SIZE);
+	}
+	put("home_host", home->host);
+	put_number(put, "home_port", home->port);
+	put("home_pins", pins);
+}
+
 static void put_values(const struct cli *cli, const struct config *config, put_fn *put)
 {
 	const struct settings *settings = &config->settings;
@@ -98,6 +115,7 @@ static void put_values(const struct cli *cli, const struct config *config, put_f
 	put_number(put, "outbound_limit", settings->outbound_limit);
 	put_names(put, "pools", settings->pools, settings->pool_count);
 	put_names(put, "domains", settings->domains, settings->domain_count);
+	put_home_server(put, &settings->home_server);
 }
 
 static bool put_file(const char *file)
@@ -171,7 +189,7 @@ enum exit_status script_run(
 
 enum exit_status script_mail(const struct cli *cli, const char *word, const char *input)
 {
-	char path[PATH_SIZE], ingress_port[16];
+	char driver[32], path[PATH_SIZE], ingress_port[16];
 	struct config config;
 	enum exit_status status = EXIT_FAILED;
 
@@ -181,7 +199,8 @@ enum exit_status script_mail(const struct cli *cli, const char *word, const char
 		        path, word, cli->paths.var, cli->paths.etc, vpn.text, ingress_port, NULL};
 
 		snprintf(ingress_port, sizeof ingress_port, "%u", config.ingress_port);
-		if (!script_find(mta_names[config.mta], path))
+		snprintf(driver, sizeof driver, "%s/driver", mta_names[config.mta]);
+		if (!script_find(driver, path))
 			status = fail_file(path);
 		else
 			status = run(arguments, input) == 0

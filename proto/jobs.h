@@ -168,6 +168,7 @@ enum deferral {
 	DEFERRAL_HELD,       /* the relay itself holds it */
 	DEFERRAL_REPLY,      /* the next hop answered with `reply_code` */
 	DEFERRAL_CONNECTION, /* no session with the next hop: no connection, no TLS, or a wrong key */
+	DEFERRAL_LOCAL,      /* no attempt: the route is on hold, or there is none yet */
 };
 
 struct queue_stats {

@@ -1,4 +1,3 @@
-subdir('mta')
 subdir('unit')
 subdir('dns')
 subdir('fuzz')

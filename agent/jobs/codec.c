@@ -384,14 +384,14 @@ static void decode_home_probe_result(struct bytes text, struct job_result *resul
  * A bad line fails the whole result: a relay that missed a local domain would route its mail away.
  */
 
-const char codec_local_domains_verb[] = "local";
+const char codec_local_domains_verb[] = "local-domains";
 
 bool codec_decode_local_domains(struct bytes text, struct domain_list *local)
 {
 	struct fields fields;
 
 	while (fields_next_line(&text, &fields)) {
-		if (!fields_accept(&fields, "local") || !take_last_domain(&fields, local))
+		if (!take_last_domain(&fields, local))
 			return false;
 	}
 	return true;
@@ -453,18 +453,28 @@ static void decode_mta_probe_result(struct bytes text, struct job_result *result
 
 /* --- queue ---
  *
- * Result:	DOMAIN MESSAGES KIB OLDEST_S [on hold | SMTP_REPLY | REASON] ...
+ * Result:	DOMAIN MESSAGES KIB OLDEST_S none|held|reply|connection|local [REASON] ...
  *		lifetime SECONDS
+ *
+ * After "reply", REASON begins with the reply code.
  */
+
+static const char *const deferrals[] = {
+        [DEFERRAL_NONE] = "none",
+        [DEFERRAL_HELD] = "held",
+        [DEFERRAL_REPLY] = "reply",
+        [DEFERRAL_CONNECTION] = "connection",
+        [DEFERRAL_LOCAL] = "local",
+};
 
 static void encode_queue_result(struct buffer *w, const struct job_result *result)
 {
 	for (unsigned i = 0; i < result->queue.count; i++) {
 		const struct queue_stats *stats = &result->queue.domains[i];
 
-		buffer_printf(w, "%s %" PRIu64 " %" PRIu64 " %" PRId64, stats->domain, stats->count,
+		buffer_printf(w, "%s %" PRIu64 " %" PRIu64 " %" PRId64 " ", stats->domain, stats->count,
 		        stats->kib, stats->oldest_s);
-		put_status(w, "", stats->reason);
+		put_status(w, deferrals[stats->deferral], stats->reason);
 	}
 	buffer_printf(w, "lifetime %" PRIu64 "\n", result->queue.lifetime_s);
 }
@@ -474,18 +484,14 @@ static void take_deferral(struct fields *fields, struct queue_stats *stats)
 	enum { REPLY_CODE_DIGITS = 3, REPLY_CODE_MIN = 400, REPLY_CODE_MAX = 599 };
 	uint64_t code = 0;
 
+	stats->deferral = fields_keyword(fields, deferrals, ARRAY_COUNT(deferrals));
 	fields_reason(fields, stats->reason);
-	if (stats->reason[0] == '\0') {
-		stats->deferral = DEFERRAL_NONE;
-	} else if (strcmp(stats->reason, "on hold") == 0) {
-		stats->deferral = DEFERRAL_HELD;
-	} else if (field_number(bytes_of(stats->reason, REPLY_CODE_DIGITS), REPLY_CODE_MAX, &code) &&
-	           code >= REPLY_CODE_MIN) {
-		stats->deferral = DEFERRAL_REPLY;
-		stats->reply_code = (uint16_t)code;
-	} else {
-		stats->deferral = DEFERRAL_CONNECTION;
-	}
+	if (stats->deferral != DEFERRAL_REPLY)
+		return;
+	if (!field_number(bytes_of(stats->reason, REPLY_CODE_DIGITS), REPLY_CODE_MAX, &code) ||
+	        code < REPLY_CODE_MIN)
+		fields->failed = true;
+	stats->reply_code = (uint16_t)code;
 }
 
 static void take_queue_stats(struct fields *fields, struct queue_result *queue)
@@ -776,17 +782,17 @@ static bool decode_recipient_maps_request(struct bytes text, struct job_request 
 /* --- route maps ---
  *
  * Request:	HOST probe KEY ...
- *		DOMAIN STATE HOST PORT PIN,PIN ...
- * Result:	DOMAIN HOST PORT ...		routes in the tables that the request does not name
+ *		DOMAIN STATE ADDRESS PORT PIN,PIN ...
+ * Result:	DOMAIN ADDRESS PORT ...		routes in the tables that the request does not name
  */
 
 static const char *const route_states[ROUTE_STATES] = {
-        [ROUTE_ACTIVE] = "relayed",
-        [ROUTE_UNVERIFIED] = "open",
-        [ROUTE_OVER_QUOTA] = "full",
-        [ROUTE_EXPIRED] = "ended",
-        [ROUTE_ON_HOLD] = "kept",
-        [ROUTE_DELETED] = "gone",
+        [ROUTE_ACTIVE] = "active",
+        [ROUTE_UNVERIFIED] = "unverified",
+        [ROUTE_OVER_QUOTA] = "over-quota",
+        [ROUTE_EXPIRED] = "expired",
+        [ROUTE_ON_HOLD] = "on-hold",
+        [ROUTE_DELETED] = "deleted",
 };
 
 static void encode_route_maps_request(struct buffer *w, const struct job_request *request)
@@ -898,15 +904,16 @@ static const struct codec {
                 encode_home_probe_result, decode_home_probe_result},
         [JOB_MTA_PROBE] = {"mta-probe", encode_domains, decode_domains, encode_mta_probe_result,
                 decode_mta_probe_result},
-        [JOB_QUEUE] = {"queue", encode_domains, decode_domains, encode_queue_result, decode_queue_result},
+        [JOB_QUEUE] = {"list-queue", encode_domains, decode_domains, encode_queue_result,
+                decode_queue_result},
         [JOB_FLUSH] = {"flush", encode_domains, decode_domains, encode_empty_result, decode_empty_result},
         [JOB_DELEGATION] = {"delegation", encode_delegation_request, decode_delegation_request,
                 encode_delegation_result, decode_delegation_result},
-        [JOB_RECIPIENTS] = {"recipients", encode_domains, decode_domains, encode_recipients_result,
+        [JOB_RECIPIENTS] = {"list-recipients", encode_domains, decode_domains, encode_recipients_result,
                 decode_recipients_result},
-        [JOB_RECIPIENT_MAPS] = {"lists", encode_recipient_maps_request, decode_recipient_maps_request,
-                encode_empty_result, decode_empty_result},
-        [JOB_ROUTE_MAPS] = {"tables", encode_route_maps_request, decode_route_maps_request,
+        [JOB_RECIPIENT_MAPS] = {"set-recipients", encode_recipient_maps_request,
+                decode_recipient_maps_request, encode_empty_result, decode_empty_result},
+        [JOB_ROUTE_MAPS] = {"set-routes", encode_route_maps_request, decode_route_maps_request,
                 encode_route_maps_result, decode_route_maps_result},
         [JOB_ALERT_MAIL] = {"alert-mail", encode_alert_request, decode_alert_request, encode_empty_result,
                 decode_empty_result},

@@ -29,7 +29,7 @@ bool mta_driver_run(const struct worker *worker, const char *verb, struct bytes 
 	        NULL,
 	};
 
-	snprintf(driver, sizeof driver, "%s/%s", share_directory(), mta_names[worker->config->mta]);
+	snprintf(driver, sizeof driver, "%s/%s/driver", share_directory(), mta_names[worker->config->mta]);
 	snprintf(ingress_port, sizeof ingress_port, "%u", worker->config->ingress_port);
 	/* This path stays valid when an upgrade replaces the program. */
 	snprintf(meshd, sizeof meshd, "MESHD=/proc/%d/exe", (int)uv_os_getpid());

@@ -9,6 +9,7 @@
 #	host			its name in the pool zone is HOST.POOL
 #	public4 public6		where the Internet finds this server; empty: nowhere
 #	pools domains		names with blanks between: pool zones; domains whose mailboxes are here
+#	home_host home_port home_pins	the setting `home`, with spaces between the pins; empty: not set
 #	relay publish outbound_limit	yes or no; yes or no; a number of recipients a day
 
 # --- Messages ---
@@ -46,14 +47,6 @@ info() {
 as_meshd() {
 	setsid -w setpriv --reuid "$(stat -c %u "$var" 2>/dev/null || id -u nobody)" --regid "$(stat -c %g "$var" 2>/dev/null || id -g nobody)" \
 		--clear-groups --no-new-privs "$@"
-}
-
-# The TLS keys of friends who let this server's mail out. meshd says them, so nothing else comes through.
-exits() {
-	[ -n "$pools" ] || die "Your community's zone leads to friends who let mail out. Write its name into %s/meshd.conf: pool mx.libre.example" "$etc"
-	[ -n "$domains" ] || die "First say which domains are yours. Type: meshctl claim DOMAIN"
-	meshctl --net "$net" outbound-pins | grep -x '[0-9a-f]\{64\}' || die \
-		"No friend lets your mail out yet. Ask one to write into meshd.conf: outbound_limit 200"
 }
 
 # --- what setup changes ------------------------------------------------------------------------------------------
@@ -155,13 +148,6 @@ restart() {
 	service "$1" restart </dev/null >/dev/null 2>&1 || info "Restart %s yourself, please." "$1"
 }
 
-# is_refused DOMAIN ANSWER: the mail server doesn't take this mail from a friend. No setting that is known here mends that.
-is_refused() {
-	[ $missing$check != yesyes ] || return 0 # what is missing may be why
-	refuses=yes
-	info "Friends can't bring mail for %s. Your mail server says: %s" "$1" "${2#* }"
-}
-
 # The end: meshd looks at what has changed, and says what comes next. With --check: 1 something is missing, 3 mail is refused.
 finish() {
 	if [ $missing$refuses = nono ]; then
@@ -175,43 +161,93 @@ finish() {
 	fi
 }
 
-# ensure_tables_directory GROUP: only the mail server's group can read what meshd writes into $tables, since friends' recipients are listed there.
-# All is done as user meshd, to whom the place belongs. "/." is a directory, whatever meshd puts there.
+# --- For the setup parts of all MTAs ---
+
+# ensure_tables_directory GROUP: creates the lookup tables in $tables, readable by the MTA's group only, since
+# they list friends' recipients. meshd owns the directory and could plant links there, so everything runs as
+# user meshd, and "/." makes sure that it is a directory.
 ensure_tables_directory() {
-	[ "$(stat -c %G:%a "$tables" 2>/dev/null)" != "$1:2750" ] && plan_change "Tables in %s, for %s alone." "$tables" "$mta" || return 0
-	as_meshd sh -euc 'mkdir -p "$3/tables"; touch "$3/tables/rows"; "$@" <"$3/tables/rows"' - \
-		"$share/$mta" tables "$var" "$etc" "$vpn_address" 0 >/dev/null
+	[ "$(stat -c %G:%a "$tables" 2>/dev/null)" != "$1:2750" ] || return 0
+	plan_change "Lookup tables in %s, readable by %s only." "$tables" "$mta" || return 0
+	as_meshd cat "$var/tables/recipient_lists" 2>/dev/null |
+		as_meshd "$share/$mta/driver" set-recipients "$var" "$etc" "$vpn_address" 0 >/dev/null
+	# shellcheck disable=SC2016 # the inner shell expands its arguments
 	setsid -w setpriv --reuid "$(stat -c %u "$var")" --regid "$1" --clear-groups --no-new-privs \
 		flock "$var/tables/lock" sh -euc 'chgrp -R "$2" "$1/."; chmod 2750 "$1/."' - "$tables" "$1"
 }
 
-# --- what homes share --------------------------------------------------------------------------------------------
-
-# From where friends come, a line each: the networks of the VPN, and the gateway. A router or a container host may pass the VPN on
-# with its own address.
+# vpn_networks: prints the networks from which relays connect, one per line: those of the VPN, and the default
+# gateway, since a router or a container host may masquerade the VPN. Dies if the VPN is down.
 vpn_networks() {
 	device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }')
-	[ -n "$device" ] || die "This machine doesn't have the address %s now. Start the VPN, then type this again." "$vpn_address"
-	{ ip -4 route show dev "$device"; ip -6 route show dev "$device"; } | awk '$1 ~ /\// && $1 !~ /^fe80:/ { print $1 }'
+	[ -n "$device" ] ||
+		die "This machine does not have the address %s now. Start the VPN, then run this again." \
+			"$vpn_address"
+	{ ip -4 route show dev "$device"; ip -6 route show dev "$device"; } |
+		awk '$1 ~ /\// && $1 !~ /^fe80:/ { print $1 }'
 	ip -4 route show default | awk '$2 == "via" { print $3; exit }'
 }
 
-# friends_key FILE [GROUP]: the TLS key by which friends know this server. Nobody renews it, and it stays after undo.
-friends_key() {
+# ensure_tls_key FILE [GROUP]: creates the TLS key that friends pin, with a self-signed certificate. It is
+# never renewed, and undo leaves it in place.
+ensure_tls_key() {
 	[ ! -e "$1" ] || return 0
-	plan_change "%s: a TLS key for friends. By it they know this server, and give your mail to no other." "$1" || return 0
-	(umask 077 && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 36500 -subj /CN=friends \
-		-keyout "$1.key" -out "$1.crt" </dev/null 2>/dev/null && cat "$1.key" "$1.crt" >"$1.new" && rm "$1.key" "$1.crt")
+	plan_change "%s: the TLS key by which friends identify this server." "$1" || return 0
+	(
+		umask 077
+		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 36500 \
+			-subj /CN=friends -keyout "$1.key" -out "$1.crt" </dev/null 2>/dev/null
+		cat "$1.key" "$1.crt" >"$1.new"
+		rm "$1.key" "$1.crt"
+	)
 	[ -z "${2:-}" ] || { chgrp "$2" "$1.new" && chmod 640 "$1.new"; }
 	mv "$1.new" "$1"
 }
 
-# try_home FILE PORT: asks as a friend does who brings mail for this server's domains. FILE: as for friends_key.
-try_home() {
-	key=$(openssl x509 -in "$1" -noout -pubkey 2>/dev/null | openssl pkey -pubin -outform DER 2>/dev/null | sha256sum | cut -c 1-64)
+# pin_of <certificate: prints the SHA-256 of the certificate's public key.
+pin_of() {
+	openssl x509 -noout -pubkey 2>/dev/null | openssl pkey -pubin -outform DER 2>/dev/null |
+		sha256sum | cut -c 1-64
+}
+
+# probe_home PORT PIN DOMAIN: probes this server as a relay does. Prints "ok", or a status and the reason.
+probe_home() {
+	echo "$vpn_address $1 $2 $3" | as_meshd meshd --net "$net" --job home-probe 2>&1 || :
+}
+
+# report_rejection DOMAIN PROBE_RESULT: reports a failed probe for which setup knows no remedy.
+report_rejection() {
+	[ "$missing$check" != yesyes ] || return 0 # a missing setting may be the cause
+	refuses=yes
+	info "Relays cannot deliver mail for %s. Your mail server replies: %s" "$1" "${2#* }"
+}
+
+# probe_domains KEY_FILE PORT: probes each of our domains, and reports those that fail.
+probe_domains() {
+	pin=$(pin_of <"$1")
 	for domain in $domains; do
-		answer=$(echo "$vpn_address $2 $key $domain" | as_meshd meshd --net "$net" --job home-probe 2>&1) || :
-		[ "$answer" != ok ] || continue
-		is_refused "$domain" "$answer"
+		answer=$(probe_home "$2" "$pin" "$domain")
+		[ "$answer" = ok ] || report_rejection "$domain" "$answer"
 	done
+}
+
+# member_name: prints this member's name in its first pool, KEY16.POOL.
+member_name() {
+	printf '%.16s.%s\n' "$key" "${pools%% *}"
+}
+
+# outbound_pins: prints the pins of the friends that relay this server's outbound mail, one per line. They
+# come from meshd, which root does not trust, so all other lines are dropped.
+outbound_pins() {
+	[ -n "$pools" ] || die "The pool zone leads to the friends that relay outbound mail. Write its name \
+		into %s/meshd.conf: pool mx.libre.example" "$etc"
+	[ -n "$domains" ] || die "Claim your domain first. Type: meshctl claim DOMAIN"
+	meshctl --net "$net" outbound-pins | grep -x '[0-9a-f]\{64\}' ||
+		die "No friend relays your outbound mail yet. Ask one to write into meshd.conf: \
+			outbound_limit 200"
+}
+
+advise_spf() {
+	[ "$check" = yes ] || info "Receivers have to know that friends may send your mail. If your domain \
+		has an SPF record (\"v=spf1 ...\"), add to it: include:_spf.%s" "$(member_name)"
 }

@@ -71,11 +71,11 @@ setting() {
 # Friends' mail that waits here would find no way, and go back to who wrote it.
 check_waiting() {
 	tables=$(sed -n 's#.*=proxy:lmdb:\(.*/tables\)/transport$#\1#p' "$notes/relay" | head -n 1)
-	exim=$(sed -n 's#^MESHD_ROW = .*{\(.*/tables\)/exim/domains}}$#\1#p' /etc/exim4/conf.d/main/01_a_meshd 2>/dev/null || :)
+	exim=$(sed -n 's#^MESHD_ROUTE = .*{\(.*/tables\)/exim/routes}}$#\1#p' /etc/exim4/conf.d/main/01_a_meshd 2>/dev/null || :)
 	var=${tables:-$exim}
 	var=${var%/tables}
 	if [ -n "$exim" ]; then
-		domains=$(as_meshd sed 's/:.*//; s/^/@/' "$exim/exim/domains" 2>/dev/null || :)
+		domains=$(as_meshd sed 's/:.*//; s/^/@/' "$exim/exim/routes" 2>/dev/null || :)
 		queue=$(exim4 -bp 2>/dev/null | grep -v '^ *D \|<.*>' || :) # without senders
 	elif [ -n "$tables" ] && command -v postmap >/dev/null; then
 		domains=$(as_meshd postmap -s "lmdb:$tables/transport" 2>/dev/null | sed 's/[[:space:]].*/"/; s/^/@/')

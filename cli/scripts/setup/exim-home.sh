@@ -1,12 +1,27 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and exim.sh
 #
-# Friends bring the mail of this server's own domains, to its VPN address. It comes from everywhere, by few addresses. Rules against
-# strangers would refuse or ban them.
+# Makes Exim a home (SPEC 9): relays deliver to port 25 of its VPN address, where the operator's anti-spam
+# rules do not apply.
 part=home
 
-friends_key $exim/friends.pem Debian-exim
-add_files
-apply
-[ $check$missing != yesyes ] || finish
-try_home $exim/friends.pem 25
+# forward_to_home_server: is for `home` in meshd.conf. The domains become local ones, so that Exim accepts
+# them and meshd knows them as ours; a router of ours comes before those for local users.
+forward_to_home_server() {
+	hostnames=$(printf '%s' "$dc_other_hostnames" | tr : ';')
+	for domain in $domains; do
+		printf '%s\n' "$hostnames" | tr -s '; ' '\n' | grep -qixF "$domain" ||
+			hostnames="${hostnames:+$hostnames;}$domain"
+	done
+	[ "$hostnames" = "$dc_other_hostnames" ] ||
+		set_option dc_other_hostnames "$hostnames" "Exim accepts mail for your domains."
+	install_fragments forward DOMAINS "$(echo "$domains" | sed 's/ / : /g')" HOME_HOST "$home_host" \
+		HOME_PORT "$home_port" PINS "$(echo "$home_pins" | tr ' ' ,)"
+}
+
+ensure_tls_key "$friends_pem" Debian-exim
+install_fragments home
+[ -z "$home_host" ] || [ -z "$domains" ] || forward_to_home_server
+restart_exim
+[ "$check$missing" = yesyes ] || probe_domains "$friends_pem" 25
 finish

@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and exim.sh
 #
-# Mail from this server's own domains leaves by friends.
+# Makes Exim send the mail of its own domains through friends (SPEC 8.15).
 part=out
-keys=$(exits)
+pins=$(outbound_pins)
 
-friends_key $exim/friends.pem Debian-exim
-# The empty one: bounces have no sender.
-add_files SENDERS ": $(printf '*@%s : ' $domains)" HOST "$(printf %.16s "$key").${pools%% *}" KEYS "$(printf '%s\n' "$keys" | paste -sd,)"
-[ $check = yes ] || info "Receivers have to know that friends may send your mail. Is there an SPF record, \"v=spf1 ...\"? Add to it: include:_spf.%s" "${pools%% *}"
-apply
+ensure_tls_key "$friends_pem" Debian-exim
+install_fragments out SENDERS "$(echo "$domains" | sed 's/^/*@/; s/ / : *@/g')" MEMBER_NAME "$(member_name)" \
+	PINS "$(printf '%s\n' "$pins" | paste -sd,)"
+advise_spf
+restart_exim
 finish

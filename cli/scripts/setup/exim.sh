@@ -1,104 +1,155 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and the part that follows
 #
-# What the parts for Exim share. They add files to Debian's configuration, and change none of yours.
+# What the setup parts for Exim share. They add files to Debian's split configuration, and edit none of the
+# operator's except update-exim4.conf.conf. The files come from setup/exim/.
 set -eu
 export LC_ALL=C
-part=shared # it stays until all parts are undone
+part=shared # undone after all other parts
 exim=/etc/exim4
+debconf=$exim/update-exim4.conf.conf
+friends_pem=$exim/friends.pem
 tables=$var/tables/exim
-[ -e $exim/update-exim4.conf.conf ] || die "Exim isn't installed as Debian does it."
-[ ! -e $exim/exim4.conf ] || die "Exim reads %s/exim4.conf, which is all yours. meshd can only add to Debian's configuration." "$exim"
-. $exim/update-exim4.conf.conf
-case $dc_eximconfig_configtype in
-internet | smarthost) ;;
-*) die "This Exim is for local mail only. Type: dpkg-reconfigure exim4-config. Choose \"internet site\", or \"smarthost\"." ;;
-esac
 
-# An Exim that only this machine reaches is to listen everywhere. It can't where another program has port 25, and it doesn't where
-# you have chosen addresses or ports yourself.
-case $vpn_address in *:*) all=::0 ;; *) all=0.0.0.0 ;; esac
-interfaces=$(printf '%s\n' "$dc_local_interfaces" | tr -s '; ' '\n\n' | grep . || :)
-if [ -z "$interfaces" ] || printf '%s\n' "$interfaces" | grep -qx "\[\{0,1\}\($all\|$vpn_address\)]\{0,1\}\([.:]25\)\{0,1\}"; then
-	listens=yes
-else
-	listens=no
-	[ -z "$(ss -Hlntp 'sport = :25' | grep pid= | grep -v '"exim4"' || :; printf '%s\n' "$interfaces" | grep -vx '127\.[0-9]*\.[0-9]*\.[0-9]*\|::1')" ] || die \
-		"Friends have to reach Exim at %s, port 25. Write into %s/update-exim4.conf.conf: dc_local_interfaces='%s ; %s'
-Let Exim start after the VPN. Then type this again." "$vpn_address" "$exim" "$dc_local_interfaces" "$vpn_address"
-fi
+# --- Debian's configuration ---
 
-# If Exim doesn't take the new settings, the old ones come back: else it wouldn't start any more.
-if [ $check = no ]; then
-	before=$(mktemp)
-	trap 'rm "$before"' EXIT
-	tar -C $exim -cf "$before" .
-fi
-
-# --- Debian's configuration -------------------------------------------------------------------------------------
-
-# set_option NAME VALUE FORMAT [ARG...]: as dpkg-reconfigure exim4-config does.
+# set_option NAME VALUE FORMAT [ARG...]: changes an option as dpkg-reconfigure exim4-config does.
 set_option() {
-	plan_change "%s='%s' in %s/update-exim4.conf.conf
-  %s" "$1" "$2" "$exim" "$(shift 2 && translate "$@")" || return 0
-	change_line $exim/update-exim4.conf.conf "$(grep "^$1=" $exim/update-exim4.conf.conf)" "$1='$2'"
+	option=$1 value=$2
+	shift 2
+	plan_change "%s='%s' in %s
+  %s" "$option" "$value" $debconf "$(translate "$@")" || return 0
+	change_line $debconf "$(grep "^$option=" $debconf)" "$option='$value'"
 }
 
-settings_of() {
+local_interfaces() {
+	printf '%s\n' "$dc_local_interfaces" | tr -s '; ' '\n' | grep . || :
+}
+
+listens_in_vpn() {
+	case $vpn_address in *:*) any=::0 ;; *) any=0.0.0.0 ;; esac
+	[ -z "$(local_interfaces)" ] || local_interfaces | grep -Eqx "\[?($any|$vpn_address)]?([.:]25)?"
+}
+
+# require_free_port_25: dies unless Exim may be told to listen at all addresses. It may not if the operator
+# has chosen addresses other than loopback, or if another program has port 25.
+require_free_port_25() {
+	if local_interfaces | grep -Eqvx '127(\.[0-9]+){3}|::1' ||
+		ss -Hlntp 'sport = :25' | grep pid= | grep -qv '"exim4"'; then
+		die "Friends have to reach Exim at %s, port 25. Write into %s: dc_local_interfaces='%s'
+			Let Exim start after the VPN. Then run this again." \
+			"$vpn_address" $debconf "$dc_local_interfaces ; $vpn_address"
+	fi
+}
+
+# without_comments FILE...
+without_comments() {
 	grep -hv '^[[:blank:]]*#\|^$' "$@" || :
 }
 
-if [ "$dc_use_split_config" != true ]; then
-	small=$(for section in main acl router transport retry rewrite auth; do
-		cd $exim/conf.d/$section
-		settings_of $(ls | grep -x '[[:alnum:]_-]*' | grep -v meshd)
-	done)
-	[ "$small" = "$(settings_of $exim/exim4.conf.template)" ] || die \
-		"You have changed %s/exim4.conf.template. Make the same changes in the small files in %s/conf.d. Then type: dpkg-reconfigure exim4-config. Say yes to small files." "$exim" "$exim"
-	set_option dc_use_split_config true "Exim reads the same settings as before, but from small files. meshd adds some."
-	if [ $check = no ] && [ -e $exim/exim4.conf.localmacros ]; then
+# split_configuration: prints what update-exim4.conf would read from conf.d, without our files.
+split_configuration() {
+	for section in main acl router transport retry rewrite auth; do
+		for file in "$exim/conf.d/$section"/*; do
+			case ${file##*/} in *meshd* | *[![:alnum:]_-]*) ;; *) without_comments "$file" ;; esac
+		done
+	done
+}
+
+# use_split_configuration: switches from the single template to conf.d, if both say the same.
+use_split_configuration() {
+	[ "$(split_configuration)" = "$(without_comments $exim/exim4.conf.template)" ] ||
+		die "You have changed %s/exim4.conf.template. Make the same changes in the files in \
+			%s/conf.d. Then type: dpkg-reconfigure exim4-config. Choose to split the \
+			configuration into small files." $exim $exim
+	set_option dc_use_split_config true \
+		"Exim reads the same configuration from conf.d, where meshd adds files."
+	if [ "$check" = no ] && [ -e $exim/exim4.conf.localmacros ]; then
 		journal file $exim/conf.d/main/00_meshd_localmacros
 		echo ".include_if_exists $exim/exim4.conf.localmacros" >$exim/conf.d/main/00_meshd_localmacros
 	fi
-fi
-[ $listens = yes ] ||
-	set_option dc_local_interfaces '' "Friends and the Internet can reach Exim."
-if ! id -nG meshd | grep -qw Debian-exim && plan_change "User meshd is in the group Debian-exim, which can see what waits in Exim's queue."; then
+}
+
+join_exim_group() {
+	! id -nG meshd | grep -qw Debian-exim || return 0
+	plan_change "User meshd joins the group Debian-exim, which can list the queue." || return 0
 	usermod -aG Debian-exim meshd
 	journal group meshd Debian-exim
 	[ ! -d /run/systemd/system ] || systemctl try-restart "meshd@$net"
-fi
+}
 
-# --- files of our own -------------------------------------------------------------------------------------------
+# --- Our files ---
 
-# Their addresses prove nothing.
-strangers=$(vpn_networks)
-strangers=$(printf ' ; %s' $strangers)
-strangers="<${strangers# }"
+# install_text FILE TEXT
+install_text() {
+	[ "$2" != "$(cat "$1" 2>/dev/null)" ] || return 0
+	plan_change "%s (its first lines say what it is for)" "$1" || return 0
+	[ -e "$1" ] || journal file "$1"
+	printf '%s\n' "$2" >"$1"
+}
 
-# add_files [NAME VALUE]...: those of this part in setup/exim. @NAME@ stands there for a value of this machine.
-add_files() {
-	values=$(printf 's#@%s@#%s#g\n' TABLES "$tables" STRANGERS "$strangers" ADDRESS "$vpn_address" "$@")
-	for file in $(cd "$share/setup/exim/$part" && ls -d */*); do
-		text=$(sed "$values" "$share/setup/exim/$part/$file")
-		to=$exim/conf.d/$file
-		[ "$text" != "$(cat "$to" 2>/dev/null)" ] || continue
-		plan_change "%s, which says itself what it is for." "$to" || continue
-		[ -e "$to" ] || journal file "$to"
-		printf '%s\n' "$text" >"$to"
+# install_fragments DIRECTORY [NAME VALUE]...: copies setup/exim/DIRECTORY into conf.d, replacing each @NAME@.
+install_fragments() {
+	directory=$share/setup/exim/$1
+	shift
+	substitutions=$(printf 's#@%s@#%s#g\n' TABLES "$tables" VPN_NETWORKS "$vpn_host_list" \
+		VPN_ADDRESS "$vpn_address" "$@")
+	for fragment in "$directory"/*/*; do
+		install_text "$exim/conf.d/${fragment#"$directory"/}" "$(sed "$substitutions" "$fragment")"
 	done
 }
-add_files
 
-# Exim reads its new settings. Debian's script tries them before.
-apply() {
-	[ $check = no ] && [ $missing = yes ] || return 0
-	problem=$(update-exim4.conf 2>&1) || {
-		find $exim -type f -newer "$before" -delete
-		tar -C $exim -xf "$before"
+# exim_list SEPARATOR ITEM...: prints a list with its own separator, as IPv6 addresses need it.
+exim_list() {
+	separator=$1
+	shift
+	printf '<%s %s' "$separator" "$1"
+	shift
+	for item; do printf ' %s %s' "$separator" "$item"; done
+}
+
+# restart_exim: makes Exim use what was changed. If it rejects the configuration, the old one is restored;
+# otherwise Exim would not start again.
+restart_exim() {
+	if [ "$check" = yes ] || [ "$missing" = no ]; then return 0; fi
+	if ! problem=$(update-exim4.conf 2>&1); then
+		find $exim -type f -newer "$backup" -delete
+		tar -C $exim -xf "$backup"
 		die "%s
-Exim doesn't take these settings. So its files are as they were before. If one of yours sets the same, take it out there. Then type this again." "$problem"
-	}
+			Exim rejects the new configuration, so the old one was restored. If one of your \
+			files sets the same option, remove it there. Then run this again." "$problem"
+	fi
 	restart exim4
 	tries=60
 	until [ -n "$(ss -Hlnt 'sport = :25')" ] || [ $((tries -= 1)) = 0 ]; do sleep 0.5; done
 }
+
+# --- Main ---
+
+[ -e $debconf ] || die "Exim is not installed with Debian's configuration."
+[ ! -e $exim/exim4.conf ] ||
+	die "Exim reads your own %s/exim4.conf. meshd can only add to Debian's configuration." $exim
+# shellcheck source=/dev/null
+. $debconf
+case $dc_eximconfig_configtype in
+internet | smarthost) ;;
+*)
+	die "This Exim handles local mail only. Type: dpkg-reconfigure exim4-config. Choose \"internet \
+		site\" or \"smarthost\"."
+	;;
+esac
+listens_in_vpn || require_free_port_25
+networks=$(vpn_networks) # dies if the VPN is down
+# shellcheck disable=SC2086 # one argument per network
+vpn_host_list=$(exim_list ';' $networks)
+
+if [ "$check" = no ]; then
+	backup=$(mktemp)
+	trap 'rm "$backup"' EXIT
+	tar -C $exim -cf "$backup" .
+fi
+[ "$dc_use_split_config" = true ] || use_split_configuration
+listens_in_vpn || set_option dc_local_interfaces '' "Friends and the Internet can reach Exim."
+join_exim_group
+install_text $exim/meshd-minimal-dsn.awk "$(cat "$share/setup/minimal-dsn.awk")"
+install_fragments shared

@@ -1,54 +1,82 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
 #
-# Friends bring the mail of this server's own domains, to a port of their own. It stands in a file that smtpd.conf includes. Who
-# gets which letter is for the rules in smtpd.conf to say, as for strangers' mail.
+# Makes OpenSMTPD a home (SPEC 9): relays deliver to a port of their own, defined in a file that smtpd.conf
+# includes. The operator's match rules decide where each message goes, as for all other mail.
 set -eu
 export LC_ALL=C
 part=home
-conf=/etc/smtpd.conf friends=/etc/smtpd-friends.conf pem=/etc/smtpd-friends.pem any=0.0.0.0
-[ -e $conf ] || die "OpenSMTPD isn't installed."
-case $(smtpd -h 2>&1) in
-*"OpenSMTPD "[1-6].*) die "This OpenSMTPD is too old: its TLS doesn't work, and friends know your server by its TLS key. Debian 13 has a newer one." ;;
-esac
-[ "$ingress_port" != 0 ] || die "OpenSMTPD needs a port for friends. Write into %s/meshd.conf: ingress_port 2525" "$etc"
-[ -n "$domains" ] || die "Say first which domain is yours: meshctl claim DOMAIN"
-case $vpn_address in *:*) any=:: ;; esac
-ss -Hlnt "sport = :25" | grep -qF -e "$any:25 " -e "[$any]:25 " -e "*:25 " -e "$vpn_address:25 " -e "[$vpn_address]:25 " || die \
-	"OpenSMTPD doesn't listen at port 25 for others. Write into %s: listen on %s. Then type: systemctl restart opensmtpd" "$conf" "$any"
+conf=/etc/smtpd.conf ingress_conf=/etc/smtpd-friends.conf friends_pem=/etc/smtpd-friends.pem
+include="include \"$ingress_conf\""
+case $vpn_address in *:*) any=:: ;; *) any=0.0.0.0 ;; esac
 
-friends_key $pem
-
-# items WORD...: as a list in smtpd.conf.
-items() {
-	printf ', "%s"' "$@" | cut -c 3-
+require_usable_server() {
+	[ -e $conf ] || die "OpenSMTPD is not installed."
+	case $(smtpd -h 2>&1) in
+	*"OpenSMTPD "[1-6].*)
+		die "This OpenSMTPD is too old: its TLS does not work, and relays identify a home by its TLS \
+			key. Debian 13 has a newer one."
+		;;
+	esac
+	[ -z "$home_host" ] ||
+		die "meshd cannot make OpenSMTPD forward to another server. Remove the line \"home\" from \
+			%s/meshd.conf." "$etc"
+	[ "$ingress_port" != 0 ] ||
+		die "OpenSMTPD needs a port for relays. Write into %s/meshd.conf: ingress_port 2525" "$etc"
+	[ -n "$domains" ] || die "Claim your domain first. Type: meshctl claim DOMAIN"
+	ss -Hlnt "sport = :25" |
+		grep -qF -e "$any:25 " -e "[$any]:25 " -e "*:25 " \
+			-e "$vpn_address:25 " -e "[$vpn_address]:25 " ||
+		die "OpenSMTPD does not listen at port 25 for others. Write into %s: listen on %s. Then \
+			type: systemctl restart opensmtpd" $conf $any
 }
 
-networks=$(vpn_networks)
-text="# meshctl setup home has written this. Friends bring mail for your own domains here, and for no others.
-pki friends cert \"$pem\"
-pki friends key \"$pem\"
-filter friends-vpn phase connect match !src { $(items $networks) } disconnect \"421 4.7.1 Only friends come in here\"
-filter friends-domains phase rcpt-to match !rcpt-to { $(items $(printf '@%s ' $domains)) } reject \"454 4.7.1 Relay access denied\"
+# as_table PREFIX: turns items separated by white space into a table of smtpd.conf, each with the prefix.
+as_table() {
+	printf '{ %s }' "$(tr -s ' ' '\n' | sed "s/.*/\"$1&\"/" | paste -sd, | sed 's/,/, /g')"
+}
+
+ingress_configuration() {
+	cat <<END
+# The port at which relays deliver mail for your own domains, and for no others. Written by meshctl setup.
+pki friends cert "$friends_pem"
+pki friends key "$friends_pem"
+filter friends-vpn phase connect match !src $(echo "$networks" | as_table '') \\
+	disconnect "421 4.7.1 This port is for the VPN only"
+filter friends-domains phase rcpt-to match !rcpt-to $(echo "$domains" | as_table @) \\
+	reject "454 4.7.1 Relay access denied"
 filter friends chain { friends-vpn, friends-domains }
-# Not at the VPN's address: OpenSMTPD wouldn't start before the VPN is up.
-listen on $any port $ingress_port tls pki friends filter friends"
-if [ "$text" != "$(cat $friends 2>/dev/null)" ] && plan_change "%s: port %s, where friends bring your mail." "$friends" "$ingress_port"; then
-	[ -e $friends ] || journal file $friends
-	printf '%s\n' "$text" >$friends
+# If this named the VPN address, OpenSMTPD would not start before the VPN is up.
+listen on $any port $ingress_port tls pki friends filter friends
+END
+}
+
+restart_opensmtpd() {
+	if ! problem=$(smtpd -n 2>&1); then
+		swap_line $conf "$include"
+		die "%s
+			OpenSMTPD rejects the new configuration, and keeps running with the old one." \
+			"$problem"
+	fi
+	restart opensmtpd
+	tries=10
+	until [ -n "$(ss -Hlnt "sport = :$ingress_port")" ] || [ $((tries -= 1)) = 0 ]; do sleep 0.5; done
+}
+
+require_usable_server
+networks=$(vpn_networks) # dies if the VPN is down
+ensure_tls_key $friends_pem
+
+text=$(ingress_configuration)
+if [ "$text" != "$(cat $ingress_conf 2>/dev/null)" ] &&
+	plan_change "%s: port %s, at which relays deliver your mail." $ingress_conf "$ingress_port"; then
+	[ -e $ingress_conf ] || journal file $ingress_conf
+	printf '%s\n' "$text" >$ingress_conf
 fi
-line="include \"$friends\""
-if ! has_line $conf "$line" && plan_change "%s includes %s." "$conf" "$friends"; then
-	add_line $conf "$line"
+if ! has_line $conf "$include" && plan_change "%s includes %s." $conf $ingress_conf; then
+	add_line $conf "$include"
 fi
 
-if [ $check$missing = noyes ]; then
-	problem=$(smtpd -n 2>&1) || {
-		swap_line $conf "$line"
-		die "%s
-OpenSMTPD doesn't take these settings, and goes on with the old ones." "$problem"
-	}
-	restart opensmtpd
-	for _ in 1 2 3 4 5; do [ -z "$(ss -Hlnt "sport = :$ingress_port")" ] || break; sleep 1; done
-fi
-[ $check$missing = yesyes ] || try_home $pem "$ingress_port"
+[ "$check$missing" != noyes ] || restart_opensmtpd
+[ "$check$missing" = yesyes ] || probe_domains $friends_pem "$ingress_port"
 finish

@@ -1,174 +1,252 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and postfix.sh
 #
-# Postfix takes mail for friends, and hands it on to their homes.
+# Makes Postfix a relay: it accepts mail for friends' domains and delivers it to their homes (SPEC 8). With
+# outbound_limit, friends can also send their own mail through it.
 part=relay
 
-# --- what must not be -------------------------------------------------------------------------------------------
+# Exim's default is 50 MB. A relay with a lower limit would reject what the home accepts.
+MESSAGE_SIZE_MIN=51200000
+# Five below the 50 at which homes reject, for the hops through their content filters.
+HOPS_MAX=45
+OUTBOUND_PORT=2587
 
-other=$(postconf -hx transport_maps | tr ', ' '\n\n' | sed -n 's#^proxy:lmdb:\(.*/meshd/.*\)/tables/transport$#\1#p' | grep -vFx "$var" || :)
-[ -z "$other" ] || die "This Postfix takes mail for another net already: %s. It can do so for one net only." "$other"
-mx_backup=$({ postconf -n; postconf -P; } | grep -w permit_mx_backup || :)
-[ -z "$mx_backup" ] || die "Take permit_mx_backup out of Postfix' settings. It opens this server to everybody who names it in an MX:
-%s" "$mx_backup"
-[ -z "$(postconf -h relay_recipient_maps)" ] || die \
-	"relay_recipient_maps is set, so friends' recipients would be refused. Type: postconf -X relay_recipient_maps
-For domains that you relay yourself, put reject_unverified_recipient into smtpd_recipient_restrictions."
-if [ "$outbound_limit" != 0 ]; then
-	own_port 2587 "outbound_limit no"
-	[ -z "$(postconf -hx relayhost; printf '%s\n' "$world" "$(postconf -hx default_transport)" | grep ':.')" ] || die \
-		"This server gives its mail to a smarthost. Receivers would refuse friends' mail from there. Write into %s/meshd.conf: outbound_limit no" "$etc"
-	from=$(postconf -P smtp/unix/smtp_bind_address 2>/dev/null | sed 's/.*= *//')
-	[ -n "$from" ] || from=$(postconf -hx smtp_bind_address)
-	[ -n "$from" ] || from=$(only_addresses | sed -n 's/^smtp_bind_address=//p')
-	[ -n "$from" ] || from=$(ip -4 route get 192.0.2.1 2>/dev/null | sed -n 's/.* src \([^ ]*\).*/\1/p')
-	[ -z "$(ip -o address show to "$public4")" ] || [ "${from:-$public4}" = "$public4" ] || die \
-		"Your mail server writes to others from %s, not from %s. Receivers would refuse friends' mail.
-Can the Internet reach it at %s, port 25, too? Then write into %s/meshd.conf: public_address %s. If not: outbound_limit no" "$from" "$public4" "$from" "$etc" "$from"
-fi
-free_port_25
-[ -d "$var" ] || die "meshd hasn't run yet. Type: systemctl enable --now meshd@%s. Then type this again." "$net"
-enable_role relay "$relay"
-shut_out_vpn
-listen
-defer_strangers
-[ "$(get "$(place smtpd_tls_security_level)")" != encrypt ] ||
-	ensure_param smtpd_tls_security_level may "Some senders have no TLS. Their letters would come back to them."
-ensure_param allow_untrusted_routing no "Strangers can't send by USER%%OTHER@DOMAIN."
-# A mailbox's limit must not be lower than a letter's.
-for name in mailbox_size_limit virtual_mailbox_limit message_size_limit; do
-	now=$(get "$(place $name)" -x)
-	[ "$now" = 0 ] || [ "$now" -ge 51200000 ] || ensure_param $name 51200000 "Friends take letters of 50 MB. Who writes one gets it back from a relay that takes less."
-done
+# --- Preconditions ---
 
-# --- the tables -------------------------------------------------------------------------------------------------
+require_compatible_settings() {
+	other_instance=$(postconf -hx transport_maps | tr -s ', ' '\n' |
+		sed -n 's#^proxy:lmdb:\(.*/meshd/.*\)/tables/transport$#\1#p' | grep -vFx "$var" || :)
+	[ -z "$other_instance" ] ||
+		die "This Postfix already relays for another net: %s. It can do so for one net only." \
+			"$other_instance"
+	mx_backup=$({ postconf -n && postconf -P; } | grep -w permit_mx_backup || :)
+	[ -z "$mx_backup" ] ||
+		die "Remove permit_mx_backup from Postfix's configuration. It opens this server to everybody \
+			who names it in an MX record:
+			%s" "$mx_backup"
+	[ -z "$(postconf -h relay_recipient_maps)" ] ||
+		die "relay_recipient_maps is set, so friends' recipients would be rejected. Type: \
+			postconf -X relay_recipient_maps
+			For domains that you relay yourself, put reject_unverified_recipient into \
+			smtpd_recipient_restrictions."
+}
 
-if ! postconf -m | grep -qx lmdb; then
-	if plan_change "The package postfix-lmdb: Postfix reads its tables while meshd writes them."; then
-		apt-get install -y postfix-lmdb </dev/null && postconf -m | grep -qx lmdb
+# source_address: prints the IPv4 address from which Postfix delivers to the Internet, if it can be found.
+source_address() {
+	{
+		get_param smtp/unix/smtp_bind_address
+		postconf -hx smtp_bind_address
+		implied_bind_addresses | sed -n 's/^smtp_bind_address=//p'
+		ip -4 route get 192.0.2.1 2>/dev/null | sed -n 's/.* src \([^ ]*\).*/\1/p'
+	} | grep -m 1 . || :
+}
+
+# require_direct_delivery: dies unless mail leaves from the public address, which friends' SPF records name.
+require_direct_delivery() {
+	if [ -n "$(postconf -hx relayhost)" ] ||
+		printf '%s\n' "$wildcard_transport" "$(postconf -hx default_transport)" | grep -q ':.'; then
+		die "This server sends its mail to a smarthost. Receivers would reject friends' mail from \
+			there. Write into %s/meshd.conf: outbound_limit no" "$etc"
 	fi
-fi
-ensure_tables_directory postfix
-# Postfix reads them without root's rights, and only if they are named here. By default all are that main.cf names, but none of master.cf.
-if [ -n "$(postconf -n proxy_read_maps)" ] || [ "$(place smtpd_client_restrictions)$(place smtpd_recipient_restrictions)" != \
-	smtpd_client_restrictionssmtpd_recipient_restrictions ]; then
-	for name in relay_domains transport access recipients probe; do
-		ensure_list_item last proxy_read_maps "proxy:lmdb:$tables/$name" "Postfix may read this table."
+	source=$(source_address)
+	[ -z "$(ip -o address show to "$public4")" ] || [ "${source:-$public4}" = "$public4" ] ||
+		die "Your mail server sends from %s, not from %s. Receivers would reject friends' mail.
+			Can the Internet reach it at %s, port 25, too? Then write into %s/meshd.conf: \
+			public_address %s. If not: outbound_limit no" "$source" "$public4" "$source" "$etc" \
+			"$source"
+}
+
+# --- Accepting mail ---
+
+accept_from_everybody() {
+	distrust_vpn
+	listen_in_vpn
+	defer_foreign_domains
+	[ "$(get_param "$(mx_scope smtpd_tls_security_level)")" != encrypt ] ||
+		ensure_param smtpd_tls_security_level may "Some senders have no TLS. Their mail would bounce."
+	ensure_param allow_untrusted_routing no "Nobody can relay with an address like USER%%OTHER@DOMAIN."
+	[ "$(postconf -h smtpd_forbid_bare_newline)" != no ] ||
+		ensure_param smtpd_forbid_bare_newline normalize \
+			"Nobody can smuggle a second message in a message."
+
+	# Postfix requires that no mailbox limit is below the message limit, so these come first.
+	for parameter in mailbox_size_limit virtual_mailbox_limit message_size_limit; do
+		limit=$(get_param "$(mx_scope $parameter)" -x)
+		[ "$limit" = 0 ] || [ "$limit" -ge $MESSAGE_SIZE_MIN ] ||
+			ensure_param $parameter $MESSAGE_SIZE_MIN \
+				"Homes accept messages of 50 MB, so a relay has to."
 	done
-fi
+	[ "$(postconf -hx hopcount_limit)" -le $HOPS_MAX ] ||
+		ensure_param_at hopcount_limit $HOPS_MAX \
+			"A message with too many hops for its home is rejected here, and does not bounce \
+			later."
+}
 
-ensure_list_item last transport_maps "proxy:lmdb:$tables/transport" "To which home the mail of a domain goes. Your own tables come first."
-ensure_param_at "$server/max_use" 1 "A new friend's mail is taken at once. A server process that has refused it before would go on refusing it."
-# Postfix asks a table for the domains above a name, too, unless there are patterns in it. Who relays a domain doesn't relay those below it.
-ensure_list_item last relay_domains "pipemap:{regexp:{{/(.+)/ \$\$1}},proxy:lmdb:$tables/relay_domains}" "Whose mail is taken here."
-ensure_param fast_flush_domains static:all "Waiting mail leaves as soon as its home is back."
+use_tables() {
+	postconf -m | grep -qx lmdb ||
+		ensure_package postfix-lmdb "Postfix can read LMDB tables while meshd writes them."
+	command -v jq >/dev/null || ensure_package jq "meshd reads the queue listing with jq."
+	ensure_tables_directory postfix
 
-# --- mail to homes ----------------------------------------------------------------------------------------------
-
-# Programs for SRS put an address of this server into the place of each sender. The same program knows who it was.
-senders=
-for map in $(words "$(postconf -hx sender_canonical_maps)"); do
-	changed=$(postmap -q x@example.com "$map" 2>/dev/null) || continue
-	for back in $(words "$(postconf -hx recipient_canonical_maps)"); do
-		[ "$(postmap -q "$changed" "$back" 2>/dev/null)" != x@example.com ] || senders=$back
+	# By default, proxymap serves the tables that main.cf names, but none from master.cf.
+	case $(mx_scope smtpd_client_restrictions)$(mx_scope smtpd_recipient_restrictions) in
+	*/*) names_tables=yes ;;
+	*) names_tables=$(postconf -n proxy_read_maps) ;;
+	esac
+	for table in ${names_tables:+relay_domains transport access recipients over_quota probe}; do
+		ensure_list_item last proxy_read_maps "proxy:lmdb:$tables/$table" \
+			"Postfix may read this table."
 	done
-done
 
-install_file answers "what a home's answers mean."
-# Settings for your other mail, such as a smarthost and its password, must not touch friends' mail. So each has a value of its own.
-ensure_service mesh/unix "- - $(chroot_of smtp/unix) - 200" smtp "Mail to homes gets a client of its own. It gives mail only to servers that show the right key." <<END
+	ensure_list_item last transport_maps "proxy:lmdb:$tables/transport" \
+		"The next hop for each friend's domain. Your own tables come first."
+	ensure_param_at "$mx_service/max_use" 1 \
+		"A new route takes effect at once. An smtpd process would remember that it has refused the \
+		domain."
+	# Postfix also looks up a domain's parents, except in a table with patterns: hence the regexp.
+	ensure_list_item last relay_domains \
+		"pipemap:{regexp:{{/(.+)/ \$\$1}},proxy:lmdb:$tables/relay_domains}" \
+		"The domains for which this server accepts mail."
+	ensure_param fast_flush_domains static:all "Queued mail leaves as soon as its home is back."
+}
+
+check_recipients() {
+	ensure_param smtpd_delay_reject yes "Restrictions are evaluated when the recipient is known."
+	ensure_list_item first smtpd_client_restrictions "\$meshd_quota_check" \
+		"Senders are told when a friend's queue quota is used up, and retry later."
+	# The regexp keeps a friend's entry from matching the operator's own subdomains.
+	ensure_param_at meshd_quota_check \
+		"check_recipient_access pipemap:{regexp:{{/.*@(.+)/ \$\$1}},proxy:lmdb:$tables/over_quota}" \
+		"The domains of those friends."
+	ensure_list_item first smtpd_client_restrictions "check_recipient_access proxy:lmdb:$tables/probe" \
+		"Friends probe whether the Internet reaches this server. They are answered before all other \
+		rules."
+	ensure_recipient_check \
+		"check_recipient_access unionmap:{proxy:lmdb:$tables/recipients,proxy:lmdb:$tables/access}"
+	ensure_recipient_verification
+}
+
+# --- Delivering mail ---
+
+# srs_reverse_map: prints the table that undoes the operator's sender rewriting (SRS), if there is one.
+srs_reverse_map() {
+	for forward in $(normalize_list "$(postconf -hx sender_canonical_maps)"); do
+		rewritten=$(postmap -q x@example.com "$forward" 2>/dev/null) || continue
+		for reverse in $(normalize_list "$(postconf -hx recipient_canonical_maps)"); do
+			[ "$(postmap -q "$rewritten" "$reverse" 2>/dev/null)" != x@example.com ] ||
+				echo "$reverse"
+		done
+	done | tail -n 1
+}
+
+deliver_to_homes() {
+	ensure_home_delivery "proxy:lmdb:$tables/transport"
+	# Two connections for each of 256 friends: stalling homes cannot use up the processes.
+	ensure_service mesh/unix "- - $(chroot_of smtp/unix) - 512" smtp \
+		"The SMTP client for friends' mail. It delivers only to the pinned TLS key." <<END
 syslog_name=postfix/mesh
-smtp_tls_security_level=fingerprint
 smtp_tls_policy_maps=proxy:lmdb:$tables/transport
-smtp_tls_fingerprint_digest=sha256
 smtp_tls_fingerprint_cert_match=
-smtp_tls_wrappermode=no
-smtp_tls_servername=
-smtp_tls_cert_file=
-smtp_tls_eccert_file=
-smtp_tls_dcert_file=
-smtp_tls_chain_files=
-smtp_sasl_auth_enable=no
-smtp_fallback_relay=
-smtp_bind_address=
-smtp_bind_address6=
-smtp_generic_maps=$senders
-smtp_header_checks=
-smtp_mime_header_checks=
-smtp_nested_header_checks=
-smtp_body_checks=
-smtp_line_length_limit=65000
-smtp_never_send_ehlo=no
-smtp_discard_ehlo_keywords=
-smtp_discard_ehlo_keyword_address_maps=
-smtp_pix_workaround_maps=
-smtp_reply_filter=regexp:/etc/postfix/meshd-answers
-smtp_address_verify_target=rcpt
-soft_bounce=no
-smtp_delivery_status_filter=regexp:/etc/postfix/meshd-answers
+smtp_generic_maps=$(srs_reverse_map)
+$(home_client_options)
 END
-ensure_param mesh_destination_concurrency_limit 2 "A home that lets this server wait holds up nobody else's mail."
-[ -z "$(postconf -h tls_required_enable 2>/dev/null)" ] ||
-	ensure_param tls_required_enable no "No letter can ask to be given to a server with a wrong key."
+	ensure_param mesh_destination_concurrency_limit 2 "A home that stalls does not hold up other mail."
+}
 
-# A letter that it throws away is lost, and nobody hears of it.
-file=/etc/amavis/conf.d/60-meshd
-if [ -d ${file%/*} ] && [ ! -e $file ] && plan_change "amavis throws away letters with programs in them. Friends' letters it only marks."; then
+keep_mail_queued() {
+	for parameter in maximal_queue_lifetime bounce_queue_lifetime; do
+		case $(postconf -h $parameter) in
+		1[4-9]d | [2-9][0-9]d | *[0-9][0-9][0-9]d | [2-9]w | [1-9][0-9]w) continue ;;
+		esac
+		ensure_param $parameter 14d \
+			"A home may be down for a holiday. This applies to your own users too: \
+			they learn only then that a message was not delivered."
+	done
+	[ -n "$(postconf -h best_mx_transport)" ] ||
+		ensure_param best_mx_transport \
+			"retry:4.4.6 its MX leads to this server, which has no route for it yet" \
+			"Your users' mail to a new friend is queued until the route exists."
+}
+
+# pass_banned_files: stops amavis from silently discarding friends' mail with executable attachments.
+pass_banned_files() {
+	file=/etc/amavis/conf.d/60-meshd
+	if [ ! -d ${file%/*} ] || [ -e $file ]; then return 0; fi
+	plan_change "amavis discards messages that contain programs. For friends it only marks them." ||
+		return 0
 	journal file $file
-	echo 'push @banned_files_lovers_maps, [map({ "!$_" } grep({ $_ ne "." } @local_domains_acl), qw('"$domains"')), "."]; 1;' >$file
+	cat >$file <<END
+push @banned_files_lovers_maps,
+	[map({ "!\$_" } grep({ \$_ ne "." } @local_domains_acl), qw($domains)), "."]; 1;
+END
 	restart amavis
-fi
+}
 
-# --- recipients -------------------------------------------------------------------------------------------------
+# --- Friends' outbound mail ---
 
-ensure_param smtpd_delay_reject yes "Rules are asked when the recipient is known."
-ensure_list_item first smtpd_client_restrictions "check_recipient_access proxy:lmdb:$tables/probe" \
-	"Friends test from outside whether this server can be reached. They get their answer before all other rules."
-where=last
-case " $(words "$(get "$(place smtpd_recipient_restrictions)" -x)") " in
-*" permit "* | *" reject "* | *" defer "* | *" permit_auth_destination "*) where=first ;;
-esac
-ensure_list_item $where smtpd_recipient_restrictions "check_recipient_access unionmap:{proxy:lmdb:$tables/recipients,proxy:lmdb:$tables/access}" \
-	"The home is asked whether it has this recipient."
-ensure_param unverified_recipient_reject_code 550 "The sender hears at once of an unknown recipient."
-for name in address_verify_negative_expire_time address_verify_negative_refresh_time; do
-	ensure_param $name 60s "A new mailbox gets its mail soon."
-done
-ensure_param address_verify_poll_delay 1s "The first letter to somebody is answered after 1 s, not 3 s."
+# operator_domains: prints the domains in whose name no friend may write.
+operator_domains() {
+	{
+		echo "$domains"
+		postconf -hx myhostname myorigin mydestination virtual_mailbox_domains virtual_alias_domains
+	} | tr -s ', ' '\n' | while read -r item; do
+		case $item in /*) cat "$item" 2>/dev/null || : ;; *) echo "$item" ;; esac
+	done | tr '[:upper:]' '[:lower:]' | grep -x '[a-z0-9-]\{1,\}\(\.[a-z0-9-]\{1,\}\)\{1,\}' | sort -u
+}
 
-# --- waiting ----------------------------------------------------------------------------------------------------
+# from_checks: prints header checks that reject the operator's domains and their subdomains as the author.
+# RFC 5322 allows comments and white space around the dots of a domain, so the patterns do too.
+from_checks() {
+	gap='([[:space:]]|[(].*[)])*'
+	echo "# header_checks for mail that friends send out through this relay. Written by meshctl setup."
+	echo '/^From:[^@]*$/ REJECT 5.7.1 The From header has no domain'
+	for domain in $(operator_domains); do
+		pattern=$(printf '%s\n' "$domain" | sed "s/[.]/${gap}[.]$gap/g")
+		echo "/^(From|Sender):.*@(.*[^a-z0-9-])?${pattern}[.]?([^a-z0-9.-]|\$)/"
+		echo "${tab}REJECT 5.7.1 The author's address belongs to the operator of this relay"
+	done
+}
 
-for name in maximal_queue_lifetime bounce_queue_lifetime; do
-	case $(postconf -h $name) in 1[4-9]d | [2-9][0-9]d | *[0-9][0-9][0-9]d | [2-9]w | [1-9][0-9]w) continue ;; esac
-	ensure_param $name 14d "A home may be away for a holiday. Your own users, too, hear only then that a letter didn't arrive."
-done
-ensure_param delay_warning_time 0h "While a letter waits, nobody gets a warning. The sender of spam is often an innocent person."
-[ -n "$(postconf -h best_mx_transport)" ] ||
-	ensure_param best_mx_transport "retry:4.4.6 its MX leads to this server, which doesn't take its mail yet" \
-		"Your users can write to a friend who is new here: the letter waits."
-[ "$(postconf -h smtpd_forbid_bare_newline)" != no ] ||
-	ensure_param smtpd_forbid_bare_newline normalize "Nobody can hide a second letter in a letter."
-
-# --- friends' own mail to the world -----------------------------------------------------------------------------
-
-if [ "$outbound_limit" != 0 ]; then
-	ensure_param smtp_address_preference ipv4 "Receivers look up whether friends' mail may come from here. The IPv4 address is always named."
-	friends_key /etc/postfix/friends.pem
-	install_file hops "friends' mail doesn't tell from which server it came."
-	ensure_service let-out-ask/unix "- n n - 0" "spawn user=meshd argv=$share/let-out $net" "It asks meshd whose mail may leave here." </dev/null
-	ensure_service let-out-headers/unix "n - $(chroot_of cleanup/unix) - 0" cleanup "It changes headers of friends' mail only." <<END
-sender_canonical_maps=
-header_checks=regexp:/etc/postfix/meshd-hops
+# filter_outbound_headers: sets up the cleanup service for friends' mail. The policy service checks only the
+# envelope sender; this checks the author that readers see.
+filter_outbound_headers() {
+	install_text from-checks "$(from_checks)" "Friends cannot write in the name of your domains."
+	install_file postfix/received-checks "Friends' mail does not reveal the server that it came from."
+	ensure_service mesh-submission-cleanup/unix "n - $(chroot_of cleanup/unix) - 0" cleanup \
+		"Applies these checks to friends' outbound mail only." <<'END'
+header_checks=$meshd_submission_header_checks
 mime_header_checks=
 nested_header_checks=
 body_checks=
+message_reject_characters=\0
+sender_canonical_maps=
 END
-	ensure_service 2587/inet "n - $(chroot_of "$server") - -" smtpd "Here friends bring their own mail, each from her own domains. Nobody else can use it." <<END
-syslog_name=let-out
+	# A friend's domain may be a subdomain of the operator's. It passes if it is the header's only domain.
+	author="regexp:{{/^(From|Sender):[^@]*@([a-z0-9.-]+)>?[[:space:]]*\$\$/ \$\$2}}"
+	friend_is_author="pipemap:{$author,proxy:lmdb:$tables/transport,static:DUNNO}"
+	files="regexp:/etc/postfix/meshd-from-checks, regexp:/etc/postfix/meshd-received-checks"
+	ensure_param_at meshd_submission_header_checks "$friend_is_author, $files" \
+		"The header checks for friends' outbound mail."
+}
+
+# accept_outbound_mail: sets up the submission port for friends (SPEC 8.15). It has no milters and no content
+# filter, since these may sign mail with the operator's DKIM key.
+accept_outbound_mail() {
+	ensure_param smtp_address_preference ipv4 \
+		"Friends' SPF records always name the IPv4 address of this server."
+	ensure_tls_key "$friends_pem"
+	filter_outbound_headers
+	ensure_service mesh-policy/unix "- n n - 0" \
+		"spawn user=meshd argv=$share/postfix/outbound-policy $net" \
+		"Asks meshd whether a friend may send a message." </dev/null
+	ensure_service $OUTBOUND_PORT/inet "n - $(chroot_of "$mx_service") - -" smtpd \
+		"Here friends submit mail from their own domains. Nobody else can use this port." <<END
+syslog_name=mesh-submission
 smtpd_delay_reject=yes
 smtpd_client_restrictions=
 smtpd_helo_restrictions=
 smtpd_sender_restrictions=
-smtpd_relay_restrictions=check_policy_service,unix:private/let-out-ask,defer
+smtpd_relay_restrictions=check_policy_service,unix:private/mesh-policy,defer
 smtpd_recipient_restrictions=
 smtpd_data_restrictions=
 smtpd_end_of_data_restrictions=
@@ -177,14 +255,36 @@ smtpd_reject_unlisted_sender=no
 smtpd_sasl_auth_enable=no
 smtpd_milters=
 smtpd_proxy_filter=
+content_filter=
 receive_override_options=
-cleanup_service_name=let-out-headers
+local_header_rewrite_clients=
+cleanup_service_name=mesh-submission-cleanup
 smtpd_tls_security_level=may
 smtpd_tls_wrappermode=no
 smtpd_tls_ask_ccert=yes
 smtpd_tls_fingerprint_digest=sha256
-smtpd_tls_chain_files=/etc/postfix/friends.pem
+smtpd_tls_chain_files=$friends_pem
 END
-fi
+}
 
-finish_postfix
+# --- Main ---
+
+require_compatible_settings
+if [ "$outbound_limit" != 0 ]; then
+	require_free_port $OUTBOUND_PORT "outbound_limit no"
+	require_direct_delivery
+fi
+require_free_port_25
+[ -d "$var" ] || die "meshd has not run yet. Type: systemctl enable --now meshd@%s. Then run this again." \
+	"$net"
+
+enable_role relay "$relay"
+accept_from_everybody
+use_tables
+deliver_to_homes
+pass_banned_files
+check_recipients
+keep_mail_queued
+[ "$outbound_limit" = 0 ] || accept_outbound_mail
+reload_postfix
+finish

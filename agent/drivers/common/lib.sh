@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=bash
+#
+# What the drivers of relay MTAs share: their arguments, the stored routes and recipient lists, and access to
+# meshd's SMTP client. doc/new-mail-server.md specifies the verbs and their line formats.
+#
+#	driver VERB VAR_DIR ETC_DIR VPN_ADDRESS INGRESS_PORT <request >result
+#
+# An MTA's lookup tables are derived from two text files in VAR_DIR/tables and are never read back as a source
+# of truth. An update that was interrupted, or a table that was damaged, is thus repaired by the next update.
+#	routes		every known route; merge-routes.awk has the format
+#	recipient_lists	the recipients that homes have listed; parse-recipients.awk has the format
+set -euf -o pipefail
+shopt -s inherit_errexit
+export LC_ALL=C PATH=$PATH:/usr/sbin
+
+# shellcheck disable=SC2034 # used by the drivers
+readonly verb=$1 tables=$2/tables etc=$3 vpn_address=$4 ingress_port=$5
+driver_dir=$(realpath "$(dirname "$0")")
+readonly driver_dir common_dir=${driver_dir%/*}/common
+
+# fail MESSAGE: ends the driver with status 1. meshctl status shows the message.
+fail() {
+	echo "$*" >&2
+	exit 1
+}
+
+# read_domains: copies the domains on standard input, sorted. Drops lines that are unsafe in a command.
+read_domains() {
+	sed -n '/^[a-z0-9_][a-z0-9_.-]*$/p' | sort -u
+}
+
+# smtp_session PORT: sends the commands on standard input to this machine's MTA, at its VPN address. Prints
+# "CODE ENHANCED_CODE TEXT" for each. Fails if there is no session. meshd sets the variables.
+smtp_session() {
+	cat <(echo "$vpn_address $1") - |
+		"$MESHD" --net "$MESHD_NET" ${MESHD_PREFIX:+--prefix "$MESHD_PREFIX"} --job smtp
+}
+
+# update_tables routes|recipient_lists MAP_DIR: stores the request on standard input, then calls the driver's
+# write_maps in an empty directory below MAP_DIR. Prints the routes that the request did not name.
+#
+# Setup makes MAP_DIR setgid to the MTA's group, so that only the MTA can read friends' recipients. If the
+# directory was lost and is created here, the maps stay world-readable until setup runs again.
+update_tables() {
+	local kind=$1 map_dir=$2 work=$2/work
+
+	if [ -g "$map_dir" ]; then umask 027; else umask 022; fi
+	mkdir -p "$map_dir"
+	exec 9>"$tables/lock"
+	flock 9
+	rm -rf "$work"
+	mkdir "$work"
+	cd "$work"
+	touch "$tables/routes" "$tables/recipient_lists" unlisted
+
+	if [ "$kind" = routes ]; then
+		awk -f "$common_dir/merge-routes.awk" -v now="$EPOCHSECONDS" -v unlisted=unlisted \
+			input=stored "$tables/routes" input=request - >stored
+	else
+		awk -f "$common_dir/parse-recipients.awk" >stored
+	fi
+	chmod 600 stored
+	mv stored "$tables/$kind"
+
+	write_maps
+	sort unlisted
+	cd /
+	rm -rf "$work"
+}
+
+# run_maps_program: runs the driver's maps.awk, which writes one file per table into the current directory.
+run_maps_program() {
+	awk -f "$common_dir/recipient-policy.awk" -f "$driver_dir/maps.awk" \
+		input=recipients "$tables/recipient_lists" input=routes "$tables/routes"
+}

@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# Merges a set-routes request into the stored routes, and prints the new stored routes.
+#
+#	awk -v now=EPOCH -v unlisted=FILE input=stored ROUTES input=request REQUEST
+#
+# A stored line is one of these:
+#	DOMAIN active|unverified|over-quota|expired ADDRESS PORT PIN[,PIN...]
+#	DOMAIN on-hold
+#	DOMAIN deleted EPOCH	mail for it may still be queued, and may bounce
+#	HOST probe KEY
+# Routes whose pins come from this request are printed first, so that they win a conflict in the maps.
+#
+# This is the only place where routes are validated. A line that is not understood is reported on standard
+# error and skipped; the other lines take effect. Stored routes that the request does not name are kept, and
+# listed in FILE as "DOMAIN ADDRESS PORT" ("DOMAIN - 0" if on hold).
+
+BEGIN {
+	DOMAIN_LENGTH_MAX = 253
+	PIN_LENGTH = 64           # SHA-256 in hexadecimal
+	DELETED_KEEP_S = 30 * 86400 # twice the queue lifetime of 14 days, and some more
+}
+
+function is_domain(text) {
+	return length(text) <= DOMAIN_LENGTH_MAX &&
+	       text ~ /^[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?(\.[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?)+$/
+}
+
+# Accepts IP addresses only. A host name would let DNS choose the next hop.
+function is_address(text) {
+	return length(text) < 46 &&
+	       (text ~ /^[0-9]+\.[0-9]+\.[0-9]+\.[0-9]+$/ || text ~ /^[0-9a-f]*:[0-9a-f]*:[0-9a-f:]*$/)
+}
+
+function is_port(text) {
+	return text ~ /^[1-9][0-9]*$/ && text + 0 < 65536
+}
+
+function is_pin_list(text,    pins, count, i) {
+	count = split(text, pins, ",")
+	for (i = 1; i <= count; i++) {
+		if (length(pins[i]) != PIN_LENGTH || pins[i] ~ /[^0-9a-f]/)
+			return 0
+	}
+	return count > 0
+}
+
+function reject() {
+	printf "skipped a route that is not understood (%s, line %d)\n", input, FNR >"/dev/stderr"
+}
+
+# Sets a domain's state and what follows it on the stored line.
+function set_route(domain, new_state, new_details) {
+	state[domain] = new_state
+	details[domain] = new_details
+	is_requested[domain] = input == "request"
+	has_fresh_pins[domain] = input == "request" && $5 != "-"
+}
+
+function has_next_hop(domain) {
+	return domain in state && state[domain] != "on-hold" && state[domain] != "deleted"
+}
+
+function print_route(domain) {
+	print domain " " state[domain] (details[domain] == "" ? "" : " " details[domain])
+}
+
+function list_unlisted(domain,    hop) {
+	split(has_next_hop(domain) ? details[domain] : "- 0", hop, " ")
+	print domain, hop[1], hop[2] >unlisted
+}
+
+!is_domain($1) {
+	reject()
+	next
+}
+
+$2 == "probe" && $3 ~ /^[a-z0-9]+$/ {
+	if (input == "request")
+		probe_key[$1] = $3
+	next
+}
+
+$2 == "on-hold" {
+	set_route($1, $2, "")
+	next
+}
+
+$2 == "deleted" {
+	if (input == "request" && $1 in state && state[$1] != "deleted")
+		set_route($1, $2, now)
+	else if (input == "stored" && now - $3 < DELETED_KEEP_S)
+		set_route($1, $2, $3)
+	next
+}
+
+NF != 5 || $2 !~ /^(active|unverified|over-quota|expired)$/ {
+	reject()
+	next
+}
+
+# No pins: the route keeps its next hop. One that has none stays as it is.
+$5 == "-" {
+	if (has_next_hop($1))
+		set_route($1, $2, details[$1])
+	else if ($1 in state)
+		is_requested[$1] = 1
+	next
+}
+
+{
+	if (is_address($3) && is_port($4) && is_pin_list($5))
+		set_route($1, $2, $3 " " $4 " " $5)
+	else
+		reject()
+}
+
+END {
+	for (domain in state) {
+		if (has_fresh_pins[domain])
+			print_route(domain)
+	}
+	for (domain in state) {
+		if (!has_fresh_pins[domain])
+			print_route(domain)
+		if (!is_requested[domain] && state[domain] != "deleted")
+			list_unlisted(domain)
+	}
+	for (host in probe_key)
+		print host, "probe", probe_key[host]
+}

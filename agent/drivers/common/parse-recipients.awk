@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# Validates a set-recipients request, and prints the stored recipient lists. Both have the same format:
+# "@DOMAIN", then one local part per line, where "*" stands for all. The lists come from friends, so a line
+# that could be misread in a lookup table is dropped; so is the list of a domain that is not valid.
+
+BEGIN {
+	DOMAIN_LENGTH_MAX = 253
+	LOCAL_PART_LENGTH_MAX = 64 # RFC 5321, 4.5.3.1.1
+}
+
+/^@/ {
+	is_valid_domain = length($0) <= 1 + DOMAIN_LENGTH_MAX && $0 ~ /^@[a-z0-9_][a-z0-9_.-]*$/
+	if (is_valid_domain)
+		print
+	next
+}
+
+# The characters of a dot-string in lower case, without "#", which would begin a comment.
+is_valid_domain && length($0) <= LOCAL_PART_LENGTH_MAX && /^[a-z0-9!$%&'*+.\/=?^_`{|}~-]+$/

@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# Reads the entries of Postfix's recipient tables, and prints the local parts that they give one domain;
+# "*" for a catch-all.
+#
+#	awk -v domain=DOMAIN -v has_bare_users=0|1
+#
+# has_bare_users: keys without a domain count too, as they do for the domains of mydestination.
+
+{
+	key = tolower($1)
+	sub(/:$/, "", key) # the format of aliases(5)
+	at = index(key, "@")
+	if (key == "@" domain)
+		print "*"
+	else if (at > 1 && substr(key, at + 1) == domain)
+		print substr(key, 1, at - 1)
+	else if (at == 0 && has_bare_users && key != "*")
+		print key
+}

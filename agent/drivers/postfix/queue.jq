@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# Reads the output of `postqueue -j` (postqueue(1), "JSON object format").
+#
+#	jq -nr -f queue.jq --rawfile domains FILE --arg output stats|ids
+#
+# FILE has one domain per line. "stats" prints the lines of list-queue for them, "ids" the queue IDs of their
+# messages. Members may come in any order and unknown ones are ignored. If a member that is needed is missing
+# or has another type, jq fails: a listing that is not understood must not look like an empty queue.
+
+def checked_message:
+	if type == "object"
+		and (.queue_name | type) == "string"
+		and (.queue_id | type) == "string"
+		and (.arrival_time | type) == "number"
+		and (.message_size | type) == "number"
+		and (.recipients | type) == "array"
+		and all(.recipients[]; type == "object" and (.address | type) == "string")
+	then .
+	else error("unknown format of a queue entry")
+	end;
+
+# Postfix looks domains up with Unicode case folding, so these characters match ASCII in relay_domains.
+def fold_to_ascii:
+	{
+		"\u00df": "ss", "\u1e9e": "ss", "\u017f": "s", "\u212a": "k", "\ufb00": "ff", "\ufb01": "fi",
+		"\ufb02": "fl", "\ufb03": "ffi", "\ufb04": "ffl", "\ufb05": "st", "\ufb06": "st"
+	} as $folded
+	| if utf8bytelength == length then . else split("") | map($folded[.] // .) | add end;
+
+# The domain follows the last "@"; a quoted local part may contain others.
+def domain_of:
+	split("@") | (last // "") | rtrimstr(".") | fold_to_ascii | ascii_downcase;
+
+# Turns a delay reason into "CAUSE TEXT". Only Postfix's own words at the start decide, never a server's.
+def deferral:
+	ltrimstr("delivery temporarily suspended: ")
+	| gsub("[[:cntrl:]]"; " ")
+	| (capture("^host [^ ]+ said: (?<reply>[45][0-9][0-9].*) \\(in reply to [^()]*\\)$")
+		| "reply " + .reply)
+	// if . == "" then "none"
+	elif test("^(route on hold|its MX leads to this server)") then "local " + .
+	else "connection " + .
+	end;
+
+($domains | split("\n") | map(select(. != "") | {key: ., value: true}) | from_entries) as $is_wanted
+
+# Yields one entry per message and wanted domain.
+| def entries:
+	inputs
+	| checked_message
+	| . as $message
+	| reduce .recipients[] as $recipient ({};
+		($recipient.address | domain_of) as $domain
+		| if $is_wanted[$domain] then .[$domain] = ($recipient.delay_reason // .[$domain]) else . end)
+	| to_entries[]
+	| {domain: .key, reason: .value, message: $message};
+
+if $output == "ids" then
+	[entries | .message.queue_id] | unique[]
+else
+	[
+		entries
+		| {domain, reason, is_held: (.message.queue_name == "hold")}
+			+ (.message | {message_size, arrival_time})
+	]
+	| group_by(.domain)[]
+	| [
+		.[0].domain,
+		length,
+		(map(.message_size) | add / 1024 | ceil),
+		(map(.arrival_time) | min),
+		if any(.is_held) then "held" else map(.reason | strings) | (last // "") | deferral end
+	]
+	| map(tostring)
+	| join(" ")
+end

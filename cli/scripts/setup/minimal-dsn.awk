@@ -1,0 +1,144 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# Replaces a delivery status notification (RFC 3464) by one that carries nothing of the original message, and
+# submits that. meshctl setup copies this file beside the MTA's configuration; the MTA pipes into it the
+# notifications that it generates about relayed mail.
+#
+#	awk -f minimal-dsn.awk [-v submit=COMMAND] <notification
+#
+# The sender of relayed mail may be forged, so a bounce must be useless for spam. The MTAs' own settings fall
+# short: they apply to the operator's users too, and Postfix always returns the headers. So the notification
+# is written anew. Of what the sender chose, only the failed addresses remain, in restricted form. Notices of
+# success or delay are dropped. The exit status is EX_TEMPFAIL if the input is not understood or the
+# submission fails; the notification then stays in the queue.
+
+BEGIN {
+	if (submit == "")
+		submit = "/usr/sbin/sendmail -t -i -f '<>'"
+	EX_TEMPFAIL = 75
+	RECIPIENTS_MAX = 10
+	LOCAL_PART_LENGTH_MAX = 64
+	BOUNDARY = "=_delivery-status" # no line that is copied can look like it
+	STATUS = "^[45][.][0-9][0-9]?[0-9]?[.][0-9][0-9]?[0-9]?$"
+	section = "header"
+	count = 0
+}
+
+function field_value(    value) {
+	value = $0
+	sub(/^[^:]*:[ \t]*/, "", value)
+	return value
+}
+
+# Returns whether sendmail -t would read the text as exactly this one address, without routing.
+function is_plain_address(text) {
+	return text ~ /^[^@]+@[^@]+$/ && text !~ /[][\001-\040"(),:;<>\\%!]/
+}
+
+# Returns the address without its extension. A local part that could hold a sentence is left out.
+function restricted_address(address,    local_part, domain) {
+	local_part = domain = address
+	sub(/@[^@]*$/, "", local_part)
+	sub(/\+.*/, "", local_part)
+	sub(/.*@/, "", domain)
+	if (local_part !~ /^[A-Za-z0-9._-]+$/ || length(local_part) > LOCAL_PART_LENGTH_MAX)
+		local_part = "unknown"
+	if (domain !~ /^[A-Za-z0-9.-]+$/)
+		domain = "invalid"
+	return local_part "@" domain
+}
+
+function explanation(status) {
+	if (status == "5.1.1")
+		return "There is no such recipient."
+	if (status == "5.3.4")
+		return "The message is too large for the recipient's mail server."
+	if (status == "5.4.6")
+		return "The message is in a mail loop."
+	if (status == "5.6.0")
+		return "The message has a line that is too long."
+	return "The recipient's mail server refused the message, or could not be reached in time."
+}
+
+# Ends one group of per-recipient fields.
+function end_recipient() {
+	if (action == "failed" && count < RECIPIENTS_MAX) {
+		failed_address[++count] = restricted_address(recipient)
+		failed_status[count] = status ~ STATUS ? status : "5.0.0"
+	}
+	has_report = has_report || action != ""
+	recipient = action = status = ""
+}
+
+function emit(line) {
+	print line | submit
+}
+
+function emit_header() {
+	emit("From: " from)
+	emit("To: " to)
+	emit("Subject: Undelivered mail")
+	emit("Auto-Submitted: auto-replied")
+	emit("MIME-Version: 1.0")
+	emit("Content-Type: multipart/report; report-type=delivery-status; boundary=\"" BOUNDARY "\"")
+}
+
+function emit_text_part(    i) {
+	emit("\n--" BOUNDARY)
+	emit("Content-Type: text/plain; charset=us-ascii\n")
+	emit("A message with your address as its sender could not be delivered.")
+	if (arrival_date != "")
+		emit("It was received on " arrival_date ".")
+	for (i = 1; i <= count; i++)
+		emit("\n<" failed_address[i] ">:\n" explanation(failed_status[i]))
+	emit("\nThe message is not attached, because its sender may have been forged.")
+}
+
+function emit_status_part(    i) {
+	emit("\n--" BOUNDARY)
+	emit("Content-Type: message/delivery-status\n")
+	emit("Reporting-MTA: " reporting_mta)
+	if (arrival_date != "")
+		emit("Arrival-Date: " arrival_date)
+	for (i = 1; i <= count; i++) {
+		emit("\nFinal-Recipient: rfc822; " failed_address[i])
+		emit("Action: failed")
+		emit("Status: " failed_status[i])
+	}
+	emit("\n--" BOUNDARY "--")
+}
+
+section == "header" && /^From:/ { from = field_value() }
+section == "header" && /^To:/ { to = field_value() }
+section == "header" && $0 == "" { section = "text" }
+
+section == "text" && tolower($0) ~ /^content-type: message\/(global-)?delivery-status/ { section = "status" }
+
+# What follows the status part is the original message.
+section == "status" && /^--/ { section = "original" }
+
+section != "status" { next }
+
+$0 == "" { end_recipient() }
+/^Reporting-MTA:/ { reporting_mta = field_value() }
+/^Arrival-Date:/ { arrival_date = field_value() }
+/^Action:/ { action = $2 }
+/^Status:/ { status = $2 }
+/^Final-Recipient:/ {
+	recipient = $0
+	sub(/^[^;]*; */, "", recipient)
+}
+
+END {
+	end_recipient()
+	if (!has_report) {
+		print "this is not a delivery status notification" >"/dev/stderr"
+		exit EX_TEMPFAIL
+	}
+	if (count == 0 || !is_plain_address(to))
+		exit 0
+	emit_header()
+	emit_text_part()
+	emit_status_part()
+	exit close(submit) == 0 ? 0 : EX_TEMPFAIL
+}

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Fixtures for the tests with real MTAs.
+
+Each test class runs in a sandbox of its own, and names its MTA in the attribute `mta_class`. The server is
+shared by the tests of the class. They stay independent because each has a new domain and a new address for
+its home, so nothing that the MTA has cached applies to them.
+"""
+
+import itertools
+
+import pytest
+
+from tests.mta import fake_smtp, servers
+
+_home_numbers = itertools.count(21)
+
+
+class Home(fake_smtp.Server):
+    """A friend's home with a domain of its own, and the relay's route to it."""
+
+    def __init__(self, relay, certificate):
+        number = next(_home_numbers)
+        self.domain, self.address = f"luz{number}s.test", f"10.66.0.{number}"
+        self.user = f"luz@{self.domain}"
+        self.pin = certificate.pin
+        self._relay = relay
+        super().__init__(self.address, certificate=certificate)
+
+    def route(self, state, pin=None):
+        self._relay.set_routes(f"{self.domain} {state} {self.address} 25 {pin or self.pin}")
+
+
+@pytest.fixture(scope="class")
+def mta(request, build):
+    """The class's MTA, installed but not running."""
+    return request.cls.mta_class(build)
+
+
+@pytest.fixture(scope="class")
+def relay(mta):
+    """The class's MTA, running, after `meshctl setup relay`."""
+    mta.setup("relay")
+    if isinstance(mta, servers.Postfix):
+        mta.start()  # setup has started Exim
+    return mta
+
+
+@pytest.fixture(scope="class")
+def certificate(mta):
+    """The certificate of every honest home."""
+    return fake_smtp.Certificate("home")
+
+
+@pytest.fixture
+def new_home(relay, certificate):
+    """A function that starts a Home, which has no route yet. The relay's queue is emptied after the test."""
+    homes = []
+
+    def start():
+        homes.append(Home(relay, certificate))
+        return homes[-1]
+
+    yield start
+    relay.empty_queue()
+    for home in homes:
+        home.close()
+
+
+@pytest.fixture
+def home(new_home):
+    return new_home()
+
+
+@pytest.fixture
+def sender_mx(mta):
+    """The server that receives the bounces to sender.example."""
+    with fake_smtp.Server(servers.SENDER_MX) as server:
+        yield server

@@ -1,0 +1,143 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Both ends of the outbound relay (SPEC 8.15): a member that sends through friends, and such a friend."""
+
+import smtplib
+import ssl
+
+import pytest
+
+from tests.mta import fake_smtp, servers
+from tests.mta.servers import FRIEND, UNKNOWN_PIN, VPN
+from tests.support import smtp
+
+OUTBOUND_PORT = 2587
+
+
+class SenderSuite:
+    """After `meshctl setup out`."""
+
+    @pytest.fixture(scope="class")
+    def sender(self, mta, certificate):
+        mta.stub_meshctl("outbound-pins", f"{UNKNOWN_PIN}\n{certificate.pin}")
+        mta.start()
+        assert f"include:_spf.{servers.KEY}.pool.test" in mta.setup("out")
+        return mta
+
+    @pytest.fixture
+    def friend(self, sender, certificate):
+        with fake_smtp.Server(FRIEND, OUTBOUND_PORT, certificate) as server:
+            yield server
+        sender.empty_queue()
+
+    def test_setup_changes_nothing_the_second_time(self, sender):
+        assert sender.setup("out", "--check") == "Nothing is missing.\n"
+
+    def test_sends_its_own_domains_mail_through_a_friend(self, sender, friend):
+        sender.sendmail("ana@rosa.test", "x@example.com")
+        assert friend.wait_for_message().is_encrypted
+
+    @pytest.mark.parametrize("address", ["<>", "x@foreign.example"])
+    def test_sends_all_other_mail_directly(self, sender, friend, sender_mx, address):
+        sender.sendmail(address, smtp.SENDER)
+        sender_mx.wait_for_message()
+
+    @pytest.mark.parametrize(
+        "replies",
+        [{"greeting": "550 no"}, {"EHLO": "550 no", "HELO": "550 no"}, {"MAIL": "550 no"}],
+        ids=["greeting", "helo", "mail"],
+    )
+    def test_nothing_said_without_the_pinned_key_is_final(self, sender, friend, certificate, replies):
+        friend.certificate = fake_smtp.Certificate("impostor").append_malformed_certificate()
+        friend.replies = replies
+        recipient = f"{next(iter(replies)).lower()}@example.com"
+        sender.sendmail("ana@rosa.test", recipient)
+        sender.wait_for_logged_deferral(recipient)
+        friend.certificate, friend.replies = certificate, {}
+        sender.force_queue_run()
+        friend.wait_for_message()
+
+
+@pytest.mark.sandbox(seconds=10)
+class TestPostfixAsSender(SenderSuite):
+    mta_class = servers.Postfix
+
+
+@pytest.mark.sandbox(seconds=10)
+class TestEximAsSender(SenderSuite):
+    mta_class = servers.Exim
+
+    def test_refuses_to_relay_outbound_mail_for_friends(self, mta):
+        assert "Exim cannot relay" in mta.setup("relay", fails=True, outbound_limit=200)
+
+
+@pytest.mark.sandbox(seconds=15)
+class TestPostfixAsOutboundRelay:
+    """After `meshctl setup relay` with outbound_limit. The operator's domain is rosa.test."""
+
+    mta_class = servers.Postfix
+
+    @pytest.fixture(scope="class")
+    def relay(self, mta):
+        mta.configure(content_filter="smtp:[127.0.0.1]:10024")  # as if it signed mail with DKIM
+        mta.setup("relay", outbound_limit=200)
+        mta.set_routes(f"luz.rosa.test active {FRIEND} 25 {UNKNOWN_PIN}")
+        mta.start()
+        return mta
+
+    @pytest.fixture
+    def session(self, relay, certificate):
+        """A session of the friend luz, whose mail meshd permits."""
+        relay.stub_meshctl("policy", "OK")
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        context.load_cert_chain(certificate.chain, certificate.key)
+        with smtplib.SMTP(VPN, OUTBOUND_PORT, local_hostname="secret.luz.test", timeout=20) as client:
+            client.starttls(context=context)
+            client.ehlo()
+            yield client
+
+    @staticmethod
+    def submit(session, header):
+        session.mail("luz@luz.test")
+        session.rcpt(smtp.SENDER)
+        return session.data(f"{header}\r\nSubject: x\r\n\r\nx\r\n")[0]
+
+    def test_setup_changes_nothing_the_second_time(self, relay):
+        assert relay.setup("relay", outbound_limit=200) == "Nothing is missing.\n"
+
+    @pytest.mark.parametrize("answer, code", [("OK", 250), ("DEFER not this friend's", 450), ("", 450)])
+    def test_asks_meshd_with_the_clients_key(self, relay, session, certificate, answer, code):
+        relay.stub_meshctl("policy", answer)
+        session.mail("luz@luz.test")
+        assert session.rcpt(smtp.SENDER)[0] == code
+        assert relay.last_meshctl_call() == f"policy {certificate.pin} luz@luz.test"
+
+    def test_defers_the_null_sender(self, session):
+        session.mail("")
+        assert session.rcpt(smtp.SENDER)[0] == 450
+
+    @pytest.mark.parametrize(
+        "header",
+        [
+            "From: Ana <ana@rosa.test>",
+            "fRoM : ana@ROSA.TEST.",
+            "From: Ana\r\n <ana@mail.rosa.test>",
+            "From: ana@(x) rosa (y)\r\n . test",
+            "From: luz@luz.rosa.test, ana@rosa.test",
+            'From: "ana@rosa.test" <luz@luz.rosa.test>',
+            "From: luz@luz.test\r\nFrom: ana@rosa.test",
+            "From: luz@luz.test\r\nSender: ana@rosa.test",
+            "From: luz@luz.test\0, ana@rosa.test",
+            "From: ana",
+        ],
+        ids=ascii,
+    )
+    def test_rejects_the_operators_domain_as_the_author(self, session, header):
+        assert self.submit(session, header) == 550
+
+    @pytest.mark.parametrize(
+        "author", ["luz@luz.test (Luz)", "Luz <luz@luz.rosa.test>", "x@prosa.test.example"]
+    )
+    def test_delivers_other_mail_unsigned_and_without_its_origin(self, session, sender_mx, author):
+        assert self.submit(session, f"From: {author}") == 250
+        assert "secret.luz.test" not in sender_mx.wait_for_message().text

@@ -1,0 +1,291 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Unusual configurations: what real people's Postfix has, and what once cost mail."""
+
+import os
+import shutil
+import socketserver
+import threading
+
+import pytest
+
+from tests.mta import servers
+from tests.mta.servers import ETC, FROM_INTERNET, FROM_LOCALHOST, KEY, PROBE_HOST, PUBLIC, VPN, wait_until
+from tests.support import smtp
+from tests.support.build import UNPACKED
+from tests.support.sandbox import read, run, write
+
+CUSTOMER, ROUTER = "198.51.100.77", "192.168.7.1"
+FROM_RELAY = {"to": VPN, "source": VPN, "port": 2525}
+VALID_KEY = "aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq"  # SPEC 14
+
+
+def rcpt(recipient, **connection):
+    return smtp.rcpt(recipient, **{**FROM_INTERNET, **connection})
+
+
+@pytest.fixture
+def restored_afterwards(mta):
+    """Undoes the test's changes to main.cf and master.cf."""
+    files = {path: read(path) for path in ("/etc/postfix/main.cf", "/etc/postfix/master.cf")}
+    yield
+    for path, text in files.items():
+        write(path, text)
+    mta.reconfigure(myhostname="rosa.test")
+
+
+def prepend(mta, parameter, item):
+    mta.reconfigure(**{parameter: f"{item}, {mta.postconf('-h', parameter)}"})
+
+
+@pytest.mark.sandbox(seconds=40)
+@pytest.mark.usefixtures("relay", "restored_afterwards")
+class TestRelay:
+    mta_class = servers.Postfix
+
+    def test_answers_probes_although_it_demands_tls_and_known_clients(self, relay):
+        relay.reconfigure(
+            smtpd_tls_security_level="encrypt",
+            smtpd_client_restrictions="reject_unknown_client_hostname",
+            smtpd_helo_required="yes",
+            smtpd_helo_restrictions="reject_unknown_helo_hostname",
+        )
+        relay.setup("relay")
+        relay.set_routes()
+        assert f"carried by {KEY}" in rcpt(f"mesh-probe@{PROBE_HOST}")
+
+    def test_is_not_taken_for_another_relay_behind_the_same_router(self, relay):
+        request = f"{PUBLIC} ana-x3t7.pool.test {VALID_KEY} ana.test\nluz.test\n*\n"
+        assert relay.job("relay-probe", request) == "wrong-host rosa.test\n"
+
+    def test_keeps_relaying_for_a_customer_without_relay_restrictions(self, relay):
+        customer = f"check_client_access inline:{{{CUSTOMER}=OK}}"
+        relay.reconfigure(
+            smtpd_relay_restrictions="",
+            smtpd_recipient_restrictions=f"{customer}, reject_unauth_destination",
+        )
+        relay.setup("relay")
+        assert rcpt("x@example.com", source=CUSTOMER).startswith("250")
+        assert rcpt("x@example.com").startswith("454 4.7.1")
+
+    def test_verifies_recipients_despite_an_old_relay_domains_entry(self, relay, home):
+        prepend(relay, "relay_domains", home.domain)
+        assert relay.driver("local-domains", home.domain) == []
+        home.route("active")
+        assert rcpt(f"nobody@{home.domain}").startswith("550")
+        home.replies = {"RCPT": "451 4.3.0 Try later"}
+        assert rcpt(home.user).startswith("450")
+        assert rcpt(home.user, **FROM_LOCALHOST).startswith("250")
+
+    @pytest.mark.parametrize(
+        "parameter, table",
+        [
+            ("virtual_alias_maps", "texthash:/etc/postfix/old"),
+            ("relocated_maps", "texthash:/etc/postfix/old"),
+            ("virtual_alias_maps", "regexp:{{/^(postmaster|abuse)@/ ana}}"),
+            ("transport_maps", "inline:{luz.test=smtp:[old.test]}"),
+        ],
+    )
+    def test_reports_a_domain_whose_mail_an_old_entry_diverts(self, relay, parameter, table):
+        write("/etc/postfix/old", "luz@luz.test x\n")
+        prepend(relay, parameter, table)
+        assert relay.driver("local-domains", "luz.test") == ["luz.test"]
+
+    def test_reports_a_domain_with_a_listed_recipient_that_a_pattern_diverts(self, relay):
+        relay.configure(virtual_alias_maps="regexp:{{/^info@/ ana}}")
+        assert relay.driver("local-domains", "luz.test") == []
+        relay.driver("set-recipients", "@luz.test", "info", "luz")
+        assert relay.driver("local-domains", "luz.test", "sol.test") == ["luz.test"]
+
+    def test_the_home_probe_notices_a_vpn_that_drops_large_packets(self, relay, home):
+        request = f"{home.address} 25 {home.pin} {home.domain}\n"
+        assert relay.job("home-probe", request) == "ok\n"
+        rule = f"ip daddr {home.address} meta length > 1400 drop"
+        run("nft", f"table ip hole {{ chain output {{ type filter hook output priority 0; {rule}; }}; }}")
+        assert relay.job("home-probe", request).startswith("unreachable")
+
+    def test_restores_the_senders_that_postsrsd_has_rewritten(self, relay, home):
+        write("/etc/postsrsd.secret", "secret\n")
+        run(UNPACKED / "postsrsd/usr/sbin/postsrsd", "-D", "-d", "rosa.test", "-s", "/etc/postsrsd.secret")
+        relay.reconfigure(
+            sender_canonical_maps="tcp:127.0.0.1:10001",
+            sender_canonical_classes="envelope_sender",
+            recipient_canonical_maps="tcp:127.0.0.1:10002",
+            recipient_canonical_classes="envelope_recipient,header_recipient",
+        )
+        relay.setup("relay")
+        home.route("unverified")
+        smtp.send(home.user, **FROM_INTERNET)
+        assert home.wait_for_message().sender == smtp.SENDER
+
+    @staticmethod
+    def install_amavis(relay):
+        """As its package and its README do."""
+        package, state = UNPACKED / "amavisd-new", "/var/lib/amavis"
+        copies = {
+            "etc/amavis": "/etc/amavis",
+            "usr/share/amavis": "/etc/amavis",
+            "usr/share/perl5": "/etc/perl",
+        }
+        for source, target in copies.items():
+            shutil.copytree(package / source, target, dirs_exist_ok=True)
+        files = f"$pid_file = '{state}/pid'; $lock_file = '{state}/lock';"
+        write("/etc/amavis/conf.d/50-user", f"$myhostname = 'mail.rosa.test'; $enable_db = 0; {files} 1;\n")
+        write("/etc/mailname", "rosa.test\n")
+        run("useradd", "-r", "-d", state, "amavis", check=False)
+        run("install", "-d", "-o", "amavis", state, f"{state}/tmp", f"{state}/virusmails")
+        back = "127.0.0.1:10025"
+        relay.postconf("-M", "smtp-amavis/unix=smtp-amavis unix - - n - 2 smtp")
+        relay.postconf("-M", f"{back}/inet={back} inet n - n - - smtpd")
+        relay.postconf("-P", f"{back}/inet/content_filter=")
+        for stage in ("client", "recipient"):
+            relay.postconf("-P", f"{back}/inet/smtpd_{stage}_restrictions=permit_mynetworks,reject")
+
+    def test_amavis_does_not_discard_a_friends_message_with_a_program(self, relay, home):
+        self.install_amavis(relay)
+        relay.setup("relay")
+        names = sorted(os.listdir("/etc/amavis/conf.d"))
+        options = [word for name in names for word in ("-c", f"/etc/amavis/conf.d/{name}")]
+        run(UNPACKED / "amavisd-new/usr/sbin/amavisd", *options)
+        wait_until("amavis listens", lambda: "127.0.0.1:10024" in run("ss", "-Hlnt").stdout)
+        relay.reconfigure(content_filter="smtp-amavis:[127.0.0.1]:10024")
+        home.route("unverified")
+        text = "Content-Type: application/octet-stream; name=photos.exe\r\n\r\nx\r\n."
+        commands = "EHLO x.example", f"MAIL FROM:<{smtp.SENDER}>", f"RCPT TO:<{home.user}>", "DATA", text
+        smtp.converse(*commands, **FROM_INTERNET)
+        home.wait_for_message()
+
+
+@pytest.mark.sandbox(seconds=10)
+class TestRelayBehindPostscreen:
+    """With a deep protocol test, postscreen makes every client come back."""
+
+    mta_class = servers.Postfix
+
+    @pytest.fixture(scope="class")
+    def relay(self, mta):
+        mta.postconf(
+            "-M", "smtp/inet=smtp inet n - n - 1 postscreen", "smtpd/pass=smtpd pass - - n - - smtpd"
+        )
+        mta.configure(
+            postscreen_access_list="",
+            postscreen_greet_wait="1s",
+            postscreen_greet_action="enforce",
+            postscreen_bare_newline_enable="yes",
+        )
+        mta.setup("relay")
+        mta.start()
+        return mta
+
+    def test_the_second_probe_is_answered(self, relay):
+        relay.driver("set-routes", f"{PROBE_HOST} probe {VALID_KEY}")
+        request = f"{PUBLIC} {PROBE_HOST} {VALID_KEY} rosa.test\n"
+        assert relay.job("relay-probe", request).startswith("inconclusive 450 4.3.2")
+        assert relay.job("relay-probe", request) == "confirmed\n"
+
+    def test_the_second_attempt_is_delivered(self, home):
+        home.route("active")
+        commands = "EHLO x.example", "MAIL FROM:<x@x.example>", f"RCPT TO:<{home.user}>", "QUIT"
+        assert smtp.converse(*commands, **FROM_INTERNET)[3].startswith("450 4.3.2")
+        smtp.send(home.user, **FROM_INTERNET)
+        home.wait_for_message()
+
+    def test_it_can_be_a_home_too(self, relay):
+        relay.setup("home")
+        assert smtp.rcpt("postmaster@rosa.test", **FROM_RELAY).startswith("250")
+
+
+class QuotaService(socketserver.StreamRequestHandler):
+    """Plays Dovecot's quota-status: ana's mailbox is full."""
+
+    def handle(self):
+        request = b""
+        for line in self.rfile:
+            request += line
+            if line == b"\n":
+                action = b"552 5.2.2 Mailbox is full" if b"recipient=ana@" in request else b"DUNNO"
+                self.wfile.write(b"action=" + action + b"\n\n")
+                request = b""
+
+
+@pytest.mark.sandbox(seconds=15)
+@pytest.mark.usefixtures("strict_home", "restored_afterwards")
+class TestHome:
+    """A relay and home behind a router, with every kind of rule against spam."""
+
+    mta_class = servers.Postfix
+
+    @pytest.fixture(scope="class")
+    def strict_home(self, relay):
+        quota = socketserver.ThreadingTCPServer(("127.0.0.1", 12340), QuotaService)
+        quota.daemon_threads = True
+        threading.Thread(target=quota.serve_forever, daemon=True).start()
+        restrictions = [
+            relay.postconf("-h", "smtpd_recipient_restrictions"),
+            "check_policy_service inet:127.0.0.1:12340",
+            "reject_rbl_client bl.test",
+            "check_policy_service unix:private/spf",
+        ]
+        relay.reconfigure(
+            smtpd_recipient_restrictions=", ".join(restrictions),
+            smtpd_sender_restrictions="reject_unknown_sender_domain",
+            smtpd_client_recipient_rate_limit=2,
+            smtpd_client_event_limit_exceptions="127.0.0.1",
+        )
+        run("ip", "address", "add", "192.168.7.2/24", "dev", "lan")
+        run("ip", "route", "add", "default", "via", ROUTER)
+        write("/etc/opendmarc.conf", "Syslog true\nrejectfailures\tYes\n")
+        write("/etc/opendkim.conf", "Mode sv\nOn-BadSignature Reject\nOn-Security\treject\n")
+        write("/etc/spamassassin/local.cf", "required_score 5")
+        relay.setup("home")
+
+    def test_a_full_mailbox_is_reported_in_the_session(self, mta):
+        restrictions = mta.postconf("-P", "2525/inet/smtpd_recipient_restrictions")
+        assert restrictions.endswith(" = check_policy_service,inet:127.0.0.1:12340")
+        assert rcpt("ana@rosa.test", **FROM_RELAY).startswith("552 5.2.2")
+
+    def test_sender_domains_are_not_checked_for_relays(self):
+        assert smtp.rcpt("postmaster@rosa.test", sender="x@nowhere.test", **FROM_RELAY).startswith("250")
+
+    def test_blocklists_apply_to_the_internet_only(self):
+        assert rcpt("postmaster@rosa.test").startswith("554 5.7.1 Service unavailable; Client host")
+        assert rcpt("postmaster@rosa.test", **FROM_RELAY).startswith("250")
+
+    def test_rate_limits_do_not_apply_to_relays(self):
+        for _ in range(3):
+            assert rcpt("postmaster@rosa.test", **FROM_RELAY).startswith("250")
+
+    def test_relays_may_come_with_the_address_of_a_masquerading_router(self):
+        run("ip", "address", "add", ROUTER, "dev", "lo")
+        from_router = {**FROM_RELAY, "source": ROUTER}
+        assert rcpt("postmaster@rosa.test", **from_router).startswith("250")
+        assert rcpt("x@example.com", **from_router).startswith("454 4.7.1")
+
+    def test_milters_only_mark_however_their_options_are_spelled(self):
+        assert read("/etc/opendmarc.conf") == "Syslog true\nRejectFailures false\n"
+        assert read("/etc/opendkim.conf") == "Mode sv\nOn-BadSignature accept\nOn-Security\taccept\n"
+
+    def test_a_line_is_appended_to_a_file_without_a_final_newline(self):
+        assert read("/etc/spamassassin/local.cf").startswith("required_score 5\ntrusted_networks ")
+
+    def test_unknown_lists_are_rejected_at_a_mailman_domain(self, mta):
+        """Mailman has its domains in relay_domains, and a transport for each list address."""
+        write("/etc/postfix/postfix_domains", "lists.test lists.test\nrosa.test rosa.test\n")
+        write("/etc/postfix/postfix_lmtp", "news@lists.test lmtp:[127.0.0.1]:8024\n")
+        prepend(mta, "relay_domains", "texthash:/etc/postfix/postfix_domains")
+        assert mta.driver("local-domains", "lists.test") == []
+        write(f"{ETC}/domains", "rosa.test\nlists.test\n")
+        assert mta.driver("local-domains", "lists.test", "luz.test") == ["lists.test"]
+        prepend(mta, "transport_maps", "texthash:/etc/postfix/postfix_lmtp")
+        mta.setup("home")
+        assert rcpt("nobody@lists.test", **FROM_RELAY).startswith("550 5.1.1")
+        for recipient in ("news@lists.test", "postmaster@lists.test", "daemon@rosa.test"):
+            assert rcpt(recipient, **FROM_RELAY).startswith("250")
+
+    def test_a_sympa_domain_with_an_unreadable_table_has_no_recipient_list(self, mta):
+        write("/etc/postfix/sympa", "lists.test error:x\nsympa@lists.test sympa:x\n")
+        write("/etc/postfix/sympa_transport", "news@lists.test sympa:x\n", mode=0o600)
+        mta.configure(
+            virtual_mailbox_domains="texthash:/etc/postfix/sympa",
+            virtual_mailbox_maps="texthash:/etc/postfix/sympa, texthash:/etc/postfix/sympa_transport",
+        )
+        assert mta.driver("list-recipients", "lists.test") == []
