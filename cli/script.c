@@ -1,213 +1,264 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "cli/script.h"
 
-#include <errno.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "proto/util/assert.h"
+#include "proto/util/buffer.h"
 #include "store/file.h"
 #include "store/identity.h"
 #include "store/process.h"
 
-bool script_find(const char *file, char path[PATH_SIZE])
+enum { SCRIPT_ARGUMENTS_MAX = 8, SCRIPT_NAME_SIZE = 64 };
+
+static const char *share_directory(void)
 {
 	const char *share = getenv("MESHD_SHARE");
 
-	snprintf(path, PATH_SIZE, "%s/%s", share != NULL ? share : MESHD_SHARE, file);
-	return access(path, R_OK) == 0;
+	return share != NULL ? share : MESHD_SHARE;
 }
 
-/* One word for the shell, whatever is in it. */
-static void put_quoted(FILE *out, const char *text)
+static struct path script_path(const char *name)
 {
-	fputc('\'', out);
-	for (; *text != '\0'; text++) {
-		if (*text == '\'')
-			fputs("'\\''", out);
+	return path_join(share_directory(), name);
+}
+
+static bool script_exists(const char *name)
+{
+	return access(script_path(name).text, R_OK) == 0;
+}
+
+/* --- Variables --- */
+
+typedef void define_fn(const char *name, const char *value);
+
+/* Prints name='value', quoted so that the shell takes any value literally. */
+static void print_assignment(const char *name, const char *value)
+{
+	printf("%s='", name);
+	for (; *value != '\0'; value++) {
+		if (*value == '\'')
+			fputs("'\\''", stdout);
 		else
-			fputc(*text, out);
+			putchar(*value);
 	}
-	fputc('\'', out);
+	puts("'");
 }
 
-typedef void put_fn(const char *name, const char *value);
-
-static void put_assignment(const char *name, const char *value)
+static void export_variable(const char *name, const char *value)
 {
-	printf("%s=", name);
-	put_quoted(stdout, value);
-	fputc('\n', stdout);
+	MEMORY(setenv(name, value, 1) == 0);
 }
 
-static void put_environment(const char *name, const char *value)
+static void define_number(define_fn *define, const char *name, unsigned number)
 {
-	setenv(name, value, 1);
-}
-
-static void put_number(put_fn *put, const char *name, unsigned number)
-{
-	char text[16];
+	char text[sizeof "4294967295"];
 
 	snprintf(text, sizeof text, "%u", number);
-	put(name, text);
+	define(name, text);
 }
 
-static void put_names(put_fn *put, const char *name, const struct domain_name *names, unsigned count)
+static void define_address(define_fn *define, const char *name, const struct address *address)
 {
-	char *text = NULL;
-	size_t length = 0;
-	FILE *list = open_memstream(&text, &length);
+	struct address_text text = {""};
+
+	if (address->length > 0)
+		text = address_text(address);
+	define(name, text.text);
+}
+
+/* Defines the variable as the content of `list`, and frees that. */
+static void define_list(define_fn *define, const char *name, struct buffer *list)
+{
+	size_t length;
+	char *text = (char *)buffer_take_text(list, &length);
+
+	define(name, text);
+	free(text);
+}
+
+static void define_domains(
+        define_fn *define, const char *name, const struct domain_name *domains, unsigned count)
+{
+	struct buffer list = {.max = SIZE_MAX};
 
 	for (unsigned i = 0; i < count; i++)
-		fprintf(list, "%s%s", i > 0 ? " " : "", names[i].text);
-	fclose(list);
-	put(name, text);
-	free(text);
+		buffer_append_texts(&list, i > 0 ? " " : "", domains[i].text);
+	define_list(define, name, &list);
 }
 
-static void put_home_server(put_fn *put, const struct home_server *home)
+static void define_home_server(define_fn *define, const struct home_server *home)
 {
-	enum { PIN_TEXT_LENGTH = 2 * PIN_SIZE };
-	char pins[PINS_MAX * (PIN_TEXT_LENGTH + 1)] = "";
+	struct buffer pins = {.max = SIZE_MAX};
+	char hex[2 * PIN_SIZE + 1];
 
-	for (size_t i = 0; i < home->pin_count; i++) {
-		char *text = pins + i * (PIN_TEXT_LENGTH + 1);
-
-		if (i > 0)
-			text[-1] = ' ';
-		sodium_bin2hex(text, PIN_TEXT_LENGTH + 1, home->pins[i], PIN_SIZE);
-	}
-	put("home_host", home->host);
-	put_number(put, "home_port", home->port);
-	put("home_pins", pins);
+	for (unsigned i = 0; i < home->pin_count; i++)
+		buffer_append_texts(
+		        &pins, i > 0 ? " " : "", sodium_bin2hex(hex, sizeof hex, home->pins[i], PIN_SIZE));
+	define("home_host", home->host);
+	define_number(define, "home_port", home->port);
+	define_list(define, "home_pins", &pins);
 }
 
-static void put_values(const struct cli *cli, const struct config *config, put_fn *put)
+/* `key` and `host` are empty for a user who cannot read the key file. */
+static void define_identity(define_fn *define, const struct paths *paths, const char *name)
+{
+	uint8_t key[KEY_SIZE];
+	struct key_text text = {""};
+	char host[HOST_LABEL_BYTES] = "";
+
+	if (identity_load(paths, key, NULL) == RESULT_OK &&
+	        host_label(name, strlen(name), key, host) == RESULT_OK)
+		text = key_text(key);
+	define("name", name);
+	define("key", text.text);
+	define("host", host);
+}
+
+static void define_variables(define_fn *define, const struct paths *paths, const struct config *config)
 {
 	const struct settings *settings = &config->settings;
-	char share[PATH_SIZE], tinc[PATH_SIZE];
-	uint8_t key[KEY_SIZE] = {0};
-	char host[HOST_LABEL_BYTES];
+	struct path tinc_nets = path_join(paths->prefix, "etc/tinc");
 
-	script_find("", share);
-	share[strlen(share) - 1] = '\0';
-	put("MESHD_LANGUAGE", i18n_language());
-	put("MESHD_LOCALEDIR", i18n_directory());
-	put("share", share);
-	put("net", cli->paths.net);
-	put("etc", cli->paths.etc);
-	put("var", cli->paths.var);
-	snprintf(tinc, sizeof tinc, "%s/etc/tinc/%s", cli->paths.prefix, cli->paths.net);
-	put("tinc", tinc);
-	put("name", settings->name);
-	put("key", identity_load(&cli->paths, key, NULL) == RESULT_OK ? key_text(key).text : "");
-	put("mta", mta_names[config->mta]);
-	put("vpn_address", address_text(&settings->vpn.address).text);
-	put_number(put, "port", settings->vpn.port);
-	put_number(put, "ingress_port", config->ingress_port);
-	put("public4", settings->public4.length > 0 ? address_text(&settings->public4).text : "");
-	put("public6", settings->public6.length > 0 ? address_text(&settings->public6).text : "");
-	put("host", host_label(settings->name, strlen(settings->name), key, host) == RESULT_OK ? host : "");
-	put("relay", settings->relay ? "yes" : "no");
-	put("publish", settings->publish ? "yes" : "no");
-	put_number(put, "outbound_limit", settings->outbound_limit);
-	put_names(put, "pools", settings->pools, settings->pool_count);
-	put_names(put, "domains", settings->domains, settings->domain_count);
-	put_home_server(put, &settings->home_server);
+	define("MESHD_LANGUAGE", i18n_language());
+	define("MESHD_LOCALEDIR", i18n_directory());
+	define("share", share_directory());
+	define("net", paths->net);
+	define("etc", paths->etc);
+	define("var", paths->var);
+	define("tinc", path_join(tinc_nets.text, paths->net).text);
+
+	define_identity(define, paths, settings->name);
+	define("mta", mta_names[config->mta]);
+	define_address(define, "vpn_address", &settings->vpn.address);
+	define_number(define, "port", settings->vpn.port);
+	define_number(define, "ingress_port", config->ingress_port);
+	define_address(define, "public4", &settings->public4);
+	define_address(define, "public6", &settings->public6);
+	define("relay", settings->relay ? "yes" : "no");
+	define("publish", settings->publish ? "yes" : "no");
+	define_number(define, "outbound_limit", settings->outbound_limit);
+	define_domains(define, "pools", settings->pools, settings->pool_count);
+	define_domains(define, "domains", settings->domains, settings->domain_count);
+	define_home_server(define, &settings->home_server);
 }
 
-static bool put_file(const char *file)
+/* --- Printing --- */
+
+static bool print_script(const char *name)
 {
-	char path[PATH_SIZE];
-	char *text = script_find(file, path) ? file_read(path) : NULL;
+	struct path path = script_path(name);
+	char *text = file_read(path.text);
 
-	if (text != NULL)
-		fputs(text, stdout);
-	free(text);
-	return text != NULL;
-}
-
-enum exit_status script_setup(const struct cli *cli, const struct config *config, const char *part)
-{
-	const char *server = mta_names[config->mta];
-	char common[64], file[64], path[PATH_SIZE];
-	bool good;
-
-	snprintf(common, sizeof common, "setup/%s.sh", server);
-	snprintf(file, sizeof file, "setup/%s-%s.sh", server, part);
-	if (!script_find(file, path)) {
-		common[0] = '\0';
-		snprintf(file, sizeof file, "setup/%s.sh", part);
+	if (text == NULL) {
+		fail_file(path.text);
+		return false;
 	}
-	if (!script_find(file, path))
-		return fail(strcmp(part, "home") != 0
-		                    ? "man meshd.conf"
-		                    : _("let it take mail at the VPN's address, port 25, with TLS "
-		                        "(STARTTLS). More is in doc/home-servers.md"),
-		        _("meshd can't set up %s for this mail server (%s)"), part, server);
+	fputs(text, stdout);
+	free(text);
+	return true;
+}
+
+static enum exit_status fail_unsupported(const char *part, const char *mta)
+{
+	const char *remedy = "man meshd";
+
+	if (strcmp(part, "home") == 0)
+		remedy = _("make it accept mail at the VPN address, port 25, with STARTTLS. See "
+		           "doc/home-servers.md");
+	return fail(remedy, _("meshctl cannot set up %s for this mail server (%s)"), part, mta);
+}
+
+enum exit_status script_print_setup(const struct cli *cli, const struct config *config, const char *part)
+{
+	const char *mta = mta_names[config->mta];
+	char mta_library[SCRIPT_NAME_SIZE], part_script[SCRIPT_NAME_SIZE];
+
+	snprintf(mta_library, sizeof mta_library, "setup/%s.sh", mta);
+	snprintf(part_script, sizeof part_script, "setup/%s-%s.sh", mta, part);
+	bool is_for_mta = script_exists(part_script);
+
+	if (!is_for_mta)
+		snprintf(part_script, sizeof part_script, "setup/%s.sh", part);
+	if (!script_exists(part_script))
+		return fail_unsupported(part, mta);
+
 	puts("#!/bin/sh");
-	put_values(cli, config, put_assignment);
+	define_variables(print_assignment, &cli->paths, config);
 	puts("{");
-	good = put_file("lib.sh") && (common[0] == '\0' || !script_find(common, path) || put_file(common)) &&
-	       put_file(file);
-	if (!good)
-		return fail_file(file);
+	if (!print_script("lib.sh"))
+		return EXIT_FAILED;
+	if (is_for_mta && script_exists(mta_library) && !print_script(mta_library))
+		return EXIT_FAILED;
+	if (!print_script(part_script))
+		return EXIT_FAILED;
 	puts("} </dev/null");
 	return EXIT_OK;
 }
 
-int run(const char *const *arguments, const char *input)
+/* --- Running --- */
+
+bool run_program(const char *const *argv, const char *input)
 {
 	const struct process_options options = {
-	        .argv = arguments,
+	        .argv = argv,
 	        .input = input != NULL ? text_bytes(input) : bytes_of(NULL, 0),
 	        .is_interactive = true,
 	};
 	struct process_result result;
 
-	process_run(&options, &result);
+	fflush(stdout);
+	bool has_succeeded = process_run(&options, &result);
+
 	free(result.output);
-	return result.outcome == PROCESS_EXITED ? result.exit_status : -1;
+	return has_succeeded;
 }
 
 enum exit_status script_run(
-        const struct cli *cli, const struct config *config, const char *file, const char *const *words)
+        const struct cli *cli, const struct config *config, const char *name, const char *const *arguments)
 {
-	enum { WORDS_MAX = 8 };
-	char path[PATH_SIZE];
-	const char *arguments[WORDS_MAX + 3] = {"sh", path};
+	struct path path = script_path(name);
+	const char *argv[2 + SCRIPT_ARGUMENTS_MAX + 1] = {"sh", path.text};
 
-	if (!script_find(file, path))
-		return fail_file(path);
-	for (unsigned i = 0; words[i] != NULL && i < WORDS_MAX; i++)
-		arguments[i + 2] = words[i];
-	put_values(cli, config, put_environment);
-	return run(arguments, NULL) == 0 ? EXIT_OK : EXIT_FAILED;
+	if (!script_exists(name))
+		return fail_file(path.text);
+	for (unsigned i = 0; arguments[i] != NULL; i++) {
+		INVARIANT(i < SCRIPT_ARGUMENTS_MAX);
+		argv[2 + i] = arguments[i];
+	}
+	if (config != NULL)
+		define_variables(export_variable, &cli->paths, config);
+	return run_program(argv, NULL) ? EXIT_OK : EXIT_FAILED;
 }
 
-enum exit_status script_mail(const struct cli *cli, const char *word, const char *input)
+static enum exit_status run_driver(
+        const struct paths *paths, const struct config *config, const char *verb, const char *input)
 {
-	char driver[32], path[PATH_SIZE], ingress_port[16];
+	struct path driver = path_join(script_path(mta_names[config->mta]).text, "driver");
+	struct address_text vpn_address = address_text(&config->settings.vpn.address);
+	char ingress_port[sizeof "65535"];
+	const char *const argv[] = {
+	        driver.text, verb, paths->var, paths->etc, vpn_address.text, ingress_port, NULL};
+
+	snprintf(ingress_port, sizeof ingress_port, "%u", config->ingress_port);
+	if (access(driver.text, X_OK) != 0)
+		return fail_file(driver.text);
+	if (run_program(argv, input))
+		return EXIT_OK;
+	return fail(geteuid() != 0 ? _("type it as root") : "meshctl doctor",
+	        _("the mail server failed at \"%s\""), verb);
+}
+
+enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input)
+{
 	struct config config;
 	enum exit_status status = EXIT_FAILED;
 
-	if (load_config(cli, &config)) {
-		struct address_text vpn = address_text(&config.settings.vpn.address);
-		const char *arguments[] = {
-		        path, word, cli->paths.var, cli->paths.etc, vpn.text, ingress_port, NULL};
-
-		snprintf(ingress_port, sizeof ingress_port, "%u", config.ingress_port);
-		snprintf(driver, sizeof driver, "%s/driver", mta_names[config.mta]);
-		if (!script_find(driver, path))
-			status = fail_file(path);
-		else
-			status = run(arguments, input) == 0
-			                 ? EXIT_OK
-			                 : fail(geteuid() != 0 ? _("type it as root") : "meshctl doctor",
-			                           "%s", _("the mail server didn't do it"));
-	}
+	if (load_config(cli, &config))
+		status = run_driver(&cli->paths, &config, verb, input);
 	config_fini(&config);
 	return status;
 }

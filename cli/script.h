@@ -1,28 +1,33 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The shell files in /usr/share/meshd (env MESHD_SHARE overrides), which a person can read. The values that
- * they get are listed in cli/scripts/lib.sh.
+ * Runs, or prints, the shell scripts in /usr/share/meshd ($MESHD_SHARE in tests). They get the configuration
+ * as shell variables, which cli/scripts/lib.sh lists.
+ *
+ * A function that returns EXIT_FAILED has printed the error, or the script has.
  */
 #pragma once
 
 #include "cli/cli.h"
 
-/* Prints all that a shell needs to set up this part: the values, lib.sh, what the parts of this mail server
- * share, and the part: setup/postfix.sh and setup/postfix-relay.sh, or setup/dns.sh. The shell begins only
- * when it has read all. */
-enum exit_status script_setup(const struct cli *cli, const struct config *config, const char *part);
+/*
+ * Prints the self-contained script of `meshctl setup PART`: the variables, lib.sh, and then either
+ * setup/MTA.sh and setup/MTA-PART.sh, or setup/PART.sh. The code is one compound command, so a shell runs
+ * nothing of a truncated script.
+ */
+enum exit_status script_print_setup(const struct cli *cli, const struct config *config, const char *part);
 
-/* Runs such a file with the values in its environment, and these words (NULL at their end). EXIT_FAILED: it
- * wasn't content. */
+/*
+ * Runs the script `name` with at most 8 `arguments`, which end with NULL. Puts the variables into our own
+ * environment first, unless `config` is NULL. Returns EXIT_OK if the script exits with 0.
+ */
 enum exit_status script_run(
-        const struct cli *cli, const struct config *config, const char *file, const char *const *words);
+        const struct cli *cli, const struct config *config, const char *name, const char *const *arguments);
 
-/* Runs the mail server's script with that word, and lines as its input. */
-enum exit_status script_mail(const struct cli *cli, const char *word, const char *input);
+/* Runs the MTA's driver with this verb (doc/new-mail-server.md), and `input` as its standard input. */
+enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input);
 
-/* Runs a program to its end. Its output is ours; `input` NULL: so is its input. Its exit status, -1: it
- * couldn't be run. */
-int run(const char *const *arguments, const char *input);
-
-/* Where a shell file is; false: it isn't there. */
-bool script_find(const char *file, char path[PATH_SIZE]);
+/*
+ * Runs a program from PATH with our standard output and error, and waits for it. It reads `input`, or our
+ * standard input if that is NULL. Returns true if it exits with 0; prints nothing otherwise.
+ */
+bool run_program(const char *const *argv, const char *input);

@@ -46,7 +46,7 @@ enum exit_status command_copy(struct cli *cli)
 	if (access(archive, F_OK) == 0)
 		return fail(_("choose another name"), _("%s already exists"), archive);
 	umask(077);
-	if (run(tar, NULL) != 0)
+	if (!run_program(tar, NULL))
 		return fail("", _("%s could not be written"), archive);
 	print_instructions(archive, cli->paths.net, has_tinc);
 	return EXIT_OK;

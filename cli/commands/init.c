@@ -352,7 +352,7 @@ static void start_daemon(const struct cli *cli)
 	snprintf(unit, sizeof unit, "meshd@%s", cli->paths.net);
 	if (is_test(cli) || access("/run/systemd/system", F_OK) != 0)
 		print(_("To start meshd, type: meshd --net %s\n"), cli->paths.net);
-	else if (run(enable, NULL) == 0 && run(restart, NULL) == 0)
+	else if (run_program(enable, NULL) && run_program(restart, NULL))
 		print("%s", _("meshd is running, and will start at every boot.\n"));
 	else
 		print(_("meshd did not start. To see why, type: journalctl -u %s\n"), unit);

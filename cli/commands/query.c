@@ -133,7 +133,7 @@ static FILE *read_delivery_counts(const struct cli *cli)
 	saved_stdout = dup(STDOUT_FILENO);
 	if (saved_stdout >= 0) {
 		if (dup2(fileno(counts), STDOUT_FILENO) >= 0)
-			script_mail(cli, "count-deliveries", "");
+			script_run_driver(cli, "count-deliveries", "");
 		dup2(saved_stdout, STDOUT_FILENO);
 		close(saved_stdout);
 	}

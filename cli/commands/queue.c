@@ -65,7 +65,7 @@ static enum exit_status run_queue_action(const struct cli *cli, const char *acti
 	status = write_domains(cli, name, out);
 	MEMORY(fclose(out) == 0);
 	if (status == EXIT_OK)
-		status = script_mail(cli, action, domains);
+		status = script_run_driver(cli, action, domains);
 	if (status == EXIT_OK)
 		print("%s\n", _("Done. To see what is queued, type: meshctl queue"));
 	free(domains);

@@ -26,7 +26,8 @@ enum exit_status command_setup(struct cli *cli)
 
 	if (!is_part(part))
 		return EXIT_USAGE;
-	enum exit_status status = load_config(cli, &config) ? script_setup(cli, &config, part) : EXIT_FAILED;
+	enum exit_status status =
+	        load_config(cli, &config) ? script_print_setup(cli, &config, part) : EXIT_FAILED;
 
 	if (status == EXIT_OK && isatty(STDOUT_FILENO))
 		fprintf(stderr,
@@ -51,17 +52,13 @@ static enum exit_status run_with_arguments(
 
 enum exit_status command_doctor(struct cli *cli)
 {
-	char path[PATH_SIZE];
-
 	if (cli->argc == 0)
 		return run_with_arguments(
 		        cli, "doctor.sh", (const char *[]){cli->is_json ? "--json" : NULL, NULL});
 	if (strcmp(cli->argv[0], "--list") != 0)
 		return EXIT_USAGE;
 	/* The list needs no configuration. */
-	if (!script_find("doctor.sh", path))
-		return fail_file(path);
-	return run((const char *[]){"sh", path, "--list", NULL}, NULL) == 0 ? EXIT_OK : EXIT_FAILED;
+	return script_run(cli, NULL, "doctor.sh", (const char *[]){"--list", NULL});
 }
 
 enum exit_status command_undo(struct cli *cli)

@@ -1,16 +1,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with meshctl and the other scripts
 #
-# Stands at the head of what `meshctl setup PART` prints, and doctor.sh and undo.sh read it. They all get these values:
-#	net etc var share	the net's name; /etc/meshd/NET; /var/lib/meshd/NET; where these files are
-#	tinc			/etc/tinc/NET, whether it is there or not
-#	name key mta	this server's name, its KEY (empty: who asks may not read it), and the word in meshd.conf, such as postfix
-#	vpn_address port	where friends' meshd finds this one
-#	ingress_port			port of the mail server for friends' mail; 0: it is 25
-#	host			its name in the pool zone is HOST.POOL
-#	public4 public6		where the Internet finds this server; empty: nowhere
-#	pools domains		names with blanks between: pool zones; domains whose mailboxes are here
-#	home_host home_port home_pins	the setting `home`, with spaces between the pins; empty: not set
-#	relay publish outbound_limit	yes or no; yes or no; a number of recipients a day
+# Functions for the scripts that root runs. `meshctl setup PART` prints this file before the part; doctor.sh,
+# tinc.sh and undo.sh source it. meshctl (cli/script.c) sets these variables:
+#
+#   net                  name of the instance
+#   etc, var, share      /etc/meshd/NET, /var/lib/meshd/NET, and the directory of these scripts
+#   tinc                 /etc/tinc/NET, whether or not it exists
+#   name, key, host      the member's name, its KEY, and its host's label in the pool zone;
+#                        key and host are empty if the user cannot read the key file
+#   mta                  postfix, exim, opensmtpd or other
+#   vpn_address, port    where meshd listens
+#   ingress_port         where relays deliver our mail; 0: port 25
+#   public4, public6     the public addresses; empty: none
+#   pools, domains       the pool zones and the claimed domains, separated by spaces
+#   relay, publish       yes or no
+#   outbound_limit       recipients per friend and day; 0: no outbound mail
+#   home_host, home_port, home_pins   the setting `home`, with spaces between the pins; empty: not set
+#
+# After the package is removed, undo.sh runs without them, with a copy of this file.
 
 # --- Messages ---
 #
@@ -42,83 +50,97 @@ info() {
 	translate "$@" | tr -d '\000-\010\013-\037\177'
 }
 
-# as_meshd PROGRAM...: with the rights of user meshd. Without root's terminal, else it could type there. What user meshd may
-# write is read in this way, too.
-as_meshd() {
-	setsid -w setpriv --reuid "$(stat -c %u "$var" 2>/dev/null || id -u nobody)" --regid "$(stat -c %g "$var" 2>/dev/null || id -g nobody)" \
-		--clear-groups --no-new-privs "$@"
+# die FORMAT [ARG...]: prints the message as an error, and exits with 1.
+die() {
+	info "$@" >&2
+	exit 1
 }
 
-# --- what setup changes ------------------------------------------------------------------------------------------
-#
-# Each file of setup/ names its part (home, relay, ...), and ends with `finish`. With the word --check it changes nothing:
-#	meshctl setup relay | sh -s -- --check
+# --- Privileges ---
 
-check=no missing=no refuses=no
-umask 022 # programs of other users read what setup writes
-[ "${1:-}" != --check ] || check=yes
-notes=$(dirname "${etc:-/etc/meshd/x}")/undo # root's own notes, which undo.sh goes by: a file for each part
+# as_meshd PROGRAM [ARGUMENT...]: runs PROGRAM as the owner of $var, or as nobody. Root reads whatever meshd
+# can write only in this way. The new session keeps PROGRAM from typing into root's terminal (TIOCSTI).
+as_meshd() {
+	setsid -w setpriv --clear-groups --no-new-privs \
+		--reuid "$(stat -c %u "$var" 2>/dev/null || id -u nobody)" \
+		--regid "$(stat -c %g "$var" 2>/dev/null || id -g nobody)" "$@"
+}
+
+# --- Changes and their journal ---
+#
+# Each script in setup/ sets $part, announces every change with plan_change, records it with journal, and
+# ends with finish. With --check it changes nothing:
+#
+#   meshctl setup relay | sh -s -- --check
+
+check=no   # yes: --check was given
+missing=no # yes: a change was planned
+rejects=no # yes: the MTA has rejected a probe
+journal_dir=$(dirname "${etc:-/etc/meshd/NET}")/undo # one file for each part; only root writes here
 tab=$(printf '\t')
 
-# plan_change FORMAT [ARG...]: says what isn't so yet, and whether to change it.
+umask 022 # other users' programs read the files that setup writes
+[ "${1:-}" != --check ] || check=yes
+[ $check = yes ] || [ "$(id -u)" = 0 ] ||
+	die "Type it as root. With sudo, setup is: sudo meshctl setup ... | sudo sh"
+
+# plan_change FORMAT [ARG...]: announces a change. Succeeds if the caller is to make it, fails with --check.
 plan_change() {
-	case $missing$check in
-	nono) info "This changes:" ;;
-	noyes) info "This is missing, and setup can write it for you:" ;;
-	esac
+	if [ $missing = no ] && [ $check = no ]; then
+		info "This changes:"
+	elif [ $missing = no ]; then
+		info "This is missing, and setup can write it for you:"
+	fi
 	missing=yes
 	info "$@"
 	[ $check = no ]
 }
 
-# die FORMAT [ARG...]: something has to be done by hand first.
-die() {
-	info "$@" >&2
-	exit 1
-}
-[ $check = yes ] || [ "$(id -u)" = 0 ] || die "Type it as root. With sudo, setup is: sudo meshctl setup ... | sudo sh"
+# journal KIND FIELD...: records a change for undo.sh, which lists the kinds. No field may be empty, or
+# contain a tab or a line break.
+journal() (
+	mkdir -p "$journal_dir"
+	IFS=$tab
+	printf '%s\n' "$*" >>"$journal_dir/$part"
+)
 
-# journal WORD FIELD...: a line for undo.sh. No field is empty.
-journal() {
-	mkdir -p "$notes"
-	line=$1
-	shift
-	for field; do line="$line$tab$field"; done
-	printf '%s\n' "$line" >>"$notes/$part"
-}
-
-# is_managed_vpn DIRECTORY: succeeds if `meshctl init` created the tinc network in this directory.
-is_managed_vpn() {
-	grep -qs '^# Made by meshctl init\.' "$1/tinc.conf"
-}
-
-# The line of tinc's host-up that makes meshd try its friends at once.
-tinc_hook="systemctl try-reload-or-restart --no-block meshd@${net:-} # a friend is back"
-
-# has_line FILE LINE
+# has_line FILE LINE: succeeds if FILE exists and has exactly this line.
 has_line() {
 	grep -qsFx -e "$2" "$1"
 }
 
-# add_line FILE LINE: at its end.
+# add_line FILE LINE: appends LINE, and journals that. Creates FILE if it is missing.
 add_line() {
 	journal line "$1" "$2"
-	[ -z "$(tail -c 1 "$1" 2>/dev/null)" ] || echo >>"$1" # its last line had no end
+	[ -z "$(tail -c 1 "$1" 2>/dev/null)" ] || echo >>"$1" # the last line had no line feed
 	printf '%s\n' "$2" >>"$1"
 }
 
-# change_line FILE OLD NEW
+# change_line FILE OLD NEW: like replace_line, and journals that.
 change_line() {
 	journal change "$1" "$2" "$3"
-	swap_line "$1" "$2" "$3"
+	replace_line "$1" "$2" "$3"
 }
 
-# swap_line FILE OLD [NEW]: the file stays the same one, with its owner and rights.
-swap_line() {
-	swapped=$(OLD=$2 NEW=${3:-} awk '
-		!done && $0 == ENVIRON["OLD"] { done = 1; if (ENVIRON["NEW"] == "") next; $0 = ENVIRON["NEW"] }
-		{ print }' "$1"; echo .)
-	printf '%s' "${swapped%.}" >"$1"
+# replace_line FILE OLD [NEW]: replaces the first line that equals OLD, or deletes it if there is no NEW.
+# Writes in place, so that owner, mode and links stay.
+replace_line() (
+	number=$(grep -nFx -m 1 -e "$2" "$1" | cut -d : -f 1)
+	[ -n "$number" ] || return 0
+	# The final dot protects trailing line feeds from the command substitution.
+	text=$(
+		head -n $((number - 1)) "$1"
+		[ -z "${3:-}" ] || printf '%s\n' "$3"
+		tail -n +$((number + 1)) "$1"
+		echo .
+	)
+	printf '%s' "${text%.}" >"$1"
+)
+
+# restart SERVICE: restarts it now, and again after undo.
+restart() {
+	journal restart "$1"
+	service "$1" restart </dev/null >/dev/null 2>&1 || info "Restart %s yourself, please." "$1"
 }
 
 # require_public_address: exits unless meshd.conf has a public IPv4 address.
@@ -142,23 +164,28 @@ enable_role() {
 	systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
 }
 
-# restart PROGRAM: now, and after undo.
-restart() {
-	journal restart "$1"
-	service "$1" restart </dev/null >/dev/null 2>&1 || info "Restart %s yourself, please." "$1"
-}
-
-# The end: meshd looks at what has changed, and says what comes next. With --check: 1 something is missing, 3 mail is refused.
+# finish: ends a part. After changes, shows the new status. With --check, exits with 1 if something is
+# missing, and with 3 if nothing is, but the MTA rejects mail from relays.
 finish() {
-	if [ $missing$refuses = nono ]; then
+	if [ $missing = no ] && [ $rejects = no ]; then
 		info "Nothing is missing."
-	elif [ $missing$check = noyes ]; then
-		exit 3
-	elif [ $check = yes ]; then
+	elif [ $check = no ]; then
+		meshctl --net "$net" check </dev/null 2>/dev/null || :
+	elif [ $missing = yes ]; then
 		exit 1
 	else
-		meshctl --net "$net" check </dev/null 2>/dev/null || :
+		exit 3
 	fi
+}
+
+# --- tinc ---
+
+# The line of tinc's host-up that makes meshd reconnect to its friends at once.
+tinc_hook="systemctl try-reload-or-restart --no-block meshd@${net:-} # a friend is back"
+
+# is_managed_vpn DIRECTORY: succeeds if `meshctl init` created the tinc network in this directory.
+is_managed_vpn() {
+	grep -qs '^# Made by meshctl init\.' "$1/tinc.conf"
 }
 
 # --- For the setup parts of all MTAs ---
@@ -218,7 +245,7 @@ probe_home() {
 # report_rejection DOMAIN PROBE_RESULT: reports a failed probe for which setup knows no remedy.
 report_rejection() {
 	[ "$missing$check" != yesyes ] || return 0 # a missing setting may be the cause
-	refuses=yes
+	rejects=yes
 	info "Relays cannot deliver mail for %s. Your mail server replies: %s" "$1" "${2#* }"
 }
 

@@ -72,9 +72,10 @@ class Server:
         """Switches to a share directory with only lib.sh, the catalogues and the stubs, and adds one."""
         stubs = self.prefix / "share"
         if self.share != stubs:
-            (stubs / "setup").mkdir(parents=True)
+            stubs.mkdir()
             for shared in ("lib.sh", "locale"):
                 (stubs / shared).symlink_to(self.share / shared)
             self.share = stubs
+        (stubs / name).parent.mkdir(exist_ok=True)
         (stubs / name).write_text(text, encoding="utf-8")
         (stubs / name).chmod(0o755)

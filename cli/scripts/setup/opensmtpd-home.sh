@@ -53,7 +53,7 @@ END
 
 restart_opensmtpd() {
 	if ! problem=$(smtpd -n 2>&1); then
-		swap_line $conf "$include"
+		replace_line $conf "$include"
 		die "%s
 			OpenSMTPD rejects the new configuration, and keeps running with the old one." \
 			"$problem"

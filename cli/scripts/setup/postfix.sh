@@ -132,7 +132,7 @@ ensure_list_item() {
 
 # require_free_port PORT SETTING: dies if another service has the port. SETTING is the way around that.
 require_free_port() {
-	! has_line "$notes/$part" "service$tab$1/inet" || return 0
+	! has_line "$journal_dir/$part" "service$tab$1/inet" || return 0
 	[ -z "$(postconf -M "$1/inet" 2>/dev/null && ss -Hlnt "sport = :$1")" ] ||
 		die "Port %s is used by another service. Write into %s/meshd.conf: %s. Then run this again." \
 			"$1" "$etc" "$2"

@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""undo.sh with journals written by hand, and with stubs for the MTA's programs."""
+
+import json
+import os
+import subprocess
+
+import pytest
+
+pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="needs root")
+
+POSTCONF = """case $1:$2 in
+-*X:* | *=*) echo "$*" >>changes ;;
+*) echo "$2 = $(cat value)" ;;
+esac"""
+
+
+class Undo:
+    """A directory with a journal, the stubs, and the files that they use."""
+
+    def __init__(self, share, directory):
+        self.share, self.directory = share, directory
+        (directory / "undo").mkdir()
+        (directory / "bin").mkdir()
+        for program in ("postfix", "touch"):
+            self.stub(program, ":")
+        self.stub("setpriv", 'shift 6; exec "$@"')
+
+    def stub(self, program, code):
+        path = self.directory / "bin" / program
+        path.write_text(f"#!/bin/sh\n{code}\n")
+        path.chmod(0o755)
+
+    def run(self, part, *entries):
+        """Writes the journal of `part`, and undoes it. Returns the completed process."""
+        (self.directory / "undo" / part).write_text("".join("\t".join(entry) + "\n" for entry in entries))
+        environment = {"PATH": f"{self.directory}/bin:/usr/bin:/bin", "etc": f"{self.directory}/libre"}
+        command = ["sh", f"{self.share}/undo.sh", part]
+        return subprocess.run(command, cwd=self.directory, env=environment, capture_output=True, text=True)
+
+
+@pytest.fixture
+def undo(build, tmp_path):
+    return Undo(build.share, tmp_path)
+
+
+def test_lines_are_reverted_and_later_edits_stay(undo, tmp_path):
+    edited, created = tmp_path / "edited", tmp_path / "created"
+    edited.write_text("first\nnew \\1 $x\nadded\nthe operator's\n\n")
+    created.write_text("only\n")
+    done = undo.run(
+        "dns",
+        ["change", str(edited), "old & *", "new \\1 $x"],
+        ["line", str(edited), "added"],
+        ["line", str(edited), "deleted meanwhile"],
+        ["line", str(created), "only"],
+    )
+    assert done.returncode == 0, done.stderr
+    assert edited.read_text() == "first\nold & *\nthe operator's\n\n"
+    assert not created.exists()
+    assert not (tmp_path / "undo/dns").exists()
+
+
+@pytest.mark.parametrize(
+    "name, old, current, expected",
+    [
+        ("maps", "=a", "a, ours", "-e maps=a"),
+        ("maps", "unset", "a, ours", "-X maps"),
+        ("maps", "=a", "a, ours, b", "-e maps=a, b"),
+        ("maps", "=a", "ours b", "-e maps=b"),
+        ("maps", "=a", "yours ours2,ours", "-e maps=yours ours2"),
+        ("maps", "=a", "yours", "-e maps=yours"),
+        ("smtp/inet/maps", "=a", "a,ours,b", "-P smtp/inet/maps=a,b"),
+    ],
+)
+def test_a_list_loses_only_our_item(undo, tmp_path, name, old, current, expected):
+    undo.stub("postconf", POSTCONF)
+    (tmp_path / "value").write_text(current)
+    assert undo.run("home", ["postfix", name, old, "=a, ours", "=ours"]).returncode == 0
+    assert (tmp_path / "changes").read_text() == expected + "\n"
+
+
+def listing(*addresses):
+    """Returns a stub that prints one message as Postfix 3.11 does. Its sender is in the routed domain."""
+    recipients = [{"orig_address": address, "address": address} for address in addresses]
+    return f"cat <<'END'\n{json.dumps({'sender': 'x@luz.test', 'recipients': recipients})}\nEND"
+
+
+@pytest.mark.parametrize(
+    "postqueue, complaint",
+    [
+        (":", None),
+        (listing("a@sub.luz.test", '"b@luz.test"@other.test'), None),
+        (listing('"a b"@LUZ.test'), "would bounce"),
+        ("exit 69", "cannot be listed"),
+        ("echo not JSON", "cannot be listed"),
+    ],
+    ids=["empty", "other domains", "queued", "failure", "unknown format"],
+)
+def test_a_relay_is_undone_only_if_its_queue_is_known_to_be_empty(undo, tmp_path, postqueue, complaint):
+    undo.stub("postconf", ":")
+    undo.stub("postmap", r"printf 'luz.test\tmesh:[10.66.0.21]:2525\n'")
+    undo.stub("postqueue", postqueue)
+    table = f"=proxy:lmdb:{tmp_path}/tables/transport"
+    done = undo.run("relay", ["postfix", "transport_maps", "unset", table, table])
+    assert (tmp_path / "undo/relay").exists() == (complaint is not None), done.stderr
+    assert (complaint or "") in done.stderr
