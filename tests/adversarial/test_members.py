@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Hostile members cannot take or stop luz's mail (SPEC 1), with real servers.
 
-    ana, rosa, paz   luz's honest relays. ana publishes with NSD, rosa with BIND
-    eva, teo         two more of her relays, who lie
-    leo              a friend of luz and ana, with a domain of its own
-    mar              an open relay, and later the inventor of members
+ana, rosa, paz   luz's honest relays. ana publishes with NSD, rosa with BIND
+eva, teo         two more of her relays, who lie
+leo              a friend of luz and ana, with a domain of its own
+mar              an open relay, and later the inventor of members
 """
 
 import base64
