@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=bash
 #
-# Completes meshctl in bash. The words come from `meshctl --help`; what stands there in capitals is for people to fill in.
+# Bash completion for meshctl. It offers the commands and the lower-case words of `meshctl --help`.
 _meshctl() {
 	local words help command=${COMP_WORDS[1]}
 

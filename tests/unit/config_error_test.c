@@ -36,9 +36,9 @@ static void the_text_has_file_line_and_arguments(void **state)
 	struct config_error error = {CONFIG_BAD_DOMAIN, FILE_DOMAINS, 3, "a.b.", "", DOMAIN_TRAILING_DOT};
 
 	(void)state;
-	assert_string_equal(
-	        config_error_text(&paths, &error).text, "/etc/meshd/libre/domains, line 3: invalid domain "
-	                                                "\"a.b.\": it ends in a dot. Remove the dot");
+	assert_string_equal(config_error_text(&paths, &error).text,
+	        "/etc/meshd/libre/domains, line 3: "
+	        "invalid domain \"a.b.\": it ends in a dot. Remove the dot");
 	error.detail = -1; /* as a compromised meshd might send it */
 	assert_string_equal(config_error_reason(&error).text, "invalid domain \"a.b.\": ");
 }
