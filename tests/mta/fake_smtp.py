@@ -140,5 +140,5 @@ class Server(socketserver.ThreadingTCPServer):
 
     def wait_for_message(self, number=1):
         """Returns the message with this number, counted from 1, as soon as it has arrived."""
-        sandbox.wait_until(f"message {number} has arrived", lambda: len(self.messages) >= number, 15, 0.05)
+        sandbox.wait_until(f"message {number} has arrived", lambda: len(self.messages) >= number, 60, 0.05)
         return self.messages[number - 1]

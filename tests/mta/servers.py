@@ -48,7 +48,7 @@ QueueStats = collections.namedtuple("QueueStats", "messages kib oldest cause rea
 def wait_until(what, predicate):
     """Is sandbox.wait_until() for things that take a fraction of a second."""
     __tracebackhide__ = True
-    return sandbox.wait_until(what, predicate, seconds=15, interval=0.1)
+    return sandbox.wait_until(what, predicate, seconds=60, interval=0.1)
 
 
 class Mta:

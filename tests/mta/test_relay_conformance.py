@@ -183,7 +183,7 @@ class RelaySuite:
         domain = home.domain
         recipients = [f'"a+b c"@{domain}', f'"a\\"b"@{domain}', f"A@{domain.upper()}", f"a@{domain}."]
         recipients += [f"a%{domain}@rosa.test", f'"a@{domain}"@rosa.test', f"{domain}!a@rosa.test"]
-        recipients += ["a@" + domain.replace("s", "\N{LATIN SMALL LETTER LONG S}")]
+        recipients += ["a@" + domain.replace("s", "\u017f")]  # the long s folds to "s"
         replies = [transaction(recipient, mail_parameters="SMTPUTF8") for recipient in recipients[:3]]
         for recipient in recipients[3:]:
             if smtp.converse(
@@ -241,7 +241,7 @@ class RelaySuite:
         home.route("unverified")
         send(
             home.user,
-            text="Subject: ma\N{LATIN SMALL LETTER N WITH TILDE}ana\r\n\r\nx",
+            text="Subject: mañana\r\n\r\nx",
             mail_parameters="SMTPUTF8",
         )
         assert relay.wait_for_deferral(home.domain).cause == "connection"
@@ -355,7 +355,7 @@ class TestPostfix(RelaySuite):
         """Postfix finds that out before TLS, so it cannot be final."""
         home.extensions = ()
         home.route("unverified")
-        send(f"ni\N{LATIN SMALL LETTER N WITH TILDE}a@{home.domain}", mail_parameters="SMTPUTF8")
+        send(f"niña@{home.domain}", mail_parameters="SMTPUTF8")
         assert "SMTPUTF8" in relay.wait_for_deferral(home.domain).reason
 
     def test_a_friends_route_does_not_affect_a_subdomain_of_the_operator(self, relay, home):

@@ -49,7 +49,7 @@ class TablesSuite:
 
     def test_a_bad_recipient_does_not_stop_the_others(self, mta):
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
-        bad = "a b", "x@y", "#c", '"', "x" * 65, "\N{LATIN SMALL LETTER N WITH TILDE}"
+        bad = "a b", "x@y", "#c", '"', "x" * 65, "ñ"
         mta.driver("set-recipients", "@luz.test", *bad, "luz", "@../x", "ana")
         assert self.listed_recipients() == ["luz@luz.test"]
 

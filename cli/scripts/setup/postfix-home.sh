@@ -47,7 +47,8 @@ END
 		"The domains whose recipients are verified there."
 	ensure_param_at meshd_forward_dsn "$(domain_table dsn: minimal)" \
 		"The domains whose bounces are made minimal."
-	# Last, so that no mail is accepted without a route. The regexp keeps Postfix from matching subdomains.
+	# Last, so that no mail is accepted without a route. The regexp keeps Postfix from matching
+	# subdomains.
 	ensure_param_at meshd_forward_domains \
 		"pipemap:{regexp:{{/(.+)/ \$\$1}},$(domain_table '' yes)}" \
 		"The domains for which this server accepts mail."
