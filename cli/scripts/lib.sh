@@ -1,15 +1,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with meshctl and the other scripts
 #
-# Stands at the head of what `meshctl setup PART` prints, and doctor.sh and undo.sh read it. They all get these values:
-#	net etc var share	the net's name; /etc/meshd/NET; /var/lib/meshd/NET; where these files are
-#	tinc			/etc/tinc/NET, whether it is there or not
-#	name key mta	this server's name, its KEY (empty: who asks may not read it), and the word in meshd.conf, such as postfix
-#	vpn_address port	where friends' meshd finds this one
-#	ingress_port			port of the mail server for friends' mail; 0: it is 25
-#	host			its name in the pool zone is HOST.POOL
-#	public4 public6		where the Internet finds this server; empty: nowhere
-#	pools domains		names with blanks between: pool zones; domains whose mailboxes are here
-#	relay publish outbound_limit	yes or no; yes or no; a number of recipients a day
+# Functions for the scripts that root runs. `meshctl setup PART` prints this file before the part; doctor.sh,
+# tinc.sh and undo.sh source it. meshctl (cli/script.c) sets these variables:
+#
+#   net                  name of the instance
+#   etc, var, share      /etc/meshd/NET, /var/lib/meshd/NET, and the directory of these scripts
+#   tinc                 /etc/tinc/NET, whether or not it exists
+#   name, key, host      the member's name, its KEY, and its host's label in the pool zone;
+#                        key and host are empty if the user cannot read the key file
+#   mta                  postfix, exim, opensmtpd or other
+#   vpn_address, port    where meshd listens
+#   ingress_port         where relays deliver our mail; 0: port 25
+#   public4, public6     the public addresses; empty: none
+#   pools, domains       the pool zones and the claimed domains, separated by spaces
+#   relay, publish       yes or no
+#   outbound_limit       recipients per friend and day; 0: no outbound mail
+#   home_host, home_port, home_pins   the setting `home`, with spaces between the pins; empty: not set
+#
+# After the package is removed, undo.sh runs without them, with a copy of this file.
 
 # --- Messages ---
 #
@@ -41,91 +50,97 @@ info() {
 	translate "$@" | tr -d '\000-\010\013-\037\177'
 }
 
-# as_meshd PROGRAM...: with the rights of user meshd. Without root's terminal, else it could type there. What user meshd may
-# write is read in this way, too.
+# die FORMAT [ARG...]: prints the message as an error, and exits with 1.
+die() {
+	info "$@" >&2
+	exit 1
+}
+
+# --- Privileges ---
+
+# as_meshd PROGRAM [ARGUMENT...]: runs PROGRAM as the owner of $var, or as nobody. Root reads whatever meshd
+# can write only in this way. The new session keeps PROGRAM from typing into root's terminal (TIOCSTI).
 as_meshd() {
-	setsid -w setpriv --reuid "$(stat -c %u "$var" 2>/dev/null || id -u nobody)" --regid "$(stat -c %g "$var" 2>/dev/null || id -g nobody)" \
-		--clear-groups --no-new-privs "$@"
+	setsid -w setpriv --clear-groups --no-new-privs \
+		--reuid "$(stat -c %u "$var" 2>/dev/null || id -u nobody)" \
+		--regid "$(stat -c %g "$var" 2>/dev/null || id -g nobody)" "$@"
 }
 
-# The TLS keys of friends who let this server's mail out. meshd says them, so nothing else comes through.
-exits() {
-	[ -n "$pools" ] || die "Your community's zone leads to friends who let mail out. Write its name into %s/meshd.conf: pool mx.libre.example" "$etc"
-	[ -n "$domains" ] || die "First say which domains are yours. Type: meshctl claim DOMAIN"
-	meshctl --net "$net" outbound-pins | grep -x '[0-9a-f]\{64\}' || die \
-		"No friend lets your mail out yet. Ask one to write into meshd.conf: outbound_limit 200"
-}
-
-# --- what setup changes ------------------------------------------------------------------------------------------
+# --- Changes and their journal ---
 #
-# Each file of setup/ names its part (home, relay, ...), and ends with `finish`. With the word --check it changes nothing:
-#	meshctl setup relay | sh -s -- --check
+# Each script in setup/ sets $part, announces every change with plan_change, records it with journal, and
+# ends with finish. With --check it changes nothing:
+#
+#   meshctl setup relay | sh -s -- --check
 
-check=no missing=no refuses=no
-umask 022 # programs of other users read what setup writes
-[ "${1:-}" != --check ] || check=yes
-notes=$(dirname "${etc:-/etc/meshd/x}")/undo # root's own notes, which undo.sh goes by: a file for each part
+check=no   # yes: --check was given
+missing=no # yes: a change was planned
+rejects=no # yes: the MTA has rejected a probe
+journal_dir=$(dirname "${etc:-/etc/meshd/NET}")/undo # one file for each part; only root writes here
 tab=$(printf '\t')
 
-# plan_change FORMAT [ARG...]: says what isn't so yet, and whether to change it.
+umask 022 # other users' programs read the files that setup writes
+[ "${1:-}" != --check ] || check=yes
+[ $check = yes ] || [ "$(id -u)" = 0 ] ||
+	die "Type it as root. With sudo, setup is: sudo meshctl setup ... | sudo sh"
+
+# plan_change FORMAT [ARG...]: announces a change. Succeeds if the caller is to make it, fails with --check.
 plan_change() {
-	case $missing$check in
-	nono) info "This changes:" ;;
-	noyes) info "This is missing, and setup can write it for you:" ;;
-	esac
+	if [ $missing = no ] && [ $check = no ]; then
+		info "This changes:"
+	elif [ $missing = no ]; then
+		info "This is missing, and setup can write it for you:"
+	fi
 	missing=yes
 	info "$@"
 	[ $check = no ]
 }
 
-# die FORMAT [ARG...]: something has to be done by hand first.
-die() {
-	info "$@" >&2
-	exit 1
-}
-[ $check = yes ] || [ "$(id -u)" = 0 ] || die "Type it as root. With sudo, setup is: sudo meshctl setup ... | sudo sh"
+# journal KIND FIELD...: records a change for undo.sh, which lists the kinds. No field may be empty, or
+# contain a tab or a line break.
+journal() (
+	mkdir -p "$journal_dir"
+	IFS=$tab
+	printf '%s\n' "$*" >>"$journal_dir/$part"
+)
 
-# journal WORD FIELD...: a line for undo.sh. No field is empty.
-journal() {
-	mkdir -p "$notes"
-	line=$1
-	shift
-	for field; do line="$line$tab$field"; done
-	printf '%s\n' "$line" >>"$notes/$part"
-}
-
-# is_managed_vpn DIRECTORY: succeeds if `meshctl init` created the tinc network in this directory.
-is_managed_vpn() {
-	grep -qs '^# Made by meshctl init\.' "$1/tinc.conf"
-}
-
-# The line of tinc's host-up that makes meshd try its friends at once.
-tinc_hook="systemctl try-reload-or-restart --no-block meshd@${net:-} # a friend is back"
-
-# has_line FILE LINE
+# has_line FILE LINE: succeeds if FILE exists and has exactly this line.
 has_line() {
 	grep -qsFx -e "$2" "$1"
 }
 
-# add_line FILE LINE: at its end.
+# add_line FILE LINE: appends LINE, and journals that. Creates FILE if it is missing.
 add_line() {
 	journal line "$1" "$2"
-	[ -z "$(tail -c 1 "$1" 2>/dev/null)" ] || echo >>"$1" # its last line had no end
+	[ -z "$(tail -c 1 "$1" 2>/dev/null)" ] || echo >>"$1" # the last line had no line feed
 	printf '%s\n' "$2" >>"$1"
 }
 
-# change_line FILE OLD NEW
+# change_line FILE OLD NEW: like replace_line, and journals that.
 change_line() {
 	journal change "$1" "$2" "$3"
-	swap_line "$1" "$2" "$3"
+	replace_line "$1" "$2" "$3"
 }
 
-# swap_line FILE OLD [NEW]: the file stays the same one, with its owner and rights.
-swap_line() {
-	swapped=$(OLD=$2 NEW=${3:-} awk '
-		!done && $0 == ENVIRON["OLD"] { done = 1; if (ENVIRON["NEW"] == "") next; $0 = ENVIRON["NEW"] }
-		{ print }' "$1"; echo .)
-	printf '%s' "${swapped%.}" >"$1"
+# replace_line FILE OLD [NEW]: replaces the first line that equals OLD, or deletes it if there is no NEW.
+# Writes in place, so that owner, mode and links stay.
+replace_line() (
+	number=$(grep -nFx -m 1 -e "$2" "$1" | cut -d : -f 1)
+	[ -n "$number" ] || return 0
+	# The final dot protects trailing line feeds from the command substitution.
+	text=$(
+		head -n $((number - 1)) "$1"
+		[ -z "${3:-}" ] || printf '%s\n' "$3"
+		tail -n +$((number + 1)) "$1"
+		echo .
+	)
+	printf '%s' "${text%.}" >"$1"
+)
+
+# restart SERVICE: restarts it now, and again after undo.
+restart() {
+	journal restart "$1"
+	service "$1" restart </dev/null >/dev/null 2>&1 || info "Restart %s yourself, please." "$1"
 }
 
 # require_public_address: exits unless meshd.conf has a public IPv4 address.
@@ -149,69 +164,117 @@ enable_role() {
 	systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
 }
 
-# restart PROGRAM: now, and after undo.
-restart() {
-	journal restart "$1"
-	service "$1" restart </dev/null >/dev/null 2>&1 || info "Restart %s yourself, please." "$1"
-}
-
-# is_refused DOMAIN ANSWER: the mail server doesn't take this mail from a friend. No setting that is known here mends that.
-is_refused() {
-	[ $missing$check != yesyes ] || return 0 # what is missing may be why
-	refuses=yes
-	info "Friends can't bring mail for %s. Your mail server says: %s" "$1" "${2#* }"
-}
-
-# The end: meshd looks at what has changed, and says what comes next. With --check: 1 something is missing, 3 mail is refused.
+# finish: ends a part. After changes, shows the new status. With --check, exits with 1 if something is
+# missing, and with 3 if nothing is, but the MTA rejects mail from relays.
 finish() {
-	if [ $missing$refuses = nono ]; then
+	if [ $missing = no ] && [ $rejects = no ]; then
 		info "Nothing is missing."
-	elif [ $missing$check = noyes ]; then
-		exit 3
-	elif [ $check = yes ]; then
+	elif [ $check = no ]; then
+		meshctl --net "$net" check </dev/null 2>/dev/null || :
+	elif [ $missing = yes ]; then
 		exit 1
 	else
-		meshctl --net "$net" check </dev/null 2>/dev/null || :
+		exit 3
 	fi
 }
 
-# ensure_tables_directory GROUP: only the mail server's group can read what meshd writes into $tables, since friends' recipients are listed there.
-# All is done as user meshd, to whom the place belongs. "/." is a directory, whatever meshd puts there.
+# --- tinc ---
+
+# The line of tinc's host-up that makes meshd reconnect to its friends at once.
+tinc_hook="systemctl try-reload-or-restart --no-block meshd@${net:-} # a friend is back"
+
+# is_managed_vpn DIRECTORY: succeeds if `meshctl init` created the tinc network in this directory.
+is_managed_vpn() {
+	grep -qs '^# Made by meshctl init\.' "$1/tinc.conf"
+}
+
+# --- For the setup parts of all MTAs ---
+
+# ensure_tables_directory GROUP: creates the lookup tables in $tables, readable by the MTA's group only, since
+# they list friends' recipients. meshd owns the directory and could plant links there, so everything runs as
+# user meshd, and "/." makes sure that it is a directory.
 ensure_tables_directory() {
-	[ "$(stat -c %G:%a "$tables" 2>/dev/null)" != "$1:2750" ] && plan_change "Tables in %s, for %s alone." "$tables" "$mta" || return 0
-	as_meshd sh -euc 'mkdir -p "$3/tables"; touch "$3/tables/rows"; "$@" <"$3/tables/rows"' - \
-		"$share/$mta" tables "$var" "$etc" "$vpn_address" 0 >/dev/null
+	[ "$(stat -c %G:%a "$tables" 2>/dev/null)" != "$1:2750" ] || return 0
+	plan_change "Lookup tables in %s, readable by %s only." "$tables" "$mta" || return 0
+	as_meshd cat "$var/tables/recipient_lists" 2>/dev/null |
+		as_meshd "$share/$mta/driver" set-recipients "$var" "$etc" "$vpn_address" 0 >/dev/null
+	# shellcheck disable=SC2016 # the inner shell expands its arguments
 	setsid -w setpriv --reuid "$(stat -c %u "$var")" --regid "$1" --clear-groups --no-new-privs \
 		flock "$var/tables/lock" sh -euc 'chgrp -R "$2" "$1/."; chmod 2750 "$1/."' - "$tables" "$1"
 }
 
-# --- what homes share --------------------------------------------------------------------------------------------
-
-# From where friends come, a line each: the networks of the VPN, and the gateway. A router or a container host may pass the VPN on
-# with its own address.
+# vpn_networks: prints the networks from which relays connect, one per line: those of the VPN, and the default
+# gateway, since a router or a container host may masquerade the VPN. Dies if the VPN is down.
 vpn_networks() {
 	device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }')
-	[ -n "$device" ] || die "This machine doesn't have the address %s now. Start the VPN, then type this again." "$vpn_address"
-	{ ip -4 route show dev "$device"; ip -6 route show dev "$device"; } | awk '$1 ~ /\// && $1 !~ /^fe80:/ { print $1 }'
+	[ -n "$device" ] ||
+		die "This machine does not have the address %s now. Start the VPN, then run this again." \
+			"$vpn_address"
+	{ ip -4 route show dev "$device"; ip -6 route show dev "$device"; } |
+		awk '$1 ~ /\// && $1 !~ /^fe80:/ { print $1 }'
 	ip -4 route show default | awk '$2 == "via" { print $3; exit }'
 }
 
-# friends_key FILE [GROUP]: the TLS key by which friends know this server. Nobody renews it, and it stays after undo.
-friends_key() {
+# ensure_tls_key FILE [GROUP]: creates the TLS key that friends pin, with a self-signed certificate. It is
+# never renewed, and undo leaves it in place.
+ensure_tls_key() {
 	[ ! -e "$1" ] || return 0
-	plan_change "%s: a TLS key for friends. By it they know this server, and give your mail to no other." "$1" || return 0
-	(umask 077 && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 36500 -subj /CN=friends \
-		-keyout "$1.key" -out "$1.crt" </dev/null 2>/dev/null && cat "$1.key" "$1.crt" >"$1.new" && rm "$1.key" "$1.crt")
+	plan_change "%s: the TLS key by which friends identify this server." "$1" || return 0
+	(
+		umask 077
+		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 36500 \
+			-subj /CN=friends -keyout "$1.key" -out "$1.crt" </dev/null 2>/dev/null
+		cat "$1.key" "$1.crt" >"$1.new"
+		rm "$1.key" "$1.crt"
+	)
 	[ -z "${2:-}" ] || { chgrp "$2" "$1.new" && chmod 640 "$1.new"; }
 	mv "$1.new" "$1"
 }
 
-# try_home FILE PORT: asks as a friend does who brings mail for this server's domains. FILE: as for friends_key.
-try_home() {
-	key=$(openssl x509 -in "$1" -noout -pubkey 2>/dev/null | openssl pkey -pubin -outform DER 2>/dev/null | sha256sum | cut -c 1-64)
+# pin_of <certificate: prints the SHA-256 of the certificate's public key.
+pin_of() {
+	openssl x509 -noout -pubkey 2>/dev/null | openssl pkey -pubin -outform DER 2>/dev/null |
+		sha256sum | cut -c 1-64
+}
+
+# probe_home PORT PIN DOMAIN: probes this server as a relay does. Prints "ok", or a status and the reason.
+probe_home() {
+	echo "$vpn_address $1 $2 $3" | as_meshd meshd --net "$net" --job home-probe 2>&1 || :
+}
+
+# report_rejection DOMAIN PROBE_RESULT: reports a failed probe for which setup knows no remedy.
+report_rejection() {
+	[ "$missing$check" != yesyes ] || return 0 # a missing setting may be the cause
+	rejects=yes
+	info "Relays cannot deliver mail for %s. Your mail server replies: %s" "$1" "${2#* }"
+}
+
+# probe_domains KEY_FILE PORT: probes each of our domains, and reports those that fail.
+probe_domains() {
+	pin=$(pin_of <"$1")
 	for domain in $domains; do
-		answer=$(echo "$vpn_address $2 $key $domain" | as_meshd meshd --net "$net" --job home-probe 2>&1) || :
-		[ "$answer" != ok ] || continue
-		is_refused "$domain" "$answer"
+		answer=$(probe_home "$2" "$pin" "$domain")
+		[ "$answer" = ok ] || report_rejection "$domain" "$answer"
 	done
+}
+
+# member_name: prints this member's name in its first pool, KEY16.POOL.
+member_name() {
+	printf '%.16s.%s\n' "$key" "${pools%% *}"
+}
+
+# outbound_pins: prints the pins of the friends that relay this server's outbound mail, one per line. They
+# come from meshd, which root does not trust, so all other lines are dropped.
+outbound_pins() {
+	[ -n "$pools" ] || die "The pool zone leads to the friends that relay outbound mail. Write its name \
+		into %s/meshd.conf: pool mx.libre.example" "$etc"
+	[ -n "$domains" ] || die "Claim your domain first. Type: meshctl claim DOMAIN"
+	meshctl --net "$net" outbound-pins | grep -x '[0-9a-f]\{64\}' ||
+		die "No friend relays your outbound mail yet. Ask one to write into meshd.conf: \
+			outbound_limit 200"
+}
+
+advise_spf() {
+	[ "$check" = yes ] || info "Receivers have to know that friends may send your mail. If your domain \
+		has an SPF record (\"v=spf1 ...\"), add to it: include:_spf.%s" "$(member_name)"
 }
