@@ -46,14 +46,17 @@ meshd = executable('meshd', 'main.c', include_directories: root_inc, link_with: 
 
 # The ingress: a process of its own, without meshd's key or state.
 meshd_ingress = executable('meshd-ingress',
+  'ingress/confine.c',
   'ingress/connection.c',
   'ingress/main.c',
+  'ingress/proxy_check.c',
   'ingress/records.c',
   'ingress/server_monitor.c',
   'ingress/stream.c',
   'ingress/transparent.c',
   'ingress/upstream.c',
-  link_with: agent_lib, dependencies: agent_deps, install: true, install_dir: get_option('sbindir'))
+  link_with: agent_lib, dependencies: [agent_deps, dependency('libseccomp')],
+  install: true, install_dir: get_option('sbindir'))
 
 # For systemd, which looks below /usr and /usr/local; without it two files that nobody reads.
 configure_file(input: 'systemd/meshd@.service.in', output: 'meshd@.service',

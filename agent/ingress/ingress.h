@@ -7,6 +7,7 @@
  *   connection.c      one relay's connection: TLS, the spool file, and the way to a verdict
  *   upstream.c        one connection to the home's server
  *   server_monitor.c  probes that server, for the greeting and for `meshctl status`
+ *   proxy_check.c     notices a container's port proxy, which hides the client from that server
  *   records.c         the quarantine, messages.log and the counts for each relay
  *
  * All decisions are made in proto/ingress.
@@ -42,6 +43,7 @@ struct ingress {
 	struct ingress_status status;
 	bool is_status_dirty;
 	bool is_monitor_busy;
+	bool is_proxied; /* a container's port proxy took the last test connection */
 
 	struct log log;
 	struct event_limit event_limit;

@@ -12,6 +12,7 @@
 
 #include <sodium.h>
 
+#include "agent/ingress/confine.h"
 #include "agent/ingress/connection.h"
 #include "agent/ingress/records.h"
 #include "agent/ingress/server_monitor.h"
@@ -227,6 +228,18 @@ static void write_status(struct ingress *ingress)
 	ingress->is_status_dirty = !ingress_status_write(&ingress->paths, status);
 }
 
+static void log_suppressed_events(struct ingress *ingress)
+{
+	struct event_bucket bucket;
+
+	while (event_limit_take_summary(&ingress->event_limit, ingress_now_ms(ingress), &bucket)) {
+		struct event_record summary = {
+		        .code = EVENT_SUPPRESSED, .suppressed = bucket.code, .count = bucket.dropped};
+
+		log_write(&ingress->log, &summary);
+	}
+}
+
 static void on_tick(uv_timer_t *timer)
 {
 	struct service *service = timer->data;
@@ -243,6 +256,7 @@ static void on_tick(uv_timer_t *timer)
 		server_monitor_run(ingress);
 	}
 	records_maintain(ingress);
+	log_suppressed_events(ingress);
 	write_status(ingress);
 }
 
@@ -338,6 +352,10 @@ int main(int argc, char **argv)
 	}
 	if (net == NULL || optind != argc || !net_name_is_valid(net))
 		return usage(stderr);
+	if (!confine_forbid_raw_sockets()) {
+		perror("meshd-ingress: seccomp");
+		return EXIT_FAILURE;
+	}
 	if (sodium_init() < 0 || uv_loop_init(&service.ingress.loop) != 0)
 		return EXIT_FAILURE;
 	signal(SIGPIPE, SIG_IGN);

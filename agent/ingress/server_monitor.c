@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/ingress/server_monitor.h"
 
+#include "agent/ingress/proxy_check.h"
 #include "agent/ingress/transparent.h"
 #include "agent/ingress/upstream.h"
 
@@ -33,19 +34,22 @@ void server_monitor_record(struct ingress *ingress, const struct exchange_result
 	                     });
 }
 
-static enum client_visibility visibility_of(const struct settings *settings)
+static enum client_visibility visibility_of(const struct ingress *ingress)
 {
+	const struct settings *settings = ingress->settings;
+
 	if (settings->home_server.uses_proxy)
 		return CLIENT_VISIBLE;
 	if (!upstream_is_local(settings))
 		return CLIENT_REMOTE;
-	return transparent_is_ready(&sample_client4, upstream_port(settings)) ? CLIENT_VISIBLE
-	                                                                      : CLIENT_NO_RULE;
+	if (!transparent_is_ready(&sample_client4, upstream_port(settings)))
+		return CLIENT_NO_RULE;
+	return ingress->is_proxied ? CLIENT_PROXIED : CLIENT_VISIBLE;
 }
 
 bool server_monitor_check_rule(struct ingress *ingress)
 {
-	enum client_visibility visibility = visibility_of(ingress->settings);
+	enum client_visibility visibility = visibility_of(ingress);
 
 	if (visibility != ingress->status.visibility) {
 		ingress->status.visibility = visibility;
@@ -54,6 +58,14 @@ bool server_monitor_check_rule(struct ingress *ingress)
 			ingress_log(ingress, &(struct event){.code = EVENT_ROUTING_RULE_MISSING});
 	}
 	return visibility != CLIENT_NO_RULE;
+}
+
+/* Only the address that the ingress finds by itself is tested: `home` names the one that the operator wants.
+ */
+static bool is_proxied(const struct settings *settings, const struct address *target)
+{
+	return settings->home_server.host[0] == '\0' &&
+	       proxy_check_intercepts(target, upstream_port(settings));
 }
 
 static void finish_round(struct ingress *ingress, bool accepts_ipv6)
@@ -75,11 +87,13 @@ static void on_probe(void *context, const struct exchange_result *result)
 	struct upstream_request request;
 
 	server_monitor_record(ingress, result);
+	ingress->is_proxied = is_proxied(settings, &transparent_target4);
 	if (ingress->status.server == SERVER_STATE_DOWN || settings->domain_count == 0) {
 		finish_round(ingress, ingress->status.accepts_ipv6);
 	} else if (settings->home_server.uses_proxy || !upstream_is_local(settings)) {
 		finish_round(ingress, true);
-	} else if (!transparent_is_ready(&sample_client6, upstream_port(settings))) {
+	} else if (!transparent_is_ready(&sample_client6, upstream_port(settings)) ||
+	           is_proxied(settings, &transparent_target6)) {
 		finish_round(ingress, false);
 	} else {
 		request = upstream_probe_of("postmaster", settings->domains[0].text);

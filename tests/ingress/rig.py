@@ -1,0 +1,247 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The real meshd-ingress between a scripted relay and a scripted mail server, in one sandbox.
+
+The scripted server accepts everything, like one that trusts its client, and records every byte. So these
+tests show what the ingress itself lets through. tests/e2e runs it with real servers.
+"""
+
+import base64
+import hashlib
+import json
+import os
+import socket
+import socketserver
+import ssl
+import subprocess
+import threading
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from tests.support import build, sandbox
+
+HOME_VPN, ANA_VPN, ROSA_VPN = "10.66.0.1", "10.66.0.2", "10.66.0.3"
+ANA_PUBLIC = "198.51.100.2"
+CLIENT, CLIENT6 = "203.0.113.7", "2001:db8:7::7"
+ETC = Path("/etc/meshd/test")
+VAR = Path("/var/lib/meshd/test")
+STATE = Path("/var/lib/meshd-ingress/test")
+SETTINGS = f"""name luz
+vpn_address {HOME_VPN}
+test_networks 198.51.100.0/24 203.0.113.0/24 2001:db8::/32
+"""
+
+
+def key_text(name):
+    """Returns a well-formed KEY that follows from a name."""
+    key = hashlib.sha256(name.encode()).digest()
+    checksum = hashlib.blake2b(b"correomesh key line" + key, digest_size=32).digest()[:4]
+    return base64.b32encode(key + checksum).decode().rstrip("=").lower()
+
+
+class Certificate:
+    """A self-signed certificate with its key in the file `path`, and its SPKI pin."""
+
+    def __init__(self, name, path=None):
+        self.path = str(path or f"{sandbox.SCRATCH}/{name}.pem")
+        request = f"req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN={name}"
+        sandbox.run("openssl", *request.split(), "-keyout", self.path, "-out", self.path)
+        lines = sandbox.run("openssl", "x509", "-in", self.path, "-noout", "-pubkey").stdout.splitlines()
+        self.pin = hashlib.sha256(base64.b64decode("".join(lines[1:-1]))).hexdigest()
+
+
+@dataclass
+class Dialogue:
+    """What the scripted server has seen on one connection."""
+
+    client: str
+    commands: list = field(default_factory=list)
+    messages: list = field(default_factory=list)
+
+
+class _Handler(socketserver.StreamRequestHandler):
+    def reply(self, line, default):
+        server = self.server
+        reply = next((reply for start, reply in server.replies.items() if line.startswith(start)), default)
+        self.wfile.write((reply() if callable(reply) else reply).encode() + b"\r\n")
+        return reply
+
+    def read_message(self):
+        """Ends at a dot between any line ends, as the most careless server would."""
+        lines = []
+        while (line := self.rfile.readline()) and line.strip(b"\r\n") != b".":
+            lines.append(line)
+        return b"".join(lines) if line else None
+
+    def handle(self):
+        dialogue = Dialogue(self.client_address[0].removeprefix("::ffff:"))
+        self.server.dialogues.append(dialogue)
+        if self.server.expects_proxy:
+            dialogue.commands.append(self.rfile.readline().decode().strip())
+        self.reply("greeting", "220 home.test")
+        while line := self.rfile.readline().decode().strip():
+            dialogue.commands.append(line)
+            if line.startswith("EHLO"):
+                self.reply(line, "250-home.test\r\n250-8BITMIME\r\n250-SMTPUTF8\r\n250-DSN\r\n250 STARTTLS")
+            elif line == "STARTTLS":
+                self.reply(line, "220 Go on")
+                self.request = self.server.tls.wrap_socket(self.request, server_side=True)
+                self.setup()
+            elif line == "DATA":
+                self.reply(line, "354 Go on")
+                if (message := self.read_message()) is not None:
+                    dialogue.messages.append(message)
+                    self.reply(".", "250 Queued")
+            elif line == "QUIT":
+                return self.reply(line, "221 Bye")
+            else:
+                self.reply(line, "250 Ok")
+        return None
+
+
+class Server(socketserver.ThreadingTCPServer):
+    """`replies` maps the start of a command, "greeting" or "." to a reply, or to a function that returns it."""
+
+    address_family = socket.AF_INET6
+    allow_reuse_address = daemon_threads = True
+    request_queue_size = 128
+
+    def __init__(self, port=25):
+        super().__init__(("::", port), _Handler)
+        self.replies, self.dialogues = {}, []
+        self.expects_proxy, self.tls = False, None
+        threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
+
+    def stop(self):
+        self.shutdown()
+        self.server_close()
+
+    def handle_error(self, request, client_address):
+        """The ingress hangs up on purpose in several tests."""
+
+    @property
+    def deliveries(self):
+        return [dialogue for dialogue in self.dialogues if dialogue.messages]
+
+
+class Relay:
+    """A connection to the ingress. A reply is its last line, and empty once the connection is closed."""
+
+    def __init__(self, certificate, source=ANA_VPN, helo="mail.ana.test"):
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        if certificate:
+            context.load_cert_chain(certificate.path)
+        plain = socket.create_connection((HOME_VPN, 2525), 60, (source, 0))
+        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.socket = context.wrap_socket(plain)
+        self.stream = self.socket.makefile("rb")
+        self.greeting = self.read_reply()
+        if self.greeting.startswith("220"):
+            self.command(f"EHLO {helo}")
+
+    def read_reply(self):
+        try:
+            while (line := self.stream.readline())[3:4] == b"-":
+                pass
+        except (ssl.SSLError, ConnectionError):
+            return ""
+        return line.decode().strip()
+
+    def command(self, line):
+        self.socket.sendall((line if isinstance(line, bytes) else line.encode()) + b"\r\n")
+        return self.read_reply()
+
+    def begin(self, to="<luz@luz.test>", sender="<x@out.test>", client=CLIENT, source="REMOTE"):
+        """Runs a transaction up to DATA. Returns 354, or the first negative reply."""
+        attributes = f"ADDR={'IPv6:' * (':' in client)}{client} HELO=mx.out.test SOURCE={source}"
+        for line in (f"XFORWARD {attributes}", f"MAIL FROM:{sender}", f"RCPT TO:{to}", "DATA"):
+            reply = self.command(line)
+            if not reply.startswith("2"):
+                break
+        return reply
+
+    def send(self, body=b"Subject: x\r\n\r\nx", **envelope):
+        reply = self.begin(**envelope)
+        return self.command(body + b"\r\n.") if reply.startswith("354") else reply
+
+    def probe(self, recipient):
+        replies = map(self.command, ("EHLO probe.invalid", "MAIL FROM:<>", f"RCPT TO:<{recipient}>"))
+        return list(replies)[-1]
+
+
+class Home:
+    """luz, with the domain luz.test and the relay ana. rosa is a friend, but no relay."""
+
+    def __init__(self, programs):
+        self.program = programs.path("agent/meshd-ingress")
+        self.process = None
+        sandbox.overlay("/etc", "/var/lib")
+        sandbox.add_addresses(HOME_VPN, ANA_VPN, ROSA_VPN)
+        for directory in (ETC, VAR, STATE):
+            directory.mkdir(parents=True)
+        sandbox.run("mount", "-t", "tmpfs", "-o", "size=200m", "state", STATE)
+        Certificate("luz", ETC / "tls.pem")
+        self.ana, self.rosa = Certificate("ana"), Certificate("rosa")
+        self.log = f"{sandbox.SCRATCH}/ingress.log"
+        sandbox.show_logs_on_failure(self.log)
+
+    def reset(self):
+        """Restores the configuration, empties the state, and starts the ingress."""
+        self.stop()
+        sandbox.run("find", STATE, "-mindepth", "1", "-delete")
+        (ETC / "meshd.conf").write_text(SETTINGS)
+        (ETC / "domains").write_text("luz.test\n")
+        (ETC / "denied").write_text("")
+        (ETC / "friends").write_text(f"ana {key_text('ana')} {ANA_VPN}\nrosa {key_text('rosa')} {ROSA_VPN}\n")
+        self.admit(until=0)
+        self.add_rules()
+        self.start()
+
+    def configure(self, lines):
+        (ETC / "meshd.conf").write_text(SETTINGS + lines + "\n")
+
+    def admit(self, until):
+        ana = {"key": key_text("ana"), "pin": self.ana.pin, "public4": ANA_PUBLIC, "public6": None}
+        (VAR / "new").write_text(json.dumps([{**ana, "until": until}]))
+        (VAR / "new").rename(VAR / "ingress-relays.json")
+
+    def add_rules(self):
+        path = f"{os.path.dirname(self.program)}:{os.environ['PATH']}"
+        sandbox.run("sh", build.SOURCE / "cli/scripts/ingress-rules.sh", "test", env={"PATH": path})
+
+    def start(self):
+        (STATE / "status.json").unlink(missing_ok=True)
+        with open(self.log, "ab") as log:
+            self.process = subprocess.Popen([self.program, "--net", "test"], stderr=log)
+        self.wait_for(listening=True)
+
+    def stop(self):
+        if self.process:
+            assert self.process.poll() is None, "the ingress has ended by itself"
+            self.process.kill()
+            self.process.wait()
+
+    def wait_for(self, **expected):
+        """Waits until status.json has these values."""
+
+        def matches():
+            assert (STATE / "status.json").exists()
+            status = json.loads((STATE / "status.json").read_text())
+            assert expected.items() <= status.items(), status
+            return True
+
+        sandbox.wait_until(f"the status has {expected}", matches, interval=0.02)
+
+    def connect(self, **options):
+        return Relay(self.ana, **options)
+
+    def quarantine(self):
+        """Returns the envelopes, oldest first, each with its "content" or None."""
+        envelopes = [json.loads(path.read_text()) for path in sorted(STATE.glob("quarantine/envelopes/*"))]
+        for envelope in envelopes:
+            path = STATE / "quarantine/new" / envelope["id"]
+            envelope["content"] = path.read_bytes() if path.exists() else None
+        return envelopes
+
+    def peak_memory_kib(self):
+        return int(sandbox.read(f"/proc/{self.process.pid}/status").split("VmHWM:")[1].split()[0])

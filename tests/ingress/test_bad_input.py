@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A lying relay, a flood, a full disk and a crash: nothing reaches an outsider, and nothing is lost."""
+
+import socket
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from tests.ingress import rig
+from tests.support import sandbox
+
+pytestmark = pytest.mark.sandbox(seconds=40)
+
+MIB = 1024 * 1024
+
+
+def recipients_seen(server):
+    commands = {command for dialogue in server.dialogues for command in dialogue.commands}
+    return {command for command in commands if command.startswith("RCPT")} - {"RCPT TO:<postmaster@luz.test>"}
+
+
+def test_no_recipient_leads_to_an_outsider(home, server):
+    for recipient in [
+        "<victim@far.test>",
+        "<victim%far.test@luz.test>",
+        "<far.test!victim@luz.test>",
+        '<"victim@far.test"@luz.test>',
+        "<victim@far.test@luz.test>",
+        "<victim@far.test(@luz.test>",
+        "<@luz.test:victim@far.test>",
+        "<victim@far.test> <luz@luz.test>",
+        "<|mail@luz.test>",
+        "</tmp/x@luz.test>",
+        "<-oQ@luz.test>",
+        "<luz\r@luz.test>",
+        "<luz@luz.test.far.test>",
+        "<victim>",
+    ]:
+        home.connect().send(to=recipient)
+        home.connect().probe(recipient[1:-1])
+    assert not recipients_seen(server)
+
+
+def test_routes_and_dsn_parameters_are_dropped(home, server):
+    to = "<@far.test:luz@LUZ.test> NOTIFY=SUCCESS ORCPT=rfc822;victim@far.test"
+    assert home.connect().send(to=to, sender="<x@out.test> RET=FULL ENVID=1 AUTH=luz").startswith("250")
+    assert server.deliveries[0].commands[1:3] == ["MAIL FROM:<x@out.test>", "RCPT TO:<luz@luz.test>"]
+
+
+def test_a_helo_name_injects_no_command(home, server):
+    session = home.connect(helo=f"ADDR={rig.CLIENT}/HELO=x+0D+0ARCPT+20TO:<victim@far.test>")
+    for line in ("MAIL FROM:<>", "RCPT TO:<luz@luz.test>", "DATA", "x\r\n."):
+        session.command(line)
+    assert (server.deliveries[0].client, server.deliveries[0].commands[0]) == (rig.CLIENT, "EHLO unknown")
+
+
+def test_no_line_end_begins_a_second_message(home, server):
+    session = home.connect()
+    ends = [
+        b"\n.\n",
+        b"\n.\r\n",
+        b"\r\n.\n",
+        b"\r.\r",
+        b"\r.\r\n",
+        b"\r\n.\r",
+        b"\r\n\0.\r\n",
+        b"\r\n.\r\r\n",
+    ]
+    for end in ends:
+        second = b"MAIL FROM:<>\r\nRCPT TO:<victim@far.test>\r\nDATA\r\nx"
+        assert session.send(b"Subject: x\r\n\r\nx" + end + second).startswith("250")
+    assert [len(dialogue.messages) for dialogue in server.deliveries] == [1] * len(ends)
+    assert recipients_seen(server) == {"RCPT TO:<luz@luz.test>"}
+
+
+def test_memory_does_not_grow_with_the_message(home, server):
+    session = home.connect()
+    session.send()
+    before = home.peak_memory_kib()
+    assert session.send((b"x" * 998 + b"\r\n") * 40_000).startswith("250")
+    assert len(server.deliveries[1].messages[0]) > 40_000_000
+    assert home.peak_memory_kib() - before < 10_000
+
+
+def test_a_message_cut_short_never_reaches_the_server(home, server):
+    session = home.connect()
+    session.begin()
+    session.socket.sendall(b"Subject: half\r\n")
+    session.socket.shutdown(socket.SHUT_RDWR)
+    sandbox.wait_until("the spool is empty", lambda: not list(rig.STATE.glob("quarantine/tmp/*")))
+    assert not recipients_seen(server)
+
+
+def test_the_relay_hears_nothing_before_the_server_has_answered(home, server):
+    def crash():
+        home.stop()
+        return "250 Queued"
+
+    server.replies = {".": crash}
+    assert home.connect().send() == ""
+    home.start()
+    assert not list(rig.STATE.glob("quarantine/tmp/*"))
+
+
+def test_a_slow_server_holds_up_no_other_message(home, server):
+    is_released = threading.Event()
+    server.replies = {"RCPT TO:<slow@": lambda: is_released.wait() and "250 Ok"}
+    with ThreadPoolExecutor() as pool:
+        slow = pool.submit(home.connect().send, to="<slow@luz.test>")
+        assert home.connect().send().startswith("250")
+        assert not slow.done()
+        is_released.set()
+        assert slow.result().startswith("250")
+
+
+def test_a_full_disk_defers(home, server):
+    session = home.connect()
+    sandbox.run("dd", "if=/dev/zero", f"of={rig.STATE}/ballast", "bs=1M", check=False)
+    assert session.send().startswith("452")
+    assert not server.deliveries
+    (rig.STATE / "ballast").unlink()
+    assert session.send().startswith("250")
+
+
+def test_a_message_that_cannot_be_quarantined_is_deferred(home, server):
+    def fill_disk():
+        sandbox.run("dd", "if=/dev/zero", f"of={rig.STATE}/ballast", "bs=1M", check=False)
+        return "554 Spam"
+
+    server.replies = {".": fill_disk}
+    assert home.connect().send().startswith("452")
+    assert not home.quarantine()
+
+
+def test_a_flood_displaces_only_itself(home, server):
+    def flood(host):
+        session = home.connect()
+        return {session.send(client=f"203.0.113.{host}") for _ in range(2500)}
+
+    home.configure("quarantine 30 1")
+    server.replies = {"MAIL FROM:<x@": "554 Spam"}
+    home.connect().send(b"Subject: honest", client="198.51.100.99")
+    with ThreadPoolExecutor() as pool:
+        assert set().union(*pool.map(flood, range(1, 5))) == {"250 2.0.0 Ok"}
+    entries = home.quarantine()
+    assert len(entries) == 10_001
+    assert sum(len(entry["content"] or "") for entry in entries) < MIB
+    [honest] = [entry for entry in entries if entry["client"] == "198.51.100.99"]
+    assert honest["content"].endswith(b"Subject: honest\n")
+    assert home.connect().send(sender="<y@out.test>").startswith("250")
+
+
+def test_idle_connections_of_others_keep_no_relay_out(home):
+    sources = [f"127.0.0.{host}" for host in range(1, 11)]
+    idle = [socket.create_connection((rig.HOME_VPN, 2525), 60, (source, 0)) for source in sources * 20]
+    assert home.connect().send().startswith("250")
+    for connection in idle:
+        connection.close()
+
+
+def test_the_ingress_runs_under_a_seccomp_filter(home):
+    def filters(pid):
+        return int(sandbox.read(f"/proc/{pid}/status").split("Seccomp_filters:")[1].split()[0])
+
+    assert filters(home.process.pid) == filters("self") + 1

@@ -1,0 +1,182 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Whom the ingress admits, what the home's server sees, and what becomes of its replies (SPEC 9)."""
+
+import json
+import socket
+import ssl
+import subprocess
+import time
+
+import pytest
+
+from tests.ingress import rig
+from tests.support import sandbox
+
+pytestmark = pytest.mark.sandbox(seconds=20)
+
+UNKNOWN = "550 5.1.1 No luz in /etc/secret"
+
+
+def test_the_server_sees_the_original_client(home, server):
+    body = "Subject: año\r\n\r\n..dot\r\n".encode() + b"long" * 5000
+    assert home.connect().send(body, sender="<x@out.test> BODY=8BITMIME").startswith("250")
+    [seen] = server.deliveries
+    assert seen.client == rig.CLIENT
+    assert seen.commands[:3] == [
+        "EHLO mx.out.test",
+        "MAIL FROM:<x@out.test> BODY=8BITMIME",
+        "RCPT TO:<luz@luz.test>",
+    ]
+    assert seen.messages[0].split(b"\r\n", 1)[1] == body + b"\r\n"
+    record = json.loads((rig.STATE / "messages.log").read_text())
+    assert (record["relay"], record["client"], record["outcome"]) == ("ana", rig.CLIENT, "delivered")
+
+
+def test_the_server_sees_an_ipv6_client(home, server):
+    home.wait_for(ipv6=True)
+    assert home.connect().send(client=rig.CLIENT6).startswith("250")
+    assert server.deliveries[0].client == rig.CLIENT6
+
+
+def test_an_international_address_passes(home, server):
+    assert home.connect().send(to="<peña@luz.test>", sender="<x@out.test> SMTPUTF8").startswith("250")
+    assert server.deliveries[0].commands[1:3] == [
+        "MAIL FROM:<x@out.test> SMTPUTF8",
+        "RCPT TO:<peña@luz.test>",
+    ]
+
+
+@pytest.mark.parametrize("client", ["127.0.0.1", "192.168.1.9", rig.HOME_VPN, "::1", "::ffff:127.0.0.1", "x"])
+def test_the_relay_stands_in_for_an_address_that_the_server_may_trust(home, server, client):
+    assert home.connect().send(client=client).startswith("250")
+    assert (server.deliveries[0].client, server.deliveries[0].commands[0]) == (
+        rig.ANA_PUBLIC,
+        "EHLO mail.ana.test",
+    )
+
+
+def test_only_relays_are_admitted(home):
+    assert rig.Relay(None).greeting == ""
+    assert rig.Relay(home.rosa, source=rig.ROSA_VPN).greeting == ""
+    home.admit(until=int(time.time()) + 3600)
+    assert home.connect().greeting.startswith("220")
+    home.admit(until=int(time.time()) - 1)
+    assert home.connect().greeting == ""
+
+
+def test_a_denied_relay_is_cut_off_without_meshd(home, server):
+    session = home.connect()
+    (rig.ETC / "friends").write_text("")
+    (rig.ETC / "denied").write_text(f"{rig.key_text('ana')} ana\n")
+    assert home.connect().greeting == ""
+    assert session.send().startswith("421")
+    assert not server.deliveries
+
+
+@pytest.mark.parametrize("step", ["EHLO mx.out", "MAIL FROM:<x@", "RCPT TO:<luz@", "."])
+def test_a_refused_message_is_quarantined(home, server, step):
+    server.replies = {step: "554 5.7.1 Spam", "HELO mx.out": "554 5.7.1 Spam"}
+    assert home.connect().send(b"Subject: buy\r\n\r\n..x").startswith("250")
+    [entry] = home.quarantine()
+    assert (entry["client"], entry["reply"]) == (rig.CLIENT, "554 5.7.1 Spam")
+    assert entry["content"].endswith(b"Subject: buy\n\n.x\n")
+    home.wait_for(quarantine_count=1)
+
+
+def test_a_refusal_is_final_for_the_relays_own_user(home, server):
+    server.replies = {"RCPT TO:<luz@": UNKNOWN}
+    assert home.connect().send(source="LOCAL") == "550 5.1.1 No such recipient"
+    assert not home.quarantine()
+
+
+def test_a_probe_comes_from_the_home_and_carries_no_message(home, server):
+    server.replies = {"RCPT TO:<nobody@": UNKNOWN}
+    session = home.connect()
+    assert session.probe("nobody@luz.test") == "550 5.1.1 No such recipient"
+    assert session.probe("luz@luz.test").startswith("250")
+    assert session.command("DATA").startswith("4")
+    session.command("EHLO mail.ana.test")
+    assert session.send().startswith("4")
+    assert {dialogue.client for dialogue in server.dialogues} <= {"127.0.0.1", "::1"}
+
+
+def test_nothing_is_final_while_the_server_refuses_postmaster(home, server):
+    server.replies = {"RCPT": UNKNOWN}
+    assert home.connect().send().startswith("4")
+    assert home.connect().send(source="LOCAL").startswith("4")
+    assert home.connect().probe("luz@luz.test").startswith("4")
+    assert not home.quarantine()
+    home.wait_for(server="no-postmaster")
+
+
+def test_a_server_that_is_down_defers_until_it_is_back(home, server):
+    session = home.connect()
+    server.stop()
+    assert session.send().startswith("421")
+    assert home.connect().greeting.startswith("421")
+    restarted = rig.Server()
+    assert home.connect().send().startswith("250")
+    restarted.stop()
+
+
+def test_mail_waits_while_the_routing_rule_is_missing(home, server):
+    session = home.connect()
+    sandbox.run("ip", "rule", "del", "pref", "109")
+    assert session.send().startswith("4")
+    assert home.connect().greeting.startswith("421")
+    home.wait_for(client="no-rule")
+    assert not server.deliveries
+
+
+def test_a_port_proxy_is_noticed(home):
+    command = ["/usr/bin/docker-proxy", "-c", "read line", "-host-port", "25"]
+    with subprocess.Popen(command, executable="/bin/sh", stdin=subprocess.PIPE):
+        home.configure("# reloaded, which starts a probe")
+        home.wait_for(client="proxied", ipv6=False)
+
+
+def test_the_third_arrival_is_a_loop(home, server):
+    session, body = home.connect(), b"Subject: x\r\n\r\nx"
+    for _ in range(3):
+        assert session.send(body).startswith("250")
+        body = server.deliveries[-1].messages[0].rstrip()
+    assert len(server.deliveries) == 2
+    assert home.quarantine()[0]["cause"] == "loop"
+
+
+@pytest.fixture
+def certificate(home, server):
+    """Makes the server one on another machine, as far as the ingress can tell."""
+    certificate = rig.Certificate("mail.far.test")
+    sandbox.write("/etc/hosts", f"{rig.ROSA_VPN} mail.far.test other.far.test\n")
+    server.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    server.tls.load_cert_chain(certificate.path)
+    assert socket.gethostbyname("mail.far.test") == rig.ROSA_VPN
+    return certificate
+
+
+def test_a_remote_server_is_verified_by_its_pin(home, server, certificate):
+    home.configure(f"home mail.far.test 25 pin {home.rosa.pin}")
+    home.wait_for(server="down", client="remote")
+    assert home.connect().greeting.startswith("421")
+    home.configure(f"home mail.far.test 25 pin {certificate.pin}")
+    assert home.connect().send().startswith("250")
+    assert "STARTTLS" in server.deliveries[0].commands
+
+
+def test_a_remote_server_is_verified_by_its_name(home, certificate, monkeypatch):
+    home.configure("home mail.far.test 25")
+    home.wait_for(server="down")
+    monkeypatch.setenv("SSL_CERT_FILE", certificate.path)
+    home.stop()
+    home.start()
+    assert home.connect().send().startswith("250")
+    home.configure("home other.far.test 25")
+    home.wait_for(server="down")
+
+
+def test_the_proxy_protocol_names_the_client(home, server, certificate):
+    server.expects_proxy = True
+    home.configure(f"home mail.far.test 25 pin {certificate.pin} proxy")
+    assert home.connect().send().startswith("250")
+    assert server.deliveries[0].commands[0].startswith(f"PROXY TCP4 {rig.CLIENT} ")

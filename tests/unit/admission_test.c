@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Which relays the ingress admits, and whom the home's server sees as the client.
+ */
+#include "tests/unit/unit.h"
+
+#include "proto/ingress/admission.h"
+
+#define IPV4(...)                                                                                            \
+	{                                                                                                    \
+		ADDRESS_V4_BYTES,                                                                            \
+		{                                                                                            \
+			__VA_ARGS__                                                                          \
+		}                                                                                            \
+	}
+
+static const struct friend friends[] = {
+        {.key = {1}, .endpoint.address = IPV4(10, 66, 0, 1)},
+        {.key = {2}, .endpoint.address = IPV4(10, 66, 0, 2)},
+};
+static const struct settings settings = {.friends = friends, .friend_count = 2, .public4 = IPV4(9, 9, 9, 9)};
+static const struct admitted_relay relays[] = {
+        {.key = {1}, .pin = {7}, .public4 = IPV4(8, 8, 8, 8)},
+        {.key = {2}, .pin = {7}, .until_s = 100},
+        {.key = {3}, .pin = {8}},
+};
+
+static const struct admitted_relay *find(uint8_t pin, unsigned source, int64_t now_s)
+{
+	return admission_find(
+	        relays, 3, &settings, (uint8_t[PIN_SIZE]){pin}, &friends[source].endpoint.address, now_s);
+}
+
+static void the_source_address_decides_between_equal_pins(void **state)
+{
+	(void)state;
+	assert_ptr_equal(find(7, 0, 0), &relays[0]);
+	assert_ptr_equal(find(7, 1, 0), &relays[1]);
+	assert_ptr_equal(find(7, 1, 101), &relays[0]);
+	assert_null(find(8, 0, 0)); /* no friend any more */
+	assert_null(find(9, 0, 0));
+}
+
+static struct address_text client_for(const struct admitted_relay *relay, const char *named, bool has_ipv6)
+{
+	static const struct prefix link = {IPV4(5, 5, 5, 5), 24};
+	struct envelope envelope = {.is_8bit = false};
+	struct client client;
+
+	assert_int_equal(address_parse(named, strlen(named), &envelope.origin.address), RESULT_OK);
+	client = admission_choose_client(
+	        &settings, (struct local_networks){&link, 1}, relay, &envelope, has_ipv6);
+	return client.address.length > 0 ? address_text(&client.address) : (struct address_text){"none"};
+}
+
+static void the_relay_stands_in_for_a_client_that_may_be_trusted(void **state)
+{
+	(void)state;
+	assert_string_equal(client_for(relays, "5.5.6.1", false).text, "5.5.6.1");
+	assert_string_equal(client_for(relays, "2a00::1", true).text, "2a00::1");
+	assert_string_equal(client_for(relays, "2a00::1", false).text, "8.8.8.8");
+	assert_string_equal(client_for(relays, "5.5.5.1", false).text, "8.8.8.8");
+	assert_string_equal(client_for(relays, "9.9.9.9", false).text, "8.8.8.8");
+	assert_string_equal(client_for(relays, "172.17.0.1", false).text, "8.8.8.8");
+	assert_string_equal(client_for(&relays[1], "172.17.0.1", false).text, "none");
+}
+
+UNIT_MAIN(T(the_source_address_decides_between_equal_pins),
+        T(the_relay_stands_in_for_a_client_that_may_be_trusted))
