@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/agent.h"
 
+#include "agent/net/tls.h"
 #include "store/tinc_config.h"
 
 struct timestamp agent_now(void)
@@ -30,6 +31,9 @@ static bool apply_config(
 		return false;
 	}
 	tinc_config_read_key(&agent->paths, &config.settings.vpn.address, &config.settings.tinc_key);
+	config.settings.ingress.port = config.ingress_port;
+	config.settings.ingress.pin_count =
+	        tls_read_own_pin(&agent->paths, config.settings.ingress.pins[0]) ? 1 : 0;
 	config_fini(&agent->config);
 	agent->config = config;
 	agent->has_config = true;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "store/ingress_relays.h"
 #include "store/process.h"
 #include "store/state_db.h"
 
@@ -58,6 +59,18 @@ static bool take_entry(struct bytes *dump, char name[STATE_DB_NAME_MAX + 1], str
 	return take_bytes(dump, header.value_length, value);
 }
 
+static void restore_roster(struct agent *agent)
+{
+	struct admitted_relay *relays;
+	unsigned count;
+
+	if (!ingress_relays_read(&agent->paths, &relays, &count))
+		return;
+	for (unsigned i = 0; i < count; i++)
+		core_restore_relay(agent->core, &relays[i]);
+	free(relays);
+}
+
 void state_restore(struct agent *agent)
 {
 	const struct paths *paths = &agent->paths;
@@ -79,4 +92,5 @@ void state_restore(struct agent *agent)
 		state_db_put(agent->state_db, name, value);
 	}
 	free(reader.output);
+	restore_roster(agent);
 }

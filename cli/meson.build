@@ -1,4 +1,5 @@
 # meshctl edits root's files itself, and asks meshd for the rest. Tests link the library.
+cli_deps = [store_dep, jansson, dependency('libcrypto')]
 cli_lib = static_library('cli',
   'autodetect.c',
   'cli.c',
@@ -28,13 +29,14 @@ cli_lib = static_library('cli',
   'render/why.c',
   'script.c',
   'tinc.c',
+  'tls_key.c',
   include_directories: root_inc,
   c_args: [
     '-DMESHD_SHARE="@0@"'.format(get_option('prefix') / get_option('datadir') / 'meshd'),
     '-DMESHD_LOCALEDIR="@0@"'.format(get_option('prefix') / get_option('localedir')),
   ],
-  dependencies: [store_dep, jansson])
-cli_dep = declare_dependency(link_with: cli_lib, dependencies: [store_dep, jansson])
+  dependencies: cli_deps)
+cli_dep = declare_dependency(link_with: cli_lib, dependencies: cli_deps)
 meshctl = executable('meshctl', 'main.c', dependencies: cli_dep, install: true)
 install_data('completion.bash', rename: 'meshctl',
   install_dir: get_option('datadir') / 'bash-completion/completions')

@@ -48,6 +48,7 @@ void core_destroy(struct core *core)
 	outbound_policy_fini(&core->outbound_policy);
 	home_monitor_fini(&core->home_monitor);
 	relay_status_fini(&core->relay_status);
+	relay_roster_fini(&core->roster);
 	reachability_fini(&core->reachability);
 	delegation_fini(&core->delegation);
 	zone_publisher_fini(&core->zone);
@@ -80,6 +81,11 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 	} else if (has_prefix(name, PERSIST_RECIPIENTS)) {
 		recipient_maps_restore(&core->recipient_maps, value);
 	}
+}
+
+void core_restore_relay(struct core *core, const struct admitted_relay *relay)
+{
+	relay_roster_restore(&core->roster, relay);
 }
 
 void core_settings(struct core *core, struct timestamp now, const struct settings *settings)
@@ -196,6 +202,9 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 	case JOB_ROUTE_MAPS:
 		route_maps_on_result(&core->route_maps, ctx, &core->routes, result);
 		break;
+	case JOB_RELAY_ROSTER:
+		relay_roster_on_result(&core->roster, ctx, result);
+		break;
 	case JOB_ALERT_MAIL:
 		alerts_on_result(&core->alerts, ctx, result);
 		break;
@@ -229,6 +238,7 @@ void core_check(struct core *core, struct timestamp now)
 
 	ctx->now = now;
 	mta_monitor_refresh(&core->mta);
+	relay_roster_refresh(&core->roster);
 	queue_monitor_refresh(&core->queue, now.mono_ms);
 	mx_monitor_refresh_all(&core->mx_monitor, ctx);
 	delegation_refresh(&core->delegation);

@@ -25,6 +25,9 @@ void core_destroy(struct core *core);
 /* What EFFECT_PERSIST kept. What can't be read, or doesn't count any more, is passed over. */
 void core_restore(struct core *core, const char *name, struct bytes value);
 
+/* Restores one entry, which is borrowed, of the list that JOB_RELAY_ROSTER wrote last. */
+void core_restore_relay(struct core *core, const struct admitted_relay *relay);
+
 /* The first begins everything. */
 void core_settings(struct core *core, struct timestamp now, const struct settings *settings);
 

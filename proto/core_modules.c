@@ -256,6 +256,16 @@ static int64_t relay_status_due(const struct core *core)
 	return relay_status_deadline(&core->relay_status);
 }
 
+static void run_relay_roster(struct core *core)
+{
+	relay_roster_run(&core->roster, &core->ctx, &core->members);
+}
+
+static int64_t relay_roster_due(const struct core *core)
+{
+	return relay_roster_deadline(&core->roster);
+}
+
 static void run_zone(struct core *core)
 {
 	struct zone_view view = core_zone_view(core);
@@ -360,6 +370,7 @@ static const struct module {
         {run_relay_reporter, relay_reporter_due},
         {run_local_recipients, local_recipients_due},
         {run_announce, announce_due},
+        {run_relay_roster, relay_roster_due},
         {run_zone, zone_due},
 
         /* What it tells its operator */

@@ -8,6 +8,7 @@
 #include "proto/core.h"
 #include "proto/health/alerts.h"
 #include "proto/health/warnings.h"
+#include "proto/ingress/relay_roster.h"
 #include "proto/membership/trust_graph.h"
 #include "proto/pool/zone_publisher.h"
 #include "proto/relay/local_recipients.h"
@@ -37,6 +38,7 @@ struct core {
 	struct feeds report_feeds;                /* what we report as a relay */
 	struct relay_status relay_status;         /* what friends report to us */
 	struct outbound_policy outbound_policy;   /* friends' own mail through us */
+	struct relay_roster roster;               /* whom our ingress admits */
 	struct delegation delegation;             /* of the pool zones */
 	struct reachability reachability;         /* relays as strangers see them */
 	struct zone_publisher zone;               /* what this publisher's name server copies */

@@ -48,6 +48,7 @@ void job_request_fini(struct job_request *request)
 	recipient_lists_fini(&request->recipients);
 	domain_list_fini(&request->route_maps.probe_hosts);
 	free_route_entries(request->route_maps.routes, request->route_maps.count);
+	free(request->roster.relays);
 	*request = (struct job_request){.type = request->type};
 }
 

@@ -16,6 +16,7 @@
  */
 #pragma once
 
+#include "proto/ingress/admitted_relay.h"
 #include "proto/util/reason.h"
 #include "proto/wire/card.h"
 
@@ -30,6 +31,7 @@ enum job {
 	JOB_RECIPIENTS,  /* `domains` -> `recipients`: list local recipients, where the MTA can */
 	JOB_RECIPIENT_MAPS, /* `recipients` -> nothing: replace the friends' recipient lists in the MTA */
 	JOB_ROUTE_MAPS,     /* `route_maps`: write the routes into the MTA's lookup tables */
+	JOB_RELAY_ROSTER,   /* `roster` -> nothing: write the list of relays that the ingress admits */
 	JOB_ALERT_MAIL,     /* `alert` -> nothing: mail the operator */
 	JOB_SOA_SERIAL,     /* `zone` -> `soa_serial`: what our name server has. The agent starts it itself */
 	JOBS
@@ -133,7 +135,7 @@ enum home_status {
 	HOME_TEMPFAIL,    /* it showed a pinned key and answered 4xx */
 	HOME_REFUSED,     /* it showed a pinned key and answered 5xx */
 	HOME_WRONG_KEY,   /* a server answers there, but showed no pinned key */
-	HOME_UNREACHABLE, /* no SMTP session */
+	HOME_UNREACHABLE, /* no SMTP session, or the ingress has none with its server */
 	HOME_STATUSES
 };
 
@@ -153,10 +155,6 @@ struct mta_probe_result {
 	char driver_reason[REASON_SIZE];
 
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name in its greeting; "": unknown */
-	uint16_t port;                      /* at which relays deliver; 0: unknown */
-	uint8_t pins[PINS_MAX - 1]
-	            [PIN_SIZE]; /* of its TLS keys; a card keeps one slot for the previous key */
-	unsigned pin_count;
 	struct domain_list local; /* the requested domains that it does not relay but handles itself */
 };
 
@@ -285,6 +283,13 @@ struct route_maps_result {
 	unsigned count;
 };
 
+/* --- JOB_RELAY_ROSTER --- */
+
+struct roster_request {
+	struct admitted_relay *relays; /* owned */
+	unsigned count;
+};
+
 /* --- JOB_ALERT_MAIL --- */
 
 /* The mail goes to the setting alert_to, if that is set, and quotes `meshctl status`. */
@@ -304,6 +309,7 @@ struct job_request {
 	struct delegation_request delegation;
 	struct recipient_lists recipients;
 	struct route_maps_request route_maps;
+	struct roster_request roster;
 	struct alert_request alert;
 	char zone[DOMAIN_LENGTH_MAX + 1];
 };

@@ -56,6 +56,7 @@ struct settings {
 	struct endpoint vpn;             /* where meshd listens */
 	struct address public4, public6; /* where senders reach our MTA; length 0: none */
 	struct tinc_key tinc_key;        /* of the managed VPN; goes into the card */
+	struct home ingress;             /* its port, and the pin of tls.pem; no pin: that is unreadable */
 	struct domain_name pools[POOLS_MAX];
 	unsigned pool_count;
 	bool relay;                     /* accept inbound mail for friends */
@@ -63,7 +64,7 @@ struct settings {
 	bool observe;                   /* write no tables or zones, and offer no service */
 	bool drain;                     /* ask to be taken out of DNS */
 	unsigned outbound_limit;        /* external recipients per friend and day; 0: no outbound mail */
-	struct home_server home_server; /* where the ingress delivers; the core does not read it */
+	struct home_server home_server; /* where the ingress delivers */
 	struct queue_quota queue_quota; /* for each friend that has none of its own; zeroed: the default */
 	unsigned quarantine_days;       /* how long the ingress keeps a refused message */
 	unsigned quarantine_mib;        /* size limit of the quarantine */

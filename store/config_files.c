@@ -58,19 +58,23 @@ enum result config_load(
 	return result;
 }
 
+static uint64_t file_stamp(const char *directory, const char *name)
+{
+	enum { NS_PER_S = 1000000000 };
+	struct stat status;
+
+	if (stat(path_join(directory, name).text, &status) != 0)
+		return 0;
+	return (uint64_t)status.st_ino + (uint64_t)status.st_size +
+	       (uint64_t)status.st_ctim.tv_sec * NS_PER_S + (uint64_t)status.st_ctim.tv_nsec;
+}
+
 uint64_t config_stamp(const struct paths *paths)
 {
-	enum { HASH_FACTOR = 31, NS_PER_S = 1000000000 };
-	uint64_t stamp = 0;
+	enum { HASH_FACTOR = 31 };
+	uint64_t stamp = file_stamp(paths->etc, TLS_KEY_FILE);
 
-	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++) {
-		struct stat status;
-
-		stamp *= HASH_FACTOR;
-		if (stat(path_join(paths->etc, config_file_names[file]).text, &status) != 0)
-			continue;
-		stamp += (uint64_t)status.st_ino + (uint64_t)status.st_size;
-		stamp += (uint64_t)status.st_ctim.tv_sec * NS_PER_S + (uint64_t)status.st_ctim.tv_nsec;
-	}
+	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++)
+		stamp = stamp * HASH_FACTOR + file_stamp(paths->etc, config_file_names[file]);
 	return stamp;
 }

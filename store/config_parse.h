@@ -25,7 +25,7 @@ enum { RESOLVERS_MAX = 3 }; /* as in resolv.conf(5) */
 struct config {
 	struct settings settings; /* for the core. Its lists are owned by this struct, and in file order */
 	enum mta mta;
-	uint16_t ingress_port;               /* where relays deliver our mail; 0: port 25, like any sender */
+	uint16_t ingress_port;               /* where relays deliver our mail */
 	char alert_to[MAIL_ADDRESS_MAX + 1]; /* recipient of alerts; "": none are sent */
 	char language[sizeof "en"];          /* of meshctl and alerts; "": that of the environment */
 	struct address resolvers[RESOLVERS_MAX];

@@ -6,6 +6,8 @@
 
 #include <stdbool.h>
 
+#define TLS_KEY_FILE "tls.pem" /* in paths.etc: this member's TLS key and certificate */
+
 enum {
 	NET_NAME_MAX = 32,
 	PREFIX_SIZE = 128,

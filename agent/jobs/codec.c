@@ -47,13 +47,26 @@ static void put_pin(struct buffer *w, const uint8_t pin[PIN_SIZE])
 	buffer_append_texts(w, sodium_bin2hex(hex, sizeof hex, pin, PIN_SIZE));
 }
 
+static void put_optional_address(struct buffer *w, const struct address *address)
+{
+	buffer_append_texts(w, address->length > 0 ? address_text(address).text : absent);
+}
+
+static void take_optional_address(struct fields *fields, struct address *address)
+{
+	char text[ADDRESS_TEXT_BYTES] = "";
+
+	if (fields_accept(fields, absent))
+		return;
+	fields_string(fields, text, sizeof text);
+	fields->failed |= address_parse(text, strlen(text), address) != RESULT_OK;
+}
+
 /* Writes ADDRESS PORT. ADDRESS may be absent. */
 static void put_address_and_port(struct buffer *w, const struct next_hop *next_hop)
 {
-	const struct address *address = &next_hop->address;
-
-	buffer_printf(
-	        w, "%s %u", address->length > 0 ? address_text(address).text : absent, next_hop->home.port);
+	put_optional_address(w, &next_hop->address);
+	buffer_printf(w, " %u", next_hop->home.port);
 }
 
 /* Writes a next hop: ADDRESS PORT PIN,PIN. ADDRESS and the pins may be absent. */
@@ -71,12 +84,7 @@ static void put_next_hop(struct buffer *w, const struct next_hop *next_hop)
 
 static void take_address_and_port(struct fields *fields, struct next_hop *next_hop)
 {
-	char text[ADDRESS_TEXT_BYTES] = "";
-
-	if (!fields_accept(fields, absent)) {
-		fields_string(fields, text, sizeof text);
-		fields->failed |= address_parse(text, strlen(text), &next_hop->address) != RESULT_OK;
-	}
+	take_optional_address(fields, &next_hop->address);
 	next_hop->home.port = (uint16_t)fields_number(fields, UINT16_MAX);
 }
 
@@ -379,7 +387,7 @@ static void decode_home_probe_result(struct bytes text, struct job_result *resul
 /* --- mta-probe ---
  *
  * Result:	up  |  down REASON
- *		then any of: driver-failed REASON; banner NAME; port PORT; pin PIN; local DOMAIN
+ *		then any of: driver-failed REASON; banner NAME; local DOMAIN
  *
  * A bad line fails the whole result: a relay that missed a local domain would route its mail away.
  */
@@ -406,13 +414,6 @@ static void encode_mta_probe_result(struct buffer *w, const struct job_result *r
 		put_status(w, "driver-failed", probe->driver_reason);
 	if (probe->banner[0] != '\0')
 		buffer_printf(w, "banner %s\n", probe->banner);
-	if (probe->port != 0)
-		buffer_printf(w, "port %u\n", probe->port);
-	for (unsigned i = 0; i < probe->pin_count; i++) {
-		buffer_append_texts(w, "pin ");
-		put_pin(w, probe->pins[i]);
-		buffer_append_texts(w, "\n");
-	}
 	for (unsigned i = 0; i < probe->local.count; i++)
 		buffer_append_texts(w, "local ", probe->local.names[i], "\n");
 }
@@ -424,11 +425,6 @@ static void take_mta_detail(struct fields *fields, struct mta_probe_result *prob
 		fields_reason(fields, probe->driver_reason);
 	} else if (fields_accept(fields, "banner")) {
 		fields_domain(fields, probe->banner);
-	} else if (fields_accept(fields, "port")) {
-		probe->port = (uint16_t)fields_number(fields, UINT16_MAX);
-	} else if (fields_accept(fields, "pin")) {
-		probe->pin_count += fields_pins(
-		        fields, probe->pins + probe->pin_count, ARRAY_COUNT(probe->pins) - probe->pin_count);
 	} else if (fields_accept(fields, "local")) {
 		take_last_domain(fields, &probe->local);
 	}
@@ -565,7 +561,7 @@ static void put_name_server(struct buffer *w, const char *pool, const struct nam
 {
 	buffer_append_texts(
 	        w, pool, server->is_authoritative ? " server " : " no-answer ", server->name, " ");
-	buffer_append_texts(w, server->address.length > 0 ? address_text(&server->address).text : absent);
+	put_optional_address(w, &server->address);
 	if (!server->is_authoritative) {
 		put_status(w, "", server->reason);
 		return;
@@ -864,6 +860,45 @@ static void decode_route_maps_result(struct bytes text, struct job_result *resul
 	}
 }
 
+/* --- relay-roster ---
+ *
+ * Request:	KEY PIN PUBLIC4|- PUBLIC6|- UNTIL_S ...
+ */
+
+static void encode_roster_request(struct buffer *w, const struct job_request *request)
+{
+	for (unsigned i = 0; i < request->roster.count; i++) {
+		const struct admitted_relay *relay = &request->roster.relays[i];
+
+		buffer_append_texts(w, key_text(relay->key).text, " ");
+		put_pin(w, relay->pin);
+		buffer_append_texts(w, " ");
+		put_optional_address(w, &relay->public4);
+		buffer_append_texts(w, " ");
+		put_optional_address(w, &relay->public6);
+		buffer_printf(w, " %" PRId64 "\n", relay->until_s);
+	}
+}
+
+static bool decode_roster_request(struct bytes text, struct job_request *request)
+{
+	struct roster_request *roster = &request->roster;
+	struct fields fields;
+
+	while (fields_next_line(&text, &fields)) {
+		struct admitted_relay *relay = array_add(&roster->relays, &roster->count, sizeof *relay);
+
+		fields_key(&fields, relay->key);
+		fields_pins(&fields, &relay->pin, 1);
+		take_optional_address(&fields, &relay->public4);
+		take_optional_address(&fields, &relay->public6);
+		relay->until_s = (int64_t)fields_number(&fields, INT64_MAX);
+		if (!fields_end(&fields))
+			return false;
+	}
+	return true;
+}
+
 /* --- alert-mail ---
  *
  * Request:	failing|recovered DOMAIN
@@ -915,6 +950,8 @@ static const struct codec {
                 decode_recipient_maps_request, encode_empty_result, decode_empty_result},
         [JOB_ROUTE_MAPS] = {"set-routes", encode_route_maps_request, decode_route_maps_request,
                 encode_route_maps_result, decode_route_maps_result},
+        [JOB_RELAY_ROSTER] = {"relay-roster", encode_roster_request, decode_roster_request,
+                encode_empty_result, decode_empty_result},
         [JOB_ALERT_MAIL] = {"alert-mail", encode_alert_request, decode_alert_request, encode_empty_result,
                 decode_empty_result},
         [JOB_SOA_SERIAL] = {"soa-serial", encode_serial_request, decode_serial_request, encode_serial_result,

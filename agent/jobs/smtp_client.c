@@ -10,6 +10,7 @@
 
 #include "agent/jobs/blocking_io.h"
 #include "agent/net/sockaddr.h"
+#include "agent/net/tls.h"
 #include "proto/util/assert.h"
 #include "proto/util/clock.h"
 
@@ -138,20 +139,31 @@ struct domain_name smtp_own_name(const struct settings *settings)
 	return name;
 }
 
-enum smtp_status smtp_open(struct smtp_session *session, const struct address *from,
-        const struct endpoint *to, int64_t timeout_ms)
+bool smtp_connect(struct smtp_session *session, const struct address *from, const struct endpoint *to,
+        int64_t timeout_ms)
 {
-	enum smtp_status status;
-
 	*session = (struct smtp_session){.deadline_ms = blocking_now_ms() + timeout_ms};
 	begin_step(session);
 	session->socket_fd = blocking_connect(SOCK_STREAM, from, to, session->step_deadline_ms);
 	if (session->socket_fd < 0)
-		return fail(session, sockaddr_error(errno));
+		fail(session, sockaddr_error(errno));
+	return !session->is_broken;
+}
+
+enum smtp_status smtp_read_greeting(struct smtp_session *session)
+{
+	enum smtp_status status;
+
 	begin_step(session);
 	status = read_reply(session);
 	memcpy(session->banner, session->reply.host, sizeof session->banner);
 	return status;
+}
+
+enum smtp_status smtp_open(struct smtp_session *session, const struct address *from,
+        const struct endpoint *to, int64_t timeout_ms)
+{
+	return smtp_connect(session, from, to, timeout_ms) ? smtp_read_greeting(session) : SMTP_FAILED;
 }
 
 enum smtp_status smtp_command(struct smtp_session *session, const char *format, ...)
@@ -222,56 +234,66 @@ void smtp_close(struct smtp_session *session)
 
 /*
  * Some VPNs lose only large packets, so that probes would pass while mail hangs. Padding makes each command
- * as large as a part of a message. The ClientHello stays small, so that the loss shows after the handshake,
- * where we can name it; the hybrid groups of OpenSSL 3.5 would make it large.
+ * as large as a part of a message. The handshake stays small, so that the loss shows at the first command,
+ * where we can name it.
  */
-static SSL *create_tls(int socket_fd)
+static size_t pad_record(SSL *tls, int type, size_t length, void *unused)
 {
-	char groups[] = "X25519:P-256:P-384:P-521";
+	(void)tls;
+	(void)unused;
+	return type == SSL3_RT_APPLICATION_DATA && length < TLS_PADDING ? TLS_PADDING - length : 0;
+}
+
+static SSL_CTX *create_context(void)
+{
+	char groups[] = "X25519:P-256:P-384:P-521"; /* the hybrid groups of OpenSSL 3.5 make a large hello */
 	SSL_CTX *context = SSL_CTX_new(TLS_client_method());
-	SSL *tls;
 
 	MEMORY(context != NULL);
 	SSL_CTX_set_verify(context, SSL_VERIFY_NONE, NULL);
-	SSL_CTX_set_block_padding(context, TLS_PADDING);
+	SSL_CTX_set_record_padding_callback(context, pad_record);
 	SSL_CTX_set1_groups_list(context, groups);
 	/* Return to us after each record, so that a stream of them without data still meets the deadline. */
 	SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
-	tls = SSL_new(context);
-	SSL_CTX_free(context);
-	MEMORY(tls != NULL && SSL_set_fd(tls, socket_fd) == 1);
-	return tls;
+	return context;
 }
 
-/* Hashes the public key, as Postfix does, so that the pin outlives a renewal of the certificate. */
-static bool read_pin(struct smtp_session *session)
+/* Does the handshake and sets `pin`. Takes `context`. */
+static enum smtp_status shake_hands(struct smtp_session *session, SSL_CTX *context)
 {
-	X509 *certificate = SSL_get0_peer_certificate(session->tls);
-	unsigned char *der = NULL;
-	int length = certificate != NULL ? i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &der) : 0;
-	bool has_pin =
-	        length > 0 && EVP_Digest(der, (size_t)length, session->pin, NULL, EVP_sha256(), NULL) == 1;
+	int connected;
 
-	OPENSSL_free(der);
-	return has_pin;
+	session->tls = SSL_new(context);
+	SSL_CTX_free(context);
+	MEMORY(session->tls != NULL && SSL_set_fd(session->tls, session->socket_fd) == 1);
+	begin_step(session);
+	do
+		connected = SSL_connect(session->tls);
+	while (connected != 1 && wait_for_tls(session, connected));
+	if (connected != 1 || !tls_pin_of(SSL_get0_peer_certificate(session->tls), session->pin))
+		return fail(session, "it has no TLS that works");
+	return SMTP_OK;
+}
+
+bool smtp_implicit_tls(struct smtp_session *session, const struct paths *paths)
+{
+	SSL_CTX *context = create_context();
+
+	if (tls_use_own_certificate(context, paths))
+		return shake_hands(session, context) == SMTP_OK;
+	SSL_CTX_free(context);
+	fail(session, "our own " TLS_KEY_FILE " cannot be read");
+	return false;
 }
 
 enum smtp_status smtp_starttls(struct smtp_session *session)
 {
 	enum smtp_status status = smtp_command(session, "STARTTLS");
-	int connected;
 
 	if (status != SMTP_OK)
 		return status;
 	/* These bytes would later pass for replies of the verified server (CVE-2011-0411). */
 	if (session->input_length > 0)
 		return fail(session, "it sends plain text after STARTTLS");
-	session->tls = create_tls(session->socket_fd);
-	begin_step(session);
-	do
-		connected = SSL_connect(session->tls);
-	while (connected != 1 && wait_for_tls(session, connected));
-	if (connected != 1 || !read_pin(session))
-		return fail(session, "it has no TLS that works");
-	return SMTP_OK;
+	return shake_hands(session, create_context());
 }

@@ -12,6 +12,7 @@
 
 #include "proto/settings.h"
 #include "proto/wire/smtp_reply.h"
+#include "store/paths.h"
 
 enum {
 	SMTP_PORT = 25,
@@ -32,7 +33,7 @@ struct smtp_session {
 	struct smtp_reply reply;            /* the last one */
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* the host name in the greeting; printable, but not validated */
 	bool offers_starttls, offers_8bitmime;
-	uint8_t pin[PIN_SIZE]; /* after smtp_starttls(): SHA-256 of the server's SubjectPublicKeyInfo */
+	uint8_t pin[PIN_SIZE]; /* after a TLS handshake: SHA-256 of the server's SubjectPublicKeyInfo */
 
 	/* Private. */
 	int socket_fd;
@@ -52,6 +53,19 @@ struct domain_name smtp_own_name(const struct settings *settings);
  */
 enum smtp_status smtp_open(struct smtp_session *session, const struct address *from,
         const struct endpoint *to, int64_t timeout_ms);
+
+/* Works like smtp_open(), but reads no greeting. Returns false, and sets reply.text, if it fails. */
+bool smtp_connect(struct smtp_session *session, const struct address *from, const struct endpoint *to,
+        int64_t timeout_ms);
+
+/*
+ * Begins TLS after smtp_connect() (RFC 8314 3), shows the certificate of `paths`, and sets `pin`. Returns
+ * false, and sets reply.text, if it fails.
+ */
+bool smtp_implicit_tls(struct smtp_session *session, const struct paths *paths);
+
+/* Reads the greeting, after smtp_connect() or smtp_implicit_tls(). */
+enum smtp_status smtp_read_greeting(struct smtp_session *session);
 
 /* Sends one command and reads the reply. A command with a control character, or too long, fails unsent. */
 enum smtp_status smtp_command(struct smtp_session *session, const char *format, ...)

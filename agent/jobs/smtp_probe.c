@@ -5,7 +5,6 @@
  *
  * Results follow from reply codes, enhanced status codes, host names and keys, never from a server's words.
  */
-#include <netinet/tcp.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,12 +17,10 @@
 
 enum {
 	REMOTE_TIMEOUT_MS = 50000,
-	/* The local probe: up to three sessions for pins, one for the greeting, and the driver. */
-	LOCAL_PIN_TIMEOUT_MS = 5000,
 	LOCAL_GREETING_TIMEOUT_MS = 8000,
 	LOCAL_DRIVER_TIMEOUT_MS = 32000,
-	VERIFY_RETRY_S = 3,   /* Postfix's address_verify_poll_delay */
-	OUTBOUND_PORT = 2587, /* where friends submit their own mail (SPEC 8.15) */
+	VERIFY_RETRY_S = 3, /* Postfix's address_verify_poll_delay */
+	REPLY_SERVICE_UNAVAILABLE = 421,
 	RANDOM_LOCAL_PART_BYTES = 6,
 };
 
@@ -126,59 +123,23 @@ void job_relay_probe(
 
 /* --- a friend's home, over the VPN (SPEC 9.1) --- */
 
-static bool is_pinned(const struct home *home, const uint8_t pin[PIN_SIZE])
+/* Tells the ingress that no message will follow, so it asks its server from its own address (SPEC 9.2). */
+static const char probe_helo[] = "probe.invalid";
+
+/* Asks an ingress that has shown a pinned key whether its server accepts postmaster at `domain`. */
+static void try_postmaster(struct smtp_session *session, const char *domain, struct home_probe_result *found)
 {
-	for (unsigned i = 0; i < home->pin_count; i++) {
-		if (memcmp(home->pins[i], pin, PIN_SIZE) == 0)
-			return true;
-	}
-	return false;
-}
+	enum smtp_status status = smtp_read_greeting(session);
 
-/*
- * Takes a session whose greeting had `status` to the point where the server has shown a pinned key. Otherwise
- * sets `reason` and returns false.
- *
- * Any host in the VPN can answer at this address. So until then nothing that the server sends is final, and
- * none of its words are passed on, unless the address is our own (`meshctl setup home` probes that).
- */
-static bool verify_home(struct smtp_session *session, enum smtp_status status,
-        const struct settings *settings, const struct next_hop *next_hop, char reason[REASON_SIZE])
-{
-	bool is_own_address = address_compare(&next_hop->address, &settings->vpn.address) == 0;
-
-	if (status == SMTP_OK)
-		status = smtp_hello(session, smtp_own_name(settings).text);
-	if (status == SMTP_OK && !session->offers_starttls) {
-		snprintf(reason, REASON_SIZE, "it offers no TLS");
-		return false;
-	}
-	if (status == SMTP_OK)
-		status = smtp_starttls(session);
-	if (status == SMTP_OK && is_pinned(&next_hop->home, session->pin))
-		return true;
-
-	if (status == SMTP_OK)
-		snprintf(reason, REASON_SIZE, "it shows another TLS key");
-	else if (status == SMTP_FAILED || is_own_address)
-		quote_reply(session, reason);
-	else
-		snprintf(reason, REASON_SIZE, "it answers %u before it shows a TLS key", session->reply.code);
-	return false;
-}
-
-/* Asks a verified home whether it accepts postmaster at `domain`. */
-static void try_postmaster(struct smtp_session *session, const struct settings *settings, const char *domain,
-        struct home_probe_result *found)
-{
-	enum smtp_status status = smtp_hello(session, smtp_own_name(settings).text);
-
-	/* This was the first padded command; see create_tls() in smtp_client.c. */
-	if (status == SMTP_FAILED) {
-		found->status = HOME_UNREACHABLE;
-		snprintf(found->reason, sizeof found->reason,
-		        "large packets get lost on the way. Perhaps the VPN's MTU is too high");
-		return;
+	if (status == SMTP_OK) {
+		status = smtp_hello(session, probe_helo);
+		/* This was the first padded command; see pad_record() in smtp_client.c. */
+		if (status == SMTP_FAILED) {
+			found->status = HOME_UNREACHABLE;
+			snprintf(found->reason, sizeof found->reason,
+			        "large packets get lost on the way. Perhaps the VPN's MTU is too high");
+			return;
+		}
 	}
 	if (status == SMTP_OK)
 		status = smtp_command(session, "MAIL FROM:<>");
@@ -188,103 +149,39 @@ static void try_postmaster(struct smtp_session *session, const struct settings *
 		found->status = HOME_GOOD;
 		return;
 	}
-	if (status == SMTP_FAILED)
+	/* After 421 the ingress can verify no recipient, so the home counts as away (SPEC 8.9). */
+	if (status == SMTP_FAILED || session->reply.code == REPLY_SERVICE_UNAVAILABLE)
 		found->status = HOME_UNREACHABLE;
 	else
 		found->status = status == SMTP_PERMFAIL ? HOME_REFUSED : HOME_TEMPFAIL;
 	quote_reply(session, found->reason);
 }
 
+/* Any host in the VPN can answer at this address. Nothing is read from it before it has shown the key. */
 void job_home_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
-	const struct settings *settings = &worker->config->settings;
+	const struct address *own_address = &worker->config->settings.vpn.address;
 	const struct next_hop *next_hop = &request->home_probe.next_hop;
 	const struct endpoint endpoint = {next_hop->address, next_hop->home.port};
 	struct home_probe_result *found = &result->home_probe;
 	struct smtp_session session;
-	/* From our VPN address, as the MTA's deliveries come. */
-	enum smtp_status status = smtp_open(&session, &settings->vpn.address, &endpoint, REMOTE_TIMEOUT_MS);
 
-	if (status == SMTP_FAILED) {
+	if (!smtp_connect(&session, own_address, &endpoint, REMOTE_TIMEOUT_MS)) {
 		found->status = HOME_UNREACHABLE;
 		quote_reply(&session, found->reason);
-	} else if (verify_home(&session, status, settings, next_hop, found->reason)) {
-		try_postmaster(&session, settings, request->home_probe.domain, found);
-	} else {
+	} else if (!smtp_implicit_tls(&session, worker->paths)) {
 		found->status = HOME_WRONG_KEY;
+		quote_reply(&session, found->reason);
+	} else if (!home_has_pin(&next_hop->home, session.pin)) {
+		found->status = HOME_WRONG_KEY;
+		snprintf(found->reason, sizeof found->reason, "it shows another TLS key");
+	} else {
+		try_postmaster(&session, request->home_probe.domain, found);
 	}
 	smtp_close(&session);
 }
 
 /* --- the local MTA --- */
-
-struct listeners {
-	unsigned all, of_root;
-};
-
-/* Counts the sockets that listen at `port` in a table of proc_net(5). */
-static void count_listeners(const char *table, uint16_t port, struct listeners *listeners)
-{
-	FILE *file = fopen(table, "re");
-	char line[512], local_port[8], state[4], user[16];
-
-	if (file == NULL)
-		return;
-	while (fgets(line, sizeof line, file) != NULL) {
-		/* sl local_address:port rem_address st tx_queue:rx_queue tr:when retrnsmt uid */
-		if (sscanf(line, " %*[0-9]: %*[0-9A-F]:%4s %*s %2s %*s %*s %*s %15s", local_port, state,
-		            user) != 3)
-			continue;
-		if (strtoul(state, NULL, 16) != TCP_LISTEN)
-			break; /* listeners come first, and a busy server has thousands of other sockets */
-		if (strtoul(local_port, NULL, 16) != port)
-			continue;
-		listeners->all++;
-		listeners->of_root += strcmp(user, "0") == 0;
-	}
-	fclose(file);
-}
-
-/* Any local user can listen at a high port. We would put that user's key into our card, and get no mail. */
-static bool is_owned_by_root(uint16_t port)
-{
-	struct listeners listeners = {.all = 0};
-
-	count_listeners("/proc/self/net/tcp", port, &listeners);
-	count_listeners("/proc/self/net/tcp6", port, &listeners);
-	return listeners.all > 0 && listeners.of_root == listeners.all;
-}
-
-/* Adds the pin of the TLS key at this port of our VPN address, if new. Returns false if no MTA greets there.
- */
-static bool add_pin(const struct settings *settings, uint16_t port, struct mta_probe_result *found)
-{
-	const struct address *vpn = &settings->vpn.address;
-	struct smtp_session session;
-	enum smtp_status greeting =
-	        smtp_open(&session, vpn, &(struct endpoint){*vpn, port}, LOCAL_PIN_TIMEOUT_MS);
-	bool has_pin = greeting == SMTP_OK && smtp_hello(&session, smtp_own_name(settings).text) == SMTP_OK &&
-	               session.offers_starttls && smtp_starttls(&session) == SMTP_OK;
-	bool is_known = found->pin_count > 0 && memcmp(found->pins[0], session.pin, PIN_SIZE) == 0;
-
-	if (has_pin && !is_known && found->pin_count < sizeof found->pins / sizeof *found->pins)
-		memcpy(found->pins[found->pin_count++], session.pin, PIN_SIZE);
-	smtp_close(&session);
-	return greeting != SMTP_FAILED;
-}
-
-static void find_port_and_pins(const struct config *config, struct mta_probe_result *found)
-{
-	const struct settings *settings = &config->settings;
-
-	found->port = config->ingress_port;
-	if (found->port == 0 || !is_owned_by_root(found->port) || !add_pin(settings, found->port, found)) {
-		found->port = SMTP_PORT;
-		add_pin(settings, found->port, found);
-	}
-	if (settings->outbound_limit > 0 && is_owned_by_root(OUTBOUND_PORT))
-		add_pin(settings, OUTBOUND_PORT, found);
-}
 
 static void find_local_domains(
         const struct worker *worker, const struct job_request *request, struct mta_probe_result *found)
@@ -323,5 +220,4 @@ void job_mta_probe(const struct worker *worker, const struct job_request *reques
 		return;
 	if (domain_check(session.banner, strlen(session.banner)) == RESULT_OK)
 		memcpy(found->banner, session.banner, sizeof found->banner);
-	find_port_and_pins(worker->config, found);
 }

@@ -19,6 +19,7 @@ static job_fn *const jobs[JOBS] = {
         [JOB_MTA_PROBE] = job_mta_probe,
         [JOB_DELEGATION] = job_delegation,
         [JOB_SOA_SERIAL] = job_soa_serial,
+        [JOB_RELAY_ROSTER] = job_relay_roster,
         [JOB_ALERT_MAIL] = job_alert_mail,
 };
 

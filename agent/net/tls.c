@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/net/tls.h"
 
+#include "proto/util/assert.h"
+
 bool tls_use_own_certificate(SSL_CTX *context, const struct paths *paths)
 {
-	struct path file = path_join(paths->etc, "tls.pem");
+	struct path file = path_join(paths->etc, TLS_KEY_FILE);
 
 	return SSL_CTX_use_certificate_chain_file(context, file.text) == 1 &&
 	       SSL_CTX_use_PrivateKey_file(context, file.text, SSL_FILETYPE_PEM) == 1;
@@ -17,4 +19,16 @@ bool tls_pin_of(X509 *certificate, uint8_t pin[PIN_SIZE])
 
 	OPENSSL_free(der);
 	return is_done;
+}
+
+bool tls_read_own_pin(const struct paths *paths, uint8_t pin[PIN_SIZE])
+{
+	SSL_CTX *context = SSL_CTX_new(TLS_client_method());
+	bool has_pin;
+
+	MEMORY(context != NULL);
+	has_pin =
+	        tls_use_own_certificate(context, paths) && tls_pin_of(SSL_CTX_get0_certificate(context), pin);
+	SSL_CTX_free(context);
+	return has_pin;
 }

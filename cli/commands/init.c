@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl init` creates a member: its key, its configuration and, on request, its VPN.
+ * `meshctl init` creates a member: its keys, its configuration and, on request, its VPN.
  * `meshctl key` prints its key line.
  */
 #include <fcntl.h>
@@ -15,6 +15,7 @@
 #include "cli/config_edit.h"
 #include "cli/script.h"
 #include "cli/tinc.h"
+#include "cli/tls_key.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "store/file.h"
@@ -22,7 +23,9 @@
 #include "store/tinc_config.h"
 
 #define DEFAULT_NET "mesh"
-#define NEW_VPN "new" /* as vpn_address: create a VPN, and derive the address from the key */
+#define MESHD_GROUP "meshd"           /* may read the key */
+#define INGRESS_GROUP "meshd-ingress" /* may read the TLS key */
+#define NEW_VPN "new"                 /* as vpn_address: create a VPN, and derive the address from the key */
 
 enum { VALUE_SIZE = 300, SETTINGS_MAX = 32, SETTING_NAME_SIZE = 32 };
 
@@ -297,12 +300,20 @@ static bool wants_new_vpn(const struct answers *answers)
 	return strcmp(answers->values[ASK_VPN_ADDRESS], NEW_VPN) == 0;
 }
 
-static enum exit_status write_key_and_config(
-        const struct cli *cli, int directory, struct answers answers, gid_t group)
+/* Returns the group to give a new file, or (gid_t)-1 in a test that has no such group or is not root. */
+static gid_t group_id(const char *name)
+{
+	const struct group *group = getgrnam(name);
+
+	return group != NULL && geteuid() == 0 ? group->gr_gid : (gid_t)-1;
+}
+
+static enum exit_status write_keys_and_config(const struct cli *cli, int directory, struct answers answers)
 {
 	uint8_t key[KEY_SIZE];
 
-	if (!identity_create(directory, group))
+	if (!identity_create(directory, group_id(MESHD_GROUP)) ||
+	        !tls_key_create(directory, group_id(INGRESS_GROUP)))
 		return fail_file(cli->paths.etc);
 	if (!load_public_key(cli, key))
 		return EXIT_FAILED;
@@ -318,8 +329,8 @@ static enum exit_status write_key_and_config(
 	return status;
 }
 
-/* Creates what is missing in /etc/meshd/NET. `group` may read the key. */
-static enum exit_status create_files(const struct cli *cli, const struct answers *answers, gid_t group)
+/* Creates what is missing in /etc/meshd/NET. */
+static enum exit_status create_files(const struct cli *cli, const struct answers *answers)
 {
 	if (wants_new_vpn(answers) && tinc_config_exists(&cli->paths))
 		return fail(_("start it, then type: meshctl init"), _("tinc already has a net %s"),
@@ -329,7 +340,7 @@ static enum exit_status create_files(const struct cli *cli, const struct answers
 
 	if (directory < 0)
 		return EXIT_FAILED;
-	enum exit_status status = write_key_and_config(cli, directory, *answers, group);
+	enum exit_status status = write_keys_and_config(cli, directory, *answers);
 
 	close(directory);
 	return status;
@@ -380,7 +391,7 @@ static enum exit_status bring_up(const struct cli *cli, bool needs_vpn)
 	return status;
 }
 
-static enum exit_status create_member(const struct cli *cli, gid_t group)
+static enum exit_status create_member(const struct cli *cli)
 {
 	struct answers answers = {0};
 	enum exit_status status = parse_options(cli, &answers);
@@ -388,7 +399,7 @@ static enum exit_status create_member(const struct cli *cli, gid_t group)
 	if (status == EXIT_OK)
 		status = complete_answers(cli, &answers);
 	if (status == EXIT_OK)
-		status = create_files(cli, &answers, group);
+		status = create_files(cli, &answers);
 	if (status == EXIT_OK) {
 		status = bring_up(cli, wants_new_vpn(&answers));
 		/* Without meshd.conf, init can be repeated with other answers. */
@@ -415,9 +426,29 @@ static bool was_interrupted(const struct cli *cli)
 	return is_unfinished;
 }
 
+static bool has_tls_key(const struct cli *cli)
+{
+	return access(path_join(cli->paths.etc, TLS_KEY_FILE).text, F_OK) == 0;
+}
+
+/* Adds what an existing member lacks: its TLS key, or its VPN. */
+static enum exit_status complete_member(const struct cli *cli)
+{
+	int directory = config_directory_open(cli);
+
+	if (directory < 0)
+		return EXIT_FAILED;
+	enum exit_status status = tls_key_create(directory, group_id(INGRESS_GROUP))
+	                                  ? EXIT_OK
+	                                  : fail_file(path_join(cli->paths.etc, TLS_KEY_FILE).text);
+
+	close(directory);
+	return status == EXIT_OK ? bring_up(cli, was_interrupted(cli)) : status;
+}
+
 enum exit_status command_init(struct cli *cli)
 {
-	const struct group *group = getgrnam("meshd");
+	static const char *const groups[] = {MESHD_GROUP, INGRESS_GROUP};
 
 	if (cli->paths.net[0] == '\0') {
 		struct net_list nets = autodetect_nets(cli->paths.prefix, "tinc");
@@ -426,16 +457,16 @@ enum exit_status command_init(struct cli *cli)
 	}
 	bool exists = member_exists(cli);
 
-	if (exists && !was_interrupted(cli))
+	if (exists && has_tls_key(cli) && !was_interrupted(cli))
 		return fail("meshctl key", _("this server is already in the net %s. Its files are in %s"),
 		        cli->paths.net, cli->paths.etc);
 	if (geteuid() != 0 && !is_test(cli))
 		return fail(_("type it as root"), _("only root can write to %s"), cli->paths.etc);
-	if (group == NULL && !is_test(cli))
-		return fail("systemd-sysusers", "%s", _("the group meshd does not exist"));
-	if (exists)
-		return bring_up(cli, true);
-	return create_member(cli, group != NULL && geteuid() == 0 ? group->gr_gid : (gid_t)-1);
+	for (size_t i = 0; i < ARRAY_COUNT(groups); i++) {
+		if (getgrnam(groups[i]) == NULL && !is_test(cli))
+			return fail("systemd-sysusers", _("the group %s does not exist"), groups[i]);
+	}
+	return exists ? complete_member(cli) : create_member(cli);
 }
 
 enum exit_status command_key(struct cli *cli)

@@ -48,7 +48,7 @@ static bool selects_own_mta(const struct announce *announce, const struct contex
 {
 	const struct settings *settings = ctx->settings;
 
-	/* The mailboxes are elsewhere, and this MTA has not been set up to forward there. */
+	/* The mailboxes are elsewhere, and this MTA does not forward there. */
 	if (settings->home_server.port != 0 && inputs->mta->is_known && settings->domain_count > 0 &&
 	        !mta_has_domain(inputs->mta, settings->domains[0].text))
 		return false;
@@ -95,8 +95,9 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .domains = buffer_bytes(&draft->domains)};
 	snprintf(card->name, sizeof card->name, "%s", settings->name);
 	snprintf(card->banner, sizeof card->banner, "%s", mta->banner);
-	if (mta->home.port != 0)
-		card->home = mta->home;
+	/* Friends accept mail only for a card with a pin (SPEC 8.1), so an unreadable key keeps the last one.
+	 */
+	card->home = settings->ingress.pin_count > 0 ? settings->ingress : members->self->card.home;
 }
 
 static void draft_fini(struct draft *draft)

@@ -62,7 +62,7 @@ static struct finding diagnose_mta(const struct path *path)
 		return finding_make(FINDING_MTA_DOWN, NULL, mta->reason);
 	if (!mta_has_domain(mta, path->domain))
 		return plain(mta->job_id != 0 ? FINDING_MTA_PENDING : FINDING_MTA_DOMAIN_MISSING);
-	return plain(mta->home.pin_count == 0 ? FINDING_MTA_NO_TLS_KEY : FINDING_NONE);
+	return plain(path->ctx->settings->ingress.pin_count == 0 ? FINDING_MTA_NO_TLS_KEY : FINDING_NONE);
 }
 
 /* STAGE_RELAYS */

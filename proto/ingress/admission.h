@@ -5,16 +5,9 @@
  */
 #pragma once
 
+#include "proto/ingress/admitted_relay.h"
 #include "proto/ingress/envelope.h"
 #include "proto/settings.h"
-
-/* A friend that is one of our relays, or was one so recently that it may still have our mail queued. */
-struct admitted_relay {
-	uint8_t key[KEY_SIZE];
-	uint8_t pin[PIN_SIZE];           /* of its client certificate, from its card */
-	struct address public4, public6; /* from its card; length 0: none */
-	int64_t until_s;                 /* since 1970: when it stops being admitted; 0: it is a relay now */
-};
 
 /*
  * Returns the relay that has shown a certificate with this pin, or NULL. It must be a friend now, and not

@@ -24,7 +24,6 @@ void mta_monitor_fini(struct mta_monitor *mta)
 void mta_monitor_restore(struct mta_monitor *mta, const struct card *last)
 {
 	memcpy(mta->banner, last->banner, sizeof mta->banner);
-	mta->home = last->home;
 }
 
 bool mta_has_domain(const struct mta_monitor *mta, const char *domain)
@@ -92,22 +91,6 @@ void mta_monitor_run(struct mta_monitor *mta, struct context *ctx, const struct 
 	mta->next_probe_ms = NEVER_MS; /* the result sets it, unless a refresh comes first */
 }
 
-/* Stores the port and pins of a probe. Previous pins fill the free slots: relays may have our older card. */
-static void update_home(struct mta_monitor *mta, const struct mta_probe_result *probe)
-{
-	struct home home = {
-	        .port = probe->port != 0 ? probe->port : mta->home.port, .pin_count = probe->pin_count};
-
-	memcpy(home.pins, probe->pins, probe->pin_count * sizeof *probe->pins);
-	for (unsigned i = 0; i < mta->home.pin_count && home.pin_count < PINS_MAX; i++) {
-		if (!home_has_pin(&home, mta->home.pins[i]))
-			memcpy(home.pins[home.pin_count++], mta->home.pins[i], PIN_SIZE);
-	}
-	if (!home_equal(&home, &mta->home))
-		mta->generation++;
-	mta->home = home;
-}
-
 static void update_banner(struct mta_monitor *mta, const char *banner)
 {
 	if (banner[0] == '\0' || strcmp(banner, mta->banner) == 0)
@@ -162,7 +145,6 @@ static void on_complete_probe(
 	mta->is_known = true;
 	mta->has_driver_failed = false;
 	update_banner(mta, probe->banner);
-	update_home(mta, probe);
 	update_local_domains(mta, &probe->local);
 }
 

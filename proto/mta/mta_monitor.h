@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * MTA monitor: probes the local MTA and caches whether it is up, its banner,
- * the port and TLS keys at which relays deliver, and which domains are local.
+ * and which domains are local.
  *
  * It probes every minute, every 15 s while the MTA is down, and at once when
  * we or a friend that selects us claim other domains.
  *
- * Invariant: a failed probe never clears what is known. Friends accept mail
- * only for a member whose card names a home (SPEC 8.1), and they are needed
- * most while its MTA is down.
+ * Invariant: a failed probe never clears what is known.
  *
  * Effects: JOB_MTA_PROBE (one in flight).
  * Log events: EVENT_MTA_UP, EVENT_MTA_DOWN, EVENT_MTA_DRIVER_FAILED.
@@ -27,10 +25,9 @@ struct mta_monitor {
 	bool has_driver_failed;   /* in the latest probe, so `local` may be out of date */
 
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name in its greeting; "": unknown */
-	struct home home;                   /* for our card; includes the previous pin (SPEC 9.4) */
 	struct domain_name *local;          /* sorted: those of the probed domains that it handles itself */
 	unsigned local_count;
-	uint64_t generation; /* changes with `is_known`, `is_up`, `banner`, `home` and `local` */
+	uint64_t generation; /* changes with `is_known`, `is_up`, `banner` and `local` */
 
 	uint64_t job_id; /* the probe in flight; 0: none */
 	int64_t next_probe_ms;
@@ -41,7 +38,7 @@ struct mta_monitor {
 /* Frees the list of local domains. */
 void mta_monitor_fini(struct mta_monitor *mta);
 
-/* Takes banner and home from our last card. They hold until a probe finds others. */
+/* Takes the banner from our last card. It holds until a probe finds another. */
 void mta_monitor_restore(struct mta_monitor *mta, const struct card *last);
 
 /* Returns true if the MTA has mailboxes, an alias or a transport of its own for `domain`. */

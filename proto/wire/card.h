@@ -15,7 +15,7 @@ enum {
 	CARD_FRIENDS_MAX = 256,
 	CARD_SELECTED_MAX = 8, /* bounds the address records of a member's name */
 	CARD_SERVES_MAX = 1024,
-	PINS_MAX = 3,        /* the previous, current and next key of a rollover */
+	PINS_MAX = 3,        /* a member has one key; the format leaves space for a rollover */
 	PIN_SIZE = 32,       /* SHA-256 of a SubjectPublicKeyInfo (RFC 7469 2.4) */
 	TINC_KEY_SIZE = 270, /* a 2048-bit RSA public key: PKCS #1 in DER */
 };
@@ -25,10 +25,10 @@ struct tinc_key {
 	uint8_t der[TINC_KEY_SIZE];
 };
 
-/* Where, at its VPN address, a member accepts mail from its relays. A card names no host (SPEC 8.10). */
+/* A member's ingress, at its VPN address. A card names no host (SPEC 8.10). */
 struct home {
 	uint16_t port;                    /* 0: the member has no home */
-	uint8_t pins[PINS_MAX][PIN_SIZE]; /* of the TLS keys that the home may present */
+	uint8_t pins[PINS_MAX][PIN_SIZE]; /* of its TLS key, which a relay also shows as a client */
 	unsigned pin_count;
 };
 

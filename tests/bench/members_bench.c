@@ -122,7 +122,7 @@ static void answer_job(const struct node *node, const struct effect *effect)
 	if (result.type == JOB_MX_LOOKUP)
 		answer_mx_lookup(&effect->request->domains, &result.mx);
 	else if (result.type == JOB_MTA_PROBE)
-		result.mta_probe = (struct mta_probe_result){.is_up = true, .port = 25, .pin_count = 1};
+		result.mta_probe = (struct mta_probe_result){.is_up = true};
 	else if (result.type == JOB_HOME_PROBE)
 		result.home_probe.status = HOME_GOOD;
 	core_job_done(node->core, now, &result);
@@ -183,6 +183,7 @@ static void configure(const struct node *node, const struct node *other)
 	static struct friend friends[FRIENDS + 1];
 	struct settings settings = {.name = "bench",
 	        .vpn = {{ADDRESS_V4_BYTES, {10, 66, 0, 1}}, PORT},
+	        .ingress = {.port = 25, .pin_count = 1},
 	        .relay = node == &relay,
 	        .pools = {{"mx.libre.test"}},
 	        .pool_count = 1,

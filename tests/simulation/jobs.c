@@ -225,8 +225,6 @@ static void run_mta_probe(const struct job_call *call)
 		return;
 	}
 	SET_TEXT(result->banner, mta_banner(call->node).text);
-	result->port = SMTP_PORT;
-	memcpy(result->pins[result->pin_count++], call->node->mta.pin, PIN_SIZE);
 }
 
 static void add_queue_stats(const struct job_call *call, const struct domain *domain)
@@ -349,6 +347,11 @@ static void run_route_maps(const struct job_call *call)
 	}
 }
 
+static void run_relay_roster(const struct job_call *call)
+{
+	(void)call;
+}
+
 static void run_alert_mail(const struct job_call *call)
 {
 	const struct alert_request *alert = &call->request->alert;
@@ -371,6 +374,7 @@ void job_run(
 	        [JOB_RECIPIENTS] = run_recipients,
 	        [JOB_RECIPIENT_MAPS] = run_recipient_maps,
 	        [JOB_ROUTE_MAPS] = run_route_maps,
+	        [JOB_RELAY_ROSTER] = run_relay_roster,
 	        [JOB_ALERT_MAIL] = run_alert_mail,
 	};
 

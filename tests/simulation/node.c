@@ -371,6 +371,7 @@ void node_reload(struct world *world, struct node *node)
 	struct settings settings = {
 	        .vpn = {.address = node->vpn, .port = MESH_PORT},
 	        .public4 = node->configured_public,
+	        .ingress = {.port = SMTP_PORT, .pin_count = 1},
 	        .relay = node->relays,
 	        .publish = node->publishes,
 	        .drain = node->drains,
@@ -384,6 +385,7 @@ void node_reload(struct world *world, struct node *node)
 	node->configured_ms = world->now_ms;
 	if (node->core == NULL)
 		return;
+	memcpy(settings.ingress.pins[0], node->mta.pin, PIN_SIZE);
 	memcpy(settings.name, node->name, sizeof node->name);
 	for (unsigned i = 0; i < world->pool_count; i++)
 		memcpy(settings.pools[settings.pool_count++].text, world->pools[i].name,

@@ -343,7 +343,7 @@ static void change_address(struct world *world, struct node *node)
 static void change_tls_key(struct world *world, struct node *node)
 {
 	random_bytes(world, node->mta.pin, 1);
-	node->configured_ms = world->now_ms;
+	node_reload(world, node);
 }
 
 /* Changes one character of KEY16, so that the MX names nobody. */

@@ -74,9 +74,6 @@ static void answer_mta_probe(const struct node *node, struct mta_probe_result *r
 	result->is_up = !node->mta_is_down;
 	if (node->mta_is_down)
 		snprintf(result->reason, sizeof result->reason, "Connection refused");
-	result->port = 25;
-	result->pin_count = 1;
-	memcpy(result->pins[0], node->person.key, PIN_SIZE);
 	if (node == &cluster.nodes[LUZ])
 		domain_list_add(&result->local, text_bytes("luz.test"));
 }

@@ -89,7 +89,7 @@ static void results_survive_a_round_trip(void **state)
 	                        "c.test no-answer ns.c.test: no answer\nd.test no-quorum\n"},
 	        {JOB_RELAY_PROBE, "confirmed\ndomain verified 550 5.1.1 No\nforeign deferred 454 4.7.1 No\n"},
 	        {JOB_HOME_PROBE, "wrong-key it offers no TLS\n"},
-	        {JOB_MTA_PROBE, "up\nbanner mail.test\nport 2525\npin " PIN "\nlocal ana.test\n"},
+	        {JOB_MTA_PROBE, "up\nbanner mail.test\nlocal ana.test\n"},
 	        {JOB_MTA_PROBE, "down nothing listens there\ndriver-failed no database\n"},
 	        {JOB_DELEGATION, "a.test shared-parent 192.0.2.9\n"
 	                         "a.test server ns.a.test 192.0.2.1 7 " KEY " 192.0.2.2 2001:db8::2\n"
@@ -124,8 +124,7 @@ static void a_result_that_is_not_understood_is_an_error(void **state)
 	        {JOB_HOME_PROBE, "fine\n"},
 	        {JOB_MTA_PROBE, ""},
 	        {JOB_MTA_PROBE, "up\nlocal Ana.test\n"},
-	        {JOB_MTA_PROBE, "up\nport 65536\n"},
-	        {JOB_MTA_PROBE, "up\npin " PIN "\npin " PIN "\npin " PIN "\n"},
+	        {JOB_MTA_PROBE, "up\nlocal ana..test\n"},
 	        {JOB_FLUSH, "postqueue: warning\n"},
 	        {JOB_SOA_SERIAL, "-1\n"},
 	};

@@ -65,6 +65,7 @@ static void reports_an_invalid_setting_with_its_line(void **state)
 	        {MINIMAL "pool a.example\npool b.example\npool c.example\n", CONFIG_TOO_MANY_POOLS, 5},
 	        {MINIMAL "port 0\n", CONFIG_BAD_PORT, 3},
 	        {MINIMAL "ingress_port 65536\n", CONFIG_BAD_PORT, 3},
+	        {MINIMAL "ingress_port no\n", CONFIG_BAD_PORT, 3},
 	        {MINIMAL "outbound_limit yes\n", CONFIG_BAD_LIMIT, 3},
 	        {MINIMAL "queue_quota 100\n", CONFIG_BAD_QUOTA, 3},
 	        {MINIMAL "queue_quota 0 100\n", CONFIG_BAD_QUOTA, 3},
@@ -77,9 +78,11 @@ static void reports_an_invalid_setting_with_its_line(void **state)
 	        {MINIMAL "mta sendmail\n", CONFIG_BAD_CHOICE, 3},
 	        {MINIMAL "language xx\n", CONFIG_BAD_CHOICE, 3},
 	        {MINIMAL "test_networks 10.0.0.1/8\n", CONFIG_BAD_NETWORK, 3},
-	        {MINIMAL "home mail.luz.example 25\n", CONFIG_BAD_HOME, 3},
-	        {MINIMAL "home 127.0.0.1 25 " PIN "\n", CONFIG_BAD_ADDRESS, 3},
-	        {MINIMAL "home mail.luz.example 25 " PIN "0\n", CONFIG_BAD_PIN, 3},
+	        {MINIMAL "home mail.luz.example\n", CONFIG_BAD_HOME, 3},
+	        {MINIMAL "home mail.luz.example 25 container\n", CONFIG_BAD_HOME, 3},
+	        {MINIMAL "home mail.luz.example 25 pin\n", CONFIG_BAD_HOME, 3},
+	        {MINIMAL "home 127.0.0.1 25 " PIN "\n", CONFIG_BAD_HOME, 3},
+	        {MINIMAL "home mail.luz.example 25 pin " PIN "0\n", CONFIG_BAD_PIN, 3},
 	};
 
 	(void)state;
@@ -203,13 +206,14 @@ static void applies_the_defaults(void **state)
 
 static void parses_every_setting(void **state)
 {
-	static const char conf[] = "\tname  luz\r\nvpn_address 10.66.0.21\r\nport 10656\n"
-	                           "public_address 203.0.113.21 # since \u201cMay\u201d\n"
-	                           "public_address 2a00::1\ntest_networks 203.0.113.0/24\n"
-	                           "pool mx.libre.example\nrelay yes\npublish yes\nobserve yes\ndrain yes\n"
-	                           "resolvers 127.0.0.1 9.9.9.9\nalert_to luz@other.example\nmta exim\n"
-	                           "home mail.luz.example 587 " PIN "\ningress_port no\nlanguage es\n"
-	                           "outbound_limit 200";
+	static const char conf[] =
+	        "\tname  luz\r\nvpn_address 10.66.0.21\r\nport 10656\n"
+	        "public_address 203.0.113.21 # since \u201cMay\u201d\n"
+	        "public_address 2a00::1\ntest_networks 203.0.113.0/24\n"
+	        "pool mx.libre.example\nrelay yes\npublish yes\nobserve yes\ndrain yes\n"
+	        "resolvers 127.0.0.1 9.9.9.9\nalert_to luz@other.example\nmta exim\n"
+	        "home mail.luz.example 587 pin " PIN " proxy\ningress_port 26\nlanguage es\n"
+	        "outbound_limit 200";
 	const struct settings *settings = &config.settings;
 
 	(void)state;
@@ -223,10 +227,11 @@ static void parses_every_setting(void **state)
 	assert_int_equal(settings->outbound_limit, 200);
 	assert_int_equal(settings->home_server.port, 587);
 	assert_int_equal(settings->home_server.pins[0][1], 0x11);
+	assert_true(settings->home_server.uses_proxy);
 	assert_int_equal(config.resolver_count, 2);
 	assert_string_equal(config.alert_to, "luz@other.example");
 	assert_int_equal(config.mta, MTA_EXIM);
-	assert_int_equal(config.ingress_port, 0);
+	assert_int_equal(config.ingress_port, 26);
 	assert_string_equal(config.language, "es");
 }
 

@@ -127,6 +127,7 @@ struct settings settings_of(const struct person *person)
 	struct friend *list = friends[key_text(person->key).text[0] - 'a'];
 	struct settings settings = {.vpn = person->card.vpn,
 	        .public4 = person->card.public4,
+	        .ingress = person->card.home,
 	        .relay = person->card.relays,
 	        .pools = {{"mx.libre.test"}},
 	        .pool_count = 1,

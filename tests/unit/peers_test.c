@@ -175,7 +175,7 @@ static uint64_t finish_lookup_and_request_refresh(void)
 static void a_refresh_that_comes_too_early_is_delayed_and_not_lost(void **state)
 {
 	static const struct domain_name domain = {"bea.test"};
-	static const struct mta_probe_result mta = {.is_up = true, .port = 25, .pin_count = 1};
+	static const struct mta_probe_result mta = {.is_up = true};
 	uint64_t finished;
 
 	(void)state;

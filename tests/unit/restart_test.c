@@ -13,8 +13,7 @@ static struct host *const ana = &hosts[0];
 static struct host *const bea = &hosts[1];
 static struct host *const cas = &hosts[2];
 
-static const struct mta_probe_result mta_up = {
-        .is_up = true, .banner = "mail.ana.test", .port = 2525, .pins = {{7}}, .pin_count = 1};
+static const struct mta_probe_result mta_up = {.is_up = true, .banner = "mail.ana.test"};
 static const struct mta_probe_result mta_down = {.reason = "connection refused"};
 
 static int setup(void **state)
@@ -64,24 +63,25 @@ static void a_recent_beacon_counts_at_once(void **state)
 }
 
 /* Friends accept mail only for a member whose card has a home. */
-static void the_card_keeps_its_home_while_the_mta_is_down(void **state)
+static void the_card_keeps_its_pin_and_banner_while_neither_can_be_read(void **state)
 {
 	const struct card *card;
 
 	(void)state;
 	ana->mta = &mta_down;
+	ana->person.card.home.pin_count = 0;
 	restart(ana);
 	card = &ana->core->members.self->card;
-	assert_int_equal(card->home.port, 2525);
+	assert_int_equal(card->home.port, 25);
 	assert_int_equal(card->home.pin_count, 1);
 	assert_string_equal(card->banner, "mail.ana.test");
 }
 
-/* The server is restored from a backup, which has no state database, and its MTA is not set up yet. */
+/* The server is restored from a backup, which has no state database, and its TLS key is not readable yet. */
 static void friends_keep_the_home_of_a_server_that_is_being_rebuilt(void **state)
 {
 	(void)state;
-	ana->mta = &mta_down;
+	ana->person.card.home.pin_count = 0;
 	host_lose_disk(ana);
 	restart(ana);
 	assert_int_equal(ana->core->members.self->card.home.pin_count, 0);
@@ -103,6 +103,7 @@ static void without_state_and_clock_the_card_is_signed_above_the_old_one(void **
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, network_teardown)
 UNIT_MAIN(CASE(members_are_known_before_any_session_is_up), CASE(an_old_beacon_shows_nobody_alive),
-        CASE(a_recent_beacon_counts_at_once), CASE(the_card_keeps_its_home_while_the_mta_is_down),
+        CASE(a_recent_beacon_counts_at_once),
+        CASE(the_card_keeps_its_pin_and_banner_while_neither_can_be_read),
         CASE(friends_keep_the_home_of_a_server_that_is_being_rebuilt),
         CASE(without_state_and_clock_the_card_is_signed_above_the_old_one))

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * An entry of the list that meshd keeps (relay_roster.h) and the ingress reads (admission.h).
+ */
+#pragma once
+
+#include "proto/wire/card.h"
+
+/* A friend that is one of our relays, or was one so recently that it may still have our mail queued. */
+struct admitted_relay {
+	uint8_t key[KEY_SIZE];
+	uint8_t pin[PIN_SIZE];           /* of its client certificate, from its card */
+	struct address public4, public6; /* from its card; length 0: none */
+	int64_t until_s;                 /* since 1970: when it stops being admitted; 0: it is a relay now */
+};

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/ingress/relay_roster.h"
+
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
+
+enum {
+	REWRITE_INTERVAL_MS = 3600 * 1000, /* in case somebody has deleted the file */
+	RETRY_FIRST_MS = 2 * 1000,
+	RETRY_LAST_MS = 60 * 1000,
+};
+
+void relay_roster_fini(struct relay_roster *roster)
+{
+	free(roster->list);
+	*roster = (struct relay_roster){.count = 0};
+}
+
+static struct admitted_relay *get_or_add(struct relay_roster *roster, const uint8_t key[KEY_SIZE])
+{
+	unsigned index = sorted_lower_bound(roster->list, roster->count, sizeof *roster->list, key, by_key);
+
+	if (index == roster->count || memcmp(roster->list[index].key, key, KEY_SIZE) != 0) {
+		array_insert(&roster->list, &roster->count, index, sizeof *roster->list);
+		memcpy(roster->list[index].key, key, KEY_SIZE);
+	}
+	return &roster->list[index];
+}
+
+void relay_roster_restore(struct relay_roster *roster, const struct admitted_relay *relay)
+{
+	*get_or_add(roster, relay->key) = *relay;
+}
+
+void relay_roster_refresh(struct relay_roster *roster)
+{
+	roster->next_write_ms = 0;
+}
+
+int64_t relay_roster_deadline(const struct relay_roster *roster)
+{
+	return roster->job_id != 0 ? NEVER_MS : roster->next_write_ms;
+}
+
+static bool has_pin(const struct member *member)
+{
+	return member != NULL && member->card.home.pin_count > 0;
+}
+
+static bool is_relay(const struct members *members, const struct member *member)
+{
+	return member != NULL && member_is_friend(member) && member_selects(members->self, member);
+}
+
+/* Brings an entry up to date, and returns true if that changed it. */
+static bool update_entry(struct admitted_relay *entry, const struct members *members, int64_t now_s)
+{
+	const struct member *member = members_find(members, entry->key);
+	const struct admitted_relay before = *entry;
+
+	if (is_relay(members, member))
+		entry->until_s = 0;
+	else if (entry->until_s == 0)
+		entry->until_s = max_ms(now_s, 0) + ROSTER_GRACE_S;
+	if (has_pin(member)) {
+		memcpy(entry->pin, member->card.home.pins[0], PIN_SIZE);
+		entry->public4 = member->card.public4;
+		entry->public6 = member->card.public6;
+	}
+	return entry->until_s != before.until_s || memcmp(entry->pin, before.pin, PIN_SIZE) != 0 ||
+	       address_compare(&entry->public4, &before.public4) != 0 ||
+	       address_compare(&entry->public6, &before.public6) != 0;
+}
+
+/* The ingress ignores an expired entry. That of a friend stays all the same: our clock may be wrong. */
+static bool is_obsolete(const struct admitted_relay *entry, const struct settings *settings, int64_t now_s)
+{
+	return entry->until_s != 0 && entry->until_s < now_s && settings_friend(settings, entry->key) == NULL;
+}
+
+/* Returns true if the list has changed. */
+static bool follow_cards(
+        struct relay_roster *roster, const struct context *ctx, const struct members *members)
+{
+	int64_t now_s = ctx->now.wall_ms / 1000;
+	bool has_changed = false;
+	unsigned remaining = 0;
+
+	for (unsigned i = 0; i < members->count; i++) {
+		if (is_relay(members, members->list[i]) && has_pin(members->list[i]))
+			get_or_add(roster, members->list[i]->key);
+	}
+	for (unsigned i = 0; i < roster->count; i++) {
+		has_changed |= update_entry(&roster->list[i], members, now_s);
+		if (!is_obsolete(&roster->list[i], ctx->settings, now_s))
+			roster->list[remaining++] = roster->list[i];
+	}
+	has_changed |= remaining != roster->count;
+	roster->count = remaining;
+	return has_changed;
+}
+
+void relay_roster_run(struct relay_roster *roster, struct context *ctx, const struct members *members)
+{
+	uint64_t generation = members->card_counter + members->generation + ctx->settings_generation;
+
+	if (roster->inputs_generation != generation && follow_cards(roster, ctx, members))
+		relay_roster_refresh(roster);
+	roster->inputs_generation = generation;
+	if (relay_roster_deadline(roster) > ctx->now.mono_ms)
+		return;
+
+	struct job_request request = {.type = JOB_RELAY_ROSTER,
+	        .roster = {array_copy(roster->list, roster->count, sizeof *roster->list), roster->count}};
+
+	roster->job_id = context_start_job(ctx, &request);
+	roster->next_write_ms = NEVER_MS; /* the result sets it, unless a change comes first */
+}
+
+void relay_roster_on_result(
+        struct relay_roster *roster, const struct context *ctx, const struct job_result *result)
+{
+	int64_t delay_ms = REWRITE_INTERVAL_MS;
+
+	if (!claim_pending(&roster->job_id, result->id))
+		return;
+	roster->has_failed = result->error != JOB_OK;
+	memcpy(roster->reason, result->reason, sizeof roster->reason);
+	if (roster->has_failed)
+		delay_ms = roster->backoff_ms =
+		        backoff_next(roster->backoff_ms, RETRY_FIRST_MS, RETRY_LAST_MS);
+	else
+		roster->backoff_ms = 0;
+	roster->next_write_ms = min_ms(roster->next_write_ms, ctx->now.mono_ms + delay_ms);
+}
