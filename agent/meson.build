@@ -52,6 +52,7 @@ meshd_ingress = executable('meshd-ingress',
   'ingress/main.c',
   'ingress/proxy_check.c',
   'ingress/records.c',
+  'ingress/release.c',
   'ingress/server_monitor.c',
   'ingress/stream.c',
   'ingress/transparent.c',
@@ -59,10 +60,15 @@ meshd_ingress = executable('meshd-ingress',
   link_with: agent_lib, dependencies: [agent_deps, dependency('libseccomp')],
   install: true, install_dir: get_option('sbindir'))
 
-# For systemd, which looks below /usr and /usr/local; without it two files that nobody reads.
-configure_file(input: 'systemd/meshd@.service.in', output: 'meshd@.service',
-  configuration: {'sbindir': get_option('prefix') / get_option('sbindir')},
-  install: true, install_dir: get_option('prefix') / 'lib/systemd/system')
+# For systemd, which looks below /usr and /usr/local. Without it, nobody reads these files.
+foreach unit : ['meshd@.service', 'meshd-ingress@.service']
+  configure_file(input: 'systemd' / unit + '.in', output: unit,
+    configuration: {
+      'sbindir': get_option('prefix') / get_option('sbindir'),
+      'datadir': get_option('prefix') / get_option('datadir'),
+    },
+    install: true, install_dir: get_option('prefix') / 'lib/systemd/system')
+endforeach
 install_data('systemd/meshd.sysusers', rename: 'meshd.conf', install_dir: get_option('prefix') / 'lib/sysusers.d')
 
 # One driver script for each MTA.

@@ -40,6 +40,7 @@ enum exit_status command_codes(struct cli *cli);
 enum exit_status command_status(struct cli *cli);
 enum exit_status command_members(struct cli *cli);
 enum exit_status command_queue(struct cli *cli);
+enum exit_status command_quarantine(struct cli *cli);
 enum exit_status command_init(struct cli *cli);
 enum exit_status command_key(struct cli *cli);
 enum exit_status command_friend(struct cli *cli);

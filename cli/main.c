@@ -42,6 +42,8 @@ static const struct command {
         {"domains", command_domains, 0, 0, GROUP_INSPECT, "", N_("list the domains that this server relays")},
         {"queue", command_queue, 0, 2, GROUP_INSPECT, N_("[hold|release|flush NAME]"),
                 N_("show the queued mail; hold, release or retry that of a member or domain")},
+        {"quarantine", command_quarantine, 0, MANY, GROUP_INSPECT, N_("[list | show|release|delete ID...]"),
+                N_("show the messages that your mail server has refused after a relay accepted them")},
         {"log", command_log, 0, 1, GROUP_INSPECT, N_("[WORD]"), N_("show recent events")},
         {"metrics", command_metrics, 0, 0, GROUP_INSPECT, "", N_("print metrics for Prometheus")},
 

@@ -8,6 +8,7 @@
  *   upstream.c        one connection to the home's server
  *   server_monitor.c  probes that server, for the greeting and for `meshctl status`
  *   proxy_check.c     notices a container's port proxy, which hides the client from that server
+ *   release.c         submits a quarantined message, for `meshctl quarantine release`
  *   records.c         the quarantine, messages.log and the counts for each relay
  *
  * All decisions are made in proto/ingress.

@@ -15,6 +15,7 @@
 #include "agent/ingress/confine.h"
 #include "agent/ingress/connection.h"
 #include "agent/ingress/records.h"
+#include "agent/ingress/release.h"
 #include "agent/ingress/server_monitor.h"
 #include "agent/ingress/upstream.h"
 #include "agent/net/sockaddr.h"
@@ -41,7 +42,9 @@ struct service {
 	uv_timer_t tick;
 	uv_signal_t terminate, interrupt;
 	uint64_t config_stamp, relays_stamp; /* of the files when they were last read */
-	int64_t probed_ms;                   /* monotonic; 0: probe now */
+	bool had_rule;                       /* the routing rule was in place at the last tick */
+	int exit_status;
+	int64_t probed_ms; /* monotonic; 0: probe now */
 
 	uv_poll_t *listener; /* NULL: not listening */
 	int listener_fd;
@@ -240,6 +243,18 @@ static void log_suppressed_events(struct ingress *ingress)
 	}
 }
 
+/* Only root can add the rule, and the service manager has root do so before each start. */
+static void restart_if_rule_is_lost(struct service *service)
+{
+	bool has_rule = server_monitor_check_rule(&service->ingress);
+
+	if (service->had_rule && !has_rule && service->notify.socket_fd >= 0) {
+		service->exit_status = EXIT_FAILURE;
+		uv_stop(&service->ingress.loop);
+	}
+	service->had_rule = has_rule;
+}
+
 static void on_tick(uv_timer_t *timer)
 {
 	struct service *service = timer->data;
@@ -250,7 +265,7 @@ static void on_tick(uv_timer_t *timer)
 	sd_notify_send(&service->notify, "WATCHDOG=1\n");
 	reload_if_changed(service);
 	update_listener(service);
-	server_monitor_check_rule(ingress);
+	restart_if_rule_is_lost(service);
 	if (service->probed_ms == 0 || now_ms >= service->probed_ms + interval_ms) {
 		service->probed_ms = now_ms;
 		server_monitor_run(ingress);
@@ -271,10 +286,6 @@ static bool prepare(struct service *service)
 	struct ingress *ingress = &service->ingress;
 	struct ingress_status last;
 
-	if (!init_tls(ingress)) {
-		fprintf(stderr, "meshd-ingress: %s/tls.pem cannot be read\n", ingress->paths.etc);
-		return false;
-	}
 	if (!quarantine_prepare(&ingress->paths)) {
 		fprintf(stderr, "meshd-ingress: %s/quarantine: %s\n", ingress->paths.ingress,
 		        strerror(errno));
@@ -312,12 +323,12 @@ static int run(struct service *service)
 	ingress->is_status_dirty = true;
 	write_status(ingress);
 	log_event(&ingress->log, &(struct event){.code = EVENT_STOPPED});
-	return EXIT_SUCCESS;
+	return service->exit_status;
 }
 
 static int usage(FILE *out)
 {
-	fputs("usage: meshd-ingress --net NET [--server-port]\n"
+	fputs("usage: meshd-ingress --net NET [--server-port | --release ID]\n"
 	      "Receives the mail that relays bring, and passes it to this home's mail server.\n",
 	        out);
 	return out == stdout ? EXIT_SUCCESS : EXIT_USAGE;
@@ -328,13 +339,14 @@ int main(int argc, char **argv)
 	static const struct option options[] = {
 	        {"net", required_argument, NULL, 'n'},
 	        {"prefix", required_argument, NULL, 'p'},
-	        {"server-port", no_argument, NULL, 's'}, /* for ingress-rules.sh */
+	        {"server-port", no_argument, NULL, 's'},   /* for ingress-rules.sh */
+	        {"release", required_argument, NULL, 'r'}, /* for meshctl */
 	        {"version", no_argument, NULL, 'v'},
 	        {"help", no_argument, NULL, 'h'},
 	        {NULL, 0, NULL, 0},
 	};
 	static struct service service;
-	const char *net = NULL, *prefix = "";
+	const char *net = NULL, *prefix = "", *release_id = NULL;
 	bool wants_port = false;
 	int option;
 
@@ -345,6 +357,8 @@ int main(int argc, char **argv)
 			prefix = optarg;
 		else if (option == 's')
 			wants_port = true;
+		else if (option == 'r')
+			release_id = optarg;
 		else if (option == 'v')
 			return puts("meshd-ingress " CORREOMESH_VERSION) < 0;
 		else
@@ -365,5 +379,11 @@ int main(int argc, char **argv)
 		return EXIT_FAILURE;
 	if (wants_port)
 		return printf("%u\n", upstream_port(service.ingress.settings)) < 0;
+	if (!init_tls(&service.ingress)) {
+		fprintf(stderr, "meshd-ingress: %s/tls.pem cannot be read\n", service.ingress.paths.etc);
+		return EXIT_FAILURE;
+	}
+	if (release_id != NULL)
+		return release_message(&service.ingress, release_id) ? EXIT_SUCCESS : EXIT_FAILURE;
 	return run(&service);
 }

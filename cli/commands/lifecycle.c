@@ -78,8 +78,8 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 	if (has_other_instance(cli))
 		print(_("%u. Then remove this net. Type: meshctl --net %s undo vpn && systemctl disable "
 		        "--now "
-		        "meshd@%s && rm -r /etc/meshd/%s\n"),
-		        step, net, net, net);
+		        "meshd@%s meshd-ingress@%s && rm -r /etc/meshd/%s\n"),
+		        step, net, net, net, net);
 	else
 		print(_("%u. Then undo the changes of setup, and remove meshd. Type: meshctl "
 		        "undo && systemctl disable --now meshd@%s && apt purge meshd\n"),

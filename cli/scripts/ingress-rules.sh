@@ -4,20 +4,33 @@
 # ingress-rules.sh NET: lets meshd-ingress connect to the local mail server from the original client's
 # address. Root runs it before the ingress starts. agent/ingress/transparent.h explains the ports and the
 # addresses. It can be repeated, and IPv6 may be missing.
+#
+# ingress-rules.sh --remove: deletes the rules, which all nets share.
 set -eu
 TABLE=109
-port=$(meshd-ingress --net "$1" --server-port)
+TARGET4=169.254.25.25/32
+TARGET6=fd42:6d65:7368:ffff::25/128
 
-# add_rules -4|-6 ADDRESS/LENGTH
+# add_rules -4|-6 TARGET
 add_rules() {
-	rule="pref $TABLE ipproto tcp sport $port dport 954-988 lookup $TABLE protocol kernel"
-	ip "$1" address replace "$2" dev lo &&
-		ip "$1" route replace local default dev lo table $TABLE || return
-	# shellcheck disable=SC2086 # the rule is several words
-	ip "$1" rule del $rule 2>/dev/null || :
-	# shellcheck disable=SC2086
-	ip "$1" rule add $rule
+	ip "$1" address replace "$2" dev lo || return
+	ip "$1" route replace local default dev lo table $TABLE || return
+	ip "$1" rule list table $TABLE | grep -q " sport $port " ||
+		ip "$1" rule add pref $TABLE ipproto tcp sport "$port" dport 954-988 lookup $TABLE protocol kernel
 }
 
-add_rules -4 169.254.25.25/32
-add_rules -6 fd42:6d65:7368:ffff::25/128 2>/dev/null || :
+# remove_rules -4|-6 TARGET
+remove_rules() {
+	while ip "$1" rule del pref $TABLE lookup $TABLE; do :; done
+	ip "$1" route del local default dev lo table $TABLE || :
+	ip "$1" address del "$2" dev lo || :
+}
+
+if [ "$1" = --remove ]; then
+	remove_rules -4 $TARGET4 2>/dev/null
+	remove_rules -6 $TARGET6 2>/dev/null
+else
+	port=$(meshd-ingress --net "$1" --server-port)
+	add_rules -4 $TARGET4
+	add_rules -6 $TARGET6 2>/dev/null || :
+fi

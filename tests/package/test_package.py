@@ -4,6 +4,7 @@
 The system is --debian, or else the host's own, under an overlay. It must have Postfix.
 """
 
+import json
 import shutil
 import time
 
@@ -16,6 +17,7 @@ from tests.support.sandbox import wait_until
 pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=120), pytest.mark.ordered]
 
 UNIT = "meshd@libre"
+INGRESS = "meshd-ingress@libre"
 EXPOSURE_MAX = 2.0  # on the scale of `systemd-analyze security`, from 0 to 10
 WATCHDOG_SECONDS = 5
 
@@ -33,7 +35,7 @@ def debian(pytestconfig):
     system = System("ana", "ana", root, "basic.target")
     try:
         system.wait_until_booted()
-        sandbox.on_failure(lambda: system.sh(f"meshctl status; journalctl -n 40 -u {UNIT}", check=False))
+        sandbox.on_failure(lambda: system.sh(f"meshctl status; journalctl -n 60 -u 'meshd*'", check=False))
         system.sh("ip address add 10.66.0.11/24 dev lo; rm -rf /etc/meshd /var/lib/meshd")
         system.configure_postfix("ana.example")
         system.sh("systemctl start postfix")
@@ -63,8 +65,9 @@ def test_the_translation_is_installed(debian):
     assert "ana en libre" in debian.sh("LC_ALL=es_ES.UTF-8 meshctl status")
 
 
-def test_the_unit_is_hardened(debian):
-    summary = debian.sh(f"systemd-analyze security --no-pager {UNIT}").split("exposure level")[-1]
+@pytest.mark.parametrize("unit", [UNIT, INGRESS])
+def test_the_unit_is_hardened(debian, unit):
+    summary = debian.sh(f"systemd-analyze security --no-pager {unit}").split("exposure level")[-1]
     assert float(summary.split()[2]) <= EXPOSURE_MAX
 
 
@@ -110,6 +113,29 @@ def test_user_meshd_can_write_nothing_that_root_reads(debian):
     )
 
 
+def ingress_status(debian):
+    return json.loads(debian.sh("cat /var/lib/meshd-ingress/libre/status.json"))
+
+
+def test_the_ingress_reaches_the_mail_server(debian):
+    expected = {"listening": True, "server": "ok", "client": "visible"}
+    debian.sh("meshctl claim ana.example")
+    wait_until("the ingress is well", lambda: expected.items() <= ingress_status(debian).items())
+    assert debian.sh("meshctl quarantine") == "The quarantine is empty.\n"
+
+
+def test_the_ingress_cannot_read_the_secret_key(debian):
+    find = "find /etc/meshd/libre/key /var/lib/meshd/libre/state.db -readable"
+    assert debian.sh(f"setpriv --reuid meshd-ingress --regid meshd-ingress --init-groups {find}") == ""
+
+
+def test_the_ingress_outlives_meshd_and_restores_its_routing_rule(debian):
+    debian.sh(f"systemctl stop {UNIT}; ip rule del pref 109")
+    wait_until("the rule is back", lambda: "lookup 109" in debian.sh("ip rule"))
+    wait_until("the ingress runs", lambda: debian.sh(f"systemctl is-active {INGRESS}"))
+    debian.sh(f"systemctl start {UNIT}")
+
+
 def test_an_upgrade_restarts_meshd(debian):
     pid = debian.sh(f"systemctl show -p MainPID {UNIT}")
     debian.sh("apt-get -qq -y install --reinstall /home/meshd.deb")
@@ -121,6 +147,7 @@ def test_the_mta_works_after_a_purge(debian):
     settings = postfix_settings(debian)
     assert "sh /etc/meshd/undo.sh" in debian.sh("apt-get -y remove meshd")
     assert postfix_settings(debian) == settings
+    assert "lookup 109" not in debian.sh("ip rule")
     assert "sh /etc/meshd/undo.sh" in debian.sh("apt-get -y purge meshd")
     debian.sh("systemctl restart postfix; echo hola | sendmail root@localhost")
     read_mail = "cat /var/mail/root /var/mail/nobody /root/Maildir/new/*"

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/release.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "agent/ingress/upstream.h"
+#include "store/quarantine.h"
+
+static bool fail(const char *reason)
+{
+	fprintf(stderr, "%s\n", reason);
+	return false;
+}
+
+/* Returns false if the recipient is not one of ours. A sender that is not safe becomes the null sender. */
+static bool restore_envelope(
+        const struct settings *settings, const struct message_record *record, struct envelope *envelope)
+{
+	memcpy(envelope->sender, record->sender, sizeof envelope->sender);
+	memcpy(envelope->recipient, record->recipient, sizeof envelope->recipient);
+	envelope->is_8bit = true;
+	envelope->is_utf8 = envelope_needs_utf8(envelope);
+	if (!sender_is_safe(envelope))
+		envelope->sender[0] = '\0';
+	return envelope_set_domain(envelope) && settings_claims(settings, envelope->domain) &&
+	       recipient_is_safe(envelope);
+}
+
+static void on_result(void *context, const struct exchange_result *result)
+{
+	*(struct exchange_result *)context = *result;
+}
+
+bool release_message(struct ingress *ingress, const char *id)
+{
+	struct upstream_request request = {.message_fd = -1};
+	struct exchange_result result = {.code = 0};
+	struct message_record record;
+
+	if (!quarantine_id_is_valid(id) || !quarantine_read_record(&ingress->paths, id, &record))
+		return fail("no such message");
+	if (!restore_envelope(ingress->settings, &record, &request.plan.envelope))
+		return fail("its recipient is not a plain address in a claimed domain");
+	request.message_fd = quarantine_open_message(&ingress->paths, id);
+	if (request.message_fd < 0)
+		return fail(strerror(errno));
+	request.plan.size = record.size;
+	snprintf(request.plan.helo, sizeof request.plan.helo, "ingress.%.240s", request.plan.envelope.domain);
+	upstream_start(ingress, &request, on_result, &result);
+	close(request.message_fd);
+	uv_run(&ingress->loop, UV_RUN_DEFAULT);
+	if (result.code / 100 != 2)
+		return fail(result.text);
+	return quarantine_delete(&ingress->paths, id, EVICT_ALL) || fail(strerror(errno));
+}

@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl quarantine`: the messages that a relay has accepted and the home's server has refused (SPEC 9.7).
+ *
+ * The directory belongs to the ingress, which faces the network. So root first becomes that user, and no
+ * link in the directory can lead it elsewhere.
+ */
+#include <errno.h>
+#include <grp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/cli.h"
+#include "cli/render/age.h"
+#include "proto/util/alloc.h"
+#include "store/process.h"
+#include "store/quarantine.h"
+
+enum { PIECE_SIZE = 4096 };
+
+static enum exit_status become_owner(const struct cli *cli)
+{
+	struct stat directory;
+
+	if (lstat(cli->paths.ingress, &directory) != 0)
+		return errno == ENOENT ? fail("meshctl doctor", "%s", _("the ingress has not run yet"))
+		                       : fail_file(cli->paths.ingress);
+	if (geteuid() == directory.st_uid)
+		return EXIT_OK;
+	if (setgroups(0, NULL) != 0 || setgid(directory.st_gid) != 0 || setuid(directory.st_uid) != 0)
+		return fail(_("run it as root"), "%s", _("only root may read the quarantine"));
+	return EXIT_OK;
+}
+
+/* --- list --- */
+
+static const char *reason_of(const struct message_record *record)
+{
+	if (strcmp(record->cause, "unsafe-address") == 0)
+		return _("The sender or the recipient is not a plain address.");
+	if (strcmp(record->cause, "loop") == 0)
+		return _("It came round for the third time: forwarding forms a loop.");
+	return record->reply;
+}
+
+static void print_entry(void *context, const struct message_record *record, bool has_content)
+{
+	++*(unsigned *)context;
+	print(_("%s  %s ago, from %s through %s\n"), record->id, age_text(time(NULL) - record->time_s).text,
+	        record->client.length > 0 ? address_text(&record->client).text : "?", record->relay);
+	print("  <%s> -> <%s>\n  %s\n", record->sender, record->recipient, reason_of(record));
+	if (!has_content)
+		print("%s", _("  Only the envelope is left: the quarantine was full.\n"));
+}
+
+static void append_entry(void *context, const struct message_record *record, bool has_content)
+{
+	json_t *entry = message_record_to_json(record);
+
+	json_object_set_new(entry, "has_content", json_boolean(has_content));
+	json_array_append_new(context, entry);
+}
+
+static enum exit_status list_as_json(const struct cli *cli)
+{
+	json_t *entries = json_array();
+	bool is_read = quarantine_list(&cli->paths, append_entry, entries);
+	enum exit_status status = is_read ? EXIT_OK : fail_file(cli->paths.ingress);
+
+	if (is_read && json_dumpf(entries, stdout, JSON_ENSURE_ASCII) == 0)
+		putchar('\n');
+	json_decref(entries);
+	return status;
+}
+
+static enum exit_status list(const struct cli *cli)
+{
+	unsigned count = 0;
+
+	if (!quarantine_list(&cli->paths, print_entry, &count))
+		return fail_file(cli->paths.ingress);
+	print("%s", count == 0 ? _("The quarantine is empty.\n")
+	                       : _("To read one, type: meshctl quarantine show ID\n"));
+	return EXIT_OK;
+}
+
+/* --- one message --- */
+
+static enum exit_status fail_to_open(const struct cli *cli, const char *id)
+{
+	if (errno != ENOENT)
+		return fail_file(cli->paths.ingress);
+	return fail("", _("only the envelope of %s is left: the quarantine was full"), id);
+}
+
+/* A terminal gets no control characters. A pipe or a file gets the message as it is. */
+static enum exit_status show(const struct cli *cli, const char *id)
+{
+	int fd = quarantine_open_message(&cli->paths, id);
+	bool is_terminal = isatty(STDOUT_FILENO) == 1;
+	char piece[PIECE_SIZE + 1];
+	ssize_t length;
+
+	if (fd < 0)
+		return fail_to_open(cli, id);
+	while ((length = read(fd, piece, PIECE_SIZE)) > 0) {
+		if (!is_terminal) {
+			fwrite(piece, 1, (size_t)length, stdout);
+			continue;
+		}
+		for (ssize_t i = 0; i < length; i++) {
+			bool is_plain =
+			        (piece[i] >= ' ' && piece[i] <= '~') || piece[i] == '\n' || piece[i] == '\t';
+
+			putchar(is_plain ? piece[i] : '?');
+		}
+	}
+	close(fd);
+	return length == 0 && fflush(stdout) == 0 ? EXIT_OK : fail("", "%s", strerror(errno));
+}
+
+static enum exit_status release(const struct cli *cli, const char *id)
+{
+	const char *const argv[] = {"meshd-ingress", "--net", cli->paths.net, "--prefix", cli->paths.prefix,
+	        "--release", id, NULL};
+	int fd = quarantine_open_message(&cli->paths, id);
+	struct process_result result;
+	bool is_released;
+
+	if (fd < 0)
+		return fail_to_open(cli, id);
+	close(fd);
+	is_released = process_run(&(struct process_options){.argv = argv}, &result);
+	free(result.output);
+	if (!is_released)
+		return fail(_("to save it as a file, type: meshctl quarantine show ID >message.eml"),
+		        _("%s stays in the quarantine: %s"), id, result.message);
+	print(_("The mail server has accepted %s.\n"), id);
+	return EXIT_OK;
+}
+
+static enum exit_status discard(const struct cli *cli, const char *id)
+{
+	if (!quarantine_delete(&cli->paths, id, EVICT_ALL))
+		return fail_file(cli->paths.ingress);
+	print(_("%s is deleted.\n"), id);
+	return EXIT_OK;
+}
+
+typedef enum exit_status action_fn(const struct cli *cli, const char *id);
+
+static action_fn *find_action(const char *name)
+{
+	static const struct {
+		const char *name;
+		action_fn *run;
+	} actions[] = {{"show", show}, {"release", release}, {"delete", discard}};
+
+	for (size_t i = 0; i < ARRAY_COUNT(actions); i++) {
+		if (strcmp(actions[i].name, name) == 0)
+			return actions[i].run;
+	}
+	return NULL;
+}
+
+enum exit_status command_quarantine(struct cli *cli)
+{
+	bool is_list = cli->argc == 0 || (cli->argc == 1 && strcmp(cli->argv[0], "list") == 0);
+	action_fn *action = cli->argc > 1 ? find_action(cli->argv[0]) : NULL;
+	enum exit_status status;
+
+	if (!is_list && action == NULL)
+		return EXIT_USAGE;
+	status = become_owner(cli);
+	if (status != EXIT_OK)
+		return status;
+	if (is_list)
+		return cli->is_json ? list_as_json(cli) : list(cli);
+	for (unsigned i = 1; i < cli->argc; i++) {
+		const char *id = cli->argv[i];
+		struct message_record record;
+
+		if (!quarantine_id_is_valid(id) || !quarantine_read_record(&cli->paths, id, &record))
+			status = fail(
+			        "meshctl quarantine list", _("there is no message %s in the quarantine"), id);
+		else if (action(cli, id) != EXIT_OK)
+			status = EXIT_FAILED;
+	}
+	return status;
+}

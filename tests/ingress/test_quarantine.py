@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`meshctl quarantine` beside a running ingress."""
+
+import json
+import os
+
+import pytest
+
+from tests.ingress import rig
+from tests.support import sandbox
+
+pytestmark = pytest.mark.sandbox(seconds=5)
+
+
+@pytest.fixture
+def quarantine(build):
+    def run(*arguments):
+        environment = {"PATH": os.path.dirname(build.meshd), "LC_ALL": "C"}
+        return sandbox.run(build.meshctl, "quarantine", *arguments, check=False, env=environment)
+
+    return run
+
+
+@pytest.fixture
+def refused(home, server):
+    """The id of a quarantined message."""
+    server.replies = {"MAIL FROM:<x@": "554 5.7.1 Listed\x1b[2J"}
+    home.connect().send(b"Subject: wanted\r\n\r\n..x")
+    return home.quarantine()[0]["id"]
+
+
+def test_list_and_show(quarantine, refused):
+    listing = quarantine("list").stdout
+    assert f"from {rig.CLIENT} through ana\n  <x@out.test> -> <luz@luz.test>\n  554 5.7.1 Listed?" in listing
+    assert [entry["id"] for entry in json.loads(quarantine("--json").stdout)] == [refused]
+    assert quarantine("show", refused).stdout.endswith("Subject: wanted\n\n.x\n")
+
+
+def test_release_keeps_what_the_server_refuses_again(home, server, quarantine, refused):
+    failure = quarantine("release", refused)
+    assert failure.returncode == 1 and "stays in the quarantine: 554 5.7.1 Listed" in failure.stdout
+    server.replies = {}
+    assert quarantine("release", refused).returncode == 0
+    [seen] = server.deliveries
+    assert seen.client == "127.0.0.1" and seen.messages[0].endswith(b"Subject: wanted\r\n\r\n..x\r\n")
+    assert not home.quarantine()
+
+
+def test_release_does_not_route_to_an_outsider(home, server, quarantine):
+    home.connect().send(to="<victim%far.test@luz.test>")
+    assert quarantine("release", home.quarantine()[0]["id"]).returncode == 1
+    assert not server.deliveries
+
+
+def test_delete(home, quarantine, refused):
+    home.wait_for(quarantine_count=1)
+    assert "there is no message" in quarantine("delete", "../status.json").stdout
+    assert quarantine("delete", refused).returncode == 0
+    assert quarantine().stdout == "The quarantine is empty.\n"
+    home.wait_for(quarantine_count=0)
+
+
+def test_root_has_only_the_rights_of_the_directorys_owner(quarantine, refused):
+    os.chown(rig.STATE, 65534, 65534)  # its content stays root's
+    shown = quarantine("show", refused)
+    os.chown(rig.STATE, 0, 0)
+    assert shown.returncode == 1 and "wanted" not in shown.stdout
