@@ -30,7 +30,7 @@ HONEST = {"ana", "rosa", "paz"}
 PUBLISHERS = ("ana", "rosa")
 LEO = "leo.example"
 QUOTA = 20  # messages, for each friend at ana
-END_OF_DATA = "2525/inet/smtpd_end_of_data_restrictions"
+END_OF_DATA = "smtpd_end_of_data_restrictions"
 WATCH_SECONDS = 45  # publishers act on a new card or beacon within half a minute
 INVENTED_COUNT = 120  # BIND refuses a zone with more than 100 records of one name and type
 INVENTED_ADDRESS = re.compile(r"\b203\.0\.113\.[12]\d\d\b")
@@ -46,7 +46,6 @@ def community(build):
         community.join(name, number, f"--public-address 203.0.113.{number} --relay yes --publish no")
         community.setup_relay(name)
         community.befriend(name, "luz", "ana")
-    community.type("eva", "meshctl setup home | sh; meshctl check")  # gives her a TLS key
     community.join("leo", 33, "--relay no --publish no")
     community.host_domains("leo", LEO)
     community.befriend("leo", "luz", "ana")
@@ -146,7 +145,7 @@ def test_a_liar_cannot_send_from_anothers_domain(community):
 
     def policy(name, sender):
         pin = community[name].sh(
-            "openssl x509 -in /etc/postfix/friends.pem -noout -pubkey | "
+            f"openssl x509 -in /etc/meshd/{NET}/tls.pem -noout -pubkey | "
             "openssl pkey -pubin -outform DER | sha256sum | cut -c 1-64"
         )
         return community["ana"].sh(f"meshctl policy {pin.strip()} {sender}", check=False)
@@ -179,7 +178,7 @@ def use_up_quota(community, domain):
 
 def empty_queue(community, home):
     community["ana"].sh("postsuper -d ALL")
-    community[home].sh(f"postconf -PX {END_OF_DATA}; systemctl restart postfix")
+    community[home].sh(f"postconf -X {END_OF_DATA}; systemctl restart postfix")
     community["ana"].sh("meshctl check")
 
 
@@ -192,7 +191,7 @@ def test_a_friends_friend_gets_no_share_of_a_queue(community):
 
 
 def test_a_friend_uses_up_only_its_own_quota(community):
-    community["leo"].sh(f"postconf -P {END_OF_DATA}=defer; systemctl restart postfix")
+    community["leo"].sh(f"postconf -e {END_OF_DATA}=defer; systemctl restart postfix")
     use_up_quota(community, LEO)
     assert rcpt(community, "ana", "marta").startswith("250")
     assert "quota" not in " ".join(finding["code"] for finding in community.findings("luz"))
@@ -201,7 +200,7 @@ def test_a_friend_uses_up_only_its_own_quota(community):
 
 def test_a_home_that_refuses_messages_fills_no_disk(community):
     """luz's MTA accepts recipients, and refuses each message. Sender, relay and home read of the quota."""
-    community["luz"].sh(f"postconf -P {END_OF_DATA}=reject; systemctl restart postfix")
+    community["luz"].sh(f"postconf -e {END_OF_DATA}=reject; systemctl restart postfix")
     assert "queue quota" in use_up_quota(community, LUZ)
     assert "quota" in community.wait_for_finding("ana", "friend_quota_used_up")["text"]
     assert "quota" in community.wait_for_finding("luz", "own_quota_used_up")["text"]

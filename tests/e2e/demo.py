@@ -15,7 +15,7 @@ from tests.support.community import Community
 from tests.support.world import PUBLIC_NETWORK
 
 BOLD, DIM, GREEN, PLAIN = ("\033[1m", "\033[2m", "\033[32m", "\033[0m") if sys.stdout.isatty() else ("",) * 4
-SHOWN_WITH_OUTPUT = ("meshctl status", "meshctl check", "meshctl queue")
+SHOWN_WITH_OUTPUT = ("meshctl status", "meshctl check", "meshctl queue", "meshctl quarantine list")
 LONG_WORD = 60  # such as a key line; its middle is left out
 
 

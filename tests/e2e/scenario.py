@@ -14,9 +14,11 @@ the demo's narration. After the first five steps:
 
 import re
 
-from tests.support.community import CONF, SECONDS
+from tests.e2e.homes import add_policyd_spf
+from tests.support import smtp
+from tests.support.community import CONF, SECONDS, UNITS
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, NET, POOL
+from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
 
 LUZ, EVA, SHOP = "luz.example", "eva.example", "tienda.example"
 
@@ -81,7 +83,7 @@ def eva_joins_without_a_public_address(community):
     """eva's provider blocks all incoming connections. Through rosa and paz, her two domains receive mail."""
     eva = community.join("eva", 22, "--relay no --publish no")
     community.host_domains("eva", EVA, SHOP)
-    eva.sh(f"postconf -e 'inet_interfaces = 127.0.0.1, {eva.vpn}'; systemctl restart postfix")
+    eva.sh("postconf -e inet_interfaces=loopback-only; systemctl restart postfix")
     community.befriend("eva", "rosa", "paz")
     community.type("eva", f"meshctl claim {EVA} {SHOP}")
     community.type("eva", "meshctl setup home | sh")
@@ -93,6 +95,32 @@ def eva_joins_without_a_public_address(community):
     community.type("eva", "meshctl status")
     assert community.delivering_relays("eva"), "`meshctl members` counts no delivery"
     community.wait_for_relays("eva", ["paz", "rosa"])  # ana relays too, but is not her friend
+
+
+def a_forgery_ends_in_quarantine(community):
+    """luz's Postfix checks SPF. Her bank writes to her through ana, and so does a forger in the bank's name.
+    Her Postfix sees each original client, and refuses the forgery. A bounce would go to the bank, so the
+    message goes into luz's quarantine."""
+    luz, external, forger = community["luz"], community.external, "203.0.113.66"
+    luz.run("postconf", "-e", f"smtpd_recipient_restrictions = permit_mynetworks, {add_policyd_spf(luz)}")
+    luz.sh("systemctl restart postfix")
+    community.set_zone("bank.example", f'@ MX 10 mail.outside.example.\n@ TXT "v=spf1 ip4:{EXTERNAL} -all"')
+    external.sh(f"ip address add {forger}/24 dev wan")
+
+    def send(source, body):
+        connection = {"to": community["ana"].public, "source": source, "machine": external}
+        smtp.send(f"marta@{LUZ}", body, "service@bank.example", **connection)
+        return True
+
+    for source, body in ((EXTERNAL, "Your statement is ready."), (forger, "Send us your password.")):
+        wait_until("ana accepts the message", lambda: send(source, body), interval=1)
+    wait_until("the bank's message arrives", lambda: luz.sh("grep -rl statement /var/home/marta"), SECONDS)
+    (envelope,) = wait_until("the forgery is in quarantine", lambda: community.quarantine("luz"), SECONDS)
+    assert envelope["client"] == forger and "SPF" in community.type("luz", "meshctl quarantine list")
+    assert "your password" in luz.sh(f"meshctl quarantine show {envelope['id']}")
+    assert not luz.sh("grep -rl password /var/home/marta", check=False)
+    wait_until("ana's queue is empty", lambda: not community["ana"].sh("postqueue -j"))
+    assert "status=bounced" not in community["ana"].read("/var/log/mail.log")
 
 
 def eva_sends_through_rosa(community):
@@ -120,7 +148,7 @@ def paz_mta_crashes(community):
 
 def luz_has_a_power_cut(community):
     """luz's house is without power. Her friends queue her mail, and deliver it as soon as she is back."""
-    community["luz"].sh(f"systemctl stop postfix meshd@{NET}")
+    community["luz"].sh(f"systemctl stop postfix {UNITS}")
     numbers = community.mail.send(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 4)
     community.mail.wait_until_relayed()
     relay = max(("ana", "rosa"), key=lambda name: len(community[name].sh("postqueue -j")))
@@ -231,6 +259,7 @@ FOUNDING_STEPS = (
     eva_joins_without_a_public_address,
 )
 DEMO_STEPS = FOUNDING_STEPS + (
+    a_forgery_ends_in_quarantine,
     eva_sends_through_rosa,
     paz_mta_crashes,
     luz_has_a_power_cut,

@@ -2,7 +2,8 @@
 """Injects random faults into the scenario's community while the external sender writes all the time.
 
 Processes die, links fail and operators make mistakes, as chosen by --chaos-seed, for --chaos-seconds. Then
-everything is repaired. Each message must reach its mailbox, and only those to an unknown user may bounce.
+everything is repaired. Each message must reach its mailbox. One to an unknown user is rejected by a relay,
+or else ends in the home's quarantine.
 """
 
 import random
@@ -11,7 +12,7 @@ import time
 import pytest
 
 from tests.e2e import scenario
-from tests.support.community import Community
+from tests.support.community import INGRESS, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
@@ -49,12 +50,12 @@ class Chaos:
             self.killed_mtas += unit == "postfix"
 
     def crash(self, name):
-        unit = self.random.choice([MESHD, MESHD, TINC, "postfix", *NAME_SERVERS.get(name, [])])
+        unit = self.random.choice([MESHD, MESHD, INGRESS, TINC, "postfix", *NAME_SERVERS.get(name, [])])
         self._kill(name, unit)
         return f"systemctl start {unit}"
 
     def hang(self, name):
-        pid = f"$(cat /run/{self.random.choice([MESHD, TINC])}.pid)"
+        pid = f"$(cat /run/{self.random.choice([MESHD, INGRESS, TINC])}.pid)"
         self.community[name].sh(f"kill -STOP {pid}")
         return f"kill -CONT {pid}"
 
@@ -73,7 +74,7 @@ class Chaos:
 
     def power_cut(self, name):
         self.community[name].sh("ip link set wan down")
-        self._kill(name, MESHD, TINC, "postfix")
+        self._kill(name, MESHD, INGRESS, TINC, "postfix")
         return f"ip link set wan up; systemctl start {TINC} postfix {MESHD}"
 
     def state_loss(self, name):
@@ -116,18 +117,28 @@ class Chaos:
             time.sleep(TICK_SECONDS)
 
 
+def quarantined_text(community):
+    """Returns all messages in the homes' quarantines."""
+    return "".join(
+        community[name].run("meshctl", "quarantine", "show", envelope["id"])
+        for name in set(HOME_OF.values())
+        for envelope in community.quarantine(name)
+    )
+
+
 def check_deliveries(community, killed_mtas):
-    """Checks that each message is at its home, or has bounced if its user is unknown.
+    """Checks that each message is at its home, or was refused if its user is unknown.
 
     A duplicate is allowed where a client missed the final reply: it logs that, unless it was killed.
     """
-    delivered, bounces = community.mail.delivered(), "".join(community.mail.bounces())
+    delivered = community.mail.delivered()
+    refused = "".join(community.mail.bounces()) + quarantined_text(community)
     for number, recipient in community.mail.sent.items():
         user, _, domain = recipient.partition("@")
         homes = {mailbox.split("/")[0] for mailbox in delivered.get(number, [])}
-        has_bounced = f"\nSubject: message {number}\n" in bounces
+        is_refused = f"\nSubject: message {number}\n" in refused
         expected = (set(), True) if user == UNKNOWN_USER else ({HOME_OF[domain]}, False)
-        assert (homes, has_bounced) == expected, f"message {number} to {recipient}"
+        assert (homes, is_refused) == expected, f"message {number} to {recipient}"
     logs = (
         machine.read("/var/log/mail.log") for machine in (community.external, *community.members.values())
     )
@@ -151,3 +162,4 @@ def test_no_message_is_lost_under_random_faults(build, pytestconfig):
     )
     for name in community.members:
         community.status(name)  # fails if meshd has ended by itself
+        community[name].sh(f"systemctl is-active {INGRESS}")

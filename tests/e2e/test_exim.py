@@ -5,7 +5,7 @@ import pytest
 
 from tests.e2e import scenario
 from tests.e2e.scenario import LUZ
-from tests.support.community import Community
+from tests.support.community import UNITS, Community
 from tests.support.world import NET
 
 pytestmark = [pytest.mark.sandbox(seconds=150), pytest.mark.ordered]
@@ -49,7 +49,7 @@ def test_mail_arrives_through_exim(community):
 
 
 def test_exim_queues_while_the_home_is_down(community):
-    community["luz"].sh(f"systemctl stop exim4 meshd@{NET}")
+    community["luz"].sh(f"systemctl stop exim4 {UNITS}")
     numbers = community.mail.send(*RECIPIENTS)
     community.mail.wait_until_relayed()
     community["luz"].sh(f"systemctl start exim4 meshd@{NET}")
@@ -63,12 +63,12 @@ def test_remedy_for_a_stopped_exim(community, operator):
     operator.repair("paz")
 
 
-@pytest.mark.remedy("mta_down", "doctor:mta_loopback_only")
-def test_remedy_for_an_exim_that_listens_on_loopback_only(community, operator):
+@pytest.mark.remedy("relay_mta_down", "doctor:mta_loopback_only")
+def test_remedy_for_a_relay_that_listens_on_loopback_only(community, operator):
     conf = "/etc/exim4/update-exim4.conf.conf"
-    community["luz"].sh(f"sed -i \"s/^dc_local_interfaces=.*/dc_local_interfaces='127.0.0.1'/\" {conf}")
-    community["luz"].sh("systemctl restart exim4")
-    operator.repair("luz")
+    community["paz"].sh(f"sed -i \"s/^dc_local_interfaces=.*/dc_local_interfaces='127.0.0.1'/\" {conf}")
+    community["paz"].sh("systemctl restart exim4")
+    operator.repair("paz")
 
 
 def test_nothing_was_lost(community):

@@ -24,6 +24,10 @@ class Build:
         return self.path("agent/meshd")
 
     @property
+    def ingress(self):
+        return self.path("agent/meshd-ingress")
+
+    @property
     def meshctl(self):
         return self.path("cli/meshctl")
 

@@ -15,6 +15,8 @@ from tests.support.world import NET, POOL, POOL_PARENT, PUBLIC_NETWORK, USERS, W
 
 SECONDS = 240  # limit for what meshd does by itself, on a busy machine
 CONF = f"/etc/meshd/{NET}/meshd.conf"
+INGRESS = f"meshd-ingress@{NET}"
+UNITS = f"meshd@{NET} {INGRESS}"  # all of ours
 
 _BACKUP = "/var/home/copy"
 _DIAGNOSTICS = (
@@ -23,6 +25,7 @@ _DIAGNOSTICS = (
     "meshctl domains",
     "meshctl queue",
     f"tail -n 30 /var/log/meshd@{NET}.log",
+    f"tail -n 15 /var/log/meshd-ingress@{NET}.log",
     f"tail -n 8 /var/log/tinc@{NET}.log",
     "grep -sv 'connect from\\|qmgr' /var/log/mail.log /var/log/exim4/mainlog -h | tail -n 15",
 )
@@ -126,7 +129,7 @@ class Community(World):
     def replace(self, name, backup, prepare):
         """Destroys a member's machine, and restores the backup on a new one with the same addresses."""
         old = self[name]
-        old.sh(f"systemctl stop postfix meshd@{NET} tinc@{NET}")
+        old.sh(f"systemctl stop postfix {UNITS} tinc@{NET}")
         old.sh(f"ip link delete wan; ip link delete {NET}", check=False)
         self.restore(name, int(old.public.split(".")[-1]), backup, prepare)
 
@@ -144,6 +147,10 @@ class Community(World):
         entries = [entry for entry in self.query(name, "members") if entry["name"] == other]
         assert entries, f"{name} does not know {other}"
         return entries[0]
+
+    def quarantine(self, name):
+        """Returns the envelopes in a member's quarantine, oldest first."""
+        return self.query(name, "quarantine list")
 
     def mx(self, name):
         """Returns the member's host name in the pool, KEY16.POOL."""

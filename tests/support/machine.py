@@ -87,6 +87,7 @@ class Machine:
     def install(self, build):
         """Copies the programs and scripts of a Build to where `meson install` puts them."""
         shutil.copy(build.meshd, self.path("/usr/local/sbin"))
+        shutil.copy(build.ingress, self.path("/usr/local/sbin"))
         shutil.copy(build.meshctl, self.path("/usr/local/bin"))
         shutil.copytree(build.share, self.path("/usr/local/share/meshd"))
 

@@ -44,8 +44,11 @@ class Session:
 
     def submit(self, recipient, body="x", sender=SENDER, subject="x"):
         """Runs one transaction, after EHLO. Returns the first negative reply, or else the final one."""
-        content = f"Subject: {subject}\r\n\r\n{body}\r\n."
-        for line in (f"MAIL FROM:<{sender}>", f"RCPT TO:<{recipient}>", "DATA", content):
+        return self.submit_text(sender, recipient, f"Subject: {subject}\r\n\r\n{body}\r\n")
+
+    def submit_text(self, sender, recipient, text):
+        """Like submit(), for a whole message whose lines end in CRLF."""
+        for line in (f"MAIL FROM:<{sender}>", f"RCPT TO:<{recipient}>", "DATA", f"{text}."):
             reply = self.command(line)
             if not reply.startswith(("2", "3")):
                 with contextlib.suppress(OSError):

@@ -159,6 +159,12 @@ class World:
         address = re.search(r"^mail A .*$", self.zones[domain], re.M)[0]
         self.set_zone(domain, "".join(f"@ MX {record}\n" for record in records) + address)
 
+    def set_reverse_names(self, names):
+        """Gives PTR records to the addresses in {address: host name}. The resolver itself holds them."""
+        records = "".join(f'    local-data-ptr: "{address} {name}"\n' for address, name in names.items())
+        self.registrar.write("/etc/unbound/unbound.conf", f"{_UNBOUND_CONF}server:\n{records}")
+        self.registrar.sh("systemctl restart unbound")
+
     def dig(self, name, kind, server=RESOLVER):
         """Returns the sorted values that a name server answers; none if it does not answer."""
         output = self.external.run(
@@ -208,7 +214,7 @@ class Bounced(Exception):
     """A message was returned to its sender. Not an AssertionError, so that it ends any wait."""
 
 
-def _maildirs(machine):
+def mailbox_messages(machine):
     """Yields each message in the machine's mailboxes, as .user and .text."""
     base = machine.path("/var/home/")
     for path in glob.glob(f"{base}*/Maildir/new/*"):
@@ -237,14 +243,14 @@ class Mail:
         """Returns {number: ["MEMBER/USER", ...]}, with one entry in the list for each copy."""
         mailboxes = {}
         for name, machine in self._world.members.items():
-            for message in _maildirs(machine):
+            for message in mailbox_messages(machine):
                 if subject := re.search(r"^Subject: message (\d+)$", message.text, re.M):
                     mailboxes.setdefault(int(subject[1]), []).append(f"{name}/{message.user}")
         return mailboxes
 
     def inbox(self):
         """Returns the text of each message that the external sender has received."""
-        return [message.text for message in _maildirs(self._world.external)]
+        return [message.text for message in mailbox_messages(self._world.external)]
 
     def bounces(self):
         return [text for text in self.inbox() if text.startswith("Return-Path: <>")]

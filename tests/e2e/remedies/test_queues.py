@@ -9,13 +9,13 @@ from tests.support.sandbox import wait_until
 
 pytestmark = pytest.mark.sandbox(seconds=400)
 
-END_OF_DATA = "2525/inet/smtpd_end_of_data_restrictions"
+END_OF_DATA = "smtpd_end_of_data_restrictions"
 QUOTA = 3  # messages
 
 
 def set_content_filter(community, action):
     """Has luz's MTA answer the end of each relayed message with this action; None removes the filter."""
-    change = f"-P {END_OF_DATA}={action}" if action else f"-PX {END_OF_DATA}"
+    change = f"-e {END_OF_DATA}={action}" if action else f"-X {END_OF_DATA}"
     community.type("luz", f"postconf {change}; systemctl restart postfix")  # a reload would take a moment
 
 

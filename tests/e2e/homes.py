@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Mail servers with filters, as their operators have set them up before they join. None knows of the mesh.
+
+Each function takes a member's machine and a domain, starts a server with a mailbox for marta, and returns
+the machine on which that server runs.
+"""
+
+from tests.support.machine import Machine
+from tests.support.world import RESOLVER, attach
+
+BLOCKLIST = "blocklist.example"  # a DNSBL
+LISTED_ADDRESS = "203.0.113.6"  # its only entry
+GTUBE = "XJS*C4JDBQADN1.NSBN3*2IDNEN*GTUBE-STANDARD-ANTI-UBE-TEST-EMAIL*C.34X"
+DOCKER_GATEWAY, CONTAINER_ADDRESS = "172.17.0.1", "172.17.0.2"
+
+_RSPAMD = {
+    # Compiling all rules and public suffixes would take minutes.
+    "options.inc": 'disable_hyperscan = true; url_tld = "/etc/rspamd/local.d/suffixes";',
+    "suffixes": "example",
+    "worker-normal.inc": "enabled = false;",
+    "worker-controller.inc": "enabled = false;",
+    "worker-proxy.inc": 'count = 1; upstream "local" { default = yes; self_scan = yes; }',
+    "fuzzy_check.conf": "enabled = false;",  # needs the Internet
+    "dmarc.conf": 'actions { reject = "reject"; }',
+    "rbl.conf": f'rbls {{ LISTED {{ rbl = "{BLOCKLIST}"; checks = ["from"]; }} }}',
+    "groups.conf": "symbols { LISTED { weight = 9; } }",
+}
+_OPENDKIM = "Mode v\nCanonicalization relaxed/simple\nSocket inet:8891@127.0.0.1\nUserID nobody\n"
+_OPENDMARC = "Socket inet:8893@127.0.0.1\nUserID nobody\nRejectFailures true\nSPFSelfValidate true\n"
+_EXIM_RCPT_ACL = f"deny\n  dnslists = {BLOCKLIST}\n"
+_EXIM_DATA_ACL = "deny\n  condition = ${if match{$message_body}{GTUBE-STANDARD}}\n"
+_OPENSMTPD = """table aliases file:/etc/aliases
+table listed {{ {listed} }}
+filter listed phase connect match src <listed> disconnect "554 5.7.1 You are listed"
+filter nameless phase connect match !rdns junk
+filter all chain {{ listed, nameless }}
+listen on 0.0.0.0 filter all
+action "local" maildir alias <aliases>
+match from any for domain "{domain}" action "local"
+"""
+# What Docker sets up for `-p 25:25`, without its proxy for loopback and IPv6.
+_DOCKER_NAT = f"""table ip nat {{
+    chain docker {{ iifname != docker0 tcp dport 25 dnat to {CONTAINER_ADDRESS}:25; }}
+    chain prerouting {{ type nat hook prerouting priority -100; fib daddr type local jump docker; }}
+    chain output {{
+        type nat hook output priority -100; ip daddr != 127.0.0.0/8 fib daddr type local jump docker
+    }}
+    chain postrouting {{
+        type nat hook postrouting priority 100; ip saddr 172.17.0.0/16 oifname != docker0 masquerade
+    }}
+}}
+"""
+
+
+def _add_marta(machine):
+    machine.sh("useradd -m -d /var/home/marta marta")
+
+
+def _start_postfix(machine, domain, *parameters):
+    _add_marta(machine)
+    machine.run(
+        "postconf", "-e", f"mydestination = localhost, {domain}", "home_mailbox=Maildir/", *parameters
+    )
+    machine.sh("systemctl start postfix")
+    return machine
+
+
+def add_policyd_spf(machine):
+    """Adds the service to master.cf. Returns the restriction that uses it."""
+    service = "policyd-spf unix - n n - 0 spawn user=nobody argv=/usr/bin/policyd-spf"
+    machine.run("postconf", "-M", f"policyd-spf/unix={service}")
+    return "check_policy_service unix:private/policyd-spf"
+
+
+def postfix_with_rspamd(machine, domain):
+    machine.add_packages("rspamd")
+    for name, text in _RSPAMD.items():
+        machine.write(f"/etc/rspamd/local.d/{name}", text + "\n")
+    machine.sh("useradd -r -U _rspamd; systemctl start rspamd")
+    return _start_postfix(machine, domain, "smtpd_milters=inet:127.0.0.1:11332")
+
+
+def postfix_with_classic_filters(machine, domain):
+    """postscreen, policyd-spf, postgrey, and OpenDMARC after OpenDKIM."""
+    machine.add_packages("postgrey", "opendkim", "opendmarc")
+    machine.write("/etc/opendkim.conf", f"{_OPENDKIM}Nameservers {RESOLVER}\n")
+    machine.write("/etc/opendmarc.conf", _OPENDMARC)
+    machine.sh("useradd -r -U postgrey; systemctl start postgrey opendkim opendmarc")
+    machine.run(
+        "postconf",
+        "-M",
+        "smtp/inet=smtp inet n - y - 1 postscreen",
+        "smtpd/pass=smtpd pass - - y - - smtpd",
+        "dnsblog/unix=dnsblog unix - - y - 0 dnsblog",
+    )
+    checks = f"{add_policyd_spf(machine)}, check_policy_service inet:127.0.0.1:10023"
+    return _start_postfix(
+        machine,
+        domain,
+        f"postscreen_dnsbl_sites={BLOCKLIST}",
+        "postscreen_dnsbl_action=enforce",
+        "postscreen_greet_action=enforce",
+        "postscreen_greet_wait=2s",
+        f"smtpd_recipient_restrictions = permit_mynetworks, reject_unauth_destination, {checks}",
+        "smtpd_milters = inet:127.0.0.1:8891, inet:127.0.0.1:8893",
+    )
+
+
+def exim(machine, domain):
+    """Debian's light build, which has no SPF, with a DNSBL and a check of the body."""
+    machine.install_exim(domain)
+    _add_marta(machine)
+    machine.write("/etc/exim4/rcpt.acl", _EXIM_RCPT_ACL)
+    machine.write("/etc/exim4/data.acl", _EXIM_DATA_ACL)
+    machine.write(
+        "/etc/exim4/exim4.conf.localmacros",
+        "CHECK_RCPT_LOCAL_ACL_FILE = /etc/exim4/rcpt.acl\nCHECK_DATA_LOCAL_ACL_FILE = /etc/exim4/data.acl\n",
+    )
+    machine.sh("sed -i \"/^dc_local_interfaces=/s/=.*/=''/\" /etc/exim4/update-exim4.conf.conf")
+    machine.sh("systemctl start exim4")
+    return machine
+
+
+def opensmtpd(machine, domain):
+    """With its built-in filters. It refuses a listed client in the greeting."""
+    machine.add_packages("opensmtpd")
+    _add_marta(machine)
+    machine.write("/etc/smtpd.conf", _OPENSMTPD.format(listed=LISTED_ADDRESS, domain=domain))
+    machine.sh("rm -r /etc/postfix; useradd -r opensmtpd; useradd -r opensmtpq")
+    machine.sh("install -d -m 711 /var/lib/opensmtpd/empty; systemctl start opensmtpd")
+    return machine
+
+
+def postfix_in_a_container(machine, domain):
+    """With a DNSBL, policyd-spf and a check of the body. Like many suites, it trusts its gateway."""
+    container = Machine("box", machine.host)
+    attach(machine, "docker0", DOCKER_GATEWAY)
+    attach(container, "docker0", CONTAINER_ADDRESS)
+    machine.sh("rm -r /etc/postfix; sysctl -qw net.ipv4.ip_forward=1")
+    machine.run("nft", "-f", "-", input=_DOCKER_NAT)
+    container.sh(f"ip route add default via {DOCKER_GATEWAY}")
+    container.write("/etc/resolv.conf", f"nameserver {RESOLVER}\n")
+    checks = f"reject_rbl_client {BLOCKLIST}, {add_policyd_spf(container)}"
+    return _start_postfix(
+        container,
+        domain,
+        "mynetworks = 127.0.0.0/8, 172.17.0.0/16",
+        f"smtpd_recipient_restrictions = permit_mynetworks, reject_unauth_destination, {checks}",
+        "body_checks = regexp:{{/GTUBE-STANDARD/ REJECT}}",
+    )

@@ -1,0 +1,307 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A message through a relay gets the verdict that it gets directly, at homes that are not changed (SPEC 9).
+
+Each kind of message goes to each home on three paths: directly, through ana's Postfix, and through paz's
+Exim. Quarantine stands for a refusal.
+"""
+
+import base64
+import contextlib
+import dataclasses
+import email.utils
+import itertools
+import re
+
+import dkim
+import pytest
+
+from tests.e2e import homes, scenario
+from tests.support import sandbox, smtp
+from tests.support.community import SECONDS, Community
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL, mailbox_messages
+
+pytestmark = pytest.mark.sandbox(seconds=240)
+
+RELAYS = ("ana", "paz")
+HOMES = {  # name: (server, the setting `mta`)
+    "rspamd": (homes.postfix_with_rspamd, "postfix"),
+    "classic": (homes.postfix_with_classic_filters, "postfix"),
+    "exim": (homes.exim, "exim"),
+    "opensmtpd": (homes.opensmtpd, "opensmtpd"),
+    "dnat": (homes.postfix_in_a_container, "other"),
+}
+INBOX, JUNK, REFUSED, MISSING = "inbox", "junk", "refused", "missing"
+# The verdicts on direct mail. They show that each home's filters work.
+EXPECTED = {
+    # kind: rspamd, classic, exim, opensmtpd, dnat
+    "forged": (REFUSED, REFUSED, INBOX, JUNK, REFUSED),
+    "forged-header": (REFUSED, REFUSED, INBOX, JUNK, INBOX),
+    "listed": (JUNK, REFUSED, REFUSED, REFUSED, REFUSED),
+    "spf-only": (INBOX, INBOX, INBOX, INBOX, INBOX),
+    "dkim-signed": (INBOX, INBOX, INBOX, INBOX, INBOX),
+    "gtube": (REFUSED, INBOX, REFUSED, INBOX, REFUSED),
+    "own-user": (INBOX, INBOX, INBOX, INBOX, INBOX),
+}
+
+FORGER = "203.0.113.5"  # has no PTR record
+HOST_NAMES = {EXTERNAL: "mail.outside.example", homes.LISTED_ADDRESS: "mail.bulk.example"}
+STRICT_DMARC = '_dmarc TXT "v=DMARC1; p=reject"'
+DKIM_KEY = f"{sandbox.SCRATCH}/dkim.pem"
+SERVER_CONFIGURATION = "postfix exim4 rspamd smtpd.conf opendkim.conf opendmarc.conf postgrey aliases"
+
+
+@dataclasses.dataclass(frozen=True)
+class Origin:
+    """Where a kind of message comes from. The From header has `author_domain`, or else `domain`."""
+
+    address: str
+    helo: str
+    domain: str
+    author_domain: str = ""
+
+
+OUTSIDERS = {
+    "forged": Origin(FORGER, "mail.forger.example", "bank.example"),
+    "forged-header": Origin(FORGER, "mail.forger.example", "forger.example", "bank.example"),
+    "listed": Origin(homes.LISTED_ADDRESS, "mail.bulk.example", "bulk.example"),
+    "spf-only": Origin(EXTERNAL, "mail.outside.example", "bank.example"),
+    "dkim-signed": Origin(EXTERNAL, "mail.outside.example", "signed.example"),  # only DKIM satisfies DMARC
+    "gtube": Origin(EXTERNAL, "mail.outside.example", "outside.example"),
+}
+
+
+# --- the senders' side ---
+
+
+def create_dkim_key():
+    """Returns the value of its TXT record."""
+    sandbox.run("openssl", "genrsa", "-traditional", "-out", DKIM_KEY, "1024")
+    sandbox.run("openssl", "rsa", "-in", DKIM_KEY, "-pubout", "-outform", "DER", "-out", f"{DKIM_KEY}.der")
+    with open(f"{DKIM_KEY}.der", "rb") as file:
+        return f"v=DKIM1; k=rsa; p={base64.b64encode(file.read()).decode()}"
+
+
+def register_senders(community):
+    """Publishes the senders' records. A bounce to any of their addresses would reach the external sender."""
+
+    def only_from(address):
+        return f'mail A {address}\n@ TXT "v=spf1 ip4:{address} -all"'
+
+    zones = {
+        "bank.example": f"{only_from(EXTERNAL)}\n{STRICT_DMARC}",
+        "signed.example": f'test._domainkey TXT "{create_dkim_key()}"\n{STRICT_DMARC}',
+        "forger.example": only_from(FORGER),
+        "bulk.example": only_from(homes.LISTED_ADDRESS),
+    }
+    for zone, records in zones.items():
+        community.set_zone(zone, f"@ MX 10 mail.outside.example.\n{records}")
+    community.set_zone(homes.BLOCKLIST, f"{'.'.join(reversed(homes.LISTED_ADDRESS.split('.')))} A 127.0.0.2")
+    for address in (FORGER, homes.LISTED_ADDRESS):
+        community.external.sh(f"ip address add {address}/24 dev wan")
+    community.external.sh(
+        f"postconf -e 'mydestination = outside.example {' '.join(zones)}' local_recipient_maps= "
+        "luser_relay=nico; systemctl reload postfix"
+    )
+
+    names = dict(HOST_NAMES)
+    for relay in map(community.__getitem__, RELAYS):
+        names[relay.public] = relay.host
+        community.set_zone(f"{relay.name}.example", f'mail A {relay.public}\nmail TXT "v=spf1 a -all"')
+    community.set_reverse_names(names)
+
+
+def compose(tag, author, recipient):
+    """Returns a message with CRLF line ends. Its subject is `tag`, which begins with the kind."""
+    lines = (
+        f"From: Nico <{author}>",
+        f"To: Marta <{recipient}>",
+        f"Subject: {tag}",
+        f"Date: {email.utils.formatdate()}",
+        f"Message-ID: {email.utils.make_msgid(domain=author.partition('@')[2])}",
+        "MIME-Version: 1.0",
+        "Content-Type: text/plain; charset=us-ascii",
+        "",
+        homes.GTUBE if tag.startswith("gtube") else "Hello Marta, see you on Saturday.",
+    )
+    text = "".join(f"{line}\r\n" for line in lines)
+    if tag.startswith("dkim-signed"):
+        key = sandbox.read(DKIM_KEY).encode()
+        text = dkim.sign(text.encode(), b"test", b"signed.example", key).decode() + text
+    return text
+
+
+def hand_over(machine, origin, to, tag, recipient):
+    """Sends a message as an MTA does, again after each 4xx. Returns whether it was accepted."""
+    text = compose(tag, f"{tag}@{origin.author_domain or origin.domain}", recipient)
+
+    def final_reply():
+        with smtp.Session(to, origin.address, machine=machine) as session:
+            reply = session.greeting
+            if reply.startswith("2"):
+                session.command(f"EHLO {origin.helo}")
+                reply = session.submit_text(f"{tag}@{origin.domain}", recipient, text)
+        assert reply.startswith(("2", "5")), reply
+        return reply
+
+    return wait_until(f"{to} decides on {tag}", final_reply, interval=1).startswith("2")
+
+
+def submit_locally(relay, sender, tag, recipient):
+    relay.run("sendmail", "-f", sender, recipient, input=compose(tag, sender, recipient).replace("\r", ""))
+
+
+# --- the community ---
+
+
+def configuration_of(server):
+    line = f"cd /etc; find {SERVER_CONFIGURATION} -type f 2>/dev/null | sort | xargs sha256sum"
+    return server.sh(line)
+
+
+@pytest.fixture(scope="module")
+def community(build):
+    """Each home has the machine of its server as .server, and that server's files before as .before."""
+    community = Community(build, vpn="bridge")
+    scenario.ana_founds_the_community(community)
+    paz = community.join("paz", 13, "--public-address 203.0.113.13 --relay yes --publish no --mta exim")
+    paz.install_exim()
+    paz.sh("systemctl start exim4")
+    community.befriend("ana", "paz")
+    community.type("paz", "meshctl setup relay | sh")
+    register_senders(community)
+
+    for number, (name, (start_server, mta)) in enumerate(HOMES.items(), 21):
+        domain = f"{name}.example"
+        home = community.join(name, number, f"--relay no --publish no --mta {mta}")
+        community.set_zone(domain, f"@ MX 10 {community.mx(name)}.\nmail A {home.public}")
+        home.server = start_server(home, domain)
+        home.before = configuration_of(home.server)
+        community.befriend(name, *RELAYS)
+        community.type(name, f"meshctl claim {domain}; meshctl setup home | sh")
+    for name in HOMES:
+        community.type(name, "meshctl check")
+        community.wait_for_relays(name, RELAYS)
+        community.wait_until_mail_arrives(name)
+    return community
+
+
+def retry_queues(community):
+    """Spares the test the minutes that the relays would wait after greylisting."""
+    community["ana"].sh("postqueue -f")
+    community["paz"].sh("exim4 -qff")
+
+
+def queued(community):
+    return community["ana"].sh("postqueue -j") + community["paz"].sh("exim4 -bp")
+
+
+def delivered(community, name):
+    """Returns {tag: text} for the messages in a home's mailbox."""
+    texts = [message.text for message in mailbox_messages(community[name].server)]
+    return {re.search(r"^Subject: (.*)$", text, re.M)[1]: text for text in texts}
+
+
+def verdicts_at(community, name):
+    """Returns {tag: verdict} for the messages in a home's mailbox and in its quarantine."""
+    verdicts = {envelope["sender"].partition("@")[0]: REFUSED for envelope in community.quarantine(name)}
+    for tag, text in delivered(community, name).items():
+        assert tag not in verdicts, f"{tag} is in the mailbox and in the quarantine"
+        verdicts[tag] = JUNK if re.search(r"^X-Spam: yes$", text, re.M | re.I) else INBOX
+    return verdicts
+
+
+def send_all(community, name):
+    """Sends each kind of message on each path to a home. Returns the tags of those that it has refused."""
+    home, recipient, refused = community[name], f"marta@{name}.example", []
+    for kind, origin in OUTSIDERS.items():
+        if not hand_over(community.external, origin, home.public, f"{kind}.direct", recipient):
+            refused.append(f"{kind}.direct")
+        for relay in RELAYS:
+            assert hand_over(
+                community.external, origin, community[relay].public, f"{kind}.{relay}", recipient
+            )
+
+    ana = community["ana"]
+    if not hand_over(ana, Origin(ana.public, ana.host, ana.host), home.public, "own-user.direct", recipient):
+        refused.append("own-user.direct")
+    for relay in RELAYS:
+        tag = f"own-user.{relay}"
+        submit_locally(community[relay], f"{tag}@{community[relay].host}", tag, recipient)
+    return refused
+
+
+@pytest.fixture(scope="module")
+def verdicts(community):
+    """{home: {"KIND.PATH": verdict}}, once all messages have been sent and have arrived."""
+    refused = {name: dict.fromkeys(send_all(community, name), REFUSED) for name in HOMES}
+    result = {}
+
+    def is_complete():
+        retry_queues(community)
+        result.update({name: refused[name] | verdicts_at(community, name) for name in HOMES})
+        return all(len(each) == len(EXPECTED) * (1 + len(RELAYS)) for each in result.values())
+
+    with contextlib.suppress(AssertionError):  # the tests name what is missing
+        wait_until("each message has a verdict", is_complete, interval=2)
+    return result
+
+
+# --- the tests ---
+
+
+@pytest.mark.parametrize("path", ["direct", *RELAYS])
+@pytest.mark.parametrize("name", HOMES)
+def test_the_verdicts_are_the_same_on_each_path(verdicts, name, path):
+    column = list(HOMES).index(name)
+    found = {kind: verdicts[name].get(f"{kind}.{path}", MISSING) for kind in EXPECTED}
+    assert found == {kind: row[column] for kind, row in EXPECTED.items()}
+
+
+@pytest.mark.parametrize("name", HOMES)
+def test_the_home_sees_the_original_client(community, verdicts, name):
+    messages, origin = delivered(community, name), OUTSIDERS["spf-only"]
+    for relay in map(community.__getitem__, RELAYS):
+        for kind, helo, address in ("spf-only", origin.helo, origin.address), (
+            "own-user",
+            relay.host,
+            relay.public,
+        ):
+            received = re.search(r"^Received: from .*", messages[f"{kind}.{relay.name}"], re.M)[0]
+            assert helo in received and f"[{address}]" in received
+
+
+def test_nobody_gets_a_bounce(community, verdicts):
+    wait_until("the relays' queues are empty", lambda: not queued(community))
+    assert "status=bounced" not in community["ana"].read("/var/log/mail.log")
+    assert " ** " not in community["paz"].read("/var/log/exim4/mainlog")
+    assert not community.mail.inbox()
+
+
+@pytest.mark.parametrize("name", HOMES)
+def test_the_server_is_unchanged(community, name):
+    assert configuration_of(community[name].server) == community[name].before
+
+
+@pytest.mark.parametrize("relay, name", itertools.product(RELAYS, HOMES))
+def test_an_unknown_recipient_is_rejected_at_the_relay(community, relay, name):
+    def is_rejected():
+        connection = {"to": community[relay].public, "machine": community.external}
+        reply = smtp.rcpt(f"juan@{name}.example", "nico@outside.example", **connection)
+        assert reply.startswith("550 5.1.1")
+        return True
+
+    wait_until(f"{relay} rejects the recipient", is_rejected, interval=1)
+
+
+@pytest.mark.parametrize("relay", RELAYS)
+def test_a_relays_own_user_learns_of_a_refusal(community, verdicts, relay):
+    """That sender is not forged, so the bounce is no backscatter."""
+    machine, tag = community[relay], f"gtube.of-{relay}"
+    machine.sh("useradd -m -d /var/home/pepe pepe")
+    if relay == "ana":
+        machine.sh("postconf -e home_mailbox=Maildir/; systemctl reload postfix")
+    submit_locally(machine, f"pepe@{machine.host}", tag, "marta@rspamd.example")
+    (bounce,) = wait_until("pepe has a bounce", lambda: list(mailbox_messages(machine)), SECONDS)
+    assert "Refused by the recipient's server" in " ".join(bounce.text.split())
+    assert not any(envelope["sender"].startswith("pepe@") for envelope in community.quarantine("rspamd"))
