@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "cli/script.h"
 
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -90,19 +89,6 @@ static void define_domains(
 	define_list(define, name, &list);
 }
 
-static void define_home_server(define_fn *define, const struct home_server *home)
-{
-	struct buffer pins = {.max = SIZE_MAX};
-	char hex[2 * PIN_SIZE + 1];
-
-	for (unsigned i = 0; i < home->pin_count; i++)
-		buffer_append_texts(
-		        &pins, i > 0 ? " " : "", sodium_bin2hex(hex, sizeof hex, home->pins[i], PIN_SIZE));
-	define("home_host", home->host);
-	define_number(define, "home_port", home->port);
-	define_list(define, "home_pins", &pins);
-}
-
 /* `key` and `host` are empty for a user who cannot read the key file. */
 static void define_identity(define_fn *define, const struct paths *paths, const char *name)
 {
@@ -143,7 +129,8 @@ static void define_variables(define_fn *define, const struct paths *paths, const
 	define_number(define, "outbound_limit", settings->outbound_limit);
 	define_domains(define, "pools", settings->pools, settings->pool_count);
 	define_domains(define, "domains", settings->domains, settings->domain_count);
-	define_home_server(define, &settings->home_server);
+	define("home_host", settings->home_server.host);
+	define_number(define, "home_port", settings->home_server.port);
 }
 
 /* --- Printing --- */
@@ -162,16 +149,6 @@ static bool print_script(const char *name)
 	return true;
 }
 
-static enum exit_status fail_unsupported(const char *part, const char *mta)
-{
-	const char *remedy = "man meshd";
-
-	if (strcmp(part, "home") == 0)
-		remedy = _("make it accept mail at the VPN address, port 25, with STARTTLS. See "
-		           "doc/home-servers.md");
-	return fail(remedy, _("meshctl cannot set up %s for this mail server (%s)"), part, mta);
-}
-
 enum exit_status script_print_setup(const struct cli *cli, const struct config *config, const char *part)
 {
 	const char *mta = mta_names[config->mta];
@@ -184,7 +161,7 @@ enum exit_status script_print_setup(const struct cli *cli, const struct config *
 	if (!is_for_mta)
 		snprintf(part_script, sizeof part_script, "setup/%s.sh", part);
 	if (!script_exists(part_script))
-		return fail_unsupported(part, mta);
+		return fail("man meshd", _("meshctl cannot set up %s for this mail server (%s)"), part, mta);
 
 	puts("#!/bin/sh");
 	define_variables(print_assignment, &cli->paths, config);

@@ -16,7 +16,7 @@
 #   pools, domains       the pool zones and the claimed domains, separated by spaces
 #   relay, publish       yes or no
 #   outbound_limit       recipients per friend and day; 0: no outbound mail
-#   home_host, home_port, home_pins   the setting `home`, with spaces between the pins; empty: not set
+#   home_host, home_port from the setting `home`; home_host is empty if it is not set
 #
 # After the package is removed, undo.sh runs without them, with a copy of this file.
 
@@ -75,7 +75,6 @@ as_meshd() {
 
 check=no   # yes: --check was given
 missing=no # yes: a change was planned
-rejects=no # yes: the MTA has rejected a probe
 journal_dir=$(dirname "${etc:-/etc/meshd/NET}")/undo # one file for each part; only root writes here
 tab=$(printf '\t')
 
@@ -165,16 +164,14 @@ enable_role() {
 }
 
 # finish: ends a part. After changes, shows the new status. With --check, exits with 1 if something is
-# missing, and with 3 if nothing is, but the MTA rejects mail from relays.
+# missing.
 finish() {
-	if [ $missing = no ] && [ $rejects = no ]; then
+	if [ $missing = no ]; then
 		info "Nothing is missing."
 	elif [ $check = no ]; then
 		meshctl --net "$net" check </dev/null 2>/dev/null || :
-	elif [ $missing = yes ]; then
-		exit 1
 	else
-		exit 3
+		exit 1
 	fi
 }
 
@@ -203,7 +200,7 @@ ensure_tables_directory() {
 		flock "$var/tables/lock" sh -euc 'chgrp -R "$2" "$1/."; chmod 2750 "$1/."' - "$tables" "$1"
 }
 
-# vpn_networks: prints the networks from which relays connect, one per line: those of the VPN, and the default
+# vpn_networks: prints the networks from which members connect, one per line: those of the VPN, and the default
 # gateway, since a router or a container host may masquerade the VPN. Dies if the VPN is down.
 vpn_networks() {
 	device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }')
@@ -215,47 +212,15 @@ vpn_networks() {
 	ip -4 route show default | awk '$2 == "via" { print $3; exit }'
 }
 
-# ensure_tls_key FILE [GROUP]: creates the TLS key that friends pin, with a self-signed certificate. It is
-# never renewed, and undo leaves it in place.
+# ensure_tls_key FILE [GROUP]: copies the member's TLS key and certificate to where the MTA can read them. The
+# parts relay and out share the copy.
 ensure_tls_key() {
-	[ ! -e "$1" ] || return 0
+	[ -e "$etc/tls.pem" ] || die "%s/tls.pem is missing. Restore it from your backup." "$etc"
+	if [ -e "$1" ] && { [ ! -r "$1" ] || cmp -s "$etc/tls.pem" "$1"; }; then return 0; fi
 	plan_change "%s: the TLS key by which friends identify this server." "$1" || return 0
-	(
-		umask 077
-		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 36500 \
-			-subj /CN=friends -keyout "$1.key" -out "$1.crt" </dev/null 2>/dev/null
-		cat "$1.key" "$1.crt" >"$1.new"
-		rm "$1.key" "$1.crt"
-	)
-	[ -z "${2:-}" ] || { chgrp "$2" "$1.new" && chmod 640 "$1.new"; }
+	(part=shared && journal file "$1")
+	install -g "${2:-root}" -m 640 "$etc/tls.pem" "$1.new"
 	mv "$1.new" "$1"
-}
-
-# pin_of <certificate: prints the SHA-256 of the certificate's public key.
-pin_of() {
-	openssl x509 -noout -pubkey 2>/dev/null | openssl pkey -pubin -outform DER 2>/dev/null |
-		sha256sum | cut -c 1-64
-}
-
-# probe_home PORT PIN DOMAIN: probes this server as a relay does. Prints "ok", or a status and the reason.
-probe_home() {
-	echo "$vpn_address $1 $2 $3" | as_meshd meshd --net "$net" --job home-probe 2>&1 || :
-}
-
-# report_rejection DOMAIN PROBE_RESULT: reports a failed probe for which setup knows no remedy.
-report_rejection() {
-	[ "$missing$check" != yesyes ] || return 0 # a missing setting may be the cause
-	rejects=yes
-	info "Relays cannot deliver mail for %s. Your mail server replies: %s" "$1" "${2#* }"
-}
-
-# probe_domains KEY_FILE PORT: probes each of our domains, and reports those that fail.
-probe_domains() {
-	pin=$(pin_of <"$1")
-	for domain in $domains; do
-		answer=$(probe_home "$2" "$pin" "$domain")
-		[ "$answer" = ok ] || report_rejection "$domain" "$answer"
-	done
 }
 
 # member_name: prints this member's name in its first pool, KEY16.POOL.

@@ -140,7 +140,7 @@ list_parts() {
 
 # Prints the remaining parts that configure the MTA. They depend on the part "shared", which sorts after them.
 list_mta_parts() {
-	list_parts | grep -x 'home\|out\|relay' || :
+	list_parts | grep -x 'out\|relay' || :
 }
 
 revert_part() {

@@ -16,7 +16,12 @@ _home_numbers = itertools.count(21)
 
 
 class Home(fake_smtp.Server):
-    """A friend's home with a domain of its own, and the relay's route to it."""
+    """A scripted ingress with a domain of its own, and the relay's route to it.
+
+    It can say what the real one never would. ingress.py has the real one.
+    """
+
+    has_implicit_tls = True
 
     def __init__(self, relay, certificate):
         number = next(_home_numbers)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A scriptable SMTP server. It plays a friend's home, an impostor at its address, or a sender's MX."""
+"""A scriptable SMTP server. It plays an ingress, an impostor at its address, a home's server or an MX."""
 
 import base64
 import dataclasses
@@ -13,6 +13,7 @@ import threading
 from tests.support import sandbox
 
 EXTENSIONS = ("PIPELINING", "8BITMIME", "SMTPUTF8", "DSN", "SIZE", "AUTH PLAIN LOGIN")
+NO_SUCH_RECIPIENT = "550 5.1.1 No such recipient"  # as the ingress says it
 
 
 def _openssl(*arguments):
@@ -27,6 +28,10 @@ class Certificate:
         _openssl("ecparam", "-genkey", "-name", "prime256v1", "-noout", "-out", self.key)
         _openssl("req", "-x509", "-key", self.key, "-days", "30", "-subj", f"/CN={name}", "-out", self.chain)
         self.pin = hashlib.sha256(_openssl("pkey", "-in", self.key, "-pubout", "-outform", "DER")).hexdigest()
+
+    def save(self, path):
+        """Writes key and certificate into one file, as `meshctl init` does."""
+        sandbox.write(path, sandbox.read(self.key) + sandbox.read(self.chain), mode=0o640)
 
     def append_malformed_certificate(self):
         """Adds one whose two signature algorithms differ. OpenSSL sends it; GnuTLS cannot import it."""
@@ -43,12 +48,16 @@ class Message:
     recipients: list
     text: str
     is_encrypted: bool
+    client: str
+    helo: str
 
 
 class _Session(socketserver.BaseRequestHandler):
     def handle(self):
         self.stream, self.is_encrypted = self.request.makefile("rb"), False
-        self.sender, self.recipients = None, []
+        self.helo, self.sender, self.recipients = None, None, []
+        if self.server.has_implicit_tls and self.server.certificate:
+            self._start_tls()
         self._reply("greeting", "220 fake ESMTP")
         while line := self.stream.readline().decode(errors="replace").strip():
             self.server.commands.append(line)
@@ -69,7 +78,8 @@ class _Session(socketserver.BaseRequestHandler):
     def _on_other(self, line):
         self._reply(line.split()[0].upper(), "250 ok")
 
-    def _on_ehlo(self, _):
+    def _on_ehlo(self, line):
+        self.helo = line.partition(" ")[2]
         lines = ["fake", *self.server.extensions]
         if self.server.certificate and not self.is_encrypted:
             lines.append("STARTTLS")
@@ -77,8 +87,10 @@ class _Session(socketserver.BaseRequestHandler):
         self._reply("EHLO in TLS" if self.is_encrypted else "EHLO", reply)
 
     def _on_starttls(self, _):
-        if not self._reply("STARTTLS", "220 go ahead"):
-            return
+        if self._reply("STARTTLS", "220 go ahead"):
+            self._start_tls()
+
+    def _start_tls(self):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.server.certificate.chain, self.server.certificate.key)
         self.request = context.wrap_socket(self.request, server_side=True)
@@ -93,7 +105,7 @@ class _Session(socketserver.BaseRequestHandler):
         if self.sender is None:
             self._send("503 5.5.1 MAIL first")
         elif recipient.startswith("nobody"):
-            self._send(f"550 5.1.1 <{recipient}>: Recipient address rejected: User unknown")
+            self._send(NO_SUCH_RECIPIENT)
         elif self._reply("RCPT", "250 ok"):
             self.recipients.append(recipient)
 
@@ -108,17 +120,21 @@ class _Session(socketserver.BaseRequestHandler):
                 return
             text += line
         if self._reply("end of DATA", "250 queued"):
-            message = Message(self.sender, self.recipients, text.decode(errors="replace"), self.is_encrypted)
+            text, client = text.decode(errors="replace"), self.client_address[0]
+            message = Message(self.sender, self.recipients, text, self.is_encrypted, client, self.helo)
             self.server.messages.append(message)
 
 
 class Server(socketserver.ThreadingTCPServer):
     """Accepts every recipient that does not begin with "nobody", and records `commands` and `messages`.
 
-    It offers STARTTLS if it has a certificate. `replies` overrides its reply at a stage: "greeting", "EHLO",
-    "HELO", "STARTTLS", "EHLO in TLS", "MAIL", "RCPT" or "end of DATA".
+    If it has a certificate it offers STARTTLS or, with `has_implicit_tls`, begins with TLS. `replies`
+    overrides its reply at a stage: "greeting", "EHLO", "HELO", "STARTTLS", "EHLO in TLS", "MAIL", "RCPT" or
+    "end of DATA".
     """
 
+    has_implicit_tls = False
+    request_queue_size = 64
     allow_reuse_address = daemon_threads = True
 
     def __init__(self, address, port=25, certificate=None):

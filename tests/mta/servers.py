@@ -11,7 +11,7 @@ import re
 import shutil
 import subprocess
 
-from tests.mta import fake_dns
+from tests.mta import fake_dns, fake_smtp
 from tests.mta.fake_dns import MX, A
 from tests.support import sandbox
 from tests.support.build import UNPACKED
@@ -22,6 +22,7 @@ FRIEND = "10.66.0.12"  # in the VPN; relays this server's outbound mail
 CLIENT, SENDER_MX = "198.51.100.9", "198.51.100.25"  # on the Internet; the second is the MX of sender.example
 ETC, VAR = "/etc/meshd/libre", "/var/lib/meshd/libre"
 KEY = "kx4t7m2qv5wd3ayz"
+VALID_KEY = "aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq"  # SPEC 14
 PROBE_HOST = "rosa-kx4t.pool.test"
 MESHD_UID = "64999"
 UNKNOWN_PIN = "ab" * 32
@@ -37,9 +38,6 @@ RECORDS = {
     ("mx.pool.test", A): PUBLIC,
     (f"{KEY}.pool.test", MX): "ana.out.pool.test",
     ("ana.out.pool.test", A): FRIEND,
-    ("mail.provider.test", A): "198.51.100.30",
-    ("11.0.66.10.bl.test", A): "127.0.0.2",  # a blocklist that has VPN and CLIENT
-    ("9.100.51.198.bl.test", A): "127.0.0.2",
 }
 
 QueueStats = collections.namedtuple("QueueStats", "messages kib oldest cause reason")
@@ -56,7 +54,6 @@ class Mta:
 
     name = None  # the value of `mta` in meshd.conf
     group = None  # the group that gives meshd access to it
-    ingress_port = 2525  # where relays deliver after `setup home`
 
     def __init__(self, build):
         self._build = build
@@ -86,7 +83,10 @@ class Mta:
         write(f"{ETC}/meshd.conf", settings + "test_networks 203.0.113.0/24\n")
         for name, text in {"friends": "", "domains": "rosa.test\n", "denied": ""}.items():
             write(f"{ETC}/{name}", text)
+        self.certificate = fake_smtp.Certificate("rosa")
+        self.certificate.save(f"{ETC}/tls.pem")
         sandbox.tmpfs("/usr/local/bin")
+        shutil.copy(self._build.path("agent/meshd-ingress"), "/usr/local/bin")
         shutil.copy(self._build.meshd, "/usr/local/bin/meshd")
         stub = f'#!/bin/sh\nshift 2\necho "$*" >>{SCRATCH}/meshctl.log\ncat "{SCRATCH}/meshctl.$1"\n'
         write("/usr/local/bin/meshctl", stub, mode=0o755)
@@ -259,6 +259,39 @@ class Postfix(Mta):
         run("/usr/lib/postfix/configure-instance.sh", "-", check=False)
         run("postfix", "start")
 
+    def install_amavis(self):
+        """Installs it as its package does, and makes it the content filter, without XFORWARD."""
+        package, state = UNPACKED / "amavisd-new", "/var/lib/amavis"
+        copies = {
+            "etc/amavis": "/etc/amavis",
+            "usr/share/amavis": "/etc/amavis",
+            "usr/share/perl5": "/etc/perl",
+        }
+        for source, target in copies.items():
+            shutil.copytree(package / source, target, dirs_exist_ok=True)
+        files = f"$pid_file = '{state}/pid'; $lock_file = '{state}/lock';"
+        write("/etc/amavis/conf.d/50-user", f"$myhostname = 'mail.rosa.test'; $enable_db = 0; {files} 1;\n")
+        write("/etc/mailname", "rosa.test\n")
+        run("useradd", "-r", "-d", state, "amavis", check=False)
+        run("install", "-d", "-o", "amavis", state, f"{state}/tmp", f"{state}/virusmails")
+        back = "127.0.0.1:10025"
+        self.postconf("-M", "smtp-amavis/unix=smtp-amavis unix - - n - 2 smtp")
+        self.postconf("-M", f"{back}/inet={back} inet n - n - - smtpd")
+        self.postconf("-P", f"{back}/inet/content_filter=")
+        for stage in ("client", "recipient"):
+            self.postconf("-P", f"{back}/inet/smtpd_{stage}_restrictions=permit_mynetworks,reject")
+        self.configure(content_filter="smtp-amavis:[127.0.0.1]:10024")
+
+    @staticmethod
+    def start_amavis():
+        names = sorted(os.listdir("/etc/amavis/conf.d"))
+        options = [word for name in names for word in ("-c", f"/etc/amavis/conf.d/{name}")]
+        run(UNPACKED / "amavisd-new/usr/sbin/amavisd", *options)
+        wait_until("amavis listens", lambda: "127.0.0.1:10024" in run("ss", "-Hlnt").stdout)
+
+    def trust_client(self, address):
+        self.reconfigure(mynetworks=f"{self.postconf('-h', 'mynetworks')} {address}")
+
     def retry_now(self, domain):
         run("postfix", "reload")  # the queue manager remembers the route of its last recipient
         self.force_queue_run()
@@ -281,7 +314,7 @@ class Postfix(Mta):
 class Exim(Mta):
     """Unpacked in build/beside, since its packages conflict with Postfix."""
 
-    name, group, ingress_port = "exim", "Debian-exim", 25
+    name, group = "exim", "Debian-exim"
     log = "/var/log/exim4/mainlog"
     debconf = "/etc/exim4/update-exim4.conf.conf"
 
@@ -314,6 +347,7 @@ class Exim(Mta):
             "dc_other_hostnames": "rosa.test",
             "dc_local_interfaces": f"127.0.0.1 ; {VPN} ; {PUBLIC}",
             "dc_relay_domains": "old.test",
+            "dc_relay_nets": "",
             "dc_minimaldns": "false",
             "dc_use_split_config": "false",
             "dc_localdelivery": "mail_spool",
@@ -341,7 +375,7 @@ class Exim(Mta):
     @staticmethod
     def settings():
         paths = (os.path.join(top, name) for top, _, names in os.walk("/etc/exim4") for name in names)
-        return {path: read(path) for path in paths if not path.endswith("friends.pem")}
+        return {path: read(path) for path in paths}
 
     @staticmethod
     def start():
@@ -357,6 +391,10 @@ class Exim(Mta):
             run("exim4", "-Mrm", *ids, check=False)
         run("sh", "-c", "rm -f /var/spool/exim4/db/retry")
 
+    def trust_client(self, address):
+        self.configure(dc_relay_nets=address)
+        self.start()
+
     def set_lifetime(self, lifetime_s=14 * 86400, last_chance_s=7200):
         path = "/etc/exim4/conf.d/router/160_meshd"
         text = re.sub(r"(LIFETIME_S = )\d+", rf"\g<1>{lifetime_s}", read(path))
@@ -368,51 +406,3 @@ class Exim(Mta):
         self.set_lifetime(0, 0)
         wait_until("the mail has expired", lambda: not (self.driver("flush", domain) or self.queue(domain)))
         self.set_lifetime()
-
-
-class OpenSmtpd(Mta):
-    """Unpacked in build/beside, since its package conflicts with Postfix."""
-
-    name, group = "opensmtpd", "meshd"
-    CONF = """table aliases file:/etc/aliases
-listen on 0.0.0.0
-action "local" maildir alias <aliases>
-action "relay" relay
-match from any for domain "rosa.test" action "local"
-match from src "10.66.0.0/24" for any action "relay"
-match from local for any action "relay"
-"""
-
-    def _install(self):
-        package = UNPACKED / "opensmtpd"
-        assert package.is_dir(), "OpenSMTPD is missing: run dev/install-packages"
-        sandbox.overlay("/usr", layers=[package / "usr"])
-        sandbox.overlay("/etc", layers=[package / "etc"])
-        sandbox.overlay("/var/spool")
-        sandbox.tmpfs("/home", "/run")
-        for user in ("opensmtpd", "opensmtpq"):
-            run("useradd", "-r", user)
-        run("install", "-d", "-m", "711", "/var/lib/opensmtpd/empty")
-        write("/etc/mailname", "rosa.test\n")
-        write("/etc/aliases", "postmaster: root\n")
-        write("/etc/smtpd.conf", self.CONF)
-        self._replace_service_command(
-            """listens() { ss -Hlnt 'sport = :25' | grep -q .; }
-            [ ! -e /run/smtpd.pid ] || kill "$(cat /run/smtpd.pid)"
-            while listens; do sleep 0.1; done
-            smtpd
-            until listens; do sleep 0.1; done"""
-        )
-
-    @staticmethod
-    def settings():
-        names = (name for name in os.listdir("/etc") if name.startswith("smtpd") and name.endswith(".conf"))
-        return {name: read(f"/etc/{name}") for name in names}
-
-    @staticmethod
-    def start():
-        run("service", "opensmtpd", "restart")
-
-    @staticmethod
-    def has_working_tls():
-        return "OpenSMTPD 6." not in run("smtpd", "-h", check=False).stdout

@@ -16,7 +16,7 @@ from tests.support.sandbox import read, run, write
 
 CUSTOMER, ROUTER = "198.51.100.77", "192.168.7.1"
 FROM_RELAY = {"to": VPN, "source": VPN, "port": 2525}
-VALID_KEY = "aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq"  # SPEC 14
+
 
 
 def rcpt(recipient, **connection):
@@ -116,43 +116,6 @@ class TestRelay:
         home.route("unverified")
         smtp.send(home.user, **FROM_INTERNET)
         assert home.wait_for_message().sender == smtp.SENDER
-
-    @staticmethod
-    def install_amavis(relay):
-        """As its package and its README do."""
-        package, state = UNPACKED / "amavisd-new", "/var/lib/amavis"
-        copies = {
-            "etc/amavis": "/etc/amavis",
-            "usr/share/amavis": "/etc/amavis",
-            "usr/share/perl5": "/etc/perl",
-        }
-        for source, target in copies.items():
-            shutil.copytree(package / source, target, dirs_exist_ok=True)
-        files = f"$pid_file = '{state}/pid'; $lock_file = '{state}/lock';"
-        write("/etc/amavis/conf.d/50-user", f"$myhostname = 'mail.rosa.test'; $enable_db = 0; {files} 1;\n")
-        write("/etc/mailname", "rosa.test\n")
-        run("useradd", "-r", "-d", state, "amavis", check=False)
-        run("install", "-d", "-o", "amavis", state, f"{state}/tmp", f"{state}/virusmails")
-        back = "127.0.0.1:10025"
-        relay.postconf("-M", "smtp-amavis/unix=smtp-amavis unix - - n - 2 smtp")
-        relay.postconf("-M", f"{back}/inet={back} inet n - n - - smtpd")
-        relay.postconf("-P", f"{back}/inet/content_filter=")
-        for stage in ("client", "recipient"):
-            relay.postconf("-P", f"{back}/inet/smtpd_{stage}_restrictions=permit_mynetworks,reject")
-
-    def test_amavis_does_not_discard_a_friends_message_with_a_program(self, relay, home):
-        self.install_amavis(relay)
-        relay.setup("relay")
-        names = sorted(os.listdir("/etc/amavis/conf.d"))
-        options = [word for name in names for word in ("-c", f"/etc/amavis/conf.d/{name}")]
-        run(UNPACKED / "amavisd-new/usr/sbin/amavisd", *options)
-        wait_until("amavis listens", lambda: "127.0.0.1:10024" in run("ss", "-Hlnt").stdout)
-        relay.reconfigure(content_filter="smtp-amavis:[127.0.0.1]:10024")
-        home.route("unverified")
-        text = "Content-Type: application/octet-stream; name=photos.exe\r\n\r\nx\r\n."
-        commands = "EHLO x.example", f"MAIL FROM:<{smtp.SENDER}>", f"RCPT TO:<{home.user}>", "DATA", text
-        smtp.converse(*commands, **FROM_INTERNET)
-        home.wait_for_message()
 
 
 @pytest.mark.sandbox(seconds=10)

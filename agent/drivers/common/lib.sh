@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=bash
 #
-# What the drivers of relay MTAs share: their arguments, the stored routes and recipient lists, and access to
-# meshd's SMTP client. doc/new-mail-server.md specifies the verbs and their line formats.
+# What the drivers share: their arguments, the stored routes and recipient lists, and access to meshd's
+# SMTP client. doc/new-mail-server.md specifies the verbs and their line formats.
 #
 #	driver VERB VAR_DIR ETC_DIR VPN_ADDRESS INGRESS_PORT <request >result
 #
@@ -15,7 +15,7 @@ shopt -s inherit_errexit
 export LC_ALL=C PATH=$PATH:/usr/sbin
 
 # shellcheck disable=SC2034 # used by the drivers
-readonly verb=$1 tables=$2/tables etc=$3 vpn_address=$4 ingress_port=$5
+readonly verb=$1 tables=$2/tables etc=$3 vpn_address=$4
 driver_dir=$(realpath "$(dirname "$0")")
 readonly driver_dir common_dir=${driver_dir%/*}/common
 
@@ -30,11 +30,34 @@ read_domains() {
 	sed -n '/^[a-z0-9_][a-z0-9_.-]*$/p' | sort -u
 }
 
-# smtp_session PORT: sends the commands on standard input to this machine's MTA, at its VPN address. Prints
+# claimed_domains: prints this member's own domains, sorted.
+claimed_domains() {
+	awk '{ sub(/[#\r].*/, "") } NF == 1 { print $1 }' "$etc/domains" | sort -u
+}
+
+# smtp_session: sends the commands on standard input to this machine's MTA, at its VPN address. Prints
 # "CODE ENHANCED_CODE TEXT" for each. Fails if there is no session. meshd sets the variables.
 smtp_session() {
-	cat <(echo "$vpn_address $1") - |
+	cat <(echo "$vpn_address 25") - |
 		"$MESHD" --net "$MESHD_NET" ${MESHD_PREFIX:+--prefix "$MESHD_PREFIX"} --job smtp
+}
+
+# list_recipients: answers the verb. The operator's file comes first. For the domains that it does not name,
+# the driver's list_mta_recipients is asked, unless the setting `home` says that another server has them.
+list_recipients() {
+	local domains given=''
+
+	domains=$(read_domains)
+	if [ -e "$etc/recipients" ]; then
+		[ -r "$etc/recipients" ] || fail "user meshd cannot read $etc/recipients"
+		given=$(awk -f "$common_dir/recipients-file.awk" \
+			input=domains <(echo "$domains") input=file "$etc/recipients")
+	fi
+	{
+		echo "$given"
+		grep -q '^[[:blank:]]*home[[:blank:]]' "$etc/meshd.conf" ||
+			comm -23 <(echo "$domains") <(sed -n 's/^@//p' <<<"$given" | sort) | list_mta_recipients
+	} | awk -f "$common_dir/parse-recipients.awk"
 }
 
 # update_tables routes|recipient_lists MAP_DIR: stores the request on standard input, then calls the driver's

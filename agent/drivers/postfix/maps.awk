@@ -2,8 +2,14 @@
 #
 # Turns the stored routes into the sources of Postfix's lookup tables: one file per table, in the current
 # directory. Runs after common/recipient-policy.awk. The driver describes the tables.
+#
+# The ingress takes one recipient per transaction. With that limit, Postfix counts concurrency per recipient
+# instead of per next hop, so one home that stalls could occupy all processes of a transport. Hence there are
+# several transports with few processes each (setup/postfix-relay.sh). Up to eight friends each have their
+# own. Homes that are down share mesh-away, where their timeouts delay no other mail.
 
 BEGIN {
+	TRANSPORT_COUNT = 8
 	OFS = "\t"
 	VERIFY = "permit_mynetworks, permit_sasl_authenticated, reject_unverified_recipient"
 	OVER_QUOTA = "452 4.2.2 The queue quota for this domain is used up at this relay"
@@ -26,6 +32,16 @@ function share_a_pin(pins, other_pins,    list, i) {
 			return 1
 	}
 	return 0
+}
+
+# Deals the transports out in the order of the addresses, so that the same friends always get the same ones.
+function transport_of(address,    other, rank) {
+	if (!(address in dealt)) {
+		for (other in is_home)
+			rank += other < address
+		dealt[address] = "mesh-" (1 + rank % TRANSPORT_COUNT)
+	}
+	return dealt[address]
 }
 
 $2 == "probe" {
@@ -53,7 +69,11 @@ $2 == "on-hold" {
 		print $1, PIN_CONFLICT >"transport"
 		next
 	}
-	print $1, "mesh:" next_hop >"transport"
+	print $1, "mesh-verify:" next_hop >"verify"
+	is_home[$3]
+	address_of[$1] = $3
+	next_hop_of[$1] = next_hop
+	is_away[$1] = $2 == "unverified"
 }
 
 $2 == "over-quota" { print $1, OVER_QUOTA >"over_quota" }
@@ -65,6 +85,10 @@ $2 == "active" || $2 == "unverified" {
 }
 
 END {
+	for (domain in next_hop_of) {
+		transport = is_away[domain] ? "mesh-away" : transport_of(address_of[domain])
+		print domain, transport ":" next_hop_of[domain] >"transport"
+	}
 	for (address in listed) {
 		if (listed[address] in is_relayed)
 			print address, "DUNNO" >"recipients"

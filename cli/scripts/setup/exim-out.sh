@@ -5,7 +5,7 @@
 part=out
 pins=$(outbound_pins)
 
-ensure_tls_key "$friends_pem" Debian-exim
+begin_changes
 install_fragments out SENDERS "$(echo "$domains" | sed 's/^/*@/; s/ / : *@/g')" MEMBER_NAME "$(member_name)" \
 	PINS "$(printf '%s\n' "$pins" | paste -sd,)"
 advise_spf

@@ -5,7 +5,6 @@
 # operator's except update-exim4.conf.conf. The files come from setup/exim/.
 set -eu
 export LC_ALL=C
-part=shared # undone after all other parts
 exim=/etc/exim4
 debconf=$exim/update-exim4.conf.conf
 friends_pem=$exim/friends.pem
@@ -20,26 +19,6 @@ set_option() {
 	plan_change "%s='%s' in %s
   %s" "$option" "$value" $debconf "$(translate "$@")" || return 0
 	change_line $debconf "$(grep "^$option=" $debconf)" "$option='$value'"
-}
-
-local_interfaces() {
-	printf '%s\n' "$dc_local_interfaces" | tr -s '; ' '\n' | grep . || :
-}
-
-listens_in_vpn() {
-	case $vpn_address in *:*) any=::0 ;; *) any=0.0.0.0 ;; esac
-	[ -z "$(local_interfaces)" ] || local_interfaces | grep -Eqx "\[?($any|$vpn_address)]?([.:]25)?"
-}
-
-# require_free_port_25: dies unless Exim may be told to listen at all addresses. It may not if the operator
-# has chosen addresses other than loopback, or if another program has port 25.
-require_free_port_25() {
-	if local_interfaces | grep -Eqvx '127(\.[0-9]+){3}|::1' ||
-		ss -Hlntp 'sport = :25' | grep pid= | grep -qv '"exim4"'; then
-		die "Friends have to reach Exim at %s, port 25. Write into %s: dc_local_interfaces='%s'
-			Let Exim start after the VPN. Then run this again." \
-			"$vpn_address" $debconf "$dc_local_interfaces ; $vpn_address"
-	fi
 }
 
 # without_comments FILE...
@@ -70,14 +49,6 @@ use_split_configuration() {
 	fi
 }
 
-join_exim_group() {
-	! id -nG meshd | grep -qw Debian-exim || return 0
-	plan_change "User meshd joins the group Debian-exim, which can list the queue." || return 0
-	usermod -aG Debian-exim meshd
-	journal group meshd Debian-exim
-	[ ! -d /run/systemd/system ] || systemctl try-restart "meshd@$net"
-}
-
 # --- Our files ---
 
 # install_text FILE TEXT
@@ -92,20 +63,24 @@ install_text() {
 install_fragments() {
 	directory=$share/setup/exim/$1
 	shift
-	substitutions=$(printf 's#@%s@#%s#g\n' TABLES "$tables" VPN_NETWORKS "$vpn_host_list" \
-		VPN_ADDRESS "$vpn_address" "$@")
+	substitutions=$(printf 's#@%s@#%s#g\n' TABLES "$tables" "$@")
 	for fragment in "$directory"/*/*; do
 		install_text "$exim/conf.d/${fragment#"$directory"/}" "$(sed "$substitutions" "$fragment")"
 	done
 }
 
-# exim_list SEPARATOR ITEM...: prints a list with its own separator, as IPv6 addresses need it.
-exim_list() {
-	separator=$1
-	shift
-	printf '<%s %s' "$separator" "$1"
-	shift
-	for item; do printf ' %s %s' "$separator" "$item"; done
+# begin_changes: saves the configuration for restart_exim, and installs what all parts need.
+begin_changes() {
+	if [ "$check" = no ]; then
+		backup=$(mktemp)
+		trap 'rm "$backup"' EXIT
+		tar -C $exim -cf "$backup" .
+	fi
+	own_part=$part part=shared # undone after all other parts
+	[ "$dc_use_split_config" = true ] || use_split_configuration
+	ensure_tls_key "$friends_pem" Debian-exim
+	install_fragments shared
+	part=$own_part
 }
 
 # restart_exim: makes Exim use what was changed. If it rejects the configuration, the old one is restored;
@@ -138,18 +113,3 @@ internet | smarthost) ;;
 		site\" or \"smarthost\"."
 	;;
 esac
-listens_in_vpn || require_free_port_25
-networks=$(vpn_networks) # dies if the VPN is down
-# shellcheck disable=SC2086 # one argument per network
-vpn_host_list=$(exim_list ';' $networks)
-
-if [ "$check" = no ]; then
-	backup=$(mktemp)
-	trap 'rm "$backup"' EXIT
-	tar -C $exim -cf "$backup" .
-fi
-[ "$dc_use_split_config" = true ] || use_split_configuration
-listens_in_vpn || set_option dc_local_interfaces '' "Friends and the Internet can reach Exim."
-join_exim_group
-install_text $exim/meshd-minimal-dsn.awk "$(cat "$share/setup/minimal-dsn.awk")"
-install_fragments shared

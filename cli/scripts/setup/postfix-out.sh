@@ -4,6 +4,12 @@
 # Makes Postfix send the mail of its own domains through friends (SPEC 8.15). All other mail leaves as before,
 # bounces too: friends accept neither foreign senders nor the null sender.
 part=out
+
+# as_fingerprints: turns pins in hexadecimal, one per line, into AB:12:...,CD:34:...
+as_fingerprints() {
+	tr a-f A-F | sed 's/../&:/g; s/:$//' | paste -sd,
+}
+
 [ -z "$wildcard_transport" ] ||
 	die "Your transport_maps send all mail to %s, so none would leave through friends. Remove the line \
 		with * from that table.
@@ -21,7 +27,7 @@ syslog_name=postfix/mesh-outbound
 $(pinned_client_options)
 smtp_tls_policy_maps=
 smtp_tls_fingerprint_cert_match=$(printf '%s\n' "$pins" | as_fingerprints)
-smtp_tls_chain_files=$friends_pem
+smtp_tls_wrappermode=no
 smtp_discard_ehlo_keywords=silent-discard,size
 smtp_delivery_status_filter=regexp:/etc/postfix/meshd-outbound-status-filter
 smtp_mx_address_limit=0

@@ -4,12 +4,16 @@
 # Makes Postfix a relay: it accepts mail for friends' domains and delivers it to their homes (SPEC 8). With
 # outbound_limit, friends can also send their own mail through it.
 part=relay
+must_restart_amavis=no
 
 # Exim's default is 50 MB. A relay with a lower limit would reject what the home accepts.
 MESSAGE_SIZE_MIN=51200000
 # Five below the 50 at which homes reject, for the hops through their content filters.
 HOPS_MAX=45
 OUTBOUND_PORT=2587
+# The SMTP clients that deliver to homes; agent/drivers/postfix/maps.awk explains why there are several.
+HOME_TRANSPORTS='mesh-1 mesh-2 mesh-3 mesh-4 mesh-5 mesh-6 mesh-7 mesh-8 mesh-away'
+CONNECTIONS_PER_TRANSPORT=10
 
 # --- Preconditions ---
 
@@ -56,6 +60,95 @@ require_direct_delivery() {
 			"$source"
 }
 
+# --- Listening ---
+
+# in_brackets: writes IPv6 networks as Postfix does: [fd42::]/64.
+in_brackets() {
+	sed 's#^\(.*:.*\)/#[\1]/#'
+}
+
+# defer_foreign_domains: answers 4xx for domains that are not ours. A sender that follows an old MX, or the
+# pool's fallback addresses, then retries and finds the right server.
+defer_foreign_domains() {
+	restrictions="$(get_param "$(mx_scope smtpd_relay_restrictions)" -x)"
+	restrictions="$restrictions $(get_param "$(mx_scope smtpd_recipient_restrictions)" -x)"
+	for rule_and_code in reject_unauth_destination/relay_domains_reject_code reject/reject_code; do
+		list_has "$restrictions" "${rule_and_code%/*}" || continue
+		ensure_param_at "$mx_service/${rule_and_code#*/}" 454 \
+			"Mail for other domains is deferred, not bounced."
+	done
+}
+
+# implied_bind_addresses: prints "smtp_bind_address[6]=ADDRESS" for each address family in which
+# inet_interfaces has a single address other than loopback. Postfix sends from that address.
+implied_bind_addresses() {
+	addresses=$(for interface in $(normalize_list "$(postconf -hx inet_interfaces)" | tr -d '[]'); do
+		getent ahosts "$interface" || :
+	done | cut -d ' ' -f 1 | sort -u)
+	for family in '=[.]' '6=:'; do
+		address=$(printf '%s\n' "$addresses" | grep "${family#*=}") || continue
+		case $address in
+		127.* | ::1 | *[!0-9a-f.:]*) ;; # the last pattern matches the newline between two addresses
+		*) echo "smtp_bind_address${family%=*}=$address" ;;
+		esac
+	done
+}
+
+listens_in_vpn() {
+	interfaces=$(postconf -hx inet_interfaces)
+	list_has "$interfaces" all || list_has "$interfaces" "$vpn_address"
+}
+
+# require_free_port_25: dies if Postfix must listen at all addresses and another program has port 25 at one.
+require_free_port_25() {
+	! listens_in_vpn || return 0
+	master_pid=$(tr -d ' ' 2>/dev/null <"$(postconf -h queue_directory)/pid/master.pid") || :
+	ss -Hlntp 'sport = :25' | grep pid= | grep -qvw "pid=$master_pid" || return 0
+	die "Friends have to reach Postfix at %s. It cannot listen at all addresses: another program has \
+		port 25 at one of them.
+		Let Postfix start after the VPN. Then type: postconf -e \"inet_interfaces = %s\"; postfix \
+		stop; postfix start. Then run this again." \
+		"$vpn_address" "$(normalize_list "$interfaces") $vpn_address"
+}
+
+# listen_in_vpn: makes Postfix listen at all addresses. If it named the VPN address, it would not start before
+# the VPN is up.
+listen_in_vpn() {
+	if ! listens_in_vpn; then
+		bind_addresses=$(implied_bind_addresses)
+		ensure_param inet_interfaces all "Friends reach this server through the VPN."
+		for setting in $bind_addresses; do
+			ensure_param "${setting%%=*}" "${setting#*=}" \
+				"Your own mail leaves from the same address as before."
+		done
+		must_restart=yes
+	fi
+	case $vpn_address/$(postconf -h inet_protocols) in
+	*:*/ipv4)
+		clients=$(postconf -M | awk '$8 == "smtp" && $1 !~ /^mesh(-|$)/ { print $1 "/" $2 }')
+		for client in $clients; do
+			ensure_param_at "$client/inet_protocols" ipv4 \
+				"Your own mail leaves by IPv4, as before."
+		done
+		ensure_param inet_protocols all "The VPN has IPv6 addresses."
+		must_restart=yes
+		;;
+	esac
+}
+
+# distrust_vpn: excludes the VPN from every mynetworks, and sets $networks. Call it before listen_in_vpn: the
+# default of mynetworks includes the networks of all addresses at which Postfix listens.
+distrust_vpn() {
+	networks=$(vpn_networks) # dies if the VPN is down
+	scopes=$(postconf -P | sed -n '/^127\.\|^localhost:/d; s# = .*##; \#/mynetworks$#p')
+	for network in $(printf '%s\n' "$networks" | in_brackets); do
+		for list_scope in mynetworks $scopes; do
+			ensure_list_item_at first "$list_scope" "!$network" \
+				"Hosts in the VPN cannot relay through this server."
+		done
+	done
+}
+
 # --- Accepting mail ---
 
 accept_from_everybody() {
@@ -93,7 +186,7 @@ use_tables() {
 	*/*) names_tables=yes ;;
 	*) names_tables=$(postconf -n proxy_read_maps) ;;
 	esac
-	for table in ${names_tables:+relay_domains transport access recipients over_quota probe}; do
+	for table in ${names_tables:+relay_domains transport verify access recipients over_quota probe}; do
 		ensure_list_item last proxy_read_maps "proxy:lmdb:$tables/$table" \
 			"Postfix may read this table."
 	done
@@ -121,9 +214,118 @@ check_recipients() {
 	ensure_list_item first smtpd_client_restrictions "check_recipient_access proxy:lmdb:$tables/probe" \
 		"Friends probe whether the Internet reaches this server. They are answered before all other \
 		rules."
-	ensure_recipient_check \
-		"check_recipient_access unionmap:{proxy:lmdb:$tables/recipients,proxy:lmdb:$tables/access}"
-	ensure_recipient_verification
+	verify_recipients
+}
+
+# verify_recipients: has Postfix ask the home about each recipient that the home has not listed.
+verify_recipients() {
+	position=last
+	restrictions=$(get_param "$(mx_scope smtpd_recipient_restrictions)" -x)
+	for final in permit reject defer permit_auth_destination; do
+		! list_has "$restrictions" $final || position=first
+	done
+	ensure_list_item $position smtpd_recipient_restrictions \
+		"check_recipient_access unionmap:{proxy:lmdb:$tables/recipients,proxy:lmdb:$tables/access}" \
+		"Recipients are verified at their home."
+	ensure_param unverified_recipient_reject_code 550 "An unknown recipient is rejected at once."
+	for parameter in address_verify_negative_expire_time address_verify_negative_refresh_time; do
+		ensure_param $parameter 60s "A new mailbox receives mail within a minute."
+	done
+	ensure_param address_verify_poll_delay 1s "A new recipient is verified in 1 s instead of 3 s."
+}
+
+# --- Bounces ---
+
+# ensure_dsn_filter: routes the notifications that Postfix generates through a cleanup service of ours, whose
+# body checks are $meshd_dsn_checks. These pass some to minimal-dsn.awk, and leave all others alone.
+ensure_dsn_filter() {
+	install_file minimal-dsn.awk "Removes the original message from a bounce. Its sender may be forged."
+	ensure_service mesh-dsn/unix "- n n - -" \
+		"pipe user=nobody argv=/usr/bin/awk -f /etc/postfix/meshd-minimal-dsn.awk" \
+		"Runs that program." </dev/null
+
+	# Unless the operator filters bounces already, no other check or milter may start to see them.
+	other_filters=''
+	list_has "$(postconf -h internal_mail_filter_classes)" bounce ||
+		other_filters=$(printf '%s=\n' header_checks mime_header_checks \
+			nested_header_checks non_smtpd_milters)
+	ensure_service mesh-dsn-cleanup/unix "n - $(chroot_of cleanup/unix) - 0" cleanup \
+		"Selects the bounces for relayed mail. All other bounces stay as they are." <<END
+body_checks=\$meshd_dsn_checks
+body_checks_size_limit=0
+$other_filters
+END
+	# Body checks see only the start of a long line, and our tables know only ASCII domains.
+	ensure_list_item_at first meshd_dsn_checks \
+		'regexp:{{/^Final-Recipient: (utf-8|.{400}|.*[^ -~])/ FILTER mesh-dsn:}}' \
+		"Bounces for unusual addresses go to the filter too."
+	recipient_domain='regexp:{{/^Final-Recipient: .*@(.+)/ dsn:$$1}}'
+	ensure_list_item_at last meshd_dsn_checks \
+		"pipemap:{$recipient_domain,proxy:lmdb:$tables/transport,static:{FILTER mesh-dsn:}}" \
+		"Bounces for these domains do not contain the original message."
+	for notifier in bounce defer trace; do
+		for option in cleanup_service_name=mesh-dsn-cleanup internal_mail_filter_classes=bounce; do
+			ensure_param_at "$notifier/unix/${option%=*}" "${option#*=}" \
+				"Bounces pass that service."
+		done
+	done
+}
+
+# --- Naming the original client (SPEC 9.3) ---
+#
+# Postfix tells the ingress by XFORWARD who the client was. It adds SOURCE=LOCAL, which marks the relay's own
+# users, for the sendmail command and for the clients in local_header_rewrite_clients.
+
+# mark_own_users: a wider list, such as static:all, would make every sender one of them.
+mark_own_users() {
+	for list_scope in $(printf '%s\n' local_header_rewrite_clients \
+		"$(mx_scope local_header_rewrite_clients)" | uniq); do
+		ensure_param_at "$list_scope" permit_mynetworks,permit_sasl_authenticated \
+			"Homes learn which mail is from your own users. Only they get a bounce if it is refused."
+	done
+}
+
+# reinjection_services: prints the smtpd services at which a content filter may hand mail back: those at
+# loopback, and those that switch the filter off.
+reinjection_services() {
+	postconf -M | awk -v mx="${mx_service%/*}" -v outbound=$OUTBOUND_PORT '
+		$2 != "inet" || $8 != "smtpd" || $1 == mx || $1 == outbound { next }
+		$1 ~ /^(127\.|localhost:|\[::1\]:)/ || / content_filter=( |$)/ { print $1 "/inet" }'
+}
+
+# filter_protocol TRANSPORT: prints smtp or lmtp if the filter behind this transport can be told the client.
+# The transports smtp and relay would tell the whole Internet.
+filter_protocol() {
+	postconf -M "$1/unix" 2>/dev/null | awk '$1 !~ /^(smtp|relay)$/ && $8 ~ /^(smtp|lmtp)$/ { print $8 }'
+}
+
+# keep_client_through_filter: sets $names_client to no if the client cannot be known. Mail that a filter hands
+# back by the sendmail command would look like that of our own users.
+keep_client_through_filter() {
+	names_client=yes
+	filter=$(get_param "$(mx_scope content_filter)" -x)
+	[ -n "$filter$(get_param "$(mx_scope smtpd_proxy_filter)" -x)" ] || return 0
+
+	protocol=${filter:+$(filter_protocol "${filter%%:*}")}
+	if [ -n "$protocol" ]; then
+		ensure_param_at "${filter%%:*}/unix/${protocol}_send_xforward_command" yes \
+			"Your content filter learns the address of the original client."
+	elif [ -n "$filter" ]; then
+		names_client=no
+		[ "$check" = yes ] || info "Your content filter (%s) loses the address of the original client. \
+			Friends' spam filters will see your address instead, and SPF will fail there.
+			To avoid that, run the filter as a milter, or give it an SMTP transport of its own." \
+			"$filter"
+	fi
+	for reinjection in $(reinjection_services); do
+		ensure_param_at "$reinjection/local_header_rewrite_clients" permit_sasl_authenticated \
+			"Mail that your content filter hands back does not count as that of your own users."
+		[ -z "$(get_param "$reinjection/smtpd_authorized_xforward_hosts")" ] || continue
+		ensure_param_at "$reinjection/smtpd_authorized_xforward_hosts" '127.0.0.0/8,[::1]/128' \
+			"Your content filter can hand back the address of the original client."
+		# It keeps its connections, and with them the old list of extensions.
+		if [ "$check" = no ] && [ -d /etc/amavis ]; then must_restart_amavis=yes; fi
+	done
 }
 
 # --- Delivering mail ---
@@ -139,18 +341,68 @@ srs_reverse_map() {
 	done | tail -n 1
 }
 
-deliver_to_homes() {
-	ensure_home_delivery "proxy:lmdb:$tables/transport"
-	# Two connections for each of 256 friends: stalling homes cannot use up the processes.
-	ensure_service mesh/unix "- - $(chroot_of smtp/unix) - 512" smtp \
-		"The SMTP client for friends' mail. It delivers only to the pinned TLS key." <<END
+# ignore_tls_required_header: stops "TLS-Required: No" from switching pins off (Postfix 3.10 and later).
+ignore_tls_required_header() {
+	[ -z "$(postconf -h tls_required_enable 2>/dev/null)" ] ||
+		ensure_param tls_required_enable no "No header can switch off the check of a TLS key."
+}
+
+# ingress_client_options: prints the options of a client that talks to an ingress, with TLS from the first
+# byte. The timeouts are deadlines for a whole reply, so a home cannot keep a process by sending it byte by
+# byte. DSN is ignored so that no home is asked to notify a sender that may be forged.
+ingress_client_options() {
+	pinned_client_options
+	cat <<END
 syslog_name=postfix/mesh
+smtp_tls_wrappermode=yes
 smtp_tls_policy_maps=proxy:lmdb:$tables/transport
 smtp_tls_fingerprint_cert_match=
-smtp_generic_maps=$(srs_reverse_map)
-$(home_client_options)
+smtp_never_send_ehlo=no
+smtp_discard_ehlo_keywords=silent-discard,size,dsn
+smtp_per_request_deadline=yes
+smtp_starttls_timeout=60s
+smtp_helo_timeout=60s
+smtp_quit_timeout=20s
+soft_bounce=no
+smtp_reply_filter=
+smtp_delivery_status_filter=regexp:/etc/postfix/meshd-status-filter
 END
-	ensure_param mesh_destination_concurrency_limit 2 "A home that stalls does not hold up other mail."
+}
+
+deliver_to_homes() {
+	ensure_tls_key "$friends_pem"
+	install_file postfix/status-filter "Only these replies of a home bounce a message."
+	ignore_tls_required_header
+	client_fields="- - $(chroot_of smtp/unix) -"
+	# The empty checks and the line length keep messages unaltered.
+	delivery_options="$(ingress_client_options)
+smtp_send_xforward_command=$names_client
+smtp_generic_maps=$(srs_reverse_map)
+smtp_header_checks=
+smtp_mime_header_checks=
+smtp_nested_header_checks=
+smtp_body_checks=
+smtp_line_length_limit=65000"
+	for transport in $HOME_TRANSPORTS; do
+		ensure_service "$transport/unix" "$client_fields $CONNECTIONS_PER_TRANSPORT" smtp \
+			"An SMTP client for friends' mail. There are several, so that no home holds up the others." <<END
+$delivery_options
+END
+		ensure_param_at "${transport}_destination_recipient_limit" 1 \
+			"Each recipient gets a verdict of its own."
+	done
+
+	# Two connections for each of 256 friends: stalling homes cannot use up the processes.
+	ensure_service mesh-verify/unix "$client_fields 512" smtp \
+		"The SMTP client that asks a home whether a recipient exists." <<END
+$(ingress_client_options)
+smtp_helo_name=probe.invalid
+smtp_send_xforward_command=no
+smtp_address_verify_target=rcpt
+END
+	ensure_param_at mesh-verify_destination_concurrency_limit 2 "A home that stalls does not hold up other mail."
+	ensure_list_item_at first address_verify_transport_maps "proxy:lmdb:$tables/verify" \
+		"Friends' recipients are verified by that client."
 }
 
 keep_mail_queued() {
@@ -179,7 +431,7 @@ pass_banned_files() {
 push @banned_files_lovers_maps,
 	[map({ "!\$_" } grep({ \$_ ne "." } @local_domains_acl), qw($domains)), "."]; 1;
 END
-	restart amavis
+	must_restart_amavis=yes
 }
 
 # --- Friends' outbound mail ---
@@ -234,7 +486,6 @@ END
 accept_outbound_mail() {
 	ensure_param smtp_address_preference ipv4 \
 		"Friends' SPF records always name the IPv4 address of this server."
-	ensure_tls_key "$friends_pem"
 	filter_outbound_headers
 	ensure_service mesh-policy/unix "- n n - 0" \
 		"spawn user=meshd argv=$share/postfix/outbound-policy $net" \
@@ -281,10 +532,14 @@ require_free_port_25
 enable_role relay "$relay"
 accept_from_everybody
 use_tables
+mark_own_users
+keep_client_through_filter
 deliver_to_homes
+ensure_dsn_filter
 pass_banned_files
 check_recipients
 keep_mail_queued
 [ "$outbound_limit" = 0 ] || accept_outbound_mail
 reload_postfix
+[ $must_restart_amavis = no ] || restart amavis
 finish

@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
+#
+# Says to which server the ingress passes relayed mail (SPEC 9.5). Arguments become the setting `home`:
+#
+#   meshctl setup home | sh -s -- [--check] HOST PORT [pin HEX] [proxy] [container]
+#
+# It changes nothing in any mail server. Whether the server accepts mail and sees the original client is
+# found out by the ingress, and shown by `meshctl status`.
+set -eu
+export LC_ALL=C
+part=home
+conf=$etc/meshd.conf
+
+# record_home WORD...: writes the setting, unless the ingress would refuse it.
+record_home() {
+	new_line="home $*"
+	old_line=$(grep -m 1 '^[[:blank:]]*home[[:blank:]]' "$conf" || :)
+	[ "$new_line" != "$old_line" ] || return 0
+	is_valid_setting "$new_line" ||
+		die "This is not understood: %s. Give: HOST PORT [pin HEX] [proxy] [container]" "$*"
+	plan_change "%s in %s" "$new_line" "$conf" || return 0
+	if [ -n "$old_line" ]; then
+		change_line "$conf" "$old_line" "$new_line"
+	else
+		add_line "$conf" "$new_line"
+	fi
+	restart "meshd-ingress@$net" # its routing rule names the server's port
+}
+
+# is_valid_setting LINE: has the ingress parse the line, in a configuration of its own.
+is_valid_setting() (
+	prefix=$(mktemp -d)
+	trap 'rm -r "$prefix"' EXIT
+	mkdir -p "$prefix/etc/meshd/$net"
+	cd "$prefix/etc/meshd/$net"
+	touch friends domains denied
+	{ grep -v '^[[:blank:]]*home[[:blank:]]' "$conf" && printf '%s\n' "$1"; } >meshd.conf
+	meshd-ingress --net "$net" --prefix "$prefix" --server-port >/dev/null 2>&1
+)
+
+# report_local_server: names the program at port 25. A container's port may have none, only a DNAT rule.
+report_local_server() {
+	listeners=$(ss -Hlntp 'sport = :25')
+	program=$(printf '%s\n' "$listeners" | sed -n 's/.*users:(("\([^"]*\)".*/\1/p' | head -n 1)
+	[ "$program" != master ] || program=Postfix
+	if [ -n "$listeners" ]; then
+		info "Mail from relays goes to port 25 of this machine (%s). That server stays as it is." \
+			"${program:-?}"
+	else
+		info "No program listens at port 25 of this machine. That is right if a container has the port.
+			Otherwise start your mail server, or name it: meshctl setup home | sh -s -- HOST PORT"
+	fi
+}
+
+# report_recipient_list: tells an operator whose MTA can't list its recipients how to give a list.
+report_recipient_list() {
+	if [ -e "$etc/recipients" ]; then
+		info "While your server is down, relays accept the recipients in %s/recipients." "$etc"
+	elif [ -n "$home_host" ] || [ "$mta" = other ] || [ "$mta" = opensmtpd ]; then
+		info "While your server is down, relays accept every recipient. To limit that, write your \
+			addresses into %s/recipients, one per line." "$etc"
+	fi
+}
+
+[ $check = no ] || shift
+if [ $# != 0 ]; then
+	record_home "$@"
+	home_host=$1 home_port=$2
+fi
+if [ -n "$home_host" ]; then
+	info "Mail from relays goes to %s, port %s. That server stays as it is." "$home_host" "$home_port"
+else
+	report_local_server
+fi
+report_recipient_list
+finish
