@@ -54,7 +54,9 @@ int64_t feeds_deadline(const struct feeds *feeds);
 void feeds_run(struct feeds *feeds, struct context *ctx, const struct peers *peers,
         const struct members *members, const struct feed_source *source);
 
-/* Sends `message` unless it equals the last one on this `channel` (below FEED_CHANNELS) and is no repetition.
+/*
+ * Sends `message` if it differs from the last one on this `channel` (below
+ * FEED_CHANNELS), or if the periodic repetition is due.
  */
 void feed_send_if_changed(struct feed *feed, unsigned channel, struct context *ctx, struct peer *peer,
         const struct message *message);

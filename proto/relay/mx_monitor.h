@@ -47,8 +47,7 @@ struct mx_status {
 	char *host;                /* the MX host that names the owner, else the least preferred; "": none */
 	uint16_t preference;       /* of `host` */
 	unsigned record_count;
-	char *preferred[MX_PREFERRED_MAX]; /* the hosts that senders try first, unless the owner is one of
-	                                      them */
+	char *preferred[MX_PREFERRED_MAX]; /* the first hosts that senders try before the owner's */
 	unsigned preferred_count;
 	bool is_served_only_here; /* one of our domains, and all its name servers are this machine */
 

@@ -37,8 +37,7 @@ static const struct route *find_sender_route(const struct routes *routes, const 
 	return route != NULL && route_state_is_leased(route->state) ? route : NULL;
 }
 
-/* Returns the friend whose card pins the key. A card can copy another's pin, so the sender's owner comes
- * first. */
+/* Returns the friend whose card has `pin`. Cards can copy pins, so the owner of `sender_route` wins. */
 static const struct member *find_client(
         const struct members *members, const uint8_t pin[PIN_SIZE], const struct route *sender_route)
 {

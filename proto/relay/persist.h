@@ -25,6 +25,5 @@ void persist_put(struct context *ctx, const char *kind, struct bytes identity, c
 /* Deletes a stored record. */
 void persist_delete(struct context *ctx, const char *kind, struct bytes identity);
 
-/* Decodes a stored value into `record`, whose views then point into `value`. Returns false if it is damaged.
- */
+/* Decodes `value` into `record`, whose views then point into it. Returns false if it is damaged. */
 bool persist_decode(struct bytes value, const struct schema *schema, void *record);

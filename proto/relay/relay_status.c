@@ -68,8 +68,7 @@ static bool is_our_relay(const struct members *members, const struct member *mem
 	return member != NULL && member_is_friend(member) && member_selects(members->self, member);
 }
 
-/* Returns true if `member`, which may be NULL, is entitled to report an open relay. Only relays are probed.
- */
+/* Returns true if `member`, which may be NULL, may report an open relay. Only relays are probed. */
 static bool may_probe_us(const struct context *ctx, const struct member *member)
 {
 	return member != NULL && member_is_friend(member) && ctx->settings->relay;

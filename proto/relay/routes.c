@@ -423,8 +423,7 @@ static void wind_down_route(struct pass *pass, struct route *route)
 		route->hold_until_ms = 0;
 
 	if (settings_claims(settings, route->domain)) {
-		/* The domain is ours now. Until the MTA has its mailboxes, it would bounce the queued mail.
-		 */
+		/* It is ours now. Until the MTA has its mailboxes, it would bounce the queued mail. */
 		bool is_local = mta_has_domain(pass->inputs->mta, route->domain);
 
 		close_route(pass, route, is_local ? ROUTE_DELETED : ROUTE_ON_HOLD, "own-domain");
@@ -513,23 +512,30 @@ static void update_leased_states(struct pass *pass)
 
 /* --- what the monitors watch --- */
 
+struct mx_targets {
+	struct mx_target *list;
+	unsigned count;
+};
+
+static void add_mx_target(
+        struct mx_targets *targets, struct bytes domain, const uint8_t *claimant, size_t priority)
+{
+	struct mx_target *target = array_add(&targets->list, &targets->count, sizeof *target);
+
+	*target = (struct mx_target){.domain = domain, .claimant = claimant, .priority = priority};
+}
+
 /* Monitors the MX of our own domains, of all routes, and of all domains that served friends claim. */
 static void set_mx_targets(const struct pass *pass)
 {
 	const struct settings *settings = pass->ctx->settings;
-	struct mx_target *targets = NULL;
-	unsigned count = 0;
+	const struct routes *routes = pass->routes;
+	struct mx_targets targets = {.count = 0};
 
 	for (unsigned i = 0; i < settings->domain_count; i++)
-		*(struct mx_target *)array_add(&targets, &count, sizeof *targets) =
-		        (struct mx_target){text_bytes(settings->domains[i].text), pass->ctx->key, 0};
-
-	for (unsigned i = 0; i < pass->routes->count; i++) {
-		const struct route *route = &pass->routes->list[i];
-
-		*(struct mx_target *)array_add(&targets, &count, sizeof *targets) =
-		        (struct mx_target){text_bytes(route->domain), route->member, 0};
-	}
+		add_mx_target(&targets, text_bytes(settings->domains[i].text), pass->ctx->key, 0);
+	for (unsigned i = 0; i < routes->count; i++)
+		add_mx_target(&targets, text_bytes(routes->list[i].domain), routes->list[i].member, 0);
 
 	/* A domain that two friends claim is looked up in the turn of the one with the shorter list.
 	 * Otherwise a friend could bury another's domain among thousands of its own. */
@@ -538,11 +544,10 @@ static void set_mx_targets(const struct pass *pass)
 		struct bytes domains = member->card.domains, domain;
 
 		while (domains_next(&domains, &domain))
-			*(struct mx_target *)array_add(&targets, &count, sizeof *targets) =
-			        (struct mx_target){domain, member->key, member->card.domains.length};
+			add_mx_target(&targets, domain, member->key, member->card.domains.length);
 	}
-	mx_monitor_set_domains(pass->inputs->mx, pass->ctx, targets, count);
-	free(targets);
+	mx_monitor_set_domains(pass->inputs->mx, pass->ctx, targets.list, targets.count);
+	free(targets.list);
 }
 
 /* Returns, by owner, the route to probe with: the first that its card still claims, else the first. */
