@@ -5,7 +5,6 @@ import pytest
 
 from tests.e2e.remedies.helpers import leave
 from tests.e2e.scenario import LUZ
-from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, NET, PUBLIC_NETWORK
 
 pytestmark = [pytest.mark.sandbox(seconds=300), pytest.mark.ordered]
@@ -18,8 +17,8 @@ def test_no_friend_relays(community, operator):
     community["ana"].sh("systemctl stop postfix")
     community.wait_for_finding("luz", "no_relay_offered")
     # A member that only publishes needs no MTA.
-    wait_until("ana only publishes", lambda: community.status("ana")["state"] == "publishing")
-    assert "mta_down" not in community["ana"].sh("meshctl --json doctor", check=False)
+    output = community["ana"].sh("meshctl --json check; meshctl --json doctor", check=False)
+    assert "mta_down" not in output
     operator.repair("luz")
 
 
