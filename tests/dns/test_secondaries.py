@@ -60,9 +60,9 @@ def ask(machine, *options):
     return [line for line in output.splitlines() if line and not line.startswith(";")]
 
 
-def serial(machine, *options):
-    """Returns the pool's serial, or 0 if the server does not answer for it."""
-    answer = ask(machine, *options, POOL, "SOA")
+def serial(machine, *options, zone=POOL):
+    """Returns the zone's serial, or 0 if the server does not answer for it."""
+    answer = ask(machine, *options, zone, "SOA")
     return int(answer[0].split()[6]) if answer else 0
 
 
@@ -82,8 +82,8 @@ def common_records(machine):
     ]
 
 
-def is_in_sync(machine):
-    return serial(machine) == serial(machine, *PRIMARY) != 0
+def is_in_sync(machine, zone=POOL):
+    return serial(machine, zone=zone) == serial(machine, *PRIMARY, zone=zone) != 0
 
 
 def is_restored(c, machine):
@@ -318,12 +318,12 @@ def test_two_pools_have_the_same_content(c):
     c.set_zone(parent, original + "\n".join(printed))
 
     def content(machine, zone):
-        found = records(machine, zone=zone)
+        found = records(machine, *PRIMARY, zone=zone)
         return {(owner.replace(zone, ""), kind, data.replace(zone, "")) for owner, kind, data in found}
 
     def serves_both(machine):
         assert content(machine, POOL) == content(machine, second)
-        return content(machine, POOL)
+        return is_in_sync(machine) and is_in_sync(machine, second)
 
     for name, machine in c.members.items():
         machine.sh("meshctl check")
