@@ -97,7 +97,8 @@ def try_mutant(patch, tests, seeds):
     try:
         return find_killer(sorted(tests, key=lambda test: test not in own_tests), seeds)
     finally:
-        apply(patch, "--reverse")
+        for name in changed:
+            shutil.copy(Path(name).relative_to(SOURCE), name)
 
 
 def parse_arguments():
