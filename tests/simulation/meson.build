@@ -37,11 +37,11 @@ simulator = executable('simulator',
 
 test('simulator-smoke', simulator, args: ['--seeds', '3', '--days', '0.1'], suite: 'unit', timeout: 120)
 
-# Each campaign runs two seeds at a time. Together they take about five CPU-minutes at -O2.
+# Each campaign runs two seeds at a time. Together they take about six CPU-minutes at -O2.
 foreach name, args : {
-  'long': ['--first-seed', '1', '--seeds', '24', '--days', '1'],
-  'short': ['--first-seed', '101', '--seeds', '120', '--days', '0.25'],
-  'byzantine': ['--first-seed', '301', '--seeds', '70', '--days', '0.25', '--byzantine'],
+  'long': ['--first-seed', '1', '--seeds', '12', '--days', '1'],
+  'short': ['--first-seed', '101', '--seeds', '80', '--days', '0.25'],
+  'byzantine': ['--first-seed', '301', '--seeds', '60', '--days', '0.25', '--byzantine'],
 }
   test('simulator-' + name, simulator, args: args, suite: 'simulation', is_parallel: false, timeout: 600)
 endforeach

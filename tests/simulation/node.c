@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "tests/simulation/node.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +22,7 @@ enum {
 	JOB_SPREAD_MS = 2000,
 	WRITE_SPREAD_MS = 300,
 	HINT_LOSS_PERCENT = 30,
+	BUSY_TICKS_MAX = 20,
 	LOG_LINES_PER_HOUR_MAX = 1200, /* whatever the peers do: a line in 3 s, or about 3 MiB a day */
 };
 
@@ -286,6 +286,20 @@ static void digest_effect(struct world *world, const struct node *node, const st
 	}
 }
 
+/* Checks the deadline after a tick. A core with work left asks for the next millisecond, but not for long. */
+static void check_deadline(struct world *world, struct node *node, int64_t now_ms)
+{
+	int64_t wait_ms = core_deadline(node->core) - now_ms;
+
+	node->busy_ticks = wait_ms <= 1 ? node->busy_ticks + 1 : 0;
+	if (wait_ms <= 0)
+		violation(
+		        world, "busy loop: the deadline of %s is not in the future after a tick", node->name);
+	if (node->busy_ticks > BUSY_TICKS_MAX)
+		violation(world, "busy loop: %s has asked for a tick in each of %u ms", node->name,
+		        node->busy_ticks);
+}
+
 static void on_tick(struct world *world, void *subject, uint64_t incarnation)
 {
 	struct node *node = subject;
@@ -295,9 +309,7 @@ static void on_tick(struct world *world, void *subject, uint64_t incarnation)
 		return;
 	node->tick_ms = NEVER_MS;
 	core_tick(node->core, now);
-	if (core_deadline(node->core) <= now.mono_ms)
-		violation(world, "busy loop: the deadline of %s is %" PRId64 " ms in the past after a tick",
-		        node->name, now.mono_ms - core_deadline(node->core));
+	check_deadline(world, node, now.mono_ms);
 	drain_effects(world, node);
 }
 

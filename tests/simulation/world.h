@@ -110,6 +110,7 @@ struct node {
 	int64_t booted_ms;    /* origin of its monotonic clock */
 	int64_t skew_ms;      /* error of its wall clock */
 	int64_t tick_ms;      /* when core_tick() is scheduled; NEVER_MS: not at all */
+	unsigned busy_ticks;  /* consecutive ticks after which the next was due at once */
 	int64_t writing_ms;   /* when the last pending write of tables or a zone completes */
 	int64_t fault_since_ms[FAULT_COUNT];
 	int64_t fault_until_ms[FAULT_COUNT];
