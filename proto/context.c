@@ -27,19 +27,19 @@ void context_fini(struct context *ctx)
 	rng_fini(&ctx->rng);
 }
 
-struct effect *context_emit(struct context *ctx, enum effect_type type, struct buffer *w)
+struct effect *context_emit(struct context *ctx, enum effect_type type, struct buffer *data)
 {
 	struct effect *effect = array_add(&ctx->effects, &ctx->effect_count, sizeof *effect);
 
 	effect->type = type;
-	if (w != NULL)
-		effect->data = buffer_take_text(w, &effect->length);
+	if (data != NULL)
+		effect->data = buffer_take_text(data, &effect->length);
 	return effect;
 }
 
-uint64_t context_request(struct context *ctx, enum effect_type type, struct buffer *w)
+uint64_t context_request(struct context *ctx, enum effect_type type, struct buffer *data)
 {
-	return context_emit(ctx, type, w)->id = ++ctx->last_id;
+	return context_emit(ctx, type, data)->id = ++ctx->last_id;
 }
 
 uint64_t context_start_job(struct context *ctx, struct job_request *request)
@@ -53,11 +53,11 @@ uint64_t context_start_job(struct context *ctx, struct job_request *request)
 
 void context_persist(struct context *ctx, const char *name, struct bytes value)
 {
-	struct buffer w = {.max = value.length + 1};
+	struct buffer data = {.max = value.length + 1};
 	struct effect *effect;
 
-	buffer_append(&w, value.data, value.length);
-	effect = context_emit(ctx, EFFECT_PERSIST, &w);
+	buffer_append(&data, value.data, value.length);
+	effect = context_emit(ctx, EFFECT_PERSIST, &data);
 	snprintf(effect->name, sizeof effect->name, "%s", name);
 }
 

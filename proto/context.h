@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What all rooms of one core share: who it is, what the operator has decided, the time of this wake-up,
- * chance, and the effects that wait to be taken. Pure.
+ * What all modules of one core share: its identity, the settings, the current time, the random generator,
+ * and the queue of effects. No I/O, clock or global state.
  */
 #pragma once
 
@@ -14,52 +14,35 @@
 #include "proto/util/rng.h"
 
 struct context {
-	uint8_t key[KEY_SIZE];
-	const uint8_t *secret; /* 64 bytes, borrowed */
-	struct settings *settings;
-	unsigned settings_generation; /* moves with each reload */
-	struct timestamp now;
-	int64_t started_ms; /* monotonic: the first settings */
-	int64_t wake_ms;    /* when something is to be done next, monotonic */
+	uint8_t key[KEY_SIZE];        /* our public key */
+	const uint8_t *secret;        /* our secret key: 64 bytes, borrowed */
+	struct settings *settings;    /* owned; NULL until the first core_settings() */
+	unsigned settings_generation; /* increases with each reload */
+	struct timestamp now;         /* of the input that is being handled */
+	int64_t started_ms;           /* monotonic time of the first core_settings() */
 	struct rng rng;
 	struct event_limit event_limit;
-	uint64_t last_id;
-	struct effect *effects;
+	uint64_t last_id;       /* of the newest effect that expects an answer */
+	struct effect *effects; /* oldest first; those below `effects_taken` have been moved out */
 	unsigned effect_count, effects_taken;
 };
 
+/* Frees the settings and the effects that were not taken. */
 void context_fini(struct context *ctx);
 
-/* Whether that time has come, monotonic. If not, the core is woken up at it. So a rule that waits for a time
- * only asks this whenever the core is awake. */
-static inline bool context_is_time(struct context *ctx, int64_t at_ms)
-{
-	if (at_ms > ctx->now.mono_ms && at_ms < ctx->wake_ms)
-		ctx->wake_ms = at_ms;
-	return at_ms <= ctx->now.mono_ms;
-}
+/*
+ * Queues an effect, and returns it so that the caller can fill it in; the pointer is valid until the next one
+ * is queued. Takes the content of `data`, and leaves it empty. NULL: the effect has no data.
+ */
+struct effect *context_emit(struct context *ctx, enum effect_type type, struct buffer *data);
 
-/* The same for what only follows from what others have learned: when the core is awake anyway, but not more
- * often than that, and after five times as long in any case. */
-static inline bool context_is_turn(struct context *ctx, int64_t *last_ms, int64_t rest_ms)
-{
-	bool is = context_is_time(ctx, *last_ms + 5 * rest_ms) || ctx->now.mono_ms >= *last_ms + rest_ms ||
-	          *last_ms == 0;
-
-	*last_ms = is ? max_ms(ctx->now.mono_ms, 1) : *last_ms;
-	return is;
-}
-
-/* Queues an effect with what was written as its data, which is taken; NULL: it has none. */
-struct effect *context_emit(struct context *ctx, enum effect_type type, struct buffer *w);
-
-/* The same of one that is answered: its id. */
-uint64_t context_request(struct context *ctx, enum effect_type type, struct buffer *w);
+/* Like context_emit(), for an effect that expects an answer. Returns its id, which is never 0. */
+uint64_t context_request(struct context *ctx, enum effect_type type, struct buffer *data);
 
 /* Queues an EFFECT_JOB and returns its id, which is never 0. Takes the lists of `request`, and empties it. */
 uint64_t context_start_job(struct context *ctx, struct job_request *request);
 
-/* Keeps a value for the next start; an empty one is forgotten. */
+/* Queues an EFFECT_PERSIST with a copy of `value`. An empty value deletes the entry. */
 void context_persist(struct context *ctx, const char *name, struct bytes value);
 
 /* Queues an EFFECT_LOG for `event`, which is borrowed, unless the rate limit drops it (event_limit.h). */
@@ -71,16 +54,17 @@ void context_log_summaries(struct context *ctx);
 /* Copies an event into a value, with sanitized text. Members get their keys, but no names. */
 struct event_record event_record_of(const struct event *event);
 
+/* Implements core_effect_next(). */
 bool context_effect_next(struct context *ctx, struct effect *out);
 
-/* A time that differs by up to a quarter, so that not all come at once. */
+/* Returns `ms` plus a random part of up to a quarter, so that periodic work does not synchronize. */
 int64_t context_jitter(struct context *ctx, int64_t ms);
 
-/* Is it the answer that is waited for (0: none)? Then none is any more. */
-static inline bool claim_pending(uint64_t *waited, uint64_t id)
+/* Returns true, and clears `*pending_id`, if `id` is the awaited answer. `*pending_id` 0: none is awaited. */
+static inline bool claim_pending(uint64_t *pending_id, uint64_t id)
 {
-	bool is = *waited != 0 && *waited == id;
-
-	*waited = is ? 0 : *waited;
-	return is;
+	if (*pending_id == 0 || *pending_id != id)
+		return false;
+	*pending_id = 0;
+	return true;
 }

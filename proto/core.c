@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Hands each thing that comes in to the room that it is for, then asks all rooms once what follows.
+ * Dispatches each input to the module that handles it, then runs the modules (core_modules.c).
  */
 #include "proto/core_state.h"
 
@@ -12,19 +12,19 @@
 #include "proto/relay/persist.h"
 #include "proto/util/alloc.h"
 
-enum { SOON_MS = 50 };
+enum { BATCH_MS = 50 }; /* received messages are collected this long before the modules run */
 
 struct core *core_create(const uint8_t *secret, const uint8_t seed[32])
 {
 	struct core *core = allocate(1, sizeof *core);
-	uint8_t drawn[KEY_SIZE];
+	uint8_t session_secret[KEY_SIZE];
 
 	core->ctx.secret = secret;
 	memcpy(core->ctx.key, secret + 32, KEY_SIZE);
 	rng_init(&core->ctx.rng, seed);
-	rng_bytes(&core->ctx.rng, drawn, sizeof drawn);
-	identity_init(&core->peers.identity, secret, drawn);
-	sodium_memzero(drawn, sizeof drawn);
+	rng_bytes(&core->ctx.rng, session_secret, sizeof session_secret);
+	identity_init(&core->peers.identity, secret, session_secret);
+	sodium_memzero(session_secret, sizeof session_secret);
 	members_init(&core->members, core->ctx.key);
 	core->deadline_ms = NEVER_MS;
 	return core;
@@ -67,10 +67,10 @@ static bool has_prefix(const char *name, const char *prefix)
 void core_restore(struct core *core, const char *name, struct bytes value)
 {
 	if (has_prefix(name, "card ")) {
-		const struct member *whose = documents_restore_card(&core->members, &core->ctx, value);
+		const struct member *author = documents_restore_card(&core->members, &core->ctx, value);
 
-		if (whose == core->members.self)
-			mta_monitor_restore(&core->mta, &whose->card);
+		if (author == core->members.self)
+			mta_monitor_restore(&core->mta, &author->card);
 	} else if (has_prefix(name, "alert ")) {
 		alerts_restore(&core->alerts, name + strlen("alert "), value);
 	} else if (has_prefix(name, PERSIST_ROUTE)) {
@@ -116,8 +116,8 @@ void core_closed(struct core *core, struct timestamp now, uint32_t session, enum
 	core_run_all(core);
 }
 
-/* False: nothing follows from it. Most beacons come once from each neighbour. */
-static bool take(struct core *core, struct peer *peer, const struct message *message)
+/* Returns false if the message has changed nothing. That is common: each peer forwards each beacon. */
+static bool dispatch_message(struct core *core, struct peer *peer, const struct message *message)
 {
 	struct member *member = members_find(&core->members, peer->key);
 
@@ -143,7 +143,7 @@ void core_recv(struct core *core, struct timestamp now, uint32_t session, struct
 	struct message message;
 	struct peer *peer;
 	enum peer_input input;
-	bool is_news = false;
+	bool has_changed = false;
 
 	core->ctx.now = now;
 	peer = peers_on_bytes(&core->peers, &core->ctx, session, bytes);
@@ -153,14 +153,13 @@ void core_recv(struct core *core, struct timestamp now, uint32_t session, struct
 			gossip_on_peer_up(&core->gossip, &core->ctx, &core->members, peer);
 			home_monitor_recheck(&core->home_monitor, &core->ctx, peer->key);
 		}
-		is_news |= input == PEER_INPUT_UP || take(core, peer, &message);
+		has_changed |= input == PEER_INPUT_UP || dispatch_message(core, peer, &message);
 	}
-	/* First others get what is new. What follows from it here can wait for a moment, also for more that
-	 * comes. */
-	if (!is_news && (peer == NULL || !peer->is_closed))
+	/* Gossip has already forwarded what was new. The other modules can wait for more. */
+	if (!has_changed && (peer == NULL || !peer->is_closed))
 		return;
 	core->is_dirty = true;
-	core->deadline_ms = min_ms(core->deadline_ms, now.mono_ms + SOON_MS);
+	core->deadline_ms = min_ms(core->deadline_ms, now.mono_ms + BATCH_MS);
 }
 
 void core_job_done(struct core *core, struct timestamp now, const struct job_result *result)
@@ -224,7 +223,7 @@ void core_route_hint(struct core *core, struct timestamp now, const struct addre
 
 void core_check(struct core *core, struct timestamp now)
 {
-	static const struct address everywhere;
+	static const struct address any_address;
 	struct context *ctx = &core->ctx;
 
 	ctx->now = now;
@@ -233,7 +232,7 @@ void core_check(struct core *core, struct timestamp now)
 	mx_monitor_refresh_all(&core->mx_monitor, ctx);
 	delegation_refresh(&core->delegation);
 	reachability_refresh(&core->reachability);
-	home_monitor_hint(&core->home_monitor, ctx, &everywhere);
+	home_monitor_hint(&core->home_monitor, ctx, &any_address);
 	for (unsigned i = 0; i < core->peers.count; i++) {
 		if (core->peers.list[i]->is_up)
 			peer_send(core->peers.list[i], ctx, &(struct message){.type = MESSAGE_REFRESH});

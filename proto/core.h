@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Core: one node as a pure machine. The operator's settings, bytes of sessions, answers and time go in;
- *effects come out. No clock, socket, file or random device: all chance comes from the seed, so equal inputs
- *give equal effects. meshd drives one core, the simulator many.
+ * The protocol core: all logic of one node, as a state machine without I/O. Settings, received bytes, job
+ * results and the time go in; effects (effect.h) come out. Randomness comes from the seed, so equal inputs
+ * give equal effects. meshd drives one core, and the simulator many. Not thread-safe.
  *
- *	core_create, core_restore for each thing that EFFECT_PERSIST kept, core_settings
- *	then for ever: core_opened, core_recv, core_closed, core_job_done, core_settings, core_tick no later
- *than core_deadline; after each, core_effect_next until it returns false.
+ * To start: core_create(), core_restore() for each stored value, then core_settings(). From then on, pass
+ * each input as it arrives, and call core_tick() by core_deadline(). After each call, take all effects with
+ * core_effect_next(). core_view.h gives read access to the state.
+ *
+ * Pointer arguments are borrowed for the call unless a comment says otherwise. `now.mono_ms` never decreases.
  */
 #pragma once
 
@@ -17,45 +19,55 @@
 #include "proto/util/clock.h"
 
 struct core;
+struct event;
+struct host_status;
 
-/* `secret`: 64 bytes, Ed25519, as libsodium has them; borrowed for the core's life. */
+/* `secret` is libsodium's Ed25519 secret key of 64 bytes. It must outlive the core. Never returns NULL. */
 struct core *core_create(const uint8_t *secret, const uint8_t seed[32]);
+
+/* Frees the core and the effects that were not taken. NULL is allowed. */
 void core_destroy(struct core *core);
 
-/* What EFFECT_PERSIST kept. What can't be read, or doesn't count any more, is passed over. */
+/* Restores a value that an EFFECT_PERSIST has stored. One that is malformed or outdated is ignored. */
 void core_restore(struct core *core, const char *name, struct bytes value);
 
-/* The first begins everything. */
+/* Replaces the settings with a copy of these. The first call starts the node. */
 void core_settings(struct core *core, struct timestamp now, const struct settings *settings);
 
-/* A connection is there: one that EFFECT_DIAL asked for, or an incoming one with a number of the caller's
- * that has the highest bit set. And it is gone, or couldn't be made; `cause`: why. */
+/*
+ * Reports an established connection. `session` is the id of an EFFECT_DIAL or, for an incoming connection,
+ * an unused id with the highest bit set. `from` is the remote end.
+ */
 void core_opened(struct core *core, struct timestamp now, uint32_t session, const struct endpoint *from);
+
+/* Reports that a connection has ended, or that a dial has failed. */
 void core_closed(struct core *core, struct timestamp now, uint32_t session, enum disconnect cause);
+
+/* Passes bytes that a connection has received, in pieces of any size. An unknown session is ignored. */
 void core_recv(struct core *core, struct timestamp now, uint32_t session, struct bytes bytes);
 
-/* Passes the result of an EFFECT_JOB, which is borrowed, to the module that started the job. */
+/* Passes the result of an EFFECT_JOB to the module that started the job. */
 void core_job_done(struct core *core, struct timestamp now, const struct job_result *result);
 
 /* Reports whether the EFFECT_ZONE with this id was carried out; if not, `reason` says why. */
 void core_zone_done(struct core *core, struct timestamp now, uint64_t id, bool ok, struct bytes reason);
 
-/* The way to this address in the VPN was found or lost, or (length 0) to any. It proves nothing, so it is
- * looked at. */
+/*
+ * Reports that the VPN has gained or lost its path to `address`; length 0: to any address. The hint is not
+ * trusted: it only brings the next dial and the next home probe forward.
+ */
 void core_route_hint(struct core *core, struct timestamp now, const struct address *address);
 
-/* A person wants to know now. */
+/* Starts all lookups and probes now, and sends REFRESH to all peers. This is `meshctl check`. */
 void core_check(struct core *core, struct timestamp now);
 
-/* A person is about to read how this node's domains fare: by what is known now. */
+/* Recomputes the diagnoses and warnings from what is known, before they are shown. Starts no probe. */
 void core_refresh_health(struct core *core, struct timestamp now);
 
 /* Copies what the agent knows of this machine. The next health check reads it; nothing else does. */
-struct host_status;
 void core_set_host_status(struct core *core, const struct host_status *status);
 
-/* Logs an event of the daemon through the rate limit of the core. `event` is borrowed. */
-struct event;
+/* Logs an event of the daemon through the rate limit of the core. */
 void core_log(struct core *core, struct timestamp now, const struct event *event);
 
 /*
@@ -66,10 +78,12 @@ void core_log(struct core *core, struct timestamp now, const struct event *event
 enum outbound_verdict core_outbound_check(
         struct core *core, struct timestamp now, const uint8_t *pin, const char *sender);
 
+/* Does the work that is due. An early call is harmless. */
 void core_tick(struct core *core, struct timestamp now);
 
-/* Monotonic time by which core_tick() is due; NEVER_MS: no need. */
+/* Returns the monotonic time in ms by which core_tick() must be called, or NEVER_MS. */
 int64_t core_deadline(const struct core *core);
 
-/* Moves the next effect to *out, for which the caller calls effect_fini(); false when there is none. */
+/* Moves the oldest effect to `*out`; the caller frees it with effect_fini(). Returns false if none is left.
+ */
 bool core_effect_next(struct core *core, struct effect *out);

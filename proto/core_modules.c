@@ -334,7 +334,7 @@ static int64_t event_log_due(const struct core *core)
 
 static const struct module {
 	void (*run)(struct core *core);
-	int64_t (*deadline)(const struct core *core); /* NULL: run() still calls context_is_time() */
+	int64_t (*deadline)(const struct core *core);
 } modules[] = {
         /* Who is a member, and the sessions with friends */
         {run_members, members_due},
@@ -381,20 +381,14 @@ static uint64_t shared_generation(const struct core *core)
 
 static void run_pass(struct core *core)
 {
-	struct context *ctx = &core->ctx;
-
 	for (unsigned i = 0; i < MODULES; i++) {
-		if (!core->is_dirty && core->deadlines_ms[i] > ctx->now.mono_ms)
-			continue;
-		ctx->wake_ms = NEVER_MS;
-		modules[i].run(core);
-		core->deadlines_ms[i] = ctx->wake_ms;
+		if (core->is_dirty || core->deadlines_ms[i] <= core->ctx.now.mono_ms)
+			modules[i].run(core);
 	}
 	/* Only now, because a module may have given work to an earlier one. */
 	core->deadline_ms = NEVER_MS;
 	for (unsigned i = 0; i < MODULES; i++) {
-		if (modules[i].deadline != NULL)
-			core->deadlines_ms[i] = modules[i].deadline(core);
+		core->deadlines_ms[i] = modules[i].deadline(core);
 		core->deadline_ms = min_ms(core->deadline_ms, core->deadlines_ms[i]);
 	}
 }

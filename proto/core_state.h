@@ -21,10 +21,10 @@ enum { CORE_MODULES_MAX = 32 };
 
 struct core {
 	struct context ctx;
-	struct members members;                   /* who is who */
-	struct peers peers;                       /* who is connected */
-	struct gossip gossip;                     /* that all get the same */
-	struct announce announce;                 /* what this node says of itself */
+	struct members members;                   /* the trust graph, with cards and beacons */
+	struct peers peers;                       /* sessions with friends */
+	struct gossip gossip;                     /* exchange of cards and beacons */
+	struct announce announce;                 /* our own card and beacon */
 	struct mta_monitor mta;                   /* the local MTA */
 	struct queue_monitor queue;               /* its queue, by relayed domain */
 	struct mx_monitor mx_monitor;             /* whom the MX of each domain names */
@@ -38,9 +38,9 @@ struct core {
 	struct relay_status relay_status;         /* what friends report to us */
 	struct outbound_policy outbound_policy;   /* friends' own mail through us */
 	struct delegation delegation;             /* of the pool zones */
-	struct reachability reachability;         /* relays as strangers see them */
+	struct reachability reachability;         /* probes of relays from the Internet */
 	struct zone_publisher zone;               /* what this publisher's name server copies */
-	struct path_checks path_checks;           /* how mail comes to this node's own domains */
+	struct path_checks path_checks;           /* diagnoses of our own domains */
 	struct warnings warnings;                 /* what else the operator should know */
 	struct alerts alerts;                     /* what the operator was mailed */
 	struct host_status host;                  /* what the agent knows of this machine */
@@ -56,6 +56,7 @@ void core_run_due(struct core *core);
 /* Marks the core dirty and runs all modules. Call it after each input that changed a module's state. */
 void core_run_all(struct core *core);
 
+/* Returns pointers to the modules that the zone is built from. */
 struct zone_view core_zone_view(const struct core *core);
 
 /* Returns pointers to the modules that the health checks read. */

@@ -156,7 +156,6 @@ void node_init(
 
 	*ctx = (struct context){.secret = self->secret,
 	        .settings = settings_copy(settings),
-	        .wake_ms = NEVER_MS,
 	        .now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)},
 	        .started_ms = 1000000,
 	        .settings_generation = 1};
