@@ -23,7 +23,7 @@
 enum job {
 	JOB_MX_LOOKUP,   /* `domains` -> `mx`: ask each domain's name servers for its MX (SPEC 8.4) */
 	JOB_RELAY_PROBE, /* `relay_probe`: connect to a relay as an external sender (SPEC 11) */
-	JOB_HOME_PROBE,  /* `home_probe`: does a next hop accept postmaster? (SPEC 9.1) */
+	JOB_HOME_PROBE,  /* `home_probe`: does a next hop accept postmaster? (SPEC 9.2) */
 	JOB_MTA_PROBE,   /* `domains` -> `mta_probe`: state of the local MTA, and which domains are local */
 	JOB_QUEUE,       /* `domains` -> `queue`: mail that is queued for them */
 	JOB_FLUSH,       /* `domains` -> nothing: retry their queued mail now */

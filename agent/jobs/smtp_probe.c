@@ -121,7 +121,7 @@ void job_relay_probe(
 	smtp_close(&session);
 }
 
-/* --- a friend's home, over the VPN (SPEC 9.1) --- */
+/* --- a friend's home, over the VPN (SPEC 9.2) --- */
 
 /* Tells the ingress that no message will follow, so it asks its server from its own address (SPEC 9.2). */
 static const char probe_helo[] = "probe.invalid";

@@ -116,6 +116,18 @@ static void end_transaction(struct relay_session *session)
 	session->state = RELAY_READY;
 }
 
+/* Returns the relay's own name from its EHLO argument: the attribute RELAY=, or else all of it. */
+static struct bytes relay_name_in(struct bytes argument)
+{
+	for (struct bytes rest = argument; rest.length > 0;) {
+		struct bytes value = take_word(&rest, '/');
+
+		if (skip_prefix(&value, "RELAY="))
+			return value;
+	}
+	return argument;
+}
+
 /* Exim has no XFORWARD, so its EHLO name carries the same attributes, separated by slashes. */
 static bool on_ehlo(struct relay_session *session, const struct settings *settings, struct bytes name)
 {
@@ -125,7 +137,8 @@ static bool on_ehlo(struct relay_session *session, const struct settings *settin
 	*origin = (struct origin){.is_local_user = false};
 	session->is_probe = session->is_probe || is_word(name, probe_helo);
 	parse_attributes(origin, name, '/');
-	set_helo(session->envelope.relay_helo, origin->is_local_user ? text_bytes(origin->helo) : name);
+	set_helo(session->envelope.relay_helo,
+	        origin->is_local_user ? text_bytes(origin->helo) : relay_name_in(name));
 	end_transaction(session);
 	session->output = reply_ehlo;
 	return true;

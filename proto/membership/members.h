@@ -141,7 +141,7 @@ static inline bool members_are_friends(const struct member *a, const struct memb
 	return member_names(a, b->key) && member_names(b, a->key);
 }
 
-/* Returns true if the card of `member` selects `relay` for its mail (SPEC 9.6). */
+/* Returns true if the card of `member` selects `relay` for its mail (SPEC 9.8). */
 static inline bool member_selects(const struct member *member, const struct member *relay)
 {
 	return sorted_set_contains(member->card.selected, KEY16_SIZE, relay->key, KEY16_SIZE);

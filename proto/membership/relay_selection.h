@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Relay selection: decides which relays our card asks to carry our mail (SPEC 9.6).
+ * Relay selection: decides which relays our card asks to carry our mail (SPEC 9.8).
  *
  * Only mutual friends are eligible: they relay, have a public IPv4 address, and were alive in the last two
  * days. Friends of friends were rejected, because any friend can invent them.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Home monitor: health checks of the next hops. It asks the home of each
- * member that has routes here whether it accepts postmaster (SPEC 9.1).
+ * member that has routes here whether it accepts postmaster (SPEC 9.2).
  *
  * routes.c supplies the targets, and reads which homes are down and which next
  * hops have answered. queue_flush.c reads which have recovered. Our beacon

@@ -86,7 +86,7 @@ static bool can_relay(const struct world *world, const struct node *relay, const
 	       mailboxes_allow_relaying(world, relay, member);
 }
 
-/* Returns true if the member can select all that offer to relay for it (SPEC 9.6). */
+/* Returns true if the member can select all that offer to relay for it (SPEC 9.8). */
 static bool selects_all_offers(const struct world *world, const struct node *member)
 {
 	unsigned offers = 1; /* its own server */

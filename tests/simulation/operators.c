@@ -11,7 +11,7 @@
 enum {
 	FOUNDERS = 3, /* they always set up in the first minutes */
 	PREFERRED = 10,
-	BACKUP = 50, /* MX preferences (SPEC 9.7) */
+	BACKUP = 50, /* MX preferences (SPEC 9.9) */
 };
 
 /* Schedules the next part of a task. People finish what they begin on the same evening. */

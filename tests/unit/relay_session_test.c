@@ -54,7 +54,8 @@ static void xforward_holds_for_one_transaction(void **state)
 	const struct origin *origin = &session.envelope.origin;
 
 	(void)state;
-	start("EHLO ADDR=2001:db8::1/HELO=exim.test\r\n");
+	start("EHLO ADDR=2001:db8::1/HELO=exim.test/RELAY=ana.test\r\n");
+	assert_string_equal(session.envelope.relay_helo, "ana.test");
 	talk("XFORWARD ADDR=192.0.2.1 HELO=a+2Db.test\r\nMAIL FROM:<> BODY=8BITMIME\r\n", ANSWER_OK);
 	assert_string_equal(address_text(&origin->address).text, "192.0.2.1");
 	assert_string_equal(origin->helo, "a-b.test");
