@@ -157,9 +157,9 @@ def test_publish_the_pool(world):
 def test_set_up_the_mtas(world):
     def set_up(member):
         member.type(f"meshctl claim {member.domain}")
-        member.type("meshctl setup home | sh -s -- --check")
         member.type("meshctl setup home | sh")
         if member.name in PUBLISHERS:
+            member.type("meshctl setup relay | sh -s -- --check")
             member.type("meshctl setup relay | sh")
 
     in_parallel(world, set_up)
