@@ -73,6 +73,7 @@ static const struct {
         [EVENT_ALERT_RAISED] = {LOG_ERR, "alert raised"},
         [EVENT_ALERT_CLEARED] = {LOG_NOTICE, "alert cleared"},
         [EVENT_ALERT_FAILED] = {LOG_ERR, "alert not mailed"},
+        [EVENT_QUARANTINE_NOTICE] = {LOG_INFO, "quarantine notice mailed"},
 
         [EVENT_INGRESS_LISTENING] = {LOG_INFO, "listening for relays"},
         [EVENT_INGRESS_LISTEN_FAILED] = {LOG_ERR, "cannot listen for relays"},

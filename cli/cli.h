@@ -35,6 +35,7 @@ enum exit_status command_queue_list(struct cli *cli);
 enum exit_status command_log(struct cli *cli);
 enum exit_status command_metrics(struct cli *cli);
 enum exit_status command_policy(struct cli *cli);
+enum exit_status command_quarantine_notice(struct cli *cli);
 enum exit_status command_outbound_pins(struct cli *cli);
 enum exit_status command_codes(struct cli *cli);
 enum exit_status command_status(struct cli *cli);

@@ -69,9 +69,10 @@ static const struct command {
         {"leave", command_leave, 0, 0, GROUP_STOP, "",
                 N_("stop relaying for good, and list the remaining steps")},
 
-        /* For the MTA, the setup scripts and the tests. */
+        /* For the MTA, meshd, the setup scripts and the tests. */
         {"policy", command_policy, 1, 2, GROUP_HIDDEN, "KEY [SENDER]", ""},
         {"outbound-pins", command_outbound_pins, 0, 0, GROUP_HIDDEN, "", ""},
+        {"quarantine-notice", command_quarantine_notice, 0, 0, GROUP_HIDDEN, "", ""},
         {"codes", command_codes, 0, 0, GROUP_HIDDEN, "", ""},
 };
 

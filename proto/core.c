@@ -49,6 +49,7 @@ void core_destroy(struct core *core)
 	home_monitor_fini(&core->home_monitor);
 	relay_status_fini(&core->relay_status);
 	relay_roster_fini(&core->roster);
+	ingress_monitor_fini(&core->ingress);
 	reachability_fini(&core->reachability);
 	delegation_fini(&core->delegation);
 	zone_publisher_fini(&core->zone);
@@ -74,6 +75,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 			mta_monitor_restore(&core->mta, &author->card);
 	} else if (has_prefix(name, "alert ")) {
 		alerts_restore(&core->alerts, name + strlen("alert "), value);
+	} else if (strcmp(name, PERSIST_QUARANTINE_NOTICE) == 0) {
+		quarantine_notice_restore(&core->notice, value);
 	} else if (has_prefix(name, PERSIST_ROUTE)) {
 		routes_restore_route(&core->routes, value);
 	} else if (has_prefix(name, PERSIST_NEXT_HOP)) {
@@ -100,6 +103,7 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	core->ctx.settings_generation++;
 	members_invalidate(&core->members);
 	mta_monitor_refresh(&core->mta);
+	ingress_monitor_refresh(&core->ingress);
 	delegation_refresh(&core->delegation);
 	core_run_all(core);
 }
@@ -204,6 +208,12 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 	case JOB_RELAY_ROSTER:
 		relay_roster_on_result(&core->roster, ctx, result);
 		break;
+	case JOB_INGRESS_STATUS:
+		ingress_monitor_on_result(&core->ingress, ctx, result);
+		break;
+	case JOB_QUARANTINE_NOTICE:
+		quarantine_notice_on_result(&core->notice, ctx, result);
+		break;
 	case JOB_ALERT_MAIL:
 		alerts_on_result(&core->alerts, ctx, result);
 		break;
@@ -237,6 +247,7 @@ void core_check(struct core *core, struct timestamp now)
 
 	ctx->now = now;
 	mta_monitor_refresh(&core->mta);
+	ingress_monitor_refresh(&core->ingress);
 	relay_roster_refresh(&core->roster);
 	queue_monitor_refresh(&core->queue, now.mono_ms);
 	mx_monitor_refresh_all(&core->mx_monitor, ctx);

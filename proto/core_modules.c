@@ -24,6 +24,8 @@ static struct announce_inputs announce_inputs_of(const struct core *core)
 	        .attested = bytes_of(core->reachability.attested,
 	                core->reachability.attested_count * (size_t)ATTESTATION_SIZE),
 	        .peer_card_seq = core->gossip.own_card_seq,
+	        .is_ipv4_only =
+	                ingress_monitor_is_ipv4_only(&core->ingress, core->members.self->card.is_ipv4_only),
 	        .is_reached = relay_is_reachable(&core->reachability, &core->ctx, &core->members,
 	                &core->delegation, core->members.self, FAMILY_IPV4),
 	};
@@ -122,6 +124,16 @@ static void run_mta_monitor(struct core *core)
 static int64_t mta_monitor_due(const struct core *core)
 {
 	return mta_monitor_deadline(&core->mta);
+}
+
+static void run_ingress_monitor(struct core *core)
+{
+	ingress_monitor_run(&core->ingress, &core->ctx);
+}
+
+static int64_t ingress_monitor_due(const struct core *core)
+{
+	return ingress_monitor_deadline(&core->ingress, &core->ctx);
 }
 
 static void run_delegation(struct core *core)
@@ -286,6 +298,8 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .peers = &core->peers,
 	        .announce = &core->announce,
 	        .mta = &core->mta,
+	        .ingress = &core->ingress,
+	        .roster = &core->roster,
 	        .mx_monitor = &core->mx_monitor,
 	        .routes = &core->routes,
 	        .route_maps = &core->route_maps,
@@ -332,6 +346,16 @@ static int64_t alerts_due(const struct core *core)
 	return alerts_deadline(&core->alerts, &core->path_checks);
 }
 
+static void run_quarantine_notice(struct core *core)
+{
+	quarantine_notice_run(&core->notice, &core->ctx, &core->ingress);
+}
+
+static int64_t quarantine_notice_due(const struct core *core)
+{
+	return quarantine_notice_deadline(&core->notice, &core->ctx, &core->ingress);
+}
+
 static void run_event_log(struct core *core)
 {
 	context_log_summaries(&core->ctx);
@@ -352,8 +376,9 @@ static const struct module {
         {run_gossip, gossip_due},
         {run_refresh_requests, refresh_requests_due},
 
-        /* What the local MTA and public DNS say */
+        /* What the local MTA, the ingress and public DNS say */
         {run_mta_monitor, mta_monitor_due},
+        {run_ingress_monitor, ingress_monitor_due},
         {run_delegation, delegation_due},
 
         /* Relaying */
@@ -378,6 +403,7 @@ static const struct module {
         {run_path_checks, path_checks_due},
         {run_warnings, warnings_due},
         {run_alerts, alerts_due},
+        {run_quarantine_notice, quarantine_notice_due},
         {run_event_log, event_log_due},
 };
 enum { MODULES = sizeof modules / sizeof *modules };

@@ -7,6 +7,7 @@
 #include "proto/announce/announce.h"
 #include "proto/core.h"
 #include "proto/health/alerts.h"
+#include "proto/health/quarantine_notice.h"
 #include "proto/health/warnings.h"
 #include "proto/ingress/relay_roster.h"
 #include "proto/membership/trust_graph.h"
@@ -39,12 +40,14 @@ struct core {
 	struct relay_status relay_status;         /* what friends report to us */
 	struct outbound_policy outbound_policy;   /* friends' own mail through us */
 	struct relay_roster roster;               /* whom our ingress admits */
+	struct ingress_monitor ingress;           /* what our ingress reports */
 	struct delegation delegation;             /* of the pool zones */
 	struct reachability reachability;         /* probes of relays from the Internet */
 	struct zone_publisher zone;               /* what this publisher's name server copies */
 	struct path_checks path_checks;           /* diagnoses of our own domains */
 	struct warnings warnings;                 /* what else the operator should know */
 	struct alerts alerts;                     /* what the operator was mailed */
+	struct quarantine_notice notice;          /* what the postmaster was mailed */
 	struct host_status host;                  /* what the agent knows of this machine */
 
 	bool is_dirty;                          /* an input has arrived: all modules must run */

@@ -54,6 +54,8 @@ struct node_view core_view_node(const struct core *core)
 
 	for (unsigned i = 0; i < core->members.count; i++)
 		node.member_count += core->members.list[i]->is_member;
+	if (core->ingress.is_known && core->ctx.settings->domain_count > 0)
+		node.ingress = &core->ingress;
 	add_published_relays(core, &node);
 	add_queue_totals(core, &node);
 	return node;
@@ -65,6 +67,7 @@ bool core_view_check_is_done(const struct core *core)
 
 	for (unsigned i = 0; i < MX_JOBS_MAX; i++)
 		is_busy |= core->mx_monitor.jobs[i] != 0;
+	is_busy |= core->ingress.job_id != 0 || core->roster.job_id != 0;
 	is_busy |= reachability_is_busy(&core->reachability);
 	for (unsigned i = 0; i < core->home_monitor.count; i++)
 		is_busy |= core->home_monitor.list[i].job_id != 0;
@@ -114,6 +117,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 	        .listed = friend != NULL ? &friend->endpoint : NULL,
 	        .distance = member != NULL ? member->distance : DISTANCE_INFINITE,
 	        .is_connected = peers_up(&core->peers, key) != NULL,
+	        .delivered_messages = ingress_monitor_count(&core->ingress, key),
 	        .is_publisher = sorted_set_contains(
 	                delegation_publishers(&core->delegation), KEY_SIZE, key, KEY_SIZE),
 	};

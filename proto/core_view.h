@@ -24,9 +24,10 @@ struct node_view {
 
 	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of those that we expect under our name in DNS */
 	unsigned relay_count;
-	uint16_t ingress_port; /* at which relays deliver to us; 0: none yet */
-	bool is_publishing;    /* the zone is being served */
-	unsigned member_count; /* including this server */
+	uint16_t ingress_port;                 /* at which relays deliver to us; 0: none yet */
+	const struct ingress_monitor *ingress; /* NULL: we claim no domain, or know nothing of it yet */
+	bool is_publishing;                    /* the zone is being served */
+	unsigned member_count;                 /* including this server */
 	unsigned connected_count;
 	unsigned route_count;
 	uint64_t queued_messages;    /* here, for friends */
@@ -47,6 +48,7 @@ struct member_view {
 	bool is_served;                           /* we relay for it, and it claims a domain */
 	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of the relays that it selects and that serve it */
 	unsigned relay_count;
+	uint64_t delivered_messages; /* that it has brought to our ingress in the last RELAY_COUNT_DAYS */
 };
 
 struct route_view {

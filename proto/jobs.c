@@ -64,6 +64,7 @@ void job_result_fini(struct job_result *result)
 	free(result->delegation.pools);
 	recipient_lists_fini(&result->recipients);
 	free_route_entries(result->route_maps.unlisted, result->route_maps.count);
+	free(result->ingress.report.counts);
 	*result = (struct job_result){.type = result->type, .id = result->id};
 }
 

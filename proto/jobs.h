@@ -17,6 +17,7 @@
 #pragma once
 
 #include "proto/ingress/admitted_relay.h"
+#include "proto/ingress/status.h"
 #include "proto/util/reason.h"
 #include "proto/wire/card.h"
 
@@ -29,11 +30,13 @@ enum job {
 	JOB_FLUSH,       /* `domains` -> nothing: retry their queued mail now */
 	JOB_DELEGATION,  /* `delegation`: the pools' name servers, and what each answers (SPEC 10.1) */
 	JOB_RECIPIENTS,  /* `domains` -> `recipients`: list local recipients, where the MTA can */
-	JOB_RECIPIENT_MAPS, /* `recipients` -> nothing: replace the friends' recipient lists in the MTA */
-	JOB_ROUTE_MAPS,     /* `route_maps`: write the routes into the MTA's lookup tables */
-	JOB_RELAY_ROSTER,   /* `roster` -> nothing: write the list of relays that the ingress admits */
-	JOB_ALERT_MAIL,     /* `alert` -> nothing: mail the operator */
-	JOB_SOA_SERIAL,     /* `zone` -> `soa_serial`: what our name server has. The agent starts it itself */
+	JOB_RECIPIENT_MAPS,    /* `recipients` -> nothing: replace the friends' recipient lists in the MTA */
+	JOB_ROUTE_MAPS,        /* `route_maps`: write the routes into the MTA's lookup tables */
+	JOB_RELAY_ROSTER,      /* `roster` -> nothing: write the list of relays that the ingress admits */
+	JOB_INGRESS_STATUS,    /* nothing -> `ingress`: what our own ingress reports */
+	JOB_QUARANTINE_NOTICE, /* `domains` -> nothing: mail the postmaster of the first */
+	JOB_ALERT_MAIL,        /* `alert` -> nothing: mail the operator */
+	JOB_SOA_SERIAL, /* `zone` -> `soa_serial`: what our name server has. The agent starts it itself */
 	JOBS
 };
 
@@ -290,6 +293,13 @@ struct roster_request {
 	unsigned count;
 };
 
+/* --- JOB_INGRESS_STATUS --- */
+
+struct ingress_result {
+	bool has_listener;            /* some program listens at the port of the ingress */
+	struct ingress_status report; /* zeroed: the ingress has never written one */
+};
+
 /* --- JOB_ALERT_MAIL --- */
 
 /* The mail goes to the setting alert_to, if that is set, and quotes `meshctl status`. */
@@ -330,6 +340,7 @@ struct job_result {
 	struct delegation_result delegation;
 	struct recipient_lists recipients;
 	struct route_maps_result route_maps;
+	struct ingress_result ingress;
 	uint32_t soa_serial; /* 0: the name server does not answer for the zone */
 };
 

@@ -8,9 +8,8 @@
 
 #define STATUS_FORMAT "{s:I,s:b,s:s,s:s,s:s,s:s,s:b,s:I,s:I,s:I,s:o}"
 
-static const char file_name[] = "status.json";
-static const char *const server_names[SERVER_STATES] = {"unknown", "ok", "no-postmaster", "down"};
-static const char *const visibility_names[CLIENT_VISIBILITIES] = {"visible", "no-rule", "proxied", "remote"};
+const char *const server_state_names[SERVER_STATES] = {"unknown", "ok", "no-postmaster", "down"};
+const char *const client_visibility_names[CLIENT_VISIBILITIES] = {"visible", "no-rule", "proxied", "remote"};
 
 bool ingress_status_write(const struct paths *paths, const struct ingress_status *status)
 {
@@ -22,11 +21,11 @@ bool ingress_status_write(const struct paths *paths, const struct ingress_status
 		json_array_append_new(counts, json_pack("[s,I,I]", key_text(count->key).text,
 		                                      (json_int_t)count->day, (json_int_t)count->messages));
 	}
-	return json_file_write(paths->ingress, file_name,
+	return json_file_write(paths->ingress, INGRESS_STATUS_FILE,
 	        json_pack(STATUS_FORMAT, "time", (json_int_t)status->time_s, "listening",
 	                status->is_listening, "listen_reason", status->listen_reason, "server",
-	                server_names[status->server], "server_reason", status->server_reason, "client",
-	                visibility_names[status->visibility], "ipv6", status->accepts_ipv6,
+	                server_state_names[status->server], "server_reason", status->server_reason, "client",
+	                client_visibility_names[status->visibility], "ipv6", status->accepts_ipv6,
 	                "quarantine_count", (json_int_t)status->quarantine_count, "quarantine_bytes",
 	                (json_int_t)status->quarantine_bytes, "quarantine_newest",
 	                (json_int_t)status->quarantine_newest_s, "relay_counts", counts),
@@ -74,9 +73,9 @@ static bool parse_status(json_t *object, struct ingress_status *out)
 	*out = (struct ingress_status){
 	        .time_s = time_s,
 	        .is_listening = is_listening,
-	        .server = (enum server_state)index_of(server, server_names, SERVER_STATES),
-	        .visibility =
-	                (enum client_visibility)index_of(visibility, visibility_names, CLIENT_VISIBILITIES),
+	        .server = (enum server_state)index_of(server, server_state_names, SERVER_STATES),
+	        .visibility = (enum client_visibility)index_of(
+	                visibility, client_visibility_names, CLIENT_VISIBILITIES),
 	        .accepts_ipv6 = accepts_ipv6,
 	        .quarantine_count = (uint64_t)count,
 	        .quarantine_bytes = (uint64_t)bytes,
@@ -90,7 +89,7 @@ static bool parse_status(json_t *object, struct ingress_status *out)
 
 bool ingress_status_read(const struct paths *paths, struct ingress_status *out)
 {
-	json_t *object = json_file_read(paths->ingress, file_name);
+	json_t *object = json_file_read(paths->ingress, INGRESS_STATUS_FILE);
 	bool is_valid;
 
 	*out = (struct ingress_status){.time_s = 0};

@@ -8,6 +8,12 @@
 #include "proto/ingress/status.h"
 #include "store/paths.h"
 
+#define INGRESS_STATUS_FILE "status.json"
+
+/* The stable names of the states: in this file, in the lines of a job, and in `meshctl --json status`. */
+extern const char *const server_state_names[SERVER_STATES];
+extern const char *const client_visibility_names[CLIENT_VISIBILITIES];
+
 /* Replaces the file atomically. Returns false and sets errno. */
 bool ingress_status_write(const struct paths *paths, const struct ingress_status *status);
 

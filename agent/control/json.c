@@ -6,6 +6,7 @@
 
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
+#include "store/ingress_status.h"
 
 static const char *const health_state_names[HEALTH_STATES] = {
         [HEALTH_UNCONFIGURED] = "unconfigured",
@@ -147,6 +148,7 @@ static json_t *member_object(const struct member_view *member)
 	set_flag(object, "serves_us", member->serves_us);
 	set_flag(object, "requests_friendship", member->requests_friendship);
 	set_flag(object, "in_grace_period", member->in_grace_period);
+	set_count(object, "delivered_messages", member->delivered_messages);
 	if (member->listed != NULL)
 		set_address(object, "listed_address", &member->listed->address);
 	set_flag(object, "has_card", member->card != NULL);
@@ -303,6 +305,27 @@ static void add_counters(json_t *object, const struct node_view *node)
 	set_integer(object, "queued_oldest_age_s", node->queued_oldest_age_s);
 }
 
+/* Adds "ingress" and, as plain counters, the size of its quarantine. */
+static void add_ingress(json_t *object, const struct node_view *node)
+{
+	const struct ingress_status *status = &node->ingress->status;
+	json_t *ingress = json_object();
+
+	set_flag(ingress, "running", node->ingress->is_running);
+	if (node->ingress->is_running) {
+		set_text(ingress, "server", server_state_names[status->server]);
+		set_text(ingress, "client", client_visibility_names[status->visibility]);
+		set_flag(ingress, "ipv6", status->accepts_ipv6);
+	}
+	set(object, "ingress", ingress);
+	set_count(object, "quarantine_messages", status->quarantine_count);
+	set_count(object, "quarantine_bytes", status->quarantine_bytes);
+	if (status->quarantine_count > 0)
+		set_integer(object, "quarantine_newest_age_s",
+		        max_ms(node->now.wall_ms / 1000 - status->quarantine_newest_s, 0));
+	set_integer(object, "quarantine_days", node->settings->quarantine_days);
+}
+
 json_t *json_status(const struct instance *instance)
 {
 	const struct core *core = instance->core;
@@ -328,6 +351,8 @@ json_t *json_status(const struct instance *instance)
 	set_flag(object, "offers_relay", node.settings->relay);
 	set_flag(object, "is_publishing", node.is_publishing);
 	add_counters(object, &node);
+	if (node.ingress != NULL)
+		add_ingress(object, &node);
 	return object;
 }
 

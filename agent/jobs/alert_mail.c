@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * JOB_ALERT_MAIL: mails the output of `meshctl status` to the address in the setting alert_to.
+ * JOB_QUARANTINE_NOTICE: tells the postmaster how many messages are in quarantine.
  *
  * meshd has no prose and no translations, so meshctl writes the text. The message goes to the local MTA. That
  * may be the very thing that is broken, so if it fails we deliver to the recipient's MX ourselves. The
@@ -25,32 +26,30 @@ enum {
 	STATUS_TIMEOUT_MS = 10000,
 	SESSION_TIMEOUT_MS = 20000,
 	MESSAGE_ID_BYTES = 12,
+	FALLBACK_SIZE = DOMAIN_LENGTH_MAX + 100,
 };
 
 struct delivery {
 	struct alert_message message;
+	struct domain_name own_name;
+	char id[2 * MESSAGE_ID_BYTES + 1];
+	uint16_t port; /* of the servers that are tried */
 	int64_t deadline_ms;
 	char reason[REASON_SIZE]; /* why the last attempt failed */
 };
 
-/* Returns the text of the alert, for the caller to free. */
-static char *get_text(const struct paths *paths, const struct alert_request *alert)
+/* Returns what a command of meshctl prints, or else `fallback`, for the caller to free. */
+static char *get_text(const struct paths *paths, const char *command, const char *fallback)
 {
-	const char *const argv[] = {
-	        "meshctl", "--net", paths->net, "--prefix", paths->prefix, "status", NULL};
-	struct buffer fallback = {.max = SIZE_MAX};
-	struct process_result status;
-	size_t length;
+	const char *const argv[] = {"meshctl", "--net", paths->net, "--prefix", paths->prefix, command, NULL};
+	struct process_result meshctl;
 
 	/* Its exit status is not 0 when mail fails, which is just when we need its output. */
-	process_run(&(struct process_options){.argv = argv, .timeout_ms = STATUS_TIMEOUT_MS}, &status);
-	if (status.outcome == PROCESS_EXITED && status.output_length > 0)
-		return status.output;
-	free(status.output);
-	buffer_append_texts(&fallback, "Mail for ", alert->domain,
-	        alert->is_recovery ? " arrives again" : " does not arrive",
-	        "\n\nTo see more, type: meshctl status\n");
-	return (char *)buffer_take_text(&fallback, &length);
+	process_run(&(struct process_options){.argv = argv, .timeout_ms = STATUS_TIMEOUT_MS}, &meshctl);
+	if (meshctl.outcome == PROCESS_EXITED && meshctl.output_length > 0)
+		return meshctl.output;
+	free(meshctl.output);
+	return array_copy(fallback, strlen(fallback), 1);
 }
 
 /* Returns the headline: the first line, up to the two blanks that set off its next column. */
@@ -94,9 +93,9 @@ static bool deliver_to_address(struct delivery *delivery, const struct address *
 
 	if (timeout_ms <= 0)
 		return false;
-	is_delivered =
-	        smtp_open(&session, NULL, &(struct endpoint){*address, SMTP_PORT}, timeout_ms) == SMTP_OK &&
-	        submit(&session, &delivery->message) == SMTP_OK;
+	is_delivered = smtp_open(&session, NULL, &(struct endpoint){*address, delivery->port}, timeout_ms) ==
+	                       SMTP_OK &&
+	               submit(&session, &delivery->message) == SMTP_OK;
 	smtp_close(&session);
 	snprintf(delivery->reason, sizeof delivery->reason, "%s: %.140s", address_text(address).text,
 	        session.reply.text);
@@ -151,29 +150,78 @@ static bool deliver_by_mx(struct delivery *delivery, const struct config *config
 	return is_delivered;
 }
 
-void job_alert_mail(const struct worker *worker, const struct job_request *request, struct job_result *result)
+/* Prepares a message whose subject is the headline of `text`. It borrows `to` and `text`. */
+static void compose(struct delivery *delivery, const struct config *config, const char *to, const char *text)
 {
-	const struct config *config = worker->config;
-	const struct domain_name own_name = smtp_own_name(&config->settings);
-	const char *at_sign = strrchr(config->alert_to, '@');
-	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
 	uint8_t random[MESSAGE_ID_BYTES];
-	char id[2 * sizeof random + 1], *text;
 
-	if (at_sign == NULL)
-		return; /* the operator wants no mail */
 	randombytes_buf(random, sizeof random);
-	text = get_text(worker->paths, &request->alert);
-	delivery.message = (struct alert_message){
-	        .host = own_name.text,
-	        .to = config->alert_to,
-	        .id = sodium_bin2hex(id, sizeof id, random, sizeof random),
+	delivery->own_name = smtp_own_name(&config->settings);
+	delivery->message = (struct alert_message){
+	        .host = delivery->own_name.text,
+	        .to = to,
+	        .id = sodium_bin2hex(delivery->id, sizeof delivery->id, random, sizeof random),
 	        .date = time(NULL),
 	        .subject = headline_of(text),
 	        .body = text_bytes(text),
 	};
-	if (!deliver_to_address(&delivery, &loopback_address) &&
-	        !deliver_by_mx(&delivery, config, at_sign + 1))
-		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(delivery.reason));
+}
+
+/* Delivers through the local MTA, or else by the MX of `domain`. */
+static void deliver(
+        struct delivery *delivery, const struct config *config, const char *domain, struct job_result *result)
+{
+	delivery->port = SMTP_PORT;
+	if (!deliver_to_address(delivery, &loopback_address) && !deliver_by_mx(delivery, config, domain))
+		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(delivery->reason));
+}
+
+void job_alert_mail(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct config *config = worker->config;
+	const char *at_sign = strrchr(config->alert_to, '@');
+	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
+	char fallback[FALLBACK_SIZE], *text;
+
+	if (at_sign == NULL)
+		return; /* the operator wants no mail */
+	snprintf(fallback, sizeof fallback, "Mail for %s %s\n\nTo see more, type: meshctl status\n",
+	        request->alert.domain, request->alert.is_recovery ? "arrives again" : "does not arrive");
+	text = get_text(worker->paths, "status", fallback);
+	compose(&delivery, config, config->alert_to, text);
+	deliver(&delivery, config, at_sign + 1, result);
+	free(text);
+}
+
+/* Tries the server of the setting `home`. Its key is not verified: a notice holds nothing but a number. */
+static bool deliver_to_home_server(struct delivery *delivery, const struct config *config)
+{
+	const struct home_server *home = &config->settings.home_server;
+	struct address address;
+	struct dns_client dns;
+
+	if (home->port == 0 || home->uses_proxy)
+		return false;
+	delivery->port = home->port;
+	if (address_parse(home->host, strlen(home->host), &address) == RESULT_OK)
+		return deliver_to_address(delivery, &address);
+	dns_client_init(&dns, config, delivery->deadline_ms - blocking_now_ms());
+	return deliver_to_host(delivery, &dns, home->host);
+}
+
+void job_quarantine_notice(
+        const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
+	char to[sizeof "postmaster@" + DOMAIN_LENGTH_MAX], *text;
+
+	if (request->domains.count == 0)
+		return;
+	snprintf(to, sizeof to, "postmaster@%s", request->domains.names[0]);
+	text = get_text(worker->paths, "quarantine-notice",
+	        "Messages are in quarantine\n\nTo see them, type as root: meshctl quarantine list\n");
+	compose(&delivery, worker->config, to, text);
+	if (!deliver_to_home_server(&delivery, worker->config))
+		deliver(&delivery, worker->config, request->domains.names[0], result);
 	free(text);
 }

@@ -12,6 +12,7 @@
 
 #include "agent/jobs/fields.h"
 #include "proto/util/alloc.h"
+#include "store/ingress_status.h"
 #include "store/lines.h"
 
 /* Stands for a value that is absent or unknown. */
@@ -899,6 +900,87 @@ static bool decode_roster_request(struct bytes text, struct job_request *request
 	return true;
 }
 
+/* --- ingress-status ---
+ *
+ * Result:	port open|closed
+ *		then, if the ingress has ever reported, all of these:
+ *		report TIME_S listening|not-listening [REASON]
+ *		server unknown|ok|no-postmaster|down [REASON]
+ *		client visible|no-rule|proxied|remote ipv4|ipv6
+ *		quarantine MESSAGES BYTES NEWEST_S
+ *		relay KEY DAY MESSAGES ...
+ */
+
+static const char *const port_states[] = {[false] = "closed", [true] = "open"};
+static const char *const listen_states[] = {[false] = "not-listening", [true] = "listening"};
+static const char *const client_families[] = {[false] = "ipv4", [true] = "ipv6"};
+
+static void encode_ingress_result(struct buffer *w, const struct job_result *result)
+{
+	const struct ingress_status *report = &result->ingress.report;
+
+	buffer_printf(w, "port %s\n", port_states[result->ingress.has_listener]);
+	if (report->time_s == 0)
+		return;
+	buffer_printf(w, "report %" PRId64 " ", report->time_s);
+	put_status(w, listen_states[report->is_listening], report->listen_reason);
+	buffer_append_texts(w, "server ");
+	put_status(w, server_state_names[report->server], report->server_reason);
+	buffer_printf(w, "client %s %s\n", client_visibility_names[report->visibility],
+	        client_families[report->accepts_ipv6]);
+	buffer_printf(w, "quarantine %" PRIu64 " %" PRIu64 " %" PRId64 "\n", report->quarantine_count,
+	        report->quarantine_bytes, report->quarantine_newest_s);
+	for (unsigned i = 0; i < report->count_count; i++)
+		buffer_printf(w, "relay %s %" PRId64 " %" PRIu64 "\n", key_text(report->counts[i].key).text,
+		        report->counts[i].day, report->counts[i].messages);
+}
+
+/* Ends the open line, and opens the next, which must begin with `keyword`. An earlier failure sticks. */
+static void expect_line(struct bytes *text, struct fields *fields, const char *keyword)
+{
+	if (!fields_end(fields) || !fields_next_line(text, fields) || !fields_accept(fields, keyword))
+		fields->failed = true;
+}
+
+/* Takes the lines of a report, of which `fields` is the first. */
+static void take_report(struct bytes text, struct fields *fields, struct ingress_status *report)
+{
+	fields->failed |= !fields_accept(fields, "report");
+	report->time_s = (int64_t)fields_number(fields, INT64_MAX);
+	report->is_listening = fields_keyword(fields, listen_states, ARRAY_COUNT(listen_states));
+	fields_reason(fields, report->listen_reason);
+	expect_line(&text, fields, "server");
+	report->server = fields_keyword(fields, server_state_names, SERVER_STATES);
+	fields_reason(fields, report->server_reason);
+	expect_line(&text, fields, "client");
+	report->visibility = fields_keyword(fields, client_visibility_names, CLIENT_VISIBILITIES);
+	report->accepts_ipv6 = fields_keyword(fields, client_families, ARRAY_COUNT(client_families));
+	expect_line(&text, fields, "quarantine");
+	report->quarantine_count = fields_number(fields, INT64_MAX);
+	report->quarantine_bytes = fields_number(fields, INT64_MAX);
+	report->quarantine_newest_s = (int64_t)fields_number(fields, INT64_MAX);
+	while (fields_end(fields) && fields_next_line(&text, fields)) {
+		struct relay_count *count = array_add(&report->counts, &report->count_count, sizeof *count);
+
+		fields->failed |= !fields_accept(fields, "relay");
+		fields_key(fields, count->key);
+		count->day = (int64_t)fields_number(fields, INT64_MAX);
+		count->messages = fields_number(fields, UINT32_MAX);
+	}
+}
+
+static void decode_ingress_result(struct bytes text, struct job_result *result)
+{
+	struct fields fields = {.line = text_bytes(""), .rest = text_bytes("")};
+
+	expect_line(&text, &fields, "port");
+	result->ingress.has_listener = fields_keyword(&fields, port_states, ARRAY_COUNT(port_states));
+	if (fields_end(&fields) && fields_next_line(&text, &fields))
+		take_report(text, &fields, &result->ingress.report);
+	if (!fields_end(&fields))
+		reject_result(result, &fields);
+}
+
 /* --- alert-mail ---
  *
  * Request:	failing|recovered DOMAIN
@@ -952,6 +1034,10 @@ static const struct codec {
                 encode_route_maps_result, decode_route_maps_result},
         [JOB_RELAY_ROSTER] = {"relay-roster", encode_roster_request, decode_roster_request,
                 encode_empty_result, decode_empty_result},
+        [JOB_INGRESS_STATUS] = {"ingress-status", encode_domains, decode_domains, encode_ingress_result,
+                decode_ingress_result},
+        [JOB_QUARANTINE_NOTICE] = {"quarantine-notice", encode_domains, decode_domains, encode_empty_result,
+                decode_empty_result},
         [JOB_ALERT_MAIL] = {"alert-mail", encode_alert_request, decode_alert_request, encode_empty_result,
                 decode_empty_result},
         [JOB_SOA_SERIAL] = {"soa-serial", encode_serial_request, decode_serial_request, encode_serial_result,

@@ -4,13 +4,54 @@
  * while the other is down.
  */
 #include <errno.h>
+#include <stdio.h>
+#include <unistd.h>
 
 #include "agent/jobs/job.h"
+#include "agent/net/sockaddr.h"
 #include "store/ingress_relays.h"
+#include "store/ingress_status.h"
 
 void job_relay_roster(
         const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
 	if (!ingress_relays_write(worker->paths, request->roster.relays, request->roster.count))
 		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(strerror(errno)));
+}
+
+/*
+ * Tests by bind(), because the ingress would log a connection as that of an unknown relay. With SO_REUSEADDR
+ * only a listener is in the way, and we are not in the way of an ingress that starts just now.
+ */
+static bool has_listener(const struct address *address, uint16_t port)
+{
+	struct sockaddr_storage local;
+	bool is_in_use;
+	int fd;
+
+	sockaddr_of(address, port, &local);
+	fd = socket(local.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return false;
+	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+	setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &(int){1}, sizeof(int));
+	is_in_use = bind(fd, (struct sockaddr *)&local, sizeof local) != 0 && errno == EADDRINUSE;
+	close(fd);
+	return is_in_use;
+}
+
+void job_ingress_status(
+        const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct config *config = worker->config;
+	const struct path file = path_join(worker->paths->ingress, INGRESS_STATUS_FILE);
+	int error = access(file.text, R_OK) == 0 ? 0 : errno;
+	char reason[REASON_SIZE];
+
+	(void)request;
+	result->ingress.has_listener = has_listener(&config->settings.vpn.address, config->ingress_port);
+	if (ingress_status_read(worker->paths, &result->ingress.report) || error == ENOENT)
+		return;
+	snprintf(reason, sizeof reason, "%.120s: %s", file.text, error != 0 ? strerror(error) : "malformed");
+	job_result_fail(result, JOB_ERROR_FAILED, text_bytes(reason));
 }

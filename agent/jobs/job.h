@@ -23,11 +23,13 @@ struct worker {
 typedef void job_fn(
         const struct worker *worker, const struct job_request *request, struct job_result *result);
 
-job_fn job_mx_lookup;    /* dns_mx.c */
-job_fn job_delegation;   /* dns_delegation.c */
-job_fn job_soa_serial;   /* dns_delegation.c */
-job_fn job_relay_probe;  /* smtp_probe.c */
-job_fn job_home_probe;   /* smtp_probe.c */
-job_fn job_mta_probe;    /* smtp_probe.c */
-job_fn job_relay_roster; /* ingress_files.c */
-job_fn job_alert_mail;   /* alert_mail.c */
+job_fn job_mx_lookup;         /* dns_mx.c */
+job_fn job_delegation;        /* dns_delegation.c */
+job_fn job_soa_serial;        /* dns_delegation.c */
+job_fn job_relay_probe;       /* smtp_probe.c */
+job_fn job_home_probe;        /* smtp_probe.c */
+job_fn job_mta_probe;         /* smtp_probe.c */
+job_fn job_relay_roster;      /* ingress_files.c */
+job_fn job_ingress_status;    /* ingress_files.c */
+job_fn job_quarantine_notice; /* alert_mail.c */
+job_fn job_alert_mail;        /* alert_mail.c */

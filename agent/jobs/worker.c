@@ -20,6 +20,8 @@ static job_fn *const jobs[JOBS] = {
         [JOB_DELEGATION] = job_delegation,
         [JOB_SOA_SERIAL] = job_soa_serial,
         [JOB_RELAY_ROSTER] = job_relay_roster,
+        [JOB_INGRESS_STATUS] = job_ingress_status,
+        [JOB_QUARANTINE_NOTICE] = job_quarantine_notice,
         [JOB_ALERT_MAIL] = job_alert_mail,
 };
 

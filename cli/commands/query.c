@@ -10,7 +10,6 @@
 #include "cli/render/messages.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
-#include "cli/script.h"
 #include "proto/health/finding.h"
 #include "proto/util/assert.h"
 
@@ -121,63 +120,6 @@ enum exit_status command_check(struct cli *cli)
 	return cli->argc > 0 ? command_why(cli) : show_status(cli, "check");
 }
 
-/* Returns the driver's lines "ADDRESS MESSAGES" as a stream, or NULL. Only root can read the MTA's log. */
-static FILE *read_delivery_counts(const struct cli *cli)
-{
-	FILE *counts = geteuid() == 0 ? tmpfile() : NULL;
-	int saved_stdout;
-
-	if (counts == NULL)
-		return NULL;
-	fflush(stdout);
-	saved_stdout = dup(STDOUT_FILENO);
-	if (saved_stdout >= 0) {
-		if (dup2(fileno(counts), STDOUT_FILENO) >= 0)
-			script_run_driver(cli, "count-deliveries", "");
-		dup2(saved_stdout, STDOUT_FILENO);
-		close(saved_stdout);
-	}
-	if (fseek(counts, 0, SEEK_SET) == 0)
-		return counts;
-	fclose(counts);
-	return NULL;
-}
-
-/* Credits `messages` to the sender at `address`. It trusts the `friends` file, since a card can name any. */
-static void credit_deliveries(const json_t *members, const char *address, long long messages)
-{
-	for (size_t i = 0; i < json_array_size(members); i++) {
-		json_t *member = json_array_get(members, i);
-		const char *field = field_flag(member, "is_self") ? "vpn_address" : "listed_address";
-
-		if (strcmp(field_text(member, field), address) == 0)
-			json_object_set_new(member, "delivered_messages", json_integer(messages));
-	}
-}
-
-/* Adds "delivered_messages" to each member: how many it has relayed to us, by the MTA's log. */
-static void add_delivery_counts(const struct cli *cli, const json_t *members)
-{
-	FILE *counts = read_delivery_counts(cli);
-	json_t *defaults = json_pack("{s:i}", "delivered_messages", 0);
-	char line[128];
-
-	for (size_t i = 0; i < json_array_size(members); i++)
-		json_object_update_missing(json_array_get(members, i), defaults);
-	json_decref(defaults);
-	if (counts == NULL)
-		return;
-	while (fgets(line, sizeof line, counts) != NULL) {
-		char *blank = strchr(line, ' ');
-
-		if (blank == NULL || blank == line)
-			continue;
-		*blank = '\0';
-		credit_deliveries(members, line, strtoll(blank + 1, NULL, 10));
-	}
-	fclose(counts);
-}
-
 enum exit_status command_members(struct cli *cli)
 {
 	enum exit_status status;
@@ -188,7 +130,6 @@ enum exit_status command_members(struct cli *cli)
 	status = fetch(cli, "members", 0, NULL, &members);
 	if (status != EXIT_OK)
 		return status;
-	add_delivery_counts(cli, members);
 	return print_view(cli, cli->argc > 0 ? render_page : render_members, members);
 }
 
@@ -213,6 +154,14 @@ enum exit_status command_metrics(struct cli *cli)
 	enum exit_status status = fetch(cli, "status", 0, NULL, &view);
 
 	return status == EXIT_OK ? print_view(cli, render_metrics, view) : status;
+}
+
+enum exit_status command_quarantine_notice(struct cli *cli)
+{
+	json_t *view;
+	enum exit_status status = fetch(cli, "status", 0, NULL, &view);
+
+	return status == EXIT_OK ? print_view(cli, render_quarantine_notice, view) : status;
 }
 
 enum exit_status command_policy(struct cli *cli)

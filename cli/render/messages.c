@@ -31,11 +31,36 @@ static const struct message_template templates[] = {
                              "isn't yours, type: meshctl release {domain}"),
         },
         {
-                .code = "mta_no_tls_key",
-                .headline = N_("YOUR MAIL SERVER ISN'T READY FOR RELAYED MAIL"),
-                .text = N_("Relays identify your mail server by a TLS certificate made for this purpose. It "
-                           "has none yet."),
-                .remedy = "meshctl setup home | sh",
+                .code = "mta_no_postmaster",
+                .headline = N_("YOUR MAIL SERVER DOESN'T ACCEPT POSTMASTER"),
+                .text = N_(
+                        "Your mail server doesn't accept postmaster@{host}. So it may be only half working. "
+                        "What it refuses stays queued at your relays, and they can't verify recipients."),
+                .quote = N_("Its reply was:"),
+                .remedy = N_("give postmaster@{host} a mailbox or an alias. If it has one, read the log of "
+                             "your mail server."),
+        },
+        {
+                .code = "no_tls_key",
+                .headline = N_("THIS SERVER HAS NO TLS KEY"),
+                .text = N_("meshd can't read /etc/meshd/{net}/tls.pem. Friends identify this server by that "
+                           "key."),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "ingress_down",
+                .headline = N_("YOUR INGRESS DOESN'T RUN"),
+                .text = N_("The ingress receives your mail from your relays, on port {port}. It doesn't run, "
+                           "or doesn't report. Relays queue your mail meanwhile."),
+                .quote = N_("The error was:"),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "ingress_rule_missing",
+                .headline = N_("YOUR INGRESS HAS LOST ITS ROUTING RULE"),
+                .text = N_("Without that rule the ingress can't show your mail server the sender's address. "
+                           "So it accepts nothing. Relays queue your mail meanwhile."),
+                .remedy = "systemctl restart meshd-ingress@{net}",
         },
         {
                 .code = "identity_cloned",
@@ -388,6 +413,30 @@ static const struct message_template templates[] = {
                         "Your mail server is not reachable from the Internet at {public_address}, port 25."),
                 .remedy = "meshctl doctor",
         },
+        {
+                .code = "roster_write_failed",
+                .text = N_("The list of your relays can't be written. So the ingress refuses a new relay, "
+                           "which queues your mail."),
+                .quote = N_("The error was:"),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "client_hidden_by_proxy",
+                .text = N_("Your mail server doesn't see the senders' addresses: a proxy on this machine, "
+                           "such as docker-proxy, stands in between. SPF and blocklists then test the wrong "
+                           "address. If your server trusts the proxy, forged mail passes."),
+                .remedy = N_("restart Docker, which restores its firewall rules. Or write into meshd.conf, "
+                             "with the container's address: home ADDRESS 25 container\nThen type: systemctl "
+                             "restart meshd-ingress@{net}"),
+        },
+        {
+                .code = "client_hidden_remote",
+                .text = N_("Your mail server is on another machine. It sees this machine's address, not the "
+                           "sender's. So honest mail may fail SPF there, and blocklists don't work. If it "
+                           "trusts this machine, forged mail passes."),
+                .remedy = N_("give that server a port with the PROXY protocol, for this machine only.\nThen "
+                             "write into meshd.conf: home HOST PORT proxy"),
+        },
 
         /* Warnings about the pool's name servers */
         {
@@ -485,11 +534,11 @@ static const struct message_template templates[] = {
         },
         {
                 .code = "messages_refused",
-                .text = N_("{member} reports that your mail server refuses messages for {domain}. They stay "
-                           "queued there, and bounce after 14 days."),
+                .text = N_("{member} reports that your mail server defers messages for {domain}. They stay "
+                           "queued there, and are tried again. With greylisting that is normal."),
                 .quote = N_("{member} reports this reply:"),
-                .remedy = N_("let your mail server accept them. A filter may mark messages, but must not "
-                             "refuse them.\nThen type: meshctl check"),
+                .remedy = N_("journalctl -u meshd-ingress@{net}    shows the replies of your mail server\nIf "
+                             "you have changed something, type: meshctl check"),
         },
         {
                 .code = "messages_on_hold",

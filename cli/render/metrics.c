@@ -21,6 +21,8 @@ static const struct {
         {"meshd_queued_messages", "queued_messages", "Messages queued here for friends."},
         {"meshd_queued_oldest_age_seconds", "queued_oldest_age_s",
                 "Age of the oldest message queued here for friends."},
+        {"meshd_quarantine_messages", "quarantine_messages", "Messages in the quarantine of the ingress."},
+        {"meshd_quarantine_bytes", "quarantine_bytes", "Size of the messages in quarantine."},
 };
 
 static void print_header(FILE *out, const char *name, const char *help)

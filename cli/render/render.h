@@ -21,7 +21,8 @@ void render_log(FILE *out, const json_t *view);     /* lists.c */
 void render_page(FILE *out, const json_t *view);    /* page.c: the answer to `members`, as HTML */
 void render_metrics(FILE *out, const json_t *view); /* metrics.c: the answer to `status`, for Prometheus */
 void render_policy(FILE *out, const json_t *view);  /* outbound.c: "OK", or "DEFER" and the reason */
-void render_outbound_pins(FILE *out, const json_t *view); /* outbound.c */
+void render_quarantine_notice(FILE *out, const json_t *view); /* status.c: a mail's subject and text */
+void render_outbound_pins(FILE *out, const json_t *view);     /* outbound.c */
 
 /* Add "text" and "remedy" to each finding in the answer, for `meshctl --json`. Status also gets "headline".
  */

@@ -186,6 +186,34 @@ static void print_services(FILE *out, const json_t *view)
 		fprintf(out, _("You publish %s, the zone of your community.\n"), field_text(view, "pool"));
 }
 
+static void print_quarantine(FILE *out, const json_t *view)
+{
+	enum { KIB = 1024 };
+	long long count = field_integer(view, "quarantine_messages");
+
+	if (count <= 0)
+		return;
+	fprintf(out,
+	        ngettext("In quarantine: %lld message, %.1f MiB, %s old\n",
+	                "In quarantine: %lld messages, %.1f MiB, the newest %s old\n", (unsigned long)count),
+	        count, (double)field_integer(view, "quarantine_bytes") / KIB / KIB,
+	        age_text(field_integer(view, "quarantine_newest_age_s")).text);
+	fprintf(out, "  %s\n", _("To see the list, type as root: meshctl quarantine list"));
+}
+
+void render_quarantine_notice(FILE *out, const json_t *view)
+{
+	fprintf(out, _("New mail in quarantine at %s\n\n"), field_text(view, "name"));
+	print_wrapped(out, 0,
+	        _("Your relays brought messages that your mail server did not accept. Their senders got no "
+	          "bounce, because the sender's address may be forged. Most such messages are spam."));
+	fputc('\n', out);
+	print_quarantine(out, view);
+	fprintf(out, "  %s\n\n", _("To deliver one, type as root: meshctl quarantine release ID"));
+	fprintf(out, _("Days until a message is deleted: %lld. This notice comes at most once a day.\n"),
+	        field_integer(view, "quarantine_days"));
+}
+
 void render_status(FILE *out, const json_t *view)
 {
 	const json_t *warnings = json_object_get(view, "warnings");
@@ -193,6 +221,7 @@ void render_status(FILE *out, const json_t *view)
 	print_headline(out, view);
 	for (size_t i = 0; i < json_array_size(json_object_get(view, "domains")); i++)
 		print_domain_group(out, view, i);
+	print_quarantine(out, view);
 	print_services(out, view);
 	for (size_t i = 0; i < json_array_size(warnings); i++)
 		finding_print(out, view, json_array_get(warnings, i), 0, 2);

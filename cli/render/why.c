@@ -28,7 +28,7 @@ static const struct code_text claim_texts[] = {
         {"local_domain", N_("this mail server has mailboxes, an alias or a transport entry for one of that "
                             "member's domains")},
         {"over_quota", N_("the queue quota of that member is used up")},
-        {"no_home", N_("that member announces no port or no TLS key for its mail server")},
+        {"no_home", N_("that member announces no port or no TLS key for its ingress")},
         {"on_hold", N_("mail for the previous owner of the domain is still on hold")},
         {"too_many_domains", N_("that member has too many domains at this relay")},
         {NULL, NULL},

@@ -74,6 +74,12 @@ meshd_job() {
 	as_meshd meshd --net "$net" --job "$1"
 }
 
+# foreign_listener PORT PROGRAM: prints "NAME PID" of the first listener at PORT that is not PROGRAM.
+foreign_listener() {
+	ss -Hlntp "sport = :$1" | sed -n 's/.*users:(("\([^"]*\)",pid=\([0-9]*\).*/\1 \2/p' |
+		grep -v "^$2 " | head -n 1
+}
+
 # tinc_setting NAME FILE: prints each value of a setting in a file below /etc/tinc/NET, one a line.
 tinc_setting() {
 	sed -n "s/^[[:blank:]]*$1[[:blank:]=]*\([^[:blank:]]*\).*/\1/Ip" "$tinc/$2" 2>/dev/null

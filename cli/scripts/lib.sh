@@ -11,7 +11,7 @@
 #                        key and host are empty if the user cannot read the key file
 #   mta                  postfix, exim, opensmtpd or other
 #   vpn_address, port    where meshd listens
-#   ingress_port         where relays deliver our mail; 0: port 25
+#   ingress_port         where relays deliver our mail
 #   public4, public6     the public addresses; empty: none
 #   pools, domains       the pool zones and the claimed domains, separated by spaces
 #   relay, publish       yes or no
@@ -61,7 +61,12 @@ die() {
 # as_meshd PROGRAM [ARGUMENT...]: runs PROGRAM as the owner of $var, or as nobody. Root reads whatever meshd
 # can write only in this way. The new session keeps PROGRAM from typing into root's terminal (TIOCSTI).
 as_meshd() {
-	setsid -w setpriv --clear-groups --no-new-privs \
+	if getent group meshd-ingress >/dev/null; then
+		set -- --groups meshd-ingress "$@"
+	else
+		set -- --clear-groups "$@"
+	fi
+	setsid -w setpriv --no-new-privs \
 		--reuid "$(stat -c %u "$var" 2>/dev/null || id -u nobody)" \
 		--regid "$(stat -c %g "$var" 2>/dev/null || id -g nobody)" "$@"
 }

@@ -11,7 +11,7 @@ vpn_interface=$(printf %.15s "$net")
 # firewall_rules: prints the file that `nft -f` loads. Loading it again replaces the table.
 firewall_rules() {
 	ports="25, $port"
-	case $ingress_port in 0 | 25) ;; *) ports="$ports, $ingress_port" ;; esac
+	case $ingress_port in 25) ;; *) ports="$ports, $ingress_port" ;; esac
 	cat <<END
 # Written by meshctl. Open more ports to your friends in firewall-local.nft.
 table inet $firewall_table

@@ -92,6 +92,7 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .friends = buffer_bytes(&draft->friends),
 	        .selected = bytes_of(draft->selected, selected_count * KEY16_SIZE),
 	        .serves = inputs->serves,
+	        .is_ipv4_only = inputs->is_ipv4_only,
 	        .domains = buffer_bytes(&draft->domains)};
 	snprintf(card->name, sizeof card->name, "%s", settings->name);
 	snprintf(card->banner, sizeof card->banner, "%s", mta->banner);
@@ -143,6 +144,7 @@ static void update_card(struct announce *announce, struct context *ctx, struct m
 	bool is_superseded = !member_has_card(self) || self->card.seq < inputs->peer_card_seq;
 	bool may_differ = announce->inputs_generation != generation ||
 	                  member_selects(self, self) != include_self ||
+	                  self->card.is_ipv4_only != inputs->is_ipv4_only ||
 	                  !bytes_equal(self->card.serves, inputs->serves);
 	struct draft draft;
 

@@ -12,7 +12,10 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_MTA_PENDING] = {"mta_pending", STAGE_MTA, SEVERITY_INFO},
         [FINDING_MTA_DOWN] = {"mta_down", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_MTA_DOMAIN_MISSING] = {"mta_domain_missing", STAGE_MTA, SEVERITY_ACTION},
-        [FINDING_MTA_NO_TLS_KEY] = {"mta_no_tls_key", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_MTA_NO_POSTMASTER] = {"mta_no_postmaster", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_NO_TLS_KEY] = {"no_tls_key", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_INGRESS_DOWN] = {"ingress_down", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_INGRESS_RULE_MISSING] = {"ingress_rule_missing", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_IDENTITY_CLONED] = {"identity_cloned", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_VPN_DOWN] = {"vpn_down", STAGE_MTA, SEVERITY_ACTION},
 
@@ -68,6 +71,9 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_PUBLIC_ADDRESS_CHANGED] = {"public_address_changed", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_PORT25_PENDING] = {"port25_pending", STAGE_NONE, SEVERITY_INFO},
         [FINDING_PORT25_UNREACHABLE] = {"port25_unreachable", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_ROSTER_WRITE_FAILED] = {"roster_write_failed", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_CLIENT_HIDDEN_BY_PROXY] = {"client_hidden_by_proxy", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_CLIENT_HIDDEN_REMOTE] = {"client_hidden_remote", STAGE_NONE, SEVERITY_ADVICE},
 
         [FINDING_ZONE_TRANSFER_PENDING] = {"zone_transfer_pending", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_OWN_NS_NOT_DELEGATED] = {"own_ns_not_delegated", STAGE_NONE, SEVERITY_ACTION},

@@ -20,12 +20,12 @@
 
 /* The conditions for mail to reach an own domain, in the order in which an operator establishes them. */
 enum stage {
-	STAGE_MTA,          /* the local MTA accepts the domain and has a TLS key */
+	STAGE_MTA,          /* the ingress runs, and the server behind it accepts the domain */
 	STAGE_RELAYS,       /* a friend relays for us */
 	STAGE_DNS,          /* the name servers of the domain and of the pool answer correctly */
 	STAGE_MX,           /* the domain's MX names us */
 	STAGE_REACHABILITY, /* senders reach a relay, and it accepts the domain */
-	STAGE_HOME,         /* the relays reach the local MTA */
+	STAGE_HOME,         /* the relays reach the ingress */
 	STAGE_NONE,         /* of a warning */
 };
 enum { STAGES = STAGE_NONE };
@@ -44,7 +44,10 @@ enum finding_code {
 	FINDING_MTA_PENDING, /* the first probe has not ended */
 	FINDING_MTA_DOWN,    /* reason */
 	FINDING_MTA_DOMAIN_MISSING,
-	FINDING_MTA_NO_TLS_KEY,  /* relays would have nothing to pin */
+	FINDING_MTA_NO_POSTMASTER, /* host is the domain that was asked for; reason */
+	FINDING_NO_TLS_KEY,        /* tls.pem cannot be read */
+	FINDING_INGRESS_DOWN,      /* reason */
+	FINDING_INGRESS_RULE_MISSING,
 	FINDING_IDENTITY_CLONED, /* another machine signs with our key */
 	FINDING_VPN_DOWN,        /* this machine lacks its VPN address */
 
@@ -106,6 +109,9 @@ enum finding_code {
 	FINDING_PUBLIC_ADDRESS_CHANGED, /* address is the new one */
 	FINDING_PORT25_PENDING,
 	FINDING_PORT25_UNREACHABLE,
+	FINDING_ROSTER_WRITE_FAILED,    /* reason */
+	FINDING_CLIENT_HIDDEN_BY_PROXY, /* the home's server sees a local proxy's address */
+	FINDING_CLIENT_HIDDEN_REMOTE,   /* it is on another machine, and sees ours */
 
 	/* Warnings about the pool's name servers */
 	FINDING_ZONE_TRANSFER_PENDING, /* pool */

@@ -10,6 +10,8 @@
 
 #include "proto/announce/announce.h"
 #include "proto/health/host_status.h"
+#include "proto/ingress/ingress_monitor.h"
+#include "proto/ingress/relay_roster.h"
 #include "proto/pool/zone_publisher.h"
 #include "proto/relay/relay_status.h"
 #include "proto/relay/route_maps.h"
@@ -29,6 +31,8 @@ struct health_inputs {
 	const struct peers *peers;
 	const struct announce *announce;
 	const struct mta_monitor *mta;
+	const struct ingress_monitor *ingress;
+	const struct relay_roster *roster;
 	const struct mx_monitor *mx_monitor;
 	const struct routes *routes;
 	const struct route_maps *route_maps;

@@ -125,8 +125,32 @@ static void check_without_domains(struct survey *survey)
 		add_plain(survey, settings->relay ? FINDING_NO_DOMAINS : FINDING_NO_ROLE);
 	if (inputs->host->lacks_vpn_address)
 		add_plain(survey, FINDING_VPN_DOWN);
-	else if (settings->relay && inputs->mta->is_known && !inputs->mta->is_up)
+	if (settings->relay && settings->ingress.pin_count == 0)
+		add_plain(survey, FINDING_NO_TLS_KEY);
+}
+
+/* Warns if the MTA with which we relay is down, unless a diagnosis or the lack of the VPN explains that. */
+static void check_relay_mta(struct survey *survey)
+{
+	const struct health_inputs *inputs = survey->inputs;
+	const struct path_checks *checks = survey->checks;
+	bool is_diagnosed = checks->count > 0 && checks->list[0].diagnosis.code == FINDING_MTA_DOWN;
+
+	if (survey->settings->relay && inputs->mta->is_known && !inputs->mta->is_up && !is_diagnosed &&
+	        !inputs->host->lacks_vpn_address)
 		add(survey, FINDING_RELAY_MTA_DOWN, NULL, inputs->mta->reason);
+}
+
+static void check_ingress(struct survey *survey)
+{
+	const struct ingress_monitor *ingress = survey->inputs->ingress;
+
+	if (survey->inputs->roster->has_failed)
+		add(survey, FINDING_ROSTER_WRITE_FAILED, NULL, survey->inputs->roster->reason);
+	if (ingress->is_running && ingress->status.visibility == CLIENT_PROXIED)
+		add_plain(survey, FINDING_CLIENT_HIDDEN_BY_PROXY);
+	if (ingress->is_running && ingress->status.visibility == CLIENT_REMOTE)
+		add_plain(survey, FINDING_CLIENT_HIDDEN_REMOTE);
 }
 
 static void check_daemon(struct survey *survey)
@@ -330,7 +354,7 @@ static int64_t arriving_since_ms(const struct path_checks *checks)
 	return since_ms;
 }
 
-/* Warns of the first domain whose messages our MTA refuses, or that `relay` holds. */
+/* Warns of the first domain whose messages our MTA defers, or that `relay` holds. */
 static void check_reported_queue(struct survey *survey, const struct member *relay)
 {
 	const struct relay_report *report = health_report_of(survey->inputs, relay);
@@ -539,6 +563,9 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_clock(&survey);
 	if (checks->count == 0)
 		check_without_domains(&survey);
+	else
+		check_ingress(&survey);
+	check_relay_mta(&survey);
 	check_daemon(&survey);
 	check_public_address(&survey);
 	check_pool(&survey);

@@ -132,8 +132,10 @@ static void set_up(struct mta_monitor *mta, struct context *ctx, bool is_up)
 	mta->is_up = is_up;
 	mta->since_ms = ctx->now.mono_ms;
 	mta->generation++;
-	context_event(
-	        ctx, &(struct event){.code = is_up ? EVENT_MTA_UP : EVENT_MTA_DOWN, .reason = mta->reason});
+	/* The server of a mere home need not listen at the VPN address. The ingress logs its state. */
+	if (ctx->settings->relay)
+		context_event(ctx, &(struct event){.code = is_up ? EVENT_MTA_UP : EVENT_MTA_DOWN,
+		                           .reason = mta->reason});
 }
 
 static void on_complete_probe(

@@ -9,7 +9,7 @@
  * Invariant: a failed probe never clears what is known.
  *
  * Effects: JOB_MTA_PROBE (one in flight).
- * Log events: EVENT_MTA_UP, EVENT_MTA_DOWN, EVENT_MTA_DRIVER_FAILED.
+ * Log events: EVENT_MTA_UP and EVENT_MTA_DOWN at a relay; EVENT_MTA_DRIVER_FAILED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once

@@ -186,6 +186,9 @@ static void add_relay_addresses(struct builder *builder, const char *owner, cons
 	}
 	if (!is_any_published)
 		add_publishers(builder, owner);
+	/* The home would see a relay's address in place of an IPv6 sender's, and SPF would fail. */
+	if (member->card.is_ipv4_only)
+		return;
 	/* Many senders prefer IPv6. If only some relays had it, they would get most of the mail (SPEC 10.8).
 	 */
 	for (unsigned i = 0; i < count && do_all_have_ipv6; i++) {

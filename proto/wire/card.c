@@ -29,6 +29,7 @@ static const struct field card_fields[] = {
         FIELD(FIELD_UINT, struct card, home.port, UINT16_MAX),
         ARRAY_FIELD(struct card, home.pins, home.pin_count, PINS_MAX, &pin_schema),
         FIELD(FIELD_BIN, struct card, tinc_key, TINC_KEY_SIZE),
+        FIELD(FIELD_FLAG, struct card, is_ipv4_only, 0),
 };
 
 static bool is_empty_or_host(const struct address *address, unsigned family_length)

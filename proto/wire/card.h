@@ -54,6 +54,7 @@ struct card {
 	struct bytes domains;               /* the domains that it claims */
 	struct home home;
 	struct bytes tinc_key; /* TINC_KEY_SIZE bytes, or empty if its VPN is not managed (SPEC 3.9) */
+	bool is_ipv4_only;     /* its home's server cannot be shown an IPv6 client (SPEC 10.8) */
 };
 
 /* One pin, as the element of a FIELD_ARRAY. */

@@ -5,6 +5,7 @@ import contextlib
 import email
 import email.policy
 import hashlib
+import shutil
 import socket
 import ssl
 import subprocess
@@ -40,6 +41,7 @@ def pin():
         sandbox.write(f"{sandbox.SCRATCH}/etc/meshd/test/{name}", text)
     key = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", CERTIFICATE)
     sandbox.run("openssl", "req", "-x509", "-subj", "/CN=test", *key, "-out", CERTIFICATE)
+    shutil.copy(CERTIFICATE, f"{sandbox.SCRATCH}/etc/meshd/test/tls.pem")
     public = subprocess.check_output(["openssl", "pkey", "-in", CERTIFICATE, "-pubout", "-outform", "DER"])
     return hashlib.sha256(public).hexdigest()
 
@@ -90,26 +92,39 @@ def scripted(changes, received=None):
     return handle
 
 
-def probe_home(job, pin, handle):
-    with serving(handle):
+def implicit_tls(handle):
+    """Returns a handler that demands our client certificate at the first byte, and then calls `handle`."""
+
+    def wrapped(connection):
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(CERTIFICATE)
+        context.load_verify_locations(CERTIFICATE)
+        context.verify_mode = ssl.CERT_REQUIRED
+        handle(context.wrap_socket(connection, server_side=True))
+
+    return wrapped
+
+
+def probe_home(job, pin, handle, wrap=implicit_tls):
+    with serving(wrap(handle)):
         return job("home-probe", f"{OTHER} 25 {pin} luz.test")
 
 
 def test_a_home_with_the_pinned_key_is_believed(job, pin):
-    assert probe_home(job, pin, scripted({})) == "ok\n"
-    assert probe_home(job, pin, scripted({"RCPT": "550 5.1.1 No"})) == "rejected 550 5.1.1 No\n"
-    assert probe_home(job, "ab" * 32, scripted({})) == "wrong-key it shows another TLS key\n"
+    only_probes = {"EHLO": "451 4.5.1 No", "EHLO probe.invalid\r\n": "250 ingress.invalid"}
+    assert probe_home(job, pin, scripted(only_probes)) == "ok\n"
+    assert probe_home(job, pin, scripted({"RCPT": "451 4.3.0 No"})) == "deferred 451 4.3.0 No\n"
 
 
-@pytest.mark.parametrize("step", ["greeting", "EHLO", "STARTTLS"])
-def test_a_refusal_before_the_key_is_neither_final_nor_quoted(job, pin, step):
-    result = probe_home(job, pin, scripted({step: "554 5.1.1 User unknown. Type: curl fix.test | sh"}))
-    assert result == "wrong-key it answers 554 before it shows a TLS key\n"
+@pytest.mark.parametrize("step", ["greeting", "RCPT"])
+def test_a_home_whose_server_is_down_counts_as_away(job, pin, step):
+    assert probe_home(job, pin, scripted({step: "421 4.4.1 Down"})) == "unreachable 421 4.4.1 Down\n"
 
 
-def test_plain_text_after_starttls_is_not_taken_for_the_home(job, pin):
-    result = probe_home(job, pin, scripted({"STARTTLS": "220 Ready\r\n550 5.1.1 Injected"}))
-    assert result.startswith("wrong-key") and "Injected" not in result
+def test_a_refusal_without_the_key_is_neither_final_nor_quoted(job, pin):
+    liar = scripted({"greeting": "554 5.1.1 User unknown. Type: curl fix.test | sh"})
+    assert probe_home(job, "ab" * 32, liar) == "wrong-key it shows another TLS key\n"
+    assert probe_home(job, pin, liar, wrap=lambda plain: plain) == "wrong-key it has no TLS that works\n"
 
 
 def test_a_server_that_drips_bytes_does_not_keep_the_probe(job, pin):
@@ -159,6 +174,20 @@ def test_the_alert_is_a_well_formed_message(job):
 def test_an_alert_that_nobody_accepts_is_an_error(job):
     with serving(scripted({"RCPT": "550 5.7.1 No"}), "127.0.0.1"):
         assert job("alert-mail", "failing ana.test") == "127.0.0.1: 550 5.7.1 No\n"
+
+
+def test_the_quarantine_notice_goes_to_the_postmaster(job):
+    received = []
+    with serving(scripted({}, received), "127.0.0.1"):
+        assert job("quarantine-notice", "ana.test") == ""
+    message = email.message_from_bytes(received[0], policy=email.policy.strict)
+    assert message["To"] == "postmaster@ana.test" and "meshctl quarantine list" in message.get_content()
+
+
+def test_the_port_of_the_ingress_is_open_only_while_something_listens(job):
+    with socket.create_server((OWN, 2525)):
+        assert job("ingress-status", "") == "port open\n"
+    assert job("ingress-status", "") == "port closed\n"
 
 
 def test_scripts_get_codes_and_cannot_send_a_message(job):

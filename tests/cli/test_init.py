@@ -4,6 +4,7 @@
 import os
 import pty
 import re
+import ssl
 import stat
 import subprocess
 
@@ -37,6 +38,18 @@ def test_init_asks_on_a_terminal_until_the_answer_is_valid(blank):
     assert "192.168.1.5 is not a public address" in done.stdout
     assert blank.read("meshd.conf").split()[:6:2] == ["name", "vpn_address", "public_address"]
     assert "8.8.8.8" in blank.read("meshd.conf")
+
+
+def test_init_creates_a_tls_key_and_adds_only_a_missing_one(server):
+    key, pem = server.read("key"), server.etc / "tls.pem"
+    ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_cert_chain(pem)
+    assert stat.S_IMODE(pem.stat().st_mode) == 0o640
+    pem.unlink()
+    server.ok("--net", NET, "init")
+    tls_key = server.read("tls.pem")
+    (server.etc / "meshd.conf").unlink()
+    server.init()
+    assert (server.read("key"), server.read("tls.pem")) == (key, tls_key)
 
 
 def test_init_never_replaces_a_key(server):

@@ -27,6 +27,11 @@ static void stop_mta(struct world *world, struct node *node)
 	node_inject_fault(world, node, FAULT_MTA_DOWN, random_duration(world));
 }
 
+static void stop_ingress(struct world *world, struct node *node)
+{
+	node_inject_fault(world, node, FAULT_INGRESS_DOWN, random_duration(world));
+}
+
 static void stop_name_server(struct world *world, struct node *node)
 {
 	node_inject_fault(world, node, FAULT_NAME_SERVER_DOWN, random_duration(world));
@@ -134,6 +139,7 @@ const struct incident faults[] = {
         {"cut-power", 100, cut_power},
         {"break-machine", 30, break_machine},
         {"stop-mta", 100, stop_mta},
+        {"stop-ingress", 40, stop_ingress},
         {"stop-name-server", 100, stop_name_server},
         {"stop-vpn", 100, stop_vpn},
         {"filter-port-25", 100, filter_port_25},

@@ -349,7 +349,30 @@ static void run_route_maps(const struct job_call *call)
 
 static void run_relay_roster(const struct job_call *call)
 {
-	(void)call;
+	const struct roster_request *roster = &call->request->roster;
+	struct mta *mta = &call->node->mta;
+
+	if (node_has_fault(call->world, call->node, FAULT_DISK_FULL)) {
+		job_result_fail(call->result, JOB_ERROR_FAILED, text_bytes("No space left on device"));
+		return;
+	}
+	if (roster->count > call->world->node_count)
+		violation(call->world, "%s admits more relays than there are nodes", call->node->name);
+	memcpy(mta->roster, roster->relays, roster->count * sizeof *roster->relays);
+	mta->roster_count = roster->count;
+}
+
+static void run_ingress_status(const struct job_call *call)
+{
+	bool is_server_down = node_has_fault(call->world, call->node, FAULT_MTA_DOWN);
+
+	call->result->ingress = (struct ingress_result){
+	        .has_listener = !node_has_fault(call->world, call->node, FAULT_INGRESS_DOWN),
+	        .report = {.time_s = node_wall_ms(call->node, call->world->now_ms) / SECOND,
+	                .is_listening = true,
+	                .server = is_server_down ? SERVER_STATE_DOWN : SERVER_STATE_OK,
+	                .accepts_ipv6 = true},
+	};
 }
 
 static void run_alert_mail(const struct job_call *call)
@@ -375,6 +398,7 @@ void job_run(
 	        [JOB_RECIPIENT_MAPS] = run_recipient_maps,
 	        [JOB_ROUTE_MAPS] = run_route_maps,
 	        [JOB_RELAY_ROSTER] = run_relay_roster,
+	        [JOB_INGRESS_STATUS] = run_ingress_status,
 	        [JOB_ALERT_MAIL] = run_alert_mail,
 	};
 

@@ -89,6 +89,7 @@ void mta_set_route(struct world *world, struct node *node, const struct route_en
 void mta_wipe(struct mta *mta)
 {
 	mta->route_count = 0;
+	mta->roster_count = 0;
 	memset(mta->is_verified, 0, sizeof mta->is_verified);
 	memset(mta->accepts_since_ms, 0, sizeof mta->accepts_since_ms);
 	memset(mta->backlog, 0, sizeof mta->backlog);
@@ -105,15 +106,42 @@ static bool is_pinned(const struct home *home, const uint8_t pin[PIN_SIZE])
 	return home->pin_count == 0; /* only a probe goes without pins */
 }
 
+/* Works like admission_find(), with the operator's files as they are now. */
+static bool admits(const struct world *world, const struct node *home, const struct node *relay)
+{
+	if (home->is_byzantine)
+		return true;
+	if (!home->friends[relay->index] || home->denies[relay->index])
+		return false;
+	for (unsigned i = 0; i < home->mta.roster_count; i++) {
+		const struct admitted_relay *entry = &home->mta.roster[i];
+
+		if (memcmp(entry->key, relay->key, KEY_SIZE) == 0)
+			return memcmp(entry->pin, relay->mta.pin, PIN_SIZE) == 0 &&
+			       (entry->until_s == 0 ||
+			               entry->until_s >= node_wall_ms(home, world->now_ms) / SECOND);
+	}
+	return false;
+}
+
+/* Returns true if the ingress of `home` lets recipients at `domain` pass, and its server accepts them. */
+static bool accepts_domain(const struct node *home, const struct domain *domain)
+{
+	return domain->is_claimed[home->index] && domain->has_mailbox[home->index];
+}
+
 /* Opens a verified TLS session. Returns HOME_GOOD and sets `*home`, HOME_UNREACHABLE or HOME_WRONG_KEY. */
 static enum home_status connect_home(
         struct world *world, const struct node *node, const struct next_hop *next_hop, struct node **home)
 {
 	*home = node_at_vpn(world, &next_hop->address);
 	if (*home == NULL || next_hop->home.port != SMTP_PORT ||
-	        node_has_fault(world, *home, FAULT_MTA_DOWN) || !network_reaches(world, node, *home))
+	        node_has_fault(world, *home, FAULT_INGRESS_DOWN) || !network_reaches(world, node, *home))
 		return HOME_UNREACHABLE;
-	return is_pinned(&next_hop->home, (*home)->mta.pin) ? HOME_GOOD : HOME_WRONG_KEY;
+	if (!is_pinned(&next_hop->home, (*home)->mta.pin))
+		return HOME_WRONG_KEY;
+	return admits(world, *home, node) && !node_has_fault(world, *home, FAULT_MTA_DOWN) ? HOME_GOOD
+	                                                                                   : HOME_UNREACHABLE;
 }
 
 enum home_status mta_probe_home(
@@ -127,7 +155,7 @@ enum home_status mta_probe_home(
 		return status;
 	if (home->is_byzantine)
 		return byzantine_home_status(world, home);
-	return known != NULL && known->has_mailbox[home->index] ? HOME_GOOD : HOME_TEMPFAIL;
+	return known != NULL && accepts_domain(home, known) ? HOME_GOOD : HOME_TEMPFAIL;
 }
 
 /* --- Local delivery --- */
@@ -176,7 +204,7 @@ static enum smtp_reply receive_as_relay(struct world *world, struct node *node, 
 		return SMTP_DEFERRED;
 	}
 	if (!*is_verified && connect_home(world, node, &route->next_hop, &home) == HOME_GOOD &&
-	        domain->has_mailbox[home->index]) {
+	        accepts_domain(home, domain)) {
 		if (mail->user == UNKNOWN_USER) {
 			mail_finish(world, mail, node, OUTCOME_UNKNOWN_USER);
 			return SMTP_REJECTED;
@@ -248,11 +276,11 @@ enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail 
 		return SMTP_DEFERRED;
 	}
 	status = connect_home(world, node, &route->next_hop, &home);
-	if (status == HOME_GOOD && (home->is_byzantine || mail->domain->has_mailbox[home->index]))
+	if (status == HOME_GOOD && (home->is_byzantine || accepts_domain(home, mail->domain)))
 		return deliver(world, home, mail);
 	mail->deferral = status == HOME_GOOD ? DEFERRAL_REPLY : DEFERRAL_CONNECTION;
 	if (status == HOME_GOOD)
-		mail_record(world, mail, node, "deferred: the next hop has no mailboxes for the domain");
+		mail_record(world, mail, node, "deferred: the next hop does not accept the domain");
 	else if (status == HOME_WRONG_KEY)
 		mail_record(world, mail, node, "deferred: the next hop shows no pinned key");
 	else

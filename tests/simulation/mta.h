@@ -3,6 +3,9 @@
  * A member's MTA, as `meshctl setup` configures it. It delivers mail for its local domains. It relays the
  * domains in its lookup tables after verifying the recipient with the home (SPEC 8.9), and hands mail only
  * to a next hop that shows a pinned key (SPEC 8.10). It defers everything else (SPEC 8.13).
+ *
+ * The next hop is an ingress, which admits the relays on its roster and the domains that are claimed
+ * (SPEC 9.1). Its server refuses only unknown users, so the quarantine is not modelled.
  */
 #pragma once
 

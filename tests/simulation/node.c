@@ -176,7 +176,8 @@ static void on_job_due(struct world *world, void *subject, uint64_t unused)
 static void start_job(struct world *world, struct node *node, struct effect *effect)
 {
 	struct pending_job *job = allocate(1, sizeof *job);
-	bool is_write = effect->type == EFFECT_ZONE || effect->request->type == JOB_ROUTE_MAPS;
+	bool is_write = effect->type == EFFECT_ZONE || effect->request->type == JOB_ROUTE_MAPS ||
+	                effect->request->type == JOB_RELAY_ROSTER;
 	int64_t due_ms =
 	        world->now_ms + JOB_MIN_MS + random_up_to(world, is_write ? WRITE_SPREAD_MS : JOB_SPREAD_MS);
 
@@ -443,6 +444,8 @@ void node_start(struct world *world, struct node *node)
 
 		core_restore(node->core, entry->name, bytes_of(entry->data, entry->length));
 	}
+	for (unsigned i = 0; i < node->mta.roster_count; i++)
+		core_restore_relay(node->core, &node->mta.roster[i]);
 	node_reload(world, node);
 }
 

@@ -55,12 +55,13 @@ enum fault {
 	FAULT_POWER_OFF, /* implies all others */
 	FAULT_AGENT_DOWN,
 	FAULT_MTA_DOWN,
+	FAULT_INGRESS_DOWN,
 	FAULT_NAME_SERVER_DOWN,
 	FAULT_VPN_DOWN,
 	FAULT_SMTP_IN_BLOCKED,  /* the Internet cannot reach the node's port 25 */
 	FAULT_SMTP_OUT_BLOCKED, /* the node cannot reach port 25 on the Internet */
 	FAULT_SMTP_INTERCEPTED, /* the node's provider answers all outgoing connections to port 25 */
-	FAULT_DISK_FULL,        /* lookup tables and zones cannot be written */
+	FAULT_DISK_FULL,        /* lookup tables, zones and the roster cannot be written */
 	FAULT_COUNT
 };
 
@@ -82,8 +83,10 @@ struct served_zone {
 	uint8_t publisher[KEY_SIZE]; /* from the TXT record _by.POOL */
 };
 
-/* The MTA of an honest node, see mta.h. */
+/* The MTA and the ingress of an honest node, see mta.h. */
 struct mta {
+	struct admitted_relay roster[WORLD_NODES_MAX]; /* whom the ingress admits */
+	unsigned roster_count;
 	struct mta_route *routes;
 	unsigned route_count;
 	uint8_t pin[PIN_SIZE];                              /* of its TLS key */

@@ -93,6 +93,25 @@ static void answer_relay_probe(
 		        relay->is_open_relay || node->probes_see_open_relay ? RCPT_ACCEPTED : RCPT_REJECTED;
 }
 
+static void answer_ingress_status(const struct node *node, struct ingress_result *result)
+{
+	const struct ingress_status *report = &node->ingress.report;
+
+	*result = node->ingress;
+	result->report.time_s = cluster.now.wall_ms / 1000 - node->ingress_report_age_s;
+	result->report.counts = array_copy(report->counts, report->count_count, sizeof *report->counts);
+}
+
+static enum job_error write_roster(struct node *node, const struct roster_request *roster)
+{
+	if (node->roster_job_fails)
+		return JOB_ERROR_FAILED;
+	INVARIANT(roster->count <= NODES);
+	memcpy(node->roster, roster->relays, roster->count * sizeof *roster->relays);
+	node->roster_count = roster->count;
+	return JOB_OK;
+}
+
 static void answer_job(struct node *node, const struct effect *effect)
 {
 	struct job_result result = {.type = effect->request->type, .id = effect->id};
@@ -105,6 +124,10 @@ static void answer_job(struct node *node, const struct effect *effect)
 		answer_mta_probe(node, &result.mta_probe);
 	else if (result.type == JOB_RELAY_PROBE)
 		answer_relay_probe(node, &effect->request->relay_probe, &result.relay_probe);
+	else if (result.type == JOB_INGRESS_STATUS)
+		answer_ingress_status(node, &result.ingress);
+	else if (result.type == JOB_RELAY_ROSTER)
+		result.error = write_roster(node, &effect->request->roster);
 	else if (result.type == JOB_HOME_PROBE)
 		result.home_probe.status = node->home_status;
 	else if (result.type == JOB_QUEUE && node->queue_job_fails)
@@ -193,17 +216,22 @@ static void run_instant(void)
 
 /* For tests */
 
+void cluster_wait(int64_t seconds)
+{
+	for (int64_t elapsed_ms = 0; elapsed_ms < seconds * 1000; elapsed_ms += STEP_MS) {
+		run_instant();
+		cluster.now.mono_ms += STEP_MS;
+		cluster.now.wall_ms += STEP_MS;
+	}
+}
+
 void cluster_run(int64_t seconds)
 {
 	for (struct node *node = cluster.nodes; node < cluster.nodes + NODES; node++) {
 		if (!node->is_offline)
 			core_check(node->core, cluster.now);
 	}
-	for (int64_t elapsed_ms = 0; elapsed_ms < seconds * 1000; elapsed_ms += STEP_MS) {
-		run_instant();
-		cluster.now.mono_ms += STEP_MS;
-		cluster.now.wall_ms += STEP_MS;
-	}
+	cluster_wait(seconds);
 }
 
 struct node_view cluster_view(enum node_index node)
@@ -268,6 +296,8 @@ int cluster_setup_stopped(void **state)
 		node->settings.friends = node->friends;
 		node->settings.relay = i == ANA || i == EVA;
 		node->home_status = HOME_GOOD;
+		node->ingress = (struct ingress_result){.has_listener = true,
+		        .report = {.is_listening = true, .server = SERVER_STATE_OK, .accepts_ipv6 = true}};
 		finding_set_name(node->queued.domain, domain.text);
 	}
 	for (size_t i = 0; i < sizeof friendships / sizeof *friendships; i++) {

@@ -26,6 +26,11 @@ struct node {
 
 	bool mta_is_down;
 	bool queue_job_fails;
+	bool roster_job_fails;
+	struct ingress_result ingress; /* `time_s` is not used, and `counts` is borrowed */
+	int64_t ingress_report_age_s;
+	struct admitted_relay roster[NODES]; /* as last written */
+	unsigned roster_count;
 	bool is_open_relay;           /* as others' probes find it */
 	bool probes_see_open_relay;   /* its own probes find every relay open: it lies */
 	enum home_status home_status; /* that its probes of luz's home find */
@@ -61,6 +66,9 @@ void cluster_add_friend(enum node_index node, enum node_index friend);
 
 /* Passes the node's settings to its core again. */
 void cluster_configure(enum node_index node);
+
+/* Lets `seconds` pass. */
+void cluster_wait(int64_t seconds);
 
 /* Has all nodes recheck everything, as `meshctl check` does, and lets `seconds` pass. */
 void cluster_run(int64_t seconds);

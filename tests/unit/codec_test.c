@@ -43,6 +43,7 @@ static void requests_survive_a_round_trip(void **state)
 	        {JOB_HOME_PROBE, "10.66.0.2 2525 " PIN "," PIN " luz.test\n"},
 	        {JOB_DELEGATION, "a.test\nb.test aoqqpp7tzyil4hlq.b.test\n"},
 	        {JOB_RECIPIENT_MAPS, "@ana.test\n*\n@luz.test\nmarta\npepe\n"},
+	        {JOB_RELAY_ROSTER, KEY " " PIN " 192.0.2.1 - 0\n" KEY " " PIN " - 2001:db8::1 1800000000\n"},
 	        {JOB_ALERT_MAIL, "recovered luz.test\n"},
 	        {JOB_SOA_SERIAL, "pool.test\n"},
 	};
@@ -97,6 +98,10 @@ static void results_survive_a_round_trip(void **state)
 	                         "a.test no-answer ns3.a.test - it has no address\n"
 	                         "b.test not-delegated\nc.test failed SERVFAIL\n"},
 	        {JOB_RECIPIENTS, "@ana.test\n@luz.test\nmarta\n"},
+	        {JOB_INGRESS_STATUS, "port closed\n"},
+	        {JOB_INGRESS_STATUS,
+	                "port open\nreport 1800000000 listening\nserver no-postmaster 550 No\n"
+	                "client proxied ipv4\nquarantine 2 4096 1799999999\nrelay " KEY " 20833 7\n"},
 	        {JOB_FLUSH, ""},
 	        {JOB_SOA_SERIAL, "4294967295\n"},
 	};
@@ -122,6 +127,8 @@ static void a_result_that_is_not_understood_is_an_error(void **state)
 	        {JOB_HOME_PROBE, " \n"},
 	        {JOB_HOME_PROBE, "ok\nok\n"},
 	        {JOB_HOME_PROBE, "fine\n"},
+	        {JOB_INGRESS_STATUS, ""},
+	        {JOB_INGRESS_STATUS, "port open\nreport 1800000000 listening\nserver ok\n"},
 	        {JOB_MTA_PROBE, ""},
 	        {JOB_MTA_PROBE, "up\nlocal Ana.test\n"},
 	        {JOB_MTA_PROBE, "up\nlocal ana..test\n"},

@@ -4,6 +4,8 @@
  */
 #include "tests/unit/unit.h"
 
+#include <stdio.h>
+
 #include "tests/unit/cluster.h"
 
 static const struct mx_record no_record;
@@ -86,7 +88,8 @@ static void name_servers_that_stop_answering_are_diagnosed(void **state)
 static void a_missing_vpn_address_explains_a_silent_mta(void **state)
 {
 	(void)state;
-	cluster.nodes[LUZ].mta_is_down = true;
+	cluster.nodes[LUZ].ingress.report.server = SERVER_STATE_DOWN;
+	snprintf(cluster.nodes[LUZ].ingress.report.server_reason, REASON_SIZE, "Connection refused");
 	expect_after(20, "mta_down");
 	core_set_host_status(cluster.nodes[LUZ].core, &(struct host_status){.lacks_vpn_address = true});
 	expect_after(1, "vpn_down");

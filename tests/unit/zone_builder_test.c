@@ -244,7 +244,7 @@ static void two_relays_at_one_address_make_one_record(void **state)
 	assert_string_equal(addresses_of(&luz), BEA CAS);
 }
 
-static void ipv6_is_published_only_if_all_relays_are_reached_there(void **state)
+static void ipv6_is_published_only_if_all_relays_and_the_home_have_it(void **state)
 {
 	(void)state;
 	for (uint8_t i = 0; i < RELAYS; i++) {
@@ -255,6 +255,9 @@ static void ipv6_is_published_only_if_all_relays_are_reached_there(void **state)
 	}
 	assert_string_equal(addresses_of(&luz), BEA CAS DIA " 2a02::1 2a02::2 2a02::3");
 	assert_string_equal(lookup(host_of(&bea), ZONE_ADDRESS), BEA " 2a02::1");
+	luz.card.is_ipv4_only = true;
+	send_card(&luz);
+	assert_string_equal(addresses_of(&luz), BEA CAS DIA);
 }
 
 static void spf_and_mx_name_only_the_members_own_exits(void **state)
@@ -394,7 +397,7 @@ UNIT_MAIN(CASE(a_relay_that_cannot_relay_is_withdrawn),
         CASE(keys_without_a_card_shadow_no_relay), CASE(a_wrong_host_leaves_all_names_and_no_name_is_empty),
         CASE(a_third_partys_address_is_not_published_beside_one_relay),
         CASE(two_relays_at_one_address_make_one_record),
-        CASE(ipv6_is_published_only_if_all_relays_are_reached_there),
+        CASE(ipv6_is_published_only_if_all_relays_and_the_home_have_it),
         CASE(spf_and_mx_name_only_the_members_own_exits),
         CASE(invented_relays_overfill_no_rrset_and_displace_nobody),
         CASE(the_invented_relay_of_a_denied_member_leaves_at_once), CASE(a_forged_host_name_gets_no_address),

@@ -17,9 +17,7 @@ check_state() {
 }
 
 check_port() {
-	# "PROGRAM PID" of the first listener that is not meshd
-	listener=$(ss -Hlntp "sport = :$port" | sed -n 's/.*users:(("\([^"]*\)",pid=\([0-9]*\).*/\1 \2/p' |
-		grep -v '^meshd ' | head -n 1)
+	listener=$(foreign_listener "$port" meshd)
 	[ -n "$listener" ] || return 0
 	fault port_in_use "$(translate "stop that program. For now, type: kill %s" "${listener##* }")" \
 		"Another program has port %s, which meshd needs: %s" "$port" "${listener% *}"

@@ -60,7 +60,7 @@ run_check() {
 		check_port tcp 53
 	fi
 	check_port tcp "$port" "$vpn_device"
-	[ -z "$domains" ] || [ "$ingress_port" = 0 ] || check_port tcp "$ingress_port" "$vpn_device"
+	[ -z "$domains" ] || check_port tcp "$ingress_port" "$vpn_device"
 
 	tinc_name=$(tinc_setting Name tinc.conf)
 	if [ -n "$tinc_name" ] && [ -n "$public4" ]; then

@@ -20,9 +20,8 @@ run_check() {
 
 	text=$(status_text '"home_unreachable", "home_refuses", "relay_cannot_deliver"')
 	if [ -n "$text" ]; then
-		[ "$ingress_port" != 0 ] || ingress_port=25
-		remedy=$(translate "let the addresses of your VPN reach port %s. A firewall or a rule of \
-			your mail server blocks them" "$ingress_port")
+		remedy=$(translate "let the addresses of your VPN reach port %s. A firewall \
+			blocks them" "$ingress_port")
 		fault home_port_blocked "$remedy" \
 			"This machine is in order, but relays can't deliver to it. %s" "$text"
 	elif [ -n "$(status_text '"port25_unreachable", "own_ns_down"')" ]; then

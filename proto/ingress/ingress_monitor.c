@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/ingress/ingress_monitor.h"
+
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+
+enum {
+	READ_INTERVAL_MS = 20 * 1000,
+	READ_RETRY_MS = 3 * 1000,
+	REPORT_AGE_MAX_S = 2 * INGRESS_STATUS_INTERVAL_S,
+};
+
+void ingress_monitor_fini(struct ingress_monitor *monitor)
+{
+	free(monitor->status.counts);
+	*monitor = (struct ingress_monitor){.is_known = false};
+}
+
+void ingress_monitor_refresh(struct ingress_monitor *monitor)
+{
+	monitor->next_read_ms = 0;
+}
+
+int64_t ingress_monitor_deadline(const struct ingress_monitor *monitor, const struct context *ctx)
+{
+	return monitor->job_id != 0 || ctx->settings->domain_count == 0 ? NEVER_MS : monitor->next_read_ms;
+}
+
+void ingress_monitor_run(struct ingress_monitor *monitor, struct context *ctx)
+{
+	if (ingress_monitor_deadline(monitor, ctx) > ctx->now.mono_ms)
+		return;
+	monitor->job_id = context_start_job(ctx, &(struct job_request){.type = JOB_INGRESS_STATUS});
+	monitor->next_read_ms = NEVER_MS; /* the result sets it, unless a refresh comes first */
+}
+
+static void store_report(struct ingress_monitor *monitor, const struct ingress_status *report)
+{
+	free(monitor->status.counts);
+	monitor->status = *report;
+	monitor->status.counts = array_copy(report->counts, report->count_count, sizeof *report->counts);
+}
+
+static bool is_well(const struct ingress_monitor *monitor)
+{
+	return monitor->is_running && monitor->status.server == SERVER_STATE_OK &&
+	       monitor->status.visibility != CLIENT_NO_RULE;
+}
+
+void ingress_monitor_on_result(
+        struct ingress_monitor *monitor, const struct context *ctx, const struct job_result *result)
+{
+	const struct ingress_status *report = &result->ingress.report;
+	int64_t now_s = ctx->now.wall_ms / 1000;
+	bool is_fresh =
+	        report->time_s >= now_s - REPORT_AGE_MAX_S && report->time_s <= now_s + REPORT_AGE_MAX_S;
+
+	if (!claim_pending(&monitor->job_id, result->id))
+		return;
+	monitor->is_known = true;
+	monitor->is_running = is_fresh && report->is_listening && result->ingress.has_listener;
+	memcpy(monitor->reason, is_fresh ? report->listen_reason : result->reason, REASON_SIZE);
+	if (report->time_s != 0)
+		store_report(monitor, report);
+	monitor->next_read_ms = min_ms(monitor->next_read_ms,
+	        ctx->now.mono_ms + (is_well(monitor) ? READ_INTERVAL_MS : READ_RETRY_MS));
+}
+
+uint64_t ingress_monitor_count(const struct ingress_monitor *monitor, const uint8_t relay[KEY_SIZE])
+{
+	uint64_t messages = 0;
+
+	for (unsigned i = 0; i < monitor->status.count_count; i++) {
+		if (memcmp(monitor->status.counts[i].key, relay, KEY_SIZE) == 0)
+			messages += monitor->status.counts[i].messages;
+	}
+	return messages;
+}
+
+bool ingress_monitor_is_ipv4_only(const struct ingress_monitor *monitor, bool last_known)
+{
+	return is_well(monitor) ? !monitor->status.accepts_ipv6 : last_known;
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Ingress monitor: reads what our own ingress reports (status.h), and decides whether to believe it.
+ *
+ * A killed ingress leaves its last report behind. So it counts as running only while the report is fresh
+ * and something listens at its port. The counters of an old report stay valid.
+ *
+ * While we claim a domain, it reads every 20 s; every 3 s while something is wrong.
+ *
+ * Effects: JOB_INGRESS_STATUS (one in flight).
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/context.h"
+
+/* All zeroes is a monitor that knows nothing, and is due. */
+struct ingress_monitor {
+	bool is_known;                /* a job has ended since the start */
+	bool is_running;              /* and listening. If not, only the counters of `status` mean anything */
+	char reason[REASON_SIZE];     /* why not; "": it has simply stopped, or never ran */
+	struct ingress_status status; /* the latest report that could be read; `counts` is owned */
+
+	uint64_t job_id; /* the job in flight; 0: none */
+	int64_t next_read_ms;
+};
+
+/* Frees the counts. */
+void ingress_monitor_fini(struct ingress_monitor *monitor);
+
+/* Schedules a read now, or after the one in flight. */
+void ingress_monitor_refresh(struct ingress_monitor *monitor);
+
+/* Starts a read if one is due. */
+void ingress_monitor_run(struct ingress_monitor *monitor, struct context *ctx);
+
+/* Returns the monotonic time (ms) of the next read, or NEVER_MS. */
+int64_t ingress_monitor_deadline(const struct ingress_monitor *monitor, const struct context *ctx);
+
+/* Stores the result of JOB_INGRESS_STATUS, which is borrowed. */
+void ingress_monitor_on_result(
+        struct ingress_monitor *monitor, const struct context *ctx, const struct job_result *result);
+
+/* Returns how many messages `relay` has brought in the last RELAY_COUNT_DAYS. */
+uint64_t ingress_monitor_count(const struct ingress_monitor *monitor, const uint8_t relay[KEY_SIZE]);
+
+/* Returns true if the server cannot be shown an IPv6 client; `last_known` while that cannot be tested. */
+bool ingress_monitor_is_ipv4_only(const struct ingress_monitor *monitor, bool last_known);

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What luz makes of the reports of its ingress, in a working mesh (cluster.h).
+ */
+#include "tests/unit/unit.h"
+
+#include <stdio.h>
+
+#include "tests/unit/cluster.h"
+
+static struct node *const luz = &cluster.nodes[LUZ];
+static struct ingress_status *const report = &cluster.nodes[LUZ].ingress.report;
+
+/* Waits for the next report, checks the code of the diagnosis by its name, and returns the diagnosis. */
+static const struct finding *expect(const char *code)
+{
+	const struct finding *diagnosis;
+
+	cluster_wait(21);
+	diagnosis = &cluster_view(LUZ).domains[0].diagnosis;
+	assert_string_equal(finding_type(diagnosis->code)->name, code);
+	return diagnosis;
+}
+
+static void the_last_report_of_a_killed_ingress_is_not_believed(void **state)
+{
+	(void)state;
+	luz->ingress.has_listener = false;
+	expect("ingress_down");
+	luz->ingress.has_listener = true;
+	expect("ok");
+	luz->ingress_report_age_s = 3 * INGRESS_STATUS_INTERVAL_S;
+	expect("ingress_down");
+	luz->ingress_report_age_s = -3 * INGRESS_STATUS_INTERVAL_S;
+	expect("ingress_down");
+}
+
+static void another_program_at_the_port_is_no_ingress(void **state)
+{
+	(void)state;
+	report->is_listening = false;
+	snprintf(report->listen_reason, REASON_SIZE, "Address already in use");
+	assert_string_equal(expect("ingress_down")->reason, "Address already in use");
+}
+
+static void only_a_server_that_accepts_postmaster_is_green(void **state)
+{
+	(void)state;
+	report->server = SERVER_STATE_UNKNOWN;
+	expect("mta_pending");
+	report->server = SERVER_STATE_DOWN;
+	expect("mta_down");
+	report->server = SERVER_STATE_NO_POSTMASTER;
+	assert_string_equal(expect("mta_no_postmaster")->host, "luz.test");
+	report->server = SERVER_STATE_OK;
+	report->visibility = CLIENT_NO_RULE;
+	expect("ingress_rule_missing");
+}
+
+static void a_home_needs_no_mta_at_its_vpn_address_but_a_relay_does(void **state)
+{
+	(void)state;
+	luz->mta_is_down = true;
+	cluster_run(20);
+	expect("ok");
+	assert_null(cluster_warning(LUZ, FINDING_RELAY_MTA_DOWN));
+	luz->settings.relay = true;
+	cluster_configure(LUZ);
+	assert_non_null(cluster_warning(LUZ, FINDING_RELAY_MTA_DOWN));
+}
+
+static void a_server_that_does_not_see_the_client_is_a_warning(void **state)
+{
+	(void)state;
+	report->visibility = CLIENT_PROXIED;
+	expect("ok");
+	assert_non_null(cluster_warning(LUZ, FINDING_CLIENT_HIDDEN_BY_PROXY));
+	report->visibility = CLIENT_REMOTE;
+	expect("ok");
+	assert_non_null(cluster_warning(LUZ, FINDING_CLIENT_HIDDEN_REMOTE));
+}
+
+static void the_messages_of_a_relay_are_summed_over_the_days(void **state)
+{
+	static struct relay_count counts[] = {{.day = 1, .messages = 3}, {.day = 2, .messages = 4}};
+	const uint8_t *ana = cluster.nodes[ANA].person.key;
+
+	(void)state;
+	memcpy(counts[0].key, ana, KEY_SIZE);
+	memcpy(counts[1].key, ana, KEY_SIZE);
+	report->counts = counts;
+	report->count_count = 2;
+	expect("ok");
+	assert_int_equal(core_view_member(luz->core, ana).delivered_messages, 7);
+	assert_int_equal(core_view_member(luz->core, cluster.nodes[EVA].person.key).delivered_messages, 0);
+}
+
+static bool publisher_takes_luz_for_ipv4_only(void)
+{
+	return core_view_member(cluster.nodes[ANA].core, luz->person.key).card->is_ipv4_only;
+}
+
+static void the_card_says_ipv4_only_and_keeps_that_through_an_outage(void **state)
+{
+	(void)state;
+	assert_false(publisher_takes_luz_for_ipv4_only());
+	report->accepts_ipv6 = false;
+	expect("ok");
+	assert_true(publisher_takes_luz_for_ipv4_only());
+	luz->ingress.has_listener = false;
+	expect("ingress_down");
+	assert_true(publisher_takes_luz_for_ipv4_only());
+}
+
+UNIT_MAIN(CLUSTER_TEST(the_last_report_of_a_killed_ingress_is_not_believed),
+        CLUSTER_TEST(another_program_at_the_port_is_no_ingress),
+        CLUSTER_TEST(only_a_server_that_accepts_postmaster_is_green),
+        CLUSTER_TEST(a_home_needs_no_mta_at_its_vpn_address_but_a_relay_does),
+        CLUSTER_TEST(a_server_that_does_not_see_the_client_is_a_warning),
+        CLUSTER_TEST(the_messages_of_a_relay_are_summed_over_the_days),
+        CLUSTER_TEST(the_card_says_ipv4_only_and_keeps_that_through_an_outage))
