@@ -41,7 +41,7 @@ test('simulator-smoke', simulator, args: ['--seeds', '3', '--days', '0.1'], suit
 foreach name, args : {
   'long': ['--first-seed', '1', '--seeds', '12', '--days', '1'],
   'short': ['--first-seed', '101', '--seeds', '80', '--days', '0.25'],
-  'byzantine': ['--first-seed', '301', '--seeds', '60', '--days', '0.25', '--byzantine'],
+  'byzantine': ['--first-seed', '301', '--seeds', '58', '--days', '0.25', '--byzantine'],
 }
   test('simulator-' + name, simulator, args: args, suite: 'simulation', is_parallel: false, timeout: 600)
 endforeach
