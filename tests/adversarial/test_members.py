@@ -272,6 +272,16 @@ def test_a_publisher_behind_a_router_without_hairpin_nat_finds_itself(community)
     assert f"{POOL} server ana.{POOL} {ana.public}" in result
 
 
+def test_relays_that_reject_all_mail_are_named(community):
+    """This is reported once the liars have rejected probes for three minutes."""
+
+    def names():
+        findings = community.findings("luz")
+        return sorted(f["text"].split()[0] for f in findings if f["code"] == "relay_rejects_mail")
+
+    wait_until("luz's status names eva and teo", lambda: names() == ["eva", "teo"], 180 + SECONDS, interval=2)
+
+
 def test_a_name_server_that_lacks_a_member_is_named(community):
     """A third name server has an old zone, and tells some senders that luz's MX does not exist."""
     paz = community["paz"]
@@ -284,14 +294,6 @@ def test_a_name_server_that_lacks_a_member_is_named(community):
     assert f"paz.{POOL}" in community.wait_for_finding("luz", "pool_name_missing")["text"]
     community.delegate("ana", "rosa")
     community.wait_until_mail_arrives("luz")
-
-
-def test_relays_that_reject_all_mail_are_named(community):
-    def names():
-        findings = community.findings("luz")
-        return sorted(f["text"].split()[0] for f in findings if f["code"] == "relay_rejects_mail")
-
-    wait_until("luz's status names eva and teo", lambda: names() == ["eva", "teo"], 180 + SECONDS, interval=2)
 
 
 # --- Sybils and floods ---
