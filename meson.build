@@ -8,7 +8,8 @@ cc = meson.get_compiler('c')
 add_project_arguments(cc.get_supported_arguments([
   '-Wconversion', '-Wshadow', '-Wswitch-enum', '-Wstrict-prototypes', '-Wmissing-prototypes',
   '-Wold-style-definition', '-Wpointer-arith', '-Wcast-qual', '-Wwrite-strings', '-Wundef',
-  '-Wvla', '-Wcast-align=strict', '-Wformat=2', '-Wnull-dereference', '-Wimplicit-fallthrough', '-Wdouble-promotion',
+  '-Wvla', '-Wcast-align=strict', '-Wformat=2', '-Wnull-dereference',
+  '-Wimplicit-fallthrough', '-Wdouble-promotion',
   '-Wno-enum-float-conversion', # clang 19: seconds / HOUR is meant so
   '-fstack-protector-strong', '-fno-common',
 ]), language: 'c')

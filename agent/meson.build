@@ -41,14 +41,15 @@ agent_lib = static_library('agent',
   include_directories: root_inc,
   c_args: '-DMESHD_SHARE="@0@"'.format(get_option('prefix') / get_option('datadir') / 'meshd'),
   dependencies: agent_deps)
-meshd = executable('meshd', 'main.c', include_directories: root_inc, link_with: agent_lib, dependencies: agent_deps,
-  install: true, install_dir: get_option('sbindir'))
+meshd = executable('meshd', 'main.c', include_directories: root_inc, link_with: agent_lib,
+  dependencies: agent_deps, install: true, install_dir: get_option('sbindir'))
 
 # For systemd, which looks below /usr and /usr/local; without it two files that nobody reads.
 configure_file(input: 'systemd/meshd@.service.in', output: 'meshd@.service',
   configuration: {'sbindir': get_option('prefix') / get_option('sbindir')},
   install: true, install_dir: get_option('prefix') / 'lib/systemd/system')
-install_data('systemd/meshd.sysusers', rename: 'meshd.conf', install_dir: get_option('prefix') / 'lib/sysusers.d')
+install_data('systemd/meshd.sysusers', rename: 'meshd.conf',
+  install_dir: get_option('prefix') / 'lib/sysusers.d')
 
 # One driver script for each MTA.
 install_subdir('drivers', install_dir: get_option('datadir') / 'meshd', strip_directory: true)

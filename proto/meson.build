@@ -63,4 +63,5 @@ proto_lib = static_library('proto',
   'wire/signed_doc.c',
   'wire/sorted_set.c',
   include_directories: root_inc, dependencies: [sodium, msgpack])
-proto_dep = declare_dependency(link_with: proto_lib, include_directories: root_inc, dependencies: [sodium, msgpack])
+proto_dep = declare_dependency(link_with: proto_lib, include_directories: root_inc,
+  dependencies: [sodium, msgpack])

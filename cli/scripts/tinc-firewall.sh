@@ -38,5 +38,6 @@ END
 
 # firewall_is_current: succeeds if the file matches meshd.conf, and the kernel has the table.
 firewall_is_current() {
-	firewall_rules | cmp -s - "$tinc/firewall.nft" && nft list table inet "$firewall_table" >/dev/null 2>&1
+	firewall_rules | cmp -s - "$tinc/firewall.nft" &&
+		nft list table inet "$firewall_table" >/dev/null 2>&1
 }

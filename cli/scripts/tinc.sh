@@ -59,7 +59,8 @@ create() {
 	END
 	write_scripts "$new"
 	firewall_rules >"$new/firewall.nft"
-	echo '# Your own rules for connections from friends, such as: tcp dport 22 accept' >"$new/firewall-local.nft"
+	echo '# Your own rules for connections from friends, such as: tcp dport 22 accept' \
+		>"$new/firewall-local.nft"
 	printf 'Subnet = %s/128\n' "$vpn_address" >"$new/hosts/$own"
 	problem=$(tincd -c "$new" -K2048 </dev/null 2>&1) || die "%s" "$problem"
 	mv -T "$new" "$tinc"

@@ -25,7 +25,7 @@ enum { CARDS_BYTES_MAX = 64 * 1024 * 1024 }; /* beyond this, a large card must f
 struct document_update {
 	struct member *author; /* NULL if the table has no entry for it */
 	bool is_card;          /* else a beacon */
-	bool is_significant;   /* a card, or a beacon that says something new or shows its author alive again */
+	bool is_significant; /* a card, or a beacon that says something new or shows its author alive again */
 };
 
 /*

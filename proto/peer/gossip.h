@@ -32,14 +32,15 @@ struct gossip {
 void gossip_fini(struct gossip *gossip);
 
 /* Sends a peer whose session has just come up the list of our cards, and all beacons. */
-void gossip_on_peer_up(struct gossip *gossip, struct context *ctx, const struct members *members, struct peer *peer);
+void gossip_on_peer_up(
+        struct gossip *gossip, struct context *ctx, const struct members *members, struct peer *peer);
 
 /*
  * Handles HAVE, WANT, CARD or BEACON from `peer`, and may close its session. Returns true if the modules must
  * run because of it; false for the duplicates and routine beacons that are most of the traffic.
  */
-bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers *peers, struct members *members,
-        struct peer *peer, const struct message *message);
+bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers *peers,
+        struct members *members, struct peer *peer, const struct message *message);
 
 /* Pushes a document that was just installed to all peers but `source`, which may be NULL. */
 void gossip_push(struct context *ctx, const struct peers *peers, const struct document_update *update,
@@ -49,7 +50,8 @@ void gossip_push(struct context *ctx, const struct peers *peers, const struct do
  * Installs and pushes the deferred documents that are due, announces new cards, and requests offered ones.
  * Returns true if the other modules must run because of an installed document.
  */
-bool gossip_run(struct gossip *gossip, struct context *ctx, const struct peers *peers, struct members *members);
+bool gossip_run(
+        struct gossip *gossip, struct context *ctx, const struct peers *peers, struct members *members);
 
 /* Returns the monotonic time (ms) at which gossip_run() next has work, or NEVER_MS. */
 int64_t gossip_deadline(const struct gossip *gossip, const struct members *members);

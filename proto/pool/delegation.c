@@ -65,8 +65,8 @@ void delegation_run(struct delegation *delegation, struct context *ctx)
 		const char *pool = ctx->settings->pools[i].text;
 
 		memcpy(query->pool, pool, sizeof query->pool);
-		if (snprintf(query->own_name, sizeof query->own_name, "%s.%s", key16_text(ctx->key).text, pool) >
-		        DOMAIN_LENGTH_MAX)
+		if (snprintf(query->own_name, sizeof query->own_name, "%s.%s", key16_text(ctx->key).text,
+		            pool) > DOMAIN_LENGTH_MAX)
 			query->own_name[0] = '\0';
 	}
 	delegation->job_id = context_start_job(ctx, &request);
@@ -107,14 +107,16 @@ static void add_answer(struct delegation *updated, const struct delegation *prev
 	memcpy(server.reason, answer->reason, sizeof server.reason);
 	memcpy(server.own_addresses, answer->own_addresses, sizeof server.own_addresses);
 	/* A server that is down keeps its publisher for as long as the parent zone names it. */
-	for (unsigned i = 0; i < previous->count && !server.is_authoritative && !has_publisher(&server); i++) {
+	for (unsigned i = 0; i < previous->count && !server.is_authoritative && !has_publisher(&server);
+	        i++) {
 		if (address_compare(&previous->list[i].address, &server.address) == 0)
 			memcpy(server.key, previous->list[i].key, KEY_SIZE);
 	}
 	add_server(updated, &server);
 }
 
-static void add_pool(struct delegation *updated, const struct delegation *previous, const struct pool_answer *pool)
+static void add_pool(
+        struct delegation *updated, const struct delegation *previous, const struct pool_answer *pool)
 {
 	updated->is_undelegated |= pool->status == POOL_NOT_DELEGATED;
 	for (unsigned i = 0; i < pool->server_count; i++)
@@ -135,19 +137,22 @@ static bool is_behind(const struct delegation *delegation, const struct name_ser
 		const struct name_server *other = &delegation->list[i];
 
 		if (other->is_authoritative && strcmp(other->pool, server->pool) == 0 &&
-		        memcmp(other->key, server->key, KEY_SIZE) == 0 && (int32_t)(other->serial - server->serial) > 0)
+		        memcmp(other->key, server->key, KEY_SIZE) == 0 &&
+		        (int32_t)(other->serial - server->serial) > 0)
 			return true;
 	}
 	return false;
 }
 
 /* Returns since when `server` has been behind with this serial; `now_ms` if it was not at the last lookup. */
-static int64_t behind_since_ms(const struct delegation *previous, const struct name_server *server, int64_t now_ms)
+static int64_t behind_since_ms(
+        const struct delegation *previous, const struct name_server *server, int64_t now_ms)
 {
 	for (unsigned i = 0; i < previous->count; i++) {
 		const struct name_server *old = &previous->list[i];
 
-		if (old->stale_ms != 0 && old->serial == server->serial && strcmp(old->pool, server->pool) == 0 &&
+		if (old->stale_ms != 0 && old->serial == server->serial &&
+		        strcmp(old->pool, server->pool) == 0 &&
 		        address_compare(&old->address, &server->address) == 0)
 			return old->stale_ms;
 	}

@@ -54,7 +54,8 @@ int64_t delegation_deadline(const struct delegation *delegation, const struct co
 void delegation_refresh(struct delegation *delegation);
 
 /* Stores the result of a JOB_DELEGATION, which is borrowed. Invalidates `list` and `publishers`. */
-void delegation_on_result(struct delegation *delegation, struct context *ctx, const struct job_result *result);
+void delegation_on_result(
+        struct delegation *delegation, struct context *ctx, const struct job_result *result);
 
 /* Returns the number of different addresses among the name servers of all pools. */
 unsigned delegation_address_count(const struct delegation *delegation);

@@ -50,7 +50,8 @@ static bool is_target(const struct context *ctx, const struct members *members, 
 	return is_publisher(ctx) || member_selects(members->self, member);
 }
 
-static void update_targets(struct reachability *reachability, const struct context *ctx, const struct members *members)
+static void update_targets(
+        struct reachability *reachability, const struct context *ctx, const struct members *members)
 {
 	struct probe_target *targets = NULL;
 	unsigned count = 0;
@@ -143,15 +144,16 @@ static void add_recipient_checks(struct reachability *reachability, const struct
 	const struct settings *settings = ctx->settings;
 
 	if (member_selects(self, relay) && settings->domain_count > 0 &&
-	        (result->rcpt_rejected_ms != 0 || is_check_due(ctx, result->rcpt_checked_ms, RCPT_CHECK_INTERVAL_MS))) {
+	        (result->rcpt_rejected_ms != 0 ||
+	                is_check_due(ctx, result->rcpt_checked_ms, RCPT_CHECK_INTERVAL_MS))) {
 		unsigned index = reachability->domain_index++ % settings->domain_count;
 
 		memcpy(request->domain, settings->domains[index].text, sizeof request->domain);
 	}
 	/* Only a friend could be told of the outcome. */
-	request->check_open_relay =
-	        member_is_friend(relay) &&
-	        (result->is_open_relay || is_check_due(ctx, result->open_relay_checked_ms, OPEN_RELAY_CHECK_INTERVAL_MS));
+	request->check_open_relay = member_is_friend(relay) &&
+	                            (result->is_open_relay || is_check_due(ctx, result->open_relay_checked_ms,
+	                                                              OPEN_RELAY_CHECK_INTERVAL_MS));
 }
 
 static void start_probe(struct reachability *reachability, struct context *ctx, const struct members *members,
@@ -178,7 +180,8 @@ static void start_probe(struct reachability *reachability, struct context *ctx, 
 }
 
 /* Starts the due probe with the highest priority. Returns false if none is due. */
-static bool start_best_probe(struct reachability *reachability, struct context *ctx, const struct members *members)
+static bool start_best_probe(
+        struct reachability *reachability, struct context *ctx, const struct members *members)
 {
 	struct probe_target *best = NULL;
 	enum family best_family = FAMILY_IPV4;
@@ -189,7 +192,8 @@ static bool start_best_probe(struct reachability *reachability, struct context *
 
 		for (enum family family = 0; family < FAMILIES; family++) {
 			const struct probe_result *result = &target->results[family];
-			int64_t duration_ms = result->duration_ms != 0 ? result->duration_ms : DURATION_UNKNOWN_MS;
+			int64_t duration_ms =
+			        result->duration_ms != 0 ? result->duration_ms : DURATION_UNKNOWN_MS;
 			double priority;
 
 			if (result->due_ms > ctx->now.mono_ms ||
@@ -233,10 +237,11 @@ static void update_attestations(
 			const struct member *relay = members->ranked[i];
 			const struct probe_result *result = reachability_get(reachability, relay, family);
 
-			if (!is_recently_reached(result, ctx) || reachability->attested_count == ATTESTATIONS_MAX)
+			if (!is_recently_reached(result, ctx) ||
+			        reachability->attested_count == ATTESTATIONS_MAX)
 				continue;
-			memcpy(reachability->attested[reachability->attested_count++], relay->attested[family],
-			        ATTESTATION_SIZE);
+			memcpy(reachability->attested[reachability->attested_count++],
+			        relay->attested[family], ATTESTATION_SIZE);
 			reachability->attested_until_ms =
 			        min_ms(reachability->attested_until_ms, result->reached_ms + PROBE_VALID_MS);
 		}
@@ -265,7 +270,8 @@ static bool detect_interception(
 		}
 	}
 	/* One wrong host proves nothing, and two of three may have lost their addresses together. */
-	return (wrong_hosts > 1 && !is_any_confirmed) || (wrong_friends > 1 && 3 * wrong_friends > 2 * friends);
+	return (wrong_hosts > 1 && !is_any_confirmed) ||
+	       (wrong_friends > 1 && 3 * wrong_friends > 2 * friends);
 }
 
 static bool has_probed_all(const struct reachability *reachability)
@@ -309,7 +315,8 @@ int64_t reachability_deadline(const struct reachability *reachability)
 
 		for (enum family family = 0; family < FAMILIES; family++) {
 			if (target->results[family].due_ms < deadline_ms)
-				deadline_ms = min_ms(deadline_ms, next_probe_ms(reachability, target, family));
+				deadline_ms =
+				        min_ms(deadline_ms, next_probe_ms(reachability, target, family));
 		}
 	}
 	return deadline_ms;
@@ -349,7 +356,8 @@ bool reachability_is_busy(const struct reachability *reachability)
 
 /* --- Results --- */
 
-static void log_status(struct context *ctx, const struct probe *probe, const struct relay_probe_result *outcome)
+static void log_status(
+        struct context *ctx, const struct probe *probe, const struct relay_probe_result *outcome)
 {
 	static const char *const names[] = {
 	        [RELAY_PROBE_UNREACHABLE] = "unreachable",
@@ -407,7 +415,8 @@ static void store_open_relay_check(
 	result->is_open_relay = is_open;
 }
 
-static void schedule_next_probe(struct probe_result *result, const struct context *ctx, const struct probe *probe)
+static void schedule_next_probe(
+        struct probe_result *result, const struct context *ctx, const struct probe *probe)
 {
 	int64_t duration_ms = max_ms(ctx->now.mono_ms - probe->started_ms, DURATION_MIN_MS);
 	int64_t wait_ms = interval_ms(ctx);
@@ -470,12 +479,13 @@ bool relay_is_reachable(const struct reachability *reachability, const struct co
 	for (unsigned i = 0; i < delegation->publisher_count; i++) {
 		const struct member *publisher = members_find(members, delegation->publishers[i]);
 
-		if (publisher == NULL || publisher == relay || !publisher->is_member || !member_has_beacon(publisher) ||
+		if (publisher == NULL || publisher == relay || !publisher->is_member ||
+		        !member_has_beacon(publisher) ||
 		        ctx->now.mono_ms >= publisher->beacon_ms + PROBE_VALID_MS)
 			continue;
 		hears_other_publisher = true;
-		if (sorted_set_contains(
-		            publisher->beacon.attested, ATTESTATION_SIZE, relay->attested[family], ATTESTATION_SIZE))
+		if (sorted_set_contains(publisher->beacon.attested, ATTESTATION_SIZE, relay->attested[family],
+		            ATTESTATION_SIZE))
 			return true;
 	}
 	return member_is_self(relay) && !hears_other_publisher &&

@@ -58,7 +58,8 @@ static const char *cause_of_withdrawal(
 	return member_selects(member, relay) ? "not-serving" : "not-selected";
 }
 
-static struct publication *list_publications(const struct context *ctx, const struct zone_view *view, unsigned *count)
+static struct publication *list_publications(
+        const struct context *ctx, const struct zone_view *view, unsigned *count)
 {
 	struct publication *list = NULL;
 
@@ -144,7 +145,8 @@ static bool is_warmed_up(const struct context *ctx, const struct zone_view *view
 	if ((is_alone || (has_any_beacon && has_any_card)) && view->reachability->has_probed_all &&
 	        view->is_mta_known && view->delegation->seen_ms != 0)
 		return true;
-	/* With a lost disk our zone would be empty. That is better than none only if nobody else serves one. */
+	/* With a lost disk our zone would be empty. That is better than none only if nobody else serves one.
+	 */
 	if (!is_alone && !has_any_card && is_served_by_others(ctx, view->delegation))
 		return false;
 	return ctx->now.mono_ms >= ctx->started_ms + WARM_UP_MAX_MS;
@@ -214,9 +216,13 @@ void zone_publisher_on_result(
 		sanitize_text(is_ok ? bytes_of(NULL, 0) : reason, publisher->reason);
 		if (is_ok) {
 			memcpy(zone->served_hash, zone->pending_hash, HASH_SIZE);
-			context_event(ctx, &(struct event){.code = EVENT_ZONE_WRITTEN, .domain = pool, .count = zone->pending_count});
+			context_event(ctx, &(struct event){.code = EVENT_ZONE_WRITTEN,
+			                           .domain = pool,
+			                           .count = zone->pending_count});
 		} else if (!zone->is_failing) {
-			context_event(ctx, &(struct event){.code = EVENT_ZONE_FAILED, .domain = pool, .reason = publisher->reason});
+			context_event(ctx, &(struct event){.code = EVENT_ZONE_FAILED,
+			                           .domain = pool,
+			                           .reason = publisher->reason});
 		}
 		zone->is_failing = !is_ok;
 	}

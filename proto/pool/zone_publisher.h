@@ -41,6 +41,7 @@ void zone_publisher_run(struct zone_publisher *publisher, struct context *ctx, c
 /* Returns the monotonic time (ms) at which zone_publisher_run() next has work, or NEVER_MS. */
 int64_t zone_publisher_deadline(const struct zone_publisher *publisher);
 
-/* Takes the agent's answer to the EFFECT_ZONE `id`. A zone that has failed is sent again at the next build. */
+/* Takes the agent's answer to the EFFECT_ZONE `id`. A zone that has failed is sent again at the next build.
+ */
 void zone_publisher_on_result(
         struct zone_publisher *publisher, struct context *ctx, uint64_t id, bool is_ok, struct bytes reason);

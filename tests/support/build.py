@@ -14,7 +14,7 @@ class Build:
         self.directory = str(Path(directory).resolve())
 
     def path(self, name):
-        """Returns the path of a build product, such as "tests/dns/large-community". Fails if it is not built."""
+        """Returns the path of a build product, such as "agent/meshd". Fails if it is not built."""
         path = Path(self.directory, name)
         assert path.exists(), f"{path} is missing: build it, or name another directory with --build"
         return str(path)

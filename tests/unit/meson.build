@@ -62,8 +62,9 @@ foreach name : [
   'xfr_response',
   'zone_rr',
 ]
-  test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: [people, agent_lib],
-    dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
+  test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc,
+    link_with: [people, agent_lib], dependencies: [agent_deps, cmocka]),
+    suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
 endforeach
 
 # The tests of proto/relay/ and proto/mta/ share a rig, which takes the place of peer_send().

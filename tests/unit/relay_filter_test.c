@@ -19,10 +19,11 @@ static void expect(const char *relays, const char *published)
 	for (size_t i = 0; i < count; i++) {
 		const char *flags = relays + 5 * i;
 
-		verdicts[i] = (struct relay_verdict){.meets = {flags[0] == 'a', flags[1] == 'r', flags[2] == 'h'},
-		        .is_wrong_host = flags[3] == 'w',
-		        .in_grace_period = flags[3] == 'g',
-		        .lacks_banner = flags[3] == 'b'};
+		verdicts[i] =
+		        (struct relay_verdict){.meets = {flags[0] == 'a', flags[1] == 'r', flags[2] == 'h'},
+		                .is_wrong_host = flags[3] == 'w',
+		                .in_grace_period = flags[3] == 'g',
+		                .lacks_banner = flags[3] == 'b'};
 	}
 	relay_filter(verdicts, count);
 	for (unsigned i = 0; i < count; i++) {
@@ -86,5 +87,6 @@ static void a_relay_in_a_grace_period_must_be_reached(void **state)
 }
 
 UNIT_MAIN(T(a_dead_relay_is_withdrawn_while_most_are_alive), T(a_publisher_that_is_cut_off_withdraws_nobody),
-        T(two_relays_of_five_are_never_left_alone), T(criteria_apply_in_order), T(a_wrong_host_is_never_published),
-        T(a_relay_without_a_banner_must_be_reached), T(a_relay_in_a_grace_period_must_be_reached))
+        T(two_relays_of_five_are_never_left_alone), T(criteria_apply_in_order),
+        T(a_wrong_host_is_never_published), T(a_relay_without_a_banner_must_be_reached),
+        T(a_relay_in_a_grace_period_must_be_reached))

@@ -10,7 +10,8 @@ set -eu
 
 # By default tinc's back-off grows to 15 minutes.
 if ! grep -qi '^[[:blank:]]*MaxTimeout' "$tinc/tinc.conf" &&
-	plan_change "MaxTimeout = 30 in %s/tinc.conf: tinc tries again every 30 seconds at least." "$tinc"; then
+	plan_change "MaxTimeout = 30 in %s/tinc.conf: tinc tries again every 30 seconds at least." \
+		"$tinc"; then
 	add_line "$tinc/tinc.conf" "MaxTimeout = 30"
 	systemctl reload "tinc@$net" || info "Restart tinc yourself, please."
 fi
@@ -36,7 +37,8 @@ if is_managed_vpn "$tinc"; then
 	# shellcheck source=/dev/null
 	. "$share/tinc-firewall.sh"
 	if ! firewall_is_current &&
-		plan_change "The firewall of the VPN. It lets friends reach only meshd and the mail server."; then
+		plan_change "The firewall of the VPN. It lets friends reach only meshd and the \
+			mail server."; then
 		firewall_rules >"$tinc/firewall.nft"
 		nft -f "$tinc/firewall.nft"
 	fi
