@@ -94,9 +94,10 @@ remove_peer() {
 	rm "$tinc/hosts/$peer"
 	sed -i "/^ConnectTo = $peer\$/d" "$tinc/tinc.conf"
 	! grep -q ^ConnectTo "$tinc/tinc.conf" || return 0
-	[ -n "$public4$public6" ] && [ "$(ls "$tinc/hosts")" != "$(host_name "$vpn_address")" ] ||
+	if [ -z "$public4$public6" ] || [ "$(ls "$tinc/hosts")" = "$(host_name "$vpn_address")" ]; then
 		info "Now no friend connects this server with the VPN. Exchange keys with another friend who \
 			has a public address. Type: meshctl friend"
+	fi
 }
 
 case $1 in
