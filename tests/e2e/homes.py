@@ -25,7 +25,7 @@ _RSPAMD = {
     "rbl.conf": f'rbls {{ LISTED {{ rbl = "{BLOCKLIST}"; checks = ["from"]; }} }}',
     "groups.conf": "symbols { LISTED { weight = 9; } }",
 }
-_OPENDKIM = "Mode v\nCanonicalization relaxed/simple\nSocket inet:8891@127.0.0.1\nUserID nobody\n"
+_OPENDKIM = "Mode v\nSocket inet:8891@127.0.0.1\nUserID nobody\n"
 _OPENDMARC = "Socket inet:8893@127.0.0.1\nUserID nobody\nRejectFailures true\nSPFSelfValidate true\n"
 _EXIM_RCPT_ACL = f"deny\n  dnslists = {BLOCKLIST}\n"
 _EXIM_DATA_ACL = "deny\n  condition = ${if match{$message_body}{GTUBE-STANDARD}}\n"
