@@ -198,14 +198,27 @@ def test_a_friend_uses_up_only_its_own_quota(community):
     empty_queue(community, "leo")
 
 
-def test_a_home_that_refuses_messages_fills_no_disk(community):
-    """luz's MTA accepts recipients, and refuses each message. Sender, relay and home read of the quota."""
+def test_refused_messages_use_up_no_quota(community):
+    """A spammer sends ana more than luz's quota. luz's MTA refuses each message, and nothing bounces."""
+    ana, count = community["ana"], 2 * QUOTA
     community["luz"].sh(f"postconf -e {END_OF_DATA}=reject; systemctl restart postfix")
+    wait_for_reply(community, "ana", "250", "pepe")
+    for _ in range(count):
+        smtp.send(f"pepe@{LUZ}", sender=EXTERNAL_SENDER, to=ana.public, machine=community.external)
+    wait_until("all are in luz's quarantine", lambda: len(community.quarantine("luz")) == count, SECONDS)
+    wait_until("ana's queue is empty", lambda: not ana.sh("postqueue -j"))
+    wait_for_reply(community, "ana", "250")
+    assert not community.mail.bounces()
+
+
+def test_a_home_that_defers_messages_fills_no_disk(community):
+    """luz's MTA accepts recipients, and defers each message. Sender, relay and home read of the quota."""
+    community["luz"].sh(f"postconf -e {END_OF_DATA}=defer; systemctl restart postfix")
     assert "queue quota" in use_up_quota(community, LUZ)
     assert "quota" in community.wait_for_finding("ana", "friend_quota_used_up")["text"]
     assert "quota" in community.wait_for_finding("luz", "own_quota_used_up")["text"]
     community.wait_for_finding("luz", "messages_refused")
-    community.wait_for_status("luz", "554")
+    community.wait_for_status("luz", "451")
     assert community["ana"].sh("postqueue -j").count(f"@{LUZ}") == QUOTA
     empty_queue(community, "luz")
     wait_for_reply(community, "ana", "250")

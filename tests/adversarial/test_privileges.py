@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A compromised meshd cannot become root.
+"""A compromised meshd or ingress cannot become root.
 
 User meshd plants symbolic links where root's scripts pass, answers meshctl with hostile text, and looks
 for root's terminal. A friend's key line tries injections too.
@@ -18,13 +18,13 @@ import pytest
 from tests.support import smtp
 from tests.support.build import SOURCE
 from tests.support.machine import Machine
-from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
 pytestmark = [pytest.mark.sandbox(seconds=60), pytest.mark.ordered]
 
 ADDRESS = "10.66.0.11"
 ETC, VAR, RUN = f"/etc/meshd/{NET}", f"/var/lib/meshd/{NET}", f"/run/meshd/{NET}"
+QUARANTINE = f"/var/lib/meshd-ingress/{NET}/quarantine"
 TARGET = "/etc/target"  # root's directory, with the file `secret`, at which the attacks aim
 PIN = "ab" * 32
 
@@ -63,6 +63,12 @@ def target_stays_unchanged(rosa):
 
 def as_meshd(machine, line):
     machine.run("setpriv", "--reuid=meshd", "--regid=meshd", "--clear-groups", "sh", "-ec", line)
+
+
+def as_ingress(machine, line):
+    machine.run(
+        "setpriv", "--reuid=meshd-ingress", "--regid=meshd-ingress", "--clear-groups", "sh", "-ec", line
+    )
 
 
 def plant_links(machine, links):
@@ -107,21 +113,28 @@ def test_user_meshd_cannot_write_to_roots_terminal(rosa, build):
     assert not os.path.exists(rosa.path("/tmp/typed"))
 
 
-def test_an_ingress_port_that_a_user_has_taken_is_not_announced(rosa):
-    """Any user can listen on a high port before the MTA does."""
-    server = f"""
-import socket
-server = socket.create_server(("{ADDRESS}", 2525))
-while True:
-    client = server.accept()[0]
-    client.sendall(b"220 mine\\r\\n")
-    client.recv(100)"""
-    as_nobody = "setpriv --reuid=65534 --regid=65534 --clear-groups"
-    pid = rosa.sh(f"{as_nobody} /usr/bin/python3 -c {shlex.quote(server)} >/dev/null 2>&1 & echo $!")
-    wait_until("the user listens", lambda: ":2525 " in rosa.sh("ss -lnt"))
-    rosa.sh("systemctl start postfix")
-    assert "port 25" in rosa.run("meshd", "--net", NET, "--job", "mta-probe").splitlines()
-    rosa.sh(f"systemctl stop postfix; kill {pid}")
+def test_the_ingress_reads_neither_the_key_nor_the_state(rosa):
+    rosa.sh(f"systemctl start meshd@{NET}; systemctl stop meshd@{NET}")
+    as_ingress(rosa, f"cat {ETC}/tls.pem")
+    for path in rosa.sh(f"find {ETC}/key {VAR}/state* -type f").split():
+        with pytest.raises(AssertionError, match="Permission denied"):
+            as_ingress(rosa, f"cat {path}")
+
+
+def test_user_meshd_reads_no_quarantined_mail(rosa):
+    with pytest.raises(AssertionError, match="Permission denied"):
+        rosa.run("setpriv", "--reuid=meshd", "--regid=meshd", "--init-groups", "ls", QUARANTINE)
+
+
+def test_root_follows_no_link_in_the_quarantine(rosa, key, target_stays_unchanged):
+    name = "20260101-000000-00000000"
+    texts = dict.fromkeys(("relay", "sender", "recipient", "outcome", "cause", "reply"), "x")
+    envelope = {"id": name, "time": 4000000000, "size": 1, "relay_key": key, "client": "192.0.2.1", **texts}
+    as_ingress(rosa, f"echo {shlex.quote(json.dumps(envelope))} >{QUARANTINE}/envelopes/{name}")
+    as_ingress(rosa, f"ln -s {TARGET}/secret {QUARANTINE}/new/{name}")
+    assert name in rosa.sh("meshctl quarantine list")
+    assert "root's" not in rosa.sh(f"meshctl quarantine show {name}", check=False)
+    rosa.sh(f"meshctl quarantine delete {name}")
 
 
 def test_a_link_reveals_none_of_roots_tables(rosa):

@@ -20,7 +20,7 @@ import json
 import re
 import time
 
-from tests.support.community import CONF, SECONDS
+from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import POOL_PARENT
 
@@ -166,7 +166,7 @@ class Operator:
     def _change_settings(self, name, remedy):
         settings = re.findall(r"meshd\.conf: (\w+) (\S+)$", remedy, re.M)
         for setting, value in settings:
-            self._community[name].sh(f"sed -i 's/^{setting} .*/{setting} {value}/' {CONF}")
+            self._community.configure(name, setting, value)
         return bool(settings)
 
     @staticmethod

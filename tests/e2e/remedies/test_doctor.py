@@ -59,13 +59,10 @@ def test_a_vpn_that_meshctl_does_not_know_is_down(luz, operator):
 
 
 @pytest.mark.remedy("doctor:other_mta_down")
-def test_an_mta_without_a_driver_does_not_listen_in_the_vpn(community, luz, operator):
-    def listen_at(interfaces):
-        luz.sh(f"postconf -e inet_interfaces={interfaces}; systemctl restart postfix")
-
-    listen_at("loopback-only")
+def test_an_mta_without_a_driver_has_stopped(community, luz, operator):
     community.configure("luz", "mta", "other")
-    operator.by_hand("doctor:other_mta_down", lambda _: listen_at("all"))
+    luz.sh("systemctl stop postfix")
+    operator.by_hand("doctor:other_mta_down", lambda _: luz.sh("systemctl start postfix"))
     operator.repair("luz")
 
 

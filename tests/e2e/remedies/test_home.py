@@ -27,7 +27,7 @@ def operator(community, operator):
     return operator
 
 
-@pytest.mark.remedy("no_friends", "no_role", "mta_no_tls_key", "key_not_accepted", "mx_elsewhere")
+@pytest.mark.remedy("no_friends", "no_role", "key_not_accepted", "mx_elsewhere")
 def test_status_leads_from_init_to_working_mail(community, operator):
     community.join("eva", 22, "--relay no --publish no")
     community.host_domains("eva", EVA)

@@ -27,9 +27,9 @@ def use_up_quota(community, *relays):
 
 
 def find_and_remove_filter(community, finding):
-    """Types the remedy's command, which has to quote the filter's reply."""
+    """Types the remedy's command, which has to say that the server defers."""
     output = community.type("luz", finding.extract(r"^(.*?)    "))
-    assert "End-of-data rejected" in " ".join(output.split())
+    assert "Deferred by the recipient's server" in " ".join(output.split())
     set_content_filter(community, None)
 
 
@@ -40,12 +40,12 @@ def default_quota_afterwards(community):
         community.configure(relay, "queue_quota", None)
 
 
-@pytest.mark.remedy("home_refuses", "doctor:mta_refuses_friends")
+@pytest.mark.remedy("mta_no_postmaster")
 def test_a_milter_has_stopped(community, operator):
     luz = community["luz"]
     luz.sh("postconf -e smtpd_milters=inet:127.0.0.1:8891; systemctl reload postfix")
     operator.by_hand(
-        "doctor:mta_refuses_friends", lambda _: luz.sh("postconf -X smtpd_milters; systemctl reload postfix")
+        "mta_no_postmaster", lambda _: luz.sh("postconf -X smtpd_milters; systemctl reload postfix")
     )
     operator.repair("luz")
 
@@ -61,7 +61,7 @@ def test_a_filter_at_a_relay_holds_messages(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("home_refuses", "doctor:disk_full")
+@pytest.mark.remedy("doctor:disk_full")
 def test_the_disk_is_full(community, operator):
     """Postfix's queue moves to a small file system."""
     luz = community["luz"]
@@ -79,8 +79,8 @@ def test_the_disk_is_full(community, operator):
 
 
 @pytest.mark.remedy("messages_refused")
-def test_a_filter_at_the_home_refuses_messages(community, operator):
-    set_content_filter(community, "reject")
+def test_a_filter_at_the_home_defers_messages(community, operator):
+    set_content_filter(community, "defer")
     queue_at(community, "ana")
     operator.by_hand("messages_refused", lambda _: set_content_filter(community, None))
     operator.repair("luz")

@@ -49,19 +49,24 @@ def test_a_firewall_blocks_one_relay(community, operator):
 def test_a_firewall_blocks_the_ingress_port(community, operator):
     raise_firewall(community["luz"], "tcp dport { 25, 10655 }")
     operator.repair("luz")
+    community["luz"].sh("nft flush ruleset")
 
 
-@pytest.mark.remedy("home_refuses", "doctor:setup_missing")
-def test_the_mta_refuses_postmaster(community, operator):
+@pytest.mark.remedy("home_refuses", "doctor:home_port_blocked")
+def test_a_firewall_redirects_the_ingress_port_to_the_mta(community, operator):
     luz = community["luz"]
-    luz.sh("sed -i /^postmaster/d /etc/postfix/boxes")
-    luz.sh("postconf -e virtual_alias_maps=; systemctl reload postfix")
+    luz.run("nft", "add table ip nat; add chain ip nat in { type nat hook prerouting priority -100; }")
+    luz.run("nft", "add rule ip nat in tcp dport 2525 redirect to 25")
+    operator.by_hand("doctor:home_port_blocked", lambda _: luz.sh("nft flush ruleset"))
     operator.repair("luz")
 
 
-@pytest.mark.remedy("home_refuses", "doctor:setup_missing")
-def test_the_mta_has_lost_its_tls_key(community, operator):
-    community["luz"].sh("rm /etc/postfix/friends.pem; systemctl restart postfix")
+@pytest.mark.remedy("mta_no_postmaster")
+def test_the_mta_refuses_postmaster(community, operator):
+    luz = community["luz"]
+    luz.sh("sed -i.before /^postmaster/d /etc/postfix/boxes; systemctl restart postfix")
+    restore = "mv /etc/postfix/boxes.before /etc/postfix/boxes; systemctl restart postfix"
+    operator.by_hand("mta_no_postmaster", lambda _: luz.sh(restore))
     operator.repair("luz")
 
 

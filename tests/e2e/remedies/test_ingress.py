@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Remedies for the ingress. At the end luz's server moves into a container, and then counts as remote."""
+
+import shlex
+
+import pytest
+
+from tests.e2e import homes
+from tests.e2e.homes import CONTAINER_ADDRESS
+from tests.e2e.scenario import LUZ
+from tests.support.community import INGRESS
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL, NET, mailbox_messages
+
+pytestmark = [pytest.mark.sandbox(seconds=350), pytest.mark.ordered]
+
+TLS_KEY = f"/etc/meshd/{NET}/tls.pem"
+PROXY_PORT = 10025
+DOCKER_PROXY = f"""
+import select, socket, socketserver
+
+class Proxy(socketserver.BaseRequestHandler):
+    def handle(self):
+        server = socket.create_connection(("{CONTAINER_ADDRESS}", 25))
+        other_end = {{self.request: server, server: self.request}}
+        while data := (ready := select.select(other_end, [], [])[0][0]).recv(4096):
+            other_end[ready].sendall(data)
+
+socketserver.ThreadingTCPServer.allow_reuse_address = True
+socketserver.ThreadingTCPServer(("", 25), Proxy).serve_forever()
+"""
+
+
+@pytest.fixture
+def luz(community):
+    return community["luz"]
+
+
+@pytest.mark.remedy("ingress_down", "doctor:ingress_down")
+def test_the_ingress_has_stopped(luz, operator):
+    luz.sh(f"systemctl stop {INGRESS}")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("ingress_rule_missing")
+def test_the_routing_rule_is_lost(luz, operator):
+    """Under systemd the ingress restarts by itself."""
+    luz.sh("ip rule del pref 109")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("ingress_down", "doctor:ingress_port_in_use")
+def test_another_program_has_the_port(luz, operator):
+    listen = f"import socket, time; server = socket.create_server(('{luz.vpn}', 2525)); time.sleep(9999)"
+    luz.sh(f'systemctl stop {INGRESS}; setsid /usr/bin/python3 -c "{listen}" </dev/null >/dev/null 2>&1 &')
+    wait_until("the other program listens", lambda: luz.sh("ss -Hlnt 'sport = :2525'"))
+    luz.sh(f"systemctl start {INGRESS}")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("doctor:tls_key_access")
+def test_everybody_can_read_the_tls_key(luz, operator):
+    luz.sh(f"chmod o+r {TLS_KEY}")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("no_tls_key", "doctor:tls_key_missing")
+def test_the_tls_key_is_lost(luz, operator):
+    luz.sh(f"rm {TLS_KEY}")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("roster_write_failed", "doctor:state_not_owned")
+def test_root_owns_the_state_directory(community, luz, operator):
+    luz.sh(f"chown root /var/lib/meshd/{NET}")
+    community.configure("rosa", "relay", "no")
+    operator.repair("luz")
+    community.configure("rosa", "relay", "yes")
+
+
+def assert_client_is_visible(community):
+    """Checks the last message, which the operator has had sent."""
+    subject = f"\nSubject: message {len(community.mail.sent)}\n"
+    (text,) = (message.text for message in mailbox_messages(community["box"]) if subject in message.text)
+    assert f"[{EXTERNAL}]" in text.partition("\nReceived: ")[2].splitlines()[0]
+
+
+@pytest.mark.remedy("client_hidden_by_proxy")
+def test_docker_has_lost_its_nat_rule(community, luz, operator):
+    luz.sh("systemctl stop postfix")
+    community.configure("luz", "mta", "other")
+    box = community.members["box"] = homes.postfix_in_a_container(luz, LUZ)
+    box.public = CONTAINER_ADDRESS
+    proxy = f"exec -a docker-proxy /usr/bin/python3 -c {shlex.quote(DOCKER_PROXY)} -host-port 25"
+    luz.sh(f"setsid bash -c {shlex.quote(proxy)} </dev/null >/dev/null 2>&1 &")
+    luz.sh("nft flush chain ip nat docker")
+    setting = f"{CONTAINER_ADDRESS} 25 container"
+    operator.by_hand("client_hidden_by_proxy", lambda _: community.configure("luz", "home", setting))
+    operator.repair("luz")
+    assert_client_is_visible(community)
+
+
+@pytest.mark.remedy("client_hidden_remote")
+def test_the_server_is_on_another_machine(community, operator):
+    box = community["box"]
+    pin = box.sh(
+        "cd /etc/postfix; openssl req -x509 -newkey ed25519 -nodes -subj /CN=box -keyout key -out cert "
+        "2>/dev/null; openssl pkey -in key -pubout -outform DER | sha256sum"
+    ).split()[0]
+    box.sh(
+        "postconf -e smtpd_tls_chain_files=/etc/postfix/key,/etc/postfix/cert smtpd_tls_security_level=may"
+    )
+    box.sh("systemctl restart postfix")
+
+    def use_proxy_protocol(_):
+        service = f"{PROXY_PORT} inet n - y - - smtpd -o smtpd_upstream_proxy_protocol=haproxy"
+        box.sh(f"postconf -M '{PROXY_PORT}/inet={service}'; systemctl restart postfix")
+        community.configure("luz", "home", f"{CONTAINER_ADDRESS} {PROXY_PORT} pin {pin} proxy")
+
+    community.configure("luz", "home", f"{CONTAINER_ADDRESS} 25 pin {pin}")
+    operator.by_hand("client_hidden_remote", use_proxy_protocol)
+    operator.repair("luz")
+    assert_client_is_visible(community)
