@@ -216,18 +216,49 @@ static void on_result(void *context, const struct exchange_result *result)
 		decide(connection, false);
 }
 
+static struct upstream_request recipient_probe_of(const struct envelope *envelope)
+{
+	struct upstream_request request = upstream_probe_of("", envelope->domain);
+
+	memcpy(request.plan.envelope.recipient, envelope->recipient, sizeof envelope->recipient);
+	request.plan.envelope.is_utf8 = envelope->is_utf8;
+	return request;
+}
+
+/* Any refusal but "unknown user" may be aimed at the untrusted address, so the first answer stands. */
+static void on_untrusted_probe(void *context, const struct exchange_result *result)
+{
+	if (result->is_unknown_user && result->code / 100 == 5)
+		on_result(context, result);
+	else
+		answer(context, ANSWER_OK);
+}
+
+/* Exim accepts any recipient from 127.0.0.1. It verifies them for the rest of 127/8 (SPEC 9.2). */
+static void on_recipient_probe(void *context, const struct exchange_result *result)
+{
+	static const struct address untrusted_loopback = {ADDRESS_V4_BYTES, {127, 25, 25, 25}};
+	struct connection *connection = context;
+	struct upstream_request request = recipient_probe_of(&connection->session.envelope);
+
+	if (result->code / 100 != 2 || !result->is_exim ||
+	        connection->ingress->settings->home_server.port != 0) {
+		on_result(connection, result);
+		return;
+	}
+	request.client = untrusted_loopback;
+	upstream_start(connection->ingress, &request, on_untrusted_probe, connection);
+}
+
 static void probe_recipient(struct connection *connection)
 {
 	const struct envelope *envelope = &connection->session.envelope;
-	struct upstream_request request = upstream_probe_of("", envelope->domain);
+	struct upstream_request request = recipient_probe_of(envelope);
 
-	if (!recipient_is_safe(envelope)) {
+	if (recipient_is_safe(envelope))
+		upstream_start(connection->ingress, &request, on_recipient_probe, connection);
+	else
 		answer(connection, ANSWER_NO_RECIPIENT);
-		return;
-	}
-	memcpy(request.plan.envelope.recipient, envelope->recipient, sizeof envelope->recipient);
-	request.plan.envelope.is_utf8 = envelope->is_utf8;
-	upstream_start(connection->ingress, &request, on_result, connection);
 }
 
 static void deliver(struct connection *connection)

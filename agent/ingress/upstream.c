@@ -340,6 +340,10 @@ static void add_local_candidates(struct upstream *upstream)
 	const struct address *const for_messages[] = {&transparent_target4, &transparent_target6,
 	        &settings->public4, &settings->public6, &loopback_address, &loopback6};
 
+	if (address_is_loopback(&upstream->client)) {
+		add_candidate(upstream, &loopback_address);
+		return;
+	}
 	for (size_t i = 0; i < sizeof for_probes / sizeof *for_probes; i++) {
 		const struct address *address = upstream->client.length > 0 ? for_messages[i] : for_probes[i];
 

@@ -15,6 +15,15 @@ static bool is_unverified(const struct exchange *exchange)
 	return exchange->plan.needs_tls && !exchange->is_tls_ready;
 }
 
+/* Exim has no enhanced codes. The texts are those of Debian's and of the original default configuration. */
+static bool names_unknown_user(const struct smtp_reply *reply)
+{
+	if (reply->has_enhanced_code)
+		return reply->subject == SMTP_SUBJECT_ADDRESSING && reply->detail == 1;
+	return strcmp(reply->text, "550 Unrouteable address") == 0 ||
+	       strcmp(reply->text, "550 Unknown user") == 0;
+}
+
 /* Ends the exchange without a reply that counts. The last reply stays as the explanation. */
 static enum exchange_action finish_without_reply(struct exchange *exchange)
 {
@@ -32,8 +41,7 @@ static enum exchange_action finish(struct exchange *exchange)
 
 	if (!is_unverified(exchange) && (is_negative || is_complete)) {
 		result->code = reply->code;
-		result->is_unknown_user = reply->has_enhanced_code &&
-		                          reply->subject == SMTP_SUBJECT_ADDRESSING && reply->detail == 1;
+		result->is_unknown_user = names_unknown_user(reply);
 	}
 	return finish_without_reply(exchange);
 }
@@ -52,8 +60,8 @@ static enum exchange_action send_mail(struct exchange *exchange)
 	char size[sizeof " SIZE=18446744073709551615"] = "", argument[MAILBOX_SIZE + 64];
 
 	if (envelope_needs_utf8(envelope) && !exchange->offers_smtputf8) {
-		exchange->result =
-		        (struct exchange_result){STEP_RCPT, SMTP_BAD_MAILBOX_NAME, false, "SMTPUTF8"};
+		exchange->result = (struct exchange_result){
+		        .step = STEP_RCPT, .code = SMTP_BAD_MAILBOX_NAME, .text = "SMTPUTF8"};
 		return ACTION_DONE;
 	}
 	if (exchange->offers_size && !exchange->plan.is_probe)
@@ -88,6 +96,7 @@ static enum exchange_action on_reply(struct exchange *exchange)
 
 	switch (exchange->result.step) {
 	case STEP_GREETING:
+		exchange->result.is_exim = strstr(exchange->reply.text, " Exim ") != NULL;
 		return is_positive ? send_command(exchange, STEP_EHLO, "EHLO ", exchange->plan.helo)
 		                   : finish(exchange);
 	case STEP_EHLO:
