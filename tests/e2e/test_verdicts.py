@@ -24,6 +24,7 @@ from tests.support.world import EXTERNAL, mailbox_messages
 pytestmark = pytest.mark.sandbox(seconds=240)
 
 RELAYS = ("ana", "paz")
+PATHS = ("direct", *RELAYS)
 HOMES = {  # name: (server, the setting `mta`)
     "rspamd": (homes.postfix_with_rspamd, "postfix"),
     "classic": (homes.postfix_with_classic_filters, "postfix"),
@@ -240,7 +241,9 @@ def verdicts(community):
     def is_complete():
         retry_queues(community)
         result.update({name: refused[name] | verdicts_at(community, name) for name in HOMES})
-        return all(len(each) == len(EXPECTED) * (1 + len(RELAYS)) for each in result.values())
+        return all(
+            f"{kind}.{path}" in each for each in result.values() for kind in EXPECTED for path in PATHS
+        )
 
     with contextlib.suppress(AssertionError):  # the tests name what is missing
         wait_until("each message has a verdict", is_complete, interval=2)
@@ -250,7 +253,7 @@ def verdicts(community):
 # --- the tests ---
 
 
-@pytest.mark.parametrize("path", ["direct", *RELAYS])
+@pytest.mark.parametrize("path", PATHS)
 @pytest.mark.parametrize("name", HOMES)
 def test_the_verdicts_are_the_same_on_each_path(verdicts, name, path):
     column = list(HOMES).index(name)
