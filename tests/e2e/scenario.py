@@ -93,7 +93,7 @@ def eva_joins_without_a_public_address(community):
     community.wait_for_status("eva", "MAIL ARRIVES")
     community.mail.deliver(*[f"marta@{EVA}", f"pepe@{SHOP}"] * 4)
     community.type("eva", "meshctl status")
-    assert community.delivering_relays("eva"), "`meshctl members` counts no delivery"
+    wait_until("`meshctl members` counts a delivery", lambda: community.delivering_relays("eva"))
     community.wait_for_relays("eva", ["paz", "rosa"])  # ana relays too, but is not her friend
 
 

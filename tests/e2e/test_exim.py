@@ -6,6 +6,7 @@ import pytest
 from tests.e2e import scenario
 from tests.e2e.scenario import LUZ
 from tests.support.community import UNITS, Community
+from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
 pytestmark = [pytest.mark.sandbox(seconds=150), pytest.mark.ordered]
@@ -45,7 +46,7 @@ def test_luz_sets_up_a_home(community):
 def test_mail_arrives_through_exim(community):
     community["ana"].sh("systemctl stop postfix")
     community.mail.deliver(*RECIPIENTS)
-    assert "paz" in community.delivering_relays("luz")
+    wait_until("luz counts paz's deliveries", lambda: "paz" in community.delivering_relays("luz"))
 
 
 def test_exim_queues_while_the_home_is_down(community):
