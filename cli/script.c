@@ -216,11 +216,8 @@ static enum exit_status run_driver(
 {
 	struct path driver = path_join(script_path(mta_names[config->mta]).text, "driver");
 	struct address_text vpn_address = address_text(&config->settings.vpn.address);
-	char ingress_port[sizeof "65535"];
-	const char *const argv[] = {
-	        driver.text, verb, paths->var, paths->etc, vpn_address.text, ingress_port, NULL};
+	const char *const argv[] = {driver.text, verb, paths->var, paths->etc, vpn_address.text, NULL};
 
-	snprintf(ingress_port, sizeof ingress_port, "%u", config->ingress_port);
 	if (access(driver.text, X_OK) != 0)
 		return fail_file(driver.text);
 	if (run_program(argv, input))

@@ -18,8 +18,8 @@ bool mta_driver_run(const struct worker *worker, const char *verb, struct bytes 
 {
 	const struct paths *paths = worker->paths;
 	const struct address_text vpn = address_text(&worker->config->settings.vpn.address);
-	char driver[PATH_MAX], ingress_port[8], meshd[64], net[64], prefix[PATH_MAX];
-	const char *const argv[] = {driver, verb, paths->var, paths->etc, vpn.text, ingress_port, NULL};
+	char driver[PATH_MAX], meshd[64], net[64], prefix[PATH_MAX];
+	const char *const argv[] = {driver, verb, paths->var, paths->etc, vpn.text, NULL};
 	const char *const environment[] = {
 	        "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
 	        "LC_ALL=C",
@@ -30,7 +30,6 @@ bool mta_driver_run(const struct worker *worker, const char *verb, struct bytes 
 	};
 
 	snprintf(driver, sizeof driver, "%s/%s/driver", share_directory(), mta_names[worker->config->mta]);
-	snprintf(ingress_port, sizeof ingress_port, "%u", worker->config->ingress_port);
 	/* This path stays valid when an upgrade replaces the program. */
 	snprintf(meshd, sizeof meshd, "MESHD=/proc/%d/exe", (int)uv_os_getpid());
 	snprintf(net, sizeof net, "MESHD_NET=%s", paths->net);

@@ -205,8 +205,8 @@ ensure_tables_directory() {
 		flock "$var/tables/lock" sh -euc 'chgrp -R "$2" "$1/."; chmod 2750 "$1/."' - "$tables" "$1"
 }
 
-# vpn_networks: prints the networks from which members connect, one per line: those of the VPN, and the default
-# gateway, since a router or a container host may masquerade the VPN. Dies if the VPN is down.
+# vpn_networks: prints the networks from which members connect, one per line: those of the VPN, and the
+# default gateway, since a router or a container host may masquerade the VPN. Dies if the VPN is down.
 vpn_networks() {
 	device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }')
 	[ -n "$device" ] ||
@@ -220,7 +220,7 @@ vpn_networks() {
 # ensure_tls_key FILE [GROUP]: copies the member's TLS key and certificate to where the MTA can read them. The
 # parts relay and out share the copy.
 ensure_tls_key() {
-	[ -e "$etc/tls.pem" ] || die "%s/tls.pem is missing. Restore it from your backup." "$etc"
+	[ -e "$etc/tls.pem" ] || die "%s/tls.pem is missing. Type: meshctl init" "$etc"
 	if [ -e "$1" ] && { [ ! -r "$1" ] || cmp -s "$etc/tls.pem" "$1"; }; then return 0; fi
 	plan_change "%s: the TLS key by which friends identify this server." "$1" || return 0
 	(part=shared && journal file "$1")

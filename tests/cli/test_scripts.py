@@ -22,8 +22,8 @@ def test_a_truncated_script_does_nothing(server):
 
 def test_a_part_for_an_mta_includes_what_its_parts_share(server):
     server.stub_script("setup/postfix.sh", "shared=1\n")
-    server.stub_script("setup/postfix-home.sh", "echo $shared\n")
-    assert run_script(server.ok("setup", "home")) == "1\n"
+    server.stub_script("setup/postfix-out.sh", "echo $shared\n")
+    assert run_script(server.ok("setup", "out")) == "1\n"
     assert "set up relay" in server.fails("setup", "relay")
 
 
@@ -39,4 +39,4 @@ def test_queue_runs_the_mta_driver(server):
     server.stub_script("postfix/driver", f'#!/bin/sh\necho "$@" >{log}\ncat >>{log}\n')
     server.ok("queue", "hold", "Rosa.Example")
     var = server.prefix / "var/lib/meshd/libre"
-    assert log.read_text() == f"hold {var} {server.etc} 10.66.0.21 2525\nrosa.example\n"
+    assert log.read_text() == f"hold {var} {server.etc} 10.66.0.21\nrosa.example\n"

@@ -31,7 +31,12 @@ class Ingress:
         for directory in (ETC, VAR, STATE):
             os.makedirs(directory)
         self.certificate.save(f"{ETC}/tls.pem")
-        files = {"meshd.conf": SETTINGS, "domains": DOMAIN, "friends": f"rosa {VALID_KEY} {VPN}", "denied": ""}
+        files = {
+            "meshd.conf": SETTINGS,
+            "domains": DOMAIN,
+            "friends": f"rosa {VALID_KEY} {VPN}",
+            "denied": "",
+        }
         for name, text in files.items():
             write(f"{ETC}/{name}", text + "\n")
         admitted = {"key": VALID_KEY, "pin": relay.certificate.pin, "public4": RELAY_PUBLIC, "public6": None}

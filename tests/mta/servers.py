@@ -139,7 +139,7 @@ class Mta:
         as_meshd = ["setpriv", "--reuid", MESHD_UID, "--regid", MESHD_UID, "--groups", self.group]
         done = subprocess.run(
             [*([] if as_root else [*as_meshd, "--no-new-privs"]), f"{self.share}/{self.name}/driver"]
-            + [verb, VAR, ETC, VPN, "2525"],
+            + [verb, VAR, ETC, VPN],
             input="".join(f"{line}\n" for line in lines),
             env={"PATH": "/usr/bin:/bin", "MESHD": "/usr/local/bin/meshd", "MESHD_NET": "libre"},
             capture_output=True,
@@ -406,3 +406,13 @@ class Exim(Mta):
         self.set_lifetime(0, 0)
         wait_until("the mail has expired", lambda: not (self.driver("flush", domain) or self.queue(domain)))
         self.set_lifetime()
+
+
+class Other(Mta):
+    """An MTA that meshd does not control. None is installed."""
+
+    name, group = "other", "nogroup"
+
+    def _install(self):
+        sandbox.overlay("/etc", "/home")
+        self._replace_service_command("true")

@@ -75,7 +75,7 @@ class TestRelay:
 
 
 @pytest.mark.sandbox(seconds=10)
-class TestHome:
+class TestUnusualConfigurations:
     mta_class = servers.Exim
 
     @pytest.fixture(autouse=True)
@@ -85,16 +85,16 @@ class TestHome:
     @pytest.mark.parametrize("interfaces", [f"127.0.0.1 ; {VPN}1", "127.0.0.1.25 ; 127.0.0.1.587"])
     def test_setup_refuses_to_replace_interfaces_that_the_operator_chose(self, mta, interfaces):
         mta.configure(dc_local_interfaces=interfaces)
-        assert mta.setup("home", fails=True).startswith(f"Friends have to reach Exim at {VPN}, port 25.")
+        assert mta.setup("relay", fails=True).startswith(f"Friends have to reach Exim at {VPN}, port 25.")
 
     def test_setup_keeps_interfaces_that_include_the_vpn(self, mta):
         mta.configure(dc_local_interfaces="0.0.0.0.25 ; 0.0.0.0.587")
-        assert "dc_local_interfaces" not in mta.setup("home", "--check", fails=True)
+        assert "dc_local_interfaces" not in mta.setup("relay", "--check", fails=True)
 
     def test_setup_restores_the_configuration_if_exim_rejects_it(self, mta):
         write("/etc/exim4/conf.d/main/95_local", "smtp_accept_queue_per_connection = 100\n")
         settings = mta.settings()
-        assert "the old one was restored" in mta.setup("home", fails=True)
+        assert "the old one was restored" in mta.setup("relay", fails=True)
         assert mta.settings() == settings
         os.remove("/etc/exim4/conf.d/main/95_local")
 
@@ -103,7 +103,6 @@ class TestHome:
         write("/etc/exim4/conf.d/main/00_local", macros)
         write("/etc/exim4/rcpt", DISCARD_GAMES)
         write("/etc/exim4/data", "  discard\n    condition = ${if eq{$h_subject:}{x}}\n")
-        mta.setup("home")
         mta.setup("relay")
         assert smtp.rcpt("games@rosa.test", **FROM_INTERNET).startswith("250")
         smtp.send("ana@rosa.test", to=VPN, source=VPN)

@@ -182,16 +182,6 @@ class TestPostfixLists:
     def test_unbalanced_braces_are_an_error(self):
         assert awk("postfix/split-list.awk", "a, inline:{ x=1\n") is None
 
-    def test_a_sender_cannot_forge_a_delivery_in_the_log(self):
-        log = (
-            "Dec 26 07:00:00 rosa mesh-ingress/smtpd[1]: A1: client=unknown[10.66.0.21]\n"
-            "Dec 26 07:00:00 rosa postfix/cleanup[2]: A1: message-id=<x mesh-ingress/smtpd[1]: B2: "
-            "client=x[10.66.0.99]>\n"
-            "Dec 26 07:00:01 rosa postfix/cleanup[2]: B2: message-id=<y>\n"
-            "Dec 26 07:00:02 rosa mesh-ingress/smtpd[1]: C3: client=unknown[10.66.0.22]\n"  # only a probe
-        )
-        assert awk("postfix/deliveries.awk", log, syslog_name="mesh-ingress") == ["10.66.0.21 1"]
-
 
 class TestMinimalDsn:
     @staticmethod

@@ -12,8 +12,6 @@ from tests.mta.servers import CLIENT, FROM_INTERNET, UNKNOWN_PIN, VPN
 from tests.support import smtp
 from tests.support.sandbox import read, run, write
 
-FILTER_FILES = "/etc/rspamd/local.d/settings.conf", "/etc/spamassassin/local.cf", "/etc/opendmarc.conf"
-
 
 def rcpt(recipient, **connection):
     return smtp.rcpt(recipient, **{**FROM_INTERNET, **connection})
@@ -25,7 +23,7 @@ def stock_configuration(mta):
     files = {path: read(path) for path in ("/etc/postfix/main.cf", "/etc/postfix/master.cf")}
     yield
     run("postfix", "stop", check=False)
-    run("sh", "-c", "rm -rf /etc/postfix/meshd-* /etc/meshd/undo")
+    run("sh", "-c", "rm -rf /etc/postfix/meshd-* /etc/postfix/friends.pem /etc/meshd/undo")
     for path, text in files.items():
         write(path, text)
     mta.configure(myhostname="rosa.test")
@@ -139,79 +137,37 @@ class TestRelay:
 
 
 @pytest.mark.sandbox(seconds=20)
-class TestHome:
+class TestNetworksAndDomains:
     mta_class = servers.Postfix
 
     def test_setup_does_not_widen_the_default_of_mynetworks(self, mta):
         """That default has the networks of all addresses at which Postfix listens."""
         mta.postconf("-X", "mynetworks")
         mta.configure(mynetworks_style="subnet", inet_interfaces="127.0.0.1")
+        mta.postconf("-M", "587/inet=587 inet n - y - - smtpd")
+        mta.postconf("-P", "587/inet/mynetworks=10.0.0.0/8")
         mta.start()
         original = mta.settings()
         with socket.create_server((CLIENT, 25)):
-            assert mta.setup("home", fails=True).startswith(f"Friends have to reach Postfix at {VPN}")
+            assert mta.setup("relay", fails=True).startswith(f"Friends have to reach Postfix at {VPN}")
         assert mta.settings() == original
-        mta.setup("home")
+        mta.setup("relay")
         assert mta.postconf("-h", "inet_interfaces", "mynetworks") == "all\n!10.66.0.0/24, 127.0.0.0/8"
-        mta.undo("home")
+        assert mta.postconf("-P", "587/inet/mynetworks").endswith(" = !10.66.0.0/24,10.0.0.0/8")
+        mta.undo()
         assert mta.settings() == original
 
     @pytest.mark.parametrize(
         "service, complaint",
         [
-            ("2525", "Port 2525 is used by another service"),
+            ("2587", "Port 2587 is used by another service"),
             ("127.0.0.1:25", "exactly one service for port 25"),
         ],
     )
     def test_setup_refuses_a_port_that_is_taken(self, mta, service, complaint):
         mta.postconf("-M", f"{service}/inet={service} inet n - y - - smtpd")
         original = mta.settings()
-        assert complaint in mta.setup("home", fails=True)
-        assert mta.settings() == original
-
-    def test_the_ingress_has_the_filters_of_port_25_and_undo_restores_them(self, mta):
-        def filter_files():
-            return {path: read(path) for path in FILTER_FILES if os.path.exists(path)}
-
-        write("/etc/opendmarc.conf", "# RejectFailures false\nRejectFailures true\nSyslog true\n")
-        mta.configure(
-            virtual_mailbox_domains="mar.test",
-            virtual_mailbox_maps="inline:{luz@mar.test=x}",
-            smtpd_recipient_restrictions="check_recipient_access inline:{a@rosa.test=450, b@rosa.test=450}",
-            receive_override_options="no_address_mappings",
-        )
-        mta.postconf("-P", "smtp/inet/content_filter=smtp:[127.0.0.1]:10024")
-        mta.start()
-        original = mta.settings(), filter_files()
-        mta.setup("home", domains="rosa.test mar.test")
-        options = mta.postconf("-P", "2525/inet/*")
-        assert "content_filter = smtp:[127.0.0.1]:10024\n" in options
-        assert "receive_override_options = no_address_mappings,no_header_body_checks\n" in options
-        assert mta.setup("home", domains="rosa.test mar.test") == "Nothing is missing.\n"
-        mta.undo("home")
-        assert (mta.settings(), filter_files()) == original
-
-    def test_without_an_ingress_port_relays_are_exempt_at_port_25(self, mta):
-        """A blocklist has both clients, there is a rate limit, and port 587 trusts private networks."""
-        mta.postconf("-M", "587/inet=587 inet n - y - - smtpd")
-        mta.postconf(
-            "-P",
-            "smtp/inet/smtpd_client_restrictions=reject_rbl_client,bl.test",
-            "smtp/inet/mynetworks=127.0.0.0/8",
-            "587/inet/mynetworks=127.0.0.0/8,10.0.0.0/8",
-            "587/inet/smtpd_relay_restrictions=permit_mynetworks,reject",
-        )
-        mta.configure(smtpd_client_recipient_rate_limit=2)
-        mta.start()
-        original = mta.settings()
-        mta.setup("home", ingress_port=0)
-        assert "This changes" not in mta.setup("home", ingress_port=0)
-        for _ in range(3):
-            assert rcpt("postmaster@rosa.test", to=VPN, source=VPN).startswith("250")
-        assert rcpt("postmaster@rosa.test").startswith("554")
-        assert mta.postconf("-h", "mynetworks").startswith("!10.66.0.0/24, ")
-        assert rcpt("x@example.com", to=VPN, source=VPN, port=587).startswith("554")
-        mta.undo()
+        assert complaint in mta.setup("relay", fails=True, outbound_limit=200)
         assert mta.settings() == original
 
     def test_the_driver_finds_domains_and_recipients_in_all_address_classes(self, mta):
@@ -244,7 +200,6 @@ class TestHome:
         )
         assert mta.driver("local-domains", *domains, fails=True) == f"Postfix does not answer at {VPN}"
         mta.start()
-        mta.setup("home")
         assert mta.driver("local-domains", *domains) == ["mar.test", "rosa.test"]
         mta.reconfigure(virtual_mailbox_maps="texthash:/none")
         complaint = mta.driver("local-domains", *domains, fails=True)

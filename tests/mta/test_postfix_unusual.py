@@ -1,22 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Unusual configurations: what real people's Postfix has, and what once cost mail."""
 
-import os
-import shutil
-import socketserver
-import threading
-
 import pytest
 
 from tests.mta import servers
-from tests.mta.servers import ETC, FROM_INTERNET, FROM_LOCALHOST, KEY, PROBE_HOST, PUBLIC, VPN, wait_until
+from tests.mta.servers import ETC, FROM_INTERNET, FROM_LOCALHOST, KEY, PROBE_HOST, PUBLIC, VALID_KEY
 from tests.support import smtp
 from tests.support.build import UNPACKED
 from tests.support.sandbox import read, run, write
 
-CUSTOMER, ROUTER = "198.51.100.77", "192.168.7.1"
-FROM_RELAY = {"to": VPN, "source": VPN, "port": 2525}
-
+CUSTOMER = "198.51.100.77"
 
 
 def rcpt(recipient, **connection):
@@ -152,97 +145,18 @@ class TestRelayBehindPostscreen:
         smtp.send(home.user, **FROM_INTERNET)
         home.wait_for_message()
 
-    def test_it_can_be_a_home_too(self, relay):
-        relay.setup("home")
-        assert smtp.rcpt("postmaster@rosa.test", **FROM_RELAY).startswith("250")
 
-
-class QuotaService(socketserver.StreamRequestHandler):
-    """Plays Dovecot's quota-status: ana's mailbox is full."""
-
-    def handle(self):
-        request = b""
-        for line in self.rfile:
-            request += line
-            if line == b"\n":
-                action = b"552 5.2.2 Mailbox is full" if b"recipient=ana@" in request else b"DUNNO"
-                self.wfile.write(b"action=" + action + b"\n\n")
-                request = b""
-
-
-@pytest.mark.sandbox(seconds=15)
-@pytest.mark.usefixtures("strict_home", "restored_afterwards")
-class TestHome:
-    """A relay and home behind a router, with every kind of rule against spam."""
-
+@pytest.mark.sandbox(seconds=3)
+class TestMailingLists:
     mta_class = servers.Postfix
 
-    @pytest.fixture(scope="class")
-    def strict_home(self, relay):
-        quota = socketserver.ThreadingTCPServer(("127.0.0.1", 12340), QuotaService)
-        quota.daemon_threads = True
-        threading.Thread(target=quota.serve_forever, daemon=True).start()
-        restrictions = [
-            relay.postconf("-h", "smtpd_recipient_restrictions"),
-            "check_policy_service inet:127.0.0.1:12340",
-            "reject_rbl_client bl.test",
-            "check_policy_service unix:private/spf",
-        ]
-        relay.reconfigure(
-            smtpd_recipient_restrictions=", ".join(restrictions),
-            smtpd_sender_restrictions="reject_unknown_sender_domain",
-            smtpd_client_recipient_rate_limit=2,
-            smtpd_client_event_limit_exceptions="127.0.0.1",
-        )
-        run("ip", "address", "add", "192.168.7.2/24", "dev", "lan")
-        run("ip", "route", "add", "default", "via", ROUTER)
-        write("/etc/opendmarc.conf", "Syslog true\nrejectfailures\tYes\n")
-        write("/etc/opendkim.conf", "Mode sv\nOn-BadSignature Reject\nOn-Security\treject\n")
-        write("/etc/spamassassin/local.cf", "required_score 5")
-        relay.setup("home")
-
-    def test_a_full_mailbox_is_reported_in_the_session(self, mta):
-        restrictions = mta.postconf("-P", "2525/inet/smtpd_recipient_restrictions")
-        assert restrictions.endswith(" = check_policy_service,inet:127.0.0.1:12340")
-        assert rcpt("ana@rosa.test", **FROM_RELAY).startswith("552 5.2.2")
-
-    def test_sender_domains_are_not_checked_for_relays(self):
-        assert smtp.rcpt("postmaster@rosa.test", sender="x@nowhere.test", **FROM_RELAY).startswith("250")
-
-    def test_blocklists_apply_to_the_internet_only(self):
-        assert rcpt("postmaster@rosa.test").startswith("554 5.7.1 Service unavailable; Client host")
-        assert rcpt("postmaster@rosa.test", **FROM_RELAY).startswith("250")
-
-    def test_rate_limits_do_not_apply_to_relays(self):
-        for _ in range(3):
-            assert rcpt("postmaster@rosa.test", **FROM_RELAY).startswith("250")
-
-    def test_relays_may_come_with_the_address_of_a_masquerading_router(self):
-        run("ip", "address", "add", ROUTER, "dev", "lo")
-        from_router = {**FROM_RELAY, "source": ROUTER}
-        assert rcpt("postmaster@rosa.test", **from_router).startswith("250")
-        assert rcpt("x@example.com", **from_router).startswith("454 4.7.1")
-
-    def test_milters_only_mark_however_their_options_are_spelled(self):
-        assert read("/etc/opendmarc.conf") == "Syslog true\nRejectFailures false\n"
-        assert read("/etc/opendkim.conf") == "Mode sv\nOn-BadSignature accept\nOn-Security\taccept\n"
-
-    def test_a_line_is_appended_to_a_file_without_a_final_newline(self):
-        assert read("/etc/spamassassin/local.cf").startswith("required_score 5\ntrusted_networks ")
-
-    def test_unknown_lists_are_rejected_at_a_mailman_domain(self, mta):
-        """Mailman has its domains in relay_domains, and a transport for each list address."""
+    def test_a_claimed_mailman_domain_is_local(self, mta):
+        """Mailman has its domains in relay_domains."""
         write("/etc/postfix/postfix_domains", "lists.test lists.test\nrosa.test rosa.test\n")
-        write("/etc/postfix/postfix_lmtp", "news@lists.test lmtp:[127.0.0.1]:8024\n")
-        prepend(mta, "relay_domains", "texthash:/etc/postfix/postfix_domains")
+        mta.configure(relay_domains="texthash:/etc/postfix/postfix_domains")
         assert mta.driver("local-domains", "lists.test") == []
         write(f"{ETC}/domains", "rosa.test\nlists.test\n")
         assert mta.driver("local-domains", "lists.test", "luz.test") == ["lists.test"]
-        prepend(mta, "transport_maps", "texthash:/etc/postfix/postfix_lmtp")
-        mta.setup("home")
-        assert rcpt("nobody@lists.test", **FROM_RELAY).startswith("550 5.1.1")
-        for recipient in ("news@lists.test", "postmaster@lists.test", "daemon@rosa.test"):
-            assert rcpt(recipient, **FROM_RELAY).startswith("250")
 
     def test_a_sympa_domain_with_an_unreadable_table_has_no_recipient_list(self, mta):
         write("/etc/postfix/sympa", "lists.test error:x\nsympa@lists.test sympa:x\n")

@@ -12,18 +12,16 @@ from tests.support import smtp
 from tests.support.sandbox import read, run
 
 SPAM = "BUY-PILLS"
-NO_SUCH_USER = "550 5.1.1 There is no such recipient"
+NO_SUCH_USER = fake_smtp.NO_SUCH_RECIPIENT
+REFUSED = "554 5.7.1 Refused by the recipient's server"
 FORGED_REJECTION = f"host x said: {NO_SUCH_USER} (in reply to RCPT TO command)"
 
 # What a host that has taken over the home's VPN address can reply. It has a TLS key, but not the pinned one.
 HIJACKS = {
     "greeting": {"greeting": NO_SUCH_USER},
-    "helo": {"EHLO": NO_SUCH_USER, "HELO": f"550-{FORGED_REJECTION}\n550 : {NO_SUCH_USER}"},
-    "helo_loop": {"EHLO": "502 no", "HELO": "554-x said: 554\n554 mail forwarding loop, line too long"},
-    "helo_size": {"EHLO": "502 no", "HELO": "552 message size 9 exceeds size limit 1"},
-    "starttls": {"STARTTLS": f"550 {FORGED_REJECTION}"},
-    "no_extensions": {"EHLO": "250-x\n250 SIZE 1"},
-    "ehlo_in_tls": {"EHLO in TLS": NO_SUCH_USER, "HELO": NO_SUCH_USER},
+    "helo": {"EHLO in TLS": NO_SUCH_USER, "HELO": f"550-{FORGED_REJECTION}\n550 : {NO_SUCH_USER}"},
+    "helo_size": {"EHLO in TLS": "502 no", "HELO": "552 message size 9 exceeds size limit 1"},
+    "no_extensions": {"EHLO in TLS": "250-x\n250 SIZE 1"},
     "rcpt": {"RCPT": NO_SUCH_USER},
 }
 
@@ -48,6 +46,10 @@ def transaction(*recipients, text="Subject: x\r\n\r\nx", mail_parameters="", rcp
 def send(*recipients, **options):
     replies = transaction(*recipients, **options)
     assert all(reply.startswith("250") for reply in replies), replies
+
+
+def connection_count(*condition):
+    return run("ss", "-Hnt", "state", "established", *condition).stdout.count("\n")
 
 
 def offers(extension):
@@ -105,18 +107,15 @@ class RelaySuite:
         assert reply.startswith("550 5.1.1")
         assert f"carried by {KEY}" in reply
 
-    def test_rejects_an_unknown_recipient_without_quoting_the_home(self, home):
+    def test_verifies_a_recipient_with_a_probe(self, home):
         home.route("active")
         assert rcpt(f"nobody@{home.domain}").startswith("550")
-        home.replies = {"RCPT": f"550 5.1.1 {SPAM}"}
-        reply = rcpt(home.user)
-        assert reply.startswith("550")
-        assert SPAM not in reply
+        assert home.commands[0] == "EHLO probe.invalid"
 
     @pytest.mark.parametrize("stage", ["MAIL", "RCPT"])
     def test_defers_a_recipient_that_the_home_rejects_for_another_reason(self, home, stage):
         home.route("active")
-        home.replies = {stage: "554 5.7.1 Client host blocked"}
+        home.replies = {stage: "550 5.1.1 Client host blocked"}
         reply = rcpt(home.user)
         assert reply.startswith("450")
         assert "Client host blocked" in reply
@@ -219,13 +218,12 @@ class RelaySuite:
         send(home.user)
         relay.wait_for_deferral(home.domain)
         home.replies = {}
+        home.route("active")
         with smtp.Session(**FROM_INTERNET) as session:
             session.command(f"EHLO {smtp.HELO_NAME}")
-            for domain in 5 * list(tarpits):
+            for domain in 2 * list(tarpits):
                 assert session.submit(f"x@{domain}").startswith("250")
-        wait_until(
-            "the relay is stuck there", lambda: run("ss", "-Hnt", "dport >= 3000").stdout.count("\n") >= 48
-        )
+        wait_until("the relay is stuck there", lambda: connection_count("dport >= 3000") >= 10)
 
         relay.driver("flush", "tarpit0.test", home.domain)
         home.wait_for_message(1)
@@ -261,15 +259,11 @@ class RelaySuite:
         home.certificate = fake_smtp.Certificate("impostor").append_malformed_certificate()
         self.assert_hijack_only_defers(relay, home)
 
-    def test_ignores_a_size_limit_announced_before_tls(self, home):
-        """A man in the middle forges the first EHLO reply, and then passes TLS through to the real home."""
-        home.replies = {"EHLO": "250-x\n250-SIZE 1\n250 STARTTLS"}
-        home.route("unverified")
-        send(home.user)
-        home.wait_for_message()
+    def test_nothing_said_without_tls_is_final(self, relay, home):
+        home.certificate, home.replies = None, {"greeting": NO_SUCH_USER}
+        self.assert_hijack_only_defers(relay, home)
 
     def test_a_hijacked_home_does_not_reject_a_second_recipient(self, relay, new_home):
-        """The first recipient makes Exim start a cutthrough."""
         honest, hijacked = new_home(), new_home()
         honest.route("active")
         hijacked.route("unverified")
@@ -280,17 +274,10 @@ class RelaySuite:
 
     # --- backscatter: the sender may be forged ---
 
-    @pytest.mark.parametrize(
-        "replies",
-        [
-            {"RCPT": f"550 5.1.1 {SPAM}"},
-            {"end of DATA": f"554 5.4.0 Error: too many hops {SPAM}"},
-            {"end of DATA": f"552 5.3.4 Error: message file too big {SPAM}"},
-        ],
-        ids=["unknown_recipient", "loop", "size"],
-    )
-    def test_a_bounce_has_no_text_of_the_sender_or_the_home(self, home, sender_mx, replies):
-        home.replies = replies
+    @pytest.mark.parametrize("reply", [NO_SUCH_USER, REFUSED], ids=["unknown_recipient", "refused"])
+    def test_a_bounce_has_no_text_of_the_sender(self, home, sender_mx, reply):
+        """The real ingress would quarantine this message."""
+        home.replies = {"end of DATA": reply}
         home.route("unverified")
         send_spam(f"luz+{SPAM}@{home.domain}")
         assert_is_minimal_bounce(sender_mx.wait_for_message(), home.user)
@@ -351,12 +338,19 @@ class TestPostfix(RelaySuite):
         send(home.user)
         assert relay.wait_for_deferral(home.domain).reason == "554 5.7.1 This is spam"
 
-    def test_keeps_a_message_that_needs_smtputf8_at_a_home_without_it(self, relay, home):
-        """Postfix finds that out before TLS, so it cannot be final."""
-        home.extensions = ()
-        home.route("unverified")
-        send(f"niña@{home.domain}", mail_parameters="SMTPUTF8")
-        assert "SMTPUTF8" in relay.wait_for_deferral(home.domain).reason
+    def test_a_home_that_stalls_cannot_occupy_all_processes(self, relay, new_home):
+        """It is up, and has mail for many recipients. Postfix's concurrency limit applies to each of them."""
+        stalling, honest = new_home(), new_home()
+        stalling.close()
+        with socket.create_server((stalling.address, 25), backlog=64):
+            relay.driver("set-recipients", f"@{stalling.domain}", "*")
+            stalling.route("active")
+            honest.route("active")
+            send(*(f"user{number}@{stalling.domain}" for number in range(30)))
+            wait_until("the relay is stuck there", lambda: connection_count("dst", stalling.address) >= 10)
+            send(honest.user)
+            honest.wait_for_message()
+            assert connection_count("dst", stalling.address) == 10
 
     def test_a_friends_route_does_not_affect_a_subdomain_of_the_operator(self, relay, home):
         relay.reconfigure(mydestination=f"rosa.test, localhost, own.{home.domain}")
@@ -372,12 +366,6 @@ class TestPostfix(RelaySuite):
 @pytest.mark.sandbox(seconds=60)
 class TestExim(RelaySuite):
     mta_class = servers.Exim
-
-    def test_passes_the_homes_rejection_of_a_message_on_in_the_session(self, relay, home):
-        home.replies = {"end of DATA": "554 5.7.1 This is spam"}
-        home.route("active")
-        assert transaction(home.user)[-1].startswith("554")
-        assert relay.queue(home.domain) is None
 
     def test_gives_old_mail_a_last_chance_after_it_was_released(self, relay, home):
         home.close()

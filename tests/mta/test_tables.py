@@ -83,13 +83,23 @@ class TestPostfix(TablesSuite):
     def test_writes_the_entries_of_a_route(self, mta):
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN},{OTHER_PIN}")
         assert self.table("transport") == {
-            "luz.test": "mesh:[10.66.0.21]:25",
+            "luz.test": "mesh-1:[10.66.0.21]:25",
             "[10.66.0.21]:25": f"fingerprint match={':'.join(['AB'] * 32)}|{':'.join(['CD'] * 32)}",
             "dsn:luz.test": "minimal",
         }
+        assert self.table("verify") == {"luz.test": "mesh-verify:[10.66.0.21]:25"}
         assert list(self.table("relay_domains")) == ["luz.test"]
         assert self.table("access")["luz.test"].endswith("reject_unverified_recipient")
         assert self.table("probe") == {f"mesh-probe@{PROBE_HOST}": f"550 5.1.1 carried by {KEY}"}
+
+    def test_gives_each_friend_a_transport_and_homes_that_are_down_another(self, mta):
+        routes = [f"d{n}.test active 10.66.0.{n} 25 {n:064x}" for n in range(1, 9)]
+        mta.set_routes(*routes, f"more.test active 10.66.0.1 26 {OTHER_PIN}")
+        mta.set_routes(routes[1].replace("active", "unverified"))
+        transports = {domain: entry.split(":")[0] for domain, entry in self.table("transport").items()}
+        expected = ["mesh-1", "mesh-away", *(f"mesh-{n}" for n in range(3, 9))]
+        assert [transports[f"d{n}.test"] for n in range(1, 9)] == expected
+        assert transports["more.test"] == "mesh-1"
 
     def test_holds_an_old_route_whose_next_hop_has_another_owner(self, mta):
         mta.set_routes(f"old.test active {HOP} {UNKNOWN_PIN}")

@@ -4,7 +4,7 @@
 # What the drivers share: their arguments, the stored routes and recipient lists, and access to meshd's
 # SMTP client. doc/new-mail-server.md specifies the verbs and their line formats.
 #
-#	driver VERB VAR_DIR ETC_DIR VPN_ADDRESS INGRESS_PORT <request >result
+#	driver VERB VAR_DIR ETC_DIR VPN_ADDRESS <request >result
 #
 # An MTA's lookup tables are derived from two text files in VAR_DIR/tables and are never read back as a source
 # of truth. An update that was interrupted, or a table that was damaged, is thus repaired by the next update.
@@ -56,7 +56,8 @@ list_recipients() {
 	{
 		echo "$given"
 		grep -q '^[[:blank:]]*home[[:blank:]]' "$etc/meshd.conf" ||
-			comm -23 <(echo "$domains") <(sed -n 's/^@//p' <<<"$given" | sort) | list_mta_recipients
+			comm -23 <(echo "$domains") <(sed -n 's/^@//p' <<<"$given" | sort) |
+			list_mta_recipients
 	} | awk -f "$common_dir/parse-recipients.awk"
 }
 

@@ -256,6 +256,10 @@ knot) configure_knot ;;
 named) configure_bind ;;
 pdns) configure_powerdns ;;
 esac
+if [ "$relay" = no ]; then
+	# shellcheck source=publisher-mta.sh
+	. "$share/setup/publisher-mta.sh"
+fi
 enable_role publish "$publish"
 [ $needs_restart = no ] || restart "$name_server"
 

@@ -30,6 +30,7 @@ record_home() {
 
 # is_valid_setting LINE: has the ingress parse the line, in a configuration of its own.
 is_valid_setting() (
+	case $1 in *[!a-zA-Z0-9.:_\ -]*) return 1 ;; esac # a line break would add a second setting
 	prefix=$(mktemp -d)
 	trap 'rm -r "$prefix"' EXIT
 	mkdir -p "$prefix/etc/meshd/$net"
@@ -48,7 +49,8 @@ report_local_server() {
 		info "Mail from relays goes to port 25 of this machine (%s). That server stays as it is." \
 			"${program:-?}"
 	else
-		info "No program listens at port 25 of this machine. That is right if a container has the port.
+		info "No program listens at port 25 of this machine. That is right if a container \
+			has the port.
 			Otherwise start your mail server, or name it: meshctl setup home | sh -s -- HOST PORT"
 	fi
 }
@@ -63,7 +65,7 @@ report_recipient_list() {
 	fi
 }
 
-[ $check = no ] || shift
+[ "$check" = no ] || shift
 if [ $# != 0 ]; then
 	record_home "$@"
 	home_host=$1 home_port=$2

@@ -67,18 +67,6 @@ in_brackets() {
 	sed 's#^\(.*:.*\)/#[\1]/#'
 }
 
-# defer_foreign_domains: answers 4xx for domains that are not ours. A sender that follows an old MX, or the
-# pool's fallback addresses, then retries and finds the right server.
-defer_foreign_domains() {
-	restrictions="$(get_param "$(mx_scope smtpd_relay_restrictions)" -x)"
-	restrictions="$restrictions $(get_param "$(mx_scope smtpd_recipient_restrictions)" -x)"
-	for rule_and_code in reject_unauth_destination/relay_domains_reject_code reject/reject_code; do
-		list_has "$restrictions" "${rule_and_code%/*}" || continue
-		ensure_param_at "$mx_service/${rule_and_code#*/}" 454 \
-			"Mail for other domains is deferred, not bounced."
-	done
-}
-
 # implied_bind_addresses: prints "smtp_bind_address[6]=ADDRESS" for each address family in which
 # inet_interfaces has a single address other than loopback. Postfix sends from that address.
 implied_bind_addresses() {
@@ -259,7 +247,7 @@ END
 	ensure_list_item_at first meshd_dsn_checks \
 		'regexp:{{/^Final-Recipient: (utf-8|.{400}|.*[^ -~])/ FILTER mesh-dsn:}}' \
 		"Bounces for unusual addresses go to the filter too."
-	recipient_domain='regexp:{{/^Final-Recipient: .*@(.+)/ dsn:$$1}}'
+	recipient_domain="regexp:{{/^Final-Recipient: .*@(.+)/ dsn:\$\$1}}"
 	ensure_list_item_at last meshd_dsn_checks \
 		"pipemap:{$recipient_domain,proxy:lmdb:$tables/transport,static:{FILTER mesh-dsn:}}" \
 		"Bounces for these domains do not contain the original message."
@@ -281,7 +269,8 @@ mark_own_users() {
 	for list_scope in $(printf '%s\n' local_header_rewrite_clients \
 		"$(mx_scope local_header_rewrite_clients)" | uniq); do
 		ensure_param_at "$list_scope" permit_mynetworks,permit_sasl_authenticated \
-			"Homes learn which mail is from your own users. Only they get a bounce if it is refused."
+			"Homes learn which mail is from your own users. Only they get a bounce \
+			if it is refused."
 	done
 }
 
@@ -312,8 +301,9 @@ keep_client_through_filter() {
 			"Your content filter learns the address of the original client."
 	elif [ -n "$filter" ]; then
 		names_client=no
-		[ "$check" = yes ] || info "Your content filter (%s) loses the address of the original client. \
-			Friends' spam filters will see your address instead, and SPF will fail there.
+		[ "$check" = yes ] || info "Your content filter (%s) loses the address of the \
+			original client. Friends' spam filters will see your address instead, and SPF will \
+			fail there.
 			To avoid that, run the filter as a milter, or give it an SMTP transport of its own." \
 			"$filter"
 	fi
@@ -385,7 +375,8 @@ smtp_body_checks=
 smtp_line_length_limit=65000"
 	for transport in $HOME_TRANSPORTS; do
 		ensure_service "$transport/unix" "$client_fields $CONNECTIONS_PER_TRANSPORT" smtp \
-			"An SMTP client for friends' mail. There are several, so that no home holds up the others." <<END
+			"An SMTP client for friends' mail. There are several, so that no home \
+			holds up the others." <<END
 $delivery_options
 END
 		ensure_param_at "${transport}_destination_recipient_limit" 1 \
@@ -400,7 +391,8 @@ smtp_helo_name=probe.invalid
 smtp_send_xforward_command=no
 smtp_address_verify_target=rcpt
 END
-	ensure_param_at mesh-verify_destination_concurrency_limit 2 "A home that stalls does not hold up other mail."
+	ensure_param_at mesh-verify_destination_concurrency_limit 2 \
+		"A home that stalls does not hold up other mail."
 	ensure_list_item_at first address_verify_transport_maps "proxy:lmdb:$tables/verify" \
 		"Friends' recipients are verified by that client."
 }

@@ -203,7 +203,19 @@ smtp_bind_address6=
 END
 }
 
-# --- Reloading ---
+# --- The running server ---
+
+# defer_foreign_domains: answers 4xx for domains that are not ours. A sender that follows an old MX, or the
+# pool's fallback addresses, then retries and finds the right server.
+defer_foreign_domains() {
+	restrictions="$(get_param "$(mx_scope smtpd_relay_restrictions)" -x)"
+	restrictions="$restrictions $(get_param "$(mx_scope smtpd_recipient_restrictions)" -x)"
+	for rule_and_code in reject_unauth_destination/relay_domains_reject_code reject/reject_code; do
+		list_has "$restrictions" "${rule_and_code%/*}" || continue
+		ensure_param_at "$mx_service/${rule_and_code#*/}" 454 \
+			"Mail for other domains is deferred, not bounced."
+	done
+}
 
 # reload_postfix: makes a running Postfix use what was changed.
 reload_postfix() {
