@@ -82,14 +82,6 @@ static void load_relays(struct service *service)
 		free(previous);
 }
 
-static void reload_if_changed(struct service *service)
-{
-	if (service->config_stamp != config_stamp(&service->ingress.paths))
-		load_config(service);
-	if (service->relays_stamp != ingress_relays_stamp(&service->ingress.paths))
-		load_relays(service);
-}
-
 /* Certificates are self-signed. The handshake proves the key, and connection.c checks its pin. */
 static int accept_any_issuer(int is_verified, X509_STORE_CTX *store)
 {
@@ -98,27 +90,48 @@ static int accept_any_issuer(int is_verified, X509_STORE_CTX *store)
 	return 1;
 }
 
-static bool init_tls(struct ingress *ingress)
+/* Reads tls.pem. If it returns false, the last good key stays. Open sessions keep their own context. */
+static bool load_tls_key(struct ingress *ingress)
 {
-	SSL_CTX *context = ingress->relay_tls = SSL_CTX_new(TLS_server_method());
+	SSL_CTX *context = SSL_CTX_new(TLS_server_method());
 	uint8_t pin[PIN_SIZE];
 	char tag[2 * LOOP_TAG_BYTES + 1];
 
-	ingress->server_tls = SSL_CTX_new(TLS_client_method());
-	MEMORY(context != NULL && ingress->server_tls != NULL);
-	SSL_CTX_set_min_proto_version(ingress->server_tls, TLS1_2_VERSION);
-	SSL_CTX_set_default_verify_paths(ingress->server_tls);
+	MEMORY(context != NULL);
 	SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
 	SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, accept_any_issuer);
 	SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
 	SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
 	SSL_CTX_set_num_tickets(context, 0);
 	if (!tls_use_own_certificate(context, &ingress->paths) ||
-	        !tls_pin_of(SSL_CTX_get0_certificate(context), pin))
+	        !tls_pin_of(SSL_CTX_get0_certificate(context), pin)) {
+		SSL_CTX_free(context);
 		return false;
+	}
+	SSL_CTX_free(ingress->relay_tls);
+	ingress->relay_tls = context;
 	snprintf(ingress->loop_header, sizeof ingress->loop_header, "X-Mesh-Ingress: %s\n",
 	        sodium_bin2hex(tag, sizeof tag, pin, LOOP_TAG_BYTES));
 	return true;
+}
+
+static bool init_tls(struct ingress *ingress)
+{
+	ingress->server_tls = SSL_CTX_new(TLS_client_method());
+	MEMORY(ingress->server_tls != NULL);
+	SSL_CTX_set_min_proto_version(ingress->server_tls, TLS1_2_VERSION);
+	SSL_CTX_set_default_verify_paths(ingress->server_tls);
+	return load_tls_key(ingress);
+}
+
+static void reload_if_changed(struct service *service)
+{
+	if (service->config_stamp != config_stamp(&service->ingress.paths)) {
+		load_config(service);
+		load_tls_key(&service->ingress); /* `meshctl init` replaces a lost one */
+	}
+	if (service->relays_stamp != ingress_relays_stamp(&service->ingress.paths))
+		load_relays(service);
 }
 
 /* --- the listener --- */

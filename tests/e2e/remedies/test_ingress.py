@@ -68,6 +68,9 @@ def test_everybody_can_read_the_tls_key(luz, operator):
 def test_the_tls_key_is_lost(luz, operator):
     luz.sh(f"rm {TLS_KEY}")
     operator.repair("luz")
+    certificate = luz.sh(f"openssl x509 -in {TLS_KEY}")
+    client = f"openssl s_client -connect {luz.vpn}:2526 </dev/null"
+    assert certificate in luz.sh(client, check=False)
 
 
 @pytest.mark.remedy("roster_write_failed", "doctor:state_not_owned")
