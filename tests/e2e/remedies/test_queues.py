@@ -116,12 +116,19 @@ def test_the_own_quota_is_used_up_at_all_relays(community, operator, default_quo
 
 @pytest.mark.remedy("denied_mail_on_hold")
 def test_mail_is_queued_for_a_denied_member(community, operator):
+    """ana is the only publisher, so luz gets new mail only when they are friends again."""
+
+    def release_and_make_up(finding):
+        community.type("ana", finding.extract(r"^(.*?)    "))
+        wait_until("ana has delivered the mail", lambda: not community["ana"].sh("postqueue -j"), SECONDS)
+        community.befriend("luz", "ana")
+
     community["luz"].sh("systemctl stop postfix")
     queue_at(community, "ana")
     community.type("ana", "meshctl deny luz")
     community["luz"].sh("systemctl start postfix")
+    operator.by_hand("denied_mail_on_hold", release_and_make_up)
     operator.repair("ana")
-    community.befriend("luz", "ana")
     community.wait_for_relays("luz", ["ana", "rosa"])
 
 
