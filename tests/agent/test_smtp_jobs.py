@@ -77,7 +77,7 @@ def scripted(changes, received=None):
     def handle(connection):
         connection.sendall(f"{replies['greeting']}\r\n".encode())
         stream = connection.makefile("rb")
-        while command := stream.readline().decode():
+        while command := stream.readline().decode("latin-1"):
             prefix = max((prefix for prefix in replies if command.startswith(prefix)), key=len)
             connection.sendall(f"{replies[prefix]}\r\n".encode())
             if prefix == "STARTTLS":
