@@ -42,8 +42,8 @@ agent_lib = static_library('agent',
   include_directories: root_inc,
   c_args: '-DMESHD_SHARE="@0@"'.format(get_option('prefix') / get_option('datadir') / 'meshd'),
   dependencies: agent_deps)
-meshd = executable('meshd', 'main.c', include_directories: root_inc, link_with: agent_lib, dependencies: agent_deps,
-  install: true, install_dir: get_option('sbindir'))
+meshd = executable('meshd', 'main.c', include_directories: root_inc, link_with: agent_lib,
+  dependencies: agent_deps, install: true, install_dir: get_option('sbindir'))
 
 # The ingress: a process of its own, without meshd's key or state.
 meshd_ingress = executable('meshd-ingress',
@@ -69,7 +69,8 @@ foreach unit : ['meshd@.service', 'meshd-ingress@.service']
     },
     install: true, install_dir: get_option('prefix') / 'lib/systemd/system')
 endforeach
-install_data('systemd/meshd.sysusers', rename: 'meshd.conf', install_dir: get_option('prefix') / 'lib/sysusers.d')
+install_data('systemd/meshd.sysusers', rename: 'meshd.conf',
+  install_dir: get_option('prefix') / 'lib/sysusers.d')
 
 # One driver script for each MTA.
 install_subdir('drivers', install_dir: get_option('datadir') / 'meshd', strip_directory: true)

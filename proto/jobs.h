@@ -16,8 +16,8 @@
  */
 #pragma once
 
-#include "proto/ingress/admitted_relay.h"
-#include "proto/ingress/status.h"
+#include "proto/admitted_relay.h"
+#include "proto/ingress_status.h"
 #include "proto/util/reason.h"
 #include "proto/wire/card.h"
 

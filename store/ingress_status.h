@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "proto/ingress/status.h"
+#include "proto/ingress_status.h"
 #include "store/paths.h"
 
 #define INGRESS_STATUS_FILE "status.json"

@@ -22,8 +22,8 @@
 #include "proto/event_limit.h"
 #include "proto/ingress/admission.h"
 #include "proto/ingress/eviction.h"
-#include "proto/ingress/status.h"
 #include "proto/ingress/verdict.h"
+#include "proto/ingress_status.h"
 #include "store/paths.h"
 
 struct ingress {

@@ -16,7 +16,8 @@ add_rules() {
 	ip "$1" address replace "$2" dev lo || return
 	ip "$1" route replace local default dev lo table $TABLE || return
 	ip "$1" rule list table $TABLE | grep -q " sport $port " ||
-		ip "$1" rule add pref $TABLE ipproto tcp sport "$port" dport 954-988 lookup $TABLE protocol kernel
+		ip "$1" rule add pref $TABLE ipproto tcp sport "$port" dport 954-988 \
+			lookup $TABLE protocol kernel
 }
 
 # remove_rules -4|-6 TARGET

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "proto/ingress/admitted_relay.h"
+#include "proto/admitted_relay.h"
 #include "proto/ingress/envelope.h"
 #include "proto/settings.h"
 

@@ -48,7 +48,7 @@ struct deferrals {
 	struct deferral {
 		uint8_t id[MESSAGE_ID_SIZE];
 		int64_t first_ms, last_ms; /* monotonic */
-	} * entries;                       /* sorted by id */
+	} *entries;                        /* sorted by id */
 	unsigned count;
 	int64_t accepted_ms; /* monotonic time at which the server last accepted any message */
 };

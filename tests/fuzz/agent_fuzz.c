@@ -8,8 +8,8 @@
 #include "agent/jobs/alert_message.h"
 #include "agent/jobs/codec.h"
 #include "agent/jobs/dns_iterator.h"
-#include "proto/wire/smtp_reply.h"
 #include "agent/net/xfr_response.h"
+#include "proto/wire/smtp_reply.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { MESSAGE_LINE_MAX = 998 }; /* RFC 5322 2.1.1 */

@@ -1,6 +1,7 @@
 # Fuzz targets; see fuzz.h. Every build replays the seeds. With clang and -Dfuzz=true each target also runs
 # under libFuzzer for a moment. For a longer run:
-#   mkdir found && build/check/sanitize/tests/fuzz/agent_fuzz -max_total_time=3600 found tests/fuzz/corpus/agent
+#   mkdir found
+#   build/check/sanitize/tests/fuzz/agent_fuzz -max_total_time=3600 found tests/fuzz/corpus/agent
 foreach name : ['agent', 'core', 'ingress', 'wire']
   corpus = meson.current_source_dir() / 'corpus' / name
   options = {'link_with': [people, agent_lib], 'dependencies': [cli_dep, agent_deps]}

@@ -99,7 +99,7 @@ class _Handler(socketserver.StreamRequestHandler):
 
 
 class Server(socketserver.ThreadingTCPServer):
-    """`replies` maps the start of a command, "greeting" or "." to a reply, or to a function that returns it."""
+    """`replies` maps the start of a command, "greeting" or "." to a reply, or to a function for it."""
 
     address_family = socket.AF_INET6
     allow_reuse_address = daemon_threads = True

@@ -17,8 +17,8 @@ LAYERS = (
     "proto/types",
     "proto/wire",
     "proto",  # settings, jobs, events, effects, context
-    "proto/ingress",
     "proto/membership",
+    "proto/ingress",
     "proto/peer",
     "proto/mta",
     "proto/relay",

@@ -35,7 +35,7 @@ def debian(pytestconfig):
     system = System("ana", "ana", root, "basic.target")
     try:
         system.wait_until_booted()
-        sandbox.on_failure(lambda: system.sh(f"meshctl status; journalctl -n 60 -u 'meshd*'", check=False))
+        sandbox.on_failure(lambda: system.sh("meshctl status; journalctl -n 60 -u 'meshd*'", check=False))
         system.sh("ip address add 10.66.0.11/24 dev lo; rm -rf /etc/meshd /var/lib/meshd")
         system.configure_postfix("ana.example")
         system.sh("systemctl start postfix")

@@ -4,8 +4,8 @@
  */
 #include "tests/unit/unit.h"
 
-#include "proto/wire/smtp_reply.h"
 #include "proto/util/alloc.h"
+#include "proto/wire/smtp_reply.h"
 
 static struct smtp_reply reply;
 

@@ -24,8 +24,10 @@ check_running() {
 	restart="systemctl restart meshd-ingress@$net"
 	if [ -n "$listener" ]; then
 		fault ingress_port_in_use \
-			"$(translate "write into %s/meshd.conf: ingress_port %s" "$etc" $((ingress_port + 1)))" \
-			"Another program has port %s, which the ingress needs: %s" "$ingress_port" "${listener% *}"
+			"$(translate "write into %s/meshd.conf: ingress_port %s" "$etc" \
+				$((ingress_port + 1)))" \
+			"Another program has port %s, which the ingress needs: %s" \
+			"$ingress_port" "${listener% *}"
 	elif ! printf '%s\n' "$report" | grep -qx 'port open'; then
 		line=$(last_log_line "meshd-ingress@$net")
 		fault ingress_down "$restart" \
