@@ -198,6 +198,7 @@ class TestNetworksAndDomains:
             virtual_mailbox_domains="texthash:/etc/postfix/sql",
             virtual_mailbox_maps="inline:{luz@mar.test=x}",
         )
+        assert mta.driver("local-domains", "rosa.test") == ["rosa.test"]
         assert mta.driver("local-domains", *domains, fails=True) == f"Postfix does not answer at {VPN}"
         mta.start()
         assert mta.driver("local-domains", *domains) == ["mar.test", "rosa.test"]
