@@ -10,18 +10,18 @@ add_project_arguments(cc.get_supported_arguments([
   '-Wold-style-definition', '-Wpointer-arith', '-Wcast-qual', '-Wwrite-strings', '-Wundef',
   '-Wvla', '-Wcast-align=strict', '-Wformat=2', '-Wnull-dereference',
   '-Wimplicit-fallthrough', '-Wdouble-promotion',
-  '-Wno-enum-float-conversion', # clang 19: seconds / HOUR is meant so
+  '-Wno-enum-float-conversion', # clang 19: dividing a double by an enum constant is intended
   '-fstack-protector-strong', '-fno-common',
 ]), language: 'c')
 if get_option('b_sanitize') == 'none'
-  # the sanitizers don't see what goes through the checking copies
+  # Not with sanitizers: they cannot intercept the fortified functions, such as __memcpy_chk.
   add_project_arguments('-D_FORTIFY_SOURCE=2', language: 'c')
 endif
 add_project_arguments('-D_GNU_SOURCE',
   '-DCORREOMESH_VERSION="@0@"'.format(meson.project_version()), language: 'c')
 
 if get_option('fuzz')
-  # the libraries too: else the fuzzer sees the target's own branches only
+  # Instrument the libraries too, or the fuzzer sees only the branches of the target itself.
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
   if get_option('b_sanitize') != 'none'
     add_project_arguments('-fno-sanitize-recover=all', '-fno-omit-frame-pointer', language: 'c')

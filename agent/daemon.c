@@ -103,7 +103,7 @@ static int serve(struct daemon *daemon)
 	const struct path socket_path = path_join(agent->paths.run, "control.sock");
 	const char *error = "";
 
-	mkdir(agent->paths.run, 0755); /* systemd has made it already; a failure shows next */
+	mkdir(agent->paths.run, 0755); /* systemd creates it; the next step reports a failure */
 	daemon->control = control_create(&agent->loop, socket_path.text, agent, &error);
 	if (daemon->control == NULL) {
 		fprintf(stderr, "%s: %s\n", socket_path.text, error);

@@ -9,7 +9,7 @@
 
 enum { SEND_QUEUE_BYTES = 64 * 1024 * 1024 }; /* of all sessions together */
 
-/* --- jobs --- */
+/* --- Jobs --- */
 
 /* Logs when the jobs of a type begin to fail and when they work again, not each repetition. */
 static void log_job_result(struct effects *effects, const struct job_result *result)
@@ -39,7 +39,7 @@ static void on_job_done(void *context, const struct job_result *result)
 	core_job_done(effects->agent->core, agent_now(), result);
 }
 
-/* --- zones --- */
+/* --- Zones --- */
 
 static void on_zone_published(void *context, uint64_t id)
 {
@@ -68,7 +68,7 @@ static void publish_zone(struct agent *agent, const struct effect *effect)
 		core_zone_done(agent->core, agent_now(), effect->id, false, text_bytes(error));
 }
 
-/* --- effects and time --- */
+/* --- Effects and time --- */
 
 static void carry_out(struct effects *effects, struct effect *effect)
 {
@@ -134,7 +134,7 @@ static void on_before_sleep(uv_prepare_t *prepare)
 	        (uint64_t)max_ms(deadline_ms - agent_now().mono_ms, 0), 0);
 }
 
-/* --- sessions --- */
+/* --- Sessions --- */
 
 static void on_opened(void *context, uint32_t session, const struct endpoint *remote)
 {
@@ -159,7 +159,7 @@ static void on_closed(void *context, uint32_t session, enum disconnect cause)
 	core_closed(effects->agent->core, agent_now(), session, cause);
 }
 
-/* --- start and stop --- */
+/* --- Start and stop --- */
 
 void effects_start(struct effects *effects, struct agent *agent)
 {
@@ -179,7 +179,7 @@ void effects_stop(struct effects *effects)
 	struct agent *agent = effects->agent;
 	struct effect effect;
 
-	/* Only what leaves a record. Nobody would wait for the result of anything else. */
+	/* Only persist and log. Other effects are dropped, since the core no longer handles results. */
 	while (core_effect_next(agent->core, &effect)) {
 		if (effect.type == EFFECT_PERSIST || effect.type == EFFECT_LOG)
 			carry_out(effects, &effect);

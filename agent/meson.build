@@ -1,4 +1,4 @@
-# meshd: one loop around the core. What may block is a job, a process of its own.
+# meshd: one event loop around the core. Work that may block runs as a job, in a child process.
 ldns = dependency('ldns')
 openssl = [dependency('libssl'), dependency('libcrypto')]
 
@@ -60,7 +60,7 @@ meshd_ingress = executable('meshd-ingress',
   link_with: agent_lib, dependencies: [agent_deps, dependency('libseccomp')],
   install: true, install_dir: get_option('sbindir'))
 
-# For systemd, which looks below /usr and /usr/local. Without it, nobody reads these files.
+# systemd searches /usr and /usr/local for these files. Without systemd they are unused.
 foreach unit : ['meshd@.service', 'meshd-ingress@.service']
   configure_file(input: 'systemd' / unit + '.in', output: unit,
     configuration: {

@@ -56,7 +56,7 @@ void autodetect_name(const struct paths *paths, char *out, size_t size)
 	free(text);
 }
 
-/* How well an address of an interface fits what is sought. */
+/* How likely an interface's address is the one being detected. */
 enum match { MATCH_NONE, MATCH_POSSIBLE, MATCH_CERTAIN };
 typedef enum match matcher(const struct ifaddrs *interface, const struct address *address, const char *net);
 

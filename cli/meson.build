@@ -1,4 +1,4 @@
-# meshctl edits root's files itself, and asks meshd for the rest. Tests link the library.
+# meshctl edits the configuration itself, and queries meshd for all state. Tests link the library.
 cli_deps = [store_dep, jansson, dependency('libcrypto')]
 cli_lib = static_library('cli',
   'autodetect.c',

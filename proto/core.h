@@ -64,7 +64,7 @@ void core_route_hint(struct core *core, struct timestamp now, const struct addre
 /* Starts all lookups and probes now, and sends REFRESH to all peers. This is `meshctl check`. */
 void core_check(struct core *core, struct timestamp now);
 
-/* Recomputes the diagnoses and warnings from what is known, before they are shown. Starts no probe. */
+/* Recomputes the diagnoses and warnings from the current state, before they are shown. Starts no probe. */
 void core_refresh_health(struct core *core, struct timestamp now);
 
 /* Copies what the agent knows of this machine. The next health check reads it; nothing else does. */

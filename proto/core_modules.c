@@ -370,13 +370,13 @@ static const struct module {
 	void (*run)(struct core *core);
 	int64_t (*deadline)(const struct core *core);
 } modules[] = {
-        /* Who is a member, and the sessions with friends */
+        /* Membership, and the sessions with friends */
         {run_members, members_due},
         {run_peers, peers_due},
         {run_gossip, gossip_due},
         {run_refresh_requests, refresh_requests_due},
 
-        /* What the local MTA, the ingress and public DNS say */
+        /* Monitors of the local MTA, the ingress and public DNS */
         {run_mta_monitor, mta_monitor_due},
         {run_ingress_monitor, ingress_monitor_due},
         {run_delegation, delegation_due},
@@ -390,7 +390,7 @@ static const struct module {
         {run_queue_flush, never_due},
         {run_queue_monitor, queue_monitor_due},
 
-        /* What this node tells others */
+        /* Output to other members */
         {run_reachability, reachability_due},
         {run_relay_reporter, relay_reporter_due},
         {run_local_recipients, local_recipients_due},
@@ -398,7 +398,7 @@ static const struct module {
         {run_relay_roster, relay_roster_due},
         {run_zone, zone_due},
 
-        /* What it tells its operator */
+        /* Output to the operator */
         {run_relay_status, relay_status_due},
         {run_path_checks, path_checks_due},
         {run_warnings, warnings_due},

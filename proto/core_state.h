@@ -39,7 +39,7 @@ struct core {
 	struct feeds report_feeds;                /* what we report as a relay */
 	struct relay_status relay_status;         /* what friends report to us */
 	struct outbound_policy outbound_policy;   /* friends' own mail through us */
-	struct relay_roster roster;               /* whom our ingress admits */
+	struct relay_roster roster;               /* the relays that our ingress admits */
 	struct ingress_monitor ingress;           /* what our ingress reports */
 	struct delegation delegation;             /* of the pool zones */
 	struct reachability reachability;         /* probes of relays from the Internet */

@@ -7,7 +7,7 @@
 #include "proto/core_state.h"
 #include "proto/util/alloc.h"
 
-/* This server */
+/* --- This server --- */
 
 static void add_published_relays(const struct core *core, struct node_view *node)
 {
@@ -77,7 +77,7 @@ bool core_view_check_is_done(const struct core *core)
 	return !is_busy;
 }
 
-/* Members */
+/* --- Members --- */
 
 /* Returns the name that the operator's files give to `key`, or NULL. */
 static const char *configured_name(const struct core *core, const uint8_t key[KEY_SIZE])
@@ -222,7 +222,7 @@ struct key_text core_view_member_handle(const struct core *core, const uint8_t k
 	return handle;
 }
 
-/* Domains */
+/* --- Domains --- */
 
 unsigned core_view_routes(const struct core *core, struct route_view **list)
 {

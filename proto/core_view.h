@@ -48,7 +48,7 @@ struct member_view {
 	bool is_served;                           /* we relay for it, and it claims a domain */
 	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of the relays that it selects and that serve it */
 	unsigned relay_count;
-	uint64_t delivered_messages; /* that it has brought to our ingress in the last RELAY_COUNT_DAYS */
+	uint64_t delivered_messages; /* messages it brought to our ingress in the last RELAY_COUNT_DAYS */
 };
 
 struct route_view {
@@ -79,6 +79,7 @@ struct mx_view {
 	const char *error;                 /* why the last lookup failed; "": it did not */
 };
 
+/* Returns the state of this server. */
 struct node_view core_view_node(const struct core *core);
 
 /* Tests whether everything that core_check() started has ended. */

@@ -49,7 +49,7 @@ enum event_code {
 	EVENT_QUEUE_FLUSHED,
 	EVENT_MX_CHANGED,
 	EVENT_MX_LOOKUP_FAILED,
-	EVENT_OPEN_RELAY_REPORTED, /* by `member`, of our MTA */
+	EVENT_OPEN_RELAY_REPORTED, /* `member` reports that our MTA is an open relay */
 	EVENT_OUTBOUND_DEFERRED,
 
 	/* The local MTA */
@@ -60,7 +60,7 @@ enum event_code {
 	EVENT_QUEUE_LISTING_OK,
 
 	/* Publishing (SPEC 10, 11) */
-	EVENT_RELAY_PUBLISHED, /* `relay` stands under the name of `member` */
+	EVENT_RELAY_PUBLISHED, /* `relay` is published under the name of `member` */
 	EVENT_RELAY_WITHDRAWN,
 	EVENT_ZONE_WRITTEN,
 	EVENT_ZONE_FAILED,
@@ -97,7 +97,7 @@ enum event_code {
 	EVENT_VPN_ADDRESS_BACK,
 	EVENT_LISTEN_FAILED,
 	EVENT_PUBLIC_ADDRESS_CHANGED,
-	EVENT_STATE_DB_DAMAGED, /* its reader failed at the start */
+	EVENT_STATE_DB_DAMAGED, /* it could not be read at startup */
 	EVENT_STATE_DB_FAILED,  /* it cannot be written */
 	EVENT_STATE_DB_RECOVERED,
 	EVENT_JOB_FAILED,

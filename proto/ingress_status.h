@@ -19,7 +19,7 @@ enum {
 enum server_state {
 	SERVER_STATE_UNKNOWN, /* not probed yet, or no domain is claimed */
 	SERVER_STATE_OK,
-	SERVER_STATE_NO_POSTMASTER, /* it greets, but does not accept postmaster: no refusal is final */
+	SERVER_STATE_NO_POSTMASTER, /* it answers, but does not accept postmaster: no refusal is final */
 	SERVER_STATE_DOWN,          /* no connection, greeting or verified TLS: relays get 421 */
 	SERVER_STATES
 };

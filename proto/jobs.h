@@ -33,10 +33,10 @@ enum job {
 	JOB_RECIPIENT_MAPS,    /* `recipients` -> nothing: replace the friends' recipient lists in the MTA */
 	JOB_ROUTE_MAPS,        /* `route_maps`: write the routes into the MTA's lookup tables */
 	JOB_RELAY_ROSTER,      /* `roster` -> nothing: write the list of relays that the ingress admits */
-	JOB_INGRESS_STATUS,    /* nothing -> `ingress`: what our own ingress reports */
-	JOB_QUARANTINE_NOTICE, /* `domains` -> nothing: mail the postmaster of the first */
+	JOB_INGRESS_STATUS,    /* nothing -> `ingress`: read the status of our own ingress */
+	JOB_QUARANTINE_NOTICE, /* `domains` -> nothing: mail the first domain's postmaster */
 	JOB_ALERT_MAIL,        /* `alert` -> nothing: mail the operator */
-	JOB_SOA_SERIAL, /* `zone` -> `soa_serial`: what our name server has. The agent starts it itself */
+	JOB_SOA_SERIAL, /* `zone` -> `soa_serial`: ask our name server. Started by the agent, not the core */
 	JOBS
 };
 
@@ -68,7 +68,7 @@ struct mx_record {
 enum mx_lookup_status {
 	MX_LOOKUP_OK,        /* two name servers, or the only one, gave `records` */
 	MX_LOOKUP_NO_ANSWER, /* no authoritative server answered */
-	MX_LOOKUP_NO_QUORUM, /* some answered, but no two alike */
+	MX_LOOKUP_NO_QUORUM, /* servers answered, but no two agree */
 	MX_LOOKUP_MALFORMED, /* the answer is too large, or not understood */
 };
 
@@ -100,8 +100,8 @@ struct relay_probe_request {
 
 enum relay_probe_status {
 	RELAY_PROBE_UNREACHABLE,  /* no SMTP session */
-	RELAY_PROBE_INCONCLUSIVE, /* a server answers, but turns us away or does not name the key */
-	RELAY_PROBE_WRONG_HOST,   /* another server greets there; `reason` is its host name */
+	RELAY_PROBE_INCONCLUSIVE, /* a server answers, but refuses the session or does not name the key */
+	RELAY_PROBE_WRONG_HOST,   /* the greeting names another host, which is in `reason` */
 	RELAY_PROBE_CONFIRMED,    /* the server named the key */
 };
 
@@ -138,7 +138,7 @@ enum home_status {
 	HOME_TEMPFAIL,    /* it showed a pinned key and answered 4xx */
 	HOME_REFUSED,     /* it showed a pinned key and answered 5xx */
 	HOME_WRONG_KEY,   /* a server answers there, but showed no pinned key */
-	HOME_UNREACHABLE, /* no SMTP session, or the ingress has none with its server */
+	HOME_UNREACHABLE, /* no SMTP session, or the ingress cannot reach its server */
 	HOME_STATUSES
 };
 
@@ -150,10 +150,10 @@ struct home_probe_result {
 /* --- JOB_MTA_PROBE --- */
 
 struct mta_probe_result {
-	bool is_up;               /* it greets at port 25 of our VPN address */
+	bool is_up;               /* it sends a greeting at port 25 of our VPN address */
 	char reason[REASON_SIZE]; /* why it is not up */
 
-	/* The driver could not list the local domains. Then the fields below these two are not set. */
+	/* The driver could not list the local domains. Then `banner` and `local` are not set. */
 	bool driver_failed;
 	char driver_reason[REASON_SIZE];
 
@@ -257,7 +257,7 @@ struct recipient_lists {
 
 enum route_state {
 	ROUTE_ACTIVE,     /* accept new mail after verifying the recipient with the home; deliver */
-	ROUTE_UNVERIFIED, /* the home is away: accept without verifying; deliver */
+	ROUTE_UNVERIFIED, /* the home is down: accept without verifying; deliver */
 	ROUTE_OVER_QUOTA, /* defer new mail; deliver what is queued */
 	ROUTE_EXPIRED,    /* the lease is over: defer new mail; deliver what is queued */
 	ROUTE_ON_HOLD,    /* defer new mail; hold what is queued */
@@ -348,7 +348,7 @@ struct job_result {
 void job_request_fini(struct job_request *request);
 void job_result_fini(struct job_result *result);
 
-/* Empties `result`, and marks it as failed. The first line of `reason` is kept, sanitized. */
+/* Empties `result`, and marks it as failed. Stores the first line of `reason`, sanitized. */
 void job_result_fail(struct job_result *result, enum job_error error, struct bytes reason);
 
 /* Appends a copy of `name`, which needs no NUL. */

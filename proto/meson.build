@@ -1,4 +1,4 @@
-# The core: bytes and time in, effects out. No clock, socket or file, and no chance but the seed.
+# The core: bytes and time in, effects out. No clock, socket or file; randomness comes from the seed.
 proto_lib = static_library('proto',
   'announce/announce.c',
   'context.c',

@@ -28,13 +28,13 @@ struct home_server {
 	bool is_container;  /* its packets pass through this machine, so it is connected transparently */
 };
 
-/* A line of `friends`: a member with whose operator ours has exchanged keys. */
+/* A line of `friends`: a member with which our operator has exchanged keys. */
 struct friend
 {
 	uint8_t key[KEY_SIZE];
 	char name[MEMBER_NAME_BYTES];   /* our operator's name for it; its card may have another */
 	struct endpoint endpoint;       /* where to dial it; the address is also its next hop */
-	struct queue_quota queue_quota; /* zeroed: as in struct settings */
+	struct queue_quota queue_quota; /* zeroed: the quota in struct settings applies */
 };
 
 /* A line of `denied`: a member that gets no session, route or DNS record from us. */
@@ -56,7 +56,7 @@ struct settings {
 	struct endpoint vpn;             /* where meshd listens */
 	struct address public4, public6; /* where senders reach our MTA; length 0: none */
 	struct tinc_key tinc_key;        /* of the managed VPN; goes into the card */
-	struct home ingress;             /* its port, and the pin of tls.pem; no pin: that is unreadable */
+	struct home ingress;             /* ingress port, and pin of tls.pem (none if unreadable) */
 	struct domain_name pools[POOLS_MAX];
 	unsigned pool_count;
 	bool relay;                     /* accept inbound mail for friends */
@@ -65,7 +65,7 @@ struct settings {
 	bool drain;                     /* ask to be taken out of DNS */
 	unsigned outbound_limit;        /* external recipients per friend and day; 0: no outbound mail */
 	struct home_server home_server; /* where the ingress delivers */
-	struct queue_quota queue_quota; /* for each friend that has none of its own; zeroed: the default */
+	struct queue_quota queue_quota; /* for friends without their own quota; zeroed: the default */
 	unsigned quarantine_days;       /* how long the ingress keeps a refused message */
 	unsigned quarantine_mib;        /* size limit of the quarantine */
 

@@ -424,7 +424,7 @@ static bool parse_setting_line(struct parser *p)
 
 /* --- friends, domains, denied --- */
 
-/* Rejects a friend that cannot be told from another one, or from this server. */
+/* Rejects a friend that cannot be distinguished from another one, or from this server. */
 static bool check_friend_is_distinct(struct parser *p, const struct friend *friend)
 {
 	const struct settings *settings = p->settings;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the ingress knows, for meshd: /var/lib/meshd-ingress/NET/status.json. The ingress replaces the file
+ * The ingress' status, for meshd: /var/lib/meshd-ingress/NET/status.json. The ingress replaces the file
  * at each change, and at least every INGRESS_STATUS_INTERVAL_S. All calls block.
  */
 #pragma once

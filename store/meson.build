@@ -1,4 +1,4 @@
-# Files on disk, for both programs: configuration, key and the LMDB cache.
+# Files on disk, shared by the programs: configuration, key and the LMDB cache.
 libuv = dependency('libuv')
 lmdb = cc.find_library('lmdb')
 store_lib = static_library('store',

@@ -26,7 +26,7 @@ static const char *const route_state_names[ROUTE_STATES] = {
         [ROUTE_DELETED] = "deleted",
 };
 
-/* Fields */
+/* --- Fields --- */
 
 /* Sets a field, taking the reference to `value`. Jansson returns NULL only when it is out of memory. */
 static void set(json_t *object, const char *name, json_t *value)
@@ -92,7 +92,7 @@ static void set_flag(json_t *object, const char *name, bool value)
 	set(object, name, json_boolean(value));
 }
 
-/* Members */
+/* --- Members --- */
 
 /* Returns the fields by which every answer refers to a member. */
 static json_t *member_reference(const struct member_view *member)
@@ -206,7 +206,7 @@ static json_t *served_members(const struct core *core)
 	return list;
 }
 
-/* Health */
+/* --- Health --- */
 
 /* Returns JSON null for NULL and for FINDING_NONE. */
 static json_t *finding_object(
@@ -356,7 +356,7 @@ json_t *json_status(const struct instance *instance)
 	return object;
 }
 
-/* Domains */
+/* --- Domains --- */
 
 static json_t *claims_of(const struct core *core, const char *domain)
 {

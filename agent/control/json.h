@@ -19,6 +19,7 @@ struct instance {
 	const struct config_error *config_error; /* CONFIG_OK if there is none */
 };
 
+/* Describes this server: its roles, health, diagnoses and warnings. */
 json_t *json_status(const struct instance *instance);
 
 /* Returns NULL if the domain is neither ours, nor claimed by a member, nor routed. */
@@ -27,10 +28,14 @@ json_t *json_why(const struct instance *instance, const char *domain);
 /* Lists the members that `word` matches (see core_view_members()), or all if it is NULL. */
 json_t *json_members(const struct core *core, const char *word);
 
+/* Lists the routes of this relay. */
 json_t *json_routes(const struct core *core);
+
+/* Lists the mail that is queued at relays. */
 json_t *json_queue(const struct core *core);
 
 /* Lists the SPKI pins of the friends who offer to relay our outgoing mail, in hexadecimal. */
 json_t *json_outbound_pins(const struct core *core);
 
+/* Describes an error in the configuration files. */
 json_t *json_config_error(const struct paths *paths, const struct config_error *error);

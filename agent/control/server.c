@@ -20,7 +20,7 @@ enum {
 	BACKLOG = 16,
 	REQUEST_SIZE_MAX = 8192,   /* with the newline */
 	CLIENT_TIMEOUT_MS = 60000, /* to send the request, and again to read the response */
-	CHECK_TIMEOUT_MS = 12000,  /* then `check` answers with what is known */
+	CHECK_TIMEOUT_MS = 12000,  /* after this, `check` answers with partial results */
 	CHECK_FIRST_POLL_MS = 600, /* lets our relays' reports come in */
 	CHECK_POLL_MS = 300,
 };

@@ -33,7 +33,7 @@ bool confine_forbid_raw_sockets(void)
 	int error;
 
 	MEMORY(filter != NULL);
-	/* io_uring opens sockets without socket(2). libuv does without it. */
+	/* io_uring opens sockets without socket(2). libuv works without io_uring. */
 	error = seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(io_uring_setup), 0);
 	for (size_t i = 0; i < ARRAY_COUNT(forbidden) && error == 0; i++)
 		error = forbid_socket(filter, forbidden[i].family, forbidden[i].type_mask, forbidden[i].type);

@@ -56,7 +56,7 @@ struct connection {
 
 static void on_stream(void *owner, bool has_timed_out);
 
-/* --- the spool file --- */
+/* --- The spool file --- */
 
 static void spool_close(struct connection *connection)
 {
@@ -115,7 +115,7 @@ static bool spool_open(struct connection *connection)
 	return true;
 }
 
-/* --- requests of the session --- */
+/* --- Requests of the session --- */
 
 /* Answers the pending request, and lets the session go on from the loop. */
 static void answer(struct connection *connection, enum answer answer)
@@ -329,7 +329,7 @@ static void handle_request(struct connection *connection)
 	}
 }
 
-/* --- the socket --- */
+/* --- The socket --- */
 
 static void connection_close(struct connection *connection)
 {

@@ -30,7 +30,7 @@ enum {
 	EXIT_USAGE = 2,
 	TICK_MS = 1000,
 	PROBE_INTERVAL_MS = 60000,
-	PROBE_RETRY_MS = 5000, /* while the server is not well */
+	PROBE_RETRY_MS = 5000, /* while the server has a fault */
 	BACKLOG = 128,
 	ACCEPTS_PER_TURN = 16,
 	LOOP_TAG_BYTES = 8, /* of our pin, in the header that detects loops */
@@ -51,7 +51,7 @@ struct service {
 	struct endpoint listener_endpoint;
 };
 
-/* --- configuration --- */
+/* --- Configuration --- */
 
 /* After an error the last good configuration stays. meshd reports the details. */
 static void load_config(struct service *service)
@@ -134,7 +134,7 @@ static void reload_if_changed(struct service *service)
 		load_relays(service);
 }
 
-/* --- the listener --- */
+/* --- The listener --- */
 
 static void on_listener(uv_poll_t *poll, int status, int events)
 {
@@ -231,7 +231,7 @@ static void update_listener(struct service *service)
 	uv_poll_start(service->listener, UV_READABLE, on_listener);
 }
 
-/* --- the loop --- */
+/* --- The loop --- */
 
 static void write_status(struct ingress *ingress)
 {

@@ -10,7 +10,7 @@
 /* Starts a round of probes, unless one is under way or no domain is claimed. */
 void server_monitor_run(struct ingress *ingress);
 
-/* Records the result of a probe for postmaster, whoever has started it. */
+/* Records the result of a probe for postmaster, whether a relay or the ingress started it. */
 void server_monitor_record(struct ingress *ingress, const struct exchange_result *result);
 
 /* Checks the routing rule, and records the result. Returns false if no message could be passed on. */

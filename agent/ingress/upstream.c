@@ -28,7 +28,7 @@ enum {
 
 enum phase { PHASE_CONNECTING, PHASE_DIALOGUE, PHASE_HANDSHAKE, PHASE_MESSAGE, PHASE_QUITTING };
 
-/* What a step leaves to do. */
+/* What the caller must do after a step. */
 enum progress { PROGRESS_MADE, PROGRESS_BLOCKED, PROGRESS_ENDED };
 
 struct upstream {
@@ -82,7 +82,7 @@ struct upstream_request upstream_probe_of(const char *local_part, const char *do
 	return request;
 }
 
-/* --- the end --- */
+/* --- The end --- */
 
 static void on_timer_closed(uv_handle_t *handle)
 {
@@ -112,7 +112,7 @@ static enum progress end(struct upstream *upstream, const char *reason)
 	return PROGRESS_ENDED;
 }
 
-/* --- the dialogue --- */
+/* --- The dialogue --- */
 
 static void start_tls(struct upstream *upstream)
 {
@@ -231,7 +231,7 @@ static enum progress step(struct upstream *upstream)
 	return upstream->phase == PHASE_MESSAGE ? step_message(upstream) : step_read(upstream);
 }
 
-/* --- connecting --- */
+/* --- Connecting --- */
 
 /* Writes the header of the PROXY protocol, version 1. Both addresses must be of one family. */
 static struct bytes proxy_header(struct upstream *upstream)
@@ -319,7 +319,7 @@ static void on_stream(void *owner, bool has_timed_out)
 	stream_wait_writable(upstream->stream);
 }
 
-/* --- finding the server --- */
+/* --- Finding the server --- */
 
 static void add_candidate(struct upstream *upstream, const struct address *address)
 {

@@ -18,7 +18,7 @@
 /* Stands for a value that is absent or unknown. */
 static const char absent[] = "-";
 
-/* --- shared parts --- */
+/* --- Shared parts --- */
 
 /* Counts a bad line among independent entries, and keeps the first one for the log. */
 static void reject_entry(struct job_result *result, const struct fields *fields)
@@ -1005,7 +1005,7 @@ static bool decode_alert_request(struct bytes text, struct job_request *request)
 	return fields_end(&fields) && !fields_next_line(&text, &fields);
 }
 
-/* --- all jobs --- */
+/* --- All jobs --- */
 
 static const struct codec {
 	const char *name;

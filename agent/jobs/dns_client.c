@@ -23,7 +23,7 @@ enum {
 	SOA_SERIAL_FIELD = 2,
 };
 
-/* --- records --- */
+/* --- Records --- */
 
 bool dns_name_text(const ldns_rdf *rdf, char out[DNS_NAME_SIZE])
 {
@@ -93,7 +93,7 @@ bool dns_soa_serial(const ldns_pkt *response, const char *zone, uint32_t *serial
 	return true;
 }
 
-/* --- one exchange --- */
+/* --- One exchange --- */
 
 /* A query that has been sent, and whose responses can be received. */
 struct exchange {
@@ -265,7 +265,7 @@ static ldns_pkt *drop_if_error(struct dns_client *client, ldns_pkt *response)
 	return NULL;
 }
 
-/* --- resolvers --- */
+/* --- Resolvers --- */
 
 static void read_resolv_conf(struct dns_client *client)
 {
@@ -344,7 +344,7 @@ ldns_pkt *dns_ask_resolver(struct dns_client *client, const char *name, ldns_rr_
 	return response;
 }
 
-/* --- authoritative servers --- */
+/* --- Authoritative servers --- */
 
 static bool may_ask(struct dns_client *client, const struct address *server)
 {

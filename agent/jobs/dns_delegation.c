@@ -23,7 +23,7 @@ enum {
 	PARENT_RECORDS_MAX = 256, /* of a transfer: the pool's NS records and their glue */
 };
 
-/* --- the parent's NS set --- */
+/* --- The parent's NS set --- */
 
 /* The records at and below the pool's name in a transfer of the parent zone. */
 struct parent_copy {
@@ -81,7 +81,7 @@ static enum pool_status find_delegation(struct dns_client *client, const char *n
 	return status;
 }
 
-/* --- what a server of the pool answers --- */
+/* --- What a server of the pool answers --- */
 
 static void ask_publisher(struct dns_client *client, const char *pool, struct name_server_answer *server)
 {
@@ -96,7 +96,7 @@ static void ask_publisher(struct dns_client *client, const char *pool, struct na
 		record = dns_find_record(ldns_pkt_answer(response), name, LDNS_RR_TYPE_TXT);
 	if (record != NULL)
 		string = ldns_rr_rdf(record, 0);
-	/* Byte 0 is the string's length. What is no KEY leaves the publisher unknown. */
+	/* Byte 0 is the string's length. If the rest is not a KEY, the publisher stays unknown. */
 	if (string != NULL && ldns_rdf_size(string) > 0)
 		(void)key_parse((const char *)ldns_rdf_data(string) + 1, ldns_rdf_size(string) - 1,
 		        server->publisher);
@@ -133,9 +133,9 @@ static bool ask_own_addresses(
 	unsigned found;
 
 	if (response == NULL)
-		return false; /* silence proves nothing */
+		return false; /* a timeout proves nothing */
 	found = add_own_addresses(server, response, type);
-	/* No publisher writes an alias. Whoever did leads senders to the addresses of its target. */
+	/* Publishers write no CNAME. Senders would follow a forged one, so resolve its target. */
 	alias = dns_find_record(ldns_pkt_answer(response), own_name, LDNS_RR_TYPE_CNAME);
 	if (found == 0 && alias != NULL && dns_name_text(ldns_rr_rdf(alias, 0), target)) {
 		ldns_pkt_free(response);

@@ -20,7 +20,7 @@ enum { ADDRESS_TYPES = sizeof address_types / sizeof *address_types };
 
 static bool find_zone(struct dns_client *client, const char *name, unsigned depth, struct dns_zone *zone);
 
-/* --- reading records --- */
+/* --- Reading records --- */
 
 /* Adds the addresses of one type that `records` has for `owner` (NULL: for any name). */
 static void add_addresses(
@@ -65,7 +65,7 @@ static void zone_init(struct dns_zone *zone, const char *name)
 	snprintf(zone->name, sizeof zone->name, "%s", name);
 }
 
-/* --- addresses of servers --- */
+/* --- Addresses of servers --- */
 
 static void resolve_by_resolver(struct dns_client *client, struct dns_server *server)
 {
@@ -153,7 +153,7 @@ const struct dns_server *dns_zone_server(struct dns_client *client, struct dns_z
 	return zone_server(client, zone, index, 0);
 }
 
-/* --- zone cuts --- */
+/* --- Zone cuts --- */
 
 /* Classifies the response of the parent's server at `from` to an NS query for child->name. */
 static enum dns_cut read_cut(

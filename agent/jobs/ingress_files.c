@@ -21,7 +21,7 @@ void job_relay_roster(
 
 /*
  * Tests by bind(), because the ingress would log a connection as that of an unknown relay. With SO_REUSEADDR
- * only a listener is in the way, and we are not in the way of an ingress that starts just now.
+ * only a listening socket makes bind() fail, and our socket does not block an ingress that is starting.
  */
 static bool has_listener(const struct address *address, uint16_t port)
 {

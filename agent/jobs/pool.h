@@ -22,7 +22,7 @@ typedef void job_done_fn(void *context, const struct job_result *result);
 /* Returns an empty pool, never NULL. `loop` and `paths` are borrowed for its life. */
 struct job_pool *job_pool_create(uv_loop_t *loop, const struct paths *paths);
 
-/* Frees the pool; NULL is allowed. Waiting jobs are dropped. Running ones finish, but nobody is called. */
+/* Frees the pool; NULL is allowed. Waiting jobs are dropped. Running ones finish, without a callback. */
 void job_pool_destroy(struct job_pool *pool);
 
 /*

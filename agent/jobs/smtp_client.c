@@ -18,10 +18,10 @@ enum {
 	STEP_TIMEOUT_MS = 10000, /* postscreen(8) delays the greeting by 6 s, and so does verify(8) a RCPT */
 	QUIT_TIMEOUT_MS = 1000,
 	COMMAND_SIZE = 512, /* RFC 5321 4.5.3.1.4 */
-	TLS_PADDING = 2048, /* more than any MTU on the way */
+	TLS_PADDING = 2048, /* more than any path MTU */
 };
 
-/* --- bytes --- */
+/* --- Bytes --- */
 
 static enum smtp_status fail(struct smtp_session *session, const char *reason)
 {
@@ -85,7 +85,7 @@ static bool receive_bytes(struct smtp_session *session)
 	return length > 0;
 }
 
-/* --- commands and replies --- */
+/* --- Commands and replies --- */
 
 /* Passes the line that ends at `newline` to the reply, and removes it from the input buffer. */
 static enum smtp_line take_line(struct smtp_session *session, const uint8_t *newline)

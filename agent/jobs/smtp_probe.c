@@ -32,7 +32,7 @@ static void quote_reply(const struct smtp_session *session, char reason[REASON_S
 	sanitize_text(text_bytes(session->reply.text), reason);
 }
 
-/* --- a relay, from outside (SPEC 11) --- */
+/* --- A relay, from outside (SPEC 11) --- */
 
 /* Returns true for X.1.1 (no such mailbox) and X.2.x (mailbox status): the domain itself is accepted. */
 static bool is_about_mailbox(const struct smtp_reply *reply)
@@ -121,7 +121,7 @@ void job_relay_probe(
 	smtp_close(&session);
 }
 
-/* --- a friend's home, over the VPN (SPEC 9.2) --- */
+/* --- A friend's home, over the VPN (SPEC 9.2) --- */
 
 /* Tells the ingress that no message will follow, so it asks its server from its own address (SPEC 9.2). */
 static const char probe_helo[] = "probe.invalid";
@@ -181,7 +181,7 @@ void job_home_probe(const struct worker *worker, const struct job_request *reque
 	smtp_close(&session);
 }
 
-/* --- the local MTA --- */
+/* --- The local MTA --- */
 
 static void find_local_domains(
         const struct worker *worker, const struct job_request *request, struct mta_probe_result *found)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What meshd and the ingress share of OpenSSL: this node's certificate, and SPKI pins.
+ * OpenSSL helpers for meshd and the ingress: this node's certificate, and SPKI pins.
  */
 #pragma once
 

@@ -54,7 +54,7 @@ struct write_request {
 	size_t length;
 };
 
-/* --- connections --- */
+/* --- Connections --- */
 
 static void transport_release(struct transport *transport)
 {
@@ -176,7 +176,7 @@ static enum disconnect cause_of(int uv_error)
 	}
 }
 
-/* --- receiving --- */
+/* --- Receiving --- */
 
 static void provide_buffer(uv_handle_t *handle, size_t suggested_size, uv_buf_t *buffer)
 {
@@ -248,7 +248,7 @@ static void connection_establish(struct connection *connection, const struct end
 	callbacks->on_opened(callbacks->context, connection->id, remote);
 }
 
-/* --- sending and closing --- */
+/* --- Sending and closing --- */
 
 /* Returns true if the connection has more unsent bytes than its equal share, and than all leave free. */
 static bool is_stalled(const struct connection *connection)
@@ -329,7 +329,7 @@ void transport_close(struct transport *transport, uint32_t id)
 		connection_destroy(connection);
 }
 
-/* --- dialling --- */
+/* --- Dialling --- */
 
 static void on_connected(uv_connect_t *connect, int status)
 {
@@ -368,7 +368,7 @@ void transport_dial(
 		connection_fail_later(connection, cause_of(status), 0);
 }
 
-/* --- listening --- */
+/* --- Listening --- */
 
 /* Accepts the pending connection. If all slots are in use, or its source is over its rate, closes it. */
 static void accept_pending(struct connection *listener)
@@ -442,7 +442,7 @@ int transport_listen(struct transport *transport, const struct endpoint *local)
 	return -status; /* libuv's errors are negated errnos */
 }
 
-/* --- the whole transport --- */
+/* --- The whole transport --- */
 
 struct transport *transport_create(
         uv_loop_t *loop, const struct transport_callbacks *callbacks, size_t send_queue_bytes)

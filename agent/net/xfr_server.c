@@ -81,7 +81,7 @@ static void respond(const struct xfr_server *server, struct buffer *out, struct 
 
 /* --- UDP --- */
 
-/* Sends at once or not at all, so that no queue can grow. Whoever misses a datagram asks again. */
+/* Sends at once or not at all, so that no queue can grow. A client that gets no reply retries. */
 static void send_datagram(struct xfr_server *server, const struct buffer *message, const struct sockaddr *to)
 {
 	uv_buf_t buffer = uv_buf_init((char *)message->data, (unsigned)message->length);
@@ -240,7 +240,7 @@ static void on_connection(uv_stream_t *listener, int status)
 		close_connection(connection);
 }
 
-/* --- keeping the secondary current --- */
+/* --- Keeping the secondary current --- */
 
 /* The secondary listens on loopback, on our public address, or on both. */
 static void notify_secondary(const struct served_zone *zone)
@@ -352,7 +352,7 @@ const char *xfr_server_pending_zone(const struct xfr_server *server)
 	return NULL;
 }
 
-/* --- new records --- */
+/* --- New records --- */
 
 /* Publishes the waiting records, now that the secondary's serial is known (0 if it does not answer). */
 static void on_serial_for_next(void *context, const struct job_result *result)
@@ -403,7 +403,7 @@ void xfr_server_set_zone(struct xfr_server *server, const struct effect *effect)
 	ask_secondary_serial(zone, effect->id, on_serial_for_next);
 }
 
-/* --- start and stop --- */
+/* --- Start and stop --- */
 
 /* Returns 0 or a libuv error. */
 static int start_listening(struct xfr_server *server)

@@ -13,7 +13,7 @@
 /* Returns `record` as a new RR, to be freed with ldns_rr_free(); NULL if DNS cannot express it. */
 ldns_rr *zone_rr_new(const struct zone_record *record);
 
-/* Is told of a record of `owner` that was left out of `zone`. */
+/* Called for each record of `owner` that was left out of `zone`. */
 typedef void zone_rr_skipped_fn(void *context, const char *zone, const char *owner);
 
 /*

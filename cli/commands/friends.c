@@ -21,7 +21,7 @@
 
 enum { PASTE_PAUSE_MS = 300 }; /* mail programs wrap lines; input without such a pause is one paste */
 
-/* --- a key line --- */
+/* --- A key line --- */
 
 static void read_paste(char *text, size_t size)
 {
@@ -60,7 +60,7 @@ static bool read_key_line(const struct cli *cli, struct keyline *line)
 	return false;
 }
 
-/* --- a member's card --- */
+/* --- A member's card --- */
 
 /* Returns the one member that `word` names, by its name or the start of its key, for json_decref(). */
 static json_t *find_member(const struct cli *cli, char *word)

@@ -54,7 +54,7 @@ struct answers {
 	char values[QUESTION_COUNT][VALUE_SIZE];
 	bool is_given[QUESTION_COUNT];   /* by an option, perhaps as "": neither detected nor asked */
 	char *extra_lines;               /* of meshd.conf, from the other options; to be freed */
-	bool has_mta, has_test_networks; /* among those */
+	bool has_mta, has_test_networks; /* among those options */
 	bool is_interactive;
 };
 

@@ -74,7 +74,7 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 		        "meshctl "
 		        "queue\n"),
 		        step++);
-	/* The changes of setup, and the package, serve all instances. */
+	/* All instances share the package and the changes that setup has made. */
 	if (has_other_instance(cli))
 		print(_("%u. Then remove this net. Type: meshctl --net %s undo vpn && systemctl disable "
 		        "--now "

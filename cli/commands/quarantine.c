@@ -87,7 +87,7 @@ static enum exit_status list(const struct cli *cli)
 	return EXIT_OK;
 }
 
-/* --- one message --- */
+/* --- One message --- */
 
 static enum exit_status fail_to_open(const struct cli *cli, const char *id)
 {

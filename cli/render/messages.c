@@ -9,7 +9,7 @@
 
 static const struct message_template templates[] = {
 
-        /* Stage mta */
+        /* Diagnoses of STAGE_MTA */
         {
                 .code = "mta_pending",
                 .headline = N_("YOUR MAIL SERVER IS BEING TESTED"),
@@ -77,7 +77,7 @@ static const struct message_template templates[] = {
                 .remedy = "meshctl doctor",
         },
 
-        /* Stage relays */
+        /* Diagnoses of STAGE_RELAYS */
         {
                 .code = "no_friends",
                 .headline = N_("YOU HAVE NO FRIEND YET"),
@@ -118,7 +118,7 @@ static const struct message_template templates[] = {
                 .remedy = "{ask}meshctl why {domain}",
         },
 
-        /* Stage dns */
+        /* Diagnoses of STAGE_DNS */
         {
                 .code = "dns_no_answer",
                 .headline = N_("THE NAME SERVERS OF {domain} DON'T ANSWER"),
@@ -191,7 +191,7 @@ static const struct message_template templates[] = {
                              "to the name servers at your registrar.\nThen type: meshctl check"),
         },
 
-        /* Stage mx */
+        /* Diagnoses of STAGE_MX */
         {
                 .code = "mx_pending",
                 .headline = N_("YOUR MX IS BEING LOOKED UP"),
@@ -253,7 +253,7 @@ static const struct message_template templates[] = {
                              "{mx}.\nThen type: meshctl check"),
         },
 
-        /* Stage reachability */
+        /* Diagnoses of STAGE_REACHABILITY */
         {
                 .code = "probe_pending",
                 .headline = N_("YOUR RELAYS ARE BEING TESTED"),
@@ -289,7 +289,7 @@ static const struct message_template templates[] = {
                              "ask {member} to raise queue_quota in meshd.conf."),
         },
 
-        /* Stage home */
+        /* Diagnoses of STAGE_HOME */
         {
                 .code = "home_unreachable",
                 .headline = N_("{member} CAN'T DELIVER TO YOUR SERVER"),

@@ -6,7 +6,7 @@
 #	tinc.sh add-peer VPN_ADDRESS TINC_KEY PUBLIC_ADDRESS	PUBLIC_ADDRESS may be empty
 #	tinc.sh remove-peer VPN_ADDRESS
 #
-# TunnelServer makes tinc believe only its own host files and tell no friend about another. With forwarding
+# TunnelServer makes tinc trust only its own host files and forward no routing information. With forwarding
 # off, no packet passes through this host. So only friends are linked.
 set -eu
 # shellcheck source=/dev/null
@@ -19,7 +19,7 @@ host_name() {
 	printf '%s\n' "$1" | tr : _
 }
 
-# write_scripts DIRECTORY
+# write_scripts DIRECTORY: writes the hook scripts that tinc runs.
 write_scripts() {
 	cat >"$1/tinc-up" <<-END
 		#!/bin/sh
@@ -67,7 +67,7 @@ create() {
 	info "tinc makes a VPN. Its port 655 has to be open, for TCP and UDP."
 }
 
-# add_peer VPN_ADDRESS TINC_KEY PUBLIC_ADDRESS
+# add_peer VPN_ADDRESS TINC_KEY PUBLIC_ADDRESS: writes a friend's host file.
 add_peer() {
 	peer=$(host_name "$1")
 	{
@@ -87,7 +87,7 @@ add_peer() {
 			Each of you needs a friend who has one."
 }
 
-# remove_peer VPN_ADDRESS
+# remove_peer VPN_ADDRESS: removes a friend's host file.
 remove_peer() {
 	peer=$(host_name "$1")
 	[ -e "$tinc/hosts/$peer" ] || exit 0

@@ -8,12 +8,12 @@
 
 enum {
 	BEACON_INTERVAL_MS = 120000, /* one may be lost within ALIVE_MS */
-	BEACON_PER_MEMBER_MS = 7000, /* the interval of those whose liveness decides nothing */
+	BEACON_PER_MEMBER_MS = 7000, /* scales the interval of members without a role */
 	BEACON_INTERVAL_MIN_MS = 2000,
 	CARD_CHECK_INTERVAL_MS = 60000, /* the week of the relay sample may end, or a relay become absent */
-	/* A publisher that has just started has probed nobody. Our own MX stays selected for this long. */
+	/* A publisher that has just started attests no relay yet. Our own MX stays selected this long. */
 	OWN_MX_HOLD_MS = 120000,
-	/* Two clones answer each other within the slowest rate limit, 60 s (SPEC 7.7), and a beacon's way. */
+	/* Two clones answer each other within the slowest rate limit, 60 s (SPEC 7.7), plus transit time. */
 	CONFLICT_WINDOW_MS = 150000,
 	DOMAINS_BYTES_MAX = CARD_SIZE_MAX / 2 - 1024,
 };
@@ -148,7 +148,7 @@ static void update_card(struct announce *announce, struct context *ctx, struct m
 	                  !bytes_equal(self->card.serves, inputs->serves);
 	struct draft draft;
 
-	/* A comparison costs a signature. */
+	/* Comparing with the current card requires signing a new one. */
 	if (!is_superseded && !may_differ && ctx->now.mono_ms < announce->card_check_ms)
 		return;
 	announce->inputs_generation = generation;
@@ -196,7 +196,7 @@ static int64_t next_beacon_ms(const struct announce *announce, const struct cont
 		return 0;
 	if (has_conflict(announce, self) || beacon_differs(&self->beacon, &beacon))
 		interval_ms = BEACON_INTERVAL_MIN_MS;
-	/* Publishers know by beacons alone who is alive. The number of members is in the hands of anybody. */
+	/* Any member can inflate the member count, so it must not slow the beacons on which DNS depends. */
 	else if (!self->card.relays && !member_selects(self, self) && !ctx->settings->publish)
 		interval_ms = max_ms(interval_ms, (int64_t)members->ranked_count * BEACON_PER_MEMBER_MS);
 	return announce->beacon_ms + interval_ms;

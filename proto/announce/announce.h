@@ -30,7 +30,7 @@ struct announce {
 struct announce_inputs {
 	const struct mta_monitor *mta;
 	struct bytes serves;      /* KEY16s of the friends whose mail we accept */
-	struct bytes unreachable; /* KEY16s of those whose homes we cannot reach */
+	struct bytes unreachable; /* KEY16s of the members whose homes we cannot reach */
 	struct bytes attested;    /* relays that we have reached as a publisher */
 	uint64_t peer_card_seq;   /* the highest seq of a card of ours that a peer has shown */
 	bool is_ipv4_only;        /* as in the card */

@@ -55,6 +55,7 @@ struct address_audit {
 	unsigned foreign_count;
 };
 
+/* Frees the memory that `audit` owns. */
 void address_audit_fini(struct address_audit *audit);
 
 /* Records that `address` may stand under our name at `now_ms`. Ignores an address of length 0. */

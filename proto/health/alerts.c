@@ -95,7 +95,7 @@ int64_t alerts_deadline(const struct alerts *alerts, const struct path_checks *c
 	return max_ms(deadline_ms, alerts->retry_ms);
 }
 
-/* Starts one mail for the first domain that is due, and for all others that are due with the same news. */
+/* Starts one mail for the first domain that is due, and for all others that are due with the same change. */
 static void start_mail(struct alerts *alerts, struct context *ctx, const struct path_checks *checks)
 {
 	struct job_request request = {.type = JOB_ALERT_MAIL};

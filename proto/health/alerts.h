@@ -38,6 +38,7 @@ struct alerts {
 	int64_t backoff_ms;
 };
 
+/* Frees the memory that `alerts` owns. */
 void alerts_fini(struct alerts *alerts);
 
 /* Restores what was persisted under "alert DOMAIN". Ignores a value that it does not understand. */

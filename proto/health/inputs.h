@@ -81,11 +81,13 @@ struct health_timer {
 	int64_t deadline_ms; /* monotonic: it wakes the core then */
 };
 
+/* Returns true if the check may run again. `now_ms` is monotonic. */
 static inline bool health_timer_is_due(const struct health_timer *timer, int64_t now_ms)
 {
 	return now_ms >= timer->earliest_ms;
 }
 
+/* Schedules the next check, after one that ran at `now_ms`. */
 static inline void health_timer_restart(struct health_timer *timer, int64_t now_ms)
 {
 	timer->earliest_ms = now_ms + HEALTH_INTERVAL_MIN_MS;

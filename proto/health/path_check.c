@@ -44,7 +44,7 @@ static bool has_mx_answer(const struct mx_status *mx)
 	return mx != NULL && mx->verdict != MX_VERDICT_UNKNOWN;
 }
 
-/* STAGE_MTA */
+/* --- STAGE_MTA --- */
 
 static struct finding diagnose_ingress(const struct ingress_monitor *ingress)
 {
@@ -98,7 +98,7 @@ static struct finding diagnose_mta(const struct path *path)
 	return finding;
 }
 
-/* STAGE_RELAYS */
+/* --- STAGE_RELAYS --- */
 
 static struct finding not_connected(const struct peers *peers, const uint8_t key[KEY_SIZE])
 {
@@ -163,7 +163,7 @@ static struct finding diagnose_relays(const struct path *path)
 	return plain(FINDING_NO_RELAY_OFFERED);
 }
 
-/* STAGE_DNS */
+/* --- STAGE_DNS --- */
 
 /* Returns a diagnosis if the pool is delegated and none of its name servers answers, else FINDING_NONE. */
 static struct finding diagnose_pool_outage(const struct health_inputs *inputs)
@@ -233,7 +233,7 @@ static struct finding diagnose_dns(const struct path *path)
 	return finding_make(FINDING_DNS_NO_QUORUM, NULL, mx->reason);
 }
 
-/* STAGE_MX */
+/* --- STAGE_MX --- */
 
 /* Tests whether `rest` is "." and `domain`: what a zone file appends to a name without a final dot. */
 static bool is_origin_suffix(const char *rest, const char *domain)
@@ -293,7 +293,7 @@ static struct finding diagnose_mx(const struct path *path)
 	return finding;
 }
 
-/* STAGE_REACHABILITY */
+/* --- STAGE_REACHABILITY --- */
 
 /* Returns why senders cannot hand the domain's mail to `relay`, or FINDING_NONE if they can. */
 static struct finding diagnose_one_relay(const struct path *path, const struct member *relay)
@@ -342,9 +342,9 @@ static struct finding diagnose_reachability(const struct path *path)
 	return diagnosis;
 }
 
-/* STAGE_HOME */
+/* --- STAGE_HOME --- */
 
-/* The stage fails only if no relay that we hear can deliver. One relay's word alone is a warning. */
+/* The stage fails only if no live relay can deliver. A single relay's report is only a warning. */
 static struct finding diagnose_home(const struct path *path)
 {
 	struct finding diagnosis = plain(FINDING_NONE);
@@ -366,7 +366,7 @@ static struct finding diagnose_home(const struct path *path)
 	return diagnosis;
 }
 
-/* All stages */
+/* --- All stages --- */
 
 /* Sets `stage_ok` and returns the diagnosis of the first failed stage. */
 static struct finding diagnose(const struct path *path, bool stage_ok[STAGES])

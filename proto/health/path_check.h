@@ -34,6 +34,7 @@ struct path_checks {
 	struct health_timer timer;
 };
 
+/* Frees the memory that `checks` owns. */
 void path_checks_fini(struct path_checks *checks);
 
 /* Returns the check of an own domain, or NULL. The pointer is valid until the next path_checks_run(). */

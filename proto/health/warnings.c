@@ -82,7 +82,7 @@ static bool has_left(const struct survey *survey, const struct member *member)
 	return offers_nothing && is_draining && peers_up(survey->inputs->peers, member->key) == NULL;
 }
 
-/* This server */
+/* --- This server --- */
 
 /* A beacon's seq is its signer's clock. Warns if at least two friends, and most of them, disagree with us. */
 static void check_clock(struct survey *survey)
@@ -177,7 +177,7 @@ static void check_daemon(struct survey *survey)
 		add(survey, FINDING_ZONE_UPDATE_FAILED, NULL, inputs->zone->reason);
 }
 
-/* Tests whether we hear another publisher. If not, nobody could attest that the Internet reaches us. */
+/* Tests whether another publisher is alive. Without one, our reachability cannot be attested. */
 static bool hears_publisher(const struct survey *survey)
 {
 	const struct delegation *delegation = survey->inputs->delegation;
@@ -213,7 +213,7 @@ static void check_public_address(struct survey *survey)
 	}
 }
 
-/* The pool's name servers */
+/* --- The pool's name servers --- */
 
 static bool is_run_by(const struct name_server *server, const uint8_t key[KEY_SIZE])
 {
@@ -319,7 +319,7 @@ static void check_pool(struct survey *survey)
 		add(survey, FINDING_SINGLE_PATH_TO_PUBLISHERS, sole_link->key, NULL);
 }
 
-/* Friends */
+/* --- Friends --- */
 
 static void check_friends(struct survey *survey)
 {
@@ -339,7 +339,7 @@ static void check_friends(struct survey *survey)
 	}
 }
 
-/* Our mail at our relays */
+/* --- Our mail at our relays --- */
 
 /* Returns since when mail for all own domains has been arriving (monotonic), or NEVER_MS if it is not. */
 static int64_t arriving_since_ms(const struct path_checks *checks)
@@ -431,7 +431,7 @@ static void check_own_mail(struct survey *survey)
 	}
 }
 
-/* Friends' mail at this relay */
+/* --- Friends' mail at this relay --- */
 
 static void check_homes(struct survey *survey)
 {
@@ -483,7 +483,7 @@ static void check_denied_mail(struct survey *survey)
 	}
 }
 
-/* Others who want something */
+/* --- Requests from other members --- */
 
 /* Those with the greatest share come first, so that invented members cannot hide an honest request. */
 static void check_friend_requests(struct survey *survey)
@@ -513,7 +513,7 @@ static void check_unknown_peers(struct survey *survey)
 	}
 }
 
-/* All warnings */
+/* --- All warnings --- */
 
 static const struct finding *find_same(
         const struct finding *list, unsigned count, const struct finding *wanted)
@@ -584,7 +584,7 @@ int64_t warnings_deadline(const struct warnings *warnings)
 	return warnings->timer.deadline_ms;
 }
 
-/* The summary */
+/* --- The summary --- */
 
 /* Returns the diagnosis with the latest stage, or NULL: that domain's mail depends on the mesh already. */
 static const struct finding *worst_diagnosis(const struct path_checks *checks)

@@ -42,6 +42,7 @@ struct health_summary {
 	const struct finding *cause; /* if HEALTH_FAILING, else NULL; valid until the next run of a check */
 };
 
+/* Frees the memory that `warnings` owns. */
 void warnings_fini(struct warnings *warnings);
 
 /* Evaluates all warnings, unless that was done less than HEALTH_INTERVAL_MIN_MS ago. Run `checks` first. */

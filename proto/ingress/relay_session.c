@@ -33,7 +33,7 @@ static const char *const answer_replies[ANSWERS] = {
         [ANSWER_REFUSED] = "554 5.7.1 Refused by the recipient's server\r\n",
 };
 
-/* --- words of a command --- */
+/* --- Words of a command --- */
 
 /* Removes `prefix` from the start of `*text`, ignoring case. Returns false if it isn't there. */
 static bool skip_prefix(struct bytes *text, const char *prefix)
@@ -62,7 +62,7 @@ static struct bytes take_word(struct bytes *text, char separator)
 	return word;
 }
 
-/* --- the original client --- */
+/* --- The original client --- */
 
 /* Decodes xtext (RFC 3461 4), and keeps the name only if it is safe. */
 static void set_helo(char out[HELO_SIZE], struct bytes xtext)
@@ -105,7 +105,7 @@ static void parse_attributes(struct origin *origin, struct bytes text, char sepa
 	}
 }
 
-/* --- commands; each returns false if it is malformed or out of sequence --- */
+/* --- Commands; each returns false if it is malformed or out of sequence --- */
 
 static void end_transaction(struct relay_session *session)
 {

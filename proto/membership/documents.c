@@ -236,7 +236,7 @@ static void release_beacon(const struct members *members, const struct context *
 	beacon_decode(raw_document_bytes(&limit->deferred), true, &beacon);
 	*update = (struct document_update){
 	        .author = author, .is_significant = !was_fresh || beacon_differs(&author->beacon, &beacon)};
-	/* Whatever its sender says, it was signed after the previous one. */
+	/* Regardless of the reported age, the beacon was signed after the previous one. */
 	if (member_has_beacon(author))
 		signed_ms = max_ms(signed_ms, author->beacon_ms);
 	charge(members, ctx, author, limit, limit->deferred.length);

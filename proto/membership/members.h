@@ -103,21 +103,25 @@ void members_prune(struct members *members, struct context *ctx);
 /* Persists `card` as the card of `member`. An empty one deletes it. */
 void member_persist_card(struct context *ctx, const struct member *member, struct bytes card);
 
+/* Returns a view of the document's bytes, valid until the document is replaced. */
 static inline struct bytes raw_document_bytes(const struct raw_document *document)
 {
 	return bytes_of(document->data, document->length);
 }
 
+/* Returns true if `member` is this node. */
 static inline bool member_is_self(const struct member *member)
 {
 	return member->distance == 0;
 }
 
+/* Returns true if a card of `member` is installed. */
 static inline bool member_has_card(const struct member *member)
 {
 	return member->card.key != NULL;
 }
 
+/* Returns true if a beacon of `member` is installed, however old. */
 static inline bool member_has_beacon(const struct member *member)
 {
 	return member->beacon.key != NULL;

@@ -229,7 +229,7 @@ static void walk_from_friends(struct walk *walk)
 	follow_paths(walk, false);
 }
 
-/* Admits those that only a recently denied key connects to us. Together they get our own share. */
+/* Admits the members that are connected only by a recently denied key. Together they get our own share. */
 static void walk_from_denied(struct walk *walk)
 {
 	const struct settings *settings = walk->ctx->settings;

@@ -30,6 +30,7 @@ struct dialer {
 	uint64_t members_generation; /* that `targets` was made from */
 };
 
+/* Frees the memory that `dialer` owns. */
 void dialer_fini(struct dialer *dialer);
 
 /* Makes the friends in `members` the targets. New ones are due at once; the others keep their state. */

@@ -25,8 +25,8 @@ struct gossip_peer {
 	unsigned offer_count;
 	uint8_t requested[WANT_ENTRIES_MAX][KEY_SIZE]; /* entries of our WANT that it has not answered */
 	unsigned requested_count;
-	uint64_t announced_counter; /* it was told of all cards up to this card_counter */
-	int64_t full_have_ms;       /* monotonic: when it is next told of all cards */
+	uint64_t announced_counter; /* cards up to this card_counter were announced to it */
+	int64_t full_have_ms;       /* monotonic: when the next full HAVE is due */
 	uint64_t served_read;       /* peer.reads when it last sent WANT, */
 	unsigned served_count;      /* and the cards that it requested in that read */
 };
@@ -171,7 +171,7 @@ static void on_have(struct gossip_peer *state, const struct members *members, st
 
 		if (author != NULL && entry.seq <= documents_card_seq(author))
 			continue;
-		/* So many are mostly out of date. The next full HAVE repeats those that still count. */
+		/* When full, drop all: most are stale. The next full HAVE repeats the current ones. */
 		if (state->offer_count == OFFERS_MAX)
 			state->offer_count = 0;
 		offer = sorted_get_or_insert(&state->offers, &state->offer_count, sizeof *offer, entry.key);

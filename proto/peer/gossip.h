@@ -29,6 +29,7 @@ struct gossip {
 	uint64_t own_card_seq; /* the highest seq of a card of ours that a peer has shown (SPEC 4.8) */
 };
 
+/* Frees the memory that `gossip` owns. */
 void gossip_fini(struct gossip *gossip);
 
 /* Sends a peer whose session has just come up the list of our cards, and all beacons. */

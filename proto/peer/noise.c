@@ -61,7 +61,7 @@ static void hkdf(
 	sodium_memzero(key, sizeof key);
 }
 
-/* --- cipher: Noise §5.1 --- */
+/* --- Cipher: Noise §5.1 --- */
 
 static void cipher_init(struct noise_cipher *cipher, const uint8_t key[NOISE_KEY_SIZE])
 {
@@ -119,7 +119,7 @@ void noise_cipher_fini(struct noise_cipher *cipher)
 	sodium_memzero(cipher, sizeof *cipher);
 }
 
-/* --- symmetric state: Noise §5.2 --- */
+/* --- Symmetric state: Noise §5.2 --- */
 
 static void mix_hash(struct noise_handshake *handshake, struct bytes data)
 {
@@ -169,7 +169,7 @@ static enum result decrypt_and_hash(
 	return RESULT_OK;
 }
 
-/* --- handshake: Noise §5.3 --- */
+/* --- Handshake: Noise §5.3 --- */
 
 /* Mixes in one DH result. In "es" and "se" the first letter is the initiator's key, the second the
  * responder's. */

@@ -201,7 +201,7 @@ const struct peer *peers_on_closed(
 
 /* --- Opening --- */
 
-/* Closes the oldest incoming handshake if there are too many. So a flood mostly evicts its own. */
+/* Closes the oldest incoming handshake if there are too many. A flood thus mostly evicts itself. */
 static void evict_oldest_handshake(struct peers *peers, struct context *ctx)
 {
 	struct peer *oldest = NULL;
@@ -311,7 +311,7 @@ static bool replaces(const struct context *ctx, const struct peer *newer, const 
 {
 	bool has_lower_key = by_key(ctx->key, newer->key) < 0;
 
-	/* Nobody dials twice unless the first session is dead on its side. */
+	/* A side dials again only if it considers the older session dead. */
 	if (newer->is_outgoing == older->is_outgoing)
 		return true;
 	/* The peer has restarted. If it is a clone instead, the two alternate and so detect each other. */

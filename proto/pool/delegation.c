@@ -11,7 +11,7 @@ _Static_assert((int)POOLS_MAX <= (int)DELEGATION_POOLS_MAX, "one job covers all 
 
 enum {
 	POLL_INTERVAL_MS = 60000,
-	FAULT_POLL_INTERVAL_MS = 15000, /* an operator who mends a name server wants to see the effect */
+	FAULT_POLL_INTERVAL_MS = 15000, /* so that a repair shows soon */
 	RETRY_MS = 5000,
 };
 

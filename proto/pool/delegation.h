@@ -42,6 +42,7 @@ struct delegation {
 	unsigned publisher_count;
 };
 
+/* Frees the memory that `delegation` owns. */
 void delegation_fini(struct delegation *delegation);
 
 /* Starts the lookup if it is due. Calling it early is harmless. */

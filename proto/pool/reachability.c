@@ -150,7 +150,7 @@ static void add_recipient_checks(struct reachability *reachability, const struct
 
 		memcpy(request->domain, settings->domains[index].text, sizeof request->domain);
 	}
-	/* Only a friend could be told of the outcome. */
+	/* The result can be reported only to a friend. */
 	request->check_open_relay = member_is_friend(relay) &&
 	                            (result->is_open_relay || is_check_due(ctx, result->open_relay_checked_ms,
 	                                                              OPEN_RELAY_CHECK_INTERVAL_MS));
@@ -398,7 +398,7 @@ static void store_rcpt_check(struct probe_result *result, const struct rcpt_resu
 		result->rcpt_rejected_ms = result->probed_ms;
 }
 
-/* Tells an open relay, and nobody else, that it is one; also when it has ceased to be one (SPEC 11.4). */
+/* Reports to the probed relay alone that it is an open relay, or no longer one (SPEC 11.4). */
 static void store_open_relay_check(
         struct probe_result *result, struct context *ctx, struct peer *peer, const struct rcpt_result *rcpt)
 {
@@ -406,7 +406,7 @@ static void store_open_relay_check(
 
 	if (is_open || result->is_open_relay) {
 		if (peer == NULL) {
-			result->open_relay_checked_ms = 0; /* check again until it can be told */
+			result->open_relay_checked_ms = 0; /* repeat until the result can be reported */
 			return;
 		}
 		peer_send(peer, ctx, &(struct message){.type = MESSAGE_OPEN_RELAY, .is_open_relay = is_open});

@@ -80,6 +80,7 @@ struct reachability {
 	bool is_intercepted;       /* our own connections to port 25 seem to be redirected */
 };
 
+/* Frees the memory that `reachability` owns. */
 void reachability_fini(struct reachability *reachability);
 
 /* Follows the member table, starts the probes that are due, and updates `attested` and `is_intercepted`. */
@@ -92,7 +93,7 @@ int64_t reachability_deadline(const struct reachability *reachability);
 void reachability_on_result(struct reachability *reachability, struct context *ctx,
         const struct members *members, const struct peers *peers, const struct job_result *job);
 
-/* Makes the probes of `relay` due if it was found to be an open relay; its operator may have mended that. */
+/* Makes the probes of `relay` due if it was found to be an open relay; its operator may have fixed that. */
 void reachability_recheck(struct reachability *reachability, const uint8_t relay[KEY_SIZE]);
 
 /* Makes all probes due, each with a recipient of ours where that applies. */

@@ -28,7 +28,7 @@ enum exclusion {
 	EXCLUSION_NOT_ALIVE,
 	EXCLUSION_NOT_REACHED,
 	EXCLUSION_HOME_UNREACHABLE,
-	EXCLUSION_WRONG_HOST, /* another MTA greets at its address */
+	EXCLUSION_WRONG_HOST, /* another MTA answers at its address */
 	EXCLUSION_UNVERIFIED, /* not reached, and in a grace period or without a banner */
 	EXCLUSIONS
 };
@@ -47,6 +47,7 @@ struct relay_verdict {
 /* Sets `exclusion` in each of the `count` relays of one member. */
 void relay_filter(struct relay_verdict *relays, unsigned count);
 
+/* Returns true if relay_filter() has left the relay in DNS. */
 static inline bool relay_is_published(const struct relay_verdict *verdict)
 {
 	return verdict->exclusion == EXCLUSION_NONE;

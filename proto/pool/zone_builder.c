@@ -234,7 +234,7 @@ static void add_member(struct builder *builder, const struct member *member)
 {
 	struct name owner = member_name(builder, "", member, "");
 
-	/* Somebody can make two keys of its own with one KEY16. Their RRsets must not add up. */
+	/* An attacker can generate two keys with the same KEY16. Their RRsets must not be merged. */
 	if (members_find16(builder->view->members, member->key) != member)
 		return;
 	add_relay_addresses(builder, owner.text, member);

@@ -145,8 +145,7 @@ static bool is_warmed_up(const struct context *ctx, const struct zone_view *view
 	if ((is_alone || (has_any_beacon && has_any_card)) && view->reachability->has_probed_all &&
 	        view->is_mta_known && view->delegation->seen_ms != 0)
 		return true;
-	/* With a lost disk our zone would be empty. That is better than none only if nobody else serves one.
-	 */
+	/* After a loss of state our zone is empty. Publish it only if no other publisher serves one. */
 	if (!is_alone && !has_any_card && is_served_by_others(ctx, view->delegation))
 		return false;
 	return ctx->now.mono_ms >= ctx->started_ms + WARM_UP_MAX_MS;

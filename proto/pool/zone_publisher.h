@@ -33,6 +33,7 @@ struct zone_publisher {
 	char reason[REASON_SIZE]; /* why the agent has refused the latest zone; "": it has not */
 };
 
+/* Frees the memory that `publisher` owns. */
 void zone_publisher_fini(struct zone_publisher *publisher);
 
 /* Builds the zones if we publish and it is time. Call it after every input that may change them. */

@@ -49,7 +49,7 @@ const struct mx_status *mx_monitor_get(const struct mx_monitor *monitor, const c
 	return find_status(monitor, domain);
 }
 
-/* --- schedule --- */
+/* --- Schedule --- */
 
 static void update_next_lookup(struct mx_monitor *monitor)
 {
@@ -157,7 +157,7 @@ int64_t mx_monitor_deadline(const struct mx_monitor *monitor)
 	return max_ms(monitor->next_lookup_ms, monitor->paused_until_ms);
 }
 
-/* --- lookups --- */
+/* --- Lookups --- */
 
 struct due_lookup {
 	struct mx_status *status;
@@ -244,7 +244,7 @@ void mx_monitor_run(struct mx_monitor *monitor, struct context *ctx)
 	update_next_lookup(monitor);
 }
 
-/* --- results --- */
+/* --- Results --- */
 
 /* Returns the record that names the owner (SPEC 8.3) and sets `owner`, or returns NULL. */
 static const struct mx_record *find_owner(

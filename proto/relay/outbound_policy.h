@@ -19,7 +19,7 @@
 #include "proto/relay/outbound_verdict.h"
 #include "proto/relay/routes.h"
 
-/* All zeroes: nobody has sent anything. */
+/* All zeroes: no recipient has been counted. */
 struct outbound_policy {
 	struct outbound_usage *usage; /* sorted by member */
 	unsigned count;

@@ -61,7 +61,7 @@ static void follow_homes(struct queue_flush *flush, const struct context *ctx,
 	flush->count = homes->count;
 }
 
-/* Wants a flush for each good home to which queued mail could not connect. */
+/* Requests a flush for each good home to which queued mail could not connect. */
 static void find_missed_outages(struct queue_flush *flush, const struct context *ctx,
         const struct routes *routes, const struct queue_monitor *queue)
 {

@@ -104,7 +104,7 @@ static void send_queue(const struct report_source *source, struct context *ctx, 
 		if (routes_find_owned(source->routes, queue->list[i].domain, friend->key) != NULL)
 			entries[message.count++] = entry_of_stats(&queue->list[i]);
 	}
-	/* The friend learns of a refusal before any mail has met it. */
+	/* Report a refusal at once, before it affects any mail. */
 	if (message.count == 0 && home != NULL && is_refusing(home))
 		entries[message.count++] = entry_of_probe(home);
 	/* An empty report says that nothing is queued. Only a good listing shows that. */

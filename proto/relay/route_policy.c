@@ -53,7 +53,7 @@ enum accept_status route_policy_check_member(
 		return ACCEPT_MX_ELSEWHERE;
 	if (!route_policy_next_hop(ctx, member, &next_hop))
 		return ACCEPT_NO_HOME;
-	/* All domains of a member share one name in DNS. If we stood under it, senders would also bring the
+	/* All domains of a member share one name in DNS. If it listed us, senders would also bring the
 	 * mail of the local domain here, to the wrong mailboxes. So none of its domains is served. */
 	if (has_local_domain(ctx, mta, &member->card))
 		return ACCEPT_LOCAL_DOMAIN;

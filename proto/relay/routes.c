@@ -14,7 +14,7 @@ enum {
 	DELETE_DELAY_MS = 10 * 60 * 1000,
 };
 
-/* --- the table --- */
+/* --- The table --- */
 
 void routes_fini(struct routes *routes)
 {
@@ -130,7 +130,7 @@ void routes_purge(struct routes *routes, uint64_t written_generation)
 	routes->next_pass_ms = 0;
 }
 
-/* --- persistence --- */
+/* --- Persistence --- */
 
 struct stored_route {
 	struct bytes domain;
@@ -186,7 +186,7 @@ void routes_restore_next_hop(struct routes *routes, struct bytes value)
 		*get_or_add_owner(routes, owner.member) = owner;
 }
 
-/* --- changes of one route --- */
+/* --- Changes of one route --- */
 
 /* One recomputation of the table. */
 struct pass {
@@ -302,7 +302,7 @@ static bool hold_for_successor(struct pass *pass, struct route *route, const uin
 	return now_ms < route->hold_until_ms;
 }
 
-/* --- claimed domains --- */
+/* --- Claimed domains --- */
 
 /* Adds or confirms the route for a domain that a served friend claims, if the policy accepts the claim. */
 static void add_claimed_route(struct pass *pass, const struct member *member, const char *domain)
@@ -344,7 +344,7 @@ static void add_claimed_routes(struct pass *pass)
 	}
 }
 
-/* --- routes without a valid claim --- */
+/* --- Routes without a valid claim --- */
 
 /* Returns the friend with this KEY16 if we can deliver the domain's mail to it, else NULL. */
 static const struct member *find_friend_for(
@@ -382,7 +382,7 @@ static bool is_served(const struct routes *routes, const uint8_t member[KEY_SIZE
 	return sorted_set_contains(serves, KEY16_SIZE, member, KEY16_SIZE);
 }
 
-/* Lets the lease run (SPEC 8.7). It is extended while DNS is silent, or still sends the owner's mail here. */
+/* Lets the lease run (SPEC 8.7). It is extended while the MX is unknown, or names a served owner. */
 static void run_out_lease(struct pass *pass, struct route *route, const struct mx_status *mx)
 {
 	bool is_unknown = mx->verdict == MX_VERDICT_UNKNOWN;
@@ -442,7 +442,7 @@ static void wind_down_route(struct pass *pass, struct route *route)
 	}
 }
 
-/* --- owners --- */
+/* --- Owners --- */
 
 /* Counts each owner's routes and queued mail, and drops the owners that have no routes. */
 static void count_routes(struct pass *pass)
@@ -510,7 +510,7 @@ static void update_leased_states(struct pass *pass)
 	}
 }
 
-/* --- what the monitors watch --- */
+/* --- What the monitors watch --- */
 
 struct mx_targets {
 	struct mx_target *list;
@@ -607,7 +607,7 @@ static void set_queue_domains(const struct pass *pass)
 	free(domains);
 }
 
-/* --- the pass --- */
+/* --- The pass --- */
 
 static void find_served_friends(struct pass *pass)
 {

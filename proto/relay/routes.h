@@ -54,7 +54,7 @@ struct routes {
 
 	uint64_t input_generation; /* sum of the inputs' generations in the latest pass */
 	int64_t next_pass_ms;
-	bool has_other_domains; /* routes were added or removed since the queue monitor was told */
+	bool has_other_domains; /* routes were added or removed since the queue monitor's last update */
 };
 
 /* The modules that the table is computed from. It sets the targets of the three monitors. */

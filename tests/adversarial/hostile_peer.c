@@ -45,7 +45,7 @@ static struct identity identity;
 static struct session session;
 static int socket_fd;
 
-/* --- the session --------------------------------------------------------------------------------------- */
+/* --- the session --- */
 
 static void flush_output(void)
 {
@@ -119,7 +119,7 @@ static bool open_session(const struct address *from, const struct address *to)
 	return receive(&verdict, IO_TIMEOUT_S * 1000) && verdict.type == MESSAGE_PING;
 }
 
-/* --- sybil --------------------------------------------------------------------------------------------- */
+/* --- sybil --- */
 
 static void sign_documents(struct actor *actor, struct card *card)
 {
@@ -208,7 +208,7 @@ static _Noreturn void gossip_invented_members(void)
 	}
 }
 
-/* --- flood, send --------------------------------------------------------------------------------------- */
+/* --- flood, send --- */
 
 static _Noreturn void flood(void)
 {
@@ -244,7 +244,7 @@ static _Noreturn void send_given(char **hex)
 	}
 }
 
-/* --- main ---------------------------------------------------------------------------------------------- */
+/* --- main --- */
 
 static void read_key(const char *path, struct actor *actor)
 {

@@ -71,7 +71,7 @@ def address(number):
 
 
 def serve_smtp():
-    """Stands in for the MTAs of all daemons. It only greets."""
+    """Stands in for the MTAs of all daemons. It only sends the SMTP greeting."""
     with socket.create_server(("", 25), backlog=200) as server:
         while True:
             with server.accept()[0] as client:

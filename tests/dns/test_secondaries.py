@@ -350,7 +350,7 @@ def test_a_silent_name_server_is_a_warning_until_the_doctors_remedy(c):
 
 
 def corrected_delegation(advice):
-    """Returns the parent's records as somebody writes them who follows `setup dns` line by line."""
+    """Returns the parent's records that result from following `setup dns` line by line."""
     corrected = set()
     for record, address, verdict in re.findall(r"^  (\S+ NS \S+) +(\S+) +(.*)$", advice, re.M):
         replacement = re.search("Write: (.*)", verdict)

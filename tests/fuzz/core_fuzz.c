@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Fuzzes the way of other parties' text through a core: from a friend's card and from the results of jobs,
+ * Fuzzes the path of other parties' text through a core: from a friend's card and from the results of jobs,
  * into the requests of jobs, the zone, the log and the control socket. Each of those is read back.
  *
  * The input is sections separated by "~": the friend's name, its banner and its domains, then steps. A step

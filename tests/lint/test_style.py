@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Formatters and linters. dev/format mends what the formatters find."""
+"""Formatters and linters. dev/format fixes what the formatters find."""
 
 import os
 from concurrent.futures import ThreadPoolExecutor

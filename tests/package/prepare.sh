@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Turns a minimal Debian, with the package in /root, into what the installer leaves: systemd and an MTA.
-# Only downloads what the README has people install, since the sandbox has no Internet.
+# Only downloads the packages that the README installs, since the sandbox has no Internet.
 set -e
 export DEBIAN_FRONTEND=noninteractive
 printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d

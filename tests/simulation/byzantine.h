@@ -23,7 +23,7 @@ void byzantine_init(struct world *world);
 /* Returns true if a member that the domain's MX has ever named has a Byzantine friend. */
 bool byzantine_is_relay_for(const struct world *world, const struct domain *domain);
 
-/* Answers a message at a Byzantine MTA. Reports a violation if it is lost to one who is not its relay. */
+/* Answers a message at a Byzantine MTA. Reports a violation if a node that is not its relay takes it. */
 enum smtp_reply byzantine_receive(struct world *world, struct node *node, struct mail *mail);
 
 /* Returns what a relay finds when it probes the home of a Byzantine member. */

@@ -52,7 +52,7 @@ static bool is_healthy(const struct world *world, const struct node *node)
 	return node_is_healthy_since(node, world->now_ms - RECOVERY_MS);
 }
 
-/* Returns true if two honest nodes are friends, and nothing has been in the way of their session. */
+/* Returns true if two honest nodes are friends, and nothing has disturbed their session. */
 static bool are_connected(const struct world *world, const struct node *a, const struct node *b)
 {
 	if (a->is_byzantine || b->is_byzantine || !nodes_are_friends(a, b))

@@ -14,7 +14,7 @@ enum {
 	FLUSH_MS = 15 * MINUTE,    /* after healing, for mail in a relay's queue (SPEC 8.11) */
 	HOLD_MS = 4 * HOUR,        /* queued mail waits before it follows a domain (SPEC 8.8) */
 	HISTORIES_MAX = 3,         /* that are printed for one seed */
-	ATTEMPTS_PER_SEED_MAX = 3, /* on average for each message */
+	ATTEMPTS_PER_SEED_MAX = 3, /* delivery attempts per message, averaged over one seed */
 	MESSAGES_PER_BOUNCE_MIN = 5000,
 	MESSAGES_PER_STRAY_MIN = 100, /* of those on the day after a move */
 	CAMPAIGN_SLACK = 2,           /* bounces or strays that even the smallest campaign may have */

@@ -113,7 +113,7 @@ static void a_large_community_slows_no_relays_beacon(void **state)
 	assert_false(signs_beacon_after(120000));
 }
 
-/* The only publisher restarts, and has attested nobody yet. */
+/* The only publisher restarts, and has attested no relay yet. */
 static void our_own_mta_stays_selected_for_two_minutes(void **state)
 {
 	(void)state;

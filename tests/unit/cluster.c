@@ -30,7 +30,7 @@ static struct node *node_at(const struct address *address)
 	return NULL;
 }
 
-/* Jobs */
+/* --- Jobs --- */
 
 static void answer_mx(struct mx_result *result)
 {
@@ -138,7 +138,7 @@ static void answer_job(struct node *node, const struct effect *effect)
 	job_result_fini(&result);
 }
 
-/* Connections */
+/* --- Connections --- */
 
 static void dial(struct node *node, const struct effect *effect)
 {
@@ -214,7 +214,7 @@ static void run_instant(void)
 	}
 }
 
-/* For tests */
+/* --- For tests --- */
 
 void cluster_wait(int64_t seconds)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Queue flush: when the MTA is told to retry a friend's mail.
+ * Queue flush: when meshd makes the MTA retry a friend's mail.
  */
 #include "tests/unit/unit.h"
 

@@ -79,6 +79,7 @@ struct rig {
 extern struct rig rig;
 extern struct person ana, luz, paz, eva;
 
+/* cmocka's setup and teardown of the global `rig`. */
 int rig_setup(void **state);
 int rig_teardown(void **state);
 #define RIG_TEST(test) cmocka_unit_test_setup_teardown(test, rig_setup, rig_teardown)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Whom the ingress of luz is told to admit, in a working mesh (cluster.h).
+ * The roster of relays that luz's ingress admits, in a working mesh (cluster.h).
  */
 #include "tests/unit/unit.h"
 

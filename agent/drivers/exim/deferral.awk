@@ -13,7 +13,7 @@ BEGIN {
 	result = "none"
 	ERRNO_RETRY_TIME = "^-5[2-4]$"   # no attempt was made
 	GUARD_HOST = "H=255.255.255.255" # see MESHD_GUARD_HOST in Exim's configuration
-	# These commands follow the check of the pin.
+	# Exim sends these commands only after it has checked the pin.
 	REPLY = "^SMTP error from remote mail server after (pipelined )?(MAIL|RCPT|DATA|BDAT|end of|sending)"
 }
 

@@ -34,7 +34,7 @@ function share_a_pin(pins, other_pins,    list, i) {
 	return 0
 }
 
-# Deals the transports out in the order of the addresses, so that the same friends always get the same ones.
+# Assigns the transports in the order of the addresses, so that the same friends always get the same ones.
 function transport_of(address,    other, rank) {
 	if (!(address in dealt)) {
 		for (other in is_home)

@@ -9,7 +9,7 @@ ipv4_addresses() {
 	as_meshd getent ahostsv4 "$@" | cut -d ' ' -f 1
 }
 
-# The mechanism "mx" (RFC 7208 5.4) comes to mean the relays. That includes us only if we are one.
+# The mechanism "mx" (RFC 7208 5.4) now matches the relays, and us only if we are a relay.
 check_spf() {
 	[ "$relay" = no ] && [ -n "$public4" ] || return 0
 	record=$(echo "$domain" | meshd_job txt-lookup 2>/dev/null | grep -i '^v=spf1')
@@ -59,7 +59,7 @@ is_in_pool() {
 }
 
 run_check() {
-	set -f # host names and patterns come from DNS and from the web
+	set -f # no globbing: host names and patterns come from DNS and from the web
 	for domain in $domains; do
 		pool_hosts='' other_hosts=''
 		hosts=$(echo "$domain" | meshd_job mx-lookup 2>/dev/null | sed -n 's/.* mx [0-9]* //p')

@@ -282,8 +282,8 @@ reinjection_services() {
 		$1 ~ /^(127\.|localhost:|\[::1\]:)/ || / content_filter=( |$)/ { print $1 "/inet" }'
 }
 
-# filter_protocol TRANSPORT: prints smtp or lmtp if the filter behind this transport can be told the client.
-# The transports smtp and relay would tell the whole Internet.
+# filter_protocol TRANSPORT: prints smtp or lmtp if XFORWARD can be enabled for this filter's transport.
+# On the transports smtp and relay it would reveal clients to the whole Internet.
 filter_protocol() {
 	postconf -M "$1/unix" 2>/dev/null | awk '$1 !~ /^(smtp|relay)$/ && $8 ~ /^(smtp|lmtp)$/ { print $8 }'
 }

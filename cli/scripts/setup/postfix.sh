@@ -130,7 +130,7 @@ ensure_list_item() {
 
 # --- Services and files ---
 
-# require_free_port PORT SETTING: dies if another service has the port. SETTING is the way around that.
+# require_free_port PORT SETTING: dies if another service has the port. The error suggests SETTING.
 require_free_port() {
 	! has_line "$journal_dir/$part" "service$tab$1/inet" || return 0
 	[ -z "$(postconf -M "$1/inet" 2>/dev/null && ss -Hlnt "sport = :$1")" ] ||

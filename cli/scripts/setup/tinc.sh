@@ -16,7 +16,7 @@ if ! grep -qi '^[[:blank:]]*MaxTimeout' "$tinc/tinc.conf" &&
 	systemctl reload "tinc@$net" || info "Restart tinc yourself, please."
 fi
 
-# Our line goes directly after the interpreter's, so that no `exit` or `exec` of the operator skips it.
+# Our line directly follows the #! line, so that no `exit` or `exec` of the operator's skips it.
 hook=$(readlink -f "$tinc/host-up")
 if ! has_line "$hook" "$tinc_hook" && plan_change "%s: %s" "$hook" "$tinc_hook"; then
 	case $(head -n 1 "$hook" 2>/dev/null) in
