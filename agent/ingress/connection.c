@@ -9,6 +9,7 @@
 
 #include <sodium.h>
 
+#include "agent/ingress/recipient_probe.h"
 #include "agent/ingress/records.h"
 #include "agent/ingress/server_monitor.h"
 #include "agent/ingress/stream.h"
@@ -23,8 +24,9 @@ enum {
 	HANDSHAKES_MAX = 64,            /* beyond that the oldest one is dropped */
 	HANDSHAKES_PER_SOURCE_MAX = 24,
 	HANDSHAKE_TIMEOUT_MS = 20000,
-	COMMAND_TIMEOUT_MS = 120000,  /* for a whole command */
-	MESSAGE_TIMEOUT_MS = 1800000, /* for a whole message: 50 MB at 30 kB/s */
+	COMMAND_TIMEOUT_MS = 120000,             /* for a whole command */
+	MESSAGE_TIMEOUT_MS = 1800000,            /* for a whole message: 50 MB at 30 kB/s */
+	SPOOL_PER_RELAY_MAX = 256 * 1024 * 1024, /* bytes on disk at once; further messages are deferred */
 	INPUT_SIZE = 4096,
 	STEPS_PER_TURN = 64, /* before other connections get their turn */
 };
@@ -33,6 +35,7 @@ enum {
 struct spool {
 	int fd; /* -1: there is none */
 	bool has_failed;
+	uint64_t written; /* bytes */
 	struct message_record record;
 	struct header_counter passes;
 	crypto_generichash_state *hash; /* of envelope and message, which identifies a retry */
@@ -70,14 +73,28 @@ static void spool_close(struct connection *connection)
 	spool->fd = -1;
 }
 
+static uint64_t spooled_bytes_of(const struct ingress *ingress, const uint8_t relay[KEY_SIZE])
+{
+	uint64_t bytes = 0;
+
+	for (const struct connection *other = ingress->connections; other != NULL; other = other->next) {
+		if (other->spool.fd >= 0 && memcmp(other->relay.key, relay, KEY_SIZE) == 0)
+			bytes += other->spool.written;
+	}
+	return bytes;
+}
+
+/* Of a message that is too large only the beginning is written, for the quarantine. */
 static void spool_write(struct connection *connection, struct bytes data)
 {
 	struct spool *spool = &connection->spool;
 
 	spool->record.size += data.length;
-	spool->has_failed |= spool->record.size > INGRESS_MESSAGE_MAX;
-	if (spool->has_failed)
+	spool->has_failed |=
+	        spooled_bytes_of(connection->ingress, connection->relay.key) > SPOOL_PER_RELAY_MAX;
+	if (spool->has_failed || spool->record.size > INGRESS_MESSAGE_MAX)
 		return;
+	spool->written += data.length;
 	crypto_generichash_update(spool->hash, data.data, data.length);
 	errno = ENOSPC; /* for a short write */
 	if (write(spool->fd, data.data, data.length) != (ssize_t)data.length) {
@@ -126,13 +143,6 @@ static void answer(struct connection *connection, enum answer answer)
 	stream_wait_writable(connection->stream);
 }
 
-static void probe_postmaster(struct connection *connection, const char *domain, upstream_done_fn *done)
-{
-	struct upstream_request request = upstream_probe_of("postmaster", domain);
-
-	upstream_start(connection->ingress, &request, done, connection);
-}
-
 static void on_greeting_probe(void *context, const struct exchange_result *result)
 {
 	struct connection *connection = context;
@@ -151,7 +161,8 @@ static void greet(struct connection *connection)
 	if (ingress->settings->domain_count == 0 || !server_monitor_check_rule(ingress))
 		answer(connection, ANSWER_SERVER_DOWN);
 	else if (state == SERVER_STATE_DOWN || state == SERVER_STATE_UNKNOWN)
-		probe_postmaster(connection, ingress->settings->domains[0].text, on_greeting_probe);
+		recipient_probe_postmaster(
+		        ingress, ingress->settings->domains[0].text, on_greeting_probe, connection);
 	else
 		answer(connection, ANSWER_OK);
 }
@@ -211,52 +222,18 @@ static void on_result(void *context, const struct exchange_result *result)
 
 	connection->result = *result;
 	if (verdict_needs_postmaster(result))
-		probe_postmaster(connection, connection->session.envelope.domain, on_postmaster_result);
+		recipient_probe_postmaster(connection->ingress, connection->session.envelope.domain,
+		        on_postmaster_result, connection);
 	else
 		decide(connection, false);
-}
-
-static struct upstream_request recipient_probe_of(const struct envelope *envelope)
-{
-	struct upstream_request request = upstream_probe_of("", envelope->domain);
-
-	memcpy(request.plan.envelope.recipient, envelope->recipient, sizeof envelope->recipient);
-	request.plan.envelope.is_utf8 = envelope->is_utf8;
-	return request;
-}
-
-/* Any refusal but "unknown user" may be aimed at the untrusted address, so the first answer stands. */
-static void on_untrusted_probe(void *context, const struct exchange_result *result)
-{
-	if (result->is_unknown_user && result->code / 100 == 5)
-		on_result(context, result);
-	else
-		answer(context, ANSWER_OK);
-}
-
-/* Exim accepts any recipient from 127.0.0.1. It verifies them for the rest of 127/8 (SPEC 9.2). */
-static void on_recipient_probe(void *context, const struct exchange_result *result)
-{
-	static const struct address untrusted_loopback = {ADDRESS_V4_BYTES, {127, 25, 25, 25}};
-	struct connection *connection = context;
-	struct upstream_request request = recipient_probe_of(&connection->session.envelope);
-
-	if (result->code / 100 != 2 || !result->is_exim ||
-	        connection->ingress->settings->home_server.port != 0) {
-		on_result(connection, result);
-		return;
-	}
-	request.client = untrusted_loopback;
-	upstream_start(connection->ingress, &request, on_untrusted_probe, connection);
 }
 
 static void probe_recipient(struct connection *connection)
 {
 	const struct envelope *envelope = &connection->session.envelope;
-	struct upstream_request request = recipient_probe_of(envelope);
 
 	if (recipient_is_safe(envelope))
-		upstream_start(connection->ingress, &request, on_recipient_probe, connection);
+		recipient_probe_start(connection->ingress, envelope, on_result, connection);
 	else
 		answer(connection, ANSWER_NO_RECIPIENT);
 }
@@ -282,7 +259,7 @@ static void deliver(struct connection *connection)
 	if (spool->has_failed) {
 		spool_close(connection);
 		answer(connection, ANSWER_NO_SPACE);
-	} else if (verdict_before_delivery(envelope, spool->passes.count, &verdict)) {
+	} else if (verdict_before_delivery(envelope, spool->record.size, spool->passes.count, &verdict)) {
 		conclude_message(connection, verdict);
 	} else if (client.address.length == 0) {
 		conclude_message(connection, (struct verdict){OUTCOME_DEFERRED, CAUSE_NONE});

@@ -6,6 +6,7 @@
  *   main.c            configuration, the listener, timers and signals
  *   connection.c      one relay's connection: TLS, the spool file, and the way to a verdict
  *   upstream.c        one connection to the home's server
+ *   recipient_probe.c asks that server whether a recipient exists
  *   server_monitor.c  probes that server, for the greeting and for `meshctl status`
  *   proxy_check.c     notices a container's port proxy, which hides the client from that server
  *   release.c         submits a quarantined message, for `meshctl quarantine release`

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "agent/ingress/upstream.h"
+#include "agent/ingress/recipient_probe.h"
 #include "store/quarantine.h"
 
 static bool fail(const char *reason)
@@ -43,6 +43,13 @@ bool release_message(struct ingress *ingress, const char *id)
 		return fail("no such message");
 	if (!restore_envelope(ingress->settings, &record, &request.plan.envelope))
 		return fail("its recipient is not a plain address in a claimed domain");
+	if (record.size > INGRESS_MESSAGE_MAX)
+		return fail("only its beginning was kept");
+	/* A server that accepts an unknown recipient from this machine would bounce the message. */
+	recipient_probe_start(ingress, &request.plan.envelope, on_result, &result);
+	uv_run(&ingress->loop, UV_RUN_DEFAULT);
+	if (result.is_unknown_user)
+		return fail(result.text);
 	request.message_fd = quarantine_open_message(&ingress->paths, id);
 	if (request.message_fd < 0)
 		return fail(strerror(errno));

@@ -2,8 +2,9 @@
 #include "agent/ingress/server_monitor.h"
 
 #include "agent/ingress/proxy_check.h"
+#include "agent/ingress/recipient_probe.h"
 #include "agent/ingress/transparent.h"
-#include "agent/ingress/upstream.h"
+#include "agent/net/sockaddr.h"
 
 /* Any foreign addresses, to ask the kernel about (RFC 5737, RFC 3849). */
 static const struct address sample_client4 = {ADDRESS_V4_BYTES, {192, 0, 2, 1}};
@@ -60,12 +61,16 @@ bool server_monitor_check_rule(struct ingress *ingress)
 	return visibility != CLIENT_NO_RULE;
 }
 
-/* Only the address that the ingress finds by itself is tested: `home` names the one that the operator wants.
- */
+/* Tests the address in the setting `home` if there is one, and else `target`. */
 static bool is_proxied(const struct settings *settings, const struct address *target)
 {
-	return settings->home_server.host[0] == '\0' &&
-	       proxy_check_intercepts(target, upstream_port(settings));
+	const struct home_server *server = &settings->home_server;
+	struct address address = *target;
+
+	if (server->host[0] != '\0' &&
+	        address_parse(server->host, strlen(server->host), &address) != RESULT_OK)
+		return false;
+	return sockaddr_is_local(&address) && proxy_check_intercepts(&address, upstream_port(settings));
 }
 
 static void finish_round(struct ingress *ingress, bool accepts_ipv6)
@@ -104,11 +109,8 @@ static void on_probe(void *context, const struct exchange_result *result)
 
 void server_monitor_run(struct ingress *ingress)
 {
-	struct upstream_request request;
-
 	if (ingress->is_monitor_busy || ingress->settings->domain_count == 0)
 		return;
 	ingress->is_monitor_busy = true;
-	request = upstream_probe_of("postmaster", ingress->settings->domains[0].text);
-	upstream_start(ingress, &request, on_probe, ingress);
+	recipient_probe_postmaster(ingress, ingress->settings->domains[0].text, on_probe, ingress);
 }

@@ -41,6 +41,8 @@ static const char *reason_of(const struct message_record *record)
 {
 	if (strcmp(record->cause, "unsafe-address") == 0)
 		return _("The sender or the recipient is not a plain address.");
+	if (strcmp(record->cause, "too-large") == 0)
+		return _("It is larger than 100 MiB. Only its beginning was kept.");
 	if (strcmp(record->cause, "loop") == 0)
 		return _("It came round for the third time: forwarding forms a loop.");
 	return record->reply;

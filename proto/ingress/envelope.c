@@ -29,8 +29,6 @@ static size_t find_path_end(struct bytes text)
 	for (size_t i = 1; i < text.length; i++) {
 		uint8_t c = text.data[i];
 
-		if (c < ' ' || c == DELETE)
-			return 0;
 		if (is_escaped)
 			is_escaped = false;
 		else if (c == '\\')
@@ -43,6 +41,20 @@ static size_t find_path_end(struct bytes text)
 	return 0;
 }
 
+/* Marks what cannot be copied with a backslash, which no safe address has. A cut spares the domain. */
+static void copy_mailbox(struct bytes text, char mailbox[MAILBOX_SIZE])
+{
+	size_t cut = text.length < MAILBOX_SIZE ? 0 : text.length - (MAILBOX_SIZE - 1);
+
+	for (size_t i = cut; i < text.length; i++) {
+		uint8_t c = text.data[i];
+		bool is_lost = c < ' ' || c == DELETE || (cut > 0 && i == cut);
+
+		mailbox[i - cut] = (char)(is_lost ? '\\' : c);
+	}
+	mailbox[text.length - cut] = '\0';
+}
+
 bool path_parse(struct bytes *text, char mailbox[MAILBOX_SIZE])
 {
 	size_t start = 1, end = text->length > 0 && text->data[0] == '<' ? find_path_end(*text) : 0;
@@ -53,10 +65,7 @@ bool path_parse(struct bytes *text, char mailbox[MAILBOX_SIZE])
 	colon = text->data[start] == '@' ? memchr(text->data, ':', end) : NULL;
 	if (colon != NULL)
 		start = (size_t)(colon - text->data) + 1;
-	if (end - start >= MAILBOX_SIZE)
-		return false;
-	memcpy(mailbox, text->data + start, end - start);
-	mailbox[end - start] = '\0';
+	copy_mailbox(bytes_of(text->data + start, end - start), mailbox);
 	*text = bytes_of(text->data + end + 1, text->length - end - 1);
 	return true;
 }

@@ -38,7 +38,8 @@ struct envelope {
 
 /*
  * Parses "<mailbox>" at the start of `*text` (RFC 5321 4.1.2), drops a source route, and advances `*text`.
- * Returns false if there is no such path, it is too long, or it has a control character.
+ * Returns false if there is no such path. One that is too long or has a control character is returned in a
+ * form that is not safe: the relay has accepted it, so the message needs a verdict.
  */
 bool path_parse(struct bytes *text, char mailbox[MAILBOX_SIZE]);
 

@@ -21,7 +21,8 @@ static bool names_unknown_user(const struct smtp_reply *reply)
 	if (reply->has_enhanced_code)
 		return reply->subject == SMTP_SUBJECT_ADDRESSING && reply->detail == 1;
 	return strcmp(reply->text, "550 Unrouteable address") == 0 ||
-	       strcmp(reply->text, "550 Unknown user") == 0;
+	       strcmp(reply->text, "550 Unknown user") == 0 ||
+	       strcmp(reply->text, "550 relay not permitted") == 0;
 }
 
 /* Ends the exchange without a reply that counts. The last reply stays as the explanation. */

@@ -16,7 +16,7 @@
 #include "proto/settings.h"
 
 enum {
-	COMMAND_LINE_MAX = 2048,                 /* with CRLF; RFC 5321 4.5.3.1.4 and extensions */
+	COMMAND_LINE_MAX = 8192, /* holds the longest address that an MTA accepts, with all quoting */
 	INGRESS_MESSAGE_MAX = 100 * 1024 * 1024, /* announced as SIZE; twice what a relay accepts */
 	SESSION_ERRORS_MAX = 20,                 /* bad commands, before the session is closed */
 };

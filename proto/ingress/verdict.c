@@ -16,7 +16,7 @@ const char *outcome_name(enum outcome outcome)
 const char *refusal_cause_name(enum refusal_cause cause)
 {
 	static const char *const names[REFUSAL_CAUSES] = {
-	        "", "refused", "unknown-user", "unsafe-address", "loop", "deferred-too-long"};
+	        "", "refused", "unknown-user", "unsafe-address", "too-large", "loop", "deferred-too-long"};
 
 	return names[cause];
 }
@@ -71,10 +71,13 @@ static struct verdict refuse(const struct envelope *envelope, enum refusal_cause
 	        envelope->origin.is_local_user ? OUTCOME_BOUNCED : OUTCOME_QUARANTINED, cause};
 }
 
-bool verdict_before_delivery(const struct envelope *envelope, unsigned passes, struct verdict *out)
+bool verdict_before_delivery(
+        const struct envelope *envelope, uint64_t size, unsigned passes, struct verdict *out)
 {
 	if (!sender_is_safe(envelope) || !recipient_is_safe(envelope))
 		*out = refuse(envelope, CAUSE_UNSAFE_ADDRESS);
+	else if (size > INGRESS_MESSAGE_MAX)
+		*out = refuse(envelope, CAUSE_TOO_LARGE);
 	else if (passes >= PASSES_BEFORE_LOOP)
 		*out = (struct verdict){OUTCOME_QUARANTINED, CAUSE_LOOP}; /* the home submitted it last */
 	else

@@ -27,6 +27,7 @@ enum refusal_cause {
 	CAUSE_REFUSED,        /* by the server, with 5xx */
 	CAUSE_UNKNOWN_USER,   /* the same, with X.1.1 */
 	CAUSE_UNSAFE_ADDRESS, /* the sender or the recipient can't be passed on */
+	CAUSE_TOO_LARGE,      /* above INGRESS_MESSAGE_MAX */
 	CAUSE_LOOP,
 	CAUSE_DEFERRED_TOO_LONG,
 	REFUSAL_CAUSES
@@ -57,10 +58,11 @@ struct deferrals {
 void deferrals_fini(struct deferrals *deferrals);
 
 /*
- * Decides before the server is asked. `passes` is how often the message has come through this ingress
- * before. Returns false if the server must be asked.
+ * Decides before the server is asked. `size` is in bytes. `passes` is how often the message has come through
+ * this ingress before. Returns false if the server must be asked.
  */
-bool verdict_before_delivery(const struct envelope *envelope, unsigned passes, struct verdict *out);
+bool verdict_before_delivery(
+        const struct envelope *envelope, uint64_t size, unsigned passes, struct verdict *out);
 
 /* Returns true if the verdict on this result depends on whether the server accepts postmaster. */
 bool verdict_needs_postmaster(const struct exchange_result *result);

@@ -30,7 +30,7 @@ static int64_t cost_factor(const struct members *members, const struct member *a
 }
 
 /* Returns the monotonic time from which `limit` admits the next document. */
-static int64_t next_allowed_ms(
+static int64_t rate_limit_next_allowed_ms(
         const struct members *members, const struct member *author, const struct document_limit *limit)
 {
 	if (member_is_self(author))
@@ -38,8 +38,8 @@ static int64_t next_allowed_ms(
 	return limit->paid_until_ms - cost_factor(members, author) * BURST_DOCUMENTS * DOCUMENT_COST_MS;
 }
 
-static void charge(const struct members *members, const struct context *ctx, const struct member *author,
-        struct document_limit *limit, size_t length)
+static void rate_limit_charge(const struct members *members, const struct context *ctx,
+        const struct member *author, struct document_limit *limit, size_t length)
 {
 	int64_t cost_ms = DOCUMENT_COST_MS + (int64_t)length / BYTES_PER_MS;
 
@@ -48,10 +48,10 @@ static void charge(const struct members *members, const struct context *ctx, con
 }
 
 /* Returns the monotonic time at which the deferred document of `limit` is due, or NEVER_MS. */
-static int64_t release_ms(
+static int64_t rate_limit_release_ms(
         const struct members *members, const struct member *author, const struct document_limit *limit)
 {
-	return limit->deferred.data != NULL ? next_allowed_ms(members, author, limit) : NEVER_MS;
+	return limit->deferred.data != NULL ? rate_limit_next_allowed_ms(members, author, limit) : NEVER_MS;
 }
 
 /* --- Raw documents --- */
@@ -137,7 +137,7 @@ static bool install_card(struct members *members, struct member *author)
 static void release_card(
         struct members *members, struct context *ctx, struct member *author, struct document_update *update)
 {
-	charge(members, ctx, author, &author->card_limit, author->card_limit.deferred.length);
+	rate_limit_charge(members, ctx, author, &author->card_limit, author->card_limit.deferred.length);
 	if (install_card(members, author))
 		member_persist_card(ctx, author, raw_document_bytes(&author->card_raw));
 	*update = (struct document_update){.author = author, .is_card = true, .is_significant = true};
@@ -158,9 +158,9 @@ static void update_denied_home(
         struct members *members, const struct context *ctx, struct member *author, const struct card *card)
 {
 	if (card->seq <= author->card.seq || card->home.pin_count == 0 ||
-	        next_allowed_ms(members, author, &author->card_limit) > ctx->now.mono_ms)
+	        rate_limit_next_allowed_ms(members, author, &author->card_limit) > ctx->now.mono_ms)
 		return;
-	charge(members, ctx, author, &author->card_limit, 0);
+	rate_limit_charge(members, ctx, author, &author->card_limit, 0);
 	author->card.home = card->home;
 	members->is_stale = true;
 }
@@ -190,7 +190,7 @@ enum result documents_accept_card(
 		return RESULT_TOO_LARGE;
 	if (!stage(ctx, &author->card_limit, &author->card_raw, document, card.seq))
 		return RESULT_STALE;
-	if (release_ms(members, author, &author->card_limit) > ctx->now.mono_ms)
+	if (rate_limit_release_ms(members, author, &author->card_limit) > ctx->now.mono_ms)
 		return RESULT_FULL;
 	release_card(members, ctx, author, update);
 	return RESULT_OK;
@@ -239,7 +239,7 @@ static void release_beacon(const struct members *members, const struct context *
 	/* Regardless of the reported age, the beacon was signed after the previous one. */
 	if (member_has_beacon(author))
 		signed_ms = max_ms(signed_ms, author->beacon_ms);
-	charge(members, ctx, author, limit, limit->deferred.length);
+	rate_limit_charge(members, ctx, author, limit, limit->deferred.length);
 	raw_document_move(&author->beacon_raw, &limit->deferred);
 	author->beacon = beacon;
 	set_signing_time(author, signed_ms);
@@ -282,7 +282,7 @@ enum result documents_accept_beacon(struct members *members, struct context *ctx
 	if (!stage(ctx, limit, &author->beacon_raw, document, beacon.seq))
 		return RESULT_STALE;
 	limit->deferred_signed_ms = signed_ms;
-	if (release_ms(members, author, limit) > ctx->now.mono_ms)
+	if (rate_limit_release_ms(members, author, limit) > ctx->now.mono_ms)
 		return RESULT_FULL;
 	release_beacon(members, ctx, author, update);
 	return RESULT_OK;
@@ -305,8 +305,10 @@ bool documents_release(struct members *members, struct context *ctx, struct docu
 {
 	for (unsigned i = 0; i < members->count; i++) {
 		struct member *author = members->list[i];
-		bool is_card_due = release_ms(members, author, &author->card_limit) <= ctx->now.mono_ms;
-		bool is_beacon_due = release_ms(members, author, &author->beacon_limit) <= ctx->now.mono_ms;
+		bool is_card_due =
+		        rate_limit_release_ms(members, author, &author->card_limit) <= ctx->now.mono_ms;
+		bool is_beacon_due =
+		        rate_limit_release_ms(members, author, &author->beacon_limit) <= ctx->now.mono_ms;
 
 		if (!is_card_due && !is_beacon_due)
 			continue;
@@ -331,8 +333,10 @@ int64_t documents_deadline(const struct members *members)
 	for (unsigned i = 0; i < members->count; i++) {
 		const struct member *author = members->list[i];
 
-		deadline_ms = min_ms(deadline_ms, release_ms(members, author, &author->card_limit));
-		deadline_ms = min_ms(deadline_ms, release_ms(members, author, &author->beacon_limit));
+		deadline_ms =
+		        min_ms(deadline_ms, rate_limit_release_ms(members, author, &author->card_limit));
+		deadline_ms =
+		        min_ms(deadline_ms, rate_limit_release_ms(members, author, &author->beacon_limit));
 	}
 	return deadline_ms;
 }

@@ -66,7 +66,7 @@ static struct queue_entry entry_of_stats(const struct queue_stats *queued)
 	        .kib = queued->kib,
 	        .oldest_s = queued->oldest_s > 0 ? (uint64_t)queued->oldest_s : 0,
 	        .reason = text_bytes(queued->reason),
-	        .deferral = queued->deferral,
+	        .deferral = (uint8_t)queued->deferral,
 	        .reply_code = queued->reply_code,
 	};
 }

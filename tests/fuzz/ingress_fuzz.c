@@ -36,7 +36,7 @@ static enum answer deliver(const struct envelope *envelope, struct bytes replies
 	struct exchange exchange;
 	struct verdict verdict;
 
-	if (verdict_before_delivery(envelope, 0, &verdict))
+	if (verdict_before_delivery(envelope, 0, 0, &verdict))
 		return verdict_answer(verdict);
 	memcpy(plan.helo, envelope->origin.helo, sizeof plan.helo);
 	exchange_init(&exchange, &plan);

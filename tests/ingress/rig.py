@@ -60,8 +60,8 @@ class Dialogue:
 
 class _Handler(socketserver.StreamRequestHandler):
     def reply(self, line, default):
-        server = self.server
-        reply = next((reply for start, reply in server.replies.items() if line.startswith(start)), default)
+        replies = {**self.server.replies, **self.server.replies_to.get(self.client, {})}
+        reply = next((reply for start, reply in replies.items() if line.startswith(start)), default)
         self.wfile.write((reply() if callable(reply) else reply).encode() + b"\r\n")
         return reply
 
@@ -73,7 +73,8 @@ class _Handler(socketserver.StreamRequestHandler):
         return b"".join(lines) if line else None
 
     def handle(self):
-        dialogue = Dialogue(self.client_address[0].removeprefix("::ffff:"))
+        self.client = self.client_address[0].removeprefix("::ffff:")
+        dialogue = Dialogue(self.client)
         self.server.dialogues.append(dialogue)
         if self.server.expects_proxy:
             dialogue.commands.append(self.rfile.readline().decode().strip())
@@ -108,6 +109,7 @@ class Server(socketserver.ThreadingTCPServer):
     def __init__(self, port=25):
         super().__init__(("::", port), _Handler)
         self.replies, self.dialogues = {}, []
+        self.replies_to = {}  # client address: replies for that client only
         self.expects_proxy, self.tls = False, None
         threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
 

@@ -42,6 +42,15 @@ def test_no_recipient_leads_to_an_outsider(home, server):
     assert not recipients_seen(server)
 
 
+def test_no_address_keeps_a_message_at_the_relay(home, server):
+    session = home.connect()
+    for local_part in ("a" * 2000, '"a\tb"'):
+        assert session.send(sender=f"<{local_part}@out.test>").startswith("250")
+        assert session.send(to=f"<{local_part}@luz.test>").startswith("250")
+    assert [entry["cause"] for entry in home.quarantine()] == ["unsafe-address"] * 4
+    assert not server.deliveries
+
+
 def test_routes_and_dsn_parameters_are_dropped(home, server):
     to = "<@far.test:luz@LUZ.test> NOTIFY=SUCCESS ORCPT=rfc822;victim@far.test"
     assert home.connect().send(to=to, sender="<x@out.test> RET=FULL ENVID=1 AUTH=luz").startswith("250")

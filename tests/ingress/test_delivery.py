@@ -109,6 +109,13 @@ def test_nothing_is_final_while_the_server_refuses_postmaster(home, server):
     home.wait_for(server="no-postmaster")
 
 
+def test_nothing_is_final_while_exim_does_not_know_the_domain(home, server):
+    server.replies = {"greeting": "220 home.test ESMTP Exim 4.96", "RCPT": "550 relay not permitted"}
+    server.replies_to = {"127.0.0.1": {"RCPT": "250 Accepted"}}
+    assert home.connect().send().startswith("4")
+    home.wait_for(server="no-postmaster")
+
+
 def test_a_server_that_is_down_defers_until_it_is_back(home, server):
     session = home.connect()
     server.stop()
@@ -128,10 +135,11 @@ def test_mail_waits_while_the_routing_rule_is_missing(home, server):
     assert not server.deliveries
 
 
-def test_a_port_proxy_is_noticed(home):
+@pytest.mark.parametrize("setting", ["# a reload starts a probe", "home 127.0.0.1 25"])
+def test_a_port_proxy_is_noticed(home, setting):
     command = ["/usr/bin/docker-proxy", "-c", "read line", "-host-port", "25"]
     with subprocess.Popen(command, executable="/bin/sh", stdin=subprocess.PIPE):
-        home.configure("# reloaded, which starts a probe")
+        home.configure(setting)
         home.wait_for(client="proxied", ipv6=False)
 
 

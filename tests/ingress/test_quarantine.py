@@ -52,6 +52,13 @@ def test_release_does_not_route_to_an_outsider(home, server, quarantine):
     assert not server.deliveries
 
 
+def test_release_keeps_what_exim_would_bounce(server, quarantine, refused):
+    server.replies = {"greeting": "220 home.test ESMTP Exim 4.96"}
+    server.replies_to = {"127.25.25.25": {"RCPT TO:<luz@": "550 Unrouteable address"}}
+    assert "Unrouteable" in quarantine("release", refused).stdout
+    assert not server.deliveries
+
+
 def test_delete(home, quarantine, refused):
     home.wait_for(quarantine_count=1)
     assert "there is no message" in quarantine("delete", "../status.json").stdout

@@ -11,6 +11,7 @@ from tests.support.sandbox import read, run, write
 
 CUSTOMER = "198.51.100.77"
 
+
 def rcpt(recipient, **connection):
     return smtp.rcpt(recipient, **{**FROM_INTERNET, **connection})
 

@@ -56,10 +56,13 @@ static void loops_and_unsafe_addresses_never_reach_the_server(void **state)
 	struct verdict verdict;
 
 	(void)state;
-	assert_false(verdict_before_delivery(&outsiders, PASSES_BEFORE_LOOP - 1, &verdict));
-	assert_true(verdict_before_delivery(&outsiders, PASSES_BEFORE_LOOP, &verdict));
+	assert_false(
+	        verdict_before_delivery(&outsiders, INGRESS_MESSAGE_MAX, PASSES_BEFORE_LOOP - 1, &verdict));
+	assert_true(verdict_before_delivery(&outsiders, INGRESS_MESSAGE_MAX + 1, 0, &verdict));
+	assert_string_equal(refusal_cause_name(verdict.cause), "too-large");
+	assert_true(verdict_before_delivery(&outsiders, 0, PASSES_BEFORE_LOOP, &verdict));
 	assert_string_equal(refusal_cause_name(verdict.cause), "loop");
-	assert_true(verdict_before_delivery(&routed, 0, &verdict));
+	assert_true(verdict_before_delivery(&routed, 0, 0, &verdict));
 	assert_string_equal(outcome_name(verdict.outcome), "quarantined");
 }
 

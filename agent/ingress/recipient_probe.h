@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Asks the home's server whether it accepts a recipient, from this machine's own address (SPEC 9.2).
+ *
+ * Exim accepts any recipient from 127.0.0.1, even in a domain that it does not know. It verifies them for the
+ * rest of 127/8, so it is asked a second time from there.
+ */
+#pragma once
+
+#include "agent/ingress/upstream.h"
+
+/* Probes the recipient of `envelope`, which is copied and has passed recipient_is_safe(). `done` is called as
+ * by upstream_start(). */
+void recipient_probe_start(
+        struct ingress *ingress, const struct envelope *envelope, upstream_done_fn *done, void *context);
+
+/* The same for postmaster at `domain`. */
+void recipient_probe_postmaster(
+        struct ingress *ingress, const char *domain, upstream_done_fn *done, void *context);
