@@ -503,7 +503,8 @@ static const struct message_template templates[] = {
                 .code = "friend_left",
                 .text = N_("{member} has left the community, and no longer relays for you. You don't have to "
                            "change your MX."),
-                .remedy = N_("meshctl deny {handle}    to take {member} off your list of friends"),
+                .remedy = N_("meshctl deny {handle}    after an hour, if meshctl queue shows no mail for you "
+                             "at {member}"),
         },
         {
                 .code = "friend_address_changed",

@@ -306,5 +306,5 @@ def test_a_relays_own_user_learns_of_a_refusal(community, verdicts, relay):
         machine.sh("postconf -e home_mailbox=Maildir/; systemctl reload postfix")
     submit_locally(machine, f"pepe@{machine.host}", tag, "marta@rspamd.example")
     (bounce,) = wait_until("pepe has a bounce", lambda: list(mailbox_messages(machine)), SECONDS)
-    assert "Refused by the recipient's server" in " ".join(bounce.text.split())
+    assert "Final-Recipient: rfc822; marta@rspamd.example Action: failed" in " ".join(bounce.text.split())
     assert not any(envelope["sender"].startswith("pepe@") for envelope in community.quarantine("rspamd"))

@@ -5,7 +5,7 @@ from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, POOL, POOL_PARENT
+from tests.support.world import EXTERNAL_SENDER, POOL, POOL_PARENT, RESOLVER
 
 # The clock is the host's, and no test may set it. This reports that NTP is off. `set-ntp` resets the offset
 # that libfaketime reads from /etc/clock.
@@ -54,9 +54,15 @@ def queue_at(community, relay, count=1):
 
 
 def leave(community, name):
-    """Types `meshctl leave`, and waits until luz has the news, as its instructions to wait intend."""
+    """Types `meshctl leave`, and waits until luz and senders have the news, as the instructions intend."""
     community.type(name, "meshctl leave")
     wait_until(f"luz knows that {name} leaves", lambda: not community.member("luz", name)["offers_relay"])
+    wait_until(
+        f"senders no longer find {name}",
+        lambda: name not in community.published_relays("luz", RESOLVER),
+        SECONDS,
+        interval=1,
+    )
 
 
 def nsd_zone(name, file, *options):
