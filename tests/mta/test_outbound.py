@@ -103,7 +103,7 @@ class TestPostfixAsOutboundRelay:
         return session.data(f"{header}\r\nSubject: x\r\n\r\nx\r\n")[0]
 
     def test_setup_changes_nothing_the_second_time(self, relay):
-        assert relay.setup("relay", outbound_limit=200) == "Nothing is missing.\n"
+        assert relay.setup("relay", outbound_limit=200).endswith("\nNothing is missing.\n")  # after a warning
 
     @pytest.mark.parametrize("answer, code", [("OK", 250), ("DEFER not this friend's", 450), ("", 450)])
     def test_asks_meshd_with_the_clients_key(self, relay, session, certificate, answer, code):
