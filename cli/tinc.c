@@ -109,14 +109,14 @@ bool vpn_check_peer(const struct cli *cli, const struct config *config, const st
 enum exit_status vpn_add_peer(const struct cli *cli, const struct config *config, const struct keyline *line)
 {
 	struct address address = vpn_address_of(line->key);
-	struct address_text vpn = address_text(&address), public = {""};
+	struct address_text vpn = address_text(&address), public_address = {""};
 
 	if (!tinc_config_is_managed(&cli->paths) || line->tinc_key[0] == '\0')
 		return EXIT_OK;
 	if (line->tinc_address.length > 0)
-	public = address_text(&line->tinc_address);
+		public_address = address_text(&line->tinc_address);
 	return script_run(cli, config, "tinc.sh",
-	        (const char *const[]){"add-peer", vpn.text, line->tinc_key, public.text, NULL});
+	        (const char *const[]){"add-peer", vpn.text, line->tinc_key, public_address.text, NULL});
 }
 
 enum exit_status vpn_remove_peer(

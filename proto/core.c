@@ -133,10 +133,10 @@ static bool dispatch_message(struct core *core, struct peer *peer, const struct 
 
 	if (member != NULL)
 		member->heard_ms = max_ms(core->ctx.now.mono_ms, 1);
-	if (message->type <= MESSAGE_BEACON) {
+	if (message->type <= MESSAGE_BEACON)
 		return gossip_on_message(
 		        &core->gossip, &core->ctx, &core->peers, &core->members, peer, message);
-	} else if (message->type == MESSAGE_REFRESH) {
+	if (message->type == MESSAGE_REFRESH) {
 		if (peer->wants_refresh)
 			return false;
 		peer->wants_refresh = true;

@@ -288,9 +288,9 @@ static bool set_home(struct parser *p)
 			home->uses_proxy = true;
 		else if (is(p->fields[i], "container") && is_address)
 			home->is_container = true;
-		else if (!is(p->fields[i], "pin") || ++i == p->field_count || home->pin_count == PINS_MAX)
+		else if (!is(p->fields[i], "pin") || i + 1 == p->field_count || home->pin_count == PINS_MAX)
 			return reject(p, CONFIG_BAD_HOME, "");
-		else if (!parse_pin(p, p->fields[i], home->pins[home->pin_count++]))
+		else if (!parse_pin(p, p->fields[++i], home->pins[home->pin_count++]))
 			return false;
 	}
 	return true;

@@ -14,7 +14,7 @@
 #include "agent/ingress/transparent.h"
 #include "agent/net/sockaddr.h"
 
-enum { CONNECT_TIMEOUT_MS = 100, COMMAND_LINE_SIZE = 512 };
+enum { CONNECT_TIMEOUT_MS = 100, COMMAND_LINE_SIZE = 4096 };
 
 /* `words` are separated by NUL, as in /proc/PID/cmdline. */
 static bool is_proxy_command(const char *words, size_t length, uint16_t port)

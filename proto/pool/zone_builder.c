@@ -262,8 +262,9 @@ static bool is_contested(const struct builder *builder, const struct member *mem
 	for (unsigned i = 0; i < members->ranked_count; i++) {
 		const struct member *other = members->ranked[i];
 
-		if (other != member && memcmp(other->key, member->key, KEY8_SIZE) == 0 &&
-		        claims_host_name(other) && strcmp(host_name(builder, other).text, host) == 0)
+		if (other != member && claims_host_name(other) &&
+		        memcmp(other->key, member->key, KEY8_SIZE) == 0 &&
+		        strcmp(host_name(builder, other).text, host) == 0)
 			return true;
 	}
 	return false;

@@ -298,7 +298,7 @@ static void store_answer(struct mx_monitor *monitor, struct context *ctx, struct
 	if (owner_record != NULL) {
 		verdict = MX_VERDICT_MEMBER;
 		shown = owner_record;
-	} else if (answer->record_count > 0) {
+	} else if (answer->records != NULL && answer->record_count > 0) {
 		verdict = MX_VERDICT_ELSEWHERE;
 		shown = &answer->records[answer->record_count - 1];
 	}
