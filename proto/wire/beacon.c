@@ -11,6 +11,9 @@ static const struct field beacon_fields[] = {
         FIELD(FIELD_FLAG, struct beacon, draining, 0),
         FIELD(FIELD_BIN, struct beacon, unreachable, UNREACHABLE_SIZE_MAX),
         FIELD(FIELD_BIN, struct beacon, attested, BEACON_SIZE_MAX),
+        FIELD(FIELD_UINT, struct beacon, queued_step, UINT8_MAX),
+        FIELD(FIELD_UINT, struct beacon, oldest_step, UINT8_MAX),
+        FIELD(FIELD_FLAG, struct beacon, is_full, 0),
 };
 
 static bool is_valid_beacon(const void *record)
@@ -40,7 +43,8 @@ enum result beacon_sign(const struct beacon *beacon, const uint8_t secret[SECRET
 bool beacon_differs(const struct beacon *previous, const struct beacon *current)
 {
 	return previous->key == NULL || previous->mail_up != current->mail_up ||
-	       previous->draining != current->draining ||
+	       previous->draining != current->draining || previous->queued_step != current->queued_step ||
+	       previous->oldest_step != current->oldest_step || previous->is_full != current->is_full ||
 	       !bytes_equal(previous->unreachable, current->unreachable) ||
 	       !bytes_equal(previous->attested, current->attested);
 }

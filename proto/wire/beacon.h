@@ -22,6 +22,9 @@ struct beacon {
 	bool draining;            /* it is about to stop relaying */
 	struct bytes unreachable; /* set of KEY16s: members that it serves, and whose homes it cannot reach */
 	struct bytes attested; /* set of attestations: relays that passed its reachability probe (SPEC 11) */
+	uint8_t queued_step;   /* how many messages it has queued for friends, in coarse steps */
+	uint8_t oldest_step;   /* the age of the oldest, in coarse steps */
+	bool is_full;          /* it has no space for more */
 };
 
 /* The fields of a beacon; exported for generators of test input. */

@@ -30,6 +30,10 @@ static const struct field card_fields[] = {
         ARRAY_FIELD(struct card, home.pins, home.pin_count, PINS_MAX, &pin_schema),
         FIELD(FIELD_BIN, struct card, tinc_key, TINC_KEY_SIZE),
         FIELD(FIELD_FLAG, struct card, is_ipv4_only, 0),
+        FIELD(FIELD_BIN, struct card, published, SELECTED_SIZE_MAX),
+        FIELD(FIELD_BIN, struct card, dnskey, DNSKEY_SIZE),
+        ARRAY_FIELD(struct card, mx_pins.pins, mx_pins.count, PINS_MAX, &pin_schema),
+        FIELD(FIELD_STRING, struct card, software, 0),
 };
 
 static bool is_empty_or_host(const struct address *address, unsigned family_length)
@@ -37,9 +41,17 @@ static bool is_empty_or_host(const struct address *address, unsigned family_leng
 	return address->length == 0 || (address->length == family_length && address_is_usable_host(address));
 }
 
+static bool is_printable(const char *text)
+{
+	while (*text >= ' ' && *text <= '~')
+		text++;
+	return *text == '\0';
+}
+
 static bool has_valid_names(const struct card *card)
 {
 	return member_name_check(card->name, strlen(card->name)) == RESULT_OK &&
+	       is_printable(card->software) &&
 	       (card->banner[0] == '\0' || domain_check(card->banner, strlen(card->banner)) == RESULT_OK);
 }
 
@@ -54,6 +66,7 @@ static bool has_valid_sets(const struct card *card)
 {
 	return sorted_set_is_valid(card->friends, KEY_SIZE) &&
 	       sorted_set_is_valid(card->selected, KEY16_SIZE) &&
+	       sorted_set_is_valid(card->published, KEY16_SIZE) &&
 	       sorted_set_is_valid(card->serves, KEY16_SIZE) && domains_are_valid(card->domains);
 }
 
@@ -62,7 +75,8 @@ static bool is_valid_card(const void *record)
 	const struct card *card = record;
 
 	return has_valid_names(card) && has_valid_addresses(card) && has_valid_sets(card) &&
-	       (card->tinc_key.length == 0 || card->tinc_key.length == TINC_KEY_SIZE);
+	       (card->tinc_key.length == 0 || card->tinc_key.length == TINC_KEY_SIZE) &&
+	       (card->dnskey.length == 0 || card->dnskey.length == DNSKEY_SIZE);
 }
 
 const struct schema card_schema = {

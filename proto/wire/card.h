@@ -18,6 +18,8 @@ enum {
 	PINS_MAX = 3,        /* a member has one key; the format leaves space for a rollover */
 	PIN_SIZE = 32,       /* SHA-256 of a SubjectPublicKeyInfo (RFC 7469 2.4) */
 	TINC_KEY_SIZE = 270, /* a 2048-bit RSA public key: PKCS #1 in DER */
+	DNSKEY_SIZE = 64,    /* a public key of DNSSEC algorithm 13 (RFC 6605 4) */
+	SOFTWARE_SIZE = 32,  /* with the NUL */
 };
 
 struct tinc_key {
@@ -30,6 +32,12 @@ struct home {
 	uint16_t port;                    /* 0: the member has no home */
 	uint8_t pins[PINS_MAX][PIN_SIZE]; /* of its TLS key, which a relay also shows as a client */
 	unsigned pin_count;
+};
+
+/* The TLS keys that a relay may show at port 25 for names in the pool. Each becomes a TLSA record. */
+struct mx_pins {
+	uint8_t pins[PINS_MAX][PIN_SIZE];
+	unsigned count; /* 0: it has no such key */
 };
 
 /* Where a relay delivers a friend's mail (SPEC 8.10). */
@@ -53,8 +61,12 @@ struct card {
 	struct bytes serves;                /* set of KEY16s: the members for which it relays */
 	struct bytes domains;               /* the domains that it claims */
 	struct home home;
-	struct bytes tinc_key; /* TINC_KEY_SIZE bytes, or empty if its VPN is not managed (SPEC 3.9) */
-	bool is_ipv4_only;     /* its home's server cannot be shown an IPv6 client (SPEC 10.8) */
+	struct bytes tinc_key;  /* TINC_KEY_SIZE bytes, or empty if its VPN is not managed (SPEC 3.9) */
+	bool is_ipv4_only;      /* its home's server cannot be shown an IPv6 client (SPEC 10.8) */
+	struct bytes published; /* set of KEY16s: those of `selected` that it wants in DNS */
+	struct bytes dnskey;    /* DNSKEY_SIZE bytes: the key with which it signs the pool; or empty */
+	struct mx_pins mx_pins;
+	char software[SOFTWARE_SIZE]; /* name and version, in printable ASCII; may be empty */
 };
 
 /* One pin, as the element of a FIELD_ARRAY. */

@@ -4,14 +4,11 @@
 #include <stdlib.h>
 
 #include "proto/wire/beacon.h"
+#include "tests/unit/vectors.h"
 
 /* The beacon of ana, from SPEC 14. It attests luz at 203.0.113.21, whose home it cannot reach. */
-static const char vector_hex[] =
-        "8600c42029acbae141bccaf0b22e1a94d34d0bc7361e526d0bfe12c89794bc9322966dd701cf0000019b76daa8010201"
-        "030004c40a03a107bff3ce10be1d7005c40e03a107bff3ce10be1d7082a2dc4b0eeda62ff63ed8ac38d48dcd4f90866f"
-        "d6b6b33d08ee40bcdc9fbfa65a4f048a587131768440d7a89c5b02795234729b6d837850196b4a81a7608d7ab2ecb80a";
-
-static uint8_t vector[sizeof vector_hex / 2], key[KEY_SIZE], secret[SECRET_KEY_SIZE];
+static struct vector vector;
+static uint8_t key[KEY_SIZE], secret[SECRET_KEY_SIZE];
 static struct beacon ana;
 
 static int load_vector(void **state)
@@ -22,8 +19,8 @@ static int load_vector(void **state)
 	for (size_t i = 0; i < sizeof seed; i++)
 		seed[i] = (uint8_t)(0x20 + i);
 	crypto_sign_seed_keypair(key, secret, seed);
-	sodium_hex2bin(vector, sizeof vector, vector_hex, strlen(vector_hex), NULL, NULL, NULL);
-	return beacon_decode(bytes_of(vector, sizeof vector), false, &ana) != RESULT_OK;
+	vector_load("beacons.txt", "ana", &vector);
+	return beacon_decode(vector_bytes(&vector), false, &ana) != RESULT_OK;
 }
 
 static void the_vector_decodes_and_is_signed_to_the_same_bytes(void **state)
@@ -38,7 +35,7 @@ static void the_vector_decodes_and_is_signed_to_the_same_bytes(void **state)
 	assert_true(bytes_equal(ana.attested, bytes_of(attestation, sizeof attestation)));
 
 	assert_int_equal(beacon_sign(&ana, secret, &document, &length), RESULT_OK);
-	assert_true(bytes_equal(bytes_of(document, length), bytes_of(vector, sizeof vector)));
+	assert_true(bytes_equal(bytes_of(document, length), vector_bytes(&vector)));
 	free(document);
 }
 

@@ -4,18 +4,11 @@
 #include <stdlib.h>
 
 #include "proto/wire/card.h"
+#include "tests/unit/vectors.h"
 
 /* The card of luz, from SPEC 14. */
-static const char vector_hex[] =
-        "de001200c42003a107bff3ce10be1d70dd18e74bc09967e4d6309ba50d5f1ddc8664125531b801cf0000019b76daa800"
-        "02a36c757a03c4040a42001504cd299f05c404cb00711506c4000701080009b06d61696c2e6c757a2e6578616d706c65"
-        "0ac42029acbae141bccaf0b22e1a94d34d0bc7361e526d0bfe12c89794bc9322966dd70bc41403a107bff3ce10be1d70"
-        "29acbae141bccaf0b22e0cc40a29acbae141bccaf0b22e0dbb6c757a2e6578616d706c650a7469656e64612e6578616d"
-        "706c650a0ecd09dd0f91c420c6ce5f796115921afe158021f045e7c6d6820383191907ff6add8b3f502082a110c40011"
-        "003f5f1763d8095159fbe5cb400ab4d92099c356247fdb578560b150db238738509d5d219a0ed4643ce11af22577008d"
-        "505afe82d9106dc87fed29c890c6377309";
-
-static uint8_t vector[sizeof vector_hex / 2], key[KEY_SIZE], secret[SECRET_KEY_SIZE];
+static struct vector vector;
+static uint8_t key[KEY_SIZE], secret[SECRET_KEY_SIZE];
 static struct card luz;
 
 static int load_vector(void **state)
@@ -26,8 +19,8 @@ static int load_vector(void **state)
 	for (size_t i = 0; i < sizeof seed; i++)
 		seed[i] = (uint8_t)i;
 	crypto_sign_seed_keypair(key, secret, seed);
-	sodium_hex2bin(vector, sizeof vector, vector_hex, strlen(vector_hex), NULL, NULL, NULL);
-	return card_decode(bytes_of(vector, sizeof vector), false, &luz) != RESULT_OK;
+	vector_load("cards.txt", "luz", &vector);
+	return card_decode(vector_bytes(&vector), false, &luz) != RESULT_OK;
 }
 
 /* Signs `card`, and returns the result of decoding it. */
@@ -59,7 +52,7 @@ static void the_vector_decodes_and_is_signed_to_the_same_bytes(void **state)
 	assert_true(bytes_equal(luz.domains, text_bytes("luz.example\ntienda.example\n")));
 
 	assert_int_equal(card_sign(&luz, secret, &document, &length), RESULT_OK);
-	assert_true(bytes_equal(bytes_of(document, length), bytes_of(vector, sizeof vector)));
+	assert_true(bytes_equal(bytes_of(document, length), vector_bytes(&vector)));
 	free(document);
 }
 
@@ -70,12 +63,12 @@ static void the_parser_survives_truncation_and_bit_flips(void **state)
 	struct card card;
 
 	(void)state;
-	for (size_t length = 0; length < sizeof vector; length++)
-		assert_int_not_equal(card_decode(bytes_of(vector, length), true, &card), RESULT_OK);
-	for (size_t bit = 0; bit < 8 * sizeof vector; bit++) {
-		vector[bit / 8] ^= (uint8_t)(1 << bit % 8);
-		card_decode(bytes_of(vector, sizeof vector), true, &card);
-		vector[bit / 8] ^= (uint8_t)(1 << bit % 8);
+	for (size_t length = 0; length < vector.length; length++)
+		assert_int_not_equal(card_decode(bytes_of(vector.data, length), true, &card), RESULT_OK);
+	for (size_t bit = 0; bit < 8 * vector.length; bit++) {
+		vector.data[bit / 8] ^= (uint8_t)(1 << bit % 8);
+		card_decode(vector_bytes(&vector), true, &card);
+		vector.data[bit / 8] ^= (uint8_t)(1 << bit % 8);
 	}
 }
 

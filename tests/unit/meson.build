@@ -1,4 +1,5 @@
-people = static_library('people', 'cluster.c', 'fixtures.c', 'network.c',
+unit_env = {'CMOCKA_MESSAGE_OUTPUT': 'TAP', 'VECTORS_DIR': meson.project_source_root() / 'tests/vectors'}
+people = static_library('people', 'cluster.c', 'fixtures.c', 'network.c', 'vectors.c',
   include_directories: root_inc, dependencies: codec_dep)
 foreach name : [
   'address',
@@ -59,7 +60,7 @@ foreach name : [
   'zone_publisher',
 ]
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: people,
-    dependencies: [store_dep, cmocka]), suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
+    dependencies: [store_dep, cmocka]), suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
 executable('noise_main', 'noise_main.c', dependencies: proto_dep) # for test_noise.py
 foreach name : [
@@ -74,7 +75,7 @@ foreach name : [
 ]
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc,
     link_with: [people, agent_lib], dependencies: [agent_deps, cmocka]),
-    suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
+    suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
 
 # The tests of proto/relay/ and proto/mta/ share a rig, which takes the place of peer_send().
@@ -97,5 +98,5 @@ foreach name : [
 ]
   program = executable(name + '_test', name + '_test.c', link_with: [relay_rig, people],
     link_args: '-Wl,--wrap=peer_send', dependencies: [codec_dep, cmocka])
-  test(name, program, suite: 'unit', protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'])
+  test(name, program, suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
