@@ -14,7 +14,7 @@
 #include "proto/util/assert.h"
 
 enum {
-	TIMEOUT_S = 60,                        /* without a byte; `check` takes up to 12 s */
+	TIMEOUT_S = 60,                        /* without a byte */
 	RESPONSE_SIZE_MAX = 128 * 1024 * 1024, /* `members` lists the domains of up to 64 MiB of cards */
 };
 

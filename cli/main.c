@@ -238,6 +238,12 @@ static enum exit_status dispatch(const struct options *options)
 	return status == EXIT_USAGE ? fail_usage(command) : status;
 }
 
+/* Tests whether the command with this name exits as a monitoring plugin does. */
+static bool is_plugin(const char *name)
+{
+	return strcmp(name, "status") == 0 || strcmp(name, "check") == 0 || strcmp(name, "doctor") == 0;
+}
+
 int main(int argc, char **argv)
 {
 	struct options options;
@@ -246,7 +252,9 @@ int main(int argc, char **argv)
 	if (sodium_init() < 0)
 		return EXIT_FAILED;
 	enum exit_status status = parse_options(argc, argv, &options) ? dispatch(&options) : EXIT_USAGE;
+	bool exits_as_plugin =
+	        options.operand_count > 0 ? is_plugin(options.operands[0]) : status != EXIT_USAGE;
 
 	free(options.operands);
-	return (int)status;
+	return exits_as_plugin ? (int)plugin_status_of(status) : (int)status;
 }

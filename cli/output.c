@@ -72,3 +72,12 @@ enum exit_status fail_file(const char *path)
 		remedy = "meshctl init";
 	return fail(remedy, "%s: %s", path, strerror(error));
 }
+
+enum plugin_status plugin_status_of(enum exit_status status)
+{
+	if (status == EXIT_OK)
+		return PLUGIN_OK;
+	if (status == EXIT_WARNING)
+		return PLUGIN_WARNING;
+	return status == EXIT_CRITICAL ? PLUGIN_CRITICAL : PLUGIN_UNKNOWN;
+}

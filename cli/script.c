@@ -178,7 +178,8 @@ enum exit_status script_print_setup(const struct cli *cli, const struct config *
 
 /* --- Running --- */
 
-bool run_program(const char *const *argv, const char *input)
+/* Returns the exit status of the program, or -1 if it has none. */
+static int run_for_status(const char *const *argv, const char *input)
 {
 	const struct process_options options = {
 	        .argv = argv,
@@ -188,10 +189,26 @@ bool run_program(const char *const *argv, const char *input)
 	struct process_result result;
 
 	fflush(stdout);
-	bool has_succeeded = process_run(&options, &result);
-
+	process_run(&options, &result);
 	free(result.output);
-	return has_succeeded;
+	return result.outcome == PROCESS_EXITED ? result.exit_status : -1;
+}
+
+bool run_program(const char *const *argv, const char *input)
+{
+	return run_for_status(argv, input) == 0;
+}
+
+/* doctor.sh has statuses of its own for its verdicts, because a shell that fails exits with 1 or 2. */
+static enum exit_status result_of_script(int status)
+{
+	enum { SCRIPT_WARNING = 101, SCRIPT_CRITICAL = 102 };
+
+	if (status == SCRIPT_WARNING)
+		return EXIT_WARNING;
+	if (status == SCRIPT_CRITICAL)
+		return EXIT_CRITICAL;
+	return status == 0 ? EXIT_OK : EXIT_FAILED;
 }
 
 enum exit_status script_run(
@@ -208,7 +225,7 @@ enum exit_status script_run(
 	}
 	if (config != NULL)
 		define_variables(export_variable, &cli->paths, config);
-	return run_program(argv, NULL) ? EXIT_OK : EXIT_FAILED;
+	return result_of_script(run_for_status(argv, NULL));
 }
 
 static enum exit_status run_driver(

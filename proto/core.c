@@ -246,6 +246,7 @@ void core_check(struct core *core, struct timestamp now)
 	struct context *ctx = &core->ctx;
 
 	ctx->now = now;
+	check_round_start(&core->check_round, now.mono_ms);
 	mta_monitor_refresh(&core->mta);
 	ingress_monitor_refresh(&core->ingress);
 	relay_roster_refresh(&core->roster);

@@ -61,7 +61,7 @@ void core_zone_done(struct core *core, struct timestamp now, uint64_t id, bool o
  */
 void core_route_hint(struct core *core, struct timestamp now, const struct address *address);
 
-/* Starts all lookups and probes now, and sends REFRESH to all peers. This is `meshctl check`. */
+/* Starts all lookups and probes now, and sends REFRESH to all peers. check_round.h follows them. */
 void core_check(struct core *core, struct timestamp now);
 
 /* Recomputes the diagnoses and warnings from the current state, before they are shown. Starts no probe. */

@@ -324,6 +324,13 @@ static int64_t path_checks_due(const struct core *core)
 	return path_checks_deadline(&core->path_checks);
 }
 
+static void run_check_round(struct core *core)
+{
+	struct health_inputs inputs = core_health_inputs(core);
+
+	check_round_run(&core->check_round, &core->ctx, &inputs, &core->path_checks);
+}
+
 static void run_warnings(struct core *core)
 {
 	struct health_inputs inputs = core_health_inputs(core);
@@ -401,6 +408,7 @@ static const struct module {
         /* Output to the operator */
         {run_relay_status, relay_status_due},
         {run_path_checks, path_checks_due},
+        {run_check_round, never_due},
         {run_warnings, warnings_due},
         {run_alerts, alerts_due},
         {run_quarantine_notice, quarantine_notice_due},

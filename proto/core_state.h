@@ -7,6 +7,7 @@
 #include "proto/announce/announce.h"
 #include "proto/core.h"
 #include "proto/health/alerts.h"
+#include "proto/health/check_round.h"
 #include "proto/health/quarantine_notice.h"
 #include "proto/health/warnings.h"
 #include "proto/ingress/relay_roster.h"
@@ -19,7 +20,7 @@
 #include "proto/relay/relay_reporter.h"
 #include "proto/relay/relay_status.h"
 
-enum { CORE_MODULES_MAX = 32 };
+enum { CORE_MODULES_MAX = 48 };
 
 struct core {
 	struct context ctx;
@@ -45,6 +46,7 @@ struct core {
 	struct reachability reachability;         /* probes of relays from the Internet */
 	struct zone_publisher zone;               /* what this publisher's name server copies */
 	struct path_checks path_checks;           /* diagnoses of our own domains */
+	struct check_round check_round;           /* progress of `meshctl check` */
 	struct warnings warnings;                 /* what else the operator should know */
 	struct alerts alerts;                     /* what the operator was mailed */
 	struct quarantine_notice notice;          /* what the postmaster was mailed */

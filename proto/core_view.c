@@ -45,6 +45,7 @@ struct node_view core_view_node(const struct core *core)
 	        .domain_count = core->path_checks.count,
 	        .warnings = core->warnings.list,
 	        .warning_count = core->warnings.count,
+	        .check_round = &core->check_round,
 	        .ingress_port = core->members.self->card.home.port,
 	        .is_publishing =
 	                core->ctx.settings->publish && core->zone.is_ready && core->zone.reason[0] == '\0',
@@ -59,22 +60,6 @@ struct node_view core_view_node(const struct core *core)
 	add_published_relays(core, &node);
 	add_queue_totals(core, &node);
 	return node;
-}
-
-bool core_view_check_is_done(const struct core *core)
-{
-	bool is_busy = core->mta.job_id != 0 || core->delegation.job_id != 0 || core->queue.job_id != 0;
-
-	for (unsigned i = 0; i < MX_JOBS_MAX; i++)
-		is_busy |= core->mx_monitor.jobs[i] != 0;
-	is_busy |= core->ingress.job_id != 0 || core->roster.job_id != 0;
-	is_busy |= reachability_is_busy(&core->reachability);
-	for (unsigned i = 0; i < core->home_monitor.count; i++)
-		is_busy |= core->home_monitor.list[i].job_id != 0;
-	/* Our relays were asked to refresh too, and their reports take a moment. */
-	for (unsigned i = 0; i < core->path_checks.count; i++)
-		is_busy |= core->path_checks.list[i].diagnosis.code == FINDING_RELAY_NOT_ACCEPTING;
-	return !is_busy;
 }
 
 /* --- Members --- */

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "proto/core.h"
+#include "proto/health/check_round.h"
 #include "proto/health/warnings.h"
 
 /* This server as a whole. */
@@ -21,6 +22,7 @@ struct node_view {
 	unsigned domain_count;
 	const struct finding *warnings;
 	unsigned warning_count;
+	const struct check_round *check_round;
 
 	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of those that we expect under our name in DNS */
 	unsigned relay_count;
@@ -81,9 +83,6 @@ struct mx_view {
 
 /* Returns the state of this server. */
 struct node_view core_view_node(const struct core *core);
-
-/* Tests whether everything that core_check() started has ended. */
-bool core_view_check_is_done(const struct core *core);
 
 /* Describes the holder of `key`, who need not be a member. The view borrows `key`. */
 struct member_view core_view_member(const struct core *core, const uint8_t key[KEY_SIZE]);

@@ -52,7 +52,8 @@ static json_t *run_why(struct agent *agent, const struct call *call)
 
 static json_t *run_check(struct agent *agent, const struct call *call)
 {
-	return call->arguments[0] != NULL ? run_why(agent, call) : run_status(agent, call);
+	core_check(agent->core, call->now);
+	return run_status(agent, call);
 }
 
 /* Serves `members`, which has no argument, and `find`. */
@@ -129,7 +130,7 @@ static const struct command {
 } commands[] = {
         {"status", 0, 0, run_status},
         {"why", 1, 1, run_why},
-        {"check", 0, 1, run_check},
+        {"check", 0, 0, run_check},
         {"members", 0, 0, run_members},
         {"find", 1, 1, run_members},
         {"domains", 0, 0, run_domains},
@@ -164,22 +165,6 @@ static const char *parse_request(const json_t *request, struct call *call)
 			return "bad_arguments";
 	}
 	return NULL;
-}
-
-bool control_begin(struct agent *agent, struct timestamp now, const json_t *request)
-{
-	struct call call;
-
-	if (parse_request(request, &call) != NULL || call.command->run != run_check)
-		return false;
-	core_check(agent->core, now);
-	return true;
-}
-
-bool control_is_ready(struct agent *agent, struct timestamp now)
-{
-	core_refresh_health(agent->core, now);
-	return core_view_check_is_done(agent->core);
 }
 
 json_t *control_execute(struct agent *agent, struct timestamp now, const json_t *request)

@@ -14,6 +14,7 @@ static const char *const health_state_names[HEALTH_STATES] = {
         [HEALTH_RELAYING] = "relaying",
         [HEALTH_NEEDS_ATTENTION] = "needs_attention",
         [HEALTH_MAIL_ARRIVES] = "mail_arrives",
+        [HEALTH_UNTESTED] = "untested",
         [HEALTH_FAILING] = "failing",
 };
 
@@ -246,6 +247,28 @@ static json_t *finding_object(
 	return object;
 }
 
+static json_t *stage_object(const struct node_view *node, enum stage stage, struct evidence evidence)
+{
+	json_t *object = json_object();
+
+	set_text(object, "stage", stage_name(stage));
+	set_text(object, "state", evidence_state_name(evidence.state));
+	if (evidence.at_ms != 0)
+		set_integer(object, "age_s", (node->now.mono_ms - evidence.at_ms) / 1000);
+	return object;
+}
+
+static json_t *pending_tests(const struct check_round *round)
+{
+	json_t *list = json_array();
+
+	for (enum check_test test = 0; test < CHECK_TESTS; test++) {
+		if (round->is_pending[test])
+			append(list, json_string(check_test_name(test)));
+	}
+	return list;
+}
+
 static json_t *own_domain_object(
         const struct core *core, const struct node_view *node, const struct path_check *check)
 {
@@ -253,10 +276,10 @@ static json_t *own_domain_object(
 	json_t *stages = json_array();
 
 	set_text(object, "domain", check->domain);
+	set_text(object, "state", evidence_state_name(check->state));
 	set(object, "diagnosis", finding_object(core, node, &check->diagnosis));
 	for (enum stage stage = STAGE_MTA; stage < STAGE_NONE; stage++)
-		append(stages,
-		        json_pack("{s:s, s:b}", "stage", stage_name(stage), "ok", check->stage_ok[stage]));
+		append(stages, stage_object(node, stage, check->stages[stage]));
 	set(object, "stages", stages);
 	set_optional_text(object, "preferred_mx", core_view_mx(core, check->domain).preferred_hosts);
 	return object;
@@ -344,6 +367,7 @@ json_t *json_status(const struct instance *instance)
 	set(object, "cause", finding_object(core, &node, node.health.cause));
 	set(object, "domains", domains);
 	set(object, "warnings", warnings);
+	set(object, "pending_tests", pending_tests(node.check_round));
 	if (instance->config_error->code != CONFIG_OK)
 		set(object, "config_error", json_config_error(instance->paths, instance->config_error));
 	set(object, "relays", relays);

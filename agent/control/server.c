@@ -20,9 +20,6 @@ enum {
 	BACKLOG = 16,
 	REQUEST_SIZE_MAX = 8192,   /* with the newline */
 	CLIENT_TIMEOUT_MS = 60000, /* to send the request, and again to read the response */
-	CHECK_TIMEOUT_MS = 12000,  /* after this, `check` answers with partial results */
-	CHECK_FIRST_POLL_MS = 600, /* lets our relays' reports come in */
-	CHECK_POLL_MS = 300,
 };
 
 struct client {
@@ -33,8 +30,6 @@ struct client {
 	unsigned open_handles;
 	char input[REQUEST_SIZE_MAX];
 	size_t input_length;
-	json_t *request;            /* NULL: not complete, or not JSON */
-	uint64_t check_deadline_ms; /* loop time */
 	char *response;
 	uv_write_t write;
 };
@@ -52,7 +47,6 @@ static void on_client_handle_closed(uv_handle_t *handle)
 
 	if (--client->open_handles > 0)
 		return;
-	json_decref(client->request);
 	free(client->response);
 	free(client);
 }
@@ -79,40 +73,23 @@ static void on_written(uv_write_t *write, int status)
 	client_close(write->handle->data);
 }
 
-static void respond(struct client *client)
+/* Answers the request in the first `length` bytes of the input. */
+static void respond(struct client *client, size_t length)
 {
 	static char newline[] = "\n";
-	json_t *response = control_execute(client->control->agent, agent_now(), client->request);
+	json_t *request = json_loadb(client->input, length, JSON_REJECT_DUPLICATES, NULL);
+	json_t *response = control_execute(client->control->agent, agent_now(), request);
 	uv_buf_t buffers[2];
 
 	client->response = json_dumps(response, JSON_COMPACT);
 	json_decref(response);
+	json_decref(request);
 	MEMORY(client->response != NULL);
 	buffers[0] = uv_buf_init(client->response, (unsigned)strlen(client->response));
 	buffers[1] = uv_buf_init(newline, 1);
 	uv_timer_start(&client->timer, on_timeout, CLIENT_TIMEOUT_MS, 0);
 	if (uv_write(&client->write, (uv_stream_t *)&client->pipe, buffers, 2, on_written) != 0)
 		client_close(client);
-}
-
-static void on_check_poll(uv_timer_t *timer)
-{
-	struct client *client = timer->data;
-
-	if (uv_now(timer->loop) >= client->check_deadline_ms ||
-	        control_is_ready(client->control->agent, agent_now()))
-		respond(client);
-}
-
-static void on_request(struct client *client, size_t length)
-{
-	client->request = json_loadb(client->input, length, JSON_REJECT_DUPLICATES, NULL);
-	if (!control_begin(client->control->agent, agent_now(), client->request)) {
-		respond(client);
-		return;
-	}
-	client->check_deadline_ms = uv_now(client->timer.loop) + CHECK_TIMEOUT_MS;
-	uv_timer_start(&client->timer, on_check_poll, CHECK_FIRST_POLL_MS, CHECK_POLL_MS);
 }
 
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
@@ -140,7 +117,7 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 	if (newline == NULL)
 		return;
 	uv_read_stop(stream);
-	on_request(client, (size_t)(newline - client->input));
+	respond(client, (size_t)(newline - client->input));
 }
 
 static void on_connection(uv_stream_t *listener, int status)

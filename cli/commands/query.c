@@ -2,18 +2,16 @@
  *
  * The commands that only ask meshd and print its answer: as JSON, or through a renderer of cli/render/.
  */
+#include "cli/commands/query.h"
+
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "cli/control_client.h"
 #include "cli/render/messages.h"
-#include "cli/render/render.h"
 #include "cli/render/text.h"
 #include "proto/health/finding.h"
 #include "proto/util/assert.h"
-
-enum { WATCH_INTERVAL_S = 2 };
 
 static void render_json(FILE *out, const json_t *view)
 {
@@ -21,8 +19,7 @@ static void render_json(FILE *out, const json_t *view)
 	fputc('\n', out);
 }
 
-/* Prints `view` with control characters replaced, and releases it. */
-static enum exit_status print_view(const struct cli *cli, render_fn *render, json_t *view)
+enum exit_status query_print(const struct cli *cli, render_fn *render, json_t *view)
 {
 	char *text = NULL;
 	size_t length = 0;
@@ -37,8 +34,7 @@ static enum exit_status print_view(const struct cli *cli, render_fn *render, jso
 	return EXIT_OK;
 }
 
-/* Calls meshd. Returns EXIT_OK with the result in `*view`; otherwise it has reported the failure. */
-static enum exit_status fetch(
+enum exit_status query_fetch(
         const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **view)
 {
 	enum exit_status status = client_call(cli, command, count, arguments, view);
@@ -60,64 +56,15 @@ static enum exit_status fetch(
 static enum exit_status query(const struct cli *cli, render_fn *render)
 {
 	json_t *view;
-	enum exit_status status = fetch(cli, cli->command, cli->argc, cli->argv, &view);
+	enum exit_status status = query_fetch(cli, cli->command, cli->argc, cli->argv, &view);
 
-	return status == EXIT_OK ? print_view(cli, render, view) : status;
-}
-
-/* `command` is "status" or "check". */
-static enum exit_status show_status(const struct cli *cli, const char *command)
-{
-	json_t *view;
-	enum exit_status status = fetch(cli, command, 0, NULL, &view);
-
-	if (status != EXIT_OK)
-		return status;
-	annotate_status(view);
-	return print_view(cli, render_status, view);
+	return status == EXIT_OK ? query_print(cli, render, view) : status;
 }
 
 /* Tests whether the command line has no argument other than `option`. */
 static bool has_at_most(const struct cli *cli, const char *option)
 {
 	return cli->argc == 0 || strcmp(cli->argv[0], option) == 0;
-}
-
-enum exit_status command_status(struct cli *cli)
-{
-	enum exit_status status;
-
-	if (!has_at_most(cli, "--watch"))
-		return EXIT_USAGE;
-	if (cli->argc == 0)
-		return show_status(cli, "status");
-	do { /* until a signal, also while meshd is down */
-		fputs("\033[H\033[2J", stdout);
-		status = show_status(cli, "status");
-		fflush(stdout);
-	} while (sleep(WATCH_INTERVAL_S) == 0);
-	return status;
-}
-
-enum exit_status command_why(struct cli *cli)
-{
-	char domain[DOMAIN_LENGTH_MAX + 1];
-	char *arguments[] = {domain};
-	enum exit_status status;
-	json_t *view;
-
-	if (!read_domain(cli->argv[0], domain))
-		return EXIT_FAILED;
-	status = fetch(cli, cli->command, 1, arguments, &view);
-	if (status != EXIT_OK)
-		return status;
-	annotate_why(view);
-	return print_view(cli, render_why, view);
-}
-
-enum exit_status command_check(struct cli *cli)
-{
-	return cli->argc > 0 ? command_why(cli) : show_status(cli, "check");
 }
 
 enum exit_status command_members(struct cli *cli)
@@ -127,10 +74,10 @@ enum exit_status command_members(struct cli *cli)
 
 	if (!has_at_most(cli, "--page"))
 		return EXIT_USAGE;
-	status = fetch(cli, "members", 0, NULL, &members);
+	status = query_fetch(cli, "members", 0, NULL, &members);
 	if (status != EXIT_OK)
 		return status;
-	return print_view(cli, cli->argc > 0 ? render_page : render_members, members);
+	return query_print(cli, cli->argc > 0 ? render_page : render_members, members);
 }
 
 enum exit_status command_domains(struct cli *cli)
@@ -151,29 +98,29 @@ enum exit_status command_log(struct cli *cli)
 enum exit_status command_metrics(struct cli *cli)
 {
 	json_t *view;
-	enum exit_status status = fetch(cli, "status", 0, NULL, &view);
+	enum exit_status status = query_fetch(cli, "status", 0, NULL, &view);
 
-	return status == EXIT_OK ? print_view(cli, render_metrics, view) : status;
+	return status == EXIT_OK ? query_print(cli, render_metrics, view) : status;
 }
 
 enum exit_status command_quarantine_notice(struct cli *cli)
 {
 	json_t *view;
-	enum exit_status status = fetch(cli, "status", 0, NULL, &view);
+	enum exit_status status = query_fetch(cli, "status", 0, NULL, &view);
 
-	return status == EXIT_OK ? print_view(cli, render_quarantine_notice, view) : status;
+	return status == EXIT_OK ? query_print(cli, render_quarantine_notice, view) : status;
 }
 
 enum exit_status command_policy(struct cli *cli)
 {
 	json_t *view;
-	enum exit_status status = fetch(cli, "policy", cli->argc, cli->argv, &view);
+	enum exit_status status = query_fetch(cli, "policy", cli->argc, cli->argv, &view);
 	bool is_permitted;
 
 	if (status != EXIT_OK)
 		return status;
 	is_permitted = strcmp(field_text(view, "verdict"), "permit") == 0;
-	print_view(cli, render_policy, view);
+	query_print(cli, render_policy, view);
 	return is_permitted ? EXIT_OK : EXIT_FAILED;
 }
 
@@ -196,5 +143,5 @@ enum exit_status command_codes(struct cli *cli)
 		                                    type->stage != STAGE_NONE ? "diagnosis" : "warning",
 		                                    "has_remedy", template->remedy != NULL));
 	}
-	return print_view(cli, render_json, list);
+	return query_print(cli, render_json, list);
 }

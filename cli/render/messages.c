@@ -182,14 +182,6 @@ static const struct message_template templates[] = {
                 .remedy = N_("ask the friend who has the domain {parent} to delete this DNS record: {pool}. "
                              "NS {host}.\nUntil then take {mx} out of your MX"),
         },
-        {
-                .code = "dns_self_hosted_only",
-                .headline = N_("MAIL ARRIVES ONLY WHILE THIS MACHINE RUNS"),
-                .text = N_("This machine is the only name server of {domain}. While it is down, senders "
-                           "can't find your MX, so your relays can't queue your mail."),
-                .remedy = N_("let a friend's name server be a secondary for the zone {domain}. Then add it "
-                             "to the name servers at your registrar.\nThen type: meshctl check"),
-        },
 
         /* Diagnoses of STAGE_MX */
         {
@@ -436,6 +428,15 @@ static const struct message_template templates[] = {
                            "trusts this machine, forged mail passes."),
                 .remedy = N_("give that server a port with the PROXY protocol, for this machine only.\nThen "
                              "write into meshd.conf: home HOST PORT proxy"),
+        },
+
+        /* Warnings about the DNS of own domains */
+        {
+                .code = "dns_self_hosted_only",
+                .text = N_("This machine is the only name server of {domain}. While it is down, senders "
+                           "can't find your MX, so your relays can't queue your mail."),
+                .remedy = N_("let a friend's name server be a secondary for the zone {domain}. Then add it "
+                             "to the name servers at your registrar.\nThen type: meshctl check"),
         },
 
         /* Warnings about the pool's name servers */

@@ -96,6 +96,19 @@ static bool is_same_condition(const json_t *a, const json_t *b)
 	return code[0] != '\0' || strcmp(field_text(a, "preferred_mx"), field_text(b, "preferred_mx")) == 0;
 }
 
+static long long oldest_test_age_s(const json_t *domain)
+{
+	const json_t *stages = json_object_get(domain, "stages");
+	long long oldest_s = 0;
+
+	for (size_t i = 0; i < json_array_size(stages); i++) {
+		long long age_s = field_integer(json_array_get(stages, i), "age_s");
+
+		oldest_s = age_s > oldest_s ? age_s : oldest_s;
+	}
+	return oldest_s;
+}
+
 static void print_working_path(FILE *out, const json_t *view, const json_t *domain)
 {
 	const json_t *relays = json_object_get(view, "relays");
@@ -107,6 +120,8 @@ static void print_working_path(FILE *out, const json_t *view, const json_t *doma
 	else
 		fputs(_("nobody"), out);
 	fprintf(out, " -> %s\n", _("your mailboxes"));
+	fprintf(out, _("  Each step is proven. The oldest test was %s.\n"),
+	        ago_label(oldest_test_age_s(domain)).text);
 	if (preferred_mx[0] != '\0')
 		fprintf(out,
 		        _("  Mail takes this path only while %s doesn't answer.\n  That MX has a lower "
@@ -115,16 +130,25 @@ static void print_working_path(FILE *out, const json_t *view, const json_t *doma
 		        preferred_mx);
 }
 
-/* Prints the stages that are in order, then the first one that is not. */
+/* Prints the stages before that of the diagnosis, then the diagnosis. */
 static void print_failed_path(FILE *out, const json_t *view, const json_t *domain)
 {
 	const json_t *diagnosis = field_object(domain, "diagnosis");
 	const json_t *stages = json_object_get(domain, "stages");
 	size_t index = 0;
 
-	for (; field_flag(json_array_get(stages, index), "ok"); index++)
-		fprintf(out, _("  %zu done  %s\n"), index + 1,
-		        stage_description(field_text(json_array_get(stages, index), "stage")));
+	for (; index < json_array_size(stages); index++) {
+		const json_t *stage = json_array_get(stages, index);
+
+		if (field_equals(stage, "stage", field_text(diagnosis, "stage")))
+			break;
+		if (field_equals(stage, "state", "proven"))
+			fprintf(out, _("  %zu done  %s\n"), index + 1,
+			        stage_description(field_text(stage, "stage")));
+		else
+			fprintf(out, _("  %zu open  not tested: %s\n"), index + 1,
+			        stage_description(field_text(stage, "stage")));
+	}
 	fprintf(out, _("  %zu now   "), index + 1);
 	finding_print(out, view, diagnosis, STAGE_COLUMN, STAGE_COLUMN);
 
@@ -134,7 +158,7 @@ static void print_failed_path(FILE *out, const json_t *view, const json_t *domai
 	for (index++; index < json_array_size(stages); index++) {
 		const json_t *stage = json_array_get(stages, index);
 
-		if (strcmp(field_text(stage, "stage"), "mx") == 0 && !field_flag(stage, "ok"))
+		if (field_equals(stage, "stage", "mx") && field_equals(stage, "state", "broken"))
 			fprintf(out, "  %s\n",
 			        _("After that you change the MX in DNS. This screen will say how."));
 	}
@@ -158,7 +182,7 @@ static void print_domain_group(FILE *out, const json_t *view, size_t index)
 	}
 	print_list_rest(out, count);
 	fputc('\n', out);
-	if (field_object(first, "diagnosis") == NULL)
+	if (field_equals(first, "state", "proven"))
 		print_working_path(out, view, first);
 	else
 		print_failed_path(out, view, first);

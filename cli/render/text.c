@@ -14,6 +14,11 @@ const char *field_text(const json_t *object, const char *name)
 	return text != NULL ? text : "";
 }
 
+bool field_equals(const json_t *object, const char *name, const char *value)
+{
+	return strcmp(field_text(object, name), value) == 0;
+}
+
 long long field_integer(const json_t *object, const char *name)
 {
 	return json_integer_value(json_object_get(object, name));

@@ -18,6 +18,9 @@ const char *field_text(const json_t *object, const char *name);
 long long field_integer(const json_t *object, const char *name);
 bool field_flag(const json_t *object, const char *name);
 
+/* Tests whether the field `name` of `object` is the string `value`. */
+bool field_equals(const json_t *object, const char *name, const char *value);
+
 /* Returns the field `name` of `object` if it is an object itself, else NULL. */
 json_t *field_object(const json_t *object, const char *name);
 

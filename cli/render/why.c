@@ -2,12 +2,14 @@
  *
  * `meshctl why DOMAIN`: all stages of an own domain, or why this relay accepts or defers another's.
  */
+#include <string.h>
+
 #include "cli/i18n.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
 
-enum { STAGE_COLUMN = 8 }; /* where the text begins after "good    " */
+enum { STAGE_COLUMN = 11 }; /* where the text begins after the state */
 
 static const struct code_text stage_texts[] = {
         {"mta", N_("your mail server accepts this domain")},
@@ -49,32 +51,38 @@ const char *stage_description(const char *stage)
 	return code_text_get(stage_texts, stage);
 }
 
-static void print_diagnosis(FILE *out, const json_t *view, const json_t *diagnosis)
+/* Prints the state of a stage, padded to STAGE_COLUMN. A state that is not known is not proven. */
+static void print_state(FILE *out, const json_t *stage)
 {
-	/* TRANSLATORS: "wait", "now", "good" and "later" are padded to 8 columns. */
-	fputs(field_flag(diagnosis, "needs_action") ? _("now     ") : _("wait    "), out);
-	finding_print(out, view, diagnosis, STAGE_COLUMN, STAGE_COLUMN);
-	fprintf(out, "%*s", STAGE_COLUMN, "");
-	fprintf(out, _("This was first seen %s.\n"), ago_label(field_integer(diagnosis, "age_s")).text);
+	const char *state = _("untested");
+
+	if (field_equals(stage, "state", "proven"))
+		state = _("proven");
+	else if (field_equals(stage, "state", "broken"))
+		state = _("broken");
+	fprintf(out, "%s%*s", state, STAGE_COLUMN - text_width(state, strlen(state)), "");
 }
 
 static void print_own_domain(FILE *out, const json_t *view, const json_t *own)
 {
 	const json_t *stages = json_object_get(own, "stages");
-	bool has_failed = false;
+	const json_t *diagnosis = field_object(own, "diagnosis");
 
 	for (size_t i = 0; i < json_array_size(stages); i++) {
 		const json_t *stage = json_array_get(stages, i);
-		const char *description = stage_description(field_text(stage, "stage"));
 
-		if (field_flag(stage, "ok")) {
-			fprintf(out, "%s%s\n", _("good    "), description);
-		} else if (has_failed) {
-			fprintf(out, "%s%s\n", _("later   "), description);
-		} else {
-			print_diagnosis(out, view, field_object(own, "diagnosis"));
-			has_failed = true;
-		}
+		print_state(out, stage);
+		fputs(stage_description(field_text(stage, "stage")), out);
+		if (json_object_get(stage, "age_s") != NULL)
+			fprintf(out, " (%s)", ago_label(field_integer(stage, "age_s")).text);
+		fputc('\n', out);
+		if (diagnosis == NULL || !field_equals(diagnosis, "stage", field_text(stage, "stage")))
+			continue;
+		fprintf(out, "%*s", STAGE_COLUMN, "");
+		finding_print(out, view, diagnosis, STAGE_COLUMN, STAGE_COLUMN);
+		fprintf(out, "%*s", STAGE_COLUMN, "");
+		fprintf(out, _("This was first seen %s.\n"),
+		        ago_label(field_integer(diagnosis, "age_s")).text);
 	}
 }
 

@@ -9,7 +9,9 @@
 #   findings   the ids that it can report, one for each distinct remedy. They are stable; tests use them
 #   run_check  the function, which reports with `fault` or `advise`, and prints nothing else
 #
-# Exits with 1 if there is a fault.
+# Exits with EXIT_CRITICAL after a fault, or if `meshctl status` is critical. Exits with EXIT_WARNING after
+# advice, or if it cannot explain a warning. meshctl turns them into 2 and 1, and any other failure into 3.
+readonly EXIT_WARNING=101 EXIT_CRITICAL=102
 set -u
 share=$(dirname "$0")
 mode=${1:-text}
@@ -98,10 +100,17 @@ print_findings() {
 		'.text, "  " + {$fault, $advice}[.severity] + .remedy'
 }
 
-# unexplained_problem: prints the first finding of `meshctl status` that refers the operator to the doctor.
-unexplained_problem() {
-	translated_meshctl --json status 2>/dev/null |
-		jq -r 'first(.domains[].diagnosis, .warnings[] | select(.remedy == "meshctl doctor")).text'
+# conclude: prints what remains to be said if no check has found a fault.
+conclude() {
+	if [ -n "$unexplained" ]; then
+		info "The doctor finds no cause for this: %s Have you just fixed it? Then type: \
+			meshctl check" "$unexplained"
+	elif [ "$state" = failing ]; then
+		info "Nothing is wrong on this machine. But meshctl status says: %s" \
+			"$(printf '%s' "$status" | jq -r .headline | tr -d '[:cntrl:]')"
+	else
+		info "Nothing is wrong on this machine. To see whether mail arrives, type: meshctl status"
+	fi
 }
 
 for file in "$share"/doctor.d/*.sh; do
@@ -112,13 +121,13 @@ for file in "$share"/doctor.d/*.sh; do
 done
 
 [ "$mode" != --json ] || printf '%s' "$reported" | jq -cs .
-! was_reported '.severity == "fault"' || exit 1
-[ "$mode" != --json ] || exit 0
+! was_reported '.severity == "fault"' || exit $EXIT_CRITICAL
 
-problem=$(unexplained_problem)
-if [ -n "$problem" ]; then
-	info "The doctor finds no cause for this: %s Have you just fixed it? Then type: meshctl check" \
-		"$problem"
-	exit 1
-fi
-info "Nothing is wrong on this machine. To see whether mail arrives, type: meshctl status"
+status=$(translated_meshctl --json status 2>/dev/null)
+state=$(printf '%s' "$status" | jq -r .state)
+# The first finding that refers the operator to the doctor.
+unexplained=$(printf '%s' "$status" |
+	jq -r 'first(.domains[].diagnosis, .warnings[] | select(.remedy == "meshctl doctor")).text')
+[ "$mode" = --json ] || conclude
+[ "$state" != failing ] || exit $EXIT_CRITICAL
+[ -z "$reported$unexplained" ] || exit $EXIT_WARNING

@@ -34,7 +34,6 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_POOL_NO_ANSWER] = {"pool_no_answer", STAGE_DNS, SEVERITY_ACTION},
         [FINDING_POOL_NAME_MISSING] = {"pool_name_missing", STAGE_DNS, SEVERITY_ACTION},
         [FINDING_POOL_FOREIGN_ADDRESS] = {"pool_foreign_address", STAGE_DNS, SEVERITY_ACTION},
-        [FINDING_DNS_SELF_HOSTED_ONLY] = {"dns_self_hosted_only", STAGE_DNS, SEVERITY_ACTION},
 
         [FINDING_MX_PENDING] = {"mx_pending", STAGE_MX, SEVERITY_INFO},
         [FINDING_MX_ABSENT] = {"mx_absent", STAGE_MX, SEVERITY_ACTION},
@@ -75,6 +74,8 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_CLIENT_HIDDEN_BY_PROXY] = {"client_hidden_by_proxy", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_CLIENT_HIDDEN_REMOTE] = {"client_hidden_remote", STAGE_NONE, SEVERITY_ADVICE},
 
+        [FINDING_DNS_SELF_HOSTED_ONLY] = {"dns_self_hosted_only", STAGE_NONE, SEVERITY_ACTION},
+
         [FINDING_ZONE_TRANSFER_PENDING] = {"zone_transfer_pending", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_OWN_NS_NOT_DELEGATED] = {"own_ns_not_delegated", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_SINGLE_NAME_SERVER] = {"single_name_server", STAGE_NONE, SEVERITY_ACTION},
@@ -104,6 +105,13 @@ const struct finding_type *finding_type(enum finding_code code)
 {
 	INVARIANT(code < FINDING_CODES && types[code].name != NULL);
 	return &types[code];
+}
+
+enum evidence_state finding_state(enum finding_code code)
+{
+	if (code == FINDING_NONE)
+		return EVIDENCE_PROVEN;
+	return finding_type(code)->severity == SEVERITY_ACTION ? EVIDENCE_BROKEN : EVIDENCE_UNTESTED;
 }
 
 const char *stage_name(enum stage stage)

@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "proto/event.h"
+#include "proto/evidence.h"
 #include "proto/types/address.h"
 #include "proto/types/domain.h"
 #include "proto/util/reason.h"
@@ -30,9 +31,10 @@ enum stage {
 };
 enum { STAGES = STAGE_NONE };
 
+/* A diagnosis of SEVERITY_ACTION makes its stage broken; any other, untested. */
 enum severity {
 	SEVERITY_INFO,   /* has no remedy: the operator can only wait */
-	SEVERITY_ADVICE, /* has a remedy, but nothing is broken. It never changes the headline */
+	SEVERITY_ADVICE, /* has a remedy, but nothing is known to be broken */
 	SEVERITY_ACTION, /* has a remedy, which the operator should apply */
 };
 
@@ -68,7 +70,6 @@ enum finding_code {
 	FINDING_POOL_NO_ANSWER,       /* the same, but no publisher is known; reason */
 	FINDING_POOL_NAME_MISSING,    /* host has no address for our name */
 	FINDING_POOL_FOREIGN_ADDRESS, /* host gives address for our name (address_audit.h) */
-	FINDING_DNS_SELF_HOSTED_ONLY, /* mail arrives, but only while we are up */
 
 	/* Diagnoses of STAGE_MX */
 	FINDING_MX_PENDING,
@@ -112,6 +113,9 @@ enum finding_code {
 	FINDING_ROSTER_WRITE_FAILED,    /* reason */
 	FINDING_CLIENT_HIDDEN_BY_PROXY, /* the home's server sees a local proxy's address */
 	FINDING_CLIENT_HIDDEN_REMOTE,   /* it is on another machine, and sees ours */
+
+	/* Warnings about the DNS of own domains */
+	FINDING_DNS_SELF_HOSTED_ONLY, /* domain: mail arrives, but only while we are up */
 
 	/* Warnings about the pool's name servers */
 	FINDING_ZONE_TRANSFER_PENDING, /* pool */
@@ -168,6 +172,9 @@ struct finding {
 
 /* Returns the properties of a code below FINDING_CODES. Static storage. */
 const struct finding_type *finding_type(enum finding_code code);
+
+/* Returns what a diagnosis with `code` says of its stage. FINDING_NONE: it is proven. */
+enum evidence_state finding_state(enum finding_code code);
 
 /* Returns the stable name of a stage other than STAGE_NONE, such as "mx". Static storage. */
 const char *stage_name(enum stage stage);

@@ -31,7 +31,7 @@ const struct path_check *path_checks_get(const struct path_checks *checks, const
 
 bool path_check_mail_arrives(const struct path_check *check)
 {
-	return check->diagnosis.code == FINDING_NONE || check->diagnosis.code == FINDING_DNS_SELF_HOSTED_ONLY;
+	return check->state == EVIDENCE_PROVEN;
 }
 
 static struct finding plain(enum finding_code code)
@@ -368,33 +368,85 @@ static struct finding diagnose_home(const struct path *path)
 
 /* --- All stages --- */
 
-/* Sets `stage_ok` and returns the diagnosis of the first failed stage. */
-static struct finding diagnose(const struct path *path, bool stage_ok[STAGES])
+/* Returns when our own server was last tested. */
+static int64_t mta_tested_ms(const struct path *path)
 {
-	static struct finding (*const stages[STAGES])(const struct path *path) = {
-	        [STAGE_MTA] = diagnose_mta,
-	        [STAGE_RELAYS] = diagnose_relays,
-	        [STAGE_DNS] = diagnose_dns,
-	        [STAGE_MX] = diagnose_mx,
-	        [STAGE_REACHABILITY] = diagnose_reachability,
-	        [STAGE_HOME] = diagnose_home,
-	};
-	struct finding first = plain(FINDING_NONE);
+	return path->inputs->ingress->tested_ms;
+}
+
+/* Returns when a friend that relays for us was last heard. */
+static int64_t relays_heard_ms(const struct path *path)
+{
+	int64_t heard_ms = 0;
+
+	for (unsigned i = 0; i < path->relay_count; i++) {
+		if (!member_is_self(path->relays[i]) && health_is_served_by(path->inputs, path->relays[i]))
+			heard_ms = max_ms(heard_ms, path->relays[i]->heard_ms);
+	}
+	return heard_ms;
+}
+
+static int64_t dns_tested_ms(const struct path *path)
+{
+	return path->inputs->delegation->seen_ms;
+}
+
+static int64_t relays_tested_ms(const struct path *path)
+{
+	int64_t tested_ms = 0;
+
+	for (unsigned i = 0; i < path->relay_count; i++)
+		tested_ms = max_ms(
+		        tested_ms, reachability_get(path->inputs->reachability, path->relays[i], FAMILY_IPV4)
+		                           ->probed_ms);
+	return tested_ms;
+}
+
+static const struct {
+	struct finding (*diagnose)(const struct path *path);
+	int64_t (*tested_ms)(const struct path *path);
+} stage_checks[STAGES] = {
+        [STAGE_MTA] = {diagnose_mta, mta_tested_ms},
+        [STAGE_RELAYS] = {diagnose_relays, relays_heard_ms},
+        [STAGE_DNS] = {diagnose_dns, dns_tested_ms},
+        [STAGE_MX] = {diagnose_mx, dns_tested_ms},
+        [STAGE_REACHABILITY] = {diagnose_reachability, relays_tested_ms},
+        [STAGE_HOME] = {diagnose_home, relays_heard_ms},
+};
+
+/* Tests whether a diagnosis tells the operator to add our name to the MX. */
+static bool invites_mx(enum finding_code code)
+{
+	return code == FINDING_MX_ABSENT || code == FINDING_MX_ELSEWHERE;
+}
+
+/* Sets `stages`, and returns the diagnosis of the domain. */
+static struct finding diagnose(const struct path *path, struct evidence stages[STAGES])
+{
+	struct finding broken = plain(FINDING_NONE), untested = plain(FINDING_NONE),
+	               pending = plain(FINDING_NONE);
+	struct finding diagnosis;
 
 	for (enum stage stage = STAGE_MTA; stage < STAGE_NONE; stage++) {
-		struct finding finding = stages[stage](path);
+		struct finding finding = stage_checks[stage].diagnose(path);
+		enum evidence_state state = finding_state(finding.code);
 
-		stage_ok[stage] = finding.code == FINDING_NONE;
-		if (first.code == FINDING_NONE)
-			first = finding;
+		stages[stage] = (struct evidence){state, stage_checks[stage].tested_ms(path)};
+		if (broken.code != FINDING_NONE || state == EVIDENCE_PROVEN)
+			continue;
+		if (state == EVIDENCE_BROKEN)
+			broken = finding;
+		else if (untested.code == FINDING_NONE)
+			untested = finding;
+		if (pending.code == FINDING_NONE && finding_type(finding.code)->severity == SEVERITY_INFO)
+			pending = finding;
 	}
-	/* This is a risk, not an outage, so whatever stops mail now comes first. */
-	if (first.code == FINDING_NONE && has_mx_answer(path->mx) && path->mx->is_served_only_here) {
-		first = plain(FINDING_DNS_SELF_HOSTED_ONLY);
-		stage_ok[STAGE_DNS] = false;
-	}
-	finding_set_name(first.domain, path->domain);
-	return first;
+	diagnosis = broken.code != FINDING_NONE ? broken : untested;
+	/* A test that is still under way may show that the new MX would cost mail. */
+	if (invites_mx(broken.code) && pending.code != FINDING_NONE)
+		diagnosis = pending;
+	finding_set_name(diagnosis.domain, path->domain);
+	return diagnosis;
 }
 
 static void log_diagnosis(struct context *ctx, const struct finding *diagnosis)
@@ -408,12 +460,12 @@ static void log_diagnosis(struct context *ctx, const struct finding *diagnosis)
 	context_event(ctx, &event);
 }
 
-/* Stores a new diagnosis. Returns true if mail has begun or ceased to arrive, or the domain is new. */
+/* Stores a new diagnosis. Returns true if the state has changed, or the domain is new. */
 static bool update_diagnosis(struct path_check *check, struct context *ctx, struct finding diagnosis)
 {
 	int64_t now_ms = max_ms(ctx->now.mono_ms, 1);
 	bool is_new = check->changed_ms == 0;
-	bool did_arrive = path_check_mail_arrives(check);
+	enum evidence_state before = check->state;
 
 	diagnosis.since_ms = check->diagnosis.since_ms;
 	if (is_new || diagnosis.code != check->diagnosis.code) {
@@ -421,7 +473,8 @@ static bool update_diagnosis(struct path_check *check, struct context *ctx, stru
 		log_diagnosis(ctx, &diagnosis);
 	}
 	check->diagnosis = diagnosis;
-	if (!is_new && did_arrive == path_check_mail_arrives(check))
+	check->state = finding_state(diagnosis.code);
+	if (!is_new && check->state == before)
 		return false;
 	check->changed_ms = now_ms;
 	return true;
@@ -522,7 +575,7 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 
 		path.domain = check->domain;
 		path.mx = mx_monitor_get(inputs->mx_monitor, check->domain);
-		if (update_diagnosis(check, ctx, diagnose(&path, check->stage_ok)))
+		if (update_diagnosis(check, ctx, diagnose(&path, check->stages)))
 			checks->generation++;
 		if (update_mx(check, path.mx))
 			mx_has_changed = true;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Path checks: for each own domain, whether all stages of its mail path are in order (enum stage), and the
- * diagnosis of the first that is not. On a new server the diagnoses are the steps that remain to be done.
+ * Path checks: for each own domain, the evidence for each stage of its mail path (enum stage). The domain is
+ * broken if any stage is, and proven only if all are. Its diagnosis is that of the first broken stage, or
+ * else of the first untested one. On a new server the diagnoses are the steps that remain to be done.
  *
  * The checks start no jobs; they only read what other modules know (inputs.h).
  *
@@ -17,9 +18,10 @@
 
 struct path_check {
 	char domain[DOMAIN_LENGTH_MAX + 1];
-	bool stage_ok[STAGES];
-	struct finding diagnosis; /* of the first failed stage; FINDING_NONE if there is none */
-	int64_t changed_ms;       /* monotonic: when path_check_mail_arrives() last changed; 0: never ran */
+	enum evidence_state state;
+	struct evidence stages[STAGES];
+	struct finding diagnosis; /* FINDING_NONE if all stages are proven */
+	int64_t changed_ms;       /* monotonic: when `state` last changed; 0: never ran */
 	struct mx_record mx;      /* as last seen, to notice a change */
 	bool has_mx;              /* a lookup has succeeded, and `mx` is set */
 };
@@ -28,7 +30,7 @@ struct path_check {
 struct path_checks {
 	struct path_check *list; /* sorted by domain */
 	unsigned count;
-	uint64_t generation; /* changes with the set of domains, and with path_check_mail_arrives() of any */
+	uint64_t generation;          /* changes with the set of domains, and with the state of any */
 	unsigned settings_generation; /* that `list` follows */
 	struct address_audit audit;
 	struct health_timer timer;
@@ -40,7 +42,7 @@ void path_checks_fini(struct path_checks *checks);
 /* Returns the check of an own domain, or NULL. The pointer is valid until the next path_checks_run(). */
 const struct path_check *path_checks_get(const struct path_checks *checks, const char *domain);
 
-/* Tests whether mail arrives now. This also holds with FINDING_DNS_SELF_HOSTED_ONLY, which is only a risk. */
+/* Tests whether mail is proven to arrive. */
 bool path_check_mail_arrives(const struct path_check *check);
 
 /* Evaluates all domains, unless that was done less than HEALTH_INTERVAL_MIN_MS ago. */

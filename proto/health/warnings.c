@@ -213,6 +213,20 @@ static void check_public_address(struct survey *survey)
 	}
 }
 
+/* --- The DNS of own domains --- */
+
+static void check_domain_dns(struct survey *survey)
+{
+	for (unsigned i = 0; i < survey->checks->count; i++) {
+		const char *domain = survey->checks->list[i].domain;
+		const struct mx_status *mx = mx_monitor_get(survey->inputs->mx_monitor, domain);
+
+		if (mx != NULL && mx->is_served_only_here)
+			finding_set_name(
+			        add(survey, FINDING_DNS_SELF_HOSTED_ONLY, NULL, NULL)->domain, domain);
+	}
+}
+
 /* --- The pool's name servers --- */
 
 static bool is_run_by(const struct name_server *server, const uint8_t key[KEY_SIZE])
@@ -341,13 +355,13 @@ static void check_friends(struct survey *survey)
 
 /* --- Our mail at our relays --- */
 
-/* Returns since when mail for all own domains has been arriving (monotonic), or NEVER_MS if it is not. */
+/* Returns since when no own domain has been broken (monotonic), or NEVER_MS if one is. */
 static int64_t arriving_since_ms(const struct path_checks *checks)
 {
 	int64_t since_ms = 0;
 
 	for (unsigned i = 0; i < checks->count; i++) {
-		if (!path_check_mail_arrives(&checks->list[i]))
+		if (checks->list[i].state == EVIDENCE_BROKEN)
 			return NEVER_MS;
 		since_ms = max_ms(since_ms, checks->list[i].changed_ms);
 	}
@@ -568,6 +582,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_relay_mta(&survey);
 	check_daemon(&survey);
 	check_public_address(&survey);
+	check_domain_dns(&survey);
 	check_pool(&survey);
 	check_friends(&survey);
 	check_own_mail(&survey);
@@ -586,15 +601,18 @@ int64_t warnings_deadline(const struct warnings *warnings)
 
 /* --- The summary --- */
 
-/* Returns the diagnosis with the latest stage, or NULL: that domain's mail depends on the mesh already. */
-static const struct finding *worst_diagnosis(const struct path_checks *checks)
+/*
+ * Returns a diagnosis of the domains that are in `state`, or NULL. Prefers the latest stage: that domain's
+ * mail depends on the mesh already.
+ */
+static const struct finding *worst_diagnosis(const struct path_checks *checks, enum evidence_state state)
 {
 	const struct finding *worst = NULL;
 
 	for (unsigned i = 0; i < checks->count; i++) {
 		const struct finding *diagnosis = &checks->list[i].diagnosis;
 
-		if (diagnosis->code == FINDING_NONE)
+		if (checks->list[i].state != state)
 			continue;
 		if (worst == NULL || finding_type(diagnosis->code)->stage > finding_type(worst->code)->stage)
 			worst = diagnosis;
@@ -631,13 +649,17 @@ static bool needs_action(const struct warnings *warnings)
 struct health_summary health_summarize(const struct warnings *warnings, const struct context *ctx,
         const struct health_inputs *inputs, const struct path_checks *checks)
 {
-	struct health_summary summary = {.state = HEALTH_UNCONFIGURED, .cause = worst_diagnosis(checks)};
+	struct health_summary summary = {
+	        .state = HEALTH_UNCONFIGURED, .cause = worst_diagnosis(checks, EVIDENCE_BROKEN)};
+	const struct finding *untested = worst_diagnosis(checks, EVIDENCE_UNTESTED);
 	bool has_routes = inputs->routes->count > 0;
 
 	if (summary.cause == NULL)
 		summary.cause = worst_warning(warnings);
 	if (summary.cause != NULL)
 		summary.state = HEALTH_FAILING;
+	else if (untested != NULL)
+		summary = (struct health_summary){HEALTH_UNTESTED, untested};
 	else if (checks->count > 0)
 		summary.state = HEALTH_MAIL_ARRIVES;
 	else if ((has_routes || ctx->settings->publish) && needs_action(warnings))

@@ -32,14 +32,16 @@ enum health_state {
 	HEALTH_PUBLISHING,      /* only a publisher */
 	HEALTH_RELAYING,        /* a relay without own domains */
 	HEALTH_NEEDS_ATTENTION, /* one of the last two, with a warning of SEVERITY_ACTION */
-	HEALTH_MAIL_ARRIVES,    /* no own domain has a diagnosis */
+	HEALTH_MAIL_ARRIVES,    /* all own domains are proven */
+	HEALTH_UNTESTED,        /* none is broken, but one is not proven; see `cause` */
 	HEALTH_FAILING,         /* see `cause` */
 	HEALTH_STATES
 };
 
 struct health_summary {
 	enum health_state state;
-	const struct finding *cause; /* if HEALTH_FAILING, else NULL; valid until the next run of a check */
+	const struct finding
+	        *cause; /* in the last two states, else NULL; valid until the next run of a check */
 };
 
 /* Frees the memory that `warnings` owns. */

@@ -59,6 +59,7 @@ void ingress_monitor_on_result(
 	if (!claim_pending(&monitor->job_id, result->id))
 		return;
 	monitor->is_known = true;
+	monitor->tested_ms = ctx->now.mono_ms;
 	monitor->is_running = is_fresh && report->is_listening && result->ingress.has_listener;
 	memcpy(monitor->reason, is_fresh ? report->listen_reason : result->reason, REASON_SIZE);
 	if (report->time_s != 0)

@@ -20,6 +20,7 @@ struct ingress_monitor {
 	bool is_running;              /* and listening. If not, only the counters of `status` mean anything */
 	char reason[REASON_SIZE];     /* why not; "": it has simply stopped, or never ran */
 	struct ingress_status status; /* the latest report that could be read; `counts` is owned */
+	int64_t tested_ms;            /* monotonic: when the ingress last tested the server; 0: unknown */
 
 	uint64_t job_id; /* the job in flight; 0: none */
 	int64_t next_read_ms;

@@ -78,7 +78,7 @@ def test_init_writes_nothing_after_an_invalid_option(blank, options, message):
 
 @pytest.mark.parametrize("command", ["status", "key", "claim luz.example", "setup dns", "doctor"])
 def test_other_commands_point_to_init(blank, command):
-    assert "meshctl init" in blank.fails(*command.split())
+    assert "meshctl init" in blank.fails(*command.split(), status=3 if command in ("status", "doctor") else 1)
 
 
 def test_one_of_several_nets_must_be_chosen(server):

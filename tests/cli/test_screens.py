@@ -32,9 +32,9 @@ def status_with(finding):
     if "stage" not in finding:
         return {**status, "warnings": [finding]}
     domain = status["domains"][0]
-    domain["diagnosis"] = finding
+    domain.update(state="broken", diagnosis=finding)
     for stage in domain["stages"]:
-        stage["ok"] = stage["stage"] != finding["stage"]
+        stage["state"] = "broken" if stage["stage"] == finding["stage"] else "proven"
     return {**status, "state": "failing", "cause": finding}
 
 
@@ -46,7 +46,8 @@ def render(server, daemon):
         daemon.reply = json.dumps({"result": result}).encode()
         environment = {"LANG": language, "TZ": "UTC", "MESHD_SHARE": server.share, "PATH": os.environ["PATH"]}
         arguments = [server.meshctl, "--prefix", server.prefix, *command.split()]
-        done = subprocess.run(arguments, env=environment, capture_output=True, encoding="utf-8", check=True)
+        done = subprocess.run(arguments, env=environment, capture_output=True, encoding="utf-8", check=False)
+        assert done.returncode >= 0 and not done.stderr, done
         return done.stdout
 
     # Without a driver, `members` adds no counts from the log of the MTA on the machine that runs the test.

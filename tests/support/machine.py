@@ -9,6 +9,7 @@ host, and does not write to them. The scripts in machine/ run inside it.
 import contextlib
 import ctypes
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -25,6 +26,9 @@ ENVIRONMENT = (
     "TERM=xterm",
     "MESHD_SHARE=/usr/local/share/meshd",
 )
+
+# These commands exit with 1 or 2 when they have worked, and have found a problem.
+_ENDS_WITH_REPORT = re.compile(r"meshctl( --json| --net \S+)* (status|check)( [\w.-]+)*'?$")
 
 
 def _join_network(namespace):
@@ -71,7 +75,9 @@ class Machine:
         return done.stdout
 
     def sh(self, line, check=True):
-        """Runs a shell command line; otherwise like run()."""
+        """Runs a shell command line; otherwise like run(). A report of ill health is no failure."""
+        if _ENDS_WITH_REPORT.search(line):
+            line += "; [ $? -lt 3 ]"
         return self.run("sh", "-c", line, check=check)
 
     @contextlib.contextmanager

@@ -43,6 +43,7 @@ static int teardown(void **state)
 static void diagnose(unsigned index, enum finding_code code)
 {
 	domains[index].diagnosis.code = code;
+	domains[index].state = finding_state(code);
 	domains[index].changed_ms = ctx.now.mono_ms;
 	checks.generation++;
 }
@@ -110,7 +111,7 @@ static void a_short_failure_is_not_mailed(void **state)
 	(void)state;
 	work_and_then_fail();
 	assert_int_equal(run_after(ALERT_DELAY_MS / 2, JOB_OK), NO_MAIL);
-	diagnose(0, FINDING_DNS_SELF_HOSTED_ONLY);
+	diagnose(0, FINDING_NONE);
 	assert_int_equal(run_after(2 * ALERT_DELAY_MS, JOB_OK), NO_MAIL);
 }
 

@@ -104,7 +104,7 @@ static void queued_mail_is_shown_at_the_relay_and_at_the_home(void **state)
 	(void)state;
 	cluster.nodes[EVA].queued.count = 3;
 	cluster_run(120);
-	assert_true(core_view_check_is_done(cluster.nodes[EVA].core));
+	assert_false(cluster_view(EVA).check_round->is_pending[TEST_SERVER]);
 	assert_int_equal(core_view_queue(cluster.nodes[EVA].core, &here), 1);
 	assert_null(here[0].relay);
 	assert_int_equal(core_view_queue(cluster.nodes[LUZ].core, &there), 1);

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What the commands share that ask meshd and print its answer.
+ */
+#pragma once
+
+#include "cli/cli.h"
+#include "cli/render/render.h"
+
+/* Calls meshd. Returns EXIT_OK with a new reference in `*view`; otherwise it has reported the failure. */
+enum exit_status query_fetch(
+        const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **view);
+
+/* Prints `view` as JSON or by `render`, with control characters replaced, and releases it. Returns EXIT_OK.
+ */
+enum exit_status query_print(const struct cli *cli, render_fn *render, json_t *view);

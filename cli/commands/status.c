@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl status`, `check` and `why`: the commands that show meshd's diagnoses.
+ */
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/commands/query.h"
+#include "cli/render/text.h"
+#include "proto/util/alloc.h"
+
+enum {
+	WATCH_INTERVAL_S = 2,
+	CHECK_POLL_MS = 400,
+	/* Twice the limit of a job: one may have been in flight when the check began. */
+	CHECK_POLLS_MAX = 120000 / CHECK_POLL_MS,
+};
+
+static const struct code_text test_texts[] = {
+        {"server", N_("your mail server and its queue")},
+        {"dns", N_("the name servers and the MX hosts")},
+        {"relays", N_("your relays")},
+        {"homes", N_("the servers of the friends for whom you relay")},
+        {NULL, NULL},
+};
+
+static const json_t *pending_tests(const json_t *view)
+{
+	return json_object_get(view, "pending_tests");
+}
+
+/* --- The exit status --- */
+
+static bool needs_action(const json_t *view)
+{
+	const json_t *warnings = json_object_get(view, "warnings");
+
+	for (size_t i = 0; i < json_array_size(warnings); i++) {
+		if (field_flag(json_array_get(warnings, i), "needs_action"))
+			return true;
+	}
+	return false;
+}
+
+/* A state that is not listed is not understood, and so is never EXIT_OK. */
+static enum exit_status exit_status_of_state(const char *state)
+{
+	static const struct {
+		const char *state;
+		enum exit_status status;
+	} states[] = {
+	        {"mail_arrives", EXIT_OK},
+	        {"relaying", EXIT_OK},
+	        {"publishing", EXIT_OK},
+	        {"proven", EXIT_OK},
+	        {"untested", EXIT_WARNING},
+	        {"unconfigured", EXIT_WARNING},
+	        {"needs_attention", EXIT_WARNING},
+	        {"failing", EXIT_CRITICAL},
+	        {"broken", EXIT_CRITICAL},
+	};
+
+	for (size_t i = 0; i < ARRAY_COUNT(states); i++) {
+		if (strcmp(states[i].state, state) == 0)
+			return states[i].status;
+	}
+	return EXIT_FAILED;
+}
+
+/* Prints the answer to `status`, releases it, and returns what it means to a monitoring system. */
+static enum exit_status report_status(const struct cli *cli, json_t *view)
+{
+	enum exit_status status = exit_status_of_state(field_text(view, "state"));
+
+	if (status == EXIT_OK && needs_action(view))
+		status = EXIT_WARNING;
+	annotate_status(view);
+	query_print(cli, render_status, view);
+	return status;
+}
+
+/* The same for the answer to `why`. Another member's domain is in order while we accept its mail. */
+static enum exit_status report_domain(const struct cli *cli, json_t *view)
+{
+	const json_t *own = field_object(view, "own");
+	enum exit_status status = field_equals(view, "route_state", "active") ? EXIT_OK : EXIT_WARNING;
+
+	if (own != NULL)
+		status = exit_status_of_state(field_text(own, "state"));
+	annotate_why(view);
+	query_print(cli, render_why, view);
+	return status;
+}
+
+/* --- status and why --- */
+
+static enum exit_status show_status(const struct cli *cli)
+{
+	json_t *view;
+	enum exit_status status = query_fetch(cli, "status", 0, NULL, &view);
+
+	return status == EXIT_OK ? report_status(cli, view) : status;
+}
+
+enum exit_status command_status(struct cli *cli)
+{
+	enum exit_status status;
+
+	if (cli->argc == 0)
+		return show_status(cli);
+	if (strcmp(cli->argv[0], "--watch") != 0)
+		return EXIT_USAGE;
+	do { /* until a signal, also while meshd is down */
+		fputs("\033[H\033[2J", stdout);
+		status = show_status(cli);
+		fflush(stdout);
+	} while (sleep(WATCH_INTERVAL_S) == 0);
+	return status;
+}
+
+/* Asks `why` for the domain on the command line. Returns like query_fetch(). */
+static enum exit_status fetch_domain(const struct cli *cli, json_t **view)
+{
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	char *arguments[] = {domain};
+
+	if (!read_domain(cli->argv[0], domain))
+		return EXIT_FAILED;
+	return query_fetch(cli, "why", 1, arguments, view);
+}
+
+enum exit_status command_why(struct cli *cli)
+{
+	json_t *view;
+	enum exit_status status = fetch_domain(cli, &view);
+
+	if (status == EXIT_OK)
+		report_domain(cli, view);
+	return status;
+}
+
+/* --- check --- */
+
+static bool has_item(const json_t *list, const json_t *wanted)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		if (json_equal(json_array_get(list, i), wanted))
+			return true;
+	}
+	return false;
+}
+
+/* Prints `label` and each test of `tests` that is not in `others`. Standard output is for the result only. */
+static void print_tests(const struct cli *cli, const char *label, const json_t *tests, const json_t *others)
+{
+	for (size_t i = 0; i < json_array_size(tests) && !cli->is_json; i++) {
+		const json_t *test = json_array_get(tests, i);
+
+		if (!json_is_string(test) || has_item(others, test))
+			continue;
+		fprintf(stderr, "  %s ", label);
+		print_escaped(stderr, code_text_get(test_texts, json_string_value(test)));
+		fputc('\n', stderr);
+	}
+}
+
+/* Starts all tests, and waits until they have ended or the time is up. Returns like query_fetch(). */
+static enum exit_status run_tests(const struct cli *cli, json_t **view)
+{
+	enum exit_status status = query_fetch(cli, "check", 0, NULL, view);
+
+	if (status != EXIT_OK)
+		return status;
+	if (!cli->is_json)
+		fprintf(stderr, "%s\n", _("Testing now. This takes some seconds, at most two minutes."));
+	for (unsigned i = 0; i < CHECK_POLLS_MAX && json_array_size(pending_tests(*view)) > 0; i++) {
+		json_t *before = *view;
+
+		nanosleep(&(struct timespec){.tv_nsec = CHECK_POLL_MS * 1000000L}, NULL);
+		status = query_fetch(cli, "status", 0, NULL, view);
+		if (status == EXIT_OK)
+			print_tests(cli, _("tested:"), pending_tests(before), pending_tests(*view));
+		json_decref(before);
+		if (status != EXIT_OK)
+			return status;
+	}
+	print_tests(cli, _("no result in time:"), pending_tests(*view), NULL);
+	return EXIT_OK;
+}
+
+enum exit_status command_check(struct cli *cli)
+{
+	enum exit_status status = EXIT_OK;
+	json_t *view = NULL;
+	bool is_fresh;
+
+	/* A wrong domain is reported at once, not after the tests. */
+	if (cli->argc > 0 && (status = fetch_domain(cli, &view)) != EXIT_OK)
+		return status;
+	json_decref(view);
+	status = run_tests(cli, &view);
+	if (status != EXIT_OK)
+		return status;
+	is_fresh = json_array_size(pending_tests(view)) == 0;
+	if (cli->argc == 0) {
+		status = report_status(cli, view);
+	} else {
+		json_decref(view);
+		if ((status = fetch_domain(cli, &view)) == EXIT_OK)
+			status = report_domain(cli, view);
+	}
+	return status == EXIT_OK && !is_fresh ? EXIT_WARNING : status;
+}

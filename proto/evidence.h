@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Evidence: what the latest test of something has shown, and when.
+ *
+ * There are three states, because the absence of bad news is no good news. A test that has not run, has
+ * failed for a reason of its own, is too old, or whose result is not understood, proves nothing.
+ */
+#pragma once
+
+#include <stdint.h>
+
+enum evidence_state {
+	EVIDENCE_UNTESTED, /* zero, so that nothing is proven by default */
+	EVIDENCE_PROVEN,
+	EVIDENCE_BROKEN,
+};
+
+struct evidence {
+	enum evidence_state state;
+	int64_t at_ms; /* monotonic: when the latest test ended; 0: none has */
+};
+
+/* Returns the stable name of `state`, as in JSON. Static storage. */
+static inline const char *evidence_state_name(enum evidence_state state)
+{
+	if (state == EVIDENCE_UNTESTED)
+		return "untested";
+	return state == EVIDENCE_PROVEN ? "proven" : "broken";
+}

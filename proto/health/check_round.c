@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/check_round.h"
+
+enum {
+	/* A relay does not acknowledge REFRESH; it only reports what has changed. We wait so long for that:
+	 */
+	REPORT_WAIT_MS = 600,      /* always */
+	BAD_REPORT_WAIT_MS = 12000 /* if its last report makes a diagnosis */
+};
+
+/* What the tests read. */
+struct progress {
+	const struct health_inputs *inputs;
+	const struct path_checks *checks;
+	int64_t started_ms, elapsed_ms;
+};
+
+static bool server_is_pending(const struct progress *progress)
+{
+	const struct health_inputs *inputs = progress->inputs;
+
+	return inputs->mta->job_id != 0 || inputs->roster->job_id != 0 || inputs->queue->job_id != 0 ||
+	       inputs->ingress->job_id != 0;
+}
+
+static bool dns_is_pending(const struct progress *progress)
+{
+	const struct health_inputs *inputs = progress->inputs;
+
+	for (unsigned i = 0; i < MX_JOBS_MAX; i++) {
+		if (inputs->mx_monitor->jobs[i] != 0)
+			return true;
+	}
+	return inputs->delegation->job_id != 0;
+}
+
+static bool depends_on_a_report(const struct path_checks *checks)
+{
+	for (unsigned i = 0; i < checks->count; i++) {
+		const struct finding *diagnosis = &checks->list[i].diagnosis;
+
+		if (diagnosis->code == FINDING_RELAY_NOT_ACCEPTING ||
+		        finding_type(diagnosis->code)->stage == STAGE_HOME)
+			return true;
+	}
+	return false;
+}
+
+/* A publisher of a large community is always probing some relay. Only ours matter here. */
+static bool is_probing_our_relay(const struct health_inputs *inputs)
+{
+	const struct member *relays[CARD_SELECTED_MAX];
+	unsigned count = health_selected_relays(inputs, relays);
+
+	for (unsigned i = 0; i < count; i++) {
+		if (reachability_get(inputs->reachability, relays[i], FAMILY_IPV4)->probed_ms == 0)
+			return reachability_is_busy(inputs->reachability);
+	}
+	return false;
+}
+
+static bool relays_are_pending(const struct progress *progress)
+{
+	int64_t wait_ms = depends_on_a_report(progress->checks) ? BAD_REPORT_WAIT_MS : REPORT_WAIT_MS;
+
+	return progress->elapsed_ms < wait_ms || is_probing_our_relay(progress->inputs);
+}
+
+static bool homes_are_pending(const struct progress *progress)
+{
+	const struct home_monitor *monitor = progress->inputs->home_monitor;
+
+	for (unsigned i = 0; i < monitor->count; i++) {
+		if (monitor->list[i].job_id != 0)
+			return true;
+	}
+	return false;
+}
+
+static const struct {
+	const char *name;
+	bool (*is_pending)(const struct progress *progress);
+} tests[CHECK_TESTS] = {
+        [TEST_SERVER] = {"server", server_is_pending},
+        [TEST_DNS] = {"dns", dns_is_pending},
+        [TEST_RELAYS] = {"relays", relays_are_pending},
+        [TEST_HOMES] = {"homes", homes_are_pending},
+};
+
+void check_round_start(struct check_round *round, int64_t now_ms)
+{
+	round->started_ms = now_ms;
+	for (enum check_test test = 0; test < CHECK_TESTS; test++)
+		round->is_pending[test] = true;
+}
+
+void check_round_run(struct check_round *round, const struct context *ctx, const struct health_inputs *inputs,
+        const struct path_checks *checks)
+{
+	struct progress progress = {inputs, checks, round->started_ms, ctx->now.mono_ms - round->started_ms};
+
+	for (enum check_test test = 0; test < CHECK_TESTS; test++)
+		round->is_pending[test] = round->is_pending[test] && tests[test].is_pending(&progress);
+}
+
+const char *check_test_name(enum check_test test)
+{
+	return tests[test].name;
+}

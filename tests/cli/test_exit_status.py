@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`status`, `check` and `doctor` exit as monitoring plugins do, and `check` waits for its tests."""
+
+import json
+
+import pytest
+
+OK, WARNING, CRITICAL, UNKNOWN = range(4)
+
+
+def answer(**fields):
+    return json.dumps({"result": fields}).encode()
+
+
+@pytest.mark.parametrize("command", ["status", "--json status", "check", ""])
+@pytest.mark.parametrize(
+    "fields, expected",
+    [
+        ({"state": "mail_arrives"}, OK),
+        ({"state": "relaying", "warnings": [{"code": "friend_request", "needs_action": False}]}, OK),
+        ({"state": "mail_arrives", "warnings": [{"code": "ns_down", "needs_action": True}]}, WARNING),
+        ({"state": "untested"}, WARNING),
+        ({"state": "failing"}, CRITICAL),
+        ({"state": "of_a_later_version"}, UNKNOWN),
+        ({}, UNKNOWN),
+    ],
+)
+def test_the_state_decides(server, daemon, command, fields, expected):
+    daemon.reply = answer(**fields)
+    assert server.run(*command.split())[0] == expected
+
+
+@pytest.mark.parametrize("state, expected", [("proven", OK), ("untested", WARNING), ("broken", CRITICAL)])
+def test_a_check_of_one_domain_has_its_state(server, daemon, state, expected):
+    daemon.reply = answer(state="failing", own={"state": state})
+    assert server.run("check", "luz.example")[0] == expected
+
+
+@pytest.mark.parametrize("command", ["status --no", "status -x", "check a b", "check a..b", "doctor --no"])
+def test_a_bad_argument_is_unknown(server, daemon, command):
+    daemon.reply = answer(state="mail_arrives")
+    assert server.run(*command.split())[0] == UNKNOWN
+
+
+def test_a_doctor_that_cannot_run_is_unknown(server):
+    server.stub_script("doctor.sh", "exit 1")
+    assert server.run("doctor")[0] == UNKNOWN
