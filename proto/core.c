@@ -45,6 +45,7 @@ void core_destroy(struct core *core)
 	recipient_maps_fini(&core->recipient_maps);
 	local_recipients_fini(&core->local_recipients);
 	feeds_fini(&core->report_feeds);
+	defect_monitor_fini(&core->defects);
 	outbound_policy_fini(&core->outbound_policy);
 	home_monitor_fini(&core->home_monitor);
 	relay_status_fini(&core->relay_status);
@@ -102,6 +103,7 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	core->ctx.settings = copy;
 	core->ctx.settings_generation++;
 	members_invalidate(&core->members);
+	defect_monitor_refresh(&core->defects);
 	mta_monitor_refresh(&core->mta);
 	ingress_monitor_refresh(&core->ingress);
 	delegation_refresh(&core->delegation);
@@ -183,6 +185,7 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 		break;
 	case JOB_RELAY_PROBE:
 		reachability_on_result(&core->reachability, ctx, &core->members, &core->peers, result);
+		defect_monitor_on_result(&core->defects, ctx, result);
 		break;
 	case JOB_HOME_PROBE:
 		home_monitor_on_result(&core->home_monitor, ctx, result);
@@ -192,6 +195,9 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 		break;
 	case JOB_QUEUE:
 		queue_monitor_on_result(&core->queue, ctx, result);
+		break;
+	case JOB_AUDIT:
+		defect_monitor_on_result(&core->defects, ctx, result);
 		break;
 	case JOB_DELEGATION:
 		delegation_on_result(&core->delegation, ctx, result);
@@ -251,6 +257,7 @@ void core_check(struct core *core, struct timestamp now)
 	ingress_monitor_refresh(&core->ingress);
 	relay_roster_refresh(&core->roster);
 	queue_monitor_refresh(&core->queue, now.mono_ms);
+	defect_monitor_refresh(&core->defects);
 	mx_monitor_refresh_all(&core->mx_monitor, ctx);
 	delegation_refresh(&core->delegation);
 	reachability_refresh(&core->reachability);

@@ -18,6 +18,7 @@ static struct announce_inputs announce_inputs_of(const struct core *core)
 {
 	return (struct announce_inputs){
 	        .mta = &core->mta,
+	        .queue = queue_level_of(&core->queue, &core->routes, core->ctx.now.wall_ms / 1000),
 	        .serves = bytes_of(core->routes.serves, core->routes.serves_count * (size_t)KEY16_SIZE),
 	        .unreachable = bytes_of(core->home_monitor.unreachable,
 	                core->home_monitor.unreachable_count * (size_t)KEY16_SIZE),
@@ -248,6 +249,19 @@ static int64_t relay_reporter_due(const struct core *core)
 	return feeds_deadline(&core->report_feeds);
 }
 
+static void run_defect_monitor(struct core *core)
+{
+	struct defect_inputs inputs = {
+	        &core->members, &core->peers, &core->routes, &core->queue, &core->home_monitor};
+
+	defect_monitor_run(&core->defects, &core->ctx, &inputs);
+}
+
+static int64_t defect_monitor_due(const struct core *core)
+{
+	return defect_monitor_deadline(&core->defects, &core->ctx);
+}
+
 static void run_local_recipients(struct core *core)
 {
 	local_recipients_run(&core->local_recipients, &core->ctx, &core->peers, &core->members);
@@ -304,6 +318,7 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .routes = &core->routes,
 	        .route_maps = &core->route_maps,
 	        .queue = &core->queue,
+	        .defects = &core->defects,
 	        .home_monitor = &core->home_monitor,
 	        .relay_status = &core->relay_status,
 	        .delegation = &core->delegation,
@@ -400,6 +415,7 @@ static const struct module {
         /* Output to other members */
         {run_reachability, reachability_due},
         {run_relay_reporter, relay_reporter_due},
+        {run_defect_monitor, defect_monitor_due},
         {run_local_recipients, local_recipients_due},
         {run_announce, announce_due},
         {run_relay_roster, relay_roster_due},

@@ -38,6 +38,7 @@ struct core {
 	struct recipient_maps recipient_maps;     /* friends' recipient lists */
 	struct local_recipients local_recipients; /* our own, for our relays */
 	struct feeds report_feeds;                /* what we report as a relay */
+	struct defect_monitor defects;            /* what is wrong with our MTA as a relay */
 	struct relay_status relay_status;         /* what friends report to us */
 	struct outbound_policy outbound_policy;   /* friends' own mail through us */
 	struct relay_roster roster;               /* the relays that our ingress admits */

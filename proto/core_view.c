@@ -120,6 +120,9 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 		view.requests_friendship =
 		        member->is_member && member->distance > 1 && member_names(member, core->ctx.key);
 		view.in_grace_period = member->in_grace_period;
+		if (member_has_beacon(member) &&
+		        (view.is_self || member_is_alive(member, core->ctx.now.mono_ms)))
+			view.beacon = &member->beacon;
 	}
 	if (view.name == NULL) {
 		const char *sponsor = member != NULL ? configured_name(core, member->sponsor) : NULL;

@@ -41,6 +41,7 @@ struct member_view {
 	const char *name;    /* the operator's name for it if there is one, else its card's, else "-" */
 	const char *sponsor; /* if the name is the card's: the friend through whom we know it. Else NULL */
 	const struct card *card;       /* NULL: we hold none */
+	const struct beacon *beacon;   /* NULL: we hold none, or the member is silent */
 	const struct endpoint *listed; /* its entry in the `friends` file; NULL: none */
 	unsigned distance;             /* 0: this server; 1: a friend */
 	bool is_self, is_friend, is_connected, is_publisher;

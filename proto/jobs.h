@@ -20,6 +20,7 @@
 #include "proto/ingress_status.h"
 #include "proto/util/reason.h"
 #include "proto/wire/card.h"
+#include "proto/wire/defect.h"
 
 enum job {
 	JOB_MX_LOOKUP,   /* `domains` -> `mx`: ask each domain's name servers for its MX (SPEC 8.4) */
@@ -28,8 +29,9 @@ enum job {
 	JOB_MTA_PROBE,   /* `domains` -> `mta_probe`: state of the local MTA, and which domains are local */
 	JOB_QUEUE,       /* `domains` -> `queue`: mail that is queued for them */
 	JOB_FLUSH,       /* `domains` -> nothing: retry their queued mail now */
-	JOB_DELEGATION,  /* `delegation`: the pools' name servers, and what each answers (SPEC 10.1) */
-	JOB_RECIPIENTS,  /* `domains` -> `recipients`: list local recipients, where the MTA can */
+	JOB_AUDIT,      /* nothing -> `audit`: what is missing or harmful in the MTA's settings (SPEC 8.16) */
+	JOB_DELEGATION, /* `delegation`: the pools' name servers, and what each answers (SPEC 10.1) */
+	JOB_RECIPIENTS, /* `domains` -> `recipients`: list local recipients, where the MTA can */
 	JOB_RECIPIENT_MAPS,    /* `recipients` -> nothing: replace the friends' recipient lists in the MTA */
 	JOB_ROUTE_MAPS,        /* `route_maps`: write the routes into the MTA's lookup tables */
 	JOB_RELAY_ROSTER,      /* `roster` -> nothing: write the list of relays that the ingress admits */
@@ -182,11 +184,21 @@ struct queue_stats {
 	char reason[REASON_SIZE]; /* the reply or the MTA's message; may be "" */
 };
 
+/* Mail for other domains, such as bounces, whose latest attempt got no connection to another machine. */
+struct outbound_stats {
+	uint64_t count;           /* messages; 0: none */
+	bool has_smarthost;       /* the MTA hands all such mail to one server */
+	char reason[REASON_SIZE]; /* the MTA's message for one of them */
+};
+
 /* No mail is queued for a requested domain that is absent, unless job_result.rejected is not 0. */
 struct queue_result {
 	struct queue_stats *domains;
 	unsigned count;
 	uint64_t lifetime_s; /* for how long the MTA keeps mail; 0: unknown */
+	struct outbound_stats outbound;
+	bool has_free_kib;
+	uint64_t free_kib; /* on the file system of the queue */
 };
 
 /* --- JOB_DELEGATION --- */
@@ -337,6 +349,7 @@ struct job_result {
 	struct home_probe_result home_probe;
 	struct mta_probe_result mta_probe;
 	struct queue_result queue;
+	struct defects audit;
 	struct delegation_result delegation;
 	struct recipient_lists recipients;
 	struct route_maps_result route_maps;

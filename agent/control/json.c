@@ -137,6 +137,17 @@ static void add_card_fields(json_t *object, const struct card *card)
 	set(object, "domains", list);
 }
 
+/* Describes the queue of a relay by the lower bounds of the steps in its beacon. */
+static json_t *queue_level_object(const struct beacon *beacon)
+{
+	json_t *object = json_object();
+
+	set_count(object, "messages_min", queue_level_messages(beacon->queued_step));
+	set_count(object, "oldest_age_min_s", queue_level_age_s(beacon->oldest_step));
+	set_flag(object, "is_full", beacon->is_full);
+	return object;
+}
+
 static json_t *member_object(const struct member_view *member)
 {
 	json_t *object = member_reference(member);
@@ -155,6 +166,8 @@ static json_t *member_object(const struct member_view *member)
 	set_flag(object, "has_card", member->card != NULL);
 	if (member->card != NULL)
 		add_card_fields(object, member->card);
+	if (member->card != NULL && member->card->relays && member->beacon != NULL)
+		set(object, "queue", queue_level_object(member->beacon));
 	for (unsigned i = 0; i < member->relay_count; i++)
 		append(relays, json_string(key_text(member->relays[i]).text));
 	set(object, "relays", relays);

@@ -452,6 +452,8 @@ static void decode_mta_probe_result(struct bytes text, struct job_result *result
  *
  * Result:	DOMAIN MESSAGES KIB OLDEST_S none|held|reply|connection|local [REASON] ...
  *		lifetime SECONDS
+ *		[free KIB]
+ *		[outbound MESSAGES direct|smarthost REASON]
  *
  * After "reply", REASON begins with the reply code.
  */
@@ -464,8 +466,12 @@ static const char *const deferrals[] = {
         [DEFERRAL_LOCAL] = "local",
 };
 
+static const char *const outbound_routes[] = {[false] = "direct", [true] = "smarthost"};
+
 static void encode_queue_result(struct buffer *w, const struct job_result *result)
 {
+	const struct outbound_stats *outbound = &result->queue.outbound;
+
 	for (unsigned i = 0; i < result->queue.count; i++) {
 		const struct queue_stats *stats = &result->queue.domains[i];
 
@@ -474,6 +480,12 @@ static void encode_queue_result(struct buffer *w, const struct job_result *resul
 		put_status(w, deferrals[stats->deferral], stats->reason);
 	}
 	buffer_printf(w, "lifetime %" PRIu64 "\n", result->queue.lifetime_s);
+	if (result->queue.has_free_kib)
+		buffer_printf(w, "free %" PRIu64 "\n", result->queue.free_kib);
+	if (outbound->count > 0) {
+		buffer_printf(w, "outbound %" PRIu64 " ", outbound->count);
+		put_status(w, outbound_routes[outbound->has_smarthost], outbound->reason);
+	}
 }
 
 static void take_deferral(struct fields *fields, struct queue_stats *stats)
@@ -504,17 +516,66 @@ static void take_queue_stats(struct fields *fields, struct queue_result *queue)
 		*(struct queue_stats *)array_add(&queue->domains, &queue->count, sizeof stats) = stats;
 }
 
+static void take_queue_line(struct fields *fields, struct queue_result *queue)
+{
+	if (fields_accept(fields, "lifetime")) {
+		queue->lifetime_s = fields_number(fields, UINT32_MAX);
+	} else if (fields_accept(fields, "free")) {
+		queue->free_kib = fields_number(fields, INT64_MAX);
+		queue->has_free_kib = fields_end(fields);
+	} else if (fields_accept(fields, "outbound")) {
+		queue->outbound.count = fields_number(fields, UINT32_MAX);
+		queue->outbound.has_smarthost =
+		        fields_keyword(fields, outbound_routes, ARRAY_COUNT(outbound_routes));
+		fields_reason(fields, queue->outbound.reason);
+	} else {
+		take_queue_stats(fields, queue);
+	}
+}
+
 static void decode_queue_result(struct bytes text, struct job_result *result)
 {
 	struct fields fields;
 
 	while (fields_next_line(&text, &fields)) {
-		if (fields_accept(&fields, "lifetime"))
-			result->queue.lifetime_s = fields_number(&fields, UINT32_MAX);
-		else
-			take_queue_stats(&fields, &result->queue);
+		take_queue_line(&fields, &result->queue);
 		if (!fields_end(&fields))
 			reject_entry(result, &fields);
+	}
+}
+
+/* --- audit ---
+ *
+ * Result:	[missing REASON]
+ *		[rules REASON]
+ */
+
+static const char *const audit_defects[DEFECTS] = {
+        [DEFECT_SETTING_MISSING] = "missing",
+        [DEFECT_RULES] = "rules",
+};
+
+static void encode_audit_result(struct buffer *w, const struct job_result *result)
+{
+	for (unsigned defect = 0; defect < DEFECTS; defect++) {
+		if (result->audit.has[defect])
+			put_status(w, audit_defects[defect], result->audit.text[defect]);
+	}
+}
+
+static void decode_audit_result(struct bytes text, struct job_result *result)
+{
+	struct fields fields;
+
+	while (fields_next_line(&text, &fields)) {
+		unsigned defect = fields_keyword(&fields, audit_defects, DEFECTS);
+
+		if (fields.failed) {
+			reject_result(result, &fields);
+			return;
+		}
+		result->audit.has[defect] = true;
+		fields_reason(&fields, result->audit.text[defect]);
 	}
 }
 
@@ -1024,6 +1085,7 @@ static const struct codec {
         [JOB_QUEUE] = {"list-queue", encode_domains, decode_domains, encode_queue_result,
                 decode_queue_result},
         [JOB_FLUSH] = {"flush", encode_domains, decode_domains, encode_empty_result, decode_empty_result},
+        [JOB_AUDIT] = {"audit", encode_domains, decode_domains, encode_audit_result, decode_audit_result},
         [JOB_DELEGATION] = {"delegation", encode_delegation_request, decode_delegation_request,
                 encode_delegation_result, decode_delegation_result},
         [JOB_RECIPIENTS] = {"list-recipients", encode_domains, decode_domains, encode_recipients_result,

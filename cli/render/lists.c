@@ -23,6 +23,21 @@ static const char *relation_text(const json_t *member)
 	return field_flag(member, "connected") ? _("connected") : _("not connected");
 }
 
+/* Prints what a relay's beacon says of its queue, unless that is empty and has space. */
+static void print_queue_level(FILE *out, const json_t *queue)
+{
+	long long messages = field_integer(queue, "messages_min");
+	long long age_s = field_integer(queue, "oldest_age_min_s");
+
+	if (messages > 0 && age_s > 0)
+		fprintf(out, _("  Queued for friends: %lld or more, the oldest over %s\n"), messages,
+		        age_text(age_s).text);
+	else if (messages > 0)
+		fprintf(out, _("  Queued for friends: %lld or more, none over 1 h\n"), messages);
+	if (field_flag(queue, "is_full"))
+		fprintf(out, "  %s\n", _("Its disk is full, or a friend's queue quota there is used up."));
+}
+
 /* Prints one line. `total` is the number of messages that all members delivered; 0 omits that column. */
 static void print_member(FILE *out, const json_t *member, double total)
 {
@@ -46,6 +61,7 @@ static void print_member(FILE *out, const json_t *member, double total)
 	if (!is_friend && !field_flag(member, "is_self"))
 		fprintf(out, _(", key %.16s"), field_text(member, "key"));
 	fputc('\n', out);
+	print_queue_level(out, field_object(member, "queue"));
 	if (is_friend && !field_flag(member, "connected"))
 		fprintf(out, "  %s\n",
 		        _("Your line may be missing there. If not, type at both servers: meshctl doctor"));

@@ -568,6 +568,68 @@ static const struct message_template templates[] = {
                         N_("meshctl queue release {handle}    delivers them to its server. It stays denied"),
         },
 
+        /* Warnings about defects of a relay's MTA */
+        {
+                .code = "setting_missing",
+                .headline = N_("YOUR MAIL SERVER IS NOT SET UP AS A RELAY"),
+                .text = N_("Your mail server lacks a setting that a relay needs. Friends' mail can be "
+                           "refused, or stay queued. This was first seen {since}."),
+                .quote = N_("Setup found this first:"),
+                .remedy = "meshctl setup relay | sh",
+        },
+        {
+                .code = "rules_affect_friends",
+                .text = N_("Settings of your mail server can copy, change or discard friends' mail. Your "
+                           "friends are told their names."),
+                .quote = N_("The settings are:"),
+                .remedy = N_("limit them to your own mail, or remove them. Then type: meshctl check"),
+        },
+        {
+                .code = "outbound_stuck",
+                .headline = N_("YOUR MAIL SERVER CAN'T SEND TO THE INTERNET"),
+                .text = N_("Your mail server gets no connection to other mail servers. Bounces and outbound "
+                           "mail wait in its queue. Messages: {count}."),
+                .quote = N_("Your mail server says:"),
+                .remedy = N_("open outgoing port 25 at your firewall or provider. If you use a smarthost, "
+                             "check that. Then type: meshctl check"),
+        },
+        {
+                .code = "queue_stuck",
+                .headline = N_("MAIL FOR {member} IS STUCK HERE"),
+                .text = N_("The server of {member} is up, but your mail server doesn't deliver to it. "
+                           "Messages queued here: {count}."),
+                .quote = N_("Your mail server says:"),
+                .remedy = N_("find the cause in the log of your mail server. Then type: meshctl queue flush "
+                             "{handle}"),
+        },
+        {
+                .code = "relay_setting_missing",
+                .text = N_("{member} reports that its mail server lacks a setting that a relay needs. Your "
+                           "mail can be refused there, or stay queued."),
+                .quote = N_("{member} reports this setting:"),
+                .remedy = N_("ask {member} to type: meshctl setup relay | sh"),
+        },
+        {
+                .code = "relay_has_rules",
+                .text = N_("{member} reports that settings of its mail server can copy, change or discard "
+                           "your mail."),
+                .quote = N_("{member} reports these settings:"),
+                .remedy = N_("if you don't want that, ask {member} to type: meshctl status"),
+        },
+        {
+                .code = "relay_outbound_stuck",
+                .text = N_("{member} reports that it can't send mail to the Internet. Senders get no bounces "
+                           "from there, and mail that you send through {member} waits."),
+                .remedy = N_("ask {member} to type: meshctl status"),
+        },
+        {
+                .code = "relay_queue_stuck",
+                .text = N_("{member} reports that mail for you is stuck in its queue, although it reaches "
+                           "your server."),
+                .quote = N_("{member} reports this reason:"),
+                .remedy = N_("ask {member} to type: meshctl status"),
+        },
+
         /* Warnings about others who want something */
         {
                 .code = "friend_request",

@@ -52,7 +52,7 @@ info() {
 
 # die FORMAT [ARG...]: prints the message as an error, and exits with 1.
 die() {
-	info "$@" >&2
+	if [ "${is_audit:-no}" = yes ]; then info "$@"; else info "$@" >&2; fi
 	exit 1
 }
 
@@ -85,11 +85,14 @@ tab=$(printf '\t')
 
 umask 022 # other users' programs read the files that setup writes
 [ "${1:-}" != --check ] || check=yes
+# For meshd's audit: print only the first change or objection, in English and on standard output.
+[ "${1:-}" != --audit ] || check=yes is_audit=yes MESHD_LANGUAGE=C
 [ $check = yes ] || [ "$(id -u)" = 0 ] ||
 	die "Type it as root. With sudo, setup is: sudo meshctl setup ... | sudo sh"
 
 # plan_change FORMAT [ARG...]: announces a change. Succeeds if the caller is to make it, fails with --check.
 plan_change() {
+	[ "${is_audit:-no}" = no ] || die "$@"
 	if [ $missing = no ] && [ $check = no ]; then
 		info "This changes:"
 	elif [ $missing = no ]; then
@@ -205,6 +208,17 @@ ensure_tables_directory() {
 		flock "$var/tables/lock" sh -euc 'chgrp -R "$2" "$1/."; chmod 2750 "$1/."' - "$tables" "$1"
 }
 
+# finish_relay: is finish for the part relay. It spares meshd's audit a check of what was just written, and
+# names the operator's settings that act on friends' mail.
+finish_relay() {
+	[ "${is_audit:-no}" = no ] || return 0
+	[ $check = yes ] || as_meshd "$share/$mta/driver" setup-done "$var" "$etc" "$vpn_address" || :
+	rules=$("$share/$mta/driver" list-rules "$var" "$etc" "$vpn_address" </dev/null | paste -s -d ' ')
+	[ -z "$rules" ] || info "These settings of yours can copy, change or discard friends' mail: %s
+		Setup does not change them. Your friends are told their names." "$rules"
+	finish
+}
+
 # vpn_networks: prints the networks from which members connect, one per line: those of the VPN, and the
 # default gateway, since a router or a container host may masquerade the VPN. Dies if the VPN is down.
 vpn_networks() {
@@ -221,7 +235,9 @@ vpn_networks() {
 # parts relay and out share the copy.
 ensure_tls_key() {
 	[ -e "$etc/tls.pem" ] || die "%s/tls.pem is missing. Type: meshctl init" "$etc"
-	if [ -e "$1" ] && { [ ! -r "$1" ] || cmp -s "$etc/tls.pem" "$1"; }; then return 0; fi
+	if [ -e "$1" ] && { [ ! -r "$1" ] || [ ! -r "$etc/tls.pem" ] || cmp -s "$etc/tls.pem" "$1"; }; then
+		return 0
+	fi
 	plan_change "%s: the TLS key by which friends identify this server." "$1" || return 0
 	(part=shared && journal file "$1")
 	install -g "${2:-root}" -m 640 "$etc/tls.pem" "$1.new"

@@ -175,6 +175,9 @@ static struct beacon draft_beacon(const struct context *ctx, const struct announ
 	return (struct beacon){.key = ctx->key,
 	        .mail_up = inputs->mta->is_up,
 	        .draining = ctx->settings->drain,
+	        .queued_step = inputs->queue.queued_step,
+	        .oldest_step = inputs->queue.oldest_step,
+	        .is_full = inputs->queue.is_full,
 	        .unreachable = inputs->unreachable,
 	        .attested = inputs->attested};
 }

@@ -13,6 +13,7 @@
 
 #include "proto/mta/mta_monitor.h"
 #include "proto/peer/gossip.h"
+#include "proto/relay/queue_level.h"
 
 /* Zeroed, it has signed nothing. All times are monotonic; 0 means "never". */
 struct announce {
@@ -29,6 +30,7 @@ struct announce {
 /* What the documents say besides the settings. All is borrowed. The lists are sorted, as in card.h. */
 struct announce_inputs {
 	const struct mta_monitor *mta;
+	struct queue_level queue;
 	struct bytes serves;      /* KEY16s of the friends whose mail we accept */
 	struct bytes unreachable; /* KEY16s of the members whose homes we cannot reach */
 	struct bytes attested;    /* relays that we have reached as a publisher */

@@ -20,7 +20,8 @@ static bool server_is_pending(const struct progress *progress)
 	const struct health_inputs *inputs = progress->inputs;
 
 	return inputs->mta->job_id != 0 || inputs->roster->job_id != 0 || inputs->queue->job_id != 0 ||
-	       inputs->ingress->job_id != 0;
+	       inputs->ingress->job_id != 0 || inputs->defects->audit_job != 0 ||
+	       inputs->defects->probe_job != 0;
 }
 
 static bool dns_is_pending(const struct progress *progress)

@@ -97,6 +97,15 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_FRIEND_QUOTA_USED_UP] = {"friend_quota_used_up", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_DENIED_MAIL_ON_HOLD] = {"denied_mail_on_hold", STAGE_NONE, SEVERITY_ACTION},
 
+        [FINDING_SETTING_MISSING] = {"setting_missing", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_RULES_AFFECT_FRIENDS] = {"rules_affect_friends", STAGE_NONE, SEVERITY_ADVICE},
+        [FINDING_OUTBOUND_STUCK] = {"outbound_stuck", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_QUEUE_STUCK] = {"queue_stuck", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_RELAY_SETTING_MISSING] = {"relay_setting_missing", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_RELAY_HAS_RULES] = {"relay_has_rules", STAGE_NONE, SEVERITY_ADVICE},
+        [FINDING_RELAY_OUTBOUND_STUCK] = {"relay_outbound_stuck", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_RELAY_QUEUE_STUCK] = {"relay_queue_stuck", STAGE_NONE, SEVERITY_ACTION},
+
         [FINDING_FRIEND_REQUEST] = {"friend_request", STAGE_NONE, SEVERITY_ADVICE},
         [FINDING_UNKNOWN_PEER] = {"unknown_peer", STAGE_NONE, SEVERITY_ADVICE},
 };

@@ -140,6 +140,16 @@ enum finding_code {
 	FINDING_FRIEND_QUOTA_USED_UP,   /* member, count */
 	FINDING_DENIED_MAIL_ON_HOLD,    /* member, domain, count */
 
+	/* Warnings about defects of a relay's MTA (wire/defect.h): ours, then those that `member` reports */
+	FINDING_SETTING_MISSING,      /* reason */
+	FINDING_RULES_AFFECT_FRIENDS, /* reason */
+	FINDING_OUTBOUND_STUCK,       /* count, reason */
+	FINDING_QUEUE_STUCK,          /* member owns the mail; count, reason */
+	FINDING_RELAY_SETTING_MISSING,
+	FINDING_RELAY_HAS_RULES,
+	FINDING_RELAY_OUTBOUND_STUCK,
+	FINDING_RELAY_QUEUE_STUCK,
+
 	/* Warnings about others who want something */
 	FINDING_FRIEND_REQUEST, /* member */
 	FINDING_UNKNOWN_PEER,   /* address */

@@ -13,6 +13,7 @@
 #include "proto/ingress/ingress_monitor.h"
 #include "proto/ingress/relay_roster.h"
 #include "proto/pool/zone_publisher.h"
+#include "proto/relay/defect_monitor.h"
 #include "proto/relay/relay_status.h"
 #include "proto/relay/route_maps.h"
 
@@ -37,6 +38,7 @@ struct health_inputs {
 	const struct routes *routes;
 	const struct route_maps *route_maps;
 	const struct queue_monitor *queue;
+	const struct defect_monitor *defects;
 	const struct home_monitor *home_monitor;
 	const struct relay_status *relay_status;
 	const struct delegation *delegation;

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "proto/health/defect_warnings.h"
 #include "proto/membership/trust_graph.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
@@ -139,6 +140,17 @@ static void check_relay_mta(struct survey *survey)
 	if (survey->settings->relay && inputs->mta->is_known && !inputs->mta->is_up && !is_diagnosed &&
 	        !inputs->host->lacks_vpn_address)
 		add(survey, FINDING_RELAY_MTA_DOWN, NULL, inputs->mta->reason);
+}
+
+static void check_defects(struct survey *survey)
+{
+	struct finding *list = NULL;
+	unsigned count = 0;
+
+	defect_warnings_list(survey->ctx, survey->inputs, &list, &count);
+	for (unsigned i = 0; i < count; i++)
+		*add(survey, list[i].code, NULL, NULL) = list[i];
+	free(list);
 }
 
 static void check_ingress(struct survey *survey)
@@ -580,6 +592,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	else
 		check_ingress(&survey);
 	check_relay_mta(&survey);
+	check_defects(&survey);
 	check_daemon(&survey);
 	check_public_address(&survey);
 	check_domain_dns(&survey);
@@ -628,7 +641,8 @@ static const struct finding *worst_warning(const struct warnings *warnings)
 	for (unsigned i = 0; i < warnings->count; i++) {
 		const struct finding *warning = &warnings->list[i];
 
-		if (warning->code == FINDING_RELAY_MTA_DOWN)
+		if (warning->code == FINDING_RELAY_MTA_DOWN || warning->code == FINDING_SETTING_MISSING ||
+		        warning->code == FINDING_OUTBOUND_STUCK || warning->code == FINDING_QUEUE_STUCK)
 			return warning;
 		if (warning->code == FINDING_OPEN_RELAY_REPORTED &&
 		        ++open_relay_reports == OPEN_RELAY_WITNESSES)

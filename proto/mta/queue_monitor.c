@@ -9,6 +9,7 @@
 enum {
 	LISTING_INTERVAL_MS = 60 * 1000,
 	LISTING_VALID_MS = 10 * LISTING_INTERVAL_MS,
+	FREE_MIN_KIB = 75 * 1024, /* Postfix wants space for 1.5 messages of 50 MB, and else answers 452 */
 };
 
 static void free_domains(struct queue_monitor *queue)
@@ -48,6 +49,10 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 	for (unsigned i = 0; i < count; i++)
 		text_set(&queue->domains[i], text_bytes(domains[i]));
 	drop_unmonitored(queue);
+	if (count == 0) { /* no further listing will correct these */
+		queue->lacks_space = false;
+		queue->outbound = (struct outbound_stats){.count = 0};
+	}
 }
 
 const struct queue_stats *queue_monitor_get(const struct queue_monitor *queue, const char *domain)
@@ -94,6 +99,8 @@ static void store_listing(struct queue_monitor *queue, const struct queue_result
 	drop_unmonitored(queue);
 	if (listing->lifetime_s != 0)
 		queue->lifetime_s = listing->lifetime_s;
+	queue->lacks_space = listing->has_free_kib && listing->free_kib < FREE_MIN_KIB;
+	queue->outbound = listing->outbound;
 }
 
 void queue_monitor_on_result(

@@ -22,11 +22,14 @@ struct queue_monitor {
 	struct queue_stats *list; /* sorted by domain; only domains with queued mail */
 	unsigned count;
 	uint64_t lifetime_s;      /* for how long the MTA keeps mail; 0: unknown */
+	bool lacks_space;         /* the file system of the queue is nearly full */
 	bool is_failing;          /* the latest listing failed or was incomplete: `list` may miss mail */
 	char reason[REASON_SIZE]; /* why; else "" */
 	int64_t listed_ms;        /* start of the latest complete listing; 0: none yet */
 	int64_t attempted_ms;     /* start of the latest listing that has ended, however it did */
 	uint64_t generation;      /* changes with each listing that ends */
+
+	struct outbound_stats outbound; /* mail for other domains that gets no connection */
 
 	char **domains; /* to be listed */
 	unsigned domain_count;

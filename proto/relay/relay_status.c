@@ -26,6 +26,12 @@ static void clear_queued(struct relay_report *report)
 	report->queued_expires_ms = 0;
 }
 
+static void clear_defects(struct relay_report *report)
+{
+	report->defects = (struct defects){0};
+	report->defects_expire_ms = 0;
+}
+
 void relay_status_fini(struct relay_status *status)
 {
 	for (unsigned i = 0; i < status->report_count; i++) {
@@ -123,6 +129,20 @@ static void store_queued(
 	report->queued_expires_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
 }
 
+static void store_defects(
+        struct relay_report *report, const struct context *ctx, const struct message *message)
+{
+	struct cursor cursor = cursor_of(message->list);
+	struct defect_entry entry;
+
+	clear_defects(report);
+	while (defect_entry_next(&cursor, &entry)) {
+		report->defects.has[entry.defect] = true;
+		sanitize_text(entry.text, report->defects.text[entry.defect]);
+		report->defects_expire_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
+	}
+}
+
 static void store_open_relay(struct relay_report *report, struct context *ctx, bool is_open)
 {
 	if (is_open && report->open_relay_expires_ms == 0)
@@ -149,6 +169,8 @@ void relay_status_on_message(struct relay_status *status, struct context *ctx, c
 		store_refusals(report, ctx, message);
 	else if (message->type == MESSAGE_QUEUE)
 		store_queued(report, ctx, message);
+	else if (message->type == MESSAGE_DEFECTS)
+		store_defects(report, ctx, message);
 	else if (message->type == MESSAGE_OPEN_RELAY)
 		store_open_relay(report, ctx, message->is_open_relay);
 }
@@ -156,8 +178,8 @@ void relay_status_on_message(struct relay_status *status, struct context *ctx, c
 /* Returns the time at which the first part of a report expires, or NEVER_MS if it has no parts. */
 static int64_t first_expiry_ms(const struct relay_report *report)
 {
-	const int64_t parts_ms[] = {
-	        report->refusals_expire_ms, report->queued_expires_ms, report->open_relay_expires_ms};
+	const int64_t parts_ms[] = {report->refusals_expire_ms, report->queued_expires_ms,
+	        report->defects_expire_ms, report->open_relay_expires_ms};
 	int64_t first_ms = NEVER_MS;
 
 	for (unsigned i = 0; i < sizeof parts_ms / sizeof *parts_ms; i++) {
@@ -189,6 +211,8 @@ void relay_status_run(struct relay_status *status, const struct context *ctx, co
 			clear_refusals(report);
 		if (!is_our_relay(members, sender) || now_ms >= report->queued_expires_ms)
 			clear_queued(report);
+		if (!is_our_relay(members, sender) || now_ms >= report->defects_expire_ms)
+			clear_defects(report);
 		if (!may_probe_us(ctx, sender) || now_ms >= report->open_relay_expires_ms)
 			report->open_relay_expires_ms = 0;
 		if (first_expiry_ms(report) != NEVER_MS)

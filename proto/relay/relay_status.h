@@ -2,8 +2,8 @@
  *
  * Relay status: what friends have reported to this member. Its relays report
  * the domains that they don't accept (ACCEPT_STATUS) and the mail that they
- * have queued (QUEUE). Any friend may report that our MTA is an open relay
- * (OPEN_RELAY, SPEC 11.4).
+ * have queued (QUEUE), and what is wrong with their MTAs (DEFECTS). Any friend
+ * may report that our MTA is an open relay (OPEN_RELAY, SPEC 11.4).
  *
  * A report is one friend's claim. It decides nothing, and whoever shows it must
  * name the friend: even a `reason` that reads like a reply of our own MTA is
@@ -37,6 +37,9 @@ struct relay_report {
 	struct queue_quota quota; /* that the relay gives us */
 	int64_t queued_expires_ms;
 
+	struct defects defects;
+	int64_t defects_expire_ms;
+
 	int64_t open_relay_expires_ms;
 };
 
@@ -59,7 +62,7 @@ enum accept_status relay_status_accepts(
 /* Returns the first report that our MTA is an open relay, or NULL. */
 const struct relay_report *relay_status_open_relay(const struct relay_status *status);
 
-/* Stores an ACCEPT_STATUS, QUEUE or OPEN_RELAY message from `sender`, if it is entitled to send it. */
+/* Stores an ACCEPT_STATUS, QUEUE, DEFECTS or OPEN_RELAY from `sender`, if it is entitled to send it. */
 void relay_status_on_message(struct relay_status *status, struct context *ctx, const struct members *members,
         const struct member *sender, const struct message *message);
 

@@ -25,9 +25,15 @@ static const struct field accept_entry_fields[] = {
         FIELD(FIELD_ENUM, struct accept_entry, accept_status, ACCEPT_STATUSES),
 };
 
+static const struct field defect_entry_fields[] = {
+        FIELD(FIELD_ENUM, struct defect_entry, defect, DEFECTS),
+        FIELD(FIELD_STR, struct defect_entry, text, REASON_SIZE),
+};
+
 static const struct schema have_entry_schema = {SCHEMA(struct have_entry, have_entry_fields)};
 static const struct schema queue_entry_schema = {SCHEMA(struct queue_entry, queue_entry_fields)};
 static const struct schema accept_entry_schema = {SCHEMA(struct accept_entry, accept_entry_fields)};
+static const struct schema defect_entry_schema = {SCHEMA(struct defect_entry, defect_entry_fields)};
 
 bool have_next(struct cursor *cursor, struct have_entry *out)
 {
@@ -42,6 +48,11 @@ bool queue_entry_next(struct cursor *cursor, struct queue_entry *out)
 bool accept_entry_next(struct cursor *cursor, struct accept_entry *out)
 {
 	return list_next(cursor, &accept_entry_schema, out);
+}
+
+bool defect_entry_next(struct cursor *cursor, struct defect_entry *out)
+{
+	return list_next(cursor, &defect_entry_schema, out);
 }
 
 /* --- Messages --- */
@@ -93,6 +104,7 @@ static const struct layout {
         [MESSAGE_REFRESH] = {NO_FIELDS, NULL},
         [MESSAGE_RECIPIENTS] = {FIELDS(recipients_fields), NULL},
         [MESSAGE_OPEN_RELAY] = {FIELDS(open_relay_fields), NULL},
+        [MESSAGE_DEFECTS] = {NO_FIELDS, &defect_entry_schema},
 };
 
 enum { KNOWN_VALUES_MAX = 5 }; /* of QUEUE: the type, three fields and the list */

@@ -8,6 +8,7 @@
 #include "proto/util/reason.h"
 #include "proto/wire/beacon.h"
 #include "proto/wire/card.h"
+#include "proto/wire/defect.h"
 
 enum message_type {
 	/* Gossip, between any two friends. */
@@ -31,7 +32,10 @@ enum message_type {
 	/* From a member that has probed the receiver. */
 	MESSAGE_OPEN_RELAY = 11, /* the receiver's MTA accepts mail for foreign domains (SPEC 11.4) */
 
-	MESSAGE_TYPES = MESSAGE_OPEN_RELAY + 1
+	/* From a relay to a member that selects it. */
+	MESSAGE_DEFECTS = 12, /* list: what is wrong with the relay's MTA (SPEC 8.16) */
+
+	MESSAGE_TYPES
 };
 
 enum refusal {
@@ -85,6 +89,12 @@ struct accept_entry {
 	enum accept_status accept_status;
 };
 
+/* An entry of DEFECTS. */
+struct defect_entry {
+	enum defect defect;
+	struct bytes text; /* not sanitised */
+};
+
 /* Each member is used by the types named. After message_read(), all views point into its input. */
 struct message {
 	enum message_type type;
@@ -116,6 +126,7 @@ void message_write(struct buffer *out, const struct message *message);
 bool have_next(struct cursor *cursor, struct have_entry *out);
 bool queue_entry_next(struct cursor *cursor, struct queue_entry *out);
 bool accept_entry_next(struct cursor *cursor, struct accept_entry *out);
+bool defect_entry_next(struct cursor *cursor, struct defect_entry *out);
 
 /* Return the schema of a type's fields, and that of its list's entries (NULL: it has no list). For tests. */
 const struct schema *message_schema(enum message_type type);

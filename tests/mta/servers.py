@@ -141,7 +141,7 @@ class Mta:
             [*([] if as_root else [*as_meshd, "--no-new-privs"]), f"{self.share}/{self.name}/driver"]
             + [verb, VAR, ETC, VPN],
             input="".join(f"{line}\n" for line in lines),
-            env={"PATH": "/usr/bin:/bin", "MESHD": "/usr/local/bin/meshd", "MESHD_NET": "libre"},
+            env={"PATH": "/usr/local/bin:/usr/bin:/bin", "MESHD": "meshd", "MESHD_NET": "libre"},
             capture_output=True,
             text=True,
             check=False,

@@ -375,6 +375,12 @@ static void run_ingress_status(const struct job_call *call)
 	};
 }
 
+/* No operator here edits the MTA's settings. */
+static void run_audit(const struct job_call *call)
+{
+	(void)call;
+}
+
 static void run_alert_mail(const struct job_call *call)
 {
 	const struct alert_request *alert = &call->request->alert;
@@ -393,6 +399,7 @@ void job_run(
 	        [JOB_MTA_PROBE] = run_mta_probe,
 	        [JOB_QUEUE] = run_queue,
 	        [JOB_FLUSH] = run_flush,
+	        [JOB_AUDIT] = run_audit,
 	        [JOB_DELEGATION] = run_delegation,
 	        [JOB_RECIPIENTS] = run_recipients,
 	        [JOB_RECIPIENT_MAPS] = run_recipient_maps,

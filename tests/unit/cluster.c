@@ -83,7 +83,7 @@ static void answer_relay_probe(
 {
 	const struct node *relay = node_at(&request->address);
 
-	if (relay == NULL || !relay->settings.relay || relay->mta_is_down)
+	if (relay == NULL || !relay->settings.relay || relay->mta_is_down || node->is_port25_shut)
 		return;
 	result->status = RELAY_PROBE_CONFIRMED;
 	if (request->domain[0] != '\0')
@@ -112,6 +112,14 @@ static enum job_error write_roster(struct node *node, const struct roster_reques
 	return JOB_OK;
 }
 
+static void answer_queue(const struct node *node, struct queue_result *result)
+{
+	*result = (struct queue_result){.lifetime_s = 14 * 86400, .outbound = node->outbound};
+	if (node->queued.count > 0)
+		*(struct queue_stats *)array_add(&result->domains, &result->count, sizeof node->queued) =
+		        node->queued;
+}
+
 static void answer_job(struct node *node, const struct effect *effect)
 {
 	struct job_result result = {.type = effect->request->type, .id = effect->id};
@@ -132,8 +140,10 @@ static void answer_job(struct node *node, const struct effect *effect)
 		result.home_probe.status = node->home_status;
 	else if (result.type == JOB_QUEUE && node->queue_job_fails)
 		result.error = JOB_ERROR_MALFORMED;
-	else if (result.type == JOB_QUEUE && node->queued.count > 0)
-		result.queue = (struct queue_result){array_copy(&node->queued, 1, sizeof node->queued), 1, 0};
+	else if (result.type == JOB_QUEUE)
+		answer_queue(node, &result.queue);
+	else if (result.type == JOB_AUDIT)
+		result.audit = node->audit;
 	core_job_done(node->core, cluster.now, &result);
 	job_result_fini(&result);
 }

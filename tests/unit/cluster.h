@@ -35,6 +35,9 @@ struct node {
 	bool probes_see_open_relay;   /* its own probes find every relay open: it lies */
 	enum home_status home_status; /* that its probes of luz's home find */
 	struct queue_stats queued;    /* for luz.test; count 0: nothing */
+	struct outbound_stats outbound;
+	struct defects audit;         /* what its audits find */
+	bool is_port25_shut;          /* outgoing */
 	unsigned events[EVENT_CODES]; /* logged since the start */
 };
 

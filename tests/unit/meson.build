@@ -16,6 +16,7 @@ foreach name : [
   'config_error',
   'config_parse',
   'core_view',
+  'defect_monitor',
   'data_codec',
   'delegation',
   'dialer',

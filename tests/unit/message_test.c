@@ -10,6 +10,7 @@
 static const struct have_entry have = {(const uint8_t *)KEY, 7};
 static const struct queue_entry queued = {BYTES("x.y"), 2, 3, 4, BYTES("no"), 1, 451};
 static const struct accept_entry deferred = {BYTES("x.y"), ACCEPT_OVER_QUOTA};
+static const struct defect_entry rules = {DEFECT_RULES, BYTES("x")};
 
 /* One message of each type, with bytes written by hand from SPEC 6.1. */
 static const struct {
@@ -30,6 +31,7 @@ static const struct {
         {{MESSAGE_RECIPIENTS, .domain = BYTES("x.y"), .text = BYTES("luz\n")},
                 BYTES("\x93\x0a\xa3x.y\xa4luz\n")},
         {{MESSAGE_OPEN_RELAY, .is_open_relay = true}, BYTES("\x92\x0b\x01")},
+        {{MESSAGE_DEFECTS, .entries = &rules, .count = 1}, BYTES("\x92\x0c\x91\x92\x02\xa1x")},
 };
 
 static struct bytes wire_of(enum message_type type)

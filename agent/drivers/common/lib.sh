@@ -15,7 +15,7 @@ shopt -s inherit_errexit
 export LC_ALL=C PATH=$PATH:/usr/sbin
 
 # shellcheck disable=SC2034 # used by the drivers
-readonly verb=$1 tables=$2/tables etc=$3 vpn_address=$4
+readonly verb=$1 tables=$2/tables audit_cache=$2/audit etc=$3 vpn_address=$4
 driver_dir=$(realpath "$(dirname "$0")")
 readonly driver_dir common_dir=${driver_dir%/*}/common
 
@@ -97,4 +97,46 @@ update_tables() {
 run_maps_program() {
 	awk -f "$common_dir/recipient-policy.awk" -f "$driver_dir/maps.awk" \
 		input=recipients "$tables/recipient_lists" input=routes "$tables/routes"
+}
+
+# print_free_space DIRECTORY: prints the line "free KIB" of list-queue.
+print_free_space() {
+	stat -f -c '%a %S' "$1" | awk '{ printf "free %.0f\n", $1 * $2 / 1024 }'
+}
+
+# find_missing_setting: prints "missing TEXT" if `meshctl setup relay` has something to change or to object.
+# Setup alone knows what a relay needs, so no second list can fall behind it.
+find_missing_setting() {
+	local script problem
+
+	script=$(MESHD_SHARE=${driver_dir%/*} meshctl --net "$MESHD_NET" \
+		${MESHD_PREFIX:+--prefix "$MESHD_PREFIX"} setup relay) ||
+		fail "meshctl cannot print its setup script"
+	problem=$(sh -s -- --audit <<<"$script" 2>/dev/null) || echo "missing ${problem%%$'\n'*}"
+}
+
+# config_digest CONFIG_DIR: prints a checksum of what setup's check depends on, and of the date.
+config_digest() {
+	{
+		echo $((EPOCHSECONDS / 86400))
+		find "$1/" "$etc/"{meshd.conf,domains,tls.pem} "$driver_dir" -printf '%p %m %s\n' \
+			-type f -perm -o=r -size -1000k -exec cksum {} + || :
+		stat -c %g:%a "$tables" "$tables/exim" || :
+	} 2>/dev/null | cksum
+}
+
+# audit CONFIG_DIR: answers the verb, with the driver's list_rules. Setup's check runs hundreds of commands,
+# so its answer is kept in VAR_DIR/audit, below the digest for which it holds.
+audit() {
+	local digest missing
+
+	digest=$(config_digest "$1")
+	if [ "$digest" = "$(head -n 1 "$audit_cache" 2>/dev/null)" ]; then
+		sed '1d; /^$/d' "$audit_cache"
+	elif [ -n "$(ip -o address show to "$vpn_address")" ]; then # setup cannot run without the VPN
+		missing=$(find_missing_setting)
+		printf '%s\n' "$digest" "$missing" 2>/dev/null >"$audit_cache" || rm -f "$audit_cache"
+		[ -z "$missing" ] || echo "$missing"
+	fi
+	list_rules | paste -s -d ' ' | sed -n 's/^./rules &/p'
 }

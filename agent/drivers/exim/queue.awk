@@ -2,11 +2,11 @@
 #
 # Reads the output of `exim4 -bpr`, which has no structured form.
 #
-#	awk -v output=stats|ids input=domains FILE input=queue LISTING
+#	awk -v output=stats|ids|others input=domains FILE input=queue LISTING
 #
 # FILE has one domain per line. "ids" prints the IDs of their messages. "stats" prints for each domain
-# "DOMAIN MESSAGES KIB OLDEST_ARRIVAL OLDEST_ID HAS_FROZEN". The grammar, after queue_list() in Exim's
-# queue.c:
+# "DOMAIN MESSAGES KIB OLDEST_ARRIVAL OLDEST_ID HAS_FROZEN", and "others" the same for all domains that are
+# not in FILE. The grammar, after queue_list() in Exim's queue.c:
 #
 #	AGE SIZE ID <SENDER> [(LOGIN)] [*** frozen ***]
 #	          RECIPIENT
@@ -64,7 +64,7 @@ id != "" && /^        D / { next }
 id != "" && /^          [^ ]/ {
 	domain = tolower($0)
 	sub(/.*@/, "", domain) # the last "@"; a quoted local part may contain others
-	if (domain in is_wanted && last_id[domain] != id)
+	if ((domain in is_wanted) != (output == "others") && domain ~ /^[a-z0-9_.-]+$/ && last_id[domain] != id)
 		count_message(domain)
 	next
 }

@@ -2,7 +2,7 @@
 #
 # Reads the output of `postqueue -j` (postqueue(1), "JSON object format").
 #
-#	jq -nr -f queue.jq --rawfile domains FILE --arg output stats|ids
+#	jq -nr -f queue.jq --rawfile domains FILE --arg output stats|ids [--arg relayhost HOST]
 #
 # FILE has one domain per line. "stats" prints the lines of list-queue for them, "ids" the queue IDs of their
 # messages. Members may come in any order and unknown ones are ignored. If a member that is needed is missing
@@ -32,32 +32,58 @@ def fold_to_ascii:
 def domain_of:
 	split("@") | (last // "") | rtrimstr(".") | fold_to_ascii | ascii_downcase;
 
+def own_words:
+	ltrimstr("delivery temporarily suspended: ") | gsub("[[:cntrl:]]"; " ");
+
+# Tests whether a delay reason says that no TCP connection to another machine was made.
+def is_unconnected:
+	type == "string" and (own_words | test("^connect to [^ ]+\\[(?!127[.]|::1\\])[0-9a-f.:]+\\]:[0-9]+: "));
+
 # Turns a delay reason into "CAUSE TEXT". Only Postfix's own words at the start decide, never a server's.
 def deferral:
-	ltrimstr("delivery temporarily suspended: ")
-	| gsub("[[:cntrl:]]"; " ")
+	own_words
 	| (capture("^host [^ ]+ said: (?<reply>[45][0-9][0-9].*) \\(in reply to [^()]*\\)$")
 		| "reply " + .reply)
 	// if . == "" then "none"
-	elif test("^(route on hold|its MX leads to this server)") then "local " + .
+	elif test("^(route on hold|no-route-yet)") then "local " + .
 	else "connection " + .
 	end;
 
 ($domains | split("\n") | map(select(. != "") | {key: ., value: true}) | from_entries) as $is_wanted
 
-# Yields one entry per message and wanted domain.
+# Yields one entry per message and wanted domain. All other recipients make one entry with the domain "".
 | def entries:
 	inputs
 	| checked_message
 	| . as $message
 	| reduce .recipients[] as $recipient ({};
 		($recipient.address | domain_of) as $domain
-		| if $is_wanted[$domain] then .[$domain] = ($recipient.delay_reason // .[$domain]) else . end)
+		| if $is_wanted[$domain] then .[$domain] = ($recipient.delay_reason // .[$domain])
+		elif $recipient.delay_reason | is_unconnected then .[""] = $recipient.delay_reason
+		else .
+		end)
 	| to_entries[]
 	| {domain: .key, reason: .value, message: $message};
 
+def domain_line:
+	[
+		.[0].domain,
+		length,
+		(map(.message_size) | add / 1024 | ceil),
+		(map(.arrival_time) | min),
+		if any(.is_held) then "held" else map(.reason | strings) | (last // "") | deferral end
+	];
+
+def outbound_line:
+	[
+		"outbound",
+		length,
+		if ($ARGS.named.relayhost // "") == "" then "direct" else "smarthost" end,
+		(max_by(.arrival_time).reason | own_words)
+	];
+
 if $output == "ids" then
-	[entries | .message.queue_id] | unique[]
+	[entries | select(.domain != "") | .message.queue_id] | unique[]
 else
 	[
 		entries
@@ -65,13 +91,7 @@ else
 			+ (.message | {message_size, arrival_time})
 	]
 	| group_by(.domain)[]
-	| [
-		.[0].domain,
-		length,
-		(map(.message_size) | add / 1024 | ceil),
-		(map(.arrival_time) | min),
-		if any(.is_held) then "held" else map(.reason | strings) | (last // "") | deferral end
-	]
+	| if .[0].domain == "" then outbound_line else domain_line end
 	| map(tostring)
 	| join(" ")
 end

@@ -67,4 +67,4 @@ pool_pattern=$(printf '%s' "${pools:-invalid}" | sed 's/\./[.]/g; s/ /|/g')
 install_fragments relay OPERATOR_RELAY_DOMAINS "$operator_relay_domains" POOLS "$pool_pattern" \
 	VPN_NETWORKS "$vpn_host_list"
 restart_exim
-finish
+finish_relay

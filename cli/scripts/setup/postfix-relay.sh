@@ -406,10 +406,13 @@ keep_mail_queued() {
 			"A home may be down for a holiday. This applies to your own users too: \
 			they learn only then that a message was not delivered."
 	done
+	# In master.cf, to outlast a new main.cf: without our tables, queued mail follows its MX to here.
 	[ -n "$(postconf -h best_mx_transport)" ] ||
-		ensure_param best_mx_transport \
-			"retry:4.4.6 its MX leads to this server, which has no route for it yet" \
-			"Your users' mail to a new friend is queued until the route exists."
+		for client in $(postconf -M smtp/unix relay/unix 2>/dev/null | cut -d ' ' -f 1); do
+			ensure_param_at "$client/unix/best_mx_transport" retry:no-route-yet \
+				"Mail for a friend stays queued while its route is missing, and does not \
+				bounce."
+		done
 }
 
 # pass_banned_files: stops amavis from silently discarding friends' mail with executable attachments.
@@ -534,4 +537,4 @@ keep_mail_queued
 [ "$outbound_limit" = 0 ] || accept_outbound_mail
 reload_postfix
 [ $must_restart_amavis = no ] || restart amavis
-finish
+finish_relay

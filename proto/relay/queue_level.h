@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Queue level: what a relay's beacon tells all members of its queue (SPEC 4.9). The steps are coarse, so that
+ * the beacon rarely changes and shows nobody's single messages. Pure.
+ */
+#pragma once
+
+#include "proto/relay/routes.h"
+
+struct queue_level {
+	uint8_t queued_step, oldest_step;
+	bool is_full; /* the disk is nearly full, or a friend's quota is used up */
+};
+
+/* Returns the level of the latest listing, at the time `now_s` since 1970. */
+struct queue_level queue_level_of(
+        const struct queue_monitor *queue, const struct routes *routes, int64_t now_s);
+
+/* Return the least number of messages, and the least age, that a step stands for. Any step is allowed. */
+uint64_t queue_level_messages(uint8_t queued_step);
+uint64_t queue_level_age_s(uint8_t oldest_step);

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Defects: what a relay has found wrong with its own MTA, and tells the members that it serves (SPEC 8.16).
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "proto/util/reason.h"
+
+/* The numbers are sent in DEFECTS messages. Each comment ends with the text that goes with the defect. */
+enum defect {
+	DEFECT_SETTING_MISSING = 1, /* the MTA lacks something that setup wrote: the first such setting */
+	DEFECT_RULES = 2,           /* settings can copy, change or discard friends' mail: their names */
+	DEFECT_OUTBOUND_STUCK = 3,  /* mail to the Internet gets no connection: none */
+	DEFECT_QUEUE_STUCK = 4,     /* the member's mail stays queued although its home is up: the reason */
+	DEFECTS
+};
+
+/* A set of defects, indexed by enum defect. All zeroes is the empty set. */
+struct defects {
+	bool has[DEFECTS];
+	char text[DEFECTS][REASON_SIZE]; /* printable ASCII; may be "" */
+};
