@@ -37,6 +37,7 @@ enum exit_status command_metrics(struct cli *cli);
 enum exit_status command_policy(struct cli *cli);
 enum exit_status command_quarantine_notice(struct cli *cli);
 enum exit_status command_outbound_pins(struct cli *cli);
+enum exit_status command_explain(struct cli *cli);
 enum exit_status command_codes(struct cli *cli);
 enum exit_status command_status(struct cli *cli);
 enum exit_status command_members(struct cli *cli);

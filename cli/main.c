@@ -73,6 +73,7 @@ static const struct command {
         {"policy", command_policy, 1, 2, GROUP_HIDDEN, "KEY [SENDER]", ""},
         {"outbound-pins", command_outbound_pins, 0, 0, GROUP_HIDDEN, "", ""},
         {"quarantine-notice", command_quarantine_notice, 0, 0, GROUP_HIDDEN, "", ""},
+        {"explain", command_explain, 1, 1, GROUP_HIDDEN, "REASON", ""},
         {"codes", command_codes, 0, 0, GROUP_HIDDEN, "", ""},
 };
 
@@ -186,7 +187,8 @@ static bool command_needs_net(const struct command *command, const struct cli *c
 {
 	if (command->run == command_doctor)
 		return cli->argc == 0;
-	return command->run != command_init && command->run != command_codes;
+	return command->run != command_init && command->run != command_codes &&
+	       command->run != command_explain;
 }
 
 /* Applies the setting `language`. Errors in the files are left for the command to report. */

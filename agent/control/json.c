@@ -6,6 +6,7 @@
 
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
+#include "proto/util/failure.h"
 #include "store/ingress_status.h"
 
 static const char *const health_state_names[HEALTH_STATES] = {
@@ -58,6 +59,19 @@ static void set_optional_text(json_t *object, const char *name, const char *text
 {
 	if (text[0] != '\0')
 		set_text(object, name, text);
+}
+
+/* Sets "reason" for another party's text, or "failure" and "subject" for a failure. Sets nothing for "". */
+static void set_reason(json_t *object, const char *reason)
+{
+	struct parsed_reason parsed = reason_parse(reason);
+
+	if (parsed.failure == FAILURE_NONE) {
+		set_optional_text(object, "reason", reason);
+		return;
+	}
+	set_text(object, "failure", failure_name(parsed.failure));
+	set_optional_text(object, "subject", parsed.subject);
 }
 
 /* Sets an address unless its length is 0. */
@@ -256,7 +270,7 @@ static json_t *finding_object(
 		set_integer(object, "friends_time", finding->friends_time_s);
 	if (finding->detail != NULL)
 		set_text(object, "detail", finding->detail);
-	set_optional_text(object, "reason", finding->reason);
+	set_reason(object, finding->reason);
 	return object;
 }
 
@@ -440,7 +454,12 @@ static bool add_relayed_domain(json_t *object, const struct core *core, const ch
 	if (mx.record.host[0] != '\0')
 		set(object, "mx_record",
 		        json_pack("{s:i, s:s}", "preference", mx.record.preference, "host", mx.record.host));
-	set_optional_text(object, "mx_error", mx.error);
+	if (mx.error[0] != '\0') {
+		json_t *error = json_object();
+
+		set_reason(error, mx.error);
+		set(object, "mx_error", error);
+	}
 	if (route_state != NULL)
 		set_text(object, "route_state", route_state);
 	return route_state != NULL || json_array_size(claims) > 0;
@@ -504,7 +523,7 @@ json_t *json_queue(const struct core *core)
 		set_integer(object, "oldest_age_s", is_past ? now_s - stats->oldest_s : 0);
 		set_flag(object, "on_hold", stats->deferral == DEFERRAL_HELD);
 		if (stats->deferral != DEFERRAL_HELD)
-			set_optional_text(object, "reason", stats->reason);
+			set_reason(object, stats->reason);
 		append(list, object);
 	}
 	free(entries);

@@ -13,6 +13,7 @@
 #include "agent/net/tls.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
+#include "proto/util/failure.h"
 
 enum {
 	SMTP_PORT = 25,
@@ -173,11 +174,11 @@ static enum progress step_handshake(struct upstream *upstream)
 	if (result == STREAM_AGAIN)
 		return PROGRESS_BLOCKED;
 	if (result == STREAM_FAILED)
-		return end(upstream, "the TLS handshake failed");
+		return end(upstream, failure_reason(FAILURE_TLS_FAILED));
 	if (!is_verified(upstream))
 		return end(upstream, upstream->server.pin_count > 0
-		                             ? "its TLS key does not match the pin"
-		                             : "its certificate is not valid for its name");
+		                             ? failure_reason(FAILURE_WRONG_TLS_KEY)
+		                             : failure_reason(FAILURE_BAD_CERTIFICATE));
 	upstream->phase = PHASE_DIALOGUE;
 	return act(upstream, exchange_tls_ready(&upstream->exchange));
 }
@@ -209,7 +210,7 @@ static enum progress step_read(struct upstream *upstream)
 	if (length == STREAM_AGAIN)
 		return PROGRESS_BLOCKED;
 	if (length == STREAM_FAILED)
-		return end(upstream, "it closed the connection");
+		return end(upstream, failure_reason(FAILURE_CLOSED));
 	if (upstream->phase == PHASE_QUITTING)
 		return PROGRESS_MADE;
 	return act(upstream, exchange_feed(&upstream->exchange, bytes_of(upstream->buffer, (size_t)length)));
@@ -263,7 +264,7 @@ static void connect_next(struct upstream *upstream, int error)
 	stream_close(upstream->stream);
 	upstream->stream = NULL;
 	if (is_transparent && !transparent_is_ready(&upstream->client, upstream->server.port)) {
-		end(upstream, "the routing rule of the ingress is missing");
+		end(upstream, failure_reason(FAILURE_NO_ROUTING_RULE));
 		return;
 	}
 	while (upstream->tried < upstream->candidate_count) {
@@ -309,7 +310,7 @@ static void on_stream(void *owner, bool has_timed_out)
 	if (upstream->phase == PHASE_CONNECTING && !finish_connect(upstream, has_timed_out))
 		return;
 	if (has_timed_out) {
-		end(upstream, "it did not reply in time");
+		end(upstream, failure_reason(FAILURE_SILENT));
 		return;
 	}
 	for (unsigned i = 0; i < STEPS_PER_TURN; i++) {
@@ -386,7 +387,7 @@ static void on_start(uv_timer_t *timer)
 	} else {
 		upstream->lookup.data = upstream;
 		if (uv_getaddrinfo(timer->loop, &upstream->lookup, on_resolved, host, NULL, &hints) != 0)
-			end(upstream, "its name cannot be resolved");
+			end(upstream, failure_reason(FAILURE_NO_ADDRESS));
 		return;
 	}
 	connect_next(upstream, ENETUNREACH);

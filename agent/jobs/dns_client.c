@@ -12,6 +12,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/clock.h"
+#include "proto/util/failure.h"
 
 enum {
 	UDP_TIMEOUT_MS = 2000,
@@ -143,11 +144,12 @@ static bool exchange_open(struct exchange *exchange, const struct address *serve
 	int64_t now_ms = blocking_now_ms();
 
 	if (exchange->query == NULL) {
-		client->error = "not a DNS name";
+		client->error = failure_reason(FAILURE_BAD_NAME);
 		return false;
 	}
 	if (client->queries_left == 0 || now_ms >= client->deadline_ms) {
-		client->error = client->queries_left == 0 ? "too many queries" : "no answer in time";
+		client->error = client->queries_left == 0 ? failure_reason(FAILURE_TOO_MANY_QUERIES)
+		                                          : failure_reason(FAILURE_TIMEOUT);
 		return false;
 	}
 	client->queries_left--;
@@ -214,7 +216,7 @@ static ldns_pkt *exchange_receive(const struct exchange *exchange)
 			return response;
 		ldns_pkt_free(response);
 	} while (exchange->transport == DNS_UDP);
-	exchange->client->error = "malformed response";
+	exchange->client->error = failure_reason(FAILURE_BAD_RESPONSE);
 	return NULL;
 }
 
@@ -244,7 +246,7 @@ static ldns_pkt *query_server(struct dns_client *client, const struct address *s
 	if (response == NULL || !ldns_pkt_tc(response))
 		return response;
 	ldns_pkt_free(response);
-	client->error = "truncated response";
+	client->error = failure_reason(FAILURE_BAD_RESPONSE);
 	return NULL;
 }
 
@@ -260,7 +262,7 @@ static ldns_pkt *drop_if_error(struct dns_client *client, ldns_pkt *response)
 	if (rcode == LDNS_RCODE_NOERROR || rcode == LDNS_RCODE_NXDOMAIN)
 		return response;
 	rcode_name = ldns_lookup_by_id(ldns_rcodes, (int)rcode);
-	client->error = rcode_name != NULL ? rcode_name->name : "unknown rcode";
+	client->error = rcode_name != NULL ? rcode_name->name : failure_reason(FAILURE_BAD_RESPONSE);
 	ldns_pkt_free(response);
 	return NULL;
 }
@@ -288,7 +290,7 @@ void dns_client_init(struct dns_client *client, const struct config *config, int
 	        .settings = &config->settings,
 	        .deadline_ms = blocking_now_ms() + timeout_ms,
 	        .queries_left = QUERIES_MAX,
-	        .error = "no answer",
+	        .error = failure_reason(FAILURE_TIMEOUT),
 	};
 	for (unsigned i = 0; i < config->resolver_count && i < DNS_RESOLVERS_MAX; i++)
 		client->resolvers[client->resolver_count++] = config->resolvers[i];
@@ -321,8 +323,8 @@ static bool find_responding_resolver(struct dns_client *client)
 bool dns_client_start(
         struct dns_client *client, const struct config *config, int64_t timeout_ms, struct job_result *result)
 {
-	const char *reason = config->resolver_count > 0 ? "no resolver that meshd.conf names answers"
-	                                                : "no resolver that /etc/resolv.conf names answers";
+	const char *reason = config->resolver_count > 0 ? failure_reason(FAILURE_NO_CONFIGURED_RESOLVER)
+	                                                : failure_reason(FAILURE_NO_SYSTEM_RESOLVER);
 
 	dns_client_init(client, config, timeout_ms);
 	if (find_responding_resolver(client))
@@ -350,7 +352,7 @@ static bool may_ask(struct dns_client *client, const struct address *server)
 {
 	if (settings_is_public(client->settings, server))
 		return true;
-	client->error = "its address is not public";
+	client->error = failure_reason(FAILURE_PRIVATE_ADDRESS);
 	return false;
 }
 

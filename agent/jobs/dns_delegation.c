@@ -15,6 +15,7 @@
 #include "agent/jobs/job.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
+#include "proto/util/failure.h"
 
 enum {
 	RESOLVER_TIMEOUT_MS = 12000,
@@ -154,7 +155,7 @@ static void ask_pool_server(
 	server->is_authoritative = dns_soa_serial(response, query->pool, &server->serial);
 	if (!server->is_authoritative)
 		snprintf(server->reason, sizeof server->reason, "%s",
-		        response == NULL ? client->error : "it is not authoritative for the zone");
+		        response == NULL ? client->error : failure_reason(FAILURE_NOT_AUTHORITATIVE));
 	ldns_pkt_free(response);
 	if (!server->is_authoritative)
 		return;
@@ -190,8 +191,8 @@ static void add_pool_server(struct dns_client *client, const struct delegation_q
 		ask_pool_server(client, query, server);
 	}
 	if (answer->server_count == count_before)
-		snprintf(add_server(answer, listed->name)->reason, REASON_SIZE,
-		        "it has no IPv4 address there");
+		snprintf(add_server(answer, listed->name)->reason, REASON_SIZE, "%s",
+		        failure_reason(FAILURE_NO_IPV4_ADDRESS));
 }
 
 static void check_pool(

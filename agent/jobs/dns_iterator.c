@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/util/failure.h"
 #include "proto/util/sorted.h"
 
 /* NOLINTBEGIN(misc-no-recursion) */
@@ -144,7 +145,7 @@ static const struct dns_server *zone_server(
 		ask_addresses(client, &zone->shared_parent, server->name, server, unused_target);
 	/* Otherwise the name is inside its own zone and has no glue, so nobody can find it. */
 	if (server->address_count == 0)
-		client->error = "it has no address";
+		client->error = failure_reason(FAILURE_NO_ADDRESS);
 	return server;
 }
 
@@ -187,7 +188,7 @@ static enum dns_cut ask_cut(struct dns_client *client, const struct dns_server *
 		cut = read_cut(response, &server->addresses[i], parent, child);
 		ldns_pkt_free(response);
 		if (cut == DNS_CUT_UNKNOWN)
-			client->error = "no usable referral";
+			client->error = failure_reason(FAILURE_BAD_REFERRAL);
 		return cut;
 	}
 	return DNS_CUT_UNKNOWN;
@@ -209,7 +210,7 @@ static bool find_top_level_zone(struct dns_client *client, const char *label, st
 	dns_zone_read(zone, ldns_pkt_answer(response), NULL, label);
 	ldns_pkt_free(response);
 	if (zone->server_count == 0)
-		client->error = "its top-level domain has no name servers";
+		client->error = failure_reason(FAILURE_NO_NAME_SERVERS);
 	return zone->server_count > 0;
 }
 

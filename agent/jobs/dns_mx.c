@@ -15,6 +15,7 @@
 #include "agent/jobs/dns_iterator.h"
 #include "agent/jobs/job.h"
 #include "proto/util/alloc.h"
+#include "proto/util/failure.h"
 #include "proto/util/sorted.h"
 
 enum {
@@ -96,11 +97,11 @@ static enum rrset_status ask_server(struct dns_client *client, const struct dns_
 			status = read_rrset(ldns_pkt_answer(response), domain, rrset) ? RRSET_OK
 			                                                              : RRSET_MALFORMED;
 		else if (response != NULL)
-			client->error = "it is not authoritative for the zone";
+			client->error = failure_reason(FAILURE_NOT_AUTHORITATIVE);
 		ldns_pkt_free(response);
 	}
 	if (status == RRSET_MALFORMED)
-		client->error = "its MX records are too many, or malformed";
+		client->error = failure_reason(FAILURE_BAD_RESPONSE);
 	return status;
 }
 
@@ -144,7 +145,8 @@ static void find_quorum(struct dns_client *client, struct dns_zone *zone, struct
 			accept_rrset(answer, &rrsets[count - 1]);
 	}
 	if (answer->status != MX_LOOKUP_OK && count > 1)
-		snprintf(answer->reason, sizeof answer->reason, "its name servers don't agree");
+		snprintf(answer->reason, sizeof answer->reason, "%s",
+		        failure_reason(FAILURE_SERVERS_DISAGREE));
 	free(rrsets);
 }
 
@@ -184,7 +186,7 @@ static void look_up(struct dns_client client, struct mx_answer *answer)
 	client.deadline_ms = blocking_now_ms() + DOMAIN_TIMEOUT_MS;
 	answer->status = MX_LOOKUP_NO_ANSWER;
 	if (!dns_find_zone(&client, answer->domain, &zone)) {
-		snprintf(answer->reason, sizeof answer->reason, "zone %.120s: %s", zone.name, client.error);
+		snprintf(answer->reason, sizeof answer->reason, "%.120s: %s", zone.name, client.error);
 		return;
 	}
 	find_quorum(&client, &zone, answer);

@@ -13,6 +13,7 @@
 #include "agent/net/tls.h"
 #include "proto/util/assert.h"
 #include "proto/util/clock.h"
+#include "proto/util/failure.h"
 
 enum {
 	STEP_TIMEOUT_MS = 10000, /* postscreen(8) delays the greeting by 6 s, and so does verify(8) a RCPT */
@@ -112,11 +113,11 @@ static enum smtp_status read_reply(struct smtp_session *session)
 		else if (session->input_length == sizeof session->input)
 			kind = SMTP_LINE_MALFORMED;
 		else if (!receive_bytes(session))
-			return fail(session,
-			        errno == ETIMEDOUT ? "it is silent" : "it has closed the connection");
+			return fail(session, errno == ETIMEDOUT ? failure_reason(FAILURE_SILENT)
+			                                        : failure_reason(FAILURE_CLOSED));
 	}
 	if (kind == SMTP_LINE_MALFORMED)
-		return fail(session, "it doesn't speak SMTP");
+		return fail(session, failure_reason(FAILURE_NOT_SMTP));
 	return (enum smtp_status)(session->reply.code / 100);
 }
 
@@ -176,10 +177,10 @@ enum smtp_status smtp_command(struct smtp_session *session, const char *format, 
 	length = vsnprintf(line, sizeof line, format, arguments);
 	va_end(arguments);
 	if (length < 0 || length > COMMAND_SIZE - 2)
-		return fail(session, "the command is too long");
+		return fail(session, failure_reason(FAILURE_BAD_COMMAND));
 	for (int i = 0; i < length; i++) {
 		if ((unsigned char)line[i] < ' ')
-			return fail(session, "the command has a control character");
+			return fail(session, failure_reason(FAILURE_BAD_COMMAND));
 	}
 	line[length++] = '\r';
 	line[length++] = '\n';
@@ -201,7 +202,7 @@ enum smtp_status smtp_send_message(struct smtp_session *session, struct bytes me
 	enum smtp_status status = smtp_command(session, "DATA");
 
 	if (status == SMTP_OK)
-		return fail(session, "it doesn't speak SMTP");
+		return fail(session, failure_reason(FAILURE_NOT_SMTP));
 	if (status != SMTP_CONTINUE)
 		return status;
 	for (size_t i = 0; i < message.length; i++) {
@@ -271,7 +272,7 @@ static enum smtp_status shake_hands(struct smtp_session *session, SSL_CTX *conte
 		connected = SSL_connect(session->tls);
 	while (connected != 1 && wait_for_tls(session, connected));
 	if (connected != 1 || !tls_pin_of(SSL_get0_peer_certificate(session->tls), session->pin))
-		return fail(session, "it has no TLS that works");
+		return fail(session, failure_reason(FAILURE_TLS_FAILED));
 	return SMTP_OK;
 }
 
@@ -282,7 +283,7 @@ bool smtp_implicit_tls(struct smtp_session *session, const struct paths *paths)
 	if (tls_use_own_certificate(context, paths))
 		return shake_hands(session, context) == SMTP_OK;
 	SSL_CTX_free(context);
-	fail(session, "our own " TLS_KEY_FILE " cannot be read");
+	fail(session, failure_reason(FAILURE_NO_OWN_TLS_KEY));
 	return false;
 }
 
@@ -294,6 +295,6 @@ enum smtp_status smtp_starttls(struct smtp_session *session)
 		return status;
 	/* These bytes would later pass for replies of the verified server (CVE-2011-0411). */
 	if (session->input_length > 0)
-		return fail(session, "it sends plain text after STARTTLS");
+		return fail(session, failure_reason(FAILURE_TEXT_AFTER_STARTTLS));
 	return shake_hands(session, create_context());
 }

@@ -22,7 +22,7 @@ enum {
 
 /* The first digit of a reply. */
 enum smtp_status {
-	SMTP_FAILED = 0, /* no reply, and the session is over; reply.text says why, in our own words */
+	SMTP_FAILED = 0, /* no reply, and the session is over; reply.text is a failure_reason() */
 	SMTP_OK = 2,
 	SMTP_CONTINUE = 3,
 	SMTP_TEMPFAIL = 4,

@@ -14,6 +14,7 @@
 #include "agent/jobs/mta_driver.h"
 #include "agent/jobs/smtp_client.h"
 #include "agent/net/sockaddr.h"
+#include "proto/util/failure.h"
 
 enum {
 	REMOTE_TIMEOUT_MS = 50000,
@@ -134,10 +135,10 @@ static void try_postmaster(struct smtp_session *session, const char *domain, str
 	if (status == SMTP_OK) {
 		status = smtp_hello(session, probe_helo);
 		/* This was the first padded command; see pad_record() in smtp_client.c. */
-		if (status == SMTP_FAILED) {
+		if (reason_parse(session->reply.text).failure == FAILURE_SILENT) {
 			found->status = HOME_UNREACHABLE;
-			snprintf(found->reason, sizeof found->reason,
-			        "large packets get lost on the way. Perhaps the VPN's MTU is too high");
+			snprintf(found->reason, sizeof found->reason, "%s",
+			        failure_reason(FAILURE_LARGE_PACKETS_LOST));
 			return;
 		}
 	}
@@ -174,7 +175,7 @@ void job_home_probe(const struct worker *worker, const struct job_request *reque
 		quote_reply(&session, found->reason);
 	} else if (!home_has_pin(&next_hop->home, session.pin)) {
 		found->status = HOME_WRONG_KEY;
-		snprintf(found->reason, sizeof found->reason, "it shows another TLS key");
+		snprintf(found->reason, sizeof found->reason, "%s", failure_reason(FAILURE_WRONG_TLS_KEY));
 	} else {
 		try_postmaster(&session, request->home_probe.domain, found);
 	}
@@ -196,8 +197,7 @@ static void find_local_domains(
 	} else if (!codec_decode_local_domains(
 	                   bytes_of(driver.output, driver.output_length), &found->local)) {
 		found->driver_failed = true;
-		snprintf(
-		        found->driver_reason, REASON_SIZE, "the driver's list of local domains is malformed");
+		snprintf(found->driver_reason, REASON_SIZE, "%s", failure_reason(FAILURE_BAD_DRIVER_OUTPUT));
 	}
 	free(driver.output);
 	free(input);

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "proto/util/failure.h"
+
 const struct address loopback_address = {.length = ADDRESS_V4_BYTES, .bytes = {127, 0, 0, 1}};
 
 void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out)
@@ -91,14 +93,14 @@ const char *sockaddr_error(int error)
 
 	switch (error) {
 	case ECONNREFUSED:
-		return "nothing listens there";
+		return failure_reason(FAILURE_CONNECTION_REFUSED);
 	case ETIMEDOUT:
-		return "no answer";
+		return failure_reason(FAILURE_TIMEOUT);
 	case EHOSTUNREACH:
 	case ENETUNREACH:
-		return "no route to it";
+		return failure_reason(FAILURE_NO_ROUTE);
 	case EADDRNOTAVAIL:
-		return "this machine's address in the VPN is missing";
+		return failure_reason(FAILURE_NO_VPN_ADDRESS);
 	default:
 		description = strerrordesc_np(error);
 		return description != NULL ? description : "unknown error";

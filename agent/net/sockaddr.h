@@ -31,5 +31,6 @@ bool sockaddr_is_local(const struct address *address);
 /* Returns the source address of the route to `to`; length 0 if there is no route. Sends nothing. */
 struct address sockaddr_source(const struct address *to);
 
-/* Describes the errno of a connection in English. Static storage; thread-safe. */
+/* Returns the errno of a connection as a reason: a failure (failure.h), or the text of the C library. Static
+ * storage; thread-safe. */
 const char *sockaddr_error(int error);

@@ -8,10 +8,12 @@
 #include <string.h>
 
 #include "cli/control_client.h"
+#include "cli/render/failure_text.h"
 #include "cli/render/messages.h"
 #include "cli/render/text.h"
 #include "proto/health/finding.h"
 #include "proto/util/assert.h"
+#include "proto/util/failure.h"
 
 static void render_json(FILE *out, const json_t *view)
 {
@@ -127,6 +129,18 @@ enum exit_status command_policy(struct cli *cli)
 enum exit_status command_outbound_pins(struct cli *cli)
 {
 	return query(cli, render_outbound_pins);
+}
+
+/* Words a reason from a job's output, for the scripts. */
+enum exit_status command_explain(struct cli *cli)
+{
+	struct parsed_reason parsed = reason_parse(cli->argv[0]);
+
+	if (parsed.failure == FAILURE_NONE)
+		print("%s\n", cli->argv[0]);
+	else
+		print("%s\n", failure_label(failure_name(parsed.failure), parsed.subject).text);
+	return EXIT_OK;
 }
 
 enum exit_status command_codes(struct cli *cli)

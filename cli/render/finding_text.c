@@ -6,6 +6,7 @@
 
 #include "cli/i18n.h"
 #include "cli/render/config_error.h"
+#include "cli/render/failure_text.h"
 #include "cli/render/messages.h"
 #include "cli/render/text.h"
 #include "proto/util/alloc.h"
@@ -118,7 +119,7 @@ struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 	        .remedy = "systemctl restart meshd@{net}",
 	};
 	const struct message_template *template = message_template_find(field_text(finding, "code"));
-	bool has_reason = field_text(finding, "reason")[0] != '\0';
+	bool has_reason = reason_label(finding).text[0] != '\0';
 	struct finding_text text;
 	json_t *values;
 
@@ -151,7 +152,7 @@ void finding_print(FILE *out, const json_t *view, const json_t *finding, int col
 	if (text.quote[0] != '\0') {
 		fprintf(out, "%*s", indent, "");
 		print_wrapped(out, indent, text.quote);
-		print_quotation(out, indent, field_text(finding, "reason"));
+		print_quotation(out, indent, reason_label(finding).text);
 	}
 	print_remedy(out, indent, text.remedy);
 	finding_text_free(&text);
@@ -160,7 +161,7 @@ void finding_print(FILE *out, const json_t *view, const json_t *finding, int col
 /* Returns the finding's text followed by its quotation, in double quotes that nothing inside can close. */
 static json_t *text_with_quotation(const struct finding_text *text, const char *reason)
 {
-	char quoted[256];
+	char quoted[sizeof(struct reason_label)];
 
 	snprintf(quoted, sizeof quoted, "%s", reason);
 	for (char *quote = strchr(quoted, '"'); quote != NULL; quote = strchr(quote, '"'))
@@ -176,8 +177,7 @@ void finding_annotate(const json_t *view, json_t *finding)
 		return;
 	text = finding_text_new(view, finding);
 	if (text.quote[0] != '\0')
-		json_object_set_new(
-		        finding, "text", text_with_quotation(&text, field_text(finding, "reason")));
+		json_object_set_new(finding, "text", text_with_quotation(&text, reason_label(finding).text));
 	else
 		set_text(finding, "text", text.text);
 	set_text(finding, "remedy", text.remedy);

@@ -6,6 +6,7 @@
 
 #include "cli/i18n.h"
 #include "cli/render/age.h"
+#include "cli/render/failure_text.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
 
@@ -150,7 +151,7 @@ static void print_queue_entry(FILE *out, const json_t *entry)
 		        member_label(relay).text, domain, count, age.text);
 	if (field_flag(entry, "on_hold"))
 		fprintf(out, "  %s\n", _("on hold"));
-	print_quotation(out, 2, field_text(entry, "reason"));
+	print_quotation(out, 2, reason_label(entry).text);
 }
 
 void render_queue(FILE *out, const json_t *view)

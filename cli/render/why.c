@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/i18n.h"
+#include "cli/render/failure_text.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
@@ -105,7 +106,7 @@ static void print_relayed_domain(FILE *out, const json_t *view)
 {
 	const json_t *claims = json_object_get(view, "claims");
 	const json_t *mx = field_object(view, "mx_record");
-	const char *mx_error = field_text(view, "mx_error");
+	const json_t *mx_error = field_object(view, "mx_error");
 	const char *route_state = field_text(view, "route_state");
 
 	for (size_t i = 0; i < json_array_size(claims); i++)
@@ -113,9 +114,9 @@ static void print_relayed_domain(FILE *out, const json_t *view)
 	if (mx != NULL)
 		fprintf(out, _("Its MX, according to its name servers: %lld %s\n"),
 		        field_integer(mx, "preference"), field_text(mx, "host"));
-	if (mx_error[0] != '\0') {
+	if (mx_error != NULL) {
 		fprintf(out, "%s\n", _("The last lookup of its MX failed:"));
-		print_quotation(out, 2, mx_error);
+		print_quotation(out, 2, reason_label(mx_error).text);
 	}
 	if (route_state[0] != '\0')
 		fprintf(out, _("At this relay: %s\n"), code_text_get(route_texts, route_state));

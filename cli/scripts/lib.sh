@@ -56,6 +56,11 @@ die() {
 	exit 1
 }
 
+# explain REASON: prints a reason from the output of one of meshd's jobs, in the operator's language.
+explain() {
+	LC_ALL=${MESHD_LANGUAGE:-${LANG:-C}} meshctl --net "$net" explain -- "$1"
+}
+
 # --- Privileges ---
 
 # as_meshd PROGRAM [ARGUMENT...]: runs PROGRAM as the owner of $var, or as nobody. Root reads whatever meshd

@@ -57,7 +57,7 @@ def test_a_state_db_that_cannot_be_written_is_logged_once(meshd):
 
 
 def test_a_job_that_keeps_failing_is_logged_once(meshd):
-    wait_for_log('warning: job failed job=delegation reason="no resolver that meshd.conf names answers"')
+    wait_for_log('warning: job failed job=delegation reason="(no-configured-resolver)"')
     assert sandbox.read(LOG).count("job=delegation") == 1
 
 

@@ -13,10 +13,13 @@ After an intended change, regenerate the expected output, and read its diff:
 
 import json
 import os
+import re
 import subprocess
 from pathlib import Path
 
 import pytest
+
+from tests.support.build import SOURCE
 
 SCREENS = Path(__file__).parent / "screens"
 LANGUAGES = ["en", "es"]
@@ -96,9 +99,17 @@ def test_json_has_the_text_and_the_remedy_of_every_finding(blank, render, langua
 def test_no_line_of_a_peers_text_can_pass_for_ours(render):
     reason = "450 " + " ".join(["To do: EVIL"] * 8) + "\nEVIL\n" + "EVIL" * 20
     for finding in load("findings"):
-        lines = render("status", status_with({**finding, "reason": reason})).splitlines()
+        field = "subject" if "failure" in finding else "reason"
+        lines = render("status", status_with({**finding, field: reason})).splitlines()
         for line in lines:
             assert "EVIL" not in line or (line.lstrip().startswith("> ") and len(line) < 80), line
+
+
+def test_every_failure_is_put_into_words(render):
+    names = re.findall(r'FAILURE\("(.*)"\)', (SOURCE / "proto/util/failure.c").read_text(encoding="utf-8"))
+    warnings = [{"code": "listen_failed", "failure": name} for name in names]
+    screen = render("status", {**load("status"), "warnings": warnings})
+    assert names and not set(names) & set(re.findall(r"> (.*)", screen))
 
 
 def test_the_page_escapes_what_meshd_says(render):

@@ -86,7 +86,7 @@ def test_name_servers_that_disagree_decide_nothing(world):
     serve(hoster, domain, f"{servers}@ MX 10 {TRUE_MX}.")
     serve(thief, domain, f"{servers}@ MX 10 {FORGED_MX}.")
     delegate(world, domain, a=hoster.public, b=thief.public)
-    assert look_up(world, domain) == ["no-quorum its name servers don't agree"]
+    assert look_up(world, domain) == ["no-quorum (servers-disagree)"]
 
 
 def test_a_name_server_at_a_private_address_is_not_asked(world):
@@ -94,7 +94,7 @@ def test_a_name_server_at_a_private_address_is_not_asked(world):
     thief, domain = world["thief"], "inside.example"
     serve(thief, domain, f"@ NS ns\nns A {thief.vpn}\n@ MX 10 {FORGED_MX}.")
     delegate(world, domain, ns=thief.vpn)
-    assert look_up(world, domain) == [f"no-answer ns.{domain}: its address is not public"]
+    assert look_up(world, domain) == [f"no-answer ns.{domain}: (private-address)"]
 
 
 def test_a_large_mx_set_is_complete_or_an_error(world):
@@ -110,4 +110,4 @@ def test_a_large_mx_set_is_complete_or_an_error(world):
 def test_name_servers_that_refer_to_each_other_end_the_lookup(world):
     loop = "one.example. NS ns.two.example.\ntwo.example. NS ns.one.example."
     world.set_zone("example", f"ns.example. A {REGISTRAR}\n{loop}")
-    assert look_up(world, "one.example") == ["no-answer ns.two.example: it has no address"]
+    assert look_up(world, "one.example") == ["no-answer ns.two.example: (no-address)"]

@@ -27,6 +27,7 @@ foreach name : [
   'event_limit',
   'eviction',
   'exchange',
+  'failure',
   'file',
   'gossip',
   'ingress_monitor',

@@ -12,7 +12,8 @@ listens_on_loopback_only() {
 
 # report_down ID REMEDY
 report_down() {
-	fault "$1" "$2" "Your mail server doesn't answer: %s.%s" "$reason" "$(last_error "$mta_unit*")"
+	fault "$1" "$2" "Your mail server doesn't answer: %s.%s" \
+		"$(explain "$reason")" "$(last_error "$mta_unit*")"
 }
 
 # check_relay_mta: fails if it finds the MTA down.
@@ -24,7 +25,7 @@ check_relay_mta() {
 	reason=$(printf '%s\n' "$probe" | sed -n 's/^down //p; s/^driver-failed //; $p' | head -n 1)
 	if listens_on_loopback_only; then
 		fault mta_loopback_only "meshctl setup relay | sh" \
-			"Your mail server listens on the loopback address only: %s" "$reason"
+			"Your mail server listens on the loopback address only: %s" "$(explain "$reason")"
 	elif [ -n "$vpn_device" ]; then # without the VPN address the probe proves nothing
 		report_down mta_down "systemctl restart $mta_unit"
 	fi

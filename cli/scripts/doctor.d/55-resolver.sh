@@ -10,13 +10,15 @@ run_check() {
 		if ! answer=$(echo "$pool" | meshd_job delegation 2>&1); then
 			remedy=$(translate "write a resolver there that answers, such as your provider's. \
 				In /etc/resolv.conf it is: nameserver ADDRESS")
-			fault resolver_down "$remedy" "This machine can't query DNS: %s." "$answer"
+			fault resolver_down "$remedy" "This machine can't query DNS: %s." \
+				"$(explain "$answer")"
 			return
 		fi
 		case $answer in
 		"$pool failed "*)
 			fault parent_zone_down "$(translate "ask the person who has %s" "$parent")" \
-				"The name servers of %s don't answer: %s" "$parent" "${answer#* failed }"
+				"The name servers of %s don't answer: %s" "$parent" \
+				"$(explain "${answer#* failed }")"
 			;;
 		esac
 	done

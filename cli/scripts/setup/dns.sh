@@ -200,12 +200,14 @@ diagnose_ns_record() {
 	*:name."$1":* | *:host."$1":* | *:server."$1":*)
 		info "wrong: this is a placeholder, not a host name. Delete the record"
 		;;
-	*:"$our_host":"$public4":*) info "this server, but it doesn't answer there: %s" "${5:--}" ;;
+	*:"$our_host":"$public4":*)
+		info "this server, but it doesn't answer there: %s" "$(explain "${5:--}")"
+		;;
 	*:"$our_host":*)
 		info "wrong: the glue record is missing or old. Write: %s. A %s" "$our_host" "$public4"
 		;;
 	no-answer:*:-:*) info "wrong: the glue record is missing. Add it, or delete the NS record" ;;
-	no-answer:*) info "no answer: %s. Repair that server, or delete the record" "$5" ;;
+	no-answer:*) info "no answer: %s. Repair that server, or delete the record" "$(explain "$5")" ;;
 	*" -"*) info "wrong: its zone is not from meshd. There, type: meshctl setup dns | sh" ;;
 	*) info "good" ;;
 	esac
