@@ -3,6 +3,7 @@
 
 #include "agent/jobs/codec.h"
 #include "agent/jobs/pool.h"
+#include "agent/net/path_watch.h"
 #include "agent/net/transport.h"
 #include "agent/net/xfr_server.h"
 #include "store/state_db.h"
@@ -82,6 +83,8 @@ static void carry_out(struct effects *effects, struct effect *effect)
 	case EFFECT_DIAL:
 		transport_dial(agent->transport, effect->session, &agent->config.settings.vpn.address,
 		        &effect->endpoint);
+		path_watch_start(effects->path_watch, effect->session, &agent->config.settings.vpn.address,
+		        &effect->endpoint);
 		break;
 	case EFFECT_CLOSE:
 		transport_close(agent->transport, effect->session);
@@ -140,6 +143,7 @@ static void on_opened(void *context, uint32_t session, const struct endpoint *re
 {
 	const struct effects *effects = context;
 
+	path_watch_stop(effects->path_watch, session);
 	core_opened(effects->agent->core, agent_now(), session, remote);
 }
 
@@ -156,7 +160,16 @@ static void on_closed(void *context, uint32_t session, enum disconnect cause)
 {
 	const struct effects *effects = context;
 
+	if (cause == DISCONNECT_NO_LISTENER || cause == DISCONNECT_CLOSED)
+		path_watch_stop(effects->path_watch, session);
 	core_closed(effects->agent->core, agent_now(), session, cause);
+}
+
+static void on_path_back(void *context, const struct address *address)
+{
+	const struct effects *effects = context;
+
+	core_route_hint(effects->agent->core, agent_now(), address);
 }
 
 /* --- Start and stop --- */
@@ -168,6 +181,7 @@ void effects_start(struct effects *effects, struct agent *agent)
 	*effects = (struct effects){.agent = agent};
 	agent->jobs = job_pool_create(&agent->loop, &agent->paths);
 	agent->transport = transport_create(&agent->loop, &callbacks, SEND_QUEUE_BYTES);
+	effects->path_watch = path_watch_create(&agent->loop, on_path_back, effects);
 	uv_timer_init(&agent->loop, &effects->deadline_timer);
 	uv_prepare_init(&agent->loop, &effects->before_sleep);
 	effects->deadline_timer.data = effects->before_sleep.data = effects;
@@ -179,9 +193,10 @@ void effects_stop(struct effects *effects)
 	struct agent *agent = effects->agent;
 	struct effect effect;
 
-	/* Only persist and log. Other effects are dropped, since the core no longer handles results. */
+	core_stop(agent->core, agent_now());
+	/* Effects that have a result are dropped, since the core no longer handles it. */
 	while (core_effect_next(agent->core, &effect)) {
-		if (effect.type == EFFECT_PERSIST || effect.type == EFFECT_LOG)
+		if (effect.type == EFFECT_SEND || effect.type == EFFECT_PERSIST || effect.type == EFFECT_LOG)
 			carry_out(effects, &effect);
 		effect_fini(&effect);
 	}
@@ -189,6 +204,7 @@ void effects_stop(struct effects *effects)
 	uv_close((uv_handle_t *)&effects->deadline_timer, NULL);
 	xfr_server_destroy(agent->xfr_server);
 	transport_destroy(agent->transport);
+	path_watch_destroy(effects->path_watch);
 	job_pool_destroy(agent->jobs);
 	agent->xfr_server = NULL;
 	agent->transport = NULL;

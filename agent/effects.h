@@ -13,6 +13,7 @@
 /* The fields are private. */
 struct effects {
 	struct agent *agent;
+	struct path_watch *path_watch;
 	uv_prepare_t before_sleep;
 	uv_timer_t deadline_timer;
 	bool is_failing[JOBS]; /* the last job of this type failed, and that is in the log */

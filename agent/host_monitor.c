@@ -3,7 +3,9 @@
 
 #include <stdio.h>
 
+#include "agent/jobs/smtp_client.h"
 #include "agent/net/sockaddr.h"
+#include "agent/net/socket_table.h"
 #include "agent/net/transport.h"
 #include "agent/net/xfr_server.h"
 #include "store/state_db.h"
@@ -69,6 +71,27 @@ static void poll_public_address(struct agent *agent)
 	agent->host.new_public_address = found;
 }
 
+/* Notices at once what the core's probes would find within a minute. It leaves no line in the MTA's log. */
+static void poll_servers(struct host_monitor *monitor, struct agent *agent)
+{
+	const struct settings *settings = &agent->config.settings;
+	const struct endpoint servers[WATCHED_SERVERS] = {
+	        {settings->vpn.address, SMTP_PORT}, {settings->vpn.address, settings->ingress.port}};
+	bool has_changed = false, has_begun = false;
+
+	if (!settings->relay && settings->domain_count == 0)
+		return;
+	for (unsigned i = 0; i < WATCHED_SERVERS; i++) {
+		bool is_absent = !socket_table_has_listener(&servers[i]);
+
+		has_changed |= is_absent != monitor->is_server_absent[i];
+		has_begun |= !is_absent && monitor->is_server_absent[i];
+		monitor->is_server_absent[i] = is_absent;
+	}
+	if (has_changed)
+		core_server_hint(agent->core, agent_now(), has_begun);
+}
+
 static void poll_name_server(struct agent *agent)
 {
 	const char *zone = xfr_server_pending_zone(agent->xfr_server);
@@ -92,6 +115,7 @@ void host_monitor_poll(struct host_monitor *monitor, struct agent *agent)
 	poll_vpn_address(agent);
 	poll_listener(monitor, agent);
 	poll_public_address(agent);
+	poll_servers(monitor, agent);
 	poll_name_server(agent);
 	core_set_host_status(agent->core, &agent->host);
 	flush_state_db(monitor, agent);

@@ -2,19 +2,21 @@
  *
  * Watches what can change on this machine without notice, and reports it to the
  * core (proto/health/host_status.h): the configuration files, the VPN address, the
- * public address, and whether the name server takes our zone. It also listens for
- * sessions whenever the VPN address is there, and flushes the state DB.
+ * public address, whether the MTA and the ingress listen, and whether the name server
+ * takes our zone. It also listens for sessions whenever the VPN address is there, and
+ * flushes the state DB.
  */
 #pragma once
 
 #include "agent/agent.h"
 
-enum { HOST_POLL_MS = 3000 };
+enum { HOST_POLL_MS = 3000, WATCHED_SERVERS = 2 };
 
 /* Zero is the initial state. The fields are private. */
 struct host_monitor {
 	uint64_t polled_config_stamp; /* of the files at the previous poll */
 	bool is_listening;
+	bool is_server_absent[WATCHED_SERVERS]; /* the MTA, the ingress */
 	bool state_db_fails;
 };
 

@@ -246,6 +246,27 @@ void core_route_hint(struct core *core, struct timestamp now, const struct addre
 	core_run_all(core);
 }
 
+void core_server_hint(struct core *core, struct timestamp now, bool has_begun)
+{
+	core->ctx.now = now;
+	mta_monitor_refresh(&core->mta);
+	ingress_monitor_refresh(&core->ingress);
+	for (unsigned i = 0; i < core->peers.count && has_begun; i++) {
+		struct peer *peer = core->peers.list[i];
+		const struct member *friend = peer->is_up ? members_find(&core->members, peer->key) : NULL;
+
+		if (friend != NULL && member_serves(friend, core->members.self))
+			peer_send(peer, &core->ctx, &(struct message){.type = MESSAGE_REFRESH});
+	}
+	core_run_all(core);
+}
+
+void core_stop(struct core *core, struct timestamp now)
+{
+	core->ctx.now = now;
+	peers_announce_stop(&core->peers, &core->ctx);
+}
+
 void core_check(struct core *core, struct timestamp now)
 {
 	static const struct address any_address;

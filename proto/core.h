@@ -61,6 +61,15 @@ void core_zone_done(struct core *core, struct timestamp now, uint64_t id, bool o
  */
 void core_route_hint(struct core *core, struct timestamp now, const struct address *address);
 
+/*
+ * Reports that our MTA or our ingress has begun or ceased to listen. It brings their next probes forward. If
+ * one has begun, our relays are asked to retry their queued mail.
+ */
+void core_server_hint(struct core *core, struct timestamp now, bool has_begun);
+
+/* Tells the peers that this node stops (SPEC 7.9). Carry out the effects, then destroy the core. */
+void core_stop(struct core *core, struct timestamp now);
+
 /* Starts all lookups and probes now, and sends REFRESH to all peers. check_round.h follows them. */
 void core_check(struct core *core, struct timestamp now);
 

@@ -24,6 +24,7 @@ static struct announce_inputs announce_inputs_of(const struct core *core)
 	                core->home_monitor.unreachable_count * (size_t)KEY16_SIZE),
 	        .attested = bytes_of(core->reachability.attested,
 	                core->reachability.attested_count * (size_t)ATTESTATION_SIZE),
+	        .heard = liveness_heard(&core->liveness),
 	        .peer_card_seq = core->gossip.own_card_seq,
 	        .is_ipv4_only =
 	                ingress_monitor_is_ipv4_only(&core->ingress, core->members.self->card.is_ipv4_only),
@@ -115,6 +116,17 @@ static void run_gossip(struct core *core)
 static int64_t gossip_due(const struct core *core)
 {
 	return gossip_deadline(&core->gossip, &core->members);
+}
+
+static void run_liveness(struct core *core)
+{
+	if (liveness_run(&core->liveness, &core->ctx, &core->peers, &core->members))
+		core->is_dirty = true;
+}
+
+static int64_t liveness_due(const struct core *core)
+{
+	return liveness_deadline(&core->liveness, &core->peers);
 }
 
 static void run_mta_monitor(struct core *core)
@@ -396,6 +408,7 @@ static const struct module {
         {run_members, members_due},
         {run_peers, peers_due},
         {run_gossip, gossip_due},
+        {run_liveness, liveness_due},
         {run_refresh_requests, refresh_requests_due},
 
         /* Monitors of the local MTA, the ingress and public DNS */

@@ -12,6 +12,7 @@
 #include "proto/health/warnings.h"
 #include "proto/ingress/relay_roster.h"
 #include "proto/membership/trust_graph.h"
+#include "proto/peer/liveness.h"
 #include "proto/pool/zone_publisher.h"
 #include "proto/relay/local_recipients.h"
 #include "proto/relay/outbound_policy.h"
@@ -27,6 +28,7 @@ struct core {
 	struct members members;                   /* the trust graph, with cards and beacons */
 	struct peers peers;                       /* sessions with friends */
 	struct gossip gossip;                     /* exchange of cards and beacons */
+	struct liveness liveness;                 /* which members are connected */
 	struct announce announce;                 /* our own card and beacon */
 	struct mta_monitor mta;                   /* the local MTA */
 	struct queue_monitor queue;               /* its queue, by relayed domain */

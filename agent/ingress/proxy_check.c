@@ -3,16 +3,13 @@
 
 #include <fcntl.h>
 #include <glob.h>
-#include <linux/inet_diag.h>
-#include <linux/netlink.h>
-#include <linux/sock_diag.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "agent/ingress/transparent.h"
 #include "agent/net/sockaddr.h"
+#include "agent/net/socket_table.h"
 
 enum { CONNECT_TIMEOUT_MS = 100, COMMAND_LINE_SIZE = 4096 };
 
@@ -47,42 +44,6 @@ static bool proxy_is_running(uint16_t port)
 	return is_running;
 }
 
-/* Asks the kernel (sock_diag(7)) whether the other end of a connection is a socket of this machine. */
-static bool ends_here(const struct endpoint *client, const struct endpoint *server)
-{
-	struct {
-		struct nlmsghdr header;
-		union {
-			struct inet_diag_req_v2 request;
-			struct inet_diag_msg reply;
-			uint8_t space[1024];
-		};
-	} message = {
-	        .header = {.nlmsg_len = NLMSG_LENGTH(sizeof(struct inet_diag_req_v2)),
-	                .nlmsg_type = SOCK_DIAG_BY_FAMILY,
-	                .nlmsg_flags = NLM_F_REQUEST},
-	        .request = {.sdiag_family = server->address.length == ADDRESS_V4_BYTES ? AF_INET : AF_INET6,
-	                .sdiag_protocol = IPPROTO_TCP,
-	                .id = {.idiag_sport = htons(server->port),
-	                        .idiag_dport = htons(client->port),
-	                        .idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}}},
-	};
-	int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-	bool is_found;
-
-	if (fd < 0)
-		return false;
-	memcpy(message.request.id.idiag_src, server->address.bytes, server->address.length);
-	memcpy(message.request.id.idiag_dst, client->address.bytes, client->address.length);
-	is_found = send(fd, &message, message.header.nlmsg_len, 0) > 0 &&
-	           recv(fd, &message, sizeof message, MSG_DONTWAIT) >=
-	                   (ssize_t)NLMSG_LENGTH(sizeof(struct inet_diag_msg)) &&
-	           message.header.nlmsg_type == SOCK_DIAG_BY_FAMILY &&
-	           message.reply.idiag_state != TCP_LISTEN; /* which matches if no connection does */
-	close(fd);
-	return is_found;
-}
-
 bool proxy_check_intercepts(const struct address *server, uint16_t port)
 {
 	struct pollfd connection = {.events = POLLOUT};
@@ -99,7 +60,7 @@ bool proxy_check_intercepts(const struct address *server, uint16_t port)
 	intercepts = poll(&connection, 1, CONNECT_TIMEOUT_MS) == 1 &&
 	             getsockname(connection.fd, (struct sockaddr *)&own, &length) == 0 &&
 	             sockaddr_address(&own, &client.address, &client.port) == RESULT_OK &&
-	             ends_here(&client, &(struct endpoint){*server, port});
+	             socket_table_has_connection(&client, &(struct endpoint){*server, port});
 	close(connection.fd);
 	return intercepts;
 }

@@ -21,6 +21,7 @@ static const struct code_text details[] = {
         {"timeout", N_("the connection timed out")},
         {"no-route", N_("no route to host")},
         {"silent", N_("it stopped answering")},
+        {"stopped", N_("its meshd was stopped")},
         {"wrong-key", N_("another key answers at its address")},
         {"denied-by-peer", N_("it has denied you")},
 

@@ -10,6 +10,7 @@ enum {
 	BEACON_INTERVAL_MS = 120000, /* one may be lost within ALIVE_MS */
 	BEACON_PER_MEMBER_MS = 7000, /* scales the interval of members without a role */
 	BEACON_INTERVAL_MIN_MS = 2000,
+	MTA_PROBE_WAIT_MS = 5000,
 	CARD_CHECK_INTERVAL_MS = 60000, /* the week of the relay sample may end, or a relay become absent */
 	/* A publisher that has just started attests no relay yet. Our own MX stays selected this long. */
 	OWN_MX_HOLD_MS = 120000,
@@ -179,13 +180,15 @@ static struct beacon draft_beacon(const struct context *ctx, const struct announ
 	        .oldest_step = inputs->queue.oldest_step,
 	        .is_full = inputs->queue.is_full,
 	        .unreachable = inputs->unreachable,
+	        .heard = inputs->heard,
 	        .attested = inputs->attested};
 }
 
 /* Returns true if the installed beacon has our key, but came from a peer. */
 static bool has_conflict(const struct announce *announce, const struct member *self)
 {
-	return member_has_beacon(self) && self->beacon.seq != announce->beacon_seq;
+	return announce->beacon_seq != 0 && member_has_beacon(self) &&
+	       self->beacon.seq != announce->beacon_seq;
 }
 
 static int64_t next_beacon_ms(const struct announce *announce, const struct context *ctx,
@@ -195,8 +198,11 @@ static int64_t next_beacon_ms(const struct announce *announce, const struct cont
 	struct beacon beacon = draft_beacon(ctx, inputs);
 	int64_t interval_ms = BEACON_INTERVAL_MS;
 
+	/* After a restart, the MTA that the last card named must not be called down before it is probed. */
 	if (announce->beacon_seq == 0)
-		return 0;
+		return inputs->mta->banner[0] != '\0' && !inputs->mta->is_known
+		               ? ctx->started_ms + MTA_PROBE_WAIT_MS
+		               : 0;
 	if (has_conflict(announce, self) || beacon_differs(&self->beacon, &beacon))
 		interval_ms = BEACON_INTERVAL_MIN_MS;
 	/* Any member can inflate the member count, so it must not slow the beacons on which DNS depends. */

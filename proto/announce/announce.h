@@ -34,6 +34,7 @@ struct announce_inputs {
 	struct bytes serves;      /* KEY16s of the friends whose mail we accept */
 	struct bytes unreachable; /* KEY16s of the members whose homes we cannot reach */
 	struct bytes attested;    /* relays that we have reached as a publisher */
+	struct bytes heard;       /* friends that we hear */
 	uint64_t peer_card_seq;   /* the highest seq of a card of ours that a peer has shown */
 	bool is_ipv4_only;        /* as in the card */
 	bool is_reached;          /* our own MTA is reached from the Internet */

@@ -225,7 +225,7 @@ static void set_signing_time(struct member *author, int64_t signed_ms)
 	author->heard_ms = max_ms(author->heard_ms, signed_ms);
 }
 
-static void release_beacon(const struct members *members, const struct context *ctx, struct member *author,
+static void release_beacon(struct members *members, const struct context *ctx, struct member *author,
         struct document_update *update)
 {
 	struct document_limit *limit = &author->beacon_limit;
@@ -236,6 +236,8 @@ static void release_beacon(const struct members *members, const struct context *
 	beacon_decode(raw_document_bytes(&limit->deferred), true, &beacon);
 	*update = (struct document_update){
 	        .author = author, .is_significant = !was_fresh || beacon_differs(&author->beacon, &beacon)};
+	if (!member_has_beacon(author) || !bytes_equal(author->beacon.heard, beacon.heard))
+		members->heard_generation++;
 	/* Regardless of the reported age, the beacon was signed after the previous one. */
 	if (member_has_beacon(author))
 		signed_ms = max_ms(signed_ms, author->beacon_ms);

@@ -123,6 +123,8 @@ void member_persist_card(struct context *ctx, const struct member *member, struc
 
 bool member_is_alive(const struct member *member, int64_t now_ms)
 {
+	if (member->is_cut_off)
+		return false;
 	/* Soon after a boot a fresh beacon can be older than the monotonic clock, and so set no heard_ms. */
 	if (member_has_beacon(member) && now_ms < member->beacon_ms + ALIVE_MS)
 		return true;

@@ -63,6 +63,9 @@ struct member {
 	int64_t beacon_ms;    /* monotonic, may be negative: when it was signed, by its reported age */
 	struct document_limit beacon_limit;
 	int64_t heard_ms; /* monotonic: its latest beacon or message; 0: none */
+
+	/* Set by liveness.c */
+	bool is_cut_off; /* no chain of friends who hear each other leads to it (SPEC 7.9) */
 };
 
 struct members {
@@ -71,12 +74,13 @@ struct members {
 	struct member **ranked; /* the members, ourselves first, then by descending share of their paths */
 	unsigned ranked_count;
 	struct member *self;
-	uint64_t generation;     /* grows when a card or the set of members has changed */
-	uint64_t card_counter;   /* number of cards installed since the start */
-	size_t card_bytes;       /* size of all installed cards */
-	bool is_stale;           /* a card was installed, and `generation` has not grown yet */
-	int64_t walk_allowed_ms; /* monotonic: a changed card does not bring the next walk before this */
-	int64_t walk_ms;         /* monotonic: when the trust graph is walked next */
+	uint64_t generation;       /* grows when a card or the set of members has changed */
+	uint64_t heard_generation; /* grows when a beacon has changed whom its author hears */
+	uint64_t card_counter;     /* number of cards installed since the start */
+	size_t card_bytes;         /* size of all installed cards */
+	bool is_stale;             /* a card was installed, and `generation` has not grown yet */
+	int64_t walk_allowed_ms;   /* monotonic: a changed card does not bring the next walk before this */
+	int64_t walk_ms;           /* monotonic: when the trust graph is walked next */
 };
 
 /* Sets up a zeroed table with one entry, for our own `key`. */
@@ -158,5 +162,5 @@ static inline bool member_serves(const struct member *relay, const struct member
 	       sorted_set_contains(relay->card.serves, KEY16_SIZE, member->key, KEY16_SIZE);
 }
 
-/* Returns true if `member` signed a beacon or sent us a message less than ALIVE_MS before `now_ms`. */
+/* Returns true if `member` is not cut off, and signed a beacon or sent us a message within ALIVE_MS. */
 bool member_is_alive(const struct member *member, int64_t now_ms);

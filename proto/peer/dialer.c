@@ -18,6 +18,9 @@ void dialer_fini(struct dialer *dialer)
 void dialer_update(struct dialer *dialer, const struct context *ctx, const struct members *members)
 {
 	struct dialer updated = {.members_generation = members->generation};
+	/* Heard at first, or each start of ours would cut off the members behind us until the first dial. */
+	const struct dial_target fresh = {
+	        .since_ms = ctx->now.mono_ms, .heard_until_ms = ctx->now.mono_ms + HEARD_MS};
 
 	if (dialer->members_generation == members->generation)
 		return;
@@ -30,7 +33,7 @@ void dialer_update(struct dialer *dialer, const struct context *ctx, const struc
 			continue;
 		known = dialer_find(dialer, friend->key);
 		target = array_add(&updated.targets, &updated.count, sizeof *target);
-		*target = known != NULL ? *known : (struct dial_target){.since_ms = ctx->now.mono_ms};
+		*target = known != NULL ? *known : fresh;
 		memcpy(target->key, friend->key, KEY_SIZE);
 	}
 	dialer_fini(dialer);
@@ -58,6 +61,7 @@ struct endpoint dialer_endpoint(
 void dialer_on_success(struct dial_target *target, const struct context *ctx)
 {
 	target->since_ms = ctx->now.mono_ms;
+	target->heard_until_ms = NEVER_MS;
 	target->backoff_ms = 0;
 	target->failures = 0;
 	target->error = DISCONNECT_NONE;

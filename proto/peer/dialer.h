@@ -12,11 +12,19 @@
 #include "proto/membership/members.h"
 #include "proto/peer/disconnect.h"
 
+/* For how long a friend without a session still counts as heard (SPEC 7.9). */
+enum {
+	HEARD_MS =
+	        50000, /* after its last bytes: 20 s to its keepalive, 20 s of silence, 10 s to reconnect */
+	RESTART_MS = 3000, /* after it has said that it stops: enough for a restart */
+};
+
 struct dial_target {
 	uint8_t key[KEY_SIZE];
 	int64_t next_ms;             /* monotonic: the next dial, unless a connection exists */
 	int64_t backoff_ms;          /* the latest wait; 0 after a success */
 	int64_t since_ms;            /* monotonic: connected, or not connected, since then */
+	int64_t heard_until_ms;      /* monotonic; NEVER_MS while a session is up */
 	unsigned failures;           /* since the last session */
 	enum disconnect error;       /* of the latest failure; DISCONNECT_NONE if connected or not tried */
 	uint32_t errors_seen;        /* since the last session: bit 1 << error */

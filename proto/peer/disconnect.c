@@ -21,6 +21,7 @@ const char *disconnect_name(enum disconnect cause)
 	        [DISCONNECT_EVICTED] = "evicted",
 	        [DISCONNECT_UNKNOWN_TO_PEER] = "unknown-to-peer",
 	        [DISCONNECT_DENIED_BY_PEER] = "denied-by-peer",
+	        [DISCONNECT_PEER_STOPPED] = "stopped",
 	        [DISCONNECT_REFUSED_BY_PEER] = "refused-by-peer",
 	};
 

@@ -28,6 +28,7 @@ enum disconnect {
 	/* Said by the peer, in REFUSE */
 	DISCONNECT_UNKNOWN_TO_PEER, /* its `friends` file does not name us */
 	DISCONNECT_DENIED_BY_PEER,
+	DISCONNECT_PEER_STOPPED,    /* it has shut down in good order */
 	DISCONNECT_REFUSED_BY_PEER, /* for a reason that this version does not know */
 
 	DISCONNECTS

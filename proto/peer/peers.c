@@ -144,8 +144,12 @@ static void mark_closed(struct peers *peers, struct context *ctx, struct peer *p
 		else if (target != NULL && dialer_is_new_error(target, cause))
 			log_peer(ctx, EVENT_DIAL_FAILED, peer, disconnect_name(cause));
 	}
-	if (target != NULL)
-		dialer_on_failure(target, ctx, cause);
+	if (target == NULL)
+		return;
+	if (was_up)
+		target->heard_until_ms =
+		        peer->received_ms + (cause == DISCONNECT_PEER_STOPPED ? RESTART_MS : HEARD_MS);
+	dialer_on_failure(target, ctx, cause);
 }
 
 static void close_peer(struct peers *peers, struct context *ctx, struct peer *peer, enum disconnect cause)
@@ -175,7 +179,18 @@ static enum disconnect cause_of_refusal(enum refusal refusal)
 		return DISCONNECT_UNKNOWN_TO_PEER;
 	if (refusal == REFUSAL_DENIED)
 		return DISCONNECT_DENIED_BY_PEER;
+	if (refusal == REFUSAL_STOPPING)
+		return DISCONNECT_PEER_STOPPED;
 	return refusal == REFUSAL_DUPLICATE ? DISCONNECT_DUPLICATE : DISCONNECT_REFUSED_BY_PEER;
+}
+
+void peers_announce_stop(struct peers *peers, struct context *ctx)
+{
+	for (unsigned i = 0; i < peers->count; i++) {
+		if (peers->list[i]->is_up)
+			peer_send(peers->list[i], ctx,
+			        &(struct message){.type = MESSAGE_REFUSE, .refusal = REFUSAL_STOPPING});
+	}
 }
 
 void peers_reject(struct peers *peers, struct context *ctx, struct peer *peer, enum result error)

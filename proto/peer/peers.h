@@ -95,5 +95,8 @@ struct peer *peers_up(const struct peers *peers, const uint8_t key[KEY_SIZE]);
 /* Sends `message`, which is borrowed. Does nothing before the handshake is complete or after a close. */
 void peer_send(struct peer *peer, struct context *ctx, const struct message *message);
 
+/* Tells all peers that we are shutting down. They close the sessions. */
+void peers_announce_stop(struct peers *peers, struct context *ctx);
+
 /* Closes the connection because `peer` has sent something that `error` describes, and logs that. */
 void peers_reject(struct peers *peers, struct context *ctx, struct peer *peer, enum result error);

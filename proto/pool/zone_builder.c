@@ -70,6 +70,21 @@ unsigned zone_relays(const struct context *ctx, const struct zone_view *view, co
 	return count;
 }
 
+uint64_t zone_up_relays_digest(const struct context *ctx, const struct zone_view *view)
+{
+	uint64_t digest = 0;
+
+	for (unsigned i = 0; i < view->members->ranked_count; i++) {
+		const struct member *member = view->members->ranked[i];
+		uint64_t key_start;
+
+		memcpy(&key_start, member->key, sizeof key_start);
+		if (has_public_address(member) && is_up(ctx, view, member))
+			digest ^= key_start;
+	}
+	return digest;
+}
+
 /* --- Adding records --- */
 
 struct builder {

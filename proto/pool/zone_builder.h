@@ -36,6 +36,9 @@ struct zone_view {
 unsigned zone_relays(const struct context *ctx, const struct zone_view *view, const struct member *member,
         struct relay_verdict verdicts[CARD_SELECTED_MAX]);
 
+/* Returns a number that changes when a relay comes up or goes down: criterion 1 of SPEC 10.4. */
+uint64_t zone_up_relays_digest(const struct context *ctx, const struct zone_view *view);
+
 /* Returns the records of the zone `pool`, and their number in `*count`. The caller frees them. */
 struct zone_record *zone_build(
         const struct context *ctx, const struct zone_view *view, const char *pool, unsigned *count);

@@ -9,7 +9,8 @@
 
 enum {
 	WARM_UP_MAX_MS = 60000,
-	BUILD_INTERVAL_MIN_MS = 10000,
+	FAILOVER_INTERVAL_MIN_MS = 1000, /* after a relay has come up or gone down */
+	BUILD_INTERVAL_MIN_MS = 10000,   /* after any other input */
 	BUILD_INTERVAL_MAX_MS = 50000,
 };
 
@@ -174,7 +175,8 @@ static void publish_if_changed(
 
 void zone_publisher_run(struct zone_publisher *publisher, struct context *ctx, const struct zone_view *view)
 {
-	int64_t now_ms = ctx->now.mono_ms;
+	int64_t now_ms = ctx->now.mono_ms, pause_ms;
+	uint64_t up_relays;
 
 	publisher->next_ms = NEVER_MS;
 	if (!may_publish(ctx, view))
@@ -185,10 +187,13 @@ void zone_publisher_run(struct zone_publisher *publisher, struct context *ctx, c
 			publisher->next_ms = ctx->started_ms + WARM_UP_MAX_MS;
 		return;
 	}
-	if (publisher->built_ms != 0 && now_ms < publisher->built_ms + BUILD_INTERVAL_MIN_MS) {
-		publisher->next_ms = publisher->built_ms + BUILD_INTERVAL_MIN_MS;
+	up_relays = zone_up_relays_digest(ctx, view);
+	pause_ms = up_relays != publisher->up_relays ? FAILOVER_INTERVAL_MIN_MS : BUILD_INTERVAL_MIN_MS;
+	if (publisher->built_ms != 0 && now_ms < publisher->built_ms + pause_ms) {
+		publisher->next_ms = publisher->built_ms + pause_ms;
 		return;
 	}
+	publisher->up_relays = up_relays;
 	publisher->built_ms = max_ms(now_ms, 1);
 	publisher->next_ms = now_ms + BUILD_INTERVAL_MAX_MS;
 	log_changes(publisher, ctx, view);

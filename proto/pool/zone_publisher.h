@@ -4,7 +4,8 @@
  * relays have entered or left DNS, and why.
  *
  * After a start the name server goes on serving its last copy until we know enough (SPEC 10.10). From then on
- * the zones are rebuilt at most 10 s after any input, and every 50 s, because beacons and probes expire.
+ * the zones are rebuilt at most 1 s after a relay has come up or gone down, 10 s after any other input, and
+ * every 50 s, because beacons and probes expire.
  *
  * Effects: EFFECT_ZONE.
  * Log events: EVENT_RELAY_PUBLISHED, EVENT_RELAY_WITHDRAWN, EVENT_ZONE_WRITTEN, EVENT_ZONE_FAILED.
@@ -29,6 +30,7 @@ struct zone_publisher {
 	unsigned publication_count;
 	bool is_ready;            /* enough is known since the start */
 	int64_t built_ms;         /* monotonic: the latest build; 0: none */
+	uint64_t up_relays;       /* zone_up_relays_digest() at that build */
 	int64_t next_ms;          /* monotonic: the deadline */
 	char reason[REASON_SIZE]; /* why the agent has refused the latest zone; "": it has not */
 };

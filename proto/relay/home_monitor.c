@@ -8,9 +8,11 @@
 
 enum {
 	PROBE_INTERVAL_MS = 60 * 1000,
-	RETRY_FIRST_MS = 3 * 1000,
+	RETRY_FIRST_MS = 1000,
 	RETRY_LAST_MS = 30 * 1000,
 	FAILING_AFTER_MS = 15 * 1000, /* longer than the restart of an MTA */
+	LISTED_AFTER_MS = 30 * 1000,  /* so 20 s without the VPN take no relay out of DNS */
+	STUCK_MS = 1000,              /* a probe this old may be waiting for the kernel to repeat its SYN */
 	RECOVERY_INTERVAL_MS = 20 * 1000,
 	UNREACHABLE_MAX = CARD_SERVES_MAX / 2, /* 5 KiB: leaves space in a beacon for the attestations */
 };
@@ -38,7 +40,7 @@ static void list_unreachable(struct home_monitor *monitor)
 	monitor->unreachable = allocate(monitor->count + 1, KEY16_SIZE);
 	monitor->unreachable_count = 0;
 	for (unsigned i = 0; i < monitor->count && monitor->unreachable_count < UNREACHABLE_MAX; i++) {
-		if (monitor->list[i].is_failing)
+		if (monitor->list[i].is_failing && monitor->list[i].has_failed_long)
 			memcpy(monitor->unreachable[monitor->unreachable_count++],
 			        monitor->list[i].target.member, KEY16_SIZE);
 	}
@@ -72,13 +74,26 @@ void home_monitor_set_targets(struct home_monitor *monitor, const struct context
 	list_unreachable(monitor);
 }
 
+/* Lets a new probe start beside the one in flight, whose result is then ignored. */
+static void abandon_stuck_probe(struct home_state *home, const struct context *ctx)
+{
+	if (home->abandoned_job_id != 0 || ctx->now.mono_ms < home->probed_ms + STUCK_MS)
+		return;
+	home->abandoned_job_id = home->job_id;
+	home->job_id = 0;
+	home->is_job_stale = false;
+}
+
 void home_monitor_hint(struct home_monitor *monitor, const struct context *ctx, const struct address *address)
 {
 	for (unsigned i = 0; i < monitor->count; i++) {
 		struct home_state *home = &monitor->list[i];
 
-		if (address->length == 0 || address_compare(&home->target.next_hop.address, address) == 0)
-			probe_now(home, ctx);
+		if (address->length != 0 && address_compare(&home->target.next_hop.address, address) != 0)
+			continue;
+		abandon_stuck_probe(home, ctx);
+		home->may_have_failed = true;
+		probe_now(home, ctx);
 	}
 }
 
@@ -144,6 +159,7 @@ static void start_probe(struct context *ctx, struct home_state *home)
 
 	memcpy(request.home_probe.domain, home->target.domain, sizeof request.home_probe.domain);
 	home->job_id = context_start_job(ctx, &request);
+	home->probed_ms = ctx->now.mono_ms;
 }
 
 void home_monitor_run(struct home_monitor *monitor, struct context *ctx)
@@ -186,8 +202,11 @@ static void store_probe(struct home_monitor *monitor, struct context *ctx, struc
 		home->verified = home->target.next_hop;
 		monitor->generation++;
 	}
-	if (was_good != is_good || home->status == HOME_UNKNOWN)
+	if (was_good != is_good || home->status == HOME_UNKNOWN) {
 		home->since_ms = ctx->now.mono_ms;
+		home->first_probed_ms = home->probed_ms;
+	}
+	home->has_failed_long = !is_good && ctx->now.mono_ms >= home->first_probed_ms + LISTED_AFTER_MS;
 	if (home->status != probe->status)
 		monitor->generation++;
 	home->status = probe->status;
@@ -198,6 +217,7 @@ static void store_probe(struct home_monitor *monitor, struct context *ctx, struc
 	if (is_good && home->may_have_failed)
 		count_recovery(home, ctx);
 	update_failing(monitor, ctx, home);
+	list_unreachable(monitor);
 }
 
 void home_monitor_on_result(
@@ -206,6 +226,7 @@ void home_monitor_on_result(
 	for (unsigned i = 0; i < monitor->count; i++) {
 		struct home_state *home = &monitor->list[i];
 
+		claim_pending(&home->abandoned_job_id, result->id);
 		if (!claim_pending(&home->job_id, result->id))
 			continue;
 		if (home->is_job_stale) {

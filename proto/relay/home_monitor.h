@@ -7,9 +7,9 @@
  * hops have answered. queue_flush.c reads which have recovered. Our beacon
  * lists those that fail (SPEC 10.4).
  *
- * A good home is probed every minute; any other with back-off from 3 to 30 s.
- * Each member has at most one probe in flight, so a home that never answers
- * delays no other.
+ * A good home is probed every minute; any other with back-off from 1 to 30 s.
+ * Each member has one probe in flight, and two after a hint, so a home that
+ * never answers delays no other.
  *
  * Effects: JOB_HOME_PROBE. Log events: EVENT_HOME_UP, EVENT_HOME_DOWN.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -33,10 +33,14 @@ struct home_state {
 	struct next_hop verified; /* the latest next hop that showed a pinned key */
 	bool is_failing;          /* not good for 15 s */
 	bool is_down;             /* failing, and HOME_UNREACHABLE: it can't verify recipients (SPEC 8.9) */
+	bool has_failed_long;     /* its probes have failed for 30 s: our beacon lists it */
 	unsigned recoveries;      /* how often it was found good after a possible outage */
 
-	uint64_t job_id;   /* the probe in flight; 0: none */
-	bool is_job_stale; /* that probe went to a previous next hop */
+	uint64_t job_id;           /* the probe in flight; 0: none */
+	bool is_job_stale;         /* that probe went to a previous next hop */
+	uint64_t abandoned_job_id; /* an older probe that is still in flight; 0: none */
+	int64_t probed_ms;         /* when the latest probe started */
+	int64_t first_probed_ms;   /* when the one started that set `since_ms` */
 	int64_t next_probe_ms, backoff_ms;
 	bool may_have_failed;     /* since the last recovery */
 	int64_t next_recovery_ms; /* rate limit: each recovery costs a queue flush */
@@ -64,7 +68,10 @@ const struct home_state *home_monitor_get(const struct home_monitor *monitor, co
 void home_monitor_set_targets(struct home_monitor *monitor, const struct context *ctx,
         const struct home_target *targets, unsigned count);
 
-/* Schedules a probe of the home at `address` now; of all homes if its length is 0. */
+/*
+ * Like home_monitor_recheck(), for the home at `address`; for all homes if its
+ * length is 0. Does not wait for a probe that is stuck on the old path.
+ */
 void home_monitor_hint(
         struct home_monitor *monitor, const struct context *ctx, const struct address *address);
 

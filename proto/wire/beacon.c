@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/wire/beacon.h"
 
-enum { UNREACHABLE_SIZE_MAX = CARD_SERVES_MAX * KEY16_SIZE };
+enum { UNREACHABLE_SIZE_MAX = CARD_SERVES_MAX * KEY16_SIZE, HEARD_SIZE_MAX = CARD_FRIENDS_MAX * HEARD_SIZE };
 
 /* The index is the key in the map. New fields go at the end (SPEC 13.4). */
 static const struct field beacon_fields[] = {
@@ -14,6 +14,7 @@ static const struct field beacon_fields[] = {
         FIELD(FIELD_UINT, struct beacon, queued_step, UINT8_MAX),
         FIELD(FIELD_UINT, struct beacon, oldest_step, UINT8_MAX),
         FIELD(FIELD_FLAG, struct beacon, is_full, 0),
+        FIELD(FIELD_BIN, struct beacon, heard, HEARD_SIZE_MAX),
 };
 
 static bool is_valid_beacon(const void *record)
@@ -21,7 +22,8 @@ static bool is_valid_beacon(const void *record)
 	const struct beacon *beacon = record;
 
 	return sorted_set_is_valid(beacon->unreachable, KEY16_SIZE) &&
-	       sorted_set_is_valid(beacon->attested, ATTESTATION_SIZE);
+	       sorted_set_is_valid(beacon->attested, ATTESTATION_SIZE) &&
+	       sorted_set_is_valid(beacon->heard, HEARD_SIZE);
 }
 
 const struct schema beacon_schema = {
@@ -46,7 +48,8 @@ bool beacon_differs(const struct beacon *previous, const struct beacon *current)
 	       previous->draining != current->draining || previous->queued_step != current->queued_step ||
 	       previous->oldest_step != current->oldest_step || previous->is_full != current->is_full ||
 	       !bytes_equal(previous->unreachable, current->unreachable) ||
-	       !bytes_equal(previous->attested, current->attested);
+	       !bytes_equal(previous->attested, current->attested) ||
+	       !bytes_equal(previous->heard, current->heard);
 }
 
 void attestation_entry(

@@ -3,7 +3,7 @@
  * The beacon: a member's signed statement of its current health, renewed every few minutes (SPEC 4). Pure.
  *
  * A beacon cannot accuse another member (SPEC 4.7). `unreachable` only takes its own author out of DNS, and
- * `attested` is good news, which counts only from a publisher.
+ * `attested` and `heard` are good news. The first counts only from a publisher.
  */
 #pragma once
 
@@ -12,6 +12,7 @@
 enum {
 	BEACON_SIZE_MAX = 16 * 1024,
 	ATTESTATION_SIZE = KEY16_SIZE + 4, /* a relay's KEY16, and the first 4 bytes of its address's hash */
+	HEARD_SIZE = 4,                    /* the start of a friend's key; its author's card has the rest */
 };
 
 /* After beacon_decode(), `key` and the sets point into the document. */
@@ -25,6 +26,7 @@ struct beacon {
 	uint8_t queued_step;   /* how many messages it has queued for friends, in coarse steps */
 	uint8_t oldest_step;   /* the age of the oldest, in coarse steps */
 	bool is_full;          /* it has no space for more */
+	struct bytes heard;    /* set of entries of HEARD_SIZE: the friends that it hears (SPEC 7.9) */
 };
 
 /* The fields of a beacon; exported for generators of test input. */

@@ -42,7 +42,8 @@ enum refusal {
 	REFUSAL_UNKNOWN_KEY = 1, /* the receiver is not the sender's friend */
 	REFUSAL_DENIED = 2,      /* the receiver is in the sender's `denied` file */
 	REFUSAL_DUPLICATE = 3,   /* the two have another session, which stays */
-	REFUSALS = REFUSAL_DUPLICATE + 1
+	REFUSAL_STOPPING = 4,    /* the sender is shutting down */
+	REFUSALS = REFUSAL_STOPPING + 1
 };
 
 /* Whether a relay accepts new mail for a domain, and if not, why (SPEC 6.2). */

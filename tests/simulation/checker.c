@@ -10,9 +10,11 @@
 
 enum {
 	CHECK_INTERVAL_MS = 10 * MINUTE,
-	RECOVERY_MS = 10 * MINUTE,   /* allowed after a fault has ended */
-	SETUP_MS = 3 * MINUTE,       /* allowed after an operator's step */
-	WITHDRAW_MS = 6 * MINUTE,    /* a dead relay: 5 min without a beacon (SPEC 10.4), and a new zone */
+	RECOVERY_MS = 10 * MINUTE, /* allowed after a fault has ended */
+	SETUP_MS = 3 * MINUTE,     /* allowed after an operator's step */
+	WITHDRAW_MS = 6 * MINUTE,  /* a dead relay: 5 min without a beacon (SPEC 10.4), and a new zone */
+	FAILOVER_MS = MINUTE,      /* the same if all its friends work: they stop hearing it (SPEC 7.9) */
+	FLAP_CHECK_MS = 4 * SECOND,
 	PROBE_ROUND_MS = 2 * MINUTE, /* a publisher probes all relays (SPEC 11.3) */
 	MX_POLL_MS = HOUR,           /* a relay looks up an MX again (SPEC 8.5) */
 	USELESS_CHECKS_MAX = 1,      /* consecutive checks at which a useless address may be published */
@@ -394,8 +396,9 @@ static void check_dead_relay(struct world *world, const struct name_view *view, 
 
 	if (!is_excused(world, view) && must_filter(world, view, &census) &&
 	        address_set_contains(&view->addresses, &dead->public))
-		violation(world, "%s is still under the name of %s at %s, %d minutes after it lost power",
-		        dead->name, view->domain->home->name, view->publisher->name, WITHDRAW_MS / MINUTE);
+		violation(world, "%s is still under the name of %s at %s, %d s after it lost power",
+		        dead->name, view->domain->home->name, view->publisher->name,
+		        (int)((world->now_ms - dead->fault_since_ms[FAULT_POWER_OFF]) / SECOND));
 }
 
 /* Returns true if the node has been able to write zones for some time, and has relearned what it lost. */
@@ -437,19 +440,63 @@ static void check_all_names(struct world *world, name_check_fn *check, const str
 	}
 }
 
-static void on_withdrawal_due(struct world *world, void *subject, uint64_t unused)
+/* Returns true if each friend of `dead` is honest and works, and the publisher hears it. */
+static bool are_all_friends_heard(
+        const struct world *world, const struct node *publisher, const struct node *dead)
+{
+	bool heard[WORLD_NODES_MAX] = {false};
+
+	find_heard(world, publisher, heard);
+	for (unsigned i = 0; i < world->node_count; i++) {
+		const struct node *node = &world->nodes[i];
+
+		if (node->denies[dead->index] || publisher->denies[i])
+			return false;
+		if (node->friends[dead->index] && (!heard[i] || !forwards_gossip(world, node)))
+			return false;
+	}
+	return true;
+}
+
+static void check_failover(struct world *world, const struct name_view *view, const struct node *dead)
+{
+	if (are_all_friends_heard(world, view->publisher, dead))
+		check_dead_relay(world, view, dead);
+}
+
+static void on_withdrawal_due(struct world *world, void *subject, uint64_t delay_ms)
 {
 	const struct node *node = subject;
 
-	(void)unused;
 	if (node_has_fault(world, node, FAULT_POWER_OFF) &&
-	        node->fault_since_ms[FAULT_POWER_OFF] <= world->now_ms - WITHDRAW_MS)
-		check_all_names(world, check_dead_relay, node);
+	        node->fault_since_ms[FAULT_POWER_OFF] <= world->now_ms - (int64_t)delay_ms)
+		check_all_names(world, delay_ms == FAILOVER_MS ? check_failover : check_dead_relay, node);
 }
 
 void checker_on_power_off(struct world *world, struct node *node)
 {
-	schedule_in(world, WITHDRAW_MS, on_withdrawal_due, node, 0);
+	schedule_in(world, FAILOVER_MS, on_withdrawal_due, node, FAILOVER_MS);
+	schedule_in(world, WITHDRAW_MS, on_withdrawal_due, node, WITHDRAW_MS);
+}
+
+static void check_no_flap(struct world *world, const struct name_view *view, const struct node *unused)
+{
+	(void)unused;
+	if (is_healthy(world, view->publisher) && !is_excused(world, view))
+		check_relays_published(world, view);
+}
+
+static void on_flap_check(struct world *world, void *subject, uint64_t unused)
+{
+	(void)subject;
+	(void)unused;
+	check_all_names(world, check_no_flap, NULL);
+}
+
+void checker_on_silence(struct world *world)
+{
+	for (int64_t delay_ms = FLAP_CHECK_MS; delay_ms <= FAILOVER_MS; delay_ms += FLAP_CHECK_MS)
+		schedule_in(world, delay_ms, on_flap_check, NULL, 0);
 }
 
 /* --- The Byzantine share of a name --- */

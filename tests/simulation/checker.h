@@ -24,5 +24,8 @@ void checker_init(struct world *world);
 /* Schedules the check that a node which has just lost power leaves DNS in time. */
 void checker_on_power_off(struct world *world, struct node *node);
 
+/* Checks for a minute that no relay leaves DNS because a node has been silent for a moment. */
+void checker_on_silence(struct world *world);
+
 /* Returns which part, from 0 to 1, of the domain's working MX addresses was Byzantine over the whole run. */
 double checker_byzantine_share(const struct world *world, const struct domain *domain);

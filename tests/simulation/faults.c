@@ -3,12 +3,14 @@
 
 #include <stdio.h>
 
+#include "tests/simulation/checker.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
 
 enum {
-	RESTART_MS = 5 * SECOND, /* systemd restarts meshd */
+	RESTART_MS = 5 * SECOND,  /* systemd restarts meshd */
+	SILENCE_MS = 20 * SECOND, /* that takes no relay out of DNS (SPEC 7.9) */
 	FORGERY_MS = 10 * MINUTE,
 };
 
@@ -40,6 +42,15 @@ static void stop_name_server(struct world *world, struct node *node)
 static void stop_vpn(struct world *world, struct node *node)
 {
 	node_inject_fault(world, node, FAULT_VPN_DOWN, random_duration(world));
+}
+
+/* It counts as no fault, so all checks treat the node as healthy. */
+static void fall_silent(struct world *world, struct node *node)
+{
+	if (node->silent_until_ms > world->now_ms - MINUTE)
+		return;
+	node->silent_until_ms = world->now_ms + SILENCE_MS;
+	checker_on_silence(world);
 }
 
 static void filter_port_25(struct world *world, struct node *node)
@@ -142,6 +153,7 @@ const struct incident faults[] = {
         {"stop-ingress", 40, stop_ingress},
         {"stop-name-server", 100, stop_name_server},
         {"stop-vpn", 100, stop_vpn},
+        {"fall-silent", 100, fall_silent},
         {"filter-port-25", 100, filter_port_25},
         {"kill-agent", 100, kill_agent},
         {"fill-disk", 100, fill_disk},

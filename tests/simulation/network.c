@@ -42,6 +42,8 @@ bool network_reaches(const struct world *world, const struct node *a, const stru
 {
 	if (world->vpn_links_friends_only && a != b && !nodes_are_friends(a, b))
 		return false;
+	if (a != b && max_ms(a->silent_until_ms, b->silent_until_ms) > world->now_ms)
+		return false;
 	return !node_has_fault(world, a, FAULT_VPN_DOWN) && !node_has_fault(world, b, FAULT_VPN_DOWN) &&
 	       world->cut_until_ms[a->index][b->index] <= world->now_ms;
 }

@@ -108,13 +108,14 @@ struct node {
 	bool is_byzantine; /* it has no core: byzantine.c acts for it */
 
 	/* The machine. */
-	struct core *core;    /* NULL: meshd is not running */
-	unsigned incarnation; /* counts the starts of meshd */
-	int64_t booted_ms;    /* origin of its monotonic clock */
-	int64_t skew_ms;      /* error of its wall clock */
-	int64_t tick_ms;      /* when core_tick() is scheduled; NEVER_MS: not at all */
-	unsigned busy_ticks;  /* consecutive ticks after which the next was due at once */
-	int64_t writing_ms;   /* when the last pending write of tables or a zone completes */
+	struct core *core;       /* NULL: meshd is not running */
+	unsigned incarnation;    /* counts the starts of meshd */
+	int64_t booted_ms;       /* origin of its monotonic clock */
+	int64_t skew_ms;         /* error of its wall clock */
+	int64_t tick_ms;         /* when core_tick() is scheduled; NEVER_MS: not at all */
+	unsigned busy_ticks;     /* consecutive ticks after which the next was due at once */
+	int64_t writing_ms;      /* when the last pending write of tables or a zone completes */
+	int64_t silent_until_ms; /* its VPN drops all packets, for too short a time to be a fault */
 	int64_t fault_since_ms[FAULT_COUNT];
 	int64_t fault_until_ms[FAULT_COUNT];
 	struct disk disk, backup;

@@ -41,13 +41,14 @@ static void the_vector_decodes_and_is_signed_to_the_same_bytes(void **state)
 
 static void a_partial_entry_in_a_set_is_rejected(void **state)
 {
-	struct beacon beacons[] = {ana, ana}, decoded;
+	struct beacon beacons[] = {ana, ana, ana}, decoded;
 	uint8_t *document;
 	size_t length;
 
 	(void)state;
 	beacons[0].unreachable.length--;
 	beacons[1].attested.length--;
+	beacons[2].heard.length--;
 	for (size_t i = 0; i < ARRAY_COUNT(beacons); i++) {
 		assert_int_equal(beacon_sign(&beacons[i], secret, &document, &length), RESULT_OK);
 		assert_int_equal(
@@ -58,7 +59,7 @@ static void a_partial_entry_in_a_set_is_rejected(void **state)
 
 static void every_field_but_seq_makes_a_difference(void **state)
 {
-	struct beacon previous[] = {ana, ana, ana, ana, ana, ana};
+	struct beacon previous[] = {ana, ana, ana, ana, ana, ana, ana};
 
 	(void)state;
 	previous[0].seq--;
@@ -67,6 +68,7 @@ static void every_field_but_seq_makes_a_difference(void **state)
 	previous[3].draining = true;
 	previous[4].unreachable.length = 0;
 	previous[5].attested.length = 0;
+	previous[6].heard.length = 0;
 	for (size_t i = 0; i < ARRAY_COUNT(previous); i++)
 		assert_int_equal(beacon_differs(&previous[i], &ana), i > 0);
 }

@@ -13,15 +13,17 @@ static const struct home_state *home_of_luz(void)
 	return home_monitor_get(&rig.homes, luz.key);
 }
 
-static void a_home_is_down_after_15_seconds(void **state)
+static void a_home_is_down_after_15_seconds_and_listed_after_30(void **state)
 {
 	(void)state;
 	rig.world.home_status = HOME_UNREACHABLE;
 	rig_pass(14 * SECOND_MS);
 	assert_false(home_of_luz()->is_down);
-	assert_int_equal(rig.homes.unreachable_count, 0);
 	rig_pass(SECOND_MS);
 	assert_true(home_of_luz()->is_down);
+	rig_pass(14 * SECOND_MS);
+	assert_int_equal(rig.homes.unreachable_count, 0);
+	rig_pass(2 * SECOND_MS);
 	assert_int_equal(rig.homes.unreachable_count, 1);
 
 	rig_pass(HOUR_MS);
@@ -77,6 +79,24 @@ static void a_home_that_never_answers_holds_one_probe(void **state)
 	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 2);
 }
 
+static void a_hint_overtakes_one_stuck_probe(void **state)
+{
+	struct job_result late = {.type = JOB_HOME_PROBE, .home_probe.status = HOME_UNREACHABLE};
+
+	(void)state;
+	rig.world.hangs[JOB_HOME_PROBE] = true;
+	rig_pass(0);
+	late.id = rig.record.latest_id[JOB_HOME_PROBE];
+	for (unsigned i = 0; i < 5; i++) {
+		rig_pass(2 * SECOND_MS);
+		home_monitor_hint(&rig.homes, &rig.ctx, &luz.card.vpn.address);
+	}
+	rig_pass(0);
+	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 2);
+	home_monitor_on_result(&rig.homes, &rig.ctx, &late);
+	assert_int_equal(home_of_luz()->status, HOME_UNKNOWN);
+}
+
 static void a_probe_in_flight_is_not_credited_to_a_new_next_hop(void **state)
 {
 	struct job_result result = {.type = JOB_HOME_PROBE, .home_probe.status = HOME_GOOD};
@@ -107,7 +127,7 @@ static void the_list_of_failing_homes_fits_a_beacon(void **state)
 		targets[i] = (struct home_target){.member = {(uint8_t)(i >> 8), (uint8_t)i}};
 	home_monitor_set_targets(&rig.homes, &rig.ctx, targets, HOMES);
 	for (unsigned i = 0; i < HOMES; i++)
-		rig.homes.list[i].is_failing = true;
+		rig.homes.list[i].is_failing = rig.homes.list[i].has_failed_long = true;
 	home_monitor_set_targets(&rig.homes, &rig.ctx, targets, HOMES);
 
 	assert_in_range(rig.homes.unreachable_count, CARD_FRIENDS_MAX, HOMES);
@@ -117,10 +137,10 @@ static void the_list_of_failing_homes_fits_a_beacon(void **state)
 	free(document);
 }
 
-UNIT_MAIN(RIG_TEST(a_home_is_down_after_15_seconds),
+UNIT_MAIN(RIG_TEST(a_home_is_down_after_15_seconds_and_listed_after_30),
         RIG_TEST(a_server_with_another_key_is_failing_but_not_verified),
         RIG_TEST(a_probe_that_cannot_run_changes_nothing),
         RIG_TEST(a_hint_probes_only_the_home_at_that_address),
-        RIG_TEST(a_home_that_never_answers_holds_one_probe),
+        RIG_TEST(a_home_that_never_answers_holds_one_probe), RIG_TEST(a_hint_overtakes_one_stuck_probe),
         RIG_TEST(a_probe_in_flight_is_not_credited_to_a_new_next_hop),
         RIG_TEST(the_list_of_failing_homes_fits_a_beacon))

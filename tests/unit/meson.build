@@ -34,6 +34,7 @@ foreach name : [
   'members',
   'key',
   'lines',
+  'liveness',
   'message',
   'msgpack',
   'path_check',

@@ -191,6 +191,13 @@ static void carry_out_all(void)
 	}
 }
 
+void host_shut_down(struct host *host)
+{
+	core_stop(host->core, network_now);
+	carry_out_all();
+	host_stop(host);
+}
+
 void network_run(int64_t duration_ms)
 {
 	int64_t end_ms = network_now.mono_ms + duration_ms;

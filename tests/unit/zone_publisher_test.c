@@ -124,6 +124,16 @@ static void a_change_is_published_within_ten_seconds_and_logged(void **state)
 	assert_string_equal(last_event.cause, "not-selected");
 }
 
+static void a_relay_that_goes_down_does_not_wait_ten_seconds(void **state)
+{
+	(void)state;
+	publish_first_zone();
+	answer("");
+	person_send_beacon(&luz, 2, &(struct beacon){.mail_up = false}, &members, &ctx);
+	run_after(100);
+	assert_int_equal(zone_publisher_deadline(&publisher), ctx.now.mono_ms + 900);
+}
+
 static void a_refused_zone_is_sent_again_and_logged_once(void **state)
 {
 	(void)state;
@@ -143,4 +153,5 @@ static void a_refused_zone_is_sent_again_and_logged_once(void **state)
 UNIT_MAIN(CASE(waits_a_minute_at_most_to_hear_others),
         CASE(publishes_no_empty_zone_while_another_name_server_answers), CASE(an_observer_publishes_nothing),
         CASE(a_change_is_published_within_ten_seconds_and_logged),
+        CASE(a_relay_that_goes_down_does_not_wait_ten_seconds),
         CASE(a_refused_zone_is_sent_again_and_logged_once))

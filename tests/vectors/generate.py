@@ -77,6 +77,7 @@ BEACON = {
     "queued": 0,
     "oldest": 0,
     "full": 0,
+    "heard": key(LUZ)[:4],
 }
 
 

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Questions to the kernel about the TCP sockets of this machine (sock_diag(7)). Nothing here blocks, sends a
+ * packet or needs a privilege. If the kernel cannot be asked, the answer is false.
+ */
+#pragma once
+
+#include "proto/types/address.h"
+
+/* Returns true if a socket would accept connections to `server`. */
+bool socket_table_has_listener(const struct endpoint *server);
+
+/* Returns true if the end of this connection at `server` is a socket of this machine. */
+bool socket_table_has_connection(const struct endpoint *client, const struct endpoint *server);
