@@ -34,6 +34,7 @@ static bool apply_config(
 	config.settings.ingress.port = config.ingress_port;
 	config.settings.ingress.pin_count =
 	        tls_read_own_pin(&agent->paths, config.settings.ingress.pins[0]) ? 1 : 0;
+	memcpy(config.settings.dnskey, agent->dnskey, DNSKEY_SIZE);
 	config_fini(&agent->config);
 	agent->config = config;
 	agent->has_config = true;

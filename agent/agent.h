@@ -29,6 +29,7 @@ struct agent {
 	struct config_error config_error; /* of the files as they were last read; CONFIG_OK: none */
 	uint64_t config_stamp;            /* of the files as they were last read */
 	struct host_status host;          /* as last passed to the core */
+	uint8_t dnskey[DNSKEY_SIZE];      /* derived from our secret key */
 
 	struct state_db *state_db;
 	struct transport *transport;

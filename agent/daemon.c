@@ -10,6 +10,7 @@
 #include "agent/control/server.h"
 #include "agent/effects.h"
 #include "agent/host_monitor.h"
+#include "agent/net/zone_signer.h"
 #include "agent/sd_notify.h"
 #include "agent/state_restore.h"
 #include "proto/util/alloc.h"
@@ -134,6 +135,15 @@ static bool load_secret(const struct paths *paths, uint8_t secret[IDENTITY_SECRE
 	return result == RESULT_OK;
 }
 
+static bool derive_dnskey(const uint8_t secret[IDENTITY_SECRET_SIZE], struct agent *agent)
+{
+	bool is_derived = zone_signer_public_key(secret, agent->dnskey);
+
+	if (!is_derived)
+		fprintf(stderr, "cannot derive the DNSSEC key: OpenSSL offers no ECDSA with P-256\n");
+	return is_derived;
+}
+
 static bool init_loop(uv_loop_t *loop)
 {
 	int error = uv_loop_init(loop);
@@ -151,7 +161,8 @@ int daemon_run(const struct paths *paths)
 
 	MEMORY(secret != NULL);
 	daemon->agent.paths = *paths;
-	if (load_secret(paths, secret) && init_loop(&daemon->agent.loop)) {
+	if (load_secret(paths, secret) && derive_dnskey(secret, &daemon->agent) &&
+	        init_loop(&daemon->agent.loop)) {
 		daemon_init(daemon, secret);
 		status = serve(daemon);
 		daemon_fini(daemon);

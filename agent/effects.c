@@ -42,11 +42,12 @@ static void on_job_done(void *context, const struct job_result *result)
 
 /* --- Zones --- */
 
-static void on_zone_published(void *context, uint64_t id)
+static void on_zone_done(void *context, uint64_t id, const char *reason)
 {
 	struct agent *agent = context;
 
-	core_zone_done(agent->core, agent_now(), id, true, bytes_of(NULL, 0));
+	core_zone_done(
+	        agent->core, agent_now(), id, reason == NULL, text_bytes(reason != NULL ? reason : ""));
 }
 
 static void on_bad_record(void *context, const char *zone, const char *owner)
@@ -57,7 +58,7 @@ static void on_bad_record(void *context, const char *zone, const char *owner)
 /* The XFR server starts with the first zone, so that only a publisher needs its port. */
 static void publish_zone(struct agent *agent, const struct effect *effect)
 {
-	const struct xfr_callbacks callbacks = {on_zone_published, on_bad_record, agent};
+	const struct xfr_callbacks callbacks = {on_zone_done, on_bad_record, agent};
 	char error[REASON_SIZE] = "";
 
 	if (agent->xfr_server == NULL)
@@ -66,7 +67,7 @@ static void publish_zone(struct agent *agent, const struct effect *effect)
 	if (agent->xfr_server != NULL)
 		xfr_server_set_zone(agent->xfr_server, effect);
 	else
-		core_zone_done(agent->core, agent_now(), effect->id, false, text_bytes(error));
+		on_zone_done(agent, effect->id, error);
 }
 
 /* --- Effects and time --- */

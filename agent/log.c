@@ -65,6 +65,9 @@ static const struct {
         [EVENT_INTERCEPTION_CHANGED] = {LOG_WARNING, "outgoing port 25 changed"},
         [EVENT_ZONE_FAILED] = {LOG_ERR, "zone not written"},
         [EVENT_RECORD_SKIPPED] = {LOG_WARNING, "record left out of the zone"},
+        [EVENT_DS_ADDED] = {LOG_NOTICE, "DS record found"},
+        [EVENT_DS_REMOVED] = {LOG_NOTICE, "DS record gone"},
+        [EVENT_DNSKEY_ADDED] = {LOG_NOTICE, "key of DS record found"},
 
         [EVENT_HEALTH_OK] = {LOG_NOTICE, "health ok"},
         [EVENT_HEALTH_FAILED] = {LOG_WARNING, "health failed"},

@@ -1,12 +1,15 @@
 # meshd: one event loop around the core. Work that may block runs as a job, in a child process.
 ldns = dependency('ldns')
+# Its pkg-config file on Debian asks for headers of libraries that only static linking needs.
+unbound = meson.get_compiler('c').find_library('unbound', has_headers: 'unbound.h')
 openssl = [dependency('libssl'), dependency('libcrypto')]
 
 # The line formats of jobs need only the core, so tests link them without the rest.
-codec_lib = static_library('codec', 'jobs/codec.c', 'jobs/fields.c', dependencies: store_dep)
+codec_lib = static_library('codec', 'jobs/codec.c', 'jobs/codec_dnssec.c', 'jobs/fields.c',
+  dependencies: store_dep)
 codec_dep = declare_dependency(link_with: codec_lib, dependencies: store_dep)
 
-agent_deps = [store_dep, codec_dep, libuv, ldns, openssl, jansson]
+agent_deps = [store_dep, codec_dep, libuv, ldns, unbound, openssl, jansson]
 agent_lib = static_library('agent',
   'agent.c',
   'control/commands.c',
@@ -19,9 +22,14 @@ agent_lib = static_library('agent',
   'jobs/alert_message.c',
   'jobs/blocking_io.c',
   'jobs/dns_client.c',
+  'jobs/dns_dane.c',
   'jobs/dns_delegation.c',
   'jobs/dns_iterator.c',
   'jobs/dns_mx.c',
+  'jobs/dns_pool_dnssec.c',
+  'jobs/dns_rrsig.c',
+  'jobs/dns_sign.c',
+  'jobs/dns_validator.c',
   'jobs/ingress_files.c',
   'jobs/mta_driver.c',
   'jobs/pool.c',
@@ -39,6 +47,7 @@ agent_lib = static_library('agent',
   'net/xfr_response.c',
   'net/xfr_server.c',
   'net/zone_rr.c',
+  'net/zone_signer.c',
   'sd_notify.c',
   'state_restore.c',
   include_directories: root_inc,

@@ -53,6 +53,8 @@ void core_destroy(struct core *core)
 	ingress_monitor_fini(&core->ingress);
 	reachability_fini(&core->reachability);
 	delegation_fini(&core->delegation);
+	dnssec_monitor_fini(&core->dnssec);
+	dane_monitor_fini(&core->dane);
 	zone_publisher_fini(&core->zone);
 	path_checks_fini(&core->path_checks);
 	warnings_fini(&core->warnings);
@@ -78,6 +80,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		alerts_restore(&core->alerts, name + strlen("alert "), value);
 	} else if (strcmp(name, PERSIST_QUARANTINE_NOTICE) == 0) {
 		quarantine_notice_restore(&core->notice, value);
+	} else if (has_prefix(name, PERSIST_POOL_KEYS)) {
+		dnssec_monitor_restore(&core->dnssec, value);
 	} else if (has_prefix(name, PERSIST_ROUTE)) {
 		routes_restore_route(&core->routes, value);
 	} else if (has_prefix(name, PERSIST_NEXT_HOP)) {
@@ -107,6 +111,8 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	mta_monitor_refresh(&core->mta);
 	ingress_monitor_refresh(&core->ingress);
 	delegation_refresh(&core->delegation);
+	dnssec_monitor_refresh(&core->dnssec);
+	dane_monitor_refresh(&core->dane);
 	core_run_all(core);
 }
 
@@ -202,6 +208,12 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 	case JOB_DELEGATION:
 		delegation_on_result(&core->delegation, ctx, result);
 		break;
+	case JOB_POOL_DNSSEC:
+		dnssec_monitor_on_result(&core->dnssec, ctx, &core->members, &core->delegation, result);
+		break;
+	case JOB_DANE_LOOKUP:
+		dane_monitor_on_result(&core->dane, ctx, result);
+		break;
 	case JOB_RECIPIENTS:
 		local_recipients_on_result(&core->local_recipients, ctx, result);
 		break;
@@ -224,6 +236,7 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 		alerts_on_result(&core->alerts, ctx, result);
 		break;
 	case JOB_FLUSH:
+	case JOB_SIGN_ZONE:
 	case JOB_SOA_SERIAL:
 	case JOBS:
 		break; /* nothing depends on the outcome; the agent logs a failure */
@@ -281,6 +294,8 @@ void core_check(struct core *core, struct timestamp now)
 	defect_monitor_refresh(&core->defects);
 	mx_monitor_refresh_all(&core->mx_monitor, ctx);
 	delegation_refresh(&core->delegation);
+	dnssec_monitor_refresh(&core->dnssec);
+	dane_monitor_refresh(&core->dane);
 	reachability_refresh(&core->reachability);
 	home_monitor_hint(&core->home_monitor, ctx, &any_address);
 	for (unsigned i = 0; i < core->peers.count; i++) {

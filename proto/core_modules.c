@@ -52,6 +52,7 @@ struct zone_view core_zone_view(const struct core *core)
 	return (struct zone_view){.members = &core->members,
 	        .delegation = &core->delegation,
 	        .reachability = &core->reachability,
+	        .dnssec = &core->dnssec,
 	        .is_mta_known = core->mta.is_known,
 	        .is_mta_up = core->mta.is_up};
 }
@@ -157,6 +158,26 @@ static void run_delegation(struct core *core)
 static int64_t delegation_due(const struct core *core)
 {
 	return delegation_deadline(&core->delegation, &core->ctx);
+}
+
+static void run_dnssec_monitor(struct core *core)
+{
+	dnssec_monitor_run(&core->dnssec, &core->ctx, &core->members, &core->delegation);
+}
+
+static int64_t dnssec_monitor_due(const struct core *core)
+{
+	return dnssec_monitor_deadline(&core->dnssec, &core->delegation);
+}
+
+static void run_dane_monitor(struct core *core)
+{
+	dane_monitor_run(&core->dane, &core->ctx, &core->mx_monitor);
+}
+
+static int64_t dane_monitor_due(const struct core *core)
+{
+	return dane_monitor_deadline(&core->dane, &core->ctx);
 }
 
 static struct route_inputs route_inputs_of(struct core *core)
@@ -335,6 +356,8 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .relay_status = &core->relay_status,
 	        .delegation = &core->delegation,
 	        .reachability = &core->reachability,
+	        .dnssec = &core->dnssec,
+	        .dane = &core->dane,
 	        .zone = &core->zone,
 	};
 }
@@ -415,6 +438,8 @@ static const struct module {
         {run_mta_monitor, mta_monitor_due},
         {run_ingress_monitor, ingress_monitor_due},
         {run_delegation, delegation_due},
+        {run_dnssec_monitor, dnssec_monitor_due},
+        {run_dane_monitor, dane_monitor_due},
 
         /* Relaying */
         {run_routes, routes_due},

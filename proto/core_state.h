@@ -46,6 +46,8 @@ struct core {
 	struct relay_roster roster;               /* the relays that our ingress admits */
 	struct ingress_monitor ingress;           /* what our ingress reports */
 	struct delegation delegation;             /* of the pool zones */
+	struct dnssec_monitor dnssec;             /* their DS records and signatures */
+	struct dane_monitor dane;                 /* TLSA records of our domains' MX hosts */
 	struct reachability reachability;         /* probes of relays from the Internet */
 	struct zone_publisher zone;               /* what this publisher's name server copies */
 	struct path_checks path_checks;           /* diagnoses of our own domains */

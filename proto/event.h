@@ -65,7 +65,10 @@ enum event_code {
 	EVENT_ZONE_WRITTEN,
 	EVENT_ZONE_FAILED,
 	EVENT_RECORD_SKIPPED, /* `reason` is the owner of a record that the zone `domain` cannot hold */
-	EVENT_PROBE_CHANGED,  /* `cause` is the new status of the probes of `member` at `address` */
+	EVENT_DS_ADDED,       /* to the parent zone of `domain`; `reason` is the record, as in the next two */
+	EVENT_DS_REMOVED,
+	EVENT_DNSKEY_ADDED,  /* the key that a DS names is found */
+	EVENT_PROBE_CHANGED, /* `cause` is the new status of the probes of `member` at `address` */
 	EVENT_INTERCEPTION_CHANGED,
 
 	/* Health */

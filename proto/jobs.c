@@ -49,6 +49,7 @@ void job_request_fini(struct job_request *request)
 	domain_list_fini(&request->route_maps.probe_hosts);
 	free_route_entries(request->route_maps.routes, request->route_maps.count);
 	free(request->roster.relays);
+	buffer_fini(&request->unsigned_zone.records);
 	*request = (struct job_request){.type = request->type};
 }
 
@@ -65,6 +66,9 @@ void job_result_fini(struct job_result *result)
 	recipient_lists_fini(&result->recipients);
 	free_route_entries(result->route_maps.unlisted, result->route_maps.count);
 	free(result->ingress.report.counts);
+	free(result->pool_dnssec.copies);
+	free(result->dane.answers);
+	buffer_fini(&result->signed_zone.records);
 	*result = (struct job_result){.type = result->type, .id = result->id};
 }
 

@@ -17,6 +17,7 @@
 #pragma once
 
 #include "proto/admitted_relay.h"
+#include "proto/dnssec_jobs.h"
 #include "proto/ingress_status.h"
 #include "proto/util/reason.h"
 #include "proto/wire/card.h"
@@ -38,7 +39,10 @@ enum job {
 	JOB_INGRESS_STATUS,    /* nothing -> `ingress`: read the status of our own ingress */
 	JOB_QUARANTINE_NOTICE, /* `domains` -> nothing: mail the first domain's postmaster */
 	JOB_ALERT_MAIL,        /* `alert` -> nothing: mail the operator */
-	JOB_SOA_SERIAL, /* `zone` -> `soa_serial`: ask our name server. Started by the agent, not the core */
+	JOB_POOL_DNSSEC, /* `zone`, `pool_dnssec`: its DS set, and how its copies are signed (SPEC 10.14) */
+	JOB_DANE_LOOKUP, /* `domains` -> `dane`: which of their MX hosts have TLSA records */
+	JOB_SIGN_ZONE,   /* `zone`, `unsigned_zone` -> `signed_zone`. Started by the agent, not the core */
+	JOB_SOA_SERIAL,  /* `zone` -> `soa_serial`: ask our name server. Started by the agent, not the core */
 	JOBS
 };
 
@@ -333,6 +337,8 @@ struct job_request {
 	struct route_maps_request route_maps;
 	struct roster_request roster;
 	struct alert_request alert;
+	struct pool_dnssec_request pool_dnssec;
+	struct wire_zone unsigned_zone;
 	char zone[DOMAIN_LENGTH_MAX + 1];
 };
 
@@ -354,6 +360,9 @@ struct job_result {
 	struct recipient_lists recipients;
 	struct route_maps_result route_maps;
 	struct ingress_result ingress;
+	struct pool_dnssec_result pool_dnssec;
+	struct dane_result dane;
+	struct wire_zone signed_zone;
 	uint32_t soa_serial; /* 0: the name server does not answer for the zone */
 };
 

@@ -57,6 +57,7 @@ struct settings {
 	struct address public4, public6; /* where senders reach our MTA; length 0: none */
 	struct tinc_key tinc_key;        /* of the managed VPN; goes into the card */
 	struct home ingress;             /* ingress port, and pin of tls.pem (none if unreadable) */
+	uint8_t dnskey[DNSKEY_SIZE];     /* with which we sign the pools, if we publish */
 	struct domain_name pools[POOLS_MAX];
 	unsigned pool_count;
 	bool relay;                     /* accept inbound mail for friends */

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "agent/jobs/codec_dnssec.h"
 #include "agent/jobs/fields.h"
 #include "proto/util/alloc.h"
 #include "store/ingress_status.h"
@@ -1102,6 +1103,13 @@ static const struct codec {
                 decode_empty_result},
         [JOB_ALERT_MAIL] = {"alert-mail", encode_alert_request, decode_alert_request, encode_empty_result,
                 decode_empty_result},
+        [JOB_POOL_DNSSEC] = {"pool-dnssec", codec_encode_pool_dnssec_request,
+                codec_decode_pool_dnssec_request, codec_encode_pool_dnssec_result,
+                codec_decode_pool_dnssec_result},
+        [JOB_DANE_LOOKUP] = {"dane-lookup", encode_domains, decode_domains, codec_encode_dane_result,
+                codec_decode_dane_result},
+        [JOB_SIGN_ZONE] = {"sign-zone", codec_encode_sign_request, codec_decode_sign_request,
+                codec_encode_sign_result, codec_decode_sign_result},
         [JOB_SOA_SERIAL] = {"soa-serial", encode_serial_request, decode_serial_request, encode_serial_result,
                 decode_serial_result},
 };

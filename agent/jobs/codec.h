@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Converts the requests and results of proto/jobs.h to lines of text and back.
- * No other C file knows these formats; codec.c describes each beside its code.
+ * Only codec*.c know these formats, and describe each beside its code.
  *
  * They are text because the MTA drivers are scripts (doc/new-mail-server.md), and
  * because root's scripts and people call `meshd --job NAME`.

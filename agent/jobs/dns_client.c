@@ -20,6 +20,7 @@ enum {
 	RESOLVER_ROUNDS = 2,
 	QUERIES_MAX = 200, /* 13 name servers in other zones need about 6 queries each, and then 4 */
 	DNS_MESSAGE_MAX = UINT16_MAX,
+	EDNS_UDP_SIZE = 1232, /* is not fragmented, also over IPv6 */
 	TRANSFER_RECORDS_MAX = 1000000,
 	SOA_SERIAL_FIELD = 2,
 };
@@ -106,7 +107,8 @@ struct exchange {
 };
 
 /* Returns NULL if `name` is no DNS name. */
-static ldns_pkt *create_query(const char *name, ldns_rr_type type, bool wants_recursion)
+static ldns_pkt *create_query(
+        const struct dns_client *client, const char *name, ldns_rr_type type, bool wants_recursion)
 {
 	ldns_rdf *owner = ldns_dname_new_frm_str(name);
 	ldns_pkt *query;
@@ -116,6 +118,11 @@ static ldns_pkt *create_query(const char *name, ldns_rr_type type, bool wants_re
 	query = ldns_pkt_query_new(owner, type, LDNS_RR_CLASS_IN, wants_recursion ? LDNS_RD : 0);
 	MEMORY(query != NULL);
 	ldns_pkt_set_id(query, (uint16_t)randombytes_random());
+	if (client->wants_dnssec) {
+		ldns_pkt_set_edns_udp_size(query, EDNS_UDP_SIZE);
+		ldns_pkt_set_edns_do(query, true);
+		ldns_pkt_set_cd(query, wants_recursion);
+	}
 	return query;
 }
 
@@ -303,7 +310,7 @@ void dns_client_init(struct dns_client *client, const struct config *config, int
 static bool find_responding_resolver(struct dns_client *client)
 {
 	/* Any rcode will do: some forwarders refuse to answer for the root. */
-	ldns_pkt *query = create_query(".", LDNS_RR_TYPE_SOA, true), *response = NULL;
+	ldns_pkt *query = create_query(client, ".", LDNS_RR_TYPE_SOA, true), *response = NULL;
 	unsigned index = 0;
 
 	for (unsigned i = 0; response == NULL && i < RESOLVER_ROUNDS * client->resolver_count; i++) {
@@ -335,7 +342,7 @@ bool dns_client_start(
 
 ldns_pkt *dns_ask_resolver(struct dns_client *client, const char *name, ldns_rr_type type)
 {
-	ldns_pkt *query = create_query(name, type, true), *response = NULL;
+	ldns_pkt *query = create_query(client, name, type, true), *response = NULL;
 
 	for (unsigned i = 0; response == NULL && i < RESOLVER_ROUNDS * client->resolver_count; i++) {
 		const struct address *resolver = &client->resolvers[i % client->resolver_count];
@@ -369,7 +376,7 @@ ldns_pkt *dns_ask_server(struct dns_client *client, const struct address *server
 
 	if (!may_ask(client, server))
 		return NULL;
-	query = create_query(name, type, false);
+	query = create_query(client, name, type, false);
 	response = query_server(client, server, transport, query);
 	if (response == NULL && is_own_address(client, server))
 		response = query_server(client, &loopback_address, transport, query);
@@ -379,7 +386,7 @@ ldns_pkt *dns_ask_server(struct dns_client *client, const struct address *server
 
 ldns_pkt *dns_ask_loopback(struct dns_client *client, const char *name, ldns_rr_type type)
 {
-	ldns_pkt *query = create_query(name, type, false);
+	ldns_pkt *query = create_query(client, name, type, false);
 	ldns_pkt *response = query_server(client, &loopback_address, DNS_UDP, query);
 
 	ldns_pkt_free(query);
@@ -414,7 +421,7 @@ static bool receive_transfer(
 bool dns_transfer(struct dns_client *client, const struct address *server, const char *zone,
         dns_record_fn *on_record, void *context)
 {
-	ldns_pkt *query = create_query(zone, LDNS_RR_TYPE_AXFR, false);
+	ldns_pkt *query = create_query(client, zone, LDNS_RR_TYPE_AXFR, false);
 	struct exchange exchange = {.client = client, .query = query, .transport = DNS_TCP};
 	bool is_open = may_ask(client, server) && exchange_open(&exchange, server);
 	bool is_complete = false;

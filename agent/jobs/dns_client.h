@@ -37,6 +37,7 @@ struct dns_client {
 	int64_t deadline_ms;   /* of all queries together, on blocking_now_ms() */
 	unsigned queries_left; /* so that a chain of referrals cannot make us flood a third party */
 	const char *error;     /* why the last query failed: a failure_reason() or an rcode; static storage */
+	bool wants_dnssec;     /* ask for signatures (DO), also for those that a resolver rejects (CD) */
 };
 
 /* Prepares a client with the resolvers of meshd.conf, or else of /etc/resolv.conf. Borrows `config`. */

@@ -13,6 +13,7 @@
 #include "agent/jobs/blocking_io.h"
 #include "agent/jobs/dns_iterator.h"
 #include "agent/jobs/job.h"
+#include "agent/net/zone_rr.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/failure.h"
@@ -87,19 +88,12 @@ static enum pool_status find_delegation(struct dns_client *client, const char *n
 static void ask_publisher(struct dns_client *client, const char *pool, struct name_server_answer *server)
 {
 	char name[sizeof "_by." + DOMAIN_LENGTH_MAX];
-	const ldns_rr *record = NULL;
-	const ldns_rdf *string = NULL;
 	ldns_pkt *response;
 
 	snprintf(name, sizeof name, "_by.%s", pool);
 	response = dns_ask_server(client, &server->address, DNS_UDP, name, LDNS_RR_TYPE_TXT);
 	if (response != NULL)
-		record = dns_find_record(ldns_pkt_answer(response), name, LDNS_RR_TYPE_TXT);
-	if (record != NULL)
-		string = ldns_rr_rdf(record, 0);
-	/* Byte 0 is the string's length. If the rest is not a KEY, the publisher stays unknown. */
-	if (string != NULL && ldns_rdf_size(string) > 0)
-		(void)key_parse((const char *)ldns_rdf_data(string) + 1, ldns_rdf_size(string) - 1,
+		zone_rr_publisher(dns_find_record(ldns_pkt_answer(response), name, LDNS_RR_TYPE_TXT),
 		        server->publisher);
 	ldns_pkt_free(response);
 }

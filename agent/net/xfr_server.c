@@ -9,6 +9,7 @@
 #include "agent/net/xfr_response.h"
 #include "agent/net/zone_rr.h"
 #include "proto/util/alloc.h"
+#include "proto/util/assert.h"
 
 enum {
 	/* Any local user can connect. The bound keeps most of our 1024 descriptors for peers and jobs. */
@@ -24,10 +25,6 @@ enum {
 	MINUTE_TICKS = 60000 / TICK_MS,
 
 	SECONDARY_PORT = 53,
-	SOA_TTL_S = 60, /* also the negative TTL */
-	SOA_REFRESH_S = 60,
-	SOA_RETRY_S = 30,
-	SOA_EXPIRE_S = 28 * 24 * 3600, /* for so long the secondary serves its copy without us */
 };
 
 struct served_zone {
@@ -35,13 +32,15 @@ struct served_zone {
 	char name[DOMAIN_LENGTH_MAX + 1]; /* "": the slot is free */
 	struct xfr_zone current;
 	uint32_t serial;
-	bool is_in_sync; /* the secondary serves `serial` */
-	unsigned ticks;  /* since is_in_sync changed */
-	bool is_polling; /* a routine JOB_SOA_SERIAL is in flight */
+	int64_t expires_s; /* of the signatures of `current`; wall clock */
+	bool is_in_sync;   /* the secondary serves `serial` */
+	unsigned ticks;    /* since is_in_sync changed */
+	bool is_polling;   /* a routine JOB_SOA_SERIAL is in flight */
 
-	/* New records, which wait until the secondary's serial is known; NULL: none. */
-	ldns_rr_list *next_records;
-	uint64_t next_id;
+	struct buffer records; /* the latest that were set, unsigned, in wire format */
+	uint64_t effect_id;    /* of these, until it is answered; else 0 */
+	uint64_t version;      /* counts the signing jobs; only the result of the latest is used */
+	bool is_signing;
 };
 
 struct connection {
@@ -72,11 +71,15 @@ struct xfr_server {
 static void respond(const struct xfr_server *server, struct buffer *out, struct bytes query, bool is_tcp)
 {
 	const struct xfr_zone *zones[POOLS_MAX];
+	unsigned count = 0;
 
-	for (unsigned i = 0; i < POOLS_MAX; i++)
-		zones[i] = &server->zones[i].current;
+	for (unsigned i = 0; i < POOLS_MAX; i++) {
+		/* Each answer lets the secondary serve its copy for ZONE_EXPIRE_S more. */
+		if (time(NULL) + ZONE_EXPIRE_S < server->zones[i].expires_s)
+			zones[count++] = &server->zones[i].current;
+	}
 	*out = (struct buffer){.max = SIZE_MAX};
-	xfr_respond(out, zones, POOLS_MAX, query, is_tcp);
+	xfr_respond(out, zones, count, query, is_tcp);
 }
 
 /* --- UDP --- */
@@ -260,32 +263,60 @@ static void notify_secondary(const struct served_zone *zone)
 	buffer_fini(&message);
 }
 
-/* Gives the zone an SOA whose serial is above our last one and the secondary's. */
-static void raise_serial(struct served_zone *zone, uint32_t secondary_serial)
+/* Serves `signed_zone` from now on. Returns false if it is malformed. */
+static bool install(struct served_zone *zone, const struct wire_zone *signed_zone)
 {
-	uint32_t highest = secondary_serial > zone->serial ? secondary_serial : zone->serial;
-	uint32_t now_s = (uint32_t)time(NULL);
-	char text[4 * DOMAIN_LENGTH_MAX];
-	ldns_rr *soa = NULL;
+	ldns_rr_list *records = ldns_rr_list_new();
+	ldns_rr *soa;
 
-	zone->serial = now_s > highest ? now_s : highest + 1;
-	snprintf(text, sizeof text, "%s. %d IN SOA _by.%s. hostmaster.%s. %u %d %d %d %d", zone->name,
-	        SOA_TTL_S, zone->name, zone->name, zone->serial, SOA_REFRESH_S, SOA_RETRY_S, SOA_EXPIRE_S,
-	        SOA_TTL_S);
-	/* This fails only for a pool whose name is too long for any member's name below it. */
-	if (ldns_rr_new_frm_str(&soa, text, SOA_TTL_S, NULL, NULL) != LDNS_STATUS_OK)
-		return;
+	MEMORY(records != NULL);
+	if (!zone_rr_list_decode(buffer_bytes(&signed_zone->records), records) ||
+	        ldns_rr_get_type(ldns_rr_list_rr(records, ldns_rr_list_rr_count(records) - 1)) !=
+	                LDNS_RR_TYPE_SOA) {
+		ldns_rr_list_deep_free(records);
+		return false;
+	}
+	soa = ldns_rr_list_pop_rr(records);
 	ldns_rr_free(zone->current.soa);
-	zone->current.soa = soa;
+	ldns_rr_list_deep_free(zone->current.records);
+	zone->current = (struct xfr_zone){soa, records};
+	zone->serial = signed_zone->serial;
+	zone->expires_s = signed_zone->expires_s;
+	zone->is_in_sync = false;
+	zone->ticks = 0;
 	notify_secondary(zone);
+	return true;
 }
 
-static void ask_secondary_serial(struct served_zone *zone, uint64_t id, job_done_fn *done)
+static void on_signed(void *context, const struct job_result *result)
 {
-	struct job_request request = {.type = JOB_SOA_SERIAL};
+	struct served_zone *zone = context;
+	const struct xfr_callbacks *callbacks = &zone->server->callbacks;
+	uint64_t effect_id = zone->effect_id;
+	const char *reason = NULL;
+
+	if (result->id != zone->version)
+		return;
+	zone->is_signing = false;
+	zone->effect_id = 0;
+	if (result->error != JOB_OK)
+		reason = result->reason;
+	else if (!install(zone, &result->signed_zone))
+		reason = "the signer's output is malformed";
+	if (effect_id != 0)
+		callbacks->on_done(callbacks->context, effect_id, reason);
+}
+
+/* Has the latest records signed, with a serial above our last one and the secondary's. */
+static void start_signing(struct served_zone *zone)
+{
+	/* The request borrows the records, so it is not freed. */
+	struct job_request request = {
+	        .type = JOB_SIGN_ZONE, .unsigned_zone = {.serial = zone->serial, .records = zone->records}};
 
 	memcpy(request.zone, zone->name, sizeof request.zone);
-	job_pool_start(zone->server->jobs, &request, id, done, zone);
+	zone->is_signing = true;
+	job_pool_start(zone->server->jobs, &request, ++zone->version, on_signed, zone);
 }
 
 /* A transfer proves nothing: the secondary discards it if it has a higher serial. So we ask what it serves.
@@ -296,15 +327,24 @@ static void on_polled_serial(void *context, const struct job_result *result)
 	bool is_in_sync = result->soa_serial == zone->serial;
 
 	zone->is_polling = false;
-	if (zone->current.soa == NULL || zone->next_records != NULL)
+	if (zone->current.soa == NULL || zone->is_signing)
 		return;
 	if (zone->is_in_sync != is_in_sync)
 		zone->ticks = 0;
 	zone->is_in_sync = is_in_sync;
 	if (result->soa_serial > zone->serial)
-		raise_serial(zone, result->soa_serial);
+		start_signing(zone);
 	else if (!is_in_sync)
 		notify_secondary(zone);
+}
+
+static void poll_serial(struct served_zone *zone)
+{
+	struct job_request request = {.type = JOB_SOA_SERIAL};
+
+	memcpy(request.zone, zone->name, sizeof request.zone);
+	zone->is_polling = true;
+	job_pool_start(zone->server->jobs, &request, 0, on_polled_serial, zone);
 }
 
 static bool is_poll_due(const struct served_zone *zone)
@@ -321,13 +361,11 @@ static void on_tick(uv_timer_t *timer)
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
 		struct served_zone *zone = &server->zones[i];
 
-		if (zone->current.soa == NULL || zone->next_records != NULL)
+		if (zone->current.soa == NULL || zone->is_signing)
 			continue;
 		zone->ticks++;
-		if (zone->is_polling || !is_poll_due(zone))
-			continue;
-		zone->is_polling = true;
-		ask_secondary_serial(zone, 0, on_polled_serial);
+		if (!zone->is_polling && is_poll_due(zone))
+			poll_serial(zone);
 	}
 }
 
@@ -354,23 +392,6 @@ const char *xfr_server_pending_zone(const struct xfr_server *server)
 
 /* --- New records --- */
 
-/* Publishes the waiting records, now that the secondary's serial is known (0 if it does not answer). */
-static void on_serial_for_next(void *context, const struct job_result *result)
-{
-	struct served_zone *zone = context;
-	const struct xfr_callbacks *callbacks = &zone->server->callbacks;
-
-	if (zone->next_records == NULL || result->id != zone->next_id)
-		return;
-	ldns_rr_list_deep_free(zone->current.records);
-	zone->current.records = zone->next_records;
-	zone->next_records = NULL;
-	zone->is_in_sync = false;
-	zone->ticks = 0;
-	raise_serial(zone, result->soa_serial);
-	callbacks->on_published(callbacks->context, result->id);
-}
-
 /* Returns the slot of `pool`. If it has none, takes that of a zone that is no longer configured. */
 static struct served_zone *get_zone(struct xfr_server *server, const char *pool)
 {
@@ -393,14 +414,16 @@ static struct served_zone *get_zone(struct xfr_server *server, const char *pool)
 void xfr_server_set_zone(struct xfr_server *server, const struct effect *effect)
 {
 	struct served_zone *zone = get_zone(server, effect->name);
+	ldns_rr_list *records;
 
 	if (zone == NULL)
 		return;
-	ldns_rr_list_deep_free(zone->next_records);
-	zone->next_records =
-	        zone_rr_list_new(effect, server->callbacks.on_bad_record, server->callbacks.context);
-	zone->next_id = effect->id;
-	ask_secondary_serial(zone, effect->id, on_serial_for_next);
+	records = zone_rr_list_new(effect, server->callbacks.on_bad_record, server->callbacks.context);
+	buffer_fini(&zone->records);
+	zone->records = zone_rr_list_encode(records);
+	ldns_rr_list_deep_free(records);
+	zone->effect_id = effect->id;
+	start_signing(zone);
 }
 
 /* --- Start and stop --- */
@@ -458,7 +481,7 @@ static void on_server_handle_closed(uv_handle_t *handle)
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
 		ldns_rr_free(server->zones[i].current.soa);
 		ldns_rr_list_deep_free(server->zones[i].current.records);
-		ldns_rr_list_deep_free(server->zones[i].next_records);
+		buffer_fini(&server->zones[i].records);
 	}
 	free(server);
 }

@@ -5,8 +5,10 @@
  * and sends NOTIFY (RFC 1996) until the secondary serves the current serial. While
  * meshd is down, or has no zone yet, the secondary goes on with its last copy.
  *
- * The serial is the clock in seconds, raised above the secondary's if necessary,
- * because a secondary ignores a lower one.
+ * Each version passes through JOB_SIGN_ZONE. Its serial is the clock in seconds,
+ * raised above the secondary's if necessary, because a secondary ignores a lower one.
+ * If signing keeps failing we stop answering for the zone, so that the secondary's
+ * copy expires before its signatures do.
  */
 #pragma once
 
@@ -17,8 +19,9 @@
 enum { XFR_PORT = 42 };
 
 struct xfr_callbacks {
-	/* The zone that was set with this id can now be transferred. Called from the loop. */
-	void (*on_published)(void *context, uint64_t id);
+	/* The zone that was set with this id can now be transferred; or, with a `reason`, could not be
+	 * signed. Called from the loop. */
+	void (*on_done)(void *context, uint64_t id, const char *reason);
 	/* A record of `owner` was left out, because a secondary would refuse all of `zone` for it. */
 	void (*on_bad_record)(void *context, const char *zone, const char *owner);
 	void *context;

@@ -10,6 +10,10 @@ enum {
 	SRV_PRIORITY = 0,
 	SRV_WEIGHT = 1,
 	SMTP_PORT = 25,
+	TLSA_DANE_EE = 3,
+	TLSA_SPKI = 1,
+	TLSA_SHA256 = 1,
+	DNSKEY_FIELDS = 4,
 	TXT_STRING_MAX = 255, /* RFC 1035 3.3 */
 	SPF_TEXT_SIZE = sizeof "v=spf1 -all" + ZONE_SPF_ADDRESSES_MAX * (sizeof " ip6:" + ADDRESS_TEXT_BYTES),
 };
@@ -67,6 +71,22 @@ static bool push_address(ldns_rr *rr, const struct address *address)
 	                        address->bytes));
 }
 
+static bool push_tlsa(ldns_rr *rr, const uint8_t pin[PIN_SIZE])
+{
+	return push(rr, ldns_native2rdf_int8(LDNS_RDF_TYPE_CERTIFICATE_USAGE, TLSA_DANE_EE)) &&
+	       push(rr, ldns_native2rdf_int8(LDNS_RDF_TYPE_SELECTOR, TLSA_SPKI)) &&
+	       push(rr, ldns_native2rdf_int8(LDNS_RDF_TYPE_MATCHING_TYPE, TLSA_SHA256)) &&
+	       push(rr, ldns_rdf_new_frm_data(LDNS_RDF_TYPE_HEX, PIN_SIZE, pin));
+}
+
+static bool push_dnskey(ldns_rr *rr, const uint8_t dnskey[DNSKEY_SIZE])
+{
+	return push_uint16(rr, DNSKEY_FLAGS) &&
+	       push(rr, ldns_native2rdf_int8(LDNS_RDF_TYPE_INT8, DNSKEY_PROTOCOL)) &&
+	       push(rr, ldns_native2rdf_int8(LDNS_RDF_TYPE_ALG, DNSKEY_ALGORITHM)) &&
+	       push(rr, ldns_rdf_new_frm_data(LDNS_RDF_TYPE_B64, DNSKEY_SIZE, dnskey));
+}
+
 /* Sets the type and the data of `rr`. Returns false if ldns refuses a field. */
 static bool set_data(ldns_rr *rr, const struct zone_record *record)
 {
@@ -89,6 +109,12 @@ static bool set_data(ldns_rr *rr, const struct zone_record *record)
 	case ZONE_SPF:
 		ldns_rr_set_type(rr, LDNS_RR_TYPE_TXT);
 		return push_spf(rr, record);
+	case ZONE_TLSA:
+		ldns_rr_set_type(rr, LDNS_RR_TYPE_TLSA);
+		return push_tlsa(rr, record->pin);
+	case ZONE_DNSKEY:
+		ldns_rr_set_type(rr, LDNS_RR_TYPE_DNSKEY);
+		return push_dnskey(rr, record->dnskey);
 	}
 	return false;
 }
@@ -132,4 +158,57 @@ ldns_rr_list *zone_rr_list_new(const struct effect *effect, zone_rr_skipped_fn *
 	}
 	ldns_rdf_deep_free(apex);
 	return list;
+}
+
+struct buffer zone_rr_list_encode(const ldns_rr_list *list)
+{
+	struct buffer wire = {.max = SIZE_MAX};
+	ldns_buffer *scratch = ldns_buffer_new(LDNS_MIN_BUFLEN);
+
+	MEMORY(scratch != NULL);
+	/* One at a time: ldns keeps the position of a record's length in 16 bits. */
+	for (size_t i = 0; i < ldns_rr_list_rr_count(list); i++) {
+		ldns_buffer_clear(scratch);
+		MEMORY(ldns_rr2buffer_wire(scratch, ldns_rr_list_rr(list, i), LDNS_SECTION_ANSWER) ==
+		        LDNS_STATUS_OK);
+		buffer_append(&wire, ldns_buffer_begin(scratch), ldns_buffer_position(scratch));
+	}
+	ldns_buffer_free(scratch);
+	return wire;
+}
+
+bool zone_rr_list_decode(struct bytes wire, ldns_rr_list *list)
+{
+	size_t position = 0;
+
+	while (position < wire.length) {
+		ldns_rr *rr = NULL;
+
+		if (ldns_wire2rr(&rr, wire.data, wire.length, &position, LDNS_SECTION_ANSWER) !=
+		        LDNS_STATUS_OK)
+			return false;
+		MEMORY(ldns_rr_list_push_rr(list, rr));
+	}
+	return true;
+}
+
+bool zone_rr_dnskey(const ldns_rr *rr, uint8_t dnskey[DNSKEY_SIZE])
+{
+	if (ldns_rr_get_type(rr) != LDNS_RR_TYPE_DNSKEY || ldns_rr_rd_count(rr) != DNSKEY_FIELDS ||
+	        ldns_rdf2native_int16(ldns_rr_dnskey_flags(rr)) != DNSKEY_FLAGS ||
+	        ldns_rdf2native_int8(ldns_rr_dnskey_protocol(rr)) != DNSKEY_PROTOCOL ||
+	        ldns_rdf2native_int8(ldns_rr_dnskey_algorithm(rr)) != DNSKEY_ALGORITHM ||
+	        ldns_rdf_size(ldns_rr_dnskey_key(rr)) != DNSKEY_SIZE)
+		return false;
+	memcpy(dnskey, ldns_rdf_data(ldns_rr_dnskey_key(rr)), DNSKEY_SIZE);
+	return true;
+}
+
+void zone_rr_publisher(const ldns_rr *rr, uint8_t key[KEY_SIZE])
+{
+	const ldns_rdf *string = rr != NULL ? ldns_rr_rdf(rr, 0) : NULL;
+
+	/* Byte 0 is the string's length. */
+	if (string != NULL && ldns_rdf_size(string) > 0)
+		(void)key_parse((const char *)ldns_rdf_data(string) + 1, ldns_rdf_size(string) - 1, key);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Turns the core's typed zone records into DNS resource records. The only place that knows their format.
+ * Turns the core's typed zone records into DNS resource records, and back. The only place that knows their
+ * format.
  */
 #pragma once
 
@@ -21,3 +22,15 @@ typedef void zone_rr_skipped_fn(void *context, const char *zone, const char *own
  * DNS cannot express, or that is outside of the zone, is left out: a secondary would refuse the zone for it.
  */
 ldns_rr_list *zone_rr_list_new(const struct effect *effect, zone_rr_skipped_fn *on_skipped, void *context);
+
+/* Returns `list` in wire format, uncompressed. The caller frees the buffer. */
+struct buffer zone_rr_list_encode(const ldns_rr_list *list);
+
+/* Appends the records that zone_rr_list_encode() has written to `list`. Returns false if one is malformed. */
+bool zone_rr_list_decode(struct bytes wire, ldns_rr_list *list);
+
+/* Reads the key of a DNSKEY record. Returns false unless it is of the kind that publishers have. */
+bool zone_rr_dnskey(const ldns_rr *rr, uint8_t dnskey[DNSKEY_SIZE]);
+
+/* Reads the KEY in the TXT record `_by`. Leaves `key` unchanged if `rr` is NULL, or holds none. */
+void zone_rr_publisher(const ldns_rr *rr, uint8_t key[KEY_SIZE]);

@@ -86,6 +86,7 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	*card = (struct card){.key = ctx->key,
 	        .vpn = settings->vpn,
 	        .tinc_key = bytes_of(settings->tinc_key.der, settings->tinc_key.is_set ? TINC_KEY_SIZE : 0),
+	        .dnskey = bytes_of(settings->dnskey, settings->publish ? DNSKEY_SIZE : 0),
 	        .public4 = settings->public4,
 	        .public6 = settings->public6,
 	        .relays = settings->relay && !settings->observe,

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "proto/announce/announce.h"
+#include "proto/health/dane_monitor.h"
 #include "proto/health/host_status.h"
 #include "proto/ingress/ingress_monitor.h"
 #include "proto/ingress/relay_roster.h"
@@ -42,6 +43,8 @@ struct health_inputs {
 	const struct home_monitor *home_monitor;
 	const struct relay_status *relay_status;
 	const struct delegation *delegation;
+	const struct dnssec_monitor *dnssec;
+	const struct dane_monitor *dane;
 	const struct reachability *reachability;
 	const struct zone_publisher *zone;
 };

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "proto/health/defect_warnings.h"
+#include "proto/membership/friends_clock.h"
 #include "proto/membership/trust_graph.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
@@ -85,30 +86,14 @@ static bool has_left(const struct survey *survey, const struct member *member)
 
 /* --- This server --- */
 
-/* A beacon's seq is its signer's clock. Warns if at least two friends, and most of them, disagree with us. */
 static void check_clock(struct survey *survey)
 {
-	struct timestamp now = survey->ctx->now;
 	int64_t tolerance_s =
 	        (CLOCK_SKEW_MAX_MS + (int64_t)survey->inputs->members->count * HEALTH_BEACON_SPACING_MS) /
 	        1000;
-	unsigned heard = 0, disagreeing = 0;
 	int64_t friends_time_s = 0;
 
-	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
-		const struct member *friend = friend_at(survey, i);
-		int64_t time_s;
-
-		if (friend == NULL || !member_has_beacon(friend))
-			continue;
-		heard++;
-		time_s = (int64_t)(friend->beacon.seq / 1000) + (now.mono_ms - friend->beacon_ms) / 1000;
-		if (llabs(time_s - now.wall_ms / 1000) > tolerance_s) {
-			disagreeing++;
-			friends_time_s = time_s;
-		}
-	}
-	if (disagreeing >= 2 && 2 * disagreeing > heard)
+	if (friends_clock_differs(survey->inputs->members, survey->ctx, tolerance_s, &friends_time_s))
 		add(survey, FINDING_CLOCK_SKEW, NULL, NULL)->friends_time_s = friends_time_s;
 }
 

@@ -91,6 +91,7 @@ struct builder {
 	const struct context *ctx;
 	const struct zone_view *view;
 	const char *pool;
+	const struct pool_dnssec *dnssec;
 	struct zone_record *records;
 	unsigned count;
 };
@@ -166,6 +167,78 @@ static void add_pointer(struct builder *builder, const char *owner, enum zone_ty
 
 	if (record != NULL)
 		snprintf(record->target, sizeof record->target, "%s", target);
+}
+
+/* --- TLSA records --- */
+
+/* Returns _25._tcp.HOST, or an empty name. */
+static struct name tlsa_name(const struct name *host)
+{
+	struct name name;
+
+	if (host->text[0] == '\0' ||
+	        snprintf(name.text, sizeof name.text, "_25._tcp.%s", host->text) > DOMAIN_LENGTH_MAX)
+		name.text[0] = '\0';
+	return name;
+}
+
+static bool has_pin(const struct builder *builder, const char *owner, const uint8_t pin[PIN_SIZE])
+{
+	for (unsigned i = builder->count; i > 0 && strcmp(builder->records[i - 1].owner, owner) == 0; i--) {
+		const struct zone_record *record = &builder->records[i - 1];
+
+		if (record->type == ZONE_TLSA && memcmp(record->pin, pin, PIN_SIZE) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Adds a TLSA record for each key of `relay` that is not among the last records of this owner. */
+static void add_pins(struct builder *builder, const char *owner, const struct member *relay)
+{
+	const struct mx_pins *pins = &relay->card.mx_pins;
+
+	for (unsigned i = 0; i < pins->count && owner[0] != '\0'; i++) {
+		if (!has_pin(builder, owner, pins->pins[i]))
+			memcpy(add_record(builder, owner, ZONE_TLSA)->pin, pins->pins[i], PIN_SIZE);
+	}
+}
+
+/* Adds the keys of the publishers. Anybody on our path can forge `_by`, so only a signed one counts. */
+static void add_publisher_pins(struct builder *builder, const char *owner)
+{
+	const struct zone_view *view = builder->view;
+
+	add_pins(builder, owner, view->members->self);
+	for (unsigned i = 0; i < view->delegation->publisher_count && i < ZONE_PUBLISHERS_MAX; i++) {
+		const struct member *publisher = members_find(view->members, view->delegation->publishers[i]);
+
+		if (has_public_address(publisher) && pool_is_signed_by(builder->dnssec, publisher->key))
+			add_pins(builder, owner, publisher);
+	}
+}
+
+/*
+ * Adds the keys of all that may answer at the name of `member`, so that the records stay as they are while
+ * relays leave and enter DNS. A relay without a key does not turn DANE off for the others. But if none has
+ * one, the publishers' keys alone would stop the member's mail.
+ */
+static void add_member_pins(struct builder *builder, const char *owner, const struct member *member)
+{
+	struct bytes selected = member->card.selected;
+	unsigned count_before = builder->count;
+	bool has_relay = false;
+
+	for (size_t offset = 0; offset < selected.length; offset += KEY16_SIZE) {
+		const struct member *relay = members_find16(builder->view->members, selected.data + offset);
+
+		if (!qualifies_as_relay(relay, member))
+			continue;
+		has_relay = true;
+		add_pins(builder, owner, relay);
+	}
+	if (!has_relay || builder->count > count_before)
+		add_publisher_pins(builder, owner);
 }
 
 /* --- The names of members --- */
@@ -254,6 +327,7 @@ static void add_member(struct builder *builder, const struct member *member)
 		return;
 	add_relay_addresses(builder, owner.text, member);
 	add_exits(builder, owner.text, member);
+	add_member_pins(builder, tlsa_name(&owner).text, member);
 	if (is_exit(builder, member))
 		add_address(
 		        builder, member_name(builder, "", member, ".out").text, &member->card.vpn.address);
@@ -318,6 +392,7 @@ static void add_hosts(struct builder *builder)
 			if (is_reached(ctx, view, relay, FAMILY_IPV6))
 				add_address(builder, host.text, &relay->public[FAMILY_IPV6]);
 		}
+		add_pins(builder, tlsa_name(&host).text, relay);
 		if (srv_count < ZONE_SRV_MAX && is_up(ctx, view, relay) &&
 		        is_reached(ctx, view, relay, FAMILY_IPV4)) {
 			add_pointer(builder, name_in_pool(builder, "_relays._smtp._tcp").text, ZONE_SRV,
@@ -374,17 +449,38 @@ static void add_name_servers(struct builder *builder)
 		add_address(builder, host_name(builder, self).text, &builder->ctx->settings->public4);
 }
 
+static void add_dnskey(struct builder *builder, const uint8_t dnskey[DNSKEY_SIZE])
+{
+	memcpy(add_record(builder, builder->pool, ZONE_DNSKEY)->dnskey, dnskey, DNSKEY_SIZE);
+}
+
+static void add_dnskeys(struct builder *builder)
+{
+	const uint8_t *own = builder->ctx->settings->dnskey;
+
+	add_dnskey(builder, own);
+	for (unsigned i = 0; i < builder->dnssec->key_count; i++) {
+		const struct pool_key *key = &builder->dnssec->keys[i];
+
+		if (key->is_known && memcmp(key->dnskey, own, DNSKEY_SIZE) != 0)
+			add_dnskey(builder, key->dnskey);
+	}
+}
+
 struct zone_record *zone_build(
         const struct context *ctx, const struct zone_view *view, const char *pool, unsigned *count)
 {
-	struct builder builder = {.ctx = ctx, .view = view, .pool = pool};
+	struct builder builder = {
+	        .ctx = ctx, .view = view, .pool = pool, .dnssec = dnssec_monitor_get(view->dnssec, pool)};
 	struct zone_record *record;
 
 	add_name_servers(&builder);
+	add_dnskeys(&builder);
 	record = add_record(&builder, name_in_pool(&builder, "_by").text, ZONE_PUBLISHER);
 	if (record != NULL)
 		memcpy(record->publisher, ctx->key, KEY_SIZE);
 	add_publishers(&builder, name_in_pool(&builder, "*").text);
+	add_publisher_pins(&builder, name_in_pool(&builder, "*").text);
 	for (unsigned i = 0; i < view->members->count; i++) {
 		if (view->members->list[i]->is_member)
 			add_member(&builder, view->members->list[i]);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/membership/friends_clock.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
@@ -12,6 +13,8 @@ enum {
 	FAILOVER_INTERVAL_MIN_MS = 1000, /* after a relay has come up or gone down */
 	BUILD_INTERVAL_MIN_MS = 10000,   /* after any other input */
 	BUILD_INTERVAL_MAX_MS = 50000,
+	/* With less, signatures are valid, and for three weeks at least. */
+	CLOCK_ERROR_MAX_S = 7 * ZONE_DAY_S,
 };
 
 /* `relay` is published under the name of `member`. */
@@ -128,6 +131,15 @@ static bool is_served_by_others(const struct context *ctx, const struct delegati
 	return false;
 }
 
+static bool has_looked_up_ds(const struct context *ctx, const struct zone_view *view)
+{
+	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
+		if (dnssec_monitor_get(view->dnssec, ctx->settings->pools[i].text)->checked_ms == 0)
+			return false;
+	}
+	return true;
+}
+
 /* Returns true if we know enough to replace the name server's copy (SPEC 10.10). */
 static bool is_warmed_up(const struct context *ctx, const struct zone_view *view)
 {
@@ -144,12 +156,27 @@ static bool is_warmed_up(const struct context *ctx, const struct zone_view *view
 		has_any_card |= member_has_card(member);
 	}
 	if ((is_alone || (has_any_beacon && has_any_card)) && view->reachability->has_probed_all &&
-	        view->is_mta_known && view->delegation->seen_ms != 0)
+	        view->is_mta_known && view->delegation->seen_ms != 0 && has_looked_up_ds(ctx, view))
 		return true;
 	/* After a loss of state our zone is empty. Publish it only if no other publisher serves one. */
 	if (!is_alone && !has_any_card && is_served_by_others(ctx, view->delegation))
 		return false;
 	return ctx->now.mono_ms >= ctx->started_ms + WARM_UP_MAX_MS;
+}
+
+/* Returns true if a new copy might be bogus. The name server's old one is then the smaller harm. */
+static bool would_sign_with_wrong_clock(
+        const struct context *ctx, const struct zone_view *view, const char *pool)
+{
+	int64_t friends_time_s;
+
+	return pool_has_ds(dnssec_monitor_get(view->dnssec, pool)) &&
+	       friends_clock_differs(view->members, ctx, CLOCK_ERROR_MAX_S, &friends_time_s);
+}
+
+static bool is_renewal_due(const struct pool_zone *zone, const struct context *ctx)
+{
+	return llabs(ctx->now.wall_ms / 1000 - zone->sent_s) >= ZONE_RENEWAL_S;
 }
 
 static void publish_if_changed(
@@ -160,12 +187,14 @@ static void publish_if_changed(
 	struct effect *effect;
 
 	document_hash(bytes_of(records, count * sizeof *records), zone->pending_hash);
-	if (memcmp(zone->pending_hash, zone->served_hash, HASH_SIZE) == 0 && !zone->is_failing) {
+	if (memcmp(zone->pending_hash, zone->served_hash, HASH_SIZE) == 0 && !zone->is_failing &&
+	        !is_renewal_due(zone, ctx)) {
 		free(records);
 		return;
 	}
 	zone->pending_id = ++ctx->last_id;
 	zone->pending_count = count;
+	zone->sent_s = ctx->now.wall_ms / 1000;
 	effect = context_emit(ctx, EFFECT_ZONE, NULL);
 	effect->id = zone->pending_id;
 	effect->data = (uint8_t *)records;
@@ -198,8 +227,10 @@ void zone_publisher_run(struct zone_publisher *publisher, struct context *ctx, c
 	publisher->next_ms = now_ms + BUILD_INTERVAL_MAX_MS;
 	log_changes(publisher, ctx, view);
 	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
-		if (publisher->zones[i].pending_id == 0)
-			publish_if_changed(&publisher->zones[i], ctx, view, ctx->settings->pools[i].text);
+		const char *pool = ctx->settings->pools[i].text;
+
+		if (publisher->zones[i].pending_id == 0 && !would_sign_with_wrong_clock(ctx, view, pool))
+			publish_if_changed(&publisher->zones[i], ctx, view, pool);
 	}
 }
 

@@ -7,6 +7,9 @@
  * the zones are rebuilt at most 1 s after a relay has come up or gone down, 10 s after any other input, and
  * every 50 s, because beacons and probes expire.
  *
+ * The agent signs what it gets. So a zone is also handed over unchanged, once a day, and after the wall clock
+ * has jumped. It is held back while our clock is so far off that senders might reject its signatures.
+ *
  * Effects: EFFECT_ZONE.
  * Log events: EVENT_RELAY_PUBLISHED, EVENT_RELAY_WITHDRAWN, EVENT_ZONE_WRITTEN, EVENT_ZONE_FAILED.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -24,6 +27,7 @@ struct zone_publisher {
 		uint8_t pending_hash[HASH_SIZE]; /* of its records */
 		unsigned pending_count;          /* their number */
 		uint8_t served_hash[HASH_SIZE];  /* of the records that the agent has accepted */
+		int64_t sent_s;                  /* wall clock: when the agent last got the zone */
 		bool is_failing;
 	} zones[POOLS_MAX];               /* indexed like the pools in the settings */
 	struct publication *publications; /* the published relays at the latest build, sorted */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * One record of a pool zone, as EFFECT_ZONE hands it to the agent (SPEC 10.2). The agent adds the SOA.
+ * One record of a pool zone, as EFFECT_ZONE hands it to the agent (SPEC 10.2). The agent adds the SOA,
+ * and signs the zone.
  */
 #pragma once
 
@@ -8,6 +9,16 @@
 
 enum {
 	ZONE_TTL_S = 60, /* of all records */
+
+	/* A name server serves its copy for ZONE_EXPIRE_S without us. Its signatures must last longer:
+	 * resolvers pass over a dead server, but not all pass over a bogus one. That leaves a day to spare.
+	 */
+	ZONE_DAY_S = 24 * 3600,
+	ZONE_EXPIRE_S = 28 * ZONE_DAY_S,
+	ZONE_RENEWAL_S = ZONE_DAY_S,
+	ZONE_SIGNATURE_LIFETIME_S = ZONE_EXPIRE_S + ZONE_RENEWAL_S + ZONE_DAY_S,
+	ZONE_SIGNATURE_BACKDATE_S =
+	        30 * ZONE_DAY_S, /* for a clock that is ahead, or a resolver's that is behind */
 
 	/* Bounds of the RRsets. BIND refuses a zone that has one of more than 100 records. */
 	ZONE_NS_MAX = 16,
@@ -24,6 +35,8 @@ enum zone_type {
 	ZONE_SRV,       /* `target`, priority 0, weight 1, port 25 */
 	ZONE_PUBLISHER, /* TXT: `publisher` as KEY */
 	ZONE_SPF,       /* TXT: "v=spf1", the addresses of `spf`, "-all" (RFC 7208) */
+	ZONE_TLSA,      /* `pin`, as DANE-EE, SPKI, SHA-256: 3 1 1 (RFC 7672 3.1) */
+	ZONE_DNSKEY,    /* `dnskey`, as in ds_record.h */
 };
 
 /* Names are fully qualified, without the final dot. Unused bytes are zero, so records can be hashed. */
@@ -34,6 +47,8 @@ struct zone_record {
 		struct address address;
 		char target[DOMAIN_LENGTH_MAX + 1];
 		uint8_t publisher[KEY_SIZE];
+		uint8_t pin[PIN_SIZE];
+		uint8_t dnskey[DNSKEY_SIZE];
 		struct {
 			struct address addresses[ZONE_SPF_ADDRESSES_MAX];
 			unsigned count;

@@ -21,6 +21,7 @@ MESHD = f"meshd@{NET}"
 XFR_PORT = 42
 PRIMARY = ("-p", str(XFR_PORT))  # dig's options to ask meshd, and not the name server
 KEY16_LENGTH = 16
+BY_PUBLISHER = ("SOA", "DNSKEY", "RRSIG", "NSEC3", "TLSA")  # types whose records differ while there is no DS
 STAND_IN_PRIMARY_CONF = f"""server:
     ip-address: 127.0.0.1@{XFR_PORT}
     username: root
@@ -69,8 +70,8 @@ def serial(machine, *options, zone=POOL):
 def records(machine, *options, zone=POOL):
     """Returns the zone as sorted (owner, type, data), without the records that differ by publisher."""
     fields = [line.split(None, 4) for line in ask(machine, *options, zone, "AXFR")]
-    found = {(owner.lower(), kind, data.lower()) for owner, _, _, kind, data in fields if kind != "SOA"}
-    return sorted(record for record in found if not record[0].startswith("_by."))
+    found = {(owner.lower(), kind, data.lower()) for owner, _, _, kind, data in fields}
+    return sorted(r for r in found if r[1] not in BY_PUBLISHER and not r[0].startswith("_by."))
 
 
 def common_records(machine):

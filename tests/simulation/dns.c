@@ -120,7 +120,9 @@ static struct served_record served_record_of(const struct zone_record *record)
 	        [ZONE_MX] = "MX",
 	        [ZONE_SRV] = "SRV",
 	        [ZONE_PUBLISHER] = "TXT",
-	        [ZONE_SPF] = "TXT"};
+	        [ZONE_SPF] = "TXT",
+	        [ZONE_TLSA] = "TLSA",
+	        [ZONE_DNSKEY] = "DNSKEY"};
 	bool is_a = record->type == ZONE_ADDRESS && record->address.length == ADDRESS_V4_BYTES;
 	struct served_record served = {
 	        .owner = array_copy(record->owner, strlen(record->owner), 1), .ttl_ms = ZONE_TTL_S * SECOND};
@@ -155,6 +157,37 @@ static void check_rrset_sizes(struct world *world, const struct node *node, cons
 	free(sorted);
 }
 
+void node_dnskey(const struct node *node, uint8_t dnskey[DNSKEY_SIZE])
+{
+	memset(dnskey, (int)node->index + 1, DNSKEY_SIZE);
+}
+
+bool pool_is_secure(unsigned pool)
+{
+	return pool == 0;
+}
+
+static bool is_key_of(const struct node *node, const uint8_t dnskey[DNSKEY_SIZE])
+{
+	uint8_t own[DNSKEY_SIZE];
+
+	node_dnskey(node, own);
+	return memcmp(own, dnskey, DNSKEY_SIZE) == 0;
+}
+
+static void load_dnskey(
+        struct world *world, struct node *node, unsigned pool, const uint8_t dnskey[DNSKEY_SIZE])
+{
+	struct served_zone *zone = &node->zones[pool];
+	bool is_allowed = is_key_of(node, dnskey);
+
+	for (unsigned i = 0; i < WORLD_PUBLISHERS && pool_is_secure(pool); i++)
+		is_allowed |= is_key_of(world->pools[pool].servers[i].node, dnskey);
+	if (!is_allowed)
+		violation(world, "the zone of %s has a DNSKEY that no DS names", node->name);
+	memcpy(zone->dnskeys[zone->dnskey_count++], dnskey, DNSKEY_SIZE);
+}
+
 void served_zone_load(struct world *world, struct node *node, const struct effect *effect)
 {
 	const char *pool = effect->name;
@@ -165,11 +198,14 @@ void served_zone_load(struct world *world, struct node *node, const struct effec
 
 	served_zone_clear(zone);
 	zone->serial = serial;
+	zone->signed_ms = world->now_ms;
 	memcpy(zone->publisher, node->key, KEY_SIZE);
 	for (size_t i = 0; i < count; i++) {
 		struct served_record *record = array_add(&zone->records, &zone->count, sizeof *record);
 
 		*record = served_record_of(&records[i]);
+		if (records[i].type == ZONE_DNSKEY)
+			load_dnskey(world, node, pool_index(world, node, pool), records[i].dnskey);
 		if (!is_within(record->owner, pool))
 			violation(world, "%s writes a record for %s, outside of the zone", node->name,
 			        record->owner);

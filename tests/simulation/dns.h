@@ -46,8 +46,15 @@ void domain_add_mx(struct world *world, struct domain *domain, unsigned preferen
 /* Returns true if one of the domain's MX hosts is the name of `node`, in any pool. */
 bool domain_names_node(const struct world *world, const struct domain *domain, const struct node *node);
 
-/* Loads an EFFECT_ZONE into the node's name server. Reports a violation if BIND would refuse the zone. */
+/* Loads an EFFECT_ZONE into the node's name server. Reports a violation if BIND would refuse the zone,
+ * or if it has another's DNSKEY that no DS names. */
 void served_zone_load(struct world *world, struct node *node, const struct effect *effect);
+
+/* Writes the key with which `node` signs the pools. */
+void node_dnskey(const struct node *node, uint8_t dnskey[DNSKEY_SIZE]);
+
+/* Returns true if the parent zone of a pool has a DS for each of its publishers. Otherwise it has none. */
+bool pool_is_secure(unsigned pool);
 
 /* Deletes a name server's copy. */
 void served_zone_clear(struct served_zone *zone);

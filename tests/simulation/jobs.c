@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/pool/zone_record.h"
 #include "proto/util/alloc.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
@@ -121,6 +122,63 @@ static void run_delegation(const struct job_call *call)
 		for (unsigned k = 0; k < WORLD_PUBLISHERS; k++)
 			ask_name_server(world, pool, &world->pools[pool].servers[k], query->own_name,
 			        array_add(&answer->servers, &answer->server_count, sizeof *answer->servers));
+	}
+}
+
+static void check_copy(struct world *world, unsigned pool, struct zone_copy *copy)
+{
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		const struct pool_server *server = &world->pools[pool].servers[i];
+		const struct served_zone *zone = pool_server_zone(world, pool, server);
+
+		if (zone == NULL || address_compare(&server->address, &copy->address) != 0)
+			continue;
+		copy->status = SIGNATURE_VALID;
+		copy->expires_s =
+		        node_wall_ms(server->node, zone->signed_ms) / SECOND + ZONE_SIGNATURE_LIFETIME_S;
+		memcpy(copy->publisher, zone->publisher, KEY_SIZE);
+		memcpy(copy->signer, zone->dnskeys[0], DNSKEY_SIZE);
+		memcpy(copy->keys, zone->dnskeys, sizeof copy->keys);
+		copy->key_count = zone->dnskey_count;
+	}
+}
+
+/* Now and then the answer is forged, to name the key of some other member, and does not validate. */
+static void run_pool_dnssec(const struct job_call *call)
+{
+	struct world *world = call->world;
+	struct pool_dnssec_result *result = &call->result->pool_dnssec;
+	unsigned pool = pool_index(world, call->node, call->request->zone);
+	uint8_t dnskey[DNSKEY_SIZE];
+
+	result->status = DS_VALIDATED;
+	for (unsigned i = 0; i < WORLD_PUBLISHERS && pool_is_secure(pool); i++) {
+		node_dnskey(world->pools[pool].servers[i].node, dnskey);
+		result->ds[result->ds_count++] = ds_record_of(call->request->zone, dnskey);
+	}
+	if (random_chance(world, PARENT_TIMEOUT_PERCENT)) {
+		node_dnskey(&world->nodes[random_index(world, world->node_count)], dnskey);
+		result->ds[result->ds_count++] = ds_record_of(call->request->zone, dnskey);
+		result->status = DS_NOT_VALIDATED;
+	}
+	for (unsigned i = 0; i < call->request->pool_dnssec.count; i++) {
+		struct zone_copy *copy = array_add(&result->copies, &result->copy_count, sizeof *copy);
+
+		copy->address = call->request->pool_dnssec.servers[i];
+		check_copy(world, pool, copy);
+	}
+}
+
+/* The members' own domains are not signed. */
+static void run_dane_lookup(const struct job_call *call)
+{
+	struct dane_result *result = &call->result->dane;
+
+	for (unsigned i = 0; i < call->request->domains.count; i++) {
+		struct dane_answer *answer = array_add(&result->answers, &result->count, sizeof *answer);
+
+		SET_TEXT(answer->domain, call->request->domains.names[i]);
+		answer->status = DANE_UNSIGNED;
 	}
 }
 
@@ -401,6 +459,8 @@ void job_run(
 	        [JOB_FLUSH] = run_flush,
 	        [JOB_AUDIT] = run_audit,
 	        [JOB_DELEGATION] = run_delegation,
+	        [JOB_POOL_DNSSEC] = run_pool_dnssec,
+	        [JOB_DANE_LOOKUP] = run_dane_lookup,
 	        [JOB_RECIPIENTS] = run_recipients,
 	        [JOB_RECIPIENT_MAPS] = run_recipient_maps,
 	        [JOB_ROUTE_MAPS] = run_route_maps,

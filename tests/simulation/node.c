@@ -399,6 +399,7 @@ void node_reload(struct world *world, struct node *node)
 	if (node->core == NULL)
 		return;
 	memcpy(settings.ingress.pins[0], node->mta.pin, PIN_SIZE);
+	node_dnskey(node, settings.dnskey);
 	memcpy(settings.name, node->name, sizeof node->name);
 	for (unsigned i = 0; i < world->pool_count; i++)
 		memcpy(settings.pools[settings.pool_count++].text, world->pools[i].name,

@@ -79,8 +79,11 @@ struct disk {
 struct served_zone {
 	struct served_record *records; /* private to dns.c */
 	unsigned count;
-	uint64_t serial;             /* 0: the name server has no copy */
-	uint8_t publisher[KEY_SIZE]; /* from the TXT record _by.POOL */
+	uint64_t serial;                             /* 0: the name server has no copy */
+	uint8_t publisher[KEY_SIZE];                 /* from the TXT record _by.POOL */
+	uint8_t dnskeys[POOL_KEYS_MAX][DNSKEY_SIZE]; /* its publisher's first */
+	unsigned dnskey_count;
+	int64_t signed_ms; /* on the world's clock */
 };
 
 /* The MTA and the ingress of an honest node, see mta.h. */

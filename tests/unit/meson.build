@@ -75,6 +75,7 @@ foreach name : [
   'state_restore',
   'xfr_response',
   'zone_rr',
+  'zone_signer',
 ]
   test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc,
     link_with: [people, agent_lib], dependencies: [agent_deps, cmocka]),

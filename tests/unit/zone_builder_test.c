@@ -22,6 +22,7 @@ static struct context ctx;
 static struct members members;
 static struct delegation delegation;
 static struct reachability reachability;
+static struct dnssec_monitor dnssec;
 static struct zone_record *records;
 static unsigned record_count;
 static uint64_t seq;
@@ -81,6 +82,7 @@ static int setup(void **state)
 		send_beacon(relays[i], &healthy);
 	}
 	delegation = (struct delegation){.count = 0};
+	dnssec = (struct dnssec_monitor){.pools[0].pool = POOL};
 	probe_all(NULL, RELAY_PROBE_CONFIRMED);
 	return 0;
 }
@@ -97,8 +99,10 @@ static int teardown(void **state)
 
 static void build_pool(const char *pool)
 {
-	struct zone_view view = {
-	        .members = &members, .delegation = &delegation, .reachability = &reachability};
+	struct zone_view view = {.members = &members,
+	        .delegation = &delegation,
+	        .reachability = &reachability,
+	        .dnssec = &dnssec};
 
 	free(records);
 	records = zone_build(&ctx, &view, pool, &record_count);
@@ -391,8 +395,64 @@ static void a_name_that_is_too_long_is_left_out_alone(void **state)
 	assert_int_equal(record_count, before - 2); /* its A and SRV records */
 }
 
+/* Gives `person` one TLS key, whose pin begins with the initial of its name. */
+static void give_pin(struct person *person)
+{
+	person->card.mx_pins = (struct mx_pins){.pins[0][0] = (uint8_t)person->card.name[0], .count = 1};
+	send_card(person);
+}
+
+/* Builds the zone, and returns the first byte of each pin or DNSKEY of the RRset. */
+static const char *initials(const char *owner, enum zone_type type)
+{
+	static char text[32];
+	size_t length = 0;
+
+	build_pool(POOL);
+	for (const struct zone_record *record = records; record < records + record_count; record++) {
+		if (record->type == type && strcmp(record->owner, owner) == 0)
+			text[length++] = (char)(type == ZONE_TLSA ? record->pin[0] : record->dnskey[0]);
+	}
+	text[length] = '\0';
+	return text;
+}
+
+static void a_name_has_the_keys_of_all_its_relays_and_of_the_publishers(void **state)
+{
+	(void)state;
+	give_pin(&ana);
+	assert_string_equal(initials(name_of("_25._tcp.", &luz, ""), ZONE_TLSA), "");
+	assert_string_equal(initials(name_of("_25._tcp.", &bea, ""), ZONE_TLSA), "a");
+	give_pin(&bea);
+	give_pin(&cas);
+	send_beacon(&cas, &(struct beacon){.mail_up = false});
+	assert_string_equal(initials(name_of("_25._tcp.", &luz, ""), ZONE_TLSA), "bca");
+	dia.card.mx_pins = bea.card.mx_pins;
+	send_card(&dia);
+	assert_string_equal(initials(name_of("_25._tcp.", &luz, ""), ZONE_TLSA), "bca");
+}
+
+static void a_forged_publisher_gets_no_key_into_the_zone(void **state)
+{
+	(void)state;
+	give_pin(&ana);
+	give_pin(&dia);
+	delegation.publishers = &dia.key;
+	delegation.publisher_count = 1;
+	ctx.settings->dnskey[0] = 'a';
+	dnssec.pools[0].keys[0] = (struct pool_key){.is_known = true, .dnskey = {'b'}};
+	dnssec.pools[0].key_count = 2;
+	assert_string_equal(initials(POOL, ZONE_DNSKEY), "ab");
+	assert_string_equal(initials("*." POOL, ZONE_TLSA), "a");
+
+	dnssec.pools[0].keys[0].has_publisher = true;
+	memcpy(dnssec.pools[0].keys[0].publisher, dia.key, KEY_SIZE);
+	assert_string_equal(initials("*." POOL, ZONE_TLSA), "ad");
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(a_relay_that_cannot_relay_is_withdrawn),
+UNIT_MAIN(CASE(a_name_has_the_keys_of_all_its_relays_and_of_the_publishers),
+        CASE(a_forged_publisher_gets_no_key_into_the_zone), CASE(a_relay_that_cannot_relay_is_withdrawn),
         CASE(a_relay_must_serve_the_member_and_name_it_as_a_friend),
         CASE(keys_without_a_card_shadow_no_relay), CASE(a_wrong_host_leaves_all_names_and_no_name_is_empty),
         CASE(a_third_partys_address_is_not_published_beside_one_relay),

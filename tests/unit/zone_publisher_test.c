@@ -7,11 +7,12 @@
 #include "proto/pool/zone_publisher.h"
 #include "tests/unit/fixtures.h"
 
-static struct person ana, luz;
+static struct person ana, luz, rosa;
 static struct context ctx;
 static struct members members;
 static struct delegation delegation;
 static struct reachability reachability;
+static struct dnssec_monitor dnssec;
 static struct zone_publisher publisher;
 
 /* What the latest run has emitted. */
@@ -26,12 +27,16 @@ static int setup(void **state)
 	person_init(&ana, 'a', "ana");
 	person_init(&luz, 'l', "luz");
 	persons_befriend(&ana, &luz);
+	person_init(&rosa, 'r', "rosa");
+	persons_befriend(&ana, &rosa);
 	person_select(&luz, &luz);
 	settings = settings_of(&ana);
 	settings.publish = true;
 	node_init(&ctx, &members, &ana, &settings);
 	person_send_card(&ana, 1, &members, &ctx);
 	delegation = (struct delegation){.seen_ms = 1};
+	dnssec = (struct dnssec_monitor){.pools[0].checked_ms = 1};
+	memcpy(dnssec.pools[0].pool, settings.pools[0].text, sizeof dnssec.pools[0].pool);
 	reachability = (struct reachability){.has_probed_all = true};
 	return 0;
 }
@@ -47,7 +52,8 @@ static int teardown(void **state)
 /* Runs the module after `delay_ms`. Returns true if it emits a zone. */
 static bool run_after(int64_t delay_ms)
 {
-	struct zone_view view = {&members, &delegation, &reachability, .is_mta_known = true};
+	struct zone_view view = {
+	        &members, &delegation, &reachability, .is_mta_known = true, .dnssec = &dnssec};
 	struct effect effect;
 
 	ctx.now.mono_ms += delay_ms;
@@ -149,8 +155,41 @@ static void a_refused_zone_is_sent_again_and_logged_once(void **state)
 	assert_string_equal(publisher.reason, "");
 }
 
+static void an_unchanged_zone_is_signed_again_daily_and_after_a_clock_jump(void **state)
+{
+	(void)state;
+	publish_first_zone();
+	answer("");
+	ctx.now.wall_ms += (ZONE_RENEWAL_S - 1) * 1000;
+	assert_false(run_after(50000));
+	ctx.now.wall_ms += 1000;
+	assert_true(run_after(50000));
+	answer("");
+	ctx.now.wall_ms -= ZONE_RENEWAL_S * 1000;
+	assert_true(run_after(50000));
+}
+
+static void a_clock_that_most_friends_contradict_holds_back_a_zone_with_a_ds(void **state)
+{
+	uint64_t friends_time_ms = (uint64_t)ctx.now.wall_ms + UINT64_C(40000) * ZONE_DAY_S;
+	struct person *friends[] = {&luz, &rosa};
+
+	(void)state;
+	for (unsigned i = 0; i < 2; i++) {
+		person_send_card(friends[i], 1, &members, &ctx);
+		person_send_beacon(
+		        friends[i], friends_time_ms, &(struct beacon){.mail_up = true}, &members, &ctx);
+	}
+	dnssec.pools[0].key_count = 1;
+	assert_false(run_after(0));
+	dnssec.pools[0].key_count = 0;
+	assert_true(run_after(50000));
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(waits_a_minute_at_most_to_hear_others),
+UNIT_MAIN(CASE(an_unchanged_zone_is_signed_again_daily_and_after_a_clock_jump),
+        CASE(a_clock_that_most_friends_contradict_holds_back_a_zone_with_a_ds),
+        CASE(waits_a_minute_at_most_to_hear_others),
         CASE(publishes_no_empty_zone_while_another_name_server_answers), CASE(an_observer_publishes_nothing),
         CASE(a_change_is_published_within_ten_seconds_and_logged),
         CASE(a_relay_that_goes_down_does_not_wait_ten_seconds),

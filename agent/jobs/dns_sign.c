@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * JOB_SIGN_ZONE: gives a pool zone its next serial, and signs it.
+ */
+#include <sodium.h>
+#include <time.h>
+
+#include "agent/jobs/job.h"
+#include "agent/net/zone_signer.h"
+#include "proto/util/assert.h"
+
+/* Returns the clock, unless that is not above our last serial and the secondary's, which would ignore it. */
+static uint32_t next_serial(const struct worker *worker, const struct job_request *request)
+{
+	struct job_result secondary = {.type = JOB_SOA_SERIAL};
+	uint32_t highest = request->unsigned_zone.serial;
+	uint32_t now_s = (uint32_t)time(NULL);
+
+	job_soa_serial(worker, request, &secondary);
+	if (secondary.soa_serial > highest)
+		highest = secondary.soa_serial;
+	return now_s > highest ? now_s : highest + 1;
+}
+
+void job_sign_zone(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	uint8_t *secret = sodium_malloc(IDENTITY_SECRET_SIZE);
+	const char *error = "the key file cannot be read";
+	uint8_t public_key[KEY_SIZE];
+
+	MEMORY(secret != NULL);
+	/* Before the secret is in memory: this parses what a name server answers. */
+	result->signed_zone.serial = next_serial(worker, request);
+	if (identity_load(worker->paths, public_key, secret) == RESULT_OK)
+		error = zone_sign(secret, request->zone, buffer_bytes(&request->unsigned_zone.records),
+		        time(NULL), &result->signed_zone);
+	sodium_free(secret);
+	if (error != NULL)
+		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(error));
+}

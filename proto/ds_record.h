@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * DS records (RFC 4034 5), by which a parent zone names the keys of a pool. Pure.
+ *
+ * Each publisher has one key: ECDSA P-256 (RFC 6605), with the flags of a key-signing key. It signs all
+ * RRsets. So the public key alone determines the DNSKEY record, and with the pool's name the DS record.
+ */
+#pragma once
+
+#include "proto/wire/card.h"
+
+enum {
+	DNSKEY_FLAGS = 257, /* zone key, secure entry point */
+	DNSKEY_PROTOCOL = 3,
+	DNSKEY_ALGORITHM = 13,
+	DS_DIGEST_SHA256 = 2,
+	DS_DIGEST_MAX = 64, /* bytes; SHA-384, the longest in use, has 48 */
+};
+
+/* Any DS record, also of an algorithm that we do not use. Unused bytes are zero. */
+struct ds_record {
+	uint16_t key_tag;
+	uint8_t algorithm;
+	uint8_t digest_type;
+	uint8_t digest_length; /* 1 to DS_DIGEST_MAX */
+	uint8_t digest[DS_DIGEST_MAX];
+};
+
+struct ds_text {
+	char text[sizeof "65535 255 255 " + 2 * DS_DIGEST_MAX];
+};
+
+/* Returns the DS record, with SHA-256, that names `key` for `zone`, which passes domain_check(). */
+struct ds_record ds_record_of(const char *zone, const uint8_t key[DNSKEY_SIZE]);
+
+/* Returns true if both have the same data. */
+bool ds_record_equal(const struct ds_record *a, const struct ds_record *b);
+
+/* Returns the data as in a zone file: KEY_TAG ALGORITHM DIGEST_TYPE DIGEST. */
+struct ds_text ds_record_text(const struct ds_record *record);

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * DANE monitor: polls, for each own domain, whether it is signed and which of its MX hosts have TLSA records.
+ * One MX host without them is enough for an attacker on the path, who can make the others seem to be down.
+ *
+ * It polls every DANE_POLL_INTERVAL_MS, and a minute after the owner of an MX has changed. A failed lookup
+ * changes nothing.
+ *
+ * Effects: JOB_DANE_LOOKUP, one at a time.
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/relay/mx_monitor.h"
+
+enum { DANE_POLL_INTERVAL_MS = 600000 };
+
+/* Zeroed, it knows nothing and is due. */
+struct dane_monitor {
+	struct dane_answer *list; /* sorted by domain; only domains with a successful lookup */
+	unsigned count;
+	unsigned next_index; /* in the settings' domains: where the current round goes on; 0: it has ended */
+	int64_t next_round_ms;  /* monotonic */
+	uint64_t mx_generation; /* of the MX monitor, as last seen */
+	uint64_t job_id;        /* in flight; 0: none */
+};
+
+/* Frees the memory that `monitor` owns. */
+void dane_monitor_fini(struct dane_monitor *monitor);
+
+/* Starts the lookup that is due. Calling it early is harmless. */
+void dane_monitor_run(struct dane_monitor *monitor, struct context *ctx, const struct mx_monitor *mx_monitor);
+
+/* Returns the monotonic time (ms) at which dane_monitor_run() next has work, or NEVER_MS. */
+int64_t dane_monitor_deadline(const struct dane_monitor *monitor, const struct context *ctx);
+
+/* Makes a round of lookups due now. */
+void dane_monitor_refresh(struct dane_monitor *monitor);
+
+/* Stores the result of a JOB_DANE_LOOKUP, which is borrowed. */
+void dane_monitor_on_result(
+        struct dane_monitor *monitor, struct context *ctx, const struct job_result *result);
+
+/* Returns the latest successful answer for `domain`, or NULL. Valid until the next non-const call. */
+const struct dane_answer *dane_monitor_get(const struct dane_monitor *monitor, const char *domain);
+
+/* Returns the first MX host of `answer` (may be NULL) whose `has_tlsa` has this value, or NULL. */
+const struct dane_host *dane_find_host(const struct dane_answer *answer, bool has_tlsa);

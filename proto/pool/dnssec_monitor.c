@@ -1,0 +1,430 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/pool/dnssec_monitor.h"
+
+#include <stdlib.h>
+
+#include "proto/relay/persist.h"
+
+enum {
+	POLL_INTERVAL_MS = 60000,
+	IDLE_POLL_INTERVAL_MS = 300000,
+	UNSETTLED_POLL_INTERVAL_MS = 10000,
+	/* For this long after a DS appears, publishers are still exchanging keys. */
+	UNSETTLED_MS = 120000,
+};
+
+void dnssec_monitor_fini(struct dnssec_monitor *monitor)
+{
+	for (unsigned i = 0; i < POOLS_MAX; i++)
+		free(monitor->pools[i].copies);
+	*monitor = (struct dnssec_monitor){.members_generation = 0};
+}
+
+/* --- Questions --- */
+
+/* Returns the index of the slot with this name, or POOLS_MAX. "" finds a free one. */
+static unsigned slot_of(const struct dnssec_monitor *monitor, const char *name)
+{
+	unsigned index = 0;
+
+	while (index < POOLS_MAX && strcmp(monitor->pools[index].pool, name) != 0)
+		index++;
+	return index;
+}
+
+const struct pool_dnssec *dnssec_monitor_get(const struct dnssec_monitor *monitor, const char *name)
+{
+	static const struct pool_dnssec unknown;
+	unsigned index = slot_of(monitor, name);
+
+	return index < POOLS_MAX ? &monitor->pools[index] : &unknown;
+}
+
+const struct pool_key *pool_find_key(const struct pool_dnssec *pool, const uint8_t dnskey[DNSKEY_SIZE])
+{
+	for (unsigned i = 0; i < pool->key_count; i++) {
+		if (pool->keys[i].is_known && memcmp(pool->keys[i].dnskey, dnskey, DNSKEY_SIZE) == 0)
+			return &pool->keys[i];
+	}
+	return NULL;
+}
+
+const struct zone_copy *pool_find_copy(const struct pool_dnssec *pool, const struct address *address)
+{
+	for (unsigned i = 0; i < pool->copy_count; i++) {
+		if (address_compare(&pool->copies[i].address, address) == 0)
+			return &pool->copies[i];
+	}
+	return NULL;
+}
+
+bool pool_is_delegated_to(
+        const struct pool_dnssec *pool, const struct delegation *delegation, const struct address *address)
+{
+	for (unsigned i = 0; i < delegation->count; i++) {
+		const struct name_server *server = &delegation->list[i];
+
+		if (strcmp(server->pool, pool->pool) == 0 && address_compare(&server->address, address) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool pool_is_signed_by(const struct pool_dnssec *pool, const uint8_t member[KEY_SIZE])
+{
+	for (unsigned i = 0; i < pool->key_count; i++) {
+		if (pool->keys[i].has_publisher && memcmp(pool->keys[i].publisher, member, KEY_SIZE) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool zone_copy_has_key(const struct zone_copy *copy, const uint8_t dnskey[DNSKEY_SIZE])
+{
+	for (unsigned i = 0; i < copy->key_count; i++) {
+		if (memcmp(copy->keys[i], dnskey, DNSKEY_SIZE) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* --- Persistence --- */
+
+struct stored_keys {
+	char pool[DOMAIN_LENGTH_MAX + 1];
+	struct bytes dnskeys; /* DNSKEY_SIZE bytes each */
+};
+
+static const struct field stored_keys_fields[] = {
+        FIELD(FIELD_STRING, struct stored_keys, pool, 0),
+        FIELD(FIELD_BIN, struct stored_keys, dnskeys, (uint64_t)POOL_KEYS_MAX *DNSKEY_SIZE),
+};
+static const struct schema stored_keys_schema = {SCHEMA(struct stored_keys, stored_keys_fields)};
+
+static void persist_keys(const struct pool_dnssec *pool, struct context *ctx)
+{
+	uint8_t dnskeys[POOL_KEYS_MAX][DNSKEY_SIZE];
+	struct stored_keys stored;
+	size_t count = 0;
+
+	for (unsigned i = 0; i < pool->key_count; i++) {
+		if (pool->keys[i].is_known)
+			memcpy(dnskeys[count++], pool->keys[i].dnskey, DNSKEY_SIZE);
+	}
+	memcpy(stored.pool, pool->pool, sizeof stored.pool);
+	stored.dnskeys = bytes_of(dnskeys, count * DNSKEY_SIZE);
+	if (count > 0)
+		persist_put(ctx, PERSIST_POOL_KEYS, text_bytes(pool->pool), &stored_keys_schema, &stored);
+	else
+		persist_delete(ctx, PERSIST_POOL_KEYS, text_bytes(pool->pool));
+}
+
+void dnssec_monitor_restore(struct dnssec_monitor *monitor, struct bytes value)
+{
+	struct stored_keys stored = {.pool = ""};
+	unsigned index = slot_of(monitor, "");
+	struct pool_dnssec *pool;
+
+	if (!persist_decode(value, &stored_keys_schema, &stored) ||
+	        stored.dnskeys.length % DNSKEY_SIZE != 0 ||
+	        domain_check(stored.pool, strlen(stored.pool)) != RESULT_OK || index == POOLS_MAX ||
+	        slot_of(monitor, stored.pool) < POOLS_MAX)
+		return;
+	pool = &monitor->pools[index];
+	memcpy(pool->pool, stored.pool, sizeof pool->pool);
+	for (size_t offset = 0; offset < stored.dnskeys.length; offset += DNSKEY_SIZE) {
+		struct pool_key *key = &pool->keys[pool->key_count++];
+
+		*key = (struct pool_key){
+		        .ds = ds_record_of(pool->pool, stored.dnskeys.data + offset), .is_known = true};
+		memcpy(key->dnskey, stored.dnskeys.data + offset, DNSKEY_SIZE);
+	}
+}
+
+/* --- The keys that the DS records name --- */
+
+static void log_key(
+        struct context *ctx, enum event_code code, const struct pool_dnssec *pool, const struct pool_key *key)
+{
+	context_event(ctx,
+	        &(struct event){.code = code, .domain = pool->pool, .reason = ds_record_text(&key->ds).text});
+}
+
+/* Returns the index of `ds` among `count` keys, or `count`. */
+static unsigned index_of_ds(const struct pool_key *keys, unsigned count, const struct ds_record *ds)
+{
+	unsigned index = 0;
+
+	while (index < count && !ds_record_equal(&keys[index].ds, ds))
+		index++;
+	return index;
+}
+
+/* Takes `dnskey`, from whatever source, if a DS names it. */
+static void offer_key(struct pool_dnssec *pool, struct context *ctx, const uint8_t dnskey[DNSKEY_SIZE])
+{
+	struct ds_record ds = ds_record_of(pool->pool, dnskey);
+	unsigned index = index_of_ds(pool->keys, pool->key_count, &ds);
+
+	if (index == pool->key_count || pool->keys[index].is_known)
+		return;
+	pool->keys[index].is_known = true;
+	memcpy(pool->keys[index].dnskey, dnskey, DNSKEY_SIZE);
+	log_key(ctx, EVENT_DNSKEY_ADDED, pool, &pool->keys[index]);
+	persist_keys(pool, ctx);
+}
+
+static bool lacks_any_key(const struct pool_dnssec *pool)
+{
+	for (unsigned i = 0; i < pool->key_count; i++) {
+		if (!pool->keys[i].is_known)
+			return true;
+	}
+	return false;
+}
+
+/* The copies serve a publisher that has no contact with the others, or has lost its state. */
+static void search_keys(struct pool_dnssec *pool, struct context *ctx, const struct members *members)
+{
+	if (!lacks_any_key(pool))
+		return;
+	for (unsigned i = 0; i < members->count; i++) {
+		if (members->list[i]->card.dnskey.length == DNSKEY_SIZE)
+			offer_key(pool, ctx, members->list[i]->card.dnskey.data);
+	}
+	for (unsigned i = 0; i < pool->copy_count; i++) {
+		for (unsigned k = 0; k < pool->copies[i].key_count; k++)
+			offer_key(pool, ctx, pool->copies[i].keys[k]);
+	}
+}
+
+static int compare_keys(const void *a, const void *b)
+{
+	const struct pool_key *one = a, *other = b;
+
+	return memcmp(one->ds.digest, other->ds.digest, DS_DIGEST_MAX);
+}
+
+/* Replaces the DS set by a validated one. Records that stay keep what is known of them. */
+static void replace_ds_set(
+        struct pool_dnssec *pool, struct context *ctx, const struct pool_dnssec_result *result)
+{
+	struct pool_key keys[POOL_KEYS_MAX];
+	bool has_lost_any = false;
+
+	for (unsigned i = 0; i < result->ds_count; i++) {
+		unsigned index = index_of_ds(pool->keys, pool->key_count, &result->ds[i]);
+
+		keys[i] =
+		        index < pool->key_count ? pool->keys[index] : (struct pool_key){.ds = result->ds[i]};
+		if (keys[i].seen_ms == 0)
+			keys[i].seen_ms = pool->checked_ms;
+		if (index == pool->key_count)
+			log_key(ctx, EVENT_DS_ADDED, pool, &keys[i]);
+	}
+	for (unsigned i = 0; i < pool->key_count; i++) {
+		if (index_of_ds(keys, result->ds_count, &pool->keys[i].ds) < result->ds_count)
+			continue;
+		log_key(ctx, EVENT_DS_REMOVED, pool, &pool->keys[i]);
+		has_lost_any = true;
+	}
+	/* Servers shuffle an RRset, and the order of the keys is that of the zone's records. */
+	qsort(keys, result->ds_count, sizeof *keys, compare_keys);
+	memcpy(pool->keys, keys, result->ds_count * sizeof *keys);
+	pool->key_count = result->ds_count;
+	pool->is_confirmed = true;
+	if (has_lost_any)
+		persist_keys(pool, ctx);
+}
+
+/* Notes which name servers sign with `key`, and which serve it. */
+static void follow_copies(
+        const struct pool_dnssec *pool, const struct delegation *delegation, struct pool_key *key)
+{
+	bool is_lacking = false;
+
+	for (unsigned i = 0; i < pool->copy_count; i++) {
+		const struct zone_copy *copy = &pool->copies[i];
+
+		if (copy->status != SIGNATURE_VALID ||
+		        !pool_is_delegated_to(pool, delegation, &copy->address))
+			continue;
+		is_lacking |= !zone_copy_has_key(copy, key->dnskey);
+		if (memcmp(copy->signer, key->dnskey, DNSKEY_SIZE) != 0)
+			continue;
+		key->used_ms = pool->checked_ms;
+		key->has_publisher = true;
+		memcpy(key->publisher, copy->publisher, KEY_SIZE);
+	}
+	if (is_lacking && key->lacking_ms == 0) {
+		key->lacking_ms = pool->checked_ms;
+		key->served_ms = 0;
+	} else if (!is_lacking && key->served_ms == 0) {
+		key->served_ms = pool->checked_ms;
+		key->lacking_ms = 0;
+	}
+}
+
+/* --- Lookups --- */
+
+static int64_t poll_interval_ms(const struct pool_dnssec *pool, const struct context *ctx)
+{
+	for (unsigned i = 0; i < pool->key_count; i++) {
+		if (pool->keys[i].lacking_ms != 0 &&
+		        pool->checked_ms < pool->keys[i].lacking_ms + UNSETTLED_MS)
+			return UNSETTLED_POLL_INTERVAL_MS;
+	}
+	return ctx->settings->publish || pool_has_ds(pool) ? POLL_INTERVAL_MS : IDLE_POLL_INTERVAL_MS;
+}
+
+static void store_result(struct pool_dnssec *pool, const struct job_result *result)
+{
+	const struct pool_dnssec_result *found = &result->pool_dnssec;
+
+	pool->status = found->status;
+	memcpy(pool->reason, result->error == JOB_OK ? found->reason : result->reason, sizeof pool->reason);
+	free(pool->copies);
+	pool->copies = array_copy(found->copies, found->copy_count, sizeof *pool->copies);
+	pool->copy_count = found->copy_count;
+	if (found->status == DS_UNKNOWN)
+		return;
+	pool->seems_to_have_ds = found->ds_count > 0;
+	pool->ds_ttl_s = found->ds_ttl_s;
+	pool->ns_ttl_s = found->ns_ttl_s;
+}
+
+void dnssec_monitor_on_result(struct dnssec_monitor *monitor, struct context *ctx,
+        const struct members *members, const struct delegation *delegation, const struct job_result *result)
+{
+	for (unsigned i = 0; i < POOLS_MAX; i++) {
+		struct pool_dnssec *pool = &monitor->pools[i];
+
+		if (!claim_pending(&pool->job_id, result->id))
+			continue;
+		pool->checked_ms = max_ms(ctx->now.mono_ms, 1);
+		store_result(pool, result);
+		/* Once there is a DS, the request has the job validate that the parent is unsigned, too. */
+		if (pool->status == DS_VALIDATED || pool->status == DS_PARENT_UNSIGNED) {
+			replace_ds_set(pool, ctx, &result->pool_dnssec);
+			pool->failing_ms = 0;
+		} else if (pool->failing_ms == 0) {
+			pool->failing_ms = pool->checked_ms;
+		}
+		search_keys(pool, ctx, members);
+		for (unsigned k = 0; k < pool->key_count; k++) {
+			if (pool->keys[k].is_known)
+				follow_copies(pool, delegation, &pool->keys[k]);
+		}
+		pool->next_ms = min_ms(pool->next_ms, pool->checked_ms + poll_interval_ms(pool, ctx));
+	}
+}
+
+static void add_server(struct pool_dnssec_request *request, const struct address *address)
+{
+	for (unsigned i = 0; i < request->count; i++) {
+		if (address_compare(&request->servers[i], address) == 0)
+			return;
+	}
+	if (address->length != 0 && request->count < POOL_COPIES_MAX)
+		request->servers[request->count++] = *address;
+}
+
+/* Asks for our own name server, delegated or not, and for the delegated ones that answer. */
+static struct pool_dnssec_request request_for(
+        const struct pool_dnssec *pool, const struct context *ctx, const struct delegation *delegation)
+{
+	struct pool_dnssec_request request = {.had_ds = pool_has_ds(pool)};
+
+	if (ctx->settings->publish)
+		add_server(&request, &ctx->settings->public4);
+	for (unsigned i = 0; i < delegation->count; i++) {
+		const struct name_server *server = &delegation->list[i];
+
+		if (server->is_authoritative && strcmp(server->pool, pool->pool) == 0)
+			add_server(&request, &server->address);
+	}
+	return request;
+}
+
+static bool has_same_servers(const struct pool_dnssec_request *a, const struct pool_dnssec_request *b)
+{
+	for (unsigned i = 0; i < a->count && i < b->count; i++) {
+		if (address_compare(&a->servers[i], &b->servers[i]) != 0)
+			return false;
+	}
+	return a->count == b->count;
+}
+
+static void poll_if_due(struct pool_dnssec *pool, struct context *ctx, const struct delegation *delegation)
+{
+	struct pool_dnssec_request wanted = request_for(pool, ctx, delegation);
+	struct job_request request;
+
+	if (pool->next_ms > ctx->now.mono_ms && has_same_servers(&wanted, &pool->asked))
+		return;
+	request = (struct job_request){.type = JOB_POOL_DNSSEC, .pool_dnssec = wanted};
+	memcpy(request.zone, pool->pool, sizeof request.zone);
+	pool->asked = wanted;
+	pool->next_ms = NEVER_MS; /* a refresh lowers it while the job runs */
+	pool->job_id = context_start_job(ctx, &request);
+}
+
+/* Frees the slots of pools that are no longer configured, and gives each configured one a slot. */
+static void follow_settings(struct dnssec_monitor *monitor, struct context *ctx)
+{
+	const struct settings *settings = ctx->settings;
+	bool is_configured[POOLS_MAX + 1] = {false};
+
+	for (unsigned i = 0; i < settings->pool_count; i++)
+		is_configured[slot_of(monitor, settings->pools[i].text)] = true;
+	for (unsigned i = 0; i < POOLS_MAX; i++) {
+		struct pool_dnssec *pool = &monitor->pools[i];
+
+		if (is_configured[i] || pool->pool[0] == '\0')
+			continue;
+		persist_delete(ctx, PERSIST_POOL_KEYS, text_bytes(pool->pool));
+		free(pool->copies);
+		*pool = (struct pool_dnssec){.key_count = 0};
+	}
+	for (unsigned i = 0; i < settings->pool_count; i++) {
+		if (slot_of(monitor, settings->pools[i].text) == POOLS_MAX)
+			memcpy(monitor->pools[slot_of(monitor, "")].pool, settings->pools[i].text,
+			        DOMAIN_LENGTH_MAX + 1);
+	}
+}
+
+/* The first lookup waits for the list of name servers. */
+static bool may_poll(const struct pool_dnssec *pool, const struct delegation *delegation)
+{
+	return pool->pool[0] != '\0' && pool->job_id == 0 && delegation->seen_ms != 0;
+}
+
+void dnssec_monitor_run(struct dnssec_monitor *monitor, struct context *ctx, const struct members *members,
+        const struct delegation *delegation)
+{
+	follow_settings(monitor, ctx);
+	for (unsigned i = 0; i < POOLS_MAX; i++) {
+		if (monitor->members_generation != members->generation)
+			search_keys(&monitor->pools[i], ctx, members);
+		if (may_poll(&monitor->pools[i], delegation))
+			poll_if_due(&monitor->pools[i], ctx, delegation);
+	}
+	monitor->members_generation = members->generation;
+}
+
+int64_t dnssec_monitor_deadline(const struct dnssec_monitor *monitor, const struct delegation *delegation)
+{
+	int64_t deadline_ms = NEVER_MS;
+
+	for (unsigned i = 0; i < POOLS_MAX; i++) {
+		if (may_poll(&monitor->pools[i], delegation))
+			deadline_ms = min_ms(deadline_ms, monitor->pools[i].next_ms);
+	}
+	return deadline_ms;
+}
+
+void dnssec_monitor_refresh(struct dnssec_monitor *monitor)
+{
+	for (unsigned i = 0; i < POOLS_MAX; i++)
+		monitor->pools[i].next_ms = 0;
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * DNSSEC monitor: polls the DS records of each pool, and how each name server's copy is signed. From the DS
+ * records follow the keys in the pool's DNSKEY set (SPEC 10.14).
+ *
+ * Any key in that set can sign anything. So a key counts only if a validated DS names it; whether it came
+ * from a card or from a name server's answer does not matter. A lookup that fails or does not validate
+ * changes nothing, and the keys are remembered across restarts: without another publisher's key, resolvers
+ * that have our DNSKEY set would reject that publisher's answers.
+ *
+ * It polls when the name servers change, and every minute; a member that does not publish, every five minutes
+ * while there is no DS.
+ *
+ * Effects: JOB_POOL_DNSSEC, one for each pool at a time; EFFECT_PERSIST under PERSIST_POOL_KEYS.
+ * Log events: EVENT_DS_ADDED, EVENT_DS_REMOVED, EVENT_DNSKEY_ADDED.
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/membership/members.h"
+#include "proto/pool/delegation.h"
+
+#define PERSIST_POOL_KEYS "pool-keys "
+
+/* One validated DS record. All times are monotonic. */
+struct pool_key {
+	struct ds_record ds;
+	bool is_known; /* we have the key that it names */
+	uint8_t dnskey[DNSKEY_SIZE];
+	bool has_publisher;          /* since the start, this key has signed a `_by` record */
+	uint8_t publisher[KEY_SIZE]; /* that this record named. A card would prove nothing: it can copy a key
+	                              */
+	int64_t seen_ms;             /* since when we know of the DS */
+	int64_t used_ms;             /* when a delegated name server last signed with it; 0: none has */
+	int64_t served_ms;           /* since when each valid copy has it in its DNSKEY set; 0: one has not */
+	int64_t lacking_ms;          /* since when one has not; 0: each has */
+};
+
+/* All times are monotonic. */
+struct pool_dnssec {
+	char pool[DOMAIN_LENGTH_MAX + 1]; /* "": the slot is free */
+	struct pool_key keys[POOL_KEYS_MAX];
+	unsigned key_count;
+	bool is_confirmed; /* `keys` were validated since the start, and are not only remembered */
+
+	/* From the latest lookup */
+	int64_t checked_ms; /* 0: none has ended since the start */
+	enum ds_status status;
+	char reason[REASON_SIZE]; /* if DS_UNKNOWN or DS_NOT_VALIDATED */
+	int64_t failing_ms;       /* since when it is one of these; 0: it is not */
+	bool seems_to_have_ds;    /* by an answer that may not be validated */
+	uint32_t ds_ttl_s, ns_ttl_s;
+	struct zone_copy *copies;
+	unsigned copy_count;
+
+	struct pool_dnssec_request asked; /* the latest request */
+	uint64_t job_id;                  /* in flight; 0: none */
+	int64_t next_ms;
+};
+
+/* Zeroed, it knows nothing. */
+struct dnssec_monitor {
+	struct pool_dnssec pools[POOLS_MAX];
+	uint64_t members_generation; /* of the cards that were last searched for keys */
+};
+
+/* Frees the memory that `monitor` owns. */
+void dnssec_monitor_fini(struct dnssec_monitor *monitor);
+
+/* Restores what was persisted under PERSIST_POOL_KEYS. Ignores a value that it does not understand. */
+void dnssec_monitor_restore(struct dnssec_monitor *monitor, struct bytes value);
+
+/* Follows the settings, the cards and the name servers, and starts the lookups that are due. */
+void dnssec_monitor_run(struct dnssec_monitor *monitor, struct context *ctx, const struct members *members,
+        const struct delegation *delegation);
+
+/* Returns the monotonic time (ms) at which dnssec_monitor_run() next has work, or NEVER_MS. */
+int64_t dnssec_monitor_deadline(const struct dnssec_monitor *monitor, const struct delegation *delegation);
+
+/* Makes the lookups due now. */
+void dnssec_monitor_refresh(struct dnssec_monitor *monitor);
+
+/* Stores the result of a JOB_POOL_DNSSEC, which is borrowed. */
+void dnssec_monitor_on_result(struct dnssec_monitor *monitor, struct context *ctx,
+        const struct members *members, const struct delegation *delegation, const struct job_result *result);
+
+/* Returns the state of the pool `name`; an empty one if nothing is known. Never NULL. */
+const struct pool_dnssec *dnssec_monitor_get(const struct dnssec_monitor *monitor, const char *name);
+
+/* Returns true if a validated DS exists, so that senders validate the pool. */
+static inline bool pool_has_ds(const struct pool_dnssec *pool)
+{
+	return pool->key_count > 0;
+}
+
+/* Returns the entry whose DS names `dnskey`, or NULL. */
+const struct pool_key *pool_find_key(const struct pool_dnssec *pool, const uint8_t dnskey[DNSKEY_SIZE]);
+
+/* Returns the copy of the name server at `address`, or NULL if that was not checked. */
+const struct zone_copy *pool_find_copy(const struct pool_dnssec *pool, const struct address *address);
+
+/* Returns true if the parent zone delegates `pool` to a name server at `address`. */
+bool pool_is_delegated_to(
+        const struct pool_dnssec *pool, const struct delegation *delegation, const struct address *address);
+
+/* Returns true if a key that a DS names has signed that `member` is a publisher. */
+bool pool_is_signed_by(const struct pool_dnssec *pool, const uint8_t member[KEY_SIZE]);
+
+/* Returns true if the DNSKEY set of a valid copy has `dnskey`. */
+bool zone_copy_has_key(const struct zone_copy *copy, const uint8_t dnskey[DNSKEY_SIZE]);

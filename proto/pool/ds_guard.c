@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/pool/ds_guard.h"
+
+#include "proto/pool/zone_record.h"
+
+enum { ZONE_TTL_MS = ZONE_TTL_S * 1000 };
+
+const char *copy_verdict_name(enum copy_verdict verdict)
+{
+	static const char *const names[COPY_VERDICTS] = {
+	        [COPY_NO_ANSWER] = "no-answer",
+	        [COPY_UNSIGNED] = "unsigned",
+	        [COPY_INVALID] = "invalid",
+	        [COPY_EXPIRED] = "expired",
+	        [COPY_NOT_YET_VALID] = "not-yet-valid",
+	        [COPY_FOREIGN_KEY] = "foreign-key",
+	        [COPY_NO_DS] = "no-ds",
+	        [COPY_LACKS_KEY] = "lacks-key",
+	        [COPY_GOOD] = "good",
+	};
+
+	return names[verdict];
+}
+
+const char *ds_role_name(enum ds_role role)
+{
+	static const char *const names[DS_ROLES] = {
+	        [DS_IN_USE] = "in-use",
+	        [DS_JOINING] = "joining",
+	        [DS_UNUSED] = "unused",
+	        [DS_NO_KEY] = "no-key",
+	};
+
+	return names[role];
+}
+
+const char *guard_step_name(enum guard_step step)
+{
+	static const char *const names[GUARD_STEPS] = {
+	        [STEP_PENDING] = "pending",
+	        [STEP_LOOKUP_FAILED] = "lookup-failed",
+	        [STEP_PARENT_UNSIGNED] = "parent-unsigned",
+	        [STEP_REPAIR_SERVERS] = "repair-servers",
+	        [STEP_TURN_ON] = "turn-on",
+	        [STEP_ADD_DS] = "add-ds",
+	        [STEP_WAIT_TO_ADD_NS] = "wait-to-add-ns",
+	        [STEP_ADD_NS] = "add-ns",
+	        [STEP_WAIT_TO_REMOVE_DS] = "wait-to-remove-ds",
+	        [STEP_REMOVE_DS] = "remove-ds",
+	        [STEP_NONE] = "none",
+	};
+
+	return names[step];
+}
+
+/* --- Name servers --- */
+
+/* Returns entry `index` of the delegation if it is a server of this pool, else NULL. */
+static const struct name_server *server_at(const struct guard_view *view, unsigned index)
+{
+	const struct name_server *server = &view->delegation->list[index];
+
+	return strcmp(server->pool, view->pool->pool) == 0 ? server : NULL;
+}
+
+static bool has_dnskey(const struct member *member, const uint8_t dnskey[DNSKEY_SIZE])
+{
+	return member != NULL && member->is_member &&
+	       bytes_equal(member->card.dnskey, bytes_of(dnskey, DNSKEY_SIZE));
+}
+
+static bool is_signing(const struct guard_view *view, const struct pool_key *key)
+{
+	for (unsigned i = 0; i < view->pool->copy_count; i++) {
+		const struct zone_copy *copy = &view->pool->copies[i];
+
+		if (copy->status == SIGNATURE_VALID && memcmp(copy->signer, key->dnskey, DNSKEY_SIZE) == 0 &&
+		        pool_is_delegated_to(view->pool, view->delegation, &copy->address))
+			return true;
+	}
+	return false;
+}
+
+static bool lacks_key_in_use(const struct guard_view *view, const struct zone_copy *copy)
+{
+	for (unsigned i = 0; i < view->pool->key_count; i++) {
+		const struct pool_key *key = &view->pool->keys[i];
+
+		if (key->is_known && !zone_copy_has_key(copy, key->dnskey) && is_signing(view, key))
+			return true;
+	}
+	return false;
+}
+
+enum copy_verdict ds_guard_verdict(const struct guard_view *view, const struct address *address)
+{
+	static const enum copy_verdict faults[SIGNATURE_STATUSES] = {
+	        [SIGNATURE_NO_ANSWER] = COPY_NO_ANSWER,
+	        [SIGNATURE_MISSING] = COPY_UNSIGNED,
+	        [SIGNATURE_INVALID] = COPY_INVALID,
+	        [SIGNATURE_EXPIRED] = COPY_EXPIRED,
+	        [SIGNATURE_NOT_YET_VALID] = COPY_NOT_YET_VALID,
+	};
+	const struct zone_copy *copy = pool_find_copy(view->pool, address);
+
+	if (copy == NULL)
+		return COPY_NO_ANSWER;
+	if (copy->status != SIGNATURE_VALID)
+		return faults[copy->status];
+	if (pool_find_key(view->pool, copy->signer) != NULL)
+		return lacks_key_in_use(view, copy) ? COPY_LACKS_KEY : COPY_GOOD;
+	/* Nothing protects the answer yet. Without this, whoever forges it would choose the DS that we print.
+	 */
+	if (!has_dnskey(members_find(view->members, copy->publisher), copy->signer))
+		return COPY_FOREIGN_KEY;
+	return pool_has_ds(view->pool) ? COPY_NO_DS : COPY_GOOD;
+}
+
+bool copy_is_bogus(enum copy_verdict verdict)
+{
+	return verdict != COPY_NO_ANSWER && verdict != COPY_LACKS_KEY && verdict != COPY_GOOD;
+}
+
+/* Returns the number of the pool's delegated name servers, and in `*good` of those with a good copy. */
+static unsigned count_servers(const struct guard_view *view, unsigned *good)
+{
+	unsigned count = 0;
+
+	*good = 0;
+	for (unsigned i = 0; i < view->delegation->count; i++) {
+		const struct name_server *server = server_at(view, i);
+
+		if (server == NULL)
+			continue;
+		count++;
+		*good += ds_guard_verdict(view, &server->address) == COPY_GOOD;
+	}
+	return count;
+}
+
+/* --- DS records --- */
+
+const struct member *ds_guard_publisher(const struct guard_view *view, const struct pool_key *key)
+{
+	if (key->has_publisher)
+		return members_find(view->members, key->publisher);
+	for (unsigned i = 0; i < view->members->ranked_count && key->is_known; i++) {
+		if (has_dnskey(view->members->ranked[i], key->dnskey))
+			return view->members->ranked[i];
+	}
+	return NULL;
+}
+
+/* Returns true if a name server may be the one with `key`, but has no valid copy that would show it. */
+static bool may_be_failing_server(const struct guard_view *view, const struct member *publisher)
+{
+	for (unsigned i = 0; i < view->delegation->count; i++) {
+		const struct name_server *server = server_at(view, i);
+		const struct zone_copy *copy =
+		        server != NULL ? pool_find_copy(view->pool, &server->address) : NULL;
+
+		if (server == NULL || (copy != NULL && copy->status == SIGNATURE_VALID))
+			continue;
+		if (publisher == NULL || members_find(view->members, server->key) == NULL ||
+		        memcmp(server->key, publisher->key, KEY_SIZE) == 0)
+			return true;
+	}
+	return false;
+}
+
+enum ds_role ds_guard_role(const struct guard_view *view, const struct pool_key *key)
+{
+	const struct member *publisher = ds_guard_publisher(view, key);
+
+	if (!key->is_known)
+		return DS_NO_KEY;
+	if (is_signing(view, key) || may_be_failing_server(view, publisher))
+		return DS_IN_USE;
+	if (key->used_ms != 0 || !has_dnskey(publisher, key->dnskey) || publisher->beacon.draining)
+		return DS_UNUSED;
+	return member_is_self(publisher) || member_is_alive(publisher, view->ctx->now.mono_ms) ? DS_JOINING
+	                                                                                       : DS_UNUSED;
+}
+
+/* --- The next step --- */
+
+static void advise_record(struct guard_advice *advice, struct ds_record ds, const struct member *publisher)
+{
+	for (unsigned i = 0; i < advice->record_count; i++) {
+		if (ds_record_equal(&advice->records[i].ds, &ds))
+			return;
+	}
+	if (advice->record_count < POOL_KEYS_MAX)
+		advice->records[advice->record_count++] = (struct advised_record){ds, publisher};
+}
+
+/* Adds the DS of the server at `address` if it has this verdict, which is one for a valid copy. */
+static void advise_signer(const struct guard_view *view, const struct address *address,
+        enum copy_verdict verdict, struct guard_advice *advice)
+{
+	const struct zone_copy *copy = pool_find_copy(view->pool, address);
+
+	if (ds_guard_verdict(view, address) == verdict)
+		advise_record(advice, ds_record_of(view->pool->pool, copy->signer),
+		        members_find(view->members, copy->publisher));
+}
+
+static void advise_signers(
+        const struct guard_view *view, enum copy_verdict verdict, struct guard_advice *advice)
+{
+	for (unsigned i = 0; i < view->delegation->count; i++) {
+		if (server_at(view, i) != NULL)
+			advise_signer(view, &server_at(view, i)->address, verdict, advice);
+	}
+}
+
+/* Returns how long our NS record has to wait after our DS: 0 or less if not at all. */
+static int64_t own_ns_wait_ms(const struct guard_view *view, const struct pool_key *key)
+{
+	int64_t now_ms = view->ctx->now.mono_ms;
+	/* A resolver with the old DS set rejects our DNSKEY set; one with an old DNSKEY set, our answers. */
+	int64_t ds_cached_until_ms = key->seen_ms + (int64_t)view->pool->ds_ttl_s * 1000;
+	int64_t keys_cached_until_ms = (key->served_ms != 0 ? key->served_ms : now_ms) + ZONE_TTL_MS;
+
+	return max_ms(ds_cached_until_ms, keys_cached_until_ms) - now_ms;
+}
+
+/* Returns the entry for our own key, if a DS names it. */
+static const struct pool_key *own_key(const struct guard_view *view)
+{
+	struct bytes dnskey = view->members->self->card.dnskey;
+
+	return dnskey.length == DNSKEY_SIZE ? pool_find_key(view->pool, dnskey.data) : NULL;
+}
+
+static bool may_add_own_ns(const struct guard_view *view)
+{
+	const struct pool_dnssec *pool = view->pool;
+	const struct pool_key *key = own_key(view);
+
+	if (!pool_has_ds(pool))
+		return pool->status != DS_UNKNOWN && !pool->seems_to_have_ds;
+	return pool->status == DS_VALIDATED && key != NULL && own_ns_wait_ms(view, key) <= 0 &&
+	       ds_guard_verdict(view, &view->ctx->settings->public4) == COPY_GOOD;
+}
+
+/* Returns true if we publish, have no NS record, and are not on our way out. */
+static bool is_joining(const struct guard_view *view)
+{
+	const struct settings *settings = view->ctx->settings;
+	const struct pool_key *key = own_key(view);
+
+	return settings->publish && !settings->drain && (key == NULL || key->used_ms == 0) &&
+	       !pool_is_delegated_to(view->pool, view->delegation, &settings->public4);
+}
+
+static enum guard_step step_to_join(const struct guard_view *view, struct guard_advice *advice)
+{
+	const struct address *own_address = &view->ctx->settings->public4;
+	enum copy_verdict verdict = ds_guard_verdict(view, own_address);
+	const struct pool_key *key = own_key(view);
+
+	if (advice->may_add_own_ns)
+		return STEP_ADD_NS;
+	if (verdict == COPY_NO_DS) {
+		advise_signer(view, own_address, verdict, advice);
+		return STEP_ADD_DS;
+	}
+	if (key == NULL || (verdict != COPY_GOOD && verdict != COPY_LACKS_KEY))
+		return STEP_REPAIR_SERVERS;
+	advice->wait_ms = max_ms(own_ns_wait_ms(view, key), ZONE_TTL_MS);
+	return STEP_WAIT_TO_ADD_NS;
+}
+
+static enum guard_step step_to_clean_up(const struct guard_view *view, struct guard_advice *advice)
+{
+	for (unsigned i = 0; i < view->pool->key_count; i++) {
+		const struct pool_key *key = &view->pool->keys[i];
+		enum ds_role role = ds_guard_role(view, key);
+		/* Resolvers ask the old server while they have its NS record, and then keep its answers. */
+		int64_t wait_ms = max_ms(key->used_ms, key->seen_ms) + (int64_t)view->pool->ns_ttl_s * 1000 +
+		                  ZONE_TTL_MS - view->ctx->now.mono_ms;
+
+		if (role == DS_NO_KEY || (role == DS_UNUSED && wait_ms <= 0))
+			advise_record(advice, key->ds, ds_guard_publisher(view, key));
+		else if (role == DS_UNUSED)
+			advice->wait_ms = max_ms(advice->wait_ms, wait_ms);
+	}
+	if (advice->record_count > 0)
+		return STEP_REMOVE_DS;
+	return advice->wait_ms > 0 ? STEP_WAIT_TO_REMOVE_DS : STEP_NONE;
+}
+
+static enum guard_step next_step(const struct guard_view *view, struct guard_advice *advice)
+{
+	const struct pool_dnssec *pool = view->pool;
+	unsigned good_count, server_count = count_servers(view, &good_count);
+
+	if (pool->checked_ms == 0)
+		return STEP_PENDING;
+	if (pool->status != DS_VALIDATED)
+		return pool->status == DS_PARENT_UNSIGNED ? STEP_PARENT_UNSIGNED : STEP_LOOKUP_FAILED;
+	/* A server without its DS is rejected already, so that DS cannot make anything worse. */
+	advise_signers(view, COPY_NO_DS, advice);
+	if (advice->record_count > 0)
+		return STEP_ADD_DS;
+	if (good_count < server_count)
+		return STEP_REPAIR_SERVERS;
+	if (is_joining(view))
+		return step_to_join(view, advice);
+	if (pool_has_ds(pool))
+		return step_to_clean_up(view, advice);
+	advise_signers(view, COPY_GOOD, advice);
+	return server_count > 0 ? STEP_TURN_ON : STEP_ADD_NS;
+}
+
+struct guard_advice ds_guard_advice(const struct guard_view *view)
+{
+	struct guard_advice advice = {.may_add_own_ns = may_add_own_ns(view)};
+
+	advice.step = next_step(view, &advice);
+	return advice;
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The guard of the DS records: says which change to the parent zone is due, and safe now (SPEC 10.17).
+ *
+ * A wrong DS stops the mail of all members from every sender whose resolver validates, and only the holder of
+ * the parent zone can repair it. So meshctl prints a DS or an NS record only when this file allows it:
+ *
+ *   turning DNSSEC on   all DS records at once, when every name server serves a good copy
+ *   adding a publisher  its DS; when every server has its key, and no cache has the old DS set, its NS
+ *   removing one        its NS; when no cache has the old NS set, its DS
+ *
+ * No state, no I/O.
+ */
+#pragma once
+
+#include "proto/pool/dnssec_monitor.h"
+
+/* What a validating resolver makes of one name server's copy. */
+enum copy_verdict {
+	COPY_NO_ANSWER, /* or it was not checked yet */
+	COPY_UNSIGNED,
+	COPY_INVALID,
+	COPY_EXPIRED,
+	COPY_NOT_YET_VALID,
+	COPY_FOREIGN_KEY, /* neither a DS nor the card of its publisher names the key that signs it */
+	COPY_NO_DS,       /* the pool has DS records, but none for this server's key */
+	COPY_LACKS_KEY,   /* its DNSKEY set lacks the key of another name server */
+	COPY_GOOD,
+	COPY_VERDICTS
+};
+
+/* What a DS record is used for. */
+enum ds_role {
+	DS_IN_USE,  /* a delegated name server signs with its key, or would if it worked */
+	DS_JOINING, /* its publisher runs, and has no NS record yet */
+	DS_UNUSED,  /* its publisher's NS record is gone */
+	DS_NO_KEY,  /* no card and no name server has its key */
+	DS_ROLES
+};
+
+enum guard_step {
+	STEP_PENDING,           /* the first lookup has not ended */
+	STEP_LOOKUP_FAILED,     /* the DS set is unknown, or not validated */
+	STEP_PARENT_UNSIGNED,   /* DNSSEC cannot be turned on */
+	STEP_REPAIR_SERVERS,    /* a copy is not good */
+	STEP_TURN_ON,           /* add the first DS `records`, in one change */
+	STEP_ADD_DS,            /* add the `records` of further publishers */
+	STEP_WAIT_TO_ADD_NS,    /* for `wait_ms` at least */
+	STEP_ADD_NS,            /* ours; if we do not publish, that of anybody who does */
+	STEP_WAIT_TO_REMOVE_DS, /* for `wait_ms` */
+	STEP_REMOVE_DS,         /* delete the `records` */
+	STEP_NONE,
+	GUARD_STEPS
+};
+
+/* All that the guard reads. The pointers are borrowed. */
+struct guard_view {
+	const struct context *ctx;
+	const struct members *members;
+	const struct delegation *delegation;
+	const struct pool_dnssec *pool;
+};
+
+struct guard_advice {
+	enum guard_step step;
+	int64_t wait_ms;
+	struct advised_record {
+		struct ds_record ds;
+		const struct member *publisher; /* whose key it names; NULL: unknown */
+	} records[POOL_KEYS_MAX];
+	unsigned record_count;
+	bool may_add_own_ns; /* our NS record would do no harm, whatever `step` is */
+};
+
+/* Returns the next step for the operator of this server. */
+struct guard_advice ds_guard_advice(const struct guard_view *view);
+
+/* Returns the verdict on the name server at `address`. */
+enum copy_verdict ds_guard_verdict(const struct guard_view *view, const struct address *address);
+
+/* Returns the role of one of the pool's DS records. */
+enum ds_role ds_guard_role(const struct guard_view *view, const struct pool_key *key);
+
+/* Returns the member that has this key, or NULL. Unless `has_publisher` is set, only its card says so. */
+const struct member *ds_guard_publisher(const struct guard_view *view, const struct pool_key *key);
+
+/* Returns true if resolvers reject every answer from a copy with this verdict, once the pool has a DS. */
+bool copy_is_bogus(enum copy_verdict verdict);
+
+/* Return stable names, such as "lacks-key". Static storage. */
+const char *copy_verdict_name(enum copy_verdict verdict);
+const char *ds_role_name(enum ds_role role);
+const char *guard_step_name(enum guard_step step);
