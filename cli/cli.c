@@ -6,13 +6,22 @@
 
 #include "store/identity.h"
 
+const char *cli_option(const struct cli *cli, const char *name)
+{
+	for (unsigned i = 0; i < COMMAND_OPTIONS_MAX; i++) {
+		if (cli->options[i].name != NULL && strcmp(cli->options[i].name, name) == 0)
+			return cli->options[i].value;
+	}
+	return NULL;
+}
+
 bool load_config(const struct cli *cli, struct config *out)
 {
 	struct config_error error;
 
 	if (config_load(cli->paths.etc, NULL, out, &error) == RESULT_OK)
 		return true;
-	fail(config_error_remedy(&cli->paths, &error).text, "%s",
+	fail_as(ERROR_CONFIG_INVALID, config_error_remedy(&cli->paths, &error).text, "%s",
 	        config_error_text(&cli->paths, &error).text);
 	return false;
 }
@@ -46,6 +55,27 @@ bool read_domain(const char *typed, char out[DOMAIN_LENGTH_MAX + 1])
 		error = domain_diagnose(out, length);
 	}
 	if (error != DOMAIN_VALID)
-		fail("", _("invalid domain \"%s\": %s"), typed, domain_error_text(error));
+		fail_as(ERROR_INVALID_VALUE, "", _("invalid domain \"%s\": %s"), typed,
+		        domain_error_text(error));
 	return error == DOMAIN_VALID;
+}
+
+const struct friend *friend_by_key(const struct settings *settings, const uint8_t key[KEY_SIZE])
+{
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		if (memcmp(settings->friends[i].key, key, KEY_SIZE) == 0)
+			return &settings->friends[i];
+	}
+	return NULL;
+}
+
+const struct friend *read_friend(const struct config *config, const char *typed)
+{
+	uint8_t key[KEY_SIZE];
+	const struct friend *friend =
+	        config_find_friend(config, typed, key) ? friend_by_key(&config->settings, key) : NULL;
+
+	if (friend == NULL)
+		fail_as(ERROR_NOT_FOUND, "meshctl friend list", _("there is no friend %s"), typed);
+	return friend;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * What meshctl's commands share: the parsed command line, and helpers that load something or print why they
- * cannot. The table of commands is in main.c. Queries go to meshd's control socket; all other commands edit
- * root's files or run a script, and work without meshd.
+ * cannot. The table of commands is in command_table.c. Queries go to meshd's control socket; all other
+ * commands edit root's files or run a script, and work without meshd.
  */
 #pragma once
 
@@ -10,13 +10,23 @@
 #include "cli/output.h"
 #include "store/config_files.h"
 
+enum { COMMAND_OPTIONS_MAX = 4 };
+
 struct cli {
-	struct paths paths;  /* of the selected net; for `init` without --net, paths.net is "" */
-	bool is_json;        /* --json */
+	struct paths
+	        paths; /* of the selected net; paths.net is "" if the command needs none, and has no --net */
+	bool is_json;  /* --json */
+	bool is_explained;   /* --explain: the JSON has "text" and "remedy" beside its codes */
 	const char *command; /* its name */
-	unsigned argc;       /* number of arguments after the command; within the bounds of its table entry */
-	char **argv;         /* NULL-terminated; argv[-1] is the name of the command */
+	unsigned argc;       /* number of arguments, without options; within the bounds of its table entry */
+	char **argv;         /* NULL-terminated; argv[-1] is the last word of the command's name */
+	struct {
+		const char *name, *value; /* NULL: not given */
+	} options[COMMAND_OPTIONS_MAX];
 };
+
+/* Returns the value of an option such as "--since", "" if it takes none, or NULL if it was not given. */
+const char *cli_option(const struct cli *cli, const char *name);
 
 /* Loads the configuration, or prints its error and returns false. Call config_fini() in either case. */
 bool load_config(const struct cli *cli, struct config *out);
@@ -27,32 +37,56 @@ bool load_public_key(const struct cli *cli, uint8_t key[KEY_SIZE]);
 /* Converts a domain as typed to lower case and drops a final dot. Prints the error if it is invalid. */
 bool read_domain(const char *typed, char out[DOMAIN_LENGTH_MAX + 1]);
 
+/* Returns the friend that `typed` names, by its name or the start of its key. Prints the error if NULL. */
+const struct friend *read_friend(const struct config *config, const char *typed);
+
+/* Like settings_friend(), for the unsorted lists of a struct config. */
+const struct friend *friend_by_key(const struct settings *settings, const uint8_t key[KEY_SIZE]);
+
+/* The parts of `meshctl setup`. Ends with NULL. */
+extern const char *const setup_parts[];
+
 /* The commands, in commands/. meshctl(1) describes them. */
-enum exit_status command_why(struct cli *cli);
+enum exit_status command_status(struct cli *cli);
 enum exit_status command_check(struct cli *cli);
-enum exit_status command_domains(struct cli *cli);
-enum exit_status command_queue_list(struct cli *cli);
+enum exit_status command_doctor(struct cli *cli);
+enum exit_status command_why(struct cli *cli);
+enum exit_status command_members(struct cli *cli);
 enum exit_status command_log(struct cli *cli);
 enum exit_status command_metrics(struct cli *cli);
-enum exit_status command_policy(struct cli *cli);
-enum exit_status command_quarantine_notice(struct cli *cli);
-enum exit_status command_outbound_pins(struct cli *cli);
-enum exit_status command_explain(struct cli *cli);
-enum exit_status command_codes(struct cli *cli);
-enum exit_status command_status(struct cli *cli);
-enum exit_status command_members(struct cli *cli);
-enum exit_status command_queue(struct cli *cli);
-enum exit_status command_quarantine(struct cli *cli);
+enum exit_status command_queue_list(struct cli *cli);
+enum exit_status command_queue_hold(struct cli *cli);
+enum exit_status command_queue_release(struct cli *cli);
+enum exit_status command_queue_flush(struct cli *cli);
+enum exit_status command_quarantine_list(struct cli *cli);
+enum exit_status command_quarantine_show(struct cli *cli);
+enum exit_status command_quarantine_release(struct cli *cli);
+enum exit_status command_quarantine_delete(struct cli *cli);
 enum exit_status command_init(struct cli *cli);
 enum exit_status command_key(struct cli *cli);
-enum exit_status command_friend(struct cli *cli);
 enum exit_status command_setup(struct cli *cli);
-enum exit_status command_doctor(struct cli *cli);
-enum exit_status command_copy(struct cli *cli);
 enum exit_status command_undo(struct cli *cli);
-enum exit_status command_claim(struct cli *cli);
-enum exit_status command_release(struct cli *cli);
-enum exit_status command_accept(struct cli *cli);
-enum exit_status command_deny(struct cli *cli);
+enum exit_status command_config_get(struct cli *cli);
+enum exit_status command_config_set(struct cli *cli);
+enum exit_status command_config_add(struct cli *cli);
+enum exit_status command_config_unset(struct cli *cli);
+enum exit_status command_backup(struct cli *cli);
+enum exit_status command_restore(struct cli *cli);
+enum exit_status command_friend_add(struct cli *cli);
+enum exit_status command_friend_remove(struct cli *cli);
+enum exit_status command_friend_list(struct cli *cli);
+enum exit_status command_block(struct cli *cli);
+enum exit_status command_unblock(struct cli *cli);
+enum exit_status command_domain_add(struct cli *cli);
+enum exit_status command_domain_remove(struct cli *cli);
+enum exit_status command_domain_list(struct cli *cli);
+enum exit_status command_route_add(struct cli *cli);
+enum exit_status command_route_remove(struct cli *cli);
+enum exit_status command_route_list(struct cli *cli);
 enum exit_status command_drain(struct cli *cli);
 enum exit_status command_leave(struct cli *cli);
+enum exit_status command_policy(struct cli *cli);
+enum exit_status command_outbound_pins(struct cli *cli);
+enum exit_status command_quarantine_notice(struct cli *cli);
+enum exit_status command_explain(struct cli *cli);
+enum exit_status command_codes(struct cli *cli);

@@ -48,7 +48,7 @@ int config_directory_open(const struct cli *cli)
 	return directory;
 }
 
-bool edit_open(struct edit *edit, const struct cli *cli)
+bool edit_open_unchecked(struct edit *edit, const struct cli *cli)
 {
 	*edit = (struct edit){.cli = cli, .directory = config_directory_open(cli)};
 	if (edit->directory < 0)
@@ -57,13 +57,19 @@ bool edit_open(struct edit *edit, const struct cli *cli)
 		struct path path = path_join(cli->paths.etc, config_file_names[file]);
 
 		edit->texts[file] = file_read_at(edit->directory, config_file_names[file]);
+		if (edit->texts[file] != NULL)
+			continue;
 		/* load_config() reports a missing file, with its remedy. */
-		if (edit->texts[file] == NULL && errno != ENOENT) {
+		if (errno != ENOENT || load_config(cli, &edit->config))
 			fail_file(path.text);
-			return false;
-		}
+		return false;
 	}
-	return load_config(cli, &edit->config);
+	return true;
+}
+
+bool edit_open(struct edit *edit, const struct cli *cli)
+{
+	return edit_open_unchecked(edit, cli) && load_config(cli, &edit->config);
 }
 
 void edit_fini(struct edit *edit)
@@ -77,10 +83,27 @@ void edit_fini(struct edit *edit)
 
 static bool line_matches(const char *text, unsigned field, const char *value)
 {
-	struct line line;
+	struct line line, words;
 
 	line_split(text, text + strcspn(text, "#\n"), &line);
-	return field < line.count && field_is(line.fields[field], value);
+	line_split(value, value + strlen(value), &words);
+	if (field + words.count > line.count || field + words.count > LINE_FIELDS_MAX)
+		return false;
+	for (unsigned i = 0; i < words.count; i++) {
+		if (!bytes_equal(line.fields[field + i], words.fields[i]))
+			return false;
+	}
+	return words.count > 0;
+}
+
+/* Writes `replacement`, and the comment of the line `old` with the blanks before it. */
+static void write_with_comment(FILE *out, const char *replacement, const char *old)
+{
+	size_t start = strcspn(old, "#\n"), end = strcspn(old, "\n");
+
+	while (start < end && start > 0 && (old[start - 1] == ' ' || old[start - 1] == '\t'))
+		start--;
+	fprintf(out, "%s%.*s\n", replacement, (int)(end - start), old + start);
 }
 
 bool edit_line(
@@ -100,7 +123,7 @@ bool edit_line(
 		} else if (!has_matched) {
 			has_matched = true;
 			if (replacement != NULL)
-				fprintf(out, "%s\n", replacement);
+				write_with_comment(out, replacement, line);
 		}
 		line += length + (line[length] == '\n');
 	}
@@ -137,6 +160,22 @@ static bool save_file(const struct edit *edit, enum config_file file)
 	return file_replace(edit->directory, name, edit->texts[file], access);
 }
 
+/* Blames the arguments, unless the files had that error before. */
+static enum exit_status fail_invalid_result(const struct edit *edit, const struct config_error *error)
+{
+	const struct paths *paths = &edit->cli->paths;
+	struct config config;
+	struct config_error old;
+
+	config_load(paths->etc, NULL, &config, &old);
+	config_fini(&config);
+	if (old.code == error->code && old.file == error->file && strcmp(old.subject, error->subject) == 0)
+		return fail_as(ERROR_CONFIG_INVALID, config_error_remedy(paths, &old).text, "%s",
+		        config_error_text(paths, &old).text);
+	return fail_as(
+	        ERROR_INVALID_VALUE, "", _("nothing was changed: %s"), config_error_reason(error).text);
+}
+
 enum exit_status edit_save(struct edit *edit)
 {
 	const struct paths *paths = &edit->cli->paths;
@@ -146,9 +185,7 @@ enum exit_status edit_save(struct edit *edit)
 
 	config_fini(&config);
 	if (result != RESULT_OK)
-		return fail(config_error_remedy(paths, &error).text,
-		        _("Nothing was changed. The result would be invalid: %s"),
-		        config_error_text(paths, &error).text);
+		return fail_invalid_result(edit, &error);
 	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++) {
 		if (edit->is_changed[file] && !save_file(edit, file))
 			return fail_file(path_join(paths->etc, config_file_names[file]).text);

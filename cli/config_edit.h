@@ -23,12 +23,16 @@ struct edit {
 /* Locks and loads the files, which must be valid. Call edit_fini() whether or not it succeeds. */
 bool edit_open(struct edit *edit, const struct cli *cli);
 
+/* Like edit_open(), for files that may have the error that the change mends. Leaves `config` empty. */
+bool edit_open_unchecked(struct edit *edit, const struct cli *cli);
+
 /* Unlocks the files and drops unsaved changes. */
 void edit_fini(struct edit *edit);
 
 /*
- * Replaces all lines whose field number `field` (from 0) equals `value` with the one line `replacement`, or
- * appends that line if there are none. A NULL replacement deletes them. Returns true if a line matched.
+ * Replaces all lines whose fields, from number `field` on (from 0), begin with the words of `value` by the
+ * one line `replacement`, or appends that line if there are none. The comment at the end of the line stays.
+ * A NULL replacement deletes them. Returns true if a line matched.
  */
 bool edit_line(
         struct edit *edit, enum config_file file, unsigned field, const char *value, const char *replacement);

@@ -133,13 +133,14 @@ enum exit_status client_fail(const struct cli *cli)
 	char remedy[128];
 
 	if (error == EACCES || error == EPERM) {
-		fail(_("type it as root"), "%s", _("only root and the group meshd may ask meshd"));
+		fail_as(ERROR_NO_DAEMON, _("type it as root"), "%s",
+		        _("only root and the group meshd may ask meshd"));
 	} else if (error == ENOENT || error == ECONNREFUSED) {
 		snprintf(remedy, sizeof remedy, "systemctl enable --now meshd@%s; meshctl doctor",
 		        cli->paths.net);
-		fail(remedy, _("meshd doesn't run for the net %s"), cli->paths.net);
+		fail_as(ERROR_NO_DAEMON, remedy, _("meshd doesn't run for the net %s"), cli->paths.net);
 	} else {
-		fail("meshctl doctor", _("meshd doesn't answer: %s"), strerror(error));
+		fail_as(ERROR_NO_DAEMON, "meshctl doctor", _("meshd doesn't answer: %s"), strerror(error));
 	}
 	return EXIT_NO_DAEMON;
 }
@@ -152,8 +153,8 @@ enum exit_status client_fail_with(const struct cli *cli, const json_t *error)
 	if (config_error == NULL)
 		return fail("meshctl doctor", _("meshd refuses the request: %s"), field_text(error, "code"));
 	rendered = render_config_error(config_error, cli->paths.net);
-	return fail(rendered.remedy.text, _("%s\nmeshd goes on with the last good configuration."),
-	        rendered.message.text);
+	return fail_as(ERROR_CONFIG_INVALID, rendered.remedy.text,
+	        _("%s\nmeshd goes on with the last good configuration."), rendered.message.text);
 }
 
 enum exit_status client_find_member(const struct cli *cli, char *word, json_t **member)
@@ -174,4 +175,29 @@ enum exit_status client_find_member(const struct cli *cli, char *word, json_t **
 	}
 	json_decref(matches);
 	return *member != NULL ? EXIT_OK : EXIT_FAILED;
+}
+
+json_t *client_require_member(const struct cli *cli, char *word)
+{
+	json_t *matches = NULL, *match = NULL;
+	enum exit_status status = client_call(cli, "find", 1, &word, &matches);
+	size_t count = status == EXIT_OK ? json_array_size(matches) : 0;
+
+	if (status == EXIT_NO_DAEMON) {
+		fail_as(ERROR_NO_DAEMON, "meshctl status",
+		        _("%s cannot be looked up, because meshd does not answer"), word);
+	} else if (count == 0) {
+		fail_as(ERROR_NOT_FOUND, "meshctl members", _("there is no member %s"), word);
+	} else if (count == 1) {
+		match = json_incref(json_array_get(matches, 0));
+	} else {
+		fail_as(ERROR_INVALID_VALUE,
+		        _("ask your friend which key meshctl key prints there. Type that key instead of the "
+		          "name"),
+		        _("%s matches several members:"), word);
+		for (size_t i = 0; i < count; i++)
+			fprintf(stderr, "  %s\n", field_text(json_array_get(matches, i), "key"));
+	}
+	json_decref(matches);
+	return match;
 }

@@ -33,3 +33,6 @@ enum exit_status client_fail_with(const struct cli *cli, const json_t *error);
  * there is no such member; or EXIT_NO_DAEMON. Prints nothing.
  */
 enum exit_status client_find_member(const struct cli *cli, char *word, json_t **member);
+
+/* Returns the only member that matches `word`, for json_decref(). Otherwise prints the error; NULL. */
+json_t *client_require_member(const struct cli *cli, char *word);

@@ -1,36 +1,100 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What meshctl writes to the terminal: messages and errors. All text is escaped, since a name, a reason or
- * a file's content may come from somebody else.
+ * What meshctl writes: text for people, JSON for programs, and errors. All text is escaped, since a name, a
+ * reason or a file's content may come from somebody else.
+ *
+ * A command calls both print() and print_json(); --json decides which of them writes. With --json, standard
+ * output is exactly one JSON value: the result, or {"error": {"code": ...}}. doc/meshctl.schema.json
+ * describes them.
  */
 #pragma once
 
+#include <jansson.h>
+#include <stdbool.h>
 #include <stdio.h>
 
-/* The result of a command, which is also meshctl's exit status, unless the command is a monitoring plugin. */
+/* The result of a command. After fail() or its kin, the error's code decides the exit status instead. */
 enum exit_status {
 	EXIT_OK,
 	EXIT_FAILED,    /* the error has been printed */
-	EXIT_USAGE,     /* main() prints the command's synopsis */
+	EXIT_USAGE,     /* bad input; nothing was changed */
 	EXIT_NO_DAEMON, /* meshd does not answer */
-	EXIT_WARNING,   /* only of a plugin: something is untested, or needs the operator */
-	EXIT_CRITICAL,  /* only of a plugin: something is broken */
+	EXIT_WARNING,   /* only from status, check and doctor; see plugin_status_of() */
+	EXIT_CRITICAL,
 };
 
-/* The exit statuses of `status`, `check` and `doctor` (Monitoring Plugins Development Guidelines). */
+/* The exit statuses of a monitoring plugin (https://www.monitoring-plugins.org/doc/guidelines.html). */
 enum plugin_status { PLUGIN_OK, PLUGIN_WARNING, PLUGIN_CRITICAL, PLUGIN_UNKNOWN };
 
-/* Returns the exit status of a plugin that has ended with `status`. Each error is PLUGIN_UNKNOWN. */
+/* Returns the exit status of status, check or doctor. Any error of the command itself is PLUGIN_UNKNOWN. */
 enum plugin_status plugin_status_of(enum exit_status status);
+
+enum error_code {
+	ERROR_NONE,
+	ERROR_USAGE,         /* a command, option or argument is unknown or missing */
+	ERROR_INVALID_VALUE, /* an argument is malformed, or would make the configuration invalid */
+	ERROR_NOT_FOUND,     /* an argument names nothing */
+	ERROR_CONFLICT,      /* the command would replace what the operator has decided */
+	ERROR_DECLINED,      /* a question was not answered with yes */
+	ERROR_NO_NET,        /* `init` has not run */
+	ERROR_NO_PERMISSION,
+	ERROR_CONFIG_INVALID, /* the files have an error */
+	ERROR_NO_DAEMON,
+	ERROR_FAILED, /* anything else */
+};
+
+/*
+ * Marks in a text, which print_escaped() turns into colour on a terminal and drops elsewhere. These bytes
+ * never occur in UTF-8, so no string from meshd's JSON can contain one.
+ */
+#define STYLE_END "\xf8"
+#define STYLE_STRONG "\xf9"
+#define STYLE_GOOD "\xfa"
+#define STYLE_WARNING "\xfb"
+#define STYLE_BAD "\xfc"
+
+/* Selects the format. `is_explained`: an error in JSON has its text and remedy, too. */
+void output_init(bool is_json, bool is_explained);
+
+/*
+ * With --json, prints the error, or {} after a success, unless print_json() was called. Returns false, after
+ * a message, if standard output could not be written.
+ */
+bool output_fini(bool has_succeeded);
 
 /* Writes `text` with each C0 or C1 control character, except newline and tab, replaced by "?". */
 void print_escaped(FILE *out, const char *text);
 
-/* Like printf(), with the result escaped. */
+/* Like printf(), with the result escaped. Prints nothing with --json. */
 void print(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* Prints "meshctl: MESSAGE" and, unless `remedy` is "", "To do: REMEDY" to stderr. Returns EXIT_FAILED. */
+/* Takes `result`. With --json, prints it as one line of ASCII. */
+void print_json(json_t *result);
+
+/* Returns true with --json. Whatever a child process prints must then stay out of standard output. */
+bool output_is_json(void);
+
+/*
+ * Asks a translated question, and reads the answer from standard input. Anything but yes, also the end of
+ * input and --json, is the error ERROR_DECLINED, with `remedy` if there was nobody to answer.
+ */
+bool confirm(const char *question, const char *remedy);
+
+/*
+ * Prints "meshctl: MESSAGE" and, unless `remedy` is "", "To do: REMEDY" to stderr. MESSAGE is one sentence.
+ * After ERROR_USAGE and ERROR_INVALID_VALUE main() adds the form of the command.
+ * Returns error_exit_status(code).
+ */
+enum exit_status fail_as(enum error_code code, const char *remedy, const char *format, ...)
+        __attribute__((format(printf, 3, 4)));
+
+/* Is fail_as() with ERROR_FAILED. Not for bad input. */
 enum exit_status fail(const char *remedy, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Like fail(), for errno after an operation on `path`, with a remedy for the common errors. */
 enum exit_status fail_file(const char *path);
+
+/* Returns the code of the first error that was reported. */
+enum error_code output_error(void);
+
+enum exit_status error_exit_status(enum error_code code);

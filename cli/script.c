@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "cli/script.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -32,65 +33,61 @@ static bool script_exists(const char *name)
 
 /* --- Variables --- */
 
-typedef void define_fn(const char *name, const char *value);
-
-/* Prints name='value', quoted so that the shell takes any value literally. */
-static void print_assignment(const char *name, const char *value)
+/* Writes name='value', quoted so that the shell takes any value literally. Without `out`, exports it. */
+static void define(FILE *out, const char *name, const char *value)
 {
-	printf("%s='", name);
+	if (out == NULL) {
+		MEMORY(setenv(name, value, 1) == 0);
+		return;
+	}
+	fprintf(out, "%s='", name);
 	for (; *value != '\0'; value++) {
 		if (*value == '\'')
-			fputs("'\\''", stdout);
+			fputs("'\\''", out);
 		else
-			putchar(*value);
+			fputc(*value, out);
 	}
-	puts("'");
+	fputs("'\n", out);
 }
 
-static void export_variable(const char *name, const char *value)
-{
-	MEMORY(setenv(name, value, 1) == 0);
-}
-
-static void define_number(define_fn *define, const char *name, unsigned number)
+static void define_number(FILE *out, const char *name, unsigned number)
 {
 	char text[sizeof "4294967295"];
 
 	snprintf(text, sizeof text, "%u", number);
-	define(name, text);
+	define(out, name, text);
 }
 
-static void define_address(define_fn *define, const char *name, const struct address *address)
+static void define_address(FILE *out, const char *name, const struct address *address)
 {
 	struct address_text text = {""};
 
 	if (address->length > 0)
 		text = address_text(address);
-	define(name, text.text);
+	define(out, name, text.text);
 }
 
 /* Defines the variable as the content of `list`, and frees that. */
-static void define_list(define_fn *define, const char *name, struct buffer *list)
+static void define_list(FILE *out, const char *name, struct buffer *list)
 {
 	size_t length;
 	char *text = (char *)buffer_take_text(list, &length);
 
-	define(name, text);
+	define(out, name, text);
 	free(text);
 }
 
-static void define_domains(
-        define_fn *define, const char *name, const struct domain_name *domains, unsigned count)
+static void define_domains(FILE *out, const char *name, const struct domain_name *domains, unsigned count)
 {
 	struct buffer list = {.max = SIZE_MAX};
 
 	for (unsigned i = 0; i < count; i++)
 		buffer_append_texts(&list, i > 0 ? " " : "", domains[i].text);
-	define_list(define, name, &list);
+	define_list(out, name, &list);
 }
 
 /* `key` and `host` are empty for a user who cannot read the key file. */
-static void define_identity(define_fn *define, const struct paths *paths, const char *name)
+static void define_identity(FILE *out, const struct paths *paths, const char *name)
 {
 	uint8_t key[KEY_SIZE];
 	struct key_text text = {""};
@@ -99,43 +96,43 @@ static void define_identity(define_fn *define, const struct paths *paths, const 
 	if (identity_load(paths, key, NULL) == RESULT_OK &&
 	        host_label(name, strlen(name), key, host) == RESULT_OK)
 		text = key_text(key);
-	define("name", name);
-	define("key", text.text);
-	define("host", host);
+	define(out, "name", name);
+	define(out, "key", text.text);
+	define(out, "host", host);
 }
 
-static void define_variables(define_fn *define, const struct paths *paths, const struct config *config)
+static void define_variables(FILE *out, const struct paths *paths, const struct config *config)
 {
 	const struct settings *settings = &config->settings;
 	struct path tinc_nets = path_join(paths->prefix, "etc/tinc");
 
-	define("MESHD_LANGUAGE", i18n_language());
-	define("MESHD_LOCALEDIR", i18n_directory());
-	define("share", share_directory());
-	define("net", paths->net);
-	define("etc", paths->etc);
-	define("var", paths->var);
-	define("tinc", path_join(tinc_nets.text, paths->net).text);
+	define(out, "MESHD_LANGUAGE", i18n_language());
+	define(out, "MESHD_LOCALEDIR", i18n_directory());
+	define(out, "share", share_directory());
+	define(out, "net", paths->net);
+	define(out, "etc", paths->etc);
+	define(out, "var", paths->var);
+	define(out, "tinc", path_join(tinc_nets.text, paths->net).text);
 
-	define_identity(define, paths, settings->name);
-	define("mta", mta_names[config->mta]);
-	define_address(define, "vpn_address", &settings->vpn.address);
-	define_number(define, "port", settings->vpn.port);
-	define_number(define, "ingress_port", config->ingress_port);
-	define_address(define, "public4", &settings->public4);
-	define_address(define, "public6", &settings->public6);
-	define("relay", settings->relay ? "yes" : "no");
-	define("publish", settings->publish ? "yes" : "no");
-	define_number(define, "outbound_limit", settings->outbound_limit);
-	define_domains(define, "pools", settings->pools, settings->pool_count);
-	define_domains(define, "domains", settings->domains, settings->domain_count);
-	define("home_host", settings->home_server.host);
-	define_number(define, "home_port", settings->home_server.port);
+	define_identity(out, paths, settings->name);
+	define(out, "mta", mta_names[config->mta]);
+	define_address(out, "vpn_address", &settings->vpn.address);
+	define_number(out, "port", settings->vpn.port);
+	define_number(out, "ingress_port", config->ingress_port);
+	define_address(out, "public4", &settings->public4);
+	define_address(out, "public6", &settings->public6);
+	define(out, "relay", settings->relay ? "yes" : "no");
+	define(out, "publish", settings->publish ? "yes" : "no");
+	define_number(out, "outbound_limit", settings->outbound_limit);
+	define_domains(out, "pools", settings->pools, settings->pool_count);
+	define_domains(out, "domains", settings->domains, settings->domain_count);
+	define(out, "home_host", settings->home_server.host);
+	define_number(out, "home_port", settings->home_server.port);
 }
 
-/* --- Printing --- */
+/* --- The script of a part --- */
 
-static bool print_script(const char *name)
+static bool write_script(FILE *out, const char *name)
 {
 	struct path path = script_path(name);
 	char *text = file_read(path.text);
@@ -144,12 +141,13 @@ static bool print_script(const char *name)
 		fail_file(path.text);
 		return false;
 	}
-	fputs(text, stdout);
+	fputs(text, out);
 	free(text);
 	return true;
 }
 
-enum exit_status script_print_setup(const struct cli *cli, const struct config *config, const char *part)
+enum exit_status script_write_setup(
+        FILE *out, const struct cli *cli, const struct config *config, const char *part)
 {
 	const char *mta = mta_names[config->mta];
 	char mta_library[SCRIPT_NAME_SIZE], part_script[SCRIPT_NAME_SIZE];
@@ -163,23 +161,22 @@ enum exit_status script_print_setup(const struct cli *cli, const struct config *
 	if (!script_exists(part_script))
 		return fail("man meshd", _("meshctl cannot set up %s for this mail server (%s)"), part, mta);
 
-	puts("#!/bin/sh");
-	define_variables(print_assignment, &cli->paths, config);
-	puts("{");
-	if (!print_script("lib.sh"))
+	fputs("#!/bin/sh\n", out);
+	define_variables(out, &cli->paths, config);
+	fputs("{\n", out);
+	if (!write_script(out, "lib.sh"))
 		return EXIT_FAILED;
-	if (is_for_mta && script_exists(mta_library) && !print_script(mta_library))
+	if (is_for_mta && script_exists(mta_library) && !write_script(out, mta_library))
 		return EXIT_FAILED;
-	if (!print_script(part_script))
+	if (!write_script(out, part_script))
 		return EXIT_FAILED;
-	puts("} </dev/null");
+	fputs("} </dev/null\n", out);
 	return EXIT_OK;
 }
 
 /* --- Running --- */
 
-/* Returns the exit status of the program, or -1 if it has none. */
-static int run_for_status(const char *const *argv, const char *input)
+int run_for_status(const char *const *argv, const char *input)
 {
 	const struct process_options options = {
 	        .argv = argv,
@@ -187,9 +184,16 @@ static int run_for_status(const char *const *argv, const char *input)
 	        .is_interactive = true,
 	};
 	struct process_result result;
+	int saved_stdout = output_is_json() ? fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0) : -1;
 
 	fflush(stdout);
+	if (saved_stdout >= 0)
+		dup2(STDERR_FILENO, STDOUT_FILENO);
 	process_run(&options, &result);
+	if (saved_stdout >= 0) {
+		dup2(saved_stdout, STDOUT_FILENO);
+		close(saved_stdout);
+	}
 	free(result.output);
 	return result.outcome == PROCESS_EXITED ? result.exit_status : -1;
 }
@@ -224,8 +228,24 @@ enum exit_status script_run(
 		argv[2 + i] = arguments[i];
 	}
 	if (config != NULL)
-		define_variables(export_variable, &cli->paths, config);
+		define_variables(NULL, &cli->paths, config);
 	return result_of_script(run_for_status(argv, NULL));
+}
+
+enum exit_status script_query(
+        const struct cli *cli, const struct config *config, const char *name, json_t **answer)
+{
+	struct path path = script_path(name);
+	const char *const argv[] = {"sh", path.text, "--json", NULL};
+	struct process_result result;
+
+	define_variables(NULL, &cli->paths, config);
+	process_run(&(struct process_options){.argv = argv}, &result);
+	*answer = result.outcome == PROCESS_EXITED ? json_loads(result.output, 0, NULL) : NULL;
+	if (*answer == NULL)
+		fail("", "%s", result.message);
+	free(result.output);
+	return *answer != NULL ? result_of_script(result.exit_status) : EXIT_FAILED;
 }
 
 static enum exit_status run_driver(

@@ -10,11 +10,12 @@
 #include "cli/cli.h"
 
 /*
- * Prints the self-contained script of `meshctl setup PART`: the variables, lib.sh, and then either
+ * Writes the self-contained script of `meshctl setup PART`: the variables, lib.sh, and then either
  * setup/MTA.sh and setup/MTA-PART.sh, or setup/PART.sh. The code is one compound command, so a shell runs
  * nothing of a truncated script.
  */
-enum exit_status script_print_setup(const struct cli *cli, const struct config *config, const char *part);
+enum exit_status script_write_setup(
+        FILE *out, const struct cli *cli, const struct config *config, const char *part);
 
 /*
  * Runs the script `name` with at most 8 `arguments`, which end with NULL. Puts the variables into our own
@@ -23,11 +24,22 @@ enum exit_status script_print_setup(const struct cli *cli, const struct config *
 enum exit_status script_run(
         const struct cli *cli, const struct config *config, const char *name, const char *const *arguments);
 
+/*
+ * Runs the script `name` with --json, and returns like script_run(). `*answer` is its output, for
+ * json_decref(), or NULL after an error has been printed.
+ */
+enum exit_status script_query(
+        const struct cli *cli, const struct config *config, const char *name, json_t **answer);
+
 /* Runs the MTA's driver with this verb (doc/new-mail-server.md), and `input` as its standard input. */
 enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input);
 
 /*
  * Runs a program from PATH with our standard output and error, and waits for it. It reads `input`, or our
  * standard input if that is NULL. Returns true if it exits with 0; prints nothing otherwise.
+ * With --json, its output goes to standard error.
  */
 bool run_program(const char *const *argv, const char *input);
+
+/* Like run_program(), but returns the exit status, or -1 if the program did not exit. */
+int run_for_status(const char *const *argv, const char *input);

@@ -58,7 +58,9 @@ void vpn_print_key_line(const struct cli *cli, const struct config *config, cons
 		line.tinc_address = settings->public4.length > 0 ? settings->public4 : settings->public6;
 	}
 	keyline_render(&line, text);
-	puts(text);
+	print("%s\n", text);
+	print_json(json_pack("{s:s, s:s, s:s, s:s}", "net", cli->paths.net, "name", settings->name, "key",
+	        key_text(key).text, "key_line", text));
 }
 
 static void report_other_vpn(const struct cli *cli, const struct config *config, const struct keyline *line)
@@ -66,8 +68,8 @@ static void report_other_vpn(const struct cli *cli, const struct config *config,
 	char remedy[512];
 
 	if (!is_managed_address(&line->address))
-		snprintf(remedy, sizeof remedy, _("give %s your line. There, meshctl friend says what to do"),
-		        line->name);
+		snprintf(remedy, sizeof remedy,
+		        _("give %s your line. There, meshctl friend add says what to do"), line->name);
 	else if (!tinc_config_exists(&cli->paths) && config->settings.friend_count == 0)
 		snprintf(remedy, sizeof remedy,
 		        _("take that VPN, too. Type: rm %s/meshd.conf; meshctl --net %s init --vpn-address "
@@ -79,7 +81,7 @@ static void report_other_vpn(const struct cli *cli, const struct config *config,
 		        _("let %s into your VPN. There write the new address into meshd.conf: vpn_address. "
 		          "Then exchange keys"),
 		        line->name);
-	fail(remedy, _("%s is in another VPN than this server"), line->name);
+	fail_as(ERROR_INVALID_VALUE, remedy, _("%s is in another VPN than this server"), line->name);
 }
 
 bool vpn_check_peer(const struct cli *cli, const struct config *config, const struct keyline *line)
@@ -90,7 +92,7 @@ bool vpn_check_peer(const struct cli *cli, const struct config *config, const st
 	bool is_managed = is_managed_address(&line->address);
 
 	if (is_managed && line->tinc_key[0] == '\0') {
-		fail(ask_again, "%s", _("the end of the line is missing"));
+		fail_as(ERROR_INVALID_VALUE, ask_again, "%s", _("the end of the line is missing"));
 		return false;
 	}
 	if (is_managed != is_managed_address(&config->settings.vpn.address)) {
@@ -99,7 +101,7 @@ bool vpn_check_peer(const struct cli *cli, const struct config *config, const st
 	}
 	/* The address names the host file, so a wrong one would replace another friend's tinc key. */
 	if (is_managed && address_compare(&line->address, &derived) != 0) {
-		fail(ask_again, _("the VPN address %s does not belong to this key"),
+		fail_as(ERROR_INVALID_VALUE, ask_again, _("the VPN address %s does not belong to this key"),
 		        address_text(&line->address).text);
 		return false;
 	}

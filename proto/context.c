@@ -83,7 +83,7 @@ struct event_record event_record_of(const struct event *event)
 static const char *operator_name_for(const struct context *ctx, const uint8_t *key)
 {
 	const struct friend *friend;
-	const struct denied *denied;
+	const struct blocked *blocked;
 
 	if (key == NULL || ctx->settings == NULL)
 		return "";
@@ -92,8 +92,8 @@ static const char *operator_name_for(const struct context *ctx, const uint8_t *k
 	friend = settings_friend(ctx->settings, key);
 	if (friend != NULL)
 		return friend->name;
-	denied = settings_denied(ctx->settings, key);
-	return denied != NULL ? denied->name : "";
+	blocked = settings_blocked(ctx->settings, key);
+	return blocked != NULL ? blocked->name : "";
 }
 
 static void emit_event(struct context *ctx, const struct event *event, enum event_code suppressed)

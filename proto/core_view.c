@@ -69,13 +69,13 @@ static const char *configured_name(const struct core *core, const uint8_t key[KE
 {
 	const struct settings *settings = core->ctx.settings;
 	const struct friend *friend = settings_friend(settings, key);
-	const struct denied *denied = settings_denied(settings, key);
+	const struct blocked *blocked = settings_blocked(settings, key);
 
 	if (memcmp(key, core->ctx.key, KEY_SIZE) == 0)
 		return settings->name;
 	if (friend != NULL)
 		return friend->name;
-	return denied != NULL ? denied->name : NULL;
+	return blocked != NULL ? blocked->name : NULL;
 }
 
 static void add_serving_relays(const struct core *core, const struct member *member, struct member_view *view)

@@ -46,7 +46,7 @@ struct member_view {
 	unsigned distance;             /* 0: this server; 1: a friend */
 	bool is_self, is_friend, is_connected, is_publisher;
 	bool requests_friendship;                 /* its card names us, and we do not name it (SPEC 7) */
-	bool in_grace_period;                     /* only a denied member connects it to us */
+	bool in_grace_period;                     /* only a blocked member connects it to us */
 	bool serves_us;                           /* its card says that it relays for us */
 	bool is_served;                           /* we relay for it, and it claims a domain */
 	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of the relays that it selects and that serve it */

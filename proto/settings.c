@@ -20,7 +20,7 @@ struct settings *settings_copy(const struct settings *settings)
 	struct settings *copy = array_copy(settings, 1, sizeof *settings);
 
 	copy->friends = copy_sorted(copy->friends, &copy->friend_count, sizeof *copy->friends, by_key);
-	copy->denied = copy_sorted(copy->denied, &copy->denied_count, sizeof *copy->denied, by_key);
+	copy->blocked = copy_sorted(copy->blocked, &copy->blocked_count, sizeof *copy->blocked, by_key);
 	copy->domains = copy_sorted(copy->domains, &copy->domain_count, sizeof *copy->domains, by_name);
 	copy->static_routes = copy_sorted(
 	        copy->static_routes, &copy->static_route_count, sizeof *copy->static_routes, by_name);
@@ -32,7 +32,7 @@ struct settings *settings_copy(const struct settings *settings)
 void settings_free_lists(struct settings *settings)
 {
 	free(unconst(settings->friends));
-	free(unconst(settings->denied));
+	free(unconst(settings->blocked));
 	free(unconst(settings->domains));
 	free(unconst(settings->static_routes));
 	free(unconst(settings->test_networks));
@@ -51,9 +51,10 @@ const struct friend *settings_friend(const struct settings *settings, const uint
 	return sorted_find(settings->friends, settings->friend_count, sizeof *settings->friends, key, by_key);
 }
 
-const struct denied *settings_denied(const struct settings *settings, const uint8_t key[KEY_SIZE])
+const struct blocked *settings_blocked(const struct settings *settings, const uint8_t key[KEY_SIZE])
 {
-	return sorted_find(settings->denied, settings->denied_count, sizeof *settings->denied, key, by_key);
+	return sorted_find(
+	        settings->blocked, settings->blocked_count, sizeof *settings->blocked, key, by_key);
 }
 
 struct queue_quota settings_queue_quota(const struct settings *settings, const uint8_t key[KEY_SIZE])

@@ -37,8 +37,8 @@ struct friend
 	struct queue_quota queue_quota; /* zeroed: the quota in struct settings applies */
 };
 
-/* A line of `denied`: a member that gets no session, route or DNS record from us. */
-struct denied {
+/* A line of `blocked`: a member that gets no session, route or DNS record from us. */
+struct blocked {
 	uint8_t key[KEY_SIZE];
 	char name[MEMBER_NAME_BYTES]; /* for display only; not validated */
 	int64_t since_s;              /* seconds since 1970; 0: unknown, and taken as long ago */
@@ -74,8 +74,8 @@ struct settings {
 	unsigned test_network_count;
 	const struct friend *friends;
 	unsigned friend_count;
-	const struct denied *denied;
-	unsigned denied_count;
+	const struct blocked *blocked;
+	unsigned blocked_count;
 	const struct domain_name *domains; /* our claims: the mailboxes are at our home */
 	unsigned domain_count;
 	const struct static_route *static_routes;
@@ -95,7 +95,7 @@ void settings_free_lists(struct settings *settings);
 
 /* Return the entry with this key, or NULL. */
 const struct friend *settings_friend(const struct settings *settings, const uint8_t key[KEY_SIZE]);
-const struct denied *settings_denied(const struct settings *settings, const uint8_t key[KEY_SIZE]);
+const struct blocked *settings_blocked(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 
 /* Returns the queue quota for a member: its own, else the one for all friends, else the default. */
 struct queue_quota settings_queue_quota(const struct settings *settings, const uint8_t key[KEY_SIZE]);

@@ -8,7 +8,7 @@
 
 #define N_(message) message
 
-const char *const config_file_names[CONFIG_FILE_COUNT] = {"meshd.conf", "friends", "domains", "denied"};
+const char *const config_file_names[CONFIG_FILE_COUNT] = {"meshd.conf", "friends", "domains", "blocked"};
 
 static const char *const domain_errors[DOMAIN_ERROR_COUNT] = {
         [DOMAIN_EMPTY] = N_("it is empty. Use a domain such as example.org"),
@@ -111,11 +111,11 @@ static const struct description {
                 N_("delete one of the lines")},
 
         [CONFIG_BAD_FRIEND_LINE] = {"bad_friend_line", N_("expected: NAME KEY ADDRESS [PORT]"),
-                N_("delete this line, then type: meshctl friend")},
+                N_("delete this line, then type: meshctl friend add")},
         [CONFIG_BAD_DOMAIN_LINE] = {"bad_domain_line",
                 N_("expected one domain per line: DOMAIN, or DOMAIN from NAME"), NULL},
-        [CONFIG_BAD_DENIED_LINE] = {"bad_denied_line", N_("expected: KEY NAME [YYYY-MM-DD [released]]"),
-                N_("delete this line, then type: meshctl deny NAME")},
+        [CONFIG_BAD_BLOCKED_LINE] = {"bad_blocked_line", N_("expected: KEY NAME [YYYY-MM-DD [released]]"),
+                N_("delete this line, then type: meshctl block NAME")},
         [CONFIG_OWN_ADDRESS] = {"own_address", N_("%s has this server's own VPN address"),
                 N_("use the key line that meshctl key prints on your friend's server")},
         [CONFIG_SAME_NAME_OR_KEY] = {"same_name_or_key", N_("%s and %s have the same name or key"),
@@ -123,7 +123,7 @@ static const struct description {
         [CONFIG_SAME_ADDRESS] = {"same_address", N_("%s and %s have the same VPN address"),
                 N_("ask both friends for their current key line")},
         [CONFIG_UNKNOWN_FRIEND] = {"unknown_friend", N_("%s is not in the file friends"), NULL},
-        [CONFIG_FRIEND_IS_DENIED] = {"friend_is_denied", N_("%s is also in the file friends"), DELETE_ONE},
+        [CONFIG_FRIEND_IS_BLOCKED] = {"friend_is_blocked", N_("%s is also in the file friends"), DELETE_ONE},
 
         [CONFIG_NO_NAME] = {"no_name", N_("the setting name is missing"), N_("add a line such as: name luz")},
         [CONFIG_NO_VPN_ADDRESS] = {"no_vpn_address", N_("the setting vpn_address is missing"),

@@ -14,9 +14,9 @@
 #include "proto/types/key.h"
 #include "store/paths.h"
 
-enum config_file { FILE_CONF, FILE_FRIENDS, FILE_DOMAINS, FILE_DENIED, CONFIG_FILE_COUNT };
+enum config_file { FILE_CONF, FILE_FRIENDS, FILE_DOMAINS, FILE_BLOCKED, CONFIG_FILE_COUNT };
 
-/* "meshd.conf", "friends", "domains", "denied". */
+/* "meshd.conf", "friends", "domains", "blocked". */
 extern const char *const config_file_names[CONFIG_FILE_COUNT];
 
 /* The comments name the arguments: subject; other or detail. */
@@ -53,12 +53,12 @@ enum config_error_code {
 
 	CONFIG_BAD_FRIEND_LINE,
 	CONFIG_BAD_DOMAIN_LINE,
-	CONFIG_BAD_DENIED_LINE,
-	CONFIG_OWN_ADDRESS,      /* friend */
-	CONFIG_SAME_NAME_OR_KEY, /* friend; friend */
-	CONFIG_SAME_ADDRESS,     /* friend; friend */
-	CONFIG_UNKNOWN_FRIEND,   /* name */
-	CONFIG_FRIEND_IS_DENIED, /* friend */
+	CONFIG_BAD_BLOCKED_LINE,
+	CONFIG_OWN_ADDRESS,       /* friend */
+	CONFIG_SAME_NAME_OR_KEY,  /* friend; friend */
+	CONFIG_SAME_ADDRESS,      /* friend; friend */
+	CONFIG_UNKNOWN_FRIEND,    /* name */
+	CONFIG_FRIEND_IS_BLOCKED, /* friend */
 
 	CONFIG_NO_NAME,
 	CONFIG_NO_VPN_ADDRESS,

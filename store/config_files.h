@@ -12,7 +12,7 @@
  * Reads and parses the four files in `directory`. If they are valid and `backup_directory` is not NULL,
  * also copies them there; a failure to copy is ignored.
  *
- * A missing file is an error, never an empty list: losing `denied` must not readmit anybody.
+ * A missing file is an error, never an empty list: losing `blocked` must not readmit anybody.
  * Returns RESULT_OK, or RESULT_IO or RESULT_BAD_CONFIG with `error` set. Call config_fini() in every case.
  */
 enum result config_load(

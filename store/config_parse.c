@@ -422,7 +422,7 @@ static bool parse_setting_line(struct parser *p)
 	return reject(p, CONFIG_UNKNOWN_SETTING, name);
 }
 
-/* --- friends, domains, denied --- */
+/* --- friends, domains, blocked --- */
 
 /* Rejects a friend that cannot be distinguished from another one, or from this server. */
 static bool check_friend_is_distinct(struct parser *p, const struct friend *friend)
@@ -513,23 +513,24 @@ static bool parse_domain_line(struct parser *p)
 	return true;
 }
 
-static bool parse_denied_line(struct parser *p)
+static bool parse_blocked_line(struct parser *p)
 {
 	struct settings *settings = p->settings;
-	struct denied denied = {.is_released = p->field_count == 4};
+	struct blocked blocked = {.is_released = p->field_count == 4};
 
-	if (p->field_count < 2 || p->field_count > 4 || (denied.is_released && !is(p->fields[3], "released")))
-		return reject(p, CONFIG_BAD_DENIED_LINE, "");
-	if (!parse_key(p, p->fields[0], denied.key))
+	if (p->field_count < 2 || p->field_count > 4 ||
+	        (blocked.is_released && !is(p->fields[3], "released")))
+		return reject(p, CONFIG_BAD_BLOCKED_LINE, "");
+	if (!parse_key(p, p->fields[0], blocked.key))
 		return false;
-	if (p->field_count > 2 && !parse_date(p, p->fields[2], &denied.since_s))
+	if (p->field_count > 2 && !parse_date(p, p->fields[2], &blocked.since_s))
 		return false;
 	for (unsigned i = 0; i < settings->friend_count; i++) {
-		if (memcmp(settings->friends[i].key, denied.key, KEY_SIZE) == 0)
-			return reject(p, CONFIG_FRIEND_IS_DENIED, settings->friends[i].name);
+		if (memcmp(settings->friends[i].key, blocked.key, KEY_SIZE) == 0)
+			return reject(p, CONFIG_FRIEND_IS_BLOCKED, settings->friends[i].name);
 	}
-	snprintf(denied.name, sizeof denied.name, "%.*s", MEMBER_NAME_MAX, p->fields[1]);
-	*(struct denied *)array_add(&settings->denied, &settings->denied_count, sizeof denied) = denied;
+	snprintf(blocked.name, sizeof blocked.name, "%.*s", MEMBER_NAME_MAX, p->fields[1]);
+	*(struct blocked *)array_add(&settings->blocked, &settings->blocked_count, sizeof blocked) = blocked;
 	return true;
 }
 
@@ -577,7 +578,7 @@ static bool parse_file(struct parser *p, enum config_file file, const char *text
 	        [FILE_CONF] = parse_setting_line,
 	        [FILE_FRIENDS] = parse_friend_line,
 	        [FILE_DOMAINS] = parse_domain_line,
-	        [FILE_DENIED] = parse_denied_line,
+	        [FILE_BLOCKED] = parse_blocked_line,
 	};
 	struct lines lines = lines_of(text_bytes(text));
 	struct line line;
@@ -591,7 +592,7 @@ static bool parse_file(struct parser *p, enum config_file file, const char *text
 	return true;
 }
 
-/* Gives a named quota to its friend. A denied name is allowed, so that no quota blocks `meshctl deny`. */
+/* Gives a named quota to its friend. A blocked name is allowed, so that no quota blocks `meshctl block`. */
 static bool assign_quota(struct parser *p, const struct named_quota *named)
 {
 	const struct settings *settings = p->settings;
@@ -603,8 +604,8 @@ static bool assign_quota(struct parser *p, const struct named_quota *named)
 			return true;
 		}
 	}
-	for (unsigned i = 0; i < settings->denied_count; i++) {
-		if (is(settings->denied[i].name, named->name))
+	for (unsigned i = 0; i < settings->blocked_count; i++) {
+		if (is(settings->blocked[i].name, named->name))
 			return true;
 	}
 	p->error->line = named->line;

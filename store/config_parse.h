@@ -8,7 +8,7 @@
  *   friends      NAME KEY ADDRESS [PORT]
  *   domains      DOMAIN                              a claim: the mailboxes are at our home
  *                DOMAIN from NAME                    a static route to a friend, whatever the MX is
- *   denied       KEY NAME [YYYY-MM-DD [released]]    released: its queued mail is delivered, not held
+ *   blocked       KEY NAME [YYYY-MM-DD [released]]    released: its queued mail is delivered, not held
  */
 #pragma once
 

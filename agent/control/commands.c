@@ -62,7 +62,7 @@ static json_t *run_members(struct agent *agent, const struct call *call)
 	return success(json_members(agent->core, call->arguments[0]));
 }
 
-static json_t *run_domains(struct agent *agent, const struct call *call)
+static json_t *run_routes(struct agent *agent, const struct call *call)
 {
 	(void)call;
 	return success(json_routes(agent->core));
@@ -133,7 +133,7 @@ static const struct command {
         {"check", 0, 0, run_check},
         {"members", 0, 0, run_members},
         {"find", 1, 1, run_members},
-        {"domains", 0, 0, run_domains},
+        {"routes", 0, 0, run_routes},
         {"queue", 0, 0, run_queue},
         {"log", 0, 1, run_log},
         {"reload", 0, 0, run_reload},

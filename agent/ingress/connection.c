@@ -268,7 +268,7 @@ static void deliver(struct connection *connection)
 	}
 }
 
-/* Looks the relay up again, because it may have been denied since the handshake. */
+/* Looks the relay up again, because it may have been blocked since the handshake. */
 static bool admit(struct connection *connection)
 {
 	struct ingress *ingress = connection->ingress;

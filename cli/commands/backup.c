@@ -1,53 +1,215 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl copy`: a tar archive of the key, the configuration and tinc's files, from which a member can be
- * restored on another machine. The state DB is left out; it is a cache.
+ * `meshctl backup` and `restore`: a tar archive of the keys, the configuration and the VPN's files, with
+ * which another machine becomes this member. The state DB is left out; it is a cache.
  */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/autodetect.h"
 #include "cli/script.h"
+#include "proto/util/alloc.h"
 #include "store/identity.h"
+#include "store/process.h"
 
-static void print_instructions(const char *archive, const char *net, bool has_tinc)
+/* What an archive may hold, in the order in which the units start. Each name is completed by the net's. */
+static const struct location {
+	const char *directory; /* without the leading slash */
+	const char *suffix;
+	const char *unit;
+} locations[] = {
+        {"etc/tinc", "", "tinc@"},
+        {"etc/meshd", "", "meshd@"},
+};
+
+enum { LOCATION_COUNT = ARRAY_COUNT(locations) };
+
+static struct path location_name(const struct location *location, const char *net)
 {
-	char units[sizeof "tinc@ meshd@" + (size_t)2 * NET_NAME_MAX];
+	struct path name;
 
-	if (has_tinc)
-		snprintf(units, sizeof units, "tinc@%s meshd@%s", net, net);
-	else
-		snprintf(units, sizeof units, "meshd@%s", net);
+	snprintf(name.text, sizeof name.text, "%s/%s%s", location->directory, net, location->suffix);
+	return name;
+}
+
+static bool exists_below(const char *root, const char *name)
+{
+	struct stat status;
+
+	return lstat(path_join(root, name).text, &status) == 0;
+}
+
+/* Runs a program without showing its output. */
+static bool run_quietly(const char *const *argv)
+{
+	struct process_result result;
+	bool has_succeeded = process_run(&(struct process_options){.argv = argv}, &result);
+
+	free(result.output);
+	return has_succeeded;
+}
+
+/* --- backup --- */
+
+static void print_instructions(const char *archive, bool has_vpn)
+{
 	print(_("%s holds this server's secret key. Store it elsewhere, where nobody else can read it.\n"
 	        "It does not hold your mailboxes or the configuration of your mail server.\n"
 	        "To restore: install the same packages on a new server, and configure its mail server. "
 	        "There, type as root:\n"
-	        "  tar -C / -xpf %s\n"
-	        "  systemctl enable %s && systemctl restart %s\n"
+	        "  meshctl restore %s\n"
 	        "  meshctl doctor\n"
 	        "Never run two servers with the same key.\n"),
-	        archive, archive, units, units);
-	if (!has_tinc)
+	        archive, archive);
+	if (!has_vpn)
 		print("%s", _("It does not hold the keys of your VPN either. Back them up too.\n"));
 }
 
-enum exit_status command_copy(struct cli *cli)
+/* Creates the empty archive, which only we can read. Follows no link, and replaces nothing. */
+static enum exit_status create_archive(const char *archive)
 {
-	const char *archive = cli->argv[0];
-	struct path key = path_join(cli->paths.etc, IDENTITY_FILE);
-	struct path root = path_join(cli->paths.prefix, "");
-	struct path etc = path_join("etc/meshd", cli->paths.net);
-	struct path tinc = path_join("etc/tinc", cli->paths.net);
-	bool has_tinc = access(path_join(cli->paths.prefix, tinc.text).text, F_OK) == 0;
-	const char *const tar[] = {"tar", "--force-local", "-C", root.text, "-cpf", archive, etc.text,
-	        has_tinc ? tinc.text : NULL, NULL};
+	int fd = open(archive, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd < 0 && errno == EEXIST)
+		return fail_as(ERROR_CONFLICT, _("choose another name"), _("%s already exists"), archive);
+	if (fd < 0)
+		return fail_as(ERROR_INVALID_VALUE, "", "%s: %s", archive, strerror(errno));
+	close(fd);
+	return EXIT_OK;
+}
+
+enum exit_status command_backup(struct cli *cli)
+{
+	enum { FIRST_NAME = 6 };
+	const char *archive = strcmp(cli->argv[0], "-") == 0 ? "./-" : cli->argv[0];
+	struct path key = path_join(cli->paths.etc, IDENTITY_FILE), root = path_join(cli->paths.prefix, "");
+	struct path names[LOCATION_COUNT];
+	const char *tar[FIRST_NAME + LOCATION_COUNT + 1] = {
+	        "tar", "--force-local", "-C", root.text, "-cpf", archive};
+	unsigned count = 0;
 
 	if (access(key.text, R_OK) != 0)
 		return fail_file(key.text);
-	if (access(archive, F_OK) == 0)
-		return fail(_("choose another name"), _("%s already exists"), archive);
-	umask(077);
-	if (!run_program(tar, NULL))
+	for (unsigned i = 0; i < LOCATION_COUNT; i++) {
+		names[i] = location_name(&locations[i], cli->paths.net);
+		if (exists_below(cli->paths.prefix, names[i].text))
+			tar[FIRST_NAME + count++] = names[i].text;
+	}
+	if (create_archive(archive) != EXIT_OK)
+		return EXIT_USAGE;
+	if (!run_program(tar, NULL)) {
+		unlink(archive);
 		return fail("", _("%s could not be written"), archive);
-	print_instructions(archive, cli->paths.net, has_tinc);
+	}
+	print_instructions(archive, count > 1);
 	return EXIT_OK;
+}
+
+/* --- restore --- */
+
+/* Unpacks the archive into `scratch`, and checks that it is one valid member. Sets `paths` to that copy. */
+static bool unpack_member(const char *archive, const char *scratch, struct paths *paths)
+{
+	const char *const tar[] = {"tar", "--force-local", "-C", scratch, "-xf", archive, NULL};
+	struct config config;
+	struct config_error error;
+	uint8_t key[KEY_SIZE];
+
+	if (!run_quietly(tar))
+		return false;
+	struct net_list nets = autodetect_nets(scratch, "meshd");
+
+	if (nets.count != 1)
+		return false;
+	paths_init(paths, scratch, nets.names);
+	bool is_valid = config_load(paths->etc, NULL, &config, &error) == RESULT_OK;
+
+	config_fini(&config);
+	return is_valid && identity_load(paths, key, NULL) == RESULT_OK;
+}
+
+static bool start_unit(const struct location *location, const char *net)
+{
+	char unit[PATH_SIZE];
+
+	snprintf(unit, sizeof unit, "%s%s", location->unit, net);
+	if (run_program((const char *[]){"systemctl", "enable", unit, NULL}, NULL) &&
+	        run_program((const char *[]){"systemctl", "restart", unit, NULL}, NULL))
+		return true;
+	fail("meshctl doctor", _("the files are restored, but %s did not start"), unit);
+	return false;
+}
+
+/* Extracts the known locations that `copy` has and this machine lacks, and nothing else. */
+static enum exit_status install_member(const struct cli *cli, const char *archive, const struct paths *copy)
+{
+	struct path root = path_join(cli->paths.prefix, "");
+	bool is_restored[LOCATION_COUNT] = {false}, is_running = true;
+
+	for (unsigned i = 0; i < LOCATION_COUNT; i++) {
+		struct path name = location_name(&locations[i], copy->net);
+		const char *const tar[] = {
+		        "tar", "--force-local", "-C", root.text, "-xpf", archive, name.text, NULL};
+
+		if (!exists_below(copy->prefix, name.text))
+			continue;
+		if (exists_below(cli->paths.prefix, name.text)) {
+			print(_("/%s exists already, and stays as it is.\n"), name.text);
+			continue;
+		}
+		if (!run_program(tar, NULL))
+			return fail("", _("%s could not be written"), name.text);
+		is_restored[i] = true;
+	}
+	for (unsigned i = 0; i < LOCATION_COUNT && cli->paths.prefix[0] == '\0'; i++) {
+		if (is_restored[i])
+			is_running &= start_unit(&locations[i], copy->net);
+	}
+	if (!is_running)
+		return EXIT_FAILED;
+	print(_("The net %s is restored. To see what this machine still lacks, type: meshctl doctor\n"),
+	        copy->net);
+	return EXIT_OK;
+}
+
+static enum exit_status restore_by_way_of(const struct cli *cli, const char *archive, const char *scratch)
+{
+	struct paths copy, target;
+
+	if (!unpack_member(archive, scratch, &copy))
+		return fail_as(
+		        ERROR_INVALID_VALUE, "", _("%s is not a complete file of meshctl backup"), archive);
+	if (cli->paths.net[0] != '\0' && strcmp(cli->paths.net, copy.net) != 0)
+		return fail_as(ERROR_INVALID_VALUE, "", _("%s is a backup of the net %s"), archive, copy.net);
+	paths_init(&target, cli->paths.prefix, copy.net);
+	if (access(target.etc, F_OK) == 0)
+		return fail_as(ERROR_CONFLICT, _("to replace it, first move that directory away"),
+		        _("this server is already in the net %s. Its files are in %s"), target.net,
+		        target.etc);
+	return install_member(cli, archive, &copy);
+}
+
+enum exit_status command_restore(struct cli *cli)
+{
+	const char *archive = strcmp(cli->argv[0], "-") == 0 ? "./-" : cli->argv[0];
+	char scratch[] = "/tmp/meshctl-restore-XXXXXX";
+
+	if (geteuid() != 0 && cli->paths.prefix[0] == '\0')
+		return fail_as(
+		        ERROR_NO_PERMISSION, _("type it as root"), _("only root can write to %s"), "/etc");
+	if (access(archive, R_OK) != 0)
+		return fail_as(ERROR_NOT_FOUND, "", "%s: %s", archive, strerror(errno));
+	if (mkdtemp(scratch) == NULL)
+		return fail("", "%s: %s", scratch, strerror(errno));
+	/* An archive may change the mode of the directory that it is unpacked into, but not of its parent. */
+	struct path inner = path_join(scratch, "root");
+	enum exit_status status = mkdir(inner.text, 0700) == 0 ? restore_by_way_of(cli, archive, inner.text)
+	                                                       : fail("", "%s: %s", scratch, strerror(errno));
+
+	run_quietly((const char *[]){"rm", "-rf", scratch, NULL});
+	return status;
 }

@@ -1,81 +1,91 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl claim`, `release` and `accept`: the commands that edit the file `domains`.
+ * `meshctl domain` and `route add|remove`: the commands for the file `domains`, which has both our own
+ * domains and the static routes. Neither kind of line ever replaces the other.
  */
 #include <string.h>
 
 #include "cli/config_edit.h"
 
-/* Changes the lines in memory. Returns false after printing an error. */
-typedef bool change_fn(struct edit *edit, const struct cli *cli);
+enum { REMEDY_SIZE = 2 * DOMAIN_LENGTH_MAX };
 
-static enum exit_status apply(const struct cli *cli, change_fn *change)
+static bool is_own(const struct settings *settings, const char *domain)
 {
+	for (unsigned i = 0; i < settings->domain_count; i++) {
+		if (strcmp(settings->domains[i].text, domain) == 0)
+			return true;
+	}
+	return false;
+}
+
+static const struct static_route *find_route(const struct settings *settings, const char *domain)
+{
+	for (unsigned i = 0; i < settings->static_route_count; i++) {
+		if (strcmp(settings->static_routes[i].domain.text, domain) == 0)
+			return &settings->static_routes[i];
+	}
+	return NULL;
+}
+
+static bool fail_routed(const char *domain)
+{
+	char remedy[REMEDY_SIZE];
+
+	snprintf(remedy, sizeof remedy, _("if that is wrong, type: meshctl route remove %s"), domain);
+	fail_as(ERROR_CONFLICT, remedy, _("you have routed %s to a friend"), domain);
+	return false;
+}
+
+/* Changes the line of one domain in memory. Returns false after printing an error. */
+typedef bool change_fn(struct edit *edit, const char *domain);
+
+/* Applies `change` to the first `count` arguments: to all of them, or to none. */
+static enum exit_status apply(const struct cli *cli, unsigned count, change_fn *change)
+{
+	char domain[DOMAIN_LENGTH_MAX + 1];
 	struct edit edit;
-	enum exit_status status =
-	        edit_open(&edit, cli) && change(&edit, cli) ? edit_save(&edit) : EXIT_FAILED;
+	bool is_good = edit_open(&edit, cli);
+
+	for (unsigned i = 0; is_good && i < count; i++)
+		is_good = read_domain(cli->argv[i], domain) && change(&edit, domain);
+	enum exit_status status = is_good ? edit_save(&edit) : EXIT_FAILED;
 
 	edit_fini(&edit);
 	return status;
 }
 
-static bool add_claims(struct edit *edit, const struct cli *cli)
-{
-	char domain[DOMAIN_LENGTH_MAX + 1];
+/* --- domain --- */
 
-	for (unsigned i = 0; i < cli->argc; i++) {
-		if (!read_domain(cli->argv[i], domain))
-			return false;
-		edit_line(edit, FILE_DOMAINS, 0, domain, domain);
-	}
+static bool add_domain(struct edit *edit, const char *domain)
+{
+	if (find_route(&edit->config.settings, domain) != NULL)
+		return fail_routed(domain);
+	edit_line(edit, FILE_DOMAINS, 0, domain, domain);
 	return true;
 }
 
-static bool remove_domains(struct edit *edit, const struct cli *cli)
+static bool remove_domain(struct edit *edit, const char *domain)
 {
-	char domain[DOMAIN_LENGTH_MAX + 1];
-
-	for (unsigned i = 0; i < cli->argc; i++) {
-		if (!read_domain(cli->argv[i], domain))
-			return false;
-		if (!edit_line(edit, FILE_DOMAINS, 0, domain, NULL)) {
-			fail("meshctl status", _("%s is not claimed here"), domain);
-			return false;
-		}
-	}
-	return true;
-}
-
-/* Takes the arguments DOMAIN from NAME. */
-static bool add_static_route(struct edit *edit, const struct cli *cli)
-{
-	const char *friend = cli->argv[2];
-	char domain[DOMAIN_LENGTH_MAX + 1], line[DOMAIN_LENGTH_MAX + sizeof " from " + KEY_TEXT_LENGTH];
-	uint8_t key[KEY_SIZE];
-
-	if (!read_domain(cli->argv[0], domain))
-		return false;
-	if (!config_find_friend(&edit->config, friend, key)) {
-		fail("meshctl members", _("there is no friend %s"), friend);
+	if (!is_own(&edit->config.settings, domain)) {
+		fail_as(ERROR_NOT_FOUND, "meshctl domain list", _("%s is not one of your domains"), domain);
 		return false;
 	}
-	snprintf(line, sizeof line, "%s from %s", domain, friend);
-	edit_line(edit, FILE_DOMAINS, 0, domain, line);
+	edit_line(edit, FILE_DOMAINS, 0, domain, NULL);
 	return true;
 }
 
-enum exit_status command_claim(struct cli *cli)
+enum exit_status command_domain_add(struct cli *cli)
 {
-	enum exit_status status = apply(cli, add_claims);
+	enum exit_status status = apply(cli, cli->argc, add_domain);
 
 	if (status == EXIT_OK)
 		print("%s", _("Done. Do not change DNS yet. For the next step, type: meshctl status\n"));
 	return status;
 }
 
-enum exit_status command_release(struct cli *cli)
+enum exit_status command_domain_remove(struct cli *cli)
 {
-	enum exit_status status = apply(cli, remove_domains);
+	enum exit_status status = apply(cli, cli->argc, remove_domain);
 
 	if (status == EXIT_OK)
 		print("%s",
@@ -84,17 +94,79 @@ enum exit_status command_release(struct cli *cli)
 	return status;
 }
 
-enum exit_status command_accept(struct cli *cli)
+enum exit_status command_domain_list(struct cli *cli)
 {
-	const char *domain = cli->argv[0], *friend = cli->argv[2];
+	struct config config;
+	bool is_loaded = load_config(cli, &config);
 
-	if (strcmp(cli->argv[1], "from") != 0)
-		return EXIT_USAGE;
-	enum exit_status status = apply(cli, add_static_route);
+	if (is_loaded) {
+		json_t *list = json_array();
+
+		for (unsigned i = 0; i < config.settings.domain_count; i++) {
+			print("%s\n", config.settings.domains[i].text);
+			json_array_append_new(
+			        list, json_pack("{s:s}", "domain", config.settings.domains[i].text));
+		}
+		if (config.settings.domain_count == 0)
+			print("%s",
+			        _("You have no domain yet. To add one, type: meshctl domain add DOMAIN\n"));
+		print_json(list);
+	}
+	config_fini(&config);
+	return is_loaded ? EXIT_OK : EXIT_FAILED;
+}
+
+/* --- route --- */
+
+static bool add_route(struct edit *edit, const char *domain)
+{
+	const struct static_route *route = find_route(&edit->config.settings, domain);
+	char line[DOMAIN_LENGTH_MAX + sizeof " from " + MEMBER_NAME_MAX], remedy[REMEDY_SIZE];
+
+	if (is_own(&edit->config.settings, domain)) {
+		snprintf(
+		        remedy, sizeof remedy, _("if that is wrong, type: meshctl domain remove %s"), domain);
+		fail_as(ERROR_CONFLICT, remedy, _("%s is one of your own domains"), domain);
+		return false;
+	}
+	const struct friend *friend = read_friend(&edit->config, edit->cli->argv[1]);
+
+	if (friend == NULL)
+		return false;
+	if (route != NULL && memcmp(route->member, friend->key, KEY_SIZE) != 0)
+		return fail_routed(domain);
+	snprintf(line, sizeof line, "%s from %s", domain, friend->name);
+	edit_line(edit, FILE_DOMAINS, 0, domain, line);
+	return true;
+}
+
+static bool remove_route(struct edit *edit, const char *domain)
+{
+	if (find_route(&edit->config.settings, domain) == NULL) {
+		fail_as(ERROR_NOT_FOUND, "", _("you have added no route for %s"), domain);
+		return false;
+	}
+	edit_line(edit, FILE_DOMAINS, 0, domain, NULL);
+	return true;
+}
+
+enum exit_status command_route_add(struct cli *cli)
+{
+	const char *domain = cli->argv[0], *friend = cli->argv[1];
+	enum exit_status status = apply(cli, 1, add_route);
 
 	if (status == EXIT_OK)
 		print(_("Done. This server accepts mail for %s once %s claims it. To check, type: meshctl "
 		        "why %s\n"),
 		        domain, friend, domain);
+	return status;
+}
+
+enum exit_status command_route_remove(struct cli *cli)
+{
+	enum exit_status status = apply(cli, 1, remove_route);
+
+	if (status == EXIT_OK)
+		print(_("Done. Now the MX of %s decides whether this server relays it.\n"), cli->argv[0]);
 	return status;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl friend` and `deny`: edit the files `friends` and `denied`, and the managed VPN with them.
+ * `meshctl friend add` and `friend list`. Adding edits the file `friends`, and the managed VPN with it.
  *
  * A friend is added from a pasted key line, or from the card of a member that meshd knows. Either comes from
  * another party, so it never replaces what belongs to a different friend.
@@ -9,7 +9,6 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "cli/config_edit.h"
@@ -17,7 +16,6 @@
 #include "cli/keyline.h"
 #include "cli/render/text.h"
 #include "cli/tinc.h"
-#include "store/identity.h"
 
 enum { PASTE_PAUSE_MS = 300 }; /* mail programs wrap lines; input without such a pause is one paste */
 
@@ -28,7 +26,8 @@ static void read_paste(char *text, size_t size)
 	struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
 	size_t used = 0;
 
-	fputs(_("Paste your friend's key line, and press Enter:\n"), stderr);
+	if (isatty(STDIN_FILENO))
+		fputs(_("Paste your friend's key line, and press Enter:\n"), stderr);
 	while (used + 1 < size) {
 		ssize_t length = read(STDIN_FILENO, text + used, size - 1 - used);
 
@@ -55,36 +54,13 @@ static bool read_key_line(const struct cli *cli, struct keyline *line)
 	fault = keyline_parse(pasted, line);
 	if (fault.what == NULL)
 		return true;
-	fail(_("ask your friend for the line that meshctl key prints there. Copy all of it"), "%s: %s",
+	fail_as(ERROR_INVALID_VALUE,
+	        _("ask your friend for the line that meshctl key prints there. Copy all of it"), "%s: %s",
 	        fault.field, fault.what);
 	return false;
 }
 
 /* --- A member's card --- */
-
-/* Returns the one member that `word` names, by its name or the start of its key, for json_decref(). */
-static json_t *find_member(const struct cli *cli, char *word)
-{
-	json_t *matches = NULL, *match = NULL;
-	enum exit_status status = client_call(cli, "find", 1, &word, &matches);
-	size_t count = status == EXIT_OK ? json_array_size(matches) : 0;
-
-	if (status == EXIT_NO_DAEMON) {
-		fail("meshctl status", _("%s cannot be looked up, because meshd does not answer"), word);
-	} else if (count == 0) {
-		fail("meshctl members", _("there is no member %s"), word);
-	} else if (count == 1) {
-		match = json_incref(json_array_get(matches, 0));
-	} else {
-		fail(_("ask your friend which key meshctl key prints there. Type that key instead of the "
-		       "name"),
-		        _("%s matches several members:"), word);
-		for (size_t i = 0; i < count; i++)
-			fprintf(stderr, "  %s\n", field_text(json_array_get(matches, i), "key"));
-	}
-	json_decref(matches);
-	return match;
-}
 
 /* Builds the key line that `meshctl key` would print at that member. Fails if its card isn't known. */
 static bool key_line_of_member(const json_t *member, struct keyline *line)
@@ -101,8 +77,8 @@ static bool key_line_of_member(const json_t *member, struct keyline *line)
 	        tinc_key[0] != '\0' ? public : "", tinc_key);
 	if (keyline_parse(text, line).what == NULL)
 		return true;
-	fail(_("ask your friend for the line that meshctl key prints there. Then type: meshctl friend"), "%s",
-	        _("meshd does not have the card of this member yet"));
+	fail(_("ask your friend for the line that meshctl key prints there. Then type: meshctl friend add"),
+	        "%s", _("meshd does not have the card of this member yet"));
 	return false;
 }
 
@@ -132,18 +108,10 @@ static bool is_routed_through_vpn(const struct address *peer, const struct addre
 /* Shows the key, because any member can choose any name. On a terminal, asks whether to go on. */
 static bool confirm_key(const struct keyline *line)
 {
-	char answer[16];
-
 	print(_("%s has the VPN address %s and this key:\n  %s\n"), line->name,
 	        address_text(&line->address).text, key_text(line->key).text);
-	if (!isatty(STDIN_FILENO))
-		return true;
-	print("%s", _("Anybody can choose that name. Is this the key that meshctl key prints there? [y/N] "));
-	fflush(stdout);
-	if (fgets(answer, sizeof answer, stdin) != NULL && strchr("yYsS", answer[0]) != NULL)
-		return true;
-	fail("", "%s", _("nothing was changed"));
-	return false;
+	return !isatty(STDIN_FILENO) || output_is_json() ||
+	       confirm(_("Anybody can choose that name. Is this the key that meshctl key prints there?"), "");
 }
 
 static bool rename_member(struct keyline *line, const char *name)
@@ -151,7 +119,8 @@ static bool rename_member(struct keyline *line, const char *name)
 	enum member_name_error error = member_name_diagnose(name, strlen(name));
 
 	if (error != MEMBER_NAME_VALID) {
-		fail("", _("invalid name \"%s\": %s"), name, member_name_error_text(error));
+		fail_as(ERROR_INVALID_VALUE, "", _("invalid name \"%s\": %s"), name,
+		        member_name_error_text(error));
 		return false;
 	}
 	snprintf(line->name, sizeof line->name, "%s", name);
@@ -161,7 +130,7 @@ static bool rename_member(struct keyline *line, const char *name)
 /* Makes a key line from the card of the member that the first argument names. */
 static bool read_member(const struct cli *cli, struct keyline *line, bool *has_asked_us)
 {
-	json_t *member = find_member(cli, cli->argv[0]);
+	json_t *member = client_require_member(cli, cli->argv[0]);
 	struct config config = {.ingress_port = 0};
 	bool is_good = member != NULL && key_line_of_member(member, line) && load_config(cli, &config);
 
@@ -180,16 +149,7 @@ static bool read_member(const struct cli *cli, struct keyline *line, bool *has_a
 	return is_good && confirm_key(line);
 }
 
-/* --- friend --- */
-
-static const struct friend *friend_by_key(const struct settings *settings, const uint8_t key[KEY_SIZE])
-{
-	for (unsigned i = 0; i < settings->friend_count; i++) {
-		if (memcmp(settings->friends[i].key, key, KEY_SIZE) == 0)
-			return &settings->friends[i];
-	}
-	return NULL;
-}
+/* --- friend add --- */
 
 static bool has_friend_named(const struct settings *settings, const char *name)
 {
@@ -208,25 +168,34 @@ static enum exit_status check_identity(
 	char remedy[512];
 
 	if (memcmp(own_key, line->key, KEY_SIZE) == 0)
-		return fail(_("give it to your friend, and take the line that meshctl key prints there"),
-		        "%s", _("this is this server's own line"));
+		return fail_as(ERROR_INVALID_VALUE,
+		        _("give it to your friend, and take the line that meshctl key prints there"), "%s",
+		        _("this is this server's own line"));
 	if (strcmp(line->name, settings->name) == 0)
-		return fail(_("ask your friend for a line with another name"),
+		return fail_as(ERROR_CONFLICT, _("ask your friend for a line with another name"),
 		        _("this server itself has the name %s"), line->name);
 	if (same_key != NULL && strcmp(same_key->name, line->name) != 0) {
 		snprintf(remedy, sizeof remedy,
 		        _("did %s send it? Then write the name %s into the line. If not, do not use it"),
 		        same_key->name, same_key->name);
-		return fail(remedy, _("this line has the name %s, but the key of your friend %s"), line->name,
+		return fail_as(ERROR_CONFLICT, remedy,
+		        _("this line has the name %s, but the key of your friend %s"), line->name,
 		        same_key->name);
+	}
+	for (unsigned i = 0; i < settings->blocked_count; i++) {
+		if (memcmp(settings->blocked[i].key, line->key, KEY_SIZE) != 0)
+			continue;
+		snprintf(remedy, sizeof remedy, _("if you trust it again, type: meshctl unblock %s"),
+		        key16_text(line->key).text);
+		return fail_as(ERROR_CONFLICT, remedy, _("you have blocked the key of %s"), line->name);
 	}
 	if (same_key == NULL && has_friend_named(settings, line->name)) {
 		snprintf(remedy, sizeof remedy,
-		        _("write another name into the line, or type: meshctl friend %s as OTHER_NAME\n"
-		          "Is the old server of %s gone? Then first type: meshctl deny %s"),
+		        _("write another name into the line, or type: meshctl friend add %s as OTHER_NAME\n"
+		          "Is the old server of %s gone? Then first type: meshctl block %s"),
 		        key16_text(line->key).text, line->name, line->name);
-		return fail(
-		        remedy, _("you have another friend with the name %s and another key"), line->name);
+		return fail_as(ERROR_CONFLICT, remedy,
+		        _("you have another friend with the name %s and another key"), line->name);
 	}
 	return EXIT_OK;
 }
@@ -236,7 +205,7 @@ static enum exit_status add_friend(
 {
 	struct key_text key = key_text(line->key);
 	char entry[KEYLINE_BYTES_MAX];
-	bool was_friend, was_denied;
+	bool was_friend;
 
 	if (check_identity(&edit->config.settings, line, own_key) != EXIT_OK ||
 	        !vpn_check_peer(edit->cli, &edit->config, line))
@@ -244,11 +213,8 @@ static enum exit_status add_friend(
 	snprintf(entry, sizeof entry, "%s %s %s %u", line->name, key.text, address_text(&line->address).text,
 	        line->port);
 	was_friend = edit_line(edit, FILE_FRIENDS, 1, key.text, entry);
-	was_denied = edit_line(edit, FILE_DENIED, 0, key.text, NULL);
 	if (edit_save(edit) != EXIT_OK || vpn_add_peer(edit->cli, &edit->config, line) != EXIT_OK)
 		return EXIT_FAILED;
-	if (was_denied)
-		print("%s", _("You had denied this key. It is no longer denied.\n"));
 	if (was_friend)
 		print(_("%s was your friend already. The addresses are updated.\n"), line->name);
 	else
@@ -265,7 +231,7 @@ static bool names_a_member(const struct cli *cli)
 	       strncmp(cli->argv[0], "correomesh1", strlen("correomesh1")) != 0;
 }
 
-enum exit_status command_friend(struct cli *cli)
+enum exit_status command_friend_add(struct cli *cli)
 {
 	bool is_by_name = names_a_member(cli), has_asked_us = false;
 	struct keyline line;
@@ -277,8 +243,11 @@ enum exit_status command_friend(struct cli *cli)
 		return EXIT_FAILED;
 	if (edit_open(&edit, cli) && load_public_key(cli, own_key))
 		status = add_friend(&edit, &line, own_key);
-	if (status == EXIT_OK && !is_by_name) {
-		print(_("%s needs your line, too. Type there: meshctl friend, and paste this:\n"), line.name);
+	if (status == EXIT_OK)
+		print_json(json_pack("{s:s, s:s}", "name", line.name, "key", key_text(line.key).text));
+	if (status == EXIT_OK && !is_by_name && !cli->is_json) {
+		print(_("%s needs your line, too. Type there: meshctl friend add, and paste this:\n"),
+		        line.name);
 		vpn_print_key_line(cli, &edit.config, own_key);
 	} else if (status == EXIT_OK && !has_asked_us &&
 	           friend_by_key(&edit.config.settings, line.key) == NULL) {
@@ -291,78 +260,52 @@ enum exit_status command_friend(struct cli *cli)
 	return status;
 }
 
-/* --- deny --- */
+/* --- friend list --- */
 
-/* Resolves a friend's name or a full KEY by the files alone, so that `deny` works while meshd is down. */
-static bool resolve_member(const struct cli *cli, const struct config *config, uint8_t key[KEY_SIZE],
-        char name[MEMBER_NAME_BYTES])
+static json_t *list_friends(const struct settings *settings)
 {
-	json_t *member;
-	bool is_found;
+	json_t *list = json_array();
 
-	if (config_find_friend(config, cli->argv[0], key)) {
-		const struct friend *friend = friend_by_key(&config->settings, key);
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		const struct friend *friend = &settings->friends[i];
+		struct address_text address = address_text(&friend->endpoint.address);
 
-		snprintf(name, MEMBER_NAME_BYTES, "%s", friend != NULL ? friend->name : "-");
-		return true;
+		print("%-16s %s  %s\n", friend->name, key16_text(friend->key).text, address.text);
+		json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:i}", "name", friend->name, "key",
+		                                    key_text(friend->key).text, "vpn_address", address.text,
+		                                    "port", friend->endpoint.port));
 	}
-	member = find_member(cli, cli->argv[0]);
-	snprintf(name, MEMBER_NAME_BYTES, "%s", field_text(member, "card_name"));
-	if (member_name_check(name, strlen(name)) != RESULT_OK)
-		snprintf(name, MEMBER_NAME_BYTES, "-");
-	is_found = key_parse(field_text(member, "key"), strlen(field_text(member, "key")), key) == RESULT_OK;
-	json_decref(member);
-	return is_found;
+	if (settings->friend_count == 0)
+		print("%s", _("You have no friend yet. To add one, type: meshctl friend add\n"));
+	return list;
 }
 
-/* Removes the friend, and the lines of other files that refer to it by name. */
-static void remove_friend(struct edit *edit, const uint8_t key[KEY_SIZE])
+static json_t *list_blocked(const struct settings *settings)
 {
-	const struct settings *settings = &edit->config.settings;
+	json_t *list = json_array();
 
-	for (unsigned i = 0; i < settings->static_route_count; i++) {
-		if (memcmp(settings->static_routes[i].member, key, KEY_SIZE) == 0)
-			edit_line(edit, FILE_DOMAINS, 0, settings->static_routes[i].domain.text, NULL);
+	for (unsigned i = 0; i < settings->blocked_count; i++) {
+		const struct blocked *blocked = &settings->blocked[i];
+
+		print("%-16s %s  " STYLE_BAD "%s" STYLE_END "\n", blocked->name,
+		        key16_text(blocked->key).text, _("blocked"));
+		json_array_append_new(list, json_pack("{s:o?, s:s}", "name", json_string(blocked->name),
+		                                    "key", key_text(blocked->key).text));
 	}
-	edit_line(edit, FILE_FRIENDS, 1, key_text(key).text, NULL);
+	return list;
 }
 
-static enum exit_status deny(struct edit *edit, const uint8_t key[KEY_SIZE], const char *name)
+enum exit_status command_friend_list(struct cli *cli)
 {
-	char entry[KEYLINE_BYTES_MAX], date[sizeof "2026-12-21"];
-	uint8_t own_key[KEY_SIZE];
-	time_t now = time(NULL);
+	struct config config;
+	bool is_loaded = load_config(cli, &config);
 
-	if (identity_load(&edit->cli->paths, own_key, NULL) == RESULT_OK &&
-	        memcmp(own_key, key, KEY_SIZE) == 0)
-		return fail(_("to leave the mesh, type: meshctl leave"), "%s",
-		        _("this is this server's own key"));
-	remove_friend(edit, key);
-	strftime(date, sizeof date, "%Y-%m-%d", gmtime(&now));
-	snprintf(entry, sizeof entry, "%s %s %s", key_text(key).text, name, date);
-	edit_line(edit, FILE_DENIED, 0, key_text(key).text, entry);
-	if (edit_save(edit) != EXIT_OK)
-		return EXIT_FAILED;
-	return vpn_remove_peer(edit->cli, &edit->config, key);
-}
+	if (is_loaded) {
+		json_t *friends = list_friends(&config.settings);
 
-enum exit_status command_deny(struct cli *cli)
-{
-	struct edit edit;
-	uint8_t key[KEY_SIZE];
-	char name[MEMBER_NAME_BYTES];
-	enum exit_status status = EXIT_FAILED;
-
-	if (edit_open(&edit, cli) && resolve_member(cli, &edit.config, key, name))
-		status = deny(&edit, key, name);
-	edit_fini(&edit);
-	if (status != EXIT_OK)
-		return status;
-	print(_("%s is denied. This server accepts no new mail for it.\n"
-	        "Its queued messages stay here until you type: meshctl queue release %s\n"
-	        "Members that you know only through it are forgotten after 14 days. To see them, type: "
-	        "meshctl members\n"
-	        "Was that server stolen? Then ask your friends to type: meshctl deny %s\n"),
-	        cli->argv[0], cli->argv[0], key_text(key).text);
-	return EXIT_OK;
+		print_json(json_pack(
+		        "{s:o, s:o}", "friends", friends, "blocked", list_blocked(&config.settings)));
+	}
+	config_fini(&config);
+	return is_loaded ? EXIT_OK : EXIT_FAILED;
 }

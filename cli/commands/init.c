@@ -78,7 +78,8 @@ static bool is_valid_setting(const char *setting, const char *value, struct conf
 
 static enum exit_status fail_setting(const struct cli *cli, const struct config_error *error)
 {
-	return fail(config_error_remedy(&cli->paths, error).text, "%s", config_error_reason(error).text);
+	return fail_as(ERROR_INVALID_VALUE, config_error_remedy(&cli->paths, error).text, "%s",
+	        config_error_reason(error).text);
 }
 
 static enum exit_status take_option(
@@ -87,7 +88,8 @@ static enum exit_status take_option(
 	struct config_error error;
 
 	if (strpbrk(value, "\n#") != NULL || strlen(value) >= VALUE_SIZE)
-		return fail("", _("the value of %s must be one short line without #"), setting);
+		return fail_as(ERROR_INVALID_VALUE, "", _("the value of %s must be one short line without #"),
+		        setting);
 	if (value[0] != '\0' && !is_valid_setting(setting, value, &error))
 		return fail_setting(cli, &error);
 	for (enum question_id id = 0; id < QUESTION_COUNT; id++) {
@@ -138,7 +140,7 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 
 	MEMORY(extra != NULL);
 	build_option_table(&table);
-	answers->is_interactive = isatty(STDIN_FILENO);
+	answers->is_interactive = isatty(STDIN_FILENO) && !cli->is_json;
 	optind = 0;
 	while (status == EXIT_OK &&
 	        (option = getopt_long((int)cli->argc + 1, argv, "-:", table.options, NULL)) != -1) {
@@ -149,9 +151,9 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 			        config_setting_name((unsigned)(option - OPTION_FIRST_SETTING)), optarg,
 			        extra);
 		else if (option == ':')
-			status = fail("", _("%s needs a value"), argv[optind - 1]);
+			status = fail_as(ERROR_USAGE, "", _("%s needs a value"), argv[optind - 1]);
 		else
-			status = fail(_("see the settings in: man meshd.conf"),
+			status = fail_as(ERROR_USAGE, _("see the settings in: man meshd.conf"),
 			        _("init has no option \"%s\""), argv[optind - 1]);
 	}
 	MEMORY(fclose(extra) == 0);
@@ -219,7 +221,7 @@ static enum exit_status complete_answers(const struct cli *cli, struct answers *
 			return EXIT_FAILED;
 	}
 	if (answers->values[ASK_NAME][0] == '\0')
-		return fail("meshctl init --name luz", "%s", _("this server needs a name"));
+		return fail_as(ERROR_USAGE, "meshctl init --name luz", "%s", _("this server needs a name"));
 	if (answers->values[ASK_VPN_ADDRESS][0] == '\0')
 		return fail(_("start the VPN. If there is none yet, type: meshctl init --vpn-address new"),
 		        "%s", _("no VPN address was found on this machine"));
@@ -260,10 +262,10 @@ static enum exit_status write_config(const struct cli *cli, int directory, const
 	const char *const texts[CONFIG_FILE_COUNT] = {
 	        [FILE_CONF] = conf,
 	        [FILE_FRIENDS] =
-	                _("# One friend per line: NAME KEY ADDRESS PORT. Added by: meshctl friend\n"),
+	                _("# One friend per line: NAME KEY ADDRESS PORT. Added by: meshctl friend add\n"),
 	        [FILE_DOMAINS] =
-	                _("# One domain per line, with its mailboxes here. Added by: meshctl claim\n"),
-	        [FILE_DENIED] = _("# One denied key per line. Added by: meshctl deny\n"),
+	                _("# One domain per line, with its mailboxes here. Added by: meshctl domain add\n"),
+	        [FILE_BLOCKED] = _("# One blocked key per line. Added by: meshctl block\n"),
 	};
 	struct config config;
 	struct config_error error;
@@ -333,8 +335,8 @@ static enum exit_status write_keys_and_config(const struct cli *cli, int directo
 static enum exit_status create_files(const struct cli *cli, const struct answers *answers)
 {
 	if (wants_new_vpn(answers) && tinc_config_exists(&cli->paths))
-		return fail(_("start it, then type: meshctl init"), _("tinc already has a net %s"),
-		        cli->paths.net);
+		return fail_as(ERROR_CONFLICT, _("start it, then type: meshctl init"),
+		        _("tinc already has a net %s"), cli->paths.net);
 	make_directories(cli->paths.etc);
 	int directory = config_directory_open(cli);
 
@@ -383,9 +385,9 @@ static enum exit_status bring_up(const struct cli *cli, bool needs_vpn)
 		print(_("This server is %s in the net %s. Its files are in %s\n"), config.settings.name,
 		        cli->paths.net, cli->paths.etc);
 		start_daemon(cli);
-		print("%s", _("Give this key line to a friend, who pastes it into: meshctl friend\n"));
+		print("%s", _("Give this key line to a friend, who pastes it into: meshctl friend add\n"));
 		vpn_print_key_line(cli, &config, key);
-		print("%s", _("Then paste your friend's key line into: meshctl friend\n"));
+		print("%s", _("Then paste your friend's key line into: meshctl friend add\n"));
 	}
 	config_fini(&config);
 	return status;
@@ -458,10 +460,12 @@ enum exit_status command_init(struct cli *cli)
 	bool exists = member_exists(cli);
 
 	if (exists && has_tls_key(cli) && !was_interrupted(cli))
-		return fail("meshctl key", _("this server is already in the net %s. Its files are in %s"),
-		        cli->paths.net, cli->paths.etc);
+		return fail_as(ERROR_CONFLICT, "meshctl key",
+		        _("this server is already in the net %s. Its files are in %s"), cli->paths.net,
+		        cli->paths.etc);
 	if (geteuid() != 0 && !is_test(cli))
-		return fail(_("type it as root"), _("only root can write to %s"), cli->paths.etc);
+		return fail_as(ERROR_NO_PERMISSION, _("type it as root"), _("only root can write to %s"),
+		        cli->paths.etc);
 	for (size_t i = 0; i < ARRAY_COUNT(groups); i++) {
 		if (getgrnam(groups[i]) == NULL && !is_test(cli))
 			return fail("systemd-sysusers", _("the group %s does not exist"), groups[i]);
@@ -478,7 +482,7 @@ enum exit_status command_key(struct cli *cli)
 	if (is_loaded)
 		vpn_print_key_line(cli, &config, key);
 	if (is_loaded && isatty(STDOUT_FILENO))
-		print("%s", _("Give this key line to a friend, who pastes it into: meshctl friend\n"));
+		print("%s", _("Give this key line to a friend, who pastes it into: meshctl friend add\n"));
 	config_fini(&config);
 	return is_loaded ? EXIT_OK : EXIT_FAILED;
 }

@@ -19,7 +19,7 @@ enum exit_status command_drain(struct cli *cli)
 	enum exit_status status = EXIT_FAILED;
 
 	if (is_off && strcmp(cli->argv[0], "off") != 0)
-		return EXIT_USAGE;
+		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), cli->argv[0]);
 	if (edit_open(&edit, cli)) {
 		edit_line(&edit, FILE_CONF, 0, "drain", is_off ? NULL : "drain yes");
 		status = edit_save(&edit);
@@ -63,7 +63,7 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 	print("%s", _("This server no longer offers to relay. What is left to do:\n"));
 	for (unsigned i = 0; i < settings->domain_count; i++)
 		print(_("%u. Let the MX of %s name only the server that has its mailboxes from now "
-		        "on. A day later type: meshctl release %s\n"),
+		        "on. A day later type: meshctl domain remove %s\n"),
 		        step++, settings->domains[i].text, settings->domains[i].text);
 	if (settings->publish)
 		print(_("%u. Ask whoever added the NS records of %s to delete the one of this "

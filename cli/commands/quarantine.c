@@ -7,6 +7,7 @@
  */
 #include <errno.h>
 #include <grp.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -16,6 +17,7 @@
 #include "cli/cli.h"
 #include "cli/render/age.h"
 #include "proto/util/alloc.h"
+#include "proto/util/buffer.h"
 #include "store/process.h"
 #include "store/quarantine.h"
 
@@ -31,7 +33,8 @@ static enum exit_status become_owner(const struct cli *cli)
 	if (geteuid() == directory.st_uid)
 		return EXIT_OK;
 	if (setgroups(0, NULL) != 0 || setgid(directory.st_gid) != 0 || setuid(directory.st_uid) != 0)
-		return fail(_("run it as root"), "%s", _("only root may read the quarantine"));
+		return fail_as(ERROR_NO_PERMISSION, _("run it as root"), "%s",
+		        _("only root may read the quarantine"));
 	return EXIT_OK;
 }
 
@@ -72,9 +75,10 @@ static enum exit_status list_as_json(const struct cli *cli)
 	bool is_read = quarantine_list(&cli->paths, append_entry, entries);
 	enum exit_status status = is_read ? EXIT_OK : fail_file(cli->paths.ingress);
 
-	if (is_read && json_dumpf(entries, stdout, JSON_ENSURE_ASCII) == 0)
-		putchar('\n');
-	json_decref(entries);
+	if (is_read)
+		print_json(entries);
+	else
+		json_decref(entries);
 	return status;
 }
 
@@ -98,6 +102,30 @@ static enum exit_status fail_to_open(const struct cli *cli, const char *id)
 	return fail("", _("only the envelope of %s is left: the quarantine was full"), id);
 }
 
+/* A message need not be UTF-8, so JSON has it in base64. */
+static enum exit_status show_as_json(const struct cli *cli, const char *id, int fd)
+{
+	struct buffer message = {.max = SIZE_MAX};
+	uint8_t piece[PIECE_SIZE];
+	ssize_t length;
+
+	while ((length = read(fd, piece, sizeof piece)) > 0)
+		buffer_append(&message, piece, (size_t)length);
+	enum exit_status status = length == 0 ? EXIT_OK : fail_file(cli->paths.ingress);
+	size_t size;
+	uint8_t *bytes = buffer_take_text(&message, &size);
+	size_t text_size = sodium_base64_encoded_len(size, sodium_base64_VARIANT_ORIGINAL);
+	char *text = allocate(text_size, 1);
+
+	sodium_bin2base64(text, text_size, bytes, size, sodium_base64_VARIANT_ORIGINAL);
+	if (status == EXIT_OK)
+		print_json(json_pack("{s:s, s:s}", "id", id, "message_base64", text));
+	free(text);
+	free(bytes);
+	close(fd);
+	return status;
+}
+
 /* A terminal gets no control characters. A pipe or a file gets the message as it is. */
 static enum exit_status show(const struct cli *cli, const char *id)
 {
@@ -108,6 +136,8 @@ static enum exit_status show(const struct cli *cli, const char *id)
 
 	if (fd < 0)
 		return fail_to_open(cli, id);
+	if (cli->is_json)
+		return show_as_json(cli, id, fd);
 	while ((length = read(fd, piece, PIECE_SIZE)) > 0) {
 		if (!is_terminal) {
 			fwrite(piece, 1, (size_t)length, stdout);
@@ -154,42 +184,46 @@ static enum exit_status discard(const struct cli *cli, const char *id)
 
 typedef enum exit_status action_fn(const struct cli *cli, const char *id);
 
-static action_fn *find_action(const char *name)
+/* Applies `action` to each message, unless one of the ids is wrong. */
+static enum exit_status act_on_each(const struct cli *cli, action_fn *action)
 {
-	static const struct {
-		const char *name;
-		action_fn *run;
-	} actions[] = {{"show", show}, {"release", release}, {"delete", discard}};
+	enum exit_status status = become_owner(cli);
 
-	for (size_t i = 0; i < ARRAY_COUNT(actions); i++) {
-		if (strcmp(actions[i].name, name) == 0)
-			return actions[i].run;
-	}
-	return NULL;
-}
-
-enum exit_status command_quarantine(struct cli *cli)
-{
-	bool is_list = cli->argc == 0 || (cli->argc == 1 && strcmp(cli->argv[0], "list") == 0);
-	action_fn *action = cli->argc > 1 ? find_action(cli->argv[0]) : NULL;
-	enum exit_status status;
-
-	if (!is_list && action == NULL)
-		return EXIT_USAGE;
-	status = become_owner(cli);
 	if (status != EXIT_OK)
 		return status;
-	if (is_list)
-		return cli->is_json ? list_as_json(cli) : list(cli);
-	for (unsigned i = 1; i < cli->argc; i++) {
+	for (unsigned i = 0; i < cli->argc; i++) {
 		const char *id = cli->argv[i];
 		struct message_record record;
 
 		if (!quarantine_id_is_valid(id) || !quarantine_read_record(&cli->paths, id, &record))
-			status = fail(
-			        "meshctl quarantine list", _("there is no message %s in the quarantine"), id);
-		else if (action(cli, id) != EXIT_OK)
+			return fail_as(ERROR_NOT_FOUND, "meshctl quarantine list",
+			        _("there is no message %s in the quarantine"), id);
+	}
+	for (unsigned i = 0; i < cli->argc; i++) {
+		if (action(cli, cli->argv[i]) != EXIT_OK)
 			status = EXIT_FAILED;
 	}
 	return status;
+}
+
+enum exit_status command_quarantine_list(struct cli *cli)
+{
+	if (become_owner(cli) != EXIT_OK)
+		return EXIT_FAILED;
+	return cli->is_json ? list_as_json(cli) : list(cli);
+}
+
+enum exit_status command_quarantine_show(struct cli *cli)
+{
+	return act_on_each(cli, show);
+}
+
+enum exit_status command_quarantine_release(struct cli *cli)
+{
+	return act_on_each(cli, release);
+}
+
+enum exit_status command_quarantine_delete(struct cli *cli)
+{
+	return act_on_each(cli, discard);
 }

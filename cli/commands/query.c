@@ -15,20 +15,19 @@
 #include "proto/util/assert.h"
 #include "proto/util/failure.h"
 
-static void render_json(FILE *out, const json_t *view)
-{
-	json_dumpf(view, out, JSON_COMPACT | JSON_ENCODE_ANY);
-	fputc('\n', out);
-}
-
 enum exit_status query_print(const struct cli *cli, render_fn *render, json_t *view)
 {
 	char *text = NULL;
 	size_t length = 0;
+
+	if (cli->is_json) {
+		print_json(view);
+		return EXIT_OK;
+	}
 	FILE *out = open_memstream(&text, &length);
 
 	MEMORY(out != NULL);
-	(cli->is_json ? render_json : render)(out, view);
+	render(out, view);
 	MEMORY(fclose(out) == 0);
 	print_escaped(stdout, text);
 	free(text);
@@ -46,7 +45,8 @@ enum exit_status query_fetch(
 	if (status == EXIT_OK)
 		return EXIT_OK;
 	if (count > 0 && strcmp(field_text(*view, "code"), "unknown_domain") == 0)
-		fail("", _("no member claims %s. Is it yours? Then type: meshctl claim %s"), arguments[0],
+		fail_as(ERROR_NOT_FOUND, "",
+		        _("no member claims %s. Is it yours? Then type: meshctl domain add %s"), arguments[0],
 		        arguments[0]);
 	else
 		client_fail_with(cli, *view);
@@ -54,19 +54,13 @@ enum exit_status query_fetch(
 	return EXIT_FAILED;
 }
 
-/* Sends the command line as it is, and prints the answer. */
-static enum exit_status query(const struct cli *cli, render_fn *render)
+/* Sends `command` with the arguments as they are, and prints the answer. */
+static enum exit_status query(const struct cli *cli, const char *command, render_fn *render)
 {
 	json_t *view;
-	enum exit_status status = query_fetch(cli, cli->command, cli->argc, cli->argv, &view);
+	enum exit_status status = query_fetch(cli, command, cli->argc, cli->argv, &view);
 
 	return status == EXIT_OK ? query_print(cli, render, view) : status;
-}
-
-/* Tests whether the command line has no argument other than `option`. */
-static bool has_at_most(const struct cli *cli, const char *option)
-{
-	return cli->argc == 0 || strcmp(cli->argv[0], option) == 0;
 }
 
 enum exit_status command_members(struct cli *cli)
@@ -74,27 +68,25 @@ enum exit_status command_members(struct cli *cli)
 	enum exit_status status;
 	json_t *members;
 
-	if (!has_at_most(cli, "--page"))
-		return EXIT_USAGE;
 	status = query_fetch(cli, "members", 0, NULL, &members);
 	if (status != EXIT_OK)
 		return status;
-	return query_print(cli, cli->argc > 0 ? render_page : render_members, members);
+	return query_print(cli, cli_option(cli, "--page") != NULL ? render_page : render_members, members);
 }
 
-enum exit_status command_domains(struct cli *cli)
+enum exit_status command_route_list(struct cli *cli)
 {
-	return query(cli, render_domains);
+	return query(cli, "routes", render_routes);
 }
 
 enum exit_status command_queue_list(struct cli *cli)
 {
-	return query(cli, render_queue);
+	return query(cli, "queue", render_queue);
 }
 
 enum exit_status command_log(struct cli *cli)
 {
-	return query(cli, render_log);
+	return query(cli, "log", render_log);
 }
 
 enum exit_status command_metrics(struct cli *cli)
@@ -128,7 +120,7 @@ enum exit_status command_policy(struct cli *cli)
 
 enum exit_status command_outbound_pins(struct cli *cli)
 {
-	return query(cli, render_outbound_pins);
+	return query(cli, "outbound-pins", render_outbound_pins);
 }
 
 /* Words a reason from a job's output, for the scripts. */
@@ -157,5 +149,8 @@ enum exit_status command_codes(struct cli *cli)
 		                                    type->stage != STAGE_NONE ? "diagnosis" : "warning",
 		                                    "has_remedy", template->remedy != NULL));
 	}
-	return query_print(cli, render_json, list);
+	(void)cli;
+	output_init(true, false); /* it has no other form */
+	print_json(list);
+	return EXIT_OK;
 }

@@ -19,9 +19,9 @@ static enum exit_status write_member_domains(const struct cli *cli, char *name, 
 	enum exit_status status = client_find_member(cli, name, &member);
 
 	if (status == EXIT_FAILED)
-		return fail("meshctl members", _("there is no member %s"), name);
+		return fail_as(ERROR_NOT_FOUND, "meshctl members", _("there is no member %s"), name);
 	if (status == EXIT_OK)
-		status = client_call(cli, "domains", 0, NULL, &routes);
+		status = client_call(cli, "routes", 0, NULL, &routes);
 	if (status == EXIT_NO_DAEMON)
 		client_fail(cli);
 	else if (status == EXIT_FAILED)
@@ -72,22 +72,22 @@ static enum exit_status run_queue_action(const struct cli *cli, const char *acti
 	return status;
 }
 
-/* Marks each denied member with this name or key as released. Returns true if there is one. */
+/* Marks each blocked member with this name or key as released. Returns true if there is one. */
 static bool mark_released(struct edit *edit, const char *name)
 {
 	bool is_found = false;
 
-	for (unsigned i = 0; i < edit->config.settings.denied_count; i++) {
-		const struct denied *denied = &edit->config.settings.denied[i];
-		struct key_text key = key_text(denied->key);
-		time_t since = (time_t)denied->since_s;
+	for (unsigned i = 0; i < edit->config.settings.blocked_count; i++) {
+		const struct blocked *blocked = &edit->config.settings.blocked[i];
+		struct key_text key = key_text(blocked->key);
+		time_t since = (time_t)blocked->since_s;
 		char date[16], line[KEY_TEXT_BYTES + MEMBER_NAME_BYTES + sizeof date + sizeof " released"];
 
-		if (strcmp(denied->name, name) != 0 && strcmp(key.text, name) != 0)
+		if (strcmp(blocked->name, name) != 0 && strcmp(key.text, name) != 0)
 			continue;
 		strftime(date, sizeof date, "%Y-%m-%d", gmtime(&since));
-		snprintf(line, sizeof line, "%s %s %s released", key.text, denied->name, date);
-		edit_line(edit, FILE_DENIED, 0, key.text, line);
+		snprintf(line, sizeof line, "%s %s %s released", key.text, blocked->name, date);
+		edit_line(edit, FILE_BLOCKED, 0, key.text, line);
 		is_found = true;
 	}
 	return is_found;
@@ -103,38 +103,40 @@ static bool is_name_of_friend(const struct settings *settings, const char *name)
 }
 
 /*
- * Mail for a denied member is held by its route, which the `denied` file decides; other mail is held in the
- * MTA's queue. One name can mean both: a friend who was denied, and came back with a new key.
+ * Mail for a blocked member is held by its route, which the `blocked` file decides; other mail is held in the
+ * MTA's queue. One name can mean both: a friend who was blocked, and came back with a new key.
  */
 static enum exit_status release(const struct cli *cli, char *name)
 {
 	struct edit edit;
-	bool is_denied = false, is_friend = false;
+	bool is_blocked = false, is_friend = false;
 	enum exit_status status = EXIT_FAILED;
 
 	if (edit_open(&edit, cli)) {
 		is_friend = is_name_of_friend(&edit.config.settings, name);
-		is_denied = mark_released(&edit, name);
-		status = is_denied ? edit_save(&edit) : EXIT_OK;
+		is_blocked = mark_released(&edit, name);
+		status = is_blocked ? edit_save(&edit) : EXIT_OK;
 	}
 	edit_fini(&edit);
 	if (status != EXIT_OK)
 		return status;
-	if (is_friend || !is_denied)
+	if (is_friend || !is_blocked)
 		return run_queue_action(cli, "release", name);
 	print(_("Done. The mail that is queued for %s is being delivered.\n"), name);
 	return EXIT_OK;
 }
 
-enum exit_status command_queue(struct cli *cli)
+enum exit_status command_queue_hold(struct cli *cli)
 {
-	const char *action = cli->argc == 2 ? cli->argv[0] : "";
+	return run_queue_action(cli, "hold", cli->argv[0]);
+}
 
-	if (cli->argc == 0)
-		return command_queue_list(cli);
-	if (strcmp(action, "release") == 0)
-		return release(cli, cli->argv[1]);
-	if (strcmp(action, "hold") == 0 || strcmp(action, "flush") == 0)
-		return run_queue_action(cli, action, cli->argv[1]);
-	return EXIT_USAGE;
+enum exit_status command_queue_release(struct cli *cli)
+{
+	return release(cli, cli->argv[0]);
+}
+
+enum exit_status command_queue_flush(struct cli *cli)
+{
+	return run_queue_action(cli, "flush", cli->argv[0]);
 }

@@ -2,41 +2,132 @@
  *
  * `meshctl setup`, `doctor` and `undo`: the commands that are shell scripts, in cli/scripts/.
  */
+#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "cli/script.h"
-#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+#include "store/process.h"
+
+enum {
+	SCRIPT_BAD_INPUT = 2, /* exit statuses of a part; see lib.sh */
+	SCRIPT_HAS_PLAN = 10,
+	SCRIPT_WORDS_MAX = 16, /* 5 of ours, the 7 arguments that the table allows, and NULL */
+};
+
+const char *const setup_parts[] = {"home", "relay", "out", "dns", "tinc", NULL};
 
 static bool is_part(const char *name)
 {
-	static const char *const parts[] = {"relay", "home", "out", "dns", "tinc"};
-
-	for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
-		if (strcmp(name, parts[i]) == 0)
+	for (const char *const *part = setup_parts; *part != NULL; part++) {
+		if (strcmp(name, *part) == 0)
 			return true;
 	}
 	return false;
+}
+
+static enum exit_status fail_part(const char *name)
+{
+	return fail_as(ERROR_INVALID_VALUE, "",
+	        _("\"%s\" is none of the parts home, relay, out, dns and tinc"), name);
+}
+
+/* --- setup --- */
+
+/* Fills `argv` with a shell that reads the script from standard input, and passes it our arguments. */
+static void make_argv(const struct cli *cli, bool is_dry_run, const char *argv[SCRIPT_WORDS_MAX])
+{
+	unsigned count = 0;
+
+	argv[count++] = "sh";
+	argv[count++] = "-s";
+	argv[count++] = "--";
+	if (is_dry_run)
+		argv[count++] = "--dry-run";
+	for (unsigned i = 1; i < cli->argc; i++)
+		argv[count++] = cli->argv[i];
+	argv[count] = NULL;
+}
+
+static enum exit_status run_part(const struct cli *cli, const char *script, bool is_dry_run)
+{
+	const char *argv[SCRIPT_WORDS_MAX];
+
+	make_argv(cli, is_dry_run, argv);
+	int status = run_for_status(argv, script);
+
+	if (status == SCRIPT_BAD_INPUT && cli->argc > 1)
+		return fail_as(ERROR_INVALID_VALUE, "", "%s",
+		        _("a home is: HOST PORT [pin HEX] [proxy] [container]"));
+	if (status == 0 || status == SCRIPT_HAS_PLAN)
+		print_json(json_pack("{s:s, s:b}", "part", cli->argv[0], "is_complete", status == 0));
+	return status == 0 ? EXIT_OK : EXIT_FAILED;
+}
+
+/* Shows what the script would change and, if that is anything, asks before it runs. */
+static enum exit_status run_part_if_confirmed(const struct cli *cli, const char *script)
+{
+	const char *argv[SCRIPT_WORDS_MAX];
+	struct process_result plan;
+	enum exit_status status = EXIT_FAILED;
+
+	make_argv(cli, true, argv);
+	if (process_run(&(struct process_options){.argv = argv, .input = text_bytes(script)}, &plan)) {
+		status = run_part(cli, script, false);
+	} else if (plan.outcome != PROCESS_EXITED || plan.exit_status != SCRIPT_HAS_PLAN) {
+		status = run_part(cli, script, true); /* shows the error in full */
+	} else {
+		print("%s", plan.output);
+		MEMORY(setenv("MESHD_PLAN", plan.output, 1) == 0);
+		if (confirm(_("Make these changes?"), _("to make them without a question, add --yes")))
+			status = run_part(cli, script, false);
+	}
+	free(plan.output);
+	return status;
+}
+
+static enum exit_status use_script(const struct cli *cli, const char *script)
+{
+	if (cli_option(cli, "--print") != NULL) {
+		if (cli->is_json)
+			print_json(json_pack("{s:s, s:s}", "part", cli->argv[0], "script", script));
+		else
+			fputs(script, stdout);
+		return EXIT_OK;
+	}
+	if (cli_option(cli, "--dry-run") != NULL)
+		return run_part(cli, script, true);
+	if (cli_option(cli, "--yes") != NULL)
+		return run_part(cli, script, false);
+	return run_part_if_confirmed(cli, script);
 }
 
 enum exit_status command_setup(struct cli *cli)
 {
 	const char *part = cli->argv[0];
 	struct config config;
+	char *script = NULL;
+	size_t size;
 
 	if (!is_part(part))
-		return EXIT_USAGE;
-	enum exit_status status =
-	        load_config(cli, &config) ? script_print_setup(cli, &config, part) : EXIT_FAILED;
+		return fail_part(part);
+	if (cli->argc > 1 && (strcmp(part, "home") != 0 || cli_option(cli, "--print") != NULL))
+		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), cli->argv[1]);
+	FILE *out = open_memstream(&script, &size);
 
-	if (status == EXIT_OK && isatty(STDOUT_FILENO))
-		fprintf(stderr,
-		        _("\nThis script has not been run. To see what it would change, type as root: "
-		          "meshctl setup %s | sh -s -- --check\nTo run it: meshctl setup %s | sh\n"),
-		        part, part);
+	MEMORY(out != NULL);
+	enum exit_status status =
+	        load_config(cli, &config) ? script_write_setup(out, cli, &config, part) : EXIT_FAILED;
+
+	MEMORY(fclose(out) == 0);
 	config_fini(&config);
+	if (status == EXIT_OK)
+		status = use_script(cli, script);
+	free(script);
 	return status;
 }
+
+/* --- doctor and undo --- */
 
 static enum exit_status run_with_arguments(
         const struct cli *cli, const char *script, const char *const *arguments)
@@ -50,18 +141,37 @@ static enum exit_status run_with_arguments(
 	return status;
 }
 
+static enum exit_status print_doctor_json(const struct cli *cli)
+{
+	struct config config;
+	json_t *findings = NULL;
+	enum exit_status status =
+	        load_config(cli, &config) ? script_query(cli, &config, "doctor.sh", &findings) : EXIT_FAILED;
+
+	config_fini(&config);
+	if (findings == NULL)
+		return EXIT_FAILED;
+	for (size_t i = 0; i < json_array_size(findings) && !cli->is_explained; i++) {
+		json_object_del(json_array_get(findings, i), "text");
+		json_object_del(json_array_get(findings, i), "remedy");
+	}
+	print_json(findings);
+	return status;
+}
+
 enum exit_status command_doctor(struct cli *cli)
 {
-	if (cli->argc == 0)
-		return run_with_arguments(
-		        cli, "doctor.sh", (const char *[]){cli->is_json ? "--json" : NULL, NULL});
-	if (strcmp(cli->argv[0], "--list") != 0)
-		return EXIT_USAGE;
 	/* The list needs no configuration. */
-	return script_run(cli, NULL, "doctor.sh", (const char *[]){"--list", NULL});
+	if (cli_option(cli, "--list") != NULL)
+		return script_run(cli, NULL, "doctor.sh", (const char *[]){"--list", NULL});
+	if (cli->is_json)
+		return print_doctor_json(cli);
+	return run_with_arguments(cli, "doctor.sh", (const char *[]){NULL});
 }
 
 enum exit_status command_undo(struct cli *cli)
 {
+	if (cli->argc > 0 && !is_part(cli->argv[0]) && strcmp(cli->argv[0], "vpn") != 0)
+		return fail_part(cli->argv[0]);
 	return run_with_arguments(cli, "undo.sh", (const char *const *)cli->argv);
 }

@@ -75,7 +75,8 @@ static enum exit_status report_status(const struct cli *cli, json_t *view)
 
 	if (status == EXIT_OK && needs_action(view))
 		status = EXIT_WARNING;
-	annotate_status(view);
+	if (cli->is_explained)
+		annotate_status(view);
 	query_print(cli, render_status, view);
 	return status;
 }
@@ -88,7 +89,8 @@ static enum exit_status report_domain(const struct cli *cli, json_t *view)
 
 	if (own != NULL)
 		status = exit_status_of_state(field_text(own, "state"));
-	annotate_why(view);
+	if (cli->is_explained)
+		annotate_why(view);
 	query_print(cli, render_why, view);
 	return status;
 }
@@ -107,12 +109,11 @@ enum exit_status command_status(struct cli *cli)
 {
 	enum exit_status status;
 
-	if (cli->argc == 0)
+	if (cli_option(cli, "--watch") == NULL)
 		return show_status(cli);
-	if (strcmp(cli->argv[0], "--watch") != 0)
-		return EXIT_USAGE;
 	do { /* until a signal, also while meshd is down */
-		fputs("\033[H\033[2J", stdout);
+		if (!cli->is_json)
+			fputs("\033[H\033[2J", stdout);
 		status = show_status(cli);
 		fflush(stdout);
 	} while (sleep(WATCH_INTERVAL_S) == 0);

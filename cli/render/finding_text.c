@@ -23,7 +23,7 @@ static const struct code_text details[] = {
         {"silent", N_("it stopped answering")},
         {"stopped", N_("its meshd was stopped")},
         {"wrong-key", N_("another key answers at its address")},
-        {"denied-by-peer", N_("it has denied you")},
+        {"blocked-by-peer", N_("it has blocked you")},
 
         /* Of relay_not_accepting */
         {"mx_unknown", N_("it has not looked up your MX yet")},

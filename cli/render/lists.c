@@ -58,7 +58,7 @@ static void print_member(FILE *out, const json_t *member, double total)
 	if (field_flag(member, "requests_friendship"))
 		fprintf(out, ", %s", _("asks to be your friend"));
 	if (field_flag(member, "in_grace_period"))
-		fprintf(out, ", %s", _("known only through a denied member"));
+		fprintf(out, ", %s", _("known only through a blocked member"));
 	if (!is_friend && !field_flag(member, "is_self"))
 		fprintf(out, _(", key %.16s"), field_text(member, "key"));
 	fputc('\n', out);
@@ -107,7 +107,7 @@ void render_members(FILE *out, const json_t *view)
 		print_publishers(out, view);
 }
 
-void render_domains(FILE *out, const json_t *view)
+void render_routes(FILE *out, const json_t *view)
 {
 	static const struct code_text states[] = {
 	        {"active", N_("active")},

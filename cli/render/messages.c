@@ -28,7 +28,7 @@ static const struct message_template templates[] = {
                 .text = N_("Your mail server has no mailboxes for {domain}."),
                 .remedy = N_("add {domain} to your mail server's own domains. With Postfix these are in "
                              "mydestination or virtual_mailbox_domains. Then type: meshctl check\nIf it "
-                             "isn't yours, type: meshctl release {domain}"),
+                             "isn't yours, type: meshctl domain remove {domain}"),
         },
         {
                 .code = "mta_no_postmaster",
@@ -82,7 +82,7 @@ static const struct message_template templates[] = {
                 .code = "no_friends",
                 .headline = N_("YOU HAVE NO FRIEND YET"),
                 .text = N_("You and a friend give each other the line that meshctl key prints."),
-                .remedy = N_("meshctl friend 'LINE'    with the line of your friend"),
+                .remedy = N_("meshctl friend add 'LINE'    with the line of your friend"),
         },
         {
                 .code = "relays_pending",
@@ -94,21 +94,22 @@ static const struct message_template templates[] = {
                 .headline = N_("{member} DOESN'T KNOW YOUR KEY YET"),
                 .text = N_("Friends exchange keys: {member} needs yours, too."),
                 .remedy = N_("give {member} the line that meshctl key prints. Ask {member} to type: meshctl "
-                             "friend 'LINE'"),
+                             "friend add 'LINE'"),
         },
         {
                 .code = "relay_not_connected",
                 .headline = N_("NO RELAY IS CONNECTED"),
                 .text = N_("There is no connection to {member}: {detail}. Relays queue your mail meanwhile."),
-                .remedy = N_(
-                        "meshctl doctor\nIf nothing is wrong here, ask your friends to type the same.\nIf "
-                        "that doesn't help, {member} may not have your line yet. There type: meshctl friend"),
+                .remedy =
+                        N_("meshctl doctor\nIf nothing is wrong here, ask your friends to type the same.\nIf "
+                           "that doesn't help, {member} may not have your line yet. There type: meshctl "
+                           "friend add"),
         },
         {
                 .code = "no_relay_offered",
                 .headline = N_("NO FRIEND RELAYS YET"),
                 .text = N_("Your friends are connected, but none of them is a relay."),
-                .remedy = N_("ask a friend with a public address to type: meshctl setup relay | sh"),
+                .remedy = N_("ask a friend with a public address to type: meshctl setup relay"),
         },
         {
                 .code = "domain_local_at_relay",
@@ -149,7 +150,7 @@ static const struct message_template templates[] = {
                 .text = N_("{parent} has no NS records for {pool} yet. Until it has, don't use a name in "
                            "{pool} as an MX. The mail would bounce."),
                 .remedy = N_("check that your friends have the same name in meshd.conf. If so, on a server "
-                             "that publishes it: meshctl setup dns | sh"),
+                             "that publishes it: meshctl setup dns"),
         },
         {
                 .code = "pool_publisher_down",
@@ -309,13 +310,14 @@ static const struct message_template templates[] = {
         {
                 .code = "no_role",
                 .text = N_("This server has no role yet. It can have one of these, or both."),
-                .remedy = N_("meshctl claim DOMAIN         if there are mailboxes here\nmeshctl setup relay "
-                             "| sh     if the Internet reaches port 25 here: it relays for friends"),
+                .remedy = N_("meshctl domain add DOMAIN    if there are mailboxes here\n"
+                             "meshctl setup relay          if the Internet reaches port 25 here: it relays "
+                             "for friends"),
         },
         {
                 .code = "no_domains",
                 .text = N_("This server has no domain of its own yet."),
-                .remedy = N_("meshctl claim DOMAIN    if there are mailboxes here"),
+                .remedy = N_("meshctl domain add DOMAIN    if there are mailboxes here"),
         },
         {
                 .code = "open_relay_reported",
@@ -448,13 +450,13 @@ static const struct message_template templates[] = {
         {
                 .code = "own_ns_not_delegated",
                 .text = N_("{pool} has no NS record for your name server yet."),
-                .remedy = "meshctl setup dns | sh",
+                .remedy = "meshctl setup dns",
         },
         {
                 .code = "single_name_server",
                 .text = N_("{pool}, the zone of your community, has only one name server. If it stops, "
                            "everybody's mail is deferred, and bounces after some days."),
-                .remedy = N_("ask {member} to type: meshctl setup dns | sh"),
+                .remedy = N_("ask {member} to type: meshctl setup dns"),
                 .unknown_member = N_("a friend whose server has a public address"),
         },
         {
@@ -496,7 +498,7 @@ static const struct message_template templates[] = {
                 .text = N_("You reach the publishers only through {member}. While that server is down, "
                            "changes to your relays don't reach DNS."),
                 .remedy = N_("make a second friend, best a publisher. meshctl members lists them. With its "
-                             "name, type: meshctl friend NAME"),
+                             "name, type: meshctl friend add NAME"),
         },
 
         /* Warnings about friends and their mail */
@@ -504,21 +506,22 @@ static const struct message_template templates[] = {
                 .code = "friend_left",
                 .text = N_("{member} has left the community, and no longer relays for you. You don't have to "
                            "change your MX."),
-                .remedy = N_("meshctl deny {handle}    after an hour, if meshctl queue shows no mail for you "
-                             "at {member}"),
+                .remedy =
+                        N_("meshctl block {handle}    after an hour, if meshctl queue shows no mail for you "
+                           "at {member}"),
         },
         {
                 .code = "friend_address_changed",
                 .text = N_("{member} announces the VPN address {address}. Your friends file has another one, "
                            "and its mail still goes there. Ask {member} whether the change is intended."),
-                .remedy = N_("meshctl friend {handle}    to use the new address"),
+                .remedy = N_("meshctl friend add {handle}    to use the new address"),
         },
         {
                 .code = "relay_rejects_mail",
                 .text = N_("{member} rejects all your mail. Senders lose a delivery attempt there."),
                 .quote = N_("The mail server of {member} replied:"),
                 .remedy = N_("ask {member} to type: meshctl doctor\nThen type: meshctl check\nIf nothing "
-                             "helps, type here: meshctl deny {handle}"),
+                             "helps, type here: meshctl block {handle}"),
         },
         {
                 .code = "relay_cannot_deliver",
@@ -561,11 +564,11 @@ static const struct message_template templates[] = {
                              "more, write into meshd.conf: queue_quota MESSAGES MIB {handle}"),
         },
         {
-                .code = "denied_mail_on_hold",
-                .text = N_("You have denied {member}, and accept no new mail for it. Messages for {domain} "
+                .code = "blocked_mail_on_hold",
+                .text = N_("You have blocked {member}, and accept no new mail for it. Messages for {domain} "
                            "that arrived before: {count}. They stay on hold until you release them."),
                 .remedy =
-                        N_("meshctl queue release {handle}    delivers them to its server. It stays denied"),
+                        N_("meshctl queue release {handle}    delivers them to its server. It stays blocked"),
         },
 
         /* Warnings about defects of a relay's MTA */
@@ -575,7 +578,7 @@ static const struct message_template templates[] = {
                 .text = N_("Your mail server lacks a setting that a relay needs. Friends' mail can be "
                            "refused, or stay queued. This was first seen {since}."),
                 .quote = N_("Setup found this first:"),
-                .remedy = "meshctl setup relay | sh",
+                .remedy = "meshctl setup relay",
         },
         {
                 .code = "rules_affect_friends",
@@ -607,7 +610,7 @@ static const struct message_template templates[] = {
                 .text = N_("{member} reports that its mail server lacks a setting that a relay needs. Your "
                            "mail can be refused there, or stay queued."),
                 .quote = N_("{member} reports this setting:"),
-                .remedy = N_("ask {member} to type: meshctl setup relay | sh"),
+                .remedy = N_("ask {member} to type: meshctl setup relay"),
         },
         {
                 .code = "relay_has_rules",
@@ -635,13 +638,13 @@ static const struct message_template templates[] = {
                 .code = "friend_request",
                 .text = N_("A member that calls itself {member} asks to be your friend. Anybody can choose "
                            "any name, so compare this key with the person: {key}"),
-                .remedy = N_("meshctl friend {handle}{as}    if you know this person, and the key is "
-                             "right\nIf not, type: meshctl deny {handle}"),
+                .remedy = N_("meshctl friend add {handle}{as}    if you know this person, and the key is "
+                             "right\nIf not, type: meshctl block {handle}"),
         },
         {
                 .code = "unknown_peer",
                 .text = N_("Somebody whom you don't know wants to connect, from {address}."),
-                .remedy = N_("ask for the line that meshctl key prints there. Then type: meshctl friend"),
+                .remedy = N_("ask for the line that meshctl key prints there. Then type: meshctl friend add"),
         },
 };
 

@@ -15,7 +15,7 @@ typedef void render_fn(FILE *out, const json_t *view);
 void render_status(FILE *out, const json_t *view);  /* status.c */
 void render_why(FILE *out, const json_t *view);     /* why.c */
 void render_members(FILE *out, const json_t *view); /* lists.c */
-void render_domains(FILE *out, const json_t *view); /* lists.c */
+void render_routes(FILE *out, const json_t *view);  /* lists.c */
 void render_queue(FILE *out, const json_t *view);   /* lists.c */
 void render_log(FILE *out, const json_t *view);     /* lists.c */
 void render_page(FILE *out, const json_t *view);    /* page.c: the answer to `members`, as HTML */
@@ -24,7 +24,7 @@ void render_policy(FILE *out, const json_t *view);  /* outbound.c: "OK", or "DEF
 void render_quarantine_notice(FILE *out, const json_t *view); /* status.c: a mail's subject and text */
 void render_outbound_pins(FILE *out, const json_t *view);     /* outbound.c */
 
-/* Add "text" and "remedy" to each finding in the answer, for `meshctl --json`. Status also gets "headline".
+/* Add "text" and "remedy" to each finding in the answer, for `--json --explain`. Status also gets "headline".
  */
 void annotate_status(json_t *view);
 void annotate_why(json_t *view);

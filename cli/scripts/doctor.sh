@@ -89,7 +89,7 @@ tinc_setting() {
 
 # translated_meshctl ARGUMENT...: runs meshctl for this net, in the operator's language.
 translated_meshctl() {
-	LC_ALL=${MESHD_LANGUAGE:-C} meshctl --net "$net" "$@"
+	LC_ALL=${MESHD_LANGUAGE:-C} meshctl --net "$net" --explain "$@"
 }
 
 # --- The runner ---

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with meshctl and the other scripts
 #
-# Functions for the scripts that root runs. `meshctl setup PART` prints this file before the part; doctor.sh,
+# Functions for the scripts that root runs. `meshctl setup PART` puts this file before the part; doctor.sh,
 # tinc.sh and undo.sh source it. meshctl (cli/script.c) sets these variables:
 #
 #   net                  name of the instance
@@ -79,32 +79,39 @@ as_meshd() {
 # --- Changes and their journal ---
 #
 # Each script in setup/ sets $part, announces every change with plan_change, records it with journal, and
-# ends with finish. With --check it changes nothing:
-#
-#   meshctl setup relay | sh -s -- --check
+# ends with finish. With --dry-run it changes nothing. meshctl shows the output of such a run, asks, and runs
+# the script again with that output in MESHD_PLAN. A script exits with 2 if its arguments are wrong.
 
-check=no   # yes: --check was given
+check=no   # yes: --dry-run was given
 missing=no # yes: a change was planned
 journal_dir=$(dirname "${etc:-/etc/meshd/NET}")/undo # one file for each part; only root writes here
 tab=$(printf '\t')
 
 umask 022 # other users' programs read the files that setup writes
-[ "${1:-}" != --check ] || check=yes
+[ "${1:-}" != --dry-run ] || check=yes
 # For meshd's audit: print only the first change or objection, in English and on standard output.
 [ "${1:-}" != --audit ] || check=yes is_audit=yes MESHD_LANGUAGE=C
-[ $check = yes ] || [ "$(id -u)" = 0 ] ||
-	die "Type it as root. With sudo, setup is: sudo meshctl setup ... | sudo sh"
+[ $check = yes ] || [ "$(id -u)" = 0 ] || die "Type it as root."
 
-# plan_change FORMAT [ARG...]: announces a change. Succeeds if the caller is to make it, fails with --check.
+# announce FORMAT [ARG...]: is info, unless the operator has read the message in the plan.
+announce() {
+	announcement=$(info "$@")
+	case ${MESHD_PLAN:-} in
+	*"$announcement"*) ;;
+	*) printf '%s\n' "$announcement" ;;
+	esac
+}
+
+# plan_change FORMAT [ARG...]: announces a change. Succeeds if the caller is to make it, fails with --dry-run.
 plan_change() {
 	[ "${is_audit:-no}" = no ] || die "$@"
 	if [ $missing = no ] && [ $check = no ]; then
-		info "This changes:"
+		[ -n "${MESHD_PLAN:-}" ] || info "This changes:"
 	elif [ $missing = no ]; then
 		info "This is missing, and setup can write it for you:"
 	fi
 	missing=yes
-	info "$@"
+	announce "$@"
 	[ $check = no ]
 }
 
@@ -176,7 +183,7 @@ enable_role() {
 	systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
 }
 
-# finish: ends a part. After changes, shows the new status. With --check, exits with 1 if something is
+# finish: ends a part. After changes, shows the new status. With --dry-run, exits with 10 if something is
 # missing.
 finish() {
 	if [ $missing = no ]; then
@@ -184,7 +191,7 @@ finish() {
 	elif [ $check = no ]; then
 		meshctl --net "$net" check </dev/null 2>/dev/null || :
 	else
-		exit 1
+		exit 10
 	fi
 }
 
@@ -259,7 +266,7 @@ member_name() {
 outbound_pins() {
 	[ -n "$pools" ] || die "The pool zone leads to the friends that relay outbound mail. Write its name \
 		into %s/meshd.conf: pool mx.libre.example" "$etc"
-	[ -n "$domains" ] || die "Claim your domain first. Type: meshctl claim DOMAIN"
+	[ -n "$domains" ] || die "Claim your domain first. Type: meshctl domain add DOMAIN"
 	meshctl --net "$net" outbound-pins | grep -x '[0-9a-f]\{64\}' ||
 		die "No friend relays your outbound mail yet. Ask one to write into meshd.conf: \
 			outbound_limit 200"

@@ -48,7 +48,7 @@ create() {
 	rm -rf "$new"
 	mkdir -p "$new/hosts"
 	cat >"$new/tinc.conf" <<-END
-		# Made by meshctl init. meshctl friend adds friends.
+		# Made by meshctl init. meshctl friend add adds friends.
 		Name = $own
 		Interface = $vpn_interface
 		Mode = router
@@ -96,7 +96,7 @@ remove_peer() {
 	! grep -q ^ConnectTo "$tinc/tinc.conf" || return 0
 	if [ -z "$public4$public6" ] || [ "$(ls "$tinc/hosts")" = "$(host_name "$vpn_address")" ]; then
 		info "Now no friend connects this server with the VPN. Exchange keys with another friend who \
-			has a public address. Type: meshctl friend"
+			has a public address. Type: meshctl friend add"
 	fi
 }
 

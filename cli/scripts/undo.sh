@@ -190,7 +190,7 @@ for part in $parts; do
 	revert_part "$part"
 done
 for part in $(list_mta_parts); do
-	info "The part %s is left, and may need some of these settings. Type: meshctl setup %s | sh" \
+	info "The part %s is left, and may need some of these settings. Type: meshctl setup %s" \
 		"$part" "$part"
 done
 for vpn in $vpns; do

@@ -62,7 +62,7 @@ static void write_lists(struct draft *draft, const struct settings *settings)
 {
 	draft->friends = (struct buffer){.max = (size_t)CARD_FRIENDS_MAX * KEY_SIZE};
 	for (unsigned i = 0; i < settings->friend_count && i < CARD_FRIENDS_MAX; i++) {
-		if (settings_denied(settings, settings->friends[i].key) == NULL)
+		if (settings_blocked(settings, settings->friends[i].key) == NULL)
 			buffer_append(&draft->friends, settings->friends[i].key, KEY_SIZE);
 	}
 	draft->domains = (struct buffer){.max = CARD_SIZE_MAX / 2};

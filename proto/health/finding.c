@@ -95,7 +95,7 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_MESSAGES_ON_HOLD] = {"messages_on_hold", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_FRIEND_HOME_DOWN] = {"friend_home_down", STAGE_NONE, SEVERITY_INFO},
         [FINDING_FRIEND_QUOTA_USED_UP] = {"friend_quota_used_up", STAGE_NONE, SEVERITY_ACTION},
-        [FINDING_DENIED_MAIL_ON_HOLD] = {"denied_mail_on_hold", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_BLOCKED_MAIL_ON_HOLD] = {"blocked_mail_on_hold", STAGE_NONE, SEVERITY_ACTION},
 
         [FINDING_SETTING_MISSING] = {"setting_missing", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_RULES_AFFECT_FRIENDS] = {"rules_affect_friends", STAGE_NONE, SEVERITY_ADVICE},

@@ -138,7 +138,7 @@ enum finding_code {
 	FINDING_MESSAGES_ON_HOLD,       /* member, domain */
 	FINDING_FRIEND_HOME_DOWN,       /* member, reason */
 	FINDING_FRIEND_QUOTA_USED_UP,   /* member, count */
-	FINDING_DENIED_MAIL_ON_HOLD,    /* member, domain, count */
+	FINDING_BLOCKED_MAIL_ON_HOLD,   /* member, domain, count */
 
 	/* Warnings about defects of a relay's MTA (wire/defect.h): ours, then those that `member` reports */
 	FINDING_SETTING_MISSING,      /* reason */

@@ -65,7 +65,7 @@ static bool has_lasted(const struct survey *survey, int64_t since_ms, int64_t du
 	return since_ms != 0 && survey->ctx->now.mono_ms > since_ms + duration_ms;
 }
 
-/* Returns entry `index` of the `friends` file as a member, or NULL if it is denied. */
+/* Returns entry `index` of the `friends` file as a member, or NULL if it is blocked. */
 static const struct member *friend_at(const struct survey *survey, unsigned index)
 {
 	const struct member *member =
@@ -474,7 +474,7 @@ static void check_quotas(struct survey *survey)
 	}
 }
 
-static void check_denied_mail(struct survey *survey)
+static void check_blocked_mail(struct survey *survey)
 {
 	const struct routes *routes = survey->inputs->routes;
 
@@ -483,12 +483,13 @@ static void check_denied_mail(struct survey *survey)
 		const struct queue_stats *queued;
 		struct finding *finding;
 
-		if (route->state != ROUTE_ON_HOLD || settings_denied(survey->settings, route->member) == NULL)
+		if (route->state != ROUTE_ON_HOLD ||
+		        settings_blocked(survey->settings, route->member) == NULL)
 			continue;
 		queued = queue_monitor_get(survey->inputs->queue, route->domain);
 		if (queued == NULL)
 			continue;
-		finding = add(survey, FINDING_DENIED_MAIL_ON_HOLD, route->member, NULL);
+		finding = add(survey, FINDING_BLOCKED_MAIL_ON_HOLD, route->member, NULL);
 		finding_set_name(finding->domain, route->domain);
 		finding->count = queued->count;
 	}
@@ -517,7 +518,7 @@ static void check_unknown_peers(struct survey *survey)
 		const struct unknown_peer *peer = &peers->unknown_peers[i];
 		const struct member *member = members_find(survey->inputs->members, peer->key);
 		bool is_known = (member != NULL && member->is_member) ||
-		                settings_denied(survey->settings, peer->key) != NULL;
+		                settings_blocked(survey->settings, peer->key) != NULL;
 
 		if (!is_known && survey->ctx->now.mono_ms <= peer->seen_ms + UNKNOWN_PEER_SHOWN_MS)
 			add(survey, FINDING_UNKNOWN_PEER, NULL, NULL)->address = peer->endpoint.address;
@@ -586,7 +587,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_own_mail(&survey);
 	check_homes(&survey);
 	check_quotas(&survey);
-	check_denied_mail(&survey);
+	check_blocked_mail(&survey);
 	check_friend_requests(&survey);
 	check_unknown_peers(&survey);
 	replace(warnings, ctx, &survey);

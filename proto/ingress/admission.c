@@ -14,7 +14,7 @@ const struct admitted_relay *admission_find(const struct admitted_relay *relays,
 		bool has_expired = relay->until_s != 0 && relay->until_s < now_s;
 
 		if (memcmp(relay->pin, pin, PIN_SIZE) != 0 || friend == NULL || has_expired ||
-		        settings_denied(settings, relay->key) != NULL)
+		        settings_blocked(settings, relay->key) != NULL)
 			continue;
 		if (found == NULL || address_compare(&friend->endpoint.address, source) == 0)
 			found = relay;

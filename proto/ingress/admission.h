@@ -11,7 +11,7 @@
 
 /*
  * Returns the relay that has shown a certificate with this pin, or NULL. It must be a friend now, and not
- * denied. A card can name another member's pin: then the friend whose VPN address is `source` wins.
+ * blocked. A card can name another member's pin: then the friend whose VPN address is `source` wins.
  */
 const struct admitted_relay *admission_find(const struct admitted_relay *relays, unsigned count,
         const struct settings *settings, const uint8_t pin[PIN_SIZE], const struct address *source,

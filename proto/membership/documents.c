@@ -151,10 +151,10 @@ static bool fits_size_quota(const struct members *members, const struct member *
 }
 
 /*
- * Takes only the home from the card of a denied member whose queued mail the operator has released. Its list
+ * Takes only the home from the card of a blocked member whose queued mail the operator has released. Its list
  * of friends stays as it was, so that it can neither add nor remove members during the grace period.
  */
-static void update_denied_home(
+static void update_blocked_home(
         struct members *members, const struct context *ctx, struct member *author, const struct card *card)
 {
 	if (card->seq <= author->card.seq || card->home.pin_count == 0 ||
@@ -169,21 +169,21 @@ enum result documents_accept_card(
         struct members *members, struct context *ctx, struct bytes document, struct document_update *update)
 {
 	struct member *author = find_author(members, document);
-	const struct denied *denied;
+	const struct blocked *blocked;
 	struct card card;
 
 	*update = (struct document_update){.author = author, .is_card = true};
 	if (author == NULL)
 		return RESULT_UNKNOWN_SIGNER;
-	denied = member_is_self(author) ? NULL : settings_denied(ctx->settings, author->key);
-	if (denied != NULL && !denied->is_released)
+	blocked = member_is_self(author) ? NULL : settings_blocked(ctx->settings, author->key);
+	if (blocked != NULL && !blocked->is_released)
 		return RESULT_UNKNOWN_SIGNER;
 	/* Each peer sends the same card. Recognise it without verifying the signature again. */
 	if (is_same(document, &author->card_raw) || is_same(document, &author->card_limit.deferred))
 		return RESULT_STALE;
 	TRY(card_decode(document, false, &card));
-	if (denied != NULL) {
-		update_denied_home(members, ctx, author, &card);
+	if (blocked != NULL) {
+		update_blocked_home(members, ctx, author, &card);
 		return RESULT_STALE;
 	}
 	if (!fits_size_quota(members, author, document.length))
@@ -268,7 +268,7 @@ enum result documents_accept_beacon(struct members *members, struct context *ctx
 
 	*update = (struct document_update){.author = author};
 	if (author == NULL ||
-	        (!member_is_self(author) && settings_denied(ctx->settings, author->key) != NULL))
+	        (!member_is_self(author) && settings_blocked(ctx->settings, author->key) != NULL))
 		return RESULT_UNKNOWN_SIGNER;
 	limit = &author->beacon_limit;
 	if (is_same(document, &author->beacon_raw)) {
@@ -314,7 +314,7 @@ bool documents_release(struct members *members, struct context *ctx, struct docu
 
 		if (!is_card_due && !is_beacon_due)
 			continue;
-		if (settings_denied(ctx->settings, author->key) != NULL) {
+		if (settings_blocked(ctx->settings, author->key) != NULL) {
 			drop_deferred(&author->card_limit);
 			drop_deferred(&author->beacon_limit);
 			continue;

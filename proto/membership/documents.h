@@ -34,7 +34,7 @@ struct document_update {
  *   RESULT_STALE           not newer than the one held
  *   RESULT_FULL            deferred by the rate limit; documents_release() will install it
  *   RESULT_TOO_LARGE       over the size quota (SPEC 7.5)
- *   RESULT_UNKNOWN_SIGNER  the author has no entry, or is denied
+ *   RESULT_UNKNOWN_SIGNER  the author has no entry, or is blocked
  *   any error of card_decode()
  */
 enum result documents_accept_card(

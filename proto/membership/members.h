@@ -6,7 +6,7 @@
  * exist and which of them are members; documents.c fills in cards and beacons.
  *
  * Not every entry is a member. A candidate is a key that a member lists as a friend, and whose own card has
- * not confirmed that yet. A denied friend keeps its entry during the grace period (SPEC 7.3).
+ * not confirmed that yet. A blocked friend keeps its entry during the grace period (SPEC 7.3).
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -43,7 +43,7 @@ struct member {
 
 	/* Set by trust_graph.c */
 	bool is_member;
-	bool in_grace_period;      /* connected only through a denied key (SPEC 7.3) */
+	bool in_grace_period;      /* connected only through a blocked key (SPEC 7.3) */
 	unsigned distance;         /* hops along its best path: 0 for ourselves, 1 for a friend */
 	uint8_t sponsor[KEY_SIZE]; /* our friend at the start of that path; a friend is its own sponsor */
 	double share;              /* its part of our resources, in (0, 1]; all shares sum to 1 at most */
@@ -131,7 +131,7 @@ static inline bool member_has_beacon(const struct member *member)
 	return member->beacon.key != NULL;
 }
 
-/* Returns true if our `friends` file names `member` and we do not deny it. It may have no card yet. */
+/* Returns true if our `friends` file names `member` and we do not block it. It may have no card yet. */
 static inline bool member_is_friend(const struct member *member)
 {
 	return member->is_member && member->distance == 1;

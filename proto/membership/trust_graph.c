@@ -55,9 +55,9 @@ static bool is_reached(const struct member *member)
 	return member->distance != DISTANCE_INFINITE;
 }
 
-static bool is_denied(const struct walk *walk, const uint8_t key[KEY_SIZE])
+static bool is_blocked(const struct walk *walk, const uint8_t key[KEY_SIZE])
 {
-	return settings_denied(walk->ctx->settings, key) != NULL;
+	return settings_blocked(walk->ctx->settings, key) != NULL;
 }
 
 static void append(struct member ***list, unsigned *count, struct member *member)
@@ -152,8 +152,8 @@ static void assign_spare_seats(struct walk *walk)
 /* Divides the share of `introducer` between itself and its friends that no better path has reached. */
 static void introduce_friends(struct walk *walk, struct member *introducer)
 {
-	/* Others may have denied it too, and no longer name it. Its last card counts alone. */
-	bool needs_confirmation = !is_denied(walk, introducer->key);
+	/* Others may have blocked it too, and no longer name it. Its last card counts alone. */
+	bool needs_confirmation = !is_blocked(walk, introducer->key);
 	struct member *friends[CARD_FRIENDS_MAX];
 	unsigned count = 0;
 
@@ -161,7 +161,7 @@ static void introduce_friends(struct walk *walk, struct member *introducer)
 		struct member *friend = members_find(walk->members, listed_key(introducer, i));
 
 		if (friend == NULL || is_reached(friend) || !member_has_card(friend) ||
-		        is_denied(walk, friend->key))
+		        is_blocked(walk, friend->key))
 			continue;
 		if (!needs_confirmation || member_names(friend, introducer->key))
 			friends[count++] = friend;
@@ -217,7 +217,7 @@ static void walk_from_friends(struct walk *walk)
 		const uint8_t *key = settings->friends[i].key;
 		struct member *friend;
 
-		if (is_denied(walk, key) || by_key(key, members->self->key) == 0)
+		if (is_blocked(walk, key) || by_key(key, members->self->key) == 0)
 			continue;
 		friend = members_get_or_add(members, key);
 		friend->is_member = true;
@@ -229,19 +229,19 @@ static void walk_from_friends(struct walk *walk)
 	follow_paths(walk, false);
 }
 
-/* Admits the members that are connected only by a recently denied key. Together they get our own share. */
-static void walk_from_denied(struct walk *walk)
+/* Admits the members that are connected only by a recently blocked key. Together they get our own share. */
+static void walk_from_blocked(struct walk *walk)
 {
 	const struct settings *settings = walk->ctx->settings;
 
-	for (unsigned i = 0; i < settings->denied_count; i++) {
-		struct member *denied = members_find(walk->members, settings->denied[i].key);
-		int64_t end_ms = settings->denied[i].since_s * 1000 + GRACE_PERIOD_MS;
+	for (unsigned i = 0; i < settings->blocked_count; i++) {
+		struct member *blocked = members_find(walk->members, settings->blocked[i].key);
+		int64_t end_ms = settings->blocked[i].since_s * 1000 + GRACE_PERIOD_MS;
 
-		if (denied == NULL || member_is_self(denied) || walk->ctx->now.wall_ms > end_ms)
+		if (blocked == NULL || member_is_self(blocked) || walk->ctx->now.wall_ms > end_ms)
 			continue;
-		make_sponsor(denied, walk->members->self->share / settings->denied_count);
-		introduce_friends(walk, denied);
+		make_sponsor(blocked, walk->members->self->share / settings->blocked_count);
+		introduce_friends(walk, blocked);
 	}
 	follow_paths(walk, true);
 }
@@ -278,7 +278,7 @@ static void add_candidates(struct walk *walk)
 		for (unsigned k = 0; k < listed_count(lister) && count < CANDIDATES_MAX; k++) {
 			struct member *candidate;
 
-			if (is_denied(walk, listed_key(lister, k)))
+			if (is_blocked(walk, listed_key(lister, k)))
 				continue;
 			candidate = members_get_or_add(members, listed_key(lister, k));
 			if (is_reached(candidate))
@@ -330,7 +330,7 @@ static void settle_changes(struct walk *walk, struct member **before, unsigned b
 		if (member->is_member)
 			continue;
 		log_member(walk->ctx, EVENT_MEMBER_REMOVED, member,
-		        is_denied(walk, member->key) ? "denied" : "not-connected");
+		        is_blocked(walk, member->key) ? "blocked" : "not-connected");
 		if (member->has_seat)
 			members->walk_ms = 0; /* a candidate may be waiting for this seat */
 		member->has_seat = false;
@@ -375,7 +375,7 @@ static void walk_graph(struct members *members, struct context *ctx)
 	members->ranked_count = 0;
 	reset_entries(&walk);
 	walk_from_friends(&walk);
-	walk_from_denied(&walk);
+	walk_from_blocked(&walk);
 	assign_spare_seats(&walk);
 	add_candidates(&walk);
 	settle_changes(&walk, before, before_count);

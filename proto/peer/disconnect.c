@@ -16,11 +16,11 @@ const char *disconnect_name(enum disconnect cause)
 	        [DISCONNECT_PROTOCOL_ERROR] = "protocol-error",
 	        [DISCONNECT_WRONG_KEY] = "wrong-key",
 	        [DISCONNECT_NOT_A_FRIEND] = "not-a-friend",
-	        [DISCONNECT_DENIED] = "denied",
+	        [DISCONNECT_BLOCKED] = "blocked",
 	        [DISCONNECT_DUPLICATE] = "duplicate",
 	        [DISCONNECT_EVICTED] = "evicted",
 	        [DISCONNECT_UNKNOWN_TO_PEER] = "unknown-to-peer",
-	        [DISCONNECT_DENIED_BY_PEER] = "denied-by-peer",
+	        [DISCONNECT_BLOCKED_BY_PEER] = "blocked-by-peer",
 	        [DISCONNECT_PEER_STOPPED] = "stopped",
 	        [DISCONNECT_REFUSED_BY_PEER] = "refused-by-peer",
 	};

@@ -21,13 +21,13 @@ enum disconnect {
 	DISCONNECT_PROTOCOL_ERROR, /* bad handshake, frame, message or signature */
 	DISCONNECT_WRONG_KEY,      /* another key answers at the friend's address */
 	DISCONNECT_NOT_A_FRIEND,   /* our `friends` file does not name the peer */
-	DISCONNECT_DENIED,         /* we deny the peer */
+	DISCONNECT_BLOCKED,        /* we block the peer */
 	DISCONNECT_DUPLICATE,      /* another session with the peer stays (SPEC 5.7) */
 	DISCONNECT_EVICTED,        /* too many handshakes at once */
 
 	/* Said by the peer, in REFUSE */
 	DISCONNECT_UNKNOWN_TO_PEER, /* its `friends` file does not name us */
-	DISCONNECT_DENIED_BY_PEER,
+	DISCONNECT_BLOCKED_BY_PEER,
 	DISCONNECT_PEER_STOPPED,    /* it has shut down in good order */
 	DISCONNECT_REFUSED_BY_PEER, /* for a reason that this version does not know */
 

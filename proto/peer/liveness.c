@@ -78,7 +78,7 @@ static void find_cut_off(const struct liveness *liveness, struct members *member
 		follow_friends(&search, members, search.found[search.done++]);
 	free(search.found);
 
-	/* The chain to these leads through a denied key, whose beacons we drop (SPEC 7.3). */
+	/* The chain to these leads through a blocked key, whose beacons we drop (SPEC 7.3). */
 	for (unsigned i = 0; i < members->count; i++)
 		members->list[i]->is_cut_off &= !members->list[i]->in_grace_period;
 }

@@ -160,13 +160,13 @@ static void close_peer(struct peers *peers, struct context *ctx, struct peer *pe
 	context_emit(ctx, EFFECT_CLOSE, NULL)->session = peer->id;
 }
 
-/* Closes the connection, and tells the peer why. `cause`: NOT_A_FRIEND, DENIED or DUPLICATE. */
+/* Closes the connection, and tells the peer why. `cause`: NOT_A_FRIEND, BLOCKED or DUPLICATE. */
 static void refuse(struct peers *peers, struct context *ctx, struct peer *peer, enum disconnect cause)
 {
 	struct message message = {.type = MESSAGE_REFUSE, .refusal = REFUSAL_UNKNOWN_KEY};
 
-	if (cause == DISCONNECT_DENIED)
-		message.refusal = REFUSAL_DENIED;
+	if (cause == DISCONNECT_BLOCKED)
+		message.refusal = REFUSAL_BLOCKED;
 	else if (cause == DISCONNECT_DUPLICATE)
 		message.refusal = REFUSAL_DUPLICATE;
 	peer_send(peer, ctx, &message);
@@ -177,8 +177,8 @@ static enum disconnect cause_of_refusal(enum refusal refusal)
 {
 	if (refusal == REFUSAL_UNKNOWN_KEY)
 		return DISCONNECT_UNKNOWN_TO_PEER;
-	if (refusal == REFUSAL_DENIED)
-		return DISCONNECT_DENIED_BY_PEER;
+	if (refusal == REFUSAL_BLOCKED)
+		return DISCONNECT_BLOCKED_BY_PEER;
 	if (refusal == REFUSAL_STOPPING)
 		return DISCONNECT_PEER_STOPPED;
 	return refusal == REFUSAL_DUPLICATE ? DISCONNECT_DUPLICATE : DISCONNECT_REFUSED_BY_PEER;
@@ -284,8 +284,8 @@ static void dial(
 /* Returns why `key` may have no session, or DISCONNECT_NONE (SPEC 5.6). */
 static enum disconnect check_admission(const struct context *ctx, const uint8_t key[KEY_SIZE])
 {
-	if (settings_denied(ctx->settings, key) != NULL)
-		return DISCONNECT_DENIED;
+	if (settings_blocked(ctx->settings, key) != NULL)
+		return DISCONNECT_BLOCKED;
 	if (settings_friend(ctx->settings, key) == NULL || by_key(key, ctx->key) == 0)
 		return DISCONNECT_NOT_A_FRIEND;
 	return DISCONNECT_NONE;

@@ -38,7 +38,7 @@ struct relay_verdict {
 	const struct member *relay; /* not read by the filter */
 	bool meets[CRITERIA];
 	bool is_wrong_host;
-	bool in_grace_period; /* it may be the invention of a denied member */
+	bool in_grace_period; /* it may be the invention of a blocked member */
 	bool lacks_banner;    /* its card has none, so a wrong host would go unnoticed */
 
 	enum exclusion exclusion; /* the result */

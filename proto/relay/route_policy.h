@@ -39,7 +39,7 @@ enum accept_status route_policy_check_member(
         const struct context *ctx, const struct mta_monitor *mta, const struct member *member);
 
 /*
- * Decides whether `domain` belongs to `member`: by the operator's `accept`
+ * Decides whether `domain` belongs to `member`: by the operator's static route
  * (SPEC 8.6), else by its MX (SPEC 8.2). `mx` is NULL if it is not monitored.
  * Returns ACCEPT_OK or one of ACCEPT_MX_*.
  */

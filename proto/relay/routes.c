@@ -278,12 +278,12 @@ static void assign_route(struct pass *pass, struct route *route, const struct me
 	renew_route(pass, route, true);
 }
 
-/* Returns true if the operator has denied the route's owner, but has released its queued mail. */
+/* Returns true if the operator has blocked the route's owner, but has released its queued mail. */
 static bool is_released(const struct pass *pass, const struct route *route)
 {
-	const struct denied *denied = settings_denied(pass->ctx->settings, route->member);
+	const struct blocked *blocked = settings_blocked(pass->ctx->settings, route->member);
 
-	return denied != NULL && denied->is_released;
+	return blocked != NULL && blocked->is_released;
 }
 
 /* Begins or continues the hold before queued mail follows the MX. Returns true while it lasts (SPEC 8.8). */
@@ -395,7 +395,8 @@ static void run_out_lease(struct pass *pass, struct route *route, const struct m
 		close_route(pass, route, ROUTE_EXPIRED, "lease-over");
 }
 
-/* Returns the verdict and owner of the domain's MX, or what the operator's `accept` puts in their place. */
+/* Returns the verdict and owner of the domain's MX, or what the operator's static route puts in their place.
+ */
 static struct mx_status effective_mx(const struct pass *pass, const char *domain)
 {
 	const uint8_t *accepted_from = settings_static_route(pass->ctx->settings, domain);
@@ -434,9 +435,9 @@ static void wind_down_route(struct pass *pass, struct route *route)
 	} else if (mx.verdict == MX_VERDICT_UNKNOWN && route->state == ROUTE_ON_HOLD) {
 		close_route(pass, route, ROUTE_ON_HOLD, "mx-unknown"); /* a restart must not end a hold */
 	} else if (is_released(pass, route)) {
-		close_route(pass, route, ROUTE_EXPIRED, "denied");
-	} else if (settings_denied(settings, route->member) != NULL) {
-		close_route(pass, route, ROUTE_ON_HOLD, "denied");
+		close_route(pass, route, ROUTE_EXPIRED, "blocked");
+	} else if (settings_blocked(settings, route->member) != NULL) {
+		close_route(pass, route, ROUTE_ON_HOLD, "blocked");
 	} else {
 		run_out_lease(pass, route, &mx);
 	}

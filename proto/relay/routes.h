@@ -12,7 +12,7 @@
  *   UNVERIFIED                                            +------------> DELETED
  *   OVER_QUOTA   ----------------------------> ON_HOLD ---+  queued
  *                   the MX names another member,
- *                   or the owner is denied (SPEC 8.8)
+ *                   or the owner is blocked (SPEC 8.8)
  *
  * When the MX names another member, queued mail is held for 4 h before it
  * follows. So a few minutes of forged DNS don't give away two weeks of mail.

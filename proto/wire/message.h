@@ -40,7 +40,7 @@ enum message_type {
 
 enum refusal {
 	REFUSAL_UNKNOWN_KEY = 1, /* the receiver is not the sender's friend */
-	REFUSAL_DENIED = 2,      /* the receiver is in the sender's `denied` file */
+	REFUSAL_BLOCKED = 2,     /* the receiver is in the sender's `blocked` file */
 	REFUSAL_DUPLICATE = 3,   /* the two have another session, which stays */
 	REFUSAL_STOPPING = 4,    /* the sender is shutting down */
 	REFUSALS = REFUSAL_STOPPING + 1

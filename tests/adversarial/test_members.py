@@ -49,7 +49,7 @@ def community(build):
     community.join("leo", 33, "--relay no --publish no")
     community.host_domains("leo", LEO)
     community.befriend("leo", "luz", "ana")
-    community.type("leo", f"meshctl claim {LEO}; meshctl setup home | sh")
+    community.type("leo", f"meshctl domain add {LEO}; meshctl setup home --yes")
     community.set_mx(LEO, f"10 {community.mx('leo')}.")
     scenario.luz_changes_her_mx(community)
     for publisher in PUBLISHERS:
@@ -186,7 +186,7 @@ def test_a_friends_friend_gets_no_share_of_a_queue(community):
     """rosa and paz are friends of luz, but not of her friend leo."""
     community.wait_for_relays("leo", ["ana"])
     for relay in ("rosa", "paz"):
-        assert LEO not in community[relay].sh("meshctl domains")
+        assert LEO not in community[relay].sh("meshctl route list")
         assert rcpt(community, relay, "pepe", LEO).startswith("4")
 
 
@@ -242,7 +242,7 @@ def test_an_open_relay_is_reported(community):
     def is_withdrawn():
         return "open_relay_reported" not in [finding["code"] for finding in community.findings("mar")]
 
-    community.type("mar", "meshctl setup relay | sh")
+    community.type("mar", "meshctl setup relay --yes")
     wait_for_reply(community, "mar", "454", "x", "outside.example")
     community.type("mar", "meshctl check")
     wait_until("the report is withdrawn", is_withdrawn, SECONDS)
@@ -262,7 +262,9 @@ def test_a_false_alarm_from_a_friends_friend_is_not_shown(community):
 def test_a_false_alarm_from_a_friend_is_attributed_and_has_no_text(community):
     with hostile_peer(community, "leo", "ana", "send", FALSE_REPORT):
         assert community.wait_for_finding("ana", "open_relay_reported")["text"].startswith("leo reports")
-        assert "curl" not in community["ana"].sh("meshctl status; meshctl --json status; meshctl log")
+        assert "curl" not in community["ana"].sh(
+            "meshctl status; meshctl --json --explain status; meshctl log"
+        )
 
 
 # --- DNS ---
@@ -345,7 +347,7 @@ def test_a_crowd_of_invented_members_harms_no_zone_and_no_spf_record(community):
         assert not community.dig(f"_spf.{POOL}", "TXT", rosa.public)
 
     community.type("paz", "meshctl drain off")
-    community.type("rosa", "meshctl deny sybil")
+    community.type("rosa", "meshctl block sybil")
     wait_until(
         "the invented relays have left DNS",
         lambda: not INVENTED_ADDRESS.search(" ".join(community.dig(mar_mx, "A", rosa.public))),
@@ -374,10 +376,10 @@ def test_nothing_was_lost(community):
     scenario.nothing_was_lost(community)
 
 
-def test_a_stolen_server_gets_nothing_from_who_denies_it(community):
-    """luz's server was stolen. ana denies it, and reads what the others have to type."""
-    command = f"meshctl deny {community.key_line('luz').split()[2]}"
-    assert command in community.type("ana", "meshctl deny luz")
+def test_a_stolen_server_gets_nothing_from_who_blocks_it(community):
+    """luz's server was stolen. ana blocks it, and reads what the others have to type."""
+    command = f"meshctl block {community.key_line('luz').split()[2]}"
+    assert command in community.type("ana", "meshctl block luz")
     wait_for_reply(community, "ana", "45")
     wait_for_reply(community, "paz", "250")
     community.type("paz", command)

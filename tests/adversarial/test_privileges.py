@@ -40,7 +40,7 @@ def rosa(build):
         f"meshctl --net {NET} init --yes --name rosa --vpn-address {ADDRESS} --public-address 203.0.113.1 "
         "--test-networks 203.0.113.0/24 --relay yes --pool pool.test"
     )
-    rosa.sh(f"meshctl claim rosa.test; systemctl stop meshd@{NET}")
+    rosa.sh(f"meshctl domain add rosa.test; systemctl stop meshd@{NET}")
     return rosa
 
 
@@ -81,7 +81,7 @@ def plant_links(machine, links):
 def table_files(machine):
     """Returns the names of the files that `setup relay` and the driver leave in the tables' directory."""
     plant_links(machine, {})
-    machine.sh("meshctl setup relay | sh")
+    machine.sh("meshctl setup relay --yes")
     return machine.sh(f"ls -A {VAR}/tables").split()
 
 
@@ -90,7 +90,7 @@ def test_root_follows_no_link_in_the_state_directory(rosa, target_stays_unchange
     assert "transport.lmdb" in files
     for links in ({"tables": TARGET}, {f"tables/{name}": f"{TARGET}/secret" for name in files}):
         plant_links(rosa, links)
-        rosa.sh("meshctl setup relay | sh; meshctl doctor", check=False)
+        rosa.sh("meshctl setup relay --yes; meshctl doctor", check=False)
         rosa.sh("for action in hold release flush; do meshctl queue $action luz.test; done", check=False)
         rosa.sh("meshctl undo", check=False)
 
@@ -150,7 +150,7 @@ def test_a_link_reveals_none_of_roots_tables(rosa):
 
 
 def test_a_key_line_injects_nothing(rosa, key):
-    before = rosa.sh(f"cd {ETC}; cat meshd.conf friends domains denied")
+    before = rosa.sh(f"cd {ETC}; cat meshd.conf friends domains blocked")
     for line in (
         f'correomesh1 eva";relay yes {key} 10.66.0.66 10655',
         f"correomesh1 eva {key} 0.0.0.0/0 10655",
@@ -160,8 +160,8 @@ def test_a_key_line_injects_nothing(rosa, key):
         f"correomesh1 rosa {key} 10.66.0.66 10655",
     ):
         with pytest.raises(AssertionError, match="status [12]"):
-            rosa.run("meshctl", "friend", line)
-    assert rosa.sh(f"cd {ETC}; cat meshd.conf friends domains denied") == before
+            rosa.run("meshctl", "friend", "add", line)
+    assert rosa.sh(f"cd {ETC}; cat meshd.conf friends domains blocked") == before
 
 
 def impersonate_meshd(machine, replies):
@@ -191,11 +191,11 @@ def test_replies_of_meshd_inject_nothing(rosa, key):
     assert "HOSTILE" in screen
     assert not re.search("[\0-\x08\x0b-\x1f\x7f-\x9f]", screen)
 
-    rosa.sh("meshctl deny somebody", check=False)
-    (line,) = [line for line in rosa.read(f"{ETC}/denied").splitlines() if not line.startswith("#")]
+    rosa.sh("meshctl block somebody", check=False)
+    (line,) = [line for line in rosa.read(f"{ETC}/blocked").splitlines() if not line.startswith("#")]
     assert re.fullmatch(key + r" [\w-]+ \d{4}-\d\d-\d\d", line)
 
-    rosa.sh("meshctl setup out | sh", check=False)
+    rosa.sh("meshctl setup out --yes", check=False)
     assert not os.path.exists(rosa.path("/tmp/owned"))
     assert rosa.sh("postconf -Ph '*/unix/smtp_tls_fingerprint_cert_match'").split() == [":".join(["AB"] * 32)]
     assert "relay_restrictions" not in rosa.sh("postconf -P 'smtp/inet/*'", check=False)

@@ -25,7 +25,7 @@ def command(build):
 @pytest.fixture(scope="module")
 def meshd(build):
     """Starts meshd without its VPN address, and without the directory for its state."""
-    files = {"meshd.conf": SETTINGS, "friends": "", "domains": "", "denied": "", "key": "01" * 32 + "\n"}
+    files = {"meshd.conf": SETTINGS, "friends": "", "domains": "", "blocked": "", "key": "01" * 32 + "\n"}
     for name, text in files.items():
         sandbox.write(f"{ETC}/{name}", text)
     os.makedirs(f"{sandbox.SCRATCH}/run/meshd")

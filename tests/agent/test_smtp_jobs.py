@@ -37,7 +37,7 @@ def pin():
     """Prepares the sandbox. Returns the pin of the servers' TLS key."""
     sandbox.add_addresses(OWN, OTHER)
     settings = f"name ana\nvpn_address {OWN}\nalert_to ana@elsewhere.test\nresolvers 127.0.0.1\n"
-    for name, text in {"meshd.conf": settings, "friends": "", "domains": "", "denied": ""}.items():
+    for name, text in {"meshd.conf": settings, "friends": "", "domains": "", "blocked": ""}.items():
         sandbox.write(f"{sandbox.SCRATCH}/etc/meshd/test/{name}", text)
     key = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", CERTIFICATE)
     sandbox.run("openssl", "req", "-x509", "-subj", "/CN=test", *key, "-out", CERTIFICATE)

@@ -48,6 +48,13 @@ class Server:
         assert actual == status, output
         return output
 
+    def refuses(self, *arguments, **options):
+        """Asserts that the command is rejected as bad input, and changes no file. Returns its output."""
+        before = self.snapshot()
+        output = self.fails(*arguments, status=EXIT_USAGE, **options)
+        assert self.snapshot() == before
+        return output
+
     def init(self, *options, name="luz", address="10.66.0.21"):
         identity = ["--name", name, "--vpn-address", address]
         defaults = ["--public-address", "", "--test-networks", "203.0.113.0/24", "--mta", "postfix"]
@@ -66,7 +73,7 @@ class Server:
             file.write(text)
 
     def snapshot(self):
-        return {path.name: path.read_bytes() for path in self.etc.iterdir()}
+        return {path.name: path.read_bytes() for path in self.etc.glob("*")}
 
     def stub_script(self, name, text):
         """Switches to a share directory with only lib.sh, the catalogues and the stubs, and adds one."""

@@ -13,27 +13,27 @@ needs_root = pytest.mark.skipif(os.getuid() != 0, reason="needs root")
 def test_comments_and_blank_lines_stay(server):
     text = "# mine\nluz.example   # the house\n\n"
     server.append("domains", text)
-    server.ok("claim", "tienda.example")
+    server.ok("domain", "add", "tienda.example")
     assert (server.etc / "domains").read_text().endswith(text + "tienda.example\n")
 
 
 def test_a_comment_may_touch_the_entry(server):
     server.append("domains", "luz.example# the house\n")
-    server.ok("release", "luz.example")
+    server.ok("domain", "remove", "luz.example")
     assert server.read("domains") == ""
 
 
 def test_an_invalid_file_is_reported_and_left_alone(server):
     server.append("meshd.conf", "realy yes\n")
     before = server.snapshot()
-    output = server.fails("claim", "luz.example")
+    output = server.fails("domain", "add", "luz.example")
     assert re.search(r'meshd.conf, line \d+: unknown setting "realy". Do you mean relay\?', output)
     assert server.snapshot() == before
 
 
 def test_a_missing_file_is_an_error(server):
-    (server.etc / "denied").unlink()
-    assert f"touch {server.etc}/denied" in server.fails("claim", "luz.example")
+    (server.etc / "blocked").unlink()
+    assert f"touch {server.etc}/blocked" in server.fails("domain", "add", "luz.example")
 
 
 def test_no_symbolic_link_is_followed(server, key_line_of):
@@ -41,20 +41,20 @@ def test_no_symbolic_link_is_followed(server, key_line_of):
     target.write_text("precious\n")
 
     (server.etc / ".domains.new").symlink_to(target)
-    server.ok("claim", "luz.example")
+    server.ok("domain", "add", "luz.example")
 
     (server.etc / "friends").unlink()
     (server.etc / "friends").symlink_to(target)
-    assert "symbolic link" in server.fails("friend", key_line_of("ana"))
+    assert "symbolic link" in server.fails("friend", "add", key_line_of("ana"))
 
     server.etc.symlink_to(server.etc.rename(server.prefix / "moved"))
-    assert "symbolic link" in server.fails("claim", "tienda.example")
+    assert "symbolic link" in server.fails("domain", "add", "tienda.example")
     assert target.read_text() == "precious\n"
 
 
 def test_a_directory_that_others_can_write_to_is_refused(server):
     server.etc.chmod(0o775)
-    assert "chmod 755" in server.fails("claim", "luz.example")
+    assert "chmod 755" in server.fails("domain", "add", "luz.example")
 
 
 @needs_root
@@ -62,12 +62,14 @@ def test_owner_and_mode_stay(server):
     path = server.etc / "domains"
     path.chmod(0o640)
     os.chown(path, 0, 42)
-    server.ok("claim", "luz.example")
+    server.ok("domain", "add", "luz.example")
     assert (path.stat().st_mode & 0o777, path.stat().st_gid) == (0o640, 42)
 
 
 @needs_root
-@pytest.mark.parametrize("command", ["claim luz.example", "key", "drain", "copy x", "--prefix= --net=x init"])
+@pytest.mark.parametrize(
+    "command", ["domain add luz.example", "key", "drain", "backup x", "--prefix= --net=x init"]
+)
 def test_another_user_is_asked_to_be_root(server, command):
     server.prefix.chmod(0o755)
     before = server.snapshot()

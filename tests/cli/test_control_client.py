@@ -9,7 +9,7 @@ from tests.cli.server import EXIT_NO_DAEMON
 
 
 @pytest.mark.parametrize(
-    "command", ["status", "why luz.example", "check", "members", "domains", "queue", "log", "metrics"]
+    "command", ["status", "why luz.example", "check", "members", "route", "queue", "log", "metrics"]
 )
 def test_a_query_without_meshd_names_its_unit(server, command):
     assert "meshd@libre" in server.fails(*command.split(), status=EXIT_NO_DAEMON)
@@ -38,4 +38,4 @@ def test_a_reply_cannot_control_the_terminal(server, daemon):
 
 def test_an_error_reply_fails_the_command(server, daemon):
     daemon.reply = b'{"error": {"code": "unknown_domain"}}\n'
-    assert "no member claims luz.example" in server.fails("why", "luz.example")
+    assert "no member claims luz.example" in server.refuses("why", "luz.example")

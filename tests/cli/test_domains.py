@@ -1,18 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meshctl claim, release and accept."""
+"""meshctl domain and route."""
 
 import pytest
 
-from tests.cli.server import EXIT_USAGE
-
 
 def test_a_domain_is_normalised_claimed_once_and_released(server):
-    server.ok("claim", "Luz.Example.", "tienda.example")
-    server.ok("claim", "luz.example")
+    server.ok("domain", "add", "Luz.Example.", "tienda.example")
+    server.ok("domain", "add", "luz.example")
     assert server.read("domains") == "luz.example\ntienda.example\n"
-    server.ok("release", "luz.example")
+    server.ok("domain", "remove", "luz.example")
     assert server.read("domains") == "tienda.example\n"
-    assert "is not claimed" in server.fails("release", "luz.example")
+    assert "not one of your domains" in server.refuses("domain", "remove", "luz.example")
 
 
 @pytest.mark.parametrize(
@@ -31,17 +29,30 @@ def test_a_domain_is_normalised_claimed_once_and_released(server):
     ],
 )
 def test_one_invalid_domain_cancels_the_whole_claim(server, domain, reason):
-    assert reason in server.fails("claim", "--", "good.example", domain)
+    assert reason in server.refuses("domain", "add", "--", "good.example", domain)
     assert server.read("domains") == ""
 
 
 def test_the_pool_cannot_be_claimed(server):
     server.append("meshd.conf", "pool mx.libre.example\n")
-    assert "cannot have mailboxes" in server.fails("claim", "mx.libre.example")
+    assert "cannot have mailboxes" in server.refuses("domain", "add", "mx.libre.example")
     assert server.read("domains") == ""
 
 
-def test_accept_needs_a_friend(server):
-    assert "no friend rosa" in server.fails("accept", "rosa.example", "from", "rosa")
-    output = server.fails("accept", "rosa.example", "of", "rosa", status=EXIT_USAGE)
-    assert "usage: meshctl accept DOMAIN from NAME" in output
+def test_a_route_needs_a_friend(server):
+    assert "no friend rosa" in server.refuses("route", "add", "rosa.example", "rosa")
+
+
+def test_routes_and_own_domains_never_replace_each_other(server, key_line_of):
+    server.ok("friend", "add", key_line_of("ana"))
+    server.ok("friend", "add", key_line_of("rosa", "10.66.0.12"))
+    server.ok("domain", "add", "luz.example")
+    server.ok("route", "add", "lan.example", "ana")
+    assert "meshctl domain remove luz.example" in server.refuses("route", "add", "luz.example", "ana")
+    assert "meshctl route remove lan.example" in server.refuses("domain", "add", "lan.example")
+    assert "meshctl route remove lan.example" in server.refuses("route", "add", "lan.example", "rosa")
+    server.refuses("domain", "remove", "lan.example")
+    server.refuses("route", "remove", "luz.example")
+    assert server.ok("domain", "list") == "luz.example\n"
+    server.ok("route", "remove", "lan.example")
+    assert server.read("domains") == "luz.example\n"

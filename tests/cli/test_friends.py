@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meshctl friend and deny, in a VPN that is the operator's own."""
+"""meshctl friend add and block, in a VPN that is the operator's own."""
 
 import re
 
@@ -12,20 +12,20 @@ def friends_entry(key_line):
 
 def test_friend_adds_one_entry_and_prints_our_key_line(server, key_line_of):
     line = key_line_of("ana")
-    assert server.key_line() in server.ok("friend", line)
-    server.ok("friend", *line.split())
+    assert server.key_line() in server.ok("friend", "add", line)
+    server.ok("friend", "add", *line.split())
     assert server.read("friends") == friends_entry(line)
 
 
 def test_a_key_line_may_be_wrapped_and_quoted(server, key_line_of):
     line = key_line_of("ana")
-    server.ok("friend", stdin=f"> {line[:50]}\n> {line[50:]}\n")
+    server.ok("friend", "add", stdin=f"> {line[:50]}\n> {line[50:]}\n")
     assert server.read("friends") == friends_entry(line)
 
 
 def test_a_truncated_key_is_named(server, key_line_of):
     magic, name, key, *rest = key_line_of("ana").split()
-    assert "KEY: it is truncated" in server.fails("friend", magic, name, key[:-1], *rest)
+    assert "KEY: it is truncated" in server.refuses("friend", "add", magic, name, key[:-1], *rest)
 
 
 @pytest.mark.parametrize(
@@ -51,46 +51,49 @@ def test_a_truncated_key_is_named(server, key_line_of):
 def test_a_hostile_key_line_changes_nothing(server, key_line_of, template):
     line, before = key_line_of("ana"), server.snapshot()
     hostile = template.format(line=line, key=line.split()[2], own_line=server.key_line())
-    output = server.run("friend", hostile)[1] + server.fails("friend", stdin=hostile + "\n")
+    output = server.run("friend", "add", hostile)[1] + server.refuses("friend", "add", stdin=hostile + "\n")
     assert "\x1b" not in output
     assert server.snapshot() == before
 
 
 def test_two_friends_cannot_share_a_name(server, key_line_of):
-    server.ok("friend", key_line_of("ana"))
+    server.ok("friend", "add", key_line_of("ana"))
     second = key_line_of("ana", "10.66.0.12")
-    assert "meshctl deny ana" in server.fails("friend", second)
-    server.ok("deny", "ana")
-    server.ok("friend", second)
+    assert "meshctl block ana" in server.refuses("friend", "add", second)
+    server.ok("block", "ana")
+    server.ok("friend", "add", second)
 
 
 def test_two_friends_cannot_share_an_address(server, key_line_of):
-    server.ok("friend", key_line_of("ana"))
+    server.ok("friend", "add", key_line_of("ana"))
     before = server.snapshot()
-    assert "same VPN address" in server.fails("friend", key_line_of("rosa"))
+    assert "same VPN address" in server.refuses("friend", "add", key_line_of("rosa"))
     assert server.snapshot() == before
 
 
-def test_deny_removes_the_friend_and_its_static_routes(server, key_line_of):
+def test_block_removes_the_friend_and_its_static_routes(server, key_line_of):
     line = key_line_of("ana")
-    server.ok("friend", line)
-    server.ok("accept", "lan.ana.example", "from", "ana")
+    server.ok("friend", "add", line)
+    server.ok("route", "add", "lan.ana.example", "ana")
     assert server.read("domains") == "lan.ana.example from ana\n"
 
-    server.ok("deny", "ana")
+    server.ok("block", "ana")
     assert server.read("friends") == server.read("domains") == ""
-    assert re.fullmatch(rf"{line.split()[2]} ana \d{{4}}-\d\d-\d\d\n", server.read("denied"))
+    assert re.fullmatch(rf"{line.split()[2]} ana \d{{4}}-\d\d-\d\d\n", server.read("blocked"))
 
-    server.ok("friend", line)
-    assert server.read("denied") == ""
+    assert "meshctl unblock" in server.refuses("friend", "add", line)
+    server.ok("unblock", "ana")
+    server.ok("friend", "add", line)
+    assert server.read("blocked") == ""
 
 
-def test_deny_takes_a_key_or_its_prefix(server, key_line_of):
+def test_block_takes_a_key_or_its_prefix(server, key_line_of):
     line = key_line_of("ana")
     key = line.split()[2]
-    server.ok("deny", key)
-    server.ok("friend", line)
-    server.ok("deny", key[:8])
-    assert key in server.read("denied")
-    assert "rosa" in server.fails("deny", "rosa")
-    assert "own key" in server.fails("deny", server.key_line().split()[2])
+    server.ok("block", key)
+    server.ok("unblock", key[:8])
+    server.ok("friend", "add", line)
+    server.ok("block", key[:8])
+    assert key in server.read("blocked")
+    assert "rosa" in server.fails("block", "rosa", status=3)
+    assert "own key" in server.refuses("block", server.key_line().split()[2])

@@ -11,7 +11,7 @@ SPANISH = "es_AR.UTF-8"
 def run_lib(server, code, language):
     """Runs shell code after lib.sh, as undo.sh does."""
     environment = {"PATH": "/usr/bin:/bin", "LANG": language, "MESHD_LOCALEDIR": f"{server.share}/locale"}
-    command = ["sh", "-c", f". {server.share}/lib.sh\n{code}", "sh", "--check"]
+    command = ["sh", "-c", f". {server.share}/lib.sh\n{code}", "sh", "--dry-run"]
     return subprocess.run(command, env=environment, capture_output=True, encoding="utf-8", check=True).stdout
 
 
@@ -29,13 +29,15 @@ def test_spanish_is_utf8(blank):
 @pytest.mark.parametrize("setting, lang, prefix", [("es", "C", "Por hacer:"), ("en", SPANISH, "To do:")])
 def test_the_setting_overrides_lang(server, setting, lang, prefix):
     server.append("meshd.conf", f"language {setting}\n")
-    assert prefix in server.fails("release", "luz.example", lang=lang)
+    assert prefix in server.refuses("domain", "remove", "luz.example", lang=lang)
 
 
 def test_a_setup_script_keeps_the_language_of_meshctl(server):
     server.stub_script("setup/dns.sh", 'info "Nothing is missing."\n')
-    script = server.ok("setup", "dns", lang=SPANISH)
-    done = subprocess.run(["sh", "-s", "--", "--check"], input=script, capture_output=True, encoding="utf-8")
+    script = server.ok("setup", "dns", "--print", lang=SPANISH)
+    done = subprocess.run(
+        ["sh", "-s", "--", "--dry-run"], input=script, capture_output=True, encoding="utf-8"
+    )
     assert done.stdout == "No falta nada.\n"
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meshctl init, key and copy."""
+"""meshctl init, key, backup and restore."""
 
 import os
 import pty
@@ -23,7 +23,7 @@ def test_init_creates_all_files_and_protects_the_key(blank):
     assert "relay" not in settings
     assert re.fullmatch("[0-9a-f]{64}\n", blank.read("key"))
     assert stat.S_IMODE((blank.etc / "key").stat().st_mode) == 0o640
-    assert [blank.read(name) for name in ("friends", "domains", "denied")] == ["", "", ""]
+    assert [blank.read(name) for name in ("friends", "domains", "blocked")] == ["", "", ""]
 
 
 def test_init_asks_on_a_terminal_until_the_answer_is_valid(blank):
@@ -54,7 +54,7 @@ def test_init_creates_a_tls_key_and_adds_only_a_missing_one(server):
 
 def test_init_never_replaces_a_key(server):
     key = server.read("key")
-    assert "is already in the net libre" in server.fails("--net", NET, "init", "--yes")
+    assert "is already in the net libre" in server.refuses("--net", NET, "init", "--yes")
     (server.etc / "meshd.conf").unlink()
     server.init()
     assert server.read("key") == key
@@ -72,18 +72,18 @@ def test_init_never_replaces_a_key(server):
     ],
 )
 def test_init_writes_nothing_after_an_invalid_option(blank, options, message):
-    assert message in blank.fails("init", "--yes", *options)
+    assert message in blank.refuses("init", "--yes", *options)
     assert not (blank.prefix / "etc").exists()
 
 
-@pytest.mark.parametrize("command", ["status", "key", "claim luz.example", "setup dns", "doctor"])
+@pytest.mark.parametrize("command", ["status", "key", "domain add luz.example", "setup dns", "doctor"])
 def test_other_commands_point_to_init(blank, command):
     assert "meshctl init" in blank.fails(*command.split(), status=3 if command in ("status", "doctor") else 1)
 
 
 def test_one_of_several_nets_must_be_chosen(server):
     server.ok("--net", "otra", "init", "--yes", "--name", "luz", "--vpn-address", "10.67.0.21")
-    assert "Choose one of: libre otra" in server.fails("key")
+    assert "Choose one of: libre otra" in server.refuses("key")
     assert "10.67.0.21" in server.ok("key", "--net=otra")
 
 
@@ -96,11 +96,11 @@ def test_a_damaged_or_missing_key_is_reported(server):
 
 def test_a_backup_restores_the_member(server, build):
     archive = server.prefix / "backup.tar"
-    assert "secret key" in server.ok("copy", archive)
+    assert "secret key" in server.ok("backup", archive)
     assert stat.S_IMODE(archive.stat().st_mode) == 0o600
-    assert "already exists" in server.fails("copy", archive)
+    assert "already exists" in server.refuses("backup", archive)
 
     restored = Server(build, server.prefix / "new")
     restored.prefix.mkdir()
-    subprocess.run(["tar", "-C", restored.prefix, "-xpf", archive], check=True)
+    restored.ok("restore", archive)
     assert restored.key_line() == server.key_line()

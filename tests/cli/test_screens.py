@@ -91,7 +91,7 @@ def test_every_code_has_a_golden_screen(blank):
 def test_json_has_the_text_and_the_remedy_of_every_finding(blank, render, language):
     has_remedy = {each["code"]: each["has_remedy"] for each in json.loads(blank.ok("codes"))}
     answer = {**load("status"), "warnings": load("findings")}
-    for finding in json.loads(render("--json status", answer, language))["warnings"]:
+    for finding in json.loads(render("--json --explain status", answer, language))["warnings"]:
         assert finding["text"] and "{" not in finding["text"] + finding["remedy"]
         assert bool(finding["remedy"]) == has_remedy[finding["code"]] or finding["code"] == "config_invalid"
 
@@ -119,7 +119,7 @@ def test_the_page_escapes_what_meshd_says(render):
     assert "<script>" not in render("members --page", members)
 
 
-@pytest.mark.parametrize("command", ["status", "why luz.example", "members", "domains", "queue", "metrics"])
+@pytest.mark.parametrize("command", ["status", "why luz.example", "members", "route", "queue", "metrics"])
 @pytest.mark.parametrize(
     "result", [None, [1, None], {"domains": [1], "warnings": [[]], "own": {"stages": [1]}}]
 )

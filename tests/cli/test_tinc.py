@@ -49,34 +49,34 @@ def test_our_key_line_has_the_fields_for_tinc(blank, tinc):
 
 def test_friend_adds_the_peer_from_a_wrapped_line(blank, tinc, ana):
     wrapped = "".join(f"> {part}\n" for part in [*ana.split(), "-", *re.findall(".{1,60}", TINC_KEY)])
-    output = blank.ok("friend", stdin=wrapped)
+    output = blank.ok("friend", "add", stdin=wrapped)
     assert f"{tinc}\n<add-peer>\n<{derived_address(ana)}>\n<{TINC_KEY}>\n<>\n" in output
 
 
 def test_friend_refuses_an_address_that_is_not_derived_from_the_key(blank, tinc, key_line_of):
-    output = blank.fails("friend", f"{key_line_of('ana', 'fd42:6d65:7368:1::11')} - {TINC_KEY}")
+    output = blank.refuses("friend", "add", f"{key_line_of('ana', 'fd42:6d65:7368:1::11')} - {TINC_KEY}")
     assert "<add-peer>" not in output
     assert blank.read("friends") == ""
 
 
-def test_deny_removes_the_peer(blank, tinc, ana):
-    assert f"{tinc}\n<remove-peer>\n<{derived_address(ana)}>\n" in blank.ok("deny", ana.split()[2])
+def test_block_removes_the_peer(blank, tinc, ana):
+    assert f"{tinc}\n<remove-peer>\n<{derived_address(ana)}>\n" in blank.ok("block", ana.split()[2])
 
 
-def test_deny_warns_when_the_last_peer_goes(build, blank, tinc, key_line_of):
+def test_block_warns_when_the_last_peer_goes(build, blank, tinc, key_line_of):
     stubs = "systemctl() { :; }; sleep() { :; }"
     blank.stub_script("tinc.sh", f"{stubs}; share={build.share}; . $share/tinc.sh\n")
     lines = [key_line_of("ana"), key_line_of("rosa")]
     for line in lines:
         (tinc / "hosts" / derived_address(line).replace(":", "_")).touch()
-    first, last = (blank.run("deny", line.split()[2])[1] for line in lines)
-    assert "meshctl friend" not in first
-    assert "meshctl friend" in last
+    first, last = (blank.run("block", line.split()[2])[1] for line in lines)
+    assert "meshctl friend add" not in first
+    assert "meshctl friend add" in last
 
 
 def test_an_interrupted_init_resumes(blank, tinc):
     before = blank.snapshot()
-    assert "is already in the net" in blank.fails("--net", NET, "init", "--yes")
+    assert "is already in the net" in blank.refuses("--net", NET, "init", "--yes")
     shutil.rmtree(tinc)
     output = blank.ok("--net", NET, "init", "--yes")
     assert f"{tinc}\n<create>\n" in output
@@ -90,22 +90,22 @@ def test_an_interrupted_init_resumes(blank, tinc):
     ids=["none", "no key", "bad address", "short key", "not base64", "trailing text"],
 )
 def test_invalid_tinc_fields_change_nothing(blank, tinc, ana, tail):
-    blank.fails("friend", f"{ana} {tail}")
+    blank.refuses("friend", "add", f"{ana} {tail}")
     assert blank.read("friends") == ""
 
 
 def test_a_member_of_another_vpn_is_refused(blank, tinc, key_line_of):
-    assert "another VPN" in blank.fails("friend", key_line_of("ana"))
+    assert "another VPN" in blank.refuses("friend", "add", key_line_of("ana"))
 
 
 def test_a_new_member_is_shown_how_to_join_the_friends_vpn(server, ana):
-    assert "init --vpn-address new" in server.fails("friend", f"{ana} - {TINC_KEY}")
+    assert "init --vpn-address new" in server.refuses("friend", "add", f"{ana} - {TINC_KEY}")
     assert server.read("friends") == ""
 
 
 def test_the_operators_own_tinc_network_is_left_alone(blank, tinc, ana):
     (tinc / "tinc.conf").write_text("Name = luz\n")
     assert len(blank.key_line().split()) == 5
-    assert "<add-peer>" not in blank.ok("friend", f"{ana} - {TINC_KEY}")
+    assert "<add-peer>" not in blank.ok("friend", "add", f"{ana} - {TINC_KEY}")
     (blank.etc / "meshd.conf").unlink()
-    assert "tinc already has a net" in blank.fails("init", "--yes", "--vpn-address", "new")
+    assert "tinc already has a net" in blank.refuses("init", "--yes", "--vpn-address", "new")

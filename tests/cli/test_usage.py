@@ -18,8 +18,10 @@ def test_help_lists_only_commands_that_exist(server):
 
 @pytest.mark.parametrize("manual", ["doc/meshctl.1", "doc/es/meshctl.1"])
 def test_the_manual_describes_every_command(blank, manual):
-    listed = re.findall(r"^  ([a-z]+)", blank.ok("--help"), re.MULTILINE)
-    described = re.findall(r"^\.It Cm ([a-z]+)", (SOURCE / manual).read_text("utf-8"), re.MULTILINE)
+    listed = re.findall(r"^  ([a-z]+(?: [a-z]+)?)  ", blank.ok("--help"), re.MULTILINE)
+    described = re.findall(
+        r"^\.It Cm ([a-z]+(?: [a-z]+)?)", (SOURCE / manual).read_text("utf-8"), re.MULTILINE
+    )
     assert set(listed) <= set(described)
 
 
@@ -30,7 +32,16 @@ def test_a_misspelt_command_gets_a_suggestion(blank):
 
 @pytest.mark.parametrize(
     "command",
-    ["why", "members x", "claim", "setup everything", "queue hold", "queue eat ana", "drain on", "status x"],
+    [
+        "why",
+        "members x",
+        "domain add",
+        "setup everything",
+        "queue hold",
+        "queue eat ana",
+        "drain on",
+        "status x",
+    ],
 )
 def test_wrong_arguments_print_the_synopsis(server, command):
     name = command.split()[0]
@@ -52,4 +63,4 @@ def test_every_setting_in_the_manual_exists(blank, manual):
     settings = re.findall(r"^\.It Cm ([a-z_]+)", (SOURCE / manual).read_text("utf-8"), re.MULTILINE)
     assert "vpn_address" in settings
     for setting in settings:
-        assert "needs a value" in blank.fails("init", "--" + setting.replace("_", "-"))
+        assert "needs a value" in blank.refuses("init", "--" + setting.replace("_", "-"))

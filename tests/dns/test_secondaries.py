@@ -107,7 +107,7 @@ def has_host(machine, name, *options):
 
 
 def setup_dns(machine):
-    return machine.sh("meshctl setup dns | sh")
+    return machine.sh("meshctl setup dns --yes")
 
 
 def has_warning(c, name, code):
@@ -133,7 +133,7 @@ def test_each_secondary_transfers_the_zone(c):
         printed = re.findall(r"^ +(\S+\. (?:NS|A) \S+)$", c.setup_publisher(name, unit), re.M)
         c.delegation[name] = "".join(f"{record}\n" for record in printed)
         wait_until(f"{unit} is in sync", is_in_sync, machine)
-        machine.sh("meshctl setup dns | sh -s -- --check")
+        machine.sh("meshctl setup dns --dry-run")
 
 
 def test_the_printed_records_delegate_the_pool(c):
@@ -282,7 +282,7 @@ def test_a_serial_from_the_future_is_overtaken(c):
 
 def test_no_name_disappears_when_meshd_loses_its_disk(c):
     rosa, name = c["rosa"], c.mx("ana")
-    rosa.sh("meshctl copy /var/home/copy")
+    rosa.sh("meshctl backup /var/home/copy")
     rosa.sh(f"kill -9 $(cat /run/{MESHD}.pid); rm -rf /etc/meshd /var/lib/meshd/*")
     assert c.dig(name, "A", rosa.public)
     rosa.sh(f"tar -C / -xpf /var/home/copy && systemctl restart {MESHD}")
@@ -297,15 +297,15 @@ def test_no_name_disappears_when_meshd_loses_its_disk(c):
 
 
 def test_a_publisher_is_restored_from_its_backup(c):
-    """Of luz only the file of `meshctl copy` is left. PowerDNS is installed anew."""
+    """Of luz only the file of `meshctl backup` is left. PowerDNS is installed anew."""
     luz = c["luz"]
-    luz.sh("meshctl copy /var/home/copy")
+    luz.sh("meshctl backup /var/home/copy")
     luz.sh(f"systemctl stop {MESHD} pdns")
     luz.sh("rm -rf /etc/meshd /var/lib/meshd/* /var/lib/powerdns/* /etc/powerdns/pdns.d/*")
     install_powerdns(luz)
     luz.sh("systemctl start pdns")
     luz.sh(f"tar -C / -xpf /var/home/copy && systemctl enable --now {MESHD}")
-    assert "meshctl setup dns | sh" in luz.sh("meshctl doctor", check=False)
+    assert "meshctl setup dns" in luz.sh("meshctl doctor", check=False)
     setup_dns(luz)
     wait_until("luz's zone is as before", is_restored, c, luz)
 

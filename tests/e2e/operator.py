@@ -66,7 +66,7 @@ def status_findings(community, name):
 
 
 def doctor_findings(community, name):
-    output = community[name].sh("meshctl --json doctor", check=False)
+    output = community[name].sh("meshctl --json --explain doctor", check=False)
     return _findings(json.loads(output), "id", "doctor:")
 
 
@@ -178,7 +178,7 @@ class Operator:
             command = "meshctl doctor"
         else:
             command = line.partition("    ")[0] if is_first else ""
-        return "" if "NAME" in command or command.endswith("meshctl friend") else command
+        return "" if "NAME" in command or command.endswith("meshctl friend add") else command
 
     def _addressees(self, name, line):
         """Returns the members who are to type the line's command."""
@@ -196,6 +196,7 @@ class Operator:
         if "LINE" in command:
             command = command.replace("LINE", community.key_line("ana" if addressee == name else name))
         command = command.replace("DOMAIN", f"{name}.example")
+        command = re.sub(r"meshctl setup \w+", r"\g<0> --yes", command)
         print(f"{addressee}# {command}")
         if command == "meshctl doctor":
             return self._follow_first(addressee, doctor_findings(community, addressee))

@@ -60,8 +60,8 @@ def luz_joins_with_her_domain(community):
     community.join("luz", 21, "--public-address 203.0.113.21 --relay no --publish no")
     community.host_domains("luz", LUZ, system_users=True)
     community.befriend("luz", "ana", "rosa", "paz")
-    community.type("luz", f"meshctl claim {LUZ}")
-    community.type("luz", "meshctl setup home | sh")
+    community.type("luz", f"meshctl domain add {LUZ}")
+    community.type("luz", "meshctl setup home --yes")
     community.mail.deliver(f"marta@{LUZ}")
     community.wait_for_status("luz", community.mx("luz"))
     community.type("luz", "meshctl status")
@@ -85,8 +85,8 @@ def eva_joins_without_a_public_address(community):
     community.host_domains("eva", EVA, SHOP)
     eva.sh("postconf -e inet_interfaces=loopback-only; systemctl restart postfix")
     community.befriend("eva", "rosa", "paz")
-    community.type("eva", f"meshctl claim {EVA} {SHOP}")
-    community.type("eva", "meshctl setup home | sh")
+    community.type("eva", f"meshctl domain add {EVA} {SHOP}")
+    community.type("eva", "meshctl setup home --yes")
     for domain in (EVA, SHOP):
         community.set_mx(domain, f"10 {community.mx('eva')}.")
     community.type("eva", "meshctl check")
@@ -126,10 +126,10 @@ def a_forgery_ends_in_quarantine(community):
 def eva_sends_through_rosa(community):
     """Many servers refuse mail from a residential address. rosa offers to be her friends' smarthost. The
     message does not reveal eva's address."""
-    community.type("rosa", f"echo 'outbound_limit 200' >>{CONF}; meshctl setup relay | sh")
+    community.type("rosa", f"echo 'outbound_limit 200' >>{CONF}; meshctl setup relay --yes")
     eva = community["eva"]
     wait_until("eva learns of rosa's offer", lambda: eva.sh("meshctl outbound-pins"), SECONDS)
-    community.type("eva", "meshctl setup out | sh")
+    community.type("eva", "meshctl setup out --yes")
     text = f"From: marta@{EVA}\nSubject: from eva\n\nHello!\n"
     eva.run("sendmail", "-f", f"marta@{EVA}", EXTERNAL_SENDER, input=text)
 
@@ -165,9 +165,9 @@ def a_domain_moves(community):
     numbers = community.mail.send(f"pepe@{SHOP}")
     domains = f"$myhostname, localhost, {LUZ}, {SHOP}"
     community["luz"].sh(f"postconf -e 'mydestination = {domains}'; systemctl reload postfix")
-    community.type("luz", f"meshctl claim {SHOP}")
+    community.type("luz", f"meshctl domain add {SHOP}")
     community.set_mx(SHOP, f"10 {community.mx('luz')}.")
-    community.type("eva", f"meshctl release {SHOP}")
+    community.type("eva", f"meshctl domain remove {SHOP}")
     community.type("luz", "meshctl check")
     numbers += community.mail.send(*[f"marta@{SHOP}"] * 4)
     community.mail.wait(numbers)
@@ -189,9 +189,9 @@ def ana_meshd_is_killed(community):
     ana.sh(f"systemctl start meshd@{NET}")
 
 
-def rosa_denies_eva(community):
+def rosa_blocks_eva(community):
     """rosa no longer wants to carry eva's mail, which is her right. eva finds another friend in ana."""
-    community.type("rosa", "meshctl deny eva")
+    community.type("rosa", "meshctl block eva")
     numbers = community.mail.send(*[f"marta@{EVA}"] * 6)
     community.befriend("eva", "ana")
     community.type("rosa", "meshctl queue release eva")
@@ -265,7 +265,7 @@ DEMO_STEPS = FOUNDING_STEPS + (
     luz_has_a_power_cut,
     a_domain_moves,
     ana_meshd_is_killed,
-    rosa_denies_eva,
+    rosa_blocks_eva,
     paz_leaves_dns_and_returns,
     nothing_was_lost,
 )

@@ -83,15 +83,15 @@ class Chaos:
         return f"systemctl start {MESHD}"
 
     def operator_mistake(self, name):
-        """Releases a domain or denies a friend."""
+        """Releases a domain or blocks a friend."""
         domains = [domain for domain, home in HOME_OF.items() if home == name]
         if domains and self.random.random() < 0.5:
             domain = self.random.choice(domains)
-            self.community[name].sh(f"meshctl release {domain}")
-            return f"meshctl claim {domain}"
+            self.community[name].sh(f"meshctl domain remove {domain}")
+            return f"meshctl domain add {domain}"
         friend = self.random.choice(FRIENDS[name])
-        self.community[name].sh(f"meshctl deny {friend}")
-        return f"meshctl friend '{self.community.key_line(friend)}'"
+        self.community[name].sh(f"meshctl block {friend}")
+        return f"meshctl unblock {friend} && meshctl friend add '{self.community.key_line(friend)}'"
 
     FAULTS = (crash, crash, hang, link_down, partition, power_cut, state_loss) + (operator_mistake,) * 2
 

@@ -26,7 +26,7 @@ def test_paz_sets_up_a_relay(community):
     paz.install_exim()
     paz.sh("systemctl start exim4")
     community.befriend("ana", "paz")
-    community.type("paz", "meshctl setup relay | sh")
+    community.type("paz", "meshctl setup relay --yes")
 
 
 def test_luz_sets_up_a_home(community):
@@ -35,8 +35,8 @@ def test_luz_sets_up_a_home(community):
     luz.sh("systemctl start exim4; for user in marta pepe; do useradd -m -d /var/home/$user $user; done")
     community.set_zone(LUZ, f"@ MX 10 mail\nmail A {luz.public}\n")
     community.befriend("luz", "ana", "paz")
-    community.type("luz", f"meshctl claim {LUZ}")
-    community.type("luz", "meshctl setup home | sh")
+    community.type("luz", f"meshctl domain add {LUZ}")
+    community.type("luz", "meshctl setup home --yes")
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
     community.type("luz", "meshctl check")
     community.wait_for_relays("luz", ["ana", "paz"])

@@ -26,11 +26,11 @@ def wait_for_events(community, name, *events):
 def test_a_join_is_logged(community):
     community.join("luz", 21, "--relay no --publish no")
     community.host_domains("luz", LUZ, SHOP)
-    community.type("luz", f"meshctl friend '{community.key_line('ana')}'")
+    community.type("luz", f"meshctl friend add '{community.key_line('ana')}'")
     wait_for_events(community, "ana", "peer refused")
-    community.type("ana", f"meshctl friend '{community.key_line('luz')}'")
+    community.type("ana", f"meshctl friend add '{community.key_line('luz')}'")
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
-    community.type("luz", f"meshctl claim {LUZ}; meshctl setup home | sh; meshctl check")
+    community.type("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes; meshctl check")
     wait_for_events(
         community,
         "ana",
@@ -59,7 +59,7 @@ def test_a_full_disk_is_logged(community):
     ana.sh(f"systemctl start meshd@{NET}")
     ana.sh("cat /dev/zero >/var/lib/meshd/large", check=False)
     community.set_mx(SHOP, f"10 {community.mx('luz')}.")
-    community.type("luz", f"meshctl claim {SHOP}; meshctl check")
+    community.type("luz", f"meshctl domain add {SHOP}; meshctl check")
     wait_for_events(community, "ana", "maps not written", "No space left on device")
 
 

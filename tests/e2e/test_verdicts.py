@@ -169,7 +169,7 @@ def community(build):
     paz.install_exim()
     paz.sh("systemctl start exim4")
     community.befriend("ana", "paz")
-    community.type("paz", "meshctl setup relay | sh")
+    community.type("paz", "meshctl setup relay --yes")
     register_senders(community)
 
     for number, (name, (start_server, mta)) in enumerate(HOMES.items(), 21):
@@ -179,7 +179,7 @@ def community(build):
         home.server = start_server(home, domain)
         home.before = configuration_of(home.server)
         community.befriend(name, *RELAYS)
-        community.type(name, f"meshctl claim {domain}; meshctl setup home | sh")
+        community.type(name, f"meshctl domain add {domain}; meshctl setup home --yes")
     for name in HOMES:
         community.type(name, "meshctl check")
         community.wait_for_relays(name, RELAYS)

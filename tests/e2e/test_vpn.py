@@ -104,26 +104,26 @@ def test_a_key_line_replaces_no_other_tinc_key(community, victim, forgery):
         line[2], line[3] = genuine[2], genuine[3]
     else:
         line[3] = genuine[3]
-    assert "is your friend now" not in luz.sh(f"meshctl friend '{' '.join(line)}'", check=False)
+    assert "is your friend now" not in luz.sh(f"meshctl friend add '{' '.join(line)}'", check=False)
     assert luz.sh(f"cat {TINC}/hosts/* /etc/meshd/{NET}/friends") == before
 
 
 def test_an_ambiguous_name_befriends_nobody(community):
     luz, impostor_key = community["luz"], key_of(community["another"])
     wait_until("luz knows both", lambda: impostor_key in luz.sh("meshctl --json members"))
-    output = luz.sh("meshctl friend ana", check=False)
+    output = luz.sh("meshctl friend add ana", check=False)
     assert impostor_key in output and key_of(community["ana"]) in output
     assert impostor_key not in luz.read(f"/etc/meshd/{NET}/friends")
 
 
 def test_members_become_friends_by_name(community):
     ana, rosa = community["ana"], community["rosa"]
-    assert key_of(rosa) in community.type("ana", "meshctl friend rosa")
+    assert key_of(rosa) in community.type("ana", "meshctl friend add rosa")
     community.wait_for_status("rosa", key_of(ana))
     (request,) = (w for w in community.status("rosa")["warnings"] if w["code"] == "friend_request")
     # rosa has a friend of that name already, so she gives this one another.
     assert key_of(ana)[:8] in request["remedy"]
-    community.type("rosa", f"meshctl friend {key_of(ana)[:16]} as anita")
+    community.type("rosa", f"meshctl friend add {key_of(ana)[:16]} as anita")
     community["luz"].sh(f"systemctl stop tinc@{NET}")
     wait_until_linked(community, "ana", "rosa")
     community["luz"].sh(f"systemctl start tinc@{NET}")
@@ -141,9 +141,9 @@ def test_init_resumes_after_an_interruption(community):
     wait_until_linked(community, "eva", "luz")
 
 
-def test_a_stolen_server_is_out_once_its_friend_denies_it(community):
+def test_a_stolen_server_is_out_once_its_friend_blocks_it(community):
     thief, rosa = community["another"], community["rosa"]
-    community.type("rosa", "meshctl deny ana")
+    community.type("rosa", "meshctl block ana")
     wait_until("the link is down", lambda: not reaches(rosa, thief))
     thief.sh(f"systemctl restart tinc@{NET}")
     wait_until_linked(community, "rosa", "luz", "ana")
@@ -169,6 +169,6 @@ def test_doctor_notices_a_flushed_firewall(community):
     ana, luz = community["ana"], community["luz"]
     with listen(luz, 6379):
         luz.sh("nft flush ruleset")
-        assert "meshctl setup tinc | sh" in luz.sh("meshctl doctor", check=False)
-        luz.sh("meshctl setup tinc | sh")
+        assert "meshctl setup tinc" in luz.sh("meshctl doctor", check=False)
+        luz.sh("meshctl setup tinc --yes")
         assert not can_connect(ana, vpn_address(luz), 6379)

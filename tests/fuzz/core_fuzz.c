@@ -76,7 +76,7 @@ static void check_effects(struct run *run)
 /* Checks that no response of the control socket has a control character, escaped or not. */
 static void check_control(struct run *run)
 {
-	static const char *const commands[] = {"status", "members", "domains", "queue", "outbound-pins"};
+	static const char *const commands[] = {"status", "members", "routes", "queue", "outbound-pins"};
 
 	for (size_t i = 0; i < ARRAY_COUNT(commands); i++) {
 		json_t *request = json_pack("{s:s}", "command", commands[i]);

@@ -193,7 +193,7 @@ class Home:
         sandbox.run("find", STATE, "-mindepth", "1", "-delete")
         (ETC / "meshd.conf").write_text(SETTINGS)
         (ETC / "domains").write_text("luz.test\n")
-        (ETC / "denied").write_text("")
+        (ETC / "blocked").write_text("")
         (ETC / "friends").write_text(f"ana {key_text('ana')} {ANA_VPN}\nrosa {key_text('rosa')} {ROSA_VPN}\n")
         self.admit(until=0)
         self.add_rules()

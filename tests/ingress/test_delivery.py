@@ -64,10 +64,10 @@ def test_only_relays_are_admitted(home):
     assert home.connect().greeting == ""
 
 
-def test_a_denied_relay_is_cut_off_without_meshd(home, server):
+def test_a_blocked_relay_is_cut_off_without_meshd(home, server):
     session = home.connect()
     (rig.ETC / "friends").write_text("")
-    (rig.ETC / "denied").write_text(f"{rig.key_text('ana')} ana\n")
+    (rig.ETC / "blocked").write_text(f"{rig.key_text('ana')} ana\n")
     assert home.connect().greeting == ""
     assert session.send().startswith("421")
     assert not server.deliveries

@@ -35,7 +35,7 @@ class Ingress:
             "meshd.conf": SETTINGS,
             "domains": DOMAIN,
             "friends": f"rosa {VALID_KEY} {VPN}",
-            "denied": "",
+            "blocked": "",
         }
         for name, text in files.items():
             write(f"{ETC}/{name}", text + "\n")

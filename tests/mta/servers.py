@@ -81,7 +81,7 @@ class Mta:
         shutil.rmtree("/etc/meshd", ignore_errors=True)
         settings = f"name rosa\nmta {self.name}\nvpn_address {VPN}\npublic_address {PUBLIC}\npool pool.test\n"
         write(f"{ETC}/meshd.conf", settings + "test_networks 203.0.113.0/24\n")
-        for name, text in {"friends": "", "domains": "rosa.test\n", "denied": ""}.items():
+        for name, text in {"friends": "", "domains": "rosa.test\n", "blocked": ""}.items():
             write(f"{ETC}/{name}", text)
         self.certificate = fake_smtp.Certificate("rosa")
         self.certificate.save(f"{ETC}/tls.pem")
@@ -110,9 +110,9 @@ class Mta:
         return read(f"{SCRATCH}/meshctl.log").splitlines()[-1]
 
     def setup(self, part, *arguments, fails=False, **variables):
-        """Runs `meshctl setup PART | sh`, with some of its variables replaced. Returns the output."""
+        """Runs the script of `meshctl setup PART`, with some variables replaced. Returns the output."""
         environment = {**os.environ, "MESHD_SHARE": self.share, "LANG": "C"}
-        script = run(self._build.meshctl, "--net", "libre", "setup", part, env=environment).stdout
+        script = run(self._build.meshctl, "--net", "libre", "setup", part, "--print", env=environment).stdout
         variables = {"key": KEY, "relay": "yes", **variables}
         assignments = "".join(f"{name}='{value}'\n" for name, value in variables.items())
         script = script.replace("\n{\n", f"\n{assignments}{{\n", 1)

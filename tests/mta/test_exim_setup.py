@@ -28,7 +28,7 @@ class TestRelay:
 
     @pytest.fixture(scope="class")
     def relay(self, mta, original_settings):
-        mta.setup("relay", "--check", fails=True)
+        mta.setup("relay", "--dry-run", fails=True)
         assert mta.settings() == original_settings
         self.set_up(mta)
         return mta
@@ -89,7 +89,7 @@ class TestUnusualConfigurations:
 
     def test_setup_keeps_interfaces_that_include_the_vpn(self, mta):
         mta.configure(dc_local_interfaces="0.0.0.0.25 ; 0.0.0.0.587")
-        assert "dc_local_interfaces" not in mta.setup("relay", "--check", fails=True)
+        assert "dc_local_interfaces" not in mta.setup("relay", "--dry-run", fails=True)
 
     def test_setup_restores_the_configuration_if_exim_rejects_it(self, mta):
         write("/etc/exim4/conf.d/main/95_local", "smtp_accept_queue_per_connection = 100\n")

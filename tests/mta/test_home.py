@@ -96,7 +96,7 @@ class TestOther(RecipientFileSuite):
         assert "No program listens at port 25" in mta.setup("home")
 
     def test_setup_records_a_server_and_undo_removes_it(self, mta, original_configuration):
-        mta.setup("home", "--check", "mail.provider.test", "25", fails=True)
+        mta.setup("home", "--dry-run", "mail.provider.test", "25", fails=True)
         assert read(CONF) == original_configuration
         mta.setup("home", "127.0.0.1", "10025", "proxy")
         setting = f"mail.provider.test 25 pin {UNKNOWN_PIN}"
@@ -129,10 +129,10 @@ class TestPostfixAsPublisher(PublisherSuite):
     def test_setup_makes_it_defer_foreign_domains(self, mta):
         mta.configure(smtpd_relay_restrictions="permit_mynetworks reject_unauth_destination")
         mta.start()
-        mta.setup("dns", "--check", fails=True)
+        mta.setup("dns", "--dry-run", fails=True)
         mta.setup("dns")
         assert smtp.rcpt("x@example.com", **FROM_INTERNET).startswith("454")
-        assert mta.setup("dns", "--check") == "Nothing is missing.\n"
+        assert mta.setup("dns", "--dry-run") == "Nothing is missing.\n"
 
 
 @pytest.mark.sandbox(seconds=3)
@@ -140,7 +140,7 @@ class TestOtherAsPublisher(PublisherSuite):
     mta_class = servers.Other
 
     def test_setup_reports_a_server_that_rejects_foreign_domains(self, mta):
-        assert mta.setup("dns", "--check") == "Nothing is missing.\n"
+        assert mta.setup("dns", "--dry-run") == "Nothing is missing.\n"
         with fake_smtp.Server(PUBLIC) as server:
             server.replies = {"RCPT": "550 5.7.1 Relay not permitted"}
-            assert "Relay not permitted" in mta.setup("dns", "--check", fails=True)
+            assert "Relay not permitted" in mta.setup("dns", "--dry-run", fails=True)

@@ -30,7 +30,7 @@ class SenderSuite:
         sender.empty_queue()
 
     def test_setup_changes_nothing_the_second_time(self, sender):
-        assert sender.setup("out", "--check") == "Nothing is missing.\n"
+        assert sender.setup("out", "--dry-run") == "Nothing is missing.\n"
 
     def test_sends_its_own_domains_mail_through_a_friend(self, sender, friend):
         sender.sendmail("ana@rosa.test", "x@example.com")

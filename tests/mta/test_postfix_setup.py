@@ -68,11 +68,11 @@ class TestRelay:
     def test_setup_refuses_outbound_relaying_from_another_address(self, mta):
         complaint = f"Your mail server sends from {CLIENT}, not from {servers.PUBLIC}."
         mta.postconf("-P", f"smtp/unix/smtp_bind_address={CLIENT}")
-        assert mta.setup("relay", "--check", fails=True, outbound_limit=200).startswith(complaint)
-        assert "2587/inet" in mta.setup("relay", "--check", fails=True, outbound_limit=200, public4=CLIENT)
+        assert mta.setup("relay", "--dry-run", fails=True, outbound_limit=200).startswith(complaint)
+        assert "2587/inet" in mta.setup("relay", "--dry-run", fails=True, outbound_limit=200, public4=CLIENT)
         mta.postconf("-PX", "smtp/unix/smtp_bind_address")
         mta.configure(inet_interfaces=CLIENT)
-        assert mta.setup("relay", "--check", fails=True, outbound_limit=200).startswith(complaint)
+        assert mta.setup("relay", "--dry-run", fails=True, outbound_limit=200).startswith(complaint)
 
     def test_setup_out_refuses_a_wildcard_transport(self, mta):
         mta.configure(transport_maps="inline:{ {* = relay:[smarthost.test]:587} }")
@@ -81,7 +81,7 @@ class TestRelay:
     def test_setup_keeps_the_source_address_and_protocol_of_own_mail(self, mta):
         mta.configure(inet_interfaces=CLIENT, inet_protocols="ipv4")
         run("ip", "address", "add", "fd42::11/64", "dev", "vpn", "nodad")
-        plan = mta.setup("relay", "--check", fails=True, vpn_address="fd42::11")
+        plan = mta.setup("relay", "--dry-run", fails=True, vpn_address="fd42::11")
         run("ip", "address", "delete", "fd42::11/64", "dev", "vpn")
         assert f"smtp_bind_address = {CLIENT}" in plan
         assert "smtp/unix/inet_protocols = ipv4" in plan
@@ -90,7 +90,7 @@ class TestRelay:
     def test_an_old_configuration_relays_and_is_restored(self, mta, certificate, sender_mx):
         self.configure_as_grown_over_years(mta)
         original = mta.settings()
-        mta.setup("relay", "--check", fails=True)
+        mta.setup("relay", "--dry-run", fails=True)
         assert mta.settings() == original
         mta.setup("relay")
         assert mta.setup("relay") == "Nothing is missing.\n"

@@ -86,8 +86,8 @@ def test_meshd_may_listen_for_zone_transfers(debian):
 
 
 def test_meshd_writes_the_lookup_tables(debian):
-    debian.sh("meshctl setup relay | sh")
-    debian.sh("meshctl setup relay | sh -s -- --check")
+    debian.sh("meshctl setup relay --yes")
+    debian.sh("meshctl setup relay --dry-run")
     debian.sh(f"rm -r /var/lib/meshd/libre/tables/*; systemctl restart {UNIT}")
     probe_table = "lmdb:/var/lib/meshd/libre/tables/probe"
     wait_until("the tables are written", lambda: "carried by" in debian.sh(f"postmap -s {probe_table}"))
@@ -103,7 +103,7 @@ def test_events_reach_the_journal(debian):
 def test_group_meshd_may_query_but_not_configure(debian):
     debian.sh("useradd -m pepe; usermod -aG meshd pepe")
     assert "ana in libre" in debian.sh("su - pepe -c 'meshctl status'")
-    assert "as root" in debian.sh("su - pepe -c 'meshctl claim ana.example'", check=False)
+    assert "as root" in debian.sh("su - pepe -c 'meshctl domain add ana.example'", check=False)
     assert "group meshd" in debian.sh("su - nobody -s /bin/sh -c 'meshctl status'", check=False)
 
 
@@ -120,7 +120,7 @@ def ingress_status(debian):
 
 def test_the_ingress_reaches_the_mail_server(debian):
     expected = {"listening": True, "server": "ok", "client": "visible"}
-    debian.sh("meshctl claim ana.example")
+    debian.sh("meshctl domain add ana.example")
     wait_until("the ingress is well", lambda: expected.items() <= ingress_status(debian).items())
     assert debian.sh("meshctl quarantine") == "The quarantine is empty.\n"
 

@@ -30,6 +30,7 @@ FRIENDS = {
 }
 MINUTES_MAX = 5
 HOME_COMMANDS_MAX, PUBLISHER_COMMANDS_MAX = 12, 16  # different ones; repeating one does not count
+YES = {"Make these changes?": "y"}
 PROMPT = r"\[(\d+)\] # $"
 SECONDS = 240
 
@@ -137,7 +138,7 @@ def test_exchange_keys(world):
         friends = FRIENDS[member.name]
         for name in friends:
             member.type(
-                "meshctl friend", "is your friend now", answers={"Paste": world.members[name].key_line}
+                "meshctl friend add", "is your friend now", answers={"Paste": world.members[name].key_line}
             )
         member.type_until("meshctl members", *(f"{name} connected" for name in friends))
 
@@ -147,7 +148,9 @@ def test_exchange_keys(world):
 def test_publish_the_pool(world):
     def set_up_name_server(member):
         member.type("apt install nsd")
-        return re.findall(r"^  (\S+ (?:NS|A) .*)$", member.type("meshctl setup dns | sh", " NS "), re.M)
+        return re.findall(
+            r"^  (\S+ (?:NS|A) .*)$", member.type("meshctl setup dns", " NS ", answers=YES), re.M
+        )
 
     records = in_parallel(world, set_up_name_server, PUBLISHERS)
     world.set_zone(POOL_PARENT, "\n".join(sum(records.values(), [])))
@@ -156,11 +159,10 @@ def test_publish_the_pool(world):
 
 def test_set_up_the_mtas(world):
     def set_up(member):
-        member.type(f"meshctl claim {member.domain}")
-        member.type("meshctl setup home | sh")
+        member.type(f"meshctl domain add {member.domain}")
+        member.type("meshctl setup home")
         if member.name in PUBLISHERS:
-            member.type("meshctl setup relay | sh -s -- --check")
-            member.type("meshctl setup relay | sh")
+            member.type("meshctl setup relay", answers=YES)
 
     in_parallel(world, set_up)
 

@@ -59,7 +59,7 @@ static bool are_connected(const struct world *world, const struct node *a, const
 {
 	if (a->is_byzantine || b->is_byzantine || !nodes_are_friends(a, b))
 		return false;
-	return !a->denies[b->index] && !b->denies[a->index] && is_healthy(world, a) && is_healthy(world, b) &&
+	return !a->blocks[b->index] && !b->blocks[a->index] && is_healthy(world, a) && is_healthy(world, b) &&
 	       world->cut_until_ms[a->index][b->index] <= world->now_ms - RECOVERY_MS;
 }
 
@@ -125,13 +125,13 @@ static bool can_confirm(const struct world *world, const struct node *publisher,
 	int64_t recovered_ms = world->now_ms - RECOVERY_MS;
 
 	if (publisher != relay)
-		return !publisher->denies[relay->index];
+		return !publisher->blocks[relay->index];
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
 		const struct node *other = &world->nodes[i];
 		bool can_probe = other->fault_until_ms[FAULT_SMTP_OUT_BLOCKED] < recovered_ms &&
 		                 other->fault_until_ms[FAULT_SMTP_INTERCEPTED] < recovered_ms;
 
-		if (other != relay && (other->denies[relay->index] || !can_probe))
+		if (other != relay && (other->blocks[relay->index] || !can_probe))
 			return false;
 	}
 	return true;
@@ -146,12 +146,12 @@ static bool is_only_healthy_publisher(const struct world *world, const struct no
 	return true;
 }
 
-/* Returns true if the node passes on all gossip: it denies no honest member, and its configuration has
+/* Returns true if the node passes on all gossip: it blocks no honest member, and its configuration has
  * settled. */
 static bool forwards_gossip(const struct world *world, const struct node *node)
 {
 	for (unsigned i = 0; i < world->node_count; i++) {
-		if (node->denies[i] && !world->nodes[i].is_byzantine)
+		if (node->blocks[i] && !world->nodes[i].is_byzantine)
 			return false;
 	}
 	return node->is_installed && node->configured_ms < world->now_ms - RECOVERY_MS;
@@ -280,11 +280,11 @@ static void check_byzantine_addresses(struct world *world, const struct name_vie
 	unsigned friends = count_byzantine_friends(world, member);
 	bool heard[WORLD_NODES_MAX] = {false};
 
-	/* A friend that the member has denied no longer counts once the publisher can know that. */
+	/* A friend that the member has blocked no longer counts once the publisher can know that. */
 	find_heard(world, view->publisher, heard);
 	if (heard[member->index] && forwards_gossip(world, member)) {
 		for (unsigned i = 0; i < world->node_count; i++)
-			friends -= member->friends[i] && member->denies[i] && world->nodes[i].is_byzantine;
+			friends -= member->friends[i] && member->blocks[i] && world->nodes[i].is_byzantine;
 	}
 	if (addresses > friends)
 		violation(world,
@@ -333,8 +333,8 @@ static bool is_excused(const struct world *world, const struct name_view *view)
 	        node_has_fault(world, publisher, FAULT_SMTP_INTERCEPTED) &&
 	        publisher->fault_since_ms[FAULT_SMTP_INTERCEPTED] > world->now_ms - PROBE_ROUND_MS;
 
-	return publisher->denies[view->domain->home->index] ||
-	       publisher->undenied_ms > world->now_ms - RECOVERY_MS || is_newly_intercepted;
+	return publisher->blocks[view->domain->home->index] ||
+	       publisher->unblocked_ms > world->now_ms - RECOVERY_MS || is_newly_intercepted;
 }
 
 /* Returns true if the publisher has all it needs to withdraw a relay (SPEC 10.5). */
@@ -450,7 +450,7 @@ static bool are_all_friends_heard(
 	for (unsigned i = 0; i < world->node_count; i++) {
 		const struct node *node = &world->nodes[i];
 
-		if (node->denies[dead->index] || publisher->denies[i])
+		if (node->blocks[dead->index] || publisher->blocks[i])
 			return false;
 		if (node->friends[dead->index] && (!heard[i] || !forwards_gossip(world, node)))
 			return false;
@@ -567,7 +567,7 @@ static void check_newcomer_relay(struct world *world, const struct domain *domai
 		struct name_view view = view_name(world, publisher, 0, domain);
 		bool hears_relay = publisher == relay || are_connected(world, publisher, relay);
 
-		if (hears_relay && !publisher->denies[member->index] &&
+		if (hears_relay && !publisher->blocks[member->index] &&
 		        can_confirm(world, publisher, relay) &&
 		        !address_set_contains(&view.addresses, &relay->public))
 			violation(world,

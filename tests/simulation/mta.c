@@ -111,7 +111,7 @@ static bool admits(const struct world *world, const struct node *home, const str
 {
 	if (home->is_byzantine)
 		return true;
-	if (!home->friends[relay->index] || home->denies[relay->index])
+	if (!home->friends[relay->index] || home->blocks[relay->index])
 		return false;
 	for (unsigned i = 0; i < home->mta.roster_count; i++) {
 		const struct admitted_relay *entry = &home->mta.roster[i];

@@ -379,7 +379,7 @@ void node_reload(struct world *world, struct node *node)
 {
 	struct prefix internet = {.address = internet_address(0), .bits = 24};
 	struct friend friends[WORLD_NODES_MAX] = {{.name = ""}};
-	struct denied denied[WORLD_NODES_MAX] = {{.name = ""}};
+	struct blocked blocked[WORLD_NODES_MAX] = {{.name = ""}};
 	struct domain_name domains[WORLD_DOMAINS_MAX];
 	struct settings settings = {
 	        .vpn = {.address = node->vpn, .port = MESH_PORT},
@@ -391,7 +391,7 @@ void node_reload(struct world *world, struct node *node)
 	        .test_networks = &internet,
 	        .test_network_count = 1,
 	        .friends = friends,
-	        .denied = denied,
+	        .blocked = blocked,
 	        .domains = domains,
 	};
 
@@ -407,8 +407,8 @@ void node_reload(struct world *world, struct node *node)
 	for (unsigned i = 0; i < world->node_count; i++) {
 		const struct node *other = &world->nodes[i];
 
-		if (node->denies[i]) {
-			struct denied *entry = &denied[settings.denied_count++];
+		if (node->blocks[i]) {
+			struct blocked *entry = &blocked[settings.blocked_count++];
 
 			memcpy(entry->key, other->key, KEY_SIZE);
 			memcpy(entry->name, other->name, sizeof other->name);

@@ -132,7 +132,7 @@ static void on_setup_step(struct world *world, void *subject, uint64_t step)
 		schedule_in(world, HOUR + random_duration(world), on_reading_status, node, 0);
 }
 
-/* --- Friends, denials, draining --- */
+/* --- Friends, blocks, draining --- */
 
 static void plan_friendship(struct node *a, struct node *b)
 {
@@ -146,7 +146,7 @@ static void on_friend_request(struct world *world, void *subject, uint64_t unuse
 	add_planned_friends(world, subject);
 }
 
-/* Runs `meshctl friend NAME`. The other operator sees the request in `meshctl status`, and accepts it. */
+/* Runs `meshctl friend add NAME`. The other operator sees the request in `meshctl status`, and accepts it. */
 static void request_friendship(struct world *world, struct node *node, struct node *other)
 {
 	trace(world, node, "adds the friend %s", other->name);
@@ -183,33 +183,33 @@ static void on_reading_status(struct world *world, void *subject, uint64_t unuse
 		schedule_in(world, HOUR, on_reading_status, node, unused);
 }
 
-static void on_undeny(struct world *world, void *subject, uint64_t other)
+static void on_unblock(struct world *world, void *subject, uint64_t other)
 {
 	struct node *node = subject;
 
-	trace(world, node, "no longer denies %s", world->nodes[other].name);
-	node->denies[other] = false;
-	node->undenied_ms = world->now_ms;
+	trace(world, node, "no longer blocks %s", world->nodes[other].name);
+	node->blocks[other] = false;
+	node->unblocked_ms = world->now_ms;
 	node_reload(world, node);
 }
 
-static void deny_for_a_while(struct world *world, struct node *node)
+static void block_for_a_while(struct world *world, struct node *node)
 {
 	const struct node *other = other_honest_node(world, node);
 
-	trace(world, node, "denies %s", other->name);
-	node->denies[other->index] = true;
+	trace(world, node, "blocks %s", other->name);
+	node->blocks[other->index] = true;
 	node_reload(world, node);
-	schedule_in(world, random_duration(world), on_undeny, node, other->index);
+	schedule_in(world, random_duration(world), on_unblock, node, other->index);
 }
 
-/* Denies a Byzantine friend for good, as an operator who has found out. */
-static void deny_byzantine(struct world *world, struct node *node)
+/* Blocks a Byzantine friend for good, as an operator who has found out. */
+static void block_byzantine(struct world *world, struct node *node)
 {
 	for (unsigned i = 0; i < world->node_count; i++) {
 		if (world->nodes[i].is_byzantine && node->friends[i] && random_chance(world, 50)) {
-			trace(world, node, "denies %s for good", world->nodes[i].name);
-			node->denies[i] = true;
+			trace(world, node, "blocks %s for good", world->nodes[i].name);
+			node->blocks[i] = true;
 			node_reload(world, node);
 		}
 	}
@@ -377,8 +377,8 @@ static void add_wrong_mx(struct world *world, struct node *node)
 
 const struct incident operator_actions[] = {
         {"add-friend", 100, add_friend},
-        {"deny", 50, deny_for_a_while},
-        {"deny-byzantine", 100, deny_byzantine},
+        {"block", 50, block_for_a_while},
+        {"block-byzantine", 100, block_byzantine},
         {"drain", 100, drain_for_a_while},
         {"move-domain", 60, move_domain},
         {"change-address", 100, change_address},

@@ -137,8 +137,8 @@ struct node {
 	bool relays, publishes, drains;
 	bool friends[WORLD_NODES_MAX];
 	bool planned_friends[WORLD_NODES_MAX]; /* keys that the two operators have agreed to exchange */
-	bool denies[WORLD_NODES_MAX];
-	int64_t undenied_ms;              /* when a denial was last lifted */
+	bool blocks[WORLD_NODES_MAX];
+	int64_t unblocked_ms;             /* when a block was last lifted */
 	int64_t configured_ms;            /* of the latest change of the configuration */
 	struct address configured_public; /* lags behind `public` after a change of address */
 

@@ -22,7 +22,7 @@ _BACKUP = "/var/home/copy"
 _DIAGNOSTICS = (
     "meshctl status",
     "meshctl members",
-    "meshctl domains",
+    "meshctl route list",
     "meshctl queue",
     f"tail -n 30 /var/log/meshd@{NET}.log",
     f"tail -n 15 /var/log/meshd-ingress@{NET}.log",
@@ -70,17 +70,17 @@ class Community(World):
     def befriend(self, name, *others):
         """Exchanges key lines between a member and each of the others."""
         for other in others:
-            self.type(name, f"meshctl friend '{self.key_line(other)}'")
-            self.type(other, f"meshctl friend '{self.key_line(name)}'")
+            self.type(name, f"meshctl friend add '{self.key_line(other)}'")
+            self.type(other, f"meshctl friend add '{self.key_line(name)}'")
 
     def setup_relay(self, name):
         self.type(name, "systemctl start postfix")
-        self.type(name, "meshctl setup relay | sh")
+        self.type(name, "meshctl setup relay --yes")
 
     def setup_publisher(self, name, unit):
         """Starts the name server `unit`, and makes it a secondary for the pool. Returns the output."""
         self.type(name, f"systemctl start {unit}")
-        return self.type(name, "meshctl setup dns | sh")
+        return self.type(name, "meshctl setup dns --yes")
 
     def delegate(self, *names):
         """Delegates the pool to these members' name servers, in the parent zone."""
@@ -111,8 +111,8 @@ class Community(World):
         machine.sh("systemctl start postfix")
 
     def backup(self, name):
-        """Runs `meshctl copy`. Returns the file as .data, and the printed restore commands as .commands."""
-        output = self.type(name, f"rm -f {_BACKUP}; meshctl copy {_BACKUP}")
+        """Runs `meshctl backup`. Returns the file as .data, and the printed restore commands as .commands."""
+        output = self.type(name, f"rm -f {_BACKUP}; meshctl backup {_BACKUP}")
         commands = re.findall(r"^  (.*)$", output, re.M)
         return SimpleNamespace(data=Path(self[name].path(_BACKUP)).read_bytes(), commands=commands)
 
@@ -137,7 +137,7 @@ class Community(World):
 
     def query(self, name, command):
         """Returns the parsed output of `meshctl --json COMMAND`."""
-        return json.loads(self[name].sh(f"meshctl --json {command}"))
+        return json.loads(self[name].sh(f"meshctl --json --explain {command}"))
 
     def status(self, name):
         return self.query(name, "status")

@@ -45,13 +45,13 @@ static void the_text_has_file_line_and_arguments(void **state)
 
 static void the_remedy_for_a_file_names_it(void **state)
 {
-	struct config_error error = {.code = CONFIG_UNREADABLE, .file = FILE_DENIED, .detail = EACCES};
+	struct config_error error = {.code = CONFIG_UNREADABLE, .file = FILE_BLOCKED, .detail = EACCES};
 
 	(void)state;
 	assert_string_equal(
-	        config_error_text(&paths, &error).text, "/etc/meshd/libre/denied: Permission denied");
+	        config_error_text(&paths, &error).text, "/etc/meshd/libre/blocked: Permission denied");
 	assert_non_null(
-	        strstr(config_error_remedy(&paths, &error).text, "chmod g+r /etc/meshd/libre/denied"));
+	        strstr(config_error_remedy(&paths, &error).text, "chmod g+r /etc/meshd/libre/blocked"));
 	error = (struct config_error){.code = CONFIG_FILE_MISSING, .file = FILE_CONF};
 	assert_string_equal(config_error_remedy(&paths, &error).text, "meshctl init");
 }

@@ -21,9 +21,9 @@ struct invalid {
 static struct config config;
 static struct config_error error;
 
-static enum result parse(const char *conf, const char *friends, const char *domains, const char *denied)
+static enum result parse(const char *conf, const char *friends, const char *domains, const char *blocked)
 {
-	const char *const texts[CONFIG_FILE_COUNT] = {conf, friends, domains, denied};
+	const char *const texts[CONFIG_FILE_COUNT] = {conf, friends, domains, blocked};
 
 	config_fini(&config);
 	return config_parse(texts, &config, &error);
@@ -36,7 +36,7 @@ static void expect_errors(enum config_file file, const struct invalid *cases, si
 		const char *texts[CONFIG_FILE_COUNT] = {MINIMAL, ANA};
 
 		texts[file] = cases[i].text;
-		parse(texts[FILE_CONF], texts[FILE_FRIENDS], texts[FILE_DOMAINS], texts[FILE_DENIED]);
+		parse(texts[FILE_CONF], texts[FILE_FRIENDS], texts[FILE_DOMAINS], texts[FILE_BLOCKED]);
 		if (error.code != cases[i].code || error.file != file || error.line != cases[i].line)
 			fail_msg("case %zu: %s in line %u", i, config_error_name(error.code), error.line);
 	}
@@ -177,19 +177,19 @@ static void reports_an_invalid_domain_line(void **state)
 	expect_errors(FILE_DOMAINS, cases, ARRAY_COUNT(cases));
 }
 
-static void reports_an_invalid_denied_line(void **state)
+static void reports_an_invalid_blocked_line(void **state)
 {
 	static const struct invalid cases[] = {
-	        {"eva\n", CONFIG_BAD_DENIED_LINE, 1},
+	        {"eva\n", CONFIG_BAD_BLOCKED_LINE, 1},
 	        {"eva " EVA_KEY "\n", CONFIG_BAD_KEY, 1},
 	        {EVA_KEY " eva 21.12.2026\n", CONFIG_BAD_DATE, 1},
 	        {EVA_KEY " eva 2026-12-32\n", CONFIG_BAD_DATE, 1},
-	        {EVA_KEY " eva 2026-12-21 relased\n", CONFIG_BAD_DENIED_LINE, 1},
-	        {ANA_KEY " ana\n", CONFIG_FRIEND_IS_DENIED, 1},
+	        {EVA_KEY " eva 2026-12-21 relased\n", CONFIG_BAD_BLOCKED_LINE, 1},
+	        {ANA_KEY " ana\n", CONFIG_FRIEND_IS_BLOCKED, 1},
 	};
 
 	(void)state;
-	expect_errors(FILE_DENIED, cases, ARRAY_COUNT(cases));
+	expect_errors(FILE_BLOCKED, cases, ARRAY_COUNT(cases));
 }
 
 static void applies_the_defaults(void **state)
@@ -235,7 +235,7 @@ static void parses_every_setting(void **state)
 	assert_string_equal(config.language, "es");
 }
 
-static void parses_friends_domains_and_denied(void **state)
+static void parses_friends_domains_and_blocked(void **state)
 {
 	const struct settings *settings = &config.settings;
 
@@ -247,11 +247,11 @@ static void parses_friends_domains_and_denied(void **state)
 	assert_int_equal(settings->domain_count, 1);
 	assert_string_equal(settings->static_routes[0].domain.text, "lan.example");
 	assert_memory_equal(settings->static_routes[0].member, settings->friends[0].key, KEY_SIZE);
-	assert_int_equal(settings->denied[0].since_s, 1797811200);
-	assert_true(settings->denied[0].is_released);
+	assert_int_equal(settings->blocked[0].since_s, 1797811200);
+	assert_true(settings->blocked[0].is_released);
 }
 
-static void assigns_quotas_and_tolerates_that_of_a_denied_member(void **state)
+static void assigns_quotas_and_tolerates_that_of_a_blocked_member(void **state)
 {
 	(void)state;
 	assert_int_equal(parse(MINIMAL "queue_quota 5 6 ana\nqueue_quota 7 8\nqueue_quota 1 1 eva\n", ANA, "",
@@ -283,6 +283,6 @@ UNIT_MAIN(T(reports_an_invalid_setting_with_its_line),
         T(names_characters_from_other_formats_and_word_processors),
         T(reports_missing_and_conflicting_settings), T(finds_a_conflicting_claim_in_an_unsorted_file),
         T(reports_an_invalid_friend), T(rejects_two_members_at_one_vpn_address),
-        T(reports_an_invalid_domain_line), T(reports_an_invalid_denied_line), T(applies_the_defaults),
-        T(parses_every_setting), T(parses_friends_domains_and_denied),
-        T(assigns_quotas_and_tolerates_that_of_a_denied_member), T(finds_a_friend_by_name_key_or_key_prefix))
+        T(reports_an_invalid_domain_line), T(reports_an_invalid_blocked_line), T(applies_the_defaults),
+        T(parses_every_setting), T(parses_friends_domains_and_blocked),
+        T(assigns_quotas_and_tolerates_that_of_a_blocked_member), T(finds_a_friend_by_name_key_or_key_prefix))

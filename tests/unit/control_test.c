@@ -91,7 +91,7 @@ static void a_relay_describes_its_routes_and_its_queue(void **state)
 	(void)state;
 	cluster.nodes[EVA].queued.count = 3;
 	cluster_run(120);
-	assert_int_equal(json_unpack(execute(EVA, "{\"command\":\"domains\"}"), "{s:[{s:s}!]}", "result",
+	assert_int_equal(json_unpack(execute(EVA, "{\"command\":\"routes\"}"), "{s:[{s:s}!]}", "result",
 	                         "state", &text),
 	        0);
 	assert_string_equal(text, "active");

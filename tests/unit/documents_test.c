@@ -44,14 +44,14 @@ static struct member *entry(const struct person *person)
 	return members_find(&members, person->key);
 }
 
-static void deny_luz(bool is_released)
+static void block_luz(bool is_released)
 {
-	struct denied denied = {.since_s = ctx.now.wall_ms / 1000, .is_released = is_released};
+	struct blocked blocked = {.since_s = ctx.now.wall_ms / 1000, .is_released = is_released};
 	struct settings changed = settings;
 
-	memcpy(denied.key, luz.key, KEY_SIZE);
-	changed.denied = &denied;
-	changed.denied_count = 1;
+	memcpy(blocked.key, luz.key, KEY_SIZE);
+	changed.blocked = &blocked;
+	changed.blocked_count = 1;
 	settings_destroy(ctx.settings);
 	ctx.settings = settings_copy(&changed);
 	members_invalidate(&members);
@@ -192,14 +192,14 @@ static void a_false_age_does_not_make_a_member_look_dead(void **state)
 	assert_true(is_alive(&paz));
 }
 
-static void a_denied_member_can_change_only_its_home_and_only_once_released(void **state)
+static void a_blocked_member_can_change_only_its_home_and_only_once_released(void **state)
 {
 	uint64_t seq = 2;
 
 	(void)state;
 	while (person_send_card(&luz, seq, &members, &ctx) == RESULT_OK)
 		seq++;
-	deny_luz(false);
+	block_luz(false);
 	ctx.now.mono_ms += DAY_MS;
 	assert_false(documents_release(&members, &ctx, &update));
 	assert_int_equal(documents_deadline(&members), NEVER_MS);
@@ -208,7 +208,7 @@ static void a_denied_member_can_change_only_its_home_and_only_once_released(void
 	luz.card.home.port = 26;
 	assert_int_equal(person_send_card(&luz, 1000, &members, &ctx), RESULT_UNKNOWN_SIGNER);
 	assert_int_equal(deliver_beacon(&luz, 1, 0), RESULT_UNKNOWN_SIGNER);
-	deny_luz(true);
+	block_luz(true);
 	person_send_card(&luz, 1000, &members, &ctx);
 	assert_int_equal(entry(&luz)->card.home.port, 26);
 	assert_true(member_names(entry(&luz), paz.key));
@@ -234,5 +234,5 @@ UNIT_MAIN(CASE(only_a_newer_card_replaces_the_one_held), CASE(rejects_documents_
         CASE(a_fresh_beacon_counts_right_after_a_boot),
         CASE(replaying_a_beacon_does_not_keep_its_author_alive),
         CASE(a_false_age_does_not_make_a_member_look_dead),
-        CASE(a_denied_member_can_change_only_its_home_and_only_once_released),
+        CASE(a_blocked_member_can_change_only_its_home_and_only_once_released),
         CASE(a_large_card_needs_a_share_once_the_table_is_full))

@@ -22,7 +22,7 @@ static const struct {
         {{MESSAGE_CARD, .key = (const uint8_t *)KEY}, BYTES("\x93\x03\xc4\x20" KEY "\xc4\x00")},
         {{MESSAGE_BEACON, .document = BYTES("x"), .age_ms = 256}, BYTES("\x93\x04\xc4\x01x\xcd\x01\x00")},
         {{MESSAGE_PING, .count = 0}, BYTES("\x91\x05")},
-        {{MESSAGE_REFUSE, .refusal = REFUSAL_DENIED}, BYTES("\x92\x06\x02")},
+        {{MESSAGE_REFUSE, .refusal = REFUSAL_BLOCKED}, BYTES("\x92\x06\x02")},
         {{MESSAGE_QUEUE, .lifetime_s = 60, .quota_messages = 9, .quota_mib = 8, .entries = &queued,
                  .count = 1},
                 BYTES("\x95\x07\x3c\x09\x08\x91\x97\xa3x.y\x02\x03\x04\xa2no\x01\xcd\x01\xc3")},

@@ -61,19 +61,19 @@ static void a_member_that_is_no_friend_is_refused_and_logged_once(void **state)
 	assert_int_equal(cas->events[EVENT_DIAL_FAILED], 1);
 }
 
-static void denying_a_friend_ends_its_session(void **state)
+static void blocking_a_friend_ends_its_session(void **state)
 {
-	struct denied denied = {.since_s = 0};
+	struct blocked blocked = {.since_s = 0};
 
 	(void)state;
-	memcpy(denied.key, bea->person.key, KEY_SIZE);
-	ana->settings.denied = &denied;
-	ana->settings.denied_count = 1;
+	memcpy(blocked.key, bea->person.key, KEY_SIZE);
+	ana->settings.blocked = &blocked;
+	ana->settings.blocked_count = 1;
 	host_reload(ana);
 	network_run(60000);
 	assert_null(host_session(ana, bea));
 	assert_int_equal(ana->dials, 1);
-	assert_int_equal(target(bea, ana)->error, DISCONNECT_DENIED_BY_PEER);
+	assert_int_equal(target(bea, ana)->error, DISCONNECT_BLOCKED_BY_PEER);
 }
 
 static void a_keepalive_follows_20_seconds_of_idleness(void **state)
@@ -203,7 +203,7 @@ static void a_refresh_that_comes_too_early_is_delayed_and_not_lost(void **state)
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, network_teardown)
 UNIT_MAIN(CASE(a_refresh_that_comes_too_early_is_delayed_and_not_lost),
         CASE(friends_that_dial_each_other_keep_one_session), CASE(a_member_that_is_no_friend_is_not_dialled),
-        CASE(a_member_that_is_no_friend_is_refused_and_logged_once), CASE(denying_a_friend_ends_its_session),
+        CASE(a_member_that_is_no_friend_is_refused_and_logged_once), CASE(blocking_a_friend_ends_its_session),
         CASE(a_keepalive_follows_20_seconds_of_idleness), CASE(a_session_ends_after_40_seconds_of_silence),
         CASE(a_restarted_peer_replaces_its_dead_session),
         CASE(another_key_at_the_friends_address_gets_no_session),

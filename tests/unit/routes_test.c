@@ -13,14 +13,14 @@
 /* Longer than the interval of the MX lookups in the first hour. */
 #define LOOKUP_MS (130 * SECOND_MS)
 
-static struct denied denied;
+static struct blocked blocked;
 
-static void deny_luz(bool is_released)
+static void block_luz(bool is_released)
 {
-	denied = (struct denied){.since_s = rig.ctx.now.wall_ms / 1000, .is_released = is_released};
-	memcpy(denied.key, luz.key, KEY_SIZE);
-	rig.settings.denied = &denied;
-	rig.settings.denied_count = 1;
+	blocked = (struct blocked){.since_s = rig.ctx.now.wall_ms / 1000, .is_released = is_released};
+	memcpy(blocked.key, luz.key, KEY_SIZE);
+	rig.settings.blocked = &blocked;
+	rig.settings.blocked_count = 1;
 	rig_reload();
 }
 
@@ -259,14 +259,14 @@ static void a_hold_survives_a_restart_until_dns_answers(void **state)
 	assert_int_equal(rig.record.events[EVENT_ROUTE_RESUMED], 1);
 }
 
-static void a_denied_members_mail_is_held_until_it_is_released(void **state)
+static void a_blocked_members_mail_is_held_until_it_is_released(void **state)
 {
 	(void)state;
 	rig_queue("luz.test", 1);
 	rig_pass(0);
-	deny_luz(false);
+	block_luz(false);
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ON_HOLD);
-	deny_luz(true);
+	block_luz(true);
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_EXPIRED);
 	assert_true(home_equal(&rig_mapped("luz.test")->next_hop.home, &luz.card.home));
 }
@@ -275,7 +275,7 @@ static void released_mail_follows_the_mx_without_a_hold(void **state)
 {
 	(void)state;
 	move_with_queued_mail(&paz);
-	deny_luz(true);
+	block_luz(true);
 	assert_state("luz.test", ROUTE_ON_HOLD);
 	rig_send_card(&paz, "luz.test\n");
 	rig_pass(0);
@@ -411,7 +411,7 @@ UNIT_MAIN(RIG_TEST(adds_a_route_once_the_mx_names_the_claimant), RIG_TEST(a_clai
         RIG_TEST(held_mail_stays_if_that_member_has_no_relay),
         RIG_TEST(a_late_claim_does_not_start_another_hold), RIG_TEST(each_successor_gets_a_hold_of_its_own),
         RIG_TEST(a_hold_survives_a_restart_until_dns_answers),
-        RIG_TEST(a_denied_members_mail_is_held_until_it_is_released),
+        RIG_TEST(a_blocked_members_mail_is_held_until_it_is_released),
         RIG_TEST(released_mail_follows_the_mx_without_a_hold), RIG_TEST(accept_overrides_the_mx),
         RIG_TEST(a_domain_that_becomes_ours_is_held_until_the_mta_has_it),
         RIG_TEST(recipients_are_not_verified_while_the_home_is_down),

@@ -6,13 +6,13 @@
 static void a_copy_can_be_searched_whatever_the_order_of_the_original(void **state)
 {
 	const struct friend friends[] = {{.key = {3}, .name = "eva"}, {.key = {1}, .name = "ana"}};
-	const struct denied denied[] = {{.key = {9}}, {.key = {7}}};
+	const struct blocked blocked[] = {{.key = {9}}, {.key = {7}}};
 	const struct domain_name domains[] = {{"z.example"}, {"a.example"}, {"z.example"}};
 	const struct static_route routes[] = {{{"y.example"}, {3}}, {{"b.example"}, {1}}};
 	struct settings *copy = settings_copy(&(struct settings){.friends = friends,
 	        .friend_count = 2,
-	        .denied = denied,
-	        .denied_count = 2,
+	        .blocked = blocked,
+	        .blocked_count = 2,
 	        .domains = domains,
 	        .domain_count = 3,
 	        .static_routes = routes,
@@ -20,8 +20,8 @@ static void a_copy_can_be_searched_whatever_the_order_of_the_original(void **sta
 
 	(void)state;
 	assert_string_equal(settings_friend(copy, friends[1].key)->name, "ana");
-	assert_null(settings_friend(copy, denied[0].key));
-	assert_non_null(settings_denied(copy, denied[1].key));
+	assert_null(settings_friend(copy, blocked[0].key));
+	assert_non_null(settings_blocked(copy, blocked[1].key));
 	assert_int_equal(copy->domain_count, 2);
 	assert_true(settings_claims(copy, "a.example"));
 	assert_false(settings_claims(copy, "b.example"));

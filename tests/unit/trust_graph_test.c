@@ -118,15 +118,15 @@ static void a_disconnected_member_is_removed(void **state)
 	assert_int_equal(members.card_bytes, entry(&luz)->card_raw.length);
 }
 
-static void those_behind_a_denied_friend_stay_for_14_days(void **state)
+static void those_behind_a_blocked_friend_stay_for_14_days(void **state)
 {
-	struct denied denied = {.since_s = 1800000000};
+	struct blocked blocked = {.since_s = 1800000000};
 
 	(void)state;
 	start();
-	memcpy(denied.key, luz.key, KEY_SIZE);
-	settings.denied = &denied;
-	settings.denied_count = 1;
+	memcpy(blocked.key, luz.key, KEY_SIZE);
+	settings.blocked = &blocked;
+	settings.blocked_count = 1;
 	settings_destroy(ctx.settings);
 	ctx.settings = settings_copy(&settings);
 	members_invalidate(&members);
@@ -134,7 +134,7 @@ static void those_behind_a_denied_friend_stay_for_14_days(void **state)
 	assert_false(is_member(&luz));
 	assert_true(is_member(&paz) && entry(&paz)->in_grace_period);
 
-	/* paz denies luz too, and befriends eva, who cannot join this way. */
+	/* paz blocks luz too, and befriends eva, who cannot join this way. */
 	paz.friend_count = 0;
 	list_one_sided(&paz, &rosa);
 	persons_befriend(&paz, &eva);
@@ -207,7 +207,7 @@ static void a_member_that_names_us_requests_friendship(void **state)
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(friends_of_friends_are_members), CASE(a_friendship_needs_both_cards),
         CASE(listing_a_key_does_not_make_one_its_sponsor), CASE(a_disconnected_member_is_removed),
-        CASE(those_behind_a_denied_friend_stay_for_14_days),
+        CASE(those_behind_a_blocked_friend_stay_for_14_days),
         CASE(each_friend_has_an_equal_part_of_the_domains), CASE(the_only_friend_is_the_sole_link),
         CASE(a_second_friend_behind_the_first_is_no_second_link),
         CASE(a_member_that_names_us_requests_friendship))

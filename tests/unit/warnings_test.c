@@ -142,22 +142,22 @@ static void a_home_that_is_down_is_named_at_its_relay(void **state)
 	expect_warning(EVA, FINDING_FRIEND_HOME_DOWN, LUZ);
 }
 
-static void mail_for_a_denied_member_is_reported_as_held(void **state)
+static void mail_for_a_blocked_member_is_reported_as_held(void **state)
 {
 	struct node *eva = &cluster.nodes[EVA];
-	struct denied denied = {.name = "luz"};
+	struct blocked blocked = {.name = "luz"};
 
 	(void)state;
 	eva->queued.count = 3;
 	cluster_run(120);
-	memcpy(denied.key, cluster.nodes[LUZ].person.key, KEY_SIZE);
+	memcpy(blocked.key, cluster.nodes[LUZ].person.key, KEY_SIZE);
 	eva->settings.friend_count = 0;
 	cluster_add_friend(EVA, ANA);
-	eva->settings.denied = &denied;
-	eva->settings.denied_count = 1;
+	eva->settings.blocked = &blocked;
+	eva->settings.blocked_count = 1;
 	cluster_configure(EVA);
 	cluster_run(60);
-	assert_int_equal(expect_warning(EVA, FINDING_DENIED_MAIL_ON_HOLD, LUZ)->count, 3);
+	assert_int_equal(expect_warning(EVA, FINDING_BLOCKED_MAIL_ON_HOLD, LUZ)->count, 3);
 	assert_null(cluster_warning(EVA, FINDING_UNKNOWN_PEER));
 }
 
@@ -232,7 +232,7 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(a_queue_that_cannot_be_listed_is_not_taken_for_empty),
         CLUSTER_TEST(a_clock_that_most_friends_contradict_is_reported),
         CLUSTER_TEST(a_home_that_is_down_is_named_at_its_relay),
-        CLUSTER_TEST(mail_for_a_denied_member_is_reported_as_held),
+        CLUSTER_TEST(mail_for_a_blocked_member_is_reported_as_held),
         CLUSTER_TEST(a_friend_who_has_left_is_named),
         CLUSTER_TEST(a_friend_request_changes_no_headline_and_goes_with_its_sender),
         CLUSTER_TEST(a_card_with_another_vpn_address_than_the_friends_file_is_shown),

@@ -322,17 +322,17 @@ static bool zone_has_address(const struct address *address)
 	return false;
 }
 
-static void the_invented_relay_of_a_denied_member_leaves_at_once(void **state)
+static void the_invented_relay_of_a_blocked_member_leaves_at_once(void **state)
 {
-	struct denied denied = {.since_s = ctx.now.wall_ms / 1000};
+	struct blocked blocked = {.since_s = ctx.now.wall_ms / 1000};
 	struct person *sybil = person_invent(0);
 
 	(void)state;
 	invent_relays(1);
 	assert_true(zone_has_address(&sybil->card.public4));
-	memcpy(denied.key, cas.key, KEY_SIZE);
-	settings.denied = &denied;
-	settings.denied_count = 1;
+	memcpy(blocked.key, cas.key, KEY_SIZE);
+	settings.blocked = &blocked;
+	settings.blocked_count = 1;
 	settings_destroy(ctx.settings);
 	ctx.settings = settings_copy(&settings);
 	members_invalidate(&members);
@@ -460,5 +460,5 @@ UNIT_MAIN(CASE(a_name_has_the_keys_of_all_its_relays_and_of_the_publishers),
         CASE(ipv6_is_published_only_if_all_relays_and_the_home_have_it),
         CASE(spf_and_mx_name_only_the_members_own_exits),
         CASE(invented_relays_overfill_no_rrset_and_displace_nobody),
-        CASE(the_invented_relay_of_a_denied_member_leaves_at_once), CASE(a_forged_host_name_gets_no_address),
+        CASE(the_invented_relay_of_a_blocked_member_leaves_at_once), CASE(a_forged_host_name_gets_no_address),
         CASE(name_servers_are_as_in_the_parent_zone), CASE(a_name_that_is_too_long_is_left_out_alone))

@@ -110,7 +110,7 @@ find_missing_setting() {
 	local script problem
 
 	script=$(MESHD_SHARE=${driver_dir%/*} meshctl --net "$MESHD_NET" \
-		${MESHD_PREFIX:+--prefix "$MESHD_PREFIX"} setup relay) ||
+		${MESHD_PREFIX:+--prefix "$MESHD_PREFIX"} setup relay --print) ||
 		fail "meshctl cannot print its setup script"
 	problem=$(sh -s -- --audit <<<"$script" 2>/dev/null) || echo "missing ${problem%%$'\n'*}"
 }

@@ -5,7 +5,7 @@
 findings='meshd_down state_not_owned port_in_use'
 
 check_running() {
-	! meshctl --net "$net" domains >/dev/null 2>&1 || return 0
+	! meshctl --net "$net" route list >/dev/null 2>&1 || return 0
 	line=$(last_log_line "meshd@$net")
 	fault meshd_down "systemctl enable --now meshd@$net" \
 		"meshd doesn't run.%s" "${line:+ $(translate "Its last log line: %s" "$line")}"

@@ -24,7 +24,7 @@ check_relay_mta() {
 	fi
 	reason=$(printf '%s\n' "$probe" | sed -n 's/^down //p; s/^driver-failed //; $p' | head -n 1)
 	if listens_on_loopback_only; then
-		fault mta_loopback_only "meshctl setup relay | sh" \
+		fault mta_loopback_only "meshctl setup relay" \
 			"Your mail server listens on the loopback address only: %s" "$(explain "$reason")"
 	elif [ -n "$vpn_device" ]; then # without the VPN address the probe proves nothing
 		report_down mta_down "systemctl restart $mta_unit"

@@ -14,8 +14,8 @@ needed_parts() {
 run_check() {
 	[ -n "$vpn_device" ] || return 0 # the parts cannot be checked without the VPN
 	for part in $(needed_parts); do
-		output=$(translated_meshctl setup "$part" | sh -s -- --check 2>&1) && continue
+		output=$(translated_meshctl setup "$part" --dry-run 2>&1) && continue
 		# The title, the first missing setting and its purpose.
-		emit fault setup_missing "meshctl setup $part | sh" "$(printf '%s' "$output" | head -n 3)"
+		emit fault setup_missing "meshctl setup $part" "$(printf '%s' "$output" | head -n 3)"
 	done
 }

@@ -208,7 +208,7 @@ diagnose_ns_record() {
 		;;
 	no-answer:*:-:*) info "wrong: the glue record is missing. Add it, or delete the NS record" ;;
 	no-answer:*) info "no answer: %s. Repair that server, or delete the record" "$(explain "$5")" ;;
-	*" -"*) info "wrong: its zone is not from meshd. There, type: meshctl setup dns | sh" ;;
+	*" -"*) info "wrong: its zone is not from meshd. There, type: meshctl setup dns" ;;
 	*) info "good" ;;
 	esac
 }

@@ -3,7 +3,7 @@
 #
 # Says to which server the ingress passes relayed mail (SPEC 9.5). Arguments become the setting `home`:
 #
-#   meshctl setup home | sh -s -- [--check] HOST PORT [pin HEX] [proxy] [container]
+#   meshctl setup home HOST PORT [pin HEX] [proxy] [container]
 #
 # It changes nothing in any mail server. Whether the server accepts mail and sees the original client is
 # found out by the ingress, and shown by `meshctl status`.
@@ -17,8 +17,7 @@ record_home() {
 	new_line="home $*"
 	old_line=$(grep -m 1 '^[[:blank:]]*home[[:blank:]]' "$conf" || :)
 	[ "$new_line" != "$old_line" ] || return 0
-	is_valid_setting "$new_line" ||
-		die "This is not understood: %s. Give: HOST PORT [pin HEX] [proxy] [container]" "$*"
+	is_valid_setting "$new_line" || exit 2
 	plan_change "%s in %s" "$new_line" "$conf" || return 0
 	if [ -n "$old_line" ]; then
 		change_line "$conf" "$old_line" "$new_line"
@@ -35,7 +34,7 @@ is_valid_setting() (
 	trap 'rm -r "$prefix"' EXIT
 	mkdir -p "$prefix/etc/meshd/$net"
 	cd "$prefix/etc/meshd/$net"
-	touch friends domains denied
+	touch friends domains blocked
 	{ grep -v '^[[:blank:]]*home[[:blank:]]' "$conf" && printf '%s\n' "$1"; } >meshd.conf
 	meshd-ingress --net "$net" --prefix "$prefix" --server-port >/dev/null 2>&1
 )
@@ -51,7 +50,7 @@ report_local_server() {
 	else
 		info "No program listens at port 25 of this machine. That is right if a container \
 			has the port.
-			Otherwise start your mail server, or name it: meshctl setup home | sh -s -- HOST PORT"
+			Otherwise start your mail server, or name it: meshctl setup home HOST PORT"
 	fi
 }
 

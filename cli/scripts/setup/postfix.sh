@@ -5,7 +5,7 @@
 #
 # A SCOPE says where a parameter is set: NAME in main.cf, or SERVICE/TYPE/NAME in master.cf, where values
 # cannot contain spaces. Each ensure_* function reports and journals what it changes, and changes nothing if
-# the state is right already or under --check.
+# the state is right already or under --dry-run.
 #
 # A parameter of our own, meshd_*, is set after the first reference to it. postconf shows no parameter that
 # nothing refers to, so neither the journal nor undo would see its value.

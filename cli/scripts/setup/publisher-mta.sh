@@ -26,8 +26,8 @@ case $reply in
 	elif [ "${reply#5}" != "$reply" ]; then
 		info "Your mail server rejects mail for other domains: %s
 			On a publisher it has to answer 4xx, or members' mail can bounce. Change that, \
-			or type: meshctl setup relay | sh" "$reply"
-		[ "$check" = no ] || exit 1
+			or type: meshctl setup relay" "$reply"
+		[ "$check" = no ] || missing=yes
 	fi
 	;;
 esac

@@ -98,7 +98,7 @@ def test_the_relays_could_not_look_up_a_new_domain(community, operator):
         relay.run("nft", f"add rule ip outage out ip daddr {REGISTRAR} th dport 53 reject")
     community.set_zone(SHOP, f"@ MX 10 {community.mx('luz')}.")
     add_domain_to_mta(community, SHOP)
-    community.type("luz", f"meshctl claim {SHOP}")
+    community.type("luz", f"meshctl domain add {SHOP}")
     community.wait_for_finding("luz", "relay_not_accepting")
     operator.by_hand("relay_not_accepting", end_outage)
     operator.repair("luz")

@@ -13,7 +13,7 @@ pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
 @pytest.mark.remedy("unknown_peer")
 def test_a_newcomer_has_anas_key_line_but_not_the_reverse(community, operator):
     community.join("eva", 22, "--public-address 203.0.113.22 --relay no --publish no")
-    community.type("eva", f"meshctl friend '{community.key_line('ana')}'")
+    community.type("eva", f"meshctl friend add '{community.key_line('ana')}'")
     line = community.key_line("eva") + "\n"
     operator.by_hand(
         "unknown_peer", lambda finding: community["ana"].run("sh", "-c", finding.command, input=line)
@@ -24,7 +24,7 @@ def test_a_newcomer_has_anas_key_line_but_not_the_reverse(community, operator):
 @pytest.mark.remedy("friend_request")
 def test_a_friends_friend_asks_for_friendship(community, operator):
     wait_until("eva has rosa's card", lambda: community.member("eva", "rosa")["has_card"])
-    community.type("eva", "meshctl friend rosa")
+    community.type("eva", "meshctl friend add rosa")
     finding = community.wait_for_finding("rosa", "friend_request")
     assert community.key_line("eva").split()[2] in finding["text"]
     operator.repair("rosa")
@@ -35,7 +35,7 @@ def test_a_friends_friend_asks_for_friendship(community, operator):
 def test_a_newcomer_begins_as_a_relay(community, operator):
     community.join("paz", 13, "--public-address 203.0.113.13 --relay yes --publish no")
     community.host_domains("paz", "paz.example")
-    community.type("paz", "meshctl setup relay | sh")
+    community.type("paz", "meshctl setup relay --yes")
     operator.repair("paz")
 
 
@@ -43,11 +43,11 @@ def test_a_newcomer_begins_as_a_relay(community, operator):
 def test_a_member_reaches_the_publishers_through_one_friend(community, operator):
     def befriend_the_publisher(finding):
         community.type("teo", finding.command.replace("NAME", "ana"))
-        community.type("ana", "meshctl friend teo")
+        community.type("ana", "meshctl friend add teo")
 
     community.join("teo", 14, "--public-address 203.0.113.14 --relay no --publish no")
     community.host_domains("teo", "teo.example")
-    community.type("teo", "meshctl claim teo.example")
+    community.type("teo", "meshctl domain add teo.example")
     community.befriend("teo", "rosa")
     wait_until("ana has teo's card", lambda: community.member("ana", "teo")["has_card"])
     operator.by_hand("single_path_to_publishers", befriend_the_publisher)
@@ -66,13 +66,13 @@ def test_a_friend_has_a_new_vpn_address(community, operator):
 
 @pytest.mark.remedy("mx_old_server")
 def test_the_server_was_stolen(community, operator):
-    """luz starts again with a new key, as the README says. ana has denied the old one, rosa not yet."""
+    """luz starts again with a new key, as the README says. ana has blocked the old one, rosa not yet."""
     members = community.members
     community.join("new", 32, "--relay no --publish no --name luz")
     members["thief"], members["luz"] = members["luz"], members.pop("new")
     community.add_mailboxes("luz", LUZ)
-    community.type("ana", "meshctl deny luz")
+    community.type("ana", "meshctl block luz")
     community.befriend("luz", "ana")
-    community.type("luz", f"meshctl claim {LUZ}; meshctl setup home | sh")
+    community.type("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes")
     community["thief"].sh("systemctl stop postfix")
     operator.repair("luz")

@@ -37,7 +37,7 @@ def test_status_leads_from_init_to_working_mail(community, operator):
 @pytest.mark.remedy("mta_domain_missing")
 def test_the_mta_lacks_a_claimed_domain(community, operator):
     community.set_zone(SHOP, f"@ MX 10 mail\nmail A {community['luz'].public}\n")
-    community.type("luz", f"meshctl claim {SHOP}")
+    community.type("luz", f"meshctl domain add {SHOP}")
     operator.repair("luz")
 
 

@@ -114,20 +114,21 @@ def test_the_own_quota_is_used_up_at_all_relays(community, operator, default_quo
     operator.repair("luz")
 
 
-@pytest.mark.remedy("denied_mail_on_hold")
-def test_mail_is_queued_for_a_denied_member(community, operator):
+@pytest.mark.remedy("blocked_mail_on_hold")
+def test_mail_is_queued_for_a_blocked_member(community, operator):
     """ana is the only publisher, so luz gets new mail only when they are friends again."""
 
     def release_and_make_up(finding):
         community.type("ana", finding.extract(r"^(.*?)    "))
         wait_until("ana has delivered the mail", lambda: not community["ana"].sh("postqueue -j"), SECONDS)
+        community.type("ana", "meshctl unblock luz")
         community.befriend("luz", "ana")
 
     community["luz"].sh("systemctl stop postfix")
     queue_at(community, "ana")
-    community.type("ana", "meshctl deny luz")
+    community.type("ana", "meshctl block luz")
     community["luz"].sh("systemctl start postfix")
-    operator.by_hand("denied_mail_on_hold", release_and_make_up)
+    operator.by_hand("blocked_mail_on_hold", release_and_make_up)
     operator.repair("ana")
     community.wait_for_relays("luz", ["ana", "rosa"])
 

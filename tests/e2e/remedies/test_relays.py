@@ -17,7 +17,9 @@ def test_no_friend_relays(community, operator):
     community["ana"].sh("systemctl stop postfix")
     community.wait_for_finding("luz", "no_relay_offered")
     # A member that only publishes needs no MTA.
-    output = community["ana"].sh("meshctl --json check; meshctl --json doctor", check=False)
+    output = community["ana"].sh(
+        "meshctl --json --explain check; meshctl --json --explain doctor", check=False
+    )
     assert "mta_down" not in output
     operator.repair("luz")
 
@@ -61,7 +63,7 @@ def test_the_mta_is_an_open_relay(community, operator):
 
     original = luz.sh("postconf -h mynetworks").strip()
     trust(f"{original}, {PUBLIC_NETWORK}")
-    community.type("luz", "meshctl setup relay | sh")
+    community.type("luz", "meshctl setup relay --yes")
     operator.by_hand("open_relay_reported", lambda _: trust(original))
     operator.repair("luz")
 

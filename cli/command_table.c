@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include <string.h>
+
+#include "cli/command.h"
+
+/* clang-format off */
+const struct command command_table[] = {
+	/* --- Inspect --- */
+	{
+		.name = "status", .run = command_status, .group = GROUP_INSPECT, .is_plugin = true,
+		.summary = N_("show whether mail arrives; if not, why and what to do"),
+		.options = {{"--watch", NULL, N_("refresh the screen every two seconds")}},
+		.examples = {"status", "status --json"},
+	},
+	{
+		.name = "check", .run = command_check, .group = GROUP_INSPECT, .is_plugin = true,
+		.synopsis = N_("[DOMAIN]"), .max_arguments = 1,
+		.summary = N_("run the checks now"),
+		.examples = {"check", "check luz.example"},
+	},
+	{
+		.name = "doctor", .run = command_doctor, .group = GROUP_INSPECT, .is_plugin = true,
+		.summary = N_("check this machine for problems"),
+		.options = {{"--list", NULL, N_("print the ids of all possible findings")}},
+		.examples = {"doctor"},
+	},
+	{
+		.name = "why", .run = command_why, .group = GROUP_INSPECT,
+		.synopsis = N_("DOMAIN"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("explain the delivery path of a domain, step by step"),
+		.examples = {"why luz.example"},
+	},
+	{
+		.name = "members", .run = command_members, .group = GROUP_INSPECT,
+		.summary = N_("list the members, with address, last contact and version"),
+		.options = {{"--page", NULL, N_("print a web page")}},
+		.examples = {"members", "members --page >mail.html"},
+	},
+	{
+		.name = "log", .run = command_log, .group = GROUP_INSPECT,
+		.synopsis = N_("[WORD]"), .max_arguments = 1,
+		.summary = N_("show recent events"),
+		.examples = {"log", "log luz.example"},
+	},
+	{
+		.name = "metrics", .run = command_metrics, .group = GROUP_INSPECT,
+		.summary = N_("print metrics for Prometheus"),
+		.examples = {"metrics"},
+	},
+
+	/* --- Messages --- */
+	{
+		.name = "queue list", .run = command_queue_list, .group = GROUP_MAIL,
+		.summary = N_("show the queued mail"),
+		.examples = {"queue"},
+	},
+	{
+		.name = "queue hold", .run = command_queue_hold, .group = GROUP_MAIL,
+		.synopsis = N_("MEMBER|DOMAIN"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("neither deliver nor bounce queued mail"),
+		.examples = {"queue hold ana", "queue hold ana.example"},
+	},
+	{
+		.name = "queue release", .run = command_queue_release, .group = GROUP_MAIL,
+		.synopsis = N_("MEMBER|DOMAIN"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("deliver held mail, also that of a blocked member"),
+		.examples = {"queue release ana"},
+	},
+	{
+		.name = "queue flush", .run = command_queue_flush, .group = GROUP_MAIL,
+		.synopsis = N_("MEMBER|DOMAIN"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("retry queued mail now"),
+		.examples = {"queue flush ana"},
+	},
+	{
+		.name = "quarantine list", .run = command_quarantine_list, .group = GROUP_MAIL,
+		.summary = N_("list relayed messages that your mail server has refused"),
+		.examples = {"quarantine"},
+	},
+	{
+		.name = "quarantine show", .run = command_quarantine_show, .group = GROUP_MAIL,
+		.synopsis = "ID", .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("print such a message"),
+		.examples = {"quarantine show ID >message.eml"},
+	},
+	{
+		.name = "quarantine release", .run = command_quarantine_release, .group = GROUP_MAIL,
+		.synopsis = "ID...", .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
+		.summary = N_("submit it to your mail server again"),
+		.details = N_("If the server refuses it again, it stays, and nobody gets a bounce."),
+		.examples = {"quarantine release ID"},
+	},
+	{
+		.name = "quarantine delete", .run = command_quarantine_delete, .group = GROUP_MAIL,
+		.synopsis = "ID...", .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
+		.summary = N_("delete it"),
+		.examples = {"quarantine delete ID"},
+	},
+
+	/* --- Set up --- */
+	{
+		.name = "init", .run = command_init, .group = GROUP_SET_UP, .needs_no_net = true,
+		.synopsis = N_("[--SETTING VALUE]..."), .max_arguments = MANY_ARGUMENTS,
+		.parses_own_options = true,
+		.summary = N_("create this server's key and configuration"),
+		.details = N_("It asks for the main settings, and starts meshd. Every setting of "
+			"meshd.conf(5) is also an option, with - for _."),
+		.options = {{"--yes", NULL, N_("do not ask")}},
+		.examples = {"init", "init --yes --name luz --vpn-address 10.66.0.21"},
+	},
+	{
+		.name = "key", .run = command_key, .group = GROUP_SET_UP,
+		.summary = N_("print the key line to give to a friend"),
+		.examples = {"key"},
+	},
+	{
+		.name = "setup", .run = command_setup, .group = GROUP_SET_UP,
+		.synopsis = N_("PART [HOST PORT...]"), .min_arguments = 1, .max_arguments = 8,
+		.summary = N_("configure this machine as a home, relay or publisher"),
+		.details = N_("It shows what it would change, and asks. The parts:\n"
+			"  home   say to which mail server your relayed mail goes\n"
+			"  relay  accept and queue mail for friends\n"
+			"  out    send your own mail through friends\n"
+			"  dns    publish the pool zone from this machine's name server\n"
+			"  tinc   reconnect at once when a friend returns to the VPN"),
+		.options = {
+			{"--dry-run", NULL, N_("only show the changes; exit with 1 if there are any")},
+			{"--yes", NULL, N_("do not ask")},
+			{"--print", NULL, N_("print the shell script that would make the changes")},
+		},
+		.examples = {"setup relay", "setup relay --dry-run", "setup home mail.provider.example 25"},
+	},
+	{
+		.name = "undo", .run = command_undo, .group = GROUP_SET_UP,
+		.synopsis = N_("[PART]"), .max_arguments = 1,
+		.summary = N_("revert the changes made by setup"),
+		.details = N_("Your own later changes stay. Without PART it reverts all parts, and stops the "
+			"VPN that init created."),
+		.examples = {"undo relay", "undo"},
+	},
+	{
+		.name = "config get", .run = command_config_get, .group = GROUP_SET_UP,
+		.synopsis = N_("[SETTING]"), .max_arguments = 1,
+		.summary = N_("print a setting of meshd.conf, or all"),
+		.examples = {"config get", "config get pool"},
+	},
+	{
+		.name = "config set", .run = command_config_set, .group = GROUP_SET_UP,
+		.synopsis = N_("SETTING VALUE..."), .min_arguments = 2, .max_arguments = MANY_ARGUMENTS,
+		.summary = N_("change a setting"),
+		.details = N_("An invalid value changes nothing. The settings are in: man meshd.conf"),
+		.examples = {"config set alert_to luz@another.example", "config set language es"},
+	},
+	{
+		.name = "config add", .run = command_config_add, .group = GROUP_SET_UP,
+		.synopsis = N_("SETTING VALUE..."), .min_arguments = 2, .max_arguments = MANY_ARGUMENTS,
+		.summary = N_("add a line to a setting that can have several"),
+		.examples = {"config add pool mx.second.example"},
+	},
+	{
+		.name = "config unset", .run = command_config_unset, .group = GROUP_SET_UP,
+		.synopsis = N_("SETTING [VALUE...]"), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
+		.summary = N_("remove a setting, or one of its lines"),
+		.examples = {"config unset alert_to", "config unset pool mx.second.example"},
+	},
+	{
+		.name = "backup", .run = command_backup, .group = GROUP_SET_UP,
+		.synopsis = N_("FILE"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("save the keys and the configuration"),
+		.details = N_("Whoever has the file can receive your mail. It does not hold your mailboxes."),
+		.examples = {"backup /root/luz.tar"},
+	},
+	{
+		.name = "restore", .run = command_restore, .group = GROUP_SET_UP, .needs_no_net = true,
+		.synopsis = N_("FILE"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("make this machine the server of a backup"),
+		.details = N_("It replaces nothing. Never run two servers with the same key."),
+		.examples = {"restore /root/luz.tar"},
+	},
+
+	/* --- Friends and domains --- */
+	{
+		.name = "friend add", .run = command_friend_add, .group = GROUP_CONFIGURE,
+		.synopsis = N_("[LINE | MEMBER [as NAME]]"), .max_arguments = MANY_ARGUMENTS,
+		.summary = N_("add a friend, by key line or as a known member"),
+		.details = N_("Without an argument it waits for you to paste the line that meshctl key "
+			"prints at your friend's server. Your friend has to add you, too."),
+		.examples = {"friend add", "friend add rosa", "friend add kx4t7m2qv5wd3ayz as rosita"},
+	},
+	{
+		.name = "friend remove", .run = command_friend_remove, .group = GROUP_CONFIGURE,
+		.synopsis = N_("FRIEND"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("stop relaying for each other"),
+		.details = N_("It stays a member if it has other friends. For a stolen server, use: "
+			"meshctl block"),
+		.examples = {"friend remove rosa"},
+	},
+	{
+		.name = "friend list", .run = command_friend_list, .group = GROUP_CONFIGURE,
+		.summary = N_("list your friends, and whom you block"),
+		.examples = {"friend list"},
+	},
+	{
+		.name = "block", .run = command_block, .group = GROUP_CONFIGURE,
+		.synopsis = N_("MEMBER"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("shut a member out, and hold its queued mail"),
+		.details = N_("MEMBER is a name, a key, or the first 8 characters of a key."),
+		.examples = {"block eva"},
+	},
+	{
+		.name = "unblock", .run = command_unblock, .group = GROUP_CONFIGURE,
+		.synopsis = N_("MEMBER"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("end a block"),
+		.examples = {"unblock eva"},
+	},
+	{
+		.name = "domain add", .run = command_domain_add, .group = GROUP_CONFIGURE,
+		.synopsis = N_("DOMAIN..."), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
+		.summary = N_("add a domain whose mailboxes are here"),
+		.details = N_("Your relays accept its mail as soon as its MX names you."),
+		.examples = {"domain add luz.example"},
+	},
+	{
+		.name = "domain remove", .run = command_domain_remove, .group = GROUP_CONFIGURE,
+		.synopsis = N_("DOMAIN..."), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
+		.summary = N_("remove such a domain"),
+		.examples = {"domain remove luz.example"},
+	},
+	{
+		.name = "domain list", .run = command_domain_list, .group = GROUP_CONFIGURE,
+		.summary = N_("list your domains"),
+		.examples = {"domain list"},
+	},
+	{
+		.name = "route add", .run = command_route_add, .group = GROUP_CONFIGURE,
+		.synopsis = N_("DOMAIN FRIEND"), .min_arguments = 2, .max_arguments = 2,
+		.summary = N_("route a domain to a friend without checking its MX"),
+		.details = N_("Only a domain that is not in public DNS needs this. The friend must add the "
+			"domain, too."),
+		.examples = {"route add lan.ana.example ana"},
+	},
+	{
+		.name = "route remove", .run = command_route_remove, .group = GROUP_CONFIGURE,
+		.synopsis = N_("DOMAIN"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("remove such a route"),
+		.examples = {"route remove lan.ana.example"},
+	},
+	{
+		.name = "route list", .run = command_route_list, .group = GROUP_CONFIGURE,
+		.summary = N_("list the domains that this server relays"),
+		.examples = {"route list"},
+	},
+
+	/* --- Stop relaying --- */
+	{
+		.name = "drain", .run = command_drain, .group = GROUP_STOP,
+		.synopsis = "[off]", .max_arguments = 1,
+		.summary = N_("stop relaying for a while"),
+		.details = N_("After five minutes senders use the other relays. Queued mail is still "
+			"delivered."),
+		.examples = {"drain", "drain off"},
+	},
+	{
+		.name = "leave", .run = command_leave, .group = GROUP_STOP,
+		.summary = N_("stop relaying for good, and list the remaining steps"),
+		.examples = {"leave"},
+	},
+
+	/* --- Hidden --- */
+	{
+		.name = "policy", .run = command_policy, .group = GROUP_HIDDEN,
+		.synopsis = "KEY [SENDER]", .min_arguments = 1, .max_arguments = 2,
+		.parses_own_options = true, /* a sender may begin with a hyphen */
+	},
+	{
+		.name = "explain", .run = command_explain, .group = GROUP_HIDDEN, .needs_no_net = true,
+		.synopsis = "REASON", .min_arguments = 1, .max_arguments = 1,
+	},
+	{.name = "outbound-pins", .run = command_outbound_pins, .group = GROUP_HIDDEN},
+	{.name = "quarantine-notice", .run = command_quarantine_notice, .group = GROUP_HIDDEN},
+	{.name = "codes", .run = command_codes, .group = GROUP_HIDDEN, .needs_no_net = true},
+	{.name = NULL},
+};
+/* clang-format on */
+
+bool command_has_noun(const struct command *command, const char *noun)
+{
+	size_t length = strlen(noun);
+
+	return strncmp(command->name, noun, length) == 0 && command->name[length] == ' ';
+}

@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl config`: reads and edits the lines of meshd.conf. It knows no setting itself: the parser of
+ * store/config_parse.c validates the whole result before anything is written.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/config_edit.h"
+#include "store/file.h"
+#include "store/lines.h"
+#include "store/spelling.h"
+
+enum { LINE_SIZE = 1024 };
+
+static bool check_setting(const char *name)
+{
+	char remedy[LINE_SIZE] = "man meshd.conf";
+
+	for (unsigned i = 0; config_setting_name(i) != NULL; i++) {
+		if (strcmp(name, config_setting_name(i)) == 0)
+			return true;
+		if (spelling_is_near(name, config_setting_name(i)))
+			snprintf(remedy, sizeof remedy, _("do you mean %s?"), config_setting_name(i));
+	}
+	fail_as(ERROR_NOT_FOUND, remedy, _("there is no setting \"%s\""), name);
+	return false;
+}
+
+/* Returns [{"setting", "value"}] for the lines of `conf` with this setting, or for all if it is NULL. */
+static json_t *find_lines(const char *conf, const char *setting)
+{
+	struct lines lines = lines_of(text_bytes(conf));
+	struct line line;
+	json_t *found = json_array();
+
+	while (lines_next(&lines, &line)) {
+		if (line.count < 2 || (setting != NULL && !field_is(line.fields[0], setting)))
+			continue;
+		struct bytes name = line.fields[0];
+		struct bytes last =
+		        line.fields[(line.count < LINE_FIELDS_MAX ? line.count : LINE_FIELDS_MAX) - 1];
+		size_t length = (size_t)(last.data + last.length - line.fields[1].data);
+
+		json_array_append_new(found, json_pack("{s:s%, s:s%}", "setting", name.data, name.length,
+		                                     "value", line.fields[1].data, length));
+	}
+	return found;
+}
+
+static const char *line_field(const json_t *lines, size_t index, const char *name)
+{
+	return json_string_value(json_object_get(json_array_get(lines, index), name));
+}
+
+/* Works on files that have an error, too, so that it can help to find it. */
+enum exit_status command_config_get(struct cli *cli)
+{
+	const char *setting = cli->argv[0];
+	struct path path = path_join(cli->paths.etc, config_file_names[FILE_CONF]);
+
+	if (setting != NULL && !check_setting(setting))
+		return EXIT_USAGE;
+	char *conf = file_read(path.text);
+
+	if (conf == NULL)
+		return fail_file(path.text);
+	json_t *lines = find_lines(conf, setting);
+
+	for (size_t i = 0; i < json_array_size(lines); i++) {
+		if (setting == NULL)
+			print("%-15s ", line_field(lines, i, "setting"));
+		print("%s\n", line_field(lines, i, "value"));
+	}
+	if (setting != NULL && json_array_size(lines) == 0 && !cli->is_json)
+		fprintf(stderr, _("%s is not set. For its default, see: man meshd.conf\n"), setting);
+	print_json(lines);
+	free(conf);
+	return EXIT_OK;
+}
+
+/* Joins the arguments to one line of meshd.conf. */
+static bool read_line(const struct cli *cli, char line[LINE_SIZE])
+{
+	size_t used = 0;
+
+	if (!check_setting(cli->argv[0]))
+		return false;
+	for (unsigned i = 0; i < cli->argc && used < LINE_SIZE; i++)
+		used += (size_t)snprintf(
+		        line + used, LINE_SIZE - used, "%s%s", i > 0 ? " " : "", cli->argv[i]);
+	if (used < LINE_SIZE && strpbrk(line, "\n#") == NULL)
+		return true;
+	fail_as(ERROR_INVALID_VALUE, "", _("the value of %s must be one short line without #"), cli->argv[0]);
+	return false;
+}
+
+/* Changes meshd.conf in memory. `line` is all arguments; `old` as of find_lines(). False: error printed. */
+typedef bool change_fn(struct edit *edit, const char *line, const json_t *old);
+
+static bool set_line(struct edit *edit, const char *line, const json_t *old)
+{
+	const char *setting = edit->cli->argv[0];
+	char remedy[LINE_SIZE];
+
+	if (json_array_size(old) > 1) {
+		snprintf(remedy, sizeof remedy,
+		        _("change one line with: meshctl config unset %s VALUE; meshctl config add %s VALUE"),
+		        setting, setting);
+		fail_as(ERROR_CONFLICT, remedy, _("%s has several lines, and this would replace all"),
+		        setting);
+		return false;
+	}
+	edit_line(edit, FILE_CONF, 0, setting, line);
+	return true;
+}
+
+static bool add_line(struct edit *edit, const char *line, const json_t *old)
+{
+	(void)old;
+	edit_line(edit, FILE_CONF, 0, line, line);
+	return true;
+}
+
+static bool remove_lines(struct edit *edit, const char *line, const json_t *old)
+{
+	(void)old;
+	if (edit_line(edit, FILE_CONF, 0, line, NULL) || edit->cli->argc == 1)
+		return true;
+	fail_as(ERROR_NOT_FOUND, "meshctl config get", _("meshd.conf has no line \"%s\""), line);
+	return false;
+}
+
+/* Prints each of `lines` that `others` lacks, in the manner of diff(1). Returns their number. */
+static unsigned print_difference(const char *sign, const json_t *lines, const json_t *others)
+{
+	unsigned count = 0;
+
+	for (size_t i = 0; i < json_array_size(lines); i++) {
+		bool is_common = false;
+
+		for (size_t k = 0; k < json_array_size(others); k++)
+			is_common |= json_equal(json_array_get(lines, i), json_array_get(others, k)) != 0;
+		if (is_common)
+			continue;
+		print("%s %s %s" STYLE_END "\n", sign, line_field(lines, i, "setting"),
+		        line_field(lines, i, "value"));
+		count++;
+	}
+	return count;
+}
+
+static enum exit_status apply(const struct cli *cli, change_fn *change)
+{
+	char line[LINE_SIZE];
+	struct edit edit;
+	enum exit_status status = EXIT_FAILED;
+
+	if (!read_line(cli, line))
+		return EXIT_USAGE;
+	if (edit_open_unchecked(&edit, cli)) {
+		json_t *old = find_lines(edit.texts[FILE_CONF], cli->argv[0]);
+
+		if (change(&edit, line, old))
+			status = edit_save(&edit);
+		if (status == EXIT_OK) {
+			json_t *new = find_lines(edit.texts[FILE_CONF], cli->argv[0]);
+			unsigned count = print_difference(STYLE_BAD "-", old, new);
+
+			if (count + print_difference(STYLE_GOOD "+", new, old) == 0)
+				print("%s", _("That was so already.\n"));
+			json_decref(new);
+		}
+		json_decref(old);
+	}
+	edit_fini(&edit);
+	return status;
+}
+
+enum exit_status command_config_set(struct cli *cli)
+{
+	return apply(cli, set_line);
+}
+
+enum exit_status command_config_add(struct cli *cli)
+{
+	return apply(cli, add_line);
+}
+
+enum exit_status command_config_unset(struct cli *cli)
+{
+	return apply(cli, remove_lines);
+}

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl --help` and `meshctl COMMAND --help`, from the table of commands.
+ */
+#include <string.h>
+
+#include "cli/command.h"
+#include "cli/render/text.h"
+
+enum { NAME_COLUMNS = 19 }; /* of a command or an option, before its description */
+
+static const char *const group_titles[GROUP_HIDDEN] = {
+        [GROUP_INSPECT] = N_("Inspect:"),
+        [GROUP_MAIL] = N_("Queue and quarantine:"),
+        [GROUP_SET_UP] = N_("Set up:"),
+        [GROUP_CONFIGURE] = N_("Friends and domains:"),
+        [GROUP_STOP] = N_("Stop relaying:"),
+};
+
+static const struct command_option global_options[] = {
+        {"--json", NULL, N_("print the result, or the error, as JSON")},
+        {"--explain", NULL, N_("add the texts for people to the JSON")},
+        {"--net", N_("NET"), N_("choose the net, if this server is in several")},
+        {"--version", NULL, N_("print the version")},
+        {NULL, NULL, NULL},
+};
+
+static void print_entry(const char *name, const char *value, const char *description)
+{
+	struct label label;
+
+	snprintf(label.text, sizeof label.text, "%s %s", name, value != NULL ? translate(value) : "");
+	int padding = NAME_COLUMNS - text_width(label.text, strlen(label.text));
+
+	printf("  %s%*s", label.text, padding > 0 ? padding : 0, "");
+	print_wrapped(stdout, 2 + NAME_COLUMNS, translate(description));
+}
+
+static void print_title(const char *title)
+{
+	print("\n" STYLE_STRONG "%s" STYLE_END "\n", title);
+}
+
+void help_print_usage(FILE *out, const struct command *command)
+{
+	fprintf(out, "%s meshctl %s", _("usage:"), command->name);
+	for (unsigned i = 0; i < COMMAND_OPTIONS_MAX && command->options[i].name != NULL; i++) {
+		const struct command_option *option = &command->options[i];
+
+		if (option->value != NULL)
+			fprintf(out, " [%s %s]", option->name, translate(option->value));
+		else
+			fprintf(out, " [%s]", option->name);
+	}
+	if (command->synopsis != NULL)
+		fprintf(out, " %s", translate(command->synopsis));
+	fputc('\n', out);
+}
+
+void help_print_usages(FILE *out, const char *noun)
+{
+	for (const struct command *command = command_table; command->name != NULL; command++) {
+		if (command_has_noun(command, noun))
+			help_print_usage(out, command);
+	}
+}
+
+static void print_examples(const struct command *command)
+{
+	for (unsigned i = 0; i < COMMAND_EXAMPLES_MAX && command->examples[i] != NULL; i++)
+		printf("  meshctl %s\n", command->examples[i]);
+}
+
+static void print_noun(const char *noun)
+{
+	help_print_usages(stdout, noun);
+	putchar('\n');
+	for (const struct command *command = command_table; command->name != NULL; command++) {
+		if (command_has_noun(command, noun))
+			print_entry(command->name, NULL, command->summary);
+	}
+	print_title(_("Examples:"));
+	for (const struct command *command = command_table; command->name != NULL; command++) {
+		if (command_has_noun(command, noun))
+			print_examples(command);
+	}
+}
+
+void help_print_list(const char *noun)
+{
+	if (noun != NULL) {
+		print_noun(noun);
+		return;
+	}
+	printf("%s meshctl %s\n", _("usage:"), _("[OPTION]... COMMAND [ARGUMENT]..."));
+	for (enum command_group group = 0; group < GROUP_HIDDEN; group++) {
+		print_title(_(group_titles[group]));
+		for (const struct command *command = command_table; command->name != NULL; command++) {
+			if (command->group == group)
+				print_entry(command->name, NULL, command->summary);
+		}
+	}
+	print_title(_("Options:"));
+	for (const struct command_option *option = global_options; option->name != NULL; option++)
+		print_entry(option->name, option->value, option->help);
+	printf("\n%s\n", _("New here? Begin with: meshctl init\nFor examples, type: meshctl COMMAND --help"));
+}
+
+void help_print_command(const struct command *command)
+{
+	help_print_usage(stdout, command);
+	if (command->group == GROUP_HIDDEN)
+		return;
+	putchar('\n');
+	print_wrapped(stdout, 0, translate(command->summary));
+	if (command->details != NULL) {
+		const char *details = translate(command->details);
+
+		putchar('\n');
+		if (strchr(details, '\n') != NULL) /* it has its own layout */
+			puts(details);
+		else
+			print_wrapped(stdout, 0, details);
+	}
+	if (command->options[0].name != NULL)
+		print_title(_("Options:"));
+	for (unsigned i = 0; i < COMMAND_OPTIONS_MAX && command->options[i].name != NULL; i++)
+		print_entry(command->options[i].name, command->options[i].value, command->options[i].help);
+	print_title(_("Examples:"));
+	print_examples(command);
+}
