@@ -20,6 +20,17 @@ void agent_log(struct agent *agent, const struct event *event)
 	core_log(agent->core, agent_now(), event);
 }
 
+static void read_pins(const struct paths *paths, struct settings *settings)
+{
+	uint8_t pin[PIN_SIZE];
+
+	settings->ingress.pin_count = tls_read_pin(paths, TLS_KEY_FILE, settings->ingress.pins[0]) ? 1 : 0;
+	if (tls_read_pin(paths, MX_KEY_FILE, pin))
+		mx_pins_add(&settings->mx_pins, pin);
+	if (tls_read_pin(paths, NEXT_MX_KEY_FILE, pin))
+		mx_pins_add(&settings->mx_pins, pin);
+}
+
 /* Loads the files in `directory` and, if they are valid, puts them into force. */
 static bool apply_config(
         struct agent *agent, const char *directory, const char *backup_directory, struct config_error *error)
@@ -32,9 +43,8 @@ static bool apply_config(
 	}
 	tinc_config_read_key(&agent->paths, &config.settings.vpn.address, &config.settings.tinc_key);
 	config.settings.ingress.port = config.ingress_port;
-	config.settings.ingress.pin_count =
-	        tls_read_own_pin(&agent->paths, config.settings.ingress.pins[0]) ? 1 : 0;
 	memcpy(config.settings.dnskey, agent->dnskey, DNSKEY_SIZE);
+	read_pins(&agent->paths, &config.settings);
 	config_fini(&agent->config);
 	agent->config = config;
 	agent->has_config = true;

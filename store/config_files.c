@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "proto/util/alloc.h"
 #include "store/file.h"
 
 static enum result read_files(
@@ -72,8 +73,11 @@ static uint64_t file_stamp(const char *directory, const char *name)
 uint64_t config_stamp(const struct paths *paths)
 {
 	enum { HASH_FACTOR = 31 };
-	uint64_t stamp = file_stamp(paths->etc, TLS_KEY_FILE);
+	static const char *const key_files[] = {TLS_KEY_FILE, MX_KEY_FILE, NEXT_MX_KEY_FILE};
+	uint64_t stamp = 0;
 
+	for (size_t i = 0; i < ARRAY_COUNT(key_files); i++)
+		stamp = stamp * HASH_FACTOR + file_stamp(paths->etc, key_files[i]);
 	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++)
 		stamp = stamp * HASH_FACTOR + file_stamp(paths->etc, config_file_names[file]);
 	return stamp;

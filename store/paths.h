@@ -7,6 +7,9 @@
 #include <stdbool.h>
 
 #define TLS_KEY_FILE "tls.pem" /* in paths.etc: this member's TLS key and certificate */
+/* In paths.etc: the key and certificate for port 25, and their successors during a rollover (SPEC 8.18). */
+#define MX_KEY_FILE "mx.pem"
+#define NEXT_MX_KEY_FILE "mx-next.pem"
 
 enum {
 	NET_NAME_MAX = 32,

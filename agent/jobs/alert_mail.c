@@ -67,7 +67,7 @@ static enum smtp_status submit(struct smtp_session *session, const struct alert_
 	enum smtp_status status = smtp_hello(session, message->host);
 
 	if (status == SMTP_OK && session->offers_starttls) {
-		status = smtp_starttls(session);
+		status = smtp_starttls(session, NULL);
 		if (status != SMTP_FAILED)
 			status = smtp_hello(session, message->host);
 	}

@@ -49,6 +49,26 @@ static void put_pin(struct buffer *w, const uint8_t pin[PIN_SIZE])
 	buffer_append_texts(w, sodium_bin2hex(hex, sizeof hex, pin, PIN_SIZE));
 }
 
+/* Writes PIN,PIN. They may be absent. */
+static void put_pins(struct buffer *w, const uint8_t (*pins)[PIN_SIZE], unsigned count)
+{
+	buffer_append_texts(w, count == 0 ? absent : "");
+	for (unsigned i = 0; i < count; i++) {
+		buffer_append_texts(w, i > 0 ? "," : "");
+		put_pin(w, pins[i]);
+	}
+}
+
+/* Writes the line "KEYWORD PIN,PIN", unless the set is empty. */
+static void put_mx_pins(struct buffer *w, const char *keyword, const struct mx_pins *set)
+{
+	if (set->count == 0)
+		return;
+	buffer_append_texts(w, keyword, " ");
+	put_pins(w, set->pins, set->count);
+	buffer_append_texts(w, "\n");
+}
+
 static void put_optional_address(struct buffer *w, const struct address *address)
 {
 	buffer_append_texts(w, address->length > 0 ? address_text(address).text : absent);
@@ -77,11 +97,8 @@ static void put_next_hop(struct buffer *w, const struct next_hop *next_hop)
 	const struct home *home = &next_hop->home;
 
 	put_address_and_port(w, next_hop);
-	buffer_append_texts(w, " ", home->pin_count == 0 ? absent : "");
-	for (unsigned i = 0; i < home->pin_count; i++) {
-		buffer_append_texts(w, i > 0 ? "," : "");
-		put_pin(w, home->pins[i]);
-	}
+	buffer_append_texts(w, " ");
+	put_pins(w, home->pins, home->pin_count);
 }
 
 static void take_address_and_port(struct fields *fields, struct next_hop *next_hop)
@@ -240,9 +257,10 @@ static void decode_mx_result(struct bytes text, struct job_result *result)
 /* --- relay-probe ---
  *
  * Request:	ADDRESS HOST KEY BANNER|-
+ *		[pins PIN,PIN]
  *		[DOMAIN]
  *		[*]				check for an open relay
- * Result:	confirmed|wrong-host|inconclusive|unreachable [REASON]
+ * Result:	confirmed|wrong-tls-key|wrong-host|inconclusive|unreachable [REASON]
  *		[domain accepted|verified|rejected|deferred REASON]
  *		[foreign accepted|verified|rejected|deferred REASON]
  */
@@ -252,6 +270,7 @@ static const char *const relay_probe_statuses[] = {
         [RELAY_PROBE_INCONCLUSIVE] = "inconclusive",
         [RELAY_PROBE_WRONG_HOST] = "wrong-host",
         [RELAY_PROBE_CONFIRMED] = "confirmed",
+        [RELAY_PROBE_WRONG_TLS_KEY] = "wrong-tls-key",
 };
 
 static const char *const rcpt_statuses[] = {
@@ -267,6 +286,7 @@ static void encode_relay_probe_request(struct buffer *w, const struct job_reques
 
 	buffer_printf(w, "%s %s %s %s\n", address_text(&probe->address).text, probe->host,
 	        key_text(probe->key).text, probe->banner[0] != '\0' ? probe->banner : absent);
+	put_mx_pins(w, "pins", &probe->pins);
 	if (probe->domain[0] != '\0')
 		buffer_append_texts(w, probe->domain, "\n");
 	if (probe->check_open_relay)
@@ -288,6 +308,8 @@ static bool decode_relay_probe_request(struct bytes text, struct job_request *re
 	while (fields_end(&fields) && fields_next_line(&text, &fields)) {
 		if (fields_accept(&fields, "*"))
 			probe->check_open_relay = true;
+		else if (fields_accept(&fields, "pins"))
+			probe->pins.count = fields_pins(&fields, probe->pins.pins, PINS_MAX);
 		else if (probe->domain[0] == '\0')
 			fields_domain(&fields, probe->domain);
 	}
@@ -389,7 +411,7 @@ static void decode_home_probe_result(struct bytes text, struct job_result *resul
 /* --- mta-probe ---
  *
  * Result:	up  |  down REASON
- *		then any of: driver-failed REASON; banner NAME; local DOMAIN
+ *		then any of: driver-failed REASON; banner NAME; pool-key PIN; default-key PIN; local DOMAIN
  *
  * A bad line fails the whole result: a relay that missed a local domain would route its mail away.
  */
@@ -416,6 +438,8 @@ static void encode_mta_probe_result(struct buffer *w, const struct job_result *r
 		put_status(w, "driver-failed", probe->driver_reason);
 	if (probe->banner[0] != '\0')
 		buffer_printf(w, "banner %s\n", probe->banner);
+	put_mx_pins(w, "pool-key", &probe->pool_key);
+	put_mx_pins(w, "default-key", &probe->default_key);
 	for (unsigned i = 0; i < probe->local.count; i++)
 		buffer_append_texts(w, "local ", probe->local.names[i], "\n");
 }
@@ -427,6 +451,10 @@ static void take_mta_detail(struct fields *fields, struct mta_probe_result *prob
 		fields_reason(fields, probe->driver_reason);
 	} else if (fields_accept(fields, "banner")) {
 		fields_domain(fields, probe->banner);
+	} else if (fields_accept(fields, "pool-key")) {
+		probe->pool_key.count = fields_pins(fields, probe->pool_key.pins, 1);
+	} else if (fields_accept(fields, "default-key")) {
+		probe->default_key.count = fields_pins(fields, probe->default_key.pins, 1);
 	} else if (fields_accept(fields, "local")) {
 		take_last_domain(fields, &probe->local);
 	}

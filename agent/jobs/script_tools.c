@@ -1,21 +1,31 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/jobs/script_tools.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 
-#include "agent/jobs/dns_client.h"
+#include "agent/jobs/dns_iterator.h"
 #include "agent/jobs/fields.h"
 #include "agent/jobs/smtp_client.h"
 #include "agent/net/sockaddr.h"
 
-enum { TXT_TIMEOUT_MS = 15000, SMTP_TOOL_TIMEOUT_MS = 45000 };
+enum { TXT_TIMEOUT_MS = 15000, TLSA_TIMEOUT_MS = 45000, SMTP_TOOL_TIMEOUT_MS = 45000 };
 
 static int fail(const char *message)
 {
 	fprintf(stderr, "%s\n", message);
 	return EXIT_FAILURE;
+}
+
+static bool read_domain(struct bytes input, char domain[DOMAIN_LENGTH_MAX + 1])
+{
+	struct fields fields = {.failed = true};
+
+	if (fields_next_line(&input, &fields))
+		fields_domain(&fields, domain);
+	return fields_end(&fields);
 }
 
 /* Prints the character-strings of a TXT record without separators, as SPF reads them (RFC 7208 3.3). */
@@ -35,14 +45,11 @@ static void print_txt(const ldns_rr *record)
 
 static int txt_lookup(const struct worker *worker, struct bytes input)
 {
-	struct fields fields = {.failed = true};
-	char domain[DOMAIN_LENGTH_MAX + 1] = "";
+	char domain[DOMAIN_LENGTH_MAX + 1];
 	struct dns_client client;
 	ldns_pkt *response;
 
-	if (fields_next_line(&input, &fields))
-		fields_domain(&fields, domain);
-	if (!fields_end(&fields))
+	if (!read_domain(input, domain))
 		return fail("malformed request");
 	dns_client_init(&client, worker->config, TXT_TIMEOUT_MS);
 	response = dns_ask_resolver(&client, domain, LDNS_RR_TYPE_TXT);
@@ -55,6 +62,59 @@ static int txt_lookup(const struct worker *worker, struct bytes input)
 			print_txt(record);
 	}
 	ldns_pkt_free(response);
+	return EXIT_SUCCESS;
+}
+
+static void print_tlsa_pin(const ldns_rr *record)
+{
+	static const uint8_t parameters[] = {3, 1, 1}; /* DANE-EE, SPKI, SHA-256 (RFC 7218) */
+	const ldns_rdf *pin = ldns_rr_rdf(record, sizeof parameters);
+	char hex[2 * PIN_SIZE + 1];
+
+	if (!dns_record_is(record, NULL, LDNS_RR_TYPE_TLSA) || pin == NULL || ldns_rdf_size(pin) != PIN_SIZE)
+		return;
+	for (size_t i = 0; i < sizeof parameters; i++) {
+		if (ldns_rdf2native_int8(ldns_rr_rdf(record, i)) != parameters[i])
+			return;
+	}
+	printf(" %s", sodium_bin2hex(hex, sizeof hex, ldns_rdf_data(pin), PIN_SIZE));
+}
+
+static void print_tlsa_pins(struct dns_client *client, const struct address *server, const char *owner)
+{
+	ldns_pkt *response = dns_ask_server(client, server, DNS_TCP, owner, LDNS_RR_TYPE_TLSA);
+
+	fputs(address_text(server).text, stdout);
+	if (response == NULL || !ldns_pkt_aa(response)) {
+		fputs(" failed", stdout);
+	} else {
+		for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++)
+			print_tlsa_pin(ldns_rr_list_rr(ldns_pkt_answer(response), i));
+	}
+	putchar('\n');
+	ldns_pkt_free(response);
+}
+
+static int tlsa_lookup(const struct worker *worker, struct bytes input)
+{
+	char host[DOMAIN_LENGTH_MAX + 1], owner[sizeof "_25._tcp." + DOMAIN_LENGTH_MAX];
+	struct dns_client client;
+	struct dns_zone zone;
+
+	if (!read_domain(input, host))
+		return fail("malformed request");
+	snprintf(owner, sizeof owner, "_25._tcp.%s", host);
+	dns_client_init(&client, worker->config, TLSA_TIMEOUT_MS);
+	if (!dns_find_zone(&client, host, &zone))
+		return fail(client.error);
+	for (unsigned i = 0; i < zone.server_count; i++) {
+		const struct dns_server *server = dns_zone_server(&client, &zone, i);
+
+		for (unsigned k = 0; k < server->address_count; k++) {
+			if (server->addresses[k].length == ADDRESS_V4_BYTES) /* every relay has IPv4 */
+				print_tlsa_pins(&client, &server->addresses[k], owner);
+		}
+	}
 	return EXIT_SUCCESS;
 }
 
@@ -113,6 +173,8 @@ script_tool_fn *script_tool_find(const char *name)
 {
 	if (strcmp(name, "txt-lookup") == 0)
 		return txt_lookup;
+	if (strcmp(name, "tlsa-lookup") == 0)
+		return tlsa_lookup;
 	if (strcmp(name, "smtp") == 0)
 		return smtp_dialogue;
 	return NULL;

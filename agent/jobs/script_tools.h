@@ -7,6 +7,11 @@
  *	In:  DOMAIN
  *	Out: each of its TXT records on one line, the strings joined, as printable ASCII
  *
+ * meshd --job tlsa-lookup
+ *	In:  HOST
+ *	Out: for each address of each name server of its zone: ADDRESS PIN... (those of the TLSA records
+ *	     "3 1 1" for port 25 of HOST, in hexadecimal), or ADDRESS failed
+ *
  * meshd --job smtp
  *	In:  ADDRESS PORT, then one command a line. EHLO is sent first; DATA and BDAT are refused.
  *	Out: for each command: CODE ENHANCED_CODE|- TEXT

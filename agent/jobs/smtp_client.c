@@ -260,13 +260,19 @@ static SSL_CTX *create_context(void)
 }
 
 /* Does the handshake and sets `pin`. Takes `context`. */
-static enum smtp_status shake_hands(struct smtp_session *session, SSL_CTX *context)
+static enum smtp_status shake_hands(struct smtp_session *session, SSL_CTX *context, const char *server_name)
 {
 	int connected;
 
 	session->tls = SSL_new(context);
 	SSL_CTX_free(context);
 	MEMORY(session->tls != NULL && SSL_set_fd(session->tls, session->socket_fd) == 1);
+	if (server_name != NULL) {
+		struct domain_name copy; /* OpenSSL's macro casts const away */
+
+		snprintf(copy.text, sizeof copy.text, "%s", server_name);
+		MEMORY(SSL_set_tlsext_host_name(session->tls, copy.text) == 1);
+	}
 	begin_step(session);
 	do
 		connected = SSL_connect(session->tls);
@@ -281,13 +287,13 @@ bool smtp_implicit_tls(struct smtp_session *session, const struct paths *paths)
 	SSL_CTX *context = create_context();
 
 	if (tls_use_own_certificate(context, paths))
-		return shake_hands(session, context) == SMTP_OK;
+		return shake_hands(session, context, NULL) == SMTP_OK;
 	SSL_CTX_free(context);
 	fail(session, failure_reason(FAILURE_NO_OWN_TLS_KEY));
 	return false;
 }
 
-enum smtp_status smtp_starttls(struct smtp_session *session)
+enum smtp_status smtp_starttls(struct smtp_session *session, const char *server_name)
 {
 	enum smtp_status status = smtp_command(session, "STARTTLS");
 
@@ -296,5 +302,22 @@ enum smtp_status smtp_starttls(struct smtp_session *session)
 	/* These bytes would later pass for replies of the verified server (CVE-2011-0411). */
 	if (session->input_length > 0)
 		return fail(session, failure_reason(FAILURE_TEXT_AFTER_STARTTLS));
-	return shake_hands(session, create_context());
+	return shake_hands(session, create_context(), server_name);
+}
+
+/* Replaces the last reply by a reason of our own. Returns false. */
+static bool decline(struct smtp_session *session, enum failure failure)
+{
+	snprintf(session->reply.text, sizeof session->reply.text, "%s", failure_reason(failure));
+	return false;
+}
+
+bool smtp_starttls_pinned(struct smtp_session *session, const char *own_name, const char *server_name,
+        const struct mx_pins *pins)
+{
+	if (!session->offers_starttls)
+		return decline(session, FAILURE_NO_STARTTLS);
+	if (smtp_starttls(session, server_name) != SMTP_OK || smtp_hello(session, own_name) != SMTP_OK)
+		return false;
+	return mx_pins_contain(pins, session->pin) || decline(session, FAILURE_WRONG_TLS_KEY);
 }

@@ -74,8 +74,19 @@ enum smtp_status smtp_command(struct smtp_session *session, const char *format, 
 /* Sends EHLO, and notes the extensions that the server offers. */
 enum smtp_status smtp_hello(struct smtp_session *session, const char *own_name);
 
-/* Sends STARTTLS and does the handshake (RFC 3207). After SMTP_OK `pin` is set, and EHLO is due again. */
-enum smtp_status smtp_starttls(struct smtp_session *session);
+/*
+ * Sends STARTTLS and does the handshake (RFC 3207), with `server_name` as SNI (NULL: none). After SMTP_OK
+ * `pin` is set, and EHLO is due again.
+ */
+enum smtp_status smtp_starttls(struct smtp_session *session, const char *server_name);
+
+/*
+ * Does what a sender that checks DANE does after EHLO (RFC 7672): STARTTLS with SNI, a check of the key
+ * against `pins`, and EHLO again. Returns false, and says why in reply.text, if that sender would not
+ * deliver. The session then goes on if it can, so that the caller can find out whose server it is.
+ */
+bool smtp_starttls_pinned(struct smtp_session *session, const char *own_name, const char *server_name,
+        const struct mx_pins *pins);
 
 /* Sends DATA and `message`, whose lines all end in CRLF. Does the dot-stuffing. Returns the final status. */
 enum smtp_status smtp_send_message(struct smtp_session *session, struct bytes message);

@@ -68,30 +68,43 @@ static void try_recipient(struct smtp_session *session, const char *domain, stru
 	quote_reply(session, result->reason);
 }
 
-/* Opens a session as an external sender does, up to and including MAIL FROM. */
-static enum smtp_status begin_transaction(
-        struct smtp_session *session, const struct worker *worker, const struct address *address)
+/* Opens a session as an external sender does, up to and including EHLO. */
+static enum smtp_status greet(struct smtp_session *session, const char *own_name, const struct address *address)
 {
 	enum smtp_status status =
 	        smtp_open(session, NULL, &(struct endpoint){*address, SMTP_PORT}, REMOTE_TIMEOUT_MS);
 
-	if (status == SMTP_OK)
-		status = smtp_hello(session, smtp_own_name(&worker->config->settings).text);
-	if (status == SMTP_OK)
-		status = smtp_command(session, "MAIL FROM:<>");
-	return status;
+	return status == SMTP_OK ? smtp_hello(session, own_name) : status;
 }
 
-/* Finds out whether the server is the relay, whose MTA puts its KEY into this reply (SPEC 11.2). */
-static enum relay_probe_status identify_relay(
-        struct smtp_session *session, const struct relay_probe_request *probe)
+/*
+ * Finds out whether the server is the relay, whose MTA puts its KEY into a reply (SPEC 11.2), and shows a
+ * pinned TLS key (SPEC 11.5). Returns true if further recipients can be tried.
+ */
+static bool identify_relay(struct smtp_session *session, const char *own_name,
+        const struct relay_probe_request *probe, struct relay_probe_result *found)
 {
-	if (smtp_command(session, "RCPT TO:<mesh-probe@%s>", probe->host) != SMTP_FAILED &&
-	        strstr(session->reply.text, key_text(probe->key).text) != NULL)
-		return RELAY_PROBE_CONFIRMED;
-	if (probe->banner[0] != '\0' && strcmp(probe->banner, session->banner) != 0)
-		return RELAY_PROBE_WRONG_HOST;
-	return RELAY_PROBE_INCONCLUSIVE;
+	bool is_pinned = smtp_starttls_pinned(session, own_name, probe->host, &probe->pins);
+	char tls_problem[REASON_SIZE];
+
+	quote_reply(session, tls_problem);
+	bool has_begun = smtp_command(session, "MAIL FROM:<>") == SMTP_OK;
+	bool names_key = has_begun && smtp_command(session, "RCPT TO:<mesh-probe@%s>", probe->host) != SMTP_FAILED &&
+	                 strstr(session->reply.text, key_text(probe->key).text) != NULL;
+
+	if (!names_key && !is_pinned && probe->banner[0] != '\0' && strcmp(probe->banner, session->banner) != 0) {
+		found->status = RELAY_PROBE_WRONG_HOST;
+		sanitize_text(text_bytes(session->banner), found->reason);
+	} else if (!is_pinned && (names_key || session->reply.code == 0)) {
+		found->status = RELAY_PROBE_WRONG_TLS_KEY;
+		memcpy(found->reason, tls_problem, REASON_SIZE);
+	} else if (!names_key) {
+		found->status = RELAY_PROBE_INCONCLUSIVE;
+		quote_reply(session, found->reason);
+	} else {
+		found->status = RELAY_PROBE_CONFIRMED;
+	}
+	return has_begun;
 }
 
 void job_relay_probe(
@@ -99,21 +112,17 @@ void job_relay_probe(
 {
 	const struct relay_probe_request *probe = &request->relay_probe;
 	struct relay_probe_result *found = &result->relay_probe;
+	struct domain_name own_name = smtp_own_name(&worker->config->settings);
 	struct smtp_session session;
-	enum smtp_status status = begin_transaction(&session, worker, &probe->address);
+	enum smtp_status status = greet(&session, own_name.text, &probe->address);
+	bool has_begun = status == SMTP_OK && identify_relay(&session, own_name.text, probe, found);
 
-	if (status == SMTP_OK)
-		found->status = identify_relay(&session, probe);
-	else
+	if (status != SMTP_OK) {
 		found->status = status == SMTP_FAILED ? RELAY_PROBE_UNREACHABLE : RELAY_PROBE_INCONCLUSIVE;
-
-	if (found->status == RELAY_PROBE_WRONG_HOST)
-		sanitize_text(text_bytes(session.banner), found->reason);
-	else if (found->status != RELAY_PROBE_CONFIRMED)
 		quote_reply(&session, found->reason);
-
+	}
 	/* What another party's server accepts says nothing about this relay. */
-	if (status == SMTP_OK && found->status != RELAY_PROBE_WRONG_HOST) {
+	if (has_begun && found->status != RELAY_PROBE_WRONG_HOST) {
 		if (probe->domain[0] != '\0' && session.reply.code != 0)
 			try_recipient(&session, probe->domain, &found->domain);
 		if (probe->check_open_relay && session.reply.code != 0)
@@ -203,18 +212,48 @@ static void find_local_domains(
 	free(input);
 }
 
+static enum smtp_status open_own_mta(struct smtp_session *session, const struct settings *settings)
+{
+	const struct address *vpn = &settings->vpn.address;
+
+	return smtp_open(session, vpn, &(struct endpoint){*vpn, SMTP_PORT}, LOCAL_GREETING_TIMEOUT_MS);
+}
+
+/* Adds the key that the server shows for `server_name` (NULL: no SNI) to `key`, if it shows one. */
+static void fetch_key(struct smtp_session *session, const struct settings *settings, const char *server_name,
+        struct mx_pins *key)
+{
+	if (smtp_hello(session, smtp_own_name(settings).text) == SMTP_OK && session->offers_starttls &&
+	        smtp_starttls(session, server_name) == SMTP_OK)
+		mx_pins_add(key, session->pin);
+}
+
+static void fetch_pool_key(const struct settings *settings, struct mx_pins *key)
+{
+	char name_in_pool[sizeof "mx." + DOMAIN_LENGTH_MAX];
+	struct smtp_session session;
+
+	snprintf(name_in_pool, sizeof name_in_pool, "mx.%s", settings->pools[0].text);
+	if (open_own_mta(&session, settings) == SMTP_OK)
+		fetch_key(&session, settings, name_in_pool, key);
+	smtp_close(&session);
+}
+
 void job_mta_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
-	const struct address *vpn = &worker->config->settings.vpn.address;
+	const struct settings *settings = &worker->config->settings;
 	struct mta_probe_result *found = &result->mta_probe;
 	struct smtp_session session;
 
-	found->is_up = smtp_open(&session, vpn, &(struct endpoint){*vpn, SMTP_PORT},
-	                       LOCAL_GREETING_TIMEOUT_MS) != SMTP_FAILED;
+	found->is_up = open_own_mta(&session, settings) != SMTP_FAILED;
+	if (found->is_up && settings->relay)
+		fetch_key(&session, settings, NULL, &found->default_key);
 	smtp_close(&session);
 	if (!found->is_up)
 		snprintf(found->reason, sizeof found->reason, "%s: %.120s",
-		        endpoint_text(vpn, SMTP_PORT).text, session.reply.text);
+		        endpoint_text(&settings->vpn.address, SMTP_PORT).text, session.reply.text);
+	else if (settings->relay && settings->pool_count > 0)
+		fetch_pool_key(settings, &found->pool_key);
 	find_local_domains(worker, request, found);
 	if (!found->is_up || found->driver_failed)
 		return;

@@ -3,12 +3,17 @@
 
 #include "proto/util/assert.h"
 
-bool tls_use_own_certificate(SSL_CTX *context, const struct paths *paths)
+static bool use_certificate(SSL_CTX *context, const struct paths *paths, const char *name)
 {
-	struct path file = path_join(paths->etc, TLS_KEY_FILE);
+	struct path file = path_join(paths->etc, name);
 
 	return SSL_CTX_use_certificate_chain_file(context, file.text) == 1 &&
 	       SSL_CTX_use_PrivateKey_file(context, file.text, SSL_FILETYPE_PEM) == 1;
+}
+
+bool tls_use_own_certificate(SSL_CTX *context, const struct paths *paths)
+{
+	return use_certificate(context, paths, TLS_KEY_FILE);
 }
 
 bool tls_pin_of(X509 *certificate, uint8_t pin[PIN_SIZE])
@@ -21,14 +26,14 @@ bool tls_pin_of(X509 *certificate, uint8_t pin[PIN_SIZE])
 	return is_done;
 }
 
-bool tls_read_own_pin(const struct paths *paths, uint8_t pin[PIN_SIZE])
+bool tls_read_pin(const struct paths *paths, const char *name, uint8_t pin[PIN_SIZE])
 {
 	SSL_CTX *context = SSL_CTX_new(TLS_client_method());
 	bool has_pin;
 
 	MEMORY(context != NULL);
 	has_pin =
-	        tls_use_own_certificate(context, paths) && tls_pin_of(SSL_CTX_get0_certificate(context), pin);
+	        use_certificate(context, paths, name) && tls_pin_of(SSL_CTX_get0_certificate(context), pin);
 	SSL_CTX_free(context);
 	return has_pin;
 }

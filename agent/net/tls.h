@@ -15,5 +15,6 @@ bool tls_use_own_certificate(SSL_CTX *context, const struct paths *paths);
 /* Computes the SHA-256 of the certificate's public key in DER. Returns false if `certificate` is NULL. */
 bool tls_pin_of(X509 *certificate, uint8_t pin[PIN_SIZE]);
 
-/* Computes the pin of /etc/meshd/NET/tls.pem. Returns false unless it holds a certificate and its key. */
-bool tls_read_own_pin(const struct paths *paths, uint8_t pin[PIN_SIZE]);
+/* Computes the pin of the file `name` in /etc/meshd/NET. Returns false unless it holds a certificate and
+ * its key. */
+bool tls_read_pin(const struct paths *paths, const char *name, uint8_t pin[PIN_SIZE]);

@@ -15,7 +15,7 @@ enum {
 	SCRIPT_WORDS_MAX = 16, /* 5 of ours, the 7 arguments that the table allows, and NULL */
 };
 
-const char *const setup_parts[] = {"home", "relay", "out", "dns", "tinc", NULL};
+const char *const setup_parts[] = {"home", "relay", "out", "dns", "tinc", "mx-key", NULL};
 
 static bool is_part(const char *name)
 {

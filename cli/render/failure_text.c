@@ -16,6 +16,7 @@ static const struct code_text failure_texts[] = {
         {"no-routing-rule", N_("the routing rule of the ingress is missing")},
         {"not-smtp", N_("its reply is not SMTP")},
         {"bad-command", N_("our SMTP command was too long, or had a control character")},
+        {"no-starttls", N_("it offers no STARTTLS")},
         {"tls-failed", N_("the TLS handshake failed")},
         {"text-after-starttls", N_("it sent plain text after STARTTLS")},
         {"wrong-tls-key", N_("its TLS key is not the pinned one")},

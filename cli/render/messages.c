@@ -41,6 +41,12 @@ static const struct message_template templates[] = {
                              "your mail server."),
         },
         {
+                .code = "mx_key_not_shown",
+                .text = N_("Your mail server offers no STARTTLS for names in the pool, or shows another key than "
+                           "/etc/meshd/{net}/mx.pem. Senders that check DANE may not deliver to it."),
+                .remedy = "meshctl setup relay",
+        },
+        {
                 .code = "no_tls_key",
                 .headline = N_("THIS SERVER HAS NO TLS KEY"),
                 .text = N_("meshd can't read /etc/meshd/{net}/tls.pem. Friends identify this server by that "

@@ -207,6 +207,11 @@ is_managed_vpn() {
 
 # --- For the setup parts of all MTAs ---
 
+case ${mta:-} in
+exim) mx_key_copy=/etc/exim4/pool.pem mx_key_group=Debian-exim ;;
+*) mx_key_copy=/etc/postfix/pool.pem mx_key_group=root ;;
+esac
+
 # ensure_tables_directory GROUP: creates the lookup tables in $tables, readable by the MTA's group only, since
 # they list friends' recipients. meshd owns the directory and could plant links there, so everything runs as
 # user meshd, and "/." makes sure that it is a directory.
@@ -254,6 +259,42 @@ ensure_tls_key() {
 	(part=shared && journal file "$1")
 	install -g "${2:-root}" -m 640 "$etc/tls.pem" "$1.new"
 	mv "$1.new" "$1"
+}
+
+# create_mx_key FILE: writes a new key, and a self-signed certificate that outlives any server. DANE checks
+# only the key, but some senders look at the dates all the same.
+create_mx_key() (
+	umask 027
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 36500 \
+		-subj "/CN=${host:-mx}" -keyout - >"$1.new" 2>/dev/null || die "openssl cannot create a key."
+	chgrp "$(stat -c %g "$var")" "$1.new"
+	mv "$1.new" "$1"
+)
+
+# ensure_mx_key: creates the key that this server shows at port 25 for names in the pool (SPEC 8.18). It
+# stays after undo: copies of the zone may name it for weeks.
+ensure_mx_key() {
+	[ ! -e "$etc/mx.pem" ] || return 0
+	plan_change "%s: the TLS key that senders verify by DANE." "$etc/mx.pem" || return 0
+	create_mx_key "$etc/mx.pem"
+}
+
+# copy_mx_key SOURCE: replaces the MTA's copy of the MX key.
+copy_mx_key() {
+	install -g "$mx_key_group" -m 640 "$1" "$mx_key_copy.new"
+	mv "$mx_key_copy.new" "$mx_key_copy"
+}
+
+# install_mx_key: gives the MTA a copy of the MX key. Call it before any setting names that file, so that undo
+# removes the settings first: without the file, TLS fails for the operator's own names too.
+install_mx_key() {
+	ensure_mx_key
+	if [ -e "$mx_key_copy" ] && { [ ! -r "$mx_key_copy" ] || cmp -s "$etc/mx.pem" "$mx_key_copy"; }; then
+		return 0
+	fi
+	plan_change "%s: a copy of that key, for the mail server." "$mx_key_copy" || return 0
+	[ -e "$mx_key_copy" ] || journal file "$mx_key_copy"
+	copy_mx_key "$etc/mx.pem"
 }
 
 # member_name: prints this member's name in its first pool, KEY16.POOL.

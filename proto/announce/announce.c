@@ -94,6 +94,7 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .friends = buffer_bytes(&draft->friends),
 	        .selected = bytes_of(draft->selected, selected_count * KEY16_SIZE),
 	        .serves = inputs->serves,
+	        .mx_pins = mta_announced_pins(mta, settings),
 	        .is_ipv4_only = inputs->is_ipv4_only,
 	        .domains = buffer_bytes(&draft->domains)};
 	snprintf(card->name, sizeof card->name, "%s", settings->name);

@@ -13,6 +13,7 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_MTA_DOWN] = {"mta_down", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_MTA_DOMAIN_MISSING] = {"mta_domain_missing", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_MTA_NO_POSTMASTER] = {"mta_no_postmaster", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_MX_KEY_NOT_SHOWN] = {"mx_key_not_shown", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_NO_TLS_KEY] = {"no_tls_key", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_INGRESS_DOWN] = {"ingress_down", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_INGRESS_RULE_MISSING] = {"ingress_rule_missing", STAGE_MTA, SEVERITY_ACTION},

@@ -115,6 +115,15 @@ static void check_without_domains(struct survey *survey)
 		add_plain(survey, FINDING_NO_TLS_KEY);
 }
 
+static void check_mx_key(struct survey *survey)
+{
+	const struct settings *settings = survey->settings;
+	const struct mta_monitor *mta = survey->inputs->mta;
+
+	if (settings->relay && settings->pool_count > 0 && mta->is_up && !mta_shows_mx_key(mta, settings))
+		add_plain(survey, FINDING_MX_KEY_NOT_SHOWN);
+}
+
 /* Warns if the MTA with which we relay is down, unless a diagnosis or the lack of the VPN explains that. */
 static void check_relay_mta(struct survey *survey)
 {
@@ -579,6 +588,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 		check_ingress(&survey);
 	check_relay_mta(&survey);
 	check_defects(&survey);
+	check_mx_key(&survey);
 	check_daemon(&survey);
 	check_public_address(&survey);
 	check_domain_dns(&survey);

@@ -24,6 +24,22 @@ void mta_monitor_fini(struct mta_monitor *mta)
 void mta_monitor_restore(struct mta_monitor *mta, const struct card *last)
 {
 	memcpy(mta->banner, last->banner, sizeof mta->banner);
+	if (last->mx_pins.count > 0)
+		mx_pins_add(&mta->default_key, last->mx_pins.pins[last->mx_pins.count - 1]);
+}
+
+bool mta_shows_mx_key(const struct mta_monitor *mta, const struct settings *settings)
+{
+	return mta->pool_key.count > 0 && mx_pins_contain(&settings->mx_pins, mta->pool_key.pins[0]);
+}
+
+struct mx_pins mta_announced_pins(const struct mta_monitor *mta, const struct settings *settings)
+{
+	struct mx_pins pins = settings->mx_pins;
+
+	if (settings->relay && mta->default_key.count > 0)
+		mx_pins_add(&pins, mta->default_key.pins[0]);
+	return pins;
 }
 
 bool mta_has_domain(const struct mta_monitor *mta, const char *domain)
@@ -96,6 +112,15 @@ static void update_banner(struct mta_monitor *mta, const char *banner)
 	if (banner[0] == '\0' || strcmp(banner, mta->banner) == 0)
 		return;
 	snprintf(mta->banner, sizeof mta->banner, "%s", banner);
+	mta->generation++;
+}
+
+static void update_tls_keys(struct mta_monitor *mta, const struct mta_probe_result *probe)
+{
+	mta->pool_key = probe->pool_key;
+	if (probe->default_key.count == 0 || mx_pins_contain(&mta->default_key, probe->default_key.pins[0]))
+		return;
+	mta->default_key = probe->default_key;
 	mta->generation++;
 }
 
@@ -179,6 +204,8 @@ void mta_monitor_on_result(struct mta_monitor *mta, struct context *ctx, const s
 
 	if (!claim_pending(&mta->job_id, result->id))
 		return;
+	if (result->mta_probe.is_up)
+		update_tls_keys(mta, &result->mta_probe);
 	if (is_complete)
 		on_complete_probe(mta, ctx, &result->mta_probe);
 	else

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * MTA monitor: probes the local MTA and caches whether it is up, its banner,
- * and which domains are local.
+ * its TLS keys, and which domains are local.
  *
  * It probes every minute, every 15 s while the MTA is down, and at once when
  * we or a friend that selects us claim other domains.
@@ -27,7 +27,9 @@ struct mta_monitor {
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name in its greeting; "": unknown */
 	struct domain_name *local;          /* sorted: those of the probed domains that it handles itself */
 	unsigned local_count;
-	uint64_t generation; /* changes with `is_known`, `is_up`, `banner` and `local` */
+	struct mx_pins pool_key; /* the TLS key for names in the pool, in the latest probe: one, or none */
+	struct mx_pins default_key; /* the TLS key that it has last shown without SNI: one, or none */
+	uint64_t generation; /* changes with `is_known`, `is_up`, `banner`, `local` and `default_key` */
 
 	uint64_t job_id; /* the probe in flight; 0: none */
 	int64_t next_probe_ms;
@@ -38,11 +40,20 @@ struct mta_monitor {
 /* Frees the list of local domains. */
 void mta_monitor_fini(struct mta_monitor *mta);
 
-/* Takes the banner from our last card. It holds until a probe finds another. */
+/* Takes the banner and the default key from our last card. They hold until a probe finds others. */
 void mta_monitor_restore(struct mta_monitor *mta, const struct card *last);
 
 /* Returns true if the MTA has mailboxes, an alias or a transport of its own for `domain`. */
 bool mta_has_domain(const struct mta_monitor *mta, const char *domain);
+
+/* Returns true if the MTA shows one of our MX keys for names in the pool (SPEC 8.18). */
+bool mta_shows_mx_key(const struct mta_monitor *mta, const struct settings *settings);
+
+/*
+ * Returns the pins for our card: our MX keys, then the MTA's default key. The last is for senders that check
+ * DANE but send no SNI.
+ */
+struct mx_pins mta_announced_pins(const struct mta_monitor *mta, const struct settings *settings);
 
 /* Schedules a probe now, or after the one in flight. */
 void mta_monitor_refresh(struct mta_monitor *mta);

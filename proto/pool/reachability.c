@@ -170,6 +170,7 @@ static void start_probe(struct reachability *reachability, struct context *ctx, 
 		return;
 	}
 	memcpy(request->key, relay->key, KEY_SIZE);
+	request->pins = relay->card.mx_pins;
 	memcpy(request->banner, relay->card.banner, sizeof request->banner);
 	add_recipient_checks(reachability, ctx, members->self, relay, result, request);
 	*probe = (struct probe){.id = context_start_job(ctx, &job),
@@ -364,6 +365,7 @@ static void log_status(
 	        [RELAY_PROBE_INCONCLUSIVE] = "inconclusive",
 	        [RELAY_PROBE_WRONG_HOST] = "wrong-host",
 	        [RELAY_PROBE_CONFIRMED] = "reached",
+	        [RELAY_PROBE_WRONG_TLS_KEY] = "wrong-tls-key",
 	};
 
 	context_event(ctx, &(struct event){.code = EVENT_PROBE_CHANGED,
@@ -383,6 +385,8 @@ static void store_status(struct probe_result *result, const struct relay_probe_r
 		result->wrong_host_ms = 0;
 		return;
 	}
+	if (outcome->status == RELAY_PROBE_WRONG_TLS_KEY)
+		result->reached_ms = 0; /* no lost packet explains this, so earlier successes don't count */
 	result->rcpt_rejected_ms = 0; /* whether it accepts our mail is no longer known */
 	if (outcome->status == RELAY_PROBE_WRONG_HOST && result->wrong_host_ms == 0)
 		result->wrong_host_ms = result->probed_ms;

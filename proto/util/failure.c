@@ -20,6 +20,7 @@ static const struct {
         [FAILURE_NO_ROUTING_RULE] = FAILURE("no-routing-rule"),
         [FAILURE_NOT_SMTP] = FAILURE("not-smtp"),
         [FAILURE_BAD_COMMAND] = FAILURE("bad-command"),
+        [FAILURE_NO_STARTTLS] = FAILURE("no-starttls"),
         [FAILURE_TLS_FAILED] = FAILURE("tls-failed"),
         [FAILURE_TEXT_AFTER_STARTTLS] = FAILURE("text-after-starttls"),
         [FAILURE_WRONG_TLS_KEY] = FAILURE("wrong-tls-key"),

@@ -101,13 +101,29 @@ bool home_equal(const struct home *a, const struct home *b)
 	       memcmp(a->pins, b->pins, a->pin_count * sizeof *a->pins) == 0;
 }
 
-bool home_has_pin(const struct home *home, const uint8_t pin[PIN_SIZE])
+static bool has_pin(const uint8_t (*pins)[PIN_SIZE], unsigned count, const uint8_t pin[PIN_SIZE])
 {
-	for (unsigned i = 0; i < home->pin_count; i++) {
-		if (memcmp(home->pins[i], pin, PIN_SIZE) == 0)
+	for (unsigned i = 0; i < count; i++) {
+		if (memcmp(pins[i], pin, PIN_SIZE) == 0)
 			return true;
 	}
 	return false;
+}
+
+bool home_has_pin(const struct home *home, const uint8_t pin[PIN_SIZE])
+{
+	return has_pin(home->pins, home->pin_count, pin);
+}
+
+bool mx_pins_contain(const struct mx_pins *set, const uint8_t pin[PIN_SIZE])
+{
+	return has_pin(set->pins, set->count, pin);
+}
+
+void mx_pins_add(struct mx_pins *set, const uint8_t pin[PIN_SIZE])
+{
+	if (set->count < PINS_MAX && !mx_pins_contain(set, pin))
+		memcpy(set->pins[set->count++], pin, PIN_SIZE);
 }
 
 bool next_hop_equal(const struct next_hop *a, const struct next_hop *b)

@@ -88,5 +88,11 @@ bool home_equal(const struct home *a, const struct home *b);
 /* Returns true if `pin` is one of the home's. */
 bool home_has_pin(const struct home *home, const uint8_t pin[PIN_SIZE]);
 
+/* Returns true if `pin` is in the set. */
+bool mx_pins_contain(const struct mx_pins *set, const uint8_t pin[PIN_SIZE]);
+
+/* Appends `pin`, unless the set has it already or is full. */
+void mx_pins_add(struct mx_pins *set, const uint8_t pin[PIN_SIZE]);
+
 /* Returns true if both have the same address, port and pins. */
 bool next_hop_equal(const struct next_hop *a, const struct next_hop *b);

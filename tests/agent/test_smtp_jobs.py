@@ -80,7 +80,7 @@ def scripted(changes, received=None):
         while command := stream.readline().decode("latin-1"):
             prefix = max((prefix for prefix in replies if command.startswith(prefix)), key=len)
             connection.sendall(f"{replies[prefix]}\r\n".encode())
-            if prefix == "STARTTLS":
+            if prefix == "STARTTLS" and replies[prefix].startswith("220"):
                 context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
                 context.load_cert_chain(CERTIFICATE)
                 connection = context.wrap_socket(connection, server_side=True)
@@ -155,10 +155,25 @@ def test_an_endless_reply_ends_the_probe(job, pin, chunk):
         ("454 4.7.1 Address verification in progress", "deferred"),
     ],
 )
-def test_a_relay_is_classified_by_codes_and_not_by_words(job, reply, verdict):
+def test_a_relay_is_classified_by_codes_and_not_by_words(job, pin, reply, verdict):
     with serving(scripted({"RCPT": reply})):
-        result = job("relay-probe", f"{OTHER} luz-aoqqpp7t.pool.test {KEY} -\nana.test")
+        result = job("relay-probe", f"{OTHER} luz-aoqqpp7t.pool.test {KEY} -\npins {pin}\nana.test")
     assert result == f"confirmed\ndomain {verdict} {reply}\n"
+
+
+@pytest.mark.parametrize(
+    "changes, is_pinned, reason",
+    [
+        ({}, False, "(wrong-tls-key)"),
+        ({"EHLO": "250 mail.luz.test"}, True, "(no-starttls)"),
+        ({"STARTTLS": "454 4.7.0 TLS not available"}, True, "454 4.7.0 TLS not available"),
+    ],
+)
+def test_a_relay_that_fails_dane_is_not_confirmed(job, pin, changes, is_pinned, reason):
+    pins = f"pins {pin if is_pinned else 'ab' * 32}"
+    with serving(scripted(changes)):
+        result = job("relay-probe", f"{OTHER} luz-aoqqpp7t.pool.test {KEY} -\n{pins}")
+    assert result == f"wrong-tls-key {reason}\n"
 
 
 def test_the_alert_is_a_well_formed_message(job):

@@ -6,6 +6,7 @@ meshctl does. All hosts are addresses of the one sandbox.
 """
 
 import collections
+import hashlib
 import os
 import re
 import shutil
@@ -80,7 +81,7 @@ class Mta:
         run("install", "-d", "-o", MESHD_UID, "-m", "755", os.path.dirname(VAR), VAR)
         shutil.rmtree("/etc/meshd", ignore_errors=True)
         settings = f"name rosa\nmta {self.name}\nvpn_address {VPN}\npublic_address {PUBLIC}\npool pool.test\n"
-        write(f"{ETC}/meshd.conf", settings + "test_networks 203.0.113.0/24\n")
+        write(f"{ETC}/meshd.conf", settings + "relay yes\ntest_networks 203.0.113.0/24\n")
         for name, text in {"friends": "", "domains": "rosa.test\n", "blocked": ""}.items():
             write(f"{ETC}/{name}", text)
         self.certificate = fake_smtp.Certificate("rosa")
@@ -128,6 +129,23 @@ class Mta:
         print(done.stdout)
         assert (done.returncode != 0) == fails, done.stdout
         return done.stdout
+
+    # --- TLS ---
+
+    @staticmethod
+    def pin_of(path):
+        public_key = subprocess.check_output(["openssl", "pkey", "-in", path, "-pubout", "-outform", "DER"])
+        return hashlib.sha256(public_key).hexdigest()
+
+    @staticmethod
+    def shown_pin(server_name):
+        """Returns the pin of the key that port 25 shows after STARTTLS with this SNI (None: without)."""
+        sni = f"-servername {server_name}" if server_name else "-noservername"
+        pipeline = (
+            f"openssl s_client -starttls smtp -connect {PUBLIC}:25 {sni} 2>/dev/null | openssl x509 -noout "
+            "-pubkey | openssl pkey -pubin -outform DER | sha256sum"
+        )
+        return run("sh", "-c", pipeline).stdout.split()[0]
 
     # --- the driver ---
 
@@ -289,6 +307,10 @@ class Postfix(Mta):
         run(UNPACKED / "amavisd-new/usr/sbin/amavisd", *options)
         wait_until("amavis listens", lambda: "127.0.0.1:10024" in run("ss", "-Hlnt").stdout)
 
+    def use_certificate(self, certificate):
+        """Installs a certificate for the operator's own name."""
+        self.reconfigure(smtpd_tls_cert_file=certificate.chain, smtpd_tls_key_file=certificate.key)
+
     def trust_client(self, address):
         self.reconfigure(mynetworks=f"{self.postconf('-h', 'mynetworks')} {address}")
 
@@ -390,6 +412,11 @@ class Exim(Mta):
         if ids := re.findall(r"\w+-\w+-\w+(?= <)", run("exim4", "-bpr").stdout):
             run("exim4", "-Mrm", *ids, check=False)
         run("sh", "-c", "rm -f /var/spool/exim4/db/retry")
+
+    def use_certificate(self, certificate):
+        """Installs a certificate for the operator's own name."""
+        for source, name in ((certificate.chain, "exim.crt"), (certificate.key, "exim.key")):
+            run("install", "-g", self.group, "-m", "640", source, f"/etc/exim4/{name}")
 
     def trust_client(self, address):
         self.configure(dc_relay_nets=address)

@@ -107,6 +107,18 @@ class RelaySuite:
         assert reply.startswith("550 5.1.1")
         assert f"carried by {KEY}" in reply
 
+    def test_shows_the_mx_key_for_the_pool_and_the_operators_key_for_other_names(self, relay):
+        mx_pin = relay.pin_of(f"{servers.ETC}/mx.pem")
+        assert relay.shown_pin(None) == mx_pin  # the operator has no certificate yet
+        own = fake_smtp.Certificate("mail.rosa.test")
+        relay.use_certificate(own)
+        wait_until("the operator's key is shown", lambda: relay.shown_pin(None) == own.pin)
+        for name in (PROBE_HOST, f"{KEY}.pool.test".upper()):
+            assert relay.shown_pin(name) == mx_pin
+        for name in ("rosa.test", "notpool.test", "x.pool.test.example"):
+            assert relay.shown_pin(name) == own.pin
+        assert f"pool-key {mx_pin}\ndefault-key {own.pin}\n" in relay.job("mta-probe", "")
+
     def test_verifies_a_recipient_with_a_probe(self, home):
         home.route("active")
         assert rcpt(f"nobody@{home.domain}").startswith("550")

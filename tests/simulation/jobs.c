@@ -283,6 +283,7 @@ static void run_mta_probe(const struct job_call *call)
 		return;
 	}
 	SET_TEXT(result->banner, mta_banner(call->node).text);
+	mx_pins_add(&result->pool_key, call->node->mta.pin);
 }
 
 static void add_queue_stats(const struct job_call *call, const struct domain *domain)

@@ -400,6 +400,7 @@ void node_reload(struct world *world, struct node *node)
 		return;
 	memcpy(settings.ingress.pins[0], node->mta.pin, PIN_SIZE);
 	node_dnskey(node, settings.dnskey);
+	mx_pins_add(&settings.mx_pins, node->mta.pin);
 	memcpy(settings.name, node->name, sizeof node->name);
 	for (unsigned i = 0; i < world->pool_count; i++)
 		memcpy(settings.pools[settings.pool_count++].text, world->pools[i].name,

@@ -74,6 +74,7 @@ static void answer_mta_probe(const struct node *node, struct mta_probe_result *r
 	result->is_up = !node->mta_is_down;
 	if (node->mta_is_down)
 		snprintf(result->reason, sizeof result->reason, "Connection refused");
+	result->pool_key = node->settings.mx_pins;
 	if (node == &cluster.nodes[LUZ])
 		domain_list_add(&result->local, text_bytes("luz.test"));
 }

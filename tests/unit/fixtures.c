@@ -128,6 +128,7 @@ struct settings settings_of(const struct person *person)
 	struct settings settings = {.vpn = person->card.vpn,
 	        .public4 = person->card.public4,
 	        .ingress = person->card.home,
+	        .mx_pins = {.count = 1},
 	        .relay = person->card.relays,
 	        .pools = {{"mx.libre.test"}},
 	        .pool_count = 1,

@@ -62,6 +62,24 @@ static void a_failed_driver_keeps_the_local_domains_but_shows_up_and_down(void *
 	assert_int_equal(rig.record.events[EVENT_MTA_DRIVER_FAILED], 1);
 }
 
-UNIT_MAIN(RIG_TEST(asks_at_once_about_new_domains_of_friends_only),
+static void announces_the_mx_keys_and_then_the_default_key(void **state)
+{
+	const struct settings settings = {.relay = true, .mx_pins = {{{1}, {2}}, 2}};
+	const struct card last = {.mx_pins = {{{9}, {3}}, 2}};
+	struct mta_monitor mta = {.pool_key = {{{3}}, 1}};
+
+	(void)state;
+	mta_monitor_restore(&mta, &last);
+	struct mx_pins pins = mta_announced_pins(&mta, &settings);
+
+	assert_int_equal(pins.count, 3);
+	for (unsigned i = 0; i < pins.count; i++)
+		assert_int_equal(pins.pins[i][0], i + 1);
+	assert_false(mta_shows_mx_key(&mta, &settings));
+	mta.pool_key.pins[0][0] = 2;
+	assert_true(mta_shows_mx_key(&mta, &settings));
+}
+
+UNIT_MAIN(T(announces_the_mx_keys_and_then_the_default_key), RIG_TEST(asks_at_once_about_new_domains_of_friends_only),
         RIG_TEST(the_banner_stays_while_the_mta_is_down), RIG_TEST(the_last_card_holds_until_the_first_probe),
         RIG_TEST(a_failed_driver_keeps_the_local_domains_but_shows_up_and_down))

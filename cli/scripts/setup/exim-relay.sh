@@ -57,6 +57,7 @@ enable_role relay "$relay"
 begin_changes
 listens_in_vpn || set_option dc_local_interfaces '' "Friends and the Internet can reach Exim."
 join_exim_group
+install_mx_key
 install_text "$exim/meshd-minimal-dsn.awk" "$(cat "$share/setup/minimal-dsn.awk")"
 ensure_tables_directory Debian-exim
 

@@ -139,12 +139,36 @@ distrust_vpn() {
 
 # --- Accepting mail ---
 
+has_default_certificate() {
+	for parameter in smtpd_tls_chain_files smtpd_tls_cert_file smtpd_tls_eccert_file; do
+		file=$(normalize_list "$(get_param "$(mx_scope $parameter)" -x)")
+		# Under --check, a user may be unable to look into the directory.
+		case $file in /*) [ ! -e "${file%% *}" ] && [ "$(id -u)" = 0 ] || return 0 ;; esac
+	done
+	return 1
+}
+
+# offer_starttls: shows the MX key for names in the pool, and the operator's certificate for all others.
+offer_starttls() {
+	install_mx_key
+	ensure_param smtpd_tls_security_level may \
+		"Senders can use STARTTLS. Those without TLS are accepted too."
+	if ! has_default_certificate; then
+		ensure_param smtpd_tls_cert_file "$mx_key_copy" \
+			"STARTTLS needs a default certificate, and Postfix has none."
+		ensure_param smtpd_tls_key_file "\$smtpd_tls_cert_file" "That file holds the key too."
+	fi
+	for pool in $pools; do
+		ensure_list_item first tls_server_sni_maps "inline:{.$pool=$mx_key_copy}" \
+			"Senders that check DANE get that key. Your own names keep their certificate."
+	done
+}
+
 accept_from_everybody() {
 	distrust_vpn
 	listen_in_vpn
 	defer_foreign_domains
-	[ "$(get_param "$(mx_scope smtpd_tls_security_level)")" != encrypt ] ||
-		ensure_param smtpd_tls_security_level may "Some senders have no TLS. Their mail would bounce."
+	offer_starttls
 	ensure_param allow_untrusted_routing no "Nobody can relay with an address like USER%%OTHER@DOMAIN."
 	[ "$(postconf -h smtpd_forbid_bare_newline)" != no ] ||
 		ensure_param smtpd_forbid_bare_newline normalize \

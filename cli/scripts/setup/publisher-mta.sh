@@ -13,6 +13,9 @@ foreign_domain_reply() {
 		as_meshd meshd --net "$net" --job smtp 2>/dev/null | sed -n 2p
 }
 
+# The pool's wildcard has TLSA records for the publishers. Without one, an attacker could accept that mail.
+ensure_mx_key
+
 reply=$(foreign_domain_reply)
 case $reply in
 '' | 4*) ;;

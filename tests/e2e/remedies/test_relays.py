@@ -34,6 +34,14 @@ def test_the_relay_has_the_public_address_of_another_mta(community, operator):
     operator.repair("luz")
 
 
+@pytest.mark.remedy("mx_key_not_shown")
+def test_the_relay_offers_no_starttls(community, operator):
+    community["rosa"].sh("postconf -e smtpd_tls_security_level=none; systemctl reload postfix")
+    community["rosa"].sh("meshctl check", check=False)
+    community.wait_for_finding("rosa", "mx_key_not_shown")
+    operator.repair("rosa")
+
+
 @pytest.mark.remedy("domain_local_at_relay")
 def test_the_relay_has_an_old_alias_domain(community, operator):
     rosa = community["rosa"]

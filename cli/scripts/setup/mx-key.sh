@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
+#
+# Replaces the key that this relay shows at port 25, without a failed delivery (SPEC 8.18). It is run twice.
+# The first run creates the next key, which meshd announces. The second shows it, once all senders know it.
+set -eu
+part=mx-key
+next=$etc/mx-next.pem
+
+# The TTL is a minute, but some resolvers keep every record for longer.
+ANNOUNCE_MINUTES=60
+
+pin_of() {
+	openssl x509 -in "$1" -noout -pubkey | openssl pkey -pubin -outform DER | openssl dgst -sha256 -r |
+		cut -d ' ' -f 1
+}
+
+announce_next_key() {
+	plan_change "%s: the next key. It is announced now, and not yet shown." "$next" || return 0
+	create_mx_key "$next"
+	info "In one hour, type again: meshctl setup mx-key"
+}
+
+require_published() {
+	[ -n "$(find "$next" -mmin +$ANNOUNCE_MINUTES)" ] ||
+		die "The next key is less than an hour old, so senders may not know it yet. Type this \
+			again after %s." "$(date -d "@$(($(stat -c %Y "$next") + 60 * ANNOUNCE_MINUTES))" +%H:%M)"
+	for pool in $pools; do
+		answers=$(echo "$host.$pool" | as_meshd meshd --net "$net" --job tlsa-lookup 2>&1) ||
+			die "The name servers of %s cannot be asked: %s" "$pool" "$answers"
+		lacking=$(printf '%s\n' "$answers" | grep -vF " $(pin_of "$next")" | cut -d ' ' -f 1 | xargs)
+		[ -z "$lacking" ] || die "These name servers of %s do not serve the next key yet: %s. \
+			Nothing was changed. Type: meshctl status" "$pool" "$lacking"
+	done
+}
+
+# The MTA comes first: until mx.pem is replaced, the card has both keys.
+show_next_key() {
+	plan_change "The mail server shows the next key from now on, and the old one is deleted." || return 0
+	copy_mx_key "$next"
+	[ "$mta" != postfix ] || postfix reload 2>/dev/null || : # Exim reads the file for each connection
+	mv "$next" "$etc/mx.pem"
+}
+
+if [ ! -e "$etc/mx.pem" ] || [ ! -e "$mx_key_copy" ]; then
+	die "This server has no key to replace. Type: meshctl setup relay"
+fi
+if [ -e "$next" ]; then
+	require_published
+	show_next_key
+else
+	announce_next_key
+fi
+finish
