@@ -32,6 +32,18 @@ mx_options=$(postconf -P "$mx_service/*" 2>/dev/null)
 
 # --- Parameters ---
 
+# Lines "SCOPE = VALUE", read once: a run of postconf takes as long as ten of awk. Changes are put in front.
+explicit_params=$(postconf -n 2>/dev/null && postconf -P 2>/dev/null)
+default_params=$(postconf 2>/dev/null)
+
+# find_param SCOPE LINES...: prints the first value of SCOPE. Fails if there is none.
+find_param() {
+	printf '%s\n' "$@" | awk '
+		NR == 1 { scope = $0; next }
+		!found && $1 == scope { sub(/^[^=]*= ?/, ""); print; found = 1 }
+		END { exit !found }'
+}
+
 # mx_scope NAME: prints the scope of the value that applies at port 25.
 mx_scope() {
 	case $mx_options in
@@ -42,11 +54,12 @@ mx_scope() {
 
 # get_param SCOPE [-x]: prints the value as it is written; with -x, expanded.
 get_param() {
-	case $1 in
-	*/*) postconf ${2:+"$2"} -P "$1" 2>/dev/null | sed 's/^[^=]*= \{0,1\}//' ;;
+	case $1:${2:-} in
+	*/*:-x) postconf -xP "$1" 2>/dev/null | sed 's/^[^=]*= \{0,1\}//' ;;
 	# Its default is an expression that is empty at every current compatibility level.
-	relay_domains) postconf -h "$1" | sed 's/^[$]{{.*}$//' ;;
-	*) postconf -h ${2:+"$2"} "$1" 2>/dev/null ;;
+	relay_domains:*) find_param "$1" "$explicit_params" || : ;;
+	*:-x) postconf -hx "$1" 2>/dev/null ;;
+	*) find_param "$1" "$explicit_params" "$default_params" || : ;;
 	esac
 }
 
@@ -57,19 +70,21 @@ backdate_config() {
 
 # set_param SCOPE VALUE [ADDED_ITEM]: sets the value, and journals the old one for undo.
 set_param() {
-	old='unset'
+	old="=$(find_param "$1" "$explicit_params")" || old='unset'
 	case $1 in
 	*/*)
-		[ -z "$(postconf -P "$1" 2>/dev/null)" ] || old="=$(get_param "$1")"
-		postconf -P "$1=$(printf '%s' "$2" | tr -s ', ' ,)"
+		new=$(printf '%s' "$2" | tr -s ', ' ,)
+		postconf -P "$1=$new"
 		;;
 	*)
-		[ -z "$(postconf -n "$1" 2>/dev/null)" ] || old="=$(get_param "$1")"
-		postconf -e "$1 = $2"
+		new=$2
+		postconf -e "$1 = $new"
 		;;
 	esac
 	backdate_config
-	journal postfix "$1" "$old" "=$(get_param "$1")" "=${3:-}"
+	explicit_params="$1 = $new
+$explicit_params"
+	journal postfix "$1" "$old" "=$new" "=${3:-}"
 }
 
 # plan_with_reason SUBJECT FORMAT [ARG...]: is plan_change for a subject and, below it, the reason.
@@ -144,7 +159,7 @@ ensure_service() {
 	service=$1 fields=$2 command=$3
 	shift 3
 	entry=$(postconf -M "$service" 2>/dev/null)
-	present=$(postconf -P "$service/*" 2>/dev/null | sed "s#^$service/##; s/ = \{0,1\}/=/")
+	present=$(printf '%s\n' "$explicit_params" | sed -n "\#^$service/# { s###; s/ = \{0,1\}/=/; p; }")
 	absent=$(grep -vFx -e "$present" -e '' | sed "s#^#$service/#")
 	[ -z "$entry" ] || [ -n "$absent" ] || return 0
 	plan_with_reason "$(translate "%s in master.cf" "$service")" "$@" || return 0
@@ -153,6 +168,8 @@ ensure_service() {
 		journal service "$service"
 	fi
 	printf '%s' "$absent" | xargs -r -d '\n' postconf -P
+	explicit_params="$(printf '%s\n' "$absent" | sed 's/=/ = /')
+$explicit_params"
 	backdate_config
 }
 
