@@ -99,17 +99,17 @@ struct relay_probe_request {
 	struct address address;             /* public; the port is 25 */
 	char host[DOMAIN_LENGTH_MAX + 1];   /* the relay's host name in the pool (SPEC 3.6) */
 	uint8_t key[KEY_SIZE];              /* expected in the reply to mesh-probe@host (SPEC 11.2) */
-	struct mx_pins pins; /* TLS keys that it may show for `host` */
+	struct mx_pins pins;                /* TLS keys that it may show for `host` */
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name expected in the greeting; "": unknown */
 	char domain[DOMAIN_LENGTH_MAX + 1]; /* also try a nonexistent recipient here; "": do not */
 	bool check_open_relay;              /* also try a recipient at a foreign domain */
 };
 
 enum relay_probe_status {
-	RELAY_PROBE_UNREACHABLE,  /* no SMTP session */
-	RELAY_PROBE_INCONCLUSIVE, /* a server answers, but refuses the session or does not name the key */
-	RELAY_PROBE_WRONG_HOST,   /* the greeting names another host, which is in `reason` */
-	RELAY_PROBE_CONFIRMED,    /* the server named the key, and showed a pinned TLS key */
+	RELAY_PROBE_UNREACHABLE,   /* no SMTP session */
+	RELAY_PROBE_INCONCLUSIVE,  /* a server answers, but refuses the session or does not name the key */
+	RELAY_PROBE_WRONG_HOST,    /* the greeting names another host, which is in `reason` */
+	RELAY_PROBE_CONFIRMED,     /* the server named the key, and showed a pinned TLS key */
 	RELAY_PROBE_WRONG_TLS_KEY, /* a sender that checks DANE would not deliver (SPEC 11.5) */
 };
 
@@ -166,9 +166,9 @@ struct mta_probe_result {
 	char driver_reason[REASON_SIZE];
 
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name in its greeting; "": unknown */
-	struct mx_pins pool_key; /* the TLS key that it shows for a name in the pool: one, or none */
+	struct mx_pins pool_key;    /* the TLS key that it shows for a name in the pool: one, or none */
 	struct mx_pins default_key; /* the TLS key that it shows without SNI: one, or none */
-	struct domain_list local; /* the requested domains that it does not relay but handles itself */
+	struct domain_list local;   /* the requested domains that it does not relay but handles itself */
 };
 
 /* --- JOB_QUEUE --- */

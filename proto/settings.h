@@ -58,7 +58,7 @@ struct settings {
 	struct tinc_key tinc_key;        /* of the managed VPN; goes into the card */
 	struct home ingress;             /* ingress port, and pin of tls.pem (none if unreadable) */
 	uint8_t dnskey[DNSKEY_SIZE];     /* with which we sign the pools, if we publish */
-	struct mx_pins mx_pins; /* of mx.pem and mx-next.pem, as far as they can be read */
+	struct mx_pins mx_pins;          /* of mx.pem and mx-next.pem, as far as they can be read */
 	struct domain_name pools[POOLS_MAX];
 	unsigned pool_count;
 	bool relay;                     /* accept inbound mail for friends */

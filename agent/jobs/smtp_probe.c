@@ -69,7 +69,8 @@ static void try_recipient(struct smtp_session *session, const char *domain, stru
 }
 
 /* Opens a session as an external sender does, up to and including EHLO. */
-static enum smtp_status greet(struct smtp_session *session, const char *own_name, const struct address *address)
+static enum smtp_status greet(
+        struct smtp_session *session, const char *own_name, const struct address *address)
 {
 	enum smtp_status status =
 	        smtp_open(session, NULL, &(struct endpoint){*address, SMTP_PORT}, REMOTE_TIMEOUT_MS);
@@ -89,10 +90,12 @@ static bool identify_relay(struct smtp_session *session, const char *own_name,
 
 	quote_reply(session, tls_problem);
 	bool has_begun = smtp_command(session, "MAIL FROM:<>") == SMTP_OK;
-	bool names_key = has_begun && smtp_command(session, "RCPT TO:<mesh-probe@%s>", probe->host) != SMTP_FAILED &&
+	bool names_key = has_begun &&
+	                 smtp_command(session, "RCPT TO:<mesh-probe@%s>", probe->host) != SMTP_FAILED &&
 	                 strstr(session->reply.text, key_text(probe->key).text) != NULL;
 
-	if (!names_key && !is_pinned && probe->banner[0] != '\0' && strcmp(probe->banner, session->banner) != 0) {
+	if (!names_key && !is_pinned && probe->banner[0] != '\0' &&
+	        strcmp(probe->banner, session->banner) != 0) {
 		found->status = RELAY_PROBE_WRONG_HOST;
 		sanitize_text(text_bytes(session->banner), found->reason);
 	} else if (!is_pinned && (names_key || session->reply.code == 0)) {

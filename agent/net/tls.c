@@ -32,8 +32,7 @@ bool tls_read_pin(const struct paths *paths, const char *name, uint8_t pin[PIN_S
 	bool has_pin;
 
 	MEMORY(context != NULL);
-	has_pin =
-	        use_certificate(context, paths, name) && tls_pin_of(SSL_CTX_get0_certificate(context), pin);
+	has_pin = use_certificate(context, paths, name) && tls_pin_of(SSL_CTX_get0_certificate(context), pin);
 	SSL_CTX_free(context);
 	return has_pin;
 }

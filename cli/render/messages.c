@@ -42,7 +42,8 @@ static const struct message_template templates[] = {
         },
         {
                 .code = "mx_key_not_shown",
-                .text = N_("Your mail server offers no STARTTLS for names in the pool, or shows another key than "
+                .text = N_("Your mail server offers no STARTTLS for names in the pool, or shows another key "
+                           "than "
                            "/etc/meshd/{net}/mx.pem. Senders that check DANE may not deliver to it."),
                 .remedy = "meshctl setup relay",
         },

@@ -47,7 +47,7 @@ enum finding_code {
 	FINDING_MTA_DOWN,    /* reason */
 	FINDING_MTA_DOMAIN_MISSING,
 	FINDING_MTA_NO_POSTMASTER, /* host is the domain that was asked for; reason */
-	FINDING_MX_KEY_NOT_SHOWN, /* our MTA relays, but not with the key of mx.pem */
+	FINDING_MX_KEY_NOT_SHOWN,  /* our MTA relays, but not with the key of mx.pem */
 	FINDING_NO_TLS_KEY,        /* tls.pem cannot be read */
 	FINDING_INGRESS_DOWN,      /* reason */
 	FINDING_INGRESS_RULE_MISSING,

@@ -27,7 +27,7 @@ struct mta_monitor {
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name in its greeting; "": unknown */
 	struct domain_name *local;          /* sorted: those of the probed domains that it handles itself */
 	unsigned local_count;
-	struct mx_pins pool_key; /* the TLS key for names in the pool, in the latest probe: one, or none */
+	struct mx_pins pool_key;    /* the TLS key for names in the pool, in the latest probe: one, or none */
 	struct mx_pins default_key; /* the TLS key that it has last shown without SNI: one, or none */
 	uint64_t generation; /* changes with `is_known`, `is_up`, `banner`, `local` and `default_key` */
 

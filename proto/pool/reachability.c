@@ -387,7 +387,7 @@ static void store_status(struct probe_result *result, const struct relay_probe_r
 	}
 	if (outcome->status == RELAY_PROBE_WRONG_TLS_KEY)
 		result->reached_ms = 0; /* no lost packet explains this, so earlier successes don't count */
-	result->rcpt_rejected_ms = 0; /* whether it accepts our mail is no longer known */
+	result->rcpt_rejected_ms = 0;   /* whether it accepts our mail is no longer known */
 	if (outcome->status == RELAY_PROBE_WRONG_HOST && result->wrong_host_ms == 0)
 		result->wrong_host_ms = result->probed_ms;
 }

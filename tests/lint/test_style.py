@@ -49,7 +49,9 @@ def test_all_messages_are_translated():
 @pytest.mark.slow
 def test_clang_tidy(build):
     def tidy(file):
-        done = sandbox.run("clang-tidy-19", "--quiet", "-p", build.directory, file, cwd=SOURCE, check=False)
+        # No time limit: it has the lowest priority, so on a busy machine it can wait for minutes.
+        argv = ("clang-tidy-19", "--quiet", "-p", build.directory, file)
+        done = sandbox.run(*argv, cwd=SOURCE, check=False, timeout=None)
         return done.stdout if done.returncode != 0 else ""
 
     files = [file for file in sources.c_files(sources.PRODUCT) if file.endswith(".c")]

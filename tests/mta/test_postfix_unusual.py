@@ -134,7 +134,9 @@ class TestRelayBehindPostscreen:
 
     def test_the_second_probe_is_answered(self, relay):
         relay.driver("set-routes", f"{PROBE_HOST} probe {VALID_KEY}")
-        request = f"{PUBLIC} {PROBE_HOST} {VALID_KEY} rosa.test\npins {relay.pin_of(f'{servers.ETC}/mx.pem')}\n"
+        request = (
+            f"{PUBLIC} {PROBE_HOST} {VALID_KEY} rosa.test\npins {relay.pin_of(f'{servers.ETC}/mx.pem')}\n"
+        )
         assert relay.job("relay-probe", request).startswith("inconclusive 450 4.3.2")
         assert relay.job("relay-probe", request) == "confirmed\n"
 

@@ -80,6 +80,7 @@ static void announces_the_mx_keys_and_then_the_default_key(void **state)
 	assert_true(mta_shows_mx_key(&mta, &settings));
 }
 
-UNIT_MAIN(T(announces_the_mx_keys_and_then_the_default_key), RIG_TEST(asks_at_once_about_new_domains_of_friends_only),
+UNIT_MAIN(T(announces_the_mx_keys_and_then_the_default_key),
+        RIG_TEST(asks_at_once_about_new_domains_of_friends_only),
         RIG_TEST(the_banner_stays_while_the_mta_is_down), RIG_TEST(the_last_card_holds_until_the_first_probe),
         RIG_TEST(a_failed_driver_keeps_the_local_domains_but_shows_up_and_down))

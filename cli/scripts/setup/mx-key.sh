@@ -8,7 +8,7 @@ part=mx-key
 next=$etc/mx-next.pem
 
 # The TTL is a minute, but some resolvers keep every record for longer.
-ANNOUNCE_MINUTES=60
+ANNOUNCE_S=3600
 
 pin_of() {
 	openssl x509 -in "$1" -noout -pubkey | openssl pkey -pubin -outform DER | openssl dgst -sha256 -r |
@@ -22,9 +22,10 @@ announce_next_key() {
 }
 
 require_published() {
-	[ -n "$(find "$next" -mmin +$ANNOUNCE_MINUTES)" ] ||
+	known_s=$(($(stat -c %Y "$next") + ANNOUNCE_S))
+	[ "$(date +%s)" -ge $known_s ] ||
 		die "The next key is less than an hour old, so senders may not know it yet. Type this \
-			again after %s." "$(date -d "@$(($(stat -c %Y "$next") + 60 * ANNOUNCE_MINUTES))" +%H:%M)"
+			again after %s." "$(date -d "@$known_s" +%H:%M)"
 	for pool in $pools; do
 		answers=$(echo "$host.$pool" | as_meshd meshd --net "$net" --job tlsa-lookup 2>&1) ||
 			die "The name servers of %s cannot be asked: %s" "$pool" "$answers"
