@@ -2,7 +2,7 @@
 #include "agent/agent.h"
 
 #include "agent/net/tls.h"
-#include "store/tinc_config.h"
+#include "store/vpn_config.h"
 
 struct timestamp agent_now(void)
 {
@@ -41,7 +41,7 @@ static bool apply_config(
 		config_fini(&config);
 		return false;
 	}
-	tinc_config_read_key(&agent->paths, &config.settings.vpn.address, &config.settings.tinc_key);
+	config.settings.vpn_key = vpn_config_read_key(&agent->paths, &config.settings.vpn.address);
 	config.settings.ingress.port = config.ingress_port;
 	memcpy(config.settings.dnskey, agent->dnskey, DNSKEY_SIZE);
 	read_pins(&agent->paths, &config.settings);

@@ -8,6 +8,7 @@
 #include "agent/net/socket_table.h"
 #include "agent/net/transport.h"
 #include "agent/net/xfr_server.h"
+#include "store/local_addresses.h"
 #include "store/state_db.h"
 
 /* Reloads changed files once they have been stable for one interval: an editor may still be writing. */
@@ -63,7 +64,7 @@ static void poll_public_address(struct agent *agent)
 	struct address found = {.length = 0};
 
 	if (settings->public4.length > 0)
-		found = sockaddr_source(&settings->public4);
+		found = local_source_address(&settings->public4);
 	if (address_compare(&found, &settings->public4) == 0 || !settings_is_public(settings, &found))
 		found = (struct address){.length = 0};
 	if (found.length > 0 && address_compare(&found, &agent->host.new_public_address) != 0)
@@ -116,6 +117,7 @@ void host_monitor_poll(struct host_monitor *monitor, struct agent *agent)
 	poll_listener(monitor, agent);
 	poll_public_address(agent);
 	poll_servers(monitor, agent);
+	network_monitor_poll(&monitor->network, agent);
 	poll_name_server(agent);
 	core_set_host_status(agent->core, &agent->host);
 	flush_state_db(monitor, agent);

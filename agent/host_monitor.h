@@ -8,7 +8,7 @@
  */
 #pragma once
 
-#include "agent/agent.h"
+#include "agent/network_monitor.h"
 
 enum { HOST_POLL_MS = 3000, WATCHED_SERVERS = 2 };
 
@@ -18,6 +18,7 @@ struct host_monitor {
 	bool is_listening;
 	bool is_server_absent[WATCHED_SERVERS]; /* the MTA, the ingress */
 	bool state_db_fails;
+	struct network_view network; /* as last passed to the core */
 };
 
 /* Checks everything once, and logs what has changed. Call it every HOST_POLL_MS once a config is in force. */

@@ -29,6 +29,7 @@ static const struct {
         [EVENT_MEMBER_REMOVED] = {LOG_INFO, "member removed"},
         [EVENT_MEMBER_TURNED_AWAY] = {LOG_WARNING, "member not admitted"},
         [EVENT_DOCUMENT_DEFERRED] = {LOG_INFO, "document deferred"},
+        [EVENT_PUBLIC_ADDRESS_FOUND] = {LOG_NOTICE, "new public address"},
         [EVENT_CLONE_DETECTED] = {LOG_ERR, "another server signs with our key"},
         [EVENT_DOCUMENT_REJECTED] = {LOG_WARNING, "document rejected"},
         [EVENT_CARD_TRUNCATED] = {LOG_ERR, "own card has no space for all domains"},

@@ -24,6 +24,7 @@ agent_lib = static_library('agent',
   'jobs/dns_client.c',
   'jobs/dns_dane.c',
   'jobs/dns_delegation.c',
+  'jobs/dns_host.c',
   'jobs/dns_iterator.c',
   'jobs/dns_mx.c',
   'jobs/dns_pool_dnssec.c',
@@ -48,6 +49,7 @@ agent_lib = static_library('agent',
   'net/xfr_server.c',
   'net/zone_rr.c',
   'net/zone_signer.c',
+  'network_monitor.c',
   'sd_notify.c',
   'state_restore.c',
   include_directories: root_inc,
@@ -73,9 +75,10 @@ meshd_ingress = executable('meshd-ingress',
   install: true, install_dir: get_option('sbindir'))
 
 # systemd searches /usr and /usr/local for these files. Without systemd they are unused.
-foreach unit : ['meshd@.service', 'meshd-ingress@.service']
+foreach unit : ['meshd@.service', 'meshd-ingress@.service', 'meshd-vpn@.service']
   configure_file(input: 'systemd' / unit + '.in', output: unit,
     configuration: {
+      'bindir': get_option('prefix') / get_option('bindir'),
       'sbindir': get_option('prefix') / get_option('sbindir'),
       'datadir': get_option('prefix') / get_option('datadir'),
     },

@@ -5,13 +5,13 @@
 #include <ifaddrs.h>
 #include <limits.h>
 #include <net/if.h>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "store/file.h"
+#include "store/local_addresses.h"
 
 struct net_list autodetect_nets(const char *prefix, const char *program)
 {
@@ -39,7 +39,7 @@ struct net_list autodetect_nets(const char *prefix, const char *program)
 /* Takes tinc's node name. The host name would be a poor default, since so many hosts are called "mail". */
 void autodetect_name(const struct paths *paths, char *out, size_t size)
 {
-	static const char generated[] = "fd42_"; /* tinc.sh names a node after its address */
+	static const char generated[] = "fd42_"; /* vpn.sh names a node after its address */
 	char path[PATH_MAX];
 
 	out[0] = '\0';
@@ -56,47 +56,27 @@ void autodetect_name(const struct paths *paths, char *out, size_t size)
 	free(text);
 }
 
-/* How likely an interface's address is the one being detected. */
 enum match { MATCH_NONE, MATCH_POSSIBLE, MATCH_CERTAIN };
-typedef enum match matcher(const struct ifaddrs *interface, const struct address *address, const char *net);
 
 /* tinc names its interface after the net. Other VPNs are point-to-point (WireGuard) or use TUN/TAP. */
 static enum match match_vpn(const struct ifaddrs *interface, const struct address *address, const char *net)
 {
 	char tun_flags[PATH_MAX];
 
-	(void)address;
+	if (address->length == 0 || !address_is_usable_host(address))
+		return MATCH_NONE;
 	if (strcmp(interface->ifa_name, net) == 0)
 		return MATCH_CERTAIN;
+	/* A DSL line is point-to-point, too. */
+	if (address_is_global(address) || strncmp(interface->ifa_name, "ppp", strlen("ppp")) == 0)
+		return MATCH_NONE;
 	snprintf(tun_flags, sizeof tun_flags, "/sys/class/net/%s/tun_flags", interface->ifa_name);
 	if ((interface->ifa_flags & IFF_POINTOPOINT) != 0 || access(tun_flags, F_OK) == 0)
 		return MATCH_POSSIBLE;
 	return MATCH_NONE;
 }
 
-static enum match match_public(
-        const struct ifaddrs *interface, const struct address *address, const char *net)
-{
-	(void)interface;
-	(void)net;
-	return address->length == ADDRESS_V4_BYTES && address_is_global(address) ? MATCH_POSSIBLE
-	                                                                         : MATCH_NONE;
-}
-
-static enum result decode_sockaddr(const void *sockaddr, struct address *out)
-{
-	const struct sockaddr_in *v4 = sockaddr;
-	const struct sockaddr_in6 *v6 = sockaddr;
-
-	if (sockaddr != NULL && v4->sin_family == AF_INET)
-		return address_decode((const uint8_t *)&v4->sin_addr, ADDRESS_V4_BYTES, out);
-	if (sockaddr != NULL && v4->sin_family == AF_INET6)
-		return address_decode(v6->sin6_addr.s6_addr, ADDRESS_V6_BYTES, out);
-	return RESULT_MALFORMED;
-}
-
-/* Writes the first of the local addresses that match best. */
-static void find_address(matcher *match, const char *net, char *out, size_t size)
+void autodetect_vpn_address(const struct paths *paths, char *out, size_t size)
 {
 	struct ifaddrs *interfaces;
 	enum match best = MATCH_NONE;
@@ -104,14 +84,9 @@ static void find_address(matcher *match, const char *net, char *out, size_t size
 	out[0] = '\0';
 	if (getifaddrs(&interfaces) != 0)
 		return;
-	for (const struct ifaddrs *interface = interfaces; interface != NULL;
-	        interface = interface->ifa_next) {
-		struct address address;
-
-		if (decode_sockaddr(interface->ifa_addr, &address) != RESULT_OK ||
-		        !address_is_usable_host(&address))
-			continue;
-		enum match found = match(interface, &address, net);
+	for (const struct ifaddrs *at = interfaces; at != NULL; at = at->ifa_next) {
+		struct address address = local_address_of(at->ifa_addr);
+		enum match found = match_vpn(at, &address, paths->net);
 
 		if (found > best) {
 			best = found;
@@ -121,14 +96,18 @@ static void find_address(matcher *match, const char *net, char *out, size_t size
 	freeifaddrs(interfaces);
 }
 
-void autodetect_vpn_address(const struct paths *paths, char *out, size_t size)
+void autodetect_public_address(const struct settings *settings, char *out, size_t size)
 {
-	find_address(match_vpn, paths->net, out, size);
-}
+	struct address found4 = local_public_address(settings, ADDRESS_V4_BYTES);
+	struct address found6 = local_public_address(settings, ADDRESS_V6_BYTES);
+	struct address_text text4 = {""}, text6 = {""};
 
-void autodetect_public_address(const struct paths *paths, char *out, size_t size)
-{
-	find_address(match_public, paths->net, out, size);
+	if (found4.length > 0)
+		text4 = address_text(&found4);
+	if (found6.length > 0)
+		text6 = address_text(&found6);
+	snprintf(out, size, "%s%s%s", text4.text, found4.length > 0 && found6.length > 0 ? " " : "",
+	        text6.text);
 }
 
 enum mta autodetect_mta(void)

@@ -20,7 +20,7 @@ struct net_list autodetect_nets(const char *prefix, const char *program);
 /* These write a default for the setting in their name to `out`, or "" if they find none. */
 void autodetect_name(const struct paths *paths, char *out, size_t size);
 void autodetect_vpn_address(const struct paths *paths, char *out, size_t size);
-void autodetect_public_address(const struct paths *paths, char *out, size_t size);
+void autodetect_public_address(const struct settings *settings, char *out, size_t size);
 
 /* Returns the installed MTA, or MTA_OTHER. */
 enum mta autodetect_mta(void);

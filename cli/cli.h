@@ -90,3 +90,4 @@ enum exit_status command_outbound_pins(struct cli *cli);
 enum exit_status command_quarantine_notice(struct cli *cli);
 enum exit_status command_explain(struct cli *cli);
 enum exit_status command_codes(struct cli *cli);
+enum exit_status command_vpn_monitor(struct cli *cli);

@@ -105,8 +105,10 @@ const struct command command_table[] = {
 		.summary = N_("create this server's key and configuration"),
 		.details = N_("It asks for the main settings, and starts meshd. Every setting of "
 			"meshd.conf(5) is also an option, with - for _."),
-		.options = {{"--yes", NULL, N_("do not ask")}},
-		.examples = {"init", "init --yes --name luz --vpn-address 10.66.0.21"},
+		.options = {{"--yes", NULL, N_("do not ask")},
+			{"--vpn", "tinc|wireguard", N_("create a VPN with your friends")}},
+		.examples = {"init", "init --vpn wireguard --public-address auto",
+			"init --yes --name luz --vpn-address 10.66.0.21"},
 	},
 	{
 		.name = "key", .run = command_key, .group = GROUP_SET_UP,
@@ -122,7 +124,7 @@ const struct command command_table[] = {
 			"  relay  accept and queue mail for friends\n"
 			"  out    send your own mail through friends\n"
 			"  dns    publish the pool zone from this machine's name server\n"
-			"  tinc   reconnect at once when a friend returns to the VPN"),
+			"  vpn    the firewall of the VPN of init; or make your own tinc reconnect at once"),
 		.options = {
 			{"--dry-run", NULL, N_("only show the changes; exit with 1 if there are any")},
 			{"--yes", NULL, N_("do not ask")},
@@ -278,6 +280,7 @@ const struct command command_table[] = {
 	},
 	{.name = "outbound-pins", .run = command_outbound_pins, .group = GROUP_HIDDEN},
 	{.name = "quarantine-notice", .run = command_quarantine_notice, .group = GROUP_HIDDEN},
+	{.name = "vpn-monitor", .run = command_vpn_monitor, .group = GROUP_HIDDEN},
 	{.name = "codes", .run = command_codes, .group = GROUP_HIDDEN, .needs_no_net = true},
 	{.name = NULL},
 };

@@ -4,15 +4,17 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <sodium.h>
+
 #include "cli/i18n.h"
 #include "proto/util/assert.h"
-#include "store/config_error.h"
+#include "store/config_parse.h"
 #include "store/lines.h"
 
 #define MAGIC_FAMILY "correomesh"
 #define MAGIC MAGIC_FAMILY "1"
 
-enum position { AT_MAGIC, AT_NAME, AT_KEY, AT_ADDRESS, AT_PORT, AT_TINC_ADDRESS, AT_TINC_KEY, POSITIONS };
+enum position { AT_MAGIC, AT_NAME, AT_KEY, AT_ADDRESS, AT_PORT, AT_HOSTS, AT_VPN_KEY, POSITIONS };
 
 /* Each parse_ function stores one field in `out` and returns NULL, or returns what is wrong with it. */
 
@@ -45,17 +47,12 @@ static const char *parse_key(struct bytes field, struct keyline *out)
 	return key_error_text(key_diagnose((const char *)field.data, field.length));
 }
 
-static const char *parse_host_address(struct bytes field, struct address *out)
-{
-	if (address_parse((const char *)field.data, field.length, out) != RESULT_OK ||
-	        !address_is_usable_host(out))
-		return _("it is not the IP address of a host, such as 10.66.0.21 or fd42::1");
-	return NULL;
-}
-
 static const char *parse_address(struct bytes field, struct keyline *out)
 {
-	return parse_host_address(field, &out->address);
+	if (address_parse((const char *)field.data, field.length, &out->address) != RESULT_OK ||
+	        !address_is_usable_host(&out->address))
+		return _("it is not the IP address of a host, such as 10.66.0.21 or fd42::1");
+	return NULL;
 }
 
 static const char *parse_port(struct bytes field, struct keyline *out)
@@ -68,19 +65,29 @@ static const char *parse_port(struct bytes field, struct keyline *out)
 	return NULL;
 }
 
-static const char *parse_tinc_address(struct bytes field, struct keyline *out)
+static const char *parse_hosts(struct bytes field, struct keyline *out)
 {
-	return field_is(field, "-") ? NULL : parse_host_address(field, &out->tinc_address);
+	const uint8_t *comma = memchr(field.data, ',', field.length);
+	size_t length = comma != NULL ? (size_t)(comma - field.data) : field.length;
+
+	if (field_is(field, "auto"))
+		return NULL;
+	if (config_add_vpn_host(&out->hosts, bytes_of(field.data, length)) &&
+	        (comma == NULL ||
+	                config_add_vpn_host(&out->hosts, bytes_of(comma + 1, field.length - length - 1))))
+		return NULL;
+	return _("it is not a public address or a host name");
 }
 
-static const char *parse_tinc_key(struct bytes field, struct keyline *out)
+static const char *parse_vpn_key(struct bytes field, struct keyline *out)
 {
-	static const char base64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=";
+	struct vpn_key *key = &out->vpn_key;
 
-	if (field.length != TINC_KEY_LENGTH)
-		return _("it must have 360 characters");
-	memcpy(out->tinc_key, field.data, field.length);
-	return strspn(out->tinc_key, base64) == TINC_KEY_LENGTH ? NULL : _("it is not base64");
+	if (sodium_base642bin(key->bytes, sizeof key->bytes, (const char *)field.data, field.length, NULL,
+	            &key->length, NULL, sodium_base64_VARIANT_ORIGINAL) != 0 ||
+	        vpn_kind_of_key(key->length) == VPN_OWN)
+		return _("it must be base64, with 360 characters for tinc or 44 for WireGuard");
+	return NULL;
 }
 
 static const struct {
@@ -92,18 +99,20 @@ static const struct {
         [AT_KEY] = {"KEY", parse_key},
         [AT_ADDRESS] = {"ADDRESS", parse_address},
         [AT_PORT] = {"PORT", parse_port},
-        [AT_TINC_ADDRESS] = {"TINC_ADDRESS", parse_tinc_address},
-        [AT_TINC_KEY] = {"TINC_KEY", parse_tinc_key},
+        [AT_HOSTS] = {"HOSTS", parse_hosts},
+        [AT_VPN_KEY] = {"VPN_KEY", parse_vpn_key},
 };
 
-/* Returns true if `token` is the next part of a key of which only `length` characters have been seen. */
-static bool continues_key(unsigned position, size_t length, const char *token, size_t token_length)
+/* Returns true if `token` is the next part of a key of which only `seen` has been seen. */
+static bool continues_key(unsigned position, struct bytes seen, const char *token, size_t token_length)
 {
 	bool is_address = strcspn(token, ".:") < token_length;
 
 	if (position == AT_KEY)
-		return length < KEY_TEXT_LENGTH && !is_address;
-	return position == AT_TINC_KEY && length < TINC_KEY_LENGTH;
+		return seen.length < KEY_TEXT_LENGTH && !is_address;
+	/* WireGuard's key ends with padding, tinc's has none. */
+	return position == AT_VPN_KEY && seen.length < sizeof(struct vpn_key_text) - 1 &&
+	       seen.data[seen.length - 1] != '=';
 }
 
 /* Undoes line wrapping and ">" quoting, and leaves single spaces between fields. Drops what does not fit. */
@@ -118,7 +127,8 @@ static void unwrap(const char *text, char out[KEYLINE_BYTES_MAX])
 
 		if (used + length + sizeof " " > KEYLINE_BYTES_MAX)
 			break;
-		if (used > 0 && !continues_key(position, used - field_start, text, length)) {
+		if (used > 0 && !continues_key(position, bytes_of(out + field_start, used - field_start),
+		                        text, length)) {
 			out[used++] = ' ';
 			field_start = used;
 			position++;
@@ -148,7 +158,7 @@ struct keyline_fault keyline_parse(const char *pasted, struct keyline *out)
 		return (struct keyline_fault){
 		        _("key line"), _("it is not printable ASCII. Copy it again as plain text")};
 	line_split(text, text + strlen(text), &line);
-	unsigned expected = line.count == AT_TINC_ADDRESS ? AT_TINC_ADDRESS : POSITIONS;
+	unsigned expected = line.count == AT_HOSTS ? AT_HOSTS : POSITIONS;
 
 	for (unsigned i = 0; i < expected; i++) {
 		const char *what = i < line.count ? fields[i].parse(line.fields[i], out) : _("it is missing");
@@ -161,19 +171,26 @@ struct keyline_fault keyline_parse(const char *pasted, struct keyline *out)
 	return (struct keyline_fault){NULL, NULL};
 }
 
+struct vpn_key_text vpn_key_text(const struct vpn_key *key)
+{
+	struct vpn_key_text out;
+
+	sodium_bin2base64(out.text, sizeof out.text, key->bytes, key->length, sodium_base64_VARIANT_ORIGINAL);
+	return out;
+}
+
 void keyline_render(const struct keyline *line, char out[KEYLINE_BYTES_MAX])
 {
+	const struct vpn_hosts *hosts = &line->hosts;
+	const char *no_host = hosts->has_none ? "-" : "auto";
+
 	INVARIANT(member_name_check(line->name, strnlen(line->name, sizeof line->name)) == RESULT_OK);
 	int length = snprintf(out, KEYLINE_BYTES_MAX, MAGIC " %s %s %s %u", line->name,
 	        key_text(line->key).text, address_text(&line->address).text, line->port);
 
-	if (line->tinc_key[0] != '\0') {
-		struct address_text tinc_address = {"-"};
-
-		if (line->tinc_address.length > 0)
-			tinc_address = address_text(&line->tinc_address);
-		length += snprintf(out + length, KEYLINE_BYTES_MAX - (size_t)length, " %s %s",
-		        tinc_address.text, line->tinc_key);
-	}
+	if (line->vpn_key.length > 0)
+		length += snprintf(out + length, KEYLINE_BYTES_MAX - (size_t)length, " %s%s%s %s",
+		        hosts->count > 0 ? hosts->list[0].text : no_host, hosts->count > 1 ? "," : "",
+		        hosts->list[1].text, vpn_key_text(&line->vpn_key).text);
 	INVARIANT(length > 0 && length < KEYLINE_BYTES_MAX);
 }

@@ -2,30 +2,32 @@
  *
  * The key line, which two operators exchange to become friends (SPEC 3.7). No I/O.
  *
- *   correomesh1 NAME KEY ADDRESS PORT [TINC_ADDRESS TINC_KEY]
+ *   correomesh1 NAME KEY ADDRESS PORT [HOSTS VPN_KEY]
  *
  * ADDRESS and PORT are where the member's meshd listens in the VPN. The last two fields are present if
- * `meshctl init` made the VPN: tinc's public address ("-": none), and its 2048-bit RSA key in base64.
+ * `meshctl init` made the VPN. HOSTS is where the Internet finds it: one or two addresses or names, separated
+ * by a comma; "-" if nowhere; "auto" if that isn't known yet. VPN_KEY is tinc's or WireGuard's, in base64.
  */
 #pragma once
 
 #include <stddef.h>
 #include <stdint.h>
 
-#include "proto/types/address.h"
-#include "proto/types/domain.h"
-#include "proto/types/key.h"
+#include "proto/settings.h"
 
-#define KEYLINE_BYTES_MAX 640 /* a valid line has 563 bytes at most; the rest lets us see trailing text */
-#define TINC_KEY_LENGTH 360
+#define KEYLINE_BYTES_MAX 1100 /* a valid line has 1025 bytes at most; the rest lets us see trailing text */
 
 struct keyline {
 	char name[MEMBER_NAME_BYTES];
 	uint8_t key[KEY_SIZE];
 	struct address address;
 	uint16_t port;
-	struct address tinc_address;        /* length 0: none */
-	char tinc_key[TINC_KEY_LENGTH + 1]; /* "": the VPN is the operator's own */
+	struct vpn_hosts hosts;
+	struct vpn_key vpn_key; /* length 0: the VPN is the operator's own */
+};
+
+struct vpn_key_text {
+	char text[TINC_KEY_SIZE / 3 * 4 + 1];
 };
 
 /* Shown as "FIELD: WHAT". Both are translated, and in static storage. */
@@ -39,3 +41,6 @@ struct keyline_fault keyline_parse(const char *pasted, struct keyline *out);
 
 /* Writes the line as a string without a newline. `line` must be one that keyline_parse() could return. */
 void keyline_render(const struct keyline *line, char out[KEYLINE_BYTES_MAX]);
+
+/* Returns the key in base64. */
+struct vpn_key_text vpn_key_text(const struct vpn_key *key);

@@ -6,11 +6,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/public_address.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
 #include "store/file.h"
 #include "store/identity.h"
 #include "store/process.h"
+#include "store/vpn_config.h"
 
 enum { SCRIPT_ARGUMENTS_MAX = 8, SCRIPT_NAME_SIZE = 64 };
 
@@ -101,9 +103,11 @@ static void define_identity(FILE *out, const struct paths *paths, const char *na
 	define(out, "host", host);
 }
 
-static void define_variables(FILE *out, const struct paths *paths, const struct config *config)
+static void define_variables(FILE *out, const struct cli *cli, const struct config *config)
 {
+	const struct paths *paths = &cli->paths;
 	const struct settings *settings = &config->settings;
+	struct public_addresses public = public_addresses_get(cli, settings);
 	struct path tinc_nets = path_join(paths->prefix, "etc/tinc");
 
 	define(out, "MESHD_LANGUAGE", i18n_language());
@@ -113,14 +117,17 @@ static void define_variables(FILE *out, const struct paths *paths, const struct 
 	define(out, "etc", paths->etc);
 	define(out, "var", paths->var);
 	define(out, "tinc", path_join(tinc_nets.text, paths->net).text);
+	define(out, "wireguard", path_join(paths->prefix, "etc/wireguard").text);
+	define(out, "vpn", vpn_kind_names[vpn_config_kind(paths)]);
 
 	define_identity(out, paths, settings->name);
 	define(out, "mta", mta_names[config->mta]);
 	define_address(out, "vpn_address", &settings->vpn.address);
 	define_number(out, "port", settings->vpn.port);
 	define_number(out, "ingress_port", config->ingress_port);
-	define_address(out, "public4", &settings->public4);
-	define_address(out, "public6", &settings->public6);
+	define_address(out, "public4", &public.address4);
+	define_address(out, "public6", &public.address6);
+	define(out, "dynamic", settings->public_source != ADDRESS_FIXED ? "yes" : "no");
 	define(out, "relay", settings->relay ? "yes" : "no");
 	define(out, "publish", settings->publish ? "yes" : "no");
 	define_number(out, "outbound_limit", settings->outbound_limit);
@@ -162,7 +169,7 @@ enum exit_status script_write_setup(
 		return fail("man meshd", _("meshctl cannot set up %s for this mail server (%s)"), part, mta);
 
 	fputs("#!/bin/sh\n", out);
-	define_variables(out, &cli->paths, config);
+	define_variables(out, cli, config);
 	fputs("{\n", out);
 	if (!write_script(out, "lib.sh"))
 		return EXIT_FAILED;
@@ -218,6 +225,12 @@ static enum exit_status result_of_script(int status)
 enum exit_status script_run(
         const struct cli *cli, const struct config *config, const char *name, const char *const *arguments)
 {
+	return script_run_with_input(cli, config, name, arguments, NULL);
+}
+
+enum exit_status script_run_with_input(const struct cli *cli, const struct config *config, const char *name,
+        const char *const *arguments, const char *input)
+{
 	struct path path = script_path(name);
 	const char *argv[2 + SCRIPT_ARGUMENTS_MAX + 1] = {"sh", path.text};
 
@@ -228,8 +241,8 @@ enum exit_status script_run(
 		argv[2 + i] = arguments[i];
 	}
 	if (config != NULL)
-		define_variables(NULL, &cli->paths, config);
-	return result_of_script(run_for_status(argv, NULL));
+		define_variables(NULL, cli, config);
+	return result_of_script(run_for_status(argv, input));
 }
 
 enum exit_status script_query(
@@ -239,7 +252,7 @@ enum exit_status script_query(
 	const char *const argv[] = {"sh", path.text, "--json", NULL};
 	struct process_result result;
 
-	define_variables(NULL, &cli->paths, config);
+	define_variables(NULL, cli, config);
 	process_run(&(struct process_options){.argv = argv}, &result);
 	*answer = result.outcome == PROCESS_EXITED ? json_loads(result.output, 0, NULL) : NULL;
 	if (*answer == NULL)

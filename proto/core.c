@@ -113,6 +113,7 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	delegation_refresh(&core->delegation);
 	dnssec_monitor_refresh(&core->dnssec);
 	dane_monitor_refresh(&core->dane);
+	public_address_refresh(&core->public_address);
 	core_run_all(core);
 }
 
@@ -148,6 +149,8 @@ static bool dispatch_message(struct core *core, struct peer *peer, const struct 
 		if (peer->wants_refresh)
 			return false;
 		peer->wants_refresh = true;
+	} else if (message->type == MESSAGE_SEEN_AT) {
+		peer->sees_us_at = message->address;
 	} else if (member != NULL && message->type == MESSAGE_RECIPIENTS) {
 		recipient_maps_on_message(&core->recipient_maps, &core->ctx, &core->routes, member, message);
 	} else if (member != NULL) {
@@ -213,6 +216,9 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 		break;
 	case JOB_DANE_LOOKUP:
 		dane_monitor_on_result(&core->dane, ctx, result);
+		break;
+	case JOB_HOST_LOOKUP:
+		public_address_on_result(&core->public_address, ctx, result);
 		break;
 	case JOB_RECIPIENTS:
 		local_recipients_on_result(&core->local_recipients, ctx, result);
@@ -296,6 +302,7 @@ void core_check(struct core *core, struct timestamp now)
 	delegation_refresh(&core->delegation);
 	dnssec_monitor_refresh(&core->dnssec);
 	dane_monitor_refresh(&core->dane);
+	public_address_refresh(&core->public_address);
 	reachability_refresh(&core->reachability);
 	home_monitor_hint(&core->home_monitor, ctx, &any_address);
 	for (unsigned i = 0; i < core->peers.count; i++) {
@@ -315,6 +322,13 @@ void core_refresh_health(struct core *core, struct timestamp now)
 void core_set_host_status(struct core *core, const struct host_status *status)
 {
 	core->host = *status;
+}
+
+void core_set_network(struct core *core, struct timestamp now, const struct network_view *network)
+{
+	core->ctx.now = now;
+	core->public_address.network = *network;
+	core_run_all(core);
 }
 
 enum outbound_verdict core_outbound_check(

@@ -21,6 +21,7 @@
 struct core;
 struct event;
 struct host_status;
+struct network_view;
 
 /* `secret` is libsodium's Ed25519 secret key of 64 bytes. It must outlive the core. Never returns NULL. */
 struct core *core_create(const uint8_t *secret, const uint8_t seed[32]);
@@ -78,6 +79,9 @@ void core_refresh_health(struct core *core, struct timestamp now);
 
 /* Copies what the agent knows of this machine. The next health check reads it; nothing else does. */
 void core_set_host_status(struct core *core, const struct host_status *status);
+
+/* Copies what the agent sees of the network. Call it when that has changed. */
+void core_set_network(struct core *core, struct timestamp now, const struct network_view *network);
 
 /* Logs an event of the daemon through the rate limit of the core. */
 void core_log(struct core *core, struct timestamp now, const struct event *event);

@@ -180,6 +180,17 @@ static int64_t dane_monitor_due(const struct core *core)
 	return dane_monitor_deadline(&core->dane, &core->ctx);
 }
 
+static void run_public_address(struct core *core)
+{
+	public_address_run(
+	        &core->public_address, &core->ctx, &core->members, &core->peers, &core->delegation);
+}
+
+static int64_t public_address_due(const struct core *core)
+{
+	return public_address_deadline(&core->public_address, &core->ctx);
+}
+
 static struct route_inputs route_inputs_of(struct core *core)
 {
 	return (struct route_inputs){
@@ -344,6 +355,7 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .members = &core->members,
 	        .peers = &core->peers,
 	        .announce = &core->announce,
+	        .public_address = &core->public_address,
 	        .mta = &core->mta,
 	        .ingress = &core->ingress,
 	        .roster = &core->roster,
@@ -440,6 +452,7 @@ static const struct module {
         {run_delegation, delegation_due},
         {run_dnssec_monitor, dnssec_monitor_due},
         {run_dane_monitor, dane_monitor_due},
+        {run_public_address, public_address_due},
 
         /* Relaying */
         {run_routes, routes_due},

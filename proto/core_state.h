@@ -5,6 +5,7 @@
 #pragma once
 
 #include "proto/announce/announce.h"
+#include "proto/announce/public_address.h"
 #include "proto/core.h"
 #include "proto/health/alerts.h"
 #include "proto/health/check_round.h"
@@ -30,6 +31,7 @@ struct core {
 	struct gossip gossip;                     /* exchange of cards and beacons */
 	struct liveness liveness;                 /* which members are connected */
 	struct announce announce;                 /* our own card and beacon */
+	struct public_address public_address;     /* ours, if it changes */
 	struct mta_monitor mta;                   /* the local MTA */
 	struct queue_monitor queue;               /* its queue, by relayed domain */
 	struct mx_monitor mx_monitor;             /* whom the MX of each domain names */

@@ -115,6 +115,9 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 		add_serving_relays(core, member, &view);
 	}
 	if (member != NULL) {
+		struct health_inputs inputs = core_health_inputs(core);
+
+		view.is_parted_by_nat = health_is_parted_by_nat(&core->ctx, &inputs, member);
 		view.is_self = member_is_self(member);
 		view.is_friend = member_is_friend(member);
 		view.requests_friendship =

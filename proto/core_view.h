@@ -45,6 +45,7 @@ struct member_view {
 	const struct endpoint *listed; /* its entry in the `friends` file; NULL: none */
 	unsigned distance;             /* 0: this server; 1: a friend */
 	bool is_self, is_friend, is_connected, is_publisher;
+	bool is_parted_by_nat;                    /* see health_is_parted_by_nat() */
 	bool requests_friendship;                 /* its card names us, and we do not name it (SPEC 7) */
 	bool in_grace_period;                     /* only a blocked member connects it to us */
 	bool serves_us;                           /* its card says that it relays for us */

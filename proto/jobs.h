@@ -41,6 +41,7 @@ enum job {
 	JOB_ALERT_MAIL,        /* `alert` -> nothing: mail the operator */
 	JOB_POOL_DNSSEC, /* `zone`, `pool_dnssec`: its DS set, and how its copies are signed (SPEC 10.14) */
 	JOB_DANE_LOOKUP, /* `domains` -> `dane`: which of their MX hosts have TLSA records */
+	JOB_HOST_LOOKUP, /* one of `domains` -> `host_lookup`: its public addresses (SPEC 4.9) */
 	JOB_SIGN_ZONE,   /* `zone`, `unsigned_zone` -> `signed_zone`. Started by the agent, not the core */
 	JOB_SOA_SERIAL,  /* `zone` -> `soa_serial`: ask our name server. Started by the agent, not the core */
 	JOBS
@@ -320,6 +321,13 @@ struct ingress_result {
 	struct ingress_status report; /* zeroed: the ingress has never written one */
 };
 
+/* --- JOB_HOST_LOOKUP --- */
+
+/* The job fails unless it finds at least one. */
+struct host_lookup_result {
+	struct address address4, address6; /* length 0: none */
+};
+
 /* --- JOB_ALERT_MAIL --- */
 
 /* The mail goes to the setting alert_to, if that is set, and quotes `meshctl status`. */
@@ -367,6 +375,7 @@ struct job_result {
 	struct pool_dnssec_result pool_dnssec;
 	struct dane_result dane;
 	struct wire_zone signed_zone;
+	struct host_lookup_result host_lookup;
 	uint32_t soa_serial; /* 0: the name server does not answer for the zone */
 };
 

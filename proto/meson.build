@@ -1,6 +1,7 @@
 # The core: bytes and time in, effects out. No clock, socket or file; randomness comes from the seed.
 proto_lib = static_library('proto',
   'announce/announce.c',
+  'announce/public_address.c',
   'context.c',
   'core.c',
   'core_modules.c',

@@ -28,6 +28,22 @@ struct home_server {
 	bool is_container;  /* its packets pass through this machine, so it is connected transparently */
 };
 
+/* What the setting `public_address` gives. */
+enum address_source {
+	ADDRESS_FIXED,   /* addresses, or nothing */
+	ADDRESS_AUTO,    /* "auto" */
+	ADDRESS_BY_NAME, /* a host name */
+};
+
+enum { VPN_HOSTS_MAX = 2 }; /* an address of each family */
+
+/* Where the managed VPN of a member is found in the Internet, by its key line (SPEC 3.7). */
+struct vpn_hosts {
+	struct domain_name list[VPN_HOSTS_MAX]; /* host names or addresses */
+	unsigned count;
+	bool has_none; /* it has said that it has no public address. If not, and `count` is 0: unknown */
+};
+
 /* A line of `friends`: a member with which our operator has exchanged keys. */
 struct friend
 {
@@ -35,6 +51,7 @@ struct friend
 	char name[MEMBER_NAME_BYTES];   /* our operator's name for it; its card may have another */
 	struct endpoint endpoint;       /* where to dial it; the address is also its next hop */
 	struct queue_quota queue_quota; /* zeroed: the quota in struct settings applies */
+	struct vpn_hosts vpn_hosts;
 };
 
 /* A line of `blocked`: a member that gets no session, route or DNS record from us. */
@@ -53,12 +70,14 @@ struct static_route {
 
 struct settings {
 	char name[MEMBER_NAME_BYTES];
-	struct endpoint vpn;             /* where meshd listens */
-	struct address public4, public6; /* where senders reach our MTA; length 0: none */
-	struct tinc_key tinc_key;        /* of the managed VPN; goes into the card */
-	struct home ingress;             /* ingress port, and pin of tls.pem (none if unreadable) */
-	uint8_t dnskey[DNSKEY_SIZE];     /* with which we sign the pools, if we publish */
-	struct mx_pins mx_pins;          /* of mx.pem and mx-next.pem, as far as they can be read */
+	struct endpoint vpn;               /* where meshd listens */
+	struct address public4, public6;   /* where senders reach our MTA; length 0: none */
+	enum address_source public_source; /* unless fixed, only the core's copy has these addresses */
+	struct domain_name public_host;    /* if ADDRESS_BY_NAME */
+	struct vpn_key vpn_key;            /* of the managed VPN; goes into the card */
+	struct home ingress;               /* ingress port, and pin of tls.pem (none if unreadable) */
+	uint8_t dnskey[DNSKEY_SIZE];       /* with which we sign the pools, if we publish */
+	struct mx_pins mx_pins;            /* of mx.pem and mx-next.pem, as far as they can be read */
 	struct domain_name pools[POOLS_MAX];
 	unsigned pool_count;
 	bool relay;                     /* accept inbound mail for friends */

@@ -160,18 +160,45 @@ static bool set_port(struct parser *p)
 	return parse_port(p, p->fields[1], &p->settings->vpn.port);
 }
 
-static bool set_public_address(struct parser *p)
+static bool is_host_name(const char *text)
 {
+	return domain_check(text, strlen(text)) == RESULT_OK;
+}
+
+static bool add_public_address(struct parser *p, const char *text)
+{
+	struct settings *settings = p->settings;
+	bool is_dynamic = is(text, "auto") || is_host_name(text);
+	bool has_address = settings->public4.length > 0 || settings->public6.length > 0;
 	struct address address;
 
-	if (!parse_host_address(p, p->fields[1], &address))
-		return false;
+	if (settings->public_source != ADDRESS_FIXED || (is_dynamic && has_address))
+		return reject(p, CONFIG_MIXED_PUBLIC_ADDRESS, "");
+	if (is(text, "auto")) {
+		settings->public_source = ADDRESS_AUTO;
+		return true;
+	}
+	if (is_dynamic) {
+		settings->public_source = ADDRESS_BY_NAME;
+		return parse_domain(p, text, &settings->public_host);
+	}
+	if (!parse_host_address(p, text, &address))
+		return reject(p, CONFIG_BAD_PUBLIC_ADDRESS, text);
 	bool is_v4 = address.length == ADDRESS_V4_BYTES;
-	struct address *slot = is_v4 ? &p->settings->public4 : &p->settings->public6;
+	struct address *slot = is_v4 ? &settings->public4 : &settings->public6;
 
 	if (slot->length != 0)
 		return reject(p, CONFIG_SECOND_PUBLIC_ADDRESS, is_v4 ? "IPv4" : "IPv6");
 	*slot = address;
+	return true;
+}
+
+static bool set_public_address(struct parser *p)
+{
+	for (unsigned i = 1; i < p->field_count; i++) {
+		if (!add_public_address(p, p->fields[i]))
+			return false;
+	}
 	return true;
 }
 
@@ -361,7 +388,7 @@ static const struct setting {
 } known_settings[] = {
         {"name", set_name, 1, ONCE},
         {"vpn_address", set_vpn_address, 1, ONCE},
-        {"public_address", set_public_address, 1, REPEATABLE},
+        {"public_address", set_public_address, 2, REPEATABLE},
         {"pool", set_pool, 1, REPEATABLE},
         {"relay", set_relay, 1, ONCE},
         {"publish", set_publish, 1, ONCE},
@@ -443,19 +470,42 @@ static bool check_friend_is_distinct(struct parser *p, const struct friend *frie
 	return true;
 }
 
+bool config_add_vpn_host(struct vpn_hosts *hosts, struct bytes text)
+{
+	const char *host = (const char *)text.data;
+	struct address address;
+	bool is_address = address_parse(host, text.length, &address) == RESULT_OK;
+
+	if (hosts->has_none || hosts->count == VPN_HOSTS_MAX)
+		return false;
+	if (field_is(text, "-")) {
+		hosts->has_none = true;
+		return hosts->count == 0;
+	}
+	if (is_address ? !address_is_usable_host(&address) : domain_check(host, text.length) != RESULT_OK)
+		return false;
+	hosts->list[hosts->count++] = domain_name_of(text);
+	return true;
+}
+
 static bool parse_friend_line(struct parser *p)
 {
+	enum { FIRST_HOST = 4 };
 	struct settings *settings = p->settings;
 	struct friend friend = {.endpoint.port = DEFAULT_MESH_PORT};
 	bool is_pasted_key_line = is(p->fields[0], "correomesh1");
 
-	if (p->field_count < 3 || p->field_count > 4 || is_pasted_key_line)
+	if (p->field_count < 3 || is_pasted_key_line)
 		return reject(p, CONFIG_BAD_FRIEND_LINE, "");
 	if (!parse_name(p, p->fields[0], friend.name) || !parse_key(p, p->fields[1], friend.key) ||
 	        !parse_host_address(p, p->fields[2], &friend.endpoint.address))
 		return false;
-	if (p->field_count == 4 && !parse_port(p, p->fields[3], &friend.endpoint.port))
+	if (p->field_count > 3 && !parse_port(p, p->fields[3], &friend.endpoint.port))
 		return false;
+	for (unsigned i = FIRST_HOST; i < p->field_count; i++) {
+		if (!config_add_vpn_host(&friend.vpn_hosts, text_bytes(p->fields[i])))
+			return reject(p, CONFIG_BAD_FRIEND_LINE, "");
+	}
 	if (!check_friend_is_distinct(p, &friend))
 		return false;
 	*(struct friend *)array_add(&settings->friends, &settings->friend_count, sizeof friend) = friend;
@@ -625,6 +675,7 @@ static bool check_consistency(struct parser *p)
 	const struct settings *settings = p->settings;
 	enum mta mta = p->config->mta;
 	const char *alert_at = strchr(p->config->alert_to, '@');
+	bool is_fixed = settings->public_source == ADDRESS_FIXED;
 
 	if (settings->name[0] == '\0')
 		return reject(p, CONFIG_NO_NAME, "");
@@ -634,7 +685,9 @@ static bool check_consistency(struct parser *p)
 		return reject(p, CONFIG_MTA_CANNOT_RELAY, mta_names[mta]);
 	if (settings->publish && settings->pool_count == 0)
 		return reject(p, CONFIG_NO_POOL, "");
-	if ((settings->publish || settings->relay) && settings->public4.length == 0)
+	if (settings->publish && !is_fixed)
+		return reject(p, CONFIG_DYNAMIC_PUBLISHER, "");
+	if ((settings->publish || settings->relay) && is_fixed && settings->public4.length == 0)
 		return reject(p, CONFIG_NO_PUBLIC_ADDRESS, settings->publish ? "publish" : "relay");
 	if (!check_public_address(p, &settings->public4) || !check_public_address(p, &settings->public6))
 		return false;

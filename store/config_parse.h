@@ -5,7 +5,7 @@
  * Each line is one entry, blanks separate its fields, and "#" begins a comment.
  *
  *   meshd.conf   SETTING VALUE...                    see the table in config_parse.c
- *   friends      NAME KEY ADDRESS [PORT]
+ *   friends      NAME KEY ADDRESS [PORT [HOST...]]    HOST: where its managed VPN is; "-": nowhere
  *   domains      DOMAIN                              a claim: the mailboxes are at our home
  *                DOMAIN from NAME                    a static route to a friend, whatever the MX is
  *   blocked       KEY NAME [YYYY-MM-DD [released]]    released: its queued mail is delivered, not held
@@ -41,6 +41,9 @@ enum result config_parse(
 
 /* Returns the name of the setting with this index, from 0, or NULL after the last. */
 const char *config_setting_name(unsigned index);
+
+/* Adds a HOST of a key line or of `friends`. Returns false if it is malformed, or one too many. */
+bool config_add_vpn_host(struct vpn_hosts *hosts, struct bytes text);
 
 /* Frees the lists and zeroes `config`. A zeroed struct is allowed. */
 void config_fini(struct config *config);

@@ -11,11 +11,12 @@ store_lib = static_library('store',
   'ingress_status.c',
   'json_file.c',
   'lines.c',
+  'local_addresses.c',
   'paths.c',
   'process.c',
   'quarantine.c',
   'spelling.c',
   'state_db.c',
-  'tinc_config.c',
+  'vpn_config.c',
   dependencies: [proto_dep, libuv, lmdb, jansson])
 store_dep = declare_dependency(link_with: store_lib, dependencies: [proto_dep, libuv, lmdb, jansson])

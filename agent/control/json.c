@@ -8,6 +8,7 @@
 #include "proto/util/assert.h"
 #include "proto/util/failure.h"
 #include "store/ingress_status.h"
+#include "store/vpn_config.h"
 
 static const char *const health_state_names[HEALTH_STATES] = {
         [HEALTH_UNCONFIGURED] = "unconfigured",
@@ -144,8 +145,9 @@ static void add_card_fields(json_t *object, const struct card *card)
 	set_integer(object, "port", card->vpn.port);
 	set_address(object, "public4", &card->public4);
 	set_address(object, "public6", &card->public6);
-	if (card->tinc_key.length > 0)
-		set_base64(object, "tinc_key", card->tinc_key);
+	set_flag(object, "has_dynamic_address", card->has_dynamic_address);
+	if (card->vpn_key.length > 0)
+		set_base64(object, "vpn_key", card->vpn_key);
 	while (domains_next(&domains, &domain))
 		append(list, json_stringn((const char *)domain.data, domain.length));
 	set(object, "domains", list);
@@ -169,6 +171,7 @@ static json_t *member_object(const struct member_view *member)
 
 	set_integer(object, "distance", member->distance);
 	set_flag(object, "connected", member->is_connected || member->is_self);
+	set_flag(object, "is_behind_nat", member->is_parted_by_nat);
 	set_flag(object, "offers_relay", member->card != NULL && member->card->relays);
 	set_flag(object, "is_publisher", member->is_publisher);
 	set_flag(object, "serves_us", member->serves_us);
@@ -340,7 +343,10 @@ static json_t *server_object(const struct instance *instance, const struct node_
 		set(object, "mx", json_sprintf("%s.%s", key16_text(node->key).text, settings->pools[0].text));
 	}
 	set_address(object, "vpn_address", &settings->vpn.address);
+	if (settings->vpn_key.length > 0)
+		set_text(object, "vpn", vpn_kind_names[vpn_kind_of_key(settings->vpn_key.length)]);
 	set_address(object, "public_address", &settings->public4);
+	set_address(object, "public_address6", &settings->public6);
 	set_integer(object, "ingress_port", node->ingress_port);
 	return object;
 }

@@ -14,6 +14,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/failure.h"
+#include "store/local_addresses.h"
 
 enum {
 	SMTP_PORT = 25,
@@ -240,7 +241,7 @@ static struct bytes proxy_header(struct upstream *upstream)
 	const struct address *client = &upstream->client,
 	                     *server = &upstream->candidates[upstream->tried - 1];
 	bool is_ipv4 = client->length == ADDRESS_V4_BYTES;
-	struct address source = client->length > 0 ? *client : sockaddr_source(server);
+	struct address source = client->length > 0 ? *client : local_source_address(server);
 	char *header = (char *)upstream->buffer;
 
 	if (source.length != server->length)

@@ -757,6 +757,35 @@ static void decode_delegation_result(struct bytes text, struct job_result *resul
 	}
 }
 
+/* --- host-lookup ---
+ *
+ * Request:	HOST
+ * Result:	ADDRESS4|- ADDRESS6|-
+ */
+
+static void encode_host_result(struct buffer *w, const struct job_result *result)
+{
+	put_optional_address(w, &result->host_lookup.address4);
+	buffer_append_texts(w, " ");
+	put_optional_address(w, &result->host_lookup.address6);
+	buffer_append_texts(w, "\n");
+}
+
+static void decode_host_result(struct bytes text, struct job_result *result)
+{
+	struct host_lookup_result *found = &result->host_lookup;
+	struct fields fields = {.failed = true};
+
+	if (fields_next_line(&text, &fields)) {
+		take_optional_address(&fields, &found->address4);
+		take_optional_address(&fields, &found->address6);
+	}
+	fields.failed |=
+	        found->address4.length == ADDRESS_V6_BYTES || found->address6.length == ADDRESS_V4_BYTES;
+	if (!fields_end(&fields) || fields_next_line(&text, &fields))
+		reject_result(result, &fields);
+}
+
 /* --- soa-serial ---
  *
  * Request:	ZONE
@@ -1138,6 +1167,8 @@ static const struct codec {
                 codec_decode_dane_result},
         [JOB_SIGN_ZONE] = {"sign-zone", codec_encode_sign_request, codec_decode_sign_request,
                 codec_encode_sign_result, codec_decode_sign_result},
+        [JOB_HOST_LOOKUP] = {"host-lookup", encode_domains, decode_domains, encode_host_result,
+                decode_host_result},
         [JOB_SOA_SERIAL] = {"soa-serial", encode_serial_request, decode_serial_request, encode_serial_result,
                 decode_serial_result},
 };

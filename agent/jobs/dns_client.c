@@ -13,6 +13,7 @@
 #include "proto/util/assert.h"
 #include "proto/util/clock.h"
 #include "proto/util/failure.h"
+#include "store/local_addresses.h"
 
 enum {
 	UDP_TIMEOUT_MS = 2000,
@@ -369,6 +370,22 @@ static bool is_own_address(const struct dns_client *client, const struct address
 	return address_compare(server, &client->settings->public4) == 0;
 }
 
+bool dns_lacks_ipv4(const struct dns_client *client, const struct address *server)
+{
+	/* What a relay or a publisher decides must not come from a cache (SPEC 8.4). */
+	return server->length == ADDRESS_V4_BYTES && !client->settings->relay && !client->settings->publish &&
+	       local_source_address(server).length == 0;
+}
+
+static ldns_pkt *ask_resolver_instead(struct dns_client *client, const char *name, ldns_rr_type type)
+{
+	ldns_pkt *response = dns_ask_resolver(client, name, type);
+
+	if (response != NULL)
+		ldns_pkt_set_aa(response, true);
+	return response;
+}
+
 ldns_pkt *dns_ask_server(struct dns_client *client, const struct address *server,
         enum dns_transport transport, const char *name, ldns_rr_type type)
 {
@@ -376,6 +393,8 @@ ldns_pkt *dns_ask_server(struct dns_client *client, const struct address *server
 
 	if (!may_ask(client, server))
 		return NULL;
+	if (dns_lacks_ipv4(client, server))
+		return ask_resolver_instead(client, name, type);
 	query = create_query(client, name, type, false);
 	response = query_server(client, server, transport, query);
 	if (response == NULL && is_own_address(client, server))

@@ -56,9 +56,13 @@ bool dns_client_start(struct dns_client *client, const struct config *config, in
  */
 ldns_pkt *dns_ask_resolver(struct dns_client *client, const char *name, ldns_rr_type type);
 
+/* Returns true if `server` has IPv4, and this machine is only a home and has no route there. */
+bool dns_lacks_ipv4(const struct dns_client *client, const struct address *server);
+
 /*
  * Asks one server without recursion; returns like dns_ask_resolver(). Refuses an address that is not public:
- * others choose where an NS record leads, and must not reach our loopback, LAN or VPN with it.
+ * others choose where an NS record leads, and must not reach our loopback, LAN or VPN with it. If
+ * dns_lacks_ipv4(), the resolver's answer stands in for the server's.
  */
 ldns_pkt *dns_ask_server(struct dns_client *client, const struct address *server,
         enum dns_transport transport, const char *name, ldns_rr_type type);

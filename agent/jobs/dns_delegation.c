@@ -5,7 +5,7 @@
  *
  * Only the parent's NS set counts, because publishers write the pool's own set themselves. The pool's servers
  * are asked over UDP, as senders' resolvers ask them, and at their IPv4 addresses: we may have no IPv6, so
- * silence there would prove nothing.
+ * silence there would prove nothing. Only a home without IPv4 asks them over IPv6.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +17,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/failure.h"
+#include "store/local_addresses.h"
 
 enum {
 	RESOLVER_TIMEOUT_MS = 12000,
@@ -169,7 +170,14 @@ static struct name_server_answer *add_server(struct pool_answer *answer, const c
 	return server;
 }
 
-/* Adds one entry for each IPv4 address of a name server, since each can be another machine. */
+/* IPv4 comes first in `listed`, unless it has none that this machine can reach. */
+static bool is_worth_asking(const struct dns_server *listed, const struct address *address)
+{
+	return address->length == ADDRESS_V4_BYTES ||
+	       (listed->addresses[0].length == ADDRESS_V6_BYTES && local_source_address(address).length > 0);
+}
+
+/* Adds one entry for each address of a name server, since each can be another machine. */
 static void add_pool_server(struct dns_client *client, const struct delegation_query *query,
         const struct dns_server *listed, struct pool_answer *answer)
 {
@@ -178,7 +186,7 @@ static void add_pool_server(struct dns_client *client, const struct delegation_q
 	for (unsigned i = 0; i < listed->address_count; i++) {
 		struct name_server_answer *server;
 
-		if (listed->addresses[i].length != ADDRESS_V4_BYTES)
+		if (!is_worth_asking(listed, &listed->addresses[i]))
 			continue;
 		server = add_server(answer, listed->name);
 		server->address = listed->addresses[i];

@@ -39,6 +39,20 @@ static void add_addresses(
 	server->address_count += added;
 }
 
+/* Drops the IPv4 addresses if we cannot reach them, and the server has IPv6 too. */
+static void prefer_reachable(const struct dns_client *client, struct dns_server *server)
+{
+	unsigned first = 0; /* IPv4 comes first */
+
+	while (first < server->address_count && dns_lacks_ipv4(client, &server->addresses[first]))
+		first++;
+	if (first == server->address_count)
+		return;
+	server->address_count -= first;
+	memmove(server->addresses, server->addresses + first,
+	        server->address_count * sizeof *server->addresses);
+}
+
 void dns_zone_read(
         struct dns_zone *zone, const ldns_rr_list *records, const ldns_rr_list *glue, const char *bailiwick)
 {
@@ -68,10 +82,10 @@ static void zone_init(struct dns_zone *zone, const char *name)
 
 /* --- Addresses of servers --- */
 
-static void resolve_by_resolver(struct dns_client *client, struct dns_server *server)
+void dns_resolve_cached(struct dns_client *client, const char *name, struct dns_server *server)
 {
 	for (unsigned i = 0; i < ADDRESS_TYPES; i++) {
-		ldns_pkt *response = dns_ask_resolver(client, server->name, address_types[i]);
+		ldns_pkt *response = dns_ask_resolver(client, name, address_types[i]);
 
 		if (response != NULL)
 			add_addresses(server, ldns_pkt_answer(response), NULL, address_types[i]);
@@ -127,6 +141,11 @@ static void resolve_iteratively(
 		resolve_iteratively(client, target, depth + 1, server);
 }
 
+void dns_resolve_uncached(struct dns_client *client, const char *name, struct dns_server *server)
+{
+	resolve_iteratively(client, name, 0, server);
+}
+
 static const struct dns_server *zone_server(
         struct dns_client *client, struct dns_zone *zone, unsigned index, unsigned depth)
 {
@@ -134,11 +153,13 @@ static const struct dns_server *zone_server(
 	bool is_top_level = strchr(zone->name, '.') == NULL;
 	char unused_target[DNS_NAME_SIZE] = "";
 
-	if (server->is_resolved)
+	if (server->is_resolved) {
+		prefer_reachable(client, server);
 		return server;
+	}
 	server->is_resolved = true;
 	if (is_top_level)
-		resolve_by_resolver(client, server);
+		dns_resolve_cached(client, server->name, server);
 	else if (!dns_name_is_within(server->name, zone->name))
 		resolve_iteratively(client, server->name, depth + 1, server);
 	else if (zone->shared_parent.length > 0)
@@ -146,6 +167,7 @@ static const struct dns_server *zone_server(
 	/* Otherwise the name is inside its own zone and has no glue, so nobody can find it. */
 	if (server->address_count == 0)
 		client->error = failure_reason(FAILURE_NO_ADDRESS);
+	prefer_reachable(client, server);
 	return server;
 }
 

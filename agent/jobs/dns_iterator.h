@@ -57,6 +57,11 @@ enum dns_cut dns_ask_cut(struct dns_client *client, struct dns_zone *parent, uns
 /* Returns the server with this index in `zone`, after searching for its addresses if it came without glue. */
 const struct dns_server *dns_zone_server(struct dns_client *client, struct dns_zone *zone, unsigned index);
 
+/* Add the addresses of `name` to `server`, which has none: by asking the name's own servers, or a resolver.
+ */
+void dns_resolve_uncached(struct dns_client *client, const char *name, struct dns_server *server);
+void dns_resolve_cached(struct dns_client *client, const char *name, struct dns_server *server);
+
 /*
  * Sets the servers of `zone`, of which only the name is set, from its NS records in `records`. Takes their
  * addresses from `glue`, but only for names within `bailiwick`, the zone whose server is speaking.

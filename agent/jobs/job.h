@@ -29,6 +29,7 @@ job_fn job_soa_serial;        /* dns_delegation.c */
 job_fn job_pool_dnssec;       /* dns_pool_dnssec.c */
 job_fn job_dane_lookup;       /* dns_dane.c */
 job_fn job_sign_zone;         /* dns_sign.c */
+job_fn job_host_lookup;       /* dns_host.c */
 job_fn job_relay_probe;       /* smtp_probe.c */
 job_fn job_home_probe;        /* smtp_probe.c */
 job_fn job_mta_probe;         /* smtp_probe.c */

@@ -66,27 +66,6 @@ bool sockaddr_is_local(const struct address *address)
 	return can_bind;
 }
 
-struct address sockaddr_source(const struct address *to)
-{
-	struct address source = {.length = 0};
-	struct sockaddr_storage remote, local = {.ss_family = AF_UNSPEC};
-	socklen_t length = sizeof local;
-	uint16_t port;
-	int socket_fd;
-
-	/* Connecting a datagram socket only selects the route; any port but 0 will do. */
-	sockaddr_of(to, 1, &remote);
-	socket_fd = socket(remote.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (socket_fd < 0)
-		return source;
-	if (connect(socket_fd, (struct sockaddr *)&remote, sizeof remote) != 0 ||
-	        getsockname(socket_fd, (struct sockaddr *)&local, &length) != 0 ||
-	        sockaddr_address(&local, &source, &port) != RESULT_OK)
-		source.length = 0;
-	close(socket_fd);
-	return source;
-}
-
 const char *sockaddr_error(int error)
 {
 	const char *description;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Conversions between struct address and the kernel's socket addresses, and two
- * questions to the kernel about this machine's addresses. Nothing here blocks.
+ * Conversions between struct address and the kernel's socket addresses, and a
+ * question to the kernel about this machine's addresses. Nothing here blocks.
  */
 #pragma once
 
@@ -27,9 +27,6 @@ struct endpoint_text endpoint_text(const struct address *address, uint16_t port)
 
 /* Returns true if `address` is assigned to this machine, or if we lack a descriptor to find out. */
 bool sockaddr_is_local(const struct address *address);
-
-/* Returns the source address of the route to `to`; length 0 if there is no route. Sends nothing. */
-struct address sockaddr_source(const struct address *to);
 
 /* Returns the errno of a connection as a reason: a failure (failure.h), or the text of the C library. Static
  * storage; thread-safe. */

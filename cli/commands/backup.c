@@ -20,9 +20,11 @@
 static const struct location {
 	const char *directory; /* without the leading slash */
 	const char *suffix;
-	const char *unit;
+	const char *unit; /* NULL: none */
 } locations[] = {
         {"etc/tinc", "", "tinc@"},
+        {"etc/wireguard", ".d", NULL},
+        {"etc/wireguard", ".conf", "wg-quick@"},
         {"etc/meshd", "", "meshd@"},
 };
 
@@ -166,7 +168,7 @@ static enum exit_status install_member(const struct cli *cli, const char *archiv
 		is_restored[i] = true;
 	}
 	for (unsigned i = 0; i < LOCATION_COUNT && cli->paths.prefix[0] == '\0'; i++) {
-		if (is_restored[i])
+		if (is_restored[i] && locations[i].unit != NULL)
 			is_running &= start_unit(&locations[i], copy->net);
 	}
 	if (!is_running)

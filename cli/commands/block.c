@@ -8,7 +8,7 @@
 #include "cli/config_edit.h"
 #include "cli/control_client.h"
 #include "cli/render/text.h"
-#include "cli/tinc.h"
+#include "cli/vpn.h"
 #include "store/identity.h"
 
 /* Removes the quota that names a member. Returns true if there was one. */

@@ -5,7 +5,6 @@
  * A friend is added from a pasted key line, or from the card of a member that meshd knows. Either comes from
  * another party, so it never replaces what belongs to a different friend.
  */
-#include <netdb.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +14,8 @@
 #include "cli/control_client.h"
 #include "cli/keyline.h"
 #include "cli/render/text.h"
-#include "cli/tinc.h"
+#include "cli/vpn.h"
+#include "store/local_addresses.h"
 
 enum { PASTE_PAUSE_MS = 300 }; /* mail programs wrap lines; input without such a pause is one paste */
 
@@ -66,15 +66,20 @@ static bool read_key_line(const struct cli *cli, struct keyline *line)
 static bool key_line_of_member(const json_t *member, struct keyline *line)
 {
 	const char *public4 = field_text(member, "public4"), *public6 = field_text(member, "public6");
-	const char *tinc_key = field_text(member, "tinc_key");
-	const char *public = public4[0] != '\0' ? public4 : public6[0] != '\0' ? public6 : "-";
+	const char *vpn_key = field_text(member, "vpn_key");
+	const char *no_host = field_flag(member, "has_dynamic_address") ? "auto" : "-";
 	bool is_friend = json_is_true(json_object_get(member, "is_friend"));
-	char text[KEYLINE_BYTES_MAX];
+	char text[KEYLINE_BYTES_MAX], hosts[2 * ADDRESS_TEXT_BYTES] = "";
 
+	if (vpn_key[0] != '\0' && public4[0] != '\0' && public6[0] != '\0')
+		snprintf(hosts, sizeof hosts, "%s,%s", public4, public6);
+	else if (vpn_key[0] != '\0')
+		snprintf(hosts, sizeof hosts, "%s%s",
+		        public4[0] == '\0' && public6[0] == '\0' ? no_host : public4, public6);
 	snprintf(text, sizeof text, "correomesh1 %s %s %s %d %s %s",
 	        field_text(member, is_friend ? "name" : "card_name"), field_text(member, "key"),
 	        field_text(member, "vpn_address"), (int)json_integer_value(json_object_get(member, "port")),
-	        tinc_key[0] != '\0' ? public : "", tinc_key);
+	        hosts, vpn_key);
 	if (keyline_parse(text, line).what == NULL)
 		return true;
 	fail(_("ask your friend for the line that meshctl key prints there. Then type: meshctl friend add"),
@@ -82,27 +87,12 @@ static bool key_line_of_member(const json_t *member, struct keyline *line)
 	return false;
 }
 
-/* Checks that the kernel would send packets for `peer` from our VPN address. Nothing is sent. */
+/* Checks that the kernel would send packets for `peer` from our VPN address. */
 static bool is_routed_through_vpn(const struct address *peer, const struct address *own)
 {
-	const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
-	struct addrinfo *target;
-	struct sockaddr_storage source;
-	socklen_t length = sizeof source;
-	char source_text[ADDRESS_TEXT_BYTES] = "";
-	int fd;
+	struct address source = local_source_address(peer);
 
-	if (getaddrinfo(address_text(peer).text, "25", &hints, &target) != 0)
-		return false;
-	fd = socket(target->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd >= 0 && connect(fd, target->ai_addr, target->ai_addrlen) == 0 &&
-	        getsockname(fd, (struct sockaddr *)&source, &length) == 0)
-		getnameinfo((struct sockaddr *)&source, length, source_text, sizeof source_text, NULL, 0,
-		        NI_NUMERICHOST);
-	if (fd >= 0)
-		close(fd);
-	freeaddrinfo(target);
-	return strcmp(source_text, address_text(own).text) == 0;
+	return address_compare(&source, own) == 0;
 }
 
 /* Shows the key, because any member can choose any name. On a terminal, asks whether to go on. */
@@ -203,6 +193,7 @@ static enum exit_status check_identity(
 static enum exit_status add_friend(
         struct edit *edit, const struct keyline *line, const uint8_t own_key[KEY_SIZE])
 {
+	const struct vpn_hosts *hosts = &line->hosts;
 	struct key_text key = key_text(line->key);
 	char entry[KEYLINE_BYTES_MAX];
 	bool was_friend;
@@ -210,8 +201,10 @@ static enum exit_status add_friend(
 	if (check_identity(&edit->config.settings, line, own_key) != EXIT_OK ||
 	        !vpn_check_peer(edit->cli, &edit->config, line))
 		return EXIT_FAILED;
-	snprintf(entry, sizeof entry, "%s %s %s %u", line->name, key.text, address_text(&line->address).text,
-	        line->port);
+	snprintf(entry, sizeof entry, "%s %s %s %u%s%s%s%s%s", line->name, key.text,
+	        address_text(&line->address).text, line->port, hosts->has_none ? " -" : "",
+	        hosts->count > 0 ? " " : "", hosts->list[0].text, hosts->count > 1 ? " " : "",
+	        hosts->list[1].text);
 	was_friend = edit_line(edit, FILE_FRIENDS, 1, key.text, entry);
 	if (edit_save(edit) != EXIT_OK || vpn_add_peer(edit->cli, &edit->config, line) != EXIT_OK)
 		return EXIT_FAILED;

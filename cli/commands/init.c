@@ -14,18 +14,16 @@
 #include "cli/autodetect.h"
 #include "cli/config_edit.h"
 #include "cli/script.h"
-#include "cli/tinc.h"
 #include "cli/tls_key.h"
+#include "cli/vpn.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "store/file.h"
 #include "store/identity.h"
-#include "store/tinc_config.h"
 
 #define DEFAULT_NET "mesh"
 #define MESHD_GROUP "meshd"           /* may read the key */
 #define INGRESS_GROUP "meshd-ingress" /* may read the TLS key */
-#define NEW_VPN "new"                 /* as vpn_address: create a VPN, and derive the address from the key */
 
 enum { VALUE_SIZE = 300, SETTINGS_MAX = 32, SETTING_NAME_SIZE = 32 };
 
@@ -36,29 +34,39 @@ static const struct question {
 	const char *setting;
 	const char *prompt;
 	const char *comment; /* for the line in meshd.conf; NULL: none */
-	void (*autodetect)(const struct paths *paths, char *out, size_t size); /* NULL: no default */
 	bool is_required;
 } questions[QUESTION_COUNT] = {
-        [ASK_NAME] = {"name", N_("Name of this server, as your friends will see it"), NULL, autodetect_name,
-                true},
-        [ASK_VPN_ADDRESS] = {"vpn_address", N_("Its address in the VPN (\"new\" creates a VPN)"), NULL,
-                autodetect_vpn_address, true},
-        [ASK_PUBLIC_ADDRESS] = {"public_address", N_("Its public IP address (empty if it has none)"),
-                N_("where senders reach this server"), autodetect_public_address, false},
+        [ASK_NAME] = {"name", N_("Name of this server, as your friends will see it"), NULL, true},
+        [ASK_VPN_ADDRESS] = {"vpn_address",
+                N_("Its address in your VPN (\"tinc\" or \"wireguard\" creates a VPN)"), NULL, true},
+        [ASK_PUBLIC_ADDRESS] = {"public_address",
+                N_("Its public IP address (if it changes: \"auto\" or a host name; empty if it has none)"),
+                N_("where senders reach this server"), false},
         [ASK_POOL] = {"pool",
                 N_("Your community's pool zone, such as mx.libre.example (empty if there is none yet)"),
-                N_("the DNS zone with a name for each member"), NULL, false},
+                N_("the DNS zone with a name for each member"), false},
 };
 
 struct answers {
 	char values[QUESTION_COUNT][VALUE_SIZE];
-	bool is_given[QUESTION_COUNT];   /* by an option, perhaps as "": neither detected nor asked */
-	char *extra_lines;               /* of meshd.conf, from the other options; to be freed */
-	bool has_mta, has_test_networks; /* among those options */
+	bool is_given[QUESTION_COUNT]; /* by an option, perhaps as "": neither detected nor asked */
+	char *extra_lines;             /* of meshd.conf, from the other options; to be freed */
+	bool has_mta;                  /* among those options */
 	bool is_interactive;
+	bool is_approved; /* --yes */
 };
 
 /* --- Options and questions --- */
+
+/* Returns the VPN that an answer for vpn_address asks to create, or VPN_OWN. */
+static enum vpn_kind vpn_kind_of(const char *answer)
+{
+	for (enum vpn_kind kind = VPN_TINC; kind < VPN_KINDS; kind++) {
+		if (strcmp(answer, vpn_kind_names[kind]) == 0)
+			return kind;
+	}
+	return VPN_OWN;
+}
 
 /* Checks one line of meshd.conf by itself. Errors that concern the whole file are ignored. */
 static bool is_valid_setting(const char *setting, const char *value, struct config_error *error)
@@ -67,7 +75,7 @@ static bool is_valid_setting(const char *setting, const char *value, struct conf
 	const char *const texts[CONFIG_FILE_COUNT] = {[FILE_CONF] = line};
 	struct config config;
 
-	if (strcmp(setting, "vpn_address") == 0 && strcmp(value, NEW_VPN) == 0)
+	if (strcmp(setting, "vpn_address") == 0 && vpn_kind_of(value) != VPN_OWN)
 		return true;
 	snprintf(line, sizeof line, "%s %s", setting, value);
 	enum result result = config_parse(texts, &config, error);
@@ -102,29 +110,29 @@ static enum exit_status take_option(
 	if (value[0] != '\0') {
 		fprintf(extra, "%s %s\n", setting, value);
 		answers->has_mta |= strcmp(setting, "mta") == 0;
-		answers->has_test_networks |= strcmp(setting, "test_networks") == 0;
 	}
 	return EXIT_OK;
 }
 
-/* An option for each setting, with "-" for "_", and --yes. getopt_long() returns these codes. */
-enum { OPTION_YES = 256, OPTION_FIRST_SETTING };
+/* An option for each setting, with "-" for "_", --yes and --vpn. getopt_long() returns these codes. */
+enum { OPTION_YES = 256, OPTION_VPN, OPTION_FIRST_SETTING };
 
 struct option_table {
 	char names[SETTINGS_MAX][SETTING_NAME_SIZE];
-	struct option options[SETTINGS_MAX + 2];
+	struct option options[SETTINGS_MAX + 3];
 };
 
 static void build_option_table(struct option_table *table)
 {
-	*table = (struct option_table){.options[0] = {"yes", no_argument, NULL, OPTION_YES}};
+	*table = (struct option_table){.options = {{"yes", no_argument, NULL, OPTION_YES},
+	                                       {"vpn", required_argument, NULL, OPTION_VPN}}};
 	for (unsigned i = 0; i < SETTINGS_MAX && config_setting_name(i) != NULL; i++) {
 		char *name = table->names[i];
 
 		snprintf(name, SETTING_NAME_SIZE, "%s", config_setting_name(i));
 		for (char *at = strchr(name, '_'); at != NULL; at = strchr(at, '_'))
 			*at = '-';
-		table->options[i + 1] =
+		table->options[i + 2] =
 		        (struct option){name, required_argument, NULL, OPTION_FIRST_SETTING + (int)i};
 	}
 }
@@ -140,12 +148,16 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 
 	MEMORY(extra != NULL);
 	build_option_table(&table);
-	answers->is_interactive = isatty(STDIN_FILENO) && !cli->is_json;
 	optind = 0;
 	while (status == EXIT_OK &&
 	        (option = getopt_long((int)cli->argc + 1, argv, "-:", table.options, NULL)) != -1) {
 		if (option == OPTION_YES)
-			answers->is_interactive = false;
+			answers->is_approved = true;
+		else if (option == OPTION_VPN && vpn_kind_of(optarg) == VPN_OWN)
+			status = fail_as(ERROR_INVALID_VALUE, "meshctl init --vpn tinc|wireguard",
+			        _("meshctl cannot create the VPN \"%s\""), optarg);
+		else if (option == OPTION_VPN)
+			status = take_option(cli, answers, "vpn_address", optarg, extra);
 		else if (option >= OPTION_FIRST_SETTING)
 			status = take_option(cli, answers,
 			        config_setting_name((unsigned)(option - OPTION_FIRST_SETTING)), optarg,
@@ -157,11 +169,12 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 			        _("init has no option \"%s\""), argv[optind - 1]);
 	}
 	MEMORY(fclose(extra) == 0);
+	answers->is_interactive = isatty(STDIN_FILENO) && !answers->is_approved && !cli->is_json;
 	return status;
 }
 
 /* Returns true if the answer is acceptable; otherwise prints why, if that is not obvious. */
-static bool check_answer(const struct answers *answers, enum question_id id, const char *answer)
+static bool check_answer(const struct settings *given, enum question_id id, const char *answer)
 {
 	struct config_error error;
 	struct address address;
@@ -172,9 +185,8 @@ static bool check_answer(const struct answers *answers, enum question_id id, con
 		print("%s\n", config_error_reason(&error).text);
 		return false;
 	}
-	if (id == ASK_PUBLIC_ADDRESS && !answers->has_test_networks &&
-	        address_parse(answer, strlen(answer), &address) == RESULT_OK &&
-	        !address_is_global(&address)) {
+	if (id == ASK_PUBLIC_ADDRESS && address_parse(answer, strlen(answer), &address) == RESULT_OK &&
+	        !settings_is_public(given, &address)) {
 		print(_("%s is not a public address. Use the external address of your router.\n"), answer);
 		return false;
 	}
@@ -182,7 +194,7 @@ static bool check_answer(const struct answers *answers, enum question_id id, con
 }
 
 /* Asks until the answer is acceptable; an empty one takes the default. Returns false at end of input. */
-static bool ask(struct answers *answers, enum question_id id)
+static bool ask(struct answers *answers, const struct settings *given, enum question_id id)
 {
 	char *value = answers->values[id];
 	char answer[VALUE_SIZE];
@@ -198,33 +210,51 @@ static bool ask(struct answers *answers, enum question_id id)
 		answer[strcspn(answer, "\r\n#")] = '\0';
 		if (answer[0] == '\0')
 			memcpy(answer, value, VALUE_SIZE);
-	} while (!check_answer(answers, id, answer));
+	} while (!check_answer(given, id, answer));
 	memcpy(value, answer, VALUE_SIZE);
 	return true;
+}
+
+/* Writes the default for a question, if there is one. `given` has the settings of the other options. */
+static void detect(
+        const struct cli *cli, const struct settings *given, enum question_id id, struct answers *answers)
+{
+	char *value = answers->values[id];
+
+	if (id == ASK_NAME)
+		autodetect_name(&cli->paths, value, VALUE_SIZE);
+	else if (id == ASK_PUBLIC_ADDRESS)
+		autodetect_public_address(given, value, VALUE_SIZE);
+	else if (id == ASK_VPN_ADDRESS)
+		autodetect_vpn_address(&cli->paths, value, VALUE_SIZE);
+	if (id == ASK_VPN_ADDRESS && value[0] == '\0' && answers->is_interactive &&
+	        !vpn_config_exists(&cli->paths, VPN_TINC))
+		snprintf(value, VALUE_SIZE, "%s", vpn_kind_names[VPN_TINC]);
 }
 
 /* Fills in what no option has given, by detection and, on a terminal, by asking. */
 static enum exit_status complete_answers(const struct cli *cli, struct answers *answers)
 {
-	for (enum question_id id = 0; id < QUESTION_COUNT; id++) {
-		char *value = answers->values[id];
+	const char *const texts[CONFIG_FILE_COUNT] = {[FILE_CONF] = answers->extra_lines};
+	struct config given;
+	struct config_error incomplete;
+	bool has_input = true;
 
+	(void)config_parse(texts, &given, &incomplete);
+	for (enum question_id id = 0; id < QUESTION_COUNT && has_input; id++) {
 		if (answers->is_given[id])
 			continue;
-		if (questions[id].autodetect != NULL)
-			questions[id].autodetect(&cli->paths, value, VALUE_SIZE);
-		if (!answers->is_interactive)
-			continue;
-		if (id == ASK_VPN_ADDRESS && value[0] == '\0' && !tinc_config_exists(&cli->paths))
-			snprintf(value, VALUE_SIZE, NEW_VPN);
-		if (!ask(answers, id))
-			return EXIT_FAILED;
+		detect(cli, &given.settings, id, answers);
+		has_input = !answers->is_interactive || ask(answers, &given.settings, id);
 	}
+	config_fini(&given);
+	if (!has_input)
+		return EXIT_FAILED;
 	if (answers->values[ASK_NAME][0] == '\0')
 		return fail_as(ERROR_USAGE, "meshctl init --name luz", "%s", _("this server needs a name"));
 	if (answers->values[ASK_VPN_ADDRESS][0] == '\0')
-		return fail(_("start the VPN. If there is none yet, type: meshctl init --vpn-address new"),
-		        "%s", _("no VPN address was found on this machine"));
+		return fail(_("start the VPN. If there is none yet, type: meshctl init --vpn tinc"), "%s",
+		        _("no VPN address was found on this machine"));
 	return EXIT_OK;
 }
 
@@ -297,9 +327,9 @@ static void make_directories(const char *directory)
 	}
 }
 
-static bool wants_new_vpn(const struct answers *answers)
+static enum vpn_kind wanted_vpn(const struct answers *answers)
 {
-	return strcmp(answers->values[ASK_VPN_ADDRESS], NEW_VPN) == 0;
+	return vpn_kind_of(answers->values[ASK_VPN_ADDRESS]);
 }
 
 /* Returns the group to give a new file, or (gid_t)-1 in a test that has no such group or is not root. */
@@ -319,7 +349,7 @@ static enum exit_status write_keys_and_config(const struct cli *cli, int directo
 		return fail_file(cli->paths.etc);
 	if (!load_public_key(cli, key))
 		return EXIT_FAILED;
-	if (wants_new_vpn(&answers)) {
+	if (wanted_vpn(&answers) != VPN_OWN) {
 		struct address address = vpn_address_of(key);
 
 		snprintf(answers.values[ASK_VPN_ADDRESS], VALUE_SIZE, "%s", address_text(&address).text);
@@ -334,9 +364,11 @@ static enum exit_status write_keys_and_config(const struct cli *cli, int directo
 /* Creates what is missing in /etc/meshd/NET. */
 static enum exit_status create_files(const struct cli *cli, const struct answers *answers)
 {
-	if (wants_new_vpn(answers) && tinc_config_exists(&cli->paths))
+	enum vpn_kind kind = wanted_vpn(answers);
+
+	if (kind != VPN_OWN && kind != vpn_config_kind(&cli->paths) && vpn_config_exists(&cli->paths, kind))
 		return fail_as(ERROR_CONFLICT, _("start it, then type: meshctl init"),
-		        _("tinc already has a net %s"), cli->paths.net);
+		        _("%s already has a net %s"), vpn_kind_names[kind], cli->paths.net);
 	make_directories(cli->paths.etc);
 	int directory = config_directory_open(cli);
 
@@ -372,15 +404,15 @@ static void start_daemon(const struct cli *cli)
 }
 
 /* Creates the VPN if asked to, starts meshd, and prints the next steps. */
-static enum exit_status bring_up(const struct cli *cli, bool needs_vpn)
+static enum exit_status bring_up(const struct cli *cli, enum vpn_kind new_vpn, bool is_approved)
 {
 	struct config config;
 	uint8_t key[KEY_SIZE];
 	enum exit_status status =
 	        load_config(cli, &config) && load_public_key(cli, key) ? EXIT_OK : EXIT_FAILED;
 
-	if (status == EXIT_OK && needs_vpn)
-		status = vpn_create(cli, &config);
+	if (status == EXIT_OK && new_vpn != VPN_OWN)
+		status = vpn_create(cli, &config, new_vpn, is_approved);
 	if (status == EXIT_OK) {
 		print(_("This server is %s in the net %s. Its files are in %s\n"), config.settings.name,
 		        cli->paths.net, cli->paths.etc);
@@ -403,9 +435,9 @@ static enum exit_status create_member(const struct cli *cli)
 	if (status == EXIT_OK)
 		status = create_files(cli, &answers);
 	if (status == EXIT_OK) {
-		status = bring_up(cli, wants_new_vpn(&answers));
+		status = bring_up(cli, wanted_vpn(&answers), answers.is_approved);
 		/* Without meshd.conf, init can be repeated with other answers. */
-		if (status != EXIT_OK && wants_new_vpn(&answers))
+		if (status != EXIT_OK && wanted_vpn(&answers) != VPN_OWN)
 			unlink(path_join(cli->paths.etc, config_file_names[FILE_CONF]).text);
 	}
 	free(answers.extra_lines);
@@ -433,8 +465,7 @@ static bool has_tls_key(const struct cli *cli)
 	return access(path_join(cli->paths.etc, TLS_KEY_FILE).text, F_OK) == 0;
 }
 
-/* Adds what an existing member lacks: its TLS key, or its VPN. */
-static enum exit_status complete_member(const struct cli *cli)
+static enum exit_status add_tls_key(const struct cli *cli)
 {
 	int directory = config_directory_open(cli);
 
@@ -445,7 +476,22 @@ static enum exit_status complete_member(const struct cli *cli)
 	                                  : fail_file(path_join(cli->paths.etc, TLS_KEY_FILE).text);
 
 	close(directory);
-	return status == EXIT_OK ? bring_up(cli, was_interrupted(cli)) : status;
+	return status;
+}
+
+/* Adds what an existing member lacks: its TLS key, or its VPN. Its settings stay. */
+static enum exit_status complete_member(const struct cli *cli)
+{
+	struct answers answers = {0};
+	enum exit_status status = parse_options(cli, &answers);
+	enum vpn_kind kind = wanted_vpn(&answers) != VPN_OWN ? wanted_vpn(&answers) : VPN_TINC;
+
+	free(answers.extra_lines);
+	if (status == EXIT_OK)
+		status = add_tls_key(cli);
+	if (status == EXIT_OK)
+		status = bring_up(cli, was_interrupted(cli) ? kind : VPN_OWN, answers.is_approved);
+	return status;
 }
 
 enum exit_status command_init(struct cli *cli)

@@ -7,8 +7,7 @@
 #include <unistd.h>
 
 #include "cli/config_edit.h"
-#include "cli/tinc.h"
-#include "store/tinc_config.h"
+#include "cli/vpn.h"
 
 enum { FAREWELL_S = 3 }; /* meshd signs the beacon that announces the drain within two seconds */
 
@@ -89,7 +88,7 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 /* Stops the managed VPN, unless that would strand mail or freeze the zone. */
 static enum exit_status stop_vpn_if_unused(const struct cli *cli, const struct config *config)
 {
-	if (!tinc_config_is_managed(&cli->paths))
+	if (vpn_config_kind(&cli->paths) == VPN_OWN)
 		return EXIT_OK;
 	if (config->settings.domain_count > 0 || config->settings.publish || mta_is_relay(cli)) {
 		print("%s", _("Mail still needs the VPN. The last step stops it.\n"));

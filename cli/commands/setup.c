@@ -15,7 +15,7 @@ enum {
 	SCRIPT_WORDS_MAX = 16, /* 5 of ours, the 7 arguments that the table allows, and NULL */
 };
 
-const char *const setup_parts[] = {"home", "relay", "out", "dns", "tinc", "mx-key", NULL};
+const char *const setup_parts[] = {"home", "relay", "out", "dns", "vpn", "mx-key", NULL};
 
 static bool is_part(const char *name)
 {
@@ -29,7 +29,7 @@ static bool is_part(const char *name)
 static enum exit_status fail_part(const char *name)
 {
 	return fail_as(ERROR_INVALID_VALUE, "",
-	        _("\"%s\" is none of the parts home, relay, out, dns and tinc"), name);
+	        _("\"%s\" is none of the parts home, relay, out, dns and vpn"), name);
 }
 
 /* --- setup --- */

@@ -71,6 +71,7 @@ static json_t *placeholder_values(
 	set_member_values(values, field_object(finding, "member"), template);
 	set_text(values, "detail", code_text_get(details, field_text(finding, "detail")));
 	set_text(values, "pool", pool);
+	set_text(values, "vpn_unit", strcmp(field_text(view, "vpn"), "wireguard") == 0 ? "wg-quick" : "tinc");
 	set_text(values, "parent", dot != NULL ? dot + 1 : "");
 	set_text(values, "since", ago_label(field_integer(finding, "age_s")).text);
 	json_object_set_new(values, "port", json_sprintf("%lld", field_integer(view, "ingress_port")));

@@ -63,7 +63,9 @@ static void print_member(FILE *out, const json_t *member, double total)
 		fprintf(out, _(", key %.16s"), field_text(member, "key"));
 	fputc('\n', out);
 	print_queue_level(out, field_object(member, "queue"));
-	if (is_friend && !field_flag(member, "connected"))
+	if (field_flag(member, "is_behind_nat"))
+		fprintf(out, "  %s\n", _("Both of you are behind NAT. For the remedy, type: meshctl status"));
+	else if (is_friend && !field_flag(member, "connected"))
 		fprintf(out, "  %s\n",
 		        _("Your line may be missing there. If not, type at both servers: meshctl doctor"));
 }

@@ -74,7 +74,7 @@ static const struct message_template templates[] = {
                 .headline = N_("A COPY OF THIS SERVER RUNS SOMEWHERE"),
                 .text = N_("Another machine has the same key as this one. Some of your mail may go there."),
                 .remedy = N_("on the other machine type: systemctl disable --now meshd@{net}; systemctl "
-                             "disable --now tinc@{net}"),
+                             "disable --now {vpn_unit}@{net}"),
         },
         {
                 .code = "vpn_down",
@@ -398,10 +398,26 @@ static const struct message_template templates[] = {
                            "{address}. Until your DNS says so, others may refuse what you send."),
                 .remedy = N_("1. In your DNS, write {address} wherever {public_address} stands, such as in A "
                              "and SPF records.\n2. Ask your provider for the same reverse name (PTR) as "
-                             "before.\n3. If you use tinc, all your friends and you type: sed -i "
+                             "before.\n3. If you run tinc by hand, all your friends and you type: sed -i "
                              "'s/\\b{public_address}\\b/{address}/' /etc/tinc/{net}/hosts/*\n4. Tell meshd "
                              "the new address. Only you type: sed -i 's/\\b{public_address}\\b/{address}/' "
-                             "/etc/meshd/{net}/meshd.conf"),
+                             "/etc/meshd/{net}/meshd.conf\nDoes it change often? Then write there: "
+                             "public_address auto"),
+        },
+        {
+                .code = "public_address_unknown",
+                .text = N_(
+                        "meshd can't find this server's public IPv4 address. Behind NAT, \"auto\" needs the "
+                        "VPN of meshctl init, and a link over IPv4 with a publisher or with two friends."),
+                .remedy = N_("give your router a name in dynamic DNS. Then type: meshctl config set "
+                             "public_address NAME"),
+        },
+        {
+                .code = "public_host_unresolved",
+                .text = N_("{host} should lead to this server's public address, but the lookup fails. meshd "
+                           "keeps the last address that it knew."),
+                .quote = N_("The error was:"),
+                .remedy = N_("let your router or your client for dynamic DNS update {host}"),
         },
         {
                 .code = "port25_pending",
@@ -516,6 +532,16 @@ static const struct message_template templates[] = {
                 .remedy =
                         N_("meshctl block {handle}    after an hour, if meshctl queue shows no mail for you "
                            "at {member}"),
+        },
+        {
+                .code = "friend_behind_nat",
+                .text = N_("You and {member} are not connected, because both servers are behind NAT: neither "
+                           "has a public IPv4 address that the other could reach. Your other friends are not "
+                           "affected."),
+                .remedy = N_("1. One of you forwards port 655 (TCP and UDP) from the router to the "
+                             "server.\n2. That one types: meshctl config set public_address auto\n3. No "
+                             "common friend who is a publisher, nor two others? Then use a name in dynamic "
+                             "DNS in place of auto, and give the other the new line of: meshctl key"),
         },
         {
                 .code = "friend_address_changed",

@@ -15,6 +15,7 @@
  *   {since}        "5 min ago"
  *   {time} {friends_time}                              our clock and our friends', as local time
  *   {net} {mx} {vpn_address} {public_address} {port}   facts about this server
+ *   {vpn_unit}     the name of the VPN's systemd unit, before the "@"
  *   {config_error} {config_remedy}                     what is wrong in a configuration file
  *
  * Text that another party wrote is never a placeholder: it is printed as a quotation after `quote`.

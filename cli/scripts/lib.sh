@@ -2,17 +2,19 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with meshctl and the other scripts
 #
 # Functions for the scripts that root runs. `meshctl setup PART` puts this file before the part; doctor.sh,
-# tinc.sh and undo.sh source it. meshctl (cli/script.c) sets these variables:
+# vpn.sh and undo.sh source it. meshctl (cli/script.c) sets these variables:
 #
 #   net                  name of the instance
 #   etc, var, share      /etc/meshd/NET, /var/lib/meshd/NET, and the directory of these scripts
-#   tinc                 /etc/tinc/NET, whether or not it exists
+#   tinc, wireguard      /etc/tinc/NET and /etc/wireguard, whether or not they exist
+#   vpn                  tinc or wireguard if `meshctl init` created the VPN; else empty
 #   name, key, host      the member's name, its KEY, and its host's label in the pool zone;
 #                        key and host are empty if the user cannot read the key file
 #   mta                  postfix, exim, opensmtpd or other
 #   vpn_address, port    where meshd listens
 #   ingress_port         where relays deliver our mail
-#   public4, public6     the public addresses; empty: none
+#   public4, public6     the public addresses; empty: none, or not known yet
+#   dynamic              yes if they may change; else no
 #   pools, domains       the pool zones and the claimed domains, separated by spaces
 #   relay, publish       yes or no
 #   outbound_limit       recipients per friend and day; 0: no outbound mail
@@ -162,8 +164,13 @@ restart() {
 	service "$1" restart </dev/null >/dev/null 2>&1 || info "Restart %s yourself, please." "$1"
 }
 
-# require_public_address: exits unless meshd.conf has a public IPv4 address.
+# require_public_address: exits unless this server has a public IPv4 address, or waits to learn a dynamic one.
 require_public_address() {
+	[ "$dynamic" = no ] || [ -n "$public6" ] || return 0
+	[ -n "$public4" ] || [ -z "$public6" ] ||
+		die "This server has only IPv6, which many senders lack. It can be a home, but \
+			neither a relay nor a publisher. Has it IPv4, too? Then add that to \
+			public_address in %s/meshd.conf." "$etc"
 	[ -n "$public4" ] || die "This needs a public IPv4 address. \
 		Write it into %s/meshd.conf: public_address 203.0.113.21" "$etc"
 }
@@ -195,15 +202,17 @@ finish() {
 	fi
 }
 
-# --- tinc ---
+# --- The VPN ---
+
+# The interface, the files and the unit of the managed VPN. The last two also hold for any tinc network.
+vpn_interface=$(printf %.15s "${net:-}")
+case ${vpn:-} in
+wireguard) vpn_directory=$wireguard/$net.d vpn_unit=wg-quick@$net ;;
+*) vpn_directory=${tinc:-} vpn_unit=tinc@${net:-} ;;
+esac
 
 # The line of tinc's host-up that makes meshd reconnect to its friends at once.
 tinc_hook="systemctl try-reload-or-restart --no-block meshd@${net:-} # a friend is back"
-
-# is_managed_vpn DIRECTORY: succeeds if `meshctl init` created the tinc network in this directory.
-is_managed_vpn() {
-	grep -qs '^# Made by meshctl init\.' "$1/tinc.conf"
-}
 
 # --- For the setup parts of all MTAs ---
 
@@ -238,13 +247,24 @@ finish_relay() {
 
 # vpn_networks: prints the networks from which members connect, one per line: those of the VPN, and the
 # default gateway, since a router or a container host may masquerade the VPN. Dies if the VPN is down.
+# Where each peer has a route of its own, the network around it stands for it, and for later friends.
 vpn_networks() {
 	device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }')
 	[ -n "$device" ] ||
 		die "This machine does not have the address %s now. Start the VPN, then run this again." \
 			"$vpn_address"
-	{ ip -4 route show dev "$device"; ip -6 route show dev "$device"; } |
-		awk '$1 ~ /\// && $1 !~ /^fe80:/ { print $1 }'
+	# Tailscale and wg-quick keep their routes in tables of their own.
+	{ ip -4 route show table all dev "$device"; ip -6 route show table all dev "$device"; } |
+		awk '$1 ~ /^[0-9a-f]*[.:]/ && $1 !~ /^f(e80|f..):|^(0|128)[.]0[.]0[.]0\/1$|^(8000)?::\/1$/ {
+			print ($1 ~ /\// ? $1 : surroundings($1))
+		}
+		function surroundings(host, part) {
+			if (host ~ /^fd7a:115c:a1e0:/) return "fd7a:115c:a1e0::/48"
+			if (host ~ /:/) return host "/128"
+			split(host, part, ".")
+			if (part[1] == 100 && part[2] >= 64 && part[2] < 128) return "100.64.0.0/10"
+			return part[1] "." part[2] "." part[3] ".0/24"
+		}' | sort -u
 	ip -4 route show default | awk '$2 == "via" { print $3; exit }'
 }
 

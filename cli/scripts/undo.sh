@@ -161,23 +161,26 @@ revert_part() {
 
 # --- The VPN ---
 
-# Prints the name of this instance's managed VPN or, without meshctl, of all of them.
+# Prints the unit of this instance's managed VPN or, without meshctl, of all of them.
 list_managed_vpns() {
-	for directory in ${tinc:-/etc/tinc/*}; do
-		if is_managed_vpn "$directory"; then echo "${directory##*/}"; fi
-	done
+	if [ -n "${net:-}" ]; then
+		[ -z "${vpn:-}" ] || echo "$vpn_unit"
+		return
+	fi
+	grep -ls '^# Made by meshctl init[.]' /etc/tinc/*/tinc.conf /etc/wireguard/*.conf |
+		sed 's#/etc/tinc/\(.*\)/tinc.conf#tinc@\1#; s#/etc/wireguard/\(.*\).conf#wg-quick@\1#'
 }
 
 stop_vpn() {
-	systemctl disable --now "tinc@$1" 2>/dev/null || die "Stop tinc yourself, please: tincd -n %s -k" "$1"
-	info "The VPN is stopped. Its keys stay. To start it again, type: systemctl enable --now tinc@%s" "$1"
+	systemctl disable --now "$1" 2>/dev/null || die "Stop the VPN yourself, please: %s" "$1"
+	info "The VPN is stopped. Its keys stay. To start it again, type: systemctl enable --now %s" "$1"
 }
 
 # --- Main ---
 
 case ${1:-} in
 '') parts=$(list_parts) vpns=$(list_managed_vpns) ;;
-vpn) parts='' vpns=$(list_managed_vpns) ;;
+vpn) parts=$(list_parts | grep -x vpn || :) vpns=$(list_managed_vpns) ;;
 *) parts=$1 vpns='' ;;
 esac
 [ -n "$parts$vpns" ] || info "There is nothing to undo."
@@ -193,7 +196,7 @@ for part in $(list_mta_parts); do
 	info "The part %s is left, and may need some of these settings. Type: meshctl setup %s" \
 		"$part" "$part"
 done
-for vpn in $vpns; do
-	stop_vpn "$vpn"
+for unit in $vpns; do
+	stop_vpn "$unit"
 done
 if postfix status 2>/dev/null; then postfix reload 2>/dev/null; fi

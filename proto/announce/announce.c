@@ -85,10 +85,11 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	write_lists(draft, settings);
 	*card = (struct card){.key = ctx->key,
 	        .vpn = settings->vpn,
-	        .tinc_key = bytes_of(settings->tinc_key.der, settings->tinc_key.is_set ? TINC_KEY_SIZE : 0),
 	        .dnskey = bytes_of(settings->dnskey, settings->publish ? DNSKEY_SIZE : 0),
+	        .vpn_key = bytes_of(settings->vpn_key.bytes, settings->vpn_key.length),
 	        .public4 = settings->public4,
 	        .public6 = settings->public6,
+	        .has_dynamic_address = settings->public_source != ADDRESS_FIXED,
 	        .relays = settings->relay && !settings->observe,
 	        .offers_outbound = settings->outbound_limit > 0 && !settings->observe,
 	        .friends = buffer_bytes(&draft->friends),

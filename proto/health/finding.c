@@ -69,6 +69,8 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_MAPS_WRITE_FAILED] = {"maps_write_failed", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_ZONE_UPDATE_FAILED] = {"zone_update_failed", STAGE_NONE, SEVERITY_INFO},
         [FINDING_PUBLIC_ADDRESS_CHANGED] = {"public_address_changed", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_PUBLIC_ADDRESS_UNKNOWN] = {"public_address_unknown", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_PUBLIC_HOST_UNRESOLVED] = {"public_host_unresolved", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_PORT25_PENDING] = {"port25_pending", STAGE_NONE, SEVERITY_INFO},
         [FINDING_PORT25_UNREACHABLE] = {"port25_unreachable", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_ROSTER_WRITE_FAILED] = {"roster_write_failed", STAGE_NONE, SEVERITY_ACTION},
@@ -89,6 +91,7 @@ static const struct finding_type types[FINDING_CODES] = {
 
         [FINDING_FRIEND_LEFT] = {"friend_left", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_FRIEND_ADDRESS_CHANGED] = {"friend_address_changed", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_FRIEND_BEHIND_NAT] = {"friend_behind_nat", STAGE_NONE, SEVERITY_ADVICE},
         [FINDING_RELAY_REJECTS_MAIL] = {"relay_rejects_mail", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_RELAY_CANNOT_DELIVER] = {"relay_cannot_deliver", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_OWN_QUOTA_USED_UP] = {"own_quota_used_up", STAGE_NONE, SEVERITY_ACTION},

@@ -109,6 +109,8 @@ enum finding_code {
 	FINDING_MAPS_WRITE_FAILED,      /* reason */
 	FINDING_ZONE_UPDATE_FAILED,     /* reason */
 	FINDING_PUBLIC_ADDRESS_CHANGED, /* address is the new one */
+	FINDING_PUBLIC_ADDRESS_UNKNOWN, /* of `public_address auto` */
+	FINDING_PUBLIC_HOST_UNRESOLVED, /* host, reason */
 	FINDING_PORT25_PENDING,
 	FINDING_PORT25_UNREACHABLE,
 	FINDING_ROSTER_WRITE_FAILED,    /* reason */
@@ -132,6 +134,7 @@ enum finding_code {
 	/* Warnings about friends and their mail */
 	FINDING_FRIEND_LEFT,            /* member */
 	FINDING_FRIEND_ADDRESS_CHANGED, /* member, address in its card */
+	FINDING_FRIEND_BEHIND_NAT,      /* member; so is this server */
 	FINDING_RELAY_REJECTS_MAIL,     /* member, reason */
 	FINDING_RELAY_CANNOT_DELIVER,   /* member, reason; other relays can */
 	FINDING_OWN_QUOTA_USED_UP,      /* member, domain, count */

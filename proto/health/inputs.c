@@ -42,6 +42,33 @@ bool health_is_heard(
 	return peers_up(inputs->peers, member->key) != NULL;
 }
 
+bool health_is_parted_by_nat(
+        const struct context *ctx, const struct health_inputs *inputs, const struct member *friend)
+{
+	enum { TIMEOUTS_MIN = 3 };
+	const struct settings *settings = ctx->settings;
+	const struct friend *listed = settings_friend(settings, friend->key);
+	const struct dial_target *target = dialer_find(&inputs->peers->dialer, friend->key);
+	const struct card *card = &friend->card;
+
+	if (listed == NULL || target == NULL || peers_up(inputs->peers, friend->key) != NULL)
+		return false;
+	if (settings->vpn_key.length == 0 || settings->public4.length > 0 ||
+	        settings->public_source != ADDRESS_FIXED)
+		return false;
+	/* An answer from the friend's machine, also a refusal, shows that the link exists. */
+	if (target->error != DISCONNECT_TIMEOUT && target->error != DISCONNECT_NO_ROUTE)
+		return false;
+	if (!member_has_card(friend))
+		return listed->vpn_hosts.has_none && settings->public6.length == 0;
+	if (card->public4.length > 0 || card->has_dynamic_address)
+		return false;
+	if (card->public6.length == 0 && settings->public6.length == 0)
+		return true;
+	return target->failures >= TIMEOUTS_MIN && member_is_alive(friend, ctx->now.mono_ms) &&
+	       member_names(friend, ctx->key);
+}
+
 const struct relay_report *health_report_of(const struct health_inputs *inputs, const struct member *relay)
 {
 	static const struct relay_report empty;

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "proto/announce/announce.h"
+#include "proto/announce/public_address.h"
 #include "proto/health/dane_monitor.h"
 #include "proto/health/host_status.h"
 #include "proto/ingress/ingress_monitor.h"
@@ -32,6 +33,7 @@ struct health_inputs {
 	const struct members *members;
 	const struct peers *peers;
 	const struct announce *announce;
+	const struct public_address *public_address;
 	const struct mta_monitor *mta;
 	const struct ingress_monitor *ingress;
 	const struct relay_roster *roster;
@@ -62,6 +64,13 @@ unsigned health_connected_count(const struct health_inputs *inputs);
 /* Tests whether we have a session with `member`, or have heard its beacon recently. */
 bool health_is_heard(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *member);
+
+/*
+ * Tests whether the managed VPN cannot link us with this friend because neither has a public address. An
+ * IPv6 address counts as none once it has failed although others hear the friend: routers block those, too.
+ */
+bool health_is_parted_by_nat(
+        const struct context *ctx, const struct health_inputs *inputs, const struct member *friend);
 
 /* Returns what `relay` currently reports to us; an empty report if nothing. Never NULL. */
 const struct relay_report *health_report_of(const struct health_inputs *inputs, const struct member *relay);

@@ -12,6 +12,7 @@
 enum {
 	CLOCK_SKEW_MAX_MS = 1800000,
 	RESOLVER_GRACE_MS = 30000,    /* several failed lookups, at 5 s each */
+	OWN_ADDRESS_GRACE_MS = 45000, /* friends report it within some rounds of their VPN's monitor */
 	ZONE_STALE_GRACE_MS = 180000, /* three lookups of the delegation */
 	/* After our MX is right, a relay needs up to 2 min to notice it (SPEC 8.5). It may reject until then.
 	 */
@@ -199,6 +200,23 @@ static bool hears_publisher(const struct survey *survey)
 	return false;
 }
 
+/* Returns true if it has warned. Without a session, nobody could have told us the address. */
+static bool check_dynamic_address(struct survey *survey)
+{
+	const struct public_address *own = survey->inputs->public_address;
+
+	if (survey->settings->public_source == ADDRESS_BY_NAME && own->reason[0] != '\0') {
+		finding_set_name(add(survey, FINDING_PUBLIC_HOST_UNRESOLVED, NULL, own->reason)->host,
+		        survey->settings->public_host.text);
+		return true;
+	}
+	if (survey->settings->public_source != ADDRESS_AUTO || health_connected_count(survey->inputs) == 0 ||
+	        !has_lasted(survey, own->unknown_ms, OWN_ADDRESS_GRACE_MS))
+		return false;
+	add_plain(survey, FINDING_PUBLIC_ADDRESS_UNKNOWN);
+	return true;
+}
+
 static void check_public_address(struct survey *survey)
 {
 	const struct health_inputs *inputs = survey->inputs;
@@ -351,6 +369,8 @@ static void check_friends(struct survey *survey)
 			continue;
 		if (health_report_of(survey->inputs, friend)->open_relay_expires_ms != 0)
 			add(survey, FINDING_OPEN_RELAY_REPORTED, friend->key, NULL);
+		if (health_is_parted_by_nat(survey->ctx, survey->inputs, friend))
+			add(survey, FINDING_FRIEND_BEHIND_NAT, friend->key, NULL);
 		if (has_left(survey, friend))
 			add(survey, FINDING_FRIEND_LEFT, friend->key, NULL);
 		else if (member_has_card(friend) && address_compare(&friend->card.vpn.address, listed) != 0)
@@ -590,7 +610,8 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_defects(&survey);
 	check_mx_key(&survey);
 	check_daemon(&survey);
-	check_public_address(&survey);
+	if (!check_dynamic_address(&survey))
+		check_public_address(&survey);
 	check_domain_dns(&survey);
 	check_pool(&survey);
 	check_friends(&survey);

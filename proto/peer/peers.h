@@ -35,9 +35,11 @@ struct peer {
 	int64_t opened_ms; /* monotonic, as are the next two */
 	int64_t received_ms;
 	int64_t sent_ms;
-	uint64_t reads;             /* number of calls of peers_on_bytes() */
-	bool wants_refresh;         /* it has sent REFRESH, which is not carried out yet */
-	int64_t refresh_allowed_ms; /* monotonic: the earliest time for that */
+	uint64_t reads;              /* number of calls of peers_on_bytes() */
+	bool wants_refresh;          /* it has sent REFRESH, which is not carried out yet */
+	int64_t refresh_allowed_ms;  /* monotonic: the earliest time for that */
+	struct address sees_us_at;   /* by its latest SEEN_AT; length 0: none */
+	struct address told_seen_at; /* by our latest SEEN_AT */
 };
 
 /* A key that has authenticated and was refused. One entry for each source address. */

@@ -10,6 +10,7 @@
 enum {
 	PUBLISHER_INTERVAL_MS = 100000, /* two may fail within PROBE_VALID_MS */
 	MEMBER_INTERVAL_MS = 300000,
+	DYNAMIC_INTERVAL_MS = 45000, /* at a publisher: a dynamic address may have passed to another MTA */
 	RETRY_MIN_MS = 15000,
 	/* Log watchers count rejected recipients, so these checks are rare while all is well. */
 	RCPT_CHECK_INTERVAL_MS = 3600 * 1000,
@@ -420,10 +421,10 @@ static void store_open_relay_check(
 }
 
 static void schedule_next_probe(
-        struct probe_result *result, const struct context *ctx, const struct probe *probe)
+        struct probe_result *result, const struct context *ctx, const struct probe *probe, bool is_dynamic)
 {
 	int64_t duration_ms = max_ms(ctx->now.mono_ms - probe->started_ms, DURATION_MIN_MS);
-	int64_t wait_ms = interval_ms(ctx);
+	int64_t wait_ms = is_dynamic && is_publisher(ctx) ? DYNAMIC_INTERVAL_MS : interval_ms(ctx);
 
 	/* It decays slowly, so that alternating fast and slow answers gain no priority. */
 	result->duration_ms = max_ms(duration_ms, result->duration_ms * 3 / 4);
@@ -446,6 +447,7 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 	struct probe_target *target;
 	struct probe_result *result;
 	struct probe probe;
+	bool is_dynamic;
 
 	if (job->id == 0 || slot == PROBES_MAX)
 		return;
@@ -458,16 +460,19 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 
 	result = &target->results[probe.family];
 	result->probed_ms = max_ms(ctx->now.mono_ms, 1);
+	is_dynamic = members_find(members, probe.relay)->card.has_dynamic_address;
 	if (job->error == JOB_OK) {
 		if (!result->has_status || result->status != outcome->status)
 			log_status(ctx, &probe, outcome);
+		if (is_dynamic) /* an earlier success says nothing about who has the address now */
+			result->reached_ms = 0;
 		store_status(result, outcome);
 	}
 	if (outcome->domain.status != RCPT_NOT_TRIED)
 		store_rcpt_check(result, &outcome->domain);
 	if (outcome->foreign.status != RCPT_NOT_TRIED)
 		store_open_relay_check(result, ctx, peers_up(peers, probe.relay), &outcome->foreign);
-	schedule_next_probe(result, ctx, &probe);
+	schedule_next_probe(result, ctx, &probe, is_dynamic);
 }
 
 bool relay_is_reachable(const struct reachability *reachability, const struct context *ctx,

@@ -8,7 +8,7 @@ static enum exclusion check_address(const struct relay_verdict *relay, bool is_a
 		return EXCLUSION_WRONG_HOST;
 	if (relay->meets[CRITERION_REACHED])
 		return EXCLUSION_NONE;
-	if (relay->in_grace_period || (relay->lacks_banner && is_any_reached))
+	if (relay->in_grace_period || relay->has_dynamic_address || (relay->lacks_banner && is_any_reached))
 		return EXCLUSION_UNVERIFIED;
 	return EXCLUSION_NONE;
 }

@@ -29,7 +29,7 @@ enum exclusion {
 	EXCLUSION_NOT_REACHED,
 	EXCLUSION_HOME_UNREACHABLE,
 	EXCLUSION_WRONG_HOST, /* another MTA answers at its address */
-	EXCLUSION_UNVERIFIED, /* not reached, and in a grace period or without a banner */
+	EXCLUSION_UNVERIFIED, /* not reached, and in a grace period, dynamic, or without a banner */
 	EXCLUSIONS
 };
 
@@ -38,8 +38,9 @@ struct relay_verdict {
 	const struct member *relay; /* not read by the filter */
 	bool meets[CRITERIA];
 	bool is_wrong_host;
-	bool in_grace_period; /* it may be the invention of a blocked member */
-	bool lacks_banner;    /* its card has none, so a wrong host would go unnoticed */
+	bool in_grace_period;     /* it may be the invention of a blocked member */
+	bool lacks_banner;        /* its card has none, so a wrong host would go unnoticed */
+	bool has_dynamic_address; /* the address may be another party's by now */
 
 	enum exclusion exclusion; /* the result */
 };

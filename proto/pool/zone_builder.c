@@ -58,6 +58,7 @@ unsigned zone_relays(const struct context *ctx, const struct zone_view *view, co
 		*verdict = (struct relay_verdict){.relay = relay,
 		        .is_wrong_host = is_wrong_host(view, relay),
 		        .in_grace_period = relay->in_grace_period,
+		        .has_dynamic_address = relay->card.has_dynamic_address,
 		        .lacks_banner = relay->card.banner[0] == '\0'};
 		verdict->meets[CRITERION_ALIVE] = is_up(ctx, view, relay);
 		verdict->meets[CRITERION_REACHED] = is_reached(ctx, view, relay, FAMILY_IPV4);
@@ -289,7 +290,8 @@ static bool is_exit(const struct builder *builder, const struct member *member)
 {
 	if (!has_public_address(member) || !member->card.relays || !member->card.offers_outbound)
 		return false;
-	return !member->in_grace_period || is_reached(builder->ctx, builder->view, member, FAMILY_IPV4);
+	return (!member->in_grace_period && !member->card.has_dynamic_address) ||
+	       is_reached(builder->ctx, builder->view, member, FAMILY_IPV4);
 }
 
 /* Adds the MX records and the SPF record of `member`. Both name the same exits. */
@@ -382,7 +384,8 @@ static void add_hosts(struct builder *builder)
 		const struct member *relay = view->members->ranked[i];
 		struct name host;
 
-		if (!claims_host_name(relay))
+		if (!claims_host_name(relay) ||
+		        (relay->card.has_dynamic_address && !is_reached(ctx, view, relay, FAMILY_IPV4)))
 			continue;
 		host = host_name(builder, relay);
 		if (!member_is_self(relay) && is_contested(builder, relay, host.text))

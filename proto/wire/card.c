@@ -28,12 +28,13 @@ static const struct field card_fields[] = {
         FIELD(FIELD_STR, struct card, domains, CARD_SIZE_MAX),
         FIELD(FIELD_UINT, struct card, home.port, UINT16_MAX),
         ARRAY_FIELD(struct card, home.pins, home.pin_count, PINS_MAX, &pin_schema),
-        FIELD(FIELD_BIN, struct card, tinc_key, TINC_KEY_SIZE),
+        FIELD(FIELD_BIN, struct card, vpn_key, TINC_KEY_SIZE),
         FIELD(FIELD_FLAG, struct card, is_ipv4_only, 0),
         FIELD(FIELD_BIN, struct card, published, SELECTED_SIZE_MAX),
         FIELD(FIELD_BIN, struct card, dnskey, DNSKEY_SIZE),
         ARRAY_FIELD(struct card, mx_pins.pins, mx_pins.count, PINS_MAX, &pin_schema),
         FIELD(FIELD_STRING, struct card, software, 0),
+        FIELD(FIELD_FLAG, struct card, has_dynamic_address, 0),
 };
 
 static bool is_empty_or_host(const struct address *address, unsigned family_length)
@@ -75,7 +76,7 @@ static bool is_valid_card(const void *record)
 	const struct card *card = record;
 
 	return has_valid_names(card) && has_valid_addresses(card) && has_valid_sets(card) &&
-	       (card->tinc_key.length == 0 || card->tinc_key.length == TINC_KEY_SIZE) &&
+	       (card->vpn_key.length == 0 || vpn_kind_of_key(card->vpn_key.length) != VPN_OWN) &&
 	       (card->dnskey.length == 0 || card->dnskey.length == DNSKEY_SIZE);
 }
 
@@ -93,6 +94,13 @@ enum result card_sign(
         const struct card *card, const uint8_t secret[SECRET_KEY_SIZE], uint8_t **document, size_t *length)
 {
 	return signed_doc_sign(&card_type, card, secret, document, length);
+}
+
+enum vpn_kind vpn_kind_of_key(size_t length)
+{
+	if (length == TINC_KEY_SIZE)
+		return VPN_TINC;
+	return length == WIREGUARD_KEY_SIZE ? VPN_WIREGUARD : VPN_OWN;
 }
 
 bool home_equal(const struct home *a, const struct home *b)

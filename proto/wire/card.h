@@ -18,13 +18,18 @@ enum {
 	PINS_MAX = 3,        /* a member has one key; the format leaves space for a rollover */
 	PIN_SIZE = 32,       /* SHA-256 of a SubjectPublicKeyInfo (RFC 7469 2.4) */
 	TINC_KEY_SIZE = 270, /* a 2048-bit RSA public key: PKCS #1 in DER */
-	DNSKEY_SIZE = 64,    /* a public key of DNSSEC algorithm 13 (RFC 6605 4) */
-	SOFTWARE_SIZE = 32,  /* with the NUL */
+	WIREGUARD_KEY_SIZE = 32,
+	DNSKEY_SIZE = 64,   /* a public key of DNSSEC algorithm 13 (RFC 6605 4) */
+	SOFTWARE_SIZE = 32, /* with the NUL */
 };
 
-struct tinc_key {
-	bool is_set;
-	uint8_t der[TINC_KEY_SIZE];
+/* Which program runs the managed VPN (SPEC 3.9). VPN_OWN: none, the operator has set up the VPN. */
+enum vpn_kind { VPN_OWN, VPN_TINC, VPN_WIREGUARD, VPN_KINDS };
+
+/* A member's public key in the managed VPN. Its length tells the kind. */
+struct vpn_key {
+	size_t length; /* 0: the VPN is not managed */
+	uint8_t bytes[TINC_KEY_SIZE];
 };
 
 /* A member's ingress, at its VPN address. A card names no host (SPEC 8.10). */
@@ -61,12 +66,13 @@ struct card {
 	struct bytes serves;                /* set of KEY16s: the members for which it relays */
 	struct bytes domains;               /* the domains that it claims */
 	struct home home;
-	struct bytes tinc_key;  /* TINC_KEY_SIZE bytes, or empty if its VPN is not managed (SPEC 3.9) */
+	struct bytes vpn_key;   /* as in struct vpn_key */
 	bool is_ipv4_only;      /* its home's server cannot be shown an IPv6 client (SPEC 10.8) */
 	struct bytes published; /* set of KEY16s: those of `selected` that it wants in DNS */
 	struct bytes dnskey;    /* DNSKEY_SIZE bytes: the key with which it signs the pool; or empty */
 	struct mx_pins mx_pins;
 	char software[SOFTWARE_SIZE]; /* name and version, in printable ASCII; may be empty */
+	bool has_dynamic_address;     /* its public addresses change, and pass to others (SPEC 4.9) */
 };
 
 /* One pin, as the element of a FIELD_ARRAY. */
@@ -81,6 +87,9 @@ enum result card_decode(struct bytes document, bool is_verified, struct card *ou
 /* Encodes and signs a card, without validating it; see signed_doc_sign(). */
 enum result card_sign(
         const struct card *card, const uint8_t secret[SECRET_KEY_SIZE], uint8_t **document, size_t *length);
+
+/* Returns the kind of VPN whose keys have this length in bytes, or VPN_OWN. */
+enum vpn_kind vpn_kind_of_key(size_t length);
 
 /* Returns true if both have the same port, and the same pins in the same order. */
 bool home_equal(const struct home *a, const struct home *b);

@@ -86,6 +86,10 @@ static const struct field open_relay_fields[] = {
         FIELD(FIELD_FLAG, struct message, is_open_relay, 0),
 };
 
+static const struct field seen_at_fields[] = {
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct message, address, 0),
+};
+
 #define FIELDS(table) {SCHEMA(struct message, table), .framing = FRAMING_NONE}
 #define NO_FIELDS {.framing = FRAMING_NONE}
 
@@ -105,6 +109,7 @@ static const struct layout {
         [MESSAGE_RECIPIENTS] = {FIELDS(recipients_fields), NULL},
         [MESSAGE_OPEN_RELAY] = {FIELDS(open_relay_fields), NULL},
         [MESSAGE_DEFECTS] = {NO_FIELDS, &defect_entry_schema},
+        [MESSAGE_SEEN_AT] = {FIELDS(seen_at_fields), NULL},
 };
 
 enum { KNOWN_VALUES_MAX = 5 }; /* of QUEUE: the type, three fields and the list */

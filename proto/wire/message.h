@@ -35,6 +35,9 @@ enum message_type {
 	/* From a relay to a member that selects it. */
 	MESSAGE_DEFECTS = 12, /* list: what is wrong with the relay's MTA (SPEC 8.16) */
 
+	/* Between any two friends. */
+	MESSAGE_SEEN_AT = 13, /* the address from which the receiver's VPN packets come (SPEC 4.9) */
+
 	MESSAGE_TYPES
 };
 
@@ -108,6 +111,7 @@ struct message {
 	struct bytes domain;                /* RECIPIENTS */
 	struct bytes text;                  /* RECIPIENTS: local parts, each followed by a line feed */
 	bool is_open_relay;                 /* OPEN_RELAY: false withdraws the report */
+	struct address address;             /* SEEN_AT; length 0 withdraws the report */
 
 	const void *entries; /* for message_write(): the list, as an array of `count` entry structs */
 	unsigned count;

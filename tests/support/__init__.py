@@ -7,5 +7,6 @@ runner.py     pytest plugin: a sandbox for each module, parallel runs, ordered s
 smtp.py       SMTP client
 machine.py    one of several Debian hosts in a sandbox
 world.py      a small Internet: registrar, resolver, external sender
+router.py     a home router with NAT in that Internet
 community.py  members in that Internet, driven by the commands of the README
 """

@@ -11,7 +11,7 @@ from types import SimpleNamespace
 
 from tests.support import sandbox
 from tests.support.sandbox import wait_until
-from tests.support.world import NET, POOL, POOL_PARENT, PUBLIC_NETWORK, USERS, World
+from tests.support.world import NET, POOL, POOL_PARENT, PUBLIC_NETWORK, PUBLIC_NETWORK6, USERS, World
 
 SECONDS = 240  # limit for what meshd does by itself, on a busy machine
 CONF = f"/etc/meshd/{NET}/meshd.conf"
@@ -27,6 +27,7 @@ _DIAGNOSTICS = (
     f"tail -n 30 /var/log/meshd@{NET}.log",
     f"tail -n 15 /var/log/meshd-ingress@{NET}.log",
     f"tail -n 8 /var/log/tinc@{NET}.log",
+    f"tail -n 8 /var/log/meshd-vpn@{NET}.log",
     "grep -sv 'connect from\\|qmgr' /var/log/mail.log /var/log/exim4/mainlog -h | tail -n 15",
 )
 
@@ -54,10 +55,14 @@ class Community(World):
     def join(self, name, number, *options):
         """Returns a new machine on which `meshctl init` has run with these further options."""
         machine = self.add_machine(name, number, self._vpn)
-        machine.install(self.build)
-        init = f"meshctl --net {NET} init --yes --name {name} --vpn-address {machine.vpn} --pool {POOL}"
-        self.type(name, " ".join((init, *options, f"--test-networks {PUBLIC_NETWORK}")))
+        self.init(name, f"--vpn-address {machine.vpn}", *options)
         return machine
+
+    def init(self, name, *options):
+        """Installs the programs on a machine from add_machine(), and runs `meshctl init` there."""
+        self[name].install(self.build)
+        init = f"meshctl --net {NET} init --yes --name {name} --pool {POOL}"
+        self.type(name, " ".join((init, *options, f"--test-networks '{PUBLIC_NETWORK} {PUBLIC_NETWORK6}'")))
 
     def configure(self, name, setting, value):
         """Replaces a setting in a member's meshd.conf, or with None removes it. meshd notices by itself."""

@@ -19,8 +19,9 @@ from tests.support.sandbox import wait_until
 
 NET = "libre"
 POOL_PARENT, POOL = "libre.example", "mx.libre.example"
-PUBLIC_NETWORK = "203.0.113.0/24"
+PUBLIC_NETWORK, PUBLIC_NETWORK6 = "203.0.113.0/24", "2001:db8::/64"
 REGISTRAR, RESOLVER, EXTERNAL = "203.0.113.2", "203.0.113.3", "203.0.113.4"
+REGISTRAR6, RESOLVER6 = "2001:db8::2", "2001:db8::3"
 EXTERNAL_SENDER = "nico@outside.example"
 USERS = ("marta", "pepe", "postmaster")
 
@@ -58,6 +59,12 @@ ip address add {address}/24 dev "$INTERFACE"
 """
 
 
+def add_address(machine, interface, address):
+    """Adds an IPv4 address in a /24, or an IPv6 address in a /64."""
+    length, options = (64, ["nodad"]) if ":" in address else (24, [])
+    machine.run("ip", "address", "add", f"{address}/{length}", "dev", interface, *options)
+
+
 def attach(machine, network, *addresses):
     """Connects a machine to the bridge `network`, by an interface of the same name with these addresses."""
     if sandbox.run("ip", "link", "show", network, check=False).returncode != 0:
@@ -66,7 +73,7 @@ def attach(machine, network, *addresses):
     sandbox.run("ip", "link", "add", "name", port, "type", "veth", *peer)
     sandbox.run("ip", "link", "set", "dev", port, "master", network, "up")
     for address in addresses:
-        machine.run("ip", "address", "add", f"{address}/24", "dev", network)
+        add_address(machine, network, address)
     machine.run("ip", "link", "set", "dev", network, "up")
 
 
@@ -83,7 +90,7 @@ class World:
             POOL_PARENT: "",
             "outside.example": f"@ MX 10 mail\nmail A {EXTERNAL}\n",
         }
-        self._serial = 0
+        self._serial, self._nsd_conf = 0, _NSD_CONF
         self.registrar = Machine("registrar", "ns.example")
         self.external = Machine("external", "mail.outside.example")
         self.mail = Mail(self)
@@ -97,6 +104,16 @@ class World:
         self.registrar.write("/etc/unbound/root.hints", hints)
         self.registrar.write("/etc/unbound/unbound.conf", _UNBOUND_CONF)
         self.registrar.sh("systemctl start nsd unbound")
+
+    def enable_ipv6(self):
+        """Gives the registrar and its resolver IPv6, too."""
+        for address in (REGISTRAR6, RESOLVER6):
+            add_address(self.registrar, "wan", address)
+        self._nsd_conf = _NSD_CONF.replace("server:", f"server:\n    ip-address: {REGISTRAR6}")
+        self.add_records("example", f"ns.example. AAAA {REGISTRAR6}")
+        conf = f"{_UNBOUND_CONF}server:\n    interface: {RESOLVER6}\n    access-control: ::/0 allow\n"
+        self.registrar.write("/etc/unbound/unbound.conf", conf)
+        self.registrar.sh("systemctl restart nsd unbound")
 
     def _start_external(self):
         attach(self.external, "wan", EXTERNAL)
@@ -112,7 +129,7 @@ class World:
 
     def _write_zones(self):
         self._serial += 1
-        conf = _NSD_CONF
+        conf = self._nsd_conf
         for zone, records in self.zones.items():
             origin = zone.strip(".")
             children = [other for other in self.zones if other != zone and other.partition(".")[2] == origin]

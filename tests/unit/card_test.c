@@ -90,7 +90,7 @@ static void a_signed_card_with_one_invalid_field_is_rejected(void **state)
 	cards[7].selected.length--;
 	cards[8].serves.length--;
 	cards[9].domains = text_bytes("*\n");
-	cards[10].tinc_key = text_bytes("short");
+	cards[10].vpn_key = text_bytes("short");
 	assert_int_equal(round_trip(luz), RESULT_OK);
 	for (size_t i = 0; i < ARRAY_COUNT(cards); i++)
 		assert_int_equal(round_trip(cards[i]), RESULT_MALFORMED);

@@ -104,6 +104,7 @@ static void results_survive_a_round_trip(void **state)
 	                "client proxied ipv4\nquarantine 2 4096 1799999999\nrelay " KEY " 20833 7\n"},
 	        {JOB_FLUSH, ""},
 	        {JOB_SOA_SERIAL, "4294967295\n"},
+	        {JOB_HOST_LOOKUP, "192.0.2.1 -\n"},
 	};
 
 	(void)state;
@@ -134,6 +135,7 @@ static void a_result_that_is_not_understood_is_an_error(void **state)
 	        {JOB_MTA_PROBE, "up\nlocal ana..test\n"},
 	        {JOB_FLUSH, "postqueue: warning\n"},
 	        {JOB_SOA_SERIAL, "-1\n"},
+	        {JOB_HOST_LOOKUP, "2001:db8::1 192.0.2.1\n"},
 	};
 
 	(void)state;

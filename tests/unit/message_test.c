@@ -32,6 +32,7 @@ static const struct {
                 BYTES("\x93\x0a\xa3x.y\xa4luz\n")},
         {{MESSAGE_OPEN_RELAY, .is_open_relay = true}, BYTES("\x92\x0b\x01")},
         {{MESSAGE_DEFECTS, .entries = &rules, .count = 1}, BYTES("\x92\x0c\x91\x92\x02\xa1x")},
+        {{MESSAGE_SEEN_AT, .address = {4, {192, 0, 2, 1}}}, BYTES("\x92\x0d\xc4\x04\xc0\x00\x02\x01")},
 };
 
 static struct bytes wire_of(enum message_type type)

@@ -58,12 +58,13 @@ CARD = {
     "domains": "luz.example\ntienda.example\n",
     "home_port": 2525,
     "home_pins": [hashlib.sha256(b"the ingress key of luz").digest()],
-    "tinc_key": b"",
+    "vpn_key": b"",
     "ipv4_only": 0,
     "published": key16(LUZ) + key16(ANA),
     "dnskey": b"",
     "mx_pins": [hashlib.sha256(b"the MX key of luz").digest()],
     "software": "meshd 1.0",
+    "dynamic_address": 0,
 }
 
 # ana cannot reach the home of luz, but attests its relay.

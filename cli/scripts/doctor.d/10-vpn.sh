@@ -2,12 +2,12 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
 # This machine has its VPN address.
-findings='tinc_down vpn_address_missing'
+findings='vpn_down vpn_address_missing'
 
 run_check() {
 	[ -z "$vpn_device" ] || return 0
-	if [ -e "$tinc" ]; then
-		fault tinc_down "systemctl restart tinc@$net" \
+	if [ -e "$vpn_directory" ]; then
+		fault vpn_down "systemctl restart $vpn_unit" \
 			"The VPN is down: this machine doesn't have the address %s." "$vpn_address"
 	else
 		remedy=$(translate "start the VPN, or write its right address into %s/meshd.conf: \

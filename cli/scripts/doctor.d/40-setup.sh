@@ -8,7 +8,7 @@ findings='setup_missing'
 needed_parts() {
 	[ "$relay" = no ] || echo relay
 	[ "$publish" = no ] || was_reported '.id == "name_server_down"' || echo dns
-	! is_managed_vpn "$tinc" || echo tinc
+	[ -z "$vpn" ] || echo vpn
 }
 
 run_check() {

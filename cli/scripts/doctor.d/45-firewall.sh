@@ -62,8 +62,11 @@ run_check() {
 	check_port tcp "$port" "$vpn_device"
 	[ -z "$domains" ] || check_port tcp "$ingress_port" "$vpn_device"
 
+	[ -n "$public4$public6" ] || return 0
 	tinc_name=$(tinc_setting Name tinc.conf)
-	if [ -n "$tinc_name" ] && [ -n "$public4" ]; then
+	if [ "$vpn" = wireguard ]; then
+		check_port udp 655
+	elif [ -n "$tinc_name" ]; then
 		tinc_port=$(tinc_setting Port "hosts/$tinc_name")
 		check_port tcp "${tinc_port:-655}"
 		check_port udp "${tinc_port:-655}"

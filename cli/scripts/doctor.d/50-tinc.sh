@@ -46,7 +46,7 @@ run_check() {
 	address=$(tinc_setting Address "hosts/$tinc_name" | head -n 1)
 	if [ -n "$address" ]; then
 		check_address "$address"
-	elif ! is_managed_vpn "$tinc"; then # the managed VPN connects to every friend
+	elif [ -z "$vpn" ]; then # the managed VPN connects to every friend
 		check_connect_to
 	fi
 }

@@ -241,12 +241,14 @@ check_delegation() {
 	esac
 	info "Ask whoever manages %s to add these records:" "${1#*.}"
 	printf '  %s. NS %s.\n  %s. A %s\n' "$1" "$host.$1" "$host.$1" "$public4"
+	[ -z "$public6" ] || printf '  %s. AAAA %s\n' "$host.$1" "$public6"
 }
 
 # --- Main ---
 
 [ -n "$pools" ] ||
 	die "Choose a name for the pool zone. Write it into %s/meshd.conf: pool mx.libre.example" "$etc"
+[ "$dynamic" = no ] || die "A publisher needs a fixed public address, because the parent zone names it."
 require_public_address
 name_server=$(find_name_server)
 [ -n "$name_server" ] || die "This machine has no name server. Type: apt install nsd. Then type this again."

@@ -11,12 +11,21 @@ from tests.support import sandbox
 from tests.support.build import SOURCE
 
 
+def find_tests(holder):
+    """Yields the test functions of a module or a class, and those of its classes."""
+    for name in dir(holder):
+        if name.startswith("test_"):
+            yield getattr(holder, name)
+        elif name.startswith("Test"):
+            yield from find_tests(getattr(holder, name))
+
+
 @pytest.fixture(scope="module")
 def tested():
     codes = set()
     for path in (SOURCE / "tests/e2e").rglob("test_*.py"):
         module = importlib.import_module(".".join(path.relative_to(SOURCE).with_suffix("").parts))
-        for test in (value for name, value in vars(module).items() if name.startswith("test_")):
+        for test in find_tests(module):
             for marker in getattr(test, "pytestmark", ()):
                 codes.update(marker.args if marker.name == "remedy" else ())
     return codes

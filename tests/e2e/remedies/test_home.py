@@ -41,7 +41,7 @@ def test_the_mta_lacks_a_claimed_domain(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("vpn_down", "doctor:tinc_down")
+@pytest.mark.remedy("vpn_down", "doctor:vpn_down")
 def test_the_vpn_is_down(community, operator):
     community["luz"].sh(f"systemctl stop tinc@{NET}")
     operator.repair("luz")

@@ -33,7 +33,7 @@ rm -f /etc/hosts /etc/resolv.conf
 printf '127.0.0.1 localhost\n127.0.1.1 %s %s\n' "$host" "${host%%.*}" >/etc/hosts
 ip link set lo up
 
-rm -rf /etc/meshd /var/lib/meshd /var/lib/meshd-ingress /etc/tinc/* \
+rm -rf /etc/meshd /var/lib/meshd /var/lib/meshd-ingress /etc/tinc/* /etc/wireguard/* \
 	/etc/systemd/system/*.d /etc/nsd/nsd.conf.d/*
 sed -i '/^meshd\(-ingress\)\?:/d; s/\([:,]\)meshd\(,\|$\)/\1/' /etc/passwd /etc/group
 printf '%s\n' meshd:x:64321: meshd-ingress:x:64322:meshd >>/etc/group

@@ -1,10 +1,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2154,SC2034 # lib.sh lists the variables that meshctl sets, and reads `part`
 #
-# Makes tinc reconnect soon, and tell meshd when a friend is back. Without this, meshd notices within a
-# minute. For the managed VPN it also brings the firewall up to date.
-part=tinc
+# Brings the firewall of the managed VPN up to date. Makes a tinc network of the operator's reconnect soon,
+# and tell meshd when a friend is back. Without that, meshd notices within a minute.
+part=vpn
 set -eu
+
+if [ -n "$vpn" ]; then
+	# shellcheck source=/dev/null
+	. "$share/vpn/firewall.sh"
+	if ! firewall_is_current &&
+		plan_change "The firewall of the VPN. It lets friends reach only meshd and the \
+			mail server."; then
+		firewall_rules >"$vpn_directory/firewall.nft"
+		nft -f "$vpn_directory/firewall.nft"
+	fi
+	finish
+	exit
+fi
 
 [ -e "$tinc/tinc.conf" ] || die "There is no tinc net %s here, so nothing is to be set up." "$net"
 
@@ -33,14 +46,4 @@ if ! has_line "$hook" "$tinc_hook" && plan_change "%s: %s" "$hook" "$tinc_hook";
 	chmod a+x "$hook"
 fi
 
-if is_managed_vpn "$tinc"; then
-	# shellcheck source=/dev/null
-	. "$share/tinc-firewall.sh"
-	if ! firewall_is_current &&
-		plan_change "The firewall of the VPN. It lets friends reach only meshd and the \
-			mail server."; then
-		firewall_rules >"$tinc/firewall.nft"
-		nft -f "$tinc/firewall.nft"
-	fi
-fi
 finish

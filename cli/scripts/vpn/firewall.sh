@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2154 # lib.sh lists the variables that meshctl sets
 #
-# The firewall of the managed VPN, for tinc.sh and setup/tinc.sh. Friends reach only the ports of meshd and
+# The firewall of the managed VPN, for vpn.sh and setup/vpn.sh. Friends reach only the ports of meshd and
 # of the MTA, and nothing behind this machine. It is a table of its own, so it can only narrow what the
 # operator's firewall allows.
 
 firewall_table=meshd_$(printf '%s' "$net" | tr - _)
-vpn_interface=$(printf %.15s "$net")
 
 # firewall_rules: prints the file that `nft -f` loads. Loading it again replaces the table.
 firewall_rules() {
@@ -29,15 +28,25 @@ table inet $firewall_table {
 		ct state established,related accept
 		icmpv6 type echo-request accept
 		tcp dport { $ports, 2587 } accept
-		include "$tinc/firewall-local.nft"
+		include "$vpn_directory/firewall-local.nft"
 		drop
 	}
 }
 END
 }
 
+# write_firewall DIRECTORY: writes the files of a new VPN.
+write_firewall() {
+	firewall_rules >"$1/firewall.nft"
+	echo '# Your own rules for connections from friends, such as: tcp dport 22 accept' \
+		>"$1/firewall-local.nft"
+}
+
+firewall_is_loaded() {
+	nft list table inet "$firewall_table" >/dev/null 2>&1
+}
+
 # firewall_is_current: succeeds if the file matches meshd.conf, and the kernel has the table.
 firewall_is_current() {
-	firewall_rules | cmp -s - "$tinc/firewall.nft" &&
-		nft list table inet "$firewall_table" >/dev/null 2>&1
+	firewall_rules | cmp -s - "$vpn_directory/firewall.nft" && firewall_is_loaded
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meshctl with the VPN that `init` creates. tinc.sh is a stub that prints its arguments."""
+"""meshctl with the VPN that `init` creates. vpn.sh is a stub that prints its arguments."""
 
 import base64
 import hashlib
@@ -13,6 +13,7 @@ import pytest
 from tests.cli.server import NET
 
 TINC_KEY = "MIIBCgKCAQEA" + "ab/+" * 87
+WIREGUARD_KEY = base64.b64encode(bytes(range(32))).decode()
 LUZ_ADDRESS = "fd42:6d65:7368:1::21"
 LUZ_HOST = LUZ_ADDRESS.replace(":", "_")
 
@@ -29,7 +30,7 @@ def tinc(blank):
     directory = blank.prefix / "etc/tinc" / NET
     pem = f"-----BEGIN RSA PUBLIC KEY-----\n{textwrap.fill(TINC_KEY, 64)}\n-----END RSA PUBLIC KEY-----\n"
     blank.init("--public-address", "203.0.113.21", address=LUZ_ADDRESS)
-    blank.stub_script("tinc.sh", 'echo "$tinc"; for argument; do echo "<$argument>"; done\n')
+    blank.stub_script("vpn.sh", 'echo "$tinc"; for argument; do echo "<$argument>"; done\n')
     (directory / "hosts").mkdir(parents=True)
     (directory / "tinc.conf").write_text(f"# Made by meshctl init.\nName = {LUZ_HOST}\n")
     (directory / "hosts" / LUZ_HOST).write_text(f"Subnet = {LUZ_ADDRESS}/128\n\n{pem}")
@@ -51,6 +52,7 @@ def test_friend_adds_the_peer_from_a_wrapped_line(blank, tinc, ana):
     wrapped = "".join(f"> {part}\n" for part in [*ana.split(), "-", *re.findall(".{1,60}", TINC_KEY)])
     output = blank.ok("friend", "add", stdin=wrapped)
     assert f"{tinc}\n<add-peer>\n<{derived_address(ana)}>\n<{TINC_KEY}>\n<>\n" in output
+    assert blank.read("friends").split()[-1] == "-"
 
 
 def test_friend_refuses_an_address_that_is_not_derived_from_the_key(blank, tinc, key_line_of):
@@ -65,7 +67,7 @@ def test_block_removes_the_peer(blank, tinc, ana):
 
 def test_block_warns_when_the_last_peer_goes(build, blank, tinc, key_line_of):
     stubs = "systemctl() { :; }; sleep() { :; }"
-    blank.stub_script("tinc.sh", f"{stubs}; share={build.share}; . $share/tinc.sh\n")
+    blank.stub_script("vpn.sh", f"{stubs}; share={build.share}; . $share/vpn.sh\n")
     lines = [key_line_of("ana"), key_line_of("rosa")]
     for line in lines:
         (tinc / "hosts" / derived_address(line).replace(":", "_")).touch()
@@ -86,8 +88,16 @@ def test_an_interrupted_init_resumes(blank, tinc):
 
 @pytest.mark.parametrize(
     "tail",
-    ["", "203.0.113.1", f"x {TINC_KEY}", f"- {TINC_KEY[1:]}", "- " + "$(id)" * 72, f"- {TINC_KEY} more"],
-    ids=["none", "no key", "bad address", "short key", "not base64", "trailing text"],
+    [
+        "",
+        "203.0.113.1",
+        f"x {TINC_KEY}",
+        f"a.example,- {TINC_KEY}",
+        f"- {TINC_KEY[1:]}",
+        "- " + "$(id)" * 72,
+        f"- {TINC_KEY} more",
+    ],
+    ids=["none", "no key", "bad host", "host and none", "short key", "not base64", "trailing text"],
 )
 def test_invalid_tinc_fields_change_nothing(blank, tinc, ana, tail):
     blank.refuses("friend", "add", f"{ana} {tail}")
@@ -98,8 +108,17 @@ def test_a_member_of_another_vpn_is_refused(blank, tinc, key_line_of):
     assert "another VPN" in blank.refuses("friend", "add", key_line_of("ana"))
 
 
+def test_a_member_of_the_other_kind_of_vpn_is_refused(blank, tinc, ana):
+    assert "init --vpn wireguard" in blank.refuses("friend", "add", f"{ana} - {WIREGUARD_KEY}")
+
+
+def test_the_hosts_of_a_line_are_kept(blank, tinc, ana):
+    blank.ok("friend", "add", f"{ana} ana.dyn.example,2001:db8::11 {TINC_KEY}")
+    assert blank.read("friends").split()[-2:] == ["ana.dyn.example", "2001:db8::11"]
+
+
 def test_a_new_member_is_shown_how_to_join_the_friends_vpn(server, ana):
-    assert "init --vpn-address new" in server.refuses("friend", "add", f"{ana} - {TINC_KEY}")
+    assert "init --vpn tinc" in server.refuses("friend", "add", f"{ana} - {TINC_KEY}")
     assert server.read("friends") == ""
 
 
@@ -108,4 +127,4 @@ def test_the_operators_own_tinc_network_is_left_alone(blank, tinc, ana):
     assert len(blank.key_line().split()) == 5
     assert "<add-peer>" not in blank.ok("friend", "add", f"{ana} - {TINC_KEY}")
     (blank.etc / "meshd.conf").unlink()
-    assert "tinc already has a net" in blank.refuses("init", "--yes", "--vpn-address", "new")
+    assert "tinc already has a net" in blank.refuses("init", "--yes", "--vpn", "tinc")

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The managed VPN: a tinc network that `init` creates for a community that has none. It links friends only
- * (SPEC 3.9). Each address is derived from a member's key, so nobody assigns addresses. A network that the
- * operator set up is never changed. cli/scripts/tinc.sh does the work.
+ * The managed VPN: a tinc or WireGuard network that `init` creates for a community that has none. It links
+ * friends only (SPEC 3.9). Each address is derived from a member's key, so nobody assigns addresses. A
+ * network that the operator set up is never changed. cli/scripts/vpn.sh does the work.
  *
  * Functions that return EXIT_FAILED or false have printed the error.
  */
@@ -10,6 +10,7 @@
 
 #include "cli/cli.h"
 #include "cli/keyline.h"
+#include "store/vpn_config.h"
 
 /* Returns the address that the member with this key has in a managed VPN. */
 struct address vpn_address_of(const uint8_t key[KEY_SIZE]);
@@ -18,10 +19,11 @@ struct address vpn_address_of(const uint8_t key[KEY_SIZE]);
  */
 bool vpn_is_unfinished(const struct paths *paths, const struct config *config);
 
-/* Creates the managed VPN and starts it. */
-enum exit_status vpn_create(const struct cli *cli, const struct config *config);
+/* Creates the managed VPN and starts it. Asks before it installs a package, unless `may_install`. */
+enum exit_status vpn_create(
+        const struct cli *cli, const struct config *config, enum vpn_kind kind, bool may_install);
 
-/* Prints this server's key line (SPEC 3.7), with the fields for tinc if the VPN is managed. */
+/* Prints this server's key line (SPEC 3.7), with the last two fields if the VPN is managed. */
 void vpn_print_key_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
 
 /* Checks that the member of `line` is in the same VPN as this server, at an address that can be its own. */

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl vpn-monitor`, which the unit meshd-vpn@NET runs as root: brings a link of the managed VPN back
+ * after a friend's public address has changed.
+ *
+ * For each friend that is not connected, it gives the VPN the places where that friend may be: the addresses
+ * in its card, which other friends pass on; the hosts of its key line; and its host name in the pool. meshd
+ * is not trusted, so only public addresses are taken from it. A wrong one costs an attempt: the VPN checks
+ * keys.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/control_client.h"
+#include "cli/public_address.h"
+#include "cli/render/text.h"
+#include "cli/script.h"
+#include "cli/vpn.h"
+#include "proto/util/buffer.h"
+
+enum { ROUND_S = 10 };
+
+/* Returns meshd's entry for the friend, borrowed, or NULL. */
+static const json_t *find_entry(const json_t *members, const struct friend *friend)
+{
+	struct key_text key = key_text(friend->key);
+
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		if (strcmp(field_text(json_array_get(members, i), "key"), key.text) == 0)
+			return json_array_get(members, i);
+	}
+	return NULL;
+}
+
+static void add_card_address(
+        struct buffer *line, const struct settings *settings, const struct friend *friend, const char *text)
+{
+	struct address address = public_address_parse(settings, text);
+
+	if (address.length == 0)
+		return;
+	for (unsigned i = 0; i < friend->vpn_hosts.count; i++) {
+		if (strcmp(friend->vpn_hosts.list[i].text, address_text(&address).text) == 0)
+			return;
+	}
+	buffer_append_texts(line, " ", address_text(&address).text);
+}
+
+/* Appends the line "PEER HOST..." of vpn.sh. `entry` may be NULL. */
+static void add_line(struct buffer *lines, const struct settings *settings, const struct friend *friend,
+        const json_t *entry)
+{
+	const char *card_name = field_text(entry, "card_name");
+	char label[HOST_LABEL_BYTES];
+
+	buffer_append_texts(lines, address_text(&friend->endpoint.address).text);
+	add_card_address(lines, settings, friend, field_text(entry, "public4"));
+	add_card_address(lines, settings, friend, field_text(entry, "public6"));
+	for (unsigned i = 0; i < friend->vpn_hosts.count; i++)
+		buffer_append_texts(lines, " ", friend->vpn_hosts.list[i].text);
+	if (settings->pool_count > 0 && field_flag(entry, "has_dynamic_address") &&
+	        field_flag(entry, "offers_relay") &&
+	        host_label(card_name, strlen(card_name), friend->key, label) == RESULT_OK)
+		buffer_append_texts(lines, " ", label, ".", settings->pools[0].text);
+	buffer_append_texts(lines, "\n");
+}
+
+static void follow_friends(const struct cli *cli, const struct config *config, enum vpn_kind kind)
+{
+	const struct settings *settings = &config->settings;
+	struct buffer lines = {.max = SIZE_MAX};
+	json_t *members = NULL;
+	/* Without meshd all links seem down. tinc would drop live ones, and resolves host names by itself. */
+	bool may_follow = client_call(cli, "members", 0, NULL, &members) == EXIT_OK || kind != VPN_TINC;
+	size_t length;
+
+	for (unsigned i = 0; may_follow && i < settings->friend_count; i++) {
+		const json_t *entry = find_entry(members, &settings->friends[i]);
+
+		if (!field_flag(entry, "connected"))
+			add_line(&lines, settings, &settings->friends[i], entry);
+	}
+	json_decref(members);
+	char *input = (char *)buffer_take_text(&lines, &length);
+
+	script_run_with_input(cli, config, "vpn.sh", (const char *const[]){"follow", NULL}, input);
+	free(input);
+}
+
+enum exit_status command_vpn_monitor(struct cli *cli)
+{
+	enum vpn_kind kind;
+
+	while ((kind = vpn_config_kind(&cli->paths)) != VPN_OWN) {
+		struct config config;
+		struct config_error error;
+
+		/* meshd reports an error in the files. */
+		if (config_load(cli->paths.etc, NULL, &config, &error) == RESULT_OK)
+			follow_friends(cli, &config, kind);
+		config_fini(&config);
+		sleep(ROUND_S);
+	}
+	return EXIT_OK;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * This server's current public addresses, for the key line and the scripts.
+ */
+#pragma once
+
+#include "cli/cli.h"
+
+struct public_addresses {
+	struct address address4, address6; /* length 0: none, or not known yet */
+};
+
+/* Returns those of meshd.conf if they are fixed; else those that meshd has found. Prints nothing. */
+struct public_addresses public_addresses_get(const struct cli *cli, const struct settings *settings);
+
+/* Parses an address that meshd has given, and that root is to use. Length 0 unless it is public. */
+struct address public_address_parse(const struct settings *settings, const char *text);

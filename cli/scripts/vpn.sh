@@ -1,0 +1,100 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2154,SC2034,SC2030,SC2031 # lib.sh lists the variables that meshctl sets
+#
+# The managed VPN (see cli/vpn.h). PEER is a friend's VPN address, and each HOST a name or an address at which
+# the Internet may find that friend; empty ones are ignored.
+#	vpn.sh create tinc|wireguard yes|ask	whether missing packages may be installed
+#	vpn.sh check-peer PEER KEY		fails if add-peer would harm another link
+#	vpn.sh add-peer PEER KEY HOST...
+#	vpn.sh remove-peer PEER
+#	vpn.sh follow				reads a line "PEER HOST..." for each unconnected friend
+#
+# vpn/KIND.sh has a function for each of these, and also `destroy`. It keeps one file for each peer in $peers.
+# For each live link, it records the address from which the packets come in $run/seen (store/vpn_config.h).
+set -eu
+verb=$1
+shift
+former=$vpn
+[ "$verb" != create ] || vpn=$1
+# shellcheck source=/dev/null
+. "$share/lib.sh"
+# shellcheck source=/dev/null
+. "$share/vpn/firewall.sh"
+
+run=/run/meshd-vpn/$net
+
+# host_name VPN_ADDRESS: prints the name of a host and of its files. Members' names aren't unique.
+host_name() {
+	printf '%s\n' "$1" | tr : _
+}
+
+# has_peers: succeeds if the VPN has any friend.
+has_peers() {
+	[ -n "$(find "$peers" -type f ! -name "$(host_name "$vpn_address")")" ]
+}
+
+# require_program PROGRAM PACKAGE: notes PACKAGE for install_packages, if PROGRAM is missing.
+require_program() {
+	command -v "$1" >/dev/null || packages="${packages:+$packages }$2"
+}
+
+install_packages() {
+	[ -n "$packages" ] || return 0
+	if [ "$may_install" != yes ] && [ -t 0 ]; then
+		translate "The VPN needs these packages: %s. Install them? [Y/n]" "$packages" | tr '\n' ' '
+		read -r answer
+		case $answer in '' | [YySs]*) may_install=yes ;; esac
+	fi
+	[ "$may_install" = yes ] || die "Install these packages first: %s" "$packages"
+	# What wireguard-tools recommends is a kernel.
+	# shellcheck disable=SC2086 # one argument for each
+	apt-get install -y --no-install-recommends $packages ||
+		die "Install these packages first: %s" "$packages"
+}
+
+# destroy_former: deletes the managed VPN of the other kind, which an earlier init has made.
+destroy_former() (
+	vpn=$former
+	# shellcheck source=/dev/null
+	. "$share/lib.sh"
+	# shellcheck source=/dev/null
+	. "$share/vpn/$vpn.sh"
+	! has_peers || die "This server has friends in a VPN with %s. Remove them first." "$vpn"
+	systemctl disable --now "$vpn_unit" 2>/dev/null || :
+	destroy
+)
+
+start_vpn() {
+	[ -d /run/systemd/system ] || die "Without systemd, start the VPN yourself: %s" "$start_command"
+	systemctl enable "$vpn_unit" 2>/dev/null
+	systemctl start "$vpn_unit"
+}
+
+# shellcheck source=/dev/null
+. "$share/vpn/$vpn.sh"
+case $verb in
+create)
+	packages='' may_install=$2
+	require_program nft nftables
+	install_programs
+	[ -z "$former" ] || [ "$former" = "$vpn" ] || destroy_former
+	[ "$former" = "$vpn" ] || create
+	start_vpn
+	;;
+check-peer) check_peer "$@" ;;
+add-peer)
+	add_peer "$@"
+	start_vpn
+	;;
+remove-peer)
+	[ -e "$peers/$(host_name "$1")" ] || exit 0
+	remove_peer "$1"
+	has_peers || info "Now no friend connects this server with the VPN. Exchange keys with another \
+		friend who has a public address. Type: meshctl friend add"
+	;;
+follow)
+	[ -n "$(ip -o address show to "$vpn_address")" ] || exit 0 # the VPN is stopped
+	firewall_is_loaded || nft -f "$vpn_directory/firewall.nft" # another firewall has flushed all rules
+	follow
+	;;
+esac

@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2154,SC2034 # sourced by vpn.sh, and shares its variables
+#
+# The managed VPN with tinc. TunnelServer makes tinc trust only its own host files and forward no routing
+# information. With forwarding off, no packet passes through this host. So only friends are linked.
+
+peers=$tinc/hosts
+start_command="tincd -n $net"
+
+install_programs() {
+	require_program tincd tinc
+	install_packages
+}
+
+# write_hooks DIRECTORY: writes the scripts that tinc runs.
+write_hooks() {
+	cat >"$1/tinc-up" <<-END
+		#!/bin/sh
+		set -e # no address without the firewall
+		nft -f "$tinc/firewall.nft"
+		ip link set dev "\$INTERFACE" up
+		ip address add $vpn_address/64 dev "\$INTERFACE" nodad
+	END
+	cat >"$1/tinc-down" <<-END
+		#!/bin/sh
+		nft delete table inet $firewall_table
+	END
+	cat >"$1/host-up" <<-END
+		#!/bin/sh
+		$tinc_hook
+		umask 022
+		mkdir -p $run/seen
+		echo "\$REMOTEADDRESS" >"$run/seen/\$NODE"
+	END
+	cat >"$1/host-down" <<-END
+		#!/bin/sh
+		rm -f "$run/seen/\$NODE"
+	END
+	chmod 755 "$1/tinc-up" "$1/tinc-down" "$1/host-up" "$1/host-down"
+}
+
+create() {
+	new=$tinc.new # renamed when complete, so that an interrupted init can be repeated
+	own=$(host_name "$vpn_address")
+	rm -rf "$new"
+	mkdir -p "$new/hosts"
+	cat >"$new/tinc.conf" <<-END
+		# Made by meshctl init. meshctl friend add adds friends.
+		Name = $own
+		Interface = $vpn_interface
+		Mode = router
+		PingInterval = 15
+		MaxTimeout = 30
+		TunnelServer = yes
+		Forwarding = off
+		Broadcast = no
+	END
+	write_hooks "$new"
+	write_firewall "$new"
+	printf 'Subnet = %s/128\n' "$vpn_address" >"$new/hosts/$own"
+	problem=$(tincd -c "$new" -K2048 </dev/null 2>&1) || die "%s" "$problem"
+	mv -T "$new" "$tinc"
+	info "tinc makes a VPN. Its port 655 has to be open, for TCP and UDP."
+}
+
+destroy() {
+	rm -r "$tinc"
+}
+
+# A host is known by its name, so one with another's key harms only itself.
+check_peer() {
+	:
+}
+
+# Never restart: if tinc 1.0 starts twice in one second, its peers discard its messages as old.
+reload_tinc() {
+	systemctl try-reload-or-restart "$vpn_unit" 2>/dev/null || tincd -n "$net" -kHUP 2>/dev/null || :
+}
+
+# address_lines HOST...: tinc tries them in turn, and resolves a name each time.
+address_lines() {
+	for host; do
+		[ -z "$host" ] || echo "Address = $host"
+	done
+}
+
+# write_host NAME TEXT: replaces a host file. tinc then drops that link, and dials if it has an address.
+write_host() {
+	printf '%s\n' "$2" >"$peers/.new"
+	mv "$peers/.new" "$peers/$1"
+	sed -i "/^ConnectTo = $1\$/d" "$tinc/tinc.conf"
+	! grep -q ^Address "$peers/$1" || echo "ConnectTo = $1" >>"$tinc/tinc.conf"
+	reload_tinc
+}
+
+add_peer() {
+	peer=$1 peer_key=$2
+	shift 2
+	write_host "$(host_name "$peer")" "$(
+		address_lines "$@"
+		printf 'Subnet = %s/128\n-----BEGIN RSA PUBLIC KEY-----\n' "$peer"
+		printf '%s\n' "$peer_key" | fold -w 64
+		echo "-----END RSA PUBLIC KEY-----"
+	)"
+}
+
+remove_peer() {
+	rm "$peers/$(host_name "$1")"
+	sed -i "/^ConnectTo = $(host_name "$1")\$/d" "$tinc/tinc.conf"
+	reload_tinc
+}
+
+follow() {
+	while read -r peer hosts; do
+		file=$peers/$(host_name "$peer")
+		if [ ! -e "$file" ] || [ -z "$hosts" ]; then continue; fi
+		# shellcheck disable=SC2086 # one argument for each
+		text=$(address_lines $hosts && grep -v ^Address "$file")
+		[ "$text" != "$(cat "$file")" ] || continue
+		echo "looking for $peer at $hosts"
+		write_host "${file##*/}" "$text" </dev/null
+	done
+}

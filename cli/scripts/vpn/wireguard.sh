@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2154,SC2034 # sourced by vpn.sh, and shares its variables
+#
+# The managed VPN with WireGuard. wg-quick runs it, with the kernel's module or else with wireguard-go. Each
+# peer may use one address only, and nothing is forwarded. So only friends are linked.
+#
+# WireGuard has one endpoint for a peer, resolves no names by itself, and follows a peer that moves only if
+# that peer reaches us. So `follow` tries the hosts of a silent peer in turn.
+
+KEEPALIVE_S=15 # keeps the way through a NAT open, and shows that the link is alive
+SILENT_ROUNDS=2 # of `follow`, 10 s apart, in which a live link would have brought a keepalive
+HANDSHAKE_AGE_MAX_S=180
+
+peers=$vpn_directory/peers
+conf=$wireguard/$vpn_interface.conf
+start_command="wg-quick up $vpn_interface"
+
+kernel_has_wireguard() {
+	unshare --net ip link add probe type wireguard 2>/dev/null || [ -e /sys/module/wireguard ]
+}
+
+install_programs() {
+	[ "$vpn_interface" = "$net" ] || die "With WireGuard, the name of the net has 15 characters at most."
+	require_program wg-quick wireguard-tools
+	kernel_has_wireguard || require_program wireguard-go wireguard-go
+	install_packages
+}
+
+write_conf() (
+	umask 077
+	find "$peers" -type f -exec cat {} + | cat "$vpn_directory/interface" - >"$conf.new"
+	mv "$conf.new" "$conf"
+)
+
+# Port 655 is tinc's, so that one firewall rule serves both, and the operator's own WireGuard keeps 51820.
+# The MTU is the least of IPv6, which fits into any line.
+create() (
+	umask 077
+	mkdir -p "$peers"
+	secret=$(wg genkey)
+	cat >"$vpn_directory/interface" <<-END
+		# Made by meshctl init. It is written anew for each friend, from the files in $vpn_directory.
+		[Interface]
+		PrivateKey = $secret
+		ListenPort = 655
+		Address = $vpn_address/64
+		MTU = 1280
+		Table = off
+		PreUp = nft -f $vpn_directory/firewall.nft
+		PostDown = nft delete table inet $firewall_table || :
+	END
+	write_firewall "$vpn_directory"
+	write_conf
+	umask 022
+	wg pubkey >"$etc/wireguard.pub.new" <<-END
+		$secret
+	END
+	mv "$etc/wireguard.pub.new" "$etc/wireguard.pub" # marks the VPN as complete
+	info "WireGuard makes a VPN. Its port 655 has to be open, for UDP."
+)
+
+destroy() {
+	rm -r "$etc/wireguard.pub" "$conf" "$vpn_directory"
+}
+
+is_up() {
+	wg show "$vpn_interface" listen-port >/dev/null 2>&1
+}
+
+# A peer is known by its key, so a line with the key of another one would take over that link.
+check_peer() {
+	if has_line "$etc/wireguard.pub" "$2" ||
+		grep -rqFx --exclude="$(host_name "$1")" -e "PublicKey = $2" "$peers"; then
+		die "This line has the WireGuard key of another server. Ask your friend for the line that \
+			meshctl key prints there."
+	fi
+}
+
+# endpoints HOST...: prints ADDRESS:PORT for each address of the hosts to which we have a route.
+endpoints() {
+	for host; do
+		[ -z "$host" ] || getent ahosts "$host" || :
+	done | awk '!seen[$1]++ { print $1 }' | while read -r address; do
+		ip route get "$address" >/dev/null 2>&1 || continue
+		case $address in
+		*:*) echo "[$address]:655" ;;
+		*) echo "$address:655" ;;
+		esac
+	done
+}
+
+# dial KEY ENDPOINT: switching the keepalive on sends a packet at once.
+dial() {
+	wg set "$vpn_interface" peer "$1" ${2:+endpoint "$2"} persistent-keepalive off
+	wg set "$vpn_interface" peer "$1" persistent-keepalive $KEEPALIVE_S
+}
+
+# The file gets no host name: wg-quick would not start while that cannot be resolved.
+add_peer() {
+	peer=$1 peer_key=$2 file=$peers/$(host_name "$1")
+	shift 2
+	[ ! -e "$file" ] || has_line "$file" "PublicKey = $peer_key" || remove_peer "$peer"
+	endpoint=$(endpoints "$@" | head -n 1)
+	cat >"$file" <<-END
+
+		[Peer]
+		PublicKey = $peer_key
+		AllowedIPs = $peer/128
+		PersistentKeepalive = $KEEPALIVE_S
+		${endpoint:+Endpoint = $endpoint}
+	END
+	write_conf
+	is_up || return 0
+	wg set "$vpn_interface" peer "$peer_key" allowed-ips "$peer/128"
+	dial "$peer_key" "$endpoint"
+}
+
+remove_peer() {
+	old_file=$peers/$(host_name "$1")
+	! is_up || wg set "$vpn_interface" peer "$(sed -n 's/^PublicKey = //p' "$old_file")" remove
+	rm -f "$old_file" "$run/seen/${old_file##*/}"
+	write_conf
+}
+
+# list_links: prints "NAME KEY RECEIVED_BYTES ADDRESS" for each peer. ADDRESS is missing if the link is down.
+list_links() {
+	wg show "$vpn_interface" dump | awk -v oldest=$(($(date +%s) - HANDSHAKE_AGE_MAX_S)) 'NR > 1 {
+		sub("/.*", "", $4)
+		gsub(":", "_", $4)
+		gsub(/^\[|\]?:[0-9]+$/, "", $3)
+		print $4, $1, $6, ($5 > oldest ? $3 : "")
+	}'
+}
+
+# record_sighting NAME ADDRESS: writes only a change, since meshd may be reading.
+record_sighting() {
+	recorded=
+	[ ! -e "$run/seen/$1" ] || read -r recorded <"$run/seen/$1"
+	[ "$recorded" = "$2" ] || echo "$2" >"$run/seen/$1"
+}
+
+# count_silence NAME RECEIVED_BYTES: sets $silence to the number of rounds in which nothing has come.
+count_silence() {
+	last_received='' silence=0
+	[ ! -e "$run/silence/$1" ] || read -r last_received silence <"$run/silence/$1"
+	[ "$last_received" = "$2" ] && silence=$((silence + 1)) || silence=0
+	echo "$2 $silence" >"$run/silence/$1"
+}
+
+# redial NAME KEY: tries the next host of this peer, if it has any in $unconnected.
+redial() {
+	hosts=$(printf '%s\n' "$unconnected" |
+		awk -v name="$1" '{ gsub(":", "_", $1) } $1 == name { $1 = ""; print }')
+	# shellcheck disable=SC2086 # one argument for each
+	endpoint=$(endpoints $hosts | awk -v round=$((silence - SILENT_ROUNDS)) \
+		'{ list[NR] = $0 } END { if (NR > 0) print list[round % NR + 1] }')
+	[ -z "$endpoint" ] || dial "$2" "$endpoint"
+}
+
+follow() {
+	unconnected=$(cat)
+	mkdir -p "$run/seen" "$run/silence"
+	list_links | while read -r peer peer_key received seen; do
+		count_silence "$peer" "$received"
+		if [ "$silence" -lt $SILENT_ROUNDS ]; then
+			record_sighting "$peer" "$seen"
+		else
+			record_sighting "$peer" '' # the endpoint is our own guess now
+			redial "$peer" "$peer_key" </dev/null
+		fi
+	done
+}

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/announce/public_address.h"
+
+#include "proto/util/sorted.h"
+
+enum {
+	LOOKUP_INTERVAL_MS = 60000, /* the usual TTL of dynamic DNS */
+	WITNESSES_MIN = 2,
+};
+
+static bool is_same(const struct address *a, const struct address *b)
+{
+	return address_compare(a, b) == 0;
+}
+
+/* --- What we tell friends --- */
+
+static struct address sighting_of(const struct network_view *network, const uint8_t friend[KEY_SIZE])
+{
+	for (unsigned i = 0; i < CARD_FRIENDS_MAX && network->sightings[i].address.length > 0; i++) {
+		if (by_key(network->sightings[i].friend, friend) == 0)
+			return network->sightings[i].address;
+	}
+	return (struct address){.length = 0};
+}
+
+static void tell_friends(const struct network_view *network, struct context *ctx, const struct peers *peers)
+{
+	for (unsigned i = 0; i < peers->count; i++) {
+		struct peer *peer = peers->list[i];
+		struct message message = {.type = MESSAGE_SEEN_AT};
+
+		if (!peer->is_up)
+			continue;
+		message.address = sighting_of(network, peer->key);
+		if (is_same(&message.address, &peer->told_seen_at))
+			continue;
+		peer->told_seen_at = message.address;
+		peer_send(peer, ctx, &message);
+	}
+}
+
+/* --- What friends tell us --- */
+
+/* Returns how many friends see us at `address`. A publisher, or our only friend, counts as enough of them. */
+static unsigned count_witnesses(const struct context *ctx, const struct peers *peers,
+        const struct delegation *delegation, const struct address *address)
+{
+	struct bytes publishers = delegation_publishers(delegation);
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < peers->count; i++) {
+		const struct peer *peer = peers->list[i];
+
+		if (!peer->is_up || !is_same(&peer->sees_us_at, address))
+			continue;
+		if (ctx->settings->friend_count == 1 ||
+		        sorted_set_contains(publishers, KEY_SIZE, peer->key, KEY_SIZE))
+			count += WITNESSES_MIN;
+		else
+			count++;
+	}
+	return count;
+}
+
+/* Returns the public IPv4 address that has enough witnesses, and more than any other; else length 0. */
+static struct address witnessed_address(
+        const struct context *ctx, const struct peers *peers, const struct delegation *delegation)
+{
+	static const struct address none;
+	struct address best = none;
+	unsigned best_count = WITNESSES_MIN - 1;
+
+	for (unsigned i = 0; i < peers->count; i++) {
+		const struct address *address = &peers->list[i]->sees_us_at;
+		unsigned count;
+
+		if (address->length != ADDRESS_V4_BYTES || !settings_is_public(ctx->settings, address))
+			continue;
+		count = count_witnesses(ctx, peers, delegation, address);
+		if (count > best_count) {
+			best = *address;
+			best_count = count;
+		} else if (count == best_count && !is_same(address, &best)) {
+			best = none;
+		}
+	}
+	return best;
+}
+
+/* --- The host name --- */
+
+int64_t public_address_deadline(const struct public_address *state, const struct context *ctx)
+{
+	bool is_waiting = ctx->settings->public_source == ADDRESS_BY_NAME && state->job_id == 0;
+
+	return is_waiting ? state->lookup_ms : NEVER_MS;
+}
+
+void public_address_refresh(struct public_address *state)
+{
+	state->job_id = 0;
+	state->lookup_ms = 0;
+}
+
+static void start_lookup(struct public_address *state, struct context *ctx)
+{
+	struct job_request request = {.type = JOB_HOST_LOOKUP};
+
+	domain_list_add(&request.domains, text_bytes(ctx->settings->public_host.text));
+	state->job_id = context_start_job(ctx, &request);
+}
+
+void public_address_on_result(
+        struct public_address *state, const struct context *ctx, const struct job_result *result)
+{
+	if (!claim_pending(&state->job_id, result->id))
+		return;
+	state->lookup_ms = ctx->now.mono_ms + LOOKUP_INTERVAL_MS;
+	memcpy(state->reason, result->reason, REASON_SIZE);
+	if (result->error == JOB_OK)
+		state->resolved = result->host_lookup;
+}
+
+/* --- The addresses in force --- */
+
+static void follow(struct context *ctx, struct address *current, const struct address *found)
+{
+	if (found->length > 0 && !is_same(current, found))
+		context_event(ctx, &(struct event){.code = EVENT_PUBLIC_ADDRESS_FOUND, .address = found});
+	*current = *found;
+}
+
+static void find_addresses(struct public_address *state, struct context *ctx, const struct peers *peers,
+        const struct delegation *delegation)
+{
+	bool is_by_name = ctx->settings->public_source == ADDRESS_BY_NAME;
+	struct address found4 = is_by_name ? state->resolved.address4 : state->network.local4;
+	struct address found6 = is_by_name ? state->resolved.address6 : state->network.local6;
+	bool is_known;
+
+	if (!is_by_name && found4.length == 0)
+		found4 = witnessed_address(ctx, peers, delegation);
+	if (found4.length > 0)
+		follow(ctx, &state->current4, &found4);
+	if (found4.length > 0 || found6.length > 0)
+		follow(ctx, &state->current6, &found6);
+
+	is_known = found4.length > 0 || (found6.length > 0 && !ctx->settings->relay);
+	if (is_known)
+		state->unknown_ms = 0;
+	else if (state->unknown_ms == 0)
+		state->unknown_ms = max_ms(ctx->now.mono_ms, 1);
+}
+
+void public_address_run(struct public_address *state, struct context *ctx, const struct members *members,
+        const struct peers *peers, const struct delegation *delegation)
+{
+	struct settings *settings = ctx->settings;
+	const struct card *last_card = &members->self->card;
+
+	tell_friends(&state->network, ctx, peers);
+	if (settings->public_source == ADDRESS_FIXED) {
+		state->has_started = false;
+		state->unknown_ms = 0;
+		return;
+	}
+	if (!state->has_started) {
+		state->has_started = true;
+		state->current4 = last_card->public4;
+		state->current6 = last_card->public6;
+	}
+	if (public_address_deadline(state, ctx) <= ctx->now.mono_ms)
+		start_lookup(state, ctx);
+	find_addresses(state, ctx, peers, delegation);
+	if (is_same(&settings->public4, &state->current4) && is_same(&settings->public6, &state->current6))
+		return;
+	settings->public4 = state->current4;
+	settings->public6 = state->current6;
+	ctx->settings_generation++;
+}

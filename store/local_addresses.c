@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "store/local_addresses.h"
+
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <unistd.h>
+
+#include <linux/in6.h>
+
+/* Reserved for documentation, so only the default route leads there. */
+static const struct address elsewhere4 = {ADDRESS_V4_BYTES, {192, 0, 2, 1}};
+static const struct address elsewhere6 = {ADDRESS_V6_BYTES, {0x3f, 0xff, [15] = 1}};
+
+union socket_address {
+	struct sockaddr any;
+	struct sockaddr_in v4;
+	struct sockaddr_in6 v6;
+};
+
+struct address local_address_of(const void *sockaddr)
+{
+	const struct sockaddr_in *v4 = sockaddr;
+	const struct sockaddr_in6 *v6 = sockaddr;
+	struct address address = {.length = 0};
+
+	if (sockaddr != NULL && v4->sin_family == AF_INET)
+		(void)address_decode((const uint8_t *)&v4->sin_addr, ADDRESS_V4_BYTES, &address);
+	else if (sockaddr != NULL && v4->sin_family == AF_INET6)
+		(void)address_decode(v6->sin6_addr.s6_addr, ADDRESS_V6_BYTES, &address);
+	return address;
+}
+
+/* Connecting a datagram socket only selects the route; any port but 0 will do. */
+struct address local_source_address(const struct address *to)
+{
+	static const int stable = IPV6_PREFER_SRC_PUBLIC;
+	union socket_address remote = {.v6 = {.sin6_family = AF_INET6, .sin6_port = 1}}, local = {.v6 = {0}};
+	struct address source = {.length = 0};
+	socklen_t length = sizeof local;
+	int socket_fd;
+
+	if (to->length == ADDRESS_V4_BYTES) {
+		remote.v4 = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = 1};
+		memcpy(&remote.v4.sin_addr, to->bytes, ADDRESS_V4_BYTES);
+	} else {
+		memcpy(&remote.v6.sin6_addr, to->bytes, ADDRESS_V6_BYTES);
+	}
+	socket_fd = socket(remote.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (socket_fd < 0)
+		return source;
+	if (to->length == ADDRESS_V6_BYTES)
+		setsockopt(socket_fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &stable, sizeof stable);
+	if (connect(socket_fd, &remote.any, sizeof remote) == 0 &&
+	        getsockname(socket_fd, &local.any, &length) == 0)
+		source = local_address_of(&local);
+	close(socket_fd);
+	return source;
+}
+
+struct address local_public_address(const struct settings *settings, unsigned length)
+{
+	struct address found = local_source_address(length == ADDRESS_V4_BYTES ? &elsewhere4 : &elsewhere6);
+	struct ifaddrs *interfaces;
+
+	if (settings_is_public(settings, &found))
+		return found;
+	found = (struct address){.length = 0};
+	if (getifaddrs(&interfaces) != 0)
+		return found;
+	for (const struct ifaddrs *at = interfaces; at != NULL && found.length == 0; at = at->ifa_next) {
+		struct address address = local_address_of(at->ifa_addr);
+
+		if ((at->ifa_flags & IFF_UP) != 0 && address.length == length &&
+		        settings_is_public(settings, &address))
+			found = address;
+	}
+	freeifaddrs(interfaces);
+	return found;
+}

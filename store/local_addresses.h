@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Asks the kernel for this machine's addresses. Nothing is sent, and nothing blocks.
+ */
+#pragma once
+
+#include "proto/settings.h"
+
+/* Returns the source address of the route to `to`; length 0 if there is no route. */
+struct address local_source_address(const struct address *to);
+
+/*
+ * Returns this machine's public address with `length` bytes: that of the default route, or else the first one
+ * of an interface. Never a temporary IPv6 address of the route (RFC 8981). Length 0: none, as behind NAT.
+ */
+struct address local_public_address(const struct settings *settings, unsigned length);
+
+/* Converts a struct sockaddr, which may be NULL. Returns length 0 for another family. */
+struct address local_address_of(const void *sockaddr);

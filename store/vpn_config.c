@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "store/vpn_config.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "store/file.h"
+
+const char *const vpn_kind_names[VPN_KINDS] = {
+        [VPN_OWN] = "", [VPN_TINC] = "tinc", [VPN_WIREGUARD] = "wireguard"};
+
+static const char tinc_marker[] = "# Made by meshctl init."; /* begins tinc.conf */
+static const char pem_begin[] = "-----BEGIN RSA PUBLIC KEY-----";
+
+/* In /etc/meshd/NET, because only root can enter /etc/wireguard. */
+static const char wireguard_key_file[] = "wireguard.pub";
+
+static struct path tinc_path(const struct paths *paths, const char *name)
+{
+	struct path path;
+
+	snprintf(path.text, sizeof path.text, "%s/etc/tinc/%s/%s", paths->prefix, paths->net, name);
+	return path;
+}
+
+/* Files of a host are named after its address, but tinc allows no colon in a name. */
+static struct address_text host_name(const struct address *vpn_address)
+{
+	struct address_text name = address_text(vpn_address);
+
+	for (char *colon = strchr(name.text, ':'); colon != NULL; colon = strchr(colon, ':'))
+		*colon = '_';
+	return name;
+}
+
+bool vpn_config_exists(const struct paths *paths, enum vpn_kind kind)
+{
+	struct path path = tinc_path(paths, "tinc.conf");
+
+	if (kind == VPN_WIREGUARD)
+		snprintf(path.text, sizeof path.text, "%s/etc/wireguard/%s.conf", paths->prefix, paths->net);
+	return access(path.text, F_OK) == 0;
+}
+
+enum vpn_kind vpn_config_kind(const struct paths *paths)
+{
+	if (access(path_join(paths->etc, wireguard_key_file).text, F_OK) == 0)
+		return VPN_WIREGUARD;
+	char *text = file_read(tinc_path(paths, "tinc.conf").text);
+	bool is_managed = text != NULL && strncmp(text, tinc_marker, strlen(tinc_marker)) == 0;
+
+	free(text);
+	return is_managed ? VPN_TINC : VPN_OWN;
+}
+
+/* Decodes the base64 at the start of `text`, which may be NULL, if it is a key of this kind. */
+static struct vpn_key decode_key(const char *text, enum vpn_kind kind)
+{
+	struct vpn_key key = {.length = 0};
+
+	if (text == NULL ||
+	        sodium_base642bin(key.bytes, sizeof key.bytes, text, strcspn(text, "-"), "\n", &key.length,
+	                NULL, sodium_base64_VARIANT_ORIGINAL) != 0 ||
+	        vpn_kind_of_key(key.length) != kind)
+		return (struct vpn_key){.length = 0};
+	return key;
+}
+
+struct vpn_key vpn_config_read_key(const struct paths *paths, const struct address *vpn_address)
+{
+	enum vpn_kind kind = vpn_config_kind(paths);
+	struct vpn_key key = {.length = 0};
+	char *text = NULL;
+
+	if (kind == VPN_WIREGUARD) {
+		text = file_read(path_join(paths->etc, wireguard_key_file).text);
+		key = decode_key(text, kind);
+	} else if (kind == VPN_TINC) {
+		text = file_read(path_join(tinc_path(paths, "hosts").text, host_name(vpn_address).text).text);
+		const char *pem = text != NULL ? strstr(text, pem_begin) : NULL;
+
+		key = decode_key(pem != NULL ? pem + strlen(pem_begin) : NULL, kind);
+	}
+	free(text);
+	return key;
+}
+
+struct address vpn_config_read_sighting(const struct paths *paths, const struct address *vpn_address)
+{
+	struct address seen = {.length = 0};
+	struct path path;
+
+	snprintf(path.text, sizeof path.text, "%s/run/meshd-vpn/%s/seen/%s", paths->prefix, paths->net,
+	        host_name(vpn_address).text);
+	char *text = file_read(path.text);
+
+	if (text != NULL)
+		(void)address_parse(text, strcspn(text, "\n"), &seen);
+	free(text);
+	return seen;
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Reads the files of the managed VPN (SPEC 3.9), which cli/scripts/vpn.sh writes. A VPN that the operator set
+ * up is never read or changed.
+ */
+#pragma once
+
+#include "store/config_files.h"
+
+/* The names in `meshctl init --vpn`, which are also those of the scripts. VPN_OWN has "". */
+extern const char *const vpn_kind_names[VPN_KINDS];
+
+/* Returns the kind of the VPN that `meshctl init` created for this instance, or VPN_OWN. */
+enum vpn_kind vpn_config_kind(const struct paths *paths);
+
+/* Returns true if that program has a network with the instance's name, whoever created it. */
+bool vpn_config_exists(const struct paths *paths, enum vpn_kind kind);
+
+/* Returns this server's public key in the managed VPN. Its length is 0 if there is none. */
+struct vpn_key vpn_config_read_key(const struct paths *paths, const struct address *vpn_address);
+
+/* Returns the address from which the VPN last got packets of this friend; length 0 if the link is down. */
+struct address vpn_config_read_sighting(const struct paths *paths, const struct address *vpn_address);

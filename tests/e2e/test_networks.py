@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Mail on the networks that people have: a changing address, IPv6 only, and a VPN of single addresses."""
+
+import pytest
+
+from tests.e2e.scenario import LUZ, wait_for_pool
+from tests.support import smtp
+from tests.support.community import SECONDS, Community
+from tests.support.machine import Machine
+from tests.support.router import Router
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL, RESOLVER6, add_address, attach
+
+DYNAMIC_ZONE, ROSA_HOST = "dyn.example", "rosa.dyn.example"
+
+
+def ana_relays_and_publishes(community):
+    community.configure("ana", "publish", "yes")
+    community.setup_relay("ana")
+    records = community.setup_publisher("ana", "nsd")
+    wait_for_pool(community, "ana")
+    community.delegate("ana")
+    return records
+
+
+def luz_gets_mail(community, *relays):
+    community.host_domains("luz", LUZ)
+    community.befriend("luz", *relays)
+    community.type("luz", f"meshctl domain add {LUZ}")
+    community.set_mx(LUZ, f"10 {community.mx('luz')}.")
+    community.wait_until_mail_arrives("luz")
+    community.mail.deliver(f"marta@{LUZ}")
+
+
+@pytest.mark.sandbox(seconds=300)
+@pytest.mark.ordered
+class TestAddresses:
+    """ana has both families. luz, the home, has only IPv6. rosa relays from behind NAT, and has both too."""
+
+    @pytest.fixture(scope="class")
+    def community(self, build):
+        community = Community(build, vpn="none")
+        community.enable_ipv6()
+        add_address(community.add_machine("ana", 11, "none"), "wan", "2001:db8::11")
+        community.init("ana", "--vpn wireguard")
+        community.records = ana_relays_and_publishes(community)
+        return community
+
+    def test_a_server_without_ipv4_is_a_home(self, community):
+        luz = community.add_machine("luz", 21, "none")
+        luz.sh("ip -4 address flush dev wan")
+        add_address(luz, "wan", "2001:db8::21")
+        luz.write("/etc/resolv.conf", f"nameserver {RESOLVER6}\n")
+        luz.sh(
+            "nft add table inet own; nft 'add chain inet own input { type filter hook input priority 0; }'"
+        )
+        luz.sh("nft add rule inet own input iifname wan udp dport 655 ct state new drop")  # luz has to dial
+        community.init("luz", "--vpn wireguard")
+        luz_gets_mail(community, "ana")
+        assert EXTERNAL in luz.read("/var/log/mail.log"), "the server sees the sender's IPv4 address"
+        assert {finding["code"] for finding in community.findings("luz")} <= {"single_name_server"}
+        assert "AAAA 2001:db8::11" in community.records
+
+    def test_it_is_told_that_it_cannot_relay(self, community):
+        assert "only IPv6" in community["luz"].sh("meshctl setup relay --yes", check=False)
+
+    @pytest.mark.remedy("public_address_unknown")
+    def test_auto_does_not_guess(self, community):
+        """rosa's only link is over IPv6, so nobody sees her IPv4 address."""
+        rosa = community.add_machine("rosa", 12, "none")
+        rosa.router = Router(rosa)
+        rosa.router.forward(25, 655)
+        attach(rosa, "wan", "2001:db8::12")
+        community.init("rosa", "--vpn wireguard --public-address auto --relay yes")
+        community.befriend("rosa", "luz")
+        assert "public_address NAME" in community.wait_for_finding("rosa", "public_address_unknown")["remedy"]
+        community.set_zone(DYNAMIC_ZONE, "rosa A 192.168.1.2")
+        community.configure("rosa", "public_address", ROSA_HOST)
+
+    @pytest.mark.remedy("public_host_unresolved")
+    def test_a_host_name_is_followed(self, community):
+        rosa = community["rosa"]
+        assert ROSA_HOST in community.wait_for_finding("rosa", "public_host_unresolved")["remedy"]
+        community.set_zone(DYNAMIC_ZONE, f"rosa A {rosa.public}\nrosa AAAA 2001:db8::12")
+        community.befriend("rosa", "ana")
+        community.setup_relay("rosa")
+        community.wait_for_relays("luz", ["ana", "rosa"])
+
+    def test_a_lost_address_leaves_dns(self, community):
+        """Whoever has it now refuses everybody, and so shows no name. One relay of two is no majority."""
+        rosa, lost = community["rosa"], community["rosa"].public
+        rosa.router.change_address("203.0.113.112")
+        heir = Machine("heir", "mail.heir.example")
+        attach(heir, "wan", lost)
+        heir.sh("postconf -e smtpd_delay_reject=no smtpd_sender_restrictions=reject; systemctl start postfix")
+        community.wait_for_relays("luz", ["ana"])
+        wait_until("senders forget it", lambda: lost not in community.dig(community.mx("luz"), "A"))
+        community.mail.deliver(*[f"marta@{LUZ}"] * 6)
+
+    def test_the_new_address_is_published(self, community):
+        community.set_zone(DYNAMIC_ZONE, f"rosa A {community['rosa'].public}\nrosa AAAA 2001:db8::12")
+        community.wait_for_relays("luz", ["ana", "rosa"])
+        community["ana"].sh("systemctl stop postfix")
+        community.mail.deliver(f"pepe@{LUZ}")
+
+    def test_auto_follows_an_address_of_the_machine(self, community):
+        luz = community["luz"]
+        community.configure("luz", "public_address", "auto")
+        luz.sh("ip address del 2001:db8::21/64 dev wan")
+        add_address(luz, "wan", "2001:db8::121")
+        wait_until(
+            "ana knows it", lambda: community.member("ana", "luz").get("public6") == "2001:db8::121", SECONDS
+        )
+        community.mail.deliver(f"marta@{LUZ}")
+
+
+@pytest.mark.sandbox(seconds=90)
+@pytest.mark.ordered
+class TestSingleAddresses:
+    """The operators' own WireGuard is laid out as Tailscale's: /32 addresses, and routes in table 52."""
+
+    ADDRESSES = {"ana": "100.101.7.11", "luz": "100.88.200.21"}
+
+    @pytest.fixture(scope="class")
+    def community(self, build):
+        community = Community(build, vpn="none")
+        machines = [community.add_machine("ana", 11, "none"), community.add_machine("luz", 21, "none")]
+        for machine in machines:
+            machine.vpn = self.ADDRESSES[machine.name]
+            machine.wireguard_key = machine.sh("umask 077; wg genkey | tee /etc/wg.key | wg pubkey").strip()
+        for machine, peer in (machines, machines[::-1]):
+            machine.sh(
+                "wireguard-go ts0 </dev/null >/dev/null 2>&1 && "
+                f"wg set ts0 listen-port 41641 private-key /etc/wg.key peer {peer.wireguard_key} "
+                f"allowed-ips {peer.vpn}/32 endpoint {peer.public}:41641 && "
+                f"ip address add {machine.vpn}/32 dev ts0 && ip link set ts0 up && "
+                f"ip route add {peer.vpn} dev ts0 table 52 && ip rule add pref 5270 lookup 52"
+            )
+        return community
+
+    def test_init_finds_the_address(self, community):
+        for name, address in self.ADDRESSES.items():
+            community.init(name)
+            assert community.key_line(name).split()[3:] == [address, "10655"]
+
+    def test_mail_arrives(self, community):
+        community["ana"].sh("postconf -e 'mynetworks = 127.0.0.0/8 100.64.0.0/10'")
+        ana_relays_and_publishes(community)
+        luz_gets_mail(community, "ana")
+
+    def test_a_friend_cannot_relay_although_mynetworks_has_the_vpn(self, community):
+        assert smtp.rcpt("nico@outside.example", to=community["ana"].vpn, machine=community["luz"])[0] == "4"

@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A home router with NAT, between one machine and the World's Internet."""
+
+import subprocess
+
+from tests.support import sandbox
+from tests.support.world import add_address, attach
+
+_GATEWAY, _INSIDE = "192.168.1.1", "192.168.1.2"
+_RULES = f"""table ip router {{
+    set forwarded {{ type inet_service; }}
+    chain prerouting {{
+        type nat hook prerouting priority dstnat;
+        iifname wan meta l4proto {{ tcp, udp }} th dport @forwarded dnat to {_INSIDE}
+    }}
+    chain postrouting {{ type nat hook postrouting priority srcnat; oifname wan masquerade; }}
+    chain input {{ type filter hook input priority filter; iifname wan meta l4proto {{ tcp, udp }} drop; }}
+}}
+"""
+
+
+class Router:
+    """Takes over the public address of `machine`, which gets a private one. No port is forwarded yet."""
+
+    def __init__(self, machine):
+        self.name, self._machine = f"{machine.name}-r", machine
+        self.pid = subprocess.Popen(["unshare", "--net", "sleep", "infinity"], cwd="/").pid
+        sandbox.wait_until(
+            "the router has its namespace", lambda: sandbox.read(f"/proc/{self.pid}/comm") == "sleep\n"
+        )
+        machine.run("ip", "link", "delete", "wan")
+        attach(self, "wan", machine.public)
+        self.run("ip", "link", "add", "lan", "up", "type", "veth", "peer", "lan", "netns", str(machine.pid))
+        add_address(self, "lan", _GATEWAY)
+        add_address(machine, "lan", _INSIDE)
+        machine.run("ip", "link", "set", "lan", "up")
+        machine.run("ip", "route", "add", "default", "via", _GATEWAY)
+        self.run("sysctl", "-q", "net.ipv4.ip_forward=1")
+        self.run("nft", "-f", "-", input=_RULES)
+
+    def run(self, *argv, input=None):
+        return sandbox.run("nsenter", "--target", str(self.pid), "--net", *argv, input=input).stdout
+
+    def forward(self, *ports):
+        """Forwards these ports to the machine, for TCP and UDP."""
+        self.run("nft", f"add element ip router forwarded {{ {', '.join(map(str, ports))} }}")
+
+    def change_address(self, address):
+        """Replaces the public address, as a provider does. The kernel forgets the connections through it."""
+        self.run("ip", "address", "flush", "dev", "wan")
+        add_address(self, "wan", address)
+        self._machine.public = address
