@@ -61,6 +61,12 @@ static const struct {
 
         [EVENT_RELAY_PUBLISHED] = {LOG_INFO, "relay published"},
         [EVENT_RELAY_WITHDRAWN] = {LOG_NOTICE, "relay withdrawn"},
+        [EVENT_CANARIES_ARRIVE] = {LOG_INFO, "canaries arrive through relay"},
+        [EVENT_CANARIES_FAIL] = {LOG_WARNING, "canaries fail at relay"},
+        [EVENT_CANARIES_UNSENT] = {LOG_NOTICE, "nobody can send canaries to relay"},
+        [EVENT_RELAY_LISTED] = {LOG_INFO, "relay added to our published list"},
+        [EVENT_RELAY_UNLISTED] = {LOG_NOTICE, "relay removed from our published list"},
+        [EVENT_CANARY_NOT_ACCEPTED] = {LOG_NOTICE, "friend could not hand us a canary"},
         [EVENT_ZONE_WRITTEN] = {LOG_INFO, "zone written"},
         [EVENT_PROBE_CHANGED] = {LOG_INFO, "relay probe changed"},
         [EVENT_INTERCEPTION_CHANGED] = {LOG_WARNING, "outgoing port 25 changed"},

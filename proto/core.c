@@ -40,6 +40,7 @@ void core_destroy(struct core *core)
 	mta_monitor_fini(&core->mta);
 	mx_monitor_fini(&core->mx_monitor);
 	routes_fini(&core->routes);
+	name_routes_fini(&core->route_maps.names);
 	queue_monitor_fini(&core->queue);
 	queue_flush_fini(&core->queue_flush);
 	recipient_maps_fini(&core->recipient_maps);
@@ -52,6 +53,8 @@ void core_destroy(struct core *core)
 	relay_roster_fini(&core->roster);
 	ingress_monitor_fini(&core->ingress);
 	reachability_fini(&core->reachability);
+	canary_sender_fini(&core->canary_sender);
+	canary_feedback_fini(&core->canary_feedback);
 	delegation_fini(&core->delegation);
 	dnssec_monitor_fini(&core->dnssec);
 	dane_monitor_fini(&core->dane);
@@ -74,8 +77,10 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 	if (has_prefix(name, "card ")) {
 		const struct member *author = documents_restore_card(&core->members, &core->ctx, value);
 
-		if (author == core->members.self)
+		if (author == core->members.self) {
 			mta_monitor_restore(&core->mta, &author->card);
+			gossip_set_last_card(&core->gossip, &author->card);
+		}
 	} else if (has_prefix(name, "alert ")) {
 		alerts_restore(&core->alerts, name + strlen("alert "), value);
 	} else if (strcmp(name, PERSIST_QUARANTINE_NOTICE) == 0) {
@@ -135,6 +140,21 @@ void core_closed(struct core *core, struct timestamp now, uint32_t session, enum
 	core_run_all(core);
 }
 
+/* Passes a CANARY_REPORT to the member that has asked for the canary, or to the relay that got it: to us. */
+static void dispatch_canary_report(struct core *core, const struct peer *peer, const struct message *message)
+{
+	struct canary canary = {.outcome = message->outcome};
+
+	if (memcmp(message->key, core->ctx.key, KEY_SIZE) == 0) {
+		canary_feedback_on_message(&core->canary_feedback, &core->ctx, peer->key, message);
+		return;
+	}
+	memcpy(canary.relay, message->key, KEY_SIZE);
+	memcpy(canary.token, message->token, CANARY_TOKEN_SIZE);
+	sanitize_text(message->text, canary.reply);
+	canary_monitor_on_report(&core->canaries, &core->ctx, peer->key, &canary);
+}
+
 /* Returns false if the message has changed nothing. That is common: each peer forwards each beacon. */
 static bool dispatch_message(struct core *core, struct peer *peer, const struct message *message)
 {
@@ -151,6 +171,12 @@ static bool dispatch_message(struct core *core, struct peer *peer, const struct 
 		peer->wants_refresh = true;
 	} else if (message->type == MESSAGE_SEEN_AT) {
 		peer->sees_us_at = message->address;
+	} else if (message->type == MESSAGE_CANARY_REQUEST) {
+		canary_sender_on_request(&core->canary_sender, &core->ctx, &core->members, peer, message);
+	} else if (message->type == MESSAGE_CANARY_REPORT) {
+		dispatch_canary_report(core, peer, message);
+	} else if (message->type == MESSAGE_CANARY_VERDICT) {
+		canary_feedback_on_message(&core->canary_feedback, &core->ctx, peer->key, message);
 	} else if (member != NULL && message->type == MESSAGE_RECIPIENTS) {
 		recipient_maps_on_message(&core->recipient_maps, &core->ctx, &core->routes, member, message);
 	} else if (member != NULL) {
@@ -173,6 +199,7 @@ void core_recv(struct core *core, struct timestamp now, uint32_t session, struct
 		if (input == PEER_INPUT_UP) {
 			gossip_on_peer_up(&core->gossip, &core->ctx, &core->members, peer);
 			home_monitor_recheck(&core->home_monitor, &core->ctx, peer->key);
+			canary_monitor_refresh(&core->canaries, &core->ctx, peer->key);
 		}
 		has_changed |= input == PEER_INPUT_UP || dispatch_message(core, peer, &message);
 	}
@@ -181,6 +208,15 @@ void core_recv(struct core *core, struct timestamp now, uint32_t session, struct
 		return;
 	core->is_dirty = true;
 	core->deadline_ms = min_ms(core->deadline_ms, now.mono_ms + BATCH_MS);
+}
+
+static void dispatch_canary_result(struct core *core, const struct job_result *result)
+{
+	struct canary own;
+
+	if (canary_sender_on_result(
+	            &core->canary_sender, &core->ctx, &core->peers, &core->reachability, result, &own))
+		canary_monitor_on_report(&core->canaries, &core->ctx, core->ctx.key, &own);
 }
 
 void core_job_done(struct core *core, struct timestamp now, const struct job_result *result)
@@ -195,6 +231,9 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 	case JOB_RELAY_PROBE:
 		reachability_on_result(&core->reachability, ctx, &core->members, &core->peers, result);
 		defect_monitor_on_result(&core->defects, ctx, result);
+		break;
+	case JOB_CANARY:
+		dispatch_canary_result(core, result);
 		break;
 	case JOB_HOME_PROBE:
 		home_monitor_on_result(&core->home_monitor, ctx, result);
@@ -304,6 +343,7 @@ void core_check(struct core *core, struct timestamp now)
 	dane_monitor_refresh(&core->dane);
 	public_address_refresh(&core->public_address);
 	reachability_refresh(&core->reachability);
+	canary_monitor_refresh(&core->canaries, ctx, NULL);
 	home_monitor_hint(&core->home_monitor, ctx, &any_address);
 	for (unsigned i = 0; i < core->peers.count; i++) {
 		if (core->peers.list[i]->is_up)

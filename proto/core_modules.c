@@ -20,6 +20,8 @@ static struct announce_inputs announce_inputs_of(const struct core *core)
 	        .mta = &core->mta,
 	        .queue = queue_level_of(&core->queue, &core->routes, core->ctx.now.wall_ms / 1000),
 	        .serves = bytes_of(core->routes.serves, core->routes.serves_count * (size_t)KEY16_SIZE),
+	        .published = bytes_of(
+	                core->canaries.published, core->canaries.published_count * (size_t)KEY16_SIZE),
 	        .unreachable = bytes_of(core->home_monitor.unreachable,
 	                core->home_monitor.unreachable_count * (size_t)KEY16_SIZE),
 	        .attested = bytes_of(core->reachability.attested,
@@ -69,6 +71,7 @@ static void run_refresh_requests(struct core *core)
 		peer->wants_refresh = false;
 		peer->refresh_allowed_ms = core->ctx.now.mono_ms + REFRESH_INTERVAL_MS;
 		reachability_recheck(&core->reachability, member->key);
+		canary_monitor_refresh(&core->canaries, &core->ctx, member->key);
 		mx_monitor_refresh(&core->mx_monitor, &core->ctx, member->card.domains);
 		home_monitor_recheck(&core->home_monitor, &core->ctx, member->key);
 		core->is_dirty = true;
@@ -211,6 +214,7 @@ static int64_t routes_due(const struct core *core)
 
 static void run_route_maps(struct core *core)
 {
+	name_routes_update(&core->route_maps.names, &core->ctx, &core->members, &core->routes);
 	route_maps_run(&core->route_maps, &core->ctx, &core->routes);
 }
 
@@ -279,6 +283,25 @@ static void run_reachability(struct core *core)
 static int64_t reachability_due(const struct core *core)
 {
 	return reachability_deadline(&core->reachability);
+}
+
+static void run_canaries(struct core *core)
+{
+	struct gossip *gossip = &core->gossip;
+	struct canary_inputs inputs = {&core->members, &core->peers, &core->mx_monitor, &core->relay_status,
+	        &core->ingress, &core->canary_sender};
+
+	if (gossip->last_published_length > 0) {
+		canary_monitor_adopt(
+		        &core->canaries, bytes_of(gossip->last_published, gossip->last_published_length));
+		gossip->last_published_length = 0;
+	}
+	canary_monitor_run(&core->canaries, &core->ctx, &inputs);
+}
+
+static int64_t canaries_due(const struct core *core)
+{
+	return canary_monitor_deadline(&core->canaries);
 }
 
 static void run_relay_reporter(struct core *core)
@@ -368,6 +391,8 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .relay_status = &core->relay_status,
 	        .delegation = &core->delegation,
 	        .reachability = &core->reachability,
+	        .canaries = &core->canaries,
+	        .canary_feedback = &core->canary_feedback,
 	        .dnssec = &core->dnssec,
 	        .dane = &core->dane,
 	        .zone = &core->zone,
@@ -465,6 +490,7 @@ static const struct module {
 
         /* Output to other members */
         {run_reachability, reachability_due},
+        {run_canaries, canaries_due},
         {run_relay_reporter, relay_reporter_due},
         {run_defect_monitor, defect_monitor_due},
         {run_local_recipients, local_recipients_due},
@@ -488,7 +514,7 @@ _Static_assert((int)MODULES <= (int)CORE_MODULES_MAX, "each module needs a deadl
 static uint64_t shared_generation(const struct core *core)
 {
 	return core->members.generation + core->mx_monitor.generation + core->routes.generation +
-	       core->home_monitor.generation;
+	       core->home_monitor.generation + core->canaries.generation;
 }
 
 static void run_pass(struct core *core)

@@ -51,6 +51,9 @@ struct core {
 	struct dnssec_monitor dnssec;             /* their DS records and signatures */
 	struct dane_monitor dane;                 /* TLSA records of our domains' MX hosts */
 	struct reachability reachability;         /* probes of relays from the Internet */
+	struct canary_monitor canaries;           /* real messages through our relays */
+	struct canary_sender canary_sender;       /* those that we send */
+	struct canary_feedback canary_feedback;   /* what friends say of those through us */
 	struct zone_publisher zone;               /* what this publisher's name server copies */
 	struct path_checks path_checks;           /* diagnoses of our own domains */
 	struct check_round check_round;           /* progress of `meshctl check` */

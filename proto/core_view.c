@@ -9,18 +9,6 @@
 
 /* --- This server --- */
 
-static void add_published_relays(const struct core *core, struct node_view *node)
-{
-	struct zone_view zone_view = core_zone_view(core);
-	struct relay_verdict verdicts[CARD_SELECTED_MAX];
-	unsigned count = zone_relays(&core->ctx, &zone_view, core->members.self, verdicts);
-
-	for (unsigned i = 0; i < count; i++) {
-		if (relay_is_published(&verdicts[i]))
-			node->relays[node->relay_count++] = verdicts[i].relay->key;
-	}
-}
-
 static void add_queue_totals(const struct core *core, struct node_view *node)
 {
 	for (unsigned i = 0; i < core->queue.count; i++) {
@@ -57,7 +45,7 @@ struct node_view core_view_node(const struct core *core)
 		node.member_count += core->members.list[i]->is_member;
 	if (core->ingress.is_known && core->ctx.settings->domain_count > 0)
 		node.ingress = &core->ingress;
-	add_published_relays(core, &node);
+	node.relay_count = relay_health_list(&core->ctx, &inputs, node.relays);
 	add_queue_totals(core, &node);
 	return node;
 }
@@ -103,6 +91,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 	        .distance = member != NULL ? member->distance : DISTANCE_INFINITE,
 	        .is_connected = peers_up(&core->peers, key) != NULL,
 	        .delivered_messages = ingress_monitor_count(&core->ingress, key),
+	        .brings_no_mail = canary_monitor_missed(&core->canaries, key) > 0,
 	        .is_publisher = sorted_set_contains(
 	                delegation_publishers(&core->delegation), KEY_SIZE, key, KEY_SIZE),
 	};

@@ -10,6 +10,7 @@
 
 #include "proto/core.h"
 #include "proto/health/check_round.h"
+#include "proto/health/relay_health.h"
 #include "proto/health/warnings.h"
 
 /* This server as a whole. */
@@ -24,7 +25,7 @@ struct node_view {
 	unsigned warning_count;
 	const struct check_round *check_round;
 
-	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of those that we expect under our name in DNS */
+	struct relay_health relays[CARD_SELECTED_MAX]; /* those that serve us, in DNS or not */
 	unsigned relay_count;
 	uint16_t ingress_port;                 /* at which relays deliver to us; 0: none yet */
 	const struct ingress_monitor *ingress; /* NULL: we claim no domain, or know nothing of it yet */
@@ -52,6 +53,7 @@ struct member_view {
 	bool is_served;                           /* we relay for it, and it claims a domain */
 	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of the relays that it selects and that serve it */
 	unsigned relay_count;
+	bool brings_no_mail;         /* it is in DNS for us, but real mail keeps coming by the others only */
 	uint64_t delivered_messages; /* messages it brought to our ingress in the last RELAY_COUNT_DAYS */
 };
 

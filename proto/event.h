@@ -72,6 +72,14 @@ enum event_code {
 	EVENT_PROBE_CHANGED, /* `cause` is the new status of the probes of `member` at `address` */
 	EVENT_INTERCEPTION_CHANGED,
 
+	/* Canaries (SPEC 11.5); `member` is our relay, `cause` an outcome and `reason` the reply */
+	EVENT_CANARIES_ARRIVE,
+	EVENT_CANARIES_FAIL,
+	EVENT_CANARIES_UNSENT,
+	EVENT_RELAY_LISTED, /* in our own card */
+	EVENT_RELAY_UNLISTED,
+	EVENT_CANARY_NOT_ACCEPTED, /* by our MTA, as its sender `member` reports */
+
 	/* Health */
 	EVENT_HEALTH_OK,
 	EVENT_HEALTH_FAILED,

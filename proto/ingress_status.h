@@ -8,11 +8,14 @@
 
 #include "proto/types/key.h"
 #include "proto/util/reason.h"
+#include "proto/wire/canary.h"
 
 enum {
 	INGRESS_STATUS_INTERVAL_S =
 	        60, /* a report that is much older comes from an ingress that has stopped */
 	RELAY_COUNT_DAYS = 30,
+	CANARY_ARRIVALS_PER_RELAY = 16, /* anybody can send one; so no relay crowds out those of another */
+	CANARY_ARRIVALS_MAX = 256,
 };
 
 /* The result of the last probe for postmaster. */
@@ -40,6 +43,12 @@ struct relay_count {
 	uint64_t messages;
 };
 
+/* A canary that has come under the certificate of `relay`. Only meshd knows whether the token is genuine. */
+struct canary_arrival {
+	uint8_t relay[KEY_SIZE];
+	uint8_t token[CANARY_TOKEN_SIZE];
+};
+
 struct ingress_status {
 	int64_t time_s; /* since 1970: when it was written */
 	bool is_listening;
@@ -52,4 +61,6 @@ struct ingress_status {
 	int64_t quarantine_newest_s; /* since 1970; 0: it is empty */
 	struct relay_count *counts;  /* of the last RELAY_COUNT_DAYS; grown by array_add() */
 	unsigned count_count;
+	struct canary_arrival *canaries; /* the latest, oldest first; grown by array_add() */
+	unsigned canary_count;
 };

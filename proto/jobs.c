@@ -11,11 +11,12 @@ void domain_list_add(struct domain_list *list, struct bytes name)
 	text_set(array_add(&list->names, &list->count, sizeof *list->names), name);
 }
 
-static void domain_list_fini(struct domain_list *list)
+void domain_list_fini(struct domain_list *list)
 {
 	for (unsigned i = 0; i < list->count; i++)
 		free(list->names[i]);
 	free(list->names);
+	*list = (struct domain_list){.count = 0};
 }
 
 void recipient_lists_add(struct recipient_lists *lists, const char *domain, struct bytes local_parts)
@@ -66,6 +67,7 @@ void job_result_fini(struct job_result *result)
 	recipient_lists_fini(&result->recipients);
 	free_route_entries(result->route_maps.unlisted, result->route_maps.count);
 	free(result->ingress.report.counts);
+	free(result->ingress.report.canaries);
 	free(result->pool_dnssec.copies);
 	free(result->dane.answers);
 	buffer_fini(&result->signed_zone.records);

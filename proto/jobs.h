@@ -26,6 +26,7 @@
 enum job {
 	JOB_MX_LOOKUP,   /* `domains` -> `mx`: ask each domain's name servers for its MX (SPEC 8.4) */
 	JOB_RELAY_PROBE, /* `relay_probe`: connect to a relay as an external sender (SPEC 11) */
+	JOB_CANARY,      /* `relay_probe`, `canary`: the same, and then send a canary (SPEC 11.6) */
 	JOB_HOME_PROBE,  /* `home_probe`: does a next hop accept postmaster? (SPEC 9.2) */
 	JOB_MTA_PROBE,   /* `domains` -> `mta_probe`: state of the local MTA, and which domains are local */
 	JOB_QUEUE,       /* `domains` -> `queue`: mail that is queued for them */
@@ -102,7 +103,6 @@ struct relay_probe_request {
 	uint8_t key[KEY_SIZE];              /* expected in the reply to mesh-probe@host (SPEC 11.2) */
 	struct mx_pins pins;                /* TLS keys that it may show for `host` */
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name expected in the greeting; "": unknown */
-	char domain[DOMAIN_LENGTH_MAX + 1]; /* also try a nonexistent recipient here; "": do not */
 	bool check_open_relay;              /* also try a recipient at a foreign domain */
 };
 
@@ -111,27 +111,31 @@ enum relay_probe_status {
 	RELAY_PROBE_INCONCLUSIVE,  /* a server answers, but refuses the session or does not name the key */
 	RELAY_PROBE_WRONG_HOST,    /* the greeting names another host, which is in `reason` */
 	RELAY_PROBE_CONFIRMED,     /* the server named the key, and showed a pinned TLS key */
-	RELAY_PROBE_WRONG_TLS_KEY, /* a sender that checks DANE would not deliver (SPEC 11.5) */
+	RELAY_PROBE_WRONG_TLS_KEY, /* a sender that checks DANE would not deliver (SPEC 11.10) */
 };
 
 enum rcpt_status {
 	RCPT_NOT_TRIED,
 	RCPT_ACCEPTED, /* 2xx */
-	RCPT_VERIFIED, /* the server handles the domain, and objects only to the mailbox */
-	RCPT_REJECTED, /* any other 5xx */
-	RCPT_DEFERRED, /* any other 4xx, or no reply */
-};
-
-struct rcpt_result {
-	enum rcpt_status status;
-	char reason[REASON_SIZE]; /* the reply, with its code */
+	RCPT_REJECTED, /* any other reply, or none */
 };
 
 struct relay_probe_result {
 	enum relay_probe_status status;
-	char reason[REASON_SIZE];   /* unless RELAY_PROBE_CONFIRMED */
-	struct rcpt_result domain;  /* for the request's `domain` */
-	struct rcpt_result foreign; /* RCPT_ACCEPTED: it is an open relay */
+	char reason[REASON_SIZE]; /* unless RELAY_PROBE_CONFIRMED */
+	enum rcpt_status foreign; /* RCPT_ACCEPTED: it is an open relay */
+};
+
+/* --- JOB_CANARY --- */
+
+struct canary_request {
+	char domain[DOMAIN_LENGTH_MAX + 1]; /* of the recipient */
+	uint8_t token[CANARY_TOKEN_SIZE];
+};
+
+struct canary_result {
+	enum canary_outcome outcome; /* CANARY_UNREACHABLE to CANARY_ACCEPTED */
+	char reply[REASON_SIZE];     /* the last one, with its code; or why there is none */
 };
 
 /* --- JOB_HOME_PROBE --- */
@@ -343,6 +347,7 @@ struct job_request {
 	enum job type;
 	struct domain_list domains;
 	struct relay_probe_request relay_probe;
+	struct canary_request canary;
 	struct home_probe_request home_probe;
 	struct delegation_request delegation;
 	struct recipient_lists recipients;
@@ -364,6 +369,7 @@ struct job_result {
 
 	struct mx_result mx;
 	struct relay_probe_result relay_probe;
+	struct canary_result canary;
 	struct home_probe_result home_probe;
 	struct mta_probe_result mta_probe;
 	struct queue_result queue;
@@ -388,6 +394,9 @@ void job_result_fail(struct job_result *result, enum job_error error, struct byt
 
 /* Appends a copy of `name`, which needs no NUL. */
 void domain_list_add(struct domain_list *list, struct bytes name);
+
+/* Frees the names and empties the list. */
+void domain_list_fini(struct domain_list *list);
 
 /* Appends a list with copies of `domain` and `local_parts`. */
 void recipient_lists_add(struct recipient_lists *lists, const char *domain, struct bytes local_parts);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/settings.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
@@ -87,6 +88,17 @@ bool settings_is_public(const struct settings *settings, const struct address *a
 	return address->length > 0 &&
 	       (address_is_global(address) ||
 	               prefixes_contain(settings->test_networks, settings->test_network_count, address));
+}
+
+struct domain_name settings_name_in_pool(
+        const struct settings *settings, unsigned pool, const uint8_t key[KEY16_SIZE])
+{
+	struct domain_name name;
+
+	if (snprintf(name.text, sizeof name.text, "%s.%s", key16_text(key).text, settings->pools[pool].text) >
+	        DOMAIN_LENGTH_MAX)
+		name.text[0] = '\0';
+	return name;
 }
 
 bool settings_member_name(const struct settings *settings, const char *host, uint8_t key16[KEY16_SIZE])

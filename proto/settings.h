@@ -129,5 +129,9 @@ const uint8_t *settings_static_route(const struct settings *settings, const char
 /* Returns true if the address is global, or in one of the test networks. */
 bool settings_is_public(const struct settings *settings, const struct address *address);
 
+/* Returns KEY16.POOL for this key and the pool with this index (SPEC 3.5); "" if that is too long. */
+struct domain_name settings_name_in_pool(
+        const struct settings *settings, unsigned pool, const uint8_t key[KEY16_SIZE]);
+
 /* Returns true, and sets `key16`, if `host` is KEY16.POOL for one of our pools (SPEC 8.2). */
 bool settings_member_name(const struct settings *settings, const char *host, uint8_t key16[KEY16_SIZE]);

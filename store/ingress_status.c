@@ -1,15 +1,30 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "store/ingress_status.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
 #include "store/json_file.h"
 
-#define STATUS_FORMAT "{s:I,s:b,s:s,s:s,s:s,s:s,s:b,s:I,s:I,s:I,s:o}"
+#define STATUS_FORMAT "{s:I,s:b,s:s,s:s,s:s,s:s,s:b,s:I,s:I,s:I,s:o,s:o}"
 
 const char *const server_state_names[SERVER_STATES] = {"unknown", "ok", "no-postmaster", "down"};
 const char *const client_visibility_names[CLIENT_VISIBILITIES] = {"visible", "no-rule", "proxied", "remote"};
+
+static json_t *json_of_canaries(const struct ingress_status *status)
+{
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < status->canary_count; i++) {
+		const struct canary_arrival *arrival = &status->canaries[i];
+		char hex[2 * CANARY_TOKEN_SIZE + 1];
+
+		sodium_bin2hex(hex, sizeof hex, arrival->token, CANARY_TOKEN_SIZE);
+		json_array_append_new(list, json_pack("[s,s]", key_text(arrival->relay).text, hex));
+	}
+	return list;
+}
 
 bool ingress_status_write(const struct paths *paths, const struct ingress_status *status)
 {
@@ -28,7 +43,8 @@ bool ingress_status_write(const struct paths *paths, const struct ingress_status
 	                client_visibility_names[status->visibility], "ipv6", status->accepts_ipv6,
 	                "quarantine_count", (json_int_t)status->quarantine_count, "quarantine_bytes",
 	                (json_int_t)status->quarantine_bytes, "quarantine_newest",
-	                (json_int_t)status->quarantine_newest_s, "relay_counts", counts),
+	                (json_int_t)status->quarantine_newest_s, "relay_counts", counts, "canaries",
+	                json_of_canaries(status)),
 	        0640);
 }
 
@@ -58,17 +74,33 @@ static bool parse_counts(const json_t *list, struct ingress_status *out)
 	return json_is_array(list);
 }
 
+static bool parse_canaries(const json_t *list, struct ingress_status *out)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		struct canary_arrival *arrival =
+		        array_add(&out->canaries, &out->canary_count, sizeof *arrival);
+		const char *key, *hex;
+
+		if (json_unpack(json_array_get(list, i), "[s,s]", &key, &hex) != 0 ||
+		        key_parse(key, strlen(key), arrival->relay) != RESULT_OK ||
+		        sodium_hex2bin(
+		                arrival->token, CANARY_TOKEN_SIZE, hex, strlen(hex), NULL, NULL, NULL) != 0)
+			return false;
+	}
+	return json_is_array(list);
+}
+
 static bool parse_status(json_t *object, struct ingress_status *out)
 {
 	json_int_t time_s, count, bytes, newest_s;
 	const char *listen_reason, *server, *server_reason, *visibility;
 	int is_listening, accepts_ipv6;
-	json_t *counts;
+	json_t *counts, *canaries;
 
 	if (json_unpack(object, STATUS_FORMAT, "time", &time_s, "listening", &is_listening, "listen_reason",
 	            &listen_reason, "server", &server, "server_reason", &server_reason, "client", &visibility,
 	            "ipv6", &accepts_ipv6, "quarantine_count", &count, "quarantine_bytes", &bytes,
-	            "quarantine_newest", &newest_s, "relay_counts", &counts) != 0)
+	            "quarantine_newest", &newest_s, "relay_counts", &counts, "canaries", &canaries) != 0)
 		return false;
 	*out = (struct ingress_status){
 	        .time_s = time_s,
@@ -84,7 +116,7 @@ static bool parse_status(json_t *object, struct ingress_status *out)
 	sanitize_text(text_bytes(listen_reason), out->listen_reason);
 	sanitize_text(text_bytes(server_reason), out->server_reason);
 	return out->server < SERVER_STATES && out->visibility < CLIENT_VISIBILITIES &&
-	       parse_counts(counts, out);
+	       parse_counts(counts, out) && parse_canaries(canaries, out);
 }
 
 bool ingress_status_read(const struct paths *paths, struct ingress_status *out)
@@ -97,6 +129,7 @@ bool ingress_status_read(const struct paths *paths, struct ingress_status *out)
 	json_decref(object);
 	if (!is_valid) {
 		free(out->counts);
+		free(out->canaries);
 		*out = (struct ingress_status){.time_s = 0};
 	}
 	return is_valid;

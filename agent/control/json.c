@@ -178,6 +178,7 @@ static json_t *member_object(const struct member_view *member)
 	set_flag(object, "requests_friendship", member->requests_friendship);
 	set_flag(object, "in_grace_period", member->in_grace_period);
 	set_count(object, "delivered_messages", member->delivered_messages);
+	set_flag(object, "brings_no_mail", member->brings_no_mail);
 	if (member->listed != NULL)
 		set_address(object, "listed_address", &member->listed->address);
 	set_flag(object, "has_card", member->card != NULL);
@@ -261,6 +262,8 @@ static json_t *finding_object(
 		set_text(member, "handle", core_view_member_handle(core, finding->member).text);
 		set(object, "member", member);
 	}
+	if (finding->has_witness)
+		set(object, "witness", key_reference(core, finding->witness));
 	set_optional_text(object, "domain", finding->domain);
 	set_optional_text(object, "pool", finding->pool);
 	set_optional_text(object, "host", finding->host);
@@ -382,19 +385,57 @@ static void add_ingress(json_t *object, const struct node_view *node)
 	set_integer(object, "quarantine_days", node->settings->quarantine_days);
 }
 
+static json_t *relay_path_object(
+        const struct core *core, const struct node_view *node, const struct relay_health *relay)
+{
+	json_t *object = key_reference(core, relay->relay->key);
+
+	set_flag(object, "in_dns", relay->is_in_dns);
+	if (!relay->is_in_dns)
+		set_text(object, "exclusion", exclusion_name(relay->exclusion));
+	set_text(object, "state", evidence_state_name(relay->evidence.state));
+	if (relay->evidence.at_ms != 0)
+		set_integer(object, "canary_age_s", (node->now.mono_ms - relay->evidence.at_ms) / 1000);
+	set_count(object, "messages", relay->messages);
+	set_flag(object, "brings_no_mail", relay->missed > 0);
+	if (relay->failure != NULL) {
+		json_t *failure = json_object();
+
+		set_text(failure, "outcome", canary_outcome_names[relay->failure->outcome]);
+		set(failure, "witness", key_reference(core, relay->failure->sender));
+		set_optional_text(failure, "reply", relay->failure->reply);
+		set_integer(failure, "age_s", (node->now.mono_ms - relay->failure->at_ms) / 1000);
+		set(object, "failure", failure);
+	}
+	return object;
+}
+
+/* Adds "relays", those that are in DNS, and "relay_paths", the evidence about all that serve our domains. */
+static void add_relays(json_t *object, const struct core *core, const struct node_view *node)
+{
+	json_t *in_dns = json_array(), *paths = json_array();
+
+	for (unsigned i = 0; i < node->relay_count; i++) {
+		if (node->relays[i].is_in_dns)
+			append(in_dns, key_reference(core, node->relays[i].relay->key));
+		if (node->domain_count > 0)
+			append(paths, relay_path_object(core, node, &node->relays[i]));
+	}
+	set(object, "relays", in_dns);
+	set(object, "relay_paths", paths);
+}
+
 json_t *json_status(const struct instance *instance)
 {
 	const struct core *core = instance->core;
 	struct node_view node = core_view_node(core);
 	json_t *object = server_object(instance, &node);
-	json_t *domains = json_array(), *warnings = json_array(), *relays = json_array();
+	json_t *domains = json_array(), *warnings = json_array();
 
 	for (unsigned i = 0; i < node.domain_count; i++)
 		append(domains, own_domain_object(core, &node, &node.domains[i]));
 	for (unsigned i = 0; i < node.warning_count; i++)
 		append(warnings, finding_object(core, &node, &node.warnings[i]));
-	for (unsigned i = 0; i < node.relay_count; i++)
-		append(relays, key_reference(core, node.relays[i]));
 
 	set_text(object, "state", health_state_names[node.health.state]);
 	set(object, "cause", finding_object(core, &node, node.health.cause));
@@ -403,7 +444,7 @@ json_t *json_status(const struct instance *instance)
 	set(object, "pending_tests", pending_tests(node.check_round));
 	if (instance->config_error->code != CONFIG_OK)
 		set(object, "config_error", json_config_error(instance->paths, instance->config_error));
-	set(object, "relays", relays);
+	add_relays(object, core, &node);
 	set(object, "serves", served_members(core));
 	set_flag(object, "offers_relay", node.settings->relay);
 	set_flag(object, "is_publishing", node.is_publishing);

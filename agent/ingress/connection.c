@@ -268,6 +268,21 @@ static void deliver(struct connection *connection)
 	}
 }
 
+/* Records a canary, and passes it to nobody. It was spooled, so that it fails where real mail would. */
+static void swallow_canary(struct connection *connection)
+{
+	struct spool *spool = &connection->spool;
+	uint8_t start[CANARY_SCANNED_MAX], token[CANARY_TOKEN_SIZE];
+	ssize_t length = spool->has_failed ? -1 : pread(spool->fd, start, sizeof start, 0);
+
+	if (length > 0 && canary_find_token(bytes_of(start, (size_t)length), token)) {
+		spool->record.client = connection->session.envelope.origin.address;
+		records_canary(connection->ingress, &spool->record, connection->relay.key, token);
+	}
+	spool_close(connection);
+	answer(connection, length > 0 ? ANSWER_OK : ANSWER_NO_SPACE);
+}
+
 /* Looks the relay up again, because it may have been blocked since the handshake. */
 static bool admit(struct connection *connection)
 {
@@ -299,7 +314,10 @@ static void handle_request(struct connection *connection)
 		answer(connection, spool_open(connection) ? ANSWER_OK : ANSWER_NO_SPACE);
 		break;
 	case REQUEST_DELIVERY:
-		deliver(connection);
+		if (connection->session.is_canary)
+			swallow_canary(connection);
+		else
+			deliver(connection);
 		break;
 	case REQUEST_NONE:
 		break;

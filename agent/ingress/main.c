@@ -307,6 +307,8 @@ static bool prepare(struct service *service)
 	if (ingress_status_read(&ingress->paths, &last)) {
 		ingress->status.counts = last.counts;
 		ingress->status.count_count = last.count_count;
+		ingress->status.canaries = last.canaries;
+		ingress->status.canary_count = last.canary_count;
 		ingress->status.accepts_ipv6 = last.accepts_ipv6;
 	}
 	load_relays(service);

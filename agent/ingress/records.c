@@ -126,3 +126,45 @@ void records_log(struct ingress *ingress, const struct message_record *record, c
 		ingress->is_status_dirty = true;
 	}
 }
+
+/* Drops the oldest canary of `relay` if it has its fill, or else the oldest of all if the list is full. */
+static void make_space_for_canary(struct ingress_status *status, const uint8_t relay[KEY_SIZE])
+{
+	unsigned of_relay = 0, oldest = 0;
+
+	for (unsigned i = 0; i < status->canary_count; i++) {
+		if (memcmp(status->canaries[i].relay, relay, KEY_SIZE) == 0 && of_relay++ == 0)
+			oldest = i;
+	}
+	if (of_relay < CANARY_ARRIVALS_PER_RELAY) {
+		if (status->canary_count < CANARY_ARRIVALS_MAX)
+			return;
+		oldest = 0;
+	}
+	status->canary_count--;
+	memmove(&status->canaries[oldest], &status->canaries[oldest + 1],
+	        (status->canary_count - oldest) * sizeof *status->canaries);
+}
+
+void records_canary(struct ingress *ingress, struct message_record *record, const uint8_t relay[KEY_SIZE],
+        const uint8_t token[CANARY_TOKEN_SIZE])
+{
+	struct ingress_status *status = &ingress->status;
+	struct canary_arrival *arrival;
+	json_t *object;
+	char *line;
+
+	snprintf(record->outcome, sizeof record->outcome, "canary");
+	object = message_record_to_json(record);
+	line = json_dumps(object, JSON_COMPACT | JSON_ENSURE_ASCII);
+	if (line != NULL)
+		append_line(&ingress->paths, line);
+	free(line);
+	json_decref(object);
+
+	make_space_for_canary(status, relay);
+	arrival = array_add(&status->canaries, &status->canary_count, sizeof *arrival);
+	memcpy(arrival->relay, relay, KEY_SIZE);
+	memcpy(arrival->token, token, CANARY_TOKEN_SIZE);
+	ingress->is_status_dirty = true;
+}

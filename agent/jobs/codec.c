@@ -258,11 +258,9 @@ static void decode_mx_result(struct bytes text, struct job_result *result)
  *
  * Request:	ADDRESS HOST KEY BANNER|-
  *		[pins PIN,PIN]
- *		[DOMAIN]
  *		[*]				check for an open relay
  * Result:	confirmed|wrong-tls-key|wrong-host|inconclusive|unreachable [REASON]
- *		[domain accepted|verified|rejected|deferred REASON]
- *		[foreign accepted|verified|rejected|deferred REASON]
+ *		[foreign accepted|rejected]
  */
 
 static const char *const relay_probe_statuses[] = {
@@ -275,9 +273,7 @@ static const char *const relay_probe_statuses[] = {
 
 static const char *const rcpt_statuses[] = {
         [RCPT_ACCEPTED] = "accepted",
-        [RCPT_VERIFIED] = "verified",
         [RCPT_REJECTED] = "rejected",
-        [RCPT_DEFERRED] = "deferred",
 };
 
 static void encode_relay_probe_request(struct buffer *w, const struct job_request *request)
@@ -287,8 +283,6 @@ static void encode_relay_probe_request(struct buffer *w, const struct job_reques
 	buffer_printf(w, "%s %s %s %s\n", address_text(&probe->address).text, probe->host,
 	        key_text(probe->key).text, probe->banner[0] != '\0' ? probe->banner : absent);
 	put_mx_pins(w, "pins", &probe->pins);
-	if (probe->domain[0] != '\0')
-		buffer_append_texts(w, probe->domain, "\n");
 	if (probe->check_open_relay)
 		buffer_append_texts(w, "*\n");
 }
@@ -310,18 +304,8 @@ static bool decode_relay_probe_request(struct bytes text, struct job_request *re
 			probe->check_open_relay = true;
 		else if (fields_accept(&fields, "pins"))
 			probe->pins.count = fields_pins(&fields, probe->pins.pins, PINS_MAX);
-		else if (probe->domain[0] == '\0')
-			fields_domain(&fields, probe->domain);
 	}
 	return fields_end(&fields);
-}
-
-static void put_rcpt(struct buffer *w, const char *label, const struct rcpt_result *rcpt)
-{
-	if (rcpt->status == RCPT_NOT_TRIED)
-		return;
-	buffer_append_texts(w, label, " ");
-	put_status(w, rcpt_statuses[rcpt->status], rcpt->reason);
 }
 
 static void encode_relay_probe_result(struct buffer *w, const struct job_result *result)
@@ -329,15 +313,8 @@ static void encode_relay_probe_result(struct buffer *w, const struct job_result 
 	const struct relay_probe_result *probe = &result->relay_probe;
 
 	put_status(w, relay_probe_statuses[probe->status], probe->reason);
-	put_rcpt(w, "domain", &probe->domain);
-	put_rcpt(w, "foreign", &probe->foreign);
-}
-
-static void take_rcpt(struct fields *fields, struct rcpt_result *rcpt)
-{
-	fields->failed |= rcpt->status != RCPT_NOT_TRIED;
-	rcpt->status = fields_keyword(fields, rcpt_statuses, ARRAY_COUNT(rcpt_statuses));
-	fields_reason(fields, rcpt->reason);
+	if (probe->foreign != RCPT_NOT_TRIED)
+		buffer_append_texts(w, "foreign ", rcpt_statuses[probe->foreign], "\n");
 }
 
 static void decode_relay_probe_result(struct bytes text, struct job_result *result)
@@ -350,13 +327,68 @@ static void decode_relay_probe_result(struct bytes text, struct job_result *resu
 		        fields_keyword(&fields, relay_probe_statuses, ARRAY_COUNT(relay_probe_statuses));
 		fields_reason(&fields, probe->reason);
 	}
-	while (fields_end(&fields) && fields_next_line(&text, &fields)) {
-		if (fields_accept(&fields, "domain"))
-			take_rcpt(&fields, &probe->domain);
-		else if (fields_accept(&fields, "foreign"))
-			take_rcpt(&fields, &probe->foreign);
+	if (fields_end(&fields) && fields_next_line(&text, &fields) && fields_accept(&fields, "foreign"))
+		probe->foreign = fields_keyword(&fields, rcpt_statuses, ARRAY_COUNT(rcpt_statuses));
+	if (!fields_end(&fields) || fields_next_line(&text, &fields))
+		reject_result(result, &fields);
+}
+
+/* --- canary ---
+ *
+ * Request:	DOMAIN TOKEN
+ *		then that of relay-probe
+ * Result:	unreachable|wrong_host|wrong_tls_key|deferred|refused|accepted REASON
+ */
+
+static void put_token(struct buffer *w, const uint8_t token[CANARY_TOKEN_SIZE])
+{
+	char hex[2 * CANARY_TOKEN_SIZE + 1];
+
+	buffer_append_texts(w, sodium_bin2hex(hex, sizeof hex, token, CANARY_TOKEN_SIZE));
+}
+
+static void take_token(struct fields *fields, uint8_t token[CANARY_TOKEN_SIZE])
+{
+	struct bytes hex = fields_take(fields);
+
+	fields->failed |= hex.length != 2 * (size_t)CANARY_TOKEN_SIZE ||
+	                  sodium_hex2bin(token, CANARY_TOKEN_SIZE, (const char *)hex.data, hex.length, NULL,
+	                          NULL, NULL) != 0;
+}
+
+static void encode_canary_request(struct buffer *w, const struct job_request *request)
+{
+	buffer_append_texts(w, request->canary.domain, " ");
+	put_token(w, request->canary.token);
+	buffer_append_texts(w, "\n");
+	encode_relay_probe_request(w, request);
+}
+
+static bool decode_canary_request(struct bytes text, struct job_request *request)
+{
+	struct fields fields;
+
+	if (!fields_next_line(&text, &fields))
+		return false;
+	fields_domain(&fields, request->canary.domain);
+	take_token(&fields, request->canary.token);
+	return fields_end(&fields) && decode_relay_probe_request(text, request);
+}
+
+static void encode_canary_result(struct buffer *w, const struct job_result *result)
+{
+	put_status(w, canary_outcome_names[result->canary.outcome], result->canary.reply);
+}
+
+static void decode_canary_result(struct bytes text, struct job_result *result)
+{
+	struct fields fields = {.failed = true};
+
+	if (fields_next_line(&text, &fields)) {
+		result->canary.outcome = fields_keyword(&fields, canary_outcome_names, CANARY_ACCEPTED + 1);
+		fields_reason(&fields, result->canary.reply);
 	}
-	if (!fields_end(&fields))
+	if (!fields_end(&fields) || fields_next_line(&text, &fields))
 		reject_result(result, &fields);
 }
 
@@ -1028,6 +1060,7 @@ static bool decode_roster_request(struct bytes text, struct job_request *request
  *		client visible|no-rule|proxied|remote ipv4|ipv6
  *		quarantine MESSAGES BYTES NEWEST_S
  *		relay KEY DAY MESSAGES ...
+ *		canary KEY TOKEN ...
  */
 
 static const char *const port_states[] = {[false] = "closed", [true] = "open"};
@@ -1052,6 +1085,11 @@ static void encode_ingress_result(struct buffer *w, const struct job_result *res
 	for (unsigned i = 0; i < report->count_count; i++)
 		buffer_printf(w, "relay %s %" PRId64 " %" PRIu64 "\n", key_text(report->counts[i].key).text,
 		        report->counts[i].day, report->counts[i].messages);
+	for (unsigned i = 0; i < report->canary_count; i++) {
+		buffer_append_texts(w, "canary ", key_text(report->canaries[i].relay).text, " ");
+		put_token(w, report->canaries[i].token);
+		buffer_append_texts(w, "\n");
+	}
 }
 
 /* Ends the open line, and opens the next, which must begin with `keyword`. An earlier failure sticks. */
@@ -1059,6 +1097,14 @@ static void expect_line(struct bytes *text, struct fields *fields, const char *k
 {
 	if (!fields_end(fields) || !fields_next_line(text, fields) || !fields_accept(fields, keyword))
 		fields->failed = true;
+}
+
+static void take_canary_arrival(struct fields *fields, struct ingress_status *report)
+{
+	struct canary_arrival *arrival = array_add(&report->canaries, &report->canary_count, sizeof *arrival);
+
+	fields_key(fields, arrival->relay);
+	take_token(fields, arrival->token);
 }
 
 /* Takes the lines of a report, of which `fields` is the first. */
@@ -1079,8 +1125,13 @@ static void take_report(struct bytes text, struct fields *fields, struct ingress
 	report->quarantine_bytes = fields_number(fields, INT64_MAX);
 	report->quarantine_newest_s = (int64_t)fields_number(fields, INT64_MAX);
 	while (fields_end(fields) && fields_next_line(&text, fields)) {
-		struct relay_count *count = array_add(&report->counts, &report->count_count, sizeof *count);
+		struct relay_count *count;
 
+		if (fields_accept(fields, "canary")) {
+			take_canary_arrival(fields, report);
+			continue;
+		}
+		count = array_add(&report->counts, &report->count_count, sizeof *count);
 		fields->failed |= !fields_accept(fields, "relay");
 		fields_key(fields, count->key);
 		count->day = (int64_t)fields_number(fields, INT64_MAX);
@@ -1136,6 +1187,8 @@ static const struct codec {
         [JOB_MX_LOOKUP] = {"mx-lookup", encode_domains, decode_domains, encode_mx_result, decode_mx_result},
         [JOB_RELAY_PROBE] = {"relay-probe", encode_relay_probe_request, decode_relay_probe_request,
                 encode_relay_probe_result, decode_relay_probe_result},
+        [JOB_CANARY] = {"canary", encode_canary_request, decode_canary_request, encode_canary_result,
+                decode_canary_result},
         [JOB_HOME_PROBE] = {"home-probe", encode_home_probe_request, decode_home_probe_request,
                 encode_home_probe_result, decode_home_probe_result},
         [JOB_MTA_PROBE] = {"mta-probe", encode_domains, decode_domains, encode_mta_probe_result,

@@ -31,6 +31,7 @@ job_fn job_dane_lookup;       /* dns_dane.c */
 job_fn job_sign_zone;         /* dns_sign.c */
 job_fn job_host_lookup;       /* dns_host.c */
 job_fn job_relay_probe;       /* smtp_probe.c */
+job_fn job_canary;            /* smtp_probe.c */
 job_fn job_home_probe;        /* smtp_probe.c */
 job_fn job_mta_probe;         /* smtp_probe.c */
 job_fn job_relay_roster;      /* ingress_files.c */

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The SMTP probes: of a relay from outside (JOB_RELAY_PROBE), of a friend's home over the VPN
- * (JOB_HOME_PROBE), and of the local MTA (JOB_MTA_PROBE). No probe sends a message.
+ * (JOB_HOME_PROBE), and of the local MTA (JOB_MTA_PROBE). No probe sends a message; JOB_CANARY probes a
+ * relay, and then sends one.
  *
  * Results follow from reply codes, enhanced status codes, host names and keys, never from a server's words.
  */
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
+#include "agent/jobs/canary_message.h"
 #include "agent/jobs/codec.h"
 #include "agent/jobs/mta_driver.h"
 #include "agent/jobs/smtp_client.h"
@@ -20,7 +21,6 @@ enum {
 	REMOTE_TIMEOUT_MS = 50000,
 	LOCAL_GREETING_TIMEOUT_MS = 8000,
 	LOCAL_DRIVER_TIMEOUT_MS = 32000,
-	VERIFY_RETRY_S = 3, /* Postfix's address_verify_poll_delay */
 	REPLY_SERVICE_UNAVAILABLE = 421,
 	RANDOM_LOCAL_PART_BYTES = 6,
 };
@@ -35,37 +35,17 @@ static void quote_reply(const struct smtp_session *session, char reason[REASON_S
 
 /* --- A relay, from outside (SPEC 11) --- */
 
-/* Returns true for X.1.1 (no such mailbox) and X.2.x (mailbox status): the domain itself is accepted. */
-static bool is_about_mailbox(const struct smtp_reply *reply)
-{
-	return reply->has_enhanced_code &&
-	       (reply->subject == SMTP_SUBJECT_MAILBOX ||
-	               (reply->subject == SMTP_SUBJECT_ADDRESSING && reply->detail == 1));
-}
-
-/* Tries a recipient at `domain` that does not exist. */
-static void try_recipient(struct smtp_session *session, const char *domain, struct rcpt_result *result)
+/* Tries a recipient at a domain for which the relay must not accept mail. */
+static enum rcpt_status try_foreign_recipient(struct smtp_session *session)
 {
 	uint8_t random[RANDOM_LOCAL_PART_BYTES];
 	char hex[2 * sizeof random + 1];
-	enum smtp_status status;
 
 	randombytes_buf(random, sizeof random);
 	sodium_bin2hex(hex, sizeof hex, random, sizeof random);
-	status = smtp_command(session, "RCPT TO:<mesh-%s@%s>", hex, domain);
-	/* Postfix answers 4.1.1 both while it asks the home and when the home fails. Only the latter lasts.
-	 */
-	if (status == SMTP_TEMPFAIL && is_about_mailbox(&session->reply)) {
-		sleep(VERIFY_RETRY_S);
-		status = smtp_command(session, "RCPT TO:<mesh-%s@%s>", hex, domain);
-	}
-	if (status == SMTP_OK)
-		result->status = RCPT_ACCEPTED;
-	else if (status == SMTP_PERMFAIL)
-		result->status = is_about_mailbox(&session->reply) ? RCPT_VERIFIED : RCPT_REJECTED;
-	else
-		result->status = RCPT_DEFERRED;
-	quote_reply(session, result->reason);
+	if (smtp_command(session, "RCPT TO:<mesh-%s@%s>", hex, foreign_domain) == SMTP_OK)
+		return RCPT_ACCEPTED;
+	return RCPT_REJECTED;
 }
 
 /* Opens a session as an external sender does, up to and including EHLO. */
@@ -80,7 +60,7 @@ static enum smtp_status greet(
 
 /*
  * Finds out whether the server is the relay, whose MTA puts its KEY into a reply (SPEC 11.2), and shows a
- * pinned TLS key (SPEC 11.5). Returns true if further recipients can be tried.
+ * pinned TLS key (SPEC 11.10). Returns true if further recipients can be tried.
  */
 static bool identify_relay(struct smtp_session *session, const char *own_name,
         const struct relay_probe_request *probe, struct relay_probe_result *found)
@@ -125,11 +105,61 @@ void job_relay_probe(
 		quote_reply(&session, found->reason);
 	}
 	/* What another party's server accepts says nothing about this relay. */
-	if (has_begun && found->status != RELAY_PROBE_WRONG_HOST) {
-		if (probe->domain[0] != '\0' && session.reply.code != 0)
-			try_recipient(&session, probe->domain, &found->domain);
-		if (probe->check_open_relay && session.reply.code != 0)
-			try_recipient(&session, foreign_domain, &found->foreign);
+	if (has_begun && found->status != RELAY_PROBE_WRONG_HOST && probe->check_open_relay &&
+	        session.reply.code != 0)
+		found->foreign = try_foreign_recipient(&session);
+	smtp_close(&session);
+}
+
+/* --- A canary (SPEC 11.5, 11.6) --- */
+
+/* Sends the canary in a transaction of its own, up to the first reply that is not 2xx. */
+static void send_canary(struct smtp_session *session, const struct canary_request *canary)
+{
+	char *message = canary_message_format(canary, time(NULL));
+	enum smtp_status status = smtp_command(session, "RSET");
+
+	if (status == SMTP_OK)
+		status = smtp_command(session, "MAIL FROM:<>");
+	if (status == SMTP_OK)
+		status = smtp_command(session, "RCPT TO:<" CANARY_LOCAL_PART "@%s>", canary->domain);
+	if (status == SMTP_OK)
+		smtp_send_message(session, text_bytes(message));
+	free(message);
+}
+
+static enum canary_outcome outcome_of_reply(const struct smtp_reply *reply)
+{
+	if (reply->code == 0)
+		return CANARY_UNREACHABLE;
+	if (reply->code / 100 == SMTP_PERMFAIL)
+		return CANARY_REFUSED;
+	return reply->code / 100 == SMTP_OK ? CANARY_ACCEPTED : CANARY_DEFERRED;
+}
+
+void job_canary(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct relay_probe_request *probe = &request->relay_probe;
+	struct canary_result *found = &result->canary;
+	struct relay_probe_result identity = {.status = RELAY_PROBE_INCONCLUSIVE};
+	struct domain_name own_name = smtp_own_name(&worker->config->settings);
+	struct smtp_session session;
+
+	if (greet(&session, own_name.text, &probe->address) == SMTP_OK)
+		identify_relay(&session, own_name.text, probe, &identity);
+	if (identity.status == RELAY_PROBE_CONFIRMED)
+		send_canary(&session, &request->canary);
+
+	/* A relay that refuses us before it names its key refuses other senders at the same point. */
+	found->outcome = outcome_of_reply(&session.reply);
+	quote_reply(&session, found->reply);
+	if (identity.status == RELAY_PROBE_WRONG_TLS_KEY) {
+		found->outcome = CANARY_WRONG_TLS_KEY;
+		memcpy(found->reply, identity.reason, REASON_SIZE);
+	} else if (identity.status == RELAY_PROBE_WRONG_HOST ||
+	           (identity.status != RELAY_PROBE_CONFIRMED && found->outcome == CANARY_ACCEPTED)) {
+		found->outcome = CANARY_WRONG_HOST;
+		sanitize_text(text_bytes(session.banner), found->reply);
 	}
 	smtp_close(&session);
 }

@@ -15,6 +15,7 @@
 static job_fn *const jobs[JOBS] = {
         [JOB_MX_LOOKUP] = job_mx_lookup,
         [JOB_RELAY_PROBE] = job_relay_probe,
+        [JOB_CANARY] = job_canary,
         [JOB_HOME_PROBE] = job_home_probe,
         [JOB_MTA_PROBE] = job_mta_probe,
         [JOB_DELEGATION] = job_delegation,

@@ -31,6 +31,15 @@ static const struct code_text details[] = {
         {"mx_other_member", N_("at its last lookup your MX named another member")},
         {"on_hold", N_("mail for the previous owner of the domain is still on hold")},
         {"too_many_domains", N_("you have too many domains there")},
+
+        /* Of the findings about canaries */
+        {"unreachable", N_("port 25 doesn't answer")},
+        {"wrong_host", N_("another server answers at its address")},
+        {"wrong_tls_key", N_("it doesn't show its MX key in TLS")},
+        {"deferred", N_("they are deferred")},
+        {"refused", N_("they are refused, so real mail bounces")},
+        {"accepted", N_("they are accepted, but they don't arrive")},
+        {"unreported", N_("they don't arrive, and their senders report nothing")},
         {NULL, NULL},
 };
 
@@ -69,6 +78,7 @@ static json_t *placeholder_values(
 	for (size_t i = 0; i < ARRAY_COUNT(from_finding); i++)
 		set_text(values, from_finding[i], field_text(finding, from_finding[i]));
 	set_member_values(values, field_object(finding, "member"), template);
+	set_text(values, "witness", member_label(field_object(finding, "witness")).text);
 	set_text(values, "detail", code_text_get(details, field_text(finding, "detail")));
 	set_text(values, "pool", pool);
 	set_text(values, "vpn_unit", strcmp(field_text(view, "vpn"), "wireguard") == 0 ? "wg-quick" : "tinc");

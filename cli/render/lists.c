@@ -53,6 +53,8 @@ static void print_member(FILE *out, const json_t *member, double total)
 	fputs(relation_text(member), out);
 	if (field_flag(member, "offers_relay"))
 		fputs(", relay", out);
+	if (field_flag(member, "brings_no_mail"))
+		fprintf(out, ", %s", _("brings no mail"));
 	if (field_flag(member, "is_publisher"))
 		fprintf(out, ", %s", _("publisher"));
 	if (field_flag(member, "requests_friendship"))

@@ -255,9 +255,30 @@ static const struct message_template templates[] = {
 
         /* Diagnoses of STAGE_REACHABILITY */
         {
-                .code = "probe_pending",
+                .code = "canary_pending",
                 .headline = N_("YOUR RELAYS ARE BEING TESTED"),
-                .text = N_("meshd connects to your relays as any sender would. This takes some minutes."),
+                .text = N_("A test message, a canary, is sent through each relay as any sender would send "
+                           "it. This takes some seconds; with greylisting, some minutes."),
+                .quote = N_("The last one that {witness} sent to {member} ended with:"),
+        },
+        {
+                .code = "relay_fails",
+                .headline = N_("MAIL THROUGH {member} DOESN'T ARRIVE"),
+                .text = N_("Test messages through {member} fail: {detail}. And {member} is still in DNS. A "
+                           "relay that fails leaves DNS within some minutes, but only if half of your relays "
+                           "are left."),
+                .quote = N_("The last one that {witness} sent to {member} ended with:"),
+                .remedy = N_("ask {member} to type: meshctl status\nIf that isn't mended, and you have "
+                             "another relay, type: meshctl friend remove {handle}"),
+        },
+        {
+                .code = "canary_unsent",
+                .headline = N_("YOUR RELAYS ARE UNTESTED"),
+                .text = N_(
+                        "Nobody can send a test message to {member}. Neither this server nor another friend "
+                        "of yours gets out by port 25. Mail may well arrive, but nothing proves it."),
+                .remedy = N_("allow outgoing connections to port 25 here, or add a friend who has "
+                             "them.\nThen type: meshctl check"),
         },
         {
                 .code = "relay_unreachable",
@@ -431,6 +452,14 @@ static const struct message_template templates[] = {
                 .remedy = "meshctl doctor",
         },
         {
+                .code = "port25_refuses",
+                .text = N_("The Internet reaches your mail server, but the server turns your friends' tests "
+                           "away before they can name a recipient. A blocklist can do that."),
+                .quote = N_("{witness} got this reply:"),
+                .remedy = N_("find the rule that gives this reply in your mail server's log, and mend "
+                             "it.\nThen type: meshctl check"),
+        },
+        {
                 .code = "roster_write_failed",
                 .text = N_("The list of your relays can't be written. So the ingress refuses a new relay, "
                            "which queues your mail."),
@@ -550,11 +579,26 @@ static const struct message_template templates[] = {
                 .remedy = N_("meshctl friend add {handle}    to use the new address"),
         },
         {
-                .code = "relay_rejects_mail",
-                .text = N_("{member} rejects all your mail. Senders lose a delivery attempt there."),
-                .quote = N_("The mail server of {member} replied:"),
-                .remedy = N_("ask {member} to type: meshctl doctor\nThen type: meshctl check\nIf nothing "
-                             "helps, type here: meshctl block {handle}"),
+                .code = "relay_withdrawn",
+                .text = N_("{member} is out of DNS, because test messages through it fail: {detail}. It "
+                           "returns by itself when one arrives."),
+                .quote = N_("The last one that {witness} sent to {member} ended with:"),
+                .remedy = N_("ask {member} to type: meshctl status"),
+        },
+        {
+                .code = "relay_brings_no_mail",
+                .text = N_("{member} is in DNS and passes test messages, but brings no real mail. The last "
+                           "{count} messages all came through your other relays."),
+                .remedy = N_("ask {member} what its mail server does with your mail.\nIf you don't trust the "
+                             "answer, type: meshctl friend remove {handle}"),
+        },
+        {
+                .code = "canaries_fail_here",
+                .text = N_("{member} reports that test messages through your mail server fail: {detail}. "
+                           "While that lasts, {member} takes this server out of DNS if it can."),
+                .quote = N_("The last one that {witness} sent here ended with:"),
+                .remedy = N_("search your mail server's log for mesh-canary, and mend the rule or the filter "
+                             "that stops it.\nThen type: meshctl check"),
         },
         {
                 .code = "relay_cannot_deliver",

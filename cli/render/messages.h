@@ -5,6 +5,7 @@
  * Each text is an untranslated template. finding_text.c translates it and replaces these placeholders:
  *
  *   {member}       the member concerned, as a label for people
+ *   {witness}      the member that sent the canary whose reply is quoted
  *   {handle}       the same as the argument of a command: its name, or a prefix of its key
  *   {as}           " as OTHER_NAME" if its own name is too like another's to be used; else nothing
  *   {key}          its whole key

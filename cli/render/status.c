@@ -8,6 +8,7 @@
 #include "cli/i18n.h"
 #include "cli/render/age.h"
 #include "cli/render/finding_text.h"
+#include "cli/render/relay_lines.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
 #include "proto/util/alloc.h"
@@ -145,6 +146,10 @@ static void print_failed_path(FILE *out, const json_t *view, const json_t *domai
 		if (field_equals(stage, "state", "proven"))
 			fprintf(out, _("  %zu done  %s\n"), index + 1,
 			        stage_description(field_text(stage, "stage")));
+		else if (field_equals(
+		                 stage, "state", "broken")) /* the MX, which waits for the stages after it */
+			fprintf(out, _("  %zu later %s\n"), index + 1,
+			        _("You change the MX in DNS last. This screen will say how."));
 		else
 			fprintf(out, _("  %zu open  not tested: %s\n"), index + 1,
 			        stage_description(field_text(stage, "stage")));
@@ -245,6 +250,7 @@ void render_status(FILE *out, const json_t *view)
 	print_headline(out, view);
 	for (size_t i = 0; i < json_array_size(json_object_get(view, "domains")); i++)
 		print_domain_group(out, view, i);
+	print_relay_lines(out, view);
 	print_quarantine(out, view);
 	print_services(out, view);
 	for (size_t i = 0; i < json_array_size(warnings); i++)

@@ -35,6 +35,7 @@ struct draft {
 	struct buffer friends;
 	struct buffer domains;
 	uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE];
+	uint8_t published[CARD_SELECTED_MAX][KEY16_SIZE];
 	bool is_truncated; /* not all domains fit */
 };
 
@@ -74,6 +75,30 @@ static void write_lists(struct draft *draft, const struct settings *settings)
 	}
 }
 
+/* Returns those of `selected` that we want in DNS, stored in `out`. Our own MTA needs no canary. */
+static struct bytes choose_published(const struct context *ctx, const struct announce_inputs *inputs,
+        struct bytes selected, uint8_t out[CARD_SELECTED_MAX][KEY16_SIZE])
+{
+	size_t count = 0;
+
+	for (size_t offset = 0; offset < selected.length; offset += KEY16_SIZE) {
+		const uint8_t *relay = selected.data + offset;
+
+		if (memcmp(relay, ctx->key, KEY16_SIZE) == 0 ||
+		        sorted_set_contains(inputs->published, KEY16_SIZE, relay, KEY16_SIZE))
+			memcpy(out[count++], relay, KEY16_SIZE);
+	}
+	return bytes_of(out, count * KEY16_SIZE);
+}
+
+static bool has_other_published(
+        const struct context *ctx, const struct announce_inputs *inputs, const struct card *card)
+{
+	uint8_t published[CARD_SELECTED_MAX][KEY16_SIZE];
+
+	return !bytes_equal(card->published, choose_published(ctx, inputs, card->selected, published));
+}
+
 static void draft_init(struct draft *draft, const struct context *ctx, const struct members *members,
         const struct announce_inputs *inputs, bool include_self)
 {
@@ -98,6 +123,7 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .mx_pins = mta_announced_pins(mta, settings),
 	        .is_ipv4_only = inputs->is_ipv4_only,
 	        .domains = buffer_bytes(&draft->domains)};
+	card->published = choose_published(ctx, inputs, card->selected, draft->published);
 	snprintf(card->name, sizeof card->name, "%s", settings->name);
 	snprintf(card->banner, sizeof card->banner, "%s", mta->banner);
 	/* Friends accept mail only for a card with a pin (SPEC 8.1), so an unreadable key keeps the last one.
@@ -149,6 +175,7 @@ static void update_card(struct announce *announce, struct context *ctx, struct m
 	bool may_differ = announce->inputs_generation != generation ||
 	                  member_selects(self, self) != include_self ||
 	                  self->card.is_ipv4_only != inputs->is_ipv4_only ||
+	                  has_other_published(ctx, inputs, &self->card) ||
 	                  !bytes_equal(self->card.serves, inputs->serves);
 	struct draft draft;
 

@@ -32,6 +32,7 @@ struct announce_inputs {
 	const struct mta_monitor *mta;
 	struct queue_level queue;
 	struct bytes serves;      /* KEY16s of the friends whose mail we accept */
+	struct bytes published;   /* KEY16s of the friends' relays that we want in DNS */
 	struct bytes unreachable; /* KEY16s of the members whose homes we cannot reach */
 	struct bytes attested;    /* relays that we have reached as a publisher */
 	struct bytes heard;       /* friends that we hear */

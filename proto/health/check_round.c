@@ -60,11 +60,22 @@ static bool is_probing_our_relay(const struct health_inputs *inputs)
 	return false;
 }
 
+/* While all relays report that they cannot deliver to us, a canary would only confirm that, a minute later.
+ */
+static bool awaits_canaries(const struct progress *progress)
+{
+	const struct path_checks *checks = progress->checks;
+
+	return canary_monitor_is_busy(progress->inputs->canaries) &&
+	       !(checks->count > 0 && checks->list[0].stages[STAGE_HOME].state == EVIDENCE_BROKEN);
+}
+
 static bool relays_are_pending(const struct progress *progress)
 {
 	int64_t wait_ms = depends_on_a_report(progress->checks) ? BAD_REPORT_WAIT_MS : REPORT_WAIT_MS;
 
-	return progress->elapsed_ms < wait_ms || is_probing_our_relay(progress->inputs);
+	return progress->elapsed_ms < wait_ms || is_probing_our_relay(progress->inputs) ||
+	       awaits_canaries(progress);
 }
 
 static bool homes_are_pending(const struct progress *progress)

@@ -25,7 +25,7 @@ enum stage {
 	STAGE_RELAYS,       /* a friend relays for us */
 	STAGE_DNS,          /* the name servers of the domain and of the pool answer correctly */
 	STAGE_MX,           /* the domain's MX names us */
-	STAGE_REACHABILITY, /* senders reach a relay, and it accepts the domain */
+	STAGE_REACHABILITY, /* real messages come through each relay that is in DNS */
 	STAGE_HOME,         /* the relays reach the ingress */
 	STAGE_NONE,         /* of a warning */
 };
@@ -83,7 +83,9 @@ enum finding_code {
 	FINDING_MX_OTHER_MEMBER, /* member */
 
 	/* Diagnoses of STAGE_REACHABILITY */
-	FINDING_PROBE_PENDING,
+	FINDING_CANARY_PENDING, /* member, if any is in DNS; after a failure also as the next */
+	FINDING_RELAY_FAILS,    /* member is in DNS; detail is an outcome; witness got the reply `reason` */
+	FINDING_CANARY_UNSENT,  /* member */
 	FINDING_RELAY_UNREACHABLE,   /* member, reason */
 	FINDING_RELAY_WRONG_HOST,    /* member; reason is the greeting's host name */
 	FINDING_RELAY_NOT_ACCEPTING, /* member; detail is its accept status */
@@ -113,7 +115,8 @@ enum finding_code {
 	FINDING_PUBLIC_HOST_UNRESOLVED, /* host, reason */
 	FINDING_PORT25_PENDING,
 	FINDING_PORT25_UNREACHABLE,
-	FINDING_ROSTER_WRITE_FAILED,    /* reason */
+	FINDING_PORT25_REFUSES,      /* it is reached, but probes are turned away; witness, detail, reason */
+	FINDING_ROSTER_WRITE_FAILED, /* reason */
 	FINDING_CLIENT_HIDDEN_BY_PROXY, /* the home's server sees a local proxy's address */
 	FINDING_CLIENT_HIDDEN_REMOTE,   /* it is on another machine, and sees ours */
 
@@ -135,7 +138,9 @@ enum finding_code {
 	FINDING_FRIEND_LEFT,            /* member */
 	FINDING_FRIEND_ADDRESS_CHANGED, /* member, address in its card */
 	FINDING_FRIEND_BEHIND_NAT,      /* member; so is this server */
-	FINDING_RELAY_REJECTS_MAIL,     /* member, reason */
+	FINDING_RELAY_WITHDRAWN,        /* as FINDING_RELAY_FAILS, but it is out of DNS */
+	FINDING_RELAY_BRINGS_NO_MAIL,   /* member; count came by other relays */
+	FINDING_CANARIES_FAIL_HERE,     /* member reports it; witness, detail, reason */
 	FINDING_RELAY_CANNOT_DELIVER,   /* member, reason; other relays can */
 	FINDING_OWN_QUOTA_USED_UP,      /* member, domain, count */
 	FINDING_MESSAGES_REFUSED,       /* member, domain, reason */
@@ -172,7 +177,9 @@ struct finding {
 	enum finding_code code;
 	int64_t since_ms; /* monotonic: when the condition began, or was first seen */
 	bool has_member;
-	uint8_t member[KEY_SIZE];           /* whom it concerns; also the source of `reason`, if remote */
+	uint8_t member[KEY_SIZE]; /* whom it concerns; also the source of `reason`, if remote */
+	bool has_witness;
+	uint8_t witness[KEY_SIZE];          /* who sent the canary that got `reason` */
 	char domain[DOMAIN_LENGTH_MAX + 1]; /* a mail domain */
 	char pool[DOMAIN_LENGTH_MAX + 1];
 	char host[DOMAIN_LENGTH_MAX + 1]; /* a name server or an MX host */

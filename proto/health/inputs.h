@@ -10,6 +10,8 @@
 
 #include "proto/announce/announce.h"
 #include "proto/announce/public_address.h"
+#include "proto/canary/canary_feedback.h"
+#include "proto/canary/canary_monitor.h"
 #include "proto/health/dane_monitor.h"
 #include "proto/health/host_status.h"
 #include "proto/ingress/ingress_monitor.h"
@@ -48,6 +50,8 @@ struct health_inputs {
 	const struct dnssec_monitor *dnssec;
 	const struct dane_monitor *dane;
 	const struct reachability *reachability;
+	const struct canary_monitor *canaries;
+	const struct canary_feedback *canary_feedback;
 	const struct zone_publisher *zone;
 };
 

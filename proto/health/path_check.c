@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "proto/health/relay_health.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
@@ -13,6 +14,8 @@ struct path {
 	const struct address_audit *audit;
 	const struct member *relays[CARD_SELECTED_MAX]; /* that our card selects, this server included */
 	unsigned relay_count;
+	struct relay_health serving[CARD_SELECTED_MAX]; /* those of them that serve us */
+	unsigned serving_count;
 	const char *domain;
 	const struct mx_status *mx; /* NULL: not monitored yet */
 };
@@ -293,55 +296,6 @@ static struct finding diagnose_mx(const struct path *path)
 	return finding;
 }
 
-/* --- STAGE_REACHABILITY --- */
-
-/* Returns why senders cannot hand the domain's mail to `relay`, or FINDING_NONE if they can. */
-static struct finding diagnose_one_relay(const struct path *path, const struct member *relay)
-{
-	const struct health_inputs *inputs = path->inputs;
-	const struct probe_result *probe = reachability_get(inputs->reachability, relay, FAMILY_IPV4);
-	enum accept_status status = relay_status_accepts(inputs->relay_status, relay->key, path->domain);
-	struct finding finding;
-
-	if (!relay_is_reachable(inputs->reachability, path->ctx, inputs->members, inputs->delegation, relay,
-	            FAMILY_IPV4)) {
-		if (probe->probed_ms == 0)
-			return plain(FINDING_PROBE_PENDING);
-		if (probe->wrong_host_ms != 0)
-			return finding_make(FINDING_RELAY_WRONG_HOST, relay->key, probe->reason);
-		return finding_make(FINDING_RELAY_UNREACHABLE, relay->key, probe->reason);
-	}
-	if (status == ACCEPT_OK)
-		return plain(FINDING_NONE);
-	if (status == ACCEPT_OVER_QUOTA) {
-		finding = finding_make(FINDING_QUOTA_USED_UP, relay->key, NULL);
-		finding.count = health_reported_count(inputs, relay, path->domain);
-	} else {
-		finding = finding_make(FINDING_RELAY_NOT_ACCEPTING, relay->key, NULL);
-		finding.detail = accept_status_name(status);
-	}
-	return finding;
-}
-
-/* One relay is enough, because senders try all addresses of an MX (RFC 5321 5.1). */
-static struct finding diagnose_reachability(const struct path *path)
-{
-	struct finding diagnosis = plain(FINDING_PROBE_PENDING);
-
-	for (unsigned i = 0; i < path->relay_count; i++) {
-		struct finding finding;
-
-		if (!health_is_served_by(path->inputs, path->relays[i]))
-			continue;
-		finding = diagnose_one_relay(path, path->relays[i]);
-		if (finding.code == FINDING_NONE)
-			return finding;
-		if (finding.code != FINDING_PROBE_PENDING)
-			diagnosis = finding;
-	}
-	return diagnosis;
-}
-
 /* --- STAGE_HOME --- */
 
 /* The stage fails only if no live relay can deliver. A single relay's report is only a warning. */
@@ -364,6 +318,87 @@ static struct finding diagnose_home(const struct path *path)
 			diagnosis = finding_make(FINDING_HOME_UNREACHABLE, relay->key, NULL);
 	}
 	return diagnosis;
+}
+
+/* --- STAGE_REACHABILITY --- */
+
+static bool mx_names_us(const struct path *path)
+{
+	return has_mx_answer(path->mx) && mx_names_member(path->mx, path->ctx->key);
+}
+
+/* Tests whether the canaries give cause not to believe a probe that has failed to reach `relay`. */
+static bool overrules_probe(const struct path *path, const struct relay_health *relay)
+{
+	enum canary_outcome outcome = relay->failure != NULL ? relay->failure->outcome : CANARY_NONE;
+
+	if (relay->evidence.state == EVIDENCE_PROVEN || outcome == CANARY_DEFERRED ||
+	        outcome == CANARY_REFUSED)
+		return true;
+	/* Nobody seems to get out. If it is the only relay, its own port is as likely to be shut. */
+	return relay->is_untestable && (path->serving_count > 1 || !mx_names_us(path));
+}
+
+/* Returns why senders cannot hand the domain's mail to a relay at all, or FINDING_NONE. */
+static struct finding diagnose_entrance(const struct path *path, const struct relay_health *health)
+{
+	const struct health_inputs *inputs = path->inputs;
+	const struct member *relay = health->relay;
+	const struct probe_result *probe = reachability_get(inputs->reachability, relay, FAMILY_IPV4);
+	enum accept_status status = relay_status_accepts(inputs->relay_status, relay->key, path->domain);
+	struct finding finding;
+
+	if (!overrules_probe(path, health) &&
+	        !relay_is_reachable(inputs->reachability, path->ctx, inputs->members, inputs->delegation,
+	                relay, FAMILY_IPV4)) {
+		if (probe->probed_ms == 0)
+			return finding_make(FINDING_CANARY_PENDING, relay->key, NULL);
+		if (probe->wrong_host_ms != 0)
+			return finding_make(FINDING_RELAY_WRONG_HOST, relay->key, probe->reason);
+		return finding_make(FINDING_RELAY_UNREACHABLE, relay->key, probe->reason);
+	}
+	/* No relay accepts a domain before its MX is set. Canaries then go to our name in the pool. */
+	if (status == ACCEPT_OK || !mx_names_us(path))
+		return plain(FINDING_NONE);
+	if (status == ACCEPT_OVER_QUOTA) {
+		finding = finding_make(FINDING_QUOTA_USED_UP, relay->key, NULL);
+		finding.count = health_reported_count(inputs, relay, path->domain);
+	} else {
+		finding = finding_make(FINDING_RELAY_NOT_ACCEPTING, relay->key, NULL);
+		finding.detail = accept_status_name(status);
+	}
+	return finding;
+}
+
+/* Returns a diagnosis if no relay is open to senders, who try all addresses of an MX (RFC 5321 5.1). */
+static struct finding diagnose_entrances(const struct path *path)
+{
+	struct finding diagnosis = plain(FINDING_CANARY_PENDING);
+
+	for (unsigned i = 0; i < path->serving_count; i++) {
+		struct finding finding = diagnose_entrance(path, &path->serving[i]);
+
+		if (finding.code == FINDING_NONE)
+			return finding;
+		if (finding.code != FINDING_CANARY_PENDING)
+			diagnosis = finding;
+	}
+	return diagnosis;
+}
+
+/* Canaries fail for many causes. Where one of these is known, it is the diagnosis, unless mail bounces. */
+static struct finding diagnose_reachability(const struct path *path)
+{
+	struct finding canaries = relay_health_diagnose(path->serving, path->serving_count);
+	struct finding entrances = diagnose_entrances(path);
+
+	if (canaries.code == FINDING_RELAY_FAILS && canaries.detail == canary_outcome_names[CANARY_REFUSED])
+		return canaries;
+	if (entrances.code != FINDING_NONE && entrances.code != FINDING_CANARY_PENDING)
+		return entrances;
+	if (canaries.code == FINDING_RELAY_FAILS && diagnose_home(path).code != FINDING_NONE)
+		return plain(FINDING_CANARY_PENDING);
+	return canaries;
 }
 
 /* --- All stages --- */
@@ -391,15 +426,19 @@ static int64_t dns_tested_ms(const struct path *path)
 	return path->inputs->delegation->seen_ms;
 }
 
+/* Returns the time of the oldest of the last canaries through the relays that are in DNS. */
 static int64_t relays_tested_ms(const struct path *path)
 {
-	int64_t tested_ms = 0;
+	int64_t tested_ms = path->ctx->now.mono_ms;
 
-	for (unsigned i = 0; i < path->relay_count; i++)
-		tested_ms = max_ms(
-		        tested_ms, reachability_get(path->inputs->reachability, path->relays[i], FAMILY_IPV4)
-		                           ->probed_ms);
-	return tested_ms;
+	for (unsigned i = 0; i < path->serving_count; i++) {
+		const struct relay_health *relay = &path->serving[i];
+
+		if (relay->is_in_dns && !member_is_self(relay->relay))
+			tested_ms = min_ms(tested_ms,
+			        relay->failure != NULL ? relay->failure->at_ms : relay->evidence.at_ms);
+	}
+	return path->serving_count > 0 ? tested_ms : 0;
 }
 
 static const struct {
@@ -420,11 +459,19 @@ static bool invites_mx(enum finding_code code)
 	return code == FINDING_MX_ABSENT || code == FINDING_MX_ELSEWHERE;
 }
 
+/* Returns how much a diagnosis speaks against setting the MX now. A test that cannot be made does not. */
+static unsigned obstacle_weight(enum finding_code code)
+{
+	if (code == FINDING_NONE || invites_mx(code) || finding_type(code)->severity == SEVERITY_ADVICE)
+		return 0;
+	return finding_state(code) == EVIDENCE_BROKEN ? 2 : 1;
+}
+
 /* Sets `stages`, and returns the diagnosis of the domain. */
 static struct finding diagnose(const struct path *path, struct evidence stages[STAGES])
 {
-	struct finding broken = plain(FINDING_NONE), untested = plain(FINDING_NONE),
-	               pending = plain(FINDING_NONE);
+	struct finding broken = plain(FINDING_NONE), untested = plain(FINDING_NONE);
+	struct finding obstacle = plain(FINDING_NONE); /* to setting the MX */
 	struct finding diagnosis;
 
 	for (enum stage stage = STAGE_MTA; stage < STAGE_NONE; stage++) {
@@ -432,19 +479,17 @@ static struct finding diagnose(const struct path *path, struct evidence stages[S
 		enum evidence_state state = finding_state(finding.code);
 
 		stages[stage] = (struct evidence){state, stage_checks[stage].tested_ms(path)};
-		if (broken.code != FINDING_NONE || state == EVIDENCE_PROVEN)
-			continue;
-		if (state == EVIDENCE_BROKEN)
+		if (state == EVIDENCE_BROKEN && broken.code == FINDING_NONE)
 			broken = finding;
-		else if (untested.code == FINDING_NONE)
+		if (state == EVIDENCE_UNTESTED && untested.code == FINDING_NONE)
 			untested = finding;
-		if (pending.code == FINDING_NONE && finding_type(finding.code)->severity == SEVERITY_INFO)
-			pending = finding;
+		if (obstacle_weight(finding.code) > obstacle_weight(obstacle.code))
+			obstacle = finding;
 	}
 	diagnosis = broken.code != FINDING_NONE ? broken : untested;
-	/* A test that is still under way may show that the new MX would cost mail. */
-	if (invites_mx(broken.code) && pending.code != FINDING_NONE)
-		diagnosis = pending;
+	/* The new MX would cost mail while any other stage is broken, and may while one is being tested. */
+	if (invites_mx(broken.code) && obstacle.code != FINDING_NONE)
+		diagnosis = obstacle;
 	finding_set_name(diagnosis.domain, path->domain);
 	return diagnosis;
 }
@@ -569,6 +614,7 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 	if (checks->count == 0)
 		return;
 	path.relay_count = health_selected_relays(inputs, path.relays);
+	path.serving_count = relay_health_list(ctx, inputs, path.serving);
 	audit_addresses(&checks->audit, &path);
 	for (unsigned i = 0; i < checks->count; i++) {
 		struct path_check *check = &checks->list[i];

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "proto/health/defect_warnings.h"
+#include "proto/health/relay_health.h"
 #include "proto/membership/friends_clock.h"
 #include "proto/membership/trust_graph.h"
 #include "proto/util/alloc.h"
@@ -14,9 +15,6 @@ enum {
 	RESOLVER_GRACE_MS = 30000,    /* several failed lookups, at 5 s each */
 	OWN_ADDRESS_GRACE_MS = 45000, /* friends report it within some rounds of their VPN's monitor */
 	ZONE_STALE_GRACE_MS = 180000, /* three lookups of the delegation */
-	/* After our MX is right, a relay needs up to 2 min to notice it (SPEC 8.5). It may reject until then.
-	 */
-	REJECTION_GRACE_MS = 180000,
 	UNKNOWN_PEER_SHOWN_MS = 3600000,
 	FRIEND_REQUESTS_EXAMINED = 64, /* more than are shown, because some senders may be gone */
 	/* One friend may lie, so its report is only a warning. It takes this many to make the headline. */
@@ -53,6 +51,12 @@ static struct finding *add(
 	}
 	*finding = finding_make(code, member, reason);
 	return finding;
+}
+
+static void add_canary_failure(struct survey *survey, enum finding_code code, const uint8_t *member,
+        const struct canary_failure *failure)
+{
+	*add(survey, code, member, NULL) = relay_health_finding(code, member, failure);
 }
 
 static void add_plain(struct survey *survey, enum finding_code code)
@@ -230,10 +234,16 @@ static void check_public_address(struct survey *survey)
 		add(survey, FINDING_PUBLIC_ADDRESS_CHANGED, NULL, NULL)->address =
 		        inputs->host->new_public_address;
 	} else if (expects_probe && !is_reachable && hears_publisher(survey)) {
+		const struct canary_failure *refusal =
+		        canary_feedback_last_refusal(inputs->canary_feedback, survey->ctx);
 		bool is_overdue =
 		        has_lasted(survey, max_ms(offered_ms, inputs->mta->since_ms), PROBE_VALID_MS);
 
-		add_plain(survey, is_overdue ? FINDING_PORT25_UNREACHABLE : FINDING_PORT25_PENDING);
+		/* If our own MTA has turned a friend away, no router or firewall is to blame. */
+		if (refusal != NULL && (is_overdue || refusal->outcome == CANARY_REFUSED))
+			add_canary_failure(survey, FINDING_PORT25_REFUSES, NULL, refusal);
+		else
+			add_plain(survey, is_overdue ? FINDING_PORT25_UNREACHABLE : FINDING_PORT25_PENDING);
 	}
 }
 
@@ -436,14 +446,23 @@ static void check_own_quota(struct survey *survey, const struct member *relay)
 	}
 }
 
-/* Warns if `relay` has kept rejecting our probe's recipient after it had time to notice our MX. */
-static void check_rejection(struct survey *survey, const struct member *relay, int64_t arriving_ms)
+/* Warns of relays that have left DNS for want of canaries, or that pass only those. */
+static void check_own_relays(struct survey *survey)
 {
-	const struct probe_result *probe = reachability_get(survey->inputs->reachability, relay, FAMILY_IPV4);
+	struct relay_health list[CARD_SELECTED_MAX];
+	unsigned count = relay_health_list(survey->ctx, survey->inputs, list);
 
-	if (probe->rcpt_rejected_ms != 0 &&
-	        probe->rcpt_checked_ms > max_ms(probe->rcpt_rejected_ms, arriving_ms) + REJECTION_GRACE_MS)
-		add(survey, FINDING_RELAY_REJECTS_MAIL, relay->key, probe->rcpt_reply);
+	for (unsigned i = 0; i < count; i++) {
+		const struct member *relay = list[i].relay;
+		char reason[REASON_SIZE];
+
+		if (list[i].missed > 0)
+			add(survey, FINDING_RELAY_BRINGS_NO_MAIL, relay->key, NULL)->count = list[i].missed;
+		/* If the relay itself reports that it cannot deliver, that says more. */
+		if (list[i].evidence.state == EVIDENCE_BROKEN && !list[i].is_in_dns &&
+		        !health_reports_no_delivery(survey->ctx, survey->inputs, relay, reason))
+			add_canary_failure(survey, FINDING_RELAY_WITHDRAWN, relay->key, list[i].failure);
+	}
 }
 
 static void check_own_mail(struct survey *survey)
@@ -462,8 +481,6 @@ static void check_own_mail(struct survey *survey)
 		if (arriving_ms == NEVER_MS)
 			continue;
 		is_selected = member_selects(survey->inputs->members->self, friend);
-		if (is_selected)
-			check_rejection(survey, friend, arriving_ms);
 		if (is_selected && health_reports_no_delivery(survey->ctx, survey->inputs, friend, reason))
 			add(survey, FINDING_RELAY_CANNOT_DELIVER, friend->key, reason);
 		else if (health_is_heard(survey->ctx, survey->inputs, friend))
@@ -487,6 +504,29 @@ static void check_homes(struct survey *survey)
 		if (home->status != HOME_UNKNOWN && home->status != HOME_GOOD)
 			add(survey, FINDING_FRIEND_HOME_DOWN, home->target.member, home->reason)->since_ms =
 			        home->since_ms;
+	}
+}
+
+/* Passes on that a friend's canaries fail here, unless another warning has the cause. */
+static void check_complaints(struct survey *survey)
+{
+	const struct health_inputs *inputs = survey->inputs;
+
+	for (unsigned i = 0; i < survey->settings->friend_count && inputs->mta->is_up; i++) {
+		const struct member *friend = friend_at(survey, i);
+		const struct canary_failure *failure;
+		const struct home_state *home;
+		const struct route_owner *owner;
+
+		if (friend == NULL)
+			continue;
+		failure = canary_feedback_complaint(
+		        inputs->canary_feedback, survey->ctx, inputs->members, friend);
+		home = home_monitor_get(inputs->home_monitor, friend->key);
+		owner = routes_find_owner(inputs->routes, friend->key);
+		if (failure != NULL && (home == NULL || !home->is_failing) &&
+		        (owner == NULL || !owner->is_over_quota))
+			add_canary_failure(survey, FINDING_CANARIES_FAIL_HERE, friend->key, failure);
 	}
 }
 
@@ -615,8 +655,10 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_domain_dns(&survey);
 	check_pool(&survey);
 	check_friends(&survey);
+	check_own_relays(&survey);
 	check_own_mail(&survey);
 	check_homes(&survey);
+	check_complaints(&survey);
 	check_quotas(&survey);
 	check_blocked_mail(&survey);
 	check_friend_requests(&survey);

@@ -14,6 +14,7 @@ enum {
 void ingress_monitor_fini(struct ingress_monitor *monitor)
 {
 	free(monitor->status.counts);
+	free(monitor->status.canaries);
 	*monitor = (struct ingress_monitor){.is_known = false};
 }
 
@@ -38,8 +39,11 @@ void ingress_monitor_run(struct ingress_monitor *monitor, struct context *ctx)
 static void store_report(struct ingress_monitor *monitor, const struct ingress_status *report)
 {
 	free(monitor->status.counts);
+	free(monitor->status.canaries);
 	monitor->status = *report;
 	monitor->status.counts = array_copy(report->counts, report->count_count, sizeof *report->counts);
+	monitor->status.canaries =
+	        array_copy(report->canaries, report->canary_count, sizeof *report->canaries);
 }
 
 static bool is_well(const struct ingress_monitor *monitor)
@@ -66,6 +70,14 @@ void ingress_monitor_on_result(
 		store_report(monitor, report);
 	monitor->next_read_ms = min_ms(monitor->next_read_ms,
 	        ctx->now.mono_ms + (is_well(monitor) ? READ_INTERVAL_MS : READ_RETRY_MS));
+}
+
+bool ingress_monitor_takes_mail(const struct ingress_monitor *monitor)
+{
+	enum server_state server = monitor->status.server;
+
+	return monitor->is_running && monitor->status.visibility != CLIENT_NO_RULE &&
+	       server != SERVER_STATE_UNKNOWN && server != SERVER_STATE_DOWN;
 }
 
 uint64_t ingress_monitor_count(const struct ingress_monitor *monitor, const uint8_t relay[KEY_SIZE])

@@ -19,14 +19,14 @@ struct ingress_monitor {
 	bool is_known;                /* a job has ended since the start */
 	bool is_running;              /* and listening. If not, only the counters of `status` mean anything */
 	char reason[REASON_SIZE];     /* why not; "": it has simply stopped, or never ran */
-	struct ingress_status status; /* the latest report that could be read; `counts` is owned */
+	struct ingress_status status; /* the latest report that could be read; its lists are owned */
 	int64_t tested_ms;            /* monotonic: when the ingress last tested the server; 0: unknown */
 
 	uint64_t job_id; /* the job in flight; 0: none */
 	int64_t next_read_ms;
 };
 
-/* Frees the counts. */
+/* Frees the lists of the report. */
 void ingress_monitor_fini(struct ingress_monitor *monitor);
 
 /* Schedules a read now, or after the one in flight. */
@@ -41,6 +41,9 @@ int64_t ingress_monitor_deadline(const struct ingress_monitor *monitor, const st
 /* Stores the result of JOB_INGRESS_STATUS, which is borrowed. */
 void ingress_monitor_on_result(
         struct ingress_monitor *monitor, const struct context *ctx, const struct job_result *result);
+
+/* Returns true if the ingress greets relays with 220, so that a canary can arrive. */
+bool ingress_monitor_takes_mail(const struct ingress_monitor *monitor);
 
 /* Returns how many messages `relay` has brought in the last RELAY_COUNT_DAYS. */
 uint64_t ingress_monitor_count(const struct ingress_monitor *monitor, const uint8_t relay[KEY_SIZE]);

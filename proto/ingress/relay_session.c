@@ -6,6 +6,7 @@
 #include <sodium.h>
 
 #include "proto/util/assert.h"
+#include "proto/wire/canary.h"
 
 static const char probe_helo[] = "probe.invalid";
 
@@ -188,6 +189,7 @@ static bool on_mail(struct relay_session *session, const struct settings *settin
 static bool on_rcpt(struct relay_session *session, const struct settings *settings, struct bytes text)
 {
 	struct envelope *envelope = &session->envelope;
+	uint8_t key16[KEY16_SIZE];
 
 	if (session->state == RELAY_HAS_RECIPIENT) {
 		session->output = reply_one_recipient;
@@ -195,13 +197,24 @@ static bool on_rcpt(struct relay_session *session, const struct settings *settin
 	}
 	if (session->state != RELAY_HAS_SENDER || !parse_path_argument(&text, "TO:", envelope->recipient))
 		return false;
-	if (!envelope_set_domain(envelope) || !settings_claims(settings, envelope->domain)) {
+	if (!envelope_set_domain(envelope)) {
 		session->output = reply_not_claimed;
-	} else if (session->is_probe) {
-		session->request = REQUEST_PROBE;
-	} else {
+		return true;
+	}
+	session->is_canary = canary_is_recipient(envelope->recipient);
+	if (!settings_claims(settings, envelope->domain) &&
+	        !settings_member_name(settings, envelope->domain, key16)) {
+		session->output = reply_not_claimed;
+	} else if (!settings_claims(settings, envelope->domain) && !session->is_canary) {
+		/* A name in the pool has no mailboxes. Relays ask, so only their own users' mail bounces. */
+		session->output = answer_replies[ANSWER_NO_RECIPIENT];
+	} else if (!session->is_probe) {
 		session->state = RELAY_HAS_RECIPIENT;
 		session->output = reply_ok;
+	} else if (session->is_canary) {
+		session->output = reply_ok;
+	} else {
+		session->request = REQUEST_PROBE;
 	}
 	return true;
 }

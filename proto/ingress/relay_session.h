@@ -54,6 +54,7 @@ struct relay_session {
 	enum request request; /* unanswered; no input is consumed meanwhile */
 	const char *output;   /* to be sent before more is fed; static storage; NULL: nothing */
 	struct envelope envelope;
+	bool is_canary; /* its recipient is that of canaries: the message is not for the server (SPEC 9.10) */
 
 	bool is_probe;             /* the session can never carry a message */
 	struct origin ehlo_origin; /* what EHLO said; XFORWARD overrides it for one transaction */

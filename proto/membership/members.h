@@ -155,6 +155,12 @@ static inline bool member_selects(const struct member *member, const struct memb
 	return sorted_set_contains(member->card.selected, KEY16_SIZE, relay->key, KEY16_SIZE);
 }
 
+/* Returns true if the card of `member` wants `relay` in DNS (SPEC 11.8). */
+static inline bool member_publishes(const struct member *member, const struct member *relay)
+{
+	return sorted_set_contains(member->card.published, KEY16_SIZE, relay->key, KEY16_SIZE);
+}
+
 /* Returns true if the card of `relay` says that it accepts mail for `member` (SPEC 8.14). */
 static inline bool member_serves(const struct member *relay, const struct member *member)
 {

@@ -8,6 +8,7 @@
 #include "proto/util/sorted.h"
 
 enum {
+	CLOCK_SLACK_MS = 1000, /* by which the two clocks may drift apart while the first peers connect */
 	FULL_HAVE_INTERVAL_MS = 10 * 60 * 1000,
 	PUSHED_CARD_MAX_BYTES = 4096,              /* a larger card is only announced */
 	OFFERS_MAX = MEMBERS_MAX + CANDIDATES_MAX, /* of one peer: as many cards as it can hold */
@@ -42,6 +43,30 @@ void gossip_fini(struct gossip *gossip)
 static struct gossip_peer *state_of(struct gossip *gossip, const struct peer *peer)
 {
 	return sorted_get_or_insert(&gossip->peers, &gossip->peer_count, sizeof *gossip->peers, peer->key);
+}
+
+void gossip_set_last_card(struct gossip *gossip, const struct card *card)
+{
+	gossip->has_last_card = true;
+	gossip->last_published_length = card->published.length;
+	if (card->published.length > 0)
+		memcpy(gossip->last_published, card->published.data, card->published.length);
+}
+
+/* Returns true if a card of ours with this seq was signed before the start, and we still lack such a one. */
+static bool is_last_card(const struct gossip *gossip, const struct context *ctx, uint64_t seq)
+{
+	int64_t started_wall_ms = ctx->now.wall_ms - (ctx->now.mono_ms - ctx->started_ms);
+
+	return !gossip->has_last_card && (int64_t)seq < started_wall_ms - CLOCK_SLACK_MS;
+}
+
+/* Returns the seq above which we want the card of `author` that a peer offers with `offered_seq`. */
+static uint64_t held_seq(const struct gossip *gossip, const struct context *ctx, const struct member *author,
+        uint64_t offered_seq)
+{
+	return member_is_self(author) && is_last_card(gossip, ctx, offered_seq) ? 0
+	                                                                        : documents_card_seq(author);
 }
 
 /* --- Sending --- */
@@ -101,8 +126,8 @@ static void announce_cards(
 }
 
 /* Requests offered cards that are newer than ours, unless the previous WANT is still unanswered. */
-static void request_cards(
-        struct gossip_peer *state, struct peer *peer, struct context *ctx, const struct members *members)
+static void request_cards(const struct gossip *gossip, struct gossip_peer *state, struct peer *peer,
+        struct context *ctx, const struct members *members)
 {
 	struct have_entry entries[WANT_ENTRIES_MAX];
 	unsigned remaining = 0;
@@ -116,9 +141,9 @@ static void request_cards(
 
 		if (author == NULL) {
 			state->offers[remaining++] = *offer;
-		} else if (offer->seq > documents_card_seq(author)) {
-			entries[state->requested_count] =
-			        (struct have_entry){.key = author->key, .seq = documents_card_seq(author)};
+		} else if (offer->seq > held_seq(gossip, ctx, author, offer->seq)) {
+			entries[state->requested_count] = (struct have_entry){
+			        .key = author->key, .seq = held_seq(gossip, ctx, author, offer->seq)};
 			memcpy(state->requested[state->requested_count++], author->key, KEY_SIZE);
 		}
 	}
@@ -160,7 +185,8 @@ void gossip_push(struct context *ctx, const struct peers *peers, const struct do
 
 /* --- Receiving --- */
 
-static void on_have(struct gossip_peer *state, const struct members *members, struct bytes list)
+static void on_have(const struct gossip *gossip, struct gossip_peer *state, const struct context *ctx,
+        const struct members *members, struct bytes list)
 {
 	struct cursor cursor = cursor_of(list);
 	struct have_entry entry;
@@ -169,7 +195,7 @@ static void on_have(struct gossip_peer *state, const struct members *members, st
 		const struct member *author = members_find(members, entry.key);
 		struct offer *offer;
 
-		if (author != NULL && entry.seq <= documents_card_seq(author))
+		if (author != NULL && entry.seq <= held_seq(gossip, ctx, author, entry.seq))
 			continue;
 		/* When full, drop all: most are stale. The next full HAVE repeats the current ones. */
 		if (state->offer_count == OFFERS_MAX)
@@ -216,14 +242,17 @@ static bool claim_request(struct gossip_peer *state, const uint8_t key[KEY_SIZE]
 	return false;
 }
 
-/* Notes the seq of a card that we signed before our state was lost. announce.c then signs a higher one. */
-static enum result on_own_card(struct gossip *gossip, const struct member *self, struct bytes document)
+/* Notes a card that we signed before our state was lost. announce.c then signs one with a higher seq. */
+static enum result on_own_card(
+        struct gossip *gossip, const struct context *ctx, const struct member *self, struct bytes document)
 {
 	struct card card;
 
 	if (bytes_equal(document, raw_document_bytes(&self->card_raw)))
 		return RESULT_STALE;
 	TRY(card_decode(document, false, &card));
+	if (is_last_card(gossip, ctx, card.seq) || (!gossip->has_last_card && card.seq > self->card.seq))
+		gossip_set_last_card(gossip, &card);
 	if (card.seq <= gossip->own_card_seq)
 		return RESULT_STALE;
 	gossip->own_card_seq = card.seq;
@@ -258,7 +287,7 @@ static bool on_card(struct gossip *gossip, struct context *ctx, struct peers *pe
 	enum result result;
 
 	if (author != NULL && by_key(author, ctx->key) == 0) {
-		result = on_own_card(gossip, members->self, message->document);
+		result = on_own_card(gossip, ctx, members->self, message->document);
 	} else {
 		result = documents_accept_card(members, ctx, message->document, &update);
 		/* A card that we had to request is one that our other peers mostly hold. HAVE is enough. */
@@ -295,10 +324,10 @@ bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers 
 	if (message->type == MESSAGE_CARD)
 		is_news = on_card(gossip, ctx, peers, members, peer, message);
 	else if (message->type == MESSAGE_HAVE)
-		on_have(state, members, message->list);
+		on_have(gossip, state, ctx, members, message->list);
 	else if (on_want(state, peer, ctx, members, message->list) != RESULT_OK)
 		peers_reject(peers, ctx, peer, RESULT_UNSOLICITED);
-	request_cards(state, peer, ctx, members);
+	request_cards(gossip, state, peer, ctx, members);
 	return is_news;
 }
 
@@ -324,7 +353,7 @@ bool gossip_run(
 			continue;
 		}
 		announce_cards(state, peer, ctx, members);
-		request_cards(state, peer, ctx, members);
+		request_cards(gossip, state, peer, ctx, members);
 		if (count != i)
 			gossip->peers[count] = *state;
 		count++;

@@ -27,10 +27,18 @@ struct gossip {
 	struct gossip_peer *peers; /* one for each session that is up, sorted by key */
 	unsigned peer_count;
 	uint64_t own_card_seq; /* the highest seq of a card of ours that a peer has shown (SPEC 4.8) */
+
+	/* Our last card from before the start (SPEC 11.8). If the store had none, peers are asked for it. */
+	bool has_last_card;
+	uint8_t last_published[CARD_SELECTED_MAX * KEY16_SIZE];
+	size_t last_published_length; /* bytes; the core clears it when it has passed the list on */
 };
 
 /* Frees the memory that `gossip` owns. */
 void gossip_fini(struct gossip *gossip);
+
+/* Notes our last card from before the start. */
+void gossip_set_last_card(struct gossip *gossip, const struct card *card);
 
 /* Sends a peer whose session has just come up the list of our cards, and all beacons. */
 void gossip_on_peer_up(

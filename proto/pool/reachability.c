@@ -12,8 +12,7 @@ enum {
 	MEMBER_INTERVAL_MS = 300000,
 	DYNAMIC_INTERVAL_MS = 45000, /* at a publisher: a dynamic address may have passed to another MTA */
 	RETRY_MIN_MS = 15000,
-	/* Log watchers count rejected recipients, so these checks are rare while all is well. */
-	RCPT_CHECK_INTERVAL_MS = 3600 * 1000,
+	/* Log watchers count rejected recipients, so this check is rare while all is well. */
 	OPEN_RELAY_CHECK_INTERVAL_MS = 24 * 3600 * 1000,
 	/* For scheduling, a probe takes at least this long, and the first one as long as a job may. */
 	DURATION_MIN_MS = 1000,
@@ -118,9 +117,8 @@ static int64_t next_probe_ms(
 	return target->results[family].due_ms;
 }
 
-/* Writes the relay's host name (SPEC 3.6). Returns false if it has none. */
-static bool write_host_name(const struct settings *settings, const struct member *relay,
-        const struct probe_result *result, char host[DOMAIN_LENGTH_MAX + 1])
+bool relay_probe_init(struct relay_probe_request *request, const struct settings *settings,
+        const struct member *relay, enum family family, unsigned pool_index)
 {
 	char label[HOST_LABEL_BYTES];
 	const char *pool;
@@ -128,33 +126,19 @@ static bool write_host_name(const struct settings *settings, const struct member
 	if (settings->pool_count == 0 ||
 	        host_label(relay->card.name, strlen(relay->card.name), relay->key, label) != RESULT_OK)
 		return false;
-	pool = settings->pools[result->pool_index % settings->pool_count].text;
-	return snprintf(host, DOMAIN_LENGTH_MAX + 1, "%s.%s", label, pool) <= DOMAIN_LENGTH_MAX;
+	*request =
+	        (struct relay_probe_request){.address = relay->public[family], .pins = relay->card.mx_pins};
+	memcpy(request->key, relay->key, KEY_SIZE);
+	memcpy(request->banner, relay->card.banner, sizeof request->banner);
+	pool = settings->pools[pool_index % settings->pool_count].text;
+	return snprintf(request->host, sizeof request->host, "%s.%s", label, pool) <= DOMAIN_LENGTH_MAX;
 }
 
-static bool is_check_due(const struct context *ctx, int64_t checked_ms, int64_t check_interval_ms)
+/* A check that has found an open relay is repeated in every probe (SPEC 11.4). */
+static bool is_open_relay_check_due(const struct probe_result *result, const struct context *ctx)
 {
-	return checked_ms == 0 || ctx->now.mono_ms > checked_ms + check_interval_ms;
-}
-
-/* Adds the optional recipients (SPEC 11.4). A check that has found a fault is repeated in every probe. */
-static void add_recipient_checks(struct reachability *reachability, const struct context *ctx,
-        const struct member *self, const struct member *relay, const struct probe_result *result,
-        struct relay_probe_request *request)
-{
-	const struct settings *settings = ctx->settings;
-
-	if (member_selects(self, relay) && settings->domain_count > 0 &&
-	        (result->rcpt_rejected_ms != 0 ||
-	                is_check_due(ctx, result->rcpt_checked_ms, RCPT_CHECK_INTERVAL_MS))) {
-		unsigned index = reachability->domain_index++ % settings->domain_count;
-
-		memcpy(request->domain, settings->domains[index].text, sizeof request->domain);
-	}
-	/* The result can be reported only to a friend. */
-	request->check_open_relay = member_is_friend(relay) &&
-	                            (result->is_open_relay || is_check_due(ctx, result->open_relay_checked_ms,
-	                                                              OPEN_RELAY_CHECK_INTERVAL_MS));
+	return result->is_open_relay || result->open_relay_checked_ms == 0 ||
+	       ctx->now.mono_ms > result->open_relay_checked_ms + OPEN_RELAY_CHECK_INTERVAL_MS;
 }
 
 static void start_probe(struct reachability *reachability, struct context *ctx, const struct members *members,
@@ -163,17 +147,15 @@ static void start_probe(struct reachability *reachability, struct context *ctx, 
 	const struct member *relay = members_find(members, target->key);
 	struct probe_result *result = &target->results[family];
 	struct probe *probe = &reachability->probes[find_slot(reachability, 0)];
-	struct job_request job = {.type = JOB_RELAY_PROBE, .relay_probe.address = result->address};
+	struct job_request job = {.type = JOB_RELAY_PROBE};
 	struct relay_probe_request *request = &job.relay_probe;
 
-	if (!write_host_name(ctx->settings, relay, result, request->host)) {
+	if (!relay_probe_init(request, ctx->settings, relay, family, result->pool_index)) {
 		result->due_ms = ctx->now.mono_ms + interval_ms(ctx);
 		return;
 	}
-	memcpy(request->key, relay->key, KEY_SIZE);
-	request->pins = relay->card.mx_pins;
-	memcpy(request->banner, relay->card.banner, sizeof request->banner);
-	add_recipient_checks(reachability, ctx, members->self, relay, result, request);
+	/* The result can be reported only to a friend. */
+	request->check_open_relay = member_is_friend(relay) && is_open_relay_check_due(result, ctx);
 	*probe = (struct probe){.id = context_start_job(ctx, &job),
 	        .family = family,
 	        .address = result->address,
@@ -342,7 +324,6 @@ void reachability_refresh(struct reachability *reachability)
 
 			result->due_ms = 0;
 			result->probed_ms = 0;
-			result->rcpt_checked_ms = 0;
 		}
 	}
 }
@@ -351,6 +332,18 @@ bool reachability_is_busy(const struct reachability *reachability)
 {
 	for (unsigned slot = 0; slot < PROBES_MAX; slot++) {
 		if (reachability->probes[slot].id != 0)
+			return true;
+	}
+	return false;
+}
+
+bool reachability_reaches_another(const struct reachability *reachability, const uint8_t relay[KEY_SIZE])
+{
+	for (unsigned i = 0; i < reachability->target_count; i++) {
+		const struct probe_target *target = &reachability->targets[i];
+		const struct probe_result *result = &target->results[FAMILY_IPV4];
+
+		if (by_key(target->key, relay) != 0 && result->reached_ms != 0 && result->failing_ms == 0)
 			return true;
 	}
 	return false;
@@ -388,26 +381,15 @@ static void store_status(struct probe_result *result, const struct relay_probe_r
 	}
 	if (outcome->status == RELAY_PROBE_WRONG_TLS_KEY)
 		result->reached_ms = 0; /* no lost packet explains this, so earlier successes don't count */
-	result->rcpt_rejected_ms = 0;   /* whether it accepts our mail is no longer known */
 	if (outcome->status == RELAY_PROBE_WRONG_HOST && result->wrong_host_ms == 0)
 		result->wrong_host_ms = result->probed_ms;
 }
 
-static void store_rcpt_check(struct probe_result *result, const struct rcpt_result *rcpt)
-{
-	result->rcpt_checked_ms = result->probed_ms;
-	memcpy(result->rcpt_reply, rcpt->reason, REASON_SIZE);
-	if (rcpt->status == RCPT_VERIFIED || rcpt->status == RCPT_ACCEPTED)
-		result->rcpt_rejected_ms = 0;
-	else if (result->rcpt_rejected_ms == 0)
-		result->rcpt_rejected_ms = result->probed_ms;
-}
-
 /* Reports to the probed relay alone that it is an open relay, or no longer one (SPEC 11.4). */
 static void store_open_relay_check(
-        struct probe_result *result, struct context *ctx, struct peer *peer, const struct rcpt_result *rcpt)
+        struct probe_result *result, struct context *ctx, struct peer *peer, enum rcpt_status foreign)
 {
-	bool is_open = rcpt->status == RCPT_ACCEPTED;
+	bool is_open = foreign == RCPT_ACCEPTED;
 
 	if (is_open || result->is_open_relay) {
 		if (peer == NULL) {
@@ -468,10 +450,8 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 			result->reached_ms = 0;
 		store_status(result, outcome);
 	}
-	if (outcome->domain.status != RCPT_NOT_TRIED)
-		store_rcpt_check(result, &outcome->domain);
-	if (outcome->foreign.status != RCPT_NOT_TRIED)
-		store_open_relay_check(result, ctx, peers_up(peers, probe.relay), &outcome->foreign);
+	if (outcome->foreign != RCPT_NOT_TRIED)
+		store_open_relay_check(result, ctx, peers_up(peers, probe.relay), outcome->foreign);
 	schedule_next_probe(result, ctx, &probe, is_dynamic);
 }
 

@@ -43,10 +43,6 @@ struct probe_result {
 	int64_t failing_ms;             /* the first failure since */
 	int64_t wrong_host_ms; /* another MTA has greeted there, first at this time; a success clears it */
 
-	int64_t rcpt_checked_ms;      /* a recipient at one of our domains was tried */
-	int64_t rcpt_rejected_ms;     /* it has not been accepted or verified since then */
-	char rcpt_reply[REASON_SIZE]; /* the latest reply to it */
-
 	int64_t open_relay_checked_ms; /* a recipient at a foreign domain was tried */
 	bool is_open_relay;            /* it was accepted */
 };
@@ -70,7 +66,6 @@ struct reachability {
 	unsigned target_count;
 	uint64_t members_generation; /* that `targets` was made from */
 	struct probe probes[PROBES_MAX];
-	unsigned domain_index; /* which of our domains is tried next, modulo their number */
 
 	uint8_t attested[ATTESTATIONS_MAX]
 	                [ATTESTATION_SIZE]; /* for our beacon, sorted; none unless we publish */
@@ -96,8 +91,18 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 /* Makes the probes of `relay` due if it was found to be an open relay; its operator may have fixed that. */
 void reachability_recheck(struct reachability *reachability, const uint8_t relay[KEY_SIZE]);
 
-/* Makes all probes due, each with a recipient of ours where that applies. */
+/* Makes all probes due. */
 void reachability_refresh(struct reachability *reachability);
+
+/* Returns true if the latest probe of some relay other than `relay` has succeeded: our port 25 is open. */
+bool reachability_reaches_another(const struct reachability *reachability, const uint8_t relay[KEY_SIZE]);
+
+/*
+ * Fills in how to find and identify `relay`, by its host name (SPEC 3.6) in the pool with this index, modulo
+ * their number. Returns false if it has no host name.
+ */
+bool relay_probe_init(struct relay_probe_request *request, const struct settings *settings,
+        const struct member *relay, enum family family, unsigned pool_index);
 
 /* Returns true while any probe is in flight. */
 bool reachability_is_busy(const struct reachability *reachability);

@@ -13,6 +13,19 @@ static enum exclusion check_address(const struct relay_verdict *relay, bool is_a
 	return EXCLUSION_NONE;
 }
 
+/* A relay's word about itself needs no majority: it can take nobody else out of DNS. */
+static void exclude_stepped_back(struct relay_verdict *relays, unsigned count)
+{
+	bool is_any_up = false;
+
+	for (unsigned i = 0; i < count; i++)
+		is_any_up |= relay_is_published(&relays[i]) && relays[i].meets[CRITERION_ALIVE];
+	for (unsigned i = 0; i < count && is_any_up; i++) {
+		if (relay_is_published(&relays[i]) && relays[i].has_stepped_back)
+			relays[i].exclusion = EXCLUSION_STEPPED_BACK;
+	}
+}
+
 void relay_filter(struct relay_verdict *relays, unsigned count)
 {
 	static const enum exclusion exclusions[CRITERIA] = {
@@ -28,7 +41,10 @@ void relay_filter(struct relay_verdict *relays, unsigned count)
 	for (unsigned i = 0; i < count; i++) {
 		relays[i].exclusion = check_address(&relays[i], is_any_reached);
 		electorate += relay_is_published(&relays[i]);
+		if (relay_is_published(&relays[i]) && relays[i].is_unlisted)
+			relays[i].exclusion = EXCLUSION_NOT_LISTED;
 	}
+	exclude_stepped_back(relays, count);
 	for (unsigned criterion = 0; criterion < CRITERIA; criterion++) {
 		unsigned remaining = 0;
 
@@ -47,6 +63,8 @@ const char *exclusion_name(enum exclusion exclusion)
 {
 	static const char *const names[EXCLUSIONS] = {
 	        [EXCLUSION_NONE] = "none",
+	        [EXCLUSION_NOT_LISTED] = "not-listed",
+	        [EXCLUSION_STEPPED_BACK] = "stepped-back",
 	        [EXCLUSION_NOT_ALIVE] = "not-alive",
 	        [EXCLUSION_NOT_REACHED] = "not-reached",
 	        [EXCLUSION_HOME_UNREACHABLE] = "home-unreachable",

@@ -2,9 +2,11 @@
  *
  * Relay filter: decides which of a member's relays are published under its name (SPEC 10.4 to 10.7).
  *
- * A relay at whose address mail would bounce is left out in any case. The others are tested against three
- * criteria, in order. Those that fail one are withdrawn, but only if more than half of all are left; else the
- * criterion is ignored. So one dead relay of three is withdrawn, and one of two stays.
+ * A relay at whose address mail would bounce is left out in any case, and so is one that the member's card
+ * does not publish. One that says itself that it is down or draining goes while another is up. The others are
+ * tested against three criteria, in order. Those that fail one are withdrawn, but only if more than half of
+ * all are left, published by the card or not; else the criterion is ignored. So one silent relay of three is
+ * withdrawn, and one of two stays until the member withdraws it.
  *
  * Hence a minority cannot remove the others, by lies or by silence. A publisher that is cut off hears nobody,
  * uses no criterion, and publishes all. No state, no I/O.
@@ -25,6 +27,8 @@ enum criterion {
 /* Why a relay is not published. */
 enum exclusion {
 	EXCLUSION_NONE,
+	EXCLUSION_NOT_LISTED, /* by the member, for want of a canary */
+	EXCLUSION_STEPPED_BACK,
 	EXCLUSION_NOT_ALIVE,
 	EXCLUSION_NOT_REACHED,
 	EXCLUSION_HOME_UNREACHABLE,
@@ -37,6 +41,8 @@ enum exclusion {
 struct relay_verdict {
 	const struct member *relay; /* not read by the filter */
 	bool meets[CRITERIA];
+	bool is_unlisted;      /* the member's card does not publish it */
+	bool has_stepped_back; /* its latest beacon says that its MTA is down, or that it is draining */
 	bool is_wrong_host;
 	bool in_grace_period;     /* it may be the invention of a blocked member */
 	bool lacks_banner;        /* its card has none, so a wrong host would go unnoticed */

@@ -25,6 +25,14 @@ static bool is_up(const struct context *ctx, const struct zone_view *view, const
 	return member_is_alive(relay, ctx->now.mono_ms) && relay->beacon.mail_up && !relay->beacon.draining;
 }
 
+static bool has_stepped_back(
+        const struct context *ctx, const struct zone_view *view, const struct member *relay)
+{
+	if (member_is_self(relay))
+		return (view->is_mta_known && !view->is_mta_up) || ctx->settings->drain;
+	return member_has_beacon(relay) && (!relay->beacon.mail_up || relay->beacon.draining);
+}
+
 static bool is_wrong_host(const struct zone_view *view, const struct member *relay)
 {
 	return reachability_get(view->reachability, relay, FAMILY_IPV4)->wrong_host_ms != 0 &&
@@ -56,6 +64,8 @@ unsigned zone_relays(const struct context *ctx, const struct zone_view *view, co
 		if (!qualifies_as_relay(relay, member))
 			continue;
 		*verdict = (struct relay_verdict){.relay = relay,
+		        .is_unlisted = !member_publishes(member, relay),
+		        .has_stepped_back = has_stepped_back(ctx, view, relay),
 		        .is_wrong_host = is_wrong_host(view, relay),
 		        .in_grace_period = relay->in_grace_period,
 		        .has_dynamic_address = relay->card.has_dynamic_address,

@@ -11,8 +11,10 @@ int64_t route_maps_deadline(
         const struct route_maps *maps, const struct context *ctx, const struct routes *routes)
 {
 	/* A member that doesn't relay, and has no routes left, leaves its MTA alone. */
-	bool has_maps = !ctx->settings->observe && (ctx->settings->relay || routes->count > 0);
-	bool is_current = !maps->is_failing && maps->sent_generation == routes->generation &&
+	bool has_maps = !ctx->settings->observe &&
+	                (ctx->settings->relay || routes->count > 0 || maps->names.is_unwritten);
+	bool is_current = !maps->is_failing && !maps->names.is_unwritten &&
+	                  maps->sent_generation == routes->generation &&
 	                  maps->sent_settings == ctx->settings_generation;
 
 	return !has_maps || is_current || maps->job_id != 0 ? NEVER_MS : maps->retry_ms;
@@ -59,6 +61,7 @@ void route_maps_run(struct route_maps *maps, struct context *ctx, const struct r
 	if (ctx->now.mono_ms < route_maps_deadline(maps, ctx, routes))
 		return;
 	add_probe_hosts(ctx, &request.route_maps);
+	name_routes_write(&maps->names, ctx, &request.route_maps);
 	add_routes(routes, &request.route_maps);
 	maps->job_id = context_start_job(ctx, &request);
 	maps->sent_generation = routes->generation;
@@ -91,8 +94,12 @@ void route_maps_on_result(
 	maps->written_generation = maps->sent_generation;
 
 	routes_purge(routes, maps->written_generation);
-	for (unsigned i = 0; i < result->route_maps.count; i++)
-		routes_import(routes, ctx, result->route_maps.unlisted[i].domain);
+	for (unsigned i = 0; i < result->route_maps.count; i++) {
+		const char *domain = result->route_maps.unlisted[i].domain;
+
+		if (!name_routes_retire(&maps->names, ctx, domain))
+			routes_import(routes, ctx, domain);
+	}
 	context_event(
 	        ctx, &(struct event){.code = EVENT_MAPS_WRITTEN, .cause = "routes", .count = routes->count});
 }

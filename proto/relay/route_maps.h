@@ -14,10 +14,12 @@
  */
 #pragma once
 
-#include "proto/relay/routes.h"
+#include "proto/relay/name_routes.h"
 
 /* All zeroes: nothing was written since the start. */
 struct route_maps {
+	struct name_routes names; /* written with the table; the core updates and frees them */
+
 	uint64_t written_generation; /* of the route table that the maps have */
 	bool is_failing;             /* the latest write failed */
 	char reason[REASON_SIZE];    /* why; else "" */

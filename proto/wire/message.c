@@ -90,6 +90,25 @@ static const struct field seen_at_fields[] = {
         FIELD(FIELD_OPTIONAL_ADDRESS, struct message, address, 0),
 };
 
+static const struct field canary_request_fields[] = {
+        FIELD(FIELD_FIXED, struct message, key, KEY_SIZE),
+        FIELD(FIELD_FIXED, struct message, token, CANARY_TOKEN_SIZE),
+        FIELD(FIELD_DOMAIN, struct message, domain, 0),
+};
+
+static const struct field canary_report_fields[] = {
+        FIELD(FIELD_FIXED, struct message, key, KEY_SIZE),
+        FIELD(FIELD_FIXED, struct message, token, CANARY_TOKEN_SIZE),
+        FIELD(FIELD_ENUM, struct message, outcome, CANARY_OUTCOMES),
+        FIELD(FIELD_STR, struct message, text, REASON_SIZE),
+};
+
+static const struct field canary_verdict_fields[] = {
+        FIELD(FIELD_FIXED, struct message, key, KEY_SIZE),
+        FIELD(FIELD_ENUM, struct message, outcome, CANARY_OUTCOMES),
+        FIELD(FIELD_STR, struct message, text, REASON_SIZE),
+};
+
 #define FIELDS(table) {SCHEMA(struct message, table), .framing = FRAMING_NONE}
 #define NO_FIELDS {.framing = FRAMING_NONE}
 
@@ -110,6 +129,9 @@ static const struct layout {
         [MESSAGE_OPEN_RELAY] = {FIELDS(open_relay_fields), NULL},
         [MESSAGE_DEFECTS] = {NO_FIELDS, &defect_entry_schema},
         [MESSAGE_SEEN_AT] = {FIELDS(seen_at_fields), NULL},
+        [MESSAGE_CANARY_REQUEST] = {FIELDS(canary_request_fields), NULL},
+        [MESSAGE_CANARY_REPORT] = {FIELDS(canary_report_fields), NULL},
+        [MESSAGE_CANARY_VERDICT] = {FIELDS(canary_verdict_fields), NULL},
 };
 
 enum { KNOWN_VALUES_MAX = 5 }; /* of QUEUE: the type, three fields and the list */

@@ -7,6 +7,7 @@
 
 #include "proto/util/reason.h"
 #include "proto/wire/beacon.h"
+#include "proto/wire/canary.h"
 #include "proto/wire/card.h"
 #include "proto/wire/defect.h"
 
@@ -37,6 +38,11 @@ enum message_type {
 
 	/* Between any two friends. */
 	MESSAGE_SEEN_AT = 13, /* the address from which the receiver's VPN packets come (SPEC 4.9) */
+
+	/* Canaries (SPEC 11.6, 11.9). */
+	MESSAGE_CANARY_REQUEST = 14, /* asks a friend to send one through a relay of the sender */
+	MESSAGE_CANARY_REPORT = 15,  /* what that relay replied; to the member that asked, and to the relay */
+	MESSAGE_CANARY_VERDICT = 16, /* to a relay: whether canaries arrive through it */
 
 	MESSAGE_TYPES
 };
@@ -102,16 +108,19 @@ struct defect_entry {
 /* Each member is used by the types named. After message_read(), all views point into its input. */
 struct message {
 	enum message_type type;
-	const uint8_t *key;    /* CARD: the card's author */
+	const uint8_t *key;    /* CARD: its author. CANARY_VERDICT: who sent it. Other CANARY_*: the relay */
 	struct bytes document; /* CARD, BEACON: signed, and not yet verified */
 	uint32_t age_ms;       /* BEACON: since signing, as the sender has measured it (SPEC 7.8) */
 	enum refusal refusal;  /* REFUSE; 0: a reason of a later version */
 	uint64_t lifetime_s;   /* QUEUE: how long the relay queues a message */
 	uint32_t quota_messages, quota_mib; /* QUEUE: the member's quota at the relay */
-	struct bytes domain;                /* RECIPIENTS */
-	struct bytes text;                  /* RECIPIENTS: local parts, each followed by a line feed */
-	bool is_open_relay;                 /* OPEN_RELAY: false withdraws the report */
-	struct address address;             /* SEEN_AT; length 0 withdraws the report */
+	struct bytes domain;                /* RECIPIENTS, CANARY_REQUEST */
+	/* RECIPIENTS: local parts, each followed by a line feed. CANARY_*: the reply, not sanitised. */
+	struct bytes text;
+	bool is_open_relay;          /* OPEN_RELAY: false withdraws the report */
+	const uint8_t *token;        /* CANARY_REQUEST, CANARY_REPORT: CANARY_TOKEN_SIZE bytes */
+	enum canary_outcome outcome; /* CANARY_REPORT, CANARY_VERDICT; 0: of a later version */
+	struct address address;      /* SEEN_AT; length 0 withdraws the report */
 
 	const void *entries; /* for message_write(): the list, as an array of `count` entry structs */
 	unsigned count;

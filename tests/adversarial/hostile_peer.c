@@ -162,7 +162,7 @@ static void invent_members(unsigned count, const struct address *vpn_address)
 		memcpy(selected[i], friends[1 + i], KEY16_SIZE);
 	sorted_sort(friends, actor_count, KEY_SIZE, by_key);
 	own.friends = bytes_of(friends, actor_count * (size_t)KEY_SIZE);
-	own.selected = bytes_of(selected, sizeof selected);
+	own.published = own.selected = bytes_of(selected, sizeof selected);
 	sign_documents(&actors[0], &own);
 }
 

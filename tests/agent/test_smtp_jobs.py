@@ -20,6 +20,7 @@ pytestmark = pytest.mark.sandbox(seconds=25)
 
 OWN, OTHER = "10.66.0.1", "10.66.0.2"
 KEY = "aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq"
+TOKEN = "000102030405060708090a0b0c0d0e0f"
 CERTIFICATE = f"{sandbox.SCRATCH}/server.pem"
 REPLIES = {
     "greeting": "220 mail.luz.test ESMTP",
@@ -145,20 +146,42 @@ def test_an_endless_reply_ends_the_probe(job, pin, chunk):
     assert probe_home(job, pin, flood) == "unreachable (not-smtp)\n"
 
 
+@pytest.fixture
+def send_canary(job, pin):
+    def send(replies, received=None, banner="-"):
+        request = f"ana.test {TOKEN}\n{OTHER} luz-aoqqpp7t.pool.test {KEY} {banner}\npins {pin}"
+        with serving(scripted(replies, received)):
+            return job("canary", request)
+
+    return send
+
+
 @pytest.mark.parametrize(
-    "reply, verdict",
+    "command, reply, outcome",
     [
-        ("250 2.1.5 Relay access denied", "accepted"),
-        ("550 5.1.1 Mailbox not relayed: unknown", "verified"),
-        ("554 5.7.1 Acceso denegado", "rejected"),
-        ("550 Go away", "rejected"),
-        ("454 4.7.1 Address verification in progress", "deferred"),
+        ("RCPT TO:<mesh-canary@", "550 5.1.1 Mailbox not relayed: unknown", "refused"),
+        ("RCPT TO:<mesh-canary@", "454 4.7.1 Accepted", "deferred"),
+        ("DATA", "554 5.7.1 Acceso denegado", "refused"),
+        ("greeting", "554 5.7.1 Open resolver", "refused"),
     ],
 )
-def test_a_relay_is_classified_by_codes_and_not_by_words(job, pin, reply, verdict):
-    with serving(scripted({"RCPT": reply})):
-        result = job("relay-probe", f"{OTHER} luz-aoqqpp7t.pool.test {KEY} -\npins {pin}\nana.test")
-    assert result == f"confirmed\ndomain {verdict} {reply}\n"
+def test_a_canary_is_classified_by_codes_and_not_by_words(send_canary, command, reply, outcome):
+    assert send_canary({command: reply}) == f"{outcome} {reply}\n"
+
+
+def test_a_canary_is_a_well_formed_message(send_canary):
+    received = []
+    assert send_canary({}, received).startswith("accepted 250")
+    message = email.message_from_bytes(received[0], policy=email.policy.strict)
+    assert message["Date"].datetime and message["Message-ID"] and "mesh-canary@ana.test" in message["To"]
+    assert f"mesh-canary {TOKEN}" in message.get_content().splitlines()
+
+
+@pytest.mark.parametrize("banner", ["-", "mail.luz.test", "mail.other.test"])
+def test_no_canary_goes_to_a_server_that_does_not_name_the_key(send_canary, banner):
+    received = []
+    assert send_canary({"RCPT TO:<mesh-probe@": "250 Ok"}, received, banner) == "wrong_host mail.luz.test\n"
+    assert not received
 
 
 @pytest.mark.parametrize(

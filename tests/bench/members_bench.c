@@ -83,7 +83,7 @@ static void install_card(unsigned number, uint64_t seq, unsigned domain_count)
 		memcpy(friends[friend_count++], newcomer.key, KEY_SIZE);
 		for (unsigned i = number + FRIENDS; i < MEMBERS; i += FRIENDS)
 			memcpy(friends[friend_count++], members[i].key, KEY_SIZE);
-		card.selected = bytes_of(relay.key, KEY16_SIZE);
+		card.published = card.selected = bytes_of(relay.key, KEY16_SIZE);
 	} else {
 		memcpy(friends[friend_count++], members[number % FRIENDS].key, KEY_SIZE);
 	}

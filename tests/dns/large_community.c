@@ -63,7 +63,8 @@ static void add_relay(struct state_db *db, unsigned number)
 	qsort(members, MEMBERS_PER_RELAY, sizeof *members, compare_keys); /* lists in cards are sorted */
 	for (unsigned i = 0; i < MEMBERS_PER_RELAY; i++) {
 		struct card card = {.friends = bytes_of(relay.key, KEY_SIZE),
-		        .selected = bytes_of(relay.key, KEY16_SIZE)};
+		        .selected = bytes_of(relay.key, KEY16_SIZE),
+		        .published = bytes_of(relay.key, KEY16_SIZE)};
 
 		memcpy(friends[i], members[i].key, KEY_SIZE);
 		memcpy(serves[i], members[i].key, KEY16_SIZE);

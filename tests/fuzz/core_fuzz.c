@@ -103,7 +103,7 @@ static void restore_card(struct run *run, struct bytes *input)
 	card.domains = fuzz_take(input, SECTION_END);
 	card.seq = 1;
 	card.friends = bytes_of(self.key, KEY_SIZE);
-	card.selected = card.serves = bytes_of(self.key, KEY16_SIZE);
+	card.published = card.selected = card.serves = bytes_of(self.key, KEY16_SIZE);
 	if (card_sign(&card, friend.secret, &document, &length) != RESULT_OK)
 		return;
 	core_restore(run->agent.core, "card of the friend", bytes_of(document, length));

@@ -23,6 +23,7 @@ LAYERS = (
     "proto/mta",
     "proto/relay",
     "proto/pool",
+    "proto/canary",
     "proto/announce",
     "proto/health",
     "proto/core",  # the files core*.[ch]

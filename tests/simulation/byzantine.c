@@ -11,6 +11,7 @@
 #include "proto/peer/session.h"
 #include "proto/util/alloc.h"
 #include "proto/wire/signed_doc.h"
+#include "tests/simulation/canaries.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/generator.h"
 #include "tests/simulation/mta.h"
@@ -78,10 +79,12 @@ struct adversary {
 	uint32_t last_link_id;
 
 	struct document overheard[WORLD_NODES_MAX][DOCUMENT_KINDS]; /* the latest of each honest member */
+	bool forges_canaries;
 	bool withholds[WORLD_NODES_MAX][DOCUMENT_KINDS];
 
 	struct machine {
 		enum mta_policy policy;       /* for other members' mail */
+		bool passes_canaries;         /* whatever `policy` says */
 		enum home_status home_status; /* what relays' probes find; real mail is never accepted */
 	} machines[WORLD_NODES_MAX];
 
@@ -358,6 +361,7 @@ static union fields plausible_draft(
 	snprintf(draft.card.banner, sizeof draft.card.banner, "%s", mta_banner(host).text);
 	memcpy(draft.card.home.pins[0], host->mta.pin, PIN_SIZE);
 	add_plausible_lists(world, persona, &draft.card);
+	draft.card.published = draft.card.selected;
 	return draft;
 }
 
@@ -481,6 +485,26 @@ static void on_document(struct world *world, enum document_kind kind, struct byt
 	}
 }
 
+/* Never sends a canary. The token goes to the ingress from our machines, which forges it for these. */
+static void on_canary_request(struct world *world, struct link *link, const struct message *request)
+{
+	struct message report = {.type = MESSAGE_CANARY_REPORT,
+	        .key = request->key,
+	        .token = request->token,
+	        .outcome = (enum canary_outcome)(1 + random_index(world, CANARY_OUTCOMES - 1)),
+	        .text = text_bytes("554 5.7.1 Made up")};
+
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (memcmp(world->nodes[i].key, link->session.peer_key, KEY_SIZE) != 0)
+			continue;
+		for (unsigned k = 0; k < BYZANTINE_MEMBERS && world->adversary->forges_canaries; k++)
+			canary_deliver(
+			        world, world->adversary->personas[k]->host, &world->nodes[i], request->token);
+	}
+	if (random_chance(world, 50))
+		link_send(world, link, &report);
+}
+
 static void on_message(struct world *world, struct link *link, const struct message *message)
 {
 	if (message->type == MESSAGE_HAVE)
@@ -491,6 +515,8 @@ static void on_message(struct world *world, struct link *link, const struct mess
 		on_document(world, CARD, message->document);
 	else if (message->type == MESSAGE_BEACON)
 		on_document(world, BEACON, message->document);
+	else if (message->type == MESSAGE_CANARY_REQUEST)
+		on_canary_request(world, link, message);
 }
 
 /* Tells a peer which cards the personas have now. */
@@ -601,6 +627,16 @@ enum smtp_reply byzantine_receive(struct world *world, struct node *node, struct
 	}
 	mail_finish(world, mail, node, policy == MTA_SWALLOWS ? OUTCOME_SWALLOWED : OUTCOME_BYZANTINE_BOUNCE);
 	return policy == MTA_SWALLOWS ? SMTP_ACCEPTED : SMTP_REJECTED;
+}
+
+enum canary_outcome byzantine_canary_reply(const struct world *world, const struct node *node)
+{
+	static const enum canary_outcome replies[MTA_POLICIES] = {[MTA_SWALLOWS] = CANARY_ACCEPTED,
+	        [MTA_REJECTS] = CANARY_REFUSED,
+	        [MTA_DEFERS] = CANARY_DEFERRED};
+	const struct machine *machine = &world->adversary->machines[node->index];
+
+	return machine->passes_canaries ? CANARY_ARRIVED : replies[machine->policy];
 }
 
 enum home_status byzantine_home_status(const struct world *world, const struct node *node)
@@ -760,6 +796,7 @@ static void step_change_mta(struct world *world)
 	struct machine *machine = &world->adversary->machines[host->index];
 
 	machine->policy = (enum mta_policy)random_index(world, MTA_POLICIES);
+	machine->passes_canaries = random_chance(world, 70);
 	machine->home_status = (enum home_status)(HOME_GOOD + random_index(world, HOME_STATUSES - HOME_GOOD));
 	trace(world, host, "MTA policy %d, home status %d", (int)machine->policy, (int)machine->home_status);
 }
@@ -877,8 +914,10 @@ static void add_machine(struct world *world, const char *name, unsigned honest_c
 	}
 	domain = operator_add_domain(world, node, "");
 	domain_add_mx(world, domain, 10, member_host(world, 0, node->key).text);
-	world->adversary->machines[node->index] = (struct machine){
-	        .policy = (enum mta_policy)random_index(world, MTA_POLICIES), .home_status = HOME_GOOD};
+	world->adversary->machines[node->index] =
+	        (struct machine){.policy = (enum mta_policy)random_index(world, MTA_POLICIES),
+	                .passes_canaries = random_chance(world, 70),
+	                .home_status = HOME_GOOD};
 	add_persona(world, node, node->secret, name);
 }
 
@@ -890,6 +929,7 @@ void byzantine_init(struct world *world)
 
 	world->adversary = adversary;
 	adversary->generator.world = world;
+	adversary->forges_canaries = random_chance(world, 70);
 	adversary->mean_gap_ms = 20 * SECOND + random_up_to(world, 2 * MINUTE);
 	/* Large crowds cost the honest cores much CPU time, so few seeds have one. */
 	adversary->persona_limit =

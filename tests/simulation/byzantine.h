@@ -5,7 +5,8 @@
  * They run no core. They start with the cards that honest members would have, and then take random steps:
  * they sign mutated cards and beacons (generator.h), invent members, send arbitrary messages, and withhold
  * and replay gossip. They own domains, fill relays' queues with mail for them, and refuse it at home. Their
- * MTAs pass every probe, and swallow, bounce or defer real mail.
+ * MTAs pass every probe, and swallow, bounce or defer real mail; canaries too, or they pass just those. Asked
+ * to send a canary, they withhold it, lie about the reply, or bring it to the ingress themselves.
  *
  * They know everything that is public, but sign only with keys of their own, and cannot change an honest
  * domain's DNS. No step is modelled on a known attack: attacks have to come from combinations of steps.
@@ -25,6 +26,9 @@ bool byzantine_is_relay_for(const struct world *world, const struct domain *doma
 
 /* Answers a message at a Byzantine MTA. Reports a violation if a node that is not its relay takes it. */
 enum smtp_reply byzantine_receive(struct world *world, struct node *node, struct mail *mail);
+
+/* Returns what a Byzantine MTA does with a canary: its reply, or CANARY_ARRIVED if it passes it on. */
+enum canary_outcome byzantine_canary_reply(const struct world *world, const struct node *node);
 
 /* Returns what a relay finds when it probes the home of a Byzantine member. */
 enum home_status byzantine_home_status(const struct world *world, const struct node *node);

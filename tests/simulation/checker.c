@@ -15,9 +15,11 @@ enum {
 	WITHDRAW_MS = 6 * MINUTE,  /* a dead relay: 5 min without a beacon (SPEC 10.4), and a new zone */
 	FAILOVER_MS = MINUTE,      /* the same if all its friends work: they stop hearing it (SPEC 7.9) */
 	FLAP_CHECK_MS = 4 * SECOND,
-	PROBE_ROUND_MS = 2 * MINUTE, /* a publisher probes all relays (SPEC 11.3) */
-	MX_POLL_MS = HOUR,           /* a relay looks up an MX again (SPEC 8.5) */
-	USELESS_CHECKS_MAX = 1,      /* consecutive checks at which a useless address may be published */
+	PROBE_ROUND_MS = 2 * MINUTE,      /* a publisher probes all relays (SPEC 11.3) */
+	MX_POLL_MS = HOUR,                /* a relay looks up an MX again (SPEC 8.5) */
+	CANARY_WITHDRAW_MS = 14 * MINUTE, /* a relay that refuses or swallows; with the TTL 15 (SPEC 11.7) */
+	UNTESTABLE_MS = 80 * MINUTE,      /* a relay that has failed, and that nobody can test, returns */
+	USELESS_CHECKS_MAX = 1,           /* consecutive checks at which a useless address may be published */
 };
 
 struct checker {
@@ -124,11 +126,18 @@ static bool can_confirm(const struct world *world, const struct node *publisher,
 {
 	int64_t recovered_ms = world->now_ms - RECOVERY_MS;
 
-	if (publisher != relay)
+	if (publisher != relay && !publisher->has_port25_shut)
 		return !publisher->blocks[relay->index];
+	/* Without probes of its own, a publisher depends on the other one's attestations. */
+	if (publisher != relay) {
+		const struct node *other = &world->nodes[(publisher->index + 1) % WORLD_PUBLISHERS];
+
+		return other->has_port25_shut && !publisher->blocks[relay->index];
+	}
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
 		const struct node *other = &world->nodes[i];
-		bool can_probe = other->fault_until_ms[FAULT_SMTP_OUT_BLOCKED] < recovered_ms &&
+		bool can_probe = !other->has_port25_shut &&
+		                 other->fault_until_ms[FAULT_SMTP_OUT_BLOCKED] < recovered_ms &&
 		                 other->fault_until_ms[FAULT_SMTP_INTERCEPTED] < recovered_ms;
 
 		if (other != relay && (other->blocks[relay->index] || !can_probe))
@@ -199,6 +208,26 @@ static unsigned count_byzantine_friends(const struct world *world, const struct 
 	return count;
 }
 
+/*
+ * Returns true if nothing keeps the member from publishing the honest `relay`. One that cannot send canaries
+ * itself depends on friends: Byzantine ones withhold them, and those who can send may be away.
+ */
+static bool can_publish(const struct world *world, const struct node *member, const struct node *relay)
+{
+	int64_t since_ms = world->now_ms - UNTESTABLE_MS;
+
+	if (!member->has_port25_shut || relay == member)
+		return true;
+	for (unsigned i = 0; i < world->node_count; i++) {
+		const struct node *friend = &world->nodes[i];
+
+		if (member->friends[i] && (friend->is_byzantine || !node_is_healthy_since(friend, since_ms) ||
+		                                  world->cut_until_ms[i][member->index] > since_ms))
+			return false;
+	}
+	return node_is_healthy_since(member, since_ms);
+}
+
 static unsigned count_byzantine_addresses(struct world *world, const struct address_set *addresses)
 {
 	unsigned count = 0;
@@ -240,8 +269,7 @@ static void check_relays_accept(struct world *world, const struct domain *domain
 	for (unsigned i = 0; i < world->node_count; i++) {
 		struct node *relay = &world->nodes[i];
 
-		if (must_relay(world, relay, domain) &&
-		        mta_try_recipient(world, relay, domain->name) == RCPT_DEFERRED)
+		if (must_relay(world, relay, domain) && mta_defers(world, relay, domain->name))
 			violation(world,
 			        "mail is stopped: the honest relay %s defers mail for %s, whose home has %u "
 			        "Byzantine friends",
@@ -261,7 +289,7 @@ static void check_relays_published(struct world *world, const struct name_view *
 		const struct node *relay = &world->nodes[i];
 
 		if (!heard[i] || !must_relay(world, relay, view->domain) ||
-		        !can_confirm(world, view->publisher, relay) ||
+		        !can_confirm(world, view->publisher, relay) || !can_publish(world, member, relay) ||
 		        address_set_contains(&view->addresses, &relay->public))
 			continue;
 		violation(world,
@@ -271,6 +299,30 @@ static void check_relays_published(struct world *world, const struct name_view *
 		        relay->name, member->name, view->publisher->name,
 		        count_byzantine_addresses(world, &view->addresses), view->addresses.count);
 	}
+}
+
+/* The central promise itself, which holds whoever withholds or forges canaries. */
+static void check_no_minority_has_all(struct world *world, const struct name_view *view)
+{
+	const struct node *member = view->domain->home;
+	unsigned byzantine = count_byzantine_friends(world, member), honest = 0;
+	bool heard[WORLD_NODES_MAX] = {false};
+
+	find_heard(world, view->publisher, heard);
+	if (!heard[member->index] || !forwards_gossip(world, view->publisher))
+		return;
+	for (unsigned i = 0; i < world->node_count; i++) {
+		const struct node *relay = &world->nodes[i];
+
+		if (heard[i] && must_relay(world, relay, view->domain) &&
+		        can_confirm(world, view->publisher, relay))
+			honest++;
+		else if (member->friends[i] && relay->relays && !relay->is_byzantine)
+			return; /* it may hold a place in the list, and yet be out of DNS by its own fault */
+	}
+	if (honest > byzantine && count_byzantine_addresses(world, &view->addresses) == view->addresses.count)
+		violation(world, "mail is taken: only Byzantine addresses are under the name of %s at %s",
+		        member->name, view->publisher->name);
 }
 
 static void check_byzantine_addresses(struct world *world, const struct name_view *view)
@@ -340,8 +392,9 @@ static bool is_excused(const struct world *world, const struct name_view *view)
 /* Returns true if the publisher has all it needs to withdraw a relay (SPEC 10.5). */
 static bool must_filter(const struct world *world, const struct name_view *view, const struct census *census)
 {
-	return is_healthy(world, view->publisher) && census->working > census->others &&
-	       is_established(world, view->domain) && !view->domain->has_moved;
+	return is_healthy(world, view->publisher) && !view->publisher->has_port25_shut &&
+	       census->working > census->others && is_established(world, view->domain) &&
+	       !view->domain->has_moved;
 }
 
 static void check_useless_addresses(struct world *world, const struct name_view *view, bool is_filtered)
@@ -381,8 +434,10 @@ static void check_name(struct world *world, const struct name_view *view, const 
 	if (is_excused(world, view))
 		return;
 	census = take_census(world, view);
-	if (is_healthy(world, view->publisher))
+	if (is_healthy(world, view->publisher)) {
 		check_relays_published(world, view);
+		check_no_minority_has_all(world, view);
+	}
 	if (census.working > census.others && census.published == 0)
 		violation(world, "no working relay is under the name of %s at %s, although %u of %u work",
 		        member->name, view->publisher->name, census.working, census.working + census.others);
@@ -399,6 +454,30 @@ static void check_dead_relay(struct world *world, const struct name_view *view, 
 		violation(world, "%s is still under the name of %s at %s, %d s after it lost power",
 		        dead->name, view->domain->home->name, view->publisher->name,
 		        (int)((world->now_ms - dead->fault_since_ms[FAULT_POWER_OFF]) / SECOND));
+}
+
+/* A relay that refuses or swallows must leave DNS while as many work as do not: so also one of two. */
+static void check_faulty_relay(struct world *world, const struct name_view *view, const struct node *faulty)
+{
+	const struct node *member = view->domain->home;
+	struct census census = take_census(world, view);
+	bool heard[WORLD_NODES_MAX] = {false};
+	unsigned doubtful = 0;
+
+	find_heard(world, view->publisher, heard);
+	for (unsigned i = 0; i < world->node_count; i++)
+		doubtful += member->friends[i] && world->nodes[i].relays;
+	doubtful -= census.working;
+	if (faulty == member || member->has_port25_shut || count_byzantine_friends(world, member) > 0 ||
+	        !heard[member->index] || !forwards_gossip(world, view->publisher) ||
+	        is_excused(world, view) ||
+	        !node_is_healthy_since(member, world->now_ms - CANARY_WITHDRAW_MS) ||
+	        !is_established(world, view->domain) || census.working < doubtful || census.published == 0)
+		return;
+	if (address_set_contains(&view->addresses, &faulty->public))
+		violation(world,
+		        "%s is still under the name of %s at %s, after %d minutes of losing its mail",
+		        faulty->name, member->name, view->publisher->name, CANARY_WITHDRAW_MS / MINUTE);
 }
 
 /* Returns true if the node has been able to write zones for some time, and has relearned what it lost. */
@@ -499,6 +578,22 @@ void checker_on_silence(struct world *world)
 		schedule_in(world, delay_ms, on_flap_check, NULL, 0);
 }
 
+static void on_relay_fault_lasts(struct world *world, void *subject, uint64_t fault)
+{
+	const struct node *node = subject;
+
+	if (node->fault_until_ms[fault] <= world->now_ms)
+		return;
+	if (node->fault_since_ms[fault] <= world->now_ms - CANARY_WITHDRAW_MS)
+		check_all_names(world, check_faulty_relay, node);
+	schedule_in(world, CHECK_INTERVAL_MS, on_relay_fault_lasts, subject, fault);
+}
+
+void checker_on_relay_fault(struct world *world, struct node *node, enum fault fault)
+{
+	schedule_in(world, CANARY_WITHDRAW_MS, on_relay_fault_lasts, node, fault);
+}
+
 /* --- The Byzantine share of a name --- */
 
 /* Samples the name as senders find it: at each name server that answers, even from an old copy. */
@@ -560,7 +655,7 @@ static void check_newcomer_relay(struct world *world, const struct domain *domai
 {
 	const struct node *member = domain->home;
 
-	if (mta_try_recipient(world, relay, domain->name) == RCPT_DEFERRED)
+	if (mta_defers(world, relay, domain->name))
 		violation(world, "%s defers mail for %s, whose setup is complete", relay->name, domain->name);
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
 		const struct node *publisher = &world->nodes[i];
@@ -568,7 +663,7 @@ static void check_newcomer_relay(struct world *world, const struct domain *domai
 		bool hears_relay = publisher == relay || are_connected(world, publisher, relay);
 
 		if (hears_relay && !publisher->blocks[member->index] &&
-		        can_confirm(world, publisher, relay) &&
+		        can_confirm(world, publisher, relay) && can_publish(world, member, relay) &&
 		        !address_set_contains(&view.addresses, &relay->public))
 			violation(world,
 			        "%s is not under the name of %s at %s, although the setup is complete",

@@ -9,6 +9,7 @@
  *
  *   1. A healthy honest friend that relays accepts the member's mail, whatever any third party does.
  *   2. That friend is under the member's name at each healthy publisher that honest members connect it to.
+ *      If the member cannot send canaries itself, Byzantine friends can prevent that; the promise is left.
  *   3. Byzantine addresses under the name are no more than the member's Byzantine friends.
  *
  * It also checks that no name is empty (SPEC 10.9), that relays which cannot work leave DNS while a majority
@@ -26,6 +27,9 @@ void checker_on_power_off(struct world *world, struct node *node);
 
 /* Checks for a minute that no relay leaves DNS because a node has been silent for a moment. */
 void checker_on_silence(struct world *world);
+
+/* Schedules the checks that a relay which has just begun to refuse or swallow mail leaves DNS in time. */
+void checker_on_relay_fault(struct world *world, struct node *node, enum fault fault);
 
 /* Returns which part, from 0 to 1, of the domain's working MX addresses was Byzantine over the whole run. */
 double checker_byzantine_share(const struct world *world, const struct domain *domain);

@@ -62,6 +62,15 @@ static void filter_port_25(struct world *world, struct node *node)
 	node_inject_fault(world, node, kinds[random_index(world, COUNT_OF(kinds))], duration_ms);
 }
 
+/* A blocklist that lists everybody, a dead content filter, a rule that discards too much. */
+static void break_relay_rules(struct world *world, struct node *node)
+{
+	enum fault fault = random_chance(world, 50) ? FAULT_RELAY_REFUSES : FAULT_RELAY_SWALLOWS;
+
+	node_inject_fault(world, node, fault, random_duration(world));
+	checker_on_relay_fault(world, node, fault);
+}
+
 static void kill_agent(struct world *world, struct node *node)
 {
 	int64_t duration_ms = random_chance(world, 60) ? RESTART_MS : random_duration(world);
@@ -164,5 +173,6 @@ const struct incident faults[] = {
         {"step-clock", 50, step_clock},
         {"break-dns", 100, break_dns},
         {"forge-dns", 100, forge_dns},
+        {"break-relay-rules", 100, break_relay_rules},
 };
 const unsigned fault_count = COUNT_OF(faults);

@@ -7,6 +7,7 @@
 
 #include "proto/pool/zone_record.h"
 #include "proto/util/alloc.h"
+#include "tests/simulation/canaries.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
@@ -201,6 +202,8 @@ static struct domain_name find_banner(
 	const struct node *relay = node_at_public(world, address);
 	const struct internet_host *host = internet_host(world, address);
 
+	if (node->has_port25_shut)
+		return (struct domain_name){""};
 	if (node_has_fault(world, node, FAULT_SMTP_INTERCEPTED))
 		return (struct domain_name){"mail.provider.example"};
 	if (node_has_fault(world, node, FAULT_SMTP_OUT_BLOCKED))
@@ -210,16 +213,6 @@ static struct domain_name find_banner(
 	if (relay == NULL && host != NULL && host->foreign_since_ms != 0)
 		return (struct domain_name){"mail.unrelated.example"};
 	return (struct domain_name){""};
-}
-
-static struct rcpt_result try_recipient(struct world *world, struct node *relay, const char *domain)
-{
-	enum rcpt_status status =
-	        relay->is_byzantine ? RCPT_VERIFIED : mta_try_recipient(world, relay, domain);
-	struct rcpt_result result = {.status = status};
-
-	SET_TEXT(result.reason, status == RCPT_DEFERRED ? "454 4.7.1 Relay access denied" : "");
-	return result;
 }
 
 static void run_relay_probe(const struct job_call *call)
@@ -241,11 +234,29 @@ static void run_relay_probe(const struct job_call *call)
 		snprintf(result->reason, sizeof result->reason, "%.100s", banner.text);
 	} else {
 		result->status = RELAY_PROBE_CONFIRMED;
-		if (request->domain[0] != '\0')
-			result->domain = try_recipient(world, relay, request->domain);
 		if (request->check_open_relay)
-			result->foreign = try_recipient(world, relay, "foreign.example");
+			result->foreign = RCPT_REJECTED;
 	}
+}
+
+static void run_canary(const struct job_call *call)
+{
+	static const enum canary_outcome unidentified[] = {
+	        [RELAY_PROBE_UNREACHABLE] = CANARY_UNREACHABLE,
+	        [RELAY_PROBE_INCONCLUSIVE] = CANARY_DEFERRED,
+	        [RELAY_PROBE_WRONG_HOST] = CANARY_WRONG_HOST,
+	        [RELAY_PROBE_WRONG_TLS_KEY] = CANARY_WRONG_TLS_KEY,
+	};
+	const struct job_request *request = call->request;
+	struct job_result *result = call->result;
+	struct node *relay = node_at_public(call->world, &request->relay_probe.address);
+
+	run_relay_probe(call);
+	if (result->relay_probe.status == RELAY_PROBE_CONFIRMED)
+		result->canary.outcome = canary_offer(call->world, relay, &request->canary);
+	else
+		result->canary.outcome = unidentified[result->relay_probe.status];
+	SET_TEXT(result->canary.reply, canary_outcome_names[result->canary.outcome]);
 }
 
 static void run_home_probe(const struct job_call *call)
@@ -424,12 +435,15 @@ static void run_relay_roster(const struct job_call *call)
 static void run_ingress_status(const struct job_call *call)
 {
 	bool is_server_down = node_has_fault(call->world, call->node, FAULT_MTA_DOWN);
+	const struct mta *mta = &call->node->mta;
 
 	call->result->ingress = (struct ingress_result){
 	        .has_listener = !node_has_fault(call->world, call->node, FAULT_INGRESS_DOWN),
 	        .report = {.time_s = node_wall_ms(call->node, call->world->now_ms) / SECOND,
 	                .is_listening = true,
 	                .server = is_server_down ? SERVER_STATE_DOWN : SERVER_STATE_OK,
+	                .canaries = array_copy(mta->canaries, COUNT_OF(mta->canaries), sizeof *mta->canaries),
+	                .canary_count = COUNT_OF(mta->canaries),
 	                .accepts_ipv6 = true},
 	};
 }
@@ -454,6 +468,7 @@ void job_run(
 	static void (*const runners[JOBS])(const struct job_call *call) = {
 	        [JOB_MX_LOOKUP] = run_mx_lookup,
 	        [JOB_RELAY_PROBE] = run_relay_probe,
+	        [JOB_CANARY] = run_canary,
 	        [JOB_HOME_PROBE] = run_home_probe,
 	        [JOB_MTA_PROBE] = run_mta_probe,
 	        [JOB_QUEUE] = run_queue,

@@ -42,6 +42,7 @@ const char *outcome_text(enum outcome outcome)
 	        [OUTCOME_AT_PROVIDER] = "delivered at the former provider",
 	        [OUTCOME_UNKNOWN_USER] = "rightly rejected: unknown user",
 	        [OUTCOME_DISK_LOST] = "lost with a disk",
+	        [OUTCOME_RELAY_FAULT] = "refused or discarded by a relay's faulty rule",
 	        [OUTCOME_OLD_HOME_UNCLAIMED] = "delivered at the old home: the new one had no claim yet",
 	        [OUTCOME_OLD_HOME_STALE_MX] = "delivered at the old home: the sender ignores TTLs",
 	        [OUTCOME_OLD_HOME_OTHER] = "delivered at the old home for another reason",
@@ -51,6 +52,7 @@ const char *outcome_text(enum outcome outcome)
 	        [OUTCOME_FOREIGN_STALE_DNS] = "bounced at a relay's former address: the sender ignores TTLs",
 	        [OUTCOME_FOREIGN_FROZEN] = "bounced at a relay's former address: a zone was frozen",
 	        [OUTCOME_FOREIGN_UNPROBED] = "bounced at a relay's former address: no probe was possible",
+	        [OUTCOME_FOREIGN_BLIND] = "bounced at a relay's former address: a publisher has no port 25",
 	        [OUTCOME_FOREIGN_OUTVOTED] = "bounced at a relay's former address: most addresses were wrong",
 	        [OUTCOME_FOREIGN_OVERLOOKED] =
 	                "bounced at a relay's former address despite healthy publishers",
@@ -215,6 +217,8 @@ static enum outcome explain_foreign_bounce(
 		const struct node *publisher = &world->nodes[i];
 		const int64_t *until_ms = publisher->fault_until_ms;
 
+		if (publisher->has_port25_shut)
+			return OUTCOME_FOREIGN_BLIND;
 		if (until_ms[FAULT_POWER_OFF] > noticed_ms || until_ms[FAULT_AGENT_DOWN] > noticed_ms ||
 		        until_ms[FAULT_DISK_FULL] > noticed_ms)
 			return OUTCOME_FOREIGN_FROZEN;

@@ -16,6 +16,7 @@ enum outcome {
 	OUTCOME_AT_PROVIDER,  /* delivered through the MX from before the owner joined */
 	OUTCOME_UNKNOWN_USER, /* rightly rejected */
 	OUTCOME_DISK_LOST,
+	OUTCOME_RELAY_FAULT, /* refused or discarded by an honest relay; checker.c bounds for how long */
 
 	/* Delivered at the old home after a domain has moved, because */
 	OUTCOME_OLD_HOME_UNCLAIMED, /* the new home did not claim the domain yet */
@@ -31,6 +32,7 @@ enum outcome {
 	OUTCOME_FOREIGN_STALE_DNS,  /* the sender's resolver ignores TTLs */
 	OUTCOME_FOREIGN_FROZEN,     /* a publisher could not change its zone */
 	OUTCOME_FOREIGN_UNPROBED,   /* a publisher could not probe it */
+	OUTCOME_FOREIGN_BLIND,      /* a publisher can never probe */
 	OUTCOME_FOREIGN_OUTVOTED,   /* most relays named wrong addresses (SPEC 10.7) */
 	OUTCOME_FOREIGN_OVERLOOKED, /* none of these: a bug */
 

@@ -16,6 +16,7 @@ endforeach
 
 simulator = executable('simulator',
   'byzantine.c',
+  'canaries.c',
   'checker.c',
   'crypto.c',
   'dns.c',

@@ -69,7 +69,7 @@ void mta_set_route(struct world *world, struct node *node, const struct route_en
 	if (route == NULL || route->state != entry->state ||
 	        address_compare(&route->next_hop.address, address) != 0)
 		trace(world, node, "route %s %s %s", entry->domain, route_state_text(entry->state),
-		        address_text(address).text);
+		        address->length > 0 ? address_text(address).text : "");
 	if (route == NULL) {
 		route = array_add(&mta->routes, &mta->route_count, sizeof *route);
 		snprintf(route->domain, sizeof route->domain, "%s", entry->domain);
@@ -144,6 +144,21 @@ static enum home_status connect_home(
 	                                                                                   : HOME_UNREACHABLE;
 }
 
+bool mta_reaches_ingress(struct world *world, const struct node *relay, const struct node *home)
+{
+	struct node *found;
+
+	return connect_home(world, relay, &(struct next_hop){home->vpn, {.port = SMTP_PORT}}, &found) ==
+	       HOME_GOOD;
+}
+
+struct node *mta_next_hop(struct world *world, const struct node *node, const char *domain)
+{
+	const struct mta_route *route = find_route(node, domain);
+
+	return accepts_new_mail(route) ? node_at_vpn(world, &route->next_hop.address) : NULL;
+}
+
 enum home_status mta_probe_home(
         struct world *world, struct node *node, const struct next_hop *next_hop, const char *domain)
 {
@@ -199,6 +214,11 @@ static enum smtp_reply receive_as_relay(struct world *world, struct node *node, 
 	bool *is_verified = &node->mta.is_verified[domain->index][mail->user];
 	struct node *home;
 
+	if (accepts_new_mail(route) && (node_has_fault(world, node, FAULT_RELAY_REFUSES) ||
+	                                       node_has_fault(world, node, FAULT_RELAY_SWALLOWS))) {
+		mail_finish(world, mail, node, OUTCOME_RELAY_FAULT);
+		return SMTP_REJECTED;
+	}
 	if (!accepts_new_mail(route)) {
 		mail_record(world, mail, node, route == NULL ? "4xx: no route" : "4xx: the route is closed");
 		return SMTP_DEFERRED;
@@ -247,7 +267,7 @@ bool mta_receive_bulk(
 {
 	struct backlog *backlog = &node->mta.backlog[domain->index];
 
-	if (!mta_is_reachable(world, node) || mta_try_recipient(world, node, domain->name) == RCPT_DEFERRED)
+	if (!mta_is_reachable(world, node) || mta_defers(world, node, domain->name))
 		return false;
 	if (backlog->count == 0)
 		backlog->since_ms = world->now_ms;
@@ -288,17 +308,16 @@ enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail 
 	return SMTP_DEFERRED;
 }
 
-enum rcpt_status mta_try_recipient(struct world *world, struct node *node, const char *domain)
+bool mta_defers(struct world *world, struct node *node, const char *domain)
 {
 	const struct domain *known = world_find_domain(world, domain);
 	const struct mta_route *route = find_route(node, domain);
 	struct node *home;
 
 	if (known != NULL && known->has_mailbox[node->index])
-		return RCPT_VERIFIED;
+		return false;
 	if (!accepts_new_mail(route))
-		return RCPT_DEFERRED;
-	if (connect_home(world, node, &route->next_hop, &home) == HOME_GOOD)
-		return RCPT_VERIFIED;
-	return route->state == ROUTE_UNVERIFIED ? RCPT_ACCEPTED : RCPT_DEFERRED;
+		return true;
+	return connect_home(world, node, &route->next_hop, &home) != HOME_GOOD &&
+	       route->state != ROUTE_UNVERIFIED;
 }

@@ -48,8 +48,14 @@ bool mta_has_transport(const struct node *node, const struct domain *domain);
 /* Tries to deliver a queued message for which mta_has_transport() holds. */
 enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail *mail);
 
-/* Returns how the node's MTA answers an external sender who names a nonexistent recipient at `domain`. */
-enum rcpt_status mta_try_recipient(struct world *world, struct node *node, const char *domain);
+/* Returns true if the node's MTA answers 4xx to an external sender who names a recipient at `domain`. */
+bool mta_defers(struct world *world, struct node *node, const char *domain);
+
+/* Returns the node to which the MTA would pass new mail for `domain`, or NULL if it accepts none. */
+struct node *mta_next_hop(struct world *world, const struct node *node, const char *domain);
+
+/* Returns true if the ingress of `home` is up, and admits `relay` now. */
+bool mta_reaches_ingress(struct world *world, const struct node *relay, const struct node *home);
 
 /* Returns what `node` finds when it asks `next_hop` for postmaster at `domain`. */
 enum home_status mta_probe_home(

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "tests/simulation/byzantine.h"
+#include "tests/simulation/canaries.h"
 #include "tests/simulation/checker.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/faults.h"
@@ -16,7 +17,7 @@ enum {
 };
 
 struct swarm {
-	uint32_t enabled; /* a bit for each operator action, then for each fault */
+	uint64_t enabled; /* a bit for each operator action, then for each fault */
 	int64_t mean_gap_ms;
 };
 
@@ -54,13 +55,14 @@ bool simulation_run(const struct simulation_options *options, struct tally *tall
 	world->wants_digest = options->digest;
 	world->heal_ms =
 	        options->days > 0 ? (int64_t)(options->days * DAY) : (2 + random_up_to(world, 1)) * DAY;
-	swarm.enabled = (uint32_t)random_up_to(world, UINT32_MAX);
+	random_bytes(world, (uint8_t *)&swarm.enabled, sizeof swarm.enabled);
 	swarm.mean_gap_ms = (15 + random_up_to(world, 150)) * MINUTE;
 	dns_init(world);
 	nodes = options->nodes > 0 ? options->nodes : 6 + random_index(world, 5);
 	operators_init(world, has_byzantine ? nodes - BYZANTINE_MEMBERS : nodes);
 	if (has_byzantine)
 		byzantine_init(world);
+	canaries_shut_ports(world);
 	mail_init(world);
 	schedule_at(world, FIRST_INCIDENT_MS, on_incident, &swarm, 0);
 	checker_init(world);

@@ -13,6 +13,7 @@
  *   operators.c   operator actions              faults.c      fault injection
  *   byzantine.c   Byzantine members             generator.c   their documents and messages
  *   checker.c     invariants during the run     outcomes.c    verdicts on messages after the run
+ *   canaries.c    the way of a canary
  *
  * Each seed runs in a process of its own, so the models never free what lives as long as the world.
  */
@@ -62,6 +63,8 @@ enum fault {
 	FAULT_SMTP_OUT_BLOCKED, /* the node cannot reach port 25 on the Internet */
 	FAULT_SMTP_INTERCEPTED, /* the node's provider answers all outgoing connections to port 25 */
 	FAULT_DISK_FULL,        /* lookup tables, zones and the roster cannot be written */
+	FAULT_RELAY_REFUSES,    /* a rule of its MTA answers 5xx to friends' mail, after the probe */
+	FAULT_RELAY_SWALLOWS,   /* its MTA accepts friends' mail, and discards it */
 	FAULT_COUNT
 };
 
@@ -90,6 +93,8 @@ struct served_zone {
 struct mta {
 	struct admitted_relay roster[WORLD_NODES_MAX]; /* whom the ingress admits */
 	unsigned roster_count;
+	struct canary_arrival canaries[32]; /* the latest at its ingress, as a ring */
+	unsigned canary_count;              /* ever */
 	struct mta_route *routes;
 	unsigned route_count;
 	uint8_t pin[PIN_SIZE];                              /* of its TLS key */
@@ -122,7 +127,8 @@ struct node {
 	int64_t fault_since_ms[FAULT_COUNT];
 	int64_t fault_until_ms[FAULT_COUNT];
 	struct disk disk, backup;
-	bool has_lost_disk; /* and has not been healthy since */
+	bool has_port25_shut; /* for meshd's outgoing connections, all the time; its MTA has a smarthost */
+	bool has_lost_disk;   /* and has not been healthy since */
 	struct socket *sockets[NODE_SOCKETS_MAX];
 	unsigned socket_count;
 	struct address vpn;

@@ -87,11 +87,30 @@ static void answer_relay_probe(
 	if (relay == NULL || !relay->settings.relay || relay->mta_is_down || node->is_port25_shut)
 		return;
 	result->status = RELAY_PROBE_CONFIRMED;
-	if (request->domain[0] != '\0')
-		result->domain.status = RCPT_VERIFIED;
 	if (request->check_open_relay)
-		result->foreign.status =
+		result->foreign =
 		        relay->is_open_relay || node->probes_see_open_relay ? RCPT_ACCEPTED : RCPT_REJECTED;
+}
+
+static void answer_canary(
+        const struct node *sender, const struct job_request *request, struct canary_result *result)
+{
+	const struct node *relay = node_at(&request->relay_probe.address);
+	struct canary_arrival *arrival;
+
+	result->outcome = CANARY_UNREACHABLE;
+	if (relay == NULL || !relay->settings.relay || relay->mta_is_down || sender->is_port25_shut)
+		return;
+	result->outcome = relay->canary_fault != CANARY_NONE ? relay->canary_fault : CANARY_ACCEPTED;
+	snprintf(result->reply, sizeof result->reply, "%s by %s", canary_outcome_names[result->outcome],
+	        relay->settings.name);
+	memcpy(cluster.canary_domain, request->canary.domain, sizeof cluster.canary_domain);
+	if (relay->canary_fault != CANARY_NONE || relay->home_status != HOME_GOOD)
+		return;
+	arrival = &cluster.canaries[cluster.canary_count++ % ARRAY_COUNT(cluster.canaries)];
+	memcpy(arrival->relay, (relay->delivers_as != NULL ? relay->delivers_as : relay)->person.key,
+	        KEY_SIZE);
+	memcpy(arrival->token, request->canary.token, CANARY_TOKEN_SIZE);
 }
 
 static void answer_ingress_status(const struct node *node, struct ingress_result *result)
@@ -101,6 +120,9 @@ static void answer_ingress_status(const struct node *node, struct ingress_result
 	*result = node->ingress;
 	result->report.time_s = cluster.now.wall_ms / 1000 - node->ingress_report_age_s;
 	result->report.counts = array_copy(report->counts, report->count_count, sizeof *report->counts);
+	result->report.canary_count = ARRAY_COUNT(cluster.canaries);
+	result->report.canaries =
+	        array_copy(cluster.canaries, ARRAY_COUNT(cluster.canaries), sizeof *cluster.canaries);
 }
 
 static enum job_error write_roster(struct node *node, const struct roster_request *roster)
@@ -133,6 +155,8 @@ static void answer_job(struct node *node, const struct effect *effect)
 		answer_mta_probe(node, &result.mta_probe);
 	else if (result.type == JOB_RELAY_PROBE)
 		answer_relay_probe(node, &effect->request->relay_probe, &result.relay_probe);
+	else if (result.type == JOB_CANARY)
+		answer_canary(node, effect->request, &result.canary);
 	else if (result.type == JOB_INGRESS_STATUS)
 		answer_ingress_status(node, &result.ingress);
 	else if (result.type == JOB_RELAY_ROSTER)
@@ -287,6 +311,26 @@ void cluster_configure(enum node_index node)
 	core_settings(cluster.nodes[node].core, cluster.now, &cluster.nodes[node].settings);
 }
 
+void cluster_restart(enum node_index index)
+{
+	struct node *node = &cluster.nodes[index];
+
+	for (unsigned i = 0; i < link_count; i++) {
+		struct link *link = &links[i];
+
+		if (!link->is_open || (link->dialer != node && link->listener != node))
+			continue;
+		link->is_open = false;
+		if (link->dialer == node)
+			core_closed(link->listener->core, cluster.now, INCOMING + i, DISCONNECT_CLOSED);
+		else
+			core_closed(link->dialer->core, cluster.now, link->dialer_session, DISCONNECT_CLOSED);
+	}
+	core_destroy(node->core);
+	node->core = core_create(node->person.secret, (uint8_t[32]){(uint8_t)index, 1});
+	cluster_configure(index);
+}
+
 int cluster_setup_stopped(void **state)
 {
 	static const char *const names[NODES] = {"luz", "ana", "eva", "paz"};
@@ -319,7 +363,7 @@ int cluster_setup_stopped(void **state)
 	cluster.nodes[LUZ].settings.domain_count = 1;
 	cluster.nodes[ANA].settings.publish = true;
 	cluster.world.mx[0] = cluster_mx(10, LUZ, "");
-	cluster.world.luz_address = cluster.nodes[EVA].settings.public4;
+	cluster.world.luz_address = cluster.nodes[ANA].settings.public4;
 	return 0;
 }
 

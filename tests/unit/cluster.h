@@ -36,14 +36,19 @@ struct node {
 	enum home_status home_status; /* that its probes of luz's home find */
 	struct queue_stats queued;    /* for luz.test; count 0: nothing */
 	struct outbound_stats outbound;
-	struct defects audit;         /* what its audits find */
-	bool is_port25_shut;          /* outgoing */
-	unsigned events[EVENT_CODES]; /* logged since the start */
+	struct defects audit;             /* what its audits find */
+	bool is_port25_shut;              /* outgoing */
+	unsigned events[EVENT_CODES];     /* logged since the start */
+	enum canary_outcome canary_fault; /* its reply to canaries, which then do not arrive; or none */
+	const struct node *delivers_as;   /* its canaries come under this node's certificate; NULL: its own */
 };
 
 struct cluster {
 	struct node nodes[NODES];
 	struct timestamp now;
+	struct canary_arrival canaries[16]; /* the latest at luz's ingress, as a ring */
+	unsigned canary_count;
+	char canary_domain[DOMAIN_LENGTH_MAX + 1]; /* of the last canary that got a reply */
 	struct {
 		enum mx_lookup_status mx_status;
 		struct mx_record mx[2];     /* of luz.test; host "": absent */
@@ -69,6 +74,9 @@ void cluster_add_friend(enum node_index node, enum node_index friend);
 
 /* Passes the node's settings to its core again. */
 void cluster_configure(enum node_index node);
+
+/* Replaces the node's core by a new one that has lost its store. */
+void cluster_restart(enum node_index node);
 
 /* Lets `seconds` pass. */
 void cluster_wait(int64_t seconds);

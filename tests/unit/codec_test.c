@@ -39,7 +39,9 @@ static void requests_survive_a_round_trip(void **state)
 	static const struct sample samples[] = {
 	        {JOB_MX_LOOKUP, "ana.test\nluz.test\n"},
 	        {JOB_RELAY_PROBE, "192.0.2.1 luz-aoqqpp7t.pool.test " KEY " -\n"},
-	        {JOB_RELAY_PROBE, "2001:db8::1 luz-aoqqpp7t.pool.test " KEY " mail.luz.test\nana.test\n*\n"},
+	        {JOB_RELAY_PROBE, "2001:db8::1 luz-aoqqpp7t.pool.test " KEY " mail.luz.test\n*\n"},
+	        {JOB_CANARY,
+	                "ana.test 000102030405060708090a0b0c0d0e0f\n192.0.2.1 luz.pool.test " KEY " -\n"},
 	        {JOB_HOME_PROBE, "10.66.0.2 2525 " PIN "," PIN " luz.test\n"},
 	        {JOB_DELEGATION, "a.test\nb.test aoqqpp7tzyil4hlq.b.test\n"},
 	        {JOB_RECIPIENT_MAPS, "@ana.test\n*\n@luz.test\nmarta\npepe\n"},
@@ -88,7 +90,8 @@ static void results_survive_a_round_trip(void **state)
 	static const struct sample samples[] = {
 	        {JOB_MX_LOOKUP, "a.test served-only-here\na.test mx 0 .\na.test mx 10 x#y.test\nb.test none\n"
 	                        "c.test no-answer ns.c.test: no answer\nd.test no-quorum\n"},
-	        {JOB_RELAY_PROBE, "confirmed\ndomain verified 550 5.1.1 No\nforeign deferred 454 4.7.1 No\n"},
+	        {JOB_RELAY_PROBE, "confirmed\nforeign rejected\n"},
+	        {JOB_CANARY, "refused 554 5.7.1 No\n"},
 	        {JOB_HOME_PROBE, "wrong-key it offers no TLS\n"},
 	        {JOB_MTA_PROBE, "up\nbanner mail.test\nlocal ana.test\n"},
 	        {JOB_MTA_PROBE, "down nothing listens there\ndriver-failed no database\n"},
@@ -122,6 +125,7 @@ static void a_result_that_is_not_understood_is_an_error(void **state)
 {
 	static const struct sample samples[] = {
 	        {JOB_RELAY_PROBE, ""},
+	        {JOB_CANARY, "arrived\n"},
 	        {JOB_RELAY_PROBE, "confirmed\nforeign maybe\n"},
 	        {JOB_RELAY_PROBE, "confirmed\nforeign accepted\nforeign rejected\n"},
 	        {JOB_HOME_PROBE, ""},

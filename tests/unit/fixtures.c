@@ -89,7 +89,8 @@ enum result person_send_card(
 	card.key = person->key;
 	card.seq = seq;
 	card.friends = bytes_of(person->friends, person->friend_count * (size_t)KEY_SIZE);
-	card.selected = bytes_of(person->selected, person->selected_count * (size_t)KEY16_SIZE);
+	card.published = card.selected =
+	        bytes_of(person->selected, person->selected_count * (size_t)KEY16_SIZE);
 	card.serves = bytes_of(person->serves, person->serves_count * (size_t)KEY16_SIZE);
 	card.domains = text_bytes(person->domains);
 	result = card_sign(&card, person->secret, &document, &length);

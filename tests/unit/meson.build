@@ -11,6 +11,7 @@ foreach name : [
   'assert',
   'beacon',
   'buffer',
+  'canary',
   'card',
   'codec',
   'config_error',

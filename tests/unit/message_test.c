@@ -6,6 +6,7 @@
 #define BYTES(literal) {(const uint8_t *)(literal), sizeof(literal) - 1}
 #define READ(literal, out) message_read((struct bytes)BYTES(literal), out)
 #define KEY "kkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkk"
+#define TOKEN "0123456789abcdef"
 
 static const struct have_entry have = {(const uint8_t *)KEY, 7};
 static const struct queue_entry queued = {BYTES("x.y"), 2, 3, 4, BYTES("no"), 1, 451};
@@ -33,6 +34,14 @@ static const struct {
         {{MESSAGE_OPEN_RELAY, .is_open_relay = true}, BYTES("\x92\x0b\x01")},
         {{MESSAGE_DEFECTS, .entries = &rules, .count = 1}, BYTES("\x92\x0c\x91\x92\x02\xa1x")},
         {{MESSAGE_SEEN_AT, .address = {4, {192, 0, 2, 1}}}, BYTES("\x92\x0d\xc4\x04\xc0\x00\x02\x01")},
+        {{MESSAGE_CANARY_REQUEST, .key = (const uint8_t *)KEY, .token = (const uint8_t *)TOKEN,
+                 .domain = BYTES("x.y")},
+                BYTES("\x94\x0e\xc4\x20" KEY "\xc4\x10" TOKEN "\xa3x.y")},
+        {{MESSAGE_CANARY_REPORT, .key = (const uint8_t *)KEY, .token = (const uint8_t *)TOKEN,
+                 .outcome = CANARY_REFUSED, .text = BYTES("no")},
+                BYTES("\x95\x0f\xc4\x20" KEY "\xc4\x10" TOKEN "\x06\xa2no")},
+        {{MESSAGE_CANARY_VERDICT, .key = (const uint8_t *)KEY, .outcome = CANARY_ARRIVED},
+                BYTES("\x94\x10\xc4\x20" KEY "\x09\xa0")},
 };
 
 static struct bytes wire_of(enum message_type type)

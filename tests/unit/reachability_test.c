@@ -211,32 +211,26 @@ static void other_members_probe_only_their_own_relays(void **state)
 	assert_int_equal(reachability.attested_count, 0);
 }
 
-static void recipients_are_tried_rarely_unless_they_fail(void **state)
+static void a_foreign_recipient_is_tried_rarely_unless_it_is_accepted(void **state)
 {
-	struct relay_probe_result outcome = {.status = RELAY_PROBE_CONFIRMED,
-	        .domain.status = RCPT_REJECTED,
-	        .foreign.status = RCPT_ACCEPTED};
+	struct relay_probe_result outcome = {.status = RELAY_PROBE_CONFIRMED, .foreign = RCPT_ACCEPTED};
 	struct relay_probe_request request;
 
 	(void)state;
 	run();
 	assert_false(request_for(&paz).check_open_relay); /* paz is no friend */
 	finish(probe_of(&luz), outcome);
-	assert_int_not_equal(result_of(&luz)->rcpt_rejected_ms, 0);
 	wait_ms(100000);
 	request = request_for(&luz);
 	assert_true(request.check_open_relay);
-	assert_string_equal(request.domain, "ana.test");
 
-	outcome.domain.status = RCPT_VERIFIED;
-	outcome.foreign.status = RCPT_DEFERRED;
+	outcome.foreign = RCPT_REJECTED;
 	finish(probe_of(&luz), outcome);
 	reachability_recheck(&reachability, luz.key);
 	assert_int_equal(reachability_deadline(&reachability), ctx.now.mono_ms + 100000);
 	wait_ms(100000);
 	request = request_for(&luz);
 	assert_false(request.check_open_relay);
-	assert_string_equal(request.domain, "");
 }
 
 static void attest(const struct person *publisher, const struct person *relay)
@@ -339,7 +333,8 @@ static void friends_outvote_one_relay_that_is_reached(void **state)
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(a_success_is_attested_for_five_minutes), CASE(only_a_change_of_status_is_logged),
         CASE(a_probe_in_flight_is_not_credited_to_a_new_address),
-        CASE(other_members_probe_only_their_own_relays), CASE(recipients_are_tried_rarely_unless_they_fail),
+        CASE(other_members_probe_only_their_own_relays),
+        CASE(a_foreign_recipient_is_tried_rarely_unless_it_is_accepted),
         CASE(only_another_publisher_can_attest_a_relay), CASE(an_old_attestation_does_not_count),
         CASE(a_publisher_counts_as_reached_while_it_hears_no_other),
         CASE(invented_tarpits_keep_no_relay_from_being_probed),

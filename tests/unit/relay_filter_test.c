@@ -7,8 +7,8 @@
 
 /*
  * Checks which relays are published ("1") and which are not ("0"). `relays` has four characters and a blank
- * for each: "a" alive, "r" reached, "h" reaches the home; then "w" wrong host, "g" in a grace period, or "b"
- * no banner.
+ * for each: "a" alive, "r" reached, "h" reaches the home; then "w" wrong host, "g" in a grace period, "b"
+ * no banner, "u" not listed by the member, or "s" stepped back.
  */
 static void expect(const char *relays, const char *published)
 {
@@ -22,6 +22,8 @@ static void expect(const char *relays, const char *published)
 		verdicts[i] =
 		        (struct relay_verdict){.meets = {flags[0] == 'a', flags[1] == 'r', flags[2] == 'h'},
 		                .is_wrong_host = flags[3] == 'w',
+		                .is_unlisted = flags[3] == 'u',
+		                .has_stepped_back = flags[3] == 's',
 		                .in_grace_period = flags[3] == 'g',
 		                .lacks_banner = flags[3] == 'b'};
 	}
@@ -86,7 +88,25 @@ static void a_relay_in_a_grace_period_must_be_reached(void **state)
 	expect("arhg", "1");
 }
 
-UNIT_MAIN(T(a_dead_relay_is_withdrawn_while_most_are_alive), T(a_publisher_that_is_cut_off_withdraws_nobody),
-        T(two_relays_of_five_are_never_left_alone), T(criteria_apply_in_order),
-        T(a_wrong_host_is_never_published), T(a_relay_without_a_banner_must_be_reached),
-        T(a_relay_in_a_grace_period_must_be_reached))
+static void a_relay_that_the_member_does_not_list_still_counts_in_the_majority(void **state)
+{
+	(void)state;
+	expect("arh- arhu", "10");
+	expect("arh- arh- -rh- arhu", "1110");
+	expect("arh- arh- arh- -rh- arhu", "11100");
+}
+
+static void a_relays_own_word_counts_while_another_is_up(void **state)
+{
+	(void)state;
+	expect("arh- -rhs", "10");
+	expect("arh- -rhs -rhs", "100");
+	expect("-rh- -rhs", "11");
+	expect("arhu -rhs", "01");
+}
+
+UNIT_MAIN(T(a_relay_that_the_member_does_not_list_still_counts_in_the_majority),
+        T(a_relays_own_word_counts_while_another_is_up), T(a_dead_relay_is_withdrawn_while_most_are_alive),
+        T(a_publisher_that_is_cut_off_withdraws_nobody), T(two_relays_of_five_are_never_left_alone),
+        T(criteria_apply_in_order), T(a_wrong_host_is_never_published),
+        T(a_relay_without_a_banner_must_be_reached), T(a_relay_in_a_grace_period_must_be_reached))

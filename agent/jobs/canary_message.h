@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Formats a canary as an Internet message (SPEC 11.5). No I/O.
+ */
+#pragma once
+
+#include <time.h>
+
+#include "proto/jobs.h"
+
+/* Returns the message, NUL-terminated and with CRLF at the ends of lines, for the caller to free. */
+char *canary_message_format(const struct canary_request *canary, time_t date);

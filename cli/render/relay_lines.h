@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The lines of `meshctl status` about our relays: for each, whether it is in DNS, its state, its last canary
+ * and its share of real mail.
+ */
+#pragma once
+
+#include <jansson.h>
+#include <stdio.h>
+
+/* Prints a table of the "relay_paths" in the answer to `status`; nothing if there are none. */
+void print_relay_lines(FILE *out, const json_t *view);

@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/relay/name_routes.h"
+
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+
+void name_routes_fini(struct name_routes *names)
+{
+	free(names->list);
+	domain_list_fini(&names->obsolete);
+	*names = (struct name_routes){.count = 0};
+}
+
+static bool has_routed_domain(const struct routes *routes, const struct member *member)
+{
+	struct bytes domains = member->card.domains;
+	struct domain_name domain;
+
+	while (domains_next_name(&domains, &domain)) {
+		const struct route *route = routes_find_owned(routes, domain.text, member->key);
+
+		if (route != NULL && route->is_confirmed && route_state_is_leased(route->state))
+			return true;
+	}
+	return false;
+}
+
+/* Returns false if the friend needs no route. */
+static bool make_route(struct name_route *route, const struct context *ctx, const struct routes *routes,
+        const struct member *member)
+{
+	const struct route_owner *owner = routes_find_owner(routes, member->key);
+	bool may_be_alive =
+	        member_is_alive(member, ctx->now.mono_ms) || ctx->now.mono_ms < ctx->started_ms + ALIVE_MS;
+
+	if (member->card.domains.length == 0 || !route_policy_next_hop(ctx, member, &route->next_hop))
+		return false;
+	/* An MTA has one TLS policy for each next hop, so all routes of a friend must agree. */
+	if (owner != NULL && owner->next_hop.home.pin_count > 0)
+		route->next_hop = owner->next_hop;
+	memcpy(route->member, member->key, KEY_SIZE);
+	route->is_open = may_be_alive && !has_routed_domain(routes, member);
+	return true;
+}
+
+static bool is_same_route(const struct name_route *a, const struct name_route *b)
+{
+	return memcmp(a->member, b->member, KEY_SIZE) == 0 && next_hop_equal(&a->next_hop, &b->next_hop) &&
+	       a->is_open == b->is_open;
+}
+
+void name_routes_update(struct name_routes *names, const struct context *ctx, const struct members *members,
+        const struct routes *routes)
+{
+	struct name_route *list;
+	unsigned count = 0;
+
+	if (names->input_generation == routes->input_generation &&
+	        names->next_pass_ms == routes->next_pass_ms)
+		return;
+	names->input_generation = routes->input_generation;
+	names->next_pass_ms = routes->next_pass_ms;
+
+	list = allocate(routes->serves_count + 1, sizeof *list);
+	for (unsigned i = 0; i < routes->serves_count; i++) {
+		const struct member *member = members_find16(members, routes->serves[i]);
+
+		if (member == NULL || !make_route(&list[count], ctx, routes, member))
+			continue;
+		names->is_unwritten |=
+		        count >= names->count || !is_same_route(&list[count], &names->list[count]);
+		count++;
+	}
+	names->is_unwritten |= count != names->count;
+	free(names->list);
+	names->list = list;
+	names->count = count;
+}
+
+static void add_entry(struct route_maps_request *request, const char *name, enum route_state state,
+        const struct next_hop *next_hop)
+{
+	struct route_entry *entry = array_add(&request->routes, &request->count, sizeof *entry);
+
+	text_set(&entry->domain, text_bytes(name));
+	entry->state = state;
+	entry->next_hop = *next_hop;
+}
+
+void name_routes_write(
+        struct name_routes *names, const struct context *ctx, struct route_maps_request *request)
+{
+	/* These come first, so that a name which is needed again gets its route. */
+	for (unsigned i = 0; i < names->obsolete.count; i++)
+		add_entry(
+		        request, names->obsolete.names[i], ROUTE_DELETED, &(struct next_hop){.home.port = 0});
+	domain_list_fini(&names->obsolete);
+
+	for (unsigned i = 0; i < names->count; i++) {
+		const struct name_route *route = &names->list[i];
+
+		for (unsigned pool = 0; pool < ctx->settings->pool_count; pool++) {
+			struct domain_name name = settings_name_in_pool(ctx->settings, pool, route->member);
+
+			if (name.text[0] != '\0')
+				add_entry(request, name.text, route->is_open ? ROUTE_ACTIVE : ROUTE_EXPIRED,
+				        &route->next_hop);
+		}
+	}
+	names->is_unwritten = false;
+}
+
+bool name_routes_retire(struct name_routes *names, const struct context *ctx, const char *domain)
+{
+	uint8_t key16[KEY16_SIZE];
+
+	if (!settings_member_name(ctx->settings, domain, key16))
+		return false;
+	domain_list_add(&names->obsolete, text_bytes(domain));
+	names->is_unwritten = true;
+	return true;
+}

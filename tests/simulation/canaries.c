@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/simulation/canaries.h"
+
+#include <string.h>
+
+#include "tests/simulation/byzantine.h"
+#include "tests/simulation/dns.h"
+#include "tests/simulation/mta.h"
+#include "tests/simulation/node.h"
+
+/* Returns true if the ingress of `node` takes a canary for `domain`. */
+static bool takes_domain(struct world *world, const struct node *node, const char *domain)
+{
+	const struct domain *known = world_find_domain(world, domain);
+
+	for (unsigned pool = 0; pool < world->pool_count; pool++) {
+		if (strcmp(member_host(world, pool, node->key).text, domain) == 0)
+			return true;
+	}
+	return known != NULL && known->is_claimed[node->index];
+}
+
+void canary_deliver(struct world *world, const struct node *relay, struct node *home,
+        const uint8_t token[CANARY_TOKEN_SIZE])
+{
+	struct mta *mta = &home->mta;
+	struct canary_arrival *arrival;
+
+	if (home->is_byzantine || !mta_reaches_ingress(world, relay, home))
+		return;
+	arrival = &mta->canaries[mta->canary_count++ % COUNT_OF(mta->canaries)];
+	memcpy(arrival->relay, relay->key, KEY_SIZE);
+	memcpy(arrival->token, token, CANARY_TOKEN_SIZE);
+}
+
+static enum canary_outcome offer_to_byzantine(
+        struct world *world, const struct node *relay, const struct canary_request *canary)
+{
+	enum canary_outcome outcome = byzantine_canary_reply(world, relay);
+
+	for (unsigned i = 0; i < world->node_count && outcome == CANARY_ARRIVED; i++) {
+		if (takes_domain(world, &world->nodes[i], canary->domain))
+			canary_deliver(world, relay, &world->nodes[i], canary->token);
+	}
+	return outcome == CANARY_ARRIVED ? CANARY_ACCEPTED : outcome;
+}
+
+enum canary_outcome canary_offer(struct world *world, struct node *relay, const struct canary_request *canary)
+{
+	struct node *home;
+
+	if (relay->is_byzantine)
+		return offer_to_byzantine(world, relay, canary);
+	if (node_has_fault(world, relay, FAULT_RELAY_REFUSES))
+		return CANARY_REFUSED;
+	home = mta_next_hop(world, relay, canary->domain);
+	if (home == NULL)
+		return CANARY_DEFERRED;
+	if (!node_has_fault(world, relay, FAULT_RELAY_SWALLOWS) && takes_domain(world, home, canary->domain))
+		canary_deliver(world, relay, home, canary->token);
+	return CANARY_ACCEPTED;
+}
+
+void canaries_shut_ports(struct world *world)
+{
+	static const unsigned percents[] = {0, 0, 0, 0, 30, 60, 100};
+	unsigned percent = percents[random_index(world, COUNT_OF(percents))];
+
+	for (unsigned i = 0; i < world->node_count; i++) {
+		struct node *node = &world->nodes[i];
+
+		node->has_port25_shut = !node->is_byzantine && random_chance(world, percent);
+		if (node->has_port25_shut)
+			trace(world, node, "cannot connect to port 25");
+	}
+}
