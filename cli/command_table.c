@@ -281,6 +281,10 @@ const struct command command_table[] = {
 	{.name = "outbound-pins", .run = command_outbound_pins, .group = GROUP_HIDDEN},
 	{.name = "quarantine-notice", .run = command_quarantine_notice, .group = GROUP_HIDDEN},
 	{.name = "vpn-monitor", .run = command_vpn_monitor, .group = GROUP_HIDDEN},
+	{
+		.name = "absence-notice", .run = command_absence_notice, .group = GROUP_HIDDEN,
+		.synopsis = "away|expiring NAME SECONDS", .min_arguments = 3, .max_arguments = 3,
+	},
 	{.name = "codes", .run = command_codes, .group = GROUP_HIDDEN, .needs_no_net = true},
 	{.name = NULL},
 };

@@ -47,6 +47,7 @@ void core_destroy(struct core *core)
 	local_recipients_fini(&core->local_recipients);
 	feeds_fini(&core->report_feeds);
 	defect_monitor_fini(&core->defects);
+	absence_notices_fini(&core->absences);
 	outbound_policy_fini(&core->outbound_policy);
 	home_monitor_fini(&core->home_monitor);
 	relay_status_fini(&core->relay_status);
@@ -81,8 +82,10 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 			mta_monitor_restore(&core->mta, &author->card);
 			gossip_set_last_card(&core->gossip, &author->card);
 		}
-	} else if (has_prefix(name, "alert ")) {
-		alerts_restore(&core->alerts, name + strlen("alert "), value);
+	} else if (has_prefix(name, PERSIST_ALERT)) {
+		alerts_restore(&core->alerts, value);
+	} else if (has_prefix(name, PERSIST_ABSENCE)) {
+		absence_notices_restore(&core->absences, value);
 	} else if (strcmp(name, PERSIST_QUARANTINE_NOTICE) == 0) {
 		quarantine_notice_restore(&core->notice, value);
 	} else if (has_prefix(name, PERSIST_POOL_KEYS)) {
@@ -177,6 +180,8 @@ static bool dispatch_message(struct core *core, struct peer *peer, const struct 
 		dispatch_canary_report(core, peer, message);
 	} else if (message->type == MESSAGE_CANARY_VERDICT) {
 		canary_feedback_on_message(&core->canary_feedback, &core->ctx, peer->key, message);
+	} else if (member != NULL && message->type == MESSAGE_ALERT_ADDRESS) {
+		absence_notices_on_message(&core->absences, &core->ctx, member, message);
 	} else if (member != NULL && message->type == MESSAGE_RECIPIENTS) {
 		recipient_maps_on_message(&core->recipient_maps, &core->ctx, &core->routes, member, message);
 	} else if (member != NULL) {
@@ -277,7 +282,10 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 	case JOB_QUARANTINE_NOTICE:
 		quarantine_notice_on_result(&core->notice, ctx, result);
 		break;
-	case JOB_ALERT_MAIL:
+	case JOB_ABSENCE_NOTICE:
+		absence_notices_on_result(&core->absences, ctx, result);
+		break;
+	case JOB_ALERT:
 		alerts_on_result(&core->alerts, ctx, result);
 		break;
 	case JOB_FLUSH:

@@ -329,6 +329,18 @@ static int64_t defect_monitor_due(const struct core *core)
 	return defect_monitor_deadline(&core->defects, &core->ctx);
 }
 
+static void run_absence_notices(struct core *core)
+{
+	struct route_inputs inputs = route_inputs_of(core);
+
+	absence_notices_run(&core->absences, &core->ctx, &core->peers, &core->routes, &inputs);
+}
+
+static int64_t absence_notices_due(const struct core *core)
+{
+	return absence_notices_deadline(&core->absences);
+}
+
 static void run_local_recipients(struct core *core)
 {
 	local_recipients_run(&core->local_recipients, &core->ctx, &core->peers, &core->members);
@@ -432,12 +444,7 @@ static int64_t warnings_due(const struct core *core)
 
 static void run_alerts(struct core *core)
 {
-	alerts_run(&core->alerts, &core->ctx, &core->path_checks);
-}
-
-static int64_t alerts_due(const struct core *core)
-{
-	return alerts_deadline(&core->alerts, &core->path_checks);
+	alerts_run(&core->alerts, &core->ctx, &core->path_checks, &core->warnings);
 }
 
 static void run_quarantine_notice(struct core *core)
@@ -493,6 +500,7 @@ static const struct module {
         {run_canaries, canaries_due},
         {run_relay_reporter, relay_reporter_due},
         {run_defect_monitor, defect_monitor_due},
+        {run_absence_notices, absence_notices_due},
         {run_local_recipients, local_recipients_due},
         {run_announce, announce_due},
         {run_relay_roster, relay_roster_due},
@@ -503,7 +511,7 @@ static const struct module {
         {run_path_checks, path_checks_due},
         {run_check_round, never_due},
         {run_warnings, warnings_due},
-        {run_alerts, alerts_due},
+        {run_alerts, warnings_due},
         {run_quarantine_notice, quarantine_notice_due},
         {run_event_log, event_log_due},
 };

@@ -15,6 +15,7 @@
 #include "proto/membership/trust_graph.h"
 #include "proto/peer/liveness.h"
 #include "proto/pool/zone_publisher.h"
+#include "proto/relay/absence_notice.h"
 #include "proto/relay/local_recipients.h"
 #include "proto/relay/outbound_policy.h"
 #include "proto/relay/queue_flush.h"
@@ -43,6 +44,7 @@ struct core {
 	struct local_recipients local_recipients; /* our own, for our relays */
 	struct feeds report_feeds;                /* what we report as a relay */
 	struct defect_monitor defects;            /* what is wrong with our MTA as a relay */
+	struct absence_notices absences;          /* mail to friends whose homes are away */
 	struct relay_status relay_status;         /* what friends report to us */
 	struct outbound_policy outbound_policy;   /* friends' own mail through us */
 	struct relay_roster roster;               /* the relays that our ingress admits */
@@ -58,7 +60,7 @@ struct core {
 	struct path_checks path_checks;           /* diagnoses of our own domains */
 	struct check_round check_round;           /* progress of `meshctl check` */
 	struct warnings warnings;                 /* what else the operator should know */
-	struct alerts alerts;                     /* what the operator was mailed */
+	struct alerts alerts;                     /* what the operator was told */
 	struct quarantine_notice notice;          /* what the postmaster was mailed */
 	struct host_status host;                  /* what the agent knows of this machine */
 

@@ -85,9 +85,11 @@ enum event_code {
 	EVENT_HEALTH_FAILED,
 	EVENT_WARNING_RAISED,
 	EVENT_WARNING_CLEARED,
-	EVENT_ALERT_RAISED,
+	EVENT_ALERT_RAISED, /* `reason` is its subject, as in the next */
 	EVENT_ALERT_CLEARED,
 	EVENT_ALERT_FAILED,
+	EVENT_ALERT_ADDRESS_CHANGED, /* `member` has given or withdrawn one */
+	EVENT_ABSENCE_NOTICE, /* we have mailed the address that `member` gave */
 	EVENT_QUARANTINE_NOTICE,
 
 	/* The ingress (SPEC 9) */

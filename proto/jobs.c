@@ -6,6 +6,8 @@
 
 #include "proto/util/alloc.h"
 
+const char *const notice_kind_names[NOTICE_KINDS] = {[NOTICE_AWAY] = "away", [NOTICE_EXPIRING] = "expiring"};
+
 void domain_list_add(struct domain_list *list, struct bytes name)
 {
 	text_set(array_add(&list->names, &list->count, sizeof *list->names), name);

@@ -39,12 +39,13 @@ enum job {
 	JOB_RELAY_ROSTER,      /* `roster` -> nothing: write the list of relays that the ingress admits */
 	JOB_INGRESS_STATUS,    /* nothing -> `ingress`: read the status of our own ingress */
 	JOB_QUARANTINE_NOTICE, /* `domains` -> nothing: mail the first domain's postmaster */
-	JOB_ALERT_MAIL,        /* `alert` -> nothing: mail the operator */
 	JOB_POOL_DNSSEC, /* `zone`, `pool_dnssec`: its DS set, and how its copies are signed (SPEC 10.14) */
 	JOB_DANE_LOOKUP, /* `domains` -> `dane`: which of their MX hosts have TLSA records */
 	JOB_HOST_LOOKUP, /* one of `domains` -> `host_lookup`: its public addresses (SPEC 4.9) */
 	JOB_SIGN_ZONE,   /* `zone`, `unsigned_zone` -> `signed_zone`. Started by the agent, not the core */
 	JOB_SOA_SERIAL,  /* `zone` -> `soa_serial`: ask our name server. Started by the agent, not the core */
+	JOB_ALERT,        /* `alert` -> nothing: tell the operator */
+	JOB_ABSENCE_NOTICE,    /* `absence` -> nothing: mail a friend whose home is away (SPEC 8.17) */
 	JOBS
 };
 
@@ -332,12 +333,26 @@ struct host_lookup_result {
 	struct address address4, address6; /* length 0: none */
 };
 
-/* --- JOB_ALERT_MAIL --- */
+/* --- JOB_ALERT --- */
 
-/* The mail goes to the setting alert_to, if that is set, and quotes `meshctl status`. */
+/* The alert quotes `meshctl status`. It goes to the setting alert_command, or else to alert_to. */
 struct alert_request {
-	char domain[DOMAIN_LENGTH_MAX + 1]; /* whose mail is concerned */
-	bool is_recovery;                   /* its mail arrives again */
+	char subject[DOMAIN_LENGTH_MAX + 1]; /* an own domain, or the name of a warning */
+	bool is_recovery;                    /* its fault is over */
+};
+
+/* --- JOB_ABSENCE_NOTICE --- */
+
+enum notice_kind { NOTICE_AWAY, NOTICE_EXPIRING, NOTICE_KINDS };
+
+/* The names of the kinds, in the log and in requests. */
+extern const char *const notice_kind_names[NOTICE_KINDS];
+
+struct absence_request {
+	enum notice_kind kind;
+	char name[MEMBER_NAME_BYTES];       /* our operator's name for the friend */
+	char address[MAIL_ADDRESS_MAX + 1]; /* passes mail_address_check() */
+	uint64_t duration_s;                /* since the home went away, or until its oldest message bounces */
 };
 
 /* --- any job --- */
@@ -356,6 +371,7 @@ struct job_request {
 	struct alert_request alert;
 	struct pool_dnssec_request pool_dnssec;
 	struct wire_zone unsigned_zone;
+	struct absence_request absence;
 	char zone[DOMAIN_LENGTH_MAX + 1];
 };
 

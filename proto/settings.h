@@ -8,6 +8,7 @@
 #include "proto/wire/card.h"
 
 enum { POOLS_MAX = 2 }; /* one pool, and a spare at another registrar */
+enum { ALERT_COMMAND_SIZE = 500 };
 
 /* How much mail a relay queues for one friend (SPEC 8.12). */
 struct queue_quota {
@@ -89,6 +90,9 @@ struct settings {
 	struct queue_quota queue_quota; /* for friends without their own quota; zeroed: the default */
 	unsigned quarantine_days;       /* how long the ingress keeps a refused message */
 	unsigned quarantine_mib;        /* size limit of the quarantine */
+
+	char alert_to[MAIL_ADDRESS_MAX + 1];    /* recipient of alerts, also of our relays'; "": none */
+	char alert_command[ALERT_COMMAND_SIZE]; /* a program and its arguments, with one blank between; or "" */
 
 	const struct prefix *test_networks; /* addresses that count as public, for tests */
 	unsigned test_network_count;

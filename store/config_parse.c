@@ -281,7 +281,20 @@ static bool set_alert_to(struct parser *p)
 
 	if (mail_address_check(address, strlen(address)) != RESULT_OK)
 		return reject(p, CONFIG_BAD_MAIL_ADDRESS, address);
-	memcpy(p->config->alert_to, address, strlen(address) + 1);
+	memcpy(p->settings->alert_to, address, strlen(address) + 1);
+	return true;
+}
+
+static bool set_alert_command(struct parser *p)
+{
+	char *command = p->settings->alert_command;
+	size_t length = 0;
+
+	for (unsigned i = 1; i < p->field_count && length < ALERT_COMMAND_SIZE; i++)
+		length += (size_t)snprintf(
+		        command + length, ALERT_COMMAND_SIZE - length, "%s%s", i > 1 ? " " : "", p->fields[i]);
+	if (length >= ALERT_COMMAND_SIZE || command[0] != '/' || strpbrk(command, "|<>") != NULL)
+		return reject(p, CONFIG_BAD_COMMAND, "");
 	return true;
 }
 
@@ -395,6 +408,7 @@ static const struct setting {
         {"outbound_limit", set_outbound_limit, 1, ONCE},
         {"queue_quota", set_queue_quota, 3, REPEATABLE},
         {"alert_to", set_alert_to, 1, ONCE},
+        {"alert_command", set_alert_command, LINE_FIELDS_MAX - 2, ONCE},
         {"mta", set_mta, 1, ONCE},
         {"home", set_home, 7, ONCE},
         {"quarantine", set_quarantine, 2, ONCE},
@@ -674,8 +688,8 @@ static bool check_consistency(struct parser *p)
 {
 	const struct settings *settings = p->settings;
 	enum mta mta = p->config->mta;
-	const char *alert_at = strchr(p->config->alert_to, '@');
 	bool is_fixed = settings->public_source == ADDRESS_FIXED;
+	const char *alert_at = strchr(p->settings->alert_to, '@');
 
 	if (settings->name[0] == '\0')
 		return reject(p, CONFIG_NO_NAME, "");

@@ -26,7 +26,6 @@ struct config {
 	struct settings settings; /* for the core. Its lists are owned by this struct, and in file order */
 	enum mta mta;
 	uint16_t ingress_port;               /* where relays deliver our mail */
-	char alert_to[MAIL_ADDRESS_MAX + 1]; /* recipient of alerts; "": none are sent */
 	char language[sizeof "en"];          /* of meshctl and alerts; "": that of the environment */
 	struct address resolvers[RESOLVERS_MAX];
 	unsigned resolver_count; /* 0: use /etc/resolv.conf */

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_ALERT_MAIL: mails the output of `meshctl status` to the address in the setting alert_to.
+ * JOB_ALERT: gives the output of `meshctl status` to the setting alert_command, or mails it to alert_to.
+ * JOB_ABSENCE_NOTICE: mails a fixed text to a friend whose home is away.
  * JOB_QUARANTINE_NOTICE: tells the postmaster how many messages are in quarantine.
  *
  * meshd has no prose and no translations, so meshctl writes the text. The message goes to the local MTA. That
  * may be the very thing that is broken, so if it fails we deliver to the recipient's MX ourselves. The
  * envelope sender is empty: an alert must never bounce.
  */
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,14 +21,17 @@
 #include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
 #include "proto/util/clock.h"
+#include "store/lines.h"
 #include "store/process.h"
 
 enum {
 	JOB_TIMEOUT_MS = WORKER_TIMEOUT_MS - 5000,
 	STATUS_TIMEOUT_MS = 10000,
 	SESSION_TIMEOUT_MS = 20000,
+	COMMAND_TIMEOUT_MS = 20000,
+	MESHCTL_ARGUMENTS_MAX = 4,
 	MESSAGE_ID_BYTES = 12,
-	FALLBACK_SIZE = DOMAIN_LENGTH_MAX + 100,
+	SUBJECT_SIZE = 512,
 };
 
 struct delivery {
@@ -38,12 +43,16 @@ struct delivery {
 	char reason[REASON_SIZE]; /* why the last attempt failed */
 };
 
-/* Returns what a command of meshctl prints, or else `fallback`, for the caller to free. */
-static char *get_text(const struct paths *paths, const char *command, const char *fallback)
+/* Returns what meshctl prints for `arguments`, which end with NULL, or else `fallback`. The caller frees it. */
+static char *get_text(const struct paths *paths, const char *const *arguments, const char *fallback)
 {
-	const char *const argv[] = {"meshctl", "--net", paths->net, "--prefix", paths->prefix, command, NULL};
+	enum { OPTIONS_END = 5 };
+	const char *argv[OPTIONS_END + MESHCTL_ARGUMENTS_MAX + 1] = {
+	        "meshctl", "--net", paths->net, "--prefix", paths->prefix};
 	struct process_result meshctl;
 
+	for (unsigned i = 0; i < MESHCTL_ARGUMENTS_MAX && arguments[i] != NULL; i++)
+		argv[OPTIONS_END + i] = arguments[i];
 	/* Its exit status is not 0 when mail fails, which is just when we need its output. */
 	process_run(&(struct process_options){.argv = argv, .timeout_ms = STATUS_TIMEOUT_MS}, &meshctl);
 	if (meshctl.outcome == PROCESS_EXITED && meshctl.output_length > 0)
@@ -176,20 +185,67 @@ static void deliver(
 		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(delivery->reason));
 }
 
-void job_alert_mail(const struct worker *worker, const struct job_request *request, struct job_result *result)
+/* Runs alert_command with `text` as its input. Returns false, and sets `reason`, if it fails. */
+static bool run_command(const struct worker *worker, const struct alert_request *alert, const char *subject,
+        const char *text, char reason[REASON_SIZE])
 {
-	const struct config *config = worker->config;
-	const char *at_sign = strrchr(config->alert_to, '@');
-	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
-	char fallback[FALLBACK_SIZE], *text;
+	char command[ALERT_COMMAND_SIZE], *rest = command;
+	const char *argv[LINE_FIELDS_MAX] = {NULL};
+	struct process_result result;
+	bool has_succeeded;
 
-	if (at_sign == NULL)
-		return; /* the operator wants no mail */
-	snprintf(fallback, sizeof fallback, "Mail for %s %s\n\nTo see more, type: meshctl status\n",
-	        request->alert.domain, request->alert.is_recovery ? "arrives again" : "does not arrive");
-	text = get_text(worker->paths, "status", fallback);
-	compose(&delivery, config, config->alert_to, text);
-	deliver(&delivery, config, at_sign + 1, result);
+	memcpy(command, worker->config->settings.alert_command, sizeof command);
+	for (unsigned i = 0; i < LINE_FIELDS_MAX - 1 && rest != NULL; i++)
+		argv[i] = strsep(&rest, " ");
+	setenv("MESHD_ALERT", alert->is_recovery ? "resolved" : "firing", 1);
+	setenv("MESHD_SUBJECT", subject, 1);
+	has_succeeded = process_run(
+	        &(struct process_options){.argv = argv, .input = text_bytes(text), .timeout_ms = COMMAND_TIMEOUT_MS},
+	        &result);
+	free(result.output);
+	if (!has_succeeded)
+		snprintf(reason, REASON_SIZE, "alert_command: %.180s", result.message);
+	return has_succeeded;
+}
+
+void job_alert(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct settings *settings = &worker->config->settings;
+	const struct alert_request *alert = &request->alert;
+	const char *at_sign = strrchr(settings->alert_to, '@');
+	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
+	char *text = get_text(worker->paths, (const char *[]){"status", NULL}, "Type: meshctl status\n");
+	struct bytes headline = headline_of(text);
+	char subject[SUBJECT_SIZE];
+	bool is_sent;
+
+	/* The tag is not translated, so that filters can match it. */
+	snprintf(subject, sizeof subject, "[%s %s] %.*s", alert->is_recovery ? "RESOLVED" : "ALERT", alert->subject,
+	        (int)headline.length, (const char *)headline.data);
+	is_sent = settings->alert_command[0] != '\0' && run_command(worker, alert, subject, text, delivery.reason);
+	if (!is_sent && at_sign != NULL) {
+		compose(&delivery, worker->config, settings->alert_to, text);
+		delivery.message.subject = text_bytes(subject);
+		deliver(&delivery, worker->config, at_sign + 1, result);
+	} else if (!is_sent) {
+		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(delivery.reason));
+	}
+	free(text);
+}
+
+void job_absence_notice(
+        const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct absence_request *notice = &request->absence;
+	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
+	char seconds[sizeof "18446744073709551615"], *text;
+
+	snprintf(seconds, sizeof seconds, "%" PRIu64, notice->duration_s);
+	text = get_text(worker->paths,
+	        (const char *[]){"absence-notice", notice_kind_names[notice->kind], notice->name, seconds, NULL},
+	        "A relay cannot deliver to your mail server\n\nType there: meshctl status\n");
+	compose(&delivery, worker->config, notice->address, text);
+	deliver(&delivery, worker->config, strrchr(notice->address, '@') + 1, result);
 	free(text);
 }
 
@@ -218,7 +274,7 @@ void job_quarantine_notice(
 	if (request->domains.count == 0)
 		return;
 	snprintf(to, sizeof to, "postmaster@%s", request->domains.names[0]);
-	text = get_text(worker->paths, "quarantine-notice",
+	text = get_text(worker->paths, (const char *[]){"quarantine-notice", NULL},
 	        "Messages are in quarantine\n\nTo see them, type as root: meshctl quarantine list\n");
 	compose(&delivery, worker->config, to, text);
 	if (!deliver_to_home_server(&delivery, worker->config))

@@ -1151,15 +1151,15 @@ static void decode_ingress_result(struct bytes text, struct job_result *result)
 		reject_result(result, &fields);
 }
 
-/* --- alert-mail ---
+/* --- alert ---
  *
- * Request:	failing|recovered DOMAIN
+ * Request:	failing|recovered SUBJECT
  */
 
 static void encode_alert_request(struct buffer *w, const struct job_request *request)
 {
 	buffer_append_texts(
-	        w, request->alert.is_recovery ? "recovered " : "failing ", request->alert.domain, "\n");
+	        w, request->alert.is_recovery ? "recovered " : "failing ", request->alert.subject, "\n");
 }
 
 static bool decode_alert_request(struct bytes text, struct job_request *request)
@@ -1171,8 +1171,37 @@ static bool decode_alert_request(struct bytes text, struct job_request *request)
 	request->alert.is_recovery = fields_accept(&fields, "recovered");
 	if (!request->alert.is_recovery && !fields_accept(&fields, "failing"))
 		return false;
-	fields_domain(&fields, request->alert.domain);
+	fields_string(&fields, request->alert.subject, sizeof request->alert.subject);
 	return fields_end(&fields) && !fields_next_line(&text, &fields);
+}
+
+/* --- absence-notice ---
+ *
+ * Request:	away|expiring NAME ADDRESS SECONDS
+ */
+
+static void encode_absence_request(struct buffer *w, const struct job_request *request)
+{
+	const struct absence_request *notice = &request->absence;
+
+	buffer_printf(w, "%s %s %s %" PRIu64 "\n", notice_kind_names[notice->kind], notice->name, notice->address,
+	        notice->duration_s);
+}
+
+static bool decode_absence_request(struct bytes text, struct job_request *request)
+{
+	struct absence_request *notice = &request->absence;
+	struct fields fields;
+
+	if (!fields_next_line(&text, &fields))
+		return false;
+	notice->kind = fields_keyword(&fields, notice_kind_names, NOTICE_KINDS);
+	fields_string(&fields, notice->name, sizeof notice->name);
+	fields_string(&fields, notice->address, sizeof notice->address);
+	notice->duration_s = fields_number(&fields, INT64_MAX);
+	return fields_end(&fields) && !fields_next_line(&text, &fields) &&
+	       member_name_check(notice->name, strlen(notice->name)) == RESULT_OK &&
+	       mail_address_check(notice->address, strlen(notice->address)) == RESULT_OK;
 }
 
 /* --- All jobs --- */
@@ -1211,7 +1240,7 @@ static const struct codec {
                 decode_ingress_result},
         [JOB_QUARANTINE_NOTICE] = {"quarantine-notice", encode_domains, decode_domains, encode_empty_result,
                 decode_empty_result},
-        [JOB_ALERT_MAIL] = {"alert-mail", encode_alert_request, decode_alert_request, encode_empty_result,
+        [JOB_ALERT] = {"alert", encode_alert_request, decode_alert_request, encode_empty_result,
                 decode_empty_result},
         [JOB_POOL_DNSSEC] = {"pool-dnssec", codec_encode_pool_dnssec_request,
                 codec_decode_pool_dnssec_request, codec_encode_pool_dnssec_result,
@@ -1222,6 +1251,8 @@ static const struct codec {
                 codec_encode_sign_result, codec_decode_sign_result},
         [JOB_HOST_LOOKUP] = {"host-lookup", encode_domains, decode_domains, encode_host_result,
                 decode_host_result},
+        [JOB_ABSENCE_NOTICE] = {"absence-notice", encode_absence_request, decode_absence_request,
+                encode_empty_result, decode_empty_result},
         [JOB_SOA_SERIAL] = {"soa-serial", encode_serial_request, decode_serial_request, encode_serial_result,
                 decode_serial_result},
 };

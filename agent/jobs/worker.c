@@ -27,7 +27,8 @@ static job_fn *const jobs[JOBS] = {
         [JOB_RELAY_ROSTER] = job_relay_roster,
         [JOB_INGRESS_STATUS] = job_ingress_status,
         [JOB_QUARANTINE_NOTICE] = job_quarantine_notice,
-        [JOB_ALERT_MAIL] = job_alert_mail,
+        [JOB_ALERT] = job_alert,
+        [JOB_ABSENCE_NOTICE] = job_absence_notice,
 };
 
 static int fail(const char *message)

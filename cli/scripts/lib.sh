@@ -240,7 +240,7 @@ finish_relay() {
 	[ "${is_audit:-no}" = no ] || return 0
 	[ $check = yes ] || as_meshd "$share/$mta/driver" setup-done "$var" "$etc" "$vpn_address" || :
 	rules=$("$share/$mta/driver" list-rules "$var" "$etc" "$vpn_address" </dev/null | paste -s -d ' ')
-	[ -z "$rules" ] || info "These settings of yours can copy, change or discard friends' mail: %s
+	[ -z "$rules" ] || announce "These settings of yours can copy, change or discard friends' mail: %s
 		Setup does not change them. Your friends are told their names." "$rules"
 	finish
 }

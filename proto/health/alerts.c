@@ -4,11 +4,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/relay/persist.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-/* The persisted value is one of these bytes. */
-enum { STORED_CLEAR = 0, STORED_RAISED = 1 };
+static const struct field record_fields[] = {
+        FIELD(FIELD_STRING, struct alert, subject, 0),
+        FIELD(FIELD_UINT, struct alert, since_s, INT64_MAX),
+        FIELD(FIELD_FLAG, struct alert, is_raised, 0),
+};
+static const struct schema record_schema = {SCHEMA(struct alert, record_fields)};
 
 void alerts_fini(struct alerts *alerts)
 {
@@ -16,111 +21,167 @@ void alerts_fini(struct alerts *alerts)
 	*alerts = (struct alerts){0};
 }
 
-static struct alert *find(const struct alerts *alerts, const char *domain)
+static struct alert *get_or_insert(struct alerts *alerts, const char *subject)
 {
-	return sorted_find(alerts->list, alerts->count, sizeof *alerts->list, domain, by_name);
-}
+	size_t size = sizeof *alerts->list;
+	struct alert *alert = sorted_find(alerts->list, alerts->count, size, subject, by_name);
+	unsigned index = sorted_lower_bound(alerts->list, alerts->count, size, subject, by_name);
 
-static struct alert *insert(struct alerts *alerts, const char *domain)
-{
-	unsigned index =
-	        sorted_lower_bound(alerts->list, alerts->count, sizeof *alerts->list, domain, by_name);
-	struct alert *alert = array_insert(&alerts->list, &alerts->count, index, sizeof *alert);
-
-	snprintf(alert->domain, sizeof alert->domain, "%s", domain);
+	if (alert == NULL) {
+		alert = array_insert(&alerts->list, &alerts->count, index, size);
+		snprintf(alert->subject, sizeof alert->subject, "%s", subject);
+	}
 	return alert;
 }
 
-void alerts_restore(struct alerts *alerts, const char *domain, struct bytes value)
+void alerts_restore(struct alerts *alerts, struct bytes value)
 {
-	if (value.length != 1 || value.data[0] > STORED_RAISED ||
-	        domain_check(domain, strlen(domain)) != RESULT_OK || find(alerts, domain) != NULL)
-		return;
-	insert(alerts, domain)->is_raised = value.data[0] == STORED_RAISED;
+	struct alert record = {.since_s = 0};
+
+	if (persist_decode(value, &record_schema, &record))
+		*get_or_insert(alerts, record.subject) = record;
 }
 
-/* Persists the state of `alert`, or forgets it. */
-static void persist(struct context *ctx, const struct alert *alert, bool is_watched)
+static void persist(struct context *ctx, const struct alert *alert)
 {
-	uint8_t value = alert->is_raised ? STORED_RAISED : STORED_CLEAR;
-	char name[sizeof "alert " + DOMAIN_LENGTH_MAX];
-
-	snprintf(name, sizeof name, "alert %s", alert->domain);
-	context_persist(ctx, name, bytes_of(&value, is_watched ? 1 : 0));
+	persist_put(ctx, PERSIST_ALERT, text_bytes(alert->subject), &record_schema, alert);
 }
 
-/* Forgets the domains that are no longer ours, and begins to watch those whose mail arrives. */
-static void follow_checks(struct alerts *alerts, struct context *ctx, const struct path_checks *checks)
+/* Removes the alerts whose `since_s` was set to 0. */
+static void drop_ended(struct alerts *alerts, struct context *ctx)
 {
-	unsigned remaining = 0;
+	unsigned count = 0;
 
 	for (unsigned i = 0; i < alerts->count; i++) {
-		if (path_checks_get(checks, alerts->list[i].domain) != NULL)
-			alerts->list[remaining++] = alerts->list[i];
+		if (alerts->list[i].since_s != 0)
+			alerts->list[count++] = alerts->list[i];
 		else
-			persist(ctx, &alerts->list[i], false);
+			persist_delete(ctx, PERSIST_ALERT, text_bytes(alerts->list[i].subject));
 	}
-	alerts->count = remaining;
-	for (unsigned i = 0; i < checks->count; i++) {
-		const struct path_check *check = &checks->list[i];
-
-		if (path_check_mail_arrives(check) && find(alerts, check->domain) == NULL)
-			persist(ctx, insert(alerts, check->domain), true);
-	}
-	alerts->checks_generation = checks->generation;
+	alerts->count = count;
 }
 
-/* Returns when the operator is to hear of this domain, or NEVER_MS if the last mail is still true. */
-static int64_t due_ms(const struct alert *alert, const struct path_checks *checks)
-{
-	const struct path_check *check = path_checks_get(checks, alert->domain);
+/* --- What fails --- */
 
-	if (check == NULL)
-		return NEVER_MS;
-	if (path_check_mail_arrives(check))
-		return alert->is_raised ? check->changed_ms : NEVER_MS;
-	return alert->is_raised ? NEVER_MS : check->changed_ms + ALERT_DELAY_MS;
+static void note_failing(struct alerts *alerts, struct context *ctx, const char *subject)
+{
+	struct alert *alert = get_or_insert(alerts, subject);
+	uint64_t now_s = (uint64_t)max_ms(ctx->now.wall_ms / 1000, 1);
+
+	alert->is_failing = true;
+	alert->failing_ms = max_ms(ctx->now.mono_ms, 1);
+	if (alert->since_s == 0 || alert->since_s > now_s) { /* new, or the clock was set back */
+		alert->since_s = now_s;
+		persist(ctx, alert);
+	}
 }
 
-int64_t alerts_deadline(const struct alerts *alerts, const struct path_checks *checks)
+static bool deserves_alert(const struct finding *warning)
 {
-	int64_t deadline_ms = NEVER_MS;
+	bool is_chosen = warning->code == FINDING_DRAINING || warning->code == FINDING_OBSERVE_MODE;
 
-	if (alerts->checks_generation != checks->generation)
-		return 0;
-	if (alerts->job != 0)
-		return NEVER_MS;
+	return finding_type(warning->code)->severity == SEVERITY_ACTION && !is_chosen;
+}
+
+static void follow_findings(struct alerts *alerts, struct context *ctx, const struct path_checks *checks,
+        const struct warnings *warnings)
+{
 	for (unsigned i = 0; i < alerts->count; i++)
-		deadline_ms = min_ms(deadline_ms, due_ms(&alerts->list[i], checks));
-	return max_ms(deadline_ms, alerts->retry_ms);
+		alerts->list[i].is_failing = false;
+	for (unsigned i = 0; i < checks->count; i++) {
+		if (checks->list[i].state == EVIDENCE_BROKEN)
+			note_failing(alerts, ctx, checks->list[i].domain);
+	}
+	for (unsigned i = 0; i < warnings->count; i++) {
+		if (deserves_alert(&warnings->list[i]))
+			note_failing(alerts, ctx, finding_type(warnings->list[i].code)->name);
+	}
 }
 
-/* Starts one mail for the first domain that is due, and for all others that are due with the same change. */
-static void start_mail(struct alerts *alerts, struct context *ctx, const struct path_checks *checks)
+static bool has_broken_domain(const struct path_checks *checks)
 {
-	struct job_request request = {.type = JOB_ALERT_MAIL};
-	struct alert_request *mail = &request.alert;
+	for (unsigned i = 0; i < checks->count; i++) {
+		if (checks->list[i].state == EVIDENCE_BROKEN)
+			return true;
+	}
+	return false;
+}
+
+static bool is_over(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
+{
+	const struct path_check *check = path_checks_get(checks, alert->subject);
+
+	if (alert->is_failing)
+		return false;
+	if (check != NULL && check->state == EVIDENCE_PROVEN)
+		return true;
+	if (check == NULL && has_broken_domain(checks)) /* a diagnosis hides the warnings that it explains */
+		return false;
+	if (alert->failing_ms == 0)
+		return ctx->now.mono_ms >= ctx->started_ms + ALERT_RELEARN_MS;
+	return ctx->now.mono_ms >= alert->failing_ms + ALERT_CLEAR_MS;
+}
+
+/* --- Telling the operator --- */
+
+static bool is_due(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
+{
+	if (alert->is_raised)
+		return is_over(alert, ctx, checks);
+	return alert->is_failing && ctx->now.mono_ms >= ctx->started_ms + ALERT_START_MS &&
+	       ctx->now.wall_ms / 1000 - (int64_t)alert->since_s >= ALERT_DELAY_S;
+}
+
+/* Starts one job for the first subject that is due, and for all others that are due with the same change. */
+static void start_job(struct alerts *alerts, struct context *ctx, const struct path_checks *checks)
+{
+	struct job_request request = {.type = JOB_ALERT};
+	struct alert_request *first = &request.alert;
 
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
 
-		if (due_ms(alert, checks) > ctx->now.mono_ms)
+		if (!is_due(alert, ctx, checks))
 			continue;
-		if (mail->domain[0] == '\0') {
-			memcpy(mail->domain, alert->domain, sizeof mail->domain);
-			mail->is_recovery = alert->is_raised;
+		if (first->subject[0] == '\0') {
+			memcpy(first->subject, alert->subject, sizeof first->subject);
+			first->is_recovery = alert->is_raised;
 		}
-		alert->is_in_flight = alert->is_raised == mail->is_recovery;
+		alert->is_in_flight = alert->is_raised == first->is_recovery;
 	}
-	alerts->job = context_start_job(ctx, &request);
+	if (first->subject[0] != '\0')
+		alerts->job = context_start_job(ctx, &request);
 }
 
-void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_checks *checks)
+void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_checks *checks,
+        const struct warnings *warnings)
 {
-	if (alerts->checks_generation != checks->generation)
-		follow_checks(alerts, ctx, checks);
-	if (alerts_deadline(alerts, checks) <= ctx->now.mono_ms)
-		start_mail(alerts, ctx, checks);
+	bool is_wanted = ctx->settings->alert_to[0] != '\0' || ctx->settings->alert_command[0] != '\0';
+
+	if (alerts->job != 0)
+		return;
+	if (is_wanted)
+		follow_findings(alerts, ctx, checks, warnings);
+	for (unsigned i = 0; i < alerts->count; i++) {
+		struct alert *alert = &alerts->list[i];
+
+		if (!is_wanted || (!alert->is_raised && is_over(alert, ctx, checks)))
+			alert->since_s = 0;
+	}
+	drop_ended(alerts, ctx);
+	if (ctx->now.mono_ms >= alerts->retry_ms)
+		start_job(alerts, ctx, checks);
+}
+
+static void on_sent(struct alert *alert, struct context *ctx)
+{
+	alert->is_raised = !alert->is_raised;
+	context_event(ctx, &(struct event){.code = alert->is_raised ? EVENT_ALERT_RAISED : EVENT_ALERT_CLEARED,
+	                           .reason = alert->subject});
+	if (alert->is_raised)
+		persist(ctx, alert);
+	else
+		alert->since_s = 0;
 }
 
 void alerts_on_result(struct alerts *alerts, struct context *ctx, const struct job_result *result)
@@ -130,17 +191,11 @@ void alerts_on_result(struct alerts *alerts, struct context *ctx, const struct j
 	if (!claim_pending(&alerts->job, result->id))
 		return;
 	for (unsigned i = 0; i < alerts->count; i++) {
-		struct alert *alert = &alerts->list[i];
-
-		if (alert->is_in_flight && is_sent) {
-			alert->is_raised = !alert->is_raised;
-			persist(ctx, alert, true);
-			context_event(ctx, &(struct event){.code = alert->is_raised ? EVENT_ALERT_RAISED
-			                                                            : EVENT_ALERT_CLEARED,
-			                           .domain = alert->domain});
-		}
-		alert->is_in_flight = false;
+		if (alerts->list[i].is_in_flight && is_sent)
+			on_sent(&alerts->list[i], ctx);
+		alerts->list[i].is_in_flight = false;
 	}
+	drop_ended(alerts, ctx);
 	alerts->backoff_ms =
 	        is_sent ? 0 : backoff_next(alerts->backoff_ms, ALERT_RETRY_FIRST_MS, ALERT_RETRY_MAX_MS);
 	alerts->retry_ms = ctx->now.mono_ms + alerts->backoff_ms;

@@ -1,54 +1,64 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Alerts: decides when to mail the operator. The job does nothing unless `alert_to` is set.
+ * Alerts: decides when to tell the operator, by mail or by a command. It does nothing unless `alert_to` or
+ * `alert_command` is set.
  *
- * One mail is sent when a domain whose mail once arrived has been failing for ALERT_DELAY_MS, and one when
- * its mail arrives again. A domain that never worked raises no alert: its operator is still setting it up.
- * Each mail quotes `meshctl status`, so one covers all domains that are due together. The state of each
- * domain is persisted, so that a restart neither repeats an alert nor loses one.
+ * The subject of an alert is an own domain that is broken, or the code of a warning that needs action. One
+ * alert is sent when a subject has been failing for ALERT_DELAY_S, and one when that is over. Each quotes
+ * `meshctl status`, so one covers all subjects that are due together.
  *
- * Effects: JOB_ALERT_MAIL (one in flight, retried with back-off); EFFECT_PERSIST under "alert DOMAIN".
+ * A subject is persisted with the wall time at which it began to fail. So restarts neither repeat an alert,
+ * nor lose or postpone one. After a start little is known, so the absence of a fault means nothing for a
+ * while; a domain that is proven ends its alert at once.
+ *
+ * Effects: JOB_ALERT (one in flight, retried with back-off); EFFECT_PERSIST.
  * Log events: EVENT_ALERT_RAISED, EVENT_ALERT_CLEARED, EVENT_ALERT_FAILED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
-#include "proto/health/path_check.h"
+#include "proto/health/warnings.h"
+
+#define PERSIST_ALERT "alert "
 
 enum {
-	ALERT_DELAY_MS = 600000,       /* outlasts a reboot or a restart of the VPN */
-	ALERT_RETRY_FIRST_MS = 300000, /* doubles after each failure */
-	ALERT_RETRY_MAX_MS = 3600000,
+	ALERT_DELAY_S = 600,           /* outlasts a reboot or a restart of the VPN */
+	ALERT_START_MS = 60 * 1000,    /* after a start, other services may still be coming up */
+	ALERT_RELEARN_MS = 600 * 1000, /* after a start, the slowest warnings take so long to return */
+	ALERT_CLEAR_MS = 60 * 1000,    /* a shorter pause does not end a fault */
+	ALERT_RETRY_FIRST_MS = 60 * 1000, /* doubles after each failure */
+	ALERT_RETRY_MAX_MS = 3600 * 1000,
 };
 
-/* A domain whose mail has arrived at least once. */
 struct alert {
-	char domain[DOMAIN_LENGTH_MAX + 1];
-	bool is_raised;    /* the last mail to the operator said that the domain fails */
-	bool is_in_flight; /* the pending job covers this domain */
+	char subject[DOMAIN_LENGTH_MAX + 1]; /* a domain, or the name of a finding, which has no dot */
+	uint64_t since_s;                    /* since 1970: when it began to fail */
+	bool is_raised;                      /* the operator was told that it fails */
+
+	/* Not persisted */
+	bool is_failing;    /* in the latest run */
+	int64_t failing_ms; /* monotonic: the latest run in which it was; 0: none since the start */
+	bool is_in_flight;  /* the pending job covers it */
 };
 
-/* All zeroes is a valid state without domains. */
+/* All zeroes is a valid state without alerts. */
 struct alerts {
-	struct alert *list; /* sorted by domain */
+	struct alert *list; /* sorted by subject */
 	unsigned count;
-	uint64_t checks_generation; /* of the path checks that `list` follows */
-	uint64_t job;               /* id of the pending job; 0: none */
-	int64_t retry_ms;           /* monotonic: no mail before then */
+	uint64_t job;     /* id of the pending job; 0: none */
+	int64_t retry_ms; /* monotonic: no job before then */
 	int64_t backoff_ms;
 };
 
 /* Frees the memory that `alerts` owns. */
 void alerts_fini(struct alerts *alerts);
 
-/* Restores what was persisted under "alert DOMAIN". Ignores a value that it does not understand. */
-void alerts_restore(struct alerts *alerts, const char *domain, struct bytes value);
+/* Restores a record of kind PERSIST_ALERT. Ignores one that it does not understand. */
+void alerts_restore(struct alerts *alerts, struct bytes value);
 
-/* Follows the path checks, and starts a mail if one is due. Calling it early is harmless. */
-void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_checks *checks);
+/* Follows the findings, and starts an alert if one is due. Call it whenever `warnings` has run. */
+void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_checks *checks,
+        const struct warnings *warnings);
 
-/* Returns the monotonic time (ms) at which alerts_run() next has work, or NEVER_MS. */
-int64_t alerts_deadline(const struct alerts *alerts, const struct path_checks *checks);
-
-/* Takes the result of JOB_ALERT_MAIL. `result` is borrowed. */
+/* Takes the result of JOB_ALERT. `result` is borrowed. */
 void alerts_on_result(struct alerts *alerts, struct context *ctx, const struct job_result *result);

@@ -82,6 +82,10 @@ static const struct field recipients_fields[] = {
         FIELD(FIELD_STR, struct message, text, RECIPIENTS_BYTES_MAX),
 };
 
+static const struct field alert_address_fields[] = {
+        FIELD(FIELD_STR, struct message, text, MAIL_ADDRESS_MAX),
+};
+
 static const struct field open_relay_fields[] = {
         FIELD(FIELD_FLAG, struct message, is_open_relay, 0),
 };
@@ -132,6 +136,7 @@ static const struct layout {
         [MESSAGE_CANARY_REQUEST] = {FIELDS(canary_request_fields), NULL},
         [MESSAGE_CANARY_REPORT] = {FIELDS(canary_report_fields), NULL},
         [MESSAGE_CANARY_VERDICT] = {FIELDS(canary_verdict_fields), NULL},
+        [MESSAGE_ALERT_ADDRESS] = {FIELDS(alert_address_fields), NULL},
 };
 
 enum { KNOWN_VALUES_MAX = 5 }; /* of QUEUE: the type, three fields and the list */

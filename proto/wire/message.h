@@ -44,6 +44,9 @@ enum message_type {
 	MESSAGE_CANARY_REPORT = 15,  /* what that relay replied; to the member that asked, and to the relay */
 	MESSAGE_CANARY_VERDICT = 16, /* to a relay: whether canaries arrive through it */
 
+	/* From a member to its relays. */
+	MESSAGE_ALERT_ADDRESS = 17, /* where to write while its home is away (SPEC 8.17) */
+
 	MESSAGE_TYPES
 };
 
@@ -115,7 +118,8 @@ struct message {
 	uint64_t lifetime_s;   /* QUEUE: how long the relay queues a message */
 	uint32_t quota_messages, quota_mib; /* QUEUE: the member's quota at the relay */
 	struct bytes domain;                /* RECIPIENTS, CANARY_REQUEST */
-	/* RECIPIENTS: local parts, each followed by a line feed. CANARY_*: the reply, not sanitised. */
+	/* RECIPIENTS: local parts, each followed by a line feed. CANARY_*: the reply, not sanitised.
+	 * ALERT_ADDRESS, LIST_QUEUE: the address, not checked. */
 	struct bytes text;
 	bool is_open_relay;          /* OPEN_RELAY: false withdraws the report */
 	const uint8_t *token;        /* CANARY_REQUEST, CANARY_REPORT: CANARY_TOKEN_SIZE bytes */

@@ -202,7 +202,7 @@ def test_a_relay_that_fails_dane_is_not_confirmed(job, pin, changes, is_pinned, 
 def test_the_alert_is_a_well_formed_message(job):
     received = []
     with serving(scripted({}, received), "127.0.0.1"):
-        assert job("alert-mail", "failing ana.test") == ""
+        assert job("alert", "failing ana.test") == ""
     assert b"\n" not in received[0].replace(b"\r\n", b"")
     message = email.message_from_bytes(received[0], policy=email.policy.strict)
     assert message["Date"].datetime and message["Message-ID"] and message["To"] == "ana@elsewhere.test"
@@ -211,7 +211,7 @@ def test_the_alert_is_a_well_formed_message(job):
 
 def test_an_alert_that_nobody_accepts_is_an_error(job):
     with serving(scripted({"RCPT": "550 5.7.1 No"}), "127.0.0.1"):
-        assert job("alert-mail", "failing ana.test") == "127.0.0.1: 550 5.7.1 No\n"
+        assert job("alert", "failing ana.test") == "127.0.0.1: 550 5.7.1 No\n"
 
 
 def test_the_quarantine_notice_goes_to_the_postmaster(job):

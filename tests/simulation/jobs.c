@@ -454,12 +454,19 @@ static void run_audit(const struct job_call *call)
 	(void)call;
 }
 
-static void run_alert_mail(const struct job_call *call)
+static void run_alert(const struct job_call *call)
 {
 	const struct alert_request *alert = &call->request->alert;
 
 	trace(call->world, call->node, "%s for %s", alert->is_recovery ? "all-clear" : "alert",
-	        alert->domain);
+	        alert->subject);
+}
+
+static void run_absence_notice(const struct job_call *call)
+{
+	const struct absence_request *notice = &call->request->absence;
+
+	trace(call->world, call->node, "notice %s to %s", notice_kind_names[notice->kind], notice->name);
 }
 
 void job_run(
@@ -482,7 +489,8 @@ void job_run(
 	        [JOB_ROUTE_MAPS] = run_route_maps,
 	        [JOB_RELAY_ROSTER] = run_relay_roster,
 	        [JOB_INGRESS_STATUS] = run_ingress_status,
-	        [JOB_ALERT_MAIL] = run_alert_mail,
+	        [JOB_ALERT] = run_alert,
+	        [JOB_ABSENCE_NOTICE] = run_absence_notice,
 	};
 
 	if (runners[request->type] == NULL)

@@ -4,7 +4,8 @@
 #include "proto/health/alerts.h"
 #include "tests/unit/fixtures.h"
 
-enum mail { NO_MAIL, FAILURE_MAIL, RECOVERY_MAIL };
+enum { DELAY_MS = ALERT_DELAY_S * 1000 };
+enum sent { NOTHING, ALERT, RECOVERY };
 
 static struct person luz;
 static struct members members;
@@ -12,10 +13,9 @@ static struct context ctx;
 static struct alerts alerts;
 static struct path_check domains[2];
 static struct path_checks checks;
-static struct {
-	uint8_t value;
-	size_t length;
-} stored; /* under "alert a.test" */
+static struct finding warning;
+static struct warnings warnings;
+static struct effect stored; /* the latest EFFECT_PERSIST */
 
 static int setup(void **state)
 {
@@ -24,141 +24,162 @@ static int setup(void **state)
 	(void)state;
 	person_init(&luz, 'l', "luz");
 	settings = settings_of(&luz);
+	strcpy(settings.alert_to, "luz@other.test");
 	node_init(&ctx, &members, &luz, &settings);
-	domains[0] = (struct path_check){.domain = "a.test", .diagnosis.code = FINDING_MX_ABSENT};
-	domains[1] = (struct path_check){.domain = "b.test", .diagnosis.code = FINDING_MX_ABSENT};
-	checks = (struct path_checks){.list = domains, .count = 2, .generation = 1};
-	stored.length = 0;
+	ctx.started_ms = ctx.now.mono_ms;
+	domains[0] = (struct path_check){.domain = "a.test", .state = EVIDENCE_PROVEN};
+	domains[1] = (struct path_check){.domain = "b.test", .state = EVIDENCE_PROVEN};
+	checks = (struct path_checks){.list = domains, .count = 2};
+	warnings = (struct warnings){.list = &warning};
+	stored = (struct effect){.length = 0};
 	return 0;
 }
 
 static int teardown(void **state)
 {
 	(void)state;
+	effect_fini(&stored);
 	alerts_fini(&alerts);
 	node_fini(&ctx, &members);
 	return 0;
 }
 
-static void diagnose(unsigned index, enum finding_code code)
+/* Keeps the latest record, and answers a job with `error`. Returns what that job was. */
+static enum sent take_effects(enum job_error error)
 {
-	domains[index].diagnosis.code = code;
-	domains[index].state = finding_state(code);
-	domains[index].changed_ms = ctx.now.mono_ms;
-	checks.generation++;
-}
-
-/* Lets `ms` pass, runs the module, and answers its job with `error`. Returns the mail that it asked for. */
-static enum mail run_after(int64_t ms, enum job_error error)
-{
-	enum mail mail = NO_MAIL;
+	enum sent sent = NOTHING;
 	struct effect effect;
 
-	ctx.now.mono_ms += ms;
-	alerts_run(&alerts, &ctx, &checks);
-	assert_true(alerts_deadline(&alerts, &checks) > ctx.now.mono_ms);
 	while (context_effect_next(&ctx, &effect)) {
 		if (effect.type == EFFECT_JOB) {
-			mail = effect.request->alert.is_recovery ? RECOVERY_MAIL : FAILURE_MAIL;
-			alerts_on_result(
-			        &alerts, &ctx, &(struct job_result){.id = effect.id, .error = error});
-		} else if (effect.type == EFFECT_PERSIST && strcmp(effect.name, "alert a.test") == 0) {
-			stored.length = effect.length;
-			stored.value = effect.length > 0 ? effect.data[0] : 0;
+			sent = effect.request->alert.is_recovery ? RECOVERY : ALERT;
+			alerts_on_result(&alerts, &ctx, &(struct job_result){.id = effect.id, .error = error});
 		}
-		effect_fini(&effect);
+		if (effect.type == EFFECT_PERSIST) {
+			effect_fini(&stored);
+			stored = effect;
+		} else {
+			effect_fini(&effect);
+		}
 	}
-	return mail;
+	return sent;
 }
 
-static void work_and_then_fail(void)
+static enum sent run_after(int64_t ms, enum job_error error)
 {
-	diagnose(0, FINDING_NONE);
-	diagnose(1, FINDING_NONE);
-	assert_int_equal(run_after(1000, JOB_OK), NO_MAIL);
-	diagnose(0, FINDING_MTA_DOWN);
+	ctx.now.mono_ms += ms;
+	ctx.now.wall_ms += ms;
+	alerts_run(&alerts, &ctx, &checks, &warnings);
+	return take_effects(error);
 }
 
+static void break_domain(unsigned index)
+{
+	domains[index].state = EVIDENCE_BROKEN;
+	assert_int_equal(run_after(0, JOB_OK), NOTHING);
+}
+
+static void warn(enum finding_code code)
+{
+	warning.code = code;
+	warnings.count = 1;
+	assert_int_equal(run_after(0, JOB_OK), NOTHING);
+}
+
+/* Nothing is known at first. */
 static void restart(void)
 {
 	alerts_fini(&alerts);
-	alerts_restore(&alerts, "a.test", bytes_of(&stored.value, stored.length));
-	diagnose(0, FINDING_MTA_PENDING);
+	alerts_restore(&alerts, bytes_of(stored.data, stored.length));
+	ctx.started_ms = ctx.now.mono_ms;
+	domains[0].state = EVIDENCE_UNTESTED;
+	warnings.count = 0;
+	assert_int_equal(run_after(1000, JOB_OK), NOTHING);
 }
 
-static void a_domain_that_never_worked_raises_no_alert(void **state)
+static void a_fault_from_the_start_and_its_end_are_sent_once_each(void **state)
 {
 	(void)state;
-	assert_int_equal(run_after(2 * ALERT_DELAY_MS, JOB_OK), NO_MAIL);
-	assert_int_equal(alerts_deadline(&alerts, &checks), NEVER_MS);
-}
-
-static void a_lasting_failure_and_its_end_are_mailed_once_each(void **state)
-{
-	(void)state;
-	work_and_then_fail();
-	assert_int_equal(run_after(ALERT_DELAY_MS - 1, JOB_OK), NO_MAIL);
-	assert_int_equal(alerts_deadline(&alerts, &checks), ctx.now.mono_ms + 1);
-	assert_int_equal(run_after(1, JOB_OK), FAILURE_MAIL);
-	assert_int_equal(run_after(ALERT_DELAY_MS, JOB_OK), NO_MAIL);
-	diagnose(0, FINDING_NONE);
-	assert_int_equal(run_after(0, JOB_OK), RECOVERY_MAIL);
-	assert_int_equal(run_after(ALERT_DELAY_MS, JOB_OK), NO_MAIL);
-}
-
-static void a_short_failure_is_not_mailed(void **state)
-{
-	(void)state;
-	work_and_then_fail();
-	assert_int_equal(run_after(ALERT_DELAY_MS / 2, JOB_OK), NO_MAIL);
-	diagnose(0, FINDING_NONE);
-	assert_int_equal(run_after(2 * ALERT_DELAY_MS, JOB_OK), NO_MAIL);
-}
-
-static void domains_that_fail_together_share_one_mail(void **state)
-{
-	(void)state;
-	work_and_then_fail();
-	diagnose(1, FINDING_MTA_DOWN);
-	assert_int_equal(run_after(ALERT_DELAY_MS, JOB_OK), FAILURE_MAIL);
-	assert_int_equal(run_after(ALERT_DELAY_MS, JOB_OK), NO_MAIL);
-}
-
-static void a_mail_that_could_not_be_sent_is_retried_with_back_off(void **state)
-{
-	(void)state;
-	work_and_then_fail();
-	assert_int_equal(run_after(ALERT_DELAY_MS, JOB_ERROR_FAILED), FAILURE_MAIL);
-	assert_int_equal(run_after(ALERT_RETRY_FIRST_MS, JOB_ERROR_FAILED), FAILURE_MAIL);
-	assert_int_equal(run_after(ALERT_RETRY_FIRST_MS, JOB_OK), NO_MAIL);
-	assert_int_equal(run_after(ALERT_RETRY_FIRST_MS, JOB_OK), FAILURE_MAIL);
-}
-
-static void a_restart_neither_loses_an_alert_nor_repeats_it(void **state)
-{
-	(void)state;
-	work_and_then_fail();
-	restart();
-	assert_int_equal(run_after(ALERT_DELAY_MS, JOB_OK), FAILURE_MAIL);
-	restart();
-	assert_int_equal(run_after(ALERT_DELAY_MS, JOB_OK), NO_MAIL);
-	diagnose(0, FINDING_NONE);
-	assert_int_equal(run_after(0, JOB_OK), RECOVERY_MAIL);
-}
-
-static void a_released_domain_is_forgotten(void **state)
-{
-	(void)state;
-	work_and_then_fail();
-	assert_int_equal(stored.length, 1);
-	checks = (struct path_checks){.list = &domains[1], .count = 1, .generation = checks.generation + 1};
-	assert_int_equal(run_after(ALERT_DELAY_MS, JOB_OK), NO_MAIL);
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS - 1000, JOB_OK), NOTHING);
+	assert_int_equal(run_after(1000, JOB_OK), ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	domains[0].state = EVIDENCE_PROVEN;
+	assert_int_equal(run_after(0, JOB_OK), RECOVERY);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 	assert_int_equal(stored.length, 0);
 }
 
+static void a_short_fault_is_not_sent_nor_is_an_untested_domain(void **state)
+{
+	(void)state;
+	break_domain(0);
+	domains[0].state = EVIDENCE_UNTESTED;
+	assert_int_equal(run_after(2 * DELAY_MS, JOB_OK), NOTHING);
+	break_domain(0);
+}
+
+static void a_warning_is_sent_if_it_needs_action(void **state)
+{
+	(void)state;
+	warn(FINDING_FRIEND_REQUEST);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	warn(FINDING_RELAY_MTA_DOWN);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	warnings.count = 0;
+	assert_int_equal(run_after(1000, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_CLEAR_MS, JOB_OK), RECOVERY);
+}
+
+static void subjects_that_fail_together_share_one_alert(void **state)
+{
+	(void)state;
+	break_domain(0);
+	break_domain(1);
+	warn(FINDING_RELAY_MTA_DOWN);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	warnings.count = 0; /* hidden by a diagnosis, not over */
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+}
+
+static void an_alert_that_could_not_be_sent_is_retried_with_back_off(void **state)
+{
+	(void)state;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
+	assert_int_equal(run_after(ALERT_RETRY_FIRST_MS, JOB_ERROR_FAILED), ALERT);
+	assert_int_equal(run_after(ALERT_RETRY_FIRST_MS, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_RETRY_FIRST_MS, JOB_OK), ALERT);
+}
+
+static void restarts_neither_postpone_an_alert_nor_repeat_it(void **state)
+{
+	(void)state;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS - 1000, JOB_OK), NOTHING);
+	restart();
+	break_domain(0);
+	assert_int_equal(run_after(ALERT_START_MS, JOB_OK), ALERT);
+	restart();
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	domains[0].state = EVIDENCE_PROVEN;
+	assert_int_equal(run_after(0, JOB_OK), RECOVERY);
+}
+
+static void a_restart_is_no_recovery(void **state)
+{
+	(void)state;
+	warn(FINDING_RELAY_MTA_DOWN);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	restart();
+	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), RECOVERY);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(TEST(a_domain_that_never_worked_raises_no_alert),
-        TEST(a_lasting_failure_and_its_end_are_mailed_once_each), TEST(a_short_failure_is_not_mailed),
-        TEST(domains_that_fail_together_share_one_mail),
-        TEST(a_mail_that_could_not_be_sent_is_retried_with_back_off),
-        TEST(a_restart_neither_loses_an_alert_nor_repeats_it), TEST(a_released_domain_is_forgotten))
+UNIT_MAIN(TEST(a_fault_from_the_start_and_its_end_are_sent_once_each),
+        TEST(a_short_fault_is_not_sent_nor_is_an_untested_domain), TEST(a_warning_is_sent_if_it_needs_action),
+        TEST(subjects_that_fail_together_share_one_alert),
+        TEST(an_alert_that_could_not_be_sent_is_retried_with_back_off),
+        TEST(restarts_neither_postpone_an_alert_nor_repeat_it), TEST(a_restart_is_no_recovery))

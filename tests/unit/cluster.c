@@ -167,6 +167,8 @@ static void answer_job(struct node *node, const struct effect *effect)
 		result.error = JOB_ERROR_MALFORMED;
 	else if (result.type == JOB_QUEUE)
 		answer_queue(node, &result.queue);
+	else if (result.type == JOB_ABSENCE_NOTICE)
+		node->notices[effect->request->absence.kind]++;
 	else if (result.type == JOB_AUDIT)
 		result.audit = node->audit;
 	core_job_done(node->core, cluster.now, &result);

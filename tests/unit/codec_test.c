@@ -46,7 +46,8 @@ static void requests_survive_a_round_trip(void **state)
 	        {JOB_DELEGATION, "a.test\nb.test aoqqpp7tzyil4hlq.b.test\n"},
 	        {JOB_RECIPIENT_MAPS, "@ana.test\n*\n@luz.test\nmarta\npepe\n"},
 	        {JOB_RELAY_ROSTER, KEY " " PIN " 192.0.2.1 - 0\n" KEY " " PIN " - 2001:db8::1 1800000000\n"},
-	        {JOB_ALERT_MAIL, "recovered luz.test\n"},
+	        {JOB_ALERT, "recovered luz.test\n"},
+	        {JOB_ABSENCE_NOTICE, "away luz luz@other.test 3600\n"},
 	        {JOB_SOA_SERIAL, "pool.test\n"},
 	};
 
@@ -73,7 +74,8 @@ static void malformed_requests_are_refused(void **state)
 	        {JOB_HOME_PROBE, "mail.luz.test 25 " PIN " luz.test\n"},
 	        {JOB_HOME_PROBE, "10.66.0.2 25 " PIN "," PIN "," PIN "," PIN " luz.test\n"},
 	        {JOB_DELEGATION, "a.test\nb.test\nc.test\n"},
-	        {JOB_ALERT_MAIL, "luz.test\n"},
+	        {JOB_ALERT, "luz.test\n"},
+	        {JOB_ABSENCE_NOTICE, "away luz <luz>@other.test 3600\n"},
 	};
 
 	(void)state;

@@ -2,6 +2,7 @@ unit_env = {'CMOCKA_MESSAGE_OUTPUT': 'TAP', 'VECTORS_DIR': meson.project_source_
 people = static_library('people', 'cluster.c', 'fixtures.c', 'network.c', 'vectors.c',
   include_directories: root_inc, dependencies: codec_dep)
 foreach name : [
+  'absence_notice',
   'address',
   'address_audit',
   'admission',

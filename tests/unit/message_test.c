@@ -42,6 +42,7 @@ static const struct {
                 BYTES("\x95\x0f\xc4\x20" KEY "\xc4\x10" TOKEN "\x06\xa2no")},
         {{MESSAGE_CANARY_VERDICT, .key = (const uint8_t *)KEY, .outcome = CANARY_ARRIVED},
                 BYTES("\x94\x10\xc4\x20" KEY "\x09\xa0")},
+        {{MESSAGE_ALERT_ADDRESS, .text = BYTES("z@x.y")}, BYTES("\x92\x11\xa5z@x.y")},
 };
 
 static struct bytes wire_of(enum message_type type)

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl absence-notice away|expiring NAME SECONDS`: the subject and the text of the mail that meshd sends
+ * for a friend whose home is away. They hold nothing that the friend has chosen (SPEC 8.17).
+ */
+#include <string.h>
+
+#include "cli/cli.h"
+#include "cli/render/age.h"
+#include "proto/jobs.h"
+#include "store/lines.h"
+
+static void print_notice(enum notice_kind kind, const char *relay, const char *friend, const char *duration)
+{
+	if (kind == NOTICE_AWAY) {
+		print(_("The mail server of %s is away\n\n"), friend);
+		print(_("The relay %s has not been able to deliver to it for %s.\n"
+		        "New mail is queued at the relays, as a rule for 14 days.\n"),
+		        relay, duration);
+	} else {
+		print(_("Mail for %s will bounce soon\n\n"), friend);
+		print(_("The relay %s has queued mail that it cannot deliver.\n"
+		        "The oldest message goes back to its sender in %s.\n"),
+		        relay, duration);
+	}
+	print(_("\nAt the server of %s, type: meshctl status\n\n"
+	        "You get this mail because that server has your address as alert_to.\n"),
+	        friend);
+}
+
+enum exit_status command_absence_notice(struct cli *cli)
+{
+	enum notice_kind kind = NOTICE_AWAY;
+	struct config config;
+	uint64_t seconds;
+	bool is_loaded;
+
+	while (kind < NOTICE_KINDS && strcmp(cli->argv[0], notice_kind_names[kind]) != 0)
+		kind++;
+	if (kind == NOTICE_KINDS || !field_number(text_bytes(cli->argv[2]), INT64_MAX, &seconds))
+		return fail_as(ERROR_INVALID_VALUE, "", "%s", _("the kind or the duration is not understood"));
+	is_loaded = load_config(cli, &config);
+	if (is_loaded)
+		print_notice(kind, config.settings.name, cli->argv[1], age_text((int64_t)seconds).text);
+	config_fini(&config);
+	return is_loaded ? EXIT_OK : EXIT_FAILED;
+}
