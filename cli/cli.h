@@ -43,6 +43,12 @@ const struct friend *read_friend(const struct config *config, const char *typed)
 /* Like settings_friend(), for the unsorted lists of a struct config. */
 const struct friend *friend_by_key(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 
+/*
+ * Becomes the user of the ingress, for good. Its directory faces the network, so root reads the quarantine
+ * and the message log only in this way. Reports a failure. In commands/quarantine.c.
+ */
+enum exit_status become_ingress_user(const struct cli *cli);
+
 /* The parts of `meshctl setup`. Ends with NULL. */
 extern const char *const setup_parts[];
 
@@ -54,6 +60,7 @@ enum exit_status command_why(struct cli *cli);
 enum exit_status command_members(struct cli *cli);
 enum exit_status command_log(struct cli *cli);
 enum exit_status command_metrics(struct cli *cli);
+enum exit_status command_trace(struct cli *cli);
 enum exit_status command_queue_list(struct cli *cli);
 enum exit_status command_queue_hold(struct cli *cli);
 enum exit_status command_queue_release(struct cli *cli);

@@ -26,7 +26,7 @@ const struct command command_table[] = {
 	},
 	{
 		.name = "why", .run = command_why, .group = GROUP_INSPECT,
-		.synopsis = N_("DOMAIN"), .min_arguments = 1, .max_arguments = 1,
+		.synopsis = N_("DOMAIN|ADDRESS"), .min_arguments = 1, .max_arguments = 1,
 		.summary = N_("explain the delivery path of a domain, step by step"),
 		.examples = {"why luz.example"},
 	},
@@ -50,8 +50,17 @@ const struct command command_table[] = {
 
 	/* --- Messages --- */
 	{
+		.name = "trace", .run = command_trace, .group = GROUP_MAIL,
+		.synopsis = N_("ADDRESS"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("find the relayed messages from or to an address"),
+		.details = N_("It looks in the queues of your relays, in the log of your ingress and in the "
+			"quarantine. A domain stands for all its addresses."),
+		.options = {{"--since", N_("TIME"), N_("leave out what came before: 2h, 14:00, 2026-12-26")}},
+		.examples = {"trace marta@luz.example --since 14:00", "trace bank.example --since 3d"},
+	},
+	{
 		.name = "queue list", .run = command_queue_list, .group = GROUP_MAIL,
-		.summary = N_("show the queued mail"),
+		.summary = N_("show the queued mail, with age, sender and reason"),
 		.examples = {"queue"},
 	},
 	{

@@ -48,6 +48,8 @@ void core_destroy(struct core *core)
 	feeds_fini(&core->report_feeds);
 	defect_monitor_fini(&core->defects);
 	absence_notices_fini(&core->absences);
+	queue_listings_fini(&core->listings);
+	queue_queries_fini(&core->queries);
 	outbound_policy_fini(&core->outbound_policy);
 	home_monitor_fini(&core->home_monitor);
 	relay_status_fini(&core->relay_status);
@@ -182,6 +184,10 @@ static bool dispatch_message(struct core *core, struct peer *peer, const struct 
 		canary_feedback_on_message(&core->canary_feedback, &core->ctx, peer->key, message);
 	} else if (member != NULL && message->type == MESSAGE_ALERT_ADDRESS) {
 		absence_notices_on_message(&core->absences, &core->ctx, member, message);
+	} else if (member != NULL && message->type == MESSAGE_LIST_QUEUE) {
+		queue_listings_on_message(&core->listings, member, message);
+	} else if (message->type == MESSAGE_QUEUE_LIST) {
+		queue_queries_on_message(&core->queries, peer->key, message);
 	} else if (member != NULL && message->type == MESSAGE_RECIPIENTS) {
 		recipient_maps_on_message(&core->recipient_maps, &core->ctx, &core->routes, member, message);
 	} else if (member != NULL) {
@@ -248,6 +254,10 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 		break;
 	case JOB_QUEUE:
 		queue_monitor_on_result(&core->queue, ctx, result);
+		break;
+	case JOB_LIST_MESSAGES:
+		queue_listings_on_result(&core->listings, ctx, &core->peers, &core->routes, result);
+		queue_queries_on_result(&core->queries, ctx, result);
 		break;
 	case JOB_AUDIT:
 		defect_monitor_on_result(&core->defects, ctx, result);
@@ -358,6 +368,16 @@ void core_check(struct core *core, struct timestamp now)
 			peer_send(core->peers.list[i], ctx, &(struct message){.type = MESSAGE_REFRESH});
 	}
 	core_run_all(core);
+}
+
+uint32_t core_query_queues(struct core *core, struct timestamp now, const char *address)
+{
+	struct query_inputs inputs = {&core->peers, &core->routes, &core->roster};
+
+	core->ctx.now = now;
+	if (!listing_address_is_valid(text_bytes(address)))
+		return 0;
+	return queue_queries_start(&core->queries, &core->ctx, &inputs, address);
 }
 
 void core_refresh_health(struct core *core, struct timestamp now)

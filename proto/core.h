@@ -74,6 +74,12 @@ void core_stop(struct core *core, struct timestamp now);
 /* Starts all lookups and probes now, and sends REFRESH to all peers. check_round.h follows them. */
 void core_check(struct core *core, struct timestamp now);
 
+/*
+ * Asks our own MTA and our relays for the queued messages from or to `address`; "@DOMAIN" stands for a
+ * domain, "" for all. Returns an id for core_view_queue_query(), or 0 if `address` is none of these.
+ */
+uint32_t core_query_queues(struct core *core, struct timestamp now, const char *address);
+
 /* Recomputes the diagnoses and warnings from the current state, before they are shown. Starts no probe. */
 void core_refresh_health(struct core *core, struct timestamp now);
 

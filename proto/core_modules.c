@@ -341,6 +341,16 @@ static int64_t absence_notices_due(const struct core *core)
 	return absence_notices_deadline(&core->absences);
 }
 
+static void run_queue_listings(struct core *core)
+{
+	queue_listings_run(&core->listings, &core->ctx, &core->peers, &core->routes);
+}
+
+static int64_t queue_listings_due(const struct core *core)
+{
+	return queue_listings_deadline(&core->listings);
+}
+
 static void run_local_recipients(struct core *core)
 {
 	local_recipients_run(&core->local_recipients, &core->ctx, &core->peers, &core->members);
@@ -501,6 +511,7 @@ static const struct module {
         {run_relay_reporter, relay_reporter_due},
         {run_defect_monitor, defect_monitor_due},
         {run_absence_notices, absence_notices_due},
+        {run_queue_listings, queue_listings_due},
         {run_local_recipients, local_recipients_due},
         {run_announce, announce_due},
         {run_relay_roster, relay_roster_due},

@@ -19,6 +19,7 @@
 #include "proto/relay/local_recipients.h"
 #include "proto/relay/outbound_policy.h"
 #include "proto/relay/queue_flush.h"
+#include "proto/relay/queue_query.h"
 #include "proto/relay/recipient_maps.h"
 #include "proto/relay/relay_reporter.h"
 #include "proto/relay/relay_status.h"
@@ -45,6 +46,8 @@ struct core {
 	struct feeds report_feeds;                /* what we report as a relay */
 	struct defect_monitor defects;            /* what is wrong with our MTA as a relay */
 	struct absence_notices absences;          /* mail to friends whose homes are away */
+	struct queue_listings listings;           /* friends' questions about their queued mail */
+	struct queue_queries queries;             /* our operator's */
 	struct relay_status relay_status;         /* what friends report to us */
 	struct outbound_policy outbound_policy;   /* friends' own mail through us */
 	struct relay_roster roster;               /* the relays that our ingress admits */

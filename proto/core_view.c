@@ -305,3 +305,8 @@ struct mx_view core_view_mx(const struct core *core, const char *domain)
 	}
 	return view;
 }
+
+const struct queue_query *core_view_queue_query(const struct core *core, uint32_t id)
+{
+	return queue_queries_get(&core->queries, id);
+}

@@ -12,6 +12,7 @@
 #include "proto/health/check_round.h"
 #include "proto/health/relay_health.h"
 #include "proto/health/warnings.h"
+#include "proto/relay/queue_query.h"
 
 /* This server as a whole. */
 struct node_view {
@@ -108,6 +109,9 @@ unsigned core_view_routes(const struct core *core, struct route_view **list);
 
 /* Lists the mail that is queued here, then our own mail that relays report. */
 unsigned core_view_queue(const struct core *core, struct queue_view **list);
+
+/* Returns the answers so far to a query of core_query_queues(), or NULL if newer ones have displaced it. */
+const struct queue_query *core_view_queue_query(const struct core *core, uint32_t id);
 
 /* Lists the members whose cards claim `domain`. */
 unsigned core_view_claims(const struct core *core, const char *domain, struct claim_view **list);

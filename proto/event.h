@@ -89,7 +89,7 @@ enum event_code {
 	EVENT_ALERT_CLEARED,
 	EVENT_ALERT_FAILED,
 	EVENT_ALERT_ADDRESS_CHANGED, /* `member` has given or withdrawn one */
-	EVENT_ABSENCE_NOTICE, /* we have mailed the address that `member` gave */
+	EVENT_ABSENCE_NOTICE,        /* we have mailed the address that `member` gave */
 	EVENT_QUARANTINE_NOTICE,
 
 	/* The ingress (SPEC 9) */

@@ -63,6 +63,7 @@ void job_result_fini(struct job_result *result)
 	free(result->mx.answers);
 	domain_list_fini(&result->mta_probe.local);
 	free(result->queue.domains);
+	free(result->messages.list);
 	for (unsigned i = 0; i < result->delegation.count; i++)
 		free(result->delegation.pools[i].servers);
 	free(result->delegation.pools);

@@ -22,6 +22,7 @@
 #include "proto/util/reason.h"
 #include "proto/wire/card.h"
 #include "proto/wire/defect.h"
+#include "proto/wire/queued_message.h"
 
 enum job {
 	JOB_MX_LOOKUP,   /* `domains` -> `mx`: ask each domain's name servers for its MX (SPEC 8.4) */
@@ -34,6 +35,7 @@ enum job {
 	JOB_AUDIT,      /* nothing -> `audit`: what is missing or harmful in the MTA's settings (SPEC 8.16) */
 	JOB_DELEGATION, /* `delegation`: the pools' name servers, and what each answers (SPEC 10.1) */
 	JOB_RECIPIENTS, /* `domains` -> `recipients`: list local recipients, where the MTA can */
+	JOB_LIST_MESSAGES,     /* `domains`, `listed_address` -> `messages`: their queued envelopes */
 	JOB_RECIPIENT_MAPS,    /* `recipients` -> nothing: replace the friends' recipient lists in the MTA */
 	JOB_ROUTE_MAPS,        /* `route_maps`: write the routes into the MTA's lookup tables */
 	JOB_RELAY_ROSTER,      /* `roster` -> nothing: write the list of relays that the ingress admits */
@@ -44,8 +46,8 @@ enum job {
 	JOB_HOST_LOOKUP, /* one of `domains` -> `host_lookup`: its public addresses (SPEC 4.9) */
 	JOB_SIGN_ZONE,   /* `zone`, `unsigned_zone` -> `signed_zone`. Started by the agent, not the core */
 	JOB_SOA_SERIAL,  /* `zone` -> `soa_serial`: ask our name server. Started by the agent, not the core */
-	JOB_ALERT,        /* `alert` -> nothing: tell the operator */
-	JOB_ABSENCE_NOTICE,    /* `absence` -> nothing: mail a friend whose home is away (SPEC 8.17) */
+	JOB_ALERT,       /* `alert` -> nothing: tell the operator */
+	JOB_ABSENCE_NOTICE, /* `absence` -> nothing: mail a friend whose home is away (SPEC 8.17) */
 	JOBS
 };
 
@@ -352,7 +354,7 @@ struct absence_request {
 	enum notice_kind kind;
 	char name[MEMBER_NAME_BYTES];       /* our operator's name for the friend */
 	char address[MAIL_ADDRESS_MAX + 1]; /* passes mail_address_check() */
-	uint64_t duration_s;                /* since the home went away, or until its oldest message bounces */
+	uint64_t duration_s; /* since the home went away, or until its oldest message bounces */
 };
 
 /* --- any job --- */
@@ -372,6 +374,7 @@ struct job_request {
 	struct pool_dnssec_request pool_dnssec;
 	struct wire_zone unsigned_zone;
 	struct absence_request absence;
+	char listed_address[QUEUED_ADDRESS_SIZE]; /* a sender or recipient, "@DOMAIN", or "" for all */
 	char zone[DOMAIN_LENGTH_MAX + 1];
 };
 
@@ -390,6 +393,7 @@ struct job_result {
 	struct mta_probe_result mta_probe;
 	struct queue_result queue;
 	struct defects audit;
+	struct message_listing messages;
 	struct delegation_result delegation;
 	struct recipient_lists recipients;
 	struct route_maps_result route_maps;

@@ -92,7 +92,8 @@ struct settings {
 	unsigned quarantine_mib;        /* size limit of the quarantine */
 
 	char alert_to[MAIL_ADDRESS_MAX + 1];    /* recipient of alerts, also of our relays'; "": none */
-	char alert_command[ALERT_COMMAND_SIZE]; /* a program and its arguments, with one blank between; or "" */
+	char alert_command[ALERT_COMMAND_SIZE]; /* a program and its arguments, with one blank between; or ""
+	                                         */
 
 	const struct prefix *test_networks; /* addresses that count as public, for tests */
 	unsigned test_network_count;

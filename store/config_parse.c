@@ -291,8 +291,8 @@ static bool set_alert_command(struct parser *p)
 	size_t length = 0;
 
 	for (unsigned i = 1; i < p->field_count && length < ALERT_COMMAND_SIZE; i++)
-		length += (size_t)snprintf(
-		        command + length, ALERT_COMMAND_SIZE - length, "%s%s", i > 1 ? " " : "", p->fields[i]);
+		length += (size_t)snprintf(command + length, ALERT_COMMAND_SIZE - length, "%s%s",
+		        i > 1 ? " " : "", p->fields[i]);
 	if (length >= ALERT_COMMAND_SIZE || command[0] != '/' || strpbrk(command, "|<>") != NULL)
 		return reject(p, CONFIG_BAD_COMMAND, "");
 	return true;

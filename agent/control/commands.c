@@ -74,6 +74,24 @@ static json_t *run_queue(struct agent *agent, const struct call *call)
 	return success(json_queue(agent->core));
 }
 
+static json_t *run_ask_queues(struct agent *agent, const struct call *call)
+{
+	uint32_t id = core_query_queues(
+	        agent->core, call->now, call->arguments[0] != NULL ? call->arguments[0] : "");
+
+	return id != 0 ? success(json_queue_query(agent->core, id)) : failure("bad_arguments");
+}
+
+static json_t *run_queue_answers(struct agent *agent, const struct call *call)
+{
+	uint64_t id = 0;
+	json_t *result = field_number(text_bytes(call->arguments[0]), UINT32_MAX, &id)
+	                         ? json_queue_query(agent->core, (uint32_t)id)
+	                         : NULL;
+
+	return result != NULL ? success(result) : failure("unknown_query");
+}
+
 static json_t *run_log(struct agent *agent, const struct call *call)
 {
 	json_t *list = json_array();
@@ -135,6 +153,8 @@ static const struct command {
         {"find", 1, 1, run_members},
         {"routes", 0, 0, run_routes},
         {"queue", 0, 0, run_queue},
+        {"ask-queues", 0, 1, run_ask_queues},
+        {"queue-answers", 1, 1, run_queue_answers},
         {"log", 0, 1, run_log},
         {"reload", 0, 0, run_reload},
         {"policy", 1, 2, run_policy},

@@ -576,3 +576,47 @@ json_t *json_queue(const struct core *core)
 	free(entries);
 	return list;
 }
+
+static json_t *queued_message_object(const struct queued_message *message, int64_t now_s)
+{
+	json_t *object = json_object();
+
+	set_text(object, "id", message->id);
+	set_integer(object, "time", message->arrival_s);
+	set_integer(object, "age_s", max_ms(now_s - message->arrival_s, 0));
+	set_text(object, "sender", message->sender);
+	set_text(object, "recipient", message->recipient);
+	set_flag(object, "on_hold", message->deferral == DEFERRAL_HELD);
+	set_optional_text(object, "reason", message->reason);
+	return object;
+}
+
+json_t *json_queue_query(const struct core *core, uint32_t id)
+{
+	static const char *const state_names[ANSWER_STATES] = {
+	        [ANSWER_PENDING] = "pending",
+	        [ANSWER_LISTED] = "listed",
+	        [ANSWER_FAILED] = "failed",
+	        [ANSWER_NOT_CONNECTED] = "not_connected",
+	};
+	const struct queue_query *query = core_view_queue_query(core, id);
+	int64_t now_s = core_view_node(core).now.wall_ms / 1000;
+	json_t *queues;
+
+	if (query == NULL)
+		return NULL;
+	queues = json_array();
+	for (unsigned i = 0; i < query->count; i++) {
+		const struct queue_answer *answer = &query->answers[i];
+		json_t *object = json_object(), *messages = json_array();
+
+		for (unsigned k = 0; k < answer->listing.count; k++)
+			append(messages, queued_message_object(&answer->listing.list[k], now_s));
+		set(object, "relay", key_reference(core, answer->relay));
+		set_text(object, "state", state_names[answer->state]);
+		set_integer(object, "total", answer->listing.total);
+		set(object, "messages", messages);
+		append(queues, object);
+	}
+	return json_pack("{s:I, s:o}", "id", (json_int_t)id, "queues", queues);
+}

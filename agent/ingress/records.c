@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "proto/util/alloc.h"
+#include "store/message_log.h"
 
 enum {
 	DAY_S = 86400,
@@ -98,14 +99,14 @@ static void count_message(struct ingress_status *status, const uint8_t relay[KEY
 
 static void append_line(const struct paths *paths, const char *line)
 {
-	struct path path = path_join(paths->ingress, "messages.log");
+	struct path path = path_join(paths->ingress, MESSAGE_LOG_FILE);
 	int fd = open(path.text, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
 
 	if (fd < 0)
 		return;
 	dprintf(fd, "%s\n", line);
 	if (lseek(fd, 0, SEEK_END) > MESSAGE_LOG_MAX)
-		rename(path.text, path_join(paths->ingress, "messages.log.1").text);
+		rename(path.text, path_join(paths->ingress, MESSAGE_LOG_OLD_FILE).text);
 	close(fd);
 }
 

@@ -43,7 +43,8 @@ struct delivery {
 	char reason[REASON_SIZE]; /* why the last attempt failed */
 };
 
-/* Returns what meshctl prints for `arguments`, which end with NULL, or else `fallback`. The caller frees it. */
+/* Returns what meshctl prints for `arguments`, which end with NULL, or else `fallback`. The caller frees it.
+ */
 static char *get_text(const struct paths *paths, const char *const *arguments, const char *fallback)
 {
 	enum { OPTIONS_END = 5 };
@@ -200,7 +201,8 @@ static bool run_command(const struct worker *worker, const struct alert_request 
 	setenv("MESHD_ALERT", alert->is_recovery ? "resolved" : "firing", 1);
 	setenv("MESHD_SUBJECT", subject, 1);
 	has_succeeded = process_run(
-	        &(struct process_options){.argv = argv, .input = text_bytes(text), .timeout_ms = COMMAND_TIMEOUT_MS},
+	        &(struct process_options){
+	                .argv = argv, .input = text_bytes(text), .timeout_ms = COMMAND_TIMEOUT_MS},
 	        &result);
 	free(result.output);
 	if (!has_succeeded)
@@ -220,9 +222,10 @@ void job_alert(const struct worker *worker, const struct job_request *request, s
 	bool is_sent;
 
 	/* The tag is not translated, so that filters can match it. */
-	snprintf(subject, sizeof subject, "[%s %s] %.*s", alert->is_recovery ? "RESOLVED" : "ALERT", alert->subject,
-	        (int)headline.length, (const char *)headline.data);
-	is_sent = settings->alert_command[0] != '\0' && run_command(worker, alert, subject, text, delivery.reason);
+	snprintf(subject, sizeof subject, "[%s %s] %.*s", alert->is_recovery ? "RESOLVED" : "ALERT",
+	        alert->subject, (int)headline.length, (const char *)headline.data);
+	is_sent = settings->alert_command[0] != '\0' &&
+	          run_command(worker, alert, subject, text, delivery.reason);
 	if (!is_sent && at_sign != NULL) {
 		compose(&delivery, worker->config, settings->alert_to, text);
 		delivery.message.subject = text_bytes(subject);
@@ -242,7 +245,8 @@ void job_absence_notice(
 
 	snprintf(seconds, sizeof seconds, "%" PRIu64, notice->duration_s);
 	text = get_text(worker->paths,
-	        (const char *[]){"absence-notice", notice_kind_names[notice->kind], notice->name, seconds, NULL},
+	        (const char *[]){
+	                "absence-notice", notice_kind_names[notice->kind], notice->name, seconds, NULL},
 	        "A relay cannot deliver to your mail server\n\nType there: meshctl status\n");
 	compose(&delivery, worker->config, notice->address, text);
 	deliver(&delivery, worker->config, strrchr(notice->address, '@') + 1, result);

@@ -605,6 +605,79 @@ static void decode_queue_result(struct bytes text, struct job_result *result)
 	}
 }
 
+/* --- list-messages ---
+ *
+ * Request:	[address ADDRESS]
+ *		DOMAIN ...
+ * Result:	total MESSAGES
+ *		ARRIVAL_S ID <SENDER> RECIPIENT none|held|reply|connection|local [REASON] ...
+ */
+
+static void encode_listing_request(struct buffer *w, const struct job_request *request)
+{
+	if (request->listed_address[0] != '\0')
+		buffer_printf(w, "address %s\n", request->listed_address);
+	encode_domains(w, request);
+}
+
+static bool decode_listing_request(struct bytes text, struct job_request *request)
+{
+	struct bytes rest = text;
+	struct fields fields;
+
+	if (!fields_next_line(&rest, &fields) || !fields_accept(&fields, "address"))
+		return decode_domains(text, request);
+	fields_string(&fields, request->listed_address, sizeof request->listed_address);
+	return fields_end(&fields) && decode_domains(rest, request);
+}
+
+static void encode_listing_result(struct buffer *w, const struct job_result *result)
+{
+	buffer_printf(w, "total %" PRIu32 "\n", result->messages.total);
+	for (unsigned i = 0; i < result->messages.count; i++) {
+		const struct queued_message *message = &result->messages.list[i];
+
+		buffer_printf(w, "%" PRIu32 " %s <%s> %s ", message->arrival_s, message->id, message->sender,
+		        message->recipient);
+		put_status(w, deferrals[message->deferral], message->reason);
+	}
+}
+
+static void take_queued_message(struct fields *fields, struct queued_message *message)
+{
+	char path[QUEUED_ADDRESS_SIZE + 2] = "";
+	size_t length;
+
+	message->arrival_s = (uint32_t)fields_number(fields, UINT32_MAX);
+	fields_string(fields, message->id, sizeof message->id);
+	fields_string(fields, path, sizeof path);
+	length = strlen(path);
+	if (length >= 2 && path[0] == '<' && path[length - 1] == '>')
+		memcpy(message->sender, path + 1, length - 2);
+	else
+		fields->failed = true;
+	fields_string(fields, message->recipient, sizeof message->recipient);
+	message->deferral = (uint8_t)fields_keyword(fields, deferrals, ARRAY_COUNT(deferrals));
+	fields_reason(fields, message->reason);
+}
+
+static void decode_listing_result(struct bytes text, struct job_result *result)
+{
+	struct message_listing *listing = &result->messages;
+	struct fields fields = {.failed = true};
+
+	if (fields_next_line(&text, &fields)) {
+		fields.failed = !fields_accept(&fields, "total");
+		listing->total = (uint32_t)fields_number(&fields, UINT32_MAX);
+	}
+	while (fields_end(&fields) && listing->count < QUEUED_MESSAGES_MAX &&
+	        fields_next_line(&text, &fields))
+		take_queued_message(
+		        &fields, array_add(&listing->list, &listing->count, sizeof *listing->list));
+	if (!fields_end(&fields))
+		reject_result(result, &fields);
+}
+
 /* --- audit ---
  *
  * Result:	[missing REASON]
@@ -1184,8 +1257,8 @@ static void encode_absence_request(struct buffer *w, const struct job_request *r
 {
 	const struct absence_request *notice = &request->absence;
 
-	buffer_printf(w, "%s %s %s %" PRIu64 "\n", notice_kind_names[notice->kind], notice->name, notice->address,
-	        notice->duration_s);
+	buffer_printf(w, "%s %s %s %" PRIu64 "\n", notice_kind_names[notice->kind], notice->name,
+	        notice->address, notice->duration_s);
 }
 
 static bool decode_absence_request(struct bytes text, struct job_request *request)
@@ -1225,6 +1298,8 @@ static const struct codec {
         [JOB_QUEUE] = {"list-queue", encode_domains, decode_domains, encode_queue_result,
                 decode_queue_result},
         [JOB_FLUSH] = {"flush", encode_domains, decode_domains, encode_empty_result, decode_empty_result},
+        [JOB_LIST_MESSAGES] = {"list-messages", encode_listing_request, decode_listing_request,
+                encode_listing_result, decode_listing_result},
         [JOB_AUDIT] = {"audit", encode_domains, decode_domains, encode_audit_result, decode_audit_result},
         [JOB_DELEGATION] = {"delegation", encode_delegation_request, decode_delegation_request,
                 encode_delegation_result, decode_delegation_result},

@@ -37,5 +37,5 @@ job_fn job_mta_probe;         /* smtp_probe.c */
 job_fn job_relay_roster;      /* ingress_files.c */
 job_fn job_ingress_status;    /* ingress_files.c */
 job_fn job_quarantine_notice; /* alert_mail.c */
-job_fn job_alert;        /* alert_mail.c */
+job_fn job_alert;             /* alert_mail.c */
 job_fn job_absence_notice;    /* alert_mail.c */

@@ -38,7 +38,8 @@ enum exit_status command_absence_notice(struct cli *cli)
 	while (kind < NOTICE_KINDS && strcmp(cli->argv[0], notice_kind_names[kind]) != 0)
 		kind++;
 	if (kind == NOTICE_KINDS || !field_number(text_bytes(cli->argv[2]), INT64_MAX, &seconds))
-		return fail_as(ERROR_INVALID_VALUE, "", "%s", _("the kind or the duration is not understood"));
+		return fail_as(
+		        ERROR_INVALID_VALUE, "", "%s", _("the kind or the duration is not understood"));
 	is_loaded = load_config(cli, &config);
 	if (is_loaded)
 		print_notice(kind, config.settings.name, cli->argv[1], age_text((int64_t)seconds).text);

@@ -16,6 +16,7 @@
 
 #include "cli/cli.h"
 #include "cli/render/age.h"
+#include "cli/render/render.h"
 #include "proto/util/alloc.h"
 #include "proto/util/buffer.h"
 #include "store/process.h"
@@ -23,7 +24,7 @@
 
 enum { PIECE_SIZE = 4096 };
 
-static enum exit_status become_owner(const struct cli *cli)
+enum exit_status become_ingress_user(const struct cli *cli)
 {
 	struct stat directory;
 
@@ -34,7 +35,7 @@ static enum exit_status become_owner(const struct cli *cli)
 		return EXIT_OK;
 	if (setgroups(0, NULL) != 0 || setgid(directory.st_gid) != 0 || setuid(directory.st_uid) != 0)
 		return fail_as(ERROR_NO_PERMISSION, _("run it as root"), "%s",
-		        _("only root may read the quarantine"));
+		        _("only root may read the quarantine and the message log"));
 	return EXIT_OK;
 }
 
@@ -42,13 +43,9 @@ static enum exit_status become_owner(const struct cli *cli)
 
 static const char *reason_of(const struct message_record *record)
 {
-	if (strcmp(record->cause, "unsafe-address") == 0)
-		return _("The sender or the recipient is not a plain address.");
-	if (strcmp(record->cause, "too-large") == 0)
-		return _("It is larger than 100 MiB. Only its beginning was kept.");
-	if (strcmp(record->cause, "loop") == 0)
-		return _("It came round for the third time: forwarding forms a loop.");
-	return record->reply;
+	const char *cause = refusal_cause_text(record->cause);
+
+	return cause != NULL ? cause : record->reply;
 }
 
 static void print_entry(void *context, const struct message_record *record, bool has_content)
@@ -187,7 +184,7 @@ typedef enum exit_status action_fn(const struct cli *cli, const char *id);
 /* Applies `action` to each message, unless one of the ids is wrong. */
 static enum exit_status act_on_each(const struct cli *cli, action_fn *action)
 {
-	enum exit_status status = become_owner(cli);
+	enum exit_status status = become_ingress_user(cli);
 
 	if (status != EXIT_OK)
 		return status;
@@ -208,7 +205,7 @@ static enum exit_status act_on_each(const struct cli *cli, action_fn *action)
 
 enum exit_status command_quarantine_list(struct cli *cli)
 {
-	if (become_owner(cli) != EXIT_OK)
+	if (become_ingress_user(cli) != EXIT_OK)
 		return EXIT_FAILED;
 	return cli->is_json ? list_as_json(cli) : list(cli);
 }

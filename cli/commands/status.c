@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cli/commands/query.h"
+#include "cli/control_client.h"
 #include "cli/render/text.h"
 #include "proto/util/alloc.h"
 
@@ -120,14 +121,32 @@ enum exit_status command_status(struct cli *cli)
 	return status;
 }
 
-/* Asks `why` for the domain on the command line. Returns like query_fetch(). */
+/* Explains an unknown domain of `address`. Whoever types an address is looking for a message. */
+static enum exit_status fail_unknown_address(const char *address, const char *domain)
+{
+	char remedy[1024];
+
+	snprintf(remedy, sizeof remedy, _("to find mail from that address, type: meshctl trace %s"), address);
+	return fail_as(ERROR_NOT_FOUND, remedy, _("no member claims %s, so no relay takes its mail"), domain);
+}
+
+/* Asks `why` for the domain on the command line, or that of an address. Returns like query_fetch(). */
 static enum exit_status fetch_domain(const struct cli *cli, json_t **view)
 {
+	const char *at_sign = strrchr(cli->argv[0], '@');
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	char *arguments[] = {domain};
 
-	if (!read_domain(cli->argv[0], domain))
+	if (!read_domain(at_sign != NULL ? at_sign + 1 : cli->argv[0], domain))
 		return EXIT_FAILED;
+	if (at_sign != NULL) {
+		bool is_unknown = client_call(cli, "why", 1, arguments, view) == EXIT_FAILED &&
+		                  field_equals(*view, "code", "unknown_domain");
+
+		json_decref(*view);
+		if (is_unknown)
+			return fail_unknown_address(cli->argv[0], domain);
+	}
 	return query_fetch(cli, "why", 1, arguments, view);
 }
 
@@ -136,9 +155,13 @@ enum exit_status command_why(struct cli *cli)
 	json_t *view;
 	enum exit_status status = fetch_domain(cli, &view);
 
-	if (status == EXIT_OK)
-		report_domain(cli, view);
-	return status;
+	if (status != EXIT_OK)
+		return status;
+	report_domain(cli, view);
+	if (strchr(cli->argv[0], '@') != NULL)
+		print(_("That holds for the whole domain. To find a message, type: meshctl trace %s\n"),
+		        cli->argv[0]);
+	return EXIT_OK;
 }
 
 /* --- check --- */

@@ -11,6 +11,7 @@
 #include "cli/render/text.h"
 
 enum {
+	QUEUED_SHOWN_MAX = 10, /* messages of one domain at one relay */
 	NAME_COLUMNS = 24,
 	SHARE_COLUMNS = 17, /* "123456789 100 %  " */
 };
@@ -135,6 +136,29 @@ void render_routes(FILE *out, const json_t *view)
 		fprintf(out, "%s\n", _("This server relays for no domain."));
 }
 
+/* Prints the newest messages of an entry. Neighbours that have the same reason share one quotation. */
+static void print_queued_messages(FILE *out, const json_t *entry)
+{
+	const json_t *messages = json_object_get(entry, "messages");
+	size_t count = json_array_size(messages);
+	size_t first = count > QUEUED_SHOWN_MAX ? count - QUEUED_SHOWN_MAX : 0;
+
+	if (first > 0)
+		fprintf(out, _("  These are the newest. For more, type: meshctl trace %s\n"),
+		        field_text(entry, "domain"));
+	for (size_t i = first; i < count; i++) {
+		const json_t *message = json_array_get(messages, i);
+		const char *reason = field_text(message, "reason");
+
+		fprintf(out, "  %-7s <%s> -> <%s>%s%s\n", age_text(field_integer(message, "age_s")).text,
+		        field_text(message, "sender"), field_text(message, "recipient"),
+		        field_flag(message, "on_hold") ? ", " : "",
+		        field_flag(message, "on_hold") ? _("on hold") : "");
+		if (!field_equals(json_array_get(messages, i + 1), "reason", reason))
+			print_quotation(out, 2, reason);
+	}
+}
+
 static void print_queue_entry(FILE *out, const json_t *entry)
 {
 	const json_t *relay = field_object(entry, "relay");
@@ -153,6 +177,10 @@ static void print_queue_entry(FILE *out, const json_t *entry)
 		                "%s reports for %s: %lld messages queued, the oldest %s\n",
 		                (unsigned long)count),
 		        member_label(relay).text, domain, count, age.text);
+	if (json_object_get(entry, "messages") != NULL) {
+		print_queued_messages(out, entry);
+		return;
+	}
 	if (field_flag(entry, "on_hold"))
 		fprintf(out, "  %s\n", _("on hold"));
 	print_quotation(out, 2, reason_label(entry).text);

@@ -18,6 +18,7 @@ void render_members(FILE *out, const json_t *view); /* lists.c */
 void render_routes(FILE *out, const json_t *view);  /* lists.c */
 void render_queue(FILE *out, const json_t *view);   /* lists.c */
 void render_log(FILE *out, const json_t *view);     /* lists.c */
+void render_trace(FILE *out, const json_t *view);   /* trace.c */
 void render_page(FILE *out, const json_t *view);    /* page.c: the answer to `members`, as HTML */
 void render_metrics(FILE *out, const json_t *view); /* metrics.c: the answer to `status`, for Prometheus */
 void render_policy(FILE *out, const json_t *view);  /* outbound.c: "OK", or "DEFER" and the reason */
@@ -31,3 +32,6 @@ void annotate_why(json_t *view);
 
 /* Returns what holds when the stage with this code is in order, translated. Static storage. */
 const char *stage_description(const char *stage);
+
+/* Returns why the ingress itself has refused a message, translated; NULL if the server's reply says why. */
+const char *refusal_cause_text(const char *cause);

@@ -176,8 +176,9 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_ch
 static void on_sent(struct alert *alert, struct context *ctx)
 {
 	alert->is_raised = !alert->is_raised;
-	context_event(ctx, &(struct event){.code = alert->is_raised ? EVENT_ALERT_RAISED : EVENT_ALERT_CLEARED,
-	                           .reason = alert->subject});
+	context_event(
+	        ctx, &(struct event){.code = alert->is_raised ? EVENT_ALERT_RAISED : EVENT_ALERT_CLEARED,
+	                     .reason = alert->subject});
 	if (alert->is_raised)
 		persist(ctx, alert);
 	else

@@ -22,10 +22,10 @@
 #define PERSIST_ALERT "alert "
 
 enum {
-	ALERT_DELAY_S = 600,           /* outlasts a reboot or a restart of the VPN */
-	ALERT_START_MS = 60 * 1000,    /* after a start, other services may still be coming up */
-	ALERT_RELEARN_MS = 600 * 1000, /* after a start, the slowest warnings take so long to return */
-	ALERT_CLEAR_MS = 60 * 1000,    /* a shorter pause does not end a fault */
+	ALERT_DELAY_S = 600,              /* outlasts a reboot or a restart of the VPN */
+	ALERT_START_MS = 60 * 1000,       /* after a start, other services may still be coming up */
+	ALERT_RELEARN_MS = 600 * 1000,    /* after a start, the slowest warnings take so long to return */
+	ALERT_CLEAR_MS = 60 * 1000,       /* a shorter pause does not end a fault */
 	ALERT_RETRY_FIRST_MS = 60 * 1000, /* doubles after each failure */
 	ALERT_RETRY_MAX_MS = 3600 * 1000,
 };

@@ -68,7 +68,8 @@ static void send_address(const void *data, struct context *ctx, struct feed *fee
 	(void)data;
 	(void)relay;
 	feed_send_if_changed(feed, 0, ctx, peer,
-	        &(struct message){.type = MESSAGE_ALERT_ADDRESS, .text = text_bytes(ctx->settings->alert_to)});
+	        &(struct message){
+	                .type = MESSAGE_ALERT_ADDRESS, .text = text_bytes(ctx->settings->alert_to)});
 }
 
 void absence_notices_on_message(struct absence_notices *notices, struct context *ctx,
@@ -93,7 +94,8 @@ void absence_notices_on_message(struct absence_notices *notices, struct context 
 /* --- The notices --- */
 
 /* Returns how many of the member's other relays are alive, and come before us in its card. */
-static unsigned our_rank(const struct context *ctx, const struct members *members, const struct member *member)
+static unsigned our_rank(
+        const struct context *ctx, const struct members *members, const struct member *member)
 {
 	struct bytes selected = member->card.selected;
 	unsigned rank = 0;
@@ -140,8 +142,10 @@ static int64_t time_left_s(const struct routes *routes, const struct queue_monit
 	for (unsigned i = 0; i < queue->count && queue->lifetime_s != 0; i++) {
 		const struct queue_stats *queued = &queue->list[i];
 
-		if (queued->deferral != DEFERRAL_HELD && routes_find_owned(routes, queued->domain, member) != NULL)
-			left_s = min_ms(left_s, queued->oldest_s + (int64_t)queue->lifetime_s - (int64_t)now_s);
+		if (queued->deferral != DEFERRAL_HELD &&
+		        routes_find_owned(routes, queued->domain, member) != NULL)
+			left_s = min_ms(
+			        left_s, queued->oldest_s + (int64_t)queue->lifetime_s - (int64_t)now_s);
 	}
 	return max_ms(left_s, 0);
 }
@@ -164,11 +168,13 @@ static void start_if_due(struct absence_notices *notices, struct context *ctx, c
 	int64_t left_s = time_left_s(routes, inputs->queue, absence->member, now_s);
 	unsigned rank;
 
-	if (member == NULL || home == NULL || absence->address[0] == '\0' || ctx->now.mono_ms < absence->retry_ms)
+	if (member == NULL || home == NULL || absence->address[0] == '\0' ||
+	        ctx->now.mono_ms < absence->retry_ms)
 		return;
 	rank = our_rank(ctx, inputs->members, member);
 	if (home->is_failing && is_away_notice_due(absence, now_s, rank))
-		*notice = (struct absence_request){.kind = NOTICE_AWAY, .duration_s = now_s - absence->away_since_s};
+		*notice = (struct absence_request){
+		        .kind = NOTICE_AWAY, .duration_s = now_s - absence->away_since_s};
 	else if (is_expiry_notice_due(absence, now_s, rank, left_s))
 		*notice = (struct absence_request){.kind = NOTICE_EXPIRING, .duration_s = (uint64_t)left_s};
 	else
@@ -187,7 +193,8 @@ static void drop_former_friends(struct absence_notices *notices, struct context 
 	for (unsigned i = 0; i < notices->count; i++) {
 		const uint8_t *member = notices->list[i].member;
 
-		if (settings_friend(ctx->settings, member) != NULL && settings_blocked(ctx->settings, member) == NULL)
+		if (settings_friend(ctx->settings, member) != NULL &&
+		        settings_blocked(ctx->settings, member) == NULL)
 			notices->list[count++] = notices->list[i];
 		else
 			persist_delete(ctx, PERSIST_ABSENCE, bytes_of(member, KEY_SIZE));

@@ -22,8 +22,8 @@
 #define PERSIST_ABSENCE "absence "
 
 enum {
-	ABSENCE_DELAY_S = 3600,          /* until the first relay writes that a home is away */
-	ABSENCE_DAY_S = 24 * 3600,       /* between two relays, and between two such notices of one relay */
+	ABSENCE_DELAY_S = 3600,            /* until the first relay writes that a home is away */
+	ABSENCE_DAY_S = 24 * 3600,         /* between two relays, and between two such notices of one relay */
 	EXPIRY_LEAD_S = 3 * ABSENCE_DAY_S, /* the first relay warns so long before a message bounces */
 	EXPIRY_INTERVAL_S = 7 * ABSENCE_DAY_S,
 };

@@ -30,10 +30,20 @@ static const struct field defect_entry_fields[] = {
         FIELD(FIELD_STR, struct defect_entry, text, REASON_SIZE),
 };
 
+static const struct field queued_message_fields[] = {
+        FIELD(FIELD_STRING, struct queued_message, id, 0),
+        FIELD(FIELD_UINT, struct queued_message, arrival_s, UINT32_MAX),
+        FIELD(FIELD_STRING, struct queued_message, sender, 0),
+        FIELD(FIELD_STRING, struct queued_message, recipient, 0),
+        FIELD(FIELD_UINT, struct queued_message, deferral, UINT8_MAX),
+        FIELD(FIELD_STRING, struct queued_message, reason, 0),
+};
+
 static const struct schema have_entry_schema = {SCHEMA(struct have_entry, have_entry_fields)};
 static const struct schema queue_entry_schema = {SCHEMA(struct queue_entry, queue_entry_fields)};
 static const struct schema accept_entry_schema = {SCHEMA(struct accept_entry, accept_entry_fields)};
 static const struct schema defect_entry_schema = {SCHEMA(struct defect_entry, defect_entry_fields)};
+static const struct schema queued_message_schema = {SCHEMA(struct queued_message, queued_message_fields)};
 
 bool have_next(struct cursor *cursor, struct have_entry *out)
 {
@@ -53,6 +63,11 @@ bool accept_entry_next(struct cursor *cursor, struct accept_entry *out)
 bool defect_entry_next(struct cursor *cursor, struct defect_entry *out)
 {
 	return list_next(cursor, &defect_entry_schema, out);
+}
+
+bool queued_message_next(struct cursor *cursor, struct queued_message *out)
+{
+	return list_next(cursor, &queued_message_schema, out);
 }
 
 /* --- Messages --- */
@@ -84,6 +99,17 @@ static const struct field recipients_fields[] = {
 
 static const struct field alert_address_fields[] = {
         FIELD(FIELD_STR, struct message, text, MAIL_ADDRESS_MAX),
+};
+
+static const struct field list_queue_fields[] = {
+        FIELD(FIELD_UINT, struct message, query_id, UINT32_MAX),
+        FIELD(FIELD_STR, struct message, text, QUEUED_ADDRESS_SIZE - 1),
+};
+
+static const struct field queue_list_fields[] = {
+        FIELD(FIELD_UINT, struct message, query_id, UINT32_MAX),
+        FIELD(FIELD_FLAG, struct message, has_failed, 0),
+        FIELD(FIELD_UINT, struct message, total, UINT32_MAX),
 };
 
 static const struct field open_relay_fields[] = {
@@ -137,6 +163,8 @@ static const struct layout {
         [MESSAGE_CANARY_REPORT] = {FIELDS(canary_report_fields), NULL},
         [MESSAGE_CANARY_VERDICT] = {FIELDS(canary_verdict_fields), NULL},
         [MESSAGE_ALERT_ADDRESS] = {FIELDS(alert_address_fields), NULL},
+        [MESSAGE_LIST_QUEUE] = {FIELDS(list_queue_fields), NULL},
+        [MESSAGE_QUEUE_LIST] = {FIELDS(queue_list_fields), &queued_message_schema},
 };
 
 enum { KNOWN_VALUES_MAX = 5 }; /* of QUEUE: the type, three fields and the list */

@@ -10,6 +10,7 @@
 #include "proto/wire/canary.h"
 #include "proto/wire/card.h"
 #include "proto/wire/defect.h"
+#include "proto/wire/queued_message.h"
 
 enum message_type {
 	/* Gossip, between any two friends. */
@@ -46,6 +47,10 @@ enum message_type {
 
 	/* From a member to its relays. */
 	MESSAGE_ALERT_ADDRESS = 17, /* where to write while its home is away (SPEC 8.17) */
+
+	/* A member's question to a relay, and its answer (SPEC 8.19). */
+	MESSAGE_LIST_QUEUE = 18, /* asks for the member's queued messages from or to an address */
+	MESSAGE_QUEUE_LIST = 19, /* list: their envelopes */
 
 	MESSAGE_TYPES
 };
@@ -125,6 +130,9 @@ struct message {
 	const uint8_t *token;        /* CANARY_REQUEST, CANARY_REPORT: CANARY_TOKEN_SIZE bytes */
 	enum canary_outcome outcome; /* CANARY_REPORT, CANARY_VERDICT; 0: of a later version */
 	struct address address;      /* SEEN_AT; length 0 withdraws the report */
+	uint32_t query_id;           /* LIST_QUEUE; QUEUE_LIST repeats it */
+	bool has_failed;             /* QUEUE_LIST: the queue could not be listed */
+	uint32_t total;              /* QUEUE_LIST: how many match, listed or not */
 
 	const void *entries; /* for message_write(): the list, as an array of `count` entry structs */
 	unsigned count;
@@ -145,6 +153,7 @@ bool have_next(struct cursor *cursor, struct have_entry *out);
 bool queue_entry_next(struct cursor *cursor, struct queue_entry *out);
 bool accept_entry_next(struct cursor *cursor, struct accept_entry *out);
 bool defect_entry_next(struct cursor *cursor, struct defect_entry *out);
+bool queued_message_next(struct cursor *cursor, struct queued_message *out);
 
 /* Return the schema of a type's fields, and that of its list's entries (NULL: it has no list). For tests. */
 const struct schema *message_schema(enum message_type type);

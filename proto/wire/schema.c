@@ -3,7 +3,7 @@
 
 #include "proto/util/assert.h"
 
-enum { LIST_ENTRY_SIZE_MAX = 384 }; /* of the struct into which list_read() validates each entry */
+enum { LIST_ENTRY_SIZE_MAX = 1024 }; /* of the struct into which list_read() validates each entry */
 
 static void store_uint(void *member, size_t size, uint64_t number)
 {

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the drivers find wrong with a relay: lost settings, the operator's rules, mail that can't leave."""
+"""What the drivers find at a relay: lost settings, the operator's rules, mail that can't leave."""
 
 import shutil
 
@@ -21,6 +21,26 @@ class AuditSuite:
     def test_a_new_relay_is_in_order(self, audited):
         """The fixture has changed meshd.conf since setup, so the whole check runs."""
         assert audited.driver("audit") == []
+
+    def test_queued_messages_are_listed_by_sender_or_recipient(self, relay, home):
+        def listed(*request):
+            return relay.driver("list-messages", *request, home.domain)
+
+        home.route("active", pin=servers.UNKNOWN_PIN)
+        relay.sendmail("ana@rosa.test", f"Luz+news@{home.domain}")
+        relay.sendmail("<>", f"pepe@{home.domain}")
+        relay.sendmail("ana@rosa.test", "x@sender.example")
+        wait_until(
+            "both are deferred", lambda: [line.split()[4] for line in listed()[1:]] == 2 * ["connection"]
+        )
+        for address, envelope in {
+            home.user: f"<ana@rosa.test> luz+news@{home.domain}",
+            "@rosa.test": f"<ana@rosa.test> luz+news@{home.domain}",
+            f"pepe@{home.domain}": f"<> pepe@{home.domain}",
+        }.items():
+            total, line = listed(f"address {address}")
+            assert total == "total 1" and f" {envelope} connection " in line.lower()
+        assert listed("address x@sender.example") == ["total 0"]
 
     def test_mail_without_a_connection_is_counted(self, relay):
         """Nothing listens at the MX of sender.example."""

@@ -448,8 +448,8 @@ static void run_ingress_status(const struct job_call *call)
 	};
 }
 
-/* No operator here edits the MTA's settings. */
-static void run_audit(const struct job_call *call)
+/* For the audit and for listings of messages: no operator here edits the MTA's settings, or reads them. */
+static void find_nothing(const struct job_call *call)
 {
 	(void)call;
 }
@@ -480,7 +480,8 @@ void job_run(
 	        [JOB_MTA_PROBE] = run_mta_probe,
 	        [JOB_QUEUE] = run_queue,
 	        [JOB_FLUSH] = run_flush,
-	        [JOB_AUDIT] = run_audit,
+	        [JOB_AUDIT] = find_nothing,
+	        [JOB_LIST_MESSAGES] = find_nothing,
 	        [JOB_DELEGATION] = run_delegation,
 	        [JOB_POOL_DNSSEC] = run_pool_dnssec,
 	        [JOB_DANE_LOOKUP] = run_dane_lookup,

@@ -53,7 +53,8 @@ static enum sent take_effects(enum job_error error)
 	while (context_effect_next(&ctx, &effect)) {
 		if (effect.type == EFFECT_JOB) {
 			sent = effect.request->alert.is_recovery ? RECOVERY : ALERT;
-			alerts_on_result(&alerts, &ctx, &(struct job_result){.id = effect.id, .error = error});
+			alerts_on_result(
+			        &alerts, &ctx, &(struct job_result){.id = effect.id, .error = error});
 		}
 		if (effect.type == EFFECT_PERSIST) {
 			effect_fini(&stored);

@@ -135,6 +135,13 @@ static enum job_error write_roster(struct node *node, const struct roster_reques
 	return JOB_OK;
 }
 
+static void answer_listing(struct node *node, struct message_listing *result)
+{
+	*result = node->messages;
+	result->list = array_copy(result->list, result->count, sizeof *result->list);
+	node->listings++;
+}
+
 static void answer_queue(const struct node *node, struct queue_result *result)
 {
 	*result = (struct queue_result){.lifetime_s = 14 * 86400, .outbound = node->outbound};
@@ -169,6 +176,8 @@ static void answer_job(struct node *node, const struct effect *effect)
 		answer_queue(node, &result.queue);
 	else if (result.type == JOB_ABSENCE_NOTICE)
 		node->notices[effect->request->absence.kind]++;
+	else if (result.type == JOB_LIST_MESSAGES)
+		answer_listing(node, &result.messages);
 	else if (result.type == JOB_AUDIT)
 		result.audit = node->audit;
 	core_job_done(node->core, cluster.now, &result);

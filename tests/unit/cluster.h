@@ -41,7 +41,9 @@ struct node {
 	unsigned events[EVENT_CODES];     /* logged since the start */
 	enum canary_outcome canary_fault; /* its reply to canaries, which then do not arrive; or none */
 	const struct node *delivers_as;   /* its canaries come under this node's certificate; NULL: its own */
-	unsigned notices[NOTICE_KINDS]; /* absence notices that it has mailed */
+	unsigned notices[NOTICE_KINDS];   /* absence notices that it has mailed */
+	struct message_listing messages;  /* what its MTA lists, whatever is asked; `list` is borrowed */
+	unsigned listings;                /* how often it was asked */
 };
 
 struct cluster {

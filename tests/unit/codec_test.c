@@ -48,6 +48,7 @@ static void requests_survive_a_round_trip(void **state)
 	        {JOB_RELAY_ROSTER, KEY " " PIN " 192.0.2.1 - 0\n" KEY " " PIN " - 2001:db8::1 1800000000\n"},
 	        {JOB_ALERT, "recovered luz.test\n"},
 	        {JOB_ABSENCE_NOTICE, "away luz luz@other.test 3600\n"},
+	        {JOB_LIST_MESSAGES, "address marta@luz.test\nluz.test\n"},
 	        {JOB_SOA_SERIAL, "pool.test\n"},
 	};
 

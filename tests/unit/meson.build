@@ -43,6 +43,7 @@ foreach name : [
   'peers',
   'process',
   'quarantine_notice',
+  'queue_query',
   'reachability',
   'reason',
   'relay_filter',

@@ -12,6 +12,7 @@ static const struct have_entry have = {(const uint8_t *)KEY, 7};
 static const struct queue_entry queued = {BYTES("x.y"), 2, 3, 4, BYTES("no"), 1, 451};
 static const struct accept_entry deferred = {BYTES("x.y"), ACCEPT_OVER_QUOTA};
 static const struct defect_entry rules = {DEFECT_RULES, BYTES("x")};
+static const struct queued_message envelope = {"X", 7, "", "z@x.y", 2, "no"};
 
 /* One message of each type, with bytes written by hand from SPEC 6.1. */
 static const struct {
@@ -43,6 +44,9 @@ static const struct {
         {{MESSAGE_CANARY_VERDICT, .key = (const uint8_t *)KEY, .outcome = CANARY_ARRIVED},
                 BYTES("\x94\x10\xc4\x20" KEY "\x09\xa0")},
         {{MESSAGE_ALERT_ADDRESS, .text = BYTES("z@x.y")}, BYTES("\x92\x11\xa5z@x.y")},
+        {{MESSAGE_LIST_QUEUE, .query_id = 9, .text = BYTES("@x.y")}, BYTES("\x93\x12\x09\xa4@x.y")},
+        {{MESSAGE_QUEUE_LIST, .query_id = 9, .total = 3, .entries = &envelope, .count = 1},
+                BYTES("\x95\x13\x09\x00\x03\x91\x96\xa1X\x07\xa0\xa5z@x.y\x02\xa2no")},
 };
 
 static struct bytes wire_of(enum message_type type)

@@ -99,6 +99,19 @@ run_maps_program() {
 		input=recipients "$tables/recipient_lists" input=routes "$tables/routes"
 }
 
+# list_messages: answers the verb. It needs the driver's `read_queue messages`, which prints lines
+# "ARRIVAL ID <SENDER> RECIPIENT REST", and add_deferrals, which turns their REST into "CAUSE TEXT".
+list_messages() {
+	local -r limit=100 # QUEUED_MESSAGES_MAX
+	local request selected
+
+	request=$(cat)
+	selected=$(read_queue messages <<<"$request" |
+		WANTED=$(sed -n 's/^address //p' <<<"$request") awk -f "$common_dir/select-messages.awk")
+	echo "total $(grep -c . <<<"$selected" || :)"
+	[ -z "$selected" ] || sort -n <<<"$selected" | tail -n $limit | add_deferrals
+}
+
 # print_free_space DIRECTORY: prints the line "free KIB" of list-queue.
 print_free_space() {
 	stat -f -c '%a %S' "$1" | awk '{ printf "free %.0f\n", $1 * $2 / 1024 }'

@@ -2,11 +2,12 @@
 #
 # Reads the output of `exim4 -bpr`, which has no structured form.
 #
-#	awk -v output=stats|ids|others input=domains FILE input=queue LISTING
+#	awk -v output=stats|ids|others|messages input=domains FILE input=queue LISTING
 #
 # FILE has one domain per line. "ids" prints the IDs of their messages. "stats" prints for each domain
 # "DOMAIN MESSAGES KIB OLDEST_ARRIVAL OLDEST_ID HAS_FROZEN", and "others" the same for all domains that are
-# not in FILE. The grammar, after queue_list() in Exim's queue.c:
+# not in FILE. "messages" prints "ARRIVAL ID <SENDER> RECIPIENT IS_FROZEN" for each recipient in them.
+# The grammar, after queue_list() in Exim's queue.c:
 #
 #	AGE SIZE ID <SENDER> [(LOGIN)] [*** frozen ***]
 #	          RECIPIENT
@@ -31,6 +32,12 @@ function arrival_of(id,    seconds, i) {
 
 function kib_of(size) {
 	return size * (size ~ /K$/ ? 1 : size ~ /M$/ ? 1024 : 1 / 1024)
+}
+
+# Makes an address one field of at most 255 characters, and keeps its domain.
+function as_field(address) {
+	gsub(/[^!-~]/, "?", address)
+	return length(address) > 255 ? substr(address, length(address) - 254) : address
 }
 
 function count_message(domain) {
@@ -64,6 +71,8 @@ id != "" && /^        D / { next }
 id != "" && /^          [^ ]/ {
 	domain = tolower($0)
 	sub(/.*@/, "", domain) # the last "@"; a quoted local part may contain others
+	if (output == "messages" && domain in is_wanted)
+		printf "%.0f %s <%s> %s %d\n", arrival_of(id), id, sender, as_field(substr($0, 11)), is_frozen
 	if ((domain in is_wanted) != (output == "others") && domain ~ /^[a-z0-9_.-]+$/ && last_id[domain] != id)
 		count_message(domain)
 	next
@@ -76,12 +85,14 @@ $1 ~ /^-?[0-9]+[mhd]$/ && ($2 ~ ID || ($2 ~ /^[0-9.]+[KM]?$/ && $3 ~ ID)) {
 	id = $2 ~ ID ? $2 : $3
 	message_kib = $2 ~ ID ? 0 : kib_of($2)
 	is_frozen = / \*\*\* frozen \*\*\*$/
+	sender = match($0, /<.*>/) ? as_field(substr($0, RSTART + 1, RLENGTH - 2)) : ""
 	next
 }
 
 # The first line of a message whose envelope cannot be read.
 NF == 1 && $1 ~ ID {
 	id = $1
+	sender = ""
 	next
 }
 
@@ -90,6 +101,8 @@ NF == 1 && $1 ~ ID {
 END {
 	if (has_failed)
 		exit 1
+	if (output == "messages")
+		exit
 	if (output == "ids") {
 		for (id in is_selected)
 			print id

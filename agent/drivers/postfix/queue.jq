@@ -2,11 +2,12 @@
 #
 # Reads the output of `postqueue -j` (postqueue(1), "JSON object format").
 #
-#	jq -nr -f queue.jq --rawfile domains FILE --arg output stats|ids [--arg relayhost HOST]
+#	jq -nr -f queue.jq --rawfile domains FILE --arg output stats|ids|messages [--arg relayhost HOST]
 #
 # FILE has one domain per line. "stats" prints the lines of list-queue for them, "ids" the queue IDs of their
-# messages. Members may come in any order and unknown ones are ignored. If a member that is needed is missing
-# or has another type, jq fails: a listing that is not understood must not look like an empty queue.
+# messages, "messages" the lines of list-messages. Members may come in any order and unknown ones are ignored.
+# If a member that is needed is missing or has another type, jq fails: a listing that is not understood must
+# not look like an empty queue.
 
 def checked_message:
 	if type == "object"
@@ -82,7 +83,28 @@ def outbound_line:
 		(max_by(.arrival_time).reason | own_words)
 	];
 
-if $output == "ids" then
+# Makes an address one field of at most 255 characters, and keeps its domain.
+def as_field:
+	gsub("[^!-~]"; "?") | .[-255:];
+
+def message_lines:
+	inputs
+	| checked_message
+	| . as $message
+	| .recipients[]
+	| select($is_wanted[.address | domain_of])
+	| [
+		($message.arrival_time | tostring),
+		$message.queue_id,
+		"<" + ($message.sender // "" | if . == "MAILER-DAEMON" then "" else as_field end) + ">",
+		(.address | as_field),
+		if $message.queue_name == "hold" then "held" else .delay_reason // "" | deferral end
+	]
+	| join(" ");
+
+if $output == "messages" then
+	message_lines
+elif $output == "ids" then
 	[entries | select(.domain != "") | .message.queue_id] | unique[]
 else
 	[

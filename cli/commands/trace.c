@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl trace ADDRESS`: where the messages from or to an address are. It joins three sources into one list
+ * by time: the queues here and at our relays, the ingress' log, and the quarantine.
+ *
+ * The queues are asked first. A message that is delivered meanwhile then shows twice, and is never missed.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "cli/commands/query.h"
+#include "cli/queue_client.h"
+#include "cli/render/text.h"
+#include "cli/since.h"
+#include "proto/ingress/verdict.h"
+#include "proto/util/alloc.h"
+#include "proto/wire/queued_message.h"
+#include "store/message_log.h"
+
+enum { SHOWN_MAX = 100 }; /* of each source: the newest */
+
+struct trace {
+	const struct paths *paths;
+	char address[QUEUED_ADDRESS_SIZE]; /* or "@DOMAIN" */
+	time_t since;
+	json_t *messages;
+	json_t *unanswered; /* the queues that were not listed */
+	bool is_cut;        /* older messages were left out */
+};
+
+/* Matches as a relay does (SPEC 8.19). */
+static bool is_wanted(const char *wanted, const char *address)
+{
+	const char *wanted_domain = strrchr(wanted, '@'), *domain = strrchr(address, '@');
+	size_t wanted_length = (size_t)(wanted_domain - wanted);
+
+	if (domain == NULL || strcasecmp(domain, wanted_domain) != 0)
+		return false;
+	if (wanted_length == 0)
+		return true;
+	return strncasecmp(address, wanted, wanted_length) == 0 &&
+	       (address + wanted_length == domain || (address[wanted_length] == '+' && !strchr(wanted, '+')));
+}
+
+/* Appends `message`, which it takes, and drops the oldest of too many. */
+static void append_bounded(struct trace *trace, json_t *list, json_t *message)
+{
+	json_array_append_new(list, message);
+	if (json_array_size(list) > SHOWN_MAX) {
+		json_array_remove(list, 0);
+		trace->is_cut = true;
+	}
+}
+
+/* --- The queues --- */
+
+static void add_queue(struct trace *trace, const json_t *queue)
+{
+	const json_t *listed = json_object_get(queue, "messages");
+	const json_t *relay = field_object(queue, "relay");
+	const char *state = field_text(queue, "state");
+
+	if (strcmp(state, "listed") != 0)
+		json_array_append_new(trace->unanswered,
+		        json_pack("{s:s, s:s}", "relay", field_text(relay, "name"), "state", state));
+	trace->is_cut |= field_integer(queue, "total") > (long long)json_array_size(listed);
+	for (size_t i = 0; i < json_array_size(listed); i++) {
+		const json_t *message = json_array_get(listed, i);
+
+		if (field_integer(message, "time") < trace->since)
+			continue;
+		json_array_append_new(trace->messages,
+		        json_pack("{s:I, s:s, s:s, s:s, s:s, s:s, s:b, s:s}", "time",
+		                field_integer(message, "time"), "state",
+		                field_flag(message, "on_hold") ? "on_hold" : "queued", "id",
+		                field_text(message, "id"), "sender", field_text(message, "sender"),
+		                "recipient", field_text(message, "recipient"), "relay",
+		                field_text(relay, "name"), "is_here", field_flag(relay, "is_self"), "reply",
+		                field_text(message, "reason")));
+	}
+}
+
+/* --- The ingress --- */
+
+/* Collects the records of one source. */
+struct collector {
+	struct trace *trace;
+	json_t *list;
+};
+
+static bool is_traced(const struct trace *trace, const struct message_record *record)
+{
+	return record->time_s >= trace->since &&
+	       (is_wanted(trace->address, record->sender) || is_wanted(trace->address, record->recipient));
+}
+
+static json_t *message_of(const struct message_record *record, const char *state)
+{
+	json_t *message = message_record_to_json(record);
+
+	json_object_del(message, "outcome");
+	json_object_set_new(message, "state", json_string(state));
+	return message;
+}
+
+static void on_quarantined(void *context, const struct message_record *record, bool has_content)
+{
+	struct collector *collector = context;
+
+	if (is_traced(collector->trace, record))
+		append_bounded(collector->trace, collector->list,
+		        message_of(record, has_content ? "quarantined" : "envelope_only"));
+}
+
+/* Removes an earlier deferral that `message` repeats, and returns the number of its attempts; else 0. */
+static long long take_earlier_attempts(json_t *list, const json_t *message)
+{
+	static const char *const names[] = {"state", "sender", "recipient", "relay_key", "size"};
+
+	for (size_t i = json_array_size(list); i-- > 0;) {
+		const json_t *earlier = json_array_get(list, i);
+		long long attempts = field_integer(earlier, "attempts");
+		bool is_same = true;
+
+		for (size_t k = 0; k < ARRAY_COUNT(names); k++)
+			is_same &= json_equal(json_object_get(earlier, names[k]),
+			                   json_object_get(message, names[k])) != 0;
+		if (is_same) {
+			json_array_remove(list, i);
+			return attempts;
+		}
+	}
+	return 0;
+}
+
+static bool has_outcome(const struct message_record *record, enum outcome outcome)
+{
+	return strcmp(record->outcome, outcome_name(outcome)) == 0;
+}
+
+static void on_logged(void *context, const struct message_record *record)
+{
+	struct collector *collector = context;
+	struct message_record kept;
+	json_t *message;
+
+	if (!is_traced(collector->trace, record))
+		return;
+	if (has_outcome(record, OUTCOME_DEFERRED)) {
+		message = message_of(record, record->outcome);
+		json_object_set_new(message, "attempts",
+		        json_integer(take_earlier_attempts(collector->list, message) + 1));
+	} else if (has_outcome(record, OUTCOME_DELIVERED) || has_outcome(record, OUTCOME_BOUNCED)) {
+		message = message_of(record, record->outcome);
+	} else if (has_outcome(record, OUTCOME_QUARANTINED) &&
+	           !quarantine_read_record(collector->trace->paths, record->id, &kept)) {
+		message = message_of(record, "left_quarantine");
+	} else {
+		return; /* a canary; or the quarantine itself lists it */
+	}
+	append_bounded(collector->trace, collector->list, message);
+}
+
+static enum exit_status add_ingress(const struct cli *cli, struct trace *trace)
+{
+	struct collector logged = {trace, json_array()}, quarantined = {trace, json_array()};
+	enum exit_status status = become_ingress_user(cli);
+
+	if (status == EXIT_OK && !message_log_read(&cli->paths, on_logged, &logged))
+		status = fail_file(cli->paths.ingress);
+	if (status == EXIT_OK && !quarantine_list(&cli->paths, on_quarantined, &quarantined) &&
+	        errno != ENOENT)
+		status = fail_file(cli->paths.ingress);
+	json_array_extend(trace->messages, logged.list);
+	json_array_extend(trace->messages, quarantined.list);
+	json_decref(logged.list);
+	json_decref(quarantined.list);
+	return status;
+}
+
+/* --- The command --- */
+
+/* An insertion sort, since it is stable and the list is short. */
+static void sort_by_time(json_t *list)
+{
+	for (size_t i = 1; i < json_array_size(list); i++) {
+		json_t *message = json_array_get(list, i);
+		size_t place = i;
+
+		while (place > 0 && field_integer(json_array_get(list, place - 1), "time") >
+		                            field_integer(message, "time"))
+			place--;
+		json_array_insert(list, place, message);
+		json_array_remove(list, i + 1);
+	}
+}
+
+/* Takes an address, also in angle brackets, or a domain with or without "@". */
+static bool read_address(const char *typed, char out[QUEUED_ADDRESS_SIZE])
+{
+	size_t length = strlen(typed);
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	const char *at_sign;
+
+	if (length > 2 && typed[0] == '<' && typed[length - 1] == '>') {
+		typed++;
+		length -= 2;
+	}
+	if (length >= QUEUED_ADDRESS_SIZE - 1)
+		length = 0;
+	snprintf(out, QUEUED_ADDRESS_SIZE, "%s%.*s", strchr(typed, '@') == NULL ? "@" : "", (int)length,
+	        typed);
+	at_sign = strrchr(out, '@');
+	if (at_sign != NULL && listing_address_is_valid(text_bytes(out)) && strchr(at_sign, '.') != NULL)
+		return read_domain(at_sign + 1, domain);
+	fail_as(ERROR_INVALID_VALUE, "", _("\"%s\" is not a mail address or a domain"), typed);
+	return false;
+}
+
+static enum exit_status collect(const struct cli *cli, struct trace *trace)
+{
+	json_t *queues = NULL;
+	enum exit_status status = queue_client_ask(cli, trace->address, &queues);
+
+	for (size_t i = 0; i < json_array_size(queues); i++)
+		add_queue(trace, json_array_get(queues, i));
+	json_decref(queues);
+	if (status == EXIT_OK && (access(cli->paths.ingress, F_OK) == 0 || errno != ENOENT))
+		status = add_ingress(cli, trace);
+	sort_by_time(trace->messages);
+	return status;
+}
+
+enum exit_status command_trace(struct cli *cli)
+{
+	const char *since = cli_option(cli, "--since");
+	struct trace trace = {.paths = &cli->paths};
+	enum exit_status status;
+
+	if (!read_address(cli->argv[0], trace.address))
+		return EXIT_USAGE;
+	if (since != NULL && !since_parse(since, time(NULL), &trace.since))
+		return fail_as(ERROR_INVALID_VALUE, "",
+		        _("\"%s\" is not a time such as 2h, 14:00 or 2026-12-26"), since);
+	trace.messages = json_array();
+	trace.unanswered = json_array();
+	status = collect(cli, &trace);
+	if (status == EXIT_OK)
+		query_print(cli, render_trace,
+		        json_pack("{s:s, s:O, s:O, s:b}", "address", trace.address, "messages",
+		                trace.messages, "unanswered", trace.unanswered, "is_cut", trace.is_cut));
+	json_decref(trace.messages);
+	json_decref(trace.unanswered);
+	return status;
+}

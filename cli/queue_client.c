@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/queue_client.h"
+
+#include <ctype.h>
+#include <string.h>
+#include <time.h>
+
+#include "cli/commands/query.h"
+#include "cli/render/text.h"
+#include "proto/wire/queued_message.h"
+
+enum {
+	POLL_INTERVAL_MS = 200,
+	POLLS_MAX = 100, /* 20 s: a relay may have to pause first, and a long queue takes some seconds */
+};
+
+static bool is_pending(const json_t *queues)
+{
+	for (size_t i = 0; i < json_array_size(queues); i++) {
+		if (field_equals(json_array_get(queues, i), "state", "pending"))
+			return true;
+	}
+	return false;
+}
+
+enum exit_status queue_client_ask(const struct cli *cli, char *address, json_t **queues)
+{
+	char id[sizeof "-9223372036854775808"], *arguments[] = {id};
+	json_t *query;
+	enum exit_status status = query_fetch(cli, "ask-queues", address != NULL, &address, &query);
+
+	for (unsigned polls = 0; status == EXIT_OK; polls++) {
+		if (polls == POLLS_MAX || !is_pending(json_object_get(query, "queues"))) {
+			*queues = json_incref(json_object_get(query, "queues"));
+			json_decref(query);
+			break;
+		}
+		snprintf(id, sizeof id, "%lld", field_integer(query, "id"));
+		json_decref(query);
+		nanosleep(&(struct timespec){.tv_nsec = POLL_INTERVAL_MS * 1000000L}, NULL);
+		status = query_fetch(cli, "queue-answers", 1, arguments, &query);
+	}
+	return status;
+}
+
+/* --- The summary --- */
+
+/* Tests whether an entry of the summary is about the queue of `relay`. Our own has no relay there. */
+static bool is_at(const json_t *entry, const json_t *relay)
+{
+	const char *key = field_flag(relay, "is_self") ? "" : field_text(relay, "key");
+
+	return strcmp(field_text(field_object(entry, "relay"), "key"), key) == 0;
+}
+
+/* Returns the entry for the domain of `recipient` at `relay`. Adds it if there is none. */
+static json_t *get_entry(json_t *summary, json_t *relay, const char *recipient)
+{
+	const char *at_sign = strrchr(recipient, '@');
+	char domain[QUEUED_ADDRESS_SIZE];
+	json_t *entry;
+
+	snprintf(domain, sizeof domain, "%s", at_sign != NULL ? at_sign + 1 : "");
+	for (char *at = domain; *at != '\0'; at++)
+		*at = (char)(isgraph(*at & 0x7f) ? tolower(*at & 0x7f) : '?'); /* valid in JSON */
+	for (size_t i = 0; i < json_array_size(summary); i++) {
+		entry = json_array_get(summary, i);
+		if (is_at(entry, relay) && field_equals(entry, "domain", domain))
+			return entry;
+	}
+	entry = json_pack("{s:s, s:O?, s:i, s:i, s:i, s:b}", "domain", domain, "relay",
+	        field_flag(relay, "is_self") ? NULL : relay, "count", 0, "size_kib", 0, "oldest_age_s", 0,
+	        "on_hold", false);
+	json_array_append_new(summary, entry);
+	return entry;
+}
+
+/* Derives the numbers of an entry from its messages, which come oldest first, one for each recipient. */
+static void recount(json_t *entry, const json_t *messages)
+{
+	long long count = 0, age_s = field_integer(json_array_get(messages, 0), "age_s");
+	const char *previous_id = "";
+	bool is_held = false;
+
+	for (size_t i = 0; i < json_array_size(messages); i++) {
+		const json_t *message = json_array_get(messages, i);
+
+		count += strcmp(field_text(message, "id"), previous_id) != 0;
+		previous_id = field_text(message, "id");
+		is_held |= field_flag(message, "on_hold");
+	}
+	json_object_set_new(entry, "count", json_integer(count));
+	json_object_set_new(entry, "oldest_age_s", json_integer(age_s));
+	json_object_set_new(entry, "on_hold", json_boolean(is_held));
+}
+
+static void merge_queue(json_t *summary, const json_t *queue)
+{
+	const json_t *messages = json_object_get(queue, "messages");
+	json_t *relay = field_object(queue, "relay");
+	bool is_complete = field_equals(queue, "state", "listed") &&
+	                   field_integer(queue, "total") <= (long long)json_array_size(messages);
+
+	for (size_t i = 0; i < json_array_size(messages); i++) {
+		json_t *message = json_array_get(messages, i);
+		json_t *entry = get_entry(summary, relay, field_text(message, "recipient"));
+
+		if (json_object_get(entry, "messages") == NULL)
+			json_object_set_new(entry, "messages", json_array());
+		json_array_append(json_object_get(entry, "messages"), message);
+	}
+	for (size_t i = json_array_size(summary); i-- > 0;) {
+		json_t *entry = json_array_get(summary, i);
+		const json_t *listed = json_object_get(entry, "messages");
+		bool has_count = field_integer(entry, "count") > 0; /* else it is new, or a refused probe */
+
+		if (!is_at(entry, relay))
+			continue;
+		if (listed != NULL && (is_complete || !has_count))
+			recount(entry, listed);
+		else if (listed == NULL && is_complete && has_count)
+			json_array_remove(summary, i);
+	}
+}
+
+void queue_summary_merge(json_t *summary, const json_t *queues)
+{
+	for (size_t i = 0; json_is_array(summary) && i < json_array_size(queues); i++)
+		merge_queue(summary, json_array_get(queues, i));
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Asks meshd for the queued messages, here and at our relays (doc/control-protocol.md, "queued messages").
+ */
+#pragma once
+
+#include "cli/cli.h"
+
+/*
+ * Waits some seconds for the answers about `address` (NULL: all messages). Returns EXIT_OK with the list of
+ * queues in `*queues`, which the caller json_decref()s; otherwise it has reported the failure.
+ */
+enum exit_status queue_client_ask(const struct cli *cli, char *address, json_t **queues);
+
+/*
+ * Adds "messages" to the entries of `summary`, meshd's answer to `queue`. That is up to a minute old, so
+ * where a queue was listed completely, entries are also corrected, added and removed.
+ */
+void queue_summary_merge(json_t *summary, const json_t *queues);

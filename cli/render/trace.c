@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl trace`: for each message when it came, from whom, through which relay, and with which reply.
+ */
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/render/render.h"
+#include "cli/render/text.h"
+
+enum { INDENT = 2 };
+
+/* Each has one %s, for the relay. */
+static const struct code_text state_texts[] = {
+        {"delivered", N_("Delivered: %s brought it, and your mail server accepted it.")},
+        {"deferred", N_("Deferred: %s brought it, and was told to try again later.")},
+        {"bounced", N_("Bounced: a user of %s wrote it, and your mail server refused it.")},
+        {"quarantined", N_("In quarantine: %s brought it, and it could not be delivered.")},
+        {"envelope_only", N_("Lost: %s brought it, it could not be delivered, and the quarantine was full.")},
+        {"left_quarantine", N_("Was in quarantine: %s brought it. It has been released or deleted since.")},
+        {"queued", N_("Queued at %s.")},
+        {"on_hold", N_("On hold at %s.")},
+        {NULL, NULL},
+};
+
+static const struct code_text unanswered_texts[] = {
+        {"pending", N_("%s has not answered in time. More may be queued there.")},
+        {"failed", N_("%s cannot list its queue. More may be queued there.")},
+        {"not_connected", N_("%s is not connected. More may be queued there.")},
+        {NULL, NULL},
+};
+
+/* Prints the text for the "state" of `object`, about its "relay". A code is never used as a format. */
+static void print_state(FILE *out, int column, const struct code_text *table, const json_t *object)
+{
+	const char *state = field_text(object, "state"), *text = code_text_get(table, state);
+	const char *hole = text != state ? strstr(text, "%s") : NULL;
+	char line[512];
+
+	if (hole != NULL)
+		snprintf(line, sizeof line, "%.*s%s%s", (int)(hole - text), text, field_text(object, "relay"),
+		        hole + 2);
+	fprintf(out, "%*s", column, "");
+	print_wrapped(out, column, hole != NULL ? line : text);
+}
+
+static void print_message(FILE *out, const json_t *message)
+{
+	const char *state = field_text(message, "state"), *client = field_text(message, "client");
+	const char *id = field_text(message, "id"), *cause = refusal_cause_text(field_text(message, "cause"));
+	bool is_queued = json_object_get(message, "is_here") != NULL;
+
+	fprintf(out, "%s  <%s> -> <%s>\n", time_label(field_integer(message, "time"), true).text,
+	        field_text(message, "sender"), field_text(message, "recipient"));
+	print_state(out, INDENT, state_texts, message);
+	if (is_queued)
+		fprintf(out, _("  Its queue ID there: %s\n"), id);
+	if (client[0] != '\0')
+		fprintf(out, _("  The client was %s.\n"), client);
+	if (field_integer(message, "attempts") > 1)
+		fprintf(out, _("  This was the last of %lld attempts.\n"),
+		        field_integer(message, "attempts"));
+	if (cause != NULL)
+		fprintf(out, "%*s%s\n", INDENT, "", cause);
+	print_quotation(out, INDENT, field_text(message, "reply"));
+	if (strcmp(state, "quarantined") == 0)
+		fprintf(out, _("  To read it, type: meshctl quarantine show %s\n"), id);
+}
+
+void render_trace(FILE *out, const json_t *view)
+{
+	const json_t *messages = json_object_get(view, "messages");
+	const json_t *unanswered = json_object_get(view, "unanswered");
+
+	if (field_flag(view, "is_cut"))
+		fprintf(out, "%s\n", _("Older messages are left out."));
+	for (size_t i = 0; i < json_array_size(messages); i++)
+		print_message(out, json_array_get(messages, i));
+	if (json_array_size(messages) == 0) {
+		fprintf(out, _("No message from or to %s was found.\n"), field_text(view, "address"));
+		print_wrapped(out, 0,
+		        _("Mail that came straight to your server is only in that server's log. Mail that a "
+		          "relay "
+		          "refused in the session is only in that relay's log."));
+	}
+	for (size_t i = 0; i < json_array_size(unanswered); i++)
+		print_state(out, 0, unanswered_texts, json_array_get(unanswered, i));
+}
+
+const char *refusal_cause_text(const char *cause)
+{
+	static const struct code_text texts[] = {
+	        {"unsafe-address", N_("The sender or the recipient is not a plain address.")},
+	        {"too-large", N_("It is larger than 100 MiB. Only its beginning was kept.")},
+	        {"loop", N_("It came round for the third time: forwarding forms a loop.")},
+	        {NULL, NULL},
+	};
+	const char *text = code_text_get(texts, cause);
+
+	return text != cause ? text : NULL;
+}

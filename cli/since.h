@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Parses the value of --since.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <time.h>
+
+/*
+ * Takes an age ("90m", "2h", "3d"), or a local time: "14:00", which is the latest such time, "2026-12-26",
+ * or both with a blank or "T" between. Returns false for anything else.
+ */
+bool since_parse(const char *text, time_t now, time_t *out);

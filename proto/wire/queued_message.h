@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Queued messages: the envelopes that a relay lists for its operator, and for the member whose mail it is
+ * (SPEC 8.19). No header and no content is ever listed.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "proto/util/reason.h"
+
+enum {
+	QUEUED_MESSAGES_MAX = 100, /* in one listing: the newest */
+	QUEUED_ADDRESS_SIZE = 256, /* with the NUL (RFC 5321 4.5.3.1.3) */
+	QUEUE_ID_SIZE = 33,
+};
+
+/* One recipient of one message. The texts are printable ASCII, unless they come straight from the wire. */
+struct queued_message {
+	char id[QUEUE_ID_SIZE];           /* the MTA's */
+	uint32_t arrival_s;               /* since 1970 */
+	char sender[QUEUED_ADDRESS_SIZE]; /* "": the null sender */
+	char recipient[QUEUED_ADDRESS_SIZE];
+	uint8_t deferral; /* an enum deferral (proto/jobs.h), or a value of a later version */
+	char reason[REASON_SIZE];
+};
+
+/* All zeroes is an empty listing. */
+struct message_listing {
+	struct queued_message *list; /* owned */
+	unsigned count;
+	uint32_t total; /* that match; more than `count` if the listing was cut */
+};
+
+/* Returns true if `address` can select messages: empty, or printable ASCII without a blank, with an "@". */
+bool listing_address_is_valid(struct bytes address);

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Reads the ingress' message log: one struct message_record a line, as JSON. The files belong to the
+ * ingress' user, so root calls this only with that user's rights. Blocking.
+ */
+#pragma once
+
+#include "store/quarantine.h"
+
+#define MESSAGE_LOG_FILE "messages.log" /* in paths.ingress */
+#define MESSAGE_LOG_OLD_FILE "messages.log.1"
+
+/*
+ * Calls `visit` for each record, oldest first. Skips a line that is malformed, as one is while it is being
+ * written. A missing file is empty. Returns false, and sets errno, if a file cannot be read.
+ */
+typedef void message_log_visit_fn(void *context, const struct message_record *record);
+bool message_log_read(const struct paths *paths, message_log_visit_fn *visit, void *context);

@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`meshctl trace`, `queue` and `why ADDRESS`, on a saved message log and saved answers of relays."""
+
+import json
+import time
+
+import pytest
+
+from tests.cli.server import NET
+
+NOW = int(time.time())
+HOUR = 3600
+ANA = {"name": "ana", "key": "a" * 58, "is_self": False, "is_friend": True}
+QUEUED = {"id": "Q1", "time": NOW - 60, "age_s": 60, "sender": "", "recipient": "marta@luz.example"}
+
+
+def record(number, hours_ago, outcome, recipient="marta@luz.example"):
+    seconds = NOW - hours_ago * HOUR
+    return {
+        **{"id": f"20261226-100000-{number:08x}", "time": seconds, "relay": "ana", "relay_key": ANA["key"]},
+        **{"client": "203.0.113.4", "sender": "nico@outside.example", "recipient": recipient, "size": 9},
+        **{"outcome": outcome, "cause": "", "reply": "250 Ok"},
+    }
+
+
+@pytest.fixture
+def trace(server, daemon):
+    """A function that returns the states that `trace` finds. ana has one message; rosa is away."""
+    records = [
+        record(1, 30, "delivered", "Marta+news@luz.example"),
+        record(2, 4, "deferred"),
+        record(3, 3, "deferred"),
+        record(4, 2, "quarantined"),
+        record(5, 2, "canary"),
+        record(6, 1, "delivered", "martanna@luz.example"),
+    ]
+    lines = [json.dumps(each) + "\n" for each in records]
+    directory = server.prefix / "var/lib/meshd-ingress" / NET
+    directory.mkdir(parents=True)
+    (directory / "messages.log.1").write_text(lines[0])
+    (directory / "messages.log").write_text("".join(lines[1:]) + '{"cut off')
+    queues = [
+        {"relay": ANA, "state": "listed", "total": 1, "messages": [{**QUEUED, "reason": "450 later"}]},
+        {"relay": {**ANA, "name": "rosa"}, "state": "not_connected", "total": 0, "messages": []},
+    ]
+    daemon.reply = json.dumps({"result": {"id": 1, "queues": queues}}).encode()
+    return lambda *words: [
+        each["state"] for each in json.loads(server.ok("--json", "trace", *words))["messages"]
+    ]
+
+
+def test_all_sources_are_joined_by_time(trace):
+    assert trace("<marta@luz.example>") == ["delivered", "deferred", "left_quarantine", "queued"]
+    assert trace("marta+news@luz.example") == ["delivered", "queued"]
+    assert len(trace("outside.example")) == 5
+
+
+def test_since_takes_an_age_or_a_time(trace):
+    three_hours_ago = time.localtime(NOW - 3 * HOUR - 60)
+    for since in ("181m", *(time.strftime(form, three_hours_ago) for form in ("%H:%M", "%Y-%m-%d %H:%M"))):
+        assert trace("marta@luz.example", "--since", since) == ["deferred", "left_quarantine", "queued"]
+
+
+def test_the_screen_quotes_replies_and_names_a_relay_that_was_not_asked(server, trace):
+    screen = server.ok("trace", "marta@luz.example")
+    for text in ("the last of 2 attempts", "Queued at ana.", "  > 450 later", "rosa is not connected"):
+        assert text in screen
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        ["marta"],
+        ["a b@luz.example"],
+        ["x@luz.example", "--since", "2026-02-30"],
+        ["x@y.test", "--since", "2"],
+    ],
+)
+def test_bad_input_is_refused(server, words):
+    server.refuses("trace", *words)
+
+
+def test_why_does_not_advise_to_claim_the_domain_of_an_address(server, daemon):
+    daemon.reply = b'{"error": {"code": "unknown_domain"}}'
+    output = server.refuses("why", "marta@eva.example")
+    assert "meshctl trace marta@eva.example" in output and "domain add" not in output

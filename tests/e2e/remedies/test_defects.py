@@ -1,0 +1,231 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What goes wrong while every server answers, and how operators hear of it: status, trace and alerts.
+
+Waits of minutes or days are skipped by setting the clock of a relay's meshd forward. Those tests come last.
+"""
+
+import email
+import email.policy
+import re
+
+import pytest
+
+from tests.e2e.remedies.helpers import queue_at, send_through
+from tests.e2e.scenario import LUZ
+from tests.support.community import INGRESS, SECONDS, UNITS
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL_SENDER, NET
+
+pytestmark = pytest.mark.sandbox(seconds=300)
+
+MARTA = f"marta@{LUZ}"
+
+
+def command_in(finding):
+    """Returns the command of a remedy: what follows "type: ", or else all of it."""
+    return finding["remedy"].rpartition("type: ")[2]
+
+
+def wait_until_gone(community, name, code):
+    wait_until(
+        f"{name}'s status no longer shows {code}",
+        lambda: all(finding["code"] != code for finding in community.findings(name)),
+        SECONDS,
+        interval=1,
+    )
+
+
+def wait_for_empty_queue(community, name):
+    wait_until(
+        f"{name}'s queue is empty", lambda: not community[name].sh("postqueue -j"), SECONDS, interval=1
+    )
+
+
+def trace(community, name="luz", address=MARTA):
+    return community.query(name, f"trace {address}")["messages"]
+
+
+def mail_with(community, subject):
+    """Returns the messages in the external mailbox whose subject matches, strictly parsed."""
+    messages = (
+        email.message_from_string(text, policy=email.policy.strict) for text in community.mail.inbox()
+    )
+    return [message for message in messages if re.search(subject, message["Subject"])]
+
+
+class Clock:
+    """Restarts a member's meshd with a clock that the test can set forward."""
+
+    def __init__(self, machine, only_wall_clock=False):
+        self._machine, self._ahead_minutes = machine, 0
+        self._variables = (
+            "LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' FAKETIME_TIMESTAMP_FILE=/etc/clock "
+            f"FAKETIME_CACHE_DURATION=1 FAKETIME_DONT_FAKE_MONOTONIC={int(only_wall_clock)} "
+            "ASAN_OPTIONS=verify_asan_link_order=0"
+        )
+        self.skip(0)
+        self.restart_meshd()
+
+    def restart_meshd(self):
+        self._machine.sh(f"{self._variables} systemctl restart meshd@{NET}")
+
+    def skip(self, minutes):
+        self._ahead_minutes += minutes
+        self._machine.sh(f"echo +{self._ahead_minutes}m >/etc/clock.new; mv /etc/clock.new /etc/clock")
+
+    def skip_until(self, what, predicate):
+        """Skips six minutes at a time, and lets meshd catch up in between."""
+        return wait_until(what, lambda: predicate() or self.skip(6), SECONDS, interval=6)
+
+
+def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(community):
+    luz = community["luz"]
+    luz.sh(f"systemctl stop {INGRESS}")
+    queue_at(community, "ana")
+    (queued,) = trace(community)
+    assert (queued["state"], queued["relay"], queued["sender"]) == ("queued", "ana", EXTERNAL_SENDER)
+    assert "Connection refused" in queued["reply"]
+    assert trace(community, "ana", EXTERNAL_SENDER)[0]["id"] == queued["id"]
+    assert not trace(community, address=f"pepe@{LUZ}")
+    for name in ("luz", "ana"):
+        assert re.search(
+            rf"\d+ (s|min) .*<{EXTERNAL_SENDER}>.*\n.*connect", community.type(name, "meshctl queue")
+        )
+    community.wait_for_output("rosa", "meshctl members", "Queued for friends: 1 or more")
+
+    luz.sh(f"systemctl start {INGRESS}")
+    community.wait_for_output("luz", f"meshctl trace {MARTA} --since 1h", "Delivered: ana brought it")
+
+    luz.sh("postconf -e smtpd_end_of_data_restrictions=reject; systemctl restart postfix")
+    send_through(community, "rosa")
+    output = community.wait_for_output(
+        "luz", f"meshctl trace {EXTERNAL_SENDER}", "In quarantine: rosa brought"
+    )
+    luz.sh("postconf -X smtpd_end_of_data_restrictions; systemctl restart postfix")
+    assert "> 554 5.7.1" in output
+    assert "Subject: x" in community.type("luz", re.search("type: (.*)", output)[1])
+    community.type("luz", f"meshctl quarantine release {trace(community)[-1]['id']}")
+    states = [message["state"] for message in trace(community) if message["state"] != "deferred"]
+    assert states == ["delivered", "left_quarantine"]
+    assert f"meshctl trace {MARTA}" in community.type("luz", f"meshctl why {MARTA}")
+
+
+@pytest.mark.remedy("setting_missing", "relay_setting_missing")
+def test_an_upgrade_rewrites_main_cf_and_queued_mail_survives(community):
+    luz, rosa = community["luz"], community["rosa"]
+    luz.sh(f"systemctl stop {INGRESS}")
+    queue_at(community, "rosa")
+    unconfigured = re.sub(r"(?m)^virtual_.*\n", "", luz.read("/etc/postfix/main.cf")).replace("luz", "rosa")
+    rosa.write("/etc/postfix/main.cf", unconfigured)
+    rosa.sh("systemctl restart postfix; postqueue -f")
+    community.wait_for_output("rosa", "postqueue -j", "no-route-yet")
+    luz.sh(f"systemctl start {INGRESS}")
+
+    own = community.wait_for_finding("rosa", "setting_missing")
+    reported = community.wait_for_finding("luz", "relay_setting_missing")
+    assert community.status("rosa")["state"] == "failing"
+    assert command_in(own) == command_in(reported)
+    community.type("rosa", f"yes | {command_in(own)}")
+    wait_until_gone(community, "luz", "relay_setting_missing")
+    wait_for_empty_queue(community, "rosa")
+    assert not community.mail.bounces()
+
+
+@pytest.mark.remedy("rules_affect_friends", "relay_has_rules")
+def test_rules_that_act_on_friends_mail_are_named_to_both(community):
+    ana = community["ana"]
+    ana.write("/etc/postfix/checks", "/^Subject: invoice/ DISCARD\n")
+    ana.sh("postconf -e always_bcc=archive@localhost header_checks=regexp:/etc/postfix/checks; meshctl check")
+    reported = community.wait_for_finding("luz", "relay_has_rules")
+    assert reported["reason"] == "always_bcc header_checks"
+    assert "> always_bcc header_checks" in community.type("ana", command_in(reported))
+    own = community.wait_for_finding("ana", "rules_affect_friends")
+    ana.sh("postconf -X always_bcc header_checks; systemctl reload postfix")
+    community.type("ana", command_in(own))
+    wait_until_gone(community, "luz", "relay_has_rules")
+
+
+@pytest.mark.remedy("outbound_stuck", "relay_outbound_stuck")
+def test_outgoing_port_25_is_shut_at_a_relay(community):
+    rosa = community["rosa"]
+    chain = "chain out { type filter hook output priority 0; oifname wan tcp dport 25 reject; }"
+    rosa.run("nft", f"table inet provider {{ {chain}; }}")
+    rosa.run("sendmail", "-f", "", EXTERNAL_SENDER, input="Subject: a bounce\n\nx\n")
+    community.wait_for_output("rosa", "postqueue -j", "delay_reason")
+    rosa.sh("meshctl check")
+    reported = community.wait_for_finding("luz", "relay_outbound_stuck")
+    assert "reason" not in reported
+    assert "> connect to mail.outside.example" in community.type("rosa", command_in(reported))
+
+    own = community.wait_for_finding("rosa", "outbound_stuck")
+    rosa.sh("nft delete table inet provider")
+    community.type("rosa", command_in(own))
+    wait_until_gone(community, "luz", "relay_outbound_stuck")
+    rosa.sh("postsuper -d ALL")
+
+
+def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(community):
+    """rosa's Postfix is down, so the mail goes straight to the MX. The command fails at its first call."""
+    rosa = community["rosa"]
+    community.configure("rosa", "alert_to", EXTERNAL_SENDER)
+    rosa.sh("systemctl stop postfix")
+    clock = Clock(rosa)
+    (alert,) = clock.skip_until(
+        "the alert arrives", lambda: mail_with(community, r"^\[ALERT relay_mta_down]")
+    )
+    assert alert["Date"].datetime and alert["Message-ID"] and "meshctl doctor" in alert.get_content()
+
+    script = '[ -e /tmp/alerts ] || { touch /tmp/alerts; exit 1; }\necho "$1 $MESHD_SUBJECT" >>/tmp/alerts\n'
+    rosa.write("/usr/local/bin/notify", f"#!/bin/sh\n{script}", 0o755)
+    community.configure("rosa", "alert_to", None)
+    community.configure("rosa", "alert_command", "/usr/local/bin/notify topic")
+    clock.restart_meshd()
+    community.wait_for_finding("rosa", "relay_mta_down")
+    rosa.sh("systemctl start postfix; meshctl check")
+    clock.skip_until(
+        "the command hears of the end", lambda: "RESOLVED" in rosa.sh("cat /tmp/alerts", check=False)
+    )
+    assert rosa.read("/tmp/alerts").startswith("topic [RESOLVED ")
+    community.configure("rosa", "alert_command", None)
+    rosa.sh(f"systemctl restart meshd@{NET}")
+
+
+@pytest.mark.remedy("queue_stuck", "relay_queue_stuck")
+def test_mail_is_stuck_at_a_relay_although_the_home_is_up(community):
+    ana = community["ana"]
+    ana.sh("postconf -e content_filter=smtp:[127.0.0.1]:10024; systemctl restart postfix")
+    queue_at(community, "ana")
+    Clock(ana).skip_until(
+        "luz hears of it",
+        lambda: any(each["code"] == "relay_queue_stuck" for each in community.findings("luz")),
+    )
+    reported = community.wait_for_finding("luz", "relay_queue_stuck")
+    assert "> connect to 127.0.0.1" in community.type("ana", command_in(reported))
+
+    own = community.wait_for_finding("ana", "queue_stuck")
+    ana.sh("postconf -X content_filter; systemctl restart postfix; postsuper -r ALL")
+    community.type("ana", command_in(own))
+    wait_for_empty_queue(community, "ana")
+
+
+def test_one_relay_writes_for_a_dead_home_and_again_before_mail_bounces(community):
+    community.configure("luz", "alert_to", EXTERNAL_SENDER)
+    for name in ("ana", "rosa"):
+        community.wait_for_output(name, "meshctl log", "alert address changed member=luz")
+    community["luz"].sh(f"systemctl stop {UNITS}")
+    clocks = [Clock(community[name], only_wall_clock=True) for name in ("ana", "rosa")]
+    queue_at(community, "ana")
+
+    def after(minutes, subject):
+        def has_arrived():
+            arrived = mail_with(community, subject)
+            for clock in () if arrived else clocks:
+                clock.skip(minutes)
+            return arrived
+
+        return wait_until(f"{subject!r} arrives", has_arrived, SECONDS, interval=8)
+
+    (notice,) = after(61, "^The mail server of luz is away$")
+    assert notice["Return-Path"] == "<>" and notice["Message-ID"]
+    assert "meshctl status" in notice.get_content()
+    after(12 * 24 * 60, "^Mail for luz will bounce soon$")
