@@ -37,6 +37,12 @@ const struct command command_table[] = {
 		.examples = {"members", "members --page >mail.html"},
 	},
 	{
+		.name = "dnssec", .run = command_dnssec, .group = GROUP_INSPECT,
+		.summary = N_("check the pool's signatures; print DS records when they are safe"),
+		.details = N_("It also guides the adding and the removing of a publisher."),
+		.examples = {"dnssec"},
+	},
+	{
 		.name = "log", .run = command_log, .group = GROUP_INSPECT,
 		.synopsis = N_("[WORD]"), .max_arguments = 1,
 		.summary = N_("show recent events"),

@@ -380,6 +380,14 @@ uint32_t core_query_queues(struct core *core, struct timestamp now, const char *
 	return queue_queries_start(&core->queries, &core->ctx, &inputs, address);
 }
 
+void core_check_dnssec(struct core *core, struct timestamp now)
+{
+	core->ctx.now = now;
+	delegation_refresh(&core->delegation);
+	dnssec_monitor_refresh(&core->dnssec);
+	core_run_all(core);
+}
+
 void core_refresh_health(struct core *core, struct timestamp now)
 {
 	core->ctx.now = now;

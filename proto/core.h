@@ -80,6 +80,9 @@ void core_check(struct core *core, struct timestamp now);
  */
 uint32_t core_query_queues(struct core *core, struct timestamp now, const char *address);
 
+/* Starts only the lookups of the pools' name servers, DS records and signatures. */
+void core_check_dnssec(struct core *core, struct timestamp now);
+
 /* Recomputes the diagnoses and warnings from the current state, before they are shown. Starts no probe. */
 void core_refresh_health(struct core *core, struct timestamp now);
 

@@ -310,3 +310,15 @@ const struct queue_query *core_view_queue_query(const struct core *core, uint32_
 {
 	return queue_queries_get(&core->queries, id);
 }
+
+struct guard_view core_view_dnssec(const struct core *core, unsigned pool)
+{
+	struct health_inputs inputs = core_health_inputs(core);
+
+	return dnssec_guard_view(&core->ctx, &inputs, pool);
+}
+
+bool core_view_dnssec_is_pending(const struct core *core)
+{
+	return dnssec_monitor_is_busy(&core->dnssec, &core->delegation);
+}

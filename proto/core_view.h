@@ -10,6 +10,7 @@
 
 #include "proto/core.h"
 #include "proto/health/check_round.h"
+#include "proto/health/dnssec_findings.h"
 #include "proto/health/relay_health.h"
 #include "proto/health/warnings.h"
 #include "proto/relay/queue_query.h"
@@ -118,3 +119,9 @@ unsigned core_view_claims(const struct core *core, const char *domain, struct cl
 
 /* Returns the MX of an own or relayed domain. All fields are empty if it is not monitored. */
 struct mx_view core_view_mx(const struct core *core, const char *domain);
+
+/* Returns what the functions of pool/ds_guard.h read, for the pool with this index in the settings. */
+struct guard_view core_view_dnssec(const struct core *core, unsigned pool);
+
+/* Returns true until the lookups of core_check_dnssec() have ended. */
+bool core_view_dnssec_is_pending(const struct core *core);

@@ -5,6 +5,7 @@
 
 #include "agent/agent.h"
 #include "agent/control/json.h"
+#include "agent/control/json_dnssec.h"
 #include "proto/util/alloc.h"
 #include "store/lines.h"
 
@@ -54,6 +55,18 @@ static json_t *run_check(struct agent *agent, const struct call *call)
 {
 	core_check(agent->core, call->now);
 	return run_status(agent, call);
+}
+
+static json_t *run_dnssec(struct agent *agent, const struct call *call)
+{
+	core_tick(agent->core, call->now); /* the waits are relative to the core's time */
+	return success(json_dnssec(agent->core));
+}
+
+static json_t *run_check_dnssec(struct agent *agent, const struct call *call)
+{
+	core_check_dnssec(agent->core, call->now);
+	return run_dnssec(agent, call);
 }
 
 /* Serves `members`, which has no argument, and `find`. */
@@ -149,6 +162,8 @@ static const struct command {
         {"status", 0, 0, run_status},
         {"why", 1, 1, run_why},
         {"check", 0, 0, run_check},
+        {"dnssec", 0, 0, run_dnssec},
+        {"check-dnssec", 0, 0, run_check_dnssec},
         {"members", 0, 0, run_members},
         {"find", 1, 1, run_members},
         {"routes", 0, 0, run_routes},

@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "agent/control/json_dnssec.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/failure.h"
@@ -75,6 +76,11 @@ static void set_reason(json_t *object, const char *reason)
 	set_optional_text(object, "subject", parsed.subject);
 }
 
+void json_set_reason(json_t *object, const char *reason)
+{
+	set_reason(object, reason);
+}
+
 /* Sets an address unless its length is 0. */
 static void set_address(json_t *object, const char *name, const struct address *address)
 {
@@ -133,6 +139,11 @@ static json_t *key_reference(const struct core *core, const uint8_t *key)
 		return json_null();
 	member = core_view_member(core, key);
 	return member_reference(&member);
+}
+
+json_t *json_member_reference(const struct core *core, const uint8_t *key)
+{
+	return key_reference(core, key);
 }
 
 static void add_card_fields(json_t *object, const struct card *card)
@@ -448,6 +459,7 @@ json_t *json_status(const struct instance *instance)
 	set(object, "serves", served_members(core));
 	set_flag(object, "offers_relay", node.settings->relay);
 	set_flag(object, "is_publishing", node.is_publishing);
+	set(object, "signed_pools", json_signed_pools(instance->core));
 	add_counters(object, &node);
 	if (node.ingress != NULL)
 		add_ingress(object, &node);

@@ -10,6 +10,7 @@
 #include "agent/jobs/job.h"
 #include "agent/net/zone_rr.h"
 #include "proto/util/alloc.h"
+#include "proto/util/failure.h"
 
 enum {
 	/* Together below WORKER_TIMEOUT_MS */
@@ -115,7 +116,7 @@ static void validate_ds_set(struct dns_client *client, struct dns_zone *parent, 
 	} else if (read_ds_set(response, pool, result)) {
 		result->status = DS_VALIDATED;
 	} else {
-		snprintf(result->reason, sizeof result->reason, "its DS records are too many, or malformed");
+		snprintf(result->reason, sizeof result->reason, "%s", failure_reason(FAILURE_BAD_RESPONSE));
 	}
 	ldns_pkt_free(response);
 	dns_validator_fini(&validator);

@@ -8,6 +8,7 @@
 
 #include "agent/jobs/blocking_io.h"
 #include "proto/util/assert.h"
+#include "proto/util/failure.h"
 
 static const char trust_anchor_path[] = "/usr/share/dns/root.key";
 static const char root_hints_path[] = "/usr/share/dns/root.hints";
@@ -111,9 +112,9 @@ static enum dns_security read_result(
 	if (result->bogus)
 		return fail(validator, DNS_BOGUS, result->why_bogus != NULL ? result->why_bogus : "bogus");
 	if (result->rcode != LDNS_RCODE_NOERROR && result->rcode != LDNS_RCODE_NXDOMAIN)
-		return fail(validator, DNS_INDETERMINATE, "no name server gives an answer");
+		return fail(validator, DNS_INDETERMINATE, "SERVFAIL");
 	if (ldns_wire2pkt(response, result->answer_packet, (size_t)result->answer_len) != LDNS_STATUS_OK)
-		return fail(validator, DNS_INDETERMINATE, "malformed response");
+		return fail(validator, DNS_INDETERMINATE, failure_reason(FAILURE_BAD_RESPONSE));
 	return result->secure ? DNS_SECURE : DNS_INSECURE;
 }
 
@@ -125,13 +126,12 @@ enum dns_security dns_validate(
 
 	*response = NULL;
 	if (access(trust_anchor_path, R_OK) != 0)
-		return fail(
-		        validator, DNS_INDETERMINATE, "the root key of the package dns-root-data is missing");
+		return fail(validator, DNS_INDETERMINATE, failure_reason(FAILURE_NO_ROOT_KEY));
 	lookup = resolve(validator, name, type);
 	if (lookup.error != UB_NOERROR)
 		security = fail(validator, DNS_INDETERMINATE, ub_strerror(lookup.error));
 	else if (!lookup.is_done)
-		security = fail(validator, DNS_INDETERMINATE, "no answer in time");
+		security = fail(validator, DNS_INDETERMINATE, failure_reason(FAILURE_TIMEOUT));
 	else
 		security = read_result(validator, lookup.result, response);
 	ub_resolve_free(lookup.result);

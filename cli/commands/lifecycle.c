@@ -65,8 +65,9 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 		        "on. A day later type: meshctl domain remove %s\n"),
 		        step++, settings->domains[i].text, settings->domains[i].text);
 	if (settings->publish)
-		print(_("%u. Ask whoever added the NS records of %s to delete the one of this "
-		        "server. Keep the name server running for two days after that.\n"),
+		print(_("%u. Ask whoever added the NS records of %s to delete the one of this server. Keep "
+		        "the name server running for two days after that. To see when its DS record can go, "
+		        "type: meshctl dnssec\n"),
 		        step++, settings->pools[0].text);
 	if (mta_is_relay(cli))
 		print(_("%u. Wait ten minutes, and until no mail for friends is queued. To check, type: "

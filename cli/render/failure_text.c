@@ -35,6 +35,7 @@ static const struct code_text failure_texts[] = {
         {"too-many-queries", N_("the lookup needs too many queries")},
         {"servers-disagree", N_("its name servers give different answers")},
         {"no-mx", N_("it has no MX record")},
+        {"no-root-key", N_("the key of the root zone is missing; the package dns-root-data has it")},
         {"null-mx", N_("this is a null MX, which says that the domain accepts no mail")},
         {"bad-driver-output", N_("the output of the MTA driver is malformed")},
         {NULL, NULL},

@@ -6,6 +6,7 @@
 
 #include "cli/i18n.h"
 #include "cli/render/config_error.h"
+#include "cli/render/dnssec.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/messages.h"
 #include "cli/render/text.h"
@@ -79,7 +80,9 @@ static json_t *placeholder_values(
 		set_text(values, from_finding[i], field_text(finding, from_finding[i]));
 	set_member_values(values, field_object(finding, "member"), template);
 	set_text(values, "witness", member_label(field_object(finding, "witness")).text);
-	set_text(values, "detail", code_text_get(details, field_text(finding, "detail")));
+	set_text(values, "detail",
+	        code_text_get(field_equals(finding, "code", "ns_bogus") ? copy_verdict_texts : details,
+	                field_text(finding, "detail")));
 	set_text(values, "pool", pool);
 	set_text(values, "vpn_unit", strcmp(field_text(view, "vpn"), "wireguard") == 0 ? "wg-quick" : "tinc");
 	set_text(values, "parent", dot != NULL ? dot + 1 : "");

@@ -183,6 +183,13 @@ static const struct message_template templates[] = {
                         "ask who runs {host} to type: meshctl doctor\nUntil then take {mx} out of your MX"),
         },
         {
+                .code = "pool_bogus",
+                .headline = N_("SENDERS REJECT THE SIGNATURES OF YOUR POOL"),
+                .text = N_("{pool} has a DS record, but no name server has a copy that validates. Senders "
+                           "who check DNSSEC defer the mail of all members. Some bounce it after a day."),
+                .remedy = "meshctl dnssec",
+        },
+        {
                 .code = "pool_foreign_address",
                 .headline = N_("A NAME SERVER SENDS YOUR MAIL TO A FOREIGN ADDRESS"),
                 .text = N_("The name server {host} gives the address {address} for {mx}. That is neither one "
@@ -544,6 +551,63 @@ static const struct message_template templates[] = {
                 .text = N_("The name server {host} answers, but meshd of {member} is silent. So its copy of "
                            "{pool} gets old. Mail can be deferred, or bounce."),
                 .remedy = N_("ask {member} to type: meshctl doctor"),
+        },
+        {
+                .code = "dnssec_ready",
+                .text = N_("Every name server serves a signed copy of {pool}. With DS records in {parent}, "
+                           "senders can verify the relays (DANE)."),
+                .remedy = "meshctl dnssec",
+        },
+        {
+                .code = "ds_not_validated",
+                .text = N_("This server can't validate the DS records of {pool}. So it keeps the keys that "
+                           "it has: it learns no new publisher's, and drops no stolen one."),
+                .quote = N_("The error was:"),
+                .remedy = N_("check the clock, and the resolver in /etc/resolv.conf. For the root's key, "
+                             "type: apt install --reinstall dns-root-data"),
+        },
+        {
+                .code = "publisher_without_ds",
+                .text = N_("No DS record names the key of the name server {host}. Resolvers that validate "
+                           "reject its answers, and some don't try another server."),
+                .remedy = "meshctl dnssec",
+        },
+        {
+                .code = "ns_bogus",
+                .text = N_("Resolvers that validate reject answers of the name server {host}: {detail}. Some "
+                           "don't try another server."),
+                .remedy = N_("{ask}meshctl doctor\nIf that doesn't help, ask the friend who has the domain "
+                             "{parent} to delete this DNS record: {pool}. NS {host}."),
+                .unknown_member = N_("its operator"),
+        },
+        {
+                .code = "signatures_expiring",
+                .text = N_("The name server {host} has an old copy of {pool}. Days until its signatures "
+                           "expire: {count}."),
+                .remedy = N_("{ask}meshctl doctor\nIf that doesn't help, ask the friend who has the domain "
+                             "{parent} to delete this DNS record: {pool}. NS {host}."),
+                .unknown_member = N_("its operator"),
+        },
+        {
+                .code = "ds_without_key",
+                .text = N_(
+                        "{parent} has a DS record for {pool} whose key no publisher has. If it is mistyped, "
+                        "a name server fails. If it is somebody else's, that key can forge the zone."),
+                .remedy = "meshctl dnssec",
+        },
+        {
+                .code = "ds_unused",
+                .text = N_("{parent} still has a DS record for the key of {member}, who runs no name server "
+                           "of {pool}. That key can still sign the zone."),
+                .remedy = "meshctl dnssec",
+                .unknown_member = N_("a former publisher"),
+        },
+        {
+                .code = "mx_without_tlsa",
+                .text = N_("{host}, an MX of {domain}, has no TLSA record that senders can validate. An "
+                           "attacker on the path can pose as that host, so DANE doesn't protect the domain."),
+                .remedy = N_("if that host is in the pool, type: meshctl dnssec\nIf not, delete that MX "
+                             "record, or publish a TLSA record at _25._tcp.{host} in a signed zone"),
         },
         {
                 .code = "single_path_to_publishers",

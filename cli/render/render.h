@@ -17,6 +17,7 @@ void render_why(FILE *out, const json_t *view);     /* why.c */
 void render_members(FILE *out, const json_t *view); /* lists.c */
 void render_routes(FILE *out, const json_t *view);  /* lists.c */
 void render_queue(FILE *out, const json_t *view);   /* lists.c */
+void render_dnssec(FILE *out, const json_t *view);  /* dnssec.c */
 void render_log(FILE *out, const json_t *view);     /* lists.c */
 void render_trace(FILE *out, const json_t *view);   /* trace.c */
 void render_page(FILE *out, const json_t *view);    /* page.c: the answer to `members`, as HTML */

@@ -193,6 +193,22 @@ static void print_domain_group(FILE *out, const json_t *view, size_t index)
 		print_failed_path(out, view, first);
 }
 
+static void print_signed_pools(FILE *out, const json_t *view)
+{
+	const json_t *pools = json_object_get(view, "signed_pools");
+
+	for (size_t i = 0; i < json_array_size(pools); i++) {
+		const json_t *pool = json_array_get(pools, i);
+		long long days = field_integer(pool, "days_left");
+
+		fprintf(out,
+		        ngettext("DNSSEC is on for %s. Its signatures last %lld more day.\n",
+		                "DNSSEC is on for %s. Its signatures last %lld more days.\n",
+		                (unsigned long)days),
+		        field_text(pool, "pool"), days);
+	}
+}
+
 /* Prints what this server does for others. */
 static void print_services(FILE *out, const json_t *view)
 {
@@ -253,6 +269,7 @@ void render_status(FILE *out, const json_t *view)
 	print_relay_lines(out, view);
 	print_quarantine(out, view);
 	print_services(out, view);
+	print_signed_pools(out, view);
 	for (size_t i = 0; i < json_array_size(warnings); i++)
 		finding_print(out, view, json_array_get(warnings, i), 0, 2);
 	if (json_array_size(warnings) == 0 && calm_headline(view) != NULL)

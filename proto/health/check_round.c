@@ -32,7 +32,7 @@ static bool dns_is_pending(const struct progress *progress)
 		if (inputs->mx_monitor->jobs[i] != 0)
 			return true;
 	}
-	return inputs->delegation->job_id != 0;
+	return dnssec_monitor_is_busy(inputs->dnssec, inputs->delegation) || inputs->dane->job_id != 0;
 }
 
 static bool depends_on_a_report(const struct path_checks *checks)

@@ -80,6 +80,7 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_CLIENT_HIDDEN_BY_PROXY] = {"client_hidden_by_proxy", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_CLIENT_HIDDEN_REMOTE] = {"client_hidden_remote", STAGE_NONE, SEVERITY_ADVICE},
 
+        [FINDING_POOL_BOGUS] = {"pool_bogus", STAGE_DNS, SEVERITY_ACTION},
         [FINDING_DNS_SELF_HOSTED_ONLY] = {"dns_self_hosted_only", STAGE_NONE, SEVERITY_ACTION},
 
         [FINDING_ZONE_TRANSFER_PENDING] = {"zone_transfer_pending", STAGE_NONE, SEVERITY_ACTION},
@@ -91,6 +92,15 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_NS_STALE] = {"ns_stale", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_PUBLISHER_SILENT] = {"publisher_silent", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_SINGLE_PATH_TO_PUBLISHERS] = {"single_path_to_publishers", STAGE_NONE, SEVERITY_ADVICE},
+
+        [FINDING_DNSSEC_READY] = {"dnssec_ready", STAGE_NONE, SEVERITY_ADVICE},
+        [FINDING_DS_NOT_VALIDATED] = {"ds_not_validated", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_PUBLISHER_WITHOUT_DS] = {"publisher_without_ds", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_NS_BOGUS] = {"ns_bogus", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_SIGNATURES_EXPIRING] = {"signatures_expiring", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_DS_WITHOUT_KEY] = {"ds_without_key", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_DS_UNUSED] = {"ds_unused", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_MX_WITHOUT_TLSA] = {"mx_without_tlsa", STAGE_NONE, SEVERITY_ACTION},
 
         [FINDING_FRIEND_LEFT] = {"friend_left", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_FRIEND_ADDRESS_CHANGED] = {"friend_address_changed", STAGE_NONE, SEVERITY_ACTION},

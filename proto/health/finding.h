@@ -121,6 +121,7 @@ enum finding_code {
 	FINDING_CLIENT_HIDDEN_REMOTE,   /* it is on another machine, and sees ours */
 
 	/* Warnings about the DNS of own domains */
+	FINDING_POOL_BOGUS,           /* no name server of pool that answers has a copy that validates */
 	FINDING_DNS_SELF_HOSTED_ONLY, /* domain: mail arrives, but only while we are up */
 
 	/* Warnings about the pool's name servers */
@@ -133,6 +134,16 @@ enum finding_code {
 	FINDING_NS_STALE,
 	FINDING_PUBLISHER_SILENT,
 	FINDING_SINGLE_PATH_TO_PUBLISHERS, /* member */
+
+	/* Warnings about DNSSEC and DANE. All but the last set pool */
+	FINDING_DNSSEC_READY,
+	FINDING_DS_NOT_VALIDATED,     /* reason */
+	FINDING_PUBLISHER_WITHOUT_DS, /* host, member: as in the next two */
+	FINDING_NS_BOGUS,             /* detail is the verdict on its copy */
+	FINDING_SIGNATURES_EXPIRING,  /* count is the days that are left */
+	FINDING_DS_WITHOUT_KEY,
+	FINDING_DS_UNUSED,       /* member has the key */
+	FINDING_MX_WITHOUT_TLSA, /* domain, host */
 
 	/* Warnings about friends and their mail */
 	FINDING_FRIEND_LEFT,            /* member */

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "proto/health/dnssec_findings.h"
 #include "proto/health/relay_health.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
@@ -226,6 +227,8 @@ static struct finding diagnose_dns(const struct path *path)
 	finding = diagnose_pool_outage(path->inputs);
 	if (finding.code == FINDING_NONE)
 		finding = diagnose_pool_answers(path);
+	if (finding.code == FINDING_NONE)
+		finding = dnssec_diagnose(path->ctx, path->inputs);
 	if (finding.code != FINDING_NONE || mx == NULL || mx->last_lookup == MX_LOOKUP_OK)
 		return finding;
 	if (mx->last_lookup == MX_LOOKUP_NO_ANSWER)

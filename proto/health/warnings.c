@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "proto/health/defect_warnings.h"
+#include "proto/health/dnssec_findings.h"
 #include "proto/health/relay_health.h"
 #include "proto/membership/friends_clock.h"
 #include "proto/membership/trust_graph.h"
@@ -367,6 +368,16 @@ static void check_pool(struct survey *survey)
 		add(survey, FINDING_SINGLE_PATH_TO_PUBLISHERS, sole_link->key, NULL);
 }
 
+static void check_dnssec(struct survey *survey)
+{
+	unsigned count;
+	struct finding *list = dnssec_warnings(survey->ctx, survey->inputs, &count);
+
+	for (unsigned i = 0; i < count; i++)
+		*add(survey, list[i].code, NULL, NULL) = list[i];
+	free(list);
+}
+
 /* --- Friends --- */
 
 static void check_friends(struct survey *survey)
@@ -654,6 +665,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 		check_public_address(&survey);
 	check_domain_dns(&survey);
 	check_pool(&survey);
+	check_dnssec(&survey);
 	check_friends(&survey);
 	check_own_relays(&survey);
 	check_own_mail(&survey);

@@ -9,8 +9,7 @@ enum {
 	POLL_INTERVAL_MS = 60000,
 	IDLE_POLL_INTERVAL_MS = 300000,
 	UNSETTLED_POLL_INTERVAL_MS = 10000,
-	/* For this long after a DS appears, publishers are still exchanging keys. */
-	UNSETTLED_MS = 120000,
+	UNSETTLED_MS = 120000, /* twice the time that publishers need to exchange their keys */
 };
 
 void dnssec_monitor_fini(struct dnssec_monitor *monitor)
@@ -267,13 +266,19 @@ static void follow_copies(
 
 /* --- Lookups --- */
 
+static bool is_recent(const struct pool_dnssec *pool, int64_t since_ms)
+{
+	return since_ms != 0 && pool->checked_ms < since_ms + UNSETTLED_MS;
+}
+
 static int64_t poll_interval_ms(const struct pool_dnssec *pool, const struct context *ctx)
 {
-	for (unsigned i = 0; i < pool->key_count; i++) {
-		if (pool->keys[i].lacking_ms != 0 &&
-		        pool->checked_ms < pool->keys[i].lacking_ms + UNSETTLED_MS)
-			return UNSETTLED_POLL_INTERVAL_MS;
-	}
+	bool is_unsettled = is_recent(pool, pool->failing_ms);
+
+	for (unsigned i = 0; i < pool->key_count; i++)
+		is_unsettled |= is_recent(pool, pool->keys[i].lacking_ms);
+	if (is_unsettled)
+		return UNSETTLED_POLL_INTERVAL_MS;
 	return ctx->settings->publish || pool_has_ds(pool) ? POLL_INTERVAL_MS : IDLE_POLL_INTERVAL_MS;
 }
 
@@ -427,4 +432,13 @@ void dnssec_monitor_refresh(struct dnssec_monitor *monitor)
 {
 	for (unsigned i = 0; i < POOLS_MAX; i++)
 		monitor->pools[i].next_ms = 0;
+}
+
+bool dnssec_monitor_is_busy(const struct dnssec_monitor *monitor, const struct delegation *delegation)
+{
+	for (unsigned i = 0; i < POOLS_MAX; i++) {
+		if (monitor->pools[i].job_id != 0)
+			return true;
+	}
+	return delegation->job_id != 0;
 }

@@ -9,7 +9,7 @@
  * that have our DNSKEY set would reject that publisher's answers.
  *
  * It polls when the name servers change, and every minute; a member that does not publish, every five minutes
- * while there is no DS.
+ * while there is no DS. For two minutes after a copy lacks a key or validation fails, it polls every 10 s.
  *
  * Effects: JOB_POOL_DNSSEC, one for each pool at a time; EFFECT_PERSIST under PERSIST_POOL_KEYS.
  * Log events: EVENT_DS_ADDED, EVENT_DS_REMOVED, EVENT_DNSKEY_ADDED.
@@ -79,6 +79,9 @@ int64_t dnssec_monitor_deadline(const struct dnssec_monitor *monitor, const stru
 
 /* Makes the lookups due now. */
 void dnssec_monitor_refresh(struct dnssec_monitor *monitor);
+
+/* Returns true while a lookup of the delegation or of a pool is in flight. */
+bool dnssec_monitor_is_busy(const struct dnssec_monitor *monitor, const struct delegation *delegation);
 
 /* Stores the result of a JOB_POOL_DNSSEC, which is borrowed. */
 void dnssec_monitor_on_result(struct dnssec_monitor *monitor, struct context *ctx,

@@ -14,6 +14,7 @@ const char *copy_verdict_name(enum copy_verdict verdict)
 	        [COPY_EXPIRED] = "expired",
 	        [COPY_NOT_YET_VALID] = "not-yet-valid",
 	        [COPY_FOREIGN_KEY] = "foreign-key",
+	        [COPY_STALE] = "stale",
 	        [COPY_NO_DS] = "no-ds",
 	        [COPY_LACKS_KEY] = "lacks-key",
 	        [COPY_GOOD] = "good",
@@ -55,8 +56,7 @@ const char *guard_step_name(enum guard_step step)
 
 /* --- Name servers --- */
 
-/* Returns entry `index` of the delegation if it is a server of this pool, else NULL. */
-static const struct name_server *server_at(const struct guard_view *view, unsigned index)
+const struct name_server *ds_guard_server(const struct guard_view *view, unsigned index)
 {
 	const struct name_server *server = &view->delegation->list[index];
 
@@ -92,6 +92,33 @@ static bool lacks_key_in_use(const struct guard_view *view, const struct zone_co
 	return false;
 }
 
+int64_t copy_days_left(const struct context *ctx, const struct zone_copy *copy)
+{
+	return max_ms(copy->expires_s - ctx->now.wall_ms / 1000, 0) / ZONE_DAY_S;
+}
+
+static bool is_running(const struct guard_view *view, const struct member *member)
+{
+	return member_is_self(member) || member_is_alive(member, view->ctx->now.mono_ms);
+}
+
+/* Returns the verdict on a valid copy whose key no DS names. */
+static enum copy_verdict verdict_without_ds(const struct guard_view *view, const struct zone_copy *copy)
+{
+	const struct member *publisher = members_find(view->members, copy->publisher);
+
+	/* Nothing protects the answer yet. Without this, whoever forges it would choose the DS that we print.
+	 */
+	if (!has_dnskey(publisher, copy->signer))
+		return COPY_FOREIGN_KEY;
+	if (pool_has_ds(view->pool))
+		return COPY_NO_DS;
+	/* After the first DS records its publisher has to take in the others' keys. */
+	return is_running(view, publisher) && copy_days_left(view->ctx, copy) >= COPY_DAYS_LEFT_MIN
+	               ? COPY_GOOD
+	               : COPY_STALE;
+}
+
 enum copy_verdict ds_guard_verdict(const struct guard_view *view, const struct address *address)
 {
 	static const enum copy_verdict faults[SIGNATURE_STATUSES] = {
@@ -109,16 +136,13 @@ enum copy_verdict ds_guard_verdict(const struct guard_view *view, const struct a
 		return faults[copy->status];
 	if (pool_find_key(view->pool, copy->signer) != NULL)
 		return lacks_key_in_use(view, copy) ? COPY_LACKS_KEY : COPY_GOOD;
-	/* Nothing protects the answer yet. Without this, whoever forges it would choose the DS that we print.
-	 */
-	if (!has_dnskey(members_find(view->members, copy->publisher), copy->signer))
-		return COPY_FOREIGN_KEY;
-	return pool_has_ds(view->pool) ? COPY_NO_DS : COPY_GOOD;
+	return verdict_without_ds(view, copy);
 }
 
 bool copy_is_bogus(enum copy_verdict verdict)
 {
-	return verdict != COPY_NO_ANSWER && verdict != COPY_LACKS_KEY && verdict != COPY_GOOD;
+	return verdict != COPY_NO_ANSWER && verdict != COPY_STALE && verdict != COPY_LACKS_KEY &&
+	       verdict != COPY_GOOD;
 }
 
 /* Returns the number of the pool's delegated name servers, and in `*good` of those with a good copy. */
@@ -128,7 +152,7 @@ static unsigned count_servers(const struct guard_view *view, unsigned *good)
 
 	*good = 0;
 	for (unsigned i = 0; i < view->delegation->count; i++) {
-		const struct name_server *server = server_at(view, i);
+		const struct name_server *server = ds_guard_server(view, i);
 
 		if (server == NULL)
 			continue;
@@ -155,7 +179,7 @@ const struct member *ds_guard_publisher(const struct guard_view *view, const str
 static bool may_be_failing_server(const struct guard_view *view, const struct member *publisher)
 {
 	for (unsigned i = 0; i < view->delegation->count; i++) {
-		const struct name_server *server = server_at(view, i);
+		const struct name_server *server = ds_guard_server(view, i);
 		const struct zone_copy *copy =
 		        server != NULL ? pool_find_copy(view->pool, &server->address) : NULL;
 
@@ -178,8 +202,7 @@ enum ds_role ds_guard_role(const struct guard_view *view, const struct pool_key 
 		return DS_IN_USE;
 	if (key->used_ms != 0 || !has_dnskey(publisher, key->dnskey) || publisher->beacon.draining)
 		return DS_UNUSED;
-	return member_is_self(publisher) || member_is_alive(publisher, view->ctx->now.mono_ms) ? DS_JOINING
-	                                                                                       : DS_UNUSED;
+	return is_running(view, publisher) ? DS_JOINING : DS_UNUSED;
 }
 
 /* --- The next step --- */
@@ -209,8 +232,8 @@ static void advise_signers(
         const struct guard_view *view, enum copy_verdict verdict, struct guard_advice *advice)
 {
 	for (unsigned i = 0; i < view->delegation->count; i++) {
-		if (server_at(view, i) != NULL)
-			advise_signer(view, &server_at(view, i)->address, verdict, advice);
+		if (ds_guard_server(view, i) != NULL)
+			advise_signer(view, &ds_guard_server(view, i)->address, verdict, advice);
 	}
 }
 

@@ -15,6 +15,10 @@
 
 #include "proto/pool/dnssec_monitor.h"
 
+enum {
+	COPY_DAYS_LEFT_MIN = 21
+}; /* a publisher that works leaves 29 or more; 22 if its clock is a week behind */
+
 /* What a validating resolver makes of one name server's copy. */
 enum copy_verdict {
 	COPY_NO_ANSWER, /* or it was not checked yet */
@@ -23,6 +27,7 @@ enum copy_verdict {
 	COPY_EXPIRED,
 	COPY_NOT_YET_VALID,
 	COPY_FOREIGN_KEY, /* neither a DS nor the card of its publisher names the key that signs it */
+	COPY_STALE,       /* there is no DS yet, and its publisher is silent or has stopped signing */
 	COPY_NO_DS,       /* the pool has DS records, but none for this server's key */
 	COPY_LACKS_KEY,   /* its DNSKEY set lacks the key of another name server */
 	COPY_GOOD,
@@ -75,6 +80,9 @@ struct guard_advice {
 /* Returns the next step for the operator of this server. */
 struct guard_advice ds_guard_advice(const struct guard_view *view);
 
+/* Returns entry `index` of the delegation if it is a server of this pool, else NULL. */
+const struct name_server *ds_guard_server(const struct guard_view *view, unsigned index);
+
 /* Returns the verdict on the name server at `address`. */
 enum copy_verdict ds_guard_verdict(const struct guard_view *view, const struct address *address);
 
@@ -83,6 +91,9 @@ enum ds_role ds_guard_role(const struct guard_view *view, const struct pool_key 
 
 /* Returns the member that has this key, or NULL. Unless `has_publisher` is set, only its card says so. */
 const struct member *ds_guard_publisher(const struct guard_view *view, const struct pool_key *key);
+
+/* Returns for how many whole days the signatures of a valid copy still last. */
+int64_t copy_days_left(const struct context *ctx, const struct zone_copy *copy);
 
 /* Returns true if resolvers reject every answer from a copy with this verdict, once the pool has a DS. */
 bool copy_is_bogus(enum copy_verdict verdict);

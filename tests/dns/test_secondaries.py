@@ -157,6 +157,15 @@ def test_the_printed_records_delegate_the_pool(c):
     wait_until("all zones are equal", are_equal, interval=1)
 
 
+def test_each_secondary_serves_signatures_and_denials_that_verify(c):
+    servers = c.query("ana", "dnssec")["pools"][0]["servers"]
+    assert {server["member"]["name"]: server["verdict"] for server in servers} == dict.fromkeys(UNITS, "good")
+    for machine in c.members.values():
+        machine.run(
+            "ldns-verify-zone", input="\n".join(ask(machine, "+onesoa", *PRIMARY, POOL, "AXFR")) + "\n"
+        )
+
+
 def test_a_change_is_served_at_once(c):
     """NOTIFY does that; the SOA's refresh would take up to a minute. The bound allows for a busy machine."""
     published, lag, waiting = {}, dict.fromkeys(UNITS, 0), dict(c.members)

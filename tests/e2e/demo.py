@@ -23,7 +23,7 @@ def show_command(name, line, output):
     words = line.replace(f" --test-networks {PUBLIC_NETWORK}", "").split()
     line = " ".join(word if len(word) < LONG_WORD else f"{word[:30]}...{word[-8:]}" for word in words)
     print(f"  {BOLD}{name}#{PLAIN} {line}")
-    if line in SHOWN_WITH_OUTPUT:
+    if line in (*SHOWN_WITH_OUTPUT, "meshctl dnssec", scenario.VERIFIED):
         print(textwrap.indent(output.rstrip(), f"      {DIM}", lambda _: True) + PLAIN)
 
 

@@ -15,12 +15,13 @@ the demo's narration. After the first five steps:
 import re
 
 from tests.e2e.homes import add_policyd_spf
-from tests.support import smtp
+from tests.support import dnssec, smtp
 from tests.support.community import CONF, SECONDS, UNITS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
 
 LUZ, EVA, SHOP = "luz.example", "eva.example", "tienda.example"
+VERIFIED = "grep -m 1 -o 'Verified TLS connection established to [^ ]*' /var/log/mail.log"
 
 
 def wait_for_pool(community, name):
@@ -121,6 +122,16 @@ def a_forgery_ends_in_quarantine(community):
     assert not luz.sh("grep -rl password /var/home/marta", check=False)
     wait_until("ana's queue is empty", lambda: not community["ana"].sh("postqueue -j"))
     assert "status=bounced" not in community["ana"].read("/var/log/mail.log")
+
+
+def the_community_turns_dane_on(community):
+    """ana and rosa have been signing the pool, each with a key of her own. Now the zones above it are signed
+    too, and the DS records go into the parent zone. A sender who checks DANE then verifies the relay."""
+    dnssec.sign_world(community)
+    dnssec.turn_on(community, "ana", "rosa")
+    dnssec.make_postfix_check_dane(community.external)
+    community.mail.deliver(f"marta@{LUZ}")
+    community.type("external", VERIFIED)
 
 
 def eva_sends_through_rosa(community):
@@ -260,6 +271,7 @@ FOUNDING_STEPS = (
 )
 DEMO_STEPS = FOUNDING_STEPS + (
     a_forgery_ends_in_quarantine,
+    the_community_turns_dane_on,
     eva_sends_through_rosa,
     paz_mta_crashes,
     luz_has_a_power_cut,

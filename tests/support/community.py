@@ -41,8 +41,8 @@ class Community(World):
         sandbox.on_failure(self.diagnostics)
 
     def __getitem__(self, name):
-        """Returns the machine of a member."""
-        return self.members[name]
+        """Returns the machine of a member, or with "external" that of the external sender."""
+        return self.external if name == "external" else self.members[name]
 
     # --- what operators do ---
 

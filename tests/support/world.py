@@ -91,6 +91,7 @@ class World:
             "outside.example": f"@ MX 10 mail\nmail A {EXTERNAL}\n",
         }
         self._serial, self._nsd_conf = 0, _NSD_CONF
+        self.signer = None  # see dnssec.sign_world()
         self.registrar = Machine("registrar", "ns.example")
         self.external = Machine("external", "mail.outside.example")
         self.mail = Mail(self)
@@ -140,6 +141,8 @@ class World:
                 f"@ SOA ns.example. hostmaster.example. {self._serial} 3600 600 2419200 5\n"
                 "@ NS ns.example.\n" + "".join(f"{child}. NS ns.example.\n" for child in children) + records,
             )
+            if self.signer:
+                self.signer.sign(zone, f"/etc/nsd/{file}", children)
             conf += f'zone:\n    name: "{zone}"\n    zonefile: "{file}"\n'
         self.registrar.write("/etc/nsd/nsd.conf", conf)
 
@@ -201,6 +204,8 @@ class World:
         machine.public, machine.vpn = f"203.0.113.{number}", f"10.66.0.{number}"
         attach(machine, "wan", machine.public)
         machine.write("/etc/resolv.conf", f"nameserver {RESOLVER}\n")
+        if self.signer:
+            self.signer.install_anchor(machine)
         if vpn == "bridge":
             attach(machine, NET, machine.vpn)
         elif vpn == "tinc":

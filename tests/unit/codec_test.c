@@ -43,6 +43,8 @@ static void requests_survive_a_round_trip(void **state)
 	        {JOB_CANARY,
 	                "ana.test 000102030405060708090a0b0c0d0e0f\n192.0.2.1 luz.pool.test " KEY " -\n"},
 	        {JOB_HOME_PROBE, "10.66.0.2 2525 " PIN "," PIN " luz.test\n"},
+	        {JOB_POOL_DNSSEC, "a.test had-ds 192.0.2.1 192.0.2.2\n"},
+	        {JOB_SIGN_ZONE, "a.test 7 00ff\n"},
 	        {JOB_DELEGATION, "a.test\nb.test aoqqpp7tzyil4hlq.b.test\n"},
 	        {JOB_RECIPIENT_MAPS, "@ana.test\n*\n@luz.test\nmarta\npepe\n"},
 	        {JOB_RELAY_ROSTER, KEY " " PIN " 192.0.2.1 - 0\n" KEY " " PIN " - 2001:db8::1 1800000000\n"},
@@ -74,6 +76,8 @@ static void malformed_requests_are_refused(void **state)
 	        {JOB_RELAY_PROBE, "192.0.2.1 host.test " KEY " -\nana.test\nluz.test\n"},
 	        {JOB_HOME_PROBE, "mail.luz.test 25 " PIN " luz.test\n"},
 	        {JOB_HOME_PROBE, "10.66.0.2 25 " PIN "," PIN "," PIN "," PIN " luz.test\n"},
+	        {JOB_POOL_DNSSEC, "a.test ns.a.test\n"},
+	        {JOB_SIGN_ZONE, "a.test 7 00f\n"},
 	        {JOB_DELEGATION, "a.test\nb.test\nc.test\n"},
 	        {JOB_ALERT, "luz.test\n"},
 	        {JOB_ABSENCE_NOTICE, "away luz <luz>@other.test 3600\n"},
@@ -98,6 +102,9 @@ static void results_survive_a_round_trip(void **state)
 	        {JOB_HOME_PROBE, "wrong-key it offers no TLS\n"},
 	        {JOB_MTA_PROBE, "up\nbanner mail.test\nlocal ana.test\n"},
 	        {JOB_MTA_PROBE, "down nothing listens there\ndriver-failed no database\n"},
+	        {JOB_POOL_DNSSEC, "not-validated 60 0 expired\nds 1 13 2 ab\ncopy 192.0.2.1 missing\n"},
+	        {JOB_DANE_LOOKUP, "a.test signed mx.a.test tlsa mx.b.test no-tlsa\nb.test unsigned\n"},
+	        {JOB_SIGN_ZONE, "1800000000 7 00ff\n"},
 	        {JOB_DELEGATION, "a.test shared-parent 192.0.2.9\n"
 	                         "a.test server ns.a.test 192.0.2.1 7 " KEY " 192.0.2.2 2001:db8::2\n"
 	                         "a.test server ns2.a.test 192.0.2.3 7 - lacks-name\n"

@@ -24,6 +24,7 @@ foreach name : [
   'dialer',
   'documents',
   'domain',
+  'ds_guard',
   'envelope',
   'error',
   'event_limit',

@@ -112,9 +112,14 @@ END
 	ensure_include /etc/bind/named.conf.local 'include "/etc/bind/meshd.conf";'
 }
 
-# powerdns_setting PATTERN: prints each value of the settings that match the regular expression.
+powerdns_dnssec_db=/var/lib/powerdns/meshd-dnssec.sqlite3
+
+# powerdns_setting PATTERN: prints each value that the operator's files give to the settings that match the
+# regular expression.
 powerdns_setting() {
-	cat /etc/powerdns/pdns.conf /etc/powerdns/pdns.d/*.conf 2>/dev/null | sed -n "s/^$1=//p"
+	for file in /etc/powerdns/pdns.conf /etc/powerdns/pdns.d/*.conf; do
+		[ "${file##*/}" = meshd.conf ] || sed -n "s/^$1=//p" "$file" 2>/dev/null || :
+	done
 }
 
 # Configures the BIND backend, Debian's default, to which pdnsutil cannot add a zone.
@@ -141,14 +146,43 @@ configure_powerdns_database() {
 	done
 }
 
+# powerdns_dnssec_settings: prints what PowerDNS needs to serve a zone that comes signed, unless the
+# operator's files have it. Without that it serves the keys, but no valid signatures.
+powerdns_dnssec_settings() {
+	for backend in $(powerdns_setting 'launch+*' | tr ',:' ' -'); do
+		case $backend in
+		bind)
+			[ -n "$(powerdns_setting bind-dnssec-db)" ] ||
+				echo "bind-dnssec-db=$powerdns_dnssec_db"
+			;;
+		gsqlite3* | gmysql* | gpgsql* | godbc*)
+			powerdns_setting "$backend-dnssec" | tail -n 1 | grep -qx 'yes\|on' ||
+				echo "$backend-dnssec=yes"
+			;;
+		esac
+	done
+}
+
+create_powerdns_dnssec_db() {
+	[ ! -e "$powerdns_dnssec_db" ] || return 0
+	plan_change "%s" "pdnsutil create-bind-db $powerdns_dnssec_db" || return 0
+	journal file "$powerdns_dnssec_db"
+	error=$(setpriv --reuid pdns --regid pdns --clear-groups \
+		pdnsutil --config-dir /nonexistent create-bind-db "$powerdns_dnssec_db" 2>&1) ||
+		die "PowerDNS cannot create %s: %s" "$powerdns_dnssec_db" "$error"
+	needs_restart=yes
+}
+
 configure_powerdns() {
 	case $(powerdns_setting 'launch+*' | tr -d '\n ') in
 	'') die "PowerDNS has no backend. Type: apt install pdns-backend-bind. Then type this again." ;;
 	bind) configure_powerdns_files ;;
 	*) configure_powerdns_database ;;
 	esac
+	settings=$(echo secondary=yes && powerdns_dnssec_settings)
+	case $settings in *bind-dnssec-db=*) create_powerdns_dnssec_db ;; esac
 	ensure_config_file /etc/powerdns/pdns.d/meshd.conf true <<END
-secondary=yes
+$settings
 END
 }
 
@@ -225,6 +259,12 @@ print_delegation() {
 	done
 }
 
+# may_add_ns POOL: fails while resolvers that validate would reject this name server.
+may_add_ns() {
+	meshctl --net "$net" --json dnssec |
+		jq -e --arg pool "$1" 'any(.pools[]; .pool == $pool and .may_add_own_ns)' >/dev/null
+}
+
 # check_delegation POOL: prints the delegation, and the records to add unless it names this server.
 check_delegation() {
 	delegation=$(run_job delegation "$1")
@@ -239,6 +279,10 @@ check_delegation() {
 	case $delegation in
 	*" $host.$1 "* | *" server "*" $public4 "*" $key"*) return ;;
 	esac
+	if ! may_add_ns "$1"; then
+		meshctl --net "$net" dnssec
+		return
+	fi
 	info "Ask whoever manages %s to add these records:" "${1#*.}"
 	printf '  %s. NS %s.\n  %s. A %s\n' "$1" "$host.$1" "$host.$1" "$public4"
 	[ -z "$public6" ] || printf '  %s. AAAA %s\n' "$host.$1" "$public6"
@@ -266,6 +310,9 @@ if [ "$relay" = no ]; then
 fi
 enable_role publish "$publish"
 [ $needs_restart = no ] || restart "$name_server"
+if [ "$name_server:$needs_restart" = pdns:yes ]; then # its old copy may lack the signatures
+	for pool in $pools; do pdns_control retrieve "$pool" >/dev/null 2>&1 || :; done
+fi
 
 [ "$check" = no ] || finish
 for pool in $pools; do wait_for_zone "$pool"; done

@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The wording that `meshctl dnssec` shares with the findings.
+ */
+#pragma once
+
+#include "cli/render/text.h"
+
+/* What is wrong with a name server's copy, by the code of its verdict (proto/pool/ds_guard.h). */
+extern const struct code_text copy_verdict_texts[];

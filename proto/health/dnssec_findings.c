@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/dnssec_findings.h"
+
+#include "proto/util/alloc.h"
+
+enum {
+	KEY_EXCHANGE_GRACE_MS = 180000, /* each publisher polls the DS set every minute */
+	VALIDATION_GRACE_MS = 30000,    /* several failed lookups */
+};
+
+struct finding_list {
+	struct finding *list;
+	unsigned count;
+};
+
+struct guard_view dnssec_guard_view(
+        const struct context *ctx, const struct health_inputs *inputs, unsigned pool)
+{
+	return (struct guard_view){ctx, inputs->members, inputs->delegation,
+	        dnssec_monitor_get(inputs->dnssec, ctx->settings->pools[pool].text)};
+}
+
+static bool is_validated_with_ds(const struct pool_dnssec *pool)
+{
+	return pool->status == DS_VALIDATED && pool_has_ds(pool);
+}
+
+/* --- The diagnosis --- */
+
+static bool is_bogus_everywhere(const struct guard_view *view)
+{
+	bool is_any_bogus = false;
+
+	for (unsigned i = 0; i < view->delegation->count; i++) {
+		const struct name_server *server = ds_guard_server(view, i);
+		enum copy_verdict verdict =
+		        server != NULL ? ds_guard_verdict(view, &server->address) : COPY_NO_ANSWER;
+
+		if (verdict != COPY_NO_ANSWER && !copy_is_bogus(verdict))
+			return false;
+		is_any_bogus |= copy_is_bogus(verdict);
+	}
+	return is_any_bogus;
+}
+
+struct finding dnssec_diagnose(const struct context *ctx, const struct health_inputs *inputs)
+{
+	struct finding finding = {.code = FINDING_NONE};
+
+	for (unsigned i = 0; i < ctx->settings->pool_count && finding.code == FINDING_NONE; i++) {
+		struct guard_view view = dnssec_guard_view(ctx, inputs, i);
+
+		if (is_validated_with_ds(view.pool) && is_bogus_everywhere(&view)) {
+			finding.code = FINDING_POOL_BOGUS;
+			finding_set_name(finding.pool, view.pool->pool);
+		}
+	}
+	return finding;
+}
+
+/* --- Warnings about a pool --- */
+
+static struct finding *add(struct finding_list *found, const struct guard_view *view, enum finding_code code,
+        const struct member *member)
+{
+	struct finding *finding = array_add(&found->list, &found->count, sizeof *finding);
+
+	*finding = finding_make(code, member != NULL ? member->key : NULL, NULL);
+	finding_set_name(finding->pool, view->pool->pool);
+	return finding;
+}
+
+static struct finding *add_server(struct finding_list *found, const struct guard_view *view,
+        enum finding_code code, const struct name_server *server)
+{
+	struct finding *finding = add(found, view, code, members_find(view->members, server->key));
+
+	finding_set_name(finding->host, server->name);
+	return finding;
+}
+
+static bool is_key_exchange_overdue(const struct guard_view *view)
+{
+	for (unsigned i = 0; i < view->pool->key_count; i++) {
+		int64_t since_ms = view->pool->keys[i].lacking_ms;
+
+		if (since_ms != 0 && view->ctx->now.mono_ms > since_ms + KEY_EXCHANGE_GRACE_MS)
+			return true;
+	}
+	return false;
+}
+
+static void check_server(
+        struct finding_list *found, const struct guard_view *view, const struct name_server *server)
+{
+	enum copy_verdict verdict = ds_guard_verdict(view, &server->address);
+	const struct zone_copy *copy = pool_find_copy(view->pool, &server->address);
+
+	if (verdict == COPY_NO_DS)
+		add_server(found, view, FINDING_PUBLISHER_WITHOUT_DS, server);
+	else if (copy_is_bogus(verdict) || (verdict == COPY_LACKS_KEY && is_key_exchange_overdue(view)))
+		add_server(found, view, FINDING_NS_BOGUS, server)->detail = copy_verdict_name(verdict);
+	else if (verdict != COPY_NO_ANSWER && copy_days_left(view->ctx, copy) < COPY_DAYS_LEFT_MIN)
+		add_server(found, view, FINDING_SIGNATURES_EXPIRING, server)->count =
+		        (uint64_t)copy_days_left(view->ctx, copy);
+}
+
+static void check_ds_set(struct finding_list *found, const struct guard_view *view)
+{
+	struct guard_advice advice = ds_guard_advice(view);
+
+	for (unsigned i = 0; i < view->pool->key_count; i++) {
+		if (!view->pool->keys[i].is_known) {
+			add(found, view, FINDING_DS_WITHOUT_KEY, NULL);
+			return;
+		}
+	}
+	for (unsigned i = 0; i < advice.record_count && advice.step == STEP_REMOVE_DS; i++)
+		add(found, view, FINDING_DS_UNUSED, advice.records[i].publisher);
+}
+
+/* A publisher that cannot validate takes no new key into its DNSKEY set, and no stolen one out. */
+static void check_publisher(struct finding_list *found, const struct guard_view *view)
+{
+	const struct pool_dnssec *pool = view->pool;
+
+	if (pool->status == DS_NOT_VALIDATED && (pool_has_ds(pool) || pool->seems_to_have_ds) &&
+	        pool->checked_ms >= pool->failing_ms + VALIDATION_GRACE_MS)
+		memcpy(add(found, view, FINDING_DS_NOT_VALIDATED, NULL)->reason, pool->reason, REASON_SIZE);
+	else if (!pool_has_ds(pool) && ds_guard_advice(view).step == STEP_TURN_ON)
+		add(found, view, FINDING_DNSSEC_READY, NULL);
+}
+
+static void check_pool(struct finding_list *found, const struct guard_view *view)
+{
+	if (view->ctx->settings->publish)
+		check_publisher(found, view);
+	if (!is_validated_with_ds(view->pool))
+		return;
+	for (unsigned i = 0; i < view->delegation->count; i++) {
+		if (ds_guard_server(view, i) != NULL)
+			check_server(found, view, ds_guard_server(view, i));
+	}
+	check_ds_set(found, view);
+}
+
+/* --- Warnings about own domains --- */
+
+/* Returns true if a pool has had a DS for so long that the DANE monitor, behind a cache, has seen it. */
+static bool has_settled_ds(const struct context *ctx, const struct health_inputs *inputs)
+{
+	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
+		const struct pool_dnssec *pool = dnssec_guard_view(ctx, inputs, i).pool;
+		int64_t delay_ms = (int64_t)pool->ds_ttl_s * 1000 + 2 * (int64_t)DANE_POLL_INTERVAL_MS;
+
+		for (unsigned k = 0; k < pool->key_count && is_validated_with_ds(pool); k++) {
+			if (ctx->now.mono_ms > pool->keys[k].seen_ms + delay_ms)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Warns only an owner who can expect DANE: another of its MX hosts has it, or the pool does. */
+static void check_domain(struct finding_list *found, const struct context *ctx,
+        const struct health_inputs *inputs, const struct dane_answer *answer)
+{
+	const struct mx_status *mx = mx_monitor_get(inputs->mx_monitor, answer->domain);
+	const struct dane_host *unprotected = dane_find_host(answer, false);
+	struct finding *finding;
+
+	if (unprotected == NULL || mx == NULL || !mx_names_member(mx, ctx->key) ||
+	        (dane_find_host(answer, true) == NULL && !has_settled_ds(ctx, inputs)))
+		return;
+	finding = array_add(&found->list, &found->count, sizeof *finding);
+	finding->code = FINDING_MX_WITHOUT_TLSA;
+	finding_set_name(finding->domain, answer->domain);
+	finding_set_name(finding->host, unprotected->name);
+}
+
+struct finding *dnssec_warnings(
+        const struct context *ctx, const struct health_inputs *inputs, unsigned *count)
+{
+	const struct settings *settings = ctx->settings;
+	bool depends_on_pool = settings->publish || settings->domain_count > 0 || inputs->routes->count > 0;
+	struct finding_list found = {.count = 0};
+
+	for (unsigned i = 0; i < settings->pool_count && depends_on_pool; i++) {
+		struct guard_view view = dnssec_guard_view(ctx, inputs, i);
+
+		check_pool(&found, &view);
+	}
+	for (unsigned i = 0; i < inputs->dane->count; i++)
+		check_domain(&found, ctx, inputs, &inputs->dane->list[i]);
+	*count = found.count;
+	return found.list;
+}

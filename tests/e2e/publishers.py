@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Three publishers without mail servers, and what Unbound, BIND and PowerDNS Recursor make of their zone.
+
+ana has NSD, rosa Knot, and paz PowerDNS with Debian's default backend. tests/dns/test_secondaries.py has
+BIND, and PowerDNS with a database.
+"""
+
+import itertools
+import re
+
+import dns.dnssec
+import dns.message
+import dns.name
+import dns.query
+
+from tests.support import dnssec
+from tests.support.community import SECONDS, Community
+from tests.support.sandbox import wait_until
+from tests.support.world import NET, POOL, POOL_PARENT
+
+MESHD = f"meshd@{NET}"
+UNITS = {"ana": "nsd", "rosa": "knot", "paz": "pdns"}
+FAKETIME = (
+    "LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' FAKETIME_TIMESTAMP_FILE=/etc/clock "
+    "FAKETIME_DONT_FAKE_MONOTONIC=1"
+)
+_numbers = itertools.count()
+
+
+def create_community(build):
+    """Returns the three members in a signed World, with `resolvers`. ana is a friend of the others."""
+    community = Community(build, "bridge")
+    dnssec.sign_world(community)
+    community.resolvers = dnssec.Resolvers(community)
+    community.delegation = {}  # name: the NS and glue records that its `setup dns` has printed
+    community.names = []  # KEY16.POOL of the members
+    for number, name in enumerate(UNITS, 11):
+        publish = "no" if name == "paz" else "yes"
+        community.join(name, number, f"--public-address 203.0.113.{number} --relay no --publish {publish}")
+        community.names.append(community.mx(name))
+    community.befriend("ana", "rosa", "paz")
+    community["paz"].add_packages("pdns-backend-bind")
+    community["paz"].sh("cd /var/lib/powerdns; touch supermaster.conf; chown -R pdns: .")
+    return community
+
+
+def printed_delegation(output):
+    return re.findall(r"^ +(\S+\. (?:NS|A) \S+)$", output, re.M)
+
+
+def publish(c, *names):
+    """Sets up these publishers, delegates the pool to them, and turns DNSSEC on."""
+    for name in names:
+        c.delegation[name] = printed_delegation(c.setup_publisher(name, UNITS[name]))
+    c.add_records(POOL_PARENT, *(record for name in names for record in c.delegation[name]))
+    dnssec.turn_on(c, *names)
+    c.resolvers.restart()
+
+
+def assert_all_validate(c):
+    """Asks for names, the wildcard and denials. Resolvers spread the questions over the servers."""
+    unknown = [f"nobody{next(_numbers)}.{POOL}" for _ in range(4)]
+    questions = [(name, kind) for name in c.names + unknown for kind in ("A", "AAAA")]
+    questions += [(f"_25._tcp.{name}", "TLSA") for name in c.names + unknown]
+    assert c.resolvers.secure_answers(questions) == dict.fromkeys(c.resolvers.ADDRESSES, len(questions))
+
+
+def ask(c, publisher, kind):
+    """Returns the RRset at the apex and its signatures, from one name server."""
+    query = dns.message.make_query(POOL, kind, want_dnssec=True)
+    with c.external.network():
+        answer = dns.query.tcp(query, c[publisher].public, timeout=30).answer
+    return sorted(answer, key=lambda rrset: rrset.rdtype == dns.rdatatype.RRSIG)
+
+
+def assert_any_mix_validates(c, *publishers):
+    """A resolver may have the DNSKEY set of one server, and the answer of another."""
+    for one, other in itertools.product(publishers, repeat=2):
+        dns.dnssec.validate(*ask(c, other, "SOA"), {dns.name.from_text(POOL): ask(c, one, "DNSKEY")[0]})
+
+
+def key_count(c, publisher):
+    return len(c.dig(POOL, "DNSKEY", c[publisher].public))
+
+
+def serial(c, publisher):
+    return int(ask(c, publisher, "SOA")[0][0].serial)
+
+
+def restart_meshd(c, name, environment=""):
+    """Returns when the name server has a copy from the new process."""
+    c[name].sh(f"systemctl stop {MESHD}")
+    before = serial(c, name)
+    c[name].sh(f"{environment} systemctl start {MESHD}")
+    wait_until(f"{name} serves a new copy", lambda: serial(c, name) > before, SECONDS)
+
+
+def finding(c, name, code):
+    dnssec.pool_state(c, name)
+    return c.wait_for_finding(name, code)
+
+
+def follow_doctor(c, name):
+    """Types what the doctor says first."""
+    c[name].sh(re.search(r"^  To do: (.*)$", c[name].sh("meshctl doctor", check=False), re.M)[1])

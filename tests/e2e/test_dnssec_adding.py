@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Signers without a shared secret: paz is added as a publisher, and others fail. See publishers.py."""
+
+import re
+import time
+
+import pytest
+
+from tests.e2e.publishers import (
+    FAKETIME,
+    UNITS,
+    ask,
+    assert_all_validate,
+    assert_any_mix_validates,
+    create_community,
+    finding,
+    follow_doctor,
+    key_count,
+    printed_delegation,
+    publish,
+    restart_meshd,
+)
+from tests.support import dnssec
+from tests.support.community import SECONDS
+from tests.support.sandbox import wait_until
+from tests.support.world import NET, POOL, POOL_PARENT
+
+pytestmark = [pytest.mark.sandbox(seconds=270), pytest.mark.ordered]
+
+
+@pytest.fixture(scope="module")
+def c(build):
+    return create_community(build)
+
+
+def test_two_publishers_turn_dnssec_on(c):
+    publish(c, "ana", "rosa")
+    assert_all_validate(c)
+    assert_any_mix_validates(c, "ana", "rosa")
+
+
+def test_a_member_that_says_it_publishes_gets_no_key_into_the_set(c):
+    """Its card has a DNSKEY from now on. It is told to add its DS, and not yet its NS."""
+    output = c.setup_publisher("paz", UNITS["paz"])
+    assert len(dnssec.printed_ds(output)) == 1 and not printed_delegation(output)
+    restart_meshd(c, "ana")
+    assert key_count(c, "ana") == key_count(c, "rosa") == 2
+
+
+def test_a_publisher_is_added(c):
+    c.add_records(POOL_PARENT, *dnssec.printed_ds(c["paz"].sh("meshctl dnssec")))
+    assert dnssec.pool_state(c, "paz")["step"] == "wait-to-add-ns"
+    assert not printed_delegation(c.setup_publisher("paz", UNITS["paz"]))
+    assert_all_validate(c)
+    dnssec.wait_for_keys(c, UNITS, 3)
+    dnssec.pool_state(c, "paz")
+    assert_all_validate(c)
+
+
+def test_all_validate_while_a_publisher_is_down(c):
+    """This uses the time for which paz has to wait."""
+    c["rosa"].sh("systemctl stop knot")
+    c.resolvers.restart()
+    assert_all_validate(c)
+    c["rosa"].sh("systemctl start knot")
+
+
+def test_the_new_publisher_is_delegated_to(c):
+    dnssec.wait_for_step(c, "paz", "add-ns")
+    c.delegation["paz"] = printed_delegation(c.setup_publisher("paz", UNITS["paz"]))
+    c.add_records(POOL_PARENT, *c.delegation["paz"])
+    assert_all_validate(c)
+    c.resolvers.restart()
+    assert_all_validate(c)
+    assert_any_mix_validates(c, *UNITS)
+
+
+def test_ldns_accepts_each_copy(c):
+    for name in UNITS:
+        c[name].sh(f"dig +noall +answer -p 42 @127.0.0.1 {POOL} AXFR | ldns-verify-zone")
+
+
+@pytest.mark.remedy("ns_bogus")
+def test_a_name_server_without_signatures_is_a_warning(c):
+    ana = c["ana"]
+    records = ana.sh(f"dig +noall +answer +onesoa -p 42 @127.0.0.1 {POOL} AXFR | grep -v 'RRSIG\\|NSEC3'")
+    ana.write("/etc/nsd/unsigned", re.sub(r"(hostmaster\S+) \d+", r"\1 1", records))
+    ana.write("/etc/nsd/nsd.conf.d/meshd.conf", f"zone:\n name: {POOL}\n zonefile: /etc/nsd/unsigned\n")
+    ana.sh("systemctl restart nsd")
+    assert finding(c, "paz", "ns_bogus")["detail"] == "unsigned"
+    assert not dnssec.printed_ds(c["paz"].sh("meshctl dnssec"))
+    follow_doctor(c, "ana")
+    dnssec.wait_for_step(c, "paz", "none")
+
+
+def test_a_dead_signer_lets_the_copy_expire_first_and_a_repaired_one_renews_it(c):
+    """Days pass, and nothing in the zone changes."""
+    ana = c["ana"]
+    ana.write("/etc/clock", "+0")
+    restart_meshd(c, "ana", FAKETIME)
+    ana.sh(f"chmod g-r /etc/meshd/{NET}/key")
+    ana.write("/etc/clock", "+3d")
+    c.wait_for_finding("ana", "zone_update_failed")
+    assert "REFUSED" in ana.sh(f"dig -p 42 @127.0.0.1 {POOL} SOA")
+    assert_all_validate(c)
+    ana.sh(f"chmod g+r /etc/meshd/{NET}/key")
+
+    def is_renewed():
+        return ask(c, "ana", "SOA")[1][0].expiration > time.time() + 32 * dnssec.DAY
+
+    wait_until("ana serves new signatures", is_renewed, SECONDS)
+    assert_any_mix_validates(c, "ana", "paz")

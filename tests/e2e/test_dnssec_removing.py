@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Signers without a shared secret: rosa is removed, and the others' copies grow old. See publishers.py."""
+
+
+import pytest
+
+from tests.e2e.publishers import (
+    FAKETIME,
+    MESHD,
+    UNITS,
+    ask,
+    assert_all_validate,
+    assert_any_mix_validates,
+    create_community,
+    finding,
+    follow_doctor,
+    key_count,
+    publish,
+    restart_meshd,
+)
+from tests.support import dnssec
+from tests.support.community import SECONDS
+from tests.support.sandbox import wait_until
+from tests.support.world import POOL
+
+pytestmark = [pytest.mark.sandbox(seconds=270), pytest.mark.ordered]
+
+
+@pytest.fixture(scope="module")
+def c(build):
+    return create_community(build)
+
+
+def test_three_publishers_turn_dnssec_on(c):
+    publish(c, *UNITS)
+    assert_all_validate(c)
+
+
+def test_a_publisher_is_removed(c):
+    """Its DS has to stay for a while."""
+    assert dnssec.pool_state(c, "ana")["step"] == "none"
+    dnssec.delete_records(c, *c.delegation["rosa"])
+    output = c["ana"].sh("meshctl dnssec")
+    assert "keep its DS" in " ".join(output.split()) and not dnssec.printed_ds(output)
+    assert_all_validate(c)
+
+
+@pytest.mark.remedy("ds_not_validated")
+def test_the_keys_outlast_a_restart_and_a_ds_set_that_does_not_validate(c):
+    """paz's trust anchor is wrong, which has the same effect as a forged answer."""
+    paz = c["paz"]
+    paz.write("/etc/root.key", f". DS 12345 13 2 {'ab' * 32}\n")
+    restart_meshd(c, "paz")
+    assert key_count(c, "paz") == 3
+    assert not dnssec.printed_ds(paz.sh("meshctl dnssec"))
+    finding(c, "paz", "ds_not_validated")
+    paz.write("/etc/root.key", c.signer.ds("."))  # as a new dns-root-data would
+    assert dnssec.pool_state(c, "paz")["step"] != "lookup-failed"
+
+
+@pytest.mark.remedy("ds_unused")
+def test_the_ds_of_the_removed_publisher_is_deleted(c):
+    dnssec.wait_for_step(c, "ana", "remove-ds")
+    assert finding(c, "ana", "ds_unused")["member"]["name"] == "rosa"
+    dnssec.delete_records(c, *dnssec.printed_ds(c["ana"].sh("meshctl dnssec")))
+    c["rosa"].sh(f"systemctl stop knot {MESHD}")
+    assert_all_validate(c)
+    dnssec.wait_for_keys(c, ("ana", "paz"), 2)
+    assert_all_validate(c)
+
+
+def test_all_validate_copies_that_differ_and_were_signed_27_days_ago(c):
+    """The signers' clocks are set back, since those of the resolvers cannot all be set forward."""
+    c["ana"].sh("meshctl friend remove rosa")  # two friends with another time would hold ana back
+    for name in ("paz", "ana"):
+        c[name].write("/etc/clock", "-27d")
+        restart_meshd(c, name, FAKETIME)
+    c["paz"].sh(f"systemctl stop {MESHD}")
+    c.configure("ana", "relay", "yes")
+    host = f"ana-{c.names[0][:8]}.{POOL}"
+    c.configure("ana", "name", "other")
+    other = host.replace("ana", "other", 1)
+    wait_until("ana's copy has a new name", lambda: c.dig(other, "A", c["ana"].public) == [c["ana"].public])
+    c.names.append(other)
+    c["ana"].sh(f"systemctl stop {MESHD}; systemctl restart nsd")
+    c["paz"].sh("systemctl restart pdns")
+    assert ask(c, "paz", "SOA")[0][0].expire == 28 * dnssec.DAY
+    c.resolvers.restart()
+    assert_all_validate(c)
+    assert_any_mix_validates(c, "ana", "paz")
+
+
+@pytest.mark.remedy("signatures_expiring")
+def test_few_days_of_signature_left_are_a_warning(c):
+    c["rosa"].sh(f"systemctl start {MESHD}")
+    assert finding(c, "rosa", "signatures_expiring")["count"] == 2
+    for name in ("ana", "paz"):
+        follow_doctor(c, name)
+
+    def are_renewed():
+        servers = dnssec.pool_state(c, "ana")["servers"]
+        return [server["days_left"] >= 29 for server in servers] == [True, True]
+
+    wait_until("both copies are signed anew", are_renewed, SECONDS, interval=2)
