@@ -28,7 +28,7 @@ ENVIRONMENT = (
 )
 
 # These commands exit with 1 or 2 when they have worked, and have found a problem.
-_ENDS_WITH_REPORT = re.compile(r"meshctl( --json| --net \S+)* (status|check)( [\w.-]+)*'?$")
+_ENDS_WITH_REPORT = re.compile(r"meshctl( --json| --explain| --net \S+)* (status|check)( [\w.-]+)*'?$")
 
 
 def _join_network(namespace):
