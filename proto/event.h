@@ -30,7 +30,7 @@ enum event_code {
 	EVENT_DOCUMENT_REJECTED,
 	EVENT_DOCUMENT_DEFERRED,
 	EVENT_CLONE_DETECTED,
-	EVENT_PUBLIC_ADDRESS_FOUND, /* a dynamic address of ours has changed to `address` (SPEC 4.9) */
+	EVENT_PUBLIC_ADDRESS_FOUND, /* a dynamic address of ours has changed to `address` (SPEC 4.10) */
 	EVENT_CARD_TRUNCATED,       /* our own card has no space for all claimed domains */
 
 	/* Relaying (SPEC 8) */

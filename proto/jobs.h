@@ -43,7 +43,7 @@ enum job {
 	JOB_QUARANTINE_NOTICE, /* `domains` -> nothing: mail the first domain's postmaster */
 	JOB_POOL_DNSSEC, /* `zone`, `pool_dnssec`: its DS set, and how its copies are signed (SPEC 10.14) */
 	JOB_DANE_LOOKUP, /* `domains` -> `dane`: which of their MX hosts have TLSA records */
-	JOB_HOST_LOOKUP, /* one of `domains` -> `host_lookup`: its public addresses (SPEC 4.9) */
+	JOB_HOST_LOOKUP, /* one of `domains` -> `host_lookup`: its public addresses (SPEC 4.10) */
 	JOB_SIGN_ZONE,   /* `zone`, `unsigned_zone` -> `signed_zone`. Started by the agent, not the core */
 	JOB_SOA_SERIAL,  /* `zone` -> `soa_serial`: ask our name server. Started by the agent, not the core */
 	JOB_ALERT,       /* `alert` -> nothing: tell the operator */

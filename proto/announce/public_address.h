@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Follows a public address that changes (SPEC 4.9), and tells each friend where its VPN packets come from.
+ * Follows a public address that changes (SPEC 4.10), and tells each friend where its VPN packets come from.
  *
  * `public_address NAME` looks the name up every minute. `public_address auto` takes a public address of this
  * machine. Behind NAT there is none, so it takes the one at which the friends see us. A friend who lies about

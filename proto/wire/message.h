@@ -38,7 +38,7 @@ enum message_type {
 	MESSAGE_DEFECTS = 12, /* list: what is wrong with the relay's MTA (SPEC 8.16) */
 
 	/* Between any two friends. */
-	MESSAGE_SEEN_AT = 13, /* the address from which the receiver's VPN packets come (SPEC 4.9) */
+	MESSAGE_SEEN_AT = 13, /* the address from which the receiver's VPN packets come (SPEC 4.10) */
 
 	/* Canaries (SPEC 11.6, 11.9). */
 	MESSAGE_CANARY_REQUEST = 14, /* asks a friend to send one through a relay of the sender */
