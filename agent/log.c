@@ -24,6 +24,7 @@ static const struct {
         [EVENT_PEER_REFUSED] = {LOG_NOTICE, "peer refused"},
         [EVENT_DIAL_FAILED] = {LOG_NOTICE, "dial failed"},
         [EVENT_MESSAGE_REJECTED] = {LOG_WARNING, "message rejected"},
+        [EVENT_ERROR_REPORTED] = {LOG_WARNING, "peer has rejected our input"},
 
         [EVENT_MEMBER_ADDED] = {LOG_INFO, "member added"},
         [EVENT_MEMBER_REMOVED] = {LOG_INFO, "member removed"},
@@ -154,6 +155,7 @@ int log_format(const struct event_record *record, char line[LOG_LINE_SIZE])
 	print_field(out, "job", record->job);
 	print_field(out, "cause", record->cause);
 	print_quoted_field(out, "reason", record->reason);
+	print_quoted_field(out, "software", record->software);
 	fclose(out);
 	return events[record->code].priority;
 }

@@ -76,6 +76,8 @@ struct event_record event_record_of(const struct event *event)
 		record.address = *event->address;
 	if (event->reason != NULL)
 		sanitize_text(text_bytes(event->reason), record.reason);
+	if (event->software != NULL)
+		sanitize_text(text_bytes(event->software), record.software);
 	return record;
 }
 

@@ -22,6 +22,7 @@ enum event_code {
 	EVENT_PEER_REFUSED, /* by us */
 	EVENT_DIAL_FAILED,
 	EVENT_MESSAGE_REJECTED,
+	EVENT_ERROR_REPORTED, /* the peer has rejected something that we sent */
 
 	/* Membership (SPEC 4, 7) */
 	EVENT_MEMBER_ADDED,
@@ -132,6 +133,7 @@ struct event {
 	const char *job;               /* the name of a job; static storage */
 	const char *cause;             /* the name of a code of ours, such as "timeout"; static storage */
 	const char *reason;            /* another party's text, such as an SMTP reply; any bytes */
+	const char *software; /* of a peer, by its own account; any bytes */
 	uint64_t count;
 };
 
@@ -149,6 +151,7 @@ struct event_record {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	struct address address;
 	const char *job, *cause;
-	char reason[REASON_SIZE]; /* printable ASCII */
+	char reason[REASON_SIZE]; /* printable ASCII, as is the next */
+	char software[REASON_SIZE];
 	uint64_t count;
 };

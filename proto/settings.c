@@ -101,6 +101,20 @@ struct domain_name settings_name_in_pool(
 	return name;
 }
 
+struct pools_text settings_pools_text(const struct settings *settings)
+{
+	struct domain_name sorted[POOLS_MAX];
+	struct pools_text pools = {""};
+	size_t length = 0;
+
+	memcpy(sorted, settings->pools, sizeof sorted);
+	unsigned count = sorted_dedupe(sorted, settings->pool_count, sizeof *sorted, by_name);
+
+	for (unsigned i = 0; i < count; i++)
+		length += (size_t)snprintf(pools.text + length, sizeof pools.text - length, "%s\n", sorted[i].text);
+	return pools;
+}
+
 bool settings_member_name(const struct settings *settings, const char *host, uint8_t key16[KEY16_SIZE])
 {
 	for (unsigned i = 0; i < settings->pool_count; i++) {

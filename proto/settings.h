@@ -7,7 +7,6 @@
 
 #include "proto/wire/card.h"
 
-enum { POOLS_MAX = 2 }; /* one pool, and a spare at another registrar */
 enum { ALERT_COMMAND_SIZE = 500 };
 
 /* How much mail a relay queues for one friend (SPEC 8.12). */
@@ -137,6 +136,14 @@ bool settings_is_public(const struct settings *settings, const struct address *a
 /* Returns KEY16.POOL for this key and the pool with this index (SPEC 3.5); "" if that is too long. */
 struct domain_name settings_name_in_pool(
         const struct settings *settings, unsigned pool, const uint8_t key[KEY16_SIZE]);
+
+/* The pools in the form of the card. */
+struct pools_text {
+	char text[POOLS_TEXT_MAX + 1];
+};
+
+/* Returns the pools in ascending order, each followed by a line feed. */
+struct pools_text settings_pools_text(const struct settings *settings);
 
 /* Returns true, and sets `key16`, if `host` is KEY16.POOL for one of our pools (SPEC 8.2). */
 bool settings_member_name(const struct settings *settings, const char *host, uint8_t key16[KEY16_SIZE]);

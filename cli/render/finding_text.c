@@ -25,6 +25,8 @@ static const struct code_text details[] = {
         {"stopped", N_("its meshd was stopped")},
         {"wrong-key", N_("another key answers at its address")},
         {"blocked-by-peer", N_("it has blocked you")},
+        {"other-community", N_("its setting \"pool\" names another zone than yours")},
+        {"no-common-version", N_("its meshd and yours have no protocol version in common")},
 
         /* Of relay_not_accepting */
         {"mx_unknown", N_("it has not looked up your MX yet")},

@@ -34,6 +34,7 @@ struct draft {
 	struct card card;
 	struct buffer friends;
 	struct buffer domains;
+	struct pools_text pools;
 	uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE];
 	uint8_t published[CARD_SELECTED_MAX][KEY16_SIZE];
 	bool is_truncated; /* not all domains fit */
@@ -108,6 +109,7 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	size_t selected_count = relays_select(members, ctx, include_self, draft->selected);
 
 	write_lists(draft, settings);
+	draft->pools = settings_pools_text(settings);
 	*card = (struct card){.key = ctx->key,
 	        .vpn = settings->vpn,
 	        .dnskey = bytes_of(settings->dnskey, settings->publish ? DNSKEY_SIZE : 0),
@@ -120,6 +122,7 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .friends = buffer_bytes(&draft->friends),
 	        .selected = bytes_of(draft->selected, selected_count * KEY16_SIZE),
 	        .serves = inputs->serves,
+	        .pools = text_bytes(draft->pools.text),
 	        .mx_pins = mta_announced_pins(mta, settings),
 	        .is_ipv4_only = inputs->is_ipv4_only,
 	        .domains = buffer_bytes(&draft->domains)};

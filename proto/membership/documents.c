@@ -58,13 +58,10 @@ static int64_t rate_limit_release_ms(
 
 static struct raw_document raw_document_of(const struct context *ctx, struct bytes document, uint64_t seq)
 {
-	struct raw_document raw = {.data = array_copy(document.data, document.length, 1),
+	return (struct raw_document){.data = array_copy(document.data, document.length, 1),
 	        .length = document.length,
-	        .version.seq = seq,
+	        .version = version_of(document, seq),
 	        .received_ms = ctx->now.mono_ms};
-
-	document_hash(document, raw.version.hash);
-	return raw;
 }
 
 /* Moves `*from` to `*to`, whose previous content is freed. */
@@ -97,6 +94,16 @@ static bool stage(const struct context *ctx, struct document_limit *limit,
 	}
 	raw_document_move(&limit->deferred, &raw);
 	return true;
+}
+
+/*
+ * Whoever held a key for a moment could sign the greatest seq, and so freeze that document for ever. Hence
+ * the limit moves with the clock: there is always a higher seq a moment later. It is 146 million years ahead,
+ * so no clock is wrong enough to matter.
+ */
+static enum result check_seq(const struct context *ctx, uint64_t seq)
+{
+	return seq <= (UINT64_C(1) << 62) + (uint64_t)max_ms(ctx->now.wall_ms, 0) ? RESULT_OK : RESULT_TOO_LARGE;
 }
 
 static struct member *find_author(const struct members *members, struct bytes document)
@@ -165,6 +172,14 @@ static void update_blocked_home(
 	members->is_stale = true;
 }
 
+enum result documents_check_card(const struct context *ctx, struct bytes document, struct card *card)
+{
+	TRY(card_decode(document, false, card));
+	if (!is_same_community(text_bytes(settings_pools_text(ctx->settings).text), card->pools))
+		return RESULT_OTHER_COMMUNITY;
+	return check_seq(ctx, card->seq);
+}
+
 enum result documents_accept_card(
         struct members *members, struct context *ctx, struct bytes document, struct document_update *update)
 {
@@ -181,7 +196,7 @@ enum result documents_accept_card(
 	/* Each peer sends the same card. Recognise it without verifying the signature again. */
 	if (is_same(document, &author->card_raw) || is_same(document, &author->card_limit.deferred))
 		return RESULT_STALE;
-	TRY(card_decode(document, false, &card));
+	TRY(documents_check_card(ctx, document, &card));
 	if (blocked != NULL) {
 		update_blocked_home(members, ctx, author, &card);
 		return RESULT_STALE;
@@ -210,11 +225,11 @@ struct member *documents_restore_card(struct members *members, struct context *c
 	return author;
 }
 
-uint64_t documents_card_seq(const struct member *member)
+struct version documents_card_version(const struct member *member)
 {
 	const struct raw_document *deferred = &member->card_limit.deferred;
 
-	return deferred->data != NULL ? deferred->version.seq : member->card.seq;
+	return deferred->data != NULL ? deferred->version : member->card_raw.version;
 }
 
 /* --- Beacons --- */
@@ -281,6 +296,7 @@ enum result documents_accept_beacon(struct members *members, struct context *ctx
 		return RESULT_STALE;
 	}
 	TRY(beacon_decode(document, false, &beacon));
+	TRY(check_seq(ctx, beacon.seq));
 	if (!stage(ctx, limit, &author->beacon_raw, document, beacon.seq))
 		return RESULT_STALE;
 	limit->deferred_signed_ms = signed_ms;

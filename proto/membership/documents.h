@@ -29,13 +29,19 @@ struct document_update {
 };
 
 /*
+ * Verifies and decodes a card. Returns RESULT_OTHER_COMMUNITY if it names none of our pools (SPEC 4.11),
+ * RESULT_TOO_LARGE if its seq is over the limit (SPEC 4.4), or the result of card_decode().
+ */
+enum result documents_check_card(const struct context *ctx, struct bytes document, struct card *card);
+
+/*
  * Verifies a card and installs it. `document` is copied. Sets `*update`, and returns:
  *   RESULT_OK              installed; pass it on
  *   RESULT_STALE           not newer than the one held
  *   RESULT_FULL            deferred by the rate limit; documents_release() will install it
  *   RESULT_TOO_LARGE       over the size quota (SPEC 7.5)
  *   RESULT_UNKNOWN_SIGNER  the author has no entry, or is blocked
- *   any error of card_decode()
+ *   any error of documents_check_card()
  */
 enum result documents_accept_card(
         struct members *members, struct context *ctx, struct bytes document, struct document_update *update);
@@ -59,8 +65,8 @@ bool documents_release(struct members *members, struct context *ctx, struct docu
 /* Returns the monotonic time (ms) at which the next deferred document is due, or NEVER_MS. */
 int64_t documents_deadline(const struct members *members);
 
-/* Returns the highest seq of the cards of `member` that we hold, installed or deferred; 0 if none. */
-uint64_t documents_card_seq(const struct member *member);
+/* Returns the version of the newest card of `member` that we hold, installed or deferred; zeroed if none. */
+struct version documents_card_version(const struct member *member);
 
 /* Returns the age to send with the beacon of `member`. It saturates at 49 days. */
 uint32_t documents_beacon_age_ms(const struct member *member, int64_t now_ms);

@@ -62,10 +62,15 @@ void dialer_on_success(struct dial_target *target, const struct context *ctx)
 {
 	target->since_ms = ctx->now.mono_ms;
 	target->heard_until_ms = NEVER_MS;
-	target->backoff_ms = 0;
 	target->failures = 0;
 	target->error = DISCONNECT_NONE;
 	target->errors_seen = 0;
+}
+
+void dialer_on_session_end(struct dial_target *target, const struct context *ctx, enum disconnect cause)
+{
+	if (!disconnect_is_refusal(cause) || ctx->now.mono_ms >= target->since_ms + 2 * BACKOFF_MAX_MS)
+		target->backoff_ms = 0;
 }
 
 bool dialer_is_new_error(const struct dial_target *target, enum disconnect error)

@@ -22,7 +22,7 @@ enum {
 struct dial_target {
 	uint8_t key[KEY_SIZE];
 	int64_t next_ms;             /* monotonic: the next dial, unless a connection exists */
-	int64_t backoff_ms;          /* the latest wait; 0 after a success */
+	int64_t backoff_ms;          /* the latest wait; 0: none */
 	int64_t since_ms;            /* monotonic: connected, or not connected, since then */
 	int64_t heard_until_ms;      /* monotonic; NEVER_MS while a session is up */
 	unsigned failures;           /* since the last session */
@@ -57,6 +57,12 @@ struct endpoint dialer_endpoint(
 
 /* Records that a session with `target` is up. */
 void dialer_on_success(struct dial_target *target, const struct context *ctx);
+
+/*
+ * Restarts the back-off after a session, unless that was refused within a minute: a peer that accepts us
+ * and then refuses must not be dialled twice a second (SPEC 5.9). Call it before dialer_on_failure().
+ */
+void dialer_on_session_end(struct dial_target *target, const struct context *ctx, enum disconnect cause);
 
 /* Returns true if `target` has not failed with `error` since its last session. */
 bool dialer_is_new_error(const struct dial_target *target, enum disconnect error);

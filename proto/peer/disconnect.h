@@ -4,6 +4,8 @@
  */
 #pragma once
 
+#include <stdbool.h>
+
 enum disconnect {
 	DISCONNECT_NONE,
 
@@ -22,6 +24,8 @@ enum disconnect {
 	DISCONNECT_WRONG_KEY,      /* another key answers at the friend's address */
 	DISCONNECT_NOT_A_FRIEND,   /* our `friends` file does not name the peer */
 	DISCONNECT_BLOCKED,        /* we block the peer */
+	DISCONNECT_VERSION, /* no version of the protocol in common; the peer may have found it first */
+	DISCONNECT_OTHER_COMMUNITY, /* no pool in common; the same */
 	DISCONNECT_DUPLICATE,      /* another session with the peer stays (SPEC 5.7) */
 	DISCONNECT_EVICTED,        /* too many handshakes at once */
 
@@ -29,10 +33,14 @@ enum disconnect {
 	DISCONNECT_UNKNOWN_TO_PEER, /* its `friends` file does not name us */
 	DISCONNECT_BLOCKED_BY_PEER,
 	DISCONNECT_PEER_STOPPED,    /* it has shut down in good order */
+	DISCONNECT_ERROR_AT_PEER, /* it has found that we break the protocol */
 	DISCONNECT_REFUSED_BY_PEER, /* for a reason that this version does not know */
 
 	DISCONNECTS
 };
+
+/* Returns true if one side has decided to end the session, and will probably do so again. */
+bool disconnect_is_refusal(enum disconnect cause);
 
 /* Returns the name of `cause` in logs and JSON, such as "no-route". Static storage. */
 const char *disconnect_name(enum disconnect cause);

@@ -17,7 +17,7 @@ enum {
 /* A card that a peer has announced. */
 struct offer {
 	uint8_t key[KEY_SIZE];
-	uint64_t seq;
+	struct version version;
 };
 
 struct gossip_peer {
@@ -61,12 +61,21 @@ static bool is_last_card(const struct gossip *gossip, const struct context *ctx,
 	return !gossip->has_last_card && (int64_t)seq < started_wall_ms - CLOCK_SLACK_MS;
 }
 
-/* Returns the seq above which we want the card of `author` that a peer offers with `offered_seq`. */
-static uint64_t held_seq(const struct gossip *gossip, const struct context *ctx, const struct member *author,
-        uint64_t offered_seq)
+/* Returns the version above which we want the card of `author` that a peer offers. */
+static struct version held_version(const struct gossip *gossip, const struct context *ctx,
+        const struct member *author, const struct version *offered)
 {
-	return member_is_self(author) && is_last_card(gossip, ctx, offered_seq) ? 0
-	                                                                        : documents_card_seq(author);
+	if (member_is_self(author) && is_last_card(gossip, ctx, offered->seq))
+		return (struct version){.seq = 0};
+	return documents_card_version(author);
+}
+
+static bool is_wanted(const struct gossip *gossip, const struct context *ctx, const struct member *author,
+        const struct version *offered)
+{
+	struct version held = held_version(gossip, ctx, author, offered);
+
+	return version_compare(offered, &held) > 0;
 }
 
 /* --- Sending --- */
@@ -113,7 +122,7 @@ static void announce_cards(
 
 		if (!member_has_card(member) || !(is_new || (is_full && member->is_member)))
 			continue;
-		entries[count++] = (struct have_entry){.key = member->key, .seq = member->card.seq};
+		entries[count++] = (struct have_entry){.key = member->key, .version = member->card_raw.version};
 		if (count == LIST_ENTRIES_MAX) {
 			send_list(peer, ctx, MESSAGE_HAVE, entries, count);
 			count = 0;
@@ -141,9 +150,9 @@ static void request_cards(const struct gossip *gossip, struct gossip_peer *state
 
 		if (author == NULL) {
 			state->offers[remaining++] = *offer;
-		} else if (offer->seq > held_seq(gossip, ctx, author, offer->seq)) {
+		} else if (is_wanted(gossip, ctx, author, &offer->version)) {
 			entries[state->requested_count] = (struct have_entry){
-			        .key = author->key, .seq = held_seq(gossip, ctx, author, offer->seq)};
+			        .key = author->key, .version = held_version(gossip, ctx, author, &offer->version)};
 			memcpy(state->requested[state->requested_count++], author->key, KEY_SIZE);
 		}
 	}
@@ -195,13 +204,13 @@ static void on_have(const struct gossip *gossip, struct gossip_peer *state, cons
 		const struct member *author = members_find(members, entry.key);
 		struct offer *offer;
 
-		if (author != NULL && entry.seq <= held_seq(gossip, ctx, author, entry.seq))
+		if (author != NULL && !is_wanted(gossip, ctx, author, &entry.version))
 			continue;
 		/* When full, drop all: most are stale. The next full HAVE repeats the current ones. */
 		if (state->offer_count == OFFERS_MAX)
 			state->offer_count = 0;
 		offer = sorted_get_or_insert(&state->offers, &state->offer_count, sizeof *offer, entry.key);
-		offer->seq = entry.seq;
+		offer->version = entry.version;
 	}
 }
 
@@ -222,7 +231,7 @@ static enum result on_want(struct gossip_peer *state, struct peer *peer, struct 
 
 		if (++state->served_count > WANT_ENTRIES_MAX)
 			return RESULT_UNSOLICITED;
-		if (author != NULL && member_has_card(author) && author->card.seq > entry.seq)
+		if (author != NULL && member_has_card(author) && version_compare(&author->card_raw.version, &entry.version) > 0)
 			send_card(peer, ctx, author);
 		else
 			peer_send(peer, ctx, &(struct message){.type = MESSAGE_CARD, .key = entry.key});
@@ -250,12 +259,15 @@ static enum result on_own_card(
 
 	if (bytes_equal(document, raw_document_bytes(&self->card_raw)))
 		return RESULT_STALE;
-	TRY(card_decode(document, false, &card));
+	TRY(documents_check_card(ctx, document, &card));
 	if (is_last_card(gossip, ctx, card.seq) || (!gossip->has_last_card && card.seq > self->card.seq))
 		gossip_set_last_card(gossip, &card);
-	if (card.seq <= gossip->own_card_seq)
+	/* Another card with the seq of ours counts as newer, since its hash may win the tie. */
+	uint64_t seq = card.seq == self->card.seq ? card.seq + 1 : card.seq;
+
+	if (seq <= gossip->own_card_seq)
 		return RESULT_STALE;
-	gossip->own_card_seq = card.seq;
+	gossip->own_card_seq = seq;
 	return RESULT_OK;
 }
 
@@ -276,6 +288,8 @@ static void handle_rejection(struct context *ctx, struct peers *peers, struct pe
 	                           .member = update->author != NULL ? update->author->key : NULL,
 	                           .address = &peer->endpoint.address,
 	                           .cause = result == RESULT_FULL ? "rate-limit" : result_name(result)});
+	if (result != RESULT_FULL)
+		peer_report_error(peer, ctx, update->is_card ? "card" : "beacon", result);
 }
 
 static bool on_card(struct gossip *gossip, struct context *ctx, struct peers *peers, struct members *members,
@@ -283,7 +297,7 @@ static bool on_card(struct gossip *gossip, struct context *ctx, struct peers *pe
 {
 	bool was_requested = claim_request(state_of(gossip, peer), message->key);
 	const uint8_t *author = signed_doc_author(message->document);
-	struct document_update update = {.author = members->self};
+	struct document_update update = {.author = members->self, .is_card = true};
 	enum result result;
 
 	if (author != NULL && by_key(author, ctx->key) == 0) {

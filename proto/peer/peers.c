@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/peer/peers.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include <sodium.h>
@@ -98,6 +99,11 @@ static void log_peer(struct context *ctx, enum event_code code, const struct pee
 	                           .cause = cause});
 }
 
+static void log_peer_up(struct context *ctx, const struct peer *peer)
+{
+	context_event(ctx, &(struct event){.code = EVENT_PEER_UP, .member = peer->key, .address = &peer->endpoint.address, .software = peer->session.hello.software});
+}
+
 /* --- Sending --- */
 
 static void flush_output(struct peer *peer, struct context *ctx)
@@ -112,11 +118,16 @@ static void flush_output(struct peer *peer, struct context *ctx)
 	buffer_take(output, &effect->data, &effect->length);
 }
 
+bool peer_handles(const struct peer *peer, enum message_type type)
+{
+	return (peer->session.hello.features >> type & 1) != 0;
+}
+
 void peer_send(struct peer *peer, struct context *ctx, const struct message *message)
 {
 	struct buffer encoded = {.max = MESSAGE_SIZE_MAX};
 
-	if (peer->is_closed || peer->session.state != SESSION_AUTHENTICATED)
+	if (peer->is_closed || peer->session.state != SESSION_AUTHENTICATED || !peer_handles(peer, message->type))
 		return;
 	message_write(&encoded, message);
 	if (encoded.error == RESULT_OK && session_send(&peer->session, buffer_bytes(&encoded)) == RESULT_OK) {
@@ -124,6 +135,22 @@ void peer_send(struct peer *peer, struct context *ctx, const struct message *mes
 		peer->sent_ms = ctx->now.mono_ms;
 	}
 	buffer_fini(&encoded);
+}
+
+void peer_report_error(struct peer *peer, struct context *ctx, const char *subject, enum result error)
+{
+	char text[REASON_SIZE];
+
+	snprintf(text, sizeof text, "%s: %s", subject, result_name(error));
+	peer_send(peer, ctx, &(struct message){.type = MESSAGE_ERROR, .text = text_bytes(text)});
+}
+
+static void log_reported_error(struct context *ctx, const struct peer *peer, struct bytes text)
+{
+	char reason[REASON_SIZE];
+
+	sanitize_text(text, reason);
+	context_event(ctx, &(struct event){.code = EVENT_ERROR_REPORTED, .member = peer->key, .reason = reason});
 }
 
 /* --- Closing --- */
@@ -146,9 +173,11 @@ static void mark_closed(struct peers *peers, struct context *ctx, struct peer *p
 	}
 	if (target == NULL)
 		return;
-	if (was_up)
+	if (was_up) {
 		target->heard_until_ms =
 		        peer->received_ms + (cause == DISCONNECT_PEER_STOPPED ? RESTART_MS : HEARD_MS);
+		dialer_on_session_end(target, ctx, cause);
+	}
 	dialer_on_failure(target, ctx, cause);
 }
 
@@ -160,28 +189,25 @@ static void close_peer(struct peers *peers, struct context *ctx, struct peer *pe
 	context_emit(ctx, EFFECT_CLOSE, NULL)->session = peer->id;
 }
 
-/* Closes the connection, and tells the peer why. `cause`: NOT_A_FRIEND, BLOCKED or DUPLICATE. */
-static void refuse(struct peers *peers, struct context *ctx, struct peer *peer, enum disconnect cause)
-{
-	struct message message = {.type = MESSAGE_REFUSE, .refusal = REFUSAL_UNKNOWN_KEY};
+/* What each reason of REFUSE means to its sender, and to its receiver. */
+static const struct {
+	enum disconnect sent, received;
+} refusals[REFUSALS] = {
+        [0] = {DISCONNECT_NONE, DISCONNECT_REFUSED_BY_PEER},
+        [REFUSAL_UNKNOWN_KEY] = {DISCONNECT_NOT_A_FRIEND, DISCONNECT_UNKNOWN_TO_PEER},
+        [REFUSAL_BLOCKED] = {DISCONNECT_BLOCKED, DISCONNECT_BLOCKED_BY_PEER},
+        [REFUSAL_DUPLICATE] = {DISCONNECT_DUPLICATE, DISCONNECT_DUPLICATE},
+        [REFUSAL_STOPPING] = {DISCONNECT_CLOSED, DISCONNECT_PEER_STOPPED},
+        [REFUSAL_PROTOCOL_ERROR] = {DISCONNECT_PROTOCOL_ERROR, DISCONNECT_ERROR_AT_PEER},
+        [REFUSAL_VERSION] = {DISCONNECT_VERSION, DISCONNECT_VERSION},
+        [REFUSAL_OTHER_COMMUNITY] = {DISCONNECT_OTHER_COMMUNITY, DISCONNECT_OTHER_COMMUNITY},
+};
 
-	if (cause == DISCONNECT_BLOCKED)
-		message.refusal = REFUSAL_BLOCKED;
-	else if (cause == DISCONNECT_DUPLICATE)
-		message.refusal = REFUSAL_DUPLICATE;
-	peer_send(peer, ctx, &message);
-	close_peer(peers, ctx, peer, cause);
-}
-
-static enum disconnect cause_of_refusal(enum refusal refusal)
+/* Tells the peer why, and closes the connection. */
+static void refuse(struct peers *peers, struct context *ctx, struct peer *peer, enum refusal refusal)
 {
-	if (refusal == REFUSAL_UNKNOWN_KEY)
-		return DISCONNECT_UNKNOWN_TO_PEER;
-	if (refusal == REFUSAL_BLOCKED)
-		return DISCONNECT_BLOCKED_BY_PEER;
-	if (refusal == REFUSAL_STOPPING)
-		return DISCONNECT_PEER_STOPPED;
-	return refusal == REFUSAL_DUPLICATE ? DISCONNECT_DUPLICATE : DISCONNECT_REFUSED_BY_PEER;
+	peer_send(peer, ctx, &(struct message){.type = MESSAGE_REFUSE, .refusal = refusal});
+	close_peer(peers, ctx, peer, refusals[refusal].sent);
 }
 
 void peers_announce_stop(struct peers *peers, struct context *ctx)
@@ -198,7 +224,8 @@ void peers_reject(struct peers *peers, struct context *ctx, struct peer *peer, e
 	/* Before the session is up this is most often a port scan. */
 	if (peer->is_up)
 		log_peer(ctx, EVENT_MESSAGE_REJECTED, peer, result_name(error));
-	close_peer(peers, ctx, peer, DISCONNECT_PROTOCOL_ERROR);
+	peer_report_error(peer, ctx, "message", error);
+	refuse(peers, ctx, peer, REFUSAL_PROTOCOL_ERROR);
 }
 
 const struct peer *peers_on_closed(
@@ -254,6 +281,7 @@ void peers_on_opened(struct peers *peers, struct context *ctx, uint32_t id, cons
 		return;
 	}
 	peer->opened_ms = ctx->now.mono_ms;
+	peers->identity.hello = hello_own(text_bytes(settings_pools_text(ctx->settings).text));
 	rng_bytes(&ctx->rng, ephemeral, sizeof ephemeral);
 	result = session_init(&peer->session, peer->is_outgoing, &peers->identity, ephemeral);
 	sodium_memzero(ephemeral, sizeof ephemeral);
@@ -281,14 +309,20 @@ static void dial(
 
 /* --- Admission --- */
 
-/* Returns why `key` may have no session, or DISCONNECT_NONE (SPEC 5.6). */
-static enum disconnect check_admission(const struct context *ctx, const uint8_t key[KEY_SIZE])
+/* Returns why an authenticated peer may have no session, or 0 (SPEC 5.6). */
+static enum refusal check_admission(const struct context *ctx, const struct peer *peer)
 {
-	if (settings_blocked(ctx->settings, key) != NULL)
-		return DISCONNECT_BLOCKED;
-	if (settings_friend(ctx->settings, key) == NULL || by_key(key, ctx->key) == 0)
-		return DISCONNECT_NOT_A_FRIEND;
-	return DISCONNECT_NONE;
+	const struct hello *hello = &peer->session.hello;
+
+	if (settings_blocked(ctx->settings, peer->key) != NULL)
+		return REFUSAL_BLOCKED;
+	if (settings_friend(ctx->settings, peer->key) == NULL || by_key(peer->key, ctx->key) == 0)
+		return REFUSAL_UNKNOWN_KEY;
+	if (!hello_is_compatible(hello))
+		return REFUSAL_VERSION;
+	if (!is_same_community(text_bytes(settings_pools_text(ctx->settings).text), text_bytes(hello->pools)))
+		return REFUSAL_OTHER_COMMUNITY;
+	return 0;
 }
 
 /* Returns the entry for `address`, else a free one, else the oldest. */
@@ -338,24 +372,24 @@ static bool replaces(const struct context *ctx, const struct peer *newer, const 
 /* Brings the session with an authenticated peer up. Returns false if it was refused instead. */
 static bool establish(struct peers *peers, struct context *ctx, struct peer *peer)
 {
-	enum disconnect objection = check_admission(ctx, peer->key);
+	enum refusal objection = check_admission(ctx, peer);
 	struct peer *older = peers_up(peers, peer->key);
 	struct dial_target *target = dialer_find(&peers->dialer, peer->key);
 
-	if (objection != DISCONNECT_NONE) {
-		record_refusal(peers, ctx, peer, objection);
+	if (objection != 0) {
+		record_refusal(peers, ctx, peer, refusals[objection].sent);
 		refuse(peers, ctx, peer, objection);
 		return false;
 	}
 	if (older != NULL && !replaces(ctx, peer, older)) {
-		refuse(peers, ctx, peer, DISCONNECT_DUPLICATE);
+		refuse(peers, ctx, peer, REFUSAL_DUPLICATE);
 		return false;
 	}
 	peer->is_up = true;
 	if (older != NULL)
-		refuse(peers, ctx, older, DISCONNECT_DUPLICATE);
+		refuse(peers, ctx, older, REFUSAL_DUPLICATE);
 	else
-		log_peer(ctx, EVENT_PEER_UP, peer, NULL);
+		log_peer_up(ctx, peer);
 	if (target != NULL)
 		dialer_on_success(target, ctx);
 	if (!peer->is_outgoing)
@@ -413,7 +447,11 @@ static enum peer_input on_message(struct peers *peers, struct context *ctx, stru
 		return PEER_INPUT_NONE;
 	}
 	if (message->type == MESSAGE_REFUSE) {
-		close_peer(peers, ctx, peer, cause_of_refusal(message->refusal));
+		close_peer(peers, ctx, peer, refusals[message->refusal].received);
+		return PEER_INPUT_NONE;
+	}
+	if (message->type == MESSAGE_ERROR) {
+		log_reported_error(ctx, peer, message->text);
 		return PEER_INPUT_NONE;
 	}
 	if (!peer->is_up)
@@ -459,11 +497,11 @@ static int64_t keepalive_ms(const struct peer *peer)
 	return peer->is_up ? peer->sent_ms + KEEPALIVE_MS : NEVER_MS;
 }
 
-static void maintain(struct peers *peers, struct context *ctx, struct peer *peer)
+static void maintain(struct peers *peers, struct context *ctx, struct peer *peer, bool has_new_settings)
 {
-	enum disconnect objection = peer->is_up ? check_admission(ctx, peer->key) : DISCONNECT_NONE;
+	enum refusal objection = peer->is_up && has_new_settings ? check_admission(ctx, peer) : 0;
 
-	if (objection != DISCONNECT_NONE)
+	if (objection != 0)
 		refuse(peers, ctx, peer, objection);
 	else if (timeout_ms(peer) <= ctx->now.mono_ms)
 		close_peer(peers, ctx, peer, peer->is_up ? DISCONNECT_SILENT : DISCONNECT_TIMEOUT);
@@ -478,9 +516,12 @@ static int64_t dial_ms(const struct peers *peers, const struct dial_target *targ
 
 void peers_run(struct peers *peers, struct context *ctx, const struct members *members)
 {
+	bool has_new_settings = peers->settings_generation != ctx->settings_generation;
+
+	peers->settings_generation = ctx->settings_generation;
 	dialer_update(&peers->dialer, ctx, members);
 	for (unsigned i = 0; i < peers->count; i++)
-		maintain(peers, ctx, peers->list[i]);
+		maintain(peers, ctx, peers->list[i], has_new_settings);
 	reap_closed(peers);
 	for (unsigned i = 0; i < peers->dialer.count; i++) {
 		if (dial_ms(peers, &peers->dialer.targets[i]) <= ctx->now.mono_ms)

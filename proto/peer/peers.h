@@ -6,7 +6,8 @@
  * nobody can make us connect to an address of its choice, or use up our sessions, by inventing members.
  *
  * Effects: EFFECT_DIAL, EFFECT_SEND, EFFECT_CLOSE.
- * Log events: EVENT_PEER_UP, EVENT_PEER_DOWN, EVENT_PEER_REFUSED, EVENT_DIAL_FAILED, EVENT_MESSAGE_REJECTED.
+ * Log events: EVENT_PEER_UP, EVENT_PEER_DOWN, EVENT_PEER_REFUSED, EVENT_DIAL_FAILED, EVENT_MESSAGE_REJECTED,
+ * EVENT_ERROR_REPORTED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
@@ -55,6 +56,7 @@ struct peers {
 	struct peer **list;
 	unsigned count;
 	struct dialer dialer;
+	uint64_t settings_generation; /* by which the sessions were last admitted */
 	uint32_t last_id; /* of outgoing connections */
 	struct unknown_peer unknown_peers[UNKNOWN_PEERS_MAX];
 	unsigned unknown_peer_count;
@@ -64,7 +66,7 @@ struct peers {
 enum peer_input {
 	PEER_INPUT_NONE,    /* nothing is left, or the connection was closed */
 	PEER_INPUT_UP,      /* the session has just come up */
-	PEER_INPUT_MESSAGE, /* any message but PING and REFUSE, which are handled here */
+	PEER_INPUT_MESSAGE, /* any message but PING, REFUSE and ERROR, which are handled here */
 };
 
 /* Frees all connections without emitting effects, and wipes the secrets. */
@@ -94,11 +96,20 @@ int64_t peers_deadline(const struct peers *peers);
 /* Returns the peer whose session with `key` is up, or NULL. */
 struct peer *peers_up(const struct peers *peers, const uint8_t key[KEY_SIZE]);
 
-/* Sends `message`, which is borrowed. Does nothing before the handshake is complete or after a close. */
+/* Returns true if the peer's hello says that it handles messages of this type. */
+bool peer_handles(const struct peer *peer, enum message_type type);
+
+/*
+ * Sends `message`, which is borrowed. Does nothing before the handshake is complete, after a close, or if the
+ * peer does not handle its type.
+ */
 void peer_send(struct peer *peer, struct context *ctx, const struct message *message);
+
+/* Sends ERROR: the `subject` that the peer has sent, such as "card", was rejected with `error`. */
+void peer_report_error(struct peer *peer, struct context *ctx, const char *subject, enum result error);
 
 /* Tells all peers that we are shutting down. They close the sessions. */
 void peers_announce_stop(struct peers *peers, struct context *ctx);
 
-/* Closes the connection because `peer` has sent something that `error` describes, and logs that. */
+/* Closes the connection because `peer` has sent something that `error` describes. Tells and logs it. */
 void peers_reject(struct peers *peers, struct context *ctx, struct peer *peer, enum result error);

@@ -8,7 +8,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
-static const char prologue[] = "correomesh 2";
+static const char prologue[] = "correomesh";
 static const char proof_kind[] = "correomesh session";
 
 enum {
@@ -38,6 +38,7 @@ void identity_init(struct identity *identity, const uint8_t secret[64], const ui
 	write_signed_bytes(instance_key, bytes);
 	memcpy(identity->proof, secret + crypto_sign_SEEDBYTES, KEY_SIZE);
 	crypto_sign_detached(identity->proof + KEY_SIZE, NULL, bytes, sizeof bytes, secret);
+	identity->hello = hello_own(bytes_of(NULL, 0));
 }
 
 static enum result write_frame(struct session *session, const uint8_t *frame, size_t length)
@@ -51,11 +52,24 @@ static enum result write_frame(struct session *session, const uint8_t *frame, si
 
 static enum result handshake_write(struct session *session, struct bytes payload)
 {
-	uint8_t frame[PROOF_SIZE + NOISE_OVERHEAD_MAX];
+	uint8_t frame[PROOF_SIZE + HELLO_SIZE_MAX + NOISE_OVERHEAD_MAX];
 	size_t length;
 
 	TRY(noise_write(session->handshake, payload, frame, &length));
 	return write_frame(session, frame, length);
+}
+
+static enum result handshake_introduce(struct session *session, const struct identity *identity)
+{
+	struct buffer payload = {.max = PROOF_SIZE + HELLO_SIZE_MAX};
+
+	buffer_append(&payload, identity->proof, PROOF_SIZE);
+	hello_write(&payload, &identity->hello);
+	INVARIANT(payload.error == RESULT_OK);
+	enum result result = handshake_write(session, buffer_bytes(&payload));
+
+	buffer_fini(&payload);
+	return result;
 }
 
 enum result session_init(struct session *session, bool is_initiator, const struct identity *identity,
@@ -130,7 +144,7 @@ static void consume_frame(struct session *session, size_t length)
 	}
 }
 
-/* Checks that the proof in `payload` covers the key that Noise has authenticated. Extra bytes are ignored. */
+/* Checks that the proof in `payload` covers the key that Noise has authenticated, and reads the hello. */
 static enum result handshake_authenticate(struct session *session, struct bytes payload)
 {
 	const uint8_t *instance_key = noise_remote(session->handshake);
@@ -143,7 +157,7 @@ static enum result handshake_authenticate(struct session *session, struct bytes 
 		return RESULT_BAD_SIGNATURE;
 	memcpy(session->peer_key, payload.data, KEY_SIZE);
 	memcpy(session->instance_key, instance_key, KEY_SIZE);
-	return RESULT_OK;
+	return hello_read(bytes_of(payload.data + PROOF_SIZE, payload.length - PROOF_SIZE), &session->hello);
 }
 
 static void handshake_complete(struct session *session)
@@ -164,7 +178,7 @@ static enum result handshake_read(
 	if (noise_remote(session->handshake) != NULL)
 		TRY(handshake_authenticate(session, bytes_of(payload, payload_length)));
 	if (noise_is_writer(session->handshake))
-		TRY(handshake_write(session, bytes_of(identity->proof, PROOF_SIZE)));
+		TRY(handshake_introduce(session, identity));
 	if (noise_is_complete(session->handshake))
 		handshake_complete(session);
 	return RESULT_OK;

@@ -12,6 +12,7 @@
 
 #include "proto/peer/noise.h"
 #include "proto/util/buffer.h"
+#include "proto/wire/hello.h"
 #include "proto/wire/message.h"
 
 enum { PROOF_SIZE = KEY_SIZE + 64 };
@@ -23,9 +24,10 @@ enum { PROOF_SIZE = KEY_SIZE + 64 };
 struct identity {
 	uint8_t instance_secret[KEY_SIZE]; /* X25519 */
 	uint8_t proof[PROOF_SIZE];         /* the member's key, then its signature over the instance key */
+	struct hello hello; /* follows the proof; its owner keeps the pools up to date */
 };
 
-/* Sets up `identity` from the member's Ed25519 `secret` and 32 random bytes. */
+/* Sets up `identity` from the member's Ed25519 `secret` and 32 random bytes, without pools. */
 void identity_init(struct identity *identity, const uint8_t secret[64], const uint8_t random[KEY_SIZE]);
 
 enum session_state {
@@ -41,6 +43,7 @@ struct session {
 	struct noise_cipher recv;
 	uint8_t peer_key[KEY_SIZE];     /* valid once authenticated */
 	uint8_t instance_key[KEY_SIZE]; /* the peer's; it changes when the peer restarts */
+	struct hello hello; /* the peer's; valid once authenticated */
 	uint8_t *input;                 /* received, not yet processed */
 	size_t input_length;
 	size_t input_capacity;

@@ -22,6 +22,7 @@ enum result {
 	RESULT_UNSOLICITED,    /* a reply to no request of ours */
 	RESULT_STALE,          /* a document that is not newer than the one we hold */
 	RESULT_UNKNOWN_SIGNER, /* a document whose author is not a member */
+	RESULT_OTHER_COMMUNITY, /* a card that names none of our pools */
 
 	/* One of our limits is reached: reject this input, and go on. */
 	RESULT_TOO_LARGE, /* of size */

@@ -35,6 +35,7 @@ static const struct field card_fields[] = {
         ARRAY_FIELD(struct card, mx_pins.pins, mx_pins.count, PINS_MAX, &pin_schema),
         FIELD(FIELD_STRING, struct card, software, 0),
         FIELD(FIELD_FLAG, struct card, has_dynamic_address, 0),
+        FIELD(FIELD_STR, struct card, pools, POOLS_TEXT_MAX),
 };
 
 static bool is_empty_or_host(const struct address *address, unsigned family_length)
@@ -68,7 +69,7 @@ static bool has_valid_sets(const struct card *card)
 	return sorted_set_is_valid(card->friends, KEY_SIZE) &&
 	       sorted_set_is_valid(card->selected, KEY16_SIZE) &&
 	       sorted_set_is_valid(card->published, KEY16_SIZE) &&
-	       sorted_set_is_valid(card->serves, KEY16_SIZE) && domains_are_valid(card->domains);
+	       sorted_set_is_valid(card->serves, KEY16_SIZE) && domains_are_valid(card->domains) && domains_are_valid(card->pools);
 }
 
 static bool is_valid_card(const void *record)
@@ -101,6 +102,21 @@ enum vpn_kind vpn_kind_of_key(size_t length)
 	if (length == TINC_KEY_SIZE)
 		return VPN_TINC;
 	return length == WIREGUARD_KEY_SIZE ? VPN_WIREGUARD : VPN_OWN;
+}
+
+bool is_same_community(struct bytes pools, struct bytes other_pools)
+{
+	struct bytes pool, other;
+
+	if (pools.length == 0 || other_pools.length == 0)
+		return true;
+	while (domains_next(&pools, &pool)) {
+		for (struct bytes rest = other_pools; domains_next(&rest, &other);) {
+			if (bytes_equal(pool, other))
+				return true;
+		}
+	}
+	return false;
 }
 
 bool home_equal(const struct home *a, const struct home *b)

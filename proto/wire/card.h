@@ -21,6 +21,8 @@ enum {
 	WIREGUARD_KEY_SIZE = 32,
 	DNSKEY_SIZE = 64,   /* a public key of DNSSEC algorithm 13 (RFC 6605 4) */
 	SOFTWARE_SIZE = 32, /* with the NUL */
+	POOLS_MAX = 2, /* one pool, and a spare at another registrar */
+	POOLS_TEXT_MAX = POOLS_MAX * (DOMAIN_LENGTH_MAX + 1),
 };
 
 /* Which program runs the managed VPN (SPEC 3.9). VPN_OWN: none, the operator has set up the VPN. */
@@ -73,6 +75,7 @@ struct card {
 	struct mx_pins mx_pins;
 	char software[SOFTWARE_SIZE]; /* name and version, in printable ASCII; may be empty */
 	bool has_dynamic_address;     /* its public addresses change, and pass to others (SPEC 4.10) */
+	struct bytes pools; /* of its community, in the form of `domains`; empty: it has none yet */
 };
 
 /* One pin, as the element of a FIELD_ARRAY. */
@@ -90,6 +93,9 @@ enum result card_sign(
 
 /* Returns the kind of VPN whose keys have this length in bytes, or VPN_OWN. */
 enum vpn_kind vpn_kind_of_key(size_t length);
+
+/* Returns true unless both lists of pools, in the form of the card, have entries and none in common. */
+bool is_same_community(struct bytes pools, struct bytes other_pools);
 
 /* Returns true if both have the same port, and the same pins in the same order. */
 bool home_equal(const struct home *a, const struct home *b);

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/wire/message.h"
 
+#include <limits.h>
+
 enum { SMTP_CODE_MAX = 599 };
 
 /* --- List entries --- */
 
 static const struct field have_entry_fields[] = {
         FIELD(FIELD_FIXED, struct have_entry, key, KEY_SIZE),
-        FIELD(FIELD_UINT, struct have_entry, seq, INT64_MAX),
+        FIELD(FIELD_UINT, struct have_entry, version.seq, INT64_MAX),
+        FIELD(FIELD_COPY, struct have_entry, version.hash, 0),
 };
 
 static const struct field queue_entry_fields[] = {
@@ -139,6 +142,10 @@ static const struct field canary_verdict_fields[] = {
         FIELD(FIELD_STR, struct message, text, REASON_SIZE),
 };
 
+static const struct field error_fields[] = {
+        FIELD(FIELD_STR, struct message, text, REASON_SIZE),
+};
+
 #define FIELDS(table) {SCHEMA(struct message, table), .framing = FRAMING_NONE}
 #define NO_FIELDS {.framing = FRAMING_NONE}
 
@@ -151,6 +158,7 @@ static const struct layout {
         [MESSAGE_CARD] = {FIELDS(card_fields), NULL},
         [MESSAGE_BEACON] = {FIELDS(beacon_fields), NULL},
         [MESSAGE_PING] = {NO_FIELDS, NULL},
+        [MESSAGE_ERROR] = {FIELDS(error_fields), NULL},
         [MESSAGE_REFUSE] = {FIELDS(refuse_fields), NULL},
         [MESSAGE_QUEUE] = {FIELDS(queue_fields), &queue_entry_schema},
         [MESSAGE_ACCEPT_STATUS] = {NO_FIELDS, &accept_entry_schema},
@@ -167,8 +175,6 @@ static const struct layout {
         [MESSAGE_QUEUE_LIST] = {FIELDS(queue_list_fields), &queued_message_schema},
 };
 
-enum { KNOWN_VALUES_MAX = 5 }; /* of QUEUE: the type, three fields and the list */
-
 /* Returns the length of the message's array in this version. */
 static unsigned known_values(const struct layout *layout)
 {
@@ -181,8 +187,8 @@ enum result message_read(struct bytes input, struct message *out)
 
 	*out = (struct message){0};
 	reader_init(&reader, input);
-	unsigned count = reader_array(&reader, 1, KNOWN_VALUES_MAX + EXTENSIONS_MAX);
-	uint64_t type = reader_uint(&reader, UINT32_MAX);
+	unsigned count = reader_array(&reader, 1, UINT_MAX);
+	uint64_t type = reader_uint(&reader, UINT64_MAX);
 
 	TRY(reader.error);
 	if (type == 0 || type >= MESSAGE_TYPES)

@@ -52,6 +52,9 @@ enum message_type {
 	MESSAGE_LIST_QUEUE = 18, /* asks for the member's queued messages from or to an address */
 	MESSAGE_QUEUE_LIST = 19, /* list: their envelopes */
 
+	/* Between any two friends. */
+	MESSAGE_ERROR = 20, /* the receiver has sent something invalid (SPEC 5.11) */
+
 	MESSAGE_TYPES
 };
 
@@ -60,7 +63,10 @@ enum refusal {
 	REFUSAL_BLOCKED = 2,     /* the receiver is in the sender's `blocked` file */
 	REFUSAL_DUPLICATE = 3,   /* the two have another session, which stays */
 	REFUSAL_STOPPING = 4,    /* the sender is shutting down */
-	REFUSALS = REFUSAL_STOPPING + 1
+	REFUSAL_PROTOCOL_ERROR = 5, /* the receiver has broken the protocol; MESSAGE_ERROR has said how */
+	REFUSAL_VERSION = 6, /* the two have no version in common */
+	REFUSAL_OTHER_COMMUNITY = 7, /* the two have no pool in common */
+	REFUSALS = REFUSAL_OTHER_COMMUNITY + 1
 };
 
 /* Whether a relay accepts new mail for a domain, and if not, why (SPEC 6.2). */
@@ -86,7 +92,7 @@ enum {
 /* An entry of HAVE and WANT. */
 struct have_entry {
 	const uint8_t *key; /* KEY_SIZE bytes */
-	uint64_t seq;       /* of the card that the sender holds; 0: none */
+	struct version version; /* of the card that the sender holds; zeroed: none */
 };
 
 /* An entry of QUEUE. */
@@ -123,7 +129,7 @@ struct message {
 	uint64_t lifetime_s;   /* QUEUE: how long the relay queues a message */
 	uint32_t quota_messages, quota_mib; /* QUEUE: the member's quota at the relay */
 	struct bytes domain;                /* RECIPIENTS, CANARY_REQUEST */
-	/* RECIPIENTS: local parts, each followed by a line feed. CANARY_*: the reply, not sanitised.
+	/* RECIPIENTS: local parts, each followed by a line feed. CANARY_*, ERROR: not sanitised.
 	 * ALERT_ADDRESS, LIST_QUEUE: the address, not checked. */
 	struct bytes text;
 	bool is_open_relay;          /* OPEN_RELAY: false withdraws the report */

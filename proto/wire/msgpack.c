@@ -44,15 +44,27 @@ void pack_str(struct buffer *out, const char *text, size_t length)
 
 /* --- Reading --- */
 
-enum type { TYPE_INVALID, TYPE_BOOL, TYPE_UINT, TYPE_BIN, TYPE_STR, TYPE_ARRAY, TYPE_MAP };
+enum type {
+	TYPE_INVALID,
+	TYPE_UINT,
+	TYPE_BIN,
+	TYPE_STR,
+	TYPE_ARRAY,
+	TYPE_MAP,
+	/* The rest can only be skipped. */
+	TYPE_SCALAR,  /* nil, boolean, signed or float: the header is the whole value */
+	TYPE_EXT,     /* a type byte follows, then `number` bytes */
+	TYPE_FIX_EXT, /* a type byte follows, then 2^`number` bytes */
+};
 
 /* The start of a value: its type, and its number, length or count. */
 struct header {
 	enum type type;
 	uint64_t number;
+	bool is_shortest;
 };
 
-/* The formats that we accept, from the msgpack specification. Nil, signed, float and ext are not used. */
+/* The formats of the msgpack specification, the frequent ones first. */
 static const struct format {
 	uint8_t first_tag, last_tag; /* range of the first byte */
 	enum type type;
@@ -66,8 +78,8 @@ static const struct format {
         {0xc6, 0xc6, TYPE_BIN, 4, 0x10000}, {0xd9, 0xd9, TYPE_STR, 1, 0x20}, {0xda, 0xda, TYPE_STR, 2, 0x100},
         {0xdb, 0xdb, TYPE_STR, 4, 0x10000}, {0xdc, 0xdc, TYPE_ARRAY, 2, 0x10},
         {0xdd, 0xdd, TYPE_ARRAY, 4, 0x10000}, {0xde, 0xde, TYPE_MAP, 2, 0x10},
-        {0xdf, 0xdf, TYPE_MAP, 4, 0x10000}, {0xc2, 0xc3, TYPE_BOOL, 0, 0},
-        {0x00, 0xff, TYPE_INVALID, 0, 0}, /* matches all the rest */
+        {0xdf, 0xdf, TYPE_MAP, 4, 0x10000}, {0xc0, 0xc0, TYPE_SCALAR, 0, 0}, {0xc2, 0xc3, TYPE_SCALAR, 0, 0}, {0xe0, 0xff, TYPE_SCALAR, 0, 0}, {0xca, 0xca, TYPE_SCALAR, 4, 0}, {0xcb, 0xcb, TYPE_SCALAR, 8, 0}, {0xd0, 0xd0, TYPE_SCALAR, 1, 0}, {0xd1, 0xd1, TYPE_SCALAR, 2, 0}, {0xd2, 0xd2, TYPE_SCALAR, 4, 0}, {0xd3, 0xd3, TYPE_SCALAR, 8, 0}, {0xc7, 0xc7, TYPE_EXT, 1, 0}, {0xc8, 0xc8, TYPE_EXT, 2, 0}, {0xc9, 0xc9, TYPE_EXT, 4, 0}, {0xd4, 0xd8, TYPE_FIX_EXT, 0, 0},
+        {0x00, 0xff, TYPE_INVALID, 0, 0}, /* only 0xc1 is left */
 };
 
 void reader_init(struct reader *reader, struct bytes input)
@@ -106,7 +118,7 @@ static const uint8_t *consume(struct reader *reader, uint64_t size)
 }
 
 /* Returns a zeroed header on error. */
-static struct header read_header(struct reader *reader)
+static struct header read_any_header(struct reader *reader)
 {
 	const struct format *format = formats;
 	const uint8_t *tag = consume(reader, 1);
@@ -122,9 +134,20 @@ static struct header read_header(struct reader *reader)
 		number = number << 8 | digits[i];
 	if (format->type == TYPE_INVALID)
 		reader_fail(reader, RESULT_MALFORMED);
-	else if (number < format->min)
-		reader_fail(reader, RESULT_NONCANONICAL);
-	return reader->error == RESULT_OK ? (struct header){format->type, number} : (struct header){0};
+	if (reader->error != RESULT_OK)
+		return (struct header){0};
+	return (struct header){format->type, number, number >= format->min};
+}
+
+/* Reads the header of a value that this version knows, which must be in its shortest form. */
+static struct header read_header(struct reader *reader)
+{
+	struct header header = read_any_header(reader);
+
+	if (header.is_shortest)
+		return header;
+	reader_fail(reader, RESULT_NONCANONICAL);
+	return (struct header){0};
 }
 
 /* Reads a header of this type, and returns its length or count; 0 on error. */
@@ -204,27 +227,26 @@ struct address reader_address(struct reader *reader, bool is_optional)
 	return address;
 }
 
-/* Each value takes at least one byte, so a huge `count` ends at the end of the input. */
-static void skip_values(struct reader *reader, uint64_t count, unsigned depth_left)
+/*
+ * The children of an array or a map are just more values to skip, so depth costs no stack. Each value takes
+ * at least one byte, so a huge count ends at the end of the input, long before it could overflow.
+ */
+void reader_skip_extensions(struct reader *reader, uint64_t count)
 {
 	for (; count > 0 && reader->error == RESULT_OK; count--) {
-		struct header header = read_header(reader);
-		bool has_children =
-		        (header.type == TYPE_ARRAY || header.type == TYPE_MAP) && header.number > 0;
+		struct header header = read_any_header(reader);
 
-		if (header.type == TYPE_BIN || header.type == TYPE_STR)
+		if (header.type == TYPE_ARRAY)
+			count += header.number;
+		else if (header.type == TYPE_MAP)
+			count += 2 * header.number;
+		else if (header.type == TYPE_BIN || header.type == TYPE_STR)
 			consume(reader, header.number);
-		else if (has_children && depth_left == 0)
-			reader_fail(reader, RESULT_TOO_LARGE);
-		else if (has_children)
-			skip_values(reader, header.type == TYPE_MAP ? 2 * header.number : header.number,
-			        depth_left - 1);
+		else if (header.type == TYPE_EXT)
+			consume(reader, 1 + header.number);
+		else if (header.type == TYPE_FIX_EXT)
+			consume(reader, 1 + (UINT64_C(1) << header.number));
 	}
-}
-
-void reader_skip_extensions(struct reader *reader, unsigned count)
-{
-	skip_values(reader, count, EXTENSION_DEPTH_MAX);
 }
 
 struct cursor cursor_of(struct bytes array)

@@ -28,11 +28,6 @@ void pack_str(struct buffer *out, const char *text, size_t length);
 
 /* --- Reading. A returned view points into the input. --- */
 
-enum {
-	EXTENSIONS_MAX = 16,     /* values that later versions may append to a record (SPEC 13.1) */
-	EXTENSION_DEPTH_MAX = 4, /* levels of arrays and maps in one of them */
-};
-
 struct reader {
 	const uint8_t *at;
 	const uint8_t *end;
@@ -69,8 +64,8 @@ struct bytes reader_domain(struct reader *reader);
 /* Reads a bin that passes address_decode(), or an empty one if `is_optional`. */
 struct address reader_address(struct reader *reader, bool is_optional);
 
-/* Skips `count` values of a later version: integers, booleans, bins, strs, and arrays and maps of these. */
-void reader_skip_extensions(struct reader *reader, unsigned count);
+/* Skips `count` values of a later version (SPEC 13.1): of any type, nested to any depth, in any encoding. */
+void reader_skip_extensions(struct reader *reader, uint64_t count);
 
 /* An iterator over an encoded array that has been validated. */
 struct cursor {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/wire/schema.h"
 
+#include <limits.h>
+
 #include "proto/util/assert.h"
 
 enum { LIST_ENTRY_SIZE_MAX = 1024 }; /* of the struct into which list_read() validates each entry */
@@ -33,7 +35,7 @@ static uint64_t load_uint(const void *member, size_t size)
 /* Returns 0 for a value of a later version. On the wire, 0 is invalid. */
 static uint64_t read_enum(struct reader *reader, uint64_t first_unknown)
 {
-	uint64_t value = reader_uint(reader, UINT32_MAX);
+	uint64_t value = reader_uint(reader, UINT64_MAX);
 
 	if (value == 0)
 		reader_fail(reader, RESULT_MALFORMED);
@@ -80,7 +82,7 @@ static void read_field(struct reader *reader, const struct field *field, uint8_t
 		store_uint(member, field->size, read_enum(reader, field->max));
 		break;
 	case FIELD_FLAG:
-		*(bool *)member = (reader_uint(reader, UINT32_MAX) & 1) != 0;
+		*(bool *)member = (reader_uint(reader, UINT64_MAX) & 1) != 0;
 		break;
 	case FIELD_COPY:
 		read_copy(reader, member, field->size);
@@ -112,15 +114,14 @@ static void read_field(struct reader *reader, const struct field *field, uint8_t
 
 /* Reads the header of the array or map. Returns the number of values after the known fields, keys included.
  */
-static unsigned read_framing(struct reader *reader, const struct schema *schema)
+static uint64_t read_framing(struct reader *reader, const struct schema *schema)
 {
 	unsigned known = schema->count;
 
 	if (schema->framing == FRAMING_NONE)
 		return 0;
 	bool is_map = schema->framing == FRAMING_MAP;
-	unsigned count = is_map ? reader_map(reader, known, known + EXTENSIONS_MAX)
-	                        : reader_array(reader, known, known + EXTENSIONS_MAX);
+	uint64_t count = is_map ? reader_map(reader, known, UINT_MAX) : reader_array(reader, known, UINT_MAX);
 
 	if (reader->error != RESULT_OK)
 		return 0;
@@ -129,7 +130,7 @@ static unsigned read_framing(struct reader *reader, const struct schema *schema)
 
 bool schema_read(struct reader *reader, const struct schema *schema, void *out)
 {
-	unsigned extensions = read_framing(reader, schema);
+	uint64_t extensions = read_framing(reader, schema);
 	bool is_known = true;
 
 	for (unsigned i = 0; i < schema->count; i++) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/wire/signed_doc.h"
 
+#include <limits.h>
+
 #include <sodium.h>
 
 enum { AUTHOR_KEY = 0 }; /* in the map */
@@ -9,7 +11,17 @@ int version_compare(const struct version *a, const struct version *b)
 {
 	if (a->seq != b->seq)
 		return a->seq < b->seq ? -1 : 1;
-	return memcmp(a->hash, b->hash, HASH_SIZE);
+	return memcmp(a->hash, b->hash, sizeof a->hash);
+}
+
+struct version version_of(struct bytes document, uint64_t seq)
+{
+	struct version version = {.seq = seq};
+	uint8_t hash[HASH_SIZE];
+
+	document_hash(document, hash);
+	memcpy(version.hash, hash, sizeof version.hash);
+	return version;
 }
 
 void document_hash(struct bytes document, uint8_t hash[HASH_SIZE])
@@ -32,7 +44,7 @@ const uint8_t *signed_doc_author(struct bytes document)
 	struct reader reader;
 
 	reader_init(&reader, document);
-	reader_map(&reader, 1, UINT16_MAX);
+	reader_map(&reader, 1, UINT_MAX);
 	if (reader_uint(&reader, UINT64_MAX) != AUTHOR_KEY)
 		return NULL;
 	return reader_fixed(&reader, KEY_SIZE);

@@ -16,6 +16,7 @@ enum {
 	SIGNATURE_SIZE = 64,
 	SECRET_KEY_SIZE = 64, /* Ed25519, in libsodium's form: seed and public key */
 	HASH_SIZE = 32,       /* BLAKE2b-256 */
+	VERSION_HASH_SIZE = 8,
 };
 
 struct document_type {
@@ -27,8 +28,11 @@ struct document_type {
 /* Orders the documents of one author and kind. */
 struct version {
 	uint64_t seq;
-	uint8_t hash[HASH_SIZE]; /* of the whole document; breaks ties */
+	uint8_t hash[VERSION_HASH_SIZE]; /* the start of the whole document's hash; breaks ties */
 };
+
+/* Returns the version of a document that has this `seq`. */
+struct version version_of(struct bytes document, uint64_t seq);
 
 /* Compares like memcmp(). The greater version replaces the other (SPEC 4.5). */
 int version_compare(const struct version *a, const struct version *b);

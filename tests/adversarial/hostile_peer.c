@@ -190,7 +190,7 @@ static _Noreturn void gossip_invented_members(void)
 	struct message message;
 
 	for (unsigned i = 0; i < actor_count; i++)
-		entries[i] = (struct have_entry){.key = actors[i].key, .seq = actors[i].seq};
+		entries[i] = (struct have_entry){.key = actors[i].key, .version.seq = actors[i].seq};
 	for (;;) {
 		time_t resend_s = time(NULL) + RESEND_INTERVAL_S;
 
@@ -217,7 +217,7 @@ static _Noreturn void flood(void)
 	struct message ignored;
 
 	for (unsigned i = 0; i < LIST_ENTRIES_MAX; i++)
-		entries[i] = (struct have_entry){.key = actors[0].key, .seq = 1};
+		entries[i] = (struct have_entry){.key = actors[0].key, .version.seq = 1};
 	for (;;) {
 		send_message(&have);
 		receive(&ignored, 0);

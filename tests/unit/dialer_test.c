@@ -58,6 +58,7 @@ static void backs_off_from_half_a_second_to_30_seconds(void **state)
 	assert_false(dialer_is_new_error(target, DISCONNECT_TIMEOUT));
 	dialer_on_success(target, &ctx);
 	assert_true(dialer_is_new_error(target, DISCONNECT_TIMEOUT));
+	dialer_on_session_end(target, &ctx, DISCONNECT_CLOSED);
 	dialer_on_failure(target, &ctx, DISCONNECT_CLOSED);
 	assert_in_range(target->next_ms - ctx.now.mono_ms, 500, 625);
 }

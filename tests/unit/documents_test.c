@@ -119,7 +119,7 @@ static void a_flood_of_cards_is_deferred_and_the_newest_wins(void **state)
 	for (uint64_t seq = 2; seq <= 200; seq++)
 		accepted += person_send_card(&luz, seq, &members, &ctx) == RESULT_OK;
 	assert_in_range(accepted, 20, 40);
-	assert_int_equal(documents_card_seq(entry(&luz)), 200);
+	assert_int_equal(documents_card_version(entry(&luz)).seq, 200);
 	assert_false(documents_release(&members, &ctx, &update));
 
 	/* Neither another member nor the author's beacons are affected. */

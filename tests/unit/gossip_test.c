@@ -96,7 +96,7 @@ static void the_last_of_a_burst_of_cards_arrives(void **state)
 /* If HAVE were believed, a peer could push our seq to its maximum, and nobody would take our next card. */
 static void only_our_own_signature_raises_our_seq(void **state)
 {
-	const struct have_entry entry = {.key = first->person.key, .seq = INT64_MAX - 1};
+	const struct have_entry entry = {.key = first->person.key, .version.seq = INT64_MAX - 1};
 	uint64_t seq;
 
 	(void)state;
@@ -158,10 +158,79 @@ static void a_malformed_card_is_logged_and_ends_no_session(void **state)
 	free(document);
 	assert_non_null(host_session(first, second));
 	assert_int_equal(first->events[EVENT_DOCUMENT_REJECTED], 1);
+	assert_int_equal(second->events[EVENT_ERROR_REPORTED], 1);
+}
+
+/* Has `from` push a card that is signed by `author`. */
+static void push_card(struct host *from, struct host *to, const struct host *author, const struct card *card)
+{
+	struct message message = {.type = MESSAGE_CARD, .key = card->key};
+	uint8_t *document;
+
+	assert_int_equal(card_sign(card, author->person.secret, &document, &message.document.length), RESULT_OK);
+	message.document.data = document;
+	host_send(from, to, &message);
+	free(document);
+}
+
+/* SPEC 4.5 */
+static void two_cards_with_the_same_seq_converge(void **state)
+{
+	struct host *author = &hosts[2];
+	struct card card;
+
+	(void)state;
+	start_line(3);
+	host_stop(author);
+	card = host_entry(second, author)->card;
+	card.seq++;
+	card.selected = card.published = card.serves = card.domains = card.pools = bytes_of(NULL, 0);
+	card.key = author->person.key;
+	card.friends = bytes_of(second->person.key, KEY_SIZE);
+	push_card(first, second, author, &card);
+	card.name[0] = 'x';
+	push_card(second, first, author, &card);
+	network_run(700000);
+	assert_int_equal(host_entry(first, author)->card.seq, card.seq);
+	assert_string_equal(host_entry(first, author)->card.name, host_entry(second, author)->card.name);
+}
+
+/* SPEC 4.4 */
+static void no_seq_freezes_a_card(void **state)
+{
+	const uint64_t seqs[] = {INT64_MAX, (UINT64_C(1) << 62) + (uint64_t)network_now.wall_ms};
+	struct card stolen = first->person.card;
+
+	(void)state;
+	start_line(2);
+	snprintf(stolen.name, sizeof stolen.name, "thief");
+	for (size_t i = 0; i < ARRAY_COUNT(seqs); i++) {
+		stolen.seq = seqs[i];
+		push_card(first, second, first, &stolen);
+		assert_int_equal(host_entry(second, first)->card.seq == seqs[i], i == 1);
+		network_run(5000);
+		assert_string_equal(host_entry(second, first)->card.name, first->settings.name);
+	}
+}
+
+/* SPEC 4.11 */
+static void a_card_of_another_community_is_rejected(void **state)
+{
+	struct card card = first->person.card;
+
+	(void)state;
+	start_line(2);
+	card.seq = host_entry(second, first)->card.seq + 1;
+	card.pools = text_bytes("other.test\n");
+	push_card(first, second, first, &card);
+	assert_int_not_equal(host_entry(second, first)->card.seq, card.seq);
+	card.pools = text_bytes("mx.libre.test\nother.test\n");
+	push_card(first, second, first, &card);
+	assert_int_equal(host_entry(second, first)->card.seq, card.seq);
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, network_setup, network_teardown)
-UNIT_MAIN(CASE(a_line_of_twelve_converges_in_a_second), CASE(every_beacon_reaches_every_leaf_of_a_star),
+UNIT_MAIN(CASE(two_cards_with_the_same_seq_converge), CASE(no_seq_freezes_a_card), CASE(a_card_of_another_community_is_rejected), CASE(a_line_of_twelve_converges_in_a_second), CASE(every_beacon_reaches_every_leaf_of_a_star),
         CASE(a_small_card_is_pushed_at_once_and_a_large_one_fetched),
         CASE(the_last_of_a_burst_of_cards_arrives), CASE(only_our_own_signature_raises_our_seq),
         CASE(a_peer_that_wants_too_much_at_once_is_disconnected),

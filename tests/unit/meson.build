@@ -61,6 +61,7 @@ foreach name : [
   'sorted_set',
   'sybil',
   'trust_graph',
+  'vectors',
   'verdict',
   'warnings',
   'zone_builder',

@@ -8,7 +8,7 @@
 #define KEY "kkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkk"
 #define TOKEN "0123456789abcdef"
 
-static const struct have_entry have = {(const uint8_t *)KEY, 7};
+static const struct have_entry have = {(const uint8_t *)KEY, {7, {1}}};
 static const struct queue_entry queued = {BYTES("x.y"), 2, 3, 4, BYTES("no"), 1, 451};
 static const struct accept_entry deferred = {BYTES("x.y"), ACCEPT_OVER_QUOTA};
 static const struct defect_entry rules = {DEFECT_RULES, BYTES("x")};
@@ -19,7 +19,7 @@ static const struct {
 	struct message message;
 	struct bytes wire;
 } vectors[] = {
-        {{MESSAGE_HAVE, .entries = &have, .count = 1}, BYTES("\x92\x01\x91\x92\xc4\x20" KEY "\x07")},
+        {{MESSAGE_HAVE, .entries = &have, .count = 1}, BYTES("\x92\x01\x91\x93\xc4\x20" KEY "\x07\xc4\x08\x01\0\0\0\0\0\0\0")},
         {{MESSAGE_WANT, .count = 0}, BYTES("\x92\x02\x90")},
         {{MESSAGE_CARD, .key = (const uint8_t *)KEY}, BYTES("\x93\x03\xc4\x20" KEY "\xc4\x00")},
         {{MESSAGE_BEACON, .document = BYTES("x"), .age_ms = 256}, BYTES("\x93\x04\xc4\x01x\xcd\x01\x00")},
@@ -47,6 +47,7 @@ static const struct {
         {{MESSAGE_LIST_QUEUE, .query_id = 9, .text = BYTES("@x.y")}, BYTES("\x93\x12\x09\xa4@x.y")},
         {{MESSAGE_QUEUE_LIST, .query_id = 9, .total = 3, .entries = &envelope, .count = 1},
                 BYTES("\x95\x13\x09\x00\x03\x91\x96\xa1X\x07\xa0\xa5z@x.y\x02\xa2no")},
+        {{MESSAGE_ERROR, .text = BYTES("x")}, BYTES("\x92\x14\xa1x")},
 };
 
 static struct bytes wire_of(enum message_type type)
@@ -102,7 +103,7 @@ static void lists_are_iterated(void **state)
 
 	(void)state;
 	assert_true(have_next(&haves, &have_entry));
-	assert_int_equal(have_entry.seq, 7);
+	assert_int_equal(have_entry.version.seq, 7);
 	assert_false(have_next(&haves, &have_entry));
 	assert_true(queue_entry_next(&queue, &queue_entry));
 	assert_int_equal(queue_entry.reply_code, 451);

@@ -62,17 +62,26 @@ static void rejects_the_largest_value_that_has_a_shorter_form(void **state)
 	        BYTES("\xdf\0\0\xff\xff")};
 
 	(void)state;
-	for (size_t i = 0; i < ARRAY_COUNT(inputs); i++)
-		assert_int_equal(skip_one(inputs[i]), RESULT_NONCANONICAL);
+	for (size_t i = 0; i < ARRAY_COUNT(inputs); i++) {
+		reader_uint(start(inputs[i]), UINT64_MAX);
+		assert_int_equal(reader.error, RESULT_NONCANONICAL);
+	}
 }
 
-static void rejects_nil_signed_float_and_ext(void **state)
+static void skips_a_value_of_each_type_that_it_cannot_read(void **state)
 {
-	static const uint8_t tags[] = {0xc0, 0xc1, 0xc7, 0xca, 0xcb, 0xd0, 0xd3, 0xd4, 0xd8, 0xe0, 0xff};
+	static const struct bytes inputs[] = {BYTES("\xc0"), BYTES("\xc3"), BYTES("\xff"), BYTES("\xd0x"),
+	        BYTES("\xd1xx"), BYTES("\xd2xxxx"), BYTES("\xd3xxxxxxxx"), BYTES("\xcaxxxx"),
+	        BYTES("\xcbxxxxxxxx"), BYTES("\xd4tx"), BYTES("\xd8txxxxxxxxxxxxxxxx"), BYTES("\xc7\x02txx"),
+	        BYTES("\xc8\0\x01tx"), BYTES("\xc9\0\0\0\0t"), BYTES("\xcc\x01")};
 
 	(void)state;
-	for (size_t i = 0; i < ARRAY_COUNT(tags); i++)
-		assert_int_equal(skip_one(bytes_of(&tags[i], 1)), RESULT_MALFORMED);
+	for (size_t i = 0; i < ARRAY_COUNT(inputs); i++) {
+		assert_int_equal(skip_one(inputs[i]), RESULT_OK);
+		reader_uint(start(inputs[i]), UINT64_MAX);
+		assert_int_not_equal(reader.error, RESULT_OK);
+	}
+	assert_int_equal(skip_one((struct bytes)BYTES("\xc1")), RESULT_MALFORMED);
 }
 
 static void checks_type_and_bounds(void **state)
@@ -113,9 +122,11 @@ static void input_must_be_neither_short_nor_long(void **state)
 
 static void an_extension_cannot_exhaust_stack_or_time(void **state)
 {
+	static uint8_t nested[1000000];
+
 	(void)state;
-	assert_int_equal(skip_one((struct bytes)BYTES("\x91\x91\x91\x91\x90")), RESULT_OK);
-	assert_int_equal(skip_one((struct bytes)BYTES("\x91\x91\x91\x91\x91\x00")), RESULT_TOO_LARGE);
+	memset(nested, 0x91, sizeof nested - 1);
+	assert_int_equal(skip_one(bytes_of(nested, sizeof nested)), RESULT_OK);
 	assert_int_equal(skip_one((struct bytes)BYTES("\xdf\xff\xff\xff\xff\x00")), RESULT_TRUNCATED);
 	assert_int_equal(skip_one((struct bytes)BYTES("\xc6\xff\xff\xff\xff\x00")), RESULT_TRUNCATED);
 }
@@ -134,6 +145,6 @@ static void validates_domains_and_addresses(void **state)
 }
 
 UNIT_MAIN(T(reads_back_each_type_at_the_edges_of_its_formats),
-        T(rejects_the_largest_value_that_has_a_shorter_form), T(rejects_nil_signed_float_and_ext),
+        T(rejects_the_largest_value_that_has_a_shorter_form), T(skips_a_value_of_each_type_that_it_cannot_read),
         T(checks_type_and_bounds), T(the_first_error_sticks), T(input_must_be_neither_short_nor_long),
         T(an_extension_cannot_exhaust_stack_or_time), T(validates_domains_and_addresses))

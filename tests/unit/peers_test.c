@@ -4,6 +4,8 @@
  */
 #include "tests/unit/unit.h"
 
+#include <stdio.h>
+
 #include "tests/unit/network.h"
 
 static struct host *const ana = &hosts[0];
@@ -200,8 +202,45 @@ static void a_refresh_that_comes_too_early_is_delayed_and_not_lost(void **state)
 	assert_int_not_equal(ana->mx_job_id, finished);
 }
 
+static void set_pool(struct host *host, const char *pool)
+{
+	snprintf(host->settings.pools[0].text, sizeof host->settings.pools[0].text, "%s", pool);
+	host->settings.pool_count = 1;
+	host_reload(host);
+}
+
+/* SPEC 5.6 */
+static void friends_with_different_pools_learn_that_and_reconnect_once_it_is_mended(void **state)
+{
+	(void)state;
+	set_pool(bea, "typo.test");
+	network_run(60000);
+	assert_null(host_session(ana, bea));
+	assert_int_equal(target(ana, bea)->error, DISCONNECT_OTHER_COMMUNITY);
+	assert_int_equal(target(bea, ana)->error, DISCONNECT_OTHER_COMMUNITY);
+	set_pool(bea, ana->settings.pools[0].text);
+	network_run(60000);
+	assert_non_null(host_session(ana, bea));
+}
+
+/* SPEC 5.9 */
+static void a_peer_that_accepts_and_then_refuses_is_dialled_ever_less_often(void **state)
+{
+	const struct message refusal = {.type = MESSAGE_REFUSE, .refusal = REFUSAL_PROTOCOL_ERROR};
+	unsigned dials_before = ana->dials;
+
+	(void)state;
+	for (unsigned step = 0; step < 1200; step++) { /* two minutes */
+		if (host_session(bea, ana) != NULL)
+			host_send(bea, ana, &refusal);
+		dialer_find(&bea->core->peers.dialer, ana->person.key)->next_ms = NEVER_MS;
+		network_run(100);
+	}
+	assert_in_range(ana->dials - dials_before, 5, 15);
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, network_teardown)
-UNIT_MAIN(CASE(a_refresh_that_comes_too_early_is_delayed_and_not_lost),
+UNIT_MAIN(CASE(friends_with_different_pools_learn_that_and_reconnect_once_it_is_mended), CASE(a_peer_that_accepts_and_then_refuses_is_dialled_ever_less_often), CASE(a_refresh_that_comes_too_early_is_delayed_and_not_lost),
         CASE(friends_that_dial_each_other_keep_one_session), CASE(a_member_that_is_no_friend_is_not_dialled),
         CASE(a_member_that_is_no_friend_is_refused_and_logged_once), CASE(blocking_a_friend_ends_its_session),
         CASE(a_keepalive_follows_20_seconds_of_idleness), CASE(a_session_ends_after_40_seconds_of_silence),

@@ -65,7 +65,7 @@ static void skips_what_a_later_version_has_added(void **state)
 	assert_int_equal(DECODE(as_map, "\x84\x00\x02\x01\x01\x02\xa3luz\x03\x91\xa1x"), RESULT_OK);
 	assert_int_equal(DECODE(as_array, "\x94\x01\x02\xa3luz\xc3"), RESULT_OK);
 	assert_false(sample.flag);
-	assert_int_equal(DECODE(as_array, "\xdc\x00\x14"), RESULT_TOO_LARGE);
+	assert_int_equal(DECODE(as_array, "\xdc\x00\x14"), RESULT_TRUNCATED);
 }
 
 static void rejects_invalid_values(void **state)

@@ -10,10 +10,22 @@ import ipaddress
 from pathlib import Path
 
 import msgpack
+from dissononce.cipher.chachapoly import ChaChaPolyCipher
+from dissononce.dh.private import PrivateKey
+from dissononce.dh.x25519.x25519 import X25519DH
+from dissononce.extras.dh.dangerous.dh_nogen import NoGenDH
+from dissononce.hash.blake2b import Blake2bHash
+from dissononce.processing.handshakepatterns.interactive.XX import XXHandshakePattern
+from dissononce.processing.impl.cipherstate import CipherState
+from dissononce.processing.impl.handshakestate import HandshakeState
+from dissononce.processing.impl.symmetricstate import SymmetricState
 from nacl.signing import SigningKey
 
 LUZ, ANA = SigningKey(bytes(range(32))), SigningKey(bytes(range(32, 64)))
 SEQ = 1767225600000  # 2026-01-01
+
+# What a later version may append: one value of each type.
+LATER = [None, True, -1, -(2**40), 0.5, msgpack.ExtType(7, b"abc"), "x", b"x", {"a": [[[[[[{}]]]]]]}, *range(20)]
 
 
 def key(member):
@@ -65,6 +77,7 @@ CARD = {
     "mx_pins": [hashlib.sha256(b"the MX key of luz").digest()],
     "software": "meshd 1.0",
     "dynamic_address": 0,
+    "pools": "mx.libre.example\n",
 }
 
 # ana cannot reach the home of luz, but attests its relay.
@@ -91,11 +104,124 @@ def beacon(*appended, **changes):
 
 
 def cards():
+    body = body_of(CARD)
     yield "luz", "valid", card()
+    yield "later-values", "valid", card(*LATER)
+    yield "reserved-flag-bits", "valid", card(relays=2**40 + 1)
+    yield "no-pool", "valid", card(pools="")
+    yield "two-pools", "valid", card(pools="mx.libre.example\nmx.spare.example\n")
+    yield "signed-by-another-key", "invalid", sign(ANA, b"correomesh card", body)
+    yield "signed-as-a-beacon", "invalid", sign(LUZ, b"correomesh beacon", body)
+    yield "byte-after-the-map", "invalid", sign(LUZ, b"correomesh card", body + b"\0")
+    yield "value-missing", "invalid", sign(LUZ, b"correomesh card", body_of(dict([*CARD.items()][:-1])))
+    yield "long-encoding", "invalid", sign(LUZ, b"correomesh card", body.replace(b"\xa3luz", b"\xd9\x03luz"))
+    yield "seq-too-large", "invalid", card(seq=2**63)
+    yield "name-as-binary", "invalid", card(name=b"luz")
+    yield "dot-in-name", "invalid", card(name="l.z")
+    yield "port-0", "invalid", card(port=0)
+    yield "loopback", "invalid", card(vpn_address=address("127.0.0.1"))
+    yield "ipv4-mapped", "invalid", card(public6=address("::ffff:203.0.113.21"))
+    yield "flag-as-boolean", "invalid", card(relays=True)
+    yield "set-out-of-order", "invalid", card(selected=key16(ANA) + key16(LUZ))
+    yield "duplicate-in-set", "invalid", card(friends=key(ANA) * 2)
+    yield "nine-relays", "invalid", card(selected=b"".join(bytes([n]) * 10 for n in range(9)))
+    yield "domains-out-of-order", "invalid", card(domains="tienda.example\nluz.example\n")
+    yield "upper-case-domain", "invalid", card(domains="Luz.example\n")
+    yield "no-final-line-feed", "invalid", card(domains="luz.example")
+    yield "four-pins", "invalid", card(mx_pins=[bytes(32)] * 4)
+    yield "short-dnskey", "invalid", card(dnskey=bytes(32))
+    yield "escape-in-software", "invalid", card(software="\x1b[2J")
 
 
 def beacons():
     yield "ana", "valid", beacon()
+    yield "later-values", "valid", beacon(*LATER)
+    yield "signed-as-a-card", "invalid", sign(ANA, b"correomesh card", body_of(BEACON))
+    yield "part-of-an-entry", "invalid", beacon(unreachable=key16(LUZ)[:9])
+    yield "negative-seq", "invalid", beacon(seq=-1)
+
+
+HELLO = [1, 1, 0b1111110, "example 1.0", "mx.libre.example\n"]  # handles the messages 1 to 6
+
+
+def hellos():
+    yield "plain", "valid", msgpack.packb(HELLO)
+    yield "later-version", "valid", msgpack.packb([1, 9, 2**64 - 1, *HELLO[3:], *LATER])
+    yield "empty-range", "invalid", msgpack.packb([2, 1, *HELLO[2:]])
+    yield "value-missing", "invalid", msgpack.packb(HELLO[:-1])
+
+
+def start_noise(is_initiator, static, ephemeral):
+    """Returns one side of a handshake, and its static public key. All bytes of a secret key are equal."""
+    symmetric = SymmetricState(CipherState(ChaChaPolyCipher()), Blake2bHash())
+    state = HandshakeState(symmetric, NoGenDH(X25519DH(), PrivateKey(bytes([ephemeral]) * 32)))
+    keypair = X25519DH().generate_keypair(PrivateKey(bytes([static]) * 32))
+    state.initialize(XXHandshakePattern(), is_initiator, b"correomesh", s=keypair)
+    return state, keypair.public.data
+
+
+def proof(member, static_key):
+    return key(member) + member.sign(b"correomesh session\0" + static_key).signature
+
+
+def frame(message):
+    return len(message).to_bytes(2, "big") + bytes(message)
+
+
+def transcript(introduce_ana):
+    """Returns the frames with which luz calls ana. `introduce_ana` makes a payload for her static key."""
+    (luz, luz_static), (ana, ana_static) = start_noise(True, 1, 2), start_noise(False, 3, 4)
+    payloads = b"", introduce_ana(ana_static), proof(LUZ, luz_static) + msgpack.packb(HELLO)
+    frames = []
+    for sender, receiver, payload in zip((luz, ana, luz), (ana, luz, ana), payloads):
+        message = bytearray()
+        ciphers = sender.write_message(payload, message)
+        receiver.read_message(bytes(message), bytearray())
+        frames.append(frame(message))
+    return [*frames, frame(ciphers[1].encrypt_with_ad(b"", b"\0" + msgpack.packb([5])))]
+
+
+def handshake():
+    hello = msgpack.packb(HELLO)
+    frames = transcript(lambda static: proof(ANA, static) + hello)
+    for name, data in zip(("first", "second", "third", "ping"), frames):
+        yield name, "valid", data
+    yield "second-without-hello", "invalid", transcript(lambda static: proof(ANA, static))[1]
+    yield "second-with-proof-of-another-key", "invalid", transcript(lambda _: proof(ANA, bytes(32)) + hello)[1]
+
+
+def messages():
+    version = [key(LUZ), SEQ, blake2b(card())[:8]]
+    queued = ["luz.example", 2, 14, SEQ // 1000, "451 4.3.0 Try again later", 2, 451]
+    for name, outcome, values in (
+        ("have", "valid", [1, [version]]),
+        ("want", "valid", [2, [[key(LUZ), 0, bytes(8)]]]),
+        ("card", "valid", [3, key(LUZ), card()]),
+        ("no-newer-card", "valid", [3, key(LUZ), b""]),
+        ("beacon", "valid", [4, beacon(), 1500]),
+        ("ping", "valid", [5]),
+        ("refuse", "valid", [6, 1]),
+        ("queue", "valid", [7, 14 * 86400, 10000, 4096, [queued]]),
+        ("accept-status", "valid", [8, [["luz.example", 3]]]),
+        ("refresh", "valid", [9]),
+        ("recipients", "valid", [10, "luz.example", "marta\npostmaster\n"]),
+        ("open-relay", "valid", [11, 1]),
+        ("later-values", "valid", [5, *LATER]),
+        ("later-values-in-an-entry", "valid", [1, [[*version, *LATER]]]),
+        ("later-reason", "valid", [6, 99]),
+        ("later-status", "valid", [8, [["luz.example", 99]]]),
+        ("later-type", "ignored", [63, *LATER, *LATER]),
+        ("empty", "invalid", []),
+        ("no-array", "invalid", 5),
+        ("type-as-text", "invalid", ["ping"]),
+        ("value-missing", "invalid", [4, beacon()]),
+        ("reason-0", "invalid", [6, 0]),
+        ("short-key", "invalid", [3, key16(LUZ), b""]),
+        ("wildcard-domain", "invalid", [10, "*.example", ""]),
+    ):
+        yield name, outcome, msgpack.packb(values)
+    yield "long-encoding", "invalid", b"\x91\xcc\x05"
+    yield "byte-after-the-array", "invalid", b"\x91\x05\x00"
 
 
 def files():
@@ -104,7 +230,7 @@ def files():
         f"{vectors.__name__}.txt": "".join(
             f"{name} {outcome} {data.hex()}\n" for name, outcome, data in vectors()
         )
-        for vectors in (cards, beacons)
+        for vectors in (cards, beacons, hellos, handshake, messages)
     }
 
 

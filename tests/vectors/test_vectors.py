@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The files here are what generate.py writes. tests/unit/vectors_test.c replays them."""
+
+from pathlib import Path
+
+from tests.vectors import generate
+
+
+def test_the_files_are_up_to_date():
+    for name, text in generate.files().items():
+        assert (Path(__file__).parent / name).read_text() == text, "run tests/vectors/generate.py"
