@@ -133,7 +133,7 @@ struct event {
 	const char *job;               /* the name of a job; static storage */
 	const char *cause;             /* the name of a code of ours, such as "timeout"; static storage */
 	const char *reason;            /* another party's text, such as an SMTP reply; any bytes */
-	const char *software; /* of a peer, by its own account; any bytes */
+	const char *software;          /* of a peer, by its own account; any bytes */
 	uint64_t count;
 };
 

@@ -111,7 +111,8 @@ struct pools_text settings_pools_text(const struct settings *settings)
 	unsigned count = sorted_dedupe(sorted, settings->pool_count, sizeof *sorted, by_name);
 
 	for (unsigned i = 0; i < count; i++)
-		length += (size_t)snprintf(pools.text + length, sizeof pools.text - length, "%s\n", sorted[i].text);
+		length += (size_t)snprintf(
+		        pools.text + length, sizeof pools.text - length, "%s\n", sorted[i].text);
 	return pools;
 }
 

@@ -103,7 +103,8 @@ static bool stage(const struct context *ctx, struct document_limit *limit,
  */
 static enum result check_seq(const struct context *ctx, uint64_t seq)
 {
-	return seq <= (UINT64_C(1) << 62) + (uint64_t)max_ms(ctx->now.wall_ms, 0) ? RESULT_OK : RESULT_TOO_LARGE;
+	return seq <= (UINT64_C(1) << 62) + (uint64_t)max_ms(ctx->now.wall_ms, 0) ? RESULT_OK
+	                                                                          : RESULT_TOO_LARGE;
 }
 
 static struct member *find_author(const struct members *members, struct bytes document)

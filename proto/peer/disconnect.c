@@ -23,14 +23,14 @@ const char *disconnect_name(enum disconnect cause)
 	        [DISCONNECT_NOT_A_FRIEND] = "not-a-friend",
 	        [DISCONNECT_BLOCKED] = "blocked",
 	        [DISCONNECT_VERSION] = "no-common-version",
-        [DISCONNECT_OTHER_COMMUNITY] = "other-community",
-        [DISCONNECT_DUPLICATE] = "duplicate",
+	        [DISCONNECT_OTHER_COMMUNITY] = "other-community",
+	        [DISCONNECT_DUPLICATE] = "duplicate",
 	        [DISCONNECT_EVICTED] = "evicted",
 	        [DISCONNECT_UNKNOWN_TO_PEER] = "unknown-to-peer",
 	        [DISCONNECT_BLOCKED_BY_PEER] = "blocked-by-peer",
 	        [DISCONNECT_PEER_STOPPED] = "stopped",
 	        [DISCONNECT_ERROR_AT_PEER] = "protocol-error-at-peer",
-        [DISCONNECT_REFUSED_BY_PEER] = "refused-by-peer",
+	        [DISCONNECT_REFUSED_BY_PEER] = "refused-by-peer",
 	};
 
 	return names[cause];

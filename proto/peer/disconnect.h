@@ -26,14 +26,14 @@ enum disconnect {
 	DISCONNECT_BLOCKED,        /* we block the peer */
 	DISCONNECT_VERSION, /* no version of the protocol in common; the peer may have found it first */
 	DISCONNECT_OTHER_COMMUNITY, /* no pool in common; the same */
-	DISCONNECT_DUPLICATE,      /* another session with the peer stays (SPEC 5.7) */
-	DISCONNECT_EVICTED,        /* too many handshakes at once */
+	DISCONNECT_DUPLICATE,       /* another session with the peer stays (SPEC 5.7) */
+	DISCONNECT_EVICTED,         /* too many handshakes at once */
 
 	/* Said by the peer, in REFUSE */
 	DISCONNECT_UNKNOWN_TO_PEER, /* its `friends` file does not name us */
 	DISCONNECT_BLOCKED_BY_PEER,
 	DISCONNECT_PEER_STOPPED,    /* it has shut down in good order */
-	DISCONNECT_ERROR_AT_PEER, /* it has found that we break the protocol */
+	DISCONNECT_ERROR_AT_PEER,   /* it has found that we break the protocol */
 	DISCONNECT_REFUSED_BY_PEER, /* for a reason that this version does not know */
 
 	DISCONNECTS

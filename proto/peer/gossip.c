@@ -122,7 +122,8 @@ static void announce_cards(
 
 		if (!member_has_card(member) || !(is_new || (is_full && member->is_member)))
 			continue;
-		entries[count++] = (struct have_entry){.key = member->key, .version = member->card_raw.version};
+		entries[count++] =
+		        (struct have_entry){.key = member->key, .version = member->card_raw.version};
 		if (count == LIST_ENTRIES_MAX) {
 			send_list(peer, ctx, MESSAGE_HAVE, entries, count);
 			count = 0;
@@ -151,8 +152,8 @@ static void request_cards(const struct gossip *gossip, struct gossip_peer *state
 		if (author == NULL) {
 			state->offers[remaining++] = *offer;
 		} else if (is_wanted(gossip, ctx, author, &offer->version)) {
-			entries[state->requested_count] = (struct have_entry){
-			        .key = author->key, .version = held_version(gossip, ctx, author, &offer->version)};
+			entries[state->requested_count] = (struct have_entry){.key = author->key,
+			        .version = held_version(gossip, ctx, author, &offer->version)};
 			memcpy(state->requested[state->requested_count++], author->key, KEY_SIZE);
 		}
 	}
@@ -231,7 +232,8 @@ static enum result on_want(struct gossip_peer *state, struct peer *peer, struct 
 
 		if (++state->served_count > WANT_ENTRIES_MAX)
 			return RESULT_UNSOLICITED;
-		if (author != NULL && member_has_card(author) && version_compare(&author->card_raw.version, &entry.version) > 0)
+		if (author != NULL && member_has_card(author) &&
+		        version_compare(&author->card_raw.version, &entry.version) > 0)
 			send_card(peer, ctx, author);
 		else
 			peer_send(peer, ctx, &(struct message){.type = MESSAGE_CARD, .key = entry.key});

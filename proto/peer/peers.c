@@ -101,7 +101,10 @@ static void log_peer(struct context *ctx, enum event_code code, const struct pee
 
 static void log_peer_up(struct context *ctx, const struct peer *peer)
 {
-	context_event(ctx, &(struct event){.code = EVENT_PEER_UP, .member = peer->key, .address = &peer->endpoint.address, .software = peer->session.hello.software});
+	context_event(ctx, &(struct event){.code = EVENT_PEER_UP,
+	                           .member = peer->key,
+	                           .address = &peer->endpoint.address,
+	                           .software = peer->session.hello.software});
 }
 
 /* --- Sending --- */
@@ -127,7 +130,8 @@ void peer_send(struct peer *peer, struct context *ctx, const struct message *mes
 {
 	struct buffer encoded = {.max = MESSAGE_SIZE_MAX};
 
-	if (peer->is_closed || peer->session.state != SESSION_AUTHENTICATED || !peer_handles(peer, message->type))
+	if (peer->is_closed || peer->session.state != SESSION_AUTHENTICATED ||
+	        !peer_handles(peer, message->type))
 		return;
 	message_write(&encoded, message);
 	if (encoded.error == RESULT_OK && session_send(&peer->session, buffer_bytes(&encoded)) == RESULT_OK) {
@@ -150,7 +154,8 @@ static void log_reported_error(struct context *ctx, const struct peer *peer, str
 	char reason[REASON_SIZE];
 
 	sanitize_text(text, reason);
-	context_event(ctx, &(struct event){.code = EVENT_ERROR_REPORTED, .member = peer->key, .reason = reason});
+	context_event(
+	        ctx, &(struct event){.code = EVENT_ERROR_REPORTED, .member = peer->key, .reason = reason});
 }
 
 /* --- Closing --- */

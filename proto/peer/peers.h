@@ -57,7 +57,7 @@ struct peers {
 	unsigned count;
 	struct dialer dialer;
 	uint64_t settings_generation; /* by which the sessions were last admitted */
-	uint32_t last_id; /* of outgoing connections */
+	uint32_t last_id;             /* of outgoing connections */
 	struct unknown_peer unknown_peers[UNKNOWN_PEERS_MAX];
 	unsigned unknown_peer_count;
 };

@@ -24,7 +24,7 @@ enum { PROOF_SIZE = KEY_SIZE + 64 };
 struct identity {
 	uint8_t instance_secret[KEY_SIZE]; /* X25519 */
 	uint8_t proof[PROOF_SIZE];         /* the member's key, then its signature over the instance key */
-	struct hello hello; /* follows the proof; its owner keeps the pools up to date */
+	struct hello hello;                /* follows the proof; its owner keeps the pools up to date */
 };
 
 /* Sets up `identity` from the member's Ed25519 `secret` and 32 random bytes, without pools. */
@@ -43,7 +43,7 @@ struct session {
 	struct noise_cipher recv;
 	uint8_t peer_key[KEY_SIZE];     /* valid once authenticated */
 	uint8_t instance_key[KEY_SIZE]; /* the peer's; it changes when the peer restarts */
-	struct hello hello; /* the peer's; valid once authenticated */
+	struct hello hello;             /* the peer's; valid once authenticated */
 	uint8_t *input;                 /* received, not yet processed */
 	size_t input_length;
 	size_t input_capacity;

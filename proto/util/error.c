@@ -18,7 +18,7 @@ const char *result_name(enum result result)
 	        [RESULT_STALE] = "stale",
 	        [RESULT_UNKNOWN_SIGNER] = "unknown-signer",
 	        [RESULT_OTHER_COMMUNITY] = "other-community",
-        [RESULT_TOO_LARGE] = "too-large",
+	        [RESULT_TOO_LARGE] = "too-large",
 	        [RESULT_FULL] = "full",
 	        [RESULT_IO] = "io-error",
 	        [RESULT_BAD_CONFIG] = "bad-config",

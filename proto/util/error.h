@@ -17,11 +17,11 @@ enum result {
 	RESULT_UNKNOWN_FORMAT, /* a message type of a later version */
 	RESULT_BAD_NAME,       /* a name that types/domain.h rejects */
 	RESULT_BAD_SIGNATURE,
-	RESULT_BAD_KEY,        /* not a usable key, or its checksum is wrong */
-	RESULT_DECRYPT,        /* a Noise message fails authentication */
-	RESULT_UNSOLICITED,    /* a reply to no request of ours */
-	RESULT_STALE,          /* a document that is not newer than the one we hold */
-	RESULT_UNKNOWN_SIGNER, /* a document whose author is not a member */
+	RESULT_BAD_KEY,         /* not a usable key, or its checksum is wrong */
+	RESULT_DECRYPT,         /* a Noise message fails authentication */
+	RESULT_UNSOLICITED,     /* a reply to no request of ours */
+	RESULT_STALE,           /* a document that is not newer than the one we hold */
+	RESULT_UNKNOWN_SIGNER,  /* a document whose author is not a member */
 	RESULT_OTHER_COMMUNITY, /* a card that names none of our pools */
 
 	/* One of our limits is reached: reject this input, and go on. */

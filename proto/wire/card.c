@@ -69,7 +69,8 @@ static bool has_valid_sets(const struct card *card)
 	return sorted_set_is_valid(card->friends, KEY_SIZE) &&
 	       sorted_set_is_valid(card->selected, KEY16_SIZE) &&
 	       sorted_set_is_valid(card->published, KEY16_SIZE) &&
-	       sorted_set_is_valid(card->serves, KEY16_SIZE) && domains_are_valid(card->domains) && domains_are_valid(card->pools);
+	       sorted_set_is_valid(card->serves, KEY16_SIZE) && domains_are_valid(card->domains) &&
+	       domains_are_valid(card->pools);
 }
 
 static bool is_valid_card(const void *record)

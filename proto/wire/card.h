@@ -21,7 +21,7 @@ enum {
 	WIREGUARD_KEY_SIZE = 32,
 	DNSKEY_SIZE = 64,   /* a public key of DNSSEC algorithm 13 (RFC 6605 4) */
 	SOFTWARE_SIZE = 32, /* with the NUL */
-	POOLS_MAX = 2, /* one pool, and a spare at another registrar */
+	POOLS_MAX = 2,      /* one pool, and a spare at another registrar */
 	POOLS_TEXT_MAX = POOLS_MAX * (DOMAIN_LENGTH_MAX + 1),
 };
 
@@ -75,7 +75,7 @@ struct card {
 	struct mx_pins mx_pins;
 	char software[SOFTWARE_SIZE]; /* name and version, in printable ASCII; may be empty */
 	bool has_dynamic_address;     /* its public addresses change, and pass to others (SPEC 4.10) */
-	struct bytes pools; /* of its community, in the form of `domains`; empty: it has none yet */
+	struct bytes pools;           /* of its community, in the form of `domains`; empty: it has none yet */
 };
 
 /* One pin, as the element of a FIELD_ARRAY. */

@@ -8,7 +8,8 @@
 
 enum {
 	PROTOCOL_VERSION = 1,
-	HELLO_SIZE_MAX = 1024, /* of one that we send; a later version's may be as long as a handshake allows */
+	HELLO_SIZE_MAX =
+	        1024, /* of one that we send; a later version's may be as long as a handshake allows */
 };
 
 #define SOFTWARE_NAME "meshd " CORREOMESH_VERSION

@@ -59,12 +59,12 @@ enum message_type {
 };
 
 enum refusal {
-	REFUSAL_UNKNOWN_KEY = 1, /* the receiver is not the sender's friend */
-	REFUSAL_BLOCKED = 2,     /* the receiver is in the sender's `blocked` file */
-	REFUSAL_DUPLICATE = 3,   /* the two have another session, which stays */
-	REFUSAL_STOPPING = 4,    /* the sender is shutting down */
-	REFUSAL_PROTOCOL_ERROR = 5, /* the receiver has broken the protocol; MESSAGE_ERROR has said how */
-	REFUSAL_VERSION = 6, /* the two have no version in common */
+	REFUSAL_UNKNOWN_KEY = 1,     /* the receiver is not the sender's friend */
+	REFUSAL_BLOCKED = 2,         /* the receiver is in the sender's `blocked` file */
+	REFUSAL_DUPLICATE = 3,       /* the two have another session, which stays */
+	REFUSAL_STOPPING = 4,        /* the sender is shutting down */
+	REFUSAL_PROTOCOL_ERROR = 5,  /* the receiver has broken the protocol; MESSAGE_ERROR has said how */
+	REFUSAL_VERSION = 6,         /* the two have no version in common */
 	REFUSAL_OTHER_COMMUNITY = 7, /* the two have no pool in common */
 	REFUSALS = REFUSAL_OTHER_COMMUNITY + 1
 };
@@ -91,7 +91,7 @@ enum {
 
 /* An entry of HAVE and WANT. */
 struct have_entry {
-	const uint8_t *key; /* KEY_SIZE bytes */
+	const uint8_t *key;     /* KEY_SIZE bytes */
 	struct version version; /* of the card that the sender holds; zeroed: none */
 };
 

@@ -454,7 +454,8 @@ static void on_have(struct world *world, struct link *link, struct bytes list)
 			uint64_t seq = world->adversary->overheard[i][CARD].seq;
 
 			if (memcmp(world->nodes[i].key, entry.key, KEY_SIZE) == 0 && entry.version.seq > seq)
-				wanted[want.count++] = (struct have_entry){.key = entry.key, .version.seq = seq};
+				wanted[want.count++] =
+				        (struct have_entry){.key = entry.key, .version.seq = seq};
 		}
 	}
 	if (want.count > 0)
@@ -529,7 +530,8 @@ static void send_have(struct world *world, struct link *link)
 	for (unsigned i = 0; i < adversary->persona_count; i++) {
 		const struct persona *persona = adversary->personas[i];
 
-		entries[have.count++] = (struct have_entry){.key = persona->key, .version.seq = persona->documents[CARD].seq};
+		entries[have.count++] =
+		        (struct have_entry){.key = persona->key, .version.seq = persona->documents[CARD].seq};
 		if (have.count == LIST_ENTRIES_MAX || i + 1 == adversary->persona_count) {
 			link_send(world, link, &have);
 			have.count = 0;

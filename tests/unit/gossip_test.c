@@ -167,7 +167,8 @@ static void push_card(struct host *from, struct host *to, const struct host *aut
 	struct message message = {.type = MESSAGE_CARD, .key = card->key};
 	uint8_t *document;
 
-	assert_int_equal(card_sign(card, author->person.secret, &document, &message.document.length), RESULT_OK);
+	assert_int_equal(
+	        card_sign(card, author->person.secret, &document, &message.document.length), RESULT_OK);
 	message.document.data = document;
 	host_send(from, to, &message);
 	free(document);
@@ -230,7 +231,9 @@ static void a_card_of_another_community_is_rejected(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, network_setup, network_teardown)
-UNIT_MAIN(CASE(two_cards_with_the_same_seq_converge), CASE(no_seq_freezes_a_card), CASE(a_card_of_another_community_is_rejected), CASE(a_line_of_twelve_converges_in_a_second), CASE(every_beacon_reaches_every_leaf_of_a_star),
+UNIT_MAIN(CASE(two_cards_with_the_same_seq_converge), CASE(no_seq_freezes_a_card),
+        CASE(a_card_of_another_community_is_rejected), CASE(a_line_of_twelve_converges_in_a_second),
+        CASE(every_beacon_reaches_every_leaf_of_a_star),
         CASE(a_small_card_is_pushed_at_once_and_a_large_one_fetched),
         CASE(the_last_of_a_burst_of_cards_arrives), CASE(only_our_own_signature_raises_our_seq),
         CASE(a_peer_that_wants_too_much_at_once_is_disconnected),

@@ -19,7 +19,8 @@ static const struct {
 	struct message message;
 	struct bytes wire;
 } vectors[] = {
-        {{MESSAGE_HAVE, .entries = &have, .count = 1}, BYTES("\x92\x01\x91\x93\xc4\x20" KEY "\x07\xc4\x08\x01\0\0\0\0\0\0\0")},
+        {{MESSAGE_HAVE, .entries = &have, .count = 1},
+                BYTES("\x92\x01\x91\x93\xc4\x20" KEY "\x07\xc4\x08\x01\0\0\0\0\0\0\0")},
         {{MESSAGE_WANT, .count = 0}, BYTES("\x92\x02\x90")},
         {{MESSAGE_CARD, .key = (const uint8_t *)KEY}, BYTES("\x93\x03\xc4\x20" KEY "\xc4\x00")},
         {{MESSAGE_BEACON, .document = BYTES("x"), .age_ms = 256}, BYTES("\x93\x04\xc4\x01x\xcd\x01\x00")},

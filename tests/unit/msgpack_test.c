@@ -145,6 +145,7 @@ static void validates_domains_and_addresses(void **state)
 }
 
 UNIT_MAIN(T(reads_back_each_type_at_the_edges_of_its_formats),
-        T(rejects_the_largest_value_that_has_a_shorter_form), T(skips_a_value_of_each_type_that_it_cannot_read),
-        T(checks_type_and_bounds), T(the_first_error_sticks), T(input_must_be_neither_short_nor_long),
+        T(rejects_the_largest_value_that_has_a_shorter_form),
+        T(skips_a_value_of_each_type_that_it_cannot_read), T(checks_type_and_bounds),
+        T(the_first_error_sticks), T(input_must_be_neither_short_nor_long),
         T(an_extension_cannot_exhaust_stack_or_time), T(validates_domains_and_addresses))

@@ -240,7 +240,9 @@ static void a_peer_that_accepts_and_then_refuses_is_dialled_ever_less_often(void
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, network_teardown)
-UNIT_MAIN(CASE(friends_with_different_pools_learn_that_and_reconnect_once_it_is_mended), CASE(a_peer_that_accepts_and_then_refuses_is_dialled_ever_less_often), CASE(a_refresh_that_comes_too_early_is_delayed_and_not_lost),
+UNIT_MAIN(CASE(friends_with_different_pools_learn_that_and_reconnect_once_it_is_mended),
+        CASE(a_peer_that_accepts_and_then_refuses_is_dialled_ever_less_often),
+        CASE(a_refresh_that_comes_too_early_is_delayed_and_not_lost),
         CASE(friends_that_dial_each_other_keep_one_session), CASE(a_member_that_is_no_friend_is_not_dialled),
         CASE(a_member_that_is_no_friend_is_refused_and_logged_once), CASE(blocking_a_friend_ends_its_session),
         CASE(a_keepalive_follows_20_seconds_of_idleness), CASE(a_session_ends_after_40_seconds_of_silence),

@@ -26,7 +26,8 @@ static void replay(const char *file_name, decode_fn *decode)
 		enum result result = decode(vector_bytes(&vector));
 
 		if (strcmp(outcome_of(result), vector.outcome) != 0)
-			fail_msg("%s is %s, but the result is %s", vector.name, vector.outcome, result_name(result));
+			fail_msg("%s is %s, but the result is %s", vector.name, vector.outcome,
+			        result_name(result));
 	}
 	fclose(file);
 	assert_true(count > 1);
@@ -83,7 +84,8 @@ static struct session session;
 
 static void start_as_luz(void)
 {
-	uint8_t seed[KEY_SIZE], key[KEY_SIZE], secret[SECRET_KEY_SIZE], static_key[KEY_SIZE], ephemeral[KEY_SIZE];
+	uint8_t seed[KEY_SIZE], key[KEY_SIZE], secret[SECRET_KEY_SIZE], static_key[KEY_SIZE],
+	        ephemeral[KEY_SIZE];
 	struct vector hello;
 
 	for (size_t i = 0; i < sizeof seed; i++)

@@ -25,7 +25,18 @@ LUZ, ANA = SigningKey(bytes(range(32))), SigningKey(bytes(range(32, 64)))
 SEQ = 1767225600000  # 2026-01-01
 
 # What a later version may append: one value of each type.
-LATER = [None, True, -1, -(2**40), 0.5, msgpack.ExtType(7, b"abc"), "x", b"x", {"a": [[[[[[{}]]]]]]}, *range(20)]
+LATER = [
+    None,
+    True,
+    -1,
+    -(2**40),
+    0.5,
+    msgpack.ExtType(7, b"abc"),
+    "x",
+    b"x",
+    {"a": [[[[[[{}]]]]]]},
+    *range(20),
+]
 
 
 def key(member):
@@ -187,7 +198,9 @@ def handshake():
     for name, data in zip(("first", "second", "third", "ping"), frames):
         yield name, "valid", data
     yield "second-without-hello", "invalid", transcript(lambda static: proof(ANA, static))[1]
-    yield "second-with-proof-of-another-key", "invalid", transcript(lambda _: proof(ANA, bytes(32)) + hello)[1]
+    yield "second-with-proof-of-another-key", "invalid", transcript(lambda _: proof(ANA, bytes(32)) + hello)[
+        1
+    ]
 
 
 def messages():
