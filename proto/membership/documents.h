@@ -29,7 +29,7 @@ struct document_update {
 };
 
 /*
- * Verifies and decodes a card. Returns RESULT_OTHER_COMMUNITY if it names none of our pools (SPEC 4.11),
+ * Verifies and decodes a card. Returns RESULT_OTHER_COMMUNITY if it names none of our pools (SPEC 4.12),
  * RESULT_TOO_LARGE if its seq is over the limit (SPEC 4.4), or the result of card_decode().
  */
 enum result documents_check_card(const struct context *ctx, struct bytes document, struct card *card);

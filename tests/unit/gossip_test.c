@@ -214,7 +214,7 @@ static void no_seq_freezes_a_card(void **state)
 	}
 }
 
-/* SPEC 4.11 */
+/* SPEC 4.12 */
 static void a_card_of_another_community_is_rejected(void **state)
 {
 	struct card card = first->person.card;
