@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/log.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -180,6 +181,9 @@ void log_write(struct log *log, const struct event_record *record)
 
 	entry->priority = log_format(record, line);
 	entry->time_s = time(NULL);
+	if (entry->record == NULL)
+		entry->record = allocate(1, sizeof *entry->record);
+	*entry->record = *record;
 	text_set(&entry->line, text_bytes(line));
 	if (stderr_is_journal())
 		fprintf(stderr, "<%d>%s\n", entry->priority, line);
@@ -204,6 +208,20 @@ const struct log_entry *log_get(const struct log *log, size_t index)
 	return &log->entries[(log->written - log_count(log) + index) % LOG_ENTRIES_MAX];
 }
 
+struct event_name log_event_name(enum event_code code)
+{
+	struct event_name name = {""};
+	size_t used = 0;
+
+	for (const char *at = events[code].text; *at != '\0' && used + 1 < sizeof name.text; at++) {
+		if (isalnum((unsigned char)*at))
+			name.text[used++] = (char)tolower((unsigned char)*at);
+		else if (*at == ' ')
+			name.text[used++] = '_';
+	}
+	return name;
+}
+
 const char *log_priority_name(int priority)
 {
 	switch (priority) {
@@ -220,6 +238,8 @@ const char *log_priority_name(int priority)
 
 void log_fini(struct log *log)
 {
-	for (size_t i = 0; i < log_count(log); i++)
+	for (size_t i = 0; i < log_count(log); i++) {
 		free(log->entries[i].line);
+		free(log->entries[i].record);
+	}
 }

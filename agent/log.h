@@ -20,9 +20,10 @@ enum {
 };
 
 struct log_entry {
-	int64_t time_s; /* since 1970 */
-	int priority;   /* LOG_ERR to LOG_INFO of syslog(3) */
-	char *line;     /* owned by the ring */
+	int64_t time_s;              /* since 1970 */
+	int priority;                /* LOG_ERR to LOG_INFO of syslog(3) */
+	char *line;                  /* owned by the ring */
+	struct event_record *record; /* the same as data; owned by the ring */
 };
 
 /* All zeroes is an empty log. */
@@ -51,6 +52,13 @@ size_t log_count(const struct log *log);
 
 /* Returns entry `index` (below log_count(), 0 is the oldest). It is valid until the next line is logged. */
 const struct log_entry *log_get(const struct log *log, size_t index);
+
+/* The name of an event in JSON: its text in lower case, with "_" between the words, as in "route_added". */
+struct event_name {
+	char text[64];
+};
+
+struct event_name log_event_name(enum event_code code);
 
 /* Returns "error", "warning", "notice" or "info"; static storage. */
 const char *log_priority_name(int priority);

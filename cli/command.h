@@ -48,6 +48,12 @@ struct command {
 /* Ends with an entry whose name is NULL. */
 extern const struct command command_table[];
 
+/* The options of every command. Ends with an entry whose name is NULL. */
+extern const struct command_option global_options[];
+
+/* Returns the command that is named `first`, or `first` and `second`; NULL if there is none. */
+const struct command *command_find(const char *first, const char *second);
+
 /* Returns true if `command` is `noun` followed by a verb. */
 bool command_has_noun(const struct command *command, const char *noun);
 

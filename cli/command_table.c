@@ -135,11 +135,12 @@ const struct command command_table[] = {
 		.synopsis = N_("PART [HOST PORT...]"), .min_arguments = 1, .max_arguments = 8,
 		.summary = N_("configure this machine as a home, relay or publisher"),
 		.details = N_("It shows what it would change, and asks. The parts:\n"
-			"  home   say to which mail server your relayed mail goes\n"
-			"  relay  accept and queue mail for friends\n"
-			"  out    send your own mail through friends\n"
-			"  dns    publish the pool zone from this machine's name server\n"
-			"  vpn    the firewall of the VPN of init; or make your own tinc reconnect at once"),
+			"  home    say to which mail server your relayed mail goes\n"
+			"  relay   accept and queue mail for friends\n"
+			"  out     send your own mail through friends\n"
+			"  dns     publish the pool zone from this machine's name server\n"
+			"  vpn     renew the VPN's firewall, or make your own tinc reconnect at once\n"
+			"  mx-key  change the TLS key that senders see at port 25"),
 		.options = {
 			{"--dry-run", NULL, N_("only show the changes; exit with 1 if there are any")},
 			{"--yes", NULL, N_("do not ask")},
@@ -285,6 +286,10 @@ const struct command command_table[] = {
 
 	/* --- Hidden --- */
 	{
+		.name = "complete", .run = command_complete, .group = GROUP_HIDDEN, .needs_no_net = true,
+		.synopsis = "-- WORD...", .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
+	},
+	{
 		.name = "policy", .run = command_policy, .group = GROUP_HIDDEN,
 		.synopsis = "KEY [SENDER]", .min_arguments = 1, .max_arguments = 2,
 		.parses_own_options = true, /* a sender may begin with a hyphen */
@@ -305,9 +310,27 @@ const struct command command_table[] = {
 };
 /* clang-format on */
 
+const struct command_option global_options[] = {
+        {"--json", NULL, N_("print the result, or the error, as JSON")},
+        {"--explain", NULL, N_("add the texts for people to the JSON")},
+        {"--net", N_("NET"), N_("choose the net, if this server is in several")},
+        {"--version", NULL, N_("print the version")},
+        {NULL, NULL, NULL},
+};
+
 bool command_has_noun(const struct command *command, const char *noun)
 {
 	size_t length = strlen(noun);
 
 	return strncmp(command->name, noun, length) == 0 && command->name[length] == ' ';
+}
+
+const struct command *command_find(const char *first, const char *second)
+{
+	for (const struct command *command = command_table; command->name != NULL; command++) {
+		if (command_has_noun(command, first) ? strcmp(command->name + strlen(first) + 1, second) == 0
+		                                     : strcmp(command->name, first) == 0)
+			return strchr(first, ' ') == NULL ? command : NULL;
+	}
+	return NULL;
 }

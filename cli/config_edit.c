@@ -90,7 +90,7 @@ static bool line_matches(const char *text, unsigned field, const char *value)
 	if (field + words.count > line.count || field + words.count > LINE_FIELDS_MAX)
 		return false;
 	for (unsigned i = 0; i < words.count; i++) {
-		if (!bytes_equal(line.fields[field + i], words.fields[i]))
+		if (!field_is(words.fields[i], "*") && !bytes_equal(line.fields[field + i], words.fields[i]))
 			return false;
 	}
 	return words.count > 0;

@@ -32,7 +32,7 @@ void edit_fini(struct edit *edit);
 /*
  * Replaces all lines whose fields, from number `field` on (from 0), begin with the words of `value` by the
  * one line `replacement`, or appends that line if there are none. The comment at the end of the line stays.
- * A NULL replacement deletes them. Returns true if a line matched.
+ * A NULL replacement deletes them. The word "*" matches any field. Returns true if a line matched.
  */
 bool edit_line(
         struct edit *edit, enum config_file file, unsigned field, const char *value, const char *replacement);

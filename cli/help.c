@@ -17,14 +17,6 @@ static const char *const group_titles[GROUP_HIDDEN] = {
         [GROUP_STOP] = N_("Stop relaying:"),
 };
 
-static const struct command_option global_options[] = {
-        {"--json", NULL, N_("print the result, or the error, as JSON")},
-        {"--explain", NULL, N_("add the texts for people to the JSON")},
-        {"--net", N_("NET"), N_("choose the net, if this server is in several")},
-        {"--version", NULL, N_("print the version")},
-        {NULL, NULL, NULL},
-};
-
 static void print_entry(const char *name, const char *value, const char *description)
 {
 	struct label label;

@@ -5,9 +5,11 @@
  *
  * Options may stand anywhere, and are never abbreviated: a script must not break when an option is added.
  */
+#include <errno.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/autodetect.h"
 #include "cli/command.h"
@@ -119,20 +121,14 @@ static unsigned find_command(struct invocation *call)
 	bool has_verb = call->word_count > 1 && call->words[1][0] != '-';
 	const char *verb = has_verb ? call->words[1] : call->wants_help ? "" : "list";
 
+	call->command = command_find(first, verb);
 	for (const struct command *command = command_table; command->name != NULL; command++) {
-		if (strcmp(command->name, first) == 0) {
-			call->command = command;
-			return call->word_count > 0 ? 1 : 0;
-		}
-		if (!command_has_noun(command, first))
-			continue;
-		call->noun = first;
-		if (strcmp(command->name + strlen(first) + 1, verb) == 0) {
-			call->command = command;
-			return has_verb ? 2 : 1;
-		}
+		if (command_has_noun(command, first))
+			call->noun = first;
 	}
-	return 0;
+	if (call->noun != NULL && has_verb)
+		return 2;
+	return call->word_count > 0 ? 1 : 0;
 }
 
 static enum exit_status fail_unknown_command(const struct invocation *call)
@@ -167,6 +163,9 @@ static enum exit_status select_net(struct cli *cli, const struct invocation *cal
 		        _("\"%s\" is not a net name. Use a to z, 0 to 9, - and _"), call->net);
 	if (call->net != NULL || !needs_net) {
 		paths_init(&cli->paths, call->prefix, call->net != NULL ? call->net : "");
+		if (needs_net && access(cli->paths.etc, F_OK) != 0 && errno == ENOENT &&
+		        access(cli->paths.run, F_OK) != 0)
+			return fail_as(ERROR_NOT_FOUND, "", _("this server is in no net %s"), call->net);
 		return EXIT_OK;
 	}
 	struct net_list nets = autodetect_nets(call->prefix, "meshd");

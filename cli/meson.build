@@ -7,6 +7,7 @@ cli_lib = static_library('cli',
   'commands/absence_notice.c',
   'commands/backup.c',
   'commands/block.c',
+  'commands/complete.c',
   'commands/config.c',
   'commands/dnssec.c',
   'commands/domains.c',
@@ -26,6 +27,7 @@ cli_lib = static_library('cli',
   'i18n.c',
   'keyline.c',
   'output.c',
+  'paste.c',
   'public_address.c',
   'queue_client.c',
   'render/age.c',
@@ -57,6 +59,8 @@ cli_dep = declare_dependency(link_with: cli_lib, dependencies: cli_deps)
 meshctl = executable('meshctl', 'main.c', dependencies: cli_dep, install: true)
 install_data('completion.bash', rename: 'meshctl',
   install_dir: get_option('datadir') / 'bash-completion/completions')
+install_data('completion.zsh', rename: '_meshctl',
+  install_dir: get_option('datadir') / 'zsh/vendor-completions')
 
 # The scripts that root runs.
 install_subdir('scripts', install_dir: get_option('datadir') / 'meshd', strip_directory: true)

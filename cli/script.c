@@ -245,14 +245,15 @@ enum exit_status script_run_with_input(const struct cli *cli, const struct confi
 	return result_of_script(run_for_status(argv, input));
 }
 
-enum exit_status script_query(
-        const struct cli *cli, const struct config *config, const char *name, json_t **answer)
+enum exit_status script_query(const struct cli *cli, const struct config *config, const char *name,
+        const char *argument, json_t **answer)
 {
 	struct path path = script_path(name);
-	const char *const argv[] = {"sh", path.text, "--json", NULL};
+	const char *const argv[] = {"sh", path.text, argument, NULL};
 	struct process_result result;
 
-	define_variables(NULL, cli, config);
+	if (config != NULL)
+		define_variables(NULL, cli, config);
 	process_run(&(struct process_options){.argv = argv}, &result);
 	*answer = result.outcome == PROCESS_EXITED ? json_loads(result.output, 0, NULL) : NULL;
 	if (*answer == NULL)

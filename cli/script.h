@@ -25,11 +25,11 @@ enum exit_status script_run(
         const struct cli *cli, const struct config *config, const char *name, const char *const *arguments);
 
 /*
- * Runs the script `name` with --json, and returns like script_run(). `*answer` is its output, for
+ * Runs the script `name`, which prints JSON, and returns like script_run(). `*answer` is its output, for
  * json_decref(), or NULL after an error has been printed.
  */
-enum exit_status script_query(
-        const struct cli *cli, const struct config *config, const char *name, json_t **answer);
+enum exit_status script_query(const struct cli *cli, const struct config *config, const char *name,
+        const char *argument, json_t **answer);
 
 /* Like script_run(), with `input` as the script's standard input. */
 enum exit_status script_run_with_input(const struct cli *cli, const struct config *config, const char *name,

@@ -89,6 +89,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 	        .name = configured_name(core, key),
 	        .listed = friend != NULL ? &friend->endpoint : NULL,
 	        .distance = member != NULL ? member->distance : DISTANCE_INFINITE,
+	        .heard_age_s = -1,
 	        .is_connected = peers_up(&core->peers, key) != NULL,
 	        .delivered_messages = ingress_monitor_count(&core->ingress, key),
 	        .brings_no_mail = canary_monitor_missed(&core->canaries, key) > 0,
@@ -112,6 +113,8 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 		view.requests_friendship =
 		        member->is_member && member->distance > 1 && member_names(member, core->ctx.key);
 		view.in_grace_period = member->in_grace_period;
+		if (member->heard_ms != 0 && !view.is_self)
+			view.heard_age_s = max_ms(core->ctx.now.mono_ms - member->heard_ms, 0) / 1000;
 		if (member_has_beacon(member) &&
 		        (view.is_self || member_is_alive(member, core->ctx.now.mono_ms)))
 			view.beacon = &member->beacon;

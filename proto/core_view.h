@@ -47,6 +47,7 @@ struct member_view {
 	const struct beacon *beacon;   /* NULL: we hold none, or the member is silent */
 	const struct endpoint *listed; /* its entry in the `friends` file; NULL: none */
 	unsigned distance;             /* 0: this server; 1: a friend */
+	int64_t heard_age_s; /* since its latest beacon or message; -1: there was none since our start */
 	bool is_self, is_friend, is_connected, is_publisher;
 	bool is_parted_by_nat;                    /* see health_is_parted_by_nat() */
 	bool requests_friendship;                 /* its card names us, and we do not name it (SPEC 7) */

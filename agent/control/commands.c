@@ -113,9 +113,7 @@ static json_t *run_log(struct agent *agent, const struct call *call)
 		const struct log_entry *entry = log_get(&agent->log, i);
 
 		if (call->arguments[0] == NULL || strstr(entry->line, call->arguments[0]) != NULL)
-			json_array_append_new(list,
-			        json_pack("{s:I, s:s, s:s}", "time", (json_int_t)entry->time_s, "priority",
-			                log_priority_name(entry->priority), "line", entry->line));
+			json_array_append_new(list, json_log_entry(entry));
 	}
 	return success(list);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "agent/control/json_dnssec.h"
+#include "agent/log.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/failure.h"
@@ -152,6 +153,7 @@ static void add_card_fields(json_t *object, const struct card *card)
 	json_t *list = json_array();
 
 	set_text(object, "card_name", card->name);
+	set_text(object, "software", card->software);
 	set_address(object, "vpn_address", &card->vpn.address);
 	set_integer(object, "port", card->vpn.port);
 	set_address(object, "public4", &card->public4);
@@ -192,6 +194,8 @@ static json_t *member_object(const struct member_view *member)
 	set_flag(object, "brings_no_mail", member->brings_no_mail);
 	if (member->listed != NULL)
 		set_address(object, "listed_address", &member->listed->address);
+	if (member->heard_age_s >= 0)
+		set_integer(object, "heard_age_s", member->heard_age_s);
 	set_flag(object, "has_card", member->card != NULL);
 	if (member->card != NULL)
 		add_card_fields(object, member->card);
@@ -326,6 +330,31 @@ static json_t *own_domain_object(
 		append(stages, stage_object(node, stage, check->stages[stage]));
 	set(object, "stages", stages);
 	set_optional_text(object, "preferred_mx", core_view_mx(core, check->domain).preferred_hosts);
+	return object;
+}
+
+json_t *json_log_entry(const struct log_entry *entry)
+{
+	const struct event_record *record = entry->record;
+	json_t *object = json_object();
+
+	set_integer(object, "time", entry->time_s);
+	set_text(object, "priority", log_priority_name(entry->priority));
+	set_text(object, "event", log_event_name(record->code).text);
+	if (record->code == EVENT_SUPPRESSED)
+		set_text(object, "suppressed", log_event_name(record->suppressed).text);
+	set_optional_text(object, "domain", record->domain);
+	set_optional_text(object, "member", record->member.name);
+	set_optional_text(object, "key", record->member.key);
+	set_optional_text(object, "relay", record->relay.name);
+	set_optional_text(object, "relay_key", record->relay.key);
+	set_address(object, "address", &record->address);
+	if (record->count > 0)
+		set_count(object, "count", record->count);
+	set_optional_text(object, "job", record->job != NULL ? record->job : "");
+	set_optional_text(object, "cause", record->cause != NULL ? record->cause : "");
+	set_reason(object, record->reason);
+	set_text(object, "line", entry->line);
 	return object;
 }
 

@@ -48,3 +48,8 @@ json_t *json_member_reference(const struct core *core, const uint8_t *key);
 
 /* Sets "reason" for another party's text, or "failure" and "subject" for a failure. Sets nothing for "". */
 void json_set_reason(json_t *object, const char *reason);
+
+struct log_entry;
+
+/* Returns one event of the answer to `log`. */
+json_t *json_log_entry(const struct log_entry *entry);

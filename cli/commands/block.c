@@ -14,9 +14,9 @@
 /* Removes the quota that names a member. Returns true if there was one. */
 static bool remove_quota(struct edit *edit, const char *name)
 {
-	char start[sizeof "queue_quota " + MEMBER_NAME_MAX];
+	char start[sizeof "queue_quota * * " + MEMBER_NAME_MAX];
 
-	snprintf(start, sizeof start, "queue_quota %s", name);
+	snprintf(start, sizeof start, "queue_quota * * %s", name);
 	return edit_line(edit, FILE_CONF, 0, start, NULL);
 }
 

@@ -13,6 +13,7 @@
 #include "cli/config_edit.h"
 #include "cli/control_client.h"
 #include "cli/keyline.h"
+#include "cli/paste.h"
 #include "cli/render/text.h"
 #include "cli/vpn.h"
 #include "store/local_addresses.h"
@@ -51,7 +52,7 @@ static bool read_key_line(const struct cli *cli, struct keyline *line)
 		used += (size_t)snprintf(pasted + used, sizeof pasted - used, "%s ", cli->argv[i]);
 	if (cli->argc == 0)
 		read_paste(pasted, sizeof pasted);
-	fault = keyline_parse(pasted, line);
+	fault = paste_parse_key_line(pasted, line);
 	if (fault.what == NULL)
 		return true;
 	fail_as(ERROR_INVALID_VALUE,
@@ -129,7 +130,7 @@ static bool read_member(const struct cli *cli, struct keyline *line, bool *has_a
 		is_good = rename_member(line, cli->argv[2]);
 	/* The address becomes a next hop. A card could name a host of our own LAN. */
 	if (is_good && !is_routed_through_vpn(&line->address, &config.settings.vpn.address)) {
-		fail(_("let this member into your VPN first"),
+		fail_as(ERROR_INVALID_VALUE, _("let this member into your VPN first"),
 		        _("%s has the address %s, which is not in your VPN"), line->name,
 		        address_text(&line->address).text);
 		is_good = false;
@@ -220,8 +221,7 @@ static bool names_a_member(const struct cli *cli)
 {
 	if (cli->argc == 3)
 		return strcmp(cli->argv[1], "as") == 0;
-	return cli->argc == 1 && strpbrk(cli->argv[0], " \t\n") == NULL &&
-	       strncmp(cli->argv[0], "correomesh1", strlen("correomesh1")) != 0;
+	return cli->argc == 1 && strpbrk(cli->argv[0], " \t\n") == NULL && !paste_has_key_line(cli->argv[0]);
 }
 
 enum exit_status command_friend_add(struct cli *cli)

@@ -192,9 +192,13 @@ static enum exit_status act_on_each(const struct cli *cli, action_fn *action)
 		const char *id = cli->argv[i];
 		struct message_record record;
 
-		if (!quarantine_id_is_valid(id) || !quarantine_read_record(&cli->paths, id, &record))
-			return fail_as(ERROR_NOT_FOUND, "meshctl quarantine list",
-			        _("there is no message %s in the quarantine"), id);
+		errno = 0;
+		if (quarantine_id_is_valid(id) && quarantine_read_record(&cli->paths, id, &record))
+			continue;
+		if (errno == EACCES)
+			return fail_file(cli->paths.ingress);
+		return fail_as(ERROR_NOT_FOUND, "meshctl quarantine list",
+		        _("there is no message %s in the quarantine"), id);
 	}
 	for (unsigned i = 0; i < cli->argc; i++) {
 		if (action(cli, cli->argv[i]) != EXIT_OK)

@@ -97,7 +97,14 @@ enum exit_status command_queue_list(struct cli *cli)
 
 enum exit_status command_log(struct cli *cli)
 {
-	return query(cli, "log", render_log);
+	json_t *events;
+	enum exit_status status = query_fetch(cli, "log", cli->argc, cli->argv, &events);
+
+	if (status != EXIT_OK)
+		return status;
+	for (size_t i = 0; i < json_array_size(events) && cli->is_json && !cli->is_explained; i++)
+		json_object_del(json_array_get(events, i), "line");
+	return query_print(cli, render_log, events);
 }
 
 enum exit_status command_metrics(struct cli *cli)

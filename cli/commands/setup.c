@@ -28,8 +28,13 @@ static bool is_part(const char *name)
 
 static enum exit_status fail_part(const char *name)
 {
-	return fail_as(ERROR_INVALID_VALUE, "",
-	        _("\"%s\" is none of the parts home, relay, out, dns and vpn"), name);
+	char parts[128] = "";
+	size_t used = 0;
+
+	for (const char *const *part = setup_parts; *part != NULL && used < sizeof parts; part++)
+		used += (size_t)snprintf(
+		        parts + used, sizeof parts - used, "%s%s", used > 0 ? ", " : "", *part);
+	return fail_as(ERROR_INVALID_VALUE, "", _("\"%s\" is none of the parts: %s"), name, parts);
 }
 
 /* --- setup --- */
@@ -113,6 +118,8 @@ enum exit_status command_setup(struct cli *cli)
 		return fail_part(part);
 	if (cli->argc > 1 && (strcmp(part, "home") != 0 || cli_option(cli, "--print") != NULL))
 		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), cli->argv[1]);
+	if (cli_option(cli, "--dry-run") != NULL && cli_option(cli, "--yes") != NULL)
+		return fail_as(ERROR_USAGE, "", "%s", _("--dry-run and --yes exclude each other"));
 	FILE *out = open_memstream(&script, &size);
 
 	MEMORY(out != NULL);
@@ -141,14 +148,12 @@ static enum exit_status run_with_arguments(
 	return status;
 }
 
-static enum exit_status print_doctor_json(const struct cli *cli)
+static enum exit_status print_doctor_json(
+        const struct cli *cli, const struct config *config, const char *mode)
 {
-	struct config config;
-	json_t *findings = NULL;
-	enum exit_status status =
-	        load_config(cli, &config) ? script_query(cli, &config, "doctor.sh", &findings) : EXIT_FAILED;
+	json_t *findings;
+	enum exit_status status = script_query(cli, config, "doctor.sh", mode, &findings);
 
-	config_fini(&config);
 	if (findings == NULL)
 		return EXIT_FAILED;
 	for (size_t i = 0; i < json_array_size(findings) && !cli->is_explained; i++) {
@@ -162,11 +167,18 @@ static enum exit_status print_doctor_json(const struct cli *cli)
 enum exit_status command_doctor(struct cli *cli)
 {
 	/* The list needs no configuration. */
+	if (cli_option(cli, "--list") != NULL && cli->is_json)
+		return print_doctor_json(cli, NULL, "--list-json");
 	if (cli_option(cli, "--list") != NULL)
 		return script_run(cli, NULL, "doctor.sh", (const char *[]){"--list", NULL});
-	if (cli->is_json)
-		return print_doctor_json(cli);
-	return run_with_arguments(cli, "doctor.sh", (const char *[]){NULL});
+	if (!cli->is_json)
+		return run_with_arguments(cli, "doctor.sh", (const char *[]){NULL});
+	struct config config;
+	enum exit_status status =
+	        load_config(cli, &config) ? print_doctor_json(cli, &config, "--json") : EXIT_FAILED;
+
+	config_fini(&config);
+	return status;
 }
 
 enum exit_status command_undo(struct cli *cli)

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The screens that are lists: `members`, `domains`, `queue` and `log`.
+ * The screens that are lists: `members`, `route list`, `queue` and `log`.
  */
 #include <string.h>
 
 #include "cli/i18n.h"
+#include "cli/output.h"
 #include "cli/render/age.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/render.h"
@@ -40,18 +41,43 @@ static void print_queue_level(FILE *out, const json_t *queue)
 		fprintf(out, "  %s\n", _("Its disk is full, or a friend's queue quota there is used up."));
 }
 
-/* Prints one line. `total` is the number of messages that all members delivered; 0 omits that column. */
+/* Prints the VPN address, the time of the last contact and the version, as far as they are known. */
+static void print_contact(FILE *out, const json_t *member)
+{
+	const char *address = field_text(member, "listed_address"),
+	           *software = field_text(member, "software");
+
+	if (address[0] == '\0')
+		address = field_text(member, "vpn_address");
+	fprintf(out, "  %s", address[0] != '\0' ? address : "?");
+	if (json_object_get(member, "heard_age_s") != NULL)
+		fprintf(out, _(", seen %s"), ago_label(field_integer(member, "heard_age_s")).text);
+	else if (!field_flag(member, "is_self"))
+		fputs(_(", not seen yet"), out);
+	if (software[0] != '\0') /* the member's own text */
+		fprintf(out, ", \"%.*s\"", (int)strcspn(software, "\"\n"), software);
+	fputc('\n', out);
+}
+
+static const char *relation_style(const json_t *member)
+{
+	if (field_flag(member, "is_self") || !field_flag(member, "is_friend"))
+		return "";
+	return field_flag(member, "connected") ? STYLE_GOOD : STYLE_BAD;
+}
+
+/* Prints one member. `total` is the number of messages that all members delivered; 0 omits that column. */
 static void print_member(FILE *out, const json_t *member, double total)
 {
 	long long delivered = field_integer(member, "delivered_messages");
 	bool is_friend = field_flag(member, "is_friend");
 
-	fprintf(out, "%-*s ", NAME_COLUMNS, member_label(member).text);
+	fprintf(out, STYLE_STRONG "%-*s" STYLE_END " ", NAME_COLUMNS, member_label(member).text);
 	if (delivered > 0)
 		fprintf(out, "%9lld %3.0f %%  ", delivered, 100 * (double)delivered / total);
 	else if (total > 0)
 		fprintf(out, "%*s", SHARE_COLUMNS, "");
-	fputs(relation_text(member), out);
+	fprintf(out, "%s%s" STYLE_END, relation_style(member), relation_text(member));
 	if (field_flag(member, "offers_relay"))
 		fputs(", relay", out);
 	if (field_flag(member, "brings_no_mail"))
@@ -65,6 +91,7 @@ static void print_member(FILE *out, const json_t *member, double total)
 	if (!is_friend && !field_flag(member, "is_self"))
 		fprintf(out, _(", key %.16s"), field_text(member, "key"));
 	fputc('\n', out);
+	print_contact(out, member);
 	print_queue_level(out, field_object(member, "queue"));
 	if (field_flag(member, "is_behind_nat"))
 		fprintf(out, "  %s\n", _("Both of you are behind NAT. For the remedy, type: meshctl status"));

@@ -390,7 +390,7 @@ static const struct message_template templates[] = {
         {
                 .code = "observe_mode",
                 .text = N_("meshd only observes. It writes nothing."),
-                .remedy = N_("write into meshd.conf: observe no"),
+                .remedy = "meshctl config set observe no",
         },
         {
                 .code = "draining",

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/i18n.h"
+#include "cli/output.h"
 #include "cli/render/age.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/relay_lines.h"
@@ -63,7 +64,8 @@ static void print_headline(FILE *out, const json_t *view)
 
 	snprintf(right, sizeof right, _("%s in %s"), field_text(view, "name"), field_text(view, "net"));
 	gap = SCREEN_WIDTH - text_width(left, strlen(left)) - text_width(right, strlen(right));
-	fprintf(out, "%s%*s%s\n", left, gap > 2 ? gap : 2, "", right);
+	fprintf(out, "%s%s" STYLE_END "%*s%s\n", state_style(field_text(view, "state")), left,
+	        gap > 2 ? gap : 2, "", right);
 	json_decref(headline);
 }
 

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "cli/i18n.h"
+#include "cli/output.h"
 #include "cli/render/age.h"
 
 const char *field_text(const json_t *object, const char *name)
@@ -144,7 +145,7 @@ void print_remedy(FILE *out, int column, const char *remedy)
 		size_t length = strcspn(line, "\n");
 
 		if (line == remedy)
-			fprintf(out, "%*s%s", column, "", title);
+			fprintf(out, "%*s" STYLE_STRONG "%s" STYLE_END, column, "", title);
 		else
 			fprintf(out, "%*s", column + title_width, "");
 		fprintf(out, "%.*s\n", (int)length, line);
@@ -160,4 +161,15 @@ const char *code_text_get(const struct code_text *table, const char *code)
 			return _(table->text);
 	}
 	return code;
+}
+
+const char *state_style(const char *state)
+{
+	static const char *const good[] = {"mail_arrives", "relaying", "publishing", "proven", NULL};
+
+	for (const char *const *each = good; *each != NULL; each++) {
+		if (strcmp(state, *each) == 0)
+			return STYLE_GOOD;
+	}
+	return strcmp(state, "failing") == 0 || strcmp(state, "broken") == 0 ? STYLE_BAD : STYLE_WARNING;
 }

@@ -57,6 +57,9 @@ void print_quotation(FILE *out, int column, const char *text);
  */
 void print_remedy(FILE *out, int column, const char *remedy);
 
+/* Returns the STYLE_ of output.h for the state of a server, domain or stage. An unknown one is not green. */
+const char *state_style(const char *state);
+
 /* One entry of a table that words the codes of a JSON field. The table ends with a NULL code. */
 struct code_text {
 	const char *code;

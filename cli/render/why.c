@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/i18n.h"
+#include "cli/output.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/render.h"
@@ -61,7 +62,8 @@ static void print_state(FILE *out, const json_t *stage)
 		state = _("proven");
 	else if (field_equals(stage, "state", "broken"))
 		state = _("broken");
-	fprintf(out, "%s%*s", state, STAGE_COLUMN - text_width(state, strlen(state)), "");
+	fprintf(out, "%s%s" STYLE_END "%*s", state_style(field_text(stage, "state")), state,
+	        STAGE_COLUMN - text_width(state, strlen(state)), "");
 }
 
 static void print_own_domain(FILE *out, const json_t *view, const json_t *own)

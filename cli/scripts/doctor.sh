@@ -16,7 +16,10 @@ set -u
 share=$(dirname "$0")
 mode=${1:-text}
 
-if [ "$mode" = --list ]; then
+if [ "$mode" = --list-json ]; then
+	sh "$0" --list | jq -cRn '[inputs]'
+	exit
+elif [ "$mode" = --list ]; then
 	for file in "$share"/doctor.d/*.sh; do
 		# shellcheck disable=SC1090,SC2086 # each file in turn; one id a line
 		(. "$file" && printf '%s\n' $findings)

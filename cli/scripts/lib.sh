@@ -130,11 +130,34 @@ has_line() {
 	grep -qsFx -e "$2" "$1"
 }
 
+# write_file FILE TEXT: creates or replaces FILE at once, with exactly TEXT. A server that reads it meanwhile,
+# or after a crash or on a full disk, finds the old text or the new. Owner, mode and a symbolic link stay.
+# No server reads the temporary file from a conf.d, since its name begins with a dot.
+write_file() {
+	try_write_file "$(readlink -f -- "$1")" "$2" || die "%s could not be written" "$1"
+}
+
+try_write_file() (
+	[ -n "$1" ] || exit
+	new=$(mktemp "${1%/*}/.meshd-XXXXXX") || exit
+	trap 'rm -f "$new"' EXIT
+	chmod 644 "$new" || exit
+	[ ! -e "$1" ] || cp --attributes-only --preserve=mode,ownership "$1" "$new" || exit
+	printf '%s' "$2" >"$new" && sync "$new" && mv "$new" "$1"
+)
+
+# write_lines FILE TEXT: is write_file with a final line feed.
+write_lines() {
+	write_file "$1" "$2
+"
+}
+
 # add_line FILE LINE: appends LINE, and journals that. Creates FILE if it is missing.
 add_line() {
 	journal line "$1" "$2"
-	[ -z "$(tail -c 1 "$1" 2>/dev/null)" ] || echo >>"$1" # the last line had no line feed
-	printf '%s\n' "$2" >>"$1"
+	# The final dot protects trailing line feeds from the command substitution.
+	old_lines=$({ [ ! -e "$1" ] || awk 1 "$1"; } && echo .) || die "%s could not be written" "$1"
+	write_lines "$1" "${old_lines%.}$2"
 }
 
 # change_line FILE OLD NEW: like replace_line, and journals that.
@@ -144,7 +167,6 @@ change_line() {
 }
 
 # replace_line FILE OLD [NEW]: replaces the first line that equals OLD, or deletes it if there is no NEW.
-# Writes in place, so that owner, mode and links stay.
 replace_line() (
 	number=$(grep -nFx -m 1 -e "$2" "$1" | cut -d : -f 1)
 	[ -n "$number" ] || return 0
@@ -155,7 +177,7 @@ replace_line() (
 		tail -n +$((number + 1)) "$1"
 		echo .
 	)
-	printf '%s' "${text%.}" >"$1"
+	write_file "$1" "${text%.}"
 )
 
 # restart SERVICE: restarts it now, and again after undo.
@@ -172,7 +194,7 @@ require_public_address() {
 			neither a relay nor a publisher. Has it IPv4, too? Then add that to \
 			public_address in %s/meshd.conf." "$etc"
 	[ -n "$public4" ] || die "This needs a public IPv4 address. \
-		Write it into %s/meshd.conf: public_address 203.0.113.21" "$etc"
+		Type: meshctl config add public_address ADDRESS"
 }
 
 # enable_role SETTING VALUE: sets "relay" or "publish" to yes in meshd.conf, unless VALUE is yes already.
@@ -325,12 +347,12 @@ member_name() {
 # outbound_pins: prints the pins of the friends that relay this server's outbound mail, one per line. They
 # come from meshd, which root does not trust, so all other lines are dropped.
 outbound_pins() {
-	[ -n "$pools" ] || die "The pool zone leads to the friends that relay outbound mail. Write its name \
-		into %s/meshd.conf: pool mx.libre.example" "$etc"
+	[ -n "$pools" ] || die "The pool zone leads to the friends that relay outbound mail. With its name, \
+		type: meshctl config set pool mx.libre.example"
 	[ -n "$domains" ] || die "Claim your domain first. Type: meshctl domain add DOMAIN"
 	meshctl --net "$net" outbound-pins | grep -x '[0-9a-f]\{64\}' ||
-		die "No friend relays your outbound mail yet. Ask one to write into meshd.conf: \
-			outbound_limit 200"
+		die "No friend relays your outbound mail yet. Ask one to type: \
+			meshctl config set outbound_limit 200; meshctl setup relay"
 }
 
 advise_spf() {

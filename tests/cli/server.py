@@ -2,8 +2,11 @@
 """Runs meshctl below a temporary --prefix, without meshd and without root."""
 
 import os
+import re
 import subprocess
 from pathlib import Path
+
+from tests.support import schema
 
 NET = "libre"
 EXIT_FAILED, EXIT_USAGE, EXIT_NO_DAEMON = 1, 2, 3
@@ -18,8 +21,8 @@ class Server:
         self.prefix = Path(prefix)
         self.etc = self.prefix / "etc/meshd" / NET
 
-    def run(self, *arguments, stdin="", lang="C", uid=None):
-        """Returns the exit status, and stdout and stderr together."""
+    def run(self, *arguments, stdin="", lang="C", uid=None, stderr=subprocess.STDOUT):
+        """Returns the exit status, and the output; by default that includes stderr."""
         command = [self.meshctl, "--prefix", self.prefix, *arguments]
         if uid is not None:
             command = ["setpriv", f"--reuid={uid}", f"--regid={uid}", "--clear-groups", *command]
@@ -27,7 +30,7 @@ class Server:
             command,
             input=stdin,
             stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
+            stderr=stderr,
             encoding="utf-8",
             errors="replace",
             env={"LANG": lang, "MESHD_SHARE": str(self.share), "PATH": os.environ["PATH"]},
@@ -54,6 +57,14 @@ class Server:
         output = self.fails(*arguments, status=EXIT_USAGE, **options)
         assert self.snapshot() == before
         return output
+
+    def json(self, line):
+        """Returns what `meshctl --json LINE` prints, after checking it against the schema."""
+        return schema.check(line, self.run("--json", *line.split(), stderr=subprocess.DEVNULL)[1])
+
+    def commands(self):
+        """Returns the names that --help lists, such as "status" and "friend add"."""
+        return [name.strip() for name in re.findall(r"^  ([a-z].{18})", self.ok("--help"), re.MULTILINE)]
 
     def init(self, *options, name="luz", address="10.66.0.21"):
         identity = ["--name", name, "--vpn-address", address]

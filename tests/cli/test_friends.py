@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """meshctl friend add and block, in a VPN that is the operator's own."""
 
+import json
 import re
 
 import pytest
@@ -97,3 +98,46 @@ def test_block_takes_a_key_or_its_prefix(server, key_line_of):
     assert key in server.read("blocked")
     assert "rosa" in server.fails("block", "rosa", status=3)
     assert "own key" in server.refuses("block", server.key_line().split()[2])
+
+
+@pytest.mark.parametrize(
+    "template",
+    [
+        "[26/12/26, 14:02] Ana: my correomesh line: \u201c{line}\u201d thanks!",
+        "<ana> {unbreakable}\n<luz> thank you",
+        "\u200e`{line}`",
+        "\u00ab\u00a0{line}\u00a0\u00bb",
+        "On Monday, Ana wrote:\n> {capital}.\n> \n> Ana",
+    ],
+)
+def test_a_key_line_is_found_in_a_chat(server, key_line_of, template):
+    line = key_line_of("ana")
+    text = template.format(line=line, unbreakable=line.replace(" ", "\u00a0"), capital="C" + line[1:])
+    server.ok("friend", "add", stdin=text + "\n")
+    server.ok("friend", "add", text)
+    assert server.read("friends").split() == line.split()[1:]
+
+
+def test_remove_says_what_else_goes(server, key_line_of):
+    server.ok("friend", "add", key_line_of("ana"))
+    server.ok("route", "add", "lan.example", "ana")
+    server.ok("config", "add", "queue_quota", "100", "10", "ana")
+    output = server.ok("friend", "remove", "ana")
+    assert "lan.example" in output and "queue_quota" in output
+    assert server.read("friends") == server.read("domains") == server.read("blocked") == ""
+
+
+def test_a_friend_whose_queue_has_our_mail_is_not_removed(server, daemon, key_line_of):
+    line = key_line_of("ana")
+    server.ok("friend", "add", line)
+    daemon.reply = json.dumps({"result": [{"relay": {"key": line.split()[2]}, "count": 1}]}).encode()
+    assert "still queued" in server.fails("friend", "remove", "ana")
+    assert "ana" in server.ok("friend", "list")
+
+
+def test_a_second_block_keeps_the_date_and_the_release(server, key_line_of):
+    key = key_line_of("ana").split()[2]
+    server.append("blocked", f"{key} ana 2026-01-02 released\n")
+    server.ok("block", key)
+    server.ok("block", "ana")
+    assert server.read("blocked") == f"{key} ana 2026-01-02 released\n"

@@ -104,3 +104,14 @@ def test_a_backup_restores_the_member(server, build):
     restored.prefix.mkdir()
     restored.ok("restore", archive)
     assert restored.key_line() == server.key_line()
+    assert "already in the net" in restored.refuses("restore", archive)
+
+
+def test_restore_writes_nothing_from_another_file(server, build):
+    archive, empty = server.prefix / "backup.tar", Server(build, server.prefix / "new")
+    empty.prefix.mkdir()
+    (server.etc / "key").write_text("0123\n")
+    server.ok("backup", archive)
+    for file in (archive, server.etc / "meshd.conf", server.prefix / "missing"):
+        empty.refuses("restore", file)
+    assert not list(empty.prefix.iterdir())

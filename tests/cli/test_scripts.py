@@ -3,6 +3,10 @@
 
 import subprocess
 
+import pytest
+
+from tests.cli.test_i18n import run_lib
+
 
 def run_script(text):
     return subprocess.run(["sh", "-s", "--", "--dry-run"], input=text, capture_output=True, text=True).stdout
@@ -43,3 +47,47 @@ def test_queue_runs_the_mta_driver(server):
     server.ok("queue", "hold", "Rosa.Example")
     var = server.prefix / "var/lib/meshd/libre"
     assert log.read_text() == f"hold {var} {server.etc} 10.66.0.21\nrosa.example\n"
+
+
+@pytest.fixture
+def marker(server):
+    """The file that a stub of `setup dns` plans to create."""
+    path = server.prefix / "marker"
+    change = f'[ -e {path} ] || ! plan_change "apt-get install x" || touch {path}\n'
+    server.stub_script("setup/dns.sh", change + "meshctl() { :; }\nfinish\n")
+    return path
+
+
+@pytest.mark.parametrize("options, answer", [([], ""), ([], "\n"), ([], "stop\n"), (["--dry-run"], "y\n")])
+def test_setup_shows_its_plan_and_changes_nothing_unasked(server, marker, options, answer):
+    assert "apt-get install x" in server.fails("setup", "dns", *options, stdin=answer)
+    assert not marker.exists()
+
+
+@pytest.mark.parametrize("options, answer", [([], "y\n"), (["--yes"], "")])
+def test_setup_makes_the_changes_that_were_agreed(server, marker, options, answer):
+    library = (server.share / "lib.sh").read_text(encoding="utf-8")
+    (server.share / "lib.sh").unlink()
+    server.stub_script("lib.sh", "id() { echo 0; }\n" + library)  # the test needs no root
+    assert server.ok("setup", "dns", *options, stdin=answer).count("apt-get install x") == 1
+    assert marker.exists()
+    assert server.ok("setup", "dns") == "Nothing is missing.\n"
+
+
+def test_a_file_is_replaced_at_once_with_its_mode_and_its_link(blank):
+    file, link = blank.prefix / "file", blank.prefix / "link"
+    file.write_text("one\ntwo")
+    file.chmod(0o640)
+    link.symlink_to(file)
+    code = f"journal() {{ :; }}; add_line {link} three; replace_line {link} one 1"
+    with open(file, encoding="utf-8") as reader:
+        run_lib(blank, code, "C")
+        assert reader.read() == "one\ntwo"
+    assert (link.is_symlink(), file.read_text(), file.stat().st_mode & 0o777) == (
+        True,
+        "1\ntwo\nthree\n",
+        0o640,
+    )
+    with pytest.raises(subprocess.CalledProcessError):
+        run_lib(blank, f"ulimit -f 0; trap '' XFSZ; write_lines {file} lost", "C")
+    assert file.read_text() == "1\ntwo\nthree\n" and len(list(blank.prefix.iterdir())) == 2

@@ -9,16 +9,29 @@ from tests.cli.server import EXIT_USAGE
 from tests.support.build import SOURCE
 
 
-def test_help_lists_only_commands_that_exist(server):
-    names = re.findall(r"^  ([a-z]+)", server.ok("--help"), re.MULTILINE)
-    assert {"status", "init", "leave"} <= set(names)
-    for name in names:
-        assert "unknown command" not in server.run(name, *["--surplus"] * 61)[1]
+def test_each_command_has_help_with_examples(blank):
+    assert {"status", "init", "friend add"} <= set(blank.commands())
+    for name in blank.commands():
+        output = blank.ok(*name.split(), "--help")
+        assert output.startswith(f"usage: meshctl {name}")
+        assert f"Examples:\n  meshctl {name.removesuffix(' list')}" in output
+
+
+def test_each_command_refuses_an_unknown_option_in_one_sentence_with_its_form(server):
+    for name in set(server.commands()) - {"init"}:
+        status = 3 if name in ("status", "check", "doctor") else EXIT_USAGE
+        sentence, form = server.fails(*name.split(), "--surplus", status=status).splitlines()
+        assert sentence == f'meshctl: {name} has no option "--surplus"'
+        assert form.startswith(f"usage: meshctl {name}")
+
+
+def test_a_net_that_does_not_exist_is_bad_input(server):
+    assert "is in no net otra" in server.refuses("--net", "otra", "key")
 
 
 @pytest.mark.parametrize("manual", ["doc/meshctl.1", "doc/es/meshctl.1"])
 def test_the_manual_describes_every_command(blank, manual):
-    listed = re.findall(r"^  ([a-z]+(?: [a-z]+)?)  ", blank.ok("--help"), re.MULTILINE)
+    listed = blank.commands()
     described = re.findall(
         r"^\.It Cm ([a-z]+(?: [a-z]+)?)", (SOURCE / manual).read_text("utf-8"), re.MULTILINE
     )

@@ -5,6 +5,7 @@ import pytest
 
 from tests.e2e import scenario
 from tests.e2e.scenario import LUZ, SHOP
+from tests.support import schema
 from tests.support.community import Community
 from tests.support.world import NET
 
@@ -44,9 +45,44 @@ def test_a_join_is_logged(community):
     wait_for_events(community, "luz", f"health ok domain={LUZ}")
 
 
+def test_the_json_of_each_query_has_its_documented_shape(community):
+    """It shares this community to save time. tests/cli/test_json.py has the commands that need no meshd."""
+    community.mail.deliver(f"marta@{LUZ}")
+    queries = (
+        f"trace {LUZ}",
+        "dnssec",
+        "status",
+        f"why {LUZ}",
+        "members",
+        "log",
+        "metrics",
+        "queue list",
+        "route list",
+    )
+    for name, lines in (
+        (
+            "ana",
+            (*queries, "queue flush luz", "queue hold luz", "queue release luz", "setup relay --dry-run"),
+        ),
+        ("luz", (*queries, "check", "status --explain", "doctor", "quarantine list", "setup home")),
+    ):
+        for line in lines:
+            output = community[name].sh(f"meshctl --json {line} 2>/dev/null", check=False)
+            assert "error" not in schema.check(line, output), line
+    ana = community.member("luz", "ana")
+    assert ana["software"] == community["ana"].sh("meshd --version").strip() and ana["heard_age_s"] >= 0
+    assert {"event": "route_added", "domain": LUZ}.items() <= community.query("ana", "log 'route added'")[
+        0
+    ].items()
+
+
 def test_an_outage_is_logged(community):
     community["luz"].sh("systemctl stop postfix; meshctl check", check=False)
     wait_for_events(community, "luz", f"health failed domain={LUZ}")
+    community.mail.send(f"marta@{LUZ}")
+    for line in ("queue list", f"trace {LUZ}"):
+        community.wait_for_output("ana", f"meshctl --json {line}", f"marta@{LUZ}")
+        schema.check(line, community["ana"].sh(f"meshctl --json {line}"))
     community["luz"].sh(f"systemctl stop meshd@{NET}")
     wait_for_events(community, "ana", "peer down member=luz")
     community["luz"].sh(f"systemctl start postfix meshd@{NET}")

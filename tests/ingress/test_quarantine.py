@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`meshctl quarantine` beside a running ingress."""
 
-import json
+import base64
 import os
 
 import pytest
 
 from tests.ingress import rig
-from tests.support import sandbox
+from tests.support import sandbox, schema
 
 pytestmark = pytest.mark.sandbox(seconds=5)
 
@@ -32,7 +32,11 @@ def refused(home, server):
 def test_list_and_show(quarantine, refused):
     listing = quarantine("list").stdout
     assert f"from {rig.CLIENT} through ana\n  <x@out.test> -> <luz@luz.test>\n  554 5.7.1 Listed?" in listing
-    assert [entry["id"] for entry in json.loads(quarantine("--json").stdout)] == [refused]
+    assert [entry["id"] for entry in schema.check("quarantine list", quarantine("--json").stdout)] == [
+        refused
+    ]
+    message = schema.check("quarantine show", quarantine("--json", "show", refused).stdout)["message_base64"]
+    assert base64.b64decode(message).endswith(b"Subject: wanted\n\n.x\n")
     assert quarantine("show", refused).stdout.endswith("Subject: wanted\n\n.x\n")
 
 

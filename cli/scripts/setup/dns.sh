@@ -39,10 +39,10 @@ ensure_config_file() {
 	plan_change "%s" "$file:
 $new_text" || return 0
 	[ -n "$old_text" ] || journal file "$file"
-	printf '%s\n' "$new_text" >"$file"
+	write_lines "$file" "$new_text"
 	needs_restart=yes
 	error=$("$@" 2>&1) && return
-	if [ -n "$old_text" ]; then printf '%s\n' "$old_text" >"$file"; else rm "$file"; fi
+	if [ -n "$old_text" ]; then write_lines "$file" "$old_text"; else rm "$file"; fi
 	die "Nothing was changed. %s rejects the configuration: %s" "$name_server" "$error"
 }
 
@@ -291,7 +291,7 @@ check_delegation() {
 # --- Main ---
 
 [ -n "$pools" ] ||
-	die "Choose a name for the pool zone. Write it into %s/meshd.conf: pool mx.libre.example" "$etc"
+	die "Choose a name for the pool zone. With it, type: meshctl config set pool mx.libre.example"
 [ "$dynamic" = no ] || die "A publisher needs a fixed public address, because the parent zone names it."
 require_public_address
 name_server=$(find_name_server)

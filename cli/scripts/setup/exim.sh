@@ -45,7 +45,8 @@ use_split_configuration() {
 		"Exim reads the same configuration from conf.d, where meshd adds files."
 	if [ "$check" = no ] && [ -e $exim/exim4.conf.localmacros ]; then
 		journal file $exim/conf.d/main/00_meshd_localmacros
-		echo ".include_if_exists $exim/exim4.conf.localmacros" >$exim/conf.d/main/00_meshd_localmacros
+		write_lines $exim/conf.d/main/00_meshd_localmacros \
+			".include_if_exists $exim/exim4.conf.localmacros"
 	fi
 }
 
@@ -56,7 +57,7 @@ install_text() {
 	[ "$2" != "$(cat "$1" 2>/dev/null)" ] || return 0
 	plan_change "%s (its first lines say what it is for)" "$1" || return 0
 	[ -e "$1" ] || journal file "$1"
-	printf '%s\n' "$2" >"$1"
+	write_lines "$1" "$2"
 }
 
 # install_fragments DIRECTORY [NAME VALUE]...: copies setup/exim/DIRECTORY into conf.d, replacing each @NAME@.

@@ -446,10 +446,12 @@ pass_banned_files() {
 	plan_change "amavis discards messages that contain programs. For friends it only marks them." ||
 		return 0
 	journal file $file
-	cat >$file <<END
+	amavis_code=$(cat <<END
 push @banned_files_lovers_maps,
 	[map({ "!\$_" } grep({ \$_ ne "." } @local_domains_acl), qw($domains)), "."]; 1;
 END
+	)
+	write_lines $file "$amavis_code"
 	must_restart_amavis=yes
 }
 

@@ -185,7 +185,7 @@ install_text() {
 	[ "$text" != "$(cat "$file" 2>/dev/null)" ] || return 0
 	plan_with_reason "$file" "$@" || return 0
 	[ -e "$file" ] || journal file "$file"
-	printf '%s\n' "$text" >"$file"
+	write_lines "$file" "$text"
 }
 
 # install_file PATH FORMAT [ARG...]: is install_text for a file below setup/.

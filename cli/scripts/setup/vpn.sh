@@ -34,7 +34,8 @@ hook=$(readlink -f "$tinc/host-up")
 if ! has_line "$hook" "$tinc_hook" && plan_change "%s: %s" "$hook" "$tinc_hook"; then
 	case $(head -n 1 "$hook" 2>/dev/null) in
 	'')
-		printf '#!/bin/sh\n%s\n' "$tinc_hook" >"$hook"
+		write_lines "$hook" "#!/bin/sh
+$tinc_hook"
 		journal file "$hook"
 		;;
 	'#!'*sh*)

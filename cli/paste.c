@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/paste.h"
+
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "proto/util/alloc.h"
+
+#define FIRST_WORD "correomesh" /* and a version number */
+#define QUOTE '"'
+
+enum { PASTE_SIZE = 2 * KEYLINE_BYTES_MAX };
+
+/* Unicode characters, by ranges of their UTF-8, and the ASCII that they stand for. */
+static const struct {
+	const char *first, *last;
+	char plain; /* 0: none; it is invisible */
+} lookalikes[] = {
+        {"\u00a0", "\u00a0", ' '},                            /* no-break space */
+        {"\u00ab", "\u00ab", QUOTE},                          /* guillemets */
+        {"\u00bb", "\u00bb", QUOTE}, {"\u00ad", "\u00ad", 0}, /* soft hyphen */
+        {"\u2000", "\u200a", ' '},                            /* spaces of fixed widths */
+        {"\u200b", "\u200f", 0},                              /* zero width; marks of direction */
+        {"\u2010", "\u2015", '-'},                            /* hyphens and dashes */
+        {"\u2018", "\u201f", QUOTE},                          /* typographic quotation marks */
+        {"\u2028", "\u2029", '\n'},                           /* line and paragraph separator */
+        {"\u202f", "\u202f", ' '},                            /* narrow no-break space */
+        {"\u2060", "\u2060", 0},                              /* word joiner */
+        {"\ufeff", "\ufeff", 0},                              /* byte order mark */
+};
+
+/* Returns the start of the first key line in `text`, or NULL. */
+static const char *find_start(const char *text)
+{
+	for (const char *at = strcasestr(text, FIRST_WORD); at != NULL; at = strcasestr(at + 1, FIRST_WORD)) {
+		char version = at[strlen(FIRST_WORD)];
+
+		if (version >= '0' && version <= '9')
+			return at;
+	}
+	return NULL;
+}
+
+bool paste_has_key_line(const char *text)
+{
+	return find_start(text) != NULL;
+}
+
+/* Returns the ASCII that the character at `*at` stands for, 0, or else its first byte. Advances past that. */
+static char take_character(const char **at)
+{
+	for (size_t i = 0; i < ARRAY_COUNT(lookalikes); i++) {
+		size_t length = strlen(lookalikes[i].first);
+
+		if (strncmp(*at, lookalikes[i].first, length) >= 0 &&
+		        strncmp(*at, lookalikes[i].last, length) <= 0 && strnlen(*at, length) == length) {
+			*at += length;
+			return lookalikes[i].plain;
+		}
+	}
+	return *(*at)++;
+}
+
+/* Copies the text up to the mark that closes a quotation or Markdown. No field has any of these. */
+static void copy_plain(const char *at, char out[PASTE_SIZE])
+{
+	size_t used = 0;
+
+	while (*at != '\0' && used + 1 < PASTE_SIZE) {
+		char character = take_character(&at);
+
+		if (character == '\0')
+			continue;
+		if (strchr("\"'`*)", character) != NULL)
+			break;
+		out[used++] = character;
+	}
+	out[used] = '\0';
+}
+
+/* Parses `text` without the punctuation that ends the sentence around it. */
+static struct keyline_fault parse_trimmed(char *text, struct keyline *out)
+{
+	size_t length = strlen(text);
+
+	while (length > 0 && strchr(" \t\r\n.,!", text[length - 1]) != NULL)
+		text[--length] = '\0';
+	return keyline_parse(text, out);
+}
+
+struct keyline_fault paste_parse_key_line(const char *text, struct keyline *out)
+{
+	const char *start = find_start(text);
+	char plain[PASTE_SIZE];
+
+	if (start == NULL)
+		return keyline_parse(text, out);
+	if (find_start(start + 1) != NULL)
+		return (struct keyline_fault){_("key line"), _("there are two. Paste one at a time")};
+	copy_plain(start, plain);
+	memcpy(plain, FIRST_WORD, strlen(FIRST_WORD)); /* a phone begins a message with a capital */
+	struct keyline_fault fault = parse_trimmed(plain, out);
+
+	/* A line break may be wrapping, or the end. The longest text that is valid wins. */
+	for (char *end = strrchr(plain, '\n'); fault.what != NULL && end != NULL;
+	        end = strrchr(plain, '\n')) {
+		*end = '\0';
+		if (parse_trimmed(plain, out).what == NULL)
+			fault = (struct keyline_fault){NULL, NULL};
+	}
+	return fault;
+}

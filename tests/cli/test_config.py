@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""meshctl config."""
+
+import pytest
+
+
+def test_set_shows_what_it_replaces_and_keeps_the_comment(server):
+    server.append("meshd.conf", "alert_to old@other.example  # my phone\n")
+    output = server.ok("config", "set", "alert_to", "new@other.example")
+    assert output == "- alert_to old@other.example\n+ alert_to new@other.example\n"
+    assert server.read("meshd.conf").endswith("alert_to new@other.example  # my phone\n")
+    assert server.ok("config", "get", "alert_to") == "new@other.example\n"
+    server.ok("config", "unset", "alert_to")
+    assert "is not set" in server.ok("config", "get", "alert_to")
+
+
+def test_set_does_not_replace_several_lines(server):
+    server.ok("config", "set", "pool", "mx.a.example")
+    server.ok("config", "add", "pool", "mx.b.example")
+    assert "config unset pool" in server.refuses("config", "set", "pool", "mx.c.example")
+    server.ok("config", "unset", "pool", "mx.a.example")
+    assert server.ok("config", "get", "pool") == "mx.b.example\n"
+
+
+@pytest.mark.parametrize(
+    "arguments, message",
+    [
+        (["set", "port", "70000"], "70000"),
+        (["set", "pol", "mx.a.example"], "do you mean pool?"),
+        (["set", "language", "es\nrelay yes"], "one short line"),
+        (["set", "language", ""], "language"),
+        (["set", "publish", "yes"], "pool"),
+        (["add", "name", "eva"], "name"),
+        (["unset", "name"], "name"),
+        (["unset", "pool", "mx.a.example"], "has no line"),
+    ],
+)
+def test_an_invalid_change_is_refused(server, arguments, message):
+    assert message in server.refuses("config", *arguments)
+
+
+def test_set_mends_a_file_that_has_an_error(server):
+    server.append("meshd.conf", "language klingon\n")
+    assert "line" in server.fails("config", "set", "port", "10656")
+    server.ok("config", "set", "language", "en")
+    server.ok("key")
