@@ -200,6 +200,8 @@ class Operator:
         print(f"{addressee}# {command}")
         if command == "meshctl doctor":
             return self._follow_first(addressee, doctor_findings(community, addressee))
+        if command == "meshctl status":
+            return self._follow_first(addressee, self._friends_problems(addressee))
         if command.startswith("meshctl why"):
             remedies = re.findall(r"^  To do: (.*)$", community[addressee].sh(command, check=False), re.M)
             return self._follow_first(addressee, [Finding("why", remedy) for remedy in remedies])
@@ -208,6 +210,11 @@ class Operator:
         if records and "setup dns" in command:
             community.set_zone(POOL_PARENT, community.zones[POOL_PARENT] + "\n".join(records))
         return True
+
+    def _friends_problems(self, name):
+        """Returns the findings of a friend's status that the test expects; if there are none, all of them."""
+        problems = [each for each in self._problems(name, TOLERATED) if each.remedy]
+        return [each for each in problems if each.code in self._expected] or problems
 
     def _follow_first(self, name, findings):
         if findings:

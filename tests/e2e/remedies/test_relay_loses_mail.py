@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One of luz's two relays accepts mail that never arrives; and canaries cannot be sent, or do not tell."""
+
+import pytest
+
+from tests.e2e.remedies.helpers import send_through
+from tests.e2e.remedies.relay_faults import expect_withdrawal, postconf, relay_path, wait_for_state
+from tests.support.sandbox import wait_until
+from tests.support.world import RESOLVER
+
+pytestmark = [pytest.mark.sandbox(seconds=330), pytest.mark.ordered]
+
+AMAVIS_CONF = """$myhostname = 'mail.rosa.example'; $enable_db = 0;
+$pid_file = '/var/lib/amavis/pid'; $lock_file = '/var/lib/amavis/lock'; 1;
+"""
+
+
+@pytest.mark.remedy("relay_withdrawn", "canaries_fail_here")
+def test_a_relay_discards_all_after_the_probe(community, operator):
+    rosa = community["rosa"]
+    postconf(rosa, "-e", "smtpd_data_restrictions = check_client_access static:DISCARD")
+    expect_withdrawal(community, operator, "accepted", "250", lambda: postconf(rosa, "-X", "smtpd_data_restrictions"))
+
+
+def install_amavis(machine):
+    """Installs it as its package does and makes it the content filter, but does not start it."""
+    machine.add_packages("amavisd-new")
+    machine.write("/etc/amavis/conf.d/50-user", AMAVIS_CONF)
+    machine.write("/etc/mailname", "rosa.example\n")
+    machine.sh("useradd -r -d /var/lib/amavis amavis", check=False)
+    machine.sh("install -d -o amavis /var/lib/amavis /var/lib/amavis/tmp /var/lib/amavis/virusmails")
+    back = "127.0.0.1:10025"
+    machine.run("postconf", "-M", "amavis/unix=amavis unix - - n - 2 smtp")
+    machine.run("postconf", "-M", f"{back}/inet={back} inet n - n - - smtpd -o content_filter=")
+    postconf(machine, "-e", "content_filter = amavis:[127.0.0.1]:10024")
+
+
+@pytest.mark.remedy("relay_withdrawn", "canaries_fail_here")
+def test_amavis_is_dead_at_a_relay(community, operator):
+    rosa = community["rosa"]
+
+    def start_amavis():
+        rosa.sh("amavisd start")
+        wait_until("amavis listens", lambda: "127.0.0.1:10024" in rosa.sh("ss -Hlnt"))
+        rosa.sh("postqueue -f")
+
+    install_amavis(rosa)
+    rosa.sh("meshctl setup relay --yes", check=False)  # as her status asks; it cannot restart amavis here
+    expect_withdrawal(community, operator, "accepted", "queued as", start_amavis)
+    postconf(rosa, "-X", "content_filter")
+    rosa.sh("amavisd stop", check=False)
+
+
+@pytest.mark.remedy("relay_brings_no_mail")
+def test_a_relay_passes_canaries_but_brings_no_mail(community, operator):
+    def remove_rosa(finding):
+        assert "brings no mail" in community["luz"].sh("meshctl members")
+        community.type("luz", finding.command)
+
+    for _ in range(31):
+        send_through(community, "ana")
+    operator.by_hand("relay_brings_no_mail", remove_rosa)
+    operator.repair("luz")
+    community.wait_for_relays("luz", ["ana"])
+
+
+def shut_port_25(machine):
+    machine.run("nft", "add table ip shut; add chain ip shut out { type filter hook output priority 0; }")
+    machine.run("nft", "add rule ip shut out oifname wan tcp dport 25 reject with tcp reset")
+
+
+def test_friends_send_the_canaries_of_a_member_whose_port_25_is_shut(community):
+    shut_port_25(community["luz"])
+    community.type("luz", "meshctl check")
+    community.type("luz", f"meshctl friend add '{community.key_line('rosa')}'")
+    wait_for_state(community, "rosa", "proven")
+    community.wait_for_relays("luz", ["ana", "rosa"])
+
+
+@pytest.mark.remedy("relay_fails")
+def test_a_relay_says_550_and_one_witness_is_too_few_to_withdraw_it(community, operator):
+    def remove_rosa(finding):
+        assert "550 5.7.1" in finding.text and "ana sent to rosa" in finding.text
+        assert community.status("luz")["state"] == "failing" and relay_path(community, "rosa")["in_dns"]
+        community.type("luz", finding.extract(r"^If .* type: (.*)"))
+        community["luz"].run("nft", "delete table ip shut")
+        community.wait_for_relays("luz", ["ana"], RESOLVER)
+
+    postconf(community["rosa"], "-e", "smtpd_sender_restrictions = check_client_access static:{550 5.7.1 No}")
+    operator.by_hand("relay_fails", remove_rosa)
+    operator.by_hand("canaries_fail_here", lambda _: None)  # rosa does nothing about it
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("canary_unsent")
+def test_nobody_can_send_a_canary(community, operator):
+    def open_port_25(_):
+        path = relay_path(community, "ana")
+        assert (path["in_dns"], path["state"]) == (True, "untested"), path
+        community["luz"].run("nft", "delete table ip shut")
+
+    shut_port_25(community["luz"])
+    operator.by_hand("canary_unsent", open_port_25)
+    operator.repair("luz")
