@@ -338,8 +338,10 @@ static bool overrules_probe(const struct path *path, const struct relay_health *
 	if (relay->evidence.state == EVIDENCE_PROVEN || outcome == CANARY_DEFERRED ||
 	        outcome == CANARY_REFUSED)
 		return true;
-	/* Nobody seems to get out. If it is the only relay, its own port is as likely to be shut. */
-	return relay->is_untestable && (path->serving_count > 1 || !mx_names_us(path));
+	if (!relay->is_untestable || relay->evidence.at_ms != 0 || !relay->relay->beacon.mail_up)
+		return false;
+	/* Nobody has ever got out. But if it is the only relay, its own port is as likely to be shut. */
+	return path->serving_count > 1 || !mx_names_us(path);
 }
 
 /* Returns why senders cannot hand the domain's mail to a relay at all, or FINDING_NONE. */
