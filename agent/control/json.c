@@ -443,7 +443,7 @@ static json_t *relay_path_object(
 
 		set_text(failure, "outcome", canary_outcome_names[relay->failure->outcome]);
 		set(failure, "witness", key_reference(core, relay->failure->sender));
-		set_optional_text(failure, "reply", relay->failure->reply);
+		set_reason(failure, relay->failure->reply);
 		set_integer(failure, "age_s", (node->now.mono_ms - relay->failure->at_ms) / 1000);
 		set(object, "failure", failure);
 	}

@@ -125,14 +125,15 @@ def test_phantom_keys_displace_no_relay(community):
 
 
 def test_liars_take_no_relay_out_of_dns(community):
-    """eva and teo now run the liar. Their MTAs answer probes, and defer all mail."""
+    """eva and teo now run the liar. Their MTAs answer probes, pass canaries, and defer all other mail."""
     for name in ("eva", "teo"):
         machine = community[name]
         machine.sh(f"systemctl stop meshd@{NET}; rm /usr/local/sbin/meshd")
         shutil.copy(
             community.build.path("tests/adversarial/meshd-liar"), machine.path("/usr/local/sbin/meshd")
         )
-        machine.sh("postconf -e smtpd_recipient_restrictions=defer; systemctl reload postfix")
+        rules = f"check_recipient_access inline:{{mesh-canary@{LUZ}=OK}}, defer"
+        machine.sh(f"postconf -e 'smtpd_recipient_restrictions = {rules}'; systemctl reload postfix")
         machine.sh(f"systemctl start meshd@{NET}")
     numbers = community.mail.send(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 8)
     watch_honest_relays(community)
@@ -284,16 +285,6 @@ def test_a_publisher_behind_a_router_without_hairpin_nat_finds_itself(community)
     result = ana.run("meshd", "--net", NET, "--job", "delegation", input=f"{POOL}\n")
     ana.sh("nft delete table ip router")
     assert f"{POOL} server ana.{POOL} {ana.public}" in result
-
-
-def test_relays_that_reject_all_mail_are_named(community):
-    """This is reported once the liars have rejected probes for three minutes."""
-
-    def names():
-        findings = community.findings("luz")
-        return sorted(f["text"].split()[0] for f in findings if f["code"] == "relay_rejects_mail")
-
-    wait_until("luz's status names eva and teo", lambda: names() == ["eva", "teo"], 180 + SECONDS, interval=2)
 
 
 def test_a_name_server_that_lacks_a_member_is_named(community):

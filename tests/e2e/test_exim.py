@@ -4,6 +4,7 @@
 import pytest
 
 from tests.e2e import scenario
+from tests.e2e.remedies.relay_faults import wait_for_state
 from tests.e2e.scenario import LUZ
 from tests.support.community import UNITS, Community
 from tests.support.sandbox import wait_until
@@ -37,6 +38,8 @@ def test_luz_sets_up_a_home(community):
     community.befriend("luz", "ana", "paz")
     community.type("luz", f"meshctl domain add {LUZ}")
     community.type("luz", "meshctl setup home --yes")
+    community.wait_for_finding("luz", "mx_elsewhere")
+    wait_for_state(community, "paz", "proven")  # by a canary to her name in the pool
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
     community.type("luz", "meshctl check")
     community.wait_for_relays("luz", ["ana", "paz"])

@@ -53,6 +53,7 @@ static void a_relay_that_refuses_is_withdrawn_and_both_hear_why(void **state)
 	eva->canary_fault = CANARY_REFUSED;
 	cluster_wait(DETECTION_S);
 	assert_true(is_published(ana) && !is_published(eva));
+	assert_int_equal(health_of(eva).exclusion, EXCLUSION_NOT_LISTED);
 	assert_int_equal(diagnosis(), FINDING_NONE);
 	assert_string_equal(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN)->reason, "refused by eva");
 	assert_string_equal(cluster_warning(EVA, FINDING_CANARIES_FAIL_HERE)->reason, "refused by eva");

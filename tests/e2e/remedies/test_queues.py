@@ -131,10 +131,3 @@ def test_mail_is_queued_for_a_blocked_member(community, operator):
     operator.by_hand("blocked_mail_on_hold", release_and_make_up)
     operator.repair("ana")
     community.wait_for_relays("luz", ["ana", "rosa"])
-
-
-@pytest.mark.remedy("relay_rejects_mail", "doctor:setup_missing")
-def test_a_relay_has_lost_a_setting(community, operator):
-    """This is reported after three minutes."""
-    community.type("rosa", "postconf -X relay_domains; systemctl reload postfix")
-    operator.repair("luz")

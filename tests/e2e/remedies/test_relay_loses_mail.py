@@ -19,7 +19,9 @@ $pid_file = '/var/lib/amavis/pid'; $lock_file = '/var/lib/amavis/lock'; 1;
 def test_a_relay_discards_all_after_the_probe(community, operator):
     rosa = community["rosa"]
     postconf(rosa, "-e", "smtpd_data_restrictions = check_client_access static:DISCARD")
-    expect_withdrawal(community, operator, "accepted", "250", lambda: postconf(rosa, "-X", "smtpd_data_restrictions"))
+    expect_withdrawal(
+        community, operator, "accepted", "250", lambda: postconf(rosa, "-X", "smtpd_data_restrictions")
+    )
 
 
 def install_amavis(machine):

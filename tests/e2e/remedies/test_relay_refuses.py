@@ -12,7 +12,7 @@ pytestmark = [pytest.mark.sandbox(seconds=330), pytest.mark.ordered]
 # Dovecot's quota-status answers so for an address without a mailbox, such as any of a friend's.
 QUOTA_SERVICE = """#!/bin/sh
 while read -r line; do
-	[ -n "$line" ] || printf 'action=550 5.1.1 Unknown user in quota service\\n\\n'
+    [ -n "$line" ] || printf 'action=550 5.1.1 Unknown user in quota service\\n\\n'
 done
 """
 
@@ -84,7 +84,9 @@ def test_a_relay_that_says_it_is_draining_leaves_dns(community):
 def test_a_relay_that_was_never_reached_never_enters_dns(community):
     community.type("luz", "meshctl friend remove rosa")
     community.wait_for_relays("luz", ["ana"])
-    community["rosa"].run("nft", "add table ip shut; add chain ip shut in { type filter hook input priority 0; }")
+    community["rosa"].run(
+        "nft", "add table ip shut; add chain ip shut in { type filter hook input priority 0; }"
+    )
     community["rosa"].run("nft", "add rule ip shut in iifname wan tcp dport 25 reject with tcp reset")
     community.type("luz", f"meshctl friend add '{community.key_line('rosa')}'")
     assert not wait_for_state(community, "rosa", "untested")["in_dns"]
