@@ -77,7 +77,7 @@ meshd_ingress = executable('meshd-ingress',
   install: true, install_dir: get_option('sbindir'))
 
 # systemd searches /usr and /usr/local for these files. Without systemd they are unused.
-foreach unit : ['meshd@.service', 'meshd-ingress@.service', 'meshd-vpn@.service']
+foreach unit : ['meshd@.service', 'meshd-ingress@.service', 'meshd-vpn@.service', 'meshd-web@.service']
   configure_file(input: 'systemd' / unit + '.in', output: unit,
     configuration: {
       'bindir': get_option('prefix') / get_option('bindir'),

@@ -23,6 +23,7 @@ struct cli {
 	struct {
 		const char *name, *value; /* NULL: not given */
 	} options[COMMAND_OPTIONS_MAX];
+	unsigned timeout_s; /* for an answer of meshd; 0: the default */
 };
 
 /* Returns the value of an option such as "--since", "" if it takes none, or NULL if it was not given. */
@@ -62,6 +63,7 @@ enum exit_status command_dnssec(struct cli *cli);
 enum exit_status command_log(struct cli *cli);
 enum exit_status command_metrics(struct cli *cli);
 enum exit_status command_trace(struct cli *cli);
+enum exit_status command_serve(struct cli *cli);
 enum exit_status command_queue_list(struct cli *cli);
 enum exit_status command_queue_hold(struct cli *cli);
 enum exit_status command_queue_release(struct cli *cli);

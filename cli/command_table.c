@@ -33,8 +33,7 @@ const struct command command_table[] = {
 	{
 		.name = "members", .run = command_members, .group = GROUP_INSPECT,
 		.summary = N_("list the members, with address, last contact and version"),
-		.options = {{"--page", NULL, N_("print a web page")}},
-		.examples = {"members", "members --page >mail.html"},
+		.examples = {"members"},
 	},
 	{
 		.name = "dnssec", .run = command_dnssec, .group = GROUP_INSPECT,
@@ -52,6 +51,14 @@ const struct command command_table[] = {
 		.name = "metrics", .run = command_metrics, .group = GROUP_INSPECT,
 		.summary = N_("print metrics for Prometheus"),
 		.examples = {"metrics"},
+	},
+	{
+		.name = "serve", .run = command_serve, .group = GROUP_INSPECT,
+		.synopsis = N_("[PORT]"), .max_arguments = 1,
+		.summary = N_("serve the status page and the metrics at 127.0.0.1"),
+		.details = N_("The default port is 10656. To keep it running, type: "
+			"systemctl enable --now meshd-web@NET"),
+		.examples = {"serve", "serve 8080"},
 	},
 
 	/* --- Messages --- */

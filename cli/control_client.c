@@ -22,7 +22,7 @@ enum {
 static int connect_to_meshd(const struct cli *cli)
 {
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
-	struct timeval timeout = {.tv_sec = TIMEOUT_S};
+	struct timeval timeout = {.tv_sec = cli->timeout_s != 0 ? cli->timeout_s : TIMEOUT_S};
 	int length = snprintf(address.sun_path, sizeof address.sun_path, "%s/control.sock", cli->paths.run);
 	int fd, error;
 

@@ -1,5 +1,10 @@
 # meshctl edits the configuration itself, and queries meshd for all state. Tests link the library.
-cli_deps = [store_dep, jansson, dependency('libcrypto')]
+cli_deps = [store_dep, jansson, dependency('libcrypto'), dependency('libmicrohttpd', version: '>=0.9.73')]
+
+# The bytes of the style sheet, as the initializer of a C array.
+page_style = custom_target('page_style', input: 'web/page.css', output: 'page.css.inc', capture: true,
+  command: ['sh', '-ec', 'od -An -v -tu1 "$0" | sed "s/[0-9][0-9]*/&,/g"', '@INPUT@'])
+
 cli_lib = static_library('cli',
   'autodetect.c',
   'cli.c',
@@ -17,6 +22,7 @@ cli_lib = static_library('cli',
   'commands/quarantine.c',
   'commands/query.c',
   'commands/queue.c',
+  'commands/serve.c',
   'commands/setup.c',
   'commands/status.c',
   'commands/vpn_monitor.c',
@@ -37,9 +43,7 @@ cli_lib = static_library('cli',
   'render/finding_text.c',
   'render/lists.c',
   'render/messages.c',
-  'render/metrics.c',
   'render/outbound.c',
-  'render/page.c',
   'render/relay_lines.c',
   'render/status.c',
   'render/text.c',
@@ -49,6 +53,13 @@ cli_lib = static_library('cli',
   'since.c',
   'tls_key.c',
   'vpn.c',
+  'web/html.c',
+  'web/http_server.c',
+  'web/metrics.c',
+  'web/page.c',
+  'web/page_relays.c',
+  'web/tone.c',
+  page_style,
   include_directories: root_inc,
   c_args: [
     '-DMESHD_SHARE="@0@"'.format(get_option('prefix') / get_option('datadir') / 'meshd'),

@@ -1,39 +1,75 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Prometheus alerting rules for `meshctl metrics`. meshctl(1) shows how to export the metrics.
+# Prometheus alerting rules for meshd. monitoring.md shows how to load them.
+# critical: mail is deferred or at risk now. warning: it can wait until the morning.
 groups:
 - name: meshd
   rules:
-  - alert: MeshdMetricsStale
-    expr: time() - node_textfile_mtime_seconds{file=~".*/meshd.prom"} > 900
+  - alert: MeshdNotScraped
+    expr: up{job="meshd"} == 0
+    for: 10m
+    labels: {severity: warning}
     annotations:
-      summary: 'meshd on {{ $labels.instance }} has not answered for 15 minutes'
-      description: 'The MTA goes on with its last lookup tables. Run there: meshctl doctor'
-  - alert: MeshdDomainFailing
-    expr: meshd_domain_healthy == 0
-    for: 30m
+      summary: 'The metrics of {{ $labels.instance }} cannot be read'
+      description: 'Run there: systemctl status "meshd-web@*"'
+  - alert: MeshdDown
+    expr: meshd_up == 0
+    for: 10m
+    labels: {severity: warning}
     annotations:
-      summary: 'The mail path of {{ $labels.domain }} is failing'
-      description: 'Run on {{ $labels.instance }}: meshctl why {{ $labels.domain }}'
-  - alert: MeshdNoFriendConnected
-    expr: meshd_friends_connected == 0
+      summary: 'meshd on {{ $labels.instance }} does not answer'
+      description: 'Mail goes on with the last lookup tables. Run there: meshctl doctor'
+  - alert: MeshdDomainBroken
+    expr: meshd_domain_state{state="broken"} == 1
     for: 15m
+    labels: {severity: critical}
+    annotations:
+      summary: 'The mail path of {{ $labels.domain }} is broken'
+      description: 'Run on {{ $labels.instance }}: meshctl why {{ $labels.domain }}'
+  - alert: MeshdDomainUntested
+    expr: meshd_domain_state{state="untested"} == 1
+    for: 6h
+    labels: {severity: warning}
+    annotations:
+      summary: 'Nothing proves that mail for {{ $labels.domain }} arrives'
+      description: 'Run on {{ $labels.instance }}: meshctl check {{ $labels.domain }}'
+  - alert: MeshdRelayBroken
+    expr: meshd_relay_state{state="broken"} == 1
+    for: 6h
+    labels: {severity: warning}
+    annotations:
+      summary: 'No mail arrives through the relay {{ $labels.relay }}'
+      description: 'Run on {{ $labels.instance }}: meshctl status'
+  - alert: MeshdNoFriendConnected
+    expr: meshd_friends_connected == 0 and meshd_friends > 0
+    for: 15m
+    labels: {severity: critical}
     annotations:
       summary: '{{ $labels.instance }} has no session with any friend'
       description: 'Is the VPN up? Run there: meshctl doctor'
   - alert: MeshdQueueOld
-    expr: meshd_queued_oldest_age_seconds > 86400
+    expr: meshd_queue_oldest_age_seconds > 86400
+    labels: {severity: warning}
     annotations:
-      summary: 'Mail for a friend has been queued at {{ $labels.instance }} for a day'
-      description: 'To see for whom and why, run there: meshctl queue'
-  - alert: MeshdQuotaUsedUp
-    expr: meshd_warnings{code=~"own_quota_used_up|friend_quota_used_up"} > 0
-    for: 15m
+      summary: 'Mail for {{ $labels.domain }} has been queued for more than a day'
+      description: 'To see why, run on {{ $labels.instance }}: meshctl queue'
+  - alert: MeshdQueueAboutToBounce
+    expr: meshd_queue_oldest_age_seconds > 11 * 86400 and meshd_queue_on_hold == 0
+    labels: {severity: critical}
     annotations:
-      summary: 'A queue quota is used up, and new mail is deferred'
-      description: 'Run on {{ $labels.instance }}: meshctl status'
+      summary: 'Mail for {{ $labels.domain }} bounces within three days'
+      description: 'To keep it, run at the relay: meshctl queue hold {{ $labels.domain }}'
   - alert: MeshdOpenRelayReported
-    expr: meshd_warnings{code="open_relay_reported"} > 0
+    expr: meshd_warning_age_seconds{code="open_relay_reported"}
+    labels: {severity: critical}
     annotations:
       summary: 'A friend reports that {{ $labels.instance }} is an open relay'
       description: 'Run there: meshctl status'
+  # Every other warning of `meshctl status` that the operator should act on, also those of later versions.
+  - alert: MeshdNeedsAction
+    expr: meshd_warning_age_seconds{needs_action="true", code!="open_relay_reported"}
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: '{{ $labels.instance }} reports {{ $labels.code }}'
+      description: 'To see what to do, run there: meshctl status'

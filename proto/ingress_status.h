@@ -41,6 +41,7 @@ struct relay_count {
 	uint8_t key[KEY_SIZE];
 	int64_t day; /* days since 1970 */
 	uint64_t messages;
+	uint32_t canary_hours; /* bit N: it has brought a canary in hour N (UTC). For people only */
 };
 
 /* A canary that has come under the certificate of `relay`. Only meshd knows whether the token is genuine. */

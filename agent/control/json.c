@@ -425,6 +425,28 @@ static void add_ingress(json_t *object, const struct node_view *node)
 	set_integer(object, "quarantine_days", node->settings->quarantine_days);
 }
 
+/* Lists what `relay` has brought on each day of the past week on which it brought anything. */
+static json_t *relay_days(const struct node_view *node, const uint8_t relay[KEY_SIZE])
+{
+	enum { DAY_S = 86400, WEEK_DAYS = 7 };
+	int64_t today = node->now.wall_ms / 1000 / DAY_S;
+	json_t *list = json_array();
+
+	for (unsigned i = 0; node->ingress != NULL && i < node->ingress->status.count_count; i++) {
+		const struct relay_count *count = &node->ingress->status.counts[i];
+		json_t *object;
+
+		if (memcmp(count->key, relay, KEY_SIZE) != 0 || count->day > today || count->day <= today - WEEK_DAYS)
+			continue;
+		object = json_object();
+		set_integer(object, "time", count->day * DAY_S);
+		set_count(object, "messages", count->messages);
+		set_integer(object, "canary_hours", count->canary_hours);
+		append(list, object);
+	}
+	return list;
+}
+
 static json_t *relay_path_object(
         const struct core *core, const struct node_view *node, const struct relay_health *relay)
 {
@@ -437,6 +459,7 @@ static json_t *relay_path_object(
 	if (relay->evidence.at_ms != 0)
 		set_integer(object, "canary_age_s", (node->now.mono_ms - relay->evidence.at_ms) / 1000);
 	set_count(object, "messages", relay->messages);
+	set(object, "days", relay_days(node, relay->relay->key));
 	set_flag(object, "brings_no_mail", relay->missed > 0);
 	if (relay->failure != NULL) {
 		json_t *failure = json_object();

@@ -12,6 +12,7 @@
 #include "store/message_log.h"
 
 enum {
+	HOUR_S = 3600,
 	DAY_S = 86400,
 	MESSAGE_LOG_MAX = 32 * 1024 * 1024, /* about 100,000 lines; then it becomes messages.log.1 */
 };
@@ -80,21 +81,21 @@ bool records_quarantine(struct ingress *ingress, int spool_fd, const struct mess
 	return true;
 }
 
-static void count_message(struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t day)
+/* Returns the count of `relay` for the day of `time_s`; a new one if there is none. */
+static struct relay_count *get_count(struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t time_s)
 {
+	int64_t day = time_s / DAY_S;
 	struct relay_count *count;
 
 	for (unsigned i = 0; i < status->count_count; i++) {
 		count = &status->counts[i];
-		if (count->day == day && memcmp(count->key, relay, KEY_SIZE) == 0) {
-			count->messages++;
-			return;
-		}
+		if (count->day == day && memcmp(count->key, relay, KEY_SIZE) == 0)
+			return count;
 	}
 	count = array_add(&status->counts, &status->count_count, sizeof *count);
 	memcpy(count->key, relay, KEY_SIZE);
 	count->day = day;
-	count->messages = 1;
+	return count;
 }
 
 static void append_line(const struct paths *paths, const char *line)
@@ -123,7 +124,7 @@ void records_log(struct ingress *ingress, const struct message_record *record, c
 	free(line);
 	json_decref(object);
 	if (outcome != OUTCOME_DEFERRED) {
-		count_message(&ingress->status, relay, record->time_s / DAY_S);
+		get_count(&ingress->status, relay, record->time_s)->messages++;
 		ingress->is_status_dirty = true;
 	}
 }
@@ -163,6 +164,7 @@ void records_canary(struct ingress *ingress, struct message_record *record, cons
 	free(line);
 	json_decref(object);
 
+	get_count(status, relay, record->time_s)->canary_hours |= 1U << (record->time_s % DAY_S / HOUR_S);
 	make_space_for_canary(status, relay);
 	arrival = array_add(&status->canaries, &status->canary_count, sizeof *arrival);
 	memcpy(arrival->relay, relay, KEY_SIZE);

@@ -1132,7 +1132,7 @@ static bool decode_roster_request(struct bytes text, struct job_request *request
  *		server unknown|ok|no-postmaster|down [REASON]
  *		client visible|no-rule|proxied|remote ipv4|ipv6
  *		quarantine MESSAGES BYTES NEWEST_S
- *		relay KEY DAY MESSAGES ...
+ *		relay KEY DAY MESSAGES CANARY_HOURS ...
  *		canary KEY TOKEN ...
  */
 
@@ -1156,8 +1156,8 @@ static void encode_ingress_result(struct buffer *w, const struct job_result *res
 	buffer_printf(w, "quarantine %" PRIu64 " %" PRIu64 " %" PRId64 "\n", report->quarantine_count,
 	        report->quarantine_bytes, report->quarantine_newest_s);
 	for (unsigned i = 0; i < report->count_count; i++)
-		buffer_printf(w, "relay %s %" PRId64 " %" PRIu64 "\n", key_text(report->counts[i].key).text,
-		        report->counts[i].day, report->counts[i].messages);
+		buffer_printf(w, "relay %s %" PRId64 " %" PRIu64 " %" PRIu32 "\n", key_text(report->counts[i].key).text,
+		        report->counts[i].day, report->counts[i].messages, report->counts[i].canary_hours);
 	for (unsigned i = 0; i < report->canary_count; i++) {
 		buffer_append_texts(w, "canary ", key_text(report->canaries[i].relay).text, " ");
 		put_token(w, report->canaries[i].token);
@@ -1209,6 +1209,7 @@ static void take_report(struct bytes text, struct fields *fields, struct ingress
 		fields_key(fields, count->key);
 		count->day = (int64_t)fields_number(fields, INT64_MAX);
 		count->messages = fields_number(fields, UINT32_MAX);
+count->canary_hours = (uint32_t)fields_number(fields, UINT32_MAX);
 	}
 }
 

@@ -66,13 +66,7 @@ static enum exit_status query(const struct cli *cli, const char *command, render
 
 enum exit_status command_members(struct cli *cli)
 {
-	enum exit_status status;
-	json_t *members;
-
-	status = query_fetch(cli, "members", 0, NULL, &members);
-	if (status != EXIT_OK)
-		return status;
-	return query_print(cli, cli_option(cli, "--page") != NULL ? render_page : render_members, members);
+	return query(cli, "members", render_members);
 }
 
 enum exit_status command_route_list(struct cli *cli)
@@ -105,14 +99,6 @@ enum exit_status command_log(struct cli *cli)
 	for (size_t i = 0; i < json_array_size(events) && cli->is_json && !cli->is_explained; i++)
 		json_object_del(json_array_get(events, i), "line");
 	return query_print(cli, render_log, events);
-}
-
-enum exit_status command_metrics(struct cli *cli)
-{
-	json_t *view;
-	enum exit_status status = query_fetch(cli, "status", 0, NULL, &view);
-
-	return status == EXIT_OK ? query_print(cli, render_metrics, view) : status;
 }
 
 enum exit_status command_quarantine_notice(struct cli *cli)

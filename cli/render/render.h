@@ -20,8 +20,6 @@ void render_queue(FILE *out, const json_t *view);   /* lists.c */
 void render_dnssec(FILE *out, const json_t *view);  /* dnssec.c */
 void render_log(FILE *out, const json_t *view);     /* lists.c */
 void render_trace(FILE *out, const json_t *view);   /* trace.c */
-void render_page(FILE *out, const json_t *view);    /* page.c: the answer to `members`, as HTML */
-void render_metrics(FILE *out, const json_t *view); /* metrics.c: the answer to `status`, for Prometheus */
 void render_policy(FILE *out, const json_t *view);  /* outbound.c: "OK", or "DEFER" and the reason */
 void render_quarantine_notice(FILE *out, const json_t *view); /* status.c: a mail's subject and text */
 void render_outbound_pins(FILE *out, const json_t *view);     /* outbound.c */
@@ -30,6 +28,9 @@ void render_outbound_pins(FILE *out, const json_t *view);     /* outbound.c */
  */
 void annotate_status(json_t *view);
 void annotate_why(json_t *view);
+
+/* Returns the first line of `status`, translated, as a new JSON string. */
+json_t *status_headline_new(const json_t *view);
 
 /* Returns what holds when the stage with this code is in order, translated. Static storage. */
 const char *stage_description(const char *stage);

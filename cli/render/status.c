@@ -38,8 +38,7 @@ static const char *calm_headline(const json_t *view)
 	return NULL;
 }
 
-/* Returns the headline as a new JSON string. */
-static json_t *headline_new(const json_t *view)
+json_t *status_headline_new(const json_t *view)
 {
 	const json_t *cause = field_object(view, "cause");
 	const char *calm = calm_headline(view);
@@ -57,7 +56,7 @@ static json_t *headline_new(const json_t *view)
 /* Prints the headline at the left and the server's name at the right, at least two blanks apart. */
 static void print_headline(FILE *out, const json_t *view)
 {
-	json_t *headline = headline_new(view);
+	json_t *headline = status_headline_new(view);
 	const char *left = json_is_string(headline) ? json_string_value(headline) : "";
 	char right[128];
 	int gap;
@@ -283,7 +282,7 @@ void annotate_status(json_t *view)
 	const json_t *domains = json_object_get(view, "domains");
 	const json_t *warnings = json_object_get(view, "warnings");
 
-	json_object_set_new(view, "headline", headline_new(view));
+	json_object_set_new(view, "headline", status_headline_new(view));
 	finding_annotate(view, field_object(view, "cause"));
 	for (size_t i = 0; i < json_array_size(domains); i++)
 		finding_annotate(view, field_object(json_array_get(domains, i), "diagnosis"));

@@ -112,13 +112,6 @@ def test_every_failure_is_put_into_words(render):
     assert names and not set(names) & set(re.findall(r"> (.*)", screen))
 
 
-def test_the_page_escapes_what_meshd_says(render):
-    members = load("views")["members"]["result"]
-    for member in members:
-        member.update(card_name="<script>", domains=["<script>"])
-    assert "<script>" not in render("members --page", members)
-
-
 @pytest.mark.parametrize("command", ["status", "why luz.example", "members", "route", "queue", "metrics"])
 @pytest.mark.parametrize(
     "result", [None, [1, None], {"domains": [1], "warnings": [[]], "own": {"stages": [1]}}]

@@ -18,6 +18,7 @@ pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=120), pytest.mark
 
 UNIT = "meshd@libre"
 INGRESS = "meshd-ingress@libre"
+WEB = "meshd-web@libre"
 EXPOSURE_MAX = 2.0  # on the scale of `systemd-analyze security`, from 0 to 10
 WATCHDOG_SECONDS = 5
 
@@ -65,7 +66,7 @@ def test_the_translation_is_installed(debian):
     assert "ana en libre" in debian.sh("LC_ALL=es_ES.UTF-8 meshctl status")
 
 
-@pytest.mark.parametrize("unit", [UNIT, INGRESS])
+@pytest.mark.parametrize("unit", [UNIT, INGRESS, WEB])
 def test_the_unit_is_hardened(debian, unit):
     summary = debian.sh(f"systemd-analyze security --no-pager {unit}").split("exposure level")[-1]
     assert float(summary.split()[2]) <= EXPOSURE_MAX
@@ -112,6 +113,15 @@ def test_user_meshd_can_write_nothing_that_root_reads(debian):
     assert (
         debian.sh(f"setpriv --reuid meshd --regid meshd --init-groups find {paths} -writable ! -type l") == ""
     )
+
+
+def test_the_web_unit_serves_the_metrics_and_cannot_read_the_key(debian):
+    debian.sh(f"systemctl enable --now {WEB}")
+    metrics = wait_until("it answers", lambda: debian.sh("curl -fsS http://127.0.0.1:10656/metrics"))
+    assert 'meshd_up{net="libre"} 1' in metrics
+    pid = debian.sh(f"systemctl show --value -p MainPID {WEB}").strip()
+    assert debian.sh(f"stat -c %u /proc/{pid}") != "0\n"
+    assert debian.sh(f"find /proc/{pid}/root/etc/meshd /proc/{pid}/root/var/lib/meshd -mindepth 1") == ""
 
 
 def ingress_status(debian):

@@ -1,9 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Remedies for services that have stopped or are misconfigured."""
 
+import json
+
 import pytest
 
-from tests.e2e.remedies.helpers import raise_firewall
+from tests.e2e.remedies.helpers import queue_at, raise_firewall, send_through
+from tests.e2e.scenario import LUZ
+from tests.support import sandbox
+from tests.support.build import SOURCE
+from tests.support.prometheus import Prometheus
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
@@ -20,6 +26,30 @@ def firewall_at_rosa(community):
 def test_the_mta_has_stopped(community, operator):
     community["luz"].sh("systemctl stop postfix")
     operator.repair("luz")
+
+
+def test_prometheus_raises_an_alert_and_has_data_for_the_whole_dashboard(community):
+    luz = community["luz"]
+    luz.sh(f"systemctl enable --now meshd-web@{NET}")
+    with Prometheus(luz) as prometheus:
+        prometheus.wait_for_series('meshd_domain_state{state="proven"} == 1')
+        send_through(community, "ana")
+        prometheus.wait_for_series('meshd_relay_messages{relay="ana"} > 0')
+        page = luz.sh("curl -fsS http://127.0.0.1:10656/")
+        assert "class='messages'" in page and "class='canaries'" in page
+
+        luz.sh("systemctl stop postfix")
+        queue_at(community, "ana")
+        assert prometheus.wait_for_alert("MeshdDomainBroken")["domain"] == LUZ
+        luz.sh("curl -fsS http://127.0.0.1:10656/metrics | promtool check metrics")
+        for panel in json.loads(sandbox.read(SOURCE / "doc/grafana.json"))["panels"]:
+            for target in panel["targets"]:
+                prometheus.wait_for_series(target["expr"].replace("$instance", ".*"))
+
+        luz.sh(f"systemctl stop meshd@{NET}")
+        prometheus.wait_for_alert("MeshdDown")
+    luz.sh(f"systemctl start postfix meshd@{NET}")
+    community.wait_until_mail_arrives("luz")
 
 
 @pytest.mark.remedy("listen_failed", "doctor:port_in_use")

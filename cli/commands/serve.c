@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl metrics`, and `meshctl serve`: the metrics and the status page over HTTP.
+ *
+ * The server keeps no state. For each request it asks meshd, through the control socket, and it reads no
+ * file of the net; so its unit can hide the key and the configuration from it.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/control_client.h"
+#include "cli/web/http_server.h"
+#include "cli/web/metrics.h"
+#include "cli/web/page.h"
+#include "proto/util/alloc.h"
+
+enum {
+	DEFAULT_PORT = 10656, /* meshd's port, plus one */
+	ANSWER_TIMEOUT_S = 5, /* so that a meshd that hangs is reported within Prometheus' 10 s */
+};
+
+static const char *const metrics_commands[] = {"status", "queue", "routes", NULL};
+static const char *const page_commands[] = {"status", "queue", "log", NULL};
+
+struct server {
+	const struct cli *cli;
+	char language[sizeof "en"]; /* for a browser that asks for none that we have */
+};
+
+/* Returns a new object with meshd's result for each of the commands, or NULL and errno if one is missing. */
+static json_t *ask_meshd(const struct cli *cli, const char *const *commands)
+{
+	json_t *answers = json_object();
+
+	for (; *commands != NULL; commands++) {
+		json_t *answer;
+		enum exit_status status = client_call(cli, *commands, 0, NULL, &answer);
+		int error = status == EXIT_NO_DAEMON ? errno : EPROTO;
+
+		json_object_set_new(answers, *commands, answer);
+		if (status != EXIT_OK) {
+			json_decref(answers);
+			errno = error;
+			return NULL;
+		}
+	}
+	return answers;
+}
+
+/* Selects the first language in the header that we have. Browsers list them by preference. */
+static void select_language(const struct server *server, const char *accept_language)
+{
+	for (const char *rest = accept_language; *rest != '\0'; rest += strcspn(rest, ",")) {
+		char language[sizeof "en"];
+
+		rest += strspn(rest, ", ");
+		if (strcspn(rest, "-;, ") != strlen("en"))
+			continue;
+		snprintf(language, sizeof language, "%.2s", rest);
+		i18n_init(language);
+		if (strcmp(language, page_language()) == 0)
+			return;
+	}
+	i18n_init(server->language);
+}
+
+static bool write_page(void *context, FILE *body, const char *accept_language)
+{
+	const struct server *server = context;
+	json_t *answers = ask_meshd(server->cli, page_commands);
+	int error = errno;
+
+	select_language(server, accept_language);
+	if (answers == NULL) {
+		page_write_unavailable(body, server->cli->paths.net, strerror(error));
+		return false;
+	}
+	page_write(body, answers);
+	json_decref(answers);
+	return true;
+}
+
+/* Succeeds also without meshd, or Prometheus would discard the sample that says so. */
+static bool write_metrics(void *context, FILE *body, const char *accept_language)
+{
+	const struct server *server = context;
+	json_t *answers = ask_meshd(server->cli, metrics_commands);
+
+	(void)accept_language;
+	metrics_write(body, server->cli->paths.net, answers);
+	json_decref(answers);
+	return true;
+}
+
+enum exit_status command_metrics(struct cli *cli)
+{
+	json_t *answers = ask_meshd(cli, metrics_commands);
+
+	if (answers == NULL)
+		return client_fail(cli);
+	if (!cli->is_json)
+		metrics_write(stdout, cli->paths.net, answers);
+	print_json(answers);
+	return EXIT_OK;
+}
+
+static bool parse_port(const char *text, uint16_t *port)
+{
+	char *end;
+	unsigned long number = strtoul(text, &end, 10);
+
+	*port = (uint16_t)number;
+	return text[0] >= '0' && text[0] <= '9' && *end == '\0' && number <= UINT16_MAX;
+}
+
+enum exit_status command_serve(struct cli *cli)
+{
+	static const struct http_resource resources[] = {
+	        {"/", "text/html; charset=utf-8", write_page},
+	        {"/metrics", "text/plain; version=0.0.4; charset=utf-8", write_metrics},
+	        {NULL, NULL, NULL},
+	};
+	struct server server = {.cli = cli};
+	uint16_t port = DEFAULT_PORT;
+	int listener;
+
+	if (cli->argc > 0 && !parse_port(cli->argv[0], &port))
+		return fail_as(ERROR_INVALID_VALUE, "", _("\"%s\" is not a port number"), cli->argv[0]);
+	listener = http_listen(&port);
+	if (listener < 0)
+		return fail(_("choose another port: meshctl serve PORT"), _("cannot listen at port %u: %s"),
+		        (unsigned)port, strerror(errno));
+	print(_("Status page: http://127.0.0.1:%u/\nMetrics: http://127.0.0.1:%u/metrics\n"), (unsigned)port,
+	        (unsigned)port);
+	print_json(json_pack("{s:i}", "port", port));
+	fflush(stdout);
+
+	cli->timeout_s = ANSWER_TIMEOUT_S;
+	snprintf(server.language, sizeof server.language, "%s", i18n_language());
+	http_serve(listener, resources, &server);
+	return fail("", "%s", _("the HTTP server has failed"));
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/web/html.h"
+
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/util/assert.h"
+
+static void write_escaped(FILE *out, const char *text)
+{
+	for (; *text != '\0'; text++) {
+		if (strchr("<>&\"'", *text) != NULL)
+			fprintf(out, "&#%d;", *text);
+		else if ((unsigned char)*text < ' ' && *text != '\n')
+			fputc('?', out);
+		else
+			fputc(*text, out);
+	}
+}
+
+/* If `*markup` begins with `conversion`, moves it past that and returns true. */
+static bool take(const char **markup, const char *conversion)
+{
+	size_t length = strlen(conversion);
+
+	if (strncmp(*markup, conversion, length) != 0)
+		return false;
+	*markup += length;
+	return true;
+}
+
+void html(FILE *out, const char *markup, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, markup);
+	while (*markup != '\0') {
+		if (*markup != '%') {
+			fputc(*markup++, out);
+		} else if (take(&markup, "%s")) {
+			write_escaped(out, va_arg(arguments, const char *));
+		} else if (take(&markup, "%d")) {
+			fprintf(out, "%d", va_arg(arguments, int));
+		} else if (take(&markup, "%lld")) {
+			fprintf(out, "%lld", va_arg(arguments, long long));
+		} else if (take(&markup, "%.0f")) {
+			fprintf(out, "%.0f", va_arg(arguments, double));
+		} else if (take(&markup, "%.1f")) {
+			fprintf(out, "%.1f", va_arg(arguments, double));
+		} else {
+			bool is_percent_sign = take(&markup, "%%");
+
+			INVARIANT(is_percent_sign);
+			fputc('%', out);
+		}
+	}
+	va_end(arguments);
+}
+
+void html_text(FILE *out, const char *format, ...)
+{
+	va_list arguments;
+	char *text;
+	int length;
+
+	va_start(arguments, format);
+	length = vasprintf(&text, format, arguments);
+	va_end(arguments);
+	MEMORY(length >= 0);
+	write_escaped(out, text);
+	free(text);
+}

@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * A metric is one field of meshd's answers, and one entry of the table below. Diagnoses and warnings need no
+ * entry: their code is a label. A field that is absent gives no sample, so that "unknown" never reads as 0.
+ */
+#include "cli/web/metrics.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/render/text.h"
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+
+/* What a metric has one series for. */
+enum subject {
+	SERVER,
+	DOMAIN,    /* an own one */
+	STAGE,     /* of the mail path of an own domain */
+	DIAGNOSIS, /* of an own domain */
+	WARNING,
+	RELAY, /* one of ours */
+	QUEUE, /* the mail for one domain at one server */
+	ROUTE, /* to a friend's domain */
+	SUBJECTS
+};
+
+static const char *const evidence_states[] = {"proven", "untested", "broken", NULL};
+static const char *const current_state_only[] = {NULL};
+
+static const struct metric {
+	enum subject subject;
+	const char *name;  /* without the prefix "meshd_" */
+	const char *field; /* a number, a flag, a list (its length) or a state; "a.b" is inside an object */
+
+	/* For a state: the codes that have a series also while they do not hold. Otherwise NULL. */
+	const char *const *states;
+	const char *help;
+} metrics[] = {
+        {SERVER, "state", "state", current_state_only, "The state that makes the headline of status."},
+        {SERVER, "members", "member_count", NULL, "Known members, including this server."},
+        {SERVER, "friends", "friend_count", NULL, "Friends in the friends file."},
+        {SERVER, "friends_connected", "friends_connected", NULL, "Friends with an established session."},
+        {SERVER, "friends_served", "serves", NULL, "Friends that this server relays for."},
+        {SERVER, "offers_relay", "offers_relay", NULL, "1 if this server offers to relay."},
+        {SERVER, "publishing", "is_publishing", NULL, "1 if this server publishes the pool."},
+        {SERVER, "routes", "route_count", NULL, "Domains that this server relays for."},
+        {SERVER, "queued_messages", "queued_messages", NULL, "Messages queued here for friends."},
+        {SERVER, "queued_oldest_age_seconds", "queued_oldest_age_s", NULL,
+                "Age of the oldest message queued here for friends."},
+        {SERVER, "ingress_up", "ingress.running", NULL, "1 if the ingress runs and listens."},
+        {SERVER, "ingress_server_state", "ingress.server", current_state_only,
+                "How the mail server behind the ingress answered its last probe."},
+        {SERVER, "ingress_client_state", "ingress.client", current_state_only,
+                "Whether the mail server sees the address of the original client."},
+        {SERVER, "ingress_ipv6", "ingress.ipv6", NULL, "1 if the mail server can see an IPv6 client."},
+        {SERVER, "quarantine_messages", "quarantine_messages", NULL, "Messages in quarantine."},
+        {SERVER, "quarantine_bytes", "quarantine_bytes", NULL, "Size of the messages in quarantine."},
+        {SERVER, "quarantine_newest_age_seconds", "quarantine_newest_age_s", NULL,
+                "Age of the newest message in quarantine."},
+
+        {DOMAIN, "domain_state", "state", evidence_states, "Whether mail arrives for an own domain."},
+        {STAGE, "stage_state", "state", evidence_states, "State of one stage of an own domain's mail path."},
+        {STAGE, "stage_evidence_age_seconds", "age_s", NULL, "Time since the stage was last tested."},
+        {DIAGNOSIS, "diagnosis_age_seconds", "age_s", NULL,
+                "Why an own domain is not proven, and for how long."},
+        {WARNING, "warning_age_seconds", "age_s", NULL, "An active warning, and for how long."},
+
+        {RELAY, "relay_state", "state", evidence_states, "Whether mail arrives through one of our relays."},
+        {RELAY, "relay_in_dns", "in_dns", NULL, "1 if the relay stands under our name in DNS."},
+        {RELAY, "relay_canary_age_seconds", "canary_age_s", NULL,
+                "Time since a canary arrived through the relay."},
+        {RELAY, "relay_messages", "messages", NULL,
+                "Real messages that the relay has brought in the last 30 days."},
+        {RELAY, "relay_brings_no_mail", "brings_no_mail", NULL, "1 if real mail keeps coming through the other relays only."},
+        {RELAY, "relay_exclusion_state", "exclusion", current_state_only, "Why the relay is not in DNS."},
+        {RELAY, "relay_failure_state", "failure.outcome", current_state_only, "How its last canary has failed."},
+        {RELAY, "relay_failure_age_seconds", "failure.age_s", NULL, "Time since that failure."},
+
+        {QUEUE, "queue_messages", "count", NULL,
+                "Messages queued for a domain: at one of our relays, or here if relay is empty."},
+        {QUEUE, "queue_oldest_age_seconds", "oldest_age_s", NULL, "Age of the oldest of these messages."},
+        {QUEUE, "queue_on_hold", "on_hold", NULL, "1 if these messages are on hold."},
+        {ROUTE, "route_state", "state", current_state_only, "State of the route to a friend's domain."},
+};
+
+/* --- Labels --- */
+
+/* Writes ,NAME="VALUE". Names and codes of ours are plain ASCII; any other byte becomes "?". */
+static void write_label(FILE *out, const char *name, const char *value)
+{
+	fprintf(out, ",%s=\"", name);
+	for (; *value != '\0'; value++)
+		fputc(*value < ' ' || *value > '~' || *value == '"' || *value == '\\' ? '?' : *value, out);
+	fputc('"', out);
+}
+
+/* Adds `object` to `series` under its labels, which are pairs of a name and a value, then NULL. */
+static void add_series(json_t *series, json_t *object, const char *const *labels)
+{
+	char *key = NULL;
+	size_t length = 0;
+	FILE *out;
+
+	if (!json_is_object(object))
+		return;
+	out = open_memstream(&key, &length);
+	MEMORY(out != NULL);
+	for (; labels[0] != NULL; labels += 2) {
+		if (labels[1][0] != '\0')
+			write_label(out, labels[0], labels[1]);
+	}
+	MEMORY(fclose(out) == 0 && json_object_set(series, key, object) == 0);
+	free(key);
+}
+
+#define LABELS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static void add_finding(json_t *series, json_t *finding)
+{
+	add_series(series, finding,
+	        LABELS("code", field_text(finding, "code"), "needs_action",
+	                field_flag(finding, "needs_action") ? "true" : "false", "domain",
+	                field_text(finding, "domain"), "member",
+	                field_text(field_object(finding, "member"), "handle"), "host",
+	                field_text(finding, "host")));
+}
+
+static void add_domain(json_t *series[SUBJECTS], json_t *domain)
+{
+	const char *name = field_text(domain, "domain");
+	json_t *stage;
+	size_t i;
+
+	add_series(series[DOMAIN], domain, LABELS("domain", name));
+	add_finding(series[DIAGNOSIS], field_object(domain, "diagnosis"));
+	json_array_foreach (json_object_get(domain, "stages"), i, stage)
+		add_series(series[STAGE], stage, LABELS("domain", name, "stage", field_text(stage, "stage")));
+}
+
+/* Fills one object for each subject, from labels to what they describe. So no series appears twice. */
+static void collect_series(json_t *series[SUBJECTS], const json_t *answers)
+{
+	json_t *status = json_object_get(answers, "status");
+	json_t *entry;
+	size_t i;
+
+	add_series(series[SERVER], status, (const char *const[]){NULL});
+	json_array_foreach (json_object_get(status, "domains"), i, entry)
+		add_domain(series, entry);
+	json_array_foreach (json_object_get(status, "warnings"), i, entry)
+		add_finding(series[WARNING], entry);
+	json_array_foreach (json_object_get(status, "relay_paths"), i, entry)
+		add_series(series[RELAY], entry, LABELS("relay", field_text(entry, "name")));
+	json_array_foreach (json_object_get(answers, "queue"), i, entry)
+		add_series(series[QUEUE], entry,
+		        LABELS("domain", field_text(entry, "domain"), "relay",
+		                field_text(field_object(entry, "relay"), "name")));
+	json_array_foreach (json_object_get(answers, "routes"), i, entry)
+		add_series(series[ROUTE], entry, LABELS("domain", field_text(entry, "domain")));
+}
+
+/* --- Samples --- */
+
+/* One series of a metric, but for the label `state`. */
+struct sample {
+	const char *name;
+	const char *net;
+	const char *labels;
+};
+
+/* `state` is NULL for a metric without that label. */
+static void write_sample(FILE *out, const struct sample *sample, const char *state, long long value)
+{
+	fprintf(out, "meshd_%s{net=\"%s\"%s", sample->name, sample->net, sample->labels);
+	if (state != NULL)
+		write_label(out, "state", state);
+	fprintf(out, "} %lld\n", value);
+}
+
+static void write_value(FILE *out, const struct metric *metric, const struct sample *sample, const json_t *value)
+{
+	if (json_is_integer(value)) {
+		write_sample(out, sample, NULL, json_integer_value(value));
+	} else if (json_is_boolean(value)) {
+		write_sample(out, sample, NULL, json_is_true(value));
+	} else if (json_is_array(value)) {
+		write_sample(out, sample, NULL, (long long)json_array_size(value));
+	} else if (json_is_string(value) && metric->states != NULL) {
+		write_sample(out, sample, json_string_value(value), 1);
+		for (const char *const *state = metric->states; *state != NULL; state++) {
+			if (strcmp(*state, json_string_value(value)) != 0)
+				write_sample(out, sample, *state, 0);
+		}
+	}
+}
+
+/* Returns the value at a path such as "ingress.running", or NULL. */
+static const json_t *field_at(const json_t *object, const char *path)
+{
+	for (const char *dot = strchr(path, '.'); dot != NULL; dot = strchr(path, '.')) {
+		object = json_object_getn(object, path, (size_t)(dot - path));
+		path = dot + 1;
+	}
+	return json_object_get(object, path);
+}
+
+static void write_header(FILE *out, const char *name, const char *help)
+{
+	fprintf(out, "# HELP meshd_%s %s\n# TYPE meshd_%s gauge\n", name, help, name);
+}
+
+static void write_metric(FILE *out, const char *net, const struct metric *metric, json_t *series)
+{
+	struct sample sample = {.name = metric->name, .net = net};
+	json_t *object;
+
+	write_header(out, metric->name, metric->help);
+	json_object_foreach (series, sample.labels, object)
+		write_value(out, metric, &sample, field_at(object, metric->field));
+}
+
+void metrics_write(FILE *out, const char *net, const json_t *answers)
+{
+	json_t *series[SUBJECTS];
+
+	write_header(out, "up", "1 if meshd answers on its control socket.");
+	write_sample(out, &(struct sample){"up", net, ""}, NULL, answers != NULL);
+	if (answers == NULL)
+		return;
+	for (enum subject subject = SERVER; subject < SUBJECTS; subject++)
+		series[subject] = json_object();
+	collect_series(series, answers);
+	for (size_t i = 0; i < ARRAY_COUNT(metrics); i++)
+		write_metric(out, net, &metrics[i], series[metrics[i].subject]);
+	for (enum subject subject = SERVER; subject < SUBJECTS; subject++)
+		json_decref(series[subject]);
+}

@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/web/page.h"
+
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/render/age.h"
+#include "cli/render/failure_text.h"
+#include "cli/render/finding_text.h"
+#include "cli/render/render.h"
+#include "cli/render/text.h"
+#include "cli/web/html.h"
+#include "cli/web/page_relays.h"
+#include "cli/web/tone.h"
+
+enum {
+	REFRESH_S = 30,
+	EVENTS_SHOWN = 12,
+	QUEUES_SHOWN = 8,
+	MIB = 1024 * 1024,
+};
+
+static const unsigned char style[] = {
+#include "page.css.inc"
+};
+
+const char *page_language(void)
+{
+	/* TRANSLATORS: the ISO 639-1 code of your language. */
+	return _("en");
+}
+
+/* --- The frame --- */
+
+static void write_head(FILE *out, const char *headline, const char *server)
+{
+	html(out, "<!doctype html>\n<html lang='%s'>\n<meta charset='utf-8'>\n", page_language());
+	html(out, "<meta name='viewport' content='width=device-width'>\n");
+	html(out, "<meta http-equiv='refresh' content='%d'>\n<link rel='icon' href='data:,'>\n", REFRESH_S);
+	html(out, "<title>%s - %s</title>\n<style>\n", headline, server);
+	fwrite(style, 1, sizeof style, out);
+	html(out, "</style>\n");
+}
+
+static void write_header(FILE *out, const json_t *status)
+{
+	json_t *headline = status_headline_new(status);
+	const char *text = json_is_string(headline) ? json_string_value(headline) : "";
+	struct label server;
+
+	snprintf(server.text, sizeof server.text, _("%s in %s"), field_text(status, "name"),
+	        field_text(status, "net"));
+	write_head(out, text, server.text);
+	html(out, "<header><h1 class='%s'>%s</h1>\n<p><b>%s</b><small>%s</small></p></header>\n",
+	        tone_of_server(status), text, server.text, time_label(field_integer(status, "time"), true).text);
+	json_decref(headline);
+}
+
+static void write_footer(FILE *out)
+{
+	html(out, "<footer><span>correomesh %s</span><a href='metrics'>%s</a></footer>\n</html>\n",
+	        CORREOMESH_VERSION, _("Metrics"));
+}
+
+/* Writes what another party said, set off from our own words. */
+static void write_quotation(FILE *out, const char *text)
+{
+	if (text[0] != '\0')
+		html(out, "<q>%s</q>", text);
+}
+
+/* --- Findings --- */
+
+/* Writes one finding, which may be NULL. The first one opens the section. */
+static void write_finding(FILE *out, const json_t *status, const json_t *finding, unsigned *count)
+{
+	struct finding_text text;
+
+	if (!json_is_object(finding))
+		return;
+	if ((*count)++ == 0)
+		html(out, "<section id='findings'><h2>%s</h2>\n", _("What needs your attention"));
+	text = finding_text_new(status, finding);
+	html(out, "<div class='finding %s'><p>%s %s</p>",
+	        field_flag(finding, "needs_action") ? TONE_BAD : TONE_UNSURE, text.text, text.quote);
+	if (text.quote[0] != '\0')
+		write_quotation(out, reason_label(finding).text);
+	if (text.remedy[0] != '\0')
+		html(out, "<pre>%s%s</pre>", _("To do: "), text.remedy);
+	html(out, "</div>\n");
+	finding_text_free(&text);
+}
+
+static void write_findings(FILE *out, const json_t *status)
+{
+	const json_t *domains = json_object_get(status, "domains");
+	const json_t *warnings = json_object_get(status, "warnings");
+	unsigned count = 0;
+
+	for (size_t i = 0; i < json_array_size(domains); i++)
+		write_finding(out, status, field_object(json_array_get(domains, i), "diagnosis"), &count);
+	for (size_t i = 0; i < json_array_size(warnings); i++)
+		write_finding(out, status, json_array_get(warnings, i), &count);
+	if (count > 0)
+		html(out, "</section>\n");
+}
+
+/* --- Queues, quarantine, friends --- */
+
+/* Opens a section whose subject is one number. */
+static void open_figure(FILE *out, const char *id, const char *title, double number)
+{
+	html(out, "<section id='%s'><h2>%s</h2><p class='figure'>%.0f</p>\n", id, title, number);
+}
+
+static void write_queue_entry(FILE *out, const json_t *entry)
+{
+	const json_t *relay = field_object(entry, "relay");
+	long long count = field_integer(entry, "count");
+
+	html(out, "<li><b>");
+	if (relay != NULL)
+		html_text(out, _("%s, at %s"), field_text(entry, "domain"), member_label(relay).text);
+	else
+		html_text(out, _("%s, here"), field_text(entry, "domain"));
+	html(out, "</b><br>");
+	html_text(out, ngettext("%lld message, %s old", "%lld messages, the oldest %s", (unsigned long)count),
+	        count, age_text(field_integer(entry, "oldest_age_s")).text);
+	if (field_flag(entry, "on_hold"))
+		html(out, ", %s", _("on hold"));
+	write_quotation(out, reason_label(entry).text);
+	html(out, "</li>\n");
+}
+
+static void write_queues(FILE *out, const json_t *queue)
+{
+	size_t count = json_array_size(queue);
+	double total = 0;
+
+	for (size_t i = 0; i < count; i++)
+		total += (double)field_integer(json_array_get(queue, i), "count");
+	open_figure(out, "queues", _("Queued messages"), total);
+	html(out, "<ul>\n");
+	for (size_t i = 0; i < count && i < QUEUES_SHOWN; i++)
+		write_queue_entry(out, json_array_get(queue, i));
+	html(out, "</ul>");
+	if (count == 0)
+		html(out, "<small>%s</small>", _("Nothing waits here, and no relay reports mail for you."));
+	if (count > QUEUES_SHOWN)
+		html(out, "<small>%s</small>", _("To see all, type: meshctl queue"));
+	html(out, "</section>\n");
+}
+
+/* Only numbers: every user of this machine can open the page. */
+static void write_quarantine(FILE *out, const json_t *status)
+{
+	long long count = field_integer(status, "quarantine_messages");
+
+	open_figure(out, "quarantine", _("In quarantine"), (double)count);
+	html(out, "<small>");
+	if (count > 0) {
+		html_text(out, _("%.1f MiB. The newest is %s old."),
+		        (double)field_integer(status, "quarantine_bytes") / MIB,
+		        age_text(field_integer(status, "quarantine_newest_age_s")).text);
+		html(out, " %s", _("To see the list, type as root: meshctl quarantine list"));
+	} else {
+		html(out, "%s", _("Relayed mail that your server refuses is kept here."));
+	}
+	html(out, "</small></section>\n");
+}
+
+static void write_friends(FILE *out, const json_t *status)
+{
+	const json_t *serves = json_object_get(status, "serves");
+	size_t count = json_array_size(serves);
+
+	html(out, "<section id='friends'><h2>%s</h2><p class='figure'>%lld / %lld</p>\n",
+	        _("Friends connected"), field_integer(status, "friends_connected"),
+	        field_integer(status, "friend_count"));
+	for (size_t i = 0; i < count; i++) {
+		if (i == 0)
+			html(out, "<small>%s", _("You relay for "));
+		html(out, "%s%s", member_label(json_array_get(serves, i)).text, i + 1 < count ? ", " : ".");
+		if (i + 1 == count)
+			html(out, "</small>");
+	}
+	if (field_flag(status, "is_publishing")) {
+		html(out, "<small>");
+		html_text(out, _("You publish %s, the zone of your community.\n"), field_text(status, "pool"));
+		html(out, "</small>");
+	}
+	html(out, "</section>\n");
+}
+
+/* --- Events --- */
+
+static const char *tone_of_priority(const char *priority)
+{
+	if (strcmp(priority, "error") == 0)
+		return TONE_BAD;
+	return strcmp(priority, "warning") == 0 ? TONE_UNSURE : "";
+}
+
+/* Newest first. Routine events (priority info) are left to `meshctl log`. */
+static void write_events(FILE *out, const json_t *log)
+{
+	unsigned shown = 0;
+
+	html(out, "<section id='events'><h2>%s</h2>\n<ol class='events' lang='en'>\n", _("Recent events"));
+	for (size_t i = json_array_size(log); i > 0 && shown < EVENTS_SHOWN; i--) {
+		const json_t *event = json_array_get(log, i - 1);
+		const char *priority = field_text(event, "priority");
+
+		if (strcmp(priority, "info") == 0)
+			continue;
+		html(out, "<li><time>%s</time><span class='%s' title='%s'>%s</span></li>\n",
+		        time_label(field_integer(event, "time"), true).text, tone_of_priority(priority), priority,
+		        field_text(event, "line"));
+		shown++;
+	}
+	html(out, "</ol></section>\n");
+}
+
+void page_write(FILE *out, const json_t *answers)
+{
+	const json_t *status = json_object_get(answers, "status");
+	bool is_home = json_array_size(json_object_get(status, "domains")) > 0;
+
+	write_header(out, status);
+	write_findings(out, status);
+	if (is_home) {
+		page_write_mail_path(out, status);
+		page_write_relay_week(out, status);
+	}
+	html(out, "<div class='columns'>\n");
+	write_queues(out, json_object_get(answers, "queue"));
+	if (is_home)
+		write_quarantine(out, status);
+	write_friends(out, status);
+	html(out, "</div>\n");
+	write_events(out, json_object_get(answers, "log"));
+	write_footer(out);
+}
+
+void page_write_unavailable(FILE *out, const char *net, const char *reason)
+{
+	const char *headline = _("MESHD DOES NOT ANSWER");
+
+	write_head(out, headline, net);
+	html(out, "<header><h1 class='%s'>%s</h1><p><b>%s</b></p></header>\n", TONE_UNSURE, headline, net);
+	html(out, "<section><p>%s</p>",
+	        _("Mail goes on without meshd, but nobody checks its way or updates the tables."));
+	write_quotation(out, reason);
+	html(out, "<pre>%ssystemctl enable --now meshd@%s; meshctl doctor</pre></section>\n", _("To do: "), net);
+	write_footer(out);
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The status page: one HTML file with its style and pictures inside, and no script. It is written in the
+ * selected language (cli/i18n.h), and decides nothing: states and findings are meshd's.
+ */
+#pragma once
+
+#include <jansson.h>
+#include <stdio.h>
+
+/* Writes the page. `answers` has meshd's results under "status", "queue" and "log". They are untrusted. */
+void page_write(FILE *out, const json_t *answers);
+
+/* Writes the page that says that meshd does not answer, and why. */
+void page_write_unavailable(FILE *out, const char *net, const char *reason);
+
+/* Returns the ISO 639-1 code of the language in which the page comes out: "en" without a catalogue. */
+const char *page_language(void);

@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/web/page_relays.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "cli/i18n.h"
+#include "cli/render/text.h"
+#include "cli/web/html.h"
+#include "cli/web/tone.h"
+#include "proto/wire/card.h"
+
+enum {
+	WEEK_DAYS = 7,
+	DAY_HOURS = 24,
+	DAY_S = 86400,
+};
+
+/* Sizes in the SVG of the bands, which is 100 units wide and is stretched to fit (page.css). */
+enum {
+	RELAY_HEIGHT = 100,
+	ALL_BANDS_WIDTH = 66, /* fits the box of one relay, which may have all the mail */
+	BAND_WIDTH_MIN = 3,
+};
+
+/* Sizes in the SVG of a week, which has one unit of width for each hour. */
+enum {
+	BAR_HEIGHT = 28,
+	BAR_MARGIN = 2,
+	STRIP_TOP = 31,
+	STRIP_HEIGHT = 7,
+};
+
+struct relay {
+	const json_t *entry; /* of `status` */
+	long long messages[WEEK_DAYS];     /* oldest day first; today is the last */
+	long long canary_hours[WEEK_DAYS]; /* bit N: a canary arrived in hour N of that day */
+	double total;                      /* messages in the week */
+	double share;                      /* 0 to 1; equal shares while there is no mail */
+};
+
+struct week {
+	struct relay relays[CARD_SELECTED_MAX];
+	unsigned relay_count;
+	long long now_s;
+	long long first_day; /* days since 1970 */
+	double total;        /* messages */
+	double busiest_day;  /* the most messages that one relay brought on one day */
+};
+
+static void add_days(struct week *week, struct relay *relay)
+{
+	const json_t *days = json_object_get(relay->entry, "days");
+
+	for (size_t i = 0; i < json_array_size(days); i++) {
+		const json_t *entry = json_array_get(days, i);
+		long long day = field_integer(entry, "time") / DAY_S - week->first_day;
+		long long messages = field_integer(entry, "messages");
+
+		if (day < 0 || day >= WEEK_DAYS || messages < 0)
+			continue;
+		relay->messages[day] = messages;
+		relay->canary_hours[day] = field_integer(entry, "canary_hours");
+		relay->total += (double)messages;
+		if ((double)messages > week->busiest_day)
+			week->busiest_day = (double)messages;
+	}
+	week->total += relay->total;
+}
+
+static struct week read_week(const json_t *status)
+{
+	const json_t *entries = json_object_get(status, "relay_paths");
+	struct week week = {.now_s = field_integer(status, "time")};
+
+	week.first_day = week.now_s / DAY_S - (WEEK_DAYS - 1);
+	while (week.relay_count < json_array_size(entries) && week.relay_count < CARD_SELECTED_MAX) {
+		struct relay *relay = &week.relays[week.relay_count];
+
+		relay->entry = json_array_get(entries, week.relay_count++);
+		add_days(&week, relay);
+	}
+	for (unsigned i = 0; i < week.relay_count; i++)
+		week.relays[i].share = week.total > 0 ? week.relays[i].total / week.total : 1.0 / week.relay_count;
+	return week;
+}
+
+static const char *relay_tone(const struct relay *relay)
+{
+	return tone_of_evidence(field_text(relay->entry, "state"));
+}
+
+/* --- The way of the mail --- */
+
+/* Tests whether new mail takes the way from the senders to this relay, or from it to the home. */
+static bool carries_mail(const struct relay *relay)
+{
+	return field_flag(relay->entry, "in_dns") && strcmp(relay_tone(relay), TONE_BAD) != 0;
+}
+
+/* Writes the bands between an end, where they lie side by side, and the relays. `end_x` is 0 or 100. */
+static void write_bands(FILE *out, const struct week *week, int end_x)
+{
+	int height = RELAY_HEIGHT * (int)week->relay_count;
+	int relay_x = 100 - end_x;
+	double end_y = (height - ALL_BANDS_WIDTH - BAND_WIDTH_MIN * (int)week->relay_count) / 2.0;
+
+	html(out, "<svg viewBox='0 0 100 %d' preserveAspectRatio='none' aria-hidden='true'>\n", height);
+	for (unsigned i = 0; i < week->relay_count; i++) {
+		const struct relay *relay = &week->relays[i];
+		double width = BAND_WIDTH_MIN + ALL_BANDS_WIDTH * relay->share;
+		double relay_y = RELAY_HEIGHT * (i + 0.5) - width / 2;
+
+		html(out, "<g class='%s'>", relay_tone(relay));
+		if (carries_mail(relay)) {
+			/* The upper edge to the relay, down by the band's width, and the lower edge back. */
+			html(out, "<path d='M%d %.1fC50 %.1f 50 %.1f %d %.1fv%.1f", end_x, end_y, end_y, relay_y,
+			        relay_x, relay_y, width);
+			html(out, "C50 %.1f 50 %.1f %d %.1fz'/>", relay_y + width, end_y + width, end_x,
+			        end_y + width);
+		} else {
+			double from = end_y + width / 2, to = relay_y + width / 2;
+
+			html(out, "<path class='cut' d='M%d %.1fC50 %.1f 50 %.1f %d %.1f'/>", end_x, from, from,
+			        to, relay_x, to);
+		}
+		html(out, "</g>\n");
+		end_y += width;
+	}
+	html(out, "</svg>\n");
+}
+
+static void write_relay_box(FILE *out, const struct week *week, const struct relay *relay)
+{
+	html(out, "<li class='%s'><b>%s</b><span class='state'>%s", relay_tone(relay),
+	        member_label(relay->entry).text, evidence_word(field_text(relay->entry, "state")));
+	if (!field_flag(relay->entry, "in_dns"))
+		html(out, ", %s", _("not in DNS"));
+	html(out, "</span>");
+	if (week->total > 0)
+		html(out, "<span class='share'>%.0f&nbsp;%%</span>", 100 * relay->share);
+	html(out, "</li>\n");
+}
+
+/* Returns the tone of the first stage, our mail server: the worst that a domain has. */
+static const char *home_tone(const json_t *status)
+{
+	const char *tone = TONE_GOOD;
+	const json_t *domain;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "domains"), i, domain) {
+		const json_t *stage = json_array_get(json_object_get(domain, "stages"), 0);
+		const char *stage_tone = tone_of_evidence(field_text(stage, "state"));
+
+		if (strcmp(tone, TONE_BAD) != 0 && strcmp(stage_tone, TONE_GOOD) != 0)
+			tone = stage_tone;
+	}
+	return tone;
+}
+
+static void write_picture(FILE *out, const json_t *status, const struct week *week)
+{
+	unsigned long total = week->total < (double)INT32_MAX ? (unsigned long)week->total : INT32_MAX;
+
+	html(out, "<div class='path' style='--relays: %d'>\n", (int)week->relay_count);
+	html(out, "<p class='end plain'><b>%s</b><small>", "Internet");
+	html_text(out, ngettext("%lu message", "%lu messages", total), total);
+	html(out, "<br>%s</small></p>\n", _("in 7 days"));
+	write_bands(out, week, 0);
+	html(out, "<ul>\n");
+	for (unsigned i = 0; i < week->relay_count; i++)
+		write_relay_box(out, week, &week->relays[i]);
+	html(out, "</ul>\n");
+	write_bands(out, week, 100);
+	html(out, "<p class='end %s'><b>%s</b><small>%s</small></p>\n</div>\n", home_tone(status),
+	        field_text(status, "name"), _("your mailboxes"));
+}
+
+static void write_domain(FILE *out, const json_t *domain)
+{
+	static const struct code_text stage_names[] = {
+	        {"mta", N_("Mail server")},
+	        {"relays", N_("Relays")},
+	        {"dns", N_("Name servers")},
+	        {"mx", N_("MX record")},
+	        {"reachability", N_("Senders to relays")},
+	        {"home", N_("Relays to you")},
+	        {NULL, NULL},
+	};
+	const json_t *stages = json_object_get(domain, "stages");
+
+	html(out, "<div class='domain'><b>%s</b><ol class='stages'>\n", field_text(domain, "domain"));
+	for (size_t i = 0; i < json_array_size(stages); i++) {
+		const json_t *stage = json_array_get(stages, i);
+		const char *state = field_text(stage, "state");
+
+		html(out, "<li class='%s' title='%s'>%s</li>\n", tone_of_evidence(state), evidence_word(state),
+		        code_text_get(stage_names, field_text(stage, "stage")));
+	}
+	html(out, "</ol></div>\n");
+}
+
+void page_write_mail_path(FILE *out, const json_t *status)
+{
+	const json_t *domains = json_object_get(status, "domains");
+	struct week week = read_week(status);
+
+	html(out, "<section id='path'><h2>%s</h2>\n", _("The way of your mail"));
+	if (week.relay_count > 0)
+		write_picture(out, status, &week);
+	else
+		html(out, "<p>%s</p>\n", _("No friend relays for you yet."));
+	for (size_t i = 0; i < json_array_size(domains); i++)
+		write_domain(out, json_array_get(domains, i));
+	html(out, "</section>\n");
+}
+
+/* --- The past week --- */
+
+static void write_day_names(FILE *out, const struct week *week)
+{
+	/* Not strftime(): the locale of the language need not be installed. 1 January 1970 was a Thursday. */
+	static const char *const names[WEEK_DAYS] = {
+	        N_("Thu"), N_("Fri"), N_("Sat"), N_("Sun"), N_("Mon"), N_("Tue"), N_("Wed")};
+
+	html(out, "<div>");
+	for (int day = 0; day < WEEK_DAYS; day++)
+		html(out, "<span>%s</span>", _(names[(unsigned long long)(week->first_day + day) % WEEK_DAYS]));
+	html(out, "</div>");
+}
+
+static void write_day(FILE *out, const struct week *week, const struct relay *relay, int day)
+{
+	int left = day * DAY_HOURS;
+	int hours = day < WEEK_DAYS - 1 ? DAY_HOURS : (int)(week->now_s % DAY_S * DAY_HOURS / DAY_S) + 1;
+
+	if (relay->messages[day] > 0) {
+		double height = 1 + (BAR_HEIGHT - 1) * (double)relay->messages[day] / week->busiest_day;
+
+		html(out, "<rect class='messages' x='%d' y='%.1f' width='%d' height='%.1f'>", left + BAR_MARGIN,
+		        BAR_HEIGHT - height, DAY_HOURS - 2 * BAR_MARGIN, height);
+		html(out, "<title>%lld</title></rect>", relay->messages[day]);
+	}
+	for (int hour = 0; hour < hours; hour++) {
+		bool has_canary = ((unsigned long long)relay->canary_hours[day] >> hour & 1) != 0;
+
+		html(out, "<rect class='%s' x='%d' y='%d' width='.75' height='%d'/>",
+		        has_canary ? "canaries" : "hours", left + hour, STRIP_TOP, STRIP_HEIGHT);
+	}
+	html(out, "\n");
+}
+
+static void write_relay_week(FILE *out, const struct week *week, const struct relay *relay)
+{
+	const json_t *canary_age = json_object_get(relay->entry, "canary_age_s");
+
+	html(out, "<tr><td><b>%s</b></td>", member_label(relay->entry).text);
+	html(out, "<td>%s</td>",
+	        json_is_integer(canary_age) ? ago_label(json_integer_value(canary_age)).text : _("none yet"));
+	html(out, "<td class='number'>%.0f</td>\n", relay->total);
+	html(out, "<td class='week'><svg viewBox='0 0 %d %d' preserveAspectRatio='none'>\n",
+	        WEEK_DAYS * DAY_HOURS, STRIP_TOP + STRIP_HEIGHT);
+	for (int day = 0; day < WEEK_DAYS; day++)
+		write_day(out, week, relay, day);
+	html(out, "</svg></td></tr>\n");
+}
+
+void page_write_relay_week(FILE *out, const json_t *status)
+{
+	struct week week = read_week(status);
+
+	if (week.relay_count == 0)
+		return;
+	html(out, "<section id='week'><h2>%s</h2>\n<div class='wide'><table>\n", _("The past week"));
+	html(out, "<tr><th>%s</th><th>%s</th><th class='number'>%s</th><th class='week'>", _("Relay"),
+	        _("Last canary"), _("Messages"));
+	write_day_names(out, &week);
+	html(out, "</th></tr>\n");
+	for (unsigned i = 0; i < week.relay_count; i++)
+		write_relay_week(out, &week, &week.relays[i]);
+	html(out, "</table></div>\n<small>%s</small></section>\n",
+	        _("Bars: real messages on each day (UTC). Green marks: hours in which a canary, a test "
+	          "message, arrived through this relay."));
+}

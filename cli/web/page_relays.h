@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The parts of the status page that show our relays. `status` is meshd's answer to that command.
+ */
+#pragma once
+
+#include <jansson.h>
+#include <stdio.h>
+
+/* Writes the section with the picture: senders, relays and home, joined by bands as wide as each share. */
+void page_write_mail_path(FILE *out, const json_t *status);
+
+/* Writes the section with each relay's messages and canaries over the past week; nothing without relays. */
+void page_write_relay_week(FILE *out, const json_t *status);

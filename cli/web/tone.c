@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/web/tone.h"
+
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/render/text.h"
+#include "proto/util/alloc.h"
+
+const char *tone_of_evidence(const char *state)
+{
+	if (strcmp(state, "proven") == 0)
+		return TONE_GOOD;
+	return strcmp(state, "broken") == 0 ? TONE_BAD : TONE_UNSURE;
+}
+
+const char *evidence_word(const char *state)
+{
+	static const struct code_text words[] = {
+	        {"proven", N_("proven")},
+	        {"untested", N_("untested")},
+	        {"broken", N_("broken")},
+	        {NULL, NULL},
+	};
+
+	return code_text_get(words, state);
+}
+
+const char *tone_of_server(const json_t *status)
+{
+	static const struct {
+		const char *state, *tone;
+	} tones[] = {
+	        {"mail_arrives", TONE_GOOD},
+	        {"relaying", TONE_GOOD},
+	        {"publishing", TONE_GOOD},
+	        {"untested", TONE_UNSURE},
+	        {"unconfigured", TONE_PLAIN},
+	};
+
+	for (size_t i = 0; i < ARRAY_COUNT(tones); i++) {
+		if (strcmp(tones[i].state, field_text(status, "state")) == 0)
+			return tones[i].tone;
+	}
+	return TONE_BAD;
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * How the status page shows a state: as one of four classes of page.css. A code that this version does not
+ * know is never TONE_GOOD.
+ */
+#pragma once
+
+#include <jansson.h>
+
+#define TONE_GOOD "good"
+#define TONE_UNSURE "unsure"
+#define TONE_BAD "bad"
+#define TONE_PLAIN "plain"
+
+/* Returns the tone of "proven", "untested" or "broken". */
+const char *tone_of_evidence(const char *state);
+
+/* Returns the translated word for such a state. */
+const char *evidence_word(const char *state);
+
+/* Returns the tone of the headline, for meshd's answer to `status`. */
+const char *tone_of_server(const json_t *status);

@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# For `promtool test rules`: each rule is silent at first, and then fires for exactly one series.
+rule_files: [../../doc/alerts.yml]
+tests:
+- interval: 1m
+  input_series:
+  - series: 'up{job="meshd", instance="luz"}'
+    values: 1x4 0x60
+  - series: 'up{job="node", instance="luz"}'
+    values: 0x60
+  alert_rule_test:
+  - {alertname: MeshdNotScraped, eval_time: 14m}
+  - alertname: MeshdNotScraped
+    eval_time: 16m
+    exp_alerts:
+    - exp_labels: {instance: luz, job: meshd, severity: warning}
+      exp_annotations:
+        summary: 'The metrics of luz cannot be read'
+        description: 'Run there: systemctl status "meshd-web@*"'
+
+- interval: 1m
+  input_series:
+  - series: 'meshd_up{instance="luz"}'
+    values: 1x4 0x60
+  alert_rule_test:
+  - {alertname: MeshdDown, eval_time: 14m}
+  - alertname: MeshdDown
+    eval_time: 16m
+    exp_alerts:
+    - exp_labels: {instance: luz, severity: warning}
+      exp_annotations:
+        summary: 'meshd on luz does not answer'
+        description: 'Mail goes on with the last lookup tables. Run there: meshctl doctor'
+
+- interval: 1m
+  input_series:
+  - series: 'meshd_domain_state{instance="luz", domain="luz.example", state="broken"}'
+    values: 0x4 1x60
+  - series: 'meshd_domain_state{instance="luz", domain="radio.example", state="proven"}'
+    values: 1x60
+  alert_rule_test:
+  - {alertname: MeshdDomainBroken, eval_time: 19m}
+  - alertname: MeshdDomainBroken
+    eval_time: 21m
+    exp_alerts:
+    - exp_labels: {instance: luz, domain: luz.example, state: broken, severity: critical}
+      exp_annotations:
+        summary: 'The mail path of luz.example is broken'
+        description: 'Run on luz: meshctl why luz.example'
+
+- interval: 1m
+  input_series:
+  - series: 'meshd_domain_state{instance="luz", domain="luz.example", state="untested"}'
+    values: 0x4 1x400
+  alert_rule_test:
+  - {alertname: MeshdDomainUntested, eval_time: 6h}
+  - alertname: MeshdDomainUntested
+    eval_time: 6h10m
+    exp_alerts:
+    - exp_labels: {instance: luz, domain: luz.example, state: untested, severity: warning}
+      exp_annotations:
+        summary: 'Nothing proves that mail for luz.example arrives'
+        description: 'Run on luz: meshctl check luz.example'
+
+- interval: 1m
+  input_series:
+  - series: 'meshd_relay_state{instance="luz", relay="ana", state="broken"}'
+    values: 1x400
+  - series: 'meshd_relay_state{instance="luz", relay="paz", state="broken"}'
+    values: 1x60 0x340
+  alert_rule_test:
+  - {alertname: MeshdRelayBroken, eval_time: 5h}
+  - alertname: MeshdRelayBroken
+    eval_time: 6h10m
+    exp_alerts:
+    - exp_labels: {instance: luz, relay: ana, state: broken, severity: warning}
+      exp_annotations:
+        summary: 'No mail arrives through the relay ana'
+        description: 'Run on luz: meshctl status'
+
+- interval: 1m
+  input_series:
+  - series: 'meshd_friends{instance="luz"}'
+    values: 2x60
+  - series: 'meshd_friends_connected{instance="luz"}'
+    values: 2x4 0x60
+  - series: 'meshd_friends{instance="new"}'
+    values: 0x60
+  - series: 'meshd_friends_connected{instance="new"}'
+    values: 0x60
+  alert_rule_test:
+  - {alertname: MeshdNoFriendConnected, eval_time: 19m}
+  - alertname: MeshdNoFriendConnected
+    eval_time: 21m
+    exp_alerts:
+    - exp_labels: {instance: luz, severity: critical}
+      exp_annotations:
+        summary: 'luz has no session with any friend'
+        description: 'Is the VPN up? Run there: meshctl doctor'
+
+- interval: 1m
+  input_series:
+  - series: 'meshd_queue_oldest_age_seconds{instance="luz", domain="paz.example"}'
+    values: 86000+60x20
+  alert_rule_test:
+  - {alertname: MeshdQueueOld, eval_time: 5m}
+  - alertname: MeshdQueueOld
+    eval_time: 10m
+    exp_alerts:
+    - exp_labels: {instance: luz, domain: paz.example, severity: warning}
+      exp_annotations:
+        summary: 'Mail for paz.example has been queued for more than a day'
+        description: 'To see why, run on luz: meshctl queue'
+
+- interval: 1m
+  input_series:
+  - series: 'meshd_queue_oldest_age_seconds{instance="luz", domain="paz.example"}'
+    values: 950000+60x20
+  - series: 'meshd_queue_on_hold{instance="luz", domain="paz.example"}'
+    values: 0x20
+  - series: 'meshd_queue_oldest_age_seconds{instance="luz", domain="held.example"}'
+    values: 950000+60x20
+  - series: 'meshd_queue_on_hold{instance="luz", domain="held.example"}'
+    values: 1x20
+  alert_rule_test:
+  - {alertname: MeshdQueueAboutToBounce, eval_time: 5m}
+  - alertname: MeshdQueueAboutToBounce
+    eval_time: 10m
+    exp_alerts:
+    - exp_labels: {instance: luz, domain: paz.example, severity: critical}
+      exp_annotations:
+        summary: 'Mail for paz.example bounces within three days'
+        description: 'To keep it, run at the relay: meshctl queue hold paz.example'
+
+- interval: 1m
+  input_series:
+  - series: 'meshd_warning_age_seconds{instance="luz", code="open_relay_reported"}'
+    values: _x5 0+60x20
+  alert_rule_test:
+  - {alertname: MeshdOpenRelayReported, eval_time: 4m}
+  - alertname: MeshdOpenRelayReported
+    eval_time: 5m
+    exp_alerts:
+    - exp_labels: {instance: luz, code: open_relay_reported, severity: critical}
+      exp_annotations:
+        summary: 'A friend reports that luz is an open relay'
+        description: 'Run there: meshctl status'
+
+- interval: 1m
+  input_series:
+  - series: 'meshd_warning_age_seconds{instance="luz", code="clock_skew", needs_action="true"}'
+    values: 0+60x60
+  - series: 'meshd_warning_age_seconds{instance="luz", code="draining", needs_action="false"}'
+    values: 0+60x60
+  alert_rule_test:
+  - {alertname: MeshdNeedsAction, eval_time: 29m}
+  - alertname: MeshdNeedsAction
+    eval_time: 31m
+    exp_alerts:
+    - exp_labels: {instance: luz, code: clock_skew, needs_action: "true", severity: warning}
+      exp_annotations:
+        summary: 'luz reports clock_skew'
+        description: 'To see what to do, run there: meshctl status'

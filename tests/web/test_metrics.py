@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The metrics, the alerting rules and the documents that name them, checked with Prometheus' own tool."""
+
+import re
+
+import pytest
+
+from tests.support import sandbox
+from tests.support.build import SOURCE
+
+RULES, RULE_TESTS = SOURCE / "doc/alerts.yml", SOURCE / "tests/web/alerts_test.yml"
+
+# Numbers and flags of `status` that measure nothing, or that Prometheus keeps by itself.
+NOT_METRICS = {"time", "ingress_port", "quarantine_days", "is_self", "is_friend", "days", "cause", "preference"}
+
+
+def metric_names(text):
+    return set(re.findall(r"\bmeshd_\w+", text))
+
+
+def measurements(value):
+    """Yields the object and the key of each number and flag in an answer."""
+    for key, child in value.items() if isinstance(value, dict) else enumerate(value):
+        if key in NOT_METRICS:
+            continue
+        if isinstance(child, (dict, list)):
+            yield from measurements(child)
+        elif isinstance(child, int):
+            yield value, key
+
+
+def test_promtool_accepts_the_metrics_whatever_meshd_says(site):
+    site.status["relay_paths"][0]["name"] = 'a"} 1\nevil{x="\\'
+    site.status["warnings"] *= 2
+    text = site.request("/metrics").text
+    sandbox.run("promtool", "check", "metrics", input=text)
+    series = [line.rpartition(" ")[0] for line in text.splitlines() if not line.startswith("#")]
+    assert len(series) == len(set(series)) and all(line.startswith("meshd_") for line in series)
+
+
+def test_the_command_prints_what_the_server_sends(site):
+    assert sandbox.run(*site.meshctl, "metrics").stdout == site.request("/metrics").text
+
+
+def test_a_state_has_one_series_for_each_value(site):
+    lines = site.request("/metrics").text.splitlines()
+    for state, value in (("proven", 0), ("untested", 0), ("broken", 1)):
+        assert f'meshd_relay_state{{net="libre",relay="paz",state="{state}"}} {value}' in lines
+
+
+def test_every_metric_has_a_sample(site):
+    text = site.request("/metrics").text
+    assert set(re.findall(r"^(\w+)\{", text, re.M)) == metric_names(text)
+
+
+def test_every_number_and_flag_of_status_is_in_a_metric(site):
+    before, missing = site.request("/metrics").text, []
+    for parent, key in measurements(site.status):
+        value = parent[key]
+        parent[key] = not value if isinstance(value, bool) else value + 1
+        if site.request("/metrics").text == before:
+            missing.append(key)
+        parent[key] = value
+    assert not missing
+
+
+def test_the_rules_fire_when_they_should():
+    sandbox.run("promtool", "test", "rules", RULE_TESTS)
+    tested = set(re.findall(r"alertname: (\w+)", sandbox.read(RULE_TESTS)))
+    assert tested == set(re.findall(r"alert: (\w+)", sandbox.read(RULES)))
+
+
+@pytest.mark.parametrize("file", ["alerts.yml", "grafana.json"])
+def test_rules_and_dashboard_use_only_metrics_that_exist(site, file):
+    assert metric_names(sandbox.read(SOURCE / "doc" / file)) <= metric_names(site.request("/metrics").text)
+
+
+@pytest.mark.parametrize("file", ["monitoring.md", "es/monitoring.md"])
+def test_the_manual_lists_exactly_the_metrics(site, file):
+    assert metric_names(sandbox.read(SOURCE / "doc" / file)) == metric_names(site.request("/metrics").text)

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The HTTP server of `meshctl serve`."""
+
+import socket
+import subprocess
+
+import pytest
+
+PATHS = ["/", "/metrics"]
+
+
+def test_it_listens_at_127_0_0_1_only(site):
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection(("127.0.0.2", site.port))
+
+
+@pytest.mark.parametrize("host", ["localhost", "LocalHost:8080", "127.0.0.1:1", "[::1]:10656"])
+def test_a_tunnel_may_change_the_port(site, host):
+    assert site.request("/", Host=host).status == 200
+
+
+@pytest.mark.parametrize("path", PATHS)
+@pytest.mark.parametrize(
+    "host", ["eve.example", "localhost.eve.example", "127.0.0.1.eve.example:80", "localhost:1@eve.example", ""]
+)
+def test_a_name_that_was_rebound_to_loopback_gets_nothing(site, path, host):
+    response = site.request(path, Host=host)
+    assert response.status == 421 and "luz" not in response.text
+
+
+@pytest.mark.parametrize("method, status", [("HEAD", 200), ("POST", 405), ("PUT", 405), ("DELETE", 405)])
+def test_it_is_read_only(site, method, status):
+    assert site.request("/", method).status == status
+
+
+def test_it_serves_no_files(site):
+    assert site.request("/../../etc/passwd").status == 404
+
+
+def test_a_client_that_stalls_does_not_stop_others(site):
+    with socket.create_connection(("127.0.0.1", site.port)) as stalled:
+        stalled.sendall(b"GET / HT")
+        assert site.request("/").status == 200
+
+
+@pytest.mark.parametrize(
+    "header, language",
+    [("es-AR,es;q=0.9,en;q=0.8", "es"), ("en-GB,es", "en"), ("de, es;q=0.5", "es"), ("est,../,*", "en")],
+)
+def test_the_page_is_in_the_first_language_of_the_browser_that_we_have(site, header, language):
+    assert f"<html lang='{language}'>" in site.request("/", Accept_Language=header).text
+
+
+def test_without_meshd_both_resources_say_so(site):
+    site.answers.clear()
+    page, metrics = map(site.request, PATHS)
+    assert page.status == 503 and "meshd@libre" in page.text
+    assert metrics.status == 200 and metrics.text.endswith('\nmeshd_up{net="libre"} 0\n')
+
+
+@pytest.mark.parametrize(
+    "answer",
+    [
+        None,
+        [1, None],
+        {"domains": [1, {"stages": [1]}], "warnings": [[]], "relay_paths": [1] * 99, "ingress": 1},
+        {"time": -(2**63), "domains": [{}], "relay_paths": [{"days": [{"time": 2**63 - 1, "messages": -1}]}]},
+    ],
+)
+def test_an_answer_of_the_wrong_shape_is_no_crash_and_never_green(site, answer):
+    site.answers = dict.fromkeys(site.answers, answer)
+    page, metrics = map(site.request, PATHS)
+    assert page.status == metrics.status == 200
+    assert "good'" not in page.text and "proven" not in metrics.text.replace("not proven", "")
+
+
+def test_a_port_that_is_taken_or_invalid_is_an_error(site):
+    for port, status in ((site.port, 1), (65536, 2), ("http", 2)):
+        done = subprocess.run([*site.meshctl, "serve", str(port)], capture_output=True, timeout=60, check=False)
+        assert done.returncode == status and b"meshctl serve" in done.stderr
