@@ -77,7 +77,8 @@ meshd_ingress = executable('meshd-ingress',
   install: true, install_dir: get_option('sbindir'))
 
 # systemd searches /usr and /usr/local for these files. Without systemd they are unused.
-foreach unit : ['meshd@.service', 'meshd-ingress@.service', 'meshd-vpn@.service', 'meshd-web@.service']
+foreach unit : ['meshd@.service', 'meshd-ingress@.service', 'meshd-vpn@.service', 'meshd-web@.service',
+    'meshd-certificate@.service', 'meshd-certificate@.timer']
   configure_file(input: 'systemd' / unit + '.in', output: unit,
     configuration: {
       'bindir': get_option('prefix') / get_option('bindir'),

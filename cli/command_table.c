@@ -21,8 +21,9 @@ const struct command command_table[] = {
 	{
 		.name = "doctor", .run = command_doctor, .group = GROUP_INSPECT, .is_plugin = true,
 		.summary = N_("check this machine for problems"),
-		.options = {{"--list", NULL, N_("print the ids of all possible findings")}},
-		.examples = {"doctor"},
+		.options = {{"--list", NULL, N_("print the ids of all possible findings")},
+			{"--mta-sts", NULL, N_("offer an MTA-STS policy to domains that have none")}},
+		.examples = {"doctor", "doctor --mta-sts"},
 	},
 	{
 		.name = "why", .run = command_why, .group = GROUP_INSPECT,
@@ -147,7 +148,8 @@ const struct command command_table[] = {
 			"  out     send your own mail through friends\n"
 			"  dns     publish the pool zone from this machine's name server\n"
 			"  vpn     renew the VPN's firewall, or make your own tinc reconnect at once\n"
-			"  mx-key  change the TLS key that senders see at port 25"),
+			"  mx-key  change the TLS key that senders see at port 25\n"
+			"  certificate  get a CA's certificate for that key, for MTA-STS"),
 		.options = {
 			{"--dry-run", NULL, N_("only show the changes; exit with 1 if there are any")},
 			{"--yes", NULL, N_("do not ask")},

@@ -59,6 +59,12 @@ groups:
     annotations:
       summary: 'Mail for {{ $labels.domain }} bounces within three days'
       description: 'To keep it, run at the relay: meshctl queue hold {{ $labels.domain }}'
+  - alert: MeshdSignaturesExpiring
+    expr: meshd_signatures_remaining_seconds < 7 * 86400
+    labels: {severity: critical}
+    annotations:
+      summary: 'The DNSSEC signatures of {{ $labels.pool }} expire within a week'
+      description: 'Run on {{ $labels.instance }}: meshctl dnssec'
   - alert: MeshdOpenRelayReported
     expr: meshd_warning_age_seconds{code="open_relay_reported"}
     labels: {severity: critical}

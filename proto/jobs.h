@@ -83,11 +83,15 @@ enum mx_lookup_status {
 	MX_LOOKUP_MALFORMED, /* the answer is too large, or not understood */
 };
 
+/* Whether a domain announces an MTA-STS policy (RFC 8461 3.1). It is looked up only for our own domains. */
+enum sts_record { STS_RECORD_ABSENT, STS_RECORD_PRESENT, STS_RECORD_UNKNOWN };
+
 struct mx_answer {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	enum mx_lookup_status status;
-	char reason[REASON_SIZE];  /* unless MX_LOOKUP_OK */
-	bool is_served_only_here;  /* one of our domains, and all its name servers are this machine */
+	char reason[REASON_SIZE]; /* unless MX_LOOKUP_OK */
+	bool is_served_only_here; /* one of our domains, and all its name servers are this machine */
+	enum sts_record sts;
 	struct mx_record *records; /* by preference, then host; none: the domain has no MX */
 	unsigned record_count;
 };

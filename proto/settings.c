@@ -125,3 +125,15 @@ bool settings_member_name(const struct settings *settings, const char *host, uin
 	}
 	return false;
 }
+
+bool settings_is_pool_host(const struct settings *settings, const char *host)
+{
+	const char *dot = strchr(host, '.');
+	uint8_t key16[KEY16_SIZE];
+
+	for (unsigned i = 0; dot != NULL && i < settings->pool_count; i++) {
+		if (strcmp(dot + 1, settings->pools[i].text) == 0)
+			return !settings_member_name(settings, host, key16);
+	}
+	return false;
+}

@@ -147,3 +147,6 @@ struct pools_text settings_pools_text(const struct settings *settings);
 
 /* Returns true, and sets `key16`, if `host` is KEY16.POOL for one of our pools (SPEC 8.2). */
 bool settings_member_name(const struct settings *settings, const char *host, uint8_t key16[KEY16_SIZE]);
+
+/* Returns true if `host` is one label below one of our pools, and not KEY16.POOL: a single server's name. */
+bool settings_is_pool_host(const struct settings *settings, const char *host);

@@ -33,8 +33,9 @@ bool ingress_status_write(const struct paths *paths, const struct ingress_status
 	for (unsigned i = 0; i < status->count_count; i++) {
 		const struct relay_count *count = &status->counts[i];
 
-		json_array_append_new(counts, json_pack("[s,I,I,I]", key_text(count->key).text,
-		                                      (json_int_t)count->day, (json_int_t)count->messages, (json_int_t)count->canary_hours));
+		json_array_append_new(
+		        counts, json_pack("[s,I,I,I]", key_text(count->key).text, (json_int_t)count->day,
+		                        (json_int_t)count->messages, (json_int_t)count->canary_hours));
 	}
 	return json_file_write(paths->ingress, INGRESS_STATUS_FILE,
 	        json_pack(STATUS_FORMAT, "time", (json_int_t)status->time_s, "listening",
@@ -65,7 +66,8 @@ static bool parse_counts(const json_t *list, struct ingress_status *out)
 		json_int_t day, messages, canary_hours;
 		const char *key;
 
-		if (json_unpack(json_array_get(list, i), "[s,I,I,I]", &key, &day, &messages, &canary_hours) != 0 ||
+		if (json_unpack(json_array_get(list, i), "[s,I,I,I]", &key, &day, &messages, &canary_hours) !=
+		                0 ||
 		        key_parse(key, strlen(key), count->key) != RESULT_OK)
 			return false;
 		count->day = day;

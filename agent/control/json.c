@@ -436,7 +436,8 @@ static json_t *relay_days(const struct node_view *node, const uint8_t relay[KEY_
 		const struct relay_count *count = &node->ingress->status.counts[i];
 		json_t *object;
 
-		if (memcmp(count->key, relay, KEY_SIZE) != 0 || count->day > today || count->day <= today - WEEK_DAYS)
+		if (memcmp(count->key, relay, KEY_SIZE) != 0 || count->day > today ||
+		        count->day <= today - WEEK_DAYS)
 			continue;
 		object = json_object();
 		set_integer(object, "time", count->day * DAY_S);
@@ -447,11 +448,25 @@ static json_t *relay_days(const struct node_view *node, const uint8_t relay[KEY_
 	return list;
 }
 
+/* Adds the relay's host name in our first pool, and the VPN address that our own files have for it. */
+static void add_relay_host(json_t *object, const struct settings *settings, const struct member *relay)
+{
+	const struct friend *friend = settings_friend(settings, relay->key);
+	char label[HOST_LABEL_BYTES];
+
+	if (settings->pool_count > 0 &&
+	        host_label(relay->card.name, strlen(relay->card.name), relay->key, label) == RESULT_OK)
+		set(object, "host", json_sprintf("%s.%s", label, settings->pools[0].text));
+	set_address(
+	        object, "vpn_address", friend != NULL ? &friend->endpoint.address : &settings->vpn.address);
+}
+
 static json_t *relay_path_object(
         const struct core *core, const struct node_view *node, const struct relay_health *relay)
 {
 	json_t *object = key_reference(core, relay->relay->key);
 
+	add_relay_host(object, node->settings, relay->relay);
 	set_flag(object, "in_dns", relay->is_in_dns);
 	if (!relay->is_in_dns)
 		set_text(object, "exclusion", exclusion_name(relay->exclusion));

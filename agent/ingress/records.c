@@ -82,7 +82,8 @@ bool records_quarantine(struct ingress *ingress, int spool_fd, const struct mess
 }
 
 /* Returns the count of `relay` for the day of `time_s`; a new one if there is none. */
-static struct relay_count *get_count(struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t time_s)
+static struct relay_count *get_count(
+        struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t time_s)
 {
 	int64_t day = time_s / DAY_S;
 	struct relay_count *count;

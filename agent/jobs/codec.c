@@ -163,6 +163,7 @@ static void decode_empty_result(struct bytes text, struct job_result *result)
  *
  * Result, for each domain:
  *	[DOMAIN served-only-here]
+ *	[DOMAIN mta-sts present|unknown]
  *	DOMAIN mx PREFERENCE HOST ...  |  DOMAIN none  |  DOMAIN no-answer|no-quorum|malformed REASON
  */
 
@@ -172,6 +173,8 @@ static const char *const mx_failures[] = {
         [MX_LOOKUP_MALFORMED] = "malformed",
 };
 
+static const char *const sts_records[] = {[STS_RECORD_PRESENT] = "present", [STS_RECORD_UNKNOWN] = "unknown"};
+
 static void encode_mx_result(struct buffer *w, const struct job_result *result)
 {
 	for (unsigned i = 0; i < result->mx.count; i++) {
@@ -179,6 +182,8 @@ static void encode_mx_result(struct buffer *w, const struct job_result *result)
 
 		if (answer->is_served_only_here)
 			buffer_printf(w, "%s served-only-here\n", answer->domain);
+		if (answer->sts != STS_RECORD_ABSENT)
+			buffer_printf(w, "%s mta-sts %s\n", answer->domain, sts_records[answer->sts]);
 		if (answer->status != MX_LOOKUP_OK) {
 			buffer_append_texts(w, answer->domain, " ");
 			put_status(w, mx_failures[answer->status], answer->reason);
@@ -210,6 +215,8 @@ static void take_mx_line(struct fields *fields, struct mx_answer *answer)
 {
 	if (fields_accept(fields, "served-only-here")) {
 		answer->is_served_only_here = true;
+	} else if (fields_accept(fields, "mta-sts")) {
+		answer->sts = fields_keyword(fields, sts_records, ARRAY_COUNT(sts_records));
 	} else if (fields_accept(fields, "none")) {
 		fields->failed |= answer->record_count > 0;
 		answer->status = MX_LOOKUP_OK;
@@ -1156,8 +1163,9 @@ static void encode_ingress_result(struct buffer *w, const struct job_result *res
 	buffer_printf(w, "quarantine %" PRIu64 " %" PRIu64 " %" PRId64 "\n", report->quarantine_count,
 	        report->quarantine_bytes, report->quarantine_newest_s);
 	for (unsigned i = 0; i < report->count_count; i++)
-		buffer_printf(w, "relay %s %" PRId64 " %" PRIu64 " %" PRIu32 "\n", key_text(report->counts[i].key).text,
-		        report->counts[i].day, report->counts[i].messages, report->counts[i].canary_hours);
+		buffer_printf(w, "relay %s %" PRId64 " %" PRIu64 " %" PRIu32 "\n",
+		        key_text(report->counts[i].key).text, report->counts[i].day,
+		        report->counts[i].messages, report->counts[i].canary_hours);
 	for (unsigned i = 0; i < report->canary_count; i++) {
 		buffer_append_texts(w, "canary ", key_text(report->canaries[i].relay).text, " ");
 		put_token(w, report->canaries[i].token);
@@ -1209,7 +1217,7 @@ static void take_report(struct bytes text, struct fields *fields, struct ingress
 		fields_key(fields, count->key);
 		count->day = (int64_t)fields_number(fields, INT64_MAX);
 		count->messages = fields_number(fields, UINT32_MAX);
-count->canary_hours = (uint32_t)fields_number(fields, UINT32_MAX);
+		count->canary_hours = (uint32_t)fields_number(fields, UINT32_MAX);
 	}
 }
 

@@ -178,6 +178,38 @@ static bool is_own_domain(const struct settings *settings, const char *domain)
 	return false;
 }
 
+/* Tests whether the first string of a TXT record begins as that of MTA-STS does. */
+static bool is_sts_record(const ldns_rr *record)
+{
+	static const char version[] = "v=STSv1";
+	const ldns_rdf *text = ldns_rr_rdf(record, 0); /* a length byte, then the string */
+
+	return text != NULL && ldns_rdf_size(text) > strlen(version) &&
+	       memcmp(ldns_rdf_data(text) + 1, version, strlen(version)) == 0;
+}
+
+/* Asks the resolver, as senders do: the name is often an alias for a provider's. */
+static enum sts_record look_up_sts(struct dns_client *client, const char *domain)
+{
+	enum sts_record sts = STS_RECORD_ABSENT;
+	char name[DNS_NAME_SIZE];
+	ldns_pkt *response;
+
+	if (snprintf(name, sizeof name, "_mta-sts.%s", domain) >= (int)sizeof name)
+		return STS_RECORD_ABSENT;
+	response = dns_ask_resolver(client, name, LDNS_RR_TYPE_TXT);
+	if (response == NULL)
+		return STS_RECORD_UNKNOWN;
+	for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++) {
+		const ldns_rr *record = ldns_rr_list_rr(ldns_pkt_answer(response), i);
+
+		if (dns_record_is(record, NULL, LDNS_RR_TYPE_TXT) && is_sts_record(record))
+			sts = STS_RECORD_PRESENT;
+	}
+	ldns_pkt_free(response);
+	return sts;
+}
+
 /* Fills `answer`, of which only the domain is set. */
 static void look_up(struct dns_client client, struct mx_answer *answer)
 {
@@ -192,6 +224,8 @@ static void look_up(struct dns_client client, struct mx_answer *answer)
 	find_quorum(&client, &zone, answer);
 	answer->is_served_only_here =
 	        is_own_domain(client.settings, answer->domain) && is_served_only_here(&client, &zone);
+	if (answer->status == MX_LOOKUP_OK && is_own_domain(client.settings, answer->domain))
+		answer->sts = look_up_sts(&client, answer->domain);
 }
 
 /* What the threads share. Each takes the next index, and writes only to that answer. */

@@ -101,7 +101,8 @@ enum exit_status command_metrics(struct cli *cli)
 		return client_fail(cli);
 	if (!cli->is_json)
 		metrics_write(stdout, cli->paths.net, answers);
-	print_json(answers);
+	print_json(json_incref(json_object_get(answers, "status")));
+	json_decref(answers);
 	return EXIT_OK;
 }
 

@@ -15,7 +15,7 @@ enum {
 	SCRIPT_WORDS_MAX = 16, /* 5 of ours, the 7 arguments that the table allows, and NULL */
 };
 
-const char *const setup_parts[] = {"home", "relay", "out", "dns", "vpn", "mx-key", NULL};
+const char *const setup_parts[] = {"home", "relay", "out", "dns", "vpn", "mx-key", "certificate", NULL};
 
 static bool is_part(const char *name)
 {
@@ -171,6 +171,7 @@ enum exit_status command_doctor(struct cli *cli)
 		return print_doctor_json(cli, NULL, "--list-json");
 	if (cli_option(cli, "--list") != NULL)
 		return script_run(cli, NULL, "doctor.sh", (const char *[]){"--list", NULL});
+	MEMORY(setenv("MESHD_OFFER_MTA_STS", cli_option(cli, "--mta-sts") != NULL ? "yes" : "", 1) == 0);
 	if (!cli->is_json)
 		return run_with_arguments(cli, "doctor.sh", (const char *[]){NULL});
 	struct config config;

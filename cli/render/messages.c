@@ -259,6 +259,36 @@ static const struct message_template templates[] = {
                 .remedy = N_("in the DNS of {domain} change this MX to:\n{domain}. MX {preference} "
                              "{mx}.\nThen type: meshctl check"),
         },
+        {
+                .code = "mx_former_relay",
+                .headline = N_("YOUR MX NAMES A RELAY THAT YOU NO LONGER USE"),
+                .text = N_("{domain} has the MX {preference} {host}. That server is not a friend's, or it "
+                           "refuses or loses test messages. Senders still deliver there."),
+                .remedy = N_("delete this DNS record: {domain}. MX {preference} {host}.\nThen type: meshctl "
+                             "doctor"),
+        },
+        {
+                .code = "mx_would_lose_dane",
+                .headline = N_("DON'T CHANGE THE MX OF {domain} YET"),
+                .text = N_("DANE protects the mail for {domain} today. {pool} has no DS record, so an MX in "
+                           "it would end that. Your mail arrives as before."),
+                .remedy = N_("ask the friends who publish the zone to type: meshctl dnssec"),
+        },
+        {
+                .code = "mx_sts_policy",
+                .headline = N_("DON'T CHANGE THE MX OF {domain} YET"),
+                .text = N_("{domain} has an MTA-STS policy. Senders such as Gmail deliver only to the hosts "
+                           "that it names. The doctor reads it, and prints each step. Your mail arrives as "
+                           "before."),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "mx_sts_uncovered",
+                .headline = N_("THE MTA-STS POLICY OF {domain} MAY STOP YOUR MAIL"),
+                .text = N_("{domain} has an MTA-STS policy, and its only MX can have no certificate. If the "
+                           "policy says \"enforce\", senders such as Gmail cannot deliver to you."),
+                .remedy = "meshctl doctor",
+        },
 
         /* Diagnoses of STAGE_REACHABILITY */
         {

@@ -339,6 +339,41 @@ install_mx_key() {
 	copy_mx_key "$etc/mx.pem"
 }
 
+acme_options=${etc:-}/acme-options # exists while `meshctl setup certificate` is in force
+
+# host_names: prints this relay's host name in each pool, one a line.
+host_names() {
+	for pool in $pools; do echo "$host.$pool"; done
+}
+
+# has_valid_certificate FILE DAYS: succeeds if the first certificate in FILE is from a CA that this machine
+# trusts, is for all host names, and is valid in DAYS days.
+has_valid_certificate() {
+	for host_name in $(host_names); do
+		openssl verify -verify_hostname "$host_name" -purpose sslserver -untrusted "$1" "$1" >&2 ||
+			return
+	done
+	openssl x509 -in "$1" -noout -checkend $(($2 * 86400)) >&2
+}
+
+# replace_certificates FILE <CHAIN: replaces what follows the key in FILE, atomically. Its time stays: that is
+# the age of the key.
+replace_certificates() (
+	cp -p "$1" "$1.new"
+	{ openssl pkey -in "$1" && cat; } >"$1.new" || exit
+	touch -r "$1" "$1.new"
+	mv "$1.new" "$1"
+)
+
+# self_sign FILE [COPY...]: gives the key in FILE, and in each COPY of it that exists, a certificate like that
+# of create_mx_key again.
+self_sign() (
+	certificate=$(openssl req -x509 -key "$1" -days 36500 -subj "/CN=${host:-mx}") || exit
+	for file; do
+		[ ! -e "$file" ] || printf '%s\n' "$certificate" | replace_certificates "$file"
+	done
+)
+
 # member_name: prints this member's name in its first pool, KEY16.POOL.
 member_name() {
 	printf '%.16s.%s\n' "$key" "${pools%% *}"

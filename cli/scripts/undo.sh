@@ -124,6 +124,10 @@ revert_entry() {
 		[ -s "$2" ] || rm "$2"
 		;;
 	change) replace_line "$2" "$4" "$3" ;;                        # FILE OLD NEW
+	certificate) # DIRECTORY COPY
+		[ ! -e "$2/mx.pem" ] || self_sign "$2/mx.pem" "$3"
+		[ ! -e "$2/mx-next.pem" ] || self_sign "$2/mx-next.pem"
+		;;
 	file) rm -f "$2" ;;                                           # FILE
 	powerdns) pdnsutil delete-zone "$2" >/dev/null 2>&1 || : ;;   # ZONE
 	group) gpasswd -d "$2" "$3" >/dev/null 2>&1 || : ;;           # USER GROUP

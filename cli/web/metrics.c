@@ -22,6 +22,7 @@ enum subject {
 	RELAY, /* one of ours */
 	QUEUE, /* the mail for one domain at one server */
 	ROUTE, /* to a friend's domain */
+	POOL,  /* one that has a DS */
 	SUBJECTS
 };
 
@@ -72,9 +73,11 @@ static const struct metric {
                 "Time since a canary arrived through the relay."},
         {RELAY, "relay_messages", "messages", NULL,
                 "Real messages that the relay has brought in the last 30 days."},
-        {RELAY, "relay_brings_no_mail", "brings_no_mail", NULL, "1 if real mail keeps coming through the other relays only."},
+        {RELAY, "relay_brings_no_mail", "brings_no_mail", NULL,
+                "1 if real mail keeps coming through the other relays only."},
         {RELAY, "relay_exclusion_state", "exclusion", current_state_only, "Why the relay is not in DNS."},
-        {RELAY, "relay_failure_state", "failure.outcome", current_state_only, "How its last canary has failed."},
+        {RELAY, "relay_failure_state", "failure.outcome", current_state_only,
+                "How its last canary has failed."},
         {RELAY, "relay_failure_age_seconds", "failure.age_s", NULL, "Time since that failure."},
 
         {QUEUE, "queue_messages", "count", NULL,
@@ -82,6 +85,8 @@ static const struct metric {
         {QUEUE, "queue_oldest_age_seconds", "oldest_age_s", NULL, "Age of the oldest of these messages."},
         {QUEUE, "queue_on_hold", "on_hold", NULL, "1 if these messages are on hold."},
         {ROUTE, "route_state", "state", current_state_only, "State of the route to a friend's domain."},
+        {POOL, "signatures_remaining_seconds", "days_left", NULL,
+                "Time until the signatures expire at the first name server of the pool, in whole days."},
 };
 
 /* --- Labels --- */
@@ -134,7 +139,7 @@ static void add_domain(json_t *series[SUBJECTS], json_t *domain)
 
 	add_series(series[DOMAIN], domain, LABELS("domain", name));
 	add_finding(series[DIAGNOSIS], field_object(domain, "diagnosis"));
-	json_array_foreach (json_object_get(domain, "stages"), i, stage)
+	json_array_foreach(json_object_get(domain, "stages"), i, stage)
 		add_series(series[STAGE], stage, LABELS("domain", name, "stage", field_text(stage, "stage")));
 }
 
@@ -146,18 +151,20 @@ static void collect_series(json_t *series[SUBJECTS], const json_t *answers)
 	size_t i;
 
 	add_series(series[SERVER], status, (const char *const[]){NULL});
-	json_array_foreach (json_object_get(status, "domains"), i, entry)
+	json_array_foreach(json_object_get(status, "domains"), i, entry)
 		add_domain(series, entry);
-	json_array_foreach (json_object_get(status, "warnings"), i, entry)
+	json_array_foreach(json_object_get(status, "warnings"), i, entry)
 		add_finding(series[WARNING], entry);
-	json_array_foreach (json_object_get(status, "relay_paths"), i, entry)
+	json_array_foreach(json_object_get(status, "relay_paths"), i, entry)
 		add_series(series[RELAY], entry, LABELS("relay", field_text(entry, "name")));
-	json_array_foreach (json_object_get(answers, "queue"), i, entry)
+	json_array_foreach(json_object_get(answers, "queue"), i, entry)
 		add_series(series[QUEUE], entry,
 		        LABELS("domain", field_text(entry, "domain"), "relay",
 		                field_text(field_object(entry, "relay"), "name")));
-	json_array_foreach (json_object_get(answers, "routes"), i, entry)
+	json_array_foreach(json_object_get(answers, "routes"), i, entry)
 		add_series(series[ROUTE], entry, LABELS("domain", field_text(entry, "domain")));
+	json_array_foreach(json_object_get(status, "signed_pools"), i, entry)
+		add_series(series[POOL], entry, LABELS("pool", field_text(entry, "pool")));
 }
 
 /* --- Samples --- */
@@ -170,22 +177,27 @@ struct sample {
 };
 
 /* `state` is NULL for a metric without that label. */
-static void write_sample(FILE *out, const struct sample *sample, const char *state, long long value)
+static void write_sample(FILE *out, const struct sample *sample, const char *state, double value)
 {
 	fprintf(out, "meshd_%s{net=\"%s\"%s", sample->name, sample->net, sample->labels);
 	if (state != NULL)
 		write_label(out, "state", state);
-	fprintf(out, "} %lld\n", value);
+	fprintf(out, "} %.0f\n", value);
 }
 
-static void write_value(FILE *out, const struct metric *metric, const struct sample *sample, const json_t *value)
+static void write_value(
+        FILE *out, const struct metric *metric, const struct sample *sample, const json_t *value)
 {
+	enum { DAY_S = 86400 };
+	bool is_in_days =
+	        strncmp(metric->field, "days_", strlen("days_")) == 0; /* Prometheus wants seconds */
+
 	if (json_is_integer(value)) {
-		write_sample(out, sample, NULL, json_integer_value(value));
+		write_sample(out, sample, NULL, json_number_value(value) * (is_in_days ? DAY_S : 1));
 	} else if (json_is_boolean(value)) {
 		write_sample(out, sample, NULL, json_is_true(value));
 	} else if (json_is_array(value)) {
-		write_sample(out, sample, NULL, (long long)json_array_size(value));
+		write_sample(out, sample, NULL, (double)json_array_size(value));
 	} else if (json_is_string(value) && metric->states != NULL) {
 		write_sample(out, sample, json_string_value(value), 1);
 		for (const char *const *state = metric->states; *state != NULL; state++) {
@@ -216,7 +228,7 @@ static void write_metric(FILE *out, const char *net, const struct metric *metric
 	json_t *object;
 
 	write_header(out, metric->name, metric->help);
-	json_object_foreach (series, sample.labels, object)
+	json_object_foreach(series, sample.labels, object)
 		write_value(out, metric, &sample, field_at(object, metric->field));
 }
 

@@ -52,7 +52,8 @@ static void write_header(FILE *out, const json_t *status)
 	        field_text(status, "net"));
 	write_head(out, text, server.text);
 	html(out, "<header><h1 class='%s'>%s</h1>\n<p><b>%s</b><small>%s</small></p></header>\n",
-	        tone_of_server(status), text, server.text, time_label(field_integer(status, "time"), true).text);
+	        tone_of_server(status), text, server.text,
+	        time_label(field_integer(status, "time"), true).text);
 	json_decref(headline);
 }
 
@@ -186,7 +187,8 @@ static void write_friends(FILE *out, const json_t *status)
 	}
 	if (field_flag(status, "is_publishing")) {
 		html(out, "<small>");
-		html_text(out, _("You publish %s, the zone of your community.\n"), field_text(status, "pool"));
+		html_text(
+		        out, _("You publish %s, the zone of your community.\n"), field_text(status, "pool"));
 		html(out, "</small>");
 	}
 	html(out, "</section>\n");
@@ -214,8 +216,8 @@ static void write_events(FILE *out, const json_t *log)
 		if (strcmp(priority, "info") == 0)
 			continue;
 		html(out, "<li><time>%s</time><span class='%s' title='%s'>%s</span></li>\n",
-		        time_label(field_integer(event, "time"), true).text, tone_of_priority(priority), priority,
-		        field_text(event, "line"));
+		        time_label(field_integer(event, "time"), true).text, tone_of_priority(priority),
+		        priority, field_text(event, "line"));
 		shown++;
 	}
 	html(out, "</ol></section>\n");
@@ -251,6 +253,7 @@ void page_write_unavailable(FILE *out, const char *net, const char *reason)
 	html(out, "<section><p>%s</p>",
 	        _("Mail goes on without meshd, but nobody checks its way or updates the tables."));
 	write_quotation(out, reason);
-	html(out, "<pre>%ssystemctl enable --now meshd@%s; meshctl doctor</pre></section>\n", _("To do: "), net);
+	html(out, "<pre>%ssystemctl enable --now meshd@%s; meshctl doctor</pre></section>\n", _("To do: "),
+	        net);
 	write_footer(out);
 }

@@ -32,7 +32,7 @@ enum {
 };
 
 struct relay {
-	const json_t *entry; /* of `status` */
+	const json_t *entry;               /* of `status` */
 	long long messages[WEEK_DAYS];     /* oldest day first; today is the last */
 	long long canary_hours[WEEK_DAYS]; /* bit N: a canary arrived in hour N of that day */
 	double total;                      /* messages in the week */
@@ -81,7 +81,8 @@ static struct week read_week(const json_t *status)
 		add_days(&week, relay);
 	}
 	for (unsigned i = 0; i < week.relay_count; i++)
-		week.relays[i].share = week.total > 0 ? week.relays[i].total / week.total : 1.0 / week.relay_count;
+		week.relays[i].share =
+		        week.total > 0 ? week.relays[i].total / week.total : 1.0 / week.relay_count;
 	return week;
 }
 
@@ -114,15 +115,15 @@ static void write_bands(FILE *out, const struct week *week, int end_x)
 		html(out, "<g class='%s'>", relay_tone(relay));
 		if (carries_mail(relay)) {
 			/* The upper edge to the relay, down by the band's width, and the lower edge back. */
-			html(out, "<path d='M%d %.1fC50 %.1f 50 %.1f %d %.1fv%.1f", end_x, end_y, end_y, relay_y,
-			        relay_x, relay_y, width);
+			html(out, "<path d='M%d %.1fC50 %.1f 50 %.1f %d %.1fv%.1f", end_x, end_y, end_y,
+			        relay_y, relay_x, relay_y, width);
 			html(out, "C50 %.1f 50 %.1f %d %.1fz'/>", relay_y + width, end_y + width, end_x,
 			        end_y + width);
 		} else {
 			double from = end_y + width / 2, to = relay_y + width / 2;
 
-			html(out, "<path class='cut' d='M%d %.1fC50 %.1f 50 %.1f %d %.1f'/>", end_x, from, from,
-			        to, relay_x, to);
+			html(out, "<path class='cut' d='M%d %.1fC50 %.1f 50 %.1f %d %.1f'/>", end_x, from,
+			        from, to, relay_x, to);
 		}
 		html(out, "</g>\n");
 		end_y += width;
@@ -195,8 +196,8 @@ static void write_domain(FILE *out, const json_t *domain)
 		const json_t *stage = json_array_get(stages, i);
 		const char *state = field_text(stage, "state");
 
-		html(out, "<li class='%s' title='%s'>%s</li>\n", tone_of_evidence(state), evidence_word(state),
-		        code_text_get(stage_names, field_text(stage, "stage")));
+		html(out, "<li class='%s' title='%s'>%s</li>\n", tone_of_evidence(state),
+		        evidence_word(state), code_text_get(stage_names, field_text(stage, "stage")));
 	}
 	html(out, "</ol></div>\n");
 }
@@ -226,7 +227,8 @@ static void write_day_names(FILE *out, const struct week *week)
 
 	html(out, "<div>");
 	for (int day = 0; day < WEEK_DAYS; day++)
-		html(out, "<span>%s</span>", _(names[(unsigned long long)(week->first_day + day) % WEEK_DAYS]));
+		html(out, "<span>%s</span>",
+		        _(names[(unsigned long long)(week->first_day + day) % WEEK_DAYS]));
 	html(out, "</div>");
 }
 
@@ -238,8 +240,8 @@ static void write_day(FILE *out, const struct week *week, const struct relay *re
 	if (relay->messages[day] > 0) {
 		double height = 1 + (BAR_HEIGHT - 1) * (double)relay->messages[day] / week->busiest_day;
 
-		html(out, "<rect class='messages' x='%d' y='%.1f' width='%d' height='%.1f'>", left + BAR_MARGIN,
-		        BAR_HEIGHT - height, DAY_HOURS - 2 * BAR_MARGIN, height);
+		html(out, "<rect class='messages' x='%d' y='%.1f' width='%d' height='%.1f'>",
+		        left + BAR_MARGIN, BAR_HEIGHT - height, DAY_HOURS - 2 * BAR_MARGIN, height);
 		html(out, "<title>%lld</title></rect>", relay->messages[day]);
 	}
 	for (int hour = 0; hour < hours; hour++) {

@@ -88,10 +88,12 @@ void dane_monitor_on_result(
 		const struct dane_answer *answer = &result->dane.answers[i];
 		unsigned index = sorted_lower_bound(
 		        monitor->list, monitor->count, sizeof *answer, answer->domain, by_name);
+		bool is_known = dane_monitor_get(monitor, answer->domain) != NULL;
 
-		if (answer->status == DANE_UNKNOWN || !settings_claims(ctx->settings, answer->domain))
+		if (!settings_claims(ctx->settings, answer->domain) ||
+		        (is_known && answer->status == DANE_UNKNOWN))
 			continue;
-		if (dane_monitor_get(monitor, answer->domain) == NULL)
+		if (!is_known)
 			array_insert(&monitor->list, &monitor->count, index, sizeof *answer);
 		monitor->list[index] = *answer;
 	}

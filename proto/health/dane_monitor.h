@@ -17,7 +17,7 @@ enum { DANE_POLL_INTERVAL_MS = 600000 };
 
 /* Zeroed, it knows nothing and is due. */
 struct dane_monitor {
-	struct dane_answer *list; /* sorted by domain; only domains with a successful lookup */
+	struct dane_answer *list; /* sorted by domain; DANE_UNKNOWN only while no lookup has succeeded */
 	unsigned count;
 	unsigned next_index; /* in the settings' domains: where the current round goes on; 0: it has ended */
 	int64_t next_round_ms;  /* monotonic */
@@ -41,7 +41,7 @@ void dane_monitor_refresh(struct dane_monitor *monitor);
 void dane_monitor_on_result(
         struct dane_monitor *monitor, struct context *ctx, const struct job_result *result);
 
-/* Returns the latest successful answer for `domain`, or NULL. Valid until the next non-const call. */
+/* Returns the entry of `domain`, or NULL before its first lookup. Valid until the next non-const call. */
 const struct dane_answer *dane_monitor_get(const struct dane_monitor *monitor, const char *domain);
 
 /* Returns the first MX host of `answer` (may be NULL) whose `has_tlsa` has this value, or NULL. */

@@ -44,6 +44,10 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_MX_UNKNOWN_MEMBER] = {"mx_unknown_member", STAGE_MX, SEVERITY_ACTION},
         [FINDING_MX_OLD_SERVER] = {"mx_old_server", STAGE_MX, SEVERITY_ACTION},
         [FINDING_MX_OTHER_MEMBER] = {"mx_other_member", STAGE_MX, SEVERITY_ACTION},
+        [FINDING_MX_FORMER_RELAY] = {"mx_former_relay", STAGE_MX, SEVERITY_ACTION},
+        [FINDING_MX_WOULD_LOSE_DANE] = {"mx_would_lose_dane", STAGE_MX, SEVERITY_ACTION},
+        [FINDING_MX_STS_POLICY] = {"mx_sts_policy", STAGE_MX, SEVERITY_ACTION},
+        [FINDING_MX_STS_UNCOVERED] = {"mx_sts_uncovered", STAGE_MX, SEVERITY_ADVICE},
 
         [FINDING_CANARY_PENDING] = {"canary_pending", STAGE_REACHABILITY, SEVERITY_INFO},
         [FINDING_RELAY_FAILS] = {"relay_fails", STAGE_REACHABILITY, SEVERITY_ACTION},

@@ -79,8 +79,12 @@ enum finding_code {
 	FINDING_MX_MISSING_DOT,        /* the only MX is KEY16.POOL.DOMAIN */
 	FINDING_MX_BACKUP_MISSING_DOT, /* the same, beside another MX */
 	FINDING_MX_UNKNOWN_MEMBER,
-	FINDING_MX_OLD_SERVER,   /* member has our name but another key */
-	FINDING_MX_OTHER_MEMBER, /* member */
+	FINDING_MX_OLD_SERVER,      /* member has our name but another key */
+	FINDING_MX_OTHER_MEMBER,    /* member */
+	FINDING_MX_FORMER_RELAY,    /* host is in the pool, and is no friend's or was withdrawn */
+	FINDING_MX_WOULD_LOSE_DANE, /* without preference and host, as the next two (mx_guard.h) */
+	FINDING_MX_STS_POLICY,      /* the MX does not name us yet, and an MTA-STS policy may forbid that */
+	FINDING_MX_STS_UNCOVERED,   /* it names only us, which no such policy can permit */
 
 	/* Diagnoses of STAGE_REACHABILITY */
 	FINDING_CANARY_PENDING, /* member, if any is in DNS; after a failure also as the next */

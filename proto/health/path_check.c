@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "proto/health/dnssec_findings.h"
+#include "proto/health/mx_guard.h"
 #include "proto/health/relay_health.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
@@ -279,6 +280,14 @@ static struct finding classify_mx_owner(const struct path *path)
 	return finding_make(FINDING_MX_OTHER_MEMBER, owner->key, NULL);
 }
 
+/* Returns `invitation`, a diagnosis that prints our MX record, unless something must happen before. */
+static struct finding invite_mx(const struct path *path, struct finding invitation)
+{
+	struct finding obstacle = mx_guard_before(path->ctx, path->inputs, path->mx);
+
+	return obstacle.code != FINDING_NONE ? obstacle : invitation;
+}
+
 static struct finding diagnose_mx(const struct path *path)
 {
 	struct mx_record record = health_mx_record(path->mx);
@@ -287,16 +296,16 @@ static struct finding diagnose_mx(const struct path *path)
 	if (!has_mx_answer(path->mx))
 		return plain(FINDING_MX_PENDING);
 	if (path->mx->verdict == MX_VERDICT_ABSENT)
-		return plain(FINDING_MX_ABSENT);
+		return invite_mx(path, plain(FINDING_MX_ABSENT));
 	if (mx_names_member(path->mx, path->ctx->key))
-		return plain(FINDING_NONE);
+		return mx_guard_after(path->ctx, path->mx, path->serving, path->serving_count);
 	if (path->mx->verdict == MX_VERDICT_MEMBER)
 		finding = classify_mx_owner(path);
 	else
 		finding = plain(classify_mx_host(path, record.host));
 	finding.preference = record.preference;
 	finding_set_name(finding.host, record.host);
-	return finding;
+	return finding.code == FINDING_MX_ELSEWHERE ? invite_mx(path, finding) : finding;
 }
 
 /* --- STAGE_HOME --- */
@@ -458,10 +467,10 @@ static const struct {
         [STAGE_HOME] = {diagnose_home, relays_heard_ms},
 };
 
-/* Tests whether a diagnosis tells the operator to add our name to the MX. */
+/* Tests whether a diagnosis tells the operator to add our name to the MX, or lets the doctor do so. */
 static bool invites_mx(enum finding_code code)
 {
-	return code == FINDING_MX_ABSENT || code == FINDING_MX_ELSEWHERE;
+	return code == FINDING_MX_ABSENT || code == FINDING_MX_ELSEWHERE || code == FINDING_MX_STS_POLICY;
 }
 
 /* Returns how much a diagnosis speaks against setting the MX now. A test that cannot be made does not. */

@@ -26,6 +26,7 @@ static void clear_preferred(struct mx_status *status)
 static void status_fini(struct mx_status *status)
 {
 	clear_preferred(status);
+	free(status->relay_records);
 	free(status->domain);
 	free(status->host);
 	free(status->reason);
@@ -267,9 +268,25 @@ static const struct mx_record *find_owner(
 	return best;
 }
 
-/* Stores the hosts with the lowest preference, if that is lower than the owner's. */
-static void store_preferred(
-        struct mx_status *status, const struct mx_answer *answer, const struct mx_record *owner_record)
+static void store_relay_records(
+        struct mx_status *status, const struct settings *settings, const struct mx_answer *answer)
+{
+	status->relay_record_count = 0;
+	if (!settings_claims(settings, status->domain))
+		return;
+	for (unsigned i = 0; i < answer->record_count; i++) {
+		struct mx_record *record;
+
+		if (!settings_is_pool_host(settings, answer->records[i].host))
+			continue;
+		record = array_add(&status->relay_records, &status->relay_record_count, sizeof *record);
+		*record = answer->records[i];
+	}
+}
+
+/* Stores the hosts with the lowest preference, if that is lower than the owner's and they are no relays. */
+static void store_preferred(const struct settings *settings, struct mx_status *status,
+        const struct mx_answer *answer, const struct mx_record *owner_record)
 {
 	clear_preferred(status);
 	if (owner_record == NULL)
@@ -278,7 +295,8 @@ static void store_preferred(
 		const struct mx_record *record = &answer->records[i];
 
 		if (record->preference == answer->records[0].preference &&
-		        record->preference < owner_record->preference)
+		        record->preference < owner_record->preference &&
+		        !settings_is_pool_host(settings, record->host))
 			text_set(&status->preferred[status->preferred_count++], text_bytes(record->host));
 	}
 }
@@ -313,13 +331,16 @@ static void store_answer(struct mx_monitor *monitor, struct context *ctx, struct
 			                           .cause = verdict_names[verdict],
 			                           .reason = shown->host});
 	}
+	if (answer->sts != STS_RECORD_UNKNOWN || status->verdict == MX_VERDICT_UNKNOWN)
+		status->sts = answer->sts;
 	status->verdict = verdict;
 	memcpy(status->owner, owner, KEY16_SIZE);
 	text_set(&status->host, text_bytes(shown->host));
 	status->preference = shown->preference;
 	status->record_count = answer->record_count;
 	status->is_served_only_here = answer->is_served_only_here;
-	store_preferred(status, answer, owner_record);
+	store_relay_records(status, ctx->settings, answer);
+	store_preferred(ctx->settings, status, answer, owner_record);
 }
 
 /* Applies the outcome of one lookup. `answer` is NULL if the job returned none for this domain. */

@@ -49,7 +49,10 @@ struct mx_status {
 	unsigned record_count;
 	char *preferred[MX_PREFERRED_MAX]; /* the first hosts that senders try before the owner's */
 	unsigned preferred_count;
-	bool is_served_only_here; /* one of our domains, and all its name servers are this machine */
+	bool is_served_only_here;        /* one of our domains, and all its name servers are this machine */
+	enum sts_record sts;             /* stays as it was while it cannot be looked up */
+	struct mx_record *relay_records; /* of one of our domains: those that name a single host in a pool */
+	unsigned relay_record_count;
 
 	/* From the latest lookup. A job that fails as a whole shows nothing about a domain: MX_LOOKUP_OK. */
 	enum mx_lookup_status last_lookup;

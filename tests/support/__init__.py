@@ -8,6 +8,7 @@ smtp.py       SMTP client
 machine.py    one of several Debian hosts in a sandbox
 world.py      a small Internet: registrar, resolver, external sender
 router.py     a home router with NAT in that Internet
+acme.py       a certificate authority for the world
 browser.py    headless Chromium
 prometheus.py a real Prometheus with our rules
 community.py  members in that Internet, driven by the commands of the README

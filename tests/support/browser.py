@@ -71,7 +71,9 @@ class Browser:
 
     def open(self, url, width=1000, language="en", scheme="light"):
         """Loads a page in a window `width` pixels wide. `scheme` is "light" or "dark"."""
-        self._call("Emulation.setDeviceMetricsOverride", width=width, height=1, deviceScaleFactor=1, mobile=False)
+        self._call(
+            "Emulation.setDeviceMetricsOverride", width=width, height=1, deviceScaleFactor=1, mobile=False
+        )
         self._call("Emulation.setUserAgentOverride", userAgent="test", acceptLanguage=language)
         self._call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme}])
         self._call("Emulation.setScrollbarsHidden", hidden=True)

@@ -32,6 +32,12 @@ static struct node *node_at(const struct address *address)
 
 /* --- Jobs --- */
 
+static void answer_dane(struct dane_result *result)
+{
+	*result = (struct dane_result){array_copy(&cluster.world.dane, 1, sizeof cluster.world.dane), 1};
+	finding_set_name(result->answers->domain, "luz.test");
+}
+
 static void answer_mx(struct mx_result *result)
 {
 	struct mx_answer *answer = allocate(1, sizeof *answer);
@@ -39,6 +45,7 @@ static void answer_mx(struct mx_result *result)
 	*result = (struct mx_result){answer, 1};
 	finding_set_name(answer->domain, "luz.test");
 	answer->status = cluster.world.mx_status;
+	answer->sts = cluster.world.sts;
 	if (answer->status != MX_LOOKUP_OK) {
 		snprintf(answer->reason, sizeof answer->reason, "ns.luz.test: no answer");
 		return;
@@ -156,6 +163,8 @@ static void answer_job(struct node *node, const struct effect *effect)
 
 	if (result.type == JOB_MX_LOOKUP)
 		answer_mx(&result.mx);
+	else if (result.type == JOB_DANE_LOOKUP)
+		answer_dane(&result.dane);
 	else if (result.type == JOB_DELEGATION)
 		answer_delegation(&result.delegation);
 	else if (result.type == JOB_MTA_PROBE)

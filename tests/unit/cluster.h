@@ -54,6 +54,8 @@ struct cluster {
 	char canary_domain[DOMAIN_LENGTH_MAX + 1]; /* of the last canary that got a reply */
 	struct {
 		enum mx_lookup_status mx_status;
+		enum sts_record sts;
+		struct dane_answer dane;
 		struct mx_record mx[2];     /* of luz.test; host "": absent */
 		struct address luz_address; /* what the first name server gives for luz's name */
 	} world;

@@ -95,7 +95,8 @@ static void malformed_requests_are_refused(void **state)
 static void results_survive_a_round_trip(void **state)
 {
 	static const struct sample samples[] = {
-	        {JOB_MX_LOOKUP, "a.test served-only-here\na.test mx 0 .\na.test mx 10 x#y.test\nb.test none\n"
+	        {JOB_MX_LOOKUP, "a.test served-only-here\na.test mta-sts present\n"
+	                        "a.test mx 0 .\na.test mx 10 x#y.test\nb.test none\n"
 	                        "c.test no-answer ns.c.test: no answer\nd.test no-quorum\n"},
 	        {JOB_RELAY_PROBE, "confirmed\nforeign rejected\n"},
 	        {JOB_CANARY, "refused 554 5.7.1 No\n"},

@@ -59,6 +59,39 @@ static void each_mistake_in_the_mx_has_its_own_code(void **state)
 	expect_for_mx(cluster_mx(10, LUZ, ""), cluster_mx(50, ANA, ""), "ok");
 }
 
+static void no_mx_is_offered_while_it_would_end_dane_or_break_a_policy(void **state)
+{
+	(void)state;
+	cluster.world.sts = STS_RECORD_PRESENT;
+	cluster.world.dane = (struct dane_answer){
+	        .status = DANE_SIGNED, .hosts = {{"mail.luz.test", true}}, .host_count = 1};
+	core_check(cluster.nodes[LUZ].core, cluster.now);
+	expect_for_mx(old_mx, no_record, "mx_would_lose_dane");
+	cluster.world.dane.host_count = 2; /* a second MX without TLSA: there is nothing to lose */
+	core_check(cluster.nodes[LUZ].core, cluster.now);
+	expect_after(20, "mx_sts_policy");
+	expect_for_mx(no_record, no_record, "mx_sts_policy");
+	cluster.world.sts = STS_RECORD_UNKNOWN;
+	expect_for_mx(old_mx, no_record, "mx_sts_policy");
+	cluster.world.sts = STS_RECORD_ABSENT;
+	expect_for_mx(old_mx, no_record, "mx_elsewhere");
+}
+
+static void an_mx_for_mta_sts_must_name_a_friend(void **state)
+{
+	struct mx_record host = {.preference = 40};
+
+	(void)state;
+	cluster.world.sts = STS_RECORD_PRESENT;
+	expect_for_mx(cluster_mx(10, LUZ, ""), no_record, "mx_sts_uncovered");
+	snprintf(host.host, sizeof host.host, "ana-%s.mx.libre.test",
+	        key_short_text(cluster_view(ANA).key).text);
+	expect_for_mx(host, cluster_mx(50, LUZ, ""), "ok");
+	assert_string_equal(core_view_mx(cluster.nodes[LUZ].core, "luz.test").preferred_hosts, "");
+	snprintf(host.host, sizeof host.host, "ana-aaaaaaaa.mx.libre.test");
+	assert_string_equal(expect_for_mx(host, cluster_mx(50, LUZ, ""), "mx_former_relay")->host, host.host);
+}
+
 static void a_member_with_our_name_is_taken_for_our_old_server(void **state)
 {
 	(void)state;
@@ -158,6 +191,8 @@ static void a_name_server_that_gives_a_foreign_address_is_named(void **state)
 }
 
 UNIT_MAIN(CLUSTER_TEST(a_working_path_is_logged_once), CLUSTER_TEST(each_mistake_in_the_mx_has_its_own_code),
+        CLUSTER_TEST(no_mx_is_offered_while_it_would_end_dane_or_break_a_policy),
+        CLUSTER_TEST(an_mx_for_mta_sts_must_name_a_friend),
         CLUSTER_TEST(a_member_with_our_name_is_taken_for_our_old_server),
         CLUSTER_TEST(name_servers_that_disagree_matter_only_until_the_mx_is_known),
         CLUSTER_TEST(name_servers_that_stop_answering_are_diagnosed),

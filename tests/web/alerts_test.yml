@@ -162,3 +162,17 @@ tests:
       exp_annotations:
         summary: 'luz reports clock_skew'
         description: 'To see what to do, run there: meshctl status'
+
+- interval: 1m
+  input_series:
+  - series: 'meshd_signatures_remaining_seconds{instance="luz", pool="mx.libre.example"}'
+    values: 604800x4 518400x10
+  alert_rule_test:
+  - {alertname: MeshdSignaturesExpiring, eval_time: 4m}
+  - alertname: MeshdSignaturesExpiring
+    eval_time: 6m
+    exp_alerts:
+    - exp_labels: {instance: luz, pool: mx.libre.example, severity: critical}
+      exp_annotations:
+        summary: 'The DNSSEC signatures of mx.libre.example expire within a week'
+        description: 'Run on luz: meshctl dnssec'

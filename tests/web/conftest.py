@@ -22,7 +22,9 @@ class Site:
         self.meshctl = [build.meshctl, "--prefix", prefix, "--net", NET]
         self.reset()
         environment = {"TZ": "UTC", "MESHD_SHARE": build.share}
-        self.process = subprocess.Popen([*self.meshctl, "serve", "0"], env=environment, stdout=subprocess.PIPE)
+        self.process = subprocess.Popen(
+            [*self.meshctl, "serve", "0"], env=environment, stdout=subprocess.PIPE
+        )
         self.url = re.search(r"http://\S+", self.process.stdout.readline().decode())[0]
         self.port = int(re.search(r":(\d+)/", self.url)[1])
 

@@ -5,13 +5,14 @@ import re
 
 import pytest
 
-from tests.support import sandbox
+from tests.support import sandbox, schema
 from tests.support.build import SOURCE
 
 RULES, RULE_TESTS = SOURCE / "doc/alerts.yml", SOURCE / "tests/web/alerts_test.yml"
 
 # Numbers and flags of `status` that measure nothing, or that Prometheus keeps by itself.
-NOT_METRICS = {"time", "ingress_port", "quarantine_days", "is_self", "is_friend", "days", "cause", "preference"}
+NOT_METRICS = {"time", "ingress_port", "quarantine_days", "is_self", "is_friend", "preference"}
+NOT_METRICS |= {"days", "cause", "config_error"}  # history, and details of findings
 
 
 def metric_names(text):
@@ -51,6 +52,22 @@ def test_a_state_has_one_series_for_each_value(site):
 def test_every_metric_has_a_sample(site):
     text = site.request("/metrics").text
     assert set(re.findall(r"^(\w+)\{", text, re.M)) == metric_names(text)
+
+
+def numeric_fields(shape):
+    """Yields the name of each number and flag that a part of the JSON Schema has, outside of findings."""
+    for name, child in shape.get("items", shape).get("properties", {}).items():
+        reference = child.get("items", child).get("$ref", "#/$defs/finding").rpartition("/")[2]
+        if reference != "finding":
+            child = schema.SCHEMA["$defs"][reference]
+        if name not in NOT_METRICS:
+            yield from [name] if child.get("type") in ("integer", "boolean") else numeric_fields(child)
+
+
+def test_the_saved_status_has_every_number_and_flag_of_the_schema(site):
+    """So that the next test notices a new field."""
+    saved = {key for _, key in measurements(site.status)}
+    assert set(numeric_fields(schema.SCHEMA["$defs"]["status"])) - saved == set()
 
 
 def test_every_number_and_flag_of_status_is_in_a_metric(site):

@@ -21,7 +21,8 @@ def test_a_tunnel_may_change_the_port(site, host):
 
 @pytest.mark.parametrize("path", PATHS)
 @pytest.mark.parametrize(
-    "host", ["eve.example", "localhost.eve.example", "127.0.0.1.eve.example:80", "localhost:1@eve.example", ""]
+    "host",
+    ["eve.example", "localhost.eve.example", "127.0.0.1.eve.example:80", "localhost:1@eve.example", ""],
 )
 def test_a_name_that_was_rebound_to_loopback_gets_nothing(site, path, host):
     response = site.request(path, Host=host)
@@ -64,7 +65,11 @@ def test_without_meshd_both_resources_say_so(site):
         None,
         [1, None],
         {"domains": [1, {"stages": [1]}], "warnings": [[]], "relay_paths": [1] * 99, "ingress": 1},
-        {"time": -(2**63), "domains": [{}], "relay_paths": [{"days": [{"time": 2**63 - 1, "messages": -1}]}]},
+        {
+            "time": -(2**63),
+            "domains": [{}],
+            "relay_paths": [{"days": [{"time": 2**63 - 1, "messages": -1}]}],
+        },
     ],
 )
 def test_an_answer_of_the_wrong_shape_is_no_crash_and_never_green(site, answer):
@@ -76,5 +81,7 @@ def test_an_answer_of_the_wrong_shape_is_no_crash_and_never_green(site, answer):
 
 def test_a_port_that_is_taken_or_invalid_is_an_error(site):
     for port, status in ((site.port, 1), (65536, 2), ("http", 2)):
-        done = subprocess.run([*site.meshctl, "serve", str(port)], capture_output=True, timeout=60, check=False)
+        done = subprocess.run(
+            [*site.meshctl, "serve", str(port)], capture_output=True, timeout=60, check=False
+        )
         assert done.returncode == status and b"meshctl serve" in done.stderr

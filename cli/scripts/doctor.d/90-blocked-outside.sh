@@ -6,7 +6,8 @@
 findings='home_port_blocked public_port_blocked'
 
 # The faults that have no bearing on whether this machine can be reached.
-unrelated='"tinc_address_stale", "parent_zone_down", "spf_mx", "mta_sts_policy", "ntp_off", "ntp_missing"'
+unrelated='"tinc_address_stale", "parent_zone_down", "spf_mx", "certificate_expires", "ntp_off",
+	"ntp_missing"'
 
 # status_text CODES: prints the text of the first finding of `status` with one of these codes, given as JSON.
 status_text() {
@@ -15,7 +16,8 @@ status_text() {
 }
 
 run_check() {
-	! was_reported ".severity == \"fault\" and (.id | IN($unrelated) | not)" || return 0
+	! was_reported ".severity == \"fault\" and (.id | IN($unrelated) or test(\"^mta_sts\") | not)" ||
+		return 0
 	status=$(translated_meshctl --json status 2>/dev/null)
 
 	text=$(status_text '"home_unreachable", "home_refuses", "relay_cannot_deliver"')

@@ -48,6 +48,8 @@ if [ ! -e "$etc/mx.pem" ] || [ ! -e "$mx_key_copy" ]; then
 fi
 if [ -e "$next" ]; then
 	require_published
+	[ ! -e "$acme_options" ] || has_valid_certificate "$next" 0 2>/dev/null ||
+		die "The next key has no valid certificate yet. Type: meshctl setup certificate"
 	show_next_key
 else
 	announce_next_key

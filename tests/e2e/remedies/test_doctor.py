@@ -125,27 +125,6 @@ def test_the_spf_record_relies_on_the_mx(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("doctor:mta_sts_policy")
-def test_an_mta_sts_policy_names_only_the_old_mx(community, luz, operator):
-    """The doctor warns while the old MX is still there."""
-
-    def publish_policy(host):
-        policy = f"version: STSv1\nmode: enforce\nmx: {host}\nmax_age: 86400\n"
-        luz.write("/etc/sts/.well-known/mta-sts.txt", policy)
-        community.set_mx(LUZ, f"5 {host}.", f"10 {community.mx('luz')}.")
-        community.add_records(LUZ, f"mta-sts A {luz.public}")
-
-    community.set_zone("rosa.example", f"mail A {community['rosa'].public}")
-    publish_policy(f"mail.{LUZ}")
-    luz.sh(
-        "cd /etc/sts && openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out cert -subj /CN=sts "
-        f"-addext subjectAltName=DNS:mta-sts.{LUZ} && cat cert >>/etc/ssl/certs/ca-certificates.crt"
-    )
-    luz.sh("cd /etc/sts; setsid openssl s_server -accept 443 -cert cert -key key -WWW >/dev/null 2>&1 &")
-    operator.by_hand("doctor:mta_sts_policy", lambda _: publish_policy("mail.rosa.example"))
-    operator.repair("luz")
-
-
 @pytest.mark.remedy("doctor:ntp_off")
 def test_ntp_is_off(luz, operator):
     luz.write("/usr/local/bin/timedatectl", FAKE_TIMEDATECTL, 0o755)

@@ -1,0 +1,232 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+#
+# The MTA-STS policy (RFC 8461) and the MX records of each own domain fit its relays.
+#
+# No CA can certify KEY16.POOL, since that name leads to many servers. So policy and MX name each relay that
+# has a certificate for its own host name. One step is printed at a time, and none costs mail: the policy
+# permits a host before the MX names it. With --mta-sts, a domain without a policy is offered one.
+findings='mta_sts_unreadable mta_sts_no_certificate mta_sts_policy mta_sts_mx mta_sts_offer'
+
+HOST_PREFERENCE=40 MEMBER_PREFERENCE=50 # after the old MX, and before KEY16.POOL as `status` prints it
+MAX_AGE=604800                          # a week
+RELAYS_MIN=2                            # for a new policy: one relay alone could take all that mail
+
+# Lists are strings with one item a line. Patterns and host names come from others; globbing is off.
+
+# is_listed ITEM LIST
+is_listed() {
+	printf '%s\n' "$2" | grep -qxF -e "$1"
+}
+
+# sorted ITEM...: prints the list of the items.
+sorted() {
+	printf '%s\n' "$@" | grep . | sort -u
+}
+
+# --- Certificates ---
+
+# handshake ADDRESS HOST [OPTION...]: succeeds if STARTTLS does, with HOST as the server name.
+handshake() (
+	address=$1 server_name=$2
+	shift 2
+	case $address in *:*) address=[$address] ;; esac
+	as_meshd timeout 15 openssl s_client -starttls smtp -name "$(hostname -f)" -connect "$address:25" \
+		-servername "$server_name" "$@" >/dev/null 2>&1
+)
+
+# certificate_state HOST [VPN_ADDRESS]: prints "valid", "invalid", or "unknown" if HOST cannot be reached.
+# The VPN serves a home whose provider blocks port 25.
+certificate_state() {
+	for address; do
+		if handshake "$address" "$1" -verify_hostname "$1" -verify_return_error; then
+			echo valid && return
+		elif handshake "$address" "$1"; then
+			echo invalid && return
+		fi
+	done
+	echo unknown
+}
+
+# test_relays: prints "STATE HOST" for each of our relays that is not broken. An MX record for a host name
+# stays when the relay leaves KEY16.POOL, so a broken relay must not have one.
+test_relays() {
+	printf '%s' "$status" |
+		jq -r '.relay_paths[] | select(.state != "broken") | "\(.host) \(.vpn_address)"' |
+		grep -x '[a-z0-9][a-z0-9.-]* [0-9a-f.:]*' | while read -r relay_host relay_address; do
+		echo "$(certificate_state "$relay_host" "$relay_address" </dev/null) $relay_host" &
+	done
+}
+
+# relays_with STATE: prints their host names.
+relays_with() {
+	printf '%s\n' "$relay_states" | sed -n "s/^$1 //p" | sort
+}
+
+# --- The policy and the records ---
+
+# fetch_policy: prints the domain's policy, or why it cannot be read and fails. No redirect (RFC 8461 3.3).
+fetch_policy() {
+	as_meshd curl -fsS --max-time 20 --max-filesize 65536 "$policy_url" 2>&1
+}
+
+# policy_field NAME: prints each valid value of a field of $policy, in lower case.
+policy_field() {
+	printf '%s\n' "$policy" | tr -d '\r' |
+		sed -n "s/^$1:[[:blank:]]*\([[:alnum:]*.-]*\)[[:blank:]]*$/\L\1/p"
+}
+
+# wanted_relays: prints the host names that policy and MX should have. A relay that cannot be reached now
+# stays as it is.
+wanted_relays() {
+	relays_with valid
+	for relay_host in $(relays_with unknown); do
+		! is_listed "$relay_host" "$patterns" || echo "$relay_host"
+	done
+}
+
+# is_in_pool NAME
+is_in_pool() {
+	for pool in $pools; do
+		case $1 in *."$pool") return 0 ;; esac
+	done
+	return 1
+}
+
+# outside_pool NAME...: prints the names and patterns that are not in a pool.
+outside_pool() {
+	for each; do is_in_pool "$each" || echo "$each"; done
+}
+
+# print_policy MODE PATTERN...
+print_policy() {
+	translate "serve this text at %s:" "$policy_url"
+	printf 'version: STSv1\nmode: %s\nmax_age: %s\n' "$1" "${max_age:-$MAX_AGE}"
+	shift
+	printf 'mx: %s\n' "$@"
+}
+
+print_txt_record() {
+	printf '_mta-sts.%s. TXT "v=STSv1; id=%s"\n' "$domain" "$(date -u +%Y%m%d%H%M%S)"
+}
+
+# print_mx_records HOST...: prints all MX records that the domain should have, with these relays.
+print_mx_records() {
+	translate "give %s these MX records, and no others:" "$domain"
+	printf '%s\n' "${records:-10 $domain}" | while read -r preference mx_host; do
+		is_in_pool "$mx_host" || echo "$domain. MX $preference $mx_host."
+	done
+	for mx_host; do echo "$domain. MX $HOST_PREFERENCE $mx_host."; done
+	echo "$domain. MX $MEMBER_PREFERENCE $(member_name)."
+}
+
+# --- The steps ---
+
+# report ID REMEDY FORMAT [ARG...]: is `fault` if senders enforce the policy, else `advise`.
+report() {
+	if [ "$sts_mode" = enforce ]; then fault "$@"; else advise "$@"; fi
+}
+
+ask_for_certificates() {
+	translate "ask your friends who relay to type: meshctl setup certificate"
+}
+
+# shellcheck disable=SC2046,SC2086 # one host a word
+offer_policy() {
+	relays=$(relays_with valid)
+	if [ "$(echo "$relays" | grep -c .)" -lt $RELAYS_MIN ]; then
+		advise mta_sts_no_certificate "$(ask_for_certificates)" \
+			"MTA-STS for %s needs %s relays with a valid certificate." "$domain" $RELAYS_MIN
+		return
+	fi
+	own_hosts=$(for mx_host in $(outside_pool $hosts); do
+		[ "$(certificate_state "$mx_host")" != valid ] || echo "$mx_host"
+	done)
+	remedy=$(
+		print_mx_records $relays
+		translate "Then %s" "$(print_policy enforce $own_hosts $relays)"
+		translate "When the TTL of the old MX records is over, add:"
+		print_txt_record
+	)
+	advise mta_sts_offer "$remedy" "%s has no MTA-STS policy. These steps give it one." "$domain"
+}
+
+# shellcheck disable=SC2046,SC2086 # one host a word
+check_policy() {
+	relays=$(sorted $(wanted_relays))
+	wanted=$(sorted $(outside_pool $patterns) $relays)
+	if [ -z "$relays" ] && { [ "$sts_mode" = enforce ] || [ "$is_named" = yes ]; }; then
+		report mta_sts_no_certificate "$(ask_for_certificates)" \
+			"%s has an MTA-STS policy, but none of your relays shows a valid certificate. \
+			Senders that enforce the policy, such as Gmail, cannot use them. \
+			Keep your old MX." "$domain"
+	elif [ -n "$relays" ] && [ "$wanted" != "$patterns" ]; then
+		remedy=$(
+			print_policy "$sts_mode" $wanted
+			translate "Then replace the TXT record by:"
+			print_txt_record
+			translate "Then type: meshctl doctor"
+		)
+		report mta_sts_policy "$remedy" "The MTA-STS policy of %s does not name exactly your relays \
+			that have a valid certificate." "$domain"
+	else
+		check_records $relays
+	fi
+}
+
+# check_records HOST...: reports unless the MX hosts in a pool are exactly these and our own name.
+# shellcheck disable=SC2046,SC2086 # one host a word
+check_records() {
+	[ "$(sorted $(outside_pool $hosts) "$@" "$(member_name)")" != "$hosts" ] || return 0
+	report mta_sts_mx "$(print_mx_records "$@" && translate "Then type: meshctl check")" \
+		"The MTA-STS policy of %s is in order, but the MX records do not fit it yet." "$domain"
+}
+
+# shellcheck disable=SC2046 # one pattern a word
+check_domain_with_policy() {
+	policy=$(fetch_policy) && [ "$(policy_field version)" = stsv1 ] && sts_mode=$(policy_field mode)
+	max_age=$(policy_field max_age | grep -x -m 1 '[0-9]*')
+	patterns=$(sorted $(policy_field mx))
+	case $sts_mode in
+	enforce | testing) check_policy ;;
+	none) check_records ;;
+	*)
+		remedy=$(translate "serve the policy at %s. If you have had none for longer than its \
+			max_age, delete the TXT record _mta-sts.%s" "$policy_url" "$domain")
+		first_line=$(printf '%s\n' "$policy" | head -n 1 | cut -c -200)
+		fault mta_sts_unreadable "$remedy" "%s announces an MTA-STS policy that cannot be read. \
+			Senders may still enforce their copy. The answer begins:
+			> %s" "$domain" "$first_line"
+		;;
+	esac
+}
+
+# may_print_records: succeeds if the MX names us, or if `meshctl status` leaves only MTA-STS in the way of
+# that. While an earlier stage is broken, the states of the relays say nothing about them.
+may_print_records() {
+	printf '%s' "$status" | jq -e --arg domain "$domain" --arg named "$is_named" '.domains[]
+		| select(.domain == $domain)
+		| .diagnosis.code == "mx_sts_policy" or ($named == "yes" and
+			all(.stages[] | select(.stage | IN("mta", "relays", "dns")); .state != "broken"))
+		' >/dev/null
+}
+
+run_check() {
+	set -f
+	relay_states=''
+	for domain in $domains; do
+		sts_mode='' max_age='' is_named=no
+		policy_url=https://mta-sts.$domain/.well-known/mta-sts.txt
+		answer=$(echo "$domain" | meshd_job mx-lookup 2>/dev/null)
+		is_listed "$domain mta-sts present" "$answer" && has_policy=yes || has_policy=no
+		[ "$has_policy" = yes ] || [ -n "${MESHD_OFFER_MTA_STS:-}" ] || continue
+
+		records=$(printf '%s\n' "$answer" | sed -n 's/^[^ ]* mx //p')
+		hosts=$(printf '%s\n' "$records" | cut -d ' ' -f 2 | sort -u)
+		! is_listed "$(member_name)" "$hosts" || is_named=yes
+		status=$(meshctl --net "$net" --json status 2>/dev/null)
+		may_print_records || continue
+		[ -n "$relay_states" ] || relay_states=$(test_relays)
+		if [ "$has_policy" = yes ]; then check_domain_with_policy; else offer_policy; fi
+	done
+}

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
+#
+# Gets a CA's certificate for this relay's host name in the pool, so that friends can name the relay in an
+# MTA-STS policy. It is issued for the MX key, which DANE pins, and replaces only that key's certificate.
+# meshd-certificate@NET.timer runs this part daily. lego speaks ACME; the key is never given to it.
+set -eu
+part=certificate
+state=/var/lib/meshd-acme/$net # lego's account
+
+RENEW_DAYS=20  # before it expires; Let's Encrypt's certificates will last 45 days
+GIVE_UP_DAYS=3 # some senders that check DANE refuse an expired certificate, but no self-signed one
+
+write_options() {
+	[ ! -e "$acme_options" ] || return 0
+	plan_change "%s: options for lego. With them you accept the terms of Let's Encrypt, at \
+		https://letsencrypt.org/repository/, and port 80 must be open." "$acme_options" || return 0
+	journal file "$acme_options"
+	cat >"$acme_options" <<END
+# Options of lego(1), for: meshctl setup certificate
+--accept-tos --email postmaster@$(hostname -f)
+# lego listens at port 80. If a web server is there, add: --http.webroot /var/www/html
+--http
+END
+}
+
+# request_chain KEY_FILE: has lego store a new certificate for the key, with its chain, as $chain.
+request_chain() {
+	install -d -m 700 "$state"
+	# shellcheck disable=SC2046 # one name a word
+	names=$(printf 'DNS:%s,' $(host_names))
+	openssl req -new -key "$1" -subj "/CN=$(host_names | head -n 1)" -addext "subjectAltName=${names%,}" \
+		-out "$state/request.pem" || return 1
+	chain=$state/certificates/$(host_names | head -n 1).crt
+	# shellcheck disable=SC2046 # one option a word
+	lego --path "$state" --csr "$state/request.pem" $(sed 's/#.*//' "$acme_options") run \
+		>"$state/log" 2>&1 || return 1
+	# A chain for another key would end TLS at port 25.
+	[ "$(openssl x509 -in "$chain" -noout -pubkey)" = "$(openssl pkey -in "$1" -pubout)" ] &&
+		has_valid_certificate "$chain" 0 2>>"$state/log"
+}
+
+# Gives the MTA the certificates that mx.pem has now.
+show_certificate() {
+	! cmp -s "$etc/mx.pem" "$mx_key_copy" || return 0
+	copy_mx_key "$etc/mx.pem"
+	[ "$mta" != postfix ] || postfix reload 2>/dev/null || : # Exim reads the file for each connection
+}
+
+# ensure_certificate KEY_FILE
+ensure_certificate() {
+	! has_valid_certificate "$1" $RENEW_DAYS 2>/dev/null || return 0
+	plan_change "%s: a new certificate for %s, renewed automatically." "$1" "$(host_names | xargs)" ||
+		return 0
+	entry="certificate$tab$etc$tab$mx_key_copy"
+	has_line "$journal_dir/$part" "$entry" || journal "$entry"
+	if request_chain "$1"; then
+		replace_certificates "$1" <"$chain"
+		show_certificate
+		return
+	fi
+	if ! openssl x509 -in "$1" -noout -checkend $((GIVE_UP_DAYS * 86400)) >/dev/null; then
+		self_sign "$1"
+		show_certificate
+	fi
+	die "No valid certificate was issued. Check %s, and that the Internet reaches port 80. The log in %s \
+		ends with:
+		%s" "$acme_options" "$state/log" "$(tail -n 3 "$state/log" | sed 's/^/> /')"
+}
+
+if [ ! -e "$etc/mx.pem" ] || [ ! -e "$mx_key_copy" ] || [ -z "$pools" ]; then
+	die "Only a relay needs a certificate. Type: meshctl setup relay"
+fi
+command -v lego >/dev/null || die "Install the package lego first."
+write_options
+ensure_certificate "$etc/mx.pem"
+[ ! -e "$etc/mx-next.pem" ] || ensure_certificate "$etc/mx-next.pem"
+finish

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/mx_guard.h"
+
+#include <string.h>
+
+/* Tests whether every MX host has TLSA records. If one has none, there is no protection to lose. */
+static bool has_dane(const struct dane_answer *answer)
+{
+	return dane_find_host(answer, true) != NULL && dane_find_host(answer, false) == NULL;
+}
+
+struct finding mx_guard_before(
+        const struct context *ctx, const struct health_inputs *inputs, const struct mx_status *mx)
+{
+	const struct dane_answer *dane = dane_monitor_get(inputs->dane, mx->domain);
+	enum finding_code code = FINDING_NONE;
+
+	if (dane == NULL || mx->sts == STS_RECORD_UNKNOWN)
+		code = FINDING_MX_PENDING;
+	else if (has_dane(dane) &&
+	         !pool_has_ds(dnssec_monitor_get(inputs->dnssec, ctx->settings->pools[0].text)))
+		code = FINDING_MX_WOULD_LOSE_DANE;
+	else if (mx->sts == STS_RECORD_PRESENT)
+		code = FINDING_MX_STS_POLICY;
+	return finding_make(code, NULL, NULL);
+}
+
+/* Tests whether the first label of `host` ends as a host name of `key` does: with "-" and KEY8 (SPEC 3.6). */
+static bool is_host_of(const char *host, const uint8_t key[KEY_SIZE])
+{
+	size_t length = strcspn(host, ".");
+
+	return length > KEY_SHORT_LENGTH && host[length - KEY_SHORT_LENGTH - 1] == '-' &&
+	       memcmp(host + length - KEY_SHORT_LENGTH, key_short_text(key).text, KEY_SHORT_LENGTH) == 0;
+}
+
+/* Tests whether `host` is ours or a friend's. It needs no card, so it also holds right after a start. */
+static bool is_trusted_host(const struct context *ctx, const char *host)
+{
+	const struct settings *settings = ctx->settings;
+
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		const uint8_t *key = settings->friends[i].key;
+
+		if (is_host_of(host, key) && settings_blocked(settings, key) == NULL)
+			return true;
+	}
+	return is_host_of(host, ctx->key);
+}
+
+/* Tests whether `host` is a relay that we withdrew because it refuses or keeps mail. Senders skip a dead one.
+ */
+static bool is_harmful_host(const char *host, const struct relay_health *relays, unsigned count)
+{
+	for (unsigned i = 0; i < count; i++) {
+		const struct canary_failure *failure = relays[i].failure;
+
+		if (is_host_of(host, relays[i].relay->key) && relays[i].evidence.state == EVIDENCE_BROKEN &&
+		        relays[i].exclusion == EXCLUSION_NOT_LISTED && failure != NULL)
+			return failure->outcome == CANARY_REFUSED || failure->outcome == CANARY_ACCEPTED;
+	}
+	return false;
+}
+
+struct finding mx_guard_after(const struct context *ctx, const struct mx_status *mx,
+        const struct relay_health *relays, unsigned relay_count)
+{
+	for (unsigned i = 0; i < mx->relay_record_count; i++) {
+		const struct mx_record *record = &mx->relay_records[i];
+		struct finding finding = finding_make(FINDING_MX_FORMER_RELAY, NULL, NULL);
+
+		if (is_trusted_host(ctx, record->host) && !is_harmful_host(record->host, relays, relay_count))
+			continue;
+		finding.preference = record->preference;
+		finding_set_name(finding.host, record->host);
+		return finding;
+	}
+	if (mx->sts == STS_RECORD_PRESENT && mx->record_count == 1)
+		return finding_make(FINDING_MX_STS_UNCOVERED, NULL, NULL);
+	return finding_make(FINDING_NONE, NULL, NULL);
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * MX guard: what DANE and MTA-STS require of an own domain's MX records (SPEC 9.11, 9.12). path_check.c asks
+ * it before it invites the operator to add our name, and again once the MX has that name.
+ *
+ * meshd knows only whether a domain announces an MTA-STS policy. The policy itself is on a web server, and
+ * `meshctl doctor` reads it.
+ *
+ * No I/O, clock or global state.
+ */
+#pragma once
+
+#include "proto/health/relay_health.h"
+
+/* Returns why adding our name to the MX could cost mail or protection now, or FINDING_NONE. */
+struct finding mx_guard_before(
+        const struct context *ctx, const struct health_inputs *inputs, const struct mx_status *mx);
+
+/* Returns what is wrong with the other records of an MX that names us, or FINDING_NONE. */
+struct finding mx_guard_after(const struct context *ctx, const struct mx_status *mx,
+        const struct relay_health *relays, unsigned relay_count);

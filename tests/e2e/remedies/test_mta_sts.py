@@ -1,0 +1,231 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""luz joins with a domain that has DANE and an enforced MTA-STS policy, and keeps both.
+
+ana relays with Postfix, paz with Exim. They get their certificates from Pebble, by lego. The external
+sender follows policies with postfix-mta-sts-resolver.
+"""
+
+import re
+
+import pytest
+
+from tests.e2e import scenario
+from tests.e2e.operator import doctor_findings
+from tests.e2e.remedies.helpers import raise_firewall
+from tests.e2e.scenario import LUZ
+from tests.support import acme, dnssec
+from tests.support.community import Community
+from tests.support.sandbox import wait_until
+from tests.support.world import NET, POOL
+
+pytestmark = [pytest.mark.sandbox(seconds=240), pytest.mark.ordered]
+
+ETC = f"/etc/meshd/{NET}"
+POLICY = "/etc/sts/.well-known/mta-sts.txt"
+STS_RECORD = '_mta-sts.luz.example. TXT "v=STSv1; id=1"'
+OLD_MX = f"{LUZ}. MX 10 mail.{LUZ}."
+
+
+def set_records(community, kind, *records):
+    """Replaces luz's records of one type."""
+    kept = [line for line in community.zones[LUZ].splitlines() if f" {kind} " not in line]
+    community.set_zone(LUZ, "\n".join((*kept, *records)))
+    community.registrar.sh("systemctl restart unbound")  # in place of waiting for the TTL
+
+
+def start_policy_server(community):
+    luz = community["luz"]
+    certificate = acme.create_web_certificate(luz, "/etc/sts", f"mta-sts.{LUZ}")
+    for machine in (luz, community.external):
+        acme.trust(machine, certificate)
+    luz.sh("cd /etc/sts; setsid openssl s_server -accept 443 -cert cert -key key -WWW >/dev/null 2>&1 &")
+    community.add_records(LUZ, f"mta-sts A {luz.public}", STS_RECORD)
+
+
+def make_sender_follow_policies(external):
+    external.write("/etc/mta-sts-daemon.yml", "cache_grace: 0\n")
+    external.sh("setsid mta-sts-daemon >/var/log/mta-sts.log 2>&1 &")
+    wait_until("the policy daemon listens", lambda: external.sh("ss -Hlnt 'sport = :8461'"))
+    external.sh(
+        f"postconf -e smtp_tls_CAfile={acme.TRUSTED} smtp_tls_loglevel=1 smtp_tls_session_cache_database= "
+        "smtp_tls_security_level=may smtp_tls_policy_maps=socketmap:inet:127.0.0.1:8461:postfix; "
+        "systemctl restart postfix"
+    )
+
+
+@pytest.fixture(scope="module")
+def community(build):
+    community = Community(build, vpn="bridge")
+    scenario.ana_founds_the_community(community)
+    paz = community.join("paz", 13, "--public-address 203.0.113.13 --relay yes --publish no --mta exim")
+    paz.install_exim()
+    paz.sh("systemctl start exim4")
+    community.befriend("ana", "paz")
+    community.type("paz", "meshctl setup relay --yes")
+    community.join("luz", 21, "--relay no --publish no")
+    community.host_domains("luz", LUZ)
+    acme.start(community)
+    start_policy_server(community)
+    dnssec.sign_world(community)
+    community.add_records(LUZ, f"_25._tcp.mail TLSA 3 1 1 {64 * '0'}")
+    community.befriend("luz", "ana", "paz")
+    community.type("luz", f"meshctl domain add {LUZ}")
+    return community
+
+
+def host_name(community, name):
+    return f"{name}-{community.mx(name)[:8]}.{POOL}"
+
+
+def wait_for_doctor(community, name, code):
+    """Returns the doctor's finding with this id, once it is the only one about MTA-STS or certificates."""
+
+    def find():
+        found = [each for each in doctor_findings(community, name) if re.search("sts|cert", each.code)]
+        assert [each.code for each in found] == ([f"doctor:{code}"] if code else []), found
+        return found or [None]
+
+    return wait_until(f"{name}'s doctor finds {code}", find, interval=3)[0]
+
+
+def follow(community, remedy):
+    """Publishes the policy and the records that a remedy has."""
+    if policy := re.search(r"^version: .*\n(\w+: .*\n)+", remedy, re.M):
+        community["luz"].write(POLICY, policy[0])
+    for kind in ("MX", "TXT"):
+        if records := re.findall(rf"^\S+\. {kind} .*", remedy, re.M):
+            set_records(community, kind, *records)
+
+
+def assert_no_mx_is_offered(community):
+    assert " MX 50 " not in community["luz"].sh("meshctl status; meshctl doctor", check=False)
+
+
+def deliver_verified(community, relay):
+    """Sends a message while only this relay can be reached. The sender must verify its host name."""
+    external, address = community.external, community[relay].public
+    others = [machine.public for machine in community.members.values() if machine.name != relay]
+    rule = f"ip daddr {{ {', '.join(others)} }} tcp dport 25 reject"
+    external.run("nft", f"table ip t {{ chain c {{ type filter hook output priority 0; {rule}; }}; }}")
+    external.sh(": >/var/log/mail.log")
+    community.mail.deliver(f"marta@{LUZ}")
+    external.sh("nft flush ruleset")
+    verified = f"Verified TLS connection established to {host_name(community, relay)}[{address}]"
+    assert verified in external.read("/var/log/mail.log")
+
+
+@pytest.mark.remedy("mx_would_lose_dane")
+def test_no_mx_is_printed_while_the_pool_has_no_ds(community):
+    assert community.wait_for_finding("luz", "mx_would_lose_dane")["remedy"].endswith("type: meshctl dnssec")
+    assert_no_mx_is_offered(community)
+    dnssec.turn_on(community, "ana")
+    community["luz"].sh("meshctl check")
+
+
+@pytest.mark.remedy("mx_sts_policy", "doctor:mta_sts_unreadable")
+def test_status_sends_her_to_the_doctor_and_neither_prints_an_mx(community):
+    community.wait_for_finding("luz", "mx_sts_policy")
+    url = wait_for_doctor(community, "luz", "mta_sts_unreadable").extract(r"serve the policy at (\S+)\.")
+    assert url.endswith(POLICY.removeprefix("/etc/sts"))
+    assert_no_mx_is_offered(community)
+    community["luz"].write(POLICY, f"version: STSv1\r\nmode: enforce\r\nmx: mail.{LUZ}\r\nmax_age: 86400\r\n")
+
+
+@pytest.mark.remedy("doctor:mta_sts_no_certificate", "doctor:certificate_expires")
+def test_the_relays_get_certificates_for_their_mx_keys(community):
+    command = wait_for_doctor(community, "luz", "mta_sts_no_certificate").command
+    assert_no_mx_is_offered(community)
+    keys = {name: community[name].sh(f"openssl pkey -in {ETC}/mx.pem") for name in ("ana", "paz")}
+    for name in keys:
+        assert "No valid certificate" in community[name].sh(f"{command} --yes", check=False)  # no such CA
+        community.type(name, f"echo --server {acme.DIRECTORY_URL} >>{ETC}/acme-options")
+    assert wait_for_doctor(community, "ana", "certificate_expires").remedy == command
+    for name, key in keys.items():
+        community.type(name, f"{command} --yes")
+        assert community[name].read(f"{ETC}/mx.pem").startswith(key)
+        assert "Nothing is missing" in community[name].sh(f"{command} --yes; meshctl setup relay --dry-run")
+
+
+@pytest.mark.remedy("doctor:mta_sts_policy", "doctor:mta_sts_mx")
+def test_the_policy_comes_first_and_then_the_mx(community):
+    policy = wait_for_doctor(community, "luz", "mta_sts_policy").remedy
+    expected = [host_name(community, "ana"), f"mail.{LUZ}", host_name(community, "paz")]
+    assert re.findall(r"^mx: (.*)", policy, re.M) == expected and " MX " not in policy
+    follow(community, policy)
+    records = wait_for_doctor(community, "luz", "mta_sts_mx").remedy
+    assert OLD_MX in records
+    follow(community, records)
+    community["luz"].sh("meshctl check")
+    community.wait_until_mail_arrives("luz")
+    wait_for_doctor(community, "luz", None)
+
+
+def test_the_same_keys_satisfy_a_sender_that_checks_dane(community):
+    dnssec.make_postfix_check_dane(community.external)
+    for relay in ("ana", "paz"):
+        deliver_verified(community, relay)
+
+
+def test_a_sender_that_enforces_the_policy_delivers_through_each_relay(community):
+    make_sender_follow_policies(community.external)
+    for relay in ("ana", "paz"):
+        deliver_verified(community, relay)
+
+
+@pytest.mark.remedy("mx_sts_uncovered", "doctor:mta_sts_mx")
+def test_her_name_alone_as_mx_is_not_green(community):
+    set_records(community, "MX", f"@ MX 10 {community.mx('luz')}.")
+    community["luz"].sh("meshctl check")
+    community.wait_for_finding("luz", "mx_sts_uncovered")
+    follow(community, wait_for_doctor(community, "luz", "mta_sts_mx").remedy)
+    community["luz"].sh("meshctl check")
+    community.wait_until_mail_arrives("luz")
+    assert "preferred_mx" not in community.status("luz")["domains"][0]
+
+
+@pytest.mark.remedy("doctor:mta_sts_offer")
+def test_a_domain_without_a_policy_is_offered_one_on_request(community):
+    """Her provider blocks port 25 now, so the doctor sees the certificates through the VPN."""
+    luz = community["luz"]
+    luz.run(
+        "nft", "table ip t { chain c { type filter hook output priority 0; oif wan tcp dport 25 reject; }; }"
+    )
+    set_records(community, "TXT")
+    luz.sh(f"rm {POLICY}")
+    wait_for_doctor(community, "luz", None)
+    follow(community, luz.sh("meshctl doctor --mta-sts", check=False))
+    assert re.findall(r"^mx: (\w+)-", luz.read(POLICY), re.M) == ["ana", "paz"]
+    wait_for_doctor(community, "luz", None)
+    deliver_verified(community, "ana")
+
+
+def test_a_certificate_is_renewed_in_time_and_never_shown_expired(community):
+    paz = community["paz"]
+
+    def run_timer_after(days):
+        paz.sh(f"faketime '+{days} days' meshctl setup certificate --yes", check=False)
+        return paz.sh("openssl x509 -noout -issuer -serial -in /etc/exim4/pool.pem")
+
+    first, renewed = run_timer_after(1), run_timer_after(acme.CERTIFICATE_DAYS - 15)
+    assert "Pebble" in renewed and renewed != first
+    raise_firewall(paz, "tcp dport != 80")
+    assert run_timer_after(acme.CERTIFICATE_DAYS - 15) == renewed
+    assert "Pebble" not in run_timer_after(acme.CERTIFICATE_DAYS - 1)
+    paz.sh("nft flush ruleset; meshctl setup certificate --yes")
+
+
+def test_the_doctor_notices_when_a_relay_gives_up_its_certificate(community):
+    community.type("paz", "meshctl undo certificate")
+    policy = wait_for_doctor(community, "luz", "mta_sts_policy").remedy
+    assert re.findall(r"^mx: (\w+)-", policy, re.M) == ["ana"]
+
+
+@pytest.mark.remedy("mx_former_relay")
+def test_a_blocked_relay_must_leave_the_mx(community):
+    community.type("luz", "meshctl block paz")
+    community.wait_for_finding("luz", "mx_former_relay")
+    record = re.search(r"delete this DNS record: (.*)", community["luz"].sh("meshctl status"))[1]
+    community.set_zone(LUZ, community.zones[LUZ].replace(record, ""))
+    community["luz"].sh("meshctl check")
+    community.wait_until_mail_arrives("luz")
+    deliver_verified(community, "ana")
