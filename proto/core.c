@@ -42,6 +42,7 @@ void core_destroy(struct core *core)
 	routes_fini(&core->routes);
 	name_routes_fini(&core->route_maps.names);
 	queue_monitor_fini(&core->queue);
+	queue_monitor_fini(&core->own_queue);
 	queue_flush_fini(&core->queue_flush);
 	recipient_maps_fini(&core->recipient_maps);
 	local_recipients_fini(&core->local_recipients);
@@ -120,6 +121,7 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	defect_monitor_refresh(&core->defects);
 	mta_monitor_refresh(&core->mta);
 	ingress_monitor_refresh(&core->ingress);
+	queue_monitor_watch_own_domains(&core->own_queue, copy);
 	delegation_refresh(&core->delegation);
 	dnssec_monitor_refresh(&core->dnssec);
 	dane_monitor_refresh(&core->dane);
@@ -254,6 +256,7 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 		break;
 	case JOB_QUEUE:
 		queue_monitor_on_result(&core->queue, ctx, result);
+		queue_monitor_on_result(&core->own_queue, ctx, result);
 		break;
 	case JOB_LIST_MESSAGES:
 		queue_listings_on_result(&core->listings, ctx, &core->peers, &core->routes, result);
@@ -351,7 +354,9 @@ void core_check(struct core *core, struct timestamp now)
 	ctx->now = now;
 	check_round_start(&core->check_round, now.mono_ms);
 	mta_monitor_refresh(&core->mta);
-	ingress_monitor_refresh(&core->ingress);
+	if (ctx->settings->domain_count > 0)
+		ingress_monitor_await_probe(&core->ingress, now);
+	queue_monitor_refresh(&core->own_queue, now.mono_ms);
 	relay_roster_refresh(&core->roster);
 	queue_monitor_refresh(&core->queue, now.mono_ms);
 	defect_monitor_refresh(&core->defects);

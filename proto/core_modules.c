@@ -268,11 +268,12 @@ static int64_t never_due(const struct core *core)
 static void run_queue_monitor(struct core *core)
 {
 	queue_monitor_run(&core->queue, &core->ctx);
+	queue_monitor_run(&core->own_queue, &core->ctx);
 }
 
 static int64_t queue_monitor_due(const struct core *core)
 {
-	return queue_monitor_deadline(&core->queue);
+	return min_ms(queue_monitor_deadline(&core->queue), queue_monitor_deadline(&core->own_queue));
 }
 
 static void run_reachability(struct core *core)
@@ -408,6 +409,7 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .routes = &core->routes,
 	        .route_maps = &core->route_maps,
 	        .queue = &core->queue,
+	        .own_queue = &core->own_queue,
 	        .defects = &core->defects,
 	        .home_monitor = &core->home_monitor,
 	        .relay_status = &core->relay_status,

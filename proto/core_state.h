@@ -36,6 +36,7 @@ struct core {
 	struct public_address public_address;     /* ours, if it changes */
 	struct mta_monitor mta;                   /* the local MTA */
 	struct queue_monitor queue;               /* its queue, by relayed domain */
+	struct queue_monitor own_queue;           /* the same, by own domain */
 	struct mx_monitor mx_monitor;             /* whom the MX of each domain names */
 	struct home_monitor home_monitor;         /* health of the next hops */
 	struct routes routes;                     /* the domains that we relay */

@@ -22,8 +22,9 @@ enum {
 enum server_state {
 	SERVER_STATE_UNKNOWN, /* not probed yet, or no domain is claimed */
 	SERVER_STATE_OK,
-	SERVER_STATE_NO_POSTMASTER, /* it answers, but does not accept postmaster: no refusal is final */
+	SERVER_STATE_NO_POSTMASTER, /* it refuses postmaster with 5xx: no refusal is final */
 	SERVER_STATE_DOWN,          /* no connection, greeting or verified TLS: relays get 421 */
+	SERVER_STATE_DEFERS,        /* it greets, and then answers 4xx */
 	SERVER_STATES
 };
 
@@ -50,12 +51,27 @@ struct canary_arrival {
 	uint8_t token[CANARY_TOKEN_SIZE];
 };
 
+/* Replies of one kind to real messages. */
+struct streak {
+	uint64_t count;           /* 0: there is none, and the rest means nothing */
+	int64_t first_s, last_s;  /* since 1970 */
+	char reason[REASON_SIZE]; /* the last reply */
+};
+
+/* What the server has answered since it last accepted a message (proto/ingress/streaks.h). */
+struct streaks {
+	struct streak deferred, refused;
+	bool is_fault; /* at the last deferral the server reported trouble of its own, or was silent */
+};
+
 struct ingress_status {
 	int64_t time_s; /* since 1970: when it was written */
 	bool is_listening;
 	char listen_reason[REASON_SIZE]; /* why not */
 	enum server_state server;
 	char server_reason[REASON_SIZE]; /* its reply, or why there is none; "" if SERVER_STATE_OK */
+	int64_t probed_ms;               /* wall clock: the latest finished round of probes began; 0: none */
+	struct streaks streaks;
 	enum client_visibility visibility;
 	bool accepts_ipv6; /* the server can see an IPv6 client */
 	uint64_t quarantine_count, quarantine_bytes;

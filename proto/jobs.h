@@ -170,7 +170,8 @@ struct home_probe_result {
 /* --- JOB_MTA_PROBE --- */
 
 struct mta_probe_result {
-	bool is_up;               /* it sends a greeting at port 25 of our VPN address */
+	bool is_up;        /* it begins a transaction at port 25 of our VPN address */
+	bool is_deferring; /* not up: it answers, but reports trouble of its own, such as a full disk */
 	char reason[REASON_SIZE]; /* why it is not up */
 
 	/* The driver could not list the local domains. Then `banner` and `local` are not set. */
@@ -329,6 +330,7 @@ struct roster_request {
 
 struct ingress_result {
 	bool has_listener;            /* some program listens at the port of the ingress */
+	bool is_disk_full;            /* the ingress has no space for an ordinary message */
 	struct ingress_status report; /* zeroed: the ingress has never written one */
 };
 

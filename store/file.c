@@ -108,3 +108,18 @@ bool file_replace(int directory, const char *name, const char *text, struct file
 	errno = error;
 	return is_done;
 }
+
+bool file_overwrite(int directory, const char *name, const char *text)
+{
+	int fd = openat(directory, name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+	size_t length = strlen(text);
+	struct stat status;
+
+	if (fd < 0)
+		return false;
+	bool is_done = fstat(fd, &status) == 0 && (off_t)length <= status.st_blocks * S_BLKSIZE &&
+	               write_all(fd, text, length) && ftruncate(fd, (off_t)length) == 0;
+
+	close(fd);
+	return is_done;
+}

@@ -35,3 +35,9 @@ char *file_read_at(int directory, const char *name);
  * crash the file is either old or new. Follows no symbolic link. The caller excludes other writers.
  */
 bool file_replace(int directory, const char *name, const char *text, struct file_access access);
+
+/*
+ * Overwrites an existing file in place, which needs no free space while the text fits into its blocks. A
+ * reader may see a mix of both texts. Follows no symbolic link.
+ */
+bool file_overwrite(int directory, const char *name, const char *text);

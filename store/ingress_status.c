@@ -7,9 +7,9 @@
 #include "proto/util/alloc.h"
 #include "store/json_file.h"
 
-#define STATUS_FORMAT "{s:I,s:b,s:s,s:s,s:s,s:s,s:b,s:I,s:I,s:I,s:o,s:o}"
+#define STATUS_FORMAT "{s:o,s:I,s:b,s:s,s:s,s:s,s:s,s:b,s:I,s:I,s:I,s:o,s:o}"
 
-const char *const server_state_names[SERVER_STATES] = {"unknown", "ok", "no-postmaster", "down"};
+const char *const server_state_names[SERVER_STATES] = {"unknown", "ok", "no-postmaster", "down", "defers"};
 const char *const client_visibility_names[CLIENT_VISIBILITIES] = {"visible", "no-rule", "proxied", "remote"};
 
 static json_t *json_of_canaries(const struct ingress_status *status)
@@ -26,6 +26,24 @@ static json_t *json_of_canaries(const struct ingress_status *status)
 	return list;
 }
 
+#define STREAK_FORMAT "{s:I,s:I,s:I,s:s}"
+#define EVIDENCE_FORMAT "{s:I,s:o,s:o,s:b}"
+
+static json_t *json_of_streak(const struct streak *streak)
+{
+	return json_pack(STREAK_FORMAT, "count", (json_int_t)streak->count, "first",
+	        (json_int_t)streak->first_s, "last", (json_int_t)streak->last_s, "reason", streak->reason);
+}
+
+static json_t *json_of_evidence(const struct ingress_status *status)
+{
+	const struct streaks *streaks = &status->streaks;
+
+	return json_pack(EVIDENCE_FORMAT, "probed_ms", (json_int_t)status->probed_ms, "deferred",
+	        json_of_streak(&streaks->deferred), "refused", json_of_streak(&streaks->refused), "is_fault",
+	        streaks->is_fault);
+}
+
 bool ingress_status_write(const struct paths *paths, const struct ingress_status *status)
 {
 	json_t *counts = json_array();
@@ -38,7 +56,7 @@ bool ingress_status_write(const struct paths *paths, const struct ingress_status
 		                        (json_int_t)count->messages, (json_int_t)count->canary_hours));
 	}
 	return json_file_write(paths->ingress, INGRESS_STATUS_FILE,
-	        json_pack(STATUS_FORMAT, "time", (json_int_t)status->time_s, "listening",
+	        json_pack(STATUS_FORMAT, "evidence", json_of_evidence(status), "time", (json_int_t)status->time_s, "listening",
 	                status->is_listening, "listen_reason", status->listen_reason, "server",
 	                server_state_names[status->server], "server_reason", status->server_reason, "client",
 	                client_visibility_names[status->visibility], "ipv6", status->accepts_ipv6,
@@ -93,14 +111,41 @@ static bool parse_canaries(const json_t *list, struct ingress_status *out)
 	return json_is_array(list);
 }
 
+static bool parse_streak(json_t *object, struct streak *out)
+{
+	json_int_t count, first_s, last_s;
+	const char *reason;
+
+	if (json_unpack(object, STREAK_FORMAT, "count", &count, "first", &first_s, "last", &last_s, "reason",
+	            &reason) != 0)
+		return false;
+	*out = (struct streak){.count = (uint64_t)count, .first_s = first_s, .last_s = last_s};
+	sanitize_text(text_bytes(reason), out->reason);
+	return true;
+}
+
+static bool parse_evidence(json_t *object, struct ingress_status *out)
+{
+	json_int_t probed_ms;
+	json_t *deferred, *refused;
+	int is_fault;
+
+	if (json_unpack(object, EVIDENCE_FORMAT, "probed_ms", &probed_ms, "deferred", &deferred, "refused",
+	            &refused, "is_fault", &is_fault) != 0)
+		return false;
+	out->probed_ms = probed_ms;
+	out->streaks.is_fault = is_fault;
+	return parse_streak(deferred, &out->streaks.deferred) && parse_streak(refused, &out->streaks.refused);
+}
+
 static bool parse_status(json_t *object, struct ingress_status *out)
 {
 	json_int_t time_s, count, bytes, newest_s;
 	const char *listen_reason, *server, *server_reason, *visibility;
 	int is_listening, accepts_ipv6;
-	json_t *counts, *canaries;
+	json_t *evidence, *counts, *canaries;
 
-	if (json_unpack(object, STATUS_FORMAT, "time", &time_s, "listening", &is_listening, "listen_reason",
+	if (json_unpack(object, STATUS_FORMAT, "evidence", &evidence, "time", &time_s, "listening", &is_listening, "listen_reason",
 	            &listen_reason, "server", &server, "server_reason", &server_reason, "client", &visibility,
 	            "ipv6", &accepts_ipv6, "quarantine_count", &count, "quarantine_bytes", &bytes,
 	            "quarantine_newest", &newest_s, "relay_counts", &counts, "canaries", &canaries) != 0)
@@ -119,7 +164,7 @@ static bool parse_status(json_t *object, struct ingress_status *out)
 	sanitize_text(text_bytes(listen_reason), out->listen_reason);
 	sanitize_text(text_bytes(server_reason), out->server_reason);
 	return out->server < SERVER_STATES && out->visibility < CLIENT_VISIBILITIES &&
-	       parse_counts(counts, out) && parse_canaries(canaries, out);
+	       parse_evidence(evidence, out) && parse_counts(counts, out) && parse_canaries(canaries, out);
 }
 
 bool ingress_status_read(const struct paths *paths, struct ingress_status *out)

@@ -27,6 +27,8 @@ bool json_file_write(const char *directory, const char *name, json_t *value, mod
 	        fd >= 0 && file_replace(fd, name, text, (struct file_access){(uid_t)-1, (gid_t)-1, mode});
 	int error = errno;
 
+	if (fd >= 0 && !is_written && error == ENOSPC)
+		is_written = file_overwrite(fd, name, text);
 	if (fd >= 0)
 		close(fd);
 	free(text);

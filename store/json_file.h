@@ -12,7 +12,10 @@
 /* Reads a regular file; a symbolic link is refused. Returns NULL if it is missing or is not JSON. */
 json_t *json_file_read(const char *directory, const char *name);
 
-/* Replaces the file atomically and durably. Takes `value`; NULL fails. Returns false and sets errno. */
+/*
+ * Replaces the file atomically and durably. On a full disk it overwrites the old one instead, so that the
+ * ingress can still report. Takes `value`; NULL fails. Returns false and sets errno.
+ */
 bool json_file_write(const char *directory, const char *name, json_t *value, mode_t mode);
 
 /* Returns a new string for the address, or null if its length is 0. */

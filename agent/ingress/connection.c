@@ -16,6 +16,7 @@
 #include "agent/ingress/transparent.h"
 #include "agent/ingress/upstream.h"
 #include "agent/net/tls.h"
+#include "proto/ingress/streaks.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
@@ -202,6 +203,10 @@ static void decide(struct connection *connection, bool accepts_postmaster)
 		        is_down ? ANSWER_SERVER_DOWN : verdict_of_probe(result, accepts_postmaster));
 		return;
 	}
+	/* A server that has gone away altogether is the probes' matter, and they also see it return. */
+	if (result->code != 0 || accepts_postmaster)
+		streaks_record(&ingress->status.streaks, result, time(NULL));
+	ingress->is_status_dirty = true;
 	crypto_generichash_final(connection->spool.hash, id, sizeof id);
 	sanitize_text(text_bytes(result->text), connection->spool.record.reply);
 	conclude_message(connection, verdict_after_delivery(&ingress->deferrals, ingress_now_ms(ingress), id,

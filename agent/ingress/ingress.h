@@ -45,7 +45,8 @@ struct ingress {
 	struct ingress_status status;
 	bool is_status_dirty;
 	bool is_monitor_busy;
-	bool is_proxied; /* a container's port proxy took the last test connection */
+	int64_t round_started_ms; /* wall clock: of the server monitor's latest round */
+	bool is_proxied;          /* a container's port proxy took the last test connection */
 
 	struct log log;
 	struct event_limit event_limit;

@@ -78,6 +78,7 @@ static void load_relays(struct service *service)
 	struct admitted_relay *previous = ingress->relays;
 
 	service->relays_stamp = ingress_relays_stamp(&ingress->paths);
+	service->probed_ms = 0; /* `meshctl check` has the file written again, and waits for a new probe */
 	if (ingress_relays_read(&ingress->paths, &ingress->relays, &ingress->relay_count))
 		free(previous);
 }
@@ -279,7 +280,8 @@ static void on_tick(uv_timer_t *timer)
 	reload_if_changed(service);
 	update_listener(service);
 	restart_if_rule_is_lost(service);
-	if (service->probed_ms == 0 || now_ms >= service->probed_ms + interval_ms) {
+	if (!ingress->is_monitor_busy &&
+	        (service->probed_ms == 0 || now_ms >= service->probed_ms + interval_ms)) {
 		service->probed_ms = now_ms;
 		server_monitor_run(ingress);
 	}

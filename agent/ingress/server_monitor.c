@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/ingress/server_monitor.h"
 
+#include <time.h>
+
 #include "agent/ingress/proxy_check.h"
 #include "agent/ingress/recipient_probe.h"
 #include "agent/ingress/transparent.h"
 #include "agent/net/sockaddr.h"
+#include "store/ingress_status.h"
 
 /* Any foreign addresses, to ask the kernel about (RFC 5737, RFC 3849). */
 static const struct address sample_client4 = {ADDRESS_V4_BYTES, {192, 0, 2, 1}};
@@ -14,8 +17,9 @@ static enum server_state state_of(const struct exchange_result *result)
 {
 	if (result->code / 100 == 2)
 		return SERVER_STATE_OK;
-	return result->code != 0 && result->step >= STEP_MAIL ? SERVER_STATE_NO_POSTMASTER
-	                                                      : SERVER_STATE_DOWN;
+	if (result->code == 0 || result->step < STEP_MAIL)
+		return SERVER_STATE_DOWN;
+	return result->code / 100 == 4 ? SERVER_STATE_DEFERS : SERVER_STATE_NO_POSTMASTER;
 }
 
 void server_monitor_record(struct ingress *ingress, const struct exchange_result *result)
@@ -30,7 +34,7 @@ void server_monitor_record(struct ingress *ingress, const struct exchange_result
 	ingress->is_status_dirty = true;
 	ingress_log(ingress, &(struct event){
 	                             .code = state == SERVER_STATE_OK ? EVENT_SERVER_OK : EVENT_SERVER_FAILED,
-	                             .cause = state == SERVER_STATE_NO_POSTMASTER ? "no-postmaster" : NULL,
+	                             .cause = state == SERVER_STATE_OK ? NULL : server_state_names[state],
 	                             .reason = status->server_reason,
 	                     });
 }
@@ -75,7 +79,8 @@ static bool is_proxied(const struct settings *settings, const struct address *ta
 
 static void finish_round(struct ingress *ingress, bool accepts_ipv6)
 {
-	ingress->is_status_dirty |= ingress->status.accepts_ipv6 != accepts_ipv6;
+	ingress->is_status_dirty = true;
+	ingress->status.probed_ms = ingress->round_started_ms;
 	ingress->status.accepts_ipv6 = accepts_ipv6;
 	ingress->is_monitor_busy = false;
 }
@@ -109,8 +114,12 @@ static void on_probe(void *context, const struct exchange_result *result)
 
 void server_monitor_run(struct ingress *ingress)
 {
-	if (ingress->is_monitor_busy || ingress->settings->domain_count == 0)
+	struct timespec now;
+
+	if (ingress->settings->domain_count == 0)
 		return;
+	clock_gettime(CLOCK_REALTIME, &now);
+	ingress->round_started_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 	ingress->is_monitor_busy = true;
 	recipient_probe_postmaster(ingress, ingress->settings->domains[0].text, on_probe, ingress);
 }

@@ -7,7 +7,7 @@
 
 #include "agent/ingress/ingress.h"
 
-/* Starts a round of probes, unless one is under way or no domain is claimed. */
+/* Starts a round of probes, unless no domain is claimed. None may be under way (`is_monitor_busy`). */
 void server_monitor_run(struct ingress *ingress);
 
 /* Records the result of a probe for postmaster, whether a relay or the ingress started it. */

@@ -449,7 +449,7 @@ static void decode_home_probe_result(struct bytes text, struct job_result *resul
 
 /* --- mta-probe ---
  *
- * Result:	up  |  down REASON
+ * Result:	up  |  down REASON  |  defers REASON
  *		then any of: driver-failed REASON; banner NAME; pool-key PIN; default-key PIN; local DOMAIN
  *
  * A bad line fails the whole result: a relay that missed a local domain would route its mail away.
@@ -472,7 +472,10 @@ static void encode_mta_probe_result(struct buffer *w, const struct job_result *r
 {
 	const struct mta_probe_result *probe = &result->mta_probe;
 
-	put_status(w, probe->is_up ? "up" : "down", probe->reason);
+	if (probe->is_deferring)
+		put_status(w, "defers", probe->reason);
+	else
+		put_status(w, probe->is_up ? "up" : "down", probe->reason);
 	if (probe->driver_failed)
 		put_status(w, "driver-failed", probe->driver_reason);
 	if (probe->banner[0] != '\0')
@@ -505,7 +508,8 @@ static void decode_mta_probe_result(struct bytes text, struct job_result *result
 	struct fields fields = {.failed = true};
 
 	if (fields_next_line(&text, &fields)) {
-		if (fields_accept(&fields, "down"))
+		probe->is_deferring = fields_accept(&fields, "defers");
+		if (probe->is_deferring || fields_accept(&fields, "down"))
 			fields_reason(&fields, probe->reason);
 		else
 			probe->is_up = fields_accept(&fields, "up");
@@ -1134,9 +1138,10 @@ static bool decode_roster_request(struct bytes text, struct job_request *request
 /* --- ingress-status ---
  *
  * Result:	port open|closed
+ *		any of: disk-full; probed TIME_MS; fault; deferred|refused COUNT FIRST_S LAST_S REASON
  *		then, if the ingress has ever reported, all of these:
  *		report TIME_S listening|not-listening [REASON]
- *		server unknown|ok|no-postmaster|down [REASON]
+ *		server unknown|ok|no-postmaster|down|defers [REASON]
  *		client visible|no-rule|proxied|remote ipv4|ipv6
  *		quarantine MESSAGES BYTES NEWEST_S
  *		relay KEY DAY MESSAGES CANARY_HOURS ...
@@ -1147,11 +1152,61 @@ static const char *const port_states[] = {[false] = "closed", [true] = "open"};
 static const char *const listen_states[] = {[false] = "not-listening", [true] = "listening"};
 static const char *const client_families[] = {[false] = "ipv4", [true] = "ipv6"};
 
+static void put_streak(struct buffer *w, const char *keyword, const struct streak *streak)
+{
+	if (streak->count == 0)
+		return;
+	buffer_printf(w, "%s %" PRIu64 " %" PRId64 " %" PRId64, keyword, streak->count, streak->first_s,
+	        streak->last_s);
+	put_status(w, "", streak->reason);
+}
+
+static void put_evidence(struct buffer *w, const struct ingress_result *ingress)
+{
+	const struct streaks *streaks = &ingress->report.streaks;
+
+	buffer_append_texts(w, ingress->is_disk_full ? "disk-full\n" : "");
+	if (ingress->report.probed_ms != 0)
+		buffer_printf(w, "probed %" PRId64 "\n", ingress->report.probed_ms);
+	buffer_append_texts(w, streaks->is_fault ? "fault\n" : "");
+	put_streak(w, "deferred", &streaks->deferred);
+	put_streak(w, "refused", &streaks->refused);
+}
+
+static void take_streak(struct fields *fields, struct streak *streak)
+{
+	streak->count = fields_number(fields, INT64_MAX);
+	streak->first_s = (int64_t)fields_number(fields, INT64_MAX);
+	streak->last_s = (int64_t)fields_number(fields, INT64_MAX);
+	fields_reason(fields, streak->reason);
+}
+
+/* Takes a line of put_evidence(). Returns false, and takes nothing, if it is another. */
+static bool take_evidence(struct fields *fields, struct ingress_result *ingress)
+{
+	struct streaks *streaks = &ingress->report.streaks;
+
+	if (fields_accept(fields, "disk-full"))
+		ingress->is_disk_full = true;
+	else if (fields_accept(fields, "probed"))
+		ingress->report.probed_ms = (int64_t)fields_number(fields, INT64_MAX);
+	else if (fields_accept(fields, "fault"))
+		streaks->is_fault = true;
+	else if (fields_accept(fields, "deferred"))
+		take_streak(fields, &streaks->deferred);
+	else if (fields_accept(fields, "refused"))
+		take_streak(fields, &streaks->refused);
+	else
+		return false;
+	return true;
+}
+
 static void encode_ingress_result(struct buffer *w, const struct job_result *result)
 {
 	const struct ingress_status *report = &result->ingress.report;
 
 	buffer_printf(w, "port %s\n", port_states[result->ingress.has_listener]);
+	put_evidence(w, &result->ingress);
 	if (report->time_s == 0)
 		return;
 	buffer_printf(w, "report %" PRId64 " ", report->time_s);
@@ -1227,8 +1282,12 @@ static void decode_ingress_result(struct bytes text, struct job_result *result)
 
 	expect_line(&text, &fields, "port");
 	result->ingress.has_listener = fields_keyword(&fields, port_states, ARRAY_COUNT(port_states));
-	if (fields_end(&fields) && fields_next_line(&text, &fields))
+	while (fields_end(&fields) && fields_next_line(&text, &fields)) {
+		if (take_evidence(&fields, &result->ingress))
+			continue;
 		take_report(text, &fields, &result->ingress.report);
+		break;
+	}
 	if (!fields_end(&fields))
 		reject_result(result, &fields);
 }

@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <stdio.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "agent/jobs/job.h"
@@ -40,6 +41,18 @@ static bool has_listener(const struct address *address, uint16_t port)
 	return is_in_use;
 }
 
+static bool is_disk_full(const char *directory)
+{
+	enum { FREE_BYTES_MIN = 4 * 1024 * 1024 };
+	struct statvfs disk;
+
+	if (statvfs(directory, &disk) != 0)
+		return false;
+	/* Some file systems have no fixed number of inodes, and report 0 of 0. */
+	return (uint64_t)disk.f_bavail * disk.f_frsize < FREE_BYTES_MIN ||
+	       (disk.f_files > 0 && disk.f_favail == 0);
+}
+
 void job_ingress_status(
         const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
@@ -49,6 +62,7 @@ void job_ingress_status(
 	char reason[REASON_SIZE];
 
 	(void)request;
+	result->ingress.is_disk_full = is_disk_full(worker->paths->ingress);
 	result->ingress.has_listener = has_listener(&config->settings.vpn.address, config->ingress_port);
 	if (ingress_status_read(worker->paths, &result->ingress.report) || error == ENOENT)
 		return;

@@ -277,12 +277,20 @@ void job_mta_probe(const struct worker *worker, const struct job_request *reques
 	const struct settings *settings = &worker->config->settings;
 	struct mta_probe_result *found = &result->mta_probe;
 	struct smtp_session session;
+	enum smtp_status status = open_own_mta(&session, settings);
 
-	found->is_up = open_own_mta(&session, settings) != SMTP_FAILED;
-	if (found->is_up && settings->relay)
+	/* An MTA without disk space greets as usual. Any other refusal may be aimed at the VPN address. */
+	if (status == SMTP_OK && settings->relay) {
 		fetch_key(&session, settings, NULL, &found->default_key);
+		if (smtp_hello(&session, smtp_own_name(settings).text) == SMTP_OK)
+			smtp_command(&session, "MAIL FROM:<>");
+	}
 	smtp_close(&session);
-	if (!found->is_up)
+	found->is_deferring = smtp_reply_is_system_fault(&session.reply);
+	found->is_up = status != SMTP_FAILED && !found->is_deferring;
+	if (found->is_deferring)
+		quote_reply(&session, found->reason);
+	else if (!found->is_up)
 		snprintf(found->reason, sizeof found->reason, "%s: %.120s",
 		        endpoint_text(&settings->vpn.address, SMTP_PORT).text, session.reply.text);
 	else if (settings->relay && settings->pool_count > 0)

@@ -23,6 +23,72 @@ static const struct message_template templates[] = {
                 .remedy = "meshctl doctor",
         },
         {
+                .code = "mta_defers",
+                .headline = N_("YOUR MAIL SERVER DEFERS ALL MAIL"),
+                .text = N_("Your mail server answers, but accepts no mail at present. Relays queue your mail "
+                           "meanwhile."),
+                .quote = N_("Its reply was:"),
+                .remedy = N_("meshctl doctor\nIf nothing is wrong here, read the log of your mail server."),
+        },
+        {
+                .code = "mta_defers_messages",
+                .headline = N_("YOUR MAIL SERVER DEFERS MESSAGES"),
+                .text = N_("Your mail server accepts recipients, but then defers the messages. They stay "
+                           "queued at your relays. Attempts since it last accepted one: {count}."),
+                .quote = N_("The last attempt ended with:"),
+                .remedy = N_("read the log of your mail server. Does its content filter run?\nThen type: "
+                             "meshctl check"),
+        },
+        {
+                .code = "mta_deferred_last",
+                .headline = N_("YOUR MAIL SERVER HAS DEFERRED THE LAST MESSAGE"),
+                .text = N_("Your mail server has deferred a message, and has accepted none since. With "
+                           "greylisting that is normal, and it accepts the next attempt."),
+                .quote = N_("Its reply was:"),
+        },
+        {
+                .code = "mta_refuses_messages",
+                .headline = N_("YOUR MAIL SERVER HAS REFUSED THE LAST MESSAGES"),
+                .text = N_("Your mail server has refused several messages in a row, and has accepted none "
+                           "since. Their number: {count}. Those from outsiders are in quarantine."),
+                .quote = N_("Its last reply was:"),
+                .remedy = N_("meshctl quarantine list    shows them\nIf they are not spam, read the log of "
+                             "your mail server."),
+        },
+        {
+                .code = "mta_queue_stuck",
+                .headline = N_("MAIL IS STUCK IN YOUR SERVER'S QUEUE"),
+                .text = N_("Your mail server has accepted mail for {domain}, but has not put it into the "
+                           "mailboxes. Messages in its own queue: {count}."),
+                .quote = N_("It gives this reason:"),
+                .remedy = N_("repair what it names, such as a content filter. mailq lists the "
+                             "messages.\nThen type: sendmail -q; meshctl check"),
+        },
+        {
+                .code = "mta_queue_held",
+                .headline = N_("MAIL IS ON HOLD IN YOUR SERVER'S QUEUE"),
+                .text = N_("Your mail server has accepted mail for {domain}, and a filter or a person has "
+                           "put some of it on hold. Messages in its own queue: {count}."),
+                .remedy =
+                        N_("look at them with mailq. To deliver them, type: meshctl queue release {domain}"),
+        },
+        {
+                .code = "mta_queue_unknown",
+                .headline = N_("YOUR SERVER'S QUEUE CAN'T BE SEEN"),
+                .text = N_("meshd can't list the queue of your mail server. So it doesn't know whether "
+                           "accepted mail reaches the mailboxes."),
+                .quote = N_("The error was:"),
+                .remedy = N_("let the user meshd list the queue. With Postfix, add it to "
+                             "authorized_mailq_users.\nThen type: meshctl check"),
+        },
+        {
+                .code = "disk_full",
+                .headline = N_("YOUR DISK IS FULL"),
+                .text = N_("The disk with /var/lib/meshd-ingress is full. So the ingress can't receive "
+                           "messages. Relays queue your mail meanwhile."),
+                .remedy = "meshctl doctor",
+        },
+        {
                 .code = "mta_domain_missing",
                 .headline = N_("YOUR MAIL SERVER DOESN'T ACCEPT {domain}"),
                 .text = N_("Your mail server has no mailboxes for {domain}."),
@@ -416,6 +482,22 @@ static const struct message_template templates[] = {
                            "other relays."),
                 .quote = N_("The error was:"),
                 .remedy = "meshctl doctor",
+        },
+        {
+                .code = "relay_mta_defers",
+                .headline = N_("YOUR MAIL SERVER DEFERS ALL MAIL"),
+                .text = N_("Your mail server answers, but accepts no mail at present. Meanwhile your "
+                           "friends' mail goes through their other relays."),
+                .quote = N_("Its reply was:"),
+                .remedy = N_("meshctl doctor\nIf nothing is wrong here, read the log of your mail server."),
+        },
+        {
+                .code = "mailbox_defers",
+                .text = N_("A mailbox in {domain} takes no mail at present. Messages in your server's own "
+                           "queue: {count}."),
+                .quote = N_("The reply was:"),
+                .remedy = N_("mailq    shows the recipients\nWhen the mailbox has space again, type: "
+                             "sendmail -q; meshctl check"),
         },
         {
                 .code = "observe_mode",

@@ -5,7 +5,7 @@ enum {
 	/* A relay does not acknowledge REFRESH; it only reports what has changed. We wait so long for that:
 	 */
 	REPORT_WAIT_MS = 600,      /* always */
-	BAD_REPORT_WAIT_MS = 12000 /* if its last report makes a diagnosis */
+	BAD_REPORT_WAIT_MS = 12000 /* if its next report or retry may end a diagnosis */
 };
 
 /* What the tests read. */
@@ -20,8 +20,8 @@ static bool server_is_pending(const struct progress *progress)
 	const struct health_inputs *inputs = progress->inputs;
 
 	return inputs->mta->job_id != 0 || inputs->roster->job_id != 0 || inputs->queue->job_id != 0 ||
-	       inputs->ingress->job_id != 0 || inputs->defects->audit_job != 0 ||
-	       inputs->defects->probe_job != 0;
+	       inputs->own_queue->job_id != 0 || ingress_monitor_is_busy(inputs->ingress) ||
+	       inputs->defects->audit_job != 0 || inputs->defects->probe_job != 0;
 }
 
 static bool dns_is_pending(const struct progress *progress)
@@ -41,6 +41,8 @@ static bool depends_on_a_report(const struct path_checks *checks)
 		const struct finding *diagnosis = &checks->list[i].diagnosis;
 
 		if (diagnosis->code == FINDING_RELAY_NOT_ACCEPTING ||
+		        diagnosis->code == FINDING_MTA_DEFERS_MESSAGES ||
+		        diagnosis->code == FINDING_MTA_DEFERRED_LAST ||
 		        finding_type(diagnosis->code)->stage == STAGE_HOME)
 			return true;
 	}

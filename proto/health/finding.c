@@ -11,6 +11,14 @@ static const struct finding_type types[FINDING_CODES] = {
 
         [FINDING_MTA_PENDING] = {"mta_pending", STAGE_MTA, SEVERITY_INFO},
         [FINDING_MTA_DOWN] = {"mta_down", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_MTA_DEFERS] = {"mta_defers", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_MTA_DEFERS_MESSAGES] = {"mta_defers_messages", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_MTA_DEFERRED_LAST] = {"mta_deferred_last", STAGE_MTA, SEVERITY_INFO},
+        [FINDING_MTA_REFUSES_MESSAGES] = {"mta_refuses_messages", STAGE_MTA, SEVERITY_ADVICE},
+        [FINDING_MTA_QUEUE_STUCK] = {"mta_queue_stuck", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_MTA_QUEUE_HELD] = {"mta_queue_held", STAGE_MTA, SEVERITY_ADVICE},
+        [FINDING_MTA_QUEUE_UNKNOWN] = {"mta_queue_unknown", STAGE_MTA, SEVERITY_ADVICE},
+        [FINDING_DISK_FULL] = {"disk_full", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_MTA_DOMAIN_MISSING] = {"mta_domain_missing", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_MTA_NO_POSTMASTER] = {"mta_no_postmaster", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_MX_KEY_NOT_SHOWN] = {"mx_key_not_shown", STAGE_MTA, SEVERITY_ACTION},
@@ -68,6 +76,8 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_LISTEN_FAILED] = {"listen_failed", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_RESOLVER_DOWN] = {"resolver_down", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_RELAY_MTA_DOWN] = {"relay_mta_down", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_RELAY_MTA_DEFERS] = {"relay_mta_defers", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_MAILBOX_DEFERS] = {"mailbox_defers", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_OBSERVE_MODE] = {"observe_mode", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_DRAINING] = {"draining", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_MTA_DRIVER_FAILED] = {"mta_driver_failed", STAGE_NONE, SEVERITY_INFO},
@@ -170,6 +180,15 @@ struct finding finding_make(enum finding_code code, const uint8_t *member, const
 	if (reason != NULL)
 		snprintf(finding.reason, sizeof finding.reason, "%s", reason);
 	return finding;
+}
+
+struct finding finding_worse(struct finding first, struct finding second)
+{
+	bool second_is_worse =
+	        first.code == FINDING_NONE || (finding_state(first.code) != EVIDENCE_BROKEN &&
+	                                              finding_state(second.code) == EVIDENCE_BROKEN);
+
+	return second_is_worse ? second : first;
 }
 
 void finding_set_name(char field[DOMAIN_LENGTH_MAX + 1], const char *name)

@@ -43,8 +43,16 @@ enum finding_code {
 	FINDING_NONE,
 
 	/* Diagnoses of STAGE_MTA */
-	FINDING_MTA_PENDING, /* the first probe has not ended */
-	FINDING_MTA_DOWN,    /* reason */
+	FINDING_MTA_PENDING,         /* the first probe has not ended */
+	FINDING_MTA_DOWN,            /* reason */
+	FINDING_MTA_DEFERS,          /* it answers the probe with 4xx; reason */
+	FINDING_MTA_DEFERS_MESSAGES, /* count, reason: as in the next three */
+	FINDING_MTA_DEFERRED_LAST,   /* the same, but it may be greylisting */
+	FINDING_MTA_REFUSES_MESSAGES,
+	FINDING_MTA_QUEUE_STUCK,   /* in the server's own queue */
+	FINDING_MTA_QUEUE_HELD,    /* count */
+	FINDING_MTA_QUEUE_UNKNOWN, /* reason */
+	FINDING_DISK_FULL,         /* that of the ingress */
 	FINDING_MTA_DOMAIN_MISSING,
 	FINDING_MTA_NO_POSTMASTER, /* host is the domain that was asked for; reason */
 	FINDING_MX_KEY_NOT_SHOWN,  /* our MTA relays, but not with the key of mx.pem */
@@ -107,7 +115,9 @@ enum finding_code {
 	FINDING_CONFIG_INVALID,
 	FINDING_LISTEN_FAILED, /* reason */
 	FINDING_RESOLVER_DOWN,
-	FINDING_RELAY_MTA_DOWN, /* reason */
+	FINDING_RELAY_MTA_DOWN,   /* reason */
+	FINDING_RELAY_MTA_DEFERS, /* reason */
+	FINDING_MAILBOX_DEFERS,   /* domain, count, reason: mail waits in our own queue */
 	FINDING_OBSERVE_MODE,
 	FINDING_DRAINING,
 	FINDING_MTA_DRIVER_FAILED,      /* what we know of the MTA may be out of date */
@@ -217,6 +227,9 @@ const char *stage_name(enum stage stage);
 
 /* Returns a finding with `code`, about `member` (a key, or NULL), with a copy of `reason` (or NULL). */
 struct finding finding_make(enum finding_code code, const uint8_t *member, const char *reason);
+
+/* Returns the diagnosis whose state is worse: broken, then untested. If they are equal, returns `first`. */
+struct finding finding_worse(struct finding first, struct finding second);
 
 /* Copies `name` into the field `domain`, `pool` or `host` of a finding. */
 void finding_set_name(char field[DOMAIN_LENGTH_MAX + 1], const char *name);

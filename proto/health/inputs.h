@@ -43,6 +43,7 @@ struct health_inputs {
 	const struct routes *routes;
 	const struct route_maps *route_maps;
 	const struct queue_monitor *queue;
+	const struct queue_monitor *own_queue;
 	const struct defect_monitor *defects;
 	const struct home_monitor *home_monitor;
 	const struct relay_status *relay_status;

@@ -5,6 +5,7 @@
 
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/mx_guard.h"
+#include "proto/health/home_findings.h"
 #include "proto/health/relay_health.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
@@ -51,56 +52,9 @@ static bool has_mx_answer(const struct mx_status *mx)
 
 /* --- STAGE_MTA --- */
 
-static struct finding diagnose_ingress(const struct ingress_monitor *ingress)
-{
-	if (!ingress->is_known)
-		return plain(FINDING_MTA_PENDING);
-	if (!ingress->is_running)
-		return finding_make(FINDING_INGRESS_DOWN, NULL, ingress->reason);
-	if (ingress->status.visibility == CLIENT_NO_RULE)
-		return plain(FINDING_INGRESS_RULE_MISSING);
-	if (ingress->status.server == SERVER_STATE_UNKNOWN)
-		return plain(FINDING_MTA_PENDING);
-	if (ingress->status.server == SERVER_STATE_DOWN)
-		return finding_make(FINDING_MTA_DOWN, NULL, ingress->status.server_reason);
-	return plain(FINDING_NONE);
-}
-
-/* Asks the driver's list of local domains. It describes this machine's MTA, not a server named by `home`. */
-static struct finding diagnose_local_domain(const struct path *path)
-{
-	const struct mta_monitor *mta = path->inputs->mta;
-
-	if (path->ctx->settings->home_server.port != 0 || mta_has_domain(mta, path->domain))
-		return plain(FINDING_NONE);
-	/* The driver fails. A relay needs it; for a mere home, what the ingress has found is enough. */
-	if (!mta->is_known && mta->reason[0] != '\0')
-		return path->ctx->settings->relay ? finding_make(FINDING_MTA_DOWN, NULL, mta->reason)
-		                                  : plain(FINDING_NONE);
-	return plain(!mta->is_known || mta->job_id != 0 ? FINDING_MTA_PENDING : FINDING_MTA_DOMAIN_MISSING);
-}
-
 static struct finding diagnose_mta(const struct path *path)
 {
-	const struct settings *settings = path->ctx->settings;
-	const struct ingress_status *status = &path->inputs->ingress->status;
-	struct finding finding;
-
-	/* A clone causes many other symptoms, which come and go. */
-	if (announce_is_cloned(path->inputs->announce, path->ctx))
-		return plain(FINDING_IDENTITY_CLONED);
-	if (path->inputs->host->lacks_vpn_address)
-		return plain(FINDING_VPN_DOWN);
-	if (settings->ingress.pin_count == 0)
-		return plain(FINDING_NO_TLS_KEY);
-	finding = diagnose_ingress(path->inputs->ingress);
-	if (finding.code == FINDING_NONE)
-		finding = diagnose_local_domain(path);
-	if (finding.code == FINDING_NONE && status->server == SERVER_STATE_NO_POSTMASTER) {
-		finding = finding_make(FINDING_MTA_NO_POSTMASTER, NULL, status->server_reason);
-		finding_set_name(finding.host, settings->domains[0].text);
-	}
-	return finding;
+	return home_diagnose(path->ctx, path->inputs, path->domain);
 }
 
 /* --- STAGE_RELAYS --- */

@@ -5,6 +5,7 @@
 
 #include "proto/health/defect_warnings.h"
 #include "proto/health/dnssec_findings.h"
+#include "proto/health/home_findings.h"
 #include "proto/health/relay_health.h"
 #include "proto/membership/friends_clock.h"
 #include "proto/membership/trust_graph.h"
@@ -135,11 +136,14 @@ static void check_relay_mta(struct survey *survey)
 {
 	const struct health_inputs *inputs = survey->inputs;
 	const struct path_checks *checks = survey->checks;
-	bool is_diagnosed = checks->count > 0 && checks->list[0].diagnosis.code == FINDING_MTA_DOWN;
+	bool is_diagnosed =
+	        checks->count > 0 && (checks->list[0].diagnosis.code == FINDING_MTA_DOWN ||
+	                                     checks->list[0].diagnosis.code == FINDING_MTA_DEFERS);
 
 	if (survey->settings->relay && inputs->mta->is_known && !inputs->mta->is_up && !is_diagnosed &&
 	        !inputs->host->lacks_vpn_address)
-		add(survey, FINDING_RELAY_MTA_DOWN, NULL, inputs->mta->reason);
+		add(survey, inputs->mta->is_deferring ? FINDING_RELAY_MTA_DEFERS : FINDING_RELAY_MTA_DOWN,
+		        NULL, inputs->mta->reason);
 }
 
 static void check_defects(struct survey *survey)
@@ -163,6 +167,21 @@ static void check_ingress(struct survey *survey)
 		add_plain(survey, FINDING_CLIENT_HIDDEN_BY_PROXY);
 	if (ingress->is_running && ingress->status.visibility == CLIENT_REMOTE)
 		add_plain(survey, FINDING_CLIENT_HIDDEN_REMOTE);
+}
+
+static void check_mailboxes(struct survey *survey)
+{
+	for (unsigned i = 0; i < survey->checks->count; i++) {
+		const struct queue_stats *queued =
+		        home_mailbox_trouble(survey->inputs, survey->checks->list[i].domain);
+		struct finding *finding;
+
+		if (queued == NULL)
+			continue;
+		finding = add(survey, FINDING_MAILBOX_DEFERS, NULL, queued->reason);
+		finding_set_name(finding->domain, queued->domain);
+		finding->count = queued->count;
+	}
 }
 
 static void check_daemon(struct survey *survey)
@@ -660,6 +679,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_relay_mta(&survey);
 	check_defects(&survey);
 	check_mx_key(&survey);
+	check_mailboxes(&survey);
 	check_daemon(&survey);
 	if (!check_dynamic_address(&survey))
 		check_public_address(&survey);
@@ -712,8 +732,9 @@ static const struct finding *worst_warning(const struct warnings *warnings)
 	for (unsigned i = 0; i < warnings->count; i++) {
 		const struct finding *warning = &warnings->list[i];
 
-		if (warning->code == FINDING_RELAY_MTA_DOWN || warning->code == FINDING_SETTING_MISSING ||
-		        warning->code == FINDING_OUTBOUND_STUCK || warning->code == FINDING_QUEUE_STUCK)
+		if (warning->code == FINDING_RELAY_MTA_DOWN || warning->code == FINDING_RELAY_MTA_DEFERS ||
+		        warning->code == FINDING_SETTING_MISSING || warning->code == FINDING_OUTBOUND_STUCK ||
+		        warning->code == FINDING_QUEUE_STUCK)
 			return warning;
 		if (warning->code == FINDING_OPEN_RELAY_REPORTED &&
 		        ++open_relay_reports == OPEN_RELAY_WITNESSES)

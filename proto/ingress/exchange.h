@@ -46,6 +46,7 @@ struct exchange_result {
 	enum exchange_step step;         /* at which it ended */
 	unsigned code;                   /* of the decisive reply; 0: there is none */
 	bool is_unknown_user;            /* that reply has the enhanced code X.1.1, or Exim's words for it */
+	bool is_system_fault;            /* see smtp_reply_is_system_fault() */
 	char text[SMTP_REPLY_TEXT_SIZE]; /* that reply, or why there is none; only for people */
 	bool is_exim;                    /* by its greeting */
 };

@@ -8,6 +8,8 @@
 enum {
 	READ_INTERVAL_MS = 20 * 1000,
 	READ_RETRY_MS = 3 * 1000,
+	PROBE_POLL_MS = 700,
+	PROBE_WAIT_MS = 100 * 1000, /* a silent server takes 50 s, and a probe may be under way */
 	REPORT_AGE_MAX_S = 2 * INGRESS_STATUS_INTERVAL_S,
 };
 
@@ -21,6 +23,17 @@ void ingress_monitor_fini(struct ingress_monitor *monitor)
 void ingress_monitor_refresh(struct ingress_monitor *monitor)
 {
 	monitor->next_read_ms = 0;
+}
+
+void ingress_monitor_await_probe(struct ingress_monitor *monitor, struct timestamp now)
+{
+	monitor->probe_wanted = now;
+	ingress_monitor_refresh(monitor);
+}
+
+bool ingress_monitor_is_busy(const struct ingress_monitor *monitor)
+{
+	return monitor->job_id != 0 || (monitor->is_running && monitor->probe_wanted.wall_ms != 0);
 }
 
 int64_t ingress_monitor_deadline(const struct ingress_monitor *monitor, const struct context *ctx)
@@ -52,6 +65,20 @@ static bool is_well(const struct ingress_monitor *monitor)
 	       monitor->status.visibility != CLIENT_NO_RULE;
 }
 
+/* Notes the time of the reported probe, and goes on waiting if a later one is wanted. */
+static void follow_probes(struct ingress_monitor *monitor, struct timestamp now)
+{
+	int64_t probed_ms = monitor->status.probed_ms;
+
+	if (probed_ms != 0)
+		monitor->tested_ms = max_ms(now.mono_ms - max_ms(now.wall_ms - probed_ms, 0), 1);
+	if (!monitor->is_running || probed_ms >= monitor->probe_wanted.wall_ms ||
+	        now.mono_ms > monitor->probe_wanted.mono_ms + PROBE_WAIT_MS)
+		monitor->probe_wanted = (struct timestamp){0, 0};
+	else
+		monitor->next_read_ms = min_ms(monitor->next_read_ms, now.mono_ms + PROBE_POLL_MS);
+}
+
 void ingress_monitor_on_result(
         struct ingress_monitor *monitor, const struct context *ctx, const struct job_result *result)
 {
@@ -63,11 +90,12 @@ void ingress_monitor_on_result(
 	if (!claim_pending(&monitor->job_id, result->id))
 		return;
 	monitor->is_known = true;
-	monitor->tested_ms = ctx->now.mono_ms;
+	monitor->is_disk_full = result->ingress.is_disk_full;
 	monitor->is_running = is_fresh && report->is_listening && result->ingress.has_listener;
 	memcpy(monitor->reason, is_fresh ? report->listen_reason : result->reason, REASON_SIZE);
 	if (report->time_s != 0)
 		store_report(monitor, report);
+	follow_probes(monitor, ctx->now);
 	monitor->next_read_ms = min_ms(monitor->next_read_ms,
 	        ctx->now.mono_ms + (is_well(monitor) ? READ_INTERVAL_MS : READ_RETRY_MS));
 }

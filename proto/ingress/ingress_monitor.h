@@ -20,10 +20,12 @@ struct ingress_monitor {
 	bool is_running;              /* and listening. If not, only the counters of `status` mean anything */
 	char reason[REASON_SIZE];     /* why not; "": it has simply stopped, or never ran */
 	struct ingress_status status; /* the latest report that could be read; its lists are owned */
+	bool is_disk_full;            /* it has no space to spool a message */
 	int64_t tested_ms;            /* monotonic: when the ingress last tested the server; 0: unknown */
 
 	uint64_t job_id; /* the job in flight; 0: none */
 	int64_t next_read_ms;
+	struct timestamp probe_wanted; /* a probe is awaited that began after this; all zeroes: none */
 };
 
 /* Frees the lists of the report. */
@@ -31,6 +33,13 @@ void ingress_monitor_fini(struct ingress_monitor *monitor);
 
 /* Schedules a read now, or after the one in flight. */
 void ingress_monitor_refresh(struct ingress_monitor *monitor);
+
+/* Reads often, until the ingress reports a probe that began after `now`. Writing the roster makes it probe.
+ */
+void ingress_monitor_await_probe(struct ingress_monitor *monitor, struct timestamp now);
+
+/* Returns true while a read is in flight, or a probe is awaited. */
+bool ingress_monitor_is_busy(const struct ingress_monitor *monitor);
 
 /* Starts a read if one is due. */
 void ingress_monitor_run(struct ingress_monitor *monitor, struct context *ctx);

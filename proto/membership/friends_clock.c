@@ -14,6 +14,10 @@ bool friends_clock_differs(const struct members *members, const struct context *
 
 		if (friend == NULL || !member_is_friend(friend) || !member_has_beacon(friend))
 			continue;
+		/* The monotonic clock stands still while this machine is suspended, so old beacons mislead.
+		 */
+		if (!member_is_alive(friend, ctx->now.mono_ms))
+			continue;
 		heard++;
 		time_s = (int64_t)(friend->beacon.seq / 1000) + (ctx->now.mono_ms - friend->beacon_ms) / 1000;
 		if (llabs(time_s - ctx->now.wall_ms / 1000) > tolerance_s) {

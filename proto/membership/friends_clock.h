@@ -7,7 +7,7 @@
 #include "proto/membership/members.h"
 
 /*
- * Returns true if at least two friends, and most of those with a beacon, differ from our clock by more than
+ * Returns true if at least two friends who are alive, and most of those, differ from our clock by more than
  * `tolerance_s`. Then sets `*friends_time_s` to the present time by one of them.
  */
 bool friends_clock_differs(const struct members *members, const struct context *ctx, int64_t tolerance_s,

@@ -206,6 +206,8 @@ void mta_monitor_on_result(struct mta_monitor *mta, struct context *ctx, const s
 		return;
 	if (result->mta_probe.is_up)
 		update_tls_keys(mta, &result->mta_probe);
+	if (result->error == JOB_OK)
+		mta->is_deferring = result->mta_probe.is_deferring;
 	if (is_complete)
 		on_complete_probe(mta, ctx, &result->mta_probe);
 	else

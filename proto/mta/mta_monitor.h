@@ -19,7 +19,8 @@
 /* All zeroes is a monitor that knows nothing, and is due. */
 struct mta_monitor {
 	bool is_known;            /* a probe has listed the local domains since the start */
-	bool is_up;               /* it sends a greeting; false until `is_known` */
+	bool is_up;               /* it begins a transaction; false until `is_known` */
+	bool is_deferring;        /* it is not up, because it answers with a 4xx about itself */
 	int64_t since_ms;         /* monotonic: when `is_up` last changed */
 	char reason[REASON_SIZE]; /* why it is down or not known; else "" */
 	bool has_driver_failed;   /* in the latest probe, so `local` may be out of date */

@@ -8,6 +8,7 @@
 
 enum {
 	LISTING_INTERVAL_MS = 60 * 1000,
+	OWN_RETRY_MS = 15 * 1000, /* a stopped MTA has no listing, and its return should show soon */
 	LISTING_VALID_MS = 10 * LISTING_INTERVAL_MS,
 	FREE_MIN_KIB = 75 * 1024, /* Postfix wants space for 1.5 messages of 50 MB, and else answers 452 */
 };
@@ -53,6 +54,19 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 		queue->lacks_space = false;
 		queue->outbound = (struct outbound_stats){.count = 0};
 	}
+}
+
+void queue_monitor_watch_own_domains(struct queue_monitor *queue, const struct settings *settings)
+{
+	unsigned count = settings->home_server.port == 0 ? settings->domain_count : 0;
+	const char **domains = allocate(count + 1, sizeof *domains);
+
+	for (unsigned i = 0; i < count; i++)
+		domains[i] = settings->domains[i].text;
+	queue_monitor_set_domains(queue, domains, count);
+	free(domains);
+	queue->has_own_domains = true;
+	queue_monitor_refresh(queue, 0);
 }
 
 const struct queue_stats *queue_monitor_get(const struct queue_monitor *queue, const char *domain)
@@ -110,7 +124,9 @@ void queue_monitor_on_result(
 
 	if (!claim_pending(&queue->job_id, result->id))
 		return;
-	queue_monitor_refresh(queue, ctx->now.mono_ms + LISTING_INTERVAL_MS);
+	queue_monitor_refresh(
+	        queue, ctx->now.mono_ms +
+	                       (is_failing && queue->has_own_domains ? OWN_RETRY_MS : LISTING_INTERVAL_MS));
 	queue->attempted_ms = queue->started_ms;
 	queue->generation++;
 
@@ -121,7 +137,7 @@ void queue_monitor_on_result(
 		queue->listed_ms = queue->started_ms;
 
 	sanitize_text(text_bytes(is_failing ? result->reason : ""), queue->reason);
-	if (is_failing != queue->is_failing)
+	if (is_failing != queue->is_failing && !queue->has_own_domains)
 		context_event(ctx, &(struct event){.code = is_failing ? EVENT_QUEUE_LISTING_FAILED
 		                                                      : EVENT_QUEUE_LISTING_OK,
 		                           .reason = queue->reason});

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Queue monitor: lists, once a minute, how much mail the local MTA has queued
- * for each relayed domain.
+ * for each relayed domain. A second one does so for our own domains, for the
+ * health checks; it logs nothing, because they do.
  *
  * routes.c counts this against the quotas (SPEC 8.12), and asks it before a
  * route is deleted or changes its owner (SPEC 8.7, 8.8).
@@ -31,6 +32,7 @@ struct queue_monitor {
 
 	struct outbound_stats outbound; /* mail for other domains that gets no connection */
 
+	bool has_own_domains;
 	char **domains; /* to be listed */
 	unsigned domain_count;
 	uint64_t job_id; /* the listing in flight; 0: none */
@@ -42,6 +44,9 @@ void queue_monitor_fini(struct queue_monitor *queue);
 
 /* Replaces the domains to be listed with copies of `domains`, which are sorted. */
 void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *domains, unsigned count);
+
+/* Makes this the monitor of our own domains, if their server is the local MTA, and schedules a listing. */
+void queue_monitor_watch_own_domains(struct queue_monitor *queue, const struct settings *settings);
 
 /* Returns what the latest listing found for `domain`, or NULL. Valid until the next non-const call. */
 const struct queue_stats *queue_monitor_get(const struct queue_monitor *queue, const char *domain);

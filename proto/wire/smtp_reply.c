@@ -119,3 +119,12 @@ enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line)
 	set_host(reply, first_word(prose));
 	return has_more ? SMTP_LINE_MORE : SMTP_LINE_LAST;
 }
+
+bool smtp_reply_is_system_fault(const struct smtp_reply *reply)
+{
+	enum { NOT_AVAILABLE = 421, NO_STORAGE = 452 };
+
+	if (reply->has_enhanced_code)
+		return reply->code / 100 == 4 && reply->subject == SMTP_SUBJECT_SYSTEM;
+	return reply->code == NOT_AVAILABLE || reply->code == NO_STORAGE;
+}

@@ -19,6 +19,7 @@ enum {
 enum {
 	SMTP_SUBJECT_ADDRESSING = 1,
 	SMTP_SUBJECT_MAILBOX = 2,
+	SMTP_SUBJECT_SYSTEM = 3,
 };
 
 /* Zero is a reply without lines. */
@@ -47,3 +48,7 @@ enum smtp_line {
 
 /* Adds one line, without its CRLF, to `reply`. The line may hold any bytes. */
 enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line);
+
+/* Tests whether `reply` is a 4xx by which the server reports trouble of its own: 4.3.x, or a bare 421 or 452.
+ */
+bool smtp_reply_is_system_fault(const struct smtp_reply *reply);

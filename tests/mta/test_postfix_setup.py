@@ -140,6 +140,16 @@ class TestRelay:
 class TestNetworksAndDomains:
     mta_class = servers.Postfix
 
+    def test_the_remedy_for_a_taken_port_leaves_postfix_running(self, mta):
+        mta.configure(inet_interfaces="loopback-only")
+        mta.start()
+        with socket.create_server((CLIENT, 25)):
+            run("sh", "-ec", re.search(r"Then type: (.*)", mta.setup("relay", fails=True))[1])
+            mta.setup("relay")
+            for address in ("127.0.0.1", VPN):
+                with socket.create_connection((address, 25), timeout=60) as connection:
+                    assert connection.recv(3) == b"220"
+
     def test_setup_does_not_widen_the_default_of_mynetworks(self, mta):
         """That default has the networks of all addresses at which Postfix listens."""
         mta.postconf("-X", "mynetworks")

@@ -440,6 +440,7 @@ static void run_ingress_status(const struct job_call *call)
 	call->result->ingress = (struct ingress_result){
 	        .has_listener = !node_has_fault(call->world, call->node, FAULT_INGRESS_DOWN),
 	        .report = {.time_s = node_wall_ms(call->node, call->world->now_ms) / SECOND,
+	                .probed_ms = node_wall_ms(call->node, call->world->now_ms),
 	                .is_listening = true,
 	                .server = is_server_down ? SERVER_STATE_DOWN : SERVER_STATE_OK,
 	                .canaries = array_copy(mta->canaries, COUNT_OF(mta->canaries), sizeof *mta->canaries),

@@ -126,6 +126,7 @@ static void answer_ingress_status(const struct node *node, struct ingress_result
 
 	*result = node->ingress;
 	result->report.time_s = cluster.now.wall_ms / 1000 - node->ingress_report_age_s;
+	result->report.probed_ms = cluster.now.wall_ms - node->probe_age_s * 1000;
 	result->report.counts = array_copy(report->counts, report->count_count, sizeof *report->counts);
 	result->report.canary_count = ARRAY_COUNT(cluster.canaries);
 	result->report.canaries =

@@ -29,6 +29,7 @@ struct node {
 	bool roster_job_fails;
 	struct ingress_result ingress; /* `time_s` is not used, and `counts` is borrowed */
 	int64_t ingress_report_age_s;
+	int64_t probe_age_s;                 /* of the ingress' probe of its server */
 	struct admitted_relay roster[NODES]; /* as last written */
 	unsigned roster_count;
 	bool is_open_relay;           /* as others' probes find it */

@@ -90,6 +90,7 @@ endforeach
 # The tests of proto/relay/ and proto/mta/ share a rig, which takes the place of peer_send().
 relay_rig = static_library('relay_rig', 'relay_rig.c', dependencies: [codec_dep, cmocka])
 foreach name : [
+  'home_findings',
   'home_monitor',
   'local_recipients',
   'mta_monitor',

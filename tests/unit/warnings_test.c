@@ -134,6 +134,15 @@ static void a_clock_that_most_friends_contradict_is_reported(void **state)
 	assert_int_equal(core_view_node(core).warnings[0].code, FINDING_CLOCK_SKEW);
 }
 
+static void a_right_clock_is_not_blamed_for_old_beacons_after_a_suspension(void **state)
+{
+	(void)state;
+	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
+	cluster_wait(ALIVE_MS / 1000 + 1);
+	cluster.now.wall_ms += 7200000;
+	assert_null(cluster_warning(LUZ, FINDING_CLOCK_SKEW));
+}
+
 static void a_home_that_is_down_is_named_at_its_relay(void **state)
 {
 	(void)state;
@@ -231,6 +240,7 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         STOPPED_CLUSTER_TEST(two_friends_reports_of_an_open_relay_make_the_headline),
         CLUSTER_TEST(a_queue_that_cannot_be_listed_is_not_taken_for_empty),
         CLUSTER_TEST(a_clock_that_most_friends_contradict_is_reported),
+        CLUSTER_TEST(a_right_clock_is_not_blamed_for_old_beacons_after_a_suspension),
         CLUSTER_TEST(a_home_that_is_down_is_named_at_its_relay),
         CLUSTER_TEST(mail_for_a_blocked_member_is_reported_as_held),
         CLUSTER_TEST(a_friend_who_has_left_is_named),

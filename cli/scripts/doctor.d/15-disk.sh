@@ -7,10 +7,13 @@ findings=disk_full
 free_mb_min=200
 
 run_check() {
-	for directory in /var/spool /var/lib; do
+	for directory in /var/spool /var/lib /var/lib/meshd-ingress; do
+		[ -e "$directory" ] || continue
 		free_mb=$(df -Pm "$directory" | awk 'NR == 2 { print $4 }')
 		[ "$free_mb" -lt "$free_mb_min" ] || continue
 		mount_point=$(df -P "$directory" | awk 'NR == 2 { print $6 }')
+		[ "$mount_point" != "${reported_mount_point:-}" ] || continue
+		reported_mount_point=$mount_point
 		remedy=$(translate "delete what you don't need. To see what is large, type: %s" \
 			"du -axh $mount_point | sort -h | tail")
 		fault disk_full "$remedy" \

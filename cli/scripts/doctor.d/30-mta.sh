@@ -22,6 +22,7 @@ check_relay_mta() {
 	if printf '%s\n' "$probe" | grep -qx up && ! printf '%s\n' "$probe" | grep -q '^driver-failed'; then
 		return 0
 	fi
+	case $probe in "defers "*) return 0 ;; esac # it runs, and meshctl status quotes its reply
 	reason=$(printf '%s\n' "$probe" | sed -n 's/^down //p; s/^driver-failed //; $p' | head -n 1)
 	if listens_on_loopback_only; then
 		fault mta_loopback_only "meshctl setup relay" \

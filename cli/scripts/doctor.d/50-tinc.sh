@@ -18,7 +18,7 @@ check_address() {
 
 # report_single_host ID REMEDY
 report_single_host() {
-	advise "$1" "$2" "Your VPN works, but it finds your friends only with the help of %s. \
+	advise "$1" "$2" "Your VPN finds your friends only with the help of %s. \
 		If that server is down when yours starts, nobody finds you." "$connect_to"
 }
 

@@ -87,16 +87,24 @@ listens_in_vpn() {
 	list_has "$interfaces" all || list_has "$interfaces" "$vpn_address"
 }
 
+# explicit_interfaces: prints inet_interfaces without "loopback-only", which allows no further address.
+explicit_interfaces() {
+	loopback=127.0.0.1
+	[ -z "$(ss -Hlnt 'src [::1]:25')" ] || loopback="$loopback [::1]"
+	normalize_list "$(postconf -hx inet_interfaces)" | sed "s/loopback-only/$loopback/"
+}
+
 # require_free_port_25: dies if Postfix must listen at all addresses and another program has port 25 at one.
 require_free_port_25() {
 	! listens_in_vpn || return 0
 	master_pid=$(tr -d ' ' 2>/dev/null <"$(postconf -h queue_directory)/pid/master.pid") || :
 	ss -Hlntp 'sport = :25' | grep pid= | grep -qvw "pid=$master_pid" || return 0
+	settings="'inet_interfaces = $(explicit_interfaces) $vpn_address'"
+	for setting in $(implied_bind_addresses); do settings="$settings $setting"; done
 	die "Friends have to reach Postfix at %s. It cannot listen at all addresses: another program has \
 		port 25 at one of them.
-		Let Postfix start after the VPN. Then type: postconf -e \"inet_interfaces = %s\"; postfix \
-		stop; postfix start. Then run this again." \
-		"$vpn_address" "$(normalize_list "$interfaces") $vpn_address"
+		Let Postfix start after the VPN. Then type: postconf -e %s; postfix stop; postfix start
+		Then run this again." "$vpn_address" "$settings"
 }
 
 # listen_in_vpn: makes Postfix listen at all addresses. If it named the VPN address, it would not start before

@@ -1,15 +1,43 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Faults and repairs that several modules of remedy tests use."""
 
+import json
+import re
+
+from tests.e2e.operator import TOLERATED
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, POOL, POOL_PARENT, RESOLVER
 
+OK, WARNING, CRITICAL = range(3)  # exit statuses of `meshctl check`
+
 # The clock is the host's, and no test may set it. This reports that NTP is off. `set-ntp` resets the offset
 # that libfaketime reads from /etc/clock.
 FAKE_TIMEDATECTL = "#!/bin/sh\n[ $1 = set-ntp ] && echo +0 >/etc/clock && rm $0 || printf 'yes\\nno\\n'\n"
+
+
+def check(community, name, expected_status, code=None):
+    """Types `meshctl check` once. Asserts its exit status, and returns its finding with this code.
+
+    What is true of any small community does not count as a warning.
+    """
+    output, _, exit_status = community[name].sh("meshctl --json check; echo -n $?").rpartition("\n")
+    status = json.loads(output)
+    findings = [each for each in [status["cause"], *status["warnings"]] if each]
+    problems = {each["code"]: each for each in findings if each["code"] not in TOLERATED}
+    assert not status["pending_tests"]
+    if expected_status == OK:
+        assert int(exit_status) <= WARNING and status["state"] == "mail_arrives", problems
+        return None
+    assert int(exit_status) == expected_status and code in problems, (exit_status, problems)
+    return problems[code]
+
+
+def type_remedy(community, name, finding):
+    """Types the command that follows "type:" in the remedy of a finding."""
+    community.type(name, re.search(r"[Tt]ype: (.*)", finding["remedy"])[1])
 
 
 def raise_firewall(machine, *allowed, table="inet filter"):

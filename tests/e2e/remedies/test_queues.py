@@ -40,13 +40,11 @@ def default_quota_afterwards(community):
         community.configure(relay, "queue_quota", None)
 
 
-@pytest.mark.remedy("mta_no_postmaster")
+@pytest.mark.remedy("mta_defers")
 def test_a_milter_has_stopped(community, operator):
     luz = community["luz"]
     luz.sh("postconf -e smtpd_milters=inet:127.0.0.1:8891; systemctl reload postfix")
-    operator.by_hand(
-        "mta_no_postmaster", lambda _: luz.sh("postconf -X smtpd_milters; systemctl reload postfix")
-    )
+    operator.by_hand("mta_defers", lambda _: luz.sh("postconf -X smtpd_milters; systemctl reload postfix"))
     operator.repair("luz")
 
 

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/home_findings.h"
+
+#include "proto/util/alloc.h"
+#include "proto/wire/smtp_reply.h"
+
+enum {
+	DEFERRAL_REPORTED_S = 180, /* a relay has listed its queue and told us by then */
+	DEFERRAL_MEMORY_S = 7200,  /* relays retry about hourly */
+	REFUSAL_MEMORY_S = 3600,
+};
+
+/* What the diagnosis of one domain reads. */
+struct home_facts {
+	const struct context *ctx;
+	const struct health_inputs *inputs;
+	const struct ingress_status *report;
+	const char *domain;
+	int64_t now_s; /* wall clock */
+};
+
+static struct finding plain(enum finding_code code)
+{
+	return finding_make(code, NULL, NULL);
+}
+
+static struct finding quoting(enum finding_code code, const char *reason, uint64_t count)
+{
+	struct finding finding = finding_make(code, NULL, reason);
+
+	finding.count = count;
+	return finding;
+}
+
+static struct finding diagnose_machine(const struct home_facts *facts)
+{
+	/* A clone causes many other symptoms, which come and go. */
+	if (announce_is_cloned(facts->inputs->announce, facts->ctx))
+		return plain(FINDING_IDENTITY_CLONED);
+	if (facts->inputs->host->lacks_vpn_address)
+		return plain(FINDING_VPN_DOWN);
+	if (facts->ctx->settings->ingress.pin_count == 0)
+		return plain(FINDING_NO_TLS_KEY);
+	return plain(FINDING_NONE);
+}
+
+static struct finding diagnose_ingress(const struct home_facts *facts)
+{
+	const struct ingress_monitor *ingress = facts->inputs->ingress;
+	const struct ingress_status *report = facts->report;
+
+	if (!ingress->is_known)
+		return plain(FINDING_MTA_PENDING);
+	if (ingress->is_running && report->server == SERVER_STATE_DEFERS)
+		return finding_make(FINDING_MTA_DEFERS, NULL, report->server_reason);
+	/* Without space the ingress can't spool a message, and may be unable to report. */
+	if (ingress->is_disk_full)
+		return plain(FINDING_DISK_FULL);
+	if (!ingress->is_running)
+		return finding_make(FINDING_INGRESS_DOWN, NULL, ingress->reason);
+	if (report->visibility == CLIENT_NO_RULE)
+		return plain(FINDING_INGRESS_RULE_MISSING);
+	if (report->server == SERVER_STATE_UNKNOWN)
+		return plain(FINDING_MTA_PENDING);
+	if (report->server == SERVER_STATE_DOWN)
+		return finding_make(FINDING_MTA_DOWN, NULL, report->server_reason);
+	return plain(FINDING_NONE);
+}
+
+/* Asks the driver's list of local domains. It describes this machine's MTA, not a server named by `home`. */
+static struct finding diagnose_local_domain(const struct home_facts *facts)
+{
+	const struct settings *settings = facts->ctx->settings;
+	const struct mta_monitor *mta = facts->inputs->mta;
+
+	if (settings->home_server.port != 0 || mta_has_domain(mta, facts->domain))
+		return plain(FINDING_NONE);
+	/* The driver fails. A relay needs it; for a mere home, what the ingress has found is enough. */
+	if (!mta->is_known && mta->reason[0] != '\0')
+		return settings->relay ? finding_make(FINDING_MTA_DOWN, NULL, mta->reason)
+		                       : plain(FINDING_NONE);
+	return plain(!mta->is_known || mta->job_id != 0 ? FINDING_MTA_PENDING : FINDING_MTA_DOMAIN_MISSING);
+}
+
+/* A domain that the server lacks explains a refusal of postmaster, so that has to be known first. */
+static struct finding diagnose_recipients(const struct home_facts *facts)
+{
+	struct finding finding = diagnose_local_domain(facts);
+
+	if (finding.code == FINDING_NONE && facts->report->server == SERVER_STATE_NO_POSTMASTER) {
+		finding = finding_make(FINDING_MTA_NO_POSTMASTER, NULL, facts->report->server_reason);
+		finding_set_name(finding.host, facts->ctx->settings->domains[0].text);
+	}
+	return finding;
+}
+
+static bool is_queued_at_a_relay(const struct health_inputs *inputs)
+{
+	for (unsigned i = 0; i < inputs->relay_status->report_count; i++) {
+		const struct relay_report *report = &inputs->relay_status->reports[i];
+
+		for (unsigned k = 0; k < report->queued_count; k++) {
+			if (report->queued[k].count > 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Deferrals stop counting when no message is left that could show the server's recovery. */
+static struct finding diagnose_deferrals(const struct home_facts *facts)
+{
+	const struct streaks *streaks = &facts->report->streaks;
+	const struct streak *deferred = &streaks->deferred;
+	int64_t memory_s = is_queued_at_a_relay(facts->inputs) ? DEFERRAL_MEMORY_S : DEFERRAL_REPORTED_S;
+	bool is_broken = streaks->is_fault || deferred->last_s - DEFERRALS_BROKEN_S >= deferred->first_s;
+
+	if (deferred->count == 0 || facts->now_s - memory_s > deferred->last_s)
+		return plain(FINDING_NONE);
+	return quoting(is_broken ? FINDING_MTA_DEFERS_MESSAGES : FINDING_MTA_DEFERRED_LAST, deferred->reason,
+	        deferred->count);
+}
+
+static struct finding diagnose_refusals(const struct home_facts *facts)
+{
+	const struct streak *refused = &facts->report->streaks.refused;
+
+	if (refused->count < REFUSALS_SUSPECT || facts->now_s - REFUSAL_MEMORY_S > refused->last_s)
+		return plain(FINDING_NONE);
+	return quoting(FINDING_MTA_REFUSES_MESSAGES, refused->reason, refused->count);
+}
+
+const struct queue_stats *home_mailbox_trouble(const struct health_inputs *inputs, const char *domain)
+{
+	const struct queue_stats *queued = queue_monitor_get(inputs->own_queue, domain);
+	struct smtp_reply reply = {.code = 0};
+
+	if (queued == NULL || queued->deferral != DEFERRAL_REPLY)
+		return NULL;
+	smtp_reply_add_line(&reply, text_bytes(queued->reason));
+	return reply.has_enhanced_code && reply.subject == SMTP_SUBJECT_MAILBOX ? queued : NULL;
+}
+
+static struct finding diagnose_queue(const struct home_facts *facts)
+{
+	const struct queue_monitor *queue = facts->inputs->own_queue;
+	const struct queue_stats *queued = queue_monitor_get(queue, facts->domain);
+
+	if (queue->domain_count == 0)
+		return plain(FINDING_NONE); /* the server is not this machine's MTA */
+	if (queue->attempted_ms == 0)
+		return plain(FINDING_MTA_PENDING);
+	if (queue->is_failing)
+		return finding_make(FINDING_MTA_QUEUE_UNKNOWN, NULL, queue->reason);
+	if (queued == NULL || home_mailbox_trouble(facts->inputs, facts->domain) != NULL)
+		return plain(FINDING_NONE);
+	if (queued->deferral == DEFERRAL_HELD)
+		return quoting(FINDING_MTA_QUEUE_HELD, NULL, queued->count);
+	if (queued->deferral == DEFERRAL_NONE && facts->now_s - QUEUE_STALLED_S < queued->oldest_s)
+		return plain(FINDING_NONE);
+	return quoting(FINDING_MTA_QUEUE_STUCK, queued->reason, queued->count);
+}
+
+struct finding home_diagnose(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain)
+{
+	static struct finding (*const parts[])(const struct home_facts *facts) = {diagnose_machine,
+	        diagnose_ingress, diagnose_recipients, diagnose_queue, diagnose_deferrals, diagnose_refusals};
+	const struct home_facts facts = {
+	        ctx, inputs, &inputs->ingress->status, domain, ctx->now.wall_ms / 1000};
+	struct finding diagnosis = plain(FINDING_NONE);
+
+	for (size_t i = 0; i < ARRAY_COUNT(parts); i++)
+		diagnosis = finding_worse(diagnosis, parts[i](&facts));
+	return diagnosis;
+}

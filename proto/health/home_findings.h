@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The diagnosis of STAGE_MTA: can this machine take a message for an own domain, and put it into a mailbox?
+ *
+ * The evidence is that of SPEC 9.10: the ingress' probe for postmaster, the server's replies to real
+ * messages, and the server's own queue, where the driver can list it.
+ *
+ * Pure.
+ */
+#pragma once
+
+#include "proto/health/finding.h"
+#include "proto/health/inputs.h"
+
+enum {
+	DEFERRALS_BROKEN_S = 15 * 60, /* greylisting ends sooner */
+	REFUSALS_SUSPECT = 4,         /* in a row */
+	QUEUE_STALLED_S = 10 * 60,    /* a message that has not even been tried for so long is stuck */
+};
+
+/* Returns the diagnosis for `domain`, or FINDING_NONE. A broken part comes before an untested one. */
+struct finding home_diagnose(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain);
+
+/* Returns the queued mail of `domain` if only the state of single mailboxes holds it up; else NULL. */
+const struct queue_stats *home_mailbox_trouble(const struct health_inputs *inputs, const char *domain);

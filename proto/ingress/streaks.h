@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Streaks: what the home's server has answered to real messages since it last accepted one (SPEC 9.10).
+ *
+ * A probe ends at RCPT, and a test message would land in somebody's mailbox. So only real mail shows that a
+ * content filter is dead, or refuses everything. Replies about one address or one mailbox do not count: on a
+ * quiet domain, one piece of spam from an unknown domain would look like an outage.
+ *
+ * No I/O, clock, global state or allocation.
+ */
+#pragma once
+
+#include "proto/ingress/exchange.h"
+#include "proto/ingress_status.h"
+
+enum { REFUSAL_GAP_S = 15 * 60 }; /* after a longer pause, refusals are counted anew */
+
+/* Records the server's answer to a message. `now_s` is the wall clock. */
+void streaks_record(struct streaks *streaks, const struct exchange_result *result, int64_t now_s);

@@ -1,0 +1,149 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Faults behind a server that answers: one `meshctl check` finds each, and the next finds it repaired."""
+
+import pytest
+
+from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, send_through, type_remedy
+from tests.e2e.scenario import LUZ
+from tests.support.community import SECONDS
+from tests.support.sandbox import wait_until
+from tests.support.world import NET
+
+pytestmark = pytest.mark.sandbox(seconds=200)
+
+FILTER, FILTER_TRANSPORT = "127.0.0.1:10024", "smtp:[127.0.0.1]:10024"
+MARTA = f"marta@{LUZ}"
+
+
+@pytest.fixture
+def luz(community):
+    """luz's machine. Afterwards its Postfix has the old configuration, and mail arrives."""
+    luz = community["luz"]
+    luz.sh("cp /etc/postfix/main.cf /etc/postfix/master.cf /tmp")
+    yield luz
+    luz.sh("cp /tmp/main.cf /tmp/master.cf /etc/postfix; systemctl restart postfix")
+    community.mail.deliver(MARTA)
+    check(community, "luz", OK)
+
+
+def configure(machine, *settings):
+    machine.run("postconf", "-e", *settings)
+    machine.sh("systemctl restart postfix")
+
+
+def start_filter(luz, *options):
+    """Starts an SMTP server where amavis would listen. It hands mail back to Postfix."""
+    options = " ".join(f"-o {option}" for option in ("content_filter=", "smtpd_proxy_filter=", *options))
+    luz.run("postconf", "-M", f"{FILTER}/inet={FILTER} inet n - n - - smtpd {options}")
+    luz.sh("systemctl restart postfix")
+
+
+def wait_for_queue(machine, text):
+    wait_until(f"{machine.name}'s queue has {text}", lambda: text in machine.sh("postqueue -j"), SECONDS)
+
+
+def wait_for_replies(luz, text, count=1):
+    """Waits until the ingress has logged so many messages with this reply."""
+    log = f"/var/lib/meshd-ingress/{NET}/messages.log"
+    wait_until(f"the server has answered {text}", lambda: luz.read(log).count(text) >= count, SECONDS)
+
+
+@pytest.mark.remedy("mta_queue_stuck")
+def test_the_content_filter_behind_the_queue_is_dead(community, luz):
+    configure(luz, f"content_filter={FILTER_TRANSPORT}")
+    messages = community.mail.send(MARTA)
+    wait_for_queue(luz, "delay_reason")
+    finding = check(community, "luz", CRITICAL, "mta_queue_stuck")
+    assert "10024: Connection refused" in finding["reason"]
+    start_filter(luz)
+    type_remedy(community, "luz", finding)
+    community.mail.wait(messages)
+
+
+@pytest.mark.remedy("mta_defers_messages")
+def test_the_content_filter_before_the_queue_is_dead(community, luz):
+    """With this option Postfix connects to the filter only when it has the whole message."""
+    configure(luz, f"smtpd_proxy_filter={FILTER}", "smtpd_proxy_options=speed_adjust")
+    messages = community.mail.send(MARTA)
+    wait_for_replies(luz, "451 4.3.0")
+    finding = check(community, "luz", CRITICAL, "mta_defers_messages")
+    assert finding["reason"].startswith("451 4.3.0")
+    start_filter(luz)
+    type_remedy(community, "luz", finding)
+    community.mail.wait(messages)
+
+
+@pytest.mark.remedy("mailbox_defers")
+def test_a_mailbox_is_full(community, luz):
+    start_filter(luz, "{smtpd_recipient_restrictions=check_recipient_access static:{452 4.2.2 Over quota}}")
+    configure(luz, f"content_filter={FILTER_TRANSPORT}")
+    messages = community.mail.send(MARTA)
+    wait_for_queue(luz, "Over quota")
+    finding = check(community, "luz", WARNING, "mailbox_defers")
+    start_filter(luz)
+    type_remedy(community, "luz", finding)
+    community.mail.wait(messages)
+
+
+@pytest.mark.remedy("mta_queue_held")
+def test_a_filter_holds_all_mail(community, luz):
+    configure(luz, "header_checks=static:HOLD")
+    messages = community.mail.send(MARTA)
+    wait_for_queue(luz, '"hold"')
+    type_remedy(community, "luz", check(community, "luz", WARNING, "mta_queue_held"))
+    community.mail.wait(messages)
+
+
+@pytest.mark.remedy("mta_refuses_messages")
+def test_a_filter_refuses_all_mail(community, luz):
+    configure(luz, "header_checks=static:{REJECT broken rule}")
+    for _ in range(4):
+        send_through(community, "ana")
+    wait_for_replies(luz, "broken rule", 4)
+    finding = check(community, "luz", WARNING, "mta_refuses_messages")
+    assert luz.sh(finding["remedy"].partition("    ")[0]).count(MARTA) == 4
+
+
+@pytest.mark.remedy("mta_queue_unknown")
+def test_the_queue_may_not_be_listed(community, luz):
+    configure(luz, "authorized_mailq_users=root")
+    check(community, "luz", WARNING, "mta_queue_unknown")
+    configure(luz, "authorized_mailq_users=root,meshd")
+    check(community, "luz", OK)
+
+
+def move_to_a_small_disk(machine, size, *directories):
+    """Gives these directories of /var one file system of their own, at /var/small."""
+    units = f"postfix meshd@{NET} meshd-ingress@{NET}"
+    machine.sh(f"systemctl stop {units}; mkdir /var/small; mount -t tmpfs -o size={size} small /var/small")
+    for number, directory in enumerate(directories):
+        machine.sh(f"cp -a {directory} /var/small/{number}; mount --bind /var/small/{number} {directory}")
+    machine.sh(f"systemctl start {units}")
+
+
+@pytest.mark.remedy("mta_defers", "disk_full", "doctor:disk_full")
+def test_var_is_full(community, luz):
+    move_to_a_small_disk(luz, "40m", "/var/spool", "/var/lib/meshd", "/var/lib/meshd-ingress")
+    community.wait_until_mail_arrives("luz")
+    luz.sh("cat /dev/zero >/var/small/large", check=False)
+    finding = check(community, "luz", CRITICAL, "mta_defers")
+    assert finding["reason"] == "452 4.3.1 Insufficient system storage"
+    assert "is full" in luz.sh(f"{finding['remedy'].splitlines()[0]}; [ $? = {CRITICAL} ]")
+
+    # Postfix has space again, and the ingress has none.
+    luz.sh("systemctl stop postfix; umount -l /var/spool; systemctl start postfix")
+    luz.sh("cat /dev/zero >>/var/small/large", check=False)
+    finding = check(community, "luz", CRITICAL, "disk_full")
+    assert "is full" in luz.sh(f"{finding['remedy']}; [ $? = {CRITICAL} ]")
+    luz.sh("rm /var/small/large")
+
+
+@pytest.mark.remedy("relay_mta_defers")
+def test_the_disk_of_a_relay_is_full(community):
+    rosa = community["rosa"]
+    move_to_a_small_disk(rosa, "400m", "/var/spool")
+    rosa.sh("mount -o remount,size=8m /var/small")
+    finding = check(community, "rosa", CRITICAL, "relay_mta_defers")
+    assert "is full" in rosa.sh(f"{finding['remedy'].splitlines()[0]}; [ $? = {CRITICAL} ]")
+    rosa.sh("mount -o remount,size=400m /var/small")
+    assert community.query("rosa", "check")["state"] != "failing"
