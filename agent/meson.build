@@ -5,7 +5,8 @@ unbound = meson.get_compiler('c').find_library('unbound', has_headers: 'unbound.
 openssl = [dependency('libssl'), dependency('libcrypto')]
 
 # The line formats of jobs need only the core, so tests link them without the rest.
-codec_lib = static_library('codec', 'jobs/codec.c', 'jobs/codec_dnssec.c', 'jobs/fields.c',
+codec_lib = static_library('codec', 'jobs/codec.c', 'jobs/codec_audit.c', 'jobs/codec_dnssec.c',
+  'jobs/fields.c',
   dependencies: store_dep)
 codec_dep = declare_dependency(link_with: codec_lib, dependencies: store_dep)
 
@@ -33,8 +34,11 @@ agent_lib = static_library('agent',
   'jobs/dns_rrsig.c',
   'jobs/dns_sign.c',
   'jobs/dns_validator.c',
+  'jobs/domain_audit.c',
   'jobs/ingress_files.c',
   'jobs/mta_driver.c',
+  'jobs/mx_host_probe.c',
+  'jobs/parallel.c',
   'jobs/pool.c',
   'jobs/script_tools.c',
   'jobs/smtp_client.c',

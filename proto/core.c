@@ -62,6 +62,7 @@ void core_destroy(struct core *core)
 	delegation_fini(&core->delegation);
 	dnssec_monitor_fini(&core->dnssec);
 	dane_monitor_fini(&core->dane);
+	domain_auditor_fini(&core->auditor);
 	zone_publisher_fini(&core->zone);
 	path_checks_fini(&core->path_checks);
 	warnings_fini(&core->warnings);
@@ -271,6 +272,9 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 	case JOB_POOL_DNSSEC:
 		dnssec_monitor_on_result(&core->dnssec, ctx, &core->members, &core->delegation, result);
 		break;
+	case JOB_DOMAIN_AUDIT:
+		domain_auditor_on_result(&core->auditor, ctx, result);
+		break;
 	case JOB_DANE_LOOKUP:
 		dane_monitor_on_result(&core->dane, ctx, result);
 		break;
@@ -361,6 +365,7 @@ void core_check(struct core *core, struct timestamp now)
 	queue_monitor_refresh(&core->queue, now.mono_ms);
 	defect_monitor_refresh(&core->defects);
 	mx_monitor_refresh_all(&core->mx_monitor, ctx);
+	domain_auditor_refresh(&core->auditor);
 	delegation_refresh(&core->delegation);
 	dnssec_monitor_refresh(&core->dnssec);
 	dane_monitor_refresh(&core->dane);

@@ -173,6 +173,16 @@ static int64_t dnssec_monitor_due(const struct core *core)
 	return dnssec_monitor_deadline(&core->dnssec, &core->delegation);
 }
 
+static void run_domain_auditor(struct core *core)
+{
+	domain_auditor_run(&core->auditor, &core->ctx, &core->mx_monitor);
+}
+
+static int64_t domain_auditor_due(const struct core *core)
+{
+	return domain_auditor_deadline(&core->auditor);
+}
+
 static void run_dane_monitor(struct core *core)
 {
 	dane_monitor_run(&core->dane, &core->ctx, &core->mx_monitor);
@@ -419,6 +429,7 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .canary_feedback = &core->canary_feedback,
 	        .dnssec = &core->dnssec,
 	        .dane = &core->dane,
+	        .auditor = &core->auditor,
 	        .zone = &core->zone,
 	};
 }
@@ -495,6 +506,7 @@ static const struct module {
         {run_ingress_monitor, ingress_monitor_due},
         {run_delegation, delegation_due},
         {run_dnssec_monitor, dnssec_monitor_due},
+        {run_domain_auditor, domain_auditor_due},
         {run_dane_monitor, dane_monitor_due},
         {run_public_address, public_address_due},
 

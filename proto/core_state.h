@@ -55,6 +55,7 @@ struct core {
 	struct ingress_monitor ingress;           /* what our ingress reports */
 	struct delegation delegation;             /* of the pool zones */
 	struct dnssec_monitor dnssec;             /* their DS records and signatures */
+	struct domain_auditor auditor;            /* name servers and other MX hosts of our domains */
 	struct dane_monitor dane;                 /* TLSA records of our domains' MX hosts */
 	struct reachability reachability;         /* probes of relays from the Internet */
 	struct canary_monitor canaries;           /* real messages through our relays */

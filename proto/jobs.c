@@ -73,6 +73,7 @@ void job_result_fini(struct job_result *result)
 	free(result->ingress.report.canaries);
 	free(result->pool_dnssec.copies);
 	free(result->dane.answers);
+	domain_audit_fini(&result->domain_audit);
 	buffer_fini(&result->signed_zone.records);
 	*result = (struct job_result){.type = result->type, .id = result->id};
 }

@@ -18,6 +18,7 @@
 
 #include "proto/admitted_relay.h"
 #include "proto/dnssec_jobs.h"
+#include "proto/domain_audit_job.h"
 #include "proto/ingress_status.h"
 #include "proto/util/reason.h"
 #include "proto/wire/card.h"
@@ -48,6 +49,7 @@ enum job {
 	JOB_SOA_SERIAL,  /* `zone` -> `soa_serial`: ask our name server. Started by the agent, not the core */
 	JOB_ALERT,       /* `alert` -> nothing: tell the operator */
 	JOB_ABSENCE_NOTICE, /* `absence` -> nothing: mail a friend whose home is away (SPEC 8.17) */
+	JOB_DOMAIN_AUDIT,   /* `zone` -> `domain_audit`: test its name servers and MX hosts */
 	JOBS
 };
 
@@ -406,6 +408,7 @@ struct job_result {
 	struct ingress_result ingress;
 	struct pool_dnssec_result pool_dnssec;
 	struct dane_result dane;
+	struct domain_audit domain_audit;
 	struct wire_zone signed_zone;
 	struct host_lookup_result host_lookup;
 	uint32_t soa_serial; /* 0: the name server does not answer for the zone */

@@ -56,12 +56,12 @@ bool ingress_status_write(const struct paths *paths, const struct ingress_status
 		                        (json_int_t)count->messages, (json_int_t)count->canary_hours));
 	}
 	return json_file_write(paths->ingress, INGRESS_STATUS_FILE,
-	        json_pack(STATUS_FORMAT, "evidence", json_of_evidence(status), "time", (json_int_t)status->time_s, "listening",
-	                status->is_listening, "listen_reason", status->listen_reason, "server",
-	                server_state_names[status->server], "server_reason", status->server_reason, "client",
-	                client_visibility_names[status->visibility], "ipv6", status->accepts_ipv6,
-	                "quarantine_count", (json_int_t)status->quarantine_count, "quarantine_bytes",
-	                (json_int_t)status->quarantine_bytes, "quarantine_newest",
+	        json_pack(STATUS_FORMAT, "evidence", json_of_evidence(status), "time",
+	                (json_int_t)status->time_s, "listening", status->is_listening, "listen_reason",
+	                status->listen_reason, "server", server_state_names[status->server], "server_reason",
+	                status->server_reason, "client", client_visibility_names[status->visibility], "ipv6",
+	                status->accepts_ipv6, "quarantine_count", (json_int_t)status->quarantine_count,
+	                "quarantine_bytes", (json_int_t)status->quarantine_bytes, "quarantine_newest",
 	                (json_int_t)status->quarantine_newest_s, "relay_counts", counts, "canaries",
 	                json_of_canaries(status)),
 	        0640);
@@ -145,10 +145,11 @@ static bool parse_status(json_t *object, struct ingress_status *out)
 	int is_listening, accepts_ipv6;
 	json_t *evidence, *counts, *canaries;
 
-	if (json_unpack(object, STATUS_FORMAT, "evidence", &evidence, "time", &time_s, "listening", &is_listening, "listen_reason",
-	            &listen_reason, "server", &server, "server_reason", &server_reason, "client", &visibility,
-	            "ipv6", &accepts_ipv6, "quarantine_count", &count, "quarantine_bytes", &bytes,
-	            "quarantine_newest", &newest_s, "relay_counts", &counts, "canaries", &canaries) != 0)
+	if (json_unpack(object, STATUS_FORMAT, "evidence", &evidence, "time", &time_s, "listening",
+	            &is_listening, "listen_reason", &listen_reason, "server", &server, "server_reason",
+	            &server_reason, "client", &visibility, "ipv6", &accepts_ipv6, "quarantine_count", &count,
+	            "quarantine_bytes", &bytes, "quarantine_newest", &newest_s, "relay_counts", &counts,
+	            "canaries", &canaries) != 0)
 		return false;
 	*out = (struct ingress_status){
 	        .time_s = time_s,

@@ -289,6 +289,8 @@ static json_t *finding_object(
 		set_count(object, "count", finding->count);
 	if (finding->code == FINDING_CLOCK_SKEW)
 		set_integer(object, "friends_time", finding->friends_time_s);
+	if (finding->expired_s != 0)
+		set_integer(object, "expired", finding->expired_s);
 	if (finding->detail != NULL)
 		set_text(object, "detail", finding->detail);
 	set_reason(object, finding->reason);

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "agent/jobs/codec_audit.h"
 #include "agent/jobs/codec_dnssec.h"
 #include "agent/jobs/fields.h"
 #include "proto/util/alloc.h"
@@ -908,12 +909,12 @@ static void decode_host_result(struct bytes text, struct job_result *result)
  * Result:	SERIAL
  */
 
-static void encode_serial_request(struct buffer *w, const struct job_request *request)
+static void encode_zone_request(struct buffer *w, const struct job_request *request)
 {
 	buffer_append_texts(w, request->zone, "\n");
 }
 
-static bool decode_serial_request(struct bytes text, struct job_request *request)
+static bool decode_zone_request(struct bytes text, struct job_request *request)
 {
 	struct fields fields;
 
@@ -1388,6 +1389,8 @@ static const struct codec {
         [JOB_POOL_DNSSEC] = {"pool-dnssec", codec_encode_pool_dnssec_request,
                 codec_decode_pool_dnssec_request, codec_encode_pool_dnssec_result,
                 codec_decode_pool_dnssec_result},
+        [JOB_DOMAIN_AUDIT] = {"domain-audit", encode_zone_request, decode_zone_request,
+                codec_encode_audit_result, codec_decode_audit_result},
         [JOB_DANE_LOOKUP] = {"dane-lookup", encode_domains, decode_domains, codec_encode_dane_result,
                 codec_decode_dane_result},
         [JOB_SIGN_ZONE] = {"sign-zone", codec_encode_sign_request, codec_decode_sign_request,
@@ -1396,7 +1399,7 @@ static const struct codec {
                 decode_host_result},
         [JOB_ABSENCE_NOTICE] = {"absence-notice", encode_absence_request, decode_absence_request,
                 encode_empty_result, decode_empty_result},
-        [JOB_SOA_SERIAL] = {"soa-serial", encode_serial_request, decode_serial_request, encode_serial_result,
+        [JOB_SOA_SERIAL] = {"soa-serial", encode_zone_request, decode_zone_request, encode_serial_result,
                 decode_serial_result},
 };
 

@@ -356,6 +356,12 @@ ldns_pkt *dns_ask_resolver(struct dns_client *client, const char *name, ldns_rr_
 
 /* --- Authoritative servers --- */
 
+bool dns_address_is_own(const struct settings *settings, const struct address *address)
+{
+	return sockaddr_is_local(address) || address_compare(address, &settings->public4) == 0 ||
+	       address_compare(address, &settings->public6) == 0;
+}
+
 static bool may_ask(struct dns_client *client, const struct address *server)
 {
 	if (settings_is_public(client->settings, server))

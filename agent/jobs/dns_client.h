@@ -92,5 +92,8 @@ bool dns_record_address(const ldns_rr *record, struct address *out);
 /* Reads the serial from the authoritative answer to an SOA query for `zone`. `response` may be NULL. */
 bool dns_soa_serial(const ldns_pkt *response, const char *zone, uint32_t *serial);
 
+/* Returns true if `address` is on this machine, or is its public address. */
+bool dns_address_is_own(const struct settings *settings, const struct address *address);
+
 /* Returns true if `name` is `zone`, or is below it. */
 bool dns_name_is_within(const char *name, const char *zone);

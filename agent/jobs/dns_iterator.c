@@ -176,6 +176,15 @@ const struct dns_server *dns_zone_server(struct dns_client *client, struct dns_z
 	return zone_server(client, zone, index, 0);
 }
 
+struct dns_server dns_find_host(struct dns_client *client, const char *name)
+{
+	struct dns_server host = {.is_resolved = true};
+
+	snprintf(host.name, sizeof host.name, "%s", name);
+	resolve_iteratively(client, name, 0, &host);
+	return host;
+}
+
 /* --- Zone cuts --- */
 
 /* Classifies the response of the parent's server at `from` to an NS query for child->name. */

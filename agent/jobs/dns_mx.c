@@ -6,28 +6,22 @@
  * same RRset, unless the domain has only one. Each domain has a thread, a deadline and a budget of queries of
  * its own, so a domain with silent servers delays no other.
  */
-#include <stdatomic.h>
+#include "agent/jobs/dns_mx.h"
+
 #include <stdio.h>
 #include <stdlib.h>
-#include <uv.h>
 
 #include "agent/jobs/blocking_io.h"
 #include "agent/jobs/dns_iterator.h"
 #include "agent/jobs/job.h"
+#include "agent/jobs/parallel.h"
 #include "proto/util/alloc.h"
 #include "proto/util/failure.h"
 #include "proto/util/sorted.h"
 
 enum {
 	DOMAIN_TIMEOUT_MS = 15000,
-	THREADS_MAX = 32, /* as many as the core puts domains into one job */
 	ALIASES_MAX = 8,
-};
-
-/* One server's answer, in canonical order. */
-struct mx_rrset {
-	struct mx_record records[MX_RECORDS_MAX];
-	unsigned count;
 };
 
 enum rrset_status { RRSET_OK, RRSET_NO_ANSWER, RRSET_MALFORMED };
@@ -61,8 +55,7 @@ static void follow_aliases(const ldns_rr_list *records, char name[DNS_NAME_SIZE]
 	}
 }
 
-/* Reads all MX records or none: a part of the RRset could name another owner. */
-static bool read_rrset(const ldns_rr_list *records, const char *domain, struct mx_rrset *rrset)
+bool dns_read_mx(const ldns_rr_list *records, const char *domain, struct mx_rrset *rrset)
 {
 	char owner[DNS_NAME_SIZE];
 
@@ -94,8 +87,8 @@ static enum rrset_status ask_server(struct dns_client *client, const struct dns_
 		        dns_ask_server(client, &server->addresses[i], DNS_TCP, domain, LDNS_RR_TYPE_MX);
 
 		if (response != NULL && ldns_pkt_aa(response))
-			status = read_rrset(ldns_pkt_answer(response), domain, rrset) ? RRSET_OK
-			                                                              : RRSET_MALFORMED;
+			status = dns_read_mx(ldns_pkt_answer(response), domain, rrset) ? RRSET_OK
+			                                                               : RRSET_MALFORMED;
 		else if (response != NULL)
 			client->error = failure_reason(FAILURE_NOT_AUTHORITATIVE);
 		ldns_pkt_free(response);
@@ -228,27 +221,22 @@ static void look_up(struct dns_client client, struct mx_answer *answer)
 		answer->sts = look_up_sts(&client, answer->domain);
 }
 
-/* What the threads share. Each takes the next index, and writes only to that answer. */
+/* What the threads share. Each writes only to its own answer. */
 struct batch {
 	struct dns_client client;
 	struct mx_result *result;
-	atomic_uint next;
 };
 
-static void run_batch(void *context)
+static void look_up_entry(void *context, unsigned index)
 {
 	struct batch *batch = context;
-	unsigned index;
 
-	while ((index = atomic_fetch_add(&batch->next, 1)) < batch->result->count)
-		look_up(batch->client, &batch->result->answers[index]);
+	look_up(batch->client, &batch->result->answers[index]);
 }
 
 void job_mx_lookup(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
 	struct batch batch = {.result = &result->mx};
-	uv_thread_t threads[THREADS_MAX];
-	unsigned thread_count = 0;
 
 	if (!dns_client_start(&batch.client, worker->config, DOMAIN_TIMEOUT_MS, result))
 		return;
@@ -257,11 +245,5 @@ void job_mx_lookup(const struct worker *worker, const struct job_request *reques
 
 		snprintf(answer->domain, sizeof answer->domain, "%s", request->domains.names[i]);
 	}
-	/* This thread takes part, so the job also completes if no other can be created. */
-	while (thread_count + 1 < result->mx.count && thread_count + 1 < THREADS_MAX &&
-	        uv_thread_create(&threads[thread_count], run_batch, &batch) == 0)
-		thread_count++;
-	run_batch(&batch);
-	for (unsigned i = 0; i < thread_count; i++)
-		uv_thread_join(&threads[i]);
+	parallel_for(result->mx.count, look_up_entry, &batch);
 }

@@ -24,6 +24,7 @@ typedef void job_fn(
         const struct worker *worker, const struct job_request *request, struct job_result *result);
 
 job_fn job_mx_lookup;         /* dns_mx.c */
+job_fn job_domain_audit;      /* domain_audit.c */
 job_fn job_delegation;        /* dns_delegation.c */
 job_fn job_soa_serial;        /* dns_delegation.c */
 job_fn job_pool_dnssec;       /* dns_pool_dnssec.c */

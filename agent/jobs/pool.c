@@ -135,7 +135,7 @@ void job_pool_start(struct job_pool *pool, const struct job_request *request, ui
 {
 	enum job type = request->type;
 	bool is_remote = type == JOB_MX_LOOKUP || type == JOB_RELAY_PROBE || type == JOB_CANARY ||
-	                 type == JOB_HOME_PROBE;
+	                 type == JOB_HOME_PROBE || type == JOB_DOMAIN_AUDIT;
 	struct pending_job *job = allocate(1, sizeof *job);
 
 	*job = (struct pending_job){

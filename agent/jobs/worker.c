@@ -20,6 +20,7 @@ static job_fn *const jobs[JOBS] = {
         [JOB_MTA_PROBE] = job_mta_probe,
         [JOB_DELEGATION] = job_delegation,
         [JOB_POOL_DNSSEC] = job_pool_dnssec,
+        [JOB_DOMAIN_AUDIT] = job_domain_audit,
         [JOB_DANE_LOOKUP] = job_dane_lookup,
         [JOB_SIGN_ZONE] = job_sign_zone,
         [JOB_SOA_SERIAL] = job_soa_serial,

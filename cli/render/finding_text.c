@@ -93,6 +93,7 @@ static json_t *placeholder_values(
 	json_object_set_new(values, "preference", json_sprintf("%lld", field_integer(finding, "preference")));
 	json_object_set_new(values, "count", json_sprintf("%lld", field_integer(finding, "count")));
 	set_text(values, "time", time_label(field_integer(view, "time"), false).text);
+	set_text(values, "expired", time_label(field_integer(finding, "expired"), false).text);
 	set_text(values, "friends_time", time_label(field_integer(finding, "friends_time"), false).text);
 	if (config_error != NULL) {
 		struct rendered_config_error error =

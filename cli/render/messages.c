@@ -196,19 +196,71 @@ static const struct message_template templates[] = {
         {
                 .code = "dns_no_answer",
                 .headline = N_("THE NAME SERVERS OF {domain} DON'T ANSWER"),
-                .text = N_("The DNS of {domain} is down. No mail arrives. Senders try again for some days."),
+                .text = N_("No name server of {domain} answers this machine, and its resolver has no MX "
+                           "either. Senders that get no answer try again for some days."),
                 .quote = N_("The error was:"),
                 .remedy = N_("report this to the provider where you edit the DNS of {domain}. Are the name "
                              "servers your own? Then start them.\nThen type: meshctl check"),
         },
         {
-                .code = "dns_no_quorum",
-                .headline = N_("THE NAME SERVERS OF {domain} DISAGREE"),
-                .text = N_("Relays trust an MX only when two name servers give the same answer. At present "
-                           "no two do."),
+                .code = "dns_pending",
+                .headline = N_("THE DNS OF {domain} IS BEING TESTED"),
+                .text = N_("meshd asks each name server of {domain}, and tests its other MX hosts."),
+                .quote = N_("The last attempt ended with:"),
+        },
+        {
+                .code = "dns_only_by_resolver",
+                .headline = N_("THE DNS OF {domain} CAN'T BE TESTED FROM HERE"),
+                .text = N_("No name server of {domain} answers this machine, but its resolver has an MX for "
+                           "it. That may come from a cache, or from an inside view of your network. So meshd "
+                           "doesn't know what senders see."),
                 .quote = N_("The error was:"),
-                .remedy = N_("after a change wait some minutes. If it stays so, report this to the provider "
-                             "where you edit the DNS of {domain}"),
+                .remedy = N_(
+                        "let this machine reach port 53 on the Internet, by UDP and TCP. If it can, report "
+                        "this to the provider where you edit the DNS of {domain}.\nThen type: meshctl check"),
+        },
+        {
+                .code = "dns_inside_view",
+                .headline = N_("THE DNS OF {domain} CAN'T BE TESTED FROM HERE"),
+                .text = N_("The name server on this machine gives meshd an MX for {domain} that doesn't name "
+                           "you. Your relays report that it does name you. With split-horizon DNS that is "
+                           "normal, but meshd can't test what senders see."),
+        },
+        {
+                .code = "dns_servers_disagree",
+                .headline = N_("THE NAME SERVERS OF {domain} DISAGREE"),
+                .text = N_("The name server {host} gives other MX records for {domain} than the rest. Each "
+                           "sender asks only one. After a change that is normal for some minutes."),
+                .quote = N_("{host} answers:"),
+                .remedy = N_("report this to the provider where you edit the DNS of {domain}. Is {host} your "
+                             "own? Then repair it.\nThen type: meshctl check"),
+        },
+        {
+                .code = "dns_expired_signatures",
+                .headline = N_("THE DNSSEC SIGNATURES OF {domain} HAVE EXPIRED"),
+                .text = N_("The DNSSEC signatures that {host} gives for {domain} expired at {expired}. "
+                           "Senders that validate can't look up your MX there. They try again for some days, "
+                           "and then the mail bounces."),
+                .remedy = N_("sign the zone again, or report this to its DNS provider. To do without DNSSEC, "
+                             "delete the DS record of {domain} at your registrar.\nThen type: meshctl check"),
+        },
+        {
+                .code = "dns_bad_signatures",
+                .headline = N_("THE DNSSEC SIGNATURES OF {domain} ARE NOT VALID"),
+                .text = N_("{domain} has a DS record, but {host} gives no signatures that are valid for it "
+                           "now. Senders that validate can't look up your MX there. They try again for some "
+                           "days, and then the mail bounces."),
+                .remedy = N_("sign the zone again, or report this to its DNS provider. To do without DNSSEC, "
+                             "delete the DS record of {domain} at your registrar.\nThen type: meshctl check"),
+        },
+        {
+                .code = "domain_ns_down",
+                .headline = N_("A NAME SERVER OF {domain} DOESN'T ANSWER"),
+                .text = N_("{host}, a name server of {domain}, doesn't answer. Senders ask another. But "
+                           "relays need the answers of two name servers to trust your MX."),
+                .quote = N_("The error was:"),
+                .remedy = N_("report this to the provider where you edit the DNS of {domain}. Is {host} your "
+                             "own? Then repair it.\nThen type: meshctl check"),
         },
         {
                 .code = "pool_not_configured",
@@ -269,6 +321,7 @@ static const struct message_template templates[] = {
                 .code = "mx_pending",
                 .headline = N_("YOUR MX IS BEING LOOKED UP"),
                 .text = N_("meshd asks the name servers of {domain}."),
+                .quote = N_("The last attempt ended with:"),
         },
         {
                 .code = "mx_absent",
@@ -355,6 +408,36 @@ static const struct message_template templates[] = {
                            "policy says \"enforce\", senders such as Gmail cannot deliver to you."),
                 .remedy = "meshctl doctor",
         },
+        {
+                .code = "mx_host_refuses",
+                .headline = N_("AN MX OF {domain} REFUSES YOUR MAIL"),
+                .text = N_("{domain} also has the MX {preference} {host}. That host refused mail for "
+                           "postmaster@{domain} in a test from this machine. Mail that it refuses bounces: "
+                           "the sender tries no other MX."),
+                .quote = N_("The test ended with:"),
+                .remedy = N_("delete this record in the DNS of {domain}: MX {preference} {host}\nThen type: "
+                             "meshctl check"),
+        },
+        {
+                .code = "mx_host_foreign",
+                .headline = N_("MAIL FOR {domain} ALSO GOES TO ANOTHER SERVER"),
+                .text = N_("{domain} also has the MX {preference} {host}. That is another machine, and "
+                           "senders try it no later than your relays. meshd can't test whether the mail that "
+                           "it takes reaches you."),
+                .quote = N_("The test ended with:"),
+                .remedy = N_("is it your old MX? Then delete this record in the DNS of {domain}: MX "
+                             "{preference} {host}\nThen type: meshctl check"),
+        },
+        {
+                .code = "mx_host_unreachable",
+                .headline = N_("AN MX OF {domain} CAN'T BE TESTED"),
+                .text = N_("{domain} also has the MX {preference} {host}. This machine gets no SMTP session "
+                           "there, so meshd doesn't know what it answers to senders. Some providers block "
+                           "outgoing port 25."),
+                .quote = N_("The test ended with:"),
+                .remedy = N_("is it your old MX? Then delete this record in the DNS of {domain}: MX "
+                             "{preference} {host}\nThen type: meshctl check"),
+        },
 
         /* Diagnoses of STAGE_REACHABILITY */
         {
@@ -417,16 +500,9 @@ static const struct message_template templates[] = {
         {
                 .code = "home_unreachable",
                 .headline = N_("{member} CAN'T DELIVER TO YOUR SERVER"),
-                .text = N_("{member} reports that it can't reach your mail server in the VPN, on port "
+                .text = N_("{member} reports that it can't deliver to your ingress in the VPN, on port "
                            "{port}. It queues your mail meanwhile. Have you changed the port? Then {member} "
                            "uses the new one once it answers."),
-                .remedy = "meshctl doctor",
-        },
-        {
-                .code = "home_refuses",
-                .headline = N_("YOUR SERVER REFUSES MAIL FROM {member}"),
-                .text = N_("{member} reports that it can't deliver to your mail server. It queues your mail, "
-                           "and tries again."),
                 .quote = N_("{member} reports this reason:"),
                 .remedy = "meshctl doctor",
         },

@@ -15,6 +15,7 @@
  *   {detail}       the finding's detail code, in words
  *   {since}        "5 min ago"
  *   {time} {friends_time}                              our clock and our friends', as local time
+ *   {expired}      when a signature expired, as local time
  *   {net} {mx} {vpn_address} {public_address} {port}   facts about this server
  *   {vpn_unit}     the name of the VPN's systemd unit, before the "@"
  *   {config_error} {config_remedy}                     what is wrong in a configuration file

@@ -32,7 +32,8 @@ static bool dns_is_pending(const struct progress *progress)
 		if (inputs->mx_monitor->jobs[i] != 0)
 			return true;
 	}
-	return dnssec_monitor_is_busy(inputs->dnssec, inputs->delegation) || inputs->dane->job_id != 0;
+	return dnssec_monitor_is_busy(inputs->dnssec, inputs->delegation) || inputs->dane->job_id != 0 ||
+	       domain_auditor_is_busy(inputs->auditor);
 }
 
 static bool depends_on_a_report(const struct path_checks *checks)
@@ -62,14 +63,15 @@ static bool is_probing_our_relay(const struct health_inputs *inputs)
 	return false;
 }
 
-/* While all relays report that they cannot deliver to us, a canary would only confirm that, a minute later.
- */
+/* While no relay can deliver to us, a canary would only confirm that, a minute later. */
 static bool awaits_canaries(const struct progress *progress)
 {
 	const struct path_checks *checks = progress->checks;
 
-	return canary_monitor_is_busy(progress->inputs->canaries) &&
-	       !(checks->count > 0 && checks->list[0].stages[STAGE_HOME].state == EVIDENCE_BROKEN);
+	if (checks->count > 0 && (checks->list[0].stages[STAGE_MTA].state == EVIDENCE_BROKEN ||
+	                                 checks->list[0].stages[STAGE_HOME].state == EVIDENCE_BROKEN))
+		return false;
+	return canary_monitor_is_busy(progress->inputs->canaries);
 }
 
 static bool relays_are_pending(const struct progress *progress)

@@ -36,7 +36,13 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_DOMAIN_LOCAL_AT_RELAY] = {"domain_local_at_relay", STAGE_RELAYS, SEVERITY_ACTION},
 
         [FINDING_DNS_NO_ANSWER] = {"dns_no_answer", STAGE_DNS, SEVERITY_ACTION},
-        [FINDING_DNS_NO_QUORUM] = {"dns_no_quorum", STAGE_DNS, SEVERITY_ACTION},
+        [FINDING_DNS_PENDING] = {"dns_pending", STAGE_DNS, SEVERITY_INFO},
+        [FINDING_DNS_ONLY_BY_RESOLVER] = {"dns_only_by_resolver", STAGE_DNS, SEVERITY_ADVICE},
+        [FINDING_DNS_INSIDE_VIEW] = {"dns_inside_view", STAGE_DNS, SEVERITY_INFO},
+        [FINDING_DNS_SERVERS_DISAGREE] = {"dns_servers_disagree", STAGE_DNS, SEVERITY_ACTION},
+        [FINDING_DNS_EXPIRED_SIGNATURES] = {"dns_expired_signatures", STAGE_DNS, SEVERITY_ACTION},
+        [FINDING_DNS_BAD_SIGNATURES] = {"dns_bad_signatures", STAGE_DNS, SEVERITY_ACTION},
+        [FINDING_DOMAIN_NS_DOWN] = {"domain_ns_down", STAGE_DNS, SEVERITY_ACTION},
         [FINDING_POOL_NOT_CONFIGURED] = {"pool_not_configured", STAGE_DNS, SEVERITY_ACTION},
         [FINDING_POOL_NOT_DELEGATED] = {"pool_not_delegated", STAGE_DNS, SEVERITY_ACTION},
         [FINDING_POOL_PUBLISHER_DOWN] = {"pool_publisher_down", STAGE_DNS, SEVERITY_ACTION},
@@ -56,6 +62,9 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_MX_WOULD_LOSE_DANE] = {"mx_would_lose_dane", STAGE_MX, SEVERITY_ACTION},
         [FINDING_MX_STS_POLICY] = {"mx_sts_policy", STAGE_MX, SEVERITY_ACTION},
         [FINDING_MX_STS_UNCOVERED] = {"mx_sts_uncovered", STAGE_MX, SEVERITY_ADVICE},
+        [FINDING_MX_HOST_REFUSES] = {"mx_host_refuses", STAGE_MX, SEVERITY_ACTION},
+        [FINDING_MX_HOST_FOREIGN] = {"mx_host_foreign", STAGE_MX, SEVERITY_ADVICE},
+        [FINDING_MX_HOST_UNREACHABLE] = {"mx_host_unreachable", STAGE_MX, SEVERITY_ADVICE},
 
         [FINDING_CANARY_PENDING] = {"canary_pending", STAGE_REACHABILITY, SEVERITY_INFO},
         [FINDING_RELAY_FAILS] = {"relay_fails", STAGE_REACHABILITY, SEVERITY_ACTION},
@@ -66,7 +75,6 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_QUOTA_USED_UP] = {"quota_used_up", STAGE_REACHABILITY, SEVERITY_ACTION},
 
         [FINDING_HOME_UNREACHABLE] = {"home_unreachable", STAGE_HOME, SEVERITY_ACTION},
-        [FINDING_HOME_REFUSES] = {"home_refuses", STAGE_HOME, SEVERITY_ACTION},
 
         [FINDING_CLOCK_SKEW] = {"clock_skew", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_NO_ROLE] = {"no_role", STAGE_NONE, SEVERITY_ACTION},

@@ -71,8 +71,14 @@ enum finding_code {
 	FINDING_DOMAIN_LOCAL_AT_RELAY, /* member treats one of our domains as its own */
 
 	/* Diagnoses of STAGE_DNS */
-	FINDING_DNS_NO_ANSWER, /* reason */
-	FINDING_DNS_NO_QUORUM, /* reason */
+	FINDING_DNS_NO_ANSWER,          /* reason */
+	FINDING_DNS_PENDING,            /* reason, if a lookup has failed here */
+	FINDING_DNS_ONLY_BY_RESOLVER,   /* no name server answers us, but our resolver does; reason */
+	FINDING_DNS_INSIDE_VIEW,        /* our own name server shows us another MX than it shows our relays */
+	FINDING_DNS_SERVERS_DISAGREE,   /* host; reason is its MX set */
+	FINDING_DNS_EXPIRED_SIGNATURES, /* host, expired_s */
+	FINDING_DNS_BAD_SIGNATURES,     /* host */
+	FINDING_DOMAIN_NS_DOWN,         /* host, reason. Once relays know our MX, it is only a warning */
 	FINDING_POOL_NOT_CONFIGURED,
 	FINDING_POOL_NOT_DELEGATED,
 	FINDING_POOL_PUBLISHER_DOWN,  /* no name server answers; member runs one; reason */
@@ -93,6 +99,9 @@ enum finding_code {
 	FINDING_MX_WOULD_LOSE_DANE, /* without preference and host, as the next two (mx_guard.h) */
 	FINDING_MX_STS_POLICY,      /* the MX does not name us yet, and an MTA-STS policy may forbid that */
 	FINDING_MX_STS_UNCOVERED,   /* it names only us, which no such policy can permit */
+	FINDING_MX_HOST_REFUSES,    /* another MX beside ours; reason: as in the next two */
+	FINDING_MX_HOST_FOREIGN,    /* it takes mail that would else come to us */
+	FINDING_MX_HOST_UNREACHABLE,
 
 	/* Diagnoses of STAGE_REACHABILITY */
 	FINDING_CANARY_PENDING, /* member, if any is in DNS; after a failure also as the next */
@@ -104,8 +113,7 @@ enum finding_code {
 	FINDING_QUOTA_USED_UP,       /* member, count */
 
 	/* Diagnoses of STAGE_HOME */
-	FINDING_HOME_UNREACHABLE, /* member */
-	FINDING_HOME_REFUSES,     /* member, reason */
+	FINDING_HOME_UNREACHABLE, /* member, reason, detail */
 
 	/* Warnings about this server */
 	FINDING_CLOCK_SKEW, /* friends_time_s */
@@ -212,6 +220,7 @@ struct finding {
 	struct address address;
 	uint64_t count;           /* messages */
 	int64_t friends_time_s;   /* wall clock */
+	int64_t expired_s;        /* wall clock */
 	const char *detail;       /* the name of a code of ours, such as "no-route"; static storage */
 	char reason[REASON_SIZE]; /* text of another party or of a tool: quoted, never matched */
 };

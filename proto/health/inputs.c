@@ -104,6 +104,17 @@ bool health_reports_no_delivery(const struct context *ctx, const struct health_i
 	return true;
 }
 
+const char *health_delivery_detail(const struct health_inputs *inputs, const struct member *relay)
+{
+	const struct relay_report *report = health_report_of(inputs, relay);
+
+	for (unsigned i = 0; i < report->queued_count; i++) {
+		if (report->queued[i].deferral == DEFERRAL_REPLY)
+			return "replied";
+	}
+	return NULL;
+}
+
 struct mx_record health_mx_record(const struct mx_status *status)
 {
 	struct mx_record record = {0};

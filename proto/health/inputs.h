@@ -13,6 +13,7 @@
 #include "proto/canary/canary_feedback.h"
 #include "proto/canary/canary_monitor.h"
 #include "proto/health/dane_monitor.h"
+#include "proto/health/domain_auditor.h"
 #include "proto/health/host_status.h"
 #include "proto/ingress/ingress_monitor.h"
 #include "proto/ingress/relay_roster.h"
@@ -50,6 +51,7 @@ struct health_inputs {
 	const struct delegation *delegation;
 	const struct dnssec_monitor *dnssec;
 	const struct dane_monitor *dane;
+	const struct domain_auditor *auditor;
 	const struct reachability *reachability;
 	const struct canary_monitor *canaries;
 	const struct canary_feedback *canary_feedback;
@@ -90,6 +92,10 @@ uint64_t health_reported_count(
  */
 bool health_reports_no_delivery(const struct context *ctx, const struct health_inputs *inputs,
         const struct member *relay, char reason[REASON_SIZE]);
+
+/* Returns the detail "replied" if `relay` reports a reply of our ingress, which it thus reaches; else NULL.
+ */
+const char *health_delivery_detail(const struct health_inputs *inputs, const struct member *relay);
 
 /* Returns the MX record that decides who owns a domain. The host is "" if `status` is NULL or has none. */
 struct mx_record health_mx_record(const struct mx_status *status);

@@ -4,8 +4,9 @@
 #include <stdlib.h>
 
 #include "proto/health/dnssec_findings.h"
-#include "proto/health/mx_guard.h"
+#include "proto/health/domain_findings.h"
 #include "proto/health/home_findings.h"
+#include "proto/health/mx_guard.h"
 #include "proto/health/relay_health.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
@@ -172,7 +173,6 @@ static struct finding diagnose_pool_answers(const struct path *path)
 
 static struct finding diagnose_dns(const struct path *path)
 {
-	const struct mx_status *mx = path->mx;
 	struct finding finding;
 
 	if (path->ctx->settings->pool_count == 0)
@@ -184,14 +184,7 @@ static struct finding diagnose_dns(const struct path *path)
 		finding = diagnose_pool_answers(path);
 	if (finding.code == FINDING_NONE)
 		finding = dnssec_diagnose(path->ctx, path->inputs);
-	if (finding.code != FINDING_NONE || mx == NULL || mx->last_lookup == MX_LOOKUP_OK)
-		return finding;
-	if (mx->last_lookup == MX_LOOKUP_NO_ANSWER)
-		return finding_make(FINDING_DNS_NO_ANSWER, NULL, mx->reason);
-	/* Senders need only one name server, and relays keep the MX that they know (SPEC 8.4). */
-	if (mx_names_member(mx, path->ctx->key))
-		return plain(FINDING_NONE);
-	return finding_make(FINDING_DNS_NO_QUORUM, NULL, mx->reason);
+	return finding_worse(finding, domain_diagnose_servers(path->ctx, path->inputs, path->domain));
 }
 
 /* --- STAGE_MX --- */
@@ -247,12 +240,13 @@ static struct finding diagnose_mx(const struct path *path)
 	struct mx_record record = health_mx_record(path->mx);
 	struct finding finding;
 
-	if (!has_mx_answer(path->mx))
-		return plain(FINDING_MX_PENDING);
+	if (!has_mx_answer(path->mx) || domain_has_inside_view(path->ctx, path->inputs, path->domain))
+		return finding_make(FINDING_MX_PENDING, NULL, path->mx != NULL ? path->mx->reason : NULL);
 	if (path->mx->verdict == MX_VERDICT_ABSENT)
 		return invite_mx(path, plain(FINDING_MX_ABSENT));
 	if (mx_names_member(path->mx, path->ctx->key))
-		return mx_guard_after(path->ctx, path->mx, path->serving, path->serving_count);
+		return finding_worse(mx_guard_after(path->ctx, path->mx, path->serving, path->serving_count),
+		        domain_diagnose_hosts(path->inputs, path->domain, record.preference));
 	if (path->mx->verdict == MX_VERDICT_MEMBER)
 		finding = classify_mx_owner(path);
 	else
@@ -267,7 +261,7 @@ static struct finding diagnose_mx(const struct path *path)
 /* The stage fails only if no live relay can deliver. A single relay's report is only a warning. */
 static struct finding diagnose_home(const struct path *path)
 {
-	struct finding diagnosis = plain(FINDING_NONE);
+	struct finding diagnosis = plain(FINDING_RELAYS_PENDING); /* while none is heard */
 
 	for (unsigned i = 0; i < path->relay_count; i++) {
 		const struct member *relay = path->relays[i];
@@ -278,10 +272,10 @@ static struct finding diagnose_home(const struct path *path)
 			continue;
 		if (!health_reports_no_delivery(path->ctx, path->inputs, relay, reason))
 			return plain(FINDING_NONE);
-		if (reason[0] != '\0')
-			diagnosis = finding_make(FINDING_HOME_REFUSES, relay->key, reason);
-		else if (diagnosis.code == FINDING_NONE)
-			diagnosis = finding_make(FINDING_HOME_UNREACHABLE, relay->key, NULL);
+		if (diagnosis.reason[0] != '\0')
+			continue;
+		diagnosis = finding_make(FINDING_HOME_UNREACHABLE, relay->key, reason);
+		diagnosis.detail = health_delivery_detail(path->inputs, relay);
 	}
 	return diagnosis;
 }
@@ -364,7 +358,7 @@ static struct finding diagnose_reachability(const struct path *path)
 		return canaries;
 	if (entrances.code != FINDING_NONE && entrances.code != FINDING_CANARY_PENDING)
 		return entrances;
-	if (canaries.code == FINDING_RELAY_FAILS && diagnose_home(path).code != FINDING_NONE)
+	if (canaries.code == FINDING_RELAY_FAILS && diagnose_home(path).code == FINDING_HOME_UNREACHABLE)
 		return plain(FINDING_CANARY_PENDING);
 	return canaries;
 }
@@ -391,7 +385,9 @@ static int64_t relays_heard_ms(const struct path *path)
 
 static int64_t dns_tested_ms(const struct path *path)
 {
-	return path->inputs->delegation->seen_ms;
+	const struct audited_domain *audited = domain_auditor_get(path->inputs->auditor, path->domain);
+
+	return audited != NULL ? audited->audited_ms : 0;
 }
 
 /* Returns the time of the oldest of the last canaries through the relays that are in DNS. */

@@ -5,6 +5,7 @@
 
 #include "proto/health/defect_warnings.h"
 #include "proto/health/dnssec_findings.h"
+#include "proto/health/domain_findings.h"
 #include "proto/health/home_findings.h"
 #include "proto/health/relay_health.h"
 #include "proto/membership/friends_clock.h"
@@ -274,7 +275,10 @@ static void check_domain_dns(struct survey *survey)
 	for (unsigned i = 0; i < survey->checks->count; i++) {
 		const char *domain = survey->checks->list[i].domain;
 		const struct mx_status *mx = mx_monitor_get(survey->inputs->mx_monitor, domain);
+		struct finding silent = domain_find_silent_server(survey->inputs, domain);
 
+		if (silent.code != FINDING_NONE && survey->checks->list[i].diagnosis.code != silent.code)
+			*add(survey, silent.code, NULL, NULL) = silent;
 		if (mx != NULL && mx->is_served_only_here)
 			finding_set_name(
 			        add(survey, FINDING_DNS_SELF_HOSTED_ONLY, NULL, NULL)->domain, domain);
@@ -512,7 +516,8 @@ static void check_own_mail(struct survey *survey)
 			continue;
 		is_selected = member_selects(survey->inputs->members->self, friend);
 		if (is_selected && health_reports_no_delivery(survey->ctx, survey->inputs, friend, reason))
-			add(survey, FINDING_RELAY_CANNOT_DELIVER, friend->key, reason);
+			add(survey, FINDING_RELAY_CANNOT_DELIVER, friend->key, reason)->detail =
+			        health_delivery_detail(survey->inputs, friend);
 		else if (health_is_heard(survey->ctx, survey->inputs, friend))
 			check_reported_queue(survey, friend);
 	}

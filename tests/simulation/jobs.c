@@ -81,6 +81,18 @@ static void run_mx_lookup(const struct job_call *call)
 	}
 }
 
+/* A domain has one name server here, and no MX host outside the pool that would refuse its mail. */
+static void run_domain_audit(const struct job_call *call)
+{
+	const struct domain *domain = world_find_domain(call->world, call->request->zone);
+	struct domain_audit *audit = &call->result->domain_audit;
+	struct audited_server *server = array_add(&audit->servers, &audit->server_count, sizeof *server);
+
+	audit->security = DELEGATION_UNSIGNED;
+	SET_TEXT(server->name, "ns.registrar.example");
+	server->has_answered = domain == NULL || domain->outage_until_ms <= call->world->now_ms;
+}
+
 static void ask_name_server(struct world *world, unsigned pool, const struct pool_server *server,
         const char *own_name, struct name_server_answer *answer)
 {
@@ -485,6 +497,7 @@ void job_run(
 	        [JOB_LIST_MESSAGES] = find_nothing,
 	        [JOB_DELEGATION] = run_delegation,
 	        [JOB_POOL_DNSSEC] = run_pool_dnssec,
+	        [JOB_DOMAIN_AUDIT] = run_domain_audit,
 	        [JOB_DANE_LOOKUP] = run_dane_lookup,
 	        [JOB_RECIPIENTS] = run_recipients,
 	        [JOB_RECIPIENT_MAPS] = run_recipient_maps,

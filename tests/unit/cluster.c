@@ -55,6 +55,28 @@ static void answer_mx(struct mx_result *result)
 		answer->record_count++;
 }
 
+/* Of two name servers, the second is silent unless there is a quorum. */
+static void answer_audit(struct domain_audit *audit)
+{
+	audit->security = DELEGATION_UNSIGNED;
+	for (unsigned i = 0; i < 2; i++) {
+		struct audited_server *server =
+		        array_add(&audit->servers, &audit->server_count, sizeof *server);
+
+		finding_set_name(server->name, i == 0 ? "ns.luz.test" : "ns2.luz.test");
+		server->has_answered = cluster.world.mx_status == MX_LOOKUP_OK ||
+		                       (cluster.world.mx_status == MX_LOOKUP_NO_QUORUM && i == 0);
+		snprintf(server->reason, sizeof server->reason, "%s", server->has_answered ? "" : "SERVFAIL");
+		server->records = array_copy(cluster.world.mx, 2, sizeof *server->records);
+		while (server->has_answered && server->record_count < 2 &&
+		        cluster.world.mx[server->record_count].host[0] != '\0')
+			server->record_count++;
+	}
+	audit->servers[0].is_local = cluster.world.inside_mx.host[0] != '\0';
+	if (audit->servers[0].is_local)
+		audit->servers[0].records[0] = cluster.world.inside_mx;
+}
+
 static void answer_delegation(struct delegation_result *result)
 {
 	struct pool_answer *pool = allocate(1, sizeof *pool);
@@ -166,6 +188,8 @@ static void answer_job(struct node *node, const struct effect *effect)
 		answer_mx(&result.mx);
 	else if (result.type == JOB_DANE_LOOKUP)
 		answer_dane(&result.dane);
+	else if (result.type == JOB_DOMAIN_AUDIT)
+		answer_audit(&result.domain_audit);
 	else if (result.type == JOB_DELEGATION)
 		answer_delegation(&result.delegation);
 	else if (result.type == JOB_MTA_PROBE)

@@ -119,6 +119,8 @@ static void results_survive_a_round_trip(void **state)
 	        {JOB_INGRESS_STATUS,
 	                "port open\nreport 1800000000 listening\nserver no-postmaster 550 No\n"
 	                "client proxied ipv4\nquarantine 2 4096 1799999999\nrelay " KEY " 20833 7\n"},
+	        {JOB_DOMAIN_AUDIT, "delegation signed\nsilent ns1.a.test local (timeout)\nserver ns2.a.test "
+	                           "remote expired 5\nmx 10 mx.a.test\nhost mx.a.test 10 refuses 550 No\n"},
 	        {JOB_FLUSH, ""},
 	        {JOB_SOA_SERIAL, "4294967295\n"},
 	        {JOB_HOST_LOOKUP, "192.0.2.1 -\n"},
@@ -146,6 +148,9 @@ static void a_result_that_is_not_understood_is_an_error(void **state)
 	        {JOB_HOME_PROBE, " \n"},
 	        {JOB_HOME_PROBE, "ok\nok\n"},
 	        {JOB_HOME_PROBE, "fine\n"},
+	        {JOB_DOMAIN_AUDIT, ""},
+	        {JOB_DOMAIN_AUDIT, "delegation unsigned\nmx 10 mx.a.test\n"},
+	        {JOB_DOMAIN_AUDIT, "delegation unsigned\nhost mx.a.test 10 fine\n"},
 	        {JOB_INGRESS_STATUS, ""},
 	        {JOB_INGRESS_STATUS, "port open\nreport 1800000000 listening\nserver ok\n"},
 	        {JOB_MTA_PROBE, ""},

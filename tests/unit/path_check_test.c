@@ -100,7 +100,7 @@ static void a_member_with_our_name_is_taken_for_our_old_server(void **state)
 	expect_for_mx(cluster_mx(10, PAZ, ""), no_record, "mx_old_server");
 }
 
-static void name_servers_that_disagree_matter_only_until_the_mx_is_known(void **state)
+static void a_silent_name_server_is_an_outage_only_until_the_mx_is_known(void **state)
 {
 	(void)state;
 	cluster.world.mx_status = MX_LOOKUP_NO_QUORUM;
@@ -108,14 +108,22 @@ static void name_servers_that_disagree_matter_only_until_the_mx_is_known(void **
 	cluster.world.mx_status = MX_LOOKUP_OK;
 	expect_for_mx(old_mx, no_record, "mx_elsewhere");
 	cluster.world.mx_status = MX_LOOKUP_NO_QUORUM;
-	expect_after(20, "dns_no_quorum");
+	expect_after(20, "domain_ns_down");
+}
+
+static void our_own_name_server_with_an_inside_view_is_no_outage(void **state)
+{
+	(void)state;
+	cluster.world.inside_mx = old_mx;
+	expect_after(20, "dns_inside_view");
+	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_UNTESTED);
 }
 
 static void name_servers_that_stop_answering_are_diagnosed(void **state)
 {
 	(void)state;
 	cluster.world.mx_status = MX_LOOKUP_NO_ANSWER;
-	assert_string_equal(expect_after(20, "dns_no_answer")->reason, "ns.luz.test: no answer");
+	assert_string_equal(expect_after(20, "dns_no_answer")->reason, "ns.luz.test: SERVFAIL");
 }
 
 static void a_missing_vpn_address_explains_a_silent_mta(void **state)
@@ -194,7 +202,8 @@ UNIT_MAIN(CLUSTER_TEST(a_working_path_is_logged_once), CLUSTER_TEST(each_mistake
         CLUSTER_TEST(no_mx_is_offered_while_it_would_end_dane_or_break_a_policy),
         CLUSTER_TEST(an_mx_for_mta_sts_must_name_a_friend),
         CLUSTER_TEST(a_member_with_our_name_is_taken_for_our_old_server),
-        CLUSTER_TEST(name_servers_that_disagree_matter_only_until_the_mx_is_known),
+        CLUSTER_TEST(a_silent_name_server_is_an_outage_only_until_the_mx_is_known),
+        CLUSTER_TEST(our_own_name_server_with_an_inside_view_is_no_outage),
         CLUSTER_TEST(name_servers_that_stop_answering_are_diagnosed),
         CLUSTER_TEST(a_missing_vpn_address_explains_a_silent_mta),
         CLUSTER_TEST(without_any_session_the_cause_is_named),

@@ -10,9 +10,11 @@ unrelated='"tinc_address_stale", "parent_zone_down", "spf_mx", "certificate_expi
 	"ntp_missing"'
 
 # status_text CODES: prints the text of the first finding of `status` with one of these codes, given as JSON.
+# A relay that has had a reply is not blocked.
 status_text() {
 	printf '%s' "$status" |
-		jq -r "first(.domains[].diagnosis, .warnings[] | select(.code | IN($1))).text"
+		jq -r "first(.domains[].diagnosis, .warnings[] |
+			select((.code | IN($1)) and .detail != \"replied\")).text"
 }
 
 run_check() {
@@ -20,10 +22,10 @@ run_check() {
 		return 0
 	status=$(translated_meshctl --json status 2>/dev/null)
 
-	text=$(status_text '"home_unreachable", "home_refuses", "relay_cannot_deliver"')
+	text=$(status_text '"home_unreachable", "relay_cannot_deliver"')
 	if [ -n "$text" ]; then
-		remedy=$(translate "let the addresses of your VPN reach port %s. A firewall \
-			blocks them" "$ingress_port")
+		remedy=$(translate "let the addresses of your VPN reach port %s. Does a firewall \
+			block or redirect them?" "$ingress_port")
 		fault home_port_blocked "$remedy" \
 			"This machine is in order, but relays can't deliver to it. %s" "$text"
 	elif [ -n "$(status_text '"port25_unreachable", "own_ns_down"')" ]; then

@@ -1,15 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Remedies for mistakes in the DNS of a member's own domain."""
 
+import re
+
 import pytest
 
-from tests.e2e.remedies.helpers import add_domain_to_mta, nsd_zone
+from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, add_domain_to_mta, check, nsd_zone
 from tests.e2e.scenario import LUZ, SHOP
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, REGISTRAR, RESOLVER
 
-pytestmark = pytest.mark.sandbox(seconds=200)
+pytestmark = pytest.mark.sandbox(seconds=280)
+
+OUTSIDE = "mail.outside.example"  # the external sender's machine
 
 
 @pytest.mark.remedy("mx_missing_dot")
@@ -60,26 +64,106 @@ def test_the_name_servers_are_down(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("dns_no_quorum")
-def test_one_of_two_name_servers_has_the_old_mx(community, operator):
-    """The second one runs on the external sender's machine."""
-    secondary = community.external
+@pytest.fixture
+def zone(community):
+    """The records of luz.example when all is well. Afterwards they are restored, and so is the parent."""
+    records = f"@ MX 10 {community.mx('luz')}.\nmail A {community['luz'].public}\n"
+    parent = community.zones["example"]
+    community.set_zone(LUZ, records)
+    yield records
+    community.set_zone("example", parent)
+    community.set_zone(LUZ, records)
 
-    def transfer_zone(_=None):
-        secondary.write("/etc/nsd/luz", community.registrar.read(f"/etc/nsd/{LUZ}.zone"))
-        secondary.sh("systemctl restart nsd")
 
-    original = community.zones[LUZ]
-    others = f"mail A {community['luz'].public}\n@ NS mail.outside.example."
-    secondary.write("/etc/nsd/nsd.conf.d/luz.conf", nsd_zone(LUZ, "/etc/nsd/luz"))
-    community.set_zone(LUZ, f"@ MX 10 mail\n{others}")
-    transfer_zone()
-    community.registrar.sh("systemctl restart unbound")
-    community.type("luz", "meshctl check")
-    community.set_zone(LUZ, f"@ MX 10 {community.mx('luz')}.\n{others}")
-    operator.by_hand("dns_no_quorum", transfer_zone)
-    operator.repair("luz")
-    community.set_zone(LUZ, original)
+def serve_copy(community, machine):
+    """Has a further name server answer for luz.example as the registrar's does now."""
+    machine.write("/etc/nsd/nsd.conf.d/luz.conf", nsd_zone(LUZ, "/etc/nsd/luz"))
+    machine.write("/etc/nsd/luz", community.registrar.read(f"/etc/nsd/{LUZ}.zone"))
+    machine.sh("systemctl restart nsd")
+    wait_until(f"{machine.name} answers", lambda: machine.sh(f"dig +short +tries=1 @127.0.0.1 {LUZ} SOA"))
+
+
+def delete_mx(community, finding):
+    record = re.search(r"delete this record in the DNS of \S+: (.*)", finding["remedy"])[1]
+    assert f"@ {record}.\n" in community.zones[LUZ]
+    community.set_zone(LUZ, community.zones[LUZ].replace(f"@ {record}.\n", ""))
+
+
+@pytest.mark.remedy("dns_servers_disagree", "domain_ns_down")
+def test_one_of_two_name_servers_has_an_old_mx_and_then_stops(community, zone):
+    """The second one runs on the external sender's machine. Relays know the right MX, and keep it."""
+    secondary, ns = community.external, f"@ NS {OUTSIDE}.\n"
+    community.set_zone(LUZ, f"@ MX 10 {OUTSIDE}.\n{ns}")
+    serve_copy(community, secondary)
+    community.set_zone(LUZ, zone + ns)
+    finding = check(community, "luz", CRITICAL, "dns_servers_disagree")
+    assert (finding["host"], finding["reason"]) == (OUTSIDE, f"MX 10 {OUTSIDE}")
+    secondary.sh("systemctl stop nsd")
+    assert check(community, "luz", WARNING, "domain_ns_down")["host"] == OUTSIDE
+    serve_copy(community, secondary)
+    check(community, "luz", OK)
+
+
+@pytest.mark.remedy("mx_host_refuses")
+def test_the_registrar_adds_an_mx_that_refuses(community, zone):
+    community.external.sh("postconf -e smtpd_relay_restrictions=reject_unauth_destination")
+    community.external.sh("systemctl restart postfix")
+    community.set_zone(LUZ, f"{zone}@ MX 10 {OUTSIDE}.\n")
+    finding = check(community, "luz", CRITICAL, "mx_host_refuses")
+    assert finding["reason"].startswith("554 5.7.1")
+    delete_mx(community, finding)
+    check(community, "luz", OK)
+
+
+@pytest.mark.remedy("mx_host_foreign", "mx_host_unreachable")
+def test_other_mx_hosts_whose_mail_cannot_be_followed(community, zone):
+    """One takes the mail, and at the other nothing listens."""
+    community.external.sh(f"postconf -e relay_domains={LUZ}; systemctl restart postfix")
+    community.set_zone(LUZ, f"{zone}@ MX 10 {OUTSIDE}.\n@ MX 20 ns.example.\n")
+    delete_mx(community, check(community, "luz", WARNING, "mx_host_foreign"))
+    community.external.sh("postconf -X relay_domains; systemctl restart postfix")
+    finding = check(community, "luz", WARNING, "mx_host_unreachable")
+    assert finding["failure"] == "connection-refused"
+    delete_mx(community, finding)
+
+
+@pytest.mark.remedy("dns_expired_signatures", "dns_bad_signatures")
+def test_the_signatures_of_the_domain_expire(community, zone):
+    registrar = community.registrar
+    key = registrar.sh(f"cd /tmp && ldns-keygen -k -a ECDSAP256SHA256 {LUZ}").strip()
+
+    def sign(options=""):
+        signed = registrar.sh(f"ldns-signzone {options} -f - /etc/nsd/{LUZ}.zone /tmp/{key}")
+        added = re.findall(r"^.*\sIN\s(?:DNSKEY|RRSIG\s(?:DNSKEY|MX))\s.*\n", signed, re.M)
+        community.set_zone(LUZ, zone + "".join(added))
+
+    community.add_records("example", registrar.read(f"/tmp/{key}.ds"))
+    check(community, "luz", CRITICAL, "dns_bad_signatures")
+    sign("-i 20200101000000 -e 20200201000000")
+    assert check(community, "luz", CRITICAL, "dns_expired_signatures")["expired"] == 1580515200
+    community.set_zone(LUZ, zone)
+    sign()
+    check(community, "luz", OK)
+
+
+@pytest.mark.remedy("dns_only_by_resolver")
+def test_split_horizon_dns_is_no_outage(community, zone):
+    """The resolver of luz's network has an inside view of the domain. Then it is also the only way out."""
+    luz = community["luz"]
+    records = ("NS dns.lan.", "MX 10 mail.lan.", "A 192.168.1.2")
+    luz.write(
+        "/etc/unbound/unbound.conf",
+        'server:\ninterface: 127.0.0.1\nchroot: ""\nuse-syslog: no\nmodule-config: iterator\n'
+        + "".join(f'local-data: "{LUZ}. {record}"\n' for record in records)
+        + f"forward-zone:\nname: .\nforward-addr: {RESOLVER}\n",
+    )
+    luz.sh("systemctl start unbound; echo nameserver 127.0.0.1 >/etc/resolv.conf")
+    wait_until("luz sees the inside view", lambda: "mail.lan" in luz.sh(f"dig +tries=1 {LUZ} MX"))
+    check(community, "luz", OK)
+    luz.run("nft", "add table ip lan; add chain ip lan out { type filter hook output priority 0; }")
+    luz.run("nft", f"add rule ip lan out ip daddr {REGISTRAR} th dport 53 reject")
+    check(community, "luz", WARNING, "dns_only_by_resolver")
+    luz.sh(f"nft delete table ip lan; systemctl stop unbound; echo nameserver {RESOLVER} >/etc/resolv.conf")
 
 
 @pytest.mark.remedy("relay_not_accepting")

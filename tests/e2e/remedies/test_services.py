@@ -82,7 +82,7 @@ def test_a_firewall_blocks_the_ingress_port(community, operator):
     community["luz"].sh("nft flush ruleset")
 
 
-@pytest.mark.remedy("home_refuses", "doctor:home_port_blocked")
+@pytest.mark.remedy("home_unreachable", "doctor:home_port_blocked")
 def test_a_firewall_redirects_the_ingress_port_to_the_mta(community, operator):
     luz = community["luz"]
     luz.run("nft", "add table ip nat; add chain ip nat in { type nat hook prerouting priority -100; }")

@@ -1,0 +1,282 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * JOB_DOMAIN_AUDIT: asks every name server of an own domain for its MX records, checks their signatures, and
+ * tests each MX host outside the pools (SPEC 9.11).
+ *
+ * The servers are asked over UDP, as senders' resolvers ask them. Our own resolver is not believed: it may
+ * have a cache, or an inside view of the domain. The parent's DS set is taken as its servers give it, because
+ * the result only informs the operator, and routes no mail.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/jobs/blocking_io.h"
+#include "agent/jobs/dns_iterator.h"
+#include "agent/jobs/dns_mx.h"
+#include "agent/jobs/dns_rrsig.h"
+#include "agent/jobs/job.h"
+#include "agent/jobs/mx_host_probe.h"
+#include "agent/jobs/parallel.h"
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+#include "proto/util/failure.h"
+
+enum {
+	/* With the 35 s of mx_host_probe() these stay within WORKER_TIMEOUT_MS. */
+	ZONE_TIMEOUT_MS = 12000,
+	SERVER_TIMEOUT_MS = 9000,
+	UDP_ATTEMPTS = 2,
+	DS_ALGORITHM_FIELD = 1,
+};
+
+/* What the threads share. Each writes only to its own server of `zone`, and its own entry of `found`. */
+struct audit {
+	struct dns_client client;
+	const char *domain;
+	struct dns_zone zone;
+	ldns_pkt *ds_response; /* the parent's; NULL: there is none */
+	struct domain_audit *found;
+};
+
+/* Returns the authoritative response of the first address of `server` that gives one, or NULL. */
+static ldns_pkt *ask(
+        struct dns_client *client, const struct dns_server *server, const char *name, ldns_rr_type type)
+{
+	const char *first_error = client->error;
+
+	for (unsigned i = 0; i < UDP_ATTEMPTS * server->address_count; i++) {
+		ldns_pkt *response = dns_ask_server(
+		        client, &server->addresses[i % server->address_count], DNS_UDP, name, type);
+
+		if (response != NULL && ldns_pkt_aa(response))
+			return response;
+		if (i == 0) /* IPv4 comes first, and many machines have no route for IPv6 */
+			first_error =
+			        response != NULL ? failure_reason(FAILURE_NOT_AUTHORITATIVE) : client->error;
+		ldns_pkt_free(response);
+	}
+	client->error = first_error;
+	return NULL;
+}
+
+/* Returns the authoritative response of the first server of `zone` that gives one, or NULL. */
+static ldns_pkt *ask_any(
+        struct dns_client *client, struct dns_zone *zone, const char *name, ldns_rr_type type)
+{
+	ldns_pkt *response = NULL;
+
+	for (unsigned i = 0; i < zone->server_count && response == NULL; i++)
+		response = ask(client, dns_zone_server(client, zone, i), name, type);
+	return response;
+}
+
+/* --- The delegation --- */
+
+/* Validators treat a zone as unsigned if they know no algorithm of its DS set (RFC 4035 5.2). */
+static bool has_usable_ds(const ldns_rr_list *records, const char *zone)
+{
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
+		const ldns_rr *record = ldns_rr_list_rr(records, i);
+		const ldns_rdf *algorithm = ldns_rr_rdf(record, DS_ALGORITHM_FIELD);
+
+		if (dns_record_is(record, zone, LDNS_RR_TYPE_DS) && algorithm != NULL &&
+		        ldns_key_algo_supported(ldns_rdf2native_int8(algorithm)))
+			return true;
+	}
+	return false;
+}
+
+static void find_ds(struct audit *audit)
+{
+	const char *dot = strchr(audit->zone.name, '.');
+	struct dns_zone parent;
+
+	audit->found->security = DELEGATION_UNSIGNED;
+	if (dot == NULL)
+		return; /* the domain is not delegated, and has no MX */
+	if (dns_find_zone(&audit->client, dot + 1, &parent))
+		audit->ds_response = ask_any(&audit->client, &parent, audit->zone.name, LDNS_RR_TYPE_DS);
+	if (audit->ds_response == NULL) {
+		audit->found->security = DELEGATION_UNKNOWN;
+		snprintf(audit->found->reason, REASON_SIZE, "%.120s: %s", parent.name, audit->client.error);
+	} else if (has_usable_ds(ldns_pkt_answer(audit->ds_response), audit->zone.name)) {
+		audit->found->security = DELEGATION_SIGNED;
+	}
+}
+
+/* Resolvers also use the NS set that the zone has itself, which may name further servers. */
+static void add_own_ns_set(struct audit *audit)
+{
+	struct dns_client client = audit->client;
+	ldns_pkt *response = ask_any(&client, &audit->zone, audit->zone.name, LDNS_RR_TYPE_NS);
+	struct dns_zone own = {.server_count = 0};
+
+	if (response == NULL)
+		return;
+	memcpy(own.name, audit->zone.name, sizeof own.name);
+	dns_zone_read(&own, ldns_pkt_answer(response), ldns_pkt_additional(response), own.name);
+	ldns_pkt_free(response);
+	for (unsigned i = 0; i < own.server_count && audit->zone.server_count < DNS_ZONE_SERVERS_MAX; i++) {
+		bool is_known = false;
+
+		for (unsigned k = 0; k < audit->zone.server_count; k++)
+			is_known |= strcmp(audit->zone.servers[k].name, own.servers[i].name) == 0;
+		if (is_known)
+			continue;
+		if (!own.servers[i].is_resolved)
+			own.servers[i] = dns_find_host(&client, own.servers[i].name);
+		audit->zone.servers[audit->zone.server_count++] = own.servers[i];
+	}
+}
+
+/* --- One name server --- */
+
+/* Returns those of `keys` that a DS record names. The list borrows them; free it with ldns_rr_list_free(). */
+static ldns_rr_list *keys_named_by(const ldns_rr_list *ds_set, const ldns_rr_list *keys)
+{
+	ldns_rr_list *named = ldns_rr_list_new();
+
+	MEMORY(named != NULL);
+	for (size_t i = 0; i < ldns_rr_list_rr_count(keys); i++) {
+		const ldns_rr *key = ldns_rr_list_rr(keys, i);
+		bool is_named = false;
+
+		for (size_t k = 0; k < ldns_rr_list_rr_count(ds_set) && !is_named; k++) {
+			const ldns_rr *ds = ldns_rr_list_rr(ds_set, k);
+
+			is_named = dns_record_is(key, NULL, LDNS_RR_TYPE_DNSKEY) &&
+			           dns_record_is(ds, NULL, LDNS_RR_TYPE_DS) && ldns_rr_compare_ds(ds, key);
+		}
+		if (is_named)
+			MEMORY(ldns_rr_list_push_rr(named, key));
+	}
+	return named;
+}
+
+/* Follows the chain from the parent's DS set over the server's DNSKEY set to its MX set, if it has one. */
+static void check_signatures(const struct audit *audit, const ldns_rr_list *keys,
+        const ldns_rr_list *mx_section, struct audited_server *found)
+{
+	ldns_rr_list *entry_keys = keys_named_by(ldns_pkt_answer(audit->ds_response), keys);
+	struct rrsig_check check = dns_check_rrset(keys, audit->zone.name, LDNS_RR_TYPE_DNSKEY, entry_keys);
+
+	if (check.status == SIGNATURE_VALID &&
+	        dns_find_record(mx_section, audit->domain, LDNS_RR_TYPE_MX) != NULL)
+		check = dns_check_rrset(mx_section, audit->domain, LDNS_RR_TYPE_MX, keys);
+	found->signature = check.status;
+	found->expires_s = check.status == SIGNATURE_EXPIRED ? check.expires_s : 0;
+	ldns_rr_list_free(entry_keys);
+}
+
+static void audit_server(void *context, unsigned index)
+{
+	struct audit *audit = context;
+	struct audited_server *found = &audit->found->servers[index];
+	struct dns_client client = audit->client;
+	const struct dns_server *server;
+	ldns_pkt *mx, *keys = NULL;
+	struct mx_rrset rrset;
+
+	client.deadline_ms = blocking_now_ms() + SERVER_TIMEOUT_MS;
+	client.error = failure_reason(FAILURE_NO_ADDRESS);
+	server = dns_zone_server(&client, &audit->zone, index);
+	memcpy(found->name, server->name, sizeof found->name);
+	for (unsigned i = 0; i < server->address_count; i++)
+		found->is_local |= dns_address_is_own(client.settings, &server->addresses[i]);
+
+	client.wants_dnssec = audit->found->security == DELEGATION_SIGNED;
+	mx = ask(&client, server, audit->domain, LDNS_RR_TYPE_MX);
+	if (mx != NULL && client.wants_dnssec)
+		keys = ask(&client, server, audit->zone.name, LDNS_RR_TYPE_DNSKEY);
+	if (mx == NULL || (client.wants_dnssec && keys == NULL)) {
+		sanitize_text(text_bytes(client.error), found->reason);
+	} else if (!dns_read_mx(ldns_pkt_answer(mx), audit->domain, &rrset)) {
+		sanitize_text(text_bytes(failure_reason(FAILURE_BAD_RESPONSE)), found->reason);
+	} else {
+		found->has_answered = true;
+		found->records = array_copy(rrset.records, rrset.count, sizeof *rrset.records);
+		found->record_count = rrset.count;
+		if (keys != NULL)
+			check_signatures(audit, ldns_pkt_answer(keys), ldns_pkt_answer(mx), found);
+	}
+	ldns_pkt_free(keys);
+	ldns_pkt_free(mx);
+}
+
+/* --- MX hosts --- */
+
+static void add_host(struct audit *audit, const struct mx_record *record)
+{
+	const struct settings *settings = audit->client.settings;
+	struct domain_audit *found = audit->found;
+	struct audited_host *host;
+
+	for (unsigned i = 0; i < settings->pool_count; i++) {
+		if (dns_name_is_within(record->host, settings->pools[i].text))
+			return; /* canaries test the relays */
+	}
+	for (unsigned i = 0; i < found->host_count; i++) {
+		host = &found->hosts[i];
+		if (strcmp(host->name, record->host) != 0)
+			continue;
+		if (record->preference < host->preference)
+			host->preference = record->preference;
+		return;
+	}
+	if (found->host_count == AUDIT_HOSTS_MAX)
+		return;
+	host = array_add(&found->hosts, &found->host_count, sizeof *host);
+	memcpy(host->name, record->host, sizeof host->name);
+	host->preference = record->preference;
+}
+
+static void audit_host(void *context, unsigned index)
+{
+	struct audit *audit = context;
+
+	mx_host_probe(audit->client, audit->domain, &audit->found->hosts[index]);
+}
+
+/* --- The job --- */
+
+static bool resolver_has_mx(struct dns_client client, const char *domain)
+{
+	ldns_pkt *response;
+	bool has_mx;
+
+	client.deadline_ms = blocking_now_ms() + SERVER_TIMEOUT_MS;
+	response = dns_ask_resolver(&client, domain, LDNS_RR_TYPE_MX);
+	has_mx =
+	        response != NULL && dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_MX) != NULL;
+	ldns_pkt_free(response);
+	return has_mx;
+}
+
+void job_domain_audit(
+        const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	struct domain_audit *found = &result->domain_audit;
+	struct audit audit = {.domain = request->zone, .found = found};
+	bool has_answer = false;
+
+	if (!dns_client_start(&audit.client, worker->config, ZONE_TIMEOUT_MS, result))
+		return;
+	if (dns_find_zone(&audit.client, audit.domain, &audit.zone)) {
+		find_ds(&audit);
+		add_own_ns_set(&audit);
+		found->server_count = audit.zone.server_count;
+		found->servers = allocate(found->server_count, sizeof *found->servers);
+		parallel_for(found->server_count, audit_server, &audit);
+		ldns_pkt_free(audit.ds_response);
+	} else {
+		snprintf(found->reason, sizeof found->reason, "%.120s: %s", audit.zone.name,
+		        audit.client.error);
+	}
+	for (unsigned i = 0; i < found->server_count; i++) {
+		has_answer |= found->servers[i].has_answered;
+		for (unsigned k = 0; k < found->servers[i].record_count; k++)
+			add_host(&audit, &found->servers[i].records[k]);
+	}
+	parallel_for(found->host_count, audit_host, &audit);
+	found->resolver_answers = !has_answer && resolver_has_mx(audit.client, audit.domain);
+}

@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/domain_findings.h"
+
+#include <stdio.h>
+
+#include "proto/util/failure.h"
+
+static struct finding plain(enum finding_code code)
+{
+	return finding_make(code, NULL, NULL);
+}
+
+static struct finding about_host(enum finding_code code, const char *host, const char *reason)
+{
+	struct finding finding = finding_make(code, NULL, reason);
+
+	finding_set_name(finding.host, host);
+	return finding;
+}
+
+/* Returns the latest audit of `domain`; an empty one if there is none. */
+static const struct domain_audit *audit_of(const struct health_inputs *inputs, const char *domain)
+{
+	static const struct domain_audit empty;
+	const struct audited_domain *entry = domain_auditor_get(inputs->auditor, domain);
+
+	return entry != NULL ? &entry->audit : &empty;
+}
+
+/* --- Name servers --- */
+
+static const struct audited_server *first_server(const struct domain_audit *audit, bool has_answered)
+{
+	for (unsigned i = 0; i < audit->server_count; i++) {
+		if (audit->servers[i].has_answered == has_answered)
+			return &audit->servers[i];
+	}
+	return NULL;
+}
+
+static bool names_us(const struct context *ctx, const struct audited_server *server)
+{
+	for (unsigned i = 0; i < server->record_count; i++) {
+		uint8_t key16[KEY16_SIZE];
+
+		if (settings_member_name(ctx->settings, server->records[i].host, key16) &&
+		        memcmp(key16, ctx->key, KEY16_SIZE) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool have_same_records(const struct audited_server *a, const struct audited_server *b)
+{
+	for (unsigned i = 0; i < a->record_count && i < b->record_count; i++) {
+		if (a->records[i].preference != b->records[i].preference ||
+		        strcmp(a->records[i].host, b->records[i].host) != 0)
+			return false;
+	}
+	return a->record_count == b->record_count;
+}
+
+/* Tests whether friends relay for us, and all that report have found our name in the domain's MX. */
+static bool relays_see_us(const struct context *ctx, const struct health_inputs *inputs, const char *domain)
+{
+	const struct member *relays[CARD_SELECTED_MAX];
+	unsigned count = health_selected_relays(inputs, relays), witnesses = 0;
+
+	for (unsigned i = 0; i < count; i++) {
+		if (member_is_self(relays[i]) || !health_is_served_by(inputs, relays[i]) ||
+		        !health_is_heard(ctx, inputs, relays[i]))
+			continue;
+		if (relay_status_accepts(inputs->relay_status, relays[i]->key, domain) != ACCEPT_OK)
+			return false;
+		witnesses++;
+	}
+	return witnesses > 0;
+}
+
+bool domain_has_inside_view(const struct context *ctx, const struct health_inputs *inputs, const char *domain)
+{
+	const struct domain_audit *audit = audit_of(inputs, domain);
+	bool differs_here = false;
+
+	for (unsigned i = 0; i < audit->server_count; i++) {
+		const struct audited_server *server = &audit->servers[i];
+
+		if (!server->has_answered || names_us(ctx, server))
+			continue;
+		if (!server->is_local)
+			return false;
+		differs_here = true;
+	}
+	return differs_here && relays_see_us(ctx, inputs, domain);
+}
+
+static struct finding diagnose_silence(const struct domain_audit *audit)
+{
+	char reason[REASON_SIZE];
+
+	if (audit->server_count > 0)
+		snprintf(reason, sizeof reason, "%.120s: %.70s", audit->servers[0].name,
+		        audit->servers[0].reason);
+	else
+		memcpy(reason, audit->reason, sizeof reason);
+	return finding_make(
+	        audit->resolver_answers ? FINDING_DNS_ONLY_BY_RESOLVER : FINDING_DNS_NO_ANSWER, NULL, reason);
+}
+
+static struct finding diagnose_signatures(const struct domain_audit *audit)
+{
+	if (audit->security == DELEGATION_UNKNOWN)
+		return finding_make(FINDING_DNS_PENDING, NULL, audit->reason);
+	for (unsigned i = 0; i < audit->server_count && audit->security == DELEGATION_SIGNED; i++) {
+		const struct audited_server *server = &audit->servers[i];
+		struct finding finding = about_host(FINDING_DNS_BAD_SIGNATURES, server->name, NULL);
+
+		if (!server->has_answered || server->signature == SIGNATURE_VALID)
+			continue;
+		if (server->signature == SIGNATURE_EXPIRED) {
+			finding.code = FINDING_DNS_EXPIRED_SIGNATURES;
+			finding.expired_s = server->expires_s;
+		}
+		return finding;
+	}
+	return plain(FINDING_NONE);
+}
+
+/* Returns a finding that quotes the MX records of `server`. */
+static struct finding disagreement_of(const struct audited_server *server)
+{
+	struct finding finding = about_host(FINDING_DNS_SERVERS_DISAGREE, server->name,
+	        server->record_count == 0 ? failure_reason(FAILURE_NO_MX) : NULL);
+
+	for (unsigned i = 0; i < server->record_count; i++) {
+		size_t length = strlen(finding.reason);
+
+		snprintf(finding.reason + length, sizeof finding.reason - length, "%sMX %u %.160s",
+		        i > 0 ? ", " : "", server->records[i].preference, server->records[i].host);
+	}
+	return finding;
+}
+
+/* Names a server that differs from one that has our name, or else from the first. */
+static struct finding diagnose_agreement(const struct context *ctx, const struct domain_audit *audit)
+{
+	const struct audited_server *reference = first_server(audit, true);
+
+	for (unsigned i = 0; i < audit->server_count && !names_us(ctx, reference); i++) {
+		if (names_us(ctx, &audit->servers[i]))
+			reference = &audit->servers[i];
+	}
+	for (unsigned i = 0; i < audit->server_count; i++) {
+		if (audit->servers[i].has_answered && !have_same_records(&audit->servers[i], reference))
+			return disagreement_of(&audit->servers[i]);
+	}
+	return plain(FINDING_NONE);
+}
+
+struct finding domain_find_silent_server(const struct health_inputs *inputs, const char *domain)
+{
+	const struct domain_audit *audit = audit_of(inputs, domain);
+	const struct audited_server *silent = first_server(audit, false);
+	struct finding finding;
+
+	if (silent == NULL || first_server(audit, true) == NULL)
+		return plain(FINDING_NONE);
+	finding = about_host(FINDING_DOMAIN_NS_DOWN, silent->name, silent->reason);
+	finding_set_name(finding.domain, domain);
+	return finding;
+}
+
+struct finding domain_diagnose_servers(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain)
+{
+	const struct audited_domain *entry = domain_auditor_get(inputs->auditor, domain);
+	const struct mx_status *mx = mx_monitor_get(inputs->mx_monitor, domain);
+	struct finding finding;
+
+	if (entry == NULL || entry->audited_ms == 0)
+		return finding_make(FINDING_DNS_PENDING, NULL, entry != NULL ? entry->reason : NULL);
+	if (first_server(&entry->audit, true) == NULL)
+		return diagnose_silence(&entry->audit);
+	if (domain_has_inside_view(ctx, inputs, domain))
+		return plain(FINDING_DNS_INSIDE_VIEW);
+	finding = finding_worse(diagnose_signatures(&entry->audit), diagnose_agreement(ctx, &entry->audit));
+	/* Senders need one name server, but a relay needs two to learn a new MX (SPEC 8.4). */
+	if (mx != NULL && mx->last_lookup == MX_LOOKUP_NO_QUORUM && !mx_names_member(mx, ctx->key))
+		finding = finding_worse(finding, domain_find_silent_server(inputs, domain));
+	return finding;
+}
+
+/* --- MX hosts --- */
+
+static enum finding_code code_of_host(const struct audited_host *host, uint16_t our_preference)
+{
+	if (host->status == MX_HOST_OURS)
+		return FINDING_NONE;
+	if (host->status == MX_HOST_REFUSES)
+		return FINDING_MX_HOST_REFUSES;
+	if (host->status == MX_HOST_UNREACHABLE)
+		return FINDING_MX_HOST_UNREACHABLE;
+	/* What a host does with the mail that it takes, we cannot see. A backup gets little of it. */
+	return host->preference <= our_preference ? FINDING_MX_HOST_FOREIGN : FINDING_NONE;
+}
+
+struct finding domain_diagnose_hosts(
+        const struct health_inputs *inputs, const char *domain, uint16_t preference)
+{
+	const struct domain_audit *audit = audit_of(inputs, domain);
+	struct finding diagnosis = plain(audit->server_count > 0 ? FINDING_NONE : FINDING_MX_PENDING);
+
+	for (unsigned i = 0; i < audit->host_count; i++) {
+		const struct audited_host *host = &audit->hosts[i];
+		struct finding finding = about_host(code_of_host(host, preference), host->name, host->reason);
+
+		finding.preference = host->preference;
+		if (finding.code != FINDING_NONE)
+			diagnosis = finding_worse(diagnosis, finding);
+	}
+	return diagnosis;
+}
