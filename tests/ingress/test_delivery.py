@@ -32,6 +32,19 @@ def test_the_server_sees_the_original_client(home, server):
     assert (record["relay"], record["client"], record["outcome"]) == ("ana", rig.CLIENT, "delivered")
 
 
+def test_a_canary_is_noted_for_its_relay_and_reaches_nobody(home, server):
+    def status():
+        return json.loads((rig.STATE / "status.json").read_text())
+
+    token = "0f" * 16
+    body = f"Subject: x\r\n\r\nmesh-canary {token}".encode()
+    assert home.connect().send(body, to="<mesh-canary@luz.test>").startswith("250")
+    [(relay, noted)] = sandbox.wait_until("the status lists it", lambda: status()["canaries"])
+    record = json.loads((rig.STATE / "messages.log").read_text())
+    assert (noted, relay, record["outcome"]) == (token, record["relay_key"], "canary")
+    assert not server.deliveries and not any(count[2] for count in status()["relay_counts"])
+
+
 def test_the_server_sees_an_ipv6_client(home, server):
     home.wait_for(ipv6=True)
     assert home.connect().send(client=rig.CLIENT6).startswith("250")

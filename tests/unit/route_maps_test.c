@@ -82,7 +82,42 @@ static void an_imported_route_goes_to_the_friend_that_its_mx_names(void **state)
 	assert_int_equal(rig_state("luz.test"), ROUTE_EXPIRED);
 }
 
-UNIT_MAIN(RIG_TEST(writes_only_after_a_change), RIG_TEST(a_member_that_does_not_relay_writes_nothing),
+/* The rig leaves the name routes alone, so that other tests see only the route table. */
+static void pass_with_names(int64_t ms)
+{
+	rig_pass(ms);
+	name_routes_update(&rig.maps.names, &rig.ctx, &rig.members, &rig.routes);
+	rig_pass(0);
+}
+
+static void a_friends_name_takes_mail_only_until_a_domain_is_routed(void **state)
+{
+	struct domain_name name = settings_name_in_pool(&rig.settings, 0, luz.key);
+
+	(void)state;
+	rig_set_mx(NULL);
+	pass_with_names(0);
+	assert_int_equal(rig_mapped(name.text)->state, ROUTE_ACTIVE);
+	assert_true(home_equal(&rig_mapped(name.text)->next_hop.home, &luz.card.home));
+	rig_set_mx(&luz);
+	pass_with_names(3 * MINUTE_MS);
+	assert_int_equal(rig_mapped(name.text)->state, ROUTE_EXPIRED);
+	name_routes_fini(&rig.maps.names);
+}
+
+static void a_name_that_is_left_in_the_maps_is_deleted_and_not_imported(void **state)
+{
+	struct domain_name name = settings_name_in_pool(&rig.settings, 0, eva.key);
+
+	(void)state;
+	rig_pass(0);
+	rig.world.unlisted_domain = name.text;
+	rig_reload();
+	assert_int_equal(rig_mapped(name.text)->state, ROUTE_DELETED);
+	assert_null(routes_find(&rig.routes, name.text));
+}
+
+UNIT_MAIN(RIG_TEST(a_friends_name_takes_mail_only_until_a_domain_is_routed), RIG_TEST(a_name_that_is_left_in_the_maps_is_deleted_and_not_imported), RIG_TEST(writes_only_after_a_change), RIG_TEST(a_member_that_does_not_relay_writes_nothing),
         RIG_TEST(the_probe_host_follows_the_settings),
         RIG_TEST(a_failed_write_is_retried_with_back_off_and_logged_once),
         RIG_TEST(an_imported_route_stays_as_it_is_until_its_lease_is_over),
