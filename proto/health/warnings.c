@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "proto/health/canary_warnings.h"
 #include "proto/health/defect_warnings.h"
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/domain_findings.h"
@@ -54,12 +55,6 @@ static struct finding *add(
 	}
 	*finding = finding_make(code, member, reason);
 	return finding;
-}
-
-static void add_canary_failure(struct survey *survey, enum finding_code code, const uint8_t *member,
-        const struct canary_failure *failure)
-{
-	*add(survey, code, member, NULL) = relay_health_finding(code, member, failure);
 }
 
 static void add_plain(struct survey *survey, enum finding_code code)
@@ -147,12 +142,15 @@ static void check_relay_mta(struct survey *survey)
 		        NULL, inputs->mta->reason);
 }
 
-static void check_defects(struct survey *survey)
+/* Adds the warnings that another module lists. */
+static void check_by(struct survey *survey,
+        void (*make_list)(const struct context *ctx, const struct health_inputs *inputs,
+                struct finding **list, unsigned *count))
 {
 	struct finding *list = NULL;
 	unsigned count = 0;
 
-	defect_warnings_list(survey->ctx, survey->inputs, &list, &count);
+	make_list(survey->ctx, survey->inputs, &list, &count);
 	for (unsigned i = 0; i < count; i++)
 		*add(survey, list[i].code, NULL, NULL) = list[i];
 	free(list);
@@ -262,7 +260,8 @@ static void check_public_address(struct survey *survey)
 
 		/* If our own MTA has turned a friend away, no router or firewall is to blame. */
 		if (refusal != NULL && (is_overdue || refusal->outcome == CANARY_REFUSED))
-			add_canary_failure(survey, FINDING_PORT25_REFUSES, NULL, refusal);
+			*add(survey, FINDING_PORT25_REFUSES, NULL, NULL) =
+			        relay_health_finding(FINDING_PORT25_REFUSES, NULL, refusal);
 		else
 			add_plain(survey, is_overdue ? FINDING_PORT25_UNREACHABLE : FINDING_PORT25_PENDING);
 	}
@@ -480,25 +479,6 @@ static void check_own_quota(struct survey *survey, const struct member *relay)
 	}
 }
 
-/* Warns of relays that have left DNS for want of canaries, or that pass only those. */
-static void check_own_relays(struct survey *survey)
-{
-	struct relay_health list[CARD_SELECTED_MAX];
-	unsigned count = relay_health_list(survey->ctx, survey->inputs, list);
-
-	for (unsigned i = 0; i < count; i++) {
-		const struct member *relay = list[i].relay;
-		char reason[REASON_SIZE];
-
-		if (list[i].missed > 0)
-			add(survey, FINDING_RELAY_BRINGS_NO_MAIL, relay->key, NULL)->count = list[i].missed;
-		/* If the relay itself reports that it cannot deliver, that says more. */
-		if (list[i].evidence.state == EVIDENCE_BROKEN && !list[i].is_in_dns &&
-		        !health_reports_no_delivery(survey->ctx, survey->inputs, relay, reason))
-			add_canary_failure(survey, FINDING_RELAY_WITHDRAWN, relay->key, list[i].failure);
-	}
-}
-
 static void check_own_mail(struct survey *survey)
 {
 	int64_t arriving_ms = arriving_since_ms(survey->checks);
@@ -539,29 +519,6 @@ static void check_homes(struct survey *survey)
 		if (home->status != HOME_UNKNOWN && home->status != HOME_GOOD)
 			add(survey, FINDING_FRIEND_HOME_DOWN, home->target.member, home->reason)->since_ms =
 			        home->since_ms;
-	}
-}
-
-/* Passes on that a friend's canaries fail here, unless another warning has the cause. */
-static void check_complaints(struct survey *survey)
-{
-	const struct health_inputs *inputs = survey->inputs;
-
-	for (unsigned i = 0; i < survey->settings->friend_count && inputs->mta->is_up; i++) {
-		const struct member *friend = friend_at(survey, i);
-		const struct canary_failure *failure;
-		const struct home_state *home;
-		const struct route_owner *owner;
-
-		if (friend == NULL)
-			continue;
-		failure = canary_feedback_complaint(
-		        inputs->canary_feedback, survey->ctx, inputs->members, friend);
-		home = home_monitor_get(inputs->home_monitor, friend->key);
-		owner = routes_find_owner(inputs->routes, friend->key);
-		if (failure != NULL && (home == NULL || !home->is_failing) &&
-		        (owner == NULL || !owner->is_over_quota))
-			add_canary_failure(survey, FINDING_CANARIES_FAIL_HERE, friend->key, failure);
 	}
 }
 
@@ -682,7 +639,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	else
 		check_ingress(&survey);
 	check_relay_mta(&survey);
-	check_defects(&survey);
+	check_by(&survey, defect_warnings_list);
 	check_mx_key(&survey);
 	check_mailboxes(&survey);
 	check_daemon(&survey);
@@ -692,10 +649,9 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_pool(&survey);
 	check_dnssec(&survey);
 	check_friends(&survey);
-	check_own_relays(&survey);
+	check_by(&survey, canary_warnings_list);
 	check_own_mail(&survey);
 	check_homes(&survey);
-	check_complaints(&survey);
 	check_quotas(&survey);
 	check_blocked_mail(&survey);
 	check_friend_requests(&survey);

@@ -7,7 +7,8 @@
 #include "proto/ingress/relay_session.h"
 
 static const struct domain_name claimed = {"luz.test"};
-static const struct settings settings = {.domains = &claimed, .domain_count = 1, .pools = {{"mx.test"}}, .pool_count = 1};
+static const struct settings settings = {
+        .domains = &claimed, .domain_count = 1, .pools = {{"mx.test"}}, .pool_count = 1};
 static struct relay_session session;
 
 /* Feeds `text`, gives `answer` to each request, and returns the codes of all replies. */
@@ -90,10 +91,11 @@ static void a_canary_needs_no_mailbox_and_is_all_that_a_name_in_the_pool_takes(v
 {
 	(void)state;
 	start("EHLO probe.invalid\r\n");
-	assert_string_equal(talk("MAIL FROM:<>\r\nRCPT TO:<mesh-canary@luz.test>\r\n"
-	                         "RCPT TO:<mesh-canary@aoqqpp7tzyil4hlq.mx.test>\r\n"
-	                         "RCPT TO:<postmaster@aoqqpp7tzyil4hlq.mx.test>\r\nRCPT TO:<mesh-canary@far.test>\r\n",
-	                            ANSWER_DEFERRED),
+	assert_string_equal(
+	        talk("MAIL FROM:<>\r\nRCPT TO:<mesh-canary@luz.test>\r\n"
+	             "RCPT TO:<mesh-canary@aoqqpp7tzyil4hlq.mx.test>\r\n"
+	             "RCPT TO:<postmaster@aoqqpp7tzyil4hlq.mx.test>\r\nRCPT TO:<mesh-canary@far.test>\r\n",
+	                ANSWER_DEFERRED),
 	        "250 250 250 550 451 ");
 	start("EHLO ana.test\r\n");
 	talk("MAIL FROM:<>\r\nRCPT TO:<mesh-canary@luz.test>\r\n", ANSWER_OK);
@@ -117,4 +119,5 @@ static void errors_are_temporary_and_end_the_session(void **state)
 
 UNIT_MAIN(T(a_transaction_has_one_claimed_recipient), T(xforward_holds_for_one_transaction),
         T(mail_from_loopback_is_not_a_local_users), T(a_probe_never_reaches_data),
-        T(a_canary_needs_no_mailbox_and_is_all_that_a_name_in_the_pool_takes), T(errors_are_temporary_and_end_the_session))
+        T(a_canary_needs_no_mailbox_and_is_all_that_a_name_in_the_pool_takes),
+        T(errors_are_temporary_and_end_the_session))

@@ -117,7 +117,9 @@ static void a_name_that_is_left_in_the_maps_is_deleted_and_not_imported(void **s
 	assert_null(routes_find(&rig.routes, name.text));
 }
 
-UNIT_MAIN(RIG_TEST(a_friends_name_takes_mail_only_until_a_domain_is_routed), RIG_TEST(a_name_that_is_left_in_the_maps_is_deleted_and_not_imported), RIG_TEST(writes_only_after_a_change), RIG_TEST(a_member_that_does_not_relay_writes_nothing),
+UNIT_MAIN(RIG_TEST(a_friends_name_takes_mail_only_until_a_domain_is_routed),
+        RIG_TEST(a_name_that_is_left_in_the_maps_is_deleted_and_not_imported),
+        RIG_TEST(writes_only_after_a_change), RIG_TEST(a_member_that_does_not_relay_writes_nothing),
         RIG_TEST(the_probe_host_follows_the_settings),
         RIG_TEST(a_failed_write_is_retried_with_back_off_and_logged_once),
         RIG_TEST(an_imported_route_stays_as_it_is_until_its_lease_is_over),

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/canary_warnings.h"
+
+#include "proto/health/relay_health.h"
+#include "proto/util/alloc.h"
+
+static struct finding *append(struct finding **list, unsigned *count, struct finding finding)
+{
+	struct finding *slot = array_add(list, count, sizeof *slot);
+
+	*slot = finding;
+	return slot;
+}
+
+/* Lists our relays that have left DNS for want of canaries, or that pass only those. */
+static void list_own_relays(
+        const struct context *ctx, const struct health_inputs *inputs, struct finding **list, unsigned *count)
+{
+	struct relay_health relays[CARD_SELECTED_MAX];
+	unsigned relay_count = relay_health_list(ctx, inputs, relays);
+
+	for (unsigned i = 0; i < relay_count; i++) {
+		const struct relay_health *health = &relays[i];
+		const uint8_t *key = health->relay->key;
+		char reason[REASON_SIZE];
+
+		if (health->missed > 0)
+			append(list, count, finding_make(FINDING_RELAY_BRINGS_NO_MAIL, key, NULL))->count =
+			        health->missed;
+		/* If the relay itself reports that it cannot deliver, that says more. */
+		if (health->evidence.state == EVIDENCE_BROKEN && !health->is_in_dns &&
+		        !health_reports_no_delivery(ctx, inputs, health->relay, reason))
+			append(list, count,
+			        relay_health_finding(FINDING_RELAY_WITHDRAWN, key, health->failure));
+	}
+}
+
+/* Returns true if another warning of this server says why the friend's mail does not get through. */
+static bool has_known_cause(const struct health_inputs *inputs, const struct member *friend)
+{
+	const struct home_state *home = home_monitor_get(inputs->home_monitor, friend->key);
+	const struct route_owner *owner = routes_find_owner(inputs->routes, friend->key);
+
+	return !inputs->mta->is_up || (home != NULL && home->is_failing) ||
+	       (owner != NULL && owner->is_over_quota);
+}
+
+/* Lists the friends who report that their canaries fail here. */
+static void list_complaints(
+        const struct context *ctx, const struct health_inputs *inputs, struct finding **list, unsigned *count)
+{
+	for (unsigned i = 0; i < ctx->settings->friend_count; i++) {
+		const struct member *friend = members_find(inputs->members, ctx->settings->friends[i].key);
+		const struct canary_failure *failure;
+
+		if (friend == NULL)
+			continue;
+		failure = canary_feedback_complaint(inputs->canary_feedback, ctx, inputs->members, friend);
+		if (failure != NULL && !has_known_cause(inputs, friend))
+			append(list, count,
+			        relay_health_finding(FINDING_CANARIES_FAIL_HERE, friend->key, failure));
+	}
+}
+
+void canary_warnings_list(
+        const struct context *ctx, const struct health_inputs *inputs, struct finding **list, unsigned *count)
+{
+	list_own_relays(ctx, inputs, list, count);
+	list_complaints(ctx, inputs, list, count);
+}

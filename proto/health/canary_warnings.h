@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The warnings that follow from canaries (SPEC 11.8, 11.9): about our relays, and about this server as a
+ * friend's relay. A broken relay that is still in DNS is a diagnosis instead (relay_health.h). Pure.
+ */
+#pragma once
+
+#include "proto/health/finding.h"
+#include "proto/health/inputs.h"
+
+/* Appends the warnings to the array `*list` of `*count` findings, as array_add() does. */
+void canary_warnings_list(const struct context *ctx, const struct health_inputs *inputs,
+        struct finding **list, unsigned *count);
