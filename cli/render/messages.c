@@ -617,7 +617,7 @@ static const struct message_template templates[] = {
                              "before.\n3. If you run tinc by hand, all your friends and you type: sed -i "
                              "'s/\\b{public_address}\\b/{address}/' /etc/tinc/{net}/hosts/*\n4. Tell meshd "
                              "the new address. Only you type: sed -i 's/\\b{public_address}\\b/{address}/' "
-                             "/etc/meshd/{net}/meshd.conf\nDoes it change often? Then write there: "
+                             "/etc/meshd/{net}/meshd.conf\nIf it changes often, type: meshctl config set "
                              "public_address auto"),
         },
         {

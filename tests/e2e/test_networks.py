@@ -3,6 +3,7 @@
 
 import pytest
 
+from tests.e2e.operator import TOLERATED
 from tests.e2e.scenario import LUZ, wait_for_pool
 from tests.support import smtp
 from tests.support.community import SECONDS, Community
@@ -28,7 +29,7 @@ def luz_gets_mail(community, *relays):
     community.befriend("luz", *relays)
     community.type("luz", f"meshctl domain add {LUZ}")
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
-    community.wait_until_mail_arrives("luz")
+    community.wait_for_relays("luz", list(relays))
     community.mail.deliver(f"marta@{LUZ}")
 
 
@@ -58,7 +59,6 @@ class TestAddresses:
         community.init("luz", "--vpn wireguard")
         luz_gets_mail(community, "ana")
         assert EXTERNAL in luz.read("/var/log/mail.log"), "the server sees the sender's IPv4 address"
-        assert {finding["code"] for finding in community.findings("luz")} <= {"single_name_server"}
         assert "AAAA 2001:db8::11" in community.records
 
     def test_it_is_told_that_it_cannot_relay(self, community):
@@ -75,7 +75,7 @@ class TestAddresses:
         community.befriend("rosa", "luz")
         assert "public_address NAME" in community.wait_for_finding("rosa", "public_address_unknown")["remedy"]
         community.set_zone(DYNAMIC_ZONE, "rosa A 192.168.1.2")
-        community.configure("rosa", "public_address", ROSA_HOST)
+        community.type("rosa", f"meshctl config set public_address {ROSA_HOST}")
 
     @pytest.mark.remedy("public_host_unresolved")
     def test_a_host_name_is_followed(self, community):
@@ -86,13 +86,17 @@ class TestAddresses:
         community.setup_relay("rosa")
         community.wait_for_relays("luz", ["ana", "rosa"])
 
+    def test_the_home_without_ipv4_has_its_relays_test_each_other(self, community):
+        community.wait_until_mail_arrives("luz")
+        assert {finding["code"] for finding in community.findings("luz")} <= TOLERATED
+
     def test_a_lost_address_leaves_dns(self, community):
         """Whoever has it now refuses everybody, and so shows no name. One relay of two is no majority."""
         rosa, lost = community["rosa"], community["rosa"].public
-        rosa.router.change_address("203.0.113.112")
         heir = Machine("heir", "mail.heir.example")
-        attach(heir, "wan", lost)
         heir.sh("postconf -e smtpd_delay_reject=no smtpd_sender_restrictions=reject; systemctl start postfix")
+        rosa.router.change_address("203.0.113.112")
+        attach(heir, "wan", lost)
         community.wait_for_relays("luz", ["ana"])
         wait_until("senders forget it", lambda: lost not in community.dig(community.mx("luz"), "A"))
         community.mail.deliver(*[f"marta@{LUZ}"] * 6)
@@ -105,7 +109,7 @@ class TestAddresses:
 
     def test_auto_follows_an_address_of_the_machine(self, community):
         luz = community["luz"]
-        community.configure("luz", "public_address", "auto")
+        community.type("luz", "meshctl config set public_address auto")
         luz.sh("ip address del 2001:db8::21/64 dev wan")
         add_address(luz, "wan", "2001:db8::121")
         wait_until(
@@ -147,6 +151,7 @@ class TestSingleAddresses:
         community["ana"].sh("postconf -e 'mynetworks = 127.0.0.0/8 100.64.0.0/10'")
         ana_relays_and_publishes(community)
         luz_gets_mail(community, "ana")
+        community.wait_until_mail_arrives("luz")
 
     def test_a_friend_cannot_relay_although_mynetworks_has_the_vpn(self, community):
         assert smtp.rcpt("nico@outside.example", to=community["ana"].vpn, machine=community["luz"])[0] == "4"

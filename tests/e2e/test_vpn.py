@@ -6,6 +6,7 @@ Friendships: ana - luz - rosa - another. The last one also calls itself "ana". e
 
 import base64
 import hashlib
+import re
 import socket
 
 import pytest
@@ -158,10 +159,10 @@ class Scenario:
     def test_they_connect_once_one_forwards_the_port(self, community):
         """luz and rosa tell eva her address, and luz passes her card on to paz."""
         remedy = community.wait_for_finding("eva", "friend_behind_nat")["remedy"]
-        assert "port 655" in remedy and "public_address auto" in remedy
+        assert "port 655" in remedy
         community.befriend("eva", "rosa")
         community["eva"].router.forward(655)
-        community.configure("eva", "public_address", "auto")
+        community.type("eva", re.search(r"types: (.*)", remedy)[1])
         wait_until_connected(community, "eva", "paz")
         assert community.member("paz", "eva")["public4"] == community["eva"].public
 

@@ -55,7 +55,7 @@ class Community(World):
     def join(self, name, number, *options):
         """Returns a new machine on which `meshctl init` has run with these further options."""
         machine = self.add_machine(name, number, self._vpn)
-        self.init(name, f"--vpn-address {machine.vpn}", *options)
+        self.init(name, f"--vpn-address {machine.vpn} --public-address ''", *options)
         return machine
 
     def init(self, name, *options):

@@ -43,6 +43,7 @@ foreach name : [
   'path_check',
   'peers',
   'process',
+  'public_address',
   'quarantine_notice',
   'queue_query',
   'reachability',

@@ -8,7 +8,7 @@
 /*
  * Checks which relays are published ("1") and which are not ("0"). `relays` has four characters and a blank
  * for each: "a" alive, "r" reached, "h" reaches the home; then "w" wrong host, "g" in a grace period, "b"
- * no banner, "u" not listed by the member, or "s" stepped back.
+ * no banner, "d" a dynamic address, "u" not listed by the member, or "s" stepped back.
  */
 static void expect(const char *relays, const char *published)
 {
@@ -25,6 +25,7 @@ static void expect(const char *relays, const char *published)
 		                .is_unlisted = flags[3] == 'u',
 		                .has_stepped_back = flags[3] == 's',
 		                .in_grace_period = flags[3] == 'g',
+		                .has_dynamic_address = flags[3] == 'd',
 		                .lacks_banner = flags[3] == 'b'};
 	}
 	relay_filter(verdicts, count);
@@ -42,6 +43,14 @@ static void a_dead_relay_is_withdrawn_while_most_are_alive(void **state)
 	expect("arh- arh- -rh-", "110");
 	expect("arh- -rh- -rh-", "111");
 	expect("arh- -rh-", "11"); /* half is not more than half */
+}
+
+static void a_dynamic_address_that_is_not_reached_needs_no_majority(void **state)
+{
+	(void)state;
+	expect("arh- arhd", "11");
+	expect("arh- a-hd", "10");
+	expect("a-hd", "0");
 }
 
 static void a_publisher_that_is_cut_off_withdraws_nobody(void **state)
@@ -107,6 +116,8 @@ static void a_relays_own_word_counts_while_another_is_up(void **state)
 
 UNIT_MAIN(T(a_relay_that_the_member_does_not_list_still_counts_in_the_majority),
         T(a_relays_own_word_counts_while_another_is_up), T(a_dead_relay_is_withdrawn_while_most_are_alive),
-        T(a_publisher_that_is_cut_off_withdraws_nobody), T(two_relays_of_five_are_never_left_alone),
-        T(criteria_apply_in_order), T(a_wrong_host_is_never_published),
-        T(a_relay_without_a_banner_must_be_reached), T(a_relay_in_a_grace_period_must_be_reached))
+        T(a_dynamic_address_that_is_not_reached_needs_no_majority),
+        T(two_relays_of_five_are_never_left_alone), T(a_publisher_that_is_cut_off_withdraws_nobody),
+        T(two_relays_of_five_are_never_left_alone), T(criteria_apply_in_order),
+        T(a_wrong_host_is_never_published), T(a_relay_without_a_banner_must_be_reached),
+        T(a_relay_in_a_grace_period_must_be_reached))

@@ -52,6 +52,7 @@ require_direct_delivery() {
 		die "This server sends its mail to a smarthost. Receivers would reject friends' mail from \
 			there. Write into %s/meshd.conf: outbound_limit no" "$etc"
 	fi
+	[ -n "$public4" ] || return 0 # not known yet
 	source=$(source_address)
 	[ -z "$(ip -o address show to "$public4")" ] || [ "${source:-$public4}" = "$public4" ] ||
 		die "Your mail server sends from %s, not from %s. Receivers would reject friends' mail.

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * A dynamic public address (SPEC 4.10), as eva finds it. Her friends are luz, paz, and the publisher ana.
+ */
+#include "proto/network_view.h"
+#include "tests/unit/cluster.h"
+#include "tests/unit/unit.h"
+
+static const struct address first = {ADDRESS_V4_BYTES, {8, 8, 8, 1}};
+static const struct address second = {ADDRESS_V4_BYTES, {8, 8, 8, 2}};
+static const struct address none;
+
+static int setup(void **state)
+{
+	cluster_setup(state);
+	cluster_add_friend(EVA, PAZ);
+	cluster_add_friend(PAZ, EVA);
+	cluster.nodes[EVA].settings.public_source = ADDRESS_AUTO;
+	cluster.nodes[EVA].settings.public4 = none;
+	cluster_configure(EVA);
+	cluster_configure(PAZ);
+	cluster_run(60);
+	return 0;
+}
+
+static void sees_eva_at(enum node_index witness, struct address address)
+{
+	struct network_view view = {.sightings[0].address = address};
+
+	memcpy(view.sightings[0].friend, cluster.nodes[EVA].person.key, KEY_SIZE);
+	core_set_network(cluster.nodes[witness].core, cluster.now, &view);
+	cluster_wait(10);
+}
+
+static bool card_has(struct address address)
+{
+	const struct card *card =
+	        core_view_member(cluster.nodes[LUZ].core, cluster.nodes[EVA].person.key).card;
+
+	assert_true(card->has_dynamic_address);
+	return address_compare(&card->public4, &address) == 0;
+}
+
+static void takes_two_friends(void **state)
+{
+	(void)state;
+	sees_eva_at(LUZ, first);
+	assert_false(card_has(first));
+	sees_eva_at(PAZ, first);
+	assert_true(card_has(first));
+}
+
+static void takes_a_publisher_alone(void **state)
+{
+	(void)state;
+	sees_eva_at(ANA, first);
+	assert_true(card_has(first));
+}
+
+static void changes_nothing_on_a_tie(void **state)
+{
+	(void)state;
+	sees_eva_at(LUZ, first);
+	sees_eva_at(PAZ, first);
+	sees_eva_at(ANA, second);
+	assert_true(card_has(first));
+	sees_eva_at(PAZ, second);
+	assert_true(card_has(second));
+}
+
+static void ignores_a_private_address(void **state)
+{
+	const struct address private = {ADDRESS_V4_BYTES, {192, 168, 1, 2}};
+
+	(void)state;
+	sees_eva_at(ANA, private);
+	assert_false(card_has(private));
+}
+
+static void keeps_the_last_address_and_warns_while_none_is_known(void **state)
+{
+	(void)state;
+	sees_eva_at(ANA, first);
+	assert_null(cluster_warning(EVA, FINDING_PUBLIC_ADDRESS_UNKNOWN));
+	sees_eva_at(ANA, none);
+	cluster_wait(60);
+	assert_true(card_has(first));
+	assert_non_null(cluster_warning(EVA, FINDING_PUBLIC_ADDRESS_UNKNOWN));
+}
+
+static void believes_its_own_interface_over_any_friend(void **state)
+{
+	(void)state;
+	core_set_network(cluster.nodes[EVA].core, cluster.now, &(struct network_view){.local4 = first});
+	sees_eva_at(ANA, second);
+	assert_true(card_has(first));
+}
+
+int main(void)
+{
+#define TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
+	const struct CMUnitTest tests[] = {
+	        TEST(takes_two_friends),
+	        TEST(takes_a_publisher_alone),
+	        TEST(changes_nothing_on_a_tie),
+	        TEST(ignores_a_private_address),
+	        TEST(keeps_the_last_address_and_warns_while_none_is_known),
+	        TEST(believes_its_own_interface_over_any_friend),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
