@@ -76,6 +76,15 @@ def test_the_json_of_each_query_has_its_documented_shape(community):
     ].items()
 
 
+def test_setup_asks_before_it_restores_a_setting(community):
+    ana = community["ana"]
+    ana.sh("postconf -X relay_domains")
+    assert "relay_domains" in ana.sh("echo n | meshctl setup relay", check=False)
+    assert not ana.sh("postconf -n relay_domains")
+    print(ana.sh("echo y | meshctl setup relay"))
+    assert ana.sh("meshctl setup relay --dry-run") == "Nothing is missing.\n"
+
+
 def test_an_outage_is_logged(community):
     community["luz"].sh("systemctl stop postfix; meshctl check", check=False)
     wait_for_events(community, "luz", f"health failed domain={LUZ}")
