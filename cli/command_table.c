@@ -103,20 +103,20 @@ const struct command command_table[] = {
 	{
 		.name = "quarantine show", .run = command_quarantine_show, .group = GROUP_MAIL,
 		.synopsis = "ID", .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("print such a message"),
+		.summary = N_("print a quarantined message"),
 		.examples = {"quarantine show ID >message.eml"},
 	},
 	{
 		.name = "quarantine release", .run = command_quarantine_release, .group = GROUP_MAIL,
 		.synopsis = "ID...", .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
-		.summary = N_("submit it to your mail server again"),
+		.summary = N_("submit a quarantined message to your mail server again"),
 		.details = N_("If the server refuses it again, it stays, and nobody gets a bounce."),
 		.examples = {"quarantine release ID"},
 	},
 	{
 		.name = "quarantine delete", .run = command_quarantine_delete, .group = GROUP_MAIL,
 		.synopsis = "ID...", .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
-		.summary = N_("delete it"),
+		.summary = N_("delete a quarantined message"),
 		.examples = {"quarantine delete ID"},
 	},
 
@@ -250,7 +250,7 @@ const struct command command_table[] = {
 	{
 		.name = "domain remove", .run = command_domain_remove, .group = GROUP_CONFIGURE,
 		.synopsis = N_("DOMAIN..."), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
-		.summary = N_("remove such a domain"),
+		.summary = N_("remove one of your domains"),
 		.examples = {"domain remove luz.example"},
 	},
 	{
@@ -269,7 +269,7 @@ const struct command command_table[] = {
 	{
 		.name = "route remove", .run = command_route_remove, .group = GROUP_CONFIGURE,
 		.synopsis = N_("DOMAIN"), .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("remove such a route"),
+		.summary = N_("remove a route that you have added"),
 		.examples = {"route remove lan.ana.example"},
 	},
 	{

@@ -67,7 +67,8 @@ static void take_global_options(char **argv, struct invocation *call)
 			call->is_explained = true;
 		else if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0)
 			call->wants_help = true;
-		else if (strcmp(word, "--version") == 0)
+		else if (strcmp(word, "--version") == 0 ||
+		         (call->word_count == 0 && strcmp(word, "version") == 0))
 			call->wants_version = true;
 		else if (call->word_count == 0 && strcmp(word, "help") == 0)
 			call->wants_help = true;
@@ -78,10 +79,12 @@ static void take_global_options(char **argv, struct invocation *call)
 
 static bool take_command_option(const struct command *command, char ***at, struct cli *cli)
 {
+	const char *word = strcmp(**at, "-y") == 0 ? "--yes" : **at; /* as in apt */
+
 	for (unsigned i = 0; i < COMMAND_OPTIONS_MAX && command->options[i].name != NULL; i++) {
 		const struct command_option *option = &command->options[i];
 
-		if (option->value == NULL ? strcmp(**at, option->name) != 0 : !is_option(**at, option->name))
+		if (option->value == NULL ? strcmp(word, option->name) != 0 : !is_option(word, option->name))
 			continue;
 		cli->options[i].name = option->name;
 		cli->options[i].value = option->value == NULL ? "" : take_value(at);

@@ -94,7 +94,7 @@ struct keyline_fault paste_parse_key_line(const char *text, struct keyline *out)
 	char plain[PASTE_SIZE];
 
 	if (start == NULL)
-		return keyline_parse(text, out);
+		return (struct keyline_fault){_("key line"), _("there is none. It begins with correomesh1")};
 	if (find_start(start + 1) != NULL)
 		return (struct keyline_fault){_("key line"), _("there are two. Paste one at a time")};
 	copy_plain(start, plain);

@@ -2,7 +2,7 @@
 install_subdir('.', install_dir: get_option('datadir') / 'doc/meshd/doc', strip_directory: true,
   exclude_files: ['meson.build'])
 install_data('../README.md', '../README.es.md', '../SECURITY.md', '../SPEC.md', '../CONTRIBUTING.md',
-  '../CHANGELOG.md', 'meshctl.schema.json', install_dir: get_option('datadir') / 'doc/meshd')
+  '../CHANGELOG.md', install_dir: get_option('datadir') / 'doc/meshd')
 
 install_man('meshctl.1', 'meshd.8', 'meshd-ingress.8', 'meshd.conf.5')
 install_man('es/meshctl.1', 'es/meshd.8', 'es/meshd-ingress.8', 'es/meshd.conf.5', locale: 'es')

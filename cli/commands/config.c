@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cli/config_edit.h"
+#include "proto/util/alloc.h"
 #include "store/file.h"
 #include "store/lines.h"
 #include "store/spelling.h"
@@ -150,6 +151,34 @@ static unsigned print_difference(const char *sign, const json_t *lines, const js
 	return count;
 }
 
+/* These settings work only together with something that a part of `setup` does. */
+static void print_next_step(const char *setting)
+{
+	static const struct {
+		const char *setting, *part;
+	} parts[] = {{"relay", "relay"}, {"outbound_limit", "relay"}, {"publish", "dns"}};
+
+	for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
+		if (strcmp(setting, parts[i].setting) == 0)
+			print(_("To turn this on, your server has to change, too. Type: meshctl setup %s\n"),
+			        parts[i].part);
+	}
+}
+
+static void report_change(const struct cli *cli, const json_t *old, const json_t *new)
+{
+	const char *setting = cli->argv[0];
+	unsigned count = print_difference(STYLE_BAD "-", old, new);
+
+	count += print_difference(STYLE_GOOD "+", new, old);
+	if (count == 0)
+		print("%s", _("That was so already.\n"));
+	else if (strcmp(setting, "home") == 0) /* the ingress' routing rule names the server's port */
+		print(_("Now type: systemctl restart meshd-ingress@%s\n"), cli->paths.net);
+	else if (json_array_size(new) > 0 && strcmp(line_field(new, 0, "value"), "no") != 0)
+		print_next_step(setting);
+}
+
 static enum exit_status apply(const struct cli *cli, change_fn *change)
 {
 	char line[LINE_SIZE];
@@ -165,10 +194,8 @@ static enum exit_status apply(const struct cli *cli, change_fn *change)
 			status = edit_save(&edit);
 		if (status == EXIT_OK) {
 			json_t *new = find_lines(edit.texts[FILE_CONF], cli->argv[0]);
-			unsigned count = print_difference(STYLE_BAD "-", old, new);
 
-			if (count + print_difference(STYLE_GOOD "+", new, old) == 0)
-				print("%s", _("That was so already.\n"));
+			report_change(cli, old, new);
 			json_decref(new);
 		}
 		json_decref(old);

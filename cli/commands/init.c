@@ -115,7 +115,7 @@ static enum exit_status take_option(
 }
 
 /* An option for each setting, with "-" for "_", --yes and --vpn. getopt_long() returns these codes. */
-enum { OPTION_YES = 256, OPTION_VPN, OPTION_FIRST_SETTING };
+enum { OPTION_YES = 'y', OPTION_VPN = 256, OPTION_FIRST_SETTING };
 
 struct option_table {
 	char names[SETTINGS_MAX][SETTING_NAME_SIZE];
@@ -150,7 +150,7 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 	build_option_table(&table);
 	optind = 0;
 	while (status == EXIT_OK &&
-	        (option = getopt_long((int)cli->argc + 1, argv, "-:", table.options, NULL)) != -1) {
+	        (option = getopt_long((int)cli->argc + 1, argv, "-:y", table.options, NULL)) != -1) {
 		if (option == OPTION_YES)
 			answers->is_approved = true;
 		else if (option == OPTION_VPN && vpn_kind_of(optarg) == VPN_OWN)

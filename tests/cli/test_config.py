@@ -44,3 +44,9 @@ def test_set_mends_a_file_that_has_an_error(server):
     assert "line" in server.fails("config", "set", "port", "10656")
     server.ok("config", "set", "language", "en")
     server.ok("key")
+
+
+def test_a_role_points_to_its_setup(server):
+    server.ok("config", "set", "public_address", "203.0.113.21")
+    assert "meshctl setup relay" in server.ok("config", "set", "relay", "yes")
+    assert "setup" not in server.ok("config", "set", "relay", "no")

@@ -64,7 +64,7 @@ def test_setup_shows_its_plan_and_changes_nothing_unasked(server, marker, option
     assert not marker.exists()
 
 
-@pytest.mark.parametrize("options, answer", [([], "y\n"), (["--yes"], "")])
+@pytest.mark.parametrize("options, answer", [([], "y\n"), (["--yes"], ""), (["-y"], "")])
 def test_setup_makes_the_changes_that_were_agreed(server, marker, options, answer):
     library = (server.share / "lib.sh").read_text(encoding="utf-8")
     (server.share / "lib.sh").unlink()

@@ -53,6 +53,14 @@ def test_installing_does_not_change_the_mta(debian):
     assert "meshctl init" in debian.sh("meshctl status", check=False)
 
 
+def test_the_documents_and_the_completions_are_installed(debian):
+    files = debian.sh("dpkg -L meshd").split()
+    for name in ("README.md", "doc/postmasters.md", "doc/es/vpn.md", "doc/meshctl.schema.json"):
+        assert f"/usr/share/doc/meshd/{name}" in files
+    assert "/usr/share/bash-completion/completions/meshctl" in files
+    assert "/usr/share/zsh/vendor-completions/_meshctl" in files
+
+
 def test_init_starts_the_unit(debian):
     debian.sh(
         "meshctl --net libre init --yes --name ana --vpn-address 10.66.0.11 --public-address 203.0.113.11 "

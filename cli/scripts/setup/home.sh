@@ -18,10 +18,11 @@ record_home() {
 	old_line=$(grep -m 1 '^[[:blank:]]*home[[:blank:]]' "$conf" || :)
 	[ "$new_line" != "$old_line" ] || return 0
 	is_valid_setting "$new_line" || exit 2
-	plan_change "%s in %s" "$new_line" "$conf" || return 0
 	if [ -n "$old_line" ]; then
+		plan_change "%s in %s, in place of: %s" "$new_line" "$conf" "$old_line" || return 0
 		change_line "$conf" "$old_line" "$new_line"
 	else
+		plan_change "%s in %s" "$new_line" "$conf" || return 0
 		add_line "$conf" "$new_line"
 	fi
 	restart "meshd-ingress@$net" # its routing rule names the server's port
