@@ -10,9 +10,10 @@ import time
 
 from tests.e2e import scenario
 from tests.support import sandbox
-from tests.support.build import Build
+from tests.support.browser import Browser
+from tests.support.build import SOURCE, Build
 from tests.support.community import Community
-from tests.support.world import PUBLIC_NETWORK
+from tests.support.world import NET, PUBLIC_NETWORK
 
 BOLD, DIM, GREEN, PLAIN = ("\033[1m", "\033[2m", "\033[32m", "\033[0m") if sys.stdout.isatty() else ("",) * 4
 SHOWN_WITH_OUTPUT = ("meshctl status", "meshctl check", "meshctl queue", "meshctl quarantine list")
@@ -40,6 +41,15 @@ def show_deliveries(mail):
     print(f"{'total':24} {len(mail.sent):5} {arrived:8}   bounced: {len(mail.bounces())}")
 
 
+def take_pictures(luz):
+    """Replaces the pictures of the README by luz's status page. Needs Chromium."""
+    luz.sh(f"systemctl start meshd-web@{NET}; meshctl check")
+    with luz.network(), Browser() as browser:
+        for language, directory in (("en", "doc"), ("es", "doc/es")):
+            browser.open("http://127.0.0.1:10656/", language=language)
+            browser.screenshot(SOURCE / directory / "status-page.png")
+
+
 def play(community, sandbox_pid):
     """Leaves the community running until Ctrl-C."""
     others = ", ".join(name for name in community.members if name != "luz")
@@ -56,6 +66,7 @@ def main():
     parser.add_argument("--build", required=True, help=argparse.SUPPRESS)
     parser.add_argument("--play", action="store_true", help="leave the community running afterwards")
     parser.add_argument("--bridge", action="store_true", help="use a bridge as the VPN, instead of tinc")
+    parser.add_argument("--pictures", action="store_true", help="renew the pictures of the status page")
     options = parser.parse_args()
     sys.stdout.reconfigure(line_buffering=True)
 
@@ -74,6 +85,8 @@ def main():
         print(f"  {DIM}({time.monotonic() - step_began:.0f} s){PLAIN}")
     show_deliveries(community.mail)
     print(f"It took {(time.monotonic() - began) / 60:.1f} minutes.")
+    if options.pictures:
+        take_pictures(community["luz"])
     if options.play:
         play(community, sandbox_pid)
     return 0

@@ -118,7 +118,7 @@ static void results_survive_a_round_trip(void **state)
 	        {JOB_MTA_PROBE, "defers 452 4.3.1 Insufficient system storage\n"},
 	        {JOB_INGRESS_STATUS,
 	                "port open\nreport 1800000000 listening\nserver no-postmaster 550 No\n"
-	                "client proxied ipv4\nquarantine 2 4096 1799999999\nrelay " KEY " 20833 7\n"},
+	                "client proxied ipv4\nquarantine 2 4096 1799999999\nrelay " KEY " 20833 7 6\n"},
 	        {JOB_DOMAIN_AUDIT, "delegation signed\nsilent ns1.a.test local (timeout)\nserver ns2.a.test "
 	                           "remote expired 5\nmx 10 mx.a.test\nhost mx.a.test 10 refuses 550 No\n"},
 	        {JOB_FLUSH, ""},
