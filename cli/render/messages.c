@@ -405,7 +405,8 @@ static const struct message_template templates[] = {
                 .code = "mx_sts_uncovered",
                 .headline = N_("THE MTA-STS POLICY OF {domain} MAY STOP YOUR MAIL"),
                 .text = N_("{domain} has an MTA-STS policy, and its only MX can have no certificate. If the "
-                           "policy says \"enforce\", senders such as Gmail cannot deliver to you."),
+                           "policy says \"enforce\", senders such as Gmail cannot deliver to you. If it says "
+                           "\"none\", delete the TXT record _mta-sts.{domain} when its max_age is over."),
                 .remedy = "meshctl doctor",
         },
         {

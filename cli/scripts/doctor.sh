@@ -128,9 +128,10 @@ done
 
 status=$(translated_meshctl --json status 2>/dev/null)
 state=$(printf '%s' "$status" | jq -r .state)
-# The first finding that refers the operator to the doctor.
+# The first finding that refers the operator to the doctor. An MTA-STS policy may turn out to be harmless.
 unexplained=$(printf '%s' "$status" |
-	jq -r 'first(.domains[].diagnosis, .warnings[] | select(.remedy == "meshctl doctor")).text')
+	jq -r 'first(.domains[].diagnosis, .warnings[] | select(.remedy == "meshctl doctor")
+		| select(.code != "mx_sts_uncovered")).text')
 [ "$mode" = --json ] || conclude
 [ "$state" != failing ] || exit $EXIT_CRITICAL
 [ -z "$reported$unexplained" ] || exit $EXIT_WARNING

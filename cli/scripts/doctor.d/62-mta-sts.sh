@@ -122,9 +122,10 @@ print_mx_records() {
 
 # --- The steps ---
 
-# report ID REMEDY FORMAT [ARG...]: is `fault` if senders enforce the policy, else `advise`.
+# report ID REMEDY FORMAT [ARG...]: is `fault` if senders enforce the policy or the MX waits for this step,
+# else `advise`.
 report() {
-	if [ "$sts_mode" = enforce ]; then fault "$@"; else advise "$@"; fi
+	if [ "$sts_mode" = enforce ] || [ "$is_named" = no ]; then fault "$@"; else advise "$@"; fi
 }
 
 ask_for_certificates() {
