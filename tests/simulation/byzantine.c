@@ -436,7 +436,7 @@ static void on_want(struct world *world, struct link *link, struct bytes list)
 		const struct document *card = find_card(world, entry.key);
 		struct message answer = {.type = MESSAGE_CARD, .key = entry.key};
 
-		if (card != NULL && card->seq > entry.seq)
+		if (card != NULL && card->seq > entry.version.seq)
 			answer.document = document_bytes(card);
 		link_send(world, link, &answer);
 	}
