@@ -61,7 +61,7 @@ struct streak {
 /* What the server has answered since it last accepted a message (proto/ingress/streaks.h). */
 struct streaks {
 	struct streak deferred, refused;
-	bool is_fault; /* at the last deferral the server reported trouble of its own, or was silent */
+	bool is_fault; /* the last deferral was the server's own trouble, and no policy */
 };
 
 struct ingress_status {

@@ -205,7 +205,7 @@ static void decide(struct connection *connection, bool accepts_postmaster)
 	}
 	/* A server that has gone away altogether is the probes' matter, and they also see it return. */
 	if (result->code != 0 || accepts_postmaster)
-		streaks_record(&ingress->status.streaks, result, time(NULL));
+		streaks_record(&ingress->status.streaks, result, accepts_postmaster, time(NULL));
 	ingress->is_status_dirty = true;
 	crypto_generichash_final(connection->spool.hash, id, sizeof id);
 	sanitize_text(text_bytes(result->text), connection->spool.record.reply);

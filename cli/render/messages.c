@@ -33,7 +33,8 @@ static const struct message_template templates[] = {
         {
                 .code = "mta_defers_messages",
                 .headline = N_("YOUR MAIL SERVER DEFERS MESSAGES"),
-                .text = N_("Your mail server accepts recipients, but then defers the messages. They stay "
+                .text = N_("Your mail server passes the test for postmaster, but takes no real messages. "
+                           "They stay "
                            "queued at your relays. Attempts since it last accepted one: {count}."),
                 .quote = N_("The last attempt ended with:"),
                 .remedy = N_("read the log of your mail server. Does its content filter run?\nThen type: "

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the audit of an own domain shows (SPEC 9.11). A sender asks any one name server, and tries any one MX
+ * What the audit of an own domain shows (SPEC 9.14). A sender asks any one name server, and tries any one MX
  * host. So one that costs mail is a failure, however many others work.
  *
  * The audit is made from this machine, which may not see the DNS as senders do (split horizon). Where there

@@ -9,13 +9,15 @@ static void extend(struct streak *streak, const struct exchange_result *result, 
 	sanitize_text(text_bytes(result->text), streak->reason);
 }
 
-void streaks_record(struct streaks *streaks, const struct exchange_result *result, int64_t now_s)
+void streaks_record(
+        struct streaks *streaks, const struct exchange_result *result, bool accepts_postmaster, int64_t now_s)
 {
-	bool is_fault = result->code == 0 || result->is_system_fault;
+	bool is_refusal = result->code / 100 == 5;
+	bool is_fault = result->code == 0 || result->is_system_fault || (is_refusal && !accepts_postmaster);
 
 	if (result->code / 100 == 2) {
 		*streaks = (struct streaks){.is_fault = false};
-	} else if (result->code / 100 == 5 && !result->is_unknown_user) {
+	} else if (is_refusal && accepts_postmaster && !result->is_unknown_user) {
 		if (now_s > streaks->refused.last_s + REFUSAL_GAP_S)
 			streaks->refused.count = 0;
 		extend(&streaks->refused, result, now_s);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Streaks: what the home's server has answered to real messages since it last accepted one (SPEC 9.10).
+ * Streaks: what the home's server has answered to real messages since it last accepted one (SPEC 9.13).
  *
  * A probe ends at RCPT, and a test message would land in somebody's mailbox. So only real mail shows that a
  * content filter is dead, or refuses everything. Replies about one address or one mailbox do not count: on a
@@ -15,5 +15,9 @@
 
 enum { REFUSAL_GAP_S = 15 * 60 }; /* after a longer pause, refusals are counted anew */
 
-/* Records the server's answer to a message. `now_s` is the wall clock. */
-void streaks_record(struct streaks *streaks, const struct exchange_result *result, int64_t now_s);
+/*
+ * Records the server's answer to a message. `accepts_postmaster` is read as by verdict_after_delivery(), and
+ * `now_s` is the wall clock.
+ */
+void streaks_record(struct streaks *streaks, const struct exchange_result *result, bool accepts_postmaster,
+        int64_t now_s);

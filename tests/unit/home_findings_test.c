@@ -24,7 +24,7 @@ static void expect(const char *code, enum evidence_state state)
 
 static void answer_message(struct exchange_result result)
 {
-	streaks_record(&luz->ingress.report.streaks, &result, cluster.now.wall_ms / 1000);
+	streaks_record(&luz->ingress.report.streaks, &result, true, cluster.now.wall_ms / 1000);
 }
 
 static void set_queue(enum deferral deferral, const char *reason)
@@ -57,6 +57,15 @@ static void a_fault_is_an_outage_at_once_and_until_no_message_is_left(void **sta
 	expect("mta_defers_messages", EVIDENCE_BROKEN);
 	cluster_wait(200);
 	expect("ok", EVIDENCE_PROVEN);
+}
+
+static void a_domain_whose_postmaster_is_refused_too_is_an_outage(void **state)
+{
+	const struct exchange_result refused = {.step = STEP_RCPT, .code = 550, .is_unknown_user = true};
+
+	(void)state;
+	streaks_record(&luz->ingress.report.streaks, &refused, false, cluster.now.wall_ms / 1000);
+	expect("mta_defers_messages", EVIDENCE_BROKEN);
 }
 
 static void replies_about_addresses_prove_nothing(void **state)
@@ -111,6 +120,7 @@ static void a_check_waits_for_a_new_probe_of_the_server(void **state)
 
 UNIT_MAIN(CLUSTER_TEST(deferrals_are_an_outage_when_they_outlast_greylisting),
         CLUSTER_TEST(a_fault_is_an_outage_at_once_and_until_no_message_is_left),
+        CLUSTER_TEST(a_domain_whose_postmaster_is_refused_too_is_an_outage),
         CLUSTER_TEST(replies_about_addresses_prove_nothing),
         CLUSTER_TEST(a_message_that_is_never_tried_is_stuck), CLUSTER_TEST(a_full_mailbox_is_only_a_warning),
         CLUSTER_TEST(an_untested_part_is_not_green_and_hides_no_broken_one),

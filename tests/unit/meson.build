@@ -33,6 +33,7 @@ foreach name : [
   'failure',
   'file',
   'gossip',
+  'home_findings',
   'ingress_monitor',
   'members',
   'key',
@@ -91,7 +92,6 @@ endforeach
 # The tests of proto/relay/ and proto/mta/ share a rig, which takes the place of peer_send().
 relay_rig = static_library('relay_rig', 'relay_rig.c', dependencies: [codec_dep, cmocka])
 foreach name : [
-  'home_findings',
   'home_monitor',
   'local_recipients',
   'mta_monitor',

@@ -3,7 +3,9 @@
 # Reads the output of `postqueue -j` (postqueue(1), "JSON object format").
 #
 #	jq -nr -f queue.jq --rawfile domains FILE --arg output stats|ids|messages [--arg relayhost HOST]
+#		[--arg local_names LINES]
 #
+# Mail for the domains in local_names counts for the first domain of FILE.
 # FILE has one domain per line. "stats" prints the lines of list-queue for them, "ids" the queue IDs of their
 # messages, "messages" the lines of list-messages. Members may come in any order and unknown ones are ignored.
 # If a member that is needed is missing or has another type, jq fails: a listing that is not understood must
@@ -51,6 +53,8 @@ def deferral:
 	end;
 
 ($domains | split("\n") | map(select(. != "") | {key: ., value: true}) | from_entries) as $is_wanted
+| ($domains | split("\n")[0]) as $first_domain
+| ($ARGS.named.local_names // "" | ascii_downcase | split("\n")) as $local_names
 
 # Yields one entry per message and wanted domain. All other recipients make one entry with the domain "".
 | def entries:
@@ -58,7 +62,8 @@ def deferral:
 	| checked_message
 	| . as $message
 	| reduce .recipients[] as $recipient ({};
-		($recipient.address | domain_of) as $domain
+		($recipient.address | domain_of
+			| if ($is_wanted[.] | not) and IN($local_names[]) then $first_domain else . end) as $domain
 		| if $is_wanted[$domain] then .[$domain] = ($recipient.delay_reason // .[$domain])
 		elif $recipient.delay_reason | is_unconnected then .[""] = $recipient.delay_reason
 		else .

@@ -38,8 +38,8 @@ def start_filter(luz, *options):
     luz.sh("systemctl restart postfix")
 
 
-def wait_for_queue(machine, text):
-    wait_until(f"{machine.name}'s queue has {text}", lambda: text in machine.sh("postqueue -j"), SECONDS)
+def wait_for_queue(luz, text, count=1):
+    wait_until(f"luz's queue has {text}", lambda: luz.sh("postqueue -j").count(text) >= count, SECONDS)
 
 
 def wait_for_replies(luz, text, count=1):
@@ -50,10 +50,14 @@ def wait_for_replies(luz, text, count=1):
 
 @pytest.mark.remedy("mta_queue_stuck")
 def test_the_content_filter_behind_the_queue_is_dead(community, luz):
-    configure(luz, f"content_filter={FILTER_TRANSPORT}")
-    messages = community.mail.send(MARTA)
-    wait_for_queue(luz, "delay_reason")
+    """The second recipient is an alias, which Postfix has replaced by a local user before it queues."""
+    alias = f"virtual_alias_maps=inline:{{pepe@{LUZ}=pepe@localhost}}"
+    configure(luz, f"content_filter={FILTER_TRANSPORT}", alias, "home_mailbox=Maildir/")
+    luz.sh("chown -R pepe /var/home/pepe")
+    messages = community.mail.send(MARTA, f"pepe@{LUZ}")
+    wait_for_queue(luz, "delay_reason", 2)
     finding = check(community, "luz", CRITICAL, "mta_queue_stuck")
+    assert finding["count"] == 2
     assert "10024: Connection refused" in finding["reason"]
     start_filter(luz)
     type_remedy(community, "luz", finding)
