@@ -214,7 +214,8 @@ def test_refused_messages_use_up_no_quota(community):
 
 def test_a_home_that_defers_messages_fills_no_disk(community):
     """luz's MTA accepts recipients, and defers each message. Sender, relay and home read of the quota."""
-    community["luz"].sh(f"postconf -e {END_OF_DATA}=defer; systemctl restart postfix")
+    community["luz"].sh(f"postconf -e {END_OF_DATA}=check_client_access,static:defer")
+    community["luz"].sh("systemctl restart postfix")
     assert "queue quota" in use_up_quota(community, LUZ)
     assert "quota" in community.wait_for_finding("ana", "friend_quota_used_up")["text"]
     assert "quota" in community.wait_for_finding("luz", "own_quota_used_up")["text"]

@@ -30,7 +30,9 @@ def test_the_backup_mx_lacks_its_final_dot(community, operator):
 
 @pytest.mark.remedy("mx_absent")
 def test_the_mx_is_missing(community, operator):
+    """The domain has no address either, so the first record of the remedy is deleted again."""
     community.set_mx(LUZ)
+    operator.by_hand("mx_host_unreachable", lambda _: community.set_mx(LUZ, f"50 {community.mx('luz')}."))
     operator.repair("luz")
 
 

@@ -15,7 +15,7 @@ QUOTA = 3  # messages
 
 def set_content_filter(community, action):
     """Has luz's MTA answer the end of each relayed message with this action; None removes the filter."""
-    change = f"-e {END_OF_DATA}={action}" if action else f"-X {END_OF_DATA}"
+    change = f"-e {END_OF_DATA}=check_client_access,static:{action}" if action else f"-X {END_OF_DATA}"
     community.type("luz", f"postconf {change}; systemctl restart postfix")  # a reload would take a moment
 
 
