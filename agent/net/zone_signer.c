@@ -35,7 +35,7 @@ static ldns_key *derive_key(const uint8_t secret[IDENTITY_SECRET_SIZE], const ch
 	snprintf(text, sizeof text, "%s%s\n", header, base64);
 	file = fmemopen(text, strlen(text), "r");
 	MEMORY(file != NULL);
-	setbuf(file, NULL); /* leaves no copy behind */
+	setvbuf(file, NULL, _IONBF, 0); /* leaves no copy behind */
 	if (ldns_key_new_frm_fp(&key, file) == LDNS_STATUS_OK) {
 		ldns_key_set_flags(key, DNSKEY_FLAGS);
 		ldns_key_set_pubkey_owner(key, ldns_dname_new_frm_str(zone));

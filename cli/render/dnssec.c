@@ -37,8 +37,8 @@ static const struct code_text role_texts[] = {
 /* Each is a format with at most one %s: for the parent zone, or for the time in the steps that wait. */
 static const struct code_text step_texts[] = {
         {"pending", N_("The name servers of %s have not answered yet. If this lasts, type: meshctl doctor")},
-        {"lookup-failed", N_("The DS records in %s cannot be validated. Change nothing there until they can. "
-                             "Type: meshctl doctor")},
+        {"lookup-failed", N_("The DS records in %s cannot be validated here. Change nothing there until they "
+                             "can. Check the clock, the resolver, and the package dns-root-data.")},
         {"parent-unsigned", N_("%s is not signed, so senders cannot check DANE for mail to the relays. To "
                                "change that, its holder turns DNSSEC on at the registrar.")},
         {"repair-servers", N_("Add no record to %s now. First every name server has to serve a good copy. "

@@ -64,7 +64,8 @@ static void start_lookup(struct dane_monitor *monitor, struct context *ctx)
 	}
 	while (monitor->next_index < settings->domain_count && request.domains.count < DANE_DOMAINS_PER_JOB)
 		domain_list_add(&request.domains, text_bytes(settings->domains[monitor->next_index++].text));
-	monitor->next_index %= settings->domain_count;
+	if (monitor->next_index == settings->domain_count)
+		monitor->next_index = 0;
 	monitor->job_id = context_start_job(ctx, &request);
 }
 

@@ -40,6 +40,7 @@ def create_community(build):
         community.names.append(community.mx(name))
     community.befriend("ana", "rosa", "paz")
     community["paz"].add_packages("pdns-backend-bind")
+    community.signer.install_anchor(community["paz"])  # the packages have covered it
     community["paz"].sh("cd /var/lib/powerdns; touch supermaster.conf; chown -R pdns: .")
     return community
 
