@@ -39,8 +39,10 @@ static struct instance fresh_instance(struct agent *agent, const struct call *ca
 static json_t *run_status(struct agent *agent, const struct call *call)
 {
 	struct instance instance = fresh_instance(agent, call);
+	json_t *status = json_status(&instance);
 
-	return success(json_status(&instance));
+	json_object_set_new(status, "signed_pools", json_signed_pools(agent->core));
+	return success(status);
 }
 
 static json_t *run_why(struct agent *agent, const struct call *call)

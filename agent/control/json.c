@@ -4,7 +4,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "agent/control/json_dnssec.h"
 #include "agent/log.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
@@ -528,7 +527,6 @@ json_t *json_status(const struct instance *instance)
 	set(object, "serves", served_members(core));
 	set_flag(object, "offers_relay", node.settings->relay);
 	set_flag(object, "is_publishing", node.is_publishing);
-	set(object, "signed_pools", json_signed_pools(instance->core));
 	add_counters(object, &node);
 	if (node.ingress != NULL)
 		add_ingress(object, &node);

@@ -15,9 +15,9 @@ from tests.support import dnssec
 from tests.support.community import SECONDS, Community
 from tests.support.machine import Machine
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, POOL, POOL_PARENT, RESOLVER, attach, mailbox_messages
+from tests.support.world import EXTERNAL_SENDER, NET, POOL, POOL_PARENT, RESOLVER, attach, mailbox_messages
 
-pytestmark = [pytest.mark.sandbox(seconds=240), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=300), pytest.mark.ordered]
 
 RELAYS, PUBLISHERS = ("ana", "rosa", "paz"), ("ana", "rosa")
 EXIM, ATTACKER = "203.0.113.5", "203.0.113.66"
@@ -88,8 +88,25 @@ def send_by_exim(c):
     return number, c.exim.read("/var/log/exim4/mainlog")
 
 
-def retry_and_wait(c, numbers):
+def assert_verified(c, relay):
+    """Both senders deliver through this relay at the first attempt, and have verified it."""
+    address = re.escape(c[relay].public)
+    with routes(senders(c), *(f"prohibit {c[name].public}" for name in RELAYS if name != relay)):
+        start = len(c.external.read("/var/log/mail.log"))
+        first = send_by_postfix(c, rf"Verified TLS connection established to \S+\[{address}\].*status=sent")
+        assert "status=deferred" not in c.external.read("/var/log/mail.log")[start:]
+        second, log = send_by_exim(c)
+    assert re.search(rf"=> .*\[{address}\].* CV=dane", log), log
+    c.mail.wait([first, second])
+
+
+def expire_caches(c):
     c.registrar.sh("systemctl restart unbound")
+    c.external.sh("systemctl reload postfix")
+
+
+def retry_and_wait(c, numbers):
+    expire_caches(c)
     c.exim.sh("exim4 -qff")
     c.mail.wait(numbers)
 
@@ -143,12 +160,49 @@ def test_the_printed_ds_records_turn_dnssec_on(c):
 
 @pytest.mark.parametrize("relay", RELAYS)
 def test_both_senders_verify_the_relay(c, relay):
-    address = re.escape(c[relay].public)
-    with routes(senders(c), *(f"prohibit {c[name].public}" for name in RELAYS if name != relay)):
-        first = send_by_postfix(c, rf"Verified TLS connection established to \S+\[{address}\].*status=sent")
-        second, log = send_by_exim(c)
-    assert re.search(rf"=> .*\[{address}\].* CV=dane", log), log
-    c.mail.wait([first, second])
+    assert_verified(c, relay)
+
+
+def test_a_relay_changes_its_key_without_a_failed_delivery(c):
+    paz, tlsa = c["paz"], f"_25._tcp.{c.mx('luz')}"
+
+    def wait_for_change(before):
+        def has_changed():
+            copies = {frozenset(c.dig(tlsa, "TLSA", c[name].public)) for name in PUBLISHERS}
+            assert len(copies) == 1 and copies != {before}, copies
+            return copies.pop()
+
+        return wait_until("both name servers serve other TLSA records", has_changed, SECONDS, interval=1)
+
+    old = wait_for_change(None)
+    paz.sh("meshctl setup mx-key --yes")
+    assert_verified(c, "paz")
+    assert "less than an hour old" in " ".join(paz.sh("meshctl setup mx-key --yes", check=False).split())
+    both = wait_for_change(old)
+    assert old < both
+
+    paz.sh(f"touch -d '-61 min' /etc/meshd/{NET}/mx-next.pem")
+    expire_caches(c)
+    assert_verified(c, "paz")
+    paz.sh("meshctl setup mx-key --yes")
+    assert_verified(c, "paz")
+    assert wait_for_change(both) not in (old, both)
+    expire_caches(c)
+    assert_verified(c, "paz")
+
+
+def test_a_relay_with_a_wrong_key_leaves_dns(c):
+    """Until then, both senders go on to the next address."""
+    paz = c["paz"]
+    (copy,) = re.findall(r"/[\w./-]+\.pem", paz.sh("postconf -h tls_server_sni_maps"))
+    paz.sh(f"cat /etc/meshd/{NET}/tls.pem >{copy}; systemctl reload postfix")
+    c.mail.wait([send_by_postfix(c, "status=sent"), send_by_exim(c)[0]])
+    for name in PUBLISHERS:
+        c[name].sh("meshctl check")
+    for name in PUBLISHERS:
+        c.wait_for_relays("luz", PUBLISHERS, c[name].public)
+    paz.sh("meshctl setup relay --yes")
+    assert_verified(c, "ana")
 
 
 @pytest.mark.parametrize("tls_level", ["may", "none"])
