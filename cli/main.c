@@ -56,6 +56,7 @@ static void take_global_options(char **argv, struct invocation *call)
 	for (char **at = argv; *at != NULL; at++) {
 		is_literal |= strcmp(*at, "--") == 0;
 		const char *word = is_literal ? "" : *at;
+		const char *first = call->word_count == 0 ? word : "";
 
 		if (is_option(word, "--net"))
 			call->net = take_value(&at);
@@ -65,13 +66,10 @@ static void take_global_options(char **argv, struct invocation *call)
 			call->is_json = true;
 		else if (strcmp(word, "--explain") == 0)
 			call->is_explained = true;
-		else if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0)
+		else if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0 || strcmp(first, "help") == 0)
 			call->wants_help = true;
-		else if (strcmp(word, "--version") == 0 ||
-		         (call->word_count == 0 && strcmp(word, "version") == 0))
+		else if (strcmp(word, "--version") == 0 || strcmp(first, "version") == 0)
 			call->wants_version = true;
-		else if (call->word_count == 0 && strcmp(word, "help") == 0)
-			call->wants_help = true;
 		else
 			call->words[call->word_count++] = *at;
 	}

@@ -98,7 +98,7 @@ struct keyline_fault paste_parse_key_line(const char *text, struct keyline *out)
 	if (find_start(start + 1) != NULL)
 		return (struct keyline_fault){_("key line"), _("there are two. Paste one at a time")};
 	copy_plain(start, plain);
-	memcpy(plain, FIRST_WORD, strlen(FIRST_WORD)); /* a phone begins a message with a capital */
+	plain[0] = FIRST_WORD[0]; /* a phone begins a message with a capital */
 	struct keyline_fault fault = parse_trimmed(plain, out);
 
 	/* A line break may be wrapping, or the end. The longest text that is valid wins. */

@@ -60,8 +60,8 @@ static bool is_routed_to(const json_t *routes, const char *domain, const uint8_t
 	return false;
 }
 
-/* Returns true if meshd knows of mail that is queued here for the friend, or there for us. */
-static bool has_queued_mail(const struct cli *cli, const struct friend *friend)
+/* Returns true if meshd knows of mail that is queued here for a member, or there for us. */
+static bool has_queued_mail(const struct cli *cli, const uint8_t key[KEY_SIZE])
 {
 	json_t *queue, *routes;
 	bool is_found = false;
@@ -71,8 +71,8 @@ static bool has_queued_mail(const struct cli *cli, const struct friend *friend)
 	for (size_t i = 0; i < json_array_size(queue); i++) {
 		const json_t *entry = json_array_get(queue, i), *relay = field_object(entry, "relay");
 
-		is_found |= relay != NULL ? has_key(relay, friend->key)
-		                          : is_routed_to(routes, field_text(entry, "domain"), friend->key);
+		is_found |= relay != NULL ? has_key(relay, key)
+		                          : is_routed_to(routes, field_text(entry, "domain"), key);
 	}
 	json_decref(queue);
 	json_decref(routes);
@@ -84,7 +84,7 @@ static enum exit_status remove_friend(struct edit *edit, const struct friend *fr
 	char remedy[256];
 
 	/* Without the friendship, that mail would have no way to its home, and bounce. */
-	if (has_queued_mail(edit->cli, friend)) {
+	if (has_queued_mail(edit->cli, friend->key)) {
 		snprintf(remedy, sizeof remedy,
 		        _("wait until meshctl queue shows none. To part at once, type: meshctl block %s"),
 		        friend->name);
@@ -215,10 +215,15 @@ static enum exit_status unblock(struct edit *edit, const char *word)
 	if (count > 1)
 		return fail_as(ERROR_INVALID_VALUE, _("type its key instead. It is in: meshctl friend list"),
 		        _("several blocked members have the name %s"), word);
+	bool has_mail = has_queued_mail(edit->cli, blocked->key);
+
 	edit_line(edit, FILE_BLOCKED, 0, key_text(blocked->key).text, NULL);
 	if (edit_save(edit) != EXIT_OK)
 		return EXIT_FAILED;
 	print(_("%s is no longer blocked. To make it your friend, type: meshctl friend add\n"), word);
+	if (has_mail)
+		print("%s", _("Do that now. Its queued mail is no longer held, and only a friend can receive "
+		              "it.\n"));
 	return EXIT_OK;
 }
 

@@ -218,6 +218,7 @@ finish() {
 	if [ $missing = no ]; then
 		info "Nothing is missing."
 	elif [ $check = no ]; then
+		info "Done. Now meshd tests the result. That takes some seconds."
 		meshctl --net "$net" check </dev/null 2>/dev/null || :
 	else
 		exit 10
