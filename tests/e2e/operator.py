@@ -20,7 +20,7 @@ import json
 import re
 import time
 
-from tests.support.community import SECONDS
+from tests.support.community import SECONDS, agreed
 from tests.support.sandbox import wait_until
 from tests.support.world import POOL_PARENT
 
@@ -196,7 +196,7 @@ class Operator:
         if "LINE" in command:
             command = command.replace("LINE", community.key_line("ana" if addressee == name else name))
         command = command.replace("DOMAIN", f"{name}.example")
-        command = re.sub(r"meshctl setup \w+", r"\g<0> --yes", command)
+        command = agreed(command)
         print(f"{addressee}# {command}")
         if command == "meshctl doctor":
             return self._follow_first(addressee, doctor_findings(community, addressee))

@@ -6,7 +6,7 @@ import pytest
 from tests.e2e import scenario
 from tests.e2e.scenario import LUZ, SHOP
 from tests.support import schema
-from tests.support.community import Community
+from tests.support.community import UNITS, Community
 from tests.support.world import NET
 
 pytestmark = [pytest.mark.sandbox(seconds=90), pytest.mark.ordered]
@@ -111,3 +111,11 @@ def test_a_full_disk_is_logged(community):
 def test_the_log_can_be_searched(community):
     lines = community["ana"].sh(f"meshctl log {SHOP}").splitlines()
     assert lines and all(SHOP in line for line in lines)
+
+
+def test_a_restored_member_is_itself_again(community):
+    luz, key_line = community["luz"], community.key_line("luz")
+    luz.sh(f"meshctl backup /tmp/luz.tar; systemctl stop {UNITS}; rm -r /etc/meshd/{NET}")
+    luz.sh("meshctl restore /tmp/luz.tar")
+    assert luz.sh("meshctl key").strip() == key_line
+    wait_for_events(community, "luz", "peer up member=ana")

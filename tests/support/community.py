@@ -32,6 +32,11 @@ _DIAGNOSTICS = (
 )
 
 
+def agreed(line):
+    """Returns a command line in which `meshctl setup` does not wait for the operator's yes."""
+    return re.sub(r"(meshctl setup [\w-]+)(?![\w-]| --)", r"\1 --yes", line)
+
+
 class Community(World):
     """`vpn`: see World.add_machine(). `on_command` is called with the arguments and result of type()."""
 
@@ -48,7 +53,7 @@ class Community(World):
 
     def type(self, name, line):
         """Runs a command line as a member's operator; the demo shows it. Returns the output."""
-        output = self[name].sh(line)
+        output = self[name].sh(agreed(line))
         self._on_command(name, line, output)
         return output
 

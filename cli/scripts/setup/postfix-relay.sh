@@ -151,7 +151,7 @@ distrust_vpn() {
 has_default_certificate() {
 	for parameter in smtpd_tls_chain_files smtpd_tls_cert_file smtpd_tls_eccert_file; do
 		file=$(normalize_list "$(get_param "$(mx_scope $parameter)" -x)")
-		# Under --check, a user may be unable to look into the directory.
+		# Under --dry-run, a user may be unable to look into the directory.
 		case $file in /*) [ ! -e "${file%% *}" ] && [ "$(id -u)" = 0 ] || return 0 ;; esac
 	done
 	return 1
