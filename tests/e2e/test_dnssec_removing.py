@@ -84,6 +84,8 @@ def test_all_validate_copies_that_differ_and_were_signed_27_days_ago(c):
     c.names.append(other)
     c["ana"].sh(f"systemctl stop {MESHD}; systemctl restart nsd")
     c["paz"].sh("systemctl restart pdns")
+    for name in ("ana", "paz"):
+        wait_until(f"{name} serves its saved copy", lambda: c.dig(POOL, "SOA", c[name].public))
     assert ask(c, "paz", "SOA")[0][0].expire == 28 * dnssec.DAY
     c.resolvers.restart()
     assert_all_validate(c)
