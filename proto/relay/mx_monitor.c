@@ -50,6 +50,13 @@ const struct mx_status *mx_monitor_get(const struct mx_monitor *monitor, const c
 	return find_status(monitor, domain);
 }
 
+const struct mx_status *mx_monitor_get_next(
+        const struct mx_monitor *monitor, const char *domain, unsigned *position)
+{
+	return sorted_find_next(
+	        monitor->list, monitor->count, sizeof *monitor->list, domain, by_name_at, position);
+}
+
 /* --- Schedule --- */
 
 static void update_next_lookup(struct mx_monitor *monitor)

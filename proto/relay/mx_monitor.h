@@ -88,6 +88,10 @@ void mx_monitor_fini(struct mx_monitor *monitor);
 /* Returns the cached status, or NULL if `domain` is not monitored. Valid until the next non-const call. */
 const struct mx_status *mx_monitor_get(const struct mx_monitor *monitor, const char *domain);
 
+/* The same for a series of domains in ascending order; see sorted_find_next(). */
+const struct mx_status *mx_monitor_get_next(
+        const struct mx_monitor *monitor, const char *domain, unsigned *position);
+
 /* Returns true if the MX makes the member with `key` the owner of the domain. */
 static inline bool mx_names_member(const struct mx_status *status, const uint8_t key[KEY16_SIZE])
 {

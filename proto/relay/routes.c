@@ -23,6 +23,7 @@ void routes_fini(struct routes *routes)
 	free(routes->list);
 	free(routes->owners);
 	free(routes->serves);
+	claims_fini(&routes->claims);
 	*routes = (struct routes){.count = 0};
 }
 
@@ -195,6 +196,7 @@ struct pass {
 	const struct route_inputs *inputs;
 	const struct member **served; /* sorted by key */
 	unsigned served_count;
+	unsigned mx_position, route_position; /* of the claim at hand, in the MX cache and in the table */
 };
 
 static void mark_changed(struct routes *routes, struct route *route)
@@ -307,12 +309,13 @@ static bool hold_for_successor(struct pass *pass, struct route *route, const uin
 /* Adds or confirms the route for a domain that a served friend claims, if the policy accepts the claim. */
 static void add_claimed_route(struct pass *pass, const struct member *member, const char *domain)
 {
-	const struct mx_status *mx = mx_monitor_get(pass->inputs->mx, domain);
+	const struct mx_status *mx = mx_monitor_get_next(pass->inputs->mx, domain, &pass->mx_position);
 	struct route *route;
 
 	if (route_policy_check_domain(pass->ctx, mx, member, domain) != ACCEPT_OK)
 		return;
-	route = find_route(pass->routes, domain);
+	route = sorted_find_next(pass->routes->list, pass->routes->count, sizeof *route, domain, by_name_at,
+	        &pass->route_position);
 	if (route == NULL) {
 		const struct route_owner *owner = find_owner(pass->routes, member->key);
 
@@ -335,12 +338,10 @@ static void add_claimed_routes(struct pass *pass)
 	for (unsigned i = 0; i < pass->routes->count; i++)
 		pass->routes->list[i].is_confirmed = false;
 
-	for (unsigned i = 0; i < pass->served_count; i++) {
-		struct bytes domains = pass->served[i]->card.domains;
-		struct domain_name domain;
+	for (unsigned i = 0; i < pass->routes->claims.count; i++) {
+		const struct claim *claim = &pass->routes->claims.list[i];
 
-		while (domains_next_name(&domains, &domain))
-			add_claimed_route(pass, pass->served[i], domain.text);
+		add_claimed_route(pass, claim->member, domain_name_of(claim->domain).text);
 	}
 }
 
@@ -513,42 +514,49 @@ static void update_leased_states(struct pass *pass)
 
 /* --- What the monitors watch --- */
 
-struct mx_targets {
-	struct mx_target *list;
-	unsigned count;
-};
-
-static void add_mx_target(
-        struct mx_targets *targets, struct bytes domain, const uint8_t *claimant, size_t priority)
+static int by_target_domain(const void *a, const void *b)
 {
-	struct mx_target *target = array_add(&targets->list, &targets->count, sizeof *target);
+	const struct mx_target *left = a, *right = b;
 
-	*target = (struct mx_target){.domain = domain, .claimant = claimant, .priority = priority};
+	return bytes_compare(left->domain, right->domain);
 }
 
 /* Monitors the MX of our own domains, of all routes, and of all domains that served friends claim. */
 static void set_mx_targets(const struct pass *pass)
 {
 	const struct settings *settings = pass->ctx->settings;
-	const struct routes *routes = pass->routes;
-	struct mx_targets targets = {.count = 0};
+	struct routes *routes = pass->routes;
+	const struct claims *claims = &routes->claims;
+	uint64_t generation = pass->ctx->settings_generation + routes->generation + claims->generation;
+	struct mx_target *targets, *more;
+	unsigned count = routes->count;
 
+	if (generation == routes->mx_targets_generation && !routes->has_other_domains)
+		return;
+	routes->mx_targets_generation = generation;
+	targets = allocate(count, sizeof *targets);
+	more = allocate((size_t)settings->domain_count + claims->count, sizeof *more);
+
+	for (unsigned i = 0; i < count; i++)
+		targets[i] =
+		        (struct mx_target){text_bytes(routes->list[i].domain), routes->list[i].member, 0};
 	for (unsigned i = 0; i < settings->domain_count; i++)
-		add_mx_target(&targets, text_bytes(settings->domains[i].text), pass->ctx->key, 0);
-	for (unsigned i = 0; i < routes->count; i++)
-		add_mx_target(&targets, text_bytes(routes->list[i].domain), routes->list[i].member, 0);
+		more[i] = (struct mx_target){text_bytes(settings->domains[i].text), pass->ctx->key, 0};
+	sorted_merge(&targets, &count, sizeof *more, more, settings->domain_count, by_target_domain);
 
 	/* A domain that two friends claim is looked up in the turn of the one with the shorter list.
 	 * Otherwise a friend could bury another's domain among thousands of its own. */
-	for (unsigned i = 0; i < pass->served_count; i++) {
-		const struct member *member = pass->served[i];
-		struct bytes domains = member->card.domains, domain;
+	for (unsigned i = 0; i < claims->count; i++) {
+		const struct member *member = claims->list[i].member;
 
-		while (domains_next(&domains, &domain))
-			add_mx_target(&targets, domain, member->key, member->card.domains.length);
+		more[i] =
+		        (struct mx_target){claims->list[i].domain, member->key, member->card.domains.length};
 	}
-	mx_monitor_set_domains(pass->inputs->mx, pass->ctx, targets.list, targets.count);
-	free(targets.list);
+	sorted_merge(&targets, &count, sizeof *more, more, claims->count, by_target_domain);
+
+	mx_monitor_set_domains(pass->inputs->mx, pass->ctx, targets, count);
+	free(targets);
+	free(more);
 }
 
 /* Returns, by owner, the route to probe with: the first that its card still claims, else the first. */
@@ -639,6 +647,7 @@ static void run_pass(struct routes *routes, struct context *ctx, const struct ro
 
 	pass.served = allocate(inputs->members->count + 1, sizeof(const struct member *));
 	find_served_friends(&pass);
+	claims_update(&routes->claims, pass.served, pass.served_count);
 	set_mx_targets(&pass);
 
 	count_routes(&pass);

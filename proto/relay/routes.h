@@ -27,6 +27,7 @@
 #pragma once
 
 #include "proto/mta/queue_monitor.h"
+#include "proto/relay/claims.h"
 #include "proto/relay/route_owner.h"
 
 struct route {
@@ -52,7 +53,9 @@ struct routes {
 	unsigned serves_count;
 	uint64_t generation; /* changes whenever the maps must change */
 
-	uint64_t input_generation; /* sum of the inputs' generations in the latest pass */
+	uint64_t input_generation;      /* sum of the inputs' generations in the latest pass */
+	struct claims claims;           /* of the friends that we serve */
+	uint64_t mx_targets_generation; /* sum of the generations that the MX monitor's domains are from */
 	int64_t next_pass_ms;
 	bool has_other_domains; /* routes were added or removed since the queue monitor's last update */
 };

@@ -94,3 +94,40 @@ void *sorted_get_or_insert(void *array, unsigned *count, size_t size, const uint
 	}
 	return element;
 }
+
+void *sorted_find_next(
+        const void *array, size_t count, size_t size, const void *wanted, order_fn order, unsigned *position)
+{
+	for (; *position < count; ++*position) {
+		const char *element = (const char *)array + *position * size;
+		int result = order(element, wanted);
+
+		if (result >= 0)
+			return result == 0 ? unconst(element) : NULL;
+	}
+	return NULL;
+}
+
+void sorted_merge(
+        void *array, unsigned *count, size_t size, const void *more, unsigned more_count, order_fn order)
+{
+	char *old, *merged;
+	size_t from_old = 0, from_more = 0;
+
+	if (more_count == 0)
+		return;
+	memcpy(&old, array, sizeof old);
+	merged = allocate((size_t)*count + more_count, size);
+	while (from_old < *count || from_more < more_count) {
+		char *to = merged + (from_old + from_more) * size;
+		const char *next = (const char *)more + from_more * size;
+
+		if (from_more == more_count || (from_old < *count && order(old + from_old * size, next) <= 0))
+			memcpy(to, old + from_old++ * size, size);
+		else
+			memcpy(to, (const char *)more + from_more++ * size, size);
+	}
+	free(old);
+	memcpy(array, &merged, sizeof merged);
+	*count += more_count;
+}

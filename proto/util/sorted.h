@@ -41,3 +41,17 @@ void *sorted_find(const void *array, size_t count, size_t size, const void *want
  * there is none. `array` and `count` are as for array_insert(), and elements may move.
  */
 void *sorted_get_or_insert(void *array, unsigned *count, size_t size, const uint8_t *key);
+
+/*
+ * Like sorted_find(), for a series of searches in ascending order, which together take linear time.
+ * `*position` is 0 for the first, and is left at the lower bound of `wanted`.
+ */
+void *sorted_find_next(
+        const void *array, size_t count, size_t size, const void *wanted, order_fn order, unsigned *position);
+
+/*
+ * Adds the sorted elements of `more` to a sorted array, each after those that equal it. `array` points to the
+ * array's pointer, which is replaced; the result must not be passed to array_insert().
+ */
+void sorted_merge(
+        void *array, unsigned *count, size_t size, const void *more, unsigned more_count, order_fn order);

@@ -66,5 +66,38 @@ static void get_or_insert_adds_each_key_once_and_in_order(void **state)
 	free(table);
 }
 
-UNIT_MAIN(T(keys_are_ordered_like_memcmp), T(dedupe_sorts_and_leaves_one_of_each),
-        T(a_search_finds_the_first_of_equal_elements), T(get_or_insert_adds_each_key_once_and_in_order))
+static int by_first_letter(const void *a, const void *b)
+{
+	return *(const char *)a - *(const char *)b;
+}
+
+static void a_series_of_searches_goes_on_where_the_last_one_ended(void **state)
+{
+	static const char letters[] = "bdf";
+	unsigned position = 0;
+
+	(void)state;
+	assert_null(sorted_find_next(letters, 3, 1, "a", by_first_letter, &position));
+	assert_ptr_equal(sorted_find_next(letters, 3, 1, "d", by_first_letter, &position), &letters[1]);
+	assert_ptr_equal(sorted_find_next(letters, 3, 1, "d", by_first_letter, &position), &letters[1]);
+	assert_null(sorted_find_next(letters, 3, 1, "g", by_first_letter, &position));
+	assert_int_equal(position, 3);
+}
+
+static void merging_puts_new_elements_after_equal_ones(void **state)
+{
+	char *pairs = NULL;
+	unsigned count = 0;
+
+	(void)state;
+	sorted_merge(&pairs, &count, 2, "b1d1", 2, by_first_letter);
+	sorted_merge(&pairs, &count, 2, "a2b2e2", 3, by_first_letter);
+	assert_int_equal(count, 5);
+	assert_memory_equal(pairs, "a2b1b2d1e2", 10);
+	free(pairs);
+}
+
+UNIT_MAIN(T(a_series_of_searches_goes_on_where_the_last_one_ended),
+        T(merging_puts_new_elements_after_equal_ones), T(keys_are_ordered_like_memcmp),
+        T(dedupe_sorts_and_leaves_one_of_each), T(a_search_finds_the_first_of_equal_elements),
+        T(get_or_insert_adds_each_key_once_and_in_order))
