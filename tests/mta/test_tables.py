@@ -108,6 +108,20 @@ class TestPostfix(TablesSuite):
         assert transport["old.test"].startswith("retry:")
         assert transport["[10.66.0.21]:25"].startswith("fingerprint match=CD:")
 
+    def test_a_patch_gives_the_same_tables_as_a_rebuild(self, mta):
+        def tables():
+            names = "access", "transport", "verify", "recipients", "over_quota", "probe", "relay_domains"
+            return {name: self.table(name) for name in names}
+
+        mta.driver("set-recipients", "@luz.test", "luz")
+        mta.set_routes(f"first.test active {HOP} {UNKNOWN_PIN}")
+        for state in ("active", "unverified", "over-quota", "expired", "on-hold", "active", "deleted"):
+            mta.set_routes(f"luz.test {state} {HOP} {UNKNOWN_PIN}")
+            patched = tables()
+            os.remove(f"{VAR}/tables/written")
+            mta.set_routes()
+            assert tables() == patched, state
+
     def test_replaces_a_damaged_table(self, mta):
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
         write(f"{VAR}/tables/transport.lmdb", "x" * 10000)

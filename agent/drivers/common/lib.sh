@@ -61,8 +61,18 @@ list_recipients() {
 	} | awk -f "$common_dir/parse-recipients.awk"
 }
 
+# merge_request: prints the routes of the file `previous`, as the request on standard input changes them. Most
+# lines are the same in both, and need no second look.
+merge_request() {
+	sort >request
+	comm -12 previous request
+	awk -f "$common_dir/merge-routes.awk" -v now="$EPOCHSECONDS" -v unlisted=unlisted \
+		input=stored <(comm -23 previous request) input=request <(comm -13 previous request)
+}
+
 # update_tables routes|recipient_lists MAP_DIR: stores the request on standard input, then calls the driver's
-# write_maps in an empty directory below MAP_DIR. Prints the routes that the request did not name.
+# write_maps in a directory below MAP_DIR, in which the file `previous` has the routes as they were, sorted.
+# Prints the routes that the request did not name.
 #
 # Setup makes MAP_DIR setgid to the MTA's group, so that only the MTA can read friends' recipients. If the
 # directory was lost and is created here, the maps stay world-readable until setup runs again.
@@ -77,10 +87,10 @@ update_tables() {
 	mkdir "$work"
 	cd "$work"
 	touch "$tables/routes" "$tables/recipient_lists" unlisted
+	sort "$tables/routes" >previous
 
 	if [ "$kind" = routes ]; then
-		awk -f "$common_dir/merge-routes.awk" -v now="$EPOCHSECONDS" -v unlisted=unlisted \
-			input=stored "$tables/routes" input=request - >stored
+		merge_request >stored
 	else
 		awk -f "$common_dir/parse-recipients.awk" >stored
 	fi
@@ -93,10 +103,11 @@ update_tables() {
 	rm -rf "$work"
 }
 
-# run_maps_program: runs the driver's maps.awk, which writes one file per table into the current directory.
+# run_maps_program ROUTES [ARGUMENT...]: runs the driver's maps.awk, which writes one file per table into the
+# current directory. The arguments name input that it reads before the routes.
 run_maps_program() {
 	awk -f "$common_dir/recipient-policy.awk" -f "$driver_dir/maps.awk" \
-		input=recipients "$tables/recipient_lists" input=routes "$tables/routes"
+		input=recipients "$tables/recipient_lists" "${@:2}" input=routes "$1"
 }
 
 # list_messages: answers the verb. It needs the driver's `read_queue messages`, which prints lines

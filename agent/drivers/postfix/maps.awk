@@ -3,6 +3,9 @@
 # Turns the stored routes into the sources of Postfix's lookup tables: one file per table, in the current
 # directory. Runs after common/recipient-policy.awk. The driver describes the tables.
 #
+# Before the routes it reads all next hops (input=next_hops), as "ADDRESS PORT PINS". Given these, the
+# entries of a route depend on no other route, so the driver can pass only the routes that have changed.
+#
 # The ingress takes one recipient per transaction. With that limit, Postfix counts concurrency per recipient
 # instead of per next hop, so one home that stalls could occupy all processes of a transport. Hence there are
 # several transports with few processes each (setup/postfix-relay.sh). Up to eight friends each have their
@@ -44,6 +47,14 @@ function transport_of(address,    other, rank) {
 	return dealt[address]
 }
 
+input == "next_hops" {
+	next_hop = "[" $1 "]:" $2
+	pins_of[next_hop] = $3
+	is_home[$1]
+	print next_hop, tls_policy($3) >"transport"
+	next
+}
+
 $2 == "probe" {
 	print "mesh-probe@" $1, "550 5.1.1 carried by " $3 >"probe"
 	next
@@ -62,15 +73,11 @@ $2 == "on-hold" {
 # from an earlier owner of that address, and its mail must not go to the present one.
 {
 	next_hop = "[" $3 "]:" $4
-	if (!(next_hop in pins_of)) {
-		pins_of[next_hop] = $5
-		print next_hop, tls_policy($5) >"transport"
-	} else if (pins_of[next_hop] != $5 && !share_a_pin($5, pins_of[next_hop])) {
+	if (pins_of[next_hop] != $5 && !share_a_pin($5, pins_of[next_hop])) {
 		print $1, PIN_CONFLICT >"transport"
 		next
 	}
 	print $1, "mesh-verify:" next_hop >"verify"
-	is_home[$3]
 	address_of[$1] = $3
 	next_hop_of[$1] = next_hop
 	is_away[$1] = $2 == "unverified"
@@ -91,6 +98,6 @@ END {
 	}
 	for (address in listed) {
 		if (listed[address] in is_relayed)
-			print address, "DUNNO" >"recipients"
+			print address, "DUNNO listed" >"recipients"
 	}
 }
