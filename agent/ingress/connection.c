@@ -21,7 +21,7 @@
 #include "proto/util/assert.h"
 
 enum {
-	CONNECTIONS_PER_RELAY_MAX = 32, /* a relay opens 10 for mail, and some for probes */
+	CONNECTIONS_PER_RELAY_MAX = 32, /* a relay opens 16 for mail, and some for probes */
 	HANDSHAKES_MAX = 64,            /* beyond that the oldest one is dropped */
 	HANDSHAKES_PER_SOURCE_MAX = 24,
 	HANDSHAKE_TIMEOUT_MS = 20000,

@@ -21,6 +21,7 @@
 #include "agent/net/sockaddr.h"
 #include "agent/net/tls.h"
 #include "agent/sd_notify.h"
+#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "store/config_files.h"
 #include "store/ingress_relays.h"
@@ -32,6 +33,7 @@ enum {
 	PROBE_INTERVAL_MS = 60000,
 	PROBE_RETRY_MS = 5000, /* while the server has a fault */
 	BACKLOG = 128,
+	TLS_SESSIONS_MAX = 128,
 	ACCEPTS_PER_TURN = 16,
 	LOOP_TAG_BYTES = 8, /* of our pin, in the header that detects loops */
 };
@@ -84,11 +86,34 @@ static void load_relays(struct service *service)
 }
 
 /* Certificates are self-signed. The handshake proves the key, and connection.c checks its pin. */
-static int accept_any_issuer(int is_verified, X509_STORE_CTX *store)
+static int accept_any_issuer(X509_STORE_CTX *store, void *unused)
 {
-	(void)is_verified;
 	(void)store;
+	(void)unused;
 	return 1;
+}
+
+/* A session can be resumed any number of times, so a relay that resumes one needs no new ticket. */
+static void on_tls_progress(const SSL *tls, int where, int result)
+{
+	(void)result;
+	if (where == SSL_CB_ACCEPT_LOOP && SSL_session_reused(tls))
+		SSL_set_num_tickets(unconst(tls), 0);
+}
+
+/*
+ * A relay opens a connection for each message, and parsing its certificate would be their greatest cost.
+ * So sessions can be resumed. They stay in our memory, parsed: a ticket would contain the certificate again.
+ */
+static void allow_resumption(SSL_CTX *context)
+{
+	static const unsigned char purpose[] = "ingress";
+
+	SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
+	SSL_CTX_set_num_tickets(context, 1);
+	SSL_CTX_set_session_id_context(context, purpose, sizeof purpose);
+	SSL_CTX_sess_set_cache_size(context, TLS_SESSIONS_MAX);
+	SSL_CTX_set_info_callback(context, on_tls_progress);
 }
 
 /* Reads tls.pem. If it returns false, the last good key stays. Open sessions keep their own context. */
@@ -100,10 +125,12 @@ static bool load_tls_key(struct ingress *ingress)
 
 	MEMORY(context != NULL);
 	SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
-	SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, accept_any_issuer);
-	SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
-	SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
-	SSL_CTX_set_num_tickets(context, 0);
+	SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+	SSL_CTX_set_cert_verify_callback(context, accept_any_issuer, NULL);
+	SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
+	SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
+	SSL_CTX_set_read_ahead(context, 1);
+	allow_resumption(context);
 	if (!tls_use_own_certificate(context, &ingress->paths) ||
 	        !tls_pin_of(SSL_CTX_get0_certificate(context), pin)) {
 		SSL_CTX_free(context);

@@ -128,14 +128,15 @@ class Server(socketserver.ThreadingTCPServer):
 class Relay:
     """A connection to the ingress. A reply is its last line, and empty once the connection is closed."""
 
-    def __init__(self, certificate, source=ANA_VPN, helo="mail.ana.test"):
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    def __init__(self, certificate, source=ANA_VPN, helo="mail.ana.test", resume=None):
+        """`resume` is an earlier Relay, whose TLS session is to be resumed."""
+        context = resume.socket.context if resume else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
         if certificate:
             context.load_cert_chain(certificate.path)
         plain = socket.create_connection((HOME_VPN, 2525), 60, (source, 0))
         plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self.socket = context.wrap_socket(plain)
+        self.socket = context.wrap_socket(plain, session=resume and resume.socket.session)
         self.stream = self.socket.makefile("rb")
         self.greeting = self.read_reply()
         if self.greeting.startswith("220"):
