@@ -60,6 +60,22 @@ class TestRelay:
         assert rcpt("x@example.com", source=CUSTOMER).startswith("250")
         assert rcpt("x@example.com").startswith("454 4.7.1")
 
+    def test_a_new_route_counts_in_a_process_that_has_refused_the_address(self, relay, home):
+        home.route("deleted")
+        with smtp.Session(**FROM_INTERNET) as session:
+            session.command(f"EHLO {smtp.HELO_NAME}")
+            assert session.submit(home.user).startswith("454")
+            home.route("active")
+            assert session.submit(f"x%example.com@{home.domain}").startswith("454")
+            assert session.submit(home.user).startswith("250")
+
+    def test_the_pace_of_other_mail_does_not_apply_to_friends(self, relay):
+        relay.configure(default_destination_rate_delay="5s", default_destination_concurrency_limit="1")
+        relay.setup("relay")
+        names = "mesh-1_destination_rate_delay", "mesh-away_destination_concurrency_limit"
+        assert [relay.postconf("-hx", name) for name in names] == ["0s", "20"]
+        assert relay.postconf("-hx", "smtp_destination_rate_delay") == "5s"
+
     def test_verifies_recipients_despite_an_old_relay_domains_entry(self, relay, home):
         prepend(relay, "relay_domains", home.domain)
         assert relay.driver("local-domains", home.domain) == []

@@ -13,7 +13,9 @@ HOPS_MAX=45
 OUTBOUND_PORT=2587
 # The SMTP clients that deliver to homes; agent/drivers/postfix/maps.awk explains why there are several.
 HOME_TRANSPORTS='mesh-1 mesh-2 mesh-3 mesh-4 mesh-5 mesh-6 mesh-7 mesh-8 mesh-away'
-CONNECTIONS_PER_TRANSPORT=10
+# A message takes seven round trips. Exim, as a home, allows 20 connections in all by default.
+CONNECTIONS_PER_TRANSPORT=16
+PACE_PARAMETERS='default_destination_concurrency_.*|default_.*_rate_delay|initial_destination_concurrency'
 
 # --- Preconditions ---
 
@@ -196,6 +198,13 @@ accept_from_everybody() {
 			later."
 }
 
+# lookup TABLE PATTERN [KEY]: prints a map that asks one of our tables only if the pattern matches, by
+# default for its first group. In a plain table Postfix would also try the address's other parts and the
+# domain's parents: that slows the operator's own mail, and lets a friend's entry match its subdomains.
+lookup() {
+	echo "pipemap:{regexp:{{/^$2\$\$/ ${3:-\$\$1}}},proxy:lmdb:$tables/$1}"
+}
+
 use_tables() {
 	postconf -m | grep -qx lmdb ||
 		ensure_package postfix-lmdb "Postfix can read LMDB tables while meshd writes them."
@@ -214,27 +223,47 @@ use_tables() {
 
 	ensure_list_item last transport_maps "proxy:lmdb:$tables/transport" \
 		"The next hop for each friend's domain. Your own tables come first."
-	ensure_param_at "$mx_service/max_use" 1 \
-		"A new route takes effect at once. An smtpd process would remember that it has refused the \
-		domain."
 	# Postfix also looks up a domain's parents, except in a table with patterns: hence the regexp.
 	ensure_list_item last relay_domains \
 		"pipemap:{regexp:{{/(.+)/ \$\$1}},proxy:lmdb:$tables/relay_domains}" \
 		"The domains for which this server accepts mail."
 	ensure_param fast_flush_domains static:all "Queued mail leaves as soon as its home is back."
+	accept_new_routes_at_once
+}
+
+# accept_new_routes_at_once: an smtpd process remembers for up to 100 sessions that an address was not in
+# relay_domains. An access table is asked each time. Its OK ends the list, so a list with more than relay
+# control is left alone: there the sender's retry has to find another process.
+accept_new_routes_at_once() {
+	denies_relaying=no
+	for item in $(normalize_list "$(get_param "$(mx_scope smtpd_relay_restrictions)")"); do
+		case $item in
+		*_unauth_destination) denies_relaying=yes ;;
+		permit_* | "\$meshd_route_check") ;;
+		*) return 0 ;;
+		esac
+	done
+	[ $denies_relaying = yes ] || return 0
+	ensure_list_item first smtpd_relay_restrictions "\$meshd_route_check" \
+		"A new route takes effect at once. An smtpd process would remember that it has refused the \
+		domain."
+	routed=$(lookup relay_domains '[a-z0-9._+=-]+@([^@]+)') # no local part that names another host
+	ensure_param_at meshd_route_check \
+		"permit_auth_destination, check_recipient_access pipemap:{$routed,static:OK}" \
+		"The domains for which this server accepts mail."
 }
 
 check_recipients() {
 	ensure_param smtpd_delay_reject yes "Restrictions are evaluated when the recipient is known."
 	ensure_list_item first smtpd_client_restrictions "\$meshd_quota_check" \
 		"Senders are told when a friend's queue quota is used up, and retry later."
-	# The regexp keeps a friend's entry from matching the operator's own subdomains.
-	ensure_param_at meshd_quota_check \
-		"check_recipient_access pipemap:{regexp:{{/.*@(.+)/ \$\$1}},proxy:lmdb:$tables/over_quota}" \
+	ensure_param_at meshd_quota_check "check_recipient_access $(lookup over_quota '.*@(.+)')" \
 		"The domains of those friends."
-	ensure_list_item first smtpd_client_restrictions "check_recipient_access proxy:lmdb:$tables/probe" \
+	ensure_list_item first smtpd_client_restrictions "\$meshd_probe_check" \
 		"Friends probe whether the Internet reaches this server. They are answered before all other \
 		rules."
+	ensure_param_at meshd_probe_check "check_recipient_access $(lookup probe '(mesh-probe@.+)')" \
+		"The reply to those probes."
 	verify_recipients
 }
 
@@ -245,9 +274,13 @@ verify_recipients() {
 	for final in permit reject defer permit_auth_destination; do
 		! list_has "$restrictions" $final || position=first
 	done
-	ensure_list_item $position smtpd_recipient_restrictions \
-		"check_recipient_access unionmap:{proxy:lmdb:$tables/recipients,proxy:lmdb:$tables/access}" \
+	ensure_list_item $position smtpd_recipient_restrictions "\$meshd_recipient_check" \
 		"Recipients are verified at their home."
+	# USER+TAG counts as USER. If both tables answer, the first one's DUNNO makes the rest a comment.
+	listed=$(lookup recipients '([^+]+)([+].*)?(@[^@]+)' "\$\$1\$\$3")
+	ensure_param_at meshd_recipient_check \
+		"check_recipient_access unionmap:{$listed,$(lookup access '.*@(.+)')}" \
+		"Those that the home has listed are accepted at once."
 	ensure_param unverified_recipient_reject_code 550 "An unknown recipient is rejected at once."
 	for parameter in address_verify_negative_expire_time address_verify_negative_refresh_time; do
 		ensure_param $parameter 60s "A new mailbox receives mail within a minute."
@@ -392,12 +425,26 @@ smtp_delivery_status_filter=regexp:/etc/postfix/meshd-status-filter
 END
 }
 
+# keep_default_pace TRANSPORTS: exempts them where the operator has set the pace of all deliveries, as for
+# a provider that throttles. They get the values that Postfix has by default.
+keep_default_pace() {
+	for parameter in $(postconf -n | cut -d ' ' -f 1 | grep -Ex "$PACE_PARAMETERS" || :); do
+		for paced in $1; do
+			name=${paced}_${parameter#default_}
+			[ "$name" = mesh-verify_destination_concurrency_limit ] ||
+				ensure_param_at "$name" "$(postconf -dh "$parameter")" \
+					"Your limits for the Internet do not slow down friends' mail."
+		done
+	done
+}
+
 deliver_to_homes() {
 	ensure_tls_key "$friends_pem"
 	install_file postfix/status-filter "Only these replies of a home bounce a message."
 	ignore_tls_required_header
 	client_fields="- - $(chroot_of smtp/unix) -"
-	# The empty checks and the line length keep messages unaltered.
+	# The empty checks and the line length keep messages unaltered. Loading the TLS key makes a process
+	# costly to start, and Postfix would search its connection cache in vain.
 	delivery_options="$(ingress_client_options)
 smtp_send_xforward_command=$names_client
 smtp_generic_maps=$(srs_reverse_map)
@@ -405,7 +452,9 @@ smtp_header_checks=
 smtp_mime_header_checks=
 smtp_nested_header_checks=
 smtp_body_checks=
-smtp_line_length_limit=65000"
+smtp_line_length_limit=65000
+max_use=1000
+smtp_connection_cache_on_demand=no"
 	for transport in $HOME_TRANSPORTS; do
 		ensure_service "$transport/unix" "$client_fields $CONNECTIONS_PER_TRANSPORT" smtp \
 			"An SMTP client for friends' mail. There are several, so that no home \
@@ -428,6 +477,7 @@ END
 		"A home that stalls does not hold up other mail."
 	ensure_list_item_at first address_verify_transport_maps "proxy:lmdb:$tables/verify" \
 		"Friends' recipients are verified by that client."
+	keep_default_pace "$HOME_TRANSPORTS mesh-verify"
 }
 
 keep_mail_queued() {
