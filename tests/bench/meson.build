@@ -1,1 +1,3 @@
-executable('members_bench', 'members_bench.c', dependencies: proto_dep, build_by_default: false)
+foreach name : ['idle_bench', 'members_bench']
+  executable(name, name + '.c', 'pair.c', dependencies: codec_dep)
+endforeach

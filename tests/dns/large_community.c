@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * large-community FILE: writes the state DB of a member that has known a large community.
+ * large-community FILE MEMBERS: writes the state DB of a member that has known a large community.
  *
- * It has RELAYS friends. Each of them serves MEMBERS_PER_RELAY friends of its own, who have selected it.
+ * One member in twenty is its friend, and serves up to 19 friends of its own, who have selected it.
  * Prints the lines for the member's `friends` file.
  */
 #include <err.h>
@@ -14,7 +14,7 @@
 #include "proto/wire/card.h"
 #include "store/state_db.h"
 
-enum { RELAYS = 50, MEMBERS_PER_RELAY = 19, CARD_SEQ = 1000, MESHD_PORT = 10655, FIRST_PUBLIC_HOST = 100 };
+enum { MEMBERS_PER_RELAY = 19, CARD_SEQ = 1000, MESHD_PORT = 10655, FIRST_PUBLIC_HOST = 100 };
 
 struct key_pair {
 	uint8_t key[KEY_SIZE], secret[crypto_sign_SECRETKEYBYTES];
@@ -46,22 +46,22 @@ static void save_card(struct state_db *db, const struct key_pair *author, struct
 	free(document);
 }
 
-static void add_relay(struct state_db *db, unsigned number)
+static void add_relay(struct state_db *db, unsigned number, unsigned member_count)
 {
 	struct key_pair relay, members[MEMBERS_PER_RELAY];
 	uint8_t friends[MEMBERS_PER_RELAY][KEY_SIZE] = {{0}}, serves[MEMBERS_PER_RELAY][KEY16_SIZE] = {{0}};
 	struct card relay_card = {
 	        .public4 = {ADDRESS_V4_BYTES, {203, 0, 113, (uint8_t)(FIRST_PUBLIC_HOST + number)}},
 	        .relays = true,
-	        .friends = bytes_of(friends, sizeof friends),
-	        .serves = bytes_of(serves, sizeof serves),
+	        .friends = bytes_of(friends, member_count * sizeof *friends),
+	        .serves = bytes_of(serves, member_count * sizeof *serves),
 	};
 
 	crypto_sign_keypair(relay.key, relay.secret);
-	for (unsigned i = 0; i < MEMBERS_PER_RELAY; i++)
+	for (unsigned i = 0; i < member_count; i++)
 		crypto_sign_keypair(members[i].key, members[i].secret);
-	qsort(members, MEMBERS_PER_RELAY, sizeof *members, compare_keys); /* lists in cards are sorted */
-	for (unsigned i = 0; i < MEMBERS_PER_RELAY; i++) {
+	qsort(members, member_count, sizeof *members, compare_keys); /* lists in cards are sorted */
+	for (unsigned i = 0; i < member_count; i++) {
 		struct card card = {.friends = bytes_of(relay.key, KEY_SIZE),
 		        .selected = bytes_of(relay.key, KEY16_SIZE),
 		        .published = bytes_of(relay.key, KEY16_SIZE)};
@@ -79,13 +79,18 @@ static void add_relay(struct state_db *db, unsigned number)
 
 int main(int argc, char **argv)
 {
+	unsigned remaining = argc == 3 ? (unsigned)strtoul(argv[2], NULL, 10) : 0;
 	struct state_db *db;
 
-	if (argc != 2 || sodium_init() < 0)
-		errx(EXIT_FAILURE, "usage: large-community FILE");
+	if (remaining == 0 || sodium_init() < 0)
+		errx(EXIT_FAILURE, "usage: large-community FILE MEMBERS");
 	db = state_db_create(argv[1]);
-	for (unsigned i = 0; i < RELAYS; i++)
-		add_relay(db, i);
+	for (unsigned number = 0; remaining > 0; number++) {
+		unsigned member_count = remaining > MEMBERS_PER_RELAY ? MEMBERS_PER_RELAY : remaining - 1;
+
+		add_relay(db, number, member_count);
+		remaining -= 1 + member_count;
+	}
 	if (!state_db_flush(db))
 		errx(EXIT_FAILURE, "cannot write %s", argv[1]);
 	state_db_close(db);

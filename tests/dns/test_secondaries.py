@@ -415,7 +415,7 @@ def test_one_server_may_hold_the_pool_and_its_parent(c):
 def test_a_thousand_members_fit(c, build):
     """The transfer has several messages, and no RRset is too large for any secondary."""
     state_db = f"{sandbox.SCRATCH}/state.db"
-    friends = sandbox.run(build.path("tests/dns/large-community"), state_db).stdout
+    friends = sandbox.run(build.path("tests/dns/large-community"), state_db, "1000").stdout
     control_meshd("stop", c.members.values())
     for machine in c.members.values():
         shutil.copyfile(state_db, machine.path(f"/var/lib/meshd/{NET}/state.db"))

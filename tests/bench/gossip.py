@@ -1,11 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""mesh.py BUILD [COUNT]: benchmarks gossip among COUNT real meshd processes on this machine.
+"""Benchmarks gossip among COUNT real meshd processes on this machine.
 
 Each has three friends or more. One changes its card: how long until the last one has it? What do they use
-while idle? The figures come from the packets on the loopback device, so no daemon is queried. If serf is
-installed (apt install serf), its agents are measured in the same way, spreading a user event.
-
-Needs root and an idle machine. Exits with 1 if a figure is above its limit. dev/bench runs it.
+while idle? The figures come from the packets on the loopback device, so no daemon is queried. The agents of
+serf are measured in the same way, spreading a user event.
 """
 
 import contextlib
@@ -13,19 +11,24 @@ import itertools
 import os
 import random
 import secrets
-import shutil
+import signal
 import socket
 import statistics
 import struct
 import subprocess
-import sys
-import tempfile
 import threading
 import time
 from pathlib import Path
 
-IDLE_SECONDS = 20
-CHANGES = 15
+from tests.bench import report
+from tests.bench.lab import cpu_seconds, private_mib
+from tests.bench.report import Figure
+from tests.support import sandbox
+
+COUNT = 100
+SETTLE_SECONDS = 5
+IDLE_SECONDS = 20  # the interval of meshd's keepalives
+CHANGES = 9
 SPREAD_TIMEOUT_SECONDS = 20
 SO_TIMESTAMP, SO_RCVBUFFORCE = 29, 33
 ETH_P_IP, ETHERNET_HEADER_BYTES = 0x0800, 14
@@ -99,16 +102,6 @@ def serve_dns():
             server.sendto(dns_reply(query), client)
 
 
-def cpu_seconds(pids):
-    """Returns the CPU time of the processes together. The clock ids are those of clock_getcpuclockid(3)."""
-    return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
-
-
-def private_mib(pid):
-    lines = Path(f"/proc/{pid}/smaps_rollup").read_text().splitlines()
-    return sum(int(line.split()[1]) for line in lines if line.startswith("Private")) / 1024
-
-
 def spread_ms(capture, count, sizes, change):
     """Calls change(), and returns the time from the first to the last receiver of a packet of such a size."""
     arrivals, receivers = {}, {address(number) for number in range(1, count)}
@@ -130,19 +123,19 @@ def measure(capture, pids, sizes, change):
     for _ in range(30):
         if spread_ms(capture, count, sizes, change) != float("inf"):
             break
-    time.sleep(IDLE_SECONDS)
+    time.sleep(SETTLE_SECONDS)
 
     capture.read()
-    cpu_before = cpu_seconds(pids)
+    cpu_before = cpu_seconds(*pids)
     time.sleep(IDLE_SECONDS)
-    idle_load = (cpu_seconds(pids) - cpu_before) / IDLE_SECONDS / count
+    idle_load = (cpu_seconds(*pids) - cpu_before) / IDLE_SECONDS / count
     idle_traffic = sum(size for _, _, size in capture.read()) / IDLE_SECONDS / count
 
-    cpu_before, began, spreads = cpu_seconds(pids), time.monotonic(), []
+    cpu_before, began, spreads = cpu_seconds(*pids), time.monotonic(), []
     for _ in range(CHANGES):
         spreads.append(spread_ms(capture, count, sizes, change))
-        time.sleep(1)
-    busy_seconds = (cpu_seconds(pids) - cpu_before) / count - idle_load * (time.monotonic() - began)
+        time.sleep(0.5)
+    busy_seconds = (cpu_seconds(*pids) - cpu_before) / count - idle_load * (time.monotonic() - began)
     return (
         statistics.median(spreads),
         max(spreads),
@@ -180,7 +173,7 @@ def init_member(build, prefix, number, environment):
     """Runs `meshctl init`. Returns the member's line for the `friends` files of others."""
     (prefix / "run/meshd/bench").mkdir(parents=True)
     (prefix / "var/lib/meshd/bench").mkdir(parents=True)
-    command = [build / "cli/meshctl", "--prefix", prefix, "--net", "bench", "init", "--yes"]
+    command = [build.meshctl, "--prefix", prefix, "--net", "bench", "init", "--yes"]
     command += ["--name", f"m{number}", "--vpn-address", address(number), "--pool", "mx.libre.test"]
     command += ["--relay", "no", "--publish", "no"]
     output = subprocess.run(command, env=environment, check=True, text=True, stdout=subprocess.PIPE).stdout
@@ -211,13 +204,16 @@ def measure_meshd(build, count, capture, directory):
     serials = itertools.count()
 
     def change():
-        """Claims long domains, so that the card is recognised by its size. meshd polls its files."""
+        """Claims long domains, so that the card is recognised by its size."""
         stem = f"{'a' * 60}.{'b' * 60}.n{next(serials)}"
         domains = "".join(f"{stem}.d{index}.example\n" for index in range(12))
         (prefixes[0] / "etc/meshd/bench/domains").write_text(domains)
+        os.kill(pids[0], signal.SIGHUP)
 
-    commands = [[build / "agent/meshd", "--net", "bench", "--prefix", prefix] for prefix in prefixes]
+    commands = [[build.meshd, "--net", "bench", "--prefix", prefix] for prefix in prefixes]
     with running(commands, environment) as pids:
+        sockets = [prefix / "run/meshd/bench/control.sock" for prefix in prefixes]
+        sandbox.wait_until("all have started", lambda: all(path.exists() for path in sockets))
         return measure(capture, pids, range(1500, 3000), change)
 
 
@@ -247,29 +243,10 @@ def measure_serf(count, capture):
         return measure(capture, pids, range(400, 65535), change)
 
 
-def enter_namespaces():
-    if "BENCH_INSIDE" not in os.environ:
-        os.environ["BENCH_INSIDE"] = "1"
-        options = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
-        os.execvp("unshare", ["unshare", *options, sys.executable, "-B", *sys.argv])
-
-
-def main(build, count="100"):
-    enter_namespaces()
-    count = int(count)
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    for number in range(count):
-        subprocess.run(["ip", "address", "add", address(number) + "/16", "dev", "lo"], check=True)
+def run(build):
+    sandbox.add_addresses(*(address(number) + "/16" for number in range(COUNT)))
     capture = Capture()
-    with tempfile.TemporaryDirectory(dir="/dev/shm") as directory:
-        ours = measure_meshd(Path(build).resolve(), count, capture, Path(directory))
-    theirs = measure_serf(count, capture) if shutil.which("serf") else [float("nan")] * len(FIGURES)
-
-    print(f"{f'{count} processes':<40}{'meshd':>10}{'limit':>10}{'serf':>10}{'meshd/serf':>12}")
+    ours = measure_meshd(build, COUNT, capture, Path(sandbox.SCRATCH))
+    theirs = measure_serf(COUNT, capture)
     for (name, unit, limit), our, their in zip(FIGURES, ours, theirs):
-        print(f"{f'{name}, {unit}':<40}{our:10.3f}{limit or '':>10}{their:10.3f}{our / their:12.3f}")
-    return any(limit and our > limit for (_, _, limit), our in zip(FIGURES, ours))
-
-
-if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+        yield Figure(name, our, unit, at_most=limit, note=f"serf: {report.number(their)} {unit}")

@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""How the costs of a publisher grow with the community: the member that has the most to do.
+
+Memory and the zone are measured at a real meshd and NSD, whose state DB has the members' cards. Beacons come
+hours apart, so the idle costs are those of its core in virtual time (idle_bench.c).
+"""
+
+import itertools
+import json
+import shutil
+import statistics
+import time
+
+import dns.message
+import dns.query
+
+from tests.bench.lab import private_mib, seconds_until
+from tests.bench.report import Figure, number
+from tests.support import sandbox
+from tests.support.community import Community
+from tests.support.world import NET, POOL
+
+SIZES = (10, 100, 1000)
+MESHD, XFR_PORT, HOUR_SECONDS = f"meshd@{NET}", 42, 3600
+
+
+def idle_costs(build, size):
+    hour = json.loads(sandbox.run(build.path("tests/bench/idle_bench"), str(size)).stdout)
+    return {
+        "idle traffic from each friend, B/s": hour["received_bytes"] / HOUR_SECONDS,
+        "idle processor time of the core, ms an hour": hour["cpu_ms"],
+        "probes and other jobs an hour": hour["jobs"],
+    }
+
+
+class Publisher:
+    """ana, with one real friend: she would wait a minute before publishing if she heard nobody."""
+
+    def __init__(self, build):
+        self.build, self.community = build, Community(build, vpn="bridge")
+        self.ana = self.community.join("ana", 11, "--public-address 203.0.113.11 --relay yes --publish yes")
+        self.community.join("luz", 21, "--relay no --publish no")
+        self.community.befriend("ana", "luz")
+        self.ana.sh("systemctl start postfix")
+        self.community.setup_publisher("ana", "nsd")
+        # Probes of the invented relays fail at once.
+        self.ana.sh("for host in $(seq 100 150); do ip route add unreachable 203.0.113.$host; done")
+        self.friends, self.changes = self.ana.read(f"/etc/meshd/{NET}/friends"), itertools.count()
+
+    def serial(self, server="127.0.0.1", port=XFR_PORT):
+        with self.ana.network():
+            answer = dns.query.udp(dns.message.make_query(POOL, "SOA"), server, 10, port).answer
+        return answer[0][0].serial if answer else 0
+
+    def count_records(self):
+        transfer = self.ana.sh(f"dig +noall +answer @127.0.0.1 -p {XFR_PORT} {POOL} AXFR", check=False)
+        return len(transfer.splitlines())
+
+    def load(self, size):
+        state_db = f"{sandbox.SCRATCH}/state-{size}.db"
+        friends = sandbox.run(self.build.path("tests/dns/large-community"), state_db, str(size)).stdout
+        self.ana.sh(f"systemctl stop {MESHD}")
+        shutil.copyfile(state_db, self.ana.path(f"/var/lib/meshd/{NET}/state.db"))
+        self.ana.write(f"/etc/meshd/{NET}/friends", self.friends + friends)
+        self.ana.sh(f"systemctl start {MESHD}")
+        sandbox.wait_until("the zone has all members", lambda: self.count_records() > 2 * size)
+
+    def time_a_change(self):
+        """Returns the ms until meshd has signed a new zone, and from then until NSD serves it."""
+        time.sleep(1.5)  # neither meshd nor NSD takes two changes in a second
+        before, change = self.serial(), next(self.changes)
+        self.community.configure("ana", "name", f"ana{change}")
+        self.community.configure("ana", "drain", "no" if change % 2 else "yes")  # which makes it urgent
+        self.ana.sh(f"systemctl reload {MESHD}")
+        signed = seconds_until(lambda: self.serial() != before, 30, interval=0.005)
+        served = seconds_until(lambda: self.serial(self.ana.public, 53) > before, 30, interval=0.005)
+        return 1000 * signed, 1000 * served
+
+    def costs(self, size):
+        self.load(size)
+        signed_ms, served_ms = map(statistics.median, zip(*(self.time_a_change() for _ in range(3))))
+        return {
+            "private memory of meshd, MiB": private_mib(int(self.ana.read(f"/run/{MESHD}.pid"))),
+            "records in the zone": self.count_records(),
+            "building and signing it, ms": signed_ms,
+            "transfer until NSD serves it, ms": served_ms,
+        }
+
+
+def run(build):
+    """Each figure is the growth from 100 to 1,000 members. Its note has the values."""
+    publisher = Publisher(build)
+    costs = [{**publisher.costs(size), **idle_costs(build, size)} for size in SIZES]
+    for name in costs[0]:
+        values = [cost[name] for cost in costs]
+        yield Figure(name, values[2] / values[1], "times", at_most=10, note=" / ".join(map(number, values)))

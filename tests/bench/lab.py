@@ -1,0 +1,192 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The community in which the mail is measured, and the instruments.
+
+    member  role                                          friends
+    ana     relay, publisher; has mailboxes of its own    all
+    luz     home; its Postfix is ana's before the setup   ana
+    ivo     home                                          ana
+    paz     home that stalls after each message           all relays
+    rosa, sol, teo   relays                               all relays, paz
+
+Each is a machine with Debian's Postfix, set up by the commands of the README. The VPN is a bridge, and all
+files are in memory. So only the processors limit the direct way, which is then the hardest to keep up with.
+"""
+
+import contextlib
+import math
+import os
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from tests.support import sandbox, smtp
+from tests.support.community import INGRESS, Community
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
+
+MESSAGE_BYTES, SESSIONS = 10_000, 10
+HOMES = {"luz": 21, "ivo": 22, "paz": 23}
+RELAYS = {"ana": 11, "rosa": 12, "sol": 13, "teo": 14}
+
+
+def in_parallel(function, arguments):
+    """Calls the function with each argument, each in a thread. Returns the results."""
+    with ThreadPoolExecutor(max(len(arguments), 1)) as threads:
+        return list(threads.map(function, arguments))
+
+
+def seconds_until(predicate, limit_seconds, interval=0.05):
+    """Returns how long it takes until `predicate` is true; infinity if that is over the limit."""
+    began = time.monotonic()
+    while not predicate():
+        if time.monotonic() > began + limit_seconds:
+            return math.inf
+        time.sleep(interval)
+    return time.monotonic() - began
+
+
+def cpu_seconds(*pids):
+    """Returns the CPU time of the processes together. The clock ids are those of clock_getcpuclockid(3)."""
+    return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
+
+
+def private_mib(pid):
+    lines = Path(f"/proc/{pid}/smaps_rollup").read_text().splitlines()
+    return sum(int(line.split()[1]) for line in lines if line.startswith("Private")) / 1024
+
+
+def memory_mib(pid, field):
+    """Returns a field of /proc/PID/status, such as VmRSS."""
+    lines = Path(f"/proc/{pid}/status").read_text().splitlines()
+    return next(int(line.split()[1]) for line in lines if line.startswith(f"{field}:")) / 1024
+
+
+class Lab(Community):
+    """Has ana, and the members in `names`. Returns when each home gets mail through all its relays."""
+
+    def __init__(self, build, names):
+        super().__init__(build, vpn="bridge")
+        self.set_reverse_names({EXTERNAL: self.external.host})
+        self.relays = [name for name in RELAYS if name in names or name == "ana"]
+        homes = [name for name in HOMES if name in names]
+        for name in self.relays:
+            options = f"--relay yes --publish {'yes' if name == 'ana' else 'no'}"
+            self.join(name, RELAYS[name], f"--public-address 203.0.113.{RELAYS[name]}", options)
+        for name in homes:
+            self.join(name, HOMES[name], "--relay no --publish no")
+        for name in self.members:  # as the package does
+            self[name].sh("grep ^smtp_tls_session /usr/share/postfix/main.cf.tls >>/etc/postfix/main.cf")
+        for name in ("ana", *homes):
+            self.host_domains(name, f"{name}.example")
+        in_parallel(self.setup_relay, self.relays)
+        self.setup_publisher("ana", "nsd")
+        wait_until("ana serves the pool", lambda: self.dig(POOL, "SOA", self["ana"].public))
+        self.delegate("ana")
+        for index, name in enumerate(self.relays):
+            self.befriend(name, *self.relays[:index])
+        for name in homes:
+            self._add_home(name)
+        for name in homes:
+            self.wait_for_relays(name, self.relays_of(name))
+            self.seconds_until_accepted(f"marta@{name}.example", self.relays_of(name))
+
+    def _add_home(self, name):
+        self.befriend(name, *self.relays_of(name))
+        self.set_mx(f"{name}.example", f"10 {self.mx(name)}.")
+        self.type(name, f"meshctl domain add {name}.example")
+        self.type(name, "meshctl setup home --yes")
+
+    def relays_of(self, home):
+        return self.relays if home == "paz" else ["ana"]
+
+    # --- instruments ---
+
+    def rcpt(self, server, recipient):
+        """Returns the reply to RCPT TO at a member's public address, and the seconds that it took."""
+        with smtp.Session(self[server].public, machine=self.external) as session:
+            session.command(f"EHLO {self.external.host}")
+            session.command(f"MAIL FROM:<{EXTERNAL_SENDER}>")
+            began = time.perf_counter()
+            reply = session.command(f"RCPT TO:<{recipient}>")
+            seconds = time.perf_counter() - began
+            session.command("QUIT")
+        return reply, seconds
+
+    def seconds_until_accepted(self, recipient, relays):
+        def is_accepted():
+            return all(self.rcpt(relay, recipient)[0].startswith("250") for relay in relays)
+
+        return seconds_until(is_accepted, 60, interval=0.2)
+
+    def inject(self, server, home, count):
+        """Hands messages for a home to a member's MTA, each in a session of its own. Returns the seconds."""
+        options = f"-s {SESSIONS} -m {count} -l {MESSAGE_BYTES} -M {self.external.host} -f {EXTERNAL_SENDER}"
+        argv = ["smtp-source", *options.split(), "-t", f"marta@{home}.example", self[server].public]
+        with self.external.network():
+            began = time.perf_counter()
+            sandbox.run(*argv, env={**os.environ, "MAIL_CONFIG": self.external.path("/etc/postfix")})
+        return time.perf_counter() - began
+
+    def _mailbox(self, home):
+        directory = Path(self[home].path("/var/home/marta/Maildir/new"))
+        return [directory / name for name in os.listdir(directory)] if directory.exists() else []
+
+    def count_mail(self, home):
+        directory = self[home].path("/var/home/marta/Maildir/new")
+        return len(os.listdir(directory)) if os.path.exists(directory) else 0
+
+    def take_mail(self, home, count, limit_seconds=60):
+        """Waits for so many messages, and deletes them. Returns the time.time() of the last one's arrival."""
+        if seconds_until(lambda: self.count_mail(home) >= count, limit_seconds, interval=0.2) == math.inf:
+            return math.inf
+        messages = self._mailbox(home)
+        last_arrival = max(message.stat().st_ctime for message in messages)
+        for message in messages:
+            message.unlink()
+        return last_arrival
+
+    def count_deferred(self, relay, home):
+        listing = self[relay].run("postqueue", "-j").splitlines()
+        return sum('"deferred"' in line and f"@{home}.example" in line for line in listing)
+
+    def pid(self, name, unit=INGRESS):
+        return int(self[name].read(f"/run/{unit}.pid"))
+
+    @contextlib.contextmanager
+    def as_if_elsewhere(self, name):
+        """Lets a member's servers have only the processor time that the others leave."""
+        network = os.readlink(f"/proc/{self[name].pid}/ns/net")
+
+        def set_nice(value):
+            for process in Path("/proc").glob("[0-9]*"):
+                with contextlib.suppress(OSError):  # it has ended, or the kernel has no autogroups
+                    if os.readlink(process / "ns/net") == network and int(process.name) != self[name].pid:
+                        os.setpriority(os.PRIO_PROCESS, int(process.name), value)
+                        (process / "autogroup").write_text(str(value))
+
+        usual = os.getpriority(os.PRIO_PROCESS, 0)
+        set_nice(19)
+        yield
+        set_nice(usual)
+
+    # --- faults ---
+
+    def unplug(self, name, network=NET):
+        """Drops all packets of a machine in this network. Neither side's interface notices."""
+        sandbox.run("ip", "link", "set", "dev", f"{network}-{name}", "nomaster")
+
+    def plug(self, name, network=NET, bridge=None):
+        sandbox.run("ip", "link", "set", "dev", f"{network}-{name}", "master", bridge or network)
+
+    def add_distance(self, round_trip_ms):
+        """Returns a bridge whose machines are this far from the others in the VPN."""
+        script = Path(__file__).with_name("delay_line.py")
+        argv = [sys.executable, "-B", script, "near-end", "far-end", str(round_trip_ms / 2)]
+        self._delay_line = subprocess.Popen(argv, stdout=subprocess.PIPE)
+        self._delay_line.stdout.readline()
+        sandbox.run("ip", "link", "add", "name", "far", "up", "type", "bridge")
+        sandbox.run("ip", "link", "set", "dev", "near-end", "master", NET, "up")
+        sandbox.run("ip", "link", "set", "dev", "far-end", "master", "far", "up")
+        return "far"
