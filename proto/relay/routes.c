@@ -47,6 +47,14 @@ static bool is_owned_by(const struct route *route, const uint8_t member[KEY_SIZE
 	return memcmp(route->member, member, KEY_SIZE) == 0;
 }
 
+/* Like find_owner(), but seldom has to search: a pass asks several times for each route. */
+static struct route_owner *owner_of(const struct routes *routes, const struct route *route)
+{
+	if (route->owner_index < routes->owner_count && is_owned_by(route, routes->owners[route->owner_index].member))
+		return &routes->owners[route->owner_index];
+	return find_owner(routes, route->member);
+}
+
 const struct route *routes_find(const struct routes *routes, const char *domain)
 {
 	return find_route(routes, domain);
@@ -67,7 +75,7 @@ const struct route *routes_find_owned(
 
 struct next_hop routes_next_hop(const struct routes *routes, const struct route *route)
 {
-	const struct route_owner *owner = find_owner(routes, route->member);
+	const struct route_owner *owner = owner_of(routes, route);
 
 	return owner != NULL ? owner->next_hop : (struct next_hop){.home.port = 0};
 }
@@ -201,7 +209,7 @@ struct pass {
 
 static void mark_changed(struct routes *routes, struct route *route)
 {
-	struct route_owner *owner = find_owner(routes, route->member);
+	struct route_owner *owner = owner_of(routes, route);
 
 	route->generation = ++routes->generation;
 	if (owner != NULL)
@@ -457,13 +465,16 @@ static void count_routes(struct pass *pass)
 		routes->owners[i].queued_messages = routes->owners[i].queued_kib = 0;
 	}
 	for (unsigned i = 0; i < routes->count; i++) {
-		const struct route *route = &routes->list[i];
+		struct route *route = &routes->list[i];
 		const struct queue_stats *queued = queue_monitor_get(pass->inputs->queue, route->domain);
 		struct route_owner *owner;
 
 		if (!route_has_owner(route))
 			continue;
-		owner = get_or_add_owner(routes, route->member);
+		owner = owner_of(routes, route);
+		if (owner == NULL)
+			owner = get_or_add_owner(routes, route->member);
+		route->owner_index = (unsigned)(owner - routes->owners);
 		owner->route_count++;
 		if (queued != NULL) {
 			owner->queued_messages += queued->count;
@@ -496,10 +507,15 @@ static void update_owners(struct pass *pass)
 /* Sets the state of each open route from its owner's quota (SPEC 8.12) and home (SPEC 8.9). */
 static void update_leased_states(struct pass *pass)
 {
-	for (unsigned i = 0; i < pass->routes->count; i++) {
-		struct route *route = &pass->routes->list[i];
-		const struct route_owner *owner = find_owner(pass->routes, route->member);
-		const struct home_state *home = home_monitor_get(pass->inputs->homes, route->member);
+	const struct routes *routes = pass->routes;
+	const struct home_state **homes = allocate(routes->owner_count, sizeof(const struct home_state *));
+
+	for (unsigned i = 0; i < routes->owner_count; i++)
+		homes[i] = home_monitor_get(pass->inputs->homes, routes->owners[i].member);
+	for (unsigned i = 0; i < routes->count; i++) {
+		struct route *route = &routes->list[i];
+		const struct route_owner *owner = owner_of(routes, route);
+		const struct home_state *home = owner != NULL ? homes[owner - routes->owners] : NULL;
 
 		if (!route_state_is_leased(route->state))
 			continue;
@@ -510,6 +526,7 @@ static void update_leased_states(struct pass *pass)
 		else
 			set_state(pass, route, ROUTE_ACTIVE, NULL);
 	}
+	free(homes);
 }
 
 /* --- What the monitors watch --- */
@@ -566,7 +583,7 @@ static const struct route **choose_probe_routes(const struct routes *routes)
 
 	for (unsigned i = 0; i < routes->count; i++) {
 		const struct route *route = &routes->list[i];
-		const struct route_owner *owner = find_owner(routes, route->member);
+		const struct route_owner *owner = owner_of(routes, route);
 		const struct route **slot;
 
 		if (owner == NULL || !route_state_delivers(route->state))
