@@ -50,7 +50,8 @@ static bool is_owned_by(const struct route *route, const uint8_t member[KEY_SIZE
 /* Like find_owner(), but seldom has to search: a pass asks several times for each route. */
 static struct route_owner *owner_of(const struct routes *routes, const struct route *route)
 {
-	if (route->owner_index < routes->owner_count && is_owned_by(route, routes->owners[route->owner_index].member))
+	if (route->owner_index < routes->owner_count &&
+	        is_owned_by(route, routes->owners[route->owner_index].member))
 		return &routes->owners[route->owner_index];
 	return find_owner(routes, route->member);
 }
@@ -533,9 +534,7 @@ static void update_leased_states(struct pass *pass)
 
 static int by_target_domain(const void *a, const void *b)
 {
-	const struct mx_target *left = a, *right = b;
-
-	return bytes_compare(left->domain, right->domain);
+	return bytes_compare(((const struct mx_target *)a)->domain, ((const struct mx_target *)b)->domain);
 }
 
 /* Monitors the MX of our own domains, of all routes, and of all domains that served friends claim. */

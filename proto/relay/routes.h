@@ -33,7 +33,7 @@
 struct route {
 	char *domain;
 	uint8_t member[KEY_SIZE]; /* its owner; zeroes: imported from the maps, and not known yet */
-	unsigned owner_index; /* where in `owners` the latest pass found it; only a hint */
+	unsigned owner_index;     /* where in `owners` the latest pass found it; only a hint */
 	enum route_state state;
 	struct lease lease;
 	uint64_t generation; /* of the table, when the owner or the state last changed */
