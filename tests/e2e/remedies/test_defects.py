@@ -82,15 +82,14 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
     luz = community["luz"]
     luz.sh(f"systemctl stop {INGRESS}")
     queue_at(community, "ana")
-    (queued,) = trace(community)
+    (queued,) = wait_until("ana has tried", lambda: [each for each in trace(community) if each["reply"]], interval=2)
     assert (queued["state"], queued["relay"], queued["sender"]) == ("queued", "ana", EXTERNAL_SENDER)
     assert "Connection refused" in queued["reply"]
     assert trace(community, "ana", EXTERNAL_SENDER)[0]["id"] == queued["id"]
     assert not trace(community, address=f"pepe@{LUZ}")
     for name in ("luz", "ana"):
-        assert re.search(
-            rf"\d+ (s|min) .*<{EXTERNAL_SENDER}>.*\n.*connect", community.type(name, "meshctl queue")
-        )
+        screen = community.type(name, "meshctl queue")
+        assert re.search(rf"\d+ (s|min) +<{EXTERNAL_SENDER}> -> <{MARTA}>", screen) and "> connect to" in screen
     community.wait_for_output("rosa", "meshctl members", "Queued for friends: 1 or more")
 
     luz.sh(f"systemctl start {INGRESS}")
@@ -139,6 +138,7 @@ def test_rules_that_act_on_friends_mail_are_named_to_both(community):
     reported = community.wait_for_finding("luz", "relay_has_rules")
     assert reported["reason"] == "always_bcc header_checks"
     assert "> always_bcc header_checks" in community.type("ana", command_in(reported))
+    assert "always_bcc header_checks" in community.type("ana", "meshctl setup relay --dry-run")
     own = community.wait_for_finding("ana", "rules_affect_friends")
     ana.sh("postconf -X always_bcc header_checks; systemctl reload postfix")
     community.type("ana", command_in(own))
