@@ -14,7 +14,7 @@ enum defect {
 	DEFECT_RULES = 2,           /* settings can copy, change or discard friends' mail: their names */
 	DEFECT_OUTBOUND_STUCK = 3,  /* mail to the Internet gets no connection: none */
 	DEFECT_QUEUE_STUCK = 4,     /* the member's mail stays queued although its home is up: the reason */
-	DEFECTS
+	DEFECTS = DEFECT_QUEUE_STUCK + 1
 };
 
 /* A set of defects, indexed by enum defect. All zeroes is the empty set. */

@@ -55,7 +55,7 @@ enum message_type {
 	/* Between any two friends. */
 	MESSAGE_ERROR = 20, /* the receiver has sent something invalid (SPEC 5.11) */
 
-	MESSAGE_TYPES
+	MESSAGE_TYPES = MESSAGE_ERROR + 1
 };
 
 enum refusal {

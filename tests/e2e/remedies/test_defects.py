@@ -82,14 +82,18 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
     luz = community["luz"]
     luz.sh(f"systemctl stop {INGRESS}")
     queue_at(community, "ana")
-    (queued,) = wait_until("ana has tried", lambda: [each for each in trace(community) if each["reply"]], interval=2)
+    (queued,) = wait_until(
+        "ana has tried", lambda: [each for each in trace(community) if each["reply"]], interval=2
+    )
     assert (queued["state"], queued["relay"], queued["sender"]) == ("queued", "ana", EXTERNAL_SENDER)
     assert "Connection refused" in queued["reply"]
     assert trace(community, "ana", EXTERNAL_SENDER)[0]["id"] == queued["id"]
     assert not trace(community, address=f"pepe@{LUZ}")
     for name in ("luz", "ana"):
         screen = community.type(name, "meshctl queue")
-        assert re.search(rf"\d+ (s|min) +<{EXTERNAL_SENDER}> -> <{MARTA}>", screen) and "> connect to" in screen
+        assert (
+            re.search(rf"\d+ (s|min) +<{EXTERNAL_SENDER}> -> <{MARTA}>", screen) and "> connect to" in screen
+        )
     community.wait_for_output("rosa", "meshctl members", "Queued for friends: 1 or more")
 
     luz.sh(f"systemctl start {INGRESS}")
