@@ -56,8 +56,11 @@ def test_all_sources_are_joined_by_time(trace):
 
 
 def test_since_takes_an_age_or_a_time(trace):
-    three_hours_ago = time.localtime(NOW - 3 * HOUR - 60)
-    for since in ("181m", *(time.strftime(form, three_hours_ago) for form in ("%H:%M", "%Y-%m-%d %H:%M"))):
+    between_the_attempts = time.localtime(NOW - 7 * HOUR // 2)
+    for since in (
+        "210m",
+        *(time.strftime(form, between_the_attempts) for form in ("%H:%M", "%Y-%m-%d %H:%M")),
+    ):
         assert trace("marta@luz.example", "--since", since) == ["deferred", "left_quarantine", "queued"]
 
 

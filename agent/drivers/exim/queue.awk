@@ -73,7 +73,8 @@ id != "" && /^          [^ ]/ {
 	sub(/.*@/, "", domain) # the last "@"; a quoted local part may contain others
 	if (output == "messages" && domain in is_wanted)
 		printf "%.0f %s <%s> %s %d\n", arrival_of(id), id, sender, as_field(substr($0, 11)), is_frozen
-	if ((domain in is_wanted) != (output == "others") && domain ~ /^[a-z0-9_.-]+$/ && last_id[domain] != id)
+	is_counted = (domain in is_wanted) != (output == "others") && domain ~ /^[a-z0-9_.-]+$/
+	if (is_counted && last_id[domain] != id)
 		count_message(domain)
 	next
 }
