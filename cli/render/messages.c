@@ -70,8 +70,8 @@ static const struct message_template templates[] = {
                 .headline = N_("MAIL IS ON HOLD IN YOUR SERVER'S QUEUE"),
                 .text = N_("Your mail server has accepted mail for {domain}, and a filter or a person has "
                            "put some of it on hold. Messages in its own queue: {count}."),
-                .remedy =
-                        N_("look at them with mailq. To deliver them, type: meshctl queue release {domain}"),
+                .remedy = N_("look at them with mailq. To deliver them, type: meshctl queue release "
+                             "{domain}; sendmail -q"),
         },
         {
                 .code = "mta_queue_unknown",

@@ -23,7 +23,7 @@ def check(community, name, expected_status, code=None):
 
     What is true of any small community does not count as a warning.
     """
-    output, _, exit_status = community[name].sh("meshctl --json check; echo -n $?").rpartition("\n")
+    output, _, exit_status = community[name].sh("meshctl --json --explain check; echo -n $?").rpartition("\n")
     status = json.loads(output)
     findings = [each for each in [status["cause"], *status["warnings"]] if each]
     problems = {each["code"]: each for each in findings if each["code"] not in TOLERATED}
