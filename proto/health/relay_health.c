@@ -20,6 +20,8 @@ static void describe_trial(struct relay_health *health, const struct context *ct
 	const struct trial *trial = &tested->trial;
 
 	health->evidence.at_ms = trial->arrived_ms;
+	health->is_new = !trial->has_passed && !trial->is_broken && tested->evidence_ms == 0 &&
+	                 inputs->canaries->can_test;
 	health->is_untestable = trial->is_untestable;
 	if (trial->is_broken) {
 		health->evidence.state = EVIDENCE_BROKEN;
@@ -77,6 +79,9 @@ enum concern { CONCERN_NONE, CONCERN_UNTESTABLE, CONCERN_PENDING, CONCERN_BROKEN
 
 static enum concern concern_of(const struct relay_health *health)
 {
+	/* It is about to enter DNS, so the answer would be out of date within seconds. */
+	if (health->is_new)
+		return CONCERN_PENDING;
 	if (!health->is_in_dns || health->evidence.state == EVIDENCE_PROVEN)
 		return CONCERN_NONE;
 	if (health->evidence.state == EVIDENCE_UNTESTED)

@@ -19,6 +19,7 @@ struct relay_health {
 	bool is_in_dns;
 	enum exclusion exclusion;             /* why a publisher leaves it out, if it does */
 	struct evidence evidence;             /* `at_ms`: when its last canary arrived */
+	bool is_new;                          /* its first canaries are on their way */
 	bool is_untestable;                   /* nobody can send it a canary */
 	const struct canary_failure *failure; /* why it is not proven; NULL: it is, or nothing is known */
 	uint64_t messages;                    /* of real mail that it brought in the last RELAY_COUNT_DAYS */
@@ -34,7 +35,7 @@ struct finding relay_health_finding(
         enum finding_code code, const uint8_t *member, const struct canary_failure *failure);
 
 /*
- * Returns FINDING_NONE if each of the relays that is in DNS is proven. Otherwise the gravest of
+ * Returns FINDING_NONE if each relay that is in DNS is proven, and none is new. Otherwise the gravest of
  * FINDING_RELAY_FAILS, FINDING_CANARY_PENDING and FINDING_CANARY_UNSENT.
  */
 struct finding relay_health_diagnose(const struct relay_health *list, unsigned count);
