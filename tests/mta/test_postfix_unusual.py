@@ -69,6 +69,14 @@ class TestRelay:
             assert session.submit(f"x%example.com@{home.domain}").startswith("454")
             assert session.submit(home.user).startswith("250")
 
+    def test_a_closed_route_counts_in_a_process_that_has_accepted_the_address(self, relay, home):
+        home.route("unverified")
+        with smtp.Session(**FROM_INTERNET) as session:
+            session.command(f"EHLO {smtp.HELO_NAME}")
+            assert session.submit(home.user).startswith("250")
+            home.route("expired")
+            assert session.submit(home.user).startswith("4")
+
     def test_the_pace_of_other_mail_does_not_apply_to_friends(self, relay):
         relay.configure(default_destination_rate_delay="5s", default_destination_concurrency_limit="1")
         relay.setup("relay")

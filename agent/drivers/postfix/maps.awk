@@ -15,6 +15,8 @@ BEGIN {
 	TRANSPORT_COUNT = 8
 	OFS = "\t"
 	VERIFY = "permit_mynetworks, permit_sasl_authenticated, reject_unverified_recipient"
+	# The last rule is for an smtpd process that remembers the address from when its domain was relayed.
+	CLOSED = "permit_mynetworks, permit_sasl_authenticated, defer_unauth_destination, defer"
 	OVER_QUOTA = "452 4.2.2 The queue quota for this domain is used up at this relay"
 	ON_HOLD = "retry:4.3.0 route on hold: the domain's owner is not confirmed"
 	PIN_CONFLICT = "retry:4.7.5 route on hold: its next hop now has another TLS key"
@@ -63,6 +65,8 @@ $2 == "probe" {
 { print "dsn:" $1, "minimal" >"transport" }
 
 $2 == "deleted" { next }
+
+$2 == "on-hold" || $2 == "expired" { print $1, CLOSED >"access" }
 
 $2 == "on-hold" {
 	print $1, ON_HOLD >"transport"
