@@ -359,10 +359,10 @@ class TestPostfix(RelaySuite):
             stalling.route("active")
             honest.route("active")
             send(*(f"user{number}@{stalling.domain}" for number in range(30)))
-            wait_until("the relay is stuck there", lambda: connection_count("dst", stalling.address) >= 10)
+            wait_until("the relay is stuck there", lambda: connection_count("dst", stalling.address) >= 16)
             send(honest.user)
             honest.wait_for_message()
-            assert connection_count("dst", stalling.address) == 10
+            assert connection_count("dst", stalling.address) == 16
 
     def test_a_friends_route_does_not_affect_a_subdomain_of_the_operator(self, relay, home):
         relay.reconfigure(mydestination=f"rosa.test, localhost, own.{home.domain}")
