@@ -40,7 +40,8 @@ def own_words:
 
 # Tests whether a delay reason says that no TCP connection to another machine was made.
 def is_unconnected:
-	type == "string" and (own_words | test("^connect to [^ ]+\\[(?!127[.]|::1\\])[0-9a-f.:]+\\]:[0-9]+: "));
+	type == "string"
+	and (own_words | test("^connect to [^ ]+\\[(?!127[.]|::1\\])[0-9a-f.:]+\\]:[0-9]+: "));
 
 # Turns a delay reason into "CAUSE TEXT". Only Postfix's own words at the start decide, never a server's.
 def deferral:
