@@ -81,7 +81,8 @@ class Mta:
         run("install", "-d", "-o", MESHD_UID, "-m", "755", os.path.dirname(VAR), VAR)
         shutil.rmtree("/etc/meshd", ignore_errors=True)
         settings = f"name rosa\nmta {self.name}\nvpn_address {VPN}\npublic_address {PUBLIC}\npool pool.test\n"
-        write(f"{ETC}/meshd.conf", settings + "relay yes\ntest_networks 203.0.113.0/24\n")
+        relay = "yes" if self.name in ("postfix", "exim") else "no"
+        write(f"{ETC}/meshd.conf", settings + f"relay {relay}\ntest_networks 203.0.113.0/24\n")
         for name, text in {"friends": "", "domains": "rosa.test\n", "blocked": ""}.items():
             write(f"{ETC}/{name}", text)
         self.certificate = fake_smtp.Certificate("rosa")
