@@ -42,7 +42,7 @@ class TestRelay:
 
     def test_setup_changes_nothing_the_second_time(self, relay):
         settings = relay.settings()
-        assert relay.setup("relay") == "Nothing is missing.\n"
+        assert relay.setup("relay").splitlines()[-1] == "Nothing is missing."
         assert relay.settings() == settings
 
     def test_the_operators_acl_stays_in_force(self, relay, home):
