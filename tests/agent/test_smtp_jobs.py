@@ -161,7 +161,7 @@ def send_canary(job, pin):
     [
         ("RCPT TO:<mesh-canary@", "550 5.1.1 Mailbox not relayed: unknown", "refused"),
         ("RCPT TO:<mesh-canary@", "454 4.7.1 Accepted", "deferred"),
-        ("DATA", "554 5.7.1 Acceso denegado", "refused"),
+        ("MAIL", "554 5.7.1 Acceso denegado", "refused"),
         ("greeting", "554 5.7.1 Open resolver", "refused"),
     ],
 )
