@@ -25,12 +25,12 @@ require_compatible_settings() {
 	[ -z "$other_instance" ] ||
 		die "This Postfix already relays for another net: %s. It can do so for one net only." \
 			"$other_instance"
-	mx_backup=$({ postconf -n && postconf -P; } | grep -w permit_mx_backup || :)
+	mx_backup=$(printf '%s\n' "$explicit_params" | grep -w permit_mx_backup || :)
 	[ -z "$mx_backup" ] ||
 		die "Remove permit_mx_backup from Postfix's configuration. It opens this server to everybody \
 			who names it in an MX record:
 			%s" "$mx_backup"
-	[ -z "$(postconf -h relay_recipient_maps)" ] ||
+	[ -z "$(get_param relay_recipient_maps)" ] ||
 		die "relay_recipient_maps is set, so friends' recipients would be rejected. Type: \
 			postconf -X relay_recipient_maps
 			For domains that you relay yourself, put reject_unverified_recipient into \
@@ -49,8 +49,8 @@ source_address() {
 
 # require_direct_delivery: dies unless mail leaves from the public address, which friends' SPF records name.
 require_direct_delivery() {
-	if [ -n "$(postconf -hx relayhost)" ] ||
-		printf '%s\n' "$wildcard_transport" "$(postconf -hx default_transport)" | grep -q ':.'; then
+	if [ -n "$(get_param relayhost -x)" ] ||
+		printf '%s\n' "$wildcard_transport" "$(get_param default_transport -x)" | grep -q ':.'; then
 		die "This server sends its mail to a smarthost. Receivers would reject friends' mail from \
 			there. Write into %s/meshd.conf: outbound_limit no" "$etc"
 	fi
@@ -73,7 +73,7 @@ in_brackets() {
 # implied_bind_addresses: prints "smtp_bind_address[6]=ADDRESS" for each address family in which
 # inet_interfaces has a single address other than loopback. Postfix sends from that address.
 implied_bind_addresses() {
-	addresses=$(for interface in $(normalize_list "$(postconf -hx inet_interfaces)" | tr -d '[]'); do
+	addresses=$(for interface in $(normalize_list "$(get_param inet_interfaces -x)" | tr -d '[]'); do
 		getent ahosts "$interface" || :
 	done | cut -d ' ' -f 1 | sort -u)
 	for family in '=[.]' '6=:'; do
@@ -86,7 +86,7 @@ implied_bind_addresses() {
 }
 
 listens_in_vpn() {
-	interfaces=$(postconf -hx inet_interfaces)
+	interfaces=$(get_param inet_interfaces -x)
 	list_has "$interfaces" all || list_has "$interfaces" "$vpn_address"
 }
 
@@ -94,13 +94,13 @@ listens_in_vpn() {
 explicit_interfaces() {
 	loopback=127.0.0.1
 	[ -z "$(ss -Hlnt 'src [::1]:25')" ] || loopback="$loopback [::1]"
-	normalize_list "$(postconf -hx inet_interfaces)" | sed "s/loopback-only/$loopback/"
+	normalize_list "$(get_param inet_interfaces -x)" | sed "s/loopback-only/$loopback/"
 }
 
 # require_free_port_25: dies if Postfix must listen at all addresses and another program has port 25 at one.
 require_free_port_25() {
 	! listens_in_vpn || return 0
-	master_pid=$(tr -d ' ' 2>/dev/null <"$(postconf -h queue_directory)/pid/master.pid") || :
+	master_pid=$(tr -d ' ' 2>/dev/null <"$(get_param queue_directory)/pid/master.pid") || :
 	ss -Hlntp 'sport = :25' | grep pid= | grep -qvw "pid=$master_pid" || return 0
 	settings="'inet_interfaces = $(explicit_interfaces) $vpn_address'"
 	for setting in $(implied_bind_addresses); do settings="$settings $setting"; done
@@ -122,7 +122,7 @@ listen_in_vpn() {
 		done
 		must_restart=yes
 	fi
-	case $vpn_address/$(postconf -h inet_protocols) in
+	case $vpn_address/$(get_param inet_protocols) in
 	*:*/ipv4)
 		clients=$(postconf -M | awk '$8 == "smtp" && $1 !~ /^mesh(-|$)/ { print $1 "/" $2 }')
 		for client in $clients; do
@@ -181,7 +181,7 @@ accept_from_everybody() {
 	defer_foreign_domains
 	offer_starttls
 	ensure_param allow_untrusted_routing no "Nobody can relay with an address like USER%%OTHER@DOMAIN."
-	[ "$(postconf -h smtpd_forbid_bare_newline)" != no ] ||
+	[ "$(get_param smtpd_forbid_bare_newline)" != no ] ||
 		ensure_param smtpd_forbid_bare_newline normalize \
 			"Nobody can smuggle a second message in a message."
 
@@ -192,7 +192,7 @@ accept_from_everybody() {
 			ensure_param $parameter $MESSAGE_SIZE_MIN \
 				"Homes accept messages of 50 MB, so a relay has to."
 	done
-	[ "$(postconf -hx hopcount_limit)" -le $HOPS_MAX ] ||
+	[ "$(get_param hopcount_limit -x)" -le $HOPS_MAX ] ||
 		ensure_param_at hopcount_limit $HOPS_MAX \
 			"A message with too many hops for its home is rejected here, and does not bounce \
 			later."
@@ -300,7 +300,7 @@ ensure_dsn_filter() {
 
 	# Unless the operator filters bounces already, no other check or milter may start to see them.
 	other_filters=''
-	list_has "$(postconf -h internal_mail_filter_classes)" bounce ||
+	list_has "$(get_param internal_mail_filter_classes)" bounce ||
 		other_filters=$(printf '%s=\n' header_checks mime_header_checks \
 			nested_header_checks non_smtpd_milters)
 	ensure_service mesh-dsn-cleanup/unix "n - $(chroot_of cleanup/unix) - 0" cleanup \
@@ -388,9 +388,9 @@ keep_client_through_filter() {
 
 # srs_reverse_map: prints the table that undoes the operator's sender rewriting (SRS), if there is one.
 srs_reverse_map() {
-	for forward in $(normalize_list "$(postconf -hx sender_canonical_maps)"); do
+	for forward in $(normalize_list "$(get_param sender_canonical_maps -x)"); do
 		rewritten=$(postmap -q x@example.com "$forward" 2>/dev/null) || continue
-		for reverse in $(normalize_list "$(postconf -hx recipient_canonical_maps)"); do
+		for reverse in $(normalize_list "$(get_param recipient_canonical_maps -x)"); do
 			[ "$(postmap -q "$rewritten" "$reverse" 2>/dev/null)" != x@example.com ] ||
 				echo "$reverse"
 		done
@@ -399,7 +399,7 @@ srs_reverse_map() {
 
 # ignore_tls_required_header: stops "TLS-Required: No" from switching pins off (Postfix 3.10 and later).
 ignore_tls_required_header() {
-	[ -z "$(postconf -h tls_required_enable 2>/dev/null)" ] ||
+	[ -z "$(get_param tls_required_enable)" ] ||
 		ensure_param tls_required_enable no "No header can switch off the check of a TLS key."
 }
 
@@ -482,7 +482,7 @@ END
 
 keep_mail_queued() {
 	for parameter in maximal_queue_lifetime bounce_queue_lifetime; do
-		case $(postconf -h $parameter) in
+		case $(get_param $parameter) in
 		1[4-9]d | [2-9][0-9]d | *[0-9][0-9][0-9]d | [2-9]w | [1-9][0-9]w) continue ;;
 		esac
 		ensure_param $parameter 14d \
@@ -490,7 +490,7 @@ keep_mail_queued() {
 			they learn only then that a message was not delivered."
 	done
 	# In master.cf, to outlast a new main.cf: without our tables, queued mail follows its MX to here.
-	[ -n "$(postconf -h best_mx_transport)" ] ||
+	[ -n "$(get_param best_mx_transport)" ] ||
 		for client in $(postconf -M smtp/unix relay/unix 2>/dev/null | cut -d ' ' -f 1); do
 			ensure_param_at "$client/unix/best_mx_transport" retry:no-route-yet \
 				"Mail for a friend stays queued while its route is missing, and does not \

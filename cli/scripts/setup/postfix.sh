@@ -23,11 +23,20 @@ operator_transports=$(postconf -hx transport_maps |
 wildcard_transport=$(postmap -q '*' "unionmap:{inline:{x=x},$operator_transports}" 2>/dev/null |
 	sed 's/^:$//; s/^:/smtp:/')
 
+# The entries of master.cf before this run.
+services=$(postconf -M)
+
+# find_service NAME/TYPE: prints that entry, if there is one.
+find_service() {
+	printf '%s\n' "$services" | awk -v service="$1" '$1 "/" $2 == service'
+}
+
 # The smtpd service that receives mail from the Internet. Its options override main.cf.
-mx_service=$(postconf -M | awk '$2 == "inet" && $1 ~ /^(.*:)?(25|smtp)$/ { print $1 "/inet" }')
+mx_service=$(printf '%s\n' "$services" |
+	awk '$2 == "inet" && $1 ~ /^(.*:)?(25|smtp)$/ { print $1 "/inet" }')
 [ "$(echo "$mx_service" | grep -c .)" = 1 ] || die "/etc/postfix/master.cf must have exactly one service \
 	for port 25, such as: smtp inet n - y - - smtpd"
-case $(postconf -M "$mx_service") in *postscreen*) mx_service=smtpd/pass ;; esac
+case $(find_service "$mx_service") in *postscreen*) mx_service=smtpd/pass ;; esac
 mx_options=$(postconf -P "$mx_service/*" 2>/dev/null)
 
 # --- Parameters ---
@@ -54,13 +63,18 @@ mx_scope() {
 
 # get_param SCOPE [-x]: prints the value as it is written; with -x, expanded.
 get_param() {
-	case $1:${2:-} in
-	*/*:-x) postconf -xP "$1" 2>/dev/null | sed 's/^[^=]*= \{0,1\}//' ;;
+	case $1 in
 	# Its default is an expression that is empty at every current compatibility level.
-	relay_domains:*) find_param "$1" "$explicit_params" || : ;;
-	*:-x) postconf -hx "$1" 2>/dev/null ;;
-	*) find_param "$1" "$explicit_params" "$default_params" || : ;;
+	relay_domains) written=$(find_param "$1" "$explicit_params") || return 0 ;;
+	*) written=$(find_param "$1" "$explicit_params" "$default_params") || return 0 ;;
 	esac
+	if [ -z "${2:-}" ] || [ "$written" = "${written#*\$}" ]; then
+		printf '%s\n' "$written"
+	elif [ "$1" = "${1#*/}" ]; then
+		postconf -hx "$1" 2>/dev/null
+	else
+		postconf -xP "$1" 2>/dev/null | sed 's/^[^=]*= \{0,1\}//'
+	fi
 }
 
 # backdate_config: saves time; every Postfix program waits until these files are 2 seconds old.
@@ -158,7 +172,7 @@ require_free_port() {
 ensure_service() {
 	service=$1 fields=$2 command=$3
 	shift 3
-	entry=$(postconf -M "$service" 2>/dev/null)
+	entry=$(find_service "$service")
 	present=$(printf '%s\n' "$explicit_params" | sed -n "\#^$service/# { s###; s/ = \{0,1\}/=/; p; }")
 	absent=$(grep -vFx -e "$present" -e '' | sed "s#^#$service/#")
 	[ -z "$entry" ] || [ -n "$absent" ] || return 0
@@ -175,7 +189,7 @@ $explicit_params"
 
 # chroot_of SERVICE/TYPE: prints the service's chroot field.
 chroot_of() {
-	postconf -F "$1/chroot" | sed 's/.*= //'
+	find_service "$1" | awk '{ print $5 }'
 }
 
 # install_text NAME TEXT FORMAT [ARG...]: writes /etc/postfix/meshd-NAME, which outlives the package.
