@@ -203,7 +203,7 @@ static const char *tone_of_priority(const char *priority)
 	return strcmp(priority, "warning") == 0 ? TONE_UNSURE : "";
 }
 
-/* Newest first. Routine events (priority info) are left to `meshctl log`. */
+/* Newest first, of all priorities: the end of a warning is only `info`. */
 static void write_events(FILE *out, const json_t *log)
 {
 	unsigned shown = 0;
@@ -213,8 +213,6 @@ static void write_events(FILE *out, const json_t *log)
 		const json_t *event = json_array_get(log, i - 1);
 		const char *priority = field_text(event, "priority");
 
-		if (strcmp(priority, "info") == 0)
-			continue;
 		html(out, "<li><time>%s</time><span class='%s' title='%s'>%s</span></li>\n",
 		        time_label(field_integer(event, "time"), true).text, tone_of_priority(priority),
 		        priority, field_text(event, "line"));

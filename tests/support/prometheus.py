@@ -25,9 +25,8 @@ class Prometheus:
         rules = re.sub(r"for: \w+", "for: 2s", sandbox.read(SOURCE / "doc/alerts.yml"))
         self._machine.write(f"{_DIRECTORY}/prometheus.yml", config)
         self._machine.write(f"{_DIRECTORY}/alerts.yml", rules)
-        self._machine.sh(
-            f"cd {_DIRECTORY}; prometheus --web.listen-address=127.0.0.1:9090 >log 2>&1 & echo $! >pid"
-        )
+        options = "--config.file=prometheus.yml --storage.tsdb.path=data --web.listen-address=127.0.0.1:9090"
+        self._machine.sh(f"cd {_DIRECTORY}; prometheus {options} >log 2>&1 & echo $! >pid")
         return self
 
     def __exit__(self, *exception):
