@@ -109,8 +109,10 @@ class TestOther(RecipientFileSuite):
     @pytest.mark.parametrize(
         "arguments", [["x.test"], ["x.test", "25", "pin", "zz"], ["x.test", "25\nrelay no"]]
     )
-    def test_setup_refuses_a_malformed_server(self, mta, original_configuration, arguments):
-        assert "not understood" in mta.setup("home", *arguments, fails=True)
+    def test_setup_refuses_a_malformed_server(self, mta, build, original_configuration, arguments):
+        environment = {**os.environ, "MESHD_SHARE": mta.share, "LANG": "C"}
+        done = run(build.meshctl, "setup", "home", "--yes", *arguments, env=environment, check=False)
+        assert done.returncode == 2 and done.stdout.startswith("meshctl: a home is: HOST PORT")
         assert read(CONF) == original_configuration
 
 
