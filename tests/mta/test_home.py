@@ -142,6 +142,7 @@ class TestOtherAsPublisher(PublisherSuite):
     mta_class = servers.Other
 
     def test_setup_reports_a_server_that_rejects_foreign_domains(self, mta):
+        mta.setup("dns")  # creates the MX key
         assert mta.setup("dns", "--dry-run") == "Nothing is missing.\n"
         with fake_smtp.Server(PUBLIC) as server:
             server.replies = {"RCPT": "550 5.7.1 Relay not permitted"}
