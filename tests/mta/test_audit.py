@@ -14,7 +14,7 @@ class AuditSuite:
     @pytest.fixture(scope="class")
     def audited(self, relay, build):
         """The relay, with the real meshctl, whose setup script the audit runs."""
-        write(f"{ETC}/meshd.conf", read(f"{ETC}/meshd.conf") + "relay yes\n")
+        write(f"{ETC}/meshd.conf", read(f"{ETC}/meshd.conf") + "# edited since setup\n")
         shutil.copy(build.meshctl, "/usr/local/bin/meshctl")
         return relay
 
