@@ -291,13 +291,16 @@ vpn_networks() {
 	ip -4 route show default | awk '$2 == "via" { print $3; exit }'
 }
 
+# has_copy FILE COPY: succeeds if COPY exists and is not known to differ. meshd's audit cannot read keys.
+has_copy() {
+	[ -e "$2" ] && { [ ! -r "$1" ] || [ ! -r "$2" ] || cmp -s "$1" "$2"; }
+}
+
 # ensure_tls_key FILE [GROUP]: copies the member's TLS key and certificate to where the MTA can read them. The
 # parts relay and out share the copy.
 ensure_tls_key() {
 	[ -e "$etc/tls.pem" ] || die "%s/tls.pem is missing. Type: meshctl init" "$etc"
-	if [ -e "$1" ] && { [ ! -r "$1" ] || [ ! -r "$etc/tls.pem" ] || cmp -s "$etc/tls.pem" "$1"; }; then
-		return 0
-	fi
+	! has_copy "$etc/tls.pem" "$1" || return 0
 	plan_change "%s: the TLS key by which friends identify this server." "$1" || return 0
 	(part=shared && journal file "$1")
 	install -g "${2:-root}" -m 640 "$etc/tls.pem" "$1.new"
@@ -332,9 +335,7 @@ copy_mx_key() {
 # removes the settings first: without the file, TLS fails for the operator's own names too.
 install_mx_key() {
 	ensure_mx_key
-	if [ -e "$mx_key_copy" ] && { [ ! -r "$mx_key_copy" ] || cmp -s "$etc/mx.pem" "$mx_key_copy"; }; then
-		return 0
-	fi
+	! has_copy "$etc/mx.pem" "$mx_key_copy" || return 0
 	plan_change "%s: a copy of that key, for the mail server." "$mx_key_copy" || return 0
 	[ -e "$mx_key_copy" ] || journal file "$mx_key_copy"
 	copy_mx_key "$etc/mx.pem"
