@@ -53,11 +53,19 @@ def test_amavis_is_dead_at_a_relay(community, operator):
     rosa.sh("amavisd stop", check=False)
 
 
+def part(community, command):
+    """Has luz type `command`. rosa removes her too, or luz's status would show a friend request."""
+    community.type("luz", command)
+    community.wait_for_relays("luz", ["ana"])
+    community.type("rosa", "meshctl friend remove luz")
+    wait_until("luz has rosa's new card", lambda: not community.member("luz", "rosa")["requests_friendship"])
+
+
 @pytest.mark.remedy("relay_brings_no_mail")
 def test_a_relay_passes_canaries_but_brings_no_mail(community, operator):
     def remove_rosa(finding):
         assert "brings no mail" in community["luz"].sh("meshctl members")
-        community.type("luz", finding.command)
+        part(community, finding.command)
 
     for _ in range(31):
         send_through(community, "ana")
@@ -74,7 +82,7 @@ def shut_port_25(machine):
 def test_friends_send_the_canaries_of_a_member_whose_port_25_is_shut(community):
     shut_port_25(community["luz"])
     community.type("luz", "meshctl check")
-    community.type("luz", f"meshctl friend add '{community.key_line('rosa')}'")
+    community.befriend("luz", "rosa")
     wait_for_state(community, "rosa", "proven")
     community.wait_for_relays("luz", ["ana", "rosa"])
 
@@ -84,13 +92,12 @@ def test_a_relay_says_550_and_one_witness_is_too_few_to_withdraw_it(community, o
     def remove_rosa(finding):
         assert "550 5.7.1" in finding.text and "ana sent to rosa" in finding.text
         assert community.status("luz")["state"] == "failing" and relay_path(community, "rosa")["in_dns"]
-        community.type("luz", finding.extract(r"^If .* type: (.*)"))
+        part(community, finding.extract(r"^If .* type: (.*)"))
         community["luz"].run("nft", "delete table ip shut")
         community.wait_for_relays("luz", ["ana"], RESOLVER)
 
     postconf(community["rosa"], "-e", "smtpd_sender_restrictions = check_client_access static:{550 5.7.1 No}")
     operator.by_hand("relay_fails", remove_rosa)
-    operator.by_hand("canaries_fail_here", lambda _: None)  # rosa does nothing about it
     operator.repair("luz")
 
 
