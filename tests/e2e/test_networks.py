@@ -27,8 +27,8 @@ def ana_relays_and_publishes(community):
 def luz_gets_mail(community, *relays):
     community.host_domains("luz", LUZ)
     community.befriend("luz", *relays)
-    community.type("luz", f"meshctl domain add {LUZ}")
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
+    community.type("luz", f"meshctl domain add {LUZ}")
     community.wait_for_relays("luz", list(relays))
     community.mail.deliver(f"marta@{LUZ}")
 
@@ -98,7 +98,7 @@ class TestAddresses:
         rosa.router.change_address("203.0.113.112")
         attach(heir, "wan", lost)
         community.wait_for_relays("luz", ["ana"])
-        wait_until("senders forget it", lambda: lost not in community.dig(community.mx("luz"), "A"))
+        community.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
         community.mail.deliver(*[f"marta@{LUZ}"] * 6)
 
     def test_the_new_address_is_published(self, community):

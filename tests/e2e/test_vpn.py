@@ -11,7 +11,7 @@ import socket
 
 import pytest
 
-from tests.support.community import Community
+from tests.support.community import UNITS, Community
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, PUBLIC_NETWORK, pings
@@ -145,9 +145,16 @@ class Scenario:
         community.befriend("eva", "luz")
         wait_until_linked(community, "eva", "luz")
 
+    def test_a_newcomer_with_the_other_kind_is_told_how_to_change(self, community):
+        paz, (other,) = community.add_machine("paz", 16, vpn="none"), {"tinc", "wireguard"} - {self.kind}
+        Router(paz)
+        community.init("paz", f"--vpn {other}")
+        output = paz.sh(f"meshctl friend add '{community.key_line('luz')}'", check=False)
+        remedy = re.search(r"Type: (.*)", output)[1]
+        community.type("paz", f"{remedy} --yes --name paz --test-networks {PUBLIC_NETWORK}")
+        assert paz.sh(f"find /etc/{other} -mindepth 1") == ""
+
     def test_two_friends_behind_nat_read_why_they_do_not_connect(self, community):
-        Router(community.add_machine("paz", 16, vpn="none"))
-        community.init("paz", f"--vpn {self.kind}")
         assert "Neither of you" in community.type("paz", f"meshctl friend add '{community.key_line('eva')}'")
         community.type("eva", f"meshctl friend add '{community.key_line('paz')}'")
         community.befriend("paz", "luz")
@@ -171,6 +178,12 @@ class Scenario:
         eva.router.change_address("203.0.113.115")
         wait_until("paz knows it", lambda: community.member("paz", "eva")["public4"] == eva.public, 240)
         wait_until("paz reaches eva", lambda: reaches(community["paz"], eva), 240)
+
+    def test_a_backup_restores_the_vpn(self, community):
+        backup = community.backup("paz")
+        community["paz"].sh(f"systemctl stop {self.unit} {UNITS}")
+        community.restore("heir", 17, backup)
+        wait_until_linked(community, "heir", "luz")
 
     def test_a_stolen_server_is_out_once_its_friend_blocks_it(self, community):
         thief, rosa = community["another"], community["rosa"]

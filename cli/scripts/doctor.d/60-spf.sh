@@ -6,7 +6,7 @@ findings='spf_mx'
 
 # The mechanism "mx" (RFC 7208 5.4) now matches the relays, and us only if we are a relay.
 check_spf() {
-	[ "$relay" = no ] && [ -n "$public4" ] || return 0
+	[ "$relay" = no ] && [ "$dynamic" = no ] && [ -n "$public4" ] || return 0
 	record=$(echo "$domain" | meshd_job txt-lookup 2>/dev/null | grep -i '^v=spf1')
 	case " $record " in
 	*" ip4:$public4 "*) ;;
