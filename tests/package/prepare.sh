@@ -7,7 +7,10 @@ set -e
 export DEBIAN_FRONTEND=noninteractive
 printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
 chmod 755 /usr/sbin/policy-rc.d
+rm -f /etc/apt/apt.conf.d/docker-clean # copied from a host that is a container; it deletes downloads
 apt-get -qq update
 apt-get -qq -y --no-install-recommends install systemd-sysv iproute2 procps postfix >/dev/null
 rm /usr/sbin/policy-rc.d
-apt-get -qq -y --download-only install /root/meshd_*.deb nsd tinc postfix-lmdb >/dev/null
+apt-get -qq -y --download-only install /root/meshd_*.deb nsd postfix-lmdb >/dev/null
+apt-get -qq -y --download-only --no-install-recommends install \
+	nftables tinc wireguard-tools wireguard-go >/dev/null
