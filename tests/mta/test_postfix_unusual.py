@@ -47,7 +47,7 @@ class TestRelay:
         assert f"carried by {KEY}" in rcpt(f"mesh-probe@{PROBE_HOST}")
 
     def test_is_not_taken_for_another_relay_behind_the_same_router(self, relay):
-        request = f"{PUBLIC} ana-x3t7.pool.test {VALID_KEY} ana.test\nluz.test\n*\n"
+        request = f"{PUBLIC} ana-x3t7.pool.test {VALID_KEY} ana.test\n*\n"
         assert relay.job("relay-probe", request) == "wrong-host rosa.test\n"
 
     def test_keeps_relaying_for_a_customer_without_relay_restrictions(self, relay):
