@@ -7,25 +7,9 @@
 readonly ACCESS_ACTIONS='BCC|DISCARD|REDIRECT'
 readonly CONTENT_ACTIONS="$ACCESS_ACTIONS|IGNORE|STRIP|REPLACE|PREPEND|REJECT"
 
-# The expanded parameters of main.cf by NAME, and those of master.cf by SERVICE/TYPE/NAME.
-declare -A values
-
-load_values() {
-	local name value
-
-	while read -r name _ value; do values[$name]=$value; done < <(
-		postconf -x always_bcc {sender,recipient}_bcc_maps {,mime_,nested_}header_checks body_checks \
-			smtpd_{client,helo,sender,relay,recipient,data,end_of_data}_restrictions \
-			cleanup_service_name 2>/dev/null
-		postconf -xP 2>/dev/null
-	)
-}
-
-# items_at SERVICE/TYPE PARAMETER: prints the items of the value that applies to a service, one per line.
-items_at() {
-	local value=${values[$1/$2]-${values[$2]-}}
-
-	[ -z "$value" ] || awk -f "$driver_dir/split-list.awk" <<<"$value" | sed 's/^proxy://'
+# split_at SERVICE/TYPE PARAMETER: is split_list for the value that applies to a service.
+split_at() {
+	split_list "${values[$1/$2]-${values[$2]-}}"
 }
 
 # table_text TABLE: prints the entries of a table of any type, one per line. Fails if it cannot be read.
@@ -57,11 +41,13 @@ has_foreign_key() {
 
 # list_cleanup_rules SERVICE/TYPE: prints the parameters of this cleanup service that act on friends' mail.
 list_cleanup_rules() {
-	local parameter table
+	local parameter items table
 
-	[ -z "$(items_at "$1" always_bcc)" ] || echo always_bcc
+	split_at "$1" always_bcc
+	[ ${#items[@]} = 0 ] || echo always_bcc
 	for parameter in sender_bcc_maps recipient_bcc_maps; do
-		items_at "$1" $parameter | while read -r table; do
+		split_at "$1" $parameter
+		for table in "${items[@]}"; do
 			! has_foreign_key "$table" || echo $parameter
 		done
 	done
@@ -69,7 +55,8 @@ list_cleanup_rules() {
 		# The two in the middle default to the first.
 		[[ $parameter != *_header_* || ${values[$parameter]-} != "${values[header_checks]-}" ]] ||
 			continue
-		items_at "$1" $parameter | while read -r table; do
+		split_at "$1" $parameter
+		for table in "${items[@]}"; do
 			! has_action "$table" "$CONTENT_ACTIONS" || echo $parameter
 		done
 	done
@@ -78,26 +65,35 @@ list_cleanup_rules() {
 # list_access_rules SERVICE/TYPE: prints the restriction lists of this smtpd that have a table with such
 # actions. Databases are left out: mail suites keep only their own users and domains there.
 list_access_rules() {
-	local stage table
+	local stage items table previous
 
 	for stage in client helo sender relay recipient data end_of_data; do
-		items_at "$1" "smtpd_${stage}_restrictions" | sed -n '/^check_[a-z_]*_access$/ { n; p }' |
-			while read -r table; do
-				case $table in *"$tables/"* | *sql:* | sqlite:* | ldap:*) continue ;; esac
+		split_at "$1" "smtpd_${stage}_restrictions"
+		previous=''
+		for table in "${items[@]}"; do
+			case $previous/$table in
+			*sql:* | */sqlite:* | */ldap:*) ;;
+			check_*_access/*:*)
 				! has_action "$table" "$ACCESS_ACTIONS" || echo "smtpd_${stage}_restrictions"
-			done
+				;;
+			esac
+			previous=$table
+		done
 	done
 }
 
 list_rules() {
-	local smtpd
+	local smtpd cleanup
 
-	load_values
+	read_values always_bcc {sender,recipient}_bcc_maps {,mime_,nested_}header_checks body_checks \
+		smtpd_{client,helo,sender,relay,recipient,data,end_of_data}_restrictions cleanup_service_name
+	read_values -P
 	smtpd=$(postconf -M 2>/dev/null | awk '$2 == "inet" && $1 ~ /^(.*:)?(25|smtp)$/ && !found++ {
 		print $8 == "postscreen" ? "smtpd/pass" : $1 "/inet" }')
 	: "${smtpd:=smtp/inet}"
+	cleanup=${values[$smtpd/cleanup_service_name]-${values[cleanup_service_name]}}
 	{
-		list_cleanup_rules "$(items_at "$smtpd" cleanup_service_name)/unix"
+		list_cleanup_rules "$cleanup/unix"
 		list_access_rules "$smtpd"
 	} | uniq
 }
