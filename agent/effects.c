@@ -6,6 +6,8 @@
 #include "agent/net/path_watch.h"
 #include "agent/net/transport.h"
 #include "agent/net/xfr_server.h"
+#include "proto/core_view.h"
+#include "store/current_address.h"
 #include "store/state_db.h"
 
 enum { SEND_QUEUE_BYTES = 64 * 1024 * 1024 }; /* of all sessions together */
@@ -97,6 +99,7 @@ static void carry_out(struct effects *effects, struct effect *effect)
 		publish_zone(agent, effect);
 		break;
 	case EFFECT_JOB:
+		current_address_save(&agent->paths, core_view_settings(agent->core));
 		job_pool_start(agent->jobs, effect->request, effect->id, on_job_done, effects);
 		break;
 	case EFFECT_LOG:

@@ -21,6 +21,11 @@ static void add_queue_totals(const struct core *core, struct node_view *node)
 	}
 }
 
+const struct settings *core_view_settings(const struct core *core)
+{
+	return core->ctx.settings;
+}
+
 struct node_view core_view_node(const struct core *core)
 {
 	struct health_inputs inputs = core_health_inputs(core);

@@ -88,6 +88,9 @@ struct mx_view {
 	const char *error;                 /* why the last lookup failed; "": it did not */
 };
 
+/* Returns the settings in force, with the current public addresses. */
+const struct settings *core_view_settings(const struct core *core);
+
 /* Returns the state of this server. */
 struct node_view core_view_node(const struct core *core);
 

@@ -72,7 +72,7 @@ struct settings {
 	char name[MEMBER_NAME_BYTES];
 	struct endpoint vpn;               /* where meshd listens */
 	struct address public4, public6;   /* where senders reach our MTA; length 0: none */
-	enum address_source public_source; /* unless fixed, only the core's copy has these addresses */
+	enum address_source public_source; /* unless fixed, they are not in the parsed files */
 	struct domain_name public_host;    /* if ADDRESS_BY_NAME */
 	struct vpn_key vpn_key;            /* of the managed VPN; goes into the card */
 	struct home ingress;               /* ingress port, and pin of tls.pem (none if unreadable) */

@@ -10,6 +10,7 @@
 #include "agent/jobs/mta_driver.h"
 #include "agent/jobs/script_tools.h"
 #include "agent/state_restore.h"
+#include "store/current_address.h"
 
 /* A job without an entry belongs to the MTA driver. */
 static job_fn *const jobs[JOBS] = {
@@ -137,6 +138,7 @@ int worker_main(const struct paths *paths, const char *name)
 	if (strcmp(name, state_dump_job) == 0)
 		return state_dump(paths);
 	if (load_config(paths, &config)) {
+		current_address_load(paths, &config.settings);
 		status = run_job(&(struct worker){.paths = paths, .config = &config}, name);
 	}
 	config_fini(&config);

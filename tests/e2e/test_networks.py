@@ -86,6 +86,13 @@ class TestAddresses:
         community.setup_relay("rosa")
         community.wait_for_relays("luz", ["ana", "rosa"])
 
+    def test_a_server_behind_nat_recognises_its_old_mx(self, community):
+        """The router does not loop a connection to its own address back inside."""
+        community.host_domains("rosa", "rosa.example")
+        community.set_mx("rosa.example", "10 mail", f"50 {community.mx('rosa')}.")
+        community.type("rosa", "meshctl domain add rosa.example")
+        community.wait_until_mail_arrives("rosa")
+
     def test_the_home_without_ipv4_has_its_relays_test_each_other(self, community):
         community.wait_until_mail_arrives("luz")
         assert {finding["code"] for finding in community.findings("luz")} <= TOLERATED
