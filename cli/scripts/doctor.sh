@@ -60,7 +60,7 @@ advise() {
 
 # was_reported CONDITION: succeeds if an earlier finding meets the jq condition.
 was_reported() {
-	printf '%s' "$reported" | jq -es "any($1)" >/dev/null
+	[ -n "$reported" ] && printf '%s' "$reported" | jq -es "any($1)" >/dev/null
 }
 
 # last_log_line UNIT [OPTION...]: prints the unit's last line in the journal, which may say why it ended.

@@ -82,6 +82,9 @@ def pytest_runtest_makereport(item):
 def _run_in_sandbox(config, items, pipe):
     """Runs in the child. Sends one list of serialized reports for each test."""
     sandbox.die_with_parent()
+    # Linux shares the processors among sessions. In one session, all tests together would get as much as
+    # one of their daemons.
+    os.setsid()
     capture = config.pluginmanager.getplugin("capturemanager")
     # The inherited capture files are shared with the other children. Stopping would read and truncate them.
     capture.suspend_global_capture(in_=True)
