@@ -9,7 +9,7 @@ from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, POOL, POOL_PARENT, RESOLVER
+from tests.support.world import EXTERNAL_SENDER, NET, POOL, POOL_PARENT, RESOLVER
 
 OK, WARNING, CRITICAL = range(3)  # exit statuses of `meshctl check`
 
@@ -45,6 +45,12 @@ def raise_firewall(machine, *allowed, table="inet filter"):
     rules = "".join(f"{match} accept\n" for match in ("ct state established,related", "iif lo", *allowed))
     chain = f"chain input {{\ntype filter hook input priority 0; policy drop\n{rules}}}"
     machine.run("nft", "-f", "-", input=f"table {table} {{\n{chain}\n}}\n")
+
+
+def forget_probes(community):
+    """Restarts meshd at the publisher and the home. A successful probe would count for five more minutes."""
+    for name in ("ana", "luz"):
+        community[name].sh(f"systemctl restart meshd@{NET}")
 
 
 def add_domain_to_mta(community, domain):

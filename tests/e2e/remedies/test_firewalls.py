@@ -3,25 +3,12 @@
 
 import pytest
 
-from tests.e2e.remedies.helpers import raise_firewall
+from tests.e2e.remedies.helpers import forget_probes, raise_firewall
 from tests.support import sandbox
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 
 pytestmark = pytest.mark.sandbox(seconds=380)
-
-
-@pytest.fixture(scope="module", autouse=True)
-def provider_blocks_port_25_of_rosa(community):
-    """Starts the last test's fault early, since it is only reported after five minutes.
-
-    The filter is on the bridge, where no doctor can see it.
-    """
-    sandbox.run(
-        "nft",
-        "add table bridge provider; add chain bridge provider path { type filter hook forward priority 0; };"
-        f"add rule bridge provider path ip daddr {community['rosa'].public} tcp dport 25 drop",
-    )
 
 
 @pytest.fixture
@@ -82,6 +69,13 @@ def test_firewalld_blocks_the_ingress_port(luz, operator):
 
 @pytest.mark.remedy("relay_unreachable", "doctor:public_port_blocked")
 def test_the_provider_blocks_port_25_of_the_only_relay(community, operator):
+    """The filter is on the bridge, where no doctor can see it."""
+    sandbox.run(
+        "nft",
+        "add table bridge provider; add chain bridge provider path { type filter hook forward priority 0; };"
+        f"add rule bridge provider path ip daddr {community['rosa'].public} tcp dport 25 drop",
+    )
     community.configure("ana", "relay", "no")
+    forget_probes(community)
     operator.by_hand("doctor:public_port_blocked", lambda _: sandbox.run("nft", "flush ruleset"))
     operator.repair("luz")

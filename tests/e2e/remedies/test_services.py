@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from tests.e2e.remedies.helpers import queue_at, raise_firewall, send_through
+from tests.e2e.remedies.helpers import forget_probes, queue_at, raise_firewall, send_through
 from tests.e2e.scenario import LUZ
 from tests.support import sandbox
 from tests.support.build import SOURCE
@@ -14,12 +14,6 @@ from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
 pytestmark = pytest.mark.sandbox(seconds=380)
-
-
-@pytest.fixture(scope="module", autouse=True)
-def firewall_at_rosa(community):
-    """Starts the last test's fault early, since it is only reported after five minutes."""
-    raise_firewall(community["rosa"], f"iifname {NET}")
 
 
 @pytest.mark.remedy("mta_down", "doctor:mta_down")
@@ -110,5 +104,8 @@ def test_meshd_cannot_read_a_file(community, operator):
 
 
 @pytest.mark.remedy("port25_unreachable", "doctor:firewall_nftables")
-def test_a_firewall_blocks_port_25_of_a_relay(operator):
+def test_a_firewall_blocks_port_25_of_a_relay(community, operator):
+    """It is reported once rosa has been a relay for five minutes, so this test comes last."""
+    raise_firewall(community["rosa"], f"iifname {NET}")
+    forget_probes(community)
     operator.repair("rosa")
