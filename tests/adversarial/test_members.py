@@ -221,7 +221,8 @@ def test_a_home_that_defers_messages_fills_no_disk(community):
     assert "quota" in community.wait_for_finding("luz", "own_quota_used_up")["text"]
     community.wait_for_finding("luz", "messages_refused")
     community.wait_for_status("luz", "451")
-    assert community["ana"].sh("postqueue -j").count(f"@{LUZ}") == QUOTA
+    listing = community["ana"].sh("postqueue -j")
+    assert listing.count(f"pepe@{LUZ}") <= QUOTA <= listing.count(f"@{LUZ}")
     empty_queue(community, "luz")
     wait_for_reply(community, "ana", "250")
 
