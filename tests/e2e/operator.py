@@ -25,7 +25,11 @@ from tests.support.sandbox import wait_until
 from tests.support.world import POOL_PARENT
 
 DETECTION_SECONDS = 300 + SECONDS  # a successful reachability probe counts for five minutes
-CHECK_INTERVAL_SECONDS = 12  # between two `meshctl check`, which starts many processes
+
+# `meshctl check` and the doctor start many processes, so they are repeated sparingly. Status is cheap.
+CHECK_PAUSES_SECONDS = (12, 12, 20, 30)  # after each check; the last one repeats. A remedy starts them anew
+SETTLING_SECONDS = 5  # from a remedy to the next check
+DOCTOR_PAUSE_SECONDS = 8
 
 # True of a small test community even when all is well.
 TOLERATED = {"single_name_server", "single_path_to_publishers", "no_domains", "port25_pending"}
@@ -75,7 +79,8 @@ class Operator:
 
     def __init__(self, community, expected):
         self._community, self._expected = community, expected
-        self._actions, self._followed, self._next_check = {}, [], 0
+        self._actions, self._followed = {}, []
+        self._check_count, self._next_check, self._next_remedy = 0, 0, 0
 
     def by_hand(self, code, action):
         """Supplies the part of a remedy that is not a command. `action` is called with the Finding."""
@@ -104,32 +109,42 @@ class Operator:
             assert not findings, findings
             return True
 
-        self._follow(
-            name, wait_until(f"{name}'s doctor finds {self._expected[0]}", first_finding, interval=2)
-        )
-        wait_until(f"{name}'s doctor finds nothing", is_repaired, interval=2)
+        what = f"{name}'s doctor finds {self._expected[0]}"
+        self._follow(name, wait_until(what, first_finding, interval=DOCTOR_PAUSE_SECONDS))
+        wait_until(f"{name}'s doctor finds nothing", is_repaired, interval=DOCTOR_PAUSE_SECONDS)
 
     def _problems(self, name, tolerated):
         return [each for each in status_findings(self._community, name) if each.code not in tolerated]
 
-    def _poll_status(self, name):
-        if time.monotonic() > self._next_check:
-            self._community[name].sh("meshctl check", check=False)
-            self._next_check = time.monotonic() + CHECK_INTERVAL_SECONDS
-        return self._problems(name, TOLERATED - set(self._expected))
+    def _check_if_due(self, name):
+        """Types `meshctl check`, unless it is too early for that. Returns whether it did."""
+        if time.monotonic() < self._next_check:
+            return False
+        self._community[name].sh("meshctl check", check=False)
+        pause = CHECK_PAUSES_SECONDS[min(self._check_count, len(CHECK_PAUSES_SECONDS) - 1)]
+        self._check_count, self._next_check = self._check_count + 1, time.monotonic() + pause
+        return True
+
+    def _is_new(self, finding):
+        """A remedy takes a moment, so a finding that has been followed may still be shown."""
+        return all((each.code, each.remedy) != (finding.code, finding.remedy) for each in self._followed)
 
     def _repair_by_status(self, name):
+        tolerated = TOLERATED - set(self._expected)
+
         def expected_finding():
-            problems = self._poll_status(name)
+            self._check_if_due(name)
+            problems = self._problems(name, tolerated)
             expected = [finding for finding in problems if finding.code == self._expected[0]]
             assert expected, problems
             return expected[0]
 
         def is_repaired():
-            problems = self._poll_status(name)
+            problems = self._problems(name, tolerated)
+            if problems and self._check_if_due(name):
+                problems = self._problems(name, tolerated)
             first = next((finding for finding in problems if finding.remedy), None)
-            # A remedy takes a moment, so the finding may still be shown.
-            if first and not any((f.code, f.remedy) == (first.code, first.remedy) for f in self._followed):
+            if first and self._is_new(first) and time.monotonic() >= self._next_remedy:
                 self._follow(name, first)
             assert not problems, problems
             assert not self._problems("luz", TOLERATED)
@@ -154,8 +169,11 @@ class Operator:
             command = self._command_in(line, is_first=number == 0 and not has_acted)
             for addressee in self._addressees(name, line) if command else ():
                 has_acted |= self._type(name, addressee, command)
-        if not has_acted:
+        if has_acted:
+            self._check_count, self._next_check = 0, time.monotonic() + SETTLING_SECONDS
+        else:
             self._followed.pop()  # the doctor may know more later
+            self._next_remedy = time.monotonic() + DOCTOR_PAUSE_SECONDS
 
     def _set_records(self, remedy):
         records = re.findall(r"^(\S+)\. MX (.*)$", remedy, re.M)
