@@ -4,7 +4,7 @@
 import json
 import re
 
-from tests.e2e.operator import TOLERATED
+from tests.e2e.operator import DETECTION_SECONDS, TOLERATED
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.community import SECONDS
@@ -47,10 +47,14 @@ def raise_firewall(machine, *allowed, table="inet filter"):
     machine.run("nft", "-f", "-", input=f"table {table} {{\n{chain}\n}}\n")
 
 
-def forget_probes(community):
-    """Restarts meshd at the publisher and the home. A successful probe would count for five more minutes."""
+def wait_until_rosa_is_unreachable(community):
+    """Waits until rosa knows that her port 25 is shut. She does not before she has relayed for five minutes.
+
+    A successful probe counts for as long. The restarts make the others forget theirs.
+    """
     for name in ("ana", "luz"):
         community[name].sh(f"systemctl restart meshd@{NET}")
+    community.wait_for_finding("rosa", "port25_unreachable", DETECTION_SECONDS)
 
 
 def add_domain_to_mta(community, domain):

@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from tests.e2e.remedies.helpers import forget_probes, queue_at, raise_firewall, send_through
+from tests.e2e.remedies.helpers import queue_at, raise_firewall, send_through, wait_until_rosa_is_unreachable
 from tests.e2e.scenario import LUZ
 from tests.support import sandbox
 from tests.support.build import SOURCE
@@ -107,5 +107,5 @@ def test_meshd_cannot_read_a_file(community, operator):
 def test_a_firewall_blocks_port_25_of_a_relay(community, operator):
     """It is reported once rosa has been a relay for five minutes, so this test comes last."""
     raise_firewall(community["rosa"], f"iifname {NET}")
-    forget_probes(community)
+    wait_until_rosa_is_unreachable(community)
     operator.repair("rosa")
