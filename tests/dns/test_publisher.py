@@ -71,10 +71,9 @@ def test_a_seized_name_server_shows_in_the_delegation_job(c):
 
 def test_a_seized_name_server_shows_in_the_status(c):
     def is_diagnosed():
-        c.type("luz", "meshctl check")
-        diagnosis = c.status("luz")["domains"][0].get("diagnosis") or {}
+        diagnosis = c.query("luz", "check")["domains"][0].get("diagnosis") or {}
         assert diagnosis.get("code") == "pool_foreign_address", diagnosis
         return True
 
-    wait_until("luz sees the foreign address", is_diagnosed, SECONDS, interval=5)
+    wait_until("luz sees the foreign address", is_diagnosed, SECONDS, interval=15)
     assert THIEF in c["luz"].sh("meshctl status")

@@ -104,7 +104,7 @@ def test_a_full_disk_is_logged(community):
     ana.sh(f"systemctl start meshd@{NET}")
     ana.sh("cat /dev/zero >/var/lib/meshd/large", check=False)
     community.set_mx(SHOP, f"10 {community.mx('luz')}.")
-    community.type("luz", f"meshctl domain add {SHOP}; meshctl check")
+    community.type("luz", f"meshctl domain add {SHOP}")
     wait_for_events(community, "ana", "maps not written", "No space left on device")
 
 

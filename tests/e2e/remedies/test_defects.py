@@ -11,6 +11,7 @@ import re
 import pytest
 
 from tests.e2e.remedies.helpers import queue_at, send_through
+from tests.e2e.remedies.relay_faults import wait_for_state
 from tests.e2e.scenario import LUZ
 from tests.support.community import INGRESS, SECONDS, UNITS
 from tests.support.sandbox import wait_until
@@ -186,6 +187,7 @@ def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(co
     clock.restart_meshd()
     community.wait_for_finding("rosa", "relay_mta_down")
     rosa.sh("systemctl start postfix; meshctl check")
+    wait_for_state(community, "rosa", "proven")  # or luz's verdict on the canaries would become an alert
     clock.skip_until(
         "the command hears of the end", lambda: "RESOLVED" in rosa.sh("cat /tmp/alerts", check=False)
     )
