@@ -37,7 +37,8 @@ def test_a_secondary_no_longer_transfers_the_zone(community, operator):
 @pytest.mark.remedy("pool_foreign_address")
 def test_a_secondary_gives_a_foreign_address(community, operator):
     secondary, mx = community.external, community.mx("luz")
-    zone = re.sub(rf"^({mx}\.\s.*\sA\s+).*", r"\g<1>203.0.113.66", dump_pool(community["ana"]), flags=re.M)
+    address_record = rf"^({mx}\.\s+\d+\s+IN\s+A\s+).*"
+    zone = re.sub(address_record, r"\g<1>203.0.113.66", dump_pool(community["ana"]), flags=re.M)
     secondary.write("/etc/nsd/forged", zone)
     secondary.write(SECONDARY_CONF, nsd_zone(POOL, "/etc/nsd/forged"))
     secondary.sh("systemctl restart nsd")
