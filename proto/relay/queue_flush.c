@@ -8,7 +8,8 @@
 
 enum {
 	SETTLE_MS = 3 * 1000, /* for the MTA's deliveries to succeed or fail, before the queue is listed */
-	MISSED_OUTAGE_INTERVAL_MS = 5 * 60 * 1000,
+	MISSED_FIRST_MS = 15 * 1000,
+	MISSED_LAST_MS = 5 * 60 * 1000,
 };
 
 struct flush_state {
@@ -16,6 +17,7 @@ struct flush_state {
 	bool is_wanted;
 	int64_t wanted_ms;       /* the flush waits for a listing that started at this time or later */
 	int64_t next_missed_ms;  /* earliest time of another flush for a missed outage */
+	int64_t backoff_ms;      /* between such flushes; each recovery resets it */
 	unsigned recoveries;     /* of the home, as last seen */
 	enum home_status status; /* of the home, as last seen */
 };
@@ -51,6 +53,8 @@ static void follow_homes(struct queue_flush *flush, const struct context *ctx,
 		if (state->recoveries != home->recoveries) {
 			state->is_wanted = true;
 			state->wanted_ms = ctx->now.mono_ms;
+			state->backoff_ms = 0;
+			state->next_missed_ms = ctx->now.mono_ms + MISSED_FIRST_MS;
 			queue_monitor_refresh(queue, ctx->now.mono_ms);
 		}
 		state->status = home->status;
@@ -76,7 +80,8 @@ static void find_missed_outages(struct queue_flush *flush, const struct context 
 		if (state == NULL || state->status != HOME_GOOD || ctx->now.mono_ms < state->next_missed_ms)
 			continue;
 		state->is_wanted = true;
-		state->next_missed_ms = ctx->now.mono_ms + MISSED_OUTAGE_INTERVAL_MS;
+		state->backoff_ms = backoff_next(state->backoff_ms, MISSED_FIRST_MS, MISSED_LAST_MS);
+		state->next_missed_ms = ctx->now.mono_ms + state->backoff_ms;
 	}
 }
 

@@ -4,8 +4,9 @@
  * is back (SPEC 8.11), instead of after the MTA's own back-off.
  *
  * A flush is wanted when the home monitor counts a recovery. It is also wanted,
- * once in 5 min, when mail could not connect to a home that is good: an outage
- * can be shorter than the probe interval.
+ * with a back-off up to 5 min, when mail could not connect to a home that is
+ * good: an outage can be shorter than the probe interval, and a flush misses
+ * the deliveries that are still waiting for their timeout.
  *
  * It then waits for a queue listing, so that only domains with mail are
  * flushed, and for the maps to have the member's current next hop.

@@ -54,7 +54,25 @@ static void flushes_mail_that_met_an_outage_between_two_probes(void **state)
 	rig_pass(5 * MINUTE_MS);
 	assert_int_equal(rig.record.jobs[JOB_FLUSH], 0);
 	queued->deferral = DEFERRAL_CONNECTION;
-	rig_pass(5 * MINUTE_MS);
+	rig_pass(MINUTE_MS);
+	assert_in_range(rig.record.jobs[JOB_FLUSH], 1, 2);
+	rig_pass(10 * MINUTE_MS);
+	rig.record.jobs[JOB_FLUSH] = 0;
+	rig_pass(30 * MINUTE_MS);
+	assert_in_range(rig.record.jobs[JOB_FLUSH], 5, 6);
+}
+
+static void flushes_again_for_a_delivery_that_fails_after_the_recovery(void **state)
+{
+	struct queue_stats *queued = start_with_queued_mail();
+
+	(void)state;
+	queued->deferral = DEFERRAL_CONNECTION;
+	rig_pass(20 * MINUTE_MS);
+	home_monitor_recheck(&rig.homes, &rig.ctx, luz.key);
+	rig_pass(10 * SECOND_MS);
+	rig.record.jobs[JOB_FLUSH] = 0;
+	rig_pass(MINUTE_MS);
 	assert_int_equal(rig.record.jobs[JOB_FLUSH], 1);
 }
 
@@ -89,5 +107,6 @@ static void does_not_wait_for_another_friends_changes(void **state)
 UNIT_MAIN(RIG_TEST(flushes_a_members_domains_when_its_home_is_back),
         RIG_TEST(endless_refresh_requests_cause_few_flushes),
         RIG_TEST(flushes_mail_that_met_an_outage_between_two_probes),
+        RIG_TEST(flushes_again_for_a_delivery_that_fails_after_the_recovery),
         RIG_TEST(waits_until_the_maps_have_the_new_next_hop),
         RIG_TEST(does_not_wait_for_another_friends_changes))

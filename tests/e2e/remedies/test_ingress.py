@@ -51,7 +51,8 @@ def test_the_routing_rule_is_lost(luz, operator):
 
 @pytest.mark.remedy("ingress_down", "doctor:ingress_port_in_use")
 def test_another_program_has_the_port(luz, operator):
-    listen = f"import socket, time; server = socket.create_server(('{luz.vpn}', 2525)); time.sleep(9999)"
+    """It hangs up at once, so that no delivery waits for a timeout."""
+    listen = f"import socket; s = socket.create_server(('{luz.vpn}', 2525))\nwhile True: s.accept()"
     luz.sh(f'systemctl stop {INGRESS}; setsid /usr/bin/python3 -c "{listen}" </dev/null >/dev/null 2>&1 &')
     wait_until("the other program listens", lambda: luz.sh("ss -Hlnt 'sport = :2525'"))
     luz.sh(f"systemctl start {INGRESS}")
