@@ -291,6 +291,15 @@ static bool is_run_by(const struct name_server *server, const uint8_t key[KEY_SI
 	return memcmp(server->key, key, KEY_SIZE) == 0;
 }
 
+/* A server that has never answered has named no key, so its address counts too. */
+static bool is_own_name_server(const struct survey *survey, const struct name_server *server)
+{
+	const struct address *own = &survey->settings->public4;
+
+	return is_run_by(server, survey->ctx->key) ||
+	       (survey->settings->publish && own->length > 0 && address_compare(&server->address, own) == 0);
+}
+
 static void check_own_name_server(struct survey *survey)
 {
 	const struct delegation *delegation = survey->inputs->delegation;
@@ -299,9 +308,9 @@ static void check_own_name_server(struct survey *survey)
 
 	for (unsigned i = 0; i < delegation->count; i++) {
 		const struct name_server *server = &delegation->list[i];
-		bool is_ours = is_run_by(server, survey->ctx->key);
+		bool is_ours = is_own_name_server(survey, server);
 
-		is_delegated |= is_ours || address_compare(&server->address, &survey->settings->public4) == 0;
+		is_delegated |= is_ours;
 		is_down |= is_ours && !server->is_authoritative;
 	}
 	/* A name server that is down transfers nothing either; FINDING_OWN_NS_DOWN covers that. */
@@ -358,7 +367,7 @@ static void check_name_server(struct survey *survey, const struct name_server *s
 			add_name_server(survey, FINDING_NS_STALE, server)->since_ms = server->stale_ms;
 		else if (publisher != NULL && is_silent(survey, publisher))
 			add_name_server(survey, FINDING_PUBLISHER_SILENT, server);
-	} else if (is_run_by(server, survey->ctx->key)) {
+	} else if (is_own_name_server(survey, server)) {
 		add_name_server(survey, FINDING_OWN_NS_DOWN, server);
 	} else if (has_others) {
 		bool is_abandoned = publisher != NULL && has_left(survey, publisher);
