@@ -7,8 +7,10 @@
 
 #include "cli/config_edit.h"
 #include "cli/control_client.h"
+#include "cli/queue_client.h"
 #include "cli/render/text.h"
 #include "cli/vpn.h"
+#include "proto/wire/canary.h"
 #include "store/identity.h"
 
 /* Removes the quota that names a member. Returns true if there was one. */
@@ -60,20 +62,45 @@ static bool is_routed_to(const json_t *routes, const char *domain, const uint8_t
 	return false;
 }
 
-/* Returns true if meshd knows of mail that is queued here for a member, or there for us. */
-static bool has_queued_mail(const struct cli *cli, const uint8_t key[KEY_SIZE])
+/* Tests whether an entry of the queue has more than canaries, as far as its messages are known. */
+static bool has_real_mail(const json_t *entry)
 {
-	json_t *queue, *routes;
-	bool is_found = false;
+	static const char canary[] = CANARY_LOCAL_PART "@";
+	const json_t *messages = json_object_get(entry, "messages");
+	long long count = field_integer(entry, "count");
 
-	client_call(cli, "queue", 0, NULL, &queue);
-	client_call(cli, "routes", 0, NULL, &routes);
+	for (size_t i = 0; i < json_array_size(messages); i++)
+		count -= strncmp(field_text(json_array_get(messages, i), "recipient"), canary,
+		                 sizeof canary - 1) == 0;
+	return count > 0;
+}
+
+static bool has_mail_of(const json_t *queue, const json_t *routes, const uint8_t key[KEY_SIZE])
+{
 	for (size_t i = 0; i < json_array_size(queue); i++) {
 		const json_t *entry = json_array_get(queue, i), *relay = field_object(entry, "relay");
 
-		is_found |= relay != NULL ? has_key(relay, key)
-		                          : is_routed_to(routes, field_text(entry, "domain"), key);
+		if (has_real_mail(entry) &&
+		        (relay != NULL ? has_key(relay, key)
+		                       : is_routed_to(routes, field_text(entry, "domain"), key)))
+			return true;
 	}
+	return false;
+}
+
+/* Returns true if meshd knows of mail that is queued here for a member, or there for us. */
+static bool has_queued_mail(const struct cli *cli, const uint8_t key[KEY_SIZE])
+{
+	json_t *queue, *routes, *listings = NULL;
+	bool is_found;
+
+	client_call(cli, "queue", 0, NULL, &queue);
+	client_call(cli, "routes", 0, NULL, &routes);
+	/* The summary is up to a minute old, and may have caught a message on its way through. */
+	if (has_mail_of(queue, routes, key) && queue_client_ask(cli, NULL, &listings) == EXIT_OK)
+		queue_summary_merge(queue, listings);
+	is_found = has_mail_of(queue, routes, key);
+	json_decref(listings);
 	json_decref(queue);
 	json_decref(routes);
 	return is_found;
