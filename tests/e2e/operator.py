@@ -34,6 +34,9 @@ DOCTOR_PAUSE_SECONDS = 8
 # True of a small test community even when all is well.
 TOLERATED = {"single_name_server", "single_path_to_publishers", "no_domains", "port25_pending"}
 
+# These outlast the repair of another fault until the next canary. Unless expected, they must end unaided.
+_AFTEREFFECTS = {"relay_fails", "canaries_fail_here"}
+
 # Whose machines a remedy means where it gives no name.
 _ADDRESSEES = {
     "ask a friend": ["rosa"],
@@ -125,6 +128,9 @@ class Operator:
         self._check_count, self._next_check = self._check_count + 1, time.monotonic() + pause
         return True
 
+    def _calls_for_action(self, finding):
+        return finding.remedy and finding.code not in _AFTEREFFECTS - set(self._expected)
+
     def _is_new(self, finding):
         """A remedy takes a moment, so a finding that has been followed may still be shown."""
         return all((each.code, each.remedy) != (finding.code, finding.remedy) for each in self._followed)
@@ -143,7 +149,7 @@ class Operator:
             problems = self._problems(name, tolerated)
             if problems and self._check_if_due(name):
                 problems = self._problems(name, tolerated)
-            first = next((finding for finding in problems if finding.remedy), None)
+            first = next(filter(self._calls_for_action, problems), None)
             if first and self._is_new(first) and time.monotonic() >= self._next_remedy:
                 self._follow(name, first)
             assert not problems, problems
@@ -231,7 +237,7 @@ class Operator:
 
     def _friends_problems(self, name):
         """Returns the findings of a friend's status that the test expects; if there are none, all of them."""
-        problems = [each for each in self._problems(name, TOLERATED) if each.remedy]
+        problems = [each for each in self._problems(name, TOLERATED) if self._calls_for_action(each)]
         return [each for each in problems if each.code in self._expected] or problems
 
     def _follow_first(self, name, findings):
