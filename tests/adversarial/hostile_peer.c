@@ -121,10 +121,16 @@ static bool open_session(const struct address *from, const struct address *to)
 
 /* --- sybil --- */
 
+/* The beacon says that all friends are heard, so that no invented member is cut off (SPEC 7.9). */
 static void sign_documents(struct actor *actor, struct card *card)
 {
-	struct beacon beacon = {.key = actor->key, .mail_up = true};
+	uint8_t heard[1 + INVENTED_MAX][HEARD_SIZE] = {{0}};
+	size_t count = card->friends.length / KEY_SIZE;
+	struct beacon beacon = {
+	        .key = actor->key, .mail_up = true, .heard = bytes_of(heard, count * HEARD_SIZE)};
 
+	for (size_t i = 0; i < count; i++)
+		memcpy(heard[i], card->friends.data + i * KEY_SIZE, HEARD_SIZE);
 	actor->seq = ((uint64_t)time(NULL) + 1) * 1000; /* newer than the real member's last ones */
 	card->key = actor->key;
 	card->seq = beacon.seq = actor->seq;

@@ -88,7 +88,8 @@ def table_files(machine):
 def test_root_follows_no_link_in_the_state_directory(rosa, target_stays_unchanged):
     files = table_files(rosa)
     assert "transport.lmdb" in files
-    for links in ({"tables": TARGET}, {f"tables/{name}": f"{TARGET}/secret" for name in files}):
+    paths = ("audit", *(f"tables/{name}" for name in files))
+    for links in ({"tables": TARGET}, dict.fromkeys(paths, f"{TARGET}/secret")):
         plant_links(rosa, links)
         rosa.sh("meshctl setup relay --yes; meshctl doctor", check=False)
         rosa.sh("for action in hold release flush; do meshctl queue $action luz.test; done", check=False)
