@@ -13,7 +13,7 @@ from tests.support import sandbox
 from tests.support.browser import Browser
 from tests.support.build import SOURCE, Build
 from tests.support.community import Community
-from tests.support.world import NET, PUBLIC_NETWORK
+from tests.support.world import NET
 
 BOLD, DIM, GREEN, PLAIN = ("\033[1m", "\033[2m", "\033[32m", "\033[0m") if sys.stdout.isatty() else ("",) * 4
 SHOWN_WITH_OUTPUT = ("meshctl status", "meshctl check", "meshctl queue", "meshctl quarantine list")
@@ -21,7 +21,7 @@ LONG_WORD = 60  # such as a key line; its middle is left out
 
 
 def show_command(name, line, output):
-    words = line.replace(f" --test-networks {PUBLIC_NETWORK}", "").split()
+    words = line.partition(" --test-networks ")[0].split()
     line = " ".join(word if len(word) < LONG_WORD else f"{word[:30]}...{word[-8:]}" for word in words)
     print(f"  {BOLD}{name}#{PLAIN} {line}")
     if line in (*SHOWN_WITH_OUTPUT, "meshctl dnssec", scenario.VERIFIED):

@@ -256,8 +256,8 @@ def paz_restores_her_backup(community):
 
 
 def rosa_leaves_dns(community):
-    """Five minutes after her last beacon, rosa's address is withdrawn. Still no message is lost."""
-    community.wait_for_relays("luz", ["ana", "paz"], seconds=300 + SECONDS)
+    """About a minute after her friends last heard her, rosa's address is withdrawn. No message is lost."""
+    community.wait_for_relays("luz", ["ana", "paz"])
     community.mail.deliver(f"marta@{EVA}", f"marta@{LUZ}")
     nothing_was_lost(community)
 
