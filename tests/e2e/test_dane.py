@@ -106,8 +106,14 @@ def expire_caches(c):
 
 
 def retry_and_wait(c, numbers):
+    def is_flushed():
+        """An attempt that was under way during the last flush has used the old answers."""
+        c.external.sh("postqueue -f")
+        return not c.external.sh("postqueue -j")
+
     expire_caches(c)
     c.exim.sh("exim4 -qff")
+    wait_until("Postfix has delivered its queue", is_flushed, interval=2)
     c.mail.wait(numbers)
 
 
