@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "proto/jobs.h"
 #include "proto/util/alloc.h"
 
 void domain_audit_fini(struct domain_audit *audit)

@@ -6,12 +6,10 @@
 #pragma once
 
 #include "proto/dnssec_jobs.h"
-#include "proto/types/domain.h"
+#include "proto/types/mx_record.h"
 #include "proto/util/reason.h"
 
 enum { AUDIT_HOSTS_MAX = 16 }; /* MX hosts that are tested; senders try far fewer */
-
-struct mx_record;
 
 /* What one name server of the domain answers. */
 struct audited_server {

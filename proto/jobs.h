@@ -20,6 +20,7 @@
 #include "proto/dnssec_jobs.h"
 #include "proto/domain_audit_job.h"
 #include "proto/ingress_status.h"
+#include "proto/types/mx_record.h"
 #include "proto/util/reason.h"
 #include "proto/wire/card.h"
 #include "proto/wire/defect.h"
@@ -71,12 +72,6 @@ struct domain_list {
 /* --- JOB_MX_LOOKUP --- */
 
 enum { MX_RECORDS_MAX = 64 }; /* a larger RRset fails the lookup: a part of it could name another owner */
-
-struct mx_record {
-	uint16_t preference;
-	/* Lower case, no final dot, printable, no blank. May fail domain_check(): "." is a null MX. */
-	char host[DOMAIN_LENGTH_MAX + 1];
-};
 
 enum mx_lookup_status {
 	MX_LOOKUP_OK,        /* two name servers, or the only one, gave `records` */

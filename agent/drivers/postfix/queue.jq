@@ -64,7 +64,8 @@ def deferral:
 	| . as $message
 	| reduce .recipients[] as $recipient ({};
 		($recipient.address | domain_of
-			| if ($is_wanted[.] | not) and IN($local_names[]) then $first_domain else . end) as $domain
+			| if ($is_wanted[.] | not) and IN($local_names[]) then $first_domain else . end
+		) as $domain
 		| if $is_wanted[$domain] then .[$domain] = ($recipient.delay_reason // .[$domain])
 		elif $recipient.delay_reason | is_unconnected then .[""] = $recipient.delay_reason
 		else .

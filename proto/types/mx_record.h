@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * An MX record, as a name server has given it (RFC 1035 3.3.9).
+ */
+#pragma once
+
+#include <stdint.h>
+
+#include "proto/types/domain.h"
+
+struct mx_record {
+	uint16_t preference;
+	/* Lower case, no final dot, printable, no blank. May fail domain_check(): "." is a null MX. */
+	char host[DOMAIN_LENGTH_MAX + 1];
+};
