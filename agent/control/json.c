@@ -465,6 +465,7 @@ static void add_relay_host(json_t *object, const struct settings *settings, cons
 static json_t *relay_path_object(
         const struct core *core, const struct node_view *node, const struct relay_health *relay)
 {
+	INVARIANT(relay->relay != NULL);
 	json_t *object = key_reference(core, relay->relay->key);
 
 	add_relay_host(object, node->settings, relay->relay);

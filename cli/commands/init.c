@@ -115,7 +115,7 @@ static enum exit_status take_option(
 }
 
 /* An option for each setting, with "-" for "_", --yes and --vpn. getopt_long() returns these codes. */
-enum { OPTION_YES = 'y', OPTION_VPN = 256, OPTION_FIRST_SETTING };
+enum { OPTION_YES = 'y', OPTION_VPN = 256, OPTION_FIRST_SETTING = OPTION_VPN + 1 };
 
 struct option_table {
 	char names[SETTINGS_MAX][SETTING_NAME_SIZE];

@@ -464,7 +464,10 @@ static void add_name_servers(struct builder *builder)
 
 static void add_dnskey(struct builder *builder, const uint8_t dnskey[DNSKEY_SIZE])
 {
-	memcpy(add_record(builder, builder->pool, ZONE_DNSKEY)->dnskey, dnskey, DNSKEY_SIZE);
+	struct zone_record *record = add_record(builder, builder->pool, ZONE_DNSKEY);
+
+	if (record != NULL)
+		memcpy(record->dnskey, dnskey, DNSKEY_SIZE);
 }
 
 static void add_dnskeys(struct builder *builder)
