@@ -38,11 +38,11 @@ simulator = executable('simulator',
 
 test('simulator-smoke', simulator, args: ['--seeds', '3', '--days', '0.1'], suite: 'unit', timeout: 120)
 
-# Each campaign runs two seeds at a time. Together they take about six CPU-minutes at -O2.
+# Each campaign runs two seeds at a time. They are short, to fit into dev/check; dev/simulate runs more.
 foreach name, args : {
-  'long': ['--first-seed', '1', '--seeds', '12', '--days', '1'],
-  'short': ['--first-seed', '101', '--seeds', '80', '--days', '0.25'],
-  'byzantine': ['--first-seed', '301', '--seeds', '58', '--days', '0.25', '--byzantine'],
+  'long': ['--first-seed', '1', '--seeds', '6', '--days', '1'],
+  'short': ['--first-seed', '101', '--seeds', '40', '--days', '0.25'],
+  'byzantine': ['--first-seed', '301', '--seeds', '30', '--days', '0.25', '--byzantine'],
 }
   test('simulator-' + name, simulator, args: args, suite: 'simulation', is_parallel: false, timeout: 600)
 endforeach
