@@ -11,6 +11,8 @@ rm -f /etc/apt/apt.conf.d/docker-clean # copied from a host that is a container;
 apt-get -qq update
 apt-get -qq -y --no-install-recommends install systemd-sysv iproute2 procps postfix >/dev/null
 rm /usr/sbin/policy-rc.d
+# The first boot would enable it, and wg-quick would wait two minutes for links that it does not manage.
+ln -sf /dev/null /etc/systemd/system/systemd-networkd-wait-online.service
 apt-get -qq -y --download-only install /root/meshd_*.deb nsd postfix-lmdb >/dev/null
 apt-get -qq -y --download-only --no-install-recommends install \
 	nftables tinc wireguard-tools wireguard-go >/dev/null
