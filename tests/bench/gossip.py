@@ -117,7 +117,7 @@ def spread_ms(capture, count, sizes, change):
     return float("inf")
 
 
-def measure(capture, pids, sizes, change):
+def measure(capture, pids, sizes, change, idle_seconds=IDLE_SECONDS, changes=CHANGES):
     """Returns the FIGURES. It first waits until a change reaches all processes."""
     count = len(pids)
     for _ in range(30):
@@ -127,19 +127,19 @@ def measure(capture, pids, sizes, change):
 
     capture.read()
     cpu_before = cpu_seconds(*pids)
-    time.sleep(IDLE_SECONDS)
-    idle_load = (cpu_seconds(*pids) - cpu_before) / IDLE_SECONDS / count
-    idle_traffic = sum(size for _, _, size in capture.read()) / IDLE_SECONDS / count
+    time.sleep(idle_seconds)
+    idle_load = (cpu_seconds(*pids) - cpu_before) / idle_seconds / count
+    idle_traffic = sum(size for _, _, size in capture.read()) / idle_seconds / count
 
     cpu_before, began, spreads = cpu_seconds(*pids), time.monotonic(), []
-    for _ in range(CHANGES):
+    for _ in range(changes):
         spreads.append(spread_ms(capture, count, sizes, change))
         time.sleep(0.5)
     busy_seconds = (cpu_seconds(*pids) - cpu_before) / count - idle_load * (time.monotonic() - began)
     return (
         statistics.median(spreads),
         max(spreads),
-        1000 * busy_seconds / CHANGES,
+        1000 * busy_seconds / changes,
         idle_traffic,
         100 * idle_load,
         statistics.mean(map(private_mib, pids)),
@@ -240,7 +240,7 @@ def measure_serf(count, capture):
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
 
     with running(map(serf_command, range(count))) as pids:
-        return measure(capture, pids, range(400, 65535), change)
+        return measure(capture, pids, range(400, 65535), change, idle_seconds=5, changes=5)
 
 
 def run(build):

@@ -7,6 +7,7 @@ hours apart, so the idle costs are those of its core in virtual time (idle_bench
 
 import itertools
 import json
+import resource
 import shutil
 import statistics
 import time
@@ -22,13 +23,15 @@ from tests.support.world import NET, POOL
 
 SIZES = (10, 100, 1000)
 MESHD, XFR_PORT, HOUR_SECONDS = f"meshd@{NET}", 42, 3600
+CORE_ALONE = "of that in the core"  # for information: see doc/performance.md
 
 
-def idle_costs(build, size):
+def idle_costs(build, size, job_ms):
     hour = json.loads(sandbox.run(build.path("tests/bench/idle_bench"), str(size)).stdout)
     return {
         "idle traffic from each friend, B/s": hour["received_bytes"] / HOUR_SECONDS,
-        "idle processor time of the core, ms an hour": hour["cpu_ms"],
+        "idle processor time, ms an hour": hour["cpu_ms"] + hour["jobs"] * job_ms,
+        CORE_ALONE: hour["cpu_ms"],
         "probes and other jobs an hour": hour["jobs"],
     }
 
@@ -55,6 +58,13 @@ class Publisher:
     def count_records(self):
         transfer = self.ana.sh(f"dig +noall +answer @127.0.0.1 -p {XFR_PORT} {POOL} AXFR", check=False)
         return len(transfer.splitlines())
+
+    def job_ms(self, count=20):
+        """Returns the processor time of the cheapest job: that of starting its process."""
+        before = resource.getrusage(resource.RUSAGE_CHILDREN)
+        self.ana.sh(f"for i in $(seq {count}); do meshd --net {NET} --job ingress-status; done", check=False)
+        after = resource.getrusage(resource.RUSAGE_CHILDREN)
+        return 1000 * (after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime) / count
 
     def load(self, size):
         state_db = f"{sandbox.SCRATCH}/state-{size}.db"
@@ -90,7 +100,9 @@ class Publisher:
 def run(build):
     """Each figure is the growth from 100 to 1,000 members. Its note has the values."""
     publisher = Publisher(build)
-    costs = [{**publisher.costs(size), **idle_costs(build, size)} for size in SIZES]
+    job_ms = publisher.job_ms()
+    costs = [{**publisher.costs(size), **idle_costs(build, size, job_ms)} for size in SIZES]
     for name in costs[0]:
         values = [cost[name] for cost in costs]
-        yield Figure(name, values[2] / values[1], "times", at_most=10, note=" / ".join(map(number, values)))
+        limit = None if name == CORE_ALONE else 10
+        yield Figure(name, values[2] / values[1], "times", limit, note=" / ".join(map(number, values)))

@@ -47,6 +47,20 @@ def seconds_until(predicate, limit_seconds, interval=0.05):
     return time.monotonic() - began
 
 
+def wait_until_idle(limit_seconds=15):
+    """Waits until the processors have had little to do for half a second."""
+
+    def idle_seconds():
+        return float(Path("/proc/uptime").read_text().split()[1])
+
+    def is_idle():
+        before = idle_seconds()
+        time.sleep(0.5)
+        return idle_seconds() - before > 0.4 * os.cpu_count()
+
+    seconds_until(is_idle, limit_seconds, interval=0)
+
+
 def cpu_seconds(*pids):
     """Returns the CPU time of the processes together. The clock ids are those of clock_getcpuclockid(3)."""
     return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
@@ -63,6 +77,12 @@ def memory_mib(pid, field):
     return next(int(line.split()[1]) for line in lines if line.startswith(f"{field}:")) / 1024
 
 
+def enable_tls(machine):
+    """Gives Postfix a certificate and TLS settings, as its package does."""
+    machine.sh("make-ssl-cert generate-default-snakeoil")
+    machine.sh("cd /etc/postfix; cat /usr/share/postfix/main.cf.tls >>main.cf; touch -d -9sec main.cf")
+
+
 class Lab(Community):
     """Has ana, and the members in `names`. Returns when each home gets mail through all its relays."""
 
@@ -76,8 +96,7 @@ class Lab(Community):
             self.join(name, RELAYS[name], f"--public-address 203.0.113.{RELAYS[name]}", options)
         for name in homes:
             self.join(name, HOMES[name], "--relay no --publish no")
-        for name in self.members:  # as the package does
-            self[name].sh("grep ^smtp_tls_session /usr/share/postfix/main.cf.tls >>/etc/postfix/main.cf")
+        in_parallel(enable_tls, list(self.members.values()))
         for name in ("ana", *homes):
             self.host_domains(name, f"{name}.example")
         in_parallel(self.setup_relay, self.relays)

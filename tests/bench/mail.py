@@ -13,7 +13,7 @@ import time
 from typing import Callable, NamedTuple
 
 from tests.bench import core
-from tests.bench.lab import Lab, cpu_seconds, in_parallel, memory_mib, seconds_until
+from tests.bench.lab import Lab, cpu_seconds, in_parallel, memory_mib, seconds_until, wait_until_idle
 from tests.bench.report import Figure, number
 from tests.support import sandbox
 from tests.support.community import INGRESS, UNITS
@@ -66,7 +66,7 @@ def relayed_mail(lab):
     before = cpu_seconds(lab.pid("luz"))
     shared = compare(lab, "ana", "luz", ROUNDS)
     ingress_ms = 1000 * (cpu_seconds(lab.pid("luz")) - before) / (BATCH * ROUNDS)
-    apart = compare(lab, "ana", "luz", ROUNDS, lambda: lab.as_if_elsewhere("luz"))
+    apart = compare(lab, "ana", "luz", 3, lambda: lab.as_if_elsewhere("luz"))
     yield ratio("a relay accepts 300 messages, against the direct way", apart, "accepted", 1.5)
     yield ratio("the same while the home competes for the relay's processors", shared, "accepted", None)
     yield ratio("all 300 are in the mailbox, against the direct way", shared, "delivered", 3)
@@ -273,6 +273,7 @@ def run(build, only):
     lab = Lab(build, {member for row in rows for member in row.members.split()})
     for row in rows:
         if not row.mostly_waits:
+            wait_until_idle()
             yield from row.measure(lab)
     for figures in in_parallel(lambda row: list(row.measure(lab)), [row for row in rows if row.mostly_waits]):
         yield from figures
