@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "tests/unit/unit.h"
 
+#include "proto/util/assert.h"
 #include "tests/unit/cluster.h"
 
 static struct queued_message queued[] = {
@@ -14,7 +15,7 @@ static uint32_t ask(enum node_index node)
 	return core_query_queues(cluster.nodes[node].core, cluster.now, "");
 }
 
-static const struct queue_answer *answer_of(enum node_index node, uint32_t id, enum node_index relay)
+static const struct queue_answer *find_answer(enum node_index node, uint32_t id, enum node_index relay)
 {
 	const struct queue_query *query = core_view_queue_query(cluster.nodes[node].core, id);
 
@@ -23,6 +24,14 @@ static const struct queue_answer *answer_of(enum node_index node, uint32_t id, e
 			return &query->answers[i];
 	}
 	return NULL;
+}
+
+static const struct queue_answer *answer_of(enum node_index node, uint32_t id, enum node_index relay)
+{
+	const struct queue_answer *answer = find_answer(node, id, relay);
+
+	INVARIANT(answer != NULL);
+	return answer;
 }
 
 static void a_member_learns_only_of_its_own_domains(void **state)
