@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "cli/control_client.h"
-#include "cli/queue_client.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/messages.h"
 #include "cli/render/text.h"
@@ -72,21 +71,6 @@ enum exit_status command_members(struct cli *cli)
 enum exit_status command_route_list(struct cli *cli)
 {
 	return query(cli, "routes", render_routes);
-}
-
-enum exit_status command_queue_list(struct cli *cli)
-{
-	json_t *queues = NULL, *summary;
-	enum exit_status status = queue_client_ask(cli, NULL, &queues);
-
-	if (status == EXIT_OK)
-		status = query_fetch(cli, "queue", 0, NULL, &summary);
-	if (status == EXIT_OK) {
-		queue_summary_merge(summary, queues);
-		query_print(cli, render_queue, summary);
-	}
-	json_decref(queues);
-	return status;
 }
 
 enum exit_status command_log(struct cli *cli)

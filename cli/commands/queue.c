@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl queue hold|release|flush NAME`: acts on the mail that is queued for a member or a domain.
+ * `meshctl queue`: lists queued mail, and holds, releases or flushes that of a member or a domain.
  */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "cli/commands/query.h"
 #include "cli/config_edit.h"
 #include "cli/control_client.h"
+#include "cli/queue_client.h"
 #include "cli/render/text.h"
 #include "cli/script.h"
 #include "proto/util/assert.h"
@@ -124,6 +126,21 @@ static enum exit_status release(const struct cli *cli, char *name)
 		return run_queue_action(cli, "release", name);
 	print(_("Done. The mail that is queued for %s is being delivered.\n"), name);
 	return EXIT_OK;
+}
+
+enum exit_status command_queue_list(struct cli *cli)
+{
+	json_t *queues = NULL, *summary;
+	enum exit_status status = queue_client_ask(cli, NULL, &queues);
+
+	if (status == EXIT_OK)
+		status = query_fetch(cli, "queue", 0, NULL, &summary);
+	if (status == EXIT_OK) {
+		queue_summary_merge(summary, queues);
+		query_print(cli, render_queue, summary);
+	}
+	json_decref(queues);
+	return status;
 }
 
 enum exit_status command_queue_hold(struct cli *cli)
