@@ -264,12 +264,20 @@ static bool must_relay(const struct world *world, const struct node *relay, cons
 	       member->setup_steps_left == 0 && changed_ms < world->now_ms - RECOVERY_MS;
 }
 
+/* Returns true if `relay` defers the domain's mail, although its VPN to the home carries packets. */
+static bool defers_needlessly(struct world *world, struct node *relay, const struct domain *domain)
+{
+	bool is_silent = max_ms(relay->silent_until_ms, domain->home->silent_until_ms) > world->now_ms;
+
+	return mta_defers(world, relay, domain->name) && !is_silent;
+}
+
 static void check_relays_accept(struct world *world, const struct domain *domain)
 {
 	for (unsigned i = 0; i < world->node_count; i++) {
 		struct node *relay = &world->nodes[i];
 
-		if (must_relay(world, relay, domain) && mta_defers(world, relay, domain->name))
+		if (must_relay(world, relay, domain) && defers_needlessly(world, relay, domain))
 			violation(world,
 			        "mail is stopped: the honest relay %s defers mail for %s, whose home has %u "
 			        "Byzantine friends",
@@ -655,7 +663,7 @@ static void check_newcomer_relay(struct world *world, const struct domain *domai
 {
 	const struct node *member = domain->home;
 
-	if (mta_defers(world, relay, domain->name))
+	if (defers_needlessly(world, relay, domain))
 		violation(world, "%s defers mail for %s, whose setup is complete", relay->name, domain->name);
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
 		const struct node *publisher = &world->nodes[i];
