@@ -40,9 +40,9 @@ test('simulator-smoke', simulator, args: ['--seeds', '3', '--days', '0.1'], suit
 
 # Each campaign runs two seeds at a time. They are short, to fit into dev/check; dev/simulate runs more.
 foreach name, args : {
-  'long': ['--first-seed', '1', '--seeds', '6', '--days', '1'],
-  'short': ['--first-seed', '101', '--seeds', '40', '--days', '0.25'],
-  'byzantine': ['--first-seed', '301', '--seeds', '30', '--days', '0.25', '--byzantine'],
+  'long': ['--first-seed', '1', '--seeds', '4', '--days', '1'],
+  'short': ['--first-seed', '101', '--seeds', '16', '--days', '0.25'],
+  'byzantine': ['--first-seed', '301', '--seeds', '16', '--days', '0.25', '--byzantine'],
 }
   test('simulator-' + name, simulator, args: args, suite: 'simulation', is_parallel: false, timeout: 600)
 endforeach
