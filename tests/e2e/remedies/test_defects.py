@@ -175,6 +175,7 @@ def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(co
     community.configure("rosa", "alert_to", EXTERNAL_SENDER)
     rosa.sh("systemctl stop postfix")
     clock = Clock(rosa)
+    community.wait_for_finding("rosa", "relay_mta_down")  # before clock_skew, which would name a joint alert
     (alert,) = clock.skip_until(
         "the alert arrives", lambda: mail_with(community, r"^\[ALERT relay_mta_down]")
     )
