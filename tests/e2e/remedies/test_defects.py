@@ -192,7 +192,8 @@ def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(co
     clock.skip_until(
         "the command hears of the end", lambda: "RESOLVED" in rosa.sh("cat /tmp/alerts", check=False)
     )
-    assert rosa.read("/tmp/alerts").startswith("topic [RESOLVED ")
+    calls = rosa.read("/tmp/alerts")
+    assert re.search(r"(?m)^topic \[RESOLVED ", calls) and "[ALERT relay_mta_down" not in calls
     community.configure("rosa", "alert_command", None)
     rosa.sh(f"systemctl restart meshd@{NET}")
 
