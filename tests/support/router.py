@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A home router with NAT, between one machine and the World's Internet."""
 
+import itertools
 import subprocess
 
 from tests.support import sandbox
@@ -9,14 +10,16 @@ from tests.support.world import add_address, attach
 _GATEWAY, _INSIDE = "192.168.1.1", "192.168.1.2"
 _RULES = f"""table ip router {{
     set forwarded {{ type inet_service; }}
+    chain track {{ type filter hook prerouting priority raw; }}
     chain prerouting {{
         type nat hook prerouting priority dstnat;
-        iifname wan meta l4proto {{ tcp, udp }} th dport @forwarded dnat to {_INSIDE}
+        iifname wan fib daddr type local meta l4proto {{ tcp, udp }} th dport @forwarded dnat to {_INSIDE}
     }}
     chain postrouting {{ type nat hook postrouting priority srcnat; oifname wan masquerade; }}
     chain input {{ type filter hook input priority filter; iifname wan meta l4proto {{ tcp, udp }} drop; }}
 }}
 """
+_zones = itertools.count(1)
 
 
 class Router:
@@ -46,7 +49,12 @@ class Router:
         self.run("nft", f"add element ip router forwarded {{ {', '.join(map(str, ports))} }}")
 
     def change_address(self, address):
-        """Replaces the public address, as a provider does. The kernel forgets the connections through it."""
+        """Replaces the public address, as a provider does, and forgets all connections.
+
+        Linux forgets only those that began inside, and would answer the others from the old address. A new
+        conntrack zone hides them all.
+        """
         self.run("ip", "address", "flush", "dev", "wan")
+        self.run("nft", f"flush chain ip router track; add rule ip router track ct zone set {next(_zones)}")
         add_address(self, "wan", address)
         self._machine.public = address
