@@ -67,6 +67,12 @@ def test_a_friend_has_a_new_vpn_address(community, operator):
 @pytest.mark.remedy("mx_old_server")
 def test_the_server_was_stolen(community, operator):
     """luz starts again with a new key, as the README says. ana has blocked the old one, rosa not yet."""
+
+    def outwait_the_old_mx(_):
+        """Until its TTL ends, senders hand mail to the old server's relays."""
+        record = f"10 {community.mx('luz')}."
+        wait_until("senders see the new MX", lambda: community.dig(LUZ, "MX") == [record], interval=1)
+
     members = community.members
     community.join("new", 32, "--relay no --publish no --name luz")
     members["thief"], members["luz"] = members["luz"], members.pop("new")
@@ -75,4 +81,5 @@ def test_the_server_was_stolen(community, operator):
     community.befriend("luz", "ana")
     community.type("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes")
     community["thief"].sh("systemctl stop postfix")
+    operator.by_hand("mx_old_server", outwait_the_old_mx)
     operator.repair("luz")
