@@ -117,6 +117,12 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
 @pytest.mark.remedy("setting_missing", "relay_setting_missing")
 def test_an_upgrade_rewrites_main_cf_and_queued_mail_survives(community):
     luz, rosa = community["luz"], community["rosa"]
+    wait_until(  # or her Postfix would follow the MX, and hand the mail to ana
+        "the resolver has rosa as a relay of luz",
+        lambda: rosa.public in community.dig(community.mx("luz"), "A"),
+        SECONDS,
+        interval=1,
+    )
     luz.sh(f"systemctl stop {INGRESS}")
     queue_at(community, "rosa")
     unconfigured = re.sub(r"(?m)^virtual_.*\n", "", luz.read("/etc/postfix/main.cf")).replace("luz", "rosa")
