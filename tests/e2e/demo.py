@@ -7,6 +7,7 @@ import inspect
 import sys
 import textwrap
 import time
+import traceback
 
 from tests.e2e import scenario
 from tests.support import sandbox
@@ -79,8 +80,8 @@ def main():
         step_began = time.monotonic()
         try:
             step(community)
-        except Exception as error:
-            print(f"\n{community.diagnostics()}\nThis step has failed: {error}")
+        except Exception:
+            print(f"\n{community.diagnostics()}\nThis step has failed:\n{traceback.format_exc()}")
             return 1
         print(f"  {DIM}({time.monotonic() - step_began:.0f} s){PLAIN}")
     show_deliveries(community.mail)

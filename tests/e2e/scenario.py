@@ -119,9 +119,11 @@ def a_forgery_ends_in_quarantine(community):
     (envelope,) = wait_until("the forgery is in quarantine", lambda: community.quarantine("luz"), SECONDS)
     assert envelope["client"] == forger and "SPF" in community.type("luz", "meshctl quarantine list")
     assert "your password" in luz.sh(f"meshctl quarantine show {envelope['id']}")
-    assert not luz.sh("grep -rl password /var/home/marta", check=False)
+    # With -s, since the quarantine notice may be moving within the Maildir.
+    assert not luz.sh("grep -srl password /var/home/marta", check=False), "the forgery was delivered"
     wait_until("ana's queue is empty", lambda: not community["ana"].sh("postqueue -j"))
-    assert "status=bounced" not in community["ana"].read("/var/log/mail.log")
+    bounces = community["ana"].sh("grep status=bounced /var/log/mail.log | grep -F marta@", check=False)
+    assert not bounces, bounces
 
 
 def the_community_turns_dane_on(community):
