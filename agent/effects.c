@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/effects.h"
 
-#include "agent/jobs/codec.h"
+#include "agent/jobs/codec/codec.h"
 #include "agent/jobs/pool.h"
 #include "agent/net/path_watch.h"
 #include "agent/net/transport.h"

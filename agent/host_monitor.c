@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "agent/jobs/smtp_client.h"
+#include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
 #include "agent/net/transport.h"

@@ -15,14 +15,14 @@
 #include "proto/membership/trust_graph.h"
 #include "proto/peer/liveness.h"
 #include "proto/pool/zone_publisher.h"
-#include "proto/relay/absence_notice.h"
-#include "proto/relay/local_recipients.h"
 #include "proto/relay/outbound_policy.h"
 #include "proto/relay/queue_flush.h"
-#include "proto/relay/queue_query.h"
-#include "proto/relay/recipient_maps.h"
-#include "proto/relay/relay_reporter.h"
-#include "proto/relay/relay_status.h"
+#include "proto/reports/absence_notice.h"
+#include "proto/reports/local_recipients.h"
+#include "proto/reports/queue_query.h"
+#include "proto/reports/recipient_maps.h"
+#include "proto/reports/relay_reporter.h"
+#include "proto/reports/relay_status.h"
 
 enum { CORE_MODULES_MAX = 48 };
 

@@ -13,7 +13,7 @@
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/relay_health.h"
 #include "proto/health/warnings.h"
-#include "proto/relay/queue_query.h"
+#include "proto/reports/queue_query.h"
 
 /* This server as a whole. */
 struct node_view {

@@ -8,7 +8,7 @@
  * agent answers each request exactly once, by core_job_done(). Every job is
  * idempotent, and may fail.
  *
- * Results are validated (agent/jobs/codec.c): domains pass domain_check(), and
+ * Results are validated (agent/jobs/codec/): domains pass domain_check(), and
  * each `reason` is printable ASCII. A reason is text of another party or of a
  * tool. Show it; never decide by it.
  *
@@ -16,10 +16,10 @@
  */
 #pragma once
 
-#include "proto/admitted_relay.h"
-#include "proto/dnssec_jobs.h"
-#include "proto/domain_audit_job.h"
-#include "proto/ingress_status.h"
+#include "proto/jobs/admitted_relay.h"
+#include "proto/jobs/dnssec.h"
+#include "proto/jobs/domain_audit.h"
+#include "proto/jobs/ingress_status.h"
 #include "proto/types/mx_record.h"
 #include "proto/util/reason.h"
 #include "proto/wire/card.h"

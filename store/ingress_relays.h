@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "proto/admitted_relay.h"
+#include "proto/jobs/admitted_relay.h"
 #include "store/paths.h"
 
 /* Replaces the file atomically. Returns false and sets errno. */

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "proto/ingress_status.h"
+#include "proto/jobs/ingress_status.h"
 #include "store/paths.h"
 
 #define INGRESS_STATUS_FILE "status.json"

@@ -24,7 +24,7 @@
 #include "proto/ingress/admission.h"
 #include "proto/ingress/eviction.h"
 #include "proto/ingress/verdict.h"
-#include "proto/ingress_status.h"
+#include "proto/jobs/ingress_status.h"
 #include "store/paths.h"
 
 struct ingress {

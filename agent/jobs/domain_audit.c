@@ -11,12 +11,12 @@
 #include <stdlib.h>
 
 #include "agent/jobs/blocking_io.h"
-#include "agent/jobs/dns_iterator.h"
-#include "agent/jobs/dns_mx.h"
-#include "agent/jobs/dns_rrsig.h"
+#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/dns/mx.h"
+#include "agent/jobs/dns/rrsig.h"
 #include "agent/jobs/job.h"
-#include "agent/jobs/mx_host_probe.h"
 #include "agent/jobs/parallel.h"
+#include "agent/jobs/smtp/mx_host_probe.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/failure.h"

@@ -2,8 +2,7 @@
  *
  * The functions that carry out jobs in a worker process (worker.h). They may block.
  *
- * To add a job: its structs in proto/jobs.h, its formats in codec.c, a function
- * that is declared here, and an entry in the table in worker.c.
+ * CONTRIBUTING.md says how to add a job.
  */
 #pragma once
 
@@ -23,20 +22,20 @@ struct worker {
 typedef void job_fn(
         const struct worker *worker, const struct job_request *request, struct job_result *result);
 
-job_fn job_mx_lookup;         /* dns_mx.c */
+job_fn job_mx_lookup;         /* dns/mx.c */
 job_fn job_domain_audit;      /* domain_audit.c */
-job_fn job_delegation;        /* dns_delegation.c */
-job_fn job_soa_serial;        /* dns_delegation.c */
-job_fn job_pool_dnssec;       /* dns_pool_dnssec.c */
-job_fn job_dane_lookup;       /* dns_dane.c */
-job_fn job_sign_zone;         /* dns_sign.c */
-job_fn job_host_lookup;       /* dns_host.c */
-job_fn job_relay_probe;       /* smtp_probe.c */
-job_fn job_canary;            /* smtp_probe.c */
-job_fn job_home_probe;        /* smtp_probe.c */
-job_fn job_mta_probe;         /* smtp_probe.c */
+job_fn job_delegation;        /* dns/delegation.c */
+job_fn job_soa_serial;        /* dns/delegation.c */
+job_fn job_pool_dnssec;       /* dns/pool_dnssec.c */
+job_fn job_dane_lookup;       /* dns/dane.c */
+job_fn job_sign_zone;         /* dns/sign.c */
+job_fn job_host_lookup;       /* dns/host.c */
+job_fn job_relay_probe;       /* smtp/probes.c */
+job_fn job_canary;            /* smtp/probes.c */
+job_fn job_home_probe;        /* smtp/probes.c */
+job_fn job_mta_probe;         /* smtp/probes.c */
 job_fn job_relay_roster;      /* ingress_files.c */
 job_fn job_ingress_status;    /* ingress_files.c */
-job_fn job_quarantine_notice; /* alert_mail.c */
-job_fn job_alert;             /* alert_mail.c */
-job_fn job_absence_notice;    /* alert_mail.c */
+job_fn job_quarantine_notice; /* smtp/alert_mail.c */
+job_fn job_alert;             /* smtp/alert_mail.c */
+job_fn job_absence_notice;    /* smtp/alert_mail.c */

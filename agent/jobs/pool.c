@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <sys/queue.h>
 
-#include "agent/jobs/codec.h"
+#include "agent/jobs/codec/codec.h"
 #include "agent/jobs/job.h"
 #include "proto/util/alloc.h"
 #include "store/process.h"

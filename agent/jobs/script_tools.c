@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "agent/jobs/dns_iterator.h"
-#include "agent/jobs/fields.h"
-#include "agent/jobs/smtp_client.h"
+#include "agent/jobs/codec/fields.h"
+#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
 
 enum { TXT_TIMEOUT_MS = 15000, TLSA_TIMEOUT_MS = 45000, SMTP_TOOL_TIMEOUT_MS = 45000 };

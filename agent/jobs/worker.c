@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "agent/jobs/codec.h"
+#include "agent/jobs/codec/codec.h"
 #include "agent/jobs/mta_driver.h"
 #include "agent/jobs/script_tools.h"
 #include "agent/state_restore.h"

@@ -4,7 +4,7 @@
  * may block, and where a crash in a parser costs one result and nothing else.
  *
  * The request comes on standard input and the result goes to standard output, in
- * the formats of codec.c. A job that fails prints one line on standard error and
+ * the formats of codec/. A job that fails prints one line on standard error and
  * exits with 1.
  */
 #pragma once

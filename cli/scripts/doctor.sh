@@ -74,7 +74,7 @@ last_error() (
 	[ -z "$line" ] || printf ' %s' "$(translate "Its last error: %s" "$line")"
 )
 
-# meshd_job NAME: runs one of meshd's jobs with meshd's rights. agent/jobs/codec.h describes the lines.
+# meshd_job NAME: runs one of meshd's jobs with meshd's rights. agent/jobs/codec/ describes the lines.
 meshd_job() {
 	as_meshd meshd --net "$net" --job "$1"
 }

@@ -13,7 +13,7 @@
 
 #include "proto/mta/mta_monitor.h"
 #include "proto/peer/gossip.h"
-#include "proto/relay/queue_level.h"
+#include "proto/reports/queue_level.h"
 
 /* Zeroed, it has signed nothing. All times are monotonic; 0 means "never". */
 struct announce {

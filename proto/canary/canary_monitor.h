@@ -24,7 +24,7 @@
 #include "proto/canary/trial.h"
 #include "proto/ingress/ingress_monitor.h"
 #include "proto/relay/mx_monitor.h"
-#include "proto/relay/relay_status.h"
+#include "proto/reports/relay_status.h"
 
 enum { CANARY_TOKENS_KEPT = 8 }; /* for each relay; so a canary that is minutes late still counts */
 

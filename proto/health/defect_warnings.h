@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The warnings about defects of a relay's MTA (relay/defect_monitor.h): those of this server, and those that
- * our relays report of themselves. Pure.
+ * The warnings about defects of a relay's MTA (reports/defect_monitor.h): those of this server, and those
+ * that our relays report of themselves. Pure.
  */
 #pragma once
 

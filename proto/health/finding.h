@@ -14,9 +14,9 @@
 #include <stdint.h>
 
 #include "proto/event.h"
-#include "proto/evidence.h"
 #include "proto/types/address.h"
 #include "proto/types/domain.h"
+#include "proto/types/evidence.h"
 #include "proto/util/reason.h"
 
 /* The conditions for mail to reach an own domain, in the order in which an operator establishes them. */

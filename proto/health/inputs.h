@@ -18,9 +18,9 @@
 #include "proto/ingress/ingress_monitor.h"
 #include "proto/ingress/relay_roster.h"
 #include "proto/pool/zone_publisher.h"
-#include "proto/relay/defect_monitor.h"
-#include "proto/relay/relay_status.h"
 #include "proto/relay/route_maps.h"
+#include "proto/reports/defect_monitor.h"
+#include "proto/reports/relay_status.h"
 
 enum {
 	HEALTH_INTERVAL_MIN_MS = 5000,

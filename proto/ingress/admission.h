@@ -5,8 +5,8 @@
  */
 #pragma once
 
-#include "proto/admitted_relay.h"
 #include "proto/ingress/envelope.h"
+#include "proto/jobs/admitted_relay.h"
 #include "proto/settings.h"
 
 /*

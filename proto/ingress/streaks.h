@@ -11,7 +11,7 @@
 #pragma once
 
 #include "proto/ingress/exchange.h"
-#include "proto/ingress_status.h"
+#include "proto/jobs/ingress_status.h"
 
 enum { REFUSAL_GAP_S = 15 * 60 }; /* after a longer pause, refusals are counted anew */
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "agent/jobs/codec.h"
+#include "agent/jobs/codec/codec.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/sorted.h"

@@ -5,9 +5,9 @@
  */
 #include <stdlib.h>
 
-#include "agent/jobs/alert_message.h"
-#include "agent/jobs/codec.h"
-#include "agent/jobs/dns_iterator.h"
+#include "agent/jobs/codec/codec.h"
+#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/smtp/alert_message.h"
 #include "agent/net/xfr_response.h"
 #include "proto/wire/smtp_reply.h"
 #include "tests/fuzz/fuzz.h"

@@ -7,7 +7,7 @@
 
 #include <sodium.h>
 
-#include "agent/jobs/codec.h"
+#include "agent/jobs/codec/codec.h"
 #include "agent/log.h"
 #include "proto/util/alloc.h"
 #include "tests/simulation/byzantine.h"

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "proto/relay/absence_notice.h"
+#include "proto/reports/absence_notice.h"
 #include "tests/unit/cluster.h"
 
 static void give_address(const char *address)

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#include "agent/jobs/alert_message.h"
+#include "agent/jobs/smtp/alert_message.h"
 
 static const char *format(const char *subject, const char *body, bool allows_8bit)
 {

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "agent/jobs/codec.h"
+#include "agent/jobs/codec/codec.h"
 #include "proto/membership/documents.h"
 #include "proto/membership/trust_graph.h"
 #include "proto/wire/beacon.h"

@@ -10,12 +10,12 @@
  */
 #pragma once
 
-#include "proto/relay/local_recipients.h"
 #include "proto/relay/outbound_policy.h"
 #include "proto/relay/queue_flush.h"
-#include "proto/relay/recipient_maps.h"
-#include "proto/relay/relay_reporter.h"
-#include "proto/relay/relay_status.h"
+#include "proto/reports/local_recipients.h"
+#include "proto/reports/recipient_maps.h"
+#include "proto/reports/relay_reporter.h"
+#include "proto/reports/relay_status.h"
 #include "tests/unit/fixtures.h"
 
 #define SECOND_MS INT64_C(1000)

@@ -188,7 +188,7 @@ END
 
 # --- Checks ---
 
-# run_job JOB POOL: runs one of meshd's DNS jobs. agent/jobs/codec.c describes the output.
+# run_job JOB POOL: runs one of meshd's DNS jobs. agent/jobs/codec/ describes the output.
 run_job() {
 	echo "$2" | as_meshd meshd --net "$net" --job "$1"
 }

@@ -1,0 +1,465 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/jobs/dns/client.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "agent/jobs/blocking_io.h"
+#include "agent/net/sockaddr.h"
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+#include "proto/util/clock.h"
+#include "proto/util/failure.h"
+#include "store/local_addresses.h"
+
+enum {
+	UDP_TIMEOUT_MS = 2000,
+	TCP_TIMEOUT_MS = 3000, /* two round trips, also by satellite */
+	RESOLVER_ROUNDS = 2,
+	QUERIES_MAX = 200, /* 13 name servers in other zones need about 6 queries each, and then 4 */
+	DNS_MESSAGE_MAX = UINT16_MAX,
+	EDNS_UDP_SIZE = 1232, /* is not fragmented, also over IPv6 */
+	TRANSFER_RECORDS_MAX = 1000000,
+	SOA_SERIAL_FIELD = 2,
+};
+
+/* --- Records --- */
+
+bool dns_name_text(const ldns_rdf *rdf, char out[DNS_NAME_SIZE])
+{
+	char *text = rdf != NULL && ldns_rdf_get_type(rdf) == LDNS_RDF_TYPE_DNAME ? ldns_rdf2str(rdf) : NULL;
+	size_t length = text != NULL ? strlen(text) : 0;
+	bool fits;
+
+	if (length > 1)
+		length--; /* the final dot */
+	fits = length > 0 && length < DNS_NAME_SIZE;
+	for (size_t i = 0; fits && i < length; i++)
+		out[i] = (char)tolower((unsigned char)text[i]);
+	out[fits ? length : 0] = '\0';
+	free(text);
+	return fits;
+}
+
+bool dns_name_is_within(const char *name, const char *zone)
+{
+	size_t length = strlen(name), zone_length = strlen(zone);
+
+	if (length < zone_length || strcmp(name + length - zone_length, zone) != 0)
+		return false;
+	return length == zone_length || name[length - zone_length - 1] == '.';
+}
+
+bool dns_record_is(const ldns_rr *record, const char *owner, ldns_rr_type type)
+{
+	char name[DNS_NAME_SIZE];
+
+	if (ldns_rr_get_type(record) != type || ldns_rr_get_class(record) != LDNS_RR_CLASS_IN)
+		return false;
+	return owner == NULL || (dns_name_text(ldns_rr_owner(record), name) && strcmp(name, owner) == 0);
+}
+
+const ldns_rr *dns_find_record(const ldns_rr_list *records, const char *owner, ldns_rr_type type)
+{
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
+		if (dns_record_is(ldns_rr_list_rr(records, i), owner, type))
+			return ldns_rr_list_rr(records, i);
+	}
+	return NULL;
+}
+
+static bool address_of_rdf(const ldns_rdf *rdf, struct address *out)
+{
+	return rdf != NULL && address_decode(ldns_rdf_data(rdf), ldns_rdf_size(rdf), out) == RESULT_OK;
+}
+
+bool dns_record_address(const ldns_rr *record, struct address *out)
+{
+	if (!dns_record_is(record, NULL, LDNS_RR_TYPE_A) && !dns_record_is(record, NULL, LDNS_RR_TYPE_AAAA))
+		return false;
+	return address_of_rdf(ldns_rr_rdf(record, 0), out);
+}
+
+bool dns_soa_serial(const ldns_pkt *response, const char *zone, uint32_t *serial)
+{
+	const ldns_rr *soa;
+
+	if (response == NULL || !ldns_pkt_aa(response))
+		return false;
+	soa = dns_find_record(ldns_pkt_answer(response), zone, LDNS_RR_TYPE_SOA);
+	if (soa == NULL || ldns_rr_rdf(soa, SOA_SERIAL_FIELD) == NULL)
+		return false;
+	*serial = ldns_rdf2native_int32(ldns_rr_rdf(soa, SOA_SERIAL_FIELD));
+	return true;
+}
+
+/* --- One exchange --- */
+
+/* A query that has been sent, and whose responses can be received. */
+struct exchange {
+	struct dns_client *client;
+	const ldns_pkt *query;
+	enum dns_transport transport;
+	int64_t deadline_ms;
+	int socket_fd;
+};
+
+/* Returns NULL if `name` is no DNS name. */
+static ldns_pkt *create_query(
+        const struct dns_client *client, const char *name, ldns_rr_type type, bool wants_recursion)
+{
+	ldns_rdf *owner = ldns_dname_new_frm_str(name);
+	ldns_pkt *query;
+
+	if (owner == NULL)
+		return NULL;
+	query = ldns_pkt_query_new(owner, type, LDNS_RR_CLASS_IN, wants_recursion ? LDNS_RD : 0);
+	MEMORY(query != NULL);
+	ldns_pkt_set_id(query, (uint16_t)randombytes_random());
+	if (client->wants_dnssec) {
+		ldns_pkt_set_edns_udp_size(query, EDNS_UDP_SIZE);
+		ldns_pkt_set_edns_do(query, true);
+		ldns_pkt_set_cd(query, wants_recursion);
+	}
+	return query;
+}
+
+static bool send_query(const struct exchange *exchange)
+{
+	struct buffer frame = {.max = 2 + DNS_MESSAGE_MAX};
+	uint8_t *wire = NULL;
+	size_t length = 0;
+	bool is_sent;
+
+	MEMORY(ldns_pkt2wire(&wire, exchange->query, &length) == LDNS_STATUS_OK);
+	if (exchange->transport == DNS_TCP) /* RFC 1035 4.2.2 */
+		buffer_append(&frame, (const uint8_t[]){(uint8_t)(length >> 8), (uint8_t)length}, 2);
+	buffer_append(&frame, wire, length);
+	free(wire);
+	is_sent = blocking_send(exchange->socket_fd, buffer_bytes(&frame), exchange->deadline_ms);
+	buffer_fini(&frame);
+	return is_sent;
+}
+
+/* Connects and sends the query. If that succeeds, the caller closes exchange->socket_fd. */
+static bool exchange_open(struct exchange *exchange, const struct address *server)
+{
+	struct dns_client *client = exchange->client;
+	bool is_tcp = exchange->transport == DNS_TCP;
+	int64_t now_ms = blocking_now_ms();
+
+	if (exchange->query == NULL) {
+		client->error = failure_reason(FAILURE_BAD_NAME);
+		return false;
+	}
+	if (client->queries_left == 0 || now_ms >= client->deadline_ms) {
+		client->error = client->queries_left == 0 ? failure_reason(FAILURE_TOO_MANY_QUERIES)
+		                                          : failure_reason(FAILURE_TIMEOUT);
+		return false;
+	}
+	client->queries_left--;
+	exchange->deadline_ms =
+	        min_ms(client->deadline_ms, now_ms + (is_tcp ? TCP_TIMEOUT_MS : UDP_TIMEOUT_MS));
+	exchange->socket_fd = blocking_connect(is_tcp ? SOCK_STREAM : SOCK_DGRAM, NULL,
+	        &(struct endpoint){*server, DNS_PORT}, exchange->deadline_ms);
+	if (exchange->socket_fd >= 0 && send_query(exchange))
+		return true;
+	client->error = sockaddr_error(errno);
+	if (exchange->socket_fd >= 0)
+		close(exchange->socket_fd);
+	return false;
+}
+
+/* Receives one message into `wire`. Returns its length, or -1. */
+static ssize_t receive_message(const struct exchange *exchange, uint8_t wire[DNS_MESSAGE_MAX])
+{
+	uint8_t prefix[2];
+	size_t length;
+
+	if (exchange->transport == DNS_UDP)
+		return blocking_receive(exchange->socket_fd, wire, DNS_MESSAGE_MAX, exchange->deadline_ms);
+	if (!blocking_receive_all(exchange->socket_fd, prefix, sizeof prefix, exchange->deadline_ms))
+		return -1;
+	length = (size_t)prefix[0] << 8 | prefix[1];
+	return blocking_receive_all(exchange->socket_fd, wire, length, exchange->deadline_ms)
+	               ? (ssize_t)length
+	               : -1;
+}
+
+/* Checks id and question (RFC 5452 9.1). Errors, and later messages of a transfer, may omit the question. */
+static bool is_response_to(const ldns_pkt *response, const ldns_pkt *query)
+{
+	const ldns_rr *asked = ldns_rr_list_rr(ldns_pkt_question(query), 0);
+	const ldns_rr *echoed = ldns_rr_list_rr(ldns_pkt_question(response), 0);
+	ldns_pkt_rcode rcode = ldns_pkt_get_rcode(response);
+
+	if (!ldns_pkt_qr(response) || ldns_pkt_id(response) != ldns_pkt_id(query))
+		return false;
+	if (echoed == NULL)
+		return ldns_rr_get_type(asked) == LDNS_RR_TYPE_AXFR ||
+		       (rcode != LDNS_RCODE_NOERROR && rcode != LDNS_RCODE_NXDOMAIN);
+	return ldns_rr_get_type(echoed) == ldns_rr_get_type(asked) &&
+	       ldns_dname_compare(ldns_rr_owner(echoed), ldns_rr_owner(asked)) == 0;
+}
+
+/* Returns the next response with any rcode, or NULL. Stray datagrams are skipped until the deadline. */
+static ldns_pkt *exchange_receive(const struct exchange *exchange)
+{
+	uint8_t wire[DNS_MESSAGE_MAX];
+
+	do {
+		ssize_t length = receive_message(exchange, wire);
+		ldns_pkt *response = NULL;
+
+		if (length < 0) {
+			exchange->client->error = sockaddr_error(errno);
+			return NULL;
+		}
+		if (ldns_wire2pkt(&response, wire, (size_t)length) != LDNS_STATUS_OK)
+			continue;
+		if (is_response_to(response, exchange->query))
+			return response;
+		ldns_pkt_free(response);
+	} while (exchange->transport == DNS_UDP);
+	exchange->client->error = failure_reason(FAILURE_BAD_RESPONSE);
+	return NULL;
+}
+
+static ldns_pkt *exchange_once(struct dns_client *client, const struct address *server,
+        enum dns_transport transport, const ldns_pkt *query)
+{
+	struct exchange exchange = {.client = client, .query = query, .transport = transport};
+	ldns_pkt *response;
+
+	if (!exchange_open(&exchange, server))
+		return NULL;
+	response = exchange_receive(&exchange);
+	close(exchange.socket_fd);
+	return response;
+}
+
+/* Returns a complete response with any rcode, or NULL. A truncated one could lack a part of an RRset. */
+static ldns_pkt *query_server(struct dns_client *client, const struct address *server,
+        enum dns_transport transport, const ldns_pkt *query)
+{
+	ldns_pkt *response = exchange_once(client, server, transport, query);
+
+	if (response != NULL && ldns_pkt_tc(response) && transport == DNS_UDP) {
+		ldns_pkt_free(response);
+		response = exchange_once(client, server, DNS_TCP, query);
+	}
+	if (response == NULL || !ldns_pkt_tc(response))
+		return response;
+	ldns_pkt_free(response);
+	client->error = failure_reason(FAILURE_BAD_RESPONSE);
+	return NULL;
+}
+
+/* Returns `response` if its rcode is NOERROR or NXDOMAIN. Otherwise frees it and returns NULL. */
+static ldns_pkt *drop_if_error(struct dns_client *client, ldns_pkt *response)
+{
+	const ldns_lookup_table *rcode_name;
+	ldns_pkt_rcode rcode;
+
+	if (response == NULL)
+		return NULL;
+	rcode = ldns_pkt_get_rcode(response);
+	if (rcode == LDNS_RCODE_NOERROR || rcode == LDNS_RCODE_NXDOMAIN)
+		return response;
+	rcode_name = ldns_lookup_by_id(ldns_rcodes, (int)rcode);
+	client->error = rcode_name != NULL ? rcode_name->name : failure_reason(FAILURE_BAD_RESPONSE);
+	ldns_pkt_free(response);
+	return NULL;
+}
+
+/* --- Resolvers --- */
+
+static void read_resolv_conf(struct dns_client *client)
+{
+	ldns_resolver *parsed = NULL;
+
+	if (ldns_resolver_new_frm_file(&parsed, NULL) != LDNS_STATUS_OK)
+		return;
+	for (size_t i = 0; i < ldns_resolver_nameserver_count(parsed); i++) {
+		if (client->resolver_count < DNS_RESOLVERS_MAX &&
+		        address_of_rdf(ldns_resolver_nameservers(parsed)[i],
+		                &client->resolvers[client->resolver_count]))
+			client->resolver_count++;
+	}
+	ldns_resolver_deep_free(parsed);
+}
+
+void dns_client_init(struct dns_client *client, const struct config *config, int64_t timeout_ms)
+{
+	*client = (struct dns_client){
+	        .settings = &config->settings,
+	        .deadline_ms = blocking_now_ms() + timeout_ms,
+	        .queries_left = QUERIES_MAX,
+	        .error = failure_reason(FAILURE_TIMEOUT),
+	};
+	for (unsigned i = 0; i < config->resolver_count && i < DNS_RESOLVERS_MAX; i++)
+		client->resolvers[client->resolver_count++] = config->resolvers[i];
+	if (client->resolver_count == 0)
+		read_resolv_conf(client);
+	if (client->resolver_count == 0) /* the default of resolv.conf(5) */
+		client->resolvers[client->resolver_count++] = loopback_address;
+}
+
+static bool find_responding_resolver(struct dns_client *client)
+{
+	/* Any rcode will do: some forwarders refuse to answer for the root. */
+	ldns_pkt *query = create_query(client, ".", LDNS_RR_TYPE_SOA, true), *response = NULL;
+	unsigned index = 0;
+
+	for (unsigned i = 0; response == NULL && i < RESOLVER_ROUNDS * client->resolver_count; i++) {
+		index = i % client->resolver_count;
+		response = exchange_once(client, &client->resolvers[index], DNS_UDP, query);
+	}
+	ldns_pkt_free(query);
+	if (response == NULL)
+		return false;
+	ldns_pkt_free(response);
+	client->resolver_count -= index;
+	memmove(client->resolvers, client->resolvers + index,
+	        client->resolver_count * sizeof *client->resolvers);
+	return true;
+}
+
+bool dns_client_start(
+        struct dns_client *client, const struct config *config, int64_t timeout_ms, struct job_result *result)
+{
+	const char *reason = config->resolver_count > 0 ? failure_reason(FAILURE_NO_CONFIGURED_RESOLVER)
+	                                                : failure_reason(FAILURE_NO_SYSTEM_RESOLVER);
+
+	dns_client_init(client, config, timeout_ms);
+	if (find_responding_resolver(client))
+		return true;
+	job_result_fail(result, JOB_ERROR_FAILED, text_bytes(reason));
+	return false;
+}
+
+ldns_pkt *dns_ask_resolver(struct dns_client *client, const char *name, ldns_rr_type type)
+{
+	ldns_pkt *query = create_query(client, name, type, true), *response = NULL;
+
+	for (unsigned i = 0; response == NULL && i < RESOLVER_ROUNDS * client->resolver_count; i++) {
+		const struct address *resolver = &client->resolvers[i % client->resolver_count];
+
+		response = drop_if_error(client, query_server(client, resolver, DNS_UDP, query));
+	}
+	ldns_pkt_free(query);
+	return response;
+}
+
+/* --- Authoritative servers --- */
+
+bool dns_address_is_own(const struct settings *settings, const struct address *address)
+{
+	return sockaddr_is_local(address) || address_compare(address, &settings->public4) == 0 ||
+	       address_compare(address, &settings->public6) == 0;
+}
+
+static bool may_ask(struct dns_client *client, const struct address *server)
+{
+	if (settings_is_public(client->settings, server))
+		return true;
+	client->error = failure_reason(FAILURE_PRIVATE_ADDRESS);
+	return false;
+}
+
+/* Many routers do not loop traffic for their public address back inside. Then 127.0.0.1 stands in for it. */
+static bool is_own_address(const struct dns_client *client, const struct address *server)
+{
+	return address_compare(server, &client->settings->public4) == 0;
+}
+
+bool dns_lacks_ipv4(const struct dns_client *client, const struct address *server)
+{
+	/* What a relay or a publisher decides must not come from a cache (SPEC 8.4). */
+	return server->length == ADDRESS_V4_BYTES && !client->settings->relay && !client->settings->publish &&
+	       local_source_address(server).length == 0;
+}
+
+static ldns_pkt *ask_resolver_instead(struct dns_client *client, const char *name, ldns_rr_type type)
+{
+	ldns_pkt *response = dns_ask_resolver(client, name, type);
+
+	if (response != NULL)
+		ldns_pkt_set_aa(response, true);
+	return response;
+}
+
+ldns_pkt *dns_ask_server(struct dns_client *client, const struct address *server,
+        enum dns_transport transport, const char *name, ldns_rr_type type)
+{
+	ldns_pkt *query, *response;
+
+	if (!may_ask(client, server))
+		return NULL;
+	if (dns_lacks_ipv4(client, server))
+		return ask_resolver_instead(client, name, type);
+	query = create_query(client, name, type, false);
+	response = query_server(client, server, transport, query);
+	if (response == NULL && is_own_address(client, server))
+		response = query_server(client, &loopback_address, transport, query);
+	ldns_pkt_free(query);
+	return drop_if_error(client, response);
+}
+
+ldns_pkt *dns_ask_loopback(struct dns_client *client, const char *name, ldns_rr_type type)
+{
+	ldns_pkt *query = create_query(client, name, type, false);
+	ldns_pkt *response = query_server(client, &loopback_address, DNS_UDP, query);
+
+	ldns_pkt_free(query);
+	return drop_if_error(client, response);
+}
+
+/* Receives the messages of a transfer, which begins and ends with the SOA record (RFC 5936 2.2). */
+static bool receive_transfer(
+        const struct exchange *exchange, const char *zone, dns_record_fn *on_record, void *context)
+{
+	size_t record_count = 0;
+	unsigned soa_count = 0;
+
+	while (soa_count < 2 && record_count < TRANSFER_RECORDS_MAX) {
+		ldns_pkt *message = drop_if_error(exchange->client, exchange_receive(exchange));
+		size_t count = message != NULL ? ldns_rr_list_rr_count(ldns_pkt_answer(message)) : 0;
+
+		for (size_t i = 0; i < count; i++) {
+			const ldns_rr *record = ldns_rr_list_rr(ldns_pkt_answer(message), i);
+
+			soa_count += dns_record_is(record, zone, LDNS_RR_TYPE_SOA);
+			on_record(context, record);
+		}
+		ldns_pkt_free(message);
+		if (count == 0)
+			return false;
+		record_count += count;
+	}
+	return soa_count >= 2;
+}
+
+bool dns_transfer(struct dns_client *client, const struct address *server, const char *zone,
+        dns_record_fn *on_record, void *context)
+{
+	ldns_pkt *query = create_query(client, zone, LDNS_RR_TYPE_AXFR, false);
+	struct exchange exchange = {.client = client, .query = query, .transport = DNS_TCP};
+	bool is_open = may_ask(client, server) && exchange_open(&exchange, server);
+	bool is_complete = false;
+
+	if (!is_open && is_own_address(client, server))
+		is_open = exchange_open(&exchange, &loopback_address);
+	if (is_open) {
+		/* A zone may take longer than one answer, but must leave time for the caller's other queries.
+		 */
+		exchange.deadline_ms += (client->deadline_ms - exchange.deadline_ms) / 2;
+		is_complete = receive_transfer(&exchange, zone, on_record, context);
+		close(exchange.socket_fd);
+	}
+	ldns_pkt_free(query);
+	return is_complete;
+}

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * JOB_DANE_LOOKUP: which MX hosts of a domain have TLSA records, as a sender who checks DANE finds them
+ * (RFC 7672 2.2).
+ */
+#include <stdio.h>
+
+#include "agent/jobs/blocking_io.h"
+#include "agent/jobs/dns/validator.h"
+#include "agent/jobs/job.h"
+#include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
+
+enum {
+	RESOLVER_TIMEOUT_MS = 8000,
+	DOMAIN_TIMEOUT_MS = 6000, /* for DANE_DOMAINS_PER_JOB, with the above, below WORKER_TIMEOUT_MS */
+};
+
+static void read_hosts(const ldns_rr_list *records, struct dane_answer *answer)
+{
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records) && answer->host_count < DANE_HOSTS_MAX; i++) {
+		const ldns_rr *record = ldns_rr_list_rr(records, i);
+		char *name = answer->hosts[answer->host_count].name;
+
+		if (dns_record_is(record, NULL, LDNS_RR_TYPE_MX) &&
+		        dns_name_text(ldns_rr_rdf(record, 1), name) &&
+		        domain_check(name, strlen(name)) == RESULT_OK)
+			answer->host_count++;
+	}
+	answer->host_count = sorted_dedupe(answer->hosts, answer->host_count, sizeof *answer->hosts, by_name);
+}
+
+/* Sets `has_tlsa`. Returns false if the lookup shows neither records nor their absence. */
+static bool look_up_host(struct dns_validator *validator, struct dane_host *host)
+{
+	char name[sizeof "_25._tcp." + DOMAIN_LENGTH_MAX];
+	enum dns_security security;
+	ldns_pkt *response;
+
+	snprintf(name, sizeof name, "_25._tcp.%s", host->name);
+	security = dns_validate(validator, name, LDNS_RR_TYPE_TLSA, &response);
+	host->has_tlsa = security == DNS_SECURE &&
+	                 dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_TLSA) != NULL;
+	ldns_pkt_free(response);
+	return security == DNS_SECURE || security == DNS_INSECURE;
+}
+
+static enum dane_status look_up_domain(struct dns_validator *validator, struct dane_answer *answer)
+{
+	ldns_pkt *response;
+	enum dns_security security = dns_validate(validator, answer->domain, LDNS_RR_TYPE_MX, &response);
+
+	if (security == DNS_SECURE)
+		read_hosts(ldns_pkt_answer(response), answer);
+	ldns_pkt_free(response);
+	if (security != DNS_SECURE)
+		return security == DNS_INSECURE ? DANE_UNSIGNED : DANE_UNKNOWN;
+	for (unsigned i = 0; i < answer->host_count; i++) {
+		if (!look_up_host(validator, &answer->hosts[i])) {
+			answer->host_count = 0;
+			return DANE_UNKNOWN;
+		}
+	}
+	return DANE_SIGNED;
+}
+
+void job_dane_lookup(
+        const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	struct dns_validator validator;
+	struct dns_client client;
+
+	if (!dns_client_start(&client, worker->config, RESOLVER_TIMEOUT_MS, result))
+		return;
+	dns_validator_init(&validator, &client, NULL);
+	for (unsigned i = 0; i < request->domains.count; i++) {
+		struct dane_answer *answer =
+		        array_add(&result->dane.answers, &result->dane.count, sizeof *answer);
+
+		snprintf(answer->domain, sizeof answer->domain, "%s", request->domains.names[i]);
+		client.deadline_ms = blocking_now_ms() + DOMAIN_TIMEOUT_MS;
+		answer->status = look_up_domain(&validator, answer);
+	}
+	dns_validator_fini(&validator);
+}

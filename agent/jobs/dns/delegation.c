@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * JOB_DELEGATION: which name servers the parent zone names for a pool, and what each of them answers
+ * (SPEC 10.1). JOB_SOA_SERIAL: which version of a pool this machine's name server has.
+ *
+ * Only the parent's NS set counts, because publishers write the pool's own set themselves. The pool's servers
+ * are asked over UDP, as senders' resolvers ask them, and at their IPv4 addresses: we may have no IPv6, so
+ * silence there would prove nothing. Only a home without IPv4 asks them over IPv6.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/jobs/blocking_io.h"
+#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/job.h"
+#include "agent/net/zone_rr.h"
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+#include "proto/util/failure.h"
+#include "store/local_addresses.h"
+
+enum {
+	RESOLVER_TIMEOUT_MS = 12000,
+	POOL_TIMEOUT_MS = 22000, /* two pools and the resolver check stay below WORKER_TIMEOUT_MS */
+	SERIAL_TIMEOUT_MS = 10000,
+	PARENT_RECORDS_MAX = 256, /* of a transfer: the pool's NS records and their glue */
+};
+
+/* --- The parent's NS set --- */
+
+/* The records at and below the pool's name in a transfer of the parent zone. */
+struct parent_copy {
+	const char *pool;
+	ldns_rr_list *records;
+};
+
+static void collect_record(void *context, const ldns_rr *record)
+{
+	struct parent_copy *copy = context;
+	char owner[DNS_NAME_SIZE];
+
+	if (ldns_rr_list_rr_count(copy->records) < PARENT_RECORDS_MAX &&
+	        dns_name_text(ldns_rr_owner(record), owner) && dns_name_is_within(owner, copy->pool))
+		MEMORY(ldns_rr_list_push_rr(copy->records, ldns_rr_clone(record)));
+}
+
+/* Replaces the pool's own NS set by the parent's, if the server that holds both lets us transfer that. */
+static void read_parent_by_transfer(struct dns_client *client, const char *parent, struct dns_zone *pool)
+{
+	struct parent_copy copy = {.pool = pool->name, .records = ldns_rr_list_new()};
+	struct dns_zone delegated = {.server_count = 0};
+
+	MEMORY(copy.records != NULL);
+	memcpy(delegated.name, pool->name, sizeof delegated.name);
+	if (dns_transfer(client, &pool->shared_parent, parent, collect_record, &copy))
+		dns_zone_read(&delegated, copy.records, copy.records, parent);
+	if (delegated.server_count > 0)
+		*pool = delegated;
+	ldns_rr_list_deep_free(copy.records);
+}
+
+/* Asks the parent's servers until one gives a referral. A server that holds both zones cannot give one. */
+static enum pool_status find_delegation(struct dns_client *client, const char *name, struct dns_zone *pool)
+{
+	enum pool_status status = POOL_LOOKUP_FAILED;
+	struct dns_zone parent, child;
+
+	if (!dns_find_zone(client, strchr(name, '.') + 1, &parent))
+		return POOL_LOOKUP_FAILED;
+	for (unsigned i = 0; i < parent.server_count; i++) {
+		enum dns_cut cut = dns_ask_cut(client, &parent, i, name, &child);
+
+		if (cut == DNS_CUT_NONE && status == POOL_LOOKUP_FAILED)
+			status = POOL_NOT_DELEGATED; /* unless this server only lags behind the others */
+		if (cut != DNS_CUT_FOUND)
+			continue;
+		*pool = child;
+		status = POOL_DELEGATED;
+		if (pool->shared_parent.length == 0)
+			return status;
+	}
+	if (status == POOL_DELEGATED)
+		read_parent_by_transfer(client, parent.name, pool);
+	return status;
+}
+
+/* --- What a server of the pool answers --- */
+
+static void ask_publisher(struct dns_client *client, const char *pool, struct name_server_answer *server)
+{
+	char name[sizeof "_by." + DOMAIN_LENGTH_MAX];
+	ldns_pkt *response;
+
+	snprintf(name, sizeof name, "_by.%s", pool);
+	response = dns_ask_server(client, &server->address, DNS_UDP, name, LDNS_RR_TYPE_TXT);
+	if (response != NULL)
+		zone_rr_publisher(dns_find_record(ldns_pkt_answer(response), name, LDNS_RR_TYPE_TXT),
+		        server->publisher);
+	ldns_pkt_free(response);
+}
+
+/* Adds the addresses of this type under any owner, since a sender follows aliases. Returns their number. */
+static unsigned add_own_addresses(
+        struct name_server_answer *server, const ldns_pkt *response, ldns_rr_type type)
+{
+	const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
+	unsigned found = 0;
+
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
+		struct address address;
+
+		if (!dns_record_is(ldns_rr_list_rr(records, i), NULL, type) ||
+		        !dns_record_address(ldns_rr_list_rr(records, i), &address))
+			continue;
+		found++;
+		if (server->own_address_count < NAME_ADDRESSES_MAX)
+			server->own_addresses[server->own_address_count++] = address;
+	}
+	return found;
+}
+
+/* Asks for our name's addresses of one type. Returns true if the server answers that there are none. */
+static bool ask_own_addresses(
+        struct dns_client *client, const char *own_name, ldns_rr_type type, struct name_server_answer *server)
+{
+	ldns_pkt *response = dns_ask_server(client, &server->address, DNS_UDP, own_name, type);
+	char target[DNS_NAME_SIZE];
+	const ldns_rr *alias;
+	unsigned found;
+
+	if (response == NULL)
+		return false; /* a timeout proves nothing */
+	found = add_own_addresses(server, response, type);
+	/* Publishers write no CNAME. Senders would follow a forged one, so resolve its target. */
+	alias = dns_find_record(ldns_pkt_answer(response), own_name, LDNS_RR_TYPE_CNAME);
+	if (found == 0 && alias != NULL && dns_name_text(ldns_rr_rdf(alias, 0), target)) {
+		ldns_pkt_free(response);
+		response = dns_ask_resolver(client, target, type);
+		found = add_own_addresses(server, response, type);
+	}
+	ldns_pkt_free(response);
+	return found == 0;
+}
+
+static void ask_pool_server(
+        struct dns_client *client, const struct delegation_query *query, struct name_server_answer *server)
+{
+	ldns_pkt *response = dns_ask_server(client, &server->address, DNS_UDP, query->pool, LDNS_RR_TYPE_SOA);
+
+	server->is_authoritative = dns_soa_serial(response, query->pool, &server->serial);
+	if (!server->is_authoritative)
+		snprintf(server->reason, sizeof server->reason, "%s",
+		        response == NULL ? client->error : failure_reason(FAILURE_NOT_AUTHORITATIVE));
+	ldns_pkt_free(response);
+	if (!server->is_authoritative)
+		return;
+	ask_publisher(client, query->pool, server);
+	if (query->own_name[0] == '\0')
+		return;
+	server->lacks_own_name = ask_own_addresses(client, query->own_name, LDNS_RR_TYPE_A, server);
+	ask_own_addresses(client, query->own_name, LDNS_RR_TYPE_AAAA, server);
+}
+
+static struct name_server_answer *add_server(struct pool_answer *answer, const char name[DNS_NAME_SIZE])
+{
+	struct name_server_answer *server =
+	        array_add(&answer->servers, &answer->server_count, sizeof *server);
+
+	memcpy(server->name, name, sizeof server->name);
+	return server;
+}
+
+/* IPv4 comes first in `listed`, unless it has none that this machine can reach. */
+static bool is_worth_asking(const struct dns_server *listed, const struct address *address)
+{
+	return address->length == ADDRESS_V4_BYTES ||
+	       (listed->addresses[0].length == ADDRESS_V6_BYTES && local_source_address(address).length > 0);
+}
+
+/* Adds one entry for each address of a name server, since each can be another machine. */
+static void add_pool_server(struct dns_client *client, const struct delegation_query *query,
+        const struct dns_server *listed, struct pool_answer *answer)
+{
+	unsigned count_before = answer->server_count;
+
+	for (unsigned i = 0; i < listed->address_count; i++) {
+		struct name_server_answer *server;
+
+		if (!is_worth_asking(listed, &listed->addresses[i]))
+			continue;
+		server = add_server(answer, listed->name);
+		server->address = listed->addresses[i];
+		ask_pool_server(client, query, server);
+	}
+	if (answer->server_count == count_before)
+		snprintf(add_server(answer, listed->name)->reason, REASON_SIZE, "%s",
+		        failure_reason(FAILURE_NO_IPV4_ADDRESS));
+}
+
+static void check_pool(
+        struct dns_client client, const struct delegation_query *query, struct pool_answer *answer)
+{
+	struct dns_zone zone = {.server_count = 0};
+
+	client.deadline_ms = blocking_now_ms() + POOL_TIMEOUT_MS;
+	memcpy(answer->pool, query->pool, sizeof answer->pool);
+	answer->status = find_delegation(&client, query->pool, &zone);
+	if (answer->status == POOL_LOOKUP_FAILED)
+		snprintf(answer->reason, sizeof answer->reason, "%s", client.error);
+	answer->shared_parent = zone.shared_parent;
+	for (unsigned i = 0; i < zone.server_count; i++)
+		add_pool_server(&client, query, dns_zone_server(&client, &zone, i), answer);
+}
+
+void job_delegation(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	struct delegation_result *delegation = &result->delegation;
+	struct dns_client client;
+
+	if (!dns_client_start(&client, worker->config, RESOLVER_TIMEOUT_MS, result))
+		return;
+	for (unsigned i = 0; i < request->delegation.count; i++)
+		check_pool(client, &request->delegation.pools[i],
+		        array_add(&delegation->pools, &delegation->count, sizeof *delegation->pools));
+}
+
+/* The name server listens on loopback, on our public address, or on both. */
+void job_soa_serial(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct address *public4 = &worker->config->settings.public4;
+	uint32_t at_loopback = 0, at_public = 0;
+	struct dns_client client;
+	ldns_pkt *response;
+
+	dns_client_init(&client, worker->config, SERIAL_TIMEOUT_MS);
+	response = dns_ask_loopback(&client, request->zone, LDNS_RR_TYPE_SOA);
+	dns_soa_serial(response, request->zone, &at_loopback);
+	ldns_pkt_free(response);
+	response = dns_ask_server(&client, public4, DNS_UDP, request->zone, LDNS_RR_TYPE_SOA);
+	dns_soa_serial(response, request->zone, &at_public);
+	ldns_pkt_free(response);
+	result->soa_serial = at_loopback > at_public ? at_loopback : at_public;
+}

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * JOB_HOST_LOOKUP: the public addresses of the host name in the setting public_address.
+ */
+#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/job.h"
+#include "proto/util/failure.h"
+
+enum { LOOKUP_TIMEOUT_MS = 30000 };
+
+/* Keeps the lowest public address of each family, so that the order of the records changes nothing. */
+static bool choose_addresses(
+        const struct settings *settings, const struct dns_server *host, struct host_lookup_result *out)
+{
+	for (unsigned i = 0; i < host->address_count; i++) {
+		const struct address *address = &host->addresses[i];
+		struct address *chosen =
+		        address->length == ADDRESS_V4_BYTES ? &out->address4 : &out->address6;
+
+		if (settings_is_public(settings, address) &&
+		        (chosen->length == 0 || address_compare(address, chosen) < 0))
+			*chosen = *address;
+	}
+	return out->address4.length > 0 || out->address6.length > 0;
+}
+
+/*
+ * Asks the name's own servers first: a cache lags, and a resolver at home often answers with the address in
+ * the LAN. But some providers of dynamic DNS don't answer over TCP.
+ */
+void job_host_lookup(
+        const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct settings *settings = &worker->config->settings;
+	struct dns_server host = {.address_count = 0};
+	struct dns_client client;
+
+	if (request->domains.count != 1) {
+		job_result_fail(result, JOB_ERROR_FAILED, text_bytes("expected one host name"));
+		return;
+	}
+	if (!dns_client_start(&client, worker->config, LOOKUP_TIMEOUT_MS, result))
+		return;
+	dns_resolve_uncached(&client, request->domains.names[0], &host);
+	if (host.address_count == 0) {
+		dns_client_init(&client, worker->config, LOOKUP_TIMEOUT_MS / 2);
+		dns_resolve_cached(&client, request->domains.names[0], &host);
+	}
+	if (!choose_addresses(settings, &host, &result->host_lookup))
+		job_result_fail(result, JOB_ERROR_FAILED,
+		        text_bytes(failure_reason(
+		                host.address_count > 0 ? FAILURE_PRIVATE_ADDRESS : FAILURE_NO_ADDRESS)));
+}

@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Finding a server's address is a lookup of its own, so the functions here are mutually recursive. `depth`
+ * counts those lookups and ends at DEPTH_MAX.
+ */
+#include "agent/jobs/dns/iterator.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/util/failure.h"
+#include "proto/util/sorted.h"
+
+/* NOLINTBEGIN(misc-no-recursion) */
+
+enum { DEPTH_MAX = 4 }; /* the domain, its DNS provider, and that provider's providers */
+
+static const ldns_rr_type address_types[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA};
+enum { ADDRESS_TYPES = sizeof address_types / sizeof *address_types };
+
+static bool find_zone(struct dns_client *client, const char *name, unsigned depth, struct dns_zone *zone);
+
+/* --- Reading records --- */
+
+/* Adds the addresses of one type that `records` has for `owner` (NULL: for any name). */
+static void add_addresses(
+        struct dns_server *server, const ldns_rr_list *records, const char *owner, ldns_rr_type type)
+{
+	unsigned added = 0;
+
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records) && added < DNS_SERVER_ADDRESSES_MAX; i++) {
+		const ldns_rr *record = ldns_rr_list_rr(records, i);
+
+		if (dns_record_is(record, owner, type) &&
+		        dns_record_address(record, &server->addresses[server->address_count + added]))
+			added++;
+	}
+	server->address_count += added;
+}
+
+/* Drops the IPv4 addresses if we cannot reach them, and the server has IPv6 too. */
+static void prefer_reachable(const struct dns_client *client, struct dns_server *server)
+{
+	unsigned first = 0; /* IPv4 comes first */
+
+	while (first < server->address_count && dns_lacks_ipv4(client, &server->addresses[first]))
+		first++;
+	if (first == server->address_count)
+		return;
+	server->address_count -= first;
+	memmove(server->addresses, server->addresses + first,
+	        server->address_count * sizeof *server->addresses);
+}
+
+void dns_zone_read(
+        struct dns_zone *zone, const ldns_rr_list *records, const ldns_rr_list *glue, const char *bailiwick)
+{
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records) && zone->server_count < DNS_ZONE_SERVERS_MAX;
+	        i++) {
+		const ldns_rr *record = ldns_rr_list_rr(records, i);
+		struct dns_server server = {.is_resolved = false};
+
+		if (!dns_record_is(record, zone->name, LDNS_RR_TYPE_NS) ||
+		        !dns_name_text(ldns_rr_rdf(record, 0), server.name) ||
+		        domain_check(server.name, strlen(server.name)) != RESULT_OK)
+			continue;
+		for (unsigned k = 0; k < ADDRESS_TYPES && dns_name_is_within(server.name, bailiwick); k++)
+			add_addresses(&server, glue, server.name, address_types[k]);
+		server.is_resolved = server.address_count > 0;
+		zone->servers[zone->server_count++] = server;
+	}
+	/* A name that is listed twice must not count as two servers that agree. */
+	zone->server_count = sorted_dedupe(zone->servers, zone->server_count, sizeof *zone->servers, by_name);
+}
+
+static void zone_init(struct dns_zone *zone, const char *name)
+{
+	*zone = (struct dns_zone){.server_count = 0};
+	snprintf(zone->name, sizeof zone->name, "%s", name);
+}
+
+/* --- Addresses of servers --- */
+
+void dns_resolve_cached(struct dns_client *client, const char *name, struct dns_server *server)
+{
+	for (unsigned i = 0; i < ADDRESS_TYPES; i++) {
+		ldns_pkt *response = dns_ask_resolver(client, name, address_types[i]);
+
+		if (response != NULL)
+			add_addresses(server, ldns_pkt_answer(response), NULL, address_types[i]);
+		ldns_pkt_free(response);
+	}
+}
+
+/*
+ * Asks `authority` for the addresses of `name`, and adds them to `server`. Returns false if it does not
+ * answer with authority. If `name` is an alias, sets `target` instead.
+ */
+static bool ask_addresses(struct dns_client *client, const struct address *authority, const char *name,
+        struct dns_server *server, char target[DNS_NAME_SIZE])
+{
+	for (unsigned i = 0; i < ADDRESS_TYPES && target[0] == '\0'; i++) {
+		ldns_pkt *response = dns_ask_server(client, authority, DNS_TCP, name, address_types[i]);
+		const ldns_rr *alias;
+
+		if (response == NULL || !ldns_pkt_aa(response)) {
+			ldns_pkt_free(response);
+			return i > 0; /* a server that fails only for AAAA has answered */
+		}
+		alias = dns_find_record(ldns_pkt_answer(response), name, LDNS_RR_TYPE_CNAME);
+		if (alias == NULL)
+			add_addresses(server, ldns_pkt_answer(response), name, address_types[i]);
+		else if (server->address_count == 0)
+			dns_name_text(ldns_rr_rdf(alias, 0), target);
+		ldns_pkt_free(response);
+	}
+	return true;
+}
+
+static const struct dns_server *zone_server(
+        struct dns_client *client, struct dns_zone *zone, unsigned index, unsigned depth);
+
+/* Adds the addresses of `name` to `server`. An NS must not be an alias (RFC 2181 10.3), but some are. */
+static void resolve_iteratively(
+        struct dns_client *client, const char *name, unsigned depth, struct dns_server *server)
+{
+	char target[DNS_NAME_SIZE] = "";
+	bool is_answered = false;
+	struct dns_zone zone;
+
+	if (depth >= DEPTH_MAX || !find_zone(client, name, depth, &zone))
+		return;
+	for (unsigned i = 0; i < zone.server_count && !is_answered; i++) {
+		const struct dns_server *authority = zone_server(client, &zone, i, depth);
+
+		for (unsigned k = 0; k < authority->address_count && !is_answered; k++)
+			is_answered = ask_addresses(client, &authority->addresses[k], name, server, target);
+	}
+	if (target[0] != '\0' && domain_check(target, strlen(target)) == RESULT_OK)
+		resolve_iteratively(client, target, depth + 1, server);
+}
+
+void dns_resolve_uncached(struct dns_client *client, const char *name, struct dns_server *server)
+{
+	resolve_iteratively(client, name, 0, server);
+}
+
+static const struct dns_server *zone_server(
+        struct dns_client *client, struct dns_zone *zone, unsigned index, unsigned depth)
+{
+	struct dns_server *server = &zone->servers[index];
+	bool is_top_level = strchr(zone->name, '.') == NULL;
+	char unused_target[DNS_NAME_SIZE] = "";
+
+	if (server->is_resolved) {
+		prefer_reachable(client, server);
+		return server;
+	}
+	server->is_resolved = true;
+	if (is_top_level)
+		dns_resolve_cached(client, server->name, server);
+	else if (!dns_name_is_within(server->name, zone->name))
+		resolve_iteratively(client, server->name, depth + 1, server);
+	else if (zone->shared_parent.length > 0)
+		ask_addresses(client, &zone->shared_parent, server->name, server, unused_target);
+	/* Otherwise the name is inside its own zone and has no glue, so nobody can find it. */
+	if (server->address_count == 0)
+		client->error = failure_reason(FAILURE_NO_ADDRESS);
+	prefer_reachable(client, server);
+	return server;
+}
+
+const struct dns_server *dns_zone_server(struct dns_client *client, struct dns_zone *zone, unsigned index)
+{
+	return zone_server(client, zone, index, 0);
+}
+
+struct dns_server dns_find_host(struct dns_client *client, const char *name)
+{
+	struct dns_server host = {.is_resolved = true};
+
+	snprintf(host.name, sizeof host.name, "%s", name);
+	resolve_iteratively(client, name, 0, &host);
+	return host;
+}
+
+/* --- Zone cuts --- */
+
+/* Classifies the response of the parent's server at `from` to an NS query for child->name. */
+static enum dns_cut read_cut(
+        const ldns_pkt *response, const struct address *from, const char *parent, struct dns_zone *child)
+{
+	bool is_referral = !ldns_pkt_aa(response);
+	const ldns_rr_list *records = is_referral ? ldns_pkt_authority(response) : ldns_pkt_answer(response);
+
+	/* A server without authority that fills the answer section is a cache. */
+	if (is_referral && ldns_pkt_ancount(response) > 0)
+		return DNS_CUT_UNKNOWN;
+	if (dns_find_record(records, child->name, LDNS_RR_TYPE_NS) == NULL)
+		return is_referral ? DNS_CUT_UNKNOWN : DNS_CUT_NONE;
+	dns_zone_read(child, records, ldns_pkt_additional(response), parent);
+	if (!is_referral)
+		child->shared_parent = *from;
+	return child->server_count > 0 ? DNS_CUT_FOUND : DNS_CUT_UNKNOWN;
+}
+
+static enum dns_cut ask_cut(struct dns_client *client, const struct dns_server *server, const char *parent,
+        const char *name, struct dns_zone *child)
+{
+	for (unsigned i = 0; i < server->address_count; i++) {
+		ldns_pkt *response =
+		        dns_ask_server(client, &server->addresses[i], DNS_TCP, name, LDNS_RR_TYPE_NS);
+		enum dns_cut cut;
+
+		if (response == NULL)
+			continue;
+		zone_init(child, name);
+		cut = read_cut(response, &server->addresses[i], parent, child);
+		ldns_pkt_free(response);
+		if (cut == DNS_CUT_UNKNOWN)
+			client->error = failure_reason(FAILURE_BAD_REFERRAL);
+		return cut;
+	}
+	return DNS_CUT_UNKNOWN;
+}
+
+enum dns_cut dns_ask_cut(struct dns_client *client, struct dns_zone *parent, unsigned index, const char *name,
+        struct dns_zone *child)
+{
+	return ask_cut(client, zone_server(client, parent, index, 0), parent->name, name, child);
+}
+
+static bool find_top_level_zone(struct dns_client *client, const char *label, struct dns_zone *zone)
+{
+	ldns_pkt *response = dns_ask_resolver(client, label, LDNS_RR_TYPE_NS);
+
+	zone_init(zone, label);
+	if (response == NULL)
+		return false;
+	dns_zone_read(zone, ldns_pkt_answer(response), NULL, label);
+	ldns_pkt_free(response);
+	if (zone->server_count == 0)
+		client->error = failure_reason(FAILURE_NO_NAME_SERVERS);
+	return zone->server_count > 0;
+}
+
+/* Returns the suffix of `name` that has one label more than its suffix `shorter`. */
+static const char *add_label(const char *name, const char *shorter)
+{
+	const char *start = shorter - 1;
+
+	while (start > name && start[-1] != '.')
+		start--;
+	return start;
+}
+
+static bool find_zone(struct dns_client *client, const char *name, unsigned depth, struct dns_zone *zone)
+{
+	const char *last_dot = strrchr(name, '.');
+	const char *suffix = last_dot != NULL ? last_dot + 1 : name;
+
+	if (!find_top_level_zone(client, suffix, zone))
+		return false;
+	/* One label at a time, so that no parent learns more of the name than it must (RFC 9156). */
+	while (suffix != name) {
+		unsigned first = randombytes_uniform(zone->server_count); /* spreads the load */
+		enum dns_cut cut = DNS_CUT_UNKNOWN;
+		struct dns_zone child;
+
+		suffix = add_label(name, suffix);
+		for (unsigned i = 0; i < zone->server_count && cut == DNS_CUT_UNKNOWN; i++) {
+			unsigned index = (first + i) % zone->server_count;
+
+			cut = ask_cut(
+			        client, zone_server(client, zone, index, depth), zone->name, suffix, &child);
+		}
+		if (cut == DNS_CUT_UNKNOWN)
+			return false;
+		if (cut == DNS_CUT_FOUND)
+			*zone = child;
+	}
+	return true;
+}
+
+bool dns_find_zone(struct dns_client *client, const char *name, struct dns_zone *zone)
+{
+	return find_zone(client, name, 0, zone);
+}
+
+/* NOLINTEND(misc-no-recursion) */

@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * JOB_MX_LOOKUP: asks each domain's own name servers for its MX records (SPEC 8.4).
+ *
+ * The servers are found from the parent zone (dns/iterator.h) and asked over TCP. Two of them must give the
+ * same RRset, unless the domain has only one. Each domain has a thread, a deadline and a budget of queries of
+ * its own, so a domain with silent servers delays no other.
+ */
+#include "agent/jobs/dns/mx.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/jobs/blocking_io.h"
+#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/job.h"
+#include "agent/jobs/parallel.h"
+#include "proto/util/alloc.h"
+#include "proto/util/failure.h"
+#include "proto/util/sorted.h"
+
+enum {
+	DOMAIN_TIMEOUT_MS = 15000,
+	ALIASES_MAX = 8,
+};
+
+enum rrset_status { RRSET_OK, RRSET_NO_ANSWER, RRSET_MALFORMED };
+
+static int compare_records(const void *a, const void *b)
+{
+	const struct mx_record *one = a, *other = b;
+
+	if (one->preference != other->preference)
+		return one->preference < other->preference ? -1 : 1;
+	return strcmp(one->host, other->host);
+}
+
+static bool rrsets_equal(const struct mx_rrset *a, const struct mx_rrset *b)
+{
+	for (unsigned i = 0; i < a->count && i < b->count; i++) {
+		if (compare_records(&a->records[i], &b->records[i]) != 0)
+			return false;
+	}
+	return a->count == b->count;
+}
+
+/* Replaces `name` by the end of its CNAME chain, as far as `records` has the chain. */
+static void follow_aliases(const ldns_rr_list *records, char name[DNS_NAME_SIZE])
+{
+	for (unsigned i = 0; i < ALIASES_MAX; i++) {
+		const ldns_rr *alias = dns_find_record(records, name, LDNS_RR_TYPE_CNAME);
+
+		if (alias == NULL || !dns_name_text(ldns_rr_rdf(alias, 0), name))
+			return;
+	}
+}
+
+bool dns_read_mx(const ldns_rr_list *records, const char *domain, struct mx_rrset *rrset)
+{
+	char owner[DNS_NAME_SIZE];
+
+	snprintf(owner, sizeof owner, "%s", domain);
+	follow_aliases(records, owner);
+	rrset->count = 0;
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
+		const ldns_rr *record = ldns_rr_list_rr(records, i);
+
+		if (!dns_record_is(record, owner, LDNS_RR_TYPE_MX))
+			continue;
+		if (rrset->count == MX_RECORDS_MAX ||
+		        !dns_name_text(ldns_rr_rdf(record, 1), rrset->records[rrset->count].host))
+			return false;
+		rrset->records[rrset->count++].preference = ldns_rdf2native_int16(ldns_rr_rdf(record, 0));
+	}
+	rrset->count = sorted_dedupe(rrset->records, rrset->count, sizeof *rrset->records, compare_records);
+	return true;
+}
+
+/* Asks `server` at the first of its addresses that answers with authority. */
+static enum rrset_status ask_server(struct dns_client *client, const struct dns_server *server,
+        const char *domain, struct mx_rrset *rrset)
+{
+	enum rrset_status status = RRSET_NO_ANSWER;
+
+	for (unsigned i = 0; i < server->address_count && status == RRSET_NO_ANSWER; i++) {
+		ldns_pkt *response =
+		        dns_ask_server(client, &server->addresses[i], DNS_TCP, domain, LDNS_RR_TYPE_MX);
+
+		if (response != NULL && ldns_pkt_aa(response))
+			status = dns_read_mx(ldns_pkt_answer(response), domain, rrset) ? RRSET_OK
+			                                                               : RRSET_MALFORMED;
+		else if (response != NULL)
+			client->error = failure_reason(FAILURE_NOT_AUTHORITATIVE);
+		ldns_pkt_free(response);
+	}
+	if (status == RRSET_MALFORMED)
+		client->error = failure_reason(FAILURE_BAD_RESPONSE);
+	return status;
+}
+
+static void accept_rrset(struct mx_answer *answer, const struct mx_rrset *rrset)
+{
+	answer->status = MX_LOOKUP_OK;
+	answer->reason[0] = '\0';
+	answer->records = array_copy(rrset->records, rrset->count, sizeof *rrset->records);
+	answer->record_count = rrset->count;
+}
+
+/* Returns true if the last of `count` RRsets equals an earlier one. */
+static bool is_confirmed(const struct mx_rrset *rrsets, unsigned count)
+{
+	for (unsigned i = 0; i + 1 < count; i++) {
+		if (rrsets_equal(&rrsets[i], &rrsets[count - 1]))
+			return true;
+	}
+	return false;
+}
+
+static void find_quorum(struct dns_client *client, struct dns_zone *zone, struct mx_answer *answer)
+{
+	struct mx_rrset *rrsets = allocate(zone->server_count, sizeof *rrsets);
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < zone->server_count && answer->status != MX_LOOKUP_OK; i++) {
+		const struct dns_server *server = dns_zone_server(client, zone, i);
+		enum rrset_status status = ask_server(client, server, answer->domain, &rrsets[count]);
+
+		if (status != RRSET_OK) {
+			snprintf(answer->reason, sizeof answer->reason, "%.120s: %s", server->name,
+			        client->error);
+			if (status == RRSET_MALFORMED)
+				answer->status = MX_LOOKUP_MALFORMED;
+			continue;
+		}
+		count++;
+		answer->status = MX_LOOKUP_NO_QUORUM;
+		if (zone->server_count == 1 || is_confirmed(rrsets, count))
+			accept_rrset(answer, &rrsets[count - 1]);
+	}
+	if (answer->status != MX_LOOKUP_OK && count > 1)
+		snprintf(answer->reason, sizeof answer->reason, "%s",
+		        failure_reason(FAILURE_SERVERS_DISAGREE));
+	free(rrsets);
+}
+
+/* Returns true if every address of every server of the zone is one of this machine's. */
+static bool is_served_only_here(struct dns_client *client, struct dns_zone *zone)
+{
+	const struct settings *settings = client->settings;
+
+	for (unsigned i = 0; i < zone->server_count; i++) {
+		const struct dns_server *server = dns_zone_server(client, zone, i);
+
+		if (server->address_count == 0)
+			return false;
+		for (unsigned k = 0; k < server->address_count; k++) {
+			if (address_compare(&server->addresses[k], &settings->public4) != 0 &&
+			        address_compare(&server->addresses[k], &settings->public6) != 0)
+				return false;
+		}
+	}
+	return true;
+}
+
+static bool is_own_domain(const struct settings *settings, const char *domain)
+{
+	for (unsigned i = 0; i < settings->domain_count; i++) {
+		if (strcmp(settings->domains[i].text, domain) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Tests whether the first string of a TXT record begins as that of MTA-STS does. */
+static bool is_sts_record(const ldns_rr *record)
+{
+	static const char version[] = "v=STSv1";
+	const ldns_rdf *text = ldns_rr_rdf(record, 0); /* a length byte, then the string */
+
+	return text != NULL && ldns_rdf_size(text) > strlen(version) &&
+	       memcmp(ldns_rdf_data(text) + 1, version, strlen(version)) == 0;
+}
+
+/* Asks the resolver, as senders do: the name is often an alias for a provider's. */
+static enum sts_record look_up_sts(struct dns_client *client, const char *domain)
+{
+	enum sts_record sts = STS_RECORD_ABSENT;
+	char name[DNS_NAME_SIZE];
+	ldns_pkt *response;
+
+	if (snprintf(name, sizeof name, "_mta-sts.%s", domain) >= (int)sizeof name)
+		return STS_RECORD_ABSENT;
+	response = dns_ask_resolver(client, name, LDNS_RR_TYPE_TXT);
+	if (response == NULL)
+		return STS_RECORD_UNKNOWN;
+	for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++) {
+		const ldns_rr *record = ldns_rr_list_rr(ldns_pkt_answer(response), i);
+
+		if (dns_record_is(record, NULL, LDNS_RR_TYPE_TXT) && is_sts_record(record))
+			sts = STS_RECORD_PRESENT;
+	}
+	ldns_pkt_free(response);
+	return sts;
+}
+
+/* Fills `answer`, of which only the domain is set. */
+static void look_up(struct dns_client client, struct mx_answer *answer)
+{
+	struct dns_zone zone;
+
+	client.deadline_ms = blocking_now_ms() + DOMAIN_TIMEOUT_MS;
+	answer->status = MX_LOOKUP_NO_ANSWER;
+	if (!dns_find_zone(&client, answer->domain, &zone)) {
+		snprintf(answer->reason, sizeof answer->reason, "%.120s: %s", zone.name, client.error);
+		return;
+	}
+	find_quorum(&client, &zone, answer);
+	answer->is_served_only_here =
+	        is_own_domain(client.settings, answer->domain) && is_served_only_here(&client, &zone);
+	if (answer->status == MX_LOOKUP_OK && is_own_domain(client.settings, answer->domain))
+		answer->sts = look_up_sts(&client, answer->domain);
+}
+
+/* What the threads share. Each writes only to its own answer. */
+struct batch {
+	struct dns_client client;
+	struct mx_result *result;
+};
+
+static void look_up_entry(void *context, unsigned index)
+{
+	struct batch *batch = context;
+
+	look_up(batch->client, &batch->result->answers[index]);
+}
+
+void job_mx_lookup(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	struct batch batch = {.result = &result->mx};
+
+	if (!dns_client_start(&batch.client, worker->config, DOMAIN_TIMEOUT_MS, result))
+		return;
+	for (unsigned i = 0; i < request->domains.count; i++) {
+		struct mx_answer *answer = array_add(&result->mx.answers, &result->mx.count, sizeof *answer);
+
+		snprintf(answer->domain, sizeof answer->domain, "%s", request->domains.names[i]);
+	}
+	parallel_for(result->mx.count, look_up_entry, &batch);
+}

@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * JOB_ALERT: gives the output of `meshctl status` to the setting alert_command, or mails it to alert_to.
+ * JOB_ABSENCE_NOTICE: mails a fixed text to a friend whose home is away.
+ * JOB_QUARANTINE_NOTICE: tells the postmaster how many messages are in quarantine.
+ *
+ * meshd has no prose and no translations, so meshctl writes the text. The message goes to the local MTA. That
+ * may be the very thing that is broken, so if it fails we deliver to the recipient's MX ourselves. The
+ * envelope sender is empty: an alert must never bounce.
+ */
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/jobs/blocking_io.h"
+#include "agent/jobs/dns/client.h"
+#include "agent/jobs/job.h"
+#include "agent/jobs/smtp/alert_message.h"
+#include "agent/jobs/smtp/client.h"
+#include "agent/net/sockaddr.h"
+#include "proto/util/alloc.h"
+#include "proto/util/clock.h"
+#include "store/lines.h"
+#include "store/process.h"
+
+enum {
+	JOB_TIMEOUT_MS = WORKER_TIMEOUT_MS - 5000,
+	STATUS_TIMEOUT_MS = 10000,
+	SESSION_TIMEOUT_MS = 20000,
+	COMMAND_TIMEOUT_MS = 20000,
+	MESHCTL_ARGUMENTS_MAX = 4,
+	MESSAGE_ID_BYTES = 12,
+	SUBJECT_SIZE = 512,
+};
+
+struct delivery {
+	struct alert_message message;
+	struct domain_name own_name;
+	char id[2 * MESSAGE_ID_BYTES + 1];
+	uint16_t port; /* of the servers that are tried */
+	int64_t deadline_ms;
+	char reason[REASON_SIZE]; /* why the last attempt failed */
+};
+
+/* Returns what meshctl prints for `arguments`, which end with NULL, or else `fallback`. The caller frees it.
+ */
+static char *get_text(const struct paths *paths, const char *const *arguments, const char *fallback)
+{
+	enum { OPTIONS_END = 5 };
+	const char *argv[OPTIONS_END + MESHCTL_ARGUMENTS_MAX + 1] = {
+	        "meshctl", "--net", paths->net, "--prefix", paths->prefix};
+	struct process_result meshctl;
+
+	for (unsigned i = 0; i < MESHCTL_ARGUMENTS_MAX && arguments[i] != NULL; i++)
+		argv[OPTIONS_END + i] = arguments[i];
+	/* Its exit status is not 0 when mail fails, which is just when we need its output. */
+	process_run(&(struct process_options){.argv = argv, .timeout_ms = STATUS_TIMEOUT_MS}, &meshctl);
+	if (meshctl.outcome == PROCESS_EXITED && meshctl.output_length > 0)
+		return meshctl.output;
+	free(meshctl.output);
+	return array_copy(fallback, strlen(fallback), 1);
+}
+
+/* Returns the headline: the first line, up to the two blanks that set off its next column. */
+static struct bytes headline_of(const char *text)
+{
+	size_t length = strcspn(text, "\n");
+	const char *gap = memmem(text, length, "  ", 2);
+
+	return bytes_of(text, gap != NULL ? (size_t)(gap - text) : length);
+}
+
+/* Runs the transaction, with opportunistic TLS (RFC 7435). */
+static enum smtp_status submit(struct smtp_session *session, const struct alert_message *message)
+{
+	enum smtp_status status = smtp_hello(session, message->host);
+
+	if (status == SMTP_OK && session->offers_starttls) {
+		status = smtp_starttls(session, NULL);
+		if (status != SMTP_FAILED)
+			status = smtp_hello(session, message->host);
+	}
+	if (status == SMTP_OK)
+		status = smtp_command(
+		        session, "MAIL FROM:<>%s", session->offers_8bitmime ? " BODY=8BITMIME" : "");
+	if (status == SMTP_OK)
+		status = smtp_command(session, "RCPT TO:<%s>", message->to);
+	if (status == SMTP_OK) {
+		char *text = alert_message_format(message, session->offers_8bitmime);
+
+		status = smtp_send_message(session, text_bytes(text));
+		free(text);
+	}
+	return status;
+}
+
+static bool deliver_to_address(struct delivery *delivery, const struct address *address)
+{
+	int64_t timeout_ms = min_ms(SESSION_TIMEOUT_MS, delivery->deadline_ms - blocking_now_ms());
+	struct smtp_session session;
+	bool is_delivered;
+
+	if (timeout_ms <= 0)
+		return false;
+	is_delivered = smtp_open(&session, NULL, &(struct endpoint){*address, delivery->port}, timeout_ms) ==
+	                       SMTP_OK &&
+	               submit(&session, &delivery->message) == SMTP_OK;
+	smtp_close(&session);
+	snprintf(delivery->reason, sizeof delivery->reason, "%s: %.140s", address_text(address).text,
+	        session.reply.text);
+	return is_delivered;
+}
+
+static bool deliver_to_host(struct delivery *delivery, struct dns_client *dns, const char *host)
+{
+	static const ldns_rr_type types[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA};
+	bool is_delivered = false;
+
+	for (unsigned i = 0; i < sizeof types / sizeof *types && !is_delivered; i++) {
+		ldns_pkt *response = dns_ask_resolver(dns, host, types[i]);
+		const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
+
+		for (size_t k = 0; k < ldns_rr_list_rr_count(records) && !is_delivered; k++) {
+			struct address address;
+
+			is_delivered = dns_record_address(ldns_rr_list_rr(records, k), &address) &&
+			               deliver_to_address(delivery, &address);
+		}
+		ldns_pkt_free(response);
+	}
+	return is_delivered;
+}
+
+/* Tries the domain's MX hosts in order, or the domain itself if it has none (RFC 5321 5.1). */
+static bool deliver_by_mx(struct delivery *delivery, const struct config *config, const char *domain)
+{
+	bool is_delivered = false;
+	struct dns_client dns;
+	ldns_rr_list *records;
+	ldns_pkt *response;
+
+	dns_client_init(&dns, config, delivery->deadline_ms - blocking_now_ms());
+	response = dns_ask_resolver(&dns, domain, LDNS_RR_TYPE_MX);
+	if (response == NULL)
+		return false;
+	records = ldns_pkt_answer(response);
+	if (dns_find_record(records, NULL, LDNS_RR_TYPE_MX) == NULL)
+		is_delivered = deliver_to_host(delivery, &dns, domain);
+	ldns_rr_list_sort(records); /* canonical order is by preference */
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records) && !is_delivered; i++) {
+		const ldns_rr *record = ldns_rr_list_rr(records, i);
+		char host[DNS_NAME_SIZE];
+
+		is_delivered = dns_record_is(record, NULL, LDNS_RR_TYPE_MX) &&
+		               dns_name_text(ldns_rr_rdf(record, 1), host) &&
+		               deliver_to_host(delivery, &dns, host);
+	}
+	ldns_pkt_free(response);
+	return is_delivered;
+}
+
+/* Prepares a message whose subject is the headline of `text`. It borrows `to` and `text`. */
+static void compose(struct delivery *delivery, const struct config *config, const char *to, const char *text)
+{
+	uint8_t random[MESSAGE_ID_BYTES];
+
+	randombytes_buf(random, sizeof random);
+	delivery->own_name = smtp_own_name(&config->settings);
+	delivery->message = (struct alert_message){
+	        .host = delivery->own_name.text,
+	        .to = to,
+	        .id = sodium_bin2hex(delivery->id, sizeof delivery->id, random, sizeof random),
+	        .date = time(NULL),
+	        .subject = headline_of(text),
+	        .body = text_bytes(text),
+	};
+}
+
+/* Delivers through the local MTA, or else by the MX of `domain`. */
+static void deliver(
+        struct delivery *delivery, const struct config *config, const char *domain, struct job_result *result)
+{
+	delivery->port = SMTP_PORT;
+	if (!deliver_to_address(delivery, &loopback_address) && !deliver_by_mx(delivery, config, domain))
+		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(delivery->reason));
+}
+
+/* Runs alert_command with `text` as its input. Returns false, and sets `reason`, if it fails. */
+static bool run_command(const struct worker *worker, const struct alert_request *alert, const char *subject,
+        const char *text, char reason[REASON_SIZE])
+{
+	char command[ALERT_COMMAND_SIZE], *rest = command;
+	const char *argv[LINE_FIELDS_MAX] = {NULL};
+	struct process_result result;
+	bool has_succeeded;
+
+	memcpy(command, worker->config->settings.alert_command, sizeof command);
+	for (unsigned i = 0; i < LINE_FIELDS_MAX - 1 && rest != NULL; i++)
+		argv[i] = strsep(&rest, " ");
+	setenv("MESHD_ALERT", alert->is_recovery ? "resolved" : "firing", 1);
+	setenv("MESHD_SUBJECT", subject, 1);
+	has_succeeded = process_run(
+	        &(struct process_options){
+	                .argv = argv, .input = text_bytes(text), .timeout_ms = COMMAND_TIMEOUT_MS},
+	        &result);
+	free(result.output);
+	if (!has_succeeded)
+		snprintf(reason, REASON_SIZE, "alert_command: %.180s", result.message);
+	return has_succeeded;
+}
+
+void job_alert(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct settings *settings = &worker->config->settings;
+	const struct alert_request *alert = &request->alert;
+	const char *at_sign = strrchr(settings->alert_to, '@');
+	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
+	char *text = get_text(worker->paths, (const char *[]){"status", NULL}, "Type: meshctl status\n");
+	struct bytes headline = headline_of(text);
+	char subject[SUBJECT_SIZE];
+	bool is_sent;
+
+	/* The tag is not translated, so that filters can match it. */
+	snprintf(subject, sizeof subject, "[%s %s] %.*s", alert->is_recovery ? "RESOLVED" : "ALERT",
+	        alert->subject, (int)headline.length, (const char *)headline.data);
+	is_sent = settings->alert_command[0] != '\0' &&
+	          run_command(worker, alert, subject, text, delivery.reason);
+	if (!is_sent && at_sign != NULL) {
+		compose(&delivery, worker->config, settings->alert_to, text);
+		delivery.message.subject = text_bytes(subject);
+		deliver(&delivery, worker->config, at_sign + 1, result);
+	} else if (!is_sent) {
+		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(delivery.reason));
+	}
+	free(text);
+}
+
+void job_absence_notice(
+        const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct absence_request *notice = &request->absence;
+	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
+	char seconds[sizeof "18446744073709551615"], *text;
+
+	snprintf(seconds, sizeof seconds, "%" PRIu64, notice->duration_s);
+	text = get_text(worker->paths,
+	        (const char *[]){
+	                "absence-notice", notice_kind_names[notice->kind], notice->name, seconds, NULL},
+	        "A relay cannot deliver to your mail server\n\nType there: meshctl status\n");
+	compose(&delivery, worker->config, notice->address, text);
+	deliver(&delivery, worker->config, strrchr(notice->address, '@') + 1, result);
+	free(text);
+}
+
+/* Tries the server of the setting `home`. Its key is not verified: a notice holds nothing but a number. */
+static bool deliver_to_home_server(struct delivery *delivery, const struct config *config)
+{
+	const struct home_server *home = &config->settings.home_server;
+	struct address address;
+	struct dns_client dns;
+
+	if (home->port == 0 || home->uses_proxy)
+		return false;
+	delivery->port = home->port;
+	if (address_parse(home->host, strlen(home->host), &address) == RESULT_OK)
+		return deliver_to_address(delivery, &address);
+	dns_client_init(&dns, config, delivery->deadline_ms - blocking_now_ms());
+	return deliver_to_host(delivery, &dns, home->host);
+}
+
+void job_quarantine_notice(
+        const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
+	char to[sizeof "postmaster@" + DOMAIN_LENGTH_MAX], *text;
+
+	if (request->domains.count == 0)
+		return;
+	snprintf(to, sizeof to, "postmaster@%s", request->domains.names[0]);
+	text = get_text(worker->paths, (const char *[]){"quarantine-notice", NULL},
+	        "Messages are in quarantine\n\nTo see them, type as root: meshctl quarantine list\n");
+	compose(&delivery, worker->config, to, text);
+	if (!deliver_to_home_server(&delivery, worker->config))
+		deliver(&delivery, worker->config, request->domains.names[0], result);
+	free(text);
+}

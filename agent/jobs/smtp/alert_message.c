@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/jobs/smtp/alert_message.h"
+
+#include <sodium.h>
+
+#include "proto/util/buffer.h"
+
+enum {
+	SUBJECT_BYTES_MAX = 300,
+	ENCODED_WORD_BYTES =
+	        39,           /* 52 characters of base64: with "Subject: " and the frame 73 of 76 columns */
+	LINE_BYTES_MAX = 990, /* of 998; leaves space to finish a UTF-8 sequence */
+	UTF8_BYTES_MAX = 4,
+};
+
+static bool is_utf8_continuation(uint8_t byte)
+{
+	return (byte & 0xc0) == 0x80;
+}
+
+static bool is_control(uint8_t byte)
+{
+	return byte < ' ' || byte == 0x7f;
+}
+
+/* Returns the length of the longest start of `text`, up to `max` bytes, that splits no UTF-8 sequence. */
+static size_t cut_length(struct bytes text, size_t max)
+{
+	size_t length = max;
+
+	if (text.length <= max)
+		return text.length;
+	while (length > max - UTF8_BYTES_MAX && is_utf8_continuation(text.data[length]))
+		length--;
+	return length;
+}
+
+static bool is_plain(struct bytes text)
+{
+	for (size_t i = 0; i < text.length; i++) {
+		if (is_control(text.data[i]) || text.data[i] > '~')
+			return false;
+	}
+	return true;
+}
+
+/* Writes the subject as it is, or as encoded-words (RFC 2047) that each have a line. */
+static void put_subject(struct buffer *w, struct bytes subject)
+{
+	subject.length = cut_length(subject, SUBJECT_BYTES_MAX);
+	buffer_append_texts(w, "Subject:");
+	if (is_plain(subject)) {
+		buffer_printf(w, " %.*s\r\n", (int)subject.length, (const char *)subject.data);
+		return;
+	}
+	while (subject.length > 0) {
+		char base64[sodium_base64_ENCODED_LEN(ENCODED_WORD_BYTES, sodium_base64_VARIANT_ORIGINAL)];
+		size_t length = cut_length(subject, ENCODED_WORD_BYTES);
+
+		sodium_bin2base64(
+		        base64, sizeof base64, subject.data, length, sodium_base64_VARIANT_ORIGINAL);
+		buffer_printf(w, " =?utf-8?B?%s?=\r\n", base64);
+		subject = bytes_of(subject.data + length, subject.length - length);
+	}
+}
+
+/* Writes the date in UTC, with English names whatever the locale (RFC 5322 3.3). */
+static void put_date(struct buffer *w, time_t date)
+{
+	static const char *const days[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
+	static const char *const months[] = {
+	        "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+	struct tm utc = {.tm_mday = 1};
+
+	gmtime_r(&date, &utc);
+	buffer_printf(w, "Date: %s, %d %s %d %02d:%02d:%02d +0000\r\n", days[utc.tm_wday], utc.tm_mday,
+	        months[utc.tm_mon], utc.tm_year + 1900, utc.tm_hour, utc.tm_min, utc.tm_sec);
+}
+
+static void put_line(struct buffer *w, struct bytes line, bool allows_8bit)
+{
+	for (size_t i = 0; i < line.length; i++) {
+		uint8_t byte = line.data[i];
+		bool is_allowed = byte == '\t' || (!is_control(byte) && (allows_8bit || byte <= '~'));
+
+		buffer_append(w, is_allowed ? (const char *)&byte : "?", 1);
+	}
+	buffer_append_texts(w, "\r\n");
+}
+
+static void put_body(struct buffer *w, struct bytes body, bool allows_8bit)
+{
+	while (body.length > 0) {
+		const uint8_t *newline = memchr(body.data, '\n', body.length);
+		struct bytes line =
+		        bytes_of(body.data, newline != NULL ? (size_t)(newline - body.data) : body.length);
+		size_t used;
+
+		line.length = cut_length(line, LINE_BYTES_MAX);
+		put_line(w, line, allows_8bit);
+		used = line.data + line.length == newline ? line.length + 1 : line.length;
+		body = bytes_of(body.data + used, body.length - used);
+	}
+}
+
+char *alert_message_format(const struct alert_message *alert, bool allows_8bit)
+{
+	struct buffer w = {.max = SIZE_MAX};
+	size_t length;
+
+	put_date(&w, alert->date);
+	buffer_append_texts(&w, "From: meshd <meshd@", alert->host, ">\r\n");
+	buffer_append_texts(&w, "To: ", alert->to, "\r\n");
+	put_subject(&w, alert->subject);
+	buffer_append_texts(&w, "Message-ID: <", alert->id, "@", alert->host, ">\r\n");
+	buffer_append_texts(&w, "Auto-Submitted: auto-generated\r\n"); /* RFC 3834: no vacation replies */
+	buffer_append_texts(&w, "MIME-Version: 1.0\r\n");
+	buffer_append_texts(&w, "Content-Type: text/plain; charset=utf-8\r\n");
+	buffer_append_texts(&w, "Content-Transfer-Encoding: ", allows_8bit ? "8bit" : "7bit", "\r\n\r\n");
+	put_body(&w, alert->body, allows_8bit);
+	return (char *)buffer_take_text(&w, &length);
+}

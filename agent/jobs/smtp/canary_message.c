@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/jobs/smtp/canary_message.h"
+
+#include <sodium.h>
+
+#include "proto/util/buffer.h"
+
+enum { MESSAGE_ID_BYTES = 12 };
+
+/* No SPF or DMARC policy applies to it (RFC 2606), so the canary is judged alike whoever sends it. */
+static const char author_domain[] = "correomesh.invalid";
+
+char *canary_message_format(const struct canary_request *canary, time_t date)
+{
+	struct buffer w = {.max = SIZE_MAX};
+	uint8_t id[MESSAGE_ID_BYTES];
+	char id_text[2 * sizeof id + 1], date_text[sizeof "Mon, 01 Jan 2000 00:00:00 +0000"] = "";
+	struct tm utc;
+	size_t length;
+
+	randombytes_buf(id, sizeof id);
+	sodium_bin2hex(id_text, sizeof id_text, id, sizeof id);
+	/* meshd stays in the C locale, so the names are English (RFC 5322 3.3). */
+	if (gmtime_r(&date, &utc) != NULL)
+		strftime(date_text, sizeof date_text, "%a, %d %b %Y %H:%M:%S +0000", &utc);
+
+	buffer_append_texts(&w, "Date: ", date_text, "\r\n");
+	buffer_append_texts(&w, "From: Mail path test <" CANARY_LOCAL_PART "@", author_domain, ">\r\n");
+	buffer_append_texts(&w, "To: <" CANARY_LOCAL_PART "@", canary->domain, ">\r\n");
+	buffer_append_texts(&w, "Subject: Test of the mail path\r\n");
+	buffer_append_texts(&w, "Message-ID: <", id_text, "@", author_domain, ">\r\n");
+	buffer_append_texts(&w, "Auto-Submitted: auto-generated\r\n");
+	buffer_append_texts(&w, "MIME-Version: 1.0\r\n");
+	buffer_append_texts(&w, "Content-Type: text/plain; charset=us-ascii\r\n\r\n");
+	buffer_append_texts(
+	        &w, "This message tests whether a relay passes mail on. It reaches no mailbox.\r\n");
+	buffer_append_texts(&w, "The manual page meshd-ingress(8) explains it.\r\n\r\n");
+	buffer_append_texts(&w, canary_line_of(canary->token).text, "\r\n");
+	return (char *)buffer_take_text(&w, &length);
+}

@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/jobs/smtp/client.h"
+
+#include <errno.h>
+#include <openssl/ssl.h>
+#include <poll.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "agent/jobs/blocking_io.h"
+#include "agent/net/sockaddr.h"
+#include "agent/net/tls.h"
+#include "proto/util/assert.h"
+#include "proto/util/clock.h"
+#include "proto/util/failure.h"
+
+enum {
+	STEP_TIMEOUT_MS = 10000, /* postscreen(8) delays the greeting by 6 s, and so does verify(8) a RCPT */
+	QUIT_TIMEOUT_MS = 1000,
+	COMMAND_SIZE = 512, /* RFC 5321 4.5.3.1.4 */
+	TLS_PADDING = 2048, /* more than any path MTU */
+};
+
+/* --- Bytes --- */
+
+static enum smtp_status fail(struct smtp_session *session, const char *reason)
+{
+	session->is_broken = true;
+	session->reply = (struct smtp_reply){.code = 0};
+	snprintf(session->reply.text, sizeof session->reply.text, "%s", reason);
+	return SMTP_FAILED;
+}
+
+static void begin_step(struct smtp_session *session)
+{
+	session->step_deadline_ms = min_ms(session->deadline_ms, blocking_now_ms() + STEP_TIMEOUT_MS);
+}
+
+/* Waits until a TLS call that returned `status` can be repeated. Returns false and sets errno if never. */
+static bool wait_for_tls(const struct smtp_session *session, int status)
+{
+	int error = SSL_get_error(session->tls, status);
+
+	if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE)
+		return blocking_wait(session->socket_fd, error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT,
+		        session->step_deadline_ms);
+	errno = ECONNRESET;
+	return false;
+}
+
+static bool send_bytes(const struct smtp_session *session, struct bytes data)
+{
+	size_t written;
+	int status;
+
+	if (session->tls == NULL)
+		return blocking_send(session->socket_fd, data, session->step_deadline_ms);
+	while ((status = SSL_write_ex(session->tls, data.data, data.length, &written)) != 1) {
+		if (!wait_for_tls(session, status))
+			return false;
+	}
+	return true;
+}
+
+/* Appends to the input buffer, which must not be full. Returns false and sets errno if nothing comes. */
+static bool receive_bytes(struct smtp_session *session)
+{
+	uint8_t *end = session->input + session->input_length;
+	size_t space = sizeof session->input - session->input_length, length = 0;
+	int status;
+
+	if (session->tls == NULL) {
+		ssize_t received =
+		        blocking_receive(session->socket_fd, end, space, session->step_deadline_ms);
+
+		if (received == 0)
+			errno = ECONNRESET;
+		length = received > 0 ? (size_t)received : 0;
+	} else {
+		do
+			status = SSL_read_ex(session->tls, end, space, &length);
+		while (status != 1 && wait_for_tls(session, status));
+	}
+	session->input_length += length;
+	return length > 0;
+}
+
+/* --- Commands and replies --- */
+
+/* Passes the line that ends at `newline` to the reply, and removes it from the input buffer. */
+static enum smtp_line take_line(struct smtp_session *session, const uint8_t *newline)
+{
+	size_t used = (size_t)(newline - session->input) + 1;
+	size_t length = used > 1 && newline[-1] == '\r' ? used - 2 : used - 1;
+	enum smtp_line kind = smtp_reply_add_line(&session->reply, bytes_of(session->input, length));
+
+	session->input_length -= used;
+	memmove(session->input, session->input + used, session->input_length);
+	return kind;
+}
+
+static enum smtp_status read_reply(struct smtp_session *session)
+{
+	enum smtp_line kind = SMTP_LINE_MORE;
+
+	session->reply = (struct smtp_reply){.code = 0};
+	while (kind == SMTP_LINE_MORE) {
+		const uint8_t *newline = memchr(session->input, '\n', session->input_length);
+
+		if (newline != NULL)
+			kind = take_line(session, newline);
+		else if (session->input_length == sizeof session->input)
+			kind = SMTP_LINE_MALFORMED;
+		else if (!receive_bytes(session))
+			return fail(session, errno == ETIMEDOUT ? failure_reason(FAILURE_SILENT)
+			                                        : failure_reason(FAILURE_CLOSED));
+	}
+	if (kind == SMTP_LINE_MALFORMED)
+		return fail(session, failure_reason(FAILURE_NOT_SMTP));
+	return (enum smtp_status)(session->reply.code / 100);
+}
+
+static enum smtp_status send_and_read_reply(struct smtp_session *session, struct bytes data)
+{
+	if (session->is_broken)
+		return SMTP_FAILED;
+	begin_step(session);
+	if (!send_bytes(session, data))
+		return fail(session, sockaddr_error(errno));
+	return read_reply(session);
+}
+
+struct domain_name smtp_own_name(const struct settings *settings)
+{
+	struct domain_name name = {""};
+
+	if (gethostname(name.text, sizeof name.text - 1) != 0 || strchr(name.text, '.') == NULL)
+		snprintf(name.text, sizeof name.text, "%s.invalid", settings->name);
+	return name;
+}
+
+bool smtp_connect(struct smtp_session *session, const struct address *from, const struct endpoint *to,
+        int64_t timeout_ms)
+{
+	*session = (struct smtp_session){.deadline_ms = blocking_now_ms() + timeout_ms};
+	begin_step(session);
+	session->socket_fd = blocking_connect(SOCK_STREAM, from, to, session->step_deadline_ms);
+	if (session->socket_fd < 0)
+		fail(session, sockaddr_error(errno));
+	return !session->is_broken;
+}
+
+enum smtp_status smtp_read_greeting(struct smtp_session *session)
+{
+	enum smtp_status status;
+
+	begin_step(session);
+	status = read_reply(session);
+	memcpy(session->banner, session->reply.host, sizeof session->banner);
+	return status;
+}
+
+enum smtp_status smtp_open(struct smtp_session *session, const struct address *from,
+        const struct endpoint *to, int64_t timeout_ms)
+{
+	return smtp_connect(session, from, to, timeout_ms) ? smtp_read_greeting(session) : SMTP_FAILED;
+}
+
+enum smtp_status smtp_command(struct smtp_session *session, const char *format, ...)
+{
+	char line[COMMAND_SIZE];
+	va_list arguments;
+	int length;
+
+	va_start(arguments, format);
+	length = vsnprintf(line, sizeof line, format, arguments);
+	va_end(arguments);
+	if (length < 0 || length > COMMAND_SIZE - 2)
+		return fail(session, failure_reason(FAILURE_BAD_COMMAND));
+	for (int i = 0; i < length; i++) {
+		if ((unsigned char)line[i] < ' ')
+			return fail(session, failure_reason(FAILURE_BAD_COMMAND));
+	}
+	line[length++] = '\r';
+	line[length++] = '\n';
+	return send_and_read_reply(session, bytes_of(line, (size_t)length));
+}
+
+enum smtp_status smtp_hello(struct smtp_session *session, const char *own_name)
+{
+	enum smtp_status status = smtp_command(session, "EHLO %s", own_name);
+
+	session->offers_starttls = status == SMTP_OK && session->reply.offers_starttls;
+	session->offers_8bitmime = status == SMTP_OK && session->reply.offers_8bitmime;
+	return status;
+}
+
+enum smtp_status smtp_send_message(struct smtp_session *session, struct bytes message)
+{
+	struct buffer stuffed = {.max = SIZE_MAX};
+	enum smtp_status status = smtp_command(session, "DATA");
+
+	if (status == SMTP_OK)
+		return fail(session, failure_reason(FAILURE_NOT_SMTP));
+	if (status != SMTP_CONTINUE)
+		return status;
+	for (size_t i = 0; i < message.length; i++) {
+		if (message.data[i] == '.' && (i == 0 || message.data[i - 1] == '\n'))
+			buffer_append_texts(&stuffed, "."); /* RFC 5321 4.5.2 */
+		buffer_append(&stuffed, &message.data[i], 1);
+	}
+	buffer_append_texts(&stuffed, ".\r\n");
+	status = send_and_read_reply(session, buffer_bytes(&stuffed));
+	buffer_fini(&stuffed);
+	return status;
+}
+
+void smtp_close(struct smtp_session *session)
+{
+	struct smtp_reply last = session->reply;
+
+	session->deadline_ms = blocking_now_ms() + QUIT_TIMEOUT_MS;
+	smtp_command(session, "QUIT");
+	SSL_free(session->tls);
+	if (session->socket_fd >= 0)
+		close(session->socket_fd);
+	session->tls = NULL;
+	session->socket_fd = -1;
+	session->is_broken = true;
+	session->reply = last;
+}
+
+/* --- TLS --- */
+
+/*
+ * Some VPNs lose only large packets, so that probes would pass while mail hangs. Padding makes each command
+ * as large as a part of a message. The handshake stays small, so that the loss shows at the first command,
+ * where we can name it.
+ */
+static size_t pad_record(SSL *tls, int type, size_t length, void *unused)
+{
+	(void)tls;
+	(void)unused;
+	return type == SSL3_RT_APPLICATION_DATA && length < TLS_PADDING ? TLS_PADDING - length : 0;
+}
+
+static SSL_CTX *create_context(void)
+{
+	char groups[] = "X25519:P-256:P-384:P-521"; /* the hybrid groups of OpenSSL 3.5 make a large hello */
+	SSL_CTX *context = SSL_CTX_new(TLS_client_method());
+
+	MEMORY(context != NULL);
+	SSL_CTX_set_verify(context, SSL_VERIFY_NONE, NULL);
+	SSL_CTX_set_record_padding_callback(context, pad_record);
+	SSL_CTX_set1_groups_list(context, groups);
+	/* Return to us after each record, so that a stream of them without data still meets the deadline. */
+	SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
+	return context;
+}
+
+/* Does the handshake and sets `pin`. Takes `context`. */
+static enum smtp_status shake_hands(struct smtp_session *session, SSL_CTX *context, const char *server_name)
+{
+	int connected;
+
+	session->tls = SSL_new(context);
+	SSL_CTX_free(context);
+	MEMORY(session->tls != NULL && SSL_set_fd(session->tls, session->socket_fd) == 1);
+	if (server_name != NULL) {
+		struct domain_name copy; /* OpenSSL's macro casts const away */
+
+		snprintf(copy.text, sizeof copy.text, "%s", server_name);
+		MEMORY(SSL_set_tlsext_host_name(session->tls, copy.text) == 1);
+	}
+	begin_step(session);
+	do
+		connected = SSL_connect(session->tls);
+	while (connected != 1 && wait_for_tls(session, connected));
+	if (connected != 1 || !tls_pin_of(SSL_get0_peer_certificate(session->tls), session->pin))
+		return fail(session, failure_reason(FAILURE_TLS_FAILED));
+	return SMTP_OK;
+}
+
+bool smtp_implicit_tls(struct smtp_session *session, const struct paths *paths)
+{
+	SSL_CTX *context = create_context();
+
+	if (tls_use_own_certificate(context, paths))
+		return shake_hands(session, context, NULL) == SMTP_OK;
+	SSL_CTX_free(context);
+	fail(session, failure_reason(FAILURE_NO_OWN_TLS_KEY));
+	return false;
+}
+
+enum smtp_status smtp_starttls(struct smtp_session *session, const char *server_name)
+{
+	enum smtp_status status = smtp_command(session, "STARTTLS");
+
+	if (status != SMTP_OK)
+		return status;
+	/* These bytes would later pass for replies of the verified server (CVE-2011-0411). */
+	if (session->input_length > 0)
+		return fail(session, failure_reason(FAILURE_TEXT_AFTER_STARTTLS));
+	return shake_hands(session, create_context(), server_name);
+}
+
+/* Replaces the last reply by a reason of our own. Returns false. */
+static bool decline(struct smtp_session *session, enum failure failure)
+{
+	snprintf(session->reply.text, sizeof session->reply.text, "%s", failure_reason(failure));
+	return false;
+}
+
+bool smtp_starttls_pinned(struct smtp_session *session, const char *own_name, const char *server_name,
+        const struct mx_pins *pins)
+{
+	if (!session->offers_starttls)
+		return decline(session, FAILURE_NO_STARTTLS);
+	if (smtp_starttls(session, server_name) != SMTP_OK || smtp_hello(session, own_name) != SMTP_OK)
+		return false;
+	return mx_pins_contain(pins, session->pin) || decline(session, FAILURE_WRONG_TLS_KEY);
+}

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/jobs/smtp/mx_host_probe.h"
+
+#include "agent/jobs/blocking_io.h"
+#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/parallel.h"
+#include "agent/jobs/smtp/client.h"
+#include "agent/net/sockaddr.h"
+#include "proto/util/failure.h"
+
+enum { LOOKUP_TIMEOUT_MS = 10000, SESSION_TIMEOUT_MS = 25000 };
+
+/* The test of one host. Each address has a thread and a result of its own. */
+struct host_probe {
+	const struct settings *settings;
+	const char *domain;
+	struct dns_server host;
+	struct audited_host results[2 * DNS_SERVER_ADDRESSES_MAX];
+};
+
+static void set_result(struct audited_host *host, enum mx_host_status status, const char *reason)
+{
+	host->status = status;
+	sanitize_text(text_bytes(reason), host->reason);
+}
+
+static bool is_our_server(const struct settings *settings, const struct address *address)
+{
+	return dns_address_is_own(settings, address) ||
+	       strcmp(address_text(address).text, settings->home_server.host) == 0;
+}
+
+static enum smtp_status try_postmaster(
+        struct smtp_session *session, const struct host_probe *probe, const struct address *address)
+{
+	struct domain_name own_name = smtp_own_name(probe->settings);
+	enum smtp_status status =
+	        smtp_open(session, NULL, &(struct endpoint){*address, SMTP_PORT}, SESSION_TIMEOUT_MS);
+
+	if (status == SMTP_OK)
+		status = smtp_hello(session, own_name.text);
+	/* A server may insist on TLS. One that declines it leaves the session as it was. */
+	if (status == SMTP_OK && session->offers_starttls &&
+	        smtp_starttls(session, probe->host.name) == SMTP_OK)
+		status = smtp_hello(session, own_name.text);
+	if (status == SMTP_OK)
+		status = smtp_command(session, "MAIL FROM:<>");
+	if (status == SMTP_OK)
+		status = smtp_command(session, "RCPT TO:<postmaster@%s>", probe->domain);
+	return status;
+}
+
+static enum mx_host_status status_of(enum smtp_status status)
+{
+	if (status == SMTP_OK)
+		return MX_HOST_ACCEPTS;
+	if (status == SMTP_PERMFAIL)
+		return MX_HOST_REFUSES;
+	return status == SMTP_TEMPFAIL ? MX_HOST_DEFERS : MX_HOST_UNREACHABLE;
+}
+
+static void probe_address(void *context, unsigned index)
+{
+	struct host_probe *probe = context;
+	const struct address *address = &probe->host.addresses[index];
+	struct audited_host *result = &probe->results[index];
+	struct smtp_session session;
+	enum smtp_status status;
+
+	/* Whoever edits the zone must not reach our loopback, LAN or VPN with it. */
+	if (!settings_is_public(probe->settings, address)) {
+		set_result(result, MX_HOST_UNREACHABLE, failure_reason(FAILURE_PRIVATE_ADDRESS));
+		return;
+	}
+	if (is_our_server(probe->settings, address)) {
+		set_result(result, MX_HOST_OURS, "");
+		return;
+	}
+	status = try_postmaster(&session, probe, address);
+	smtp_close(&session);
+	set_result(result, status_of(status), session.reply.text);
+}
+
+void mx_host_probe(struct dns_client client, const char *domain, struct audited_host *host)
+{
+	struct host_probe probe = {.settings = client.settings, .domain = domain};
+
+	if (strcmp(host->name, ".") == 0) {
+		set_result(host, MX_HOST_REFUSES, failure_reason(FAILURE_NULL_MX));
+		return;
+	}
+	if (strcmp(host->name, client.settings->home_server.host) == 0) {
+		set_result(host, MX_HOST_OURS, "");
+		return;
+	}
+	client.deadline_ms = blocking_now_ms() + LOOKUP_TIMEOUT_MS;
+	if (domain_check(host->name, strlen(host->name)) == RESULT_OK)
+		probe.host = dns_find_host(&client, host->name);
+	parallel_for(probe.host.address_count, probe_address, &probe);
+
+	set_result(host, MX_HOST_UNREACHABLE, failure_reason(FAILURE_NO_ADDRESS));
+	for (unsigned i = 0; i < probe.host.address_count; i++) {
+		if (i == 0 || probe.results[i].status > host->status)
+			set_result(host, probe.results[i].status, probe.results[i].reason);
+	}
+}

@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The SMTP probes: of a relay from outside (JOB_RELAY_PROBE), of a friend's home over the VPN
+ * (JOB_HOME_PROBE), and of the local MTA (JOB_MTA_PROBE). No probe sends a message; JOB_CANARY probes a
+ * relay, and then sends one.
+ *
+ * Results follow from reply codes, enhanced status codes, host names and keys, never from a server's words.
+ */
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/jobs/codec/codec.h"
+#include "agent/jobs/mta_driver.h"
+#include "agent/jobs/smtp/canary_message.h"
+#include "agent/jobs/smtp/client.h"
+#include "agent/net/sockaddr.h"
+#include "proto/util/failure.h"
+
+enum {
+	REMOTE_TIMEOUT_MS = 50000,
+	LOCAL_GREETING_TIMEOUT_MS = 8000,
+	LOCAL_DRIVER_TIMEOUT_MS = 32000,
+	REPLY_SERVICE_UNAVAILABLE = 421,
+	RANDOM_LOCAL_PART_BYTES = 6,
+};
+
+/* Reserved by RFC 2606, so no relay has a reason to accept mail for it. */
+static const char foreign_domain[] = "example.com";
+
+static void quote_reply(const struct smtp_session *session, char reason[REASON_SIZE])
+{
+	sanitize_text(text_bytes(session->reply.text), reason);
+}
+
+/* --- A relay, from outside (SPEC 11) --- */
+
+/* Tries a recipient at a domain for which the relay must not accept mail. */
+static enum rcpt_status try_foreign_recipient(struct smtp_session *session)
+{
+	uint8_t random[RANDOM_LOCAL_PART_BYTES];
+	char hex[2 * sizeof random + 1];
+
+	randombytes_buf(random, sizeof random);
+	sodium_bin2hex(hex, sizeof hex, random, sizeof random);
+	if (smtp_command(session, "RCPT TO:<mesh-%s@%s>", hex, foreign_domain) == SMTP_OK)
+		return RCPT_ACCEPTED;
+	return RCPT_REJECTED;
+}
+
+/* Opens a session as an external sender does, up to and including EHLO. */
+static enum smtp_status greet(
+        struct smtp_session *session, const char *own_name, const struct address *address)
+{
+	enum smtp_status status =
+	        smtp_open(session, NULL, &(struct endpoint){*address, SMTP_PORT}, REMOTE_TIMEOUT_MS);
+
+	return status == SMTP_OK ? smtp_hello(session, own_name) : status;
+}
+
+/*
+ * Finds out whether the server is the relay, whose MTA puts its KEY into a reply (SPEC 11.2), and shows a
+ * pinned TLS key (SPEC 11.10). Returns true if further recipients can be tried.
+ */
+static bool identify_relay(struct smtp_session *session, const char *own_name,
+        const struct relay_probe_request *probe, struct relay_probe_result *found)
+{
+	bool is_pinned = smtp_starttls_pinned(session, own_name, probe->host, &probe->pins);
+	char tls_problem[REASON_SIZE];
+
+	quote_reply(session, tls_problem);
+	bool has_begun = smtp_command(session, "MAIL FROM:<>") == SMTP_OK;
+	bool names_key = has_begun &&
+	                 smtp_command(session, "RCPT TO:<mesh-probe@%s>", probe->host) != SMTP_FAILED &&
+	                 strstr(session->reply.text, key_text(probe->key).text) != NULL;
+
+	if (!names_key && !is_pinned && probe->banner[0] != '\0' &&
+	        strcmp(probe->banner, session->banner) != 0) {
+		found->status = RELAY_PROBE_WRONG_HOST;
+		sanitize_text(text_bytes(session->banner), found->reason);
+	} else if (!is_pinned && (names_key || session->reply.code == 0)) {
+		found->status = RELAY_PROBE_WRONG_TLS_KEY;
+		memcpy(found->reason, tls_problem, REASON_SIZE);
+	} else if (!names_key) {
+		found->status = RELAY_PROBE_INCONCLUSIVE;
+		quote_reply(session, found->reason);
+	} else {
+		found->status = RELAY_PROBE_CONFIRMED;
+	}
+	return has_begun;
+}
+
+void job_relay_probe(
+        const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct relay_probe_request *probe = &request->relay_probe;
+	struct relay_probe_result *found = &result->relay_probe;
+	struct domain_name own_name = smtp_own_name(&worker->config->settings);
+	struct smtp_session session;
+	enum smtp_status status = greet(&session, own_name.text, &probe->address);
+	bool has_begun = status == SMTP_OK && identify_relay(&session, own_name.text, probe, found);
+
+	if (status != SMTP_OK) {
+		found->status = status == SMTP_FAILED ? RELAY_PROBE_UNREACHABLE : RELAY_PROBE_INCONCLUSIVE;
+		quote_reply(&session, found->reason);
+	}
+	/* What another party's server accepts says nothing about this relay. */
+	if (has_begun && found->status != RELAY_PROBE_WRONG_HOST && probe->check_open_relay &&
+	        session.reply.code != 0)
+		found->foreign = try_foreign_recipient(&session);
+	smtp_close(&session);
+}
+
+/* --- A canary (SPEC 11.5, 11.6) --- */
+
+/* Sends the canary in a transaction of its own, up to the first reply that is not 2xx. */
+static void send_canary(struct smtp_session *session, const struct canary_request *canary)
+{
+	char *message = canary_message_format(canary, time(NULL));
+	enum smtp_status status = smtp_command(session, "RSET");
+
+	if (status == SMTP_OK)
+		status = smtp_command(session, "MAIL FROM:<>");
+	if (status == SMTP_OK)
+		status = smtp_command(session, "RCPT TO:<" CANARY_LOCAL_PART "@%s>", canary->domain);
+	if (status == SMTP_OK)
+		smtp_send_message(session, text_bytes(message));
+	free(message);
+}
+
+static enum canary_outcome outcome_of_reply(const struct smtp_reply *reply)
+{
+	if (reply->code == 0)
+		return CANARY_UNREACHABLE;
+	if (reply->code / 100 == SMTP_PERMFAIL)
+		return CANARY_REFUSED;
+	return reply->code / 100 == SMTP_OK ? CANARY_ACCEPTED : CANARY_DEFERRED;
+}
+
+void job_canary(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct relay_probe_request *probe = &request->relay_probe;
+	struct canary_result *found = &result->canary;
+	struct relay_probe_result identity = {.status = RELAY_PROBE_INCONCLUSIVE};
+	struct domain_name own_name = smtp_own_name(&worker->config->settings);
+	struct smtp_session session;
+
+	if (greet(&session, own_name.text, &probe->address) == SMTP_OK)
+		identify_relay(&session, own_name.text, probe, &identity);
+	if (identity.status == RELAY_PROBE_CONFIRMED)
+		send_canary(&session, &request->canary);
+
+	/* A relay that refuses us before it names its key refuses other senders at the same point. */
+	found->outcome = outcome_of_reply(&session.reply);
+	quote_reply(&session, found->reply);
+	if (identity.status == RELAY_PROBE_WRONG_TLS_KEY) {
+		found->outcome = CANARY_WRONG_TLS_KEY;
+		memcpy(found->reply, identity.reason, REASON_SIZE);
+	} else if (identity.status == RELAY_PROBE_WRONG_HOST ||
+	           (identity.status != RELAY_PROBE_CONFIRMED && found->outcome == CANARY_ACCEPTED)) {
+		found->outcome = CANARY_WRONG_HOST;
+		sanitize_text(text_bytes(session.banner), found->reply);
+	}
+	smtp_close(&session);
+}
+
+/* --- A friend's home, over the VPN (SPEC 9.2) --- */
+
+/* Tells the ingress that no message will follow, so it asks its server from its own address (SPEC 9.2). */
+static const char probe_helo[] = "probe.invalid";
+
+/* Asks an ingress that has shown a pinned key whether its server accepts postmaster at `domain`. */
+static void try_postmaster(struct smtp_session *session, const char *domain, struct home_probe_result *found)
+{
+	enum smtp_status status = smtp_read_greeting(session);
+
+	if (status == SMTP_OK) {
+		status = smtp_hello(session, probe_helo);
+		/* This was the first padded command; see pad_record() in client.c. */
+		if (reason_parse(session->reply.text).failure == FAILURE_SILENT) {
+			found->status = HOME_UNREACHABLE;
+			snprintf(found->reason, sizeof found->reason, "%s",
+			        failure_reason(FAILURE_LARGE_PACKETS_LOST));
+			return;
+		}
+	}
+	if (status == SMTP_OK)
+		status = smtp_command(session, "MAIL FROM:<>");
+	if (status == SMTP_OK)
+		status = smtp_command(session, "RCPT TO:<postmaster@%s>", domain);
+	if (status == SMTP_OK) {
+		found->status = HOME_GOOD;
+		return;
+	}
+	/* After 421 the ingress can verify no recipient, so the home counts as away (SPEC 8.9). */
+	if (status == SMTP_FAILED || session->reply.code == REPLY_SERVICE_UNAVAILABLE)
+		found->status = HOME_UNREACHABLE;
+	else
+		found->status = status == SMTP_PERMFAIL ? HOME_REFUSED : HOME_TEMPFAIL;
+	quote_reply(session, found->reason);
+}
+
+/* Any host in the VPN can answer at this address. Nothing is read from it before it has shown the key. */
+void job_home_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct address *own_address = &worker->config->settings.vpn.address;
+	const struct next_hop *next_hop = &request->home_probe.next_hop;
+	const struct endpoint endpoint = {next_hop->address, next_hop->home.port};
+	struct home_probe_result *found = &result->home_probe;
+	struct smtp_session session;
+
+	if (!smtp_connect(&session, own_address, &endpoint, REMOTE_TIMEOUT_MS)) {
+		found->status = HOME_UNREACHABLE;
+		quote_reply(&session, found->reason);
+	} else if (!smtp_implicit_tls(&session, worker->paths)) {
+		found->status = HOME_WRONG_KEY;
+		quote_reply(&session, found->reason);
+	} else if (!home_has_pin(&next_hop->home, session.pin)) {
+		found->status = HOME_WRONG_KEY;
+		snprintf(found->reason, sizeof found->reason, "%s", failure_reason(FAILURE_WRONG_TLS_KEY));
+	} else {
+		try_postmaster(&session, request->home_probe.domain, found);
+	}
+	smtp_close(&session);
+}
+
+/* --- The local MTA --- */
+
+static void find_local_domains(
+        const struct worker *worker, const struct job_request *request, struct mta_probe_result *found)
+{
+	char *input = codec_encode_request(request);
+	struct process_result driver;
+
+	if (!mta_driver_run(
+	            worker, codec_local_domains_verb, text_bytes(input), LOCAL_DRIVER_TIMEOUT_MS, &driver)) {
+		found->driver_failed = true;
+		sanitize_text(text_bytes(driver.message), found->driver_reason);
+	} else if (!codec_decode_local_domains(
+	                   bytes_of(driver.output, driver.output_length), &found->local)) {
+		found->driver_failed = true;
+		snprintf(found->driver_reason, REASON_SIZE, "%s", failure_reason(FAILURE_BAD_DRIVER_OUTPUT));
+	}
+	free(driver.output);
+	free(input);
+}
+
+static enum smtp_status open_own_mta(struct smtp_session *session, const struct settings *settings)
+{
+	const struct address *vpn = &settings->vpn.address;
+
+	return smtp_open(session, vpn, &(struct endpoint){*vpn, SMTP_PORT}, LOCAL_GREETING_TIMEOUT_MS);
+}
+
+/* Adds the key that the server shows for `server_name` (NULL: no SNI) to `key`, if it shows one. */
+static void fetch_key(struct smtp_session *session, const struct settings *settings, const char *server_name,
+        struct mx_pins *key)
+{
+	if (smtp_hello(session, smtp_own_name(settings).text) == SMTP_OK && session->offers_starttls &&
+	        smtp_starttls(session, server_name) == SMTP_OK)
+		mx_pins_add(key, session->pin);
+}
+
+static void fetch_pool_key(const struct settings *settings, struct mx_pins *key)
+{
+	char name_in_pool[sizeof "mx." + DOMAIN_LENGTH_MAX];
+	struct smtp_session session;
+
+	snprintf(name_in_pool, sizeof name_in_pool, "mx.%s", settings->pools[0].text);
+	if (open_own_mta(&session, settings) == SMTP_OK)
+		fetch_key(&session, settings, name_in_pool, key);
+	smtp_close(&session);
+}
+
+void job_mta_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct settings *settings = &worker->config->settings;
+	struct mta_probe_result *found = &result->mta_probe;
+	struct smtp_session session;
+	enum smtp_status status = open_own_mta(&session, settings);
+
+	/* An MTA without disk space greets as usual. Any other refusal may be aimed at the VPN address. */
+	if (status == SMTP_OK && settings->relay) {
+		fetch_key(&session, settings, NULL, &found->default_key);
+		if (smtp_hello(&session, smtp_own_name(settings).text) == SMTP_OK)
+			smtp_command(&session, "MAIL FROM:<>");
+	}
+	smtp_close(&session);
+	found->is_deferring = smtp_reply_is_system_fault(&session.reply);
+	found->is_up = status != SMTP_FAILED && !found->is_deferring;
+	if (found->is_deferring)
+		quote_reply(&session, found->reason);
+	else if (!found->is_up)
+		snprintf(found->reason, sizeof found->reason, "%s: %.120s",
+		        endpoint_text(&settings->vpn.address, SMTP_PORT).text, session.reply.text);
+	else if (settings->relay && settings->pool_count > 0)
+		fetch_pool_key(settings, &found->pool_key);
+	find_local_domains(worker, request, found);
+	if (!found->is_up || found->driver_failed)
+		return;
+	if (domain_check(session.banner, strlen(session.banner)) == RESULT_OK)
+		memcpy(found->banner, session.banner, sizeof found->banner);
+}

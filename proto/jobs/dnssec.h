@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The requests and results of the jobs for DNSSEC and DANE. A part of jobs.h, whose rules apply.
+ */
+#pragma once
+
+#include "proto/jobs/ds_record.h"
+#include "proto/util/buffer.h"
+#include "proto/util/reason.h"
+
+/* --- JOB_SIGN_ZONE --- */
+
+/* A zone on its way to the signer, and back. */
+struct wire_zone {
+	uint32_t serial;       /* request: the last one that was used; result: that of the new SOA */
+	int64_t expires_s;     /* result: when its signatures expire, wall clock */
+	struct buffer records; /* RRs in wire format, uncompressed. Only the result has an SOA, as its last */
+};
+
+/* --- JOB_POOL_DNSSEC --- */
+
+enum {
+	POOL_KEYS_MAX = 16, /* DS records, and keys in a DNSKEY set: one for each name server */
+	POOL_COPIES_MAX = POOL_KEYS_MAX + 1, /* and our own name server, before it is delegated */
+};
+
+struct pool_dnssec_request {
+	struct address servers[POOL_COPIES_MAX]; /* whose copies are checked */
+	unsigned count;
+	bool had_ds; /* so validate also an answer without signatures, which anybody can forge */
+};
+
+enum ds_status {
+	DS_UNKNOWN,         /* the parent zone was not asked yet, or does not answer */
+	DS_PARENT_UNSIGNED, /* no chain of trust leads to the parent zone, so a DS there has no effect */
+	DS_NOT_VALIDATED,   /* the parent zone has signatures, but its answer did not validate */
+	DS_VALIDATED,       /* the DS set, which may be empty, is validated from the root */
+	DS_STATUSES
+};
+
+/* From worst to best. */
+enum signature_status {
+	SIGNATURE_NO_ANSWER,
+	SIGNATURE_MISSING,
+	SIGNATURE_INVALID, /* no key of the zone has made it for these records */
+	SIGNATURE_EXPIRED,
+	SIGNATURE_NOT_YET_VALID,
+	SIGNATURE_VALID,
+	SIGNATURE_STATUSES
+};
+
+/* What one name server serves. It is checked against its own DNSKEY set, which proves nothing without a DS.
+ */
+struct zone_copy {
+	struct address address;
+	enum signature_status status; /* the worst of its DNSKEY set, its TXT record _by, and a denial */
+
+	/* If SIGNATURE_VALID */
+	uint8_t signer[DNSKEY_SIZE]; /* the one key that has signed all three */
+	uint8_t publisher[KEY_SIZE]; /* from _by */
+	int64_t expires_s;           /* of the earliest signature, wall clock */
+	uint8_t keys[POOL_KEYS_MAX][DNSKEY_SIZE];
+	unsigned key_count;
+};
+
+struct pool_dnssec_result {
+	enum ds_status status;
+	char reason[REASON_SIZE];           /* if DS_UNKNOWN or DS_NOT_VALIDATED */
+	struct ds_record ds[POOL_KEYS_MAX]; /* if DS_NOT_VALIDATED, only what the parent zone seems to have */
+	unsigned ds_count;
+	uint32_t ds_ttl_s, ns_ttl_s; /* in the parent zone; 0: it has no such record */
+	struct zone_copy *copies;    /* owned */
+	unsigned copy_count;
+};
+
+/* --- JOB_DANE_LOOKUP --- */
+
+enum {
+	DANE_DOMAINS_PER_JOB = 8,
+	DANE_HOSTS_MAX = 8, /* of one domain; further MX hosts are not looked up */
+};
+
+enum dane_status {
+	DANE_UNKNOWN,  /* a lookup failed, or did not validate */
+	DANE_UNSIGNED, /* the MX records are not signed, so DANE does not protect the domain */
+	DANE_SIGNED,
+	DANE_STATUSES
+};
+
+struct dane_host {
+	char name[DOMAIN_LENGTH_MAX + 1];
+	bool has_tlsa; /* validated, for port 25 */
+};
+
+struct dane_answer {
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	enum dane_status status;
+	struct dane_host hosts[DANE_HOSTS_MAX]; /* if DANE_SIGNED: its MX hosts, sorted by name */
+	unsigned host_count;
+};
+
+struct dane_result {
+	struct dane_answer *answers; /* owned */
+	unsigned count;
+};

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The result of JOB_DOMAIN_AUDIT (jobs.h): all that a sender may meet on its way to one of our domains,
+ * outside the pool. The request is the domain, in `zone`.
+ */
+#pragma once
+
+#include "proto/jobs/dnssec.h"
+#include "proto/types/mx_record.h"
+#include "proto/util/reason.h"
+
+enum { AUDIT_HOSTS_MAX = 16 }; /* MX hosts that are tested; senders try far fewer */
+
+/* What one name server of the domain answers. */
+struct audited_server {
+	char name[DOMAIN_LENGTH_MAX + 1];
+	bool is_local;            /* it is this machine, and may show us another view than it shows senders */
+	bool has_answered;        /* with authority; if not, only `reason` follows */
+	char reason[REASON_SIZE]; /* why not */
+
+	struct mx_record *records; /* by preference, then host; owned */
+	unsigned record_count;
+	enum signature_status
+	        signature; /* if DELEGATION_SIGNED: the worse of its DNSKEY set and its MX set */
+	int64_t expires_s; /* if SIGNATURE_EXPIRED: since when, wall clock */
+};
+
+/* From the least to the most significant. A host with several addresses has the greatest of theirs. */
+enum mx_host_status {
+	MX_HOST_UNREACHABLE, /* it has no public address, or we got no SMTP session */
+	MX_HOST_OURS,        /* it is this machine or the setting `home`, which the ingress tests */
+	MX_HOST_DEFERS,      /* 4xx, at or before RCPT for postmaster */
+	MX_HOST_ACCEPTS,
+	MX_HOST_REFUSES, /* 5xx, or it is a null MX (RFC 7505) */
+	MX_HOST_STATUSES
+};
+
+/* A host outside the pools that any of the name servers gives as an MX. */
+struct audited_host {
+	char name[DOMAIN_LENGTH_MAX + 1]; /* as in struct mx_record */
+	uint16_t preference;              /* the lowest that it is given */
+	enum mx_host_status status;
+	char reason[REASON_SIZE]; /* its reply, or why there is none */
+};
+
+/* Whether validating resolvers expect signatures from the domain's zone. */
+enum delegation_security {
+	DELEGATION_UNKNOWN, /* the parent zone did not answer */
+	DELEGATION_UNSIGNED,
+	DELEGATION_SIGNED, /* the parent has a DS record of an algorithm that we know */
+	DELEGATION_SECURITIES
+};
+
+struct domain_audit {
+	enum delegation_security security;
+	char reason[REASON_SIZE]; /* why there are no servers, or else why `security` is unknown */
+	bool resolver_answers;    /* no name server has answered us, but our resolver has an MX record */
+
+	struct audited_server *servers; /* of the parent's NS set and of the zone's own; owned */
+	unsigned server_count;
+	struct audited_host *hosts; /* owned */
+	unsigned host_count;
+};
+
+/* Frees the lists, and empties `audit`. */
+void domain_audit_fini(struct domain_audit *audit);
+
+/* Returns a deep copy. */
+struct domain_audit domain_audit_copy(const struct domain_audit *audit);

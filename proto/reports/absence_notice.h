@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Absence notices: a dead home cannot alert its operator, so one of its relays does (SPEC 8.17). This module
+ * is both sides. As a member it gives its `alert_to` to its relays. As a relay it keeps the addresses of its
+ * friends, and decides when to write to them.
+ *
+ * The relays do not talk about it. Each takes its rank among those that are alive, and waits a day longer
+ * than the one before it. So one notice comes at once, and the next relay covers for one that cannot send.
+ *
+ * A friend can name anybody's address. So it chooses no word of the text, and the limits are per friend: no
+ * new address, outage or restart resets them.
+ *
+ * Effects: JOB_ABSENCE_NOTICE (one in flight); EFFECT_SEND; EFFECT_PERSIST.
+ * Log events: EVENT_ALERT_ADDRESS_CHANGED, EVENT_ABSENCE_NOTICE.
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/relay/routes.h"
+#include "proto/reports/feeds.h"
+
+#define PERSIST_ABSENCE "absence "
+
+enum {
+	ABSENCE_DELAY_S = 3600,            /* until the first relay writes that a home is away */
+	ABSENCE_DAY_S = 24 * 3600,         /* between two relays, and between two such notices of one relay */
+	EXPIRY_LEAD_S = 3 * ABSENCE_DAY_S, /* the first relay warns so long before a message bounces */
+	EXPIRY_INTERVAL_S = 7 * ABSENCE_DAY_S,
+};
+
+/* One friend. The times are seconds since 1970; 0: never. */
+struct absence {
+	uint8_t member[KEY_SIZE];
+	char address[MAIL_ADDRESS_MAX + 1]; /* "": it wants no notices */
+	uint64_t away_since_s;              /* 0: its home is up */
+	uint64_t sent_s[NOTICE_KINDS];
+	int64_t retry_ms; /* monotonic, not persisted: no notice before then */
+};
+
+/* All zeroes is a valid state without friends. */
+struct absence_notices {
+	struct absence *list; /* sorted by member */
+	unsigned count;
+	int64_t next_run_ms; /* monotonic */
+
+	uint64_t job_id; /* the notice in flight; 0: none */
+	uint8_t job_member[KEY_SIZE];
+	enum notice_kind job_kind;
+
+	struct feeds feeds; /* of our own address */
+};
+
+/* Frees the memory that `notices` owns. */
+void absence_notices_fini(struct absence_notices *notices);
+
+/* Restores a record of kind PERSIST_ABSENCE. A damaged one is ignored. */
+void absence_notices_restore(struct absence_notices *notices, struct bytes value);
+
+/* Stores the address in an ALERT_ADDRESS message, if this server is a relay and `sender` its friend. */
+void absence_notices_on_message(struct absence_notices *notices, struct context *ctx,
+        const struct member *sender, const struct message *message);
+
+/* Returns the monotonic time (ms) at which absence_notices_run() next has work, or NEVER_MS. */
+int64_t absence_notices_deadline(const struct absence_notices *notices);
+
+/* Sends our own address where it is due, follows the homes, and starts a notice if one is due. */
+void absence_notices_run(struct absence_notices *notices, struct context *ctx, const struct peers *peers,
+        const struct routes *routes, const struct route_inputs *inputs);
+
+/* Takes the result of JOB_ABSENCE_NOTICE, which is borrowed. */
+void absence_notices_on_result(
+        struct absence_notices *notices, struct context *ctx, const struct job_result *result);

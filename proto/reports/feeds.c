@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/reports/feeds.h"
+
+#include <stdlib.h>
+
+#include "proto/util/sorted.h"
+
+enum { SEND_INTERVAL_MS = 5 * 1000 };
+
+void feeds_fini(struct feeds *feeds)
+{
+	free(feeds->list);
+	*feeds = (struct feeds){.count = 0};
+}
+
+static int64_t due_ms(const struct feed *feed)
+{
+	return feed->is_behind ? feed->not_before_ms : max_ms(feed->not_before_ms, feed->repeat_ms);
+}
+
+int64_t feeds_deadline(const struct feeds *feeds)
+{
+	int64_t deadline_ms = NEVER_MS;
+
+	for (unsigned i = 0; i < feeds->count; i++)
+		deadline_ms = min_ms(deadline_ms, due_ms(&feeds->list[i]));
+	return deadline_ms;
+}
+
+static void send_feed(struct feed *feed, struct context *ctx, struct peer *peer, const struct member *friend,
+        const struct feed_source *source)
+{
+	if (ctx->now.mono_ms >= feed->repeat_ms) {
+		memset(feed->digests, 0, sizeof feed->digests);
+		feed->repeat_ms = ctx->now.mono_ms + FEED_REPEAT_MS;
+	}
+	feed->version = source->version;
+	feed->is_behind = false;
+	feed->not_before_ms = ctx->now.mono_ms + SEND_INTERVAL_MS;
+	source->send(source->data, ctx, feed, peer, friend);
+}
+
+void feeds_run(struct feeds *feeds, struct context *ctx, const struct peers *peers,
+        const struct members *members, const struct feed_source *source)
+{
+	struct feeds current = {.count = 0};
+
+	for (unsigned i = 0; i < peers->count; i++) {
+		struct peer *peer = peers->list[i];
+		const struct member *friend = peer->is_up ? members_find(members, peer->key) : NULL;
+		const struct feed *old;
+		struct feed *feed;
+
+		if (friend == NULL || !member_is_friend(friend) || !source->is_subscriber(members, friend))
+			continue;
+		old = sorted_find(feeds->list, feeds->count, sizeof *old, peer->key, by_key);
+		feed = sorted_get_or_insert(&current.list, &current.count, sizeof *feed, peer->key);
+		if (old != NULL && old->session == peer->id)
+			*feed = *old;
+		feed->session = peer->id;
+		feed->is_behind = feed->version != source->version;
+		if (ctx->now.mono_ms >= due_ms(feed))
+			send_feed(feed, ctx, peer, friend, source);
+	}
+	feeds_fini(feeds);
+	*feeds = current;
+}
+
+void feed_send_if_changed(struct feed *feed, unsigned channel, struct context *ctx, struct peer *peer,
+        const struct message *message)
+{
+	struct buffer writer = {.max = MESSAGE_SIZE_MAX};
+	uint8_t digest[HASH_SIZE];
+
+	message_write(&writer, message);
+	document_hash(buffer_bytes(&writer), digest);
+	buffer_fini(&writer);
+	if (memcmp(digest, feed->digests[channel], HASH_SIZE) == 0)
+		return;
+	memcpy(feed->digests[channel], digest, HASH_SIZE);
+	peer_send(peer, ctx, message);
+}

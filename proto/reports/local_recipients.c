@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/reports/local_recipients.h"
+
+enum { LISTING_INTERVAL_MS = 60 * 1000 };
+
+void local_recipients_fini(struct local_recipients *local)
+{
+	recipient_lists_fini(&local->lists);
+	feeds_fini(&local->feeds);
+}
+
+static int64_t listing_due_ms(const struct local_recipients *local, const struct context *ctx)
+{
+	return local->job_id != 0 || ctx->settings->domain_count == 0 ? NEVER_MS : local->next_listing_ms;
+}
+
+int64_t local_recipients_deadline(const struct local_recipients *local, const struct context *ctx)
+{
+	return min_ms(listing_due_ms(local, ctx), feeds_deadline(&local->feeds));
+}
+
+static void start_listing(struct local_recipients *local, struct context *ctx)
+{
+	struct job_request request = {.type = JOB_RECIPIENTS};
+
+	for (unsigned i = 0; i < ctx->settings->domain_count; i++)
+		domain_list_add(&request.domains, text_bytes(ctx->settings->domains[i].text));
+	local->job_id = context_start_job(ctx, &request);
+}
+
+static struct bytes local_parts_of(const struct recipient_list *list)
+{
+	return bytes_of(list->local_parts, list->length);
+}
+
+static void send_lists(const void *data, struct context *ctx, struct feed *feed, struct peer *peer,
+        const struct member *relay)
+{
+	const struct recipient_lists *lists = data;
+
+	(void)feed;
+	(void)relay;
+	for (unsigned i = 0; i < lists->count; i++) {
+		const struct recipient_list *list = &lists->lists[i];
+
+		if (list->length <= RECIPIENTS_BYTES_MAX && settings_claims(ctx->settings, list->domain))
+			peer_send(peer, ctx,
+			        &(struct message){.type = MESSAGE_RECIPIENTS,
+			                .domain = text_bytes(list->domain),
+			                .text = local_parts_of(list)});
+	}
+}
+
+static bool is_our_relay(const struct members *members, const struct member *friend)
+{
+	return member_selects(members->self, friend);
+}
+
+void local_recipients_run(struct local_recipients *local, struct context *ctx, const struct peers *peers,
+        const struct members *members)
+{
+	struct feed_source source = {
+	        .version = local->generation,
+	        .is_subscriber = is_our_relay,
+	        .send = send_lists,
+	        .data = &local->lists,
+	};
+
+	if (ctx->now.mono_ms >= listing_due_ms(local, ctx))
+		start_listing(local, ctx);
+	feeds_run(&local->feeds, ctx, peers, members, &source);
+}
+
+static bool lists_equal(const struct recipient_lists *a, const struct recipient_lists *b)
+{
+	if (a->count != b->count)
+		return false;
+	for (unsigned i = 0; i < a->count; i++) {
+		const struct recipient_list *left = &a->lists[i], *right = &b->lists[i];
+
+		if (strcmp(left->domain, right->domain) != 0 ||
+		        !bytes_equal(local_parts_of(left), local_parts_of(right)))
+			return false;
+	}
+	return true;
+}
+
+void local_recipients_on_result(
+        struct local_recipients *local, const struct context *ctx, const struct job_result *result)
+{
+	const struct recipient_lists *listed = &result->recipients; /* empty after an error */
+
+	if (!claim_pending(&local->job_id, result->id))
+		return;
+	local->next_listing_ms = ctx->now.mono_ms + LISTING_INTERVAL_MS;
+	if (lists_equal(&local->lists, listed))
+		return;
+	recipient_lists_fini(&local->lists);
+	for (unsigned i = 0; i < listed->count; i++)
+		recipient_lists_add(
+		        &local->lists, listed->lists[i].domain, local_parts_of(&listed->lists[i]));
+	local->generation++;
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Local recipients: lists the mailboxes of our own domains once a minute, and
+ * feeds the lists to our relays (RECIPIENTS, SPEC 8.9). They then know which
+ * recipients to accept while our home is down. recipient_maps.c is their side.
+ *
+ * If the listing fails nothing is sent, and the relays' copies expire. An old
+ * list would defer the mail of new users.
+ *
+ * Effects: JOB_RECIPIENTS, EFFECT_SEND.
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/reports/feeds.h"
+
+/* All zeroes is the initial state. */
+struct local_recipients {
+	struct recipient_lists lists; /* from the latest listing; empty if that failed */
+	uint64_t generation;          /* changes with `lists` */
+	struct feeds feeds;
+	uint64_t job_id; /* the listing in flight; 0: none */
+	int64_t next_listing_ms;
+};
+
+/* Frees the lists and the feeds. */
+void local_recipients_fini(struct local_recipients *local);
+
+/* Returns the monotonic time (ms) of the next listing or sending, or NEVER_MS. */
+int64_t local_recipients_deadline(const struct local_recipients *local, const struct context *ctx);
+
+/* Starts a listing if one is due, and sends the lists to the relays that are due. */
+void local_recipients_run(struct local_recipients *local, struct context *ctx, const struct peers *peers,
+        const struct members *members);
+
+/* Stores the result of JOB_RECIPIENTS, which is borrowed. */
+void local_recipients_on_result(
+        struct local_recipients *local, const struct context *ctx, const struct job_result *result);

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Queue queries: the operator's question which messages are queued, here for friends and at our relays for
+ * us (SPEC 8.19). `meshctl queue` and `meshctl trace` start one, and poll until it has all answers.
+ *
+ * A relay's answer is its own word. It counts only once, and only from a relay that was asked.
+ *
+ * Effects: JOB_LIST_MESSAGES; EFFECT_SEND.
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/ingress/relay_roster.h"
+#include "proto/reports/queue_listing.h"
+
+enum { QUEUE_QUERIES_MAX = 4 }; /* a further one displaces the oldest */
+
+enum answer_state {
+	ANSWER_PENDING,
+	ANSWER_LISTED,
+	ANSWER_FAILED,        /* the queue could not be listed there */
+	ANSWER_NOT_CONNECTED, /* there was no session in which to ask */
+	ANSWER_STATES
+};
+
+/* What one queue has. */
+struct queue_answer {
+	uint8_t relay[KEY_SIZE]; /* our own key: the queue of this server */
+	enum answer_state state;
+	struct message_listing listing;
+};
+
+struct queue_query {
+	uint32_t id;     /* 0: the slot is unused */
+	uint64_t job_id; /* the listing of our own queue, while it is in flight */
+	struct queue_answer *answers;
+	unsigned count;
+};
+
+/* All zeroes is a valid state without queries. */
+struct queue_queries {
+	struct queue_query slots[QUEUE_QUERIES_MAX]; /* indexed by id, modulo their number */
+	uint32_t last_id;
+};
+
+/* The modules that a query reads. All are borrowed. */
+struct query_inputs {
+	const struct peers *peers;
+	const struct routes *routes;
+	const struct relay_roster *roster; /* it also has former relays, which may still have our mail */
+};
+
+/* Frees the memory that `queries` owns. */
+void queue_queries_fini(struct queue_queries *queries);
+
+/* Starts a query for the messages from or to `address` (listing_address_is_valid()). Returns its id. */
+uint32_t queue_queries_start(struct queue_queries *queries, struct context *ctx,
+        const struct query_inputs *inputs, const char *address);
+
+/* Returns the query with this id, or NULL if it was displaced. Valid until the next non-const call. */
+const struct queue_query *queue_queries_get(const struct queue_queries *queries, uint32_t id);
+
+/* Stores a QUEUE_LIST message from the friend `sender`, if it is awaited. */
+void queue_queries_on_message(
+        struct queue_queries *queries, const uint8_t sender[KEY_SIZE], const struct message *message);
+
+/* Stores a result of JOB_LIST_MESSAGES, which is borrowed. Ignores other modules' jobs. */
+void queue_queries_on_result(
+        struct queue_queries *queries, const struct context *ctx, const struct job_result *result);

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Recipient maps: the recipient lists that friends have sent for their domains
+ * (RECIPIENTS, SPEC 8.9), and their copy in the MTA's lookup tables. While a
+ * home is down, the MTA accepts mail only for listed recipients; for a domain
+ * without a list it accepts all.
+ *
+ * A list counts only from the owner of the domain's route. It ends when the
+ * route changes hands, or when its owner is connected but no longer repeats it.
+ * It does not end while the owner is away: that is when it is needed.
+ *
+ * The MTA's tools rebuild all tables at each write, so large lists would slow
+ * every friend's route changes. The lists are therefore bounded by their size
+ * in the tables: 1 MiB for one friend, 16 MiB for all. A domain whose list
+ * doesn't fit has none.
+ *
+ * Effects: JOB_RECIPIENT_MAPS (at most every 5 s), EFFECT_PERSIST.
+ * Log events: EVENT_MAPS_WRITTEN, EVENT_MAPS_FAILED, EVENT_MESSAGE_REJECTED.
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/relay/routes.h"
+#include "proto/reports/feeds.h"
+
+struct friend_recipients {
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	uint8_t member[KEY_SIZE];
+	char *local_parts; /* as in the message */
+	size_t length;
+	size_t table_bytes; /* estimated size in the MTA's tables */
+	int64_t expires_ms; /* monotonic; 0: restored, and not set yet */
+	bool is_persisted;
+};
+
+/* All zeroes: no lists. */
+struct recipient_maps {
+	struct friend_recipients *list; /* sorted by domain */
+	unsigned count;
+	bool is_failing; /* the latest write failed */
+
+	bool needs_write;
+	uint64_t job_id; /* the write in flight; 0: none */
+	int64_t next_write_ms, next_sweep_ms;
+	uint64_t routes_generation; /* at the latest sweep */
+};
+
+/* Frees all lists. */
+void recipient_maps_fini(struct recipient_maps *maps);
+
+/* Restores a record of kind PERSIST_RECIPIENTS. A damaged one is ignored. */
+void recipient_maps_restore(struct recipient_maps *maps, struct bytes value);
+
+/* Stores the list in a RECIPIENTS message, if `sender` owns the domain and the list is valid and fits. */
+void recipient_maps_on_message(struct recipient_maps *maps, struct context *ctx, const struct routes *routes,
+        const struct member *sender, const struct message *message);
+
+/* Returns the monotonic time (ms) at which recipient_maps_run() next has work, or NEVER_MS. */
+int64_t recipient_maps_deadline(const struct recipient_maps *maps, const struct context *ctx);
+
+/* Drops the lists that have ended, and starts a write if one is due. */
+void recipient_maps_run(struct recipient_maps *maps, struct context *ctx, const struct peers *peers,
+        const struct members *members, const struct routes *routes);
+
+/* Handles the result of JOB_RECIPIENT_MAPS. A failed write is retried after a minute. */
+void recipient_maps_on_result(
+        struct recipient_maps *maps, struct context *ctx, const struct job_result *result);

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/reports/relay_reporter.h"
+
+enum channel { CHANNEL_ACCEPT_STATUS, CHANNEL_QUEUE };
+
+struct report_source {
+	const struct routes *routes;
+	const struct route_inputs *inputs;
+};
+
+/* Returns the status of a domain whose member has passed route_policy_check_member(). */
+static enum accept_status domain_status(const struct context *ctx, const struct routes *routes,
+        const struct mx_monitor *mx_monitor, const struct member *member, const char *domain)
+{
+	const struct mx_status *mx = mx_monitor_get(mx_monitor, domain);
+	enum accept_status status = route_policy_check_domain(ctx, mx, member, domain);
+	const struct route *route = routes_find(routes, domain);
+	const struct route_owner *owner = routes_find_owner(routes, member->key);
+
+	if (status != ACCEPT_OK)
+		return status;
+	if (route == NULL) {
+		bool is_full = owner != NULL && owner->route_count >= route_policy_route_limit(ctx->settings);
+
+		return is_full ? ACCEPT_TOO_MANY_DOMAINS : ACCEPT_MX_UNKNOWN;
+	}
+	if (route->state == ROUTE_ON_HOLD)
+		return ACCEPT_ON_HOLD;
+	return route->state == ROUTE_OVER_QUOTA ? ACCEPT_OVER_QUOTA : ACCEPT_OK;
+}
+
+enum accept_status relay_reporter_accept_status(const struct context *ctx, const struct routes *routes,
+        const struct mta_monitor *mta, const struct mx_monitor *mx_monitor, const struct member *member,
+        const char *domain)
+{
+	enum accept_status status = route_policy_check_member(ctx, mta, member);
+
+	return status != ACCEPT_OK ? status : domain_status(ctx, routes, mx_monitor, member, domain);
+}
+
+static void send_accept_status(const struct report_source *source, struct context *ctx, struct feed *feed,
+        struct peer *peer, const struct member *friend)
+{
+	enum accept_status member_status = route_policy_check_member(ctx, source->inputs->mta, friend);
+	struct accept_entry entries[LIST_ENTRIES_MAX];
+	struct message message = {.type = MESSAGE_ACCEPT_STATUS, .entries = entries};
+	struct bytes domains = friend->card.domains, domain;
+
+	while (message.count < LIST_ENTRIES_MAX && domains_next(&domains, &domain)) {
+		enum accept_status status = member_status;
+
+		if (status == ACCEPT_OK)
+			status = domain_status(
+			        ctx, source->routes, source->inputs->mx, friend, domain_name_of(domain).text);
+		if (status != ACCEPT_OK)
+			entries[message.count++] = (struct accept_entry){domain, status};
+	}
+	feed_send_if_changed(feed, CHANNEL_ACCEPT_STATUS, ctx, peer, &message);
+}
+
+static struct queue_entry entry_of_stats(const struct queue_stats *queued)
+{
+	return (struct queue_entry){
+	        .domain = text_bytes(queued->domain),
+	        .count = queued->count,
+	        .kib = queued->kib,
+	        .oldest_s = queued->oldest_s > 0 ? (uint64_t)queued->oldest_s : 0,
+	        .reason = text_bytes(queued->reason),
+	        .deferral = (uint8_t)queued->deferral,
+	        .reply_code = queued->reply_code,
+	};
+}
+
+/* Returns true if the home answers our probes, but would not take mail. */
+static bool is_refusing(const struct home_state *home)
+{
+	return home->status == HOME_TEMPFAIL || home->status == HOME_REFUSED ||
+	       home->status == HOME_WRONG_KEY;
+}
+
+static struct queue_entry entry_of_probe(const struct home_state *home)
+{
+	return (struct queue_entry){
+	        .domain = text_bytes(home->target.domain),
+	        .reason = text_bytes(home->reason),
+	        .deferral = home->status == HOME_WRONG_KEY ? DEFERRAL_CONNECTION : DEFERRAL_REPLY,
+	};
+}
+
+static void send_queue(const struct report_source *source, struct context *ctx, struct feed *feed,
+        struct peer *peer, const struct member *friend)
+{
+	const struct queue_monitor *queue = source->inputs->queue;
+	const struct home_state *home = home_monitor_get(source->inputs->homes, friend->key);
+	struct queue_quota quota = settings_queue_quota(ctx->settings, friend->key);
+	struct queue_entry entries[LIST_ENTRIES_MAX];
+	struct message message = {.type = MESSAGE_QUEUE,
+	        .lifetime_s = queue->lifetime_s,
+	        .quota_messages = quota.messages,
+	        .quota_mib = quota.mib,
+	        .entries = entries};
+
+	for (unsigned i = 0; i < queue->count && message.count < LIST_ENTRIES_MAX; i++) {
+		if (routes_find_owned(source->routes, queue->list[i].domain, friend->key) != NULL)
+			entries[message.count++] = entry_of_stats(&queue->list[i]);
+	}
+	/* Report a refusal at once, before it affects any mail. */
+	if (message.count == 0 && home != NULL && is_refusing(home))
+		entries[message.count++] = entry_of_probe(home);
+	/* An empty report says that nothing is queued. Only a good listing shows that. */
+	if (message.count > 0 || (queue->listed_ms != 0 && !queue->is_failing))
+		feed_send_if_changed(feed, CHANNEL_QUEUE, ctx, peer, &message);
+}
+
+static void send_reports(const void *source, struct context *ctx, struct feed *feed, struct peer *peer,
+        const struct member *friend)
+{
+	send_accept_status(source, ctx, feed, peer, friend);
+	send_queue(source, ctx, feed, peer, friend);
+}
+
+static bool selects_us(const struct members *members, const struct member *friend)
+{
+	return member_selects(friend, members->self);
+}
+
+void relay_reporter_run(struct feeds *feeds, struct context *ctx, const struct peers *peers,
+        const struct routes *routes, const struct route_inputs *inputs)
+{
+	struct feed_source source = {
+	        .version = routes->generation + routes->input_generation,
+	        .is_subscriber = selects_us,
+	        .send = send_reports,
+	        .data = &(struct report_source){routes, inputs},
+	};
+
+	feeds_run(feeds, ctx, peers, inputs->members, &source);
+}

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/reports/relay_status.h"
+
+#include <stdlib.h>
+
+#include "proto/reports/feeds.h"
+#include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
+
+/* A friend repeats the report after each probe, so every 5 min at least (SPEC 11.3, 11.4). */
+enum { OPEN_RELAY_EXPIRY_MS = 15 * 60 * 1000 };
+
+static void clear_refusals(struct relay_report *report)
+{
+	free(report->refusals);
+	report->refusals = NULL;
+	report->refusal_count = 0;
+	report->refusals_expire_ms = 0;
+}
+
+static void clear_queued(struct relay_report *report)
+{
+	free(report->queued);
+	report->queued = NULL;
+	report->queued_count = 0;
+	report->queued_expires_ms = 0;
+}
+
+static void clear_defects(struct relay_report *report)
+{
+	report->defects = (struct defects){0};
+	report->defects_expire_ms = 0;
+}
+
+void relay_status_fini(struct relay_status *status)
+{
+	for (unsigned i = 0; i < status->report_count; i++) {
+		clear_refusals(&status->reports[i]);
+		clear_queued(&status->reports[i]);
+	}
+	free(status->reports);
+	*status = (struct relay_status){.report_count = 0};
+}
+
+const struct relay_report *relay_status_get(const struct relay_status *status, const uint8_t relay[KEY_SIZE])
+{
+	return sorted_find(status->reports, status->report_count, sizeof *status->reports, relay, by_key);
+}
+
+enum accept_status relay_status_accepts(
+        const struct relay_status *status, const uint8_t relay[KEY_SIZE], const char *domain)
+{
+	const struct relay_report *report = relay_status_get(status, relay);
+	const struct domain_refusal *refusal;
+
+	if (report == NULL)
+		return ACCEPT_OK;
+	refusal = sorted_find(report->refusals, report->refusal_count, sizeof *refusal, domain, by_name);
+	return refusal != NULL ? refusal->status : ACCEPT_OK;
+}
+
+const struct relay_report *relay_status_open_relay(const struct relay_status *status)
+{
+	for (unsigned i = 0; i < status->report_count; i++) {
+		if (status->reports[i].open_relay_expires_ms != 0)
+			return &status->reports[i];
+	}
+	return NULL;
+}
+
+/* Returns true if `member`, which may be NULL, is entitled to report on our mail. */
+static bool is_our_relay(const struct members *members, const struct member *member)
+{
+	return member != NULL && member_is_friend(member) && member_selects(members->self, member);
+}
+
+/* Returns true if `member`, which may be NULL, may report an open relay. Only relays are probed. */
+static bool may_probe_us(const struct context *ctx, const struct member *member)
+{
+	return member != NULL && member_is_friend(member) && ctx->settings->relay;
+}
+
+static void store_refusals(
+        struct relay_report *report, const struct context *ctx, const struct message *message)
+{
+	struct cursor cursor = cursor_of(message->list);
+	struct accept_entry entry;
+
+	clear_refusals(report);
+	while (accept_entry_next(&cursor, &entry)) {
+		struct domain_name domain = domain_name_of(entry.domain);
+		struct domain_refusal *refusal;
+
+		if (!settings_claims(ctx->settings, domain.text))
+			continue;
+		refusal = array_add(&report->refusals, &report->refusal_count, sizeof *refusal);
+		memcpy(refusal->domain, domain.text, sizeof refusal->domain);
+		refusal->status = entry.accept_status;
+	}
+	report->refusal_count =
+	        sorted_dedupe(report->refusals, report->refusal_count, sizeof *report->refusals, by_name);
+	report->refusals_expire_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
+}
+
+static void store_queued(
+        struct relay_report *report, const struct context *ctx, const struct message *message)
+{
+	struct cursor cursor = cursor_of(message->list);
+	struct queue_entry entry;
+
+	clear_queued(report);
+	while (queue_entry_next(&cursor, &entry)) {
+		struct queue_stats *queued =
+		        array_add(&report->queued, &report->queued_count, sizeof *queued);
+
+		memcpy(queued->domain, entry.domain.data, entry.domain.length);
+		queued->count = entry.count;
+		queued->kib = entry.kib;
+		queued->oldest_s = (int64_t)entry.oldest_s;
+		queued->deferral =
+		        entry.deferral <= DEFERRAL_CONNECTION ? (enum deferral)entry.deferral : DEFERRAL_NONE;
+		queued->reply_code = entry.reply_code;
+		sanitize_text(entry.reason, queued->reason);
+	}
+	report->queued_count =
+	        sorted_dedupe(report->queued, report->queued_count, sizeof *report->queued, by_name);
+	report->lifetime_s = message->lifetime_s;
+	report->quota = (struct queue_quota){message->quota_messages, message->quota_mib};
+	report->queued_expires_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
+}
+
+static void store_defects(
+        struct relay_report *report, const struct context *ctx, const struct message *message)
+{
+	struct cursor cursor = cursor_of(message->list);
+	struct defect_entry entry;
+
+	clear_defects(report);
+	while (defect_entry_next(&cursor, &entry)) {
+		report->defects.has[entry.defect] = true;
+		sanitize_text(entry.text, report->defects.text[entry.defect]);
+		report->defects_expire_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
+	}
+}
+
+static void store_open_relay(struct relay_report *report, struct context *ctx, bool is_open)
+{
+	if (is_open && report->open_relay_expires_ms == 0)
+		context_event(
+		        ctx, &(struct event){.code = EVENT_OPEN_RELAY_REPORTED, .member = report->relay});
+	report->open_relay_expires_ms = is_open ? ctx->now.mono_ms + OPEN_RELAY_EXPIRY_MS : 0;
+}
+
+void relay_status_on_message(struct relay_status *status, struct context *ctx, const struct members *members,
+        const struct member *sender, const struct message *message)
+{
+	bool is_entitled = message->type == MESSAGE_OPEN_RELAY ? may_probe_us(ctx, sender)
+	                                                       : is_our_relay(members, sender);
+	struct relay_report *report;
+
+	if (!is_entitled) {
+		context_event(ctx, &(struct event){.code = EVENT_MESSAGE_REJECTED,
+		                           .member = sender->key,
+		                           .cause = "unsolicited-report"});
+		return;
+	}
+	report = sorted_get_or_insert(&status->reports, &status->report_count, sizeof *report, sender->key);
+	if (message->type == MESSAGE_ACCEPT_STATUS)
+		store_refusals(report, ctx, message);
+	else if (message->type == MESSAGE_QUEUE)
+		store_queued(report, ctx, message);
+	else if (message->type == MESSAGE_DEFECTS)
+		store_defects(report, ctx, message);
+	else if (message->type == MESSAGE_OPEN_RELAY)
+		store_open_relay(report, ctx, message->is_open_relay);
+}
+
+/* Returns the time at which the first part of a report expires, or NEVER_MS if it has no parts. */
+static int64_t first_expiry_ms(const struct relay_report *report)
+{
+	const int64_t parts_ms[] = {report->refusals_expire_ms, report->queued_expires_ms,
+	        report->defects_expire_ms, report->open_relay_expires_ms};
+	int64_t first_ms = NEVER_MS;
+
+	for (unsigned i = 0; i < sizeof parts_ms / sizeof *parts_ms; i++) {
+		if (parts_ms[i] != 0)
+			first_ms = min_ms(first_ms, parts_ms[i]);
+	}
+	return first_ms;
+}
+
+int64_t relay_status_deadline(const struct relay_status *status)
+{
+	int64_t deadline_ms = NEVER_MS;
+
+	for (unsigned i = 0; i < status->report_count; i++)
+		deadline_ms = min_ms(deadline_ms, first_expiry_ms(&status->reports[i]));
+	return deadline_ms;
+}
+
+void relay_status_run(struct relay_status *status, const struct context *ctx, const struct members *members)
+{
+	int64_t now_ms = ctx->now.mono_ms;
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < status->report_count; i++) {
+		struct relay_report *report = &status->reports[i];
+		const struct member *sender = members_find(members, report->relay);
+
+		if (!is_our_relay(members, sender) || now_ms >= report->refusals_expire_ms)
+			clear_refusals(report);
+		if (!is_our_relay(members, sender) || now_ms >= report->queued_expires_ms)
+			clear_queued(report);
+		if (!is_our_relay(members, sender) || now_ms >= report->defects_expire_ms)
+			clear_defects(report);
+		if (!may_probe_us(ctx, sender) || now_ms >= report->open_relay_expires_ms)
+			report->open_relay_expires_ms = 0;
+		if (first_expiry_ms(report) != NEVER_MS)
+			status->reports[count++] = *report;
+	}
+	status->report_count = count;
+}
+
+const char *accept_status_name(enum accept_status status)
+{
+	static const char *const names[ACCEPT_STATUSES] = {
+	        [ACCEPT_OK] = "accepted",
+	        [ACCEPT_MX_UNKNOWN] = "mx_unknown",
+	        [ACCEPT_MX_ELSEWHERE] = "mx_elsewhere",
+	        [ACCEPT_MX_OTHER_MEMBER] = "mx_other_member",
+	        [ACCEPT_LOCAL_DOMAIN] = "local_domain",
+	        [ACCEPT_OVER_QUOTA] = "over_quota",
+	        [ACCEPT_NO_HOME] = "no_home",
+	        [ACCEPT_ON_HOLD] = "on_hold",
+	        [ACCEPT_TOO_MANY_DOMAINS] = "too_many_domains",
+	};
+
+	return status < ACCEPT_STATUSES && names[status] != NULL ? names[status] : "unknown";
+}
