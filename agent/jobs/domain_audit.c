@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * JOB_DOMAIN_AUDIT: asks every name server of an own domain for its MX records, checks their signatures, and
- * tests each MX host outside the pools (SPEC 9.14).
+ * tests each MX host outside the pools (doc/diagnosis.md).
  *
  * The servers are asked over UDP, as senders' resolvers ask them. Our own resolver is not believed: it may
  * have a cache, or an inside view of the domain. The parent's DS set is taken as its servers give it, because

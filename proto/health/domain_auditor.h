@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Domain auditor: has every name server and every other MX host of each own domain tested (SPEC 9.14), and
- * keeps the results. domain_findings.h draws the conclusions.
+ * Domain auditor: has every name server and every other MX host of each own domain tested (doc/diagnosis.md),
+ * and keeps the results. domain_findings.h draws the conclusions.
  *
  * The MX monitor asks only as many name servers as a relay needs to route mail. A sender may ask any of them,
  * and may deliver to any MX host.

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Streaks: what the home's server has answered to real messages since it last accepted one (SPEC 9.13).
+ * Streaks: what the home's server has answered to real messages since it last accepted one
+ * (doc/diagnosis.md).
  *
  * A probe ends at RCPT, and a test message would land in somebody's mailbox. So only real mail shows that a
  * content filter is dead, or refuses everything. Replies about one address or one mailbox do not count: on a

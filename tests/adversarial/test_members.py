@@ -225,7 +225,7 @@ def test_a_home_that_defers_messages_fills_no_disk(community):
     assert listing.count(f"pepe@{LUZ}") <= QUOTA <= listing.count(f"@{LUZ}")
     empty_queue(community, "luz")
     wait_for_reply(community, "ana", "250")
-    # After a deferral, only a message that it accepts proves luz's MTA again (SPEC 9.13).
+    # After a deferral, only a message that it accepts proves luz's MTA again (doc/diagnosis.md).
     smtp.send(f"marta@{LUZ}", sender=EXTERNAL_SENDER, to=community["ana"].public, machine=community.external)
 
 
