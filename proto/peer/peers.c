@@ -130,8 +130,7 @@ void peer_send(struct peer *peer, struct context *ctx, const struct message *mes
 {
 	struct buffer encoded = {.max = MESSAGE_SIZE_MAX};
 
-	if (peer->is_closed || peer->session.state != SESSION_AUTHENTICATED ||
-	        !peer_handles(peer, message->type))
+	if (peer->is_closed || !session_can_send(&peer->session) || !peer_handles(peer, message->type))
 		return;
 	message_write(&encoded, message);
 	if (encoded.error == RESULT_OK && session_send(&peer->session, buffer_bytes(&encoded)) == RESULT_OK) {

@@ -233,11 +233,16 @@ enum result session_next(struct session *session, const struct identity *identit
 	return result;
 }
 
+bool session_can_send(const struct session *session)
+{
+	return session->send.has_key;
+}
+
 enum result session_send(struct session *session, struct bytes message)
 {
 	uint8_t frame[1 + PART_MAX + NOISE_TAG_SIZE];
 
-	INVARIANT(session->state == SESSION_AUTHENTICATED && message.length > 0);
+	INVARIANT(session_can_send(session) && message.length > 0);
 	while (message.length > 0) {
 		size_t part = message.length < PART_MAX ? message.length : PART_MAX;
 

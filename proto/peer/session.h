@@ -33,7 +33,7 @@ void identity_init(struct identity *identity, const uint8_t secret[64], const ui
 enum session_state {
 	SESSION_HANDSHAKE,
 	SESSION_AUTHENTICATED, /* the peer has proved its key; messages flow */
-	SESSION_DEAD,          /* after any error */
+	SESSION_DEAD,          /* after any error; nothing more is read */
 };
 
 struct session {
@@ -75,5 +75,8 @@ enum result session_feed(struct session *session, struct bytes bytes);
  */
 enum result session_next(struct session *session, const struct identity *identity, struct bytes *message);
 
-/* Encrypts a non-empty `message` into `output`. The session must be authenticated. */
+/* Returns true once the handshake is complete. A dead session can still tell the peer why (SPEC 5.11). */
+bool session_can_send(const struct session *session);
+
+/* Encrypts a non-empty `message` into `output`. Requires session_can_send(). */
 enum result session_send(struct session *session, struct bytes message);

@@ -151,6 +151,46 @@ static void an_unknown_message_is_ignored_and_a_malformed_one_ends_the_session(v
 	assert_int_equal(ana->events[EVENT_MESSAGE_REJECTED], 1);
 }
 
+/* SPEC 5.11 */
+static void a_frame_that_does_not_decrypt_is_told_to_its_sender(void **state)
+{
+	(void)state;
+	host_session(bea, ana)->session.send.nonce++;
+	host_send(bea, ana, &(struct message){.type = MESSAGE_PING});
+	assert_int_equal(ana->events[EVENT_MESSAGE_REJECTED], 1);
+	assert_int_equal(bea->events[EVENT_ERROR_REPORTED], 1);
+	assert_int_equal(target(bea, ana)->error, DISCONNECT_ERROR_AT_PEER);
+}
+
+/* SPEC 5.6 */
+static void a_peer_without_a_common_version_is_told_so(void **state)
+{
+	struct hello *hello = &host_session(ana, bea)->session.hello;
+
+	(void)state;
+	hello->version_min = hello->version_max = PROTOCOL_VERSION + 1;
+	host_reload(ana);
+	network_run(0);
+	assert_int_equal(target(bea, ana)->error, DISCONNECT_VERSION);
+}
+
+/* SPEC 5.7 */
+static void of_two_crossing_dials_that_of_the_lower_key_stays(void **state)
+{
+	static const struct address any_address;
+	bool is_ana_lower = memcmp(ana->person.key, bea->person.key, KEY_SIZE) < 0;
+	unsigned dials_before = ana->dials + bea->dials;
+
+	(void)state;
+	host_send(bea, ana, &(struct message){.type = MESSAGE_REFUSE, .refusal = REFUSAL_STOPPING});
+	core_route_hint(ana->core, network_now, &any_address);
+	core_route_hint(bea->core, network_now, &any_address);
+	network_run(60000);
+	assert_int_equal(ana->dials + bea->dials, dials_before + 2);
+	assert_int_equal(host_session(ana, bea)->is_outgoing, is_ana_lower);
+	assert_int_equal(host_session(bea, ana)->is_outgoing, !is_ana_lower);
+}
+
 static void a_flood_of_handshakes_evicts_no_session(void **state)
 {
 	(void)state;
@@ -249,4 +289,5 @@ UNIT_MAIN(CASE(friends_with_different_pools_learn_that_and_reconnect_once_it_is_
         CASE(a_restarted_peer_replaces_its_dead_session),
         CASE(another_key_at_the_friends_address_gets_no_session),
         CASE(an_unknown_message_is_ignored_and_a_malformed_one_ends_the_session),
+        CASE(a_frame_that_does_not_decrypt_is_told_to_its_sender), CASE(a_peer_without_a_common_version_is_told_so), CASE(of_two_crossing_dials_that_of_the_lower_key_stays),
         CASE(a_flood_of_handshakes_evicts_no_session))
