@@ -77,6 +77,22 @@ static void messages(void **state)
 	replay("messages.txt", decode_message);
 }
 
+static void every_type_of_message_has_a_valid_vector(void **state)
+{
+	FILE *file = vectors_open("messages.txt");
+	uint64_t types = 0;
+	struct vector vector;
+	struct message message;
+
+	(void)state;
+	while (vector_next(file, &vector)) {
+		if (message_read(vector_bytes(&vector), &message) == RESULT_OK)
+			types |= UINT64_C(1) << message.type;
+	}
+	fclose(file);
+	assert_int_equal(types, hello_own(bytes_of(NULL, 0)).features);
+}
+
 /* --- The handshake, as its initiator luz --- */
 
 static struct identity identity;
@@ -129,20 +145,59 @@ static void the_handshake_has_the_bytes_of_the_vectors(void **state)
 	session_fini(&session);
 }
 
-static void an_invalid_second_message_gets_no_third(void **state)
+/* Calls `check` for each variant of the frame `name`, after luz has sent her first frame. */
+static void for_each_variant(const char *name, void (*check)(const struct vector *variant))
 {
-	static const char *const names[] = {"second-without-hello", "second-with-proof-of-another-key"};
-	struct bytes message;
+	FILE *file = vectors_open("handshake.txt");
+	struct vector vector;
+	unsigned count = 0;
 
-	(void)state;
-	for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
+	while (vector_next(file, &vector)) {
+		if (strncmp(vector.name, name, strlen(name)) != 0 || vector.name[strlen(name)] != '-')
+			continue;
 		start_as_luz();
 		assert_has_sent("first");
-		assert_int_not_equal(receive(names[i], &message), RESULT_OK);
-		assert_int_equal(session.output.length, 0);
+		check(&vector);
 		session_fini(&session);
+		count++;
 	}
+	fclose(file);
+	assert_true(count > 1);
 }
 
-UNIT_MAIN(T(cards), T(beacons), T(hellos), T(messages), T(the_handshake_has_the_bytes_of_the_vectors),
-        T(an_invalid_second_message_gets_no_third))
+static void check_second(const struct vector *variant)
+{
+	struct bytes message;
+
+	assert_string_equal(outcome_of(receive(variant->name, &message)), variant->outcome);
+	assert_int_equal(session.output.length, 0);
+}
+
+/* SPEC 5.3 */
+static void an_invalid_second_message_gets_no_third(void **state)
+{
+	(void)state;
+	for_each_variant("second", check_second);
+}
+
+static void check_ping(const struct vector *variant)
+{
+	struct bytes message;
+	enum result result;
+
+	assert_int_equal(receive("second", &message), RESULT_OK);
+	result = receive(variant->name, &message);
+	assert_string_equal(outcome_of(result), variant->outcome);
+	assert_int_equal(bytes_equal(message, text_bytes("\x91\x05")), result == RESULT_OK);
+}
+
+/* SPEC 5.4 */
+static void only_valid_frames_yield_a_message(void **state)
+{
+	(void)state;
+	for_each_variant("ping", check_ping);
+}
+
+UNIT_MAIN(T(cards), T(beacons), T(hellos), T(messages), T(every_type_of_message_has_a_valid_vector),
+        T(the_handshake_has_the_bytes_of_the_vectors), T(an_invalid_second_message_gets_no_third),
+        T(only_valid_frames_yield_a_message))

@@ -116,28 +116,41 @@ def beacon(*appended, **changes):
 
 def cards():
     body = body_of(CARD)
+    values = list(CARD.values())
+    swapped = {number: values[number] for number in (0, 2, 1, *range(3, len(values)))}
     yield "luz", "valid", card()
     yield "later-values", "valid", card(*LATER)
     yield "reserved-flag-bits", "valid", card(relays=2**40 + 1)
     yield "no-pool", "valid", card(pools="")
     yield "two-pools", "valid", card(pools="mx.libre.example\nmx.spare.example\n")
+    yield "wireguard-and-ipv6", "valid", card(vpn_address=address("fd42::21"), vpn_key=bytes(32))
+    yield "publisher", "valid", card(dnskey=bytes(64), public6=address("2001:db8::21"))
+    yield "no-home", "valid", card(domains="", home_port=0, home_pins=[], banner="", selected=b"")
+    yield "punycode-domain", "valid", card(domains="xn--espaa-rta.example\n")
     yield "signed-by-another-key", "invalid", sign(ANA, b"correomesh card", body)
     yield "signed-as-a-beacon", "invalid", sign(LUZ, b"correomesh beacon", body)
     yield "byte-after-the-map", "invalid", sign(LUZ, b"correomesh card", body + b"\0")
     yield "value-missing", "invalid", sign(LUZ, b"correomesh card", body_of(dict([*CARD.items()][:-1])))
     yield "long-encoding", "invalid", sign(LUZ, b"correomesh card", body.replace(b"\xa3luz", b"\xd9\x03luz"))
+    yield "keys-out-of-order", "invalid", sign(LUZ, b"correomesh card", msgpack.packb(swapped))
     yield "seq-too-large", "invalid", card(seq=2**63)
     yield "name-as-binary", "invalid", card(name=b"luz")
     yield "dot-in-name", "invalid", card(name="l.z")
     yield "port-0", "invalid", card(port=0)
     yield "loopback", "invalid", card(vpn_address=address("127.0.0.1"))
     yield "ipv4-mapped", "invalid", card(public6=address("::ffff:203.0.113.21"))
+    yield "link-local", "invalid", card(vpn_address=address("fe80::21"))
+    yield "wrong-family", "invalid", card(public4=address("2001:db8::21"))
+    yield "banner-of-one-label", "invalid", card(banner="localhost")
+    yield "short-vpn-key", "invalid", card(vpn_key=bytes(31))
     yield "flag-as-boolean", "invalid", card(relays=True)
     yield "set-out-of-order", "invalid", card(selected=key16(ANA) + key16(LUZ))
     yield "duplicate-in-set", "invalid", card(friends=key(ANA) * 2)
     yield "nine-relays", "invalid", card(selected=b"".join(bytes([n]) * 10 for n in range(9)))
     yield "domains-out-of-order", "invalid", card(domains="tienda.example\nluz.example\n")
     yield "upper-case-domain", "invalid", card(domains="Luz.example\n")
+    yield "reserved-hyphens", "invalid", card(domains="ab--c.example\n")
+    yield "numeric-last-label", "invalid", card(domains="luz.0x7f\n")
     yield "no-final-line-feed", "invalid", card(domains="luz.example")
     yield "four-pins", "invalid", card(mx_pins=[bytes(32)] * 4)
     yield "short-dnskey", "invalid", card(dnskey=bytes(32))
@@ -147,6 +160,9 @@ def cards():
 def beacons():
     yield "ana", "valid", beacon()
     yield "later-values", "valid", beacon(*LATER)
+    yield "later-step", "valid", beacon(queued=255)
+    yield "step-too-large", "invalid", beacon(queued=256)
+    yield "heard-out-of-order", "invalid", beacon(heard=b"bbbbaaaa")
     yield "signed-as-a-card", "invalid", sign(ANA, b"correomesh card", body_of(BEACON))
     yield "part-of-an-entry", "invalid", beacon(unreachable=key16(LUZ)[:9])
     yield "negative-seq", "invalid", beacon(seq=-1)
@@ -158,6 +174,9 @@ HELLO = [1, 1, 0b1111110, "example 1.0", "mx.libre.example\n"]  # handles the me
 def hellos():
     yield "plain", "valid", msgpack.packb(HELLO)
     yield "later-version", "valid", msgpack.packb([1, 9, 2**64 - 1, *HELLO[3:], *LATER])
+    yield "no-pool", "valid", msgpack.packb([*HELLO[:4], ""])
+    yield "long-software", "invalid", msgpack.packb([*HELLO[:3], "x" * 32, HELLO[4]])
+    yield "no-final-line-feed", "invalid", msgpack.packb([*HELLO[:4], "mx.libre.example"])
     yield "empty-range", "invalid", msgpack.packb([2, 1, *HELLO[2:]])
     yield "value-missing", "invalid", msgpack.packb(HELLO[:-1])
 
@@ -179,62 +198,125 @@ def frame(message):
     return len(message).to_bytes(2, "big") + bytes(message)
 
 
-def transcript(introduce_ana):
-    """Returns the frames with which luz calls ana. `introduce_ana` makes a payload for her static key."""
+def introduce_ana(static_key):
+    return proof(ANA, static_key) + msgpack.packb(HELLO)
+
+
+def transcript(introduce=introduce_ana, plaintexts=(b"\0\x91\x05",)):
+    """Returns the three frames with which luz calls ana, and then ana's frames with these plaintexts.
+
+    `introduce` makes ana's payload from her static key.
+    """
     (luz, luz_static), (ana, ana_static) = start_noise(True, 1, 2), start_noise(False, 3, 4)
-    payloads = b"", introduce_ana(ana_static), proof(LUZ, luz_static) + msgpack.packb(HELLO)
+    payloads = b"", introduce(ana_static), proof(LUZ, luz_static) + msgpack.packb(HELLO)
     frames = []
     for sender, receiver, payload in zip((luz, ana, luz), (ana, luz, ana), payloads):
         message = bytearray()
         ciphers = sender.write_message(payload, message)
         receiver.read_message(bytes(message), bytearray())
         frames.append(frame(message))
-    return [*frames, frame(ciphers[1].encrypt_with_ad(b"", b"\0" + msgpack.packb([5])))]
+    return [*frames, b"".join(frame(ciphers[1].encrypt_with_ad(b"", plain)) for plain in plaintexts)]
+
+
+def modified(data):
+    return data[:-1] + bytes([data[-1] ^ 1])
 
 
 def handshake():
-    hello = msgpack.packb(HELLO)
-    frames = transcript(lambda static: proof(ANA, static) + hello)
-    for name, data in zip(("first", "second", "third", "ping"), frames):
+    first, second, third, ping = transcript()
+    for name, data in zip(("first", "second", "third", "ping"), (first, second, third, ping)):
         yield name, "valid", data
-    yield "second-without-hello", "invalid", transcript(lambda static: proof(ANA, static))[1]
-    yield "second-with-proof-of-another-key", "invalid", transcript(lambda _: proof(ANA, bytes(32)) + hello)[
-        1
-    ]
+    for name, introduce in (
+        ("second-without-hello", lambda static: proof(ANA, static)),
+        ("second-with-proof-of-another-key", lambda _: introduce_ana(bytes(32))),
+        ("second-with-byte-after-the-hello", lambda static: introduce_ana(static) + b"\0"),
+    ):
+        yield name, "invalid", transcript(introduce)[1]
+    yield "second-modified", "invalid", modified(second)
+    yield "second-too-short", "invalid", frame(second[2:50])
+    for name, outcome, plaintexts in (
+        ("ping-in-two-frames", "valid", [b"\1\x91", b"\0\x05"]),
+        ("ping-with-first-byte-2", "invalid", [b"\2\x91\x05"]),
+        ("ping-after-an-empty-part", "invalid", [b"\1", b"\0\x91\x05"]),
+    ):
+        yield name, outcome, transcript(plaintexts=plaintexts)[3]
+    yield "ping-modified", "invalid", modified(ping)
+
+
+VERSION = [key(LUZ), SEQ, blake2b(card())[:8]]
+TOKEN = bytes(range(16))
+DEFERRAL = "451 4.3.0 Try again later"
+QUEUED = ["luz.example", 2, 14, SEQ // 1000, DEFERRAL, 2, 451]
+ENVELOPE = ["4Xy1Zk0b", SEQ // 1000, "", "marta@luz.example", 2, DEFERRAL]
+
+VALID_MESSAGES = {
+    "have": [1, [VERSION]],
+    "want": [2, [[key(LUZ), 0, bytes(8)]]],
+    "card": [3, key(LUZ), card()],
+    "no-newer-card": [3, key(LUZ), b""],
+    "beacon": [4, beacon(), 1500],
+    "ping": [5],
+    "refuse": [6, 1],
+    "queue": [7, 14 * 86400, 10000, 4096, [QUEUED]],
+    "accept-status": [8, [["luz.example", 3]]],
+    "refresh": [9],
+    "recipients": [10, "luz.example", "marta\npostmaster\n"],
+    "open-relay": [11, 1],
+    "defects": [12, [[2, "always_bcc"], [3, ""]]],
+    "no-defects": [12, []],
+    "seen-at": [13, CARD["public4"]],
+    "seen-at-withdrawn": [13, b""],
+    "canary-request": [14, key(ANA), TOKEN, "luz.example"],
+    "canary-report": [15, key(ANA), TOKEN, 5, DEFERRAL],
+    "canary-verdict": [16, key(LUZ), 9, ""],
+    "alert-address": [17, "luz@elsewhere.example"],
+    "list-queue": [18, 7, "@luz.example"],
+    "queue-list": [19, 7, 0, 1, [ENVELOPE]],
+    "error": [20, "card: malformed"],
+    "longest-list": [12, [[1, ""]] * 512],
+    "longest-error": [20, "x" * 200],
+    "later-values": [5, *LATER],
+    "later-values-in-an-entry": [1, [[*VERSION, *LATER]]],
+    "later-reason": [6, 99],
+    "later-status": [8, [["luz.example", 99]]],
+    "later-outcome": [16, key(LUZ), 99, ""],
+    "reserved-flag-bits": [11, 2**40],
+}
+
+INVALID_MESSAGES = {
+    "empty": [],
+    "no-array": 5,
+    "type-as-text": ["ping"],
+    "value-missing": [4, beacon()],
+    "value-missing-in-an-entry": [1, [VERSION[:2]]],
+    "seq-too-large": [2, [[key(LUZ), 2**63, bytes(8)]]],
+    "short-key": [3, key16(LUZ), b""],
+    "age-too-large": [4, beacon(), 2**32],
+    "reason-0": [6, 0],
+    "reply-code-too-large": [7, 0, 0, 0, [[*QUEUED[:-1], 600]]],
+    "status-0": [8, [["luz.example", 0]]],
+    "wildcard-domain": [10, "*.example", ""],
+    "flag-as-boolean": [11, True],
+    "list-too-long": [12, [[1, ""]] * 513],
+    "address-of-5-bytes": [13, bytes(5)],
+    "short-token": [14, key(ANA), TOKEN[1:], "luz.example"],
+    "outcome-0": [15, key(ANA), TOKEN, 0, ""],
+    "text-as-binary": [16, key(LUZ), 9, b""],
+    "alert-address-too-long": [17, "x" * 319],
+    "negative-id": [18, -1, ""],
+    "zero-byte-in-queue-id": [19, 7, 0, 1, [["4X\0", *ENVELOPE[1:]]]],
+    "error-too-long": [20, "x" * 201],
+}
 
 
 def messages():
-    version = [key(LUZ), SEQ, blake2b(card())[:8]]
-    queued = ["luz.example", 2, 14, SEQ // 1000, "451 4.3.0 Try again later", 2, 451]
-    for name, outcome, values in (
-        ("have", "valid", [1, [version]]),
-        ("want", "valid", [2, [[key(LUZ), 0, bytes(8)]]]),
-        ("card", "valid", [3, key(LUZ), card()]),
-        ("no-newer-card", "valid", [3, key(LUZ), b""]),
-        ("beacon", "valid", [4, beacon(), 1500]),
-        ("ping", "valid", [5]),
-        ("refuse", "valid", [6, 1]),
-        ("queue", "valid", [7, 14 * 86400, 10000, 4096, [queued]]),
-        ("accept-status", "valid", [8, [["luz.example", 3]]]),
-        ("refresh", "valid", [9]),
-        ("recipients", "valid", [10, "luz.example", "marta\npostmaster\n"]),
-        ("open-relay", "valid", [11, 1]),
-        ("later-values", "valid", [5, *LATER]),
-        ("later-values-in-an-entry", "valid", [1, [[*version, *LATER]]]),
-        ("later-reason", "valid", [6, 99]),
-        ("later-status", "valid", [8, [["luz.example", 99]]]),
-        ("later-type", "ignored", [63, *LATER, *LATER]),
-        ("empty", "invalid", []),
-        ("no-array", "invalid", 5),
-        ("type-as-text", "invalid", ["ping"]),
-        ("value-missing", "invalid", [4, beacon()]),
-        ("reason-0", "invalid", [6, 0]),
-        ("short-key", "invalid", [3, key16(LUZ), b""]),
-        ("wildcard-domain", "invalid", [10, "*.example", ""]),
-    ):
-        yield name, outcome, msgpack.packb(values)
+    for outcome, table in (("valid", VALID_MESSAGES), ("invalid", INVALID_MESSAGES)):
+        for name, values in table.items():
+            yield name, outcome, msgpack.packb(values)
     yield "long-encoding", "invalid", b"\x91\xcc\x05"
     yield "byte-after-the-array", "invalid", b"\x91\x05\x00"
+    yield "later-type", "ignored", msgpack.packb([63, *LATER, *LATER])
+    yield "type-0", "ignored", msgpack.packb([0])
 
 
 def files():
