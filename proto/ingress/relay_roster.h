@@ -16,7 +16,7 @@
 
 #include "proto/membership/members.h"
 
-/* A relay accepts mail until its lease ends (2 days, SPEC 8.6), and then queues it for 14 days. */
+/* A relay accepts mail until its lease ends (2 days, SPEC 8.7), and then queues it for 14 days. */
 enum { ROSTER_GRACE_S = (2 + 14) * 24 * 3600 };
 
 /* All zeroes is an empty roster that is due to be written. */

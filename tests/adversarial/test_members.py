@@ -103,7 +103,7 @@ def hostile_peer(community, name, victim, *arguments):
 
 
 def phantom_key(community, name):
-    """Returns a key that nobody has, with the member's KEY16, in the text form of SPEC 3.1."""
+    """Returns a key that nobody has, with the member's KEY16, in the text form of SPEC 3.3."""
     key16 = base64.b32decode(community.key_line(name).split()[2][:16].upper())
     key = key16.ljust(32, b"\0")
     checksum = hashlib.blake2b(b"correomesh key line" + key, digest_size=32).digest()[:4]

@@ -56,6 +56,7 @@ def test_friend_adds_the_peer_from_a_wrapped_line(blank, tinc, ana):
 
 
 def test_friend_refuses_an_address_that_is_not_derived_from_the_key(blank, tinc, key_line_of):
+    """SPEC 3.9"""
     output = blank.refuses("friend", "add", f"{key_line_of('ana', 'fd42:6d65:7368:1::11')} - {TINC_KEY}")
     assert "<add-peer>" not in output
     assert blank.read("friends") == ""

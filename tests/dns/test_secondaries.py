@@ -158,6 +158,7 @@ def test_the_printed_records_delegate_the_pool(c):
 
 
 def test_each_secondary_serves_signatures_and_denials_that_verify(c):
+    """SPEC 10.13"""
     servers = c.query("ana", "dnssec")["pools"][0]["servers"]
     assert {server["member"]["name"]: server["verdict"] for server in servers} == dict.fromkeys(UNITS, "good")
     for machine in c.members.values():

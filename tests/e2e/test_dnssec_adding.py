@@ -40,7 +40,7 @@ def test_two_publishers_turn_dnssec_on(c):
 
 
 def test_a_member_that_says_it_publishes_gets_no_key_into_the_set(c):
-    """Its card has a DNSKEY from now on. It is told to add its DS, and not yet its NS."""
+    """Its card has a DNSKEY from now on. It is told to add its DS, and not yet its NS (SPEC 10.1)."""
     output = c.setup_publisher("paz", UNITS["paz"])
     assert len(dnssec.printed_ds(output)) == 1 and not printed_delegation(output)
     restart_meshd(c, "ana")

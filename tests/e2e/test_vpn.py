@@ -233,6 +233,7 @@ class TestWireGuard(Scenario):
     peers, key_maker = "peers", "wg"
 
     def test_a_line_with_another_friends_wireguard_key_is_refused(self, community):
+        """SPEC 3.9"""
         line = community.key_line("another").split()
         line[1], line[-1] = "nina", community.key_line("ana").split()[-1]
         output = community["luz"].sh(f"meshctl friend add '{' '.join(line)}'", check=False)

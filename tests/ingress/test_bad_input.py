@@ -21,6 +21,7 @@ def recipients_seen(server):
 
 
 def test_no_recipient_leads_to_an_outsider(home, server):
+    """SPEC 9.4"""
     for recipient in [
         "<victim@far.test>",
         "<victim%far.test@luz.test>",
@@ -52,6 +53,7 @@ def test_no_address_keeps_a_message_at_the_relay(home, server):
 
 
 def test_routes_and_dsn_parameters_are_dropped(home, server):
+    """SPEC 9.4"""
     to = "<@far.test:luz@LUZ.test> NOTIFY=SUCCESS ORCPT=rfc822;victim@far.test"
     assert home.connect().send(to=to, sender="<x@out.test> RET=FULL ENVID=1 AUTH=luz").startswith("250")
     assert server.deliveries[0].commands[1:3] == ["MAIL FROM:<x@out.test>", "RCPT TO:<luz@luz.test>"]
@@ -65,6 +67,7 @@ def test_a_helo_name_injects_no_command(home, server):
 
 
 def test_no_line_end_begins_a_second_message(home, server):
+    """SPEC 9.4"""
     session = home.connect()
     ends = [
         b"\n.\n",
@@ -102,6 +105,8 @@ def test_a_message_cut_short_never_reaches_the_server(home, server):
 
 
 def test_the_relay_hears_nothing_before_the_server_has_answered(home, server):
+    """SPEC 9.6"""
+
     def crash():
         home.stop()
         return "250 Queued"
@@ -133,6 +138,8 @@ def test_a_full_disk_defers(home, server):
 
 
 def test_a_message_that_cannot_be_quarantined_is_deferred(home, server):
+    """SPEC 9.7"""
+
     def fill_disk():
         sandbox.run("dd", "if=/dev/zero", f"of={rig.STATE}/ballast", "bs=1M", check=False)
         return "554 Spam"

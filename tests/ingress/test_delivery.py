@@ -33,6 +33,8 @@ def test_the_server_sees_the_original_client(home, server):
 
 
 def test_a_canary_is_noted_for_its_relay_and_reaches_nobody(home, server):
+    """SPEC 9.10"""
+
     def status():
         return json.loads((rig.STATE / "status.json").read_text())
 
@@ -69,6 +71,7 @@ def test_the_relay_stands_in_for_an_address_that_the_server_may_trust(home, serv
 
 
 def test_only_relays_are_admitted(home):
+    """SPEC 9.1"""
     assert rig.Relay(None).greeting == ""
     assert rig.Relay(home.rosa, source=rig.ROSA_VPN).greeting == ""
     home.admit(until=int(time.time()) + 3600)
@@ -97,6 +100,7 @@ def test_a_blocked_relay_is_cut_off_without_meshd(home, server):
 
 @pytest.mark.parametrize("step", ["EHLO mx.out", "MAIL FROM:<x@", "RCPT TO:<luz@", "."])
 def test_a_refused_message_is_quarantined(home, server, step):
+    """SPEC 9.7"""
     server.replies = {step: "554 5.7.1 Spam", "HELO mx.out": "554 5.7.1 Spam"}
     assert home.connect().send(b"Subject: buy\r\n\r\n..x").startswith("250")
     [entry] = home.quarantine()
@@ -186,6 +190,7 @@ def certificate(home, server):
 
 
 def test_a_remote_server_is_verified_by_its_pin(home, server, certificate):
+    """SPEC 9.5"""
     home.configure(f"home mail.far.test 25 pin {home.rosa.pin}")
     home.wait_for(server="down", client="remote")
     assert home.connect().greeting.startswith("421")
@@ -195,6 +200,7 @@ def test_a_remote_server_is_verified_by_its_pin(home, server, certificate):
 
 
 def test_a_remote_server_is_verified_by_its_name(home, certificate, monkeypatch):
+    """SPEC 9.5"""
     home.configure("home mail.far.test 25")
     home.wait_for(server="down")
     monkeypatch.setenv("SSL_CERT_FILE", certificate.path)

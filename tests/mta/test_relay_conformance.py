@@ -96,18 +96,21 @@ class RelaySuite:
         assert long_line in message.text
 
     def test_defers_all_other_domains(self, home):
+        """SPEC 8.13"""
         home.route("active")
         assert rcpt(f"x@sub.{home.domain}").startswith("454 4.7.1")
         assert rcpt("x@example.com").startswith("454 4.7.1")
         assert smtp.rcpt("x@example.com", to=VPN, source=VPN).startswith("454 4.7.1")
 
     def test_answers_the_reachability_probe_with_its_key(self, relay):
+        """SPEC 11.2"""
         relay.set_routes()
         reply = rcpt(f"mesh-probe@{PROBE_HOST}")
         assert reply.startswith("550 5.1.1")
         assert f"carried by {KEY}" in reply
 
     def test_shows_the_mx_key_for_the_pool_and_the_operators_key_for_other_names(self, relay):
+        """SPEC 8.18"""
         mx_pin = relay.pin_of(f"{servers.ETC}/mx.pem")
         assert relay.shown_pin(None) == mx_pin  # the operator has no certificate yet
         own = fake_smtp.Certificate("mail.rosa.test")
@@ -126,6 +129,7 @@ class RelaySuite:
 
     @pytest.mark.parametrize("stage", ["MAIL", "RCPT"])
     def test_defers_a_recipient_that_the_home_rejects_for_another_reason(self, home, stage):
+        """SPEC 8.9"""
         home.route("active")
         home.replies = {stage: "550 5.1.1 Client host blocked"}
         reply = rcpt(home.user)
@@ -133,6 +137,7 @@ class RelaySuite:
         assert "Client host blocked" in reply
 
     def test_accepts_only_listed_recipients_while_the_home_is_down(self, relay, home):
+        """SPEC 8.9"""
         home.close()
         home.route("unverified")
         assert rcpt(f"anybody@{home.domain}").startswith("250")
@@ -288,7 +293,7 @@ class RelaySuite:
 
     @pytest.mark.parametrize("reply", [NO_SUCH_USER, REFUSED], ids=["unknown_recipient", "refused"])
     def test_a_bounce_has_no_text_of_the_sender(self, home, sender_mx, reply):
-        """The real ingress would quarantine this message."""
+        """The real ingress would quarantine this message (SPEC 8.11)."""
         home.replies = {"end of DATA": reply}
         home.route("unverified")
         send_spam(f"luz+{SPAM}@{home.domain}")
@@ -345,6 +350,7 @@ class TestPostfix(RelaySuite):
     mta_class = servers.Postfix
 
     def test_keeps_a_message_that_the_home_rejects_for_another_reason(self, relay, home):
+        """SPEC 8.11"""
         home.replies = {"end of DATA": "554 5.7.1 This is spam"}
         home.route("active")
         send(home.user)

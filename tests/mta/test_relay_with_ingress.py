@@ -116,6 +116,7 @@ class TestPostfix(IngressSuite):
         assert_counts_as_outsider(f"rewritten@{DOMAIN}")
 
     def test_a_filter_that_uses_sendmail_makes_nobody_an_own_user(self, relay, assert_counts_as_outsider):
+        """SPEC 9.3"""
         command = "pipe user=nobody argv=/usr/sbin/sendmail -oi -f ${sender} -- ${recipient}"
         relay.postconf("-M", f"spamc/unix=spamc unix - n n - - {command}")
         relay.postconf("-P", "smtp/inet/content_filter=spamc")

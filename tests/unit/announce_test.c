@@ -159,6 +159,7 @@ static void domains_that_do_not_fit_are_logged(void **state)
 	assert_true(domains_contain(members.self->card.domains, domains[5000].text));
 }
 
+/* SPEC 4.8 */
 static void the_second_foreign_beacon_with_our_key_shows_a_clone(void **state)
 {
 	(void)state;

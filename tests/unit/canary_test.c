@@ -66,6 +66,7 @@ static void a_relay_that_refuses_is_withdrawn_and_both_hear_why(void **state)
 	assert_null(cluster_warning(EVA, FINDING_CANARIES_FAIL_HERE));
 }
 
+/* SPEC 11.5 */
 static void a_canary_counts_only_under_its_relays_certificate(void **state)
 {
 	(void)state;
@@ -197,6 +198,7 @@ static void a_relay_that_brings_only_canaries_is_named(void **state)
 	assert_true(core_view_member(luz->core, eva->person.key).brings_no_mail);
 }
 
+/* SPEC 11.6 */
 static void a_friend_can_have_us_write_only_to_its_own_relays_and_domains(void **state)
 {
 	struct core *core = ana->core;
@@ -216,7 +218,10 @@ static void a_friend_can_have_us_write_only_to_its_own_relays_and_domains(void *
 		        i < 4);
 }
 
-/* Each character is a relay's standing: Trusted, New, Closed, Harmful. In the result "-" is one left out. */
+/*
+ * Each character is a relay's standing: Trusted, New, Closed, Harmful. In the result "-" is one left out.
+ * SPEC 11.8
+ */
 static void the_list_always_has_half_of_the_relays(void **state)
 {
 	static const char *const cases[][2] = {{"TH", "T-"}, {"TN", "T-"}, {"NN", "NN"}, {"NH", "N-"},

@@ -8,6 +8,7 @@
 #define X63 X61 "23"
 #define WITH_LENGTH(text) text, sizeof(text) - 1
 
+/* SPEC 3.1 */
 static void each_rule_for_domains_has_its_code(void **state)
 {
 	static const struct {
@@ -84,6 +85,7 @@ static void a_mail_address_needs_no_quoting(void **state)
 		assert_int_equal(mail_address_check(invalid[i], strlen(invalid[i])), RESULT_BAD_NAME);
 }
 
+/* SPEC 3.6 */
 static void every_member_name_gives_a_valid_host_label(void **state)
 {
 	static const char *const cases[][2] = {{"Luz", "luz-aaaaaaaa"}, {"_a", "a-aaaaaaaa"},

@@ -131,6 +131,7 @@ static int teardown(void **state)
 	return 0;
 }
 
+/* SPEC 10.14 */
 static void only_a_validated_ds_lets_a_key_in_or_takes_it_out(void **state)
 {
 	(void)state;
@@ -168,6 +169,7 @@ static void the_keys_are_remembered_across_a_restart(void **state)
 	effect_fini(&last);
 }
 
+/* SPEC 10.1 */
 static void a_card_that_copies_a_key_does_not_make_a_publisher(void **state)
 {
 	(void)state;
@@ -199,6 +201,7 @@ static void no_ds_is_advised_unless_every_copy_is_good(void **state)
 	assert_advice(STEP_REPAIR_SERVERS, 0, true);
 }
 
+/* SPEC 10.17 */
 static void a_new_ns_waits_for_the_other_servers_and_for_cached_ds_sets(void **state)
 {
 	(void)state;

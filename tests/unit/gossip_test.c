@@ -45,6 +45,7 @@ static void a_line_of_twelve_converges_in_a_second(void **state)
 	assert_int_equal(host_entry(first, &hosts[HOSTS_MAX - 1])->distance, HOSTS_MAX - 1);
 }
 
+/* SPEC 6.3 */
 static void every_beacon_reaches_every_leaf_of_a_star(void **state)
 {
 	(void)state;
@@ -58,6 +59,7 @@ static void every_beacon_reaches_every_leaf_of_a_star(void **state)
 		        host_entry(&hosts[i], second)->beacon.seq, second->core->members.self->beacon.seq);
 }
 
+/* SPEC 6.3 */
 static void a_small_card_is_pushed_at_once_and_a_large_one_fetched(void **state)
 {
 	static struct domain_name domains[400];
@@ -107,6 +109,7 @@ static void only_our_own_signature_raises_our_seq(void **state)
 	assert_int_equal(first->core->members.self->card.seq, seq);
 }
 
+/* SPEC 6.3 */
 static void a_peer_that_wants_too_much_at_once_is_disconnected(void **state)
 {
 	struct have_entry entries[WANT_ENTRIES_MAX + 1];
@@ -124,6 +127,7 @@ static void a_peer_that_wants_too_much_at_once_is_disconnected(void **state)
 	assert_null(host_session(first, second));
 }
 
+/* SPEC 5.11 */
 static void a_peer_that_forwards_a_bad_signature_is_disconnected(void **state)
 {
 	struct beacon beacon = {.key = second->person.key, .seq = INT64_MAX};
@@ -142,6 +146,7 @@ static void a_peer_that_forwards_a_bad_signature_is_disconnected(void **state)
 	assert_int_equal(first->events[EVENT_MESSAGE_REJECTED], 1);
 }
 
+/* SPEC 5.11 */
 static void a_malformed_card_is_logged_and_ends_no_session(void **state)
 {
 	struct card card = second->person.card;
@@ -230,10 +235,37 @@ static void a_card_of_another_community_is_rejected(void **state)
 	assert_int_equal(host_entry(second, first)->card.seq, card.seq);
 }
 
+/* SPEC 13.1 */
+static void a_card_of_a_later_version_is_forwarded_unchanged(void **state)
+{
+	static const char context[] = "correomesh card";
+	const uint8_t later_pair[] = {(uint8_t)card_schema.count, 0xc0}; /* the next key, and nil */
+	struct buffer input = {.max = CARD_SIZE_MAX};
+	struct message message = {.type = MESSAGE_CARD, .key = first->person.key};
+	uint8_t signature[SIGNATURE_SIZE];
+	struct card card;
+
+	(void)state;
+	start_line(3);
+	card = host_entry(second, first)->card;
+	card.seq++;
+	buffer_append(&input, context, sizeof context);
+	schema_write(&input, &card_schema, &card);
+	input.data[sizeof context + 2]++; /* the low byte of the map's length */
+	buffer_append(&input, later_pair, sizeof later_pair);
+	crypto_sign_detached(signature, NULL, input.data, input.length, first->person.secret);
+	buffer_append(&input, signature, sizeof signature);
+	message.document = bytes_of(input.data + sizeof context, input.length - sizeof context);
+	host_send(first, second, &message);
+	assert_true(
+	        bytes_equal(raw_document_bytes(&host_entry(&hosts[2], first)->card_raw), message.document));
+	buffer_fini(&input);
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, network_setup, network_teardown)
-UNIT_MAIN(CASE(two_cards_with_the_same_seq_converge), CASE(no_seq_freezes_a_card),
-        CASE(a_card_of_another_community_is_rejected), CASE(a_line_of_twelve_converges_in_a_second),
-        CASE(every_beacon_reaches_every_leaf_of_a_star),
+UNIT_MAIN(CASE(a_card_of_a_later_version_is_forwarded_unchanged), CASE(two_cards_with_the_same_seq_converge),
+        CASE(no_seq_freezes_a_card), CASE(a_card_of_another_community_is_rejected),
+        CASE(a_line_of_twelve_converges_in_a_second), CASE(every_beacon_reaches_every_leaf_of_a_star),
         CASE(a_small_card_is_pushed_at_once_and_a_large_one_fetched),
         CASE(the_last_of_a_burst_of_cards_arrives), CASE(only_our_own_signature_raises_our_seq),
         CASE(a_peer_that_wants_too_much_at_once_is_disconnected),

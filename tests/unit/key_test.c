@@ -14,6 +14,7 @@ static void fill(uint8_t key[KEY_SIZE])
 		key[i] = i;
 }
 
+/* SPEC 3.3 */
 static void the_three_forms_match_an_independent_encoding(void **state)
 {
 	uint8_t key[KEY_SIZE], parsed[KEY_SIZE];

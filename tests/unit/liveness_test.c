@@ -48,6 +48,7 @@ static void dia_stays_up_for(int64_t duration_ms)
 	}
 }
 
+/* SPEC 7.9 */
 static void a_dead_member_is_cut_off_within_a_minute_and_back_at_once(void **state)
 {
 	(void)state;
@@ -84,6 +85,7 @@ static void twenty_seconds_of_silence_cut_nobody_off(void **state)
 	}
 }
 
+/* SPEC 7.9 */
 static void one_friend_is_enough(void **state)
 {
 	(void)state;

@@ -112,6 +112,7 @@ static void lists_are_iterated(void **state)
 	assert_int_equal(accept_entry.accept_status, ACCEPT_OVER_QUOTA);
 }
 
+/* SPEC 13.2 */
 static void tolerates_later_versions(void **state)
 {
 	struct message message;

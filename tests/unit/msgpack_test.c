@@ -53,6 +53,7 @@ static void reads_back_each_type_at_the_edges_of_its_formats(void **state)
 	}
 }
 
+/* SPEC 4.2 */
 static void rejects_the_largest_value_that_has_a_shorter_form(void **state)
 {
 	static const struct bytes inputs[] = {BYTES("\xcc\x7f"), BYTES("\xcd\0\xff"),
@@ -68,6 +69,7 @@ static void rejects_the_largest_value_that_has_a_shorter_form(void **state)
 	}
 }
 
+/* SPEC 13.1 */
 static void skips_a_value_of_each_type_that_it_cannot_read(void **state)
 {
 	static const struct bytes inputs[] = {BYTES("\xc0"), BYTES("\xc3"), BYTES("\xff"), BYTES("\xd0x"),
@@ -84,6 +86,7 @@ static void skips_a_value_of_each_type_that_it_cannot_read(void **state)
 	assert_int_equal(skip_one((struct bytes)BYTES("\xc1")), RESULT_MALFORMED);
 }
 
+/* SPEC 4.2 */
 static void checks_type_and_bounds(void **state)
 {
 	(void)state;

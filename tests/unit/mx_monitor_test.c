@@ -37,6 +37,7 @@ static void flood_with_domains(const char *last)
 	rig.world.mx_status = MX_LOOKUP_NO_ANSWER;
 }
 
+/* SPEC 8.3 */
 static void the_lowest_preference_and_then_the_lowest_key_owns_a_domain(void **state)
 {
 	(void)state;
@@ -79,6 +80,7 @@ static void tells_a_foreign_mx_from_none(void **state)
 	assert_int_equal(look_up()->verdict, MX_VERDICT_ABSENT);
 }
 
+/* SPEC 8.4 */
 static void a_failed_lookup_keeps_the_verdict_and_is_logged_once(void **state)
 {
 	(void)state;

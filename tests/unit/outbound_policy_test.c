@@ -20,6 +20,7 @@ static enum outbound_verdict check(const struct person *client, const char *send
 	return outbound_policy_check(&rig.outbound, &rig.ctx, &rig.members, &rig.routes, pin, sender);
 }
 
+/* SPEC 8.15 */
 static void a_friend_sends_as_its_own_domains_only(void **state)
 {
 	static const char *const foreign[] = {"ana@ana.test", "paz@paz.test", "luz.test", "luz@sub.luz.test",
@@ -42,6 +43,7 @@ static void the_null_sender_is_deferred(void **state)
 	assert_int_equal(check(&luz, ""), OUTBOUND_NULL_SENDER);
 }
 
+/* SPEC 8.15 */
 static void only_a_friends_key_is_accepted(void **state)
 {
 	(void)state;

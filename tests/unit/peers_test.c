@@ -49,6 +49,7 @@ static void a_member_that_is_no_friend_is_not_dialled(void **state)
 	assert_int_equal(ana->dials, 1);
 }
 
+/* SPEC 5.5, 5.6 */
 static void a_member_that_is_no_friend_is_refused_and_logged_once(void **state)
 {
 	(void)state;
@@ -63,6 +64,7 @@ static void a_member_that_is_no_friend_is_refused_and_logged_once(void **state)
 	assert_int_equal(cas->events[EVENT_DIAL_FAILED], 1);
 }
 
+/* SPEC 5.6 */
 static void blocking_a_friend_ends_its_session(void **state)
 {
 	struct blocked blocked = {.since_s = 0};
@@ -78,6 +80,7 @@ static void blocking_a_friend_ends_its_session(void **state)
 	assert_int_equal(target(bea, ana)->error, DISCONNECT_BLOCKED_BY_PEER);
 }
 
+/* SPEC 5.8 */
 static void a_keepalive_follows_20_seconds_of_idleness(void **state)
 {
 	(void)state;
@@ -92,6 +95,7 @@ static void a_keepalive_follows_20_seconds_of_idleness(void **state)
 	}
 }
 
+/* SPEC 5.8 */
 static void a_session_ends_after_40_seconds_of_silence(void **state)
 {
 	int64_t received_ms = host_session(ana, bea)->received_ms;
@@ -110,6 +114,7 @@ static void a_session_ends_after_40_seconds_of_silence(void **state)
 	assert_non_null(host_session(ana, bea));
 }
 
+/* SPEC 5.7 */
 static void a_restarted_peer_replaces_its_dead_session(void **state)
 {
 	uint32_t old_id = host_session(ana, bea)->id;
@@ -124,6 +129,7 @@ static void a_restarted_peer_replaces_its_dead_session(void **state)
 	assert_non_null(host_session(bea, ana));
 }
 
+/* SPEC 5.3 */
 static void another_key_at_the_friends_address_gets_no_session(void **state)
 {
 	(void)state;
@@ -141,6 +147,7 @@ static void send_raw(struct host *from, const struct host *to, struct bytes byte
 	host_send(from, to, &(struct message){.type = MESSAGE_PING});
 }
 
+/* SPEC 5.11 */
 static void an_unknown_message_is_ignored_and_a_malformed_one_ends_the_session(void **state)
 {
 	(void)state;
@@ -289,5 +296,7 @@ UNIT_MAIN(CASE(friends_with_different_pools_learn_that_and_reconnect_once_it_is_
         CASE(a_restarted_peer_replaces_its_dead_session),
         CASE(another_key_at_the_friends_address_gets_no_session),
         CASE(an_unknown_message_is_ignored_and_a_malformed_one_ends_the_session),
-        CASE(a_frame_that_does_not_decrypt_is_told_to_its_sender), CASE(a_peer_without_a_common_version_is_told_so), CASE(of_two_crossing_dials_that_of_the_lower_key_stays),
+        CASE(a_frame_that_does_not_decrypt_is_told_to_its_sender),
+        CASE(a_peer_without_a_common_version_is_told_so),
+        CASE(of_two_crossing_dials_that_of_the_lower_key_stays),
         CASE(a_flood_of_handshakes_evicts_no_session))

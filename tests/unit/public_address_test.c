@@ -41,6 +41,7 @@ static bool card_has(struct address address)
 	return address_compare(&card->public4, &address) == 0;
 }
 
+/* SPEC 4.10 */
 static void takes_two_friends(void **state)
 {
 	(void)state;
@@ -57,6 +58,7 @@ static void takes_a_publisher_alone(void **state)
 	assert_true(card_has(first));
 }
 
+/* SPEC 4.10 */
 static void changes_nothing_on_a_tie(void **state)
 {
 	(void)state;

@@ -34,6 +34,7 @@ static const struct queue_answer *answer_of(enum node_index node, uint32_t id, e
 	return answer;
 }
 
+/* SPEC 8.19 */
 static void a_member_learns_only_of_its_own_domains(void **state)
 {
 	uint32_t id = ask(LUZ);

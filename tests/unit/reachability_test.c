@@ -240,6 +240,7 @@ static void attest(const struct person *publisher, const struct person *relay)
 	assert_int_equal(person_send_beacon(publisher, 1, &beacon, &members, &ctx), RESULT_OK);
 }
 
+/* SPEC 11.3 */
 static void only_another_publisher_can_attest_a_relay(void **state)
 {
 	(void)state;

@@ -45,6 +45,7 @@ static void a_dead_relay_is_withdrawn_while_most_are_alive(void **state)
 	expect("arh- -rh-", "11"); /* half is not more than half */
 }
 
+/* SPEC 10.7 */
 static void a_dynamic_address_that_is_not_reached_needs_no_majority(void **state)
 {
 	(void)state;
@@ -60,6 +61,7 @@ static void a_publisher_that_is_cut_off_withdraws_nobody(void **state)
 	expect("arh- ---- ---- ----", "1111");
 }
 
+/* SPEC 10.5 */
 static void two_relays_of_five_are_never_left_alone(void **state)
 {
 	(void)state;
@@ -75,6 +77,7 @@ static void criteria_apply_in_order(void **state)
 	expect("ar-- ar-- arh-", "111");
 }
 
+/* SPEC 10.7 */
 static void a_wrong_host_is_never_published(void **state)
 {
 	(void)state;
@@ -82,7 +85,10 @@ static void a_wrong_host_is_never_published(void **state)
 	expect("arhw", "0");
 }
 
-/* Without a banner, a card can name a third party's MTA, and no probe calls that a wrong host. */
+/*
+ * Without a banner, a card can name a third party's MTA, and no probe calls that a wrong host.
+ * SPEC 10.7
+ */
 static void a_relay_without_a_banner_must_be_reached(void **state)
 {
 	(void)state;
@@ -90,6 +96,7 @@ static void a_relay_without_a_banner_must_be_reached(void **state)
 	expect("arh- arhb", "11");
 }
 
+/* SPEC 10.7 */
 static void a_relay_in_a_grace_period_must_be_reached(void **state)
 {
 	(void)state;
@@ -97,6 +104,7 @@ static void a_relay_in_a_grace_period_must_be_reached(void **state)
 	expect("arhg", "1");
 }
 
+/* SPEC 10.5 */
 static void a_relay_that_the_member_does_not_list_still_counts_in_the_majority(void **state)
 {
 	(void)state;

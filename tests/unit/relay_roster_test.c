@@ -43,6 +43,7 @@ static void only_our_relays_are_listed(void **state)
 	assert_int_equal(cluster.nodes[LUZ].roster_count, 2);
 }
 
+/* SPEC 9.1 */
 static void a_former_relay_stays_for_the_lifetime_of_its_queue(void **state)
 {
 	int64_t until_s = cluster.now.wall_ms / 1000 + ROSTER_GRACE_S;

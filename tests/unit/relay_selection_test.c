@@ -55,6 +55,7 @@ static bool is_selected(const struct person *person)
 	return sorted_set_contains(list, KEY16_SIZE, person->key, KEY16_SIZE);
 }
 
+/* SPEC 9.8 */
 static void only_mutual_friends_are_selected(void **state)
 {
 	(void)state;

@@ -40,6 +40,7 @@ static void start(const char *ehlo)
 	assert_string_equal(talk(ehlo, ANSWER_OK), "250 ");
 }
 
+/* SPEC 9.2 */
 static void a_transaction_has_one_claimed_recipient(void **state)
 {
 	(void)state;
@@ -50,6 +51,7 @@ static void a_transaction_has_one_claimed_recipient(void **state)
 	        "250 451 250 452 354 554 451 221 ");
 }
 
+/* SPEC 9.3 */
 static void xforward_holds_for_one_transaction(void **state)
 {
 	const struct origin *origin = &session.envelope.origin;
@@ -76,6 +78,7 @@ static void mail_from_loopback_is_not_a_local_users(void **state)
 	assert_false(session.envelope.origin.is_local_user);
 }
 
+/* SPEC 9.2 */
 static void a_probe_never_reaches_data(void **state)
 {
 	(void)state;
@@ -87,6 +90,7 @@ static void a_probe_never_reaches_data(void **state)
 	        "250 250 250 451 ");
 }
 
+/* SPEC 9.10 */
 static void a_canary_needs_no_mailbox_and_is_all_that_a_name_in_the_pool_takes(void **state)
 {
 	(void)state;
@@ -104,6 +108,7 @@ static void a_canary_needs_no_mailbox_and_is_all_that_a_name_in_the_pool_takes(v
 	assert_false(session.is_canary);
 }
 
+/* SPEC 9.2 */
 static void errors_are_temporary_and_end_the_session(void **state)
 {
 	char line[COMMAND_LINE_MAX + 8];

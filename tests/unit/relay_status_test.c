@@ -39,6 +39,7 @@ static void become_a_home(void)
 	rig_reload();
 }
 
+/* SPEC 12.5 */
 static void stores_a_relays_report_as_typed_and_sanitized_values(void **state)
 {
 	const struct relay_report *report;
@@ -55,6 +56,7 @@ static void stores_a_relays_report_as_typed_and_sanitized_values(void **state)
 	assert_string_equal(report->queued[0].reason, "451??[2J");
 }
 
+/* SPEC 6.1 */
 static void rejects_the_report_of_a_friend_that_is_not_our_relay(void **state)
 {
 	(void)state;
@@ -66,6 +68,7 @@ static void rejects_the_report_of_a_friend_that_is_not_our_relay(void **state)
 	assert_int_equal(rig.record.events[EVENT_MESSAGE_REJECTED], 2);
 }
 
+/* SPEC 6.1 */
 static void a_report_expires_unless_it_is_repeated(void **state)
 {
 	(void)state;

@@ -45,6 +45,7 @@ static void members_are_known_before_any_session_is_up(void **state)
 	assert_false(member_is_alive(host_entry(ana, cas), network_now.mono_ms));
 }
 
+/* SPEC 7.8 */
 static void an_old_beacon_shows_nobody_alive(void **state)
 {
 	(void)state;
@@ -90,6 +91,7 @@ static void friends_keep_the_home_of_a_server_that_is_being_rebuilt(void **state
 	assert_int_equal(host_entry(bea, ana)->card.home.pin_count, 1);
 }
 
+/* SPEC 4.4, 4.8 */
 static void without_state_and_clock_the_card_is_signed_above_the_old_one(void **state)
 {
 	(void)state;

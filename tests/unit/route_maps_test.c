@@ -90,6 +90,7 @@ static void pass_with_names(int64_t ms)
 	rig_pass(0);
 }
 
+/* SPEC 8.20 */
 static void a_friends_name_takes_mail_only_until_a_domain_is_routed(void **state)
 {
 	struct domain_name name = settings_name_in_pool(&rig.settings, 0, luz.key);

@@ -18,6 +18,7 @@ static void move_luz_to_port(uint16_t port)
 	rig_pass(10 * SECOND_MS);
 }
 
+/* SPEC 8.12 */
 static void a_used_up_quota_defers_only_that_friends_mail(void **state)
 {
 	(void)state;

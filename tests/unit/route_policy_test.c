@@ -15,6 +15,7 @@ static enum accept_status check_luz(void)
 	return route_policy_check_member(&rig.ctx, &rig.mta, rig_member(&luz));
 }
 
+/* SPEC 8.10 */
 static void the_next_hop_has_the_address_from_the_friends_file(void **state)
 {
 	struct address listed = luz.card.vpn.address;
@@ -38,6 +39,7 @@ static void our_own_address_is_no_next_hop(void **state)
 	assert_int_equal(check_luz(), ACCEPT_NO_HOME);
 }
 
+/* SPEC 8.1 */
 static void a_home_without_a_pin_is_not_served(void **state)
 {
 	struct member member = *rig_member(&luz);
@@ -47,6 +49,7 @@ static void a_home_without_a_pin_is_not_served(void **state)
 	assert_int_equal(route_policy_check_member(&rig.ctx, &rig.mta, &member), ACCEPT_NO_HOME);
 }
 
+/* SPEC 8.1 */
 static void a_friend_whose_card_does_not_name_us_is_not_served(void **state)
 {
 	(void)state;
@@ -62,6 +65,7 @@ static void nobody_is_served_in_observe_mode(void **state)
 	assert_int_equal(check_luz(), ACCEPT_MX_ELSEWHERE);
 }
 
+/* SPEC 8.1 */
 static void one_local_domain_excludes_all_of_a_member(void **state)
 {
 	(void)state;

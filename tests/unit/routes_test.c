@@ -55,6 +55,7 @@ static void adds_a_route_once_the_mx_names_the_claimant(void **state)
 	assert_int_equal(rig.record.events[EVENT_ROUTE_ADDED], 1);
 }
 
+/* SPEC 8.2 */
 static void a_claim_alone_takes_no_domain(void **state)
 {
 	(void)state;
@@ -63,6 +64,7 @@ static void a_claim_alone_takes_no_domain(void **state)
 	assert_true(rig_is_routed_to("luz.test", &luz));
 }
 
+/* SPEC 8.1 */
 static void adds_no_route_for_a_friends_friend(void **state)
 {
 	(void)state;
@@ -89,6 +91,7 @@ static void a_route_outlives_silent_dns(void **state)
 	assert_true(rig_is_routed_to("luz.test", &luz));
 }
 
+/* SPEC 8.7 */
 static void a_route_expires_within_two_days_and_goes_when_its_queue_is_empty(void **state)
 {
 	(void)state;
@@ -109,6 +112,7 @@ static void a_route_expires_within_two_days_and_goes_when_its_queue_is_empty(voi
 	assert_int_equal(rig.routes.count + rig.routes.owner_count, 0);
 }
 
+/* SPEC 8.7 */
 static void an_unclaimed_domain_stays_for_30_days_while_its_mx_leads_here(void **state)
 {
 	(void)state;
@@ -169,6 +173,7 @@ static void a_domain_is_held_if_the_last_listing_was_not_understood(void **state
 	assert_state("luz.test", ROUTE_ON_HOLD);
 }
 
+/* SPEC 8.8 */
 static void queued_mail_is_held_for_four_hours_before_it_moves(void **state)
 {
 	(void)state;

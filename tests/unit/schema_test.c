@@ -50,6 +50,7 @@ static void writes_an_array_or_a_map(void **state)
 	buffer_fini(&buffer);
 }
 
+/* SPEC 4.2 */
 static void map_keys_are_complete_and_in_order(void **state)
 {
 	(void)state;
@@ -59,6 +60,7 @@ static void map_keys_are_complete_and_in_order(void **state)
 	assert_int_equal(DECODE(as_map, "\x82\x00\x02\x01\x01"), RESULT_MALFORMED);
 }
 
+/* SPEC 13.1, 13.3 */
 static void skips_what_a_later_version_has_added(void **state)
 {
 	(void)state;
@@ -77,6 +79,7 @@ static void rejects_invalid_values(void **state)
 	assert_int_equal(DECODE(as_array, "\x93\x01\x01\xa0"), RESULT_MALFORMED);
 }
 
+/* SPEC 13.2 */
 static void a_list_omits_entries_with_an_unknown_enum(void **state)
 {
 	const struct sample samples[] = {{COLOURS, false, "new"}, {RED, false, "old"}};

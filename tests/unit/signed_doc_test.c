@@ -28,6 +28,7 @@ static enum result sign(const char *text)
 	return signed_doc_sign(&type, &(struct note){key, text_bytes(text)}, secret, &document, &length);
 }
 
+/* SPEC 4.1 */
 static void a_signature_is_valid_for_one_kind_only(void **state)
 {
 	const struct document_type other = {"nota", &schema, 110};
@@ -42,6 +43,7 @@ static void a_signature_is_valid_for_one_kind_only(void **state)
 	assert_null(note.key);
 }
 
+/* SPEC 4.3 */
 static void every_bit_is_signed(void **state)
 {
 	(void)state;
@@ -66,6 +68,7 @@ static void the_size_limit_includes_the_signature(void **state)
 	assert_int_equal(sign("123456789"), RESULT_TOO_LARGE);
 }
 
+/* SPEC 4.5 */
 static void seq_decides_and_the_hash_breaks_ties(void **state)
 {
 	const struct version old = {1, {9}}, low = {2, {1}}, high = {2, {2}};

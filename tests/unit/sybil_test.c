@@ -106,6 +106,7 @@ static void announce_sybils(void)
 		announce(invented[i]);
 }
 
+/* SPEC 7.5 */
 static void sybils_evict_no_member(void **state)
 {
 	(void)state;

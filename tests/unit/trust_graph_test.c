@@ -86,6 +86,7 @@ static void friends_of_friends_are_members(void **state)
 	assert_true(trust_graph_deadline(&members) > ctx.now.mono_ms);
 }
 
+/* SPEC 7.2 */
 static void a_friendship_needs_both_cards(void **state)
 {
 	(void)state;
@@ -118,6 +119,7 @@ static void a_disconnected_member_is_removed(void **state)
 	assert_int_equal(members.card_bytes, entry(&luz)->card_raw.length);
 }
 
+/* SPEC 7.3 */
 static void those_behind_a_blocked_friend_stay_for_14_days(void **state)
 {
 	struct blocked blocked = {.since_s = 1800000000};

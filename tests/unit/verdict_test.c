@@ -20,6 +20,7 @@ static enum outcome outcome_at(int64_t hour, const struct envelope *envelope, un
 	return verdict_after_delivery(&deferrals, hour * HOUR_MS, id, envelope, &result, is_healthy).outcome;
 }
 
+/* SPEC 9.6 */
 static void only_a_local_users_message_bounces(void **state)
 {
 	(void)state;

@@ -81,6 +81,7 @@ static void relay_and_home_both_read_that_the_quota_is_used_up(void **state)
 	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_MAIL_ARRIVES);
 }
 
+/* SPEC 12.5 */
 static void the_text_of_a_relay_is_attributed_and_goes_with_the_relay(void **state)
 {
 	struct queue_stats *queued = &cluster.nodes[EVA].queued;

@@ -189,6 +189,7 @@ static void a_relay_that_cannot_relay_is_withdrawn(void **state)
 	assert_string_equal(addresses_of(&luz), BEA DIA);
 }
 
+/* SPEC 10.3 */
 static void a_relay_must_serve_the_member_and_name_it_as_a_friend(void **state)
 {
 	(void)state;
@@ -199,7 +200,10 @@ static void a_relay_must_serve_the_member_and_name_it_as_a_friend(void **state)
 	assert_string_equal(addresses_of(&luz), BEA);
 }
 
-/* cas lists as friends keys that begin like those of the other relays, and sort before them. */
+/*
+ * cas lists as friends keys that begin like those of the other relays, and sort before them.
+ * SPEC 10.3
+ */
 static void keys_without_a_card_shadow_no_relay(void **state)
 {
 	static struct person phantom;
@@ -213,6 +217,7 @@ static void keys_without_a_card_shadow_no_relay(void **state)
 	assert_string_equal(addresses_of(&luz), BEA CAS DIA);
 }
 
+/* SPEC 10.9 */
 static void a_wrong_host_leaves_all_names_and_no_name_is_empty(void **state)
 {
 	(void)state;
@@ -417,6 +422,7 @@ static const char *initials(const char *owner, enum zone_type type)
 	return text;
 }
 
+/* SPEC 10.16 */
 static void a_name_has_the_keys_of_all_its_relays_and_of_the_publishers(void **state)
 {
 	(void)state;
@@ -432,6 +438,7 @@ static void a_name_has_the_keys_of_all_its_relays_and_of_the_publishers(void **s
 	assert_string_equal(initials(name_of("_25._tcp.", &luz, ""), ZONE_TLSA), "bca");
 }
 
+/* SPEC 10.16 */
 static void a_forged_publisher_gets_no_key_into_the_zone(void **state)
 {
 	(void)state;

@@ -46,6 +46,7 @@ static enum signature_status status_when_signed(int days_ago)
 	return status;
 }
 
+/* SPEC 10.13 */
 static void signs_each_rrset_and_ends_with_the_soa(void **state)
 {
 	static const ldns_rr_type types[] = {LDNS_RR_TYPE_SOA, LDNS_RR_TYPE_NS, LDNS_RR_TYPE_DNSKEY,
@@ -60,6 +61,7 @@ static void signs_each_rrset_and_ends_with_the_soa(void **state)
 	ldns_rr_list_deep_free(zone);
 }
 
+/* SPEC 10.15 */
 static void signatures_outlive_the_copy_and_bear_a_wrong_clock(void **state)
 {
 	(void)state;
