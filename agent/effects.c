@@ -156,7 +156,7 @@ static void on_received(void *context, uint32_t session, struct bytes data)
 	struct effects *effects = context;
 
 	core_recv(effects->agent->core, agent_now(), session, data);
-	/* Before more is read: only the transport's send queue bounds how much a peer can ask for. */
+	/* Send before more is read, so that the transport's send queue bounds what a peer can ask for. */
 	carry_out_queued(effects);
 }
 

@@ -4,7 +4,7 @@
  * feeds back the bytes of sessions, the results of jobs, and time.
  *
  * Before the loop sleeps, all queued effects are carried out and a timer is set to
- * the core's deadline. So any callback may call the core, and need do nothing else.
+ * the core's deadline. So a callback that calls the core need not handle its effects.
  */
 #pragma once
 

@@ -3,13 +3,13 @@
 
 #include <stdio.h>
 
-#include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
 #include "agent/net/transport.h"
 #include "agent/net/xfr_server.h"
 #include "store/local_addresses.h"
 #include "store/state_db.h"
+#include "store/vpn_config.h"
 
 /* Reloads changed files once they have been stable for one interval: an editor may still be writing. */
 static void poll_config(struct host_monitor *monitor, struct agent *agent)
@@ -55,8 +55,9 @@ static void poll_listener(struct host_monitor *monitor, struct agent *agent)
 }
 
 /*
- * The route to one of our own addresses has that address as its source. If it has another public one, that is
- * our address now. Behind NAT the source is private, and we learn nothing.
+ * Detects a stale public_address in meshd.conf. While that address is ours, the route to it has the same
+ * address as its source. Another public source means that our address has changed. Behind NAT the source is
+ * private, and we learn nothing.
  */
 static void poll_public_address(struct agent *agent)
 {
@@ -72,7 +73,10 @@ static void poll_public_address(struct agent *agent)
 	agent->host.new_public_address = found;
 }
 
-/* Notices at once what the core's probes would find within a minute. It leaves no line in the MTA's log. */
+/*
+ * Tells the core when the MTA or the ingress starts or stops listening, which its probes would find only
+ * within a minute. Makes no connection, so it leaves no line in the MTA's log.
+ */
 static void poll_servers(struct host_monitor *monitor, struct agent *agent)
 {
 	const struct settings *settings = &agent->config.settings;
@@ -91,6 +95,32 @@ static void poll_servers(struct host_monitor *monitor, struct agent *agent)
 	}
 	if (has_changed)
 		core_server_hint(agent->core, agent_now(), has_begun);
+}
+
+/* Passes our public addresses, and those at which the managed VPN sees friends, to the core. */
+static void poll_network(struct network_view *last, struct agent *agent)
+{
+	const struct settings *settings = &agent->config.settings;
+	struct network_view view = {.local4.length = 0};
+	unsigned count = 0;
+
+	if (settings->public_source == ADDRESS_AUTO) {
+		view.local4 = local_public_address(settings, ADDRESS_V4_BYTES);
+		view.local6 = local_public_address(settings, ADDRESS_V6_BYTES);
+	}
+	for (unsigned i = 0; i < settings->friend_count && count < CARD_FRIENDS_MAX; i++) {
+		const struct friend *friend = &settings->friends[i];
+		struct address seen = vpn_config_read_sighting(&agent->paths, &friend->endpoint.address);
+
+		if (!settings_is_public(settings, &seen))
+			continue;
+		memcpy(view.sightings[count].friend, friend->key, KEY_SIZE);
+		view.sightings[count++].address = seen;
+	}
+	if (memcmp(&view, last, sizeof view) == 0)
+		return;
+	*last = view;
+	core_set_network(agent->core, agent_now(), &view);
 }
 
 static void poll_name_server(struct agent *agent)
@@ -117,7 +147,7 @@ void host_monitor_poll(struct host_monitor *monitor, struct agent *agent)
 	poll_listener(monitor, agent);
 	poll_public_address(agent);
 	poll_servers(monitor, agent);
-	network_monitor_poll(&monitor->network, agent);
+	poll_network(&monitor->network, agent);
 	poll_name_server(agent);
 	core_set_host_status(agent->core, &agent->host);
 	flush_state_db(monitor, agent);

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Watches what can change on this machine without notice, and reports it to the
- * core (proto/health/host_status.h): the configuration files, the VPN address, the
- * public address, whether the MTA and the ingress listen, and whether the name server
- * takes our zone. It also listens for sessions whenever the VPN address is there, and
- * flushes the state DB.
+ * core (proto/health/host_status.h): the configuration files, the VPN address, the public addresses (ours,
+ * and friends' as the managed VPN sees them), whether the MTA and the ingress listen, and whether the name
+ * server takes our zone. It also listens for sessions whenever the VPN address is there, and flushes the
+ * state DB.
  */
 #pragma once
 
-#include "agent/network_monitor.h"
+#include "agent/agent.h"
+#include "proto/network_view.h"
 
 enum { HOST_POLL_MS = 3000, WATCHED_SERVERS = 2 };
 
@@ -21,5 +22,7 @@ struct host_monitor {
 	struct network_view network; /* as last passed to the core */
 };
 
-/* Checks everything once, and logs what has changed. Call it every HOST_POLL_MS once a config is in force. */
+/*
+ * Checks all of these once, and logs what has changed. Call it every HOST_POLL_MS once a config is in force.
+ */
 void host_monitor_poll(struct host_monitor *monitor, struct agent *agent);

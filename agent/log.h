@@ -23,7 +23,7 @@ struct log_entry {
 	int64_t time_s;              /* since 1970 */
 	int priority;                /* LOG_ERR to LOG_INFO of syslog(3) */
 	char *line;                  /* owned by the ring */
-	struct event_record *record; /* the same as data; owned by the ring */
+	struct event_record *record; /* the fields of the line; owned by the ring */
 };
 
 /* All zeroes is an empty log. */
@@ -58,6 +58,7 @@ struct event_name {
 	char text[64];
 };
 
+/* Returns that name for `code`. */
 struct event_name log_event_name(enum event_code code);
 
 /* Returns "error", "warning", "notice" or "info"; static storage. */

@@ -19,5 +19,5 @@ void state_restore(struct agent *agent);
 /* The name with which that child is started: `meshd --job state-dump`. */
 extern const char state_dump_job[];
 
-/* Is that child: writes all entries to standard output. Returns the exit status. */
+/* Runs in that child: writes all entries to standard output. Returns the exit status. */
 int state_dump(const struct paths *paths);

@@ -59,17 +59,6 @@ enum result config_load(
 	return result;
 }
 
-static uint64_t file_stamp(const char *directory, const char *name)
-{
-	enum { NS_PER_S = 1000000000 };
-	struct stat status;
-
-	if (stat(path_join(directory, name).text, &status) != 0)
-		return 0;
-	return (uint64_t)status.st_ino + (uint64_t)status.st_size +
-	       (uint64_t)status.st_ctim.tv_sec * NS_PER_S + (uint64_t)status.st_ctim.tv_nsec;
-}
-
 uint64_t config_stamp(const struct paths *paths)
 {
 	enum { HASH_FACTOR = 31 };
@@ -77,8 +66,8 @@ uint64_t config_stamp(const struct paths *paths)
 	uint64_t stamp = 0;
 
 	for (size_t i = 0; i < ARRAY_COUNT(key_files); i++)
-		stamp = stamp * HASH_FACTOR + file_stamp(paths->etc, key_files[i]);
+		stamp = stamp * HASH_FACTOR + file_stamp(path_join(paths->etc, key_files[i]).text);
 	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++)
-		stamp = stamp * HASH_FACTOR + file_stamp(paths->etc, config_file_names[file]);
+		stamp = stamp * HASH_FACTOR + file_stamp(path_join(paths->etc, config_file_names[file]).text);
 	return stamp;
 }

@@ -18,5 +18,5 @@
 enum result config_load(
         const char *directory, const char *backup_directory, struct config *out, struct config_error *error);
 
-/* Returns a value that changes when one of the four files is written or replaced, or its mode changes. */
+/* Returns a value that changes with the file_stamp() of one of the four files, or of a TLS key. */
 uint64_t config_stamp(const struct paths *paths);

@@ -4,7 +4,7 @@
  *
  * Each line is one entry, blanks separate its fields, and "#" begins a comment.
  *
- *   meshd.conf   SETTING VALUE...                    see the table in config_parse.c
+ *   meshd.conf   SETTING VALUE...                    see the table in config_settings.c
  *   friends      NAME KEY ADDRESS [PORT [HOST...]]    HOST: where its managed VPN is; "-": nowhere
  *   domains      DOMAIN                              a claim: the mailboxes are at our home
  *                DOMAIN from NAME                    a static route to a friend, whatever the MX is
@@ -43,6 +43,9 @@ const char *config_setting_name(unsigned index);
 
 /* Adds a HOST of a key line or of `friends`. Returns false if it is malformed, or one too many. */
 bool config_add_vpn_host(struct vpn_hosts *hosts, struct bytes text);
+
+/* Returns true if `domain` is claimed. Unlike settings_claims(), it accepts the lists in file order. */
+bool config_claims(const struct settings *settings, const char *domain);
 
 /* Frees the lists and zeroes `config`. A zeroed struct is allowed. */
 void config_fini(struct config *config);

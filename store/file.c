@@ -123,3 +123,14 @@ bool file_overwrite(int directory, const char *name, const char *text)
 	close(fd);
 	return is_done;
 }
+
+uint64_t file_stamp(const char *path)
+{
+	enum { NS_PER_S = 1000000000 };
+	struct stat status;
+
+	if (stat(path, &status) != 0)
+		return 0;
+	return (uint64_t)status.st_ino + (uint64_t)status.st_size +
+	       (uint64_t)status.st_ctim.tv_sec * NS_PER_S + (uint64_t)status.st_ctim.tv_nsec;
+}

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 enum { FILE_SIZE_MAX = 16 * 1024 * 1024 };
@@ -41,3 +42,9 @@ bool file_replace(int directory, const char *name, const char *text, struct file
  * reader may see a mix of both texts. Follows no symbolic link.
  */
 bool file_overwrite(int directory, const char *name, const char *text);
+
+/*
+ * Returns a value that changes when the file is written or replaced, or its mode changes; for a directory,
+ * when an entry is added or deleted. Returns 0 if there is no such file.
+ */
+uint64_t file_stamp(const char *path);

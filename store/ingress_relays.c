@@ -2,12 +2,13 @@
 #include "store/ingress_relays.h"
 
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include <sodium.h>
 
 #include "proto/util/alloc.h"
+#include "store/file.h"
 #include "store/json_file.h"
+#include "store/lines.h"
 
 static const char file_name[] = "ingress-relays.json";
 
@@ -38,9 +39,9 @@ static bool parse_relay(json_t *object, struct admitted_relay *out)
 	            "public6", &public6, "until", &until_s) != 0)
 		return false;
 	out->until_s = until_s;
-	return key_parse(key, strlen(key), out->key) == RESULT_OK && strlen(pin) == 2 * (size_t)PIN_SIZE &&
-	       sodium_hex2bin(out->pin, PIN_SIZE, pin, strlen(pin), NULL, NULL, NULL) == 0 &&
-	       json_to_address(public4, &out->public4) && json_to_address(public6, &out->public6);
+	return key_parse(key, strlen(key), out->key) == RESULT_OK &&
+	       field_hex(text_bytes(pin), out->pin, PIN_SIZE) && json_to_address(public4, &out->public4) &&
+	       json_to_address(public6, &out->public6);
 }
 
 bool ingress_relays_read(const struct paths *paths, struct admitted_relay **relays, unsigned *count)
@@ -64,10 +65,5 @@ bool ingress_relays_read(const struct paths *paths, struct admitted_relay **rela
 
 uint64_t ingress_relays_stamp(const struct paths *paths)
 {
-	struct stat status;
-
-	if (stat(path_join(paths->var, file_name).text, &status) != 0)
-		return 0;
-	return (uint64_t)status.st_ino + (uint64_t)status.st_ctim.tv_sec * 1000000000 +
-	       (uint64_t)status.st_ctim.tv_nsec;
+	return file_stamp(path_join(paths->var, file_name).text);
 }

@@ -6,6 +6,7 @@
 
 #include "proto/util/alloc.h"
 #include "store/json_file.h"
+#include "store/lines.h"
 
 #define STATUS_FORMAT "{s:o,s:I,s:b,s:s,s:s,s:s,s:s,s:b,s:I,s:I,s:I,s:o,s:o}"
 
@@ -104,8 +105,7 @@ static bool parse_canaries(const json_t *list, struct ingress_status *out)
 
 		if (json_unpack(json_array_get(list, i), "[s,s]", &key, &hex) != 0 ||
 		        key_parse(key, strlen(key), arrival->relay) != RESULT_OK ||
-		        sodium_hex2bin(
-		                arrival->token, CANARY_TOKEN_SIZE, hex, strlen(hex), NULL, NULL, NULL) != 0)
+		        !field_hex(text_bytes(hex), arrival->token, CANARY_TOKEN_SIZE))
 			return false;
 	}
 	return json_is_array(list);

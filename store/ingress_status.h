@@ -19,6 +19,6 @@ bool ingress_status_write(const struct paths *paths, const struct ingress_status
 
 /*
  * Reads the file. Returns false, and leaves `*out` zeroed, if it is missing or malformed. Otherwise the
- * caller frees `out->counts`.
+ * caller frees `out->counts` and `out->canaries`.
  */
 bool ingress_status_read(const struct paths *paths, struct ingress_status *out);

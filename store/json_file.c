@@ -23,8 +23,7 @@ bool json_file_write(const char *directory, const char *name, json_t *value, mod
 {
 	char *text = value != NULL ? json_dumps(value, JSON_COMPACT) : NULL;
 	int fd = text != NULL ? open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-	bool is_written =
-	        fd >= 0 && file_replace(fd, name, text, (struct file_access){(uid_t)-1, (gid_t)-1, mode});
+	bool is_written = fd >= 0 && file_replace(fd, name, text, FILE_ACCESS(mode));
 	int error = errno;
 
 	if (fd >= 0 && !is_written && error == ENOSPC)

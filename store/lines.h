@@ -19,8 +19,7 @@ struct lines {
 };
 
 struct line {
-	struct bytes
-	        fields[LINE_FIELDS_MAX]; /* none is empty; the last holds all the rest of a longer line */
+	struct bytes fields[LINE_FIELDS_MAX]; /* none is empty; the last has the rest of a longer line */
 	unsigned count;
 };
 

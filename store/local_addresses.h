@@ -11,7 +11,8 @@ struct address local_source_address(const struct address *to);
 
 /*
  * Returns this machine's public address with `length` bytes: that of the default route, or else the first one
- * of an interface. Never a temporary IPv6 address of the route (RFC 8981). Length 0: none, as behind NAT.
+ * of an interface. For the route, a stable IPv6 address is preferred to a temporary one (RFC 8981). Length 0:
+ * none, as behind NAT.
  */
 struct address local_public_address(const struct settings *settings, unsigned length);
 

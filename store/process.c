@@ -103,7 +103,7 @@ static void on_exit_of_child(uv_process_t *child, int64_t exit_status, int signa
 {
 	struct process *process = child->data;
 
-	/* The number cannot be another group's while a member of this one is alive. */
+	/* Kill what the child left behind. Its pid is not reused while a process of its group is alive. */
 	if (process->leads_group)
 		kill(-child->pid, SIGKILL);
 	process->result.exit_status = (int)exit_status;

@@ -12,6 +12,7 @@
 
 #include <sodium.h>
 
+#include "store/file.h"
 #include "store/json_file.h"
 
 json_t *message_record_to_json(const struct message_record *record)
@@ -181,9 +182,5 @@ bool quarantine_delete(const struct paths *paths, const char *id, enum eviction 
 
 uint64_t quarantine_stamp(const struct paths *paths)
 {
-	struct stat status;
-
-	if (stat(path_in(paths, "envelopes", "").text, &status) != 0)
-		return 0;
-	return (uint64_t)status.st_mtim.tv_sec * 1000000000 + (uint64_t)status.st_mtim.tv_nsec;
+	return file_stamp(path_in(paths, "envelopes", "").text);
 }

@@ -23,7 +23,7 @@ struct message_record {
 	char id[QUARANTINE_ID_SIZE];
 	int64_t time_s; /* since 1970 */
 	char relay[MEMBER_NAME_BYTES], relay_key[KEY_TEXT_BYTES];
-	struct address client; /* whom the server saw, or would have seen; length 0: none */
+	struct address client; /* the client that the server saw, or would have seen; length 0: none */
 	char sender[MAILBOX_SIZE], recipient[MAILBOX_SIZE];
 	uint64_t size;               /* in bytes */
 	char outcome[16], cause[24]; /* outcome_name() and refusal_cause_name() */

@@ -18,6 +18,7 @@ enum { STATE_DB_NAME_MAX = 255 };
 
 struct state_db;
 
+/* Receives one entry of state_db_read(). */
 typedef void state_db_visitor(void *context, const char *name, struct bytes value);
 
 /* Returns an empty DB, never NULL. Its first flush replaces the file at `path`. */

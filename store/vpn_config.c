@@ -26,7 +26,7 @@ static struct path tinc_path(const struct paths *paths, const char *name)
 	return path;
 }
 
-/* Files of a host are named after its address, but tinc allows no colon in a name. */
+/* Returns the name of a host's files: its VPN address with "_" for ":", which tinc does not allow. */
 static struct address_text host_name(const struct address *vpn_address)
 {
 	struct address_text name = address_text(vpn_address);

@@ -4,10 +4,10 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "agent/control/json_fields.h"
 #include "agent/log.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
-#include "proto/util/failure.h"
 #include "store/ingress_status.h"
 #include "store/vpn_config.h"
 
@@ -30,121 +30,7 @@ static const char *const route_state_names[ROUTE_STATES] = {
         [ROUTE_DELETED] = "deleted",
 };
 
-/* --- Fields --- */
-
-/* Sets a field, taking the reference to `value`. Jansson returns NULL only when it is out of memory. */
-static void set(json_t *object, const char *name, json_t *value)
-{
-	MEMORY(json_object_set_new(object, name, value) == 0);
-}
-
-static void append(json_t *array, json_t *value)
-{
-	MEMORY(json_array_append_new(array, value) == 0);
-}
-
-/* Sets a string. If it is not valid UTF-8, as a line of a configuration file may be, it is sanitized. */
-static void set_text(json_t *object, const char *name, const char *text)
-{
-	json_t *value = json_string(text);
-	char printable[REASON_SIZE];
-
-	if (value == NULL) {
-		sanitize_text(text_bytes(text), printable);
-		value = json_string(printable);
-	}
-	set(object, name, value);
-}
-
-/* Sets a string unless it is empty. */
-static void set_optional_text(json_t *object, const char *name, const char *text)
-{
-	if (text[0] != '\0')
-		set_text(object, name, text);
-}
-
-/* Sets "reason" for another party's text, or "failure" and "subject" for a failure. Sets nothing for "". */
-static void set_reason(json_t *object, const char *reason)
-{
-	struct parsed_reason parsed = reason_parse(reason);
-
-	if (parsed.failure == FAILURE_NONE) {
-		set_optional_text(object, "reason", reason);
-		return;
-	}
-	set_text(object, "failure", failure_name(parsed.failure));
-	set_optional_text(object, "subject", parsed.subject);
-}
-
-void json_set_reason(json_t *object, const char *reason)
-{
-	set_reason(object, reason);
-}
-
-/* Sets an address unless its length is 0. */
-static void set_address(json_t *object, const char *name, const struct address *address)
-{
-	if (address->length > 0)
-		set_text(object, name, address_text(address).text);
-}
-
-static void set_integer(json_t *object, const char *name, int64_t value)
-{
-	set(object, name, json_integer(value));
-}
-
-/* Sets a count that a peer may have chosen, capped to what JSON readers can hold. */
-static void set_count(json_t *object, const char *name, uint64_t value)
-{
-	set_integer(object, name, value < INT64_MAX ? (int64_t)value : INT64_MAX);
-}
-
-static void set_base64(json_t *object, const char *name, struct bytes value)
-{
-	size_t size = sodium_base64_ENCODED_LEN(value.length, sodium_base64_VARIANT_ORIGINAL);
-	char *text = allocate(size, 1);
-
-	sodium_bin2base64(text, size, value.data, value.length, sodium_base64_VARIANT_ORIGINAL);
-	set_text(object, name, text);
-	free(text);
-}
-
-static void set_flag(json_t *object, const char *name, bool value)
-{
-	set(object, name, json_boolean(value));
-}
-
 /* --- Members --- */
-
-/* Returns the fields by which every answer refers to a member. */
-static json_t *member_reference(const struct member_view *member)
-{
-	json_t *object = json_object();
-
-	set_text(object, "name", member->name);
-	set_text(object, "key", key_text(member->key).text);
-	set_flag(object, "is_self", member->is_self);
-	set_flag(object, "is_friend", member->is_friend);
-	if (member->sponsor != NULL)
-		set_text(object, "sponsor", member->sponsor);
-	return object;
-}
-
-/* Returns a reference to the holder of `key`, or JSON null if `key` is NULL. */
-static json_t *key_reference(const struct core *core, const uint8_t *key)
-{
-	struct member_view member;
-
-	if (key == NULL)
-		return json_null();
-	member = core_view_member(core, key);
-	return member_reference(&member);
-}
-
-json_t *json_member_reference(const struct core *core, const uint8_t *key)
-{
-	return key_reference(core, key);
-}
 
 static void add_card_fields(json_t *object, const struct card *card)
 {

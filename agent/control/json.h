@@ -43,12 +43,6 @@ json_t *json_outbound_pins(const struct core *core);
 /* Describes an error in the configuration files. */
 json_t *json_config_error(const struct paths *paths, const struct config_error *error);
 
-/* Returns the fields by which every answer refers to the holder of `key`, or JSON null if `key` is NULL. */
-json_t *json_member_reference(const struct core *core, const uint8_t *key);
-
-/* Sets "reason" for another party's text, or "failure" and "subject" for a failure. Sets nothing for "". */
-void json_set_reason(json_t *object, const char *reason);
-
 struct log_entry;
 
 /* Returns one event of the answer to `log`. */

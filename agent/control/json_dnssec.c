@@ -1,14 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/control/json_dnssec.h"
 
-#include "agent/control/json.h"
-#include "proto/util/assert.h"
-
-/* Takes the reference to `value`. Jansson returns NULL only when it is out of memory. */
-static void append(json_t *array, json_t *value)
-{
-	MEMORY(json_array_append_new(array, value) == 0);
-}
+#include "agent/control/json_fields.h"
 
 /* Returns NULL for "", so that the format "s*" leaves the field out. */
 static const char *optional(const char *text)
@@ -18,7 +11,7 @@ static const char *optional(const char *text)
 
 static json_t *reference(const struct core *core, const struct member *member)
 {
-	return json_member_reference(core, member != NULL ? member->key : NULL);
+	return key_reference(core, member != NULL ? member->key : NULL);
 }
 
 static json_t *server_object(
@@ -82,7 +75,7 @@ static json_t *pool_object(const struct core *core, const struct guard_view *vie
 	        "records", record_list(core, &advice), "wait_s", (json_int_t)((advice.wait_ms + 999) / 1000),
 	        "may_add_own_ns", advice.may_add_own_ns);
 
-	json_set_reason(object, view->pool->reason);
+	set_reason(object, view->pool->reason);
 	return object;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Takes from the ingress what CAP_NET_RAW allows beyond IP_TRANSPARENT. systemd can't filter by socket type.
+ * The ingress has CAP_NET_RAW for IP_TRANSPARENT. That also allows raw sockets, which systemd cannot forbid,
+ * because it does not filter by socket type. This module does.
  */
 #pragma once
 

@@ -203,7 +203,7 @@ static void decide(struct connection *connection, bool accepts_postmaster)
 		        is_down ? ANSWER_SERVER_DOWN : verdict_of_probe(result, accepts_postmaster));
 		return;
 	}
-	/* A server that has gone away altogether is the probes' matter, and they also see it return. */
+	/* An unreachable server starts no streak: the server monitor reports it, and sees it return. */
 	if (result->code != 0 || accepts_postmaster)
 		streaks_record(&ingress->status.streaks, result, accepts_postmaster, time(NULL));
 	ingress->is_status_dirty = true;
@@ -273,7 +273,7 @@ static void deliver(struct connection *connection)
 	}
 }
 
-/* Records a canary, and passes it to nobody. It was spooled, so that it fails where real mail would. */
+/* Records and discards a canary. It was spooled, so that a full disk fails it like real mail. */
 static void swallow_canary(struct connection *connection)
 {
 	struct spool *spool = &connection->spool;
@@ -357,7 +357,7 @@ static unsigned count_connections_of(const struct ingress *ingress, const uint8_
 	return count;
 }
 
-/* Returns 0, STREAM_AGAIN or STREAM_FAILED, as all steps do. */
+/* Like every step_*(), returns 0 after progress, or STREAM_AGAIN or STREAM_FAILED. */
 static int step_handshake(struct connection *connection)
 {
 	int result = stream_handshake(connection->stream);

@@ -9,5 +9,8 @@
 
 #include "agent/ingress/ingress.h"
 
-/* Takes the accepted, non-blocking socket `fd`. Closes it at once if `source` or everybody has too many. */
+/*
+ * Takes the accepted, non-blocking socket `fd`. Closes it at once if `source` has too many handshakes under
+ * way.
+ */
 void connection_accept(struct ingress *ingress, int fd, const struct address *source);

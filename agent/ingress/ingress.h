@@ -12,7 +12,8 @@
  *   release.c         submits a quarantined message, for `meshctl quarantine release`
  *   records.c         the quarantine, messages.log and the counts for each relay
  *
- * All decisions are made in proto/ingress.
+ * Below these are stream.c (sockets and TLS), transparent.c (connections from the client's address) and
+ * confine.c (seccomp). All decisions are made in proto/ingress.
  */
 #pragma once
 
@@ -37,7 +38,7 @@ struct ingress {
 
 	SSL_CTX *relay_tls, *server_tls;
 	char loop_header[64];           /* the line that is added to each message, with its LF */
-	struct connection *connections; /* a list */
+	struct connection *connections; /* linked, newest first */
 
 	struct deferrals deferrals;
 	struct quarantine_index quarantine;

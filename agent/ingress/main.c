@@ -284,7 +284,7 @@ static void log_suppressed_events(struct ingress *ingress)
 	}
 }
 
-/* Only root can add the rule, and the service manager has root do so before each start. */
+/* Exits if the routing rule has gone. Only root can add it, which systemd does before each start. */
 static void restart_if_rule_is_lost(struct service *service)
 {
 	bool has_rule = server_monitor_check_rule(&service->ingress);

@@ -14,6 +14,6 @@
 void recipient_probe_start(
         struct ingress *ingress, const struct envelope *envelope, upstream_done_fn *done, void *context);
 
-/* The same for postmaster at `domain`. */
+/* Probes postmaster at `domain` in the same way. */
 void recipient_probe_postmaster(
         struct ingress *ingress, const char *domain, upstream_done_fn *done, void *context);

@@ -112,25 +112,36 @@ static void append_line(const struct paths *paths, const char *line)
 	close(fd);
 }
 
-void records_log(struct ingress *ingress, const struct message_record *record, const uint8_t relay[KEY_SIZE],
-        enum outcome outcome)
+/* Appends `record` to messages.log. Returns the line, which the caller frees; NULL if it is not UTF-8. */
+static char *append_record(const struct paths *paths, const struct message_record *record)
 {
 	json_t *object = message_record_to_json(record);
 	char *line = json_dumps(object, JSON_COMPACT | JSON_ENSURE_ASCII);
 
-	if (line != NULL) {
-		append_line(&ingress->paths, line);
-		fprintf(stderr, "message %s %s\n", record->outcome, line);
-	}
-	free(line);
 	json_decref(object);
+	if (line != NULL)
+		append_line(paths, line);
+	return line;
+}
+
+void records_log(struct ingress *ingress, const struct message_record *record, const uint8_t relay[KEY_SIZE],
+        enum outcome outcome)
+{
+	char *line = append_record(&ingress->paths, record);
+
+	if (line != NULL)
+		fprintf(stderr, "message %s %s\n", record->outcome, line);
+	free(line);
 	if (outcome != OUTCOME_DEFERRED) {
 		get_count(&ingress->status, relay, record->time_s)->messages++;
 		ingress->is_status_dirty = true;
 	}
 }
 
-/* Drops the oldest canary of `relay` if it has its fill, or else the oldest of all if the list is full. */
+/*
+ * Drops the oldest canary of `relay` if it has CANARY_ARRIVALS_PER_RELAY, or else the oldest of all if the
+ * list is full.
+ */
 static void make_space_for_canary(struct ingress_status *status, const uint8_t relay[KEY_SIZE])
 {
 	unsigned of_relay = 0, oldest = 0;
@@ -154,16 +165,9 @@ void records_canary(struct ingress *ingress, struct message_record *record, cons
 {
 	struct ingress_status *status = &ingress->status;
 	struct canary_arrival *arrival;
-	json_t *object;
-	char *line;
 
 	snprintf(record->outcome, sizeof record->outcome, "canary");
-	object = message_record_to_json(record);
-	line = json_dumps(object, JSON_COMPACT | JSON_ENSURE_ASCII);
-	if (line != NULL)
-		append_line(&ingress->paths, line);
-	free(line);
-	json_decref(object);
+	free(append_record(&ingress->paths, record));
 
 	get_count(status, relay, record->time_s)->canary_hours |= 1U << (record->time_s % DAY_S / HOUR_S);
 	make_space_for_canary(status, relay);

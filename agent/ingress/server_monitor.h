@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Keeps `ingress->status` true for the home's server: is it up, does it accept postmaster, can it see the
- * original client, and does it listen on IPv6.
+ * Probes the home's server, and records the results in `ingress->status`: is it up, does it accept
+ * postmaster, can it see the original client, and does it listen on IPv6.
  */
 #pragma once
 

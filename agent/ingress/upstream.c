@@ -17,7 +17,6 @@
 #include "store/local_addresses.h"
 
 enum {
-	SMTP_PORT = 25,
 	CANDIDATES_MAX = 8,
 	CONNECT_TIMEOUT_MS = 10000,
 	PROBE_TIMEOUT_MS = 40000,     /* for the whole dialogue; some servers delay a refusal by 25 s */
@@ -84,7 +83,7 @@ struct upstream_request upstream_probe_of(const char *local_part, const char *do
 	return request;
 }
 
-/* --- The end --- */
+/* --- Finishing --- */
 
 static void on_timer_closed(uv_handle_t *handle)
 {
@@ -346,7 +345,7 @@ static void add_local_candidates(struct upstream *upstream)
 		add_candidate(upstream, &loopback_address);
 		return;
 	}
-	for (size_t i = 0; i < sizeof for_probes / sizeof *for_probes; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(for_probes); i++) {
 		const struct address *address = upstream->client.length > 0 ? for_messages[i] : for_probes[i];
 
 		if (address->length > 0 && sockaddr_is_local(address))
@@ -359,12 +358,9 @@ static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *r
 	struct upstream *upstream = lookup->data;
 
 	for (const struct addrinfo *result = results; result != NULL; result = result->ai_next) {
-		struct sockaddr_storage storage = {.ss_family = AF_UNSPEC};
-		struct address address;
-		uint16_t port;
+		struct address address = local_address_of(result->ai_addr);
 
-		memcpy(&storage, result->ai_addr, result->ai_addrlen);
-		if (sockaddr_address(&storage, &address, &port) == RESULT_OK)
+		if (address.length > 0)
 			add_candidate(upstream, &address);
 	}
 	uv_freeaddrinfo(results);

@@ -21,8 +21,9 @@ void job_relay_roster(
 }
 
 /*
- * Tests by bind(), because the ingress would log a connection as that of an unknown relay. With SO_REUSEADDR
- * only a listening socket makes bind() fail, and our socket does not block an ingress that is starting.
+ * Tests by bind(), which unlike socket_table.h works on every kernel. connect() won't do, because the ingress
+ * would log a connection as that of an unknown relay. With SO_REUSEADDR only a listening socket makes bind()
+ * fail, and our socket does not block an ingress that is starting.
  */
 static bool has_listener(const struct address *address, uint16_t port)
 {

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-/* Does the part `index` of some work. Parts run at the same time, so each writes only to what is its own. */
+/* Does the part `index` of some work. Parts run at the same time, so each writes only to its own data. */
 typedef void parallel_fn(void *context, unsigned index);
 
 /* Calls `work` for each index below `count`, on up to 32 threads, and returns when all calls have. */

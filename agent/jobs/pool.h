@@ -4,8 +4,8 @@
  * that the daemon's loop never blocks.
  *
  * There are two lanes, each with its own limit and its own first-in, first-out
- * queue. Probes of other parties' servers use one, all else the other. So servers
- * that let us wait cannot delay the MTA's tables.
+ * queue. Probes of other parties' servers use one, all else the other. So slow servers cannot delay the MTA's
+ * tables.
  */
 #pragma once
 

@@ -10,7 +10,7 @@
 
 enum {
 	ACCEPT_BURST = 8,          /* from one address at once; a peer that backs off dials 5 times in 4 s */
-	ACCEPT_INTERVAL_MS = 1000, /* after that one in this time: 18 during a handshake's 10 s */
+	ACCEPT_INTERVAL_MS = 1000, /* then one per interval: 18 in all during a handshake's 10 s */
 	ACCEPT_SOURCES_MAX = 128,  /* addresses that are tracked; the one that was quiet longest is dropped */
 
 	/* From all addresses: 800 a second, which cost 1 % of a CPU core. */

@@ -17,8 +17,10 @@ struct path_watch;
 /* Called from the loop. `address` is borrowed. */
 typedef void path_back_fn(void *context, const struct address *address);
 
-/* Never returns NULL. The memory is freed by path_watch_destroy(), once the loop has run. NULL is allowed. */
+/* Returns a watch without targets, never NULL. */
 struct path_watch *path_watch_create(uv_loop_t *loop, path_back_fn *on_back, void *context);
+
+/* Ends all watches; NULL is allowed. The memory is freed as the loop runs. */
 void path_watch_destroy(struct path_watch *watch);
 
 /* Watches `to`, which is being dialled from `from`, for a minute: longer than the pause between dials. */

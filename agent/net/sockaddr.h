@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Conversions between struct address and the kernel's socket addresses, and a
- * question to the kernel about this machine's addresses. Nothing here blocks.
+ * Conversions between struct address and the kernel's socket addresses, a test whether an address is this
+ * machine's, and the reasons for failed connections. Nothing here blocks.
  */
 #pragma once
 
@@ -10,12 +10,17 @@
 
 #include "proto/types/address.h"
 
+enum { SMTP_PORT = 25 };
+
 extern const struct address loopback_address; /* 127.0.0.1 */
 
 /* Converts an address and a port (in host byte order) to a socket address. */
 void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out);
 
-/* Converts back. Returns RESULT_MALFORMED for another family, or for an IPv4-mapped address. */
+/*
+ * Converts a socket address to an address and a port. Returns RESULT_MALFORMED for another family, or for an
+ * IPv4-mapped address.
+ */
 enum result sockaddr_address(const struct sockaddr_storage *from, struct address *address, uint16_t *port);
 
 struct endpoint_text {

@@ -148,7 +148,9 @@ static void on_deferred_failure(uv_timer_t *timer)
 	connection_fail(connection, connection->deferred_cause);
 }
 
-/* Fails the connection after `delay_ms`, from the loop, so that no caller of ours is called back. */
+/*
+ * Fails the connection after `delay_ms`, from the loop, so that no callback runs inside a transport_*() call.
+ */
 static void connection_fail_later(struct connection *connection, enum disconnect cause, uint64_t delay_ms)
 {
 	connection->deferred_cause = cause;
@@ -250,7 +252,7 @@ static void connection_establish(struct connection *connection, const struct end
 
 /* --- Sending and closing --- */
 
-/* Returns true if the connection has more unsent bytes than its equal share, and than all leave free. */
+/* Returns true if the connection's unsent bytes exceed both an equal share and the space that is free. */
 static bool is_stalled(const struct connection *connection)
 {
 	const struct transport *transport = connection->transport;

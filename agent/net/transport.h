@@ -35,7 +35,8 @@ struct transport;
 
 /*
  * Returns a transport without connections, never NULL. `send_queue_bytes` is the space for unsent bytes of
- * all connections. One that holds more than the others leave free is closed.
+ * all connections. A connection is closed when it has more unsent bytes than remain free, and more than an
+ * equal share.
  */
 struct transport *transport_create(
         uv_loop_t *loop, const struct transport_callbacks *callbacks, size_t send_queue_bytes);

@@ -38,7 +38,7 @@ struct served_zone {
 	bool is_polling;   /* a routine JOB_SOA_SERIAL is in flight */
 
 	struct buffer records; /* the latest that were set, unsigned, in wire format */
-	uint64_t effect_id;    /* of these, until it is answered; else 0 */
+	uint64_t effect_id;    /* of the EFFECT_ZONE that set them; 0 once it is answered */
 	uint64_t version;      /* counts the signing jobs; only the result of the latest is used */
 	bool is_signing;
 };
@@ -252,7 +252,7 @@ static void notify_secondary(const struct served_zone *zone)
 	struct buffer message = {.max = SIZE_MAX};
 
 	xfr_notify(&message, &zone->current);
-	for (unsigned i = 0; i < sizeof targets / sizeof(const struct address *); i++) {
+	for (unsigned i = 0; i < ARRAY_COUNT(targets); i++) {
 		struct sockaddr_storage to;
 
 		if (targets[i]->length == 0)

@@ -3,13 +3,13 @@
 
 #include <stdio.h>
 
+#include "agent/net/sockaddr.h"
 #include "proto/util/assert.h"
 
 enum {
 	MX_PREFERENCE = 10,
 	SRV_PRIORITY = 0,
 	SRV_WEIGHT = 1,
-	SMTP_PORT = 25,
 	TLSA_DANE_EE = 3,
 	TLSA_SPKI = 1,
 	TLSA_SHA256 = 1,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * `meshctl config`: reads and edits the lines of meshd.conf. It knows no setting itself: the parser of
- * store/config_parse.c validates the whole result before anything is written.
+ * config_parse() validates the whole result before anything is written.
  */
 #include <stdlib.h>
 #include <string.h>

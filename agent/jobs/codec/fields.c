@@ -147,14 +147,8 @@ unsigned fields_pins(struct fields *fields, uint8_t (*out)[PIN_SIZE], unsigned m
 	struct bytes list = fields_take(fields);
 	unsigned count = 0;
 
-	while (list.length > 0 && count < max) {
-		struct bytes hex = split(&list, ',');
-
-		fields->failed |= hex.length != (size_t)2 * PIN_SIZE ||
-		                  sodium_hex2bin(out[count], PIN_SIZE, (const char *)hex.data, hex.length,
-		                          NULL, NULL, NULL) != 0;
-		count++;
-	}
+	while (list.length > 0 && count < max)
+		fields->failed |= !field_hex(split(&list, ','), out[count++], PIN_SIZE);
 	fields->failed |= list.length > 0;
 	return count;
 }

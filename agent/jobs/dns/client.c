@@ -371,7 +371,7 @@ static bool may_ask(struct dns_client *client, const struct address *server)
 }
 
 /* Many routers do not loop traffic for their public address back inside. Then 127.0.0.1 stands in for it. */
-static bool is_own_address(const struct dns_client *client, const struct address *server)
+static bool is_our_public4(const struct dns_client *client, const struct address *server)
 {
 	return address_compare(server, &client->settings->public4) == 0;
 }
@@ -403,7 +403,7 @@ ldns_pkt *dns_ask_server(struct dns_client *client, const struct address *server
 		return ask_resolver_instead(client, name, type);
 	query = create_query(client, name, type, false);
 	response = query_server(client, server, transport, query);
-	if (response == NULL && is_own_address(client, server))
+	if (response == NULL && is_our_public4(client, server))
 		response = query_server(client, &loopback_address, transport, query);
 	ldns_pkt_free(query);
 	return drop_if_error(client, response);
@@ -451,7 +451,7 @@ bool dns_transfer(struct dns_client *client, const struct address *server, const
 	bool is_open = may_ask(client, server) && exchange_open(&exchange, server);
 	bool is_complete = false;
 
-	if (!is_open && is_own_address(client, server))
+	if (!is_open && is_our_public4(client, server))
 		is_open = exchange_open(&exchange, &loopback_address);
 	if (is_open) {
 		/* A zone may take longer than one answer, but must leave time for the caller's other queries.

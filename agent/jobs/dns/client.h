@@ -56,7 +56,7 @@ bool dns_client_start(struct dns_client *client, const struct config *config, in
  */
 ldns_pkt *dns_ask_resolver(struct dns_client *client, const char *name, ldns_rr_type type);
 
-/* Returns true if `server` has IPv4, and this machine is only a home and has no route there. */
+/* Returns true if `server` is an IPv4 address without a route from here, unless we relay or publish. */
 bool dns_lacks_ipv4(const struct dns_client *client, const struct address *server);
 
 /*

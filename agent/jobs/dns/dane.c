@@ -13,7 +13,7 @@
 
 enum {
 	RESOLVER_TIMEOUT_MS = 8000,
-	DOMAIN_TIMEOUT_MS = 6000, /* for DANE_DOMAINS_PER_JOB, with the above, below WORKER_TIMEOUT_MS */
+	DOMAIN_TIMEOUT_MS = 6000, /* 8 domains and the resolver check take 56 s at most */
 };
 
 static void read_hosts(const ldns_rr_list *records, struct dane_answer *answer)

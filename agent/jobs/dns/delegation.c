@@ -170,7 +170,7 @@ static struct name_server_answer *add_server(struct pool_answer *answer, const c
 	return server;
 }
 
-/* IPv4 comes first in `listed`, unless it has none that this machine can reach. */
+/* Skips IPv6 addresses, unless `listed` has no usable IPv4 address. Those would come first in it. */
 static bool is_worth_asking(const struct dns_server *listed, const struct address *address)
 {
 	return address->length == ADDRESS_V4_BYTES ||

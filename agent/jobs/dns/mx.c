@@ -162,15 +162,6 @@ static bool is_served_only_here(struct dns_client *client, struct dns_zone *zone
 	return true;
 }
 
-static bool is_own_domain(const struct settings *settings, const char *domain)
-{
-	for (unsigned i = 0; i < settings->domain_count; i++) {
-		if (strcmp(settings->domains[i].text, domain) == 0)
-			return true;
-	}
-	return false;
-}
-
 /* Tests whether the first string of a TXT record begins as that of MTA-STS does. */
 static bool is_sts_record(const ldns_rr *record)
 {
@@ -216,8 +207,8 @@ static void look_up(struct dns_client client, struct mx_answer *answer)
 	}
 	find_quorum(&client, &zone, answer);
 	answer->is_served_only_here =
-	        is_own_domain(client.settings, answer->domain) && is_served_only_here(&client, &zone);
-	if (answer->status == MX_LOOKUP_OK && is_own_domain(client.settings, answer->domain))
+	        config_claims(client.settings, answer->domain) && is_served_only_here(&client, &zone);
+	if (answer->status == MX_LOOKUP_OK && config_claims(client.settings, answer->domain))
 		answer->sts = look_up_sts(&client, answer->domain);
 }
 

@@ -9,8 +9,8 @@
 
 struct rrsig_check {
 	enum signature_status status; /* of the best signature; never SIGNATURE_NO_ANSWER */
-	const ldns_rr *key; /* unless it is missing or invalid: the element of `keys` that made it */
-	int64_t expires_s;  /* likewise; wall clock */
+	const ldns_rr *key;           /* the element of `keys` that made it; NULL if missing or invalid */
+	int64_t expires_s;            /* if `key` is set; wall clock */
 };
 
 /*

@@ -7,9 +7,8 @@
 
 enum {
 	SUBJECT_BYTES_MAX = 300,
-	ENCODED_WORD_BYTES =
-	        39,           /* 52 characters of base64: with "Subject: " and the frame 73 of 76 columns */
-	LINE_BYTES_MAX = 990, /* of 998; leaves space to finish a UTF-8 sequence */
+	ENCODED_WORD_BYTES = 39, /* 52 in base64; with "Subject: " and delimiters, 73 of 76 columns */
+	LINE_BYTES_MAX = 990,    /* of 998; leaves space to finish a UTF-8 sequence */
 	UTF8_BYTES_MAX = 4,
 };
 

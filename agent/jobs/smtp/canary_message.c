@@ -7,7 +7,7 @@
 
 enum { MESSAGE_ID_BYTES = 12 };
 
-/* No SPF or DMARC policy applies to it (RFC 2606), so the canary is judged alike whoever sends it. */
+/* No SPF or DMARC policy applies to it (RFC 2606), so filters treat the canary alike whoever sends it. */
 static const char author_domain[] = "correomesh.invalid";
 
 char *canary_message_format(const struct canary_request *canary, time_t date)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The SMTP client (RFC 5321) of all jobs: probes, alert mail and `--job smtp`.
+ * The SMTP client (RFC 5321) of all jobs: probes, canaries, alert mail and `--job smtp`. The ingress cannot
+ * block, so it uses proto/ingress/exchange.h; both parse replies with proto/wire/smtp_reply.h.
  *
- * Blocking, for worker processes. A server cannot keep us: each step and the whole
+ * Blocking, for worker processes. A server cannot stall us: each step and the whole
  * session have a deadline, and lines and replies are bounded. TLS authenticates
  * nothing by itself; the caller compares `pin`.
  */
@@ -10,15 +11,13 @@
 
 #include <openssl/types.h>
 
+#include "agent/net/sockaddr.h"
 #include "proto/settings.h"
 #include "proto/wire/smtp_reply.h"
 #include "store/paths.h"
 
-enum {
-	SMTP_PORT = 25,
-	SMTP_LINE_SIZE =
-	        2048, /* RFC 5321 4.5.3.1.5 allows 512 bytes, but replies that quote others are longer */
-};
+/* RFC 5321 4.5.3.1.5 allows 512 bytes, but replies that quote others are longer. */
+enum { SMTP_LINE_SIZE = 2048 };
 
 /* The first digit of a reply. */
 enum smtp_status {

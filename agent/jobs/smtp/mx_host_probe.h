@@ -6,5 +6,8 @@
 
 #include "agent/jobs/dns/client.h"
 
-/* Sets the status and the reason of `host` from all its addresses, within 40 s. `client` is a copy. */
+/*
+ * Sets the status and the reason of `host` from all its addresses, within 35 s. Does not change the caller's
+ * `client`.
+ */
 void mx_host_probe(struct dns_client client, const char *domain, struct audited_host *host);

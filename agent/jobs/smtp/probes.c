@@ -150,7 +150,7 @@ void job_canary(const struct worker *worker, const struct job_request *request, 
 	if (identity.status == RELAY_PROBE_CONFIRMED)
 		send_canary(&session, &request->canary);
 
-	/* A relay that refuses us before it names its key refuses other senders at the same point. */
+	/* A refusal before the relay has named its key counts too: other senders get the same. */
 	found->outcome = outcome_of_reply(&session.reply);
 	quote_reply(&session, found->reply);
 	if (identity.status == RELAY_PROBE_WRONG_TLS_KEY) {

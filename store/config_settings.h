@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The settings of meshd.conf(5), as a table. Private to config_*.c.
+ */
+#pragma once
+
+#include "store/config_parser.h"
+
+/* Applies the current line of `p`, which is one of meshd.conf. Returns false if it has an error. */
+bool parse_setting_line(struct parser *p);
