@@ -2,20 +2,12 @@
 #include "proto/health/canary_warnings.h"
 
 #include "proto/health/relay_health.h"
-#include "proto/util/alloc.h"
 
-static struct finding *append(struct finding **list, unsigned *count, struct finding finding)
+/* Warns of our relays that have left DNS for want of canaries, or that pass only those. */
+static void check_own_relays(struct survey *survey)
 {
-	struct finding *slot = array_add(list, count, sizeof *slot);
-
-	*slot = finding;
-	return slot;
-}
-
-/* Lists our relays that have left DNS for want of canaries, or that pass only those. */
-static void list_own_relays(
-        const struct context *ctx, const struct health_inputs *inputs, struct finding **list, unsigned *count)
-{
+	const struct context *ctx = survey->ctx;
+	const struct health_inputs *inputs = survey->inputs;
 	struct relay_health relays[CARD_SELECTED_MAX];
 	unsigned relay_count = relay_health_list(ctx, inputs, relays);
 
@@ -25,13 +17,12 @@ static void list_own_relays(
 		char reason[REASON_SIZE];
 
 		if (health->missed > 0)
-			append(list, count, finding_make(FINDING_RELAY_BRINGS_NO_MAIL, key, NULL))->count =
-			        health->missed;
+			survey_add(survey, FINDING_RELAY_BRINGS_NO_MAIL, key, NULL)->count = health->missed;
 		/* If the relay itself reports that it cannot deliver, that says more. */
 		if (health->evidence.state == EVIDENCE_BROKEN && !health->is_in_dns &&
 		        !health_reports_no_delivery(ctx, inputs, health->relay, reason))
-			append(list, count,
-			        relay_health_finding(FINDING_RELAY_WITHDRAWN, key, health->failure));
+			survey_put(
+			        survey, relay_health_finding(FINDING_RELAY_WITHDRAWN, key, health->failure));
 	}
 }
 
@@ -45,10 +36,11 @@ static bool has_known_cause(const struct health_inputs *inputs, const struct mem
 	       (owner != NULL && owner->is_over_quota);
 }
 
-/* Lists the friends who report that their canaries fail here. */
-static void list_complaints(
-        const struct context *ctx, const struct health_inputs *inputs, struct finding **list, unsigned *count)
+/* Warns of the friends who report that their canaries fail here. */
+static void check_complaints(struct survey *survey)
 {
+	const struct context *ctx = survey->ctx;
+	const struct health_inputs *inputs = survey->inputs;
 	for (unsigned i = 0; i < ctx->settings->friend_count; i++) {
 		const struct member *friend = members_find(inputs->members, ctx->settings->friends[i].key);
 		const struct canary_failure *failure;
@@ -57,14 +49,13 @@ static void list_complaints(
 			continue;
 		failure = canary_feedback_complaint(inputs->canary_feedback, ctx, inputs->members, friend);
 		if (failure != NULL && !has_known_cause(inputs, friend))
-			append(list, count,
+			survey_put(survey,
 			        relay_health_finding(FINDING_CANARIES_FAIL_HERE, friend->key, failure));
 	}
 }
 
-void canary_warnings_list(
-        const struct context *ctx, const struct health_inputs *inputs, struct finding **list, unsigned *count)
+void canary_warnings_add(struct survey *survey)
 {
-	list_own_relays(ctx, inputs, list, count);
-	list_complaints(ctx, inputs, list, count);
+	check_own_relays(survey);
+	check_complaints(survey);
 }

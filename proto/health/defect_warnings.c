@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/defect_warnings.h"
 
-#include "proto/util/alloc.h"
-
 static const struct {
 	enum finding_code here, reported;
 } codes[DEFECTS] = {
@@ -12,17 +10,10 @@ static const struct {
         [DEFECT_QUEUE_STUCK] = {FINDING_QUEUE_STUCK, FINDING_RELAY_QUEUE_STUCK},
 };
 
-static struct finding *add(struct finding **list, unsigned *count, struct finding finding)
+static void check_own(struct survey *survey)
 {
-	struct finding *added = array_add(list, count, sizeof *added);
-
-	*added = finding;
-	return added;
-}
-
-static void list_own(
-        const struct context *ctx, const struct health_inputs *inputs, struct finding **list, unsigned *count)
-{
+	const struct context *ctx = survey->ctx;
+	const struct health_inputs *inputs = survey->inputs;
 	const struct defect_inputs sources = {
 	        inputs->members, inputs->peers, inputs->routes, inputs->queue, inputs->home_monitor};
 	const struct defects *audited = &inputs->defects->audited;
@@ -30,28 +21,27 @@ static void list_own(
 
 	for (enum defect defect = DEFECT_SETTING_MISSING; defect < DEFECTS; defect++) {
 		if (audited->has[defect])
-			add(list, count, finding_make(codes[defect].here, NULL, audited->text[defect]));
+			survey_add(survey, codes[defect].here, NULL, audited->text[defect]);
 	}
 	if (inputs->defects->is_outbound_stuck)
-		add(list, count, finding_make(FINDING_OUTBOUND_STUCK, NULL, waiting->reason))->count =
-		        waiting->count;
+		survey_add(survey, FINDING_OUTBOUND_STUCK, NULL, waiting->reason)->count = waiting->count;
 	for (unsigned i = 0; i < inputs->routes->owner_count; i++) {
 		const uint8_t *owner = inputs->routes->owners[i].member;
 		const struct queue_stats *stuck = defect_stuck_queue(ctx, &sources, owner);
 
 		if (stuck != NULL)
-			add(list, count, finding_make(FINDING_QUEUE_STUCK, owner, stuck->reason))->count =
-			        stuck->count;
+			survey_add(survey, FINDING_QUEUE_STUCK, owner, stuck->reason)->count = stuck->count;
 	}
 }
 
-void defect_warnings_list(
-        const struct context *ctx, const struct health_inputs *inputs, struct finding **list, unsigned *count)
+void defect_warnings_add(struct survey *survey)
 {
+	const struct context *ctx = survey->ctx;
+	const struct health_inputs *inputs = survey->inputs;
 	const struct member *relays[CARD_SELECTED_MAX];
 	unsigned relay_count = health_selected_relays(inputs, relays);
 
-	list_own(ctx, inputs, list, count);
+	check_own(survey);
 	for (unsigned i = 0; i < relay_count; i++) {
 		const struct defects *reported = &health_report_of(inputs, relays[i])->defects;
 
@@ -59,9 +49,8 @@ void defect_warnings_list(
 			continue;
 		for (enum defect defect = DEFECT_SETTING_MISSING; defect < DEFECTS; defect++) {
 			if (reported->has[defect])
-				add(list, count,
-				        finding_make(codes[defect].reported, relays[i]->key,
-				                reported->text[defect]));
+				survey_add(survey, codes[defect].reported, relays[i]->key,
+				        reported->text[defect]);
 		}
 	}
 }

@@ -5,9 +5,7 @@
  */
 #pragma once
 
-#include "proto/health/finding.h"
-#include "proto/health/inputs.h"
+#include "proto/health/survey.h"
 
-/* Appends the warnings to the array `*list` of `*count` findings, as array_add() does. Our own come first. */
-void defect_warnings_list(const struct context *ctx, const struct health_inputs *inputs,
-        struct finding **list, unsigned *count);
+/* Adds the warnings to `survey`. Our own come first. */
+void defect_warnings_add(struct survey *survey);

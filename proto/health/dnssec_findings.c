@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/dnssec_findings.h"
 
-#include "proto/util/alloc.h"
+#include "proto/health/survey.h"
 
 enum {
 	KEY_EXCHANGE_GRACE_MS = 180000, /* each publisher polls the DS set every minute */
 	VALIDATION_GRACE_MS = 30000,    /* several failed lookups */
-};
-
-struct finding_list {
-	struct finding *list;
-	unsigned count;
 };
 
 struct guard_view dnssec_guard_view(
@@ -60,20 +55,19 @@ struct finding dnssec_diagnose(const struct context *ctx, const struct health_in
 
 /* --- Warnings about a pool --- */
 
-static struct finding *add(struct finding_list *found, const struct guard_view *view, enum finding_code code,
+static struct finding *add(struct survey *survey, const struct guard_view *view, enum finding_code code,
         const struct member *member)
 {
-	struct finding *finding = array_add(&found->list, &found->count, sizeof *finding);
+	struct finding *finding = survey_add(survey, code, member != NULL ? member->key : NULL, NULL);
 
-	*finding = finding_make(code, member != NULL ? member->key : NULL, NULL);
 	finding_set_name(finding->pool, view->pool->pool);
 	return finding;
 }
 
-static struct finding *add_server(struct finding_list *found, const struct guard_view *view,
+static struct finding *add_server(struct survey *survey, const struct guard_view *view,
         enum finding_code code, const struct name_server *server)
 {
-	struct finding *finding = add(found, view, code, members_find(view->members, server->key));
+	struct finding *finding = add(survey, view, code, members_find(view->members, server->key));
 
 	finding_set_name(finding->host, server->name);
 	return finding;
@@ -91,57 +85,57 @@ static bool is_key_exchange_overdue(const struct guard_view *view)
 }
 
 static void check_server(
-        struct finding_list *found, const struct guard_view *view, const struct name_server *server)
+        struct survey *survey, const struct guard_view *view, const struct name_server *server)
 {
 	enum copy_verdict verdict = ds_guard_verdict(view, &server->address);
 	const struct zone_copy *copy = pool_find_copy(view->pool, &server->address);
 
 	if (verdict == COPY_NO_DS)
-		add_server(found, view, FINDING_PUBLISHER_WITHOUT_DS, server);
+		add_server(survey, view, FINDING_PUBLISHER_WITHOUT_DS, server);
 	else if (copy_is_bogus(verdict) || (verdict == COPY_LACKS_KEY && is_key_exchange_overdue(view)))
-		add_server(found, view, FINDING_NS_BOGUS, server)->detail = copy_verdict_name(verdict);
+		add_server(survey, view, FINDING_NS_BOGUS, server)->detail = copy_verdict_name(verdict);
 	else if (verdict != COPY_NO_ANSWER && copy_days_left(view->ctx, copy) < COPY_DAYS_LEFT_MIN)
-		add_server(found, view, FINDING_SIGNATURES_EXPIRING, server)->count =
+		add_server(survey, view, FINDING_SIGNATURES_EXPIRING, server)->count =
 		        (uint64_t)copy_days_left(view->ctx, copy);
 }
 
-static void check_ds_set(struct finding_list *found, const struct guard_view *view)
+static void check_ds_set(struct survey *survey, const struct guard_view *view)
 {
 	struct guard_advice advice = ds_guard_advice(view);
 
 	for (unsigned i = 0; i < view->pool->key_count; i++) {
 		if (!view->pool->keys[i].is_known) {
-			add(found, view, FINDING_DS_WITHOUT_KEY, NULL);
+			add(survey, view, FINDING_DS_WITHOUT_KEY, NULL);
 			return;
 		}
 	}
 	for (unsigned i = 0; i < advice.record_count && advice.step == STEP_REMOVE_DS; i++)
-		add(found, view, FINDING_DS_UNUSED, advice.records[i].publisher);
+		add(survey, view, FINDING_DS_UNUSED, advice.records[i].publisher);
 }
 
 /* A publisher that cannot validate takes no new key into its DNSKEY set, and no stolen one out. */
-static void check_publisher(struct finding_list *found, const struct guard_view *view)
+static void check_publisher(struct survey *survey, const struct guard_view *view)
 {
 	const struct pool_dnssec *pool = view->pool;
 
 	if (pool->status == DS_NOT_VALIDATED && (pool_has_ds(pool) || pool->seems_to_have_ds) &&
 	        pool->checked_ms >= pool->failing_ms + VALIDATION_GRACE_MS)
-		memcpy(add(found, view, FINDING_DS_NOT_VALIDATED, NULL)->reason, pool->reason, REASON_SIZE);
+		memcpy(add(survey, view, FINDING_DS_NOT_VALIDATED, NULL)->reason, pool->reason, REASON_SIZE);
 	else if (!pool_has_ds(pool) && ds_guard_advice(view).step == STEP_TURN_ON)
-		add(found, view, FINDING_DNSSEC_READY, NULL);
+		add(survey, view, FINDING_DNSSEC_READY, NULL);
 }
 
-static void check_pool(struct finding_list *found, const struct guard_view *view)
+static void check_pool(struct survey *survey, const struct guard_view *view)
 {
 	if (view->ctx->settings->publish)
-		check_publisher(found, view);
+		check_publisher(survey, view);
 	if (!is_validated_with_ds(view->pool))
 		return;
 	for (unsigned i = 0; i < view->delegation->count; i++) {
 		if (ds_guard_server(view, i) != NULL)
-			check_server(found, view, ds_guard_server(view, i));
+			check_server(survey, view, ds_guard_server(view, i));
 	}
-	check_ds_set(found, view);
+	check_ds_set(survey, view);
 }
 
 /* --- Warnings about own domains --- */
@@ -162,8 +156,8 @@ static bool has_settled_ds(const struct context *ctx, const struct health_inputs
 }
 
 /* Warns only an owner who can expect DANE: another of its MX hosts has it, or the pool does. */
-static void check_domain(struct finding_list *found, const struct context *ctx,
-        const struct health_inputs *inputs, const struct dane_answer *answer)
+static void check_domain(struct survey *survey, const struct context *ctx, const struct health_inputs *inputs,
+        const struct dane_answer *answer)
 {
 	const struct mx_status *mx = mx_monitor_get(inputs->mx_monitor, answer->domain);
 	const struct dane_host *unprotected = dane_find_host(answer, false);
@@ -172,26 +166,23 @@ static void check_domain(struct finding_list *found, const struct context *ctx,
 	if (unprotected == NULL || mx == NULL || !mx_names_member(mx, ctx->key) ||
 	        (dane_find_host(answer, true) == NULL && !has_settled_ds(ctx, inputs)))
 		return;
-	finding = array_add(&found->list, &found->count, sizeof *finding);
-	finding->code = FINDING_MX_WITHOUT_TLSA;
+	finding = survey_add(survey, FINDING_MX_WITHOUT_TLSA, NULL, NULL);
 	finding_set_name(finding->domain, answer->domain);
 	finding_set_name(finding->host, unprotected->name);
 }
 
-struct finding *dnssec_warnings(
-        const struct context *ctx, const struct health_inputs *inputs, unsigned *count)
+void dnssec_warnings_add(struct survey *survey)
 {
+	const struct context *ctx = survey->ctx;
+	const struct health_inputs *inputs = survey->inputs;
 	const struct settings *settings = ctx->settings;
 	bool depends_on_pool = settings->publish || settings->domain_count > 0 || inputs->routes->count > 0;
-	struct finding_list found = {.count = 0};
 
 	for (unsigned i = 0; i < settings->pool_count && depends_on_pool; i++) {
 		struct guard_view view = dnssec_guard_view(ctx, inputs, i);
 
-		check_pool(&found, &view);
+		check_pool(survey, &view);
 	}
 	for (unsigned i = 0; i < inputs->dane->count; i++)
-		check_domain(&found, ctx, inputs, &inputs->dane->list[i]);
-	*count = found.count;
-	return found.list;
+		check_domain(survey, ctx, inputs, &inputs->dane->list[i]);
 }

@@ -21,6 +21,7 @@ struct guard_view dnssec_guard_view(
  */
 struct finding dnssec_diagnose(const struct context *ctx, const struct health_inputs *inputs);
 
-/* Returns the warnings, and their number in `*count`. The caller frees them. */
-struct finding *dnssec_warnings(
-        const struct context *ctx, const struct health_inputs *inputs, unsigned *count);
+struct survey;
+
+/* Adds the warnings to `survey`. */
+void dnssec_warnings_add(struct survey *survey);

@@ -8,33 +8,20 @@
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/domain_findings.h"
 #include "proto/health/home_findings.h"
+#include "proto/health/pool_warnings.h"
 #include "proto/health/relay_health.h"
 #include "proto/membership/friends_clock.h"
 #include "proto/membership/trust_graph.h"
-#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
 enum {
 	CLOCK_SKEW_MAX_MS = 1800000,
 	RESOLVER_GRACE_MS = 30000,    /* several failed lookups, at 5 s each */
 	OWN_ADDRESS_GRACE_MS = 45000, /* friends report it within some rounds of their VPN's monitor */
-	ZONE_STALE_GRACE_MS = 180000, /* three lookups of the delegation */
 	UNKNOWN_PEER_SHOWN_MS = 3600000,
 	FRIEND_REQUESTS_EXAMINED = 64, /* more than are shown, because some senders may be gone */
 	/* One friend may lie, so its report is only a warning. It takes this many to make the headline. */
 	OPEN_RELAY_WITNESSES = 2,
-};
-
-/* One evaluation of all warnings. */
-struct survey {
-	const struct context *ctx;
-	const struct settings *settings;
-	const struct health_inputs *inputs;
-	const struct path_checks *checks;
-	struct finding *list;
-	unsigned count;
-	unsigned per_code[FINDING_CODES];
-	struct finding discarded; /* what add() returns when a limit is reached */
 };
 
 void warnings_fini(struct warnings *warnings)
@@ -43,48 +30,9 @@ void warnings_fini(struct warnings *warnings)
 	*warnings = (struct warnings){0};
 }
 
-/* Adds a warning about `member` (a key, or NULL). Returns it for further fields, until the next call. */
-static struct finding *add(
-        struct survey *survey, enum finding_code code, const uint8_t *member, const char *reason)
-{
-	struct finding *finding = &survey->discarded;
-
-	if (survey->count < WARNINGS_MAX && survey->per_code[code] < WARNINGS_PER_CODE_MAX) {
-		finding = array_add(&survey->list, &survey->count, sizeof *finding);
-		survey->per_code[code]++;
-	}
-	*finding = finding_make(code, member, reason);
-	return finding;
-}
-
 static void add_plain(struct survey *survey, enum finding_code code)
 {
-	add(survey, code, NULL, NULL);
-}
-
-/* Tests whether the monotonic time `since_ms` (0: never) lies more than `duration_ms` in the past. */
-static bool has_lasted(const struct survey *survey, int64_t since_ms, int64_t duration_ms)
-{
-	return since_ms != 0 && survey->ctx->now.mono_ms > since_ms + duration_ms;
-}
-
-/* Returns entry `index` of the `friends` file as a member, or NULL if it is blocked. */
-static const struct member *friend_at(const struct survey *survey, unsigned index)
-{
-	const struct member *member =
-	        members_find(survey->inputs->members, survey->settings->friends[index].key);
-
-	return member != NULL && member_is_friend(member) ? member : NULL;
-}
-
-/* Tests whether the member's last card and beacon are those that `meshctl leave` produces. */
-static bool has_left(const struct survey *survey, const struct member *member)
-{
-	bool offers_nothing =
-	        member_has_card(member) && !member->card.relays && member->card.domains.length == 0;
-	bool is_draining = member_has_beacon(member) && member->beacon.draining;
-
-	return offers_nothing && is_draining && peers_up(survey->inputs->peers, member->key) == NULL;
+	survey_add(survey, code, NULL, NULL);
 }
 
 /* --- This server --- */
@@ -97,7 +45,7 @@ static void check_clock(struct survey *survey)
 	int64_t friends_time_s = 0;
 
 	if (friends_clock_differs(survey->inputs->members, survey->ctx, tolerance_s, &friends_time_s))
-		add(survey, FINDING_CLOCK_SKEW, NULL, NULL)->friends_time_s = friends_time_s;
+		survey_add(survey, FINDING_CLOCK_SKEW, NULL, NULL)->friends_time_s = friends_time_s;
 }
 
 /* Reports what would be a diagnosis if this server had a domain of its own. */
@@ -138,22 +86,9 @@ static void check_relay_mta(struct survey *survey)
 
 	if (survey->settings->relay && inputs->mta->is_known && !inputs->mta->is_up && !is_diagnosed &&
 	        !inputs->host->lacks_vpn_address)
-		add(survey, inputs->mta->is_deferring ? FINDING_RELAY_MTA_DEFERS : FINDING_RELAY_MTA_DOWN,
-		        NULL, inputs->mta->reason);
-}
-
-/* Adds the warnings that another module lists. */
-static void check_by(struct survey *survey,
-        void (*make_list)(const struct context *ctx, const struct health_inputs *inputs,
-                struct finding **list, unsigned *count))
-{
-	struct finding *list = NULL;
-	unsigned count = 0;
-
-	make_list(survey->ctx, survey->inputs, &list, &count);
-	for (unsigned i = 0; i < count; i++)
-		*add(survey, list[i].code, NULL, NULL) = list[i];
-	free(list);
+		survey_add(survey,
+		        inputs->mta->is_deferring ? FINDING_RELAY_MTA_DEFERS : FINDING_RELAY_MTA_DOWN, NULL,
+		        inputs->mta->reason);
 }
 
 static void check_ingress(struct survey *survey)
@@ -161,7 +96,7 @@ static void check_ingress(struct survey *survey)
 	const struct ingress_monitor *ingress = survey->inputs->ingress;
 
 	if (survey->inputs->roster->has_failed)
-		add(survey, FINDING_ROSTER_WRITE_FAILED, NULL, survey->inputs->roster->reason);
+		survey_add(survey, FINDING_ROSTER_WRITE_FAILED, NULL, survey->inputs->roster->reason);
 	if (ingress->is_running && ingress->status.visibility == CLIENT_PROXIED)
 		add_plain(survey, FINDING_CLIENT_HIDDEN_BY_PROXY);
 	if (ingress->is_running && ingress->status.visibility == CLIENT_REMOTE)
@@ -177,7 +112,7 @@ static void check_mailboxes(struct survey *survey)
 
 		if (queued == NULL)
 			continue;
-		finding = add(survey, FINDING_MAILBOX_DEFERS, NULL, queued->reason);
+		finding = survey_add(survey, FINDING_MAILBOX_DEFERS, NULL, queued->reason);
 		finding_set_name(finding->domain, queued->domain);
 		finding->count = queued->count;
 	}
@@ -190,8 +125,8 @@ static void check_daemon(struct survey *survey)
 	if (inputs->host->has_config_error)
 		add_plain(survey, FINDING_CONFIG_INVALID);
 	if (inputs->host->listen_error[0] != '\0')
-		add(survey, FINDING_LISTEN_FAILED, NULL, inputs->host->listen_error);
-	if (has_lasted(survey, inputs->delegation->resolver_down_ms, RESOLVER_GRACE_MS))
+		survey_add(survey, FINDING_LISTEN_FAILED, NULL, inputs->host->listen_error);
+	if (survey_has_lasted(survey, inputs->delegation->resolver_down_ms, RESOLVER_GRACE_MS))
 		add_plain(survey, FINDING_RESOLVER_DOWN);
 	if (survey->settings->observe)
 		add_plain(survey, FINDING_OBSERVE_MODE);
@@ -200,11 +135,11 @@ static void check_daemon(struct survey *survey)
 	if (inputs->mta->is_known && inputs->mta->has_driver_failed)
 		add_plain(survey, FINDING_MTA_DRIVER_FAILED);
 	if (inputs->queue->is_failing)
-		add(survey, FINDING_QUEUE_LISTING_FAILED, NULL, inputs->queue->reason);
+		survey_add(survey, FINDING_QUEUE_LISTING_FAILED, NULL, inputs->queue->reason);
 	if (inputs->route_maps->is_failing)
-		add(survey, FINDING_MAPS_WRITE_FAILED, NULL, inputs->route_maps->reason);
+		survey_add(survey, FINDING_MAPS_WRITE_FAILED, NULL, inputs->route_maps->reason);
 	if (inputs->zone->reason[0] != '\0')
-		add(survey, FINDING_ZONE_UPDATE_FAILED, NULL, inputs->zone->reason);
+		survey_add(survey, FINDING_ZONE_UPDATE_FAILED, NULL, inputs->zone->reason);
 }
 
 /* Tests whether another publisher is alive. Without one, our reachability cannot be attested. */
@@ -229,12 +164,12 @@ static bool check_dynamic_address(struct survey *survey)
 	const struct public_address *own = survey->inputs->public_address;
 
 	if (survey->settings->public_source == ADDRESS_BY_NAME && own->reason[0] != '\0') {
-		finding_set_name(add(survey, FINDING_PUBLIC_HOST_UNRESOLVED, NULL, own->reason)->host,
+		finding_set_name(survey_add(survey, FINDING_PUBLIC_HOST_UNRESOLVED, NULL, own->reason)->host,
 		        survey->settings->public_host.text);
 		return true;
 	}
 	if (survey->settings->public_source != ADDRESS_AUTO || health_connected_count(survey->inputs) == 0 ||
-	        !has_lasted(survey, own->unknown_ms, OWN_ADDRESS_GRACE_MS))
+	        !survey_has_lasted(survey, own->unknown_ms, OWN_ADDRESS_GRACE_MS))
 		return false;
 	add_plain(survey, FINDING_PUBLIC_ADDRESS_UNKNOWN);
 	return true;
@@ -250,18 +185,17 @@ static void check_public_address(struct survey *survey)
 
 	/* A relay that is reached at its configured address may send from another one. */
 	if (inputs->host->new_public_address.length > 0 && !(survey->settings->relay && is_reachable)) {
-		add(survey, FINDING_PUBLIC_ADDRESS_CHANGED, NULL, NULL)->address =
+		survey_add(survey, FINDING_PUBLIC_ADDRESS_CHANGED, NULL, NULL)->address =
 		        inputs->host->new_public_address;
 	} else if (expects_probe && !is_reachable && hears_publisher(survey)) {
 		const struct canary_failure *refusal =
 		        canary_feedback_last_refusal(inputs->canary_feedback, survey->ctx);
 		bool is_overdue =
-		        has_lasted(survey, max_ms(offered_ms, inputs->mta->since_ms), PROBE_VALID_MS);
+		        survey_has_lasted(survey, max_ms(offered_ms, inputs->mta->since_ms), PROBE_VALID_MS);
 
 		/* If our own MTA has turned a friend away, no router or firewall is to blame. */
 		if (refusal != NULL && (is_overdue || refusal->outcome == CANARY_REFUSED))
-			*add(survey, FINDING_PORT25_REFUSES, NULL, NULL) =
-			        relay_health_finding(FINDING_PORT25_REFUSES, NULL, refusal);
+			survey_put(survey, relay_health_finding(FINDING_PORT25_REFUSES, NULL, refusal));
 		else
 			add_plain(survey, is_overdue ? FINDING_PORT25_UNREACHABLE : FINDING_PORT25_PENDING);
 	}
@@ -277,136 +211,11 @@ static void check_domain_dns(struct survey *survey)
 		struct finding silent = domain_find_silent_server(survey->inputs, domain);
 
 		if (silent.code != FINDING_NONE && survey->checks->list[i].diagnosis.code != silent.code)
-			*add(survey, silent.code, NULL, NULL) = silent;
+			survey_put(survey, silent);
 		if (mx != NULL && mx->is_served_only_here)
 			finding_set_name(
-			        add(survey, FINDING_DNS_SELF_HOSTED_ONLY, NULL, NULL)->domain, domain);
+			        survey_add(survey, FINDING_DNS_SELF_HOSTED_ONLY, NULL, NULL)->domain, domain);
 	}
-}
-
-/* --- The pool's name servers --- */
-
-static bool is_run_by(const struct name_server *server, const uint8_t key[KEY_SIZE])
-{
-	return memcmp(server->key, key, KEY_SIZE) == 0;
-}
-
-/* A server that has never answered has named no key, so its address counts too. */
-static bool is_own_name_server(const struct survey *survey, const struct name_server *server)
-{
-	const struct address *own = &survey->settings->public4;
-
-	return is_run_by(server, survey->ctx->key) ||
-	       (survey->settings->publish && own->length > 0 && address_compare(&server->address, own) == 0);
-}
-
-static void check_own_name_server(struct survey *survey)
-{
-	const struct delegation *delegation = survey->inputs->delegation;
-	const char *pending_zone = survey->inputs->host->pending_zone;
-	bool is_delegated = false, is_down = false;
-
-	for (unsigned i = 0; i < delegation->count; i++) {
-		const struct name_server *server = &delegation->list[i];
-		bool is_ours = is_own_name_server(survey, server);
-
-		is_delegated |= is_ours;
-		is_down |= is_ours && !server->is_authoritative;
-	}
-	/* A name server that is down transfers nothing either; FINDING_OWN_NS_DOWN covers that. */
-	if (pending_zone[0] != '\0' && !is_down)
-		finding_set_name(add(survey, FINDING_ZONE_TRANSFER_PENDING, NULL, NULL)->pool, pending_zone);
-	if (delegation->seen_ms != 0 && !is_delegated)
-		finding_set_name(add(survey, FINDING_OWN_NS_NOT_DELEGATED, NULL, NULL)->pool,
-		        survey->settings->pools[0].text);
-}
-
-/* Returns the key of a friend who could run a second name server beside `only`, or NULL. */
-static const uint8_t *candidate_publisher(const struct survey *survey, const struct name_server *only)
-{
-	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
-		const struct member *friend = friend_at(survey, i);
-
-		if (friend != NULL && friend->public[0].length > 0 && friend->card.relays &&
-		        !is_run_by(only, friend->key))
-			return friend->key;
-	}
-	return NULL;
-}
-
-static struct finding *add_name_server(
-        struct survey *survey, enum finding_code code, const struct name_server *server)
-{
-	bool has_publisher = members_find(survey->inputs->members, server->key) != NULL;
-	struct finding *finding = add(survey, code, has_publisher ? server->key : NULL, server->reason);
-
-	finding_set_name(finding->host, server->name);
-	finding_set_name(finding->pool, server->pool);
-	return finding;
-}
-
-/* Tests whether another member is silent although we have been up, and connected, long enough to hear it. */
-static bool is_silent(const struct survey *survey, const struct member *member)
-{
-	const struct health_inputs *inputs = survey->inputs;
-	int64_t silence_ms = HEALTH_SILENCE_MS + (int64_t)inputs->members->count * HEALTH_BEACON_SPACING_MS;
-
-	return member->is_member && !member_is_self(member) &&
-	       !health_is_heard(survey->ctx, inputs, member) &&
-	       survey->ctx->now.mono_ms > survey->ctx->started_ms + silence_ms &&
-	       health_connected_count(inputs) > 0;
-}
-
-/* `has_others`: the pool has further name servers. If the only one is down, that is a diagnosis. */
-static void check_name_server(struct survey *survey, const struct name_server *server, bool has_others)
-{
-	const struct member *publisher = members_find(survey->inputs->members, server->key);
-
-	if (server->is_authoritative) {
-		if (has_lasted(survey, server->stale_ms, ZONE_STALE_GRACE_MS))
-			add_name_server(survey, FINDING_NS_STALE, server)->since_ms = server->stale_ms;
-		else if (publisher != NULL && is_silent(survey, publisher))
-			add_name_server(survey, FINDING_PUBLISHER_SILENT, server);
-	} else if (is_own_name_server(survey, server)) {
-		add_name_server(survey, FINDING_OWN_NS_DOWN, server);
-	} else if (has_others) {
-		bool is_abandoned = publisher != NULL && has_left(survey, publisher);
-
-		add_name_server(survey, is_abandoned ? FINDING_NS_ABANDONED : FINDING_NS_DOWN, server);
-	}
-}
-
-static void check_pool(struct survey *survey)
-{
-	const struct delegation *delegation = survey->inputs->delegation;
-	unsigned address_count = delegation_address_count(delegation);
-	const struct member *sole_link;
-
-	if (survey->settings->publish)
-		check_own_name_server(survey);
-	else if (survey->checks->count == 0 && survey->inputs->routes->count == 0)
-		return; /* nothing here depends on the pool */
-	if (address_count == 1) {
-		const struct name_server *only = &delegation->list[0];
-		const uint8_t *candidate = candidate_publisher(survey, only);
-
-		finding_set_name(add(survey, FINDING_SINGLE_NAME_SERVER, candidate, NULL)->pool, only->pool);
-	}
-	for (unsigned i = 0; i < delegation->count; i++)
-		check_name_server(survey, &delegation->list[i], address_count > 1);
-	sole_link = trust_graph_sole_link(survey->inputs->members, delegation_publishers(delegation));
-	if (sole_link != NULL)
-		add(survey, FINDING_SINGLE_PATH_TO_PUBLISHERS, sole_link->key, NULL);
-}
-
-static void check_dnssec(struct survey *survey)
-{
-	unsigned count;
-	struct finding *list = dnssec_warnings(survey->ctx, survey->inputs, &count);
-
-	for (unsigned i = 0; i < count; i++)
-		*add(survey, list[i].code, NULL, NULL) = list[i];
-	free(list);
 }
 
 /* --- Friends --- */
@@ -414,19 +223,19 @@ static void check_dnssec(struct survey *survey)
 static void check_friends(struct survey *survey)
 {
 	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
-		const struct member *friend = friend_at(survey, i);
+		const struct member *friend = survey_friend_at(survey, i);
 		const struct address *listed = &survey->settings->friends[i].endpoint.address;
 
 		if (friend == NULL)
 			continue;
 		if (health_report_of(survey->inputs, friend)->open_relay_expires_ms != 0)
-			add(survey, FINDING_OPEN_RELAY_REPORTED, friend->key, NULL);
+			survey_add(survey, FINDING_OPEN_RELAY_REPORTED, friend->key, NULL);
 		if (health_is_parted_by_nat(survey->ctx, survey->inputs, friend))
-			add(survey, FINDING_FRIEND_BEHIND_NAT, friend->key, NULL);
-		if (has_left(survey, friend))
-			add(survey, FINDING_FRIEND_LEFT, friend->key, NULL);
+			survey_add(survey, FINDING_FRIEND_BEHIND_NAT, friend->key, NULL);
+		if (survey_has_left(survey, friend))
+			survey_add(survey, FINDING_FRIEND_LEFT, friend->key, NULL);
 		else if (member_has_card(friend) && address_compare(&friend->card.vpn.address, listed) != 0)
-			add(survey, FINDING_FRIEND_ADDRESS_CHANGED, friend->key, NULL)->address =
+			survey_add(survey, FINDING_FRIEND_ADDRESS_CHANGED, friend->key, NULL)->address =
 			        friend->card.vpn.address;
 	}
 }
@@ -458,9 +267,9 @@ static void check_reported_queue(struct survey *survey, const struct member *rel
 		if (stats->count == 0 || !settings_claims(survey->settings, stats->domain))
 			continue;
 		if (stats->deferral == DEFERRAL_HELD)
-			finding = add(survey, FINDING_MESSAGES_ON_HOLD, relay->key, NULL);
+			finding = survey_add(survey, FINDING_MESSAGES_ON_HOLD, relay->key, NULL);
 		else if (stats->deferral == DEFERRAL_REPLY)
-			finding = add(survey, FINDING_MESSAGES_REFUSED, relay->key, stats->reason);
+			finding = survey_add(survey, FINDING_MESSAGES_REFUSED, relay->key, stats->reason);
 		else
 			continue;
 		finding_set_name(finding->domain, stats->domain);
@@ -481,7 +290,7 @@ static void check_own_quota(struct survey *survey, const struct member *relay)
 		if (check->diagnosis.code == FINDING_QUOTA_USED_UP &&
 		        memcmp(check->diagnosis.member, relay->key, KEY_SIZE) == 0)
 			return;
-		finding = add(survey, FINDING_OWN_QUOTA_USED_UP, relay->key, NULL);
+		finding = survey_add(survey, FINDING_OWN_QUOTA_USED_UP, relay->key, NULL);
 		finding_set_name(finding->domain, check->domain);
 		finding->count = health_reported_count(survey->inputs, relay, check->domain);
 		return;
@@ -493,7 +302,7 @@ static void check_own_mail(struct survey *survey)
 	int64_t arriving_ms = arriving_since_ms(survey->checks);
 
 	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
-		const struct member *friend = friend_at(survey, i);
+		const struct member *friend = survey_friend_at(survey, i);
 		bool is_selected;
 		char reason[REASON_SIZE];
 
@@ -505,7 +314,7 @@ static void check_own_mail(struct survey *survey)
 			continue;
 		is_selected = member_selects(survey->inputs->members->self, friend);
 		if (is_selected && health_reports_no_delivery(survey->ctx, survey->inputs, friend, reason))
-			add(survey, FINDING_RELAY_CANNOT_DELIVER, friend->key, reason)->detail =
+			survey_add(survey, FINDING_RELAY_CANNOT_DELIVER, friend->key, reason)->detail =
 			        health_delivery_detail(survey->inputs, friend);
 		else if (health_is_heard(survey->ctx, survey->inputs, friend))
 			check_reported_queue(survey, friend);
@@ -526,8 +335,8 @@ static void check_homes(struct survey *survey)
 		const struct home_state *home = &monitor->list[i];
 
 		if (home->status != HOME_UNKNOWN && home->status != HOME_GOOD)
-			add(survey, FINDING_FRIEND_HOME_DOWN, home->target.member, home->reason)->since_ms =
-			        home->since_ms;
+			survey_add(survey, FINDING_FRIEND_HOME_DOWN, home->target.member, home->reason)
+			        ->since_ms = home->since_ms;
 	}
 }
 
@@ -539,7 +348,7 @@ static void check_quotas(struct survey *survey)
 		const struct route_owner *owner = &routes->owners[i];
 
 		if (owner->is_over_quota && settings_friend(survey->settings, owner->member) != NULL)
-			add(survey, FINDING_FRIEND_QUOTA_USED_UP, owner->member, NULL)->count =
+			survey_add(survey, FINDING_FRIEND_QUOTA_USED_UP, owner->member, NULL)->count =
 			        owner->queued_messages;
 	}
 }
@@ -559,7 +368,7 @@ static void check_blocked_mail(struct survey *survey)
 		queued = queue_monitor_get(survey->inputs->queue, route->domain);
 		if (queued == NULL)
 			continue;
-		finding = add(survey, FINDING_BLOCKED_MAIL_ON_HOLD, route->member, NULL);
+		finding = survey_add(survey, FINDING_BLOCKED_MAIL_ON_HOLD, route->member, NULL);
 		finding_set_name(finding->domain, route->domain);
 		finding->count = queued->count;
 	}
@@ -576,7 +385,7 @@ static void check_friend_requests(struct survey *survey)
 
 	for (unsigned i = 0; i < count; i++) {
 		if (health_is_heard(survey->ctx, survey->inputs, requests[i]))
-			add(survey, FINDING_FRIEND_REQUEST, requests[i]->key, NULL);
+			survey_add(survey, FINDING_FRIEND_REQUEST, requests[i]->key, NULL);
 	}
 }
 
@@ -591,7 +400,8 @@ static void check_unknown_peers(struct survey *survey)
 		                settings_blocked(survey->settings, peer->key) != NULL;
 
 		if (!is_known && survey->ctx->now.mono_ms <= peer->seen_ms + UNKNOWN_PEER_SHOWN_MS)
-			add(survey, FINDING_UNKNOWN_PEER, NULL, NULL)->address = peer->endpoint.address;
+			survey_add(survey, FINDING_UNKNOWN_PEER, NULL, NULL)->address =
+			        peer->endpoint.address;
 	}
 }
 
@@ -648,17 +458,17 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	else
 		check_ingress(&survey);
 	check_relay_mta(&survey);
-	check_by(&survey, defect_warnings_list);
+	defect_warnings_add(&survey);
 	check_mx_key(&survey);
 	check_mailboxes(&survey);
 	check_daemon(&survey);
 	if (!check_dynamic_address(&survey))
 		check_public_address(&survey);
 	check_domain_dns(&survey);
-	check_pool(&survey);
-	check_dnssec(&survey);
+	pool_warnings_add(&survey);
+	dnssec_warnings_add(&survey);
 	check_friends(&survey);
-	check_by(&survey, canary_warnings_list);
+	canary_warnings_add(&survey);
 	check_own_mail(&survey);
 	check_homes(&survey);
 	check_quotas(&survey);

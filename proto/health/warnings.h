@@ -12,13 +12,7 @@
  */
 #pragma once
 
-#include "proto/health/path_check.h"
-
-enum {
-	WARNINGS_MAX = 64,
-	/* Of one code, so that many similar ones cannot displace the others. */
-	WARNINGS_PER_CODE_MAX = 4,
-};
+#include "proto/health/survey.h"
 
 /* All zeroes is a valid state without warnings. */
 struct warnings {

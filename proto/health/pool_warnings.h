@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The warnings about the pool's name servers and their publishers. If none of them answers, that is a
+ * diagnosis instead (path_check.h). Pure.
+ */
+#pragma once
+
+#include "proto/health/survey.h"
+
+/* Adds the warnings to `survey`; none if this server neither publishes the pool nor depends on it. */
+void pool_warnings_add(struct survey *survey);

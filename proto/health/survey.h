@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Survey: one evaluation of all warnings. warnings.c begins it, and each check adds what it finds.
+ *
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/health/path_check.h"
+
+enum {
+	WARNINGS_MAX = 64,
+	/* Of one code, so that many similar ones cannot displace the others. */
+	WARNINGS_PER_CODE_MAX = 4,
+};
+
+/* Set the four inputs, which are borrowed, and zero the rest. The caller frees `list`. */
+struct survey {
+	const struct context *ctx;
+	const struct settings *settings;
+	const struct health_inputs *inputs;
+	const struct path_checks *checks;
+	struct finding *list;
+	unsigned count;
+	unsigned per_code[FINDING_CODES];
+	struct finding discarded; /* what survey_put() returns when a limit is reached */
+};
+
+/*
+ * Adds a warning, unless a limit is reached. Returns it so that the caller can set further fields; the
+ * pointer is never NULL, and valid until the next warning is added.
+ */
+struct finding *survey_put(struct survey *survey, struct finding finding);
+
+/* Works like survey_put(), for the warning that finding_make() builds from these arguments. */
+struct finding *survey_add(
+        struct survey *survey, enum finding_code code, const uint8_t *member, const char *reason);
+
+/* Tests whether the monotonic time `since_ms` (0: never) lies more than `duration_ms` in the past. */
+bool survey_has_lasted(const struct survey *survey, int64_t since_ms, int64_t duration_ms);
+
+/* Returns entry `index` of the `friends` file as a member, or NULL if it is blocked. */
+const struct member *survey_friend_at(const struct survey *survey, unsigned index);
+
+/* Tests whether the member's last card and beacon are those that `meshctl leave` produces. */
+bool survey_has_left(const struct survey *survey, const struct member *member);
