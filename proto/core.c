@@ -148,7 +148,7 @@ void core_closed(struct core *core, struct timestamp now, uint32_t session, enum
 	core_run_all(core);
 }
 
-/* Passes a CANARY_REPORT to the member that has asked for the canary, or to the relay that got it: to us. */
+/* Dispatches a CANARY_REPORT. We get one as the relay that was tested, or as the member that asked. */
 static void dispatch_canary_report(struct core *core, const struct peer *peer, const struct message *message)
 {
 	struct canary canary = {.outcome = message->outcome};
@@ -233,6 +233,24 @@ static void dispatch_canary_result(struct core *core, const struct job_result *r
 		canary_monitor_on_report(&core->canaries, &core->ctx, core->ctx.key, &own);
 }
 
+static void dispatch_dns_result(struct core *core, const struct job_result *result)
+{
+	struct context *ctx = &core->ctx;
+
+	if (result->type == JOB_MX_LOOKUP)
+		mx_monitor_on_result(&core->mx_monitor, ctx, result);
+	else if (result->type == JOB_DELEGATION)
+		delegation_on_result(&core->delegation, ctx, result);
+	else if (result->type == JOB_POOL_DNSSEC)
+		dnssec_monitor_on_result(&core->dnssec, ctx, &core->members, &core->delegation, result);
+	else if (result->type == JOB_DOMAIN_AUDIT)
+		domain_auditor_on_result(&core->auditor, ctx, result);
+	else if (result->type == JOB_DANE_LOOKUP)
+		dane_monitor_on_result(&core->dane, ctx, result);
+	else
+		public_address_on_result(&core->public_address, ctx, result);
+}
+
 void core_job_done(struct core *core, struct timestamp now, const struct job_result *result)
 {
 	struct context *ctx = &core->ctx;
@@ -240,7 +258,12 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 	ctx->now = now;
 	switch (result->type) {
 	case JOB_MX_LOOKUP:
-		mx_monitor_on_result(&core->mx_monitor, ctx, result);
+	case JOB_DELEGATION:
+	case JOB_POOL_DNSSEC:
+	case JOB_DOMAIN_AUDIT:
+	case JOB_DANE_LOOKUP:
+	case JOB_HOST_LOOKUP:
+		dispatch_dns_result(core, result);
 		break;
 	case JOB_RELAY_PROBE:
 		reachability_on_result(&core->reachability, ctx, &core->members, &core->peers, result);
@@ -265,21 +288,6 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 		break;
 	case JOB_AUDIT:
 		defect_monitor_on_result(&core->defects, ctx, result);
-		break;
-	case JOB_DELEGATION:
-		delegation_on_result(&core->delegation, ctx, result);
-		break;
-	case JOB_POOL_DNSSEC:
-		dnssec_monitor_on_result(&core->dnssec, ctx, &core->members, &core->delegation, result);
-		break;
-	case JOB_DOMAIN_AUDIT:
-		domain_auditor_on_result(&core->auditor, ctx, result);
-		break;
-	case JOB_DANE_LOOKUP:
-		dane_monitor_on_result(&core->dane, ctx, result);
-		break;
-	case JOB_HOST_LOOKUP:
-		public_address_on_result(&core->public_address, ctx, result);
 		break;
 	case JOB_RECIPIENTS:
 		local_recipients_on_result(&core->local_recipients, ctx, result);

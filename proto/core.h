@@ -23,7 +23,7 @@ struct event;
 struct host_status;
 struct network_view;
 
-/* `secret` is libsodium's Ed25519 secret key of 64 bytes. It must outlive the core. Never returns NULL. */
+/* Returns a new core, never NULL. `secret`, libsodium's Ed25519 secret key of 64 bytes, must outlive it. */
 struct core *core_create(const uint8_t *secret, const uint8_t seed[32]);
 
 /* Frees the core and the effects that were not taken. NULL is allowed. */

@@ -43,12 +43,12 @@ struct core {
 	struct route_maps route_maps;             /* their copy in the MTA */
 	struct queue_flush queue_flush;           /* retries when a home is back */
 	struct recipient_maps recipient_maps;     /* friends' recipient lists */
-	struct local_recipients local_recipients; /* our own, for our relays */
+	struct local_recipients local_recipients; /* our recipient lists, for our relays */
 	struct feeds report_feeds;                /* what we report as a relay */
 	struct defect_monitor defects;            /* what is wrong with our MTA as a relay */
 	struct absence_notices absences;          /* mail to friends whose homes are away */
 	struct queue_listings listings;           /* friends' questions about their queued mail */
-	struct queue_queries queries;             /* our operator's */
+	struct queue_queries queries;             /* our operator's questions about queued mail */
 	struct relay_status relay_status;         /* what friends report to us */
 	struct outbound_policy outbound_policy;   /* friends' own mail through us */
 	struct relay_roster roster;               /* the relays that our ingress admits */
@@ -59,8 +59,8 @@ struct core {
 	struct dane_monitor dane;                 /* TLSA records of our domains' MX hosts */
 	struct reachability reachability;         /* probes of relays from the Internet */
 	struct canary_monitor canaries;           /* real messages through our relays */
-	struct canary_sender canary_sender;       /* those that we send */
-	struct canary_feedback canary_feedback;   /* what friends say of those through us */
+	struct canary_sender canary_sender;       /* the canaries that we send */
+	struct canary_feedback canary_feedback;   /* friends' reports of canaries through us */
 	struct zone_publisher zone;               /* what this publisher's name server copies */
 	struct path_checks path_checks;           /* diagnoses of our own domains */
 	struct check_round check_round;           /* progress of `meshctl check` */

@@ -159,8 +159,7 @@ unsigned core_view_members(const struct core *core, const char *word, struct mem
 	return count;
 }
 
-/* Maps the characters of a member name that a reader could confuse to one of them: "Ana", "ana"; "luz",
- * "1uz". */
+/* Maps look-alike characters to one, so that "Ana" equals "ana", and "1uz" equals "luz". */
 static char fold_character(char character)
 {
 	if (character >= 'A' && character <= 'Z')

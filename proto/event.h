@@ -67,10 +67,10 @@ enum event_code {
 	EVENT_ZONE_WRITTEN,
 	EVENT_ZONE_FAILED,
 	EVENT_RECORD_SKIPPED, /* `reason` is the owner of a record that the zone `domain` cannot hold */
-	EVENT_DS_ADDED,       /* to the parent zone of `domain`; `reason` is the record, as in the next two */
-	EVENT_DS_REMOVED,
-	EVENT_DNSKEY_ADDED,  /* the key that a DS names is found */
-	EVENT_PROBE_CHANGED, /* `cause` is the new status of the probes of `member` at `address` */
+	EVENT_DS_ADDED,       /* to the parent zone of `domain`; `reason` is the record */
+	EVENT_DS_REMOVED,     /* likewise */
+	EVENT_DNSKEY_ADDED,   /* the key that a DS names is found */
+	EVENT_PROBE_CHANGED,  /* `cause` is the new status of the probes of `member` at `address` */
 	EVENT_INTERCEPTION_CHANGED,
 
 	/* Canaries (SPEC 11.5); `member` is our relay, `cause` an outcome and `reason` the reply */
@@ -86,8 +86,8 @@ enum event_code {
 	EVENT_HEALTH_FAILED,
 	EVENT_WARNING_RAISED,
 	EVENT_WARNING_CLEARED,
-	EVENT_ALERT_RAISED, /* `reason` is its subject, as in the next */
-	EVENT_ALERT_CLEARED,
+	EVENT_ALERT_RAISED,  /* `reason` is its subject */
+	EVENT_ALERT_CLEARED, /* likewise */
 	EVENT_ALERT_FAILED,
 	EVENT_ALERT_ADDRESS_CHANGED, /* `member` has given or withdrawn one */
 	EVENT_ABSENCE_NOTICE,        /* we have mailed the address that `member` gave */
@@ -151,7 +151,7 @@ struct event_record {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	struct address address;
 	const char *job, *cause;
-	char reason[REASON_SIZE]; /* printable ASCII, as is the next */
-	char software[REASON_SIZE];
+	char reason[REASON_SIZE];   /* printable ASCII */
+	char software[REASON_SIZE]; /* printable ASCII */
 	uint64_t count;
 };

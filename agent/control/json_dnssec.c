@@ -92,22 +92,6 @@ json_t *json_dnssec(const struct core *core)
 	return json_pack("{s:o, s:b}", "pools", pools, "is_pending", core_view_dnssec_is_pending(core));
 }
 
-/* Returns the days that the oldest good copy has left, or INT64_MAX if there is none. */
-static int64_t least_days_left(const struct guard_view *view)
-{
-	int64_t days = INT64_MAX;
-
-	for (unsigned i = 0; i < view->pool->copy_count; i++) {
-		const struct zone_copy *copy = &view->pool->copies[i];
-
-		if (ds_guard_verdict(view, &copy->address) == COPY_GOOD &&
-		        copy_days_left(view->ctx, copy) < days &&
-		        pool_is_delegated_to(view->pool, view->delegation, &copy->address))
-			days = copy_days_left(view->ctx, copy);
-	}
-	return days;
-}
-
 json_t *json_signed_pools(const struct core *core)
 {
 	unsigned count = core_view_node(core).settings->pool_count;
@@ -115,7 +99,7 @@ json_t *json_signed_pools(const struct core *core)
 
 	for (unsigned i = 0; i < count; i++) {
 		struct guard_view view = core_view_dnssec(core, i);
-		int64_t days = least_days_left(&view);
+		int64_t days = ds_guard_days_left(&view);
 
 		if (pool_has_ds(view.pool) && days != INT64_MAX)
 			append(list, json_pack("{s:s, s:I}", "pool", view.pool->pool, "days_left",

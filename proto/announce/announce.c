@@ -141,7 +141,7 @@ static void draft_fini(struct draft *draft)
 	buffer_fini(&draft->domains);
 }
 
-/* Returns true if `card` says what our installed card says. Ed25519 is deterministic, so the bytes tell. */
+/* Compares `card` with our installed one, but for the seq. Ed25519 is deterministic, so bytes suffice. */
 static bool equals_installed_card(const struct context *ctx, const struct member *self, struct card card)
 {
 	uint8_t *document = NULL;
@@ -232,7 +232,7 @@ static int64_t next_beacon_ms(const struct announce *announce, const struct cont
 	struct beacon beacon = draft_beacon(ctx, inputs);
 	int64_t interval_ms = BEACON_INTERVAL_MS;
 
-	/* After a restart, the MTA that the last card named must not be called down before it is probed. */
+	/* After a restart, wait for the first probe: the beacon would report a working MTA as down. */
 	if (announce->beacon_seq == 0)
 		return inputs->mta->banner[0] != '\0' && !inputs->mta->is_known
 		               ? ctx->started_ms + MTA_PROBE_WAIT_MS

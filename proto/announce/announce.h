@@ -21,7 +21,7 @@ struct announce {
 	int64_t card_check_ms;      /* when the card is compared again without any change of input */
 	int64_t beacon_ms;          /* when our last beacon was signed */
 	uint64_t beacon_seq;        /* its seq */
-	unsigned conflicts;         /* beacons in a row that had our key, and that we had not signed */
+	unsigned conflicts;         /* consecutive beacons with our key that we had not signed */
 	int64_t conflict_ms;        /* the latest of them */
 	int64_t reached_ms;         /* when our own MTA was last known to be reached from the Internet */
 	int64_t offers_ms;          /* since when our card says that we relay */

@@ -3,8 +3,8 @@
  * Canary feedback: what friends tell this relay about the canaries that go through it (SPEC 11.9). A sender
  * reports what our MTA replied; a member that we serve reports whether its canaries arrive.
  *
- * All of it is one friend's claim. It decides nothing, whoever shows it must name the friend, and it ends
- * when it is no longer repeated.
+ * Feedback is one friend's claim. So it decides nothing, is shown with that friend's name, and expires unless
+ * the friend repeats it.
  *
  * Log events: EVENT_CANARY_NOT_ACCEPTED.
  * No I/O, clock or global state. Aborts when out of memory.

@@ -12,7 +12,7 @@ enum {
 	/* Of N relays with equal chances, one misses 15 N messages in a row once in three million times. */
 	MISSED_PER_RELAY_MAX = 15,
 	REFRESH_GAP_MS = 2000, /* between two canaries, however often fresh evidence is asked for */
-	/* Nobody waits for greylisting to end. After this long, 4xx or "not sent" is the answer. */
+	/* `meshctl check` must not wait for greylisting. After this long, 4xx or "not sent" is conclusive. */
 	STALLED_ANSWER_MS = 10 * 1000,
 };
 
@@ -366,7 +366,10 @@ static void update_published(
 	}
 }
 
-/* Counts how much real mail has passed each relay by. The ingress' totals also fall, as days expire. */
+/*
+ * Updates `missed`: the real mail that other relays have brought since each relay's last message. The
+ * ingress' totals also fall, as days expire.
+ */
 static void count_real_mail(struct canary_monitor *monitor, const struct canary_inputs *inputs)
 {
 	uint64_t brought[CARD_SELECTED_MAX], total = 0;

@@ -35,7 +35,7 @@ struct canary_attempt {
 	int64_t ends_ms;     /* it has failed if it has not arrived by then */
 	int64_t poll_ms;     /* when the ingress' status is read next */
 	uint8_t token[CANARY_TOKEN_SIZE];
-	struct canary_failure failure; /* what it will have been if it does not arrive */
+	struct canary_failure failure; /* is recorded if it does not arrive */
 };
 
 /* A friend's relay that our card selects, and that serves us. */
@@ -45,7 +45,7 @@ struct tested_relay {
 	bool is_listed;      /* our card is to publish it */
 	bool is_verdict_due; /* the relay is to be told */
 	int64_t wanted_ms;   /* monotonic: when fresh evidence was last asked for */
-	int64_t evidence_ms; /* monotonic: when the last canary was asked for that gave an answer */
+	int64_t evidence_ms; /* monotonic: the request of the last conclusive canary */
 
 	bool is_counted;   /* `messages` is set */
 	uint64_t messages; /* of real mail, as the ingress has last counted */
@@ -62,7 +62,7 @@ struct tested_relay {
 	unsigned round;                /* among our domains; it advances with each arrival */
 };
 
-/* Returns true while the evidence that was asked for is missing, as it is of a new relay. */
+/* Returns true from a request for fresh evidence, or the relay's selection, until a canary is conclusive. */
 static inline bool tested_relay_is_awaited(const struct tested_relay *relay)
 {
 	return relay->evidence_ms < relay->wanted_ms;
@@ -107,10 +107,12 @@ uint64_t canary_monitor_missed(const struct canary_monitor *monitor, const uint8
 /* Asks for fresh evidence about the relay with this key; about all relays if it is NULL. */
 void canary_monitor_refresh(struct canary_monitor *monitor, const struct context *ctx, const uint8_t *key);
 
-/* Returns true while canaries are sent, and a relay is awaited. That takes 90 s at most. */
+/*
+ * Returns true while tested_relay_is_awaited() holds for a relay that can be tested. That takes 90 s at most.
+ */
 bool canary_monitor_is_busy(const struct canary_monitor *monitor);
 
-/* Notes what `sender` reports of a canary. Ignored unless it is the one that is on its way, and theirs. */
+/* Notes what `sender` reports of a canary. Ignored unless `sender` was asked for it, and it is pending. */
 void canary_monitor_on_report(struct canary_monitor *monitor, const struct context *ctx,
         const uint8_t sender[KEY_SIZE], const struct canary *canary);
 

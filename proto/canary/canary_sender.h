@@ -43,7 +43,7 @@ struct canary_sender {
 /* Frees the budgets. */
 void canary_sender_fini(struct canary_sender *sender);
 
-/* Starts to send `canary` to `domain`. Returns false if its member may not ask for that, or not now. */
+/* Starts to send `canary` to `domain`. Returns false if its member may not ask for it, or no slot is free. */
 bool canary_sender_start(struct canary_sender *sender, struct context *ctx, const struct members *members,
         const struct canary *canary, const char *domain);
 

@@ -12,7 +12,7 @@
 
 #include "proto/canary/trial.h"
 
-/* In the order in which relays get a place. */
+/* How safe it is to publish a relay, from best to worst. */
 enum standing {
 	STANDING_TRUSTED, /* it has passed and not failed since; or nobody can test it; or it is our own */
 	STANDING_NEW,     /* its first canary has not arrived yet */

@@ -76,7 +76,7 @@ void trial_fail(struct trial *trial, const struct context *ctx, const struct can
 	trial->retries++;
 	trial->backoff_ms = backoff_next(trial->backoff_ms, RETRY_FIRST_MS,
 	        trial->is_broken || trial->is_untestable ? CANARY_INTERVAL_MS : RETRY_UNDECIDED_MAX_MS);
-	/* From the request, so that senders who let us wait do not slow the series down. */
+	/* Counted from the request, so that slow senders do not stretch the series. */
 	trial->due_ms = asked_ms + trial->backoff_ms;
 }
 

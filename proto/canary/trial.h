@@ -47,9 +47,9 @@ struct trial {
 	bool has_passed;    /* a canary has arrived, or our last card before the start published the relay */
 	int64_t arrived_ms; /* the latest arrival */
 	struct failure_series series;
-	bool is_broken;     /* the series has lasted */
+	bool is_broken;     /* the series has lasted for the time above */
 	int64_t unsent_ms;  /* since then no sender was able to send */
-	bool is_untestable; /* that has lasted */
+	bool is_untestable; /* no sender was able to send for 30 s; for 1 h after a failure */
 
 	unsigned retries; /* canaries that have ended since the last arrival, sent or not */
 	int64_t due_ms, backoff_ms;
@@ -62,10 +62,12 @@ void trial_pass(struct trial *trial, struct context *ctx);
 void trial_fail(struct trial *trial, const struct context *ctx, const struct canary_failure *failure,
         int64_t asked_ms);
 
-/* Ends a series that has not lasted yet. For times in which no canary can arrive, by our own fault. */
+/* Forgets an undecided series. Call it while a fault of ours keeps all canaries from arriving. */
 void trial_suspend(struct trial *trial);
 
-/* Returns true if a canary has arrived lately, and more than a stray one has not failed since. */
+/*
+ * Returns true if a canary has arrived within CANARY_VALID_MS, and no series of failures casts doubt on it.
+ */
 bool trial_is_proven(const struct trial *trial, int64_t now_ms);
 
 /* Returns true if the relay is broken, by enough senders to take it out of DNS (SPEC 11.8). */

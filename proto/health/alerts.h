@@ -36,8 +36,8 @@ struct alert {
 	bool is_raised;                      /* the operator was told that it fails */
 
 	/* Not persisted */
-	bool is_failing;    /* in the latest run */
-	int64_t failing_ms; /* monotonic: the latest run in which it was; 0: none since the start */
+	bool is_failing;    /* in the latest alerts_run() */
+	int64_t failing_ms; /* monotonic: when it last failed; 0: none since the start */
 	bool is_in_flight;  /* the pending job covers it */
 };
 

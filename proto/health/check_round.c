@@ -2,8 +2,7 @@
 #include "proto/health/check_round.h"
 
 enum {
-	/* A relay does not acknowledge REFRESH; it only reports what has changed. We wait so long for that:
-	 */
+	/* A relay does not acknowledge REFRESH; it only reports what has changed. The waits for a report: */
 	REPORT_WAIT_MS = 600,      /* always */
 	BAD_REPORT_WAIT_MS = 12000 /* if its next report or retry may end a diagnosis */
 };

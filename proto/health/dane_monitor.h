@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * DANE monitor: polls, for each own domain, whether it is signed and which of its MX hosts have TLSA records.
- * One MX host without them is enough for an attacker on the path, who can make the others seem to be down.
+ * One MX host without TLSA defeats DANE: an attacker on the path can make the other hosts seem down.
  *
  * It polls every DANE_POLL_INTERVAL_MS, and a minute after the owner of an MX has changed. A failed lookup
  * changes nothing.

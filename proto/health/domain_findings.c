@@ -200,7 +200,10 @@ static enum finding_code code_of_host(const struct audited_host *host, uint16_t 
 		return FINDING_MX_HOST_REFUSES;
 	if (host->status == MX_HOST_UNREACHABLE)
 		return FINDING_MX_HOST_UNREACHABLE;
-	/* What a host does with the mail that it takes, we cannot see. A backup gets little of it. */
+	/*
+	 * We cannot see what the host does with the mail that it accepts. A backup MX gets too little to
+	 * warn.
+	 */
 	return host->preference <= our_preference ? FINDING_MX_HOST_FOREIGN : FINDING_NONE;
 }
 

@@ -38,21 +38,24 @@ enum severity {
 	SEVERITY_ACTION, /* has a remedy, which the operator should apply */
 };
 
-/* The comments name the fields of struct finding that a code sets. Each diagnosis also sets `domain`. */
+/*
+ * The comments name the fields of struct finding that a code sets. Each diagnosis also sets `domain`. In
+ * "member refuses our key", "member" is such a field.
+ */
 enum finding_code {
 	FINDING_NONE,
 
 	/* Diagnoses of STAGE_MTA */
-	FINDING_MTA_PENDING,         /* the first probe has not ended */
-	FINDING_MTA_DOWN,            /* reason */
-	FINDING_MTA_DEFERS,          /* it answers the probe with 4xx; reason */
-	FINDING_MTA_DEFERS_MESSAGES, /* count, reason: as in the next three */
-	FINDING_MTA_DEFERRED_LAST,   /* the same, but it may be greylisting */
-	FINDING_MTA_REFUSES_MESSAGES,
-	FINDING_MTA_QUEUE_STUCK,   /* in the server's own queue */
-	FINDING_MTA_QUEUE_HELD,    /* count */
-	FINDING_MTA_QUEUE_UNKNOWN, /* reason */
-	FINDING_DISK_FULL,         /* that of the ingress */
+	FINDING_MTA_PENDING,          /* the first probe has not ended */
+	FINDING_MTA_DOWN,             /* reason */
+	FINDING_MTA_DEFERS,           /* it answers the probe with 4xx; reason */
+	FINDING_MTA_DEFERS_MESSAGES,  /* count, reason */
+	FINDING_MTA_DEFERRED_LAST,    /* count, reason; it may be greylisting */
+	FINDING_MTA_REFUSES_MESSAGES, /* count, reason */
+	FINDING_MTA_QUEUE_STUCK,      /* in the server's own queue; count, reason */
+	FINDING_MTA_QUEUE_HELD,       /* count */
+	FINDING_MTA_QUEUE_UNKNOWN,    /* reason */
+	FINDING_DISK_FULL,            /* that of the ingress */
 	FINDING_MTA_DOMAIN_MISSING,
 	FINDING_MTA_NO_POSTMASTER, /* host is the domain that was asked for; reason */
 	FINDING_MX_KEY_NOT_SHOWN,  /* our MTA relays, but not with the key of mx.pem */
@@ -83,28 +86,29 @@ enum finding_code {
 	FINDING_POOL_NOT_DELEGATED,
 	FINDING_POOL_PUBLISHER_DOWN,  /* no name server answers; member runs one; reason */
 	FINDING_POOL_NO_ANSWER,       /* the same, but no publisher is known; reason */
+	FINDING_POOL_BOGUS,           /* no name server of pool that answers has a copy that validates */
 	FINDING_POOL_NAME_MISSING,    /* host has no address for our name */
 	FINDING_POOL_FOREIGN_ADDRESS, /* host gives address for our name (address_audit.h) */
 
 	/* Diagnoses of STAGE_MX */
 	FINDING_MX_PENDING,
 	FINDING_MX_ABSENT,
-	FINDING_MX_ELSEWHERE,          /* preference, host: as in all that follow */
+	FINDING_MX_ELSEWHERE,          /* preference, host: also in the other codes of this stage */
 	FINDING_MX_MISSING_DOT,        /* the only MX is KEY16.POOL.DOMAIN */
 	FINDING_MX_BACKUP_MISSING_DOT, /* the same, beside another MX */
 	FINDING_MX_UNKNOWN_MEMBER,
-	FINDING_MX_OLD_SERVER,      /* member has our name but another key */
-	FINDING_MX_OTHER_MEMBER,    /* member */
-	FINDING_MX_FORMER_RELAY,    /* host is in the pool, and is no friend's or was withdrawn */
-	FINDING_MX_WOULD_LOSE_DANE, /* without preference and host, as the next two (mx_guard.h) */
-	FINDING_MX_STS_POLICY,      /* the MX does not name us yet, and an MTA-STS policy may forbid that */
-	FINDING_MX_STS_UNCOVERED,   /* it names only us, which no such policy can permit */
-	FINDING_MX_HOST_REFUSES,    /* another MX beside ours; reason: as in the next two */
-	FINDING_MX_HOST_FOREIGN,    /* it takes mail that would else come to us */
-	FINDING_MX_HOST_UNREACHABLE,
+	FINDING_MX_OLD_SERVER,       /* member has our name but another key */
+	FINDING_MX_OTHER_MEMBER,     /* member */
+	FINDING_MX_FORMER_RELAY,     /* host is in the pool, and is no friend's or was withdrawn */
+	FINDING_MX_WOULD_LOSE_DANE,  /* this and the MX_STS codes set neither (mx_guard.h) */
+	FINDING_MX_STS_POLICY,       /* the MX does not name us yet, and an MTA-STS policy may forbid that */
+	FINDING_MX_STS_UNCOVERED,    /* it names only us, which no such policy can permit */
+	FINDING_MX_HOST_REFUSES,     /* another MX beside ours; reason */
+	FINDING_MX_HOST_FOREIGN,     /* it accepts mail that would otherwise come to us; reason */
+	FINDING_MX_HOST_UNREACHABLE, /* reason */
 
 	/* Diagnoses of STAGE_REACHABILITY */
-	FINDING_CANARY_PENDING, /* member, if any is in DNS; after a failure also as the next */
+	FINDING_CANARY_PENDING, /* member, if any is in DNS; after a failure as FINDING_RELAY_FAILS */
 	FINDING_RELAY_FAILS,    /* member is in DNS; detail is an outcome; witness got the reply `reason` */
 	FINDING_CANARY_UNSENT,  /* member */
 	FINDING_RELAY_UNREACHABLE,   /* member, reason */
@@ -143,26 +147,25 @@ enum finding_code {
 	FINDING_CLIENT_HIDDEN_REMOTE,   /* it is on another machine, and sees ours */
 
 	/* Warnings about the DNS of own domains */
-	FINDING_POOL_BOGUS,           /* no name server of pool that answers has a copy that validates */
 	FINDING_DNS_SELF_HOSTED_ONLY, /* domain: mail arrives, but only while we are up */
 
 	/* Warnings about the pool's name servers */
 	FINDING_ZONE_TRANSFER_PENDING, /* pool */
 	FINDING_OWN_NS_NOT_DELEGATED,  /* pool */
 	FINDING_SINGLE_NAME_SERVER,    /* pool; member could run another */
-	FINDING_OWN_NS_DOWN,           /* pool, host, member, reason: as in the next four */
+	FINDING_OWN_NS_DOWN,           /* pool, host, member, reason: also in FINDING_NS_* */
 	FINDING_NS_DOWN,
 	FINDING_NS_ABANDONED, /* its publisher has left */
 	FINDING_NS_STALE,
-	FINDING_PUBLISHER_SILENT,
+	FINDING_PUBLISHER_SILENT,          /* pool, host, member */
 	FINDING_SINGLE_PATH_TO_PUBLISHERS, /* member */
 
 	/* Warnings about DNSSEC and DANE. All but the last set pool */
 	FINDING_DNSSEC_READY,
 	FINDING_DS_NOT_VALIDATED,     /* reason */
-	FINDING_PUBLISHER_WITHOUT_DS, /* host, member: as in the next two */
-	FINDING_NS_BOGUS,             /* detail is the verdict on its copy */
-	FINDING_SIGNATURES_EXPIRING,  /* count is the days that are left */
+	FINDING_PUBLISHER_WITHOUT_DS, /* host, member */
+	FINDING_NS_BOGUS,             /* host, member; detail is the verdict on its copy */
+	FINDING_SIGNATURES_EXPIRING,  /* host, member; count is the days that are left */
 	FINDING_DS_WITHOUT_KEY,
 	FINDING_DS_UNUSED,       /* member has the key */
 	FINDING_MX_WITHOUT_TLSA, /* domain, host */

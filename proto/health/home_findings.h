@@ -14,7 +14,7 @@
 
 enum {
 	DEFERRALS_BROKEN_S = 15 * 60, /* greylisting ends sooner */
-	REFUSALS_SUSPECT = 4,         /* in a row */
+	REFUSALS_SUSPECT = 4,         /* consecutive refusals from which the server is in doubt */
 	QUEUE_STALLED_S = 10 * 60,    /* a message that has not even been tried for so long is stuck */
 };
 

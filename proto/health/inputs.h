@@ -62,7 +62,7 @@ struct health_inputs {
 unsigned health_selected_relays(
         const struct health_inputs *inputs, const struct member *relays[CARD_SELECTED_MAX]);
 
-/* Tests whether `relay`, one of those, is this server or announces that it serves us. */
+/* Tests whether a selected `relay` is this server or announces that it serves us. */
 bool health_is_served_by(const struct health_inputs *inputs, const struct member *relay);
 
 /* Returns the number of established sessions. */
@@ -93,7 +93,7 @@ uint64_t health_reported_count(
 bool health_reports_no_delivery(const struct context *ctx, const struct health_inputs *inputs,
         const struct member *relay, char reason[REASON_SIZE]);
 
-/* Returns the detail "replied" if `relay` reports a reply of our ingress, which it thus reaches; else NULL.
+/* Returns "replied", for finding.detail, if `relay` reports a reply of our ingress; else NULL.
  */
 const char *health_delivery_detail(const struct health_inputs *inputs, const struct member *relay);
 

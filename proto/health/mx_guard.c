@@ -48,7 +48,9 @@ static bool is_trusted_host(const struct context *ctx, const char *host)
 	return is_host_of(host, ctx->key);
 }
 
-/* Tests whether `host` is a relay that we withdrew because it refuses or keeps mail. Senders skip a dead one.
+/*
+ * Tests whether `host` is a relay that we withdrew because it bounces or loses mail. A relay that is only
+ * down does no harm: senders try the next MX.
  */
 static bool is_harmful_host(const char *host, const struct relay_health *relays, unsigned count)
 {

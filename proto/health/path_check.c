@@ -297,7 +297,10 @@ static bool overrules_probe(const struct path *path, const struct relay_health *
 		return true;
 	if (!relay->is_untestable || relay->evidence.at_ms != 0 || !relay->relay->beacon.mail_up)
 		return false;
-	/* Nobody has ever got out. But if it is the only relay, its own port is as likely to be shut. */
+	/*
+	 * No sender has ever reached port 25 of this relay, so their providers may block it. But if it is our
+	 * only relay, its own firewall is as likely.
+	 */
 	return path->serving_count > 1 || !mx_names_us(path);
 }
 
@@ -348,7 +351,7 @@ static struct finding diagnose_entrances(const struct path *path)
 	return diagnosis;
 }
 
-/* Canaries fail for many causes. Where one of these is known, it is the diagnosis, unless mail bounces. */
+/* Prefers a known cause (unreachable, not accepting, home down) to "canaries fail", unless mail bounces. */
 static struct finding diagnose_reachability(const struct path *path)
 {
 	struct finding canaries = relay_health_diagnose(path->serving, path->serving_count);
@@ -417,13 +420,13 @@ static const struct {
         [STAGE_HOME] = {diagnose_home, relays_heard_ms},
 };
 
-/* Tests whether a diagnosis tells the operator to add our name to the MX, or lets the doctor do so. */
+/* Tests whether a diagnosis tells the operator to add our name to the MX, or lets `meshctl doctor` do so. */
 static bool invites_mx(enum finding_code code)
 {
 	return code == FINDING_MX_ABSENT || code == FINDING_MX_ELSEWHERE || code == FINDING_MX_STS_POLICY;
 }
 
-/* Returns how much a diagnosis speaks against setting the MX now. A test that cannot be made does not. */
+/* Rates a diagnosis as an obstacle to setting the MX: 2 if broken, 1 if pending, 0 if untestable or fine. */
 static unsigned obstacle_weight(enum finding_code code)
 {
 	if (code == FINDING_NONE || invites_mx(code) || finding_type(code)->severity == SEVERITY_ADVICE)

@@ -158,7 +158,7 @@ static bool hears_publisher(const struct survey *survey)
 	return false;
 }
 
-/* Returns true if it has warned. Without a session, nobody could have told us the address. */
+/* Warns, and returns true, if a dynamic address is unknown although a name or a friend should give it. */
 static bool check_dynamic_address(struct survey *survey)
 {
 	const struct public_address *own = survey->inputs->public_address;
@@ -486,8 +486,8 @@ int64_t warnings_deadline(const struct warnings *warnings)
 /* --- The summary --- */
 
 /*
- * Returns a diagnosis of the domains that are in `state`, or NULL. Prefers the latest stage: that domain's
- * mail depends on the mesh already.
+ * Returns a diagnosis of the domains that are in `state`, or NULL. Prefers the latest stage: such a domain is
+ * further in its setup, so its mail may depend on us already.
  */
 static const struct finding *worst_diagnosis(const struct path_checks *checks, enum evidence_state state)
 {

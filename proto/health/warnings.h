@@ -3,9 +3,9 @@
  * Warnings: everything that the operator should know besides the diagnoses of own domains, and the
  * summary of both, which becomes the headline of `meshctl status`.
  *
- * What other members can put here is limited (SPEC 12.5). Each warning that rests on a peer's word names that
- * peer, and ends when the peer stops repeating it. Warnings that non-friends can cause are few, come last,
- * and never change the summary.
+ * What other members can put here is limited (SPEC 12.5). Each warning that rests on a peer's report names
+ * that peer, and ends when the peer stops repeating it. Warnings that non-friends can cause are few, come
+ * last, and never change the summary.
  *
  * Log events: EVENT_WARNING_RAISED, EVENT_WARNING_CLEARED.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -25,7 +25,7 @@ enum health_state {
 	HEALTH_UNCONFIGURED,    /* no own domain, no route, not a publisher */
 	HEALTH_PUBLISHING,      /* only a publisher */
 	HEALTH_RELAYING,        /* a relay without own domains */
-	HEALTH_NEEDS_ATTENTION, /* one of the last two, with a warning of SEVERITY_ACTION */
+	HEALTH_NEEDS_ATTENTION, /* publishing or relaying, with a warning of SEVERITY_ACTION */
 	HEALTH_MAIL_ARRIVES,    /* all own domains are proven */
 	HEALTH_UNTESTED,        /* none is broken, but one is not proven; see `cause` */
 	HEALTH_FAILING,         /* see `cause` */
@@ -34,8 +34,8 @@ enum health_state {
 
 struct health_summary {
 	enum health_state state;
-	const struct finding
-	        *cause; /* in the last two states, else NULL; valid until the next run of a check */
+	/* For HEALTH_UNTESTED and HEALTH_FAILING, else NULL. Valid until the next run of a check. */
+	const struct finding *cause;
 };
 
 /* Frees the memory that `warnings` owns. */

@@ -41,7 +41,10 @@ static size_t find_path_end(struct bytes text)
 	return 0;
 }
 
-/* Marks what cannot be copied with a backslash, which no safe address has. A cut spares the domain. */
+/*
+ * Copies an address. Each control character becomes a backslash, which no safe address has. An address that
+ * is too long loses its start, marked in the same way, so that its domain stays.
+ */
 static void copy_mailbox(struct bytes text, char mailbox[MAILBOX_SIZE])
 {
 	size_t cut = text.length < MAILBOX_SIZE ? 0 : text.length - (MAILBOX_SIZE - 1);

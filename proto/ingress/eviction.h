@@ -23,7 +23,7 @@ struct quarantine_item {
 	uint64_t bytes;              /* charged for the content; 0: it was evicted */
 };
 
-/* All zeroes is an empty one. */
+/* The messages in the quarantine, and each network's use of it. All zeroes is an empty index. */
 struct quarantine_index {
 	struct quarantine_item *items; /* sorted by id */
 	unsigned count;

@@ -15,7 +15,10 @@ static bool is_unverified(const struct exchange *exchange)
 	return exchange->plan.needs_tls && !exchange->is_tls_ready;
 }
 
-/* Exim has no enhanced codes. The texts are those of Debian's and of the original default configuration. */
+/*
+ * Exim has no enhanced codes, so this is an exception to the rule that no decision reads a server's text. The
+ * texts are those of Debian's and of the original default configuration.
+ */
 static bool names_unknown_user(const struct smtp_reply *reply)
 {
 	if (reply->has_enhanced_code)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Ingress monitor: reads what our own ingress reports (status.h), and decides whether to believe it.
+ * Ingress monitor: reads what our own ingress reports (ingress_status.h), and decides whether to believe it.
  *
  * A killed ingress leaves its last report behind. So it counts as running only while the report is fresh
  * and something listens at its port. The counters of an old report stay valid.

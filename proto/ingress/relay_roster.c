@@ -74,7 +74,7 @@ static bool update_entry(struct admitted_relay *entry, const struct members *mem
 	       address_compare(&entry->public6, &before.public6) != 0;
 }
 
-/* The ingress ignores an expired entry. That of a friend stays all the same: our clock may be wrong. */
+/* The ingress ignores an expired entry. We keep a friend's all the same: our clock may be wrong. */
 static bool is_obsolete(const struct admitted_relay *entry, const struct settings *settings, int64_t now_s)
 {
 	return entry->until_s != 0 && entry->until_s < now_s && settings_friend(settings, entry->key) == NULL;

@@ -3,7 +3,7 @@
  * Relay roster: the friends whose mail the ingress admits (SPEC 9.1), and the file in which it reads them.
  *
  * A friend is on the roster from when our card selects it, until ROSTER_GRACE_S after it ceases to. Pin and
- * public addresses follow its card. Block is not decided here: the ingress reads `blocked` and `friends`
+ * public addresses follow its card. Blocking is not decided here: the ingress reads `blocked` and `friends`
  * itself, so that they count while meshd is down, and so that undoing a block loses nothing.
  *
  * The file is also the roster's memory. With a damaged state DB we would forget former relays, and the mail

@@ -206,7 +206,10 @@ static bool on_rcpt(struct relay_session *session, const struct settings *settin
 	        !settings_member_name(settings, envelope->domain, key16)) {
 		session->output = reply_not_claimed;
 	} else if (!settings_claims(settings, envelope->domain) && !session->is_canary) {
-		/* A name in the pool has no mailboxes. Relays ask, so only their own users' mail bounces. */
+		/*
+		 * A name in the pool has no mailboxes. Relays verify recipients, so only their users' mail
+		 * bounces.
+		 */
 		session->output = answer_replies[ANSWER_NO_RECIPIENT];
 	} else if (!session->is_probe) {
 		session->state = RELAY_HAS_RECIPIENT;

@@ -78,5 +78,7 @@ struct verdict verdict_after_delivery(struct deferrals *deferrals, int64_t now_m
 /* Returns the answer to the relay. For OUTCOME_QUARANTINED the message must be on disk first. */
 enum answer verdict_answer(struct verdict verdict);
 
-/* Returns the answer to a recipient probe. `accepts_postmaster` is read as above. */
+/*
+ * Returns the answer to a recipient probe. `accepts_postmaster` is read only if verdict_needs_postmaster().
+ */
 enum answer verdict_of_probe(const struct exchange_result *result, bool accepts_postmaster);

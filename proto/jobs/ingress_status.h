@@ -11,10 +11,9 @@
 #include "proto/wire/canary.h"
 
 enum {
-	INGRESS_STATUS_INTERVAL_S =
-	        60, /* a report that is much older comes from an ingress that has stopped */
+	INGRESS_STATUS_INTERVAL_S = 60, /* between reports; a much older one shows that the ingress died */
 	RELAY_COUNT_DAYS = 30,
-	CANARY_ARRIVALS_PER_RELAY = 16, /* anybody can send one; so no relay crowds out those of another */
+	CANARY_ARRIVALS_PER_RELAY = 16, /* so a flood through one relay evicts no other relay's */
 	CANARY_ARRIVALS_MAX = 256,
 };
 

@@ -2,7 +2,7 @@
  *
  * The member table: one entry for each key that we know of, with its latest card and beacon (SPEC 7).
  *
- * This file owns the entries and the questions that can be asked of them. trust_graph.c decides which entries
+ * This file owns the entries and the queries on them. trust_graph.c decides which entries
  * exist and which of them are members; documents.c fills in cards and beacons.
  *
  * Not every entry is a member. A candidate is a key that a member lists as a friend, and whose own card has

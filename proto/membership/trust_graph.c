@@ -152,7 +152,7 @@ static void assign_spare_seats(struct walk *walk)
 /* Divides the share of `introducer` between itself and its friends that no better path has reached. */
 static void introduce_friends(struct walk *walk, struct member *introducer)
 {
-	/* Others may have blocked it too, and no longer name it. Its last card counts alone. */
+	/* The friends of a blocked key may have dropped it too, so its last card needs no confirmation. */
 	bool needs_confirmation = !is_blocked(walk, introducer->key);
 	struct member *friends[CARD_FRIENDS_MAX];
 	unsigned count = 0;

@@ -10,8 +10,9 @@
  * member invents divide that member's own share, and nobody can lower the share of an honest path. Rate
  * limits, probes and the places in bounded record sets follow the shares.
  *
- * Admission. A share of 1 / SHARED_PLACES admits a member; that many can have one. A member with less needs
- * one of the seats of its sponsor, and keeps it for as long as it stays connected.
+ * Admission. A share of at least 1 / SHARED_PLACES admits a member, so at most SHARED_PLACES enter in this
+ * way. A member with less needs a seat: one of the table entries that are reserved for its sponsor, our
+ * friend at the start of its path. It keeps the seat for as long as it stays connected.
  *
  * Rejected: one quota for each of our friends and all that it introduces. One hostile member anywhere behind
  * a friend used it up for all the others.
@@ -41,7 +42,7 @@ void trust_graph_run(struct members *members, struct context *ctx);
 int64_t trust_graph_deadline(const struct members *members);
 
 /*
- * Returns the one friend through whom alone our cards and beacons reach `publishers` (keys of KEY_SIZE bytes,
+ * Returns the only friend through whom our cards and beacons reach `publishers` (keys of KEY_SIZE bytes,
  * sorted): without it, no path of mutual friendships leads to any of them. If that friend is itself the only
  * publisher, a second path to it is enough.
  *

@@ -51,8 +51,8 @@ bool mta_has_domain(const struct mta_monitor *mta, const char *domain);
 bool mta_shows_mx_key(const struct mta_monitor *mta, const struct settings *settings);
 
 /*
- * Returns the pins for our card: our MX keys, then the MTA's default key. The last is for senders that check
- * DANE but send no SNI.
+ * Returns the pins for our card: our MX keys, then the MTA's default key. The default key is for senders that
+ * check DANE but send no SNI.
  */
 struct mx_pins mta_announced_pins(const struct mta_monitor *mta, const struct settings *settings);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Queue monitor: lists, once a minute, how much mail the local MTA has queued
- * for each relayed domain. A second one does so for our own domains, for the
- * health checks; it logs nothing, because they do.
+ * for each relayed domain. A second monitor does so for our own domains. It logs nothing: the health checks
+ * that read it do.
  *
  * routes.c counts this against the quotas (SPEC 8.12), and asks it before a
  * route is deleted or changes its owner (SPEC 8.7, 8.8).

@@ -18,7 +18,7 @@ void dialer_fini(struct dialer *dialer)
 void dialer_update(struct dialer *dialer, const struct context *ctx, const struct members *members)
 {
 	struct dialer updated = {.members_generation = members->generation};
-	/* Heard at first, or each start of ours would cut off the members behind us until the first dial. */
+	/* A new friend counts as heard. Otherwise our restart would cut off the members behind us. */
 	const struct dial_target fresh = {
 	        .since_ms = ctx->now.mono_ms, .heard_until_ms = ctx->now.mono_ms + HEARD_MS};
 

@@ -14,8 +14,7 @@
 
 /* For how long a friend without a session still counts as heard (SPEC 7.9). */
 enum {
-	HEARD_MS =
-	        50000, /* after its last bytes: 20 s to its keepalive, 20 s of silence, 10 s to reconnect */
+	HEARD_MS = 50000,  /* after its last bytes: 40 s of silence, and 10 s to reconnect */
 	RESTART_MS = 3000, /* after it has said that it stops: enough for a restart */
 };
 

@@ -25,7 +25,7 @@ enum disconnect {
 	DISCONNECT_NOT_A_FRIEND,   /* our `friends` file does not name the peer */
 	DISCONNECT_BLOCKED,        /* we block the peer */
 	DISCONNECT_VERSION, /* no version of the protocol in common; the peer may have found it first */
-	DISCONNECT_OTHER_COMMUNITY, /* no pool in common; the same */
+	DISCONNECT_OTHER_COMMUNITY, /* no pool in common; the peer may have found it first */
 	DISCONNECT_DUPLICATE,       /* another session with the peer stays (SPEC 5.7) */
 	DISCONNECT_EVICTED,         /* too many handshakes at once */
 

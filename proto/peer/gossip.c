@@ -166,7 +166,7 @@ void gossip_on_peer_up(
 {
 	struct gossip_peer *state = state_of(gossip, peer);
 
-	/* It may be that of a session which this one replaces. */
+	/* The state may be left from a session that this one replaces. */
 	free(state->offers);
 	*state = (struct gossip_peer){.offers = NULL};
 	memcpy(state->key, peer->key, KEY_SIZE);
@@ -273,7 +273,7 @@ static enum result on_own_card(
 	return RESULT_OK;
 }
 
-/* Acts on the verdict about a document from `peer`. */
+/* Logs and reports a document from `peer` that was rejected with `result`; may close the session. */
 static void handle_rejection(struct context *ctx, struct peers *peers, struct peer *peer,
         const struct document_update *update, enum result result)
 {

@@ -3,9 +3,10 @@
  * Liveness: finds within a minute which members have gone, without any traffic of its own (SPEC 7.9).
  *
  * Friends exchange keepalives anyway. Each member lists in its beacon the friends that it hears, and signs a
- * new beacon when that list changes. A member is cut off if no chain of such good news leads from us to it.
- * So it takes all of its friends to make a member look dead, and they could drop its beacons just as well.
- * One friend can make a dead member look connected, but not alive: its own beacon still expires.
+ * new beacon when that list changes. A member is cut off if no chain of friends who hear each other leads
+ * from us to it. So it takes all of its friends to make a member look dead, and they could drop its beacons
+ * just as well. One friend can make a dead member look connected, but not alive: its own beacon still
+ * expires.
  *
  * Rejected: beacons every 15 s. With 20 relays every member would receive gigabytes of them in a month.
  *

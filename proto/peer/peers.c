@@ -479,7 +479,9 @@ enum peer_input peers_next(
 		}
 		if (peer->session.state != before && on_authenticated(peers, ctx, peer))
 			input = PEER_INPUT_UP;
-		/* Not earlier: the last handshake message reveals our key, also to a wrong host. */
+		/*
+		 * Only after the key check: our last handshake message would reveal our key to a wrong host.
+		 */
 		flush_output(peer, ctx);
 		if (bytes.length > 0)
 			input = on_message(peers, ctx, peer, bytes, message);

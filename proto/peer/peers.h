@@ -31,11 +31,11 @@ struct peer {
 	uint8_t key[KEY_SIZE]; /* whom we dialled, or who has authenticated; else zeroes */
 	struct endpoint endpoint;
 	bool is_outgoing;
-	bool is_up;        /* both sides have accepted the session */
-	bool is_closed;    /* waits to be freed */
-	int64_t opened_ms; /* monotonic, as are the next two */
-	int64_t received_ms;
-	int64_t sent_ms;
+	bool is_up;                  /* both sides have accepted the session */
+	bool is_closed;              /* waits to be freed */
+	int64_t opened_ms;           /* monotonic */
+	int64_t received_ms;         /* monotonic: its latest bytes */
+	int64_t sent_ms;             /* monotonic: our latest message */
 	uint64_t reads;              /* number of calls of peers_on_bytes() */
 	bool wants_refresh;          /* it has sent REFRESH, which is not carried out yet */
 	int64_t refresh_allowed_ms;  /* monotonic: the earliest time for that */
@@ -111,5 +111,5 @@ void peer_report_error(struct peer *peer, struct context *ctx, const char *subje
 /* Tells all peers that we are shutting down. They close the sessions. */
 void peers_announce_stop(struct peers *peers, struct context *ctx);
 
-/* Closes the connection because `peer` has sent something that `error` describes. Tells and logs it. */
+/* Closes the connection because the input of `peer` has caused `error`. Tells the peer, and logs it. */
 void peers_reject(struct peers *peers, struct context *ctx, struct peer *peer, enum result error);

@@ -19,7 +19,7 @@ void dnssec_monitor_fini(struct dnssec_monitor *monitor)
 	*monitor = (struct dnssec_monitor){.members_generation = 0};
 }
 
-/* --- Questions --- */
+/* --- Queries --- */
 
 /* Returns the index of the slot with this name, or POOLS_MAX. "" finds a free one. */
 static unsigned slot_of(const struct dnssec_monitor *monitor, const char *name)
@@ -182,7 +182,10 @@ static bool lacks_any_key(const struct pool_dnssec *pool)
 	return false;
 }
 
-/* The copies serve a publisher that has no contact with the others, or has lost its state. */
+/*
+ * Searches the cards for missing keys, and then the name servers' copies of the zone. A publisher needs the
+ * copies if it has no contact with the others, or has lost its state.
+ */
 static void search_keys(struct pool_dnssec *pool, struct context *ctx, const struct members *members)
 {
 	if (!lacks_any_key(pool))

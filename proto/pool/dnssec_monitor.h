@@ -28,12 +28,12 @@ struct pool_key {
 	bool is_known; /* we have the key that it names */
 	uint8_t dnskey[DNSKEY_SIZE];
 	bool has_publisher;          /* since the start, this key has signed a `_by` record */
-	uint8_t publisher[KEY_SIZE]; /* that this record named. A card would prove nothing: it can copy a key
+	uint8_t publisher[KEY_SIZE]; /* from that record; not from a card, which can copy any key
 	                              */
 	int64_t seen_ms;             /* since when we know of the DS */
 	int64_t used_ms;             /* when a delegated name server last signed with it; 0: none has */
-	int64_t served_ms;           /* since when each valid copy has it in its DNSKEY set; 0: one has not */
-	int64_t lacking_ms;          /* since when one has not; 0: each has */
+	int64_t served_ms;  /* since when each valid copy has it in its DNSKEY set; 0: one lacks it */
+	int64_t lacking_ms; /* since when a valid copy lacks it; 0: none does */
 };
 
 /* All times are monotonic. */
@@ -47,7 +47,7 @@ struct pool_dnssec {
 	int64_t checked_ms; /* 0: none has ended since the start */
 	enum ds_status status;
 	char reason[REASON_SIZE]; /* if DS_UNKNOWN or DS_NOT_VALIDATED */
-	int64_t failing_ms;       /* since when it is one of these; 0: it is not */
+	int64_t failing_ms;       /* since when `reason` is set; 0: it is not */
 	bool seems_to_have_ds;    /* by an answer that may not be validated */
 	uint32_t ds_ttl_s, ns_ttl_s;
 	struct zone_copy *copies;

@@ -113,7 +113,7 @@ static enum copy_verdict verdict_without_ds(const struct guard_view *view, const
 		return COPY_FOREIGN_KEY;
 	if (pool_has_ds(view->pool))
 		return COPY_NO_DS;
-	/* After the first DS records its publisher has to take in the others' keys. */
+	/* The publisher must be running: after the first DS records it has to add the others' keys. */
 	return is_running(view, publisher) && copy_days_left(view->ctx, copy) >= COPY_DAYS_LEFT_MIN
 	               ? COPY_GOOD
 	               : COPY_STALE;
@@ -137,6 +137,21 @@ enum copy_verdict ds_guard_verdict(const struct guard_view *view, const struct a
 	if (pool_find_key(view->pool, copy->signer) != NULL)
 		return lacks_key_in_use(view, copy) ? COPY_LACKS_KEY : COPY_GOOD;
 	return verdict_without_ds(view, copy);
+}
+
+int64_t ds_guard_days_left(const struct guard_view *view)
+{
+	int64_t days = INT64_MAX;
+
+	for (unsigned i = 0; i < view->pool->copy_count; i++) {
+		const struct zone_copy *copy = &view->pool->copies[i];
+
+		if (ds_guard_verdict(view, &copy->address) == COPY_GOOD &&
+		        copy_days_left(view->ctx, copy) < days &&
+		        pool_is_delegated_to(view->pool, view->delegation, &copy->address))
+			days = copy_days_left(view->ctx, copy);
+	}
+	return days;
 }
 
 bool copy_is_bogus(enum copy_verdict verdict)

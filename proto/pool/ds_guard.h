@@ -15,9 +15,8 @@
 
 #include "proto/pool/dnssec_monitor.h"
 
-enum {
-	COPY_DAYS_LEFT_MIN = 21
-}; /* a publisher that works leaves 29 or more; 22 if its clock is a week behind */
+/* A publisher that works leaves its signatures 29 days or more; 22 if its clock is a week behind. */
+enum { COPY_DAYS_LEFT_MIN = 21 };
 
 /* What a validating resolver makes of one name server's copy. */
 enum copy_verdict {
@@ -51,7 +50,7 @@ enum guard_step {
 	STEP_TURN_ON,           /* add the first DS `records`, in one change */
 	STEP_ADD_DS,            /* add the `records` of further publishers */
 	STEP_WAIT_TO_ADD_NS,    /* for `wait_ms` at least */
-	STEP_ADD_NS,            /* ours; if we do not publish, that of anybody who does */
+	STEP_ADD_NS,            /* our NS record; if we do not publish, any publisher's */
 	STEP_WAIT_TO_REMOVE_DS, /* for `wait_ms` */
 	STEP_REMOVE_DS,         /* delete the `records` */
 	STEP_NONE,
@@ -94,6 +93,9 @@ const struct member *ds_guard_publisher(const struct guard_view *view, const str
 
 /* Returns for how many whole days the signatures of a valid copy still last. */
 int64_t copy_days_left(const struct context *ctx, const struct zone_copy *copy);
+
+/* Returns copy_days_left() of the oldest good copy at a delegated server; INT64_MAX if there is none. */
+int64_t ds_guard_days_left(const struct guard_view *view);
 
 /* Returns true if resolvers reject every answer from a copy with this verdict, once the pool has a DS. */
 bool copy_is_bogus(enum copy_verdict verdict);

@@ -5,8 +5,8 @@
  * failure the interval starts at 15 s. Only successes are told to others, as attestations in the beacon.
  *
  * Scheduling. A probe can take a minute, and a member can invent relays that make it do so. When more probes
- * are due than slots are free, those go first that have the greatest share (trust_graph.h) for each second
- * that they have taken lately.
+ * are due than slots are free, the priority of a relay is its share (trust_graph.h), divided by the duration
+ * of its recent probes.
  *
  * Interception. Some providers redirect port 25 to an MTA of their own. Then every relay looks like a wrong
  * host. This is not decided by a vote of all relays, which anybody can invent: one probe that names the right

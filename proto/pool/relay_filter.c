@@ -13,7 +13,7 @@ static enum exclusion check_address(const struct relay_verdict *relay, bool is_a
 	return EXCLUSION_NONE;
 }
 
-/* A relay's word about itself needs no majority: it can take nobody else out of DNS. */
+/* A relay's report about itself needs no majority: it can take nobody else out of DNS. */
 static void exclude_stepped_back(struct relay_verdict *relays, unsigned count)
 {
 	bool is_any_up = false;

@@ -27,8 +27,8 @@ enum criterion {
 /* Why a relay is not published. */
 enum exclusion {
 	EXCLUSION_NONE,
-	EXCLUSION_NOT_LISTED, /* by the member, for want of a canary */
-	EXCLUSION_STEPPED_BACK,
+	EXCLUSION_NOT_LISTED,   /* the member's card does not publish it */
+	EXCLUSION_STEPPED_BACK, /* its own beacon says "MTA down" or "draining" */
 	EXCLUSION_NOT_ALIVE,
 	EXCLUSION_NOT_REACHED,
 	EXCLUSION_HOME_UNREACHABLE,

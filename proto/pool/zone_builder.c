@@ -231,8 +231,8 @@ static void add_publisher_pins(struct builder *builder, const char *owner)
 
 /*
  * Adds the keys of all that may answer at the name of `member`, so that the records stay as they are while
- * relays leave and enter DNS. A relay without a key does not turn DANE off for the others. But if none has
- * one, the publishers' keys alone would stop the member's mail.
+ * relays leave and enter DNS. A relay without a key does not turn DANE off for the others. But if no relay
+ * has a key, there are no records: with only the publishers' keys, DANE senders would deliver to no relay.
  */
 static void add_member_pins(struct builder *builder, const char *owner, const struct member *member)
 {

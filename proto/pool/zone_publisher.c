@@ -13,7 +13,7 @@ enum {
 	FAILOVER_INTERVAL_MIN_MS = 1000, /* after a relay has come up or gone down */
 	BUILD_INTERVAL_MIN_MS = 10000,   /* after any other input */
 	BUILD_INTERVAL_MAX_MS = 50000,
-	/* With less, signatures are valid, and for three weeks at least. */
+	/* With a smaller clock error, our signatures are valid for three weeks at least. */
 	CLOCK_ERROR_MAX_S = 7 * ZONE_DAY_S,
 };
 

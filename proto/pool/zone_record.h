@@ -17,8 +17,7 @@ enum {
 	ZONE_EXPIRE_S = 28 * ZONE_DAY_S,
 	ZONE_RENEWAL_S = ZONE_DAY_S,
 	ZONE_SIGNATURE_LIFETIME_S = ZONE_EXPIRE_S + ZONE_RENEWAL_S + ZONE_DAY_S,
-	ZONE_SIGNATURE_BACKDATE_S =
-	        30 * ZONE_DAY_S, /* for a clock that is ahead, or a resolver's that is behind */
+	ZONE_SIGNATURE_BACKDATE_S = 30 * ZONE_DAY_S, /* our clock may be ahead of a resolver's */
 
 	/* Bounds of the RRsets. BIND refuses a zone that has one of more than 100 records. */
 	ZONE_NS_MAX = 16,
