@@ -225,9 +225,14 @@ void peers_announce_stop(struct peers *peers, struct context *ctx)
 
 void peers_reject(struct peers *peers, struct context *ctx, struct peer *peer, enum result error)
 {
-	/* Before the session is up this is most often a port scan. */
-	if (peer->is_up)
-		log_peer(ctx, EVENT_MESSAGE_REJECTED, peer, result_name(error));
+	/* Until the handshake is complete, an incoming connection has only an address. */
+	bool has_key = peer->is_outgoing || session_can_send(&peer->session);
+
+	if (peer->session.is_agent)
+		context_event(ctx, &(struct event){.code = EVENT_MESSAGE_REJECTED,
+		                           .member = has_key ? peer->key : NULL,
+		                           .address = &peer->endpoint.address,
+		                           .cause = result_name(error)});
 	peer_report_error(peer, ctx, "message", error);
 	refuse(peers, ctx, peer, REFUSAL_PROTOCOL_ERROR);
 }

@@ -175,7 +175,8 @@ static enum result handshake_read(
 	size_t payload_length;
 
 	TRY(noise_read(session->handshake, bytes_of(frame, length), payload, &payload_length));
-	if (noise_remote(session->handshake) != NULL)
+	session->is_agent = noise_remote(session->handshake) != NULL;
+	if (session->is_agent)
 		TRY(handshake_authenticate(session, bytes_of(payload, payload_length)));
 	if (noise_is_writer(session->handshake))
 		TRY(handshake_introduce(session, identity));

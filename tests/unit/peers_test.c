@@ -169,6 +169,26 @@ static void a_frame_that_does_not_decrypt_is_told_to_its_sender(void **state)
 	assert_int_equal(target(bea, ana)->error, DISCONNECT_ERROR_AT_PEER);
 }
 
+/* SPEC 5.3, 5.11 */
+static void a_bad_proof_is_logged_and_a_port_scan_is_not(void **state)
+{
+	static const uint8_t scan[] = {0, 1, 'x'};
+	const uint32_t scanner = 0x90000000U;
+
+	(void)state;
+	core_opened(ana->core, network_now, scanner, &cas->person.card.vpn);
+	core_recv(ana->core, network_now, scanner, bytes_of(scan, sizeof scan));
+	network_run(0);
+	assert_int_equal(ana->events[EVENT_MESSAGE_REJECTED], 0);
+
+	bea->core->peers.identity.proof[KEY_SIZE] ^= 1;
+	host_send(bea, ana, &(struct message){.type = MESSAGE_REFUSE, .refusal = REFUSAL_STOPPING});
+	dialer_find(&ana->core->peers.dialer, bea->person.key)->next_ms = NEVER_MS;
+	network_run(2000);
+	assert_null(host_session(ana, bea));
+	assert_int_not_equal(ana->events[EVENT_MESSAGE_REJECTED], 0);
+}
+
 /* SPEC 5.6 */
 static void a_peer_without_a_common_version_is_told_so(void **state)
 {
@@ -287,7 +307,7 @@ static void a_peer_that_accepts_and_then_refuses_is_dialled_ever_less_often(void
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, network_teardown)
-UNIT_MAIN(CASE(friends_with_different_pools_learn_that_and_reconnect_once_it_is_mended),
+UNIT_MAIN(CASE(a_bad_proof_is_logged_and_a_port_scan_is_not), CASE(friends_with_different_pools_learn_that_and_reconnect_once_it_is_mended),
         CASE(a_peer_that_accepts_and_then_refuses_is_dialled_ever_less_often),
         CASE(a_refresh_that_comes_too_early_is_delayed_and_not_lost),
         CASE(friends_that_dial_each_other_keep_one_session), CASE(a_member_that_is_no_friend_is_not_dialled),
