@@ -44,8 +44,8 @@ struct session {
 	uint8_t peer_key[KEY_SIZE];     /* valid once authenticated */
 	uint8_t instance_key[KEY_SIZE]; /* the peer's; it changes when the peer restarts */
 	struct hello hello;             /* the peer's; valid once authenticated */
-	bool is_agent; /* a payload of the peer has decrypted, valid or not: it is no port scan */
-	uint8_t *input;                 /* received, not yet processed */
+	bool is_agent;  /* a payload of the peer has decrypted, valid or not: it is no port scan */
+	uint8_t *input; /* received, not yet processed */
 	size_t input_length;
 	size_t input_capacity;
 	struct buffer message;    /* the parts of the incoming message so far */

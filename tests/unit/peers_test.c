@@ -307,7 +307,8 @@ static void a_peer_that_accepts_and_then_refuses_is_dialled_ever_less_often(void
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, network_teardown)
-UNIT_MAIN(CASE(a_bad_proof_is_logged_and_a_port_scan_is_not), CASE(friends_with_different_pools_learn_that_and_reconnect_once_it_is_mended),
+UNIT_MAIN(CASE(a_bad_proof_is_logged_and_a_port_scan_is_not),
+        CASE(friends_with_different_pools_learn_that_and_reconnect_once_it_is_mended),
         CASE(a_peer_that_accepts_and_then_refuses_is_dialled_ever_less_often),
         CASE(a_refresh_that_comes_too_early_is_delayed_and_not_lost),
         CASE(friends_that_dial_each_other_keep_one_session), CASE(a_member_that_is_no_friend_is_not_dialled),
