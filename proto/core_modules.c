@@ -5,6 +5,10 @@
  * A module has two entry points. run() does whatever is due and may be called at any time. deadline() is
  * pure: it returns the monotonic time at which run() next has work if no input arrives, or NEVER_MS.
  * After an input all modules run, in the order of the table. After a timer only those run that are due.
+ *
+ * Most inputs change nothing that a given module reads. So a run() with more than a little work first
+ * compares the generations of its inputs with those that it has seen, and returns if they are equal and
+ * nothing is due.
  */
 #include "proto/core_state.h"
 
@@ -28,10 +32,6 @@ static struct announce_inputs announce_inputs_of(const struct core *core)
 	                core->reachability.attested_count * (size_t)ATTESTATION_SIZE),
 	        .heard = liveness_heard(&core->liveness),
 	        .peer_card_seq = core->gossip.own_card_seq,
-	        .is_ipv4_only =
-	                ingress_monitor_is_ipv4_only(&core->ingress, core->members.self->card.is_ipv4_only),
-	        .is_reached = relay_is_reachable(&core->reachability, &core->ctx, &core->members,
-	                &core->delegation, core->members.self, FAMILY_IPV4),
 	};
 }
 
@@ -39,6 +39,11 @@ static void run_announce(struct core *core)
 {
 	struct announce_inputs inputs = announce_inputs_of(core);
 
+	/* These are for the card. The deadline depends on the beacon alone. */
+	inputs.is_ipv4_only =
+	        ingress_monitor_is_ipv4_only(&core->ingress, core->members.self->card.is_ipv4_only);
+	inputs.is_reached = relay_is_reachable(&core->reachability, &core->ctx, &core->members,
+	        &core->delegation, core->members.self, FAMILY_IPV4);
 	announce_run(&core->announce, &core->ctx, &core->members, &core->peers, &inputs);
 }
 
@@ -404,9 +409,17 @@ static int64_t zone_due(const struct core *core)
 	return zone_publisher_deadline(&core->zone);
 }
 
+/* Returns a number that changes whenever a module changes what an earlier one reads. */
+static uint64_t shared_generation(const struct core *core)
+{
+	return core->members.generation + core->mx_monitor.generation + core->routes.generation +
+	       core->home_monitor.generation + core->canaries.generation;
+}
+
 struct health_inputs core_health_inputs(const struct core *core)
 {
 	return (struct health_inputs){
+	        .generation = shared_generation(core) + core->peers.generation + core->mta.generation,
 	        .host = &core->host,
 	        .members = &core->members,
 	        .peers = &core->peers,
@@ -542,13 +555,6 @@ static const struct module {
 };
 enum { MODULES = sizeof modules / sizeof *modules };
 _Static_assert((int)MODULES <= (int)CORE_MODULES_MAX, "each module needs a deadline in struct core");
-
-/* Returns a number that changes whenever a module changes what an earlier one reads. */
-static uint64_t shared_generation(const struct core *core)
-{
-	return core->members.generation + core->mx_monitor.generation + core->routes.generation +
-	       core->home_monitor.generation + core->canaries.generation;
-}
 
 static void run_pass(struct core *core)
 {

@@ -42,8 +42,10 @@ bool event_limit_admit(struct event_limit *limit, int64_t now_ms, enum event_cod
 		bucket->refilled_ms = refilled_ms;
 		return true;
 	}
-	if (bucket->dropped++ == 0)
+	if (bucket->dropped++ == 0) {
 		bucket->summary_ms = now_ms + EVENT_SUMMARY_MS;
+		limit->dropping_count++;
+	}
 	return false;
 }
 
@@ -51,7 +53,7 @@ int64_t event_limit_deadline(const struct event_limit *limit)
 {
 	int64_t deadline_ms = NEVER_MS;
 
-	for (unsigned i = 0; i < limit->count; i++) {
+	for (unsigned i = 0; i < limit->count && limit->dropping_count > 0; i++) {
 		if (limit->buckets[i].dropped > 0)
 			deadline_ms = min_ms(deadline_ms, limit->buckets[i].summary_ms);
 	}
@@ -60,12 +62,13 @@ int64_t event_limit_deadline(const struct event_limit *limit)
 
 bool event_limit_take_summary(struct event_limit *limit, int64_t now_ms, struct event_bucket *out)
 {
-	for (unsigned i = 0; i < limit->count; i++) {
+	for (unsigned i = 0; i < limit->count && limit->dropping_count > 0; i++) {
 		struct event_bucket *bucket = &limit->buckets[i];
 
 		if (bucket->dropped > 0 && bucket->summary_ms <= now_ms) {
 			*out = *bucket;
 			bucket->dropped = 0;
+			limit->dropping_count--;
 			return true;
 		}
 	}

@@ -37,6 +37,7 @@ struct event_bucket {
 struct event_limit {
 	struct event_bucket *buckets;
 	unsigned count;
+	unsigned dropping_count; /* of the buckets that owe a summary */
 };
 
 /* Frees the buckets. */

@@ -67,6 +67,7 @@ enum job_error {
 struct domain_list {
 	char **names;
 	unsigned count;
+	struct name_block *blocks; /* hold the texts; a list can have tens of thousands */
 };
 
 /* --- JOB_MX_LOOKUP --- */

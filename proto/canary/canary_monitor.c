@@ -56,6 +56,12 @@ static void follow_cards(
 	struct tested_relay relays[CARD_SELECTED_MAX];
 	unsigned count = 0;
 
+	/* A card is installed before the table's generation grows. */
+	uint64_t generation = inputs->members->generation + inputs->members->card_counter;
+
+	if (monitor->members_generation == generation)
+		return;
+	monitor->members_generation = generation;
 	for (size_t offset = 0; offset < self->card.selected.length; offset += KEY16_SIZE) {
 		const struct member *relay =
 		        members_find16(inputs->members, self->card.selected.data + offset);
@@ -252,7 +258,7 @@ static void poll_ingress(struct canary_attempt *attempt, int64_t now_ms, struct 
 
 static bool has_arrived(const struct tested_relay *relay, const struct ingress_status *status)
 {
-	for (unsigned i = 0; i < status->canary_count; i++) {
+	for (unsigned i = 0; i < status->canary_count && relay->token_count > 0; i++) {
 		const struct canary_arrival *arrival = &status->canaries[i];
 
 		for (unsigned k = 0; k < relay->token_count && by_key(arrival->relay, relay->key) == 0; k++) {

@@ -72,6 +72,7 @@ static inline bool tested_relay_is_awaited(const struct tested_relay *relay)
 struct canary_monitor {
 	struct tested_relay relays[CARD_SELECTED_MAX]; /* sorted by key */
 	unsigned count;
+	uint64_t members_generation; /* of the cards that `relays` follows */
 	bool can_test; /* we claim a domain, the ingress takes mail, and a friend is connected */
 
 	uint8_t published[CARD_SELECTED_MAX][KEY16_SIZE]; /* sorted: the relays with `is_listed` */

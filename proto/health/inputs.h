@@ -3,8 +3,9 @@
  * What the health checks read from the other modules, and when they read it.
  *
  * Health follows from almost all state of the core, which changes too often to evaluate it after each
- * input. So a check runs when the core is awake anyway, at most every HEALTH_INTERVAL_MIN_MS, and wakes the
- * core only if it has not run for HEALTH_INTERVAL_MAX_MS. core_refresh_health() forces it for a reader.
+ * input. So a check runs when the core is awake anyway: after HEALTH_INTERVAL_MIN_MS if something notable has
+ * changed, else after HEALTH_INTERVAL_IDLE_MS. It wakes the core only if it has not run for
+ * HEALTH_INTERVAL_MAX_MS. core_refresh_health() forces it for a reader.
  */
 #pragma once
 
@@ -24,6 +25,7 @@
 
 enum {
 	HEALTH_INTERVAL_MIN_MS = 5000,
+	HEALTH_INTERVAL_IDLE_MS = 20000,
 	HEALTH_INTERVAL_MAX_MS = 25000,
 	/* A member is silent after this long, plus the time by which a large mesh spaces out its beacons. */
 	HEALTH_SILENCE_MS = 180000,
@@ -32,6 +34,8 @@ enum {
 
 /* All pointers are borrowed, and none is NULL. */
 struct health_inputs {
+	uint64_t generation; /* changes with a setting, a card, a session, an MX, a route or the state of a
+	                        server */
 	const struct host_status *host;
 	const struct members *members;
 	const struct peers *peers;
@@ -102,19 +106,23 @@ struct mx_record health_mx_record(const struct mx_status *status);
 
 /* All zeroes is due at once. */
 struct health_timer {
-	int64_t earliest_ms; /* monotonic: the check is skipped until then */
 	int64_t deadline_ms; /* monotonic: it wakes the core then */
+	uint64_t generation; /* of the inputs at the latest check */
 };
 
 /* Returns true if the check may run again. `now_ms` is monotonic. */
-static inline bool health_timer_is_due(const struct health_timer *timer, int64_t now_ms)
+static inline bool health_timer_is_due(
+        const struct health_timer *timer, const struct health_inputs *inputs, int64_t now_ms)
 {
-	return now_ms >= timer->earliest_ms;
+	int64_t checked_ms = timer->deadline_ms - HEALTH_INTERVAL_MAX_MS;
+	bool is_idle = timer->generation == inputs->generation;
+
+	return now_ms >= checked_ms + (is_idle ? HEALTH_INTERVAL_IDLE_MS : HEALTH_INTERVAL_MIN_MS);
 }
 
 /* Schedules the next check, after one that ran at `now_ms`. */
-static inline void health_timer_restart(struct health_timer *timer, int64_t now_ms)
+static inline void health_timer_restart(
+        struct health_timer *timer, const struct health_inputs *inputs, int64_t now_ms)
 {
-	timer->earliest_ms = now_ms + HEALTH_INTERVAL_MIN_MS;
-	timer->deadline_ms = now_ms + HEALTH_INTERVAL_MAX_MS;
+	*timer = (struct health_timer){now_ms + HEALTH_INTERVAL_MAX_MS, inputs->generation};
 }

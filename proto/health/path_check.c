@@ -570,12 +570,13 @@ static void follow_settings(struct path_checks *checks, const struct context *ct
 
 void path_checks_run(struct path_checks *checks, struct context *ctx, const struct health_inputs *inputs)
 {
-	struct path path = {.ctx = ctx, .inputs = inputs, .audit = &checks->audit};
+	struct path path;
 	bool mx_has_changed = false;
 
-	if (!health_timer_is_due(&checks->timer, ctx->now.mono_ms))
+	if (!health_timer_is_due(&checks->timer, inputs, ctx->now.mono_ms))
 		return;
-	health_timer_restart(&checks->timer, ctx->now.mono_ms);
+	health_timer_restart(&checks->timer, inputs, ctx->now.mono_ms);
+	path = (struct path){.ctx = ctx, .inputs = inputs, .audit = &checks->audit};
 	if (checks->list == NULL || checks->settings_generation != ctx->settings_generation)
 		follow_settings(checks, ctx);
 	if (checks->count == 0)

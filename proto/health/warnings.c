@@ -448,9 +448,9 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 {
 	struct survey survey;
 
-	if (!health_timer_is_due(&warnings->timer, ctx->now.mono_ms))
+	if (!health_timer_is_due(&warnings->timer, inputs, ctx->now.mono_ms))
 		return;
-	health_timer_restart(&warnings->timer, ctx->now.mono_ms);
+	health_timer_restart(&warnings->timer, inputs, ctx->now.mono_ms);
 	survey = (struct survey){.ctx = ctx, .settings = ctx->settings, .inputs = inputs, .checks = checks};
 	check_clock(&survey);
 	if (checks->count == 0)

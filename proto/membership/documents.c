@@ -96,6 +96,13 @@ static bool stage(const struct context *ctx, struct document_limit *limit,
 	return true;
 }
 
+/* Leaves the staged document to documents_release(). */
+static enum result defer(struct members *members)
+{
+	members->may_have_deferred = true;
+	return RESULT_FULL;
+}
+
 /*
  * Whoever held a key for a moment could sign the greatest seq, and so freeze that document for ever. Hence
  * the limit moves with the clock: there is always a higher seq a moment later. It is 146 million years ahead,
@@ -207,7 +214,7 @@ enum result documents_accept_card(
 	if (!stage(ctx, &author->card_limit, &author->card_raw, document, card.seq))
 		return RESULT_STALE;
 	if (rate_limit_release_ms(members, author, &author->card_limit) > ctx->now.mono_ms)
-		return RESULT_FULL;
+		return defer(members);
 	release_card(members, ctx, author, update);
 	return RESULT_OK;
 }
@@ -302,7 +309,7 @@ enum result documents_accept_beacon(struct members *members, struct context *ctx
 		return RESULT_STALE;
 	limit->deferred_signed_ms = signed_ms;
 	if (rate_limit_release_ms(members, author, limit) > ctx->now.mono_ms)
-		return RESULT_FULL;
+		return defer(members);
 	release_beacon(members, ctx, author, update);
 	return RESULT_OK;
 }
@@ -322,7 +329,7 @@ static void drop_deferred(struct document_limit *limit)
 
 bool documents_release(struct members *members, struct context *ctx, struct document_update *update)
 {
-	for (unsigned i = 0; i < members->count; i++) {
+	for (unsigned i = 0; i < members->count && members->may_have_deferred; i++) {
 		struct member *author = members->list[i];
 		bool is_card_due =
 		        rate_limit_release_ms(members, author, &author->card_limit) <= ctx->now.mono_ms;
@@ -342,6 +349,7 @@ bool documents_release(struct members *members, struct context *ctx, struct docu
 			release_beacon(members, ctx, author, update);
 		return true;
 	}
+	members->may_have_deferred = documents_deadline(members) != NEVER_MS;
 	return false;
 }
 
@@ -349,7 +357,7 @@ int64_t documents_deadline(const struct members *members)
 {
 	int64_t deadline_ms = NEVER_MS;
 
-	for (unsigned i = 0; i < members->count; i++) {
+	for (unsigned i = 0; i < members->count && members->may_have_deferred; i++) {
 		const struct member *author = members->list[i];
 
 		deadline_ms =

@@ -18,10 +18,10 @@ static int compare_to_key16(const void *entry, const void *key16)
 {
 	const struct member *member = *(struct member *const *)entry;
 
-	return memcmp(member->key, key16, KEY16_SIZE);
+	return compare_key_bytes(member->key, key16, KEY16_SIZE);
 }
 
-static unsigned lower_bound(const struct members *members, const uint8_t *key, order_fn compare)
+static inline unsigned lower_bound(const struct members *members, const uint8_t *key, order_fn compare)
 {
 	return sorted_lower_bound(members->list, members->count, sizeof(struct member *), key, compare);
 }
@@ -76,6 +76,7 @@ struct member *members_find16(const struct members *members, const uint8_t key[K
 void members_invalidate(struct members *members)
 {
 	members->walk_ms = 0;
+	members->derived_counter = 0;
 }
 
 struct member *members_get_or_add(struct members *members, const uint8_t key[KEY_SIZE])

@@ -79,6 +79,8 @@ struct members {
 	uint64_t card_counter;     /* number of cards installed since the start */
 	size_t card_bytes;         /* size of all installed cards */
 	bool is_stale;             /* a card was installed, and `generation` has not grown yet */
+	bool may_have_deferred;    /* false: no entry has a deferred document */
+	uint64_t derived_counter;  /* cards up to this card_counter have their quota and public addresses */
 	int64_t walk_allowed_ms;   /* monotonic: a changed card does not bring the next walk before this */
 	int64_t walk_ms;           /* monotonic: when the trust graph is walked next */
 };

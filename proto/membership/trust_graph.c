@@ -427,9 +427,12 @@ void trust_graph_run(struct members *members, struct context *ctx)
 	while (members->walk_ms <= ctx->now.mono_ms)
 		walk_graph(members, ctx);
 	for (unsigned i = 0; i < members->count; i++) {
+		if (members->list[i]->card_counter <= members->derived_counter)
+			continue;
 		apply_domain_quota(members->list[i], ctx->settings);
 		set_public_addresses(members->list[i], ctx->settings);
 	}
+	members->derived_counter = members->card_counter;
 	members->is_stale = false;
 	members->generation++;
 }
@@ -510,7 +513,7 @@ const struct member *trust_graph_sole_link(const struct members *members, struct
 {
 	const struct member *friend;
 
-	if (is_listed(publishers, members->self))
+	if (publishers.length == 0 || is_listed(publishers, members->self))
 		return NULL;
 	/* A cut vertex lies on every path, and a shortest path has only one friend. */
 	friend = find_first_hop(members, publishers, NULL);

@@ -57,54 +57,66 @@ int64_t mta_monitor_deadline(const struct mta_monitor *mta)
 	return mta->job_id != 0 ? NEVER_MS : mta->next_probe_ms;
 }
 
-/* Lists our own domains, and those of the friends that select us as a relay. */
-static void list_claimed_domains(
-        const struct context *ctx, const struct members *members, struct domain_list *out)
+static bool asks_us_to_relay(const struct members *members, const struct member *member)
 {
-	for (unsigned i = 0; i < ctx->settings->domain_count; i++)
-		domain_list_add(out, text_bytes(ctx->settings->domains[i].text));
-
-	for (unsigned i = 0; i < members->count; i++) {
-		const struct member *member = members->list[i];
-		struct bytes domains = member->card.domains, domain;
-
-		if (!member_is_friend(member) || !member_selects(member, members->self))
-			continue;
-		while (domains_next(&domains, &domain))
-			domain_list_add(out, domain);
-	}
+	return member_is_friend(member) && member_selects(member, members->self);
 }
 
-static void hash_domains(const struct domain_list *domains, uint8_t hash[HASH_SIZE])
+/* Hashes the domains that start_probe() would list. */
+static void hash_domains(const struct context *ctx, const struct members *members, uint8_t hash[HASH_SIZE])
 {
 	crypto_generichash_state state;
 
 	crypto_generichash_init(&state, NULL, 0, HASH_SIZE);
-	for (unsigned i = 0; i < domains->count; i++)
-		crypto_generichash_update(
-		        &state, (const uint8_t *)domains->names[i], strlen(domains->names[i]) + 1);
+	for (unsigned i = 0; i < ctx->settings->domain_count; i++) {
+		const char *domain = ctx->settings->domains[i].text;
+
+		crypto_generichash_update(&state, (const uint8_t *)domain, strlen(domain) + 1);
+	}
+	for (unsigned i = 0; i < members->count; i++) {
+		struct bytes domains = members->list[i]->card.domains;
+
+		if (asks_us_to_relay(members, members->list[i]) && domains.length > 0)
+			crypto_generichash_update(&state, domains.data, domains.length);
+	}
 	crypto_generichash_final(&state, hash, HASH_SIZE);
+}
+
+/* Asks about our own domains, and those of the friends that select us as a relay. */
+static void start_probe(struct mta_monitor *mta, struct context *ctx, const struct members *members)
+{
+	struct job_request request = {.type = JOB_MTA_PROBE};
+
+	for (unsigned i = 0; i < ctx->settings->domain_count; i++)
+		domain_list_add(&request.domains, text_bytes(ctx->settings->domains[i].text));
+	for (unsigned i = 0; i < members->count; i++) {
+		struct bytes domains = members->list[i]->card.domains, domain;
+
+		if (!asks_us_to_relay(members, members->list[i]))
+			continue;
+		while (domains_next(&domains, &domain))
+			domain_list_add(&request.domains, domain);
+	}
+	mta->job_id = context_start_job(ctx, &request);
+	mta->next_probe_ms = NEVER_MS; /* the result sets it, unless a refresh comes first */
 }
 
 void mta_monitor_run(struct mta_monitor *mta, struct context *ctx, const struct members *members)
 {
-	struct job_request request = {.type = JOB_MTA_PROBE};
 	bool is_due = ctx->now.mono_ms >= mta->next_probe_ms;
-	uint8_t hash[HASH_SIZE];
 
-	if (mta->job_id != 0 || (!is_due && mta->members_generation == members->generation))
+	if (mta->job_id != 0)
 		return;
-	mta->members_generation = members->generation;
+	if (mta->members_generation != members->generation) {
+		uint8_t hash[HASH_SIZE];
 
-	list_claimed_domains(ctx, members, &request.domains);
-	hash_domains(&request.domains, hash);
-	if (!is_due && memcmp(hash, mta->request_hash, HASH_SIZE) == 0) {
-		job_request_fini(&request); /* most cards change no domain */
-		return;
+		mta->members_generation = members->generation;
+		hash_domains(ctx, members, hash);
+		is_due |= memcmp(hash, mta->request_hash, HASH_SIZE) != 0; /* most cards change no domain */
+		memcpy(mta->request_hash, hash, HASH_SIZE);
 	}
-	memcpy(mta->request_hash, hash, HASH_SIZE);
-	mta->job_id = context_start_job(ctx, &request);
-	mta->next_probe_ms = NEVER_MS; /* the result sets it, unless a refresh comes first */
+	if (is_due)
+		start_probe(mta, ctx, members);
 }
 
 static void update_banner(struct mta_monitor *mta, const char *banner)

@@ -13,16 +13,11 @@ enum {
 	FREE_MIN_KIB = 75 * 1024, /* Postfix wants space for 1.5 messages of 50 MB, and else answers 452 */
 };
 
-static void free_domains(struct queue_monitor *queue)
+void queue_monitor_fini(struct queue_monitor *queue)
 {
 	for (unsigned i = 0; i < queue->domain_count; i++)
 		free(queue->domains[i]);
 	free(queue->domains);
-}
-
-void queue_monitor_fini(struct queue_monitor *queue)
-{
-	free_domains(queue);
 	free(queue->list);
 	*queue = (struct queue_monitor){.count = 0};
 }
@@ -44,11 +39,25 @@ static void drop_unmonitored(struct queue_monitor *queue)
 
 void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *domains, unsigned count)
 {
-	free_domains(queue);
-	queue->domains = allocate(count + 1, sizeof *queue->domains);
+	char **copies = allocate(count + 1, sizeof *copies);
+	unsigned old = 0;
+
+	/* Nearly all stay, and keep their copies. */
+	for (unsigned i = 0; i < count; i++) {
+		int order = -1;
+
+		while (old < queue->domain_count && (order = strcmp(queue->domains[old], domains[i])) < 0)
+			free(queue->domains[old++]);
+		if (order == 0)
+			copies[i] = queue->domains[old++];
+		else
+			text_set(&copies[i], text_bytes(domains[i]));
+	}
+	while (old < queue->domain_count)
+		free(queue->domains[old++]);
+	free(queue->domains);
+	queue->domains = copies;
 	queue->domain_count = count;
-	for (unsigned i = 0; i < count; i++)
-		text_set(&queue->domains[i], text_bytes(domains[i]));
 	drop_unmonitored(queue);
 	if (count == 0) { /* no further listing will correct these */
 		queue->lacks_space = false;
@@ -94,10 +103,11 @@ int64_t queue_monitor_deadline(const struct queue_monitor *queue)
 
 void queue_monitor_run(struct queue_monitor *queue, struct context *ctx)
 {
-	struct job_request request = {.type = JOB_QUEUE};
-
 	if (ctx->now.mono_ms < queue_monitor_deadline(queue))
 		return;
+
+	struct job_request request = {.type = JOB_QUEUE};
+
 	for (unsigned i = 0; i < queue->domain_count; i++)
 		domain_list_add(&request.domains, text_bytes(queue->domains[i]));
 	queue->job_id = context_start_job(ctx, &request);

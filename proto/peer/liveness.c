@@ -18,8 +18,9 @@ static bool set_has(struct bytes heard, const uint8_t key[KEY_SIZE])
 /* Returns true if the list has changed. The dialer has one target for each friend, sorted by key. */
 static bool list_heard(struct liveness *liveness, const struct context *ctx, const struct peers *peers)
 {
-	struct liveness listed = {
-	        .members_generation = liveness->members_generation, .listed_ms = ctx->now.mono_ms};
+	struct liveness listed = {.members_generation = liveness->members_generation,
+	        .peers_generation = peers->generation,
+	        .listed_ms = ctx->now.mono_ms};
 	bool has_changed;
 
 	for (unsigned i = 0; i < peers->dialer.count && listed.heard_count < CARD_FRIENDS_MAX; i++) {
@@ -88,6 +89,9 @@ bool liveness_run(struct liveness *liveness, const struct context *ctx, const st
 {
 	uint64_t generation = members->generation + members->heard_generation;
 
+	if (generation == liveness->members_generation && peers->generation == liveness->peers_generation &&
+	        ctx->now.mono_ms < liveness_deadline(liveness, peers))
+		return false;
 	if (!list_heard(liveness, ctx, peers) && generation == liveness->members_generation)
 		return false;
 	liveness->members_generation = generation;

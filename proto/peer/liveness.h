@@ -21,6 +21,7 @@ struct liveness {
 	uint8_t heard[CARD_FRIENDS_MAX][HEARD_SIZE]; /* sorted: the friends that we hear, for our beacon */
 	unsigned heard_count;
 	uint64_t members_generation; /* of the members and their beacons at the latest search */
+	uint64_t peers_generation;   /* that `heard` was made from */
 	int64_t listed_ms;           /* monotonic: when `heard` was made */
 };
 

@@ -167,6 +167,7 @@ static void mark_closed(struct peers *peers, struct context *ctx, struct peer *p
 
 	peer->is_closed = true;
 	peer->is_up = false;
+	peers->generation += was_up;
 	if ((!was_up && !peer->is_outgoing) || peers_up(peers, peer->key) != NULL)
 		return;
 	if (cause != DISCONNECT_DUPLICATE) {
@@ -395,6 +396,7 @@ static bool establish(struct peers *peers, struct context *ctx, struct peer *pee
 		return false;
 	}
 	peer->is_up = true;
+	peers->generation++;
 	if (older != NULL)
 		refuse(peers, ctx, older, REFUSAL_DUPLICATE);
 	else
@@ -522,7 +524,9 @@ static void maintain(struct peers *peers, struct context *ctx, struct peer *peer
 
 static int64_t dial_ms(const struct peers *peers, const struct dial_target *target)
 {
-	return is_connected_or_dialling(peers, target->key) ? NEVER_MS : target->next_ms;
+	bool is_up = target->heard_until_ms == NEVER_MS; /* the usual case needs no search */
+
+	return is_up || is_connected_or_dialling(peers, target->key) ? NEVER_MS : target->next_ms;
 }
 
 void peers_run(struct peers *peers, struct context *ctx, const struct members *members)
@@ -535,8 +539,10 @@ void peers_run(struct peers *peers, struct context *ctx, const struct members *m
 		maintain(peers, ctx, peers->list[i], has_new_settings);
 	reap_closed(peers);
 	for (unsigned i = 0; i < peers->dialer.count; i++) {
-		if (dial_ms(peers, &peers->dialer.targets[i]) <= ctx->now.mono_ms)
-			dial(peers, ctx, members, &peers->dialer.targets[i]);
+		struct dial_target *target = &peers->dialer.targets[i];
+
+		if (target->next_ms <= ctx->now.mono_ms && dial_ms(peers, target) != NEVER_MS)
+			dial(peers, ctx, members, target);
 	}
 }
 
@@ -550,7 +556,9 @@ int64_t peers_deadline(const struct peers *peers)
 		if (!peer->is_closed)
 			deadline_ms = min_ms(deadline_ms, min_ms(timeout_ms(peer), keepalive_ms(peer)));
 	}
-	for (unsigned i = 0; i < peers->dialer.count; i++)
-		deadline_ms = min_ms(deadline_ms, dial_ms(peers, &peers->dialer.targets[i]));
+	for (unsigned i = 0; i < peers->dialer.count; i++) {
+		if (peers->dialer.targets[i].next_ms < deadline_ms)
+			deadline_ms = min_ms(deadline_ms, dial_ms(peers, &peers->dialer.targets[i]));
+	}
 	return deadline_ms;
 }

@@ -55,6 +55,7 @@ struct peers {
 	struct identity identity;
 	struct peer **list;
 	unsigned count;
+	uint64_t generation; /* changes when a session comes up or ends */
 	struct dialer dialer;
 	uint64_t settings_generation; /* by which the sessions were last admitted */
 	uint32_t last_id;             /* of outgoing connections */

@@ -56,10 +56,11 @@ void delegation_refresh(struct delegation *delegation)
 
 void delegation_run(struct delegation *delegation, struct context *ctx)
 {
-	struct job_request request = {.type = JOB_DELEGATION};
-
 	if (delegation_deadline(delegation, ctx) > ctx->now.mono_ms)
 		return;
+
+	struct job_request request = {.type = JOB_DELEGATION};
+
 	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
 		struct delegation_query *query = &request.delegation.pools[request.delegation.count++];
 		const char *pool = ctx->settings->pools[i].text;

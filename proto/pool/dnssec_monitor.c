@@ -410,7 +410,9 @@ static bool may_poll(const struct pool_dnssec *pool, const struct delegation *de
 void dnssec_monitor_run(struct dnssec_monitor *monitor, struct context *ctx, const struct members *members,
         const struct delegation *delegation)
 {
-	follow_settings(monitor, ctx);
+	if (monitor->settings_generation != ctx->settings_generation)
+		follow_settings(monitor, ctx);
+	monitor->settings_generation = ctx->settings_generation;
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
 		if (monitor->members_generation != members->generation)
 			search_keys(&monitor->pools[i], ctx, members);

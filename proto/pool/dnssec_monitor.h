@@ -61,7 +61,8 @@ struct pool_dnssec {
 /* Zeroed, it knows nothing. */
 struct dnssec_monitor {
 	struct pool_dnssec pools[POOLS_MAX];
-	uint64_t members_generation; /* of the cards that were last searched for keys */
+	unsigned settings_generation; /* that `pools` follows */
+	uint64_t members_generation;  /* of the cards that were last searched for keys */
 };
 
 /* Frees the memory that `monitor` owns. */

@@ -101,20 +101,10 @@ static unsigned find_slot(const struct reachability *reachability, uint64_t id)
 	return slot;
 }
 
-/* Returns when the next probe of `target` in this family is due; NEVER_MS while one is in flight. */
-static int64_t next_probe_ms(
-        const struct reachability *reachability, const struct probe_target *target, enum family family)
+/* Returns when the next probe is due; NEVER_MS while one is in flight. */
+static int64_t next_probe_ms(const struct probe_result *result)
 {
-	if (target->results[family].address.length == 0)
-		return NEVER_MS;
-	for (unsigned slot = 0; slot < PROBES_MAX; slot++) {
-		const struct probe *probe = &reachability->probes[slot];
-
-		if (probe->id != 0 && probe->family == family && by_key(probe->relay, target->key) == 0 &&
-		        address_compare(&probe->address, &target->results[family].address) == 0)
-			return NEVER_MS;
-	}
-	return target->results[family].due_ms;
+	return result->address.length == 0 || result->job_id != 0 ? NEVER_MS : result->due_ms;
 }
 
 bool relay_probe_init(struct relay_probe_request *request, const struct settings *settings,
@@ -161,6 +151,7 @@ static void start_probe(struct reachability *reachability, struct context *ctx, 
 	        .address = result->address,
 	        .started_ms = ctx->now.mono_ms};
 	memcpy(probe->relay, relay->key, KEY_SIZE);
+	result->job_id = probe->id;
 }
 
 /* Starts the due probe with the highest priority. Returns false if none is due. */
@@ -180,8 +171,7 @@ static bool start_best_probe(
 			        result->duration_ms != 0 ? result->duration_ms : DURATION_UNKNOWN_MS;
 			double priority;
 
-			if (result->due_ms > ctx->now.mono_ms ||
-			        next_probe_ms(reachability, target, family) == NEVER_MS)
+			if (next_probe_ms(result) > ctx->now.mono_ms)
 				continue;
 			priority = members_find(members, target->key)->share / (double)duration_ms;
 			if (priority > best_priority) {
@@ -219,8 +209,11 @@ static void update_attestations(
 	for (enum family family = 0; family < FAMILIES; family++) {
 		for (unsigned i = 0; i < members->ranked_count; i++) {
 			const struct member *relay = members->ranked[i];
-			const struct probe_result *result = reachability_get(reachability, relay, family);
+			const struct probe_result *result;
 
+			if (!relay->card.relays)
+				continue;
+			result = reachability_get(reachability, relay, family);
 			if (!is_recently_reached(result, ctx) ||
 			        reachability->attested_count == ATTESTATIONS_MAX)
 				continue;
@@ -275,6 +268,10 @@ void reachability_run(struct reachability *reachability, struct context *ctx, co
 {
 	bool is_intercepted;
 
+	if (!reachability->has_new_result && reachability->members_generation == members->generation &&
+	        ctx->now.mono_ms < reachability_deadline(reachability))
+		return;
+	reachability->has_new_result = false;
 	update_targets(reachability, ctx, members);
 	while (find_slot(reachability, 0) < PROBES_MAX && start_best_probe(reachability, ctx, members))
 		continue;
@@ -297,11 +294,8 @@ int64_t reachability_deadline(const struct reachability *reachability)
 	for (unsigned i = 0; i < reachability->target_count; i++) {
 		const struct probe_target *target = &reachability->targets[i];
 
-		for (enum family family = 0; family < FAMILIES; family++) {
-			if (target->results[family].due_ms < deadline_ms)
-				deadline_ms =
-				        min_ms(deadline_ms, next_probe_ms(reachability, target, family));
-		}
+		for (enum family family = 0; family < FAMILIES; family++)
+			deadline_ms = min_ms(deadline_ms, next_probe_ms(&target->results[family]));
 	}
 	return deadline_ms;
 }
@@ -435,12 +429,14 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 		return;
 	probe = reachability->probes[slot];
 	reachability->probes[slot].id = 0;
+	reachability->has_new_result = true;
 	update_targets(reachability, ctx, members);
 	target = find_target(reachability, probe.relay);
 	if (target == NULL || address_compare(&target->results[probe.family].address, &probe.address) != 0)
 		return;
 
 	result = &target->results[probe.family];
+	claim_pending(&result->job_id, job->id);
 	result->probed_ms = max_ms(ctx->now.mono_ms, 1);
 	is_dynamic = members_find(members, probe.relay)->card.has_dynamic_address;
 	if (job->error == JOB_OK) {

@@ -31,6 +31,7 @@ enum {
  */
 struct probe_result {
 	struct address address; /* all else is reset when it changes; length 0: nothing to probe */
+	uint64_t job_id;        /* the probe in flight; 0: none */
 	int64_t due_ms;         /* the next probe */
 	int64_t duration_ms;    /* of a recent slow probe; it decays */
 	unsigned pool_index;    /* the pool of the host name to ask for, modulo their number */
@@ -66,6 +67,7 @@ struct reachability {
 	unsigned target_count;
 	uint64_t members_generation; /* that `targets` was made from */
 	struct probe probes[PROBES_MAX];
+	bool has_new_result; /* since the latest reachability_run() */
 
 	uint8_t attested[ATTESTATIONS_MAX]
 	                [ATTESTATION_SIZE]; /* for our beacon, sorted; none unless we publish */

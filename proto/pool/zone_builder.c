@@ -96,6 +96,62 @@ uint64_t zone_up_relays_digest(const struct context *ctx, const struct zone_view
 	return digest;
 }
 
+/* --- What the records depend on --- */
+
+/* Appends what changes about a relay without a new card. */
+static void append_relay_state(struct buffer *out, const struct context *ctx, const struct zone_view *view,
+        const struct member *relay)
+{
+	const bool state[] = {is_up(ctx, view, relay), has_stepped_back(ctx, view, relay),
+	        is_wrong_host(view, relay), is_reached(ctx, view, relay, FAMILY_IPV4),
+	        is_reached(ctx, view, relay, FAMILY_IPV6)};
+	struct bytes unreachable = relay->beacon.unreachable;
+
+	buffer_append(out, state, sizeof state);
+	buffer_append(out, &unreachable.length, sizeof unreachable.length);
+	buffer_append(out, unreachable.data, unreachable.length);
+}
+
+static void append_delegation(struct buffer *out, const struct delegation *delegation)
+{
+	for (unsigned i = 0; i < delegation->count; i++) {
+		const struct name_server *server = &delegation->list[i];
+
+		buffer_append_texts(out, server->pool, " ", server->name, " ");
+		buffer_append(out, server->address.bytes, server->address.length);
+	}
+	buffer_append(out, delegation->publishers, delegation->publisher_count * (size_t)KEY_SIZE);
+}
+
+static void append_pool_keys(struct buffer *out, const struct pool_dnssec *pool)
+{
+	buffer_append(out, &pool->key_count, sizeof pool->key_count);
+	for (unsigned i = 0; i < pool->key_count; i++) {
+		const struct pool_key *key = &pool->keys[i];
+
+		buffer_append(out, key->dnskey, key->is_known ? DNSKEY_SIZE : 0);
+		buffer_append(out, key->publisher, key->has_publisher ? KEY_SIZE : 0);
+	}
+}
+
+void zone_hash_inputs(const struct context *ctx, const struct zone_view *view, uint8_t hash[HASH_SIZE])
+{
+	const struct members *members = view->members;
+	const uint64_t generations[] = {ctx->settings_generation, members->generation, members->card_counter};
+	struct buffer inputs = {.max = SIZE_MAX};
+
+	buffer_append(&inputs, generations, sizeof generations);
+	for (unsigned i = 0; i < members->ranked_count; i++) {
+		if (has_public_address(members->ranked[i]))
+			append_relay_state(&inputs, ctx, view, members->ranked[i]);
+	}
+	append_delegation(&inputs, view->delegation);
+	for (unsigned i = 0; i < ctx->settings->pool_count; i++)
+		append_pool_keys(&inputs, dnssec_monitor_get(view->dnssec, ctx->settings->pools[i].text));
+	document_hash(buffer_bytes(&inputs), hash);
+	buffer_fini(&inputs);
+}
+
 /* --- Adding records --- */
 
 struct builder {

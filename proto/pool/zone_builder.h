@@ -45,6 +45,12 @@ unsigned zone_relays(const struct context *ctx, const struct zone_view *view, co
 /* Returns a number that changes when a relay comes up or goes down: criterion 1 of SPEC 10.4. */
 uint64_t zone_up_relays_digest(const struct context *ctx, const struct zone_view *view);
 
+/*
+ * Hashes all that zone_relays() and zone_build() read, at a small part of their cost. While the hash stays
+ * the same, so do their results.
+ */
+void zone_hash_inputs(const struct context *ctx, const struct zone_view *view, uint8_t hash[HASH_SIZE]);
+
 /* Returns the records of the zone `pool`, and their number in `*count`. The caller frees them. */
 struct zone_record *zone_build(
         const struct context *ctx, const struct zone_view *view, const char *pool, unsigned *count);

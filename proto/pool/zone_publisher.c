@@ -182,13 +182,17 @@ static bool is_renewal_due(const struct pool_zone *zone, const struct context *c
 static void publish_if_changed(
         struct pool_zone *zone, struct context *ctx, const struct zone_view *view, const char *pool)
 {
-	unsigned count;
-	struct zone_record *records = zone_build(ctx, view, pool, &count);
+	bool must_send = zone->is_failing || is_renewal_due(zone, ctx);
+	struct zone_record *records;
 	struct effect *effect;
+	unsigned count;
 
+	if (zone->is_current && !must_send)
+		return;
+	zone->is_current = true;
+	records = zone_build(ctx, view, pool, &count);
 	document_hash(bytes_of(records, count * sizeof *records), zone->pending_hash);
-	if (memcmp(zone->pending_hash, zone->served_hash, HASH_SIZE) == 0 && !zone->is_failing &&
-	        !is_renewal_due(zone, ctx)) {
+	if (memcmp(zone->pending_hash, zone->served_hash, HASH_SIZE) == 0 && !must_send) {
 		free(records);
 		return;
 	}
@@ -200,6 +204,19 @@ static void publish_if_changed(
 	effect->data = (uint8_t *)records;
 	effect->length = count * sizeof *records;
 	snprintf(effect->name, sizeof effect->name, "%s", pool);
+}
+
+static void follow_inputs(struct zone_publisher *publisher, struct context *ctx, const struct zone_view *view)
+{
+	uint8_t hash[HASH_SIZE];
+
+	zone_hash_inputs(ctx, view, hash);
+	if (memcmp(hash, publisher->inputs_hash, HASH_SIZE) == 0)
+		return;
+	memcpy(publisher->inputs_hash, hash, HASH_SIZE);
+	for (unsigned i = 0; i < POOLS_MAX; i++)
+		publisher->zones[i].is_current = false;
+	log_changes(publisher, ctx, view);
 }
 
 void zone_publisher_run(struct zone_publisher *publisher, struct context *ctx, const struct zone_view *view)
@@ -225,7 +242,7 @@ void zone_publisher_run(struct zone_publisher *publisher, struct context *ctx, c
 	publisher->up_relays = up_relays;
 	publisher->built_ms = max_ms(now_ms, 1);
 	publisher->next_ms = now_ms + BUILD_INTERVAL_MAX_MS;
-	log_changes(publisher, ctx, view);
+	follow_inputs(publisher, ctx, view);
 	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
 		const char *pool = ctx->settings->pools[i].text;
 

@@ -5,7 +5,7 @@
  *
  * After a start the name server goes on serving its last copy until we know enough (SPEC 10.10). From then on
  * the zones are rebuilt at most 1 s after a relay has come up or gone down, 10 s after any other input, and
- * every 50 s, because beacons and probes expire.
+ * every 50 s, because beacons and probes expire. A build ends at once if the hash of its inputs is unchanged.
  *
  * The agent signs what it gets. So a zone is also handed over unchanged, once a day, and after the wall clock
  * has jumped. It is held back while our clock is so far off that senders might reject its signatures.
@@ -27,16 +27,18 @@ struct zone_publisher {
 		uint8_t pending_hash[HASH_SIZE]; /* of its records */
 		unsigned pending_count;          /* their number */
 		uint8_t served_hash[HASH_SIZE];  /* of the records that the agent has accepted */
-		int64_t sent_s;                  /* wall clock: when the agent last got the zone */
+		bool is_current; /* it was built from the inputs that `inputs_hash` stands for */
+		int64_t sent_s;  /* wall clock: when the agent last got the zone */
 		bool is_failing;
 	} zones[POOLS_MAX];               /* indexed like the pools in the settings */
 	struct publication *publications; /* the published relays at the latest build, sorted */
 	unsigned publication_count;
-	bool is_ready;            /* enough is known since the start */
-	int64_t built_ms;         /* monotonic: the latest build; 0: none */
-	uint64_t up_relays;       /* zone_up_relays_digest() at that build */
-	int64_t next_ms;          /* monotonic: the deadline */
-	char reason[REASON_SIZE]; /* why the agent has refused the latest zone; "": it has not */
+	bool is_ready;                  /* enough is known since the start */
+	int64_t built_ms;               /* monotonic: the latest build; 0: none */
+	uint64_t up_relays;             /* zone_up_relays_digest() at that build */
+	uint8_t inputs_hash[HASH_SIZE]; /* zone_hash_inputs() at that build */
+	int64_t next_ms;                /* monotonic: the deadline */
+	char reason[REASON_SIZE];       /* why the agent has refused the latest zone; "": it has not */
 };
 
 /* Frees the memory that `publisher` owns. */

@@ -10,6 +10,7 @@ struct claim_source {
 	uint8_t member[KEY_SIZE];
 	uint64_t card_counter;
 	size_t domains_length; /* the quota cuts the list without a new card */
+	bool is_new;           /* in the latest update */
 
 	/* During an update */
 	bool is_kept;
@@ -49,7 +50,8 @@ static void add_claims(struct claims *added, const struct member *member, unsign
 	while (domains_next(&domains, &domain)) {
 		struct claim *claim = array_add(&added->list, &added->count, sizeof *claim);
 
-		*claim = (struct claim){.domain = domain, .member = member, .source = source};
+		*claim = (struct claim){
+		        .domain = domain, .member = member, .is_pending = true, .source = source};
 	}
 }
 
@@ -74,6 +76,7 @@ void claims_update(struct claims *claims, const struct member *const *members, u
 {
 	struct claim_source *sources = allocate(count + 1, sizeof *sources);
 	struct claims added = {.count = 0};
+	bool are_all_kept = count == claims->source_count;
 
 	for (unsigned i = 0; i < count; i++) {
 		struct claim_source *old = find_source(claims, members[i]);
@@ -85,10 +88,12 @@ void claims_update(struct claims *claims, const struct member *const *members, u
 			old->is_kept = true;
 			old->new_index = i;
 		} else {
+			sources[i].is_new = true;
+			are_all_kept = false;
 			add_claims(&added, members[i], i);
 		}
 	}
-	if (drop_outdated(claims) || added.count > 0)
+	if ((!are_all_kept && drop_outdated(claims)) || added.count > 0)
 		claims->generation++;
 	free(claims->sources);
 	claims->sources = sources;
@@ -98,4 +103,27 @@ void claims_update(struct claims *claims, const struct member *const *members, u
 	sorted_merge(&claims->list, &claims->count, sizeof *added.list, added.list, added.count,
 	        by_domain_and_member);
 	claims_fini(&added);
+}
+
+bool claims_are_kept(const struct claims *claims, const uint8_t member[KEY_SIZE])
+{
+	const struct claim_source *source =
+	        sorted_find(claims->sources, claims->source_count, sizeof *source, member, by_key);
+
+	return source != NULL && !source->is_new;
+}
+
+static int by_domain(const void *claim, const void *domain)
+{
+	return bytes_compare(((const struct claim *)claim)->domain, *(const struct bytes *)domain);
+}
+
+void claims_mark(struct claims *claims, const char *domain)
+{
+	struct bytes wanted = text_bytes(domain);
+	unsigned i =
+	        sorted_lower_bound(claims->list, claims->count, sizeof *claims->list, &wanted, by_domain);
+
+	for (; i < claims->count && bytes_equal(claims->list[i].domain, wanted); i++)
+		claims->list[i].is_pending = true;
 }

@@ -2,8 +2,8 @@
  *
  * Claims: the domains in the cards of the friends that we serve, as one sorted list.
  *
- * routes.c walks it side by side with the route table and the MX cache, so a pass needs no search. Between
- * passes only the claims of changed cards are sorted again.
+ * routes.c walks it side by side with the route table and the MX cache, and skips the claims that are not
+ * pending. Between passes only the claims of changed cards are sorted again.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -14,6 +14,7 @@
 struct claim {
 	struct bytes domain; /* a view of the member's card */
 	const struct member *member;
+	bool is_pending; /* new, or marked since; the reader clears it */
 	unsigned source; /* private: index of that card in `sources` */
 };
 
@@ -32,3 +33,9 @@ void claims_fini(struct claims *claims);
 
 /* Makes the list that of `members`, which are sorted by key. */
 void claims_update(struct claims *claims, const struct member *const *members, unsigned count);
+
+/* Returns true if the latest update has kept the claims of `member` as they were. */
+bool claims_are_kept(const struct claims *claims, const uint8_t member[KEY_SIZE]);
+
+/* Makes all claims to `domain` pending. */
+void claims_mark(struct claims *claims, const char *domain);

@@ -98,23 +98,25 @@ static struct mx_status new_status(const struct context *ctx, struct bytes domai
 void mx_monitor_set_domains(
         struct mx_monitor *monitor, const struct context *ctx, struct mx_target *targets, unsigned count)
 {
-	struct mx_status *merged = allocate(count + 1, sizeof *merged);
+	struct mx_status *merged = NULL;
 	unsigned merged_count = 0, old = 0;
 
 	sorted_sort(targets, count, sizeof *targets, by_domain_and_priority);
 	for (unsigned i = 0; i < count; i++) {
 		struct bytes domain = targets[i].domain;
+		struct mx_status *status;
 
 		if (i > 0 && bytes_equal(domain, targets[i - 1].domain))
 			continue;
 		while (old < monitor->count &&
 		        bytes_compare(text_bytes(monitor->list[old].domain), domain) < 0)
 			status_fini(&monitor->list[old++]);
+		status = array_add(&merged, &merged_count, sizeof *status);
 		if (old < monitor->count && bytes_equal(text_bytes(monitor->list[old].domain), domain))
-			merged[merged_count] = monitor->list[old++];
+			*status = monitor->list[old++];
 		else
-			merged[merged_count] = new_status(ctx, domain);
-		memcpy(merged[merged_count++].claimant, targets[i].claimant, KEY16_SIZE);
+			*status = new_status(ctx, domain);
+		memcpy(status->claimant, targets[i].claimant, KEY16_SIZE);
 	}
 	while (old < monitor->count)
 		status_fini(&monitor->list[old++]);
@@ -123,6 +125,18 @@ void mx_monitor_set_domains(
 	monitor->list = merged;
 	monitor->count = merged_count;
 	update_next_lookup(monitor);
+}
+
+void mx_monitor_add_domain(
+        struct mx_monitor *monitor, const struct context *ctx, const struct mx_target *target)
+{
+	struct mx_status status = new_status(ctx, target->domain);
+	unsigned index =
+	        sorted_lower_bound(monitor->list, monitor->count, sizeof status, status.domain, by_name_at);
+
+	memcpy(status.claimant, target->claimant, KEY16_SIZE);
+	*(struct mx_status *)array_insert(&monitor->list, &monitor->count, index, sizeof status) = status;
+	monitor->next_lookup_ms = min_ms(monitor->next_lookup_ms, status.next_lookup_ms);
 }
 
 void mx_monitor_refresh(struct mx_monitor *monitor, const struct context *ctx, struct bytes domains)
@@ -195,15 +209,25 @@ static int by_rank(const void *a, const void *b)
 	return order != 0 ? order : by_overdue(left, right);
 }
 
-/* Returns the due lookups in round-robin order of their claimants. The caller frees the list. */
-static struct due_lookup *list_due(const struct mx_monitor *monitor, int64_t now_ms, unsigned *count)
+/*
+ * Returns the due lookups in round-robin order of their claimants, and sets `next_lookup_ms` from the others.
+ * The caller frees the list.
+ */
+static struct due_lookup *list_due(struct mx_monitor *monitor, int64_t now_ms, unsigned *count)
 {
-	struct due_lookup *due = allocate(monitor->count + 1, sizeof *due);
+	struct due_lookup *due = NULL;
 
 	*count = 0;
+	monitor->next_lookup_ms = NEVER_MS;
 	for (unsigned i = 0; i < monitor->count; i++) {
-		if (monitor->list[i].job_id == 0 && monitor->list[i].next_lookup_ms <= now_ms)
-			due[(*count)++].status = &monitor->list[i];
+		struct mx_status *status = &monitor->list[i];
+
+		if (status->job_id != 0)
+			continue;
+		if (status->next_lookup_ms <= now_ms)
+			((struct due_lookup *)array_add(&due, count, sizeof *due))->status = status;
+		else
+			monitor->next_lookup_ms = min_ms(monitor->next_lookup_ms, status->next_lookup_ms);
 	}
 	sorted_sort(due, *count, sizeof *due, by_claimant);
 	for (unsigned i = 1; i < *count; i++) {
@@ -246,10 +270,11 @@ void mx_monitor_run(struct mx_monitor *monitor, struct context *ctx)
 		monitor->jobs[slot] = start_lookups(ctx, due + started, batch);
 		started += batch;
 	}
-	if (started < count)
+	if (started < count) {
 		monitor->paused_until_ms = ctx->now.mono_ms + BACKLOG_PAUSE_MS;
+		monitor->next_lookup_ms = ctx->now.mono_ms;
+	}
 	free(due);
-	update_next_lookup(monitor);
 }
 
 /* --- Results --- */
@@ -329,7 +354,7 @@ static void store_answer(struct mx_monitor *monitor, struct context *ctx, struct
 	}
 
 	if (verdict != status->verdict || memcmp(owner, status->owner, KEY16_SIZE) != 0) {
-		monitor->generation++;
+		status->generation = ++monitor->generation;
 		/* The new answer may be forged. Then the true one must not wait for the hourly lookup. */
 		status->fast_until_ms = ctx->now.mono_ms + FAST_PERIOD_MS;
 		if (status->verdict != MX_VERDICT_UNKNOWN)
@@ -389,8 +414,9 @@ void mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const
 	for (unsigned i = 0; i < monitor->count; i++) {
 		struct mx_status *status = &monitor->list[i];
 
-		if (status->job_id == result->id)
-			finish_lookup(monitor, ctx, status, mx_result_find(&result->mx, status->domain));
+		if (status->job_id != result->id)
+			continue;
+		finish_lookup(monitor, ctx, status, mx_result_find(&result->mx, status->domain));
+		monitor->next_lookup_ms = min_ms(monitor->next_lookup_ms, status->next_lookup_ms);
 	}
-	update_next_lookup(monitor);
 }

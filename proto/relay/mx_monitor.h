@@ -42,6 +42,7 @@ struct mx_status {
 	char *domain;
 
 	/* From the latest successful lookup */
+	uint64_t generation; /* of the monitor, when the verdict or the owner last changed */
 	enum mx_verdict verdict;
 	uint8_t owner[KEY16_SIZE]; /* if MX_VERDICT_MEMBER: lowest preference, then lowest key (SPEC 8.3) */
 	char *host;                /* the MX host that names the owner, else the least preferred; "": none */
@@ -106,6 +107,10 @@ static inline bool mx_names_member(const struct mx_status *status, const uint8_t
  */
 void mx_monitor_set_domains(
         struct mx_monitor *monitor, const struct context *ctx, struct mx_target *targets, unsigned count);
+
+/* Adds one domain that is not monitored yet. Much cheaper than replacing a large set. */
+void mx_monitor_add_domain(
+        struct mx_monitor *monitor, const struct context *ctx, const struct mx_target *target);
 
 /*
  * Schedules a lookup of `domains` (in the form of card.domains) now; ignores

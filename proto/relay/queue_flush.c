@@ -33,20 +33,43 @@ static struct flush_state *find_state(const struct queue_flush *flush, const uin
 	return sorted_find(flush->list, flush->count, sizeof *flush->list, member, by_key);
 }
 
-/* Keeps one state for each monitored home, and notes what has happened to the homes. */
-static void follow_homes(struct queue_flush *flush, const struct context *ctx,
-        const struct home_monitor *homes, struct queue_monitor *queue)
+static bool has_same_homes(const struct queue_flush *flush, const struct home_monitor *homes)
+{
+	if (flush->count != homes->count)
+		return false;
+	for (unsigned i = 0; i < homes->count; i++) {
+		if (by_key(flush->list[i].member, homes->list[i].target.member) != 0)
+			return false;
+	}
+	return true;
+}
+
+/* Makes the list have one state for each monitored home, at the same index. */
+static void list_homes(struct queue_flush *flush, const struct home_monitor *homes)
 {
 	struct flush_state *list = allocate(homes->count + 1, sizeof *list);
 
 	for (unsigned i = 0; i < homes->count; i++) {
-		const struct home_state *home = &homes->list[i];
-		const struct flush_state *old = find_state(flush, home->target.member);
-		struct flush_state *state = &list[i];
+		const struct flush_state *old = find_state(flush, homes->list[i].target.member);
 
 		if (old != NULL)
-			*state = *old;
-		memcpy(state->member, home->target.member, KEY_SIZE);
+			list[i] = *old;
+		memcpy(list[i].member, homes->list[i].target.member, KEY_SIZE);
+	}
+	free(flush->list);
+	flush->list = list;
+	flush->count = homes->count;
+}
+
+/* Notes what has happened to the homes. */
+static void follow_homes(struct queue_flush *flush, const struct context *ctx,
+        const struct home_monitor *homes, struct queue_monitor *queue)
+{
+	if (!has_same_homes(flush, homes))
+		list_homes(flush, homes);
+	for (unsigned i = 0; i < homes->count; i++) {
+		const struct home_state *home = &homes->list[i];
+		struct flush_state *state = &flush->list[i];
 
 		if ((state->status == HOME_GOOD) != (home->status == HOME_GOOD))
 			queue_monitor_refresh(queue, ctx->now.mono_ms + SETTLE_MS);
@@ -60,9 +83,6 @@ static void follow_homes(struct queue_flush *flush, const struct context *ctx,
 		state->status = home->status;
 		state->recoveries = home->recoveries;
 	}
-	free(flush->list);
-	flush->list = list;
-	flush->count = homes->count;
 }
 
 /* Requests a flush for each good home to which queued mail could not connect. */
@@ -116,10 +136,11 @@ void queue_flush_run(struct queue_flush *flush, struct context *ctx, const struc
 
 	for (unsigned i = 0; i < flush->count; i++) {
 		struct flush_state *state = &flush->list[i];
-		const struct route_owner *owner = routes_find_owner(routes, state->member);
+		const struct route_owner *owner;
 
 		if (!state->is_wanted || queue->attempted_ms < state->wanted_ms)
 			continue;
+		owner = routes_find_owner(routes, state->member);
 		/* Only this owner's changes count. Another friend could keep the whole table changing. */
 		if (owner != NULL && owner->generation > maps->written_generation)
 			continue;

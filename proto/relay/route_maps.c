@@ -2,6 +2,7 @@
 #include "proto/relay/route_maps.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "proto/util/alloc.h"
 
@@ -38,8 +39,15 @@ static void add_probe_hosts(const struct context *ctx, struct route_maps_request
 	}
 }
 
+/* Adds the table, which may take megabytes, in one allocation. No entry can be added afterwards. */
 static void add_routes(const struct routes *routes, struct route_maps_request *request)
 {
+	struct route_entry *entries = allocate((size_t)request->count + routes->count, sizeof *entries);
+
+	if (request->count > 0)
+		memcpy(entries, request->routes, request->count * sizeof *entries);
+	free(request->routes);
+	request->routes = entries;
 	for (unsigned i = 0; i < routes->count; i++) {
 		const struct route *route = &routes->list[i];
 		struct route_entry *entry;
@@ -47,7 +55,7 @@ static void add_routes(const struct routes *routes, struct route_maps_request *r
 		/* An imported route stays as the maps have it, until it finds an owner or expires. */
 		if (!route_has_owner(route) && route->state == ROUTE_ACTIVE)
 			continue;
-		entry = array_add(&request->routes, &request->count, sizeof *entry);
+		entry = &entries[request->count++];
 		text_set(&entry->domain, text_bytes(route->domain));
 		entry->state = route->state;
 		entry->next_hop = routes_next_hop(routes, route);
@@ -56,10 +64,11 @@ static void add_routes(const struct routes *routes, struct route_maps_request *r
 
 void route_maps_run(struct route_maps *maps, struct context *ctx, const struct routes *routes)
 {
-	struct job_request request = {.type = JOB_ROUTE_MAPS};
-
 	if (ctx->now.mono_ms < route_maps_deadline(maps, ctx, routes))
 		return;
+
+	struct job_request request = {.type = JOB_ROUTE_MAPS};
+
 	add_probe_hosts(ctx, &request.route_maps);
 	name_routes_write(&maps->names, ctx, &request.route_maps);
 	add_routes(routes, &request.route_maps);

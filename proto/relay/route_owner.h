@@ -26,6 +26,7 @@ struct route_owner {
 	uint64_t queued_messages, queued_kib; /* for all its domains together */
 	struct queue_quota quota;
 	bool is_over_quota;
+	enum route_state open_state; /* of those of its routes whose lease runs */
 };
 
 /* Decodes a record of kind PERSIST_NEXT_HOP. Returns false if it is damaged. */

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "proto/relay/persist.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
@@ -12,189 +11,8 @@ enum {
 	HOLD_MS = 4 * 60 * 60 * 1000,
 	/* The MTA caches that it accepts a domain, so mail can still come in after a route has closed. */
 	DELETE_DELAY_MS = 10 * 60 * 1000,
+	MX_ADDITIONS_MAX = 32, /* beyond that it is cheaper to replace all domains of the MX monitor */
 };
-
-/* --- The table --- */
-
-void routes_fini(struct routes *routes)
-{
-	for (unsigned i = 0; i < routes->count; i++)
-		free(routes->list[i].domain);
-	free(routes->list);
-	free(routes->owners);
-	free(routes->serves);
-	claims_fini(&routes->claims);
-	*routes = (struct routes){.count = 0};
-}
-
-static struct route *find_route(const struct routes *routes, const char *domain)
-{
-	return sorted_find(routes->list, routes->count, sizeof *routes->list, domain, by_name_at);
-}
-
-static struct route_owner *find_owner(const struct routes *routes, const uint8_t member[KEY_SIZE])
-{
-	return sorted_find(routes->owners, routes->owner_count, sizeof *routes->owners, member, by_key);
-}
-
-static struct route_owner *get_or_add_owner(struct routes *routes, const uint8_t member[KEY_SIZE])
-{
-	return sorted_get_or_insert(&routes->owners, &routes->owner_count, sizeof *routes->owners, member);
-}
-
-static bool is_owned_by(const struct route *route, const uint8_t member[KEY_SIZE])
-{
-	return memcmp(route->member, member, KEY_SIZE) == 0;
-}
-
-/* Like find_owner(), but seldom has to search: a pass asks several times for each route. */
-static struct route_owner *owner_of(const struct routes *routes, const struct route *route)
-{
-	if (route->owner_index < routes->owner_count &&
-	        is_owned_by(route, routes->owners[route->owner_index].member))
-		return &routes->owners[route->owner_index];
-	return find_owner(routes, route->member);
-}
-
-const struct route *routes_find(const struct routes *routes, const char *domain)
-{
-	return find_route(routes, domain);
-}
-
-const struct route_owner *routes_find_owner(const struct routes *routes, const uint8_t member[KEY_SIZE])
-{
-	return find_owner(routes, member);
-}
-
-const struct route *routes_find_owned(
-        const struct routes *routes, const char *domain, const uint8_t member[KEY_SIZE])
-{
-	const struct route *route = find_route(routes, domain);
-
-	return route != NULL && is_owned_by(route, member) ? route : NULL;
-}
-
-struct next_hop routes_next_hop(const struct routes *routes, const struct route *route)
-{
-	const struct route_owner *owner = owner_of(routes, route);
-
-	return owner != NULL ? owner->next_hop : (struct next_hop){.home.port = 0};
-}
-
-bool route_has_owner(const struct route *route)
-{
-	static const uint8_t nobody[KEY_SIZE];
-
-	return !is_owned_by(route, nobody);
-}
-
-/* Inserts an active route without an owner or a lease. Invalidates pointers to other routes. */
-static struct route *insert_route(struct routes *routes, const char *domain)
-{
-	unsigned index =
-	        sorted_lower_bound(routes->list, routes->count, sizeof *routes->list, domain, by_name_at);
-	struct route *route = array_insert(&routes->list, &routes->count, index, sizeof *route);
-
-	text_set(&route->domain, text_bytes(domain));
-	route->state = ROUTE_ACTIVE;
-	routes->has_other_domains = true;
-	return route;
-}
-
-static void log_route(struct context *ctx, const struct route *route, enum event_code code, const char *cause)
-{
-	context_event(ctx, &(struct event){.code = code,
-	                           .member = route_has_owner(route) ? route->member : NULL,
-	                           .domain = route->domain,
-	                           .cause = cause});
-}
-
-void routes_import(struct routes *routes, struct context *ctx, const char *domain)
-{
-	struct route *route;
-
-	if (find_route(routes, domain) != NULL)
-		return;
-	route = insert_route(routes, domain);
-	lease_renew(&route->lease, ctx->now.wall_ms / 1000, true);
-	log_route(ctx, route, EVENT_ROUTE_ADDED, "found-in-maps");
-	routes->next_pass_ms = 0;
-}
-
-void routes_purge(struct routes *routes, uint64_t written_generation)
-{
-	unsigned count = 0;
-
-	for (unsigned i = 0; i < routes->count; i++) {
-		struct route *route = &routes->list[i];
-
-		if (route->state == ROUTE_DELETED && route->generation <= written_generation)
-			free(route->domain);
-		else
-			routes->list[count++] = *route;
-	}
-	if (count == routes->count)
-		return;
-	routes->count = count;
-	routes->has_other_domains = true;
-	routes->next_pass_ms = 0;
-}
-
-/* --- Persistence --- */
-
-struct stored_route {
-	struct bytes domain;
-	uint8_t member[KEY_SIZE];
-	bool is_on_hold;
-	struct lease lease;
-};
-
-static const struct field route_fields[] = {
-        FIELD(FIELD_DOMAIN, struct stored_route, domain, 0),
-        FIELD(FIELD_COPY, struct stored_route, member, 0),
-        FIELD(FIELD_FLAG, struct stored_route, is_on_hold, 0),
-        FIELD(FIELD_UINT, struct stored_route, lease.expires_s, INT64_MAX),
-        FIELD(FIELD_UINT, struct stored_route, lease.confirmed_s, INT64_MAX),
-};
-static const struct schema route_schema = {SCHEMA(struct stored_route, route_fields)};
-
-static void persist_route(struct context *ctx, const struct route *route)
-{
-	struct stored_route stored = {.domain = text_bytes(route->domain),
-	        .is_on_hold = route->state == ROUTE_ON_HOLD,
-	        .lease = route->lease};
-
-	memcpy(stored.member, route->member, KEY_SIZE);
-	if (route->state == ROUTE_DELETED)
-		persist_delete(ctx, PERSIST_ROUTE, stored.domain);
-	else
-		persist_put(ctx, PERSIST_ROUTE, stored.domain, &route_schema, &stored);
-}
-
-void routes_restore_route(struct routes *routes, struct bytes value)
-{
-	struct stored_route stored;
-	struct domain_name domain;
-	struct route *route;
-
-	if (!persist_decode(value, &route_schema, &stored))
-		return;
-	domain = domain_name_of(stored.domain);
-	if (find_route(routes, domain.text) != NULL)
-		return;
-	route = insert_route(routes, domain.text);
-	memcpy(route->member, stored.member, KEY_SIZE);
-	route->state = stored.is_on_hold ? ROUTE_ON_HOLD : ROUTE_ACTIVE;
-	route->lease = stored.lease;
-}
-
-void routes_restore_next_hop(struct routes *routes, struct bytes value)
-{
-	struct route_owner owner;
-
-	if (route_owner_decode(value, &owner))
-		*get_or_add_owner(routes, owner.member) = owner;
-}
 
 /* --- Changes of one route --- */
 
@@ -203,6 +21,7 @@ struct pass {
 	struct routes *routes;
 	struct context *ctx;
 	const struct route_inputs *inputs;
+	bool is_full;                 /* it checks every claim */
 	const struct member **served; /* sorted by key */
 	unsigned served_count;
 	unsigned mx_position, route_position; /* of the claim at hand, in the MX cache and in the table */
@@ -210,7 +29,7 @@ struct pass {
 
 static void mark_changed(struct routes *routes, struct route *route)
 {
-	struct route_owner *owner = owner_of(routes, route);
+	struct route_owner *owner = route_table_owner_of(routes, route);
 
 	route->generation = ++routes->generation;
 	if (owner != NULL)
@@ -232,23 +51,24 @@ static void set_state(struct pass *pass, struct route *route, enum route_state s
 	route->state = state;
 	mark_changed(pass->routes, route);
 	if (!route_state_delivers(previous) || !route_state_delivers(state))
-		persist_route(pass->ctx, route);
+		route_persist(pass->ctx, route);
 
 	if (state == ROUTE_ON_HOLD)
-		log_route(pass->ctx, route, EVENT_ROUTE_HELD, cause);
+		route_log(pass->ctx, route, EVENT_ROUTE_HELD, cause);
 	else if (state == ROUTE_EXPIRED)
-		log_route(pass->ctx, route, EVENT_ROUTE_EXPIRED, cause);
+		route_log(pass->ctx, route, EVENT_ROUTE_EXPIRED, cause);
 	else if (state == ROUTE_DELETED)
-		log_route(pass->ctx, route, EVENT_ROUTE_DELETED, cause);
+		route_log(pass->ctx, route, EVENT_ROUTE_DELETED, cause);
 	else if (!route_state_is_leased(previous))
-		log_route(pass->ctx, route, EVENT_ROUTE_RESUMED, NULL);
+		route_log(pass->ctx, route, EVENT_ROUTE_RESUMED, NULL);
 }
 
-/* Keeps a route open. update_leased_states() then picks among the states in which the lease runs. */
+/* Keeps a route open, in the state that its owner's quota and home allow; see update_open_states(). */
 static void open_route(struct pass *pass, struct route *route)
 {
-	if (!route_state_is_leased(route->state))
-		set_state(pass, route, ROUTE_ACTIVE, NULL);
+	const struct route_owner *owner = route_table_owner_of(pass->routes, route);
+
+	set_state(pass, route, owner != NULL ? owner->open_state : ROUTE_ACTIVE, NULL);
 }
 
 /* Returns true if the route has been closed for so long that no mail can come in by it. */
@@ -269,20 +89,25 @@ static void close_route(struct pass *pass, struct route *route, enum route_state
 static void renew_route(struct pass *pass, struct route *route, bool is_confirmed)
 {
 	if (lease_renew(&route->lease, pass->ctx->now.wall_ms / 1000, is_confirmed))
-		persist_route(pass->ctx, route);
+		route_persist(pass->ctx, route);
 }
 
 /* Gives the route to `member`, or confirms that it has it. */
 static void assign_route(struct pass *pass, struct route *route, const struct member *member)
 {
-	if (!is_owned_by(route, member->key)) {
+	if (!route_is_owned_by(route, member->key)) {
 		enum event_code code = route_has_owner(route) ? EVENT_ROUTE_MOVED : EVENT_ROUTE_ADDED;
+		struct route_owner *owner = route_table_get_or_add_owner(pass->routes, member->key);
 
-		get_or_add_owner(pass->routes, member->key)->route_count++;
+		/* The old owner may have no route left, and a new one shifts the others. */
+		if (route_has_owner(route) || owner->route_count == 0)
+			pass->routes->is_counted = false;
+		owner->route_count++;
+		route->owner_index = (unsigned)(owner - pass->routes->owners);
 		memcpy(route->member, member->key, KEY_SIZE);
 		route->lease.expires_s = 0; /* so that it is renewed, and the new owner is persisted */
 		mark_changed(pass->routes, route);
-		log_route(pass->ctx, route, code, NULL);
+		route_log(pass->ctx, route, code, NULL);
 	}
 	route->hold_until_ms = 0;
 	open_route(pass, route);
@@ -326,17 +151,17 @@ static void add_claimed_route(struct pass *pass, const struct member *member, co
 	route = sorted_find_next(pass->routes->list, pass->routes->count, sizeof *route, domain, by_name_at,
 	        &pass->route_position);
 	if (route == NULL) {
-		const struct route_owner *owner = find_owner(pass->routes, member->key);
+		const struct route_owner *owner = routes_find_owner(pass->routes, member->key);
 
 		if (owner != NULL && owner->route_count >= route_policy_route_limit(pass->ctx->settings))
 			return;
-		route = insert_route(pass->routes, domain);
+		route = route_table_insert(pass->routes, domain);
 	} else if (route->is_confirmed) {
 		return; /* two friends have the same KEY16; the lower key has the domain */
 	}
 
 	route->is_confirmed = true;
-	if (!is_owned_by(route, member->key) && hold_for_successor(pass, route, member->key))
+	if (!route_is_owned_by(route, member->key) && hold_for_successor(pass, route, member->key))
 		set_state(pass, route, ROUTE_ON_HOLD, "mx-moved");
 	else
 		assign_route(pass, route, member);
@@ -344,13 +169,57 @@ static void add_claimed_route(struct pass *pass, const struct member *member, co
 
 static void add_claimed_routes(struct pass *pass)
 {
-	for (unsigned i = 0; i < pass->routes->count; i++)
-		pass->routes->list[i].is_confirmed = false;
-
 	for (unsigned i = 0; i < pass->routes->claims.count; i++) {
-		const struct claim *claim = &pass->routes->claims.list[i];
+		struct claim *claim = &pass->routes->claims.list[i];
 
-		add_claimed_route(pass, claim->member, domain_name_of(claim->domain).text);
+		if (pass->is_full || claim->is_pending)
+			add_claimed_route(pass, claim->member, domain_name_of(claim->domain).text);
+		claim->is_pending = false;
+	}
+}
+
+/* Has the claims to a domain checked again. `route` is NULL if it has none. */
+static void doubt_domain(struct routes *routes, struct route *route, const char *domain)
+{
+	if (route != NULL)
+		route->is_confirmed = false;
+	claims_mark(&routes->claims, domain);
+}
+
+/* Doubts all routes but the open ones whose claims stand as they were confirmed. */
+static void doubt_unsettled_routes(struct routes *routes)
+{
+	bool *has_same_claims = allocate(routes->owner_count, sizeof *has_same_claims);
+
+	for (unsigned i = 0; i < routes->owner_count; i++)
+		has_same_claims[i] = claims_are_kept(&routes->claims, routes->owners[i].member);
+	for (unsigned i = 0; i < routes->count; i++) {
+		struct route *route = &routes->list[i];
+		const struct route_owner *owner = route_table_owner_of(routes, route);
+
+		if (!route->is_confirmed || !route_state_is_leased(route->state) || owner == NULL ||
+		        !has_same_claims[owner - routes->owners])
+			doubt_domain(routes, route, route->domain);
+	}
+	free(has_same_claims);
+}
+
+/* Takes back the confirmation of each route whose claims this pass has to check. */
+static void doubt_routes(struct pass *pass)
+{
+	struct routes *routes = pass->routes;
+	const struct mx_monitor *mx = pass->inputs->mx;
+
+	if (pass->is_full) {
+		for (unsigned i = 0; i < routes->count; i++)
+			routes->list[i].is_confirmed = false;
+		return;
+	}
+	doubt_unsettled_routes(routes);
+	for (unsigned i = 0; i < mx->count && mx->generation != routes->mx_generation; i++) {
+		if (mx->list[i].generation > routes->mx_generation)
+			doubt_domain(
+			        routes, route_table_find(routes, mx->list[i].domain), mx->list[i].domain);
 	}
 }
 
@@ -455,32 +324,28 @@ static void wind_down_route(struct pass *pass, struct route *route)
 
 /* --- Owners --- */
 
-/* Counts each owner's routes and queued mail, and drops the owners that have no routes. */
+/* Counts each owner's routes, and drops the owners that have no routes. */
 static void count_routes(struct pass *pass)
 {
 	struct routes *routes = pass->routes;
 	unsigned count = 0;
 
-	for (unsigned i = 0; i < routes->owner_count; i++) {
+	if (routes->is_counted)
+		return;
+	routes->is_counted = true;
+	for (unsigned i = 0; i < routes->owner_count; i++)
 		routes->owners[i].route_count = 0;
-		routes->owners[i].queued_messages = routes->owners[i].queued_kib = 0;
-	}
 	for (unsigned i = 0; i < routes->count; i++) {
 		struct route *route = &routes->list[i];
-		const struct queue_stats *queued = queue_monitor_get(pass->inputs->queue, route->domain);
 		struct route_owner *owner;
 
 		if (!route_has_owner(route))
 			continue;
-		owner = owner_of(routes, route);
+		owner = route_table_owner_of(routes, route);
 		if (owner == NULL)
-			owner = get_or_add_owner(routes, route->member);
+			owner = route_table_get_or_add_owner(routes, route->member);
 		route->owner_index = (unsigned)(owner - routes->owners);
 		owner->route_count++;
-		if (queued != NULL) {
-			owner->queued_messages += queued->count;
-			owner->queued_kib += queued->kib;
-		}
 	}
 	for (unsigned i = 0; i < routes->owner_count; i++) {
 		if (routes->owners[i].route_count > 0)
@@ -491,11 +356,27 @@ static void count_routes(struct pass *pass)
 	routes->owner_count = count;
 }
 
+static void count_queued_mail(struct routes *routes, const struct queue_monitor *queue)
+{
+	for (unsigned i = 0; i < routes->owner_count; i++)
+		routes->owners[i].queued_messages = routes->owners[i].queued_kib = 0;
+	for (unsigned i = 0; i < queue->count; i++) {
+		const struct route *route = route_table_find(routes, queue->list[i].domain);
+		struct route_owner *owner = route != NULL ? route_table_owner_of(routes, route) : NULL;
+
+		if (owner != NULL) {
+			owner->queued_messages += queue->list[i].count;
+			owner->queued_kib += queue->list[i].kib;
+		}
+	}
+}
+
 static void update_owners(struct pass *pass)
 {
 	struct routes *routes = pass->routes;
 
 	count_routes(pass);
+	count_queued_mail(routes, pass->inputs->queue);
 	for (unsigned i = 0; i < routes->owner_count; i++) {
 		struct route_owner *owner = &routes->owners[i];
 
@@ -506,28 +387,27 @@ static void update_owners(struct pass *pass)
 }
 
 /* Sets the state of each open route from its owner's quota (SPEC 8.12) and home (SPEC 8.9). */
-static void update_leased_states(struct pass *pass)
+static void update_open_states(struct pass *pass)
 {
 	const struct routes *routes = pass->routes;
-	const struct home_state **homes = allocate(routes->owner_count, sizeof(const struct home_state *));
+	bool has_changed = false;
 
-	for (unsigned i = 0; i < routes->owner_count; i++)
-		homes[i] = home_monitor_get(pass->inputs->homes, routes->owners[i].member);
-	for (unsigned i = 0; i < routes->count; i++) {
-		struct route *route = &routes->list[i];
-		const struct route_owner *owner = owner_of(routes, route);
-		const struct home_state *home = owner != NULL ? homes[owner - routes->owners] : NULL;
+	for (unsigned i = 0; i < routes->owner_count; i++) {
+		struct route_owner *owner = &routes->owners[i];
+		const struct home_state *home = home_monitor_get(pass->inputs->homes, owner->member);
+		enum route_state state = ROUTE_ACTIVE;
 
-		if (!route_state_is_leased(route->state))
-			continue;
-		if (owner != NULL && owner->is_over_quota)
-			set_state(pass, route, ROUTE_OVER_QUOTA, NULL);
+		if (owner->is_over_quota)
+			state = ROUTE_OVER_QUOTA;
 		else if (home != NULL && home->is_down)
-			set_state(pass, route, ROUTE_UNVERIFIED, NULL);
-		else
-			set_state(pass, route, ROUTE_ACTIVE, NULL);
+			state = ROUTE_UNVERIFIED;
+		has_changed |= state != owner->open_state;
+		owner->open_state = state;
 	}
-	free(homes);
+	for (unsigned i = 0; i < routes->count && has_changed; i++) {
+		if (route_state_is_leased(routes->list[i].state))
+			open_route(pass, &routes->list[i]);
+	}
 }
 
 /* --- What the monitors watch --- */
@@ -550,6 +430,7 @@ static void set_mx_targets(const struct pass *pass)
 	if (generation == routes->mx_targets_generation && !routes->has_other_domains)
 		return;
 	routes->mx_targets_generation = generation;
+	routes->mx_additions = 0;
 	targets = allocate(count, sizeof *targets);
 	more = allocate((size_t)settings->domain_count + claims->count, sizeof *more);
 
@@ -575,21 +456,43 @@ static void set_mx_targets(const struct pass *pass)
 	free(more);
 }
 
+/* Monitors the MX of the domains that are newly claimed. Returns false if there are too many. */
+static bool add_mx_targets(const struct pass *pass)
+{
+	struct routes *routes = pass->routes;
+
+	for (unsigned i = 0; i < routes->claims.count; i++) {
+		const struct claim *claim = &routes->claims.list[i];
+
+		if (!claim->is_pending ||
+		        mx_monitor_get(pass->inputs->mx, domain_name_of(claim->domain).text) != NULL)
+			continue;
+		if (++routes->mx_additions > MX_ADDITIONS_MAX)
+			return false;
+		mx_monitor_add_domain(pass->inputs->mx, pass->ctx,
+		        &(struct mx_target){claim->domain, claim->member->key, 0});
+	}
+	return true;
+}
+
 /* Returns, by owner, the route to probe with: the first that its card still claims, else the first. */
 static const struct route **choose_probe_routes(const struct routes *routes)
 {
 	const struct route **chosen = allocate(routes->owner_count + 1, sizeof(const struct route *));
+	unsigned confirmed_count = 0;
 
-	for (unsigned i = 0; i < routes->count; i++) {
+	for (unsigned i = 0; i < routes->count && confirmed_count < routes->owner_count; i++) {
 		const struct route *route = &routes->list[i];
-		const struct route_owner *owner = owner_of(routes, route);
+		const struct route_owner *owner = route_table_owner_of(routes, route);
 		const struct route **slot;
 
 		if (owner == NULL || !route_state_delivers(route->state))
 			continue;
 		slot = &chosen[owner - routes->owners];
-		if (*slot == NULL || (route->is_confirmed && !(*slot)->is_confirmed))
+		if (*slot == NULL || (route->is_confirmed && !(*slot)->is_confirmed)) {
 			*slot = route;
+			confirmed_count += route->is_confirmed;
+		}
 	}
 	return chosen;
 }
@@ -657,23 +560,27 @@ static void find_served_friends(struct pass *pass)
 	}
 }
 
-static void run_pass(struct routes *routes, struct context *ctx, const struct route_inputs *inputs)
+static void run_pass(
+        struct routes *routes, struct context *ctx, const struct route_inputs *inputs, bool is_full)
 {
-	struct pass pass = {.routes = routes, .ctx = ctx, .inputs = inputs};
+	struct pass pass = {.routes = routes, .ctx = ctx, .inputs = inputs, .is_full = is_full};
+	unsigned claims_before = routes->claims.count;
 
 	pass.served = allocate(inputs->members->count + 1, sizeof(const struct member *));
 	find_served_friends(&pass);
 	claims_update(&routes->claims, pass.served, pass.served_count);
-	set_mx_targets(&pass);
+	if (is_full || routes->claims.count < claims_before || !add_mx_targets(&pass))
+		set_mx_targets(&pass);
 
 	count_routes(&pass);
+	doubt_routes(&pass);
 	add_claimed_routes(&pass);
 	for (unsigned i = 0; i < routes->count; i++) {
 		if (!routes->list[i].is_confirmed)
 			wind_down_route(&pass, &routes->list[i]);
 	}
 	update_owners(&pass);
-	update_leased_states(&pass);
+	update_open_states(&pass);
 
 	set_home_targets(&pass);
 	set_queue_domains(&pass);
@@ -690,10 +597,15 @@ void routes_run(struct routes *routes, struct context *ctx, const struct route_i
 	uint64_t input_generation = ctx->settings_generation + inputs->members->generation +
 	                            inputs->mta->generation + inputs->mx->generation +
 	                            inputs->homes->generation + inputs->queue->generation;
+	bool is_full = ctx->now.mono_ms >= routes->next_pass_ms ||
+	               ctx->settings_generation != routes->settings_generation;
 
-	if (input_generation == routes->input_generation && ctx->now.mono_ms < routes->next_pass_ms)
+	if (input_generation == routes->input_generation && !is_full)
 		return;
+	if (is_full)
+		routes->next_pass_ms = ctx->now.mono_ms + PASS_INTERVAL_MS;
+	run_pass(routes, ctx, inputs, is_full);
 	routes->input_generation = input_generation;
-	routes->next_pass_ms = ctx->now.mono_ms + PASS_INTERVAL_MS;
-	run_pass(routes, ctx, inputs);
+	routes->settings_generation = ctx->settings_generation;
+	routes->mx_generation = inputs->mx->generation;
 }

@@ -168,8 +168,7 @@ static void start_if_due(struct absence_notices *notices, struct context *ctx, c
 	int64_t left_s = time_left_s(routes, inputs->queue, absence->member, now_s);
 	unsigned rank;
 
-	if (member == NULL || home == NULL || absence->address[0] == '\0' ||
-	        ctx->now.mono_ms < absence->retry_ms)
+	if (member == NULL || home == NULL || ctx->now.mono_ms < absence->retry_ms)
 		return;
 	rank = our_rank(ctx, inputs->members, member);
 	if (home->is_failing && is_away_notice_due(absence, now_s, rank))
@@ -222,7 +221,7 @@ void absence_notices_run(struct absence_notices *notices, struct context *ctx, c
 		/* Until the MTA is known, there are no routes to homes. */
 		if (inputs->mta->is_known)
 			follow_home(absence, ctx, home_monitor_get(inputs->homes, absence->member));
-		if (notices->job_id == 0 && !ctx->settings->observe)
+		if (notices->job_id == 0 && !ctx->settings->observe && absence->address[0] != '\0')
 			start_if_due(notices, ctx, absence, routes, inputs);
 	}
 }

@@ -20,11 +20,7 @@ static int64_t due_ms(const struct feed *feed)
 
 int64_t feeds_deadline(const struct feeds *feeds)
 {
-	int64_t deadline_ms = NEVER_MS;
-
-	for (unsigned i = 0; i < feeds->count; i++)
-		deadline_ms = min_ms(deadline_ms, due_ms(&feeds->list[i]));
-	return deadline_ms;
+	return feeds->count > 0 ? feeds->next_ms : NEVER_MS;
 }
 
 static void send_feed(struct feed *feed, struct context *ctx, struct peer *peer, const struct member *friend,
@@ -43,8 +39,13 @@ static void send_feed(struct feed *feed, struct context *ctx, struct peer *peer,
 void feeds_run(struct feeds *feeds, struct context *ctx, const struct peers *peers,
         const struct members *members, const struct feed_source *source)
 {
-	struct feeds current = {.count = 0};
+	struct feeds current = {.inputs_generation = peers->generation + members->generation,
+	        .version = source->version,
+	        .next_ms = NEVER_MS};
 
+	if (current.inputs_generation == feeds->inputs_generation && current.version == feeds->version &&
+	        ctx->now.mono_ms < feeds->next_ms)
+		return;
 	for (unsigned i = 0; i < peers->count; i++) {
 		struct peer *peer = peers->list[i];
 		const struct member *friend = peer->is_up ? members_find(members, peer->key) : NULL;
@@ -61,6 +62,7 @@ void feeds_run(struct feeds *feeds, struct context *ctx, const struct peers *pee
 		feed->is_behind = feed->version != source->version;
 		if (ctx->now.mono_ms >= due_ms(feed))
 			send_feed(feed, ctx, peer, friend, source);
+		current.next_ms = min_ms(current.next_ms, due_ms(feed));
 	}
 	feeds_fini(feeds);
 	*feeds = current;

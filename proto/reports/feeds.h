@@ -34,6 +34,9 @@ struct feed {
 struct feeds {
 	struct feed *list; /* sorted by member */
 	unsigned count;
+	uint64_t inputs_generation; /* of the sessions and the members, at the latest pass */
+	uint64_t version;           /* of the source, at that pass */
+	int64_t next_ms;            /* monotonic: when the first feed is due */
 };
 
 struct feed_source {

@@ -203,6 +203,9 @@ void relay_status_run(struct relay_status *status, const struct context *ctx, co
 	int64_t now_ms = ctx->now.mono_ms;
 	unsigned count = 0;
 
+	if (status->members_generation == members->generation && now_ms < relay_status_deadline(status))
+		return;
+	status->members_generation = members->generation;
 	for (unsigned i = 0; i < status->report_count; i++) {
 		struct relay_report *report = &status->reports[i];
 		const struct member *sender = members_find(members, report->relay);

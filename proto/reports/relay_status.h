@@ -47,6 +47,7 @@ struct relay_report {
 struct relay_status {
 	struct relay_report *reports; /* sorted by key */
 	unsigned report_count;
+	uint64_t members_generation; /* at which their senders were last checked */
 };
 
 /* Frees all reports. */

@@ -20,10 +20,12 @@ void *allocate(size_t count, size_t size)
 
 void *array_copy(const void *elements, size_t count, size_t size)
 {
-	void *copy = allocate(count + 1, size);
+	uint8_t *copy = malloc((count + 1) * size); /* cannot overflow, since `elements` exist */
 
+	MEMORY(copy != NULL);
 	if (count > 0)
 		memcpy(copy, elements, count * size);
+	memset(copy + count * size, 0, size);
 	return copy;
 }
 

@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include <endian.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -25,6 +26,27 @@ static inline struct bytes bytes_of(const void *data, size_t length)
 static inline struct bytes text_bytes(const char *text)
 {
 	return bytes_of(text, strlen(text));
+}
+
+/* Compares like memcmp(), and is several times faster for keys: their first 8 bytes nearly always differ. */
+static inline int compare_key_bytes(const void *a, const void *b, size_t size)
+{
+	const uint8_t *left = a, *right = b;
+	size_t at = 0;
+
+	for (; at + sizeof(uint64_t) <= size; at += sizeof(uint64_t)) {
+		uint64_t left_word, right_word;
+
+		memcpy(&left_word, left + at, sizeof left_word);
+		memcpy(&right_word, right + at, sizeof right_word);
+		if (left_word != right_word)
+			return be64toh(left_word) < be64toh(right_word) ? -1 : 1;
+	}
+	for (; at < size; at++) {
+		if (left[at] != right[at])
+			return left[at] - right[at];
+	}
+	return 0;
 }
 
 /* Compares like memcmp(); a prefix sorts before the longer range. */

@@ -1,34 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/util/sorted.h"
 
-#include <endian.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "proto/util/alloc.h"
-
-/* Keys are random, so the first 8 bytes nearly always decide. This is faster than calling memcmp(). */
-int by_key(const void *a, const void *b)
-{
-	uint64_t left, right;
-
-	memcpy(&left, a, sizeof left);
-	memcpy(&right, b, sizeof right);
-	if (left != right)
-		return be64toh(left) < be64toh(right) ? -1 : 1;
-	return memcmp(a, b, SORTED_KEY_SIZE);
-}
-
-int by_name(const void *a, const void *b)
-{
-	return strcmp(a, b);
-}
-
-int by_name_at(const void *element, const void *name)
-{
-	return strcmp(*(const char *const *)element, name);
-}
 
 void sorted_sort(void *array, size_t count, size_t size, order_fn order)
 {
@@ -54,32 +29,6 @@ unsigned sorted_dedupe(void *array, size_t count, size_t size, order_fn order)
 	return (unsigned)unique;
 }
 
-unsigned sorted_lower_bound(const void *array, size_t count, size_t size, const void *wanted, order_fn order)
-{
-	size_t low = 0, high = count;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (order((const char *)array + middle * size, wanted) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return (unsigned)low;
-}
-
-void *sorted_find(const void *array, size_t count, size_t size, const void *wanted, order_fn order)
-{
-	unsigned index = sorted_lower_bound(array, count, size, wanted, order);
-
-	if (index == count)
-		return NULL;
-	const char *element = (const char *)array + index * size;
-
-	return order(element, wanted) == 0 ? unconst(element) : NULL;
-}
-
 void *sorted_get_or_insert(void *array, unsigned *count, size_t size, const uint8_t *key)
 {
 	const void *elements;
@@ -95,38 +44,61 @@ void *sorted_get_or_insert(void *array, unsigned *count, size_t size, const uint
 	return element;
 }
 
+/* Returns the lower bound of `wanted` from index `first` on, in a time that is logarithmic in its distance.
+ */
+static unsigned gallop(
+        const char *array, size_t count, size_t size, const void *wanted, order_fn order, size_t first)
+{
+	size_t step = 1;
+
+	while (first + step <= count && order(array + (first + step - 1) * size, wanted) < 0) {
+		first += step;
+		step *= 2;
+	}
+	if (first == count)
+		return (unsigned)count;
+	if (first + step <= count)
+		count = first + step - 1;
+	return (unsigned)first + sorted_lower_bound(array + first * size, count - first, size, wanted, order);
+}
+
 void *sorted_find_next(
         const void *array, size_t count, size_t size, const void *wanted, order_fn order, unsigned *position)
 {
-	for (; *position < count; ++*position) {
-		const char *element = (const char *)array + *position * size;
-		int result = order(element, wanted);
+	const char *element;
 
-		if (result >= 0)
-			return result == 0 ? unconst(element) : NULL;
-	}
-	return NULL;
+	*position = gallop(array, count, size, wanted, order, *position);
+	if (*position == count)
+		return NULL;
+	element = (const char *)array + *position * size;
+	return order(element, wanted) == 0 ? unconst(element) : NULL;
 }
 
 void sorted_merge(
         void *array, unsigned *count, size_t size, const void *more, unsigned more_count, order_fn order)
 {
 	char *old, *merged;
-	size_t from_old = 0, from_more = 0;
+	size_t from_old = 0;
 
 	if (more_count == 0)
 		return;
 	memcpy(&old, array, sizeof old);
 	merged = allocate((size_t)*count + more_count, size);
-	while (from_old < *count || from_more < more_count) {
-		char *to = merged + (from_old + from_more) * size;
-		const char *next = (const char *)more + from_more * size;
+	for (size_t i = 0; i < more_count; i++) {
+		const char *next = (const char *)more + i * size;
+		size_t end = gallop(old, *count, size, next, order, from_old);
 
-		if (from_more == more_count || (from_old < *count && order(old + from_old * size, next) <= 0))
-			memcpy(to, old + from_old++ * size, size);
-		else
-			memcpy(to, (const char *)more + from_more++ * size, size);
+		while (end < *count && order(old + end * size, next) == 0)
+			end++;
+		if (end > from_old)
+			memcpy(merged + (from_old + i) * size, old + from_old * size,
+			        (end - from_old) * size);
+		memcpy(merged + (end + i) * size, next, size);
+		from_old = end;
 	}
+	if (*count > from_old)
+		memcpy(merged + (from_old + more_count) * size, old + from_old * size,
+		        (*count - from_old) * size);
 	free(old);
 	memcpy(array, &merged, sizeof merged);
 	*count += more_count;

@@ -3,12 +3,12 @@
  * Sorted arrays: sort, deduplicate, binary search, insert. Pure.
  *
  * An element begins with the key or name by which it is sorted, so the same comparison function takes an
- * element or a bare key. Everywhere, `size` is that of one element, in bytes.
+ * element or a bare key. Everywhere, `size` is that of one element, in bytes. The searches are
+ * inline, so that the comparison is too: the core spends much of its time in them.
  */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
+#include "proto/util/alloc.h"
 
 enum { SORTED_KEY_SIZE = 32 }; /* equal to KEY_SIZE; types/key.c asserts it */
 
@@ -16,13 +16,22 @@ enum { SORTED_KEY_SIZE = 32 }; /* equal to KEY_SIZE; types/key.c asserts it */
 typedef int (*order_fn)(const void *a, const void *b);
 
 /* Compares elements that begin with SORTED_KEY_SIZE bytes, like memcmp(). */
-int by_key(const void *a, const void *b);
+static inline int by_key(const void *a, const void *b)
+{
+	return compare_key_bytes(a, b, SORTED_KEY_SIZE);
+}
 
 /* Compares elements that begin with a string in a char array, like strcmp(). */
-int by_name(const void *a, const void *b);
+static inline int by_name(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
 
 /* Compares an element that begins with a `const char *` to a bare string. For searching only. */
-int by_name_at(const void *element, const void *name);
+static inline int by_name_at(const void *element, const void *name)
+{
+	return strcmp(*(const char *const *)element, name);
+}
 
 /* Sorts in place, not stably. Takes linear time if the array is sorted already, as most are. */
 void sorted_sort(void *array, size_t count, size_t size, order_fn order);
@@ -31,10 +40,34 @@ void sorted_sort(void *array, size_t count, size_t size, order_fn order);
 unsigned sorted_dedupe(void *array, size_t count, size_t size, order_fn order);
 
 /* Returns the index of the first element that is not less than `wanted`, or `count`. */
-unsigned sorted_lower_bound(const void *array, size_t count, size_t size, const void *wanted, order_fn order);
+static inline unsigned sorted_lower_bound(
+        const void *array, size_t count, size_t size, const void *wanted, order_fn order)
+{
+	size_t low = 0, high = count;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (order((const char *)array + middle * size, wanted) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return (unsigned)low;
+}
 
 /* Returns the first element that equals `wanted`, or NULL. */
-void *sorted_find(const void *array, size_t count, size_t size, const void *wanted, order_fn order);
+static inline void *sorted_find(
+        const void *array, size_t count, size_t size, const void *wanted, order_fn order)
+{
+	unsigned index = sorted_lower_bound(array, count, size, wanted, order);
+
+	if (index == count)
+		return NULL;
+	const char *element = (const char *)array + index * size;
+
+	return order(element, wanted) == 0 ? unconst(element) : NULL;
+}
 
 /*
  * Returns the element with `key` of an array in by_key() order; inserts one, zeroed but for the key, if
@@ -43,7 +76,7 @@ void *sorted_find(const void *array, size_t count, size_t size, const void *want
 void *sorted_get_or_insert(void *array, unsigned *count, size_t size, const uint8_t *key);
 
 /*
- * Like sorted_find(), for a series of searches in ascending order, which together take linear time.
+ * Like sorted_find(), for a series of searches in ascending order, which together take linear time at most.
  * `*position` is 0 for the first, and is left at the lower bound of `wanted`.
  */
 void *sorted_find_next(

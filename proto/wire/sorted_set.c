@@ -12,24 +12,6 @@ bool sorted_set_is_valid(struct bytes set, size_t entry_size)
 	return true;
 }
 
-bool sorted_set_contains(struct bytes set, size_t entry_size, const void *prefix, size_t prefix_size)
-{
-	size_t low = 0, high = set.length / entry_size;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-		int order = memcmp(set.data + middle * entry_size, prefix, prefix_size);
-
-		if (order == 0)
-			return true;
-		if (order < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return false;
-}
-
 bool domains_are_valid(struct bytes domains)
 {
 	struct bytes name, previous = bytes_of(NULL, 0);

@@ -17,7 +17,24 @@
 bool sorted_set_is_valid(struct bytes set, size_t entry_size);
 
 /* Returns true if an entry begins with the `prefix_size` bytes at `prefix`. Takes logarithmic time. */
-bool sorted_set_contains(struct bytes set, size_t entry_size, const void *prefix, size_t prefix_size);
+static inline bool sorted_set_contains(
+        struct bytes set, size_t entry_size, const void *prefix, size_t prefix_size)
+{
+	size_t low = 0, high = set.length / entry_size;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		int order = compare_key_bytes(set.data + middle * entry_size, prefix, prefix_size);
+
+		if (order == 0)
+			return true;
+		if (order < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return false;
+}
 
 /* Returns true if each line passes domain_check(), and the lines are in strictly ascending order. */
 bool domains_are_valid(struct bytes domains);

@@ -23,7 +23,6 @@ from tests.support.world import NET, POOL
 
 SIZES = (10, 100, 1000)
 MESHD, XFR_PORT, HOUR_SECONDS = f"meshd@{NET}", 42, 3600
-CORE_ALONE = "of that in the core"  # for information: see doc/performance.md
 
 
 def idle_costs(build, size, job_ms):
@@ -31,7 +30,7 @@ def idle_costs(build, size, job_ms):
     return {
         "idle traffic from each friend, B/s": hour["received_bytes"] / HOUR_SECONDS,
         "idle processor time, ms an hour": hour["cpu_ms"] + hour["jobs"] * job_ms,
-        CORE_ALONE: hour["cpu_ms"],
+        "of that in the core": hour["cpu_ms"],
         "probes and other jobs an hour": hour["jobs"],
     }
 
@@ -104,5 +103,4 @@ def run(build):
     costs = [{**publisher.costs(size), **idle_costs(build, size, job_ms)} for size in SIZES]
     for name in costs[0]:
         values = [cost[name] for cost in costs]
-        limit = None if name == CORE_ALONE else 10
-        yield Figure(name, values[2] / values[1], "times", limit, note=" / ".join(map(number, values)))
+        yield Figure(name, values[2] / values[1], "times", 10, note=" / ".join(map(number, values)))

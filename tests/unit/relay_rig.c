@@ -423,11 +423,13 @@ void rig_connect(const struct person *person)
 {
 	peer_of(person)->id = ++last_session;
 	peer_of(person)->is_up = true;
+	rig.peers.generation++;
 }
 
 void rig_disconnect(const struct person *person)
 {
 	peer_of(person)->is_up = false;
+	rig.peers.generation++;
 }
 
 void rig_receive(const struct person *person, const struct message *message)

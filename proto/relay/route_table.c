@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/relay/route_table.h"
+
+#include <stdlib.h>
+
+#include "proto/relay/persist.h"
+#include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
+
+void routes_fini(struct routes *routes)
+{
+	for (unsigned i = 0; i < routes->count; i++)
+		free(routes->list[i].domain);
+	free(routes->list);
+	free(routes->owners);
+	free(routes->serves);
+	claims_fini(&routes->claims);
+	*routes = (struct routes){.count = 0};
+}
+
+struct route *route_table_find(const struct routes *routes, const char *domain)
+{
+	return sorted_find(routes->list, routes->count, sizeof *routes->list, domain, by_name_at);
+}
+
+static struct route_owner *find_owner(const struct routes *routes, const uint8_t member[KEY_SIZE])
+{
+	return sorted_find(routes->owners, routes->owner_count, sizeof *routes->owners, member, by_key);
+}
+
+struct route_owner *route_table_get_or_add_owner(struct routes *routes, const uint8_t member[KEY_SIZE])
+{
+	return sorted_get_or_insert(&routes->owners, &routes->owner_count, sizeof *routes->owners, member);
+}
+
+struct route_owner *route_table_owner_of(const struct routes *routes, const struct route *route)
+{
+	if (route->owner_index < routes->owner_count &&
+	        route_is_owned_by(route, routes->owners[route->owner_index].member))
+		return &routes->owners[route->owner_index];
+	return find_owner(routes, route->member);
+}
+
+const struct route *routes_find(const struct routes *routes, const char *domain)
+{
+	return route_table_find(routes, domain);
+}
+
+const struct route_owner *routes_find_owner(const struct routes *routes, const uint8_t member[KEY_SIZE])
+{
+	return find_owner(routes, member);
+}
+
+const struct route *routes_find_owned(
+        const struct routes *routes, const char *domain, const uint8_t member[KEY_SIZE])
+{
+	const struct route *route = route_table_find(routes, domain);
+
+	return route != NULL && route_is_owned_by(route, member) ? route : NULL;
+}
+
+struct next_hop routes_next_hop(const struct routes *routes, const struct route *route)
+{
+	const struct route_owner *owner = route_table_owner_of(routes, route);
+
+	return owner != NULL ? owner->next_hop : (struct next_hop){.home.port = 0};
+}
+
+bool route_has_owner(const struct route *route)
+{
+	static const uint8_t nobody[KEY_SIZE];
+
+	return !route_is_owned_by(route, nobody);
+}
+
+struct route *route_table_insert(struct routes *routes, const char *domain)
+{
+	unsigned index =
+	        sorted_lower_bound(routes->list, routes->count, sizeof *routes->list, domain, by_name_at);
+	struct route *route = array_insert(&routes->list, &routes->count, index, sizeof *route);
+
+	text_set(&route->domain, text_bytes(domain));
+	route->state = ROUTE_ACTIVE;
+	routes->has_other_domains = true;
+	return route;
+}
+
+void route_log(struct context *ctx, const struct route *route, enum event_code code, const char *cause)
+{
+	context_event(ctx, &(struct event){.code = code,
+	                           .member = route_has_owner(route) ? route->member : NULL,
+	                           .domain = route->domain,
+	                           .cause = cause});
+}
+
+void routes_import(struct routes *routes, struct context *ctx, const char *domain)
+{
+	struct route *route;
+
+	if (route_table_find(routes, domain) != NULL)
+		return;
+	route = route_table_insert(routes, domain);
+	lease_renew(&route->lease, ctx->now.wall_ms / 1000, true);
+	route_log(ctx, route, EVENT_ROUTE_ADDED, "found-in-maps");
+	routes->next_pass_ms = 0;
+}
+
+void routes_purge(struct routes *routes, uint64_t written_generation)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < routes->count; i++) {
+		struct route *route = &routes->list[i];
+
+		if (route->state == ROUTE_DELETED && route->generation <= written_generation)
+			free(route->domain);
+		else if (count++ != i)
+			routes->list[count - 1] = *route;
+	}
+	if (count == routes->count)
+		return;
+	routes->count = count;
+	routes->has_other_domains = true;
+	routes->is_counted = false;
+	routes->next_pass_ms = 0;
+}
+
+/* --- Persistence --- */
+
+struct stored_route {
+	struct bytes domain;
+	uint8_t member[KEY_SIZE];
+	bool is_on_hold;
+	struct lease lease;
+};
+
+static const struct field route_fields[] = {
+        FIELD(FIELD_DOMAIN, struct stored_route, domain, 0),
+        FIELD(FIELD_COPY, struct stored_route, member, 0),
+        FIELD(FIELD_FLAG, struct stored_route, is_on_hold, 0),
+        FIELD(FIELD_UINT, struct stored_route, lease.expires_s, INT64_MAX),
+        FIELD(FIELD_UINT, struct stored_route, lease.confirmed_s, INT64_MAX),
+};
+static const struct schema route_schema = {SCHEMA(struct stored_route, route_fields)};
+
+void route_persist(struct context *ctx, const struct route *route)
+{
+	struct stored_route stored = {.domain = text_bytes(route->domain),
+	        .is_on_hold = route->state == ROUTE_ON_HOLD,
+	        .lease = route->lease};
+
+	memcpy(stored.member, route->member, KEY_SIZE);
+	if (route->state == ROUTE_DELETED)
+		persist_delete(ctx, PERSIST_ROUTE, stored.domain);
+	else
+		persist_put(ctx, PERSIST_ROUTE, stored.domain, &route_schema, &stored);
+}
+
+void routes_restore_route(struct routes *routes, struct bytes value)
+{
+	struct stored_route stored;
+	struct domain_name domain;
+	struct route *route;
+
+	if (!persist_decode(value, &route_schema, &stored))
+		return;
+	domain = domain_name_of(stored.domain);
+	if (route_table_find(routes, domain.text) != NULL)
+		return;
+	route = route_table_insert(routes, domain.text);
+	memcpy(route->member, stored.member, KEY_SIZE);
+	route->state = stored.is_on_hold ? ROUTE_ON_HOLD : ROUTE_ACTIVE;
+	route->lease = stored.lease;
+	routes->is_counted = false;
+}
+
+void routes_restore_next_hop(struct routes *routes, struct bytes value)
+{
+	struct route_owner owner;
+
+	routes->is_counted = false;
+	if (route_owner_decode(value, &owner))
+		*route_table_get_or_add_owner(routes, owner.member) = owner;
+}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Route table: the routes and their owners, how they are found, and how they are stored. routes.c decides
+ * what is in it.
+ *
+ * Effects: EFFECT_PERSIST. No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/relay/claims.h"
+#include "proto/relay/route_owner.h"
+
+struct route {
+	char *domain;
+	uint8_t member[KEY_SIZE]; /* its owner; zeroes: imported from the maps, and not known yet */
+	unsigned owner_index;     /* where in `owners` the latest pass found it; only a hint */
+	enum route_state state;
+	struct lease lease;
+	uint64_t generation; /* of the table, when the owner or the state last changed */
+
+	int64_t closed_ms;             /* monotonic: since then it defers new mail; 0: it accepts it */
+	int64_t hold_until_ms;         /* monotonic: end of the hold for `successor`; 0: no hold has begun */
+	uint8_t successor[KEY16_SIZE]; /* the other member that the MX names */
+	bool is_confirmed; /* a served friend's claim passed the policy when it was last checked */
+};
+
+/* All zeroes is an empty table. */
+struct routes {
+	struct route *list; /* sorted by domain */
+	unsigned count;
+	struct route_owner *owners; /* sorted by member: those that have routes */
+	unsigned owner_count;
+	uint8_t (*serves)[KEY16_SIZE]; /* sorted: the friends that we serve, for our card (SPEC 8.14) */
+	unsigned serves_count;
+	uint64_t generation; /* changes whenever the maps must change */
+
+	uint64_t input_generation;      /* sum of the inputs' generations in the latest pass */
+	struct claims claims;           /* of the friends that we serve */
+	uint64_t mx_targets_generation; /* sum of the generations that the MX monitor's domains are from */
+	unsigned mx_additions;          /* domains that were added to it one by one since then */
+	uint64_t mx_generation;         /* of the MX monitor in the latest pass */
+	unsigned settings_generation;   /* in the latest pass */
+	int64_t next_pass_ms;           /* of the next full one */
+	bool is_counted;                /* `owners` and their route counts agree with `list` */
+	bool has_other_domains; /* routes were added or removed since the queue monitor's last update */
+};
+
+/* Frees the table and leaves it empty. */
+void routes_fini(struct routes *routes);
+
+/* Each returns NULL if there is no such entry. The pointer is valid until the next non-const call. */
+const struct route *routes_find(const struct routes *routes, const char *domain);
+const struct route_owner *routes_find_owner(const struct routes *routes, const uint8_t member[KEY_SIZE]);
+
+/* Returns the route for `domain` if `member` owns it, else NULL. */
+const struct route *routes_find_owned(
+        const struct routes *routes, const char *domain, const uint8_t member[KEY_SIZE]);
+
+/* Returns the next hop of `route`; all zeroes if it is not known. */
+struct next_hop routes_next_hop(const struct routes *routes, const struct route *route);
+
+/* Returns false for an imported route whose owner is not known yet. */
+bool route_has_owner(const struct route *route);
+
+/* Returns true in the states in which the lease runs, whether or not the quota is used up. */
+static inline bool route_state_is_leased(enum route_state state)
+{
+	return state == ROUTE_ACTIVE || state == ROUTE_UNVERIFIED || state == ROUTE_OVER_QUOTA;
+}
+
+/* Returns true in the states in which the MTA delivers queued mail to the next hop. */
+static inline bool route_state_delivers(enum route_state state)
+{
+	return route_state_is_leased(state) || state == ROUTE_EXPIRED;
+}
+
+/* Restore a record of kind PERSIST_ROUTE or PERSIST_NEXT_HOP, in any order. A damaged one is ignored. */
+void routes_restore_route(struct routes *routes, struct bytes value);
+void routes_restore_next_hop(struct routes *routes, struct bytes value);
+
+/*
+ * Adds a route without an owner for a domain that was found in the maps, as
+ * after the loss of the state DB. Does nothing if the domain has a route.
+ */
+void routes_import(struct routes *routes, struct context *ctx, const char *domain);
+
+/* Frees the deleted routes that the maps no longer have, now that `written_generation` is written. */
+void routes_purge(struct routes *routes, uint64_t written_generation);
+
+/* Returns true if `member` is the owner of `route`. */
+static inline bool route_is_owned_by(const struct route *route, const uint8_t member[KEY_SIZE])
+{
+	return memcmp(route->member, member, KEY_SIZE) == 0;
+}
+
+/* --- For routes.c, which changes the table --- */
+
+/* Like routes_find(). */
+struct route *route_table_find(const struct routes *routes, const char *domain);
+
+/* Returns the owner of `route`, or NULL. It seldom has to search. */
+struct route_owner *route_table_owner_of(const struct routes *routes, const struct route *route);
+
+/* Returns the entry of `member`, which is zeroed if it is new. Invalidates pointers to other owners. */
+struct route_owner *route_table_get_or_add_owner(struct routes *routes, const uint8_t member[KEY_SIZE]);
+
+/* Inserts an active route without an owner or a lease. Invalidates pointers to other routes. */
+struct route *route_table_insert(struct routes *routes, const char *domain);
+
+/* Logs one of EVENT_ROUTE_*. `cause` may be NULL. */
+void route_log(struct context *ctx, const struct route *route, enum event_code code, const char *cause);
+
+/* Stores the route, or deletes its record if it is ROUTE_DELETED. */
+void route_persist(struct context *ctx, const struct route *route);
