@@ -195,8 +195,11 @@ json_t *client_require_member(const struct cli *cli, char *word)
 		        _("ask your friend which key meshctl key prints there. Type that key instead of the "
 		          "name"),
 		        _("%s matches several members:"), word);
-		for (size_t i = 0; i < count; i++)
-			fprintf(stderr, "  %s\n", field_text(json_array_get(matches, i), "key"));
+		for (size_t i = 0; i < count; i++) {
+			fputs("  ", stderr);
+			print_escaped(stderr, field_text(json_array_get(matches, i), "key"));
+			fputc('\n', stderr);
+		}
 	}
 	json_decref(matches);
 	return match;
