@@ -15,6 +15,8 @@
 #include "store/file.h"
 #include "store/json_file.h"
 
+#define RECORD_TIME_MAX_S INT64_C(253402300799) /* the end of the year 9999, so that no age overflows */
+
 json_t *message_record_to_json(const struct message_record *record)
 {
 	return json_pack("{s:s,s:I,s:s,s:s,s:o,s:o,s:o,s:I,s:s,s:s,s:s}", "id", record->id, "time",
@@ -35,7 +37,8 @@ bool message_record_from_json(json_t *object, struct message_record *out)
 {
 	json_int_t time_s, size;
 
-	if (json_unpack(object, "{s:I,s:I}", "time", &time_s, "size", &size) != 0)
+	if (json_unpack(object, "{s:I,s:I}", "time", &time_s, "size", &size) != 0 || time_s < 0 ||
+	        time_s > RECORD_TIME_MAX_S || size < 0)
 		return false;
 	out->time_s = time_s;
 	out->size = (uint64_t)size;
