@@ -46,7 +46,7 @@ static void drop_stale_deferrals(struct deferrals *deferrals, int64_t now_ms)
 /* Records a deferral, and returns true if the message is overdue. A full table keeps its older entries. */
 static bool record_deferral(struct deferrals *deferrals, int64_t now_ms, const uint8_t id[MESSAGE_ID_SIZE])
 {
-	struct deferral *entry;
+	struct deferred_message *entry;
 	unsigned index;
 
 	drop_stale_deferrals(deferrals, now_ms);

@@ -46,7 +46,7 @@ const char *refusal_cause_name(enum refusal_cause cause);
 
 /* Messages that the server has deferred. All zeroes is an empty table. A restart forgets it. */
 struct deferrals {
-	struct deferral {
+	struct deferred_message {
 		uint8_t id[MESSAGE_ID_SIZE];
 		int64_t first_ms, last_ms; /* monotonic */
 	} *entries;                        /* sorted by id */
