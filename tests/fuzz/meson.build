@@ -1,19 +1,40 @@
-# Fuzz targets; see fuzz.h. Every build replays the seeds. With clang and -Dfuzz=true each target also runs
-# under libFuzzer for a moment. For a longer run:
-#   mkdir found
-#   build/check/sanitize/tests/fuzz/agent_fuzz -max_total_time=3600 found tests/fuzz/corpus/agent
-foreach name : ['agent', 'core', 'ingress', 'wire']
+# Fuzz targets; see fuzz.h. With clang and -Dfuzz=true they are libFuzzer's, which dev/fuzz runs. Every build
+# replays the corpus.
+simulated_crypto = [
+  'crypto_aead_chacha20poly1305_ietf_decrypt',
+  'crypto_aead_chacha20poly1305_ietf_encrypt',
+  'crypto_generichash',
+  'crypto_scalarmult',
+  'crypto_scalarmult_base',
+  'crypto_sign_detached',
+  'crypto_sign_verify_detached',
+]
+simulated_network = [
+  'SSL_CTX_new',
+  'SSL_connect',
+  'SSL_read_ex',
+  'SSL_write_ex',
+  'ldns_verify_rrsig_time',
+  'local_source_address',
+  'sockaddr_is_local',
+  'tls_pin_of',
+  'tls_use_own_certificate',
+]
+
+foreach name, parts : {
+  'core': {'sources': '../simulation/crypto.c', 'wrapped': simulated_crypto},
+  'local': {'sources': ['local_files.c', 'meshctl.c'], 'wrapped': ['MHD_run_wait', 'connect', 'nanosleep']},
+  'peer': {'sources': ['ingress.c', '../simulation/crypto.c'], 'wrapped': simulated_crypto},
+  'server': {'sources': 'network.c', 'wrapped': simulated_network},
+}
+  link_args = get_option('fuzz') ? ['-fsanitize=fuzzer'] : []
+  foreach function : parts['wrapped']
+    link_args += '-Wl,--wrap=' + function
+  endforeach
+  target = executable(name + '_fuzz', name + '_fuzz.c', 'fuzz.c', parts['sources'],
+    get_option('fuzz') ? 'mutator.c' : 'replay.c',
+    link_with: agent_lib, dependencies: [cli_dep, agent_deps], link_args: link_args)
   corpus = meson.current_source_dir() / 'corpus' / name
-  options = {'link_with': [people, agent_lib], 'dependencies': [cli_dep, agent_deps]}
-  if get_option('fuzz')
-    target = executable(name + '_fuzz', name + '_fuzz.c', link_args: '-fsanitize=fuzzer', kwargs: options)
-    # libFuzzer writes what it finds into the first directory, so that is not the one in the sources.
-    found = meson.current_build_dir() / name + '_found'
-    run_command('mkdir', '-p', found, check: true)
-    limits = ['-runs=20000', '-max_total_time=30', '-max_len=4000', '-seed=1']
-    test(name + '_fuzz', target, args: [limits, found, corpus], suite: 'fuzz', timeout: 300)
-  else
-    target = executable(name + '_fuzz', name + '_fuzz.c', 'replay.c', kwargs: options)
-    test(name + '_corpus', target, args: corpus, suite: 'unit', timeout: 120)
-  endif
+  test(name + '_corpus', target, args: [get_option('fuzz') ? '-runs=0' : [], corpus], suite: 'unit',
+    timeout: 120)
 endforeach

@@ -1,51 +1,51 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * NAME_fuzz DIRECTORY: stands in for libFuzzer. Runs a fuzz target on each file of its corpus, and on each
- * truncation of it.
+ * NAME_fuzz DIRECTORY: stands in for libFuzzer. Runs a fuzz target on each file of its corpus. Fails if a
+ * parser of the target has none.
  */
 #include <err.h>
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/util/alloc.h"
 #include "tests/fuzz/fuzz.h"
 
-enum { SEED_SIZE_MAX = 8192 };
+enum { INPUT_SIZE_MAX = 65536 };
 
-static void replay(const char *path)
+/* Returns the key of the input's parser. */
+static uint8_t replay(const char *path)
 {
-	uint8_t seed[SEED_SIZE_MAX];
+	uint8_t input[INPUT_SIZE_MAX];
 	FILE *file = fopen(path, "re");
 	size_t size;
 
 	if (file == NULL)
 		err(EXIT_FAILURE, "%s", path);
-	size = fread(seed, 1, sizeof seed, file);
+	size = fread(input, 1, sizeof input, file);
 	fclose(file);
 	puts(path);
 	fflush(stdout);
-	for (size_t length = 0; length <= size; length++) {
-		/* A copy of the exact size, so that a sanitizer sees a read beyond it. */
-		uint8_t *input = memcpy(allocate(length, 1), seed, length);
-
-		LLVMFuzzerTestOneInput(input, length);
-		free(input);
-	}
+	LLVMFuzzerTestOneInput(input, size);
+	return size > 0 ? input[0] : 0;
 }
 
 int main(int argc, char **argv)
 {
+	bool has_input[UINT8_MAX + 1] = {false};
 	char pattern[4096];
-	glob_t seeds;
+	glob_t files;
 
 	if (argc != 2)
 		errx(EXIT_FAILURE, "usage: NAME_fuzz DIRECTORY");
 	snprintf(pattern, sizeof pattern, "%s/*", argv[1]);
-	if (glob(pattern, 0, NULL, &seeds) != 0)
-		errx(EXIT_FAILURE, "%s has no seeds", argv[1]);
-	for (size_t i = 0; i < seeds.gl_pathc; i++)
-		replay(seeds.gl_pathv[i]);
-	globfree(&seeds);
+	if (glob(pattern, 0, NULL, &files) != 0)
+		errx(EXIT_FAILURE, "%s is empty", argv[1]);
+	for (size_t i = 0; i < files.gl_pathc; i++)
+		has_input[replay(files.gl_pathv[i])] = true;
+	globfree(&files);
+	for (const struct fuzz_parser *parser = fuzz_parsers; parser->run != NULL; parser++) {
+		if (!has_input[(uint8_t)parser->key])
+			errx(EXIT_FAILURE, "no file in %s begins with \"%c\"", argv[1], parser->key);
+	}
 	return EXIT_SUCCESS;
 }

@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Runs the SMTP machines of the ingress between a relay and the home's server, as agent/ingress/ does.
+ */
+#pragma once
+
+#include "proto/util/bytes.h"
+
+/* Sections: what the relay sends; the server's replies in each connection; anything, if it needs TLS. */
+void fuzz_ingress(struct bytes input);

@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Fuzzes what comes from this machine: from processes with fewer privileges than the reader, and from an
+ * operator who pastes what others have sent.
+ */
+#include <stdlib.h>
+
+#include "agent/jobs/codec/codec.h"
+#include "agent/net/zone_rr.h"
+#include "cli/paste.h"
+#include "cli/since.h"
+#include "proto/util/failure.h"
+#include "store/current_address.h"
+#include "store/identity.h"
+#include "store/ingress_relays.h"
+#include "store/ingress_status.h"
+#include "store/vpn_config.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/fuzz/local_files.h"
+#include "tests/fuzz/meshctl.h"
+
+/* --- Workers and drivers --- */
+
+/* Returns the lines of the request that `text` decodes to, or NULL if it does not. */
+static char *recode_request(enum job type, struct bytes text)
+{
+	struct job_request request = {.type = type};
+	char *lines = codec_decode_request(text, &request) ? codec_encode_request(&request) : NULL;
+
+	job_request_fini(&request);
+	return lines;
+}
+
+/* The same for a result. With `is_strict`, a rejected entry also yields NULL. */
+static char *recode_result(enum job type, struct bytes text, bool is_strict)
+{
+	struct job_result result = {.type = type};
+	char *lines = NULL;
+
+	codec_decode_result(text, &result);
+	INVARIANT(fuzz_is_printable(result.reason, ""));
+	if (result.error == JOB_OK && (!is_strict || result.rejected == 0))
+		lines = codec_encode_result(&result);
+	job_result_fini(&result);
+	return lines;
+}
+
+/* Takes a line with the name of a job. Returns false if it has none. */
+static bool take_job(struct bytes *input, enum job *type)
+{
+	char *name = fuzz_string(fuzz_take_line(input));
+	bool is_found = codec_find_job(name, type);
+
+	free(name);
+	return is_found;
+}
+
+/* Whatever is decoded encodes to printable lines, and these decode to the same. */
+static void fuzz_job_request(struct bytes input)
+{
+	enum job type;
+	char *lines = take_job(&input, &type) ? recode_request(type, input) : NULL;
+
+	if (lines == NULL)
+		return;
+	char *again = recode_request(type, text_bytes(lines));
+
+	INVARIANT(fuzz_is_printable(lines, "\n") && again != NULL && strcmp(again, lines) == 0);
+	free(again);
+	free(lines);
+}
+
+static void fuzz_job_result(struct bytes input)
+{
+	enum job type;
+	char *lines = take_job(&input, &type) ? recode_result(type, input, false) : NULL;
+
+	if (lines == NULL)
+		return;
+	char *again = recode_result(type, text_bytes(lines), true);
+
+	INVARIANT(fuzz_is_printable(lines, "\n") && again != NULL);
+	free(again);
+	free(lines);
+}
+
+static void fuzz_signed_zone(struct bytes input)
+{
+	ldns_rr_list *records = ldns_rr_list_new();
+
+	if (zone_rr_list_decode(input, records)) {
+		struct buffer wire = zone_rr_list_encode(records);
+
+		buffer_fini(&wire);
+	}
+	ldns_rr_list_deep_free(records);
+}
+
+/* --- Files --- */
+
+static void write_json_file(const char *directory, const char *name, struct bytes input)
+{
+	struct buffer text = local_take_json(&input);
+
+	local_files_write(directory, name, buffer_bytes(&text));
+	buffer_fini(&text);
+}
+
+static void fuzz_ingress_status(struct bytes input)
+{
+	struct job_result result = {.type = JOB_INGRESS_STATUS};
+
+	write_json_file(local_paths()->ingress, INGRESS_STATUS_FILE, input);
+	if (ingress_status_read(local_paths(), &result.ingress.report)) {
+		char *lines = codec_encode_result(&result);
+
+		INVARIANT(fuzz_is_printable(lines, "\n"));
+		free(recode_result(JOB_INGRESS_STATUS, text_bytes(lines), false));
+		free(lines);
+	}
+	job_result_fini(&result);
+	local_files_remove();
+}
+
+static void fuzz_ingress_relays(struct bytes input)
+{
+	struct admitted_relay *relays;
+	unsigned count;
+
+	write_json_file(local_paths()->var, "ingress-relays.json", input);
+	if (ingress_relays_read(local_paths(), &relays, &count))
+		free(relays);
+	local_files_remove();
+}
+
+/* Sections: the key, the dynamic public address, where a friend was seen, our file among tinc's hosts. */
+static void fuzz_small_files(struct bytes input)
+{
+	static const struct address host = {ADDRESS_V4_BYTES, {10, 66, 0, 1}};
+	const struct paths *paths = local_paths();
+	struct settings settings = {.public_source = ADDRESS_AUTO};
+	uint8_t key[KEY_SIZE];
+
+	local_files_write(paths->etc, IDENTITY_FILE, fuzz_take_section(&input));
+	local_files_write(paths->run, "public-address", fuzz_take_section(&input));
+	local_files_write(paths->prefix, "run/meshd-vpn/libre/seen/10.66.0.1", fuzz_take_section(&input));
+	local_files_write(paths->prefix, "etc/tinc/libre/hosts/10.66.0.1", input);
+	local_files_write(paths->prefix, "etc/tinc/libre/tinc.conf", text_bytes("# Made by meshctl init.\n"));
+	(void)identity_load(paths, key, NULL);
+	current_address_load(paths, &settings);
+	vpn_config_read_sighting(paths, &host);
+	size_t length = vpn_config_read_key(paths, &host).length;
+
+	INVARIANT(length == 0 || length == TINC_KEY_SIZE);
+	local_files_remove();
+}
+
+/* --- The operator --- */
+
+/* Sections: meshd.conf, friends, domains, blocked. */
+static void fuzz_configuration(struct bytes input)
+{
+	const char *texts[CONFIG_FILE_COUNT];
+	struct config_error error;
+	struct config config;
+
+	for (unsigned file = 0; file < CONFIG_FILE_COUNT; file++)
+		texts[file] = fuzz_string(fuzz_take_section(&input));
+	if (config_parse(texts, &config, &error) == RESULT_OK) {
+		INVARIANT(fuzz_is_printable(config.settings.alert_to, ""));
+		INVARIANT(fuzz_is_printable(config.settings.home_server.host, ""));
+		settings_destroy(settings_copy(&config.settings));
+	} else {
+		config_error_text(local_paths(), &error);
+		config_error_remedy(local_paths(), &error);
+	}
+	config_fini(&config);
+	for (unsigned file = 0; file < CONFIG_FILE_COUNT; file++)
+		free(unconst(texts[file]));
+}
+
+/* The fields of a key line go into root's files and scripts. One that is accepted can be written again. */
+static void fuzz_key_line(struct bytes input)
+{
+	char *pasted = fuzz_string(input), text[KEYLINE_BYTES_MAX], again[KEYLINE_BYTES_MAX];
+	struct keyline line;
+
+	if (paste_parse_key_line(pasted, &line).what == NULL) {
+		keyline_render(&line, text);
+		INVARIANT(fuzz_is_printable(text, "") && strpbrk(text, "\"#$&'()*;<>?\\`|") == NULL);
+		INVARIANT(keyline_parse(text, &line).what == NULL);
+		keyline_render(&line, again);
+		INVARIANT(strcmp(text, again) == 0);
+	}
+	free(pasted);
+}
+
+/* An address or a key is read back from its own text. */
+static void fuzz_values(struct bytes input)
+{
+	char *text = fuzz_string(input);
+	uint8_t key[KEY_SIZE], same_key[KEY_SIZE];
+	struct address address, same_address;
+	time_t since;
+
+	if (address_parse((const char *)input.data, input.length, &address) == RESULT_OK) {
+		struct address_text own = address_text(&address);
+
+		INVARIANT(address_parse(own.text, strlen(own.text), &same_address) == RESULT_OK);
+		INVARIANT(address_compare(&address, &same_address) == 0);
+	}
+	if (key_parse((const char *)input.data, input.length, key) == RESULT_OK) {
+		INVARIANT(key_parse(key_text(key).text, KEY_TEXT_LENGTH, same_key) == RESULT_OK);
+		INVARIANT(memcmp(key, same_key, KEY_SIZE) == 0);
+	}
+	since_parse(text, 1800000000, &since);
+	reason_parse(text);
+	free(text);
+}
+
+const struct fuzz_parser fuzz_parsers[] = {
+        {'q', fuzz_job_request},     /* a job's name, a newline, and its request */
+        {'j', fuzz_job_result},      /* the same with the output of a worker or an MTA driver */
+        {'z', fuzz_signed_zone},     /* the records that a worker has signed, in wire format */
+        {'s', fuzz_ingress_status},  /* status.json, which the ingress writes for meshd */
+        {'r', fuzz_ingress_relays},  /* ingress-relays.json, which meshd writes for the ingress */
+        {'e', fuzz_message_records}, /* an envelope in the quarantine, and a line of messages.log */
+        {'f', fuzz_small_files},     /* the key, and the files about addresses and the VPN */
+        {'m', fuzz_meshctl},         /* meshd's responses, as meshctl shows them */
+        {'w', fuzz_web},             /* an HTTP request; meshd's responses as page and metrics */
+        {'c', fuzz_configuration},   /* the four configuration files */
+        {'k', fuzz_key_line},        /* a pasted key line */
+        {'v', fuzz_values},          /* an address, a key, --since, the code in a reason */
+        {0, NULL},
+};

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Fuzzes what DNS and SMTP servers send. Each job runs against the servers in the input; see network.h.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/jobs/smtp/alert_message.h"
+#include "agent/net/xfr_response.h"
+#include "proto/wire/smtp_reply.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/fuzz/network.h"
+
+enum { MESSAGE_LINE_MAX = 998 }; /* RFC 5322 2.1.1 */
+
+#define ZERO_PIN "0000000000000000000000000000000000000000000000000000000000000000"
+
+/* --- DNS responses --- */
+
+static void run_job(struct bytes input, job_fn *job, enum job type, const char *request)
+{
+	const struct servers servers = {
+	        .dns_responses = input, .smtp_replies = text_bytes("220 a\r\n250 a\r\n250 ok\r\n550 no\r\n")};
+
+	network_run_job(&servers, job, type, request);
+}
+
+static void fuzz_mx_lookup(struct bytes input)
+{
+	run_job(input, job_mx_lookup, JOB_MX_LOOKUP, "luz.test\n");
+}
+
+static void fuzz_domain_audit(struct bytes input)
+{
+	run_job(input, job_domain_audit, JOB_DOMAIN_AUDIT, "luz.test\n");
+}
+
+static void fuzz_delegation(struct bytes input)
+{
+	run_job(input, job_delegation, JOB_DELEGATION, "pool.test luz.pool.test\n");
+}
+
+static void fuzz_pool_dnssec(struct bytes input)
+{
+	run_job(input, job_pool_dnssec, JOB_POOL_DNSSEC, "pool.test 198.51.100.1\n");
+}
+
+static void fuzz_dane_lookup(struct bytes input)
+{
+	run_job(input, job_dane_lookup, JOB_DANE_LOOKUP, "luz.test\n");
+}
+
+static void fuzz_host_lookup(struct bytes input)
+{
+	run_job(input, job_host_lookup, JOB_HOST_LOOKUP, "host.test\n");
+}
+
+static void fuzz_soa_serial(struct bytes input)
+{
+	run_job(input, job_soa_serial, JOB_SOA_SERIAL, "pool.test\n");
+}
+
+static void fuzz_dns_tools(struct bytes input)
+{
+	const struct servers servers = {.dns_responses = input};
+
+	network_run_tool(&servers, "txt-lookup", "luz.test\n");
+	network_run_tool(&servers, "tlsa-lookup", "luz.test\n");
+}
+
+/* --- DNS queries --- */
+
+/* Only a query gets a response, so two servers cannot keep each other busy. */
+static void check_response(struct bytes query, struct bytes response)
+{
+	enum { ID_SIZE = 2, IS_RESPONSE = 0x80 };
+	ldns_pkt *parsed = NULL;
+
+	INVARIANT(
+	        memcmp(query.data, response.data, ID_SIZE) == 0 && (query.data[ID_SIZE] & IS_RESPONSE) == 0);
+	INVARIANT(ldns_wire2pkt(&parsed, response.data, response.length) == LDNS_STATUS_OK);
+	INVARIANT(ldns_pkt_qr(parsed));
+	ldns_pkt_free(parsed);
+}
+
+static void fuzz_xfr_query(struct bytes input)
+{
+	static struct xfr_zone zone;
+	const struct xfr_zone *const zones[] = {&zone};
+	struct buffer datagram = {.max = LDNS_MIN_BUFLEN}, stream = {.max = SIZE_MAX};
+
+	if (zone.soa == NULL) {
+		ldns_rr *record = NULL;
+
+		ldns_rr_new_frm_str(&zone.soa, "pool.test. SOA a. b. 7 1 1 1 1", 60, NULL, NULL);
+		ldns_rr_new_frm_str(&record, "a.pool.test. A 192.0.2.1", 60, NULL, NULL);
+		zone.records = ldns_rr_list_new();
+		ldns_rr_list_push_rr(zone.records, record);
+	}
+	xfr_respond(&datagram, zones, 1, input, false);
+	xfr_respond(&stream, zones, 1, input, true);
+	INVARIANT(datagram.error == RESULT_OK && (datagram.length == 0) == (stream.length == 0));
+	if (datagram.length > 0) {
+		check_response(input, buffer_bytes(&datagram));
+		check_response(input, bytes_of(stream.data + 2, stream.length - 2));
+	}
+	buffer_fini(&datagram);
+	buffer_fini(&stream);
+}
+
+/* --- SMTP replies --- */
+
+static void fuzz_reply(struct bytes input)
+{
+	struct smtp_reply reply = {.code = 0};
+	enum smtp_line kind;
+
+	do
+		kind = smtp_reply_add_line(&reply, fuzz_take_line(&input));
+	while (kind == SMTP_LINE_MORE);
+	INVARIANT(fuzz_is_printable(reply.text, "") && fuzz_is_printable(reply.host, ""));
+	INVARIANT(reply.prose_offset <= strlen(reply.text));
+	INVARIANT(kind == SMTP_LINE_MALFORMED || (reply.code >= 200 && reply.code <= 599));
+}
+
+/* Probes the relay whose key is 32 times "a". `start` precedes that request. */
+static void probe_relay(struct bytes input, job_fn *job, enum job type, const char *start)
+{
+	uint8_t key[KEY_SIZE];
+	char request[512];
+
+	memset(key, 'a', sizeof key);
+	snprintf(request, sizeof request,
+	        "%s198.51.100.1 ana.mx.libre.test %s ana.test\npins " ZERO_PIN "\n*\n", start,
+	        key_text(key).text);
+	network_run_job(&(struct servers){.smtp_replies = input}, job, type, request);
+}
+
+static void fuzz_relay_probe(struct bytes input)
+{
+	probe_relay(input, job_relay_probe, JOB_RELAY_PROBE, "");
+}
+
+static void fuzz_canary(struct bytes input)
+{
+	probe_relay(input, job_canary, JOB_CANARY, "luz.test 00112233445566778899aabbccddeeff\n");
+}
+
+static void fuzz_home_probe(struct bytes input)
+{
+	network_run_job(&(struct servers){.smtp_replies = input}, job_home_probe, JOB_HOME_PROBE,
+	        "10.66.0.1 2525 " ZERO_PIN " ana.test\n");
+}
+
+static void fuzz_mta_probe(struct bytes input)
+{
+	struct bytes replies = fuzz_take_section(&input);
+
+	network_run_job(&(struct servers){.smtp_replies = replies, .driver_output = input}, job_mta_probe,
+	        JOB_MTA_PROBE, "luz.test\n");
+}
+
+static void fuzz_smtp_tool(struct bytes input)
+{
+	network_run_tool(&(struct servers){.smtp_replies = input}, "smtp",
+	        "127.0.0.1 25\nMAIL FROM:<>\nRCPT TO:<a@b>\n");
+}
+
+/* Sections: subject, body. Every line ends in CRLF and is short enough, whatever they are. */
+static void fuzz_alert(struct bytes input)
+{
+	struct bytes subject = fuzz_take_section(&input);
+	const struct alert_message alert = {
+	        .host = "mail.test", .to = "luz@other.test", .id = "1", .subject = subject, .body = input};
+	char *message = alert_message_format(&alert, false);
+
+	INVARIANT(fuzz_is_printable(message, "\r\n\t"));
+	for (const char *line = message; *line != '\0';) {
+		size_t length = strcspn(line, "\r\n");
+
+		INVARIANT(length <= MESSAGE_LINE_MAX && line[length] == '\r' && line[length + 1] == '\n');
+		line += length + 2;
+	}
+	free(message);
+}
+
+const struct fuzz_parser fuzz_parsers[] = {
+        {'m', fuzz_mx_lookup},    /* referrals, glue, aliases, MX, the TXT record of MTA-STS */
+        {'a', fuzz_domain_audit}, /* the same, and DS, DNSKEY and RRSIG */
+        {'d', fuzz_delegation},   /* a transfer of the parent zone, SOA, the TXT record _by, addresses */
+        {'p', fuzz_pool_dnssec},  /* DS, DNSKEY, RRSIG, NSEC3 */
+        {'e', fuzz_dane_lookup},  /* MX, TLSA */
+        {'h', fuzz_host_lookup},  /* addresses */
+        {'s', fuzz_soa_serial},   /* SOA */
+        {'t', fuzz_dns_tools},    /* TXT and TLSA, for root's scripts */
+        {'x', fuzz_xfr_query},    /* a query to the hidden primary, in wire format */
+        {'R', fuzz_reply},        /* one reply, as all our clients read it */
+        {'P', fuzz_relay_probe},  /* the replies of a relay, before and after STARTTLS */
+        {'C', fuzz_canary},       /* the same, and those to a message */
+        {'H', fuzz_home_probe},   /* the replies of an ingress */
+        {'M', fuzz_mta_probe},    /* the replies of our MTA; the local domains from its driver */
+        {'T', fuzz_smtp_tool},    /* replies, for root's scripts */
+        {'A', fuzz_alert},        /* text that an alert quotes */
+        {0, NULL},
+};

@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A small, seeded fuzz test of the awk and jq programs that read what senders and servers can influence.
+
+libFuzzer cannot run them. Each gets saved input with a few changes. It may fail; if it succeeds, its output
+must have the usual form, and may name only what was asked for. Needs no server and no root.
+"""
+
+import json
+import random
+import re
+import subprocess
+
+import pytest
+
+from tests.support.build import SOURCE
+
+DRIVERS, LISTINGS = SOURCE / "agent/drivers", SOURCE / "tests/mta/listings"
+DOMAINS = "eva.test\nluz.test\nmar.test\nsol.test\n"
+WANTED = r"(eva|luz|mar|sol)\.test"
+DEFERRAL = r"(none|held|(reply [45]\d\d|connection |local ).*)"
+PIECES = ("\n", "\r", "\t", " ", "\x1b", '"', "\\", "@", "<", ">", "%s", "&", "\u00df", "-", "x" * 300)
+PIECES += ("\nsol.test 9 9 9 held\n", "@luz.test", " *** frozen ***", " defer (1): ", "(in reply to x)")
+
+REPORT = (
+    "From: MAILER-DAEMON@rosa.test\nTo: {}\n\n--b\n\nText\n"
+    "--b\nContent-Type: message/delivery-status\n\nReporting-MTA: dns; rosa.test\n\n"
+    "Final-Recipient: rfc822; {}\nAction: failed\nStatus: 5.1.1\n"
+    "Diagnostic-Code: smtp; {}\n\n--b\nContent-Type: message/rfc822\n\nSubject: a\n\n--b--\n"
+)
+
+
+def mutate(text, generator):
+    for _ in range(generator.randint(1, 4)):
+        start = generator.randrange(len(text) + 1)
+        text = text[:start] + generator.choice(PIECES) + text[start + generator.choice((0, 0, 1, 8)) :]
+    return text
+
+
+def check(argv, inputs, line_form):
+    """Runs the program on each input. It must accept some, and then write only lines of this form."""
+    environment, accepted = {"PATH": "/usr/bin:/bin", "LC_ALL": "C"}, 0
+    for text in inputs:
+        done = subprocess.run(
+            argv, input=text.encode(), env=environment, capture_output=True, timeout=120, check=False
+        )
+        assert done.returncode >= 0, text
+        if done.returncode == 0:
+            accepted += 1
+            for line in done.stdout.decode(errors="replace").split("\n")[:-1]:
+                assert re.fullmatch(line_form, line), f"{line!r} from {text!r}"
+    assert accepted > 0
+
+
+def mutations(text, count=60):
+    return [mutate(text, random.Random(seed)) for seed in range(count)]
+
+
+@pytest.fixture
+def domains(tmp_path):
+    (tmp_path / "domains").write_text(DOMAINS)
+    return tmp_path / "domains"
+
+
+@pytest.mark.parametrize(
+    "output, line_form",
+    [
+        ("stats", rf"{WANTED} \d+ \d+ \d+ {DEFERRAL}|outbound \d+ direct .*"),
+        ("messages", rf"\d+ \w+ <[!-~]{{0,255}}> [!-~]{{1,255}} {DEFERRAL}"),
+    ],
+    ids=["stats", "messages"],
+)
+def test_postfix_queue(domains, output, line_form):
+    """postqueue writes valid JSON, so the changes go into its strings. jq is slow to start."""
+
+    def listing(seed):
+        generator = random.Random(seed)
+        for line in (LISTINGS / "postfix-3.7.json").read_text().splitlines() * 10:
+            message = json.loads(line)
+            message["sender"] = mutate(message["sender"], generator)
+            for recipient in message["recipients"]:
+                field = generator.choice(sorted(recipient))
+                recipient[field] = mutate(recipient[field], generator)
+            yield json.dumps(message) + "\n"
+
+    argv = ("jq", "-nr", "-f", DRIVERS / "postfix/queue.jq", "--rawfile", "domains", domains)
+    check((*argv, "--arg", "output", output), ("".join(listing(seed)) for seed in range(3)), line_form)
+
+
+@pytest.mark.parametrize(
+    "output, line_form",
+    [
+        ("stats", rf"{WANTED} \d+ \d+ -?\d+ [\w-]+ [01]"),
+        ("ids", r"\w[\w-]+"),
+        ("messages", r"-?\d+ [\w-]+ <[!-~]{0,255}> [!-~]{1,255} [01]"),
+    ],
+    ids=["stats", "ids", "messages"],
+)
+def test_exim_queue(domains, output, line_form):
+    argv = ("awk", "-f", DRIVERS / "exim/queue.awk", "-v", f"output={output}", "input=domains", domains)
+    check((*argv, "input=queue", "-"), mutations((LISTINGS / "exim-4.96.txt").read_text()), line_form)
+
+
+def test_exim_message_log():
+    argv = ("awk", "-f", DRIVERS / "exim/deferral.awk", "-v", "domain=luz.test")
+    check(argv, mutations((LISTINGS / "exim-4.96.msglog").read_text()), DEFERRAL)
+
+
+def test_a_bounce_has_no_control_character():
+    """The changes go into the fields that the sender and the next hop have chosen."""
+    chosen = ("x@sender.example", "luz+tag@luz.test", "550 no")
+    generators = map(random.Random, range(50))
+    reports = (REPORT.format(*(mutate(field, each) for field in chosen)) for each in generators)
+    argv = ("awk", "-f", SOURCE / "cli/scripts/setup/minimal-dsn.awk", "-v", "submit=cat")
+    check(argv, reports, r"[^\x00-\x1f]*")
