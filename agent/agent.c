@@ -45,6 +45,7 @@ static bool apply_config(
 	config.settings.ingress.port = config.ingress_port;
 	memcpy(config.settings.dnskey, agent->dnskey, DNSKEY_SIZE);
 	read_pins(&agent->paths, &config.settings);
+	tls_derive_canary_secret(&agent->paths, config.settings.canary_secret);
 	config_fini(&agent->config);
 	agent->config = config;
 	agent->has_config = true;

@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "proto/wire/canary.h"
 #include "proto/wire/card.h"
 
 enum { ALERT_COMMAND_SIZE = 500 };
@@ -70,14 +71,15 @@ struct static_route {
 
 struct settings {
 	char name[MEMBER_NAME_BYTES];
-	struct endpoint vpn;               /* where meshd listens */
-	struct address public4, public6;   /* where senders reach our MTA; length 0: none */
-	enum address_source public_source; /* unless fixed, they are not in the parsed files */
-	struct domain_name public_host;    /* if ADDRESS_BY_NAME */
-	struct vpn_key vpn_key;            /* of the managed VPN; goes into the card */
-	struct home ingress;               /* ingress port, and pin of tls.pem (none if unreadable) */
-	uint8_t dnskey[DNSKEY_SIZE];       /* with which we sign the pools, if we publish */
-	struct mx_pins mx_pins;            /* of mx.pem and mx-next.pem, as far as they can be read */
+	struct endpoint vpn;                       /* where meshd listens */
+	struct address public4, public6;           /* where senders reach our MTA; length 0: none */
+	enum address_source public_source;         /* unless fixed, they are not in the parsed files */
+	struct domain_name public_host;            /* if ADDRESS_BY_NAME */
+	struct vpn_key vpn_key;                    /* of the managed VPN; goes into the card */
+	struct home ingress;                       /* ingress port, and pin of tls.pem (none if unreadable) */
+	uint8_t dnskey[DNSKEY_SIZE];               /* with which we sign the pools, if we publish */
+	struct mx_pins mx_pins;                    /* of mx.pem and mx-next.pem, as far as they can be read */
+	uint8_t canary_secret[CANARY_SECRET_SIZE]; /* derived from tls.pem; the ingress has it too */
 	struct domain_name pools[POOLS_MAX];
 	unsigned pool_count;
 	bool relay;                     /* accept inbound mail for friends */

@@ -37,8 +37,9 @@ struct ingress {
 	unsigned relay_count;
 
 	SSL_CTX *relay_tls, *server_tls;
-	char loop_header[64];           /* the line that is added to each message, with its LF */
-	struct connection *connections; /* linked, newest first */
+	char loop_header[64];                      /* the line that is added to each message, with its LF */
+	uint8_t canary_secret[CANARY_SECRET_SIZE]; /* derived from tls.pem */
+	struct connection *connections;            /* linked, newest first */
 
 	struct deferrals deferrals;
 	struct quarantine_index quarantine;

@@ -138,6 +138,7 @@ static bool load_tls_key(struct ingress *ingress)
 	}
 	SSL_CTX_free(ingress->relay_tls);
 	ingress->relay_tls = context;
+	tls_derive_canary_secret(&ingress->paths, ingress->canary_secret);
 	snprintf(ingress->loop_header, sizeof ingress->loop_header, "X-Mesh-Ingress: %s\n",
 	        sodium_bin2hex(tag, sizeof tag, pin, LOOP_TAG_BYTES));
 	return true;

@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "proto/ingress/canary_token.h"
 #include "proto/util/alloc.h"
 #include "store/message_log.h"
 
@@ -138,41 +139,20 @@ void records_log(struct ingress *ingress, const struct message_record *record, c
 	}
 }
 
-/*
- * Drops the oldest canary of `relay` if it has CANARY_ARRIVALS_PER_RELAY, or else the oldest of all if the
- * list is full.
- */
-static void make_space_for_canary(struct ingress_status *status, const uint8_t relay[KEY_SIZE])
-{
-	unsigned of_relay = 0, oldest = 0;
-
-	for (unsigned i = 0; i < status->canary_count; i++) {
-		if (memcmp(status->canaries[i].relay, relay, KEY_SIZE) == 0 && of_relay++ == 0)
-			oldest = i;
-	}
-	if (of_relay < CANARY_ARRIVALS_PER_RELAY) {
-		if (status->canary_count < CANARY_ARRIVALS_MAX)
-			return;
-		oldest = 0;
-	}
-	status->canary_count--;
-	memmove(&status->canaries[oldest], &status->canaries[oldest + 1],
-	        (status->canary_count - oldest) * sizeof *status->canaries);
-}
-
 void records_canary(struct ingress *ingress, struct message_record *record, const uint8_t relay[KEY_SIZE],
         const uint8_t token[CANARY_TOKEN_SIZE])
 {
 	struct ingress_status *status = &ingress->status;
-	struct canary_arrival *arrival;
+	struct canary_arrival arrival;
+
+	memcpy(arrival.relay, relay, KEY_SIZE);
+	memcpy(arrival.token, token, CANARY_TOKEN_SIZE);
+	if (!canary_token_record(status, ingress->canary_secret, &arrival, record->time_s))
+		return;
 
 	snprintf(record->outcome, sizeof record->outcome, "canary");
 	free(append_record(&ingress->paths, record));
 
 	get_count(status, relay, record->time_s)->canary_hours |= 1U << (record->time_s % DAY_S / HOUR_S);
-	make_space_for_canary(status, relay);
-	arrival = array_add(&status->canaries, &status->canary_count, sizeof *arrival);
-	memcpy(arrival->relay, relay, KEY_SIZE);
-	memcpy(arrival->token, token, CANARY_TOKEN_SIZE);
 	ingress->is_status_dirty = true;
 }

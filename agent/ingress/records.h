@@ -18,6 +18,7 @@ bool records_quarantine(struct ingress *ingress, int spool_fd, const struct mess
 void records_log(struct ingress *ingress, const struct message_record *record, const uint8_t relay[KEY_SIZE],
         enum outcome outcome);
 
-/* Logs a canary to messages.log, and lists it in the status for meshd. It does not count as mail. */
+/* Logs a canary to messages.log, and lists it in the status for meshd, unless its token is made up or
+ * repeated. It does not count as mail. */
 void records_canary(struct ingress *ingress, struct message_record *record, const uint8_t relay[KEY_SIZE],
         const uint8_t token[CANARY_TOKEN_SIZE]);

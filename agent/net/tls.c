@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/net/tls.h"
 
+#include <sodium.h>
+#include <stdlib.h>
+
 #include "proto/util/assert.h"
+#include "store/file.h"
 
 static bool use_certificate(SSL_CTX *context, const struct paths *paths, const char *name)
 {
@@ -35,4 +39,17 @@ bool tls_read_pin(const struct paths *paths, const char *name, uint8_t pin[PIN_S
 	has_pin = use_certificate(context, paths, name) && tls_pin_of(SSL_CTX_get0_certificate(context), pin);
 	SSL_CTX_free(context);
 	return has_pin;
+}
+
+void tls_derive_canary_secret(const struct paths *paths, uint8_t secret[CANARY_SECRET_SIZE])
+{
+	static const uint8_t purpose[] = "correomesh canary";
+	char *pem = file_read(path_join(paths->etc, TLS_KEY_FILE).text);
+
+	if (pem == NULL)
+		return;
+	crypto_generichash(
+	        secret, CANARY_SECRET_SIZE, (const uint8_t *)pem, strlen(pem), purpose, sizeof purpose - 1);
+	sodium_memzero(pem, strlen(pem));
+	free(pem);
 }

@@ -6,6 +6,7 @@
 
 #include <openssl/ssl.h>
 
+#include "proto/wire/canary.h"
 #include "proto/wire/card.h"
 #include "store/paths.h"
 
@@ -18,3 +19,7 @@ bool tls_pin_of(X509 *certificate, uint8_t pin[PIN_SIZE]);
 /* Computes the pin of the file `name` in /etc/meshd/NET. Returns false unless it holds a certificate and
  * its key. */
 bool tls_read_pin(const struct paths *paths, const char *name, uint8_t pin[PIN_SIZE]);
+
+/* Derives the secret of canary tokens from tls.pem, the one secret that meshd and the ingress share. Leaves
+ * `secret` alone if the file can't be read. */
+void tls_derive_canary_secret(const struct paths *paths, uint8_t secret[CANARY_SECRET_SIZE]);

@@ -2,6 +2,7 @@
 #include "proto/canary/canary_monitor.h"
 
 #include "proto/canary/published_list.h"
+#include "proto/ingress/canary_token.h"
 #include "proto/util/sorted.h"
 
 enum {
@@ -182,7 +183,8 @@ static void start_attempt(struct tested_relay *relay, struct context *ctx, const
 	        .poll_ms = ctx->now.mono_ms + REPORT_WAIT_MS / 2,
 	        .failure.outcome = peer != NULL ? CANARY_UNREPORTED : CANARY_UNSENT};
 	memcpy(attempt->failure.sender, peer != NULL ? peer->key : ctx->key, KEY_SIZE);
-	rng_bytes(&ctx->rng, attempt->token, CANARY_TOKEN_SIZE);
+	canary_token_make(
+	        attempt->token, ctx->settings->canary_secret, relay->key, ctx->now.wall_ms / 1000, &ctx->rng);
 	keep_token(relay, attempt->token);
 	relay->last_asked_ms = attempt->asked_ms;
 	relay->has_routed_domain = settings_claims(ctx->settings, domain.text);

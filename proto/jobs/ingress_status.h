@@ -44,7 +44,7 @@ struct relay_count {
 	uint32_t canary_hours; /* bit N: it has brought a canary in hour N (UTC). For people only */
 };
 
-/* A canary that has come under the certificate of `relay`. Only meshd knows whether the token is genuine. */
+/* A canary that has come under the certificate of `relay`. Only meshd knows whether it is still awaited. */
 struct canary_arrival {
 	uint8_t relay[KEY_SIZE];
 	uint8_t token[CANARY_TOKEN_SIZE];
@@ -77,6 +77,6 @@ struct ingress_status {
 	int64_t quarantine_newest_s; /* since 1970; 0: it is empty */
 	struct relay_count *counts;  /* of the last RELAY_COUNT_DAYS; grown by array_add() */
 	unsigned count_count;
-	struct canary_arrival *canaries; /* the latest, oldest first; grown by array_add() */
+	struct canary_arrival *canaries; /* the latest, in no order; grown by array_add() */
 	unsigned canary_count;
 };

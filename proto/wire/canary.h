@@ -2,7 +2,7 @@
  *
  * The format of a canary: a real message that tests a relay (SPEC 11.5). It comes from the null sender, and
  * goes to CANARY_LOCAL_PART at a domain of the member, or at the member's name in the pool. Its body has one
- * line with a random token. Pure.
+ * line with an unpredictable token. Pure.
  */
 #pragma once
 
@@ -14,6 +14,7 @@
 
 enum {
 	CANARY_TOKEN_SIZE = 16,
+	CANARY_SECRET_SIZE = 32,        /* with which a member recognizes its own tokens */
 	CANARY_SCANNED_MAX = 32 * 1024, /* the token is within so many bytes, whatever filters have added */
 };
 

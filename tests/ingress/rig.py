@@ -38,6 +38,15 @@ def key_text(name):
     return base64.b32encode(key + checksum).decode().rstrip("=").lower()
 
 
+def canary_token(relay):
+    """Returns a token as luz's meshd would make it for this relay (proto/ingress/canary_token.h)."""
+    secret = hashlib.blake2b(
+        (ETC / "tls.pem").read_bytes(), key=b"correomesh canary", digest_size=32
+    ).digest()
+    start, key = os.urandom(8), hashlib.sha256(relay.encode()).digest()
+    return (start + hashlib.blake2b(start + key, key=secret, digest_size=32).digest()[:8]).hex()
+
+
 class Certificate:
     """A self-signed certificate with its key in the file `path`, and its SPKI pin."""
 

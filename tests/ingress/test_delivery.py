@@ -38,9 +38,10 @@ def test_a_canary_is_noted_for_its_relay_and_reaches_nobody(home, server):
     def status():
         return json.loads((rig.STATE / "status.json").read_text())
 
-    token = "0f" * 16
-    body = f"Subject: x\r\n\r\nmesh-canary {token}".encode()
-    assert home.connect().send(body, to="<mesh-canary@luz.test>").startswith("250")
+    token = rig.canary_token("ana")
+    for each in ("0f" * 16, rig.canary_token("rosa"), token, token):  # only one of these counts
+        body = f"Subject: x\r\n\r\nmesh-canary {each}".encode()
+        assert home.connect().send(body, to="<mesh-canary@luz.test>").startswith("250")
     [(relay, noted)] = sandbox.wait_until("the status lists it", lambda: status()["canaries"])
     record = json.loads((rig.STATE / "messages.log").read_text())
     assert (noted, relay, record["outcome"]) == (token, record["relay_key"], "canary")

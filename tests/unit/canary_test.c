@@ -76,6 +76,19 @@ static void a_canary_counts_only_under_its_relays_certificate(void **state)
 	assert_string_equal(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN)->detail, "accepted");
 }
 
+static void a_flood_of_made_up_and_old_tokens_withdraws_no_relay(void **state)
+{
+	(void)state;
+	for (unsigned i = 0; i < CANARY_ARRIVALS_PER_RELAY; i++)
+		cluster_run(3);
+	assert_true(cluster.canary_count > 2 * CANARY_ARRIVALS_PER_RELAY);
+	cluster.is_flooded = true;
+	cluster_run(120);
+	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_PROVEN);
+	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_PROVEN);
+	assert_int_equal(cluster.arrived.canary_count, 2 * CANARY_ARRIVALS_PER_RELAY);
+}
+
 static void greylisting_is_waited_for_but_not_for_ever(void **state)
 {
 	(void)state;
@@ -259,6 +272,7 @@ static void the_token_is_found_at_the_start_of_any_line(void **state)
 UNIT_MAIN(CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
         CLUSTER_TEST(a_relay_that_refuses_is_withdrawn_and_both_hear_why),
         CLUSTER_TEST(a_canary_counts_only_under_its_relays_certificate),
+        CLUSTER_TEST(a_flood_of_made_up_and_old_tokens_withdraws_no_relay),
         CLUSTER_TEST(greylisting_is_waited_for_but_not_for_ever),
         CLUSTER_TEST(a_withdrawn_relay_is_red_while_a_name_server_still_has_it),
         CLUSTER_TEST(if_all_relays_fail_all_stay_and_the_status_is_red),

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/ingress/canary_token.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
@@ -121,11 +122,27 @@ static void answer_relay_probe(
 		        relay->is_open_relay || node->probes_see_open_relay ? RCPT_ACCEPTED : RCPT_REJECTED;
 }
 
+static void record_canary(const struct canary_arrival *arrival)
+{
+	canary_token_record(&cluster.arrived, cluster.nodes[LUZ].settings.canary_secret, arrival,
+	        cluster.now.wall_ms / 1000);
+}
+
+static void flood_after(struct canary_arrival made_up)
+{
+	for (unsigned i = 0; i < CANARY_ARRIVALS_PER_RELAY; i++) {
+		made_up.token[0]++;
+		record_canary(&made_up);
+	}
+	for (unsigned i = 0; i < cluster.canary_count && i < CANARIES_REMEMBERED; i++)
+		record_canary(&cluster.sent[i]);
+}
+
 static void answer_canary(
         const struct node *sender, const struct job_request *request, struct canary_result *result)
 {
 	const struct node *relay = node_at(&request->relay_probe.address);
-	struct canary_arrival *arrival;
+	struct canary_arrival arrival;
 
 	result->outcome = CANARY_UNREACHABLE;
 	if (relay == NULL || !relay->settings.relay || relay->mta_is_down || sender->is_port25_shut)
@@ -136,10 +153,15 @@ static void answer_canary(
 	memcpy(cluster.canary_domain, request->canary.domain, sizeof cluster.canary_domain);
 	if (relay->canary_fault != CANARY_NONE || relay->home_status != HOME_GOOD)
 		return;
-	arrival = &cluster.canaries[cluster.canary_count++ % ARRAY_COUNT(cluster.canaries)];
-	memcpy(arrival->relay, (relay->delivers_as != NULL ? relay->delivers_as : relay)->person.key,
+	memcpy(arrival.relay, (relay->delivers_as != NULL ? relay->delivers_as : relay)->person.key,
 	        KEY_SIZE);
-	memcpy(arrival->token, request->canary.token, CANARY_TOKEN_SIZE);
+	memcpy(arrival.token, request->canary.token, CANARY_TOKEN_SIZE);
+	record_canary(&arrival);
+	if (cluster.is_flooded)
+		flood_after(arrival);
+	if (cluster.canary_count < CANARIES_REMEMBERED)
+		cluster.sent[cluster.canary_count] = arrival;
+	cluster.canary_count++;
 }
 
 static void answer_ingress_status(const struct node *node, struct ingress_result *result)
@@ -150,9 +172,9 @@ static void answer_ingress_status(const struct node *node, struct ingress_result
 	result->report.time_s = cluster.now.wall_ms / 1000 - node->ingress_report_age_s;
 	result->report.probed_ms = cluster.now.wall_ms - node->probe_age_s * 1000;
 	result->report.counts = array_copy(report->counts, report->count_count, sizeof *report->counts);
-	result->report.canary_count = ARRAY_COUNT(cluster.canaries);
+	result->report.canary_count = cluster.arrived.canary_count;
 	result->report.canaries =
-	        array_copy(cluster.canaries, ARRAY_COUNT(cluster.canaries), sizeof *cluster.canaries);
+	        array_copy(cluster.arrived.canaries, cluster.arrived.canary_count, sizeof *report->canaries);
 }
 
 static enum job_error write_roster(struct node *node, const struct roster_request *roster)
@@ -431,5 +453,6 @@ int cluster_teardown(void **state)
 	(void)state;
 	for (enum node_index i = LUZ; i < NODES; i++)
 		core_destroy(cluster.nodes[i].core);
+	free(cluster.arrived.canaries);
 	return 0;
 }

@@ -16,6 +16,7 @@
 #include "tests/unit/fixtures.h"
 
 enum node_index { LUZ, ANA, EVA, PAZ, NODES };
+enum { CANARIES_REMEMBERED = 128 };
 
 struct node {
 	struct person person;
@@ -50,8 +51,10 @@ struct node {
 struct cluster {
 	struct node nodes[NODES];
 	struct timestamp now;
-	struct canary_arrival canaries[16]; /* the latest at luz's ingress, as a ring */
-	unsigned canary_count;
+	struct ingress_status arrived; /* only its canaries: those that luz's ingress lists */
+	struct canary_arrival sent[CANARIES_REMEMBERED]; /* the first that reached it */
+	unsigned canary_count;                           /* all that have */
+	bool is_flooded; /* each is followed by made-up tokens, and by the earlier ones again */
 	char canary_domain[DOMAIN_LENGTH_MAX + 1]; /* of the last canary that got a reply */
 	struct {
 		enum mx_lookup_status mx_status;
