@@ -281,6 +281,7 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 	case JOB_QUEUE:
 		queue_monitor_on_result(&core->queue, ctx, result);
 		queue_monitor_on_result(&core->own_queue, ctx, result);
+		queue_monitor_on_result(&core->route_maps.names.queue, ctx, result);
 		break;
 	case JOB_LIST_MESSAGES:
 		queue_listings_on_result(&core->listings, ctx, &core->peers, &core->routes, result);

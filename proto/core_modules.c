@@ -229,13 +229,14 @@ static int64_t routes_due(const struct core *core)
 
 static void run_route_maps(struct core *core)
 {
-	name_routes_update(&core->route_maps.names, &core->ctx, &core->members, &core->routes);
+	name_routes_run(&core->route_maps.names, &core->ctx, &core->members, &core->routes);
 	route_maps_run(&core->route_maps, &core->ctx, &core->routes);
 }
 
 static int64_t route_maps_due(const struct core *core)
 {
-	return route_maps_deadline(&core->route_maps, &core->ctx, &core->routes);
+	return min_ms(name_routes_deadline(&core->route_maps.names),
+	        route_maps_deadline(&core->route_maps, &core->ctx, &core->routes));
 }
 
 static void run_recipient_maps(struct core *core)

@@ -2,7 +2,7 @@
  *
  * Queue monitor: lists, once a minute, how much mail the local MTA has queued
  * for each relayed domain. A second monitor does so for our own domains. It logs nothing: the health checks
- * that read it do.
+ * that read it do. A third belongs to name_routes.c.
  *
  * routes.c counts this against the quotas (SPEC 8.12), and asks it before a
  * route is deleted or changes its owner (SPEC 8.7, 8.8).

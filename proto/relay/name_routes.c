@@ -4,11 +4,13 @@
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
 
 void name_routes_fini(struct name_routes *names)
 {
 	free(names->list);
 	domain_list_fini(&names->obsolete);
+	queue_monitor_fini(&names->queue);
 	*names = (struct name_routes){.count = 0};
 }
 
@@ -26,9 +28,28 @@ static bool has_routed_domain(const struct routes *routes, const struct member *
 	return false;
 }
 
+/* Tests whether the mail for the friend's names and for its former domains together uses up its quota. */
+static bool is_over_quota(const struct name_routes *names, const struct settings *settings,
+        const uint8_t member[KEY_SIZE], const struct route_owner *owner)
+{
+	uint64_t messages = owner != NULL ? owner->queued_messages : 0;
+	uint64_t kib = owner != NULL ? owner->queued_kib : 0;
+
+	for (unsigned pool = 0; pool < settings->pool_count; pool++) {
+		const struct queue_stats *queued =
+		        queue_monitor_get(&names->queue, settings_name_in_pool(settings, pool, member).text);
+
+		if (queued != NULL) {
+			messages += queued->count;
+			kib += queued->kib;
+		}
+	}
+	return route_policy_is_over_quota(settings_queue_quota(settings, member), messages, kib);
+}
+
 /* Returns false if the friend needs no route. */
-static bool make_route(struct name_route *route, const struct context *ctx, const struct routes *routes,
-        const struct member *member)
+static bool make_route(struct name_route *route, const struct name_routes *names, const struct context *ctx,
+        const struct routes *routes, const struct member *member)
 {
 	const struct route_owner *owner = routes_find_owner(routes, member->key);
 	bool may_be_alive =
@@ -40,42 +61,91 @@ static bool make_route(struct name_route *route, const struct context *ctx, cons
 	if (owner != NULL && owner->next_hop.home.pin_count > 0)
 		route->next_hop = owner->next_hop;
 	memcpy(route->member, member->key, KEY_SIZE);
-	route->is_open = may_be_alive && !has_routed_domain(routes, member);
+	if (!may_be_alive || has_routed_domain(routes, member))
+		route->state = ROUTE_EXPIRED;
+	else if (is_over_quota(names, ctx->settings, member->key, owner))
+		route->state = ROUTE_OVER_QUOTA;
+	else
+		route->state = ROUTE_ACTIVE;
 	return true;
 }
 
 static bool is_same_route(const struct name_route *a, const struct name_route *b)
 {
 	return memcmp(a->member, b->member, KEY_SIZE) == 0 && next_hop_equal(&a->next_hop, &b->next_hop) &&
-	       a->is_open == b->is_open;
+	       a->state == b->state;
 }
 
-void name_routes_update(struct name_routes *names, const struct context *ctx, const struct members *members,
+static void update_routes(struct name_routes *names, const struct context *ctx, const struct members *members,
         const struct routes *routes)
 {
 	struct name_route *list;
+	uint64_t input_generation = routes->input_generation + names->queue.generation;
 	unsigned count = 0;
 
-	if (names->input_generation == routes->input_generation &&
-	        names->next_pass_ms == routes->next_pass_ms)
+	if (names->input_generation == input_generation && names->next_pass_ms == routes->next_pass_ms)
 		return;
-	names->input_generation = routes->input_generation;
+	names->input_generation = input_generation;
 	names->next_pass_ms = routes->next_pass_ms;
+	names->is_any_needed = false;
 
 	list = allocate(routes->serves_count + 1, sizeof *list);
 	for (unsigned i = 0; i < routes->serves_count; i++) {
 		const struct member *member = members_find16(members, routes->serves[i]);
 
-		if (member == NULL || !make_route(&list[count], ctx, routes, member))
+		if (member == NULL || !make_route(&list[count], names, ctx, routes, member))
 			continue;
 		names->is_unwritten |=
 		        count >= names->count || !is_same_route(&list[count], &names->list[count]);
+		names->is_any_needed |= route_state_is_leased(list[count].state);
 		count++;
 	}
 	names->is_unwritten |= count != names->count;
 	free(names->list);
 	names->list = list;
 	names->count = count;
+}
+
+static int by_names(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+static void watch_names(struct name_routes *names, const struct context *ctx)
+{
+	const struct settings *settings = ctx->settings;
+	struct domain_list list = {.count = 0};
+
+	if (names->settings_generation == ctx->settings_generation)
+		return;
+	names->settings_generation = ctx->settings_generation;
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		for (unsigned pool = 0; pool < settings->pool_count; pool++) {
+			struct domain_name name =
+			        settings_name_in_pool(settings, pool, settings->friends[i].key);
+
+			if (name.text[0] != '\0')
+				domain_list_add(&list, text_bytes(name.text));
+		}
+	}
+	sorted_sort(list.names, list.count, sizeof *list.names, by_names);
+	queue_monitor_set_domains(&names->queue, (const char *const *)list.names, list.count);
+	domain_list_fini(&list);
+}
+
+int64_t name_routes_deadline(const struct name_routes *names)
+{
+	return names->is_any_needed ? queue_monitor_deadline(&names->queue) : NEVER_MS;
+}
+
+void name_routes_run(struct name_routes *names, struct context *ctx, const struct members *members,
+        const struct routes *routes)
+{
+	update_routes(names, ctx, members, routes);
+	if (!names->is_any_needed)
+		return;
+	watch_names(names, ctx);
+	queue_monitor_run(&names->queue, ctx);
 }
 
 static void add_entry(struct route_maps_request *request, const char *name, enum route_state state,
@@ -104,8 +174,7 @@ void name_routes_write(
 			struct domain_name name = settings_name_in_pool(ctx->settings, pool, route->member);
 
 			if (name.text[0] != '\0')
-				add_entry(request, name.text, route->is_open ? ROUTE_ACTIVE : ROUTE_EXPIRED,
-				        &route->next_hop);
+				add_entry(request, name.text, route->state, &route->next_hop);
 		}
 	}
 	names->is_unwritten = false;

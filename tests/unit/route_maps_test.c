@@ -86,8 +86,10 @@ static void an_imported_route_goes_to_the_friend_that_its_mx_names(void **state)
 static void pass_with_names(int64_t ms)
 {
 	rig_pass(ms);
-	name_routes_update(&rig.maps.names, &rig.ctx, &rig.members, &rig.routes);
-	rig_pass(0);
+	for (unsigned i = 0; i < 2; i++) { /* the second time with a new listing */
+		name_routes_run(&rig.maps.names, &rig.ctx, &rig.members, &rig.routes);
+		rig_pass(0);
+	}
 }
 
 /* SPEC 8.20 */
@@ -106,6 +108,22 @@ static void a_friends_name_takes_mail_only_until_a_domain_is_routed(void **state
 	name_routes_fini(&rig.maps.names);
 }
 
+/* SPEC 8.20 */
+static void mail_for_a_friends_name_counts_against_its_quota(void **state)
+{
+	struct domain_name name = settings_name_in_pool(&rig.settings, 0, luz.key);
+
+	(void)state;
+	rig_set_mx(NULL);
+	rig_queue(name.text, QUOTA_DEFAULT_MESSAGES);
+	pass_with_names(0);
+	assert_int_equal(rig_mapped(name.text)->state, ROUTE_OVER_QUOTA);
+	rig_queue(name.text, 1);
+	pass_with_names(MINUTE_MS);
+	assert_int_equal(rig_mapped(name.text)->state, ROUTE_ACTIVE);
+	name_routes_fini(&rig.maps.names);
+}
+
 static void a_name_that_is_left_in_the_maps_is_deleted_and_not_imported(void **state)
 {
 	struct domain_name name = settings_name_in_pool(&rig.settings, 0, eva.key);
@@ -119,6 +137,7 @@ static void a_name_that_is_left_in_the_maps_is_deleted_and_not_imported(void **s
 }
 
 UNIT_MAIN(RIG_TEST(a_friends_name_takes_mail_only_until_a_domain_is_routed),
+        RIG_TEST(mail_for_a_friends_name_counts_against_its_quota),
         RIG_TEST(a_name_that_is_left_in_the_maps_is_deleted_and_not_imported),
         RIG_TEST(writes_only_after_a_change), RIG_TEST(a_member_that_does_not_relay_writes_nothing),
         RIG_TEST(the_probe_host_follows_the_settings),
