@@ -37,6 +37,7 @@ void core_destroy(struct core *core)
 	gossip_fini(&core->gossip);
 	peers_fini(&core->peers);
 	members_fini(&core->members);
+	former_friends_fini(&core->former_friends);
 	mta_monitor_fini(&core->mta);
 	mx_monitor_fini(&core->mx_monitor);
 	routes_fini(&core->routes);
@@ -86,6 +87,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 			mta_monitor_restore(&core->mta, &author->card);
 			gossip_set_last_card(&core->gossip, &author->card);
 		}
+	} else if (has_prefix(name, PERSIST_FORMER_FRIEND)) {
+		former_friends_restore(&core->former_friends, value);
 	} else if (has_prefix(name, PERSIST_ALERT)) {
 		alerts_restore(&core->alerts, value);
 	} else if (has_prefix(name, PERSIST_ABSENCE)) {

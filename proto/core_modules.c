@@ -99,6 +99,7 @@ static int64_t refresh_requests_due(const struct core *core)
 static void run_members(struct core *core)
 {
 	trust_graph_run(&core->members, &core->ctx);
+	former_friends_run(&core->former_friends, &core->ctx, &core->members);
 }
 
 static int64_t members_due(const struct core *core)
@@ -423,6 +424,7 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .generation = shared_generation(core) + core->peers.generation + core->mta.generation,
 	        .host = &core->host,
 	        .members = &core->members,
+	        .former_friends = &core->former_friends,
 	        .peers = &core->peers,
 	        .announce = &core->announce,
 	        .public_address = &core->public_address,

@@ -29,6 +29,7 @@ enum { CORE_MODULES_MAX = 48 };
 struct core {
 	struct context ctx;
 	struct members members;                   /* the trust graph, with cards and beacons */
+	struct former_friends former_friends;     /* whom the operator has removed */
 	struct peers peers;                       /* sessions with friends */
 	struct gossip gossip;                     /* exchange of cards and beacons */
 	struct liveness liveness;                 /* which members are connected */

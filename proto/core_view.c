@@ -115,8 +115,9 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 		view.is_parted_by_nat = health_is_parted_by_nat(&core->ctx, &inputs, member);
 		view.is_self = member_is_self(member);
 		view.is_friend = member_is_friend(member);
-		view.requests_friendship =
-		        member->is_member && member->distance > 1 && member_names(member, core->ctx.key);
+		view.requests_friendship = member->is_member && member->distance > 1 &&
+		                           member_names(member, core->ctx.key) &&
+		                           !former_friends_has(&core->former_friends, member->key);
 		view.in_grace_period = member->in_grace_period;
 		if (member->heard_ms != 0 && !view.is_self)
 			view.heard_age_s = max_ms(core->ctx.now.mono_ms - member->heard_ms, 0) / 1000;

@@ -50,7 +50,7 @@ struct member_view {
 	int64_t heard_age_s; /* since its latest beacon or message; -1: there was none since our start */
 	bool is_self, is_friend, is_connected, is_publisher;
 	bool is_parted_by_nat;                    /* see health_is_parted_by_nat() */
-	bool requests_friendship;                 /* its card names us, and we do not name it (SPEC 7) */
+	bool requests_friendship;                 /* its card names us; it is no present or former friend */
 	bool in_grace_period;                     /* only a blocked member connects it to us */
 	bool serves_us;                           /* its card says that it relays for us */
 	bool is_served;                           /* we relay for it, and it claims a domain */

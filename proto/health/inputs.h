@@ -18,6 +18,7 @@
 #include "proto/health/host_status.h"
 #include "proto/ingress/ingress_monitor.h"
 #include "proto/ingress/relay_roster.h"
+#include "proto/membership/former_friends.h"
 #include "proto/pool/zone_publisher.h"
 #include "proto/relay/route_maps.h"
 #include "proto/reports/defect_monitor.h"
@@ -38,6 +39,7 @@ struct health_inputs {
 	                        server */
 	const struct host_status *host;
 	const struct members *members;
+	const struct former_friends *former_friends;
 	const struct peers *peers;
 	const struct announce *announce;
 	const struct public_address *public_address;

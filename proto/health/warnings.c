@@ -384,7 +384,8 @@ static void check_friend_requests(struct survey *survey)
 	        trust_graph_friend_requests(survey->inputs->members, requests, FRIEND_REQUESTS_EXAMINED);
 
 	for (unsigned i = 0; i < count; i++) {
-		if (health_is_heard(survey->ctx, survey->inputs, requests[i]))
+		if (health_is_heard(survey->ctx, survey->inputs, requests[i]) &&
+		        !former_friends_has(survey->inputs->former_friends, requests[i]->key))
 			survey_add(survey, FINDING_FRIEND_REQUEST, requests[i]->key, NULL);
 	}
 }
@@ -397,6 +398,7 @@ static void check_unknown_peers(struct survey *survey)
 		const struct unknown_peer *peer = &peers->unknown_peers[i];
 		const struct member *member = members_find(survey->inputs->members, peer->key);
 		bool is_known = (member != NULL && member->is_member) ||
+		                former_friends_has(survey->inputs->former_friends, peer->key) ||
 		                settings_blocked(survey->settings, peer->key) != NULL;
 
 		if (!is_known && survey->ctx->now.mono_ms <= peer->seen_ms + UNKNOWN_PEER_SHOWN_MS)

@@ -199,6 +199,32 @@ static void a_friend_request_changes_no_headline_and_goes_with_its_sender(void *
 	assert_null(cluster_warning(EVA, FINDING_FRIEND_REQUEST));
 }
 
+static void remove_last_friend(enum node_index node)
+{
+	cluster.nodes[node].settings.friend_count--;
+	cluster_configure(node);
+	cluster_wait(60);
+}
+
+static void a_removed_friend_is_no_request_until_it_asks_anew(void **state)
+{
+	(void)state;
+	remove_last_friend(LUZ); /* eva */
+	assert_null(cluster_warning(LUZ, FINDING_FRIEND_REQUEST));
+	assert_false(
+	        core_view_member(cluster.nodes[LUZ].core, cluster.nodes[EVA].person.key).requests_friendship);
+
+	cluster.nodes[EVA].friends[0] = cluster.nodes[EVA].friends[1]; /* ana, in place of luz */
+	remove_last_friend(EVA);
+	cluster_add_friend(EVA, LUZ);
+	cluster_configure(EVA);
+	cluster_wait(60);
+	expect_warning(LUZ, FINDING_FRIEND_REQUEST, EVA);
+
+	remove_last_friend(ANA); /* paz, who has no other friend */
+	assert_null(cluster_warning(ANA, FINDING_UNKNOWN_PEER));
+}
+
 static void a_card_with_another_vpn_address_than_the_friends_file_is_shown(void **state)
 {
 	struct address *address = &cluster.nodes[EVA].settings.vpn.address;
@@ -245,6 +271,7 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(a_home_that_is_down_is_named_at_its_relay),
         CLUSTER_TEST(mail_for_a_blocked_member_is_reported_as_held),
         CLUSTER_TEST(a_friend_who_has_left_is_named),
+        CLUSTER_TEST(a_removed_friend_is_no_request_until_it_asks_anew),
         CLUSTER_TEST(a_friend_request_changes_no_headline_and_goes_with_its_sender),
         CLUSTER_TEST(a_card_with_another_vpn_address_than_the_friends_file_is_shown),
         CLUSTER_TEST(a_single_path_to_the_publishers_is_named),

@@ -54,11 +54,10 @@ def test_amavis_is_dead_at_a_relay(community, operator):
 
 
 def part(community, command):
-    """Has luz type `command`. rosa removes her too, or luz's status would show a friend request."""
+    """Has luz type `command`. rosa removes her too, as its output asks."""
     community.type("luz", command)
     community.wait_for_relays("luz", ["ana"])
     community.type("rosa", "meshctl friend remove luz")
-    wait_until("luz has rosa's new card", lambda: not community.member("luz", "rosa")["requests_friendship"])
 
 
 @pytest.mark.remedy("relay_brings_no_mail")

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Former friends: those whom the operator has removed, for as long as their cards still name us.
+ *
+ * Such a card looks like a friend request, and its author goes on dialing us. Neither is news for the
+ * operator. An entry ends with the first card that does not name us, so a later request is shown again.
+ *
+ * Effects: EFFECT_PERSIST under PERSIST_FORMER_FRIEND.
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/membership/members.h"
+
+#define PERSIST_FORMER_FRIEND "former-friend "
+
+/* All zeroes is an empty list. */
+struct former_friends {
+	uint8_t (*keys)[KEY_SIZE]; /* sorted */
+	unsigned count;
+	unsigned settings_generation; /* that was last compared with our card */
+};
+
+/* Frees the list. */
+void former_friends_fini(struct former_friends *former);
+
+/* Restores a record of kind PERSIST_FORMER_FRIEND. Ignores one that it does not understand. */
+void former_friends_restore(struct former_friends *former, struct bytes value);
+
+/* Follows the settings and the cards. Call it before our own card follows new settings. */
+void former_friends_run(struct former_friends *former, struct context *ctx, const struct members *members);
+
+/* Returns true if this key is on the list. */
+bool former_friends_has(const struct former_friends *former, const uint8_t key[KEY_SIZE]);
