@@ -87,6 +87,7 @@ void job_request_fini(struct job_request *request)
 	domain_list_fini(&request->route_maps.probe_hosts);
 	free_route_entries(request->route_maps.routes, request->route_maps.count);
 	free(request->roster.relays);
+	domain_list_fini(&request->alert.subjects);
 	buffer_fini(&request->unsigned_zone.records);
 	*request = (struct job_request){.type = request->type};
 }

@@ -343,8 +343,8 @@ struct host_lookup_result {
 
 /* The alert quotes `meshctl status`. It goes to the setting alert_command, or else to alert_to. */
 struct alert_request {
-	char subject[DOMAIN_LENGTH_MAX + 1]; /* an own domain, or the name of a warning */
-	bool is_recovery;                    /* its fault is over */
+	struct domain_list subjects; /* one or more: own domains, and names of warnings */
+	bool is_recovery;            /* their faults are over */
 };
 
 /* --- JOB_ABSENCE_NOTICE --- */

@@ -136,20 +136,20 @@ static bool is_due(const struct alert *alert, const struct context *ctx, const s
 static void start_job(struct alerts *alerts, struct context *ctx, const struct path_checks *checks)
 {
 	struct job_request request = {.type = JOB_ALERT};
-	struct alert_request *first = &request.alert;
+	struct alert_request *joint = &request.alert;
 
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
 
 		if (!is_due(alert, ctx, checks))
 			continue;
-		if (first->subject[0] == '\0') {
-			memcpy(first->subject, alert->subject, sizeof first->subject);
-			first->is_recovery = alert->is_raised;
-		}
-		alert->is_in_flight = alert->is_raised == first->is_recovery;
+		if (joint->subjects.count == 0)
+			joint->is_recovery = alert->is_raised;
+		alert->is_in_flight = alert->is_raised == joint->is_recovery;
+		if (alert->is_in_flight)
+			domain_list_add(&joint->subjects, text_bytes(alert->subject));
 	}
-	if (first->subject[0] != '\0')
+	if (joint->subjects.count > 0)
 		alerts->job = context_start_job(ctx, &request);
 }
 

@@ -206,11 +206,11 @@ def test_a_relay_that_fails_dane_is_not_confirmed(job, pin, changes, is_pinned, 
 def test_the_alert_is_a_well_formed_message(job):
     received = []
     with serving(scripted({}, received), "127.0.0.1"):
-        assert job("alert", "failing ana.test") == ""
+        assert job("alert", "failing ana.test b c d e f g h") == ""
     assert b"\n" not in received[0].replace(b"\r\n", b"")
     message = email.message_from_bytes(received[0], policy=email.policy.strict)
     assert message["Date"].datetime and message["Message-ID"] and message["To"] == "ana@elsewhere.test"
-    assert "ana.test" in message["Subject"] + message.get_content()
+    assert message["Subject"].startswith("[ALERT ana.test, b, c, d, e, f, +2] ")
 
 
 def test_an_alert_that_nobody_accepts_is_an_error(job):

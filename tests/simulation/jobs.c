@@ -472,7 +472,7 @@ static void run_alert(const struct job_call *call)
 	const struct alert_request *alert = &call->request->alert;
 
 	trace(call->world, call->node, "%s for %s", alert->is_recovery ? "all-clear" : "alert",
-	        alert->subject);
+	        alert->subjects.names[0]);
 }
 
 static void run_absence_notice(const struct job_call *call)

@@ -15,7 +15,8 @@ static struct path_check domains[2];
 static struct path_checks checks;
 static struct finding warning;
 static struct warnings warnings;
-static struct effect stored; /* the latest EFFECT_PERSIST */
+static struct effect stored;   /* the latest EFFECT_PERSIST */
+static unsigned subject_count; /* of the latest job */
 
 static int setup(void **state)
 {
@@ -53,6 +54,7 @@ static enum sent take_effects(enum job_error error)
 	while (context_effect_next(&ctx, &effect)) {
 		if (effect.type == EFFECT_JOB) {
 			sent = effect.request->alert.is_recovery ? RECOVERY : ALERT;
+			subject_count = effect.request->alert.subjects.count;
 			alerts_on_result(
 			        &alerts, &ctx, &(struct job_result){.id = effect.id, .error = error});
 		}
@@ -139,6 +141,7 @@ static void subjects_that_fail_together_share_one_alert(void **state)
 	break_domain(1);
 	warn(FINDING_RELAY_MTA_DOWN);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	assert_int_equal(subject_count, 3);
 	warnings.count = 0; /* hidden by a diagnosis, not over */
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 }

@@ -296,13 +296,15 @@ const struct job_format mta_probe_format = {
 
 /* --- alert ---
  *
- * Request:	failing|recovered SUBJECT
+ * Request:	failing|recovered SUBJECT [SUBJECT ...]
  */
 
 static void encode_alert_request(struct buffer *w, const struct job_request *request)
 {
-	buffer_append_texts(
-	        w, request->alert.is_recovery ? "recovered " : "failing ", request->alert.subject, "\n");
+	buffer_append_texts(w, request->alert.is_recovery ? "recovered" : "failing");
+	for (unsigned i = 0; i < request->alert.subjects.count; i++)
+		buffer_append_texts(w, " ", request->alert.subjects.names[i]);
+	buffer_append_texts(w, "\n");
 }
 
 static bool decode_alert_request(struct bytes text, struct job_request *request)
@@ -314,7 +316,12 @@ static bool decode_alert_request(struct bytes text, struct job_request *request)
 	request->alert.is_recovery = fields_accept(&fields, "recovered");
 	if (!request->alert.is_recovery && !fields_accept(&fields, "failing"))
 		return false;
-	fields_string(&fields, request->alert.subject, sizeof request->alert.subject);
+	do {
+		char subject[DOMAIN_LENGTH_MAX + 1];
+
+		fields_string(&fields, subject, sizeof subject);
+		domain_list_add(&request->alert.subjects, text_bytes(subject));
+	} while (!fields.failed && fields_remain(&fields));
 	return fields_end(&fields) && !fields_next_line(&text, &fields);
 }
 

@@ -20,6 +20,7 @@
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
+#include "proto/util/buffer.h"
 #include "proto/util/clock.h"
 #include "store/lines.h"
 #include "store/process.h"
@@ -31,7 +32,7 @@ enum {
 	COMMAND_TIMEOUT_MS = 20000,
 	MESHCTL_ARGUMENTS_MAX = 4,
 	MESSAGE_ID_BYTES = 12,
-	SUBJECT_SIZE = 512,
+	SUBJECT_NAMES_MAX = 6, /* further ones are only counted */
 };
 
 struct delivery {
@@ -210,6 +211,22 @@ static bool run_command(const struct worker *worker, const struct alert_request 
 	return has_succeeded;
 }
 
+/* Returns "[ALERT a.example, clock_skew] HEADLINE", to free(). The tag is not translated, for filters. */
+static char *format_subject(const struct alert_request *alert, struct bytes headline)
+{
+	const struct domain_list *subjects = &alert->subjects;
+	struct buffer w = {.max = SIZE_MAX};
+	size_t length;
+
+	buffer_append_texts(&w, alert->is_recovery ? "[RESOLVED" : "[ALERT");
+	for (unsigned i = 0; i < subjects->count && i < SUBJECT_NAMES_MAX; i++)
+		buffer_append_texts(&w, i == 0 ? " " : ", ", subjects->names[i]);
+	if (subjects->count > SUBJECT_NAMES_MAX)
+		buffer_printf(&w, ", +%u", subjects->count - SUBJECT_NAMES_MAX);
+	buffer_printf(&w, "] %.*s", (int)headline.length, (const char *)headline.data);
+	return (char *)buffer_take_text(&w, &length);
+}
+
 void job_alert(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
 	const struct settings *settings = &worker->config->settings;
@@ -217,15 +234,10 @@ void job_alert(const struct worker *worker, const struct job_request *request, s
 	const char *at_sign = strrchr(settings->alert_to, '@');
 	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
 	char *text = get_text(worker->paths, (const char *[]){"status", NULL}, "Type: meshctl status\n");
-	struct bytes headline = headline_of(text);
-	char subject[SUBJECT_SIZE];
-	bool is_sent;
+	char *subject = format_subject(alert, headline_of(text));
+	bool is_sent = settings->alert_command[0] != '\0' &&
+	               run_command(worker, alert, subject, text, delivery.reason);
 
-	/* The tag is not translated, so that filters can match it. */
-	snprintf(subject, sizeof subject, "[%s %s] %.*s", alert->is_recovery ? "RESOLVED" : "ALERT",
-	        alert->subject, (int)headline.length, (const char *)headline.data);
-	is_sent = settings->alert_command[0] != '\0' &&
-	          run_command(worker, alert, subject, text, delivery.reason);
 	if (!is_sent && at_sign != NULL) {
 		compose(&delivery, worker->config, settings->alert_to, text);
 		delivery.message.subject = text_bytes(subject);
@@ -233,6 +245,7 @@ void job_alert(const struct worker *worker, const struct job_request *request, s
 	} else if (!is_sent) {
 		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(delivery.reason));
 	}
+	free(subject);
 	free(text);
 }
 

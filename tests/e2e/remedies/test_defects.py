@@ -181,9 +181,9 @@ def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(co
     community.configure("rosa", "alert_to", EXTERNAL_SENDER)
     rosa.sh("systemctl stop postfix")
     clock = Clock(rosa)
-    community.wait_for_finding("rosa", "relay_mta_down")  # before clock_skew, which would name a joint alert
+    community.wait_for_finding("rosa", "relay_mta_down")
     (alert,) = clock.skip_until(
-        "the alert arrives", lambda: mail_with(community, r"^\[ALERT relay_mta_down]")
+        "the alert arrives", lambda: mail_with(community, r"^\[ALERT [^]]*relay_mta_down")
     )
     assert alert["Date"].datetime and alert["Message-ID"] and "meshctl doctor" in alert.get_content()
 
@@ -199,7 +199,9 @@ def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(co
         "the command hears of the end", lambda: "RESOLVED" in rosa.sh("cat /tmp/alerts", check=False)
     )
     calls = rosa.read("/tmp/alerts")
-    assert re.search(r"(?m)^topic \[RESOLVED ", calls) and "[ALERT relay_mta_down" not in calls
+    assert re.search(r"(?m)^topic \[RESOLVED ", calls) and not re.search(
+        r"\[ALERT [^]]*relay_mta_down", calls
+    )
     community.configure("rosa", "alert_command", None)
     rosa.sh(f"systemctl restart meshd@{NET}")
 
