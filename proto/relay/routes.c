@@ -11,6 +11,8 @@ enum {
 	HOLD_MS = 4 * 60 * 60 * 1000,
 	/* The MTA caches that it accepts a domain, so mail can still come in after a route has closed. */
 	DELETE_DELAY_MS = 10 * 60 * 1000,
+	/* A process of Postfix remembers a recipient for 100 sessions, which may be 100 s apart. */
+	REMEMBERED_MS = 3 * 60 * 60 * 1000,
 	MX_ADDITIONS_MAX = 32, /* beyond that it is cheaper to replace all domains of the MX monitor */
 };
 
@@ -77,10 +79,19 @@ static bool is_fully_closed(const struct pass *pass, const struct route *route)
 	return route->closed_ms != 0 && pass->inputs->queue->listed_ms >= route->closed_ms + DELETE_DELAY_MS;
 }
 
+/*
+ * Returns true if the MTA could bounce mail after the route is deleted. A process that remembers a recipient
+ * accepts it, and the mail goes by the MX. That can lead back to a publisher (SPEC 10.9), which is a loop.
+ */
+static bool may_loop(const struct pass *pass, const struct route *route)
+{
+	return pass->ctx->settings->publish && pass->ctx->now.mono_ms < route->closed_ms + REMEMBERED_MS;
+}
+
 /* Closes a route with `state`, or deletes it if no mail is left. */
 static void close_route(struct pass *pass, struct route *route, enum route_state state, const char *cause)
 {
-	if (is_fully_closed(pass, route) &&
+	if (is_fully_closed(pass, route) && !may_loop(pass, route) &&
 	        !queue_monitor_may_have_mail(pass->inputs->queue, pass->ctx, route->domain))
 		state = ROUTE_DELETED;
 	set_state(pass, route, state, cause);

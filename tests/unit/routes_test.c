@@ -135,6 +135,18 @@ static void a_closed_route_stays_for_ten_minutes(void **state)
 	assert_state("luz.test", ROUTE_DELETED);
 }
 
+static void at_a_publisher_it_stays_while_a_process_may_remember_it(void **state)
+{
+	(void)state;
+	rig.settings.publish = true;
+	rig_reload();
+	rig_set_mx(&paz);
+	rig_pass_hours(2);
+	assert_state("luz.test", ROUTE_ON_HOLD);
+	rig_pass_hours(2);
+	assert_state("luz.test", ROUTE_DELETED);
+}
+
 static void a_route_stays_while_the_queue_cannot_be_listed(void **state)
 {
 	(void)state;
@@ -407,6 +419,7 @@ UNIT_MAIN(RIG_TEST(adds_a_route_once_the_mx_names_the_claimant), RIG_TEST(a_clai
         RIG_TEST(a_route_expires_within_two_days_and_goes_when_its_queue_is_empty),
         RIG_TEST(an_unclaimed_domain_stays_for_30_days_while_its_mx_leads_here),
         RIG_TEST(a_closed_route_stays_for_ten_minutes),
+        RIG_TEST(at_a_publisher_it_stays_while_a_process_may_remember_it),
         RIG_TEST(a_route_stays_while_the_queue_cannot_be_listed),
         RIG_TEST(a_domain_without_queued_mail_moves_at_once),
         RIG_TEST(a_domain_is_held_if_the_last_listing_was_not_understood),
