@@ -43,8 +43,10 @@ def test_list_and_show(quarantine, refused):
 def test_release_keeps_what_the_server_refuses_again(home, server, quarantine, refused):
     failure = quarantine("release", refused)
     assert failure.returncode == 1 and "stays in the quarantine: 554 5.7.1 Listed" in failure.stdout
+    error = quarantine("--json", "release", refused).stdout.splitlines()[-1]  # after the text on stderr
+    assert schema.check("quarantine release", error) == {"error": {"code": "failed"}}
     server.replies = {}
-    assert quarantine("release", refused).returncode == 0
+    assert schema.check("quarantine release", quarantine("--json", "release", refused).stdout) == {}
     [seen] = server.deliveries
     assert seen.client == "127.0.0.1" and seen.messages[0].endswith(b"Subject: wanted\r\n\r\n..x\r\n")
     assert not home.quarantine()
@@ -66,7 +68,7 @@ def test_release_keeps_what_exim_would_bounce(server, quarantine, refused):
 def test_delete(home, quarantine, refused):
     home.wait_for(quarantine_count=1)
     assert "there is no message" in quarantine("delete", "../status.json").stdout
-    assert quarantine("delete", refused).returncode == 0
+    assert schema.check("quarantine delete", quarantine("--json", "delete", refused).stdout) == {}
     assert quarantine().stdout == "The quarantine is empty.\n"
     home.wait_for(quarantine_count=0)
 

@@ -6,6 +6,8 @@ import subprocess
 
 import pytest
 
+from tests.support import schema
+
 PATHS = ["/", "/metrics"]
 
 
@@ -85,3 +87,12 @@ def test_a_port_that_is_taken_or_invalid_is_an_error(site):
             [*site.meshctl, "serve", str(port)], capture_output=True, timeout=60, check=False
         )
         assert done.returncode == status and b"meshctl serve" in done.stderr
+
+
+def test_with_json_it_prints_the_port(site):
+    with subprocess.Popen([*site.meshctl, "--json", "serve", "0"], stdout=subprocess.PIPE) as process:
+        try:
+            port = schema.check("serve", process.stdout.readline())["port"]
+            socket.create_connection(("127.0.0.1", port)).close()
+        finally:
+            process.terminate()
