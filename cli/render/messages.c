@@ -855,6 +855,14 @@ static const struct message_template templates[] = {
                              "that stops it.\nThen type: meshctl check"),
         },
         {
+                .code = "canaries_cannot_connect",
+                .text = N_("{member} reports that test messages don't reach your mail server at "
+                           "{public_address}: {detail}. A firewall or a router can do that. While it lasts, "
+                           "{member} takes this server out of DNS if it can."),
+                .quote = N_("The last one that {witness} sent here ended with:"),
+                .remedy = N_("meshctl doctor\nThen type: meshctl check"),
+        },
+        {
                 .code = "relay_cannot_deliver",
                 .text = N_("{member} reports that it can't deliver to your mail server. Mail that it accepts "
                            "stays queued there. Your other relays report no such problem."),

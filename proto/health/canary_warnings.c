@@ -26,14 +26,26 @@ static void check_own_relays(struct survey *survey)
 	}
 }
 
-/* Returns true if another warning of this server says why the friend's mail does not get through. */
-static bool has_known_cause(const struct health_inputs *inputs, const struct member *friend)
+/* Returns true if another warning of this server explains the friend's report, or did when it came. */
+static bool has_known_cause(const struct context *ctx, const struct health_inputs *inputs,
+        const struct member *friend, const struct canary_failure *failure)
 {
 	const struct home_state *home = home_monitor_get(inputs->home_monitor, friend->key);
 	const struct route_owner *owner = routes_find_owner(inputs->routes, friend->key);
 
-	return !inputs->mta->is_up || (home != NULL && home->is_failing) ||
-	       (owner != NULL && owner->is_over_quota);
+	if (!inputs->mta->is_up || failure->at_ms < inputs->mta->since_ms)
+		return true;
+	if (failure->outcome == CANARY_WRONG_TLS_KEY && !mta_shows_mx_key(inputs->mta, ctx->settings))
+		return true;
+	return (home != NULL && home->is_failing) || (owner != NULL && owner->is_over_quota);
+}
+
+/* A canary that has not reached our MTA is not in its log. */
+static enum finding_code complaint_code(enum canary_outcome outcome)
+{
+	bool has_missed_mta = outcome == CANARY_UNREACHABLE || outcome == CANARY_WRONG_HOST;
+
+	return has_missed_mta ? FINDING_CANARIES_CANNOT_CONNECT : FINDING_CANARIES_FAIL_HERE;
 }
 
 /* Warns of the friends who report that their canaries fail here. */
@@ -48,9 +60,9 @@ static void check_complaints(struct survey *survey)
 		if (friend == NULL)
 			continue;
 		failure = canary_feedback_complaint(inputs->canary_feedback, ctx, inputs->members, friend);
-		if (failure != NULL && !has_known_cause(inputs, friend))
+		if (failure != NULL && !has_known_cause(ctx, inputs, friend, failure))
 			survey_put(survey,
-			        relay_health_finding(FINDING_CANARIES_FAIL_HERE, friend->key, failure));
+			        relay_health_finding(complaint_code(failure->outcome), friend->key, failure));
 	}
 }
 

@@ -130,6 +130,7 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_RELAY_WITHDRAWN] = {"relay_withdrawn", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_RELAY_BRINGS_NO_MAIL] = {"relay_brings_no_mail", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_CANARIES_FAIL_HERE] = {"canaries_fail_here", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_CANARIES_CANNOT_CONNECT] = {"canaries_cannot_connect", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_RELAY_CANNOT_DELIVER] = {"relay_cannot_deliver", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_OWN_QUOTA_USED_UP] = {"own_quota_used_up", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_MESSAGES_REFUSED] = {"messages_refused", STAGE_NONE, SEVERITY_ACTION},

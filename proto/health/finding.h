@@ -171,19 +171,20 @@ enum finding_code {
 	FINDING_MX_WITHOUT_TLSA, /* domain, host */
 
 	/* Warnings about friends and their mail */
-	FINDING_FRIEND_LEFT,            /* member */
-	FINDING_FRIEND_ADDRESS_CHANGED, /* member, address in its card */
-	FINDING_FRIEND_BEHIND_NAT,      /* member; so is this server */
-	FINDING_RELAY_WITHDRAWN,        /* as FINDING_RELAY_FAILS, but it is out of DNS */
-	FINDING_RELAY_BRINGS_NO_MAIL,   /* member; count came by other relays */
-	FINDING_CANARIES_FAIL_HERE,     /* member reports it; witness, detail, reason */
-	FINDING_RELAY_CANNOT_DELIVER,   /* member, reason; other relays can */
-	FINDING_OWN_QUOTA_USED_UP,      /* member, domain, count */
-	FINDING_MESSAGES_REFUSED,       /* member, domain, reason */
-	FINDING_MESSAGES_ON_HOLD,       /* member, domain */
-	FINDING_FRIEND_HOME_DOWN,       /* member, reason */
-	FINDING_FRIEND_QUOTA_USED_UP,   /* member, count */
-	FINDING_BLOCKED_MAIL_ON_HOLD,   /* member, domain, count */
+	FINDING_FRIEND_LEFT,             /* member */
+	FINDING_FRIEND_ADDRESS_CHANGED,  /* member, address in its card */
+	FINDING_FRIEND_BEHIND_NAT,       /* member; so is this server */
+	FINDING_RELAY_WITHDRAWN,         /* as FINDING_RELAY_FAILS, but it is out of DNS */
+	FINDING_RELAY_BRINGS_NO_MAIL,    /* member; count came by other relays */
+	FINDING_CANARIES_FAIL_HERE,      /* member reports it; witness, detail, reason */
+	FINDING_CANARIES_CANNOT_CONNECT, /* the same, but they do not get as far as our MTA */
+	FINDING_RELAY_CANNOT_DELIVER,    /* member, reason; other relays can */
+	FINDING_OWN_QUOTA_USED_UP,       /* member, domain, count */
+	FINDING_MESSAGES_REFUSED,        /* member, domain, reason */
+	FINDING_MESSAGES_ON_HOLD,        /* member, domain */
+	FINDING_FRIEND_HOME_DOWN,        /* member, reason */
+	FINDING_FRIEND_QUOTA_USED_UP,    /* member, count */
+	FINDING_BLOCKED_MAIL_ON_HOLD,    /* member, domain, count */
 
 	/* Warnings about defects of a relay's MTA (wire/defect.h): ours, then those that `member` reports */
 	FINDING_SETTING_MISSING,      /* reason */

@@ -35,7 +35,7 @@ DOCTOR_PAUSE_SECONDS = 8
 TOLERATED = {"single_name_server", "single_path_to_publishers", "no_domains", "port25_pending"}
 
 # These outlast the repair of another fault until the next canary. Unless expected, they must end unaided.
-_AFTEREFFECTS = {"relay_fails", "canaries_fail_here"}
+_AFTEREFFECTS = {"relay_fails", "canaries_fail_here", "canaries_cannot_connect"}
 
 # Whose machines a remedy means where it gives no name.
 _ADDRESSEES = {

@@ -67,6 +67,27 @@ static void a_relay_that_refuses_is_withdrawn_and_both_hear_why(void **state)
 }
 
 /* SPEC 11.5 */
+static void a_relay_that_gets_no_connection_is_not_sent_to_its_log(void **state)
+{
+	(void)state;
+	eva->canary_fault = CANARY_UNREACHABLE;
+	cluster_run(90);
+	assert_non_null(cluster_warning(EVA, FINDING_CANARIES_CANNOT_CONNECT));
+	assert_null(cluster_warning(EVA, FINDING_CANARIES_FAIL_HERE));
+}
+
+static void a_relay_whose_mta_was_down_does_not_blame_its_firewall(void **state)
+{
+	(void)state;
+	eva->mta_is_down = true;
+	cluster_run(90);
+	luz->is_offline = true; /* so that no new verdict comes */
+	eva->mta_is_down = false;
+	cluster_run(10);
+	assert_null(cluster_warning(EVA, FINDING_RELAY_MTA_DOWN));
+	assert_null(cluster_warning(EVA, FINDING_CANARIES_CANNOT_CONNECT));
+}
+
 static void a_canary_counts_only_under_its_relays_certificate(void **state)
 {
 	(void)state;
@@ -271,6 +292,8 @@ static void the_token_is_found_at_the_start_of_any_line(void **state)
 
 UNIT_MAIN(CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
         CLUSTER_TEST(a_relay_that_refuses_is_withdrawn_and_both_hear_why),
+        CLUSTER_TEST(a_relay_that_gets_no_connection_is_not_sent_to_its_log),
+        CLUSTER_TEST(a_relay_whose_mta_was_down_does_not_blame_its_firewall),
         CLUSTER_TEST(a_canary_counts_only_under_its_relays_certificate),
         CLUSTER_TEST(a_flood_of_made_up_and_old_tokens_withdraws_no_relay),
         CLUSTER_TEST(greylisting_is_waited_for_but_not_for_ever),

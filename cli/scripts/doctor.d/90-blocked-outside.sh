@@ -28,7 +28,7 @@ run_check() {
 			block or redirect them?" "$ingress_port")
 		fault home_port_blocked "$remedy" \
 			"This machine is in order, but relays can't deliver to it. %s" "$text"
-	elif [ -n "$(status_text '"port25_unreachable", "own_ns_down"')" ]; then
+	elif [ -n "$(status_text '"port25_unreachable", "canaries_cannot_connect", "own_ns_down"')" ]; then
 		remedy=$(translate "is this your public address? Then let port 25 through at your router, \
 			and ask whether your provider blocks it. A publisher needs port 53, too")
 		fault public_port_blocked "$remedy" \

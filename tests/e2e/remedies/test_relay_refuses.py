@@ -94,3 +94,13 @@ def test_a_relay_that_was_never_reached_never_enters_dns(community):
     assert community.published_relays("luz") == ["ana"]
     community.wait_until_mail_arrives("luz")
     assert not community.mail.bounces()
+
+
+@pytest.mark.remedy("canaries_cannot_connect", "doctor:public_port_blocked")
+def test_its_operator_is_sent_to_the_firewall_and_not_to_the_log(community, operator):
+    def open_port_25(_):
+        assert "canaries_fail_here" not in [each["code"] for each in community.findings("rosa")]
+        community["rosa"].run("nft", "delete table ip shut")
+
+    operator.by_hand("doctor:public_port_blocked", open_port_25)
+    operator.repair("rosa")
