@@ -106,8 +106,8 @@ static void report_other_vpn(const struct cli *cli, const struct config *config,
 		        _("give %s your line. There, meshctl friend add says what to do"), line->name);
 	else
 		snprintf(remedy, sizeof remedy,
-		        _("let %s into your VPN. There write the new address into meshd.conf: vpn_address. "
-		          "Then exchange keys"),
+		        _("let %s into your VPN. There, with the new address, type: meshctl config set "
+		          "vpn_address ADDRESS\nThen exchange keys"),
 		        line->name);
 	fail_as(ERROR_INVALID_VALUE, remedy, _("%s is in another VPN than this server"), line->name);
 }

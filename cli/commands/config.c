@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl config`: reads and edits the lines of meshd.conf. It knows no setting itself: the parser of
- * config_parse() validates the whole result before anything is written.
+ * `meshctl config`: reads and edits the lines of meshd.conf. It checks no value itself: config_parse()
+ * validates the whole result before anything is written.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -104,6 +104,14 @@ static bool set_line(struct edit *edit, const char *line, const json_t *old)
 	const char *setting = edit->cli->argv[0];
 	char remedy[LINE_SIZE];
 
+	/* "queue_quota MESSAGES MIB FRIEND" is a setting of its own for each friend. */
+	if (strcmp(setting, "queue_quota") == 0 && edit->cli->argc == 4) {
+		char start[LINE_SIZE];
+
+		snprintf(start, sizeof start, "queue_quota * * %s", edit->cli->argv[3]);
+		edit_line(edit, FILE_CONF, 0, start, line);
+		return true;
+	}
 	if (json_array_size(old) > 1) {
 		snprintf(remedy, sizeof remedy,
 		        _("change one line with: meshctl config unset %s VALUE; meshctl config add %s VALUE"),

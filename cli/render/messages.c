@@ -268,7 +268,7 @@ static const struct message_template templates[] = {
                 .headline = N_("THE NAME OF YOUR COMMUNITY'S ZONE IS MISSING"),
                 .text = N_("meshd.conf doesn't name the pool, the DNS zone of your community. Your friends "
                            "know its name."),
-                .remedy = N_("write into meshd.conf: pool mx.example.org"),
+                .remedy = N_("with that name, type: meshctl config set pool NAME"),
         },
         {
                 .code = "pool_not_delegated",
@@ -481,7 +481,8 @@ static const struct message_template templates[] = {
                 .text = N_("Another mail server answers at the public address of {member}. So the zone "
                            "leaves {member} out."),
                 .quote = N_("That server greets as:"),
-                .remedy = N_("ask {member} to write the right public_address into meshd.conf there"),
+                .remedy = N_("ask {member} to type, with the right address: meshctl config set "
+                             "public_address ADDRESS"),
         },
         {
                 .code = "relay_not_accepting",
@@ -495,7 +496,7 @@ static const struct message_template templates[] = {
                 .text = N_("{member} defers mail for {domain}: your queue quota there is used up. Messages "
                            "queued there for this domain: {count}. Senders get a 4xx reply and try again."),
                 .remedy = N_("meshctl queue    shows why they are not delivered\nIf you need a larger quota, "
-                             "ask {member} to raise queue_quota in meshd.conf."),
+                             "ask {member} to type: meshctl status"),
         },
 
         /* Diagnoses of STAGE_HOME */
@@ -668,9 +669,9 @@ static const struct message_template templates[] = {
                 .text = N_("Your mail server doesn't see the senders' addresses: a proxy on this machine, "
                            "such as docker-proxy, stands in between. SPF and blocklists then test the wrong "
                            "address. If your server trusts the proxy, forged mail passes."),
-                .remedy = N_("restart Docker, which restores its firewall rules. Or write into meshd.conf, "
-                             "with the container's address: home ADDRESS 25 container\nThen type: systemctl "
-                             "restart meshd-ingress@{net}"),
+                .remedy = N_("restart Docker, which restores its firewall rules. Or, with the container's "
+                             "address, type: meshctl config set home ADDRESS 25 container\nThen type: "
+                             "systemctl restart meshd-ingress@{net}"),
         },
         {
                 .code = "client_hidden_remote",
@@ -678,7 +679,7 @@ static const struct message_template templates[] = {
                            "sender's. So honest mail may fail SPF there, and blocklists don't work. If it "
                            "trusts this machine, forged mail passes."),
                 .remedy = N_("give that server a port with the PROXY protocol, for this machine only.\nThen "
-                             "write into meshd.conf: home HOST PORT proxy"),
+                             "type: meshctl config set home HOST PORT proxy"),
         },
 
         /* Warnings about the DNS of own domains */
@@ -874,7 +875,7 @@ static const struct message_template templates[] = {
                 .text = N_("{member} defers mail for {domain}: your queue quota there is used up. Messages "
                            "queued there for this domain: {count}. Senders get a 4xx reply and try again."),
                 .remedy = N_("meshctl queue    shows why they are not delivered\nIf you need a larger quota, "
-                             "ask {member} to raise queue_quota in meshd.conf."),
+                             "ask {member} to type: meshctl status"),
         },
         {
                 .code = "messages_refused",
@@ -900,7 +901,7 @@ static const struct message_template templates[] = {
                 .text = N_("This relay defers new mail for {member}: the queue quota of {member} is used up. "
                            "Messages queued here for {member}: {count}."),
                 .remedy = N_("meshctl queue    shows why they are not delivered\nIf your disk has space for "
-                             "more, write into meshd.conf: queue_quota MESSAGES MIB {handle}"),
+                             "more, type: meshctl config set queue_quota MESSAGES MIB {handle}"),
         },
         {
                 .code = "blocked_mail_on_hold",

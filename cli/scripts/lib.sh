@@ -191,8 +191,8 @@ require_public_address() {
 	[ "$dynamic" = no ] || [ -n "$public6" ] || return 0
 	[ -n "$public4" ] || [ -z "$public6" ] ||
 		die "This server has only IPv6, which many senders lack. It can be a home, but \
-			neither a relay nor a publisher. Has it IPv4, too? Then add that to \
-			public_address in %s/meshd.conf." "$etc"
+			neither a relay nor a publisher. Has it IPv4, too? \
+			Then type: meshctl config add public_address ADDRESS"
 	[ -n "$public4" ] || die "This needs a public IPv4 address. \
 		Type: meshctl config add public_address ADDRESS"
 }

@@ -93,8 +93,8 @@ require_empty_queue() {
 	else
 		return 0
 	fi
-	[ "${relay:-no}" = no ] || die "This server is still a relay. Write into %s/meshd.conf: relay no. \
-		Wait ten minutes, then type this again." "${etc:-}"
+	[ "${relay:-no}" = no ] || die "This server is still a relay. Type: meshctl config set relay no
+		Wait ten minutes, then type this again."
 	[ -n "$routed" ] || return 0
 
 	queued=$($list_queue) || die "Nothing was changed, because the mail queue cannot be listed. \

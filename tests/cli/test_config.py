@@ -14,6 +14,13 @@ def test_set_shows_what_it_replaces_and_keeps_the_comment(server):
     assert "is not set" in server.ok("config", "get", "alert_to")
 
 
+def test_the_quota_of_one_friend_leaves_the_others_alone(server, key_line_of):
+    server.ok("friend", "add", key_line_of("ana"))
+    for value in ("500 50", "100 10 ana", "200 20 ana"):
+        server.ok("config", "set", "queue_quota", *value.split())
+    assert server.ok("config", "get", "queue_quota") == "500 50\n200 20 ana\n"
+
+
 def test_set_does_not_replace_several_lines(server):
     server.ok("config", "set", "pool", "mx.a.example")
     server.ok("config", "add", "pool", "mx.b.example")

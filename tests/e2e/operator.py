@@ -8,7 +8,6 @@ the doctor's checks. The remedy itself is read as a person would read it:
     ... type: COMMAND             the same
     ask NAME to type: COMMAND     a command for NAME's machine
     DOMAIN. MX ...                a record for the registrar
-    ... meshd.conf: NAME VALUE    a setting to change
     If ...                        this and all later lines are for when the earlier ones have not helped
 
 A command that prints a further remedy, as the doctor does, is followed too. What cannot be typed, the test
@@ -165,7 +164,7 @@ class Operator:
     def _follow(self, name, finding):
         print(f"{name} reads {finding.code}: {finding.text}\n  {finding.remedy}")
         self._followed.append(finding)
-        has_acted = self._set_records(finding.remedy) | self._change_settings(name, finding.remedy)
+        has_acted = self._set_records(finding.remedy)
         if finding.code in self._actions:
             self._actions[finding.code](finding)
             has_acted = True
@@ -187,12 +186,6 @@ class Operator:
             self._community.set_mx(domain, *(value for owner, value in records if owner == domain))
         return bool(records)
 
-    def _change_settings(self, name, remedy):
-        settings = re.findall(r"meshd\.conf: (\w+) (\S+)$", remedy, re.M)
-        for setting, value in settings:
-            self._community.configure(name, setting, value)
-        return bool(settings)
-
     @staticmethod
     def _command_in(line, is_first):
         """Returns the line's command, unless it has none, or only the test knows what to fill in."""
@@ -202,7 +195,7 @@ class Operator:
             command = "meshctl doctor"
         else:
             command = line.partition("    ")[0] if is_first else ""
-        return "" if "NAME" in command or command.endswith("meshctl friend add") else command
+        return "" if re.search("NAME|ADDRESS|HOST|MESSAGES|meshctl friend add$", command) else command
 
     def _addressees(self, name, line):
         """Returns the members who are to type the line's command."""

@@ -10,8 +10,8 @@ run_check() {
 		fault vpn_down "systemctl restart $vpn_unit" \
 			"The VPN is down: this machine doesn't have the address %s." "$vpn_address"
 	else
-		remedy=$(translate "start the VPN, or write its right address into %s/meshd.conf: \
-			vpn_address" "$etc")
+		remedy=$(translate "start the VPN, or type, with its right address: \
+			meshctl config set vpn_address ADDRESS")
 		fault vpn_address_missing "$remedy" "This machine doesn't have the address %s." "$vpn_address"
 	fi
 }

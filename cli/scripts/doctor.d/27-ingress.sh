@@ -23,9 +23,7 @@ check_running() {
 	report=$(meshd_job ingress-status 2>&1)
 	restart="systemctl restart meshd-ingress@$net"
 	if [ -n "$listener" ]; then
-		fault ingress_port_in_use \
-			"$(translate "write into %s/meshd.conf: ingress_port %s" "$etc" \
-				$((ingress_port + 1)))" \
+		fault ingress_port_in_use "meshctl config set ingress_port $((ingress_port + 1))" \
 			"Another program has port %s, which the ingress needs: %s" \
 			"$ingress_port" "${listener% *}"
 	elif ! printf '%s\n' "$report" | grep -qx 'port open'; then

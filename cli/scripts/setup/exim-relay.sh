@@ -46,7 +46,7 @@ exim_list() {
 [ -d "$var" ] || die "meshd has not run yet. Type: systemctl enable --now meshd@%s. Then run this again." \
 	"$net"
 [ "$outbound_limit" = 0 ] ||
-	die "Exim cannot relay friends' outbound mail. Write into %s/meshd.conf: outbound_limit no" "$etc"
+	die "Exim cannot relay friends' outbound mail. Type: meshctl config set outbound_limit no"
 
 listens_in_vpn || require_free_port_25
 networks=$(vpn_networks) # dies if the VPN is down

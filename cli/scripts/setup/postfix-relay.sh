@@ -52,15 +52,16 @@ require_direct_delivery() {
 	if [ -n "$(get_param relayhost -x)" ] ||
 		printf '%s\n' "$wildcard_transport" "$(get_param default_transport -x)" | grep -q ':.'; then
 		die "This server sends its mail to a smarthost. Receivers would reject friends' mail from \
-			there. Write into %s/meshd.conf: outbound_limit no" "$etc"
+			there. Type: meshctl config set outbound_limit no"
 	fi
 	[ -n "$public4" ] || return 0 # not known yet
 	source=$(source_address)
 	[ -z "$(ip -o address show to "$public4")" ] || [ "${source:-$public4}" = "$public4" ] ||
 		die "Your mail server sends from %s, not from %s. Receivers would reject friends' mail.
-			Can the Internet reach it at %s, port 25, too? Then write into %s/meshd.conf: \
-			public_address %s. If not: outbound_limit no" "$source" "$public4" "$source" "$etc" \
-			"$source"
+			Can the Internet reach it at %s, port 25, too? \
+			Then type: meshctl config set public_address %s
+			If not, type: meshctl config set outbound_limit no" \
+			"$source" "$public4" "$source" "$source"
 }
 
 # --- Listening ---

@@ -163,8 +163,8 @@ ensure_list_item() {
 require_free_port() {
 	! has_line "$journal_dir/$part" "service$tab$1/inet" || return 0
 	[ -z "$(postconf -M "$1/inet" 2>/dev/null && ss -Hlnt "sport = :$1")" ] ||
-		die "Port %s is used by another service. Write into %s/meshd.conf: %s. Then run this again." \
-			"$1" "$etc" "$2"
+		die "Port %s is used by another service. Type: meshctl config set %s
+			Then run this again." "$1" "$2"
 }
 
 # ensure_service NAME/TYPE FIELDS COMMAND FORMAT [ARG...] <options: adds a service to master.cf. FIELDS are

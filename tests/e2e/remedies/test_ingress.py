@@ -98,8 +98,10 @@ def test_docker_has_lost_its_nat_rule(community, luz, operator):
     proxy = f"exec -a docker-proxy /usr/bin/python3 -c {shlex.quote(DOCKER_PROXY)} -host-port 25"
     luz.sh(f"setsid bash -c {shlex.quote(proxy)} </dev/null >/dev/null 2>&1 &")
     luz.sh("nft flush chain ip nat docker")
-    setting = f"{CONTAINER_ADDRESS} 25 container"
-    operator.by_hand("client_hidden_by_proxy", lambda _: community.configure("luz", "home", setting))
+    operator.by_hand(
+        "client_hidden_by_proxy",
+        lambda finding: luz.sh(finding.command.replace("ADDRESS", CONTAINER_ADDRESS)),
+    )
     operator.repair("luz")
     assert_client_is_visible(community)
 
@@ -116,10 +118,11 @@ def test_the_server_is_on_another_machine(community, operator):
     )
     box.sh("systemctl restart postfix")
 
-    def use_proxy_protocol(_):
+    def use_proxy_protocol(finding):
         service = f"{PROXY_PORT} inet n - y - - smtpd -o smtpd_upstream_proxy_protocol=haproxy"
         box.sh(f"postconf -M '{PROXY_PORT}/inet={service}'; systemctl restart postfix")
-        community.configure("luz", "home", f"{CONTAINER_ADDRESS} {PROXY_PORT} pin {pin} proxy")
+        server = f"{CONTAINER_ADDRESS} {PROXY_PORT} pin {pin}"
+        community.type("luz", finding.command.replace("HOST PORT", server))
 
     community.configure("luz", "home", f"{CONTAINER_ADDRESS} 25 pin {pin}")
     operator.by_hand("client_hidden_remote", use_proxy_protocol)

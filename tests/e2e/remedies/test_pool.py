@@ -23,7 +23,9 @@ def test_the_name_servers_of_the_parent_zone_are_down(community, operator):
 @pytest.mark.remedy("pool_not_configured")
 def test_the_pool_is_not_configured(community, operator):
     community.configure("luz", "pool", None)
-    operator.by_hand("pool_not_configured", lambda _: community.configure("luz", "pool", POOL))
+    operator.by_hand(
+        "pool_not_configured", lambda finding: community.type("luz", finding.command.replace("NAME", POOL))
+    )
     operator.repair("luz")
 
 

@@ -4,7 +4,7 @@
 import pytest
 
 from tests.e2e.remedies.helpers import queue_at, send_through
-from tests.support.community import CONF, SECONDS
+from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 
 pytestmark = pytest.mark.sandbox(seconds=400)
@@ -87,8 +87,7 @@ def test_a_filter_at_the_home_defers_messages(community, operator):
 @pytest.mark.remedy("friend_quota_used_up")
 def test_a_relay_raises_a_friends_quota(community, operator, default_quota_afterwards):
     def raise_quota(finding):
-        setting = finding.extract(r"meshd\.conf: (.*)").replace("MESSAGES MIB", "100 100")
-        community.type("ana", f"echo {setting} >>{CONF}")
+        community.type("ana", finding.command.replace("MESSAGES MIB", "100 100"))
         send_through(community, "ana")
         set_content_filter(community, None)
         community.type("luz", "meshctl check")

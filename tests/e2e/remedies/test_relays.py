@@ -26,11 +26,13 @@ def test_no_friend_relays(community, operator):
 
 @pytest.mark.remedy("relay_wrong_host")
 def test_the_relay_has_the_public_address_of_another_mta(community, operator):
-    def set_address(address):
-        community.configure("rosa", "public_address", address)
+    def correct_address(finding):
+        community.type(
+            "rosa", finding.extract(r": (meshctl .*)").replace("ADDRESS", community["rosa"].public)
+        )
 
-    set_address(EXTERNAL)
-    operator.by_hand("relay_wrong_host", lambda _: set_address(community["rosa"].public))
+    community.configure("rosa", "public_address", EXTERNAL)
+    operator.by_hand("relay_wrong_host", correct_address)
     operator.repair("luz")
 
 
