@@ -130,6 +130,20 @@ static char *fill(const char *template, const json_t *values)
 	return text;
 }
 
+/* Returns the text of `template`, with its caveat if the finding calls for it. The caller frees it. */
+static char *fill_text(const struct message_template *template, const json_t *finding, const json_t *values)
+{
+	json_t *joined;
+	char *text;
+
+	if (template->caveat == NULL || field_text(finding, "detail")[0] == '\0')
+		return fill(template->text, values);
+	joined = json_sprintf("%s %s", _(template->text), _(template->caveat));
+	text = fill(json_string_value(joined), values);
+	json_decref(joined);
+	return text;
+}
+
 struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 {
 	static const struct message_template unknown = {
@@ -147,7 +161,7 @@ struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 	set_text(values, "code", field_text(finding, "code"));
 	text.headline =
 	        fill(template->headline != NULL ? template->headline : N_("THIS SERVER NEEDS YOU"), values);
-	text.text = fill(template->text, values);
+	text.text = fill_text(template, finding, values);
 	text.quote = fill(has_reason ? template->quote : NULL, values);
 	text.remedy = fill(template->remedy, values);
 	json_decref(values);

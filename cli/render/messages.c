@@ -7,6 +7,10 @@
 #include "cli/i18n.h"
 #include "proto/util/alloc.h"
 
+static const char dane_caveat[] =
+        N_("Caution: this machine can't validate the DNSSEC records of {domain}. If DANE protects its mail "
+           "today, an MX in {pool} ends that. Then wait until {pool} has a DS record.");
+
 static const struct message_template templates[] = {
 
         /* Diagnoses of STAGE_MTA */
@@ -331,6 +335,7 @@ static const struct message_template templates[] = {
                            "first MX. So add these two records together."),
                 .remedy = N_("add in the DNS of {domain}:\n{domain}. MX 10 {domain}.\n{domain}. MX 50 "
                              "{mx}.\nThen type: meshctl check"),
+                .caveat = dane_caveat,
         },
         {
                 .code = "mx_elsewhere",
@@ -338,6 +343,7 @@ static const struct message_template templates[] = {
                 .text = N_("The MX is {preference} {host}, and mail arrives as before. Leave that record, "
                            "and add one more."),
                 .remedy = N_("add in the DNS of {domain}:\n{domain}. MX 50 {mx}.\nThen type: meshctl check"),
+                .caveat = dane_caveat,
         },
         {
                 .code = "mx_missing_dot",
@@ -401,6 +407,7 @@ static const struct message_template templates[] = {
                            "that it names. The doctor reads it, and prints each step. Your mail arrives as "
                            "before."),
                 .remedy = "meshctl doctor",
+                .caveat = dane_caveat,
         },
         {
                 .code = "mx_sts_uncovered",

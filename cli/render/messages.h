@@ -28,6 +28,7 @@ struct message_template {
 	const char *code;
 	const char *headline;       /* first line of `status`; NULL if the code never makes the headline */
 	const char *text;           /* describes the problem */
+	const char *caveat;         /* follows the text if the finding has a detail; or NULL */
 	const char *quote;          /* says who wrote the finding's `reason`; NULL if it has none */
 	const char *remedy;         /* one step per line; NULL if the operator can only wait */
 	const char *unknown_member; /* stands for {member} if the finding names none; NULL: "a friend" */

@@ -92,7 +92,7 @@ enum finding_code {
 
 	/* Diagnoses of STAGE_MX */
 	FINDING_MX_PENDING,
-	FINDING_MX_ABSENT,
+	FINDING_MX_ABSENT,             /* detail if DANE is unknown: also in MX_ELSEWHERE and MX_STS_POLICY */
 	FINDING_MX_ELSEWHERE,          /* preference, host: also in the other codes of this stage */
 	FINDING_MX_MISSING_DOT,        /* the only MX is KEY16.POOL.DOMAIN */
 	FINDING_MX_BACKUP_MISSING_DOT, /* the same, beside another MX */

@@ -9,6 +9,21 @@ static bool has_dane(const struct dane_answer *answer)
 	return dane_find_host(answer, true) != NULL && dane_find_host(answer, false) == NULL;
 }
 
+static bool pool_is_signed(const struct context *ctx, const struct health_inputs *inputs)
+{
+	return pool_has_ds(dnssec_monitor_get(inputs->dnssec, ctx->settings->pools[0].text));
+}
+
+bool mx_guard_may_miss_dane(const struct context *ctx, const struct health_inputs *inputs, const char *domain)
+{
+	const struct dane_answer *dane = dane_monitor_get(inputs->dane, domain);
+	const struct audited_domain *audited = domain_auditor_get(inputs->auditor, domain);
+	bool is_unsigned =
+	        audited != NULL && audited->audited_ms != 0 && audited->audit.security == DELEGATION_UNSIGNED;
+
+	return dane != NULL && dane->status == DANE_UNKNOWN && !is_unsigned && !pool_is_signed(ctx, inputs);
+}
+
 struct finding mx_guard_before(
         const struct context *ctx, const struct health_inputs *inputs, const struct mx_status *mx)
 {
@@ -17,8 +32,7 @@ struct finding mx_guard_before(
 
 	if (dane == NULL || mx->sts == STS_RECORD_UNKNOWN)
 		code = FINDING_MX_PENDING;
-	else if (has_dane(dane) &&
-	         !pool_has_ds(dnssec_monitor_get(inputs->dnssec, ctx->settings->pools[0].text)))
+	else if (has_dane(dane) && !pool_is_signed(ctx, inputs))
 		code = FINDING_MX_WOULD_LOSE_DANE;
 	else if (mx->sts == STS_RECORD_PRESENT)
 		code = FINDING_MX_STS_POLICY;

@@ -19,3 +19,10 @@ struct finding mx_guard_before(
 /* Returns what is wrong with the other records of an MX that names us, or FINDING_NONE. */
 struct finding mx_guard_after(const struct context *ctx, const struct mx_status *mx,
         const struct relay_health *relays, unsigned relay_count);
+
+/*
+ * Returns true if our MX could end the domain's DANE protection, but no lookup has validated. That only earns
+ * a caveat: behind a resolver without DNSSEC, no lookup ever would.
+ */
+bool mx_guard_may_miss_dane(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain);

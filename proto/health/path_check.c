@@ -227,12 +227,21 @@ static struct finding classify_mx_owner(const struct path *path)
 	return finding_make(FINDING_MX_OTHER_MEMBER, owner->key, NULL);
 }
 
+/* Tests whether a diagnosis tells the operator to add our name to the MX, or lets `meshctl doctor` do so. */
+static bool invites_mx(enum finding_code code)
+{
+	return code == FINDING_MX_ABSENT || code == FINDING_MX_ELSEWHERE || code == FINDING_MX_STS_POLICY;
+}
+
 /* Returns `invitation`, a diagnosis that prints our MX record, unless something must happen before. */
 static struct finding invite_mx(const struct path *path, struct finding invitation)
 {
 	struct finding obstacle = mx_guard_before(path->ctx, path->inputs, path->mx);
+	struct finding finding = obstacle.code != FINDING_NONE ? obstacle : invitation;
 
-	return obstacle.code != FINDING_NONE ? obstacle : invitation;
+	if (invites_mx(finding.code) && mx_guard_may_miss_dane(path->ctx, path->inputs, path->domain))
+		finding.detail = "dane_unknown";
+	return finding;
 }
 
 static struct finding diagnose_mx(const struct path *path)
@@ -419,12 +428,6 @@ static const struct {
         [STAGE_REACHABILITY] = {diagnose_reachability, relays_tested_ms},
         [STAGE_HOME] = {diagnose_home, relays_heard_ms},
 };
-
-/* Tests whether a diagnosis tells the operator to add our name to the MX, or lets `meshctl doctor` do so. */
-static bool invites_mx(enum finding_code code)
-{
-	return code == FINDING_MX_ABSENT || code == FINDING_MX_ELSEWHERE || code == FINDING_MX_STS_POLICY;
-}
 
 /* Rates a diagnosis as an obstacle to setting the MX: 2 if broken, 1 if pending, 0 if untestable or fine. */
 static unsigned obstacle_weight(enum finding_code code)

@@ -59,7 +59,7 @@ static void answer_mx(struct mx_result *result)
 /* Of two name servers, the second is silent unless there is a quorum. */
 static void answer_audit(struct domain_audit *audit)
 {
-	audit->security = DELEGATION_UNSIGNED;
+	audit->security = cluster.world.has_ds ? DELEGATION_SIGNED : DELEGATION_UNSIGNED;
 	for (unsigned i = 0; i < 2; i++) {
 		struct audited_server *server =
 		        array_add(&audit->servers, &audit->server_count, sizeof *server);

@@ -60,6 +60,7 @@ struct cluster {
 		enum mx_lookup_status mx_status;
 		enum sts_record sts;
 		struct dane_answer dane;
+		bool has_ds;                /* luz.test */
 		struct mx_record mx[2];     /* of luz.test; host "": absent */
 		struct mx_record inside_mx; /* that a name server at luz shows her instead; host "": none */
 		struct address luz_address; /* what the first name server gives for luz's name */

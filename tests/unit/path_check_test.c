@@ -77,6 +77,16 @@ static void no_mx_is_offered_while_it_would_end_dane_or_break_a_policy(void **st
 	expect_for_mx(old_mx, no_record, "mx_elsewhere");
 }
 
+static void the_mx_comes_with_a_caveat_if_dane_could_not_be_looked_up(void **state)
+{
+	(void)state;
+	assert_null(expect_for_mx(old_mx, no_record, "mx_elsewhere")->detail);
+	cluster.world.has_ds = true;
+	assert_string_equal(expect_after(20, "mx_elsewhere")->detail, "dane_unknown");
+	cluster.world.dane.status = DANE_SIGNED;
+	assert_null(expect_after(20, "mx_elsewhere")->detail);
+}
+
 static void an_mx_for_mta_sts_must_name_a_friend(void **state)
 {
 	struct mx_record host = {.preference = 40};
@@ -200,6 +210,7 @@ static void a_name_server_that_gives_a_foreign_address_is_named(void **state)
 
 UNIT_MAIN(CLUSTER_TEST(a_working_path_is_logged_once), CLUSTER_TEST(each_mistake_in_the_mx_has_its_own_code),
         CLUSTER_TEST(no_mx_is_offered_while_it_would_end_dane_or_break_a_policy),
+        CLUSTER_TEST(the_mx_comes_with_a_caveat_if_dane_could_not_be_looked_up),
         CLUSTER_TEST(an_mx_for_mta_sts_must_name_a_friend),
         CLUSTER_TEST(a_member_with_our_name_is_taken_for_our_old_server),
         CLUSTER_TEST(a_silent_name_server_is_an_outage_only_until_the_mx_is_known),
