@@ -315,8 +315,10 @@ static const struct message_template templates[] = {
         {
                 .code = "pool_foreign_address",
                 .headline = N_("A NAME SERVER SENDS YOUR MAIL TO A FOREIGN ADDRESS"),
-                .text = N_("The name server {host} gives the address {address} for {mx}. That is neither one "
-                           "of your relays nor a publisher. Whoever has that address can receive your mail."),
+                .text = N_(
+                        "The name server {host} gives the address {address} for {mx}. That is none of your "
+                        "relays. Whoever has that address can receive your mail. If it is a publisher's, "
+                        "that name server may have an old copy, or its publisher doesn't know you."),
                 .remedy = N_("ask the friend who has the domain {parent} to delete this DNS record: {pool}. "
                              "NS {host}.\nUntil then take {mx} out of your MX"),
         },

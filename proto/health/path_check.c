@@ -526,15 +526,11 @@ static void expect_member(struct address_audit *audit, const struct member *memb
 	address_audit_expect(audit, &member->card.public6, now_ms);
 }
 
-/* Compares the name servers' answers for our name with our relays and the publishers (SPEC 10.3, 10.9). */
-static void audit_addresses(struct address_audit *audit, const struct path *path)
+static void expect_publishers(struct address_audit *audit, const struct path *path)
 {
 	const struct delegation *delegation = path->inputs->delegation;
-	struct audit_answer *answers = allocate(delegation->count + 1, sizeof *answers);
 	int64_t now_ms = path->ctx->now.mono_ms;
 
-	for (unsigned i = 0; i < path->relay_count; i++)
-		expect_member(audit, path->relays[i], now_ms);
 	for (unsigned i = 0; i < delegation->count; i++) {
 		const struct name_server *server = &delegation->list[i];
 		const struct member *publisher = members_find(path->inputs->members, server->key);
@@ -543,6 +539,29 @@ static void audit_addresses(struct address_audit *audit, const struct path *path
 			expect_member(audit, publisher, now_ms);
 		/* We may lack a publisher's card, but the parent zone vouches for its name server. */
 		address_audit_expect(audit, &server->address, now_ms);
+	}
+}
+
+/*
+ * Compares the name servers' answers for our name with the relays that serve us, which canaries test
+ * (SPEC 10.12). A publisher can write any address into its card, so that counts only while the name would
+ * otherwise be empty (SPEC 10.9).
+ */
+static void audit_addresses(struct address_audit *audit, const struct path *path)
+{
+	const struct delegation *delegation = path->inputs->delegation;
+	struct audit_answer *answers = allocate(delegation->count + 1, sizeof *answers);
+	bool is_any_in_dns = false;
+
+	for (unsigned i = 0; i < path->serving_count; i++) {
+		expect_member(audit, path->serving[i].relay, path->ctx->now.mono_ms);
+		is_any_in_dns |= path->serving[i].is_in_dns;
+	}
+	if (!is_any_in_dns)
+		expect_publishers(audit, path);
+	for (unsigned i = 0; i < delegation->count; i++) {
+		const struct name_server *server = &delegation->list[i];
+
 		answers[i] = (struct audit_answer){
 		        server->name, server->pool, server->own_addresses, server->own_address_count};
 	}

@@ -208,7 +208,25 @@ static void a_name_server_that_gives_a_foreign_address_is_named(void **state)
 	expect_after(20, "ok");
 }
 
-UNIT_MAIN(CLUSTER_TEST(a_working_path_is_logged_once), CLUSTER_TEST(each_mistake_in_the_mx_has_its_own_code),
+/* SPEC 10.12. Its card could name any address; and if it is honest, it defers our mail. */
+static void a_publishers_address_is_foreign_while_we_have_relays(void **state)
+{
+	(void)state;
+	cluster.nodes[ANA].settings.relay = false;
+	cluster_start();
+	cluster.nodes[ANA].settings.public4 = (struct address){ADDRESS_V4_BYTES, {203, 0, 113, 66}};
+	cluster.world.luz_address = cluster.nodes[ANA].settings.public4;
+	cluster_configure(ANA);
+	expect_after(180, "pool_foreign_address");
+
+	cluster.nodes[EVA].settings.relay = false;
+	cluster_configure(EVA);
+	expect_after(20, "no_relay_offered");
+	assert_int_equal(cluster_view(LUZ).domains[0].stages[STAGE_DNS].state, EVIDENCE_PROVEN);
+}
+
+UNIT_MAIN(STOPPED_CLUSTER_TEST(a_publishers_address_is_foreign_while_we_have_relays),
+        CLUSTER_TEST(a_working_path_is_logged_once), CLUSTER_TEST(each_mistake_in_the_mx_has_its_own_code),
         CLUSTER_TEST(no_mx_is_offered_while_it_would_end_dane_or_break_a_policy),
         CLUSTER_TEST(the_mx_comes_with_a_caveat_if_dane_could_not_be_looked_up),
         CLUSTER_TEST(an_mx_for_mta_sts_must_name_a_friend),
