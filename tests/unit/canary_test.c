@@ -71,7 +71,7 @@ static void a_relay_that_gets_no_connection_is_not_sent_to_its_log(void **state)
 {
 	(void)state;
 	eva->canary_fault = CANARY_UNREACHABLE;
-	cluster_run(90);
+	cluster_run(150);
 	assert_non_null(cluster_warning(EVA, FINDING_CANARIES_CANNOT_CONNECT));
 	assert_null(cluster_warning(EVA, FINDING_CANARIES_FAIL_HERE));
 }
@@ -80,7 +80,8 @@ static void a_relay_whose_mta_was_down_does_not_blame_its_firewall(void **state)
 {
 	(void)state;
 	eva->mta_is_down = true;
-	cluster_run(90);
+	cluster_run(150);
+	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_BROKEN);
 	luz->is_offline = true; /* so that no new verdict comes */
 	eva->mta_is_down = false;
 	cluster_run(10);

@@ -67,6 +67,7 @@ static void answer_audit(struct domain_audit *audit)
 		finding_set_name(server->name, i == 0 ? "ns.luz.test" : "ns2.luz.test");
 		server->has_answered = cluster.world.mx_status == MX_LOOKUP_OK ||
 		                       (cluster.world.mx_status == MX_LOOKUP_NO_QUORUM && i == 0);
+		server->signature = SIGNATURE_VALID;
 		snprintf(server->reason, sizeof server->reason, "%s", server->has_answered ? "" : "SERVFAIL");
 		server->records = array_copy(cluster.world.mx, 2, sizeof *server->records);
 		while (server->has_answered && server->record_count < 2 &&
