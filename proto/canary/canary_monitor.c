@@ -49,6 +49,18 @@ void canary_monitor_adopt(struct canary_monitor *monitor, struct bytes published
 	}
 }
 
+/* A relay that returns is new. Otherwise it could end each withdrawal by ceasing to serve us for a moment. */
+static void end_adoption(struct canary_monitor *monitor, const uint8_t key[KEY_SIZE])
+{
+	unsigned remaining = 0;
+
+	for (unsigned i = 0; i < monitor->adopted_count; i++) {
+		if (memcmp(monitor->adopted[i], key, KEY16_SIZE) != 0)
+			memmove(monitor->adopted[remaining++], monitor->adopted[i], KEY16_SIZE);
+	}
+	monitor->adopted_count = remaining;
+}
+
 /* Makes the list follow the cards. Relays that stay keep their state. */
 static void follow_cards(
         struct canary_monitor *monitor, const struct context *ctx, const struct canary_inputs *inputs)
@@ -78,6 +90,10 @@ static void follow_cards(
 		relays[count] = (struct tested_relay){.trial.has_passed = is_adopted(monitor, relay->key),
 		        .wanted_ms = max_ms(ctx->now.mono_ms, 1)};
 		memcpy(relays[count++].key, relay->key, KEY_SIZE);
+	}
+	for (unsigned i = 0; i < monitor->count; i++) {
+		if (sorted_find(relays, count, sizeof *relays, monitor->relays[i].key, by_key) == NULL)
+			end_adoption(monitor, monitor->relays[i].key);
 	}
 	memcpy(monitor->relays, relays, count * sizeof *relays);
 	monitor->count = count;

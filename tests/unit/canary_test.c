@@ -216,6 +216,23 @@ static void without_a_store_the_list_of_the_last_card_is_adopted(void **state)
 	assert_true(is_published(ana) && !is_published(eva));
 }
 
+static void a_relay_that_stops_serving_loses_its_adopted_place(void **state)
+{
+	(void)state;
+	cluster_restart(LUZ);
+	cluster_wait(60);
+	eva->canary_fault = CANARY_REFUSED;
+	cluster_run(90);
+	assert_false(is_published(eva));
+	eva->settings.relay = false;
+	cluster_configure(EVA);
+	cluster_wait(10);
+	eva->settings.relay = true;
+	cluster_configure(EVA);
+	cluster_wait(15);
+	assert_int_equal(health_of(eva).exclusion, EXCLUSION_NOT_LISTED);
+}
+
 static void a_relay_that_brings_only_canaries_is_named(void **state)
 {
 	struct relay_count count = {.messages = 29};
@@ -306,6 +323,7 @@ UNIT_MAIN(CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
         CLUSTER_TEST(nothing_is_withdrawn_while_our_own_server_is_down),
         STOPPED_CLUSTER_TEST(the_mx_is_asked_for_only_after_the_path_is_proven),
         CLUSTER_TEST(without_a_store_the_list_of_the_last_card_is_adopted),
+        CLUSTER_TEST(a_relay_that_stops_serving_loses_its_adopted_place),
         CLUSTER_TEST(a_relay_that_brings_only_canaries_is_named),
         CLUSTER_TEST(a_friend_can_have_us_write_only_to_its_own_relays_and_domains),
         T(the_list_always_has_half_of_the_relays), T(the_token_is_found_at_the_start_of_any_line))
