@@ -9,7 +9,7 @@ enum standing standing_of(const struct trial *trial)
 		return trial->has_passed || trial->is_untestable ? STANDING_TRUSTED : STANDING_NEW;
 	if (outcome == CANARY_UNREACHABLE || outcome == CANARY_WRONG_TLS_KEY || outcome == CANARY_DEFERRED)
 		return STANDING_CLOSED;
-	return STANDING_HARMFUL;
+	return trial->series.has_two_witnesses ? STANDING_HARMFUL : STANDING_SUSPECT;
 }
 
 /* Lists up to `limit` candidates of one standing, and returns how many. */
@@ -30,17 +30,19 @@ static unsigned list_some(
 void published_list_choose(struct candidate *candidates, unsigned count)
 {
 	unsigned wanted = (count + 1) / 2;
-	unsigned listed;
+	unsigned listed, doubtful_max;
 
 	for (unsigned i = 0; i < count; i++)
 		candidates[i].is_listed = false;
 	listed = list_some(candidates, count, STANDING_TRUSTED, count);
 	if (listed < wanted)
 		listed += list_some(candidates, count, STANDING_NEW, count);
-	if (listed == 0)
-		wanted = count;
+	/* Without a trusted or a new relay, only the harmful ones are limited to the missing places. */
+	doubtful_max = listed == 0 ? count : wanted;
+	if (listed < doubtful_max)
+		listed += list_some(candidates, count, STANDING_CLOSED, doubtful_max - listed);
+	if (listed < doubtful_max)
+		listed += list_some(candidates, count, STANDING_SUSPECT, doubtful_max - listed);
 	if (listed < wanted)
-		listed += list_some(candidates, count, STANDING_CLOSED, wanted - listed);
-	if (listed < wanted)
-		list_some(candidates, count, STANDING_HARMFUL, wanted - listed);
+		list_some(candidates, count, STANDING_HARMFUL, listed == 0 ? count : wanted - listed);
 }

@@ -4,7 +4,9 @@
  *
  * Friends send the canaries, and can withhold them. So the list always has at least half of the relays, and
  * no minority can become the whole list. The places that trusted relays don't fill go to those that are
- * likely to do least harm. If every relay fails, the fault is more likely ours, and all stay.
+ * likely to do least harm. If no relay is trusted, the fault is more likely ours, and all stay.
+ * One exception: a relay that two senders have found harmful does not return because the others are down.
+ * Mail waits for those, and would bounce here.
  *
  * No state, no I/O.
  */
@@ -17,7 +19,8 @@ enum standing {
 	STANDING_TRUSTED, /* it has passed and not failed since; or nobody can test it; or it is our own */
 	STANDING_NEW,     /* its first canary has not arrived yet */
 	STANDING_CLOSED,  /* it fails, but senders notice, and try the next relay */
-	STANDING_HARMFUL, /* it fails, and mail bounces or is lost */
+	STANDING_SUSPECT, /* it refuses or loses the canaries of one sender, who may be on a blocklist */
+	STANDING_HARMFUL, /* it does so for two senders: mail bounces or is lost */
 };
 
 struct candidate {

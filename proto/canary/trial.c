@@ -23,6 +23,11 @@ void trial_pass(struct trial *trial, struct context *ctx)
 	        .due_ms = ctx->now.mono_ms + context_jitter(ctx, CANARY_INTERVAL_MS)};
 }
 
+static bool is_reported(const struct canary_failure *failure)
+{
+	return failure->outcome != CANARY_NONE && failure->outcome != CANARY_UNREPORTED;
+}
+
 static void extend_series(struct failure_series *series, const struct context *ctx,
         const struct canary_failure *failure, int64_t asked_ms)
 {
@@ -32,6 +37,9 @@ static void extend_series(struct failure_series *series, const struct context *c
 	}
 	if (by_key(failure->sender, ctx->key) == 0 || by_key(failure->sender, series->first_sender) != 0)
 		series->has_quorum = true;
+	if (is_reported(failure) && is_reported(&series->last) &&
+	        by_key(failure->sender, series->last.sender) != 0)
+		series->has_two_witnesses = true;
 	if (!series->is_deferred || by_key(failure->sender, series->deferred_sender) == 0) {
 		series->is_deferred = failure->outcome == CANARY_DEFERRED;
 		memcpy(series->deferred_sender, failure->sender, KEY_SIZE);

@@ -37,6 +37,7 @@ struct failure_series {
 	int64_t since_ms;
 	struct canary_failure last; /* a sender's silence does not replace a reply */
 	bool has_quorum;            /* we have sent one ourselves, or two others have */
+	bool has_two_witnesses;     /* a second sender has reported a failure */
 	bool is_deferred;           /* the latest reply to `deferred_sender` was 4xx */
 	uint8_t deferred_sender[KEY_SIZE];
 	uint8_t first_sender[KEY_SIZE];

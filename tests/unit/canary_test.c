@@ -142,6 +142,18 @@ static void if_all_relays_fail_all_stay_and_the_status_is_red(void **state)
 	assert_int_equal(diagnosis(), FINDING_RELAY_FAILS);
 }
 
+/* SPEC 11.8 */
+static void a_relay_that_bounces_mail_does_not_return_when_the_other_is_down(void **state)
+{
+	(void)state;
+	eva->canary_fault = CANARY_REFUSED;
+	cluster_run(90);
+	ana->mta_is_down = true;
+	cluster_run(150);
+	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_BROKEN);
+	assert_true(is_published(ana) && !is_published(eva));
+}
+
 static void one_friend_alone_cannot_have_a_relay_withdrawn(void **state)
 {
 	(void)state;
@@ -271,18 +283,18 @@ static void a_friend_can_have_us_write_only_to_its_own_relays_and_domains(void *
 }
 
 /*
- * Each character is a relay's standing: Trusted, New, Closed, Harmful. In the result "-" is one left out.
+ * Each character is a relay's standing: Trusted, New, Closed, Suspect, Harmful. "-": it is left out.
  * SPEC 11.8
  */
 static void the_list_always_has_half_of_the_relays(void **state)
 {
 	static const char *const cases[][2] = {{"TH", "T-"}, {"TN", "T-"}, {"NN", "NN"}, {"NH", "N-"},
-	        {"HC", "HC"}, {"H", "H"}, {"TNN", "TNN"}, {"THC", "T-C"}, {"THH", "TH-"}, {"TTHH", "TT--"},
-	        {"HHTCN", "--TCN"}};
+	        {"HC", "-C"}, {"SC", "SC"}, {"TS", "T-"}, {"HH", "HH"}, {"HHC", "H-C"}, {"H", "H"},
+	        {"TNN", "TNN"}, {"THC", "T-C"}, {"THH", "TH-"}, {"TTHH", "TT--"}, {"HHTCN", "--TCN"}};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
-		static const char initials[] = "TNCH";
+		static const char initials[] = "TNCSH";
 		struct candidate candidates[CARD_SELECTED_MAX];
 		unsigned count = (unsigned)strlen(cases[i][0]);
 
@@ -317,6 +329,7 @@ UNIT_MAIN(CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
         CLUSTER_TEST(greylisting_is_waited_for_but_not_for_ever),
         CLUSTER_TEST(a_withdrawn_relay_is_red_while_a_name_server_still_has_it),
         CLUSTER_TEST(if_all_relays_fail_all_stay_and_the_status_is_red),
+        CLUSTER_TEST(a_relay_that_bounces_mail_does_not_return_when_the_other_is_down),
         CLUSTER_TEST(one_friend_alone_cannot_have_a_relay_withdrawn),
         STOPPED_CLUSTER_TEST(a_relay_that_nobody_can_test_is_published_as_untested),
         STOPPED_CLUSTER_TEST(without_any_port_25_the_mx_can_still_be_set),
