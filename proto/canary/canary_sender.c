@@ -129,11 +129,13 @@ static enum canary_outcome outcome_of(
         const struct job_result *result, const struct reachability *reachability, const struct canary *canary)
 {
 	enum canary_outcome outcome = result->canary.outcome;
-	bool may_be_our_fault = outcome == CANARY_UNREACHABLE || outcome == CANARY_WRONG_HOST;
 
 	if (result->error != JOB_OK)
 		return CANARY_UNSENT;
-	if (may_be_our_fault && !reachability_reaches_another(reachability, canary->relay))
+	/* Our port 25 may be blocked, or intercepted. A refusal rules out only the first. */
+	if (outcome == CANARY_UNREACHABLE && !reachability_connects_to_another(reachability, canary->relay))
+		return CANARY_UNSENT;
+	if (outcome == CANARY_WRONG_HOST && !reachability_reaches_another(reachability, canary->relay))
 		return CANARY_UNSENT;
 	return outcome;
 }

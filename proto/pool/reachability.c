@@ -343,6 +343,20 @@ bool reachability_reaches_another(const struct reachability *reachability, const
 	return false;
 }
 
+bool reachability_connects_to_another(const struct reachability *reachability, const uint8_t relay[KEY_SIZE])
+{
+	for (unsigned i = 0; i < reachability->target_count; i++) {
+		const struct probe_target *target = &reachability->targets[i];
+		const struct probe_result *result = &target->results[FAMILY_IPV4];
+		bool has_greeted =
+		        result->status != RELAY_PROBE_UNREACHABLE && result->status != RELAY_PROBE_WRONG_HOST;
+
+		if (by_key(target->key, relay) != 0 && result->has_status && has_greeted)
+			return true;
+	}
+	return false;
+}
+
 /* --- Results --- */
 
 static void log_status(

@@ -99,6 +99,9 @@ void reachability_refresh(struct reachability *reachability);
 /* Returns true if the latest probe of some relay other than `relay` has succeeded: our port 25 is open. */
 bool reachability_reaches_another(const struct reachability *reachability, const uint8_t relay[KEY_SIZE]);
 
+/* Like reachability_reaches_another(), but a relay that has turned our probe away counts too. */
+bool reachability_connects_to_another(const struct reachability *reachability, const uint8_t relay[KEY_SIZE]);
+
 /*
  * Fills in how to find and identify `relay`, by its host name (SPEC 3.6) in the pool with this index, modulo
  * their number. Returns false if it has no host name.

@@ -154,6 +154,15 @@ static void a_relay_that_bounces_mail_does_not_return_when_the_other_is_down(voi
 	assert_true(is_published(ana) && !is_published(eva));
 }
 
+static void a_relay_that_refuses_only_us_stays_when_the_other_is_down(void **state)
+{
+	(void)state;
+	ana->blocklisted = luz;
+	eva->is_offline = eva->mta_is_down = true;
+	cluster_run(DETECTION_S);
+	assert_true(is_published(ana));
+}
+
 static void one_friend_alone_cannot_have_a_relay_withdrawn(void **state)
 {
 	(void)state;
@@ -330,6 +339,7 @@ UNIT_MAIN(CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
         CLUSTER_TEST(a_withdrawn_relay_is_red_while_a_name_server_still_has_it),
         CLUSTER_TEST(if_all_relays_fail_all_stay_and_the_status_is_red),
         CLUSTER_TEST(a_relay_that_bounces_mail_does_not_return_when_the_other_is_down),
+        CLUSTER_TEST(a_relay_that_refuses_only_us_stays_when_the_other_is_down),
         CLUSTER_TEST(one_friend_alone_cannot_have_a_relay_withdrawn),
         STOPPED_CLUSTER_TEST(a_relay_that_nobody_can_test_is_published_as_untested),
         STOPPED_CLUSTER_TEST(without_any_port_25_the_mx_can_still_be_set),

@@ -117,7 +117,7 @@ static void answer_relay_probe(
 
 	if (relay == NULL || !relay->settings.relay || relay->mta_is_down || node->is_port25_shut)
 		return;
-	result->status = RELAY_PROBE_CONFIRMED;
+	result->status = relay->blocklisted == node ? RELAY_PROBE_INCONCLUSIVE : RELAY_PROBE_CONFIRMED;
 	if (request->check_open_relay)
 		result->foreign =
 		        relay->is_open_relay || node->probes_see_open_relay ? RCPT_ACCEPTED : RCPT_REJECTED;
@@ -149,6 +149,10 @@ static void answer_canary(
 	if (relay == NULL || !relay->settings.relay || relay->mta_is_down || sender->is_port25_shut)
 		return;
 	result->outcome = relay->canary_fault != CANARY_NONE ? relay->canary_fault : CANARY_ACCEPTED;
+	if (relay->blocklisted == sender) {
+		result->outcome = CANARY_REFUSED;
+		return;
+	}
 	snprintf(result->reply, sizeof result->reply, "%s by %s", canary_outcome_names[result->outcome],
 	        relay->settings.name);
 	memcpy(cluster.canary_domain, request->canary.domain, sizeof cluster.canary_domain);

@@ -42,6 +42,7 @@ struct node {
 	bool is_port25_shut;              /* outgoing */
 	unsigned events[EVENT_CODES];     /* logged since the start */
 	enum canary_outcome canary_fault; /* its reply to canaries, which then do not arrive; or none */
+	const struct node *blocklisted;   /* its MTA greets this node with 5xx; or NULL */
 	const struct node *delivers_as;   /* its canaries come under this node's certificate; NULL: its own */
 	unsigned notices[NOTICE_KINDS];   /* absence notices that it has mailed */
 	struct message_listing messages;  /* what its MTA lists, whatever is asked; `list` is borrowed */
