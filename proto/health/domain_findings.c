@@ -38,13 +38,33 @@ static const struct audited_server *first_server(const struct domain_audit *audi
 	return NULL;
 }
 
+static bool is_our_name(const struct context *ctx, const char *host)
+{
+	uint8_t key16[KEY16_SIZE];
+
+	return settings_member_name(ctx->settings, host, key16) && memcmp(key16, ctx->key, KEY16_SIZE) == 0;
+}
+
 static bool names_us(const struct context *ctx, const struct audited_server *server)
 {
 	for (unsigned i = 0; i < server->record_count; i++) {
-		uint8_t key16[KEY16_SIZE];
+		if (is_our_name(ctx, server->records[i].host))
+			return true;
+	}
+	return false;
+}
 
-		if (settings_member_name(ctx->settings, server->records[i].host, key16) &&
-		        memcmp(key16, ctx->key, KEY16_SIZE) == 0)
+bool domain_uses_pool(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain, const char *pool)
+{
+	const struct audited_server *server = first_server(audit_of(inputs, domain), true);
+
+	if (server == NULL || !names_us(ctx, server))
+		return strcmp(pool, ctx->settings->pools[0].text) == 0;
+	for (unsigned i = 0; i < server->record_count; i++) {
+		const char *host = server->records[i].host;
+
+		if (is_our_name(ctx, host) && strcmp(host + KEY_POOL_LENGTH + 1, pool) == 0)
 			return true;
 	}
 	return false;

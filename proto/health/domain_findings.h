@@ -27,3 +27,7 @@ struct finding domain_find_silent_server(const struct health_inputs *inputs, con
 /* Tests whether a name server on this machine shows us another MX than the one that our relays see. */
 bool domain_has_inside_view(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
+
+/* Tests whether the domain has an MX for us in `pool`. While it has none in any, the first pool counts. */
+bool domain_uses_pool(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain, const char *pool);

@@ -125,27 +125,50 @@ static struct finding diagnose_relays(const struct path *path)
 
 /* --- STAGE_DNS --- */
 
-/* Returns a diagnosis if the pool is delegated and none of its name servers answers, else FINDING_NONE. */
-static struct finding diagnose_pool_outage(const struct health_inputs *inputs)
+/* Returns the first of our pools that the domain depends on. */
+static const char *first_used_pool(const struct path *path)
 {
-	const struct delegation *delegation = inputs->delegation;
+	const struct settings *settings = path->ctx->settings;
+	unsigned index = 0;
+
+	while (index + 1 < settings->pool_count &&
+	        !domain_uses_pool(path->ctx, path->inputs, path->domain, settings->pools[index].text))
+		index++;
+	return settings->pools[index].text;
+}
+
+/* Returns a diagnosis if no name server answers for a pool that the domain uses, else FINDING_NONE. */
+static struct finding diagnose_pool_outage(const struct path *path)
+{
+	const struct delegation *delegation = path->inputs->delegation;
 	const struct member *publisher = NULL;
 	const char *reason = delegation->reason;
+	bool may_be_delegated = delegation->reason[0] != '\0' && !delegation->is_undelegated;
+	struct finding finding;
 
 	if (delegation->seen_ms == 0)
 		return plain(FINDING_NONE);
 	for (unsigned i = 0; i < delegation->count; i++) {
 		const struct name_server *server = &delegation->list[i];
 
+		if (path->ctx->settings->pool_count > 1 &&
+		        !domain_uses_pool(path->ctx, path->inputs, path->domain, server->pool))
+			continue;
 		if (server->is_authoritative)
 			return plain(FINDING_NONE);
+		may_be_delegated = true;
 		reason = server->reason;
 		if (publisher == NULL)
-			publisher = members_find(inputs->members, server->key);
+			publisher = members_find(path->inputs->members, server->key);
 	}
-	if (publisher == NULL)
-		return finding_make(FINDING_POOL_NO_ANSWER, NULL, reason);
-	return finding_make(FINDING_POOL_PUBLISHER_DOWN, publisher->key, reason);
+	if (!may_be_delegated)
+		finding = plain(FINDING_POOL_NOT_DELEGATED);
+	else if (publisher == NULL)
+		finding = finding_make(FINDING_POOL_NO_ANSWER, NULL, reason);
+	else
+		finding = finding_make(FINDING_POOL_PUBLISHER_DOWN, publisher->key, reason);
+	finding_set_name(finding.pool, first_used_pool(path));
+	return finding;
 }
 
 /* Returns a diagnosis if a name server gives a foreign address for our name, or none at all. */
@@ -177,9 +200,7 @@ static struct finding diagnose_dns(const struct path *path)
 
 	if (path->ctx->settings->pool_count == 0)
 		return plain(FINDING_POOL_NOT_CONFIGURED);
-	if (path->inputs->delegation->is_undelegated)
-		return plain(FINDING_POOL_NOT_DELEGATED);
-	finding = diagnose_pool_outage(path->inputs);
+	finding = diagnose_pool_outage(path);
 	if (finding.code == FINDING_NONE)
 		finding = diagnose_pool_answers(path);
 	if (finding.code == FINDING_NONE)

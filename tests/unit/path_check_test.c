@@ -87,6 +87,22 @@ static void the_mx_comes_with_a_caveat_if_dane_could_not_be_looked_up(void **sta
 	assert_null(expect_after(20, "mx_elsewhere")->detail);
 }
 
+static void a_second_pool_helps_only_if_the_mx_names_it(void **state)
+{
+	struct settings *settings = &cluster.nodes[LUZ].settings;
+	struct mx_record lapsed = {.preference = 10};
+
+	(void)state;
+	settings->pools[1] = settings->pools[0];
+	settings->pools[0] = (struct domain_name){"mx.lapsed.test"};
+	settings->pool_count = 2;
+	cluster_configure(LUZ);
+	finding_set_name(lapsed.host, settings_name_in_pool(settings, 0, cluster.nodes[LUZ].person.key).text);
+	expect_for_mx(lapsed, cluster_mx(10, LUZ, ""), "ok");
+	assert_string_equal(expect_for_mx(lapsed, no_record, "pool_not_delegated")->pool, "mx.lapsed.test");
+	expect_for_mx(old_mx, no_record, "pool_not_delegated"); /* the MX that would be offered is in it */
+}
+
 static void an_mx_for_mta_sts_must_name_a_friend(void **state)
 {
 	struct mx_record host = {.preference = 40};
@@ -229,6 +245,7 @@ UNIT_MAIN(STOPPED_CLUSTER_TEST(a_publishers_address_is_foreign_while_we_have_rel
         CLUSTER_TEST(a_working_path_is_logged_once), CLUSTER_TEST(each_mistake_in_the_mx_has_its_own_code),
         CLUSTER_TEST(no_mx_is_offered_while_it_would_end_dane_or_break_a_policy),
         CLUSTER_TEST(the_mx_comes_with_a_caveat_if_dane_could_not_be_looked_up),
+        CLUSTER_TEST(a_second_pool_helps_only_if_the_mx_names_it),
         CLUSTER_TEST(an_mx_for_mta_sts_must_name_a_friend),
         CLUSTER_TEST(a_member_with_our_name_is_taken_for_our_old_server),
         CLUSTER_TEST(a_silent_name_server_is_an_outage_only_until_the_mx_is_known),
