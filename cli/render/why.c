@@ -96,11 +96,19 @@ static void print_claim(FILE *out, const char *domain, const json_t *claim)
 
 	fprintf(out, _("%s claims %s: %s\n"), member_label(field_object(claim, "member")).text, domain,
 	        code_text_get(claim_texts, field_text(claim, "status")));
-	if (local_domain[0] == '\0')
+	if (field_equals(claim, "status", "on_hold"))
+		snprintf(remedy, sizeof remedy,
+		        _("wait up to four hours. If you know that the domain has really moved, type: "
+		          "meshctl route add %s %s\n"
+		          "Once its mail has left, type: meshctl route remove %s"),
+		        domain, field_text(field_object(claim, "member"), "name"), domain);
+	else if (local_domain[0] != '\0')
+		snprintf(remedy, sizeof remedy,
+		        _("take %s out of the settings of your mail server. To find it, type: "
+		          "grep -rIl %s /etc"),
+		        local_domain, local_domain);
+	else
 		return;
-	snprintf(remedy, sizeof remedy,
-	        _("take %s out of the settings of your mail server. To find it, type: grep -rIl %s /etc"),
-	        local_domain, local_domain);
 	print_remedy(out, 2, remedy);
 }
 

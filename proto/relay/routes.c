@@ -141,6 +141,9 @@ static bool hold_for_successor(struct pass *pass, struct route *route, const uin
 	if (!route_has_owner(route) || is_released(pass, route) ||
 	        !queue_monitor_may_have_mail(pass->inputs->queue, pass->ctx, route->domain))
 		return false;
+	/* The hold is against a forged MX. A static route is the operator's own word. */
+	if (settings_static_route(pass->ctx->settings, route->domain) != NULL)
+		return false;
 	/* Each successor waits anew: an attacker must not profit from the hold of another. */
 	if (route->hold_until_ms == 0 || memcmp(route->successor, successor, KEY16_SIZE) != 0) {
 		route->hold_until_ms = now_ms + HOLD_MS;

@@ -300,6 +300,22 @@ static void released_mail_follows_the_mx_without_a_hold(void **state)
 	assert_true(rig_is_routed_to("luz.test", &paz));
 }
 
+/* SPEC 8.8 */
+static void a_static_route_ends_the_hold(void **state)
+{
+	(void)state;
+	rig_send_card(&paz, "luz.test\n");
+	move_with_queued_mail(&paz);
+	assert_state("luz.test", ROUTE_ON_HOLD);
+	accept_luz_test_from(&paz);
+	assert_state("luz.test", ROUTE_ACTIVE);
+	rig.settings.static_route_count = 0;
+	rig_reload();
+	rig_pass(LOOKUP_MS);
+	assert_state("luz.test", ROUTE_ACTIVE);
+	assert_true(rig_is_routed_to("luz.test", &paz));
+}
+
 static void accept_overrides_the_mx(void **state)
 {
 	(void)state;
@@ -430,8 +446,8 @@ UNIT_MAIN(RIG_TEST(adds_a_route_once_the_mx_names_the_claimant), RIG_TEST(a_clai
         RIG_TEST(a_late_claim_does_not_start_another_hold), RIG_TEST(each_successor_gets_a_hold_of_its_own),
         RIG_TEST(a_hold_survives_a_restart_until_dns_answers),
         RIG_TEST(a_blocked_members_mail_is_held_until_it_is_released),
-        RIG_TEST(released_mail_follows_the_mx_without_a_hold), RIG_TEST(accept_overrides_the_mx),
-        RIG_TEST(a_domain_that_becomes_ours_is_held_until_the_mta_has_it),
+        RIG_TEST(released_mail_follows_the_mx_without_a_hold), RIG_TEST(a_static_route_ends_the_hold),
+        RIG_TEST(accept_overrides_the_mx), RIG_TEST(a_domain_that_becomes_ours_is_held_until_the_mta_has_it),
         RIG_TEST(recipients_are_not_verified_while_the_home_is_down),
         RIG_TEST(serves_those_of_its_last_card_until_the_mta_answers),
         RIG_TEST(probes_a_domain_that_the_card_still_claims),
