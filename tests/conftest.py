@@ -26,8 +26,6 @@ def pytest_addoption(parser):
         help="meson's build directory (default: $MESHD_BUILD, or build/dev)",
     )
     group.addoption("--jobs", type=int, default=1, help="number of sandboxes that run at a time")
-    group.addoption("--chaos-seconds", type=int, default=30, help="duration of the chaos test's faults")
-    group.addoption("--chaos-seed", type=int, default=1, help="seed of the chaos test's faults")
     group.addoption("--deb", help="the package that tests/package installs")
     group.addoption(
         "--debian", action="append", default=[], help="root directory of a Debian system for tests/package"

@@ -1,0 +1,332 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The soak test's community: its members, their services, and cheap ways to look at them.
+
+    ana   relay with Postfix, publisher with NSD
+    rosa  relay with Postfix, publisher with Knot, and home of rosa.example
+    paz   relay with Exim, at an address that changes
+    luz   home with Postfix, postscreen, SPF, greylisting and DMARC; has no public address
+    eva   home with Exim and a DNSBL; has no public address
+    leo   hostile relay of luz and eva. Lies in its card and beacon, passes canaries and keeps all else
+    teo   hostile friend of the publishers, who invents members
+
+They use the VPN that `meshctl init` creates. The pool is signed. shop.example moves between luz and eva.
+"""
+
+import contextlib
+import glob
+import json
+import os
+import shutil
+import signal
+import socket
+
+import dns.exception
+import dns.flags
+import dns.message
+import dns.query
+import dns.rdatatype
+
+from tests.e2e import homes, publishers, scenario
+from tests.support import dnssec, sandbox
+from tests.support.community import INGRESS, Community
+from tests.support.sandbox import wait_until
+from tests.support.world import NET
+
+MESHD, VPN_MONITOR, TINC = f"meshd@{NET}", f"meshd-vpn@{NET}", f"tinc@{NET}"
+OUR_UNITS = (MESHD, INGRESS, VPN_MONITOR)
+STATE, INGRESS_STATE = f"/var/lib/meshd/{NET}", f"/var/lib/meshd-ingress/{NET}"
+DISK, DISK_SIZE = "/var/disk", "4g"  # holds the queues, the mailboxes and our state
+BACKUP, STATE_BACKUP = "/var/backup.tar", "/var/backup-state"
+
+PUBLISHERS = {"ana": "nsd", "rosa": "knot"}
+RELAYS = ("ana", "rosa", "paz")  # the honest ones. Each serves all homes
+HOMES = {"rosa": "rosa.example", "luz": "luz.example", "eva": "eva.example"}
+HONEST = ("ana", "rosa", "paz", "luz", "eva")
+LIAR, INVENTOR = "leo", "teo"
+FILTERED_HOMES = ("luz", "eva")  # these are also the liar's victims, and both have mailboxes for the shop
+SHOP = "shop.example"
+FOUNDING_SECONDS = 600
+
+# name: (the last byte of its address, options of `meshctl init`, its services besides the VPN and ours)
+MEMBERS = {
+    "ana": (11, "--public-address 203.0.113.11 --relay yes --publish yes", ("postfix", "nsd")),
+    "rosa": (12, "--public-address 203.0.113.12 --relay yes --publish yes", ("postfix", "knot")),
+    "paz": (40, "--public-address auto --relay yes --publish no --mta exim", ("exim4",)),
+    "luz": (
+        60,
+        "--public-address '' --relay no --publish no",
+        ("postfix", "postgrey", "opendkim", "opendmarc"),
+    ),
+    "eva": (70, "--public-address '' --relay no --publish no --mta exim", ("exim4",)),
+    LIAR: (31, "--public-address 203.0.113.31 --relay yes --publish no", ("postfix",)),
+    INVENTOR: (32, "--public-address '' --relay no --publish no", ()),
+}
+FRIENDSHIPS = {
+    "ana": ("rosa", "paz", "luz", "eva", LIAR, INVENTOR),
+    "rosa": ("paz", "luz", "eva", INVENTOR),
+    "paz": ("luz", "eva"),
+    LIAR: FILTERED_HOMES,
+}
+
+# Our programs read the offset of their machine's clock from /etc/clock. The others have the host's time.
+_OWN_CLOCK = f"{publishers.FAKETIME} FAKETIME_CACHE_DURATION=1 NO_FAKE_STAT=1"
+_INVENTED_COUNT = 6
+_ANSWER_SECONDS = 2
+
+
+def honest_friends(name):
+    return [
+        other for other in HONEST if other in FRIENDSHIPS.get(name, ()) or name in FRIENDSHIPS.get(other, ())
+    ]
+
+
+def units_of(name):
+    """Returns all services of a member, in the order in which they start."""
+    return (TINC, *MEMBERS[name][2], *OUR_UNITS)
+
+
+def _running_processes():
+    """Returns {process id: (parent, session)} for the whole sandbox."""
+    processes = {}
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError):
+            state, parent, _, session = sandbox.read(f"/proc/{pid}/stat").rpartition(")")[2].split()[:4]
+            if state != "Z":
+                processes[int(pid)] = int(parent), int(session)
+    return processes
+
+
+def send_signal(pid, number):
+    with contextlib.suppress(ProcessLookupError):
+        os.kill(pid, number)
+
+
+def _remove_stale_clock_files():
+    """libfaketime names these after a process, and fails in a later one that gets the same id."""
+    for path in glob.glob("/dev/shm/*faketime_*"):
+        if not os.path.exists(f"/proc/{path.rpartition('_')[2]}"):
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(path)
+
+
+class SoakCommunity(Community):
+    """Is empty until FOUNDING_STEPS have run."""
+
+    def __init__(self, build):
+        super().__init__(build, vpn="none")
+        self.pool_names, self.key_lines = {}, {}
+        self.addresses = {}  # name: all public addresses that its machine has had
+        self.shop_owner = FILTERED_HOMES[0]
+        self.stopped = set()  # (name, unit) of the services that were ended on purpose
+
+    def domains_of(self, name):
+        if name not in HOMES:
+            return []
+        return [HOMES[name], SHOP] if name == self.shop_owner else [HOMES[name]]
+
+    def mx_record(self, name):
+        return f"@ MX 10 {self.pool_names[name]}."
+
+    def set_clock(self, name, offset):
+        """`offset` is as for libfaketime, such as "-3d"."""
+        self[name].write("/etc/clock.new", f"{offset}\n")
+        os.rename(self[name].path("/etc/clock.new"), self[name].path("/etc/clock"))
+
+    # --- services ---
+
+    def _read_pid(self, name, path):
+        try:
+            return int(self[name].read(path))
+        except (FileNotFoundError, ValueError):
+            return None
+
+    def pid(self, name, unit):
+        """Returns the id of a service's main process, or None if that has ended."""
+        pid = self._read_pid(name, f"/run/{unit}.pid")
+        return pid if os.path.exists(f"/proc/{pid}") else None
+
+    def processes(self, name, unit):
+        """Returns the ids of all processes of a service, also of those that have outlived the main one."""
+        family = {self._read_pid(name, f"/run/{unit}.pid")}
+        if unit == "postfix":  # its master has a session of its own
+            family.add(self._read_pid(name, "/var/spool/postfix/pid/master.pid"))
+        running = _running_processes()
+        while more := {pid for pid, links in running.items() if family.intersection(links)} - family:
+            family |= more
+        return sorted(family.intersection(running))
+
+    def kill(self, name, *units):
+        """Ends all processes of these services by SIGKILL."""
+
+        def are_gone():
+            pids = [pid for unit in units for pid in self.processes(name, unit)]
+            for pid in pids:
+                send_signal(pid, signal.SIGKILL)
+            return not pids and not any(self.pid(name, unit) for unit in units)
+
+        self.stopped.update((name, unit) for unit in units)
+        wait_until(f"{units} at {name} have ended", are_gone, interval=0.1)
+
+    def stop_ours(self, name):
+        self.stopped.update((name, unit) for unit in OUR_UNITS)
+        self[name].sh(f"systemctl stop {' '.join(OUR_UNITS)}")
+
+    def start(self, name):
+        """Starts each service of a member whose main process has ended. As systemd, kills what is left."""
+        _remove_stale_clock_files()
+        for unit in units_of(name):
+            if not self.pid(name, unit):
+                self.kill(name, unit)
+                self[name].sh(f"{_OWN_CLOCK if unit in OUR_UNITS else ''} systemctl start {unit}")
+            self.stopped.discard((name, unit))
+
+    def hostile_command(self, victim, arguments):
+        """Returns the command line by which the inventor misbehaves in a session."""
+        own, other = (self.key_lines[name].split()[3] for name in (INVENTOR, victim))
+        return f"hostile-peer /etc/meshd/{NET}/key {own} {other} {arguments}"
+
+    # --- observations that start no process ---
+
+    def ask(self, name, command):
+        """Returns meshd's result for a command of the control protocol, or None if it does not answer."""
+        try:
+            with socket.socket(socket.AF_UNIX) as control:
+                control.settimeout(_ANSWER_SECONDS)
+                control.connect(self[name].path(f"/run/meshd/{NET}/control.sock"))
+                control.sendall(json.dumps({"command": command}).encode() + b"\n")
+                with control.makefile("rb") as answer:
+                    return json.loads(answer.readline())["result"]
+        except (OSError, ValueError):
+            return None
+
+    def served_addresses(self, publisher):
+        """Returns {home: the addresses of its name} from one name server; empty if that does not answer."""
+        addresses = {}
+        with self.external.network(), contextlib.suppress(OSError, dns.exception.DNSException):
+            for name in HOMES:
+                query = dns.message.make_query(self.pool_names[name], "A")
+                reply = dns.query.udp(query, self[publisher].public, timeout=_ANSWER_SECONDS / 4)
+                if reply.flags & dns.flags.AA:
+                    rrsets = [rrset for rrset in reply.answer if rrset.rdtype == dns.rdatatype.A]
+                    addresses[name] = {record.address for rrset in rrsets for record in rrset}
+        return addresses
+
+    def ailments(self):
+        """Returns what is not yet as it should be without a fault, as sentences."""
+        ailments, honest = [], {self[name].public for name in RELAYS}
+        for name in HOMES:
+            status = self.ask(name, "status") or {"state": "silent", "cause": None}
+            if status["state"] != "mail_arrives":
+                ailments.append(f"{name}'s status is {status['state']}: {status['cause']}")
+        for publisher in PUBLISHERS:
+            served = self.served_addresses(publisher)
+            for name in HOMES:
+                if served.get(name, set()) - {self[LIAR].public} != honest:
+                    ailments.append(f"{publisher} serves {served.get(name)} for {name}, not {honest}")
+        return ailments
+
+
+# --- the founding ---
+
+
+def _mount_disk(machine):
+    machine.sh(
+        f"set -e; mkdir {DISK}; mount -t tmpfs -o size={DISK_SIZE},mode=755 disk {DISK}; "
+        "for path in /var/spool /var/home /var/lib/meshd /var/lib/meshd-ingress; do "
+        f"mkdir -p $path; cp -a $path {DISK}; mount --bind {DISK}/${{path##*/}} $path; done"
+    )
+
+
+def create_members(c):
+    for name, (number, options, services) in MEMBERS.items():
+        machine = c.add_machine(name, number, "none")
+        c.addresses[name] = {machine.public}
+        c.set_clock(name, "+0")
+        _mount_disk(machine)
+        if "postfix" in services:  # retries after seconds, where it would wait for minutes
+            machine.sh("postconf -e queue_run_delay=20s minimal_backoff_time=20s maximal_backoff_time=40s")
+        c.init(name, "--vpn tinc", options)
+        c.pool_names[name] = c.mx(name)
+
+
+def start_mail_servers(c):
+    c.add_mailboxes("rosa", HOMES["rosa"], system_users=True)
+    c["luz"].run("postconf", "-e", "body_checks = regexp:{{/GTUBE-STANDARD/ REJECT}}")
+    homes.postfix_with_classic_filters(c["luz"], f"{HOMES['luz']} {SHOP}")
+    homes.exim(c["eva"], f"{HOMES['eva']} {SHOP}")
+    for name in FILTERED_HOMES:
+        c[name].sh("useradd -m -d /var/home/pepe pepe")
+    c["paz"].install_exim()
+    c["paz"].sh("systemctl start exim4")
+    c.type("paz", "meshctl setup relay --yes")
+    for name in ("ana", "rosa", LIAR):
+        c.setup_relay(name)
+
+
+def register_domains(c):
+    for name in HOMES:
+        c.zones.update(dict.fromkeys(c.domains_of(name), f"{c.mx_record(name)}\n"))
+    c.zones[homes.BLOCKLIST] = f"{'.'.join(reversed(homes.LISTED_ADDRESS.split('.')))} A 127.0.0.2\n"
+    dnssec.sign_world(c)
+    for name, unit in PUBLISHERS.items():
+        c.setup_publisher(name, unit)
+        scenario.wait_for_pool(c, name)
+    c.delegate(*PUBLISHERS)
+
+
+def make_friends(c):
+    for name in HONEST:
+        c.stop_ours(name)
+        c.start(name)  # with its own clock
+    c.key_lines = {name: c.key_line(name) for name in MEMBERS}
+    for name, others in FRIENDSHIPS.items():
+        for other in others:
+            c.type(name, f"meshctl friend add '{c.key_lines[other]}'")
+            c.type(other, f"meshctl friend add '{c.key_lines[name]}'")
+    dnssec.turn_on(c, *PUBLISHERS)
+
+
+def claim_domains(c):
+    def is_well():
+        ailments = c.ailments()
+        assert not ailments, ailments
+        served = c.served_addresses("ana")
+        return all(c[LIAR].public in served.get(name, ()) for name in FILTERED_HOMES)
+
+    for name in HOMES:
+        c.type(name, f"meshctl domain add {' '.join(c.domains_of(name))} && meshctl setup home --yes")
+    wait_until("all homes are green, and all relays in DNS", is_well, FOUNDING_SECONDS, interval=2)
+    c.registrar.sh("systemctl restart unbound")
+
+
+def make_backups(c):
+    for name in HONEST:
+        meshd = c.pid(name, MESHD)
+        c[name].sh(f"meshctl backup {BACKUP}")
+        # A job may rename a table meanwhile, which no snapshot prevents either.
+        c[name].sh(f"kill -STOP {meshd}; cp -a {STATE} {STATE_BACKUP}; kill -CONT {meshd}")
+
+
+def turn_hostile(c):
+    liar, inventor = c[LIAR], c[INVENTOR]
+    keep_all = f"check_sender_access regexp:{{{{/@/ REDIRECT marta@{liar.host}}}}}"  # canaries have no sender
+    liar.run("postconf", "-e", f"smtpd_data_restrictions = {keep_all}", "home_mailbox=Maildir/")
+    liar.sh(f"useradd -m -d /var/home/marta marta; systemctl stop {MESHD}; rm /usr/local/sbin/meshd")
+    shutil.copy(c.build.path("tests/adversarial/meshd-liar"), liar.path("/usr/local/sbin/meshd"))
+    liar.sh(f"systemctl reload postfix; systemctl start {MESHD}")
+
+    c.stop_ours(INVENTOR)
+    shutil.copy(c.build.path("tests/adversarial/hostile-peer"), inventor.path("/usr/local/sbin"))
+    invent = c.hostile_command("rosa", f"sybil {_INVENTED_COUNT}")
+    inventor.sh(f"while :; do {invent}; sleep 10; done >/var/log/hostile-peer.log 2>&1 &")
+
+
+FOUNDING_STEPS = (
+    create_members,
+    start_mail_servers,
+    register_domains,
+    make_friends,
+    claim_domains,
+    make_backups,
+    turn_hostile,
+)

@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plants one bug at a time in a copy of the tree, and checks that the soak test reports it. Needs root.
+
+Each NAME.patch in mutants/ is as those of tests/mutation, with two more lines: "Options:" for dev/soak,
+and "Violation:", the kind that it has to report. Each takes a few minutes.
+"""
+
+import argparse
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+from tests.mutation import run as mutation
+
+MUTANTS = Path("tests/soak/mutants")
+TARGETS = (
+    "agent/meshd",
+    "agent/meshd-ingress",
+    "cli/meshctl",
+    "share.stamp",
+    "tests/adversarial/meshd-liar",
+    "tests/adversarial/hostile-peer",
+)
+
+
+def try_mutant(patch):
+    """Returns whether the soak test has found the bug, and its words. Leaves the copy as it was."""
+    fields = dict(re.findall(r"^(Options|Violation): (.*)$", patch.read_text(), re.M))
+    mutation.apply(patch)
+    try:
+        mutation.build(*TARGETS)
+    finally:
+        mutation.apply(patch, "--reverse")
+    argv = ("dev/soak", f"--build={mutation.BUILD}", "--fail-fast", *fields["Options"].split())
+    output = subprocess.run(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
+    violation = re.search(rf"VIOLATION {fields['Violation']}: .*", output)
+    return (True, violation[0]) if violation else (False, f"SURVIVED\n{output[-3000:]}")
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="dev/soak --mutants", description=__doc__)
+    parser.add_argument("word", nargs="?", default="", help="only mutants that have it in their name")
+    word = parser.parse_args().word
+    patches = [patch for patch in sorted(MUTANTS.glob("*.patch")) if word in patch.stem]
+    if not patches:
+        sys.exit(f"No mutant has '{word}' in its name.")
+    mutation.copy_tree()
+    killed = 0
+    for patch in patches:
+        try:
+            is_killed, verdict = try_mutant(patch)
+        except mutation.BrokenMutant as error:
+            is_killed, verdict = False, str(error)
+        killed += is_killed
+        print(f"{patch.stem}: {verdict}", flush=True)
+    print(f"{killed} of {len(patches)} mutants killed")
+    return 0 if killed == len(patches) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
