@@ -8,3 +8,6 @@
 
 /* Sections: what the relay sends; the server's replies in each connection; anything, if it needs TLS. */
 void fuzz_ingress(struct bytes input);
+
+/* Sections: the attributes of XFORWARD, sender, recipient's local part, message. All else is in order. */
+void fuzz_envelope(struct bytes input);

@@ -200,5 +200,6 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'f', fuzz_first_bytes}, /* the start of a connection */
         {'h', fuzz_session},     /* proof, hello and frames, inside the encryption */
         {'i', fuzz_ingress},     /* a relay's SMTP: paths, XFORWARD, DATA, canaries; the server's replies */
+        {'e', fuzz_envelope},    /* what a sender can choose of that */
         {0, NULL},
 };
