@@ -154,8 +154,8 @@ void fuzz_ingress(struct bytes input)
 
 void fuzz_envelope(struct bytes input)
 {
-	static const char *const before_section[] = {
-	        "EHLO a\r\nXFORWARD ", "\r\nMAIL FROM:<", "> SMTPUTF8\r\nRCPT TO:<", "@luz.test>\r\nDATA\r\n"};
+	static const char *const before_section[] = {"EHLO a\r\nXFORWARD ", "\r\nMAIL FROM:<",
+	        "> SMTPUTF8\r\nRCPT TO:<", "@luz.test>\r\nDATA\r\n"};
 	struct buffer dialogue = {.max = SIZE_MAX};
 
 	for (size_t i = 0; i < ARRAY_COUNT(before_section); i++) {
@@ -164,7 +164,8 @@ void fuzz_envelope(struct bytes input)
 		buffer_append_texts(&dialogue, before_section[i]);
 		buffer_append(&dialogue, section.data, section.length);
 	}
-	buffer_append_texts(&dialogue, "\r\n.\r\n~~220\r\n250-\r\n250 SMTPUTF8\r\n250\r\n250\r\n354\r\n250\r\n");
+	buffer_append_texts(
+	        &dialogue, "\r\n.\r\n~~220\r\n250-\r\n250 SMTPUTF8\r\n250\r\n250\r\n354\r\n250\r\n");
 	fuzz_ingress(buffer_bytes(&dialogue));
 	buffer_fini(&dialogue);
 }

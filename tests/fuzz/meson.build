@@ -31,10 +31,10 @@ foreach name, parts : {
   foreach function : parts['wrapped']
     link_args += '-Wl,--wrap=' + function
   endforeach
-  target = executable(name + '_fuzz', name + '_fuzz.c', 'fuzz.c', parts['sources'],
-    get_option('fuzz') ? 'mutator.c' : 'replay.c',
-    link_with: agent_lib, dependencies: [cli_dep, agent_deps], link_args: link_args)
   corpus = meson.current_source_dir() / 'corpus' / name
+  target = executable(name + '_fuzz', name + '_fuzz.c', 'fuzz.c', parts['sources'],
+    get_option('fuzz') ? 'mutator.c' : 'replay.c', c_args: '-DCORPUS_PATTERN="@0@/*"'.format(corpus),
+    link_with: agent_lib, dependencies: [cli_dep, agent_deps], link_args: link_args)
   test(name + '_corpus', target, args: [get_option('fuzz') ? '-runs=0' : [], corpus], suite: 'unit',
     timeout: 120)
 endforeach

@@ -1,17 +1,60 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Makes libFuzzer aware of sections. By itself it picks a random byte, and so would hardly ever change a
- * short section beside a long one, or the order of the steps in a scenario. It also has no
- * preference for the characters with which injections work.
+ * Makes up for three habits of libFuzzer, each of which let a planted bug survive:
+ *   - It prefers its newest inputs, which are mostly broken early on, and of the parser with most branches.
+ *   - It picks a random byte, and so hardly ever changes a short section, or the order of sections.
+ *   - It has no preference for the characters with which injections work.
  */
+#include <glob.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "tests/fuzz/fuzz.h"
 
-enum { SECTIONS_MAX = 64, GROWTH_MAX = 64 };
+enum { SECTIONS_MAX = 64, GROWTH_MAX = 64, SAVED_MAX = 256, SAVED_SIZE_MAX = 4096 };
 
 size_t LLVMFuzzerMutate(uint8_t *data, size_t size, size_t size_max);
 size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t size_max, unsigned seed);
+
+/* Reads the files that match CORPUS_PATTERN, which meson.build defines. Returns their number. */
+static unsigned load_corpus(struct bytes saved[SAVED_MAX])
+{
+	glob_t files;
+	unsigned count = 0;
+
+	INVARIANT(glob(CORPUS_PATTERN, 0, NULL, &files) == 0);
+	for (size_t i = 0; i < files.gl_pathc && count < SAVED_MAX; i++) {
+		FILE *file = fopen(files.gl_pathv[i], "re");
+		uint8_t *data = allocate(SAVED_SIZE_MAX, 1);
+
+		INVARIANT(file != NULL);
+		saved[count++] = bytes_of(data, fread(data, 1, SAVED_SIZE_MAX, file));
+		fclose(file);
+	}
+	globfree(&files);
+	return count;
+}
+
+/* Returns a saved input, with the same chance for each parser; or nothing. */
+static struct bytes pick_saved(unsigned *seed)
+{
+	static struct bytes saved[SAVED_MAX];
+	static unsigned saved_count;
+	struct bytes picked = bytes_of("", 0);
+	unsigned parser_count = 1, matches = 0;
+
+	if (saved_count == 0)
+		saved_count = load_corpus(saved);
+	while (fuzz_parsers[parser_count].run != NULL)
+		parser_count++;
+	uint8_t key = (uint8_t)fuzz_parsers[(unsigned)rand_r(seed) % parser_count].key;
+
+	for (unsigned i = 0; i < saved_count; i++) {
+		if (saved[i].data[0] == key && (unsigned)rand_r(seed) % ++matches == 0)
+			picked = saved[i];
+	}
+	return picked;
+}
 
 /* Replaces some bytes by characters that mean something in a line, an address, a shell or a terminal. */
 static void sprinkle(uint8_t *data, size_t size, unsigned *seed)
@@ -39,7 +82,7 @@ static void append_mutated(struct buffer *out, struct bytes section, unsigned *s
 	free(copy);
 }
 
-size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t size_max, unsigned seed)
+static size_t mutate_section(uint8_t *data, size_t size, size_t size_max, unsigned seed)
 {
 	struct bytes rest = bytes_of(data, size), sections[SECTIONS_MAX];
 	struct buffer out = {.max = size_max};
@@ -74,4 +117,15 @@ size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t size_max, unsi
 	memcpy(data, out.data, size);
 	buffer_fini(&out);
 	return size;
+}
+
+size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t size_max, unsigned seed)
+{
+	struct bytes saved = rand_r(&seed) % 6 == 0 ? pick_saved(&seed) : bytes_of("", 0);
+
+	if (saved.length > 0 && saved.length <= size_max) {
+		memcpy(data, saved.data, saved.length);
+		size = saved.length;
+	}
+	return mutate_section(data, size, size_max, seed);
 }
