@@ -620,7 +620,7 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 		return;
 	health_timer_restart(&checks->timer, inputs, ctx->now.mono_ms);
 	path = (struct path){.ctx = ctx, .inputs = inputs, .audit = &checks->audit};
-	if (checks->list == NULL || checks->settings_generation != ctx->settings_generation)
+	if (checks->settings_generation != ctx->settings_generation)
 		follow_settings(checks, ctx);
 	if (checks->count == 0)
 		return;
