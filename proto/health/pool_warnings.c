@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/pool_warnings.h"
 
+#include "proto/health/path_check.h"
 #include "proto/membership/trust_graph.h"
 
 enum { ZONE_STALE_GRACE_MS = 180000 }; /* three lookups of the delegation */

@@ -6,7 +6,10 @@
  */
 #pragma once
 
-#include "proto/health/path_check.h"
+#include "proto/health/finding.h"
+#include "proto/health/inputs.h"
+
+struct path_checks; /* path_check.h, which depends on some users of this file */
 
 enum {
 	WARNINGS_MAX = 64,

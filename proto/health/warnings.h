@@ -12,6 +12,7 @@
  */
 #pragma once
 
+#include "proto/health/path_check.h"
 #include "proto/health/survey.h"
 
 /* All zeroes is a valid state without warnings. */
