@@ -46,7 +46,12 @@ void address_audit_expect(struct address_audit *audit, const struct address *add
 	entry = find_expected(audit, address);
 	if (entry == NULL)
 		entry = free_entry(audit);
-	*entry = (struct expected_address){*address, now_ms};
+	*entry = (struct expected_address){.address = *address, .last_ms = now_ms};
+}
+
+static int64_t remembered_until_ms(const struct expected_address *expected)
+{
+	return expected->last_ms + (expected->is_vacated ? AUDIT_VACATED_MEMORY_MS : AUDIT_MEMORY_MS);
 }
 
 static const struct address *first_foreign(
@@ -55,7 +60,7 @@ static const struct address *first_foreign(
 	for (unsigned i = 0; i < answer->address_count; i++) {
 		const struct expected_address *expected = find_expected(audit, &answer->addresses[i]);
 
-		if (expected == NULL || answered_ms > expected->last_ms + AUDIT_MEMORY_MS)
+		if (expected == NULL || answered_ms > remembered_until_ms(expected))
 			return &answer->addresses[i];
 	}
 	return NULL;

@@ -11,6 +11,10 @@
  * because a publisher may learn of a relay's new address before we do, and because a restart forgets the
  * past.
  *
+ * The hour is for a relay that we no longer select: it still forwards our mail. An address that a relay has
+ * left or lost may be another server's, where mail bounces. A name server that keeps it is reported in
+ * minutes.
+ *
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
@@ -22,7 +26,8 @@
 
 enum {
 	AUDIT_MEMORY_MS = 3600000,
-	AUDIT_CONFIRM_MS = 90000, /* more than one interval between lookups of the delegation, 60 s */
+	AUDIT_VACATED_MEMORY_MS = 180000, /* a publisher withdraws an address in seconds */
+	AUDIT_CONFIRM_MS = 90000,         /* more than one interval between lookups of the delegation, 60 s */
 	/* A relay that keeps changing its address must not grow the list; the oldest entries go first. */
 	AUDIT_EXPECTED_MAX = 256,
 };
@@ -49,6 +54,7 @@ struct address_audit {
 	struct expected_address {
 		struct address address;
 		int64_t last_ms; /* monotonic */
+		bool is_vacated; /* no member has it any more; set by the caller */
 	} *expected;
 	unsigned expected_count;
 	struct foreign_address *foreign; /* at most one for each answer */

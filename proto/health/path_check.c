@@ -541,25 +541,78 @@ static void send_refresh(struct context *ctx, const struct path *path)
 	}
 }
 
-static void expect_member(struct address_audit *audit, const struct member *member, int64_t now_ms)
+/* Tests whether another server answers at this address of a relay, which our card has therefore withdrawn. */
+static bool is_lost(const struct path *path, const struct address *address)
 {
-	address_audit_expect(audit, &member->card.public4, now_ms);
-	address_audit_expect(audit, &member->card.public6, now_ms);
+	const struct reachability *reachability = path->inputs->reachability;
+
+	for (unsigned i = 0; i < path->serving_count; i++) {
+		const struct member *relay = path->serving[i].relay;
+		const struct canary_failure *failure = path->serving[i].failure;
+
+		if (failure == NULL || member_publishes(path->inputs->members->self, relay) ||
+		        address_compare(&relay->card.public4, address) != 0)
+			continue;
+		if (failure->outcome == CANARY_WRONG_HOST ||
+		        reachability_get(reachability, relay, FAMILY_IPV4)->wrong_host_ms != 0)
+			return !reachability->is_intercepted;
+	}
+	return false;
+}
+
+static bool is_in_a_card(const struct members *members, const struct address *address)
+{
+	for (unsigned i = 0; i < members->ranked_count; i++) {
+		const struct card *card = &members->ranked[i]->card;
+
+		if (address_compare(&card->public4, address) == 0 ||
+		        address_compare(&card->public6, address) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void expect_address(
+        struct address_audit *audit, const struct path *path, const struct address *address)
+{
+	if (!is_lost(path, address))
+		address_audit_expect(audit, address, path->ctx->now.mono_ms);
+}
+
+static void expect_member(struct address_audit *audit, const struct path *path, const struct member *member)
+{
+	expect_address(audit, path, &member->card.public4);
+	expect_address(audit, path, &member->card.public6);
+}
+
+/* Finds the addresses that we remember but no longer expect, and at which no member's server answers. */
+static void mark_vacated(struct address_audit *audit, const struct path *path)
+{
+	int64_t now_ms = path->ctx->now.mono_ms;
+
+	for (unsigned i = 0; i < audit->expected_count; i++) {
+		struct expected_address *former = &audit->expected[i];
+
+		if (former->is_vacated || former->last_ms == now_ms ||
+		        now_ms > former->last_ms + AUDIT_MEMORY_MS)
+			continue;
+		former->is_vacated = is_lost(path, &former->address) ||
+		                     !is_in_a_card(path->inputs->members, &former->address);
+	}
 }
 
 static void expect_publishers(struct address_audit *audit, const struct path *path)
 {
 	const struct delegation *delegation = path->inputs->delegation;
-	int64_t now_ms = path->ctx->now.mono_ms;
 
 	for (unsigned i = 0; i < delegation->count; i++) {
 		const struct name_server *server = &delegation->list[i];
 		const struct member *publisher = members_find(path->inputs->members, server->key);
 
 		if (publisher != NULL)
-			expect_member(audit, publisher, now_ms);
+			expect_member(audit, path, publisher);
 		/* We may lack a publisher's card, but the parent zone vouches for its name server. */
-		address_audit_expect(audit, &server->address, now_ms);
+		expect_address(audit, path, &server->address);
 	}
 }
 
@@ -575,7 +628,7 @@ static void audit_addresses(struct address_audit *audit, const struct path *path
 	bool is_any_in_dns = false;
 
 	for (unsigned i = 0; i < path->serving_count; i++) {
-		expect_member(audit, path->serving[i].relay, path->ctx->now.mono_ms);
+		expect_member(audit, path, path->serving[i].relay);
 		is_any_in_dns |= path->serving[i].is_in_dns;
 	}
 	if (!is_any_in_dns)
@@ -586,6 +639,7 @@ static void audit_addresses(struct address_audit *audit, const struct path *path
 		answers[i] = (struct audit_answer){
 		        server->name, server->pool, server->own_addresses, server->own_address_count};
 	}
+	mark_vacated(audit, path);
 	address_audit_compare(audit, answers, delegation->count, delegation->seen_ms);
 	free(answers);
 }

@@ -206,6 +206,19 @@ static void a_quota_that_is_used_up_at_all_relays_stops_mail(void **state)
 	assert_int_equal(expect_after(120, "quota_used_up")->count, QUOTA_DEFAULT_MESSAGES);
 }
 
+static void a_name_server_that_keeps_the_old_address_of_a_relay_is_named_in_minutes(void **state)
+{
+	struct address *eva_address = &cluster.nodes[EVA].settings.public4;
+
+	(void)state;
+	cluster.world.luz_address = *eva_address;
+	expect_after(120, "ok");
+	eva_address->bytes[3] += 100;
+	cluster_configure(EVA);
+	expect_after(150, "ok");
+	expect_after(300, "pool_foreign_address");
+}
+
 static void a_name_server_that_gives_a_foreign_address_is_named(void **state)
 {
 	const struct address foreign = {ADDRESS_V4_BYTES, {203, 0, 113, 66}};
@@ -257,4 +270,5 @@ UNIT_MAIN(STOPPED_CLUSTER_TEST(a_publishers_address_is_foreign_while_we_have_rel
         CLUSTER_TEST(one_relay_cannot_make_the_path_fail_by_its_word),
         CLUSTER_TEST(the_word_of_a_relay_that_has_gone_silent_expires),
         CLUSTER_TEST(a_quota_that_is_used_up_at_all_relays_stops_mail),
+        CLUSTER_TEST(a_name_server_that_keeps_the_old_address_of_a_relay_is_named_in_minutes),
         CLUSTER_TEST(a_name_server_that_gives_a_foreign_address_is_named))
