@@ -578,6 +578,10 @@ static void on_flap_check(struct world *world, void *subject, uint64_t unused)
 	(void)subject;
 	(void)unused;
 	check_all_names(world, check_no_flap, NULL);
+	for (unsigned i = 0; i < world->domain_count; i++) {
+		if (uses_the_mesh(world, &world->domains[i]))
+			check_relays_accept(world, &world->domains[i]);
+	}
 }
 
 void checker_on_silence(struct world *world)

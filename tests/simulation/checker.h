@@ -25,7 +25,8 @@ void checker_init(struct world *world);
 /* Schedules the check that a node which has just lost power leaves DNS in time. */
 void checker_on_power_off(struct world *world, struct node *node);
 
-/* Checks for a minute that no relay leaves DNS because a node has been silent for a moment. */
+/* Checks for a minute that no relay leaves DNS or goes on deferring because a node has been silent for a
+ * moment. */
 void checker_on_silence(struct world *world);
 
 /* Schedules the checks that a relay which has just begun to refuse or swallow mail leaves DNS in time. */

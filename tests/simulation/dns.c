@@ -235,17 +235,9 @@ static bool find_wildcard(const struct served_zone *zone, const char *name, char
 	return false;
 }
 
-enum dns_status served_zone_lookup(const struct served_zone *zone, const char *name, struct address_set *out)
+/* Adds the A records whose owner is `name`. Returns true if there are any. */
+static bool find_addresses(const struct served_zone *zone, const char *name, struct address_set *out)
 {
-	char wildcard[DOMAIN_LENGTH_MAX + 2];
-
-	out->count = 0;
-	out->ttl_ms = NEGATIVE_TTL_MS;
-	if (!name_exists(zone, name)) {
-		if (!find_wildcard(zone, name, wildcard, sizeof wildcard))
-			return DNS_NXDOMAIN;
-		name = wildcard;
-	}
 	for (unsigned i = 0; i < zone->count && out->count < ADDRESS_SET_MAX; i++) {
 		const struct served_record *record = &zone->records[i];
 
@@ -254,7 +246,22 @@ enum dns_status served_zone_lookup(const struct served_zone *zone, const char *n
 		out->list[out->count++] = record->address;
 		out->ttl_ms = record->ttl_ms;
 	}
-	return out->count > 0 ? DNS_OK : DNS_NODATA;
+	return out->count > 0;
+}
+
+enum dns_status served_zone_lookup(const struct served_zone *zone, const char *name, struct address_set *out)
+{
+	char wildcard[DOMAIN_LENGTH_MAX + 2];
+
+	out->count = 0;
+	out->ttl_ms = NEGATIVE_TTL_MS;
+	if (find_addresses(zone, name, out))
+		return DNS_OK;
+	if (name_exists(zone, name))
+		return DNS_NODATA;
+	if (!find_wildcard(zone, name, wildcard, sizeof wildcard))
+		return DNS_NXDOMAIN;
+	return find_addresses(zone, wildcard, out) ? DNS_OK : DNS_NODATA;
 }
 
 static bool server_is_up(struct world *world, const struct pool_server *server)
@@ -278,6 +285,26 @@ const struct served_zone *pool_server_zone(
 	const struct served_zone *zone = &server->node->zones[pool];
 
 	return server_is_up(world, server) && zone->serial != 0 ? zone : NULL;
+}
+
+const struct internet_host *dns_find_taken_address(
+        struct world *world, unsigned index, const struct node *member)
+{
+	for (unsigned pool = 0; pool < world->pool_count; pool++) {
+		const struct served_zone *zone =
+		        pool_server_zone(world, pool, &world->pools[pool].servers[index]);
+		struct address_set addresses = {.count = 0};
+
+		if (zone != NULL)
+			served_zone_lookup(zone, member_host(world, pool, member->key).text, &addresses);
+		for (unsigned i = 0; i < addresses.count; i++) {
+			const struct internet_host *host = internet_host(world, &addresses.list[i]);
+
+			if (host != NULL && host->foreign_since_ms != 0 && !host->is_byzantine_choice)
+				return host;
+		}
+	}
+	return NULL;
 }
 
 /* --- Resolvers --- */

@@ -66,6 +66,13 @@ enum dns_status served_zone_lookup(const struct served_zone *zone, const char *n
 const struct served_zone *pool_server_zone(
         struct world *world, unsigned pool, const struct pool_server *server);
 
+/*
+ * Returns an address that the name server of publisher number `index` gives for the name of `member`, in any
+ * pool, although an unrelated MTA has taken it over from an honest member. NULL: there is none.
+ */
+const struct internet_host *dns_find_taken_address(
+        struct world *world, unsigned index, const struct node *member);
+
 /* Returns true if a name server of the first pool runs at the address that the parent zone has. */
 bool dns_pool_is_up(struct world *world);
 

@@ -29,6 +29,7 @@ static const char usage[] = "usage: simulator [OPTION]...\n"
                             "  --nodes N       5 to 16 members (default: by the seed)\n"
                             "  --days D        days until all faults end (default: by the seed)\n"
                             "  --byzantine     add Byzantine members to every seed, not every third\n"
+                            "  --only A,B      only these incidents, and more of them; see --trace\n"
                             "  --trace         print everything that happens\n"
                             "  --digest        print a hash of all effects of each seed\n";
 
@@ -82,6 +83,8 @@ static void print_failure(const struct simulation_options *options, uint64_t see
 		printf(" --nodes %u", options->nodes);
 	if (options->days > 0)
 		printf(" --days %g", options->days);
+	if (options->only != NULL)
+		printf(" --only %s", options->only);
 	printf("%s --trace\n\n", options->byzantine ? " --byzantine" : "");
 	fflush(stdout);
 }
@@ -121,7 +124,8 @@ static bool run_campaign(struct campaign *campaign)
 		reap_child(campaign);
 	printf("%" PRIu64 " seeds, %" PRIu64 " failed: ", campaign->started, campaign->failed);
 	tally_print(&campaign->tally);
-	return tally_check(&campaign->tally) && campaign->failed == 0;
+	/* The limits of a campaign are rates, for the usual mix of incidents. */
+	return (campaign->options.only != NULL || tally_check(&campaign->tally)) && campaign->failed == 0;
 }
 
 static _Noreturn void exit_with_usage(void)
@@ -161,6 +165,7 @@ static void parse_options(int argc, char **argv, struct campaign *campaign)
 	        {"nodes", required_argument, NULL, 'n'},
 	        {"days", required_argument, NULL, 'd'},
 	        {"byzantine", no_argument, NULL, 'b'},
+	        {"only", required_argument, NULL, 'o'},
 	        {"trace", no_argument, NULL, 't'},
 	        {"digest", no_argument, NULL, 'g'},
 	        {NULL, 0, NULL, 0},
@@ -191,6 +196,9 @@ static void parse_options(int argc, char **argv, struct campaign *campaign)
 			break;
 		case 'b':
 			options->byzantine = true;
+			break;
+		case 'o':
+			options->only = optarg;
 			break;
 		case 't':
 			options->trace = true;

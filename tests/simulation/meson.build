@@ -15,6 +15,7 @@ foreach name : [
 endforeach
 
 simulator = executable('simulator',
+  'alert_checker.c',
   'byzantine.c',
   'canaries.c',
   'checker.c',
@@ -40,9 +41,10 @@ test('simulator-smoke', simulator, args: ['--seeds', '3', '--days', '0.1'], suit
 
 # Each campaign runs two seeds at a time. They are short, to fit into dev/check; dev/simulate runs more.
 foreach name, args : {
-  'long': ['--first-seed', '1', '--seeds', '4', '--days', '1'],
-  'short': ['--first-seed', '101', '--seeds', '16', '--days', '0.25'],
-  'byzantine': ['--first-seed', '301', '--seeds', '16', '--days', '0.25', '--byzantine'],
+  'long': ['--first-seed', '1', '--seeds', '8', '--days', '1'],
+  'short': ['--first-seed', '101', '--seeds', '28', '--days', '0.25'],
+  'byzantine': ['--first-seed', '301', '--seeds', '28', '--days', '0.25', '--byzantine'],
+  'lost-address': ['--first-seed', '1000', '--seeds', '4', '--days', '0.5', '--only', 'lose-address-unseen'],
 }
   test('simulator-' + name, simulator, args: args, suite: 'simulation', is_parallel: false, timeout: 600)
 endforeach

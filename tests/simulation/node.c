@@ -14,6 +14,7 @@
 #include "tests/simulation/dns.h"
 #include "tests/simulation/jobs.h"
 #include "tests/simulation/network.h"
+#include "tests/simulation/operators.h"
 
 #define EPOCH_MS INT64_C(1800000000000) /* the wall clock at time 0: January 2027 */
 
@@ -222,6 +223,7 @@ static void write_log(struct world *world, struct node *node, const struct effec
 
 	if (world->wants_trace)
 		trace(world, node, "log: %s", format_event(effect).text);
+	operator_on_log(world, node, (const void *)effect->data);
 	node->log_count = hour == node->log_hour ? node->log_count + 1 : 1;
 	node->log_hour = hour;
 	if (node->log_count > LOG_LINES_PER_HOUR_MAX)
@@ -388,6 +390,7 @@ void node_reload(struct world *world, struct node *node)
 	        .relay = node->relays,
 	        .publish = node->publishes,
 	        .drain = node->drains,
+	        .alert_command = "alert",
 	        .test_networks = &internet,
 	        .test_network_count = 1,
 	        .friends = friends,

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/health/finding.h"
 #include "proto/util/alloc.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/node.h"
@@ -11,7 +12,9 @@
 enum {
 	FOUNDERS = 3, /* they always set up in the first minutes */
 	PREFERRED = 10,
-	BACKUP = 50, /* MX preferences (SPEC 9.9) */
+	BACKUP = 50,                  /* MX preferences (SPEC 9.9) */
+	REACTION_MIN_MS = 5 * MINUTE, /* from an alert to its remedy */
+	REACTION_MAX_MS = 20 * MINUTE,
 };
 
 /* Schedules the next part of a task. People finish what they begin on the same evening. */
@@ -237,8 +240,10 @@ enum move_step { MOVE_CLAIM, MOVE_RELEASE, MOVE_MX, MOVE_STEPS };
 struct move {
 	struct domain *domain;
 	struct node *from, *to;
+	bool is_done[MOVE_STEPS];
 	unsigned steps_done;
 	bool is_return;
+	struct move *earlier; /* of the same domain; timers may still refer to it */
 };
 
 static timer_fn on_move_back;
@@ -256,6 +261,9 @@ static void on_move_step(struct world *world, void *subject, uint64_t step)
 	struct move *move = subject;
 	struct domain *domain = move->domain;
 
+	if (move->is_done[step])
+		return;
+	move->is_done[step] = true;
 	if (step == MOVE_CLAIM) {
 		domain->new_home = move->to;
 		set_claim(world, domain, move->to, true);
@@ -273,8 +281,12 @@ static void on_move_step(struct world *world, void *subject, uint64_t step)
 		schedule_in(world, 2 * HOUR, on_move_back, move, 0);
 }
 
-static void schedule_move(struct world *world, struct move *move)
+static void schedule_move(struct world *world, struct move plan)
 {
+	struct move *move = array_copy(&plan, 1, sizeof plan);
+
+	move->earlier = plan.domain->move;
+	plan.domain->move = move;
 	for (uint64_t step = 0; step < MOVE_STEPS; step++)
 		schedule_soon(world, on_move_step, move, step);
 }
@@ -286,23 +298,96 @@ static void on_move_back(struct world *world, void *subject, uint64_t unused)
 	(void)unused;
 	if (world->now_ms >= world->heal_ms)
 		return;
-	*move = (struct move){.domain = move->domain, .from = move->to, .to = move->from, .is_return = true};
-	schedule_move(world, move);
+	schedule_move(world,
+	        (struct move){.domain = move->domain, .from = move->to, .to = move->from, .is_return = true});
 }
 
 static void move_domain(struct world *world, struct node *to)
 {
 	struct domain *domain = random_domain(world);
 	struct node *from = domain->home;
-	struct move *move;
 
 	if (domain->has_moved || from == to || from->is_byzantine || from->setup_steps_left > 0 ||
 	        node_has_fault(world, to, FAULT_POWER_OFF))
 		return;
 	domain->has_moved = true;
-	move = allocate(1, sizeof *move);
-	*move = (struct move){.domain = domain, .from = from, .to = to};
-	schedule_move(world, move);
+	schedule_move(world, (struct move){.domain = domain, .from = from, .to = to});
+}
+
+/* --- Alerts --- */
+
+/* Has each name server taken out of service that sends the mail of `member` to an unrelated MTA. */
+static void remove_stale_name_servers(struct world *world, const struct node *member)
+{
+	for (unsigned i = 0; i < WORLD_PUBLISHERS && world->now_ms < world->heal_ms; i++) {
+		struct node *publisher = &world->nodes[i];
+		int64_t until_ms = world->now_ms + REACTION_MAX_MS;
+
+		if (dns_find_taken_address(world, i, member) == NULL)
+			continue;
+		for (unsigned fault = 0; fault < FAULT_COUNT; fault++)
+			until_ms = max_ms(until_ms, publisher->fault_until_ms[fault]);
+		trace(world, member, "has the name server of %s removed", publisher->name);
+		node_inject_fault(world, publisher, FAULT_NAME_SERVER_DOWN,
+		        min_ms(until_ms, world->heal_ms) - world->now_ms);
+	}
+}
+
+/* An old home that is among the new one's addresses goes on receiving the mail, until the new one claims it.
+ */
+static void finish_move(struct world *world, const struct node *node, struct move *move)
+{
+	if (move != NULL && move->from == node && move->is_done[MOVE_MX] &&
+	        (node->publishes || nodes_are_friends(node, move->to)))
+		on_move_step(world, move, MOVE_CLAIM);
+}
+
+static bool is_diagnosis(const char *logged, enum finding_code code)
+{
+	return logged != NULL && strcmp(logged, finding_type(code)->name) == 0;
+}
+
+static void watch_status(struct world *world, struct node *node);
+
+static void on_reading_diagnoses(struct world *world, void *subject, uint64_t unused)
+{
+	struct node *node = subject;
+
+	(void)unused;
+	node->is_watching = false;
+	for (unsigned i = 0; i < world->domain_count; i++) {
+		if (!node->is_alerted[i])
+			continue;
+		if (is_diagnosis(node->diagnosis[i], FINDING_POOL_FOREIGN_ADDRESS))
+			remove_stale_name_servers(world, node);
+		if (is_diagnosis(node->diagnosis[i], FINDING_MX_OTHER_MEMBER))
+			finish_move(world, node, world->domains[i].move);
+		watch_status(world, node);
+	}
+}
+
+static void watch_status(struct world *world, struct node *node)
+{
+	if (node->is_watching)
+		return;
+	node->is_watching = true;
+	schedule_in(world, REACTION_MIN_MS + random_up_to(world, REACTION_MAX_MS - REACTION_MIN_MS),
+	        on_reading_diagnoses, node, 0);
+}
+
+void operator_on_log(struct world *world, struct node *node, const struct event_record *event)
+{
+	bool is_alert = event->code == EVENT_ALERT_RAISED || event->code == EVENT_ALERT_CLEARED;
+	const struct domain *domain = world_find_domain(world, is_alert ? event->reason : event->domain);
+
+	if (domain == NULL)
+		return;
+	if (event->code == EVENT_HEALTH_FAILED || event->code == EVENT_HEALTH_OK)
+		node->diagnosis[domain->index] = event->cause;
+	if (is_alert)
+		node->is_alerted[domain->index] = event->code == EVENT_ALERT_RAISED;
+	if (event->code == EVENT_ALERT_RAISED)
+		watch_status(world, node);
 }
 
 /* --- Addresses, keys, mistakes --- */
@@ -346,6 +431,22 @@ static void change_tls_key(struct world *world, struct node *node)
 	node_reload(world, node);
 }
 
+/* Gives the address to an unrelated MTA while a publisher cannot change its zone, or cannot probe. */
+static void lose_address_unseen(struct world *world, struct node *node)
+{
+	static const enum fault kinds[] = {FAULT_AGENT_DOWN, FAULT_DISK_FULL, FAULT_SMTP_OUT_BLOCKED};
+	struct node *publisher = &world->nodes[random_index(world, WORLD_PUBLISHERS)];
+	enum fault fault = kinds[random_index(world, COUNT_OF(kinds))];
+	struct internet_host *old = internet_host(world, &node->public);
+
+	change_address(world, node);
+	if (old == NULL || old == internet_host(world, &node->public))
+		return;
+	old->foreign_since_ms = world->now_ms;
+	trace(world, publisher, "has fault %d", (int)fault);
+	node_inject_fault(world, publisher, fault, random_duration(world));
+}
+
 /* Changes one character of KEY16, so that the MX names nobody. */
 static void mistype_mx(struct world *world, struct node *node)
 {
@@ -382,6 +483,7 @@ const struct incident operator_actions[] = {
         {"drain", 100, drain_for_a_while},
         {"move-domain", 60, move_domain},
         {"change-address", 100, change_address},
+        {"lose-address-unseen", 2, lose_address_unseen},
         {"change-tls-key", 100, change_tls_key},
         {"mistype-mx", 100, mistype_mx},
         {"add-wrong-mx", 100, add_wrong_mx},

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Operator actions: people found a community, join it by taking the setup steps in any order, change their
- * minds, and make mistakes that they correct some hours later.
+ * minds, and make mistakes that they correct some hours later. They hear of alerts, but leave most
+ * faults alone: only where mail is going astray do they follow the advice of `meshctl status`.
  */
 #pragma once
 
+#include "proto/event.h"
 #include "tests/simulation/world.h"
 
 /* An operator action or a fault that can hit an honest node whose setup is complete. */
@@ -22,6 +24,9 @@ void operators_init(struct world *world, unsigned count);
 
 /* Adds a domain whose home is `node`. Nobody claims it yet, and it has no MX record. */
 struct domain *operator_add_domain(struct world *world, struct node *node, const char *prefix);
+
+/* Lets the operator learn from an event of the log what meshd has diagnosed, and for what it has alerted. */
+void operator_on_log(struct world *world, struct node *node, const struct event_record *event);
 
 /* Gives the node a public address that nobody had before. An unrelated MTA may take over the old one. */
 void operator_assign_address(struct world *world, struct node *node);

@@ -3,7 +3,9 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
+#include "tests/simulation/alert_checker.h"
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/canaries.h"
 #include "tests/simulation/checker.h"
@@ -18,23 +20,60 @@ enum {
 
 struct swarm {
 	uint64_t enabled; /* a bit for each operator action, then for each fault */
+	bool is_dense;    /* only enabled incidents are drawn, and each that is drawn happens */
 	int64_t mean_gap_ms;
 };
+
+static const struct incident *incident_of(unsigned kind)
+{
+	return kind < operator_action_count ? &operator_actions[kind] : &faults[kind - operator_action_count];
+}
+
+static bool is_enabled(const struct swarm *swarm, unsigned kind)
+{
+	return (swarm->enabled >> kind & 1) != 0;
+}
+
+/* Returns a bit for each incident in `names`, which have commas between them. */
+static uint64_t parse_incidents(const struct world *world, const char *names)
+{
+	uint64_t kinds = 0;
+
+	do {
+		size_t length = strcspn(names, ",");
+		unsigned kind = 0;
+
+		while (!bytes_equal(text_bytes(incident_of(kind)->name), bytes_of(names, length))) {
+			if (++kind == operator_action_count + fault_count)
+				violation(world, "no incident is called %.*s", (int)length, names);
+		}
+		kinds |= UINT64_C(1) << kind;
+		names += length;
+	} while (*names++ == ',');
+	return kinds;
+}
+
+static unsigned draw_kind(struct world *world, const struct swarm *swarm)
+{
+	unsigned kind;
+
+	do
+		kind = random_index(world, operator_action_count + fault_count);
+	while (swarm->is_dense && !is_enabled(swarm, kind));
+	return kind;
+}
 
 static void on_incident(struct world *world, void *subject, uint64_t unused)
 {
 	const struct swarm *swarm = subject;
-	unsigned kind = random_index(world, operator_action_count + fault_count);
-	const struct incident *incident = kind < operator_action_count
-	                                          ? &operator_actions[kind]
-	                                          : &faults[kind - operator_action_count];
+	unsigned kind = draw_kind(world, swarm);
+	const struct incident *incident = incident_of(kind);
 	struct node *node = random_node(world);
-	bool is_enabled = (swarm->enabled >> kind & 1) != 0;
 
 	if (world->now_ms >= world->heal_ms)
 		return;
-	if (is_enabled && random_chance(world, incident->percent) && !node->is_byzantine &&
-	        node->setup_steps_left == 0) {
+	if (is_enabled(swarm, kind) && (swarm->is_dense || random_chance(world, incident->percent)) &&
+	        !node->is_byzantine && node->setup_steps_left == 0) {
 		trace(world, node, "incident: %s", incident->name);
 		incident->run(world, node);
 		if (node->fault_since_ms[FAULT_POWER_OFF] == world->now_ms)
@@ -56,6 +95,9 @@ bool simulation_run(const struct simulation_options *options, struct tally *tall
 	world->heal_ms =
 	        options->days > 0 ? (int64_t)(options->days * DAY) : (2 + random_up_to(world, 1)) * DAY;
 	random_bytes(world, (uint8_t *)&swarm.enabled, sizeof swarm.enabled);
+	swarm.is_dense = options->only != NULL;
+	if (swarm.is_dense)
+		swarm.enabled = parse_incidents(world, options->only);
 	swarm.mean_gap_ms = (15 + random_up_to(world, 150)) * MINUTE;
 	dns_init(world);
 	nodes = options->nodes > 0 ? options->nodes : 6 + random_index(world, 5);
@@ -66,6 +108,7 @@ bool simulation_run(const struct simulation_options *options, struct tally *tall
 	mail_init(world);
 	schedule_at(world, FIRST_INCIDENT_MS, on_incident, &swarm, 0);
 	checker_init(world);
+	alert_checker_init(world);
 
 	world_run(world, world->heal_ms);
 	trace(world, NULL, "all faults end");

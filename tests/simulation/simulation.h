@@ -12,6 +12,8 @@ struct simulation_options {
 	uint64_t seed;
 	unsigned nodes; /* SIMULATION_NODES_MIN to WORLD_NODES_MAX; 0: the seed decides */
 	double days;    /* until everything heals; 0: the seed decides */
+	const char
+	        *only; /* names of incidents, with commas between: no others happen; NULL: the seed decides */
 	bool byzantine; /* add Byzantine members, whatever the seed */
 	bool trace;     /* print everything that happens */
 	bool digest;    /* print a hash of all effects, which a refactoring must not change */

@@ -13,7 +13,7 @@
  *   operators.c   operator actions              faults.c      fault injection
  *   byzantine.c   Byzantine members             generator.c   their documents and messages
  *   checker.c     invariants during the run     outcomes.c    verdicts on messages after the run
- *   canaries.c    the way of a canary
+ *   canaries.c    the way of a canary           alert_checker.c  alerts that operators must get
  *
  * Each seed runs in a process of its own, so the models never free what lives as long as the world.
  */
@@ -148,6 +148,11 @@ struct node {
 	int64_t configured_ms;            /* of the latest change of the configuration */
 	struct address configured_public; /* lags behind `public` after a change of address */
 
+	/* What meshd has told the operator about each own domain. */
+	const char *diagnosis[WORLD_DOMAINS_MAX]; /* the name of the latest that was logged; NULL: none */
+	bool is_alerted[WORLD_DOMAINS_MAX];       /* an alert has come, and no all-clear yet */
+	bool is_watching;                         /* the operator is going to read `meshctl status` */
+
 	struct mta mta;
 	struct served_zone zones[POOLS_MAX];
 };
@@ -165,6 +170,7 @@ struct domain {
 	struct node *old_home; /* where the owner wanted it until `moved_ms`; NULL: nowhere else */
 	struct node *new_home; /* has the mailboxes ahead of a move; NULL: none */
 	int64_t moved_ms;
+	struct move *move;                 /* private to operators.c; NULL: none has begun */
 	bool has_moved;                    /* a move has begun */
 	bool is_claimed[WORLD_NODES_MAX];  /* it is in that operator's `domains` file */
 	bool has_mailbox[WORLD_NODES_MAX]; /* it is a local domain of that MTA */

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/simulation/alert_checker.h"
+
+#include "proto/util/alloc.h"
+#include "tests/simulation/dns.h"
+#include "tests/simulation/mail.h"
+#include "tests/simulation/node.h"
+
+enum {
+	CHECK_INTERVAL_MS = 10 * MINUTE,
+	ALERT_MS = 30 * MINUTE, /* for a probe, the audit of the name servers, and the delay of an alert */
+};
+
+/* Since when each name server has sent a domain's mail to an unrelated MTA; 0: it does not. */
+struct bouncing {
+	int64_t since_ms[WORLD_PUBLISHERS][WORLD_DOMAINS_MAX];
+};
+
+static void check_owner_is_alerted(
+        struct world *world, struct bouncing *bouncing, const struct domain *domain)
+{
+	const struct node *member = domain->home;
+	int64_t due_ms = world->now_ms - ALERT_MS;
+	bool can_notice = node_is_healthy_since(member, due_ms) && !member->has_port25_shut &&
+	                  domain_is_set_up(world, domain) && member->configured_ms < due_ms;
+
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		const struct internet_host *host = dns_find_taken_address(world, i, member);
+		int64_t *since_ms = &bouncing->since_ms[i][domain->index];
+
+		if (host == NULL)
+			*since_ms = 0;
+		else if (*since_ms == 0)
+			*since_ms = world->now_ms;
+		else if (*since_ms <= due_ms && can_notice && !member->is_alerted[domain->index])
+			violation(world,
+			        "%s was not told that %s sends mail for %s to the former address of %s",
+			        member->name, world->nodes[i].name, domain->name, host->owner->name);
+	}
+}
+
+static void on_check(struct world *world, void *subject, uint64_t unused)
+{
+	for (unsigned i = 0; i < world->domain_count; i++) {
+		if (!world->domains[i].home->is_byzantine)
+			check_owner_is_alerted(world, subject, &world->domains[i]);
+	}
+	schedule_in(world, CHECK_INTERVAL_MS, on_check, subject, unused);
+}
+
+void alert_checker_init(struct world *world)
+{
+	schedule_at(world, HOUR, on_check, allocate(1, sizeof(struct bouncing)), 0);
+}

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Checks that operators hear of what only people can end. A frozen zone, or a publisher that cannot probe,
+ * may keep an address that has passed to an unrelated MTA, where mail bounces. The domain's owner must get an
+ * alert (SPEC 10.12); operators.c then applies the remedy.
+ */
+#pragma once
+
+#include "tests/simulation/world.h"
+
+/* Starts the periodic check. A missing alert ends the process through violation(). */
+void alert_checker_init(struct world *world);
