@@ -563,10 +563,8 @@ static bool is_lost(const struct path *path, const struct address *address)
 static bool is_in_a_card(const struct members *members, const struct address *address)
 {
 	for (unsigned i = 0; i < members->ranked_count; i++) {
-		const struct card *card = &members->ranked[i]->card;
-
-		if (address_compare(&card->public4, address) == 0 ||
-		        address_compare(&card->public6, address) == 0)
+		if (address_compare(&members->ranked[i]->card.public4, address) == 0 ||
+		        address_compare(&members->ranked[i]->card.public6, address) == 0)
 			return true;
 	}
 	return false;

@@ -164,13 +164,31 @@ static bool is_warmed_up(const struct context *ctx, const struct zone_view *view
 	return ctx->now.mono_ms >= ctx->started_ms + WARM_UP_MAX_MS;
 }
 
-/* Returns true if a new copy might be bogus. The name server's old one is then the smaller harm. */
+/* Returns true if a name server has a valid copy that was signed at about the time that our clock shows. */
+static bool is_clock_confirmed(const struct context *ctx, const struct pool_dnssec *pool)
+{
+	for (unsigned i = 0; i < pool->copy_count; i++) {
+		const struct zone_copy *copy = &pool->copies[i];
+		int64_t signed_s = copy->expires_s - ZONE_SIGNATURE_LIFETIME_S;
+
+		if (copy->status == SIGNATURE_VALID && pool_find_key(pool, copy->signer) != NULL &&
+		        llabs(ctx->now.wall_ms / 1000 - signed_s) <= CLOCK_ERROR_MAX_S)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Returns true if a new copy might be bogus. The name server's old one is then the smaller harm. Friends
+ * alone cannot decide that, or two of them could freeze the zone for all members.
+ */
 static bool would_sign_with_wrong_clock(
         const struct context *ctx, const struct zone_view *view, const char *pool)
 {
+	const struct pool_dnssec *dnssec = dnssec_monitor_get(view->dnssec, pool);
 	int64_t friends_time_s;
 
-	return pool_has_ds(dnssec_monitor_get(view->dnssec, pool)) &&
+	return pool_has_ds(dnssec) && !is_clock_confirmed(ctx, dnssec) &&
 	       friends_clock_differs(view->members, ctx, CLOCK_ERROR_MAX_S, &friends_time_s);
 }
 

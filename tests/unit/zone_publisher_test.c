@@ -169,17 +169,40 @@ static void an_unchanged_zone_is_signed_again_daily_and_after_a_clock_jump(void 
 	assert_true(run_after(50000));
 }
 
-static void a_clock_that_most_friends_contradict_holds_back_a_zone_with_a_ds(void **state)
+static void let_friends_contradict_our_clock(void)
 {
 	uint64_t friends_time_ms = (uint64_t)ctx.now.wall_ms + UINT64_C(40000) * ZONE_DAY_S;
 	struct person *friends[] = {&luz, &rosa};
 
-	(void)state;
 	for (unsigned i = 0; i < 2; i++) {
 		person_send_card(friends[i], 1, &members, &ctx);
 		person_send_beacon(
 		        friends[i], friends_time_ms, &(struct beacon){.mail_up = true}, &members, &ctx);
 	}
+}
+
+/* SPEC 10.15 */
+static void friends_cannot_freeze_a_zone_whose_copy_confirms_our_clock(void **state)
+{
+	static struct zone_copy copy = {.status = SIGNATURE_VALID};
+	struct pool_dnssec *pool = &dnssec.pools[0];
+
+	(void)state;
+	let_friends_contradict_our_clock();
+	pool->keys[0] = (struct pool_key){.ds = ds_record_of(pool->pool, copy.signer), .is_known = true};
+	pool->key_count = 1;
+	pool->copies = &copy;
+	pool->copy_count = 1;
+	copy.expires_s = ctx.now.wall_ms / 1000 + ZONE_SIGNATURE_LIFETIME_S - 8 * ZONE_DAY_S;
+	assert_false(run_after(0));
+	copy.expires_s += 7 * ZONE_DAY_S;
+	assert_true(run_after(50000));
+}
+
+static void a_clock_that_most_friends_contradict_holds_back_a_zone_with_a_ds(void **state)
+{
+	(void)state;
+	let_friends_contradict_our_clock();
 	dnssec.pools[0].key_count = 1;
 	assert_false(run_after(0));
 	dnssec.pools[0].key_count = 0;
@@ -189,6 +212,7 @@ static void a_clock_that_most_friends_contradict_holds_back_a_zone_with_a_ds(voi
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(an_unchanged_zone_is_signed_again_daily_and_after_a_clock_jump),
         CASE(a_clock_that_most_friends_contradict_holds_back_a_zone_with_a_ds),
+        CASE(friends_cannot_freeze_a_zone_whose_copy_confirms_our_clock),
         CASE(waits_a_minute_at_most_to_hear_others),
         CASE(publishes_no_empty_zone_while_another_name_server_answers), CASE(an_observer_publishes_nothing),
         CASE(a_change_is_published_within_ten_seconds_and_logged),
