@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Cards and beacons: what a member says of itself, under its signature (SPEC 4)."""
+
+import time
+from typing import NamedTuple
+
+from . import names, wire
+from .wire import Array, Bytes, Domains, Flag, Number, Set, Text, UsableAddress, require
+
+NONE = frozenset()
+
+
+class Card(NamedTuple):
+    """A member's description of itself."""
+
+    key: wire.KEY
+    seq: wire.SEQ
+    name: Text(32, names.is_member_name)
+    vpn_address: UsableAddress(4, 16)
+    port: Number(65535, lowest=1)
+    public4: UsableAddress(0, 4) = ""
+    public6: UsableAddress(0, 16) = ""
+    relays: Flag() = False
+    outbound: Flag() = False
+    banner: Text(253, lambda text: not text or names.is_domain(text)) = ""
+    friends: Set(32, 256) = NONE
+    selected: Set(10, 8) = NONE
+    serves: Set(10, 1024) = NONE
+    domains: Domains(256 * 1024) = NONE
+    home_port: Number(65535) = 0
+    home_pins: Array(Bytes(32), 3) = ()
+    vpn_key: Bytes(0, 32, 270) = b""
+    ipv4_only: Flag() = False
+    published: Set(10, 8) = NONE
+    dnskey: Bytes(0, 64) = b""
+    mx_pins: Array(Bytes(32), 3) = ()
+    software: Text(31, lambda text: text.isascii() and text.isprintable()) = ""
+    dynamic: Flag() = False
+    pools: wire.POOLS = NONE
+
+    CONTEXT = b"correomesh card"
+    BYTES_MAX = 256 * 1024
+
+
+class Beacon(NamedTuple):
+    """A member's current state."""
+
+    key: wire.KEY
+    seq: wire.SEQ
+    mail_up: Flag() = False
+    draining: Flag() = False
+    unreachable: Set(10, 1024) = NONE
+    attested: Set(14, 16 * 1024) = NONE
+    queued: Number(255) = 0
+    oldest: Number(255) = 0
+    full: Flag() = False
+    heard: Set(4, 256) = NONE
+
+    CONTEXT = b"correomesh beacon"
+    BYTES_MAX = 16 * 1024
+
+
+class Version(NamedTuple):
+    """Orders the documents of one author: by `seq`, and on a tie by hash (SPEC 4.5)."""
+
+    seq: int
+    hash: bytes
+
+
+NO_VERSION = Version(0, bytes(8))
+
+
+class Signed(NamedTuple):
+    """A document, with the bytes in which it came. Only these are passed on (SPEC 13.1)."""
+
+    body: Card | Beacon
+    data: bytes
+
+    @property
+    def version(self):
+        return Version(self.body.seq, names.blake2b_256(self.data)[:8])
+
+
+class Forged(Exception):
+    """A document's signature is bad. No honest peer passes that on, so it ends the session (SPEC 5.11)."""
+
+
+def now_ms():
+    return time.time_ns() // 1_000_000
+
+
+def is_seq_plausible(seq):
+    """Returns whether `seq` leaves its author room for a higher one (SPEC 4.4)."""
+    return seq <= 2**62 + now_ms()
+
+
+def share_community(pools, other_pools):
+    """SPEC 4.12."""
+    return not pools or not other_pools or bool(pools & other_pools)
+
+
+def sign(identity, body):
+    """Returns a Card or a Beacon as Signed (SPEC 4.1, 4.2)."""
+    data = wire.pack(dict(enumerate(wire.write_record(body))))
+    return Signed(body, data + identity.sign(body.CONTEXT, data))
+
+
+def author_of(data):
+    """Returns the key that a document claims to have, or None: enough to drop it unchecked (SPEC 5.11)."""
+    try:
+        return _open(data[: -names.SIGNATURE_BYTES])[2]
+    except wire.Malformed:
+        return None
+
+
+def verify(kind, data):
+    """Returns the bytes of a Card or a Beacon as Signed. Raises Forged or wire.Malformed."""
+    body, signature = data[: -names.SIGNATURE_BYTES], data[-names.SIGNATURE_BYTES :]
+    _, _, key = _open(body)
+    if not names.is_signed(key, kind.CONTEXT, body, signature):  # before all else (SPEC 4.3)
+        raise Forged(f"a {kind.__name__.lower()} with a bad signature")
+    require(len(data) <= kind.BYTES_MAX, "a document is too large")
+    return Signed(_parse(kind, body), data)
+
+
+def _open(body):
+    """Returns a reader behind the first pair of the map, the number of pairs, and the author's key."""
+    reader = wire.Reader(body)
+    count = reader.map()
+    require(count > 0 and reader.value(int) == 0, "key 0 is missing")
+    return reader, count, wire.KEY.read(reader)
+
+
+def _parse(kind, body):
+    reader, count, key = _open(body)
+    types, values = list(kind.__annotations__.values()), [key]
+    require(count >= len(types), "a value is missing")
+    for number in range(1, count):
+        require(reader.value(int) == number, "the keys are not in order")
+        if number < len(types):
+            values.append(types[number].read(reader))
+        else:
+            reader.skip(1)
+    reader.end()
+    return kind(*values)

@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""How cards and beacons spread: HAVE, WANT, CARD and BEACON (SPEC 6.1, 6.3, 7.6, 7.8).
+
+Cards can be large and change rarely, so they are offered, and fetched by who lacks them. Beacons are small,
+and are flooded.
+"""
+
+import dataclasses
+import logging
+import time
+import weakref
+
+from . import documents, membership, messages
+from .documents import NO_VERSION, Beacon, Card
+from .messages import CardVersion
+from .wire import Malformed, require
+
+PUSHED_BYTES_MAX = 4096
+HAVE_SECONDS = 600
+OFFERS_MAX = 4096  # remembered of one peer
+YOUNGER_SECONDS, FRESH_SECONDS = 30, 300
+
+log = logging.getLogger("gossip")
+
+
+@dataclasses.dataclass
+class HeldBeacon:
+    """Times are monotonic."""
+
+    signed: documents.Signed
+    signed_at: float
+    arrived_at: float
+
+    @property
+    def age_seconds(self):
+        return time.monotonic() - self.signed_at
+
+    def message(self):
+        return messages.Beacon(self.signed.data, min(int(1000 * self.age_seconds), 2**32 - 1))
+
+
+@dataclasses.dataclass
+class Exchange:
+    """What a peer has offered, as {key: Version}, and the keys for which it owes us a CARD."""
+
+    offers: dict = dataclasses.field(default_factory=dict)
+    owed: set = dataclasses.field(default_factory=set)
+
+
+class Gossip:
+    def __init__(self, agent):
+        self._agent = agent
+        self.cards, self.beacons = {}, {}  # key: Signed; key: HeldBeacon
+        self._exchanges = weakref.WeakKeyDictionary()  # Peer: Exchange
+        self._next_have = time.monotonic() + HAVE_SECONDS
+        self.handlers = {
+            messages.Have: self._on_have,
+            messages.Want: self._on_want,
+            messages.Card: self._on_card,
+            messages.Beacon: self._on_beacon,
+        }
+
+    def opened(self, peer):
+        self._exchanges[peer] = Exchange()
+        self._offer(peer, list(self.cards))
+        for held in self.beacons.values():
+            peer.send(held.message())
+
+    def tick(self):
+        """Forgets who is no member any more, and repeats all offers from time to time."""
+        wanted = self._wanted()
+        for held in (self.cards, self.beacons):
+            for key in held.keys() - wanted:
+                del held[key]
+        if time.monotonic() >= self._next_have:
+            self._next_have += HAVE_SECONDS
+            for peer in self._agent.peers.up.values():
+                self._offer(peer, list(self.cards))
+
+    def _wanted(self):
+        return membership.wanted(self._agent.friends, self._agent.card_of) | {self._agent.own.key}
+
+    def _verify(self, peer, kind, data):
+        """Returns a document as Signed if it is valid, newer than ours and another's (SPEC 5.11).
+
+        Raises Forged.
+        """
+        if (key := documents.author_of(data)) not in self._wanted():
+            return None
+        try:
+            signed = documents.verify(kind, data)
+            require(documents.is_seq_plausible(signed.body.seq), "seq is too high")
+            is_ours = kind is Beacon or documents.share_community(signed.body.pools, self._agent.pools)
+            require(is_ours, "a card of another community")
+        except Malformed as error:
+            log.warning("invalid document from %s: %s", self._agent.name_of(peer.key), error)
+            peer.send(messages.Error(ascii(str(error))[:200]))
+            return None
+        if signed.version <= self._version(key, kind):
+            return None
+        if key == self._agent.own.key:
+            self._agent.outbid(kind, signed.body.seq)
+            return None
+        return signed
+
+    def _version(self, key, kind=Card):
+        if kind is Card:
+            return self.cards[key].version if key in self.cards else NO_VERSION
+        return self.beacons[key].signed.version if key in self.beacons else NO_VERSION
+
+    # --- cards ---
+
+    def _offer(self, peer, keys):
+        for start in range(0, len(keys), messages.LIST_MAX):
+            part = keys[start : start + messages.LIST_MAX]
+            peer.send(messages.Have([CardVersion(key, *self._version(key)) for key in part]))
+
+    def _on_have(self, peer, have):
+        offers = self._exchanges[peer].offers
+        for offer in have.cards:
+            if offer.key in offers or len(offers) < OFFERS_MAX:
+                offers[offer.key] = offer.version
+        self._ask(peer)
+
+    def _ask(self, peer):
+        """An offer of a key that we don't want yet is kept: the next card may introduce it."""
+        exchange = self._exchanges[peer]
+        if exchange.owed:
+            return  # SPEC 6.3
+        wanted = self._wanted()
+        newer = [key for key in wanted if exchange.offers.get(key, NO_VERSION) > self._version(key)]
+        exchange.owed = set(newer[: messages.WANT_MAX])
+        for key in exchange.owed:
+            del exchange.offers[key]
+        if exchange.owed:
+            peer.send(messages.Want([CardVersion(key, *self._version(key)) for key in exchange.owed]))
+
+    def _on_want(self, peer, want):
+        for entry in want.cards:
+            if self._version(entry.key) > entry.version:
+                self._send_card(peer, entry.key)
+            else:
+                peer.send(messages.Card(entry.key, b""))
+
+    def _send_card(self, peer, key):
+        peer.send(messages.Card(key, self.cards[key].data))
+        if key in self.beacons:
+            peer.send(self.beacons[key].message())
+
+    def _on_card(self, peer, message):
+        owed = self._exchanges[peer].owed
+        was_asked_for = message.key in owed
+        owed.discard(message.key)
+        if card := self._verify(peer, Card, message.data):
+            self.add_card(card, peer, is_news=not was_asked_for)
+        for each in self._agent.peers.up.values():
+            self._ask(each)
+
+    def add_card(self, card, source=None, is_news=True):
+        self.cards[card.body.key] = card
+        for peer in self._agent.peers.up.values():
+            if peer is source:
+                continue
+            if is_news and len(card.data) <= PUSHED_BYTES_MAX:
+                self._send_card(peer, card.body.key)
+            self._offer(peer, [card.body.key])
+
+    # --- beacons ---
+
+    def _on_beacon(self, peer, message):
+        held = self.beacons.get(documents.author_of(message.data))
+        if held and held.signed.data == message.data:
+            # The lowest age counts, but it is never younger than its first arrival (SPEC 7.8).
+            signed_at = min(time.monotonic() - message.age_ms / 1000, held.arrived_at)
+            gain, held.signed_at = signed_at - held.signed_at, max(signed_at, held.signed_at)
+            if gain >= YOUNGER_SECONDS and held.age_seconds < FRESH_SECONDS:
+                self._agent.peers.broadcast(held.message(), but=peer)
+        elif beacon := self._verify(peer, Beacon, message.data):
+            self.add_beacon(beacon, peer, message.age_ms)
+
+    def add_beacon(self, beacon, source=None, age_ms=0):
+        now = time.monotonic()
+        held = self.beacons[beacon.body.key] = HeldBeacon(beacon, now - age_ms / 1000, now)
+        self._agent.peers.broadcast(held.message(), but=source)

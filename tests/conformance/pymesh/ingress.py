@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Where a home receives what its relays bring (SPEC 9). The home's server is a Maildir for each user."""
+
+import email.utils
+import logging
+import re
+
+from . import canary, maildir, names, smtp, tls
+
+PROBE_HELO = "probe.invalid"
+
+OK = "250 2.0.0 Ok"
+NO_SUCH_RECIPIENT = "550 5.1.1 No such recipient"
+REFUSED = "554 5.7.1 Refused by the recipient's server"
+NOT_ADMITTED = "421 4.4.1 Not a relay of this home"
+
+log = logging.getLogger("ingress")
+
+
+def _parse_attributes(words):
+    """Returns {NAME: value} for the words NAME=value. Values are xtext (RFC 3461)."""
+    pairs = (word.partition("=") for word in words)
+    return {
+        name.upper(): re.sub(r"[^!-~]", "?", re.sub(r"\+([0-9A-F]{2})", lambda m: chr(int(m[1], 16)), value))
+        for name, _, value in pairs
+    }
+
+
+class Ingress(smtp.Server):
+    """One connection of a relay."""
+
+    EXTENSIONS = (*smtp.Server.EXTENSIONS, "XFORWARD ADDR HELO SOURCE")
+
+    def __init__(self, connection, home):
+        super().__init__(connection, home.host_name)
+        self._home, self._pin, self._forwarded = home, None, {}
+
+    def greet(self):
+        secured = tls.Accepted(self.connection, self._home.tls_key, asks_for_certificate=True)
+        self.use(secured)
+        self._pin = secured.pin
+        if not self._relay():
+            raise ConnectionError("dropped without a greeting")
+        return super().greet()
+
+    def _relay(self):
+        """Returns the relay's key, if it is still admitted (SPEC 9.1)."""
+        return self._home.admitted_relay(self._pin, self.client_address)
+
+    # --- the original client (SPEC 9.3) ---
+
+    def do_XFORWARD(self, argument):
+        if self.transaction:
+            return self.mistake()
+        self._forwarded.update(_parse_attributes(argument.split()))
+        return OK
+
+    def reset(self):
+        super().reset()
+        self._forwarded = {}
+
+    def _client(self):
+        return self._forwarded or _parse_attributes(self.helo.split("/"))
+
+    def _is_from_own_user(self):
+        client = self._client()
+        is_loopback = re.fullmatch(r"127\..*|(ipv6:)?::1", client.get("ADDR", "").lower())
+        return client.get("SOURCE", "").upper() == "LOCAL" and not is_loopback
+
+    # --- verdicts (SPEC 9.2, 9.6, 9.10) ---
+
+    def check_recipient(self, recipient):
+        local_part, domain = smtp.split_address(recipient)
+        is_probe = self.helo.lower() == PROBE_HELO
+        if not self._relay():
+            return NOT_ADMITTED
+        if self.transaction.recipients and not is_probe:
+            return "452 4.5.3 One recipient at a time"
+        if names.pool_label(domain, self._home.pools):
+            return OK if local_part == canary.LOCAL_PART else NO_SUCH_RECIPIENT
+        if domain not in self._home.domains:
+            return "451 4.1.2 No domain of this home"
+        is_known = smtp.mailbox_of(local_part) in self._home.users or local_part == canary.LOCAL_PART
+        return OK if is_known or not is_probe else NO_SUCH_RECIPIENT
+
+    def do_DATA(self, argument):
+        return self.mistake() if self.helo.lower() == PROBE_HELO else super().do_DATA(argument)
+
+    def take(self, content):
+        if not (relay := self._relay()):
+            return NOT_ADMITTED
+        (recipient,) = self.transaction.recipients
+        local_part, _ = smtp.split_address(recipient)
+        if local_part == canary.LOCAL_PART:
+            self._home.canary_arrived(relay, canary.token_in(content or b""))
+        elif content is not None and (user := smtp.mailbox_of(local_part)) in self._home.users:
+            self._store(self._home.mailboxes / user / "Maildir", recipient, content)
+        elif self._is_from_own_user():
+            return REFUSED if content is None else NO_SUCH_RECIPIENT
+        else:  # A bounce would go to an address that may be forged.
+            self._store(self._home.quarantine, recipient, content or b"")
+        return OK
+
+    def _store(self, directory, recipient, content):
+        client = self._client()
+        trace = (
+            f"Return-Path: <{self.transaction.sender}>\r\n"
+            f"Received: from {client.get('HELO', 'unknown')} ([{client.get('ADDR', 'unknown')}])\r\n"
+            f"\tby {self.host_name} (pymesh) via [{self.client_address}]\r\n"
+            f"\tfor <{recipient}>; {email.utils.formatdate()}\r\n"
+        )
+        maildir.store(directory, (trace.encode(errors="surrogateescape") + content).replace(b"\r\n", b"\n"))
+        log.info("message for %r stored in %s", recipient, directory)

@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Asks a domain's own name servers for its MX (SPEC 8.4).
+
+The MX decides who gets a domain's mail, so no cache is believed: the resolver only names the servers of the
+top-level domain, and each lookup follows the referrals from there.
+"""
+
+import collections
+import ipaddress
+import logging
+
+import dns.exception
+import dns.flags
+import dns.message
+import dns.name
+import dns.query
+import dns.rcode
+import dns.resolver
+from dns.rdatatype import AAAA, MX, NS, A
+
+RECORDS_MAX = 64
+DEPTH_MAX = 3  # of lookups for name servers without glue
+QUERY_SECONDS = 5
+
+log = logging.getLogger("lookup")
+
+
+class Failed(dns.exception.DNSException):
+    pass
+
+
+def _records(section, name, *kinds):
+    return [record for rrset in section if rrset.name == name and rrset.rdtype in kinds for record in rrset]
+
+
+class Lookup:
+    """Addresses in `test_networks` count as public."""
+
+    def __init__(self, test_networks):
+        self._test_networks = test_networks
+
+    def mx(self, domain):
+        """Returns the set of (preference, host), or None if the lookup has failed."""
+        try:
+            records = self._resolve(dns.name.from_text(domain), MX, DEPTH_MAX)
+        except dns.exception.DNSException as error:
+            log.warning("no answer for the MX of %s: %s", domain, error)
+            return None
+        return {(record.preference, record.exchange.to_text(True).lower()) for record in records}
+
+    def _resolve(self, name, kind, depth):
+        _, zone = name.split(2)
+        hosts = (record.target for record in dns.resolver.resolve(zone, NS))
+        servers = {host: [record.address for record in dns.resolver.resolve(host, A)] for host in hosts}
+        while True:
+            votes = collections.Counter()
+            for response in self._responses(servers, name, kind, depth):
+                if response.flags & dns.flags.AA:
+                    answer = frozenset(_records(response.answer, name, kind))
+                    votes[answer] += 1
+                    if votes[answer] == min(2, len(servers)) and len(answer) <= RECORDS_MAX:
+                        return answer
+                elif referral := self._referral(response, name, zone):
+                    zone, servers = referral
+                    break
+            else:
+                raise Failed(f"no two name servers of {zone} agree")
+
+    @staticmethod
+    def _referral(response, name, zone):
+        """Returns the zone below `zone` that a response refers to, and its servers as {host: glue}."""
+        for rrset in response.authority:
+            is_below = rrset.name != zone and rrset.name.is_subdomain(zone)
+            if rrset.rdtype == NS and is_below and name.is_subdomain(rrset.name):
+                glue = [each for each in response.additional if each.name.is_subdomain(zone)]
+                hosts = (record.target for record in rrset)
+                return rrset.name, {h: [each.address for each in _records(glue, h, A, AAAA)] for h in hosts}
+        return None
+
+    def _responses(self, servers, name, kind, depth):
+        """Yields one response of each server that gives one."""
+        query = dns.message.make_query(name, kind)
+        query.flags &= ~dns.flags.RD
+        for host, glue in servers.items():
+            for address in filter(self._is_public, glue or self._addresses(host, depth)):
+                try:
+                    response = dns.query.tcp(query, address, QUERY_SECONDS)
+                except (dns.exception.DNSException, OSError, EOFError):
+                    continue
+                if response.rcode() in (dns.rcode.NOERROR, dns.rcode.NXDOMAIN):
+                    yield response
+                    break
+
+    def _addresses(self, host, depth):
+        try:
+            return [record.address for record in self._resolve(host, A, depth - 1)] if depth else []
+        except dns.exception.DNSException:
+            return []
+
+    def _is_public(self, text):
+        address = ipaddress.ip_address(text)
+        return address.is_global or any(address in network for network in self._test_networks)

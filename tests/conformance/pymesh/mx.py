@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The relay's port 25: SMTP from anybody, for the domains of its friends (SPEC 8.9 to 8.18, 11.2)."""
+
+import email.parser
+import email.utils
+import time
+
+from . import canary, names, smtp, tls
+from .ingress import NO_SUCH_RECIPIENT
+from .spool import Envelope
+
+RECIPIENTS_MAX, HOPS_MAX = 100, 45
+
+
+class MxSession(smtp.Server):
+    EXTENSIONS = (*smtp.Server.EXTENSIONS, "STARTTLS")
+
+    def __init__(self, connection, relay):
+        super().__init__(connection, relay.host_name)
+        self._relay, self._friends = relay, {}  # recipient: Friend
+
+    def do_HELO(self, name):
+        self.do_EHLO(name)
+        return f"250 {self.host_name}"
+
+    def do_STARTTLS(self, _):
+        if "STARTTLS" not in self.EXTENSIONS:
+            return self.mistake()
+        self.say("220 2.0.0 Go on")
+        self.use(tls.Accepted(self.connection, self._relay.mx_key, asks_for_certificate=False))
+        self.EXTENSIONS, self.helo = smtp.Server.EXTENSIONS, ""
+        self.reset()
+        return ""
+
+    def check_recipient(self, recipient):
+        local_part, domain = smtp.split_address(recipient)
+        if local_part == canary.PROBE_LOCAL_PART and domain in self._relay.pool_hosts:
+            return f"550 5.1.1 carried by {names.key_text(self._relay.key)}"
+        if not (friend := self._relay.friend_for(domain)):
+            return "454 4.7.1 Relay access denied"  # never 5xx: our tables may be behind (SPEC 8.13)
+        if len(self.transaction.recipients) == RECIPIENTS_MAX:
+            return "452 4.5.3 Too many recipients"
+        if self._relay.is_over_quota(friend.key):
+            return "452 4.2.2 The queue quota of this domain's home is used up"
+        try:
+            reply = friend.next_hop.probe(recipient)
+        except OSError:
+            is_accepted = friend.lists(recipient)
+        else:
+            if str(reply) == NO_SUCH_RECIPIENT:
+                return NO_SUCH_RECIPIENT
+            is_accepted = friend.lists(recipient) if reply.code == 421 else reply.is_positive
+        self._friends[recipient] = friend
+        return "250 2.1.5 Ok" if is_accepted else "450 4.1.1 The recipient cannot be verified now"
+
+    def take(self, content):
+        if content is None:
+            return "552 5.3.4 Message too large"
+        trace = f"Received: from {self.helo} ([{self.client_address}])\r\n"
+        trace += f"\tby {self.host_name} (pymesh); {email.utils.formatdate()}\r\n"
+        content = trace.encode() + content
+        if len(email.parser.BytesHeaderParser().parsebytes(content).get_all("Received")) >= HOPS_MAX:
+            return "554 5.4.6 Too many hops"  # now, since a bounce could go to a forged sender (SPEC 8.11)
+        for recipient in self.transaction.recipients:
+            sender, arrival = self.transaction.sender, int(time.time())
+            envelope = Envelope(sender, recipient, self.client_address, self.helo, arrival, len(content))
+            self._relay.enqueue(self._friends[recipient], envelope, content)
+        return "250 2.0.0 Queued"

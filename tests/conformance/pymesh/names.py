@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Domains, keys, and the names that follow from a key (SPEC 3). A key is its 32 bytes."""
+
+import base64
+import hashlib
+import re
+from typing import NamedTuple
+
+import nacl.exceptions
+import nacl.signing
+
+KEY_BYTES, KEY16_BYTES, SIGNATURE_BYTES = 32, 10, 64
+
+_LABEL = re.compile(r"(?!-)(?!(?!xn)..--)[a-z0-9-]{1,63}(?<!-)")
+_NUMBER = re.compile(r"[0-9]+|0x[0-9a-f]*")
+
+
+def blake2b_256(data):
+    return hashlib.blake2b(data, digest_size=32).digest()
+
+
+def is_domain(text):
+    """SPEC 3.1."""
+    labels = text.split(".")
+    has_labels = len(labels) >= 2 and all(map(_LABEL.fullmatch, labels))
+    return has_labels and len(text) <= 253 and not _NUMBER.fullmatch(labels[-1])
+
+
+def is_member_name(text):
+    """SPEC 3.2."""
+    return bool(re.fullmatch(r"[A-Za-z0-9_]{1,32}", text))
+
+
+def key_text(key):
+    """Returns KEY (SPEC 3.3)."""
+    checksum = blake2b_256(b"correomesh key line" + key)[:4]
+    return base64.b32encode(key + checksum).decode().rstrip("=").lower()
+
+
+def parse_key(text):
+    """Returns the key that a KEY stands for. Raises ValueError if it was mistyped."""
+    key = base64.b32decode(text.upper() + "======")[:KEY_BYTES]
+    if key_text(key) != text:
+        raise ValueError(f"{text} has a wrong checksum")
+    return key
+
+
+def key16(key):
+    """Returns KEY16 as it stands in documents (SPEC 3.4)."""
+    return key[:KEY16_BYTES]
+
+
+def pool_name(key, pool):
+    """Returns KEY16.POOL, which the member's domains have as their MX (SPEC 3.5)."""
+    return f"{key_text(key)[:16]}.{pool}"
+
+
+def pool_label(host, pools):
+    """Returns the KEY16, as text, of a host that is a member's name in one of the pools. Else None."""
+    label, _, zone = host.partition(".")
+    return label if zone in pools and re.fullmatch("[a-z2-7]{16}", label) else None
+
+
+def host_name(name, key, pool):
+    """Returns NAME-KEY8.POOL, the host name of a relay (SPEC 3.6)."""
+    label = re.sub("_+", "-", f"{name.lower()}_{key_text(key)[:8]}").lstrip("-")
+    return f"{label}.{pool}"
+
+
+class KeyLine(NamedTuple):
+    """What two operators give each other to become friends (SPEC 3.7)."""
+
+    name: str
+    key: bytes
+    address: str
+    port: int
+
+    @classmethod
+    def parse(cls, line):
+        tag, name, key, address, port, *_managed_vpn = line.split()
+        if tag != "correomesh1" or not is_member_name(name):
+            raise ValueError(f"no key line: {line}")
+        return cls(name, parse_key(key), address, int(port))
+
+    def __str__(self):
+        return f"correomesh1 {self.name} {key_text(self.key)} {self.address} {self.port}"
+
+
+class Identity:
+    """A member's Ed25519 key pair. Each signature has a context, so that none can stand in for another."""
+
+    def __init__(self, seed):
+        self._secret = nacl.signing.SigningKey(seed)
+        self.key = bytes(self._secret.verify_key)
+
+    def sign(self, context, data):
+        return self._secret.sign(context + b"\0" + data).signature
+
+
+def is_signed(key, context, data, signature):
+    """Returns whether `signature` is what Identity.sign() gives for the owner of `key`."""
+    try:
+        nacl.signing.VerifyKey(key).verify(context + b"\0" + data, signature)
+    except (nacl.exceptions.CryptoError, ValueError):
+        return False
+    return True
