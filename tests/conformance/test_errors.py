@@ -1,0 +1,309 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""meshd on the wire: each line of the table of errors (SPEC 5.11), and the bounds at which they begin."""
+
+import pytest
+
+from tests.conformance.pymesh import documents, messages, session, wire
+from tests.conformance.pymesh.documents import NO_VERSION, Beacon, Card
+from tests.conformance.pymesh.messages import CardVersion, Reason
+from tests.conformance.rig import ANA, EVA, LUZ, MAL, PAZ, array, packed_values, vectors
+
+pytestmark = pytest.mark.sandbox(seconds=20)
+
+PING = messages.encode(messages.Ping())
+TOKEN, DOMAIN = bytes(16), "luz.example"
+
+
+def assert_protocol_error(peer, what=None):
+    """meshd has sent ERROR and REFUSE 5 as its last words."""
+    words = peer.last_words()[-2:]
+    assert [type(word) for word in words] == [messages.Error, messages.Refuse], what
+    assert words[0].text and words[1].reason == Reason.PROTOCOL_ERROR, what
+
+
+def unknown_message(size):
+    """Returns a message of exactly this size, which is at least 65,543."""
+    return wire.pack([99, bytes(size - 7)])
+
+
+def send_fragment(plaintext):
+    return lambda peer: peer.send_frame(peer.sending.encrypt(plaintext))
+
+
+def send_twice(peer):
+    frame = peer.sending.encrypt(session.LAST + PING)
+    peer.send_frame(frame)
+    peer.send_frame(frame)
+
+
+BAD_FRAMES = {
+    "noise": lambda peer: peer.send_frame(bytes(40)),
+    "empty-frame": lambda peer: peer.send_frame(b""),
+    "replayed-frame": send_twice,
+    "no-plaintext": send_fragment(b""),
+    "empty-last-fragment": send_fragment(session.LAST),
+    "empty-first-fragment": send_fragment(session.MORE),
+    "unknown-mark": send_fragment(b"\2" + PING),
+    "too-long": lambda peer: peer.send_bytes(unknown_message(session.MESSAGE_BYTES_MAX + 1)),
+}
+
+
+@pytest.mark.parametrize("name", BAD_FRAMES)
+def test_a_bad_frame_is_told_and_logged(ana, name):
+    """SPEC 5.4, 5.11."""
+    luz = ana.open(LUZ)
+    BAD_FRAMES[name](luz)
+    assert_protocol_error(luz)
+    ana.wait_for_log("warning", "luz")
+
+
+def test_a_message_of_the_greatest_size_passes(ana):
+    """SPEC 5.4, 15."""
+    luz = ana.open(LUZ)
+    luz.send_bytes(unknown_message(session.MESSAGE_BYTES_MAX))
+    assert luz.errors() == []
+
+
+def test_a_malformed_message_is_told_and_logged(ana):
+    """SPEC 5.11."""
+    luz = ana.open(LUZ)
+    luz.send_bytes(PING + PING)
+    assert_protocol_error(luz)
+    ana.wait_for_log("warning", "luz")
+
+
+def test_each_message_of_the_vectors_gets_its_verdict(ana):
+    """SPEC 4.2, 5.11, 6.1, 13.1, 13.2."""
+    for name, (verdict, data) in vectors("messages").items():
+        luz = ana.open(LUZ)
+        luz.send_bytes(data)
+        if verdict == "invalid":
+            assert_protocol_error(luz, name)
+        elif type(messages.decode(data)) is messages.Refuse:
+            assert messages.Error not in map(type, luz.last_words()), name
+        else:
+            assert luz.errors() == [], name
+
+
+def _queue(**values):
+    return messages.Queue(0, 0, 0, [messages.QueuedDomain(DOMAIN, 0, 0, 0, "", 0, 0)._replace(**values)])
+
+
+def _listing(**values):
+    return messages.QueueList(0, False, 1, [messages.Envelope("", 0, "", "", 0, "")._replace(**values)])
+
+
+# name: the greatest value that is allowed, and a function that makes a message of it.
+BOUNDS = {
+    "entries of a list": (512, lambda n: messages.Have([CardVersion(EVA.key, *NO_VERSION)] * n)),
+    "entries of WANT": (32, lambda n: messages.Want([CardVersion(EVA.key, *NO_VERSION)] * n)),
+    "seq": (2**63 - 1, lambda n: messages.Have([CardVersion(EVA.key, n, bytes(8))])),
+    "age": (2**32 - 1, lambda n: messages.Beacon(LUZ.beacon().data, n)),
+    "QUEUE lifetime": (2**32 - 1, lambda n: messages.Queue(n, 0, 0, [])),
+    "QUEUE messages": (2**32 - 1, lambda n: _queue(messages=n)),
+    "QUEUE KiB": (2**32 - 1, lambda n: _queue(kib=n)),
+    "QUEUE arrival": (2**32 - 1, lambda n: _queue(oldest=n)),
+    "QUEUE reason": (200, lambda n: _queue(reason="x" * n)),
+    "QUEUE deferral": (255, lambda n: _queue(deferral=n)),
+    "QUEUE reply code": (599, lambda n: _queue(reply_code=n)),
+    "label": (63, lambda n: messages.Recipients("x" * n + ".example", "")),
+    "domain": (253, lambda n: messages.Recipients("x" * (n - 240) + ".abcdefghi" * 24, "")),
+    "RECIPIENTS": (204_800, lambda n: messages.Recipients(DOMAIN, "x" * n)),
+    "DEFECTS": (200, lambda n: messages.Defects([messages.Defect(1, "x" * n)])),
+    "token": (16, lambda n: messages.CanaryRequest(PAZ.key, bytes(n), DOMAIN)),
+    "CANARY_REPORT": (200, lambda n: messages.CanaryReport(PAZ.key, TOKEN, 7, "x" * n)),
+    "CANARY_VERDICT": (200, lambda n: messages.CanaryVerdict(PAZ.key, 9, "x" * n)),
+    "ALERT_ADDRESS": (318, lambda n: messages.AlertAddress("x" * n)),
+    "LIST_QUEUE id": (2**32 - 1, lambda n: messages.ListQueue(n, "")),
+    "LIST_QUEUE address": (255, lambda n: messages.ListQueue(1, "x" * n)),
+    "QUEUE_LIST queue id": (32, lambda n: _listing(id="x" * n)),
+    "QUEUE_LIST arrival": (2**32 - 1, lambda n: _listing(arrival=n)),
+    "QUEUE_LIST sender": (255, lambda n: _listing(sender="x" * n)),
+    "QUEUE_LIST recipient": (255, lambda n: _listing(recipient="x" * n)),
+    "QUEUE_LIST deferral": (255, lambda n: _listing(deferral=n)),
+    "QUEUE_LIST reason": (199, lambda n: _listing(reason="x" * n)),
+    "ERROR": (200, lambda n: messages.Error("x" * n)),
+}
+
+
+def is_accepted(ana, data):
+    """Returns whether a session survives a message. If not, it must have ended in a protocol error."""
+    luz = ana.open(LUZ)
+    luz.send_bytes(data)
+    if luz.survives():
+        return True
+    assert_protocol_error(luz, data[:60])
+    return False
+
+
+def is_well_formed(data):
+    try:
+        messages.decode(data)
+    except wire.Malformed:
+        return False
+    return True
+
+
+def test_each_bound_of_a_message_lies_where_the_text_says(ana):
+    """SPEC 3.1, 5.11, 6.1, 6.3."""
+    wrong = {}
+    for name, (bound, make) in BOUNDS.items():
+        at, beyond = messages.encode(make(bound)), messages.encode(make(bound + 1))
+        assert is_well_formed(at) and not is_well_formed(beyond), name
+        if (verdicts := (is_accepted(ana, at), is_accepted(ana, beyond))) != (True, False):
+            wrong[name] = verdicts
+    assert not wrong
+
+
+def test_both_implementations_agree_on_what_a_domain_is(ana):
+    """SPEC 3.1."""
+    valid = ["a.b", "1.example", "xn--nxa.example", "a--b.example", "abc--d.example", "a.1b", "a.0xg"]
+    invalid = ["example", "a.example.", ".a.example", "a..example", "A.example", "a_b.example", "ñ.example"]
+    invalid += [
+        "-a.example",
+        "a-.example",
+        "ab--c.example",
+        "a.1",
+        "a.0x1f",
+        "a.0x",
+        "a b.example",
+        "a\0.b",
+        "",
+    ]
+    packed = {domain: messages.encode(messages.Recipients(domain, "")) for domain in valid + invalid}
+    assert [domain for domain, data in packed.items() if is_well_formed(data)] == valid
+    assert [domain for domain, data in packed.items() if is_accepted(ana, data)] == valid
+
+
+def test_a_value_of_another_type_is_malformed_in_every_message(ana):
+    """SPEC 4.2, 5.11: nil in place of each value of each valid vector, and the last value left out."""
+    accepted = []
+    for name, (verdict, data) in vectors("messages").items():
+        if verdict == "valid" and "later" not in name:
+            message = messages.decode(data)
+            values = [wire.pack(messages.NUMBERS[type(message)]), *packed_values(message)]
+            variants = [[*values[:n], b"\xc0", *values[n + 1 :]] for n in range(len(values))] + [values[:-1]]
+            accepted += [(name, n) for n, variant in enumerate(variants) if is_accepted(ana, array(*variant))]
+    assert not accepted
+
+
+def test_a_length_that_promises_gigabytes_is_only_malformed(ana):
+    """SPEC 5.11."""
+    for head in (b"\xdd", b"\xdf", b"\xc6", b"\xdb", b"\xc9"):
+        assert not is_accepted(ana, array(b"\5", head + b"\xff" * 4))
+
+
+# --- documents ---
+
+
+def forged(signed):
+    return signed._replace(data=signed.data[:-1] + bytes([signed.data[-1] ^ 1]))
+
+
+def test_a_bad_signature_is_a_protocol_error(ana):
+    """SPEC 4.1, 4.3, 5.11."""
+    card, beacon = forged(LUZ.card()), forged(LUZ.beacon())
+    for message in (messages.Card(LUZ.key, card.data), messages.Beacon(beacon.data, 0)):
+        assert not is_accepted(ana, messages.encode(message))
+    assert ana.open(LUZ).ask(LUZ) == b""
+
+
+def test_the_signature_is_checked_before_seq(ana):
+    """SPEC 4.3, 5.11."""
+    luz, old = ana.open(LUZ), LUZ.card()
+    luz.send_card(LUZ.card())
+    luz.send_card(forged(old))
+    assert_protocol_error(luz)
+
+
+def test_a_document_is_not_valid_as_one_of_the_other_kind(ana):
+    """SPEC 4.1."""
+    assert not is_accepted(ana, messages.encode(messages.Card(LUZ.key, LUZ.beacon().data)))
+    assert not is_accepted(ana, messages.encode(messages.Beacon(LUZ.card().data, 0)))
+
+
+INVALID_CARDS = {
+    "malformed": lambda: LUZ.card(name="l.z"),
+    "seq-beyond-the-limit": lambda: LUZ.card(seq=2**62 + documents.now_ms() + 3_600_000),
+    "highest-seq": lambda: LUZ.card(seq=2**63 - 1),
+    "other-community": lambda: LUZ.card(pools=frozenset(["mx.other.example"])),
+}
+
+
+@pytest.mark.parametrize("name", INVALID_CARDS)
+def test_a_signed_but_invalid_card_is_dropped_told_and_logged(ana, name):
+    """SPEC 4.4, 4.12, 5.11: the session goes on, and the card freezes nothing."""
+    luz, valid = ana.open(LUZ), LUZ.card()
+    luz.send_card(INVALID_CARDS[name]())
+    assert len(luz.errors()) == 1
+    ana.wait_for_log("warning", "luz")
+    assert luz.ask(LUZ) == b""
+    luz.send_card(valid)
+    assert luz.ask(LUZ) == valid.data
+
+
+def test_a_signed_but_invalid_beacon_is_dropped_and_told(ana):
+    """SPEC 4.4, 5.11."""
+    for values in ({"queued": 256}, {"seq": 2**63 - 1}, {"heard": {b"abc"}}):
+        luz = ana.open(LUZ)
+        luz.send_beacon(LUZ.beacon(**values))
+        assert len(luz.errors()) == 1, values
+    assert all(LUZ.key not in beacon.data for beacon in ana.open(PAZ).take(messages.Beacon))
+
+
+def test_what_would_not_be_stored_is_dropped_in_silence(ana):
+    """SPEC 5.11, 7.6: the document of an unknown or blocked author even if it is forged."""
+    luz, old, current = ana.open(LUZ), LUZ.card(), LUZ.card(ANA, MAL)
+    luz.send_card(current)
+    for card in (old, current, EVA.card(), MAL.card(LUZ)):
+        luz.send_card(card)
+        assert luz.errors() == [], card.body.name
+    for card in (EVA.card(), MAL.card(LUZ)):
+        luz.send_card(forged(card))
+        assert luz.errors() == [], card.body.name
+    for unreadable in (b"x", bytes(200)):
+        luz.send(messages.Card(LUZ.key, unreadable))
+        luz.send(messages.Beacon(unreadable, 0))
+    assert luz.errors() == []
+    assert [luz.ask(member) for member in (LUZ, EVA, MAL)] == [current.data, b"", b""]
+
+
+@pytest.mark.parametrize(
+    "file, kind, author", [("cards", Card, LUZ), ("beacons", Beacon, ANA)], ids=["cards", "beacons"]
+)
+def test_no_invalid_document_of_the_vectors_passes_unnoticed(ana, file, kind, author):
+    """SPEC 4.2, 5.11. The beacons have ana's own key, and are older than her own, so luz signs them anew."""
+    for name, (verdict, data) in vectors(file).items():
+        if verdict == "valid" or documents.author_of(data) != author.key:
+            continue
+        luz = ana.open(LUZ)
+        if kind is Card:
+            luz.send(messages.Card(LUZ.key, data))
+        else:
+            body, is_signed = data[:-64].replace(ANA.key, LUZ.key), author.identity.sign(
+                kind.CONTEXT, data[:-64]
+            )
+            signature = LUZ.identity.sign(kind.CONTEXT, body) if data.endswith(is_signed) else data[-64:]
+            luz.send(messages.Beacon(body + signature, 0))
+        luz.expect(messages.Error)
+    assert ana.open(LUZ).ask(LUZ) == b""
+
+
+def test_an_error_is_logged_without_its_control_characters_and_not_answered(ana):
+    """SPEC 5.11, 12.5."""
+    luz = ana.open(LUZ)
+    luz.send(messages.Error("a complaint\x1b[2J\nof two lines"))
+    assert luz.errors() == []
+    line = ana.wait_for_log("luz", "a complaint")
+    assert "\x1b" not in line and "of two lines" in line
+
+
+def test_reports_of_a_friend_that_is_no_selected_relay_are_ignored(ana):
+    """SPEC 5.11, 6.1."""
+    luz = ana.open(LUZ)
+    luz.send_card(LUZ.card())
+    luz.send(_queue(messages=5, reason="a false report"))
+    luz.send(messages.Defects([messages.Defect(1, "a false report")]))
+    luz.send(messages.CanaryVerdict(PAZ.key, 6, "a false report"))
+    assert luz.errors() == []
+    assert "a false report" not in str([ana.query("status"), ana.query("queue")])

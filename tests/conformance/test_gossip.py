@@ -1,0 +1,276 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""meshd on the wire: which documents it stores, which it prefers, and how it passes them on."""
+
+import time
+
+import pytest
+
+from tests.conformance.pymesh import documents, messages, names, wire
+from tests.conformance.pymesh.documents import NO_VERSION, Beacon, Card
+from tests.conformance.pymesh.messages import CardVersion
+from tests.conformance.rig import ANA, EVA, LUZ, MAL, PAZ, POOLS, PORT, ROSA, TEO, packed_values, vectors
+
+pytestmark = pytest.mark.sandbox(seconds=30)
+
+
+def offer(*cards):
+    return messages.Have([CardVersion(card.body.key, *card.version) for card in cards])
+
+
+def twins(make):
+    """Returns two documents with one `seq`, the one with the lower hash first. `make` is card or beacon."""
+    seq, flag = documents.now_ms() + 1000, "dynamic" if make.__name__ == "card" else "full"
+    return sorted((make(seq=seq, **{flag: value}) for value in (False, True)), key=lambda each: each.version)
+
+
+def test_a_session_begins_with_its_own_card_and_beacon(ana):
+    """SPEC 4.1, 4.2, 6.3, 7.1, 7.8."""
+    luz = ana.open(LUZ)
+    (entry,) = luz.expect(messages.Have).cards
+    beacon, _ = luz.expect_beacon(ANA)
+    card = documents.verify(Card, luz.ask(ANA))
+    assert entry.key == ANA.key and entry.version <= card.version
+    assert (
+        documents.sign(ANA.identity, card.body) == card
+        and documents.sign(ANA.identity, beacon.body) == beacon
+    )
+    assert (card.body.name, card.body.vpn_address, card.body.port) == ("ana", ANA.address, PORT)
+    assert (card.body.friends, card.body.pools) == ({LUZ.key, PAZ.key, ROSA.key}, POOLS)
+    assert card.body.software == luz.hello.software
+
+
+def test_each_entry_of_a_want_gets_one_card_and_the_beacon_follows(ana):
+    """SPEC 6.3."""
+    luz, card, beacon = ana.open(LUZ), LUZ.card(), LUZ.beacon()
+    luz.send_beacon(beacon)  # also accepted before its card
+    luz.send_card(card)
+    assert luz.errors() == []
+    paz = ana.open(PAZ)
+    paz.take(messages.Beacon)
+    versions = (NO_VERSION, card.version, (card.version.seq + 1, bytes(8)), (card.version.seq, bytes(8)))
+    paz.send(messages.Want([CardVersion(LUZ.key, *version) for version in versions]))
+    assert [answer.data for answer in paz.take(messages.Card) if answer.key == LUZ.key] == [
+        card.data,
+        b"",
+        b"",
+        card.data,
+    ]
+    assert beacon.data in [message.data for message in paz.take(messages.Beacon)]
+
+
+def test_it_asks_only_for_what_is_newer_and_of_a_member(ana):
+    """SPEC 6.3, 7.6."""
+    luz, old, current, of_paz = ana.open(LUZ), LUZ.card(), LUZ.card(), PAZ.card()
+    luz.send_card(current)
+    luz.send(offer(old, current, EVA.card(), MAL.card(), of_paz))
+    assert luz.expect(messages.Want).cards == ((PAZ.key, *NO_VERSION),)
+    luz.send_card(of_paz)
+    luz.send(offer(LUZ.card()))
+    assert luz.expect(messages.Want).cards == ((LUZ.key, *current.version),)
+
+
+def test_it_asks_for_32_cards_at_most_and_then_waits_for_all_answers(ana):
+    """SPEC 6.3."""
+    luz, keys = ana.open(LUZ), {names.Identity(bytes([number]) * 32).key for number in range(40)}
+    luz.send_card(LUZ.card(friends=frozenset({ANA.key, *keys})))
+    luz.send(messages.Have([CardVersion(key, 1, bytes(8)) for key in keys]))
+    first, *others = luz.expect(messages.Want).cards
+    for entry in others:
+        luz.send(messages.Card(entry.key, b""))
+    time.sleep(1)
+    assert luz.take(messages.Want) == []
+    luz.send(messages.Card(first.key, b""))
+    assert {entry.key for entry in (first, *others, *luz.expect(messages.Want).cards)} == keys
+
+
+def test_it_remembers_an_offer_until_its_author_is_introduced(ana):
+    """SPEC 6.3."""
+    luz, card = ana.open(LUZ), LUZ.card(ANA, EVA)
+    luz.send(offer(EVA.card(LUZ), card))
+    assert [entry.key for entry in luz.expect(messages.Want).cards] == [LUZ.key]
+    luz.send_card(card)
+    assert [entry.key for entry in luz.expect(messages.Want).cards] == [EVA.key]
+
+
+def test_a_small_card_is_pushed_and_a_large_one_is_offered(ana):
+    """SPEC 5.4, 6.3."""
+    luz, paz = ana.open(LUZ), ana.open(PAZ)
+    small, large = LUZ.card(), LUZ.card(domains={f"domain{number}.example" for number in range(10_000)})
+    luz.send_card(small)
+    paz.expect(messages.Card, lambda message: message.data == small.data)
+    luz.send_card(large)
+    paz.expect(messages.Have, lambda have: (LUZ.key, *large.version) in have.cards)
+    assert all(message.key != LUZ.key for message in paz.take(messages.Card) + luz.take(messages.Card))
+    assert paz.ask(LUZ) == large.data
+
+
+@pytest.mark.parametrize("kind", [Card, Beacon])
+def test_a_document_can_have_its_greatest_size_and_no_more(ana, kind):
+    """SPEC 7.5, 15."""
+
+    def padded(size):
+        values = packed_values((LUZ.card() if kind is Card else LUZ.beacon()).body)
+        excess = len(LUZ.sign_packed(kind, [*values, wire.pack(bytes(size))])) - size
+        data = LUZ.sign_packed(kind, [*values, wire.pack(bytes(size - excess))])
+        assert len(data) == size
+        return messages.Card(LUZ.key, data) if kind is Card else messages.Beacon(data, 0)
+
+    luz, largest = ana.open(LUZ), padded(kind.BYTES_MAX)
+    luz.send(largest)
+    assert luz.errors() == []
+    luz.send(padded(kind.BYTES_MAX + 1))
+    luz.expect(messages.Error)
+    paz = ana.open(PAZ)
+    assert (paz.ask(LUZ) if kind is Card else paz.expect_beacon(LUZ)[0].data) == largest.data
+
+
+def test_the_valid_cards_of_the_vectors_are_stored(ana):
+    """SPEC 4.2, 4.5: from the oldest to the newest."""
+    cards = (
+        documents.verify(Card, data) for verdict, data in vectors("cards").values() if verdict == "valid"
+    )
+    luz = ana.open(LUZ)
+    for card in sorted(cards, key=lambda card: card.version):
+        if documents.is_seq_plausible(card.body.seq) and documents.share_community(card.body.pools, POOLS):
+            luz.send_card(card)
+            luz.expect_card(LUZ, lambda held, card=card: held == card)
+    assert luz.errors() == []
+
+
+# --- seq ---
+
+
+def test_the_higher_seq_stays_whatever_the_clock_says(ana):
+    """SPEC 4.4, 4.5."""
+    luz = ana.open(LUZ)
+    for seq in (1, 2**62, 2**62 + documents.now_ms() - 1000):
+        luz.send_card(card := LUZ.card(seq=seq))
+        luz.send_card(LUZ.card(seq=seq - 1))
+        assert luz.ask(LUZ) == card.data
+
+
+def test_cards_with_one_seq_converge_on_the_higher_hash(ana):
+    """SPEC 4.5, 6.3."""
+    luz, paz, (lower, higher) = ana.open(LUZ), ana.open(PAZ), twins(LUZ.card)
+    luz.send_card(lower)
+    assert luz.errors() == []
+    paz.send(offer(higher))
+    assert paz.expect(messages.Want).cards == ((LUZ.key, *lower.version),)
+    paz.send_card(higher)
+    luz.expect(messages.Have, lambda have: (LUZ.key, *higher.version) in have.cards)
+    luz.send_card(lower)
+    assert luz.ask(LUZ, lower.version) == higher.data
+
+
+def test_beacons_with_one_seq_converge_on_the_higher_hash(ana):
+    """SPEC 4.5."""
+    luz, (lower, higher) = ana.open(LUZ), twins(LUZ.beacon)
+    for beacon in (lower, higher, lower):
+        luz.send_beacon(beacon)
+    assert luz.errors() == []
+    assert ana.open(PAZ).expect_beacon(LUZ)[0] == higher
+
+
+@pytest.mark.parametrize("ahead_ms", [86_400_000, 2**62 - 1000], ids=["a-day-ahead", "at-the-limit"])
+def test_a_newer_document_with_its_own_key_is_outbid(ana, ahead_ms):
+    """SPEC 4.4, 4.8: and the new `seq` is one that others accept."""
+    luz, seq = ana.open(LUZ), documents.now_ms() + ahead_ms
+    luz.send_card(ANA.card(LUZ, seq=seq, name="clone"))
+    card = luz.expect_card(ANA, lambda card: card.body.seq > seq)
+    assert card.body.name == "ana" and documents.is_seq_plausible(card.body.seq)
+    luz.send_beacon(ANA.beacon(seq=seq + 500, draining=True))
+    beacon, _ = luz.expect_beacon(ANA, lambda beacon: beacon.body.seq > seq + 500)
+    assert not beacon.body.draining and documents.is_seq_plausible(beacon.body.seq)
+
+
+def test_an_offer_of_its_own_newer_card_is_taken_up(ana):
+    """SPEC 4.8, 12.2: so a member that has lost its state learns its last `seq`."""
+    luz, lost = ana.open(LUZ), ANA.card(LUZ, seq=documents.now_ms() + 86_400_000)
+    luz.supply(lost)
+    luz.expect_card(ANA, lambda card: card.version > lost.version)
+
+
+def test_of_a_flood_the_newest_is_accepted_in_the_end(ana):
+    """SPEC 7.7."""
+    luz, paz = ana.open(LUZ), ana.open(PAZ)
+    for _ in range(50):
+        luz.send_card(card := LUZ.card())
+        luz.send_beacon(beacon := LUZ.beacon())
+    paz.expect_beacon(LUZ, lambda held: held == beacon)
+    paz.expect_card(LUZ, lambda held: held == card)
+
+
+# --- members ---
+
+
+def test_a_member_is_admitted_only_if_both_cards_agree(ana):
+    """SPEC 7.2, 7.6: eva is a candidate at first, and introduces nobody."""
+    luz, one_sided, of_teo = ana.open(LUZ), EVA.card(TEO), TEO.card(EVA)
+    luz.send_card(LUZ.card(ANA, EVA))
+    luz.supply(one_sided)
+    time.sleep(1)  # for meshd to take in what the card says
+    luz.send_card(of_teo)
+    assert (luz.ask(EVA), luz.ask(TEO)) == (one_sided.data, b"")
+    assert not {"eva", "teo"} & ana.members().keys()
+    luz.supply(EVA.card(LUZ, TEO))
+    luz.supply(of_teo)
+    assert [ana.wait_for_member(name)["distance"] for name in ("luz", "eva", "teo")] == [1, 2, 3]
+
+
+def test_a_blocked_key_is_not_admitted_and_introduces_nobody(ana):
+    """SPEC 7.3: teo, whom the same card introduces, is."""
+    luz = ana.open(LUZ)
+    luz.send_card(LUZ.card(ANA, MAL, TEO))
+    luz.supply(TEO.card(LUZ))
+    luz.send_card(MAL.card(LUZ, EVA))
+    ana.wait_for_member("teo")
+    luz.send_card(EVA.card(MAL))
+    assert (luz.ask(MAL), luz.ask(EVA)) == (b"", b"")
+    assert not {"mal", "eva"} & ana.members().keys()
+
+
+def test_a_card_of_another_community_does_not_enter_through_a_friend(ana):
+    """SPEC 4.12: one without a pool does."""
+    luz = ana.open(LUZ)
+    luz.send_card(LUZ.card(ANA, EVA, TEO))
+    luz.supply(EVA.card(LUZ, pools=frozenset(["mx.other.example"])))
+    luz.supply(TEO.card(LUZ, pools=frozenset()))
+    assert len(luz.errors()) == 1
+    ana.wait_for_member("teo")
+    assert luz.ask(EVA) == b"" and "eva" not in ana.members()
+
+
+# --- ages ---
+
+
+def test_a_beacon_is_forwarded_to_the_others_and_grows_older(ana):
+    """SPEC 6.3, 7.8."""
+    luz, paz, beacon = ana.open(LUZ), ana.open(PAZ), LUZ.beacon()
+    began = time.monotonic()
+    luz.send_beacon(beacon, age_ms=100_000)
+    forwarded, age_ms = paz.expect_beacon(LUZ)
+    assert forwarded == beacon and age_ms >= 100_000
+    assert beacon.data not in [message.data for message in luz.take(messages.Beacon)]
+    time.sleep(1.5)
+    _, age_ms = ana.open(ROSA).expect_beacon(LUZ)
+    assert 101_000 <= age_ms <= 101_000 + 1000 * (time.monotonic() - began)
+
+
+def test_the_greatest_age_does_not_wrap_around(ana):
+    """SPEC 7.8."""
+    luz = ana.open(LUZ)
+    luz.send_beacon(LUZ.beacon(), age_ms=2**32 - 1)
+    assert luz.errors() == []
+    time.sleep(0.1)
+    assert ana.open(PAZ).expect_beacon(LUZ)[1] == 2**32 - 1
+
+
+def test_the_lowest_age_counts_but_none_below_the_first_arrival(ana):
+    """SPEC 7.8."""
+    luz, paz, beacon = ana.open(LUZ), ana.open(PAZ), LUZ.beacon()
+    luz.send_beacon(beacon, age_ms=1_000_000)
+    assert paz.expect_beacon(LUZ)[1] >= 1_000_000
+    luz.send_beacon(beacon, age_ms=2_000_000)
+    time.sleep(1.5)
+    luz.send_beacon(beacon, age_ms=0)
+    assert 1000 <= paz.expect_beacon(LUZ)[1] < 300_000

@@ -1,0 +1,336 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A real home on the wire: meshd and its ingress, between scripted relays and a scripted mail server.
+
+Here ana is the home. Nothing is arranged behind the protocol's back: she selects luz and paz because of
+their cards, and they find her port and her pin in hers. rosa is a friend who does not relay.
+"""
+
+import os
+import socket
+import ssl
+import subprocess
+import threading
+import time
+
+import pytest
+
+from tests.conformance.pymesh import canary, messages, names, smtp, tls
+from tests.conformance.pymesh.ingress import NO_SUCH_RECIPIENT, PROBE_HELO, REFUSED
+from tests.conformance.pymesh.next_hop import NextHop
+from tests.conformance.rig import ANA, EVA, LUZ, PAZ, POOL, ROSA, Meshd
+from tests.ingress.rig import Server
+from tests.support import sandbox
+from tests.support.build import SOURCE
+
+pytestmark = pytest.mark.sandbox(seconds=25)
+
+DOMAIN, SENDER, CLIENT = "ana.example", "nico@outside.example", "203.0.113.7"
+MARTA, CONTENT = f"marta@{DOMAIN}", b"Subject: x\r\n\r\nx\r\n"
+PUBLIC = {LUZ: "203.0.113.21", PAZ: "203.0.113.22"}
+SECRET = "words of the server"
+
+
+class Home:
+    def __init__(self, build):
+        sandbox.overlay("/etc", "/var/lib")
+        sandbox.tmpfs("/run")
+        os.makedirs("/var/lib/meshd-ingress/test")
+        self.meshd = Meshd(build, prefix="")
+        self.meshd.write("domains", f"{DOMAIN}\n")
+        tls.Key("/etc/meshd/test/tls.pem")
+        path = f"{os.path.dirname(build.ingress)}:{os.environ['PATH']}"
+        sandbox.run("sh", SOURCE / "cli/scripts/ingress-rules.sh", "test", env={"PATH": path})
+        with open(f"{sandbox.SCRATCH}/ingress.log", "wb") as log:
+            subprocess.Popen([build.ingress, "--net", "test"], stderr=log)
+            sandbox.show_logs_on_failure(log.name, lines=10)
+        self.meshd.start()
+        self.keys = {
+            member: tls.Key(f"{sandbox.SCRATCH}/{member.name}.pem") for member in (LUZ, PAZ, ROSA, EVA)
+        }
+        for member in (ROSA, PAZ, LUZ):
+            peer = self.announce(member)
+        self.card = peer.expect_card(
+            ANA, lambda card: len(card.body.selected) == 2 and card.body.home_pins
+        ).body
+        for member in PUBLIC:
+            sandbox.wait_until(f"{member.name} is admitted", lambda m=member: self.admits(m), interval=0.1)
+
+    def announce(self, member, **values):
+        """Sends a member's card and beacon in a new session. Returns its Peer."""
+        peer, pins = self.meshd.open(member), (self.keys[member].pin,)
+        values = {"relays": member in PUBLIC, "public4": PUBLIC.get(member, ""), "home_pins": pins, **values}
+        peer.send_card(member.card(**values))
+        peer.send_beacon(member.beacon(mail_up=True, heard={ANA.key[:4]}))
+        return peer
+
+    def next_hop(self, member=LUZ):
+        return NextHop(
+            ANA.address, self.card.home_port, self.card.home_pins, member.address, self.keys[member]
+        )
+
+    def session(self, helo="mail.luz.example", member=LUZ):
+        return self.next_hop(member).session(helo)
+
+    def admits(self, member):
+        try:
+            return self.next_hop(member).probe(MARTA).is_positive
+        except OSError:
+            return False
+
+
+@pytest.fixture(scope="module")
+def scripted_server(vpn):
+    return Server()
+
+
+@pytest.fixture
+def server(scripted_server):
+    scripted_server.replies.clear()
+    scripted_server.dialogues.clear()
+    return scripted_server
+
+
+@pytest.fixture(scope="module")
+def home(scripted_server, build):
+    return Home(build)
+
+
+def codes(reply):
+    """Returns the reply code and the enhanced status code, of a reply whose text is allowed (SPEC 9.2)."""
+    assert SECRET not in str(reply.lines)
+    assert reply.code < 500 or str(reply) in (NO_SUCH_RECIPIENT, REFUSED)
+    return str(reply)[:9]
+
+
+def deliver(client, recipient=MARTA, source="REMOTE", address=CLIENT, content=CONTENT):
+    assert client.command(f"XFORWARD ADDR={address} HELO=mx.outside.example SOURCE={source}").is_positive
+    return client.submit(SENDER, recipient, content)
+
+
+# --- TLS ---
+
+
+def test_the_card_selects_the_friends_who_offer_to_relay(home):
+    """SPEC 9.8."""
+    assert home.card.selected == {names.key16(member.key) for member in PUBLIC}
+    assert home.card.domains == {DOMAIN}
+
+
+def test_others_are_dropped_without_a_greeting(home):
+    """SPEC 9.1: a friend who is not selected, an unknown key at a relay's address, and no certificate."""
+    for key, address in ((home.keys[ROSA], ROSA.address), (home.keys[EVA], LUZ.address), (None, LUZ.address)):
+        with smtp.Client(ANA.address, home.card.home_port, address) as client, pytest.raises(OSError):
+            client.start_tls(key)
+            client.reply()
+
+
+def test_only_the_key_counts(home):
+    """SPEC 9.1: not the source address, and not SNI."""
+    with smtp.Client(ANA.address, home.card.home_port, EVA.address) as client:
+        assert client.start_tls(home.keys[LUZ], "anything.example") == home.card.home_pins[0]
+        assert client.reply().code == 220
+
+
+def test_tls_1_2_is_enough(home):
+    """SPEC 9.1."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode, context.maximum_version = (
+        False,
+        ssl.CERT_NONE,
+        ssl.TLSVersion.TLSv1_2,
+    )
+    context.load_cert_chain(home.keys[LUZ].path)
+    with context.wrap_socket(socket.create_connection((ANA.address, home.card.home_port), 60)) as secured:
+        assert secured.recv(3) == b"220"
+
+
+# --- SMTP ---
+
+
+def test_it_offers_these_extensions_and_no_other(home):
+    """SPEC 9.2, 15."""
+    with home.session() as client:
+        offered = client.command("EHLO mail.luz.example").lines[1:]
+    assert sorted(offered) == sorted((*smtp.Server.EXTENSIONS, "XFORWARD ADDR HELO SOURCE"))
+
+
+@pytest.mark.parametrize(
+    "commands, expected",
+    [
+        (["HELO mail.luz.example"], "451 4.5.1"),
+        (["STARTTLS"], "451 4.5.1"),
+        (["VRFY marta"], "451 4.5.1"),
+        (["MAIL nonsense"], "451 4.5.1"),
+        ([f"RCPT TO:<{MARTA}>"], "451 4.5.1"),
+        (["MAIL FROM:<>", "MAIL FROM:<>"], "451 4.5.1"),
+        (["MAIL FROM:<>", "DATA"], "451 4.5.1"),
+        (["MAIL FROM:<>", f"RCPT TO:<{MARTA}>", "RSET", "NOOP", "DATA"], "451 4.5.1"),
+        (["MAIL FROM:<>", "RCPT TO:<marta@luz.example>"], "451 4.1.2"),
+        (["MAIL FROM:<>", f"RCPT TO:<marta@sub.{DOMAIN}>"], "451 4.1.2"),
+        (["MAIL FROM:<>", f"RCPT TO:<{MARTA}>", f"RCPT TO:<pepe@{DOMAIN}>"], "452 4.5.3"),
+    ],
+)
+def test_a_relays_mistake_is_never_final(home, commands, expected):
+    """SPEC 9.2."""
+    with home.session() as client:
+        assert client.command(*commands[:-1] or ["NOOP"]).is_positive
+        assert codes(client.command(commands[-1])) == expected
+
+
+def test_the_twentieth_mistake_ends_the_session(home):
+    """SPEC 9.2."""
+    with home.session() as client:
+        assert [codes(client.command("WHAT")) for _ in range(20)] == ["451 4.5.1"] * 19 + ["421 4.7.0"]
+        with pytest.raises(OSError):
+            client.reply()
+
+
+def test_pipelined_transactions_get_their_replies_in_order(home, server):
+    """SPEC 9.2."""
+    envelope = f"MAIL FROM:<{SENDER}>\r\nRCPT TO:<{MARTA}>\r\nDATA\r\n".encode()
+    with home.session() as client:
+        client.send(envelope)
+        assert [client.reply().code for _ in range(3)] == [250, 250, 354]
+        client.send(CONTENT + b".\r\n" + envelope)
+        assert [client.reply().code for _ in range(4)] == [250, 250, 250, 354]
+        client.send(CONTENT + b".\r\n")
+        assert client.reply().code == 250
+    assert len(server.deliveries) == 2
+
+
+def test_a_probe_gets_the_servers_verdict_on_each_recipient_and_carries_no_message(home, server):
+    """SPEC 9.2, 9.6."""
+    server.replies.update(
+        {"RCPT TO:<nobody@": f"553 5.7.1 {SECRET}", "RCPT TO:<busy@": f"450 4.2.1 {SECRET}"}
+    )
+    with home.session(PROBE_HELO) as client:
+        client.command("MAIL FROM:<>")
+        replies = [
+            codes(client.command(f"RCPT TO:<{user}@{DOMAIN}>")) for user in ("nobody", "busy", "marta")
+        ]
+        assert replies[:2] == ["550 5.1.1", "451 4.3.0"] and replies[2].startswith("250")
+        assert client.command("DATA").code // 100 == 4
+    assert not server.deliveries
+
+
+@pytest.mark.parametrize(
+    "step, reply, outsider, own_user",
+    [
+        (".", "250 2.0.0", "250", "250"),
+        (".", "452 4.2.2", "451 4.3.0", "451 4.3.0"),
+        (".", "550 5.7.1", "250", "554 5.7.1"),
+        (f"RCPT TO:<{MARTA}", "550 5.1.1", "250", "550 5.1.1"),
+        ("RCPT TO:", "550 5.1.1", "451 4.3.0", "451 4.3.0"),
+    ],
+    ids=["accepted", "deferred", "refused", "unknown-user", "postmaster-refused-too"],
+)
+def test_the_verdict_follows_the_final_dot(home, server, step, reply, outsider, own_user):
+    """SPEC 9.2, 9.3, 9.6. A local client at the relay may be a filter, which passes on outsiders' mail."""
+    server.replies[step] = f"{reply} {SECRET}"
+    with home.session() as client:
+        assert client.command(f"MAIL FROM:<{SENDER}>", f"RCPT TO:<{MARTA}>", "RSET").is_positive
+        assert codes(deliver(client)).startswith(outsider)
+        assert codes(deliver(client, source="LOCAL")).startswith(own_user)
+        assert codes(deliver(client, source="LOCAL", address="127.0.0.1")).startswith(outsider)
+    server.replies.clear()
+    sandbox.wait_until("the ingress takes mail again", lambda: home.admits(LUZ))
+
+
+def test_it_does_not_answer_before_the_server_has(home, server):
+    """SPEC 9.6."""
+    answered = threading.Event()
+
+    def slowly():
+        time.sleep(0.5)
+        answered.set()
+        return "250 Queued"
+
+    server.replies["."] = slowly
+    with home.session() as client:
+        assert deliver(client).code == 250 and answered.is_set()
+
+
+def test_the_original_client_holds_for_one_transaction(home, server):
+    """SPEC 9.3, 9.4: after it, the public address in the relay's card stands in."""
+    with home.session() as client:
+        assert client.command(f"XFORWARD ADDR={CLIENT} LATER=1", "XFORWARD HELO=mx+2Dout.example").is_positive
+        assert [client.submit(SENDER, MARTA, CONTENT).code for _ in range(2)] == [250, 250]
+    with home.session("ADDR=203.0.113.8/HELO=mx.example/RELAY=mail.luz.example") as client:
+        assert client.submit(SENDER, MARTA, CONTENT).code == 250
+    assert [(each.client, each.commands[0]) for each in server.deliveries] == [
+        (CLIENT, "EHLO mx-out.example"),
+        (PUBLIC[LUZ], "EHLO mail.luz.example"),
+        ("203.0.113.8", "EHLO mx.example"),
+    ]
+
+
+def test_only_crlf_dot_crlf_ends_a_message(home, server):
+    """SPEC 9.4."""
+    with home.session() as client:
+        assert client.command(f"MAIL FROM:<{SENDER}>", f"RCPT TO:<{MARTA}>", "DATA").code == 354
+        client.send(b"Subject: x\r\n\r\na\n.\nb\rc\r\n..d\r\n.\r\n")
+        assert client.reply().code == 250
+    ((message,),) = [dialogue.messages for dialogue in server.deliveries]
+    assert message.endswith(b"\r\n\r\na\r\n..\r\nb c\r\n..d\r\n")
+
+
+# --- canaries ---
+
+
+def test_a_canary_is_accepted_unasked_and_passed_to_nobody(home, server):
+    """SPEC 9.10."""
+    server.replies["RCPT TO:<mesh-canary"] = "550 5.1.1 Unknown"
+    for domain in (DOMAIN, names.pool_name(ANA.key, POOL), names.pool_name(EVA.key, POOL)):
+        recipient = f"{canary.LOCAL_PART}@{domain}"
+        assert home.next_hop().probe(recipient).code == 250
+        with home.session() as client:
+            assert client.submit("", recipient, canary.content_of(bytes(16), domain)).code == 250
+    assert not any("mesh-canary" in command for each in server.dialogues for command in each.commands)
+
+
+def test_any_other_recipient_at_a_name_in_the_pool_is_unknown(home):
+    """SPEC 9.10."""
+    recipient = f"postmaster@{names.pool_name(ANA.key, POOL)}"
+    assert codes(home.next_hop().probe(recipient)) == "550 5.1.1"
+    with home.session() as client:
+        assert codes(client.command("MAIL FROM:<>", f"RCPT TO:<{recipient}>")) == "550 5.1.1"
+
+
+def test_a_canary_counts_only_under_the_certificate_of_its_relay(home):
+    """SPEC 11.5, 11.6, 11.9: rosa is asked to send one through luz, and paz gets hold of it."""
+    home.announce(PAZ).send(messages.Refuse(messages.Reason.STOPPING))
+    rosa = home.announce(ROSA)
+    luz = home.announce(LUZ, serves={names.key16(ANA.key)})
+    request = rosa.expect(messages.CanaryRequest)
+    assert request.relay == LUZ.key
+
+    def bring(member):
+        with home.session(member=member) as client:
+            content = canary.content_of(request.token, request.domain)
+            assert client.submit("", f"{canary.LOCAL_PART}@{request.domain}", content).code == 250
+
+    def has_arrived(verdict):
+        return verdict.outcome == messages.Outcome.ARRIVED
+
+    bring(PAZ)
+    time.sleep(3)
+    assert not any(map(has_arrived, luz.take(messages.CanaryVerdict)))
+    bring(LUZ)
+    luz.expect(messages.CanaryVerdict, has_arrived)
+    assert luz.take(messages.CanaryRequest) == []
+
+
+# --- the end of a relay ---
+
+
+def test_a_former_relay_stays_admitted_until_it_is_blocked(home):
+    """SPEC 9.1: then also in a session that is open."""
+    paz = home.announce(PAZ, relays=False)
+    paz.expect_card(ANA, lambda card: names.key16(PAZ.key) not in card.body.selected)
+    time.sleep(2)
+    with home.session(member=PAZ) as client:
+        assert deliver(client).code == 250
+        home.meshd.set_friends([LUZ, ROSA], blocked=[PAZ])
+        sandbox.wait_until("paz is refused", lambda: not home.admits(PAZ))
+        assert codes(client.submit(SENDER, MARTA, CONTENT)) == "421 4.4.1"
+    assert home.admits(LUZ)
