@@ -92,7 +92,7 @@ struct settings {
 	unsigned quarantine_days;       /* how long the ingress keeps a refused message */
 	unsigned quarantine_mib;        /* size limit of the quarantine */
 
-	char alert_to[MAIL_ADDRESS_MAX + 1];    /* recipient of alerts, also of our relays'; "": none */
+	char alert_to[MAIL_ADDRESS_MAX + 1];    /* gets our alerts and our relays' notices; "": none */
 	char alert_command[ALERT_COMMAND_SIZE]; /* a program and its arguments, with one blank between; or ""
 	                                         */
 
@@ -117,7 +117,10 @@ void settings_destroy(struct settings *settings);
 /* Frees only the lists, for an owner that has allocated them itself. */
 void settings_free_lists(struct settings *settings);
 
-/* The next five are binary searches, so they need the sorted lists of settings_copy(). */
+/*
+ * The lookups of friends, blocked keys and domains are binary searches. They need the sorted lists of
+ * settings_copy().
+ */
 
 /* Return the entry with this key, or NULL. */
 const struct friend *settings_friend(const struct settings *settings, const uint8_t key[KEY_SIZE]);

@@ -75,17 +75,13 @@ bool path_parse(struct bytes *text, char mailbox[MAILBOX_SIZE])
 
 bool envelope_set_domain(struct envelope *envelope)
 {
-	char *at = strrchr(envelope->recipient, '@');
+	struct domain_name domain = mail_address_domain(envelope->recipient);
+	size_t length = strlen(domain.text);
 
-	if (at == NULL)
+	if (domain_check(domain.text, length) != RESULT_OK)
 		return false;
-	for (char *c = at + 1; *c != '\0'; c++) {
-		if (*c >= 'A' && *c <= 'Z')
-			*c = (char)(*c - 'A' + 'a');
-	}
-	if (domain_check(at + 1, strlen(at + 1)) != RESULT_OK)
-		return false;
-	memcpy(envelope->domain, at + 1, strlen(at + 1) + 1);
+	memcpy(envelope->recipient + strlen(envelope->recipient) - length, domain.text, length);
+	memcpy(envelope->domain, domain.text, length + 1);
 	return true;
 }
 

@@ -8,7 +8,7 @@
  * lists those that fail (SPEC 10.4).
  *
  * A good home is probed every minute; any other with back-off from 1 to 30 s.
- * Each member has one probe in flight, and two after a hint, so a home that
+ * Each member has one probe in flight, or two after home_monitor_hint(), so a home that
  * never answers delays no other.
  *
  * Effects: JOB_HOME_PROBE. Log events: EVENT_HOME_UP, EVENT_HOME_DOWN.
@@ -31,7 +31,7 @@ struct home_state {
 	char reason[REASON_SIZE]; /* the home's reply or the error, unless HOME_GOOD */
 	int64_t since_ms;         /* when it became good, or stopped being good */
 	struct next_hop verified; /* the latest next hop that showed a pinned key */
-	bool is_failing;          /* not good for 15 s */
+	bool is_failing;          /* it has not been HOME_GOOD for 15 s */
 	bool is_down;             /* failing, and HOME_UNREACHABLE: it can't verify recipients (SPEC 8.9) */
 	bool has_failed_long;     /* its probes have failed for 30 s: our beacon lists it */
 	unsigned recoveries;      /* how often it was found good after a possible outage */
@@ -40,9 +40,9 @@ struct home_state {
 	bool is_job_stale;         /* that probe went to a previous next hop */
 	uint64_t abandoned_job_id; /* an older probe that is still in flight; 0: none */
 	int64_t probed_ms;         /* when the latest probe started */
-	int64_t first_probed_ms;   /* when the one started that set `since_ms` */
+	int64_t first_probed_ms;   /* the start of the probe that set `since_ms` */
 	int64_t next_probe_ms, backoff_ms;
-	bool may_have_failed;     /* since the last recovery */
+	bool may_have_failed;     /* an outage is possible since the last recovery */
 	int64_t next_recovery_ms; /* rate limit: each recovery costs a queue flush */
 };
 

@@ -248,8 +248,7 @@ static uint64_t start_lookups(struct context *ctx, const struct due_lookup *due,
 	job = context_start_job(ctx, &request);
 	for (unsigned i = 0; i < count; i++) {
 		due[i].status->job_id = job;
-		due[i].status->next_lookup_ms =
-		        NEVER_MS; /* the result sets it, unless a refresh comes first */
+		due[i].status->next_lookup_ms = NEVER_MS; /* until the result, or a refresh */
 	}
 	return job;
 }

@@ -59,7 +59,7 @@ struct mx_status {
 	enum mx_lookup_status last_lookup;
 	char *reason; /* why it failed; else "" */
 
-	uint8_t claimant[KEY16_SIZE]; /* in whose turn it is looked up */
+	uint8_t claimant[KEY16_SIZE]; /* the member whose round-robin turn the lookup uses */
 	uint64_t job_id;              /* the lookup in flight; 0: none */
 	int64_t next_lookup_ms, backoff_ms;
 	int64_t fast_until_ms; /* end of polling every 2 min */
@@ -80,7 +80,7 @@ struct mx_monitor {
 struct mx_target {
 	struct bytes domain;     /* passes domain_check() */
 	const uint8_t *claimant; /* KEY16_SIZE bytes: the member on whose behalf it is monitored */
-	size_t priority;         /* of several claimants of one domain, the one with the lowest counts */
+	size_t priority;         /* among the claimants of one domain, the lowest value wins */
 };
 
 /* Frees all statuses. Results of jobs still in flight will be ignored. */
@@ -89,7 +89,7 @@ void mx_monitor_fini(struct mx_monitor *monitor);
 /* Returns the cached status, or NULL if `domain` is not monitored. Valid until the next non-const call. */
 const struct mx_status *mx_monitor_get(const struct mx_monitor *monitor, const char *domain);
 
-/* The same for a series of domains in ascending order; see sorted_find_next(). */
+/* Works like mx_monitor_get(), for a series of domains in ascending order; see sorted_find_next(). */
 const struct mx_status *mx_monitor_get_next(
         const struct mx_monitor *monitor, const char *domain, unsigned *position);
 

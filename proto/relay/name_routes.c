@@ -161,7 +161,7 @@ static void add_entry(struct route_maps_request *request, const char *name, enum
 void name_routes_write(
         struct name_routes *names, const struct context *ctx, struct route_maps_request *request)
 {
-	/* These come first, so that a name which is needed again gets its route. */
+	/* Deletions come first, so that a name which is needed again keeps its route. */
 	for (unsigned i = 0; i < names->obsolete.count; i++)
 		add_entry(
 		        request, names->obsolete.names[i], ROUTE_DELETED, &(struct next_hop){.home.port = 0});

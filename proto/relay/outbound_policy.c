@@ -22,18 +22,8 @@ void outbound_policy_fini(struct outbound_policy *policy)
 /* Returns the route of the sender's domain if its lease runs, else NULL. */
 static const struct route *find_sender_route(const struct routes *routes, const char *sender)
 {
-	const char *at = strrchr(sender, '@');
-	struct domain_name domain;
-	const struct route *route;
+	const struct route *route = routes_find(routes, mail_address_domain(sender).text);
 
-	if (at == NULL || strlen(at + 1) > DOMAIN_LENGTH_MAX)
-		return NULL;
-	domain = domain_name_of(text_bytes(at + 1));
-	for (char *character = domain.text; *character != '\0'; character++) {
-		if (*character >= 'A' && *character <= 'Z')
-			*character = (char)(*character - 'A' + 'a');
-	}
-	route = routes_find(routes, domain.text);
 	return route != NULL && route_state_is_leased(route->state) ? route : NULL;
 }
 

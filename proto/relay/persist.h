@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Stores the relay's records across restarts, encoded by their msgpack schema.
+ * Stores the modules' records across restarts, encoded by their msgpack schema.
  *
  * The name of a record in the state DB is its kind, a blank, and a hash of its
  * identity; a domain can be longer than a name may be. The value repeats the
@@ -13,7 +13,10 @@
 #include "proto/context.h"
 #include "proto/wire/schema.h"
 
-/* The kinds, as prefixes of the names. core_restore() dispatches by them. */
+/*
+ * The kinds of a relay's records, as prefixes of the names. Other modules define theirs. core_restore()
+ * dispatches by them.
+ */
 #define PERSIST_ROUTE "route "
 #define PERSIST_NEXT_HOP "next-hop "
 #define PERSIST_RECIPIENTS "recipients "

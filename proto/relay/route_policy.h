@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Route policy: the rules by which a relay accepts mail, as pure functions.
- * routes.c applies them; relay_reporter.c and the control commands ask them
+ * routes.c applies them; relay_reporter.c and core_view.c ask them
  * why a domain is not accepted.
  *
  * A domain gets a route if route_policy_check_member() accepts the member that

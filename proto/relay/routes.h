@@ -24,7 +24,7 @@
  * passes between check only those whose card or MX has changed, and those to
  * routes that are not open and confirmed.
  *
- * This module also tells the three monitors what to watch.
+ * This module also tells the MX, home and queue monitors what to watch.
  *
  * Effects: EFFECT_PERSIST. Log events: EVENT_ROUTE_*.
  * No I/O, clock or global state. Aborts when out of memory.

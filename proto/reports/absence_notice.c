@@ -57,11 +57,6 @@ static uint64_t wall_s(const struct context *ctx)
 
 /* --- The address --- */
 
-static bool is_our_relay(const struct members *members, const struct member *friend)
-{
-	return member_selects(members->self, friend);
-}
-
 static void send_address(const void *data, struct context *ctx, struct feed *feed, struct peer *peer,
         const struct member *relay)
 {
@@ -210,7 +205,7 @@ void absence_notices_run(struct absence_notices *notices, struct context *ctx, c
         const struct routes *routes, const struct route_inputs *inputs)
 {
 	struct feed_source source = {
-	        .version = ctx->settings_generation, .is_subscriber = is_our_relay, .send = send_address};
+	        .version = ctx->settings_generation, .is_subscriber = feed_is_for_relay, .send = send_address};
 
 	feeds_run(&notices->feeds, ctx, peers, inputs->members, &source);
 	drop_former_friends(notices, ctx);

@@ -4,10 +4,10 @@
  * is both sides. As a member it gives its `alert_to` to its relays. As a relay it keeps the addresses of its
  * friends, and decides when to write to them.
  *
- * The relays do not talk about it. Each takes its rank among those that are alive, and waits a day longer
+ * The relays do not coordinate. Each takes its rank among those that are alive, and waits a day longer
  * than the one before it. So one notice comes at once, and the next relay covers for one that cannot send.
  *
- * A friend can name anybody's address. So it chooses no word of the text, and the limits are per friend: no
+ * A friend can name anybody's address. So the text is fixed, and the limits are per friend: no
  * new address, outage or restart resets them.
  *
  * Effects: JOB_ABSENCE_NOTICE (one in flight); EFFECT_SEND; EFFECT_PERSIST.

@@ -163,18 +163,13 @@ static void send_report(const void *data, struct context *ctx, struct feed *feed
 			entries[message.count++] =
 			        (struct defect_entry){defect, text_bytes(audited->text[defect])};
 	}
-	/* The MTA's reason names a server to which somebody else has written. */
+	/* Without the MTA's reason, which would show friends where other people's mail goes. */
 	if (source->monitor->is_outbound_stuck)
 		entries[message.count++] = (struct defect_entry){DEFECT_OUTBOUND_STUCK, text_bytes("")};
 	if (stuck != NULL)
 		entries[message.count++] =
 		        (struct defect_entry){DEFECT_QUEUE_STUCK, text_bytes(stuck->reason)};
 	feed_send_if_changed(feed, 0, ctx, peer, &message);
-}
-
-static bool selects_us(const struct members *members, const struct member *friend)
-{
-	return member_selects(friend, members->self);
 }
 
 /* --- The module --- */
@@ -188,7 +183,7 @@ void defect_monitor_run(
         struct defect_monitor *monitor, struct context *ctx, const struct defect_inputs *inputs)
 {
 	struct feed_source source = {
-	        .is_subscriber = selects_us,
+	        .is_subscriber = feed_is_for_member,
 	        .send = send_report,
 	        .data = &(struct report_source){monitor, inputs},
 	};

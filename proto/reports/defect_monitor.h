@@ -32,7 +32,7 @@ struct defect_monitor {
 	int64_t next_audit_ms;
 
 	bool is_outbound_stuck;
-	unsigned failed_probes; /* in a row, each to the next relay */
+	unsigned failed_probes; /* consecutive, each to the next relay */
 	uint64_t probe_job;     /* the probe in flight; 0: none */
 	int64_t next_probe_ms;
 

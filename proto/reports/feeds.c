@@ -7,6 +7,16 @@
 
 enum { SEND_INTERVAL_MS = 5 * 1000 };
 
+bool feed_is_for_relay(const struct members *members, const struct member *friend)
+{
+	return member_selects(members->self, friend);
+}
+
+bool feed_is_for_member(const struct members *members, const struct member *friend)
+{
+	return member_selects(friend, members->self);
+}
+
 void feeds_fini(struct feeds *feeds)
 {
 	free(feeds->list);

@@ -39,6 +39,7 @@ struct feeds {
 	int64_t next_ms;            /* monotonic: when the first feed is due */
 };
 
+/* What is fed, and to whom. */
 struct feed_source {
 	uint64_t version; /* changes whenever there may be something else to send */
 	bool (*is_subscriber)(const struct members *members, const struct member *friend);
@@ -46,6 +47,10 @@ struct feed_source {
 	        const struct member *friend);
 	const void *data; /* for send() */
 };
+
+/* The two values of `is_subscriber`: the relays that we select, or the members that select us. */
+bool feed_is_for_relay(const struct members *members, const struct member *friend);
+bool feed_is_for_member(const struct members *members, const struct member *friend);
 
 /* Frees the set and leaves it empty. */
 void feeds_fini(struct feeds *feeds);

@@ -51,17 +51,12 @@ static void send_lists(const void *data, struct context *ctx, struct feed *feed,
 	}
 }
 
-static bool is_our_relay(const struct members *members, const struct member *friend)
-{
-	return member_selects(members->self, friend);
-}
-
 void local_recipients_run(struct local_recipients *local, struct context *ctx, const struct peers *peers,
         const struct members *members)
 {
 	struct feed_source source = {
 	        .version = local->generation,
-	        .is_subscriber = is_our_relay,
+	        .is_subscriber = feed_is_for_relay,
 	        .send = send_lists,
 	        .data = &local->lists,
 	};

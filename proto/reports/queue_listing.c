@@ -107,19 +107,6 @@ void queue_listings_run(struct queue_listings *listings, struct context *ctx, co
 	drop_idle(listings, ctx->now.mono_ms);
 }
 
-static bool is_routed_to(const struct routes *routes, const char *recipient, const uint8_t member[KEY_SIZE])
-{
-	const char *at_sign = strrchr(recipient, '@');
-	char domain[QUEUED_ADDRESS_SIZE] = "";
-
-	for (size_t i = 0; at_sign != NULL && at_sign[1 + i] != '\0'; i++) {
-		char c = at_sign[1 + i];
-
-		domain[i] = (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-	}
-	return routes_find_owned(routes, domain, member) != NULL;
-}
-
 void queue_listings_on_result(struct queue_listings *listings, struct context *ctx, const struct peers *peers,
         const struct routes *routes, const struct job_result *result)
 {
@@ -132,7 +119,9 @@ void queue_listings_on_result(struct queue_listings *listings, struct context *c
 	entries = allocate(listing->count + 1, sizeof *entries);
 	/* The driver was asked for these domains only, but a route may have changed its owner since. */
 	for (unsigned i = 0; i < listing->count; i++) {
-		if (is_routed_to(routes, listing->list[i].recipient, listings->running.member))
+		struct domain_name domain = mail_address_domain(listing->list[i].recipient);
+
+		if (routes_find_owned(routes, domain.text, listings->running.member) != NULL)
 			entries[answer.count++] = listing->list[i];
 	}
 	answer.entries = entries;

@@ -3,7 +3,7 @@
  * Queue queries: the operator's question which messages are queued, here for friends and at our relays for
  * us (SPEC 8.19). `meshctl queue` and `meshctl trace` start one, and poll until it has all answers.
  *
- * A relay's answer is its own word. It counts only once, and only from a relay that was asked.
+ * A relay's answer cannot be verified. It counts only once, and only from a relay that was asked.
  *
  * Effects: JOB_LIST_MESSAGES; EFFECT_SEND.
  * No I/O, clock or global state. Aborts when out of memory.

@@ -119,17 +119,12 @@ static void send_reports(const void *source, struct context *ctx, struct feed *f
 	send_queue(source, ctx, feed, peer, friend);
 }
 
-static bool selects_us(const struct members *members, const struct member *friend)
-{
-	return member_selects(friend, members->self);
-}
-
 void relay_reporter_run(struct feeds *feeds, struct context *ctx, const struct peers *peers,
         const struct routes *routes, const struct route_inputs *inputs)
 {
 	struct feed_source source = {
 	        .version = routes->generation + routes->input_generation,
-	        .is_subscriber = selects_us,
+	        .is_subscriber = feed_is_for_member,
 	        .send = send_reports,
 	        .data = &(struct report_source){routes, inputs},
 	};

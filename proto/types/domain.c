@@ -133,6 +133,18 @@ struct domain_name domain_name_of(struct bytes name)
 	return copy;
 }
 
+struct domain_name mail_address_domain(const char *address)
+{
+	const char *at = strrchr(address, '@');
+	struct domain_name domain = {""};
+
+	if (at == NULL || strlen(at + 1) > DOMAIN_LENGTH_MAX)
+		return domain;
+	for (size_t i = 0; at[1 + i] != '\0'; i++)
+		domain.text[i] = (char)(is_upper(at[1 + i]) ? at[1 + i] - 'A' + 'a' : at[1 + i]);
+	return domain;
+}
+
 enum member_name_error member_name_diagnose(const char *name, size_t length)
 {
 	if (length == 0)

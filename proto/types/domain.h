@@ -6,7 +6,7 @@
  * a command line, and again before a name is written to a lookup table or a zone. It knows syntax only;
  * which domains may be claimed is policy, in relay/.
  *
- * Every text is a pointer and a length. It may hold any bytes, including NUL, and needs no terminator.
+ * A text that comes with a length may hold any bytes, including NUL, and needs no terminator.
  */
 #pragma once
 
@@ -71,6 +71,9 @@ enum result domain_check(const char *name, size_t length);
 
 /* Returns a copy of `name`, padded with NULs. It must have at most DOMAIN_LENGTH_MAX bytes. */
 struct domain_name domain_name_of(struct bytes name);
+
+/* Returns what follows the last "@" of a string, in lower case; "" if there is none, or it is too long. */
+struct domain_name mail_address_domain(const char *address);
 
 /* Returns the first rule that the name breaks, or MEMBER_NAME_VALID. */
 enum member_name_error member_name_diagnose(const char *name, size_t length);

@@ -2,7 +2,7 @@
  *
  * Evidence: what the latest test of something has shown, and when.
  *
- * There are three states, because the absence of bad news is no good news. A test that has not run, has
+ * There are three states, because the absence of a failure proves no success. A test that has not run, has
  * failed for a reason of its own, is too old, or whose result is not understood, proves nothing.
  */
 #pragma once
