@@ -37,11 +37,6 @@ struct effect *context_emit(struct context *ctx, enum effect_type type, struct b
 	return effect;
 }
 
-uint64_t context_request(struct context *ctx, enum effect_type type, struct buffer *data)
-{
-	return context_emit(ctx, type, data)->id = ++ctx->last_id;
-}
-
 uint64_t context_start_job(struct context *ctx, struct job_request *request)
 {
 	struct effect *effect = context_emit(ctx, EFFECT_JOB, NULL);

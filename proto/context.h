@@ -36,9 +36,6 @@ void context_fini(struct context *ctx);
  */
 struct effect *context_emit(struct context *ctx, enum effect_type type, struct buffer *data);
 
-/* Like context_emit(), for an effect that expects an answer. Returns its id, which is never 0. */
-uint64_t context_request(struct context *ctx, enum effect_type type, struct buffer *data);
-
 /* Queues an EFFECT_JOB and returns its id, which is never 0. Takes the lists of `request`, and empties it. */
 uint64_t context_start_job(struct context *ctx, struct job_request *request);
 

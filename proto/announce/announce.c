@@ -128,7 +128,7 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .domains = buffer_bytes(&draft->domains)};
 	card->published = choose_published(ctx, inputs, card->selected, draft->published);
 	snprintf(card->name, sizeof card->name, "%s", settings->name);
-	snprintf(card->software, sizeof card->software, "%s", "meshd " CORREOMESH_VERSION);
+	snprintf(card->software, sizeof card->software, "%s", SOFTWARE_NAME);
 	snprintf(card->banner, sizeof card->banner, "%s", mta->banner);
 	/* Friends accept mail only for a card with a pin (SPEC 8.1), so an unreadable key keeps the last one.
 	 */

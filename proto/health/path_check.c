@@ -36,11 +36,6 @@ const struct path_check *path_checks_get(const struct path_checks *checks, const
 	return sorted_find(checks->list, checks->count, sizeof *checks->list, domain, by_name);
 }
 
-bool path_check_mail_arrives(const struct path_check *check)
-{
-	return check->state == EVIDENCE_PROVEN;
-}
-
 static struct finding plain(enum finding_code code)
 {
 	return finding_make(code, NULL, NULL);

@@ -42,9 +42,6 @@ void path_checks_fini(struct path_checks *checks);
 /* Returns the check of an own domain, or NULL. The pointer is valid until the next path_checks_run(). */
 const struct path_check *path_checks_get(const struct path_checks *checks, const char *domain);
 
-/* Tests whether mail is proven to arrive. */
-bool path_check_mail_arrives(const struct path_check *check);
-
 /* Evaluates all domains, unless that was done less than HEALTH_INTERVAL_MIN_MS ago. */
 void path_checks_run(struct path_checks *checks, struct context *ctx, const struct health_inputs *inputs);
 

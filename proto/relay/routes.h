@@ -34,7 +34,7 @@
 #include "proto/mta/queue_monitor.h"
 #include "proto/relay/route_table.h"
 
-/* The modules that the table is computed from. It sets the targets of the three monitors. */
+/* The modules that the table is computed from. routes_run() also sets the targets of the last three. */
 struct route_inputs {
 	const struct members *members;
 	const struct mta_monitor *mta;

@@ -19,7 +19,8 @@ void *array_copy(const void *elements, size_t count, size_t size) __attribute__(
 void text_set(char **text, struct bytes value);
 
 /*
- * Append a zeroed element, or insert one at `index` (0 to *count); increment *count; return the element.
+ * array_add() appends a zeroed element; array_insert() inserts one at `index` (0 to *count). Both increment
+ * *count, and return the element.
  *
  * `array` is the address of the pointer to the elements, which may move. The capacity is not stored: it is
  * the count rounded up to a power of two. So the array must start as NULL and grow only by these functions.

@@ -66,7 +66,7 @@ struct parsed_reason {
 /* Returns the stable name of a failure other than FAILURE_NONE, such as "no-route". Static storage. */
 const char *failure_name(enum failure failure);
 
-/* Returns the same as a reason without a subject: "(no-route)". Static storage. */
+/* Returns the failure as a reason without a subject: "(no-route)". Static storage. */
 const char *failure_reason(enum failure failure);
 
 /* Finds out whether `reason` is a failure. */

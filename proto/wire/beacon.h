@@ -3,7 +3,7 @@
  * The beacon: a member's signed statement of its current health, renewed every few minutes (SPEC 4). Pure.
  *
  * A beacon cannot accuse another member (SPEC 4.7). `unreachable` only takes its own author out of DNS, and
- * `attested` and `heard` are good news. The first counts only from a publisher.
+ * `attested` and `heard` report only successes. `attested` counts only from a publisher.
  */
 #pragma once
 

@@ -24,10 +24,10 @@ enum canary_outcome {
 	CANARY_UNSENT,        /* the sender declined, or seems unable to get out by port 25 */
 	CANARY_UNREACHABLE,   /* there was no SMTP session */
 	CANARY_WRONG_HOST,    /* the server at the relay's address did not name its key */
-	CANARY_WRONG_TLS_KEY, /* it did, but showed no pinned TLS key: senders that check DANE defer */
+	CANARY_WRONG_TLS_KEY, /* the relay showed no pinned TLS key: senders that check DANE defer */
 	CANARY_DEFERRED,      /* 4xx */
 	CANARY_REFUSED,       /* 5xx */
-	CANARY_ACCEPTED,      /* 2xx. As a verdict: and yet it did not arrive */
+	CANARY_ACCEPTED,      /* 2xx. As a verdict: accepted, but it never arrived */
 	CANARY_UNREPORTED,    /* only as a verdict: it did not arrive, and the sender said nothing */
 	CANARY_ARRIVED,       /* only as a verdict */
 	CANARY_OUTCOMES

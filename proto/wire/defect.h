@@ -8,12 +8,12 @@
 
 #include "proto/util/reason.h"
 
-/* The numbers are sent in DEFECTS messages. Each comment ends with the text that goes with the defect. */
+/* The numbers are sent in DEFECTS messages. "Text" is what struct defects holds for each. */
 enum defect {
-	DEFECT_SETTING_MISSING = 1, /* the MTA lacks something that setup wrote: the first such setting */
-	DEFECT_RULES = 2,           /* settings can copy, change or discard friends' mail: their names */
-	DEFECT_OUTBOUND_STUCK = 3,  /* mail to the Internet gets no connection: none */
-	DEFECT_QUEUE_STUCK = 4,     /* the member's mail stays queued although its home is up: the reason */
+	DEFECT_SETTING_MISSING = 1, /* the MTA lacks a setting of setup. Text: the first such one */
+	DEFECT_RULES = 2,          /* settings can copy, change or discard friends' mail. Text: their names */
+	DEFECT_OUTBOUND_STUCK = 3, /* mail to the Internet gets no connection. No text */
+	DEFECT_QUEUE_STUCK = 4,    /* mail stays queued although the home is up. Text: the MTA's reason */
 	DEFECTS = DEFECT_QUEUE_STUCK + 1
 };
 

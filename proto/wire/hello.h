@@ -8,8 +8,7 @@
 
 enum {
 	PROTOCOL_VERSION = 1,
-	HELLO_SIZE_MAX =
-	        1024, /* of one that we send; a later version's may be as long as a handshake allows */
+	HELLO_SIZE_MAX = 1024, /* bytes that we send at most; a later version's hello may be longer */
 };
 
 #define SOFTWARE_NAME "meshd " CORREOMESH_VERSION

@@ -98,12 +98,11 @@ struct have_entry {
 /* An entry of QUEUE. */
 struct queue_entry {
 	struct bytes domain;
-	uint64_t count;    /* messages */
-	uint64_t kib;      /* their total size */
-	uint64_t oldest_s; /* arrival of the oldest, in seconds since 1970 */
-	struct bytes
-	        reason;   /* the home's reply or the MTA's message, by the relay's account; not sanitised */
-	uint8_t deferral; /* an enum deferral (proto/jobs.h), or a value of a later version */
+	uint64_t count;      /* messages */
+	uint64_t kib;        /* their total size */
+	uint64_t oldest_s;   /* arrival of the oldest, in seconds since 1970 */
+	struct bytes reason; /* the home's reply or the MTA's message; not sanitised */
+	uint8_t deferral;    /* an enum deferral (proto/jobs.h), or a value of a later version */
 	uint16_t reply_code; /* of the home; 0: none, or not known */
 };
 
@@ -119,7 +118,10 @@ struct defect_entry {
 	struct bytes text; /* not sanitised */
 };
 
-/* Each member is used by the types named. After message_read(), all views point into its input. */
+/*
+ * A decoded message. Each comment names the types that use the field. After message_read(), all views point
+ * into its input.
+ */
 struct message {
 	enum message_type type;
 	const uint8_t *key;    /* CARD: its author. CANARY_VERDICT: who sent it. Other CANARY_*: the relay */

@@ -53,8 +53,7 @@ struct schema {
 	unsigned count;
 	size_t size; /* of the struct */
 	enum framing framing;
-	bool (*is_valid)(
-	        const void *record); /* further rules; failing them is RESULT_MALFORMED. May be NULL */
+	bool (*is_valid)(const void *record); /* may be NULL; false is RESULT_MALFORMED */
 };
 
 /* Initialises the first three members of a struct schema. */
