@@ -6,8 +6,7 @@
 #include "proto/util/sorted.h"
 
 enum {
-	REPORT_WAIT_MS =
-	        30 * 1000, /* postscreen(8), verify(8) and a filter before the queue take their time */
+	REPORT_WAIT_MS = 30 * 1000,  /* postscreen(8), verify(8) and filters take their time */
 	ARRIVAL_WAIT_MS = 20 * 1000, /* after the relay's 250 */
 	POLL_FIRST_MS = 500,
 	/* Of N relays with equal chances, one misses 15 N messages in a row once in three million times. */

@@ -20,9 +20,8 @@ struct audited_server {
 
 	struct mx_record *records; /* by preference, then host; owned */
 	unsigned record_count;
-	enum signature_status
-	        signature; /* if DELEGATION_SIGNED: the worse of its DNSKEY set and its MX set */
-	int64_t expires_s; /* if SIGNATURE_EXPIRED: since when, wall clock */
+	enum signature_status signature; /* if DELEGATION_SIGNED: the worse of DNSKEY and MX */
+	int64_t expires_s;               /* if SIGNATURE_EXPIRED: since when, wall clock */
 };
 
 /* From the least to the most significant. A host with several addresses has the greatest of theirs. */

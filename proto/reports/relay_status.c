@@ -59,15 +59,6 @@ enum accept_status relay_status_accepts(
 	return refusal != NULL ? refusal->status : ACCEPT_OK;
 }
 
-const struct relay_report *relay_status_open_relay(const struct relay_status *status)
-{
-	for (unsigned i = 0; i < status->report_count; i++) {
-		if (status->reports[i].open_relay_expires_ms != 0)
-			return &status->reports[i];
-	}
-	return NULL;
-}
-
 /* Returns true if `member`, which may be NULL, is entitled to report on our mail. */
 static bool is_our_relay(const struct members *members, const struct member *member)
 {

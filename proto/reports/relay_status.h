@@ -60,9 +60,6 @@ const struct relay_report *relay_status_get(const struct relay_status *status, c
 enum accept_status relay_status_accepts(
         const struct relay_status *status, const uint8_t relay[KEY_SIZE], const char *domain);
 
-/* Returns the first report that our MTA is an open relay, or NULL. */
-const struct relay_report *relay_status_open_relay(const struct relay_status *status);
-
 /* Stores an ACCEPT_STATUS, QUEUE, DEFECTS or OPEN_RELAY from `sender`, if it is entitled to send it. */
 void relay_status_on_message(struct relay_status *status, struct context *ctx, const struct members *members,
         const struct member *sender, const struct message *message);

@@ -73,7 +73,6 @@ static bool is_keyword(struct bytes word, const char *keyword)
 	       strncasecmp((const char *)word.data, keyword, word.length) == 0;
 }
 
-/* Sets `host` to `word` in lower case, or to "" if that cannot be a name. */
 static char host_character(uint8_t c)
 {
 	if (c <= ' ' || c > '~')
@@ -81,6 +80,7 @@ static char host_character(uint8_t c)
 	return (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
 }
 
+/* Sets `host` to `word` in lower case, or to "" if that is too long for a name. */
 static void set_host(struct smtp_reply *reply, struct bytes word)
 {
 	size_t length = word.length < sizeof reply->host ? word.length : 0;

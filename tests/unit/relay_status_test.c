@@ -11,6 +11,13 @@ static void report_open_relay(const struct person *person, bool is_open)
 	rig_receive(person, &(struct message){.type = MESSAGE_OPEN_RELAY, .is_open_relay = is_open});
 }
 
+static bool reports_open_relay(const struct person *person)
+{
+	const struct relay_report *report = relay_status_get(&rig.status, person->key);
+
+	return report != NULL && report->open_relay_expires_ms != 0;
+}
+
 static void report_status_and_queue(const struct person *person)
 {
 	const struct accept_entry refusals[] = {
@@ -97,12 +104,12 @@ static void an_open_relay_report_counts_only_from_a_friend(void **state)
 {
 	(void)state;
 	report_open_relay(&eva, true);
-	assert_null(relay_status_open_relay(&rig.status));
+	assert_false(reports_open_relay(&eva));
 	report_open_relay(&paz, true);
-	assert_memory_equal(relay_status_open_relay(&rig.status)->relay, paz.key, KEY_SIZE);
+	assert_true(reports_open_relay(&paz));
 	rig.settings.friend_count = 1; /* luz stays */
 	rig_reload();
-	assert_null(relay_status_open_relay(&rig.status));
+	assert_false(reports_open_relay(&paz));
 }
 
 static void an_open_relay_report_expires_or_is_withdrawn(void **state)
@@ -110,13 +117,13 @@ static void an_open_relay_report_expires_or_is_withdrawn(void **state)
 	(void)state;
 	report_open_relay(&paz, true);
 	rig_pass(14 * MINUTE_MS);
-	assert_non_null(relay_status_open_relay(&rig.status));
+	assert_true(reports_open_relay(&paz));
 	rig_pass(MINUTE_MS);
-	assert_null(relay_status_open_relay(&rig.status));
+	assert_false(reports_open_relay(&paz));
 
 	report_open_relay(&paz, true);
 	report_open_relay(&paz, false);
-	assert_null(relay_status_open_relay(&rig.status));
+	assert_false(reports_open_relay(&paz));
 }
 
 static void an_open_relay_report_cannot_carry_text(void **state)
