@@ -16,6 +16,7 @@ endforeach
 
 simulator = executable('simulator',
   'alert_checker.c',
+  'adversary.c',
   'byzantine.c',
   'canaries.c',
   'checker.c',
