@@ -69,6 +69,15 @@ const struct friend *friend_by_key(const struct settings *settings, const uint8_
 	return NULL;
 }
 
+bool has_friend_named(const struct settings *settings, const char *name)
+{
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		if (strcmp(settings->friends[i].name, name) == 0)
+			return true;
+	}
+	return false;
+}
+
 const struct friend *read_friend(const struct config *config, const char *typed)
 {
 	uint8_t key[KEY_SIZE];

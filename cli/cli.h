@@ -13,9 +13,9 @@
 enum { COMMAND_OPTIONS_MAX = 4 };
 
 struct cli {
-	struct paths
-	        paths; /* of the selected net; paths.net is "" if the command needs none, and has no --net */
-	bool is_json;  /* --json */
+	/* Of the selected net. paths.net is "" if the command needs no net and --net was not given. */
+	struct paths paths;
+	bool is_json;        /* --json */
 	bool is_explained;   /* --explain: the JSON has "text" and "remedy" beside its codes */
 	const char *command; /* its name */
 	unsigned argc;       /* number of arguments, without options; within the bounds of its table entry */
@@ -43,6 +43,9 @@ const struct friend *read_friend(const struct config *config, const char *typed)
 
 /* Like settings_friend(), for the unsorted lists of a struct config. */
 const struct friend *friend_by_key(const struct settings *settings, const uint8_t key[KEY_SIZE]);
+
+/* Returns true if the operator has given a friend exactly this name. */
+bool has_friend_named(const struct settings *settings, const char *name);
 
 /*
  * Becomes the user of the ingress, for good. Its directory faces the network, so root reads the quarantine

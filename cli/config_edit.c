@@ -137,7 +137,7 @@ bool edit_line(
 	return has_matched;
 }
 
-/* Without meshd this is no failure: it reads the files when it starts. */
+/* Succeeds also if meshd is not running, since it reads the files when it starts. */
 static enum exit_status reload_daemon(const struct cli *cli)
 {
 	json_t *answer;
@@ -160,7 +160,7 @@ static bool save_file(const struct edit *edit, enum config_file file)
 	return file_replace(edit->directory, name, edit->texts[file], access);
 }
 
-/* Blames the arguments, unless the files had that error before. */
+/* Reports `error` as a bad argument, unless the files had the same error before the change. */
 static enum exit_status fail_invalid_result(const struct edit *edit, const struct config_error *error)
 {
 	const struct paths *paths = &edit->cli->paths;

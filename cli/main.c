@@ -20,7 +20,7 @@ struct invocation {
 	const char *net; /* NULL: not given */
 	const char *prefix;
 	bool is_json, is_explained, wants_help, wants_version;
-	char **words; /* all that is no global option, then NULL */
+	char **words; /* all arguments but the global options, then NULL */
 	unsigned word_count;
 	const struct command *command; /* NULL: none was recognised */
 	const char *noun;              /* without a command: the noun that lacks a valid verb, or NULL */

@@ -27,7 +27,7 @@ static const struct {
         [ERROR_FAILED] = {"failed", EXIT_FAILED},
 };
 
-/* Like stdout itself, this exists once. */
+/* Global, because it describes the process's one standard output. */
 static struct {
 	bool is_json, is_explained, has_result;
 	enum error_code error;

@@ -13,7 +13,10 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-/* The result of a command. After fail() or its kin, the error's code decides the exit status instead. */
+/*
+ * The result of a command. After fail(), fail_as() or fail_file(), the error's code decides the exit status
+ * instead.
+ */
 enum exit_status {
 	EXIT_OK,
 	EXIT_FAILED,    /* the error has been printed */
@@ -68,10 +71,10 @@ void print_escaped(FILE *out, const char *text);
 /* Like printf(), with the result escaped. Prints nothing with --json. */
 void print(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* Takes `result`. With --json, prints it as one line of ASCII. */
+/* With --json, prints `result` as one line of ASCII. Always releases `result`. */
 void print_json(json_t *result);
 
-/* Returns true with --json. Whatever a child process prints must then stay out of standard output. */
+/* Returns true with --json. A child process's output must then stay out of standard output. */
 bool output_is_json(void);
 
 /*
@@ -88,7 +91,7 @@ bool confirm(const char *question, const char *remedy);
 enum exit_status fail_as(enum error_code code, const char *remedy, const char *format, ...)
         __attribute__((format(printf, 3, 4)));
 
-/* Is fail_as() with ERROR_FAILED. Not for bad input. */
+/* Like fail_as() with ERROR_FAILED. Not for bad input. */
 enum exit_status fail(const char *remedy, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Like fail(), for errno after an operation on `path`, with a remedy for the common errors. */
@@ -97,4 +100,6 @@ enum exit_status fail_file(const char *path);
 /* Returns the code of the first error that was reported. */
 enum error_code output_error(void);
 
-enum exit_status error_exit_status(enum error_code code);
+/* Returns the exit status with which a command ends after this error. */
+enum exit_status error_exit_status(
+        enum error_code code);

@@ -46,7 +46,7 @@ bool paste_has_key_line(const char *text)
 	return find_start(text) != NULL;
 }
 
-/* Returns the ASCII that the character at `*at` stands for, 0, or else its first byte. Advances past that. */
+/* Returns the ASCII that the character at `*at` stands for, 0, or else its first byte. Advances `*at`. */
 static char take_character(const char **at)
 {
 	for (size_t i = 0; i < ARRAY_COUNT(lookalikes); i++) {
@@ -61,7 +61,9 @@ static char take_character(const char **at)
 	return *(*at)++;
 }
 
-/* Copies the text up to the mark that closes a quotation or Markdown. No field has any of these. */
+/*
+ * Copies the text as ASCII, up to a mark that closes a quotation or Markdown. No field contains such a mark.
+ */
 static void copy_plain(const char *at, char out[PASTE_SIZE])
 {
 	size_t used = 0;

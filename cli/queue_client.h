@@ -13,7 +13,7 @@
 enum exit_status queue_client_ask(const struct cli *cli, char *address, json_t **queues);
 
 /*
- * Adds "messages" to the entries of `summary`, meshd's answer to `queue`. That is up to a minute old, so
- * where a queue was listed completely, entries are also corrected, added and removed.
+ * Adds "messages" to the entries of `summary`, meshd's answer to `queue`. The summary is up to a minute old,
+ * so where a queue was listed completely, entries are also corrected, added and removed.
  */
 void queue_summary_merge(json_t *summary, const json_t *queues);

@@ -69,7 +69,7 @@ static void define_address(FILE *out, const char *name, const struct address *ad
 	define(out, name, text.text);
 }
 
-/* Defines the variable as the content of `list`, and frees that. */
+/* Defines the variable as the text in `list`, and frees the list. */
 static void define_list(FILE *out, const char *name, struct buffer *list)
 {
 	size_t length;

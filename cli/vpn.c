@@ -154,8 +154,7 @@ enum exit_status vpn_add_peer(const struct cli *cli, const struct config *config
 		return EXIT_OK;
 	if (line->hosts.has_none && own_hosts(cli, &config->settings).has_none)
 		print("%s", _("Neither of you has a public address, so your servers cannot connect to each "
-		              "other. "
-		              "Each of you needs a friend who has one.\n"));
+		              "other. Each of you needs a friend who has one.\n"));
 	return run_for_peer(cli, config, "add-peer", line);
 }
 

@@ -16,7 +16,10 @@
 #include "store/identity.h"
 #include "store/process.h"
 
-/* What an archive may hold, in the order in which the units start. Each name is completed by the net's. */
+/*
+ * What an archive may hold: DIRECTORY/NETSUFFIX, used by the unit UNITNET. In the order in which the units
+ * start.
+ */
 static const struct location {
 	const char *directory; /* without the leading slash */
 	const char *suffix;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl block`, `unblock` and `friend remove`: the commands that part from a member, or end a block.
+ * `meshctl block`, `unblock` and `friend remove`: ending a friendship, and starting or ending a block.
  */
 #include <string.h>
 #include <time.h>

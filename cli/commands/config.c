@@ -96,7 +96,10 @@ static bool read_line(const struct cli *cli, char line[LINE_SIZE])
 	return false;
 }
 
-/* Changes meshd.conf in memory. `line` is all arguments; `old` as of find_lines(). False: error printed. */
+/*
+ * Changes meshd.conf in memory. `line` is the command's arguments, joined; `old` is the result of
+ * find_lines(). Returns false after printing an error.
+ */
 typedef bool change_fn(struct edit *edit, const char *line, const json_t *old);
 
 static bool set_line(struct edit *edit, const char *line, const json_t *old)

@@ -9,15 +9,6 @@
 
 enum { REMEDY_SIZE = 2 * DOMAIN_LENGTH_MAX };
 
-static bool is_own(const struct settings *settings, const char *domain)
-{
-	for (unsigned i = 0; i < settings->domain_count; i++) {
-		if (strcmp(settings->domains[i].text, domain) == 0)
-			return true;
-	}
-	return false;
-}
-
 static const struct static_route *find_route(const struct settings *settings, const char *domain)
 {
 	for (unsigned i = 0; i < settings->static_route_count; i++) {
@@ -66,7 +57,7 @@ static bool add_domain(struct edit *edit, const char *domain)
 
 static bool remove_domain(struct edit *edit, const char *domain)
 {
-	if (!is_own(&edit->config.settings, domain)) {
+	if (!config_claims(&edit->config.settings, domain)) {
 		fail_as(ERROR_NOT_FOUND, "meshctl domain list", _("%s is not one of your domains"), domain);
 		return false;
 	}
@@ -123,7 +114,7 @@ static bool add_route(struct edit *edit, const char *domain)
 	const struct static_route *route = find_route(&edit->config.settings, domain);
 	char line[DOMAIN_LENGTH_MAX + sizeof " from " + MEMBER_NAME_MAX], remedy[REMEDY_SIZE];
 
-	if (is_own(&edit->config.settings, domain)) {
+	if (config_claims(&edit->config.settings, domain)) {
 		snprintf(
 		        remedy, sizeof remedy, _("if that is wrong, type: meshctl domain remove %s"), domain);
 		fail_as(ERROR_CONFLICT, remedy, _("%s is one of your own domains"), domain);

@@ -142,15 +142,6 @@ static bool read_member(const struct cli *cli, struct keyline *line, bool *has_a
 
 /* --- friend add --- */
 
-static bool has_friend_named(const struct settings *settings, const char *name)
-{
-	for (unsigned i = 0; i < settings->friend_count; i++) {
-		if (strcmp(settings->friends[i].name, name) == 0)
-			return true;
-	}
-	return false;
-}
-
 /* Checks that the line is a new friend's, or has both the name and the key of one that we have. */
 static enum exit_status check_identity(
         const struct settings *settings, const struct keyline *line, const uint8_t own_key[KEY_SIZE])

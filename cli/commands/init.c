@@ -114,7 +114,9 @@ static enum exit_status take_option(
 	return EXIT_OK;
 }
 
-/* An option for each setting, with "-" for "_", --yes and --vpn. getopt_long() returns these codes. */
+/*
+ * getopt_long()'s codes for --yes, --vpn and the settings. The option of a setting has "-" in place of "_".
+ */
 enum { OPTION_YES = 'y', OPTION_VPN = 256, OPTION_FIRST_SETTING = OPTION_VPN + 1 };
 
 struct option_table {

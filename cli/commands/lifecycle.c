@@ -71,14 +71,12 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 		        step++, settings->pools[0].text);
 	if (mta_is_relay(cli))
 		print(_("%u. Wait ten minutes, and until no mail for friends is queued. To check, type: "
-		        "meshctl "
-		        "queue\n"),
+		        "meshctl queue\n"),
 		        step++);
 	/* All instances share the package and the changes that setup has made. */
 	if (has_other_instance(cli))
 		print(_("%u. Then remove this net. Type: meshctl --net %s undo vpn && systemctl disable "
-		        "--now "
-		        "meshd@%s meshd-ingress@%s && rm -r /etc/meshd/%s\n"),
+		        "--now meshd@%s meshd-ingress@%s && rm -r /etc/meshd/%s\n"),
 		        step, net, net, net, net);
 	else
 		print(_("%u. Then undo the changes of setup, and remove meshd. Type: meshctl "

@@ -111,7 +111,7 @@ enum exit_status command_outbound_pins(struct cli *cli)
 	return query(cli, "outbound-pins", render_outbound_pins);
 }
 
-/* Words a reason from a job's output, for the scripts. */
+/* Prints a reason from a job's output in the operator's language. The scripts call it. */
 enum exit_status command_explain(struct cli *cli)
 {
 	struct parsed_reason parsed = reason_parse(cli->argv[0]);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the commands share that ask meshd and print its answer.
+ * Helpers for the commands that ask meshd and print its answer.
  */
 #pragma once
 

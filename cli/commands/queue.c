@@ -95,15 +95,6 @@ static bool mark_released(struct edit *edit, const char *name)
 	return is_found;
 }
 
-static bool is_name_of_friend(const struct settings *settings, const char *name)
-{
-	for (unsigned i = 0; i < settings->friend_count; i++) {
-		if (strcmp(settings->friends[i].name, name) == 0)
-			return true;
-	}
-	return false;
-}
-
 /*
  * Mail for a blocked member is held by its route, which the `blocked` file decides; other mail is held in the
  * MTA's queue. One name can mean both: a friend who was blocked, and came back with a new key.
@@ -115,7 +106,7 @@ static enum exit_status release(const struct cli *cli, char *name)
 	enum exit_status status = EXIT_FAILED;
 
 	if (edit_open(&edit, cli)) {
-		is_friend = is_name_of_friend(&edit.config.settings, name);
+		is_friend = has_friend_named(&edit.config.settings, name);
 		is_blocked = mark_released(&edit, name);
 		status = is_blocked ? edit_save(&edit) : EXIT_OK;
 	}

@@ -82,7 +82,10 @@ static enum exit_status report_status(const struct cli *cli, json_t *view)
 	return status;
 }
 
-/* The same for the answer to `why`. Another member's domain is in order while we accept its mail. */
+/*
+ * Like report_status(), for the answer to `why`. Another member's domain is in order while we accept its
+ * mail.
+ */
 static enum exit_status report_domain(const struct cli *cli, json_t *view)
 {
 	const json_t *own = field_object(view, "own");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Words the "config_error" object of meshd's answers, with the texts of store/config_error.h.
+ * Turns the "config_error" object of meshd's answers into sentences, with the texts of store/config_error.h.
  */
 #pragma once
 

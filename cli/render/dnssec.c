@@ -11,8 +11,6 @@
 #include "cli/render/failure_text.h"
 #include "cli/render/render.h"
 
-enum { PARAGRAPH_SIZE = 1024 };
-
 const struct code_text copy_verdict_texts[] = {
         {"no-answer", N_("it doesn't answer")},
         {"unsigned", N_("it serves no signatures, or not all")},
@@ -85,17 +83,6 @@ static void print_server(FILE *out, const json_t *server)
 		fprintf(out, "%s\n", code_text_get(copy_verdict_texts, field_text(server, "verdict")));
 }
 
-/* Prints a text of step_texts, or a code that is not in it. So it is no format for printf(). */
-static void print_paragraph(FILE *out, const char *text, const char *value)
-{
-	const char *mark = strstr(text, "%s");
-	char paragraph[PARAGRAPH_SIZE];
-
-	if (mark != NULL)
-		snprintf(paragraph, sizeof paragraph, "%.*s%s%s", (int)(mark - text), text, value, mark + 2);
-	print_wrapped(out, 0, mark != NULL ? paragraph : text);
-}
-
 static void print_step(FILE *out, const json_t *pool)
 {
 	const json_t *records = json_object_get(pool, "records");
@@ -104,9 +91,9 @@ static void print_step(FILE *out, const json_t *pool)
 	const char *text = code_text_get(step_texts, field_text(pool, "step"));
 
 	if (strncmp(field_text(pool, "step"), "wait-", strlen("wait-")) == 0)
-		print_paragraph(out, text, age_text(wait_s).text);
+		print_wrapped_with(out, 0, text, age_text(wait_s).text);
 	else
-		print_paragraph(out, text, dot != NULL ? dot + 1 : name);
+		print_wrapped_with(out, 0, text, dot != NULL ? dot + 1 : name);
 	if (reason_label(pool).text[0] != '\0')
 		print_quotation(out, 2, reason_label(pool).text);
 	for (size_t i = 0; i < json_array_size(records); i++) {

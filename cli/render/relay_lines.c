@@ -8,13 +8,6 @@
 
 enum { NAME_COLUMNS = 16, DNS_COLUMNS = 17, STATE_COLUMNS = 12, CANARY_COLUMNS = 16 };
 
-static const struct code_text states[] = {
-        {"proven", N_("proven")},
-        {"untested", N_("untested")},
-        {"broken", N_("broken")},
-        {NULL, NULL},
-};
-
 /* Why a relay is not in DNS, where its state does not say so. */
 static const struct code_text exclusions[] = {
         {"not-listed", N_("no")},
@@ -46,7 +39,7 @@ static void print_relay(FILE *out, const json_t *relay, double total)
 	        field_flag(relay, "in_dns") ? _("yes")
 	                                    : code_text_get(exclusions, field_text(relay, "exclusion")),
 	        DNS_COLUMNS);
-	print_cell(out, code_text_get(states, field_text(relay, "state")), STATE_COLUMNS);
+	print_cell(out, evidence_word(field_text(relay, "state")), STATE_COLUMNS);
 	if (field_flag(relay, "is_self")) {
 		fprintf(out, "%s\n", _("this server"));
 		return;

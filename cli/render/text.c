@@ -108,6 +108,16 @@ void print_wrapped(FILE *out, int column, const char *text)
 	fputc('\n', out);
 }
 
+void print_wrapped_with(FILE *out, int column, const char *text, const char *value)
+{
+	const char *mark = strstr(text, "%s");
+	char paragraph[1024];
+
+	if (mark != NULL)
+		snprintf(paragraph, sizeof paragraph, "%.*s%s%s", (int)(mark - text), text, value, mark + 2);
+	print_wrapped(out, column, mark != NULL ? paragraph : text);
+}
+
 /* Returns how many bytes of `text` go on a line of `width`: up to the last blank that fits, or all that fit.
  */
 static size_t quotation_line_length(const char *text, size_t width)
@@ -172,4 +182,16 @@ const char *state_style(const char *state)
 			return STYLE_GOOD;
 	}
 	return strcmp(state, "failing") == 0 || strcmp(state, "broken") == 0 ? STYLE_BAD : STYLE_WARNING;
+}
+
+const char *evidence_word(const char *state)
+{
+	static const struct code_text words[] = {
+	        {"proven", N_("proven")},
+	        {"untested", N_("untested")},
+	        {"broken", N_("broken")},
+	        {NULL, NULL},
+	};
+
+	return code_text_get(words, state);
 }

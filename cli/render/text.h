@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What all renderers share: reading meshd's JSON, and laying out text for a terminal of 80 columns.
+ * Helpers for all renderers: reading meshd's JSON, and laying out text for a terminal of 80 columns.
  *
  * meshctl often runs as root and meshd does not, so the JSON is untrusted: a missing field or one of the
  * wrong type reads as empty, never as a crash.
@@ -47,6 +47,10 @@ int text_width(const char *text, size_t length);
 /* Prints `text` and a newline, wrapped at blanks. The cursor is at `column`, where further lines begin. */
 void print_wrapped(FILE *out, int column, const char *text);
 
+/* Like print_wrapped(), with `value` in place of the first "%s" of `text`, if any. `text` may be untrusted.
+ */
+void print_wrapped_with(FILE *out, int column, const char *text, const char *value);
+
 /*
  * Prints text that another party wrote, indented by `column`. Every line begins with "> " and none is wider
  * than the screen, so that no part of it can pass for our own words.
@@ -60,7 +64,10 @@ void print_remedy(FILE *out, int column, const char *remedy);
 /* Returns the STYLE_ of output.h for the state of a server, domain or stage. An unknown one is not green. */
 const char *state_style(const char *state);
 
-/* One entry of a table that words the codes of a JSON field. The table ends with a NULL code. */
+/* Returns the translated word for the state "proven", "untested" or "broken"; any other state as it is. */
+const char *evidence_word(const char *state);
+
+/* One entry of a table that has a text for each code of a JSON field. The table ends with a NULL code. */
 struct code_text {
 	const char *code;
 	const char *text; /* untranslated */

@@ -30,18 +30,13 @@ static const struct code_text unanswered_texts[] = {
         {NULL, NULL},
 };
 
-/* Prints the text for the "state" of `object`, about its "relay". A code is never used as a format. */
+/* Prints the text for the "state" of `object`, about its "relay". */
 static void print_state(FILE *out, int column, const struct code_text *table, const json_t *object)
 {
-	const char *state = field_text(object, "state"), *text = code_text_get(table, state);
-	const char *hole = text != state ? strstr(text, "%s") : NULL;
-	char line[512];
+	const char *text = code_text_get(table, field_text(object, "state"));
 
-	if (hole != NULL)
-		snprintf(line, sizeof line, "%.*s%s%s", (int)(hole - text), text, field_text(object, "relay"),
-		        hole + 2);
 	fprintf(out, "%*s", column, "");
-	print_wrapped(out, column, hole != NULL ? line : text);
+	print_wrapped_with(out, column, text, field_text(object, "relay"));
 }
 
 static void print_message(FILE *out, const json_t *message)
@@ -80,8 +75,7 @@ void render_trace(FILE *out, const json_t *view)
 		fprintf(out, _("No message from or to %s was found.\n"), field_text(view, "address"));
 		print_wrapped(out, 0,
 		        _("Mail that came straight to your server is only in that server's log. Mail that a "
-		          "relay "
-		          "refused in the session is only in that relay's log."));
+		          "relay refused in the session is only in that relay's log."));
 	}
 	for (size_t i = 0; i < json_array_size(unanswered); i++)
 		print_state(out, 0, unanswered_texts, json_array_get(unanswered, i));

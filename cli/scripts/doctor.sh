@@ -74,11 +74,6 @@ last_error() (
 	[ -z "$line" ] || printf ' %s' "$(translate "Its last error: %s" "$line")"
 )
 
-# meshd_job NAME: runs one of meshd's jobs with meshd's rights. agent/jobs/codec/ describes the lines.
-meshd_job() {
-	as_meshd meshd --net "$net" --job "$1"
-}
-
 # foreign_listener PORT PROGRAM: prints "NAME PID" of the first listener at PORT that is not PROGRAM.
 foreign_listener() {
 	ss -Hlntp "sport = :$1" | sed -n 's/.*users:(("\([^"]*\)",pid=\([0-9]*\).*/\1 \2/p' |

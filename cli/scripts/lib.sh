@@ -78,6 +78,11 @@ as_meshd() {
 		--regid "$(stat -c %g "$var" 2>/dev/null || id -g nobody)" "$@"
 }
 
+# meshd_job NAME <REQUEST: runs one of meshd's jobs with meshd's rights. agent/jobs/codec/ describes the lines.
+meshd_job() {
+	as_meshd meshd --net "$net" --job "$1"
+}
+
 # --- Changes and their journal ---
 #
 # Each script in setup/ sets $part, announces every change with plan_change, records it with journal, and

@@ -91,9 +91,9 @@ static const char *relay_tone(const struct relay *relay)
 	return tone_of_evidence(field_text(relay->entry, "state"));
 }
 
-/* --- The way of the mail --- */
+/* --- The mail path --- */
 
-/* Tests whether new mail takes the way from the senders to this relay, or from it to the home. */
+/* Tests whether new mail passes through this relay. */
 static bool carries_mail(const struct relay *relay)
 {
 	return field_flag(relay->entry, "in_dns") && strcmp(relay_tone(relay), TONE_BAD) != 0;

@@ -14,18 +14,6 @@ const char *tone_of_evidence(const char *state)
 	return strcmp(state, "broken") == 0 ? TONE_BAD : TONE_UNSURE;
 }
 
-const char *evidence_word(const char *state)
-{
-	static const struct code_text words[] = {
-	        {"proven", N_("proven")},
-	        {"untested", N_("untested")},
-	        {"broken", N_("broken")},
-	        {NULL, NULL},
-	};
-
-	return code_text_get(words, state);
-}
-
 const char *tone_of_server(const json_t *status)
 {
 	static const struct {

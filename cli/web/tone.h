@@ -15,8 +15,5 @@
 /* Returns the tone of "proven", "untested" or "broken". */
 const char *tone_of_evidence(const char *state);
 
-/* Returns the translated word for such a state. */
-const char *evidence_word(const char *state);
-
 /* Returns the tone of the headline, for meshd's answer to `status`. */
 const char *tone_of_server(const json_t *status);

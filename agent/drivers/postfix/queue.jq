@@ -35,6 +35,7 @@ def fold_to_ascii:
 def domain_of:
 	split("@") | (last // "") | rtrimstr(".") | fold_to_ascii | ascii_downcase;
 
+# Returns a delay reason without Postfix's prefix and without control characters.
 def own_words:
 	ltrimstr("delivery temporarily suspended: ") | gsub("[[:cntrl:]]"; " ");
 

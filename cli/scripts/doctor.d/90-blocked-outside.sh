@@ -2,7 +2,7 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
 # If `meshctl status` says that others cannot reach this machine, and nothing here explains it, then
-# something in between blocks them. An operator whom status has sent to the doctor is not sent back.
+# something in between blocks them. Without this check, status and doctor would refer to each other.
 findings='home_port_blocked public_port_blocked'
 
 # The faults that have no bearing on whether this machine can be reached.

@@ -188,17 +188,12 @@ END
 
 # --- Checks ---
 
-# run_job JOB POOL: runs one of meshd's DNS jobs. agent/jobs/codec/ describes the output.
-run_job() {
-	echo "$2" | as_meshd meshd --net "$net" --job "$1"
-}
-
 # wait_for_zone POOL: waits until the name server answers for the zone. After its start, meshd collects
 # cards for a minute before it publishes.
 wait_for_zone() {
 	seconds_left=80
 	[ "$check" = no ] || seconds_left=1
-	while [ "$(run_job soa-serial "$1")" = 0 ]; do
+	while [ "$(echo "$1" | meshd_job soa-serial)" = 0 ]; do
 		seconds_left=$((seconds_left - 1))
 		[ $seconds_left != 0 ] ||
 			die "%s doesn't answer for %s yet. To see why, type: meshctl doctor" \
@@ -267,7 +262,7 @@ may_add_ns() {
 
 # check_delegation POOL: prints the delegation, and the records to add unless it names this server.
 check_delegation() {
-	delegation=$(run_job delegation "$1")
+	delegation=$(echo "$1" | meshd_job delegation)
 	case $delegation in
 	"$1 failed "*) info "The delegation of %s cannot be looked up: %s" "$1" "${delegation#* failed }" ;;
 	"$1 not-delegated") ;;

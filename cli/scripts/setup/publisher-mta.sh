@@ -10,7 +10,7 @@ foreign_domain_reply() {
 	[ -n "$(ip -o address show to "$public4")" ] || # behind NAT
 		address=$(ip -4 route get "$public4" 2>/dev/null | sed -n 's/.* src \([^ ]*\).*/\1/p')
 	printf '%s\n' "$address 25" 'MAIL FROM:<>' 'RCPT TO:<postmaster@example.com>' |
-		as_meshd meshd --net "$net" --job smtp 2>/dev/null | sed -n 2p
+		meshd_job smtp 2>/dev/null | sed -n 2p
 }
 
 # The pool's wildcard has TLSA records for the publishers. Without one, an attacker could accept that mail.
