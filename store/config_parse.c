@@ -8,8 +8,6 @@
 #include "proto/util/alloc.h"
 #include "store/config_settings.h"
 
-const char *const mta_names[MTA_COUNT] = {"postfix", "exim", "opensmtpd", "other"};
-
 enum {
 	DEFAULT_MESH_PORT = 10655,
 	DEFAULT_INGRESS_PORT = 2525,
@@ -78,15 +76,6 @@ static bool parse_friend_line(struct parser *p)
 		return false;
 	*(struct friend *)array_add(&settings->friends, &settings->friend_count, sizeof friend) = friend;
 	return true;
-}
-
-bool config_claims(const struct settings *settings, const char *domain)
-{
-	for (unsigned i = 0; i < settings->domain_count; i++) {
-		if (is(settings->domains[i].text, domain))
-			return true;
-	}
-	return false;
 }
 
 static bool has_static_route(const struct settings *settings, const char *domain)
@@ -310,12 +299,6 @@ enum result config_parse(
 
 	free(parser.quotas);
 	return is_valid ? RESULT_OK : RESULT_BAD_CONFIG;
-}
-
-void config_fini(struct config *config)
-{
-	settings_free_lists(&config->settings);
-	*config = (struct config){0};
 }
 
 bool config_find_friend(const struct config *config, const char *text, uint8_t key[KEY_SIZE])

@@ -6,7 +6,8 @@
  */
 #pragma once
 
-#include "store/config_parse.h"
+#include "store/config.h"
+#include "store/config_error.h"
 #include "store/lines.h"
 
 enum { FIELD_SIZE = 512 }; /* longer than any valid field, so a field that is cut to this stays invalid */

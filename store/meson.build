@@ -2,6 +2,7 @@
 libuv = dependency('libuv')
 lmdb = cc.find_library('lmdb')
 store_lib = static_library('store',
+  'config.c',
   'config_error.c',
   'config_files.c',
   'config_parse.c',

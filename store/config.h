@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The operator's configuration, as config_parse() returns it.
+ */
+#pragma once
+
+#include "proto/settings.h"
+
+enum mta { MTA_POSTFIX, MTA_EXIM, MTA_OPENSMTPD, MTA_OTHER, MTA_COUNT };
+
+/* The values of the setting `mta`, which are also the names of the drivers and setup scripts. */
+extern const char *const mta_names[MTA_COUNT];
+
+enum { RESOLVERS_MAX = 3 }; /* as in resolv.conf(5) */
+
+struct config {
+	struct settings settings; /* for the core. Its lists are owned by this struct, and in file order */
+	enum mta mta;
+	uint16_t ingress_port;      /* where relays deliver our mail */
+	char language[sizeof "en"]; /* of meshctl and alerts; "": that of the environment */
+	struct address resolvers[RESOLVERS_MAX];
+	unsigned resolver_count; /* 0: use /etc/resolv.conf */
+};
+
+/* Returns the name of the setting with this index, from 0, or NULL after the last. In config_settings.c. */
+const char *config_setting_name(unsigned index);
+
+/* Returns true if `domain` is claimed. Unlike settings_claims(), it accepts the lists in file order. */
+bool config_claims(const struct settings *settings, const char *domain);
+
+/* Frees the lists and zeroes `config`. A zeroed struct is allowed. */
+void config_fini(struct config *config);
