@@ -101,5 +101,4 @@ enum exit_status fail_file(const char *path);
 enum error_code output_error(void);
 
 /* Returns the exit status with which a command ends after this error. */
-enum exit_status error_exit_status(
-        enum error_code code);
+enum exit_status error_exit_status(enum error_code code);

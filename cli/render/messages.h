@@ -6,7 +6,7 @@
  *
  *   {member}       the member concerned, as a label for people
  *   {witness}      the member that sent the canary whose reply is quoted
- *   {handle}       the same as the argument of a command: its name, or a prefix of its key
+ *   {handle}       {member} as the argument of a command: its name, or a prefix of its key
  *   {as}           " as OTHER_NAME" if its own name is too like another's to be used; else nothing
  *   {key}          its whole key
  *   {ask}          "ask MEMBER to type: ", or nothing if the member is this server
@@ -33,6 +33,9 @@ struct message_template {
 	const char *remedy;         /* one step per line; NULL if the operator can only wait */
 	const char *unknown_member; /* stands for {member} if the finding names none; NULL: "a friend" */
 };
+
+/* The tables of diagnosis_messages.c and warning_messages.c. Each ends with a NULL code. */
+extern const struct message_template diagnosis_templates[], warning_templates[];
 
 /* Returns the template for `code` (static storage), or NULL if this version does not know the code. */
 const struct message_template *message_template_find(const char *code);

@@ -3,9 +3,9 @@
  * Findings: what the health checks report, as a code with typed fields.
  *
  * A diagnosis is the finding that explains why a stage of an own domain's mail path fails (path_check.h).
- * A warning is any other finding (warnings.h). The wording is meshctl's, in cli/render/messages.c.
+ * A warning is any other finding (warnings.h). The wording is meshctl's; see cli/render/messages.h.
  *
- * To add one: a code here, an entry in finding.c and in messages.c, and a golden screen (tests/cli).
+ * To add one: a code here, an entry in finding.c, a template in cli/render/, and a golden screen (tests/cli).
  * No I/O, clock or global state.
  */
 #pragma once

@@ -204,8 +204,9 @@ int64_t absence_notices_deadline(const struct absence_notices *notices)
 void absence_notices_run(struct absence_notices *notices, struct context *ctx, const struct peers *peers,
         const struct routes *routes, const struct route_inputs *inputs)
 {
-	struct feed_source source = {
-	        .version = ctx->settings_generation, .is_subscriber = feed_is_for_relay, .send = send_address};
+	struct feed_source source = {.version = ctx->settings_generation,
+	        .is_subscriber = feed_is_for_relay,
+	        .send = send_address};
 
 	feeds_run(&notices->feeds, ctx, peers, inputs->members, &source);
 	drop_former_friends(notices, ctx);

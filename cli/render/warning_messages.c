@@ -1,0 +1,490 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The wording of the warnings, by their subject.
+ */
+#include <stddef.h>
+
+#include "cli/i18n.h"
+#include "cli/render/messages.h"
+
+const struct message_template warning_templates[] = {
+
+        /* Warnings about this server */
+        {
+                .code = "clock_skew",
+                .text = N_("The clock of this machine says {time}. Your friends' clocks say {friends_time}."),
+                .remedy =
+                        N_("timedatectl set-ntp true\nIf that doesn't help, type: date -s '{friends_time}'"),
+        },
+        {
+                .code = "no_role",
+                .text = N_("This server has no role yet. It can have one of these, or both."),
+                .remedy = N_("meshctl domain add DOMAIN    if there are mailboxes here\n"
+                             "meshctl setup relay          if the Internet reaches port 25 here: it relays "
+                             "for friends"),
+        },
+        {
+                .code = "no_domains",
+                .text = N_("This server has no domain of its own yet."),
+                .remedy = N_("meshctl domain add DOMAIN    if there are mailboxes here"),
+        },
+        {
+                .code = "open_relay_reported",
+                .headline = N_("{member} REPORTS THAT YOUR SERVER IS AN OPEN RELAY"),
+                .text = N_("{member} reports that your mail server accepted a recipient at a foreign domain "
+                           "from the Internet: an open relay. A common cause is your router's address in "
+                           "mynetworks."),
+                .remedy = N_("take your router's address out of mynetworks. Then type: meshctl check"),
+        },
+        {
+                .code = "config_invalid",
+                .text = N_("meshd can't use a configuration file. It goes on with the last good "
+                           "configuration. {config_error}"),
+                .remedy = "{config_remedy}",
+        },
+        {
+                .code = "listen_failed",
+                .text = N_("Friends can't connect: meshd can't listen at {vpn_address}."),
+                .quote = N_("The error was:"),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "resolver_down",
+                .text = N_("This machine's DNS resolver doesn't answer. So your outgoing mail is deferred."),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "relay_mta_down",
+                .headline = N_("YOUR MAIL SERVER DOESN'T ANSWER"),
+                .text = N_("Your mail server doesn't answer. Meanwhile your friends' mail goes through their "
+                           "other relays."),
+                .quote = N_("The error was:"),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "relay_mta_defers",
+                .headline = N_("YOUR MAIL SERVER DEFERS ALL MAIL"),
+                .text = N_("Your mail server answers, but accepts no mail at present. Meanwhile your "
+                           "friends' mail goes through their other relays."),
+                .quote = N_("Its reply was:"),
+                .remedy = N_("meshctl doctor\nIf nothing is wrong here, read the log of your mail server."),
+        },
+        {
+                .code = "mailbox_defers",
+                .text = N_("A mailbox in {domain} takes no mail at present. Messages in your server's own "
+                           "queue: {count}."),
+                .quote = N_("The reply was:"),
+                .remedy = N_("mailq    shows the recipients\nWhen the mailbox has space again, type: "
+                             "sendmail -q; meshctl check"),
+        },
+        {
+                .code = "observe_mode",
+                .text = N_("meshd only observes. It writes nothing."),
+                .remedy = "meshctl config set observe no",
+        },
+        {
+                .code = "draining",
+                .text = N_("This relay is draining: it accepts no new mail for friends."),
+                .remedy = N_("meshctl drain off    if it is to accept mail again"),
+        },
+        {
+                .code = "mta_driver_failed",
+                .text = N_("meshd can't read the settings of your mail server. It goes on with what it read "
+                           "before. meshctl log shows the error."),
+        },
+        {
+                .code = "queue_listing_failed",
+                .text = N_("meshd can't list the mail queue. So it can't enforce queue quotas, or tell "
+                           "friends what is queued for them."),
+                .quote = N_("The error was:"),
+        },
+        {
+                .code = "maps_write_failed",
+                .text = N_("The mail server's lookup tables can't be written."),
+                .quote = N_("The error was:"),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "zone_update_failed",
+                .text = N_("meshd can't update the zone {pool}, which stays as it was. Please report this as "
+                           "a bug."),
+                .quote = N_("The error was:"),
+        },
+        {
+                .code = "public_address_changed",
+                .text = N_("The public address of this server has changed from {public_address} to "
+                           "{address}. Until your DNS says so, others may refuse what you send."),
+                .remedy = N_("1. In your DNS, write {address} wherever {public_address} stands, such as in A "
+                             "and SPF records.\n2. Ask your provider for the same reverse name (PTR) as "
+                             "before.\n3. If you run tinc by hand, all your friends and you type: sed -i "
+                             "'s/\\b{public_address}\\b/{address}/' /etc/tinc/{net}/hosts/*\n4. Tell meshd "
+                             "the new address. Only you type: sed -i 's/\\b{public_address}\\b/{address}/' "
+                             "/etc/meshd/{net}/meshd.conf\nIf it changes often, type: meshctl config set "
+                             "public_address auto"),
+        },
+        {
+                .code = "public_address_unknown",
+                .text = N_(
+                        "meshd can't find this server's public IPv4 address. Behind NAT, \"auto\" needs the "
+                        "VPN of meshctl init, and a link over IPv4 with a publisher or with two friends."),
+                .remedy = N_("give your router a name in dynamic DNS. Then type: meshctl config set "
+                             "public_address NAME"),
+        },
+        {
+                .code = "public_host_unresolved",
+                .text = N_("{host} should lead to this server's public address, but the lookup fails. meshd "
+                           "keeps the last address that it knew."),
+                .quote = N_("The error was:"),
+                .remedy = N_("let your router or your client for dynamic DNS update {host}"),
+        },
+        {
+                .code = "port25_pending",
+                .text = N_("The publishers are testing whether the Internet reaches this server. This takes "
+                           "some minutes."),
+        },
+        {
+                .code = "port25_unreachable",
+                .text = N_(
+                        "Your mail server is not reachable from the Internet at {public_address}, port 25."),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "port25_refuses",
+                .text = N_("The Internet reaches your mail server, but the server turns your friends' tests "
+                           "away before they can name a recipient. A blocklist can do that."),
+                .quote = N_("{witness} got this reply:"),
+                .remedy = N_("find the rule that gives this reply in your mail server's log, and mend "
+                             "it.\nThen type: meshctl check"),
+        },
+        {
+                .code = "roster_write_failed",
+                .text = N_("The list of your relays can't be written. So the ingress refuses a new relay, "
+                           "which queues your mail."),
+                .quote = N_("The error was:"),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "client_hidden_by_proxy",
+                .text = N_("Your mail server doesn't see the senders' addresses: a proxy on this machine, "
+                           "such as docker-proxy, stands in between. SPF and blocklists then test the wrong "
+                           "address. If your server trusts the proxy, forged mail passes."),
+                .remedy = N_("restart Docker, which restores its firewall rules. Or, with the container's "
+                             "address, type: meshctl config set home ADDRESS 25 container\nThen type: "
+                             "systemctl restart meshd-ingress@{net}"),
+        },
+        {
+                .code = "client_hidden_remote",
+                .text = N_("Your mail server is on another machine. It sees this machine's address, not the "
+                           "sender's. So honest mail may fail SPF there, and blocklists don't work. If it "
+                           "trusts this machine, forged mail passes."),
+                .remedy = N_("give that server a port with the PROXY protocol, for this machine only.\nThen "
+                             "type: meshctl config set home HOST PORT proxy"),
+        },
+
+        /* Warnings about the DNS of own domains */
+        {
+                .code = "dns_self_hosted_only",
+                .text = N_("This machine is the only name server of {domain}. While it is down, senders "
+                           "can't find your MX, so your relays can't queue your mail."),
+                .remedy = N_("let a friend's name server be a secondary for the zone {domain}. Then add it "
+                             "to the name servers at your registrar.\nThen type: meshctl check"),
+        },
+
+        /* Warnings about the pool's name servers */
+        {
+                .code = "zone_transfer_pending",
+                .text = N_("Your name server doesn't transfer the zone {pool} from meshd."),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "own_ns_not_delegated",
+                .text = N_("{pool} has no NS record for your name server yet."),
+                .remedy = "meshctl setup dns",
+        },
+        {
+                .code = "single_name_server",
+                .text = N_("{pool}, the zone of your community, has only one name server. If it stops, "
+                           "everybody's mail is deferred, and bounces after some days."),
+                .remedy = N_("ask {member} to type: meshctl setup dns"),
+                .unknown_member = N_("a friend whose server has a public address"),
+        },
+        {
+                .code = "own_ns_down",
+                .text = N_("Your name server doesn't answer."),
+                .quote = N_("The error was:"),
+                .remedy = "meshctl doctor",
+        },
+        {
+                .code = "ns_down",
+                .text = N_("The name server {host} doesn't answer."),
+                .quote = N_("The error was:"),
+                .remedy = N_(
+                        "ask {member} to type: meshctl doctor\nIs that server gone for good? Then ask the "
+                        "friend who has the domain {parent} to delete this DNS record: {pool}. NS {host}."),
+                .unknown_member = N_("its operator"),
+        },
+        {
+                .code = "ns_abandoned",
+                .text = N_("The name server {host} doesn't answer any more. It was run by {member}."),
+                .remedy = N_("ask the friend who has the domain {parent} to delete this DNS record: {pool}. "
+                             "NS {host}."),
+        },
+        {
+                .code = "ns_stale",
+                .text = N_("The name server {host} has an old copy of {pool}. This began {since}."),
+                .remedy = N_("ask who runs {host} to let it transfer the zone from the name server of "
+                             "{member} again"),
+                .unknown_member = N_("its publisher"),
+        },
+        {
+                .code = "publisher_silent",
+                .text = N_("The name server {host} answers, but meshd of {member} is silent. So its copy of "
+                           "{pool} gets old. Mail can be deferred, or bounce."),
+                .remedy = N_("ask {member} to type: meshctl doctor"),
+        },
+        {
+                .code = "dnssec_ready",
+                .text = N_("Every name server serves a signed copy of {pool}. With DS records in {parent}, "
+                           "senders can verify the relays (DANE)."),
+                .remedy = "meshctl dnssec",
+        },
+        {
+                .code = "ds_not_validated",
+                .text = N_("This server can't validate the DS records of {pool}. So it keeps the keys that "
+                           "it has: it learns no new publisher's, and drops no stolen one."),
+                .quote = N_("The error was:"),
+                .remedy = N_("check the clock, and the resolver in /etc/resolv.conf. For the root's key, "
+                             "type: apt install --reinstall dns-root-data"),
+        },
+        {
+                .code = "publisher_without_ds",
+                .text = N_("No DS record names the key of the name server {host}. Resolvers that validate "
+                           "reject its answers, and some don't try another server."),
+                .remedy = "meshctl dnssec",
+        },
+        {
+                .code = "ns_bogus",
+                .text = N_("Resolvers that validate reject answers of the name server {host}: {detail}. Some "
+                           "don't try another server."),
+                .remedy = N_("{ask}meshctl doctor\nIf that doesn't help, ask the friend who has the domain "
+                             "{parent} to delete this DNS record: {pool}. NS {host}."),
+                .unknown_member = N_("its operator"),
+        },
+        {
+                .code = "signatures_expiring",
+                .text = N_("The name server {host} has an old copy of {pool}. Days until its signatures "
+                           "expire: {count}."),
+                .remedy = N_("{ask}meshctl doctor\nIf that doesn't help, ask the friend who has the domain "
+                             "{parent} to delete this DNS record: {pool}. NS {host}."),
+                .unknown_member = N_("its operator"),
+        },
+        {
+                .code = "ds_without_key",
+                .text = N_(
+                        "{parent} has a DS record for {pool} whose key no publisher has. If it is mistyped, "
+                        "a name server fails. If it is somebody else's, that key can forge the zone."),
+                .remedy = "meshctl dnssec",
+        },
+        {
+                .code = "ds_unused",
+                .text = N_("{parent} still has a DS record for the key of {member}, who runs no name server "
+                           "of {pool}. That key can still sign the zone."),
+                .remedy = "meshctl dnssec",
+                .unknown_member = N_("a former publisher"),
+        },
+        {
+                .code = "mx_without_tlsa",
+                .text = N_("{host}, an MX of {domain}, has no TLSA record that senders can validate. An "
+                           "attacker on the path can pose as that host, so DANE doesn't protect the domain."),
+                .remedy = N_("if that host is in the pool, type: meshctl dnssec\nIf not, delete that MX "
+                             "record, or publish a TLSA record at _25._tcp.{host} in a signed zone"),
+        },
+        {
+                .code = "single_path_to_publishers",
+                .text = N_("You reach the publishers only through {member}. While that server is down, "
+                           "changes to your relays don't reach DNS."),
+                .remedy = N_("make a second friend, best a publisher. meshctl members lists them. With its "
+                             "name, type: meshctl friend add NAME"),
+        },
+
+        /* Warnings about friends and their mail */
+        {
+                .code = "friend_left",
+                .text = N_("{member} has left the community, and no longer relays for you. You don't have to "
+                           "change your MX."),
+                .remedy =
+                        N_("meshctl block {handle}    after an hour, if meshctl queue shows no mail for you "
+                           "at {member}"),
+        },
+        {
+                .code = "friend_behind_nat",
+                .text = N_("You and {member} are not connected, because both servers are behind NAT: neither "
+                           "has a public IPv4 address that the other could reach. Your other friends are not "
+                           "affected."),
+                .remedy = N_("1. One of you forwards port 655 (TCP and UDP) from the router to the "
+                             "server.\n2. That one types: meshctl config set public_address auto\n3. No "
+                             "common friend who is a publisher, nor two others? Then use a name in dynamic "
+                             "DNS in place of auto, and give the other the new line of: meshctl key"),
+        },
+        {
+                .code = "friend_address_changed",
+                .text = N_("{member} announces the VPN address {address}. Your friends file has another one, "
+                           "and its mail still goes there. Ask {member} whether the change is intended."),
+                .remedy = N_("meshctl friend add {handle}    to use the new address"),
+        },
+        {
+                .code = "relay_withdrawn",
+                .text = N_("{member} is out of DNS, because test messages through it fail: {detail}. It "
+                           "returns by itself when one arrives."),
+                .quote = N_("The last one that {witness} sent to {member} ended with:"),
+                .remedy = N_("ask {member} to type: meshctl status"),
+        },
+        {
+                .code = "relay_brings_no_mail",
+                .text = N_("{member} is in DNS and passes test messages, but brings no real mail. The last "
+                           "{count} messages all came through your other relays."),
+                .remedy = N_("ask {member} what its mail server does with your mail.\nIf you don't trust the "
+                             "answer, type: meshctl friend remove {handle}"),
+        },
+        {
+                .code = "canaries_fail_here",
+                .text = N_("{member} reports that test messages through your mail server fail: {detail}. "
+                           "While that lasts, {member} takes this server out of DNS if it can."),
+                .quote = N_("The last one that {witness} sent here ended with:"),
+                .remedy = N_("search your mail server's log for mesh-canary, and mend the rule or the filter "
+                             "that stops it.\nThen type: meshctl check"),
+        },
+        {
+                .code = "canaries_cannot_connect",
+                .text = N_("{member} reports that test messages don't reach your mail server at "
+                           "{public_address}: {detail}. A firewall or a router can do that. While it lasts, "
+                           "{member} takes this server out of DNS if it can."),
+                .quote = N_("The last one that {witness} sent here ended with:"),
+                .remedy = N_("meshctl doctor\nThen type: meshctl check"),
+        },
+        {
+                .code = "relay_cannot_deliver",
+                .text = N_("{member} reports that it can't deliver to your mail server. Mail that it accepts "
+                           "stays queued there. Your other relays report no such problem."),
+                .quote = N_("{member} reports this reason:"),
+                .remedy = N_("meshctl doctor\nIf nothing is wrong here, ask {member} to type the same."),
+        },
+        {
+                .code = "own_quota_used_up",
+                .text = N_("{member} defers mail for {domain}: your queue quota there is used up. Messages "
+                           "queued there for this domain: {count}. Senders get a 4xx reply and try again."),
+                .remedy = N_("meshctl queue    shows why they are not delivered\nIf you need a larger quota, "
+                             "ask {member} to type: meshctl status"),
+        },
+        {
+                .code = "messages_refused",
+                .text = N_("{member} reports that your mail server defers messages for {domain}. They stay "
+                           "queued there, and are tried again. With greylisting that is normal."),
+                .quote = N_("{member} reports this reply:"),
+                .remedy = N_("journalctl -u meshd-ingress@{net}    shows the replies of your mail server\nIf "
+                             "you have changed something, type: meshctl check"),
+        },
+        {
+                .code = "messages_on_hold",
+                .text = N_("{member} reports that messages for {domain} are on hold there. A filter or a "
+                           "person put them on hold."),
+                .remedy = N_("ask {member} to type: meshctl queue release {domain}"),
+        },
+        {
+                .code = "friend_home_down",
+                .text = N_("The server of {member} accepts no mail from this relay. This began {since}."),
+                .quote = N_("The last attempt to deliver to {member} ended with:"),
+        },
+        {
+                .code = "friend_quota_used_up",
+                .text = N_("This relay defers new mail for {member}: the queue quota of {member} is used up. "
+                           "Messages queued here for {member}: {count}."),
+                .remedy = N_("meshctl queue    shows why they are not delivered\nIf your disk has space for "
+                             "more, type: meshctl config set queue_quota MESSAGES MIB {handle}"),
+        },
+        {
+                .code = "blocked_mail_on_hold",
+                .text = N_("You have blocked {member}, and accept no new mail for it. Messages for {domain} "
+                           "that arrived before: {count}. They stay on hold until you release them."),
+                .remedy =
+                        N_("meshctl queue release {handle}    delivers them to its server. It stays blocked"),
+        },
+
+        /* Warnings about defects of a relay's MTA */
+        {
+                .code = "setting_missing",
+                .headline = N_("YOUR MAIL SERVER IS NOT SET UP AS A RELAY"),
+                .text = N_("Your mail server lacks a setting that a relay needs. Friends' mail can be "
+                           "refused, or stay queued. This was first seen {since}."),
+                .quote = N_("Setup found this first:"),
+                .remedy = "meshctl setup relay",
+        },
+        {
+                .code = "rules_affect_friends",
+                .text = N_("Settings of your mail server can copy, change or discard friends' mail. Your "
+                           "friends are told their names."),
+                .quote = N_("The settings are:"),
+                .remedy = N_("limit them to your own mail, or remove them. Then type: meshctl check"),
+        },
+        {
+                .code = "outbound_stuck",
+                .headline = N_("YOUR MAIL SERVER CAN'T SEND TO THE INTERNET"),
+                .text = N_("Your mail server gets no connection to other mail servers. Bounces and outbound "
+                           "mail wait in its queue. Messages: {count}."),
+                .quote = N_("Your mail server says:"),
+                .remedy = N_("open outgoing port 25 at your firewall or provider. If you use a smarthost, "
+                             "check that. Then type: meshctl check"),
+        },
+        {
+                .code = "queue_stuck",
+                .headline = N_("MAIL FOR {member} IS STUCK HERE"),
+                .text = N_("The server of {member} is up, but your mail server doesn't deliver to it. "
+                           "Messages queued here: {count}."),
+                .quote = N_("Your mail server says:"),
+                .remedy = N_("find the cause in the log of your mail server. Then type: meshctl queue flush "
+                             "{handle}"),
+        },
+        {
+                .code = "relay_setting_missing",
+                .text = N_("{member} reports that its mail server lacks a setting that a relay needs. Your "
+                           "mail can be refused there, or stay queued."),
+                .quote = N_("{member} reports this setting:"),
+                .remedy = N_("ask {member} to type: meshctl setup relay"),
+        },
+        {
+                .code = "relay_has_rules",
+                .text = N_("{member} reports that settings of its mail server can copy, change or discard "
+                           "your mail."),
+                .quote = N_("{member} reports these settings:"),
+                .remedy = N_("if you don't want that, ask {member} to type: meshctl status"),
+        },
+        {
+                .code = "relay_outbound_stuck",
+                .text = N_("{member} reports that it can't send mail to the Internet. Senders get no bounces "
+                           "from there, and mail that you send through {member} waits."),
+                .remedy = N_("ask {member} to type: meshctl status"),
+        },
+        {
+                .code = "relay_queue_stuck",
+                .text = N_("{member} reports that mail for you is stuck in its queue, although it reaches "
+                           "your server."),
+                .quote = N_("{member} reports this reason:"),
+                .remedy = N_("ask {member} to type: meshctl status"),
+        },
+
+        /* Warnings about others who want something */
+        {
+                .code = "friend_request",
+                .text = N_("A member that calls itself {member} asks to be your friend. Anybody can choose "
+                           "any name, so compare this key with the person: {key}"),
+                .remedy = N_("meshctl friend add {handle}{as}    if you know this person, and the key is "
+                             "right\nIf not, type: meshctl block {handle}"),
+        },
+        {
+                .code = "unknown_peer",
+                .text = N_("Somebody whom you don't know wants to connect, from {address}."),
+                .remedy = N_("ask for the line that meshctl key prints there. Then type: meshctl friend add"),
+        },
+
+        {.code = NULL},
+};
