@@ -78,7 +78,7 @@ as_meshd() {
 		--regid "$(stat -c %g "$var" 2>/dev/null || id -g nobody)" "$@"
 }
 
-# meshd_job NAME <REQUEST: runs one of meshd's jobs with meshd's rights. agent/jobs/codec/ describes the lines.
+# meshd_job NAME <REQUEST: runs a job of meshd, with its rights. agent/jobs/codec/ describes the lines.
 meshd_job() {
 	as_meshd meshd --net "$net" --job "$1"
 }
