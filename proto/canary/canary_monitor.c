@@ -158,7 +158,8 @@ static struct peer *take_turn(struct tested_relay *relay, const struct peers *pe
 
 		if (index == peers->count)
 			return NULL;
-		if (peers->list[index]->is_up && by_key(peers->list[index]->key, relay->key) != 0)
+		if (peers->list[index]->is_up && by_key(peers->list[index]->key, relay->key) != 0 &&
+		        peer_handles(peers->list[index], MESSAGE_CANARY_REQUEST))
 			return peers->list[index];
 	}
 }

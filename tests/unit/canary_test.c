@@ -254,6 +254,22 @@ static void a_relay_that_stops_serving_loses_its_adopted_place(void **state)
 	assert_int_equal(health_of(eva).exclusion, EXCLUSION_NOT_LISTED);
 }
 
+/* SPEC 11.6 */
+static void a_friend_that_sends_no_canaries_gets_no_turn(void **state)
+{
+	const struct core *core = luz->core;
+
+	(void)state;
+	for (unsigned i = 0; i < core->peers.count; i++)
+		core->peers.list[i]->session.hello.features &= ~(UINT64_C(1) << MESSAGE_CANARY_REQUEST);
+	cluster_run(300);
+	for (unsigned step = 0; step < 60; step++) {
+		cluster_run(20);
+		assert_memory_equal(
+		        core->canaries.relays[0].attempt.failure.sender, luz->person.key, KEY_SIZE);
+	}
+}
+
 static void a_relay_that_brings_only_canaries_is_named(void **state)
 {
 	struct relay_count count = {.messages = 29};
@@ -329,7 +345,8 @@ static void the_token_is_found_at_the_start_of_any_line(void **state)
 	assert_false(canary_find_token(text_bytes("mesh-canary 000102030405060708090a0b0c0d0e0"), token));
 }
 
-UNIT_MAIN(CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
+UNIT_MAIN(CLUSTER_TEST(a_friend_that_sends_no_canaries_gets_no_turn),
+        CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
         CLUSTER_TEST(a_relay_that_refuses_is_withdrawn_and_both_hear_why),
         CLUSTER_TEST(a_relay_that_gets_no_connection_is_not_sent_to_its_log),
         CLUSTER_TEST(a_relay_whose_mta_was_down_does_not_blame_its_firewall),
