@@ -21,6 +21,7 @@ static void check_owner_is_alerted(
 {
 	const struct node *member = domain->home;
 	int64_t due_ms = world->now_ms - ALERT_MS;
+	bool was_told = member->is_alerted[domain->index] || member->alerted_ms[domain->index] > due_ms;
 	bool can_notice = node_is_healthy_since(member, due_ms) && !member->has_port25_shut &&
 	                  domain_is_set_up(world, domain) && member->configured_ms < due_ms;
 
@@ -32,7 +33,7 @@ static void check_owner_is_alerted(
 			*since_ms = 0;
 		else if (*since_ms == 0)
 			*since_ms = world->now_ms;
-		else if (*since_ms <= due_ms && can_notice && !member->is_alerted[domain->index])
+		else if (*since_ms <= due_ms && can_notice && !was_told)
 			violation(world,
 			        "%s was not told that %s sends mail for %s to the former address of %s",
 			        member->name, world->nodes[i].name, domain->name, host->owner->name);

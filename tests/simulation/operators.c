@@ -384,8 +384,10 @@ void operator_on_log(struct world *world, struct node *node, const struct event_
 		return;
 	if (event->code == EVENT_HEALTH_FAILED || event->code == EVENT_HEALTH_OK)
 		node->diagnosis[domain->index] = event->cause;
-	if (is_alert)
+	if (is_alert) {
 		node->is_alerted[domain->index] = event->code == EVENT_ALERT_RAISED;
+		node->alerted_ms[domain->index] = world->now_ms;
+	}
 	if (event->code == EVENT_ALERT_RAISED)
 		watch_status(world, node);
 }

@@ -151,6 +151,7 @@ struct node {
 	/* What meshd has told the operator about each own domain. */
 	const char *diagnosis[WORLD_DOMAINS_MAX]; /* the name of the latest that was logged; NULL: none */
 	bool is_alerted[WORLD_DOMAINS_MAX];       /* an alert has come, and no all-clear yet */
+	int64_t alerted_ms[WORLD_DOMAINS_MAX];    /* of the latest alert or all-clear */
 	bool is_watching;                         /* the operator is going to read `meshctl status` */
 
 	struct mta mta;
