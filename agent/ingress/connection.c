@@ -21,7 +21,7 @@
 #include "proto/util/assert.h"
 
 enum {
-	CONNECTIONS_PER_RELAY_MAX = 32, /* a relay opens 16 for mail, and some for probes */
+	CONNECTIONS_PER_RELAY_MAX = 32, /* a relay opens 20 for mail at most, and some for probes */
 	HANDSHAKES_MAX = 64,            /* beyond that the oldest one is dropped */
 	HANDSHAKES_PER_SOURCE_MAX = 24,
 	HANDSHAKE_TIMEOUT_MS = 20000,
@@ -29,6 +29,7 @@ enum {
 	MESSAGE_TIMEOUT_MS = 1800000,            /* for a whole message: 50 MB at 30 kB/s */
 	SPOOL_PER_RELAY_MAX = 256 * 1024 * 1024, /* bytes on disk at once; further messages are deferred */
 	INPUT_SIZE = 4096,
+	REPLY_MAX = 256,     /* bytes; the longest is that to EHLO */
 	STEPS_PER_TURN = 64, /* before other connections get their turn */
 };
 
@@ -56,6 +57,8 @@ struct connection {
 	struct exchange_result result; /* the server's reply, while postmaster is being probed */
 	struct bytes input, output;    /* not yet consumed; not yet sent */
 	uint8_t buffer[INPUT_SIZE];
+	uint8_t replies[2 * REPLY_MAX]; /* collected, and then sent as `output` */
+	size_t replies_length;
 };
 
 static void on_stream(void *owner, bool has_timed_out);
@@ -404,15 +407,38 @@ static int step_input(struct connection *connection)
 	return 0;
 }
 
+static void collect_reply(struct connection *connection)
+{
+	struct bytes reply = text_bytes(connection->session.output);
+
+	INVARIANT(reply.length <= sizeof connection->replies - connection->replies_length);
+	memcpy(connection->replies + connection->replies_length, reply.data, reply.length);
+	connection->replies_length += reply.length;
+	connection->session.output = NULL;
+}
+
+/* Returns true if another reply may follow without waiting for anybody. They go in one packet (RFC 2920). */
+static bool can_collect_more(const struct connection *connection)
+{
+	const struct relay_session *session = &connection->session;
+
+	if (session->state == RELAY_CLOSED || connection->replies_length > REPLY_MAX)
+		return false;
+	return session->request == REQUEST_SPOOL ||
+	       (session->request == REQUEST_NONE && connection->input.length > 0);
+}
+
 static int step(struct connection *connection)
 {
 	struct relay_session *session = &connection->session;
 
 	if (!connection->is_admitted)
 		return step_handshake(connection);
-	if (session->output != NULL) {
-		connection->output = text_bytes(session->output);
-		session->output = NULL;
+	if (session->output != NULL)
+		collect_reply(connection);
+	if (connection->replies_length > 0 && !can_collect_more(connection)) {
+		connection->output = bytes_of(connection->replies, connection->replies_length);
+		connection->replies_length = 0;
 	}
 	if (connection->output.length > 0)
 		return stream_write(connection->stream, &connection->output);

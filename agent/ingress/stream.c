@@ -16,20 +16,27 @@ struct stream {
 	uv_timer_t timer;
 	unsigned open_handles;
 	int fd;
+	int polled_events; /* for which `poll` is started; 0: it is stopped */
+	bool is_waiting;   /* an operation has asked for them since the last callback */
 	SSL *tls;
 	stream_fn *callback;
 	void *owner;
 };
 
+/* The owner mostly waits for the same again. Then the poll stays started, which saves system calls. */
 static void on_poll(uv_poll_t *poll, int status, int events)
 {
 	struct stream *stream = poll->data;
 
-	/* An error shows in the owner's next operation. */
-	(void)status;
 	(void)events;
-	uv_poll_stop(poll);
+	if (status < 0)
+		stream->polled_events = 0; /* libuv has stopped it. The error shows in the next operation */
+	stream->is_waiting = false;
 	stream->callback(stream->owner, false);
+	if (!stream->is_waiting && !uv_is_closing((uv_handle_t *)poll)) {
+		uv_poll_stop(poll);
+		stream->polled_events = 0;
+	}
 }
 
 static void on_timeout(uv_timer_t *timer)
@@ -81,13 +88,21 @@ void stream_set_timeout(struct stream *stream, uint64_t timeout_ms)
 
 static int wait_for(struct stream *stream, int events)
 {
-	uv_poll_start(&stream->poll, events, on_poll);
+	if (stream->polled_events != events)
+		uv_poll_start(&stream->poll, events, on_poll);
+	stream->polled_events = events;
+	stream->is_waiting = true;
 	return STREAM_AGAIN;
 }
 
 void stream_wait_writable(struct stream *stream)
 {
 	wait_for(stream, UV_WRITABLE);
+}
+
+void stream_set_cork(struct stream *stream, bool is_corked)
+{
+	setsockopt(stream->fd, IPPROTO_TCP, TCP_CORK, &(int){is_corked}, sizeof(int));
 }
 
 int stream_connect_error(const struct stream *stream)

@@ -33,6 +33,9 @@ void stream_set_timeout(struct stream *stream, uint64_t timeout_ms);
 /* Runs the callback when the socket is writable: after a connect, or to let other streams have their turn. */
 void stream_wait_writable(struct stream *stream);
 
+/* While it is corked, only full segments are sent (TCP_CORK in tcp(7)). Uncorking sends the rest. */
+void stream_set_cork(struct stream *stream, bool is_corked);
+
 /* Returns the errno of a finished connect; 0: it is established. */
 int stream_connect_error(const struct stream *stream);
 

@@ -27,7 +27,7 @@ enum {
 	PROXY_SOURCE_PORT = 25025,    /* the original port isn't known */
 };
 
-enum phase { PHASE_CONNECTING, PHASE_DIALOGUE, PHASE_HANDSHAKE, PHASE_MESSAGE, PHASE_QUITTING };
+enum phase { PHASE_CONNECTING, PHASE_DIALOGUE, PHASE_HANDSHAKE, PHASE_MESSAGE, PHASE_DOT, PHASE_QUITTING };
 
 /* What the caller must do after a step. */
 enum progress { PROGRESS_MADE, PROGRESS_BLOCKED, PROGRESS_ENDED };
@@ -156,6 +156,7 @@ static enum progress act(struct upstream *upstream, enum exchange_action action)
 		break;
 	case ACTION_SEND_MESSAGE:
 		upstream->phase = PHASE_MESSAGE;
+		stream_set_cork(upstream->stream, true); /* or each piece would wake the server */
 		break;
 	case ACTION_DONE:
 		upstream->phase = PHASE_QUITTING;
@@ -198,7 +199,7 @@ static enum progress step_message(struct upstream *upstream)
 		upstream->pending = bytes_of(upstream->buffer, encoded);
 	} else {
 		upstream->pending = text_bytes(upstream->is_line_start ? ".\r\n" : "\r\n.\r\n");
-		upstream->phase = PHASE_DIALOGUE;
+		upstream->phase = PHASE_DOT;
 	}
 	return PROGRESS_MADE;
 }
@@ -226,6 +227,10 @@ static enum progress step(struct upstream *upstream)
 		/* A server that refuses in the middle of the message may have said why before it closed. */
 		upstream->pending.length = 0;
 		upstream->phase = upstream->phase == PHASE_QUITTING ? PHASE_QUITTING : PHASE_DIALOGUE;
+	}
+	if (upstream->phase == PHASE_DOT) {
+		stream_set_cork(upstream->stream, false);
+		upstream->phase = PHASE_DIALOGUE;
 	}
 	if (upstream->phase == PHASE_HANDSHAKE)
 		return step_handshake(upstream);
