@@ -108,19 +108,44 @@ class TestPostfix(TablesSuite):
         assert transport["old.test"].startswith("retry:")
         assert transport["[10.66.0.21]:25"].startswith("fingerprint match=CD:")
 
+    def test_a_new_friend_changes_no_other_transport_until_there_are_eight(self, mta):
+        def route(number, state="active"):
+            return f"d{number}.test {state} 10.66.0.{number} 25 {number:064x}"
+
+        def transports():
+            return [self.table("transport")[f"d{number}.test"].split(":")[0] for number in (1, 2, 9)]
+
+        mta.set_routes(*map(route, range(2, 10)))
+        mta.set_routes(route(1))
+        assert transports() == ["mesh-1", "mesh-1", "mesh-8"]
+        mta.set_routes(route(5, "deleted"))
+        assert transports() == ["mesh-1", "mesh-4", "mesh-8"]
+
     def test_a_patch_gives_the_same_tables_as_a_rebuild(self, mta):
         def tables():
             names = "access", "transport", "verify", "recipients", "over_quota", "probe", "relay_domains"
             return {name: self.table(name) for name in names}
 
-        mta.driver("set-recipients", "@luz.test", "luz")
-        mta.set_routes(f"first.test active {HOP} {UNKNOWN_PIN}")
-        for state in ("active", "unverified", "over-quota", "expired", "on-hold", "active", "deleted"):
-            mta.set_routes(f"luz.test {state} {HOP} {UNKNOWN_PIN}")
+        def check(*request):
             patched = tables()
             os.remove(f"{VAR}/tables/written")
-            mta.set_routes()
-            assert tables() == patched, state
+            mta.set_routes(*request)
+            assert tables() == patched, request
+
+        mta.driver("set-recipients", "@luz.test", "luz")
+        mta.set_routes(f"first.test active {HOP} {UNKNOWN_PIN}")
+        states = "active", "unverified", "over-quota", "expired", "on-hold", "deleted", "active"
+        for route in (
+            *(f"luz.test {state} {HOP} {UNKNOWN_PIN}" for state in states),
+            f"sol.test unverified {OTHER_HOP} {OTHER_PIN}",
+            f"heir.test active {HOP} {OTHER_PIN}",
+            "heir.test deleted - 0 -",
+        ):
+            mta.set_routes(route)
+            check(route)
+        for lists in ("@luz.test ana luz @sol.test", "@luz.test * @sol.test sol", ""):
+            mta.driver("set-recipients", *lists.split())
+            check()
 
     def test_replaces_a_damaged_table(self, mta):
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")

@@ -61,18 +61,20 @@ list_recipients() {
 	} | awk -f "$common_dir/parse-recipients.awk"
 }
 
-# merge_request: prints the routes of the file `previous`, as the request on standard input changes them. Most
-# lines are the same in both, and need no second look.
+# merge_request: prints the stored routes, as the request on standard input changes them. Most lines are the
+# same in both, and need no second look.
 merge_request() {
-	sort >request
-	comm -12 previous request
+	awk -f "$common_dir/split-routes.awk" input=stored "$tables/routes" input=request - >changes
 	awk -f "$common_dir/merge-routes.awk" -v now="$EPOCHSECONDS" -v unlisted=unlisted \
-		input=stored <(comm -23 previous request) input=request <(comm -13 previous request)
+		input=stored old_routes input=request changes >new_routes
+	cat same_routes new_routes
 }
 
 # update_tables routes|recipient_lists MAP_DIR: stores the request on standard input, then calls the driver's
-# write_maps in a directory below MAP_DIR, in which the file `previous` has the routes as they were, sorted.
-# Prints the routes that the request did not name.
+# write_maps. Prints the routes that the request did not name. write_maps runs in a directory below MAP_DIR:
+#	before/			the two stored files as they were
+#	same_routes		routes that this update has not changed
+#	old_routes, new_routes	the others, as they were and as they are
 #
 # Setup makes MAP_DIR setgid to the MTA's group, so that only the MTA can read friends' recipients. If the
 # directory was lost and is created here, the maps stay world-readable until setup runs again.
@@ -84,15 +86,16 @@ update_tables() {
 	exec 9>"$tables/lock"
 	flock 9
 	rm -rf "$work"
-	mkdir "$work"
+	mkdir "$work" "$work/before"
 	cd "$work"
-	touch "$tables/routes" "$tables/recipient_lists" unlisted
-	sort "$tables/routes" >previous
+	touch "$tables/routes" "$tables/recipient_lists" {same,old,new}_routes unlisted
+	cp "$tables/routes" "$tables/recipient_lists" before
 
 	if [ "$kind" = routes ]; then
 		merge_request >stored
 	else
 		awk -f "$common_dir/parse-recipients.awk" >stored
+		cp before/routes same_routes
 	fi
 	chmod 600 stored
 	mv stored "$tables/$kind"
@@ -103,11 +106,11 @@ update_tables() {
 	rm -rf "$work"
 }
 
-# run_maps_program ROUTES [ARGUMENT...]: runs the driver's maps.awk, which writes one file per table into the
-# current directory. The arguments name input that it reads before the routes.
+# run_maps_program LISTS ROUTES [ARGUMENT...]: runs the driver's maps.awk, which writes one file per table
+# into the current directory. The arguments name input that it reads before the routes.
 run_maps_program() {
 	awk -f "$common_dir/recipient-policy.awk" -f "$driver_dir/maps.awk" \
-		input=recipients "$tables/recipient_lists" "${@:2}" input=routes "$1"
+		input=recipients "$1" "${@:3}" input=routes "$2"
 }
 
 # list_messages: answers the verb. It needs the driver's `read_queue messages`, which prints lines

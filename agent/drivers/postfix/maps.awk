@@ -3,16 +3,12 @@
 # Turns the stored routes into the sources of Postfix's lookup tables: one file per table, in the current
 # directory. Runs after common/recipient-policy.awk. The driver describes the tables.
 #
-# Before the routes it reads all next hops (input=next_hops), as "ADDRESS PORT PINS". Given these, the
+# Before the routes it reads all next hops (input=next_hops), as next-hops.awk prints them. Given these, the
 # entries of a route depend on no other route, so the driver can pass only the routes that have changed.
 #
-# The ingress takes one recipient per transaction. With that limit, Postfix counts concurrency per recipient
-# instead of per next hop, so one home that stalls could occupy all processes of a transport. Hence there are
-# several transports with few processes each (setup/postfix-relay.sh). Up to eight friends each have their
-# own. Homes that are down share mesh-away, where their timeouts delay no other mail.
+# Homes that are down share the transport mesh-away, where their timeouts delay no other mail.
 
 BEGIN {
-	TRANSPORT_COUNT = 8
 	OFS = "\t"
 	VERIFY = "permit_mynetworks, permit_sasl_authenticated, reject_unverified_recipient"
 	# The last rule is for an smtpd process that remembers the address from when its domain was relayed.
@@ -39,20 +35,10 @@ function share_a_pin(pins, other_pins,    list, i) {
 	return 0
 }
 
-# Assigns the transports in the order of the addresses, so that the same friends always get the same ones.
-function transport_of(address,    other, rank) {
-	if (!(address in dealt)) {
-		for (other in is_home)
-			rank += other < address
-		dealt[address] = "mesh-" (1 + rank % TRANSPORT_COUNT)
-	}
-	return dealt[address]
-}
-
 input == "next_hops" {
 	next_hop = "[" $1 "]:" $2
 	pins_of[next_hop] = $3
-	is_home[$1]
+	transport_of[next_hop] = "mesh-" $4
 	print next_hop, tls_policy($3) >"transport"
 	next
 }
@@ -82,12 +68,14 @@ $2 == "on-hold" {
 		next
 	}
 	print $1, "mesh-verify:" next_hop >"verify"
-	address_of[$1] = $3
-	next_hop_of[$1] = next_hop
-	is_away[$1] = $2 == "unverified"
+	print $1, ($2 == "unverified" ? "mesh-away" : transport_of[next_hop]) ":" next_hop >"transport"
 }
 
-$2 == "over-quota" { print $1, OVER_QUOTA >"over_quota" }
+# In `access` too, for an smtpd process that remembers the address.
+$2 == "over-quota" {
+	print $1, OVER_QUOTA >"over_quota"
+	print $1, OVER_QUOTA >"access"
+}
 
 $2 == "active" || $2 == "unverified" {
 	is_relayed[$1]
@@ -96,10 +84,6 @@ $2 == "active" || $2 == "unverified" {
 }
 
 END {
-	for (domain in next_hop_of) {
-		transport = is_away[domain] ? "mesh-away" : transport_of(address_of[domain])
-		print domain, transport ":" next_hop_of[domain] >"transport"
-	}
 	for (address in listed) {
 		if (listed[address] in is_relayed)
 			print address, "DUNNO listed" >"recipients"
