@@ -77,11 +77,20 @@ class TestRelay:
             home.route("expired")
             assert session.submit(home.user).startswith("4")
 
+    def test_a_full_quota_counts_in_a_process_that_has_accepted_the_address(self, relay, home):
+        home.route("unverified")
+        with smtp.Session(**FROM_INTERNET) as session:
+            session.command(f"EHLO {smtp.HELO_NAME}")
+            assert session.submit(home.user).startswith("250")
+            home.route("over-quota")
+            assert session.submit(home.user).startswith("452 4.2.2")
+
     def test_the_pace_of_other_mail_does_not_apply_to_friends(self, relay):
         relay.configure(default_destination_rate_delay="5s", default_destination_concurrency_limit="1")
         relay.setup("relay")
         names = "mesh-1_destination_rate_delay", "mesh-away_destination_concurrency_limit"
         assert [relay.postconf("-hx", name) for name in names] == ["0s", "20"]
+        assert relay.postconf("-hx", "retry_destination_rate_delay") == "0s"
         assert relay.postconf("-hx", "smtp_destination_rate_delay") == "5s"
 
     def test_verifies_recipients_despite_an_old_relay_domains_entry(self, relay, home):

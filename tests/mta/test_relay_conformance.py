@@ -365,10 +365,17 @@ class TestPostfix(RelaySuite):
             stalling.route("active")
             honest.route("active")
             send(*(f"user{number}@{stalling.domain}" for number in range(30)))
-            wait_until("the relay is stuck there", lambda: connection_count("dst", stalling.address) >= 16)
+            wait_until("the relay is stuck there", lambda: connection_count("dst", stalling.address) >= 10)
             send(honest.user)
             honest.wait_for_message()
-            assert connection_count("dst", stalling.address) == 16
+            assert connection_count("dst", stalling.address) == 10
+
+    def test_sends_several_messages_over_one_connection(self, relay, home):
+        relay.driver("set-recipients", f"@{home.domain}", "*")
+        home.route("active")
+        send(*(f"user{number}@{home.domain}" for number in range(30)))
+        home.wait_for_message(30)
+        assert sum(command.startswith("EHLO") for command in home.commands) < 30
 
     def test_a_friends_route_does_not_affect_a_subdomain_of_the_operator(self, relay, home):
         relay.reconfigure(mydestination=f"rosa.test, localhost, own.{home.domain}")

@@ -28,6 +28,7 @@ $(pinned_client_options)
 smtp_tls_policy_maps=
 smtp_tls_fingerprint_cert_match=$(printf '%s\n' "$pins" | as_fingerprints)
 smtp_tls_wrappermode=no
+smtp_tls_connection_reuse=no
 smtp_discard_ehlo_keywords=silent-discard,size
 smtp_delivery_status_filter=regexp:/etc/postfix/meshd-outbound-status-filter
 smtp_mx_address_limit=0

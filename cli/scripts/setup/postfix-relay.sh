@@ -13,8 +13,8 @@ HOPS_MAX=45
 OUTBOUND_PORT=2587
 # The SMTP clients that deliver to homes; agent/drivers/postfix/maps.awk explains why there are several.
 HOME_TRANSPORTS='mesh-1 mesh-2 mesh-3 mesh-4 mesh-5 mesh-6 mesh-7 mesh-8 mesh-away'
-# A message takes seven round trips. Exim, as a home, allows 20 connections in all by default.
-CONNECTIONS_PER_TRANSPORT=16
+# A message takes three round trips. Exim, as a home, allows 20 connections in all by default.
+CONNECTIONS_PER_TRANSPORT=10
 PACE_PARAMETERS='default_destination_concurrency_.*|default_.*_rate_delay|initial_destination_concurrency'
 
 # --- Preconditions ---
@@ -199,11 +199,16 @@ accept_from_everybody() {
 			later."
 }
 
-# lookup TABLE PATTERN [KEY]: prints a map that asks one of our tables only if the pattern matches, by
+# lookup TABLE PATTERN [KEY]: prints a map that asks the LMDB table only if the pattern matches, by
 # default for its first group. In a plain table Postfix would also try the address's other parts and the
 # domain's parents: that slows the operator's own mail, and lets a friend's entry match its subdomains.
 lookup() {
-	echo "pipemap:{regexp:{{/^$2\$\$/ ${3:-\$\$1}}},proxy:lmdb:$tables/$1}"
+	echo "pipemap:{regexp:{{/^$2\$\$/ ${3:-\$\$1}}},lmdb:$tables/$1}"
+}
+
+# proxied_lookup TABLE PATTERN: is lookup for a process that may still be root. It asks proxymap(8).
+proxied_lookup() {
+	lookup "$@" | sed 's/,lmdb:/,proxy:lmdb:/'
 }
 
 use_tables() {
@@ -213,14 +218,16 @@ use_tables() {
 	ensure_tables_directory postfix
 
 	# By default, proxymap serves the tables that main.cf names, but none from master.cf.
-	case $(mx_scope smtpd_client_restrictions)$(mx_scope smtpd_recipient_restrictions) in
+	case $(for stage in client relay recipient; do mx_scope "smtpd_${stage}_restrictions"; done) in
 	*/*) names_tables=yes ;;
 	*) names_tables=$(postconf -n proxy_read_maps) ;;
 	esac
-	for table in ${names_tables:+relay_domains transport verify access recipients over_quota probe}; do
+	for table in ${names_tables:+relay_domains transport verify over_quota probe}; do
 		ensure_list_item last proxy_read_maps "proxy:lmdb:$tables/$table" \
 			"Postfix may read this table."
 	done
+	[ -z "$names_tables" ] ||
+		ensure_list_item last proxy_read_maps "\$meshd_recipient_check" "Postfix may read this table."
 
 	ensure_list_item last transport_maps "proxy:lmdb:$tables/transport" \
 		"The next hop for each friend's domain. Your own tables come first."
@@ -229,41 +236,55 @@ use_tables() {
 		"pipemap:{regexp:{{/(.+)/ \$\$1}},proxy:lmdb:$tables/relay_domains}" \
 		"The domains for which this server accepts mail."
 	ensure_param fast_flush_domains static:all "Queued mail leaves as soon as its home is back."
-	accept_new_routes_at_once
+}
+
+# has_only_relay_control: tests whether smtpd_relay_restrictions denies relaying, and does nothing else.
+has_only_relay_control() {
+	denies_relaying=no
+	for item in $(normalize_list "$(get_param "$(mx_scope smtpd_relay_restrictions)")"); do
+		case $item in
+		*_unauth_destination) denies_relaying=yes ;;
+		permit_* | "\$meshd_route_check") ;;
+		*) return 1 ;;
+		esac
+	done
+	[ $denies_relaying = yes ]
 }
 
 # accept_new_routes_at_once: an smtpd process remembers for up to 100 sessions that an address was not in
 # relay_domains. An access table is asked each time. Its OK ends the list, so a list with more than relay
 # control is left alone: there the sender's retry has to find another process.
 accept_new_routes_at_once() {
-	denies_relaying=no
-	for item in $(normalize_list "$(get_param "$(mx_scope smtpd_relay_restrictions)")"); do
-		case $item in
-		*_unauth_destination) denies_relaying=yes ;;
-		permit_* | "\$meshd_route_check") ;;
-		*) return 0 ;;
-		esac
-	done
-	[ $denies_relaying = yes ] || return 0
+	has_only_relay_control || return 0
 	ensure_list_item first smtpd_relay_restrictions "\$meshd_route_check" \
 		"A new route takes effect at once. An smtpd process would remember that it has refused the \
 		domain."
-	routed=$(lookup relay_domains '[a-z0-9._+=-]+@([^@]+)') # no local part that names another host
-	ensure_param_at meshd_route_check \
-		"permit_auth_destination, check_recipient_access pipemap:{$routed,static:OK}" \
+	routed=$(proxied_lookup relay_domains '[a-z0-9._+=-]+@([^@]+)') # no local part that names a host
+	routed="check_recipient_access pipemap:{$routed,static:OK}"
+	ensure_param_at meshd_route_check "permit_auth_destination, \$meshd_quota_check, $routed" \
 		"The domains for which this server accepts mail."
+}
+
+# explain_quota: a domain over its quota is not in relay_domains, so the quota must be checked before relaying
+# is denied. $meshd_route_check does that at no cost to the operator's own mail, where it comes first.
+explain_quota() {
+	if ! has_only_relay_control ||
+		get_param "$(mx_scope smtpd_recipient_restrictions)" -x | grep -q _unauth_destination; then
+		ensure_list_item first smtpd_client_restrictions "\$meshd_quota_check" \
+			"Senders are told when a friend's queue quota is used up, and retry later."
+	fi
+	ensure_param_at meshd_quota_check "check_recipient_access $(proxied_lookup over_quota '.*@(.+)')" \
+		"The domains of friends whose queue quota is used up."
 }
 
 check_recipients() {
 	ensure_param smtpd_delay_reject yes "Restrictions are evaluated when the recipient is known."
-	ensure_list_item first smtpd_client_restrictions "\$meshd_quota_check" \
-		"Senders are told when a friend's queue quota is used up, and retry later."
-	ensure_param_at meshd_quota_check "check_recipient_access $(lookup over_quota '.*@(.+)')" \
-		"The domains of those friends."
+	accept_new_routes_at_once
+	explain_quota
 	ensure_list_item first smtpd_client_restrictions "\$meshd_probe_check" \
 		"Friends probe whether the Internet reaches this server. They are answered before all other \
 		rules."
-	ensure_param_at meshd_probe_check "check_recipient_access $(lookup probe '(mesh-probe@.+)')" \
+	ensure_param_at meshd_probe_check "check_recipient_access $(proxied_lookup probe '(mesh-probe@.+)')" \
 		"The reply to those probes."
 	verify_recipients
 }
@@ -278,9 +299,10 @@ verify_recipients() {
 	ensure_list_item $position smtpd_recipient_restrictions "\$meshd_recipient_check" \
 		"Recipients are verified at their home."
 	# USER+TAG counts as USER. If both tables answer, the first one's DUNNO makes the rest a comment.
+	# proxymap asks both, so the operator's own mail costs one request.
 	listed=$(lookup recipients '([^+]+)([+].*)?(@[^@]+)' "\$\$1\$\$3")
 	ensure_param_at meshd_recipient_check \
-		"check_recipient_access unionmap:{$listed,$(lookup access '.*@(.+)')}" \
+		"check_recipient_access proxy:unionmap:{$listed,$(lookup access '.*@(.+)')}" \
 		"Those that the home has listed are accepted at once."
 	ensure_param unverified_recipient_reject_code 550 "An unknown recipient is rejected at once."
 	for parameter in address_verify_negative_expire_time address_verify_negative_refresh_time; do
@@ -439,13 +461,26 @@ keep_default_pace() {
 	done
 }
 
+# ensure_tls_proxy: only through tlsproxy(8) can Postfix send several messages over one TLS connection. The
+# service is our own, since it has to load the client's key before it gives up root.
+ensure_tls_proxy() {
+	ensure_service mesh-tlsproxy/unix "- - $(chroot_of smtp/unix) - 0" tlsproxy \
+		"Keeps the TLS connection to a home open for the next message." <<END
+syslog_name=postfix/mesh
+smtp_tls_security_level=fingerprint
+tlsproxy_client_fingerprint_digest=sha256
+tlsproxy_client_chain_files=$friends_pem
+END
+}
+
 deliver_to_homes() {
 	ensure_tls_key "$friends_pem"
 	install_file postfix/status-filter "Only these replies of a home bounce a message."
 	ignore_tls_required_header
+	ensure_tls_proxy
 	client_fields="- - $(chroot_of smtp/unix) -"
 	# The empty checks and the line length keep messages unaltered. Loading the TLS key makes a process
-	# costly to start, and Postfix would search its connection cache in vain.
+	# costly to start. The pins are checked when a connection is opened, so it is reused for 5 s only.
 	delivery_options="$(ingress_client_options)
 smtp_send_xforward_command=$names_client
 smtp_generic_maps=$(srs_reverse_map)
@@ -455,7 +490,10 @@ smtp_nested_header_checks=
 smtp_body_checks=
 smtp_line_length_limit=65000
 max_use=1000
-smtp_connection_cache_on_demand=no"
+tlsproxy_service_name=mesh-tlsproxy
+smtp_tls_connection_reuse=yes
+smtp_connection_cache_destinations=static:all
+smtp_connection_reuse_time_limit=5s"
 	for transport in $HOME_TRANSPORTS; do
 		ensure_service "$transport/unix" "$client_fields $CONNECTIONS_PER_TRANSPORT" smtp \
 			"An SMTP client for friends' mail. There are several, so that no home \
@@ -470,6 +508,7 @@ END
 	ensure_service mesh-verify/unix "$client_fields 512" smtp \
 		"The SMTP client that asks a home whether a recipient exists." <<END
 $(ingress_client_options)
+smtp_tls_connection_reuse=no
 smtp_helo_name=probe.invalid
 smtp_send_xforward_command=no
 smtp_address_verify_target=rcpt
@@ -478,7 +517,8 @@ END
 		"A home that stalls does not hold up other mail."
 	ensure_list_item_at first address_verify_transport_maps "proxy:lmdb:$tables/verify" \
 		"Friends' recipients are verified by that client."
-	keep_default_pace "$HOME_TRANSPORTS mesh-verify"
+	# Mail for a home that is down passes the transport `retry` on its way to the deferred queue.
+	keep_default_pace "$HOME_TRANSPORTS mesh-verify $(find_service retry/unix | cut -d ' ' -f 1)"
 }
 
 keep_mail_queued() {
