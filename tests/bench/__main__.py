@@ -57,7 +57,7 @@ def measure(name, arguments):
             figures.append(reader.recv())
         except EOFError:
             break
-        print(report.table(figures).splitlines()[-1], flush=True)
+        print(f"{time.monotonic() - began:3.0f} s", report.table(figures).splitlines()[-1], flush=True)
     process.join()
     print(f"({time.monotonic() - began:.0f} s)\n", flush=True)
     return figures, process.exitcode == 0

@@ -5,14 +5,14 @@
     ana     relay, publisher; has mailboxes of its own    all
     luz     home; its Postfix is ana's before the setup   ana
     ivo     home                                          ana
-    paz     home that stalls after each message           all relays
+    paz     home that stalls after each message           eight relays
     rosa, sol, teo   relays                               all relays, paz
+    r1 to r16        relays that join for the last rows   those four; r1 to r4 also paz
 
 Each is a machine with Debian's Postfix, set up by the commands of the README. The VPN is a bridge, and all
 files are in memory. So only the processors limit the direct way, which is then the hardest to keep up with.
 """
 
-import contextlib
 import math
 import os
 import subprocess
@@ -29,6 +29,8 @@ from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
 MESSAGE_BYTES, SESSIONS = 10_000, 10
 HOMES = {"luz": 21, "ivo": 22, "paz": 23}
 RELAYS = {"ana": 11, "rosa": 12, "sol": 13, "teo": 14}
+LATE_RELAYS = {f"r{number}": 30 + number for number in range(1, 17)}
+RELAYS_PER_HOME_MAX = 8  # CARD_SELECTED_MAX
 
 
 def in_parallel(function, arguments):
@@ -92,8 +94,7 @@ class Lab(Community):
         self.relays = [name for name in RELAYS if name in names or name == "ana"]
         homes = [name for name in HOMES if name in names]
         for name in self.relays:
-            options = f"--relay yes --publish {'yes' if name == 'ana' else 'no'}"
-            self.join(name, RELAYS[name], f"--public-address 203.0.113.{RELAYS[name]}", options)
+            self._join_relay(name, RELAYS[name])
         for name in homes:
             self.join(name, HOMES[name], "--relay no --publish no")
         in_parallel(enable_tls, list(self.members.values()))
@@ -110,6 +111,24 @@ class Lab(Community):
         for name in homes:
             self.wait_for_relays(name, self.relays_of(name))
             self.seconds_until_accepted(f"marta@{name}.example", self.relays_of(name))
+
+    def _join_relay(self, name, number):
+        options = f"--relay yes --publish {'yes' if name == 'ana' else 'no'}"
+        self.join(name, number, f"--public-address 203.0.113.{number}", options)
+
+    def add_late_relays(self):
+        """Makes it a community of 20 relays. Returns when paz has as many in DNS as a member can have."""
+        for_paz = list(LATE_RELAYS)[: RELAYS_PER_HOME_MAX - len(self.relays)]
+
+        def add(name):
+            self._join_relay(name, LATE_RELAYS[name])
+            self.setup_relay(name)
+
+        in_parallel(add, list(LATE_RELAYS))
+        for name in self.relays:
+            self.befriend(name, *LATE_RELAYS)
+        self.befriend("paz", *for_paz)
+        self.wait_for_relays("paz", self.relays + for_paz)
 
     def _add_home(self, name):
         self.befriend(name, *self.relays_of(name))
@@ -135,7 +154,8 @@ class Lab(Community):
 
     def seconds_until_accepted(self, recipient, relays):
         def is_accepted():
-            return all(self.rcpt(relay, recipient)[0].startswith("250") for relay in relays)
+            replies = in_parallel(lambda relay: self.rcpt(relay, recipient)[0], relays)
+            return all(reply.startswith("250") for reply in replies)
 
         return seconds_until(is_accepted, 60, interval=0.2)
 
@@ -158,7 +178,7 @@ class Lab(Community):
 
     def take_mail(self, home, count, limit_seconds=60):
         """Waits for so many messages, and deletes them. Returns the time.time() of the last one's arrival."""
-        if seconds_until(lambda: self.count_mail(home) >= count, limit_seconds, interval=0.2) == math.inf:
+        if seconds_until(lambda: self.count_mail(home) >= count, limit_seconds, interval=0.1) == math.inf:
             return math.inf
         messages = self._mailbox(home)
         last_arrival = max(message.stat().st_ctime for message in messages)
@@ -172,23 +192,6 @@ class Lab(Community):
 
     def pid(self, name, unit=INGRESS):
         return int(self[name].read(f"/run/{unit}.pid"))
-
-    @contextlib.contextmanager
-    def as_if_elsewhere(self, name):
-        """Lets a member's servers have only the processor time that the others leave."""
-        network = os.readlink(f"/proc/{self[name].pid}/ns/net")
-
-        def set_nice(value):
-            for process in Path("/proc").glob("[0-9]*"):
-                with contextlib.suppress(OSError):  # it has ended, or the kernel has no autogroups
-                    if os.readlink(process / "ns/net") == network and int(process.name) != self[name].pid:
-                        os.setpriority(os.PRIO_PROCESS, int(process.name), value)
-                        (process / "autogroup").write_text(str(value))
-
-        usual = os.getpriority(os.PRIO_PROCESS, 0)
-        set_nice(19)
-        yield
-        set_nice(usual)
 
     # --- faults ---
 

@@ -12,6 +12,9 @@ import statistics
 import time
 from typing import Callable, NamedTuple
 
+import dns.message
+import dns.query
+
 from tests.bench import core
 from tests.bench.lab import Lab, cpu_seconds, in_parallel, memory_mib, seconds_until, wait_until_idle
 from tests.bench.report import Figure, number
@@ -19,7 +22,8 @@ from tests.support import sandbox
 from tests.support.community import INGRESS, UNITS
 from tests.support.world import EXTERNAL, NET
 
-BATCH, ROUNDS = 300, 5
+BATCH = 300
+OWN_ROUNDS, RELAYED_ROUNDS, CHANGES = 21, 9, 7  # one pair of batches varies by a tenth
 INGRESS_PORT = 2525
 
 # --- Rows that need the processors to themselves ---
@@ -38,15 +42,15 @@ def send_batch(lab, server, home):
     return Batch(accepted, lab.take_mail(home, BATCH) - began)
 
 
-def compare(lab, server, home, rounds, setting=contextlib.nullcontext):
-    """Returns pairs of batches: one by way of `server`, in this setting, and one directly to luz."""
+def compare(lab, server, home, rounds):
+    """Returns pairs of batches: one by way of `server`, and one directly to luz. Each goes first in turn."""
 
-    def send_pair():
-        with setting():
-            batch = send_batch(lab, server, home)
-        return batch, send_batch(lab, "luz", "luz")
+    def send_pair(index):
+        ways = [(server, home), ("luz", "luz")]
+        batches = {way: send_batch(lab, *way) for way in (reversed(ways) if index % 2 else ways)}
+        return [batches[way] for way in ways]
 
-    return [send_pair() for _ in range(rounds)]
+    return [send_pair(index) for index in range(rounds)]
 
 
 def ratio(name, pairs, field, limit):
@@ -57,19 +61,17 @@ def ratio(name, pairs, field, limit):
 
 
 def own_mail(lab):
-    pairs = compare(lab, "ana", "ana", 3 * ROUNDS)
+    pairs = compare(lab, "ana", "ana", OWN_ROUNDS)
     yield ratio("a relay accepts its own mail, against before the setup", pairs, "accepted", 1.1)
 
 
 def relayed_mail(lab):
     """Here the home takes processors from the relay while that is still accepting. Elsewhere it would not."""
     before = cpu_seconds(lab.pid("luz"))
-    shared = compare(lab, "ana", "luz", ROUNDS)
-    ingress_ms = 1000 * (cpu_seconds(lab.pid("luz")) - before) / (BATCH * ROUNDS)
-    apart = compare(lab, "ana", "luz", 3, lambda: lab.as_if_elsewhere("luz"))
-    yield ratio("a relay accepts 300 messages, against the direct way", apart, "accepted", 1.5)
-    yield ratio("the same while the home competes for the relay's processors", shared, "accepted", None)
-    yield ratio("all 300 are in the mailbox, against the direct way", shared, "delivered", 3)
+    pairs = compare(lab, "ana", "luz", RELAYED_ROUNDS)
+    ingress_ms = 1000 * (cpu_seconds(lab.pid("luz")) - before) / (BATCH * RELAYED_ROUNDS)
+    yield ratio("a relay accepts 300 messages, against the direct way", pairs, "accepted", 1.5)
+    yield ratio("all 300 are in the mailbox, against the direct way", pairs, "delivered", 3)
     yield Figure("the ingress' processor time for a message", ingress_ms, "ms", at_most=3)
 
 
@@ -161,7 +163,10 @@ def new_domain(lab):
 def table_change(lab):
     """Adds the core's time, which needs 250 friends, to that of the real job that writes Postfix's tables."""
     ana, domains = lab["ana"], 20_000
-    routes = [f"d{n}.example active 10.66.1.{n % 250} 2525 {n % 250:064x}\n" for n in range(domains + ROUNDS)]
+    routes = [
+        f"d{n}.example active 10.66.1.{n % 250} 2525 {n % 250:064x}\n" for n in range(domains + CHANGES)
+    ]
+    newcomers = [f"n{n}.example active 10.66.2.{n} 2525 {1000 + n:064x}\n" for n in range(CHANGES)]
     job = "setpriv --reuid=meshd --regid=meshd --init-groups meshd --net libre --job set-routes"
 
     def write_ms(lines):
@@ -170,23 +175,37 @@ def table_change(lab):
         ana.sh(f"{job} </tmp/request")
         return 1000 * (time.perf_counter() - began)
 
+    def median_ms(present, additions):
+        return statistics.median(write_ms(present + additions[: count + 1]) for count in range(CHANGES))
+
     ana.sh(f"kill -STOP {lab.pid('ana', f'meshd@{NET}')}; cp -a /var/lib/meshd/{NET}/tables/routes /tmp")
     all_ms = write_ms(routes[:domains])
-    job_ms = statistics.median(write_ms(routes[: domains + added + 1]) for added in range(ROUNDS))
-    assert ana.sh(f"postmap -q d{domains}.example lmdb:/var/lib/meshd/{NET}/tables/transport")
+    jobs_ms = {
+        "domain": median_ms(routes[:domains], routes[domains:]),
+        "friend": median_ms(routes, newcomers),
+    }
+    for domain in (f"d{domains}.example", "n0.example"):
+        assert ana.sh(f"postmap -q {domain} lmdb:/var/lib/meshd/{NET}/tables/transport")
     ana.sh(f"cp -a /tmp/routes /var/lib/meshd/{NET}/tables; {job} </tmp/routes")
     ana.sh(f"kill -CONT {lab.pid('ana', f'meshd@{NET}')}")
 
     core_ms = core.measure(lab.build)["change_ms"] + core.measure(lab.build)["request_ms"]
-    note = f"meshd {number(core_ms)} ms, Postfix's tables {number(job_ms)} ms; all anew {number(all_ms)} ms"
-    yield Figure("one change at a relay with 20,000 domains", core_ms + job_ms, "ms", at_most=300, note=note)
+    for what, job_ms in jobs_ms.items():
+        name = f"one more {what} at a relay with 20,000 domains"
+        note = (
+            f"meshd {number(core_ms)} ms, Postfix's tables {number(job_ms)} ms; all anew {number(all_ms)} ms"
+        )
+        yield Figure(name, core_ms + job_ms, "ms", at_most=300, note=note)
 
 
 # --- Rows that mostly wait, and run at the same time ---
 
 
 def drain(lab):
+    """The relay's operator lets one message in five seconds go to any destination."""
     queued, stalled = 5000, 200
+    lab["ana"].sh("postconf -e default_destination_rate_delay=5s default_destination_concurrency_limit=1")
+    lab.setup_relay("ana")
     lab["paz"].sh("postconf -e 'smtpd_end_of_data_restrictions = sleep 400'; systemctl reload postfix")
     lab["luz"].sh(f"systemctl stop {INGRESS}")
     lab.plug("luz", bridge=lab.add_distance(round_trip_ms=50))
@@ -199,12 +218,14 @@ def drain(lab):
     seconds = lab.take_mail("luz", queued, limit_seconds=300) - began
     assert lab.count_mail("paz") == 0, "paz has not stalled"
     name = "draining 5,000 messages over 50 ms, while another home stalls"
-    yield Figure(name, queued / seconds, "a second", at_least=30)
+    yield Figure(
+        name, queued / seconds, "a second", at_least=30, note="with default_destination_rate_delay = 5s"
+    )
 
 
 def home_returns(lab):
     """The outage is long enough for the session to end, and for all back-offs to grow."""
-    queued, outage_seconds = 10, 75
+    queued, outage_seconds = 10, 120
     lab.unplug("ivo")
     lab.inject("ana", "ivo", queued)
     time.sleep(outage_seconds)
@@ -217,35 +238,46 @@ def home_returns(lab):
 
 
 def failover(lab):
-    """Watches paz's name in ana's name server. rosa and sol fail; ana and teo live."""
+    """Watches paz's name in ana's name server, while three of its eight relays fail at the same time."""
+    lab.add_late_relays()
     name = lab.mx("paz")
 
     def is_published(relay):
-        return lab[relay].public in lab.dig(name, "A", lab["ana"].public)
+        with lab.external.network():
+            reply = dns.query.udp(dns.message.make_query(name, "A"), lab["ana"].public, 10)
+        return any(record.address == lab[relay].public for record in reply.answer[0])
 
     def seconds_until_withdrawn(relay, limit_seconds):
-        return seconds_until(lambda: not is_published(relay), limit_seconds, interval=0.25)
+        return seconds_until(lambda: not is_published(relay), limit_seconds, interval=0.1)
 
     def set_cables(relay, action):
         for network in ("wan", NET):
             action(relay, network)
 
-    set_cables("sol", lab.unplug)
-    withdrawn = seconds_until_withdrawn("sol", 20)
-    set_cables("sol", lab.plug)
-    withdrawn = min(withdrawn, seconds_until_withdrawn("sol", 40))
-    yield Figure("a relay that is silent for 20 s leaves the zone", int(math.isfinite(withdrawn)), "times", 0)
+    def fall_silent(relay):
+        set_cables(relay, lab.unplug)
+        seconds = seconds_until_withdrawn(relay, 20)
+        set_cables(relay, lab.plug)
+        withdrawals = int(math.isfinite(min(seconds, seconds_until_withdrawn(relay, 40))))
+        yield Figure("a relay that is silent for 20 s leaves the zone", withdrawals, "times", at_most=0)
 
-    for what, units in (("all its services", f"{UNITS} postfix"), ("only its MTA", "postfix")):
-        lab["sol"].sh(f"systemctl stop {units} >/dev/null 2>&1 &")
-        yield Figure(f"a relay that stops {what} leaves the zone", seconds_until_withdrawn("sol", 60), "s", 5)
-        time.sleep(1)
-        lab["sol"].sh(f"systemctl start postfix meshd@{NET}")
-        sandbox.wait_until("sol is back in the zone", lambda: is_published("sol"))
-        time.sleep(3)
+    def stop(relay):
+        for what, units in (("all its services", f"{UNITS} postfix"), ("only its MTA", "postfix")):
+            time.sleep(5)  # it has been running for a while
+            lab[relay].sh(f"systemctl stop {units} >/dev/null 2>&1 &")
+            seconds = seconds_until_withdrawn(relay, 60)
+            yield Figure(f"a relay that stops {what} leaves the zone", seconds, "s", at_most=5)
+            time.sleep(1)
+            lab[relay].sh(f"systemctl start postfix meshd@{NET}")
+            sandbox.wait_until(f"{relay} is back in the zone", lambda: is_published(relay))
 
-    set_cables("rosa", lab.unplug)
-    yield Figure("a dead relay leaves the zone", seconds_until_withdrawn("rosa", 90), "s", at_most=60)
+    def die(relay):
+        set_cables(relay, lab.unplug)
+        seconds = seconds_until_withdrawn(relay, 90)
+        yield Figure("a dead relay, one of 20, leaves the zone", seconds, "s", at_most=60)
+
+    for figures in in_parallel(list, [fall_silent("sol"), stop("teo"), die("rosa")]):
+        yield from figures
 
 
 class Row(NamedTuple):
@@ -275,5 +307,5 @@ def run(build, only):
         if not row.mostly_waits:
             wait_until_idle()
             yield from row.measure(lab)
-    for figures in in_parallel(lambda row: list(row.measure(lab)), [row for row in rows if row.mostly_waits]):
+    for figures in in_parallel(list, [row.measure(lab) for row in rows if row.mostly_waits]):
         yield from figures
