@@ -61,10 +61,23 @@ list_recipients() {
 	} | awk -f "$common_dir/parse-recipients.awk"
 }
 
+# select_lines old|new|unchanged OLD NEW: is comm(1), and several times as fast for files that differ little.
+select_lines() {
+	local -A format=([old]='' [new]='' [unchanged]='')
+
+	format[$1]=%L
+	diff --text --old-line-format="${format[old]}" --new-line-format="${format[new]}" \
+		--unchanged-line-format="${format[unchanged]}" "$2" "$3" || [ $? = 1 ]
+}
+
 # merge_request: prints the stored routes, as the request on standard input changes them. Most lines are the
 # same in both, and need no second look.
 merge_request() {
-	awk -f "$common_dir/split-routes.awk" input=stored "$tables/routes" input=request - >changes
+	sort "$tables/routes" >previous
+	sort >request
+	select_lines unchanged previous request >same_routes
+	select_lines old previous request >old_routes
+	select_lines new previous request >changes
 	awk -f "$common_dir/merge-routes.awk" -v now="$EPOCHSECONDS" -v unlisted=unlisted \
 		input=stored old_routes input=request changes >new_routes
 	cat same_routes new_routes
