@@ -240,7 +240,7 @@ class RelaySuite:
             session.command(f"EHLO {smtp.HELO_NAME}")
             for domain in 2 * list(tarpits):
                 assert session.submit(f"x@{domain}").startswith("250")
-        wait_until("the relay is stuck there", lambda: connection_count("dport >= 3000") >= 10)
+        wait_until("the relay is stuck there", lambda: connection_count("dport >= 3000") >= 7)
 
         relay.driver("flush", "tarpit0.test", home.domain)
         home.wait_for_message(1)
@@ -365,10 +365,10 @@ class TestPostfix(RelaySuite):
             stalling.route("active")
             honest.route("active")
             send(*(f"user{number}@{stalling.domain}" for number in range(30)))
-            wait_until("the relay is stuck there", lambda: connection_count("dst", stalling.address) >= 10)
+            wait_until("the relay is stuck there", lambda: connection_count("dst", stalling.address) >= 7)
             send(honest.user)
             honest.wait_for_message()
-            assert connection_count("dst", stalling.address) == 10
+            assert connection_count("dst", stalling.address) == 7
 
     def test_sends_several_messages_over_one_connection(self, relay, home):
         relay.driver("set-recipients", f"@{home.domain}", "*")

@@ -13,8 +13,8 @@ HOPS_MAX=45
 OUTBOUND_PORT=2587
 # The SMTP clients that deliver to homes; agent/drivers/postfix/maps.awk explains why there are several.
 HOME_TRANSPORTS='mesh-1 mesh-2 mesh-3 mesh-4 mesh-5 mesh-6 mesh-7 mesh-8 mesh-away'
-# A message takes three round trips. Exim, as a home, allows 20 connections in all by default.
-CONNECTIONS_PER_TRANSPORT=10
+# A message takes three round trips, so at 50 ms this gives over 40 a second. More would slow down accepting.
+CONNECTIONS_PER_TRANSPORT=7
 PACE_PARAMETERS='default_destination_concurrency_.*|default_.*_rate_delay|initial_destination_concurrency'
 
 # --- Preconditions ---
