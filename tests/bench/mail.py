@@ -170,7 +170,7 @@ def table_change(lab):
     job = "setpriv --reuid=meshd --regid=meshd --init-groups meshd --net libre --job set-routes"
 
     def write_ms(lines):
-        ana.write("/tmp/request", "".join(lines))
+        ana.write("/tmp/request", "".join(sorted(lines)))  # as meshd does
         began = time.perf_counter()
         ana.sh(f"{job} </tmp/request")
         return 1000 * (time.perf_counter() - began)

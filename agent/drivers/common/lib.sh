@@ -16,7 +16,7 @@ export LC_ALL=C PATH=$PATH:/usr/sbin
 
 # shellcheck disable=SC2034 # used by the drivers
 readonly verb=$1 tables=$2/tables audit_cache=$2/audit etc=$3 vpn_address=$4
-driver_dir=$(realpath "$(dirname "$0")")
+driver_dir=$(realpath "${0%/*}")
 readonly driver_dir common_dir=${driver_dir%/*}/common
 
 # fail MESSAGE: ends the driver with status 1. meshctl status shows the message.
@@ -61,23 +61,34 @@ list_recipients() {
 	} | awk -f "$common_dir/parse-recipients.awk"
 }
 
-# select_lines old|new|unchanged OLD NEW: is comm(1), and several times as fast for files that differ little.
-select_lines() {
-	local -A format=([old]='' [new]='' [unchanged]='')
+# in_parallel FUNCTION ARGUMENT...: calls the function for each argument at the same time. Fails if one fails.
+in_parallel() {
+	local argument pid pids=() status=0
 
-	format[$1]=%L
-	diff --text --old-line-format="${format[old]}" --new-line-format="${format[new]}" \
-		--unchanged-line-format="${format[unchanged]}" "$2" "$3" || [ $? = 1 ]
+	for argument in "${@:2}"; do
+		"$1" "$argument" &
+		pids+=($!)
+	done
+	for pid in "${pids[@]}"; do wait "$pid" || status=$?; done
+	return $status
+}
+
+# select_lines old_routes|changes|same_routes: writes that file, with the lines that are only in `previous`,
+# only in `request`, or in both. For files that differ little, diff is three times as fast as comm.
+select_lines() {
+	local -A format=(["$1"]=%L)
+
+	diff --text --old-line-format="${format[old_routes]-}" --new-line-format="${format[changes]-}" \
+		--unchanged-line-format="${format[same_routes]-}" previous request >"$1" || [ $? = 1 ]
 }
 
 # merge_request: prints the stored routes, as the request on standard input changes them. Most lines are the
 # same in both, and need no second look.
 merge_request() {
-	sort "$tables/routes" >previous
+	sort "$tables/routes" >previous &
 	sort >request
-	select_lines unchanged previous request >same_routes
-	select_lines old previous request >old_routes
-	select_lines new previous request >changes
+	wait $!
+	in_parallel select_lines old_routes changes same_routes
 	awk -f "$common_dir/merge-routes.awk" -v now="$EPOCHSECONDS" -v unlisted=unlisted \
 		input=stored old_routes input=request changes >new_routes
 	cat same_routes new_routes
@@ -95,26 +106,26 @@ update_tables() {
 	local kind=$1 map_dir=$2 work=$2/work
 
 	if [ -g "$map_dir" ]; then umask 027; else umask 022; fi
-	mkdir -p "$map_dir"
+	[ -d "$map_dir" ] || mkdir -p "$map_dir"
 	exec 9>"$tables/lock"
 	flock 9
-	rm -rf "$work"
+	[ ! -e "$work" ] || rm -rf "$work"
 	mkdir "$work" "$work/before"
 	cd "$work"
 	touch "$tables/routes" "$tables/recipient_lists" {same,old,new}_routes unlisted
 	cp "$tables/routes" "$tables/recipient_lists" before
 
+	(umask 077 && : >stored)
 	if [ "$kind" = routes ]; then
 		merge_request >stored
 	else
 		awk -f "$common_dir/parse-recipients.awk" >stored
 		cp before/routes same_routes
 	fi
-	chmod 600 stored
 	mv stored "$tables/$kind"
 
 	write_maps
-	sort unlisted
+	[ ! -s unlisted ] || sort unlisted
 	cd /
 	rm -rf "$work"
 }
