@@ -37,7 +37,7 @@ static bool look_up_host(struct dns_validator *validator, struct dane_host *host
 	enum dns_security security;
 	ldns_pkt *response;
 
-	snprintf(name, sizeof name, "_25._tcp.%s", host->name);
+	snprintf(name, sizeof name, "_25._tcp.%.*s", DOMAIN_LENGTH_MAX, host->name);
 	security = dns_validate(validator, name, LDNS_RR_TYPE_TLSA, &response);
 	host->has_tlsa = security == DNS_SECURE &&
 	                 dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_TLSA) != NULL;
