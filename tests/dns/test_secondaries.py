@@ -14,7 +14,7 @@ from tests.support import sandbox
 from tests.support.community import CONF, SECONDS, Community
 from tests.support.world import NET, POOL, POOL_PARENT
 
-pytestmark = [pytest.mark.sandbox(seconds=600), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
 UNITS = {"ana": "nsd", "rosa": "knot", "paz": "named", "luz": "pdns"}
 MESHD = f"meshd@{NET}"

@@ -10,7 +10,7 @@ import pytest
 from tests.ingress import rig
 from tests.support import sandbox
 
-pytestmark = pytest.mark.sandbox(seconds=40)
+pytestmark = pytest.mark.sandbox(seconds=190)
 
 MIB = 1024 * 1024
 

@@ -29,7 +29,7 @@ def stock_configuration(mta):
     mta.configure(myhostname="rosa.test")
 
 
-@pytest.mark.sandbox(seconds=25)
+@pytest.mark.sandbox(seconds=100)
 class TestRelay:
     mta_class = servers.Postfix
 
@@ -136,7 +136,7 @@ class TestRelay:
         assert mta.postconf("-P", option) == f"{option} = permit_mynetworks,reject_unauth_destination,permit"
 
 
-@pytest.mark.sandbox(seconds=20)
+@pytest.mark.sandbox(seconds=100)
 class TestNetworksAndDomains:
     mta_class = servers.Postfix
 

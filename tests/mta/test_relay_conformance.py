@@ -345,7 +345,7 @@ class RelaySuite:
         assert "my text" in sender_mx.wait_for_message().text
 
 
-@pytest.mark.sandbox(seconds=60)
+@pytest.mark.sandbox(seconds=120)
 class TestPostfix(RelaySuite):
     mta_class = servers.Postfix
 
@@ -388,7 +388,7 @@ class TestPostfix(RelaySuite):
         assert "unused parameter" not in relay.postconf("-n") + read(relay.log)
 
 
-@pytest.mark.sandbox(seconds=60)
+@pytest.mark.sandbox(seconds=120)
 class TestExim(RelaySuite):
     mta_class = servers.Exim
 

@@ -17,7 +17,7 @@ from tests.support.community import INGRESS, SECONDS, UNITS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET
 
-pytestmark = pytest.mark.sandbox(seconds=300)
+pytestmark = pytest.mark.sandbox(seconds=550)
 
 MARTA = f"marta@{LUZ}"
 

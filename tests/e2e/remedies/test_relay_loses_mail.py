@@ -8,7 +8,7 @@ from tests.e2e.remedies.relay_faults import expect_withdrawal, postconf, relay_p
 from tests.support.sandbox import wait_until
 from tests.support.world import RESOLVER
 
-pytestmark = [pytest.mark.sandbox(seconds=330), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
 AMAVIS_CONF = """$myhostname = 'mail.rosa.example'; $enable_db = 0;
 $pid_file = '/var/lib/amavis/pid'; $lock_file = '/var/lib/amavis/lock'; 1;

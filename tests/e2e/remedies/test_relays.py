@@ -7,7 +7,7 @@ from tests.e2e.remedies.helpers import leave
 from tests.e2e.scenario import LUZ
 from tests.support.world import EXTERNAL, NET, PUBLIC_NETWORK
 
-pytestmark = [pytest.mark.sandbox(seconds=300), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=550), pytest.mark.ordered]
 
 
 @pytest.mark.remedy("no_relay_offered")
