@@ -14,7 +14,7 @@ void records_maintain(struct ingress *ingress);
 /* Moves a spooled message into the quarantine, and evicts others. Returns false if it isn't on disk. */
 bool records_quarantine(struct ingress *ingress, int spool_fd, const struct message_record *record);
 
-/* Logs a message to standard error and messages.log. Unless it was deferred, it counts for its relay. */
+/* Logs a message to standard error and messages.log. Unless deferred, it adds to `relay`'s message count. */
 void records_log(struct ingress *ingress, const struct message_record *record, const uint8_t relay[KEY_SIZE],
         enum outcome outcome);
 

@@ -4,7 +4,7 @@
 #include <stdatomic.h>
 #include <uv.h>
 
-enum { THREADS_MAX = 32 }; /* as many as the core puts domains into one JOB_MX_LOOKUP */
+enum { THREADS_MAX = 32 }; /* one for each domain of the largest JOB_MX_LOOKUP */
 
 /* What the threads share. Each takes the next index. */
 struct batch {

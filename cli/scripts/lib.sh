@@ -25,7 +25,7 @@
 # --- Messages ---
 #
 # A message is an English printf format and its arguments. dev/translations extracts it from the calls of
-# every function whose comment begins with its name and ends its synopsis as that of translate does.
+# every function whose comment has a synopsis with the same last two arguments as that of translate, below.
 # The format is one double-quoted word without variables. Tabs in it are dropped, so it can be continued on
 # an indented line, after a backslash. Without the backslash the line break is part of the message.
 

@@ -17,7 +17,7 @@
 
 /* Zeroed, it has signed nothing. All times are monotonic; 0 means "never". */
 struct announce {
-	uint64_t inputs_generation; /* sum of the generations that the card was last compared with */
+	uint64_t inputs_generation; /* sum of the inputs' generations when the card was last checked */
 	int64_t card_check_ms;      /* when the card is compared again without any change of input */
 	int64_t beacon_ms;          /* when our last beacon was signed */
 	uint64_t beacon_seq;        /* its seq */

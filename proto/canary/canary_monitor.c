@@ -68,7 +68,7 @@ static void follow_cards(
 	struct tested_relay relays[CARD_SELECTED_MAX];
 	unsigned count = 0;
 
-	/* A card is installed before the table's generation grows. */
+	/* Includes card_counter, since members->generation grows only some time after a card is installed. */
 	uint64_t generation = inputs->members->generation + inputs->members->card_counter;
 
 	if (monitor->members_generation == generation)

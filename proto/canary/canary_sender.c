@@ -10,7 +10,10 @@ enum {
 	/* The first slots are ours, so that friends whose relays stall cannot stop our own tests. */
 	OWN_JOBS = CARD_SELECTED_MAX,
 	JOBS_PER_FRIEND_MAX = 4,
-	/* A member whose eight relays all fail asks one friend about once in 6 s, and faster at first. */
+	/*
+	 * Rate limit of each member's canary requests. It allows for the worst honest case: a member whose
+	 * eight relays all fail sends a friend a request about every 6 s, and more often at first.
+	 */
 	REQUEST_COST_MS = 5000,
 	REQUEST_BURST_MS = 40 * REQUEST_COST_MS,
 };

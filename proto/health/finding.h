@@ -27,7 +27,7 @@ enum stage {
 	STAGE_MX,           /* the domain's MX names us */
 	STAGE_REACHABILITY, /* real messages come through each relay that is in DNS */
 	STAGE_HOME,         /* the relays reach the ingress */
-	STAGE_NONE,         /* of a warning */
+	STAGE_NONE,         /* for warnings, which belong to no stage */
 };
 enum { STAGES = STAGE_NONE };
 

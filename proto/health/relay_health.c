@@ -79,7 +79,7 @@ enum concern { CONCERN_NONE, CONCERN_UNTESTABLE, CONCERN_PENDING, CONCERN_BROKEN
 
 static enum concern concern_of(const struct relay_health *health)
 {
-	/* It is about to enter DNS, so the answer would be out of date within seconds. */
+	/* A new relay is about to enter DNS, so a diagnosis that ignores it would be stale in seconds. */
 	if (health->is_new)
 		return CONCERN_PENDING;
 	if (!health->is_in_dns || health->evidence.state == EVIDENCE_PROVEN)

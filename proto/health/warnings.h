@@ -27,8 +27,8 @@ enum health_state {
 	HEALTH_PUBLISHING,      /* only a publisher */
 	HEALTH_RELAYING,        /* a relay without own domains */
 	HEALTH_NEEDS_ATTENTION, /* publishing or relaying, with a warning of SEVERITY_ACTION */
-	HEALTH_MAIL_ARRIVES,    /* all own domains are proven */
-	HEALTH_UNTESTED,        /* none is broken, but one is not proven; see `cause` */
+	HEALTH_MAIL_ARRIVES,    /* each own domain has passed all stages of its path check */
+	HEALTH_UNTESTED,        /* no own domain is broken, but at least one is untested; see `cause` */
 	HEALTH_FAILING,         /* see `cause` */
 	HEALTH_STATES
 };

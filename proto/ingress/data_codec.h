@@ -23,7 +23,7 @@ enum data_state {
 };
 
 /*
- * Decodes from `*input`, and advances it: to its end, or behind the final dot, which sets DATA_END.
+ * Decodes from `*input`, and advances it: to its end, or past the final dot, which sets DATA_END.
  * `*state` begins as DATA_LINE_START. `out` has space for input->length + 1 bytes. Returns the bytes written.
  */
 size_t data_decode(enum data_state *state, struct bytes *input, uint8_t *out);
@@ -39,7 +39,7 @@ struct header_counter {
 	const char *line; /* with its LF; borrowed */
 	unsigned count;
 	size_t column; /* bytes of the current line so far */
-	bool differs;  /* the current line is another one */
+	bool differs;  /* the current line does not match `line` */
 	bool is_in_body;
 };
 

@@ -82,7 +82,10 @@ static bool is_same(struct bytes document, const struct raw_document *held)
 	return bytes_equal(document, raw_document_bytes(held));
 }
 
-/* Makes a verified `document` the deferred one of `limit`. Returns false if it is not the newest. */
+/*
+ * Copies a verified `document` to limit->deferred, where it waits to be installed. Returns false unless it is
+ * newer than both `installed` and the document that already waits there.
+ */
 static bool stage(const struct context *ctx, struct document_limit *limit,
         const struct raw_document *installed, struct bytes document, uint64_t seq)
 {

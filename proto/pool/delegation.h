@@ -22,7 +22,7 @@ struct name_server {
 	bool is_authoritative;    /* it has answered for the pool; the fields after `reason` need this */
 	char reason[REASON_SIZE]; /* why it has not */
 	uint32_t serial;
-	int64_t stale_ms;    /* monotonic: since when another server of its publisher is ahead; 0: none is */
+	int64_t stale_ms;    /* monotonic: since when it lags another server of its publisher; 0: current */
 	bool lacks_own_name; /* it has no address for our KEY16.POOL, so our mail bounces */
 	struct address own_addresses[NAME_ADDRESSES_MAX]; /* its A and AAAA records for that name */
 	unsigned own_address_count;

@@ -50,5 +50,5 @@ int64_t name_routes_deadline(const struct name_routes *names);
 void name_routes_write(
         struct name_routes *names, const struct context *ctx, struct route_maps_request *request);
 
-/* Takes a domain that the maps have but no request named. Returns false if it is no name in the pool. */
+/* Schedules a leftover `domain` for deletion from the MTA's maps. Returns false unless it is a KEY16.POOL. */
 bool name_routes_retire(struct name_routes *names, const struct context *ctx, const char *domain);

@@ -7,7 +7,7 @@
 /* The MTA defers the recipient (4xx) after every verdict but OUTBOUND_OK. */
 enum outbound_verdict {
 	OUTBOUND_OK,
-	OUTBOUND_DISABLED,       /* no `outbound_limit`, or we observe or drain */
+	OUTBOUND_DISABLED,       /* `outbound_limit` is 0, or the setting `observe` or `drain` is on */
 	OUTBOUND_UNKNOWN_KEY,    /* no friend's card pins the client's TLS key */
 	OUTBOUND_NULL_SENDER,    /* MAIL FROM:<> */
 	OUTBOUND_FOREIGN_SENDER, /* the sender's domain is not routed to this friend */

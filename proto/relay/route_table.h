@@ -40,7 +40,7 @@ struct routes {
 	unsigned mx_additions;          /* domains that were added to it one by one since then */
 	uint64_t mx_generation;         /* of the MX monitor in the latest pass */
 	unsigned settings_generation;   /* in the latest pass */
-	int64_t next_pass_ms;           /* of the next full one */
+	int64_t next_pass_ms;           /* when the next full pass over the routes is due */
 	bool is_counted;                /* `owners` and their route counts agree with `list` */
 	bool has_other_domains; /* routes were added or removed since the queue monitor's last update */
 };

@@ -11,7 +11,7 @@ enum {
 	HOLD_MS = 4 * 60 * 60 * 1000,
 	/* The MTA caches that it accepts a domain, so mail can still come in after a route has closed. */
 	DELETE_DELAY_MS = 10 * 60 * 1000,
-	/* A process of Postfix remembers a recipient for 100 sessions, which may be 100 s apart. */
+	/* A Postfix process may cache a recipient for its lifetime: 100 sessions, up to 100 s apart. */
 	REMEMBERED_MS = 3 * 60 * 60 * 1000,
 	MX_ADDITIONS_MAX = 32, /* beyond that it is cheaper to replace all domains of the MX monitor */
 };

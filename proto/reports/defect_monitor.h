@@ -20,7 +20,7 @@
 #include "proto/reports/feeds.h"
 
 enum {
-	AUDIT_INTERVAL_MS = 30 * 1000,    /* with the audit itself and the report, within a minute */
+	AUDIT_INTERVAL_MS = 30 * 1000,    /* so that a defect is found and reported within a minute */
 	STUCK_AGE_S = 10 * 60,            /* of the oldest message */
 	STUCK_HOME_UP_MS = 5 * 60 * 1000, /* time for the flush that follows the home's return */
 };

@@ -74,7 +74,7 @@ struct card {
 	struct bytes dnskey;    /* DNSKEY_SIZE bytes: the key with which it signs the pool; or empty */
 	struct mx_pins mx_pins;
 	char software[SOFTWARE_SIZE]; /* name and version, in printable ASCII; may be empty */
-	bool has_dynamic_address;     /* its public addresses change, and pass to others (SPEC 4.10) */
+	bool has_dynamic_address;     /* its public addresses may be reassigned to other hosts (SPEC 4.10) */
 	struct bytes pools;           /* of its community, in the form of `domains`; empty: it has none yet */
 };
 

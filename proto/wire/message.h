@@ -136,7 +136,7 @@ struct message {
 	struct bytes text;
 	bool is_open_relay;          /* OPEN_RELAY: false withdraws the report */
 	const uint8_t *token;        /* CANARY_REQUEST, CANARY_REPORT: CANARY_TOKEN_SIZE bytes */
-	enum canary_outcome outcome; /* CANARY_REPORT, CANARY_VERDICT; 0: of a later version */
+	enum canary_outcome outcome; /* CANARY_REPORT, CANARY_VERDICT; 0: a value unknown to this version */
 	struct address address;      /* SEEN_AT; length 0 withdraws the report */
 	uint32_t query_id;           /* LIST_QUEUE; QUEUE_LIST repeats it */
 	bool has_failed;             /* QUEUE_LIST: the queue could not be listed */

@@ -266,7 +266,7 @@ void job_absence_notice(
 	free(text);
 }
 
-/* Tries the server of the setting `home`. Its key is not verified: a notice holds nothing but a number. */
+/* Tries the server that the setting `home` names. Its TLS key is not verified: a notice has only a count. */
 static bool deliver_to_home_server(struct delivery *delivery, const struct config *config)
 {
 	const struct home_server *home = &config->settings.home_server;

@@ -377,8 +377,8 @@ filter_protocol() {
 	postconf -M "$1/unix" 2>/dev/null | awk '$1 !~ /^(smtp|relay)$/ && $8 ~ /^(smtp|lmtp)$/ { print $8 }'
 }
 
-# keep_client_through_filter: sets $names_client to no if the client cannot be known. Mail that a filter hands
-# back by the sendmail command would look like that of our own users.
+# keep_client_through_filter: passes the original client's address through a content filter with XFORWARD.
+# Sets $names_client to no if that is impossible: mail reinjected with sendmail(1) looks locally submitted.
 keep_client_through_filter() {
 	names_client=yes
 	filter=$(get_param "$(mx_scope content_filter)" -x)

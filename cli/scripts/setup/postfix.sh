@@ -118,7 +118,7 @@ ensure_param_at() {
 	set_param "$scope" "$value"
 }
 
-# ensure_param NAME VALUE FORMAT [ARG...]: is ensure_param_at for the value that applies at port 25.
+# ensure_param NAME VALUE FORMAT [ARG...]: calls ensure_param_at for the value in effect on port 25.
 ensure_param() {
 	scope=$(mx_scope "$1")
 	shift

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by dns.sh, and shares its variables
 #
-# A member's name that has no relay leads to the publishers (SPEC 10.9). So the MTA of a publisher has to
-# answer 4xx for foreign domains, or that member's mail would bounce. On a relay, `setup relay` sees to it.
+# If a member has no relay, its MX host name resolves to the publishers (SPEC 10.9). So a publisher's MTA must
+# answer 4xx for foreign domains, or that member's mail would bounce. On a relay, `setup relay` ensures this.
 
 # foreign_domain_reply: prints this machine's reply to a foreign recipient, or nothing if no MTA answers.
 foreign_domain_reply() {

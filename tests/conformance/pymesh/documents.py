@@ -90,7 +90,7 @@ def now_ms():
 
 
 def is_seq_plausible(seq):
-    """Returns whether `seq` leaves its author room for a higher one (SPEC 4.4)."""
+    """Returns whether `seq` is low enough that its author can still increase it (SPEC 4.4)."""
     return seq <= 2**62 + now_ms()
 
 
