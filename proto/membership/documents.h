@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Documents: verifies cards and beacons, rate-limits their authors, and installs them in the member table
+ * Documents: verifies cards and beacons, and installs them in the member table as fast as rate_limit.h allows
  * (SPEC 4, 7.6 to 7.8).
- *
- * Rate limit. Each member has one limiter (GCRA) for its cards and one for its beacons. The rate follows from
- * the member's share (trust_graph.h). A document that arrives too early is deferred, and a newer one replaces
- * it. Dropping it was rejected: a peer could replay old documents to use up the limit, and so keep the
- * current one out.
  *
  * Freshness. Clocks of different members are never compared. A beacon travels with its age, which each member
  * measures by its own monotonic clock. Of several reports the lowest age counts, but a beacon is never

@@ -31,7 +31,7 @@ struct raw_document {
 	int64_t received_ms; /* monotonic: when this version first arrived */
 };
 
-/* The rate limiter for one kind of document of one member; see documents.h. */
+/* The rate limiter for one kind of document of one member; see rate_limit.h. */
 struct document_limit {
 	int64_t paid_until_ms;        /* monotonic: the theoretical arrival time of GCRA */
 	struct raw_document deferred; /* the newest document that arrived too early */

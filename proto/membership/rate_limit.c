@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/membership/rate_limit.h"
+
+enum {
+	/* A friend that introduces nobody may sign one document of each kind a second, and 16 kB a second. */
+	DOCUMENT_COST_MS = 1000,
+	BYTES_PER_MS = 16,
+	/* A smaller share pays more, but a beacon every two minutes must leave credit for changes. */
+	COST_FACTOR_MAX = 60,
+	BURST_DOCUMENTS = 30,
+};
+
+static int64_t cost_factor(const struct members *members, const struct member *author)
+{
+	/* Our own share equals that of a friend who introduces nobody. */
+	if (author->share * COST_FACTOR_MAX <= members->self->share)
+		return COST_FACTOR_MAX;
+	return max_ms(1, (int64_t)(members->self->share / author->share + 0.5));
+}
+
+int64_t rate_limit_next_allowed_ms(
+        const struct members *members, const struct member *author, const struct document_limit *limit)
+{
+	if (member_is_self(author))
+		return 0;
+	return limit->paid_until_ms - cost_factor(members, author) * BURST_DOCUMENTS * DOCUMENT_COST_MS;
+}
+
+void rate_limit_charge(const struct members *members, const struct context *ctx, const struct member *author,
+        struct document_limit *limit, size_t length)
+{
+	int64_t cost_ms = DOCUMENT_COST_MS + (int64_t)length / BYTES_PER_MS;
+
+	limit->paid_until_ms =
+	        max_ms(limit->paid_until_ms, ctx->now.mono_ms) + cost_factor(members, author) * cost_ms;
+}
+
+int64_t rate_limit_release_ms(
+        const struct members *members, const struct member *author, const struct document_limit *limit)
+{
+	return limit->deferred.data != NULL ? rate_limit_next_allowed_ms(members, author, limit) : NEVER_MS;
+}
