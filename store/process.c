@@ -4,21 +4,24 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "proto/util/alloc.h"
+#include "proto/util/assert.h"
 
 enum { STANDARD_FILES = 3 };
 
 struct process {
-	uv_process_t child;
+	pid_t pid;
+	uv_signal_t child_signal;
 	uv_timer_t timer; /* the time limit, or the delay before a failed start is reported */
 	unsigned open_handles;
-	bool was_spawned;          /* uv_spawn() was called, so `child` must be closed */
 	bool leads_group;          /* its pid is also a process group of its own */
 	int files[STANDARD_FILES]; /* in memory; -1: inherited */
 	char name[128];            /* argv[0], for messages */
@@ -43,10 +46,9 @@ static void on_handle_closed(uv_handle_t *handle)
 
 void process_abandon(struct process *process)
 {
-	process->open_handles = process->was_spawned ? 2 : 1;
+	process->open_handles = 2;
 	uv_close((uv_handle_t *)&process->timer, on_handle_closed);
-	if (process->was_spawned)
-		uv_close((uv_handle_t *)&process->child, on_handle_closed);
+	uv_close((uv_handle_t *)&process->child_signal, on_handle_closed);
 }
 
 /* Reads all that the child wrote to a captured file. Returns false, with an empty output, if it cannot. */
@@ -99,16 +101,22 @@ static void finish(struct process *process)
 	process->done(process->context, result);
 }
 
-static void on_exit_of_child(uv_process_t *child, int64_t exit_status, int signal_number)
+/* Runs for the signal of any child. */
+static void on_child_signal(uv_signal_t *handle, int number)
 {
-	struct process *process = child->data;
+	struct process *process = handle->data;
+	int status;
 
-	/* Kill what the child left behind. Its pid is not reused while a process of its group is alive. */
+	(void)number;
+	if (waitpid(process->pid, &status, WNOHANG) != process->pid)
+		return;
+	/* The number cannot be another group's while a member of this one is alive. */
 	if (process->leads_group)
-		kill(-child->pid, SIGKILL);
-	process->result.exit_status = (int)exit_status;
-	if (signal_number != 0 && process->result.outcome != PROCESS_TIMED_OUT)
-		describe(process, PROCESS_FAILED, strsignal(signal_number));
+		kill(-process->pid, SIGKILL);
+	if (WIFEXITED(status))
+		process->result.exit_status = WEXITSTATUS(status);
+	else if (process->result.outcome != PROCESS_TIMED_OUT)
+		describe(process, PROCESS_FAILED, strsignal(WTERMSIG(status)));
 	finish(process);
 }
 
@@ -117,7 +125,7 @@ static void on_timeout(uv_timer_t *timer)
 	struct process *process = timer->data;
 
 	describe(process, PROCESS_TIMED_OUT, "timed out");
-	kill(process->leads_group ? -process->child.pid : process->child.pid, SIGKILL);
+	kill(process->leads_group ? -process->pid : process->pid, SIGKILL);
 }
 
 static void on_start_failed(uv_timer_t *timer)
@@ -142,26 +150,33 @@ static int create_files(struct process *process, const struct process_options *o
 	return 0;
 }
 
-static int spawn(uv_loop_t *loop, struct process *process, const struct process_options *options)
+/* Returns 0 or a libuv error. The child starts with no signal blocked or ignored. */
+static int spawn(struct process *process, const struct process_options *options)
 {
-	uv_stdio_container_t stdio[STANDARD_FILES];
-	/* libuv does not write to the arrays; its prototypes only lack the const. */
-	const uv_process_options_t uv_options = {
-	        .exit_cb = on_exit_of_child,
-	        .file = options->file != NULL ? options->file : options->argv[0],
-	        .args = unconst(options->argv),
-	        .env = unconst(options->environment),
-	        .flags = process->leads_group ? UV_PROCESS_DETACHED : 0,
-	        .stdio_count = STANDARD_FILES,
-	        .stdio = stdio,
-	};
+	short flags = POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK;
+	posix_spawn_file_actions_t actions;
+	posix_spawnattr_t attributes;
+	sigset_t all, none;
+	int error;
 
+	MEMORY(posix_spawn_file_actions_init(&actions) == 0 && posix_spawnattr_init(&attributes) == 0);
 	for (int i = 0; i < STANDARD_FILES; i++) {
-		stdio[i].flags = UV_INHERIT_FD;
-		stdio[i].data.fd = process->files[i] >= 0 ? process->files[i] : i;
+		if (process->files[i] >= 0)
+			MEMORY(posix_spawn_file_actions_adddup2(&actions, process->files[i], i) == 0);
 	}
-	process->was_spawned = true;
-	return uv_spawn(loop, &process->child, &uv_options);
+	sigfillset(&all);
+	sigemptyset(&none);
+	posix_spawnattr_setsigdefault(&attributes, &all);
+	posix_spawnattr_setsigmask(&attributes, &none);
+	posix_spawnattr_setflags(&attributes, process->leads_group ? flags | POSIX_SPAWN_SETSID : flags);
+
+	/* It does not write to the arrays; its prototype only lacks the const. */
+	error = posix_spawnp(&process->pid, options->file != NULL ? options->file : options->argv[0],
+	        &actions, &attributes, unconst(options->argv),
+	        options->environment != NULL ? unconst(options->environment) : environ);
+	posix_spawnattr_destroy(&attributes);
+	posix_spawn_file_actions_destroy(&actions);
+	return uv_translate_sys_error(error);
 }
 
 struct process *process_start(
@@ -176,12 +191,16 @@ struct process *process_start(
 	        .context = context};
 	snprintf(process->name, sizeof process->name, "%s", options->argv[0]);
 	uv_timer_init(loop, &process->timer);
-	process->timer.data = process->child.data = process;
+	INVARIANT(uv_signal_init(loop, &process->child_signal) == 0);
+	process->timer.data = process->child_signal.data = process;
 
 	error = create_files(process, options);
 	if (error == 0)
-		error = spawn(loop, process, options);
+		error = uv_signal_start(&process->child_signal, on_child_signal, SIGCHLD);
+	if (error == 0)
+		error = spawn(process, options);
 	if (error != 0) {
+		uv_signal_stop(&process->child_signal);
 		describe(process, PROCESS_NOT_STARTED, uv_strerror(error));
 		uv_timer_start(&process->timer, on_start_failed, 0, 0);
 	} else if (options->timeout_ms > 0) {

@@ -4,8 +4,9 @@
  *
  * Arguments are an array; no shell is involved. Input and captured output are
  * files in memory (memfd_create(2)), so neither side ever blocks on a pipe, and a
- * grandchild that keeps a descriptor open delays nothing. libuv starts and reaps
- * the child. It needs only SIGCHLD, not pidfd_open(2), which old kernels lack and
+ * grandchild that keeps a descriptor open delays nothing. posix_spawn(3) starts the
+ * child: uv_spawn() forks, which took a third of an idle meshd's processor time.
+ * Its end shows by SIGCHLD, not by pidfd_open(2), which old kernels lack and
  * container runtimes filter.
  */
 #pragma once
