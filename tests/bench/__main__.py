@@ -23,7 +23,7 @@ def parse_arguments():
     parser.add_argument("suites", nargs="*", metavar="SUITE", help=f"{', '.join(SUITES)}; default: all")
     parser.add_argument("--only", action="append", default=[], choices=mail.ROWS, help="one row of `mail`")
     parser.add_argument("--record", action="store_true", help="write the figures into doc/performance.md")
-    parser.add_argument("--build", required=True, help=argparse.SUPPRESS)
+    parser.add_argument("--build", required=True, type=Build, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     if unknown := set(arguments.suites) - set(SUITES):
         parser.error(f"no such suite: {', '.join(unknown)}")
@@ -35,7 +35,7 @@ def parse_arguments():
 def run_suite(suite, arguments, pipe):
     sandbox.enter()
     try:
-        for figure in suite.run(Build(arguments.build), *([arguments.only] if suite is mail else [])):
+        for figure in suite.run(arguments.build, *([arguments.only] if suite is mail else [])):
             pipe.send(figure)
     except Exception:
         print(sandbox.diagnostics(), file=sys.stderr)
@@ -89,6 +89,8 @@ def record(results):
 def main():
     arguments = parse_arguments()
     results, failures = {}, []
+    if not arguments.only or "tables" in arguments.only:
+        core.measure(arguments.build)  # once, while nothing else runs: the suites inherit the result
     for name in arguments.suites or SUITES:
         figures, is_complete = measure(name, arguments)
         failures += [figure.name for figure in figures if not figure.is_within_limit]

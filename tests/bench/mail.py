@@ -175,15 +175,16 @@ def table_change(lab):
         ana.sh(f"{job} </tmp/request")
         return 1000 * (time.perf_counter() - began)
 
-    def median_ms(present, additions):
-        return statistics.median(write_ms(present + additions[: count + 1]) for count in range(CHANGES))
+    def add_ms(route):
+        wait_until_idle()  # the other members' periodic jobs come in bursts
+        present.append(route)
+        return write_ms(present)
 
     ana.sh(f"kill -STOP {lab.pid('ana', f'meshd@{NET}')}; cp -a /var/lib/meshd/{NET}/tables/routes /tmp")
-    all_ms = write_ms(routes[:domains])
-    jobs_ms = {
-        "domain": median_ms(routes[:domains], routes[domains:]),
-        "friend": median_ms(routes, newcomers),
-    }
+    present = routes[:domains]
+    all_ms = write_ms(present)
+    pairs = [(add_ms(route), add_ms(newcomer)) for route, newcomer in zip(routes[domains:], newcomers)]
+    jobs_ms = dict(zip(("domain", "friend"), map(statistics.median, zip(*pairs))))
     for domain in (f"d{domains}.example", "n0.example"):
         assert ana.sh(f"postmap -q {domain} lmdb:/var/lib/meshd/{NET}/tables/transport")
     ana.sh(f"cp -a /tmp/routes /var/lib/meshd/{NET}/tables; {job} </tmp/routes")
@@ -290,9 +291,9 @@ ROWS = {
     "own": Row(own_mail, "luz"),
     "relayed": Row(relayed_mail, "luz"),
     "rcpt": Row(recipients, "luz"),
+    "tables": Row(table_change, ""),
     "memory": Row(ingress_memory, "paz rosa sol teo"),
     "domain": Row(new_domain, "paz rosa sol teo"),
-    "tables": Row(table_change, ""),
     "drain": Row(drain, "luz paz", mostly_waits=True),
     "return": Row(home_returns, "ivo", mostly_waits=True),
     "failover": Row(failover, "paz rosa sol teo", mostly_waits=True),
