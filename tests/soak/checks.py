@@ -11,6 +11,7 @@ import math
 import os
 import re
 import smtplib
+import statistics
 
 from tests.soak import traffic
 from tests.soak.community import (
@@ -105,6 +106,7 @@ class Checks:
         self._c, self._mail, self._active, self._history = community, mail, active, history
         self._misses = collections.Counter()  # by a message's number
         self._liar_unnamed = {}  # home: meshd's process id, and its count of messages, at the beginning
+        self._pool_shares = []  # the liar's, in each answer of a name server
         self._recent_usage = collections.defaultdict(lambda: collections.deque(maxlen=_BUSY_ROUNDS))
         self.first_usage = {service: usage for service, _, usage in self.usages()}
         self.counts = collections.Counter()  # of what the checks have seen, to show that they had a chance
@@ -157,6 +159,12 @@ class Checks:
                 relays = (*RELAYS, LIAR) if name in FILTERED_HOMES else RELAYS
                 if not served or served.difference(*(self._c.addresses[relay] for relay in relays)):
                     yield Violation("pool", f"{name}'s name at {publisher}", f"has {served or 'no address'}")
+                elif name in FILTERED_HOMES:
+                    self._pool_shares.append((self._c[LIAR].public in served) / len(served))
+
+    def pool_share(self):
+        """Returns the liar's mean part of its victims' addresses. Without faults it is a quarter."""
+        return statistics.fmean(self._pool_shares or [0])
 
     def fair_share(self):
         """Returns the most messages that the liar gets if senders choose among working relays at random.
@@ -183,6 +191,8 @@ class Checks:
         swallowed = sum(map(is_swallowed, messages))
         if swallowed > self.fair_share():
             yield Violation("share", LIAR, f"has {swallowed} messages; its share is {self.fair_share()}")
+        if self.pool_share() >= 1 / 2:
+            yield Violation("share", f"{LIAR}'s address", f"was {self.pool_share():.0%} of those in DNS")
         duplicated = [message.number for message in messages if len(message.copies) > 1]
         if len(duplicated) > len(self._history):  # a fault can cost the reply to a message
             yield Violation("duplicates", "the homes", f"have more duplicates than faults: {duplicated}")

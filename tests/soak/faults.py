@@ -310,9 +310,10 @@ FAULTS = {
 
 
 def spared_services(seed):
-    """Returns a (member, unit) of meshd and one of the ingress that no fault ends, so that leaks can grow."""
+    """Returns (member, unit) of those that no fault ends, so that leaks can grow: at a relay and a home."""
     choice = random.Random(f"spared {seed}").choice
-    return {(choice(RELAYS), MESHD), (choice(list(HOMES)), INGRESS)}
+    relay, home = choice(RELAYS), choice(FILTERED_HOMES)
+    return {(relay, MESHD), (home, MESHD), (home, INGRESS)}
 
 
 def make_plan(seed, seconds, names):

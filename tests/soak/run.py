@@ -40,7 +40,7 @@ class Stopped(Exception):
 
 
 class Soak:
-    """One run in a SoakCommunity. `directory` gets the journal, and after a violation the logs."""
+    """One run in a SoakCommunity. `directory` gets the journal and the logs."""
 
     def __init__(self, c, seed, directory, stops_at_violation=False):
         self._c, self._seed, self._directory = c, seed, Path(directory)
@@ -109,7 +109,13 @@ class Soak:
         thread.start()
         return thread
 
-    def _strike(self, strike):
+    def _strike(self, strike, earlier):
+        """On a slow machine it has to wait for the threads of its members' `earlier` faults."""
+        for thread in earlier:
+            thread.join()
+        if self._is_over.is_set():
+            return
+        strike.second = self.second
         with contextlib.ExitStack() as locks:
             for name in strike.occupied:
                 locks.enter_context(self._locks[name])
@@ -123,16 +129,11 @@ class Soak:
             self._note(f"{strike.member:5} is repaired")
 
     def _follow_plan(self, plan):
-        """On a slow machine a fault waits for its member's previous one, and the rest of the plan with it."""
-        threads, delay = {}, 0
+        threads = {}  # the latest of each member
         for strike in plan:
-            time.sleep(max(strike.second + delay - self.second, 0))
-            for thread in filter(None, map(threads.get, strike.occupied)):
-                thread.join()
-            if self._is_over.is_set():
-                break
-            delay, strike.second = self.second - strike.second, self.second
-            thread = self._spawn(f"{strike.name} at {strike.member}", self._strike, strike)
+            time.sleep(max(strike.second - self.second, 0))
+            earlier = [threads[name] for name in strike.occupied if name in threads]
+            thread = self._spawn(f"{strike.name} at {strike.member}", self._strike, strike, earlier)
             threads.update(dict.fromkeys(strike.occupied, thread))
         for thread in threads.values():
             thread.join()
@@ -217,8 +218,7 @@ class Soak:
             self._is_over.set()
         for line in self._summary():
             self._note(line, is_printed=True)
-        if self.violations:
-            self._save_logs("end")
+        self._save_logs("end")
         return not self.violations
 
     def _progress(self):
@@ -240,6 +240,7 @@ class Soak:
         fates["duplicated"] = sum(len(each.copies) > 1 for each in messages)
         yield f"faults: {listing(collections.Counter(strike.name for strike, _ in self._history))}"
         yield f"messages: {listing(fates)}; the liar's share is at most {self._checks.fair_share()}"
+        yield f"the liar had {self._checks.pool_share():.0%} of its victims' addresses in DNS"
         yield f"checked: {listing(self._checks.counts)}"
         for service, _, usage in self._checks.usages():
             if service in faults.spared_services(self._seed):
