@@ -13,6 +13,8 @@ Each is a machine with Debian's Postfix, set up by the commands of the README. T
 files are in memory. So only the processors limit the direct way, which is then the hardest to keep up with.
 """
 
+import collections
+import itertools
 import math
 import os
 import subprocess
@@ -104,13 +106,26 @@ class Lab(Community):
         self.setup_publisher("ana", "nsd")
         wait_until("ana serves the pool", lambda: self.dig(POOL, "SOA", self["ana"].public))
         self.delegate("ana")
-        for index, name in enumerate(self.relays):
-            self.befriend(name, *self.relays[:index])
+        pairs = [(home, relay) for home in homes for relay in self.relays_of(home)]
+        self._befriend_at_once([*itertools.combinations(self.relays, 2), *pairs])
         for name in homes:
             self._add_home(name)
         for name in homes:
             self.wait_for_relays(name, self.relays_of(name))
             self.seconds_until_accepted(f"marta@{name}.example", self.relays_of(name))
+
+    def _befriend_at_once(self, pairs):
+        """Each member signs one card. One for each friend would run into the rate limit (SPEC 7.7)."""
+        friends = collections.defaultdict(list)
+        for one, other in pairs:
+            friends[one].append(other)
+            friends[other].append(one)
+        lines = {name: self.key_line(name).split(" ", 1)[1] + "\n" for name in friends}
+        for name, others in friends.items():
+            path = f"/etc/meshd/{NET}/friends"
+            self[name].run("tee", "-a", path, input="".join(lines[other] for other in others))
+        for name in friends:
+            self[name].sh(f"systemctl reload meshd@{NET}")
 
     def _join_relay(self, name, number):
         options = f"--relay yes --publish {'yes' if name == 'ana' else 'no'}"
@@ -125,13 +140,11 @@ class Lab(Community):
             self.setup_relay(name)
 
         in_parallel(add, list(LATE_RELAYS))
-        for name in self.relays:
-            self.befriend(name, *LATE_RELAYS)
-        self.befriend("paz", *for_paz)
+        pairs = [*itertools.product(self.relays, LATE_RELAYS), *(("paz", name) for name in for_paz)]
+        self._befriend_at_once(pairs)
         self.wait_for_relays("paz", self.relays + for_paz)
 
     def _add_home(self, name):
-        self.befriend(name, *self.relays_of(name))
         self.set_mx(f"{name}.example", f"10 {self.mx(name)}.")
         self.type(name, f"meshctl domain add {name}.example")
         self.type(name, "meshctl setup home --yes")

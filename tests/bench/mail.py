@@ -239,7 +239,7 @@ def home_returns(lab):
 
 
 def failover(lab):
-    """Watches paz's name in ana's name server, while three of its eight relays fail at the same time."""
+    """Watches paz's name in ana's name server, while some of its eight relays fail."""
     lab.add_late_relays()
     name = lab.mx("paz")
 
@@ -277,7 +277,8 @@ def failover(lab):
         seconds = seconds_until_withdrawn(relay, 90)
         yield Figure("a dead relay, one of 20, leaves the zone", seconds, "s", at_most=60)
 
-    for figures in in_parallel(list, [fall_silent("sol"), stop("teo"), die("rosa")]):
+    yield from stop("teo")  # first: while a friend is silent, its last beacon still says that it hears teo
+    for figures in in_parallel(list, [fall_silent("sol"), die("rosa")]):
         yield from figures
 
 
