@@ -11,6 +11,7 @@ import time
 from pathlib import Path
 
 from tests.bench import core, gossip, growth, mail, report
+from tests.bench.lab import wait_until_idle
 from tests.support import sandbox
 from tests.support.build import SOURCE, Build
 
@@ -90,8 +91,10 @@ def main():
     arguments = parse_arguments()
     results, failures = {}, []
     if not arguments.only or "tables" in arguments.only:
+        wait_until_idle()
         core.measure(arguments.build)  # once, while nothing else runs: the suites inherit the result
     for name in arguments.suites or SUITES:
+        wait_until_idle()  # the kernel is slow to take the last sandbox down
         figures, is_complete = measure(name, arguments)
         failures += [figure.name for figure in figures if not figure.is_within_limit]
         if is_complete:

@@ -176,7 +176,7 @@ def table_change(lab):
         return 1000 * (time.perf_counter() - began)
 
     def add_ms(route):
-        wait_until_idle()  # the other members' periodic jobs come in bursts
+        wait_until_idle(limit_seconds=1)  # the other members' periodic jobs come in bursts
         present.append(route)
         return write_ms(present)
 
