@@ -1,16 +1,22 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/effects.h"
 
+#include <stdlib.h>
+
 #include "agent/jobs/codec/codec.h"
 #include "agent/jobs/pool.h"
 #include "agent/net/path_watch.h"
 #include "agent/net/transport.h"
 #include "agent/net/xfr_server.h"
 #include "proto/core_view.h"
+#include "proto/util/assert.h"
 #include "store/current_address.h"
 #include "store/state_db.h"
 
-enum { SEND_QUEUE_BYTES = 64 * 1024 * 1024 }; /* of all sessions together */
+enum {
+	SEND_QUEUE_BYTES = 64 * 1024 * 1024, /* of all sessions together */
+	JOINED_SEND_BYTES_MAX = 16 * 1024,
+};
 
 /* --- Jobs --- */
 
@@ -108,13 +114,38 @@ static void carry_out(struct effects *effects, struct effect *effect)
 	}
 }
 
+/* Appends `next` to `send` if they can go in one write. So a card and its beacon wake the peer once. */
+static bool join_sends(struct effect *send, const struct effect *next)
+{
+	size_t length = send->length + next->length;
+
+	if (send->type != EFFECT_SEND || next->type != EFFECT_SEND || next->session != send->session ||
+	        length > JOINED_SEND_BYTES_MAX)
+		return false;
+	send->data = realloc(send->data, length + 1);
+	MEMORY(send->data != NULL);
+	memcpy(send->data + send->length, next->data, next->length + 1);
+	send->length = length;
+	return true;
+}
+
 static void carry_out_queued(struct effects *effects)
 {
-	struct effect effect;
+	struct core *core = effects->agent->core;
+	struct effect effect, next;
+	bool has_effect = core_effect_next(core, &effect);
 
-	while (core_effect_next(effects->agent->core, &effect)) {
+	while (has_effect) {
+		bool has_next;
+
+		while ((has_next = core_effect_next(core, &next)) && join_sends(&effect, &next))
+			effect_fini(&next);
 		carry_out(effects, &effect);
 		effect_fini(&effect);
+		if (has_next)
+			effect = next;
+		/* Carrying one out can queue another. */
+		has_effect = has_next || core_effect_next(core, &effect);
 	}
 }
 
