@@ -124,7 +124,7 @@ class Lab(Community):
         for name, others in friends.items():
             path = f"/etc/meshd/{NET}/friends"
             self[name].run("tee", "-a", path, input="".join(lines[other] for other in others))
-        for name in friends:
+        for name in filter(friends.get, self.members):  # oldest first, so none meets a friend by hearsay
             self[name].sh(f"systemctl reload meshd@{NET}")
 
     def _join_relay(self, name, number):
