@@ -35,7 +35,8 @@ input == "new" {
 
 END {
 	for (i = 1; i <= home_count; i++) {
-		if (home[i] in old_transport_of && load[old_transport_of[home[i]]] < home_count / TRANSPORT_COUNT)
+		if (home[i] in old_transport_of &&
+			load[old_transport_of[home[i]]] < home_count / TRANSPORT_COUNT)
 			assign(home[i], old_transport_of[home[i]])
 	}
 	for (i = 1; i <= home_count; i++) {
