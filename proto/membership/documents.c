@@ -135,7 +135,7 @@ static void update_blocked_home(
         struct members *members, const struct context *ctx, struct member *author, const struct card *card)
 {
 	if (card->seq <= author->card.seq || card->home.pin_count == 0 ||
-	        rate_limit_next_allowed_ms(members, author, &author->card_limit) > ctx->now.mono_ms)
+	        rate_limit_next_allowed_ms(author, &author->card_limit) > ctx->now.mono_ms)
 		return;
 	rate_limit_charge(members, ctx, author, &author->card_limit, 0);
 	author->card.home = card->home;
@@ -175,7 +175,7 @@ enum result documents_accept_card(
 		return RESULT_TOO_LARGE;
 	if (!stage(ctx, &author->card_limit, &author->card_raw, document, card.seq))
 		return RESULT_STALE;
-	if (rate_limit_release_ms(members, author, &author->card_limit) > ctx->now.mono_ms)
+	if (rate_limit_release_ms(author, &author->card_limit) > ctx->now.mono_ms)
 		return defer(members);
 	release_card(members, ctx, author, update);
 	return RESULT_OK;
@@ -270,7 +270,7 @@ enum result documents_accept_beacon(struct members *members, struct context *ctx
 	if (!stage(ctx, limit, &author->beacon_raw, document, beacon.seq))
 		return RESULT_STALE;
 	limit->deferred_signed_ms = signed_ms;
-	if (rate_limit_release_ms(members, author, limit) > ctx->now.mono_ms)
+	if (rate_limit_release_ms(author, limit) > ctx->now.mono_ms)
 		return defer(members);
 	release_beacon(members, ctx, author, update);
 	return RESULT_OK;
@@ -293,10 +293,8 @@ bool documents_release(struct members *members, struct context *ctx, struct docu
 {
 	for (unsigned i = 0; i < members->count && members->may_have_deferred; i++) {
 		struct member *author = members->list[i];
-		bool is_card_due =
-		        rate_limit_release_ms(members, author, &author->card_limit) <= ctx->now.mono_ms;
-		bool is_beacon_due =
-		        rate_limit_release_ms(members, author, &author->beacon_limit) <= ctx->now.mono_ms;
+		bool is_card_due = rate_limit_release_ms(author, &author->card_limit) <= ctx->now.mono_ms;
+		bool is_beacon_due = rate_limit_release_ms(author, &author->beacon_limit) <= ctx->now.mono_ms;
 
 		if (!is_card_due && !is_beacon_due)
 			continue;
@@ -322,10 +320,8 @@ int64_t documents_deadline(const struct members *members)
 	for (unsigned i = 0; i < members->count && members->may_have_deferred; i++) {
 		const struct member *author = members->list[i];
 
-		deadline_ms =
-		        min_ms(deadline_ms, rate_limit_release_ms(members, author, &author->card_limit));
-		deadline_ms =
-		        min_ms(deadline_ms, rate_limit_release_ms(members, author, &author->beacon_limit));
+		deadline_ms = min_ms(deadline_ms, rate_limit_release_ms(author, &author->card_limit));
+		deadline_ms = min_ms(deadline_ms, rate_limit_release_ms(author, &author->beacon_limit));
 	}
 	return deadline_ms;
 }

@@ -34,6 +34,7 @@ struct raw_document {
 /* The rate limiter for one kind of document of one member; see rate_limit.h. */
 struct document_limit {
 	int64_t paid_until_ms;        /* monotonic: the theoretical arrival time of GCRA */
+	int64_t cost_factor;          /* by which the latest charge was multiplied; 0: none yet */
 	struct raw_document deferred; /* the newest document that arrived too early */
 	int64_t deferred_signed_ms;   /* monotonic: when it was signed, if it is a beacon */
 };

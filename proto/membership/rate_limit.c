@@ -18,25 +18,28 @@ static int64_t cost_factor(const struct members *members, const struct member *a
 	return max_ms(1, (int64_t)(members->self->share / author->share + 0.5));
 }
 
-int64_t rate_limit_next_allowed_ms(
-        const struct members *members, const struct member *author, const struct document_limit *limit)
+int64_t rate_limit_next_allowed_ms(const struct member *author, const struct document_limit *limit)
 {
 	if (member_is_self(author))
 		return 0;
-	return limit->paid_until_ms - cost_factor(members, author) * BURST_DOCUMENTS * DOCUMENT_COST_MS;
+	return limit->paid_until_ms - limit->cost_factor * BURST_DOCUMENTS * DOCUMENT_COST_MS;
 }
 
 void rate_limit_charge(const struct members *members, const struct context *ctx, const struct member *author,
         struct document_limit *limit, size_t length)
 {
+	int64_t factor = cost_factor(members, author);
 	int64_t cost_ms = DOCUMENT_COST_MS + (int64_t)length / BYTES_PER_MS;
+	int64_t debt_ms = max_ms(0, limit->paid_until_ms - ctx->now.mono_ms);
 
-	limit->paid_until_ms =
-	        max_ms(limit->paid_until_ms, ctx->now.mono_ms) + cost_factor(members, author) * cost_ms;
+	/* If the share has changed, the debt stays the same number of documents. */
+	if (limit->cost_factor != 0)
+		debt_ms = debt_ms * factor / limit->cost_factor;
+	limit->cost_factor = factor;
+	limit->paid_until_ms = ctx->now.mono_ms + debt_ms + factor * cost_ms;
 }
 
-int64_t rate_limit_release_ms(
-        const struct members *members, const struct member *author, const struct document_limit *limit)
+int64_t rate_limit_release_ms(const struct member *author, const struct document_limit *limit)
 {
-	return limit->deferred.data != NULL ? rate_limit_next_allowed_ms(members, author, limit) : NEVER_MS;
+	return limit->deferred.data != NULL ? rate_limit_next_allowed_ms(author, limit) : NEVER_MS;
 }

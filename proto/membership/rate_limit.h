@@ -14,13 +14,11 @@
 #include "proto/membership/members.h"
 
 /* Returns the monotonic time (ms) from which `limit` admits the next document. Ours are always admitted. */
-int64_t rate_limit_next_allowed_ms(
-        const struct members *members, const struct member *author, const struct document_limit *limit);
+int64_t rate_limit_next_allowed_ms(const struct member *author, const struct document_limit *limit);
 
 /* Charges `limit` for a document of `length` bytes. */
 void rate_limit_charge(const struct members *members, const struct context *ctx, const struct member *author,
         struct document_limit *limit, size_t length);
 
 /* Returns the monotonic time (ms) at which the deferred document of `limit` is due, or NEVER_MS. */
-int64_t rate_limit_release_ms(
-        const struct members *members, const struct member *author, const struct document_limit *limit);
+int64_t rate_limit_release_ms(const struct member *author, const struct document_limit *limit);

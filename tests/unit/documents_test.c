@@ -136,6 +136,19 @@ static void a_flood_of_cards_is_deferred_and_the_newest_wins(void **state)
 	assert_int_equal(documents_deadline(&members), NEVER_MS);
 }
 
+static void a_member_whose_share_grows_is_not_held_up_by_its_earlier_cards(void **state)
+{
+	uint64_t seq = 2;
+
+	(void)state;
+	entry(&paz)->share = 1e-3;
+	while (seq < 12)
+		assert_int_equal(person_send_card(&paz, seq++, &members, &ctx), RESULT_OK);
+	entry(&paz)->share = members.self->share;
+	while (seq < 22)
+		assert_int_equal(person_send_card(&paz, seq++, &members, &ctx), RESULT_OK);
+}
+
 /* A hostile peer has recorded the beacons of paz, and replays them to use up the rate limit. */
 static void replayed_beacons_do_not_keep_out_the_current_one(void **state)
 {
@@ -233,6 +246,7 @@ static void a_large_card_needs_a_share_once_the_table_is_full(void **state)
 UNIT_MAIN(CASE(only_a_newer_card_replaces_the_one_held), CASE(rejects_documents_of_keys_that_no_member_lists),
         CASE(a_damaged_card_is_neither_accepted_nor_restored),
         CASE(a_flood_of_cards_is_deferred_and_the_newest_wins),
+        CASE(a_member_whose_share_grows_is_not_held_up_by_its_earlier_cards),
         CASE(replayed_beacons_do_not_keep_out_the_current_one), CASE(an_old_beacon_shows_nobody_alive),
         CASE(a_fresh_beacon_counts_right_after_a_boot),
         CASE(replaying_a_beacon_does_not_keep_its_author_alive),
