@@ -9,6 +9,7 @@
 #pragma once
 
 #include "proto/util/alloc.h"
+#include "proto/util/assert.h"
 
 enum { SORTED_KEY_SIZE = 32 }; /* equal to KEY_SIZE; types/key.c asserts it */
 
@@ -45,6 +46,7 @@ static inline unsigned sorted_lower_bound(
 {
 	size_t low = 0, high = count;
 
+	INVARIANT(array != NULL || count == 0);
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
