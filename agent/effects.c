@@ -118,13 +118,15 @@ static void carry_out(struct effects *effects, struct effect *effect)
 static bool join_sends(struct effect *send, const struct effect *next)
 {
 	size_t length = send->length + next->length;
+	uint8_t *joined;
 
 	if (send->type != EFFECT_SEND || next->type != EFFECT_SEND || next->session != send->session ||
 	        length > JOINED_SEND_BYTES_MAX)
 		return false;
-	send->data = realloc(send->data, length + 1);
-	MEMORY(send->data != NULL);
-	memcpy(send->data + send->length, next->data, next->length + 1);
+	joined = realloc(send->data, length + 1);
+	MEMORY(joined != NULL);
+	memcpy(joined + send->length, next->data, next->length + 1);
+	send->data = joined;
 	send->length = length;
 	return true;
 }

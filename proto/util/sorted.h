@@ -66,6 +66,7 @@ static inline void *sorted_find(
 
 	if (index == count)
 		return NULL;
+	INVARIANT(array != NULL);
 	const char *element = (const char *)array + index * size;
 
 	return order(element, wanted) == 0 ? unconst(element) : NULL;
