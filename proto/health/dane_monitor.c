@@ -6,8 +6,11 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-/* The MX monitor also follows friends' domains, which must not be able to keep us busy. */
-enum { ROUND_INTERVAL_MIN_MS = 60000 };
+enum {
+	/* The MX monitor also follows friends' domains, which must not be able to keep us busy. */
+	ROUND_INTERVAL_MIN_MS = 60000,
+	RETRY_FIRST_MS = 2000,
+};
 
 void dane_monitor_fini(struct dane_monitor *monitor)
 {
@@ -32,6 +35,7 @@ const struct dane_host *dane_find_host(const struct dane_answer *answer, bool ha
 void dane_monitor_refresh(struct dane_monitor *monitor)
 {
 	monitor->next_round_ms = 0;
+	monitor->backoff_ms = 0;
 }
 
 int64_t dane_monitor_deadline(const struct dane_monitor *monitor, const struct context *ctx)
@@ -60,6 +64,7 @@ static void start_lookup(struct dane_monitor *monitor, struct context *ctx)
 	if (monitor->next_index == 0 || monitor->next_index >= settings->domain_count) {
 		forget_other_domains(monitor, settings);
 		monitor->next_index = 0;
+		monitor->has_round_failed = false;
 		monitor->next_round_ms = ctx->now.mono_ms + DANE_POLL_INTERVAL_MS;
 	}
 	while (monitor->next_index < settings->domain_count && request.domains.count < DANE_DOMAINS_PER_JOB)
@@ -80,6 +85,26 @@ void dane_monitor_run(struct dane_monitor *monitor, struct context *ctx, const s
 		start_lookup(monitor, ctx);
 }
 
+static bool has_failure(const struct job_result *result)
+{
+	for (unsigned i = 0; i < result->dane.count; i++) {
+		if (result->dane.answers[i].status == DANE_UNKNOWN)
+			return true;
+	}
+	return result->error != JOB_OK;
+}
+
+/* Brings the next round forward if a lookup of the round that has just ended failed. */
+static void end_round(struct dane_monitor *monitor, const struct context *ctx)
+{
+	if (!monitor->has_round_failed) {
+		monitor->backoff_ms = 0;
+		return;
+	}
+	monitor->backoff_ms = backoff_next(monitor->backoff_ms, RETRY_FIRST_MS, DANE_POLL_INTERVAL_MS);
+	monitor->next_round_ms = min_ms(monitor->next_round_ms, ctx->now.mono_ms + monitor->backoff_ms);
+}
+
 void dane_monitor_on_result(
         struct dane_monitor *monitor, struct context *ctx, const struct job_result *result)
 {
@@ -98,4 +123,7 @@ void dane_monitor_on_result(
 			array_insert(&monitor->list, &monitor->count, index, sizeof *answer);
 		monitor->list[index] = *answer;
 	}
+	monitor->has_round_failed |= has_failure(result);
+	if (monitor->next_index == 0)
+		end_round(monitor, ctx);
 }

@@ -4,7 +4,7 @@
  * One MX host without TLSA defeats DANE: an attacker on the path can make the other hosts seem down.
  *
  * It polls every DANE_POLL_INTERVAL_MS, and a minute after the owner of an MX has changed. A failed lookup
- * changes nothing.
+ * changes nothing, and is repeated with back-off from 2 s: the operator may be waiting to set her MX.
  *
  * Effects: JOB_DANE_LOOKUP, one at a time.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -21,6 +21,8 @@ struct dane_monitor {
 	unsigned count;
 	unsigned next_index; /* in the settings' domains: where the current round goes on; 0: it has ended */
 	int64_t next_round_ms;  /* monotonic */
+	bool has_round_failed;  /* a lookup of the current round has */
+	int64_t backoff_ms;     /* 0 unless the last round failed */
 	uint64_t mx_generation; /* of the MX monitor, as last seen */
 	uint64_t job_id;        /* in flight; 0: none */
 };

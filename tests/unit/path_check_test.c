@@ -87,6 +87,18 @@ static void the_mx_comes_with_a_caveat_if_dane_could_not_be_looked_up(void **sta
 	assert_null(expect_after(20, "mx_elsewhere")->detail);
 }
 
+static void a_failed_dane_lookup_is_repeated_soon(void **state)
+{
+	(void)state;
+	expect_for_mx(old_mx, no_record, "mx_elsewhere");
+	expect_after(120, "mx_elsewhere"); /* the round that follows a change of the MX is over */
+	core_check(cluster.nodes[LUZ].core, cluster.now);
+	expect_after(1, "mx_elsewhere");
+	cluster.world.dane = (struct dane_answer){
+	        .status = DANE_SIGNED, .hosts = {{"mail.luz.test", true}}, .host_count = 1};
+	expect_after(10, "mx_would_lose_dane");
+}
+
 static void a_second_pool_helps_only_if_the_mx_names_it(void **state)
 {
 	struct settings *settings = &cluster.nodes[LUZ].settings;
@@ -258,6 +270,7 @@ UNIT_MAIN(STOPPED_CLUSTER_TEST(a_publishers_address_is_foreign_while_we_have_rel
         CLUSTER_TEST(a_working_path_is_logged_once), CLUSTER_TEST(each_mistake_in_the_mx_has_its_own_code),
         CLUSTER_TEST(no_mx_is_offered_while_it_would_end_dane_or_break_a_policy),
         CLUSTER_TEST(the_mx_comes_with_a_caveat_if_dane_could_not_be_looked_up),
+        CLUSTER_TEST(a_failed_dane_lookup_is_repeated_soon),
         CLUSTER_TEST(a_second_pool_helps_only_if_the_mx_names_it),
         CLUSTER_TEST(an_mx_for_mta_sts_must_name_a_friend),
         CLUSTER_TEST(a_member_with_our_name_is_taken_for_our_old_server),
