@@ -352,17 +352,42 @@ static const char *const route_states[ROUTE_STATES] = {
         [ROUTE_DELETED] = "deleted",
 };
 
+/* Thousands of routes share a few next hops, and formatting these would take most of the time. */
+enum { HOP_CACHE_SLOTS = 256 };
+
+struct formatted_hop {
+	const struct next_hop *next_hop; /* NULL: the slot is empty */
+	struct buffer text;
+};
+
+static void put_cached_next_hop(
+        struct buffer *w, struct formatted_hop cache[HOP_CACHE_SLOTS], const struct next_hop *next_hop)
+{
+	const struct address *address = &next_hop->address;
+	struct formatted_hop *slot = &cache[address->length > 0 ? address->bytes[address->length - 1] : 0];
+
+	if (slot->next_hop == NULL || !next_hop_equal(slot->next_hop, next_hop)) {
+		buffer_fini(&slot->text);
+		*slot = (struct formatted_hop){.next_hop = next_hop, .text.max = w->max};
+		put_next_hop(&slot->text, next_hop);
+	}
+	buffer_append(w, slot->text.data, slot->text.length);
+}
+
 static void encode_route_maps_request(struct buffer *w, const struct job_request *request)
 {
 	const struct route_maps_request *maps = &request->route_maps;
+	struct formatted_hop cache[HOP_CACHE_SLOTS] = {0};
 
 	for (unsigned i = 0; i < maps->probe_hosts.count; i++)
 		buffer_printf(w, "%s probe %s\n", maps->probe_hosts.names[i], key_text(maps->key).text);
 	for (unsigned i = 0; i < maps->count; i++) {
 		buffer_append_texts(w, maps->routes[i].domain, " ", route_states[maps->routes[i].state], " ");
-		put_next_hop(w, &maps->routes[i].next_hop);
+		put_cached_next_hop(w, cache, &maps->routes[i].next_hop);
 		buffer_append_texts(w, "\n");
 	}
+	for (unsigned i = 0; i < HOP_CACHE_SLOTS; i++)
+		buffer_fini(&cache[i].text);
 }
 
 static bool decode_route_maps_request(struct bytes text, struct job_request *request)
