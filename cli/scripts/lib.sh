@@ -249,17 +249,11 @@ exim) mx_key_copy=/etc/exim4/pool.pem mx_key_group=Debian-exim ;;
 *) mx_key_copy=/etc/postfix/pool.pem mx_key_group=root ;;
 esac
 
-# ensure_tables_directory GROUP: creates the lookup tables in $tables, readable by the MTA's group only, since
-# they list friends' recipients. meshd owns the directory and could plant links there, so everything runs as
-# user meshd, and "/." makes sure that it is a directory.
+# ensure_tables_directory GROUP: creates the lookup tables in $tables, readable by the MTA's group only.
 ensure_tables_directory() {
 	[ "$(stat -c %G:%a "$tables" 2>/dev/null)" != "$1:2750" ] || return 0
 	plan_change "Lookup tables in %s, readable by %s only." "$tables" "$mta" || return 0
-	as_meshd cat "$var/tables/recipient_lists" 2>/dev/null |
-		as_meshd "$share/$mta/driver" set-recipients "$var" "$etc" "$vpn_address" 0 >/dev/null
-	# shellcheck disable=SC2016 # the inner shell expands its arguments
-	setsid -w setpriv --reuid "$(stat -c %u "$var")" --regid "$1" --clear-groups --no-new-privs \
-		flock "$var/tables/lock" sh -euc 'chgrp -R "$2" "$1/."; chmod 2750 "$1/."' - "$tables" "$1"
+	sh "$share/tables.sh" "$var" "$etc" "$mta"
 }
 
 # finish_relay: is finish for the part relay. It spares meshd's audit a check of what was just written, and

@@ -101,7 +101,6 @@ def test_meshd_writes_the_lookup_tables(debian):
     probe_table = "lmdb:/var/lib/meshd/libre/tables/probe"
     wait_until("the tables are written", lambda: "carried by" in debian.sh(f"postmap -s {probe_table}"))
     assert "maps_write_failed" not in debian.sh("meshctl --json status")
-    debian.sh("systemctl reload postfix")  # a running proxymap remembers that a table was missing
 
 
 def test_events_reach_the_journal(debian):

@@ -101,7 +101,7 @@ merge_request() {
 #	old_routes, new_routes	the others, as they were and as they are
 #
 # Setup makes MAP_DIR setgid to the MTA's group, so that only the MTA can read friends' recipients. If the
-# directory was lost and is created here, the maps stay world-readable until setup runs again.
+# directory is lost while meshd runs, the maps stay world-readable until setup runs again.
 update_tables() {
 	local kind=$1 map_dir=$2 work=$2/work
 

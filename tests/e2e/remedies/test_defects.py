@@ -141,6 +141,16 @@ def test_an_upgrade_rewrites_main_cf_and_queued_mail_survives(community):
     assert not community.mail.bounces()
 
 
+def test_a_relay_that_has_lost_its_state_directory_heals_when_meshd_starts(community):
+    rosa, state = community["rosa"], f"/var/lib/meshd/{NET}"
+    lookup = f"postmap -q {LUZ} proxy:lmdb:{state}/tables/transport"
+    rosa.sh(f"systemctl stop meshd@{NET}; rm -r {state}; systemctl reload postfix")
+    wait_until("Postfix misses the table", lambda: "query error" in rosa.sh(f"{lookup} 2>&1 || :"))
+    rosa.sh(f"systemctl start meshd@{NET}")
+    wait_until("Postfix finds the route", lambda: "mesh-" in rosa.sh(f"{lookup} || :"), SECONDS)
+    assert "Nothing is missing" in rosa.sh("meshctl setup relay --dry-run")
+
+
 @pytest.mark.remedy("rules_affect_friends", "relay_has_rules")
 def test_rules_that_act_on_friends_mail_are_named_to_both(community):
     ana = community["ana"]
