@@ -14,6 +14,7 @@
  *   byzantine.c   Byzantine members             generator.c   their documents and messages
  *   checker.c     invariants during the run     outcomes.c    verdicts on messages after the run
  *   canaries.c    the way of a canary           alert_checker.c  alerts that operators must get
+ *   premises.c    what the invariants assume
  *
  * Each seed runs in a process of its own, so the models never free what lives as long as the world.
  */

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/simulation/premises.h"
+
+#include "tests/simulation/mta.h"
+#include "tests/simulation/node.h"
+
+bool is_healthy(const struct world *world, const struct node *node)
+{
+	return node_is_healthy_since(node, world->now_ms - RECOVERY_MS);
+}
+
+bool are_connected(const struct world *world, const struct node *a, const struct node *b)
+{
+	if (a->is_byzantine || b->is_byzantine || !nodes_are_friends(a, b))
+		return false;
+	return !a->blocks[b->index] && !b->blocks[a->index] && is_healthy(world, a) && is_healthy(world, b) &&
+	       world->cut_until_ms[a->index][b->index] <= world->now_ms - RECOVERY_MS;
+}
+
+/* Returns true if the member has mailboxes for all its claims, and the relay for none of them (SPEC 8.1). */
+static bool mailboxes_allow_relaying(
+        const struct world *world, const struct node *relay, const struct node *member)
+{
+	for (unsigned i = 0; i < world->domain_count; i++) {
+		const struct domain *domain = &world->domains[i];
+
+		if (domain->is_claimed[member->index] &&
+		        (!domain->has_mailbox[member->index] || domain->has_mailbox[relay->index]))
+			return false;
+	}
+	return true;
+}
+
+bool can_relay(const struct world *world, const struct node *relay, const struct node *member)
+{
+	bool offers = relay->relays && !relay->drains && relay->public.length > 0 &&
+	              address_compare(&relay->public, &relay->configured_public) == 0;
+	bool is_set_up = relay->setup_steps_left == 0 &&
+	                 max_ms(relay->setup_ms, member->setup_ms) <= world->now_ms - SETUP_MS;
+
+	return offers && is_set_up && are_connected(world, relay, member) &&
+	       mailboxes_allow_relaying(world, relay, member);
+}
+
+bool selects_all_offers(const struct world *world, const struct node *member)
+{
+	unsigned offers = 1; /* its own server */
+
+	for (unsigned i = 0; i < world->node_count; i++)
+		offers += member->friends[i] && world->nodes[i].relays;
+	return offers <= CARD_SELECTED_MAX;
+}
+
+bool is_established(const struct world *world, const struct domain *domain)
+{
+	int64_t polled_ms = world->now_ms - MX_POLL_MS;
+
+	return domain_is_set_up(world, domain) && domain->outage_until_ms < polled_ms &&
+	       domain->forged_until_ms < polled_ms;
+}
+
+bool names_only_its_home(const struct world *world, const struct domain *domain)
+{
+	for (unsigned i = 0; i < world->node_count; i++) {
+		const struct node *node = &world->nodes[i];
+
+		if (node != domain->home && domain_names_node(world, domain, node))
+			return false;
+	}
+	return true;
+}
+
+bool can_confirm(const struct world *world, const struct node *publisher, const struct node *relay)
+{
+	int64_t recovered_ms = world->now_ms - RECOVERY_MS;
+
+	if (publisher != relay && !publisher->has_port25_shut)
+		return !publisher->blocks[relay->index];
+	/* Without probes of its own, a publisher depends on the other one's attestations. */
+	if (publisher != relay) {
+		const struct node *other = &world->nodes[(publisher->index + 1) % WORLD_PUBLISHERS];
+
+		return other->has_port25_shut && !publisher->blocks[relay->index];
+	}
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		const struct node *other = &world->nodes[i];
+		bool can_probe = !other->has_port25_shut &&
+		                 other->fault_until_ms[FAULT_SMTP_OUT_BLOCKED] < recovered_ms &&
+		                 other->fault_until_ms[FAULT_SMTP_INTERCEPTED] < recovered_ms;
+
+		if (other != relay && (other->blocks[relay->index] || !can_probe))
+			return false;
+	}
+	return true;
+}
+
+bool is_only_healthy_publisher(const struct world *world, const struct node *publisher)
+{
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		if (&world->nodes[i] != publisher && is_healthy(world, &world->nodes[i]))
+			return false;
+	}
+	return true;
+}
+
+bool forwards_gossip(const struct world *world, const struct node *node)
+{
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (node->blocks[i] && !world->nodes[i].is_byzantine)
+			return false;
+	}
+	return node->is_installed && node->configured_ms < world->now_ms - RECOVERY_MS;
+}
+
+void find_heard(const struct world *world, const struct node *node, bool heard[WORLD_NODES_MAX])
+{
+	heard[node->index] = true;
+	if (!forwards_gossip(world, node))
+		return;
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (!heard[i] && are_connected(world, node, &world->nodes[i]))
+			find_heard(world, &world->nodes[i], heard);
+	}
+}
+
+bool is_useless(struct world *world, const struct address *address, const struct domain *domain)
+{
+	const struct node *node = node_at_public(world, address);
+
+	if (node == NULL)
+		return true;
+	if (node->is_byzantine)
+		return false;
+	if (node_has_fault(world, node, FAULT_POWER_OFF))
+		return true;
+	if (node_has_fault(world, node, FAULT_DISK_FULL)) /* it answers 4xx, and senders go on */
+		return false;
+	if (node_has_fault(world, node, FAULT_MTA_DOWN) || node_has_fault(world, node, FAULT_VPN_DOWN) ||
+	        node_has_fault(world, node, FAULT_SMTP_IN_BLOCKED))
+		return true;
+	return node != domain->home &&
+	       (node->mta.accepts_since_ms[domain->index] == 0 ||
+	               world->cut_until_ms[node->index][domain->home->index] > world->now_ms);
+}
+
+unsigned count_byzantine_friends(const struct world *world, const struct node *member)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < world->node_count; i++)
+		count += member->friends[i] && world->nodes[i].is_byzantine;
+	return count;
+}
+
+bool can_publish(const struct world *world, const struct node *member, const struct node *relay)
+{
+	int64_t since_ms = world->now_ms - UNTESTABLE_MS;
+
+	if (!member->has_port25_shut || relay == member)
+		return true;
+	for (unsigned i = 0; i < world->node_count; i++) {
+		const struct node *friend = &world->nodes[i];
+
+		if (member->friends[i] && (friend->is_byzantine || !node_is_healthy_since(friend, since_ms) ||
+		                                  world->cut_until_ms[i][member->index] > since_ms))
+			return false;
+	}
+	return node_is_healthy_since(member, since_ms);
+}
+
+unsigned count_byzantine_addresses(struct world *world, const struct address_set *addresses)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < addresses->count; i++) {
+		const struct node *node = node_at_public(world, &addresses->list[i]);
+
+		count += node != NULL && node->is_byzantine;
+	}
+	return count;
+}
