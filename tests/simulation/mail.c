@@ -9,6 +9,7 @@
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/premises.h"
 
 /* Postfix's defaults. */
 enum {
@@ -250,6 +251,25 @@ static enum smtp_reply send_to_address(struct world *world, struct mail *mail, c
 	return SMTP_REJECTED;
 }
 
+/*
+ * Returns true if Byzantine relays have had all honest ones withdrawn, which SPEC 11.8 cannot prevent: they
+ * are no minority, and the home cannot send canaries itself. Their cards may then name anybody's address.
+ */
+static bool is_left_to_byzantine(struct world *world, const struct node *home, const struct targets *targets)
+{
+	unsigned byzantine = count_byzantine_friends(world, home), honest = 0;
+
+	for (unsigned i = 0; i < targets->count; i++) {
+		const struct node *node = node_at_public(world, &targets->list[i].address);
+
+		if (node != NULL && !node->is_byzantine && (node == home || home->friends[node->index]))
+			return false;
+	}
+	for (unsigned i = 0; i < world->node_count; i++)
+		honest += home->friends[i] && world->nodes[i].relays && !world->nodes[i].is_byzantine;
+	return home->has_port25_shut && byzantine > 0 && byzantine >= honest;
+}
+
 static enum smtp_reply send_by_mx(struct world *world, struct mail *mail)
 {
 	struct targets targets;
@@ -274,6 +294,7 @@ static enum smtp_reply send_by_mx(struct world *world, struct mail *mail)
 			return reply;
 		sessions += reply == SMTP_DEFERRED;
 	}
+	mail->met_byzantine_relay |= is_left_to_byzantine(world, mail->domain->home, &targets);
 	return SMTP_DEFERRED;
 }
 
