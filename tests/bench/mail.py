@@ -23,7 +23,7 @@ from tests.support.community import INGRESS, UNITS
 from tests.support.world import EXTERNAL, NET
 
 BATCH = 300
-OWN_ROUNDS, RELAYED_ROUNDS, CHANGES = 21, 9, 7  # one pair of batches varies by a tenth
+OWN_ROUNDS, RELAYED_ROUNDS, CHANGES = 61, 21, 11  # the ratio of one pair of batches varies by a sixth
 INGRESS_PORT = 2525
 
 # --- Rows that need the processors to themselves ---

@@ -87,7 +87,10 @@ class TestRelay:
 
     def test_the_pace_of_other_mail_does_not_apply_to_friends(self, relay):
         relay.configure(default_destination_rate_delay="5s", default_destination_concurrency_limit="1")
+        relay.configure(initial_destination_concurrency="1")
         relay.setup("relay")
+        assert relay.postconf("-hx", "mesh-1_initial_destination_concurrency") == "2"
+        assert "Nothing is missing" in relay.setup("relay")
         names = "mesh-1_destination_rate_delay", "mesh-away_destination_concurrency_limit"
         assert [relay.postconf("-hx", name) for name in names] == ["0s", "20"]
         assert relay.postconf("-hx", "retry_destination_rate_delay") == "0s"

@@ -113,14 +113,14 @@ update_tables() {
 	mkdir "$work" "$work/before"
 	cd "$work"
 	touch "$tables/routes" "$tables/recipient_lists" {same,old,new}_routes unlisted
-	cp "$tables/routes" "$tables/recipient_lists" before
+	ln "$tables/routes" "$tables/recipient_lists" before # they are replaced, and never changed in place
 
 	(umask 077 && : >stored)
 	if [ "$kind" = routes ]; then
 		merge_request >stored
 	else
 		awk -f "$common_dir/parse-recipients.awk" >stored
-		cp before/routes same_routes
+		ln -f before/routes same_routes
 	fi
 	mv stored "$tables/$kind"
 

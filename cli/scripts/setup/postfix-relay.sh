@@ -15,6 +15,9 @@ OUTBOUND_PORT=2587
 HOME_TRANSPORTS='mesh-1 mesh-2 mesh-3 mesh-4 mesh-5 mesh-6 mesh-7 mesh-8 mesh-away'
 # A message takes three round trips, so at 50 ms this gives over 40 a second. More would slow down accepting.
 CONNECTIONS_PER_TRANSPORT=7
+# A mailbox starts with two of them, and gains one with every 33 deliveries. So a burst for it is accepted
+# first and forwarded afterwards, while a long queue soon has all connections.
+INITIAL_CONCURRENCY=2 CONCURRENCY_FEEDBACK=0.03
 PACE_PARAMETERS='default_destination_concurrency_.*|default_.*_rate_delay|initial_destination_concurrency'
 
 # --- Preconditions ---
@@ -454,9 +457,13 @@ keep_default_pace() {
 	for parameter in $(postconf -n | cut -d ' ' -f 1 | grep -Ex "$PACE_PARAMETERS" || :); do
 		for paced in $1; do
 			name=${paced}_${parameter#default_}
-			[ "$name" = mesh-verify_destination_concurrency_limit ] ||
-				ensure_param_at "$name" "$(postconf -dh "$parameter")" \
-					"Your limits for the Internet do not slow down friends' mail."
+			case $name in # deliver_to_homes sets these
+			mesh-verify_*_concurrency_limit) continue ;;
+			mesh-verify_*) ;;
+			mesh-*_initial_* | mesh-*_positive_feedback) continue ;;
+			esac
+			ensure_param_at "$name" "$(postconf -dh "$parameter")" \
+				"Your limits for the Internet do not slow down friends' mail."
 		done
 	done
 }
@@ -502,6 +509,11 @@ $delivery_options
 END
 		ensure_param_at "${transport}_destination_recipient_limit" 1 \
 			"Each recipient gets a verdict of its own."
+		for pace in initial_destination_concurrency=$INITIAL_CONCURRENCY \
+			destination_concurrency_positive_feedback=$CONCURRENCY_FEEDBACK; do
+			ensure_param_at "${transport}_${pace%=*}" "${pace#*=}" \
+				"During a burst, accepting mail comes before forwarding it."
+		done
 	done
 
 	# Two connections for each of 256 friends: stalling homes cannot use up the processes.
