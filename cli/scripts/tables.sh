@@ -7,7 +7,7 @@
 #	tables.sh VAR_DIR ETC_DIR		before meshd starts: only if the MTA uses tables that are lost
 #
 # meshd could write lost tables anew by itself. But it can neither give them to the MTA's group nor reload
-# Postfix, whose proxymap(8) remembers that a table was missing, and so defers all mail for as long as it runs.
+# Postfix, whose proxymap(8) remembers that a table was missing, and defers all mail while it runs.
 #
 # meshd owns VAR_DIR and could plant links there, so whatever reads or writes it runs as user meshd.
 set -eu
