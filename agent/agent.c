@@ -20,6 +20,9 @@ void agent_log(struct agent *agent, const struct event *event)
 	core_log(agent->core, agent_now(), event);
 }
 
+/*
+ * Reads the pins (public key hashes) of our TLS keys: that of the ingress, and the current and next MX key.
+ */
 static void read_pins(const struct paths *paths, struct settings *settings)
 {
 	uint8_t pin[PIN_SIZE];
@@ -57,8 +60,8 @@ bool agent_reload(struct agent *agent)
 {
 	const struct paths *paths = &agent->paths;
 	uint64_t stamp = config_stamp(paths);
-	/* tinc's hooks send SIGHUP whenever a host comes or goes. That is no event unless a file has changed.
-	 */
+	/* tinc's hooks send SIGHUP whenever a host comes or goes, so log a reload only if a file has
+	 * changed. */
 	bool has_changed = !agent->has_config || stamp != agent->config_stamp;
 	bool is_first = !agent->has_config;
 	struct config_error error_in_backup;
@@ -71,7 +74,7 @@ bool agent_reload(struct agent *agent)
 	agent->host.has_config_error = !is_valid;
 	core_set_host_status(agent->core, &agent->host);
 
-	/* The operator causes these, so they bypass the rate limit. */
+	/* These two events bypass the log's rate limit, because only the operator can cause them. */
 	if (has_changed && !is_valid)
 		log_event(
 		        &agent->log, &(struct event){.code = EVENT_CONFIG_ERROR,

@@ -26,10 +26,10 @@ struct agent {
 
 	struct config config;             /* in force: the last one that was valid */
 	bool has_config;                  /* false only during the start */
-	struct config_error config_error; /* of the files as they were last read; CONFIG_OK: none */
-	uint64_t config_stamp;            /* of the files as they were last read */
+	struct config_error config_error; /* found when the files were last read; CONFIG_OK: none */
+	uint64_t config_stamp;            /* config_stamp() when the files were last read */
 	struct host_status host;          /* as last passed to the core */
-	uint8_t dnskey[DNSKEY_SIZE];      /* derived from our secret key */
+	uint8_t dnskey[DNSKEY_SIZE];      /* our public DNSSEC key, derived from our secret key */
 
 	struct state_db *state_db;
 	struct transport *transport;
@@ -37,7 +37,7 @@ struct agent {
 	struct xfr_server *xfr_server; /* NULL until the core publishes a zone */
 };
 
-/* Reads both clocks. */
+/* Returns the current monotonic time and wall-clock time. */
 struct timestamp agent_now(void);
 
 /* Logs an event, which is borrowed, through the core's rate limit. */
@@ -45,6 +45,7 @@ void agent_log(struct agent *agent, const struct event *event);
 
 /*
  * Reads the configuration files, and passes them to the core. Returns false if they have an error, which is
- * then in `config_error`. The previous configuration stays in force, or at the start its saved copy.
+ * then in `config_error`. The previous configuration then stays in force; at startup, the saved copy of the
+ * last valid one is used.
  */
 bool agent_reload(struct agent *agent);

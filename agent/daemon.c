@@ -54,7 +54,10 @@ static void on_signal(uv_signal_t *handle, int number)
 	core_route_hint(agent->core, agent_now(), &any_address);
 }
 
-/* Creates the core and all that serves it. Nothing happens until the loop runs. `secret` is borrowed. */
+/*
+ * Creates the core, its I/O, the poll timer and the signal handlers, and restores the saved state. Nothing
+ * else happens until the loop runs. `secret` is borrowed.
+ */
 static void daemon_init(struct daemon *daemon, const uint8_t *secret)
 {
 	struct agent *agent = &daemon->agent;
@@ -82,7 +85,7 @@ static void daemon_fini(struct daemon *daemon)
 
 	control_destroy(daemon->control);
 	effects_stop(&daemon->effects);
-	/* If the start failed, the file may be that of another meshd that is running. */
+	/* Don't write the state DB after a failed start: it may belong to another meshd that is running. */
 	if (agent->has_config)
 		state_db_flush(agent->state_db);
 	uv_close((uv_handle_t *)&daemon->poll_timer, NULL);
@@ -104,7 +107,7 @@ static int serve(struct daemon *daemon)
 	const struct path socket_path = path_join(agent->paths.run, "control.sock");
 	const char *error = "";
 
-	mkdir(agent->paths.run, 0755); /* systemd creates it; the next step reports a failure */
+	mkdir(agent->paths.run, 0755); /* normally systemd creates it; a failure shows in control_create() */
 	daemon->control = control_create(&agent->loop, socket_path.text, agent, &error);
 	if (daemon->control == NULL) {
 		fprintf(stderr, "%s: %s\n", socket_path.text, error);

@@ -63,7 +63,10 @@ static void on_bad_record(void *context, const char *zone, const char *owner)
 	agent_log(context, &(struct event){.code = EVENT_RECORD_SKIPPED, .domain = zone, .reason = owner});
 }
 
-/* The XFR server starts with the first zone, so that only a publisher needs its port. */
+/*
+ * Passes a zone to the zone transfer (XFR) server. That server is created with the first zone, so that only a
+ * publisher needs its port.
+ */
 static void publish_zone(struct agent *agent, const struct effect *effect)
 {
 	const struct xfr_callbacks callbacks = {on_zone_done, on_bad_record, agent};
@@ -114,7 +117,10 @@ static void carry_out(struct effects *effects, struct effect *effect)
 	}
 }
 
-/* Appends `next` to `send` if they can go in one write. So a card and its beacon wake the peer once. */
+/*
+ * Appends `next` to `send` and returns true if both can go in one write. That way consecutive messages, such
+ * as a card and its beacon, wake the peer only once.
+ */
 static bool join_sends(struct effect *send, const struct effect *next)
 {
 	size_t length = send->length + next->length;
@@ -146,7 +152,7 @@ static void carry_out_queued(struct effects *effects)
 		effect_fini(&effect);
 		if (has_next)
 			effect = next;
-		/* Carrying one out can queue another. */
+		/* Carrying out an effect can queue another. */
 		has_effect = has_next || core_effect_next(core, &effect);
 	}
 }
@@ -189,7 +195,8 @@ static void on_received(void *context, uint32_t session, struct bytes data)
 	struct effects *effects = context;
 
 	core_recv(effects->agent->core, agent_now(), session, data);
-	/* Send before more is read, so that the transport's send queue bounds what a peer can ask for. */
+	/* Send the replies before reading more. Then they pile up in the transport's send queue, which is
+	 * bounded, and not in the core's effect queue. */
 	carry_out_queued(effects);
 }
 
@@ -231,7 +238,7 @@ void effects_stop(struct effects *effects)
 	struct effect effect;
 
 	core_stop(agent->core, agent_now());
-	/* Effects that have a result are dropped, since the core no longer handles it. */
+	/* Dials, jobs and zones are dropped: the stopped core would not handle their results. */
 	while (core_effect_next(agent->core, &effect)) {
 		if (effect.type == EFFECT_SEND || effect.type == EFFECT_PERSIST || effect.type == EFFECT_LOG)
 			carry_out(effects, &effect);

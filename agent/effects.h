@@ -22,6 +22,8 @@ struct effects {
 /* Creates the agent's transport and job pool, and begins to serve its core. */
 void effects_start(struct effects *effects, struct agent *agent);
 
-/* Saves and logs what is still queued; destroys transport, job pool and XFR server. The loop must run again
- * before `effects` is freed. */
+/*
+ * Carries out the queued effects that send, save or log. Destroys the transport, the job pool and the XFR
+ * server. The loop must run again before `effects` is freed.
+ */
 void effects_stop(struct effects *effects);

@@ -35,6 +35,9 @@ static void poll_vpn_address(struct agent *agent)
 		transport_drop_all(agent->transport);
 }
 
+/*
+ * Listens for sessions at the VPN address, if this machine has that address. Logs when that begins to fail.
+ */
 static void poll_listener(struct host_monitor *monitor, struct agent *agent)
 {
 	static const struct address any_address;
@@ -55,9 +58,9 @@ static void poll_listener(struct host_monitor *monitor, struct agent *agent)
 }
 
 /*
- * Detects a stale public_address in meshd.conf. While that address is ours, the route to it has the same
- * address as its source. Another public source means that our address has changed. Behind NAT the source is
- * private, and we learn nothing.
+ * Detects a stale public_address in meshd.conf, by asking the kernel which source address it would use to
+ * reach that address. While the address is ours, the answer is the address itself. Another public address
+ * means that ours has changed. Behind NAT the answer is a private address, and we learn nothing.
  */
 static void poll_public_address(struct agent *agent)
 {
@@ -123,6 +126,7 @@ static void poll_network(struct network_view *last, struct agent *agent)
 	core_set_network(agent->core, agent_now(), &view);
 }
 
+/* Notes in the host status the zone, if any, whose current version the name server has failed to load. */
 static void poll_name_server(struct agent *agent)
 {
 	const char *zone = xfr_server_pending_zone(agent->xfr_server);

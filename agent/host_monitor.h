@@ -15,7 +15,7 @@ enum { HOST_POLL_MS = 3000, WATCHED_SERVERS = 2 };
 
 /* Zero is the initial state. The fields are private. */
 struct host_monitor {
-	uint64_t polled_config_stamp; /* of the files at the previous poll */
+	uint64_t polled_config_stamp; /* config_stamp() at the previous poll */
 	bool is_listening;
 	bool is_server_absent[WATCHED_SERVERS]; /* the MTA, the ingress */
 	bool state_db_fails;
@@ -23,6 +23,7 @@ struct host_monitor {
 };
 
 /*
- * Checks all of these once, and logs what has changed. Call it every HOST_POLL_MS once a config is in force.
+ * Checks everything in the list above once, and logs what has changed. Call it every HOST_POLL_MS once a
+ * configuration is in force.
  */
 void host_monitor_poll(struct host_monitor *monitor, struct agent *agent);

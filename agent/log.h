@@ -58,7 +58,7 @@ struct event_name {
 	char text[64];
 };
 
-/* Returns that name for `code`. */
+/* Returns the JSON name of the event `code`. */
 struct event_name log_event_name(enum event_code code);
 
 /* Returns "error", "warning", "notice" or "info"; static storage. */

@@ -12,7 +12,10 @@ enum { DUMP_TIMEOUT_MS = 20000 };
 
 const char state_dump_job[] = "state-dump";
 
-/* Precedes the name and the value of each entry in the dump. Both ends are the same program. */
+/*
+ * Precedes the name and the value of each entry in the dump. Writer and reader are the same executable, so
+ * the struct is sent as it is in memory.
+ */
 struct entry_header {
 	size_t name_length, value_length;
 };
@@ -59,6 +62,7 @@ static bool take_entry(struct bytes *dump, char name[STATE_DB_NAME_MAX + 1], str
 	return take_bytes(dump, header.value_length, value);
 }
 
+/* Passes the list of relays that the ingress admits, as the previous run wrote it, to the core. */
 static void restore_roster(struct agent *agent)
 {
 	struct admitted_relay *relays;

@@ -16,8 +16,8 @@
  */
 void state_restore(struct agent *agent);
 
-/* The name with which that child is started: `meshd --job state-dump`. */
+/* The job name of the child process that reads the state DB: `meshd --job state-dump`. */
 extern const char state_dump_job[];
 
-/* Runs in that child: writes all entries to standard output. Returns the exit status. */
+/* Writes all entries of the state DB to standard output, in the child process. Returns the exit status. */
 int state_dump(const struct paths *paths);

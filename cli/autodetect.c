@@ -36,7 +36,7 @@ struct net_list autodetect_nets(const char *prefix, const char *program)
 	return nets;
 }
 
-/* Takes tinc's node name. The host name would be a poor default, since so many hosts are called "mail". */
+/* Uses tinc's node name. The host name would be a poor default, since so many hosts are called "mail". */
 void autodetect_name(const struct paths *paths, char *out, size_t size)
 {
 	static const char generated[] = "fd42_"; /* vpn.sh names a node after its address */
@@ -58,7 +58,10 @@ void autodetect_name(const struct paths *paths, char *out, size_t size)
 
 enum match { MATCH_NONE, MATCH_POSSIBLE, MATCH_CERTAIN };
 
-/* tinc names its interface after the net. Other VPNs are point-to-point (WireGuard) or use TUN/TAP. */
+/*
+ * Rates how likely `interface` is the VPN's. tinc names its interface after the net. The interfaces of other
+ * VPNs are point-to-point (WireGuard) or TUN/TAP devices.
+ */
 static enum match match_vpn(const struct ifaddrs *interface, const struct address *address, const char *net)
 {
 	char tun_flags[PATH_MAX];
@@ -67,7 +70,7 @@ static enum match match_vpn(const struct ifaddrs *interface, const struct addres
 		return MATCH_NONE;
 	if (strcmp(interface->ifa_name, net) == 0)
 		return MATCH_CERTAIN;
-	/* A DSL line is point-to-point, too. */
+	/* Exclude the Internet uplink: a DSL line is a point-to-point interface, too. */
 	if (address_is_global(address) || strncmp(interface->ifa_name, "ppp", strlen("ppp")) == 0)
 		return MATCH_NONE;
 	snprintf(tun_flags, sizeof tun_flags, "/sys/class/net/%s/tun_flags", interface->ifa_name);

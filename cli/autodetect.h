@@ -17,7 +17,7 @@ struct net_list {
 /* Lists each valid NET for which PREFIX/etc/PROGRAM/NET/PROGRAM.conf exists. PROGRAM is meshd or tinc. */
 struct net_list autodetect_nets(const char *prefix, const char *program);
 
-/* These write a default for the setting in their name to `out`, or "" if they find none. */
+/* Each writes a detected default for the setting that it is named after to `out`, or "" if it finds none. */
 void autodetect_name(const struct paths *paths, char *out, size_t size);
 void autodetect_vpn_address(const struct paths *paths, char *out, size_t size);
 void autodetect_public_address(const struct settings *settings, char *out, size_t size);

@@ -13,17 +13,20 @@
 enum { COMMAND_OPTIONS_MAX = 4 };
 
 struct cli {
-	/* Of the selected net. paths.net is "" if the command needs no net and --net was not given. */
+	/*
+	 * The directories of the selected net (an instance of meshd). paths.net is "" if the command needs no
+	 * net and --net was not given.
+	 */
 	struct paths paths;
 	bool is_json;        /* --json */
 	bool is_explained;   /* --explain: the JSON has "text" and "remedy" beside its codes */
-	const char *command; /* its name */
-	unsigned argc;       /* number of arguments, without options; within the bounds of its table entry */
+	const char *command; /* the name of the command */
+	unsigned argc;       /* number of arguments, without options; within the command's min and max */
 	char **argv;         /* NULL-terminated; argv[-1] is the last word of the command's name */
 	struct {
 		const char *name, *value; /* NULL: not given */
 	} options[COMMAND_OPTIONS_MAX];
-	unsigned timeout_s; /* for an answer of meshd; 0: the default */
+	unsigned timeout_s; /* how long to wait for meshd's answer; 0: the default */
 };
 
 /* Returns the value of an option such as "--since", "" if it takes none, or NULL if it was not given. */
@@ -38,22 +41,29 @@ bool load_public_key(const struct cli *cli, uint8_t key[KEY_SIZE]);
 /* Converts a domain as typed to lower case and drops a final dot. Prints the error if it is invalid. */
 bool read_domain(const char *typed, char out[DOMAIN_LENGTH_MAX + 1]);
 
-/* Returns the friend that `typed` names, by its name or the start of its key. Prints the error if NULL. */
+/*
+ * Returns the friend whose name or key prefix is `typed`. If there is none, prints the error and returns
+ * NULL.
+ */
 const struct friend *read_friend(const struct config *config, const char *typed);
 
-/* Like settings_friend(), for the unsorted lists of a struct config. */
+/*
+ * Returns the friend with this key, or NULL. Unlike settings_friend(), it works on the unsorted lists of a
+ * struct config.
+ */
 const struct friend *friend_by_key(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 
 /* Returns true if the operator has given a friend exactly this name. */
 bool has_friend_named(const struct settings *settings, const char *name);
 
 /*
- * Becomes the user of the ingress, for good. Its directory faces the network, so root reads the quarantine
- * and the message log only in this way. Reports a failure. In commands/quarantine.c.
+ * Switches permanently to the user ID of the ingress, or prints the error. The ingress is exposed to the
+ * network, so root must not read its files (quarantine, message log) with root's privileges. Defined in
+ * commands/quarantine.c.
  */
 enum exit_status become_ingress_user(const struct cli *cli);
 
-/* The parts of `meshctl setup`. Ends with NULL. */
+/* The valid values of PART in `meshctl setup PART`. Ends with NULL. */
 extern const char *const setup_parts[];
 
 /* The commands, in commands/. meshctl(1) describes them. */

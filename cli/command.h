@@ -19,7 +19,7 @@ enum command_group {
 };
 
 enum {
-	MANY_ARGUMENTS = 1000, /* as max_arguments */
+	MANY_ARGUMENTS = 1000, /* the max_arguments of a command that has no real limit */
 	COMMAND_EXAMPLES_MAX = 4,
 };
 
@@ -29,20 +29,21 @@ struct command_option {
 	const char *help;
 };
 
-/* All texts are untranslated. */
+/* One command. Its texts are stored in English, and translated when they are printed. */
 struct command {
 	const char *name; /* "status", or a noun and a verb: "friend add". "NOUN" alone means "NOUN list" */
 	enum exit_status (*run)(struct cli *cli);
 	enum command_group group;
-	const char *synopsis; /* of the arguments; NULL: none. complete.c knows some of the placeholders */
+	/* The arguments as the usage line shows them; NULL: none. complete.c recognises some placeholders. */
+	const char *synopsis;
 	unsigned min_arguments, max_arguments;
 	const char *summary; /* at most 58 columns */
 	const char *details; /* one paragraph for `COMMAND --help`; NULL: none */
 	struct command_option options[COMMAND_OPTIONS_MAX];
 	const char *examples[COMMAND_EXAMPLES_MAX]; /* at least one; each is what follows "meshctl " */
-	bool needs_no_net;                          /* it works before `init` */
-	bool parses_own_options;                    /* they are passed among its arguments */
-	bool is_plugin; /* it exits as a monitoring plugin does; see plugin_status_of() */
+	bool needs_no_net;                          /* the command works before `init` */
+	bool parses_own_options;                    /* its options stay in cli->argv */
+	bool is_plugin; /* uses the exit statuses of a monitoring plugin; see plugin_status_of() */
 };
 
 /* Ends with an entry whose name is NULL. */
@@ -54,19 +55,19 @@ extern const struct command_option global_options[];
 /* Returns the command that is named `first`, or `first` and `second`; NULL if there is none. */
 const struct command *command_find(const char *first, const char *second);
 
-/* Returns true if `command` is `noun` followed by a verb. */
+/* Returns true if the name of `command` is `noun` followed by a verb, as in "friend add". */
 bool command_has_noun(const struct command *command, const char *noun);
 
 /* --- help.c --- */
 
-/* Lists all commands or, unless `noun` is NULL, those of that noun. */
+/* Lists all commands or, if `noun` is not NULL, those whose first word is `noun` (such as "friend"). */
 void help_print_list(const char *noun);
 
-/* Prints the form, description, options and examples of one command. */
+/* Prints the usage line, description, options and examples of one command. */
 void help_print_command(const struct command *command);
 
 /* Prints "usage: meshctl NAME OPTIONS ARGUMENTS". */
 void help_print_usage(FILE *out, const struct command *command);
 
-/* Prints the same for each command of `noun`. */
+/* Prints the usage line of each command whose first word is `noun`. */
 void help_print_usages(FILE *out, const char *noun);

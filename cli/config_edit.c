@@ -96,7 +96,7 @@ static bool line_matches(const char *text, unsigned field, const char *value)
 	return words.count > 0;
 }
 
-/* Writes `replacement`, and the comment of the line `old` with the blanks before it. */
+/* Writes `replacement`, followed by the trailing comment of the line `old` and the blanks before it. */
 static void write_with_comment(FILE *out, const char *replacement, const char *old)
 {
 	size_t start = strcspn(old, "#\n"), end = strcspn(old, "\n");
@@ -137,7 +137,7 @@ bool edit_line(
 	return has_matched;
 }
 
-/* Succeeds also if meshd is not running, since it reads the files when it starts. */
+/* Asks meshd to reload its files. Succeeds also if meshd is not running, since it reads them at its start. */
 static enum exit_status reload_daemon(const struct cli *cli)
 {
 	json_t *answer;

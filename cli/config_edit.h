@@ -23,16 +23,17 @@ struct edit {
 /* Locks and loads the files, which must be valid. Call edit_fini() whether or not it succeeds. */
 bool edit_open(struct edit *edit, const struct cli *cli);
 
-/* Like edit_open(), for files that may have the error that the change mends. Leaves `config` empty. */
+/* Like edit_open(), but accepts invalid files, so that the change can repair them. Leaves `config` empty. */
 bool edit_open_unchecked(struct edit *edit, const struct cli *cli);
 
 /* Unlocks the files and drops unsaved changes. */
 void edit_fini(struct edit *edit);
 
 /*
- * Replaces all lines whose fields, from number `field` on (from 0), begin with the words of `value` by the
- * one line `replacement`, or appends that line if there are none. The comment at the end of the line stays.
- * A NULL replacement deletes them. The word "*" matches any field. Returns true if a line matched.
+ * Replaces all matching lines of `file` by the one line `replacement`, or appends it if none matches. A line
+ * matches if its fields, starting at index `field` (from 0), begin with the words of `value`; the word "*"
+ * matches any field. The trailing comment of the first match is kept. A NULL `replacement` deletes the
+ * matching lines. Returns true if a line matched.
  */
 bool edit_line(
         struct edit *edit, enum config_file file, unsigned field, const char *value, const char *replacement);

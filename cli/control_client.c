@@ -14,7 +14,7 @@
 #include "proto/util/assert.h"
 
 enum {
-	TIMEOUT_S = 60,                        /* without a byte */
+	TIMEOUT_S = 60,                        /* for each read or write on the socket */
 	RESPONSE_SIZE_MAX = 128 * 1024 * 1024, /* `members` lists the domains of up to 64 MiB of cards */
 };
 
@@ -70,7 +70,7 @@ struct response_reader {
 	int error; /* errno of the read that failed; 0: none did */
 };
 
-/* Reads for json_load_callback(). */
+/* Reads from the socket, as the callback of json_load_callback(). Fails after RESPONSE_SIZE_MAX bytes. */
 static size_t read_response(void *buffer, size_t size, void *context)
 {
 	struct response_reader *reader = context;

@@ -19,7 +19,7 @@
 enum exit_status client_call(
         const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **answer);
 
-/* Reports EXIT_NO_DAEMON of client_call() to the operator, from errno. Returns EXIT_NO_DAEMON. */
+/* Prints why client_call() returned EXIT_NO_DAEMON, according to errno. Returns EXIT_NO_DAEMON. */
 enum exit_status client_fail(const struct cli *cli);
 
 /* Reports an error object of client_call() to the operator. Returns EXIT_FAILED. */
@@ -34,5 +34,8 @@ enum exit_status client_fail_with(const struct cli *cli, const json_t *error);
  */
 enum exit_status client_find_member(const struct cli *cli, char *word, json_t **member);
 
-/* Returns the only member that matches `word`, for json_decref(). Otherwise prints the error; NULL. */
+/*
+ * Returns the only member that matches `word`; the caller json_decref()s it. If none or several match, prints
+ * the error and returns NULL.
+ */
 json_t *client_require_member(const struct cli *cli, char *word);

@@ -7,7 +7,7 @@
 #include "cli/command.h"
 #include "cli/render/text.h"
 
-enum { NAME_COLUMNS = 19 }; /* of a command or an option, before its description */
+enum { NAME_COLUMNS = 19 }; /* width of the column with the name of a command or option */
 
 static const char *const group_titles[GROUP_HIDDEN] = {
         [GROUP_INSPECT] = N_("Inspect:"),
@@ -109,7 +109,7 @@ void help_print_command(const struct command *command)
 		const char *details = translate(command->details);
 
 		putchar('\n');
-		if (strchr(details, '\n') != NULL) /* it has its own layout */
+		if (strchr(details, '\n') != NULL) /* already formatted, so do not wrap it */
 			puts(details);
 		else
 			print_wrapped(stdout, 0, details);

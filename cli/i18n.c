@@ -41,7 +41,7 @@ void i18n_init(const char *language)
 	snprintf(selected_language, sizeof selected_language, "%.2s", letters == 2 ? name : "en");
 	setenv("LANGUAGE", selected_language, 1);
 
-	/* The detour through "C" makes gettext forget the translations that it has cached. */
+	/* Switching to "C" and back makes gettext forget the translations that it has cached. */
 	setlocale(LC_MESSAGES, "C");
 	if (setlocale(LC_MESSAGES, FALLBACK_LOCALE) == NULL)
 		setlocale(LC_MESSAGES, "");

@@ -103,14 +103,19 @@ static const struct {
         [AT_VPN_KEY] = {"VPN_KEY", parse_vpn_key},
 };
 
-/* Returns true if `token` is the next part of a key of which only `seen` has been seen. */
+/*
+ * Returns true if `token` continues a key that line wrapping has split. `seen` is the text so far of the
+ * field at `position`.
+ */
 static bool continues_key(unsigned position, struct bytes seen, const char *token, size_t token_length)
 {
 	bool is_address = strcspn(token, ".:") < token_length;
 
 	if (position == AT_KEY)
 		return seen.length < KEY_TEXT_LENGTH && !is_address;
-	/* WireGuard's key ends with padding, tinc's has none. */
+	/*
+	 * A WireGuard key is complete at its base64 padding ("="); a tinc key has none, and fills the buffer.
+	 */
 	return position == AT_VPN_KEY && seen.length < sizeof(struct vpn_key_text) - 1 &&
 	       seen.data[seen.length - 1] != '=';
 }

@@ -5,8 +5,9 @@
  *   correomesh1 NAME KEY ADDRESS PORT [HOSTS VPN_KEY]
  *
  * ADDRESS and PORT are where the member's meshd listens in the VPN. The last two fields are present if
- * `meshctl init` made the VPN. HOSTS is where the Internet finds it: one or two addresses or names, separated
- * by a comma; "-" if nowhere; "auto" if that isn't known yet. VPN_KEY is tinc's or WireGuard's, in base64.
+ * `meshctl init` made the VPN. HOSTS is one or two public addresses or host names of the member, separated by
+ * a comma; "-" if it has none; "auto" if they aren't known yet. VPN_KEY is its public key for tinc or
+ * WireGuard, in base64.
  */
 #pragma once
 
@@ -30,10 +31,10 @@ struct vpn_key_text {
 	char text[TINC_KEY_SIZE / 3 * 4 + 1];
 };
 
-/* Shown as "FIELD: WHAT". Both are translated, and in static storage. */
+/* A parse error, shown as "FIELD: WHAT". Both strings are translated, and in static storage. */
 struct keyline_fault {
 	const char *field; /* "key line", "NAME", "KEY", ... */
-	const char *what;  /* NULL: the line is valid */
+	const char *what;  /* what is wrong with the field; NULL: the line is valid */
 };
 
 /* Parses a pasted key line, also one that a mail client has wrapped or quoted with ">". */

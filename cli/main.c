@@ -23,7 +23,7 @@ struct invocation {
 	char **words; /* all arguments but the global options, then NULL */
 	unsigned word_count;
 	const struct command *command; /* NULL: none was recognised */
-	const char *noun;              /* without a command: the noun that lacks a valid verb, or NULL */
+	const char *noun;              /* the first word if it is a noun of commands ("friend"), or NULL */
 };
 
 /* --- Options --- */
@@ -36,7 +36,10 @@ static bool is_option(const char *word, const char *name)
 	return length == strlen(name) && strncmp(word, name, length) == 0;
 }
 
-/* Returns the value of the option at `*at`, and advances to it if it is a word of its own. NULL: error. */
+/*
+ * Returns the value of the option at `*at`: the text after "=", or else the next word, to which it advances
+ * `*at`. If there is no value, prints the error and returns NULL.
+ */
 static const char *take_value(char ***at)
 {
 	const char *equals = strchr(**at, '=');
@@ -115,7 +118,10 @@ static bool take_arguments(const struct command *command, struct cli *cli)
 
 /* --- The command --- */
 
-/* Sets call->command or call->noun, if the first words name one. Returns the number of these words. */
+/*
+ * Sets call->command and call->noun from the first words. The default command is "status", and the default
+ * verb "list". Returns the number of words that belong to the command's name.
+ */
 static unsigned find_command(struct invocation *call)
 {
 	const char *first = call->word_count > 0 ? call->words[0] : "status";
@@ -156,7 +162,7 @@ static enum exit_status fail_unknown_command(const struct invocation *call)
 /* Selects the net of --net, or else the only one that is configured. Prints an error if it cannot. */
 static enum exit_status select_net(struct cli *cli, const struct invocation *call)
 {
-	/* `doctor --list` only prints what meshctl knows. */
+	/* `doctor --list` prints a fixed list, so it needs no net. */
 	bool needs_net = !call->command->needs_no_net && cli_option(cli, "--list") == NULL;
 
 	if (call->net != NULL && !net_name_is_valid(call->net))
@@ -234,7 +240,10 @@ static enum exit_status dispatch(struct invocation *call)
 	return call->command->run(&cli);
 }
 
-/* Completes the report of an error, and returns the exit status that its code implies. */
+/*
+ * Prints the usage line after a usage error, and ends the output. Returns the exit status, which the code of
+ * the reported error decides if there is one.
+ */
 static enum exit_status conclude(const struct invocation *call, enum exit_status status)
 {
 	if (status == EXIT_USAGE && output_error() == ERROR_NONE)

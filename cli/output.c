@@ -14,7 +14,7 @@ static const struct {
 	const char *name; /* in JSON */
 	enum exit_status status;
 } errors[] = {
-        [ERROR_NONE] = {"failed", EXIT_FAILED}, /* a script has reported it */
+        [ERROR_NONE] = {"failed", EXIT_FAILED}, /* a script has failed and printed its own error */
         [ERROR_USAGE] = {"usage", EXIT_USAGE},
         [ERROR_INVALID_VALUE] = {"invalid_value", EXIT_USAGE},
         [ERROR_NOT_FOUND] = {"not_found", EXIT_USAGE},

@@ -47,8 +47,8 @@ enum error_code {
 };
 
 /*
- * Marks in a text, which print_escaped() turns into colour on a terminal and drops elsewhere. These bytes
- * never occur in UTF-8, so no string from meshd's JSON can contain one.
+ * Style markers to embed in a text. print_escaped() turns them into colour on a terminal, and drops them
+ * elsewhere. These bytes never occur in UTF-8, so no string from meshd's JSON can contain one.
  */
 #define STYLE_END "\xf8"
 #define STYLE_STRONG "\xf9"
@@ -56,12 +56,12 @@ enum error_code {
 #define STYLE_WARNING "\xfb"
 #define STYLE_BAD "\xfc"
 
-/* Selects the format. `is_explained`: an error in JSON has its text and remedy, too. */
+/* Selects text or JSON output. With `is_explained`, a JSON error also has "text" and "remedy". */
 void output_init(bool is_json, bool is_explained);
 
 /*
- * With --json, prints the error, or {} after a success, unless print_json() was called. Returns false, after
- * a message, if standard output could not be written.
+ * Ends the output. With --json, if print_json() was never called, prints {} after a success and the error
+ * object otherwise. Returns false, after printing a message, if standard output could not be written.
  */
 bool output_fini(bool has_succeeded);
 
@@ -78,14 +78,14 @@ void print_json(json_t *result);
 bool output_is_json(void);
 
 /*
- * Asks a translated question, and reads the answer from standard input. Anything but yes, also the end of
- * input and --json, is the error ERROR_DECLINED, with `remedy` if there was nobody to answer.
+ * Asks a yes/no `question`, already translated, and returns true for yes. Any other answer, the end of input,
+ * and --json are reported as ERROR_DECLINED. `remedy` is shown only if no answer could be read.
  */
 bool confirm(const char *question, const char *remedy);
 
 /*
  * Prints "meshctl: MESSAGE" and, unless `remedy` is "", "To do: REMEDY" to stderr. MESSAGE is one sentence.
- * After ERROR_USAGE and ERROR_INVALID_VALUE main() adds the form of the command.
+ * After ERROR_USAGE and ERROR_INVALID_VALUE main() adds the command's usage line.
  * Returns error_exit_status(code).
  */
 enum exit_status fail_as(enum error_code code, const char *remedy, const char *format, ...)
@@ -94,7 +94,7 @@ enum exit_status fail_as(enum error_code code, const char *remedy, const char *f
 /* Like fail_as() with ERROR_FAILED. Not for bad input. */
 enum exit_status fail(const char *remedy, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* Like fail(), for errno after an operation on `path`, with a remedy for the common errors. */
+/* Like fail(), but reports errno of a failed operation on `path`, with a remedy for the common errors. */
 enum exit_status fail_file(const char *path);
 
 /* Returns the code of the first error that was reported. */

@@ -6,15 +6,15 @@
 #include "cli/i18n.h"
 #include "proto/util/alloc.h"
 
-#define FIRST_WORD "correomesh" /* and a version number */
+#define FIRST_WORD "correomesh" /* in a key line, a version number follows */
 #define QUOTE '"'
 
 enum { PASTE_SIZE = 2 * KEYLINE_BYTES_MAX };
 
-/* Unicode characters, by ranges of their UTF-8, and the ASCII that they stand for. */
+/* Ranges of Unicode characters, in UTF-8, and the ASCII character that replaces each of them. */
 static const struct {
 	const char *first, *last;
-	char plain; /* 0: none; it is invisible */
+	char plain; /* 0: the character is invisible, and is dropped */
 } lookalikes[] = {
         {"\u00a0", "\u00a0", ' '},                            /* no-break space */
         {"\u00ab", "\u00ab", QUOTE},                          /* guillemets */
@@ -46,7 +46,10 @@ bool paste_has_key_line(const char *text)
 	return find_start(text) != NULL;
 }
 
-/* Returns the ASCII that the character at `*at` stands for, 0, or else its first byte. Advances `*at`. */
+/*
+ * Consumes input at `*at`. For a character in lookalikes[], returns its ASCII replacement (0: drop it).
+ * Otherwise returns the next byte unchanged.
+ */
 static char take_character(const char **at)
 {
 	for (size_t i = 0; i < ARRAY_COUNT(lookalikes); i++) {
@@ -62,7 +65,8 @@ static char take_character(const char **at)
 }
 
 /*
- * Copies the text as ASCII, up to a mark that closes a quotation or Markdown. No field contains such a mark.
+ * Copies the text with its lookalikes replaced by ASCII. Stops at a quotation mark, ")", or Markdown's "*" or
+ * "`", since no field of a key line contains these.
  */
 static void copy_plain(const char *at, char out[PASTE_SIZE])
 {
@@ -100,10 +104,13 @@ struct keyline_fault paste_parse_key_line(const char *text, struct keyline *out)
 	if (find_start(start + 1) != NULL)
 		return (struct keyline_fault){_("key line"), _("there are two. Paste one at a time")};
 	copy_plain(start, plain);
-	plain[0] = FIRST_WORD[0]; /* a phone begins a message with a capital */
+	plain[0] = FIRST_WORD[0]; /* phones capitalise the first word of a message */
 	struct keyline_fault fault = parse_trimmed(plain, out);
 
-	/* A line break may be wrapping, or the end. The longest text that is valid wins. */
+	/*
+	 * A line break may be inside a wrapped key line, or after its end. So drop lines from the end until
+	 * the rest is valid.
+	 */
 	for (char *end = strrchr(plain, '\n'); fault.what != NULL && end != NULL;
 	        end = strrchr(plain, '\n')) {
 		*end = '\0';

@@ -12,7 +12,8 @@
 bool paste_has_key_line(const char *text);
 
 /*
- * Like keyline_parse(), but ignores what stands before the line, quotation marks around it, the lines after
- * it, and the spaces, dashes and invisible characters that such programs insert. Two key lines are a fault.
+ * Like keyline_parse(), but ignores text before the key line, quotation marks around it, and the lines after
+ * it. Undoes the special spaces, dashes and invisible characters that chat and mail programs insert. Fails if
+ * `text` has two key lines.
  */
 struct keyline_fault paste_parse_key_line(const char *text, struct keyline *out);

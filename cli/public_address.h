@@ -10,8 +10,14 @@ struct public_addresses {
 	struct address address4, address6; /* length 0: none, or not known yet */
 };
 
-/* Returns those of meshd.conf if they are fixed; else those that meshd has found. Prints nothing. */
+/*
+ * Returns the addresses in meshd.conf if they are fixed; else those that meshd has found. With "auto" and no
+ * answer from meshd, returns those of this machine. Prints nothing.
+ */
 struct public_addresses public_addresses_get(const struct cli *cli, const struct settings *settings);
 
-/* Parses an address that meshd has given, and that root is to use. Length 0 unless it is public. */
+/*
+ * Parses an address that comes from meshd, which root does not trust. The result has length 0 unless the
+ * address is valid and public.
+ */
 struct address public_address_parse(const struct settings *settings, const char *text);

@@ -11,7 +11,7 @@
 
 enum {
 	POLL_INTERVAL_MS = 200,
-	POLLS_MAX = 100, /* 20 s: a relay may have to pause first, and a long queue takes some seconds */
+	POLLS_MAX = 100, /* 20 s: a relay rate-limits its listings, and a long queue takes some seconds */
 };
 
 static bool is_pending(const json_t *queues)
@@ -45,7 +45,7 @@ enum exit_status queue_client_ask(const struct cli *cli, char *address, json_t *
 
 /* --- The summary --- */
 
-/* Tests whether an entry of the summary is about the queue of `relay`. Our own has no relay there. */
+/* Tests whether a summary entry is about the queue at `relay`. Entries for our own queue have no "relay". */
 static bool is_at(const json_t *entry, const json_t *relay)
 {
 	const char *key = field_flag(relay, "is_self") ? "" : field_text(relay, "key");
@@ -75,7 +75,10 @@ static json_t *get_entry(json_t *summary, json_t *relay, const char *recipient)
 	return entry;
 }
 
-/* Derives the numbers of an entry from its messages, which come oldest first, one for each recipient. */
+/*
+ * Recomputes an entry's count, age and hold flag from `messages`. These are sorted oldest first, and a
+ * message appears once for each of its recipients.
+ */
 static void recount(json_t *entry, const json_t *messages)
 {
 	long long count = 0, age_s = field_integer(json_array_get(messages, 0), "age_s");
@@ -112,7 +115,11 @@ static void merge_queue(json_t *summary, const json_t *queue)
 	for (size_t i = json_array_size(summary); i-- > 0;) {
 		json_t *entry = json_array_get(summary, i);
 		const json_t *listed = json_object_get(entry, "messages");
-		bool has_count = field_integer(entry, "count") > 0; /* else it is new, or a refused probe */
+		/*
+		 * The count is 0 in an entry just added, or in a relay's report that our home refused its
+		 * probe.
+		 */
+		bool has_count = field_integer(entry, "count") > 0;
 
 		if (!is_at(entry, relay))
 			continue;

@@ -7,13 +7,15 @@
 #include "cli/cli.h"
 
 /*
- * Waits some seconds for the answers about `address` (NULL: all messages). Returns EXIT_OK with the list of
- * queues in `*queues`, which the caller json_decref()s; otherwise it has reported the failure.
+ * Asks for the queued messages from or to `address` (NULL: all), and waits up to 20 s for the answers.
+ * Returns EXIT_OK with the list of queues in `*queues`, which the caller json_decref()s; otherwise it has
+ * reported the failure.
  */
 enum exit_status queue_client_ask(const struct cli *cli, char *address, json_t **queues);
 
 /*
- * Adds "messages" to the entries of `summary`, meshd's answer to `queue`. The summary is up to a minute old,
- * so where a queue was listed completely, entries are also corrected, added and removed.
+ * Adds the messages in `queues`, from queue_client_ask(), to the entries of `summary`, meshd's answer to
+ * `queue`, as their field "messages". The summary is up to a minute old, so where a queue was listed
+ * completely, entries are also corrected, added and removed.
  */
 void queue_summary_merge(json_t *summary, const json_t *queues);

@@ -88,7 +88,7 @@ static void define_domains(FILE *out, const char *name, const struct domain_name
 	define_list(out, name, &list);
 }
 
-/* `key` and `host` are empty for a user who cannot read the key file. */
+/* Defines the variables name, key and host. The last two are empty if this user cannot read the key file. */
 static void define_identity(FILE *out, const struct paths *paths, const char *name)
 {
 	uint8_t key[KEY_SIZE];
@@ -103,6 +103,7 @@ static void define_identity(FILE *out, const struct paths *paths, const char *na
 	define(out, "host", host);
 }
 
+/* Writes the scripts' configuration variables to `out`, or exports them if `out` is NULL. */
 static void define_variables(FILE *out, const struct cli *cli, const struct config *config)
 {
 	const struct paths *paths = &cli->paths;
@@ -210,7 +211,10 @@ bool run_program(const char *const *argv, const char *input)
 	return run_for_status(argv, input) == 0;
 }
 
-/* doctor.sh has statuses of its own for its verdicts, because a shell that fails exits with 1 or 2. */
+/*
+ * Maps a script's exit status to ours. doctor.sh reports "warning" and "critical" as 101 and 102, because a
+ * shell that fails exits with 1 or 2.
+ */
 static enum exit_status result_of_script(int status)
 {
 	enum { SCRIPT_WARNING = 101, SCRIPT_CRITICAL = 102 };

@@ -18,8 +18,8 @@ enum exit_status script_write_setup(
         FILE *out, const struct cli *cli, const struct config *config, const char *part);
 
 /*
- * Runs the script `name` with at most 8 `arguments`, which end with NULL. Puts the variables into our own
- * environment first, unless `config` is NULL. Returns EXIT_OK if the script exits with 0.
+ * Runs the script `name` with at most 8 `arguments`, which end with NULL. First exports the configuration
+ * variables to our own environment, unless `config` is NULL. Returns EXIT_OK if the script exits with 0.
  */
 enum exit_status script_run(
         const struct cli *cli, const struct config *config, const char *name, const char *const *arguments);

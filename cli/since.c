@@ -28,7 +28,10 @@ static bool parse_age(const char *text, time_t now, time_t *out)
 	return false;
 }
 
-/* Parses all of `text` by a format of strptime(3). What it lacks is that of midnight before `day`. */
+/*
+ * Parses all of `text` by a strptime(3) format. Fields that the format lacks default to the date of `day`, at
+ * 00:00:00 local time.
+ */
 static bool parse_time(const char *text, const char *format, time_t day, time_t *out)
 {
 	struct tm local;

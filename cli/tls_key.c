@@ -8,7 +8,10 @@
 #include "store/file.h"
 #include "store/paths.h"
 
-/* The key is trusted by its pin, so dates must not matter. This notAfter means "never" (RFC 5280 4.1.2.5). */
+/*
+ * Peers verify the key's hash, so the certificate must be valid at any date. This notAfter means "never
+ * expires" (RFC 5280 4.1.2.5).
+ */
 static const char valid_from[] = "20000101000000Z";
 static const char valid_until[] = "99991231235959Z";
 static const unsigned char common_name[] = "ingress.invalid";

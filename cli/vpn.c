@@ -10,7 +10,10 @@
 
 static const uint8_t managed_prefix[] = {0xfd, 0x42, 'm', 'e', 's', 'h', 0, 1}; /* fd42:6d65:7368:1::/64 */
 
-/* A hash, not the key's first bytes: anybody can write down a key that begins like another member's. */
+/*
+ * Uses a hash of the key, not its first bytes: anybody could make up a key that begins like another member's,
+ * and so get that member's address.
+ */
 struct address vpn_address_of(const uint8_t key[KEY_SIZE])
 {
 	static const uint8_t label[] = "correomesh vpn address";
@@ -57,6 +60,7 @@ static void add_address(struct vpn_hosts *hosts, const struct address *address)
 		config_add_vpn_host(hosts, text_bytes(address_text(address).text));
 }
 
+/* Returns the HOSTS field of our key line: our public host name, or our current public addresses. */
 static struct vpn_hosts own_hosts(const struct cli *cli, const struct settings *settings)
 {
 	struct vpn_hosts hosts = {.count = 0};
@@ -139,7 +143,10 @@ bool vpn_check_peer(const struct cli *cli, const struct config *config, const st
 		report_other_vpn(cli, config, line);
 		return false;
 	}
-	/* The address names the peer's file, so a wrong one would replace another friend's key. */
+	/*
+	 * The VPN's file for a peer is named after its address, so a wrong address could overwrite another
+	 * friend's key.
+	 */
 	if (is_derived && address_compare(&line->address, &derived) != 0) {
 		fail_as(ERROR_INVALID_VALUE, ask_again, _("the VPN address %s does not belong to this key"),
 		        address_text(&line->address).text);

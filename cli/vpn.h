@@ -26,10 +26,15 @@ enum exit_status vpn_create(
 /* Prints this server's key line (SPEC 3.7), with the last two fields if the VPN is managed. */
 void vpn_print_key_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
 
-/* Checks that the member of `line` is in the same VPN as this server, at an address that can be its own. */
+/*
+ * Checks that the member of `line` is in the same VPN as this server and, in a managed VPN, that its address
+ * is the one derived from its key.
+ */
 bool vpn_check_peer(const struct cli *cli, const struct config *config, const struct keyline *line);
 
-/* Links a friend, whose line has passed vpn_check_peer(). Does nothing unless the VPN is managed. */
+/*
+ * Adds a VPN link to a friend whose line has passed vpn_check_peer(). Does nothing unless the VPN is managed.
+ */
 enum exit_status vpn_add_peer(const struct cli *cli, const struct config *config, const struct keyline *line);
 
 /* Removes the link to the member with this key, if there is one. Does nothing unless the VPN is managed. */

@@ -76,7 +76,10 @@ struct event_record event_record_of(const struct event *event)
 	return record;
 }
 
-/* Returns the operator's name for `key`, or "". A name from a card could imitate a friend's. */
+/*
+ * Returns the name that our own configuration gives to `key`, or "". The name in the member's card is not
+ * used, because it could imitate a friend's.
+ */
 static const char *operator_name_for(const struct context *ctx, const uint8_t *key)
 {
 	const struct friend *friend;

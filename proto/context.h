@@ -18,11 +18,11 @@ struct context {
 	const uint8_t *secret;        /* our secret key: 64 bytes, borrowed */
 	struct settings *settings;    /* owned; NULL until the first core_settings() */
 	unsigned settings_generation; /* increases with each reload */
-	struct timestamp now;         /* of the input that is being handled */
+	struct timestamp now;         /* the time of the input that is being handled */
 	int64_t started_ms;           /* monotonic time of the first core_settings() */
 	struct rng rng;
 	struct event_limit event_limit;
-	uint64_t last_id;       /* of the newest effect that expects an answer */
+	uint64_t last_id;       /* id of the newest effect that expects an answer */
 	struct effect *effects; /* oldest first; those below `effects_taken` have been moved out */
 	unsigned effect_count, effects_taken;
 };
@@ -45,10 +45,15 @@ void context_persist(struct context *ctx, const char *name, struct bytes value);
 /* Queues an EFFECT_LOG for `event`, which is borrowed, unless the rate limit drops it (event_limit.h). */
 void context_event(struct context *ctx, const struct event *event);
 
-/* Queues an EVENT_SUPPRESSED for each count of dropped events that is due. */
+/*
+ * Logs how many events the rate limit has dropped: queues one EVENT_SUPPRESSED for each summary that is due.
+ */
 void context_log_summaries(struct context *ctx);
 
-/* Copies an event into a value, with sanitized text. Members get their keys, but no names. */
+/*
+ * Returns a self-contained copy of `event`, with sanitized text. Of `member` and `relay` it sets the keys,
+ * but leaves the names empty.
+ */
 struct event_record event_record_of(const struct event *event);
 
 /* Implements core_effect_next(). */

@@ -151,7 +151,10 @@ void core_closed(struct core *core, struct timestamp now, uint32_t session, enum
 	core_run_all(core);
 }
 
-/* Dispatches a CANARY_REPORT. We get one as the relay that was tested, or as the member that asked. */
+/*
+ * Dispatches a CANARY_REPORT: a friend tells us the outcome of a test message that it sent through a relay.
+ * Either we are that relay, or we are the member that requested the test.
+ */
 static void dispatch_canary_report(struct core *core, const struct peer *peer, const struct message *message)
 {
 	struct canary canary = {.outcome = message->outcome};
@@ -166,7 +169,10 @@ static void dispatch_canary_report(struct core *core, const struct peer *peer, c
 	canary_monitor_on_report(&core->canaries, &core->ctx, peer->key, &canary);
 }
 
-/* Returns false if the message has changed nothing. That is common: each peer forwards each beacon. */
+/*
+ * Passes a peer's message to the module that handles it. Returns false if the message has changed nothing.
+ * That is common, because the same beacon arrives from every peer.
+ */
 static bool dispatch_message(struct core *core, struct peer *peer, const struct message *message)
 {
 	struct member *member = members_find(&core->members, peer->key);
@@ -220,7 +226,10 @@ void core_recv(struct core *core, struct timestamp now, uint32_t session, struct
 		}
 		has_changed |= input == PEER_INPUT_UP || dispatch_message(core, peer, &message);
 	}
-	/* Gossip has already forwarded what was new. The other modules can wait for more. */
+	/*
+	 * New cards and beacons have already been forwarded. The other modules run up to BATCH_MS later, so
+	 * that one run covers several messages.
+	 */
 	if (!has_changed && (peer == NULL || !peer->is_closed))
 		return;
 	core->is_dirty = true;

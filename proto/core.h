@@ -29,13 +29,13 @@ struct core *core_create(const uint8_t *secret, const uint8_t seed[32]);
 /* Frees the core and the effects that were not taken. NULL is allowed. */
 void core_destroy(struct core *core);
 
-/* Restores a value that an EFFECT_PERSIST has stored. One that is malformed or outdated is ignored. */
+/* Restores a value that an EFFECT_PERSIST has stored. A malformed or outdated value is ignored is ignored. */
 void core_restore(struct core *core, const char *name, struct bytes value);
 
 /* Restores one entry of the list that JOB_RELAY_ROSTER wrote last. */
 void core_restore_relay(struct core *core, const struct admitted_relay *relay);
 
-/* Replaces the settings with a copy of these. The first call starts the node. */
+/* Replaces the settings with a copy of `settings`. The first call starts the node. */
 void core_settings(struct core *core, struct timestamp now, const struct settings *settings);
 
 /*
@@ -63,8 +63,8 @@ void core_zone_done(struct core *core, struct timestamp now, uint64_t id, bool o
 void core_route_hint(struct core *core, struct timestamp now, const struct address *address);
 
 /*
- * Reports that our MTA or our ingress has begun or ceased to listen. It brings their next probes forward. If
- * one has begun, our relays are asked to retry their queued mail.
+ * Reports that our MTA or our ingress has started (`has_begun`) or stopped listening. Both are then probed
+ * early. After a start, our relays are also asked to retry the mail that they have queued for us.
  */
 void core_server_hint(struct core *core, struct timestamp now, bool has_begun);
 
@@ -86,19 +86,19 @@ void core_check_dnssec(struct core *core, struct timestamp now);
 /* Recomputes the diagnoses and warnings from the current state, before they are shown. Starts no probe. */
 void core_refresh_health(struct core *core, struct timestamp now);
 
-/* Copies what the agent knows of this machine. The next health check reads it; nothing else does. */
+/* Stores a copy of the agent's report on this machine. Only the health checks read it, at their next run. */
 void core_set_host_status(struct core *core, const struct host_status *status);
 
-/* Copies what the agent sees of the network. Call it when that has changed. */
+/* Stores a copy of the addresses that the agent observes (network_view.h). Call it when they have changed. */
 void core_set_network(struct core *core, struct timestamp now, const struct network_view *network);
 
 /* Logs an event of the daemon through the rate limit of the core. */
 void core_log(struct core *core, struct timestamp now, const struct event *event);
 
 /*
- * Decides whether a friend may send to one more recipient through this relay, and counts it (SPEC 8.15).
- * `pin` (PIN_SIZE bytes) identifies the client's TLS key; NULL: it showed none. `sender` is the envelope
- * sender.
+ * Decides whether a friend may send to one more recipient through this relay, and counts the recipient (SPEC
+ * 8.15). `pin` (PIN_SIZE bytes) identifies the client's TLS key; NULL: the client showed no certificate.
+ * `sender` is the envelope sender.
  */
 enum outbound_verdict core_outbound_check(
         struct core *core, struct timestamp now, const uint8_t *pin, const char *sender);

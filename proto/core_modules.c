@@ -7,15 +7,18 @@
  * After an input all modules run, in the order of the table. After a timer only those run that are due.
  *
  * Most inputs change nothing that a given module reads. So a run() with more than a little work first
- * compares the generations of its inputs with those that it has seen, and returns if they are equal and
- * nothing is due.
+ * compares the generations (change counters) of its inputs with those of its last run, and returns if they
+ * are equal and nothing is due.
  */
 #include "proto/core_state.h"
 
 enum {
-	/* Later modules change the inputs of earlier ones. More passes wait for the next tick. */
+	/*
+	 * Later modules change the inputs of earlier ones, so the pass over all modules is repeated, at most
+	 * this often. Any work that is left waits for the next tick.
+	 */
 	PASSES_MAX = 4,
-	REFRESH_INTERVAL_MS = 2000, /* between two REFRESH requests of one peer */
+	REFRESH_INTERVAL_MS = 2000, /* minimum time between carrying out two REFRESH requests of one peer */
 };
 
 static struct announce_inputs announce_inputs_of(const struct core *core)
@@ -39,7 +42,10 @@ static void run_announce(struct core *core)
 {
 	struct announce_inputs inputs = announce_inputs_of(core);
 
-	/* These are for the card. The deadline depends on the beacon alone. */
+	/*
+	 * Only the card needs these two inputs. announce_due() omits them, because the deadline depends on
+	 * the beacon alone.
+	 */
 	inputs.is_ipv4_only =
 	        ingress_monitor_is_ipv4_only(&core->ingress, core->members.self->card.is_ipv4_only);
 	inputs.is_reached = relay_is_reachable(&core->reachability, &core->ctx, &core->members,
@@ -64,7 +70,10 @@ struct zone_view core_zone_view(const struct core *core)
 	        .is_mta_up = core->mta.is_up};
 }
 
-/* Carries out REFRESH requests. Each costs DNS queries and a probe, so one that comes too early waits. */
+/*
+ * Carries out the peers' REFRESH requests to recheck their MX and home (SPEC 6.5). Each costs DNS queries and
+ * a probe, so a request within REFRESH_INTERVAL_MS of the peer's previous one is delayed.
+ */
 static void run_refresh_requests(struct core *core)
 {
 	for (unsigned i = 0; i < core->peers.count; i++) {
@@ -565,7 +574,9 @@ static void run_pass(struct core *core)
 		if (core->is_dirty || core->deadlines_ms[i] <= core->ctx.now.mono_ms)
 			modules[i].run(core);
 	}
-	/* Only now, because a module may have given work to an earlier one. */
+	/*
+	 * Compute the deadlines after all modules have run: a module may have given work to an earlier one.
+	 */
 	core->deadline_ms = NEVER_MS;
 	for (unsigned i = 0; i < MODULES; i++) {
 		core->deadlines_ms[i] = modules[i].deadline(core);

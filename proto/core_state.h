@@ -29,49 +29,49 @@ enum { CORE_MODULES_MAX = 48 };
 struct core {
 	struct context ctx;
 	struct members members;                   /* the trust graph, with cards and beacons */
-	struct former_friends former_friends;     /* whom the operator has removed */
+	struct former_friends former_friends;     /* friends that the operator has removed */
 	struct peers peers;                       /* sessions with friends */
 	struct gossip gossip;                     /* exchange of cards and beacons */
 	struct liveness liveness;                 /* which members are connected */
 	struct announce announce;                 /* our own card and beacon */
-	struct public_address public_address;     /* ours, if it changes */
+	struct public_address public_address;     /* our public address, if it is dynamic */
 	struct mta_monitor mta;                   /* the local MTA */
-	struct queue_monitor queue;               /* its queue, by relayed domain */
-	struct queue_monitor own_queue;           /* the same, by own domain */
-	struct mx_monitor mx_monitor;             /* whom the MX of each domain names */
+	struct queue_monitor queue;               /* the MTA's queue, by relayed domain */
+	struct queue_monitor own_queue;           /* the MTA's queue, by own domain */
+	struct mx_monitor mx_monitor;             /* which member the MX of each domain names */
 	struct home_monitor home_monitor;         /* health of the next hops */
 	struct routes routes;                     /* the domains that we relay */
-	struct route_maps route_maps;             /* their copy in the MTA */
+	struct route_maps route_maps;             /* the routes in the MTA's lookup tables */
 	struct queue_flush queue_flush;           /* retries when a home is back */
 	struct recipient_maps recipient_maps;     /* friends' recipient lists */
 	struct local_recipients local_recipients; /* our recipient lists, for our relays */
 	struct feeds report_feeds;                /* what we report as a relay */
 	struct defect_monitor defects;            /* what is wrong with our MTA as a relay */
-	struct absence_notices absences;          /* mail to friends whose homes are away */
+	struct absence_notices absences;          /* notices to friends whose homes are down */
 	struct queue_listings listings;           /* friends' questions about their queued mail */
 	struct queue_queries queries;             /* our operator's questions about queued mail */
 	struct relay_status relay_status;         /* what friends report to us */
-	struct outbound_policy outbound_policy;   /* friends' own mail through us */
+	struct outbound_policy outbound_policy;   /* which outbound mail friends may send through us */
 	struct relay_roster roster;               /* the relays that our ingress admits */
 	struct ingress_monitor ingress;           /* what our ingress reports */
-	struct delegation delegation;             /* of the pool zones */
-	struct dnssec_monitor dnssec;             /* their DS records and signatures */
+	struct delegation delegation;             /* NS delegation of the pool zones */
+	struct dnssec_monitor dnssec;             /* DS records and signatures of the pool zones */
 	struct domain_auditor auditor;            /* name servers and other MX hosts of our domains */
 	struct dane_monitor dane;                 /* TLSA records of our domains' MX hosts */
 	struct reachability reachability;         /* probes of relays from the Internet */
-	struct canary_monitor canaries;           /* real messages through our relays */
+	struct canary_monitor canaries;           /* test messages through our relays */
 	struct canary_sender canary_sender;       /* the canaries that we send */
 	struct canary_feedback canary_feedback;   /* friends' reports of canaries through us */
-	struct zone_publisher zone;               /* what this publisher's name server copies */
+	struct zone_publisher zone;               /* the pool zone for our name server, if we publish */
 	struct path_checks path_checks;           /* diagnoses of our own domains */
 	struct check_round check_round;           /* progress of `meshctl check` */
-	struct warnings warnings;                 /* what else the operator should know */
-	struct alerts alerts;                     /* what the operator was told */
-	struct quarantine_notice notice;          /* what the postmaster was mailed */
+	struct warnings warnings;                 /* problems outside those diagnoses */
+	struct alerts alerts;                     /* alerts sent to the operator */
+	struct quarantine_notice notice;          /* quarantine notices mailed to the postmaster */
 	struct host_status host;                  /* what the agent knows of this machine */
 
 	bool is_dirty;                          /* an input has arrived: all modules must run */
-	int64_t deadlines_ms[CORE_MODULES_MAX]; /* monotonic; of each module after the last pass */
+	int64_t deadlines_ms[CORE_MODULES_MAX]; /* monotonic; each module's deadline after the last pass */
 	int64_t deadline_ms;                    /* monotonic; what core_deadline() returns */
 };
 

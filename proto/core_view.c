@@ -71,6 +71,7 @@ static const char *configured_name(const struct core *core, const uint8_t key[KE
 	return blocked != NULL ? blocked->name : NULL;
 }
 
+/* Adds to `view` the relays that `member` selects and that serve it; that may include the member itself. */
 static void add_serving_relays(const struct core *core, const struct member *member, struct member_view *view)
 {
 	struct bytes selected = member->card.selected;
@@ -179,7 +180,9 @@ static bool names_resemble(const char *a, const char *b)
 	return *a == '\0' && *b == '\0';
 }
 
-/* Tests whether `word` could be taken for anybody other than the holder of `key`. */
+/*
+ * Returns true if `word` matches or resembles the name or key of any member other than the holder of `key`.
+ */
 static bool is_ambiguous(const struct core *core, const uint8_t key[KEY_SIZE], const char *word)
 {
 	for (unsigned i = 0; i < core->members.count; i++) {
@@ -257,7 +260,7 @@ unsigned core_view_queue(const struct core *core, struct queue_view **list)
 	return count;
 }
 
-/* Stores the first domain of `member` that this server handles itself, or "". */
+/* Writes to `domain` the first domain of `member` that is also local to this server, or "" if none is. */
 static void find_local_domain(
         const struct core *core, const struct member *member, char domain[DOMAIN_LENGTH_MAX + 1])
 {

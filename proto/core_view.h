@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Read-only queries of a core: the only way in which agent/ reads its state. No function here changes the
- * core or emits an effect. They may be called once core_settings() has been.
+ * core or emits an effect. Call them only after the first core_settings().
  *
  * Pointers in the results are borrowed from the core, and valid until the next call of core.h. Functions
  * that return a list allocate it: they store it in `*list`, return its length, and the caller frees it.
@@ -19,7 +19,7 @@
 struct node_view {
 	const uint8_t *key;
 	const struct settings *settings;
-	struct timestamp now; /* of the last input */
+	struct timestamp now; /* the time of the core's last input */
 	struct health_summary health;
 	const struct path_check *domains; /* own domains, sorted */
 	unsigned domain_count;
@@ -27,16 +27,16 @@ struct node_view {
 	unsigned warning_count;
 	const struct check_round *check_round;
 
-	struct relay_health relays[CARD_SELECTED_MAX]; /* those that serve us, in DNS or not */
+	struct relay_health relays[CARD_SELECTED_MAX]; /* relays that serve us, in DNS or not */
 	unsigned relay_count;
 	uint16_t ingress_port;                 /* at which relays deliver to us; 0: none yet */
-	const struct ingress_monitor *ingress; /* NULL: we claim no domain, or know nothing of it yet */
+	const struct ingress_monitor *ingress; /* NULL: we claim no domain, or have no ingress status yet */
 	bool is_publishing;                    /* the zone is being served */
 	unsigned member_count;                 /* including this server */
 	unsigned connected_count;
 	unsigned route_count;
-	uint64_t queued_messages;    /* here, for friends */
-	int64_t queued_oldest_age_s; /* of these; 0 if there is none */
+	uint64_t queued_messages;    /* in our MTA's queue, for friends */
+	int64_t queued_oldest_age_s; /* age of the oldest such message; 0 if there is none */
 };
 
 struct member_view {
@@ -49,14 +49,16 @@ struct member_view {
 	unsigned distance;             /* 0: this server; 1: a friend */
 	int64_t heard_age_s; /* since its latest beacon or message; -1: there was none since our start */
 	bool is_self, is_friend, is_connected, is_publisher;
-	bool is_parted_by_nat;                    /* see health_is_parted_by_nat() */
-	bool requests_friendship;                 /* its card names us; it is no present or former friend */
+	bool is_parted_by_nat; /* see health_is_parted_by_nat() */
+	/* Its card lists us as a friend, but it is not and was not one of our friends. */
+	bool requests_friendship;
 	bool in_grace_period;                     /* only a blocked member connects it to us */
 	bool serves_us;                           /* its card says that it relays for us */
 	bool is_served;                           /* we relay for it, and it claims a domain */
 	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of the relays that it selects and that serve it */
 	unsigned relay_count;
-	bool brings_no_mail;         /* it is in DNS for us, but real mail keeps coming by the others only */
+	/* It is in DNS as our relay, but real mail arrives only through other relays. */
+	bool brings_no_mail;
 	uint64_t delivered_messages; /* messages it brought to our ingress in the last RELAY_COUNT_DAYS */
 };
 
@@ -69,23 +71,25 @@ struct route_view {
 
 /* Mail that is queued for one domain. */
 struct queue_view {
-	const uint8_t *relay; /* the friend who reports it, of an own domain; NULL: it is queued here */
+	/* The relay that holds this mail for one of our domains; NULL: it is queued here. */
+	const uint8_t *relay;
 	struct queue_stats stats;
 };
 
-/* A member's claim to a domain, and what this relay makes of it. */
+/* A member's claim to a domain, and whether this relay accepts mail for that domain. */
 struct claim_view {
 	const uint8_t *member;
 	bool is_served; /* false: we are not its relay; `status` is not set */
 	enum accept_status status;
-	char local_domain[DOMAIN_LENGTH_MAX + 1]; /* if ACCEPT_LOCAL_DOMAIN: the one that our MTA handles */
+	/* If ACCEPT_LOCAL_DOMAIN: the member's domain that is local here. */
+	char local_domain[DOMAIN_LENGTH_MAX + 1];
 };
 
 /* The MX of a domain, as last looked up. */
 struct mx_view {
 	struct mx_record record;           /* the one that decides who owns the domain; host "": none */
 	char preferred_hosts[REASON_SIZE]; /* hosts that senders try before the member's name; "": none */
-	const char *error;                 /* why the last lookup failed; "": it did not */
+	const char *error;                 /* why the last lookup failed; "": no failure */
 };
 
 /* Returns the settings in force, with the current public addresses. */
@@ -112,10 +116,12 @@ struct key_text core_view_member_handle(const struct core *core, const uint8_t k
 /* Lists the routes, sorted by domain. */
 unsigned core_view_routes(const struct core *core, struct route_view **list);
 
-/* Lists the mail that is queued here, then our own mail that relays report. */
+/* Lists the mail that is queued here, then the mail for our domains that relays report in their queues. */
 unsigned core_view_queue(const struct core *core, struct queue_view **list);
 
-/* Returns the answers so far to a query of core_query_queues(), or NULL if newer ones have displaced it. */
+/*
+ * Returns the answers so far to a query of core_query_queues(), or NULL if newer queries have displaced it.
+ */
 const struct queue_query *core_view_queue_query(const struct core *core, uint32_t id);
 
 /* Lists the members whose cards claim `domain`. */
@@ -124,7 +130,9 @@ unsigned core_view_claims(const struct core *core, const char *domain, struct cl
 /* Returns the MX of an own or relayed domain. All fields are empty if it is not monitored. */
 struct mx_view core_view_mx(const struct core *core, const char *domain);
 
-/* Returns what the functions of pool/ds_guard.h read, for the pool with this index in the settings. */
+/*
+ * Returns the DNSSEC state of one pool, as input for pool/ds_guard.h. `pool` is an index into settings.pools.
+ */
 struct guard_view core_view_dnssec(const struct core *core, unsigned pool);
 
 /* Returns true until the lookups of core_check_dnssec() have ended. */

@@ -7,20 +7,20 @@
 #include "proto/jobs.h"
 
 enum effect_type {
-	EFFECT_SEND,    /* write `data` to `session` */
-	EFFECT_DIAL,    /* connect `session` to `endpoint`; answer by core_opened() or core_closed() */
-	EFFECT_CLOSE,   /* close `session` once its data is written */
-	EFFECT_PERSIST, /* store `data` under `name`, or delete the entry if it is empty; a loss is tolerated
-	                 */
-	EFFECT_ZONE,    /* serve zone `name` from `data` (pool/zone_record.h); answer by core_zone_done() */
-	EFFECT_JOB,     /* run `request`; answer by core_job_done() */
-	EFFECT_LOG,     /* log `data`, which is a struct event_record (event.h) */
+	EFFECT_SEND,  /* write `data` to `session` */
+	EFFECT_DIAL,  /* connect `session` to `endpoint`; answer by core_opened() or core_closed() */
+	EFFECT_CLOSE, /* close `session` once its data is written */
+	/* Store `data` under `name`; empty data deletes the entry. The core tolerates a lost write. */
+	EFFECT_PERSIST,
+	EFFECT_ZONE, /* serve zone `name` from `data` (pool/zone_record.h); answer by core_zone_done() */
+	EFFECT_JOB,  /* run `request`; answer by core_job_done() */
+	EFFECT_LOG,  /* log `data`, which is a struct event_record (event.h) */
 };
 
-/* Fields that the type does not name are zero. */
+/* One I/O request. Fields that the comment on its `type` does not mention are zero. */
 struct effect {
 	enum effect_type type;
-	uint64_t id; /* of an EFFECT_ZONE or EFFECT_JOB; its answer repeats it */
+	uint64_t id; /* identifies an EFFECT_ZONE or EFFECT_JOB; passed back with the result */
 	uint32_t session;
 	struct job_request *request; /* owned by the effect */
 	struct endpoint endpoint;

@@ -14,12 +14,12 @@
 #include "proto/util/reason.h"
 
 enum event_code {
-	EVENT_SUPPRESSED, /* `count` events like the one in `suppressed` were dropped by the rate limit */
+	EVENT_SUPPRESSED, /* the rate limit has dropped `count` events with the code in `suppressed` */
 
 	/* Sessions (SPEC 5) */
 	EVENT_PEER_UP,
 	EVENT_PEER_DOWN,
-	EVENT_PEER_REFUSED, /* by us */
+	EVENT_PEER_REFUSED, /* we have refused a peer's session */
 	EVENT_DIAL_FAILED,
 	EVENT_MESSAGE_REJECTED,
 	EVENT_ERROR_REPORTED, /* the peer has rejected something that we sent */
@@ -27,7 +27,8 @@ enum event_code {
 	/* Membership (SPEC 4, 7) */
 	EVENT_MEMBER_ADDED,
 	EVENT_MEMBER_REMOVED,
-	EVENT_MEMBER_TURNED_AWAY, /* connected, but the table has no place for it (SPEC 7.5) */
+	/* A chain of friends leads to `member`, but the member table has no space for it (SPEC 7.5). */
+	EVENT_MEMBER_TURNED_AWAY,
 	EVENT_DOCUMENT_REJECTED,
 	EVENT_DOCUMENT_DEFERRED,
 	EVENT_CLONE_DETECTED,
@@ -41,8 +42,8 @@ enum event_code {
 	EVENT_ROUTE_DELETED,
 	EVENT_MAPS_WRITTEN,
 	EVENT_MAPS_FAILED,
-	EVENT_ROUTE_MOVED,   /* to `member` */
-	EVENT_ROUTE_RESUMED, /* after a hold or an expiry */
+	EVENT_ROUTE_MOVED,   /* the domain now belongs to `member` */
+	EVENT_ROUTE_RESUMED, /* the route is active again after a hold or an expiry */
 	EVENT_NEXT_HOP_CHANGED,
 	EVENT_QUOTA_EXCEEDED, /* `count` messages are queued for `member` */
 	EVENT_QUOTA_OK,
@@ -66,10 +67,10 @@ enum event_code {
 	EVENT_RELAY_WITHDRAWN,
 	EVENT_ZONE_WRITTEN,
 	EVENT_ZONE_FAILED,
-	EVENT_RECORD_SKIPPED, /* `reason` is the owner of a record that the zone `domain` cannot hold */
-	EVENT_DS_ADDED,       /* to the parent zone of `domain`; `reason` is the record */
-	EVENT_DS_REMOVED,     /* likewise */
-	EVENT_DNSKEY_ADDED,   /* the key that a DS names is found */
+	EVENT_RECORD_SKIPPED, /* a record is left out of the zone `domain`; `reason` is its owner name */
+	EVENT_DS_ADDED,       /* the parent zone has a new DS for `domain`; `reason` is the record */
+	EVENT_DS_REMOVED,     /* a DS has left the parent zone; same fields */
+	EVENT_DNSKEY_ADDED,   /* we have found the DNSKEY that a DS record refers to */
 	EVENT_PROBE_CHANGED,  /* `cause` is the new status of the probes of `member` at `address` */
 	EVENT_INTERCEPTION_CHANGED,
 
@@ -77,20 +78,20 @@ enum event_code {
 	EVENT_CANARIES_ARRIVE,
 	EVENT_CANARIES_FAIL,
 	EVENT_CANARIES_UNSENT,
-	EVENT_RELAY_LISTED, /* in our own card */
+	EVENT_RELAY_LISTED, /* the relay was added to the `published` list of our card */
 	EVENT_RELAY_UNLISTED,
-	EVENT_CANARY_NOT_ACCEPTED, /* by our MTA, as its sender `member` reports */
+	EVENT_CANARY_NOT_ACCEPTED, /* `member` reports that our MTA did not accept its canary */
 
 	/* Health */
 	EVENT_HEALTH_OK,
 	EVENT_HEALTH_FAILED,
 	EVENT_WARNING_RAISED,
 	EVENT_WARNING_CLEARED,
-	EVENT_ALERT_RAISED,  /* `reason` is its subject */
-	EVENT_ALERT_CLEARED, /* likewise */
+	EVENT_ALERT_RAISED,  /* `reason` is the alert's subject */
+	EVENT_ALERT_CLEARED, /* `reason` is the alert's subject */
 	EVENT_ALERT_FAILED,
-	EVENT_ALERT_ADDRESS_CHANGED, /* `member` has given or withdrawn one */
-	EVENT_ABSENCE_NOTICE,        /* we have mailed the address that `member` gave */
+	EVENT_ALERT_ADDRESS_CHANGED, /* `member` has given or withdrawn its address for absence notices */
+	EVENT_ABSENCE_NOTICE,        /* we have mailed `member` that its home is down (SPEC 8.17) */
 	EVENT_QUARANTINE_NOTICE,
 
 	/* The ingress (SPEC 9) */
@@ -112,12 +113,12 @@ enum event_code {
 	EVENT_VPN_ADDRESS_BACK,
 	EVENT_LISTEN_FAILED,
 	EVENT_PUBLIC_ADDRESS_CHANGED,
-	EVENT_STATE_DB_DAMAGED, /* it could not be read at startup */
-	EVENT_STATE_DB_FAILED,  /* it cannot be written */
+	EVENT_STATE_DB_DAMAGED, /* the state DB could not be read at startup */
+	EVENT_STATE_DB_FAILED,  /* the state DB cannot be written */
 	EVENT_STATE_DB_RECOVERED,
 	EVENT_JOB_FAILED,
 	EVENT_JOB_TIMED_OUT,
-	EVENT_JOB_MALFORMED, /* `reason` is the first line of its output that is not understood */
+	EVENT_JOB_MALFORMED, /* `reason` is the first line of the job's output that could not be parsed */
 	EVENT_JOB_RECOVERED,
 
 	EVENT_CODES
@@ -133,7 +134,7 @@ struct event {
 	const char *job;               /* the name of a job; static storage */
 	const char *cause;             /* the name of a code of ours, such as "timeout"; static storage */
 	const char *reason;            /* another party's text, such as an SMTP reply; any bytes */
-	const char *software;          /* of a peer, by its own account; any bytes */
+	const char *software;          /* name and version that a peer reports; any bytes */
 	uint64_t count;
 };
 
@@ -143,7 +144,10 @@ struct event_party {
 	char key[KEY_POOL_LENGTH + 1]; /* KEY16; "" if the field is not set */
 };
 
-/* The same event as a value that can be queued: the data of EFFECT_LOG. Unset fields are zero. */
+/*
+ * A self-contained copy of a struct event, which can be queued: the data of EFFECT_LOG. Unset fields are
+ * zero.
+ */
 struct event_record {
 	enum event_code code;
 	enum event_code suppressed; /* only for EVENT_SUPPRESSED */

@@ -13,15 +13,15 @@
 #include "proto/event.h"
 
 enum {
-	EVENT_BURST = 50,          /* events of one bucket that pass at once */
-	EVENT_INTERVAL_MS = 60000, /* after that, one passes in this time */
+	EVENT_BURST = 50,          /* events that one bucket admits in a burst */
+	EVENT_INTERVAL_MS = 60000, /* after the burst, one event is admitted per interval */
 	EVENT_SUMMARY_MS = 300000, /* from the first dropped event until the count is logged */
 };
 
 enum event_source {
 	EVENT_SOURCE_LOCAL,  /* the event names no other member */
-	EVENT_SOURCE_FRIEND, /* it names a friend */
-	EVENT_SOURCE_OTHERS, /* it names any other key */
+	EVENT_SOURCE_FRIEND, /* the event names a friend */
+	EVENT_SOURCE_OTHERS, /* the event names any other key */
 };
 
 struct event_bucket {
@@ -29,7 +29,7 @@ struct event_bucket {
 	enum event_source source;
 	uint8_t friend[KEY_SIZE]; /* zeroes unless EVENT_SOURCE_FRIEND */
 	int64_t refilled_ms;      /* monotonic time at which the whole burst is available again */
-	uint64_t dropped;         /* events since the last summary */
+	uint64_t dropped;         /* events dropped since the last summary */
 	int64_t summary_ms;       /* monotonic time at which `dropped` is due to be logged */
 };
 
@@ -37,7 +37,7 @@ struct event_bucket {
 struct event_limit {
 	struct event_bucket *buckets;
 	unsigned count;
-	unsigned dropping_count; /* of the buckets that owe a summary */
+	unsigned dropping_count; /* number of buckets whose `dropped` is not 0 */
 };
 
 /* Frees the buckets. */

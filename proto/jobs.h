@@ -8,9 +8,9 @@
  * agent answers each request exactly once, by core_job_done(). Every job is
  * idempotent, and may fail.
  *
- * Results are validated (agent/jobs/codec/): domains pass domain_check(), and
- * each `reason` is printable ASCII. A reason is text of another party or of a
- * tool. Show it; never decide by it.
+ * Results are validated (agent/jobs/codec/): domains pass domain_check(), and each `reason` is printable
+ * ASCII. A reason is text of another party or of a tool. It is for display only: no decision may depend on
+ * it.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -29,8 +29,8 @@
 enum job {
 	JOB_MX_LOOKUP,   /* `domains` -> `mx`: ask each domain's name servers for its MX (SPEC 8.4) */
 	JOB_RELAY_PROBE, /* `relay_probe`: connect to a relay as an external sender (SPEC 11) */
-	JOB_CANARY,      /* `relay_probe`, `canary`: the same, and then send a canary (SPEC 11.6) */
-	JOB_HOME_PROBE,  /* `home_probe`: does a next hop accept postmaster? (SPEC 9.2) */
+	JOB_CANARY,      /* `relay_probe`, `canary`: probe a relay, then send a canary (SPEC 11.6) */
+	JOB_HOME_PROBE,  /* `home_probe`: test whether a next hop accepts RCPT for postmaster (SPEC 9.2) */
 	JOB_MTA_PROBE,   /* `domains` -> `mta_probe`: state of the local MTA, and which domains are local */
 	JOB_QUEUE,       /* `domains` -> `queue`: mail that is queued for them */
 	JOB_FLUSH,       /* `domains` -> nothing: retry their queued mail now */
@@ -67,12 +67,14 @@ enum job_error {
 struct domain_list {
 	char **names;
 	unsigned count;
-	struct name_block *blocks; /* hold the texts; a list can have tens of thousands */
+	/* Storage for the strings, in blocks because there can be tens of thousands. */
+	struct name_block *blocks;
 };
 
 /* --- JOB_MX_LOOKUP --- */
 
-enum { MX_RECORDS_MAX = 64 }; /* a larger RRset fails the lookup: a part of it could name another owner */
+/* A larger RRset fails the lookup, since a truncated one could give the domain to the wrong member. */
+enum { MX_RECORDS_MAX = 64 };
 
 enum mx_lookup_status {
 	MX_LOOKUP_OK,        /* two name servers, or the only one, gave `records` */
@@ -87,7 +89,7 @@ enum sts_record { STS_RECORD_ABSENT, STS_RECORD_PRESENT, STS_RECORD_UNKNOWN };
 struct mx_answer {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	enum mx_lookup_status status;
-	char reason[REASON_SIZE]; /* unless MX_LOOKUP_OK */
+	char reason[REASON_SIZE]; /* why the lookup failed; unset if MX_LOOKUP_OK */
 	bool is_served_only_here; /* one of our domains, and all its name servers are this machine */
 	enum sts_record sts;
 	struct mx_record *records; /* by preference, then host; none: the domain has no MX */
@@ -106,7 +108,7 @@ struct relay_probe_request {
 	struct address address;             /* public; the port is 25 */
 	char host[DOMAIN_LENGTH_MAX + 1];   /* the relay's host name in the pool (SPEC 3.6) */
 	uint8_t key[KEY_SIZE];              /* expected in the reply to mesh-probe@host (SPEC 11.2) */
-	struct mx_pins pins;                /* TLS keys that it may show for `host` */
+	struct mx_pins pins;                /* TLS keys that the relay may show for `host` */
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name expected in the greeting; "": unknown */
 	bool check_open_relay;              /* also try a recipient at a foreign domain */
 };
@@ -127,8 +129,8 @@ enum rcpt_status {
 
 struct relay_probe_result {
 	enum relay_probe_status status;
-	char reason[REASON_SIZE]; /* unless RELAY_PROBE_CONFIRMED */
-	enum rcpt_status foreign; /* RCPT_ACCEPTED: it is an open relay */
+	char reason[REASON_SIZE]; /* what went wrong; unset if RELAY_PROBE_CONFIRMED */
+	enum rcpt_status foreign; /* reply to RCPT for a foreign domain; RCPT_ACCEPTED means an open relay */
 };
 
 /* --- JOB_CANARY --- */
@@ -140,7 +142,7 @@ struct canary_request {
 
 struct canary_result {
 	enum canary_outcome outcome; /* CANARY_UNREACHABLE to CANARY_ACCEPTED */
-	char reply[REASON_SIZE];     /* the last one, with its code; or why there is none */
+	char reply[REASON_SIZE];     /* the last SMTP reply, with its code; or why there is none */
 };
 
 /* --- JOB_HOME_PROBE --- */
@@ -152,9 +154,9 @@ struct home_probe_request {
 
 enum home_status {
 	HOME_UNKNOWN,     /* not probed yet, or the job failed */
-	HOME_GOOD,        /* it showed a pinned key and accepted postmaster */
-	HOME_TEMPFAIL,    /* it showed a pinned key and answered 4xx */
-	HOME_REFUSED,     /* it showed a pinned key and answered 5xx */
+	HOME_GOOD,        /* the home showed a pinned TLS key and accepted postmaster */
+	HOME_TEMPFAIL,    /* the home showed a pinned TLS key and answered 4xx */
+	HOME_REFUSED,     /* the home showed a pinned TLS key and answered 5xx */
 	HOME_WRONG_KEY,   /* a server answers there, but showed no pinned key */
 	HOME_UNREACHABLE, /* no SMTP session, or the ingress cannot reach its server */
 	HOME_STATUSES
@@ -162,24 +164,25 @@ enum home_status {
 
 struct home_probe_result {
 	enum home_status status;
-	char reason[REASON_SIZE]; /* unless HOME_GOOD */
+	char reason[REASON_SIZE]; /* what went wrong; unset if HOME_GOOD */
 };
 
 /* --- JOB_MTA_PROBE --- */
 
 struct mta_probe_result {
-	bool is_up;        /* it begins a transaction at port 25 of our VPN address */
-	bool is_deferring; /* not up: it answers, but reports trouble of its own, such as a full disk */
-	char reason[REASON_SIZE]; /* why it is not up */
+	bool is_up; /* the MTA lets a mail transaction begin at port 25 of our VPN address */
+	/* The MTA is not up, but answers with a 4xx for a local problem, such as a full disk. */
+	bool is_deferring;
+	char reason[REASON_SIZE]; /* why the MTA is not up */
 
 	/* The driver could not list the local domains. Then `banner` and `local` are not set. */
 	bool driver_failed;
 	char driver_reason[REASON_SIZE];
 
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name in its greeting; "": unknown */
-	struct mx_pins pool_key;    /* the TLS key that it shows for a name in the pool: one, or none */
-	struct mx_pins default_key; /* the TLS key that it shows without SNI: one, or none */
-	struct domain_list local;   /* the requested domains that it does not relay but handles itself */
+	struct mx_pins pool_key;            /* the MTA's TLS key for a name in the pool; at most one pin */
+	struct mx_pins default_key;         /* the MTA's TLS key without SNI; at most one pin */
+	struct domain_list local;           /* the requested domains that the MTA treats as local */
 };
 
 /* --- JOB_QUEUE --- */
@@ -210,7 +213,10 @@ struct outbound_stats {
 	char reason[REASON_SIZE]; /* the MTA's message for one of them */
 };
 
-/* No mail is queued for a requested domain that is absent, unless job_result.rejected is not 0. */
+/*
+ * A requested domain that is missing from `domains` has no queued mail. That is certain only if
+ * job_result.rejected is 0.
+ */
 struct queue_result {
 	struct queue_stats *domains;
 	unsigned count;
@@ -224,23 +230,28 @@ struct queue_result {
 
 enum {
 	DELEGATION_POOLS_MAX = 2,
-	/* Twice what an honest name has (8 relays, 2 families), so a full list has a foreign address. */
+	/*
+	 * Twice the addresses that a correct KEY16.POOL can have (8 relays, 2 families). So even a truncated
+	 * list contains an address that does not belong there.
+	 */
 	NAME_ADDRESSES_MAX = 4 * CARD_SELECTED_MAX,
 };
 
 struct delegation_request {
 	struct delegation_query {
 		char pool[DOMAIN_LENGTH_MAX + 1];
-		char own_name[DOMAIN_LENGTH_MAX + 1]; /* KEY16.POOL, to ask each server for; "": do not */
+		/* Our KEY16.POOL, to query at each server; "": no such query. */
+		char own_name[DOMAIN_LENGTH_MAX + 1];
 	} pools[DELEGATION_POOLS_MAX];
 	unsigned count;
 };
 
 struct name_server_answer {
 	char name[DOMAIN_LENGTH_MAX + 1];
-	struct address address;   /* length 0: it has no usable IPv4 address */
-	bool is_authoritative;    /* it answered for the pool; if not, only `reason` follows */
-	char reason[REASON_SIZE]; /* why it did not */
+	struct address address; /* length 0: it has no usable IPv4 address */
+	/* The server answered authoritatively for the pool. If not, only `reason` is set below. */
+	bool is_authoritative;
+	char reason[REASON_SIZE]; /* why there was no authoritative answer */
 	uint32_t serial;
 	uint8_t publisher[KEY_SIZE]; /* from the TXT record _by.POOL; zeroes: none */
 	bool lacks_own_name;         /* it answered that `own_name` has no A record: mail bounces */
@@ -258,8 +269,10 @@ struct pool_answer {
 	char pool[DOMAIN_LENGTH_MAX + 1];
 	enum pool_status status;
 	char reason[REASON_SIZE]; /* if POOL_LOOKUP_FAILED */
-	/* A server that holds both zones, and so shows the pool's own NS set instead of the parent's.
-	 * Length 0: `servers` are from the parent. */
+	/*
+	 * The address of a server that serves both the parent zone and the pool, and so returns the pool's
+	 * own NS set instead of the parent's delegation. Length 0: `servers` are from the parent.
+	 */
 	struct address shared_parent;
 	struct name_server_answer *servers;
 	unsigned server_count;
@@ -290,7 +303,7 @@ enum route_state {
 	ROUTE_ACTIVE,     /* accept new mail after verifying the recipient with the home; deliver */
 	ROUTE_UNVERIFIED, /* the home is down: accept without verifying; deliver */
 	ROUTE_OVER_QUOTA, /* defer new mail; deliver what is queued */
-	ROUTE_EXPIRED,    /* the lease is over: defer new mail; deliver what is queued */
+	ROUTE_EXPIRED,    /* the lease has ended (SPEC 8.7): defer new mail; deliver what is queued */
 	ROUTE_ON_HOLD,    /* defer new mail; hold what is queued */
 	ROUTE_DELETED,    /* remove the domain from the tables */
 	ROUTE_STATES
@@ -329,12 +342,12 @@ struct roster_request {
 struct ingress_result {
 	bool has_listener;            /* some program listens at the port of the ingress */
 	bool is_disk_full;            /* the ingress has no space for an ordinary message */
-	struct ingress_status report; /* zeroed: the ingress has never written one */
+	struct ingress_status report; /* zeroed: the ingress has never written its status file */
 };
 
 /* --- JOB_HOST_LOOKUP --- */
 
-/* The job fails unless it finds at least one. */
+/* The public addresses of the host. The job fails if it finds none. */
 struct host_lookup_result {
 	struct address address4, address6; /* length 0: none */
 };
@@ -344,7 +357,7 @@ struct host_lookup_result {
 /* The alert quotes `meshctl status`. It goes to the setting alert_command, or else to alert_to. */
 struct alert_request {
 	struct domain_list subjects; /* one or more: own domains, and names of warnings */
-	bool is_recovery;            /* their faults are over */
+	bool is_recovery;            /* the alert says that these problems have ended */
 };
 
 /* --- JOB_ABSENCE_NOTICE --- */
@@ -358,12 +371,13 @@ struct absence_request {
 	enum notice_kind kind;
 	char name[MEMBER_NAME_BYTES];       /* our operator's name for the friend */
 	char address[MAIL_ADDRESS_MAX + 1]; /* passes mail_address_check() */
-	uint64_t duration_s; /* since the home went away, or until its oldest message bounces */
+	/* NOTICE_AWAY: since the home went down; NOTICE_EXPIRING: until the oldest message bounces. */
+	uint64_t duration_s;
 };
 
 /* --- any job --- */
 
-/* Initialise with {.type = ...}; enum job names the member that each type uses. */
+/* Initialise with {.type = ...}; enum job names the fields that each type uses. */
 struct job_request {
 	enum job type;
 	struct domain_list domains;
@@ -382,13 +396,14 @@ struct job_request {
 	char zone[DOMAIN_LENGTH_MAX + 1];
 };
 
-/* Initialise with {.type = ..., .id = ...}. After an error all members below `rejected` are empty. */
+/* Initialise with {.type = ..., .id = ...}. After an error all fields below `rejected` are empty. */
 struct job_result {
 	enum job type;
 	uint64_t id; /* from context_start_job() */
 	enum job_error error;
-	char reason[REASON_SIZE]; /* of the error, or the first rejected entry */
-	unsigned rejected;        /* independent entries that were not understood, and are missing below */
+	char reason[REASON_SIZE]; /* describes the error, or quotes the first rejected entry */
+	/* Number of entries in the job's output that could not be parsed, and were skipped. */
+	unsigned rejected;
 
 	struct mx_result mx;
 	struct relay_probe_result relay_probe;
@@ -410,7 +425,7 @@ struct job_result {
 	uint32_t soa_serial; /* 0: the name server does not answer for the zone */
 };
 
-/* Frees the lists of a request or a result, and empties it but for `type` and `id`. */
+/* Free the lists of a request or a result, and zero all its fields except `type` and `id`. */
 void job_request_fini(struct job_request *request);
 void job_result_fini(struct job_result *result);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the agent sees of this machine's place in the Internet. It passes this to core_set_network().
+ * The addresses that the agent observes: this machine's own public ones, and those that friends' VPN packets
+ * come from. The agent passes them to core_set_network().
  */
 #pragma once
 
@@ -12,7 +13,7 @@ struct sighting {
 	struct address address;
 };
 
-/* Consists of bytes only, and is zero where unused, so memcmp() tells whether it has changed. */
+/* Has no padding, and unused entries are zero, so memcmp() can detect a change. */
 struct network_view {
 	struct address local4, local6; /* public addresses of this machine itself; length 0: none */
 	struct sighting sightings[CARD_FRIENDS_MAX]; /* the first with an empty address ends the list */

@@ -16,7 +16,7 @@ struct queue_quota {
 	uint32_t mib;
 };
 
-/* Two weeks of about 700 messages and 290 MiB a day. */
+/* The default quota holds two weeks of mail, at about 700 messages and 290 MiB a day. */
 enum { QUOTA_DEFAULT_MESSAGES = 10000, QUOTA_DEFAULT_MIB = 4096 };
 
 /* The setting `home`: where the ingress finds the server with the mailboxes, if not at the local port 25. */
@@ -26,7 +26,11 @@ struct home_server {
 	uint8_t pins[PINS_MAX][PIN_SIZE];
 	unsigned pin_count; /* 0: its certificate must be valid for `host` */
 	bool uses_proxy;    /* it expects the PROXY protocol */
-	bool is_container;  /* its packets pass through this machine, so it is connected transparently */
+	/*
+	 * The server's packets are routed through this machine, so the ingress can connect from the original
+	 * client's address.
+	 */
+	bool is_container;
 };
 
 /* What the setting `public_address` gives. */
@@ -42,7 +46,8 @@ enum { VPN_HOSTS_MAX = 2 }; /* an address of each family */
 struct vpn_hosts {
 	struct domain_name list[VPN_HOSTS_MAX]; /* host names or addresses */
 	unsigned count;
-	bool has_none; /* it has said that it has no public address. If not, and `count` is 0: unknown */
+	/* The key line says "no public address". If false and `count` is 0, the hosts are not known yet. */
+	bool has_none;
 };
 
 /* A line of `friends`: a member with which our operator has exchanged keys. */
@@ -71,15 +76,17 @@ struct static_route {
 
 struct settings {
 	char name[MEMBER_NAME_BYTES];
-	struct endpoint vpn;                       /* where meshd listens */
-	struct address public4, public6;           /* where senders reach our MTA; length 0: none */
-	enum address_source public_source;         /* unless fixed, they are not in the parsed files */
-	struct domain_name public_host;            /* if ADDRESS_BY_NAME */
-	struct vpn_key vpn_key;                    /* of the managed VPN; goes into the card */
-	struct home ingress;                       /* ingress port, and pin of tls.pem (none if unreadable) */
-	uint8_t dnskey[DNSKEY_SIZE];               /* with which we sign the pools, if we publish */
-	struct mx_pins mx_pins;                    /* of mx.pem and mx-next.pem, as far as they can be read */
-	uint8_t canary_secret[CANARY_SECRET_SIZE]; /* derived from tls.pem; the ingress has it too */
+	struct endpoint vpn;             /* where meshd listens */
+	struct address public4, public6; /* where senders reach our MTA; length 0: none */
+	/* Unless ADDRESS_FIXED, public4 and public6 are found at run time. */
+	enum address_source public_source;
+	struct domain_name public_host; /* if ADDRESS_BY_NAME */
+	struct vpn_key vpn_key;         /* of the managed VPN; goes into the card */
+	struct home ingress;            /* ingress port, and pin of tls.pem (none if unreadable) */
+	uint8_t dnskey[DNSKEY_SIZE];    /* public DNSSEC key of our pool zones, if we publish */
+	struct mx_pins mx_pins;         /* pins of mx.pem and mx-next.pem, if readable */
+	/* Authenticates canary tokens. meshd and the ingress each derive it from tls.pem. */
+	uint8_t canary_secret[CANARY_SECRET_SIZE];
 	struct domain_name pools[POOLS_MAX];
 	unsigned pool_count;
 	bool relay;                     /* accept inbound mail for friends */
@@ -92,9 +99,9 @@ struct settings {
 	unsigned quarantine_days;       /* how long the ingress keeps a refused message */
 	unsigned quarantine_mib;        /* size limit of the quarantine */
 
-	char alert_to[MAIL_ADDRESS_MAX + 1];    /* gets our alerts and our relays' notices; "": none */
-	char alert_command[ALERT_COMMAND_SIZE]; /* a program and its arguments, with one blank between; or ""
-	                                         */
+	char alert_to[MAIL_ADDRESS_MAX + 1]; /* gets our alerts and our relays' notices; "": none */
+	/* Program and arguments, separated by single spaces; "": none. */
+	char alert_command[ALERT_COMMAND_SIZE];
 
 	const struct prefix *test_networks; /* addresses that count as public, for tests */
 	unsigned test_network_count;
@@ -142,7 +149,7 @@ bool settings_is_public(const struct settings *settings, const struct address *a
 struct domain_name settings_name_in_pool(
         const struct settings *settings, unsigned pool, const uint8_t key[KEY16_SIZE]);
 
-/* The pools in the form of the card. */
+/* The names of the pools, encoded as in a card's `pools` field. */
 struct pools_text {
 	char text[POOLS_TEXT_MAX + 1];
 };

@@ -17,7 +17,7 @@ struct config {
 	struct settings settings; /* for the core. Its lists are owned by this struct, and in file order */
 	enum mta mta;
 	uint16_t ingress_port;      /* where relays deliver our mail */
-	char language[sizeof "en"]; /* of meshctl and alerts; "": that of the environment */
+	char language[sizeof "en"]; /* of meshctl and alerts; "": use the locale */
 	struct address resolvers[RESOLVERS_MAX];
 	unsigned resolver_count; /* 0: use /etc/resolv.conf */
 };

@@ -2,7 +2,7 @@
  *
  * An error in the configuration as data, and its text.
  *
- * The texts are here, and not in cli/, because both programs show them. They pass through gettext():
+ * The texts are here, and not in cli/, because both meshctl and meshd show them. They pass through gettext():
  * meshctl translates them; meshd selects no language, so its log has the English.
  */
 #pragma once
@@ -19,7 +19,10 @@ enum config_file { FILE_CONF, FILE_FRIENDS, FILE_DOMAINS, FILE_BLOCKED, CONFIG_F
 /* "meshd.conf", "friends", "domains", "blocked". */
 extern const char *const config_file_names[CONFIG_FILE_COUNT];
 
-/* The comments name the arguments: subject; other or detail. */
+/*
+ * The comment at each code says what struct config_error holds for it: first `subject` ("-": nothing), and
+ * after the semicolon `other` or `detail`.
+ */
 enum config_error_code {
 	CONFIG_OK,
 
@@ -29,7 +32,7 @@ enum config_error_code {
 	CONFIG_INVISIBLE_CHARACTER,
 
 	CONFIG_UNKNOWN_SETTING,  /* setting */
-	CONFIG_MISSPELT_SETTING, /* setting; the probable one */
+	CONFIG_MISSPELT_SETTING, /* setting; the setting that was probably meant */
 	CONFIG_NO_VALUE,         /* setting */
 	CONFIG_TOO_MANY_VALUES,  /* setting; the maximum */
 	CONFIG_ONE_PER_LINE,     /* setting */
@@ -82,8 +85,7 @@ struct config_error {
 	enum config_error_code code; /* CONFIG_OK: there is no error */
 	enum config_file file;
 	unsigned line;                      /* from 1; 0: the file as a whole */
-	char subject[CONFIG_ARGUMENT_SIZE]; /* as the operator wrote it, so not always valid UTF-8; may be cut
-	                                     */
+	char subject[CONFIG_ARGUMENT_SIZE]; /* as the operator wrote it: maybe invalid UTF-8, or cut */
 	char other[CONFIG_ARGUMENT_SIZE];
 	int detail;
 };
@@ -105,7 +107,7 @@ struct config_message config_error_reason(const struct config_error *error);
 /* Returns "PATH, line N: REASON". */
 struct config_message config_error_text(const struct paths *paths, const struct config_error *error);
 
-/* Returns what to do about it; "" if the reason already implies that. */
+/* Returns what the operator should do about the error; "" if the reason already implies that. */
 struct config_message config_error_remedy(const struct paths *paths, const struct config_error *error);
 
 /* Return why a value is invalid, as a clause to follow "VALUE: ". Static storage; "" for no error. */

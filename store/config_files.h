@@ -18,5 +18,5 @@
 enum result config_load(
         const char *directory, const char *backup_directory, struct config *out, struct config_error *error);
 
-/* Returns a value that changes with the file_stamp() of one of the four files, or of a TLS key. */
+/* Returns a value that changes when one of the four configuration files, or a TLS key file, changes. */
 uint64_t config_stamp(const struct paths *paths);

@@ -165,7 +165,10 @@ static bool is_invisible(const unsigned char *at)
 	return at[0] < ' ' || is_latin1_sign || is_punctuation || is_special;
 }
 
-/* Names the characters that would otherwise cause a confusing error, such as the "=" of other formats. */
+/*
+ * Rejects, with an error of their own, characters that would otherwise cause a confusing one: invisible
+ * characters, and the punctuation of other formats, such as "=".
+ */
 static bool check_characters(struct parser *p, const char *field)
 {
 	for (const char *at = field; *at != '\0'; at++) {
@@ -210,7 +213,10 @@ static bool parse_file(struct parser *p, enum config_file file, const char *text
 	return true;
 }
 
-/* Gives a named quota to its friend. A blocked name is allowed, so that no quota blocks `meshctl block`. */
+/*
+ * Assigns a `queue_quota` line to the friend that it names. The name of a blocked member is accepted and
+ * ignored, so that `meshctl block` does not make the configuration invalid.
+ */
 static bool assign_quota(struct parser *p, const struct named_quota *named)
 {
 	const struct settings *settings = p->settings;

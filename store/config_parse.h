@@ -5,7 +5,7 @@
  * Each line is one entry, blanks separate its fields, and "#" begins a comment.
  *
  *   meshd.conf   SETTING VALUE...                    see the table in config_settings.c
- *   friends      NAME KEY ADDRESS [PORT [HOST...]]    HOST: where its managed VPN is; "-": nowhere
+ *   friends      NAME KEY ADDRESS [PORT [HOST...]]    HOST: public host of its VPN; "-": none
  *   domains      DOMAIN                              a claim: the mailboxes are at our home
  *                DOMAIN from NAME                    a static route to a friend, whatever the MX is
  *   blocked       KEY NAME [YYYY-MM-DD [released]]    released: its queued mail is delivered, not held
@@ -22,7 +22,10 @@
 enum result config_parse(
         const char *const texts[CONFIG_FILE_COUNT], struct config *out, struct config_error *error);
 
-/* Adds a HOST of a key line or of `friends`. Returns false if it is malformed, or one too many. */
+/*
+ * Adds a friend's public address or host name in the managed VPN: a HOST field of a key line (SPEC 3.7) or of
+ * the file `friends`. Returns false if it is malformed, or one too many.
+ */
 bool config_add_vpn_host(struct vpn_hosts *hosts, struct bytes text);
 
 /*

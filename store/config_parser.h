@@ -12,7 +12,7 @@
 
 enum { FIELD_SIZE = 512 }; /* longer than any valid field, so a field that is cut to this stays invalid */
 
-/* A line `queue_quota MESSAGES MIB NAME`, until the file `friends` has been read. */
+/* A line `queue_quota MESSAGES MIB NAME`, kept until the file `friends` is read and NAME can be resolved. */
 struct named_quota {
 	char name[MEMBER_NAME_BYTES];
 	struct queue_quota quota;

@@ -6,5 +6,5 @@
 
 #include "store/config_parser.h"
 
-/* Applies the current line of `p`, which is one of meshd.conf. Returns false if it has an error. */
+/* Applies the parser's current line, which comes from meshd.conf. Returns false if the line has an error. */
 bool parse_setting_line(struct parser *p);

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The file /run/meshd/NET/public-address, by which meshd tells its workers a dynamic public address
- * (SPEC 4.10). They have to know it to recognise this server behind NAT. Root never reads the file.
+ * (SPEC 4.10). The workers need the address to recognise this server behind NAT. Root never reads the file.
  */
 #pragma once
 
 #include "proto/settings.h"
 #include "store/paths.h"
 
-/* Writes the public addresses of `settings`, unless they are fixed or the file has them. Ignores errors. */
+/* Writes the public addresses of `settings` to the file, if they are dynamic and changed. Ignores errors. */
 void current_address_save(const struct paths *paths, const struct settings *settings);
 
 /* Sets the public addresses of `settings` from the file, unless they are fixed. */

@@ -25,7 +25,7 @@ struct file_access {
  */
 char *file_read(const char *path);
 
-/* Like file_read() for a descriptor, which it closes. Fails if `fd` is negative, and leaves errno alone. */
+/* Like file_read() for a descriptor, which it closes. If `fd` is negative, fails without changing errno. */
 char *file_read_fd(int fd);
 
 /* Like file_read() for a file in an open directory, but refuses a symbolic link (ELOOP). */

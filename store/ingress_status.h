@@ -10,7 +10,9 @@
 
 #define INGRESS_STATUS_FILE "status.json"
 
-/* The stable names of the states: in this file, in the lines of a job, and in `meshctl --json status`. */
+/*
+ * The stable names of the states: in this file, in a worker process' output, and in `meshctl --json status`.
+ */
 extern const char *const server_state_names[SERVER_STATES];
 extern const char *const client_visibility_names[CLIENT_VISIBILITIES];
 

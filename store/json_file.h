@@ -14,7 +14,8 @@ json_t *json_file_read(const char *directory, const char *name);
 
 /*
  * Replaces the file atomically and durably. On a full disk it overwrites the old one instead, so that the
- * ingress can still report. Takes `value`; NULL fails. Returns false and sets errno.
+ * ingress can still report. Takes the reference to `value`; NULL is an error. On failure returns false and
+ * sets errno.
  */
 bool json_file_write(const char *directory, const char *name, json_t *value, mode_t mode);
 

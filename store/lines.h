@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A tokenizer for line-based text: the configuration files, key lines, and the lines of jobs. Pure; all
- * results are views into the input.
+ * A tokenizer for line-based text: the configuration files, key lines, and the input and output of worker
+ * processes. Pure; all results are views into the input.
  *
  * Spaces, tabs and carriage returns separate fields. There is no quoting.
  */
@@ -26,7 +26,7 @@ struct line {
 /* Returns an iterator at the start of `text`, which is borrowed. */
 struct lines lines_of(struct bytes text);
 
-/* Splits the next line that has a field, without its comment from "#" on. Returns false at the end. */
+/* Splits the next non-empty line into fields, ignoring any "#" comment. Returns false at the end. */
 bool lines_next(struct lines *lines, struct line *out);
 
 /* Splits the text from `at` up to `end` into fields. Here, "#" is an ordinary character. */

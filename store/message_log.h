@@ -11,8 +11,8 @@
 #define MESSAGE_LOG_OLD_FILE "messages.log.1"
 
 /*
- * Calls `visit` for each record, oldest first. Skips a line that is malformed, as one is while it is being
- * written. A missing file is empty. Returns false, and sets errno, if a file cannot be read.
+ * Calls `visit` for each record, oldest first. Skips a line that is malformed, such as one that is still
+ * being written. A missing file counts as empty. Returns false, and sets errno, if a file cannot be read.
  */
 typedef void message_log_visit_fn(void *context, const struct message_record *record);
 bool message_log_read(const struct paths *paths, message_log_visit_fn *visit, void *context);

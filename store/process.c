@@ -22,8 +22,8 @@ struct process {
 	uv_signal_t child_signal;
 	uv_timer_t timer; /* the time limit, or the delay before a failed start is reported */
 	unsigned open_handles;
-	bool leads_group;          /* its pid is also a process group of its own */
-	int files[STANDARD_FILES]; /* in memory; -1: inherited */
+	bool leads_group;          /* the child leads its own process group, whose id is `pid` */
+	int files[STANDARD_FILES]; /* memfds for stdin, stdout and stderr; -1: inherited */
 	char name[128];            /* argv[0], for messages */
 	struct process_result result;
 	process_done_fn *done;
@@ -101,7 +101,7 @@ static void finish(struct process *process)
 	process->done(process->context, result);
 }
 
-/* Runs for the signal of any child. */
+/* Handles SIGCHLD, which may be for any child. If this process has exited, reports its result. */
 static void on_child_signal(uv_signal_t *handle, int number)
 {
 	struct process *process = handle->data;
@@ -110,7 +110,9 @@ static void on_child_signal(uv_signal_t *handle, int number)
 	(void)number;
 	if (waitpid(process->pid, &status, WNOHANG) != process->pid)
 		return;
-	/* The number cannot be another group's while a member of this one is alive. */
+	/*
+	 * Kill what the child left behind. Its group id is not reused while any process of the group lives.
+	 */
 	if (process->leads_group)
 		kill(-process->pid, SIGKILL);
 	if (WIFEXITED(status))
@@ -170,7 +172,7 @@ static int spawn(struct process *process, const struct process_options *options)
 	posix_spawnattr_setsigmask(&attributes, &none);
 	posix_spawnattr_setflags(&attributes, process->leads_group ? flags | POSIX_SPAWN_SETSID : flags);
 
-	/* It does not write to the arrays; its prototype only lacks the const. */
+	/* posix_spawnp() does not write to the arrays; its prototype only lacks the const. */
 	error = posix_spawnp(&process->pid, options->file != NULL ? options->file : options->argv[0],
 	        &actions, &attributes, unconst(options->argv),
 	        options->environment != NULL ? unconst(options->environment) : environ);
@@ -217,7 +219,10 @@ static void copy_result(void *context, const struct process_result *result)
 	copy->output = array_copy(result->output, result->output_length, 1);
 }
 
-/* Opens /dev/null for each standard file that is closed. libuv aborts if it gets one of these numbers. */
+/*
+ * Opens /dev/null on each of the descriptors 0 to 2 that is closed. libuv aborts if a descriptor of its own
+ * gets one of these numbers.
+ */
 static void fill_standard_files(void)
 {
 	int file;

@@ -2,11 +2,10 @@
  *
  * Child processes: the one way in which meshd and meshctl run a program.
  *
- * Arguments are an array; no shell is involved. Input and captured output are
- * files in memory (memfd_create(2)), so neither side ever blocks on a pipe, and a
- * grandchild that keeps a descriptor open delays nothing. posix_spawn(3) starts the
- * child: uv_spawn() forks, which took a third of an idle meshd's processor time.
- * Its end shows by SIGCHLD, not by pidfd_open(2), which old kernels lack and
+ * Arguments are an array; no shell is involved. Input and captured output are files in memory
+ * (memfd_create(2)), so neither side ever blocks on a pipe, and a grandchild that keeps a descriptor open
+ * delays nothing. posix_spawn(3) starts the child: uv_spawn() forks, which took a third of an idle meshd's
+ * processor time. A child's exit is detected by SIGCHLD, not by pidfd_open(2), which old kernels lack and
  * container runtimes filter.
  */
 #pragma once
@@ -16,7 +15,7 @@
 
 #include "proto/util/bytes.h"
 
-enum { PROCESS_OUTPUT_MAX = 256 * 1024 * 1024 }; /* more than this is PROCESS_FAILED, never a cut output */
+enum { PROCESS_OUTPUT_MAX = 256 * 1024 * 1024 }; /* bytes; more output is PROCESS_FAILED, never truncated */
 
 struct process_options {
 	const char *const *argv;        /* ends with NULL; argv[0] is searched in PATH if it has no slash */

@@ -122,7 +122,7 @@ static bool sync_directory(const char *path)
 	return is_synced;
 }
 
-/* The envelope comes first, so that a crash never leaves content that nothing counts or expires. */
+/* Writes the envelope first: content left without one by a crash would never be counted or expired. */
 bool quarantine_commit(const struct paths *paths, int spool_fd, const struct message_record *record)
 {
 	const char *id = record->id;

@@ -18,7 +18,7 @@
 #include "proto/util/reason.h"
 #include "store/paths.h"
 
-/* What happened to one message. It is a line of messages.log, and the envelope in the quarantine. */
+/* What happened to one message. Stored as a line of messages.log, and as the file envelopes/ID. */
 struct message_record {
 	char id[QUARANTINE_ID_SIZE];
 	int64_t time_s; /* since 1970 */
@@ -51,7 +51,10 @@ int quarantine_open_spool(const struct paths *paths, const char *id);
 /* Deletes tmp/ID, if it is still there. */
 void quarantine_discard_spool(const struct paths *paths, const char *id);
 
-/* Moves the spooled message `record->id` into the quarantine. If it returns true, both files are on disk. */
+/*
+ * Moves the spooled message `record->id` into the quarantine. If it returns true, the message and its
+ * envelope are synced to disk.
+ */
 bool quarantine_commit(const struct paths *paths, int spool_fd, const struct message_record *record);
 
 /* Calls `visit` for each readable envelope, oldest first. `has_content` is false if the message was evicted.

@@ -21,7 +21,7 @@ struct state_db;
 /* Receives one entry of state_db_read(). */
 typedef void state_db_visitor(void *context, const char *name, struct bytes value);
 
-/* Returns an empty DB, never NULL. Its first flush replaces the file at `path`. */
+/* Returns an empty DB, never NULL. The first flush that has changes replaces the file at `path`. */
 struct state_db *state_db_create(const char *path);
 
 /* Frees the DB. Changes that were not flushed are lost. */

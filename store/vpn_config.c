@@ -15,7 +15,7 @@ const char *const vpn_kind_names[VPN_KINDS] = {
 static const char tinc_marker[] = "# Made by meshctl init."; /* begins tinc.conf */
 static const char pem_begin[] = "-----BEGIN RSA PUBLIC KEY-----";
 
-/* In /etc/meshd/NET, because only root can enter /etc/wireguard. */
+/* Our WireGuard public key is kept in /etc/meshd/NET, because only root can enter /etc/wireguard. */
 static const char wireguard_key_file[] = "wireguard.pub";
 
 static struct path tinc_path(const struct paths *paths, const char *name)

@@ -7,13 +7,13 @@
 
 #include "store/config_files.h"
 
-/* The names in `meshctl init --vpn`, which are also those of the scripts. VPN_OWN has "". */
+/* The values of `meshctl init --vpn`, which are also the names of the VPN scripts; "" for VPN_OWN. */
 extern const char *const vpn_kind_names[VPN_KINDS];
 
 /* Returns the kind of the VPN that `meshctl init` created for this instance, or VPN_OWN. */
 enum vpn_kind vpn_config_kind(const struct paths *paths);
 
-/* Returns true if that program has a network with the instance's name, whoever created it. */
+/* Returns true if tinc or WireGuard (`kind`) has a network with the instance's name, whoever created it. */
 bool vpn_config_exists(const struct paths *paths, enum vpn_kind kind);
 
 /* Returns this server's public key in the managed VPN. Its length is 0 if there is none. */

@@ -61,7 +61,7 @@ static json_t *run_check(struct agent *agent, const struct call *call)
 
 static json_t *run_dnssec(struct agent *agent, const struct call *call)
 {
-	core_tick(agent->core, call->now); /* the waits are relative to the core's time */
+	core_tick(agent->core, call->now); /* updates the core's time, from which waits are computed */
 	return success(json_dnssec(agent->core));
 }
 
@@ -85,7 +85,7 @@ static json_t *run_routes(struct agent *agent, const struct call *call)
 
 static json_t *run_queue(struct agent *agent, const struct call *call)
 {
-	core_tick(agent->core, call->now); /* the ages are relative to the core's time */
+	core_tick(agent->core, call->now); /* updates the core's time, from which ages are computed */
 	return success(json_queue(agent->core));
 }
 

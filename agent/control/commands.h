@@ -10,5 +10,5 @@
 
 struct agent;
 
-/* Executes `request`, which may be anything or NULL. Returns a new {"result": ...} or {"error": ...}. */
+/* Executes `request`: any JSON value, or NULL. Returns a new {"result": ...} or {"error": ...}. */
 json_t *control_execute(struct agent *agent, struct timestamp now, const json_t *request);

@@ -51,7 +51,7 @@ static void add_card_fields(json_t *object, const struct card *card)
 	set(object, "domains", list);
 }
 
-/* Describes the queue of a relay by the lower bounds of the steps in its beacon. */
+/* Describes a relay's queue. Its beacon gives size and age only as ranges, so these are lower bounds. */
 static json_t *queue_level_object(const struct beacon *beacon)
 {
 	json_t *object = json_object();
@@ -140,7 +140,7 @@ static json_t *served_members(const struct core *core)
 
 /* --- Health --- */
 
-/* Returns JSON null for NULL and for FINDING_NONE. */
+/* Describes a finding (a diagnosis or a warning). Returns JSON null for NULL and for FINDING_NONE. */
 static json_t *finding_object(
         const struct core *core, const struct node_view *node, const struct finding *finding)
 {
@@ -312,7 +312,7 @@ static void add_ingress(json_t *object, const struct node_view *node)
 	set_integer(object, "quarantine_days", node->settings->quarantine_days);
 }
 
-/* Lists what `relay` has brought on each day of the past week on which it brought anything. */
+/* Lists the counts of messages and canaries from `relay`, for each day of the past week that has any. */
 static json_t *relay_days(const struct node_view *node, const uint8_t relay[KEY_SIZE])
 {
 	enum { DAY_S = 86400, WEEK_DAYS = 7 };
@@ -335,7 +335,7 @@ static json_t *relay_days(const struct node_view *node, const uint8_t relay[KEY_
 	return list;
 }
 
-/* Adds the relay's host name in our first pool, and the VPN address that our own files have for it. */
+/* Adds the relay's host name in our first pool, and its VPN address according to our configuration. */
 static void add_relay_host(json_t *object, const struct settings *settings, const struct member *relay)
 {
 	const struct friend *friend = settings_friend(settings, relay->key);
@@ -376,7 +376,7 @@ static json_t *relay_path_object(
 	return object;
 }
 
-/* Adds "relays", those that are in DNS, and "relay_paths", the evidence about all that serve our domains. */
+/* Adds "relays": our relays that are published in DNS; and "relay_paths": test results for all our relays. */
 static void add_relays(json_t *object, const struct core *core, const struct node_view *node)
 {
 	json_t *in_dns = json_array(), *paths = json_array();
@@ -526,7 +526,7 @@ json_t *json_queue(const struct core *core)
 	for (unsigned i = 0; i < count; i++) {
 		const struct queue_stats *stats = &entries[i].stats;
 		bool is_past =
-		        stats->oldest_s >= 0 && stats->oldest_s < now_s; /* a peer's clock may be anywhere */
+		        stats->oldest_s >= 0 && stats->oldest_s < now_s; /* a peer's clock may be wrong */
 		json_t *object = json_object();
 
 		set_text(object, "domain", stats->domain);

@@ -22,7 +22,10 @@ struct instance {
 /* Describes this server: its roles, health, diagnoses and warnings. */
 json_t *json_status(const struct instance *instance);
 
-/* Returns NULL if the domain is neither ours, nor claimed by a member, nor routed. */
+/*
+ * Describes the state of one domain, for `meshctl why`. Returns NULL if the domain is neither ours, nor
+ * claimed by a member, nor routed.
+ */
 json_t *json_why(const struct instance *instance, const char *domain);
 
 /* Lists the members that `word` matches (see core_view_members()), or all if it is NULL. */
@@ -45,5 +48,5 @@ json_t *json_config_error(const struct paths *paths, const struct config_error *
 
 struct log_entry;
 
-/* Returns one event of the answer to `log`. */
+/* Describes one log event, for the command `log`. */
 json_t *json_log_entry(const struct log_entry *entry);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The fields of which the answers of the control socket are built. Private to json*.c.
+ * Helpers that build the JSON answers of the control socket. Private to json*.c.
  *
  * set*() add a field to `object`, and copy what they are given. All abort when out of memory.
  */
@@ -29,13 +29,16 @@ void set_text(json_t *object, const char *name, const char *text);
 /* Sets a string unless it is empty. */
 void set_optional_text(json_t *object, const char *name, const char *text);
 
-/* Sets "reason" for another party's text, or "failure" and "subject" for a failure. Sets nothing for "". */
+/*
+ * Sets "failure" and "subject" if `reason` is one of our own failure codes (see reason_parse()). Sets
+ * "reason" if it is any other text, such as a server's reply. Sets nothing for "".
+ */
 void set_reason(json_t *object, const char *reason);
 
 /* Sets an address unless its length is 0. */
 void set_address(json_t *object, const char *name, const struct address *address);
 
-/* Sets a count that a peer may have chosen, capped to what JSON readers can hold. */
+/* Sets a count, capped at INT64_MAX, the largest integer of Jansson: a peer may have sent any value. */
 void set_count(json_t *object, const char *name, uint64_t value);
 
 /* Set a number, a boolean, or bytes as base64 with padding (RFC 4648 4). */
@@ -46,5 +49,5 @@ void set_base64(json_t *object, const char *name, struct bytes value);
 /* Returns a new object with the fields by which every answer refers to a member. */
 json_t *member_reference(const struct member_view *member);
 
-/* Returns the same for the holder of `key`, or JSON null if `key` is NULL. */
+/* Returns member_reference() for the member with `key`, or JSON null if `key` is NULL. */
 json_t *key_reference(const struct core *core, const uint8_t *key);

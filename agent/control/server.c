@@ -156,7 +156,7 @@ static bool is_in_use(const char *path)
 	return is_connected;
 }
 
-/* Returns 0 or a libuv error. */
+/* Replaces any file at `path` with a listening socket. Returns 0 or a libuv error. */
 static int listen_at(uv_pipe_t *listener, const char *path)
 {
 	int status;

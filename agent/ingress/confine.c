@@ -11,7 +11,10 @@
 
 enum { SOCKET_TYPE_MASK = 0xf }; /* without SOCK_NONBLOCK and SOCK_CLOEXEC */
 
-/* Masks both arguments, because the kernel ignores the upper half of an int. */
+/*
+ * Adds a rule that makes socket(2) fail for this family and type. Both arguments are compared under a mask:
+ * the kernel ignores the upper 32 bits of their registers, so an exact comparison could be evaded.
+ */
 static int forbid_socket(scmp_filter_ctx filter, unsigned family, unsigned type_mask, unsigned type)
 {
 	return seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), SCMP_SYS(socket), 2,
@@ -33,7 +36,7 @@ bool confine_forbid_raw_sockets(void)
 	int error;
 
 	MEMORY(filter != NULL);
-	/* io_uring opens sockets without socket(2). libuv works without io_uring. */
+	/* Forbid io_uring too, because it can open sockets without socket(2). libuv works without it. */
 	error = seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(io_uring_setup), 0);
 	for (size_t i = 0; i < ARRAY_COUNT(forbidden) && error == 0; i++)
 		error = forbid_socket(filter, forbidden[i].family, forbidden[i].type_mask, forbidden[i].type);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The ingress has CAP_NET_RAW for IP_TRANSPARENT. That also allows raw sockets, which systemd cannot forbid,
- * because it does not filter by socket type. This module does.
+ * The ingress has CAP_NET_RAW for IP_TRANSPARENT. That capability also allows raw sockets, which systemd
+ * cannot forbid, because it does not filter by socket type. This module forbids them with seccomp.
  */
 #pragma once
 

@@ -29,7 +29,7 @@ enum {
 	MESSAGE_TIMEOUT_MS = 1800000,            /* for a whole message: 50 MB at 30 kB/s */
 	SPOOL_PER_RELAY_MAX = 256 * 1024 * 1024, /* bytes on disk at once; further messages are deferred */
 	INPUT_SIZE = 4096,
-	REPLY_MAX = 256,     /* bytes; the longest is that to EHLO */
+	REPLY_MAX = 256,     /* bytes; our longest reply is the one to EHLO */
 	STEPS_PER_TURN = 64, /* before other connections get their turn */
 };
 
@@ -40,7 +40,7 @@ struct spool {
 	uint64_t written; /* bytes */
 	struct message_record record;
 	struct header_counter passes;
-	crypto_generichash_state *hash; /* of envelope and message, which identifies a retry */
+	crypto_generichash_state *hash; /* of relay, recipient and message; identifies a retry */
 };
 
 struct connection {
@@ -55,7 +55,7 @@ struct connection {
 	struct relay_session session;
 	struct spool spool;
 	struct exchange_result result; /* the server's reply, while postmaster is being probed */
-	struct bytes input, output;    /* not yet consumed; not yet sent */
+	struct bytes input, output;    /* input not yet consumed; output not yet sent */
 	uint8_t buffer[INPUT_SIZE];
 	uint8_t replies[2 * REPLY_MAX]; /* collected, and then sent as `output` */
 	size_t replies_length;
@@ -88,7 +88,7 @@ static uint64_t spooled_bytes_of(const struct ingress *ingress, const uint8_t re
 	return bytes;
 }
 
-/* Of a message that is too large only the beginning is written, for the quarantine. */
+/* Appends `data` to the spool file. Of an oversized message only the start is kept, for the quarantine. */
 static void spool_write(struct connection *connection, struct bytes data)
 {
 	struct spool *spool = &connection->spool;
@@ -100,7 +100,7 @@ static void spool_write(struct connection *connection, struct bytes data)
 		return;
 	spool->written += data.length;
 	crypto_generichash_update(spool->hash, data.data, data.length);
-	errno = ENOSPC; /* for a short write */
+	errno = ENOSPC; /* a short write sets no errno */
 	if (write(spool->fd, data.data, data.length) != (ssize_t)data.length) {
 		spool->has_failed = true;
 		ingress_log(connection->ingress,
@@ -138,7 +138,7 @@ static bool spool_open(struct connection *connection)
 
 /* --- Requests of the session --- */
 
-/* Answers the pending request, and lets the session go on from the loop. */
+/* Answers the pending request, restarts the timeout, and has the event loop resume the session. */
 static void answer(struct connection *connection, enum answer answer)
 {
 	relay_session_answer(&connection->session, answer);
@@ -156,7 +156,10 @@ static void on_greeting_probe(void *context, const struct exchange_result *resul
 	        connection->ingress->status.server == SERVER_STATE_DOWN ? ANSWER_SERVER_DOWN : ANSWER_OK);
 }
 
-/* A server that was down is probed at once, so that a relay's first attempt after its return succeeds. */
+/*
+ * Chooses the greeting, 220 or 421. If the home's server was last seen down, probes it first, so that a
+ * relay's first attempt after the server's return succeeds.
+ */
 static void greet(struct connection *connection)
 {
 	struct ingress *ingress = connection->ingress;
@@ -171,6 +174,7 @@ static void greet(struct connection *connection)
 		answer(connection, ANSWER_OK);
 }
 
+/* Carries out the verdict: quarantines the message if need be, logs it, and answers the relay. */
 static void conclude_message(struct connection *connection, struct verdict verdict)
 {
 	struct ingress *ingress = connection->ingress;
@@ -206,7 +210,10 @@ static void decide(struct connection *connection, bool accepts_postmaster)
 		        is_down ? ANSWER_SERVER_DOWN : verdict_of_probe(result, accepts_postmaster));
 		return;
 	}
-	/* An unreachable server starts no streak: the server monitor reports it, and sees it return. */
+	/*
+	 * Don't count a failure to reach the server in the streaks of failed deliveries (streaks.h):
+	 * server_monitor.c reports that outage, and notices its end.
+	 */
 	if (result->code != 0 || accepts_postmaster)
 		streaks_record(&ingress->status.streaks, result, accepts_postmaster, time(NULL));
 	ingress->is_status_dirty = true;
@@ -246,6 +253,7 @@ static void probe_recipient(struct connection *connection)
 		answer(connection, ANSWER_NO_RECIPIENT);
 }
 
+/* Passes the spooled message to the home's server, unless it must be refused or deferred without asking. */
 static void deliver(struct connection *connection)
 {
 	struct ingress *ingress = connection->ingress;
@@ -276,7 +284,7 @@ static void deliver(struct connection *connection)
 	}
 }
 
-/* Records and discards a canary. It was spooled, so that a full disk fails it like real mail. */
+/* Records and discards a canary. It was spooled like real mail, so that a full disk fails the test too. */
 static void swallow_canary(struct connection *connection)
 {
 	struct spool *spool = &connection->spool;
@@ -291,7 +299,10 @@ static void swallow_canary(struct connection *connection)
 	answer(connection, length > 0 ? ANSWER_OK : ANSWER_NO_SPACE);
 }
 
-/* Looks the relay up again, because it may have been blocked since the handshake. */
+/*
+ * Returns true, and sets `connection->relay`, if the client's certificate is that of an admitted relay.
+ * Called after the handshake and again for each request, because the relay may have been blocked meanwhile.
+ */
 static bool admit(struct connection *connection)
 {
 	struct ingress *ingress = connection->ingress;
@@ -303,7 +314,10 @@ static bool admit(struct connection *connection)
 	return relay != NULL;
 }
 
-/* No deadline runs and nothing is read until answer(), so the connection outlives its upstreams. */
+/*
+ * Starts work on the session's pending request. Until answer() no timeout runs and nothing is read, so the
+ * connection cannot be freed while an exchange with the home's server still points to it.
+ */
 static void handle_request(struct connection *connection)
 {
 	stream_set_timeout(connection->stream, 0);
@@ -360,7 +374,10 @@ static unsigned count_connections_of(const struct ingress *ingress, const uint8_
 	return count;
 }
 
-/* Like every step_*(), returns 0 after progress, or STREAM_AGAIN or STREAM_FAILED. */
+/*
+ * Continues the TLS handshake, and then checks the relay's certificate. Like step() and step_input(), returns
+ * 0 after progress, or STREAM_AGAIN or STREAM_FAILED.
+ */
 static int step_handshake(struct connection *connection)
 {
 	int result = stream_handshake(connection->stream);
@@ -417,7 +434,10 @@ static void collect_reply(struct connection *connection)
 	connection->session.output = NULL;
 }
 
-/* Returns true if another reply may follow without waiting for anybody. They go in one packet (RFC 2920). */
+/*
+ * Returns true if the next reply can be produced without waiting for the network. Replies to pipelined
+ * commands are collected and sent in one packet (RFC 2920).
+ */
 static bool can_collect_more(const struct connection *connection)
 {
 	const struct relay_session *session = &connection->session;
@@ -463,7 +483,10 @@ static void on_stream(void *owner, bool has_timed_out)
 		stream_wait_writable(connection->stream);
 }
 
-/* Bounds the connections that have shown no certificate yet. Returns false if `source` has too many. */
+/*
+ * Limits the connections that are still in the TLS handshake: closes the oldest if there are too many in all.
+ * Returns false if `source` has too many.
+ */
 static bool make_space_for_handshake(struct ingress *ingress, const struct address *source)
 {
 	struct connection *oldest = NULL;

@@ -43,11 +43,11 @@ struct ingress {
 
 	struct deferrals deferrals;
 	struct quarantine_index quarantine;
-	uint64_t quarantine_stamp; /* of the directory when the index last matched it */
+	uint64_t quarantine_stamp; /* quarantine_stamp() when the index was last up to date */
 	struct ingress_status status;
 	bool is_status_dirty;
 	bool is_monitor_busy;
-	int64_t round_started_ms; /* wall clock: of the server monitor's latest round */
+	int64_t round_started_ms; /* wall clock: when server_monitor.c began its latest probes */
 	bool is_proxied;          /* a container's port proxy took the last test connection */
 
 	struct log log;

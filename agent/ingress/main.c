@@ -35,7 +35,7 @@ enum {
 	BACKLOG = 128,
 	TLS_SESSIONS_MAX = 128,
 	ACCEPTS_PER_TURN = 16,
-	LOOP_TAG_BYTES = 8, /* of our pin, in the header that detects loops */
+	LOOP_TAG_BYTES = 8, /* bytes of our TLS key's pin in the X-Mesh-Ingress header, which detects loops */
 };
 
 struct service {
@@ -43,7 +43,7 @@ struct service {
 	struct sd_notify notify;
 	uv_timer_t tick;
 	uv_signal_t terminate, interrupt;
-	uint64_t config_stamp, relays_stamp; /* of the files when they were last read */
+	uint64_t config_stamp, relays_stamp; /* the files' change stamps when they were last read */
 	bool had_rule;                       /* the routing rule was in place at the last tick */
 	int exit_status;
 	int64_t probed_ms; /* monotonic; 0: probe now */
@@ -55,7 +55,7 @@ struct service {
 
 /* --- Configuration --- */
 
-/* After an error the last good configuration stays. meshd reports the details. */
+/* Loads the configuration. After an error the last good one stays in use; meshd reports the details. */
 static void load_config(struct service *service)
 {
 	struct ingress *ingress = &service->ingress;
@@ -80,12 +80,16 @@ static void load_relays(struct service *service)
 	struct admitted_relay *previous = ingress->relays;
 
 	service->relays_stamp = ingress_relays_stamp(&ingress->paths);
-	service->probed_ms = 0; /* `meshctl check` has the file written again, and waits for a new probe */
+	/* Probe now: `meshctl check` makes meshd rewrite this file, and then waits for a new probe. */
+	service->probed_ms = 0;
 	if (ingress_relays_read(&ingress->paths, &ingress->relays, &ingress->relay_count))
 		free(previous);
 }
 
-/* Certificates are self-signed. The handshake proves the key, and connection.c checks its pin. */
+/*
+ * Accepts any certificate, because relays' certificates are self-signed. The handshake proves possession of
+ * the key, and connection.c checks the key's pin.
+ */
 static int accept_any_issuer(X509_STORE_CTX *store, void *unused)
 {
 	(void)store;
@@ -93,7 +97,7 @@ static int accept_any_issuer(X509_STORE_CTX *store, void *unused)
 	return 1;
 }
 
-/* A session can be resumed any number of times, so a relay that resumes one needs no new ticket. */
+/* Sends no new TLS ticket to a relay that resumes a session: its old ticket can be used again. */
 static void on_tls_progress(const SSL *tls, int where, int result)
 {
 	(void)result;
@@ -102,8 +106,9 @@ static void on_tls_progress(const SSL *tls, int where, int result)
 }
 
 /*
- * A relay opens a connection for each message, and parsing its certificate would be their greatest cost.
- * So sessions can be resumed. They stay in our memory, parsed: a ticket would contain the certificate again.
+ * Enables TLS session resumption. A relay opens a connection for each message, and parsing its certificate
+ * would be the greatest cost of each. Sessions are cached in our memory, because a stateless ticket would
+ * contain the certificate, which we would have to parse again.
  */
 static void allow_resumption(SSL_CTX *context)
 {
@@ -157,7 +162,7 @@ static void reload_if_changed(struct service *service)
 {
 	if (service->config_stamp != config_stamp(&service->ingress.paths)) {
 		load_config(service);
-		load_tls_key(&service->ingress); /* `meshctl init` replaces a lost one */
+		load_tls_key(&service->ingress); /* `meshctl init` may have replaced a lost key */
 	}
 	if (service->relays_stamp != ingress_relays_stamp(&service->ingress.paths))
 		load_relays(service);
@@ -182,7 +187,7 @@ static void on_listener(uv_poll_t *poll, int status, int events)
 
 		if (fd < 0) {
 			if (errno == EMFILE || errno == ENFILE)
-				uv_poll_stop(poll); /* until the next tick */
+				uv_poll_stop(poll); /* out of descriptors: pause until the next tick */
 			return;
 		}
 		if (sockaddr_address(&peer, &source, &port) == RESULT_OK)
@@ -285,7 +290,10 @@ static void log_suppressed_events(struct ingress *ingress)
 	}
 }
 
-/* Exits if the routing rule has gone. Only root can add it, which systemd does before each start. */
+/*
+ * Exits, if run by systemd, when the routing rule for transparent connections (transparent.h) has gone. Only
+ * root can add the rule, and systemd has that done before it restarts us.
+ */
 static void restart_if_rule_is_lost(struct service *service)
 {
 	bool has_rule = server_monitor_check_rule(&service->ingress);
@@ -345,7 +353,10 @@ static bool prepare(struct service *service)
 	return true;
 }
 
-/* Open connections are simply dropped at the end: their relays still have the messages. */
+/*
+ * Runs the daemon, and returns its exit status. Open connections are simply dropped at the end: their relays
+ * still have the messages.
+ */
 static int run(struct service *service)
 {
 	struct ingress *ingress = &service->ingress;

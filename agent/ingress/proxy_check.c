@@ -13,7 +13,10 @@
 
 enum { CONNECT_TIMEOUT_MS = 100, COMMAND_LINE_SIZE = 4096 };
 
-/* `words` are separated by NUL, as in /proc/PID/cmdline. */
+/*
+ * Returns true if this is the command line of a docker-proxy for `port`. `words` are separated by NUL, as in
+ * /proc/PID/cmdline.
+ */
 static bool is_proxy_command(const char *words, size_t length, uint16_t port)
 {
 	char option[sizeof "-host-port 65535"];

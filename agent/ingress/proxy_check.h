@@ -2,8 +2,9 @@
  *
  * Finds out whether a container's port proxy stands between the ingress and the mail server.
  *
- * Docker passes a published port on in two ways. DNAT keeps the client's address. docker-proxy takes what
- * DNAT has missed, and hides it: all of IPv6 by default, and IPv4 too after the firewall was flushed.
+ * Docker passes a published port on in two ways. DNAT keeps the client's address. docker-proxy takes the
+ * connections that no DNAT rule matches, and hides the client's address. That affects all of IPv6 by default,
+ * and IPv4 too after the firewall was flushed.
  */
 #pragma once
 
@@ -12,7 +13,7 @@
 #include "proto/types/address.h"
 
 /*
- * Returns true if a port proxy runs for `port`, and a connection to `server`, an address of this machine,
- * ends here and not in a container. Reads /proc, and blocks for 100 ms at most.
+ * Returns true if a port proxy runs for `port`, and a connection to `server`, an address of this machine, is
+ * accepted on the host (by that proxy) and not in a container. Reads /proc, and blocks for 100 ms at most.
  */
 bool proxy_check_intercepts(const struct address *server, uint16_t port);

@@ -19,7 +19,10 @@ static void finish(struct recipient_probe *probe, const struct exchange_result *
 	free(probe);
 }
 
-/* Any other refusal may be aimed at the untrusted address, so then the first reply stands. */
+/*
+ * Takes Exim's reply to the second probe, but only if it is "unknown user". Any other refusal may concern our
+ * untrusted source address and not the recipient, so then the first reply stands.
+ */
 static void on_untrusted_result(void *context, const struct exchange_result *result)
 {
 	struct recipient_probe *probe = context;

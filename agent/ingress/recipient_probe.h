@@ -2,8 +2,8 @@
  *
  * Asks the home's server whether it accepts a recipient, from this machine's own address (SPEC 9.2).
  *
- * Exim accepts any recipient from 127.0.0.1, even in a domain that it does not know. It verifies them for the
- * rest of 127/8, so it is asked a second time from there.
+ * Exim accepts any recipient from 127.0.0.1, even in a domain that it does not know. It does verify
+ * recipients for clients in the rest of 127/8, so Exim is asked a second time, from 127.25.25.25.
  */
 #pragma once
 

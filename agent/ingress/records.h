@@ -11,7 +11,10 @@
 /* Reads the quarantine again if `meshctl quarantine` has changed it, and drops what has expired. */
 void records_maintain(struct ingress *ingress);
 
-/* Moves a spooled message into the quarantine, and evicts others. Returns false if it isn't on disk. */
+/*
+ * Moves a spooled message into the quarantine, and evicts others. Returns false if the message could not be
+ * stored.
+ */
 bool records_quarantine(struct ingress *ingress, int spool_fd, const struct message_record *record);
 
 /* Logs a message to standard error and messages.log. Unless deferred, it adds to `relay`'s message count. */

@@ -14,7 +14,10 @@ static bool fail(const char *reason)
 	return false;
 }
 
-/* Returns false if the recipient is not one of ours. A sender that is not safe becomes the null sender. */
+/*
+ * Fills `envelope` from a quarantine record. Returns false if the recipient is unsafe, or not in one of our
+ * domains. A sender that is not safe becomes the null sender.
+ */
 static bool restore_envelope(
         const struct settings *settings, const struct message_record *record, struct envelope *envelope)
 {
@@ -45,7 +48,7 @@ bool release_message(struct ingress *ingress, const char *id)
 		return fail("its recipient is not a plain address in a claimed domain");
 	if (record.size > INGRESS_MESSAGE_MAX)
 		return fail("only its beginning was kept");
-	/* A server that accepts an unknown recipient from this machine would bounce the message. */
+	/* Probe first: the server may accept an unknown recipient from this machine, and then bounce. */
 	recipient_probe_start(ingress, &request.plan.envelope, on_result, &result);
 	uv_run(&ingress->loop, UV_RUN_DEFAULT);
 	if (result.is_unknown_user)

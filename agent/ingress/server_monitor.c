@@ -9,7 +9,7 @@
 #include "agent/net/sockaddr.h"
 #include "store/ingress_status.h"
 
-/* Any foreign addresses, to ask the kernel about (RFC 5737, RFC 3849). */
+/* Documentation addresses (RFC 5737, RFC 3849) that stand for any client when we test the routing rule. */
 static const struct address sample_client4 = {ADDRESS_V4_BYTES, {192, 0, 2, 1}};
 static const struct address sample_client6 = {ADDRESS_V6_BYTES, {0x20, 0x01, 0x0d, 0xb8, [15] = 1}};
 
@@ -65,7 +65,10 @@ bool server_monitor_check_rule(struct ingress *ingress)
 	return visibility != CLIENT_NO_RULE;
 }
 
-/* Tests the address in the setting `home` if there is one, and else `target`. */
+/*
+ * Returns true if a container's port proxy takes the connections to the server. Tests the address in the
+ * setting `home` if there is one, and else `target`.
+ */
 static bool is_proxied(const struct settings *settings, const struct address *target)
 {
 	const struct home_server *server = &settings->home_server;

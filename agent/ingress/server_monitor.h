@@ -7,11 +7,14 @@
 
 #include "agent/ingress/ingress.h"
 
-/* Starts a round of probes, unless no domain is claimed. None may be under way (`is_monitor_busy`). */
+/* Starts a round of probes, unless no domain is claimed. Don't call it while `is_monitor_busy` is set. */
 void server_monitor_run(struct ingress *ingress);
 
 /* Records the result of a probe for postmaster, whether a relay or the ingress started it. */
 void server_monitor_record(struct ingress *ingress, const struct exchange_result *result);
 
-/* Checks the routing rule, and records the result. Returns false if no message could be passed on. */
+/*
+ * Checks whether the server can see original client addresses, and records the result. Returns false if the
+ * routing rule for that (transparent.h) is needed but missing: then no message can be passed on.
+ */
 bool server_monitor_check_rule(struct ingress *ingress);

@@ -16,21 +16,25 @@ struct stream {
 	uv_timer_t timer;
 	unsigned open_handles;
 	int fd;
-	int polled_events; /* for which `poll` is started; 0: it is stopped */
-	bool is_waiting;   /* an operation has asked for them since the last callback */
+	int polled_events; /* the events for which `poll` is started; 0: it is stopped */
+	bool is_waiting;   /* an operation has asked to wait since the last callback */
 	SSL *tls;
 	stream_fn *callback;
 	void *owner;
 };
 
-/* The owner mostly waits for the same again. Then the poll stays started, which saves system calls. */
+/*
+ * Runs the owner's callback, and stops polling only if the callback did not wait again. It usually waits for
+ * the same events, so leaving the poll started saves system calls.
+ */
 static void on_poll(uv_poll_t *poll, int status, int events)
 {
 	struct stream *stream = poll->data;
 
 	(void)events;
 	if (status < 0)
-		stream->polled_events = 0; /* libuv has stopped it. The error shows in the next operation */
+		/* libuv has stopped the poll. The next read or write reports the error. */
+		stream->polled_events = 0;
 	stream->is_waiting = false;
 	stream->callback(stream->owner, false);
 	if (!stream->is_waiting && !uv_is_closing((uv_handle_t *)poll)) {
@@ -125,12 +129,12 @@ SSL *stream_tls(const struct stream *stream)
 	return stream->tls;
 }
 
-/* Maps the return value of an OpenSSL call. */
+/* Returns the result of an OpenSSL call if it is positive, and else STREAM_AGAIN or STREAM_FAILED. */
 static int tls_result(struct stream *stream, int result)
 {
 	int error = result > 0 ? SSL_ERROR_NONE : SSL_get_error(stream->tls, result);
 
-	ERR_clear_error(); /* the queue is shared by all sessions */
+	ERR_clear_error(); /* OpenSSL's error queue is shared by all sessions */
 	if (error == SSL_ERROR_WANT_READ)
 		return wait_for(stream, UV_READABLE);
 	if (error == SSL_ERROR_WANT_WRITE)
@@ -138,7 +142,7 @@ static int tls_result(struct stream *stream, int result)
 	return result > 0 ? result : STREAM_FAILED;
 }
 
-/* Maps the return value of recv() or send(). */
+/* Returns the result of recv() or send() if it is positive, and else STREAM_AGAIN or STREAM_FAILED. */
 static int socket_result(struct stream *stream, ssize_t result, int events)
 {
 	if (result < 0 && (errno == EAGAIN || errno == EINTR))

@@ -21,7 +21,7 @@ struct stream;
 /* Called from the loop when the socket is ready, or with `has_timed_out` when the deadline has passed. */
 typedef void stream_fn(void *owner, bool has_timed_out);
 
-/* Takes `fd`, which is non-blocking. */
+/* Returns a new stream that owns `fd`, which must be non-blocking. */
 struct stream *stream_open(uv_loop_t *loop, int fd, stream_fn *callback, void *owner);
 
 /* Closes the socket at once. The callback doesn't run again. NULL is allowed. */
@@ -39,7 +39,10 @@ void stream_set_cork(struct stream *stream, bool is_corked);
 /* Returns the errno of a finished connect; 0: it is established. */
 int stream_connect_error(const struct stream *stream);
 
-/* Takes `tls`, whose role is set. From now on all bytes go through it. */
+/*
+ * Takes ownership of `tls`, and passes all further bytes through it. The caller sets its role, client or
+ * server, before stream_handshake().
+ */
 void stream_start_tls(struct stream *stream, SSL *tls);
 
 /* Returns 0 when the handshake is complete, or STREAM_AGAIN or STREAM_FAILED. */

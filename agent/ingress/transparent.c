@@ -38,7 +38,10 @@ static void add_attribute(struct route_message *message, unsigned short type, co
 	message->header.nlmsg_len += (uint32_t)RTA_SPACE(size);
 }
 
-/* Asks the kernel (rtnetlink(7)) where a packet from the server's port to ours at `client` would go. */
+/*
+ * Returns true if the kernel would deliver the server's replies to `client` on this machine. Asks it
+ * (rtnetlink(7)) for the route of a packet from `server_port` to one of our source ports at `client`.
+ */
 static bool replies_stay_local(const struct address *client, uint16_t server_port)
 {
 	struct route_message message = {

@@ -3,8 +3,9 @@
  * Connections to a server on this machine that come from another host's address (IP_TRANSPARENT).
  *
  * The server's packets to that address must stay on this machine. ingress-rules.sh adds a routing rule that
- * matches them by the server's port and by our source ports. A real sender from one of these ports would get
- * no answer, so they are privileged ports, which no MTA uses. Needs CAP_NET_RAW and CAP_NET_BIND_SERVICE.
+ * matches them by the server's port and by our source ports. A real remote client with one of these source
+ * ports would get no answer, so we use privileged ports, from which no MTA connects. Needs CAP_NET_RAW and
+ * CAP_NET_BIND_SERVICE.
  */
 #pragma once
 
@@ -12,7 +13,10 @@
 
 enum { TRANSPARENT_PORT_FIRST = 954, TRANSPARENT_PORT_LAST = 988 };
 
-/* The addresses that ingress-rules.sh puts on `lo`. Unlike loopback, they pass a container's DNAT. */
+/*
+ * The addresses at which we connect to a local server; ingress-rules.sh puts them on `lo`. Unlike 127.0.0.1
+ * and ::1, they are subject to the DNAT rules that forward a port to a container.
+ */
 extern const struct address transparent_target4, transparent_target6;
 
 /*

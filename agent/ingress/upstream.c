@@ -21,10 +21,11 @@ enum {
 	CONNECT_TIMEOUT_MS = 10000,
 	PROBE_TIMEOUT_MS = 40000,     /* for the whole dialogue; some servers delay a refusal by 25 s */
 	DELIVERY_TIMEOUT_MS = 480000, /* likewise; a relay waits 600 s for our reply (RFC 5321 4.5.3.2.6) */
-	QUIT_TIMEOUT_MS = 2000,       /* the server should close first, or our few ports end in TIME_WAIT */
-	PIECE_SIZE = 4096,            /* of the message; it is encoded into twice that */
-	STEPS_PER_TURN = 64,          /* before other connections get their turn */
-	PROXY_SOURCE_PORT = 25025,    /* the original port isn't known */
+	/* Time for the server to close first; otherwise TIME_WAIT would tie up our few source ports. */
+	QUIT_TIMEOUT_MS = 2000,
+	PIECE_SIZE = 4096,         /* message bytes read at a time; encoding may double them */
+	STEPS_PER_TURN = 64,       /* before other connections get their turn */
+	PROXY_SOURCE_PORT = 25025, /* the original port isn't known */
 };
 
 enum phase { PHASE_CONNECTING, PHASE_DIALOGUE, PHASE_HANDSHAKE, PHASE_MESSAGE, PHASE_DOT, PHASE_QUITTING };
@@ -99,7 +100,9 @@ static void report(struct upstream *upstream)
 		done(upstream->context, &upstream->exchange.result);
 }
 
-/* Ends the exchange. `reason` explains it if no result was reported before. */
+/*
+ * Ends the exchange and frees `upstream`. If no result was reported yet, reports one with `reason` as text.
+ */
 static enum progress end(struct upstream *upstream, const char *reason)
 {
 	struct exchange_result *result = &upstream->exchange.result;
@@ -129,6 +132,7 @@ static void start_tls(struct upstream *upstream)
 	upstream->phase = PHASE_HANDSHAKE;
 }
 
+/* Returns true if the server's key matches a configured pin or, without pins, its certificate is valid. */
 static bool is_verified(const struct upstream *upstream)
 {
 	SSL *tls = stream_tls(upstream->stream);
@@ -156,7 +160,7 @@ static enum progress act(struct upstream *upstream, enum exchange_action action)
 		break;
 	case ACTION_SEND_MESSAGE:
 		upstream->phase = PHASE_MESSAGE;
-		stream_set_cork(upstream->stream, true); /* or each piece would wake the server */
+		stream_set_cork(upstream->stream, true); /* full segments wake the server less often */
 		break;
 	case ACTION_DONE:
 		upstream->phase = PHASE_QUITTING;
@@ -335,8 +339,9 @@ static void add_candidate(struct upstream *upstream, const struct address *addre
 }
 
 /*
- * Probes prefer loopback, which servers trust, so that no greylisting answers them. Messages avoid it:
- * Docker passes loopback connections through a proxy that hides the client.
+ * Lists the addresses of this machine at which to try the server. Probes try loopback first, because servers
+ * trust it and do not greylist it. Messages try it last, because Docker passes loopback connections through a
+ * proxy that hides the client's address.
  */
 static void add_local_candidates(struct upstream *upstream)
 {
@@ -408,7 +413,7 @@ void upstream_start(struct ingress *ingress, const struct upstream_request *requ
 	upstream->is_local = upstream_is_local(ingress->settings);
 	upstream->is_ipv6_only = request->is_ipv6_only;
 	upstream->client = request->client;
-	/* If this fails, reading the message does, and the final dot is never sent. */
+	/* If the duplication fails, reading the message fails later, so the final dot is never sent. */
 	upstream->message_fd = request->message_fd >= 0 ? fcntl(request->message_fd, F_DUPFD_CLOEXEC, 0) : -1;
 	upstream->is_line_start = true;
 	exchange_init(&upstream->exchange, &request->plan);

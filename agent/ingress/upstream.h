@@ -2,8 +2,9 @@
  *
  * One connection from the ingress to the home's server: finds the server, and runs one exchange with it.
  *
- * A server on this machine or in a container is connected from the client's address. Any other is connected
- * with STARTTLS, verified by pin or by name, after a PROXY header if the setting `home` asks for one.
+ * We connect to a server on this machine or in a container from the original client's address. With any other
+ * server we use STARTTLS, verified by pin or by name, after a PROXY header if the setting `home` asks for
+ * one.
  */
 #pragma once
 
@@ -11,7 +12,7 @@
 
 struct upstream_request {
 	struct exchange_plan plan;
-	struct address client; /* whom the server is to see; length 0: this machine itself */
+	struct address client; /* the client address to present; length 0: this machine's own */
 	bool is_ipv6_only;     /* for a probe without a client: try only the IPv6 addresses */
 	int message_fd;        /* the spool file, which is duplicated; -1 for a probe */
 };
@@ -29,5 +30,5 @@ uint16_t upstream_port(const struct settings *settings);
 void upstream_start(struct ingress *ingress, const struct upstream_request *request, upstream_done_fn *done,
         void *context);
 
-/* Returns the request that asks, from this machine's own address, for `local_part`@`domain`. */
+/* Returns a request that probes the recipient `local_part`@`domain` from this machine's own address. */
 struct upstream_request upstream_probe_of(const char *local_part, const char *domain);

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_DOMAIN_AUDIT: asks every name server of an own domain for its MX records, checks their signatures, and
- * tests each MX host outside the pools (doc/diagnosis.md).
+ * JOB_DOMAIN_AUDIT: asks every name server of one of our own domains for its MX records, checks their
+ * signatures, and tests each MX host outside the pools (doc/diagnosis.md).
  *
  * The servers are asked over UDP, as senders' resolvers ask them. Our own resolver is not believed: it may
- * have a cache, or an inside view of the domain. The parent's DS set is taken as its servers give it, because
- * the result only informs the operator, and routes no mail.
+ * have a cache, or an inside view of the domain. The parent's DS set is not validated, because the result
+ * only informs the operator, and routes no mail.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -50,7 +50,9 @@ static ldns_pkt *ask(
 
 		if (response != NULL && ldns_pkt_aa(response))
 			return response;
-		if (i == 0) /* IPv4 comes first, and many machines have no route for IPv6 */
+		/* Report the error of the first address, which is IPv4: many machines have no IPv6 route, and
+		 * that error would hide the real one. */
+		if (i == 0)
 			first_error =
 			        response != NULL ? failure_reason(FAILURE_NOT_AUTHORITATIVE) : client->error;
 		ldns_pkt_free(response);
@@ -72,7 +74,10 @@ static ldns_pkt *ask_any(
 
 /* --- The delegation --- */
 
-/* Validators treat a zone as unsigned if they know no algorithm of its DS set (RFC 4035 5.2). */
+/*
+ * Returns true if `records` has a DS record for `zone` with an algorithm that we support. Without one,
+ * validators treat the zone as unsigned (RFC 4035 5.2).
+ */
 static bool has_usable_ds(const ldns_rr_list *records, const char *zone)
 {
 	for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
@@ -86,6 +91,7 @@ static bool has_usable_ds(const ldns_rr_list *records, const char *zone)
 	return false;
 }
 
+/* Asks the parent zone for the DS set, and records whether the delegation is signed. */
 static void find_ds(struct audit *audit)
 {
 	const char *dot = strchr(audit->zone.name, '.');
@@ -104,7 +110,7 @@ static void find_ds(struct audit *audit)
 	}
 }
 
-/* Resolvers also use the NS set that the zone has itself, which may name further servers. */
+/* Adds the servers that the zone's own NS set names but the parent's does not. Resolvers use those too. */
 static void add_own_ns_set(struct audit *audit)
 {
 	struct dns_client client = audit->client;
@@ -205,6 +211,7 @@ static void audit_server(void *context, unsigned index)
 
 /* --- MX hosts --- */
 
+/* Adds the host of `record` to the hosts to probe. A host that is listed twice keeps its lower preference. */
 static void add_host(struct audit *audit, const struct mx_record *record)
 {
 	const struct settings *settings = audit->client.settings;
@@ -213,7 +220,7 @@ static void add_host(struct audit *audit, const struct mx_record *record)
 
 	for (unsigned i = 0; i < settings->pool_count; i++) {
 		if (dns_name_is_within(record->host, settings->pools[i].text))
-			return; /* canaries test the relays */
+			return; /* hosts in a pool are relays, which canary messages test */
 	}
 	for (unsigned i = 0; i < found->host_count; i++) {
 		host = &found->hosts[i];

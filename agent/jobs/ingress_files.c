@@ -21,9 +21,10 @@ void job_relay_roster(
 }
 
 /*
- * Tests by bind(), which unlike socket_table.h works on every kernel. connect() won't do, because the ingress
- * would log a connection as that of an unknown relay. With SO_REUSEADDR only a listening socket makes bind()
- * fail, and our socket does not block an ingress that is starting.
+ * Returns true if a socket listens at `address` and `port`. Tests by bind(), which unlike socket_table.h
+ * works on every kernel. connect() would make the ingress log a connection from an unknown relay. With
+ * SO_REUSEADDR only a listening socket makes bind() fail, and our socket does not block an ingress that is
+ * starting.
  */
 static bool has_listener(const struct address *address, uint16_t port)
 {

@@ -9,7 +9,7 @@
 #include "proto/jobs.h"
 #include "store/config_files.h"
 
-/* The pool kills a worker after so long. Each job's own limits add up to less. */
+/* The job pool kills a worker after this time. The timeouts within each job must add up to less. */
 enum { WORKER_TIMEOUT_MS = 60000 };
 
 /* What every job may read. */
@@ -18,7 +18,7 @@ struct worker {
 	const struct config *config;
 };
 
-/* Carries out `request` and fills `result`, whose type is set. Fails by job_result_fail(). */
+/* Carries out `request` and fills `result`, whose type is already set. On failure calls job_result_fail(). */
 typedef void job_fn(
         const struct worker *worker, const struct job_request *request, struct job_result *result);
 

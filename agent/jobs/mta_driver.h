@@ -8,7 +8,10 @@
 #include "agent/jobs/job.h"
 #include "store/process.h"
 
-/* Less than the worker's limit: the driver leads a process group of its own, which only the worker kills. */
+/*
+ * Less than the worker's own limit, so that the worker is still alive to kill a driver that hangs. The driver
+ * has a process group of its own, and would survive the killing of the worker.
+ */
 enum { MTA_DRIVER_TIMEOUT_MS = WORKER_TIMEOUT_MS - 5000 };
 
 /*

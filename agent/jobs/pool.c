@@ -109,7 +109,8 @@ static void start_worker(const struct job_pool *pool, struct pending_job *job)
 	        "--job", codec_job_name(job->type), NULL};
 	const struct process_options options = {
 	        .argv = argv,
-	        .file = "/proc/self/exe", /* the version that knows our formats, also after an upgrade */
+	        /* Our own binary even after an upgrade, so that the formats match. */
+	        .file = "/proc/self/exe",
 	        .input = text_bytes(job->input),
 	        .timeout_ms = WORKER_TIMEOUT_MS,
 	};

@@ -21,7 +21,7 @@
 
 #include "agent/jobs/job.h"
 
-/* Prints the tool's output, or one line on standard error. Returns the exit status. */
+/* Runs a tool: prints its output, or on failure one line on standard error. Returns the exit status. */
 typedef int script_tool_fn(const struct worker *worker, struct bytes input);
 
 /* Returns the tool with this name, or NULL. */

@@ -12,7 +12,7 @@
 #include "agent/state_restore.h"
 #include "store/current_address.h"
 
-/* A job without an entry belongs to the MTA driver. */
+/* The function of each job type. Types without an entry are run by the MTA driver script. */
 static job_fn *const jobs[JOBS] = {
         [JOB_MX_LOOKUP] = job_mx_lookup,
         [JOB_RELAY_PROBE] = job_relay_probe,
@@ -46,7 +46,10 @@ static int print_output(struct bytes output)
 	return EXIT_SUCCESS;
 }
 
-/* The driver speaks the codec's formats itself. Its lines pass through, and the daemon validates them. */
+/*
+ * Runs a job in the MTA driver. The driver reads and writes the line formats of codec/ itself, so input and
+ * output pass through unparsed; the daemon validates the output.
+ */
 static int run_driver_job(const struct worker *worker, enum job type, struct bytes input)
 {
 	struct process_result result;
@@ -60,6 +63,7 @@ static int run_driver_job(const struct worker *worker, enum job type, struct byt
 	return status;
 }
 
+/* Decodes the request, calls the job's function, and prints the encoded result. Returns the exit status. */
 static int run_typed_job(const struct worker *worker, enum job type, struct bytes input)
 {
 	struct job_request request = {.type = type};
@@ -114,7 +118,9 @@ static int run_job(const struct worker *worker, const char *name)
 	return status;
 }
 
-/* Loads the configuration, or the last good copy, with which the daemon goes on after a bad edit. */
+/*
+ * Loads the configuration. If it is invalid, loads the last valid copy, which the daemon is then using too.
+ */
 static bool load_config(const struct paths *paths, struct config *config)
 {
 	struct config_error error, error_in_copy;
@@ -133,7 +139,7 @@ int worker_main(const struct paths *paths, const char *name)
 	struct config config;
 	int status = EXIT_FAILURE;
 
-	/* LMDB opens the daemon's state DB without O_CLOEXEC. */
+	/* Close inherited descriptors: LMDB opens the daemon's state DB without O_CLOEXEC. */
 	closefrom(STDERR_FILENO + 1);
 	if (strcmp(name, state_dump_job) == 0)
 		return state_dump(paths);

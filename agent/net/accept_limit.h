@@ -9,9 +9,10 @@
 #include "proto/types/address.h"
 
 enum {
-	ACCEPT_BURST = 8,          /* from one address at once; a peer that backs off dials 5 times in 4 s */
-	ACCEPT_INTERVAL_MS = 1000, /* then one per interval: 18 in all during a handshake's 10 s */
-	ACCEPT_SOURCES_MAX = 128,  /* addresses that are tracked; the one that was quiet longest is dropped */
+	ACCEPT_BURST = 8, /* from one address at once; a peer that backs off dials 5 times in 4 s */
+	/* After the burst, one per interval: 18 in all within the 10 s that a handshake may take. */
+	ACCEPT_INTERVAL_MS = 1000,
+	ACCEPT_SOURCES_MAX = 128, /* addresses that are tracked; the one that was quiet longest is dropped */
 
 	/* From all addresses: 800 a second, which cost 1 % of a CPU core. */
 	ACCEPT_WINDOW_MS = 20,
@@ -20,7 +21,8 @@ enum {
 
 struct accept_source {
 	struct address address;
-	int64_t refilled_ms; /* when its whole burst is available again (GCRA) */
+	/* When this address may use its whole burst again (generic cell rate algorithm). */
+	int64_t refilled_ms;
 };
 
 /* Zero is the initial state. */

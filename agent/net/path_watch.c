@@ -16,10 +16,10 @@ struct target {
 	uint32_t dial_id;
 	struct address from;
 	struct endpoint to;
-	uint64_t until_ms; /* the loop's time */
+	uint64_t until_ms; /* when the watch ends, on the clock of uv_now() */
 };
 
-/* One SYN. It is given up when the next round begins. */
+/* One connection attempt. It is closed when the next round begins, so it sends only one SYN. */
 struct attempt {
 	uv_tcp_t tcp;
 	uv_connect_t connect;
@@ -33,7 +33,7 @@ struct path_watch {
 	void *context;
 	struct target *targets; /* one for each address, in no order */
 	unsigned target_count;
-	unsigned turn; /* index of the target that is tried next */
+	unsigned turn; /* index of the target that was tried last */
 	struct attempt *attempts[ATTEMPTS_PER_ROUND];
 	unsigned attempt_count;
 };
@@ -62,7 +62,7 @@ static void on_answer(uv_connect_t *connect, int status)
 	struct attempt *attempt = connect->handle->data;
 	struct target *target;
 
-	/* After UV_ECANCELED the watch may be gone. */
+	/* Only success or a reset is an answer. After UV_ECANCELED attempt->watch may already be freed. */
 	if (status != 0 && status != UV_ECONNREFUSED)
 		return;
 	target = find_target(attempt->watch, &attempt->address);
@@ -85,7 +85,7 @@ static void start_attempt(struct path_watch *watch, const struct target *target)
 
 	sockaddr_of(&target->from, 0, &from);
 	sockaddr_of(&target->to.address, target->to.port, &to);
-	/* An error means that there is no path yet. */
+	/* Errors are ignored: they mean that there is no path yet, and the next round tries again. */
 	if (uv_tcp_bind(&attempt->tcp, (struct sockaddr *)&from, 0) == 0)
 		uv_tcp_connect(&attempt->connect, &attempt->tcp, (struct sockaddr *)&to, on_answer);
 }

@@ -14,7 +14,7 @@
 
 struct path_watch;
 
-/* Called from the loop. `address` is borrowed. */
+/* Reports that `address`, which is borrowed, answers again. Called from the loop. */
 typedef void path_back_fn(void *context, const struct address *address);
 
 /* Returns a watch without targets, never NULL. */
@@ -23,7 +23,10 @@ struct path_watch *path_watch_create(uv_loop_t *loop, path_back_fn *on_back, voi
 /* Ends all watches; NULL is allowed. The memory is freed as the loop runs. */
 void path_watch_destroy(struct path_watch *watch);
 
-/* Watches `to`, which is being dialled from `from`, for a minute: longer than the pause between dials. */
+/*
+ * Starts sending SYNs from `from` to `to`, which the core is dialling. The watch lasts a minute, which is
+ * longer than the core's pause between dials.
+ */
 void path_watch_start(
         struct path_watch *watch, uint32_t dial_id, const struct address *from, const struct endpoint *to);
 

@@ -30,9 +30,14 @@ struct endpoint_text {
 /* Returns "10.66.0.21:25" or "[fd66::21]:25". */
 struct endpoint_text endpoint_text(const struct address *address, uint16_t port);
 
-/* Returns true if `address` is assigned to this machine, or if we lack a descriptor to find out. */
+/*
+ * Returns true if `address` is assigned to this machine. Also true if we are out of file descriptors, and so
+ * cannot test it.
+ */
 bool sockaddr_is_local(const struct address *address);
 
-/* Returns the errno of a connection as a reason: a failure (failure.h), or the text of the C library. Static
- * storage; thread-safe. */
+/*
+ * Returns a text for the errno of a failed connection: a failure_reason() (failure.h) for the common errors,
+ * else the C library's description. Static storage; thread-safe.
+ */
 const char *sockaddr_error(int error);

@@ -55,5 +55,6 @@ bool socket_table_has_connection(const struct endpoint *client, const struct end
 {
 	int state = find_socket(client, server);
 
-	return state != TCP_CLOSE && state != TCP_LISTEN; /* a listener matches if no connection does */
+	/* Without such a connection, the kernel returns the listening socket. */
+	return state != TCP_CLOSE && state != TCP_LISTEN;
 }

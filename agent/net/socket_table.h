@@ -10,5 +10,5 @@
 /* Returns true if a socket would accept connections to `server`. */
 bool socket_table_has_listener(const struct endpoint *server);
 
-/* Returns true if the end of this connection at `server` is a socket of this machine. */
+/* Returns true if this machine holds the server's end of the TCP connection from `client` to `server`. */
 bool socket_table_has_connection(const struct endpoint *client, const struct endpoint *server);

@@ -10,7 +10,7 @@
 #include "proto/wire/card.h"
 #include "store/paths.h"
 
-/* Makes `context` show the certificate of /etc/meshd/NET/tls.pem. Returns false if it can't be read. */
+/* Makes `context` present the certificate in /etc/meshd/NET/tls.pem. Returns false if it can't be read. */
 bool tls_use_own_certificate(SSL_CTX *context, const struct paths *paths);
 
 /* Computes the SHA-256 of the certificate's public key in DER. Returns false if `certificate` is NULL. */
@@ -20,6 +20,8 @@ bool tls_pin_of(X509 *certificate, uint8_t pin[PIN_SIZE]);
  * its key. */
 bool tls_read_pin(const struct paths *paths, const char *name, uint8_t pin[PIN_SIZE]);
 
-/* Derives the secret of canary tokens from tls.pem, the one secret that meshd and the ingress share. Leaves
- * `secret` alone if the file can't be read. */
+/*
+ * Derives the secret for the tokens that authenticate canaries (test messages). It comes from tls.pem, the
+ * only secret that meshd and the ingress share. Leaves `secret` unchanged if the file can't be read.
+ */
 void tls_derive_canary_secret(const struct paths *paths, uint8_t secret[CANARY_SECRET_SIZE]);

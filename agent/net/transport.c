@@ -13,8 +13,8 @@ enum {
 	LINGER_MS = 1000, /* for the last bytes of a connection that we close */
 	READ_BUFFER_SIZE = 16 * 1024,
 
-	/* A connection whose input costs more than 2 % of a CPU core in one window is not read for the next.
-	 */
+	/* If a connection's input costs more than 2 % of a CPU core within one window, we stop reading from
+	 * it for the length of a window. */
 	CPU_WINDOW_MS = 1000,
 	CPU_TICKS_PER_WINDOW = CLOCKS_PER_SEC / 50,
 };
@@ -31,7 +31,7 @@ struct connection {
 	bool is_established;
 	bool is_lingering; /* after transport_close(): no more callbacks */
 	enum disconnect deferred_cause;
-	clock_t cpu_ticks; /* spent on its input since cpu_window_start_ms */
+	clock_t cpu_ticks; /* CPU time spent on this connection's input since cpu_window_start_ms */
 	uint64_t cpu_window_start_ms;
 };
 
@@ -49,7 +49,7 @@ struct transport {
 };
 
 struct write_request {
-	uv_write_t write; /* first, so that libuv's pointer is one to the whole */
+	uv_write_t write; /* first member, so that libuv's pointer can be cast to this struct */
 	uint8_t *data;
 	size_t length;
 };
@@ -129,7 +129,10 @@ static void connection_destroy(struct connection *connection)
 	uv_close((uv_handle_t *)&connection->timer, on_handle_closed);
 }
 
-/* Destroys the connection and reports that. Only for callbacks of the loop. */
+/*
+ * Destroys the connection, and calls on_closed unless transport_close() came first. Call it only from a libuv
+ * callback, never within a transport_*() call.
+ */
 static void connection_fail(struct connection *connection, enum disconnect cause)
 {
 	const struct transport_callbacks *callbacks = &connection->transport->callbacks;
@@ -274,7 +277,10 @@ static void on_written(uv_write_t *write, int status)
 		connection_fail(connection, cause_of(status));
 }
 
-/* Returns true if libuv has taken `data`. Otherwise the stream has a gap now, so the connection fails. */
+/*
+ * Starts writing `data`, and returns true if the write request now owns it. Otherwise fails the connection,
+ * because the peer would miss these bytes.
+ */
 static bool start_write(struct connection *connection, uint8_t *data, size_t length)
 {
 	uv_buf_t buffer = uv_buf_init((char *)data, (unsigned)length);
@@ -381,7 +387,7 @@ static void accept_pending(struct connection *listener)
 	bool has_slot = connection != NULL;
 	struct endpoint remote;
 
-	if (!has_slot) /* accept it all the same: until then libuv does not watch the listener */
+	if (!has_slot) /* accept it only to close it: libuv ignores the listener until uv_accept() */
 		connection = connection_allocate(transport);
 	if (uv_accept((uv_stream_t *)&listener->tcp, (uv_stream_t *)&connection->tcp) == 0 && has_slot &&
 	        get_remote(connection, &remote) &&
@@ -394,7 +400,9 @@ static void accept_pending(struct connection *listener)
 
 static void on_accept_pause_over(uv_timer_t *timer);
 
-/* libuv goes on accepting in one iteration for as long as connections come. Leaving one pending stops that.
+/*
+ * Accepts a connection, or leaves it pending for ACCEPT_WINDOW_MS if the overall rate limit is reached.
+ * Without that pause a flood would starve the loop: libuv keeps accepting for as long as connections come.
  */
 static void on_incoming(uv_stream_t *stream, int status)
 {

@@ -13,7 +13,10 @@
 #include "proto/peer/disconnect.h"
 #include "proto/wire/card.h"
 
-/* Set in the ids of accepted connections. The core chooses those of dialled ones, without this bit. */
+/*
+ * This bit is set in the ids of accepted connections. The core chooses the ids of outgoing connections, and
+ * leaves the bit clear.
+ */
 #define TRANSPORT_INCOMING 0x80000000u
 
 enum {
@@ -47,14 +50,17 @@ void transport_destroy(struct transport *transport);
 /* Listens at `local`, and nowhere else. Does nothing if it does so already. Returns 0 or an errno. */
 int transport_listen(struct transport *transport, const struct endpoint *local);
 
-/* Connects from our address `from`. Ends in on_opened or on_closed, unless all connections are in use. */
+/*
+ * Connects to `to` from our address `from`. Later calls on_opened or on_closed; but neither, if
+ * TRANSPORT_CONNECTIONS_MAX connections exist already.
+ */
 void transport_dial(
         struct transport *transport, uint32_t id, const struct address *from, const struct endpoint *to);
 
-/* Stops listening and ends all connections, with on_closed, because our address is gone. */
+/* Stops listening and ends all connections, with on_closed. Call it when our VPN address is gone. */
 void transport_drop_all(struct transport *transport);
 
-/* Queues `data` and takes it; it is freed with free(). Data for an id that is not open is dropped. */
+/* Queues `data` for sending, and later frees it with free(). Data for an id that is not open is dropped. */
 void transport_send(struct transport *transport, uint32_t id, uint8_t *data, size_t length);
 
 /* Closes a connection once its queued data is sent, and within a second in any case. */

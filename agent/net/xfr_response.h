@@ -13,7 +13,7 @@
 
 struct xfr_zone {
 	ldns_rr *soa;          /* NULL: there is no such zone yet */
-	ldns_rr_list *records; /* all others; each of a few KiB at most */
+	ldns_rr_list *records; /* all records but the SOA; each of a few KiB at most */
 };
 
 /*

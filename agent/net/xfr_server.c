@@ -18,8 +18,8 @@ enum {
 	QUERY_SIZE_MAX = 1232,
 	LENGTH_PREFIX_SIZE = 2,
 
-	/* The secondary's serial is checked at each of the first ticks after a change, then at every fifth,
-	 * and once a minute when it is current. */
+	/* While the secondary lags, its serial is polled at each of the first EAGER_TICKS timer ticks, and
+	 * then at every fifth. Once it is current, it is polled once a minute. */
 	TICK_MS = 2000,
 	EAGER_TICKS = 5,
 	MINUTE_TICKS = 60000 / TICK_MS,
@@ -34,11 +34,11 @@ struct served_zone {
 	uint32_t serial;
 	int64_t expires_s; /* of the signatures of `current`; wall clock */
 	bool is_in_sync;   /* the secondary serves `serial` */
-	unsigned ticks;    /* since is_in_sync changed */
+	unsigned ticks;    /* timer ticks since is_in_sync changed, or `current` was replaced */
 	bool is_polling;   /* a routine JOB_SOA_SERIAL is in flight */
 
 	struct buffer records; /* the latest that were set, unsigned, in wire format */
-	uint64_t effect_id;    /* of the EFFECT_ZONE that set them; 0 once it is answered */
+	uint64_t effect_id;    /* of the EFFECT_ZONE that set `records`; 0 after on_done */
 	uint64_t version;      /* counts the signing jobs; only the result of the latest is used */
 	bool is_signing;
 };
@@ -74,7 +74,8 @@ static void respond(const struct xfr_server *server, struct buffer *out, struct 
 	unsigned count = 0;
 
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
-		/* Each answer lets the secondary serve its copy for ZONE_EXPIRE_S more. */
+		/* Each answer lets the secondary serve its copy for another ZONE_EXPIRE_S. So answer only for
+		 * zones whose signatures last longer than that. */
 		if (time(NULL) + ZONE_EXPIRE_S < server->zones[i].expires_s)
 			zones[count++] = &server->zones[i].current;
 	}
@@ -245,7 +246,7 @@ static void on_connection(uv_stream_t *listener, int status)
 
 /* --- Keeping the secondary current --- */
 
-/* The secondary listens on loopback, on our public address, or on both. */
+/* Sends NOTIFY to loopback and to our public address, since the secondary may listen at either. */
 static void notify_secondary(const struct served_zone *zone)
 {
 	const struct address *targets[] = {&loopback_address, &zone->server->settings->public4};
@@ -307,7 +308,7 @@ static void on_signed(void *context, const struct job_result *result)
 		callbacks->on_done(callbacks->context, effect_id, reason);
 }
 
-/* Has the latest records signed, with a serial above our last one and the secondary's. */
+/* Starts a job that signs the latest records, with a serial above our last one and the secondary's. */
 static void start_signing(struct served_zone *zone)
 {
 	/* The request borrows the records, so it is not freed. */
@@ -319,7 +320,9 @@ static void start_signing(struct served_zone *zone)
 	job_pool_start(zone->server->jobs, &request, ++zone->version, on_signed, zone);
 }
 
-/* A transfer proves nothing: the secondary discards it if it has a higher serial. So we ask what it serves.
+/*
+ * Compares the serial that the secondary serves with ours: signs again if it is higher, repeats NOTIFY if it
+ * is lower. A completed transfer would prove nothing, because a secondary with a higher serial discards it.
  */
 static void on_polled_serial(void *context, const struct job_result *result)
 {
@@ -392,7 +395,10 @@ const char *xfr_server_pending_zone(const struct xfr_server *server)
 
 /* --- New records --- */
 
-/* Returns the slot of `pool`. If it has none, takes that of a zone that is no longer configured. */
+/*
+ * Returns the slot of `pool`. A new pool takes a free slot, or that of a zone that is no longer configured.
+ * Returns NULL if there is neither.
+ */
 static struct served_zone *get_zone(struct xfr_server *server, const char *pool)
 {
 	struct served_zone *unused = NULL;

@@ -5,22 +5,21 @@
  * and sends NOTIFY (RFC 1996) until the secondary serves the current serial. While
  * meshd is down, or has no zone yet, the secondary goes on with its last copy.
  *
- * Each version passes through JOB_SIGN_ZONE. Its serial is the clock in seconds,
- * raised above the secondary's if necessary, because a secondary ignores a lower one.
- * If signing keeps failing we stop answering for the zone, so that the secondary's
- * copy expires before its signatures do.
+ * JOB_SIGN_ZONE signs each version of a zone. Its serial is the clock in seconds, raised above the
+ * secondary's if necessary, because a secondary ignores a lower one. If signing keeps failing we stop
+ * answering for the zone, so that the secondary's copy expires before its signatures do.
  */
 #pragma once
 
 #include "agent/jobs/pool.h"
 #include "proto/effect.h"
 
-/* Privileged, so that no other local user can serve a false zone while meshd is down. */
+/* A privileged port, so that no other local user can bind it and serve a false zone while meshd is down. */
 enum { XFR_PORT = 42 };
 
 struct xfr_callbacks {
-	/* The zone that was set with this id can now be transferred; or, with a `reason`, could not be
-	 * signed. Called from the loop. */
+	/* Reports the outcome of the EFFECT_ZONE with this id. If `reason` is NULL the zone can now be
+	 * transferred; otherwise `reason` says why it could not be signed. Called from the loop. */
 	void (*on_done)(void *context, uint64_t id, const char *reason);
 	/* A record of `owner` was left out, because a secondary would refuse all of `zone` for it. */
 	void (*on_bad_record)(void *context, const char *zone, const char *owner);
@@ -42,5 +41,8 @@ void xfr_server_destroy(struct xfr_server *server);
 /* Replaces the records of one of the settings' pools by those of an EFFECT_ZONE. They are copied. */
 void xfr_server_set_zone(struct xfr_server *server, const struct effect *effect);
 
-/* Returns a zone that the secondary has not served for a minute, or NULL. `server` may be NULL. */
+/*
+ * Returns the name of a zone whose current serial the secondary has failed to serve for over a minute, or
+ * NULL. `server` may be NULL.
+ */
 const char *xfr_server_pending_zone(const struct xfr_server *server);

@@ -29,8 +29,14 @@ struct buffer zone_rr_list_encode(const ldns_rr_list *list);
 /* Appends the records that zone_rr_list_encode() has written to `list`. Returns false if one is malformed. */
 bool zone_rr_list_decode(struct bytes wire, ldns_rr_list *list);
 
-/* Reads the key of a DNSKEY record. Returns false unless it is of the kind that publishers have. */
+/*
+ * Reads the key of a DNSKEY record. Returns false unless its flags, protocol and algorithm (ECDSA P-256) are
+ * those that publishers use.
+ */
 bool zone_rr_dnskey(const ldns_rr *rr, uint8_t dnskey[DNSKEY_SIZE]);
 
-/* Reads the KEY in the TXT record `_by`. Leaves `key` unchanged if `rr` is NULL, or holds none. */
+/*
+ * Reads the publisher's key from the TXT record `_by.POOL`, which says who wrote this copy of the zone.
+ * Leaves `key` unchanged if `rr` is NULL, or holds no key.
+ */
 void zone_rr_publisher(const ldns_rr *rr, uint8_t key[KEY_SIZE]);

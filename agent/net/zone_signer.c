@@ -29,13 +29,13 @@ static ldns_key *derive_key(const uint8_t secret[IDENTITY_SECRET_SIZE], const ch
 
 	crypto_generichash(
 	        scalar, sizeof scalar, (const uint8_t *)label, strlen(label), secret, crypto_sign_SEEDBYTES);
-	scalar[0] &= 0x7f; /* below the order of the group */
+	scalar[0] &= 0x7f; /* a private key must be below the order of the P-256 group */
 	sodium_bin2base64(base64, sizeof base64, scalar, sizeof scalar, sodium_base64_VARIANT_ORIGINAL);
 	/* ldns takes a private key only as the text of a key file. */
 	snprintf(text, sizeof text, "%s%s\n", header, base64);
 	file = fmemopen(text, strlen(text), "r");
 	MEMORY(file != NULL);
-	setvbuf(file, NULL, _IONBF, 0); /* leaves no copy behind */
+	setvbuf(file, NULL, _IONBF, 0); /* unbuffered, so that stdio keeps no copy of the key */
 	if (ldns_key_new_frm_fp(&key, file) == LDNS_STATUS_OK) {
 		ldns_key_set_flags(key, DNSKEY_FLAGS);
 		ldns_key_set_pubkey_owner(key, ldns_dname_new_frm_str(zone));
@@ -61,7 +61,7 @@ bool zone_signer_public_key(const uint8_t secret[IDENTITY_SECRET_SIZE], uint8_t 
 
 /* --- The zone --- */
 
-/* Returns NULL for a pool whose name is too long for any member's name below it. */
+/* Returns a new SOA record. Returns NULL if `zone` is too long for a name below it, such as a member's. */
 static ldns_rr *create_soa(const char *zone, uint32_t serial)
 {
 	char text[4 * DOMAIN_LENGTH_MAX];
@@ -72,7 +72,7 @@ static ldns_rr *create_soa(const char *zone, uint32_t serial)
 	return ldns_rr_new_frm_str(&soa, text, ZONE_TTL_S, NULL, NULL) == LDNS_STATUS_OK ? soa : NULL;
 }
 
-/* Takes `key`, and returns a list of it alone, set up for signatures that are made at `now_s`. */
+/* Returns a key list that holds and owns only `key`. Sets the validity period of signatures from `now_s`. */
 static ldns_key_list *prepare_key(ldns_key *key, int64_t now_s)
 {
 	ldns_key_list *keys = ldns_key_list_new();
@@ -80,7 +80,7 @@ static ldns_key_list *prepare_key(ldns_key *key, int64_t now_s)
 
 	MEMORY(keys != NULL && record != NULL && ldns_key_list_push_key(keys, key));
 	ldns_key_set_keytag(key, ldns_calc_keytag(record));
-	/* Times in an RRSIG wrap (RFC 4034 3.1.5). */
+	/* Times in an RRSIG are taken modulo 2^32 (RFC 4034 3.1.5). */
 	ldns_key_set_inception(key, (uint32_t)(now_s - ZONE_SIGNATURE_BACKDATE_S));
 	ldns_key_set_expiration(key, (uint32_t)(now_s + ZONE_SIGNATURE_LIFETIME_S));
 	ldns_rr_free(record);
@@ -133,7 +133,7 @@ const char *zone_sign(const uint8_t secret[IDENTITY_SECRET_SIZE], const char *zo
 		error = sign_records(secret, zone, list, now_s);
 	if (error == NULL) {
 		out->expires_s = now_s + ZONE_SIGNATURE_LIFETIME_S;
-		/* Last, where the caller can take it off the list. */
+		/* Move the SOA to the end of the list, where the caller can pop it. */
 		ldns_rr_list_set_rr(list, ldns_rr_list_pop_rr(list), 0);
 		MEMORY(ldns_rr_list_push_rr(list, soa));
 		out->records = zone_rr_list_encode(list);

@@ -2,8 +2,9 @@
  *
  * Signs a pool zone with this publisher's own key (RFC 8901, model 2; SPEC 10.13).
  *
- * The key is derived from the member's seed, so a backup covers it, and no second secret is stored. Denial is
- * by NSEC3 without salt or iterations (RFC 9276), which keeps outsiders from listing the members.
+ * The DNSSEC key is derived from the member's Ed25519 secret key, so there is no second secret to store or
+ * back up. Denial of existence is by NSEC3 without salt or iterations (RFC 9276), which keeps outsiders from
+ * listing the members.
  *
  * No I/O. A thousand members take about a second, so the daemon leaves zone_sign() to a job.
  */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl absence-notice away|expiring NAME SECONDS`: the subject and the text of the mail that meshd sends
- * for a friend whose home is away. They hold nothing that the friend has chosen (SPEC 8.17).
+ * `meshctl absence-notice away|expiring NAME SECONDS`: prints the subject and body of the mail that a relay
+ * sends to a friend's alert address while that friend's home is down. The address may be anybody's, so the
+ * mail contains no text that the friend has chosen (SPEC 8.17).
  */
 #include <string.h>
 

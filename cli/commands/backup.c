@@ -17,8 +17,8 @@
 #include "store/process.h"
 
 /*
- * What an archive may hold: DIRECTORY/NETSUFFIX, used by the unit UNITNET. In the order in which the units
- * start.
+ * The paths that an archive may contain. Each is `directory`/NET`suffix`, and belongs to the systemd unit
+ * `unit`NET, such as meshd@NET. They are listed in the order in which the units must start.
  */
 static const struct location {
 	const char *directory; /* without the leading slash */
@@ -74,7 +74,7 @@ static void print_instructions(const char *archive, bool has_vpn)
 		print("%s", _("It does not hold the keys of your VPN either. Back them up too.\n"));
 }
 
-/* Creates the empty archive, which only we can read. Follows no link, and replaces nothing. */
+/* Creates the archive as an empty file of mode 0600. Fails if a file or symbolic link has that name. */
 static enum exit_status create_archive(const char *archive)
 {
 	int fd = open(archive, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -116,7 +116,10 @@ enum exit_status command_backup(struct cli *cli)
 
 /* --- restore --- */
 
-/* Unpacks the archive into `scratch`, and checks that it is one valid member. Sets `paths` to that copy. */
+/*
+ * Unpacks the archive into `scratch`, and checks that it has the valid configuration and key of exactly one
+ * net. Points `paths` at the unpacked files.
+ */
 static bool unpack_member(const char *archive, const char *scratch, struct paths *paths)
 {
 	const char *const tar[] = {"tar", "--force-local", "-C", scratch, "-xf", archive, NULL};
@@ -149,7 +152,10 @@ static bool start_unit(const struct location *location, const char *net)
 	return false;
 }
 
-/* Extracts the known locations that `copy` has and this machine lacks, and nothing else. */
+/*
+ * Extracts each entry of locations[] that the archive has and this machine lacks, and starts its unit. `copy`
+ * points at the archive's unpacked files.
+ */
 static enum exit_status install_member(const struct cli *cli, const char *archive, const struct paths *copy)
 {
 	struct path root = path_join(cli->paths.prefix, "");
@@ -181,6 +187,7 @@ static enum exit_status install_member(const struct cli *cli, const char *archiv
 	return EXIT_OK;
 }
 
+/* Validates the archive by unpacking it into the directory `scratch`, and then installs it. */
 static enum exit_status restore_by_way_of(const struct cli *cli, const char *archive, const char *scratch)
 {
 	struct paths copy, target;
@@ -210,7 +217,10 @@ enum exit_status command_restore(struct cli *cli)
 		return fail_as(ERROR_NOT_FOUND, "", "%s: %s", archive, strerror(errno));
 	if (mkdtemp(scratch) == NULL)
 		return fail("", "%s: %s", scratch, strerror(errno));
-	/* An archive may change the mode of the directory that it is unpacked into, but not of its parent. */
+	/*
+	 * Unpack into a subdirectory, so that `scratch` stays private: an archive can change the mode of the
+	 * directory that it is unpacked into, but not that of the parent.
+	 */
 	struct path inner = path_join(scratch, "root");
 	enum exit_status status = mkdir(inner.text, 0700) == 0 ? restore_by_way_of(cli, archive, inner.text)
 	                                                       : fail("", "%s: %s", scratch, strerror(errno));

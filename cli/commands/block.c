@@ -13,7 +13,7 @@
 #include "proto/wire/canary.h"
 #include "store/identity.h"
 
-/* Removes the quota that names a member. Returns true if there was one. */
+/* Removes the queue_quota line for the friend `name` from meshd.conf. Returns true if there was one. */
 static bool remove_quota(struct edit *edit, const char *name)
 {
 	char start[sizeof "queue_quota * * " + MEMBER_NAME_MAX];
@@ -22,7 +22,10 @@ static bool remove_quota(struct edit *edit, const char *name)
 	return edit_line(edit, FILE_CONF, 0, start, NULL);
 }
 
-/* Removes the friend, with the lines of other files that refer to it, and says which these were. */
+/*
+ * Removes the friend, its static routes and its queue quota, saves the files, and prints which routes and
+ * quota were removed.
+ */
 static enum exit_status save_without_friend(struct edit *edit, const struct friend *friend)
 {
 	const struct settings *settings = &edit->config.settings;
@@ -62,7 +65,10 @@ static bool is_routed_to(const json_t *routes, const char *domain, const uint8_t
 	return false;
 }
 
-/* Tests whether an entry of the queue has more than canaries, as far as its messages are known. */
+/*
+ * Tests whether a queue entry counts any message other than canaries (our test messages). A message that the
+ * entry counts but does not list is taken as real mail.
+ */
 static bool has_real_mail(const json_t *entry)
 {
 	static const char canary[] = CANARY_LOCAL_PART "@";
@@ -75,6 +81,7 @@ static bool has_real_mail(const json_t *entry)
 	return count > 0;
 }
 
+/* Tests whether `queue` has real mail that is queued here for the member `key`, or at that member for us. */
 static bool has_mail_of(const json_t *queue, const json_t *routes, const uint8_t key[KEY_SIZE])
 {
 	for (size_t i = 0; i < json_array_size(queue); i++) {
@@ -88,7 +95,7 @@ static bool has_mail_of(const json_t *queue, const json_t *routes, const uint8_t
 	return false;
 }
 
-/* Returns true if meshd knows of mail that is queued here for a member, or there for us. */
+/* Returns true if meshd knows of mail that is queued here for the member `key`, or at that member for us. */
 static bool has_queued_mail(const struct cli *cli, const uint8_t key[KEY_SIZE])
 {
 	json_t *queue, *routes, *listings = NULL;
@@ -96,7 +103,10 @@ static bool has_queued_mail(const struct cli *cli, const uint8_t key[KEY_SIZE])
 
 	client_call(cli, "queue", 0, NULL, &queue);
 	client_call(cli, "routes", 0, NULL, &routes);
-	/* The summary is up to a minute old, and may have caught a message on its way through. */
+	/*
+	 * meshd's queue summary is up to a minute old, and may count a message that has been delivered since.
+	 * So confirm it with a fresh listing.
+	 */
 	if (has_mail_of(queue, routes, key) && queue_client_ask(cli, NULL, &listings) == EXIT_OK)
 		queue_summary_merge(queue, listings);
 	is_found = has_mail_of(queue, routes, key);
@@ -110,7 +120,7 @@ static enum exit_status remove_friend(struct edit *edit, const struct friend *fr
 {
 	char remedy[256];
 
-	/* Without the friendship, that mail would have no way to its home, and bounce. */
+	/* Mail is relayed only between friends, so mail that is still queued would bounce. */
 	if (has_queued_mail(edit->cli, friend->key)) {
 		snprintf(remedy, sizeof remedy,
 		        _("wait until meshctl queue shows none. To part at once, type: meshctl block %s"),
@@ -136,7 +146,7 @@ enum exit_status command_friend_remove(struct cli *cli)
 
 /* --- block --- */
 
-/* Counts the blocked members that have `word` as their name or the start of their key. Sets one of them. */
+/* Counts the blocked members whose name or key prefix is `word`. Points `*found` at the last match. */
 static unsigned find_blocked(const struct settings *settings, const char *word, const struct blocked **found)
 {
 	size_t length = strlen(word);
@@ -155,7 +165,10 @@ static unsigned find_blocked(const struct settings *settings, const char *word, 
 	return count;
 }
 
-/* Resolves a friend's name or a full KEY by the files alone, so that `block` works while meshd is down. */
+/*
+ * Resolves the command's argument to a member's key and name, or prints the error. A friend or a full KEY is
+ * resolved from the configuration files, so that `block` works while meshd is down. For others it asks meshd.
+ */
 static bool resolve_member(const struct cli *cli, const struct config *config, uint8_t key[KEY_SIZE],
         char name[MEMBER_NAME_BYTES])
 {
@@ -197,7 +210,10 @@ static enum exit_status block(struct edit *edit, const uint8_t key[KEY_SIZE], co
 	        memcmp(own_key, key, KEY_SIZE) == 0)
 		return fail_as(ERROR_INVALID_VALUE, _("to leave the mesh, type: meshctl leave"), "%s",
 		        _("this is this server's own key"));
-	/* A new line would restart the grace period, and hold mail that the operator has released. */
+	/*
+	 * Keep the existing line in the file `blocked`. A new date would restart the grace period of the
+	 * members known only through this one, and mail that the operator has released would be held again.
+	 */
 	if (find_blocked(&edit->config.settings, key_text(key).text, &blocked) > 0) {
 		print(_("%s was blocked already.\n"), typed);
 		return EXIT_OK;

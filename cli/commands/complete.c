@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl complete -- WORD...`: prints what may stand in the place of the last word, one candidate a line.
- * The completions of bash and zsh call it, so they never fall behind the table of commands. It exits with 1
- * where the shell is to complete a file name.
+ * `meshctl complete -- WORD...`: prints the possible completions of the last word, one per line.
+ * The completion scripts of bash and zsh call it, so they always match the table of commands. It exits with 1
+ * if the shell should complete a file name instead.
  *
  * Names come from root's files only, never from meshd: a shell would expand whatever a peer had written.
  */
@@ -16,7 +16,8 @@ struct completion {
 	const char *start; /* what has been typed of the word */
 	const char *net;   /* NULL: not given */
 	const char *operands[2];
-	unsigned operand_count; /* the earlier words that are no options; the first two are in `operands` */
+	/* number of earlier words that are not options; `operands` has the first two */
+	unsigned operand_count;
 };
 
 static void offer(const struct completion *completion, const char *word)
@@ -76,7 +77,7 @@ static void offer_options(const struct completion *completion, const struct comm
 		offer(completion, option->name);
 }
 
-/* Tests whether the argument with this index, from 0, can be a `placeholder` by the command's synopsis. */
+/* Tests whether the command's synopsis has `placeholder`, such as "DOMAIN", for argument `index` (from 0). */
 static bool takes(const struct command *command, unsigned index, const char *placeholder)
 {
 	const char *at = command->synopsis;
@@ -88,6 +89,7 @@ static bool takes(const struct command *command, unsigned index, const char *pla
 	return memmem(at, strcspn(at, " "), placeholder, strlen(placeholder)) != NULL;
 }
 
+/* Offers the configured friends, blocked members or domains that fit argument `index` of the command. */
 static void offer_names(const struct completion *completion, const struct command *command, unsigned index)
 {
 	const char *prefix = completion->cli->paths.prefix;

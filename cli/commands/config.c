@@ -54,7 +54,7 @@ static const char *line_field(const json_t *lines, size_t index, const char *nam
 	return json_string_value(json_object_get(json_array_get(lines, index), name));
 }
 
-/* Works on files that have an error, too, so that it can help to find it. */
+/* Prints settings without validating meshd.conf, so that the operator can inspect an invalid file. */
 enum exit_status command_config_get(struct cli *cli)
 {
 	const char *setting = cli->argv[0];
@@ -80,7 +80,7 @@ enum exit_status command_config_get(struct cli *cli)
 	return EXIT_OK;
 }
 
-/* Joins the arguments to one line of meshd.conf. */
+/* Joins the arguments into one line of meshd.conf. Returns false after printing an error. */
 static bool read_line(const struct cli *cli, char line[LINE_SIZE])
 {
 	size_t used = 0;
@@ -97,8 +97,8 @@ static bool read_line(const struct cli *cli, char line[LINE_SIZE])
 }
 
 /*
- * Changes meshd.conf in memory. `line` is the command's arguments, joined; `old` is the result of
- * find_lines(). Returns false after printing an error.
+ * Changes meshd.conf in memory. `line` is the command's arguments, joined; `old` has the setting's current
+ * lines, from find_lines(). Returns false after printing an error.
  */
 typedef bool change_fn(struct edit *edit, const char *line, const json_t *old);
 
@@ -107,7 +107,7 @@ static bool set_line(struct edit *edit, const char *line, const json_t *old)
 	const char *setting = edit->cli->argv[0];
 	char remedy[LINE_SIZE];
 
-	/* "queue_quota MESSAGES MIB FRIEND" is a setting of its own for each friend. */
+	/* Each friend can have its own "queue_quota MESSAGES MIB FRIEND" line. Replace only that one. */
 	if (strcmp(setting, "queue_quota") == 0 && edit->cli->argc == 4) {
 		char start[LINE_SIZE];
 
@@ -162,7 +162,7 @@ static unsigned print_difference(const char *sign, const json_t *lines, const js
 	return count;
 }
 
-/* These settings work only together with something that a part of `setup` does. */
+/* Prints which `meshctl setup` command to run, if `setting` has no effect without it. */
 static void print_next_step(const char *setting)
 {
 	static const struct {
@@ -184,7 +184,8 @@ static void report_change(const struct cli *cli, const json_t *old, const json_t
 	count += print_difference(STYLE_GOOD "+", new, old);
 	if (count == 0)
 		print("%s", _("That was so already.\n"));
-	else if (strcmp(setting, "home") == 0) /* the ingress' routing rule names the server's port */
+	/* a restart puts the new port into the ingress' routing rule */
+	else if (strcmp(setting, "home") == 0)
 		print(_("Now type: systemctl restart meshd-ingress@%s\n"), cli->paths.net);
 	else if (json_array_size(new) > 0 && strcmp(line_field(new, 0, "value"), "no") != 0)
 		print_next_step(setting);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl dnssec`. It prints records for the parent zone, so it never uses an old lookup.
+ * `meshctl dnssec`. The operator copies its output into the parent zone, so it always waits for fresh DNS
+ * lookups.
  */
 #include <time.h>
 
@@ -9,7 +10,11 @@
 
 enum {
 	POLL_MS = 200,
-	POLLS_MAX = 180000 / POLL_MS, /* three jobs: one in flight, the delegation, the signatures */
+	/*
+	 * Allows for three meshd jobs of 60 s: one already running, the delegation check, the signature
+	 * check.
+	 */
+	POLLS_MAX = 180000 / POLL_MS,
 };
 
 enum exit_status command_dnssec(struct cli *cli)

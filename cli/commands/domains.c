@@ -30,7 +30,7 @@ static bool fail_routed(const char *domain)
 /* Changes the line of one domain in memory. Returns false after printing an error. */
 typedef bool change_fn(struct edit *edit, const char *domain);
 
-/* Applies `change` to the first `count` arguments: to all of them, or to none. */
+/* Applies `change` to the first `count` arguments, which are domains. Saves nothing if one of them fails. */
 static enum exit_status apply(const struct cli *cli, unsigned count, change_fn *change)
 {
 	char domain[DOMAIN_LENGTH_MAX + 1];

@@ -18,7 +18,8 @@
 #include "cli/vpn.h"
 #include "store/local_addresses.h"
 
-enum { PASTE_PAUSE_MS = 300 }; /* mail programs wrap lines; input without such a pause is one paste */
+/* A pasted key line may be wrapped into several lines, so input ends only at a pause this long. */
+enum { PASTE_PAUSE_MS = 300 };
 
 /* --- A key line --- */
 
@@ -128,7 +129,7 @@ static bool read_member(const struct cli *cli, struct keyline *line, bool *has_a
 	*has_asked_us = json_is_true(json_object_get(member, "requests_friendship"));
 	if (is_good && cli->argc == 3)
 		is_good = rename_member(line, cli->argv[2]);
-	/* The address becomes a next hop. A card could name a host of our own LAN. */
+	/* Our MTA will deliver mail to this address, and a malicious card could name a host in our LAN. */
 	if (is_good && !is_routed_through_vpn(&line->address, &config.settings.vpn.address)) {
 		fail_as(ERROR_INVALID_VALUE, _("let this member into your VPN first"),
 		        _("%s has the address %s, which is not in your VPN"), line->name,
@@ -142,7 +143,10 @@ static bool read_member(const struct cli *cli, struct keyline *line, bool *has_a
 
 /* --- friend add --- */
 
-/* Checks that the line is a new friend's, or has both the name and the key of one that we have. */
+/*
+ * Checks that the key line is that of a new friend, or matches an existing friend in both name and key.
+ * Refuses our own name or key, and a blocked key. Prints the error.
+ */
 static enum exit_status check_identity(
         const struct settings *settings, const struct keyline *line, const uint8_t own_key[KEY_SIZE])
 {
@@ -207,7 +211,7 @@ static enum exit_status add_friend(
 	return EXIT_OK;
 }
 
-/* Recognises "NAME" and "NAME as OTHER". A key line has more words, and begins with its version. */
+/* Tests whether the arguments are "NAME" or "NAME as OTHER", and not a key line. */
 static bool names_a_member(const struct cli *cli)
 {
 	if (cli->argc == 3)

@@ -49,9 +49,9 @@ static const struct question {
 
 struct answers {
 	char values[QUESTION_COUNT][VALUE_SIZE];
-	bool is_given[QUESTION_COUNT]; /* by an option, perhaps as "": neither detected nor asked */
-	char *extra_lines;             /* of meshd.conf, from the other options; to be freed */
-	bool has_mta;                  /* among those options */
+	bool is_given[QUESTION_COUNT]; /* set by an option, even to "": so neither detected nor asked */
+	char *extra_lines;             /* lines for meshd.conf from all other options; to be freed */
+	bool has_mta;                  /* --mta was given */
 	bool is_interactive;
 	bool is_approved; /* --yes */
 };
@@ -90,6 +90,7 @@ static enum exit_status fail_setting(const struct cli *cli, const struct config_
 	        config_error_reason(error).text);
 }
 
+/* Validates one --SETTING option. Stores it as the answer to its question, or else writes it to `extra`. */
 static enum exit_status take_option(
         const struct cli *cli, struct answers *answers, const char *setting, const char *value, FILE *extra)
 {
@@ -288,7 +289,7 @@ static char *render_conf(const struct answers *answers)
 	return text;
 }
 
-/* Writes those of the four files that do not exist. meshd.conf comes last, since it marks init as done. */
+/* Writes each configuration file that does not exist yet. meshd.conf comes last: it marks init as done. */
 static enum exit_status write_config(const struct cli *cli, int directory, const char *conf)
 {
 	const char *const texts[CONFIG_FILE_COUNT] = {
@@ -317,7 +318,7 @@ static enum exit_status write_config(const struct cli *cli, int directory, const
 	return EXIT_OK;
 }
 
-/* Works like `mkdir -p`. A failure shows when the directory is opened. */
+/* Works like `mkdir -p`. Ignores errors: the caller notices them when it opens the directory. */
 static void make_directories(const char *directory)
 {
 	struct path path = path_join(directory, "");
@@ -389,7 +390,7 @@ static bool is_test(const struct cli *cli)
 	return cli->paths.prefix[0] != '\0';
 }
 
-/* Uses "restart", since meshd may already be running with another key. */
+/* Enables and starts meshd. Uses "restart", since meshd may already be running with another key. */
 static void start_daemon(const struct cli *cli)
 {
 	char unit[sizeof "meshd@" + NET_NAME_MAX];
@@ -438,7 +439,7 @@ static enum exit_status create_member(const struct cli *cli)
 		status = create_files(cli, &answers);
 	if (status == EXIT_OK) {
 		status = bring_up(cli, wanted_vpn(&answers), answers.is_approved);
-		/* Without meshd.conf, init can be repeated with other answers. */
+		/* Remove meshd.conf after a failure, so that init can be repeated with other answers. */
 		if (status != EXIT_OK && wanted_vpn(&answers) != VPN_OWN)
 			unlink(path_join(cli->paths.etc, config_file_names[FILE_CONF]).text);
 	}

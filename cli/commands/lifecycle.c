@@ -9,7 +9,11 @@
 #include "cli/config_edit.h"
 #include "cli/vpn.h"
 
-enum { FAREWELL_S = 3 }; /* meshd signs the beacon that announces the drain within two seconds */
+/*
+ * Wait before the VPN is stopped, so that friends learn of the drain: meshd signs the beacon that announces
+ * it within two seconds.
+ */
+enum { FAREWELL_S = 3 };
 
 enum exit_status command_drain(struct cli *cli)
 {
@@ -84,7 +88,10 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 		        step, net);
 }
 
-/* Stops the managed VPN, unless that would strand mail or freeze the zone. */
+/*
+ * Stops the managed VPN, unless this server still needs it to receive or relay mail, or to keep the pool zone
+ * up to date.
+ */
 static enum exit_status stop_vpn_if_unused(const struct cli *cli, const struct config *config)
 {
 	if (vpn_config_kind(&cli->paths) == VPN_OWN)
@@ -97,7 +104,7 @@ static enum exit_status stop_vpn_if_unused(const struct cli *cli, const struct c
 	return vpn_stop(cli, config);
 }
 
-/* Can be repeated at any time: it prints what is still to be done. */
+/* Turns relaying off, and prints the steps that are still to be done. Can be repeated at any time. */
 enum exit_status command_leave(struct cli *cli)
 {
 	struct edit edit;

@@ -2,8 +2,8 @@
  *
  * `meshctl quarantine`: the messages that a relay has accepted and the home's server has refused (SPEC 9.7).
  *
- * The directory belongs to the ingress, which faces the network. So root first becomes that user, and no
- * link in the directory can lead it elsewhere.
+ * The directory belongs to the ingress, which faces the network. So meshctl first drops root and becomes
+ * the ingress' user: a symbolic link planted in the directory then gives no access to root's files.
  */
 #include <errno.h>
 #include <grp.h>
@@ -99,7 +99,7 @@ static enum exit_status fail_to_open(const struct cli *cli, const char *id)
 	return fail("", _("only the envelope of %s is left: the quarantine was full"), id);
 }
 
-/* A message need not be UTF-8, so JSON has it in base64. */
+/* Prints the message in `fd` as JSON, in base64 since it need not be UTF-8. Closes `fd`. */
 static enum exit_status show_as_json(const struct cli *cli, const char *id, int fd)
 {
 	struct buffer message = {.max = SIZE_MAX};
@@ -123,7 +123,10 @@ static enum exit_status show_as_json(const struct cli *cli, const char *id, int 
 	return status;
 }
 
-/* A terminal gets no control characters. A pipe or a file gets the message as it is. */
+/*
+ * Prints a quarantined message: unchanged to a pipe or a file, but to a terminal with "?" in place of control
+ * characters and non-ASCII bytes.
+ */
 static enum exit_status show(const struct cli *cli, const char *id)
 {
 	int fd = quarantine_open_message(&cli->paths, id);
@@ -181,7 +184,7 @@ static enum exit_status discard(const struct cli *cli, const char *id)
 
 typedef enum exit_status action_fn(const struct cli *cli, const char *id);
 
-/* Applies `action` to each message, unless one of the ids is wrong. */
+/* Applies `action` to each message ID on the command line. Does nothing if one of the IDs is unknown. */
 static enum exit_status act_on_each(const struct cli *cli, action_fn *action)
 {
 	enum exit_status status = become_ingress_user(cli);

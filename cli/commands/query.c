@@ -111,7 +111,10 @@ enum exit_status command_outbound_pins(struct cli *cli)
 	return query(cli, "outbound-pins", render_outbound_pins);
 }
 
-/* Prints a reason from a job's output in the operator's language. The scripts call it. */
+/*
+ * Translates the argument, a failure reason as meshd's jobs print it, into the operator's language. The shell
+ * scripts call this command.
+ */
 enum exit_status command_explain(struct cli *cli)
 {
 	struct parsed_reason parsed = reason_parse(cli->argv[0]);
@@ -123,6 +126,7 @@ enum exit_status command_explain(struct cli *cli)
 	return EXIT_OK;
 }
 
+/* Prints the code of every diagnosis and warning as JSON. Aborts if one has no message template. */
 enum exit_status command_codes(struct cli *cli)
 {
 	json_t *list = json_array();
@@ -138,7 +142,7 @@ enum exit_status command_codes(struct cli *cli)
 		                                    "has_remedy", template->remedy != NULL));
 	}
 	(void)cli;
-	output_init(true, false); /* it has no other form */
+	output_init(true, false); /* this command prints JSON even without --json */
 	print_json(list);
 	return EXIT_OK;
 }

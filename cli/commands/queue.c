@@ -43,7 +43,7 @@ static enum exit_status write_member_domains(const struct cli *cli, char *name, 
 	return status;
 }
 
-/* Writes the domains that `name` stands for. A domain stands for itself, so that works without meshd. */
+/* Writes `name` itself if it is a domain, which works without meshd; else the domains of that member. */
 static enum exit_status write_domains(const struct cli *cli, char *name, FILE *out)
 {
 	char domain[DOMAIN_LENGTH_MAX + 1];
@@ -96,8 +96,9 @@ static bool mark_released(struct edit *edit, const char *name)
 }
 
 /*
- * Mail for a blocked member is held by its route, which the `blocked` file decides; other mail is held in the
- * MTA's queue. One name can mean both: a friend who was blocked, and came back with a new key.
+ * Releases the held mail of a member or domain. A blocked member's mail is held by the state of its routes,
+ * and is released by a mark in the file `blocked`. Other mail is held in the MTA's queue. One name can need
+ * both: that of a friend who was blocked, and came back with a new key.
  */
 static enum exit_status release(const struct cli *cli, char *name)
 {

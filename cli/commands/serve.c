@@ -3,7 +3,7 @@
  * `meshctl metrics`, and `meshctl serve`: the metrics and the status page over HTTP.
  *
  * The server keeps no state. For each request it asks meshd, through the control socket, and it reads no
- * file of the net; so its unit can hide the key and the configuration from it.
+ * file for the answer. So its systemd unit can hide the key and the configuration from it.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 
 enum {
 	DEFAULT_PORT = 10656, /* meshd's port, plus one */
-	ANSWER_TIMEOUT_S = 5, /* so that a meshd that hangs is reported within Prometheus' 10 s */
+	ANSWER_TIMEOUT_S = 5, /* reports a hung meshd before Prometheus' scrape timeout of 10 s */
 };
 
 static const char *const metrics_commands[] = {"status", "queue", "routes", NULL};
@@ -25,10 +25,10 @@ static const char *const page_commands[] = {"status", "queue", "log", NULL};
 
 struct server {
 	const struct cli *cli;
-	char language[sizeof "en"]; /* for a browser that asks for none that we have */
+	char language[sizeof "en"]; /* used if we support none of the browser's languages */
 };
 
-/* Returns a new object with meshd's result for each of the commands, or NULL and errno if one is missing. */
+/* Returns a new object that maps each command to meshd's result, or NULL with errno set if a call fails. */
 static json_t *ask_meshd(const struct cli *cli, const char *const *commands)
 {
 	json_t *answers = json_object();
@@ -48,7 +48,7 @@ static json_t *ask_meshd(const struct cli *cli, const char *const *commands)
 	return answers;
 }
 
-/* Selects the first language in the header that we have. Browsers list them by preference. */
+/* Selects the first supported language in an Accept-Language header. Browsers list them by preference. */
 static void select_language(const struct server *server, const char *accept_language)
 {
 	for (const char *rest = accept_language; *rest != '\0'; rest += strcspn(rest, ",")) {
@@ -81,7 +81,10 @@ static bool write_page(void *context, FILE *body, const char *accept_language)
 	return true;
 }
 
-/* Succeeds also without meshd, or Prometheus would discard the sample that says so. */
+/*
+ * Writes the metrics. Succeeds even if meshd is down: after an HTTP error, Prometheus would discard the
+ * sample "meshd_up 0".
+ */
 static bool write_metrics(void *context, FILE *body, const char *accept_language)
 {
 	const struct server *server = context;

@@ -10,9 +10,9 @@
 #include "store/process.h"
 
 enum {
-	SCRIPT_BAD_INPUT = 2, /* exit statuses of a part; see lib.sh */
-	SCRIPT_HAS_PLAN = 10,
-	SCRIPT_WORDS_MAX = 16, /* 5 of ours, the 7 arguments that the table allows, and NULL */
+	SCRIPT_BAD_INPUT = 2,  /* exit status of a setup script whose arguments are wrong; see lib.sh */
+	SCRIPT_HAS_PLAN = 10,  /* exit status of a dry run that found something to change */
+	SCRIPT_WORDS_MAX = 16, /* enough for sh, its options, 7 arguments of `setup`, and NULL */
 };
 
 const char *const setup_parts[] = {"home", "relay", "out", "dns", "vpn", "mx-key", "certificate", NULL};
@@ -80,7 +80,7 @@ static enum exit_status run_part_if_confirmed(const struct cli *cli, const char 
 	if (process_run(&(struct process_options){.argv = argv, .input = text_bytes(script)}, &plan)) {
 		status = run_part(cli, script, false);
 	} else if (plan.outcome != PROCESS_EXITED || plan.exit_status != SCRIPT_HAS_PLAN) {
-		status = run_part(cli, script, true); /* shows the error in full */
+		status = run_part(cli, script, true); /* repeat, to show the script's error in full */
 	} else {
 		print("%s", plan.output);
 		MEMORY(setenv("MESHD_PLAN", plan.output, 1) == 0);
@@ -166,7 +166,7 @@ static enum exit_status print_doctor_json(
 
 enum exit_status command_doctor(struct cli *cli)
 {
-	/* The list needs no configuration. */
+	/* --list only prints the IDs of all findings, so it needs no configuration. */
 	if (cli_option(cli, "--list") != NULL && cli->is_json)
 		return print_doctor_json(cli, NULL, "--list-json");
 	if (cli_option(cli, "--list") != NULL)

@@ -14,7 +14,9 @@
 enum {
 	WATCH_INTERVAL_S = 2,
 	CHECK_POLL_MS = 400,
-	/* Twice the limit of a job: one may have been in flight when the check began. */
+	/*
+	 * Twice the 60 s limit of a meshd job: an earlier job may have to end before the check's can start.
+	 */
 	CHECK_POLLS_MAX = 120000 / CHECK_POLL_MS,
 };
 
@@ -44,7 +46,7 @@ static bool needs_action(const json_t *view)
 	return false;
 }
 
-/* A state that is not listed is not understood, and so is never EXIT_OK. */
+/* Maps a state of the server or of a domain to an exit status. An unknown state gives EXIT_FAILED. */
 static enum exit_status exit_status_of_state(const char *state)
 {
 	static const struct {
@@ -69,7 +71,7 @@ static enum exit_status exit_status_of_state(const char *state)
 	return EXIT_FAILED;
 }
 
-/* Prints the answer to `status`, releases it, and returns what it means to a monitoring system. */
+/* Prints meshd's answer to `status`, releases it, and returns the exit status for a monitoring system. */
 static enum exit_status report_status(const struct cli *cli, json_t *view)
 {
 	enum exit_status status = exit_status_of_state(field_text(view, "state"));
@@ -83,8 +85,8 @@ static enum exit_status report_status(const struct cli *cli, json_t *view)
 }
 
 /*
- * Like report_status(), for the answer to `why`. Another member's domain is in order while we accept its
- * mail.
+ * Like report_status(), for the answer to `why`. For another member's domain, returns EXIT_OK if this relay's
+ * route to it is active.
  */
 static enum exit_status report_domain(const struct cli *cli, json_t *view)
 {
@@ -124,7 +126,10 @@ enum exit_status command_status(struct cli *cli)
 	return status;
 }
 
-/* Explains an unknown domain of `address`. Whoever types an address is looking for a message. */
+/*
+ * Reports that no member claims the domain of `address`. Suggests `meshctl trace`, since an operator who
+ * types a whole address is probably looking for a message.
+ */
 static enum exit_status fail_unknown_address(const char *address, const char *domain)
 {
 	char remedy[1024];
@@ -133,7 +138,9 @@ static enum exit_status fail_unknown_address(const char *address, const char *do
 	return fail_as(ERROR_NOT_FOUND, remedy, _("no member claims %s, so no relay takes its mail"), domain);
 }
 
-/* Asks `why` for the domain on the command line, or that of an address. Returns like query_fetch(). */
+/*
+ * Sends meshd the query `why` for the argument: a domain, or an address's domain. Returns like query_fetch().
+ */
 static enum exit_status fetch_domain(const struct cli *cli, json_t **view)
 {
 	const char *at_sign = strrchr(cli->argv[0], '@');
@@ -178,7 +185,10 @@ static bool has_item(const json_t *list, const json_t *wanted)
 	return false;
 }
 
-/* Prints `label` and each test of `tests` that is not in `others`. Standard output is for the result only. */
+/*
+ * Prints `label` and the description of each test that is in `tests` but not in `others`. This progress
+ * report goes to stderr, since stdout is for the result only.
+ */
 static void print_tests(const struct cli *cli, const char *label, const json_t *tests, const json_t *others)
 {
 	for (size_t i = 0; i < json_array_size(tests) && !cli->is_json; i++) {

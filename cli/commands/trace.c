@@ -20,18 +20,21 @@
 #include "proto/wire/queued_message.h"
 #include "store/message_log.h"
 
-enum { SHOWN_MAX = 100 }; /* of each source: the newest */
+enum { SHOWN_MAX = 100 }; /* only this many of the newest messages are kept per source */
 
 struct trace {
 	const struct paths *paths;
-	char address[QUEUED_ADDRESS_SIZE]; /* or "@DOMAIN" */
+	char address[QUEUED_ADDRESS_SIZE]; /* the address to look for, or "@DOMAIN" */
 	time_t since;
 	json_t *messages;
-	json_t *unanswered; /* the queues that were not listed */
+	json_t *unanswered; /* the relays that did not list their queue, and why */
 	bool is_cut;        /* older messages were left out */
 };
 
-/* Matches as a relay does (SPEC 8.19). */
+/*
+ * Tests whether `address` matches `wanted`, an address or "@DOMAIN", by the same rule as a relay (SPEC 8.19):
+ * case is ignored, and so is an extension ("+...") unless `wanted` has one.
+ */
 static bool is_wanted(const char *wanted, const char *address)
 {
 	const char *wanted_domain = strrchr(wanted, '@'), *domain = strrchr(address, '@');
@@ -45,7 +48,7 @@ static bool is_wanted(const char *wanted, const char *address)
 	       (address + wanted_length == domain || (address[wanted_length] == '+' && !strchr(wanted, '+')));
 }
 
-/* Appends `message`, which it takes, and drops the oldest of too many. */
+/* Appends `message` to `list`, which takes ownership. Drops the oldest entry if there are over SHOWN_MAX. */
 static void append_bounded(struct trace *trace, json_t *list, json_t *message)
 {
 	json_array_append_new(list, message);
@@ -115,7 +118,7 @@ static void on_quarantined(void *context, const struct message_record *record, b
 		        message_of(record, has_content ? "quarantined" : "envelope_only"));
 }
 
-/* Removes an earlier deferral that `message` repeats, and returns the number of its attempts; else 0. */
+/* Removes from `list` an earlier deferral of the same message, and returns its number of attempts, or 0. */
 static long long take_earlier_attempts(json_t *list, const json_t *message)
 {
 	static const char *const names[] = {"state", "sender", "recipient", "relay_key", "size"};
@@ -159,7 +162,7 @@ static void on_logged(void *context, const struct message_record *record)
 	           !quarantine_read_record(collector->trace->paths, record->id, &kept)) {
 		message = message_of(record, "left_quarantine");
 	} else {
-		return; /* a canary; or the quarantine itself lists it */
+		return; /* a canary, or a message still in quarantine, which on_quarantined() adds */
 	}
 	append_bounded(collector->trace, collector->list, message);
 }
@@ -183,7 +186,7 @@ static enum exit_status add_ingress(const struct cli *cli, struct trace *trace)
 
 /* --- The command --- */
 
-/* An insertion sort, since it is stable and the list is short. */
+/* Sorts oldest first. Uses insertion sort, since that is stable and the list is short. */
 static void sort_by_time(json_t *list)
 {
 	for (size_t i = 1; i < json_array_size(list); i++) {
@@ -198,7 +201,10 @@ static void sort_by_time(json_t *list)
 	}
 }
 
-/* Takes an address, also in angle brackets, or a domain with or without "@". */
+/*
+ * Parses an address, also in angle brackets, or a domain with or without "@". A domain becomes "@DOMAIN".
+ * Prints the error if it is invalid.
+ */
 static bool read_address(const char *typed, char out[QUEUED_ADDRESS_SIZE])
 {
 	size_t length = strlen(typed);

@@ -5,8 +5,8 @@
  *
  * For each friend that is not connected, it gives the VPN the places where that friend may be: the addresses
  * in its card, which other friends pass on; the hosts of its key line; and its host name in the pool. meshd
- * is not trusted, so only public addresses are taken from it. A wrong one costs an attempt: the VPN checks
- * keys.
+ * is not trusted, so only public addresses are taken from it. A wrong address only causes a failed
+ * connection attempt, because the VPN authenticates peers by key.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -33,6 +33,7 @@ static const json_t *find_entry(const json_t *members, const struct friend *frie
 	return NULL;
 }
 
+/* Appends `text`, an address from the friend's card, if it is public and not among the friend's VPN hosts. */
 static void add_card_address(
         struct buffer *line, const struct settings *settings, const struct friend *friend, const char *text)
 {
@@ -47,7 +48,10 @@ static void add_card_address(
 	buffer_append_texts(line, " ", address_text(&address).text);
 }
 
-/* Appends the line "PEER HOST..." of vpn.sh. `entry` may be NULL. */
+/*
+ * Appends one input line for `vpn.sh follow`: the friend's VPN address, then the hosts at which to try it.
+ * `entry` is meshd's entry for the friend, or NULL.
+ */
 static void add_line(struct buffer *lines, const struct settings *settings, const struct friend *friend,
         const json_t *entry)
 {
@@ -66,12 +70,16 @@ static void add_line(struct buffer *lines, const struct settings *settings, cons
 	buffer_append_texts(lines, "\n");
 }
 
+/* Runs `vpn.sh follow` with the possible public addresses of each friend that is not connected. */
 static void follow_friends(const struct cli *cli, const struct config *config, enum vpn_kind kind)
 {
 	const struct settings *settings = &config->settings;
 	struct buffer lines = {.max = SIZE_MAX};
 	json_t *members = NULL;
-	/* Without meshd all links seem down. tinc would drop live ones, and resolves host names by itself. */
+	/*
+	 * If meshd does not answer, every friend looks disconnected. Then leave tinc alone: new addresses
+	 * would make it drop working links, and it resolves host names again by itself.
+	 */
 	bool may_follow = client_call(cli, "members", 0, NULL, &members) == EXIT_OK || kind != VPN_TINC;
 	size_t length;
 
@@ -96,7 +104,7 @@ enum exit_status command_vpn_monitor(struct cli *cli)
 		struct config config;
 		struct config_error error;
 
-		/* meshd reports an error in the files. */
+		/* Skip this round silently if the configuration is invalid: meshd reports that error. */
 		if (config_load(cli->paths.etc, NULL, &config, &error) == RESULT_OK)
 			follow_friends(cli, &config, kind);
 		config_fini(&config);

@@ -32,7 +32,7 @@ static const struct code_text role_texts[] = {
         {NULL, NULL},
 };
 
-/* Each is a format with at most one %s: for the parent zone, or for the time in the steps that wait. */
+/* The operator's next step. In each text, %s is the parent zone; in the "wait-" steps, the time to wait. */
 static const struct code_text step_texts[] = {
         {"pending", N_("The name servers of %s have not answered yet. If this lasts, type: meshctl doctor")},
         {"lookup-failed", N_("The DS records in %s cannot be validated here. Change nothing there until they "

@@ -6,13 +6,16 @@
 
 #include <jansson.h>
 
-/* Use it at once: reason_label(finding).text. */
+/* A string returned by value. `reason_label(finding).text` lives until the end of the full expression. */
 struct reason_label {
 	char text[512];
 };
 
-/* Returns the translated text for the failure with this name, after `subject` unless that is "". */
+/* Returns the translated text for the failure `name`, prefixed with "SUBJECT: " unless `subject` is "". */
 struct reason_label failure_label(const char *name, const char *subject);
 
-/* Returns the "reason" of `object` as it is, or else its "failure" and "subject" in words, or else "". */
+/*
+ * Returns failure_label() of the fields "failure" and "subject" of `object`. If it has no "failure", returns
+ * its "reason" unchanged, or "".
+ */
 struct reason_label reason_label(const json_t *object);

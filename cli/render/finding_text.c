@@ -13,7 +13,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
-/* The details of findings. Rare ones are shown as their codes. */
+/* Texts for the "detail" codes of findings. A rare code that has no text here is printed as it is. */
 static const struct code_text details[] = {
         /* Of relay_not_connected */
         {"", N_("meshd is still trying")},
@@ -130,7 +130,10 @@ static char *fill(const char *template, const json_t *values)
 	return text;
 }
 
-/* Returns the text of `template`, with its caveat if the finding calls for it. The caller frees it. */
+/*
+ * Returns the filled-in text of `template`, plus its caveat if the finding has a "detail". The caller frees
+ * it.
+ */
 static char *fill_text(const struct message_template *template, const json_t *finding, const json_t *values)
 {
 	json_t *joined;

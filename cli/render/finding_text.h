@@ -21,7 +21,10 @@ struct finding_text {
 struct finding_text finding_text_new(const json_t *view, const json_t *finding);
 void finding_text_free(struct finding_text *text);
 
-/* Prints text, quotation and remedy. The cursor is at `column`; the last two are indented by `indent`. */
+/*
+ * Prints a finding's text, quoted reason and remedy. The text starts at `column`, where the cursor must be;
+ * the quotation and the remedy are indented by `indent`.
+ */
 void finding_print(FILE *out, const json_t *view, const json_t *finding, int column, int indent);
 
 /* Adds the fields "text" (with the quotation, on one line) and "remedy" to `finding`, which may be NULL. */

@@ -14,7 +14,7 @@
 enum {
 	QUEUED_SHOWN_MAX = 10, /* messages of one domain at one relay */
 	NAME_COLUMNS = 24,
-	SHARE_COLUMNS = 17, /* "123456789 100 %  " */
+	SHARE_COLUMNS = 17, /* width of a message count and its percentage: "123456789 100 %  " */
 };
 
 static const char *relation_text(const json_t *member)
@@ -26,7 +26,7 @@ static const char *relation_text(const json_t *member)
 	return field_flag(member, "connected") ? _("connected") : _("not connected");
 }
 
-/* Prints what a relay's beacon says of its queue, unless that is empty and has space. */
+/* Prints the state of a relay's queue from its beacon. Prints nothing if the queue is empty and not full. */
 static void print_queue_level(FILE *out, const json_t *queue)
 {
 	long long messages = field_integer(queue, "messages_min");
@@ -54,7 +54,7 @@ static void print_contact(FILE *out, const json_t *member)
 		fprintf(out, _(", seen %s"), ago_label(field_integer(member, "heard_age_s")).text);
 	else if (!field_flag(member, "is_self"))
 		fputs(_(", not seen yet"), out);
-	if (software[0] != '\0') /* the member's own text */
+	if (software[0] != '\0') /* untrusted: cut it at a quote or newline */
 		fprintf(out, ", \"%.*s\"", (int)strcspn(software, "\"\n"), software);
 	fputc('\n', out);
 }
@@ -100,7 +100,7 @@ static void print_member(FILE *out, const json_t *member, double total)
 		        _("Your line may be missing there. If not, type at both servers: meshctl doctor"));
 }
 
-/* Names the members whom the operator has to trust with all mail. */
+/* Prints the publishers. The operator has to trust them, since they could redirect all mail through DNS. */
 static void print_publishers(FILE *out, const json_t *members)
 {
 	const char *separator = ": ";
@@ -163,7 +163,7 @@ void render_routes(FILE *out, const json_t *view)
 		fprintf(out, "%s\n", _("This server relays for no domain."));
 }
 
-/* Prints the newest messages of an entry. Neighbours that have the same reason share one quotation. */
+/* Prints the newest messages of a queue entry. A reason that consecutive messages share is printed once. */
 static void print_queued_messages(FILE *out, const json_t *entry)
 {
 	const json_t *messages = json_object_get(entry, "messages");

@@ -7,8 +7,8 @@
  *   {member}       the member concerned, as a label for people
  *   {witness}      the member that sent the canary whose reply is quoted
  *   {handle}       {member} as the argument of a command: its name, or a prefix of its key
- *   {as}           " as OTHER_NAME" if its own name is too like another's to be used; else nothing
- *   {key}          its whole key
+ *   {as}           " as OTHER_NAME" if that member's name is too like another's to be used; else nothing
+ *   {key}          that member's whole key
  *   {ask}          "ask MEMBER to type: ", or nothing if the member is this server
  *   {domain} {host} {address} {preference} {count}     the finding's fields of the same meaning
  *   {pool}         the pool zone, and {parent} the zone that delegates it
@@ -29,7 +29,7 @@ struct message_template {
 	const char *headline;       /* first line of `status`; NULL if the code never makes the headline */
 	const char *text;           /* describes the problem */
 	const char *caveat;         /* follows the text if the finding has a detail; or NULL */
-	const char *quote;          /* says who wrote the finding's `reason`; NULL if it has none */
+	const char *quote;          /* introduces the finding's quoted `reason`; NULL if it has none */
 	const char *remedy;         /* one step per line; NULL if the operator can only wait */
 	const char *unknown_member; /* stands for {member} if the finding names none; NULL: "a friend" */
 };

@@ -8,7 +8,7 @@
 
 enum { NAME_COLUMNS = 16, DNS_COLUMNS = 17, STATE_COLUMNS = 12, CANARY_COLUMNS = 16 };
 
-/* Why a relay is not in DNS, where its state does not say so. */
+/* Texts for the column "in DNS" of a relay that is left out of DNS, by the code of the reason. */
 static const struct code_text exclusions[] = {
         {"not-listed", N_("no")},
         {"stepped-back", N_("no: stepped back")},
@@ -20,7 +20,7 @@ static const struct code_text exclusions[] = {
         {NULL, NULL},
 };
 
-/* Prints `text` and fills up to `columns`, with one blank at least. printf() would count bytes. */
+/* Prints `text`, padded to `columns` with at least one blank. printf() would pad by bytes, not characters. */
 static void print_cell(FILE *out, const char *text, int columns)
 {
 	int gap = columns - text_width(text, strlen(text));

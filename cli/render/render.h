@@ -2,8 +2,8 @@
  *
  * The screens of meshctl: each function turns one of meshd's answers (doc/control-protocol.md) into text.
  *
- * Renderers decide nothing and ask nobody, so tests/cli/test_screens.py can check them against saved answers.
- * They do not escape terminal controls; the caller passes their output through the function that does.
+ * Renderers only format their input, so tests/cli/test_screens.py can check them against saved answers.
+ * They do not escape control characters; the caller passes their output through print_escaped().
  */
 #pragma once
 
@@ -24,7 +24,9 @@ void render_policy(FILE *out, const json_t *view);  /* outbound.c: "OK", or "DEF
 void render_quarantine_notice(FILE *out, const json_t *view); /* status.c: a mail's subject and text */
 void render_outbound_pins(FILE *out, const json_t *view);     /* outbound.c */
 
-/* Add "text" and "remedy" to each finding in the answer, for `--json --explain`. Status also gets "headline".
+/*
+ * These add "text" and "remedy" to each finding in meshd's answer, for `--json --explain`. annotate_status()
+ * also adds "headline".
  */
 void annotate_status(json_t *view);
 void annotate_why(json_t *view);
@@ -32,8 +34,14 @@ void annotate_why(json_t *view);
 /* Returns the first line of `status`, translated, as a new JSON string. */
 json_t *status_headline_new(const json_t *view);
 
-/* Returns what holds when the stage with this code is in order, translated. Static storage. */
+/*
+ * Returns the translated description of a working stage of the mail path, such as "the name servers answer".
+ * An unknown `stage` is returned as it is.
+ */
 const char *stage_description(const char *stage);
 
-/* Returns why the ingress itself has refused a message, translated; NULL if the server's reply says why. */
+/*
+ * Returns the translated text for `cause`, the code of why the ingress itself refused a message. Returns NULL
+ * for any other code; the caller then shows the mail server's reply.
+ */
 const char *refusal_cause_text(const char *cause);

@@ -15,7 +15,7 @@
 #include "proto/util/alloc.h"
 
 enum {
-	NAMES_SHOWN = 6,   /* in a list; the rest is counted */
+	NAMES_SHOWN = 6,   /* per list; further names are summed up as "and N more" */
 	STAGE_COLUMN = 10, /* where the text begins after "  1 done  " */
 };
 
@@ -68,7 +68,7 @@ static void print_headline(FILE *out, const json_t *view)
 	json_decref(headline);
 }
 
-/* Prints `name` as the item `index` of a list with commas, unless the list is long enough already. */
+/* Prints `name` as item `index` of a comma-separated list. Prints nothing after NAMES_SHOWN items. */
 static void print_list_item(FILE *out, size_t index, const char *name)
 {
 	if (index < NAMES_SHOWN)
@@ -88,7 +88,10 @@ static void print_members(FILE *out, const json_t *members)
 	print_list_rest(out, json_array_size(members));
 }
 
-/* Tests whether two domains are in the same condition, and so share one paragraph. */
+/*
+ * Tests whether two domains share one paragraph: they have the same diagnosis, or none and the same preferred
+ * MX.
+ */
 static bool is_same_condition(const json_t *a, const json_t *b)
 {
 	const char *code = field_text(field_object(a, "diagnosis"), "code");
@@ -147,8 +150,7 @@ static void print_failed_path(FILE *out, const json_t *view, const json_t *domai
 		if (field_equals(stage, "state", "proven"))
 			fprintf(out, _("  %zu done  %s\n"), index + 1,
 			        stage_description(field_text(stage, "stage")));
-		else if (field_equals(
-		                 stage, "state", "broken")) /* the MX, which waits for the stages after it */
+		else if (field_equals(stage, "state", "broken")) /* the MX: it is to be changed last */
 			fprintf(out, _("  %zu later %s\n"), index + 1,
 			        _("You change the MX in DNS last. This screen will say how."));
 		else
@@ -170,7 +172,10 @@ static void print_failed_path(FILE *out, const json_t *view, const json_t *domai
 	}
 }
 
-/* Prints the paragraph of the domain at `index` and all like it, unless an earlier domain is like it too. */
+/*
+ * Prints one paragraph for the domain at `index` and all domains in the same condition. Prints nothing if the
+ * paragraph of an earlier domain has covered them.
+ */
 static void print_domain_group(FILE *out, const json_t *view, size_t index)
 {
 	const json_t *domains = json_object_get(view, "domains");

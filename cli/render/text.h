@@ -13,7 +13,10 @@
 
 enum { SCREEN_WIDTH = 78 };
 
-/* Return the field `name` of `object`, or "", 0 or false. `object` may be NULL. Strings are borrowed. */
+/*
+ * These return the field `name` of `object`, or else "", 0 or false. `object` may be NULL. Strings are
+ * borrowed.
+ */
 const char *field_text(const json_t *object, const char *name);
 long long field_integer(const json_t *object, const char *name);
 bool field_flag(const json_t *object, const char *name);
@@ -24,7 +27,7 @@ bool field_equals(const json_t *object, const char *name, const char *value);
 /* Returns the field `name` of `object` if it is an object itself, else NULL. */
 json_t *field_object(const json_t *object, const char *name);
 
-/* A short text, returned by value. Use it at once: member_label(member).text. */
+/* A string returned by value. `member_label(member).text` lives until the end of the full expression. */
 struct label {
 	char text[128];
 };

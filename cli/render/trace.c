@@ -10,7 +10,7 @@
 
 enum { INDENT = 2 };
 
-/* Each has one %s, for the relay. */
+/* Texts for the states of a message. The %s in each is the relay's name. */
 static const struct code_text state_texts[] = {
         {"delivered", N_("Delivered: %s brought it, and your mail server accepted it.")},
         {"deferred", N_("Deferred: %s brought it, and was told to try again later.")},
@@ -30,7 +30,7 @@ static const struct code_text unanswered_texts[] = {
         {NULL, NULL},
 };
 
-/* Prints the text for the "state" of `object`, about its "relay". */
+/* Prints the text that `table` has for the field "state" of `object`, with its field "relay" for the %s. */
 static void print_state(FILE *out, int column, const struct code_text *table, const json_t *object)
 {
 	const char *text = code_text_get(table, field_text(object, "state"));

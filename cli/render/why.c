@@ -53,7 +53,7 @@ const char *stage_description(const char *stage)
 	return code_text_get(stage_texts, stage);
 }
 
-/* Prints the state of a stage, padded to STAGE_COLUMN. A state that is not known is not proven. */
+/* Prints the state of a stage, padded to STAGE_COLUMN. An unknown state is printed as "untested". */
 static void print_state(FILE *out, const json_t *stage)
 {
 	const char *state = _("untested");

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Writing HTML. Markup is only ever a literal format; every string argument is escaped. So neither another
- * party's text nor a translation can become markup, and no caller has to remember which string is whose.
+ * party's text nor a translation can become markup, and no caller has to track which strings are trusted.
  */
 #pragma once
 

@@ -15,7 +15,10 @@ enum {
 	IDLE_TIMEOUT_S = 10,
 };
 
-/* The page has no script and loads nothing. This holds the browser to that, should escaping ever fail. */
+/*
+ * The Content-Security-Policy. The page needs no scripts or external resources, so the browser is told to
+ * refuse them, in case our HTML escaping ever fails.
+ */
 #define CONTENT_POLICY                                                                                       \
 	"default-src 'none'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; "                    \
 	"form-action 'none'; frame-ancestors 'none'"
@@ -75,7 +78,7 @@ static const char *header(struct MHD_Connection *connection, const char *name)
 	return value != NULL ? value : "";
 }
 
-/* Queues a response. Takes `body`, a string from malloc(). */
+/* Queues a response. Takes ownership of `body`, a string from malloc(). */
 static enum MHD_Result respond(
         struct MHD_Connection *connection, unsigned status, const char *content_type, char *body)
 {

@@ -25,11 +25,14 @@ struct http_resource {
 	bool (*write)(void *context, FILE *body, const char *accept_language);
 };
 
-/* Returns a socket that listens at 127.0.0.1 and `port` (0: any free one, stored there), or -1 and errno. */
+/*
+ * Returns a socket that listens at 127.0.0.1, or -1 with errno set. If `*port` is 0, picks a free port and
+ * stores it in `*port`.
+ */
 int http_listen(uint16_t *port);
 
 /*
- * Serves `resources`, which end with a NULL path, and passes `context` to them. Takes `listener`. Returns
- * only if the library fails.
+ * Serves `resources`, which end with a NULL path, and passes `context` to them. Takes ownership of
+ * `listener`. Returns only if the library fails.
  */
 void http_serve(int listener, const struct http_resource *resources, void *context);

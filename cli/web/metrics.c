@@ -12,17 +12,17 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
-/* What a metric has one series for. */
+/* The kinds of object that a metric can describe. The metric has one time series for each such object. */
 enum subject {
 	SERVER,
-	DOMAIN,    /* an own one */
-	STAGE,     /* of the mail path of an own domain */
-	DIAGNOSIS, /* of an own domain */
+	DOMAIN,    /* one of our own domains */
+	STAGE,     /* a stage of the mail path of an own domain */
+	DIAGNOSIS, /* why mail for an own domain is not proven to arrive */
 	WARNING,
-	RELAY, /* one of ours */
+	RELAY, /* one of our relays */
 	QUEUE, /* the mail for one domain at one server */
-	ROUTE, /* to a friend's domain */
-	POOL,  /* one that has a DS */
+	ROUTE, /* our route to a friend's domain */
+	POOL,  /* a pool zone that has a DS record */
 	SUBJECTS
 };
 
@@ -34,7 +34,10 @@ static const struct metric {
 	const char *name;  /* without the prefix "meshd_" */
 	const char *field; /* a number, a flag, a list (its length) or a state; "a.b" is inside an object */
 
-	/* For a state: the codes that have a series also while they do not hold. Otherwise NULL. */
+	/*
+	 * If the field is a state: the states that get a sample of 0 while they are not the current one,
+	 * which gets 1. NULL for other fields.
+	 */
 	const char *const *states;
 	const char *help;
 } metrics[] = {
@@ -91,7 +94,7 @@ static const struct metric {
 
 /* --- Labels --- */
 
-/* Writes ,NAME="VALUE". Names and codes of ours are plain ASCII; any other byte becomes "?". */
+/* Writes ,NAME="VALUE". Quotes, backslashes and bytes that are not printable ASCII become "?". */
 static void write_label(FILE *out, const char *name, const char *value)
 {
 	fprintf(out, ",%s=\"", name);
@@ -100,7 +103,10 @@ static void write_label(FILE *out, const char *name, const char *value)
 	fputc('"', out);
 }
 
-/* Adds `object` to `series` under its labels, which are pairs of a name and a value, then NULL. */
+/*
+ * Adds `object` to `series`, keyed by its formatted labels. `labels` has name, value, name, value, ..., NULL.
+ * A label with an empty value is left out.
+ */
 static void add_series(json_t *series, json_t *object, const char *const *labels)
 {
 	char *key = NULL;
@@ -143,7 +149,10 @@ static void add_domain(json_t *series[SUBJECTS], json_t *domain)
 		add_series(series[STAGE], stage, LABELS("domain", name, "stage", field_text(stage, "stage")));
 }
 
-/* Fills one object for each subject, from labels to what they describe. So no series appears twice. */
+/*
+ * Fills series[SUBJECT] with a map from formatted labels to the JSON object that they identify. Since the
+ * labels are the key, no time series can appear twice.
+ */
 static void collect_series(json_t *series[SUBJECTS], const json_t *answers)
 {
 	json_t *status = json_object_get(answers, "status");
@@ -169,14 +178,14 @@ static void collect_series(json_t *series[SUBJECTS], const json_t *answers)
 
 /* --- Samples --- */
 
-/* One series of a metric, but for the label `state`. */
+/* Identifies one time series of a metric, except for its label `state`. */
 struct sample {
 	const char *name;
 	const char *net;
 	const char *labels;
 };
 
-/* `state` is NULL for a metric without that label. */
+/* Writes one sample line. `state` is the value of the label "state", or NULL for a metric without it. */
 static void write_sample(FILE *out, const struct sample *sample, const char *state, double value)
 {
 	fprintf(out, "meshd_%s{net=\"%s\"%s", sample->name, sample->net, sample->labels);

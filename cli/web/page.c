@@ -72,7 +72,7 @@ static void write_quotation(FILE *out, const char *text)
 
 /* --- Findings --- */
 
-/* Writes one finding, which may be NULL. The first one opens the section. */
+/* Writes one finding, or nothing if it is NULL. Increments `*count`, and opens the section if that was 0. */
 static void write_finding(FILE *out, const json_t *status, const json_t *finding, unsigned *count)
 {
 	struct finding_text text;
@@ -108,7 +108,7 @@ static void write_findings(FILE *out, const json_t *status)
 
 /* --- Queues, quarantine, friends --- */
 
-/* Opens a section whose subject is one number. */
+/* Opens a section that shows a title and one prominent number. */
 static void open_figure(FILE *out, const char *id, const char *title, double number)
 {
 	html(out, "<section id='%s'><h2>%s</h2><p class='figure'>%.0f</p>\n", id, title, number);
@@ -152,7 +152,7 @@ static void write_queues(FILE *out, const json_t *queue)
 	html(out, "</section>\n");
 }
 
-/* Only numbers: every user of this machine can open the page. */
+/* Writes the quarantine's totals, but no addresses, since every user of this machine can open the page. */
 static void write_quarantine(FILE *out, const json_t *status)
 {
 	long long count = field_integer(status, "quarantine_messages");
@@ -203,7 +203,10 @@ static const char *tone_of_priority(const char *priority)
 	return strcmp(priority, "warning") == 0 ? TONE_UNSURE : "";
 }
 
-/* Newest first, of all priorities: the end of a warning is only `info`. */
+/*
+ * Writes the latest log events, newest first. Includes all priorities, since the event that ends a warning
+ * has only the priority `info`.
+ */
 static void write_events(FILE *out, const json_t *log)
 {
 	unsigned shown = 0;

@@ -14,5 +14,5 @@ void page_write(FILE *out, const json_t *answers);
 /* Writes the page that says that meshd does not answer, and why. */
 void page_write_unavailable(FILE *out, const char *net, const char *reason);
 
-/* Returns the ISO 639-1 code of the language in which the page comes out: "en" without a catalogue. */
+/* Returns the ISO 639-1 code of the page's actual language: "en" if the selected one has no translation. */
 const char *page_language(void);

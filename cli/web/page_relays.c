@@ -32,11 +32,11 @@ enum {
 };
 
 struct relay {
-	const json_t *entry;               /* of `status` */
+	const json_t *entry;               /* the relay's item in "relay_paths" of `status` */
 	long long messages[WEEK_DAYS];     /* oldest day first; today is the last */
 	long long canary_hours[WEEK_DAYS]; /* bit N: a canary arrived in hour N of that day */
 	double total;                      /* messages in the week */
-	double share;                      /* 0 to 1; equal shares while there is no mail */
+	double share;                      /* of the week's messages, 0 to 1; all equal if there are none */
 };
 
 struct week {
@@ -44,7 +44,7 @@ struct week {
 	unsigned relay_count;
 	long long now_s;
 	long long first_day; /* days since 1970 */
-	double total;        /* messages */
+	double total;        /* messages through all relays */
 	double busiest_day;  /* the most messages that one relay brought on one day */
 };
 
@@ -99,7 +99,10 @@ static bool carries_mail(const struct relay *relay)
 	return field_flag(relay->entry, "in_dns") && strcmp(relay_tone(relay), TONE_BAD) != 0;
 }
 
-/* Writes the bands between an end, where they lie side by side, and the relays. `end_x` is 0 or 100. */
+/*
+ * Writes one half of the diagram: a band to each relay from the senders (`end_x` 0) or from the home (`end_x`
+ * 100). At that end the bands lie side by side.
+ */
 static void write_bands(FILE *out, const struct week *week, int end_x)
 {
 	int height = RELAY_HEIGHT * (int)week->relay_count;
@@ -114,7 +117,10 @@ static void write_bands(FILE *out, const struct week *week, int end_x)
 
 		html(out, "<g class='%s'>", relay_tone(relay));
 		if (carries_mail(relay)) {
-			/* The upper edge to the relay, down by the band's width, and the lower edge back. */
+			/*
+			 * The band's outline: its upper edge to the relay, down by its width, and its lower
+			 * edge back.
+			 */
 			html(out, "<path d='M%d %.1fC50 %.1f 50 %.1f %d %.1fv%.1f", end_x, end_y, end_y,
 			        relay_y, relay_x, relay_y, width);
 			html(out, "C50 %.1f 50 %.1f %d %.1fz'/>", relay_y + width, end_y + width, end_x,
@@ -143,7 +149,7 @@ static void write_relay_box(FILE *out, const struct week *week, const struct rel
 	html(out, "</li>\n");
 }
 
-/* Returns the tone of the first stage, our mail server: the worst that a domain has. */
+/* Returns the CSS class for our mail server: that of the worst state of the first stage in any domain. */
 static const char *home_tone(const json_t *status)
 {
 	const char *tone = TONE_GOOD;
@@ -221,7 +227,10 @@ void page_write_mail_path(FILE *out, const json_t *status)
 
 static void write_day_names(FILE *out, const struct week *week)
 {
-	/* Not strftime(): the locale of the language need not be installed. 1 January 1970 was a Thursday. */
+	/*
+	 * Avoids strftime(), since the language's locale may not be installed. The list begins with Thursday,
+	 * the weekday of 1 January 1970.
+	 */
 	static const char *const names[WEEK_DAYS] = {
 	        N_("Thu"), N_("Fri"), N_("Sat"), N_("Sun"), N_("Mon"), N_("Tue"), N_("Wed")};
 

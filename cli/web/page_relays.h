@@ -7,7 +7,10 @@
 #include <jansson.h>
 #include <stdio.h>
 
-/* Writes the section with the picture: senders, relays and home, joined by bands as wide as each share. */
+/*
+ * Writes the section with the diagram of the mail path: senders, relays and home, joined by bands. A band's
+ * width shows that relay's share of the mail.
+ */
 void page_write_mail_path(FILE *out, const json_t *status);
 
 /* Writes the section with each relay's messages and canaries over the past week; nothing without relays. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * How the status page shows a state: as one of four classes of page.css. A code that this version does not
- * know is never TONE_GOOD.
+ * How the status page shows a state: as a "tone", one of four CSS classes in page.css. A code that this
+ * version does not know is never TONE_GOOD.
  */
 #pragma once
 

@@ -7,14 +7,27 @@
 #include "proto/membership/relay_selection.h"
 
 enum {
-	BEACON_INTERVAL_MS = 120000, /* one may be lost within ALIVE_MS */
-	BEACON_PER_MEMBER_MS = 7000, /* scales the interval of members without a role */
+	BEACON_INTERVAL_MS = 120000, /* a member stays alive (ALIVE_MS) even if one beacon is lost */
+	/*
+	 * Members that neither relay nor publish send less often in a large community: this long per member.
+	 */
+	BEACON_PER_MEMBER_MS = 7000,
 	BEACON_INTERVAL_MIN_MS = 2000,
 	MTA_PROBE_WAIT_MS = 5000,
-	CARD_CHECK_INTERVAL_MS = 60000, /* the week of the relay sample may end, or a relay become absent */
-	/* A publisher that has just started attests no relay yet. Our own MX stays selected this long. */
+	/*
+	 * Time alone can change the card: the weekly sample of relays is redrawn, or a relay has been silent
+	 * too long.
+	 */
+	CARD_CHECK_INTERVAL_MS = 60000,
+	/*
+	 * Our own MTA stays selected as a relay for this long after it was last known to be reachable. That
+	 * bridges the restart of a publisher, which at first attests no relay.
+	 */
 	OWN_MX_HOLD_MS = 120000,
-	/* Two clones answer each other within the slowest rate limit, 60 s (SPEC 7.7), plus transit time. */
+	/*
+	 * Two servers with the same key keep outbidding each other's beacons. The gap is at most the slowest
+	 * rate limit, 60 s (SPEC 7.7), plus transit time.
+	 */
 	CONFLICT_WINDOW_MS = 150000,
 	DOMAINS_BYTES_MAX = CARD_SIZE_MAX / 2 - 1024,
 };
@@ -130,7 +143,9 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	snprintf(card->name, sizeof card->name, "%s", settings->name);
 	snprintf(card->software, sizeof card->software, "%s", SOFTWARE_NAME);
 	snprintf(card->banner, sizeof card->banner, "%s", mta->banner);
-	/* Friends accept mail only for a card with a pin (SPEC 8.1), so an unreadable key keeps the last one.
+	/*
+	 * Friends accept our mail only if our card has a pin (SPEC 8.1). So if the TLS key cannot be read,
+	 * keep the previous card's `home`.
 	 */
 	card->home = settings->ingress.pin_count > 0 ? settings->ingress : members->self->card.home;
 }
@@ -141,7 +156,10 @@ static void draft_fini(struct draft *draft)
 	buffer_fini(&draft->domains);
 }
 
-/* Compares `card` with our installed one, but for the seq. Ed25519 is deterministic, so bytes suffice. */
+/*
+ * Tests whether `card` equals our installed card, ignoring the seq. Ed25519 signatures are deterministic, so
+ * it signs `card` and compares the bytes.
+ */
 static bool equals_installed_card(const struct context *ctx, const struct member *self, struct card card)
 {
 	uint8_t *document = NULL;
@@ -183,7 +201,9 @@ static void update_card(struct announce *announce, struct context *ctx, struct m
 	                  !bytes_equal(self->card.serves, inputs->serves);
 	struct draft draft;
 
-	/* Comparing with the current card requires signing a new one. */
+	/*
+	 * The comparison below costs a signature, so skip it unless an input has changed or a check is due.
+	 */
 	if (!is_superseded && !may_differ && ctx->now.mono_ms < announce->card_check_ms)
 		return;
 	announce->inputs_generation = generation;
@@ -232,14 +252,20 @@ static int64_t next_beacon_ms(const struct announce *announce, const struct cont
 	struct beacon beacon = draft_beacon(ctx, inputs);
 	int64_t interval_ms = BEACON_INTERVAL_MS;
 
-	/* After a restart, wait for the first probe: the beacon would report a working MTA as down. */
+	/*
+	 * After a restart, wait for the first MTA probe: an earlier beacon would report a working MTA as
+	 * down.
+	 */
 	if (announce->beacon_seq == 0)
 		return inputs->mta->banner[0] != '\0' && !inputs->mta->is_known
 		               ? ctx->started_ms + MTA_PROBE_WAIT_MS
 		               : 0;
 	if (has_conflict(announce, self) || beacon_differs(&self->beacon, &beacon))
 		interval_ms = BEACON_INTERVAL_MIN_MS;
-	/* Any member can inflate the member count, so it must not slow the beacons on which DNS depends. */
+	/*
+	 * Only members that neither relay nor publish slow down as the community grows. DNS depends on the
+	 * others' beacons, and any member can inflate the member count.
+	 */
 	else if (!self->card.relays && !member_selects(self, self) && !ctx->settings->publish)
 		interval_ms = max_ms(interval_ms, (int64_t)members->ranked_count * BEACON_PER_MEMBER_MS);
 	return announce->beacon_ms + interval_ms;

@@ -15,14 +15,14 @@
 #include "proto/peer/gossip.h"
 #include "proto/reports/queue_level.h"
 
-/* Zeroed, it has signed nothing. All times are monotonic; 0 means "never". */
+/* All zeroes: nothing was signed yet. All times are monotonic; 0 means "never". */
 struct announce {
 	uint64_t inputs_generation; /* sum of the inputs' generations when the card was last checked */
 	int64_t card_check_ms;      /* when the card is compared again without any change of input */
 	int64_t beacon_ms;          /* when our last beacon was signed */
 	uint64_t beacon_seq;        /* its seq */
 	unsigned conflicts;         /* consecutive beacons with our key that we had not signed */
-	int64_t conflict_ms;        /* the latest of them */
+	int64_t conflict_ms;        /* when the latest such beacon was noticed */
 	int64_t reached_ms;         /* when our own MTA was last known to be reached from the Internet */
 	int64_t offers_ms;          /* since when our card says that we relay */
 };
@@ -35,9 +35,9 @@ struct announce_inputs {
 	struct bytes published;   /* KEY16s of the friends' relays that we want in DNS */
 	struct bytes unreachable; /* KEY16s of the members whose homes we cannot reach */
 	struct bytes attested;    /* relays that we have reached as a publisher */
-	struct bytes heard;       /* friends that we hear */
+	struct bytes heard;       /* friends that we have heard from recently (SPEC 7.9) */
 	uint64_t peer_card_seq;   /* the highest seq of a card of ours that a peer has shown */
-	bool is_ipv4_only;        /* as in the card */
+	bool is_ipv4_only;        /* the home's server cannot be shown an IPv6 client (SPEC 10.8) */
 	bool is_reached;          /* our own MTA is reached from the Internet */
 };
 

@@ -42,7 +42,10 @@ static void tell_friends(const struct network_view *network, struct context *ctx
 
 /* --- What friends tell us --- */
 
-/* Returns how many friends see us at `address`. A publisher, or our only friend, counts as enough of them. */
+/*
+ * Returns how many friends see us at `address`. A publisher, or our only friend, counts as WITNESSES_MIN
+ * friends, so its report alone is enough.
+ */
 static unsigned count_witnesses(const struct context *ctx, const struct peers *peers,
         const struct delegation *delegation, const struct address *address)
 {

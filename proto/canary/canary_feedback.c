@@ -24,7 +24,7 @@ void canary_feedback_on_message(struct canary_feedback *feedback, struct context
 	struct canary_failure news = {.outcome = message->outcome, .at_ms = ctx->now.mono_ms};
 
 	if (news.outcome == CANARY_NONE)
-		return; /* of a later version */
+		return; /* an unknown outcome, from a later protocol version */
 	sanitize_text(message->text, news.reply);
 	if (message->type == MESSAGE_CANARY_VERDICT) {
 		memcpy(news.sender, message->key, KEY_SIZE);

@@ -17,7 +17,7 @@
 
 struct friend_feedback {
 	uint8_t friend[KEY_SIZE];
-	struct canary_failure report;  /* of the latest canary that the friend sent here, also if accepted */
+	struct canary_failure report;  /* outcome of the friend's latest canary to us, even if accepted */
 	struct canary_failure verdict; /* why the friend finds us broken, or CANARY_ARRIVED */
 };
 

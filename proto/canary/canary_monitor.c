@@ -6,12 +6,19 @@
 #include "proto/util/sorted.h"
 
 enum {
-	REPORT_WAIT_MS = 30 * 1000,  /* postscreen(8), verify(8) and filters take their time */
-	ARRIVAL_WAIT_MS = 20 * 1000, /* after the relay's 250 */
+	/*
+	 * Wait for the sender's report. Long, because postscreen(8), verify(8) and filters delay the relay's
+	 * reply.
+	 */
+	REPORT_WAIT_MS = 30 * 1000,
+	ARRIVAL_WAIT_MS = 20 * 1000, /* wait for the canary to arrive after the relay's 250 */
 	POLL_FIRST_MS = 500,
-	/* Of N relays with equal chances, one misses 15 N messages in a row once in three million times. */
+	/*
+	 * A relay is suspect after 15 * N real messages in a row came by other relays, where N relays are in
+	 * DNS. By chance that happens at most once in three million times.
+	 */
 	MISSED_PER_RELAY_MAX = 15,
-	REFRESH_GAP_MS = 2000, /* between two canaries, however often fresh evidence is asked for */
+	REFRESH_GAP_MS = 2000, /* minimum gap between a relay's canaries when a retest is requested */
 	/* `meshctl check` must not wait for greylisting. After this long, 4xx or "not sent" is conclusive. */
 	STALLED_ANSWER_MS = 10 * 1000,
 };
@@ -48,7 +55,10 @@ void canary_monitor_adopt(struct canary_monitor *monitor, struct bytes published
 	}
 }
 
-/* A relay that returns is new. Otherwise it could end each withdrawal by ceasing to serve us for a moment. */
+/*
+ * Removes a relay from `adopted`, so that it counts as untested if it serves us again. Otherwise a withdrawn
+ * relay could get back into DNS by ceasing to serve us for a moment.
+ */
 static void end_adoption(struct canary_monitor *monitor, const uint8_t key[KEY_SIZE])
 {
 	unsigned remaining = 0;
@@ -60,7 +70,7 @@ static void end_adoption(struct canary_monitor *monitor, const uint8_t key[KEY_S
 	monitor->adopted_count = remaining;
 }
 
-/* Makes the list follow the cards. Relays that stay keep their state. */
+/* Rebuilds the list of the relays that we select and that serve us. Relays that stay keep their state. */
 static void follow_cards(
         struct canary_monitor *monitor, const struct context *ctx, const struct canary_inputs *inputs)
 {
@@ -123,7 +133,10 @@ static bool is_routed(const struct context *ctx, const struct canary_inputs *inp
 	return mx != NULL && mx_names_member(mx, ctx->key);
 }
 
-/* Returns the routed domain whose turn it is, or NULL. Retries keep the domain, as greylisting requires. */
+/*
+ * Returns the next of our domains, round-robin, that the relay has a route for; or NULL. Retries keep the
+ * same domain, so that they pass greylisting.
+ */
 static const char *find_routed_domain(
         const struct context *ctx, const struct canary_inputs *inputs, const struct tested_relay *relay)
 {
@@ -138,6 +151,7 @@ static const char *find_routed_domain(
 	return NULL;
 }
 
+/* Returns the canary's recipient domain: one that the relay has a route for, or else our KEY16.POOL. */
 static struct domain_name choose_domain(
         const struct context *ctx, const struct canary_inputs *inputs, const struct tested_relay *relay)
 {
@@ -145,12 +159,15 @@ static struct domain_name choose_domain(
 
 	if (domain != NULL)
 		return domain_name_of(text_bytes(domain));
-	/* The relay may know only one of our pools. Each is tried twice, as choose_sender() alternates. */
+	/*
+	 * The relay may know only one of our pools, so retries rotate through them. Each pool is used twice
+	 * in a row, so that both of the senders between which choose_sender() alternates try it.
+	 */
 	return settings_name_in_pool(
 	        ctx->settings, relay->trial.retries / 2 % ctx->settings->pool_count, ctx->key);
 }
 
-/* Returns the connected friend whose turn it is, or NULL if it is ours. */
+/* Returns the next connected friend, round-robin, to send a canary to `relay`; NULL if it is our own turn. */
 static struct peer *take_turn(struct tested_relay *relay, const struct peers *peers)
 {
 	for (;;) {
@@ -265,7 +282,9 @@ void canary_monitor_on_report(struct canary_monitor *monitor, const struct conte
 	attempt->poll_ms = ctx->now.mono_ms + POLL_FIRST_MS;
 }
 
-/* Has the ingress' status read, at intervals that double. */
+/*
+ * Requests a read of the ingress' status, which lists the canaries that arrived. The poll interval doubles.
+ */
 static void poll_ingress(struct canary_attempt *attempt, int64_t now_ms, struct ingress_monitor *ingress)
 {
 	int64_t waited_ms = now_ms - max_ms(attempt->reported_ms, attempt->asked_ms);
@@ -347,11 +366,14 @@ static void run_trial(struct tested_relay *relay, struct context *ctx, const str
 			poll_ingress(attempt, now_ms, inputs->ingress);
 		return;
 	}
-	/* The relay's rules may treat a domain otherwise than our name in the pool. */
+	/*
+	 * Retest as soon as the relay has a route for a real domain: the last canary went to our KEY16.POOL,
+	 * which the relay's rules may treat differently.
+	 */
 	if (!relay->has_routed_domain && relay->wanted_ms <= relay->last_asked_ms &&
 	        find_routed_domain(ctx, inputs, relay) != NULL)
 		want_evidence(relay, ctx);
-	/* The canary that has just ended was on its way already when evidence was asked for. */
+	/* A retest was requested after the last canary had started, so send another one soon. */
 	if (relay->wanted_ms > relay->last_asked_ms)
 		relay->trial.due_ms = min_ms(relay->trial.due_ms, relay->last_asked_ms + REFRESH_GAP_MS);
 	if (now_ms >= relay->trial.due_ms)
@@ -367,7 +389,7 @@ static void update_published(
 	unsigned count = monitor->count;
 
 	for (unsigned i = 0; i < monitor->count; i++) {
-		/* Without a domain nothing can be tested, and nothing can be lost. */
+		/* Without an own domain we cannot test relays, and have no mail to lose: trust all. */
 		candidates[i].standing = ctx->settings->domain_count > 0
 		                                 ? standing_of(&monitor->relays[i].trial)
 		                                 : STANDING_TRUSTED;
@@ -391,8 +413,8 @@ static void update_published(
 }
 
 /*
- * Updates `missed`: the real mail that other relays have brought since each relay's last message. The
- * ingress' totals also fall, as days expire.
+ * Updates `missed`: the real mail that other relays have brought since each relay's last message. The ingress
+ * counts over a sliding window of days, so its totals can also fall; a fall counts as no mail.
  */
 static void count_real_mail(struct canary_monitor *monitor, const struct canary_inputs *inputs)
 {

@@ -7,7 +7,10 @@
 #include "proto/util/sorted.h"
 
 enum {
-	/* The first slots are ours, so that friends whose relays stall cannot stop our own tests. */
+	/*
+	 * The first job slots are reserved for our own canaries, so that friends' stalled jobs cannot block
+	 * them.
+	 */
 	OWN_JOBS = CARD_SELECTED_MAX,
 	JOBS_PER_FRIEND_MAX = 4,
 	/*
@@ -76,7 +79,10 @@ bool canary_sender_start(struct canary_sender *sender, struct context *ctx, cons
 	if (job == NULL || member == NULL || ctx->settings->observe || !is_relay_of(relay, member) ||
 	        !is_domain_of(ctx, domain, member))
 		return false;
-	/* The relay may know only one of our pools. The token is random, so a retry soon picks the other. */
+	/*
+	 * The relay may know only one of our pools. The random token picks the pool, so retries soon try the
+	 * other.
+	 */
 	if (!relay_probe_init(&request.relay_probe, ctx->settings, relay, FAMILY_IPV4, canary->token[0]))
 		return false;
 	snprintf(request.canary.domain, sizeof request.canary.domain, "%s", domain);
@@ -93,7 +99,10 @@ static void send_report(struct context *ctx, struct peer *peer, const struct can
 
 	if (peer == NULL)
 		return;
-	/* With the token, a relay that has refused the canary could still deliver it. */
+	/*
+	 * Only the member that asked gets the token. With it, a relay that has refused the canary could fake
+	 * an arrival.
+	 */
 	peer_send(peer, ctx,
 	        &(struct message){.type = MESSAGE_CANARY_REPORT,
 	                .key = canary->relay,
@@ -135,7 +144,11 @@ static enum canary_outcome outcome_of(
 
 	if (result->error != JOB_OK)
 		return CANARY_UNSENT;
-	/* Our port 25 may be blocked, or intercepted. A refusal rules out only the first. */
+	/*
+	 * Our provider may block or intercept outbound port 25, so blame the relay only if we get through to
+	 * another one. Any reply from another relay rules out blocking; only a successful probe rules out
+	 * interception.
+	 */
 	if (outcome == CANARY_UNREACHABLE && !reachability_connects_to_another(reachability, canary->relay))
 		return CANARY_UNSENT;
 	if (outcome == CANARY_WRONG_HOST && !reachability_reaches_another(reachability, canary->relay))

@@ -3,8 +3,9 @@
  * Canary sender: sends canaries to relays, for friends and for ourselves, and reports the replies
  * (SPEC 11.6).
  *
- * A friend chooses only the token, one of its own domains and one of its own relays. The job writes only to a
- * server that has named that relay's key. So no friend can make us send mail to a third party.
+ * A friend chooses only the token, one of its own domains and one of its own relays. The job sends the
+ * message only after the server has identified itself with that relay's key. So no friend can make us send
+ * mail to a third party.
  *
  * A failed connection says something about the relay only if we reach another one. Otherwise our provider may
  * block or intercept port 25, and the canary is reported as not sent.
@@ -35,7 +36,7 @@ struct canary_sender {
 	} jobs[CANARY_JOBS_MAX];
 	struct canary_budget {
 		uint8_t member[KEY_SIZE];
-		int64_t paid_until_ms; /* monotonic: the theoretical arrival time of GCRA */
+		int64_t paid_until_ms; /* monotonic: rate limit state (GCRA's theoretical arrival time) */
 	} *budgets;                    /* sorted; one for each friend who has ever asked */
 	unsigned budget_count;
 };
@@ -43,7 +44,10 @@ struct canary_sender {
 /* Frees the budgets. */
 void canary_sender_fini(struct canary_sender *sender);
 
-/* Starts to send `canary` to `domain`. Returns false if its member may not ask for it, or no slot is free. */
+/*
+ * Starts to send `canary` to `domain`. Returns false if the requesting member may not use that relay or
+ * domain, or if no job slot is free.
+ */
 bool canary_sender_start(struct canary_sender *sender, struct context *ctx, const struct members *members,
         const struct canary *canary, const char *domain);
 

@@ -37,7 +37,10 @@ void published_list_choose(struct candidate *candidates, unsigned count)
 	listed = list_some(candidates, count, STANDING_TRUSTED, count);
 	if (listed < wanted)
 		listed += list_some(candidates, count, STANDING_NEW, count);
-	/* Without a trusted or a new relay, only the harmful ones are limited to the missing places. */
+	/*
+	 * If no relay is trusted or new, list all closed and suspect ones; otherwise only enough to reach
+	 * half.
+	 */
 	doubtful_max = listed == 0 ? count : wanted;
 	if (listed < doubtful_max)
 		listed += list_some(candidates, count, STANDING_CLOSED, doubtful_max - listed);

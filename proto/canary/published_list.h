@@ -2,11 +2,12 @@
  *
  * Published list: which of the relays that serve us our card wants in DNS (SPEC 11.8).
  *
- * Friends send the canaries, and can withhold them. So the list always has at least half of the relays, and
- * no minority can become the whole list. The places that trusted relays don't fill go to those that are
- * likely to do least harm. If no relay is trusted, the fault is more likely ours, and all stay.
- * One exception: a relay that two senders have found harmful does not return because the others are down.
- * Mail waits for those, and would bounce here.
+ * Friends send the canaries, and could make good relays look broken by withholding them. So the list always
+ * has at least half of the relays: a dishonest minority cannot get all our mail. The places that trusted
+ * relays don't fill go to those that are likely to do least harm. If no relay is trusted, the fault is more
+ * likely ours, and all stay listed. One exception: a relay that two senders have found harmful is not listed
+ * again merely because the other relays are down. Senders queue mail for a relay that is down, but the
+ * harmful one would bounce or lose it.
  *
  * No state, no I/O.
  */
@@ -20,12 +21,12 @@ enum standing {
 	STANDING_NEW,     /* its first canary has not arrived yet */
 	STANDING_CLOSED,  /* it fails, but senders notice, and try the next relay */
 	STANDING_SUSPECT, /* it refuses or loses the canaries of one sender, who may be on a blocklist */
-	STANDING_HARMFUL, /* it does so for two senders: mail bounces or is lost */
+	STANDING_HARMFUL, /* it refuses or loses the canaries of two senders */
 };
 
 struct candidate {
 	enum standing standing;
-	bool is_listed; /* the result */
+	bool is_listed; /* set by published_list_choose() */
 };
 
 /* Returns the standing of a friend's relay. */

@@ -4,13 +4,23 @@
 #include "proto/util/sorted.h"
 
 enum {
+	/*
+	 * How long a series of failures must last until the relay is broken: after 5xx, after 4xx, otherwise.
+	 */
 	REFUSED_PATIENCE_MS = 30 * 1000,
 	DEFERRED_PATIENCE_MS = 8 * 60 * 1000,
 	PATIENCE_MS = 60 * 1000,
-	DOUBT_MS = 10 * 1000, /* a shorter series is one sender's bad luck, or a table being written */
+	/*
+	 * Failures for this long end a relay's proven state. A shorter series may be one sender's bad luck,
+	 * or the relay may be rewriting its lookup tables.
+	 */
+	DOUBT_MS = 10 * 1000,
 
-	UNSENT_PATIENCE_MS = 30 * 1000,    /* after a start, friends who can send need a moment to connect */
-	FAILURE_VALID_MS = 60 * 60 * 1000, /* then a relay that nobody can test any more is untested */
+	UNSENT_PATIENCE_MS = 30 * 1000, /* after a start, friends who can send need a moment to connect */
+	/*
+	 * If no canary can be sent for this long, earlier failures are forgotten and the relay is untestable.
+	 */
+	FAILURE_VALID_MS = 60 * 60 * 1000,
 
 	RETRY_FIRST_MS = 2000,
 	RETRY_UNDECIDED_MAX_MS = 45 * 1000,
@@ -55,6 +65,7 @@ static int64_t patience_ms(const struct failure_series *series)
 	return series->last.outcome == CANARY_REFUSED ? REFUSED_PATIENCE_MS : PATIENCE_MS;
 }
 
+/* Notes that a canary could not be sent. If that goes on for long enough, marks the relay as untestable. */
 static void note_unsent(struct trial *trial, int64_t now_ms, int64_t asked_ms)
 {
 	int64_t wait_ms = trial->series.since_ms != 0 ? FAILURE_VALID_MS : UNSENT_PATIENCE_MS;

@@ -54,6 +54,7 @@ static int64_t remembered_until_ms(const struct expected_address *expected)
 	return expected->last_ms + (expected->is_vacated ? AUDIT_VACATED_MEMORY_MS : AUDIT_MEMORY_MS);
 }
 
+/* Returns the first address in `answer` that we neither expect now nor expected recently, or NULL. */
 static const struct address *first_foreign(
         const struct address_audit *audit, const struct audit_answer *answer, int64_t answered_ms)
 {
@@ -66,7 +67,10 @@ static const struct address *first_foreign(
 	return NULL;
 }
 
-/* Returns since when the server of `answer` has given foreign addresses, or `answered_ms` if it did not. */
+/*
+ * Returns when the name server of `answer` began to give foreign addresses; `answered_ms` if this is its
+ * first such answer.
+ */
 static int64_t first_seen_ms(
         const struct address_audit *audit, const struct audit_answer *answer, int64_t answered_ms)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Address audit: compares the addresses that each name server of the pool gives for our name, KEY16.POOL,
- * with those that we expect there (SPEC 10.12).
+ * with those that we expect there (SPEC 10.12). Any other address is called foreign.
  *
  * A publisher, or whoever takes over its name server, could send all our mail to an address of its choice.
  * We cannot prevent that, but we can notice it.
@@ -11,9 +11,9 @@
  * because a publisher may learn of a relay's new address before we do, and because a restart forgets the
  * past.
  *
- * The hour is for a relay that we no longer select: it still forwards our mail. An address that a relay has
- * left or lost may be another server's, where mail bounces. A name server that keeps it is reported in
- * minutes.
+ * An hour is safe for a relay that we no longer select, because it still forwards our mail. But an address
+ * that a relay has left or lost ("vacated") may now belong to another server, which would bounce our mail. So
+ * a vacated address is tolerated for only 3 minutes.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -26,8 +26,8 @@
 
 enum {
 	AUDIT_MEMORY_MS = 3600000,
-	AUDIT_VACATED_MEMORY_MS = 180000, /* a publisher withdraws an address in seconds */
-	AUDIT_CONFIRM_MS = 90000,         /* more than one interval between lookups of the delegation, 60 s */
+	AUDIT_VACATED_MEMORY_MS = 180000, /* short, because a publisher withdraws an address in seconds */
+	AUDIT_CONFIRM_MS = 90000,         /* longer than the 60 s between lookups of the name servers */
 	/* A relay that keeps changing its address must not grow the list; the oldest entries go first. */
 	AUDIT_EXPECTED_MAX = 256,
 };
@@ -45,7 +45,7 @@ struct foreign_address {
 	char server[DOMAIN_LENGTH_MAX + 1];
 	char pool[DOMAIN_LENGTH_MAX + 1];
 	struct address address; /* the first foreign one in its latest answer */
-	int64_t first_seen_ms;  /* monotonic: since then each answer had one, not always the same */
+	int64_t first_seen_ms;  /* monotonic: since then each answer had some foreign address */
 	int64_t last_seen_ms;
 };
 
@@ -54,7 +54,7 @@ struct address_audit {
 	struct expected_address {
 		struct address address;
 		int64_t last_ms; /* monotonic */
-		bool is_vacated; /* no member has it any more; set by the caller */
+		bool is_vacated; /* no member's server is at this address now; set by the caller */
 	} *expected;
 	unsigned expected_count;
 	struct foreign_address *foreign; /* at most one for each answer */
@@ -64,7 +64,9 @@ struct address_audit {
 /* Frees the memory that `audit` owns. */
 void address_audit_fini(struct address_audit *audit);
 
-/* Records that `address` may stand under our name at `now_ms`. Ignores an address of length 0. */
+/*
+ * Records that at `now_ms` we expect `address` in the answers for our name. Ignores an address of length 0.
+ */
 void address_audit_expect(struct address_audit *audit, const struct address *address, int64_t now_ms);
 
 /*

@@ -76,6 +76,7 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const char 
 	}
 }
 
+/* Tests whether a warning needs action. Draining and observe mode do not: the operator chose them. */
 static bool deserves_alert(const struct finding *warning)
 {
 	bool is_chosen = warning->code == FINDING_DRAINING || warning->code == FINDING_OBSERVE_MODE;
@@ -107,6 +108,7 @@ static bool has_broken_domain(const struct path_checks *checks)
 	return false;
 }
 
+/* Tests whether the fault behind `alert` has ended. */
 static bool is_over(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
 {
 	const struct path_check *check = path_checks_get(checks, alert->subject);
@@ -115,7 +117,8 @@ static bool is_over(const struct alert *alert, const struct context *ctx, const 
 		return false;
 	if (check != NULL && check->state == EVIDENCE_PROVEN)
 		return true;
-	if (check == NULL && has_broken_domain(checks)) /* a diagnosis hides the warnings that it explains */
+	/* A warning may be missing only because a broken domain's diagnosis suppresses it. */
+	if (check == NULL && has_broken_domain(checks))
 		return false;
 	if (alert->failing_ms == 0)
 		return ctx->now.mono_ms >= ctx->started_ms + ALERT_RELEARN_MS;
@@ -132,7 +135,7 @@ static bool is_due(const struct alert *alert, const struct context *ctx, const s
 	       ctx->now.wall_ms / 1000 - (int64_t)alert->since_s >= ALERT_DELAY_S;
 }
 
-/* Starts one job for the first subject that is due, and for all others that are due with the same change. */
+/* Starts one job for all due alerts of the same kind (failure or recovery) as the first due alert. */
 static void start_job(struct alerts *alerts, struct context *ctx, const struct path_checks *checks)
 {
 	struct job_request request = {.type = JOB_ALERT};

@@ -4,12 +4,13 @@
  * `alert_command` is set.
  *
  * The subject of an alert is an own domain that is broken, or the code of a warning that needs action. One
- * alert is sent when a subject has been failing for ALERT_DELAY_S, and one when that is over. Each quotes
- * `meshctl status`, so one covers all subjects that are due together.
+ * alert is sent when a subject has been failing for ALERT_DELAY_S, and one when that is over. Each alert
+ * quotes `meshctl status`, so a single alert covers all subjects that are due together.
  *
  * A subject is persisted with the wall time at which it began to fail. So restarts neither repeat an alert,
- * nor lose or postpone one. After a start little is known, so the absence of a fault means nothing for a
- * while; a domain that is proven ends its alert at once.
+ * nor lose or postpone one. After a start the checks need time to find a fault again, so a restored alert is
+ * not cleared for ALERT_RELEARN_MS. The exception is a domain whose path check passes: its alert is cleared
+ * at once.
  *
  * Effects: JOB_ALERT (one in flight, retried with back-off); EFFECT_PERSIST.
  * Log events: EVENT_ALERT_RAISED, EVENT_ALERT_CLEARED, EVENT_ALERT_FAILED.
@@ -24,8 +25,8 @@
 enum {
 	ALERT_DELAY_S = 600,              /* outlasts a reboot or a restart of the VPN */
 	ALERT_START_MS = 60 * 1000,       /* after a start, other services may still be coming up */
-	ALERT_RELEARN_MS = 600 * 1000,    /* after a start, the slowest warnings take so long to return */
-	ALERT_CLEAR_MS = 60 * 1000,       /* a shorter pause does not end a fault */
+	ALERT_RELEARN_MS = 600 * 1000,    /* after a start, the slowest warnings reappear within this time */
+	ALERT_CLEAR_MS = 60 * 1000,       /* a fault must be gone for this long to count as over */
 	ALERT_RETRY_FIRST_MS = 60 * 1000, /* doubles after each failure */
 	ALERT_RETRY_MAX_MS = 3600 * 1000,
 };
@@ -36,8 +37,8 @@ struct alert {
 	bool is_raised;                      /* the operator was told that it fails */
 
 	/* Not persisted */
-	bool is_failing;    /* in the latest alerts_run() */
-	int64_t failing_ms; /* monotonic: when it last failed; 0: none since the start */
+	bool is_failing;    /* the subject was failing in the latest alerts_run() */
+	int64_t failing_ms; /* monotonic: when it last failed; 0: not since meshd started */
 	bool is_in_flight;  /* the pending job covers it */
 };
 
@@ -56,7 +57,7 @@ void alerts_fini(struct alerts *alerts);
 /* Restores a record of kind PERSIST_ALERT. Ignores one that it does not understand. */
 void alerts_restore(struct alerts *alerts, struct bytes value);
 
-/* Follows the findings, and starts an alert if one is due. Call it whenever `warnings` has run. */
+/* Notes which subjects fail, and starts an alert if one is due. Call it after each warnings_run(). */
 void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_checks *checks,
         const struct warnings *warnings);
 

@@ -3,7 +3,10 @@
 
 #include "proto/health/relay_health.h"
 
-/* Warns of our relays that have left DNS for want of canaries, or that pass only those. */
+/*
+ * Warns of our relays that were taken out of DNS because canaries fail, and of those that deliver canaries
+ * but no real mail.
+ */
 static void check_own_relays(struct survey *survey)
 {
 	const struct context *ctx = survey->ctx;
@@ -18,7 +21,9 @@ static void check_own_relays(struct survey *survey)
 
 		if (health->missed > 0)
 			survey_add(survey, FINDING_RELAY_BRINGS_NO_MAIL, key, NULL)->count = health->missed;
-		/* If the relay itself reports that it cannot deliver, that says more. */
+		/*
+		 * A relay's own report that it cannot deliver is more specific, so it replaces this warning.
+		 */
 		if (health->evidence.state == EVIDENCE_BROKEN && !health->is_in_dns &&
 		        !health_reports_no_delivery(ctx, inputs, health->relay, reason))
 			survey_put(
@@ -26,7 +31,10 @@ static void check_own_relays(struct survey *survey)
 	}
 }
 
-/* Returns true if another warning of this server explains the friend's report, or did when it came. */
+/*
+ * Returns true if a known fault explains why the friend's canaries fail here: our MTA is down, was down at
+ * the time or shows the wrong TLS key; or the friend's home is failing or over quota.
+ */
 static bool has_known_cause(const struct context *ctx, const struct health_inputs *inputs,
         const struct member *friend, const struct canary_failure *failure)
 {
@@ -40,7 +48,10 @@ static bool has_known_cause(const struct context *ctx, const struct health_input
 	return (home != NULL && home->is_failing) || (owner != NULL && owner->is_over_quota);
 }
 
-/* A canary that has not reached our MTA is not in its log. */
+/*
+ * Chooses the warning for a failed canary. One that never reached our MTA gets its own code, because the
+ * operator would not find it in the MTA's log.
+ */
 static enum finding_code complaint_code(enum canary_outcome outcome)
 {
 	bool has_missed_mta = outcome == CANARY_UNREACHABLE || outcome == CANARY_WRONG_HOST;

@@ -2,12 +2,15 @@
 #include "proto/health/check_round.h"
 
 enum {
-	/* A relay does not acknowledge REFRESH; it only reports what has changed. The waits for a report: */
-	REPORT_WAIT_MS = 600,      /* always */
-	BAD_REPORT_WAIT_MS = 12000 /* if its next report or retry may end a diagnosis */
+	/*
+	 * A relay does not acknowledge a REFRESH message; it only reports what has changed. So the test of
+	 * the relays waits a fixed time for such reports.
+	 */
+	REPORT_WAIT_MS = 600,      /* the minimum wait */
+	BAD_REPORT_WAIT_MS = 12000 /* if a relay's next report or delivery may clear a diagnosis */
 };
 
-/* What the tests read. */
+/* The arguments of the *_pending() functions below. */
 struct progress {
 	const struct health_inputs *inputs;
 	const struct path_checks *checks;
@@ -35,6 +38,7 @@ static bool dns_is_pending(const struct progress *progress)
 	       domain_auditor_is_busy(inputs->auditor);
 }
 
+/* Tests whether a domain has a diagnosis that a relay's next report or delivery attempt could clear. */
 static bool depends_on_a_report(const struct path_checks *checks)
 {
 	for (unsigned i = 0; i < checks->count; i++) {
@@ -49,7 +53,10 @@ static bool depends_on_a_report(const struct path_checks *checks)
 	return false;
 }
 
-/* A publisher of a large community is always probing some relay. Only ours matter here. */
+/*
+ * Tests whether probes are running while one of our own relays still lacks a result. Other relays are
+ * ignored: a publisher of a large community is always probing some relay.
+ */
 static bool is_probing_our_relay(const struct health_inputs *inputs)
 {
 	const struct member *relays[CARD_SELECTED_MAX];
@@ -62,7 +69,10 @@ static bool is_probing_our_relay(const struct health_inputs *inputs)
 	return false;
 }
 
-/* While no relay can deliver to us, a canary would only confirm that, a minute later. */
+/*
+ * Tests whether to wait for canaries. If relays are known to be unable to deliver to us, we do not wait: a
+ * canary would take a minute only to confirm that.
+ */
 static bool awaits_canaries(const struct progress *progress)
 {
 	const struct path_checks *checks = progress->checks;

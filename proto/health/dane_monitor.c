@@ -7,7 +7,10 @@
 #include "proto/util/sorted.h"
 
 enum {
-	/* The MX monitor also follows friends' domains, which must not be able to keep us busy. */
+	/*
+	 * Delay between an MX change and the next round of lookups. The MX monitor also reports changes of
+	 * friends' domains, so without a delay a friend could keep us busy.
+	 */
 	ROUND_INTERVAL_MIN_MS = 60000,
 	RETRY_FIRST_MS = 2000,
 };

@@ -4,7 +4,8 @@
  * One MX host without TLSA defeats DANE: an attacker on the path can make the other hosts seem down.
  *
  * It polls every DANE_POLL_INTERVAL_MS, and a minute after the owner of an MX has changed. A failed lookup
- * changes nothing, and is repeated with back-off from 2 s: the operator may be waiting to set her MX.
+ * changes nothing, and is repeated with back-off from 2 s: the operator may be waiting for the result before
+ * changing the MX.
  *
  * Effects: JOB_DANE_LOOKUP, one at a time.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -15,15 +16,15 @@
 
 enum { DANE_POLL_INTERVAL_MS = 600000 };
 
-/* Zeroed, it knows nothing and is due. */
+/* All zeroes is a monitor without results, whose first lookup is due at once. */
 struct dane_monitor {
 	struct dane_answer *list; /* sorted by domain; DANE_UNKNOWN only while no lookup has succeeded */
 	unsigned count;
-	unsigned next_index; /* in the settings' domains: where the current round goes on; 0: it has ended */
+	unsigned next_index;    /* index in the settings of the next domain to look up; 0: round ended */
 	int64_t next_round_ms;  /* monotonic */
-	bool has_round_failed;  /* a lookup of the current round has */
+	bool has_round_failed;  /* a lookup of the current round has failed */
 	int64_t backoff_ms;     /* 0 unless the last round failed */
-	uint64_t mx_generation; /* of the MX monitor, as last seen */
+	uint64_t mx_generation; /* the MX monitor's change counter, as last seen */
 	uint64_t job_id;        /* in flight; 0: none */
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/defect_warnings.h"
 
+/* The finding for each defect: `here` if our own MTA has it, `reported` if one of our relays reports it. */
 static const struct {
 	enum finding_code here, reported;
 } codes[DEFECTS] = {

@@ -4,8 +4,11 @@
 #include "proto/health/survey.h"
 
 enum {
-	KEY_EXCHANGE_GRACE_MS = 180000, /* each publisher polls the DS set every minute */
-	VALIDATION_GRACE_MS = 30000,    /* several failed lookups */
+	/*
+	 * Time for all publishers to add a new key to their DNSKEY sets. Each polls the DS set every minute.
+	 */
+	KEY_EXCHANGE_GRACE_MS = 180000,
+	VALIDATION_GRACE_MS = 30000, /* warn only after several lookups have failed */
 };
 
 struct guard_view dnssec_guard_view(
@@ -22,6 +25,7 @@ static bool is_validated_with_ds(const struct pool_dnssec *pool)
 
 /* --- The diagnosis --- */
 
+/* Tests whether some name server of the pool answers, and all that answer fail DNSSEC validation. */
 static bool is_bogus_everywhere(const struct guard_view *view)
 {
 	bool is_any_bogus = false;
@@ -113,7 +117,10 @@ static void check_ds_set(struct survey *survey, const struct guard_view *view)
 		add(survey, view, FINDING_DS_UNUSED, advice.records[i].publisher);
 }
 
-/* A publisher that cannot validate takes no new key into its DNSKEY set, and no stolen one out. */
+/*
+ * Warns a publisher if it cannot validate the DS set: it then neither adds new keys to its DNSKEY set nor
+ * removes stolen ones. Also tells it when DNSSEC is ready to be turned on.
+ */
 static void check_publisher(struct survey *survey, const struct guard_view *view)
 {
 	const struct pool_dnssec *pool = view->pool;
@@ -140,7 +147,7 @@ static void check_pool(struct survey *survey, const struct guard_view *view)
 
 /* --- Warnings about own domains --- */
 
-/* Returns true if a pool has had a DS for so long that the DANE monitor, behind a cache, has seen it. */
+/* Returns true if a pool has had a DS long enough for caches to expire and the DANE monitor to poll again. */
 static bool has_settled_ds(const struct context *ctx, const struct health_inputs *inputs)
 {
 	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
@@ -155,7 +162,10 @@ static bool has_settled_ds(const struct context *ctx, const struct health_inputs
 	return false;
 }
 
-/* Warns only an owner who can expect DANE: another of its MX hosts has it, or the pool does. */
+/*
+ * Warns if an MX host of an own domain lacks TLSA records, but only if the operator can expect DANE: another
+ * MX host has TLSA records, or the pool is signed.
+ */
 static void check_domain(struct survey *survey, const struct context *ctx, const struct health_inputs *inputs,
         const struct dane_answer *answer)
 {

@@ -13,11 +13,13 @@
 #include "proto/health/inputs.h"
 #include "proto/pool/ds_guard.h"
 
-/* Returns what the guard reads for the pool with this index in the settings. */
+/* Returns the inputs of the DS checks (pool/ds_guard.h) for the pool with index `pool` in the settings. */
 struct guard_view dnssec_guard_view(
         const struct context *ctx, const struct health_inputs *inputs, unsigned pool);
 
-/* Returns FINDING_POOL_BOGUS if resolvers reject every name server of a pool that answers, else FINDING_NONE.
+/*
+ * Returns FINDING_POOL_BOGUS if all responding name servers of a pool fail DNSSEC validation; else
+ * FINDING_NONE.
  */
 struct finding dnssec_diagnose(const struct context *ctx, const struct health_inputs *inputs);
 

@@ -9,7 +9,7 @@
 
 enum {
 	AUDIT_INTERVAL_MS = 5 * 60 * 1000,
-	AUDIT_SPACING_MS = 3000, /* for each domain, which lengthens the interval from 100 domains on */
+	AUDIT_SPACING_MS = 3000, /* per domain: with over 100 domains, this sets the interval */
 	AUDIT_RETRY_MS = 60 * 1000,
 };
 
@@ -62,7 +62,7 @@ int64_t domain_auditor_deadline(const struct domain_auditor *auditor)
 	return count_jobs(auditor) < AUDIT_JOBS_MAX ? deadline_ms : NEVER_MS;
 }
 
-/* Makes the list follow the configured domains. Those that remain keep their state. */
+/* Rebuilds the list from the configured domains. Domains that remain keep their state. */
 static void follow_settings(struct domain_auditor *auditor, const struct context *ctx)
 {
 	const struct settings *settings = ctx->settings;
@@ -81,7 +81,7 @@ static void follow_settings(struct domain_auditor *auditor, const struct context
 	*auditor = (struct domain_auditor){list, settings->domain_count, ctx->settings_generation};
 }
 
-/* Makes the audit due if the MX monitor has found something else since it began. */
+/* Makes the audit due at once if the MX monitor's result for the domain has changed. */
 static void follow_mx(struct audited_domain *entry, const struct mx_status *mx)
 {
 	bool was_known = entry->mx.verdict != MX_VERDICT_UNKNOWN || entry->mx.last_lookup != MX_LOOKUP_OK;
@@ -112,7 +112,7 @@ void domain_auditor_run(
 
 		memcpy(request.zone, entry->domain, sizeof request.zone);
 		entry->job_id = context_start_job(ctx, &request);
-		entry->due_ms = NEVER_MS; /* the result sets it, unless a refresh comes first */
+		entry->due_ms = NEVER_MS; /* the job's result sets it, unless a refresh comes first */
 		job_count++;
 	}
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Domain auditor: has every name server and every other MX host of each own domain tested (doc/diagnosis.md),
- * and keeps the results. domain_findings.h draws the conclusions.
+ * Domain auditor: starts jobs that test each own domain's name servers and its MX hosts outside the pool
+ * (doc/diagnosis.md), and keeps the results. domain_findings.h draws the conclusions.
  *
  * The MX monitor asks only as many name servers as a relay needs to route mail. A sender may ask any of them,
  * and may deliver to any MX host.
@@ -18,7 +18,7 @@
 
 enum { AUDIT_JOBS_MAX = 4 };
 
-/* What the MX monitor has last found, as far as it can show a change. */
+/* The parts of the MX monitor's result that are compared to detect a change. */
 struct mx_summary {
 	enum mx_lookup_status last_lookup;
 	enum mx_verdict verdict;
@@ -27,11 +27,11 @@ struct mx_summary {
 
 struct audited_domain {
 	char domain[DOMAIN_LENGTH_MAX + 1];
-	int64_t audited_ms; /* monotonic: `audit` was received; 0: there is none, or the last job failed */
+	int64_t audited_ms; /* monotonic: when `audit` came; 0: never, or the last job failed */
 	struct domain_audit audit;
 	char reason[REASON_SIZE]; /* why the last job failed; else "" */
 
-	struct mx_summary mx; /* when the latest job began */
+	struct mx_summary mx; /* as of the latest domain_auditor_run() */
 	uint64_t job_id;      /* the audit in flight; 0: none */
 	int64_t due_ms;
 };
@@ -40,7 +40,7 @@ struct audited_domain {
 struct domain_auditor {
 	struct audited_domain *list; /* sorted by domain */
 	unsigned count;
-	unsigned settings_generation; /* that `list` follows */
+	unsigned settings_generation; /* of the settings from which `list` was built */
 };
 
 /* Frees all results. */
@@ -55,7 +55,7 @@ void domain_auditor_refresh(struct domain_auditor *auditor);
 /* Returns true while an audit is in flight. Run the auditor first: it starts those that are due. */
 bool domain_auditor_is_busy(const struct domain_auditor *auditor);
 
-/* Follows the settings and `mx_monitor`, and starts the audits that are due. */
+/* Applies changes of the settings and of `mx_monitor`, and starts the audits that are due. */
 void domain_auditor_run(
         struct domain_auditor *auditor, struct context *ctx, const struct mx_monitor *mx_monitor);
 

@@ -80,7 +80,10 @@ static bool have_same_records(const struct audited_server *a, const struct audit
 	return a->record_count == b->record_count;
 }
 
-/* Tests whether friends relay for us, and all that report have found our name in the domain's MX. */
+/*
+ * Tests whether we hear from a friend that relays for us, and all such friends accept the domain. That shows
+ * that they have found our name in its MX.
+ */
 static bool relays_see_us(const struct context *ctx, const struct health_inputs *inputs, const char *domain)
 {
 	const struct member *relays[CARD_SELECTED_MAX];
@@ -161,7 +164,10 @@ static struct finding disagreement_of(const struct audited_server *server)
 	return finding;
 }
 
-/* Names a server that differs from one that has our name, or else from the first. */
+/*
+ * Reports the first name server whose MX records differ from a reference server's. The reference is a server
+ * whose MX names us, or else the first that answered.
+ */
 static struct finding diagnose_agreement(const struct context *ctx, const struct domain_audit *audit)
 {
 	const struct audited_server *reference = first_server(audit, true);
@@ -221,8 +227,8 @@ static enum finding_code code_of_host(const struct audited_host *host, uint16_t 
 	if (host->status == MX_HOST_UNREACHABLE)
 		return FINDING_MX_HOST_UNREACHABLE;
 	/*
-	 * We cannot see what the host does with the mail that it accepts. A backup MX gets too little to
-	 * warn.
+	 * The host accepts or defers mail, and we cannot see where that mail goes. Warn only if senders
+	 * prefer it at least as much as our MX: a backup MX gets too little mail to matter.
 	 */
 	return host->preference <= our_preference ? FINDING_MX_HOST_FOREIGN : FINDING_NONE;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * What the audit of an own domain shows (doc/diagnosis.md). A sender asks any one name server, and tries any
- * one MX host. So a single server or host that costs mail is a failure, however many others work.
+ * one MX host. So a single server or host that makes mail fail is a failure, however many others work.
  *
  * The audit is made from this machine, which may not see the DNS as senders do (split horizon). Where there
  * is evidence of that, the domain is untested, not broken.
@@ -17,17 +17,23 @@
 struct finding domain_diagnose_servers(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
-/* Returns the diagnosis of its MX hosts outside the pools, or FINDING_NONE. Ours has `preference`. */
+/*
+ * Returns the diagnosis of the domain's MX hosts outside the pools, or FINDING_NONE. `preference` is that of
+ * our own MX record.
+ */
 struct finding domain_diagnose_hosts(
         const struct health_inputs *inputs, const char *domain, uint16_t preference);
 
-/* Returns FINDING_DOMAIN_NS_DOWN if one of its name servers is silent while another answers. */
+/* Returns FINDING_DOMAIN_NS_DOWN if one name server of the domain is silent while another answers. */
 struct finding domain_find_silent_server(const struct health_inputs *inputs, const char *domain);
 
-/* Tests whether a name server on this machine shows us another MX than the one that our relays see. */
+/*
+ * Detects split-horizon DNS: a name server on this machine gives us an MX without our name, while our relays
+ * see one with it.
+ */
 bool domain_has_inside_view(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
-/* Tests whether the domain has an MX for us in `pool`. While it has none in any, the first pool counts. */
+/* Tests whether the domain's MX has our name in `pool`. If no MX names us yet, only the first pool counts. */
 bool domain_uses_pool(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain, const char *pool);

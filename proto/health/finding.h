@@ -31,7 +31,7 @@ enum stage {
 };
 enum { STAGES = STAGE_NONE };
 
-/* A diagnosis of SEVERITY_ACTION makes its stage broken; any other, untested. */
+/* A diagnosis of SEVERITY_ACTION marks its stage as broken; any other diagnosis marks it as untested. */
 enum severity {
 	SEVERITY_INFO,   /* has no remedy: the operator can only wait */
 	SEVERITY_ADVICE, /* has a remedy, but nothing is known to be broken */
@@ -39,8 +39,8 @@ enum severity {
 };
 
 /*
- * The comments name the fields of struct finding that a code sets. Each diagnosis also sets `domain`. In
- * "member refuses our key", "member" is such a field.
+ * Each comment names the fields of struct finding that the code sets, alone or within a sentence: "member
+ * refuses our key" means that the field `member` is set. Each diagnosis also sets `domain`.
  */
 enum finding_code {
 	FINDING_NONE,
@@ -48,17 +48,17 @@ enum finding_code {
 	/* Diagnoses of STAGE_MTA */
 	FINDING_MTA_PENDING,          /* the first probe has not ended */
 	FINDING_MTA_DOWN,             /* reason */
-	FINDING_MTA_DEFERS,           /* it answers the probe with 4xx; reason */
-	FINDING_MTA_DEFERS_MESSAGES,  /* count, reason */
-	FINDING_MTA_DEFERRED_LAST,    /* count, reason; it may be greylisting */
+	FINDING_MTA_DEFERS,           /* the home's server answers the probe with 4xx; reason */
+	FINDING_MTA_DEFERS_MESSAGES,  /* the server keeps deferring real messages; count, reason */
+	FINDING_MTA_DEFERRED_LAST,    /* a recent deferral, which may be greylisting; count, reason */
 	FINDING_MTA_REFUSES_MESSAGES, /* count, reason */
-	FINDING_MTA_QUEUE_STUCK,      /* in the server's own queue; count, reason */
+	FINDING_MTA_QUEUE_STUCK,      /* mail is stuck in the home server's own queue; count, reason */
 	FINDING_MTA_QUEUE_HELD,       /* count */
 	FINDING_MTA_QUEUE_UNKNOWN,    /* reason */
-	FINDING_DISK_FULL,            /* that of the ingress */
+	FINDING_DISK_FULL,            /* the disk on which the ingress spools is full */
 	FINDING_MTA_DOMAIN_MISSING,
-	FINDING_MTA_NO_POSTMASTER, /* host is the domain that was asked for; reason */
-	FINDING_MX_KEY_NOT_SHOWN,  /* our MTA relays, but not with the key of mx.pem */
+	FINDING_MTA_NO_POSTMASTER, /* the server refuses postmaster at the domain in `host`; reason */
+	FINDING_MX_KEY_NOT_SHOWN,  /* our MTA is a relay, but does not present the TLS key of mx.pem */
 	FINDING_NO_TLS_KEY,        /* tls.pem cannot be read */
 	FINDING_INGRESS_DOWN,      /* reason */
 	FINDING_INGRESS_RULE_MISSING,
@@ -77,43 +77,50 @@ enum finding_code {
 	FINDING_DNS_NO_ANSWER,          /* reason */
 	FINDING_DNS_PENDING,            /* reason, if a lookup has failed here */
 	FINDING_DNS_ONLY_BY_RESOLVER,   /* no name server answers us, but our resolver does; reason */
-	FINDING_DNS_INSIDE_VIEW,        /* our own name server shows us another MX than it shows our relays */
+	FINDING_DNS_INSIDE_VIEW,        /* split horizon: we see a different MX than our relays do */
 	FINDING_DNS_SERVERS_DISAGREE,   /* host; reason is its MX set */
 	FINDING_DNS_EXPIRED_SIGNATURES, /* host, expired_s */
 	FINDING_DNS_BAD_SIGNATURES,     /* host */
 	FINDING_DOMAIN_NS_DOWN,         /* host, reason. Once relays know our MX, it is only a warning */
 	FINDING_POOL_NOT_CONFIGURED,
 	FINDING_POOL_NOT_DELEGATED,
-	FINDING_POOL_PUBLISHER_DOWN,  /* no name server answers; member runs one; reason */
-	FINDING_POOL_NO_ANSWER,       /* the same, but no publisher is known; reason */
-	FINDING_POOL_BOGUS,           /* no name server of pool that answers has a copy that validates */
+	FINDING_POOL_PUBLISHER_DOWN,  /* no name server of the pool answers; member runs one; reason */
+	FINDING_POOL_NO_ANSWER,       /* no name server answers, and no publisher is known; reason */
+	FINDING_POOL_BOGUS,           /* all responding name servers of pool fail DNSSEC validation */
 	FINDING_POOL_NAME_MISSING,    /* host has no address for our name */
-	FINDING_POOL_FOREIGN_ADDRESS, /* host gives address for our name (address_audit.h) */
+	FINDING_POOL_FOREIGN_ADDRESS, /* host gives an unexpected address for our name (address_audit.h) */
 
-	/* Diagnoses of STAGE_MX */
+	/*
+	 * Diagnoses of STAGE_MX. Those about one MX record set its preference and host. MX_ABSENT,
+	 * MX_ELSEWHERE and MX_STS_POLICY set detail if it is unknown whether the domain uses DANE.
+	 */
 	FINDING_MX_PENDING,
-	FINDING_MX_ABSENT,             /* detail if DANE is unknown: also in MX_ELSEWHERE and MX_STS_POLICY */
-	FINDING_MX_ELSEWHERE,          /* preference, host: also in the other codes of this stage */
+	FINDING_MX_ABSENT,             /* the domain has no MX record */
+	FINDING_MX_ELSEWHERE,          /* the MX names a host outside the pool */
 	FINDING_MX_MISSING_DOT,        /* the only MX is KEY16.POOL.DOMAIN */
-	FINDING_MX_BACKUP_MISSING_DOT, /* the same, beside another MX */
+	FINDING_MX_BACKUP_MISSING_DOT, /* one of several MX hosts is KEY16.POOL.DOMAIN */
 	FINDING_MX_UNKNOWN_MEMBER,
-	FINDING_MX_OLD_SERVER,       /* member has our name but another key */
+	FINDING_MX_OLD_SERVER,       /* the MX names member, which is called like us but has another key */
 	FINDING_MX_OTHER_MEMBER,     /* member */
-	FINDING_MX_FORMER_RELAY,     /* host is in the pool, and is no friend's or was withdrawn */
-	FINDING_MX_WOULD_LOSE_DANE,  /* this and the MX_STS codes set neither (mx_guard.h) */
+	FINDING_MX_FORMER_RELAY,     /* host is a relay that is not a friend, or that we withdrew */
+	FINDING_MX_WOULD_LOSE_DANE,  /* adding our name to the MX would end DANE protection (mx_guard.h) */
 	FINDING_MX_STS_POLICY,       /* the MX does not name us yet, and an MTA-STS policy may forbid that */
-	FINDING_MX_STS_UNCOVERED,    /* it names only us, which no such policy can permit */
-	FINDING_MX_HOST_REFUSES,     /* another MX beside ours; reason */
-	FINDING_MX_HOST_FOREIGN,     /* it accepts mail that would otherwise come to us; reason */
+	FINDING_MX_STS_UNCOVERED,    /* the MX names only us, which no MTA-STS policy can permit */
+	FINDING_MX_HOST_REFUSES,     /* another MX host beside ours answers 5xx; reason */
+	FINDING_MX_HOST_FOREIGN,     /* another MX host takes mail that would else come to us; reason */
 	FINDING_MX_HOST_UNREACHABLE, /* reason */
 
 	/* Diagnoses of STAGE_REACHABILITY */
-	FINDING_CANARY_PENDING, /* member, if any is in DNS; after a failure as FINDING_RELAY_FAILS */
-	FINDING_RELAY_FAILS,    /* member is in DNS; detail is an outcome; witness got the reply `reason` */
-	FINDING_CANARY_UNSENT,  /* member */
+	FINDING_CANARY_PENDING, /* no verdict yet; may set the fields of FINDING_RELAY_FAILS */
+	/*
+	 * Canaries fail through member, which is in DNS. detail is the canary's outcome; witness is its
+	 * sender, who got the reply in `reason`.
+	 */
+	FINDING_RELAY_FAILS,
+	FINDING_CANARY_UNSENT,       /* member */
 	FINDING_RELAY_UNREACHABLE,   /* member, reason */
 	FINDING_RELAY_WRONG_HOST,    /* member; reason is the greeting's host name */
-	FINDING_RELAY_NOT_ACCEPTING, /* member; detail is its accept status */
+	FINDING_RELAY_NOT_ACCEPTING, /* member; detail names the enum accept_status that it reports */
 	FINDING_QUOTA_USED_UP,       /* member, count */
 
 	/* Diagnoses of STAGE_HOME */
@@ -137,14 +144,14 @@ enum finding_code {
 	FINDING_MAPS_WRITE_FAILED,      /* reason */
 	FINDING_ZONE_UPDATE_FAILED,     /* reason */
 	FINDING_PUBLIC_ADDRESS_CHANGED, /* address is the new one */
-	FINDING_PUBLIC_ADDRESS_UNKNOWN, /* of `public_address auto` */
+	FINDING_PUBLIC_ADDRESS_UNKNOWN, /* `public_address auto` has found no address */
 	FINDING_PUBLIC_HOST_UNRESOLVED, /* host, reason */
 	FINDING_PORT25_PENDING,
 	FINDING_PORT25_UNREACHABLE,
-	FINDING_PORT25_REFUSES,      /* it is reached, but probes are turned away; witness, detail, reason */
+	FINDING_PORT25_REFUSES,      /* our MTA answers canaries with 4xx or 5xx; witness, detail, reason */
 	FINDING_ROSTER_WRITE_FAILED, /* reason */
 	FINDING_CLIENT_HIDDEN_BY_PROXY, /* the home's server sees a local proxy's address */
-	FINDING_CLIENT_HIDDEN_REMOTE,   /* it is on another machine, and sees ours */
+	FINDING_CLIENT_HIDDEN_REMOTE,   /* the home's server is on another machine, and sees our address */
 
 	/* Warnings about the DNS of own domains */
 	FINDING_DNS_SELF_HOSTED_ONLY, /* domain: mail arrives, but only while we are up */
@@ -153,9 +160,9 @@ enum finding_code {
 	FINDING_ZONE_TRANSFER_PENDING, /* pool */
 	FINDING_OWN_NS_NOT_DELEGATED,  /* pool */
 	FINDING_SINGLE_NAME_SERVER,    /* pool; member could run another */
-	FINDING_OWN_NS_DOWN,           /* pool, host, member, reason: also in FINDING_NS_* */
+	FINDING_OWN_NS_DOWN,           /* pool, host, member, reason; the next three set these too */
 	FINDING_NS_DOWN,
-	FINDING_NS_ABANDONED, /* its publisher has left */
+	FINDING_NS_ABANDONED, /* the name server is down, and its publisher has left */
 	FINDING_NS_STALE,
 	FINDING_PUBLISHER_SILENT,          /* pool, host, member */
 	FINDING_SINGLE_PATH_TO_PUBLISHERS, /* member */
@@ -164,21 +171,21 @@ enum finding_code {
 	FINDING_DNSSEC_READY,
 	FINDING_DS_NOT_VALIDATED,     /* reason */
 	FINDING_PUBLISHER_WITHOUT_DS, /* host, member */
-	FINDING_NS_BOGUS,             /* host, member; detail is the verdict on its copy */
+	FINDING_NS_BOGUS,             /* host fails DNSSEC validation; member; detail says why */
 	FINDING_SIGNATURES_EXPIRING,  /* host, member; count is the days that are left */
 	FINDING_DS_WITHOUT_KEY,
-	FINDING_DS_UNUSED,       /* member has the key */
+	FINDING_DS_UNUSED,       /* a DS record should be removed; member owns its key */
 	FINDING_MX_WITHOUT_TLSA, /* domain, host */
 
 	/* Warnings about friends and their mail */
 	FINDING_FRIEND_LEFT,             /* member */
 	FINDING_FRIEND_ADDRESS_CHANGED,  /* member, address in its card */
-	FINDING_FRIEND_BEHIND_NAT,       /* member; so is this server */
-	FINDING_RELAY_WITHDRAWN,         /* as FINDING_RELAY_FAILS, but it is out of DNS */
-	FINDING_RELAY_BRINGS_NO_MAIL,    /* member; count came by other relays */
-	FINDING_CANARIES_FAIL_HERE,      /* member reports it; witness, detail, reason */
-	FINDING_CANARIES_CANNOT_CONNECT, /* the same, but they do not get as far as our MTA */
-	FINDING_RELAY_CANNOT_DELIVER,    /* member, reason; other relays can */
+	FINDING_FRIEND_BEHIND_NAT,       /* both member and this server are behind NAT */
+	FINDING_RELAY_WITHDRAWN,         /* as FINDING_RELAY_FAILS, but the relay is out of DNS */
+	FINDING_RELAY_BRINGS_NO_MAIL,    /* member brought no mail while other relays brought count */
+	FINDING_CANARIES_FAIL_HERE,      /* member's canaries fail at our MTA; witness, detail, reason */
+	FINDING_CANARIES_CANNOT_CONNECT, /* same fields, but the canaries do not reach our MTA */
+	FINDING_RELAY_CANNOT_DELIVER,    /* member cannot deliver to us, but other relays can; reason */
 	FINDING_OWN_QUOTA_USED_UP,       /* member, domain, count */
 	FINDING_MESSAGES_REFUSED,        /* member, domain, reason */
 	FINDING_MESSAGES_ON_HOLD,        /* member, domain */
@@ -196,7 +203,7 @@ enum finding_code {
 	FINDING_RELAY_OUTBOUND_STUCK,
 	FINDING_RELAY_QUEUE_STUCK,
 
-	/* Warnings about others who want something */
+	/* Warnings about non-friends who ask for friendship or try to connect */
 	FINDING_FRIEND_REQUEST, /* member */
 	FINDING_UNKNOWN_PEER,   /* address */
 
@@ -232,7 +239,7 @@ struct finding {
 /* Returns the properties of a code below FINDING_CODES. Static storage. */
 const struct finding_type *finding_type(enum finding_code code);
 
-/* Returns what a diagnosis with `code` says of its stage. FINDING_NONE: it is proven. */
+/* Returns the state that a diagnosis with `code` gives its stage; EVIDENCE_PROVEN for FINDING_NONE. */
 enum evidence_state finding_state(enum finding_code code);
 
 /* Returns the stable name of a stage other than STAGE_NONE, such as "mx". Static storage. */

@@ -32,7 +32,10 @@ bool former_friends_has(const struct former_friends *former, const uint8_t key[K
 	return sorted_find(former->keys, former->count, KEY_SIZE, key, by_key) != NULL;
 }
 
-/* Our card outlasts a restart, so this also finds a friend that was removed while meshd was stopped. */
+/*
+ * Records the friends that our card names but the settings no longer do. The card is persisted, so this also
+ * finds a friend that was removed while meshd was stopped.
+ */
 static void add_removed(struct former_friends *former, struct context *ctx, struct bytes friends_in_card)
 {
 	for (size_t offset = 0; offset < friends_in_card.length; offset += KEY_SIZE) {

@@ -18,7 +18,7 @@
 struct former_friends {
 	uint8_t (*keys)[KEY_SIZE]; /* sorted */
 	unsigned count;
-	unsigned settings_generation; /* that was last compared with our card */
+	unsigned settings_generation; /* of the settings that were last compared with our card */
 };
 
 /* Frees the list. */
@@ -27,7 +27,10 @@ void former_friends_fini(struct former_friends *former);
 /* Restores a record of kind PERSIST_FORMER_FRIEND. Ignores one that it does not understand. */
 void former_friends_restore(struct former_friends *former, struct bytes value);
 
-/* Follows the settings and the cards. Call it before our own card follows new settings. */
+/*
+ * Adds friends that the operator has removed, and drops entries that have ended. Call it before our own card
+ * is updated from new settings: the old card shows who was a friend.
+ */
 void former_friends_run(struct former_friends *former, struct context *ctx, const struct members *members);
 
 /* Returns true if this key is on the list. */

@@ -5,8 +5,8 @@
 #include "proto/wire/smtp_reply.h"
 
 enum {
-	DEFERRAL_REPORTED_S = 180, /* a relay has listed its queue and told us by then */
-	DEFERRAL_MEMORY_S = 7200,  /* relays retry about hourly */
+	DEFERRAL_REPORTED_S = 180, /* by then a relay has reported a deferred message as queued */
+	DEFERRAL_MEMORY_S = 7200,  /* how long a deferral counts while mail is queued; retries are hourly */
 	REFUSAL_MEMORY_S = 3600,
 };
 
@@ -34,7 +34,10 @@ static struct finding quoting(enum finding_code code, const char *reason, uint64
 
 static struct finding diagnose_machine(const struct home_facts *facts)
 {
-	/* A clone causes many other symptoms, which come and go. */
+	/*
+	 * Check first for a clone (another machine with our key): it causes many other, intermittent
+	 * symptoms.
+	 */
 	if (announce_is_cloned(facts->inputs->announce, facts->ctx))
 		return plain(FINDING_IDENTITY_CLONED);
 	if (facts->inputs->host->lacks_vpn_address)
@@ -67,7 +70,10 @@ static struct finding diagnose_ingress(const struct home_facts *facts)
 	return plain(FINDING_NONE);
 }
 
-/* Asks the driver's list of local domains. It describes this machine's MTA, not a server named by `home`. */
+/*
+ * Checks that the MTA treats the domain as local. Skipped if the setting `home` names another server, because
+ * the MTA driver only knows this machine's MTA.
+ */
 static struct finding diagnose_local_domain(const struct home_facts *facts)
 {
 	const struct settings *settings = facts->ctx->settings;
@@ -75,14 +81,20 @@ static struct finding diagnose_local_domain(const struct home_facts *facts)
 
 	if (settings->home_server.port != 0 || mta_has_domain(mta, facts->domain))
 		return plain(FINDING_NONE);
-	/* The driver fails. A relay needs it; for a mere home, what the ingress has found is enough. */
+	/*
+	 * The MTA driver fails. That is a fault at a relay; a home that does not relay can rely on the
+	 * ingress' probe alone.
+	 */
 	if (!mta->is_known && mta->reason[0] != '\0')
 		return settings->relay ? finding_make(FINDING_MTA_DOWN, NULL, mta->reason)
 		                       : plain(FINDING_NONE);
 	return plain(!mta->is_known || mta->job_id != 0 ? FINDING_MTA_PENDING : FINDING_MTA_DOMAIN_MISSING);
 }
 
-/* A domain that the server lacks explains a refusal of postmaster, so that has to be known first. */
+/*
+ * Checks that the server accepts the domain, and then postmaster. The domain comes first because a missing
+ * domain would also explain a refusal of postmaster.
+ */
 static struct finding diagnose_recipients(const struct home_facts *facts)
 {
 	struct finding finding = diagnose_local_domain(facts);
@@ -107,7 +119,10 @@ static bool is_queued_at_a_relay(const struct health_inputs *inputs)
 	return false;
 }
 
-/* Deferrals stop counting when no message is left that could show the server's recovery. */
+/*
+ * Diagnoses the server's 4xx replies to real messages. They are forgotten sooner if no relay has mail queued
+ * for us, because then no retry will come to show that the server has recovered.
+ */
 static struct finding diagnose_deferrals(const struct home_facts *facts)
 {
 	const struct streaks *streaks = &facts->report->streaks;

@@ -13,14 +13,19 @@
 #include "proto/health/inputs.h"
 
 enum {
-	DEFERRALS_BROKEN_S = 15 * 60, /* greylisting ends sooner */
-	REFUSALS_SUSPECT = 4,         /* consecutive refusals from which the server is in doubt */
+	DEFERRALS_BROKEN_S = 15 * 60, /* deferrals for this long are a fault; greylisting ends sooner */
+	REFUSALS_SUSPECT = 4,         /* this many refusals in a row make the server suspect */
 	QUEUE_STALLED_S = 10 * 60,    /* a message that has not even been tried for so long is stuck */
 };
 
-/* Returns the diagnosis for `domain`, or FINDING_NONE. A broken part comes before an untested one. */
+/*
+ * Returns the diagnosis for `domain`, or FINDING_NONE. A fault takes precedence over a missing test result.
+ */
 struct finding home_diagnose(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
-/* Returns the queued mail of `domain` if only the state of single mailboxes holds it up; else NULL. */
+/*
+ * Returns the queue statistics of `domain` if its mail is deferred with a mailbox status (4.2.x, such as
+ * "mailbox full"); else NULL.
+ */
 const struct queue_stats *home_mailbox_trouble(const struct health_inputs *inputs, const char *domain);

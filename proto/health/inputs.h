@@ -2,10 +2,10 @@
  *
  * What the health checks read from the other modules, and when they read it.
  *
- * Health follows from almost all state of the core, which changes too often to evaluate it after each
- * input. So a check runs when the core is awake anyway: after HEALTH_INTERVAL_MIN_MS if something notable has
- * changed, else after HEALTH_INTERVAL_IDLE_MS. It wakes the core only if it has not run for
- * HEALTH_INTERVAL_MAX_MS. core_refresh_health() forces it for a reader.
+ * Health follows from almost all state of the core, which changes too often to evaluate it after each input.
+ * So a check runs when the core is called for some other reason: after HEALTH_INTERVAL_MIN_MS if `generation`
+ * has changed, else after HEALTH_INTERVAL_IDLE_MS. It wakes the core only if it has not run for
+ * HEALTH_INTERVAL_MAX_MS. core_refresh_health() forces a check, so that a query sees current results.
  */
 #pragma once
 
@@ -28,15 +28,18 @@ enum {
 	HEALTH_INTERVAL_MIN_MS = 5000,
 	HEALTH_INTERVAL_IDLE_MS = 20000,
 	HEALTH_INTERVAL_MAX_MS = 25000,
-	/* A member is silent after this long, plus the time by which a large mesh spaces out its beacons. */
+	/*
+	 * A member counts as silent after HEALTH_SILENCE_MS without a beacon, plus HEALTH_BEACON_SPACING_MS
+	 * for each member of the community: in a large one, beacons are sent less often.
+	 */
 	HEALTH_SILENCE_MS = 180000,
 	HEALTH_BEACON_SPACING_MS = 7000, /* for each member */
 };
 
 /* All pointers are borrowed, and none is NULL. */
 struct health_inputs {
-	uint64_t generation; /* changes with a setting, a card, a session, an MX, a route or the state of a
-	                        server */
+	/* Changes whenever a setting, a card, a session, an MX, a route or the state of a server changes. */
+	uint64_t generation;
 	const struct host_status *host;
 	const struct members *members;
 	const struct former_friends *former_friends;
@@ -79,8 +82,9 @@ bool health_is_heard(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *member);
 
 /*
- * Tests whether the managed VPN cannot link us with this friend because neither has a public address. An
- * IPv6 address counts as none once it has failed although others hear the friend: routers block those, too.
+ * Tests whether the managed VPN cannot link us with this friend because neither has a public address. A
+ * public IPv6 address is disregarded if dialing keeps failing while other members hear the friend: routers
+ * often block inbound IPv6.
  */
 bool health_is_parted_by_nat(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *friend);
@@ -99,16 +103,18 @@ uint64_t health_reported_count(
 bool health_reports_no_delivery(const struct context *ctx, const struct health_inputs *inputs,
         const struct member *relay, char reason[REASON_SIZE]);
 
-/* Returns "replied", for finding.detail, if `relay` reports a reply of our ingress; else NULL.
+/*
+ * Returns "replied", for finding.detail, if `relay` reports that our ingress deferred its mail with an SMTP
+ * reply; else NULL.
  */
 const char *health_delivery_detail(const struct health_inputs *inputs, const struct member *relay);
 
 /* Returns the MX record that decides who owns a domain. The host is "" if `status` is NULL or has none. */
 struct mx_record health_mx_record(const struct mx_status *status);
 
-/* All zeroes is due at once. */
+/* The schedule of one health check. With all zeroes, the check is due at once. */
 struct health_timer {
-	int64_t deadline_ms; /* monotonic: it wakes the core then */
+	int64_t deadline_ms; /* monotonic: the latest time for the next check */
 	uint64_t generation; /* of the inputs at the latest check */
 };
 

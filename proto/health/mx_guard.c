@@ -48,7 +48,10 @@ static bool is_host_of(const char *host, const uint8_t key[KEY_SIZE])
 	       memcmp(host + length - KEY_SHORT_LENGTH, key_short_text(key).text, KEY_SHORT_LENGTH) == 0;
 }
 
-/* Tests whether `host` is ours or a friend's. It needs no card, so it also holds right after a start. */
+/*
+ * Tests whether `host` is our relay host name or a friend's. It reads only the settings, so it also works
+ * right after a start, before any card is known.
+ */
 static bool is_trusted_host(const struct context *ctx, const char *host)
 {
 	const struct settings *settings = ctx->settings;

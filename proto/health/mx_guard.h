@@ -12,7 +12,7 @@
 
 #include "proto/health/relay_health.h"
 
-/* Returns why adding our name to the MX could cost mail or protection now, or FINDING_NONE. */
+/* Returns why adding our name to the MX now could break delivery or DANE protection, or FINDING_NONE. */
 struct finding mx_guard_before(
         const struct context *ctx, const struct health_inputs *inputs, const struct mx_status *mx);
 
@@ -21,8 +21,9 @@ struct finding mx_guard_after(const struct context *ctx, const struct mx_status 
         const struct relay_health *relays, unsigned relay_count);
 
 /*
- * Returns true if our MX could end the domain's DANE protection, but no lookup has validated. That only earns
- * a caveat: behind a resolver without DNSSEC, no lookup ever would.
+ * Returns true if adding our MX could end the domain's DANE protection, but no validated lookup has shown
+ * whether it has any. Callers only add a caveat and do not wait: behind a resolver without DNSSEC, no lookup
+ * would ever validate.
  */
 bool mx_guard_may_miss_dane(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);

@@ -16,7 +16,7 @@ struct path {
 	const struct context *ctx;
 	const struct health_inputs *inputs;
 	const struct address_audit *audit;
-	const struct member *relays[CARD_SELECTED_MAX]; /* that our card selects, this server included */
+	const struct member *relays[CARD_SELECTED_MAX]; /* selected by our card; may include this server */
 	unsigned relay_count;
 	struct relay_health serving[CARD_SELECTED_MAX]; /* those of them that serve us */
 	unsigned serving_count;
@@ -249,7 +249,10 @@ static bool invites_mx(enum finding_code code)
 	return code == FINDING_MX_ABSENT || code == FINDING_MX_ELSEWHERE || code == FINDING_MX_STS_POLICY;
 }
 
-/* Returns `invitation`, a diagnosis that prints our MX record, unless something must happen before. */
+/*
+ * Returns `invitation`, a diagnosis that tells the operator to add our MX record. If DANE or MTA-STS stands
+ * in the way, or is still being looked up, returns that finding instead.
+ */
 static struct finding invite_mx(const struct path *path, struct finding invitation)
 {
 	struct finding obstacle = mx_guard_before(path->ctx, path->inputs, path->mx);
@@ -283,10 +286,13 @@ static struct finding diagnose_mx(const struct path *path)
 
 /* --- STAGE_HOME --- */
 
-/* The stage fails only if no live relay can deliver. A single relay's report is only a warning. */
+/*
+ * Checks that relays can deliver to our ingress. The stage fails only if all relays that we hear report that
+ * they cannot; if only some do, warnings.c warns of those.
+ */
 static struct finding diagnose_home(const struct path *path)
 {
-	struct finding diagnosis = plain(FINDING_RELAYS_PENDING); /* while none is heard */
+	struct finding diagnosis = plain(FINDING_RELAYS_PENDING); /* if we hear no relay */
 
 	for (unsigned i = 0; i < path->relay_count; i++) {
 		const struct member *relay = path->relays[i];
@@ -312,7 +318,10 @@ static bool mx_names_us(const struct path *path)
 	return has_mx_answer(path->mx) && mx_names_member(path->mx, path->ctx->key);
 }
 
-/* Tests whether the canaries give cause not to believe a probe that has failed to reach `relay`. */
+/*
+ * Tests whether to disregard a failed reachability probe of `relay`: canaries have reached it, or the failure
+ * may be due to blocked outbound port 25 at the senders.
+ */
 static bool overrules_probe(const struct path *path, const struct relay_health *relay)
 {
 	enum canary_outcome outcome = relay->failure != NULL ? relay->failure->outcome : CANARY_NONE;
@@ -323,8 +332,9 @@ static bool overrules_probe(const struct path *path, const struct relay_health *
 	if (!relay->is_untestable || relay->evidence.at_ms != 0 || !relay->relay->beacon.mail_up)
 		return false;
 	/*
-	 * No sender has ever reached port 25 of this relay, so their providers may block it. But if it is our
-	 * only relay, its own firewall is as likely.
+	 * No sender has ever reached port 25 of this relay, perhaps because their providers block outbound
+	 * port 25. But the relay's own firewall is as likely, so believe the probe if our mail depends on
+	 * this relay alone.
 	 */
 	return path->serving_count > 1 || !mx_names_us(path);
 }
@@ -360,7 +370,10 @@ static struct finding diagnose_entrance(const struct path *path, const struct re
 	return finding;
 }
 
-/* Returns a diagnosis if no relay is open to senders, who try all addresses of an MX (RFC 5321 5.1). */
+/*
+ * Returns a diagnosis if senders can hand the mail to none of our relays. One working relay is enough,
+ * because senders try all addresses of an MX (RFC 5321 5.1).
+ */
 static struct finding diagnose_entrances(const struct path *path)
 {
 	struct finding diagnosis = plain(FINDING_CANARY_PENDING);
@@ -376,7 +389,10 @@ static struct finding diagnose_entrances(const struct path *path)
 	return diagnosis;
 }
 
-/* Prefers a known cause (unreachable, not accepting, home down) to "canaries fail", unless mail bounces. */
+/*
+ * Checks that mail comes through the relays. Reports a known cause (unreachable, not accepting, home down)
+ * rather than "canaries fail", unless a relay refuses canaries with 5xx: then mail bounces.
+ */
 static struct finding diagnose_reachability(const struct path *path)
 {
 	struct finding canaries = relay_health_diagnose(path->serving, path->serving_count);
@@ -418,7 +434,7 @@ static int64_t dns_tested_ms(const struct path *path)
 	return audited != NULL ? audited->audited_ms : 0;
 }
 
-/* Returns the time of the oldest of the last canaries through the relays that are in DNS. */
+/* Returns when the least recently tested of our relays in DNS had its last canary result. */
 static int64_t relays_tested_ms(const struct path *path)
 {
 	int64_t tested_ms = path->ctx->now.mono_ms;
@@ -445,7 +461,10 @@ static const struct {
         [STAGE_HOME] = {diagnose_home, relays_heard_ms},
 };
 
-/* Rates a diagnosis as an obstacle to setting the MX: 2 if broken, 1 if pending, 0 if untestable or fine. */
+/*
+ * Rates how strongly a diagnosis speaks against changing the MX now: 2 if its stage is broken, 1 if a test is
+ * pending, else 0.
+ */
 static unsigned obstacle_weight(enum finding_code code)
 {
 	if (code == FINDING_NONE || invites_mx(code) || finding_type(code)->severity == SEVERITY_ADVICE)
@@ -457,7 +476,7 @@ static unsigned obstacle_weight(enum finding_code code)
 static struct finding diagnose(const struct path *path, struct evidence stages[STAGES])
 {
 	struct finding broken = plain(FINDING_NONE), untested = plain(FINDING_NONE);
-	struct finding obstacle = plain(FINDING_NONE); /* to setting the MX */
+	struct finding obstacle = plain(FINDING_NONE); /* the strongest reason not to change the MX yet */
 	struct finding diagnosis;
 
 	for (enum stage stage = STAGE_MTA; stage < STAGE_NONE; stage++) {
@@ -473,7 +492,10 @@ static struct finding diagnose(const struct path *path, struct evidence stages[S
 			obstacle = finding;
 	}
 	diagnosis = broken.code != FINDING_NONE ? broken : untested;
-	/* The new MX would cost mail while any other stage is broken, and may while one is being tested. */
+	/*
+	 * Do not tell the operator to change the MX while another stage is broken or still being tested: mail
+	 * could fail. Report that stage instead.
+	 */
 	if (invites_mx(broken.code) && obstacle.code != FINDING_NONE)
 		diagnosis = obstacle;
 	finding_set_name(diagnosis.domain, path->domain);
@@ -536,7 +558,10 @@ static void send_refresh(struct context *ctx, const struct path *path)
 	}
 }
 
-/* Tests whether another server answers at this address of a relay, which our card has therefore withdrawn. */
+/*
+ * Tests whether `address` belongs to a relay that we have withdrawn because a different server now answers
+ * there.
+ */
 static bool is_lost(const struct path *path, const struct address *address)
 {
 	const struct reachability *reachability = path->inputs->reachability;
@@ -578,7 +603,7 @@ static void expect_member(struct address_audit *audit, const struct path *path, 
 	expect_address(audit, path, &member->card.public6);
 }
 
-/* Finds the addresses that we remember but no longer expect, and at which no member's server answers. */
+/* Sets `is_vacated` on formerly expected addresses at which no member's server is left. */
 static void mark_vacated(struct address_audit *audit, const struct path *path)
 {
 	int64_t now_ms = path->ctx->now.mono_ms;
@@ -610,9 +635,9 @@ static void expect_publishers(struct address_audit *audit, const struct path *pa
 }
 
 /*
- * Compares the name servers' answers for our name with the relays that serve us, which canaries test
- * (SPEC 10.12). A publisher can write any address into its card, so that counts only while the name would
- * otherwise be empty (SPEC 10.9).
+ * Compares the name servers' answers for our name with the addresses of the relays that serve us, which
+ * canaries test (SPEC 10.12). A publisher can write any address into its card, so publishers' addresses are
+ * expected only while none of our relays is in DNS (SPEC 10.9).
  */
 static void audit_addresses(struct address_audit *audit, const struct path *path)
 {
@@ -637,7 +662,7 @@ static void audit_addresses(struct address_audit *audit, const struct path *path
 	free(answers);
 }
 
-/* Makes the list follow the configured domains. Those that remain keep their state. */
+/* Rebuilds the list from the configured domains. Domains that remain keep their state. */
 static void follow_settings(struct path_checks *checks, const struct context *ctx)
 {
 	const struct settings *settings = ctx->settings;

@@ -30,8 +30,8 @@ struct path_check {
 struct path_checks {
 	struct path_check *list; /* sorted by domain */
 	unsigned count;
-	uint64_t generation;          /* changes with the set of domains, and with the state of any */
-	unsigned settings_generation; /* that `list` follows */
+	uint64_t generation;          /* changes with the set of domains, and with any domain's state */
+	unsigned settings_generation; /* of the settings from which `list` was built */
 	struct address_audit audit;
 	struct health_timer timer;
 };
@@ -42,7 +42,7 @@ void path_checks_fini(struct path_checks *checks);
 /* Returns the check of an own domain, or NULL. The pointer is valid until the next path_checks_run(). */
 const struct path_check *path_checks_get(const struct path_checks *checks, const char *domain);
 
-/* Evaluates all domains, unless that was done less than HEALTH_INTERVAL_MIN_MS ago. */
+/* Evaluates all domains if the timer is due (health_timer_is_due()). */
 void path_checks_run(struct path_checks *checks, struct context *ctx, const struct health_inputs *inputs);
 
 /* Returns the monotonic time (ms) by which path_checks_run() must be called again. */

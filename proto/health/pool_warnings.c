@@ -4,14 +4,14 @@
 #include "proto/health/path_check.h"
 #include "proto/membership/trust_graph.h"
 
-enum { ZONE_STALE_GRACE_MS = 180000 }; /* three lookups of the delegation */
+enum { ZONE_STALE_GRACE_MS = 180000 }; /* three polls of the pool's name servers */
 
 static bool is_run_by(const struct name_server *server, const uint8_t key[KEY_SIZE])
 {
 	return memcmp(server->key, key, KEY_SIZE) == 0;
 }
 
-/* A server that has never answered has named no key, so its address counts too. */
+/* Tests whether we run `server`. Its key is unknown until it has answered, so also compares the address. */
 static bool is_own_name_server(const struct survey *survey, const struct name_server *server)
 {
 	const struct address *own = &survey->settings->public4;
@@ -79,7 +79,10 @@ static bool is_silent(const struct survey *survey, const struct member *member)
 	       health_connected_count(inputs) > 0;
 }
 
-/* `has_others`: the pool has further name servers. If the only one is down, that is a diagnosis. */
+/*
+ * Warns of a name server that is down or stale, or whose publisher is silent. `has_others` says that the pool
+ * has further name servers; the failure of the only one is reported by path_check.c.
+ */
 static void check_name_server(struct survey *survey, const struct name_server *server, bool has_others)
 {
 	const struct member *publisher = members_find(survey->inputs->members, server->key);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The warnings about the pool's name servers and their publishers. If none of them answers, that is a
- * diagnosis instead (path_check.h). Pure.
+ * The warnings about the pool's name servers and their publishers. If none of them answers, that is reported
+ * in each domain's diagnosis instead (path_check.h). Pure.
  */
 #pragma once
 

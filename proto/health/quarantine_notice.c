@@ -4,7 +4,10 @@
 #include "proto/relay/persist.h"
 
 enum {
-	/* A notice whose last reply was lost may have arrived, so retries are rare. */
+	/*
+	 * Retries are slow because they may be duplicates: if only the final SMTP reply was lost, the notice
+	 * has arrived.
+	 */
 	RETRY_FIRST_MS = 15 * 60 * 1000,
 	RETRY_LAST_MS = 6 * 3600 * 1000,
 };
@@ -28,7 +31,10 @@ static uint64_t wall_s(const struct context *ctx)
 	return (uint64_t)max_ms(ctx->now.wall_ms / 1000, 0);
 }
 
-/* Converts the time of the last notice. If the clock was set back since, that counts as now. */
+/*
+ * Derives `allowed_ms` from the restored wall time of the last notice. A time in the future (the clock was
+ * set back) counts as now.
+ */
 static void resume(struct quarantine_notice *notice, const struct context *ctx)
 {
 	uint64_t now_s = wall_s(ctx);
@@ -55,7 +61,7 @@ void quarantine_notice_run(
 {
 	if (notice->is_restored)
 		resume(notice, ctx);
-	/* A time from a clock that was fast would hide all new messages until then. */
+	/* A time in the future, from a clock that was fast, would suppress notices until that time. */
 	if (notice->last.newest_s > wall_s(ctx))
 		notice->last.newest_s = wall_s(ctx);
 	if (quarantine_notice_deadline(notice, ctx, ingress) > ctx->now.mono_ms)

@@ -28,7 +28,7 @@ struct quarantine_notice {
 	int64_t backoff_ms;
 
 	uint64_t job_id;       /* the notice in flight; 0: none */
-	uint64_t job_newest_s; /* the newest message that it covers */
+	uint64_t job_newest_s; /* since 1970: the newest message that this notice covers */
 };
 
 /* Restores what was persisted. Ignores a value that it does not understand. */

@@ -74,7 +74,7 @@ struct finding relay_health_finding(
 	return finding;
 }
 
-/* In ascending order. */
+/* How much a relay's state matters for the diagnosis, from least to most. */
 enum concern { CONCERN_NONE, CONCERN_UNTESTABLE, CONCERN_PENDING, CONCERN_BROKEN, CONCERN_BOUNCES };
 
 static enum concern concern_of(const struct relay_health *health)

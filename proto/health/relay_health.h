@@ -19,11 +19,11 @@ struct relay_health {
 	bool is_in_dns;
 	enum exclusion exclusion;             /* why a publisher leaves it out, if it does */
 	struct evidence evidence;             /* `at_ms`: when its last canary arrived */
-	bool is_new;                          /* its first canaries are on their way */
+	bool is_new;                          /* its first canaries have no result yet */
 	bool is_untestable;                   /* nobody can send it a canary */
 	const struct canary_failure *failure; /* why it is not proven; NULL: it is, or nothing is known */
-	uint64_t messages;                    /* of real mail that it brought in the last RELAY_COUNT_DAYS */
-	uint64_t missed;                      /* as canary_monitor_missed() */
+	uint64_t messages;                    /* real messages it brought in the last RELAY_COUNT_DAYS */
+	uint64_t missed;                      /* the result of canary_monitor_missed() */
 };
 
 /* Describes the relays that our card selects and that serve us, in the card's order. Returns their number. */

@@ -9,11 +9,11 @@
 #include "proto/health/finding.h"
 #include "proto/health/inputs.h"
 
-struct path_checks; /* path_check.h, which depends on some users of this file */
+struct path_checks; /* declared here to avoid a dependency cycle with path_check.h */
 
 enum {
 	WARNINGS_MAX = 64,
-	/* Of one code, so that many similar ones cannot displace the others. */
+	/* Limit for each finding code, so that many similar warnings cannot displace the others. */
 	WARNINGS_PER_CODE_MAX = 4,
 };
 

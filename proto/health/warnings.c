@@ -16,11 +16,14 @@
 
 enum {
 	CLOCK_SKEW_MAX_MS = 1800000,
-	RESOLVER_GRACE_MS = 30000,    /* several failed lookups, at 5 s each */
-	OWN_ADDRESS_GRACE_MS = 45000, /* friends report it within some rounds of their VPN's monitor */
+	RESOLVER_GRACE_MS = 30000,    /* warn only after several lookups have failed, at 5 s each */
+	OWN_ADDRESS_GRACE_MS = 45000, /* time for friends' VPN monitors to report our public address */
 	UNKNOWN_PEER_SHOWN_MS = 3600000,
-	FRIEND_REQUESTS_EXAMINED = 64, /* more than are shown, because some senders may be gone */
-	/* One friend may lie, so its report is only a warning. It takes this many to make the headline. */
+	FRIEND_REQUESTS_EXAMINED = 64, /* more than are shown, because silent requesters are skipped */
+	/*
+	 * One friend may lie, so its report that we are an open relay is only a warning. With this many
+	 * reports the overall state becomes HEALTH_FAILING.
+	 */
 	OPEN_RELAY_WITNESSES = 2,
 };
 
@@ -48,7 +51,7 @@ static void check_clock(struct survey *survey)
 		survey_add(survey, FINDING_CLOCK_SKEW, NULL, NULL)->friends_time_s = friends_time_s;
 }
 
-/* Reports what would be a diagnosis if this server had a domain of its own. */
+/* Warns of faults that the path checks would report, for a server that has no own domain to check. */
 static void check_without_domains(struct survey *survey)
 {
 	const struct health_inputs *inputs = survey->inputs;
@@ -142,7 +145,7 @@ static void check_daemon(struct survey *survey)
 		survey_add(survey, FINDING_ZONE_UPDATE_FAILED, NULL, inputs->zone->reason);
 }
 
-/* Tests whether another publisher is alive. Without one, our reachability cannot be attested. */
+/* Tests whether we hear another publisher. Only publishers confirm that our port 25 is reachable. */
 static bool hears_publisher(const struct survey *survey)
 {
 	const struct delegation *delegation = survey->inputs->delegation;
@@ -158,7 +161,7 @@ static bool hears_publisher(const struct survey *survey)
 	return false;
 }
 
-/* Warns, and returns true, if a dynamic address is unknown although a name or a friend should give it. */
+/* Warns, and returns true, if our dynamic public address cannot be found by DNS or from friends' reports. */
 static bool check_dynamic_address(struct survey *survey)
 {
 	const struct public_address *own = survey->inputs->public_address;
@@ -183,7 +186,10 @@ static void check_public_address(struct survey *survey)
 	        inputs->delegation, inputs->members->self, FAMILY_IPV4);
 	bool expects_probe = offered_ms != 0 && inputs->mta->is_up && !survey->settings->drain;
 
-	/* A relay that is reached at its configured address may send from another one. */
+	/*
+	 * A relay may send from one address and listen on another, so do not warn if it is reached at the
+	 * configured address.
+	 */
 	if (inputs->host->new_public_address.length > 0 && !(survey->settings->relay && is_reachable)) {
 		survey_add(survey, FINDING_PUBLIC_ADDRESS_CHANGED, NULL, NULL)->address =
 		        inputs->host->new_public_address;
@@ -193,7 +199,7 @@ static void check_public_address(struct survey *survey)
 		bool is_overdue =
 		        survey_has_lasted(survey, max_ms(offered_ms, inputs->mta->since_ms), PROBE_VALID_MS);
 
-		/* If our own MTA has turned a friend away, no router or firewall is to blame. */
+		/* If our MTA has answered a canary with 4xx or 5xx, no router or firewall is to blame. */
 		if (refusal != NULL && (is_overdue || refusal->outcome == CANARY_REFUSED))
 			survey_put(survey, relay_health_finding(FINDING_PORT25_REFUSES, NULL, refusal));
 		else
@@ -309,7 +315,7 @@ static void check_own_mail(struct survey *survey)
 		if (friend == NULL)
 			continue;
 		check_own_quota(survey, friend);
-		/* While a path fails, everything below is a symptom of that. */
+		/* While an own domain is broken, the warnings below would only be symptoms of that. */
 		if (arriving_ms == NEVER_MS)
 			continue;
 		is_selected = member_selects(survey->inputs->members->self, friend);
@@ -376,7 +382,10 @@ static void check_blocked_mail(struct survey *survey)
 
 /* --- Requests from other members --- */
 
-/* Those with the greatest share come first, so that invented members cannot hide an honest request. */
+/*
+ * Warns of friend requests, in order of the requester's share of trust (trust_graph.h). Fake members have
+ * small shares, so they cannot crowd out an honest request.
+ */
 static void check_friend_requests(struct survey *survey)
 {
 	const struct member *requests[FRIEND_REQUESTS_EXAMINED];
@@ -419,7 +428,7 @@ static const struct finding *find_same(
 	return NULL;
 }
 
-/* Replaces the list by that of `survey`, which it takes, and logs the differences. */
+/* Replaces the warnings with the list of `survey`, taking ownership of it, and logs the differences. */
 static void replace(struct warnings *warnings, struct context *ctx, struct survey *survey)
 {
 	for (unsigned i = 0; i < warnings->count; i++) {
@@ -506,7 +515,7 @@ static const struct finding *worst_diagnosis(const struct path_checks *checks, e
 	return worst;
 }
 
-/* Returns a warning that is grave enough for the headline, or NULL. */
+/* Returns a warning that is grave enough to make the overall state HEALTH_FAILING, or NULL. */
 static const struct finding *worst_warning(const struct warnings *warnings)
 {
 	unsigned open_relay_reports = 0;

@@ -3,9 +3,9 @@
  * Warnings: everything that the operator should know besides the diagnoses of own domains, and the
  * summary of both, which becomes the headline of `meshctl status`.
  *
- * What other members can put here is limited (SPEC 12.5). Each warning that rests on a peer's report names
- * that peer, and ends when the peer stops repeating it. Warnings that non-friends can cause are few, come
- * last, and never change the summary.
+ * Other members have only limited influence on the warnings (SPEC 12.5). Each warning that rests on a peer's
+ * report names that peer, and ends when the peer stops repeating it. Warnings that non-friends can cause are
+ * few, come last, and never change the summary.
  *
  * Log events: EVENT_WARNING_RAISED, EVENT_WARNING_CLEARED.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -42,7 +42,7 @@ struct health_summary {
 /* Frees the memory that `warnings` owns. */
 void warnings_fini(struct warnings *warnings);
 
-/* Evaluates all warnings, unless that was done less than HEALTH_INTERVAL_MIN_MS ago. Run `checks` first. */
+/* Evaluates all warnings if the timer is due (health_timer_is_due()). Call path_checks_run() first. */
 void warnings_run(struct warnings *warnings, struct context *ctx, const struct health_inputs *inputs,
         const struct path_checks *checks);
 

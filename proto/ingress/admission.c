@@ -22,6 +22,7 @@ const struct admitted_relay *admission_find(const struct admitted_relay *relays,
 	return found;
 }
 
+/* Returns true if `address` is public, and is not one of this machine's own addresses. */
 static bool is_foreign_public(
         const struct settings *settings, struct local_networks networks, const struct address *address)
 {
@@ -35,7 +36,10 @@ static bool is_foreign_public(
 	return true;
 }
 
-/* The hosts of `test_networks` count as the Internet's, even where a lab has them on one link. */
+/*
+ * Returns true if `address` is in the subnet of one of our interfaces. Addresses in the setting
+ * `test_networks` never are: they stand for Internet hosts, even if a test puts them on our subnet.
+ */
 static bool is_on_link(
         const struct settings *settings, struct local_networks networks, const struct address *address)
 {

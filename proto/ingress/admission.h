@@ -10,8 +10,8 @@
 #include "proto/settings.h"
 
 /*
- * Returns the relay that has shown a certificate with this pin, or NULL. It must be a friend now, and not
- * blocked. A card can name another member's pin: then the friend whose VPN address is `source` wins.
+ * Returns the relay whose TLS key has this pin, or NULL. The relay must be a friend now, not blocked, and its
+ * entry not expired. Several cards can name the same pin: then the friend whose VPN address is `source` wins.
  */
 const struct admitted_relay *admission_find(const struct admitted_relay *relays, unsigned count,
         const struct settings *settings, const uint8_t pin[PIN_SIZE], const struct address *source,
@@ -23,16 +23,16 @@ struct local_networks {
 	unsigned count;
 };
 
-/* Whom the home's server is to see as the client. */
+/* The client address and HELO name that the ingress presents to the home's server. */
 struct client {
 	struct address address; /* length 0: there is no usable address; defer the message */
 	char helo[HELO_SIZE];
 };
 
 /*
- * Returns the original client if its address is public and on none of our links, which the server may
- * trust. Otherwise, and for the relay's own users, the relay's public address and name stand in.
- * `server_has_ipv6` says whether an IPv6 address can be used.
+ * Returns the original client if its address is public and outside this machine's own subnets (the server may
+ * trust those). Otherwise, and for mail of the relay's own users, returns the relay's public address and
+ * name. `server_has_ipv6` says whether an IPv6 address can be used.
  */
 struct client admission_choose_client(const struct settings *settings, struct local_networks networks,
         const struct admitted_relay *relay, const struct envelope *envelope, bool server_has_ipv6);

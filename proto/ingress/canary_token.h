@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Canary tokens: meshd makes them, and the ingress lists those that arrive (SPEC 9.10, 11.5).
+ * Canary tokens identify the test messages (canaries) that reach us through a relay. meshd makes the tokens,
+ * and the ingress lists those that arrive (SPEC 9.10, 11.5).
  *
  * Anybody can write to mesh-canary@, and the list is bounded. If a flood pushed the awaited token out before
- * meshd has read it, an honest relay would leave DNS. So the ingress has to recognize meshd's tokens:
+ * meshd has read it, a working relay would be removed from DNS. So the ingress has to recognize meshd's
+ * tokens:
  *
  *   4 bytes   random
  *   4 bytes   the time of making: seconds since 1970, modulo 2^32, big-endian
- *   8 bytes   keyed BLAKE2b of these and of the relay's key
+ *   8 bytes   keyed BLAKE2b of the 8 bytes above and of the relay's key
  *
  * The MAC keeps out made-up tokens. The time keeps a friend who has sent our earlier canaries from displacing
  * a new token with old ones. To all others a token is opaque.
  *
- * Rejected: telling the ingress each awaited token, because each canary would have to wait for that write.
+ * meshd does not simply write the awaited tokens to a file for the ingress, because each canary would then
+ * have to wait for that write.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */

@@ -13,7 +13,7 @@ static size_t decode_in_line(enum data_state *state, uint8_t c, uint8_t *out)
 	return 1;
 }
 
-/* Returns the bytes written, at most 2. */
+/* Decodes one byte in any state. Returns the bytes written, at most 2. */
 static size_t decode_byte(enum data_state *state, uint8_t c, uint8_t *out)
 {
 	bool is_after_cr = *state == DATA_CR || *state == DATA_DOT_CR;
@@ -73,7 +73,7 @@ void header_counter_feed(struct header_counter *counter, struct bytes piece)
 	for (size_t i = 0; i < piece.length && !counter->is_in_body; i++) {
 		uint8_t c = piece.data[i];
 
-		/* The line ends in LF, so the comparison stops before its NUL. */
+		/* `counter->line` ends in LF, so this never reads past its end. */
 		counter->differs = counter->differs || c != (uint8_t)counter->line[counter->column];
 		counter->column++;
 		if (c != '\n')

@@ -23,7 +23,7 @@ enum data_state {
 };
 
 /*
- * Decodes from `*input`, and advances it: to its end, or past the final dot, which sets DATA_END.
+ * Decodes from `*input`, and advances `*input` to its end, or past the final dot; then `*state` is DATA_END.
  * `*state` begins as DATA_LINE_START. `out` has space for input->length + 1 bytes. Returns the bytes written.
  */
 size_t data_decode(enum data_state *state, struct bytes *input, uint8_t *out);
@@ -34,7 +34,10 @@ size_t data_decode(enum data_state *state, struct bytes *input, uint8_t *out);
  */
 size_t data_encode(bool *is_line_start, struct bytes input, uint8_t *out);
 
-/* Counts how often one line occurs in a message's header, for loop detection. Zero it but for `line`. */
+/*
+ * Counts how often one line occurs in a message's header, for loop detection. To start, set `line` and zero
+ * the other fields.
+ */
 struct header_counter {
 	const char *line; /* with its LF; borrowed */
 	unsigned count;

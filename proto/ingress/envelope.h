@@ -38,8 +38,9 @@ struct envelope {
 
 /*
  * Parses "<mailbox>" at the start of `*text` (RFC 5321 4.1.2), drops a source route, and advances `*text`.
- * Returns false if there is no such path. One that is too long or has a control character is returned in a
- * form that is not safe: the relay has accepted it, so the message needs a verdict.
+ * Returns false if there is no such path. A mailbox that is too long or has a control character is no syntax
+ * error, because the relay has already accepted the message. It is returned with a backslash in it, so that
+ * it fails the *_is_safe() checks below.
  */
 bool path_parse(struct bytes *text, char mailbox[MAILBOX_SIZE]);
 
@@ -49,7 +50,10 @@ bool path_parse(struct bytes *text, char mailbox[MAILBOX_SIZE]);
  */
 bool envelope_set_domain(struct envelope *envelope);
 
-/* Returns true if no MTA can read the recipient as another address. The domain must be set. */
+/*
+ * Returns true if the recipient's local part has only characters that no MTA interprets as routing to another
+ * address. Call envelope_set_domain() first.
+ */
 bool recipient_is_safe(const struct envelope *envelope);
 
 /* Returns true if the sender is null, or a dot-atom or a plain quoted string with a domain. */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Which message leaves the quarantine when it is full: the oldest of the client network that uses most of
- * it (SPEC 9.7). So a flood from one network displaces only itself. A message first loses its content; its
- * envelope stays until it expires, or until there are too many. No I/O, clock or global state.
+ * Which message leaves the quarantine when it is full: the oldest one from the client network (/24 or /48)
+ * that uses the most space (SPEC 9.7). So a flood from one network displaces only that network's messages. A
+ * message first loses its content; its envelope stays until it expires, or until there are too many
+ * envelopes. No I/O, clock or global state.
  */
 #pragma once
 
@@ -20,7 +21,7 @@ struct quarantine_item {
 	char id[QUARANTINE_ID_SIZE]; /* begins with the time, so ids sort by age */
 	struct address network;      /* the client's /24 or /48 */
 	int64_t time_s;              /* since 1970 */
-	uint64_t bytes;              /* charged for the content; 0: it was evicted */
+	uint64_t bytes;              /* of the content, rounded up to whole blocks; 0: it was evicted */
 };
 
 /* The messages in the quarantine, and each network's use of it. All zeroes is an empty index. */

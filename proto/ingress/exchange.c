@@ -7,7 +7,7 @@
 enum {
 	SMTP_READY = 220,
 	SMTP_SEND_DATA = 354,
-	SMTP_BAD_MAILBOX_NAME = 553, /* what RFC 6531 3.2 has a server without SMTPUTF8 reply */
+	SMTP_BAD_MAILBOX_NAME = 553, /* for a non-ASCII address without SMTPUTF8 (RFC 6531 3.2) */
 };
 
 static bool is_unverified(const struct exchange *exchange)
@@ -16,8 +16,9 @@ static bool is_unverified(const struct exchange *exchange)
 }
 
 /*
- * Exim has no enhanced codes, so this is an exception to the rule that no decision reads a server's text. The
- * texts are those of Debian's and of the original default configuration.
+ * Returns true if the reply says that the recipient does not exist. Exim sends no enhanced status codes, so
+ * here, as an exception, the reply's text decides. The texts are those of Exim's default configurations,
+ * Debian's and upstream's.
  */
 static bool names_unknown_user(const struct smtp_reply *reply)
 {
@@ -28,14 +29,17 @@ static bool names_unknown_user(const struct smtp_reply *reply)
 	       strcmp(reply->text, "550 relay not permitted") == 0;
 }
 
-/* Ends the exchange without a reply that counts. The last reply stays as the explanation. */
+/* Ends the exchange without setting a result code. The text of the last reply is kept as the explanation. */
 static enum exchange_action finish_without_reply(struct exchange *exchange)
 {
 	memcpy(exchange->result.text, exchange->reply.text, sizeof exchange->result.text);
 	return ACTION_DONE;
 }
 
-/* Ends the exchange with the last reply. A positive one counts only where it completes the exchange. */
+/*
+ * Ends the exchange, with the last reply as its result if that is 4xx or 5xx, or a 2xx to the final step. If
+ * TLS is required and the server is not yet verified, the result code stays 0.
+ */
 static enum exchange_action finish(struct exchange *exchange)
 {
 	const struct smtp_reply *reply = &exchange->reply;

@@ -3,8 +3,8 @@
  * The SMTP client side of the ingress: one connection to the home's server, for one message or one probe.
  *
  * Every command is rebuilt from checked values (SPEC 9.4), nothing is pipelined, and no byte of the message
- * is sent before the server's 354. If TLS is required, nothing that the server says before it is verified
- * counts as a reply. No I/O, clock or allocation.
+ * is sent before the server's 354. If TLS is required, replies from before the server's certificate is
+ * verified never decide the result. No I/O, clock or allocation.
  */
 #pragma once
 
@@ -43,12 +43,12 @@ struct exchange_plan {
 };
 
 struct exchange_result {
-	enum exchange_step step;         /* at which it ended */
+	enum exchange_step step;         /* the step at which the exchange ended */
 	unsigned code;                   /* of the decisive reply; 0: there is none */
 	bool is_unknown_user;            /* that reply has the enhanced code X.1.1, or Exim's words for it */
 	bool is_system_fault;            /* see smtp_reply_is_system_fault() */
-	char text[SMTP_REPLY_TEXT_SIZE]; /* that reply, or why there is none; only for people */
-	bool is_exim;                    /* by its greeting */
+	char text[SMTP_REPLY_TEXT_SIZE]; /* that reply, or why there is none; only for display */
+	bool is_exim;                    /* the server's greeting names Exim */
 };
 
 struct exchange {

@@ -9,7 +9,7 @@ enum {
 	READ_INTERVAL_MS = 20 * 1000,
 	READ_RETRY_MS = 3 * 1000,
 	PROBE_POLL_MS = 700,
-	PROBE_WAIT_MS = 100 * 1000, /* a silent server takes 50 s, and a probe may be under way */
+	PROBE_WAIT_MS = 100 * 1000, /* two probes, one already running and ours, of up to 50 s each */
 	REPORT_AGE_MAX_S = 2 * INGRESS_STATUS_INTERVAL_S,
 };
 
@@ -65,7 +65,7 @@ static bool is_well(const struct ingress_monitor *monitor)
 	       monitor->status.visibility != CLIENT_NO_RULE;
 }
 
-/* Notes the time of the reported probe, and goes on waiting if a later one is wanted. */
+/* Records when the ingress last probed the server. If a later probe is awaited, schedules an early read. */
 static void follow_probes(struct ingress_monitor *monitor, struct timestamp now)
 {
 	int64_t probed_ms = monitor->status.probed_ms;

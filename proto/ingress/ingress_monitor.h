@@ -2,10 +2,10 @@
  *
  * Ingress monitor: reads what our own ingress reports (ingress_status.h), and decides whether to believe it.
  *
- * A killed ingress leaves its last report behind. So it counts as running only while the report is fresh
- * and something listens at its port. The counters of an old report stay valid.
+ * A killed ingress leaves its last report behind. So the ingress counts as running only while the report is
+ * fresh and something listens at its port. The counters of an old report stay valid.
  *
- * While we claim a domain, it reads every 20 s; every 3 s while something is wrong.
+ * While we claim a domain, the monitor reads the report every 20 s; every 3 s while something is wrong.
  *
  * Effects: JOB_INGRESS_STATUS (one in flight).
  * No I/O, clock or global state. Aborts when out of memory.
@@ -16,16 +16,20 @@
 
 /* All zeroes is a monitor that knows nothing, and is due. */
 struct ingress_monitor {
-	bool is_known;                /* a job has ended since the start */
-	bool is_running;              /* and listening. If not, only the counters of `status` mean anything */
-	char reason[REASON_SIZE];     /* why not; "": it has simply stopped, or never ran */
+	bool is_known;   /* a read has finished since meshd started */
+	bool is_running; /* the ingress runs and listens. If not, only the counters of `status` are valid */
+	char reason[REASON_SIZE];     /* why it is not running; "": it has simply stopped, or never ran */
 	struct ingress_status status; /* the latest report that could be read; its lists are owned */
-	bool is_disk_full;            /* it has no space to spool a message */
+	bool is_disk_full;            /* the ingress has no space to spool a message */
 	int64_t tested_ms;            /* monotonic: when the ingress last tested the server; 0: unknown */
 
 	uint64_t job_id; /* the job in flight; 0: none */
 	int64_t next_read_ms;
-	struct timestamp probe_wanted; /* a probe is awaited that began after this; all zeroes: none */
+	/*
+	 * We wait for the ingress to report a probe of the server that began after this time; all zeroes:
+	 * none.
+	 */
+	struct timestamp probe_wanted;
 };
 
 /* Frees the lists of the report. */
@@ -34,7 +38,9 @@ void ingress_monitor_fini(struct ingress_monitor *monitor);
 /* Schedules a read now, or after the one in flight. */
 void ingress_monitor_refresh(struct ingress_monitor *monitor);
 
-/* Reads often, until the ingress reports a probe that began after `now`. Writing the roster makes it probe.
+/*
+ * Polls the report often, until it shows a probe of the home's server that began after `now`. This does not
+ * start the probe: the ingress probes whenever its list of relays (relay_roster.h) is rewritten.
  */
 void ingress_monitor_await_probe(struct ingress_monitor *monitor, struct timestamp now);
 
@@ -57,5 +63,8 @@ bool ingress_monitor_takes_mail(const struct ingress_monitor *monitor);
 /* Returns how many messages `relay` has brought in the last RELAY_COUNT_DAYS. */
 uint64_t ingress_monitor_count(const struct ingress_monitor *monitor, const uint8_t relay[KEY_SIZE]);
 
-/* Returns true if the server cannot be shown an IPv6 client; `last_known` while that cannot be tested. */
+/*
+ * Returns true if the ingress cannot present an IPv6 client address to the home's server. Returns
+ * `last_known` while the ingress or the server is not working.
+ */
 bool ingress_monitor_is_ipv4_only(const struct ingress_monitor *monitor, bool last_known);

@@ -74,13 +74,16 @@ static bool update_entry(struct admitted_relay *entry, const struct members *mem
 	       address_compare(&entry->public6, &before.public6) != 0;
 }
 
-/* The ingress ignores an expired entry. We keep a friend's all the same: our clock may be wrong. */
+/*
+ * Returns true if the entry has expired and its member is no longer a friend. A friend's expired entry is
+ * kept, in case our clock is wrong; the ingress ignores expired entries anyway.
+ */
 static bool is_obsolete(const struct admitted_relay *entry, const struct settings *settings, int64_t now_s)
 {
 	return entry->until_s != 0 && entry->until_s < now_s && settings_friend(settings, entry->key) == NULL;
 }
 
-/* Returns true if the list has changed. */
+/* Adds new relays, updates all entries, and drops obsolete ones. Returns true if the list has changed. */
 static bool follow_cards(
         struct relay_roster *roster, const struct context *ctx, const struct members *members)
 {

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Relay roster: the friends whose mail the ingress admits (SPEC 9.1), and the file in which it reads them.
+ * Relay roster: the friends whose mail the ingress admits (SPEC 9.1), and the file that lists them for the
+ * ingress.
  *
- * A friend is on the roster from when our card selects it, until ROSTER_GRACE_S after it ceases to. Pin and
- * public addresses follow its card. Blocking is not decided here: the ingress reads `blocked` and `friends`
- * itself, so that they count while meshd is down, and so that undoing a block loses nothing.
+ * A friend is on the roster from when our card selects it as a relay, until ROSTER_GRACE_S after our card
+ * drops it. Its pin and public addresses are taken from its own card. Blocking is not decided here: the
+ * ingress reads the files `blocked` and `friends` itself, so that changes take effect while meshd is down,
+ * and so that undoing a block loses nothing.
  *
- * The file is also the roster's memory. With a damaged state DB we would forget former relays, and the mail
- * in their queues would bounce.
+ * At startup the roster is restored from that file, not from the state DB. Otherwise a damaged DB would make
+ * us forget former relays, and the mail in their queues would bounce.
  *
  * Effects: JOB_RELAY_ROSTER (one in flight; at each change, hourly, and with back-off after a failure).
  * No I/O, clock or global state. Aborts when out of memory.
@@ -16,7 +18,7 @@
 
 #include "proto/membership/members.h"
 
-/* A relay accepts mail until its lease ends (2 days, SPEC 8.7), and then queues it for 14 days. */
+/* A former relay may accept our mail for 2 more days (SPEC 8.7), and then keep it queued for 14 days. */
 enum { ROSTER_GRACE_S = (2 + 14) * 24 * 3600 };
 
 /* All zeroes is an empty roster that is due to be written. */
@@ -27,20 +29,20 @@ struct relay_roster {
 
 	uint64_t job_id; /* the write in flight; 0: none */
 	int64_t next_write_ms, backoff_ms;
-	bool has_failed;          /* the latest write */
-	char reason[REASON_SIZE]; /* why */
+	bool has_failed;          /* the latest write failed */
+	char reason[REASON_SIZE]; /* why it failed */
 };
 
 /* Frees the list. */
 void relay_roster_fini(struct relay_roster *roster);
 
-/* Adds an entry of the file as it was at the start. Call it before the first relay_roster_run(). */
+/* Adds an entry that was read from the file at startup. Call it before the first relay_roster_run(). */
 void relay_roster_restore(struct relay_roster *roster, const struct admitted_relay *relay);
 
 /* Schedules a write now, or after the one in flight. */
 void relay_roster_refresh(struct relay_roster *roster);
 
-/* Follows our card and those of our friends, and starts a write if one is due. */
+/* Updates the roster from our card and our friends' cards, and starts a write if one is due. */
 void relay_roster_run(struct relay_roster *roster, struct context *ctx, const struct members *members);
 
 /* Returns the monotonic time (ms) of the next write, or NEVER_MS while one is in flight. */

@@ -129,7 +129,10 @@ static struct bytes relay_name_in(struct bytes argument)
 	return argument;
 }
 
-/* Exim has no XFORWARD, so its EHLO name carries the same attributes, separated by slashes. */
+/*
+ * Handles EHLO. Exim cannot send XFORWARD, so an Exim relay puts the same attributes into its EHLO name,
+ * separated by slashes (SPEC 9.3).
+ */
 static bool on_ehlo(struct relay_session *session, const struct settings *settings, struct bytes name)
 {
 	struct origin *origin = &session->ehlo_origin;
@@ -163,7 +166,9 @@ static bool parse_path_argument(struct bytes *text, const char *keyword, char ma
 	return path_parse(text, mailbox);
 }
 
-/* Parameters other than BODY and SMTPUTF8 are dropped. Those of DSN would cause backscatter. */
+/*
+ * Handles MAIL. Drops all parameters but BODY and SMTPUTF8: passing on those of DSN would cause backscatter.
+ */
 static bool on_mail(struct relay_session *session, const struct settings *settings, struct bytes text)
 {
 	struct envelope *envelope = &session->envelope;
@@ -178,7 +183,10 @@ static bool on_mail(struct relay_session *session, const struct settings *settin
 		envelope->is_8bit |= is_word(parameter, "BODY=8BITMIME");
 		envelope->is_utf8 |= is_word(parameter, "SMTPUTF8");
 	}
-	/* A content filter that loses the client makes every message look like local mail from loopback. */
+	/*
+	 * A content filter at the relay may re-inject all mail from loopback, which makes it look local. So a
+	 * loopback client never counts as the relay's own user.
+	 */
 	if (origin->address.length > 0 && address_is_loopback(&origin->address))
 		origin->is_local_user = false;
 	session->state = RELAY_HAS_SENDER;
@@ -207,8 +215,9 @@ static bool on_rcpt(struct relay_session *session, const struct settings *settin
 		session->output = reply_not_claimed;
 	} else if (!settings_claims(settings, envelope->domain) && !session->is_canary) {
 		/*
-		 * A name in the pool has no mailboxes. Relays verify recipients, so only their users' mail
-		 * bounces.
+		 * The domain is KEY16.POOL, which has no mailboxes (SPEC 9.10). The 550 causes no
+		 * backscatter: relays verify recipients before they accept outside mail, so only their own
+		 * users get a bounce.
 		 */
 		session->output = answer_replies[ANSWER_NO_RECIPIENT];
 	} else if (!session->is_probe) {
@@ -293,7 +302,7 @@ static void feed_command(struct relay_session *session, const struct settings *s
 	memcpy(session->line + session->line_length, part.data, length);
 	session->line_length += length;
 	if (part.length == available)
-		return; /* the line goes on */
+		return; /* no LF yet: wait for the rest of the line */
 	if (!run_command(session, settings, bytes_of(session->line, session->line_length)))
 		session->output =
 		        ++session->errors < SESSION_ERRORS_MAX ? reply_bad_command : reply_too_many_errors;

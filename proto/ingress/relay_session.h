@@ -2,9 +2,9 @@
  *
  * The SMTP server side of the ingress: one session with a relay, inside TLS (SPEC 9.2, 9.3).
  *
- * Bytes go in by relay_session_feed(). Replies are left in `output`. What needs the outside world comes out
- * as a request, which the caller answers with relay_session_answer(). A transaction has one recipient, so the
- * reply to the final dot is that recipient's own verdict.
+ * Bytes go in by relay_session_feed(). Replies are left in `output`. When the session needs I/O or a
+ * decision, it sets `request`, which the caller answers with relay_session_answer(). A transaction has one
+ * recipient, so the reply to the final dot is that recipient's own verdict.
  *
  * Replies are fixed texts: nothing that the home's server says reaches the relay or a bounce. No reply is 5xx
  * unless the caller's verdict is. No I/O, clock or allocation.
@@ -24,8 +24,8 @@ enum {
 /* The caller's answer to a request. */
 enum answer {
 	ANSWER_OK,
-	ANSWER_DEFERRED,     /* 451: the server didn't accept it now */
-	ANSWER_NO_SPACE,     /* 452: it can't be spooled or quarantined */
+	ANSWER_DEFERRED,     /* 451: the home's server didn't accept the message now */
+	ANSWER_NO_SPACE,     /* 452: the message can't be spooled or quarantined */
 	ANSWER_SERVER_DOWN,  /* 421, and the session ends */
 	ANSWER_NO_RECIPIENT, /* 550 5.1.1 */
 	ANSWER_REFUSED,      /* 554 5.7.1 */
@@ -54,10 +54,10 @@ struct relay_session {
 	enum request request; /* unanswered; no input is consumed meanwhile */
 	const char *output;   /* to be sent before more is fed; static storage; NULL: nothing */
 	struct envelope envelope;
-	bool is_canary; /* its recipient is that of canaries: the message is not for the server (SPEC 9.10) */
+	bool is_canary; /* the recipient is mesh-canary: a test message, not passed on (SPEC 9.10) */
 
-	bool is_probe;             /* the session can never carry a message */
-	struct origin ehlo_origin; /* what EHLO said; XFORWARD overrides it for one transaction */
+	bool is_probe;             /* the relay only verifies recipients; DATA is refused (SPEC 9.2) */
+	struct origin ehlo_origin; /* the client named in EHLO; XFORWARD overrides it for one transaction */
 	enum data_state data_state;
 	unsigned errors;
 	char line[COMMAND_LINE_MAX];

@@ -43,7 +43,10 @@ static void drop_stale_deferrals(struct deferrals *deferrals, int64_t now_ms)
 	deferrals->count = count;
 }
 
-/* Records a deferral, and returns true if the message is overdue. A full table keeps its older entries. */
+/*
+ * Records a deferral. Returns true if the server has deferred this message for DEFERRAL_LIMIT_MS, and has
+ * accepted another meanwhile. While the table is full, new messages are not tracked.
+ */
 static bool record_deferral(struct deferrals *deferrals, int64_t now_ms, const uint8_t id[MESSAGE_ID_SIZE])
 {
 	struct deferred_message *entry;
@@ -65,6 +68,7 @@ static bool record_deferral(struct deferrals *deferrals, int64_t now_ms, const u
 	return false;
 }
 
+/* Returns a bounce for the relay's own user, and quarantine for any other sender, which may be forged. */
 static struct verdict refuse(const struct envelope *envelope, enum refusal_cause cause)
 {
 	return (struct verdict){
@@ -79,7 +83,8 @@ bool verdict_before_delivery(
 	else if (size > INGRESS_MESSAGE_MAX)
 		*out = refuse(envelope, CAUSE_TOO_LARGE);
 	else if (passes >= PASSES_BEFORE_LOOP)
-		*out = (struct verdict){OUTCOME_QUARANTINED, CAUSE_LOOP}; /* the home submitted it last */
+		/* A loop is never bounced: this home, not the author, was the last to submit the message. */
+		*out = (struct verdict){OUTCOME_QUARANTINED, CAUSE_LOOP};
 	else
 		return false;
 	return true;

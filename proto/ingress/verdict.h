@@ -3,8 +3,8 @@
  * The policy of the ingress: what becomes of a message or a probe, given what the home's server said.
  *
  * The relay has told the sender 250, and the sender's address may be forged. So a refusal must not become a
- * bounce, unless the author is the relay's own user. The message is quarantined instead (SPEC 9.6). While
- * the server refuses postmaster too, it is broken rather than selective, and nothing is final.
+ * bounce, unless the author is the relay's own user. The message is quarantined instead (SPEC 9.6). A server
+ * that also refuses postmaster is taken to be misconfigured, so its 5xx replies count as deferrals.
  *
  * No I/O, clock or global state.
  */
@@ -14,10 +14,12 @@
 #include "proto/ingress/relay_session.h"
 
 enum {
-	PASSES_BEFORE_LOOP = 2,           /* the third arrival of a message is a loop */
-	DEFERRAL_LIMIT_MS = 24 * 3600000, /* of deferrals by a server that accepts other mail */
-	DEFERRAL_GAP_MS = 6 * 3600000, /* relays retry about hourly; after a longer gap the day starts anew */
-	DEFERRALS_MAX = 65536,         /* messages that are tracked: 2 MiB */
+	PASSES_BEFORE_LOOP = 2, /* the third arrival of a message is a loop */
+	/* A message is quarantined if the server defers it for this long while it accepts other mail. */
+	DEFERRAL_LIMIT_MS = 24 * 3600000,
+	/* Relays retry about hourly. After a longer gap than this, a message's deferral time starts anew. */
+	DEFERRAL_GAP_MS = 6 * 3600000,
+	DEFERRALS_MAX = 65536, /* messages that are tracked: 2 MiB */
 	MESSAGE_ID_SIZE = 16,
 };
 
@@ -25,7 +27,7 @@ enum {
 enum refusal_cause {
 	CAUSE_NONE,
 	CAUSE_REFUSED,        /* by the server, with 5xx */
-	CAUSE_UNKNOWN_USER,   /* the same, with X.1.1 */
+	CAUSE_UNKNOWN_USER,   /* by the server, with 5xx and the enhanced code X.1.1 */
 	CAUSE_UNSAFE_ADDRESS, /* the sender or the recipient can't be passed on */
 	CAUSE_TOO_LARGE,      /* above INGRESS_MESSAGE_MAX */
 	CAUSE_LOOP,
@@ -58,8 +60,9 @@ struct deferrals {
 void deferrals_fini(struct deferrals *deferrals);
 
 /*
- * Decides before the server is asked. `size` is in bytes. `passes` is how often the message has come through
- * this ingress before. Returns false if the server must be asked.
+ * Decides, in `*out`, about a message that must not reach the server: unsafe address, too large, or looping.
+ * `size` is in bytes. `passes` is how often the message has come through this ingress before. Returns false
+ * if the server must be asked.
  */
 bool verdict_before_delivery(
         const struct envelope *envelope, uint64_t size, unsigned passes, struct verdict *out);
@@ -68,8 +71,8 @@ bool verdict_before_delivery(
 bool verdict_needs_postmaster(const struct exchange_result *result);
 
 /*
- * Decides after the server was asked, and records a deferral. `id` is a hash of the envelope and the
- * message. `accepts_postmaster` is read only if verdict_needs_postmaster().
+ * Decides after the server was asked, and records a deferral. `id` is a hash that is the same for each retry
+ * of the message. `accepts_postmaster` is read only if verdict_needs_postmaster().
  */
 struct verdict verdict_after_delivery(struct deferrals *deferrals, int64_t now_ms,
         const uint8_t id[MESSAGE_ID_SIZE], const struct envelope *envelope,

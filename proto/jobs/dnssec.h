@@ -12,22 +12,27 @@
 
 /* A zone on its way to the signer, and back. */
 struct wire_zone {
-	uint32_t serial;       /* request: the last one that was used; result: that of the new SOA */
-	int64_t expires_s;     /* result: when its signatures expire, wall clock */
-	struct buffer records; /* RRs in wire format, uncompressed. Only the result has an SOA, as its last */
+	uint32_t serial;   /* request: the last SOA serial used; result: the new SOA's serial */
+	int64_t expires_s; /* result: when its signatures expire, wall clock */
+	/* RRs in wire format, uncompressed. Only the result has an SOA record, which comes last. */
+	struct buffer records;
 };
 
 /* --- JOB_POOL_DNSSEC --- */
 
 enum {
 	POOL_KEYS_MAX = 16, /* DS records, and keys in a DNSKEY set: one for each name server */
-	POOL_COPIES_MAX = POOL_KEYS_MAX + 1, /* and our own name server, before it is delegated */
+	POOL_COPIES_MAX = POOL_KEYS_MAX + 1, /* one more for our own name server, before it is delegated */
 };
 
 struct pool_dnssec_request {
-	struct address servers[POOL_COPIES_MAX]; /* whose copies are checked */
+	struct address servers[POOL_COPIES_MAX]; /* the name servers whose copies of the zone are checked */
 	unsigned count;
-	bool had_ds; /* so validate also an answer without signatures, which anybody can forge */
+	/*
+	 * The pool had a DS before. Then validate even an answer without signatures, since anybody could
+	 * forge one.
+	 */
+	bool had_ds;
 };
 
 enum ds_status {
@@ -42,22 +47,28 @@ enum ds_status {
 enum signature_status {
 	SIGNATURE_NO_ANSWER,
 	SIGNATURE_MISSING,
-	SIGNATURE_INVALID, /* no key of the zone has made it for these records */
+	SIGNATURE_INVALID, /* not made for these records by any key of the zone */
 	SIGNATURE_EXPIRED,
 	SIGNATURE_NOT_YET_VALID,
 	SIGNATURE_VALID,
 	SIGNATURE_STATUSES
 };
 
-/* What one name server serves. It is checked against its own DNSKEY set, which proves nothing without a DS.
+/*
+ * The pool zone as one name server serves it. Its signatures are checked against that server's own DNSKEY
+ * set, so they prove nothing unless a DS names the key.
  */
 struct zone_copy {
 	struct address address;
-	enum signature_status status; /* the worst of its DNSKEY set, its TXT record _by, and a denial */
+	/*
+	 * The worst of three signatures: on the DNSKEY set, on the TXT record _by.POOL, and on a denial of
+	 * existence.
+	 */
+	enum signature_status status;
 
 	/* If SIGNATURE_VALID */
 	uint8_t signer[DNSKEY_SIZE]; /* the one key that has signed all three */
-	uint8_t publisher[KEY_SIZE]; /* from _by */
+	uint8_t publisher[KEY_SIZE]; /* the publisher's key, from the TXT record _by.POOL */
 	int64_t expires_s;           /* of the earliest signature, wall clock */
 	uint8_t keys[POOL_KEYS_MAX][DNSKEY_SIZE];
 	unsigned key_count;

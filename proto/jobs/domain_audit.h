@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The result of JOB_DOMAIN_AUDIT (jobs.h): all that a sender may meet on its way to one of our domains,
- * outside the pool. The request is the domain, in `zone`.
+ * The result of JOB_DOMAIN_AUDIT (jobs.h): the name servers of one of our domains, and its MX hosts outside
+ * the pool. The request has the domain in its field `zone`.
  */
 #pragma once
 
@@ -15,8 +15,8 @@ enum { AUDIT_HOSTS_MAX = 16 }; /* MX hosts that are tested; senders try far fewe
 struct audited_server {
 	char name[DOMAIN_LENGTH_MAX + 1];
 	bool is_local;            /* it is this machine, and may show us another view than it shows senders */
-	bool has_answered;        /* with authority; if not, only `reason` follows */
-	char reason[REASON_SIZE]; /* why not */
+	bool has_answered;        /* authoritatively; if false, of the fields below only `reason` is set */
+	char reason[REASON_SIZE]; /* why it has not answered */
 
 	struct mx_record *records; /* by preference, then host; owned */
 	unsigned record_count;
@@ -24,10 +24,10 @@ struct audited_server {
 	int64_t expires_s;               /* if SIGNATURE_EXPIRED: since when, wall clock */
 };
 
-/* From the least to the most significant. A host with several addresses has the greatest of theirs. */
+/* In ascending precedence: a host with several addresses gets the highest status of any of them. */
 enum mx_host_status {
 	MX_HOST_UNREACHABLE, /* it has no public address, or we got no SMTP session */
-	MX_HOST_OURS,        /* it is this machine or the setting `home`, which the ingress tests */
+	MX_HOST_OURS,        /* this machine, or the server in the setting `home`; the ingress tests it */
 	MX_HOST_DEFERS,      /* 4xx, at or before RCPT for postmaster */
 	MX_HOST_ACCEPTS,
 	MX_HOST_REFUSES, /* 5xx, or it is a null MX (RFC 7505) */
@@ -37,7 +37,7 @@ enum mx_host_status {
 /* A host outside the pools that any of the name servers gives as an MX. */
 struct audited_host {
 	char name[DOMAIN_LENGTH_MAX + 1]; /* as in struct mx_record */
-	uint16_t preference;              /* the lowest that it is given */
+	uint16_t preference;              /* the lowest that any name server gives for it */
 	enum mx_host_status status;
 	char reason[REASON_SIZE]; /* its reply, or why there is none */
 };
@@ -55,7 +55,7 @@ struct domain_audit {
 	char reason[REASON_SIZE]; /* why there are no servers, or else why `security` is unknown */
 	bool resolver_answers;    /* no name server has answered us, but our resolver has an MX record */
 
-	struct audited_server *servers; /* of the parent's NS set and of the zone's own; owned */
+	struct audited_server *servers; /* from the NS sets of the parent and of the zone itself; owned */
 	unsigned server_count;
 	struct audited_host *hosts; /* owned */
 	unsigned host_count;

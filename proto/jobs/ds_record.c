@@ -6,7 +6,7 @@
 
 enum { DNSKEY_HEADER_SIZE = 4, DNSKEY_DATA_SIZE = DNSKEY_HEADER_SIZE + DNSKEY_SIZE };
 
-/* RFC 4034, appendix B */
+/* Computes the key tag of a DNSKEY's RDATA (RFC 4034, appendix B). */
 static uint16_t key_tag_of(const uint8_t data[DNSKEY_DATA_SIZE])
 {
 	uint32_t sum = 0;

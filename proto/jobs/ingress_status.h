@@ -13,7 +13,7 @@
 enum {
 	INGRESS_STATUS_INTERVAL_S = 60, /* between reports; a much older one shows that the ingress died */
 	RELAY_COUNT_DAYS = 30,
-	CANARY_ARRIVALS_PER_RELAY = 16, /* so a flood through one relay evicts no other relay's */
+	CANARY_ARRIVALS_PER_RELAY = 16, /* capped, so one relay's flood cannot evict the others' canaries */
 	CANARY_ARRIVALS_MAX = 256,
 };
 
@@ -21,7 +21,7 @@ enum {
 enum server_state {
 	SERVER_STATE_UNKNOWN, /* not probed yet, or no domain is claimed */
 	SERVER_STATE_OK,
-	SERVER_STATE_NO_POSTMASTER, /* it refuses postmaster with 5xx: no refusal is final */
+	SERVER_STATE_NO_POSTMASTER, /* it refuses even postmaster, so its 5xx replies count as temporary */
 	SERVER_STATE_DOWN,          /* no connection, greeting or verified TLS: relays get 421 */
 	SERVER_STATE_DEFERS,        /* it greets, and then answers 4xx */
 	SERVER_STATES
@@ -41,16 +41,19 @@ struct relay_count {
 	uint8_t key[KEY_SIZE];
 	int64_t day; /* days since 1970 */
 	uint64_t messages;
-	uint32_t canary_hours; /* bit N: it has brought a canary in hour N (UTC). For people only */
+	uint32_t canary_hours; /* bit N: it has brought a canary in hour N (UTC); for display only */
 };
 
-/* A canary that has come under the certificate of `relay`. Only meshd knows whether it is still awaited. */
+/*
+ * A canary that was delivered with the client certificate of `relay`. The ingress records it unchecked; only
+ * meshd knows which tokens it is waiting for.
+ */
 struct canary_arrival {
 	uint8_t relay[KEY_SIZE];
 	uint8_t token[CANARY_TOKEN_SIZE];
 };
 
-/* Replies of one kind to real messages. */
+/* A run of deferrals, or of refusals, with which the home's server has answered real messages. */
 struct streak {
 	uint64_t count;           /* 0: there is none, and the rest means nothing */
 	int64_t first_s, last_s;  /* since 1970 */
@@ -60,16 +63,16 @@ struct streak {
 /* What the server has answered since it last accepted a message (proto/ingress/streaks.h). */
 struct streaks {
 	struct streak deferred, refused;
-	bool is_fault; /* the last deferral was the server's own trouble, and no policy */
+	bool is_fault; /* the last deferral was a failure of the server, not a policy such as greylisting */
 };
 
 struct ingress_status {
 	int64_t time_s; /* since 1970: when it was written */
 	bool is_listening;
-	char listen_reason[REASON_SIZE]; /* why not */
+	char listen_reason[REASON_SIZE]; /* why the ingress is not listening */
 	enum server_state server;
 	char server_reason[REASON_SIZE]; /* its reply, or why there is none; "" if SERVER_STATE_OK */
-	int64_t probed_ms;               /* wall clock: the latest finished round of probes began; 0: none */
+	int64_t probed_ms;               /* wall clock: start of the last finished round of probes; 0: none */
 	struct streaks streaks;
 	enum client_visibility visibility;
 	bool accepts_ipv6; /* the server can see an IPv6 client */

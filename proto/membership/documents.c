@@ -7,9 +7,12 @@
 #include "proto/util/alloc.h"
 
 enum {
-	SMALL_CARD_BYTES = 16 * 1024, /* always fits */
+	SMALL_CARD_BYTES = 16 * 1024, /* a card up to this size is exempt from the size quota (SPEC 7.5) */
 
-	/* A lower age is passed on only in steps of this size: ALIVE_MS / 30 s = 10 times at most. */
+	/*
+	 * A beacon that we already hold is forwarded again only if a peer reports it to be at least this much
+	 * younger. So that happens ALIVE_MS / 30 s = 10 times at most.
+	 */
 	AGE_CORRECTION_MIN_MS = 30000,
 };
 
@@ -58,7 +61,7 @@ static bool stage(const struct context *ctx, struct document_limit *limit,
 	return true;
 }
 
-/* Leaves the staged document to documents_release(). */
+/* Notes that a staged document waits for the rate limit; documents_release() installs it later. */
 static enum result defer(struct members *members)
 {
 	members->may_have_deferred = true;
@@ -66,9 +69,10 @@ static enum result defer(struct members *members)
 }
 
 /*
- * Whoever held a key for a moment could sign the greatest seq, and so freeze that document for ever. Hence
- * the limit moves with the clock: there is always a higher seq a moment later. It is 146 million years ahead,
- * so no clock is wrong enough to matter.
+ * Rejects a seq above 2^62 plus the current time in ms. With a fixed limit, somebody who had stolen a key
+ * could sign the greatest seq, and the owner could never replace that document. This limit moves with the
+ * clock, so a higher seq is valid a moment later. It is 146 million years ahead, so no clock is wrong enough
+ * to matter.
  */
 static enum result check_seq(const struct context *ctx, uint64_t seq)
 {
@@ -86,8 +90,9 @@ static struct member *find_author(const struct members *members, struct bytes do
 /* --- Cards --- */
 
 /*
- * Installs the staged card of `author`. Returns false if the card names no TLS key, and the home of the
- * previous card stays in force: the member may be rebuilding its server, and its mail must wait for that.
+ * Installs the staged card of `author`. If it pins no TLS key but the previous card did, keeps the previous
+ * home (port and pins) and returns false: the member may be rebuilding its server, and its mail must stay
+ * queued meanwhile.
  */
 static bool install_card(struct members *members, struct member *author)
 {
@@ -111,6 +116,7 @@ static bool install_card(struct members *members, struct member *author)
 	return !keeps_old_home;
 }
 
+/* Installs and persists the staged card of `author`, and charges its rate limit. */
 static void release_card(
         struct members *members, struct context *ctx, struct member *author, struct document_update *update)
 {
@@ -128,8 +134,9 @@ static bool fits_size_quota(const struct members *members, const struct member *
 }
 
 /*
- * Takes only the home from the card of a blocked member whose queued mail the operator has released. Its list
- * of friends stays as it was, so that it can neither add nor remove members during the grace period.
+ * Takes only the home (port and pins) from the card of a blocked member whose queued mail the operator has
+ * released. Its list of friends stays as it was, so that it can neither add nor remove members during the
+ * grace period.
  */
 static void update_blocked_home(
         struct members *members, const struct context *ctx, struct member *author, const struct card *card)
@@ -210,6 +217,7 @@ static void set_signing_time(struct member *author, int64_t signed_ms)
 	author->heard_ms = max_ms(author->heard_ms, signed_ms);
 }
 
+/* Installs the staged beacon of `author`, and charges its rate limit. */
 static void release_beacon(struct members *members, const struct context *ctx, struct member *author,
         struct document_update *update)
 {
@@ -232,7 +240,11 @@ static void release_beacon(struct members *members, const struct context *ctx, s
 	set_signing_time(author, signed_ms);
 }
 
-/* Takes another report of when the installed beacon was signed. Returns true if it is worth passing on. */
+/*
+ * Moves the signing time of the installed beacon forward to `reported_ms`, which comes from a duplicate, but
+ * not past the beacon's first arrival. Returns true if it did; the beacon is then forwarded again. Ignores
+ * small corrections, and those that leave the beacon expired.
+ */
 static bool correct_signing_time(const struct context *ctx, struct member *author, int64_t reported_ms)
 {
 	int64_t signed_ms = min_ms(reported_ms, author->beacon_raw.received_ms);

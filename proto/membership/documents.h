@@ -14,7 +14,8 @@
 
 #include "proto/membership/members.h"
 
-enum { CARDS_BYTES_MAX = 64 * 1024 * 1024 }; /* beyond this, a large card must fit its author's share */
+/* Total size of all cards. Beyond it, a large card must fit its author's share of this size (SPEC 7.5). */
+enum { CARDS_BYTES_MAX = 64 * 1024 * 1024 };
 
 /* What the installation of a document has changed. */
 struct document_update {
@@ -42,8 +43,8 @@ enum result documents_accept_card(
         struct members *members, struct context *ctx, struct bytes document, struct document_update *update);
 
 /*
- * Does the same for a beacon that its sender reports to be `age_ms` old. RESULT_OK can also mean that the
- * beacon was held already, and is now known to be much younger.
+ * Like documents_accept_card(), for a beacon that its sender reports to be `age_ms` old. RESULT_OK can also
+ * mean that the beacon was held already, and is now known to be much younger.
  */
 enum result documents_accept_beacon(struct members *members, struct context *ctx, struct bytes document,
         uint32_t age_ms, struct document_update *update);

@@ -14,7 +14,9 @@ bool friends_clock_differs(const struct members *members, const struct context *
 
 		if (friend == NULL || !member_is_friend(friend) || !member_has_beacon(friend))
 			continue;
-		/* The monotonic clock stands still while this machine is suspended, so old beacons mislead.
+		/*
+		 * Use only fresh beacons. The monotonic clock stands still while this machine is suspended,
+		 * so the time extrapolated from an old beacon may be wrong.
 		 */
 		if (!member_is_alive(friend, ctx->now.mono_ms))
 			continue;

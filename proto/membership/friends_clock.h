@@ -7,8 +7,8 @@
 #include "proto/membership/members.h"
 
 /*
- * Returns true if at least two friends who are alive, and most of those, differ from our clock by more than
- * `tolerance_s`. Then sets `*friends_time_s` to the present time by one of them.
+ * Returns true if our clock differs by more than `tolerance_s` from the clocks of a majority of the friends
+ * that are alive, and of at least two. `*friends_time_s` is then the current time according to one of them.
  */
 bool friends_clock_differs(const struct members *members, const struct context *ctx, int64_t tolerance_s,
         int64_t *friends_time_s);

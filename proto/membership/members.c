@@ -63,7 +63,10 @@ struct member *members_find(const struct members *members, const uint8_t key[KEY
 
 struct member *members_find16(const struct members *members, const uint8_t key[KEY16_SIZE])
 {
-	/* Anybody can list a key with this prefix as a friend. Only its owner can sign a card. */
+	/*
+	 * Skip entries without a card. Any member can list a made-up key with this prefix as a friend, but
+	 * only the holder of the secret key can sign a card.
+	 */
 	for (unsigned i = lower_bound(members, key, compare_to_key16); i < members->count; i++) {
 		if (compare_to_key16(&members->list[i], key) != 0)
 			break;
@@ -126,7 +129,10 @@ bool member_is_alive(const struct member *member, int64_t now_ms)
 {
 	if (member->is_cut_off)
 		return false;
-	/* Soon after a boot a fresh beacon can be older than the monotonic clock, and so set no heard_ms. */
+	/*
+	 * Test the beacon separately: soon after a boot, a fresh beacon can have a negative monotonic signing
+	 * time, which leaves heard_ms at 0.
+	 */
 	if (member_has_beacon(member) && now_ms < member->beacon_ms + ALIVE_MS)
 		return true;
 	return member->heard_ms != 0 && now_ms < member->heard_ms + ALIVE_MS;

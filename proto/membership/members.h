@@ -16,7 +16,8 @@
 #include "proto/wire/beacon.h"
 
 enum {
-	DOMAINS_MAX = 65536,       /* of all friends together; each has an equal part (SPEC 7.5) */
+	/* Domains of all friends together; each friend gets an equal part (SPEC 7.5). */
+	DOMAINS_MAX = 65536,
 	DISTANCE_INFINITE = 65535, /* no path of friendships leads to the entry */
 	ALIVE_MS = 5 * 60 * 1000,  /* a member that was heard is alive for this long (SPEC 10.4) */
 };
@@ -33,8 +34,9 @@ struct raw_document {
 
 /* The rate limiter for one kind of document of one member; see rate_limit.h. */
 struct document_limit {
-	int64_t paid_until_ms;        /* monotonic: the theoretical arrival time of GCRA */
-	int64_t cost_factor;          /* by which the latest charge was multiplied; 0: none yet */
+	int64_t paid_until_ms; /* monotonic: the theoretical arrival time of GCRA */
+	/* Multiplier of the latest charge, from the member's share; 0: none yet. */
+	int64_t cost_factor;
 	struct raw_document deferred; /* the newest document that arrived too early */
 	int64_t deferred_signed_ms;   /* monotonic: when it was signed, if it is a beacon */
 };
@@ -48,10 +50,12 @@ struct member {
 	unsigned distance;         /* hops along its best path: 0 for ourselves, 1 for a friend */
 	uint8_t sponsor[KEY_SIZE]; /* our friend at the start of that path; a friend is its own sponsor */
 	double share;              /* its part of our resources, in (0, 1]; all shares sum to 1 at most */
-	bool has_seat;             /* it stays a member whatever its share */
-	bool is_turned_away;       /* a candidate that lacks only a seat */
-	struct address public[FAMILIES];              /* from its card, if public; length 0: none */
-	uint8_t attested[FAMILIES][ATTESTATION_SIZE]; /* how a beacon attests these addresses (SPEC 11.3) */
+	/* Holds a reserved entry, so stays a member whatever its share (trust_graph.h). */
+	bool has_seat;
+	bool is_turned_away;             /* would be a member, but the table had no free seat */
+	struct address public[FAMILIES]; /* from its card, if public; length 0: none */
+	/* For each address, the entry of beacon.attested that says "reachable there" (SPEC 11.3). */
+	uint8_t attested[FAMILIES][ATTESTATION_SIZE];
 
 	/* Set by documents.c */
 	struct raw_document card_raw;
@@ -82,8 +86,9 @@ struct members {
 	bool is_stale;             /* a card was installed, and `generation` has not grown yet */
 	bool may_have_deferred;    /* false: no entry has a deferred document */
 	uint64_t derived_counter;  /* cards up to this card_counter have their quota and public addresses */
-	int64_t walk_allowed_ms;   /* monotonic: a changed card does not bring the next walk before this */
-	int64_t walk_ms;           /* monotonic: when the trust graph is walked next */
+	/* Monotonic: the earliest time at which a changed card may trigger a graph walk. */
+	int64_t walk_allowed_ms;
+	int64_t walk_ms; /* monotonic: when the trust graph is walked next */
 };
 
 /* Sets up a zeroed table with one entry, for our own `key`. */

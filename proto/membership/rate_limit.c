@@ -5,14 +5,17 @@ enum {
 	/* A friend that introduces nobody may sign one document of each kind a second, and 16 kB a second. */
 	DOCUMENT_COST_MS = 1000,
 	BYTES_PER_MS = 16,
-	/* A smaller share pays more, but a beacon every two minutes must leave credit for changes. */
+	/*
+	 * The cost of a document grows as its author's share shrinks, up to this factor. The cap ensures that
+	 * the routine beacon every two minutes leaves credit for beacons that report a change.
+	 */
 	COST_FACTOR_MAX = 60,
 	BURST_DOCUMENTS = 30,
 };
 
 static int64_t cost_factor(const struct members *members, const struct member *author)
 {
-	/* Our own share equals that of a friend who introduces nobody. */
+	/* The factor is 1 at our own share, which equals that of a friend who introduces nobody. */
 	if (author->share * COST_FACTOR_MAX <= members->self->share)
 		return COST_FACTOR_MAX;
 	return max_ms(1, (int64_t)(members->self->share / author->share + 0.5));
@@ -32,7 +35,7 @@ void rate_limit_charge(const struct members *members, const struct context *ctx,
 	int64_t cost_ms = DOCUMENT_COST_MS + (int64_t)length / BYTES_PER_MS;
 	int64_t debt_ms = max_ms(0, limit->paid_until_ms - ctx->now.mono_ms);
 
-	/* If the share has changed, the debt stays the same number of documents. */
+	/* Rescale the debt to the new factor, so that it stands for the same number of documents. */
 	if (limit->cost_factor != 0)
 		debt_ms = debt_ms * factor / limit->cost_factor;
 	limit->cost_factor = factor;

@@ -13,7 +13,7 @@
 
 #include "proto/membership/members.h"
 
-/* Returns the monotonic time (ms) from which `limit` admits the next document. Ours are always admitted. */
+/* Returns the monotonic time (ms) from which `limit` admits the next document. Our own have no limit. */
 int64_t rate_limit_next_allowed_ms(const struct member *author, const struct document_limit *limit);
 
 /* Charges `limit` for a document of `length` bytes. */

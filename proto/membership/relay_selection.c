@@ -11,7 +11,7 @@
 #define ABSENCE_MAX_MS (INT64_C(2) * 24 * 3600 * 1000)
 
 struct eligible_relay {
-	uint8_t rank[HASH_SIZE]; /* this week's; the lowest are selected */
+	uint8_t rank[HASH_SIZE]; /* pseudo-random, changes weekly; the lowest ranks are selected */
 	const struct member *member;
 };
 
@@ -39,7 +39,9 @@ static bool is_eligible(const struct context *ctx, const struct member *member)
 
 static void compute_rank(const struct context *ctx, const struct member *member, uint8_t rank[HASH_SIZE])
 {
-	/* Our key shifts the start of the week, so that members do not all draw at the same moment. */
+	/*
+	 * Our key shifts the start of the week, so that members do not all change relays at the same moment.
+	 */
 	int64_t shift_ms = ctx->key[0] * (SAMPLE_PERIOD_MS / 256);
 	uint8_t week = (uint8_t)((ctx->now.wall_ms + shift_ms) / SAMPLE_PERIOD_MS);
 	crypto_generichash_state state;

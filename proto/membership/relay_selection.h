@@ -3,10 +3,10 @@
  * Relay selection: decides which relays our card asks to carry our mail (SPEC 9.8).
  *
  * Only mutual friends are eligible: they relay, have a public IPv4 address, and were alive in the last two
- * days. Friends of friends were rejected, because any friend can invent them.
+ * days. Friends of friends are not used, because any friend can invent them.
  *
- * If more are eligible than a card holds, a sample is drawn each week. It is keyed with our secret, so nobody
- * can make a key that is always drawn. No state, no I/O.
+ * If more are eligible than a card holds, a sample is drawn each week. The draw is a hash that includes our
+ * secret key, so nobody can generate a key that is always drawn. No state, no I/O.
  */
 #pragma once
 

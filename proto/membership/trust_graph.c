@@ -8,9 +8,13 @@
 
 #define GRACE_PERIOD_MS (INT64_C(14) * 24 * 3600 * 1000)
 enum {
-	WALK_INTERVAL_MS = 3600 * 1000, /* without any change, to notice the end of a grace period */
-	/* A walk costs about 0.2 µs for each listed key. Beyond the free ones it is followed by a pause of 50
-	 * times that, so that invented members cannot keep the CPU busy with new lists of friends. */
+	/* Walk this often even if nothing changes, to notice the end of a grace period. */
+	WALK_INTERVAL_MS = 3600 * 1000,
+	/*
+	 * A walk costs about 0.2 µs for each key in the members' lists of friends. For each key beyond
+	 * FREE_LISTED_KEYS, the next walk is delayed by 50 times that cost, so that invented members cannot
+	 * keep the CPU busy with new lists of friends.
+	 */
 	FREE_LISTED_KEYS = 4096,
 	LISTED_KEYS_PER_MS = 100,
 };
@@ -134,8 +138,9 @@ static bool take_seat(struct walk *walk, struct member *member, const uint8_t sp
 }
 
 /*
- * Gives the free seats to members that were admitted by their share, in case it shrinks later. They come
- * last, so that after a restart the members that depend on a seat find one again.
+ * Gives the remaining seats (reserved entries, see trust_graph.h) to members that were admitted by their
+ * share, in case that share shrinks later. This runs after the walk, so that after a restart the members that
+ * depend on a seat get one first.
  */
 static void assign_spare_seats(struct walk *walk)
 {
@@ -152,7 +157,10 @@ static void assign_spare_seats(struct walk *walk)
 /* Divides the share of `introducer` between itself and its friends that no better path has reached. */
 static void introduce_friends(struct walk *walk, struct member *introducer)
 {
-	/* The friends of a blocked key may have dropped it too, so its last card needs no confirmation. */
+	/*
+	 * Normally both cards must list each other. The friends of a blocked key may have removed it too, so
+	 * its last card alone is enough.
+	 */
 	bool needs_confirmation = !is_blocked(walk, introducer->key);
 	struct member *friends[CARD_FRIENDS_MAX];
 	unsigned count = 0;
@@ -229,7 +237,10 @@ static void walk_from_friends(struct walk *walk)
 	follow_paths(walk, false);
 }
 
-/* Admits the members that are connected only by a recently blocked key. Together they get our own share. */
+/*
+ * Admits the members that are connected only by a recently blocked key. Together they get a share equal to
+ * ours.
+ */
 static void walk_from_blocked(struct walk *walk)
 {
 	const struct settings *settings = walk->ctx->settings;
@@ -246,7 +257,7 @@ static void walk_from_blocked(struct walk *walk)
 	follow_paths(walk, true);
 }
 
-/* Returns the part of its share that `member` has for each key that it lists. */
+/* Returns the share of `member`, divided equally among itself and the keys that it lists as friends. */
 static double share_per_listed_key(const struct member *member)
 {
 	return member->share / (listed_count(member) + 1);
@@ -316,7 +327,9 @@ static void log_member(
 	context_event(ctx, &(struct event){.code = code, .member = member->key, .cause = cause});
 }
 
-/* Logs the differences to `before`, the members of the previous walk, and frees the seats of those gone. */
+/*
+ * Logs the differences to `before`, the members of the previous walk, and frees the seats of removed members.
+ */
 static void settle_changes(struct walk *walk, struct member **before, unsigned before_count)
 {
 	struct members *members = walk->members;
@@ -390,6 +403,7 @@ static void walk_graph(struct members *members, struct context *ctx)
 
 /* --- What follows from a card and the settings --- */
 
+/* Cuts `member->card.domains` to the number of domains that count for one member (SPEC 7.5). */
 static void apply_domain_quota(struct member *member, const struct settings *settings)
 {
 	unsigned quota = DOMAINS_MAX / (settings->friend_count + 1);
@@ -471,7 +485,8 @@ static bool is_listed(struct bytes keys, const struct member *member)
 
 /*
  * Returns the first hop of a shortest path to one of `targets`, or NULL if there is none. No path leads
- * through `avoided`, which may be NULL. It may end there, from another member, if that is the only target.
+ * through `avoided`, which may be NULL. If `avoided` is the only target, a path may end there, but must come
+ * through another member.
  */
 static const struct member *find_first_hop(
         const struct members *members, struct bytes targets, const struct member *avoided)
@@ -515,7 +530,10 @@ const struct member *trust_graph_sole_link(const struct members *members, struct
 
 	if (publishers.length == 0 || is_listed(publishers, members->self))
 		return NULL;
-	/* A cut vertex lies on every path, and a shortest path has only one friend. */
+	/*
+	 * A friend that is the sole link lies on every path, and a shortest path contains only one friend,
+	 * its first hop. So only that friend needs to be tested.
+	 */
 	friend = find_first_hop(members, publishers, NULL);
 	if (friend == NULL || find_first_hop(members, publishers, friend) != NULL)
 		return NULL;

@@ -6,16 +6,16 @@
  * invent any number of others. The table is bounded, and the invented ones must not take the place of others.
  *
  * Shares. We have share 1. Each member keeps one equal part of the share that reaches it, and passes one to
- * each friend that it introduces. Of several paths the one with the greatest share counts. So all that a
- * member invents divide that member's own share, and nobody can lower the share of an honest path. Rate
- * limits, probes and the places in bounded record sets follow the shares.
+ * each friend that it introduces. Of several paths the one with the greatest share counts. So the keys that a
+ * member invents only divide that member's own share among them, and nobody can lower the share of an honest
+ * path. Rate limits, probes and the places in bounded record sets follow the shares.
  *
  * Admission. A share of at least 1 / SHARED_PLACES admits a member, so at most SHARED_PLACES enter in this
  * way. A member with less needs a seat: one of the table entries that are reserved for its sponsor, our
  * friend at the start of its path. It keeps the seat for as long as it stays connected.
  *
- * Rejected: one quota for each of our friends and all that it introduces. One hostile member anywhere behind
- * a friend used it up for all the others.
+ * Rejected: one common quota for each of our friends and all members behind it. A single hostile member among
+ * those could use it up for all the others.
  *
  * Log events: EVENT_MEMBER_ADDED, EVENT_MEMBER_REMOVED, EVENT_MEMBER_TURNED_AWAY.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -26,10 +26,11 @@
 
 enum {
 	SHARED_PLACES = 1024,
-	SEATS_MAX = 1024,       /* divided equally among our friends, */
-	SPONSOR_SEATS_MIN = 32, /* but each may fill this many while any are free */
+	SEATS_MAX = 1024, /* reserved table entries, divided equally among our friends */
+	/* Seats that each friend may fill even if its equal part is smaller, while any are free. */
+	SPONSOR_SEATS_MIN = 32,
 	MEMBERS_MAX = SHARED_PLACES + SEATS_MAX,
-	CANDIDATES_MAX = 1024, /* besides the members */
+	CANDIDATES_MAX = 1024, /* entries for listed keys that are not members yet (SPEC 7.6) */
 };
 
 /*

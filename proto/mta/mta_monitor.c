@@ -82,7 +82,10 @@ static void hash_domains(const struct context *ctx, const struct members *member
 	crypto_generichash_final(&state, hash, HASH_SIZE);
 }
 
-/* Asks about our own domains, and those of the friends that select us as a relay. */
+/*
+ * Starts a probe that asks which of these domains are local to the MTA: our own, and those of the friends
+ * that select us as a relay.
+ */
 static void start_probe(struct mta_monitor *mta, struct context *ctx, const struct members *members)
 {
 	struct job_request request = {.type = JOB_MTA_PROBE};
@@ -98,7 +101,7 @@ static void start_probe(struct mta_monitor *mta, struct context *ctx, const stru
 			domain_list_add(&request.domains, domain);
 	}
 	mta->job_id = context_start_job(ctx, &request);
-	mta->next_probe_ms = NEVER_MS; /* the result sets it, unless a refresh comes first */
+	mta->next_probe_ms = NEVER_MS; /* the job's result sets it, unless a refresh comes first */
 }
 
 void mta_monitor_run(struct mta_monitor *mta, struct context *ctx, const struct members *members)
@@ -169,7 +172,10 @@ static void set_up(struct mta_monitor *mta, struct context *ctx, bool is_up)
 	mta->is_up = is_up;
 	mta->since_ms = ctx->now.mono_ms;
 	mta->generation++;
-	/* The server of a mere home need not listen at the VPN address. The ingress logs its state. */
+	/*
+	 * Log only at a relay. The MTA of a home that does not relay need not listen at the VPN address, and
+	 * the ingress logs that MTA's state.
+	 */
 	if (ctx->settings->relay)
 		context_event(ctx, &(struct event){.code = is_up ? EVENT_MTA_UP : EVENT_MTA_DOWN,
 		                           .reason = mta->reason});

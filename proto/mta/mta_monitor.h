@@ -3,8 +3,8 @@
  * MTA monitor: probes the local MTA and caches whether it is up, its banner,
  * its TLS keys, and which domains are local.
  *
- * It probes every minute, every 15 s while the MTA is down, and at once when
- * we or a friend that selects us claim other domains.
+ * It probes every minute, every 15 s while the MTA is down, and at once when our domains, or those of a
+ * friend that selects us as a relay, change.
  *
  * Invariant: a failed probe never clears what is known.
  *
@@ -16,20 +16,20 @@
 
 #include "proto/membership/members.h"
 
-/* All zeroes is a monitor that knows nothing, and is due. */
+/* All zeroes is a monitor without results, whose first probe is due at once. */
 struct mta_monitor {
 	bool is_known;            /* a probe has listed the local domains since the start */
-	bool is_up;               /* it begins a transaction; false until `is_known` */
-	bool is_deferring;        /* it is not up, because it answers with a 4xx about itself */
+	bool is_up;               /* the MTA lets an SMTP transaction begin; false until `is_known` */
+	bool is_deferring;        /* not up: it answers 4xx for trouble of its own, such as a full disk */
 	int64_t since_ms;         /* monotonic: when `is_up` last changed */
 	char reason[REASON_SIZE]; /* why it is down or not known; else "" */
-	bool has_driver_failed;   /* in the latest probe, so `local` may be out of date */
+	bool has_driver_failed;   /* the MTA driver failed in the latest probe; `local` may be stale */
 
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name in its greeting; "": unknown */
 	struct domain_name *local;          /* sorted: those of the probed domains that it handles itself */
 	unsigned local_count;
-	struct mx_pins pool_key;    /* the TLS key for names in the pool, in the latest probe: one, or none */
-	struct mx_pins default_key; /* the TLS key that it has last shown without SNI: one, or none */
+	struct mx_pins pool_key;    /* pin of the key shown for pool names in the latest probe, if any */
+	struct mx_pins default_key; /* pin of the TLS key last shown without SNI, if any */
 	uint64_t generation; /* changes with `is_known`, `is_up`, `banner`, `local` and `default_key` */
 
 	uint64_t job_id; /* the probe in flight; 0: none */

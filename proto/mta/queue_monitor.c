@@ -8,7 +8,11 @@
 
 enum {
 	LISTING_INTERVAL_MS = 60 * 1000,
-	OWN_RETRY_MS = 15 * 1000, /* a stopped MTA has no listing, and its return should show soon */
+	/*
+	 * Retry interval for our own domains. Listings fail while the MTA is stopped, and the status should
+	 * recover soon after it starts.
+	 */
+	OWN_RETRY_MS = 15 * 1000,
 	LISTING_VALID_MS = 10 * LISTING_INTERVAL_MS,
 	FREE_MIN_KIB = 75 * 1024, /* Postfix wants space for 1.5 messages of 50 MB, and else answers 452 */
 };
@@ -42,7 +46,7 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 	char **copies = allocate(count + 1, sizeof *copies);
 	unsigned old = 0;
 
-	/* Nearly all stay, and keep their copies. */
+	/* Merge the two sorted lists. Most domains stay, so their strings are reused. */
 	for (unsigned i = 0; i < count; i++) {
 		int order = -1;
 
@@ -59,7 +63,7 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 	queue->domains = copies;
 	queue->domain_count = count;
 	drop_unmonitored(queue);
-	if (count == 0) { /* no further listing will correct these */
+	if (count == 0) { /* without domains no listing runs, so these would stay stale */
 		queue->lacks_space = false;
 		queue->outbound = (struct outbound_stats){.count = 0};
 	}
@@ -112,7 +116,7 @@ void queue_monitor_run(struct queue_monitor *queue, struct context *ctx)
 		domain_list_add(&request.domains, text_bytes(queue->domains[i]));
 	queue->job_id = context_start_job(ctx, &request);
 	queue->started_ms = max_ms(ctx->now.mono_ms, 1);
-	queue->next_listing_ms = NEVER_MS; /* the result sets it, unless a refresh comes first */
+	queue->next_listing_ms = NEVER_MS; /* the job's result sets it, unless a refresh comes first */
 }
 
 static void store_listing(struct queue_monitor *queue, const struct queue_result *listing)

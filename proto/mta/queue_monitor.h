@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Queue monitor: lists, once a minute, how much mail the local MTA has queued
- * for each relayed domain. A second monitor does so for our own domains. It logs nothing: the health checks
- * that read it do. A third belongs to name_routes.c.
+ * Queue monitor: lists, once a minute, how much mail the local MTA has queued for each relayed domain. A
+ * second instance watches our own domains; it logs nothing, because the health checks log what it finds.
+ * name_routes.c has a third instance, for friends' names in the pool.
  *
- * routes.c counts this against the quotas (SPEC 8.12), and asks it before a
- * route is deleted or changes its owner (SPEC 8.7, 8.8).
+ * routes.c counts the queued mail against the quotas (SPEC 8.12), and checks for queued mail before a route
+ * is deleted or changes its owner (SPEC 8.7, 8.8).
  *
  * Invariant: a listing that fails, or is not wholly understood, never counts
  * as an empty queue. Mail for a deleted route would bounce.
@@ -25,15 +25,15 @@ struct queue_monitor {
 	uint64_t lifetime_s;      /* for how long the MTA keeps mail; 0: unknown */
 	bool lacks_space;         /* the file system of the queue is nearly full */
 	bool is_failing;          /* the latest listing failed or was incomplete: `list` may miss mail */
-	char reason[REASON_SIZE]; /* why; else "" */
+	char reason[REASON_SIZE]; /* why the listing failed; else "" */
 	int64_t listed_ms;        /* start of the latest complete listing; 0: none yet */
-	int64_t attempted_ms;     /* start of the latest listing that has ended, however it did */
+	int64_t attempted_ms;     /* start of the latest listing that has ended, successful or not */
 	uint64_t generation;      /* changes with each listing that ends */
 
-	struct outbound_stats outbound; /* mail for other domains that gets no connection */
+	struct outbound_stats outbound; /* mail for other domains, whose servers the MTA cannot connect to */
 
-	bool has_own_domains;
-	char **domains; /* to be listed */
+	bool has_own_domains; /* this instance watches our own domains */
+	char **domains;       /* to be listed */
 	unsigned domain_count;
 	uint64_t job_id; /* the listing in flight; 0: none */
 	int64_t started_ms, next_listing_ms;
@@ -55,7 +55,7 @@ const struct queue_stats *queue_monitor_get(const struct queue_monitor *queue, c
 bool queue_monitor_may_have_mail(
         const struct queue_monitor *queue, const struct context *ctx, const char *domain);
 
-/* Schedules a listing for `at_ms` at the latest. A listing in flight doesn't count. */
+/* Schedules a listing to start by `at_ms` (monotonic), even if another one is in flight now. */
 void queue_monitor_refresh(struct queue_monitor *queue, int64_t at_ms);
 
 /* Returns the monotonic time (ms) of the next listing, or NEVER_MS. */

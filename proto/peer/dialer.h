@@ -12,7 +12,7 @@
 #include "proto/membership/members.h"
 #include "proto/peer/disconnect.h"
 
-/* For how long a friend without a session still counts as heard (SPEC 7.9). */
+/* For how long a friend whose session has ended is still reported as connected ("heard", SPEC 7.9). */
 enum {
 	HEARD_MS = 50000,  /* after its last bytes: 40 s of silence, and 10 s to reconnect */
 	RESTART_MS = 3000, /* after it has said that it stops: enough for a restart */
@@ -20,13 +20,14 @@ enum {
 
 struct dial_target {
 	uint8_t key[KEY_SIZE];
-	int64_t next_ms;             /* monotonic: the next dial, unless a connection exists */
-	int64_t backoff_ms;          /* the latest wait; 0: none */
-	int64_t since_ms;            /* monotonic: connected, or not connected, since then */
-	int64_t heard_until_ms;      /* monotonic; NEVER_MS while a session is up */
-	unsigned failures;           /* since the last session */
+	int64_t next_ms;    /* monotonic: the next dial, unless a connection exists */
+	int64_t backoff_ms; /* the latest delay between two dials; 0: none */
+	int64_t since_ms;   /* monotonic: when the session came up, or the failures began */
+	/* Monotonic: the friend counts as heard until then; NEVER_MS while a session is up. */
+	int64_t heard_until_ms;
+	unsigned failures;           /* failed attempts since the last session */
 	enum disconnect error;       /* of the latest failure; DISCONNECT_NONE if connected or not tried */
-	uint32_t errors_seen;        /* since the last session: bit 1 << error */
+	uint32_t errors_seen;        /* errors since the last session, as bits (1 << error) */
 	uint8_t other_key[KEY_SIZE]; /* who answered, if DISCONNECT_WRONG_KEY */
 };
 
@@ -34,7 +35,7 @@ struct dial_target {
 struct dialer {
 	struct dial_target *targets; /* sorted by key */
 	unsigned count;
-	uint64_t members_generation; /* that `targets` was made from */
+	uint64_t members_generation; /* members.generation when `targets` was built */
 };
 
 /* Frees the memory that `dialer` owns. */
@@ -48,8 +49,8 @@ struct dial_target *dialer_find(const struct dialer *dialer, const uint8_t key[K
 
 /*
  * Returns where to dial `target`. The address is always that of our `friends` file: a card could name any
- * host. The port is in turn the card's and the file's, since either can be out of date. Port 0 if the target
- * has ceased to be a friend.
+ * host. The port alternates between the card's and the file's, since either can be out of date. Port 0 if the
+ * target has ceased to be a friend.
  */
 struct endpoint dialer_endpoint(
         const struct dial_target *target, const struct context *ctx, const struct members *members);
@@ -58,8 +59,9 @@ struct endpoint dialer_endpoint(
 void dialer_on_success(struct dial_target *target, const struct context *ctx);
 
 /*
- * Restarts the back-off after a session, unless that was refused within a minute: a peer that accepts us
- * and then refuses must not be dialled twice a second (SPEC 5.9). Call it before dialer_on_failure().
+ * Resets the back-off when a session ends, unless it ended in a refusal within its first minute: a peer that
+ * accepts us and then refuses must not be dialled twice a second (SPEC 5.9). Call it before
+ * dialer_on_failure().
  */
 void dialer_on_session_end(struct dial_target *target, const struct context *ctx, enum disconnect cause);
 
@@ -69,6 +71,9 @@ bool dialer_is_new_error(const struct dial_target *target, enum disconnect error
 /* Records that a dial or a session failed, and schedules the next dial. */
 void dialer_on_failure(struct dial_target *target, struct context *ctx, enum disconnect error);
 
-/* Makes the targets at `address` due now, because the VPN has a new route to it. Length 0 means all. */
+/*
+ * Makes the targets at `address` due now, because the VPN has a new route to that address. An `address` of
+ * length 0 stands for all targets.
+ */
 void dialer_expedite(struct dialer *dialer, const struct context *ctx, const struct members *members,
         const struct address *address);

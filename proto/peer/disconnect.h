@@ -19,21 +19,21 @@ enum disconnect {
 	DISCONNECT_NETWORK_ERROR,    /* any other error of the socket */
 
 	/* Decided here */
-	DISCONNECT_SILENT,         /* no keepalive (SPEC 5.8) */
-	DISCONNECT_PROTOCOL_ERROR, /* bad handshake, frame, message or signature */
-	DISCONNECT_WRONG_KEY,      /* another key answers at the friend's address */
-	DISCONNECT_NOT_A_FRIEND,   /* our `friends` file does not name the peer */
-	DISCONNECT_BLOCKED,        /* we block the peer */
-	DISCONNECT_VERSION, /* no version of the protocol in common; the peer may have found it first */
-	DISCONNECT_OTHER_COMMUNITY, /* no pool in common; the peer may have found it first */
+	DISCONNECT_SILENT,          /* no keepalive (SPEC 5.8) */
+	DISCONNECT_PROTOCOL_ERROR,  /* bad handshake, frame, message or signature */
+	DISCONNECT_WRONG_KEY,       /* another key answers at the friend's address */
+	DISCONNECT_NOT_A_FRIEND,    /* our `friends` file does not name the peer */
+	DISCONNECT_BLOCKED,         /* we block the peer */
+	DISCONNECT_VERSION,         /* no protocol version in common; also if the peer says so in REFUSE */
+	DISCONNECT_OTHER_COMMUNITY, /* no pool in common; also if the peer says so in REFUSE */
 	DISCONNECT_DUPLICATE,       /* another session with the peer stays (SPEC 5.7) */
 	DISCONNECT_EVICTED,         /* too many handshakes at once */
 
 	/* Said by the peer, in REFUSE */
-	DISCONNECT_UNKNOWN_TO_PEER, /* its `friends` file does not name us */
+	DISCONNECT_UNKNOWN_TO_PEER, /* the peer's `friends` file does not name us */
 	DISCONNECT_BLOCKED_BY_PEER,
-	DISCONNECT_PEER_STOPPED,    /* it has shut down in good order */
-	DISCONNECT_ERROR_AT_PEER,   /* it has found that we break the protocol */
+	DISCONNECT_PEER_STOPPED,    /* the peer has shut down cleanly */
+	DISCONNECT_ERROR_AT_PEER,   /* the peer has found a protocol error of ours */
 	DISCONNECT_REFUSED_BY_PEER, /* for a reason that this version does not know */
 
 	DISCONNECTS

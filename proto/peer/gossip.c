@@ -8,10 +8,10 @@
 #include "proto/util/sorted.h"
 
 enum {
-	CLOCK_SLACK_MS = 1000, /* by which the two clocks may drift apart while the first peers connect */
+	CLOCK_SLACK_MS = 1000, /* allowed drift between wall and monotonic clock since our start */
 	FULL_HAVE_INTERVAL_MS = 10 * 60 * 1000,
-	PUSHED_CARD_MAX_BYTES = 4096,              /* a larger card is only announced */
-	OFFERS_MAX = MEMBERS_MAX + CANDIDATES_MAX, /* of one peer: as many cards as it can hold */
+	PUSHED_CARD_MAX_BYTES = 4096,              /* a larger card is only announced by HAVE, not pushed */
+	OFFERS_MAX = MEMBERS_MAX + CANDIDATES_MAX, /* per peer: as many cards as it can hold */
 };
 
 /* A card that a peer has announced. */
@@ -28,8 +28,8 @@ struct gossip_peer {
 	unsigned requested_count;
 	uint64_t announced_counter; /* cards up to this card_counter were announced to it */
 	int64_t full_have_ms;       /* monotonic: when the next full HAVE is due */
-	uint64_t served_read;       /* peer.reads when it last sent WANT, */
-	unsigned served_count;      /* and the cards that it requested in that read */
+	uint64_t served_read;       /* value of peer.reads when the peer last sent WANT */
+	unsigned served_count;      /* number of cards that the peer requested in that read */
 };
 
 void gossip_fini(struct gossip *gossip)
@@ -53,7 +53,10 @@ void gossip_set_last_card(struct gossip *gossip, const struct card *card)
 		memcpy(gossip->last_published, card->published.data, card->published.length);
 }
 
-/* Returns true if a card of ours with this seq was signed before the start, and we still lack such a one. */
+/*
+ * Returns true if a card of ours with this `seq` (its signing time) predates the start of this process, and
+ * we do not have such a card yet.
+ */
 static bool is_last_card(const struct gossip *gossip, const struct context *ctx, uint64_t seq)
 {
 	int64_t started_wall_ms = ctx->now.wall_ms - (ctx->now.mono_ms - ctx->started_ms);
@@ -61,7 +64,10 @@ static bool is_last_card(const struct gossip *gossip, const struct context *ctx,
 	return !gossip->has_last_card && (int64_t)seq < started_wall_ms - CLOCK_SLACK_MS;
 }
 
-/* Returns the version above which we want the card of `author` that a peer offers. */
+/*
+ * Returns the version that an offered card of `author` must exceed for us to request it. That is zero for our
+ * own card from before the start, which we want although we have signed a newer one since.
+ */
 static struct version held_version(const struct gossip *gossip, const struct context *ctx,
         const struct member *author, const struct version *offered)
 {
@@ -106,7 +112,10 @@ static void send_list(struct peer *peer, struct context *ctx, enum message_type 
 		peer_send(peer, ctx, &(struct message){.type = type, .entries = entries, .count = count});
 }
 
-/* Announces the cards of all members if that is due, and in any case the cards that are new. */
+/*
+ * Sends HAVE: for all members' cards if the periodic full list is due, and in any case for the cards that are
+ * new since the last HAVE to this peer.
+ */
 static void announce_cards(
         struct gossip_peer *state, struct peer *peer, struct context *ctx, const struct members *members)
 {
@@ -207,7 +216,10 @@ static void on_have(const struct gossip *gossip, struct gossip_peer *state, cons
 
 		if (author != NULL && !is_wanted(gossip, ctx, author, &entry.version))
 			continue;
-		/* When full, drop all: most are stale. The next full HAVE repeats the current ones. */
+		/*
+		 * If the list of offers is full, drop them all: most are stale. The peer's next full HAVE
+		 * repeats the current ones.
+		 */
 		if (state->offer_count == OFFERS_MAX)
 			state->offer_count = 0;
 		offer = sorted_get_or_insert(&state->offers, &state->offer_count, sizeof *offer, entry.key);
@@ -215,14 +227,20 @@ static void on_have(const struct gossip *gossip, struct gossip_peer *state, cons
 	}
 }
 
-/* Answers each entry with a CARD. Returns RESULT_UNSOLICITED if the peer did not wait for its answers. */
+/*
+ * Answers each entry of a WANT with a CARD. Returns RESULT_UNSOLICITED if the peer has requested more than
+ * WANT_ENTRIES_MAX cards without waiting for the answers.
+ */
 static enum result on_want(struct gossip_peer *state, struct peer *peer, struct context *ctx,
         const struct members *members, struct bytes list)
 {
 	struct cursor cursor = cursor_of(list);
 	struct have_entry entry;
 
-	/* Our answers leave only after this read, so nothing but this count bounds their size. */
+	/*
+	 * Count the requests per read from the socket. Our answers are buffered until the whole read is
+	 * processed, so only this count bounds their memory.
+	 */
 	if (state->served_read != peer->reads) {
 		state->served_read = peer->reads;
 		state->served_count = 0;
@@ -253,7 +271,10 @@ static bool claim_request(struct gossip_peer *state, const uint8_t key[KEY_SIZE]
 	return false;
 }
 
-/* Notes a card that we signed before our state was lost. announce.c then signs one with a higher seq. */
+/*
+ * Handles a card with our own key, such as one that we signed before our state was lost. Records its seq, so
+ * that announce.c signs a card with a higher one (SPEC 4.8).
+ */
 static enum result on_own_card(
         struct gossip *gossip, const struct context *ctx, const struct member *self, struct bytes document)
 {
@@ -264,7 +285,7 @@ static enum result on_own_card(
 	TRY(documents_check_card(ctx, document, &card));
 	if (is_last_card(gossip, ctx, card.seq) || (!gossip->has_last_card && card.seq > self->card.seq))
 		gossip_set_last_card(gossip, &card);
-	/* Another card with the seq of ours counts as newer, since its hash may win the tie. */
+	/* A different card with the same seq as our current one counts as newer: its hash may win the tie. */
 	uint64_t seq = card.seq == self->card.seq ? card.seq + 1 : card.seq;
 
 	if (seq <= gossip->own_card_seq)
@@ -277,7 +298,9 @@ static enum result on_own_card(
 static void handle_rejection(struct context *ctx, struct peers *peers, struct peer *peer,
         const struct document_update *update, enum result result)
 {
-	/* These are routine: peers differ in whom they know, and in what they hold. */
+	/*
+	 * These results are no errors: peers differ in which members they know, and which versions they hold.
+	 */
 	if (result == RESULT_OK || result == RESULT_STALE || result == RESULT_UNKNOWN_SIGNER)
 		return;
 	/* Honest peers verify before forwarding, so a bad signature closes the session. */
@@ -306,12 +329,15 @@ static bool on_card(struct gossip *gossip, struct context *ctx, struct peers *pe
 		result = on_own_card(gossip, ctx, members->self, message->document);
 	} else {
 		result = documents_accept_card(members, ctx, message->document, &update);
-		/* A card that we had to request is one that our other peers mostly hold. HAVE is enough. */
+		/*
+		 * Push only cards that were pushed to us. Our other peers probably hold a card that we had to
+		 * request, so the next HAVE is enough.
+		 */
 		if (result == RESULT_OK && !was_requested)
 			gossip_push(ctx, peers, &update, peer);
 	}
 	handle_rejection(ctx, peers, peer, &update, result);
-	/* A deferred document changes the deadline. */
+	/* RESULT_FULL counts too: a card that the rate limit has deferred changes gossip_deadline(). */
 	return result == RESULT_OK || result == RESULT_FULL || members->is_stale;
 }
 

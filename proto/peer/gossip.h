@@ -2,8 +2,8 @@
  *
  * Gossip: spreads cards and beacons over the sessions between friends (SPEC 6.1, 7.6).
  *
- * Push is the fast way: each new beacon and each new small card goes to all other peers at once. To all,
- * because the graph of friendships is sparse, and we may be a peer's only link to the rest.
+ * Push is the fast way: each new beacon and each new small card goes to all other peers at once. No peer is
+ * left out, because the graph of friendships is sparse, and we may be a peer's only link to the rest.
  *
  * Anti-entropy is the sure way: peers announce the cards that they hold with HAVE, and fetch newer ones with
  * WANT. All cards are announced when a session comes up and every ten minutes, new ones at the next run. An
@@ -28,19 +28,22 @@ struct gossip {
 	unsigned peer_count;
 	uint64_t own_card_seq; /* the highest seq of a card of ours that a peer has shown (SPEC 4.8) */
 
-	/* Our last card from before the start (SPEC 11.8). If the store had none, peers are asked for it. */
+	/*
+	 * The `published` relays of the last card that we signed before this process started; they count as
+	 * tested (SPEC 11.8). If the state DB did not have that card, it is requested from peers.
+	 */
 	bool has_last_card;
 	uint8_t last_published[CARD_SELECTED_MAX * KEY16_SIZE];
-	size_t last_published_length; /* bytes; the core clears it when it has passed the list on */
+	size_t last_published_length; /* bytes; set to 0 once the canary monitor has adopted the list */
 };
 
 /* Frees the memory that `gossip` owns. */
 void gossip_fini(struct gossip *gossip);
 
-/* Notes our last card from before the start. */
+/* Saves the `published` list of `card`, the last one that we signed before this process started. */
 void gossip_set_last_card(struct gossip *gossip, const struct card *card);
 
-/* Sends a peer whose session has just come up the list of our cards, and all beacons. */
+/* Sends a peer whose session has just come up a HAVE for all members' cards, and all beacons. */
 void gossip_on_peer_up(
         struct gossip *gossip, struct context *ctx, const struct members *members, struct peer *peer);
 

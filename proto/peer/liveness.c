@@ -15,7 +15,10 @@ static bool set_has(struct bytes heard, const uint8_t key[KEY_SIZE])
 	return sorted_set_contains(heard, HEARD_SIZE, key, HEARD_SIZE);
 }
 
-/* Returns true if the list has changed. The dialer has one target for each friend, sorted by key. */
+/*
+ * Rebuilds the list of friends that we hear, and returns true if it has changed. The list comes out sorted,
+ * because the dialer has one target for each friend, sorted by key.
+ */
 static bool list_heard(struct liveness *liveness, const struct context *ctx, const struct peers *peers)
 {
 	struct liveness listed = {.members_generation = liveness->members_generation,
@@ -38,7 +41,7 @@ static bool list_heard(struct liveness *liveness, const struct context *ctx, con
 
 /* A breadth-first search from ourselves. */
 struct search {
-	struct member **found; /* those from `done` on have not been asked yet */
+	struct member **found; /* the queue; entries from index `done` on are not expanded yet */
 	unsigned count, done;
 };
 
@@ -50,7 +53,10 @@ static void mark_connected(struct search *search, struct member *member)
 	search->found[search->count++] = member;
 }
 
-/* Marks the friends that `member` hears. Until its beacon has arrived, that is all of them. */
+/*
+ * Marks as connected the friends that the beacon of `member` lists as heard. If we have no beacon of `member`
+ * yet, marks all its friends.
+ */
 static void follow_friends(struct search *search, const struct members *members, const struct member *member)
 {
 	struct bytes friends = member->card.friends;
@@ -79,7 +85,10 @@ static void find_cut_off(const struct liveness *liveness, struct members *member
 		follow_friends(&search, members, search.found[search.done++]);
 	free(search.found);
 
-	/* The chain to these leads through a blocked key, whose beacons we drop (SPEC 7.3). */
+	/*
+	 * Members in their grace period are never cut off: the chain to them leads through a blocked key,
+	 * whose beacons we drop (SPEC 7.3).
+	 */
 	for (unsigned i = 0; i < members->count; i++)
 		members->list[i]->is_cut_off &= !members->list[i]->in_grace_period;
 }

@@ -7,7 +7,7 @@
 #include "proto/util/assert.h"
 
 enum {
-	HMAC_BLOCK = 128, /* of BLAKE2b: Noise §12.8 */
+	HMAC_BLOCK = 128, /* block size of BLAKE2b in bytes (Noise §12.8) */
 	NONCE_SIZE = crypto_aead_chacha20poly1305_ietf_NPUBBYTES,
 	TOKENS_MAX = 4,
 };
@@ -69,7 +69,10 @@ static void cipher_init(struct noise_cipher *cipher, const uint8_t key[NOISE_KEY
 	memcpy(cipher->key, key, NOISE_KEY_SIZE);
 }
 
-/* Noise §12.3: 32 zero bits, then the counter, little-endian. 2^64 - 1 is reserved. */
+/*
+ * Writes the next nonce: 32 zero bits, then the counter, little-endian. The counter value 2^64 - 1 is
+ * reserved (Noise §12.3).
+ */
 static void next_nonce(struct noise_cipher *cipher, uint8_t out[NONCE_SIZE])
 {
 	INVARIANT(cipher->has_key && cipher->nonce < UINT64_MAX);
@@ -215,7 +218,7 @@ static enum result read_key(struct noise_handshake *handshake, enum token token,
 void noise_init(struct noise_handshake *handshake, bool is_initiator, struct bytes prologue,
         const uint8_t static_secret[NOISE_KEY_SIZE], const uint8_t ephemeral_secret[NOISE_KEY_SIZE])
 {
-	/* Shorter than a hash, so it is padded with zeroes (Noise §5.2). */
+	/* The protocol name is shorter than a hash, so it is padded with zeroes (Noise §5.2). */
 	static const char name[] = "Noise_XX_25519_ChaChaPoly_BLAKE2b";
 
 	*handshake = (struct noise_handshake){.is_initiator = is_initiator};
@@ -283,7 +286,10 @@ enum result noise_read(struct noise_handshake *handshake, struct bytes message, 
 
 const uint8_t *noise_remote(const struct noise_handshake *handshake)
 {
-	/* The key is proved by the DH after the token "s", and by the payload that decrypts under it. */
+	/*
+	 * The peer has proved its static key once we have decrypted the payload of the message with its token
+	 * "s": message 2 from the responder, message 3 from the initiator.
+	 */
 	return handshake->message >= (handshake->is_initiator ? 2 : 3) ? handshake->remote_static : NULL;
 }
 

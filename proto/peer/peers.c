@@ -9,7 +9,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-#define INCOMING_BIT 0x80000000u /* in the id of a connection; see core_opened() */
+#define INCOMING_BIT 0x80000000u /* set in the id of an incoming connection; see core_opened() */
 
 enum {
 	CONNECTIONS_MAX = 2 * CARD_FRIENDS_MAX, /* each friend and we may dial at the same moment */
@@ -226,7 +226,7 @@ void peers_announce_stop(struct peers *peers, struct context *ctx)
 
 void peers_reject(struct peers *peers, struct context *ctx, struct peer *peer, enum result error)
 {
-	/* Until the handshake is complete, an incoming connection has only an address. */
+	/* The key of an incoming peer is unknown until the handshake is complete. */
 	bool has_key = peer->is_outgoing || session_can_send(&peer->session);
 
 	if (peer->session.is_agent)
@@ -253,7 +253,10 @@ const struct peer *peers_on_closed(
 
 /* --- Opening --- */
 
-/* Closes the oldest incoming handshake if there are too many. A flood thus mostly evicts itself. */
+/*
+ * Closes the oldest incoming handshake if there are too many. A flood of connections thus mostly displaces
+ * its own handshakes.
+ */
 static void evict_oldest_handshake(struct peers *peers, struct context *ctx)
 {
 	struct peer *oldest = NULL;
@@ -319,7 +322,7 @@ static void dial(
 
 /* --- Admission --- */
 
-/* Returns why an authenticated peer may have no session, or 0 (SPEC 5.6). */
+/* Returns the reason to refuse an authenticated peer, or 0 if it may have a session (SPEC 5.6). */
 static enum refusal check_admission(const struct context *ctx, const struct peer *peer)
 {
 	const struct hello *hello = &peer->session.hello;
@@ -353,6 +356,7 @@ static struct unknown_peer *unknown_peer_entry(struct peers *peers, const struct
 	return &peers->unknown_peers[peers->unknown_peer_count++];
 }
 
+/* Remembers a refused peer. Logs it, unless the same key was refused at this address within the last hour. */
 static void record_refusal(
         struct peers *peers, struct context *ctx, const struct peer *peer, enum disconnect cause)
 {
@@ -365,7 +369,10 @@ static void record_refusal(
 	memcpy(entry->key, peer->key, KEY_SIZE);
 }
 
-/* Decides between two sessions with the same key (SPEC 5.7). Both sides come to the same result. */
+/*
+ * Returns true if `newer` replaces `older`, a session with the same peer (SPEC 5.7). Both sides come to the
+ * same result.
+ */
 static bool replaces(const struct context *ctx, const struct peer *newer, const struct peer *older)
 {
 	bool has_lower_key = by_key(ctx->key, newer->key) < 0;
@@ -373,7 +380,10 @@ static bool replaces(const struct context *ctx, const struct peer *newer, const 
 	/* A side dials again only if it considers the older session dead. */
 	if (newer->is_outgoing == older->is_outgoing)
 		return true;
-	/* The peer has restarted. If it is a clone instead, the two alternate and so detect each other. */
+	/*
+	 * A new instance key means that the peer has restarted. If instead two machines run with its member
+	 * key, their sessions replace each other in turn, and each sees the other's documents (SPEC 4.8).
+	 */
 	if (memcmp(newer->session.instance_key, older->session.instance_key, KEY_SIZE) != 0)
 		return true;
 	return newer->is_outgoing == has_lower_key;
@@ -410,7 +420,7 @@ static bool establish(struct peers *peers, struct context *ctx, struct peer *pee
 
 /*
  * Handles the end of the handshake. Returns true if the session is up. The side that was dialled decides at
- * once; the other learns from the first message whether it is welcome (SPEC 5.5).
+ * once; the side that dialled learns from the first message whether it was accepted (SPEC 5.5).
  */
 static bool on_authenticated(struct peers *peers, struct context *ctx, struct peer *peer)
 {
@@ -451,7 +461,7 @@ static enum peer_input on_message(struct peers *peers, struct context *ctx, stru
 {
 	enum result result = message_read(bytes, message);
 
-	if (result == RESULT_UNKNOWN_FORMAT) /* of a later version (SPEC 13.2) */
+	if (result == RESULT_UNKNOWN_FORMAT) /* a message type of a later version (SPEC 13.2) */
 		return PEER_INPUT_NONE;
 	if (result != RESULT_OK) {
 		peers_reject(peers, ctx, peer, result);
@@ -487,7 +497,8 @@ enum peer_input peers_next(
 		if (peer->session.state != before && on_authenticated(peers, ctx, peer))
 			input = PEER_INPUT_UP;
 		/*
-		 * Only after the key check: our last handshake message would reveal our key to a wrong host.
+		 * Send only after on_authenticated() has checked the peer's key: our last handshake message
+		 * would reveal our key to a wrong host.
 		 */
 		flush_output(peer, ctx);
 		if (bytes.length > 0)
@@ -510,6 +521,9 @@ static int64_t keepalive_ms(const struct peer *peer)
 	return peer->is_up ? peer->sent_ms + KEEPALIVE_MS : NEVER_MS;
 }
 
+/*
+ * Closes the connection if new settings forbid it or it has timed out; otherwise sends PING if that is due.
+ */
 static void maintain(struct peers *peers, struct context *ctx, struct peer *peer, bool has_new_settings)
 {
 	enum refusal objection = peer->is_up && has_new_settings ? check_admission(ctx, peer) : 0;
@@ -522,6 +536,7 @@ static void maintain(struct peers *peers, struct context *ctx, struct peer *peer
 		peer_send(peer, ctx, &(struct message){.type = MESSAGE_PING});
 }
 
+/* Returns the monotonic time of the next dial; NEVER_MS while a session is up or a dial is in progress. */
 static int64_t dial_ms(const struct peers *peers, const struct dial_target *target)
 {
 	bool is_up = target->heard_until_ms == NEVER_MS; /* the usual case needs no search */

@@ -17,10 +17,10 @@
 #include "proto/wire/message.h"
 
 enum {
-	KEEPALIVE_MS = 20000,              /* after the last bytes that we sent (SPEC 5.8) */
-	SILENCE_MAX_MS = 2 * KEEPALIVE_MS, /* after the last bytes that we received */
+	KEEPALIVE_MS = 20000,              /* send PING after this long without sending (SPEC 5.8) */
+	SILENCE_MAX_MS = 2 * KEEPALIVE_MS, /* close the session after this long without receiving */
 	HANDSHAKE_TIMEOUT_MS = 10000,
-	HANDSHAKES_MAX = 64, /* incoming, at once; a further one evicts the oldest */
+	HANDSHAKES_MAX = 64, /* concurrent incoming handshakes; a further one evicts the oldest */
 	UNKNOWN_PEERS_MAX = 16,
 };
 
@@ -32,15 +32,15 @@ struct peer {
 	struct endpoint endpoint;
 	bool is_outgoing;
 	bool is_up;                  /* both sides have accepted the session */
-	bool is_closed;              /* waits to be freed */
+	bool is_closed;              /* closed, but not freed yet */
 	int64_t opened_ms;           /* monotonic */
-	int64_t received_ms;         /* monotonic: its latest bytes */
-	int64_t sent_ms;             /* monotonic: our latest message */
+	int64_t received_ms;         /* monotonic: when we last received bytes */
+	int64_t sent_ms;             /* monotonic: when we last sent a message */
 	uint64_t reads;              /* number of calls of peers_on_bytes() */
 	bool wants_refresh;          /* it has sent REFRESH, which is not carried out yet */
-	int64_t refresh_allowed_ms;  /* monotonic: the earliest time for that */
-	struct address sees_us_at;   /* by its latest SEEN_AT; length 0: none */
-	struct address told_seen_at; /* by our latest SEEN_AT */
+	int64_t refresh_allowed_ms;  /* monotonic: the earliest time to carry out the next REFRESH */
+	struct address sees_us_at;   /* our public address, from the peer's latest SEEN_AT; length 0: none */
+	struct address told_seen_at; /* the peer's public address, as we last sent it in SEEN_AT */
 };
 
 /* A key that has authenticated and was refused. One entry for each source address. */
@@ -57,8 +57,8 @@ struct peers {
 	unsigned count;
 	uint64_t generation; /* changes when a session comes up or ends */
 	struct dialer dialer;
-	uint64_t settings_generation; /* by which the sessions were last admitted */
-	uint32_t last_id;             /* of outgoing connections */
+	uint64_t settings_generation; /* of the settings against which the sessions were last checked */
+	uint32_t last_id;             /* id of the newest outgoing connection */
 	struct unknown_peer unknown_peers[UNKNOWN_PEERS_MAX];
 	unsigned unknown_peer_count;
 };

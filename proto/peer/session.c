@@ -16,7 +16,7 @@ enum {
 	PART_MAX = 16 * 1024 - 1, /* bytes of a message in a frame that we send; we accept larger ones */
 	/* The caller processes all input before it feeds more, so one frame and one read would be enough. */
 	INPUT_MAX = 4 * (LENGTH_SIZE + NOISE_MESSAGE_MAX),
-	OUTPUT_MAX = 64 * 1024 * 1024, /* the effective bound is the transport's queue */
+	OUTPUT_MAX = 64 * 1024 * 1024, /* bytes; in practice the transport's send queue is the lower limit */
 };
 enum { FLAG_LAST_PART = 0, FLAG_MORE_PARTS = 1 };
 
@@ -59,6 +59,7 @@ static enum result handshake_write(struct session *session, struct bytes payload
 	return write_frame(session, frame, length);
 }
 
+/* Writes the handshake message that carries our proof and our hello. */
 static enum result handshake_introduce(struct session *session, const struct identity *identity)
 {
 	struct buffer payload = {.max = PROOF_SIZE + HELLO_SIZE_MAX};

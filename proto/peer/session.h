@@ -19,15 +19,15 @@ enum { PROOF_SIZE = KEY_SIZE + 64 };
 
 /*
  * How this process proves who it is. Noise proves that it holds the secret of its instance key, which is new
- * at each start. The proof binds that key to the member's.
+ * at each start. The proof, a signature, binds the instance key to the member's key.
  */
 struct identity {
 	uint8_t instance_secret[KEY_SIZE]; /* X25519 */
 	uint8_t proof[PROOF_SIZE];         /* the member's key, then its signature over the instance key */
-	struct hello hello;                /* follows the proof; its owner keeps the pools up to date */
+	struct hello hello;                /* sent after the proof; peers.c keeps its `pools` up to date */
 };
 
-/* Sets up `identity` from the member's Ed25519 `secret` and 32 random bytes, without pools. */
+/* Sets up `identity` from the member's Ed25519 `secret` and 32 random bytes. The hello lists no pools yet. */
 void identity_init(struct identity *identity, const uint8_t secret[64], const uint8_t random[KEY_SIZE]);
 
 enum session_state {
@@ -44,12 +44,13 @@ struct session {
 	uint8_t peer_key[KEY_SIZE];     /* valid once authenticated */
 	uint8_t instance_key[KEY_SIZE]; /* the peer's; it changes when the peer restarts */
 	struct hello hello;             /* the peer's; valid once authenticated */
-	bool is_agent;  /* a payload of the peer has decrypted, valid or not: it is no port scan */
+	/* A handshake payload of the peer has decrypted, so it speaks our protocol and is no port scanner. */
+	bool is_agent;
 	uint8_t *input; /* received, not yet processed */
 	size_t input_length;
 	size_t input_capacity;
 	struct buffer message;    /* the parts of the incoming message so far */
-	bool is_message_complete; /* it was returned; the next call starts another */
+	bool is_message_complete; /* session_next() has returned `message`; its next call starts a new one */
 	struct buffer output;     /* to be sent; the caller takes it */
 };
 
@@ -76,7 +77,10 @@ enum result session_feed(struct session *session, struct bytes bytes);
  */
 enum result session_next(struct session *session, const struct identity *identity, struct bytes *message);
 
-/* Returns true once the handshake is complete. A dead session can still tell the peer why (SPEC 5.11). */
+/*
+ * Returns true once the handshake is complete. A dead session can still send, to tell the peer what the error
+ * was (SPEC 5.11).
+ */
 bool session_can_send(const struct session *session);
 
 /* Encrypts a non-empty `message` into `output`. Requires session_can_send(). */

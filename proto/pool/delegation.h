@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Delegation: polls which name servers the parent zones name for the pools, and what each of them answers.
- * The members that run them are the publishers (SPEC 10.1); nobody becomes one by saying so.
+ * Delegation: polls the NS records of each pool in its parent zone, and what each of these name servers
+ * answers. The members that run them are the publishers (SPEC 10.1); a member cannot declare itself a
+ * publisher.
  *
- * It polls every minute; every 15 s while a name server is down or lacks our name; after 5 s if the lookup
- * failed. A failed lookup changes nothing.
+ * It polls every minute; every 15 s while a name server is down or has no address for our KEY16.POOL; after 5
+ * s if the lookup failed. A failed lookup changes nothing.
  *
  * Effects: JOB_DELEGATION, one at a time.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -18,17 +19,20 @@ struct name_server {
 	char pool[DOMAIN_LENGTH_MAX + 1];
 	char name[DOMAIN_LENGTH_MAX + 1];
 	struct address address;   /* length 0: it has no usable IPv4 address */
-	uint8_t key[KEY_SIZE];    /* its publisher, as it last said; zeroes: unknown */
-	bool is_authoritative;    /* it has answered for the pool; the fields after `reason` need this */
-	char reason[REASON_SIZE]; /* why it has not */
+	uint8_t key[KEY_SIZE];    /* its publisher, from its `_by` TXT record; zeroes: unknown */
+	bool is_authoritative;    /* it answered for the pool; else the fields after `reason` are unset */
+	char reason[REASON_SIZE]; /* why it is not authoritative */
 	uint32_t serial;
-	int64_t stale_ms;    /* monotonic: since when it lags another server of its publisher; 0: current */
+	/*
+	 * Monotonic: since when its serial is behind that of another server of its publisher; 0: it is not.
+	 */
+	int64_t stale_ms;
 	bool lacks_own_name; /* it has no address for our KEY16.POOL, so our mail bounces */
 	struct address own_addresses[NAME_ADDRESSES_MAX]; /* its A and AAAA records for that name */
 	unsigned own_address_count;
 };
 
-/* Zeroed, it knows nothing and is due. All times are monotonic. */
+/* All zeroes is the initial state, in which a lookup is due. All times are monotonic. */
 struct delegation {
 	uint64_t job_id;          /* in flight; 0: none */
 	int64_t next_ms;          /* the next lookup */

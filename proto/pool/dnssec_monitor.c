@@ -159,7 +159,7 @@ static unsigned index_of_ds(const struct pool_key *keys, unsigned count, const s
 	return index;
 }
 
-/* Takes `dnskey`, from whatever source, if a DS names it. */
+/* Stores `dnskey` if a DS record names it. Where the key came from does not matter. */
 static void offer_key(struct pool_dnssec *pool, struct context *ctx, const uint8_t dnskey[DNSKEY_SIZE])
 {
 	struct ds_record ds = ds_record_of(pool->pool, dnskey);
@@ -230,7 +230,7 @@ static void replace_ds_set(
 		log_key(ctx, EVENT_DS_REMOVED, pool, &pool->keys[i]);
 		has_lost_any = true;
 	}
-	/* Servers shuffle an RRset, and the order of the keys is that of the zone's records. */
+	/* Sort the keys: name servers shuffle an RRset, and a new order would look like a changed zone. */
 	qsort(keys, result->ds_count, sizeof *keys, compare_keys);
 	memcpy(pool->keys, keys, result->ds_count * sizeof *keys);
 	pool->key_count = result->ds_count;
@@ -239,7 +239,10 @@ static void replace_ds_set(
 		persist_keys(pool, ctx);
 }
 
-/* Notes which name servers sign with `key`, and which serve it. */
+/*
+ * Updates `key` from the delegated servers' valid zone copies: whether one is signed with it, and whether all
+ * have it in their DNSKEY set.
+ */
 static void follow_copies(
         const struct pool_dnssec *pool, const struct delegation *delegation, struct pool_key *key)
 {
@@ -311,7 +314,10 @@ void dnssec_monitor_on_result(struct dnssec_monitor *monitor, struct context *ct
 			continue;
 		pool->checked_ms = max_ms(ctx->now.mono_ms, 1);
 		store_result(pool, result);
-		/* Once there is a DS, the request has the job validate that the parent is unsigned, too. */
+		/*
+		 * DS_PARENT_UNSIGNED may clear the DS set too: once we know a DS, `had_ds` makes the job
+		 * validate that answer as well, so it cannot be forged.
+		 */
 		if (pool->status == DS_VALIDATED || pool->status == DS_PARENT_UNSIGNED) {
 			replace_ds_set(pool, ctx, &result->pool_dnssec);
 			pool->failing_ms = 0;
@@ -337,7 +343,7 @@ static void add_server(struct pool_dnssec_request *request, const struct address
 		request->servers[request->count++] = *address;
 }
 
-/* Asks for our own name server, delegated or not, and for the delegated ones that answer. */
+/* Builds a request to check our own name server, delegated or not, and the delegated ones that answer. */
 static struct pool_dnssec_request request_for(
         const struct pool_dnssec *pool, const struct context *ctx, const struct delegation *delegation)
 {
@@ -373,7 +379,7 @@ static void poll_if_due(struct pool_dnssec *pool, struct context *ctx, const str
 	request = (struct job_request){.type = JOB_POOL_DNSSEC, .pool_dnssec = wanted};
 	memcpy(request.zone, pool->pool, sizeof request.zone);
 	pool->asked = wanted;
-	pool->next_ms = NEVER_MS; /* a refresh lowers it while the job runs */
+	pool->next_ms = NEVER_MS; /* until the result, or dnssec_monitor_refresh() */
 	pool->job_id = context_start_job(ctx, &request);
 }
 
@@ -401,7 +407,7 @@ static void follow_settings(struct dnssec_monitor *monitor, struct context *ctx)
 	}
 }
 
-/* The first lookup waits for the list of name servers. */
+/* Returns true if a lookup may start. The first one waits until the list of name servers is known. */
 static bool may_poll(const struct pool_dnssec *pool, const struct delegation *delegation)
 {
 	return pool->pool[0] != '\0' && pool->job_id == 0 && delegation->seen_ms != 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * DNSSEC monitor: polls the DS records of each pool, and how each name server's copy is signed. From the DS
- * records follow the keys in the pool's DNSKEY set (SPEC 10.14).
+ * DNSSEC monitor: polls the DS records of each pool, and how each name server's copy of the zone is signed.
+ * The DS records determine which keys belong in the pool's DNSKEY set (SPEC 10.14).
  *
  * Any key in that set can sign anything. So a key counts only if a validated DS names it; whether it came
  * from a card or from a name server's answer does not matter. A lookup that fails or does not validate
@@ -27,16 +27,16 @@ struct pool_key {
 	struct ds_record ds;
 	bool is_known; /* we have the key that it names */
 	uint8_t dnskey[DNSKEY_SIZE];
-	bool has_publisher;          /* since the start, this key has signed a `_by` record */
-	uint8_t publisher[KEY_SIZE]; /* from that record; not from a card, which can copy any key
-	                              */
+	/* Since the start, we have seen it sign a `_by` TXT record, which names a publisher. */
+	bool has_publisher;
+	uint8_t publisher[KEY_SIZE]; /* from that record; a card is no proof, as it can copy any key */
 	int64_t seen_ms;             /* since when we know of the DS */
 	int64_t used_ms;             /* when a delegated name server last signed with it; 0: none has */
-	int64_t served_ms;  /* since when each valid copy has it in its DNSKEY set; 0: one lacks it */
-	int64_t lacking_ms; /* since when a valid copy lacks it; 0: none does */
+	int64_t served_ms;           /* since when all valid zone copies have this DNSKEY; 0: one lacks it */
+	int64_t lacking_ms;          /* since when a valid zone copy lacks it; 0: none does */
 };
 
-/* All times are monotonic. */
+/* The DNSSEC state of one pool. All times are monotonic. */
 struct pool_dnssec {
 	char pool[DOMAIN_LENGTH_MAX + 1]; /* "": the slot is free */
 	struct pool_key keys[POOL_KEYS_MAX];
@@ -44,11 +44,11 @@ struct pool_dnssec {
 	bool is_confirmed; /* `keys` were validated since the start, and are not only remembered */
 
 	/* From the latest lookup */
-	int64_t checked_ms; /* 0: none has ended since the start */
+	int64_t checked_ms; /* when it ended; 0: none has ended since the start */
 	enum ds_status status;
 	char reason[REASON_SIZE]; /* if DS_UNKNOWN or DS_NOT_VALIDATED */
 	int64_t failing_ms;       /* since when `reason` is set; 0: it is not */
-	bool seems_to_have_ds;    /* by an answer that may not be validated */
+	bool seems_to_have_ds;    /* the parent zone returned a DS, whether validated or not */
 	uint32_t ds_ttl_s, ns_ttl_s;
 	struct zone_copy *copies;
 	unsigned copy_count;
@@ -58,10 +58,10 @@ struct pool_dnssec {
 	int64_t next_ms;
 };
 
-/* Zeroed, it knows nothing. */
+/* All zeroes is the initial state. */
 struct dnssec_monitor {
 	struct pool_dnssec pools[POOLS_MAX];
-	unsigned settings_generation; /* that `pools` follows */
+	unsigned settings_generation; /* of the settings that `pools` was last updated from */
 	uint64_t members_generation;  /* of the cards that were last searched for keys */
 };
 
@@ -71,7 +71,7 @@ void dnssec_monitor_fini(struct dnssec_monitor *monitor);
 /* Restores what was persisted under PERSIST_POOL_KEYS. Ignores a value that it does not understand. */
 void dnssec_monitor_restore(struct dnssec_monitor *monitor, struct bytes value);
 
-/* Follows the settings, the cards and the name servers, and starts the lookups that are due. */
+/* Applies changes of the settings, searches new cards for keys, and starts the lookups that are due. */
 void dnssec_monitor_run(struct dnssec_monitor *monitor, struct context *ctx, const struct members *members,
         const struct delegation *delegation);
 
@@ -100,14 +100,14 @@ static inline bool pool_has_ds(const struct pool_dnssec *pool)
 /* Returns the entry whose DS names `dnskey`, or NULL. */
 const struct pool_key *pool_find_key(const struct pool_dnssec *pool, const uint8_t dnskey[DNSKEY_SIZE]);
 
-/* Returns the copy of the name server at `address`, or NULL if that was not checked. */
+/* Returns the zone copy that the name server at `address` serves, or NULL if that server was not checked. */
 const struct zone_copy *pool_find_copy(const struct pool_dnssec *pool, const struct address *address);
 
 /* Returns true if the parent zone delegates `pool` to a name server at `address`. */
 bool pool_is_delegated_to(
         const struct pool_dnssec *pool, const struct delegation *delegation, const struct address *address);
 
-/* Returns true if a key that a DS names has signed that `member` is a publisher. */
+/* Returns true if a key that a DS names has signed a `_by` record that gives `member` as the publisher. */
 bool pool_is_signed_by(const struct pool_dnssec *pool, const uint8_t member[KEY_SIZE]);
 
 /* Returns true if the DNSKEY set of a valid copy has `dnskey`. */

@@ -107,7 +107,9 @@ static enum copy_verdict verdict_without_ds(const struct guard_view *view, const
 {
 	const struct member *publisher = members_find(view->members, copy->publisher);
 
-	/* Nothing protects the answer yet. Without this, whoever forges it would choose the DS that we print.
+	/*
+	 * DNSSEC does not protect this answer yet, so the publisher's signed card must have the same key.
+	 * Otherwise whoever forges the answer would choose the DS that we print.
 	 */
 	if (!has_dnskey(publisher, copy->signer))
 		return COPY_FOREIGN_KEY;
@@ -160,7 +162,7 @@ bool copy_is_bogus(enum copy_verdict verdict)
 	       verdict != COPY_GOOD;
 }
 
-/* Returns the number of the pool's delegated name servers, and in `*good` of those with a good copy. */
+/* Returns the number of the pool's delegated name servers. Sets `*good` to how many have COPY_GOOD. */
 static unsigned count_servers(const struct guard_view *view, unsigned *good)
 {
 	unsigned count = 0;
@@ -190,7 +192,10 @@ const struct member *ds_guard_publisher(const struct guard_view *view, const str
 	return NULL;
 }
 
-/* Returns true if a name server may be the one with `key`, but has no valid copy that would show it. */
+/*
+ * Returns true if a delegated name server has no valid zone copy, so that its key is unknown, and may belong
+ * to `publisher` (NULL: unknown).
+ */
 static bool may_be_failing_server(const struct guard_view *view, const struct member *publisher)
 {
 	for (unsigned i = 0; i < view->delegation->count; i++) {
@@ -232,7 +237,10 @@ static void advise_record(struct guard_advice *advice, struct ds_record ds, cons
 		advice->records[advice->record_count++] = (struct advised_record){ds, publisher};
 }
 
-/* Adds the DS of the server at `address` if it has this verdict, which is one for a valid copy. */
+/*
+ * Adds to `advice` the DS for the key of the server at `address`, if that server's verdict is `verdict`.
+ * `verdict` must be one that implies a validly signed copy.
+ */
 static void advise_signer(const struct guard_view *view, const struct address *address,
         enum copy_verdict verdict, struct guard_advice *advice)
 {
@@ -252,7 +260,7 @@ static void advise_signers(
 	}
 }
 
-/* Returns how long our NS record has to wait after our DS: 0 or less if not at all. */
+/* Returns the time (ms) until caches allow our NS record to be added; 0 or less if they do now. */
 static int64_t own_ns_wait_ms(const struct guard_view *view, const struct pool_key *key)
 {
 	int64_t now_ms = view->ctx->now.mono_ms;
@@ -282,7 +290,7 @@ static bool may_add_own_ns(const struct guard_view *view)
 	       ds_guard_verdict(view, &view->ctx->settings->public4) == COPY_GOOD;
 }
 
-/* Returns true if we publish, have no NS record, and are not on our way out. */
+/* Returns true if we publish and have no NS record yet: we are not draining, and our key was never in use. */
 static bool is_joining(const struct guard_view *view)
 {
 	const struct settings *settings = view->ctx->settings;
@@ -292,6 +300,7 @@ static bool is_joining(const struct guard_view *view)
 	       !pool_is_delegated_to(view->pool, view->delegation, &settings->public4);
 }
 
+/* Returns the next step towards a delegation to our own name server: first its DS, then its NS record. */
 static enum guard_step step_to_join(const struct guard_view *view, struct guard_advice *advice)
 {
 	const struct address *own_address = &view->ctx->settings->public4;
@@ -310,12 +319,16 @@ static enum guard_step step_to_join(const struct guard_view *view, struct guard_
 	return STEP_WAIT_TO_ADD_NS;
 }
 
+/* Returns the next step in removing the DS records that no name server needs, or STEP_NONE. */
 static enum guard_step step_to_clean_up(const struct guard_view *view, struct guard_advice *advice)
 {
 	for (unsigned i = 0; i < view->pool->key_count; i++) {
 		const struct pool_key *key = &view->pool->keys[i];
 		enum ds_role role = ds_guard_role(view, key);
-		/* Resolvers ask the old server while they have its NS record, and then keep its answers. */
+		/*
+		 * Resolvers query a removed server until its NS record expires from their caches, and then
+		 * cache its answers for one more TTL.
+		 */
 		int64_t wait_ms = max_ms(key->used_ms, key->seen_ms) + (int64_t)view->pool->ns_ttl_s * 1000 +
 		                  ZONE_TTL_MS - view->ctx->now.mono_ms;
 
@@ -338,7 +351,7 @@ static enum guard_step next_step(const struct guard_view *view, struct guard_adv
 		return STEP_PENDING;
 	if (pool->status != DS_VALIDATED)
 		return pool->status == DS_PARENT_UNSIGNED ? STEP_PARENT_UNSIGNED : STEP_LOOKUP_FAILED;
-	/* A server without its DS is rejected already, so that DS cannot make anything worse. */
+	/* Resolvers already reject a server whose key has no DS, so adding that DS is always safe. */
 	advise_signers(view, COPY_NO_DS, advice);
 	if (advice->record_count > 0)
 		return STEP_ADD_DS;

@@ -5,9 +5,10 @@
  * A wrong DS stops the mail of all members from every sender whose resolver validates, and only the holder of
  * the parent zone can repair it. So meshctl prints a DS or an NS record only when this file allows it:
  *
- *   turning DNSSEC on   all DS records at once, when every name server serves a good copy
- *   adding a publisher  its DS; when every server has its key, and no cache has the old DS set, its NS
- *   removing one        its NS; when no cache has the old NS set, its DS
+ *   turning DNSSEC on   add all DS records at once, when every name server serves a good copy of the zone
+ *   adding a publisher  first add its DS; add its NS when every server has its key, and no cache has the
+ *                       old DS set
+ *   removing one        first remove its NS; remove its DS when no cache has the old NS set
  *
  * No state, no I/O.
  */
@@ -15,12 +16,15 @@
 
 #include "proto/pool/dnssec_monitor.h"
 
-/* A publisher that works leaves its signatures 29 days or more; 22 if its clock is a week behind. */
+/*
+ * A zone copy whose signatures expire in fewer days is stale. Those of a working publisher have 29 days or
+ * more left; 22 if its clock is a week behind.
+ */
 enum { COPY_DAYS_LEFT_MIN = 21 };
 
-/* What a validating resolver makes of one name server's copy. */
+/* How a validating resolver would judge one name server's copy of the zone. */
 enum copy_verdict {
-	COPY_NO_ANSWER, /* or it was not checked yet */
+	COPY_NO_ANSWER, /* the server did not answer, or was not checked yet */
 	COPY_UNSIGNED,
 	COPY_INVALID,
 	COPY_EXPIRED,
@@ -46,12 +50,12 @@ enum guard_step {
 	STEP_PENDING,           /* the first lookup has not ended */
 	STEP_LOOKUP_FAILED,     /* the DS set is unknown, or not validated */
 	STEP_PARENT_UNSIGNED,   /* DNSSEC cannot be turned on */
-	STEP_REPAIR_SERVERS,    /* a copy is not good */
+	STEP_REPAIR_SERVERS,    /* a name server's verdict is not COPY_GOOD */
 	STEP_TURN_ON,           /* add the first DS `records`, in one change */
 	STEP_ADD_DS,            /* add the `records` of further publishers */
-	STEP_WAIT_TO_ADD_NS,    /* for `wait_ms` at least */
-	STEP_ADD_NS,            /* our NS record; if we do not publish, any publisher's */
-	STEP_WAIT_TO_REMOVE_DS, /* for `wait_ms` */
+	STEP_WAIT_TO_ADD_NS,    /* wait for `wait_ms` at least, for caches to expire */
+	STEP_ADD_NS,            /* add our NS record; if we do not publish, any publisher's */
+	STEP_WAIT_TO_REMOVE_DS, /* wait for `wait_ms`, for caches to expire */
 	STEP_REMOVE_DS,         /* delete the `records` */
 	STEP_NONE,
 	GUARD_STEPS
@@ -88,7 +92,10 @@ enum copy_verdict ds_guard_verdict(const struct guard_view *view, const struct a
 /* Returns the role of one of the pool's DS records. */
 enum ds_role ds_guard_role(const struct guard_view *view, const struct pool_key *key);
 
-/* Returns the member that has this key, or NULL. Unless `has_publisher` is set, only its card says so. */
+/*
+ * Returns the member that `key` belongs to, or NULL. Unless `key->has_publisher` is set, the only evidence is
+ * that member's own card.
+ */
 const struct member *ds_guard_publisher(const struct guard_view *view, const struct pool_key *key);
 
 /* Returns for how many whole days the signatures of a valid copy still last. */

@@ -8,13 +8,17 @@
 #include "proto/util/sorted.h"
 
 enum {
-	PUBLISHER_INTERVAL_MS = 100000, /* two may fail within PROBE_VALID_MS */
+	/* Three probes within PROBE_VALID_MS, so that one lost probe does no harm. */
+	PUBLISHER_INTERVAL_MS = 100000,
 	MEMBER_INTERVAL_MS = 300000,
 	DYNAMIC_INTERVAL_MS = 45000, /* at a publisher: a dynamic address may have passed to another MTA */
 	RETRY_MIN_MS = 15000,
-	/* Log watchers count rejected recipients, so this check is rare while all is well. */
+	/*
+	 * The check leaves a rejected recipient in the relay's log, which tools like fail2ban count. So it is
+	 * rare while the relay passes it.
+	 */
 	OPEN_RELAY_CHECK_INTERVAL_MS = 24 * 3600 * 1000,
-	/* For scheduling, a probe takes at least this long, and the first one as long as a job may. */
+	/* Durations assumed for a probe's priority: the minimum, and that of a relay not yet probed. */
 	DURATION_MIN_MS = 1000,
 	DURATION_UNKNOWN_MS = 60000,
 };
@@ -56,7 +60,7 @@ static void update_targets(
 	struct probe_target *targets = NULL;
 	unsigned count = 0;
 
-	/* New settings also start a new generation. */
+	/* `members->generation` also changes with the settings, so they need no check of their own. */
 	if (reachability->members_generation == members->generation)
 		return;
 	for (unsigned i = 0; i < members->count; i++) {
@@ -124,7 +128,9 @@ bool relay_probe_init(struct relay_probe_request *request, const struct settings
 	return snprintf(request->host, sizeof request->host, "%s.%s", label, pool) <= DOMAIN_LENGTH_MAX;
 }
 
-/* A check that has found an open relay is repeated in every probe (SPEC 11.4). */
+/*
+ * Returns true if the probe should test for an open relay: daily, or every time while it is one (SPEC 11.4).
+ */
 static bool is_open_relay_check_due(const struct probe_result *result, const struct context *ctx)
 {
 	return result->is_open_relay || result->open_relay_checked_ms == 0 ||
@@ -144,7 +150,7 @@ static void start_probe(struct reachability *reachability, struct context *ctx, 
 		result->due_ms = ctx->now.mono_ms + interval_ms(ctx);
 		return;
 	}
-	/* The result can be reported only to a friend. */
+	/* Test only friends for an open relay: only they have a session in which to get the result. */
 	request->check_open_relay = member_is_friend(relay) && is_open_relay_check_due(result, ctx);
 	*probe = (struct probe){.id = context_start_job(ctx, &job),
 	        .family = family,
@@ -198,7 +204,10 @@ static int compare_attestations(const void *a, const void *b)
 	return memcmp(a, b, ATTESTATION_SIZE);
 }
 
-/* Lists the relays that we have reached. If not all fit: IPv4 before IPv6, then the greater share. */
+/*
+ * Lists for our beacon the relays that our probes have reached. If not all fit, IPv4 goes before IPv6, and
+ * then relays with a greater share (trust_graph.h) go first.
+ */
 static void update_attestations(
         struct reachability *reachability, const struct context *ctx, const struct members *members)
 {
@@ -226,6 +235,7 @@ static void update_attestations(
 	qsort(reachability->attested, reachability->attested_count, ATTESTATION_SIZE, compare_attestations);
 }
 
+/* Returns true if our outgoing connections to port 25 seem to be redirected to another MTA (SPEC 10.7). */
 static bool detect_interception(
         const struct reachability *reachability, const struct context *ctx, const struct members *members)
 {
@@ -246,7 +256,10 @@ static bool detect_interception(
 			wrong_friends += is_wrong_host;
 		}
 	}
-	/* One wrong host proves nothing, and two of three may have lost their addresses together. */
+	/*
+	 * One wrong host proves nothing. Of friends, more than two thirds are required, because two of three
+	 * may really have lost their addresses at the same time.
+	 */
 	return (wrong_hosts > 1 && !is_any_confirmed) ||
 	       (wrong_friends > 1 && 3 * wrong_friends > 2 * friends);
 }
@@ -388,7 +401,7 @@ static void store_status(struct probe_result *result, const struct relay_probe_r
 		return;
 	}
 	if (outcome->status == RELAY_PROBE_WRONG_TLS_KEY)
-		result->reached_ms = 0; /* no lost packet explains this, so earlier successes don't count */
+		result->reached_ms = 0; /* a wrong key is no transient failure, so void earlier successes */
 	if (outcome->status == RELAY_PROBE_WRONG_HOST && result->wrong_host_ms == 0)
 		result->wrong_host_ms = result->probed_ms;
 }
@@ -416,7 +429,9 @@ static void schedule_next_probe(
 	int64_t duration_ms = max_ms(ctx->now.mono_ms - probe->started_ms, DURATION_MIN_MS);
 	int64_t wait_ms = is_dynamic && is_publisher(ctx) ? DYNAMIC_INTERVAL_MS : interval_ms(ctx);
 
-	/* It decays slowly, so that alternating fast and slow answers gain no priority. */
+	/*
+	 * The duration decays slowly, so that a relay gains no priority by alternating fast and slow answers.
+	 */
 	result->duration_ms = max_ms(duration_ms, result->duration_ms * 3 / 4);
 	if (result->reached_ms == result->probed_ms) {
 		result->failing_ms = 0;

@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Reachability: probes relays at their public addresses, as an external sender would, and owns the results
- * (SPEC 11). A publisher probes all relays every 100 s; any other member its own, every 5 minutes. After a
- * failure the interval starts at 15 s. Only successes are told to others, as attestations in the beacon.
+ * (SPEC 11). A publisher probes all relays every 100 s; any other member probes only the relays that it
+ * selects, every 5 minutes. After a failure the interval starts at 15 s. Only successes are told to others,
+ * as attestations: entries in the beacon that say "I have reached this relay at this address".
  *
- * Scheduling. A probe can take a minute, and a member can invent relays that make it do so. When more probes
- * are due than slots are free, the priority of a relay is its share (trust_graph.h), divided by the duration
- * of its recent probes.
+ * Scheduling. A probe can take a minute, and a malicious member can invent many relays that are this slow.
+ * When more probes are due than slots are free, the priority of a relay is its share of our resources
+ * (trust_graph.h), divided by the duration of its recent probes.
  *
  * Interception. Some providers redirect port 25 to an MTA of their own. Then every relay looks like a wrong
- * host. This is not decided by a vote of all relays, which anybody can invent: one probe that names the right
- * key shows that our connections get through, and only our direct friends can outvote that (SPEC 10.7).
+ * host (another server at its address). A majority of all relays does not prove interception, because anybody
+ * can invent relays. One probe that is answered with the right key shows that our connections get through.
+ * Only wrong hosts at over two thirds of our direct friends outweigh that (SPEC 10.7).
  *
  * Effects: JOB_RELAY_PROBE, and OPEN_RELAY to a friend.
  * Log events: EVENT_PROBE_CHANGED, EVENT_INTERCEPTION_CHANGED.
@@ -30,22 +32,22 @@ enum {
 /* What the probes of one address of one relay have found. Times are monotonic; 0 means "never" or "not so".
  */
 struct probe_result {
-	struct address address; /* all else is reset when it changes; length 0: nothing to probe */
+	struct address address; /* a change resets all other fields; length 0: nothing to probe */
 	uint64_t job_id;        /* the probe in flight; 0: none */
 	int64_t due_ms;         /* the next probe */
-	int64_t duration_ms;    /* of a recent slow probe; it decays */
-	unsigned pool_index;    /* the pool of the host name to ask for, modulo their number */
+	int64_t duration_ms;    /* the longest recent probe duration; shrinks by 1/4 with each probe */
+	unsigned pool_index;    /* the probe uses the relay's host name in this pool (modulo pool_count) */
 
-	int64_t probed_ms;              /* the latest probe ended; 0 also after reachability_refresh() */
+	int64_t probed_ms;              /* end of the latest probe; reachability_refresh() resets it to 0 */
 	bool has_status;                /* a probe has run without an error of the job */
 	enum relay_probe_status status; /* of the latest such probe */
 	char reason[REASON_SIZE];       /* unless RELAY_PROBE_CONFIRMED */
 	int64_t reached_ms;             /* the latest success */
-	int64_t failing_ms;             /* the first failure since */
-	int64_t wrong_host_ms; /* another MTA has greeted there, first at this time; a success clears it */
+	int64_t failing_ms;             /* the first failure since that success */
+	int64_t wrong_host_ms; /* when another MTA first answered at the address; a success clears it */
 
-	int64_t open_relay_checked_ms; /* a recipient at a foreign domain was tried */
-	bool is_open_relay;            /* it was accepted */
+	int64_t open_relay_checked_ms; /* when a recipient at a foreign domain was last tried */
+	bool is_open_relay;            /* the relay accepted that recipient */
 };
 
 struct probe_target {
@@ -65,22 +67,25 @@ struct probe {
 struct reachability {
 	struct probe_target *targets; /* sorted by key */
 	unsigned target_count;
-	uint64_t members_generation; /* that `targets` was made from */
+	uint64_t members_generation; /* of the member table that `targets` was made from */
 	struct probe probes[PROBES_MAX];
 	bool has_new_result; /* since the latest reachability_run() */
 
 	uint8_t attested[ATTESTATIONS_MAX]
 	                [ATTESTATION_SIZE]; /* for our beacon, sorted; none unless we publish */
 	unsigned attested_count;
-	int64_t attested_until_ms; /* monotonic: the first of them expires */
-	bool has_probed_all;       /* since the start */
+	int64_t attested_until_ms; /* monotonic: when the first attestation expires */
+	bool has_probed_all;       /* every target has been probed once since the start */
 	bool is_intercepted;       /* our own connections to port 25 seem to be redirected */
 };
 
 /* Frees the memory that `reachability` owns. */
 void reachability_fini(struct reachability *reachability);
 
-/* Follows the member table, starts the probes that are due, and updates `attested` and `is_intercepted`. */
+/*
+ * Updates the targets from the member table, starts the probes that are due, and updates `attested` and
+ * `is_intercepted`.
+ */
 void reachability_run(struct reachability *reachability, struct context *ctx, const struct members *members);
 
 /* Returns the monotonic time (ms) at which reachability_run() next has work, or NEVER_MS. */
@@ -99,12 +104,14 @@ void reachability_refresh(struct reachability *reachability);
 /* Returns true if the latest probe of some relay other than `relay` has succeeded: our port 25 is open. */
 bool reachability_reaches_another(const struct reachability *reachability, const uint8_t relay[KEY_SIZE]);
 
-/* Like reachability_reaches_another(), but a relay that has turned our probe away counts too. */
+/*
+ * Works like reachability_reaches_another(), but also counts a relay that answered and then failed our probe.
+ */
 bool reachability_connects_to_another(const struct reachability *reachability, const uint8_t relay[KEY_SIZE]);
 
 /*
- * Fills in how to find and identify `relay`, by its host name (SPEC 3.6) in the pool with this index, modulo
- * their number. Returns false if it has no host name.
+ * Fills in `request` for a probe of `relay`. It uses the relay's host name (SPEC 3.6) in the pool
+ * `pool_index`, modulo the number of pools. Returns false if the relay has no host name.
  */
 bool relay_probe_init(struct relay_probe_request *request, const struct settings *settings,
         const struct member *relay, enum family family, unsigned pool_index);
@@ -120,9 +127,9 @@ const struct probe_result *reachability_get(
         const struct reachability *reachability, const struct member *relay, enum family family);
 
 /*
- * Returns true if `relay` is reached from the Internet, by our own probe or by a publisher's attestation. No
- * publisher attests itself. While no other publisher is heard, our own MTA counts as reached if we publish,
- * or if our card selects it (SPEC 11.3).
+ * Returns true if `relay` is reached from the Internet, by our own probe or by a publisher's attestation. A
+ * publisher's attestation of itself is ignored. While no other publisher has a recent beacon, our own MTA
+ * counts as reached if we publish, or if our card selects it (SPEC 11.3).
  */
 bool relay_is_reachable(const struct reachability *reachability, const struct context *ctx,
         const struct members *members, const struct delegation *delegation, const struct member *relay,

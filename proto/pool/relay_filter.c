@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/pool/relay_filter.h"
 
-/* Returns why `relay` is left out whatever the majority, or EXCLUSION_NONE. */
+/*
+ * Returns why the relay's address is unsafe to publish, or EXCLUSION_NONE. This needs no majority
+ * (SPEC 10.7).
+ */
 static enum exclusion check_address(const struct relay_verdict *relay, bool is_any_reached)
 {
 	if (relay->is_wrong_host)
@@ -13,7 +16,10 @@ static enum exclusion check_address(const struct relay_verdict *relay, bool is_a
 	return EXCLUSION_NONE;
 }
 
-/* A relay's report about itself needs no majority: it can take nobody else out of DNS. */
+/*
+ * Excludes the relays that report themselves down or draining, if another is up. This needs no majority,
+ * because such a report cannot take any other relay out of DNS.
+ */
 static void exclude_stepped_back(struct relay_verdict *relays, unsigned count)
 {
 	bool is_any_up = false;

@@ -3,10 +3,11 @@
  * Relay filter: decides which of a member's relays are published under its name (SPEC 10.4 to 10.7).
  *
  * A relay at whose address mail would bounce is left out in any case, and so is one that the member's card
- * does not publish. One that says itself that it is down or draining goes while another is up. The others are
- * tested against three criteria, in order. Those that fail one are withdrawn, but only if more than half of
- * all are left, published by the card or not; else the criterion is ignored. So one silent relay of three is
- * withdrawn, and one of two stays until the member withdraws it.
+ * does not publish. A relay whose own beacon says that it is down or draining is left out if another relay is
+ * up. The others are tested against three criteria, in order. Those that fail a criterion are withdrawn, but
+ * only if more than half of the member's relays remain in DNS; else the criterion is ignored. That total
+ * includes the relays that the card does not publish. So one silent relay of three is withdrawn, and one of
+ * two stays until the member withdraws it.
  *
  * Hence a minority cannot remove the others, by lies or by silence. A publisher that is cut off hears nobody,
  * uses no criterion, and publishes all. No state, no I/O.
@@ -33,7 +34,11 @@ enum exclusion {
 	EXCLUSION_NOT_REACHED,
 	EXCLUSION_HOME_UNREACHABLE,
 	EXCLUSION_WRONG_HOST, /* another MTA answers at its address */
-	EXCLUSION_UNVERIFIED, /* not reached, and in a grace period, dynamic, or without a banner */
+	/*
+	 * No probe has reached it, and it is in a grace period (SPEC 7.3), has a dynamic address, or lacks a
+	 * banner.
+	 */
+	EXCLUSION_UNVERIFIED,
 	EXCLUSIONS
 };
 
@@ -44,8 +49,9 @@ struct relay_verdict {
 	bool is_unlisted;      /* the member's card does not publish it */
 	bool has_stepped_back; /* its latest beacon says that its MTA is down, or that it is draining */
 	bool is_wrong_host;
-	bool in_grace_period;     /* it may be the invention of a blocked member */
-	bool lacks_banner;        /* its card has none, so a wrong host would go unnoticed */
+	bool in_grace_period; /* only a blocked member vouches for it, so it may be fake (SPEC 7.3) */
+	/* Its card lacks its SMTP greeting name, so another MTA at its address would go unnoticed. */
+	bool lacks_banner;
 	bool has_dynamic_address; /* the address may be another party's by now */
 
 	enum exclusion exclusion; /* the result */

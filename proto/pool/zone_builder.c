@@ -7,7 +7,7 @@
 
 enum {
 	KEY8_SIZE = KEY_SHORT_LENGTH * 5 / 8, /* bytes of a key that a host label shows */
-	LABELS_SIZE = sizeof "_spf." + KEY_POOL_LENGTH + sizeof ".out", /* enough for either, with KEY16 */
+	LABELS_SIZE = sizeof "_spf." + KEY_POOL_LENGTH + sizeof ".out", /* fits _spf.KEY16 and KEY16.out */
 };
 
 /* --- The relays of a member --- */
@@ -25,6 +25,7 @@ static bool is_up(const struct context *ctx, const struct zone_view *view, const
 	return member_is_alive(relay, ctx->now.mono_ms) && relay->beacon.mail_up && !relay->beacon.draining;
 }
 
+/* Returns true if `relay` itself reports that its MTA is down, or that it is draining. */
 static bool has_stepped_back(
         const struct context *ctx, const struct zone_view *view, const struct member *relay)
 {
@@ -33,6 +34,7 @@ static bool has_stepped_back(
 	return member_has_beacon(relay) && (!relay->beacon.mail_up || relay->beacon.draining);
 }
 
+/* Returns true if another MTA answers at the relay's address, and our own port 25 is not intercepted. */
 static bool is_wrong_host(const struct zone_view *view, const struct member *relay)
 {
 	return reachability_get(view->reachability, relay, FAMILY_IPV4)->wrong_host_ms != 0 &&
@@ -98,7 +100,7 @@ uint64_t zone_up_relays_digest(const struct context *ctx, const struct zone_view
 
 /* --- What the records depend on --- */
 
-/* Appends what changes about a relay without a new card. */
+/* Appends to the hash input the state of `relay` that can change without a new card. */
 static void append_relay_state(struct buffer *out, const struct context *ctx, const struct zone_view *view,
         const struct member *relay)
 {
@@ -177,7 +179,7 @@ static struct name name_in_pool(const struct builder *builder, const char *label
 	return name;
 }
 
-/* Returns PREFIX KEY16 SUFFIX.POOL for `member`. */
+/* Returns the name <prefix>KEY16<suffix>.POOL for `member`. */
 static struct name member_name(
         const struct builder *builder, const char *prefix, const struct member *member, const char *suffix)
 {
@@ -210,7 +212,7 @@ static struct zone_record *add_record(struct builder *builder, const char *owner
 	return record;
 }
 
-/* Adds an A or AAAA record, unless `address` is empty or among the last records of this owner. */
+/* Adds an A or AAAA record, unless `address` is empty or was just added for the same `owner` name. */
 static void add_address(struct builder *builder, const char *owner, const struct address *address)
 {
 	struct zone_record *record;
@@ -260,7 +262,7 @@ static bool has_pin(const struct builder *builder, const char *owner, const uint
 	return false;
 }
 
-/* Adds a TLSA record for each key of `relay` that is not among the last records of this owner. */
+/* Adds a TLSA record for each TLS key of `relay`, unless it was just added for the same `owner` name. */
 static void add_pins(struct builder *builder, const char *owner, const struct member *relay)
 {
 	const struct mx_pins *pins = &relay->card.mx_pins;
@@ -271,7 +273,10 @@ static void add_pins(struct builder *builder, const char *owner, const struct me
 	}
 }
 
-/* Adds the keys of the publishers. Anybody on our path can forge `_by`, so only a signed one counts. */
+/*
+ * Adds TLSA records for the publishers' TLS keys. An attacker on the network path can forge the `_by` record
+ * that identifies a publisher, so another publisher counts only if a key with a DS has signed its `_by`.
+ */
 static void add_publisher_pins(struct builder *builder, const char *owner)
 {
 	const struct zone_view *view = builder->view;
@@ -286,9 +291,10 @@ static void add_publisher_pins(struct builder *builder, const char *owner)
 }
 
 /*
- * Adds the keys of all that may answer at the name of `member`, so that the records stay as they are while
- * relays leave and enter DNS. A relay without a key does not turn DANE off for the others. But if no relay
- * has a key, there are no records: with only the publishers' keys, DANE senders would deliver to no relay.
+ * Adds TLSA records for all MTAs that may answer at the name of `member`, so that the records stay as they
+ * are while relays leave and enter DNS. A relay without a key does not turn DANE off for the others. But if
+ * no relay has a key, there are no records: with only the publishers' keys, DANE senders would deliver to no
+ * relay.
  */
 static void add_member_pins(struct builder *builder, const char *owner, const struct member *member)
 {
@@ -341,10 +347,15 @@ static void add_relay_addresses(struct builder *builder, const char *owner, cons
 	}
 	if (!is_any_published)
 		add_publishers(builder, owner);
-	/* The home would see a relay's address in place of an IPv6 sender's, and SPF would fail. */
+	/*
+	 * The member's ingress cannot pass an IPv6 client address to its mail server. The server would see
+	 * the relay's address instead, and SPF would fail. So publish no AAAA records.
+	 */
 	if (member->card.is_ipv4_only)
 		return;
-	/* Many senders prefer IPv6. If only some relays had it, they would get most of the mail (SPEC 10.8).
+	/*
+	 * Publish AAAA records for all relays or none (SPEC 10.8). Many senders prefer IPv6, so if only some
+	 * relays had it, they would get most of the mail.
 	 */
 	for (unsigned i = 0; i < count && do_all_have_ipv6; i++) {
 		if (relay_is_published(&verdicts[i]))
@@ -352,6 +363,7 @@ static void add_relay_addresses(struct builder *builder, const char *owner, cons
 	}
 }
 
+/* Returns true if `member` can be an exit: a relay through which its friends send their outbound mail. */
 static bool is_exit(const struct builder *builder, const struct member *member)
 {
 	if (!has_public_address(member) || !member->card.relays || !member->card.offers_outbound)
@@ -360,7 +372,7 @@ static bool is_exit(const struct builder *builder, const struct member *member)
 	       is_reached(builder->ctx, builder->view, member, FAMILY_IPV4);
 }
 
-/* Adds the MX records and the SPF record of `member`. Both name the same exits. */
+/* Adds the MX records and the SPF record of `member`. Both list its exits (outbound relays). */
 static void add_exits(struct builder *builder, const char *owner, const struct member *member)
 {
 	const struct member *exits[ZONE_EXITS_MAX];
@@ -409,8 +421,9 @@ static bool claims_host_name(const struct member *member)
 }
 
 /*
- * Returns true if another relay has the same host name. KEY8 can be forged, and nothing shows which of the
- * two was first, so neither gets the name. No mail depends on it.
+ * Returns true if another relay has the same host name. An attacker can generate a key with the same KEY8,
+ * and nothing shows which of the two was first, so neither gets the name. Mail delivery does not depend on
+ * host names.
  */
 static bool is_contested(const struct builder *builder, const struct member *member, const char *host)
 {
@@ -427,7 +440,10 @@ static bool is_contested(const struct builder *builder, const struct member *mem
 	return false;
 }
 
-/* Returns true if the parent zone gives an address for `host`. Then no card can add one. */
+/*
+ * Returns true if `host` is a delegated name server with a known address. A card's addresses are then not
+ * added for that name.
+ */
 static bool has_glue(const struct builder *builder, const char *host)
 {
 	const struct delegation *delegation = builder->view->delegation;
@@ -439,7 +455,7 @@ static bool has_glue(const struct builder *builder, const char *host)
 	return false;
 }
 
-/* Adds the host names, and SRV records for the relays with the greatest shares. */
+/* Adds the relays' host names, and SRV records for those with the greatest shares (trust_graph.h). */
 static void add_hosts(struct builder *builder)
 {
 	const struct context *ctx = builder->ctx;
@@ -495,6 +511,7 @@ static bool is_repeated(const struct delegation *delegation, unsigned index)
 	return false;
 }
 
+/* Adds the NS records as in the parent zone, with glue; if it has none, one for our own host name. */
 static void add_name_servers(struct builder *builder)
 {
 	const struct delegation *delegation = builder->view->delegation;

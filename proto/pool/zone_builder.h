@@ -14,7 +14,8 @@
  *   _25._tcp.NAME-KEY8.POOL   TLSA     its keys
  *   _relays._smtp._tcp.POOL   SRV      relays that are up and reached, for programs
  *   *.POOL                    A        the publishers, whose MTAs answer 4xx, so that no mail bounces
- *   *.POOL                    TLSA     their keys, so that no signed denial can be replayed against a member
+ *   *.POOL                    TLSA     their keys, so that no signed denial of a TLSA record exists, which
+ *                                      could be replayed to turn DANE off for a member
  *
  * Every RRset has a bound (zone_record.h). What lies under a member's name depends only on that member and
  * its mutual friends. A record whose name would be too long is left out.
@@ -42,7 +43,7 @@ struct zone_view {
 unsigned zone_relays(const struct context *ctx, const struct zone_view *view, const struct member *member,
         struct relay_verdict verdicts[CARD_SELECTED_MAX]);
 
-/* Returns a number that changes when a relay comes up or goes down: criterion 1 of SPEC 10.4. */
+/* Returns a number that changes when a relay comes up or goes down, as filter 1 of SPEC 10.4 defines it. */
 uint64_t zone_up_relays_digest(const struct context *ctx, const struct zone_view *view);
 
 /*

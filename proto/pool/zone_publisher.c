@@ -13,7 +13,7 @@ enum {
 	FAILOVER_INTERVAL_MIN_MS = 1000, /* after a relay has come up or gone down */
 	BUILD_INTERVAL_MIN_MS = 10000,   /* after any other input */
 	BUILD_INTERVAL_MAX_MS = 50000,
-	/* With a smaller clock error, our signatures are valid for three weeks at least. */
+	/* If our clock is off by less than this, our signatures are still valid for three weeks at least. */
 	CLOCK_ERROR_MAX_S = 7 * ZONE_DAY_S,
 };
 
@@ -41,7 +41,7 @@ static bool contains(const struct publication *list, unsigned count, const struc
 	return sorted_find(list, count, sizeof *list, wanted, compare_publications) != NULL;
 }
 
-/* Returns the name of the cause for which `publication` has ended. */
+/* Returns, for the log, why the relay of `publication` is no longer published for its member. */
 static const char *cause_of_withdrawal(
         const struct context *ctx, const struct zone_view *view, const struct publication *publication)
 {
@@ -179,8 +179,9 @@ static bool is_clock_confirmed(const struct context *ctx, const struct pool_dnss
 }
 
 /*
- * Returns true if a new copy might be bogus. The name server's old one is then the smaller harm. Friends
- * alone cannot decide that, or two of them could freeze the zone for all members.
+ * Returns true if our clock seems so wrong that resolvers might reject new signatures. It is then safer to
+ * let the name server keep its old copy. The friends' clocks alone are not enough evidence, or two lying
+ * friends could freeze the zone for all members.
  */
 static bool would_sign_with_wrong_clock(
         const struct context *ctx, const struct zone_view *view, const char *pool)
@@ -224,6 +225,9 @@ static void publish_if_changed(
 	snprintf(effect->name, sizeof effect->name, "%s", pool);
 }
 
+/*
+ * Marks all zones as outdated, and logs the changes of published relays, if the zones' inputs have changed.
+ */
 static void follow_inputs(struct zone_publisher *publisher, struct context *ctx, const struct zone_view *view)
 {
 	uint8_t hash[HASH_SIZE];

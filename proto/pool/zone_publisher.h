@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Zone publisher: decides when the pool zones are built, hands each changed one to the agent, and logs which
- * relays have entered or left DNS, and why.
+ * Zone publisher: decides when the pool zones are built, hands each changed one to the agent (meshd's I/O
+ * layer), and logs which relays have entered or left DNS, and why.
  *
  * After a start the name server goes on serving its last copy until we know enough (SPEC 10.10). From then on
  * the zones are rebuilt at most 1 s after a relay has come up or gone down, 10 s after any other input, and
  * every 50 s, because beacons and probes expire. A build ends at once if the hash of its inputs is unchanged.
  *
  * The agent signs what it gets. So a zone is also handed over unchanged, once a day, and after the wall clock
- * has jumped. It is held back while our clock is so far off that senders might reject its signatures.
+ * has jumped. A zone is held back while our clock is so far off that senders might reject its signatures.
  *
  * Effects: EFFECT_ZONE.
  * Log events: EVENT_RELAY_PUBLISHED, EVENT_RELAY_WITHDRAWN, EVENT_ZONE_WRITTEN, EVENT_ZONE_FAILED.
@@ -27,17 +27,17 @@ struct zone_publisher {
 		uint8_t pending_hash[HASH_SIZE]; /* of its records */
 		unsigned pending_count;          /* their number */
 		uint8_t served_hash[HASH_SIZE];  /* of the records that the agent has accepted */
-		bool is_current; /* it was built from the inputs that `inputs_hash` stands for */
-		int64_t sent_s;  /* wall clock: when the agent last got the zone */
+		bool is_current;                 /* the zone was built since `inputs_hash` last changed */
+		int64_t sent_s;                  /* wall clock: when the agent last got the zone */
 		bool is_failing;
 	} zones[POOLS_MAX];               /* indexed like the pools in the settings */
 	struct publication *publications; /* the published relays at the latest build, sorted */
 	unsigned publication_count;
-	bool is_ready;                  /* enough is known since the start */
+	bool is_ready;                  /* the warm-up after the start is over (SPEC 10.10) */
 	int64_t built_ms;               /* monotonic: the latest build; 0: none */
 	uint64_t up_relays;             /* zone_up_relays_digest() at that build */
 	uint8_t inputs_hash[HASH_SIZE]; /* zone_hash_inputs() at that build */
-	int64_t next_ms;                /* monotonic: the deadline */
+	int64_t next_ms;                /* monotonic: when zone_publisher_run() next has work */
 	char reason[REASON_SIZE];       /* why the agent has refused the latest zone; "": it has not */
 };
 

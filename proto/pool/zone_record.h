@@ -10,8 +10,10 @@
 enum {
 	ZONE_TTL_S = 60, /* of all records */
 
-	/* A name server serves its copy for ZONE_EXPIRE_S without us. Its signatures must last longer:
-	 * resolvers pass over a dead server, but not all pass over a bogus one. That leaves a day to spare.
+	/*
+	 * A name server serves its copy for ZONE_EXPIRE_S after it last heard from meshd. The signatures must
+	 * last longer: resolvers skip a dead server, but not all of them skip one with expired signatures.
+	 * The lifetime below leaves one day to spare.
 	 */
 	ZONE_DAY_S = 24 * 3600,
 	ZONE_EXPIRE_S = 28 * ZONE_DAY_S,
@@ -23,7 +25,7 @@ enum {
 	ZONE_NS_MAX = 16,
 	ZONE_PUBLISHERS_MAX = 16, /* A records of the wildcard, and of a member without relays */
 	ZONE_SRV_MAX = 32,
-	ZONE_EXITS_MAX = 10, /* MX records of a member; MTAs try no more for one message */
+	ZONE_EXITS_MAX = 10, /* MX records (outbound relays) of a member; MTAs try no more than that */
 	ZONE_SPF_ADDRESSES_MAX = 2 * ZONE_EXITS_MAX,
 };
 

@@ -9,10 +9,10 @@
 struct claim_source {
 	uint8_t member[KEY_SIZE];
 	uint64_t card_counter;
-	size_t domains_length; /* the quota cuts the list without a new card */
-	bool is_new;           /* in the latest update */
+	size_t domains_length; /* bytes; the limit on domains (SPEC 7.5) can change it without a new card */
+	bool is_new;           /* the latest claims_update() has read this card anew */
 
-	/* During an update */
+	/* Used only during claims_update(): whether the source stays, and its index in the new array */
 	bool is_kept;
 	unsigned new_index;
 };

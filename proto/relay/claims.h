@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Claims: the domains in the cards of the friends that we serve, as one sorted list.
+ * Claims: a member claims a domain by listing it in its card. This is one sorted list of the claims of all
+ * friends that we serve (relay mail for).
  *
- * routes.c walks it side by side with the route table and the MX cache, and skips the claims that are not
- * pending. Between passes only the claims of changed cards are sorted again.
+ * routes.c walks the list side by side with the route table and the MX cache, and skips the claims that are
+ * not pending. Between passes only the claims of changed cards are sorted again.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -12,13 +13,16 @@
 #include "proto/membership/members.h"
 
 struct claim {
-	struct bytes domain; /* a view of the member's card */
+	struct bytes domain; /* points into the member's card */
 	const struct member *member;
-	bool is_pending; /* new, or marked since; the reader clears it */
-	unsigned source; /* private: index of that card in `sources` */
+	bool is_pending; /* must be checked: new, or set by claims_mark(); routes.c clears it */
+	unsigned source; /* private: index of the member's card in `claims.sources` */
 };
 
-/* All zeroes is an empty list. The claims may be read only right after claims_update(): cards come and go. */
+/*
+ * All zeroes is an empty list. Read the claims only right after claims_update(): they point into cards, which
+ * may be replaced or freed later.
+ */
 struct claims {
 	struct claim *list; /* sorted by domain, then by member */
 	unsigned count;
@@ -31,11 +35,11 @@ struct claims {
 /* Frees the list and leaves it empty. */
 void claims_fini(struct claims *claims);
 
-/* Makes the list that of `members`, which are sorted by key. */
+/* Updates the list to hold exactly the claims of `members`, which must be sorted by key. */
 void claims_update(struct claims *claims, const struct member *const *members, unsigned count);
 
 /* Returns true if the latest update has kept the claims of `member` as they were. */
 bool claims_are_kept(const struct claims *claims, const uint8_t member[KEY_SIZE]);
 
-/* Makes all claims to `domain` pending. */
+/* Sets `is_pending` in all claims to `domain`, so that routes.c checks them again. */
 void claims_mark(struct claims *claims, const char *domain);

@@ -11,10 +11,14 @@ enum {
 	RETRY_FIRST_MS = 1000,
 	RETRY_LAST_MS = 30 * 1000,
 	FAILING_AFTER_MS = 15 * 1000, /* longer than the restart of an MTA */
-	LISTED_AFTER_MS = 30 * 1000,  /* so 20 s without the VPN take no relay out of DNS */
+	LISTED_AFTER_MS = 30 * 1000,  /* so that a VPN outage of 20 s takes no relay out of DNS */
 	STUCK_MS = 1000,              /* a probe this old may be waiting for the kernel to repeat its SYN */
 	RECOVERY_INTERVAL_MS = 20 * 1000,
-	UNREACHABLE_MAX = CARD_SERVES_MAX / 2, /* 5 KiB: leaves space in a beacon for the attestations */
+	/*
+	 * Entries in our beacon's list of unreachable homes: 5 KiB, which leaves space for its list of
+	 * reached relays.
+	 */
+	UNREACHABLE_MAX = CARD_SERVES_MAX / 2,
 };
 
 void home_monitor_fini(struct home_monitor *monitor)
@@ -34,6 +38,7 @@ const struct home_state *home_monitor_get(const struct home_monitor *monitor, co
 	return find_home(monitor, member);
 }
 
+/* Rebuilds `unreachable`, the list of failing homes that goes into our beacon. */
 static void list_unreachable(struct home_monitor *monitor)
 {
 	free(monitor->unreachable);
@@ -130,6 +135,7 @@ int64_t home_monitor_deadline(const struct home_monitor *monitor)
 	return deadline_ms;
 }
 
+/* Recomputes `is_failing` and `is_down`, and logs when the home starts or stops failing. */
 static void update_failing(struct home_monitor *monitor, struct context *ctx, struct home_state *home)
 {
 	static const char *const causes[HOME_STATUSES] = {[HOME_TEMPFAIL] = "deferred",
@@ -180,7 +186,10 @@ static void schedule_probe(struct home_state *home, const struct context *ctx, e
 	home->next_probe_ms = ctx->now.mono_ms + (status == HOME_GOOD ? PROBE_INTERVAL_MS : home->backoff_ms);
 }
 
-/* Counts a recovery. If the last one was too recent, a probe at the end of the interval counts it. */
+/*
+ * Counts a recovery. If the previous one was too recent, schedules a probe for the end of the rate limit
+ * instead; that probe will count it.
+ */
 static void count_recovery(struct home_state *home, const struct context *ctx)
 {
 	if (ctx->now.mono_ms < home->next_recovery_ms) {

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Home monitor: health checks of the next hops. It asks the home of each
- * member that has routes here whether it accepts postmaster (SPEC 9.2).
+ * Home monitor: health checks of the next hops. It probes, by SMTP, whether the home of each member that has
+ * routes here accepts mail for postmaster (SPEC 9.2).
  *
- * routes.c supplies the targets, and reads which homes are down and which next
- * hops have answered. queue_flush.c reads which have recovered. Our beacon
- * lists those that fail (SPEC 10.4).
+ * routes.c supplies the targets, and reads which homes are down and which next hops have answered.
+ * queue_flush.c reads which homes have recovered. Our beacon lists the members whose homes fail (SPEC 10.4).
  *
  * A good home is probed every minute; any other with back-off from 1 to 30 s.
  * Each member has one probe in flight, or two after home_monitor_hint(), so a home that
@@ -20,8 +19,8 @@
 
 struct home_target {
 	uint8_t member[KEY_SIZE];
-	struct next_hop next_hop;           /* where to probe; the maps may still have an older one */
-	char domain[DOMAIN_LENGTH_MAX + 1]; /* whose postmaster to ask for */
+	struct next_hop next_hop;           /* where to probe; the MTA's tables may still have an older one */
+	char domain[DOMAIN_LENGTH_MAX + 1]; /* the probe's recipient is postmaster at this domain */
 };
 
 /* All times are monotonic. */
@@ -29,12 +28,12 @@ struct home_state {
 	struct home_target target;
 	enum home_status status;  /* from the latest probe that ran */
 	char reason[REASON_SIZE]; /* the home's reply or the error, unless HOME_GOOD */
-	int64_t since_ms;         /* when it became good, or stopped being good */
-	struct next_hop verified; /* the latest next hop that showed a pinned key */
-	bool is_failing;          /* it has not been HOME_GOOD for 15 s */
+	int64_t since_ms;         /* when `status` last changed to or from HOME_GOOD */
+	struct next_hop verified; /* the latest next hop that showed a TLS key pinned in the card */
+	bool is_failing;          /* its probes have been failing for 15 s or more */
 	bool is_down;             /* failing, and HOME_UNREACHABLE: it can't verify recipients (SPEC 8.9) */
 	bool has_failed_long;     /* its probes have failed for 30 s: our beacon lists it */
-	unsigned recoveries;      /* how often it was found good after a possible outage */
+	unsigned recoveries;      /* number of times that it was found good after a possible outage */
 
 	uint64_t job_id;           /* the probe in flight; 0: none */
 	bool is_job_stale;         /* that probe went to a previous next hop */
@@ -42,8 +41,8 @@ struct home_state {
 	int64_t probed_ms;         /* when the latest probe started */
 	int64_t first_probed_ms;   /* the start of the probe that set `since_ms` */
 	int64_t next_probe_ms, backoff_ms;
-	bool may_have_failed;     /* an outage is possible since the last recovery */
-	int64_t next_recovery_ms; /* rate limit: each recovery costs a queue flush */
+	bool may_have_failed;     /* the home may have been down since the last counted recovery */
+	int64_t next_recovery_ms; /* no recovery is counted before then, as each causes a queue flush */
 };
 
 /* All zeroes is a monitor without targets. */
@@ -69,16 +68,15 @@ void home_monitor_set_targets(struct home_monitor *monitor, const struct context
         const struct home_target *targets, unsigned count);
 
 /*
- * Like home_monitor_recheck(), for the home at `address`; for all homes if its
+ * Works like home_monitor_recheck(), after a change of the network path to `address`; for all homes if its
  * length is 0. Does not wait for a probe that is stuck on the old path.
  */
 void home_monitor_hint(
         struct home_monitor *monitor, const struct context *ctx, const struct address *address);
 
 /*
- * Schedules a probe of the member's home now, and counts a good result as a
- * recovery. For signs of an outage that the probes may have missed: a session
- * that opens or closes, a REFRESH request.
+ * Schedules a probe of the member's home now, and counts a good result as a recovery. Call it on signs of an
+ * outage that the probes may have missed: a session that opens or closes, a REFRESH request.
  */
 void home_monitor_recheck(
         struct home_monitor *monitor, const struct context *ctx, const uint8_t member[KEY_SIZE]);

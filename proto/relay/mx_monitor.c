@@ -210,8 +210,8 @@ static int by_rank(const void *a, const void *b)
 }
 
 /*
- * Returns the due lookups in round-robin order of their claimants, and sets `next_lookup_ms` from the others.
- * The caller frees the list.
+ * Returns the due lookups in round-robin order of their claimants, and sets `next_lookup_ms` to the earliest
+ * time among the lookups that are not due yet. The caller frees the list.
  */
 static struct due_lookup *list_due(struct mx_monitor *monitor, int64_t now_ms, unsigned *count)
 {
@@ -299,6 +299,7 @@ static const struct mx_record *find_owner(
 	return best;
 }
 
+/* Stores the MX records that name a single host in a pool, if the domain is one of ours. */
 static void store_relay_records(
         struct mx_status *status, const struct settings *settings, const struct mx_answer *answer)
 {
@@ -315,7 +316,10 @@ static void store_relay_records(
 	}
 }
 
-/* Stores the hosts with the lowest preference, if that is lower than the owner's and they are no relays. */
+/*
+ * Stores the MX hosts with the lowest preference value, if senders try them before the owner's MX host.
+ * Leaves out hosts in a pool, which are relays.
+ */
 static void store_preferred(const struct settings *settings, struct mx_status *status,
         const struct mx_answer *answer, const struct mx_record *owner_record)
 {
@@ -354,7 +358,7 @@ static void store_answer(struct mx_monitor *monitor, struct context *ctx, struct
 
 	if (verdict != status->verdict || memcmp(owner, status->owner, KEY16_SIZE) != 0) {
 		status->generation = ++monitor->generation;
-		/* The new answer may be forged. Then the true one must not wait for the hourly lookup. */
+		/* The new answer may be forged. Poll often, so that a true answer soon replaces it. */
 		status->fast_until_ms = ctx->now.mono_ms + FAST_PERIOD_MS;
 		if (status->verdict != MX_VERDICT_UNKNOWN)
 			context_event(ctx, &(struct event){.code = EVENT_MX_CHANGED,

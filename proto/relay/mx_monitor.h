@@ -14,9 +14,9 @@
  *   lookup failed                         back off from 1 min to 1 h;
  *                                         our own domains every minute
  *
- * When more lookups are due than fit into the jobs, the members that claim the
- * domains take turns. So a friend with thousands of silent domains delays the
- * others by one job at most.
+ * When more lookups are due than fit into the jobs, the members that claim the domains take turns. So a
+ * friend with thousands of domains whose name servers do not answer delays the other friends by one job at
+ * most.
  *
  * Invariant (SPEC 8.4): a failed lookup never changes a verdict. A DNS outage
  * must not make a relay reject mail.
@@ -42,20 +42,24 @@ struct mx_status {
 	char *domain;
 
 	/* From the latest successful lookup */
-	uint64_t generation; /* of the monitor, when the verdict or the owner last changed */
+	uint64_t generation; /* the monitor's generation when the verdict or the owner last changed */
 	enum mx_verdict verdict;
 	uint8_t owner[KEY16_SIZE]; /* if MX_VERDICT_MEMBER: lowest preference, then lowest key (SPEC 8.3) */
-	char *host;                /* the MX host that names the owner, else the least preferred; "": none */
+	char *host;                /* the owner's MX host; without an owner, the least preferred; "": no MX */
 	uint16_t preference;       /* of `host` */
 	unsigned record_count;
-	char *preferred[MX_PREFERRED_MAX]; /* the first hosts that senders try before the owner's */
+	char *preferred[MX_PREFERRED_MAX]; /* the most preferred MX hosts, if they come before the owner's */
 	unsigned preferred_count;
-	bool is_served_only_here;        /* one of our domains, and all its name servers are this machine */
-	enum sts_record sts;             /* stays as it was while it cannot be looked up */
-	struct mx_record *relay_records; /* of one of our domains: those that name a single host in a pool */
+	bool is_served_only_here; /* it is our own domain, and all its name servers are this machine */
+	enum sts_record sts; /* whether our own domain has an MTA-STS record; kept if that lookup fails */
+	/* Only for our own domains: the MX records that name a single host in a pool, and not a member. */
+	struct mx_record *relay_records;
 	unsigned relay_record_count;
 
-	/* From the latest lookup. A job that fails as a whole shows nothing about a domain: MX_LOOKUP_OK. */
+	/*
+	 * From the latest lookup. If the whole job fails, that says nothing about the domain, so
+	 * `last_lookup` is then MX_LOOKUP_OK.
+	 */
 	enum mx_lookup_status last_lookup;
 	char *reason; /* why it failed; else "" */
 
@@ -71,9 +75,9 @@ struct mx_monitor {
 	unsigned count;
 	uint64_t generation; /* changes with a verdict or an owner */
 
-	uint64_t jobs[MX_JOBS_MAX]; /* in flight; 0: a free slot */
-	int64_t next_lookup_ms;     /* the earliest of the domains that are not in flight */
-	int64_t paused_until_ms;    /* while there is a backlog */
+	uint64_t jobs[MX_JOBS_MAX]; /* ids of the jobs in flight; 0: a free slot */
+	int64_t next_lookup_ms;     /* earliest due time among the domains with no lookup in flight */
+	int64_t paused_until_ms;    /* no job starts before then; limits the rate during a backlog */
 };
 
 /* A domain to be monitored. The pointers are borrowed for the call. */

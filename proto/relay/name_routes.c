@@ -47,7 +47,7 @@ static bool is_over_quota(const struct name_routes *names, const struct settings
 	return route_policy_is_over_quota(settings_queue_quota(settings, member), messages, kib);
 }
 
-/* Returns false if the friend needs no route. */
+/* Fills in `route` for the friend `member`. Returns false if it claims no domain, or has no next hop. */
 static bool make_route(struct name_route *route, const struct name_routes *names, const struct context *ctx,
         const struct routes *routes, const struct member *member)
 {
@@ -111,6 +111,7 @@ static int by_names(const void *a, const void *b)
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
+/* Makes the queue monitor watch KEY16.POOL of every friend in every pool, if the settings have changed. */
 static void watch_names(struct name_routes *names, const struct context *ctx)
 {
 	const struct settings *settings = ctx->settings;

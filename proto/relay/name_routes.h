@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Name routes: a route for the name in the pool, KEY16.POOL, of each friend that we serve (SPEC 8.20). By it
- * canaries test the whole path before any MX names the friend.
+ * Name routes: each friend that we serve gets a route for its DNS name, KEY16.POOL, as a mail domain
+ * (SPEC 8.20). Canaries (test messages) sent to that name test the whole path before any MX points to the
+ * friend.
  *
- * The name proves its owner by itself and has no mailboxes, so these routes have no lease and no record on
- * disk. Instead they accept mail only while they are needed: the friend is alive, and none of its domains is
- * routed here. At other times they only deliver what is queued.
+ * The name contains its owner's key and has no mailboxes, so these routes have no lease (expiry time) and no
+ * record on disk. Instead they accept mail only while they are needed: the friend is alive, and none of its
+ * domains is routed here. At other times they only deliver what is queued.
  *
- * Anybody can write to the name, so its mail counts against the friend's quota (SPEC 8.12). The queue is
- * listed for that only while a route is needed. The listing covers all friends, so that none can make us
- * forget its mail by changing its card.
+ * Anybody can send mail to the name, so that mail counts against the friend's quota (SPEC 8.12). To count it,
+ * the MTA's queue is listed, but only while a route is needed. The listing covers the names of all friends,
+ * served or not, so that a friend cannot hide its queued mail from the quota by changing its card.
  *
  * Effects: JOB_QUEUE. Aborts when out of memory.
  */
@@ -25,28 +26,35 @@ struct name_routes {
 		enum route_state state; /* ROUTE_ACTIVE, ROUTE_OVER_QUOTA or ROUTE_EXPIRED */
 	} *list;
 	unsigned count;
-	struct domain_list obsolete; /* names that the maps have, and should not */
-	bool is_unwritten;           /* any of this has changed since name_routes_write() */
+	struct domain_list obsolete; /* names to be deleted from the MTA's lookup tables */
+	bool is_unwritten;           /* `list` or `obsolete` has changed since name_routes_write() */
 
-	struct queue_monitor queue;   /* of the names of all friends */
-	unsigned settings_generation; /* that its domains follow */
+	struct queue_monitor queue;   /* counts the queued mail for the names of all friends */
+	unsigned settings_generation; /* of the settings that the domains of `queue` were taken from */
 	bool is_any_needed;
 
-	uint64_t input_generation; /* with `next_pass_ms`: of the inputs that `list` follows */
+	/*
+	 * The inputs' generations and the route table's `next_pass_ms` when `list` was computed. It is
+	 * recomputed when either differs.
+	 */
+	uint64_t input_generation;
 	int64_t next_pass_ms;
 };
 
 /* Frees the lists. */
 void name_routes_fini(struct name_routes *names);
 
-/* Recomputes the routes if the route table or the listing is new, and starts a listing if one is due. */
+/*
+ * Recomputes the routes if the route table or the queue listing has changed, and starts a listing if one is
+ * due.
+ */
 void name_routes_run(struct name_routes *names, struct context *ctx, const struct members *members,
         const struct routes *routes);
 
 /* Returns the monotonic time (ms) of the next listing, or NEVER_MS. */
 int64_t name_routes_deadline(const struct name_routes *names);
 
-/* Adds the routes, and the deletion of obsolete ones, to a request for the maps. */
+/* Adds the routes, and the deletion of obsolete ones, to a request to write the MTA's lookup tables. */
 void name_routes_write(
         struct name_routes *names, const struct context *ctx, struct route_maps_request *request);
 

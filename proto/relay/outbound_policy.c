@@ -19,7 +19,7 @@ void outbound_policy_fini(struct outbound_policy *policy)
 	*policy = (struct outbound_policy){.count = 0};
 }
 
-/* Returns the route of the sender's domain if its lease runs, else NULL. */
+/* Returns the route of the sender's domain, or NULL if there is none or it is expired, held or deleted. */
 static const struct route *find_sender_route(const struct routes *routes, const char *sender)
 {
 	const struct route *route = routes_find(routes, mail_address_domain(sender).text);
@@ -27,7 +27,10 @@ static const struct route *find_sender_route(const struct routes *routes, const 
 	return route != NULL && route_state_is_leased(route->state) ? route : NULL;
 }
 
-/* Returns the friend whose card has `pin`. Cards can copy pins, so the owner of `sender_route` wins. */
+/*
+ * Returns the friend whose card has `pin`, or NULL. A card can copy another's pin, so if several match, the
+ * owner of `sender_route` is preferred.
+ */
 static const struct member *find_client(
         const struct members *members, const uint8_t pin[PIN_SIZE], const struct route *sender_route)
 {

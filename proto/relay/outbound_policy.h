@@ -7,9 +7,8 @@
  * in a domain that is routed to that friend, and the friend must be within its
  * daily limit. The counters start anew when meshd does.
  *
- * The null sender is never accepted. Receivers check SPF for such a message
- * against the HELO name, which is this relay's, so the friend could write as
- * this relay's operator and pass DMARC.
+ * The null sender is never accepted. Receivers check SPF for such a message against the HELO name, which is
+ * this relay's, so the friend could send mail in the name of this relay's operator and pass DMARC.
  *
  * Log events: EVENT_OUTBOUND_DEFERRED.
  * No I/O, clock or global state. Aborts when out of memory.

@@ -19,7 +19,7 @@ static void store(struct context *ctx, const char *kind, struct bytes identity, 
 void persist_put(struct context *ctx, const char *kind, struct bytes identity, const struct schema *schema,
         const void *record)
 {
-	struct buffer writer = {.max = MESSAGE_SIZE_MAX}; /* the largest record holds one message */
+	struct buffer writer = {.max = MESSAGE_SIZE_MAX}; /* no record is larger than a peer's message */
 
 	schema_write(&writer, schema, record);
 	store(ctx, kind, identity, buffer_bytes(&writer));

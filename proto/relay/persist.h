@@ -2,9 +2,9 @@
  *
  * Stores the modules' records across restarts, encoded by their msgpack schema.
  *
- * The name of a record in the state DB is its kind, a blank, and a hash of its
- * identity; a domain can be longer than a name may be. The value repeats the
- * identity.
+ * The name of a record in the state DB is its kind, a blank, and a hash of its identity (such as a domain or
+ * a member's key). The hash is needed because a domain can be too long for a name. The value contains the
+ * identity in full.
  *
  * Effects: EFFECT_PERSIST.
  */
@@ -28,5 +28,8 @@ void persist_put(struct context *ctx, const char *kind, struct bytes identity, c
 /* Deletes a stored record. */
 void persist_delete(struct context *ctx, const char *kind, struct bytes identity);
 
-/* Decodes `value` into `record`, whose views then point into it. Returns false if it is damaged. */
+/*
+ * Decodes `value` into `record`, whose `struct bytes` fields then point into `value`. Returns false if it is
+ * damaged.
+ */
 bool persist_decode(struct bytes value, const struct schema *schema, void *record);

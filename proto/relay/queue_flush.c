@@ -7,7 +7,7 @@
 #include "proto/util/sorted.h"
 
 enum {
-	SETTLE_MS = 3 * 1000, /* for the MTA's deliveries to succeed or fail, before the queue is listed */
+	SETTLE_MS = 3 * 1000, /* time for the MTA's deliveries to end, before the queue is listed */
 	MISSED_FIRST_MS = 15 * 1000,
 	MISSED_LAST_MS = 5 * 60 * 1000,
 };
@@ -16,7 +16,7 @@ struct flush_state {
 	uint8_t member[KEY_SIZE];
 	bool is_wanted;
 	int64_t wanted_ms;       /* the flush waits for a listing that started at this time or later */
-	int64_t next_missed_ms;  /* earliest time of another flush for a missed outage */
+	int64_t next_missed_ms;  /* earliest time of a flush for an outage that the probes missed */
 	int64_t backoff_ms;      /* between such flushes; each recovery resets it */
 	unsigned recoveries;     /* of the home, as last seen */
 	enum home_status status; /* of the home, as last seen */
@@ -61,7 +61,7 @@ static void list_homes(struct queue_flush *flush, const struct home_monitor *hom
 	flush->count = homes->count;
 }
 
-/* Notes what has happened to the homes. */
+/* Requests a flush for each home that has recovered, and a queue listing when one comes up or goes down. */
 static void follow_homes(struct queue_flush *flush, const struct context *ctx,
         const struct home_monitor *homes, struct queue_monitor *queue)
 {
@@ -85,7 +85,7 @@ static void follow_homes(struct queue_flush *flush, const struct context *ctx,
 	}
 }
 
-/* Requests a flush for each good home to which queued mail could not connect. */
+/* Requests a flush for each home that passes its probes, but to which the MTA could not connect. */
 static void find_missed_outages(struct queue_flush *flush, const struct context *ctx,
         const struct routes *routes, const struct queue_monitor *queue)
 {
@@ -105,6 +105,7 @@ static void find_missed_outages(struct queue_flush *flush, const struct context 
 	}
 }
 
+/* Starts a JOB_FLUSH for those of the member's domains that have queued mail, if any. */
 static void start_flush(struct context *ctx, const struct routes *routes, struct queue_monitor *queue,
         const uint8_t member[KEY_SIZE])
 {
@@ -141,7 +142,10 @@ void queue_flush_run(struct queue_flush *flush, struct context *ctx, const struc
 		if (!state->is_wanted || queue->attempted_ms < state->wanted_ms)
 			continue;
 		owner = routes_find_owner(routes, state->member);
-		/* Only this owner's changes count. Another friend could keep the whole table changing. */
+		/*
+		 * Wait until this member's route changes are written to the MTA's tables. Do not wait for the
+		 * whole table: another friend could keep that changing forever.
+		 */
 		if (owner != NULL && owner->generation > maps->written_generation)
 			continue;
 		state->is_wanted = false;

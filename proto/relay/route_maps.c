@@ -52,7 +52,10 @@ static void add_routes(const struct routes *routes, struct route_maps_request *r
 		const struct route *route = &routes->list[i];
 		struct route_entry *entry;
 
-		/* An imported route stays as the maps have it, until it finds an owner or expires. */
+		/*
+		 * A route that was imported from the MTA's tables is left unchanged there, until its owner is
+		 * known or it expires.
+		 */
 		if (!route_has_owner(route) && route->state == ROUTE_ACTIVE)
 			continue;
 		entry = &entries[request->count++];

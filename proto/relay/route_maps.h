@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Route maps: keeps the MTA's lookup tables equal to the route table.
+ * Route maps: keeps the MTA's lookup tables (the "maps") equal to the route table.
  *
- * Each write carries the whole table, and only one is in flight. So changes
- * coalesce, and however often one friend causes them, another's change waits
- * for one write at most. A failed write is retried with back-off from 1 to 60 s.
+ * Each write carries the whole table, and only one is in flight. So changes coalesce, and however many
+ * changes one friend causes, another friend's change waits for one write at most. A failed write is retried
+ * with back-off from 1 to 60 s.
  *
- * Domains that the MTA has but the table lacks stay in the maps, and are
- * imported: their queued mail would bounce without them.
+ * Domains that are in the maps but not in the route table stay in the maps, and are imported into the table.
+ * Otherwise their queued mail would bounce.
  *
  * Effects: JOB_ROUTE_MAPS. Log events: EVENT_MAPS_WRITTEN, EVENT_MAPS_FAILED.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -18,15 +18,16 @@
 
 /* All zeroes: nothing was written since the start. */
 struct route_maps {
-	struct name_routes names; /* written with the table; the core updates and frees them */
+	/* Routes for KEY16.POOL, written with the table; the core updates and frees them. */
+	struct name_routes names;
 
-	uint64_t written_generation; /* of the route table that the maps have */
+	uint64_t written_generation; /* generation of the route table in the last successful write */
 	bool is_failing;             /* the latest write failed */
-	char reason[REASON_SIZE];    /* why; else "" */
+	char reason[REASON_SIZE];    /* why it failed; else "" */
 
 	uint64_t job_id;          /* the write in flight; 0: none */
 	uint64_t sent_generation; /* of the route table in the latest write */
-	unsigned sent_settings;   /* generation of the settings in it, which give our probe hosts */
+	unsigned sent_settings;   /* of the settings in that write; our host names depend on them */
 	int64_t retry_ms, backoff_ms;
 };
 

@@ -6,7 +6,8 @@
 enum {
 	PORT_CHANGE_COST_MS = 10 * 60 * 1000,
 	PIN_CHANGE_COST_MS = 60 * 1000,
-	CHANGE_BURST_MS = 3 * PORT_CHANGE_COST_MS, /* three ports at once, then one in 10 min */
+	/* Allows a burst of three port changes, then one every 10 min. */
+	CHANGE_BURST_MS = 3 * PORT_CHANGE_COST_MS,
 };
 
 static const struct field owner_fields[] = {

@@ -3,10 +3,9 @@
  * Route owner: what all routes of one member have in common. That is its one
  * next hop (SPEC 8.10) and its queue quota (SPEC 8.12).
  *
- * A changed next hop is used only after it has answered a probe, because a
- * firewall may still block it. Changes that a card causes are rate-limited:
- * each rewrites the maps, and the MTA limits its connections per address and
- * port, so every new port would give a friend more of them.
+ * A changed next hop is used only after it has answered a probe, because a firewall may still block it.
+ * Changes that a card causes are rate-limited: each rewrites the MTA's lookup tables, and the MTA limits its
+ * connections per address and port, so every new port would give a friend more connections.
  *
  * Effects: EFFECT_PERSIST.
  * Log events: EVENT_NEXT_HOP_CHANGED, EVENT_QUOTA_EXCEEDED, EVENT_QUOTA_OK.
@@ -18,15 +17,19 @@
 
 struct route_owner {
 	uint8_t member[KEY_SIZE];
-	struct next_hop next_hop; /* as the maps are to have it; no pins: unknown, the maps keep theirs */
-	int64_t rate_limit_ms;    /* monotonic: the cost of its changes is paid off at this time (GCRA) */
+	/*
+	 * For the MTA's tables; without pins it is unknown, and the tables keep the next hop that they have.
+	 */
+	struct next_hop next_hop;
+	/* Monotonic: rate limit of next-hop changes (GCRA); each change moves this time ahead. */
+	int64_t rate_limit_ms;
 	unsigned route_count;
 	uint64_t generation; /* of the route table, when its next hop or one of its routes last changed */
 
 	uint64_t queued_messages, queued_kib; /* for all its domains together */
 	struct queue_quota quota;
 	bool is_over_quota;
-	enum route_state open_state; /* of those of its routes whose lease runs */
+	enum route_state open_state; /* the state of all its routes that are not expired, held or deleted */
 };
 
 /* Decodes a record of kind PERSIST_NEXT_HOP. Returns false if it is damaged. */

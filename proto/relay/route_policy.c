@@ -27,7 +27,7 @@ bool route_policy_next_hop(const struct context *ctx, const struct member *membe
 	return true;
 }
 
-/* Returns true if the MTA handles one of the card's domains itself, or we claim one. */
+/* Returns true if the MTA handles one of the card's domains itself, or if one of them is our own domain. */
 static bool has_local_domain(
         const struct context *ctx, const struct mta_monitor *mta, const struct card *card)
 {
@@ -53,8 +53,11 @@ enum accept_status route_policy_check_member(
 		return ACCEPT_MX_ELSEWHERE;
 	if (!route_policy_next_hop(ctx, member, &next_hop))
 		return ACCEPT_NO_HOME;
-	/* All domains of a member share one name in DNS. If it listed us, senders would also bring the
-	 * mail of the local domain here, to the wrong mailboxes. So none of its domains is served. */
+	/*
+	 * All domains of a member have the same MX host, KEY16.POOL. If that resolved to us, senders would
+	 * also bring the member's mail for the domain that is local here, and it would land in our own
+	 * mailboxes. So none of the member's domains is served.
+	 */
 	if (has_local_domain(ctx, mta, &member->card))
 		return ACCEPT_LOCAL_DOMAIN;
 	return ACCEPT_OK;

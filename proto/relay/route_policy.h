@@ -15,10 +15,14 @@
 #include "proto/relay/mx_monitor.h"
 #include "proto/wire/message.h"
 
-/* For how long a route accepts mail (SPEC 8.7). Wall-clock seconds, because it outlasts restarts. */
+/*
+ * A lease says until when a route accepts mail (SPEC 8.7). The times are wall-clock seconds, because a lease
+ * outlasts restarts.
+ */
 struct lease {
 	int64_t expires_s;
-	int64_t confirmed_s; /* when both checks last passed */
+	/* When route_policy_check_member() and route_policy_check_domain() last both passed. */
+	int64_t confirmed_s;
 };
 
 /*
@@ -47,18 +51,21 @@ enum accept_status route_policy_check_domain(const struct context *ctx, const st
         const struct member *member, const char *domain);
 
 /*
- * Returns true if mail for `domain`, whose MX names `member`, can be sent by
- * that MX (SPEC 8.8). The member must claim the domain and have a relay other
- * than this one. A name without relays has the publishers' addresses
- * (SPEC 10.9), and an MTA that finds itself behind an MX bounces the mail.
+ * Returns true if our MTA can deliver mail for `domain`, whose MX names `member`, by an ordinary MX lookup
+ * (SPEC 8.8). The member must claim the domain and have a relay other than this one. Without a relay, its DNS
+ * name resolves to the publishers (SPEC 10.9), which may include us; and an MTA that finds itself as the MX
+ * bounces the mail as a loop.
  */
 bool route_policy_can_deliver_by_mx(
         const struct members *members, const struct member *member, const char *domain);
 
-/* Returns how many routes one friend may have. Routes outlive claims, so a card's size doesn't bound them. */
+/*
+ * Returns how many routes one friend may have. The size of its card is no limit, because a route stays for a
+ * while after the card has dropped the domain.
+ */
 unsigned route_policy_route_limit(const struct settings *settings);
 
-/* Returns true if so much queued mail uses up `quota` (SPEC 8.12). */
+/* Returns true if `messages` queued messages, of `kib` KiB in total, use up `quota` (SPEC 8.12). */
 bool route_policy_is_over_quota(struct queue_quota quota, uint64_t messages, uint64_t kib);
 
 /*

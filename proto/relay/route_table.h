@@ -12,16 +12,17 @@
 
 struct route {
 	char *domain;
-	uint8_t member[KEY_SIZE]; /* its owner; zeroes: imported from the maps, and not known yet */
-	unsigned owner_index;     /* where in `owners` the latest pass found it; only a hint */
+	uint8_t member[KEY_SIZE]; /* its owner; zeroes: unknown, as the route was imported from the MTA */
+	unsigned owner_index;     /* cached index of the owner in `routes.owners`; may be stale */
 	enum route_state state;
 	struct lease lease;
 	uint64_t generation; /* of the table, when the owner or the state last changed */
 
-	int64_t closed_ms;             /* monotonic: since then it defers new mail; 0: it accepts it */
-	int64_t hold_until_ms;         /* monotonic: end of the hold for `successor`; 0: no hold has begun */
-	uint8_t successor[KEY16_SIZE]; /* the other member that the MX names */
-	bool is_confirmed; /* a served friend's claim passed the policy when it was last checked */
+	int64_t closed_ms; /* monotonic: when it began to defer new mail; 0: it is open */
+	/* Monotonic: queued mail is held until then before it goes to `successor`; 0: no hold has begun. */
+	int64_t hold_until_ms;
+	uint8_t successor[KEY16_SIZE]; /* the member that the MX now names in place of the owner */
+	bool is_confirmed; /* at the last check, a friend that we serve had a valid claim to the domain */
 };
 
 /* All zeroes is an empty table. */
@@ -32,17 +33,18 @@ struct routes {
 	unsigned owner_count;
 	uint8_t (*serves)[KEY16_SIZE]; /* sorted: the friends that we serve, for our card (SPEC 8.14) */
 	unsigned serves_count;
-	uint64_t generation; /* changes whenever the maps must change */
+	uint64_t generation; /* changes whenever the MTA's lookup tables must be rewritten */
 
-	uint64_t input_generation;      /* sum of the inputs' generations in the latest pass */
-	struct claims claims;           /* of the friends that we serve */
-	uint64_t mx_targets_generation; /* sum of the generations that the MX monitor's domains are from */
-	unsigned mx_additions;          /* domains that were added to it one by one since then */
-	uint64_t mx_generation;         /* of the MX monitor in the latest pass */
-	unsigned settings_generation;   /* in the latest pass */
-	int64_t next_pass_ms;           /* when the next full pass over the routes is due */
-	bool is_counted;                /* `owners` and their route counts agree with `list` */
-	bool has_other_domains; /* routes were added or removed since the queue monitor's last update */
+	uint64_t input_generation; /* sum of the inputs' generations in the latest pass */
+	struct claims claims;      /* of the friends that we serve */
+	/* Sum of the inputs' generations when the MX monitor's domains were last replaced. */
+	uint64_t mx_targets_generation;
+	unsigned mx_additions;        /* domains added to the MX monitor one by one since then */
+	uint64_t mx_generation;       /* of the MX monitor in the latest pass */
+	unsigned settings_generation; /* of the settings in the latest pass */
+	int64_t next_pass_ms;         /* when the next full pass over the routes is due */
+	bool is_counted;              /* `owners` and their route counts agree with `list` */
+	bool has_other_domains;       /* routes were added or removed since the queue monitor's last update */
 };
 
 /* Frees the table and leaves it empty. */
@@ -62,7 +64,7 @@ struct next_hop routes_next_hop(const struct routes *routes, const struct route 
 /* Returns false for an imported route whose owner is not known yet. */
 bool route_has_owner(const struct route *route);
 
-/* Returns true in the states in which the lease runs, whether or not the quota is used up. */
+/* Returns true if a route in this state is open: not expired, held or deleted. It may be over quota. */
 static inline bool route_state_is_leased(enum route_state state)
 {
 	return state == ROUTE_ACTIVE || state == ROUTE_UNVERIFIED || state == ROUTE_OVER_QUOTA;
@@ -79,12 +81,12 @@ void routes_restore_route(struct routes *routes, struct bytes value);
 void routes_restore_next_hop(struct routes *routes, struct bytes value);
 
 /*
- * Adds a route without an owner for a domain that was found in the maps, as
- * after the loss of the state DB. Does nothing if the domain has a route.
+ * Adds a route without an owner for a domain that was found in the MTA's lookup tables, as after the loss of
+ * the state DB. Does nothing if the domain has a route.
  */
 void routes_import(struct routes *routes, struct context *ctx, const char *domain);
 
-/* Frees the deleted routes that the maps no longer have, now that `written_generation` is written. */
+/* Frees the routes that were deleted up to `written_generation`, which the MTA's tables now reflect. */
 void routes_purge(struct routes *routes, uint64_t written_generation);
 
 /* Returns true if `member` is the owner of `route`. */
@@ -95,10 +97,10 @@ static inline bool route_is_owned_by(const struct route *route, const uint8_t me
 
 /* --- For routes.c, which changes the table --- */
 
-/* Like routes_find(). */
+/* Works like routes_find(), but returns a route that may be modified. */
 struct route *route_table_find(const struct routes *routes, const char *domain);
 
-/* Returns the owner of `route`, or NULL. It seldom has to search. */
+/* Returns the owner of `route`, or NULL. Tries the cached `owner_index` before it searches. */
 struct route_owner *route_table_owner_of(const struct routes *routes, const struct route *route);
 
 /* Returns the entry of `member`, which is zeroed if it is new. Invalidates pointers to other owners. */

@@ -11,9 +11,10 @@ enum {
 	HOLD_MS = 4 * 60 * 60 * 1000,
 	/* The MTA caches that it accepts a domain, so mail can still come in after a route has closed. */
 	DELETE_DELAY_MS = 10 * 60 * 1000,
-	/* A Postfix process may cache a recipient for its lifetime: 100 sessions, up to 100 s apart. */
+	/* How long a Postfix process may cache a valid recipient: 100 sessions, up to 100 s apart. */
 	REMEMBERED_MS = 3 * 60 * 60 * 1000,
-	MX_ADDITIONS_MAX = 32, /* beyond that it is cheaper to replace all domains of the MX monitor */
+	/* Domains added singly to the MX monitor; beyond that, replacing its whole set is cheaper. */
+	MX_ADDITIONS_MAX = 32,
 };
 
 /* --- Changes of one route --- */
@@ -26,9 +27,10 @@ struct pass {
 	bool is_full;                 /* it checks every claim */
 	const struct member **served; /* sorted by key */
 	unsigned served_count;
-	unsigned mx_position, route_position; /* of the claim at hand, in the MX cache and in the table */
+	unsigned mx_position, route_position; /* search cursors in the MX cache and the route table */
 };
 
+/* Advances the generation of the table, the route and its owner, so that the MTA's tables are rewritten. */
 static void mark_changed(struct routes *routes, struct route *route)
 {
 	struct route_owner *owner = route_table_owner_of(routes, route);
@@ -65,7 +67,7 @@ static void set_state(struct pass *pass, struct route *route, enum route_state s
 		route_log(pass->ctx, route, EVENT_ROUTE_RESUMED, NULL);
 }
 
-/* Keeps a route open, in the state that its owner's quota and home allow; see update_open_states(). */
+/* Opens a route or keeps it open, in the state that update_open_states() has chosen for its owner. */
 static void open_route(struct pass *pass, struct route *route)
 {
 	const struct route_owner *owner = route_table_owner_of(pass->routes, route);
@@ -73,15 +75,19 @@ static void open_route(struct pass *pass, struct route *route)
 	set_state(pass, route, owner != NULL ? owner->open_state : ROUTE_ACTIVE, NULL);
 }
 
-/* Returns true if the route has been closed for so long that no mail can come in by it. */
+/*
+ * Returns true if the latest queue listing was made so long after the route closed that no more mail can have
+ * come in by the route.
+ */
 static bool is_fully_closed(const struct pass *pass, const struct route *route)
 {
 	return route->closed_ms != 0 && pass->inputs->queue->listed_ms >= route->closed_ms + DELETE_DELAY_MS;
 }
 
 /*
- * Returns true if the MTA could bounce mail after the route is deleted. A process that remembers a recipient
- * accepts it, and the mail goes by the MX. That can lead back to a publisher (SPEC 10.9), which is a loop.
+ * Returns true if deleting the route now could bounce mail. An MTA process that has cached a recipient still
+ * accepts it, and without a route the mail is sent to the domain's MX. If we are a publisher, that MX can
+ * resolve to us (SPEC 10.9), and the MTA bounces the mail as a loop.
  */
 static bool may_loop(const struct pass *pass, const struct route *route)
 {
@@ -103,14 +109,17 @@ static void renew_route(struct pass *pass, struct route *route, bool is_confirme
 		route_persist(pass->ctx, route);
 }
 
-/* Gives the route to `member`, or confirms that it has it. */
+/* Makes `member` the owner of the route if it is not yet, opens the route, and renews its lease. */
 static void assign_route(struct pass *pass, struct route *route, const struct member *member)
 {
 	if (!route_is_owned_by(route, member->key)) {
 		enum event_code code = route_has_owner(route) ? EVENT_ROUTE_MOVED : EVENT_ROUTE_ADDED;
 		struct route_owner *owner = route_table_get_or_add_owner(pass->routes, member->key);
 
-		/* The old owner may have no route left, and a new one shifts the others. */
+		/*
+		 * Recount: the old owner may have no route left, and inserting a new owner shifts the indexes
+		 * of the others.
+		 */
 		if (route_has_owner(route) || owner->route_count == 0)
 			pass->routes->is_counted = false;
 		owner->route_count++;
@@ -133,7 +142,10 @@ static bool is_released(const struct pass *pass, const struct route *route)
 	return blocked != NULL && blocked->is_released;
 }
 
-/* Begins or continues the hold before queued mail follows the MX. Returns true while it lasts (SPEC 8.8). */
+/*
+ * Begins or continues to hold queued mail before it goes to `successor`, the member that the MX now names
+ * (SPEC 8.8). Returns true while the hold lasts.
+ */
 static bool hold_for_successor(struct pass *pass, struct route *route, const uint8_t successor[KEY16_SIZE])
 {
 	int64_t now_ms = pass->ctx->now.mono_ms;
@@ -141,10 +153,10 @@ static bool hold_for_successor(struct pass *pass, struct route *route, const uin
 	if (!route_has_owner(route) || is_released(pass, route) ||
 	        !queue_monitor_may_have_mail(pass->inputs->queue, pass->ctx, route->domain))
 		return false;
-	/* The hold is against a forged MX. A static route is the operator's own word. */
+	/* The hold protects against a forged MX. A static route is set by the operator, so it needs none. */
 	if (settings_static_route(pass->ctx->settings, route->domain) != NULL)
 		return false;
-	/* Each successor waits anew: an attacker must not profit from the hold of another. */
+	/* Restart the hold for each new successor, so that an attacker gains nothing from an earlier one. */
 	if (route->hold_until_ms == 0 || memcmp(route->successor, successor, KEY16_SIZE) != 0) {
 		route->hold_until_ms = now_ms + HOLD_MS;
 		memcpy(route->successor, successor, KEY16_SIZE);
@@ -171,7 +183,7 @@ static void add_claimed_route(struct pass *pass, const struct member *member, co
 			return;
 		route = route_table_insert(pass->routes, domain);
 	} else if (route->is_confirmed) {
-		return; /* two friends have the same KEY16; the lower key has the domain */
+		return; /* two friends have the same KEY16; the one with the lower key got the route */
 	}
 
 	route->is_confirmed = true;
@@ -192,7 +204,7 @@ static void add_claimed_routes(struct pass *pass)
 	}
 }
 
-/* Has the claims to a domain checked again. `route` is NULL if it has none. */
+/* Marks the claims to `domain` for a new check, and its `route`, which may be NULL, as unconfirmed. */
 static void doubt_domain(struct routes *routes, struct route *route, const char *domain)
 {
 	if (route != NULL)
@@ -200,7 +212,9 @@ static void doubt_domain(struct routes *routes, struct route *route, const char 
 	claims_mark(&routes->claims, domain);
 }
 
-/* Doubts all routes but the open ones whose claims stand as they were confirmed. */
+/*
+ * Calls doubt_domain() for each route, unless it is open and confirmed and its owner's claims are unchanged.
+ */
 static void doubt_unsettled_routes(struct routes *routes)
 {
 	bool *has_same_claims = allocate(routes->owner_count, sizeof *has_same_claims);
@@ -218,7 +232,7 @@ static void doubt_unsettled_routes(struct routes *routes)
 	free(has_same_claims);
 }
 
-/* Takes back the confirmation of each route whose claims this pass has to check. */
+/* Clears `is_confirmed` in each route whose claims this pass has to check again. */
 static void doubt_routes(struct pass *pass)
 {
 	struct routes *routes = pass->routes;
@@ -275,7 +289,10 @@ static bool is_served(const struct routes *routes, const uint8_t member[KEY_SIZE
 	return sorted_set_contains(serves, KEY16_SIZE, member, KEY16_SIZE);
 }
 
-/* Lets the lease run (SPEC 8.7). It is extended while the MX is unknown, or names a served owner. */
+/*
+ * Keeps the route open until its lease ends (SPEC 8.7), or for as long as the MX is unknown. Renews the lease
+ * while the MX is unknown, or names the owner and we still serve the owner.
+ */
 static void run_out_lease(struct pass *pass, struct route *route, const struct mx_status *mx)
 {
 	bool is_unknown = mx->verdict == MX_VERDICT_UNKNOWN;
@@ -317,14 +334,17 @@ static void wind_down_route(struct pass *pass, struct route *route)
 		route->hold_until_ms = 0;
 
 	if (settings_claims(settings, route->domain)) {
-		/* It is ours now. Until the MTA has its mailboxes, it would bounce the queued mail. */
+		/*
+		 * The domain is now our own. Hold its queued mail until the MTA treats the domain as local;
+		 * before that, the mail would bounce.
+		 */
 		bool is_local = mta_has_domain(pass->inputs->mta, route->domain);
 
 		close_route(pass, route, is_local ? ROUTE_DELETED : ROUTE_ON_HOLD, "own-domain");
 	} else if (names_other && route_has_owner(route)) {
 		follow_mx(pass, route, mx.owner);
 	} else if (friend != NULL) {
-		assign_route(pass, route, friend); /* an imported route has found its owner */
+		assign_route(pass, route, friend); /* it was imported without an owner */
 	} else if (mx.verdict == MX_VERDICT_UNKNOWN && route->state == ROUTE_ON_HOLD) {
 		close_route(pass, route, ROUTE_ON_HOLD, "mx-unknown"); /* a restart must not end a hold */
 	} else if (is_released(pass, route)) {
@@ -431,7 +451,10 @@ static int by_target_domain(const void *a, const void *b)
 	return bytes_compare(((const struct mx_target *)a)->domain, ((const struct mx_target *)b)->domain);
 }
 
-/* Monitors the MX of our own domains, of all routes, and of all domains that served friends claim. */
+/*
+ * Makes the MX monitor watch our own domains, the domains of all routes, and all domains that served friends
+ * claim.
+ */
 static void set_mx_targets(const struct pass *pass)
 {
 	const struct settings *settings = pass->ctx->settings;
@@ -455,8 +478,11 @@ static void set_mx_targets(const struct pass *pass)
 		more[i] = (struct mx_target){text_bytes(settings->domains[i].text), pass->ctx->key, 0};
 	sorted_merge(&targets, &count, sizeof *more, more, settings->domain_count, by_target_domain);
 
-	/* A domain that two friends claim is looked up in the turn of the one with the shorter list.
-	 * Otherwise a friend could bury another's domain among thousands of its own. */
+	/*
+	 * Lookups are scheduled round-robin by claimant. A domain that two friends claim counts for the one
+	 * with the shorter domain list. Otherwise a friend could delay the lookup of another's domain by
+	 * claiming it along with thousands of its own.
+	 */
 	for (unsigned i = 0; i < claims->count; i++) {
 		const struct member *member = claims->list[i].member;
 
@@ -470,7 +496,10 @@ static void set_mx_targets(const struct pass *pass)
 	free(more);
 }
 
-/* Monitors the MX of the domains that are newly claimed. Returns false if there are too many. */
+/*
+ * Adds the newly claimed domains to the MX monitor. Returns false if there are too many to add one by one;
+ * the caller must then call set_mx_targets().
+ */
 static bool add_mx_targets(const struct pass *pass)
 {
 	struct routes *routes = pass->routes;
@@ -489,7 +518,10 @@ static bool add_mx_targets(const struct pass *pass)
 	return true;
 }
 
-/* Returns, by owner, the route to probe with: the first that its card still claims, else the first. */
+/*
+ * Returns an array, indexed like `owners`, of the route whose domain the home probe uses: the owner's first
+ * confirmed route, else its first that delivers mail, else NULL. The caller frees the array.
+ */
 static const struct route **choose_probe_routes(const struct routes *routes)
 {
 	const struct route **chosen = allocate(routes->owner_count + 1, sizeof(const struct route *));
@@ -551,6 +583,7 @@ static void set_queue_domains(const struct pass *pass)
 
 /* --- The pass --- */
 
+/* Lists the friends that we relay mail for (SPEC 8.1), in `pass->served` and in `routes->serves`. */
 static void find_served_friends(struct pass *pass)
 {
 	const struct members *members = pass->inputs->members;

@@ -4,9 +4,10 @@
  * and state of each. route_table.h holds them, and route_maps.c writes them into
  * the MTA's lookup tables.
  *
- * A route is added when a friend that we serve claims the domain, and the MX
- * names that friend (route_policy.h). No message removes a route, because
- * queued mail without one would bounce. A route runs out instead:
+ * A route is added when a friend that we serve claims the domain, and the MX names that friend
+ * (route_policy.h). No message from a peer removes a route, because queued mail without a route would bounce.
+ * Instead, a route goes from the three open states on the left to a closed one, in which new mail is
+ * deferred:
  *
  *                   lease over (SPEC 8.7)
  *   ACTIVE       ----------------------------> EXPIRED ---+  nothing is
@@ -15,14 +16,12 @@
  *                   the MX names another member,
  *                   or the owner is blocked (SPEC 8.8)
  *
- * When the MX names another member, queued mail is held for 4 h before it
- * follows. So a few minutes of forged DNS don't give away two weeks of mail.
- * Postfix can't route new mail apart from old mail, so new mail is deferred
- * meanwhile, at the relays that have some queued.
+ * When the MX names another member, queued mail is held for 4 h before it goes to that member. So a few
+ * minutes of forged DNS don't give away two weeks of mail. Postfix can't route new mail apart from old mail,
+ * so new mail is deferred meanwhile, at the relays that have some queued.
  *
- * A full pass checks every claim: once a minute, and after new settings. The
- * passes between check only those whose card or MX has changed, and those to
- * routes that are not open and confirmed.
+ * A full pass checks every claim: once a minute, and after new settings. The passes between check only the
+ * claims whose card or MX has changed, and the claims to domains whose route is closed or unconfirmed.
  *
  * This module also tells the MX, home and queue monitors what to watch.
  *

@@ -8,7 +8,8 @@
 
 enum {
 	RUN_INTERVAL_MS = 60 * 1000,
-	RETRY_MS = 3600 * 1000, /* a notice whose last reply was lost may have arrived, so retries are rare */
+	/* Retries are rare: if only the final SMTP reply was lost, a retry sends the notice twice. */
+	RETRY_MS = 3600 * 1000,
 };
 
 static const struct field record_fields[] = {
@@ -106,6 +107,7 @@ static unsigned our_rank(
 	return rank;
 }
 
+/* Sets or clears `away_since_s` from the state of the friend's home, and persists a change. */
 static void follow_home(struct absence *absence, struct context *ctx, const struct home_state *home)
 {
 	uint64_t since_s = absence->away_since_s;
@@ -214,7 +216,10 @@ void absence_notices_run(struct absence_notices *notices, struct context *ctx, c
 	for (unsigned i = 0; i < notices->count; i++) {
 		struct absence *absence = &notices->list[i];
 
-		/* Until the MTA is known, there are no routes to homes. */
+		/*
+		 * Until our MTA has first been probed, homes may not be monitored yet. That must not count as
+		 * the end of an outage.
+		 */
 		if (inputs->mta->is_known)
 			follow_home(absence, ctx, home_monitor_get(inputs->homes, absence->member));
 		if (notices->job_id == 0 && !ctx->settings->observe && absence->address[0] != '\0')

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Absence notices: a dead home cannot alert its operator, so one of its relays does (SPEC 8.17). This module
- * is both sides. As a member it gives its `alert_to` to its relays. As a relay it keeps the addresses of its
- * friends, and decides when to write to them.
+ * implements both sides. As a member it sends its `alert_to` address to its relays. As a relay it keeps the
+ * addresses of its friends, and decides when to mail them a notice.
  *
- * The relays do not coordinate. Each takes its rank among those that are alive, and waits a day longer
- * than the one before it. So one notice comes at once, and the next relay covers for one that cannot send.
+ * The relays do not coordinate. Each finds its position among the member's live relays, and waits a day
+ * longer than the relay before it. So only one notice comes at first, and the next relay covers for one that
+ * cannot send.
  *
  * A friend can name anybody's address. So the text is fixed, and the limits are per friend: no
  * new address, outage or restart resets them.
@@ -22,9 +23,13 @@
 #define PERSIST_ABSENCE "absence "
 
 enum {
-	ABSENCE_DELAY_S = 3600,            /* until the first relay writes that a home is away */
-	ABSENCE_DAY_S = 24 * 3600,         /* between two relays, and between two such notices of one relay */
-	EXPIRY_LEAD_S = 3 * ABSENCE_DAY_S, /* the first relay warns so long before a message bounces */
+	ABSENCE_DELAY_S = 3600, /* how long a home is down before the first relay sends a notice */
+	/*
+	 * Delay from one relay to the next; also the least time between two "home is away" notices of one
+	 * relay.
+	 */
+	ABSENCE_DAY_S = 24 * 3600,
+	EXPIRY_LEAD_S = 3 * ABSENCE_DAY_S, /* the first relay warns this long before a message bounces */
 	EXPIRY_INTERVAL_S = 7 * ABSENCE_DAY_S,
 };
 
@@ -32,7 +37,7 @@ enum {
 struct absence {
 	uint8_t member[KEY_SIZE];
 	char address[MAIL_ADDRESS_MAX + 1]; /* "": it wants no notices */
-	uint64_t away_since_s;              /* 0: its home is up */
+	uint64_t away_since_s;              /* since when its home is down; 0: it is up */
 	uint64_t sent_s[NOTICE_KINDS];
 	int64_t retry_ms; /* monotonic, not persisted: no notice before then */
 };
@@ -47,7 +52,7 @@ struct absence_notices {
 	uint8_t job_member[KEY_SIZE];
 	enum notice_kind job_kind;
 
-	struct feeds feeds; /* of our own address */
+	struct feeds feeds; /* sends our own alert address to our relays */
 };
 
 /* Frees the memory that `notices` owns. */
@@ -63,7 +68,7 @@ void absence_notices_on_message(struct absence_notices *notices, struct context 
 /* Returns the monotonic time (ms) at which absence_notices_run() next has work, or NEVER_MS. */
 int64_t absence_notices_deadline(const struct absence_notices *notices);
 
-/* Sends our own address where it is due, follows the homes, and starts a notice if one is due. */
+/* Sends our own address where it is due, notes which homes are down, and starts a notice if one is due. */
 void absence_notices_run(struct absence_notices *notices, struct context *ctx, const struct peers *peers,
         const struct routes *routes, const struct route_inputs *inputs);
 

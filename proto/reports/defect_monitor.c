@@ -2,7 +2,7 @@
 #include "proto/reports/defect_monitor.h"
 
 enum {
-	CONTROL_RELAYS_MAX = 3, /* so many other relays are tried */
+	CONTROL_RELAYS_MAX = 3, /* how many other relays are probed to test our outbound port 25 */
 	PROBE_INTERVAL_MS = 2 * 60 * 1000,
 };
 
@@ -55,7 +55,7 @@ static void set_outbound_stuck(struct defect_monitor *monitor, bool is_stuck)
 	monitor->is_outbound_stuck = is_stuck;
 }
 
-/* Stores friends whose port 25 should answer, and returns their number. */
+/* Fills `relays` with friends whose port 25 should answer, and returns their number. */
 static unsigned find_control_relays(const struct context *ctx, const struct members *members,
         const struct member *relays[CONTROL_RELAYS_MAX])
 {
@@ -71,7 +71,7 @@ static unsigned find_control_relays(const struct context *ctx, const struct memb
 	return count;
 }
 
-/* Any greeting will do, so the probe asks for no particular host. */
+/* Starts a test connection to `relay`. Any SMTP greeting counts as success, so the host name is a dummy. */
 static void start_probe(struct defect_monitor *monitor, struct context *ctx, const struct member *relay)
 {
 	struct job_request request = {.type = JOB_RELAY_PROBE,
@@ -81,7 +81,10 @@ static void start_probe(struct defect_monitor *monitor, struct context *ctx, con
 	monitor->probe_job = context_start_job(ctx, &request);
 }
 
-/* Needs no deadline: it runs after each queue listing, and after each of its probes. */
+/*
+ * Updates `is_outbound_stuck`, or starts the next probe for it. Needs no deadline, because it runs after each
+ * queue listing and after each probe.
+ */
 static void run_outbound_check(
         struct defect_monitor *monitor, struct context *ctx, const struct defect_inputs *inputs)
 {
@@ -132,7 +135,10 @@ const struct queue_stats *defect_stuck_queue(
 	for (unsigned i = 0; i < inputs->queue->count; i++) {
 		const struct queue_stats *queued = &inputs->queue->list[i];
 		const struct route *route = routes_find_owned(inputs->routes, queued->domain, member);
-		/* These two are in the QUEUE report, and have warnings of their own. */
+		/*
+		 * Mail that the home has deferred, or that we hold, is not stuck. The QUEUE report shows
+		 * these cases, and they have warnings of their own.
+		 */
 		bool is_explained = queued->deferral == DEFERRAL_REPLY || queued->deferral == DEFERRAL_HELD;
 
 		if (route != NULL && route_state_delivers(route->state) && !is_explained &&
@@ -163,7 +169,7 @@ static void send_report(const void *data, struct context *ctx, struct feed *feed
 			entries[message.count++] =
 			        (struct defect_entry){defect, text_bytes(audited->text[defect])};
 	}
-	/* Without the MTA's reason, which would show friends where other people's mail goes. */
+	/* Omit the MTA's error text, which would show friends where other people's mail goes. */
 	if (source->monitor->is_outbound_stuck)
 		entries[message.count++] = (struct defect_entry){DEFECT_OUTBOUND_STUCK, text_bytes("")};
 	if (stuck != NULL)
@@ -197,7 +203,7 @@ void defect_monitor_run(
 void defect_monitor_on_result(
         struct defect_monitor *monitor, const struct context *ctx, const struct job_result *result)
 {
-	/* An audit that fails clears nothing. The agent logs it. */
+	/* If the audit job fails, the earlier findings stay. The agent logs the failure. */
 	if (claim_pending(&monitor->audit_job, result->id) && result->error == JOB_OK)
 		set_audited(monitor, &result->audit);
 	if (claim_pending(&monitor->probe_job, result->id))

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Defect monitor: finds what is wrong with this relay's MTA although it answers, and reports that to the
- * friends that select the relay (SPEC 8.16). It decides nothing about routes or DNS; canaries do.
+ * friends that select the relay (SPEC 8.16). Its findings change neither routes nor DNS: only failed canaries
+ * (test messages) make a member withdraw a relay.
  *
  * Settings. JOB_AUDIT compares the MTA's configuration with what setup writes, every AUDIT_INTERVAL_MS.
  *
  * Outbound mail. A healthy queue often has a bounce for a dead server, so waiting mail alone proves nothing.
- * It makes the monitor connect to port 25 of other relays, which are known to answer. The mail is stuck if
- * none of them can be reached, if there is none to try, or if it all has to pass one smarthost.
+ * If mail waits, the monitor connects to port 25 of other relays, which are known to answer. The mail is
+ * stuck if none of them can be reached, if there is none to try, or if all of it goes through one smarthost.
  *
  * Friends' mail. It is stuck if it stays queued while the home passes its probes and has not deferred it.
  *
@@ -20,19 +21,20 @@
 #include "proto/reports/feeds.h"
 
 enum {
-	AUDIT_INTERVAL_MS = 30 * 1000,    /* so that a defect is found and reported within a minute */
-	STUCK_AGE_S = 10 * 60,            /* of the oldest message */
-	STUCK_HOME_UP_MS = 5 * 60 * 1000, /* time for the flush that follows the home's return */
+	AUDIT_INTERVAL_MS = 30 * 1000, /* so that a defect is found and reported within a minute */
+	STUCK_AGE_S = 10 * 60,         /* of the oldest message */
+	/* A home must be up this long, so that the queue flush has had time. */
+	STUCK_HOME_UP_MS = 5 * 60 * 1000,
 };
 
-/* All zeroes is a monitor that has found nothing, and is due. All times are monotonic. */
+/* All zeroes is a monitor that has found nothing, and whose first audit is due. All times are monotonic. */
 struct defect_monitor {
-	struct defects audited; /* by the latest audit that ran */
+	struct defects audited; /* the defects that the latest successful audit found */
 	uint64_t audit_job;     /* the audit in flight; 0: none */
 	int64_t next_audit_ms;
 
 	bool is_outbound_stuck;
-	unsigned failed_probes; /* consecutive, each to the next relay */
+	unsigned failed_probes; /* consecutive failures; each probe goes to a different relay */
 	uint64_t probe_job;     /* the probe in flight; 0: none */
 	int64_t next_probe_ms;
 

@@ -25,7 +25,7 @@ struct feed {
 	uint8_t member[KEY_SIZE];
 	uint32_t session;
 	uint64_t version; /* of the source, when it was last sent */
-	bool is_behind;   /* the source has changed since */
+	bool is_behind;   /* the source has changed since it was last sent */
 	int64_t not_before_ms, repeat_ms;
 	uint8_t digests[FEED_CHANNELS][HASH_SIZE]; /* see feed_send_if_changed() */
 };
@@ -48,7 +48,10 @@ struct feed_source {
 	const void *data; /* for send() */
 };
 
-/* The two values of `is_subscriber`: the relays that we select, or the members that select us. */
+/*
+ * Callbacks for `is_subscriber`. The first returns true for the relays that we select, the second for the
+ * members that select us.
+ */
 bool feed_is_for_relay(const struct members *members, const struct member *friend);
 bool feed_is_for_member(const struct members *members, const struct member *friend);
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Local recipients: lists the mailboxes of our own domains once a minute, and
- * feeds the lists to our relays (RECIPIENTS, SPEC 8.9). They then know which
- * recipients to accept while our home is down. recipient_maps.c is their side.
+ * Local recipients: lists the mailboxes of our own domains once a minute, and sends the lists to our relays
+ * (RECIPIENTS, SPEC 8.9). They then know which recipients to accept while our home is down. recipient_maps.c
+ * is the relays' side.
  *
- * If the listing fails nothing is sent, and the relays' copies expire. An old
- * list would defer the mail of new users.
+ * If the listing fails nothing is sent, and the relays' copies expire. That is intended: with an outdated
+ * list, relays would defer the mail of new users.
  *
  * Effects: JOB_RECIPIENTS, EFFECT_SEND.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -29,7 +29,7 @@ void local_recipients_fini(struct local_recipients *local);
 /* Returns the monotonic time (ms) of the next listing or sending, or NEVER_MS. */
 int64_t local_recipients_deadline(const struct local_recipients *local, const struct context *ctx);
 
-/* Starts a listing if one is due, and sends the lists to the relays that are due. */
+/* Starts a listing if one is due, and sends the lists to each relay for which an update is due. */
 void local_recipients_run(struct local_recipients *local, struct context *ctx, const struct peers *peers,
         const struct members *members);
 

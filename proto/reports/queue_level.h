@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Queue level: what a relay's beacon tells all members of its queue (SPEC 4.9). The steps are coarse, so that
- * the beacon rarely changes and shows nobody's single messages. Pure.
+ * Queue level: what a relay's beacon tells all members of its queue (SPEC 4.9). The number of messages and
+ * the age of the oldest are rounded down to a few coarse steps, so that the beacon rarely changes and reveals
+ * no individual messages. No state, no I/O.
  */
 #pragma once
 
@@ -12,7 +13,7 @@ struct queue_level {
 	bool is_full; /* the disk is nearly full, or a friend's quota is used up */
 };
 
-/* Returns the level of the latest listing, at the time `now_s` since 1970. */
+/* Returns the level of the latest queue listing. `now_s` is the time in seconds since 1970. */
 struct queue_level queue_level_of(
         const struct queue_monitor *queue, const struct routes *routes, int64_t now_s);
 

@@ -44,7 +44,7 @@ void queue_listings_on_message(
 	        (const char *)message->text.data);
 }
 
-/* Returns the waiting request whose pause ends first, or NULL; also while a listing is in flight. */
+/* Returns the waiting request whose pause ends first; NULL if there is none, or a listing is in flight. */
 static struct listing_request *next_request(const struct queue_listings *listings)
 {
 	struct listing_request *next = NULL;

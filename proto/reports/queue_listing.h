@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Queue listings: a relay's answers to LIST_QUEUE, and what they share with its own operator's queries
- * (SPEC 8.19). queue_query.h is the side that asks.
+ * Queue listings: a relay's answers to LIST_QUEUE, a friend's request to list its queued messages
+ * (SPEC 8.19). The local operator's queries share listing_start_job(). queue_query.h is the side that asks.
  *
- * A friend learns only of recipients in the domains that are routed to it. Listing a long queue is costly,
- * so one listing runs at a time, and each friend has to pause after its own. A request that comes too early
- * waits, and replaces the friend's previous one.
+ * A friend learns only of recipients in the domains that are routed to it. Listing a long queue is costly, so
+ * one listing runs at a time, and after a friend's listing, its next one must wait for a pause. A request
+ * that comes too early waits, and replaces the friend's previous one.
  *
  * Effects: JOB_LIST_MESSAGES (one in flight); EFFECT_SEND.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -17,7 +17,11 @@
 
 enum {
 	LISTING_PAUSE_MIN_MS = 2000,
-	LISTING_PAUSE_FACTOR = 4, /* times the duration of the listing: a friend gets a fifth of the time */
+	/*
+	 * The pause is this multiple of the listing's duration, so one friend uses a fifth of the time at
+	 * most.
+	 */
+	LISTING_PAUSE_FACTOR = 4,
 };
 
 /* A friend's latest request. It is kept until its pause is over. */
@@ -55,7 +59,7 @@ void queue_listings_on_message(
 /* Returns the monotonic time (ms) at which queue_listings_run() next has work, or NEVER_MS. */
 int64_t queue_listings_deadline(const struct queue_listings *listings);
 
-/* Serves the request that has been allowed for longest, if any. */
+/* Serves the waiting request whose pause ended first, if any. */
 void queue_listings_run(struct queue_listings *listings, struct context *ctx, const struct peers *peers,
         const struct routes *routes);
 

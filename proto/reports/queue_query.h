@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Queue queries: the operator's question which messages are queued, here for friends and at our relays for
- * us (SPEC 8.19). `meshctl queue` and `meshctl trace` start one, and poll until it has all answers.
+ * Queue queries: find out for the operator which messages are queued, here for friends and at our relays for
+ * us (SPEC 8.19). `meshctl queue` and `meshctl trace` start a query, and poll until it has all answers.
  *
  * A relay's answer cannot be verified. It counts only once, and only from a relay that was asked.
  *
@@ -13,7 +13,7 @@
 #include "proto/ingress/relay_roster.h"
 #include "proto/reports/queue_listing.h"
 
-enum { QUEUE_QUERIES_MAX = 4 }; /* a further one displaces the oldest */
+enum { QUEUE_QUERIES_MAX = 4 }; /* a further query replaces the oldest */
 
 enum answer_state {
 	ANSWER_PENDING,
@@ -23,9 +23,9 @@ enum answer_state {
 	ANSWER_STATES
 };
 
-/* What one queue has. */
+/* One server's answer to a query: the matching messages in its queue. */
 struct queue_answer {
-	uint8_t relay[KEY_SIZE]; /* our own key: the queue of this server */
+	uint8_t relay[KEY_SIZE]; /* the server that was asked; our own key for the local queue */
 	enum answer_state state;
 	struct message_listing listing;
 };
@@ -39,7 +39,7 @@ struct queue_query {
 
 /* All zeroes is a valid state without queries. */
 struct queue_queries {
-	struct queue_query slots[QUEUE_QUERIES_MAX]; /* indexed by id, modulo their number */
+	struct queue_query slots[QUEUE_QUERIES_MAX]; /* indexed by id % QUEUE_QUERIES_MAX */
 	uint32_t last_id;
 };
 
@@ -47,17 +47,23 @@ struct queue_queries {
 struct query_inputs {
 	const struct peers *peers;
 	const struct routes *routes;
-	const struct relay_roster *roster; /* it also has former relays, which may still have our mail */
+	const struct relay_roster *roster; /* our relays, and former ones that may still have our mail */
 };
 
 /* Frees the memory that `queries` owns. */
 void queue_queries_fini(struct queue_queries *queries);
 
-/* Starts a query for the messages from or to `address` (listing_address_is_valid()). Returns its id. */
+/*
+ * Starts a query for the messages from or to `address`, which must pass listing_address_is_valid(). Returns
+ * its id.
+ */
 uint32_t queue_queries_start(struct queue_queries *queries, struct context *ctx,
         const struct query_inputs *inputs, const char *address);
 
-/* Returns the query with this id, or NULL if it was displaced. Valid until the next non-const call. */
+/*
+ * Returns the query with this id, or NULL if a newer query has replaced it. Valid until the next non-const
+ * call.
+ */
 const struct queue_query *queue_queries_get(const struct queue_queries *queries, uint32_t id);
 
 /* Stores a QUEUE_LIST message from the friend `sender`, if it is awaited. */

@@ -13,7 +13,7 @@ enum {
 	SWEEP_INTERVAL_MS = 60 * 1000,
 	FRIEND_BYTES_MAX = 1024 * 1024, /* about 40,000 addresses of 25 characters */
 	TOTAL_BYTES_MAX = 16 * FRIEND_BYTES_MAX,
-	LIST_OVERHEAD_BYTES = 256, /* so that the number of lists is bounded too */
+	LIST_OVERHEAD_BYTES = 256, /* charged for each list, so that the number of lists is bounded too */
 };
 
 struct stored_recipients {
@@ -125,7 +125,10 @@ void recipient_maps_restore(struct recipient_maps *maps, struct bytes value)
 	put_list(maps, &domain, stored.member, stored.local_parts)->is_persisted = true;
 }
 
-/* Returns true if the member's lists stay within its share when this one replaces that of `domain`. */
+/*
+ * Returns true if the member's lists stay within its size limit when `local_parts` replaces the list of
+ * `domain`.
+ */
 static bool list_fits(const struct recipient_maps *maps, const struct settings *settings,
         const uint8_t member[KEY_SIZE], const char *domain, struct bytes local_parts)
 {
@@ -148,7 +151,7 @@ void recipient_maps_on_message(struct recipient_maps *maps, struct context *ctx,
 	struct event rejection = {
 	        .code = EVENT_MESSAGE_REJECTED, .member = sender->key, .domain = domain.text};
 
-	/* This is no fault: a member sends its lists before its MX names it. */
+	/* Ignore the list without logging: members send their lists even before their MX names them. */
 	if (routes_find_owned(routes, domain.text, sender->key) == NULL)
 		return;
 
@@ -165,7 +168,9 @@ void recipient_maps_on_message(struct recipient_maps *maps, struct context *ctx,
 	delete_list(maps, ctx, domain.text); /* the old list would defer the mail of new users */
 }
 
-/* Returns true if the owner of the list is in a position to repeat it. */
+/*
+ * Returns true if the list's owner can be expected to resend it: it is connected, and selects us as a relay.
+ */
 static bool can_repeat(
         const struct friend_recipients *list, const struct peers *peers, const struct members *members)
 {
@@ -174,6 +179,7 @@ static bool can_repeat(
 	return owner != NULL && member_selects(owner, members->self) && peers_up(peers, list->member) != NULL;
 }
 
+/* Drops the lists that have expired or lost their route. Extends those whose owner cannot resend them. */
 static void sweep(struct recipient_maps *maps, struct context *ctx, const struct peers *peers,
         const struct members *members, const struct routes *routes)
 {
@@ -195,7 +201,10 @@ static void sweep(struct recipient_maps *maps, struct context *ctx, const struct
 	maps->next_sweep_ms = ctx->now.mono_ms + SWEEP_INTERVAL_MS;
 }
 
-/* Hands all lists to the MTA. They are persisted only here, so that the same rate limit applies. */
+/*
+ * Starts writing all lists to the MTA's tables. Changed lists are persisted only here, so that writes to the
+ * state DB are rate-limited too.
+ */
 static void start_write(struct recipient_maps *maps, struct context *ctx)
 {
 	struct job_request request = {.type = JOB_RECIPIENT_MAPS};

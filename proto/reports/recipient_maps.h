@@ -5,14 +5,13 @@
  * home is down, the MTA accepts mail only for listed recipients; for a domain
  * without a list it accepts all.
  *
- * A list counts only from the owner of the domain's route. It ends when the
- * route changes hands, or when its owner is connected but no longer repeats it.
- * It does not end while the owner is away: that is when it is needed.
+ * A list counts only from the owner of the domain's route. It is dropped when the route gets another owner,
+ * or when its owner is connected but no longer resends it. It does not expire while the owner is offline:
+ * that is when it is needed.
  *
- * The MTA's tools rebuild all tables at each write, so large lists would slow
- * every friend's route changes. The lists are therefore bounded by their size
- * in the tables: 1 MiB for one friend, 16 MiB for all. A domain whose list
- * doesn't fit has none.
+ * The MTA's tools rebuild all tables at each write, so large lists would slow every friend's route changes.
+ * The lists are therefore bounded by their size in the tables: 1 MiB for one friend, 16 MiB for all. A domain
+ * whose list doesn't fit is treated as having no list.
  *
  * Effects: JOB_RECIPIENT_MAPS (at most every 5 s), EFFECT_PERSIST.
  * Log events: EVENT_MAPS_WRITTEN, EVENT_MAPS_FAILED, EVENT_MESSAGE_REJECTED.
@@ -26,10 +25,10 @@
 struct friend_recipients {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	uint8_t member[KEY_SIZE];
-	char *local_parts; /* as in the message */
+	char *local_parts; /* each followed by a line feed, as in the RECIPIENTS message */
 	size_t length;
 	size_t table_bytes; /* estimated size in the MTA's tables */
-	int64_t expires_ms; /* monotonic; 0: restored, and not set yet */
+	int64_t expires_ms; /* monotonic; 0: restored from the state DB, and not set yet */
 	bool is_persisted;
 };
 
@@ -42,7 +41,7 @@ struct recipient_maps {
 	bool needs_write;
 	uint64_t job_id; /* the write in flight; 0: none */
 	int64_t next_write_ms, next_sweep_ms;
-	uint64_t routes_generation; /* at the latest sweep */
+	uint64_t routes_generation; /* of the route table when the lists were last checked for expiry */
 };
 
 /* Frees all lists. */
@@ -58,7 +57,7 @@ void recipient_maps_on_message(struct recipient_maps *maps, struct context *ctx,
 /* Returns the monotonic time (ms) at which recipient_maps_run() next has work, or NEVER_MS. */
 int64_t recipient_maps_deadline(const struct recipient_maps *maps, const struct context *ctx);
 
-/* Drops the lists that have ended, and starts a write if one is due. */
+/* Drops the lists that have expired or lost their route, and starts a write if one is due. */
 void recipient_maps_run(struct recipient_maps *maps, struct context *ctx, const struct peers *peers,
         const struct members *members, const struct routes *routes);
 

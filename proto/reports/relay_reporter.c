@@ -104,10 +104,10 @@ static void send_queue(const struct report_source *source, struct context *ctx, 
 		if (routes_find_owned(source->routes, queue->list[i].domain, friend->key) != NULL)
 			entries[message.count++] = entry_of_stats(&queue->list[i]);
 	}
-	/* Report a refusal at once, before it affects any mail. */
+	/* If the home refuses our probes, report that even while no mail is queued for it. */
 	if (message.count == 0 && home != NULL && is_refusing(home))
 		entries[message.count++] = entry_of_probe(home);
-	/* An empty report says that nothing is queued. Only a good listing shows that. */
+	/* An empty report says that nothing is queued, so send one only after a successful queue listing. */
 	if (message.count > 0 || (queue->listed_ms != 0 && !queue->is_failing))
 		feed_send_if_changed(feed, CHANNEL_QUEUE, ctx, peer, &message);
 }

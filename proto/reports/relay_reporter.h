@@ -4,7 +4,7 @@
  * domains are not accepted and why (ACCEPT_STATUS), and how much of its mail is
  * queued here (QUEUE, SPEC 8.11). relay_status.c is the receiving side.
  *
- * Its whole state is a struct feeds, which also has the deadline.
+ * Its whole state is a struct feeds; feeds_deadline() says when it next has work.
  *
  * Effects: EFFECT_SEND. No I/O, clock or global state.
  */

@@ -7,7 +7,10 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-/* A friend repeats the report after each probe, so every 5 min at least (SPEC 11.3, 11.4). */
+/*
+ * Lifetime of an OPEN_RELAY report. The friend repeats it after each probe, that is, at least every 5 min
+ * (SPEC 11.3, 11.4).
+ */
 enum { OPEN_RELAY_EXPIRY_MS = 15 * 60 * 1000 };
 
 static void clear_refusals(struct relay_report *report)

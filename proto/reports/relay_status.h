@@ -5,10 +5,10 @@
  * have queued (QUEUE), and what is wrong with their MTAs (DEFECTS). Any friend
  * may report that our MTA is an open relay (OPEN_RELAY, SPEC 11.4).
  *
- * A report is one friend's claim. It decides nothing, and whoever shows it must
- * name the friend: even a `reason` that reads like a reply of our own MTA is
- * the friend's text. A report is dropped when it is no longer repeated, and
- * when its sender is no longer entitled to it.
+ * A report is one friend's unverified statement. No decision depends on it, and code that displays it must
+ * name the friend: even a `reason` that reads like a reply of our own MTA is the friend's text. A report is
+ * dropped when it is no longer repeated, and when its sender is no longer entitled to send it (for example,
+ * it is no longer our relay).
  *
  * Log events: EVENT_OPEN_RELAY_REPORTED, EVENT_MESSAGE_REJECTED.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -34,7 +34,7 @@ struct relay_report {
 	struct queue_stats *queued; /* sorted. A `count` of 0 stands for a probe that our home refused */
 	unsigned queued_count;
 	uint64_t lifetime_s;      /* for how long the relay keeps mail; 0: unknown */
-	struct queue_quota quota; /* that the relay gives us */
+	struct queue_quota quota; /* the relay's limit on our queued mail */
 	int64_t queued_expires_ms;
 
 	struct defects defects;
@@ -47,7 +47,7 @@ struct relay_report {
 struct relay_status {
 	struct relay_report *reports; /* sorted by key */
 	unsigned report_count;
-	uint64_t members_generation; /* at which their senders were last checked */
+	uint64_t members_generation; /* of the member table when the reports' senders were last checked */
 };
 
 /* Frees all reports. */
@@ -67,7 +67,7 @@ void relay_status_on_message(struct relay_status *status, struct context *ctx, c
 /* Returns the monotonic time (ms) at which a report next expires, or NEVER_MS. */
 int64_t relay_status_deadline(const struct relay_status *status);
 
-/* Drops the reports that have expired, or whose senders are no longer entitled to them. */
+/* Drops the reports that have expired, or whose senders are no longer entitled to send them. */
 void relay_status_run(struct relay_status *status, const struct context *ctx, const struct members *members);
 
 /* Returns the name of `status` in JSON, such as "over_quota". Static storage. */

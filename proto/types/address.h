@@ -57,9 +57,9 @@ int address_compare(const struct address *a, const struct address *b);
 bool address_is_loopback(const struct address *address);
 
 /*
- * Returns true if the address can be that of one other host. It is not unspecified, in 0.0.0.0/8, multicast,
- * reserved, broadcast, link-local IPv6 or IPv4-compatible. Nor is it loopback, with which a peer could point
- * us at our own services.
+ * Returns true if the address can be the unicast address of another host. It is not unspecified, in
+ * 0.0.0.0/8, multicast, reserved, broadcast, link-local IPv6 or IPv4-compatible. Nor is it loopback, with
+ * which a peer could point us at our own services.
  */
 bool address_is_usable_host(const struct address *address);
 

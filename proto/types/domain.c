@@ -12,7 +12,7 @@
 #include "proto/types/address.h"
 #include "proto/util/assert.h"
 
-/* <ctype.h> depends on the locale. */
+/* These character tests replace <ctype.h>, which depends on the locale. */
 static bool is_digit(char c)
 {
 	return c >= '0' && c <= '9';

@@ -39,7 +39,7 @@ enum domain_error {
 
 	/* A byte other than a-z, 0-9, "-" and ".". The common mistakes have codes of their own. */
 	DOMAIN_UPPER_CASE,
-	DOMAIN_CONTROL_CHARACTER, /* or a space */
+	DOMAIN_CONTROL_CHARACTER, /* a control character or a space */
 	DOMAIN_NOT_ASCII,
 	DOMAIN_WILDCARD,
 	DOMAIN_AT_SIGN,

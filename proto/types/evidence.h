@@ -17,7 +17,7 @@ enum evidence_state {
 
 struct evidence {
 	enum evidence_state state;
-	int64_t at_ms; /* monotonic: when the latest test ended; 0: none has */
+	int64_t at_ms; /* monotonic: when the latest test ended; 0: no test has ended yet */
 };
 
 /* Returns the stable name of `state`, as in JSON. Static storage. */

@@ -29,13 +29,15 @@ static void compute_checksum(const uint8_t key[KEY_SIZE], uint8_t out[CHECKSUM_S
 	memcpy(out, hash, CHECKSUM_SIZE);
 }
 
-/* A base32 digit spans at most two bytes. Returns the index of the first. */
+/* Returns the index of the byte in which a base32 digit begins. A digit spans at most two bytes. */
 static unsigned digit_byte(unsigned digit)
 {
 	return digit * DIGIT_BITS / 8;
 }
 
-/* Returns the position of a digit's lowest bit in those two bytes, read as a big-endian number. */
+/*
+ * Returns the position of a digit's lowest bit in the big-endian 16-bit number that starts at digit_byte().
+ */
 static unsigned digit_shift(unsigned digit)
 {
 	return 16 - DIGIT_BITS - digit * DIGIT_BITS % 8;

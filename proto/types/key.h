@@ -30,7 +30,7 @@ enum key_error {
 	KEY_TRUNCATED,
 	KEY_TOO_LONG,
 	KEY_BAD_CHARACTER,
-	KEY_BAD_CHECKSUM, /* or the padding bits are not zero */
+	KEY_BAD_CHECKSUM, /* the checksum is wrong, or the padding bits are not zero */
 	KEY_ERROR_COUNT
 };
 
@@ -57,5 +57,5 @@ enum result key_parse(const char *text, size_t length, uint8_t out[KEY_SIZE]);
 /* Returns why key_parse() rejects the text, or KEY_VALID. */
 enum key_error key_diagnose(const char *text, size_t length);
 
-/* Parses a KEY16. Returns false, and leaves `out` unchanged, if the text is none. */
+/* Parses a KEY16. Returns false, and leaves `out` unchanged, if the text is not a valid KEY16. */
 bool key16_parse(const char *text, size_t length, uint8_t out[KEY16_SIZE]);

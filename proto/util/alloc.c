@@ -20,7 +20,7 @@ void *allocate(size_t count, size_t size)
 
 void *array_copy(const void *elements, size_t count, size_t size)
 {
-	uint8_t *copy = malloc((count + 1) * size); /* cannot overflow, since `elements` exist */
+	uint8_t *copy = malloc((count + 1) * size); /* cannot overflow: `elements` are already in memory */
 
 	MEMORY(copy != NULL);
 	if (count > 0)

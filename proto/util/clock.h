@@ -28,7 +28,10 @@ static inline int64_t max_ms(int64_t a_ms, int64_t b_ms)
 	return a_ms > b_ms ? a_ms : b_ms;
 }
 
-/* Returns the next delay of an exponential back-off: `first_ms` after 0, then double, up to `limit_ms`. */
+/*
+ * Returns the next delay of an exponential back-off: `first_ms` if `previous_ms` is 0, else twice
+ * `previous_ms`, but at most `limit_ms`.
+ */
 static inline int64_t backoff_next(int64_t previous_ms, int64_t first_ms, int64_t limit_ms)
 {
 	return min_ms(previous_ms > 0 ? 2 * previous_ms : first_ms, limit_ms);

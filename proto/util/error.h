@@ -25,8 +25,8 @@ enum result {
 	RESULT_OTHER_COMMUNITY, /* a card that names none of our pools */
 
 	/* One of our limits is reached: reject this input, and go on. */
-	RESULT_TOO_LARGE, /* of size */
-	RESULT_FULL,      /* of count or rate */
+	RESULT_TOO_LARGE, /* a size limit */
+	RESULT_FULL,      /* a limit on a count or a rate */
 
 	/* This machine is at fault: report it, and retry with back-off. */
 	RESULT_IO,

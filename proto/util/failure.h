@@ -69,5 +69,5 @@ const char *failure_name(enum failure failure);
 /* Returns the failure as a reason without a subject: "(no-route)". Static storage. */
 const char *failure_reason(enum failure failure);
 
-/* Finds out whether `reason` is a failure. */
+/* Parses "(NAME)" or "SUBJECT: (NAME)". Any other `reason` gives FAILURE_NONE. */
 struct parsed_reason reason_parse(const char *reason);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Reasons: text that another party or a tool wrote, such as an SMTP reply, made safe
- * for one line of a screen or a log. A reason is shown, never matched. Where
- * nobody wrote anything, it names a failure (failure.h). No I/O.
+ * Reasons: text that another party or a tool wrote, such as an SMTP reply, made safe for one line of a screen
+ * or a log. A reason is for display only; no decision depends on its text. If there is no text to quote, as
+ * after a timeout, the reason names a failure (failure.h). No I/O.
  */
 #pragma once
 

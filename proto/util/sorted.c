@@ -44,7 +44,9 @@ void *sorted_get_or_insert(void *array, unsigned *count, size_t size, const uint
 	return element;
 }
 
-/* Returns the lower bound of `wanted` from index `first` on, in a time that is logarithmic in its distance.
+/*
+ * Returns the lower bound of `wanted` from index `first` on. Uses exponential search, so the time is
+ * logarithmic in the distance from `first` to the result.
  */
 static unsigned gallop(
         const char *array, size_t count, size_t size, const void *wanted, order_fn order, size_t first)

@@ -3,8 +3,8 @@
  * Sorted arrays: sort, deduplicate, binary search, insert. Pure.
  *
  * An element begins with the key or name by which it is sorted, so the same comparison function takes an
- * element or a bare key. Everywhere, `size` is that of one element, in bytes. The searches are
- * inline, so that the comparison is too: the core spends much of its time in them.
+ * element or a bare key. Everywhere, `size` is that of one element, in bytes. The searches are inline, so
+ * that the compiler can inline the comparison function too: the core spends much of its time in them.
  */
 #pragma once
 
@@ -80,7 +80,7 @@ void *sorted_get_or_insert(void *array, unsigned *count, size_t size, const uint
 
 /*
  * Like sorted_find(), for a series of searches in ascending order, which together take linear time at most.
- * `*position` is 0 for the first, and is left at the lower bound of `wanted`.
+ * `*position` is 0 for the first search, and is left at the lower bound of `wanted`.
  */
 void *sorted_find_next(
         const void *array, size_t count, size_t size, const void *wanted, order_fn order, unsigned *position);

@@ -12,21 +12,23 @@
 enum {
 	BEACON_SIZE_MAX = 16 * 1024,
 	ATTESTATION_SIZE = KEY16_SIZE + 4, /* a relay's KEY16, and the first 4 bytes of its address's hash */
-	HEARD_SIZE = 4,                    /* the start of a friend's key; its author's card has the rest */
+	/* Bytes: a prefix of a friend's key. The card of the beacon's author lists the whole key. */
+	HEARD_SIZE = 4,
 };
 
 /* After beacon_decode(), `key` and the sets point into the document. */
 struct beacon {
 	const uint8_t *key;       /* KEY_SIZE bytes: the author */
-	uint64_t seq;             /* as in a card */
-	bool mail_up;             /* its MTA answers */
-	bool draining;            /* it is about to stop relaying */
+	uint64_t seq;             /* wall time of signing, in ms; always increases (SPEC 4.4) */
+	bool mail_up;             /* the author's MTA answers */
+	bool draining;            /* the author is about to stop relaying */
 	struct bytes unreachable; /* set of KEY16s: members that it serves, and whose homes it cannot reach */
 	struct bytes attested; /* set of attestations: relays that passed its reachability probe (SPEC 11) */
 	uint8_t queued_step;   /* how many messages it has queued for friends, in coarse steps */
-	uint8_t oldest_step;   /* the age of the oldest, in coarse steps */
-	bool is_full;          /* it has no space for more */
-	struct bytes heard;    /* set of entries of HEARD_SIZE: the friends that it hears (SPEC 7.9) */
+	uint8_t oldest_step;   /* the age of the oldest queued message, in coarse steps */
+	bool is_full;          /* its queue has no space for more mail */
+	/* Set of key prefixes (HEARD_SIZE): friends that are connected to it (SPEC 7.9). */
+	struct bytes heard;
 };
 
 /* The fields of a beacon; exported for generators of test input. */

@@ -14,8 +14,9 @@
 
 enum {
 	CANARY_TOKEN_SIZE = 16,
-	CANARY_SECRET_SIZE = 32,        /* with which a member recognizes its own tokens */
-	CANARY_SCANNED_MAX = 32 * 1024, /* the token is within so many bytes, whatever filters have added */
+	CANARY_SECRET_SIZE = 32, /* bytes of the secret by which a member recognizes its own tokens */
+	/* Bytes of a message that are searched for the token; allows for headers that filters add. */
+	CANARY_SCANNED_MAX = 32 * 1024,
 };
 
 /* What became of a canary. The numbers are sent in CANARY_REPORT and CANARY_VERDICT (SPEC 6.4). */
@@ -43,7 +44,10 @@ struct canary_line {
 /* Returns the line of the body that carries `token`, without a line end. */
 struct canary_line canary_line_of(const uint8_t token[CANARY_TOKEN_SIZE]);
 
-/* Finds the first such line in `message`, which may hold any bytes. Returns false if there is none. */
+/*
+ * Finds the first line of `message` in the format of canary_line_of(), and sets `token`. `message` may hold
+ * any bytes. Returns false if there is no such line.
+ */
 bool canary_find_token(struct bytes message, uint8_t token[CANARY_TOKEN_SIZE]);
 
 /* Returns true if the local part of `mailbox` is CANARY_LOCAL_PART. */

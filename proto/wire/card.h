@@ -13,7 +13,7 @@
 enum {
 	CARD_SIZE_MAX = 256 * 1024, /* bytes; about 12,000 domains of 20 characters */
 	CARD_FRIENDS_MAX = 256,
-	CARD_SELECTED_MAX = 8, /* bounds the address records of a member's name */
+	CARD_SELECTED_MAX = 8, /* relays per member; bounds the address records of KEY16.POOL */
 	CARD_SERVES_MAX = 1024,
 	PINS_MAX = 3,        /* a member has one key; the format leaves space for a rollover */
 	PIN_SIZE = 32,       /* SHA-256 of a SubjectPublicKeyInfo (RFC 7469 2.4) */
@@ -36,15 +36,16 @@ struct vpn_key {
 
 /* A member's ingress, at its VPN address. A card names no host (SPEC 8.10). */
 struct home {
-	uint16_t port;                    /* 0: the member has no home */
-	uint8_t pins[PINS_MAX][PIN_SIZE]; /* of its TLS key, which a relay also shows as a client */
+	uint16_t port; /* 0: the member has no home */
+	/* Of the member's TLS key, which is also its client key when it relays. */
+	uint8_t pins[PINS_MAX][PIN_SIZE];
 	unsigned pin_count;
 };
 
 /* The TLS keys that a relay may show at port 25 for names in the pool. Each becomes a TLSA record. */
 struct mx_pins {
 	uint8_t pins[PINS_MAX][PIN_SIZE];
-	unsigned count; /* 0: it has no such key */
+	unsigned count; /* 0: the relay has no such key */
 };
 
 /* Where a relay delivers a friend's mail (SPEC 8.10). */
@@ -68,14 +69,15 @@ struct card {
 	struct bytes serves;                /* set of KEY16s: the members for which it relays */
 	struct bytes domains;               /* the domains that it claims */
 	struct home home;
-	struct bytes vpn_key;   /* as in struct vpn_key */
-	bool is_ipv4_only;      /* its home's server cannot be shown an IPv6 client (SPEC 10.8) */
+	struct bytes vpn_key; /* as in struct vpn_key */
+	/* Its ingress cannot pass an IPv6 client address to its mail server (SPEC 10.8). */
+	bool is_ipv4_only;
 	struct bytes published; /* set of KEY16s: those of `selected` that it wants in DNS */
 	struct bytes dnskey;    /* DNSKEY_SIZE bytes: the key with which it signs the pool; or empty */
 	struct mx_pins mx_pins;
 	char software[SOFTWARE_SIZE]; /* name and version, in printable ASCII; may be empty */
 	bool has_dynamic_address;     /* its public addresses may be reassigned to other hosts (SPEC 4.10) */
-	struct bytes pools;           /* of its community, in the form of `domains`; empty: it has none yet */
+	struct bytes pools;           /* names of its pool zones, encoded like `domains`; empty: none yet */
 };
 
 /* One pin, as the element of a FIELD_ARRAY. */
@@ -94,7 +96,9 @@ enum result card_sign(
 /* Returns the kind of VPN whose keys have this length in bytes, or VPN_OWN. */
 enum vpn_kind vpn_kind_of_key(size_t length);
 
-/* Returns true unless both lists of pools, in the form of the card, have entries and none in common. */
+/*
+ * Returns true if the two lists of pools (encoded as in a card) have a pool in common, or if either is empty.
+ */
 bool is_same_community(struct bytes pools, struct bytes other_pools);
 
 /* Returns true if both have the same port, and the same pins in the same order. */

@@ -10,7 +10,8 @@
 
 /* The numbers are sent in DEFECTS messages. "Text" is what struct defects holds for each. */
 enum defect {
-	DEFECT_SETTING_MISSING = 1, /* the MTA lacks a setting of setup. Text: the first such one */
+	/* The MTA lacks a setting that setup makes. Text: the first missing one. */
+	DEFECT_SETTING_MISSING = 1,
 	DEFECT_RULES = 2,          /* settings can copy, change or discard friends' mail. Text: their names */
 	DEFECT_OUTBOUND_STUCK = 3, /* mail to the Internet gets no connection. No text */
 	DEFECT_QUEUE_STUCK = 4,    /* mail stays queued although the home is up. Text: the MTA's reason */

@@ -17,7 +17,7 @@ struct hello {
 	uint32_t version_min, version_max; /* of the protocol: the range that the sender speaks */
 	uint64_t features;                 /* bit N: the sender handles messages of type N */
 	char software[SOFTWARE_SIZE];      /* name and version; not sanitized */
-	char pools[POOLS_TEXT_MAX + 1];    /* as in the card */
+	char pools[POOLS_TEXT_MAX + 1];    /* names of the sender's pool zones, encoded as in a card */
 };
 
 /* Returns the hello of this program, in a community with these `pools` (as in the card). */

@@ -41,12 +41,13 @@ enum message_type {
 	MESSAGE_SEEN_AT = 13, /* the address from which the receiver's VPN packets come (SPEC 4.10) */
 
 	/* Canaries (SPEC 11.6, 11.9). */
-	MESSAGE_CANARY_REQUEST = 14, /* asks a friend to send one through a relay of the sender */
+	MESSAGE_CANARY_REQUEST = 14, /* asks a friend to send a canary through a relay of the requester */
 	MESSAGE_CANARY_REPORT = 15,  /* what that relay replied; to the member that asked, and to the relay */
 	MESSAGE_CANARY_VERDICT = 16, /* to a relay: whether canaries arrive through it */
 
 	/* From a member to its relays. */
-	MESSAGE_ALERT_ADDRESS = 17, /* where to write while its home is away (SPEC 8.17) */
+	/* The mail address to notify while the member's home is down (SPEC 8.17). */
+	MESSAGE_ALERT_ADDRESS = 17,
 
 	/* A member's question to a relay, and its answer (SPEC 8.19). */
 	MESSAGE_LIST_QUEUE = 18, /* asks for the member's queued messages from or to an address */
@@ -124,7 +125,8 @@ struct defect_entry {
  */
 struct message {
 	enum message_type type;
-	const uint8_t *key;    /* CARD: its author. CANARY_VERDICT: who sent it. Other CANARY_*: the relay */
+	/* CARD: its author. CANARY_VERDICT: the canary's sender. Other CANARY_*: the tested relay. */
+	const uint8_t *key;
 	struct bytes document; /* CARD, BEACON: signed, and not yet verified */
 	uint32_t age_ms;       /* BEACON: since signing, as the sender has measured it (SPEC 7.8) */
 	enum refusal refusal;  /* REFUSE; 0: a reason of a later version */
@@ -140,7 +142,7 @@ struct message {
 	struct address address;      /* SEEN_AT; length 0 withdraws the report */
 	uint32_t query_id;           /* LIST_QUEUE; QUEUE_LIST repeats it */
 	bool has_failed;             /* QUEUE_LIST: the queue could not be listed */
-	uint32_t total;              /* QUEUE_LIST: how many match, listed or not */
+	uint32_t total;              /* QUEUE_LIST: how many messages match, listed or not */
 
 	const void *entries; /* for message_write(): the list, as an array of `count` entry structs */
 	unsigned count;

@@ -121,7 +121,7 @@ static const uint8_t *consume(struct reader *reader, uint64_t size)
 	return start;
 }
 
-/* Returns a zeroed header on error. */
+/* Reads the header of any value, in any encoding. Returns a zeroed header on error. */
 static struct header read_any_header(struct reader *reader)
 {
 	const struct format *format = formats;

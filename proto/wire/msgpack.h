@@ -15,7 +15,7 @@
 #include "proto/types/domain.h"
 #include "proto/util/buffer.h"
 
-/* --- Packing. Errors stick in the buffer. --- */
+/* --- Packing. An error is recorded in the buffer's `error`. --- */
 
 /* Append the header of an array of `count` values, or of a map of `count` pairs. These must follow. */
 void pack_array(struct buffer *out, size_t count);
@@ -48,7 +48,7 @@ enum result reader_end(const struct reader *reader);
 unsigned reader_array(struct reader *reader, unsigned min, unsigned max);
 unsigned reader_map(struct reader *reader, unsigned min, unsigned max);
 
-/* Reads an unsigned integer. One above `max` is RESULT_MALFORMED. */
+/* Reads an unsigned integer. A value above `max` is RESULT_MALFORMED. */
 uint64_t reader_uint(struct reader *reader, uint64_t max);
 
 /* Read a bin or a str of `min` to `max` bytes. The encoding of a str is not checked. */
@@ -70,7 +70,7 @@ void reader_skip_extensions(struct reader *reader, uint64_t count);
 /* An iterator over an encoded array that has been validated. */
 struct cursor {
 	struct reader reader;
-	unsigned left; /* elements */
+	unsigned left; /* number of elements not read yet */
 };
 
 /* Returns a cursor at the first element of `array`, which is borrowed. Empty input has no elements. */

@@ -11,14 +11,14 @@
 #include "proto/util/reason.h"
 
 enum {
-	QUEUED_MESSAGES_MAX = 100, /* in one listing: the newest */
+	QUEUED_MESSAGES_MAX = 100, /* entries in one listing; the newest are kept */
 	QUEUED_ADDRESS_SIZE = 256, /* with the NUL (RFC 5321 4.5.3.1.3) */
 	QUEUE_ID_SIZE = 33,
 };
 
 /* One recipient of one message. The texts are printable ASCII, unless they come straight from the wire. */
 struct queued_message {
-	char id[QUEUE_ID_SIZE];           /* the MTA's */
+	char id[QUEUE_ID_SIZE];           /* the MTA's queue id */
 	uint32_t arrival_s;               /* since 1970 */
 	char sender[QUEUED_ADDRESS_SIZE]; /* "": the null sender */
 	char recipient[QUEUED_ADDRESS_SIZE];
@@ -30,7 +30,7 @@ struct queued_message {
 struct message_listing {
 	struct queued_message *list; /* owned */
 	unsigned count;
-	uint32_t total; /* that match; more than `count` if the listing was cut */
+	uint32_t total; /* number of matching entries; more than `count` if the listing was cut */
 };
 
 /* Returns true if `address` can select messages: empty, or printable ASCII without a blank, with an "@". */

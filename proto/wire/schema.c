@@ -32,7 +32,7 @@ static uint64_t load_uint(const void *member, size_t size)
 
 /* --- Reading --- */
 
-/* Returns 0 for a value of a later version. On the wire, 0 is invalid. */
+/* Reads an enum value. Returns 0 for one that only a later version knows. On the wire, 0 is invalid. */
 static uint64_t read_enum(struct reader *reader, uint64_t first_unknown)
 {
 	uint64_t value = reader_uint(reader, UINT64_MAX);

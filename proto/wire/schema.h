@@ -60,8 +60,8 @@ struct schema {
 #define SCHEMA(record, table) .fields = (table), .count = ARRAY_COUNT(table), .size = sizeof(record)
 
 /*
- * Reads one record into `out`; errors stick in the reader. Returns false if a FIELD_ENUM has a value that
- * only a later version knows.
+ * Reads one record into `out`; an error is recorded in the reader. Returns false if a FIELD_ENUM has a value
+ * that only a later version knows.
  */
 bool schema_read(struct reader *reader, const struct schema *schema, void *out);
 

@@ -22,28 +22,31 @@ enum {
 	SMTP_SUBJECT_SYSTEM = 3,
 };
 
-/* Zero is a reply without lines. */
+/* A parsed reply. Zero it before adding the first line. */
 struct smtp_reply {
 	unsigned code; /* of the last line, 200 to 599 */
 	bool has_enhanced_code;
 	unsigned subject, detail;
 
-	/* All lines on one, with the codes only once. Printable ASCII; cut if it is too long. */
+	/* All lines joined into one, with the codes only once. Printable ASCII; cut if it is too long. */
 	char text[SMTP_REPLY_TEXT_SIZE];
 	unsigned prose_offset; /* where in `text` the words after the codes begin */
 	unsigned line_count;
 
-	/* Of a greeting: the first word of its last line, in lower case. postscreen(8) adds lines before. */
+	/*
+	 * For a greeting: the server's host name in lower case. It is the first word of the last line,
+	 * because postscreen(8) sends other lines first.
+	 */
 	char host[DOMAIN_LENGTH_MAX + 1];
 
-	/* Of a reply to EHLO. */
+	/* For a reply to EHLO: the extensions that the server offers. */
 	bool offers_starttls, offers_8bitmime, offers_smtputf8, offers_size;
 };
 
 enum smtp_line {
 	SMTP_LINE_MORE, /* another line follows */
 	SMTP_LINE_LAST,
-	SMTP_LINE_MALFORMED, /* no reply line, or one too many */
+	SMTP_LINE_MALFORMED, /* not a valid reply line, or more than SMTP_REPLY_LINES_MAX lines */
 };
 
 /* Adds one line, without its CRLF, to `reply`. The line may hold any bytes. */

@@ -103,7 +103,7 @@ static void decode_mx_result(struct bytes text, struct job_result *result)
 		take_mx_line(&fields, answer);
 		if (fields_end(&fields))
 			continue;
-		/* The other records alone could name another owner, so the whole domain fails. */
+		/* Fail the whole domain: its remaining MX records could assign it to the wrong member. */
 		reject_entry(result, &fields);
 		answer->status = MX_LOOKUP_MALFORMED;
 		answer->record_count = 0;

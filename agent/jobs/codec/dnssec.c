@@ -84,7 +84,7 @@ const struct job_format sign_zone_format = {
  *		copy ADDRESS no-answer|missing|invalid|expired|not-yet-valid ...
  *		copy ADDRESS valid EXPIRES_S KEY SIGNING_DNSKEY [DNSKEY ...] ...
  *
- * A bad line fails the whole result: a part of a DS set would take a publisher's key out of the zone.
+ * A bad line fails the whole result: an incomplete DS set would take a publisher's key out of the zone.
  */
 
 static const char *const ds_statuses[DS_STATUSES] = {

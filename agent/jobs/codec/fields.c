@@ -22,7 +22,10 @@ static void skip_blanks(struct bytes *text)
 		advance(text, 1);
 }
 
-/* Removes from `text`, which is not empty, all up to and including `separator`. Returns what was before. */
+/*
+ * Removes everything up to and including the first `separator` from `text`, which is not empty. Returns the
+ * part before the separator, or all of `text` if it has none.
+ */
 static struct bytes split(struct bytes *text, char separator)
 {
 	const uint8_t *found = memchr(text->data, separator, text->length);

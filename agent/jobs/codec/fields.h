@@ -18,8 +18,10 @@ struct fields {
 	bool failed;
 };
 
-/* Removes the next line that is not blank from `text`, and opens it. At the end returns false, and
- * leaves `fields` alone. */
+/*
+ * Removes the next line that is not blank from `text`, and points `fields` at it. At the end of `text`
+ * returns false, and leaves `fields` unchanged.
+ */
 bool fields_next_line(struct bytes *text, struct fields *fields);
 
 /* Returns true if a field is left. */
@@ -28,7 +30,7 @@ bool fields_remain(const struct fields *fields);
 /* Returns true if nothing has failed and no field is left. */
 bool fields_end(const struct fields *fields);
 
-/* Takes the next field. The view is empty if there is none. */
+/* Takes the next field. If there is none, sets `failed` and returns empty bytes. */
 struct bytes fields_take(struct fields *fields);
 
 /* Takes the next field if it is `word`, and returns true. Never fails. */

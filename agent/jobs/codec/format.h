@@ -12,7 +12,10 @@
 #include "agent/jobs/codec/fields.h"
 #include "proto/jobs.h"
 
-/* The functions behave as those of the same names in codec.h. */
+/*
+ * The line format of one job type. Each function works like the codec_*() function of the same name
+ * (codec.h).
+ */
 struct job_format {
 	const char *name;
 	void (*encode_request)(struct buffer *w, const struct job_request *request);
@@ -44,10 +47,13 @@ extern const char absent_field[];
 /* The keywords of enum signature_status. */
 extern const char *const signature_statuses[SIGNATURE_STATUSES];
 
-/* Counts the open line as a bad one among independent entries. Keeps the first such line for the log. */
+/*
+ * Counts the current line of `fields` as a rejected entry; the result's other entries stay valid. Keeps the
+ * first rejected line as the reason, for the log.
+ */
 void reject_entry(struct job_result *result, const struct fields *fields);
 
-/* Fails the whole result with JOB_ERROR_MALFORMED, and gives the open line as the reason. */
+/* Fails the whole result with JOB_ERROR_MALFORMED, and gives the current line of `fields` as the reason. */
 void reject_result(struct job_result *result, const struct fields *fields);
 
 /* End a line with " REASON" or "KEYWORD REASON". The reason is sanitized, so it cannot add a line. */
@@ -57,28 +63,28 @@ void put_status(struct buffer *w, const char *keyword, const char *reason);
 /* Writes `prefix`, and then `data` in hexadecimal. */
 void put_hex(struct buffer *w, const char *prefix, struct bytes data);
 
-/* PIN,PIN|- */
+/* Writes the pins in hexadecimal, separated by commas, or "-" if there are none. */
 void put_pins(struct buffer *w, const uint8_t (*pins)[PIN_SIZE], unsigned count);
 
-/* ADDRESS|-. An absent address has length 0; take_optional_address() then leaves `address` alone. */
+/* Write or read an address, or "-" for one of length 0. On "-", `address` is left unchanged. */
 void put_optional_address(struct buffer *w, const struct address *address);
 void take_optional_address(struct fields *fields, struct address *address);
 
-/* ADDRESS|- PORT */
+/* Write or read the address (or "-") and the port of a next hop. */
 void put_address_and_port(struct buffer *w, const struct next_hop *next_hop);
 void take_address_and_port(struct fields *fields, struct next_hop *next_hop);
 
-/* ADDRESS|- PORT PIN,PIN|- */
+/* Write or read a whole next hop: its address (or "-"), its port, and its pins (or "-"). */
 void put_next_hop(struct buffer *w, const struct next_hop *next_hop);
 void take_next_hop(struct fields *fields, struct next_hop *next_hop);
 
 /* Takes a domain that ends the line, and appends it to `list`. Returns false if the line is bad. */
 bool take_last_domain(struct fields *fields, struct domain_list *list);
 
-/* The request of most jobs: request->domains, one DOMAIN a line. */
+/* Encode or decode the request of most jobs: request->domains, one domain a line. */
 void encode_domains(struct buffer *w, const struct job_request *request);
 bool decode_domains(struct bytes text, struct job_request *request);
 
-/* A request that is only request->zone: one line ZONE. */
+/* Encode or decode a request that consists of request->zone alone, on one line. */
 void encode_zone_request(struct buffer *w, const struct job_request *request);
 bool decode_zone_request(struct bytes text, struct job_request *request);

@@ -80,6 +80,10 @@ static void put_streak(struct buffer *w, const char *keyword, const struct strea
 	put_reason(w, streak->reason);
 }
 
+/*
+ * Writes the optional lines: a full disk, the time of the last probe, and the mail server's 4xx and 5xx
+ * replies.
+ */
 static void put_evidence(struct buffer *w, const struct ingress_result *ingress)
 {
 	const struct streaks *streaks = &ingress->report.streaks;
@@ -100,7 +104,7 @@ static void take_streak(struct fields *fields, struct streak *streak)
 	fields_reason(fields, streak->reason);
 }
 
-/* Takes a line of put_evidence(). Returns false, and takes nothing, if it is another. */
+/* Parses one of the lines that put_evidence() writes. For any other line returns false, and takes nothing. */
 static bool take_evidence(struct fields *fields, struct ingress_result *ingress)
 {
 	struct streaks *streaks = &ingress->report.streaks;
@@ -147,7 +151,10 @@ static void encode_ingress_result(struct buffer *w, const struct job_result *res
 	}
 }
 
-/* Ends the open line, and opens the next, which must begin with `keyword`. An earlier failure sticks. */
+/*
+ * Checks that the current line is used up, and moves to the next, which must begin with `keyword`. Otherwise,
+ * or after an earlier failure, fields->failed is set.
+ */
 static void expect_line(struct bytes *text, struct fields *fields, const char *keyword)
 {
 	if (!fields_end(fields) || !fields_next_line(text, fields) || !fields_accept(fields, keyword))

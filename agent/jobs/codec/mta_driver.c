@@ -352,7 +352,10 @@ static const char *const route_states[ROUTE_STATES] = {
         [ROUTE_DELETED] = "deleted",
 };
 
-/* Thousands of routes share a few next hops, and formatting these would take most of the time. */
+/*
+ * Formatted next hops are cached, by the last byte of their address. Thousands of routes share a few next
+ * hops, and formatting each anew would dominate the time to encode a request.
+ */
 enum { HOP_CACHE_SLOTS = 256 };
 
 struct formatted_hop {

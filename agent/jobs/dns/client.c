@@ -19,9 +19,10 @@ enum {
 	UDP_TIMEOUT_MS = 2000,
 	TCP_TIMEOUT_MS = 3000, /* two round trips, also by satellite */
 	RESOLVER_ROUNDS = 2,
-	QUERIES_MAX = 200, /* 13 name servers in other zones need about 6 queries each, and then 4 */
+	/* For 13 name servers without glue: about 6 queries to find each, and 4 to ask it. */
+	QUERIES_MAX = 200,
 	DNS_MESSAGE_MAX = UINT16_MAX,
-	EDNS_UDP_SIZE = 1232, /* is not fragmented, also over IPv6 */
+	EDNS_UDP_SIZE = 1232, /* bytes; a datagram of this size is not fragmented, even over IPv6 */
 	TRANSFER_RECORDS_MAX = 1000000,
 	SOA_SERIAL_FIELD = 2,
 };
@@ -107,7 +108,7 @@ struct exchange {
 	int socket_fd;
 };
 
-/* Returns NULL if `name` is no DNS name. */
+/* Returns a new query with a random id, or NULL if `name` is not a valid DNS name. */
 static ldns_pkt *create_query(
         const struct dns_client *client, const char *name, ldns_rr_type type, bool wants_recursion)
 {
@@ -308,6 +309,7 @@ void dns_client_init(struct dns_client *client, const struct config *config, int
 		client->resolvers[client->resolver_count++] = loopback_address;
 }
 
+/* Drops the resolvers before the first one that responds. Returns false if none responds. */
 static bool find_responding_resolver(struct dns_client *client)
 {
 	/* Any rcode will do: some forwarders refuse to answer for the root. */
@@ -370,7 +372,10 @@ static bool may_ask(struct dns_client *client, const struct address *server)
 	return false;
 }
 
-/* Many routers do not loop traffic for their public address back inside. Then 127.0.0.1 stands in for it. */
+/*
+ * Returns true if `server` is our own public IPv4 address. Callers then retry a failed query at 127.0.0.1,
+ * because many routers lack hairpin NAT.
+ */
 static bool is_our_public4(const struct dns_client *client, const struct address *server)
 {
 	return address_compare(server, &client->settings->public4) == 0;
@@ -383,6 +388,7 @@ bool dns_lacks_ipv4(const struct dns_client *client, const struct address *serve
 	       local_source_address(server).length == 0;
 }
 
+/* Asks the resolver in place of a server that we cannot reach. Sets the AA flag, which callers require. */
 static ldns_pkt *ask_resolver_instead(struct dns_client *client, const char *name, ldns_rr_type type)
 {
 	ldns_pkt *response = dns_ask_resolver(client, name, type);
@@ -454,8 +460,8 @@ bool dns_transfer(struct dns_client *client, const struct address *server, const
 	if (!is_open && is_our_public4(client, server))
 		is_open = exchange_open(&exchange, &loopback_address);
 	if (is_open) {
-		/* A zone may take longer than one answer, but must leave time for the caller's other queries.
-		 */
+		/* A transfer may take longer than one query. Give it half of the remaining time, and leave
+		 * the rest for the caller's other queries. */
 		exchange.deadline_ms += (client->deadline_ms - exchange.deadline_ms) / 2;
 		is_complete = receive_transfer(&exchange, zone, on_record, context);
 		close(exchange.socket_fd);

@@ -27,7 +27,7 @@ enum {
 
 enum dns_transport {
 	DNS_UDP, /* repeated over TCP if the response is truncated */
-	DNS_TCP, /* which an attacker off the path cannot forge */
+	DNS_TCP, /* an off-path attacker cannot forge the response */
 };
 
 struct dns_client {
@@ -37,7 +37,8 @@ struct dns_client {
 	int64_t deadline_ms;   /* of all queries together, on blocking_now_ms() */
 	unsigned queries_left; /* so that a chain of referrals cannot make us flood a third party */
 	const char *error;     /* why the last query failed: a failure_reason() or an rcode; static storage */
-	bool wants_dnssec;     /* ask for signatures (DO), also for those that a resolver rejects (CD) */
+	/* Set the DO bit for signatures, and CD so that a resolver also returns bogus data. */
+	bool wants_dnssec;
 };
 
 /* Prepares a client with the resolvers of meshd.conf, or else of /etc/resolv.conf. Borrows `config`. */
@@ -56,13 +57,16 @@ bool dns_client_start(struct dns_client *client, const struct config *config, in
  */
 ldns_pkt *dns_ask_resolver(struct dns_client *client, const char *name, ldns_rr_type type);
 
-/* Returns true if `server` is an IPv4 address without a route from here, unless we relay or publish. */
+/*
+ * Returns true if `server` is an IPv4 address to which this machine has no route. Always false on a relay or
+ * a publisher, which must not fall back to a resolver's cache.
+ */
 bool dns_lacks_ipv4(const struct dns_client *client, const struct address *server);
 
 /*
  * Asks one server without recursion; returns like dns_ask_resolver(). Refuses an address that is not public:
- * others choose where an NS record leads, and must not reach our loopback, LAN or VPN with it. If
- * dns_lacks_ipv4(), the resolver's answer stands in for the server's.
+ * a hostile NS record must not make us query our loopback, LAN or VPN. If dns_lacks_ipv4(), the resolver's
+ * answer stands in for the server's.
  */
 ldns_pkt *dns_ask_server(struct dns_client *client, const struct address *server,
         enum dns_transport transport, const char *name, ldns_rr_type type);
@@ -73,7 +77,10 @@ ldns_pkt *dns_ask_loopback(struct dns_client *client, const char *name, ldns_rr_
 /* Receives one record of a zone transfer, borrowed for the call. */
 typedef void dns_record_fn(void *context, const ldns_rr *record);
 
-/* Transfers `zone` (AXFR) from a server as in dns_ask_server(). Returns true if the transfer was complete. */
+/*
+ * Transfers `zone` (AXFR) from `server`, whose address must be public, and calls `on_record` for each record.
+ * Returns true if the transfer was complete.
+ */
 bool dns_transfer(struct dns_client *client, const struct address *server, const char *zone,
         dns_record_fn *on_record, void *context);
 
@@ -83,7 +90,9 @@ bool dns_record_is(const ldns_rr *record, const char *owner, ldns_rr_type type);
 /* Returns the first record of `records` for which dns_record_is(), or NULL. */
 const ldns_rr *dns_find_record(const ldns_rr_list *records, const char *owner, ldns_rr_type type);
 
-/* Converts a name of ldns. Returns false if `rdf` is NULL, is no name, or is too long when escaped. */
+/*
+ * Converts an ldns name to a string. Returns false if `rdf` is NULL, is no name, or is too long when escaped.
+ */
 bool dns_name_text(const ldns_rdf *rdf, char out[DNS_NAME_SIZE]);
 
 /* Reads the address of an A or AAAA record. Returns false for any other record. */

@@ -44,7 +44,10 @@ static void collect_record(void *context, const ldns_rr *record)
 		MEMORY(ldns_rr_list_push_rr(copy->records, ldns_rr_clone(record)));
 }
 
-/* Replaces the pool's own NS set by the parent's, if the server that holds both lets us transfer that. */
+/*
+ * Replaces the pool's own NS set by the one in the parent zone, read by AXFR from the server that holds both
+ * zones. Changes nothing if the transfer fails.
+ */
 static void read_parent_by_transfer(struct dns_client *client, const char *parent, struct dns_zone *pool)
 {
 	struct parent_copy copy = {.pool = pool->name, .records = ldns_rr_list_new()};
@@ -71,7 +74,7 @@ static enum pool_status find_delegation(struct dns_client *client, const char *n
 		enum dns_cut cut = dns_ask_cut(client, &parent, i, name, &child);
 
 		if (cut == DNS_CUT_NONE && status == POOL_LOOKUP_FAILED)
-			status = POOL_NOT_DELEGATED; /* unless this server only lags behind the others */
+			status = POOL_NOT_DELEGATED; /* for now: another server may have the delegation */
 		if (cut != DNS_CUT_FOUND)
 			continue;
 		*pool = child;
@@ -86,6 +89,7 @@ static enum pool_status find_delegation(struct dns_client *client, const char *n
 
 /* --- What a server of the pool answers --- */
 
+/* Asks `server` for the TXT record _by.POOL, which names the publisher whose copy of the zone it serves. */
 static void ask_publisher(struct dns_client *client, const char *pool, struct name_server_answer *server)
 {
 	char name[sizeof "_by." + DOMAIN_LENGTH_MAX];
@@ -99,7 +103,10 @@ static void ask_publisher(struct dns_client *client, const char *pool, struct na
 	ldns_pkt_free(response);
 }
 
-/* Adds the addresses of this type under any owner, since a sender follows aliases. Returns their number. */
+/*
+ * Adds all addresses of this type in `response` to server->own_addresses, whatever their owner name, since a
+ * sender follows CNAMEs. Returns their number.
+ */
 static unsigned add_own_addresses(
         struct name_server_answer *server, const ldns_pkt *response, ldns_rr_type type)
 {
@@ -119,7 +126,10 @@ static unsigned add_own_addresses(
 	return found;
 }
 
-/* Asks for our name's addresses of one type. Returns true if the server answers that there are none. */
+/*
+ * Asks `server` for the A or AAAA records of our name in the pool (KEY16.POOL). Returns true if it answers
+ * that there are none.
+ */
 static bool ask_own_addresses(
         struct dns_client *client, const char *own_name, ldns_rr_type type, struct name_server_answer *server)
 {
@@ -170,7 +180,10 @@ static struct name_server_answer *add_server(struct pool_answer *answer, const c
 	return server;
 }
 
-/* Skips IPv6 addresses, unless `listed` has no usable IPv4 address. Those would come first in it. */
+/*
+ * Returns true for an IPv4 address. For an IPv6 address, returns true only if we have a route to it and
+ * `listed` has no IPv4 address; IPv4 addresses come first in its list.
+ */
 static bool is_worth_asking(const struct dns_server *listed, const struct address *address)
 {
 	return address->length == ADDRESS_V4_BYTES ||
@@ -224,7 +237,10 @@ void job_delegation(const struct worker *worker, const struct job_request *reque
 		        array_add(&delegation->pools, &delegation->count, sizeof *delegation->pools));
 }
 
-/* The name server listens on loopback, on our public address, or on both. */
+/*
+ * Finds the serial that this machine's name server serves for the zone; 0 if none. Asks at loopback and at
+ * our public address, since the server may listen at either, and takes the higher serial.
+ */
 void job_soa_serial(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
 	const struct address *public4 = &worker->config->settings.public4;

@@ -25,8 +25,8 @@ static bool choose_addresses(
 }
 
 /*
- * Asks the name's own servers first: a cache lags, and a resolver at home often answers with the address in
- * the LAN. But some providers of dynamic DNS don't answer over TCP.
+ * Asks the name's authoritative servers first: a cache lags, and a home router's resolver often answers with
+ * the LAN address. Falls back to the resolver, because some providers of dynamic DNS don't answer over TCP.
  */
 void job_host_lookup(
         const struct worker *worker, const struct job_request *request, struct job_result *result)

@@ -194,7 +194,7 @@ static enum dns_cut read_cut(
 	bool is_referral = !ldns_pkt_aa(response);
 	const ldns_rr_list *records = is_referral ? ldns_pkt_authority(response) : ldns_pkt_answer(response);
 
-	/* A server without authority that fills the answer section is a cache. */
+	/* An answer without the AA flag comes from a cache, and is not trusted. */
 	if (is_referral && ldns_pkt_ancount(response) > 0)
 		return DNS_CUT_UNKNOWN;
 	if (dns_find_record(records, child->name, LDNS_RR_TYPE_NS) == NULL)

@@ -50,7 +50,7 @@ enum dns_cut {
  * that one. */
 bool dns_find_zone(struct dns_client *client, const char *name, struct dns_zone *zone);
 
-/* Finds the addresses of `name`, which passes domain_check(), in the same way. There may be none. */
+/* Finds the addresses of `name`, which passes domain_check(), by following referrals. There may be none. */
 struct dns_server dns_find_host(struct dns_client *client, const char *name);
 
 /* Asks the server with this index in `parent` whether `name` is a zone. Sets `child` if DNS_CUT_FOUND. */

@@ -116,6 +116,7 @@ static bool is_confirmed(const struct mx_rrset *rrsets, unsigned count)
 	return false;
 }
 
+/* Asks the zone's servers in turn until two give the same MX RRset. If there is only one, it decides. */
 static void find_quorum(struct dns_client *client, struct dns_zone *zone, struct mx_answer *answer)
 {
 	struct mx_rrset *rrsets = allocate(zone->server_count, sizeof *rrsets);
@@ -172,7 +173,10 @@ static bool is_sts_record(const ldns_rr *record)
 	       memcmp(ldns_rdf_data(text) + 1, version, strlen(version)) == 0;
 }
 
-/* Asks the resolver, as senders do: the name is often an alias for a provider's. */
+/*
+ * Looks for the domain's MTA-STS TXT record. Asks the resolver, as senders do, because _mta-sts.DOMAIN is
+ * often a CNAME into a provider's zone.
+ */
 static enum sts_record look_up_sts(struct dns_client *client, const char *domain)
 {
 	enum sts_record sts = STS_RECORD_ABSENT;
@@ -194,7 +198,7 @@ static enum sts_record look_up_sts(struct dns_client *client, const char *domain
 	return sts;
 }
 
-/* Fills `answer`, of which only the domain is set. */
+/* Looks up the MX records of answer->domain, and fills in the rest of `answer`. */
 static void look_up(struct dns_client client, struct mx_answer *answer)
 {
 	struct dns_zone zone;

@@ -14,6 +14,7 @@ struct mx_rrset {
 
 /*
  * Reads the MX records of `domain`, or of the end of its CNAME chain, from an answer section. Returns false
- * if they are too many or malformed: a part of the RRset could name another owner.
+ * if they are too many or malformed: an incomplete RRset could assign the domain to the wrong member (SPEC
+ * 8.3).
  */
 bool dns_read_mx(const ldns_rr_list *records, const char *domain, struct mx_rrset *rrset);

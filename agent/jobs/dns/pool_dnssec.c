@@ -13,7 +13,7 @@
 #include "proto/util/failure.h"
 
 enum {
-	/* Together below WORKER_TIMEOUT_MS */
+	/* The two timeouts add up to less than WORKER_TIMEOUT_MS. */
 	PARENT_TIMEOUT_MS = 30000,
 	COPIES_TIMEOUT_MS = 25000,
 	DS_FIELDS = 4,
@@ -108,7 +108,8 @@ static void validate_ds_set(struct dns_client *client, struct dns_zone *parent, 
 	if (response == NULL) {
 		memcpy(result->reason, validator.reason, sizeof result->reason);
 	} else if (security == DNS_INSECURE) {
-		/* A signed parent with opt-out proves the absence of a DS in this way too (RFC 5155 8.6). */
+		/* An insecure answer need not mean an unsigned parent: a signed parent with NSEC3 opt-out
+		 * gives one too when there is no DS record (RFC 5155 8.6). */
 		bool is_opt_out = ldns_pkt_ancount(response) == 0 && is_secure_zone(&validator, parent->name);
 
 		result->status = is_opt_out ? DS_VALIDATED : DS_PARENT_UNSIGNED;
@@ -122,7 +123,10 @@ static void validate_ds_set(struct dns_client *client, struct dns_zone *parent, 
 	dns_validator_fini(&validator);
 }
 
-/* A community whose parent zone shows no signatures needs no validator, and no trust anchor. */
+/*
+ * Fetches the pool's DS set from the parent zone. Validates it only if the answer is signed, or the pool had
+ * DS records before (`had_ds`). So a pool under an unsigned parent needs no trust anchor.
+ */
 static void check_parent(
         struct dns_client *client, const char *pool, bool had_ds, struct pool_dnssec_result *result)
 {
@@ -167,7 +171,10 @@ static bool ask_samples(
 	return samples->by != NULL && samples->denial != NULL;
 }
 
-/* Returns the worst status of the samples' signatures. Sets the signer and the expiry of `copy`. */
+/*
+ * Returns the status of the first sample whose signature is not valid, or else SIGNATURE_VALID. One key must
+ * have signed all samples. Sets the signer and the expiry of `copy`.
+ */
 static enum signature_status check_samples(
         const struct samples *samples, const char *pool, struct zone_copy *copy)
 {
@@ -202,7 +209,7 @@ static void read_keys(const ldns_rr_list *records, const char *pool, struct zone
 	}
 }
 
-/* Fills `copy`, of which only the address is set. */
+/* Checks how the server at copy->address signs the pool, and fills in the rest of `copy`. */
 static void check_copy(struct dns_client *client, const char *pool, struct zone_copy *copy)
 {
 	struct samples samples = {.keys = NULL};

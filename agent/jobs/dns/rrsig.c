@@ -5,7 +5,8 @@
 
 #include "proto/util/assert.h"
 
-enum { RRSIG_FIELDS = 9, VERIFICATIONS_MAX = 16 }; /* a hostile server can send hundreds of colliding keys */
+/* Verifications are limited, because a hostile server can send hundreds of keys with the same key tag. */
+enum { RRSIG_FIELDS = 9, VERIFICATIONS_MAX = 16 };
 
 static bool has_same_owner(const ldns_rr *a, const ldns_rr *b)
 {
@@ -44,6 +45,8 @@ static struct rrsig_check check_signature(ldns_rr_list *rrset, ldns_rr *rrsig, l
 {
 	int64_t now_s = time(NULL);
 	struct rrsig_check check = {SIGNATURE_VALID, key, time_of(ldns_rr_rrsig_expiration(rrsig), now_s)};
+	/* Verify as of the expiry time, so that only the cryptography can fail here. Dates are checked
+	 * below. */
 	ldns_status status = ldns_verify_rrsig_time(rrset, rrsig, key, (time_t)check.expires_s);
 
 	if (status != LDNS_STATUS_OK)

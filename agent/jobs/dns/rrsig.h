@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Checks the signatures that one name server gives for one RRset, to tell which server is wrong and how. It
- * follows no chain of trust: dns/validator.h does. Ask with `wants_dnssec` set in the client.
+ * follows no chain of trust; for that, see dns/validator.h. The response must come from a dns_client with
+ * `wants_dnssec` set.
  */
 #pragma once
 
@@ -9,8 +10,9 @@
 
 struct rrsig_check {
 	enum signature_status status; /* of the best signature; never SIGNATURE_NO_ANSWER */
-	const ldns_rr *key;           /* the element of `keys` that made it; NULL if missing or invalid */
-	int64_t expires_s;            /* if `key` is set; wall clock */
+	const ldns_rr *key;           /* the key that made that signature; NULL if it is missing or invalid */
+	/* When that signature expires, since 1970; valid only if `key` is set. */
+	int64_t expires_s;
 };
 
 /*

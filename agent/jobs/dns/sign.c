@@ -29,7 +29,7 @@ void job_sign_zone(const struct worker *worker, const struct job_request *reques
 	uint8_t public_key[KEY_SIZE];
 
 	MEMORY(secret != NULL);
-	/* Before the secret is in memory: this parses what a name server answers. */
+	/* Do this before loading the secret key, because it parses untrusted answers of a name server. */
 	result->signed_zone.serial = next_serial(worker, request);
 	if (identity_load(worker->paths, public_key, secret) == RESULT_OK)
 		error = zone_sign(secret, request->zone, buffer_bytes(&request->unsigned_zone.records),

@@ -13,6 +13,7 @@
 static const char trust_anchor_path[] = "/usr/share/dns/root.key";
 static const char root_hints_path[] = "/usr/share/dns/root.hints";
 
+/* Returns true if this machine's resolvers include RRSIG records in an answer. Many routers drop them. */
 static bool resolvers_pass_signatures(struct dns_client client)
 {
 	ldns_pkt *response;
@@ -26,6 +27,7 @@ static bool resolvers_pass_signatures(struct dns_client client)
 	return has_signature;
 }
 
+/* Makes libunbound send queries for names in `zone` to the public addresses of that zone's servers. */
 static void add_stub_zone(struct dns_validator *validator, struct dns_zone *zone)
 {
 	for (unsigned i = 0; i < zone->server_count; i++) {
@@ -41,13 +43,17 @@ static void add_stub_zone(struct dns_validator *validator, struct dns_zone *zone
 	}
 }
 
-/* The calls that configure libunbound only store strings. What is wrong with them shows at a lookup. */
+/*
+ * Ignores the results of the calls that configure libunbound: they only store strings, and a bad value makes
+ * the first lookup fail.
+ */
 void dns_validator_init(struct dns_validator *validator, struct dns_client *client, struct dns_zone *uncached)
 {
 	*validator = (struct dns_validator){.client = client, .unbound = ub_ctx_create()};
 	MEMORY(validator->unbound != NULL);
 	ub_ctx_debugout(validator->unbound, NULL);
-	ub_ctx_async(validator->unbound, true); /* in a thread; the blocking call has no time limit */
+	/* Resolve in a thread, because libunbound's blocking call has no time limit. */
+	ub_ctx_async(validator->unbound, true);
 	ub_ctx_add_ta_file(validator->unbound, trust_anchor_path);
 	ub_ctx_set_option(validator->unbound, "trust-anchor-signaling:", "no");
 	ub_ctx_set_option(validator->unbound, "root-hints:", root_hints_path);
@@ -55,7 +61,7 @@ void dns_validator_init(struct dns_validator *validator, struct dns_client *clie
 		for (unsigned i = 0; i < client->resolver_count; i++)
 			ub_ctx_set_fwd(validator->unbound, address_text(&client->resolvers[i]).text);
 	} else {
-		/* Referrals may lead anywhere. */
+		/* libunbound will follow referrals itself. A hostile one must not lead it to our loopback. */
 		ub_ctx_set_option(validator->unbound, "do-not-query-localhost:", "yes");
 	}
 	if (uncached != NULL)
@@ -79,7 +85,7 @@ static void on_result(void *context, int error, struct ub_result *result)
 	*(struct lookup *)context = (struct lookup){true, error, result};
 }
 
-/* Returns a lookup that is not done if the deadline has passed. */
+/* Runs one query and waits for its result. If the client's deadline passes first, `is_done` is false. */
 static struct lookup resolve(const struct dns_validator *validator, const char *name, ldns_rr_type type)
 {
 	struct pollfd results = {.fd = ub_fd(validator->unbound), .events = POLLIN};

@@ -5,7 +5,7 @@
  * A resolver's AD bit is not believed, since nothing protects it on its way here. The machine's resolvers
  * only supply records. If they drop signatures, as many routers do, the validator asks the root's servers.
  *
- * Blocking, until the deadline of its client. A validator belongs to one thread.
+ * Lookups block, at most until the deadline of the validator's dns_client. A validator belongs to one thread.
  */
 #pragma once
 
@@ -24,7 +24,10 @@ struct dns_validator {
 	char reason[REASON_SIZE]; /* why the last lookup was indeterminate or bogus */
 };
 
-/* Prepares a validator. Names in `uncached` (may be NULL) are asked of that zone's own servers. */
+/*
+ * Prepares a validator. Queries for names in the zone `uncached` (may be NULL) go to that zone's own servers,
+ * not to a caching resolver.
+ */
 void dns_validator_init(
         struct dns_validator *validator, struct dns_client *client, struct dns_zone *uncached);
 

@@ -55,7 +55,8 @@ static char *get_text(const struct paths *paths, const char *const *arguments, c
 
 	for (unsigned i = 0; i < MESHCTL_ARGUMENTS_MAX && arguments[i] != NULL; i++)
 		argv[OPTIONS_END + i] = arguments[i];
-	/* Its exit status is not 0 when mail fails, which is just when we need its output. */
+	/* Ignore the exit status: `meshctl status` exits nonzero when mail delivery is broken, which is just
+	 * when we need its output. */
 	process_run(&(struct process_options){.argv = argv, .timeout_ms = STATUS_TIMEOUT_MS}, &meshctl);
 	if (meshctl.outcome == PROCESS_EXITED && meshctl.output_length > 0)
 		return meshctl.output;
@@ -148,7 +149,7 @@ static bool deliver_by_mx(struct delivery *delivery, const struct config *config
 	records = ldns_pkt_answer(response);
 	if (dns_find_record(records, NULL, LDNS_RR_TYPE_MX) == NULL)
 		is_delivered = deliver_to_host(delivery, &dns, domain);
-	ldns_rr_list_sort(records); /* canonical order is by preference */
+	ldns_rr_list_sort(records); /* the canonical order of MX records is by preference */
 	for (size_t i = 0; i < ldns_rr_list_rr_count(records) && !is_delivered; i++) {
 		const ldns_rr *record = ldns_rr_list_rr(records, i);
 		char host[DNS_NAME_SIZE];
@@ -211,7 +212,10 @@ static bool run_command(const struct worker *worker, const struct alert_request 
 	return has_succeeded;
 }
 
-/* Returns "[ALERT a.example, clock_skew] HEADLINE", to free(). The tag is not translated, for filters. */
+/*
+ * Returns "[ALERT a.example, clock_skew] HEADLINE", for the caller to free. The part in brackets is never
+ * translated, so that mail filters can match it.
+ */
 static char *format_subject(const struct alert_request *alert, struct bytes headline)
 {
 	const struct domain_list *subjects = &alert->subjects;
@@ -266,7 +270,10 @@ void job_absence_notice(
 	free(text);
 }
 
-/* Tries the server that the setting `home` names. Its TLS key is not verified: a notice has only a count. */
+/*
+ * Tries to deliver to the mail server that the setting `home` names. Its TLS key is not verified, because a
+ * quarantine notice reveals only a number of messages.
+ */
 static bool deliver_to_home_server(struct delivery *delivery, const struct config *config)
 {
 	const struct home_server *home = &config->settings.home_server;

@@ -8,7 +8,8 @@
 enum {
 	SUBJECT_BYTES_MAX = 300,
 	ENCODED_WORD_BYTES = 39, /* 52 in base64; with "Subject: " and delimiters, 73 of 76 columns */
-	LINE_BYTES_MAX = 990,    /* of 998; leaves space to finish a UTF-8 sequence */
+	/* Body lines are split here, safely below the limit of 998 (RFC 5322 2.1.1). */
+	LINE_BYTES_MAX = 990,
 	UTF8_BYTES_MAX = 4,
 };
 

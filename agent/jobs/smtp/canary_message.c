@@ -7,7 +7,10 @@
 
 enum { MESSAGE_ID_BYTES = 12 };
 
-/* No SPF or DMARC policy applies to it (RFC 2606), so filters treat the canary alike whoever sends it. */
+/*
+ * The domain in From. It is reserved (RFC 2606) and has no SPF or DMARC policy, so filters treat a canary
+ * alike whichever member sends it.
+ */
 static const char author_domain[] = "correomesh.invalid";
 
 char *canary_message_format(const struct canary_request *canary, time_t date)
@@ -20,7 +23,7 @@ char *canary_message_format(const struct canary_request *canary, time_t date)
 
 	randombytes_buf(id, sizeof id);
 	sodium_bin2hex(id_text, sizeof id_text, id, sizeof id);
-	/* meshd stays in the C locale, so the names are English (RFC 5322 3.3). */
+	/* meshd stays in the C locale, so the names of day and month are English (RFC 5322 3.3). */
 	if (gmtime_r(&date, &utc) != NULL)
 		strftime(date_text, sizeof date_text, "%a, %d %b %Y %H:%M:%S +0000", &utc);
 

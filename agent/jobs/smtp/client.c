@@ -16,7 +16,8 @@
 #include "proto/util/failure.h"
 
 enum {
-	STEP_TIMEOUT_MS = 10000, /* postscreen(8) delays the greeting by 6 s, and so does verify(8) a RCPT */
+	/* Postfix may delay the greeting (postscreen(8)) or the reply to RCPT (verify(8)) by 6 s. */
+	STEP_TIMEOUT_MS = 10000,
 	QUIT_TIMEOUT_MS = 1000,
 	COMMAND_SIZE = 512, /* RFC 5321 4.5.3.1.4 */
 	TLS_PADDING = 2048, /* more than any path MTU */
@@ -37,7 +38,10 @@ static void begin_step(struct smtp_session *session)
 	session->step_deadline_ms = min_ms(session->deadline_ms, blocking_now_ms() + STEP_TIMEOUT_MS);
 }
 
-/* Waits until a TLS call that returned `status` can be repeated. Returns false and sets errno if never. */
+/*
+ * Waits until a TLS call that returned `status` can be retried. Returns false and sets errno on a timeout or
+ * a fatal error.
+ */
 static bool wait_for_tls(const struct smtp_session *session, int status)
 {
 	int error = SSL_get_error(session->tls, status);
@@ -234,9 +238,9 @@ void smtp_close(struct smtp_session *session)
 /* --- TLS --- */
 
 /*
- * Some VPNs lose only large packets, so that probes would pass while mail hangs. Padding makes each command
- * as large as a part of a message. The handshake stays small, so that the loss shows at the first command,
- * where we can name it.
+ * Returns the padding that brings a TLS data record up to TLS_PADDING bytes. Some VPNs lose only large
+ * packets, so unpadded probes would pass while real mail hangs. The handshake is not padded: then the loss
+ * shows as a timeout of the first command, and can be told from other failures.
  */
 static size_t pad_record(SSL *tls, int type, size_t length, void *unused)
 {
@@ -247,19 +251,21 @@ static size_t pad_record(SSL *tls, int type, size_t length, void *unused)
 
 static SSL_CTX *create_context(void)
 {
-	char groups[] = "X25519:P-256:P-384:P-521"; /* the hybrid groups of OpenSSL 3.5 make a large hello */
+	/* Omits the post-quantum groups of OpenSSL 3.5, which would make the ClientHello a large packet. */
+	char groups[] = "X25519:P-256:P-384:P-521";
 	SSL_CTX *context = SSL_CTX_new(TLS_client_method());
 
 	MEMORY(context != NULL);
 	SSL_CTX_set_verify(context, SSL_VERIFY_NONE, NULL);
 	SSL_CTX_set_record_padding_callback(context, pad_record);
 	SSL_CTX_set1_groups_list(context, groups);
-	/* Return to us after each record, so that a stream of them without data still meets the deadline. */
+	/* Make OpenSSL return after each TLS record, so that an endless stream of records without data cannot
+	 * hold us past the deadline. */
 	SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
 	return context;
 }
 
-/* Does the handshake and sets `pin`. Takes `context`. */
+/* Does the TLS handshake and sets `pin`. Takes ownership of `context`. */
 static enum smtp_status shake_hands(struct smtp_session *session, SSL_CTX *context, const char *server_name)
 {
 	int connected;
@@ -299,7 +305,8 @@ enum smtp_status smtp_starttls(struct smtp_session *session, const char *server_
 
 	if (status != SMTP_OK)
 		return status;
-	/* These bytes would later pass for replies of the verified server (CVE-2011-0411). */
+	/* Plain text that follows the reply to STARTTLS would later be read as if it had come over TLS
+	 * (CVE-2011-0411). */
 	if (session->input_length > 0)
 		return fail(session, failure_reason(FAILURE_TEXT_AFTER_STARTTLS));
 	return shake_hands(session, create_context(), server_name);

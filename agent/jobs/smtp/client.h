@@ -58,8 +58,8 @@ bool smtp_connect(struct smtp_session *session, const struct address *from, cons
         int64_t timeout_ms);
 
 /*
- * Begins TLS after smtp_connect() (RFC 8314 3), shows the certificate of `paths`, and sets `pin`. Returns
- * false, and sets reply.text, if it fails.
+ * Begins TLS after smtp_connect() (RFC 8314 3), presents our client certificate (found through `paths`), and
+ * sets `pin`. Returns false, and sets reply.text, if it fails.
  */
 bool smtp_implicit_tls(struct smtp_session *session, const struct paths *paths);
 
@@ -75,7 +75,7 @@ enum smtp_status smtp_hello(struct smtp_session *session, const char *own_name);
 
 /*
  * Sends STARTTLS and does the handshake (RFC 3207), with `server_name` as SNI (NULL: none). After SMTP_OK
- * `pin` is set, and EHLO is due again.
+ * `pin` is set, and the caller must send EHLO again.
  */
 enum smtp_status smtp_starttls(struct smtp_session *session, const char *server_name);
 

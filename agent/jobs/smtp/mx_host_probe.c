@@ -39,7 +39,7 @@ static enum smtp_status try_postmaster(
 
 	if (status == SMTP_OK)
 		status = smtp_hello(session, own_name.text);
-	/* A server may insist on TLS. One that declines it leaves the session as it was. */
+	/* Use TLS if offered, since a server may require it. If STARTTLS is refused, go on in plain text. */
 	if (status == SMTP_OK && session->offers_starttls &&
 	        smtp_starttls(session, probe->host.name) == SMTP_OK)
 		status = smtp_hello(session, own_name.text);
@@ -67,7 +67,8 @@ static void probe_address(void *context, unsigned index)
 	struct smtp_session session;
 	enum smtp_status status;
 
-	/* Whoever edits the zone must not reach our loopback, LAN or VPN with it. */
+	/* Otherwise whoever controls the MX host's DNS records could make us connect to our loopback, LAN or
+	 * VPN. */
 	if (!settings_is_public(probe->settings, address)) {
 		set_result(result, MX_HOST_UNREACHABLE, failure_reason(FAILURE_PRIVATE_ADDRESS));
 		return;

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Tests an MX host of an own domain as a sender would, up to RCPT for postmaster. Sends no message. Blocking.
+ * Tests an MX host of one of our own domains as a sender would, up to RCPT for postmaster. Sends no message.
+ * Blocking.
  */
 #pragma once
 
 #include "agent/jobs/dns/client.h"
 
 /*
- * Sets the status and the reason of `host` from all its addresses, within 35 s. Does not change the caller's
- * `client`.
+ * Probes all addresses of `host` within 35 s, and sets its status and reason. If the addresses differ, the
+ * one with the highest enum mx_host_status counts. Does not change the caller's `client`.
  */
 void mx_host_probe(struct dns_client client, const char *domain, struct audited_host *host);

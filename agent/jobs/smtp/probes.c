@@ -4,7 +4,7 @@
  * (JOB_HOME_PROBE), and of the local MTA (JOB_MTA_PROBE). No probe sends a message; JOB_CANARY probes a
  * relay, and then sends one.
  *
- * Results follow from reply codes, enhanced status codes, host names and keys, never from a server's words.
+ * Results depend on reply codes, enhanced status codes, host names and keys, never on the wording of a reply.
  */
 #include <sodium.h>
 #include <stdio.h>
@@ -59,8 +59,9 @@ static enum smtp_status greet(
 }
 
 /*
- * Finds out whether the server is the relay, whose MTA puts its KEY into a reply (SPEC 11.2), and shows a
- * pinned TLS key (SPEC 11.10). Returns true if further recipients can be tried.
+ * Finds out whether the server is the expected relay. That relay presents a pinned TLS key (SPEC 11.10), and
+ * its reply to RCPT for mesh-probe@HOST contains its member key (SPEC 11.2). Returns true if MAIL was
+ * accepted, so that further recipients can be tried.
  */
 static bool identify_relay(struct smtp_session *session, const char *own_name,
         const struct relay_probe_request *probe, struct relay_probe_result *found)
@@ -104,7 +105,7 @@ void job_relay_probe(
 		found->status = status == SMTP_FAILED ? RELAY_PROBE_UNREACHABLE : RELAY_PROBE_INCONCLUSIVE;
 		quote_reply(&session, found->reason);
 	}
-	/* What another party's server accepts says nothing about this relay. */
+	/* Skip the open-relay test if another server has answered: it would say nothing about this relay. */
 	if (has_begun && found->status != RELAY_PROBE_WRONG_HOST && probe->check_open_relay &&
 	        session.reply.code != 0)
 		found->foreign = try_foreign_recipient(&session);
@@ -150,7 +151,8 @@ void job_canary(const struct worker *worker, const struct job_request *request, 
 	if (identity.status == RELAY_PROBE_CONFIRMED)
 		send_canary(&session, &request->canary);
 
-	/* A refusal before the relay has named its key counts too: other senders get the same. */
+	/* The last reply decides, even a refusal that came before the server was identified as the relay:
+	 * real senders would get the same refusal. */
 	found->outcome = outcome_of_reply(&session.reply);
 	quote_reply(&session, found->reply);
 	if (identity.status == RELAY_PROBE_WRONG_TLS_KEY) {
@@ -166,17 +168,21 @@ void job_canary(const struct worker *worker, const struct job_request *request, 
 
 /* --- A friend's home, over the VPN (SPEC 9.2) --- */
 
-/* Tells the ingress that no message will follow, so it asks its server from its own address (SPEC 9.2). */
+/*
+ * This EHLO name tells the ingress that no message will follow. The ingress then connects to the home's mail
+ * server from its own address, not from that of an original client (SPEC 9.2).
+ */
 static const char probe_helo[] = "probe.invalid";
 
-/* Asks an ingress that has shown a pinned key whether its server accepts postmaster at `domain`. */
+/* Asks an ingress, whose TLS key has been verified, whether its mail server accepts postmaster@`domain`. */
 static void try_postmaster(struct smtp_session *session, const char *domain, struct home_probe_result *found)
 {
 	enum smtp_status status = smtp_read_greeting(session);
 
 	if (status == SMTP_OK) {
 		status = smtp_hello(session, probe_helo);
-		/* This was the first padded command; see pad_record() in client.c. */
+		/* EHLO is the first command that is padded to a large packet (pad_record() in client.c).
+		 * Silence now, after a greeting, means that the VPN loses large packets. */
 		if (reason_parse(session->reply.text).failure == FAILURE_SILENT) {
 			found->status = HOME_UNREACHABLE;
 			snprintf(found->reason, sizeof found->reason, "%s",
@@ -200,7 +206,10 @@ static void try_postmaster(struct smtp_session *session, const char *domain, str
 	quote_reply(session, found->reason);
 }
 
-/* Any host in the VPN can answer at this address. Nothing is read from it before it has shown the key. */
+/*
+ * Probes a friend's ingress. Any host in the VPN could answer at its address, so no SMTP reply is read until
+ * the server's TLS key has matched a pin.
+ */
 void job_home_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
 	const struct address *own_address = &worker->config->settings.vpn.address;
@@ -226,6 +235,7 @@ void job_home_probe(const struct worker *worker, const struct job_request *reque
 
 /* --- The local MTA --- */
 
+/* Asks the MTA driver which domains of the request the local MTA handles itself. */
 static void find_local_domains(
         const struct worker *worker, const struct job_request *request, struct mta_probe_result *found)
 {
@@ -252,7 +262,10 @@ static enum smtp_status open_own_mta(struct smtp_session *session, const struct 
 	return smtp_open(session, vpn, &(struct endpoint){*vpn, SMTP_PORT}, LOCAL_GREETING_TIMEOUT_MS);
 }
 
-/* Adds the key that the server shows for `server_name` (NULL: no SNI) to `key`, if it shows one. */
+/*
+ * Does EHLO and STARTTLS with `server_name` as SNI (NULL: none). On success, adds the pin of the server's TLS
+ * key to `key`.
+ */
 static void fetch_key(struct smtp_session *session, const struct settings *settings, const char *server_name,
         struct mx_pins *key)
 {
@@ -261,6 +274,7 @@ static void fetch_key(struct smtp_session *session, const struct settings *setti
 		mx_pins_add(key, session->pin);
 }
 
+/* Adds to `key` the pin of the TLS key that our MTA presents when the SNI is a name in the pool. */
 static void fetch_pool_key(const struct settings *settings, struct mx_pins *key)
 {
 	char name_in_pool[sizeof "mx." + DOMAIN_LENGTH_MAX];
@@ -279,7 +293,8 @@ void job_mta_probe(const struct worker *worker, const struct job_request *reques
 	struct smtp_session session;
 	enum smtp_status status = open_own_mta(&session, settings);
 
-	/* An MTA without disk space greets as usual. Any other refusal may be aimed at the VPN address. */
+	/* Go on to MAIL, because an MTA without disk space still greets as usual. Only a reply that reports a
+	 * system fault counts against the MTA: other refusals may apply just to our VPN address. */
 	if (status == SMTP_OK && settings->relay) {
 		fetch_key(&session, settings, NULL, &found->default_key);
 		if (smtp_hello(&session, smtp_own_name(settings).text) == SMTP_OK)
