@@ -69,6 +69,14 @@ const struct friend *friend_by_key(const struct settings *settings, const uint8_
 	return NULL;
 }
 
+bool names_blocked(const struct blocked *blocked, const char *typed)
+{
+	size_t length = strlen(typed);
+
+	return strcmp(blocked->name, typed) == 0 ||
+	       (length >= KEY_SHORT_LENGTH && strncmp(key_text(blocked->key).text, typed, length) == 0);
+}
+
 bool has_friend_named(const struct settings *settings, const char *name)
 {
 	for (unsigned i = 0; i < settings->friend_count; i++) {

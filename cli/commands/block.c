@@ -149,15 +149,12 @@ enum exit_status command_friend_remove(struct cli *cli)
 /* Counts the blocked members whose name or key prefix is `word`. Points `*found` at the last match. */
 static unsigned find_blocked(const struct settings *settings, const char *word, const struct blocked **found)
 {
-	size_t length = strlen(word);
 	unsigned count = 0;
 
 	for (unsigned i = 0; i < settings->blocked_count; i++) {
 		const struct blocked *blocked = &settings->blocked[i];
 
-		if (strcmp(blocked->name, word) == 0 ||
-		        (length >= KEY_SHORT_LENGTH &&
-		                strncmp(key_text(blocked->key).text, word, length) == 0)) {
+		if (names_blocked(blocked, word)) {
 			*found = blocked;
 			count++;
 		}

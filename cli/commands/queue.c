@@ -85,7 +85,7 @@ static bool mark_released(struct edit *edit, const char *name)
 		time_t since = (time_t)blocked->since_s;
 		char date[16], line[KEY_TEXT_BYTES + MEMBER_NAME_BYTES + sizeof date + sizeof " released"];
 
-		if (strcmp(blocked->name, name) != 0 && strcmp(key.text, name) != 0)
+		if (!names_blocked(blocked, name))
 			continue;
 		strftime(date, sizeof date, "%Y-%m-%d", gmtime(&since));
 		snprintf(line, sizeof line, "%s %s %s released", key.text, blocked->name, date);

@@ -96,6 +96,8 @@ def test_block_takes_a_key_or_its_prefix(server, key_line_of):
     server.ok("friend", "add", line)
     server.ok("block", key[:8])
     assert key in server.read("blocked")
+    server.ok("queue", "release", key[:8])  # as `block` has told her to
+    assert server.read("blocked").endswith(" released\n")
     assert "rosa" in server.fails("block", "rosa", status=3)
     assert "own key" in server.refuses("block", server.key_line().split()[2])
 
