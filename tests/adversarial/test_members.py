@@ -201,12 +201,16 @@ def test_a_friend_uses_up_only_its_own_quota(community):
 
 def test_refused_messages_use_up_no_quota(community):
     """A spammer sends ana more than luz's quota. luz's MTA refuses each message, and nothing bounces."""
-    ana, count = community["ana"], 2 * QUOTA
+    ana, senders = community["ana"], {f"spam{number}.{EXTERNAL_SENDER}" for number in range(2 * QUOTA)}
     community["luz"].sh(f"postconf -e {END_OF_DATA}=reject; systemctl restart postfix")
     wait_for_reply(community, "ana", "250", "pepe")
-    for _ in range(count):
-        smtp.send(f"pepe@{LUZ}", sender=EXTERNAL_SENDER, to=ana.public, machine=community.external)
-    wait_until("all are in luz's quarantine", lambda: len(community.quarantine("luz")) == count, SECONDS)
+    for sender in senders:
+        smtp.send(f"pepe@{LUZ}", sender=sender, to=ana.public, machine=community.external)
+    wait_until(
+        "all are in luz's quarantine",
+        lambda: senders <= {envelope["sender"] for envelope in community.quarantine("luz")},
+        SECONDS,
+    )
     wait_until("ana's queue is empty", lambda: not ana.sh("postqueue -j"))
     wait_for_reply(community, "ana", "250")
     assert not community.mail.bounces()
