@@ -10,6 +10,7 @@ them as public.
 """
 
 import glob
+import os
 import re
 from types import SimpleNamespace
 
@@ -129,6 +130,7 @@ class World:
     # --- DNS ---
 
     def _write_zones(self):
+        """Replaces each file by a rename: a starting NSD must not read one before it is signed."""
         self._serial += 1
         conf = self._nsd_conf
         for zone, records in self.zones.items():
@@ -136,13 +138,15 @@ class World:
             children = [other for other in self.zones if other != zone and other.partition(".")[2] == origin]
             file = f"{origin or 'root'}.zone"
             self.registrar.write(
-                f"/etc/nsd/{file}",
+                f"/etc/nsd/{file}.new",
                 f"$ORIGIN {origin}.\n$TTL 20\n"
                 f"@ SOA ns.example. hostmaster.example. {self._serial} 3600 600 2419200 5\n"
                 "@ NS ns.example.\n" + "".join(f"{child}. NS ns.example.\n" for child in children) + records,
             )
             if self.signer:
-                self.signer.sign(zone, f"/etc/nsd/{file}", children)
+                self.signer.sign(zone, f"/etc/nsd/{file}.new", children)
+            path = self.registrar.path(f"/etc/nsd/{file}")
+            os.rename(f"{path}.new", path)
             conf += f'zone:\n    name: "{zone}"\n    zonefile: "{file}"\n'
         self.registrar.write("/etc/nsd/nsd.conf", conf)
 
