@@ -122,7 +122,7 @@ def a_forgery_ends_in_quarantine(community):
     # With -s, since the quarantine notice may be moving within the Maildir.
     assert not luz.sh("grep -srl password /var/home/marta", check=False), "the forgery was delivered"
     wait_until("ana's queue is empty", lambda: not community["ana"].sh("postqueue -j"))
-    bounces = community["ana"].sh("grep status=bounced /var/log/mail.log | grep -F marta@", check=False)
+    bounces = community["ana"].sh(f"grep -F marta@{LUZ} /var/log/mail.log | grep bounced", check=False)
     assert not bounces, bounces
 
 
