@@ -263,6 +263,20 @@ static void dispatch_dns_result(struct core *core, const struct job_result *resu
 		public_address_on_result(&core->public_address, ctx, result);
 }
 
+static void dispatch_queue_result(struct core *core, const struct job_result *result)
+{
+	struct context *ctx = &core->ctx;
+
+	if (result->type == JOB_QUEUE) {
+		queue_monitor_on_result(&core->queue, ctx, result);
+		queue_monitor_on_result(&core->own_queue, ctx, result);
+		queue_monitor_on_result(&core->route_maps.names.queue, ctx, result);
+	} else {
+		queue_listings_on_result(&core->listings, ctx, &core->peers, &core->routes, result);
+		queue_queries_on_result(&core->queries, ctx, result);
+	}
+}
+
 void core_job_done(struct core *core, struct timestamp now, const struct job_result *result)
 {
 	struct context *ctx = &core->ctx;
@@ -291,13 +305,8 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 		mta_monitor_on_result(&core->mta, ctx, result);
 		break;
 	case JOB_QUEUE:
-		queue_monitor_on_result(&core->queue, ctx, result);
-		queue_monitor_on_result(&core->own_queue, ctx, result);
-		queue_monitor_on_result(&core->route_maps.names.queue, ctx, result);
-		break;
 	case JOB_LIST_MESSAGES:
-		queue_listings_on_result(&core->listings, ctx, &core->peers, &core->routes, result);
-		queue_queries_on_result(&core->queries, ctx, result);
+		dispatch_queue_result(core, result);
 		break;
 	case JOB_AUDIT:
 		defect_monitor_on_result(&core->defects, ctx, result);

@@ -5,6 +5,7 @@
 
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/domain_findings.h"
+#include "proto/health/expected_addresses.h"
 #include "proto/health/home_findings.h"
 #include "proto/health/mx_guard.h"
 #include "proto/health/relay_health.h"
@@ -558,110 +559,6 @@ static void send_refresh(struct context *ctx, const struct path *path)
 	}
 }
 
-/*
- * Tests whether `address` belongs to a relay that we have withdrawn because a different server now answers
- * there.
- */
-static bool is_lost(const struct path *path, const struct address *address)
-{
-	const struct reachability *reachability = path->inputs->reachability;
-
-	for (unsigned i = 0; i < path->serving_count; i++) {
-		const struct member *relay = path->serving[i].relay;
-		const struct canary_failure *failure = path->serving[i].failure;
-
-		if (failure == NULL || member_publishes(path->inputs->members->self, relay) ||
-		        address_compare(&relay->card.public4, address) != 0)
-			continue;
-		if (failure->outcome == CANARY_WRONG_HOST ||
-		        reachability_get(reachability, relay, FAMILY_IPV4)->wrong_host_ms != 0)
-			return !reachability->is_intercepted;
-	}
-	return false;
-}
-
-static bool is_in_a_card(const struct members *members, const struct address *address)
-{
-	for (unsigned i = 0; i < members->ranked_count; i++) {
-		if (address_compare(&members->ranked[i]->card.public4, address) == 0 ||
-		        address_compare(&members->ranked[i]->card.public6, address) == 0)
-			return true;
-	}
-	return false;
-}
-
-static void expect_address(
-        struct address_audit *audit, const struct path *path, const struct address *address)
-{
-	if (!is_lost(path, address))
-		address_audit_expect(audit, address, path->ctx->now.mono_ms);
-}
-
-static void expect_member(struct address_audit *audit, const struct path *path, const struct member *member)
-{
-	expect_address(audit, path, &member->card.public4);
-	expect_address(audit, path, &member->card.public6);
-}
-
-/* Sets `is_vacated` on formerly expected addresses at which no member's server is left. */
-static void mark_vacated(struct address_audit *audit, const struct path *path)
-{
-	int64_t now_ms = path->ctx->now.mono_ms;
-
-	for (unsigned i = 0; i < audit->expected_count; i++) {
-		struct expected_address *former = &audit->expected[i];
-
-		if (former->is_vacated || former->last_ms == now_ms ||
-		        now_ms > former->last_ms + AUDIT_MEMORY_MS)
-			continue;
-		former->is_vacated = is_lost(path, &former->address) ||
-		                     !is_in_a_card(path->inputs->members, &former->address);
-	}
-}
-
-static void expect_publishers(struct address_audit *audit, const struct path *path)
-{
-	const struct delegation *delegation = path->inputs->delegation;
-
-	for (unsigned i = 0; i < delegation->count; i++) {
-		const struct name_server *server = &delegation->list[i];
-		const struct member *publisher = members_find(path->inputs->members, server->key);
-
-		if (publisher != NULL)
-			expect_member(audit, path, publisher);
-		/* We may lack a publisher's card, but the parent zone vouches for its name server. */
-		expect_address(audit, path, &server->address);
-	}
-}
-
-/*
- * Compares the name servers' answers for our name with the addresses of the relays that serve us, which
- * canaries test (SPEC 10.12). A publisher can write any address into its card, so publishers' addresses are
- * expected only while none of our relays is in DNS (SPEC 10.9).
- */
-static void audit_addresses(struct address_audit *audit, const struct path *path)
-{
-	const struct delegation *delegation = path->inputs->delegation;
-	struct audit_answer *answers = allocate(delegation->count + 1, sizeof *answers);
-	bool is_any_in_dns = false;
-
-	for (unsigned i = 0; i < path->serving_count; i++) {
-		expect_member(audit, path, path->serving[i].relay);
-		is_any_in_dns |= path->serving[i].is_in_dns;
-	}
-	if (!is_any_in_dns)
-		expect_publishers(audit, path);
-	for (unsigned i = 0; i < delegation->count; i++) {
-		const struct name_server *server = &delegation->list[i];
-
-		answers[i] = (struct audit_answer){
-		        server->name, server->pool, server->own_addresses, server->own_address_count};
-	}
-	mark_vacated(audit, path);
-	address_audit_compare(audit, answers, delegation->count, delegation->seen_ms);
-	free(answers);
-}
-
 /* Rebuilds the list from the configured domains. Domains that remain keep their state. */
 static void follow_settings(struct path_checks *checks, const struct context *ctx)
 {
@@ -698,7 +595,7 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 		return;
 	path.relay_count = health_selected_relays(inputs, path.relays);
 	path.serving_count = relay_health_list(ctx, inputs, path.serving);
-	audit_addresses(&checks->audit, &path);
+	expected_addresses_audit(&checks->audit, inputs, path.serving, path.serving_count, ctx->now.mono_ms);
 	for (unsigned i = 0; i < checks->count; i++) {
 		struct path_check *check = &checks->list[i];
 

@@ -22,7 +22,7 @@
  */
 enum { COPY_DAYS_LEFT_MIN = 21 };
 
-/* How a validating resolver would judge one name server's copy of the zone. */
+/* The DNSSEC validation state of one name server's copy of the zone. */
 enum copy_verdict {
 	COPY_NO_ANSWER, /* the server did not answer, or was not checked yet */
 	COPY_UNSIGNED,
