@@ -40,8 +40,10 @@ if [ $# = 3 ]; then
 elif [ -e "$var/tables/transport.lmdb" ] || [ -e "$var/tables/exim/routes" ]; then
 	exit 0
 elif grep -qsF "lmdb:$var/tables/transport" /etc/postfix/main.cf; then
+	echo "Postfix's lookup tables in $var/tables are lost. Creating them anew."
 	create_for postfix
 	! postfix status 2>/dev/null || postfix reload
 elif grep -qrsF "$var/tables/exim/routes" /etc/exim4/conf.d; then
+	echo "Exim's lookup tables in $var/tables/exim are lost. Creating them anew."
 	create_for exim
 fi
