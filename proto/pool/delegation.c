@@ -71,6 +71,7 @@ void delegation_run(struct delegation *delegation, struct context *ctx)
 			query->own_name[0] = '\0';
 	}
 	delegation->job_id = context_start_job(ctx, &request);
+	delegation->next_ms = NEVER_MS; /* the job's result sets it, unless a refresh comes first */
 }
 
 /* --- Results --- */
@@ -187,7 +188,7 @@ void delegation_on_result(struct delegation *delegation, struct context *ctx, co
 		add_pool(&updated, delegation, &result->delegation.pools[i]);
 	if (updated.count == 0 && !updated.is_undelegated) {
 		memcpy(delegation->reason, updated.reason, sizeof delegation->reason);
-		delegation->next_ms = now_ms + RETRY_MS;
+		delegation->next_ms = min_ms(delegation->next_ms, now_ms + RETRY_MS);
 		return;
 	}
 	for (unsigned i = 0; i < updated.count; i++) {
@@ -198,7 +199,7 @@ void delegation_on_result(struct delegation *delegation, struct context *ctx, co
 	}
 	updated.is_undelegated = updated.count == 0;
 	updated.seen_ms = now_ms;
-	updated.next_ms = now_ms + poll_interval_ms(&updated);
+	updated.next_ms = min_ms(delegation->next_ms, now_ms + poll_interval_ms(&updated));
 	delegation_fini(delegation);
 	*delegation = updated;
 }

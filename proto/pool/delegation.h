@@ -55,7 +55,7 @@ void delegation_run(struct delegation *delegation, struct context *ctx);
 /* Returns the monotonic time (ms) at which delegation_run() next has work, or NEVER_MS. */
 int64_t delegation_deadline(const struct delegation *delegation, const struct context *ctx);
 
-/* Makes the lookup due now. */
+/* Makes the lookup due now, or as soon as the one in flight has ended. */
 void delegation_refresh(struct delegation *delegation);
 
 /* Stores the result of a JOB_DELEGATION, which is borrowed. Invalidates `list` and `publishers`. */

@@ -148,7 +148,24 @@ static void one_server_of_two_pools_has_one_address(void **state)
 	assert_int_equal(delegation_address_count(&delegation), 1);
 }
 
+static void a_refresh_during_a_lookup_repeats_it(void **state)
+{
+	(void)state;
+	for (uint8_t servers_found = 0; servers_found <= 1; servers_found++) {
+		struct job_result result = {.delegation = {pools, servers_found}};
+
+		add_server(pool_a, 1, &ana, 5);
+		delegation_run(&delegation, &ctx);
+		result.id = delegation.job_id;
+		delegation_refresh(&delegation);
+		delegation_on_result(&delegation, &ctx, &result);
+		assert_true(delegation_deadline(&delegation, &ctx) <= ctx.now.mono_ms);
+		reset_answers();
+	}
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(a_failed_lookup_changes_nothing),
         CASE(a_server_that_is_down_keeps_its_publisher_while_it_is_delegated),
-        CASE(a_secondary_is_stale_from_when_it_first_lagged), CASE(one_server_of_two_pools_has_one_address))
+        CASE(a_secondary_is_stale_from_when_it_first_lagged), CASE(one_server_of_two_pools_has_one_address),
+        CASE(a_refresh_during_a_lookup_repeats_it))
