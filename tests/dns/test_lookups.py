@@ -4,6 +4,7 @@
 import pytest
 
 from tests.support.community import Community
+from tests.support.sandbox import wait_until
 from tests.support.world import NET, REGISTRAR
 
 pytestmark = pytest.mark.sandbox(seconds=30)
@@ -26,7 +27,8 @@ def serve(machine, zone, records):
     """Makes the machine authoritative for this one zone, at all its addresses. The TTL is a day."""
     machine.write("/etc/nsd/zone", f"$ORIGIN {zone}.\n$TTL {DAY}\n@ SOA ns hostmaster 1 1 1 1 5\n{records}\n")
     machine.write("/etc/nsd/nsd.conf", f"zone:\n    name: {zone}\n    zonefile: /etc/nsd/zone\n")
-    machine.sh("systemctl restart nsd")
+    machine.sh("systemctl restart nsd")  # returns before NSD has read the zone
+    wait_until(f"NSD serves {zone}", lambda: machine.run("dig", "+short", "@127.0.0.1", zone, "SOA"))
 
 
 def delegate(world, zone, **servers):
@@ -111,3 +113,14 @@ def test_name_servers_that_refer_to_each_other_end_the_lookup(world):
     loop = "one.example. NS ns.two.example.\ntwo.example. NS ns.one.example."
     world.set_zone("example", f"ns.example. A {REGISTRAR}\n{loop}")
     assert look_up(world, "one.example") == ["no-answer ns.two.example: (no-address)"]
+
+
+def test_a_lost_datagram_is_no_outage_of_a_name_server(world):
+    ana, hoster, pool = world["ana"], world["hoster"], "lossy.example"
+    serve(hoster, pool, f"@ NS ns\nns A {hoster.public}")
+    delegate(world, pool, ns=hoster.public)
+    hoster.run("nft", "add table ip lossy; add chain ip lossy in { type filter hook input priority 0; }")
+    hoster.run("nft", f"add rule ip lossy in ip saddr {ana.public} udp dport 53 numgen inc mod 2 0 drop")
+    assert f"{pool} server ns.{pool} " in ana.run(
+        "meshd", "--net", NET, "--job", "delegation", input=f"{pool}\n"
+    )

@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <poll.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -17,6 +18,7 @@
 
 enum {
 	UDP_TIMEOUT_MS = 2000,
+	UDP_RESEND_MS = 800,
 	TCP_TIMEOUT_MS = 3000, /* two round trips, also by satellite */
 	RESOLVER_ROUNDS = 2,
 	/* For 13 name servers without glue: about 6 queries to find each, and 4 to ask it. */
@@ -229,6 +231,15 @@ static ldns_pkt *exchange_receive(const struct exchange *exchange)
 	return NULL;
 }
 
+/* Sends the query a second time if the server is slow, so that one lost datagram is no outage. */
+static void resend_unless_answered(const struct exchange *exchange)
+{
+	int64_t resend_ms = blocking_now_ms() + UDP_RESEND_MS;
+
+	if (resend_ms < exchange->deadline_ms && !blocking_wait(exchange->socket_fd, POLLIN, resend_ms))
+		send_query(exchange); /* if this fails, the first may still be answered */
+}
+
 static ldns_pkt *exchange_once(struct dns_client *client, const struct address *server,
         enum dns_transport transport, const ldns_pkt *query)
 {
@@ -237,6 +248,8 @@ static ldns_pkt *exchange_once(struct dns_client *client, const struct address *
 
 	if (!exchange_open(&exchange, server))
 		return NULL;
+	if (transport == DNS_UDP)
+		resend_unless_answered(&exchange);
 	response = exchange_receive(&exchange);
 	close(exchange.socket_fd);
 	return response;
