@@ -6,6 +6,7 @@ BIND, and PowerDNS with a database.
 """
 
 import itertools
+import os
 import re
 
 import dns.dnssec
@@ -49,10 +50,20 @@ def printed_delegation(output):
     return re.findall(r"^ +(\S+\. (?:NS|A) \S+)$", output, re.M)
 
 
+def set_up(c, name):
+    """Returns the first output of `setup dns` that has records. It has none after a lookup has timed out."""
+
+    def with_records():
+        output = c.setup_publisher(name, UNITS[name])
+        return output if printed_delegation(output) or dnssec.printed_ds(output) else None
+
+    return with_records() or wait_until(f"{name}'s setup prints records", with_records, SECONDS, interval=2)
+
+
 def publish(c, *names):
     """Sets up these publishers, delegates the pool to them, and turns DNSSEC on."""
     for name in names:
-        c.delegation[name] = printed_delegation(c.setup_publisher(name, UNITS[name]))
+        c.delegation[name] = printed_delegation(set_up(c, name))
     c.add_records(POOL_PARENT, *(record for name in names for record in c.delegation[name]))
     dnssec.turn_on(c, *names)
     c.resolvers.restart()
@@ -88,12 +99,24 @@ def serial(c, publisher):
     return int(ask(c, publisher, "SOA")[0][0].serial)
 
 
+def set_clock(machine, offset):
+    """Sets the clock of FAKETIME by a rename, since a running meshd reads the file."""
+    machine.write("/etc/clock.new", offset)
+    os.rename(machine.path("/etc/clock.new"), machine.path("/etc/clock"))
+
+
 def restart_meshd(c, name, environment=""):
     """Returns when the name server has a copy from the new process."""
     c[name].sh(f"systemctl stop {MESHD}")
     before = serial(c, name)
     c[name].sh(f"{environment} systemctl start {MESHD}")
-    wait_until(f"{name} serves a new copy", lambda: serial(c, name) > before, SECONDS)
+
+    def is_new():
+        """A higher serial alone may be the old process's last, which the name server was still loading."""
+        served = serial(c, name)
+        return served > before and f" {served} " in c[name].sh(f"dig +short -p 42 @127.0.0.1 {POOL} SOA")
+
+    wait_until(f"{name} serves a new copy", is_new, SECONDS)
 
 
 def finding(c, name, code):

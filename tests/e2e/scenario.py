@@ -30,6 +30,12 @@ def wait_for_pool(community, name):
     wait_until(f"{name}'s name server serves the pool", lambda: community.dig(POOL, "SOA", server), SECONDS)
 
 
+def wait_until_dequeued(community, *names, listing="postqueue -j"):
+    """Waits until delivered mail has left these members' queues. A stop before that would duplicate it."""
+    for name in names:
+        wait_until(f"{name} has no mail queued", lambda: EXTERNAL_SENDER not in community[name].sh(listing))
+
+
 def ana_founds_the_community(community):
     """ana is the first member. Her Postfix will relay for friends. Her NSD serves the pool: the DNS zone
     that has an MX host name for each member."""
@@ -121,7 +127,7 @@ def a_forgery_ends_in_quarantine(community):
     assert "your password" in luz.sh(f"meshctl quarantine show {envelope['id']}")
     # With -s, since the quarantine notice may be moving within the Maildir.
     assert not luz.sh("grep -srl password /var/home/marta", check=False), "the forgery was delivered"
-    wait_until("ana's queue is empty", lambda: not community["ana"].sh("postqueue -j"))
+    wait_until("ana has passed both on", lambda: f"marta@{LUZ}" not in community["ana"].sh("postqueue -j"))
     bounces = community["ana"].sh(f"grep -F marta@{LUZ} /var/log/mail.log | grep bounced", check=False)
     assert not bounces, bounces
 
@@ -133,7 +139,7 @@ def the_community_turns_dane_on(community):
     dnssec.turn_on(community, "ana", "rosa")
     dnssec.make_postfix_check_dane(community.external)
     community.mail.deliver(f"marta@{LUZ}")
-    community.type("external", VERIFIED)
+    wait_until("the sender logs a verified connection", lambda: community.type("external", VERIFIED))
 
 
 def eva_sends_through_rosa(community):
@@ -161,6 +167,7 @@ def paz_mta_crashes(community):
 
 def luz_has_a_power_cut(community):
     """luz's house is without power. Her friends queue her mail, and deliver it as soon as she is back."""
+    wait_until_dequeued(community, "ana", "rosa", "luz")
     community["luz"].sh(f"systemctl stop postfix {UNITS}")
     numbers = community.mail.send(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 4)
     community.mail.wait_until_relayed()
@@ -241,6 +248,7 @@ def rosa_fails_for_good(community):
 def paz_restores_her_backup(community):
     """paz moves to a new machine with only her backup. The doctor names what else is missing. Her friends
     do nothing."""
+    community.mail.wait_until_relayed()  # without paz's reply, the sender would repeat a message
     community.replace("paz", community.backup("paz"), lambda: community["paz"].sh("systemctl start postfix"))
     community.type("paz", f"chmod o+r /etc/meshd/{NET}/key; chmod g+w {CONF}; systemctl stop meshd@{NET}")
 

@@ -109,11 +109,11 @@ def retry_and_wait(c, numbers):
     def is_flushed():
         """An attempt that was under way during the last flush has used the old answers."""
         c.external.sh("postqueue -f")
-        return not c.external.sh("postqueue -j")
+        c.exim.sh("exim4 -qff")
+        return not c.external.sh("postqueue -j") and MARTA not in c.exim.sh("exim4 -bp")
 
     expire_caches(c)
-    c.exim.sh("exim4 -qff")
-    wait_until("Postfix has delivered its queue", is_flushed, interval=2)
+    wait_until("both senders have delivered their queues", is_flushed, interval=2)
     c.mail.wait(numbers)
 
 
@@ -190,7 +190,8 @@ def test_a_relay_changes_its_key_without_a_failed_delivery(c):
     paz.sh(f"touch -d '-61 min' /etc/meshd/{NET}/mx-next.pem")
     expire_caches(c)
     assert_verified(c, "paz")
-    paz.sh("meshctl setup mx-key --yes")
+    # If a name server is slow to answer, it fails and changes nothing.
+    wait_until("paz shows the next key", lambda: paz.sh("meshctl setup mx-key --yes"), interval=2)
     assert_verified(c, "paz")
     assert wait_for_change(both) not in (old, both)
     expire_caches(c)
@@ -272,10 +273,10 @@ def test_a_mistyped_ds_costs_a_retry(c):
     number = send_by_postfix(c, "status=deferred")
 
     dnssec.wait_for_step(c, "luz", "add-ds")
-    c.add_records(POOL_PARENT, *dnssec.printed_ds(c["luz"].sh("meshctl dnssec")))
+    c.add_records(POOL_PARENT, *dnssec.wait_for_ds(c, "luz", 2))
     dnssec.wait_for_keys(c, PUBLISHERS, 2)
     dnssec.wait_for_step(c, "luz", "remove-ds")
-    dnssec.delete_records(c, *dnssec.printed_ds(c["luz"].sh("meshctl dnssec")))
-    assert dnssec.pool_state(c, "luz")["step"] == "none"
+    dnssec.delete_records(c, *dnssec.wait_for_ds(c, "luz", 1))
+    dnssec.wait_for_step(c, "luz", "none")
     retry_and_wait(c, [number])
     c.wait_until_mail_arrives("luz")

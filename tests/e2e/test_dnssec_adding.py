@@ -19,6 +19,8 @@ from tests.e2e.publishers import (
     printed_delegation,
     publish,
     restart_meshd,
+    set_clock,
+    set_up,
 )
 from tests.support import dnssec
 from tests.support.community import SECONDS
@@ -41,15 +43,15 @@ def test_two_publishers_turn_dnssec_on(c):
 
 def test_a_member_that_says_it_publishes_gets_no_key_into_the_set(c):
     """Its card has a DNSKEY from now on. It is told to add its DS, and not yet its NS (SPEC 10.1)."""
-    output = c.setup_publisher("paz", UNITS["paz"])
+    output = set_up(c, "paz")
     assert len(dnssec.printed_ds(output)) == 1 and not printed_delegation(output)
     restart_meshd(c, "ana")
     assert key_count(c, "ana") == key_count(c, "rosa") == 2
 
 
 def test_a_publisher_is_added(c):
-    c.add_records(POOL_PARENT, *dnssec.printed_ds(c["paz"].sh("meshctl dnssec")))
-    assert dnssec.pool_state(c, "paz")["step"] == "wait-to-add-ns"
+    c.add_records(POOL_PARENT, *dnssec.wait_for_ds(c, "paz", 1))
+    dnssec.wait_for_step(c, "paz", "wait-to-add-ns")
     assert not printed_delegation(c.setup_publisher("paz", UNITS["paz"]))
     assert_all_validate(c)
     dnssec.wait_for_keys(c, UNITS, 3)
@@ -67,7 +69,7 @@ def test_all_validate_while_a_publisher_is_down(c):
 
 def test_the_new_publisher_is_delegated_to(c):
     dnssec.wait_for_step(c, "paz", "add-ns")
-    c.delegation["paz"] = printed_delegation(c.setup_publisher("paz", UNITS["paz"]))
+    c.delegation["paz"] = printed_delegation(set_up(c, "paz"))
     c.add_records(POOL_PARENT, *c.delegation["paz"])
     assert_all_validate(c)
     c.resolvers.restart()
@@ -96,12 +98,13 @@ def test_a_name_server_without_signatures_is_a_warning(c):
 def test_a_dead_signer_lets_the_copy_expire_first_and_a_repaired_one_renews_it(c):
     """Days pass, and nothing in the zone changes."""
     ana = c["ana"]
-    ana.write("/etc/clock", "+0")
+    set_clock(ana, "+0")
     restart_meshd(c, "ana", FAKETIME)
     ana.sh(f"chmod g-r /etc/meshd/{NET}/key")
-    ana.write("/etc/clock", "+3d")
+    set_clock(ana, "+3d")
     c.wait_for_finding("ana", "zone_update_failed")
-    assert "REFUSED" in ana.sh(f"dig -p 42 @127.0.0.1 {POOL} SOA")
+    # Another update may have failed before meshd has read its clock anew.
+    c.wait_for_output("ana", f"dig -p 42 @127.0.0.1 {POOL} SOA", "REFUSED")
     assert_all_validate(c)
     ana.sh(f"chmod g+r /etc/meshd/{NET}/key")
 

@@ -38,10 +38,9 @@ def test_three_publishers_turn_dnssec_on(c):
 
 def test_a_publisher_is_removed(c):
     """Its DS has to stay for a while."""
-    assert dnssec.pool_state(c, "ana")["step"] == "none"
+    dnssec.wait_for_step(c, "ana", "none")
     dnssec.delete_records(c, *c.delegation["rosa"])
-    output = c["ana"].sh("meshctl dnssec")
-    assert "keep its DS" in " ".join(output.split()) and not dnssec.printed_ds(output)
+    assert not dnssec.printed_ds(c.wait_for_output("ana", "meshctl dnssec", "keep its DS"))
     assert_all_validate(c)
 
 
@@ -55,14 +54,14 @@ def test_the_keys_outlast_a_restart_and_a_ds_set_that_does_not_validate(c):
     assert not dnssec.printed_ds(paz.sh("meshctl dnssec"))
     finding(c, "paz", "ds_not_validated")
     paz.write("/etc/root.key", c.signer.ds("."))  # as a new dns-root-data would
-    assert dnssec.pool_state(c, "paz")["step"] != "lookup-failed"
+    wait_until("paz validates again", lambda: dnssec.pool_state(c, "paz")["step"] != "lookup-failed")
 
 
 @pytest.mark.remedy("ds_unused")
 def test_the_ds_of_the_removed_publisher_is_deleted(c):
     dnssec.wait_for_step(c, "ana", "remove-ds")
     assert finding(c, "ana", "ds_unused")["member"]["name"] == "rosa"
-    dnssec.delete_records(c, *dnssec.printed_ds(c["ana"].sh("meshctl dnssec")))
+    dnssec.delete_records(c, *dnssec.wait_for_ds(c, "ana", 1))
     c["rosa"].sh(f"systemctl stop knot {MESHD}")
     assert_all_validate(c)
     dnssec.wait_for_keys(c, ("ana", "paz"), 2)
@@ -101,6 +100,6 @@ def test_few_days_of_signature_left_are_a_warning(c):
 
     def are_renewed():
         servers = dnssec.pool_state(c, "ana")["servers"]
-        return [server["days_left"] >= 29 for server in servers] == [True, True]
+        return [server.get("days_left", 0) >= 29 for server in servers] == [True, True]
 
     wait_until("both copies are signed anew", are_renewed, SECONDS, interval=2)

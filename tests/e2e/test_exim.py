@@ -53,6 +53,7 @@ def test_mail_arrives_through_exim(community):
 
 
 def test_exim_queues_while_the_home_is_down(community):
+    scenario.wait_until_dequeued(community, "paz", listing="exim4 -bp")
     community["luz"].sh(f"systemctl stop exim4 {UNITS}")
     numbers = community.mail.send(*RECIPIENTS)
     community.mail.wait_until_relayed()

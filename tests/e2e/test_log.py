@@ -105,7 +105,7 @@ def test_a_full_disk_is_logged(community):
     ana.sh("cat /dev/zero >/var/lib/meshd/large", check=False)
     community.set_mx(SHOP, f"10 {community.mx('luz')}.")
     community.type("luz", f"meshctl domain add {SHOP}")
-    wait_for_events(community, "ana", "maps not written", "No space left on device")
+    wait_for_events(community, "ana", f"domain={SHOP}", "maps not written", "No space left on device")
 
 
 def test_the_log_can_be_searched(community):

@@ -10,7 +10,7 @@ from tests.support.community import SECONDS, Community
 from tests.support.machine import Machine
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL, RESOLVER6, add_address, attach
+from tests.support.world import EXTERNAL, POOL, RESOLVER6, add_address, attach
 
 DYNAMIC_ZONE, ROSA_HOST = "dyn.example", "rosa.dyn.example"
 
@@ -19,6 +19,8 @@ def ana_relays_and_publishes(community):
     community.configure("ana", "publish", "yes")
     community.setup_relay("ana")
     records = community.setup_publisher("ana", "nsd")
+    if f"{POOL}. NS" not in records:  # a lookup has timed out
+        records = community.wait_for_output("ana", "meshctl setup dns --yes", f"{POOL}. NS")
     wait_for_pool(community, "ana")
     community.delegate("ana")
     return records
@@ -58,7 +60,7 @@ class TestAddresses:
         luz.sh("nft add rule inet own input iifname wan udp dport 655 ct state new drop")  # luz has to dial
         community.init("luz", "--vpn wireguard")
         luz_gets_mail(community, "ana")
-        assert EXTERNAL in luz.read("/var/log/mail.log"), "the server sees the sender's IPv4 address"
+        wait_until("luz logs the sender's IPv4 address", lambda: EXTERNAL in luz.read("/var/log/mail.log"))
         assert "AAAA 2001:db8::11" in community.records
 
     def test_it_is_told_that_it_cannot_relay(self, community):
@@ -83,6 +85,8 @@ class TestAddresses:
         assert ROSA_HOST in community.wait_for_finding("rosa", "public_host_unresolved")["remedy"]
         community.set_zone(DYNAMIC_ZONE, f"rosa A {rosa.public}\nrosa AAAA 2001:db8::12")
         community.befriend("rosa", "ana")
+        # Until then she has only her IPv6 address, with which setup refuses.
+        wait_until("rosa has looked it up", lambda: community.status("rosa").get("public_address"), SECONDS)
         community.setup_relay("rosa")
         community.wait_for_relays("luz", ["ana", "rosa"])
 
@@ -94,8 +98,12 @@ class TestAddresses:
         community.wait_until_mail_arrives("rosa")
 
     def test_the_home_without_ipv4_has_its_relays_test_each_other(self, community):
+        def is_well():
+            assert {finding["code"] for finding in community.findings("luz")} <= TOLERATED
+            return True
+
         community.wait_until_mail_arrives("luz")
-        assert {finding["code"] for finding in community.findings("luz")} <= TOLERATED
+        wait_until("luz's status shows no problem", is_well, SECONDS, interval=1)
 
     def test_a_lost_address_leaves_dns(self, community):
         """Whoever has it now refuses everybody, and so shows no name. One relay of two is no majority."""

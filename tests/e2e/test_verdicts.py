@@ -32,6 +32,7 @@ HOMES = {  # name: (server, the setting `mta`)
     "opensmtpd": (homes.opensmtpd, "opensmtpd"),
     "dnat": (homes.postfix_in_a_container, "other"),
 }
+RECIPIENT = rf"marta@(?:{'|'.join(HOMES)})\.example"  # of the test's messages; not of notices or canaries
 INBOX, JUNK, REFUSED, MISSING = "inbox", "junk", "refused", "missing"
 # The verdicts on direct mail. They show that each home's filters work.
 EXPECTED = {
@@ -275,10 +276,10 @@ def test_the_home_sees_the_original_client(community, verdicts, name):
 
 
 def test_nobody_gets_a_bounce(community, verdicts):
-    wait_until("the relays' queues are empty", lambda: not queued(community))
-    assert "status=bounced" not in community["ana"].read("/var/log/mail.log")
-    assert " ** " not in community["paz"].read("/var/log/exim4/mainlog")
-    assert not community.mail.inbox()
+    wait_until("the messages have left the relays", lambda: not re.search(RECIPIENT, queued(community)))
+    assert not re.findall(rf"to=<{RECIPIENT}>.*status=bounced.*", community["ana"].read("/var/log/mail.log"))
+    assert not re.findall(rf" \*\* .*{RECIPIENT}.*", community["paz"].read("/var/log/exim4/mainlog"))
+    assert not [text for text in community.mail.inbox() if re.search(RECIPIENT, text)]
 
 
 @pytest.mark.parametrize("name", HOMES)

@@ -55,6 +55,14 @@ def key_with_prefix_of(key):
     return base64.b32encode(raw + check).decode().lower().rstrip("=")
 
 
+def wait_for_card(community, name, key):
+    """A member is listed as soon as a friend's card names it, before its own card brings its name."""
+    wait_until(
+        f"{name} has the card of {key}",
+        lambda: any(each["key"] == key and each["has_card"] for each in community.query(name, "members")),
+    )
+
+
 def wait_until_connected(community, one, other):
     for here, there in ((one, other), (other, one)):
         wait_until(f"{here} is connected to {there}", lambda: community.member(here, there)["connected"])
@@ -81,20 +89,19 @@ class Scenario:
         wait_until_linked(community, "rosa", "another")
 
     def test_a_friends_friend_is_a_member_but_has_no_path(self, community):
-        rosa_key = key_of(community["rosa"])
-        wait_until("ana knows rosa", lambda: rosa_key in community["ana"].sh("meshctl --json members"))
+        wait_for_card(community, "ana", key_of(community["rosa"]))
         assert not reaches(community["rosa"], community["ana"])
         assert not can_connect(community["rosa"], vpn_address(community["ana"]), 10655)
 
     def test_a_friend_reaches_only_our_ports(self, community):
         ana, luz = community["ana"], community["luz"]
         with listen(luz, 22):
-            assert can_connect(ana, vpn_address(luz), 10655)
+            wait_until("ana reaches meshd's port", lambda: can_connect(ana, vpn_address(luz), 10655))
             assert not can_connect(ana, vpn_address(luz), 22)
             luz.sh(
                 f"cd {self.directory}; echo 'tcp dport 22 accept' >>firewall-local.nft; nft -f firewall.nft"
             )
-            assert can_connect(ana, vpn_address(luz), 22)
+            wait_until("ana reaches the opened port", lambda: can_connect(ana, vpn_address(luz), 22))
 
     @pytest.mark.parametrize("victim", ["ana", "luz"])
     @pytest.mark.parametrize("forgery", ["key prefix", "whole key", "address"])
@@ -114,7 +121,7 @@ class Scenario:
 
     def test_an_ambiguous_name_befriends_nobody(self, community):
         luz, impostor_key = community["luz"], key_of(community["another"])
-        wait_until("luz knows both", lambda: impostor_key in luz.sh("meshctl --json members"))
+        wait_for_card(community, "luz", impostor_key)
         output = luz.sh("meshctl friend add ana", check=False)
         assert impostor_key in output and key_of(community["ana"]) in output
         assert impostor_key not in luz.read(f"/etc/meshd/{NET}/friends")
@@ -176,7 +183,7 @@ class Scenario:
     def test_the_links_come_back_after_the_address_changes(self, community):
         eva = community["eva"]
         eva.router.change_address("203.0.113.115")
-        wait_until("paz knows it", lambda: community.member("paz", "eva")["public4"] == eva.public, 240)
+        wait_until("paz knows it", lambda: community.member("paz", "eva").get("public4") == eva.public, 240)
         wait_until("paz reaches eva", lambda: reaches(community["paz"], eva), 240)
 
     def test_a_backup_restores_the_vpn(self, community):
@@ -213,11 +220,12 @@ class Scenario:
             wait_until("the port is shut again", lambda: not can_connect(ana, vpn_address(luz), 6379))
 
     def test_the_firewall_follows_the_ingress_port(self, community):
-        ana, luz = community["ana"], community["luz"]
+        luz = community["luz"]
         community.configure("luz", "ingress_port", 2526)
         assert "meshctl setup vpn" in luz.sh("meshctl doctor", check=False)
         luz.sh("meshctl setup vpn --yes")
-        assert "2526" in luz.sh("nft list ruleset") and reaches(ana, luz)
+        assert "2526" in luz.sh("nft list ruleset")
+        wait_until_linked(community, "ana", "luz")
 
 
 @pytest.mark.sandbox(seconds=240)
@@ -238,4 +246,4 @@ class TestWireGuard(Scenario):
         line[1], line[-1] = "nina", community.key_line("ana").split()[-1]
         output = community["luz"].sh(f"meshctl friend add '{' '.join(line)}'", check=False)
         assert "key of another server" in output
-        assert reaches(community["ana"], community["luz"])
+        wait_until_linked(community, "ana", "luz")

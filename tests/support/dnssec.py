@@ -89,6 +89,17 @@ def wait_for_step(community, name, step):
     return wait_until(f"{name}'s next step is {step}", is_due, SECONDS, interval=2)
 
 
+def wait_for_ds(community, name, count):
+    """Returns the `count` DS records that `meshctl dnssec` prints. After a timeout it prints fewer."""
+
+    def printed():
+        output = community.type(name, "meshctl dnssec")
+        assert len(printed_ds(output)) == count, output
+        return printed_ds(output)
+
+    return wait_until(f"{name} prints {count} DS records", printed, SECONDS, interval=2)
+
+
 def wait_for_keys(community, publishers, count):
     """Waits until the name server of each publisher serves this many DNSKEY records."""
     for name in publishers:
@@ -101,7 +112,7 @@ def wait_for_keys(community, publishers, count):
 def turn_on(community, *publishers):
     """Adds the DS records that the first publisher prints, and waits until all have exchanged keys."""
     wait_for_step(community, publishers[0], "turn-on")
-    community.add_records(POOL_PARENT, *printed_ds(community.type(publishers[0], "meshctl dnssec")))
+    community.add_records(POOL_PARENT, *wait_for_ds(community, publishers[0], len(publishers)))
     wait_for_keys(community, publishers, len(publishers))
     community.registrar.sh("systemctl restart unbound")
 

@@ -192,7 +192,7 @@ class World:
     def dig(self, name, kind, server=RESOLVER):
         """Returns the sorted values that a name server answers; none if it does not answer."""
         output = self.external.run(
-            "dig", "+short", "+time=2", "+tries=1", f"@{server}", name, kind, check=False
+            "dig", "+short", "+time=8", "+tries=1", f"@{server}", name, kind, check=False
         )
         return sorted(line for line in output.splitlines() if not line.startswith(";"))
 

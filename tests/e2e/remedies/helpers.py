@@ -93,14 +93,14 @@ def queue_at(community, relay, count=1):
 
 def leave(community, name):
     """Types `meshctl leave`, and waits until luz and senders have the news, as the instructions intend."""
+
+    def is_gone():
+        relays = community.published_relays("luz", RESOLVER)  # none if the resolver is slow
+        return relays and name not in relays
+
     community.type(name, "meshctl leave")
     wait_until(f"luz knows that {name} leaves", lambda: not community.member("luz", name)["offers_relay"])
-    wait_until(
-        f"senders no longer find {name}",
-        lambda: name not in community.published_relays("luz", RESOLVER),
-        SECONDS,
-        interval=1,
-    )
+    wait_until(f"senders no longer find {name}", is_gone, SECONDS, interval=1)
 
 
 def nsd_zone(name, file, *options):

@@ -90,11 +90,16 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
     assert "Connection refused" in queued["reply"]
     assert trace(community, "ana", EXTERNAL_SENDER)[0]["id"] == queued["id"]
     assert not trace(community, address=f"pepe@{LUZ}")
-    for name in ("luz", "ana"):
+
+    def lists_the_message(name):
         screen = community.type(name, "meshctl queue")
         assert (
             re.search(rf"\d+ (s|min) +<{EXTERNAL_SENDER}> -> <{MARTA}>", screen) and "> connect to" in screen
         )
+        return True
+
+    for name in ("luz", "ana"):  # after a slow listing, ana may pause for longer than luz's meshctl waits
+        wait_until(f"`meshctl queue` at {name} lists the message", lambda: lists_the_message(name))
     community.wait_for_output("rosa", "meshctl members", "Queued for friends: 1 or more")
 
     luz.sh(f"systemctl start {INGRESS}")
@@ -108,6 +113,7 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
     luz.sh("postconf -X smtpd_end_of_data_restrictions; systemctl restart postfix")
     assert "> 554 5.7.1" in output
     assert "Subject: x" in community.type("luz", re.search("type: (.*)", output)[1])
+    wait_until("the message has left rosa's queue", lambda: MARTA not in community["rosa"].sh("postqueue -j"))
     community.type("luz", f"meshctl quarantine release {trace(community)[-1]['id']}")
     states = [message["state"] for message in trace(community) if message["state"] != "deferred"]
     assert states == ["delivered", "left_quarantine"]
@@ -117,17 +123,24 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
 @pytest.mark.remedy("setting_missing", "relay_setting_missing")
 def test_an_upgrade_rewrites_main_cf_and_queued_mail_survives(community):
     luz, rosa = community["luz"], community["rosa"]
-    wait_until(  # or her Postfix would follow the MX, and hand the mail to ana
-        "the resolver has rosa as a relay of luz",
-        lambda: rosa.public in community.dig(community.mx("luz"), "A"),
-        SECONDS,
-        interval=1,
-    )
+
+    def wait_for_rosa_in_dns():
+        """Or her Postfix would follow the MX, and hand the mail to ana."""
+        wait_until(
+            "the resolver has rosa as a relay of luz",
+            lambda: rosa.public in community.dig(community.mx("luz"), "A"),
+            SECONDS,
+            interval=1,
+        )
+
+    wait_for_rosa_in_dns()
     luz.sh(f"systemctl stop {INGRESS}")
     queue_at(community, "rosa")
     unconfigured = re.sub(r"(?m)^virtual_.*\n", "", luz.read("/etc/postfix/main.cf")).replace("luz", "rosa")
     rosa.write("/etc/postfix/main.cf", unconfigured)
-    rosa.sh("systemctl restart postfix; postqueue -f")
+    rosa.sh("systemctl restart postfix")
+    wait_for_rosa_in_dns()  # a slow restart takes her out for a moment
+    rosa.sh("postqueue -f")
     community.wait_for_output("rosa", "postqueue -j", "no-route-yet")
     luz.sh(f"systemctl start {INGRESS}")
 
@@ -192,10 +205,12 @@ def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(co
     rosa.sh("systemctl stop postfix")
     clock = Clock(rosa)
     community.wait_for_finding("rosa", "relay_mta_down")
-    (alert,) = clock.skip_until(
-        "the alert arrives", lambda: mail_with(community, r"^\[ALERT [^]]*relay_mta_down")
+    clock.skip(11)  # only once: a further skip could time out the job after it has sent the alert
+    (alert,) = wait_until(
+        "the alert arrives", lambda: mail_with(community, r"^\[ALERT [^]]*relay_mta_down"), SECONDS
     )
     assert alert["Date"].datetime and alert["Message-ID"] and "meshctl doctor" in alert.get_content()
+    community.wait_for_output("rosa", "meshctl log", 'alert raised reason="relay_mta_down"')
 
     script = '[ -e /tmp/alerts ] || { touch /tmp/alerts; exit 1; }\necho "$1 $MESHD_SUBJECT" >>/tmp/alerts\n'
     rosa.write("/usr/local/bin/notify", f"#!/bin/sh\n{script}", 0o755)
@@ -226,7 +241,7 @@ def test_mail_is_stuck_at_a_relay_although_the_home_is_up(community):
         lambda: any(each["code"] == "relay_queue_stuck" for each in community.findings("luz")),
     )
     reported = community.wait_for_finding("luz", "relay_queue_stuck")
-    assert "> connect to 127.0.0.1" in community.type("ana", command_in(reported))
+    community.wait_for_output("ana", command_in(reported), "> connect to 127.0.0.1")  # none during a flush
 
     own = community.wait_for_finding("ana", "queue_stuck")
     ana.sh("postconf -X content_filter; systemctl restart postfix; postsuper -r ALL")

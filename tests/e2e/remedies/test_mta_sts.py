@@ -43,7 +43,8 @@ def start_policy_server(community):
 
 
 def make_sender_follow_policies(external):
-    external.write("/etc/mta-sts-daemon.yml", "cache_grace: 0\n")
+    # By default the daemon gives up after 4 s, and answers that there is no policy.
+    external.write("/etc/mta-sts-daemon.yml", "cache_grace: 0\ndefault_zone:\n  timeout: 30\n")
     external.sh("setsid mta-sts-daemon >/var/log/mta-sts.log 2>&1 &")
     wait_until("the policy daemon listens", lambda: external.sh("ss -Hlnt 'sport = :8461'"))
     external.sh(
@@ -111,7 +112,7 @@ def deliver_verified(community, relay):
     community.mail.deliver(f"marta@{LUZ}")
     external.sh("nft flush ruleset")
     verified = f"Verified TLS connection established to {host_name(community, relay)}[{address}]"
-    assert verified in external.read("/var/log/mail.log")
+    wait_until(f"the sender logs {verified!r}", lambda: verified in external.read("/var/log/mail.log"))
 
 
 @pytest.mark.remedy("mx_would_lose_dane")
@@ -193,7 +194,7 @@ def test_a_domain_without_a_policy_is_offered_one_on_request(community):
     set_records(community, "TXT")
     luz.sh(f"rm {POLICY}")
     wait_for_doctor(community, "luz", None)
-    follow(community, luz.sh("meshctl doctor --mta-sts", check=False))
+    follow(community, community.wait_for_output("luz", "meshctl doctor --mta-sts", "version: STSv1"))
     assert re.findall(r"^mx: (\w+)-", luz.read(POLICY), re.M) == ["ana", "paz"]
     wait_for_doctor(community, "luz", None)
     deliver_verified(community, "ana")
@@ -222,6 +223,7 @@ def test_the_doctor_notices_when_a_relay_gives_up_its_certificate(community):
 
 @pytest.mark.remedy("mx_former_relay")
 def test_a_blocked_relay_must_leave_the_mx(community):
+    community["luz"].run("nft", "delete table ip t")  # without paz, only she can send canaries to ana
     community.type("luz", "meshctl block paz")
     community.wait_for_finding("luz", "mx_former_relay")
     record = re.search(r"delete this DNS record: (.*)", community["luz"].sh("meshctl status"))[1]

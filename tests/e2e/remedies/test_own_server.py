@@ -43,9 +43,13 @@ def wait_for_queue(luz, text, count=1):
 
 
 def wait_for_replies(luz, text, count=1):
-    """Waits until the ingress has logged so many messages with this reply."""
-    log = f"/var/lib/meshd-ingress/{NET}/messages.log"
-    wait_until(f"the server has answered {text}", lambda: luz.read(log).count(text) >= count, SECONDS)
+    """Waits until the ingress has logged so many messages for marta with this reply."""
+
+    def has_answered():
+        lines = luz.read(f"/var/lib/meshd-ingress/{NET}/messages.log").splitlines()
+        return sum(MARTA in line and text in line for line in lines) >= count
+
+    wait_until(f"the server has answered {text}", has_answered, SECONDS)
 
 
 @pytest.mark.remedy("mta_queue_stuck")

@@ -22,14 +22,13 @@ def set_content_filter(community, action):
 def use_up_quota(community, *relays):
     set_content_filter(community, "defer")
     for relay in relays:
+        queue_at(community, relay, QUOTA)  # first, since a message of the last test may be queued, too
         community.configure(relay, "queue_quota", f"{QUOTA} 100")
-        queue_at(community, relay, QUOTA)
 
 
 def find_and_remove_filter(community, finding):
-    """Types the remedy's command, which has to say that the server defers."""
-    output = community.type("luz", finding.extract(r"^(.*?)    "))
-    assert "Deferred by the recipient's server" in " ".join(output.split())
+    """Types the remedy's command, which has to say that the server defers. During a retry it can't."""
+    community.wait_for_output("luz", finding.extract(r"^(.*?)    "), "Deferred by the recipient's server")
     set_content_filter(community, None)
 
 
@@ -43,6 +42,7 @@ def default_quota_afterwards(community):
 @pytest.mark.remedy("mta_defers")
 def test_a_milter_has_stopped(community, operator):
     luz = community["luz"]
+    luz.sh("postconf -e milter_default_action=tempfail")  # Debian 13's default is to greet with 421: mta_down
     luz.sh("postconf -e smtpd_milters=inet:127.0.0.1:8891; systemctl reload postfix")
     operator.by_hand("mta_defers", lambda _: luz.sh("postconf -X smtpd_milters; systemctl reload postfix"))
     operator.repair("luz")

@@ -65,7 +65,10 @@ def test_a_relay_passes_canaries_but_brings_no_mail(community, operator):
     def remove_rosa(finding):
         assert "brings no mail" in community["luz"].sh("meshctl members")
         part(community, finding.command)
+        community.wait_for_relays("luz", ["ana"], RESOLVER)  # luz no longer takes what rosa accepts
 
+    # luz reads her counters every 20 s. An earlier message by rosa would void those that are read with it.
+    community.type("luz", "meshctl check")
     for _ in range(31):
         send_through(community, "ana")
     operator.by_hand("relay_brings_no_mail", remove_rosa)

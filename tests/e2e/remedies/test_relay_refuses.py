@@ -5,6 +5,7 @@ import pytest
 
 from tests.e2e.remedies.relay_faults import expect_withdrawal, postconf, relay_path, wait_for_state
 from tests.e2e.scenario import LUZ
+from tests.support.sandbox import wait_until
 from tests.support.world import NET, RESOLVER
 
 pytestmark = [pytest.mark.sandbox(seconds=330), pytest.mark.ordered]
@@ -74,9 +75,15 @@ def test_a_blocklist_that_stops_the_probes_is_not_blamed_on_the_router(community
 
 
 def test_a_relay_that_says_it_is_draining_leaves_dns(community):
+    def has_stepped_back():
+        path = relay_path(community, "rosa")
+        assert path.get("exclusion") == "stepped-back", path
+        return True
+
+    community.wait_for_relays("luz", ["ana", "rosa"])  # the last test may have had rosa withdrawn
     community.configure("rosa", "drain", "yes")
     community.wait_for_relays("luz", ["ana"])
-    assert relay_path(community, "rosa")["exclusion"] == "stepped-back"
+    wait_until("luz knows that rosa has stepped back", has_stepped_back)
     community.configure("rosa", "drain", None)
     community.wait_for_relays("luz", ["ana", "rosa"])
 
@@ -91,7 +98,7 @@ def test_a_relay_that_was_never_reached_never_enters_dns(community):
     community.type("luz", f"meshctl friend add '{community.key_line('rosa')}'")
     assert not wait_for_state(community, "rosa", "untested")["in_dns"]
     assert wait_for_state(community, "rosa", "broken")["failure"]["outcome"] == "unreachable"
-    assert community.published_relays("luz") == ["ana"]
+    assert wait_until("ana's name server answers", lambda: community.published_relays("luz")) == ["ana"]
     community.wait_until_mail_arrives("luz")
     assert not community.mail.bounces()
 

@@ -30,6 +30,7 @@ def test_the_relay_has_the_public_address_of_another_mta(community, operator):
         community.type(
             "rosa", finding.extract(r": (meshctl .*)").replace("ADDRESS", community["rosa"].public)
         )
+        community.wait_for_relays("luz", ["rosa"])  # at the wrong address, a message would bounce
 
     community.configure("rosa", "public_address", EXTERNAL)
     operator.by_hand("relay_wrong_host", correct_address)
