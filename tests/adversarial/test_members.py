@@ -168,7 +168,9 @@ def use_up_quota(community, domain):
     wait_for_reply(community, "ana", "250", "pepe", domain)
 
     def is_used_up():
-        for _ in range(QUOTA - ana.sh("postqueue -j").count(f"@{domain}")):
+        """Counts only what stays in the queue. A canary or an address probe passes through."""
+        listing = ana.sh("postqueue -j")
+        for _ in range(QUOTA - listing.count(f"pepe@{domain}") - listing.count(f"postmaster@{domain}")):
             smtp.send(f"pepe@{domain}", sender=EXTERNAL_SENDER, to=ana.public, machine=community.external)
         return True
 
@@ -204,8 +206,14 @@ def test_refused_messages_use_up_no_quota(community):
     ana, senders = community["ana"], {f"spam{number}.{EXTERNAL_SENDER}" for number in range(2 * QUOTA)}
     community["luz"].sh(f"postconf -e {END_OF_DATA}=reject; systemctl restart postfix")
     wait_for_reply(community, "ana", "250", "pepe")
-    for sender in senders:
+
+    def is_accepted(sender):
+        """ana may accept faster than she forwards. Then the quota is used up until her next listing."""
         smtp.send(f"pepe@{LUZ}", sender=sender, to=ana.public, machine=community.external)
+        return True
+
+    for sender in senders:
+        wait_until(f"ana accepts the message of {sender}", lambda: is_accepted(sender), SECONDS, interval=1)
     wait_until(
         "all are in luz's quarantine",
         lambda: senders <= {envelope["sender"] for envelope in community.quarantine("luz")},
@@ -225,8 +233,14 @@ def test_a_home_that_defers_messages_fills_no_disk(community):
     assert "quota" in community.wait_for_finding("luz", "own_quota_used_up")["text"]
     community.wait_for_finding("luz", "messages_refused")
     community.wait_for_status("luz", "451")
-    listing = community["ana"].sh("postqueue -j")
-    assert listing.count(f"pepe@{LUZ}") <= QUOTA <= listing.count(f"@{LUZ}")
+
+    def has_the_quota():
+        """During a flush, a listing can miss a message, or show it twice."""
+        listing = community["ana"].sh("postqueue -j")
+        assert listing.count(f"pepe@{LUZ}") <= QUOTA <= listing.count(f"@{LUZ}")
+        return True
+
+    wait_until(f"ana's queue has {QUOTA} messages", has_the_quota)
     empty_queue(community, "luz")
     wait_for_reply(community, "ana", "250")
     # After a deferral, only a message that it accepts proves luz's MTA again (doc/diagnosis.md).
@@ -271,9 +285,8 @@ def test_a_false_alarm_from_a_friends_friend_is_not_shown(community):
 def test_a_false_alarm_from_a_friend_is_attributed_and_has_no_text(community):
     with hostile_peer(community, "leo", "ana", "send", FALSE_REPORT):
         assert community.wait_for_finding("ana", "open_relay_reported")["text"].startswith("leo reports")
-        assert "curl" not in community["ana"].sh(
-            "meshctl status; meshctl --json --explain status; meshctl log"
-        )
+        screens = community["ana"].sh("meshctl status; meshctl --json --explain status; meshctl log")
+        assert not re.search(r"\bcurl\b", screens)  # a random key may have these letters
 
 
 # --- DNS ---
@@ -363,9 +376,10 @@ def test_a_flood_costs_little_cpu_time(community):
 
     with hostile_peer(community, "leo", "ana", "flood") as is_accepted:
         assert is_accepted
-        before = cpu_seconds()
+        start, before = time.monotonic(), cpu_seconds()
         time.sleep(seconds)
-        assert cpu_seconds() - before < share_max * seconds
+        used = cpu_seconds() - before
+        assert used < share_max * (time.monotonic() - start)
 
 
 # --- the end ---

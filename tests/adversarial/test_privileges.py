@@ -18,6 +18,7 @@ import pytest
 from tests.support import smtp
 from tests.support.build import SOURCE
 from tests.support.machine import Machine
+from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
 pytestmark = [pytest.mark.sandbox(seconds=60), pytest.mark.ordered]
@@ -27,6 +28,12 @@ ETC, VAR, RUN = f"/etc/meshd/{NET}", f"/var/lib/meshd/{NET}", f"/run/meshd/{NET}
 QUARANTINE = f"/var/lib/meshd-ingress/{NET}/quarantine"
 TARGET = "/etc/target"  # root's directory, with the file `secret`, at which the attacks aim
 PIN = "ab" * 32
+
+
+def stop_meshd(machine):
+    """Also waits for its workers, which write to the state directory. Only the real systemd ends them."""
+    machine.sh(f"systemctl stop meshd@{NET}")
+    wait_until("meshd's workers have ended", lambda: not machine.run("pgrep", "-u", "meshd", check=False))
 
 
 @pytest.fixture(scope="module")
@@ -40,7 +47,8 @@ def rosa(build):
         f"meshctl --net {NET} init --yes --name rosa --vpn-address {ADDRESS} --public-address 203.0.113.1 "
         "--test-networks 203.0.113.0/24 --relay yes --pool pool.test"
     )
-    rosa.sh(f"meshctl domain add rosa.test; systemctl stop meshd@{NET}")
+    rosa.sh("meshctl domain add rosa.test")
+    stop_meshd(rosa)
     return rosa
 
 
@@ -115,7 +123,8 @@ def test_user_meshd_cannot_write_to_roots_terminal(rosa, build):
 
 
 def test_the_ingress_reads_neither_the_key_nor_the_state(rosa):
-    rosa.sh(f"systemctl start meshd@{NET}; systemctl stop meshd@{NET}")
+    rosa.sh(f"systemctl start meshd@{NET}", check=False)
+    stop_meshd(rosa)
     as_ingress(rosa, f"cat {ETC}/tls.pem")
     for path in rosa.sh(f"find {ETC}/key {VAR}/state* -type f").split():
         with pytest.raises(AssertionError, match="Permission denied"):
