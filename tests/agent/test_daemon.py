@@ -34,6 +34,12 @@ def meshd(build):
         return subprocess.Popen(command(build), stderr=log, env={**os.environ, "MESHD_SHARE": build.share})
 
 
+def replace_settings(text):
+    """Does so in one step. meshd would take a write and a late chmod for two edits."""
+    sandbox.write(f"{ETC}/meshd.conf.new", text)
+    os.rename(f"{ETC}/meshd.conf.new", f"{ETC}/meshd.conf")
+
+
 def wait_for_log(text):
     sandbox.wait_until(f"the log has {text!r}", lambda: text in sandbox.read(LOG), seconds=30)
 
@@ -62,9 +68,9 @@ def test_a_job_that_keeps_failing_is_logged_once(meshd):
 
 
 def test_a_bad_edit_is_logged_with_its_line_and_survived(meshd):
-    sandbox.write(f"{ETC}/meshd.conf", "nonsense 1\n" + SETTINGS)
+    replace_settings("nonsense 1\n" + SETTINGS)
     wait_for_log(f'error: configuration rejected cause=unknown_setting reason="{ETC}/meshd.conf, line 1:')
-    sandbox.write(f"{ETC}/meshd.conf", SETTINGS)
+    replace_settings(SETTINGS)
     wait_for_log("info: configuration reloaded")
 
 

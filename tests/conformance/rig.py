@@ -259,8 +259,9 @@ class Meshd:
         sandbox.write(f"{self._etc}/{name}", text)
 
     def set_friends(self, friends, blocked):
-        self.write("friends", "".join(f"{m.name} {names.key_text(m.key)} {m.address}\n" for m in friends))
+        """Blocks first, so that a reload between the two writes takes nobody for a mere stranger."""
         self.write("blocked", "".join(f"{names.key_text(m.key)} {m.name}\n" for m in blocked))
+        self.write("friends", "".join(f"{m.name} {names.key_text(m.key)} {m.address}\n" for m in friends))
 
     def start(self):
         environment = {**os.environ, "MESHD_SHARE": self._build.share}

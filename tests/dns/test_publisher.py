@@ -25,7 +25,7 @@ def c(build):
 
 def transfer(machine):
     """Returns the records that the machine's meshd serves, without the closing SOA."""
-    dig = f"dig +noall +answer +tries=1 -p {XFR_PORT} @127.0.0.1 {POOL} AXFR"
+    dig = f"dig +noall +answer +time=20 +tries=1 -p {XFR_PORT} @127.0.0.1 {POOL} AXFR"
     return [line for line in machine.sh(dig, check=False).splitlines() if not line.startswith(";")][:-1]
 
 

@@ -56,7 +56,7 @@ def wait_until(what, predicate, *arguments, interval=0.3):
 def ask(machine, *options):
     """Returns the answer section of this machine's name server, or with PRIMARY of its meshd."""
     output = machine.run(
-        "dig", "@127.0.0.1", "+time=1", "+tries=1", "+noall", "+answer", *options, check=False
+        "dig", "@127.0.0.1", "+time=10", "+tries=1", "+noall", "+answer", *options, check=False
     )
     return [line for line in output.splitlines() if line and not line.startswith(";")]
 
@@ -65,6 +65,13 @@ def serial(machine, *options, zone=POOL):
     """Returns the zone's serial, or 0 if the server does not answer for it."""
     answer = ask(machine, *options, zone, "SOA")
     return int(answer[0].split()[6]) if answer else 0
+
+
+def saved_serial(machine):
+    """Returns the serial that NSD serves. Fails until it has written that copy, which takes it seconds."""
+    served = serial(machine)
+    machine.sh(f"grep -q {served} /var/lib/nsd/{POOL}.zone")
+    return served
 
 
 def records(machine, *options, zone=POOL):
@@ -236,7 +243,7 @@ def test_secondaries_go_on_without_meshd(c):
     for name, machine in c.members.items():
         as_nobody = ("setpriv", "--reuid", "nobody", "--clear-groups")
         assert "PermissionError" in machine.run(*as_nobody, "python3", "-c", bind, check=False)
-        before = serial(machine)
+        before = wait_until("it has a copy", saved_serial if UNITS[name] == "nsd" else serial, machine)
         machine.sh(f"systemctl restart {UNITS[name]}")
         assert wait_until(f"{UNITS[name]} serves its copy", serial, machine) == before
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A lying relay, a flood, a full disk and a crash: nothing reaches an outsider, and nothing is lost."""
 
+import os
 import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -18,6 +19,11 @@ MIB = 1024 * 1024
 def recipients_seen(server):
     commands = {command for dialogue in server.dialogues for command in dialogue.commands}
     return {command for command in commands if command.startswith("RCPT")} - {"RCPT TO:<postmaster@luz.test>"}
+
+
+def fill_disk():
+    os.link(rig.STATE / "status.json", rig.STATE / "old-status")  # or replacing it could free a block
+    sandbox.run("dd", "if=/dev/zero", f"of={rig.STATE}/ballast", "bs=1M", check=False)
 
 
 def test_no_recipient_leads_to_an_outsider(home, server):
@@ -130,7 +136,7 @@ def test_a_slow_server_holds_up_no_other_message(home, server):
 
 def test_a_full_disk_defers(home, server):
     session = home.connect()
-    sandbox.run("dd", "if=/dev/zero", f"of={rig.STATE}/ballast", "bs=1M", check=False)
+    fill_disk()
     assert session.send().startswith("452")
     assert not server.deliveries
     (rig.STATE / "ballast").unlink()
@@ -140,11 +146,11 @@ def test_a_full_disk_defers(home, server):
 def test_a_message_that_cannot_be_quarantined_is_deferred(home, server):
     """SPEC 9.7"""
 
-    def fill_disk():
-        sandbox.run("dd", "if=/dev/zero", f"of={rig.STATE}/ballast", "bs=1M", check=False)
+    def refuse():
+        fill_disk()
         return "554 Spam"
 
-    server.replies = {".": fill_disk}
+    server.replies = {".": refuse}
     assert home.connect().send().startswith("452")
     assert not home.quarantine()
 

@@ -145,6 +145,10 @@ def test_nothing_is_final_while_exim_does_not_know_the_domain(home, server):
 
 def test_a_server_that_is_down_defers_until_it_is_back(home, server):
     session = home.connect()
+    # A late success of the probe at the start would hide the outage. The probe by IPv6 follows that one.
+    sandbox.wait_until(
+        "the probe has ended", lambda: "::1" in [seen.client for seen in server.dialogues], interval=0.02
+    )
     server.stop()
     assert session.send().startswith("421")
     assert home.connect().greeting.startswith("421")

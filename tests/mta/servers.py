@@ -180,13 +180,25 @@ class Mta:
                 return QueueStats(int(messages), int(kib), int(oldest), cause, reason.strip())
         return None
 
+    def _is_idle(self):
+        raise NotImplementedError
+
+    def wait_until_idle(self):
+        """Waits until no message is on its way in, or in a delivery attempt.
+
+        An attempt shows its failure before it ends. Until then, a flush passes the message over, Exim can
+        neither hold nor remove it, and Postfix may list it twice or not at all.
+        """
+        wait_until("no delivery is in progress", self._is_idle)
+
     def wait_for_deferral(self, domain):
-        """Returns the QueueStats of a domain as soon as a delivery attempt has failed."""
+        """Returns the QueueStats of a domain as soon as a delivery attempt has failed and ended."""
 
         def deferred():
+            assert self._is_idle(), "a delivery is in progress"
             stats = self.queue(domain)
             assert stats, "the message has left the queue"
-            return stats.cause != "none" and stats
+            return stats.cause != "none" and self._is_idle() and stats
 
         return wait_until(f"mail for {domain} is deferred", deferred)
 
@@ -194,6 +206,7 @@ class Mta:
         """Is for mail that has no route of ours. Fails if the message bounces."""
         deferral = rf"== {recipient} .* defer|to=<{recipient}>.* status=deferred"
         wait_until(f"mail to {recipient} is deferred", lambda: re.search(deferral, read(self.log)))
+        self.wait_until_idle()
 
     def wait_for_empty_queue(self, domain):
         wait_until(f"no mail is queued for {domain}", lambda: not self.queue(domain))
@@ -227,6 +240,7 @@ class Postfix(Mta):
         shutil.copy("/usr/share/postfix/main.cf.debian", "/etc/postfix/main.cf")
         shutil.copy("/usr/share/postfix/master.cf.dist", "/etc/postfix/master.cf")
         self._replace_service_command("true")
+        self._make_reload_wait()
         self.configure(
             myhostname="rosa.test",
             mydestination="rosa.test, localhost",
@@ -239,10 +253,22 @@ class Postfix(Mta):
             smtpd_peername_lookup="no",
             recipient_delimiter="+",
             in_flow_delay="0",
+            address_verify_poll_count="30",  # by default, a probe that takes over 2 s gives 450
             maillog_file=self.log,
             maillog_file_prefixes="/var",
         )
         sandbox.show_logs_on_failure(self.log)
+
+    @staticmethod
+    def _make_reload_wait():
+        """`postfix reload` only sends a signal. The old processes answer until the master has acted on it."""
+        script = """#!/bin/sh
+            old=
+            [ "$1" != reload ] || old=$(pgrep -x qmgr)
+            /usr/sbin/postfix "$@" || exit
+            for pid in $old; do while kill -0 "$pid" 2>/dev/null; do sleep 0.02; done; done\n"""
+        sandbox.tmpfs("/usr/local/sbin")
+        write("/usr/local/sbin/postfix", script, mode=0o755)
 
     @staticmethod
     def _create_queue():
@@ -315,6 +341,10 @@ class Postfix(Mta):
     def trust_client(self, address):
         self.reconfigure(mynetworks=f"{self.postconf('-h', 'mynetworks')} {address}")
 
+    def _is_idle(self):
+        queues = "maildrop", "incoming", "active"  # in the order in which a message passes them
+        return not any(os.listdir(f"/var/spool/postfix/{queue}") for queue in queues)
+
     def retry_now(self, domain):
         run("postfix", "reload")  # the queue manager remembers the route of its last recipient
         self.force_queue_run()
@@ -329,8 +359,14 @@ class Postfix(Mta):
 
     def age_queue(self, domain):
         """Makes the next delivery attempt the last one."""
+
+        def has_expired():
+            self.driver("flush", domain)
+            self.wait_until_idle()
+            return not self.queue(domain)
+
         self.reconfigure(maximal_queue_lifetime="1s")
-        wait_until("the mail has expired", lambda: not (self.driver("flush", domain) or self.queue(domain)))
+        wait_until("the mail has expired", has_expired)
         self.reconfigure(maximal_queue_lifetime="14d")
 
 
@@ -385,7 +421,7 @@ class Exim(Mta):
             [ ! -e /run/exim4/exim.pid ] || kill "$(cat /run/exim4/exim.pid)"
             while listens; do sleep 0.05; done
             exim4 -bd
-            until listens; do sleep 0.05; done"""
+            until listens && [ -s /run/exim4/exim.pid ]; do sleep 0.05; done"""
         )
         run("install", "-d", "-o", self.group, "-g", self.group, "/run/exim4")
         sandbox.show_logs_on_failure(self.log, "/var/log/exim4/paniclog")
@@ -403,6 +439,10 @@ class Exim(Mta):
     @staticmethod
     def start():
         run("service", "exim4", "restart")
+
+    def _is_idle(self):
+        """Only the daemon is left. Zombies don't count."""
+        return int(run("pgrep", "-cx", "--runstates", "R,S,D", "exim4|sendmail", check=False).stdout) <= 1
 
     @staticmethod
     def force_queue_run():

@@ -30,6 +30,7 @@ class AuditSuite:
         relay.sendmail("ana@rosa.test", f"Luz+news@{home.domain}")
         relay.sendmail("<>", f"pepe@{home.domain}")
         relay.sendmail("ana@rosa.test", "x@sender.example")
+        relay.wait_until_idle()
         wait_until(
             "both are deferred", lambda: [line.split()[4] for line in listed()[1:]] == 2 * ["connection"]
         )
@@ -50,6 +51,7 @@ class AuditSuite:
 
         assert not outbound()
         relay.sendmail("ana@rosa.test", "x@sender.example")
+        relay.wait_until_idle()
         (line,) = wait_until("the message is deferred", outbound)
         assert line.startswith("outbound 1 direct ") and line.endswith("Connection refused")
         relay.empty_queue()

@@ -104,6 +104,7 @@ class TestRelay:
 
         mta.set_routes(f"luz.test unverified 10.66.0.21 25 {UNKNOWN_PIN}")
         smtp.send("luz@luz.test", **FROM_INTERNET)
+        mta.wait_until_idle()
         mta.undo("relay", relay="yes", fails=True)
         assert "luz.test" in mta.undo(fails=True)
         mta.wait_for_deferral("luz.test")

@@ -178,7 +178,9 @@ class RelaySuite:
         home.route("on-hold")
         assert rcpt(f"new@{home.domain}").startswith("454 4.7.1")
         relay.retry_now(home.domain)
-        wait_until("the hold is the reason", lambda: "route on hold" in relay.queue(home.domain).reason)
+        wait_until(
+            "the hold is the reason", lambda: "route on hold" in relay.wait_for_deferral(home.domain).reason
+        )
         home.route("active")
         relay.retry_now(home.domain)
         home.wait_for_message()

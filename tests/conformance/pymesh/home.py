@@ -150,6 +150,7 @@ class Home(Role):
         unrouted = {entry.domain for entry in status.domains}
         if peer.key in self._selected and unrouted != self._unrouted.get(peer.key):
             self._unrouted[peer.key] = unrouted
+            self._next_recipients.pop(peer.key, None)  # a relay ignores the list of a domain without a route
             self._test_now(peer.key)
 
     def _test_now(self, key):
