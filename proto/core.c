@@ -203,6 +203,9 @@ static bool dispatch_message(struct core *core, struct peer *peer, const struct 
 	} else if (member != NULL && message->type == MESSAGE_RECIPIENTS) {
 		recipient_maps_on_message(&core->recipient_maps, &core->ctx, &core->routes, member, message);
 	} else if (member != NULL) {
+		if (message->type == MESSAGE_ACCEPT_STATUS)
+			local_recipients_on_accept_status(
+			        &core->local_recipients, &core->relay_status, member->key);
 		relay_status_on_message(&core->relay_status, &core->ctx, &core->members, member, message);
 	}
 	return true;

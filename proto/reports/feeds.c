@@ -78,6 +78,16 @@ void feeds_run(struct feeds *feeds, struct context *ctx, const struct peers *pee
 	*feeds = current;
 }
 
+void feeds_repeat(struct feeds *feeds, const uint8_t member[KEY_SIZE])
+{
+	struct feed *feed = sorted_find(feeds->list, feeds->count, sizeof *feed, member, by_key);
+
+	if (feed == NULL)
+		return;
+	feed->repeat_ms = 0;
+	feeds->next_ms = min_ms(feeds->next_ms, due_ms(feed));
+}
+
 void feed_send_if_changed(struct feed *feed, unsigned channel, struct context *ctx, struct peer *peer,
         const struct message *message)
 {

@@ -65,6 +65,9 @@ int64_t feeds_deadline(const struct feeds *feeds);
 void feeds_run(struct feeds *feeds, struct context *ctx, const struct peers *peers,
         const struct members *members, const struct feed_source *source);
 
+/* Makes the periodic repetition for `member` due now, within the rate limit, if it has a feed. */
+void feeds_repeat(struct feeds *feeds, const uint8_t member[KEY_SIZE]);
+
 /*
  * Sends `message` if it differs from the last one on this `channel` (below
  * FEED_CHANNELS), or if the periodic repetition is due.

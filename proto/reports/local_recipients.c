@@ -66,6 +66,15 @@ void local_recipients_run(struct local_recipients *local, struct context *ctx, c
 	feeds_run(&local->feeds, ctx, peers, members, &source);
 }
 
+void local_recipients_on_accept_status(
+        struct local_recipients *local, const struct relay_status *status, const uint8_t relay[KEY_SIZE])
+{
+	const struct relay_report *previous = relay_status_get(status, relay);
+
+	if (previous != NULL && previous->refusal_count > 0)
+		feeds_repeat(&local->feeds, relay);
+}
+
 static bool lists_equal(const struct recipient_lists *a, const struct recipient_lists *b)
 {
 	if (a->count != b->count)

@@ -13,6 +13,7 @@
 #pragma once
 
 #include "proto/reports/feeds.h"
+#include "proto/reports/relay_status.h"
 
 /* All zeroes is the initial state. */
 struct local_recipients {
@@ -32,6 +33,13 @@ int64_t local_recipients_deadline(const struct local_recipients *local, const st
 /* Starts a listing if one is due, and sends the lists to each relay for which an update is due. */
 void local_recipients_run(struct local_recipients *local, struct context *ctx, const struct peers *peers,
         const struct members *members);
+
+/*
+ * Call it when `relay` has sent an ACCEPT_STATUS, before that is stored in `status`. Repeats the lists if the
+ * relay may have got a new route, since until then it has ignored that domain's list (SPEC 8.9).
+ */
+void local_recipients_on_accept_status(
+        struct local_recipients *local, const struct relay_status *status, const uint8_t relay[KEY_SIZE]);
 
 /* Stores the result of JOB_RECIPIENTS, which is borrowed. */
 void local_recipients_on_result(

@@ -5,10 +5,10 @@
  * have queued (QUEUE), and what is wrong with their MTAs (DEFECTS). Any friend
  * may report that our MTA is an open relay (OPEN_RELAY, SPEC 11.4).
  *
- * A report is one friend's unverified statement. No decision depends on it, and code that displays it must
- * name the friend: even a `reason` that reads like a reply of our own MTA is the friend's text. A report is
- * dropped when it is no longer repeated, and when its sender is no longer entitled to send it (for example,
- * it is no longer our relay).
+ * A report is one friend's unverified statement. No route and no record depends on it, and code that displays
+ * it must name the friend: even a `reason` that reads like a reply of our own MTA is the friend's text. A
+ * report is dropped when it is no longer repeated, and when its sender is no longer entitled to send it (for
+ * example, it is no longer our relay).
  *
  * Log events: EVENT_OPEN_RELAY_REPORTED, EVENT_MESSAGE_REJECTED.
  * No I/O, clock or global state. Aborts when out of memory.

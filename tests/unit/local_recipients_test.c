@@ -35,6 +35,23 @@ static void sends_to_selected_relays_at_each_change_and_every_ten_minutes(void *
 	assert_int_equal(rig.record.sent[MESSAGE_RECIPIENTS], 3);
 }
 
+/* SPEC 8.9 */
+static void repeats_when_a_relay_begins_to_accept_the_domain(void **state)
+{
+	const struct accept_entry refusal = {text_bytes("ana.test"), ACCEPT_MX_ELSEWHERE};
+
+	(void)state;
+	become_a_home();
+	rig_receive(&luz, &(struct message){.type = MESSAGE_ACCEPT_STATUS, .entries = &refusal, .count = 1});
+	rig_pass(MINUTE_MS);
+	assert_int_equal(rig.record.sent[MESSAGE_RECIPIENTS], 1);
+	for (int i = 0; i < 2; i++) {
+		rig_receive(&luz, &(struct message){.type = MESSAGE_ACCEPT_STATUS});
+		rig_pass(MINUTE_MS);
+		assert_int_equal(rig.record.sent[MESSAGE_RECIPIENTS], 2);
+	}
+}
+
 static void stops_repeating_when_the_listing_fails(void **state)
 {
 	(void)state;
@@ -54,4 +71,5 @@ static void sends_nothing_to_a_relay_that_has_gone(void **state)
 }
 
 UNIT_MAIN(RIG_TEST(sends_to_selected_relays_at_each_change_and_every_ten_minutes),
+        RIG_TEST(repeats_when_a_relay_begins_to_accept_the_domain),
         RIG_TEST(stops_repeating_when_the_listing_fails), RIG_TEST(sends_nothing_to_a_relay_that_has_gone))
