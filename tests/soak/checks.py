@@ -73,8 +73,11 @@ def _usage_of(pid):
     return None
 
 
-def _complaint(c, message, copy):
-    """Returns the kind and the text of what is wrong with one copy of a message, or None."""
+def _complaint(c, message, copy, is_from_relay):
+    """Returns the kind and the text of what is wrong with one copy of a message, or None.
+
+    With `is_from_relay`, the home's filters could not see the original client, so their verdict may differ.
+    """
     if copy.place == "bounce":
         if message.kind == "typo" and copy.member == c.external.host:
             return None  # refused in the session: no backscatter
@@ -84,9 +87,9 @@ def _complaint(c, message, copy):
     is_refusable = message.kind in ("spam", "typo")
     if copy.member not in message.homes:
         return "misrouted", f"is in a {copy.place} at {copy.member}"
-    if (copy.place == "quarantine") != is_refusable:
+    if (copy.place == "quarantine") != is_refusable and not is_from_relay:
         return "verdict", f"is in a {copy.place} at {copy.member}. {copy.reason}"
-    if f"[{traffic.KINDS[message.kind][0]}]" not in copy.client:
+    if f"[{traffic.KINDS[message.kind][0]}]" not in copy.client and not is_from_relay:
         return "verdict", f"has reached {copy.member} from another client: {copy.client}"
     if copy.place == "quarantine":
         return None if copy.reason else ("verdict", f"is in {copy.member}'s quarantine without a reason")
@@ -130,13 +133,25 @@ class Checks:
         overdue = [each for each in self._mail.outstanding() if second > each.second + _SEARCH_AFTER_SECONDS]
         queued = self._mail.queued() if overdue else {}
         for message, copy in self._mail.collect():
-            if complaint := _complaint(self._c, message, copy):
+            is_from_relay = self._has_followed_the_mx(message, copy)
+            self.counts["messages that followed the MX after a loss of routes"] += is_from_relay
+            if complaint := _complaint(self._c, message, copy, is_from_relay):
                 yield Violation(complaint[0], str(message), complaint[1])
         for message in overdue:
             is_found = message.copies or message.number in queued
             self._misses[message.number] = 0 if is_found else self._misses[message.number] + 1
             if self.is_lost(message):
                 yield Violation("lost", str(message), "is in no queue, mailbox or quarantine")
+
+    def _has_followed_the_mx(self, message, copy):
+        """Tests whether its client is a relay whose tables were deleted after it was sent (SPEC 12.2)."""
+        strikes = [*self._history, *((strike, math.inf) for strike in list(self._active.values()))]
+        return any(
+            f"[{address}]" in copy.client
+            for strike, repaired in strikes
+            if strike.has_deleted_tables and message.second <= repaired
+            for address in self._c.addresses[strike.member]
+        )
 
     def is_lost(self, message):
         return self._misses[message.number] >= _MISSES_MAX

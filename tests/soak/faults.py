@@ -59,6 +59,7 @@ class Strike:
     units: tuple  # the member's services that it may end
     random: random.Random
     began: float = None  # the second in which it did take hold
+    has_deleted_tables: bool = False  # the MTA's lookup tables
 
     @property
     def fault(self):
@@ -223,6 +224,7 @@ def lost_store(c, strike):
     )
     c.kill(strike.member, MESHD)
     c[strike.member].sh(f"cd {STATE} && {command}")
+    strike.has_deleted_tables = command == "rm -rf ./*"
     yield command
     c.start(strike.member)
 
