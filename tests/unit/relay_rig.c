@@ -440,6 +440,8 @@ void rig_receive(const struct person *person, const struct message *message)
 
 	message_write(&writer, message);
 	assert_int_equal(message_read(buffer_bytes(&writer), &decoded), RESULT_OK);
+	if (decoded.type == MESSAGE_ACCEPT_STATUS)
+		local_recipients_on_accept_status(&rig.local, &rig.status, person->key);
 	if (decoded.type == MESSAGE_RECIPIENTS)
 		recipient_maps_on_message(
 		        &rig.recipients, &rig.ctx, &rig.routes, rig_member(person), &decoded);
