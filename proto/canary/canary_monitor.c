@@ -70,6 +70,22 @@ static void end_adoption(struct canary_monitor *monitor, const uint8_t key[KEY_S
 	monitor->adopted_count = remaining;
 }
 
+static void want_evidence(struct tested_relay *relay, const struct context *ctx)
+{
+	relay->wanted_ms = max_ms(ctx->now.mono_ms, 1);
+	relay->trial.due_ms = min_ms(relay->trial.due_ms, relay->last_asked_ms + REFRESH_GAP_MS);
+	relay->trial.backoff_ms = 0;
+}
+
+/* A new address may be the repair of a broken relay, whose canaries are otherwise minutes apart. */
+static void follow_address(
+        struct tested_relay *relay, const struct context *ctx, const struct address *address)
+{
+	if (relay->trial.is_broken && address_compare(&relay->address, address) != 0)
+		want_evidence(relay, ctx);
+	relay->address = *address;
+}
+
 /* Rebuilds the list of the relays that we select and that serve us. Relays that stay keep their state. */
 static void follow_cards(
         struct canary_monitor *monitor, const struct context *ctx, const struct canary_inputs *inputs)
@@ -93,10 +109,12 @@ static void follow_cards(
 			continue;
 		known = find_relay(monitor, relay->key);
 		if (known != NULL) {
-			relays[count++] = *known;
+			relays[count] = *known;
+			follow_address(&relays[count++], ctx, &relay->card.public4);
 			continue;
 		}
-		relays[count] = (struct tested_relay){.trial.has_passed = is_adopted(monitor, relay->key),
+		relays[count] = (struct tested_relay){.address = relay->card.public4,
+		        .trial.has_passed = is_adopted(monitor, relay->key),
 		        .wanted_ms = max_ms(ctx->now.mono_ms, 1)};
 		memcpy(relays[count++].key, relay->key, KEY_SIZE);
 	}
@@ -235,13 +253,6 @@ static void start_attempt(struct tested_relay *relay, struct context *ctx, const
 	memcpy(canary.token, attempt->token, CANARY_TOKEN_SIZE);
 	if (!canary_sender_start(inputs->sender, ctx, inputs->members, &canary, domain.text))
 		attempt->ends_ms = ctx->now.mono_ms;
-}
-
-static void want_evidence(struct tested_relay *relay, const struct context *ctx)
-{
-	relay->wanted_ms = max_ms(ctx->now.mono_ms, 1);
-	relay->trial.due_ms = min_ms(relay->trial.due_ms, relay->last_asked_ms + REFRESH_GAP_MS);
-	relay->trial.backoff_ms = 0;
 }
 
 void canary_monitor_refresh(struct canary_monitor *monitor, const struct context *ctx, const uint8_t *key)

@@ -41,6 +41,7 @@ struct canary_attempt {
 /* A friend's relay that our card selects, and that serves us. */
 struct tested_relay {
 	uint8_t key[KEY_SIZE];
+	struct address address; /* its public IPv4 address, as in its latest card */
 	struct trial trial;
 	bool is_listed;      /* our card is to publish it */
 	bool is_verdict_due; /* a CANARY_VERDICT is to be sent to the relay */

@@ -76,6 +76,20 @@ static void a_relay_that_gets_no_connection_is_not_sent_to_its_log(void **state)
 	assert_null(cluster_warning(EVA, FINDING_CANARIES_FAIL_HERE));
 }
 
+/* SPEC 11.7 */
+static void a_broken_relay_is_tested_at_once_at_a_new_address(void **state)
+{
+	(void)state;
+	eva->canary_fault = CANARY_REFUSED;
+	cluster_wait(WITHDRAWAL_MAX_S);
+	assert_false(is_published(eva));
+	eva->canary_fault = CANARY_NONE;
+	eva->settings.public4.bytes[3] += 100;
+	cluster_configure(EVA);
+	cluster_wait(15);
+	assert_true(is_published(eva));
+}
+
 static void a_relay_whose_mta_was_down_does_not_blame_its_firewall(void **state)
 {
 	(void)state;
@@ -349,6 +363,7 @@ UNIT_MAIN(CLUSTER_TEST(a_friend_that_sends_no_canaries_gets_no_turn),
         CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
         CLUSTER_TEST(a_relay_that_refuses_is_withdrawn_and_both_hear_why),
         CLUSTER_TEST(a_relay_that_gets_no_connection_is_not_sent_to_its_log),
+        CLUSTER_TEST(a_broken_relay_is_tested_at_once_at_a_new_address),
         CLUSTER_TEST(a_relay_whose_mta_was_down_does_not_blame_its_firewall),
         CLUSTER_TEST(a_canary_counts_only_under_its_relays_certificate),
         CLUSTER_TEST(a_flood_of_made_up_and_old_tokens_withdraws_no_relay),
