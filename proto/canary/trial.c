@@ -84,7 +84,8 @@ void trial_fail(struct trial *trial, const struct context *ctx, const struct can
 {
 	int64_t now_ms = ctx->now.mono_ms;
 
-	if (failure->outcome == CANARY_UNSENT) {
+	/* While nobody can send, a lost report does not show that somebody now can. */
+	if (failure->outcome == CANARY_UNSENT || (trial->is_untestable && !is_reported(failure))) {
 		note_unsent(trial, now_ms, asked_ms);
 	} else {
 		trial->unsent_ms = 0;
