@@ -253,7 +253,7 @@ static void dispatch_dns_result(struct core *core, const struct job_result *resu
 	struct context *ctx = &core->ctx;
 
 	if (result->type == JOB_MX_LOOKUP)
-		mx_monitor_on_result(&core->mx_monitor, ctx, result);
+		mx_monitor_on_result(&core->mx_monitor, ctx, &core->members, result);
 	else if (result->type == JOB_DELEGATION)
 		delegation_on_result(&core->delegation, ctx, result);
 	else if (result->type == JOB_POOL_DNSSEC)

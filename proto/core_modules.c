@@ -305,6 +305,7 @@ static int64_t queue_monitor_due(const struct core *core)
 static void run_reachability(struct core *core)
 {
 	reachability_run(&core->reachability, &core->ctx, &core->members);
+	reachability_follow_attestations(&core->reachability, &core->ctx, &core->members, &core->delegation);
 }
 
 static int64_t reachability_due(const struct core *core)

@@ -81,14 +81,27 @@ static bool is_harmful_host(const char *host, const struct relay_health *relays,
 	return false;
 }
 
-struct finding mx_guard_after(const struct context *ctx, const struct mx_status *mx,
-        const struct relay_health *relays, unsigned relay_count)
+static enum finding_code classify_pool_host(const struct context *ctx, const struct members *members,
+        const char *host, const struct relay_health *relays, unsigned relay_count)
 {
-	for (unsigned i = 0; i < mx->relay_record_count; i++) {
-		const struct mx_record *record = &mx->relay_records[i];
-		struct finding finding = finding_make(FINDING_MX_FORMER_RELAY, NULL, NULL);
+	uint8_t key[KEY16_SIZE];
 
-		if (is_trusted_host(ctx, record->host) && !is_harmful_host(record->host, relays, relay_count))
+	if (settings_member_name(ctx->settings, host, key))
+		return members_find16(members, key) != NULL ? FINDING_NONE : FINDING_MX_UNKNOWN_MEMBER;
+	if (is_trusted_host(ctx, host) && !is_harmful_host(host, relays, relay_count))
+		return FINDING_NONE;
+	return FINDING_MX_FORMER_RELAY;
+}
+
+struct finding mx_guard_after(const struct context *ctx, const struct members *members,
+        const struct mx_status *mx, const struct relay_health *relays, unsigned relay_count)
+{
+	for (unsigned i = 0; i < mx->pool_record_count; i++) {
+		const struct mx_record *record = &mx->pool_records[i];
+		struct finding finding = finding_make(
+		        classify_pool_host(ctx, members, record->host, relays, relay_count), NULL, NULL);
+
+		if (finding.code == FINDING_NONE)
 			continue;
 		finding.preference = record->preference;
 		finding_set_name(finding.host, record->host);

@@ -17,8 +17,8 @@ struct finding mx_guard_before(
         const struct context *ctx, const struct health_inputs *inputs, const struct mx_status *mx);
 
 /* Returns what is wrong with the other records of an MX that names us, or FINDING_NONE. */
-struct finding mx_guard_after(const struct context *ctx, const struct mx_status *mx,
-        const struct relay_health *relays, unsigned relay_count);
+struct finding mx_guard_after(const struct context *ctx, const struct members *members,
+        const struct mx_status *mx, const struct relay_health *relays, unsigned relay_count);
 
 /*
  * Returns true if adding our MX could end the domain's DANE protection, but no validated lookup has shown

@@ -274,7 +274,8 @@ static struct finding diagnose_mx(const struct path *path)
 	if (path->mx->verdict == MX_VERDICT_ABSENT)
 		return invite_mx(path, plain(FINDING_MX_ABSENT));
 	if (mx_names_member(path->mx, path->ctx->key))
-		return finding_worse(mx_guard_after(path->ctx, path->mx, path->serving, path->serving_count),
+		return finding_worse(mx_guard_after(path->ctx, path->inputs->members, path->mx, path->serving,
+		                             path->serving_count),
 		        domain_diagnose_hosts(path->inputs, path->domain, record.preference));
 	if (path->mx->verdict == MX_VERDICT_MEMBER)
 		finding = classify_mx_owner(path);

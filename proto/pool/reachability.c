@@ -21,6 +21,9 @@ enum {
 	/* Durations assumed for a probe's priority: the minimum, and that of a relay not yet probed. */
 	DURATION_MIN_MS = 1000,
 	DURATION_UNKNOWN_MS = 60000,
+	/* The first beacons of a publisher that has just started attest nothing, until its probes have ended.
+	 */
+	ATTESTATION_WAIT_MS = 30000,
 };
 
 void reachability_fini(struct reachability *reachability)
@@ -158,6 +161,7 @@ static void start_probe(struct reachability *reachability, struct context *ctx, 
 	        .started_ms = ctx->now.mono_ms};
 	memcpy(probe->relay, relay->key, KEY_SIZE);
 	result->job_id = probe->id;
+	result->due_ms = NEVER_MS; /* until the result, or a refresh */
 }
 
 /* Starts the due probe with the highest priority. Returns false if none is due. */
@@ -441,7 +445,7 @@ static void schedule_next_probe(
 		wait_ms = min_ms(wait_ms, RETRY_MIN_MS + (result->probed_ms - result->failing_ms) / 4);
 		result->pool_index++; /* the relay may know only one of our pools */
 	}
-	result->due_ms = ctx->now.mono_ms + wait_ms;
+	result->due_ms = min_ms(result->due_ms, ctx->now.mono_ms + wait_ms);
 }
 
 void reachability_on_result(struct reachability *reachability, struct context *ctx,
@@ -480,16 +484,14 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 	schedule_next_probe(result, ctx, &probe, is_dynamic);
 }
 
-bool relay_is_reachable(const struct reachability *reachability, const struct context *ctx,
-        const struct members *members, const struct delegation *delegation, const struct member *relay,
-        enum family family)
+/* --- Other publishers' results --- */
+
+/* Returns true if another publisher attests `relay`, or if it is our own MTA and we hear none. */
+static bool is_attested(const struct context *ctx, const struct members *members,
+        const struct delegation *delegation, const struct member *relay, enum family family)
 {
 	bool hears_other_publisher = false;
 
-	if (relay->public[family].length == 0)
-		return false;
-	if (is_recently_reached(reachability_get(reachability, relay, family), ctx))
-		return true;
 	for (unsigned i = 0; i < delegation->publisher_count; i++) {
 		const struct member *publisher = members_find(members, delegation->publishers[i]);
 
@@ -504,4 +506,40 @@ bool relay_is_reachable(const struct reachability *reachability, const struct co
 	}
 	return member_is_self(relay) && !hears_other_publisher &&
 	       (ctx->settings->publish || member_selects(relay, relay));
+}
+
+void reachability_follow_attestations(struct reachability *reachability, const struct context *ctx,
+        const struct members *members, const struct delegation *delegation)
+{
+	const struct member *self = members->self;
+	/* Soon after our own start, hearing no publisher shows nothing. A dynamic address may be lost by now.
+	 */
+	bool may_wait = is_publisher(ctx) && !self->card.has_dynamic_address &&
+	                ctx->now.mono_ms >= ctx->started_ms + ATTESTATION_WAIT_MS;
+
+	for (enum family family = 0; family < FAMILIES; family++) {
+		struct own_attestation *own = &reachability->own[family];
+
+		if (!may_wait || address_compare(&own->address, &self->public[family]) != 0)
+			*own = (struct own_attestation){.address = self->public[family]};
+		else if (is_attested(ctx, members, delegation, self, family))
+			own->until_ms = NEVER_MS;
+		else
+			own->until_ms = min_ms(own->until_ms, ctx->now.mono_ms + ATTESTATION_WAIT_MS);
+	}
+}
+
+bool relay_is_reachable(const struct reachability *reachability, const struct context *ctx,
+        const struct members *members, const struct delegation *delegation, const struct member *relay,
+        enum family family)
+{
+	const struct own_attestation *own = &reachability->own[family];
+
+	if (relay->public[family].length == 0)
+		return false;
+	if (member_is_self(relay) && ctx->now.mono_ms < own->until_ms &&
+	        address_compare(&own->address, &relay->public[family]) == 0)
+		return true;
+	return is_recently_reached(reachability_get(reachability, relay, family), ctx) ||
+	       is_attested(ctx, members, delegation, relay, family);
 }

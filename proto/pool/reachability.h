@@ -63,6 +63,12 @@ struct probe {
 	int64_t started_ms; /* monotonic */
 };
 
+/* Until when our own MTA counts as reached at one address, whatever the other publishers say. */
+struct own_attestation {
+	struct address address;
+	int64_t until_ms; /* monotonic; NEVER_MS while they do not object */
+};
+
 /* Zeroed, it is empty. */
 struct reachability {
 	struct probe_target *targets; /* sorted by key */
@@ -77,6 +83,8 @@ struct reachability {
 	int64_t attested_until_ms; /* monotonic: when the first attestation expires */
 	bool has_probed_all;       /* every target has been probed once since the start */
 	bool is_intercepted;       /* our own connections to port 25 seem to be redirected */
+
+	struct own_attestation own[FAMILIES];
 };
 
 /* Frees the memory that `reachability` owns. */
@@ -125,6 +133,13 @@ bool reachability_is_busy(const struct reachability *reachability);
  */
 const struct probe_result *reachability_get(
         const struct reachability *reachability, const struct member *relay, enum family family);
+
+/*
+ * Notes whether our own MTA is attested. A publisher cannot probe itself, so it gives another publisher 30 s
+ * to attest it before it leaves its own zone (SPEC 11.3). Call it in each step, before relay_is_reachable().
+ */
+void reachability_follow_attestations(struct reachability *reachability, const struct context *ctx,
+        const struct members *members, const struct delegation *delegation);
 
 /*
  * Returns true if `relay` is reached from the Internet, by our own probe or by a publisher's attestation. A

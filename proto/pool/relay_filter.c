@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/pool/relay_filter.h"
 
+enum { LONG_SILENCE_HOURS = 2 }; /* in whole hours of the clock, so at least one hour has passed */
+
 /*
  * Returns why the relay's address is unsafe to publish, or EXCLUSION_NONE. This needs no majority
  * (SPEC 10.7).
@@ -32,6 +34,25 @@ static void exclude_stepped_back(struct relay_verdict *relays, unsigned count)
 	}
 }
 
+/*
+ * Excludes the relays that fell silent hours before the majority did. Otherwise a second failure would end
+ * the majority of the living, and bring back an address that may be a stranger's by now.
+ */
+static void exclude_long_silent(struct relay_verdict *relays, unsigned count, unsigned electorate)
+{
+	for (unsigned i = 0; i < count; i++) {
+		unsigned heard_later = 0;
+
+		if (!relay_is_published(&relays[i]) || relays[i].meets[CRITERION_REACHED])
+			continue;
+		for (unsigned k = 0; k < count; k++)
+			heard_later += relay_is_published(&relays[k]) &&
+			               relays[k].heard_hour >= relays[i].heard_hour + LONG_SILENCE_HOURS;
+		if (2 * heard_later > electorate)
+			relays[i].exclusion = EXCLUSION_NOT_ALIVE;
+	}
+}
+
 void relay_filter(struct relay_verdict *relays, unsigned count)
 {
 	static const enum exclusion exclusions[CRITERIA] = {
@@ -51,6 +72,7 @@ void relay_filter(struct relay_verdict *relays, unsigned count)
 			relays[i].exclusion = EXCLUSION_NOT_LISTED;
 	}
 	exclude_stepped_back(relays, count);
+	exclude_long_silent(relays, count, electorate);
 	for (unsigned criterion = 0; criterion < CRITERIA; criterion++) {
 		unsigned remaining = 0;
 

@@ -7,14 +7,16 @@
  * up. The others are tested against three criteria, in order. Those that fail a criterion are withdrawn, but
  * only if more than half of the member's relays remain in DNS; else the criterion is ignored. That total
  * includes the relays that the card does not publish. So one silent relay of three is withdrawn, and one of
- * two stays until the member withdraws it.
+ * two stays until the member withdraws it. One that has been silent for hours longer than most stays out,
+ * also when most have failed since.
  *
  * Hence a minority cannot remove the others, by lies or by silence. A publisher that is cut off hears nobody,
- * uses no criterion, and publishes all. No state, no I/O.
+ * uses no criterion, and publishes all that it heard until then. No state, no I/O.
  */
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct member; /* proto/membership/members.h */
 
@@ -46,6 +48,7 @@ enum exclusion {
 struct relay_verdict {
 	const struct member *relay; /* not read by the filter */
 	bool meets[CRITERIA];
+	int64_t heard_hour;    /* when it was last alive, in hours of the monotonic clock */
 	bool is_unlisted;      /* the member's card does not publish it */
 	bool has_stepped_back; /* its latest beacon says that its MTA is down, or that it is draining */
 	bool is_wrong_host;

@@ -8,6 +8,7 @@
 enum {
 	KEY8_SIZE = KEY_SHORT_LENGTH * 5 / 8, /* bytes of a key that a host label shows */
 	LABELS_SIZE = sizeof "_spf." + KEY_POOL_LENGTH + sizeof ".out", /* fits _spf.KEY16 and KEY16.out */
+	HOUR_MS = 60 * 60 * 1000,
 };
 
 /* --- The relays of a member --- */
@@ -23,6 +24,14 @@ static bool is_up(const struct context *ctx, const struct zone_view *view, const
 	if (member_is_self(relay))
 		return view->is_mta_up && !ctx->settings->drain;
 	return member_is_alive(relay, ctx->now.mono_ms) && relay->beacon.mail_up && !relay->beacon.draining;
+}
+
+/* Returns the hour in which `relay` was last alive. Silence before our own start does not count. */
+static int64_t heard_hour(const struct context *ctx, const struct member *relay)
+{
+	if (member_is_self(relay) || member_is_alive(relay, ctx->now.mono_ms))
+		return ctx->now.mono_ms / HOUR_MS;
+	return max_ms(relay->heard_ms, ctx->started_ms) / HOUR_MS;
 }
 
 /* Returns true if `relay` itself reports that its MTA is down, or that it is draining. */
@@ -66,6 +75,7 @@ unsigned zone_relays(const struct context *ctx, const struct zone_view *view, co
 		if (!qualifies_as_relay(relay, member))
 			continue;
 		*verdict = (struct relay_verdict){.relay = relay,
+		        .heard_hour = heard_hour(ctx, relay),
 		        .is_unlisted = !member_publishes(member, relay),
 		        .has_stepped_back = has_stepped_back(ctx, view, relay),
 		        .is_wrong_host = is_wrong_host(view, relay),
@@ -108,8 +118,10 @@ static void append_relay_state(struct buffer *out, const struct context *ctx, co
 	        is_wrong_host(view, relay), is_reached(ctx, view, relay, FAMILY_IPV4),
 	        is_reached(ctx, view, relay, FAMILY_IPV6)};
 	struct bytes unreachable = relay->beacon.unreachable;
+	int64_t hour = heard_hour(ctx, relay);
 
 	buffer_append(out, state, sizeof state);
+	buffer_append(out, &hour, sizeof hour);
 	buffer_append(out, &unreachable.length, sizeof unreachable.length);
 	buffer_append(out, unreachable.data, unreachable.length);
 }

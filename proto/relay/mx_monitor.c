@@ -26,7 +26,7 @@ static void clear_preferred(struct mx_status *status)
 static void status_fini(struct mx_status *status)
 {
 	clear_preferred(status);
-	free(status->relay_records);
+	free(status->pool_records);
 	free(status->domain);
 	free(status->host);
 	free(status->reason);
@@ -278,9 +278,21 @@ void mx_monitor_run(struct mx_monitor *monitor, struct context *ctx)
 
 /* --- Results --- */
 
+/* Decides between two keys that an MX names with equal preference. A key without a card is likely mistyped.
+ */
+static bool wins_tie(
+        const struct members *members, const uint8_t key[KEY16_SIZE], const uint8_t other[KEY16_SIZE])
+{
+	bool is_known = members_find16(members, key) != NULL;
+
+	if (is_known != (members_find16(members, other) != NULL))
+		return is_known;
+	return memcmp(key, other, KEY16_SIZE) < 0;
+}
+
 /* Returns the record that names the owner (SPEC 8.3) and sets `owner`, or returns NULL. */
-static const struct mx_record *find_owner(
-        const struct settings *settings, const struct mx_answer *answer, uint8_t owner[KEY16_SIZE])
+static const struct mx_record *find_owner(const struct settings *settings, const struct members *members,
+        const struct mx_answer *answer, uint8_t owner[KEY16_SIZE])
 {
 	const struct mx_record *best = NULL;
 
@@ -291,7 +303,7 @@ static const struct mx_record *find_owner(
 		if (!settings_member_name(settings, record->host, key))
 			continue;
 		if (best == NULL || record->preference < best->preference ||
-		        (record->preference == best->preference && memcmp(key, owner, KEY16_SIZE) < 0)) {
+		        (record->preference == best->preference && wins_tie(members, key, owner))) {
 			best = record;
 			memcpy(owner, key, KEY16_SIZE);
 		}
@@ -299,19 +311,21 @@ static const struct mx_record *find_owner(
 	return best;
 }
 
-/* Stores the MX records that name a single host in a pool, if the domain is one of ours. */
-static void store_relay_records(
+/* Stores the MX records that name a host in a pool, if the domain is one of ours. */
+static void store_pool_records(
         struct mx_status *status, const struct settings *settings, const struct mx_answer *answer)
 {
-	status->relay_record_count = 0;
+	status->pool_record_count = 0;
 	if (!settings_claims(settings, status->domain))
 		return;
 	for (unsigned i = 0; i < answer->record_count; i++) {
+		const char *host = answer->records[i].host;
+		uint8_t key[KEY16_SIZE];
 		struct mx_record *record;
 
-		if (!settings_is_pool_host(settings, answer->records[i].host))
+		if (!settings_is_pool_host(settings, host) && !settings_member_name(settings, host, key))
 			continue;
-		record = array_add(&status->relay_records, &status->relay_record_count, sizeof *record);
+		record = array_add(&status->pool_records, &status->pool_record_count, sizeof *record);
 		*record = answer->records[i];
 	}
 }
@@ -336,15 +350,15 @@ static void store_preferred(const struct settings *settings, struct mx_status *s
 	}
 }
 
-static void store_answer(struct mx_monitor *monitor, struct context *ctx, struct mx_status *status,
-        const struct mx_answer *answer)
+static void store_answer(struct mx_monitor *monitor, struct context *ctx, const struct members *members,
+        struct mx_status *status, const struct mx_answer *answer)
 {
 	static const struct mx_record no_record;
 	static const char *const verdict_names[] = {[MX_VERDICT_MEMBER] = "member",
 	        [MX_VERDICT_ELSEWHERE] = "elsewhere",
 	        [MX_VERDICT_ABSENT] = "absent"};
 	uint8_t owner[KEY16_SIZE] = {0};
-	const struct mx_record *owner_record = find_owner(ctx->settings, answer, owner);
+	const struct mx_record *owner_record = find_owner(ctx->settings, members, answer, owner);
 	const struct mx_record *shown = &no_record;
 	enum mx_verdict verdict = MX_VERDICT_ABSENT;
 
@@ -374,13 +388,13 @@ static void store_answer(struct mx_monitor *monitor, struct context *ctx, struct
 	status->preference = shown->preference;
 	status->record_count = answer->record_count;
 	status->is_served_only_here = answer->is_served_only_here;
-	store_relay_records(status, ctx->settings, answer);
+	store_pool_records(status, ctx->settings, answer);
 	store_preferred(ctx->settings, status, answer, owner_record);
 }
 
 /* Applies the outcome of one lookup. `answer` is NULL if the job returned none for this domain. */
-static void finish_lookup(struct mx_monitor *monitor, struct context *ctx, struct mx_status *status,
-        const struct mx_answer *answer)
+static void finish_lookup(struct mx_monitor *monitor, struct context *ctx, const struct members *members,
+        struct mx_status *status, const struct mx_answer *answer)
 {
 	bool is_own = settings_claims(ctx->settings, status->domain);
 	enum mx_lookup_status outcome = answer != NULL ? answer->status : MX_LOOKUP_OK;
@@ -394,7 +408,7 @@ static void finish_lookup(struct mx_monitor *monitor, struct context *ctx, struc
 	status->last_lookup = outcome;
 
 	if (answer != NULL && outcome == MX_LOOKUP_OK) {
-		store_answer(monitor, ctx, status, answer);
+		store_answer(monitor, ctx, members, status, answer);
 		status->backoff_ms = 0;
 		interval_ms = is_own || ctx->now.mono_ms < status->fast_until_ms ? FAST_INTERVAL_MS
 		                                                                 : SLOW_INTERVAL_MS;
@@ -407,7 +421,8 @@ static void finish_lookup(struct mx_monitor *monitor, struct context *ctx, struc
 	status->next_lookup_ms = min_ms(status->next_lookup_ms, ctx->now.mono_ms + interval_ms);
 }
 
-void mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const struct job_result *result)
+void mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const struct members *members,
+        const struct job_result *result)
 {
 	unsigned slot = find_slot(monitor, result->id);
 
@@ -419,7 +434,7 @@ void mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const
 
 		if (status->job_id != result->id)
 			continue;
-		finish_lookup(monitor, ctx, status, mx_result_find(&result->mx, status->domain));
+		finish_lookup(monitor, ctx, members, status, mx_result_find(&result->mx, status->domain));
 		monitor->next_lookup_ms = min_ms(monitor->next_lookup_ms, status->next_lookup_ms);
 	}
 }

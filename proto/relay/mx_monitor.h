@@ -28,6 +28,7 @@
 #pragma once
 
 #include "proto/context.h"
+#include "proto/membership/members.h"
 
 enum { MX_JOBS_MAX = 4, MX_DOMAINS_PER_JOB = 32, MX_PREFERRED_MAX = 3 };
 
@@ -44,7 +45,7 @@ struct mx_status {
 	/* From the latest successful lookup */
 	uint64_t generation; /* the monitor's generation when the verdict or the owner last changed */
 	enum mx_verdict verdict;
-	uint8_t owner[KEY16_SIZE]; /* if MX_VERDICT_MEMBER: lowest preference, then lowest key (SPEC 8.3) */
+	uint8_t owner[KEY16_SIZE]; /* if MX_VERDICT_MEMBER: the key that wins by SPEC 8.3 */
 	char *host;                /* the owner's MX host; without an owner, the least preferred; "": no MX */
 	uint16_t preference;       /* of `host` */
 	unsigned record_count;
@@ -52,9 +53,9 @@ struct mx_status {
 	unsigned preferred_count;
 	bool is_served_only_here; /* it is our own domain, and all its name servers are this machine */
 	enum sts_record sts; /* whether our own domain has an MTA-STS record; kept if that lookup fails */
-	/* Only for our own domains: the MX records that name a single host in a pool, and not a member. */
-	struct mx_record *relay_records;
-	unsigned relay_record_count;
+	/* Only for our own domains: the MX records that name a single relay in a pool, or a KEY16.POOL. */
+	struct mx_record *pool_records;
+	unsigned pool_record_count;
 
 	/*
 	 * From the latest lookup. If the whole job fails, that says nothing about the domain, so
@@ -134,4 +135,5 @@ int64_t mx_monitor_deadline(const struct mx_monitor *monitor);
 void mx_monitor_run(struct mx_monitor *monitor, struct context *ctx);
 
 /* Stores the result of one JOB_MX_LOOKUP, which is borrowed, and schedules the next lookups. */
-void mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const struct job_result *result);
+void mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const struct members *members,
+        const struct job_result *result);

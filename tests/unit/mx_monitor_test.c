@@ -50,6 +50,21 @@ static void the_lowest_preference_and_then_the_lowest_key_owns_a_domain(void **s
 	assert_int_equal(rig.record.events[EVENT_MX_CHANGED], 1);
 }
 
+/* SPEC 8.3 */
+static void a_mistyped_key_beside_the_right_one_does_not_take_the_domain(void **state)
+{
+	struct person nobody = luz;
+
+	(void)state;
+	memset(nobody.key, 0, KEY_SIZE);
+	rig.world.mx_count = 0;
+	rig_add_mx_member(10, &nobody);
+	rig_add_mx_member(10, &luz);
+	assert_true(mx_names_member(look_up(), luz.key));
+	rig.world.mx[0].preference = 5; /* as after a move to a member whose card is still on its way */
+	assert_true(mx_names_member(look_up(), nobody.key));
+}
+
 static void lists_the_hosts_that_senders_try_before_the_member(void **state)
 {
 	const struct mx_status *status;
@@ -122,7 +137,7 @@ static void a_refresh_during_a_lookup_causes_another(void **state)
 	rig_pass(0);
 	mx_monitor_refresh(&rig.mx, &rig.ctx, text_bytes("luz.test\n"));
 	assert_int_equal(lookups_within(0), 0);
-	mx_monitor_on_result(&rig.mx, &rig.ctx,
+	mx_monitor_on_result(&rig.mx, &rig.ctx, &rig.members,
 	        &(struct job_result){.type = JOB_MX_LOOKUP, .id = rig.record.latest_id[JOB_MX_LOOKUP]});
 	assert_int_equal(lookups_within(0), 1);
 }
@@ -148,6 +163,7 @@ static void a_friend_cannot_bury_a_domain_by_claiming_it_too(void **state)
 }
 
 UNIT_MAIN(RIG_TEST(the_lowest_preference_and_then_the_lowest_key_owns_a_domain),
+        RIG_TEST(a_mistyped_key_beside_the_right_one_does_not_take_the_domain),
         RIG_TEST(lists_the_hosts_that_senders_try_before_the_member), RIG_TEST(tells_a_foreign_mx_from_none),
         RIG_TEST(a_failed_lookup_keeps_the_verdict_and_is_logged_once),
         RIG_TEST(polls_every_two_minutes_for_an_hour_and_then_hourly),

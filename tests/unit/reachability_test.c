@@ -282,6 +282,35 @@ static void a_publisher_counts_as_reached_while_it_hears_no_other(void **state)
 	assert_true(is_reachable(&ana));
 }
 
+static bool is_self_reachable_after(int64_t duration_ms)
+{
+	ctx.now.mono_ms += duration_ms;
+	reachability_follow_attestations(&reachability, &ctx, &members, &delegation);
+	return is_reachable(&ana);
+}
+
+/* SPEC 11.3 */
+static void a_publisher_gives_one_that_returns_time_to_probe_it(void **state)
+{
+	(void)state;
+	delegation = (struct delegation){.publishers = &rosa.key, .publisher_count = 1};
+	assert_true(is_self_reachable_after(0));
+	assert_true(is_self_reachable_after(PROBE_VALID_MS));
+	attest(&rosa, &paz);
+	assert_true(is_self_reachable_after(0));
+	assert_true(is_self_reachable_after(29000));
+	assert_false(is_self_reachable_after(1000));
+}
+
+static void a_refresh_during_a_probe_starts_another(void **state)
+{
+	(void)state;
+	run();
+	reachability_refresh(&reachability);
+	answer(&luz, RELAY_PROBE_UNREACHABLE);
+	assert_int_not_equal(probe_of(&luz), 0);
+}
+
 static void invented_tarpits_keep_no_relay_from_being_probed(void **state)
 {
 	(void)state;
@@ -338,6 +367,7 @@ UNIT_MAIN(CASE(a_success_is_attested_for_five_minutes), CASE(only_a_change_of_st
         CASE(a_foreign_recipient_is_tried_rarely_unless_it_is_accepted),
         CASE(only_another_publisher_can_attest_a_relay), CASE(an_old_attestation_does_not_count),
         CASE(a_publisher_counts_as_reached_while_it_hears_no_other),
-        CASE(invented_tarpits_keep_no_relay_from_being_probed),
+        CASE(a_publisher_gives_one_that_returns_time_to_probe_it),
+        CASE(a_refresh_during_a_probe_starts_another), CASE(invented_tarpits_keep_no_relay_from_being_probed),
         CASE(invented_wrong_hosts_do_not_feign_interception), CASE(invented_relays_do_not_hide_interception),
         CASE(friends_outvote_one_relay_that_is_reached))

@@ -8,7 +8,8 @@
 /*
  * Checks which relays are published ("1") and which are not ("0"). `relays` has four characters and a blank
  * for each: "a" alive, "r" reached, "h" reaches the home; then "w" wrong host, "g" in a grace period, "b"
- * no banner, "d" a dynamic address, "u" not listed by the member, or "s" stepped back.
+ * no banner, "d" a dynamic address, "u" not listed by the member, "s" stepped back, or "o" silent for two
+ * hours.
  */
 static void expect(const char *relays, const char *published)
 {
@@ -21,6 +22,7 @@ static void expect(const char *relays, const char *published)
 
 		verdicts[i] =
 		        (struct relay_verdict){.meets = {flags[0] == 'a', flags[1] == 'r', flags[2] == 'h'},
+		                .heard_hour = flags[3] == 'o' ? 0 : 2,
 		                .is_wrong_host = flags[3] == 'w',
 		                .is_unlisted = flags[3] == 'u',
 		                .has_stepped_back = flags[3] == 's',
@@ -43,6 +45,16 @@ static void a_dead_relay_is_withdrawn_while_most_are_alive(void **state)
 	expect("arh- arh- -rh-", "110");
 	expect("arh- -rh- -rh-", "111");
 	expect("arh- -rh-", "11"); /* half is not more than half */
+}
+
+/* SPEC 10.5 */
+static void a_second_failure_does_not_bring_back_a_long_dead_relay(void **state)
+{
+	(void)state;
+	expect("arh- ---- ---o", "110");
+	expect("arh- ---- -r-o", "101");
+	expect("arh- ---o ---o", "111");
+	expect("arh- ---o", "11");
 }
 
 /* SPEC 10.7 */
@@ -126,6 +138,6 @@ UNIT_MAIN(T(a_relay_that_the_member_does_not_list_still_counts_in_the_majority),
         T(a_relays_own_word_counts_while_another_is_up), T(a_dead_relay_is_withdrawn_while_most_are_alive),
         T(a_dynamic_address_that_is_not_reached_needs_no_majority),
         T(two_relays_of_five_are_never_left_alone), T(a_publisher_that_is_cut_off_withdraws_nobody),
-        T(two_relays_of_five_are_never_left_alone), T(criteria_apply_in_order),
+        T(a_second_failure_does_not_bring_back_a_long_dead_relay), T(criteria_apply_in_order),
         T(a_wrong_host_is_never_published), T(a_relay_without_a_banner_must_be_reached),
         T(a_relay_in_a_grace_period_must_be_reached))

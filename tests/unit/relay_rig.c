@@ -123,7 +123,7 @@ static void deliver(const struct job_result *result)
 	mta_monitor_on_result(&rig.mta, &rig.ctx, result);
 	queue_monitor_on_result(&rig.queue, &rig.ctx, result);
 	queue_monitor_on_result(&rig.maps.names.queue, &rig.ctx, result);
-	mx_monitor_on_result(&rig.mx, &rig.ctx, result);
+	mx_monitor_on_result(&rig.mx, &rig.ctx, &rig.members, result);
 	home_monitor_on_result(&rig.homes, &rig.ctx, result);
 	route_maps_on_result(&rig.maps, &rig.ctx, &rig.routes, result);
 	recipient_maps_on_result(&rig.recipients, &rig.ctx, result);
