@@ -97,12 +97,15 @@ require_empty_queue() {
 		Wait ten minutes, then type this again."
 	[ -n "$routed" ] || return 0
 
-	queued=$($list_queue) || die "Nothing was changed, because the mail queue cannot be listed. \
-		With Postfix, this needs the package jq."
-	counts=$(printf '%s\n' "$queued" | grep -ixF -e "$routed" | sort | uniq -c)
-	[ -z "$counts" ] || die "Nothing was changed. Mail for friends is queued here, and would bounce:
-		%s
-		Type this again when it has been delivered." "$counts"
+	# A listing can miss a message that the MTA is moving from one queue to another.
+	for _ in 1 2 3; do
+		queued=$($list_queue) || die "Nothing was changed, because the mail queue cannot be listed. \
+			With Postfix, this needs the package jq."
+		counts=$(printf '%s\n' "$queued" | grep -ixF -e "$routed" | sort | uniq -c)
+		[ -z "$counts" ] || die "Nothing was changed. Mail for friends is queued here, and would bounce:
+			%s
+			Type this again when it has been delivered." "$counts"
+	done
 }
 
 # --- The journal ---
