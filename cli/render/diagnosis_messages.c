@@ -430,6 +430,14 @@ const struct message_template diagnosis_templates[] = {
                              "meshctl check"),
         },
         {
+                .code = "mx_host_unknown",
+                .headline = N_("AN MX OF {domain} NAMES NOBODY"),
+                .text = N_("{domain} also has the MX {preference} {host}. No member has this name, so it "
+                           "takes no mail. Is it mistyped?"),
+                .remedy = N_("correct or delete this record in the DNS of {domain}: MX {preference} "
+                             "{host}\nThen type: meshctl check"),
+        },
+        {
                 .code = "mx_host_foreign",
                 .headline = N_("MAIL FOR {domain} ALSO GOES TO ANOTHER SERVER"),
                 .text = N_("{domain} also has the MX {preference} {host}. That is another machine, and "

@@ -84,9 +84,12 @@ void trial_fail(struct trial *trial, const struct context *ctx, const struct can
 {
 	int64_t now_ms = ctx->now.mono_ms;
 
-	/* While nobody can send, a lost report does not show that somebody now can. */
-	if (failure->outcome == CANARY_UNSENT || (trial->is_untestable && !is_reported(failure))) {
+	if (failure->outcome == CANARY_UNSENT) {
 		note_unsent(trial, now_ms, asked_ms);
+	} else if (trial->is_untestable && !is_reported(failure) && now_ms >= trial->excused_until_ms) {
+		/* One lost report does not show that somebody can send. Several may come from a slow relay.
+		 */
+		trial->excused_until_ms = now_ms + FAILURE_VALID_MS;
 	} else {
 		trial->unsent_ms = 0;
 		trial->is_untestable = false;

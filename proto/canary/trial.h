@@ -52,9 +52,10 @@ struct trial {
 	bool has_passed;    /* a canary has arrived, or our last card before the start published the relay */
 	int64_t arrived_ms; /* the latest arrival */
 	struct failure_series series;
-	bool is_broken;     /* the series has lasted for the time given at the top of this file */
-	int64_t unsent_ms;  /* since then no sender was able to send */
-	bool is_untestable; /* no sender was able to send for 30 s; for 1 h after a failure */
+	bool is_broken;           /* the series has lasted for the time given at the top of this file */
+	int64_t unsent_ms;        /* since then no sender was able to send */
+	bool is_untestable;       /* no sender was able to send for 30 s; for 1 h after a failure */
+	int64_t excused_until_ms; /* a missing report was ignored; until then no other is */
 
 	unsigned retries; /* canaries that have ended since the last arrival, sent or not */
 	int64_t due_ms, backoff_ms;

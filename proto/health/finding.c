@@ -63,6 +63,7 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_MX_STS_POLICY] = {"mx_sts_policy", STAGE_MX, SEVERITY_ACTION},
         [FINDING_MX_STS_UNCOVERED] = {"mx_sts_uncovered", STAGE_MX, SEVERITY_ADVICE},
         [FINDING_MX_HOST_REFUSES] = {"mx_host_refuses", STAGE_MX, SEVERITY_ACTION},
+        [FINDING_MX_HOST_UNKNOWN] = {"mx_host_unknown", STAGE_MX, SEVERITY_ADVICE},
         [FINDING_MX_HOST_FOREIGN] = {"mx_host_foreign", STAGE_MX, SEVERITY_ADVICE},
         [FINDING_MX_HOST_UNREACHABLE] = {"mx_host_unreachable", STAGE_MX, SEVERITY_ADVICE},
 

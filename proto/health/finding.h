@@ -107,6 +107,7 @@ enum finding_code {
 	FINDING_MX_STS_POLICY,       /* the MX does not name us yet, and an MTA-STS policy may forbid that */
 	FINDING_MX_STS_UNCOVERED,    /* the MX names only us, which no MTA-STS policy can permit */
 	FINDING_MX_HOST_REFUSES,     /* another MX host beside ours answers 5xx; reason */
+	FINDING_MX_HOST_UNKNOWN,     /* another MX host is a KEY16.POOL whose key has no card */
 	FINDING_MX_HOST_FOREIGN,     /* another MX host takes mail that would else come to us; reason */
 	FINDING_MX_HOST_UNREACHABLE, /* reason */
 

@@ -87,7 +87,7 @@ static enum finding_code classify_pool_host(const struct context *ctx, const str
 	uint8_t key[KEY16_SIZE];
 
 	if (settings_member_name(ctx->settings, host, key))
-		return members_find16(members, key) != NULL ? FINDING_NONE : FINDING_MX_UNKNOWN_MEMBER;
+		return members_find16(members, key) != NULL ? FINDING_NONE : FINDING_MX_HOST_UNKNOWN;
 	if (is_trusted_host(ctx, host) && !is_harmful_host(host, relays, relay_count))
 		return FINDING_NONE;
 	return FINDING_MX_FORMER_RELAY;
@@ -96,6 +96,10 @@ static enum finding_code classify_pool_host(const struct context *ctx, const str
 struct finding mx_guard_after(const struct context *ctx, const struct members *members,
         const struct mx_status *mx, const struct relay_health *relays, unsigned relay_count)
 {
+	struct finding diagnosis = finding_make(FINDING_NONE, NULL, NULL);
+
+	if (mx->sts == STS_RECORD_PRESENT && mx->record_count == 1)
+		diagnosis = finding_make(FINDING_MX_STS_UNCOVERED, NULL, NULL);
 	for (unsigned i = 0; i < mx->pool_record_count; i++) {
 		const struct mx_record *record = &mx->pool_records[i];
 		struct finding finding = finding_make(
@@ -105,9 +109,7 @@ struct finding mx_guard_after(const struct context *ctx, const struct members *m
 			continue;
 		finding.preference = record->preference;
 		finding_set_name(finding.host, record->host);
-		return finding;
+		diagnosis = finding_worse(diagnosis, finding);
 	}
-	if (mx->sts == STS_RECORD_PRESENT && mx->record_count == 1)
-		return finding_make(FINDING_MX_STS_UNCOVERED, NULL, NULL);
-	return finding_make(FINDING_NONE, NULL, NULL);
+	return diagnosis;
 }

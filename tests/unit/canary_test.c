@@ -214,7 +214,7 @@ static void without_any_port_25_the_mx_can_still_be_set(void **state)
 }
 
 /* SPEC 11.8 */
-static void a_lost_report_does_not_withdraw_a_relay_that_nobody_can_test(void **state)
+static void one_lost_report_does_not_withdraw_a_relay_that_nobody_can_test(void **state)
 {
 	const struct context ctx = {.now.mono_ms = 60000};
 	struct trial trial = {.retries = 0};
@@ -223,7 +223,7 @@ static void a_lost_report_does_not_withdraw_a_relay_that_nobody_can_test(void **
 	trial_fail(&trial, &ctx, &(struct canary_failure){.outcome = CANARY_UNSENT}, 1);
 	trial_fail(&trial, &ctx, &(struct canary_failure){.outcome = CANARY_UNREPORTED}, 30000);
 	assert_int_equal(standing_of(&trial), STANDING_TRUSTED);
-	trial_fail(&trial, &ctx, &(struct canary_failure){.outcome = CANARY_REFUSED}, 59000);
+	trial_fail(&trial, &ctx, &(struct canary_failure){.outcome = CANARY_UNREPORTED}, 59000);
 	assert_int_equal(standing_of(&trial), STANDING_NEW);
 }
 
@@ -389,7 +389,7 @@ UNIT_MAIN(CLUSTER_TEST(a_friend_that_sends_no_canaries_gets_no_turn),
         CLUSTER_TEST(one_friend_alone_cannot_have_a_relay_withdrawn),
         STOPPED_CLUSTER_TEST(a_relay_that_nobody_can_test_is_published_as_untested),
         STOPPED_CLUSTER_TEST(without_any_port_25_the_mx_can_still_be_set),
-        cmocka_unit_test(a_lost_report_does_not_withdraw_a_relay_that_nobody_can_test),
+        cmocka_unit_test(one_lost_report_does_not_withdraw_a_relay_that_nobody_can_test),
         CLUSTER_TEST(nothing_is_withdrawn_while_our_own_server_is_down),
         STOPPED_CLUSTER_TEST(the_mx_is_asked_for_only_after_the_path_is_proven),
         CLUSTER_TEST(without_a_store_the_list_of_the_last_card_is_adopted),

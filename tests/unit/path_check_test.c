@@ -55,7 +55,7 @@ static void each_mistake_in_the_mx_has_its_own_code(void **state)
 	expect_for_mx(
 	        (struct mx_record){10, "aaaaaaaaaaaaaaaa.mx.libre.test"}, no_record, "mx_unknown_member");
 	diagnosis = expect_for_mx(cluster_mx(10, LUZ, ""),
-	        (struct mx_record){50, "aaaaaaaaaaaaaaaa.mx.libre.test"}, "mx_unknown_member");
+	        (struct mx_record){50, "aaaaaaaaaaaaaaaa.mx.libre.test"}, "mx_host_unknown");
 	assert_int_equal(diagnosis->preference, 50);
 	expect_for_mx(cluster_mx(10, ANA, ""), cluster_mx(50, LUZ, ""), "mx_other_member");
 	expect_for_mx(old_mx, cluster_mx(50, LUZ, ""), "ok");

@@ -117,6 +117,15 @@ def test_the_registrar_adds_an_mx_that_refuses(community, zone):
     check(community, "luz", OK)
 
 
+@pytest.mark.remedy("mx_host_unknown")
+def test_a_mistyped_mx_stands_beside_the_right_one(community, zone):
+    """Its key is the lowest of all, so it would win the tie (SPEC 8.3)."""
+    pool = community.mx("luz").partition(".")[2]
+    community.set_zone(LUZ, f"{zone}@ MX 10 {'a' * 16}.{pool}.\n")
+    delete_mx(community, check(community, "luz", WARNING, "mx_host_unknown"))
+    check(community, "luz", OK)
+
+
 @pytest.mark.remedy("mx_host_foreign", "mx_host_unreachable")
 def test_other_mx_hosts_whose_mail_cannot_be_followed(community, zone):
     """One takes the mail, and at the other nothing listens."""
