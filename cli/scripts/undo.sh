@@ -102,7 +102,8 @@ require_empty_queue() {
 		queued=$($list_queue) || die "Nothing was changed, because the mail queue cannot be listed. \
 			With Postfix, this needs the package jq."
 		counts=$(printf '%s\n' "$queued" | grep -ixF -e "$routed" | sort | uniq -c)
-		[ -z "$counts" ] || die "Nothing was changed. Mail for friends is queued here, and would bounce:
+		[ -n "$counts" ] || continue
+		die "Nothing was changed. Mail for friends is queued here, and would bounce:
 			%s
 			Type this again when it has been delivered." "$counts"
 	done
