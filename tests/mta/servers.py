@@ -264,7 +264,7 @@ class Postfix(Mta):
         """`postfix reload` only sends a signal. The old processes answer until the master has acted on it."""
         script = """#!/bin/sh
             old=
-            [ "$1" != reload ] || old=$(pgrep -x qmgr)
+            [ "$1" != reload ] || old=$(pgrep -x 'qmgr|smtpd')
             /usr/sbin/postfix "$@" || exit
             for pid in $old; do while kill -0 "$pid" 2>/dev/null; do sleep 0.02; done; done\n"""
         sandbox.tmpfs("/usr/local/sbin")

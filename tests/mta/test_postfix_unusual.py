@@ -60,6 +60,41 @@ class TestRelay:
         assert rcpt("x@example.com", source=CUSTOMER).startswith("250")
         assert rcpt("x@example.com").startswith("454 4.7.1")
 
+    @pytest.mark.parametrize(
+        "level, relay_rule, recipient_rules",  # below level 3.6, the recipient's rules come first
+        [
+            ("3.6", "defer_unauth_destination", "reject_unauth_destination"),  # as mailcow has it
+            ("2", "defer_unauth_destination", "reject_unauth_destination, permit"),
+            ("2", "reject_unauth_destination", ""),
+        ],
+    )
+    def test_denies_relaying_with_454_whichever_rule_answers(
+        self, relay, home, level, relay_rule, recipient_rules
+    ):
+        relay.reconfigure(
+            compatibility_level=level,
+            smtpd_relay_restrictions=f"permit_mynetworks, {relay_rule}",
+            smtpd_recipient_restrictions=recipient_rules,
+        )
+        relay.setup("relay")
+        assert "Nothing is missing" in relay.setup("relay")
+        home.route("on-hold")
+        with smtp.Session(**FROM_INTERNET) as session:
+            session.command(f"EHLO {smtp.HELO_NAME}")
+            for recipient in ("x@example.com", home.user):
+                assert session.submit(recipient) == f"454 4.7.1 <{recipient}>: Relay access denied"
+            home.route("unverified")  # this process remembers the refusal
+            assert not session.submit(home.user).startswith("5")
+            assert session.submit(f"new@{home.domain}").startswith("250")
+            home.route("expired")
+            assert session.submit(f"new@{home.domain}").startswith("4")
+
+    def test_setup_follows_a_change_of_the_rule_that_denies_relaying(self, relay):
+        for rule in ("reject_unauth_destination", "defer_unauth_destination"):
+            relay.reconfigure(smtpd_relay_restrictions=f"permit_mynetworks, {rule}")
+            relay.setup("relay")
+            assert rcpt("x@example.com") == "454 4.7.1 <x@example.com>: Relay access denied"
+
     def test_a_new_route_counts_in_a_process_that_has_refused_the_address(self, relay, home):
         home.route("deleted")
         with smtp.Session(**FROM_INTERNET) as session:

@@ -254,25 +254,30 @@ has_only_relay_control() {
 	[ $denies_relaying = yes ]
 }
 
+# checks_destination_twice: tests whether the recipient restrictions have relay control of their own.
+checks_destination_twice() {
+	restrictions_at recipient | grep -q _unauth_destination
+}
+
 # accept_new_routes_at_once: an smtpd process remembers for up to 100 sessions that an address was not in
 # relay_domains. An access table is asked each time. Its OK ends the list, so a list with more than relay
-# control is left alone: there the sender's retry has to find another process.
+# control is left alone: there the sender's retry has to find another process. So it has if a second list
+# would refuse what the first has accepted, which it might do with 554.
 accept_new_routes_at_once() {
 	has_only_relay_control || return 0
 	ensure_list_item first smtpd_relay_restrictions "\$meshd_route_check" \
 		"A new route takes effect at once. An smtpd process would remember that it has refused the \
 		domain."
 	routed=$(proxied_lookup relay_domains '[a-z0-9._+=-]+@([^@]+)') # no local part that names a host
-	routed="check_recipient_access pipemap:{$routed,static:OK}"
-	ensure_param_at meshd_route_check "permit_auth_destination, \$meshd_quota_check, $routed" \
-		"The domains for which this server accepts mail."
+	rules="permit_auth_destination, \$meshd_quota_check"
+	checks_destination_twice || rules="$rules, check_recipient_access pipemap:{$routed,static:OK}"
+	ensure_param_at meshd_route_check "$rules" "The domains for which this server accepts mail."
 }
 
 # explain_quota: a domain over its quota is not in relay_domains, so the quota must be checked before relaying
 # is denied. $meshd_route_check does that at no cost to the operator's own mail, where it comes first.
 explain_quota() {
-	if ! has_only_relay_control ||
-		get_param "$(mx_scope smtpd_recipient_restrictions)" -x | grep -q _unauth_destination; then
+	if ! has_only_relay_control || checks_destination_twice; then
 		ensure_list_item first smtpd_client_restrictions "\$meshd_quota_check" \
 			"Senders are told when a friend's queue quota is used up, and retry later."
 	fi
@@ -295,7 +300,7 @@ check_recipients() {
 # verify_recipients: has Postfix ask the home about each recipient that the home has not listed.
 verify_recipients() {
 	position=last
-	restrictions=$(get_param "$(mx_scope smtpd_recipient_restrictions)" -x)
+	restrictions=$(restrictions_at recipient)
 	for final in permit reject defer permit_auth_destination; do
 		! list_has "$restrictions" $final || position=first
 	done

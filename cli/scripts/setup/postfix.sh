@@ -236,16 +236,40 @@ END
 
 # --- The running server ---
 
+# restrictions_at STAGE: prints the expanded smtpd_STAGE_restrictions of port 25.
+restrictions_at() {
+	get_param "$(mx_scope "smtpd_$1_restrictions")" -x
+}
+
+# can_reach_reject_rule: tests whether a stranger's attempt to relay can end at reject_unauth_destination.
+# Whoever gets past a defer_unauth_destination in the relay restrictions is no stranger.
+can_reach_reject_rule() {
+	rules="$(restrictions_at relay) $(restrictions_at recipient)"
+	if [ "$(get_param "$(mx_scope smtpd_relay_before_recipient_restrictions)" -x)" = yes ] &&
+		list_has "$(restrictions_at relay)" defer_unauth_destination; then
+		rules=${rules%%defer_unauth_destination*}
+	fi
+	list_has "$rules" reject_unauth_destination
+}
+
+# ensure_deferring_code PARAMETER CODE
+ensure_deferring_code() {
+	ensure_param_at "$mx_service/$1" "$2" "Mail for other domains is deferred, not bounced."
+}
+
 # defer_foreign_domains: answers 4xx for domains that are not ours. A sender that follows an old MX, or the
 # pool's fallback addresses, then retries and finds the right server.
+#
+# One parameter serves two rules: defer_unauth_destination replies with relay_domains_reject_code less 100.
+# With 454 there, it logs a configuration error and says "450 Service unavailable".
 defer_foreign_domains() {
-	restrictions="$(get_param "$(mx_scope smtpd_relay_restrictions)" -x)"
-	restrictions="$restrictions $(get_param "$(mx_scope smtpd_recipient_restrictions)" -x)"
-	for rule_and_code in reject_unauth_destination/relay_domains_reject_code reject/reject_code; do
-		list_has "$restrictions" "${rule_and_code%/*}" || continue
-		ensure_param_at "$mx_service/${rule_and_code#*/}" 454 \
-			"Mail for other domains is deferred, not bounced."
-	done
+	if can_reach_reject_rule; then
+		ensure_deferring_code relay_domains_reject_code 454
+	elif [ "$(get_param "$(mx_scope relay_domains_reject_code)" -x)" -lt 500 ]; then
+		ensure_deferring_code relay_domains_reject_code 554
+	fi
+	! list_has "$(restrictions_at relay) $(restrictions_at recipient)" reject ||
+		ensure_deferring_code reject_code 454
 }
 
 # reload_postfix: makes a running Postfix use what was changed.
