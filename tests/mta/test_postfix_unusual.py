@@ -71,7 +71,9 @@ class TestRelay:
     def test_denies_relaying_with_454_whichever_rule_answers(
         self, relay, home, level, relay_rule, recipient_rules
     ):
+        write("/etc/postfix/sql", "mar.test x\n", mode=0o600)  # so the driver has to ask the server
         relay.reconfigure(
+            virtual_mailbox_domains="texthash:/etc/postfix/sql",
             compatibility_level=level,
             smtpd_relay_restrictions=f"permit_mynetworks, {relay_rule}",
             smtpd_recipient_restrictions=recipient_rules,
@@ -79,15 +81,40 @@ class TestRelay:
         relay.setup("relay")
         assert "Nothing is missing" in relay.setup("relay")
         home.route("on-hold")
+        assert relay.driver("local-domains", home.domain, "mar.test") == ["mar.test"]
         with smtp.Session(**FROM_INTERNET) as session:
             session.command(f"EHLO {smtp.HELO_NAME}")
-            for recipient in ("x@example.com", home.user):
-                assert session.submit(recipient) == f"454 4.7.1 <{recipient}>: Relay access denied"
+            assert session.submit("x@example.com") == "454 4.7.1 <x@example.com>: Relay access denied"
+            assert session.submit(home.user).startswith("4")
             home.route("unverified")  # this process remembers the refusal
             assert not session.submit(home.user).startswith("5")
             assert session.submit(f"new@{home.domain}").startswith("250")
             home.route("expired")
             assert session.submit(f"new@{home.domain}").startswith("4")
+
+    @pytest.mark.parametrize(
+        "parameter, rules",
+        [
+            ("smtpd_sender_restrictions", "permit_mynetworks, reject_unauth_destination"),
+            ("smtpd_relay_restrictions", "check_client_access static:OK, defer_unauth_destination"),
+        ],
+    )
+    def test_defers_a_stranger_who_does_not_meet_the_deferring_rule(self, relay, parameter, rules):
+        relay.reconfigure(smtpd_recipient_restrictions="reject_unauth_destination", **{parameter: rules})
+        relay.setup("relay")
+        assert rcpt("x@example.com").startswith("454")
+
+    @pytest.mark.parametrize("level", ["2", "3.6"])
+    def test_later_rules_bounce_nothing_for_a_closed_route(self, relay, home, level):
+        rejection = f"check_recipient_access inline:{{{home.user}=REJECT}}"
+        relay.reconfigure(compatibility_level=level, smtpd_recipient_restrictions=f"{rejection}, permit")
+        relay.setup("relay")
+        home.route("unverified")
+        with smtp.Session(**FROM_INTERNET) as session:
+            session.command(f"EHLO {smtp.HELO_NAME}")
+            assert session.submit(home.user).startswith("554")
+            home.route("expired")
+            assert session.submit(home.user).startswith("4")
 
     def test_setup_follows_a_change_of_the_rule_that_denies_relaying(self, relay):
         for rule in ("reject_unauth_destination", "defer_unauth_destination"):

@@ -11,9 +11,8 @@
 BEGIN {
 	OFS = "\t"
 	VERIFY = "permit_mynetworks, permit_sasl_authenticated, reject_unverified_recipient"
-	# For an smtpd process that remembers the address from when its domain was relayed. Any other denies
-	# relaying, by the operator's own rule.
-	CLOSED = "permit_mynetworks, permit_sasl_authenticated, defer_if_permit"
+	# The last rule is for an smtpd process that remembers the address from when its domain was relayed.
+	CLOSED = "permit_mynetworks, permit_sasl_authenticated, defer_unauth_destination, defer"
 	OVER_QUOTA = "452 4.2.2 The queue quota for this domain is used up at this relay"
 	ON_HOLD = "retry:4.3.0 route on hold: the domain's owner is not confirmed"
 	PIN_CONFLICT = "retry:4.7.5 route on hold: its next hop now has another TLS key"

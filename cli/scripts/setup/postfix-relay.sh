@@ -241,19 +241,6 @@ use_tables() {
 	ensure_param fast_flush_domains static:all "Queued mail leaves as soon as its home is back."
 }
 
-# has_only_relay_control: tests whether smtpd_relay_restrictions denies relaying, and does nothing else.
-has_only_relay_control() {
-	denies_relaying=no
-	for item in $(normalize_list "$(get_param "$(mx_scope smtpd_relay_restrictions)")"); do
-		case $item in
-		*_unauth_destination) denies_relaying=yes ;;
-		permit_* | "\$meshd_route_check") ;;
-		*) return 1 ;;
-		esac
-	done
-	[ $denies_relaying = yes ]
-}
-
 # checks_destination_twice: tests whether the recipient restrictions have relay control of their own.
 checks_destination_twice() {
 	restrictions_at recipient | grep -q _unauth_destination

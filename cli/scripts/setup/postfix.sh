@@ -241,13 +241,25 @@ restrictions_at() {
 	get_param "$(mx_scope "smtpd_$1_restrictions")" -x
 }
 
+# has_only_relay_control: tests whether smtpd_relay_restrictions denies relaying, and does nothing else.
+has_only_relay_control() {
+	denies_relaying=no
+	for item in $(normalize_list "$(get_param "$(mx_scope smtpd_relay_restrictions)")"); do
+		case $item in
+		*_unauth_destination) denies_relaying=yes ;;
+		permit_* | "\$meshd_route_check") ;;
+		*) return 1 ;;
+		esac
+	done
+	[ $denies_relaying = yes ]
+}
+
 # can_reach_reject_rule: tests whether a stranger's attempt to relay can end at reject_unauth_destination.
-# Whoever gets past a defer_unauth_destination in the relay restrictions is no stranger.
 can_reach_reject_rule() {
-	rules="$(restrictions_at relay) $(restrictions_at recipient)"
-	if [ "$(get_param "$(mx_scope smtpd_relay_before_recipient_restrictions)" -x)" = yes ] &&
-		list_has "$(restrictions_at relay)" defer_unauth_destination; then
-		rules=${rules%%defer_unauth_destination*}
+	rules=$(for stage in client helo sender relay; do restrictions_at $stage; done | tr '\n' ' ')
+	if [ "$(get_param "$(mx_scope smtpd_relay_before_recipient_restrictions)" -x)" != yes ] ||
+		! has_only_relay_control; then
+		rules="$rules $(restrictions_at recipient)"
 	fi
 	list_has "$rules" reject_unauth_destination
 }
@@ -265,7 +277,7 @@ ensure_deferring_code() {
 defer_foreign_domains() {
 	if can_reach_reject_rule; then
 		ensure_deferring_code relay_domains_reject_code 454
-	elif [ "$(get_param "$(mx_scope relay_domains_reject_code)" -x)" -lt 500 ]; then
+	elif [ "$(get_param "$mx_service/relay_domains_reject_code")" = 454 ]; then # from an earlier run
 		ensure_deferring_code relay_domains_reject_code 554
 	fi
 	! list_has "$(restrictions_at relay) $(restrictions_at recipient)" reject ||
