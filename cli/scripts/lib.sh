@@ -22,6 +22,10 @@
 #
 # After the package is removed, undo.sh runs without them, with a copy of this file.
 
+tab=$(printf '\t')
+newline='
+'
+
 # --- Messages ---
 #
 # A message is an English printf format and its arguments. dev/translations extracts it from the calls of
@@ -32,7 +36,9 @@
 # translate FORMAT [ARG...]: prints the message in the language of MESHD_LANGUAGE or LANG. It stays English
 # if gettext or the catalogue is missing, as after the package was removed.
 translate() (
-	format=$(printf '%s' "$1" | tr -d '\t')
+	set -f
+	IFS=$tab format=''
+	for piece in $1; do format=$format$piece; done
 	shift
 	language=${MESHD_LANGUAGE:-${LANG:-C}}
 	case $language in
@@ -92,7 +98,6 @@ meshd_job() {
 check=no   # yes: --dry-run was given
 missing=no # yes: a change was planned
 journal_dir=$(dirname "${etc:-/etc/meshd/NET}")/undo # one file for each part; only root writes here
-tab=$(printf '\t')
 
 umask 022 # other users' programs read the files that setup writes
 [ "${1:-}" != --dry-run ] || check=yes
@@ -125,7 +130,7 @@ plan_change() {
 # journal KIND FIELD...: records a change for undo.sh, which lists the kinds. No field may be empty, or
 # contain a tab or a line break.
 journal() (
-	mkdir -p "$journal_dir"
+	[ -d "$journal_dir" ] || mkdir -p "$journal_dir"
 	IFS=$tab
 	printf '%s\n' "$*" >>"$journal_dir/$part"
 )

@@ -9,6 +9,8 @@
 #
 # A parameter of our own, meshd_*, is set after the first reference to it. postconf shows no parameter that
 # nothing refers to, so neither the journal nor undo would see its value.
+#
+# The functions for parameters and lists run hundreds of times, so they use only the shell's own commands.
 set -eu
 export LC_ALL=C
 tables=$var/tables
@@ -41,16 +43,22 @@ mx_options=$(postconf -P "$mx_service/*" 2>/dev/null)
 
 # --- Parameters ---
 
-# Lines "SCOPE = VALUE", read once: a run of postconf takes as long as ten of awk. Changes are put in front.
+# Lines "SCOPE = VALUE", read once, since postconf is slow to start. Changes are put in front.
 explicit_params=$(postconf -n 2>/dev/null && postconf -P 2>/dev/null)
 default_params=$(postconf 2>/dev/null)
 
-# find_param SCOPE LINES...: prints the first value of SCOPE. Fails if there is none.
+# find_param SCOPE LINES: sets $written to the first value of SCOPE. Fails if there is none.
 find_param() {
-	printf '%s\n' "$@" | awk '
-		NR == 1 { scope = $0; next }
-		!found && $1 == scope { sub(/^[^=]*= ?/, ""); print; found = 1 }
-		END { exit !found }'
+	case $newline$2 in *"$newline$1 ="*) ;; *) return 1 ;; esac
+	written=$(
+		set -f
+		IFS=$newline
+		for line in $2; do
+			case $line in "$1 ="*) break ;; esac
+		done
+		printf '%s' "${line#*=}"
+	)
+	written=${written# }
 }
 
 # mx_scope NAME: prints the scope of the value that applies at port 25.
@@ -63,11 +71,11 @@ mx_scope() {
 
 # get_param SCOPE [-x]: prints the value as it is written; with -x, expanded.
 get_param() {
-	case $1 in
-	# Its default is an expression that is empty at every current compatibility level.
-	relay_domains) written=$(find_param "$1" "$explicit_params") || return 0 ;;
-	*) written=$(find_param "$1" "$explicit_params" "$default_params") || return 0 ;;
-	esac
+	if ! find_param "$1" "$explicit_params"; then
+		# This one's default is an expression that is empty at every current compatibility level.
+		[ "$1" != relay_domains ] || return 0
+		find_param "$1" "$default_params" || return 0
+	fi
 	if [ -z "${2:-}" ] || [ "$written" = "${written#*\$}" ]; then
 		printf '%s\n' "$written"
 	elif [ "$1" = "${1#*/}" ]; then
@@ -84,7 +92,7 @@ backdate_config() {
 
 # set_param SCOPE VALUE [ADDED_ITEM]: sets the value, and journals the old one for undo.
 set_param() {
-	old="=$(find_param "$1" "$explicit_params")" || old='unset'
+	if find_param "$1" "$explicit_params"; then old="=$written"; else old='unset'; fi
 	case $1 in
 	*/*)
 		new=$(printf '%s' "$2" | tr -s ', ' ,)
@@ -126,12 +134,16 @@ ensure_param() {
 }
 
 # normalize_list LIST: prints the list with one space between its items.
-normalize_list() {
-	printf '%s' "$1" | tr -s ', \t' ' '
-}
+normalize_list() (
+	set -f
+	IFS=", $tab$newline" items=''
+	for item in $1; do items=$items${item:+ $item}; done
+	printf '%s' "${items# }"
+)
 
 # list_has LIST ITEM
 list_has() {
+	case $1 in *"${2%%[, ]*}"*) ;; *) return 1 ;; esac # the usual case, decided without a subshell
 	case " $(normalize_list "$1") " in *" $(normalize_list "$2") "*) return 0 ;; esac
 	return 1
 }
@@ -256,7 +268,7 @@ has_only_relay_control() {
 
 # can_reach_reject_rule: tests whether a stranger's attempt to relay can end at reject_unauth_destination.
 can_reach_reject_rule() {
-	rules=$(for stage in client helo sender relay; do restrictions_at $stage; done | tr '\n' ' ')
+	rules=$(for stage in client helo sender relay; do restrictions_at $stage; done)
 	if [ "$(get_param "$(mx_scope smtpd_relay_before_recipient_restrictions)" -x)" != yes ] ||
 		! has_only_relay_control; then
 		rules="$rules $(restrictions_at recipient)"
