@@ -6,6 +6,7 @@ meshctl does. All hosts are addresses of the one sandbox.
 """
 
 import collections
+import contextlib
 import hashlib
 import os
 import re
@@ -239,7 +240,9 @@ class Postfix(Mta):
         self._create_queue()
         shutil.copy("/usr/share/postfix/main.cf.debian", "/etc/postfix/main.cf")
         shutil.copy("/usr/share/postfix/master.cf.dist", "/etc/postfix/master.cf")
-        self._replace_service_command("true")
+        self._replace_service_command(
+            'if [ "$1" = postfix ] && postfix status; then postfix stop && postfix start; fi'
+        )
         self._make_reload_wait()
         self.configure(
             myhostname="rosa.test",
@@ -269,6 +272,16 @@ class Postfix(Mta):
             for pid in $old; do while kill -0 "$pid" 2>/dev/null; do sleep 0.02; done; done\n"""
         sandbox.tmpfs("/usr/local/sbin")
         write("/usr/local/sbin/postfix", script, mode=0o755)
+
+    @contextlib.contextmanager
+    def client_before_reload(self):
+        """Lets a client connect when the files have changed, just before Postfix is told of it."""
+        wrapper = read("/usr/local/sbin/postfix")
+        client = f"timeout 3 bash -c 'read -r _ </dev/tcp/{PUBLIC}/25'"
+        hook = f'#!/bin/sh\n[ "$1" != status ] || {client}\n'
+        write("/usr/local/sbin/postfix", wrapper.replace("#!/bin/sh\n", hook), mode=0o755)
+        yield
+        write("/usr/local/sbin/postfix", wrapper, mode=0o755)
 
     @staticmethod
     def _create_queue():

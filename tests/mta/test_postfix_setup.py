@@ -49,6 +49,15 @@ class TestRelay:
             relay_domains="libre.org, /etc/postfix/more, texthash:/etc/postfix/customers",
         )
 
+    def test_port_25_answers_after_a_client_has_come_during_setup(self, mta):
+        """Its smtpd names tables that the running proxymap does not serve, and dies."""
+        mta.start()
+        assert rcpt("x@example.com").startswith("454")
+        with smtp.Session(**FROM_INTERNET), mta.client_before_reload():  # the first occupies that smtpd
+            mta.setup("relay")
+        with socket.create_connection((servers.PUBLIC, 25), timeout=30) as client:
+            assert client.recv(3) == b"220"
+
     def test_setup_refuses_permit_mx_backup(self, mta):
         mta.configure(smtpd_relay_restrictions="permit_mx_backup, reject_unauth_destination")
         assert mta.setup("relay", fails=True).startswith("Remove permit_mx_backup")

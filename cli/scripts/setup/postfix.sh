@@ -103,6 +103,9 @@ set_param() {
 		postconf -e "$1 = $new"
 		;;
 	esac
+	# An smtpd that starts now dies, since the running proxymap does not serve a new table. Postfix then
+	# starts no other for a minute, and a reload does not end that pause.
+	case ${3:-$2} in *proxy:*) must_restart=yes ;; esac
 	backdate_config
 	explicit_params="$1 = $new
 $explicit_params"
