@@ -13,8 +13,10 @@ import subprocess
 import pytest
 
 from tests.support.build import SOURCE
+from tests.support.seed import seed_of
 
 DRIVERS, LISTINGS = SOURCE / "agent/drivers", SOURCE / "tests/mta/listings"
+SEED = seed_of("agent/drivers", "tests/mta/test_mutated_output.py")
 DOMAINS = "eva.test\nluz.test\nmar.test\nsol.test\n"
 WANTED = r"(eva|luz|mar|sol)\.test"
 DEFERRAL = r"(none|held|(reply [45]\d\d|connection |local ).*)"
@@ -38,6 +40,7 @@ def mutate(text, generator):
 
 def check(argv, inputs, line_form):
     """Runs the program on each input. It must accept some, and then write only lines of this form."""
+    print("seed", SEED)
     environment, accepted = {"PATH": "/usr/bin:/bin", "LC_ALL": "C"}, 0
     for text in inputs:
         done = subprocess.run(
@@ -52,7 +55,7 @@ def check(argv, inputs, line_form):
 
 
 def mutations(text, count=60):
-    return [mutate(text, random.Random(seed)) for seed in range(count)]
+    return [mutate(text, random.Random(seed)) for seed in range(SEED, SEED + count)]
 
 
 @pytest.fixture
@@ -83,7 +86,11 @@ def test_postfix_queue(domains, output, line_form):
             yield json.dumps(message) + "\n"
 
     argv = ("jq", "-nr", "-f", DRIVERS / "postfix/queue.jq", "--rawfile", "domains", domains)
-    check((*argv, "--arg", "output", output), ("".join(listing(seed)) for seed in range(3)), line_form)
+    check(
+        (*argv, "--arg", "output", output),
+        ("".join(listing(seed)) for seed in range(SEED, SEED + 3)),
+        line_form,
+    )
 
 
 @pytest.mark.parametrize(

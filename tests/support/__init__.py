@@ -4,6 +4,7 @@
 build.py      where the sources and the programs under test are
 sandbox.py    namespaces that leave nothing behind; commands, files and waiting
 runner.py     pytest plugin: a sandbox for each module, parallel runs, ordered scenarios
+seed.py       seeds for random tests, from a hash of the code that they test
 smtp.py       SMTP client
 machine.py    one of several Debian hosts in a sandbox
 world.py      a small Internet: registrar, resolver, external sender

@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Seeds for random tests, which follow from the code that they test.
+
+A fixed seed tries the same case for ever, and one from the clock gives a failure that nobody can repeat.
+These are fresh with each change, and the same in every copy of the tree, with or without git.
+
+From a shell: python3 -m tests.support.seed proto tests/simulation
+"""
+
+import hashlib
+import sys
+
+from tests.support.build import SOURCE
+
+SEED_LIMIT = 10**9  # short enough to type
+LEFTOVERS = ("~", ".orig", ".rej", ".pyc")  # of editors, patch and Python
+
+
+def _source_files(path):
+    """Yields the file at `path`, or those below it, in an order that no locale or file system changes."""
+    if not path.is_dir():
+        yield path
+        return
+    for child in sorted(path.iterdir(), key=lambda each: each.name):
+        if not child.name.startswith((".", "#")) and not child.name.endswith(LEFTOVERS):
+            yield from _source_files(child)
+
+
+def seed_of(*paths, root=SOURCE):
+    """Returns a number below SEED_LIMIT for the names and contents of these files and directories.
+
+    The paths are relative to `root`. One that does not exist raises FileNotFoundError.
+    """
+    digest = hashlib.sha256()
+    for path in paths:
+        for file in _source_files(root / path):
+            digest.update(bytes(file.relative_to(root)) + b"\0" + hashlib.sha256(file.read_bytes()).digest())
+    return int.from_bytes(digest.digest(), "big") % SEED_LIMIT
+
+
+if __name__ == "__main__":
+    if len(sys.argv) < 2:
+        sys.exit("usage: python3 -m tests.support.seed PATH...")
+    print(seed_of(*sys.argv[1:]))
