@@ -75,6 +75,15 @@ bool settings_claims(const struct settings *settings, const char *domain)
 	               by_name) != NULL;
 }
 
+bool settings_home_is_local(const struct settings *settings)
+{
+	const char *host = settings->home_server.host;
+	struct address address;
+
+	return host[0] == '\0' ||
+	       (address_parse(host, strlen(host), &address) == RESULT_OK && address_is_loopback(&address));
+}
+
 const uint8_t *settings_static_route(const struct settings *settings, const char *domain)
 {
 	const struct static_route *route = sorted_find(settings->static_routes, settings->static_route_count,

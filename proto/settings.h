@@ -19,10 +19,10 @@ struct queue_quota {
 /* The default quota holds two weeks of mail, at about 700 messages and 290 MiB a day. */
 enum { QUOTA_DEFAULT_MESSAGES = 10000, QUOTA_DEFAULT_MIB = 4096 };
 
-/* The setting `home`: where the ingress finds the server with the mailboxes, if not at the local port 25. */
+/* The setting `home`: where the ingress finds the server with the mailboxes. */
 struct home_server {
-	char host[DOMAIN_LENGTH_MAX + 1]; /* a name or an address */
-	uint16_t port;                    /* 0: not set */
+	char host[DOMAIN_LENGTH_MAX + 1]; /* a name or an address; "": any address of this machine */
+	uint16_t port;                    /* 0: not set, so port 25 */
 	uint8_t pins[PINS_MAX][PIN_SIZE];
 	unsigned pin_count; /* 0: its certificate must be valid for `host` */
 	bool uses_proxy;    /* it expects the PROXY protocol */
@@ -138,6 +138,12 @@ struct queue_quota settings_queue_quota(const struct settings *settings, const u
 
 /* Returns true if we claim the domain. */
 bool settings_claims(const struct settings *settings, const char *domain);
+
+/*
+ * Returns true if the server with the mailboxes is on this machine: `home` is not set, or is localhost or a
+ * loopback address.
+ */
+bool settings_home_is_local(const struct settings *settings);
 
 /* Returns the key of the member to which the domain has a static route, or NULL. */
 const uint8_t *settings_static_route(const struct settings *settings, const char *domain);

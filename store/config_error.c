@@ -153,6 +153,11 @@ static const struct description {
         [CONFIG_ALERT_TO_OWN_DOMAIN] = {"alert_to_own_domain",
                 N_("alert_to is at your own domain %s. If its mail fails, the alert cannot arrive either"),
                 N_("use a mailbox at another server")},
+        [CONFIG_HOME_IS_RELAY] = {"home_is_relay",
+                N_("port %s%s of this machine is the relay's, so mail for your domains would loop. Give your "
+                   "own mail server another port, such as 2526, and type: "
+                   "meshctl config set home localhost 2526"),
+                NULL},
 };
 
 const char *config_error_name(enum config_error_code code)
@@ -180,7 +185,8 @@ static const char *second_argument(const struct config_error *error, char *numbe
 		return member_name_error_text((enum member_name_error)error->detail);
 	if (error->code == CONFIG_BAD_KEY)
 		return key_error_text((enum key_error)error->detail);
-	if (error->code == CONFIG_TOO_MANY_VALUES || error->code == CONFIG_BAD_LIMIT) {
+	if (error->code == CONFIG_TOO_MANY_VALUES || error->code == CONFIG_BAD_LIMIT ||
+	        error->code == CONFIG_HOME_IS_RELAY) {
 		snprintf(number, size, "%d", error->detail);
 		return number;
 	}

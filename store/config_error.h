@@ -75,6 +75,7 @@ enum config_error_code {
 	CONFIG_ADDRESS_NOT_PUBLIC,  /* address */
 	CONFIG_POOL_IS_CLAIMED,     /* domain */
 	CONFIG_ALERT_TO_OWN_DOMAIN, /* domain */
+	CONFIG_HOME_IS_RELAY,       /* -; port */
 
 	CONFIG_ERROR_COUNT
 };

@@ -13,6 +13,8 @@ enum {
 	DEFAULT_INGRESS_PORT = 2525,
 	DEFAULT_QUARANTINE_DAYS = 30,
 	DEFAULT_QUARANTINE_MIB = 1024,
+	RELAY_PORT = 25,
+	RELAY_LOOPBACK_PORT = 2527, /* where the relay takes mail from the operator's own Postfix */
 };
 
 /* --- friends, domains, blocked --- */
@@ -243,6 +245,33 @@ static bool check_public_address(struct parser *p, const struct address *address
 	return true;
 }
 
+/* Returns true if `home` names this machine, also by one of the addresses in the settings. */
+static bool home_is_at_own_address(const struct settings *settings)
+{
+	const char *host = settings->home_server.host;
+	struct address address;
+
+	if (settings_home_is_local(settings))
+		return true;
+	if (address_parse(host, strlen(host), &address) != RESULT_OK)
+		return false;
+	return address_compare(&address, &settings->vpn.address) == 0 ||
+	       address_compare(&address, &settings->public4) == 0 ||
+	       address_compare(&address, &settings->public6) == 0;
+}
+
+/* Rejects a home that is the member's own relay: the ingress would pass mail back to it. */
+static bool check_home_is_not_relay(struct parser *p)
+{
+	const struct settings *settings = p->settings;
+	uint16_t port = settings->home_server.port != 0 ? settings->home_server.port : RELAY_PORT;
+
+	if (settings->relay && settings->domain_count > 0 && home_is_at_own_address(settings) &&
+	        (port == RELAY_PORT || port == RELAY_LOOPBACK_PORT))
+		return reject_detail(p, CONFIG_HOME_IS_RELAY, "", port);
+	return true;
+}
+
 /* Checks the rules that involve more than one line. */
 static bool check_consistency(struct parser *p)
 {
@@ -271,7 +300,7 @@ static bool check_consistency(struct parser *p)
 	}
 	if (alert_at != NULL && config_claims(settings, alert_at + 1))
 		return reject(p, CONFIG_ALERT_TO_OWN_DOMAIN, alert_at + 1);
-	return true;
+	return check_home_is_not_relay(p);
 }
 
 static bool parse_all(struct parser *p, const char *const texts[CONFIG_FILE_COUNT])

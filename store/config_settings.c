@@ -198,10 +198,12 @@ static bool set_home(struct parser *p)
 	const char *host = p->fields[1];
 	struct address address;
 	bool is_address = address_parse(host, strlen(host), &address) == RESULT_OK;
+	bool is_named = is_address || domain_check(host, strlen(host)) == RESULT_OK;
 
-	if (p->field_count < FIRST_OPTION || (!is_address && domain_check(host, strlen(host)) != RESULT_OK))
+	if (p->field_count < FIRST_OPTION || (!is_named && !is(host, "localhost")))
 		return reject(p, CONFIG_BAD_HOME, "");
-	memcpy(home->host, host, strlen(host) + 1);
+	if (is_named)
+		memcpy(home->host, host, strlen(host) + 1);
 	if (!parse_port(p, p->fields[2], &home->port))
 		return false;
 	for (unsigned i = FIRST_OPTION; i < p->field_count; i++) {

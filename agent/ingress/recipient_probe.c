@@ -35,7 +35,8 @@ static void on_trusted_result(void *context, const struct exchange_result *resul
 	static const struct address untrusted_loopback = {ADDRESS_V4_BYTES, {127, 25, 25, 25}};
 	struct recipient_probe *probe = context;
 
-	if (result->code / 100 != 2 || !result->is_exim || probe->ingress->settings->home_server.port != 0) {
+	if (result->code / 100 != 2 || !result->is_exim ||
+	        !settings_home_is_local(probe->ingress->settings)) {
 		finish(probe, result);
 		return;
 	}

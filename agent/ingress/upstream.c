@@ -63,7 +63,7 @@ bool upstream_is_local(const struct settings *settings)
 	const struct home_server *server = &settings->home_server;
 	struct address address;
 
-	if (server->port == 0 || server->is_container)
+	if (settings_home_is_local(settings) || server->is_container)
 		return true;
 	return address_parse(server->host, strlen(server->host), &address) == RESULT_OK &&
 	       sockaddr_is_local(&address);

@@ -18,7 +18,7 @@
 #   pools, domains       the pool zones and the claimed domains, separated by spaces
 #   relay, publish       yes or no
 #   outbound_limit       recipients per friend and day; 0: no outbound mail
-#   home_host, home_port from the setting `home`; home_host is empty if it is not set
+#   home_host, home_port from the setting `home`; for this machine home_host is empty; home_port 0: not set
 #
 # After the package is removed, undo.sh runs without them, with a copy of this file.
 

@@ -65,7 +65,7 @@ static bool selects_own_mta(const struct announce *announce, const struct contex
 	const struct settings *settings = ctx->settings;
 
 	/* The mailboxes are elsewhere, and this MTA does not forward there. */
-	if (settings->home_server.port != 0 && inputs->mta->is_known && settings->domain_count > 0 &&
+	if (!settings_home_is_local(settings) && inputs->mta->is_known && settings->domain_count > 0 &&
 	        !mta_has_domain(inputs->mta, settings->domains[0].text))
 		return false;
 	if (inputs->is_reached)

@@ -79,7 +79,7 @@ static struct finding diagnose_local_domain(const struct home_facts *facts)
 	const struct settings *settings = facts->ctx->settings;
 	const struct mta_monitor *mta = facts->inputs->mta;
 
-	if (settings->home_server.port != 0 || mta_has_domain(mta, facts->domain))
+	if (!settings_home_is_local(settings) || mta_has_domain(mta, facts->domain))
 		return plain(FINDING_NONE);
 	/*
 	 * The MTA driver fails. That is a fault at a relay; a home that does not relay can rely on the

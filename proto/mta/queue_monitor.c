@@ -71,7 +71,7 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 
 void queue_monitor_watch_own_domains(struct queue_monitor *queue, const struct settings *settings)
 {
-	unsigned count = settings->home_server.port == 0 ? settings->domain_count : 0;
+	unsigned count = settings_home_is_local(settings) ? settings->domain_count : 0;
 	const char **domains = allocate(count + 1, sizeof *domains);
 
 	for (unsigned i = 0; i < count; i++)

@@ -57,3 +57,12 @@ def test_a_role_points_to_its_setup(server):
     server.ok("config", "set", "public_address", "203.0.113.21")
     assert "meshctl setup relay" in server.ok("config", "set", "relay", "yes")
     assert "setup" not in server.ok("config", "set", "relay", "no")
+
+
+def test_a_relay_claims_no_domain_before_its_home_has_another_port(server):
+    server.ok("config", "set", "public_address", "203.0.113.21")
+    server.ok("config", "set", "relay", "yes")
+    assert "meshctl config set home localhost 2526" in server.refuses("domain", "add", "luz.example")
+    server.ok("config", "set", "home", "localhost", "2526")
+    server.ok("domain", "add", "luz.example")
+    assert "port 2527" in server.refuses("config", "set", "home", "localhost", "2527")

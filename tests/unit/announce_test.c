@@ -139,7 +139,7 @@ static void our_own_mta_is_not_selected_until_it_forwards_to_the_home(void **sta
 	settings.domain_count = 1;
 	reload();
 	assert_true(selects_own_mta());
-	settings.home_server.port = 25;
+	settings.home_server = (struct home_server){.host = "mail.example", .port = 25};
 	reload();
 	assert_false(selects_own_mta());
 }

@@ -125,6 +125,25 @@ static void reports_missing_and_conflicting_settings(void **state)
 	expect_errors(FILE_CONF, cases, ARRAY_COUNT(cases));
 }
 
+static void refuses_a_home_that_is_the_own_relay(void **state)
+{
+#define RELAY MINIMAL "relay yes\npublic_address 9.9.9.9\n"
+	static const char *const loops[] = {RELAY, RELAY "home localhost 25\n", RELAY "home localhost 2527\n",
+	        RELAY "home ::1 25\n", RELAY "home 9.9.9.9 25\n"};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(loops); i++) {
+		assert_int_equal(parse(loops[i], "", "", ""), RESULT_OK);
+		parse(loops[i], "", "luz.example\n", "");
+		assert_int_equal(error.code, CONFIG_HOME_IS_RELAY);
+	}
+	assert_int_equal(parse(RELAY "home mail.luz.example 25\n", "", "luz.example\n", ""), RESULT_OK);
+	assert_false(settings_home_is_local(&config.settings));
+	assert_int_equal(parse(RELAY "home localhost 2526\n", "", "luz.example\n", ""), RESULT_OK);
+	assert_true(settings_home_is_local(&config.settings));
+	assert_int_equal(config.settings.home_server.port, 2526);
+}
+
 static void finds_a_conflicting_claim_in_an_unsorted_file(void **state)
 {
 	static const char domains[] = "x.example\ny.example\nz.example\na.example\n";
@@ -286,7 +305,8 @@ static void finds_a_friend_by_name_key_or_key_prefix(void **state)
 UNIT_MAIN(T(reports_an_invalid_setting_with_its_line),
         T(names_characters_from_other_formats_and_word_processors),
         T(reports_missing_and_conflicting_settings), T(finds_a_conflicting_claim_in_an_unsorted_file),
-        T(reports_an_invalid_friend), T(rejects_two_members_at_one_vpn_address),
-        T(reports_an_invalid_domain_line), T(reports_an_invalid_blocked_line), T(applies_the_defaults),
-        T(parses_every_setting), T(parses_friends_domains_and_blocked),
-        T(assigns_quotas_and_tolerates_that_of_a_blocked_member), T(finds_a_friend_by_name_key_or_key_prefix))
+        T(refuses_a_home_that_is_the_own_relay), T(reports_an_invalid_friend),
+        T(rejects_two_members_at_one_vpn_address), T(reports_an_invalid_domain_line),
+        T(reports_an_invalid_blocked_line), T(applies_the_defaults), T(parses_every_setting),
+        T(parses_friends_domains_and_blocked), T(assigns_quotas_and_tolerates_that_of_a_blocked_member),
+        T(finds_a_friend_by_name_key_or_key_prefix))

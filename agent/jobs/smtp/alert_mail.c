@@ -280,7 +280,7 @@ static bool deliver_to_home_server(struct delivery *delivery, const struct confi
 	struct address address;
 	struct dns_client dns;
 
-	if (home->port == 0 || home->uses_proxy)
+	if (home->host[0] == '\0' || home->uses_proxy)
 		return false;
 	delivery->port = home->port;
 	if (address_parse(home->host, strlen(home->host), &address) == RESULT_OK)

@@ -17,7 +17,10 @@ record_home() {
 	new_line="home $*"
 	old_line=$(grep -m 1 '^[[:blank:]]*home[[:blank:]]' "$conf" || :)
 	[ "$new_line" != "$old_line" ] || return 0
-	is_valid_setting "$new_line" || exit 2
+	error=$(check_setting "$new_line") || {
+		[ -z "$error" ] || die "%s" "$error"
+		exit 2
+	}
 	if [ -n "$old_line" ]; then
 		plan_change "%s in %s, in place of: %s" "$new_line" "$conf" "$old_line" || return 0
 		change_line "$conf" "$old_line" "$new_line"
@@ -28,30 +31,37 @@ record_home() {
 	restart "meshd-ingress@$net" # its routing rule names the server's port
 }
 
-# is_valid_setting LINE: has the ingress parse the line, in a configuration of its own.
-is_valid_setting() (
+# check_setting LINE: has the ingress parse the line, in a configuration of its own. Fails silently if the
+# line is malformed, and with a message if it names the relay.
+check_setting() (
 	case $1 in *[!a-zA-Z0-9.:_\ -]*) return 1 ;; esac # a line break would add a second setting
 	prefix=$(mktemp -d)
 	trap 'rm -r "$prefix"' EXIT
 	mkdir -p "$prefix/etc/meshd/$net"
 	cd "$prefix/etc/meshd/$net"
-	touch friends domains blocked
+	cp "$etc/friends" "$etc/blocked" .
+	touch domains
 	{ grep -v '^[[:blank:]]*home[[:blank:]]' "$conf" && printf '%s\n' "$1"; } >meshd.conf
-	meshd-ingress --net "$net" --prefix "$prefix" --server-port >/dev/null 2>&1
+	meshd-ingress --net "$net" --prefix "$prefix" --server-port >/dev/null 2>&1 || return 1
+	cp "$etc/domains" .
+	meshd-ingress --net "$net" --prefix "$prefix" --server-port >/dev/null 2>&1 && return 0
+	translate "Port %s of this machine is the relay's. Name the port of your own mail server, \
+		such as: meshctl setup home localhost 2526" "$(echo "$1" | cut -d ' ' -f 3)"
+	return 1
 )
 
-# report_local_server: names the program at port 25. A container's port may have none, only a DNAT rule.
+# report_local_server PORT: names the program there. A container's port may have none, only a DNAT rule.
 report_local_server() {
-	listeners=$(ss -Hlntp 'sport = :25')
+	listeners=$(ss -Hlntp "sport = :$1")
 	program=$(printf '%s\n' "$listeners" | sed -n 's/.*users:(("\([^"]*\)".*/\1/p' | head -n 1)
 	[ "$program" != master ] || program=Postfix
 	if [ -n "$listeners" ]; then
-		info "Mail from relays goes to port 25 of this machine (%s). That server stays as it is." \
-			"${program:-?}"
+		info "Mail from relays goes to port %s of this machine (%s). That server stays as it is." \
+			"$1" "${program:-?}"
 	else
-		info "No program listens at port 25 of this machine. That is right if a container \
+		info "No program listens at port %s of this machine. That is right if a container \
 			has the port.
-			Otherwise start your mail server, or name it: meshctl setup home HOST PORT"
+			Otherwise start your mail server, or name it: meshctl setup home HOST PORT" "$1"
 	fi
 }
 
@@ -69,11 +79,13 @@ report_recipient_list() {
 if [ $# != 0 ]; then
 	record_home "$@"
 	home_host=$1 home_port=$2
+	[ "$home_host" != localhost ] || home_host=
 fi
+[ "$home_port" != 0 ] || home_port=25
 if [ -n "$home_host" ]; then
 	info "Mail from relays goes to %s, port %s. That server stays as it is." "$home_host" "$home_port"
 else
-	report_local_server
+	report_local_server "$home_port"
 fi
 report_recipient_list
 finish
