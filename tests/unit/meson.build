@@ -25,6 +25,7 @@ foreach name : [
   'documents',
   'domain',
   'ds_guard',
+  'durability',
   'envelope',
   'error',
   'event_limit',
@@ -88,6 +89,10 @@ foreach name : [
     link_with: [people, agent_lib], dependencies: [agent_deps, cmocka]),
     suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
+test('validator', executable('validator_test', 'validator_test.c', link_with: agent_lib,
+  link_args: ['-Wl,--wrap=blocking_connect,--wrap=blocking_send',
+    '-Wl,--wrap=ub_ctx_set_fwd,--wrap=ub_ctx_set_option'],
+  dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: unit_env)
 
 # The tests of proto/relay/ and proto/mta/ share a rig, which takes the place of peer_send().
 relay_rig = static_library('relay_rig', 'relay_rig.c', dependencies: [codec_dep, cmocka])

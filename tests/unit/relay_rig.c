@@ -130,18 +130,9 @@ static void deliver(const struct job_result *result)
 	local_recipients_on_result(&rig.local, &rig.ctx, result);
 }
 
-static void run_job(struct effect *effect)
+static void finish_job(enum job type)
 {
-	enum job type = effect->request->type;
-	struct job_result result = {.type = type, .id = effect->id};
-
-	job_request_fini(&rig.record.latest[type]);
-	rig.record.latest[type] = *effect->request;
-	*effect->request = (struct job_request){.type = type};
-	rig.record.latest_id[type] = effect->id;
-	rig.record.jobs[type]++;
-	if (rig.world.hangs[type])
-		return;
+	struct job_result result = {.type = type, .id = rig.record.latest_id[type]};
 
 	if (rig.world.fails[type])
 		job_result_fail(&result, JOB_ERROR_FAILED, text_bytes("it failed"));
@@ -149,6 +140,19 @@ static void run_job(struct effect *effect)
 		answer(&rig.record.latest[type], &result);
 	deliver(&result);
 	job_result_fini(&result);
+}
+
+static void run_job(struct effect *effect)
+{
+	enum job type = effect->request->type;
+
+	job_request_fini(&rig.record.latest[type]);
+	rig.record.latest[type] = *effect->request;
+	*effect->request = (struct job_request){.type = type};
+	rig.record.latest_id[type] = effect->id;
+	rig.record.jobs[type]++;
+	if (!rig.world.hangs[type])
+		finish_job(type);
 }
 
 static void store(struct effect *effect)
@@ -266,6 +270,12 @@ void rig_pass_hours(unsigned hours)
 	run_until_idle();
 	for (unsigned hour = 0; hour < hours; hour++)
 		advance(HOUR_MS);
+}
+
+void rig_finish_job(enum job type)
+{
+	finish_job(type);
+	run_until_idle();
 }
 
 void rig_reload(void)

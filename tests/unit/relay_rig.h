@@ -90,6 +90,9 @@ void rig_pass(int64_t ms);
 /* Lets many hours pass, running the modules only once an hour. */
 void rig_pass_hours(unsigned hours);
 
+/* Answers the latest job of this type, which `hangs` has left waiting, and runs the modules. */
+void rig_finish_job(enum job type);
+
 /* Applies `rig.settings`, and runs the modules. */
 void rig_reload(void);
 

@@ -54,6 +54,26 @@ static void a_failed_write_is_retried_with_back_off_and_logged_once(void **state
 	assert_int_equal(rig.maps.written_generation, rig.routes.generation);
 }
 
+/* That write still has the route. Were it forgotten, no later write would take it out of the tables. */
+static void a_route_that_is_deleted_during_a_write_is_in_the_next_write(void **state)
+{
+	(void)state;
+	rig_pass(0);
+	rig.world.hangs[JOB_ROUTE_MAPS] = true;
+	rig_reload();
+	rig_set_mx(&paz);
+	rig_pass(HOUR_MS);
+	assert_int_equal(routes_find(&rig.routes, "luz.test")->state, ROUTE_DELETED);
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
+
+	rig_finish_job(JOB_ROUTE_MAPS);
+	assert_non_null(rig_mapped("luz.test"));
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_DELETED);
+	assert_non_null(routes_find(&rig.routes, "luz.test"));
+	rig_finish_job(JOB_ROUTE_MAPS);
+	assert_null(routes_find(&rig.routes, "luz.test"));
+}
+
 static void an_imported_route_stays_as_it_is_until_its_lease_is_over(void **state)
 {
 	(void)state;
@@ -142,5 +162,6 @@ UNIT_MAIN(RIG_TEST(a_friends_name_takes_mail_only_until_a_domain_is_routed),
         RIG_TEST(writes_only_after_a_change), RIG_TEST(a_member_that_does_not_relay_writes_nothing),
         RIG_TEST(the_probe_host_follows_the_settings),
         RIG_TEST(a_failed_write_is_retried_with_back_off_and_logged_once),
+        RIG_TEST(a_route_that_is_deleted_during_a_write_is_in_the_next_write),
         RIG_TEST(an_imported_route_stays_as_it_is_until_its_lease_is_over),
         RIG_TEST(an_imported_route_goes_to_the_friend_that_its_mx_names))
