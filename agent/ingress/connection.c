@@ -220,7 +220,7 @@ static void decide(struct connection *connection, bool accepts_postmaster)
 	crypto_generichash_final(connection->spool.hash, id, sizeof id);
 	sanitize_text(text_bytes(result->text), connection->spool.record.reply);
 	conclude_message(connection, verdict_after_delivery(&ingress->deferrals, ingress_now_ms(ingress), id,
-	                                     &connection->session.envelope, result, accepts_postmaster));
+	                                     result, accepts_postmaster));
 }
 
 static void on_postmaster_result(void *context, const struct exchange_result *result)

@@ -14,7 +14,6 @@ enum { INDENT = 2 };
 static const struct code_text state_texts[] = {
         {"delivered", N_("Delivered: %s brought it, and your mail server accepted it.")},
         {"deferred", N_("Deferred: %s brought it, and was told to try again later.")},
-        {"bounced", N_("Bounced: a user of %s wrote it, and your mail server refused it.")},
         {"quarantined", N_("In quarantine: %s brought it, and it could not be delivered.")},
         {"envelope_only", N_("Lost: %s brought it, it could not be delivered, and the quarantine was full.")},
         {"left_quarantine", N_("Was in quarantine: %s brought it. It has been released or deleted since.")},

@@ -61,8 +61,7 @@ struct client admission_choose_client(const struct settings *settings, struct lo
 	const struct origin *origin = &envelope->origin;
 	bool has_usable_family = origin->address.length == ADDRESS_V4_BYTES || server_has_ipv6;
 
-	if (!origin->is_local_user && has_usable_family &&
-	        is_foreign_public(settings, networks, &origin->address) &&
+	if (has_usable_family && is_foreign_public(settings, networks, &origin->address) &&
 	        !is_on_link(settings, networks, &origin->address))
 		return client_of(&origin->address, origin->helo);
 	if (is_foreign_public(settings, networks, &relay->public4))

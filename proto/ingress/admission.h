@@ -31,7 +31,7 @@ struct client {
 
 /*
  * Returns the original client if its address is public and outside this machine's own subnets (the server may
- * trust those). Otherwise, and for mail of the relay's own users, returns the relay's public address and
+ * trust those). Otherwise returns the relay's public address and
  * name. `server_has_ipv6` says whether an IPv6 address can be used.
  */
 struct client admission_choose_client(const struct settings *settings, struct local_networks networks,

@@ -21,7 +21,6 @@ enum {
 
 /* Where the relay got the message from. */
 struct origin {
-	bool is_local_user;     /* the author is a user of the relay, so a bounce goes to a real sender */
 	struct address address; /* of the original client; length 0: unknown */
 	char helo[HELO_SIZE];   /* the client's HELO name, if it passed helo_is_safe(); otherwise "" */
 };

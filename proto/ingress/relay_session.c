@@ -17,7 +17,7 @@ static const char reply_ehlo[] = "250-ingress.invalid\r\n"
                                  "250-8BITMIME\r\n"
                                  "250-SMTPUTF8\r\n"
                                  "250-ENHANCEDSTATUSCODES\r\n"
-                                 "250 XFORWARD ADDR HELO SOURCE\r\n";
+                                 "250 XFORWARD ADDR HELO\r\n";
 static const char reply_ok[] = "250 2.0.0 Ok\r\n";
 static const char reply_send_data[] = "354 End data with <CR><LF>.<CR><LF>\r\n";
 static const char reply_bye[] = "221 2.0.0 Bye\r\n";
@@ -31,7 +31,6 @@ static const char *const answer_replies[ANSWERS] = {
         [ANSWER_NO_SPACE] = "452 4.3.1 No space for the message at the home\r\n",
         [ANSWER_SERVER_DOWN] = "421 4.4.1 The recipient's server is not available\r\n",
         [ANSWER_NO_RECIPIENT] = "550 5.1.1 No such recipient\r\n",
-        [ANSWER_REFUSED] = "554 5.7.1 Refused by the recipient's server\r\n",
 };
 
 /* --- Words of a command --- */
@@ -87,11 +86,11 @@ static void set_helo(char out[HELO_SIZE], struct bytes xtext)
 	out[length] = '\0';
 }
 
-/* Reads ADDR=, HELO= and SOURCE= as XFORWARD defines them. Other attributes are ignored. */
-static void parse_attributes(struct origin *origin, struct bytes text, char separator)
+/* Reads ADDR= and HELO= as XFORWARD defines them. Other attributes are ignored. */
+static void parse_attributes(struct origin *origin, struct bytes text)
 {
 	while (text.length > 0) {
-		struct bytes value = take_word(&text, separator);
+		struct bytes value = take_word(&text, ' ');
 
 		if (skip_prefix(&value, "ADDR=")) {
 			skip_prefix(&value, "IPv6:");
@@ -100,8 +99,6 @@ static void parse_attributes(struct origin *origin, struct bytes text, char sepa
 				origin->address = (struct address){.length = 0};
 		} else if (skip_prefix(&value, "HELO=")) {
 			set_helo(origin->helo, value);
-		} else if (skip_prefix(&value, "SOURCE=")) {
-			origin->is_local_user = is_word(value, "LOCAL");
 		}
 	}
 }
@@ -110,39 +107,18 @@ static void parse_attributes(struct origin *origin, struct bytes text, char sepa
 
 static void end_transaction(struct relay_session *session)
 {
-	struct envelope next = {.origin = session->ehlo_origin};
+	struct envelope next = {.is_8bit = false};
 
 	memcpy(next.relay_helo, session->envelope.relay_helo, sizeof next.relay_helo);
 	session->envelope = next;
 	session->state = RELAY_READY;
 }
 
-/* Returns the relay's own name from its EHLO argument: the attribute RELAY=, or else all of it. */
-static struct bytes relay_name_in(struct bytes argument)
-{
-	for (struct bytes rest = argument; rest.length > 0;) {
-		struct bytes value = take_word(&rest, '/');
-
-		if (skip_prefix(&value, "RELAY="))
-			return value;
-	}
-	return argument;
-}
-
-/*
- * Handles EHLO. Exim cannot send XFORWARD, so an Exim relay puts the same attributes into its EHLO name,
- * separated by slashes (SPEC 9.3).
- */
 static bool on_ehlo(struct relay_session *session, const struct settings *settings, struct bytes name)
 {
-	struct origin *origin = &session->ehlo_origin;
-
 	(void)settings;
-	*origin = (struct origin){.is_local_user = false};
 	session->is_probe = session->is_probe || is_word(name, probe_helo);
-	parse_attributes(origin, name, '/');
-	set_helo(session->envelope.relay_helo,
-	        origin->is_local_user ? text_bytes(origin->helo) : relay_name_in(name));
+	set_helo(session->envelope.relay_helo, name);
 	end_transaction(session);
 	session->output = reply_ehlo;
 	return true;
@@ -153,7 +129,7 @@ static bool on_xforward(struct relay_session *session, const struct settings *se
 	(void)settings;
 	if (session->state != RELAY_READY)
 		return false;
-	parse_attributes(&session->envelope.origin, text, ' ');
+	parse_attributes(&session->envelope.origin, text);
 	session->output = reply_ok;
 	return true;
 }
@@ -172,7 +148,6 @@ static bool parse_path_argument(struct bytes *text, const char *keyword, char ma
 static bool on_mail(struct relay_session *session, const struct settings *settings, struct bytes text)
 {
 	struct envelope *envelope = &session->envelope;
-	struct origin *origin = &envelope->origin;
 
 	(void)settings;
 	if (session->state != RELAY_READY || !parse_path_argument(&text, "FROM:", envelope->sender))
@@ -183,12 +158,6 @@ static bool on_mail(struct relay_session *session, const struct settings *settin
 		envelope->is_8bit |= is_word(parameter, "BODY=8BITMIME");
 		envelope->is_utf8 |= is_word(parameter, "SMTPUTF8");
 	}
-	/*
-	 * A content filter at the relay may re-inject all mail from loopback, which makes it look local. So a
-	 * loopback client never counts as the relay's own user.
-	 */
-	if (origin->address.length > 0 && address_is_loopback(&origin->address))
-		origin->is_local_user = false;
 	session->state = RELAY_HAS_SENDER;
 	session->output = reply_ok;
 	return true;
@@ -216,8 +185,7 @@ static bool on_rcpt(struct relay_session *session, const struct settings *settin
 	} else if (!settings_claims(settings, envelope->domain) && !session->is_canary) {
 		/*
 		 * The domain is KEY16.POOL, which has no mailboxes (SPEC 9.10). The 550 causes no
-		 * backscatter: relays verify recipients before they accept outside mail, so only their own
-		 * users get a bounce.
+		 * backscatter: relays verify recipients before they accept mail.
 		 */
 		session->output = answer_replies[ANSWER_NO_RECIPIENT];
 	} else if (!session->is_probe) {

@@ -17,7 +17,7 @@
 
 enum {
 	COMMAND_LINE_MAX = 8192, /* holds the longest address that an MTA accepts, with all quoting */
-	INGRESS_MESSAGE_MAX = 100 * 1024 * 1024, /* announced as SIZE; twice what a relay accepts */
+	INGRESS_MESSAGE_MAX = 100 * 1024 * 1024, /* announced as SIZE */
 	SESSION_ERRORS_MAX = 20,                 /* bad commands, before the session is closed */
 };
 
@@ -27,8 +27,7 @@ enum answer {
 	ANSWER_DEFERRED,     /* 451: the home's server didn't accept the message now */
 	ANSWER_NO_SPACE,     /* 452: the message can't be spooled or quarantined */
 	ANSWER_SERVER_DOWN,  /* 421, and the session ends */
-	ANSWER_NO_RECIPIENT, /* 550 5.1.1 */
-	ANSWER_REFUSED,      /* 554 5.7.1 */
+	ANSWER_NO_RECIPIENT, /* 550 5.1.1; only to a probe */
 	ANSWERS
 };
 
@@ -56,8 +55,7 @@ struct relay_session {
 	struct envelope envelope;
 	bool is_canary; /* the recipient is mesh-canary: a test message, not passed on (SPEC 9.10) */
 
-	bool is_probe;             /* the relay only verifies recipients; DATA is refused (SPEC 9.2) */
-	struct origin ehlo_origin; /* the client named in EHLO; XFORWARD overrides it for one transaction */
+	bool is_probe; /* the relay only verifies recipients; DATA is refused (SPEC 9.2) */
 	enum data_state data_state;
 	unsigned errors;
 	char line[COMMAND_LINE_MAX];

@@ -8,7 +8,7 @@
 
 const char *outcome_name(enum outcome outcome)
 {
-	static const char *const names[OUTCOMES] = {"delivered", "deferred", "bounced", "quarantined"};
+	static const char *const names[OUTCOMES] = {"delivered", "deferred", "quarantined"};
 
 	return names[outcome];
 }
@@ -68,23 +68,20 @@ static bool record_deferral(struct deferrals *deferrals, int64_t now_ms, const u
 	return false;
 }
 
-/* Returns a bounce for the relay's own user, and quarantine for any other sender, which may be forged. */
-static struct verdict refuse(const struct envelope *envelope, enum refusal_cause cause)
+static struct verdict quarantine(enum refusal_cause cause)
 {
-	return (struct verdict){
-	        envelope->origin.is_local_user ? OUTCOME_BOUNCED : OUTCOME_QUARANTINED, cause};
+	return (struct verdict){OUTCOME_QUARANTINED, cause};
 }
 
 bool verdict_before_delivery(
         const struct envelope *envelope, uint64_t size, unsigned passes, struct verdict *out)
 {
 	if (!sender_is_safe(envelope) || !recipient_is_safe(envelope))
-		*out = refuse(envelope, CAUSE_UNSAFE_ADDRESS);
+		*out = quarantine(CAUSE_UNSAFE_ADDRESS);
 	else if (size > INGRESS_MESSAGE_MAX)
-		*out = refuse(envelope, CAUSE_TOO_LARGE);
+		*out = quarantine(CAUSE_TOO_LARGE);
 	else if (passes >= PASSES_BEFORE_LOOP)
-		/* A loop is never bounced: this home, not the author, was the last to submit the message. */
-		*out = (struct verdict){OUTCOME_QUARANTINED, CAUSE_LOOP};
+		*out = quarantine(CAUSE_LOOP);
 	else
 		return false;
 	return true;
@@ -96,17 +93,16 @@ bool verdict_needs_postmaster(const struct exchange_result *result)
 }
 
 struct verdict verdict_after_delivery(struct deferrals *deferrals, int64_t now_ms,
-        const uint8_t id[MESSAGE_ID_SIZE], const struct envelope *envelope,
-        const struct exchange_result *result, bool accepts_postmaster)
+        const uint8_t id[MESSAGE_ID_SIZE], const struct exchange_result *result, bool accepts_postmaster)
 {
 	if (result->code / 100 == 2) {
 		deferrals->accepted_ms = now_ms;
 		return (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE};
 	}
 	if (result->code / 100 == 5 && accepts_postmaster)
-		return refuse(envelope, result->is_unknown_user ? CAUSE_UNKNOWN_USER : CAUSE_REFUSED);
-	if (!envelope->origin.is_local_user && record_deferral(deferrals, now_ms, id))
-		return (struct verdict){OUTCOME_QUARANTINED, CAUSE_DEFERRED_TOO_LONG};
+		return quarantine(result->is_unknown_user ? CAUSE_UNKNOWN_USER : CAUSE_REFUSED);
+	if (record_deferral(deferrals, now_ms, id))
+		return quarantine(CAUSE_DEFERRED_TOO_LONG);
 	return (struct verdict){OUTCOME_DEFERRED, CAUSE_NONE};
 }
 
@@ -114,8 +110,6 @@ enum answer verdict_answer(struct verdict verdict)
 {
 	if (verdict.outcome == OUTCOME_DEFERRED)
 		return ANSWER_DEFERRED;
-	if (verdict.outcome == OUTCOME_BOUNCED)
-		return verdict.cause == CAUSE_UNKNOWN_USER ? ANSWER_NO_RECIPIENT : ANSWER_REFUSED;
 	return ANSWER_OK;
 }
 

@@ -3,8 +3,8 @@
  * The policy of the ingress: what becomes of a message or a probe, given what the home's server said.
  *
  * The relay has told the sender 250, and the sender's address may be forged. So a refusal must not become a
- * bounce, unless the author is the relay's own user. The message is quarantined instead (SPEC 9.6). A server
- * that also refuses postmaster is taken to be misconfigured, so its 5xx replies count as deferrals.
+ * bounce. The message is quarantined instead (SPEC 9.6). A server that also refuses postmaster is taken to be
+ * misconfigured, so its 5xx replies count as deferrals.
  *
  * No I/O, clock or global state.
  */
@@ -35,7 +35,7 @@ enum refusal_cause {
 	REFUSAL_CAUSES
 };
 
-enum outcome { OUTCOME_DELIVERED, OUTCOME_DEFERRED, OUTCOME_BOUNCED, OUTCOME_QUARANTINED, OUTCOMES };
+enum outcome { OUTCOME_DELIVERED, OUTCOME_DEFERRED, OUTCOME_QUARANTINED, OUTCOMES };
 
 struct verdict {
 	enum outcome outcome;
@@ -75,8 +75,7 @@ bool verdict_needs_postmaster(const struct exchange_result *result);
  * of the message. `accepts_postmaster` is read only if verdict_needs_postmaster().
  */
 struct verdict verdict_after_delivery(struct deferrals *deferrals, int64_t now_ms,
-        const uint8_t id[MESSAGE_ID_SIZE], const struct envelope *envelope,
-        const struct exchange_result *result, bool accepts_postmaster);
+        const uint8_t id[MESSAGE_ID_SIZE], const struct exchange_result *result, bool accepts_postmaster);
 
 /* Returns the answer to the relay. For OUTCOME_QUARANTINED the message must be on disk first. */
 enum answer verdict_answer(struct verdict verdict);

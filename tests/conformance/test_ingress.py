@@ -15,7 +15,7 @@ import time
 import pytest
 
 from tests.conformance.pymesh import canary, messages, names, smtp, tls
-from tests.conformance.pymesh.ingress import NO_SUCH_RECIPIENT, PROBE_HELO, REFUSED
+from tests.conformance.pymesh.ingress import NO_SUCH_RECIPIENT, PROBE_HELO
 from tests.conformance.pymesh.next_hop import NextHop
 from tests.conformance.rig import ANA, EVA, LUZ, PAZ, POOL, ROSA, Meshd
 from tests.ingress.rig import Server
@@ -98,12 +98,12 @@ def home(scripted_server, build):
 def codes(reply):
     """Returns the reply code and the enhanced status code, of a reply whose text is allowed (SPEC 9.2)."""
     assert SECRET not in str(reply.lines)
-    assert reply.code < 500 or str(reply) in (NO_SUCH_RECIPIENT, REFUSED)
+    assert reply.code < 500 or str(reply) == NO_SUCH_RECIPIENT
     return str(reply)[:9]
 
 
-def deliver(client, recipient=MARTA, source="REMOTE", address=CLIENT, content=CONTENT):
-    assert client.command(f"XFORWARD ADDR={address} HELO=mx.outside.example SOURCE={source}").is_positive
+def deliver(client, recipient=MARTA, address=CLIENT, content=CONTENT):
+    assert client.command(f"XFORWARD ADDR={address} HELO=mx.outside.example").is_positive
     return client.submit(SENDER, recipient, content)
 
 
@@ -151,7 +151,7 @@ def test_it_offers_these_extensions_and_no_other(home):
     """SPEC 9.2, 15."""
     with home.session() as client:
         offered = client.command("EHLO mail.luz.example").lines[1:]
-    assert sorted(offered) == sorted((*smtp.Server.EXTENSIONS, "XFORWARD ADDR HELO SOURCE"))
+    assert sorted(offered) == sorted((*smtp.Server.EXTENSIONS, "XFORWARD ADDR HELO"))
 
 
 @pytest.mark.parametrize(
@@ -214,24 +214,22 @@ def test_a_probe_gets_the_servers_verdict_on_each_recipient_and_carries_no_messa
 
 
 @pytest.mark.parametrize(
-    "step, reply, outsider, own_user",
+    "step, reply, verdict",
     [
-        (".", "250 2.0.0", "250", "250"),
-        (".", "452 4.2.2", "451 4.3.0", "451 4.3.0"),
-        (".", "550 5.7.1", "250", "554 5.7.1"),
-        (f"RCPT TO:<{MARTA}", "550 5.1.1", "250", "550 5.1.1"),
-        ("RCPT TO:", "550 5.1.1", "451 4.3.0", "451 4.3.0"),
+        (".", "250 2.0.0", "250"),
+        (".", "452 4.2.2", "451 4.3.0"),
+        (".", "550 5.7.1", "250"),
+        (f"RCPT TO:<{MARTA}", "550 5.1.1", "250"),
+        ("RCPT TO:", "550 5.1.1", "451 4.3.0"),
     ],
     ids=["accepted", "deferred", "refused", "unknown-user", "postmaster-refused-too"],
 )
-def test_the_verdict_follows_the_final_dot(home, server, step, reply, outsider, own_user):
-    """SPEC 9.2, 9.3, 9.6. A local client at the relay may be a filter, which passes on outsiders' mail."""
+def test_the_verdict_follows_the_final_dot(home, server, step, reply, verdict):
+    """SPEC 9.2, 9.6."""
     server.replies[step] = f"{reply} {SECRET}"
     with home.session() as client:
         assert client.command(f"MAIL FROM:<{SENDER}>", f"RCPT TO:<{MARTA}>", "RSET").is_positive
-        assert codes(deliver(client)).startswith(outsider)
-        assert codes(deliver(client, source="LOCAL")).startswith(own_user)
-        assert codes(deliver(client, source="LOCAL", address="127.0.0.1")).startswith(outsider)
+        assert codes(deliver(client)).startswith(verdict)
     server.replies.clear()
     sandbox.wait_until("the ingress takes mail again", lambda: home.admits(LUZ))
 
@@ -255,12 +253,9 @@ def test_the_original_client_holds_for_one_transaction(home, server):
     with home.session() as client:
         assert client.command(f"XFORWARD ADDR={CLIENT} LATER=1", "XFORWARD HELO=mx+2Dout.example").is_positive
         assert [client.submit(SENDER, MARTA, CONTENT).code for _ in range(2)] == [250, 250]
-    with home.session("ADDR=203.0.113.8/HELO=mx.example/RELAY=mail.luz.example") as client:
-        assert client.submit(SENDER, MARTA, CONTENT).code == 250
     assert [(each.client, each.commands[0]) for each in server.deliveries] == [
         (CLIENT, "EHLO mx-out.example"),
         (PUBLIC[LUZ], "EHLO mail.luz.example"),
-        ("203.0.113.8", "EHLO mx.example"),
     ]
 
 

@@ -296,16 +296,3 @@ def test_an_unknown_recipient_is_rejected_at_the_relay(community, relay, name):
         return True
 
     wait_until(f"{relay} rejects the recipient", is_rejected, interval=1)
-
-
-@pytest.mark.parametrize("relay", RELAYS)
-def test_a_relays_own_user_learns_of_a_refusal(community, verdicts, relay):
-    """That sender is not forged, so the bounce is no backscatter."""
-    machine, tag = community[relay], f"gtube.of-{relay}"
-    machine.sh("useradd -m -d /var/home/pepe pepe")
-    if relay == "ana":
-        machine.sh("postconf -e home_mailbox=Maildir/; systemctl reload postfix")
-    submit_locally(machine, f"pepe@{machine.host}", tag, "marta@rspamd.example")
-    (bounce,) = wait_until("pepe has a bounce", lambda: list(mailbox_messages(machine)), SECONDS)
-    assert "Final-Recipient: rfc822; marta@rspamd.example Action: failed" in " ".join(bounce.text.split())
-    assert not any(envelope["sender"].startswith("pepe@") for envelope in community.quarantine("rspamd"))

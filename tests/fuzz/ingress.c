@@ -83,7 +83,7 @@ static enum answer deliver(const struct envelope *envelope, struct bytes replies
 		return verdict_answer(verdict);
 	memcpy(plan.helo, client.helo, sizeof plan.helo);
 	result = ask_server(&plan, replies);
-	verdict = verdict_after_delivery(&deferrals, 0, id, envelope, &result, true);
+	verdict = verdict_after_delivery(&deferrals, 0, id, &result, true);
 	INVARIANT(verdict.outcome != OUTCOME_DELIVERED || result.step == STEP_MESSAGE);
 	deferrals_fini(&deferrals);
 	return verdict_answer(verdict);
@@ -124,9 +124,8 @@ void fuzz_ingress(struct bytes input)
 
 	relay_session_init(&session);
 	while (session.state != RELAY_CLOSED) {
-		/* A 5xx to the final dot is a bounce, which only the relay's own user may get. */
-		bool may_refuse =
-		        session.request != REQUEST_DELIVERY || session.envelope.origin.is_local_user;
+		/* A 5xx to the final dot would be a bounce. */
+		bool may_refuse = session.request != REQUEST_DELIVERY;
 
 		if (session.request == REQUEST_DELIVERY) {
 			check_message(bytes_of(spool, spooled));

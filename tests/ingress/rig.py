@@ -163,9 +163,9 @@ class Relay:
         self.socket.sendall((line if isinstance(line, bytes) else line.encode()) + b"\r\n")
         return self.read_reply()
 
-    def begin(self, to="<luz@luz.test>", sender="<x@out.test>", client=CLIENT, source="REMOTE"):
+    def begin(self, to="<luz@luz.test>", sender="<x@out.test>", client=CLIENT):
         """Runs a transaction up to DATA. Returns 354, or the first negative reply."""
-        attributes = f"ADDR={'IPv6:' * (':' in client)}{client} HELO=mx.out.test SOURCE={source}"
+        attributes = f"ADDR={'IPv6:' * (':' in client)}{client} HELO=mx.out.test"
         for line in (f"XFORWARD {attributes}", f"MAIL FROM:{sender}", f"RCPT TO:{to}", "DATA"):
             reply = self.command(line)
             if not reply.startswith("2"):

@@ -66,7 +66,8 @@ def test_routes_and_dsn_parameters_are_dropped(home, server):
 
 
 def test_a_helo_name_injects_no_command(home, server):
-    session = home.connect(helo=f"ADDR={rig.CLIENT}/HELO=x+0D+0ARCPT+20TO:<victim@far.test>")
+    session = home.connect()
+    session.command(f"XFORWARD ADDR={rig.CLIENT} HELO=x+0D+0ARCPT+20TO:<victim@far.test>")
     for line in ("MAIL FROM:<>", "RCPT TO:<luz@luz.test>", "DATA", "x\r\n."):
         session.command(line)
     assert (server.deliveries[0].client, server.deliveries[0].commands[0]) == (rig.CLIENT, "EHLO unknown")

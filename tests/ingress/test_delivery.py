@@ -110,12 +110,6 @@ def test_a_refused_message_is_quarantined(home, server, step):
     home.wait_for(quarantine_count=1)
 
 
-def test_a_refusal_is_final_for_the_relays_own_user(home, server):
-    server.replies = {"RCPT TO:<luz@": UNKNOWN}
-    assert home.connect().send(source="LOCAL") == "550 5.1.1 No such recipient"
-    assert not home.quarantine()
-
-
 def test_a_probe_comes_from_the_home_and_carries_no_message(home, server):
     server.replies = {"RCPT TO:<nobody@": UNKNOWN}
     session = home.connect()
@@ -130,7 +124,6 @@ def test_a_probe_comes_from_the_home_and_carries_no_message(home, server):
 def test_nothing_is_final_while_the_server_refuses_postmaster(home, server):
     server.replies = {"RCPT": UNKNOWN}
     assert home.connect().send().startswith("4")
-    assert home.connect().send(source="LOCAL").startswith("4")
     assert home.connect().probe("luz@luz.test").startswith("4")
     assert not home.quarantine()
     home.wait_for(server="no-postmaster")

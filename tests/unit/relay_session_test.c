@@ -47,8 +47,8 @@ static void a_transaction_has_one_claimed_recipient(void **state)
 	start("EHLO ana.test\r\n");
 	assert_string_equal(talk("MAIL FROM:<>\r\nRCPT TO:<a@far.test>\r\nrcpt to: <a@luz.test>\r\n"
 	                         "RCPT TO:<b@luz.test>\r\nDATA\r\nx\r\n.\r\nDATA\r\nQUIT\r\n",
-	                            ANSWER_REFUSED),
-	        "250 451 250 452 354 554 451 221 ");
+	                            ANSWER_DEFERRED),
+	        "250 451 250 452 354 451 451 221 ");
 }
 
 /* SPEC 9.3 */
@@ -57,25 +57,15 @@ static void xforward_holds_for_one_transaction(void **state)
 	const struct origin *origin = &session.envelope.origin;
 
 	(void)state;
-	start("EHLO ADDR=2001:db8::1/HELO=exim.test/RELAY=ana.test\r\n");
+	start("EHLO ana.test\r\n");
 	assert_string_equal(session.envelope.relay_helo, "ana.test");
 	talk("XFORWARD ADDR=192.0.2.1 HELO=a+2Db.test\r\nMAIL FROM:<> BODY=8BITMIME\r\n", ANSWER_OK);
 	assert_string_equal(address_text(&origin->address).text, "192.0.2.1");
 	assert_string_equal(origin->helo, "a-b.test");
 	assert_true(session.envelope.is_8bit);
 	talk("RSET\r\n", ANSWER_OK);
-	assert_string_equal(address_text(&origin->address).text, "2001:db8::1");
-	assert_string_equal(origin->helo, "exim.test");
-}
-
-static void mail_from_loopback_is_not_a_local_users(void **state)
-{
-	(void)state;
-	start("EHLO ana.test\r\n");
-	talk("XFORWARD ADDR=[UNAVAILABLE] HELO=[UNAVAILABLE] SOURCE=LOCAL\r\nMAIL FROM:<>\r\n", ANSWER_OK);
-	assert_true(session.envelope.origin.is_local_user);
-	talk("RSET\r\nXFORWARD ADDR=127.0.0.1 SOURCE=LOCAL\r\nMAIL FROM:<>\r\n", ANSWER_OK);
-	assert_false(session.envelope.origin.is_local_user);
+	assert_int_equal(origin->address.length, 0);
+	assert_string_equal(origin->helo, "");
 }
 
 /* SPEC 9.2 */
@@ -123,6 +113,5 @@ static void errors_are_temporary_and_end_the_session(void **state)
 }
 
 UNIT_MAIN(T(a_transaction_has_one_claimed_recipient), T(xforward_holds_for_one_transaction),
-        T(mail_from_loopback_is_not_a_local_users), T(a_probe_never_reaches_data),
-        T(a_canary_needs_no_mailbox_and_is_all_that_a_name_in_the_pool_takes),
+        T(a_probe_never_reaches_data), T(a_canary_needs_no_mailbox_and_is_all_that_a_name_in_the_pool_takes),
         T(errors_are_temporary_and_end_the_session))

@@ -11,7 +11,6 @@ PROBE_HELO = "probe.invalid"
 
 OK = "250 2.0.0 Ok"
 NO_SUCH_RECIPIENT = "550 5.1.1 No such recipient"
-REFUSED = "554 5.7.1 Refused by the recipient's server"
 NOT_ADMITTED = "421 4.4.1 Not a relay of this home"
 
 log = logging.getLogger("ingress")
@@ -29,7 +28,7 @@ def _parse_attributes(words):
 class Ingress(smtp.Server):
     """One connection of a relay."""
 
-    EXTENSIONS = (*smtp.Server.EXTENSIONS, "XFORWARD ADDR HELO SOURCE")
+    EXTENSIONS = (*smtp.Server.EXTENSIONS, "XFORWARD ADDR HELO")
 
     def __init__(self, connection, home):
         super().__init__(connection, home.host_name)
@@ -59,14 +58,6 @@ class Ingress(smtp.Server):
         super().reset()
         self._forwarded = {}
 
-    def _client(self):
-        return self._forwarded or _parse_attributes(self.helo.split("/"))
-
-    def _is_from_own_user(self):
-        client = self._client()
-        is_loopback = re.fullmatch(r"127\..*|(ipv6:)?::1", client.get("ADDR", "").lower())
-        return client.get("SOURCE", "").upper() == "LOCAL" and not is_loopback
-
     # --- verdicts (SPEC 9.2, 9.6, 9.10) ---
 
     def check_recipient(self, recipient):
@@ -95,14 +86,12 @@ class Ingress(smtp.Server):
             self._home.canary_arrived(relay, canary.token_in(content or b""))
         elif content is not None and (user := smtp.mailbox_of(local_part)) in self._home.users:
             self._store(self._home.mailboxes / user / "Maildir", recipient, content)
-        elif self._is_from_own_user():
-            return REFUSED if content is None else NO_SUCH_RECIPIENT
         else:  # A bounce would go to an address that may be forged.
             self._store(self._home.quarantine, recipient, content or b"")
         return OK
 
     def _store(self, directory, recipient, content):
-        client = self._client()
+        client = self._forwarded
         trace = (
             f"Return-Path: <{self.transaction.sender}>\r\n"
             f"Received: from {client.get('HELO', 'unknown')} ([{client.get('ADDR', 'unknown')}])\r\n"

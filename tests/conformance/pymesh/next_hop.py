@@ -43,5 +43,5 @@ class NextHop(NamedTuple):
     def deliver(self, helo, envelope, content):
         address = f"IPv6:{envelope.client}" if ":" in envelope.client else envelope.client
         with self.session(helo) as client:
-            reply = client.command(f"XFORWARD ADDR={address} HELO={_xtext(envelope.helo)} SOURCE=REMOTE")
+            reply = client.command(f"XFORWARD ADDR={address} HELO={_xtext(envelope.helo)}")
             return client.submit(envelope.sender, envelope.recipient, content) if reply.is_positive else reply
