@@ -24,7 +24,8 @@ struct paths {
 	char var[PATH_SIZE];        /* /var/lib/meshd/NET: state and lookup tables; meshd writes here */
 	char last[PATH_SIZE];       /* VAR/last: copy of the last valid configuration; root never reads it */
 	char ingress[PATH_SIZE]; /* /var/lib/meshd-ingress/NET: quarantine, log and status of the ingress */
-	char run[PATH_SIZE];     /* /run/meshd/NET: the control socket */
+	char relay_queue[PATH_SIZE]; /* /var/spool/meshd-relay/NET: exists as long as the relay does */
+	char run[PATH_SIZE];         /* /run/meshd/NET: the control socket */
 };
 
 /* A path returned by value. `path_join(...).text` lives until the end of the full expression. */

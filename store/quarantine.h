@@ -21,8 +21,8 @@
 /* What happened to one message. Stored as a line of messages.log, and as the file envelopes/ID. */
 struct message_record {
 	char id[QUARANTINE_ID_SIZE];
-	int64_t time_s; /* since 1970 */
-	char relay[MEMBER_NAME_BYTES], relay_key[KEY_TEXT_BYTES];
+	int64_t time_s;                                           /* since 1970 */
+	char relay[MEMBER_NAME_BYTES], relay_key[KEY_TEXT_BYTES]; /* the own relay's key is "" */
 	struct address client; /* the client that the server saw, or would have seen; length 0: none */
 	char sender[MAILBOX_SIZE], recipient[MAILBOX_SIZE];
 	uint64_t size;               /* in bytes */

@@ -108,11 +108,21 @@ static void spool_write(struct connection *connection, struct bytes data)
 	}
 }
 
+/* Writes an admitted relay into `record`. The own relay has the member's name, and no key. */
+static void name_relay(
+        struct message_record *record, const struct settings *settings, const uint8_t key[KEY_SIZE])
+{
+	const struct friend *friend = settings_friend(settings, key);
+
+	memcpy(record->relay, friend != NULL ? friend->name : settings->name, sizeof record->relay);
+	if (friend != NULL)
+		memcpy(record->relay_key, key_text(key).text, sizeof record->relay_key);
+}
+
 static bool spool_open(struct connection *connection)
 {
 	struct ingress *ingress = connection->ingress;
 	const struct envelope *envelope = &connection->session.envelope;
-	const struct friend *friend = settings_friend(ingress->settings, connection->relay.key);
 	struct spool *spool = &connection->spool;
 	struct message_record *record = &spool->record;
 
@@ -123,13 +133,12 @@ static bool spool_open(struct connection *connection)
 		ingress_log(ingress, &(struct event){.code = EVENT_SPOOL_FAILED, .reason = strerror(errno)});
 		return false;
 	}
-	memcpy(record->relay, friend->name, sizeof record->relay);
-	memcpy(record->relay_key, key_text(friend->key).text, sizeof record->relay_key);
+	name_relay(record, ingress->settings, connection->relay.key);
 	memcpy(record->sender, envelope->sender, sizeof record->sender);
 	memcpy(record->recipient, envelope->recipient, sizeof record->recipient);
 	spool->hash = aligned_alloc(_Alignof(crypto_generichash_state), sizeof *spool->hash);
 	MEMORY(spool->hash != NULL);
-	crypto_generichash_init(spool->hash, friend->key, KEY_SIZE, MESSAGE_ID_SIZE);
+	crypto_generichash_init(spool->hash, connection->relay.key, KEY_SIZE, MESSAGE_ID_SIZE);
 	crypto_generichash_update(
 	        spool->hash, (const uint8_t *)record->recipient, strlen(record->recipient) + 1);
 	spool_write(connection, text_bytes(ingress->loop_header));
@@ -264,13 +273,16 @@ static void deliver(struct connection *connection)
 	        ingress->settings, networks, &connection->relay, envelope, ingress->status.accepts_ipv6);
 	struct upstream_request request = {
 	        .plan = {.envelope = *envelope, .size = spool->record.size},
-	        .client = client.address,
+	        .fallback = client.fallback,
 	        .message_fd = spool->fd,
 	};
 	struct verdict verdict;
 
 	free(unconst(networks.prefixes));
 	memcpy(request.plan.helo, client.helo, sizeof client.helo);
+	if (!address_is_loopback(
+	            &client.address)) /* else we connect as this machine, by any of its addresses */
+		request.client = client.address;
 	spool->record.client = client.address;
 	if (spool->has_failed) {
 		spool_close(connection);
@@ -306,9 +318,12 @@ static void swallow_canary(struct connection *connection)
 static bool admit(struct connection *connection)
 {
 	struct ingress *ingress = connection->ingress;
-	const struct admitted_relay *relay = admission_find(ingress->relays, ingress->relay_count,
-	        ingress->settings, connection->pin, &connection->source, time(NULL));
+	const struct admitted_relay *relay =
+	        admission_find_own(ingress->own_pin, connection->pin, &connection->source);
 
+	if (relay == NULL)
+		relay = admission_find(ingress->relays, ingress->relay_count, ingress->settings,
+		        connection->pin, &connection->source, time(NULL));
 	if (relay != NULL)
 		connection->relay = *relay;
 	return relay != NULL;

@@ -3,7 +3,7 @@
  * meshd-ingress: the SMTP proxy through which a home receives the mail that its relays bring (SPEC 9).
  * This is the state that its parts share.
  *
- *   main.c            configuration, the listener, timers and signals
+ *   main.c            configuration, the listeners, timers and signals
  *   connection.c      one relay's connection: TLS, the spool file, and the way to a verdict
  *   upstream.c        one connection to the home's server
  *   recipient_probe.c asks that server whether a recipient exists
@@ -37,6 +37,7 @@ struct ingress {
 	unsigned relay_count;
 
 	SSL_CTX *relay_tls, *server_tls;
+	uint8_t own_pin[PIN_SIZE];                 /* of tls.pem */
 	char loop_header[64];                      /* the line that is added to each message, with its LF */
 	uint8_t canary_secret[CANARY_SECRET_SIZE]; /* derived from tls.pem */
 	struct connection *connections;            /* linked, newest first */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Starts meshd-ingress, and keeps its configuration, its listener and its status file up to date.
+ * Starts meshd-ingress, and keeps its configuration, its listeners and its status file up to date.
  */
 #include <errno.h>
 #include <getopt.h>
@@ -38,6 +38,13 @@ enum {
 	LOOP_TAG_BYTES = 8, /* bytes of our TLS key's pin in the X-Mesh-Ingress header, which detects loops */
 };
 
+struct listener {
+	struct service *service;
+	uv_poll_t *poll; /* NULL: not listening */
+	int fd;
+	struct endpoint endpoint;
+};
+
 struct service {
 	struct ingress ingress;
 	struct sd_notify notify;
@@ -48,9 +55,7 @@ struct service {
 	int exit_status;
 	int64_t probed_ms; /* monotonic; 0: probe now */
 
-	uv_poll_t *listener; /* NULL: not listening */
-	int listener_fd;
-	struct endpoint listener_endpoint;
+	struct listener for_friends, for_own_relay; /* at the VPN address, and at 127.0.0.1 */
 };
 
 /* --- Configuration --- */
@@ -143,6 +148,7 @@ static bool load_tls_key(struct ingress *ingress)
 	}
 	SSL_CTX_free(ingress->relay_tls);
 	ingress->relay_tls = context;
+	memcpy(ingress->own_pin, pin, PIN_SIZE);
 	tls_derive_canary_secret(&ingress->paths, ingress->canary_secret);
 	snprintf(ingress->loop_header, sizeof ingress->loop_header, "X-Mesh-Ingress: %s\n",
 	        sodium_bin2hex(tag, sizeof tag, pin, LOOP_TAG_BYTES));
@@ -168,11 +174,12 @@ static void reload_if_changed(struct service *service)
 		load_relays(service);
 }
 
-/* --- The listener --- */
+/* --- The listeners --- */
 
 static void on_listener(uv_poll_t *poll, int status, int events)
 {
-	struct service *service = poll->data;
+	struct listener *listener = poll->data;
+	struct service *service = listener->service;
 
 	(void)status;
 	(void)events;
@@ -180,8 +187,8 @@ static void on_listener(uv_poll_t *poll, int status, int events)
 	for (unsigned i = 0; i < ACCEPTS_PER_TURN; i++) {
 		struct sockaddr_storage peer;
 		socklen_t length = sizeof peer;
-		int fd = accept4(service->listener_fd, (struct sockaddr *)&peer, &length,
-		        SOCK_NONBLOCK | SOCK_CLOEXEC);
+		int fd = accept4(
+		        listener->fd, (struct sockaddr *)&peer, &length, SOCK_NONBLOCK | SOCK_CLOEXEC);
 		struct address source;
 		uint16_t port;
 
@@ -222,9 +229,8 @@ static void free_handle(uv_handle_t *handle)
 	free(handle);
 }
 
-static void set_listen_status(struct service *service, const char *failure)
+static void set_listen_status(struct ingress *ingress, const struct address *address, const char *failure)
 {
-	struct ingress *ingress = &service->ingress;
 	struct ingress_status *status = &ingress->status;
 	bool is_listening = failure[0] == '\0';
 
@@ -235,34 +241,57 @@ static void set_listen_status(struct service *service, const char *failure)
 	ingress->is_status_dirty = true;
 	ingress_log(ingress,
 	        &(struct event){.code = is_listening ? EVENT_INGRESS_LISTENING : EVENT_INGRESS_LISTEN_FAILED,
-	                .address = &service->listener_endpoint.address,
+	                .address = address,
 	                .reason = failure});
 }
 
-static void update_listener(struct service *service)
+static void close_listener(struct listener *listener)
+{
+	if (listener->poll == NULL)
+		return;
+	uv_close((uv_handle_t *)listener->poll, free_handle);
+	close(listener->fd);
+	listener->poll = NULL;
+}
+
+/* Has `listener` listen at `address` and the configured port. Returns false, with errno, if it cannot. */
+static bool update_listener(struct service *service, struct listener *listener, const struct address *address)
 {
 	struct ingress *ingress = &service->ingress;
-	struct endpoint wanted = {ingress->settings->vpn.address, ingress->port};
-	struct endpoint *current = &service->listener_endpoint;
 
-	if (service->listener != NULL &&
-	        (current->port != wanted.port || address_compare(&current->address, &wanted.address) != 0)) {
-		uv_close((uv_handle_t *)service->listener, free_handle);
-		close(service->listener_fd);
-		service->listener = NULL;
+	if (listener->endpoint.port != ingress->port ||
+	        address_compare(&listener->endpoint.address, address) != 0)
+		close_listener(listener);
+	if (listener->poll == NULL) {
+		*listener = (struct listener){.service = service, .endpoint = {*address, ingress->port}};
+		listener->fd = listen_at(&listener->endpoint);
+		if (listener->fd < 0)
+			return false;
+		listener->poll = allocate(1, sizeof *listener->poll);
+		INVARIANT(uv_poll_init_socket(&ingress->loop, listener->poll, listener->fd) == 0);
+		listener->poll->data = listener;
 	}
-	if (service->listener == NULL) {
-		*current = wanted;
-		service->listener_fd = listen_at(current);
-		set_listen_status(service, service->listener_fd < 0 ? strerror(errno) : "");
-		if (service->listener_fd < 0)
-			return;
-		service->listener = malloc(sizeof *service->listener);
-		MEMORY(service->listener != NULL);
-		INVARIANT(uv_poll_init_socket(&ingress->loop, service->listener, service->listener_fd) == 0);
-		service->listener->data = service;
+	uv_poll_start(listener->poll, UV_READABLE, on_listener);
+	return true;
+}
+
+/*
+ * Listens at the VPN address, and at loopback while this net has a relay or its queue. Another net on this
+ * machine may have the same port, but only one of them can relay.
+ */
+static void update_listeners(struct service *service)
+{
+	struct ingress *ingress = &service->ingress;
+	const struct address *address = &ingress->settings->vpn.address;
+	const char *failure = update_listener(service, &service->for_friends, address) ? "" : strerror(errno);
+
+	if (!ingress->settings->relay && access(ingress->paths.relay_queue, F_OK) != 0) {
+		close_listener(&service->for_own_relay);
+	} else if (!update_listener(service, &service->for_own_relay, &loopback_address)) {
+		address = &loopback_address;
+		failure = strerror(errno);
 	}
-	uv_poll_start(service->listener, UV_READABLE, on_listener);
+	set_listen_status(ingress, address, failure);
 }
 
 /* --- The loop --- */
@@ -314,7 +343,7 @@ static void on_tick(uv_timer_t *timer)
 
 	sd_notify_send(&service->notify, "WATCHDOG=1\n");
 	reload_if_changed(service);
-	update_listener(service);
+	update_listeners(service);
 	restart_if_rule_is_lost(service);
 	if (!ingress->is_monitor_busy &&
 	        (service->probed_ms == 0 || now_ms >= service->probed_ms + interval_ms)) {

@@ -39,7 +39,7 @@ struct upstream {
 	void *context;
 	struct home_server server; /* a copy: the settings may be reloaded */
 	bool is_local, is_ipv6_only;
-	struct address client;
+	struct address client, fallback;
 
 	uv_timer_t start_timer;
 	uv_getaddrinfo_t lookup;
@@ -264,11 +264,24 @@ static struct bytes proxy_header(struct upstream *upstream)
 
 static void on_stream(void *owner, bool has_timed_out);
 
+/* Returns the next address of the server, or NULL. After the last one, starts again with the fallback client.
+ */
+static const struct address *next_candidate(struct upstream *upstream)
+{
+	if (upstream->tried == upstream->candidate_count && upstream->fallback.length > 0) {
+		upstream->client = upstream->fallback;
+		upstream->fallback = (struct address){.length = 0};
+		upstream->tried = 0;
+	}
+	return upstream->tried < upstream->candidate_count ? &upstream->candidates[upstream->tried++] : NULL;
+}
+
 /* Tries the next address. `error` is the errno of the last attempt. */
 static void connect_next(struct upstream *upstream, int error)
 {
 	bool is_transparent =
 	        upstream->is_local && !upstream->server.uses_proxy && upstream->client.length > 0;
+	const struct address *server;
 
 	stream_close(upstream->stream);
 	upstream->stream = NULL;
@@ -276,8 +289,7 @@ static void connect_next(struct upstream *upstream, int error)
 		end(upstream, failure_reason(FAILURE_NO_ROUTING_RULE));
 		return;
 	}
-	while (upstream->tried < upstream->candidate_count) {
-		const struct address *server = &upstream->candidates[upstream->tried++];
+	while ((server = next_candidate(upstream)) != NULL) {
 		int fd;
 
 		if (is_transparent && server->length != upstream->client.length)
@@ -413,6 +425,7 @@ void upstream_start(struct ingress *ingress, const struct upstream_request *requ
 	upstream->is_local = upstream_is_local(ingress->settings);
 	upstream->is_ipv6_only = request->is_ipv6_only;
 	upstream->client = request->client;
+	upstream->fallback = request->fallback;
 	/* If the duplication fails, reading the message fails later, so the final dot is never sent. */
 	upstream->message_fd = request->message_fd >= 0 ? fcntl(request->message_fd, F_DUPFD_CLOEXEC, 0) : -1;
 	upstream->is_line_start = true;

@@ -12,9 +12,10 @@
 
 struct upstream_request {
 	struct exchange_plan plan;
-	struct address client; /* the client address to present; length 0: this machine's own */
-	bool is_ipv6_only;     /* for a probe without a client: try only the IPv6 addresses */
-	int message_fd;        /* the spool file, which is duplicated; -1 for a probe */
+	struct address client;   /* the client address to present; length 0: this machine's own */
+	struct address fallback; /* presented if no connection from `client` succeeds; length 0: none */
+	bool is_ipv6_only;       /* for a probe without a client: try only the IPv6 addresses */
+	int message_fd;          /* the spool file, which is duplicated; -1 for a probe */
 };
 
 /* Receives the result, borrowed. A failure to connect has code 0 and STEP_GREETING. */

@@ -22,6 +22,14 @@ const struct admitted_relay *admission_find(const struct admitted_relay *relays,
 	return found;
 }
 
+const struct admitted_relay *admission_find_own(
+        const uint8_t own_pin[PIN_SIZE], const uint8_t pin[PIN_SIZE], const struct address *source)
+{
+	static const struct admitted_relay own_relay = {.key = {0}}; /* own_relay_key */
+
+	return memcmp(pin, own_pin, PIN_SIZE) == 0 && address_is_loopback(source) ? &own_relay : NULL;
+}
+
 /* Returns true if `address` is public, and is not one of this machine's own addresses. */
 static bool is_foreign_public(
         const struct settings *settings, struct local_networks networks, const struct address *address)
@@ -55,12 +63,38 @@ static struct client client_of(const struct address *address, const char *helo)
 	return client;
 }
 
+/*
+ * The own relay's public address cannot stand in for a client: the server may trust it, and it passes SPF for
+ * the member's domains. The IPv4 dummy address (RFC 7600) is neither private nor anybody's.
+ *
+ * It is also the fallback for a client on one of our links. If that link is the bridge of the server's
+ * container, the server's replies go straight to the real client, and never reach us.
+ */
+static struct client choose_own_relays_client(const struct settings *settings, struct local_networks networks,
+        const struct origin *origin, bool server_has_ipv6)
+{
+	static const struct address dummy = {ADDRESS_V4_BYTES, {192, 0, 0, 8}};
+	const struct address *address = &origin->address;
+	struct client client = client_of(address, origin->helo);
+
+	if (address_is_loopback(address))
+		return client;
+	if (address->length == 0 || !address_is_usable_host(address) ||
+	        (address->length == ADDRESS_V6_BYTES && !server_has_ipv6))
+		client.address = dummy;
+	else if (is_on_link(settings, networks, address))
+		client.fallback = dummy;
+	return client;
+}
+
 struct client admission_choose_client(const struct settings *settings, struct local_networks networks,
         const struct admitted_relay *relay, const struct envelope *envelope, bool server_has_ipv6)
 {
 	const struct origin *origin = &envelope->origin;
 	bool has_usable_family = origin->address.length == ADDRESS_V4_BYTES || server_has_ipv6;
 
+	if (memcmp(relay->key, own_relay_key, KEY_SIZE) == 0)
+		return choose_own_relays_client(settings, networks, origin, server_has_ipv6);
 	if (has_usable_family && is_foreign_public(settings, networks, &origin->address) &&
 	        !is_on_link(settings, networks, &origin->address))
 		return client_of(&origin->address, origin->helo);

@@ -17,6 +17,13 @@ const struct admitted_relay *admission_find(const struct admitted_relay *relays,
         const struct settings *settings, const uint8_t pin[PIN_SIZE], const struct address *source,
         int64_t now_s);
 
+/*
+ * Returns the member's own relay if `pin` is `own_pin`, that of the member's TLS key, and `source` is
+ * loopback. Otherwise returns NULL. It needs no list from meshd.
+ */
+const struct admitted_relay *admission_find_own(
+        const uint8_t own_pin[PIN_SIZE], const uint8_t pin[PIN_SIZE], const struct address *source);
+
 /* The networks of this machine's interfaces. Each prefix keeps its host bits: the interface's address. */
 struct local_networks {
 	const struct prefix *prefixes;
@@ -25,14 +32,19 @@ struct local_networks {
 
 /* The client address and HELO name that the ingress presents to the home's server. */
 struct client {
-	struct address address; /* length 0: there is no usable address; defer the message */
+	struct address address;  /* length 0: there is no usable address; defer the message */
+	struct address fallback; /* to be used if no connection from `address` is possible; length 0: none */
 	char helo[HELO_SIZE];
 };
 
 /*
- * Returns the original client if its address is public and outside this machine's own subnets (the server may
- * trust those). Otherwise returns the relay's public address and
- * name. `server_has_ipv6` says whether an IPv6 address can be used.
+ * Chooses the client of a message. `server_has_ipv6` says whether an IPv6 address can be used.
+ *
+ * For a friend's relay, returns the original client if its address is public and outside this machine's own
+ * subnets, which the server may trust. Otherwise returns the relay's public address and name.
+ *
+ * For the own relay, returns any client, as the server would have seen it directly. If it is missing or
+ * cannot be used, returns an address that nobody trusts.
  */
 struct client admission_choose_client(const struct settings *settings, struct local_networks networks,
         const struct admitted_relay *relay, const struct envelope *envelope, bool server_has_ipv6);

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "proto/jobs/admitted_relay.h"
 #include "proto/util/alloc.h"
 
 enum {
@@ -49,7 +50,8 @@ void ingress_monitor_run(struct ingress_monitor *monitor, struct context *ctx)
 	monitor->next_read_ms = NEVER_MS; /* the result sets it, unless a refresh comes first */
 }
 
-static void store_report(struct ingress_monitor *monitor, const struct ingress_status *report)
+static void store_report(
+        struct ingress_monitor *monitor, const struct context *ctx, const struct ingress_status *report)
 {
 	free(monitor->status.counts);
 	free(monitor->status.canaries);
@@ -57,6 +59,10 @@ static void store_report(struct ingress_monitor *monitor, const struct ingress_s
 	monitor->status.counts = array_copy(report->counts, report->count_count, sizeof *report->counts);
 	monitor->status.canaries =
 	        array_copy(report->canaries, report->canary_count, sizeof *report->canaries);
+	for (unsigned i = 0; i < report->count_count; i++) {
+		if (memcmp(report->counts[i].key, own_relay_key, KEY_SIZE) == 0)
+			memcpy(monitor->status.counts[i].key, ctx->key, KEY_SIZE);
+	}
 }
 
 static bool is_well(const struct ingress_monitor *monitor)
@@ -94,7 +100,7 @@ void ingress_monitor_on_result(
 	monitor->is_running = is_fresh && report->is_listening && result->ingress.has_listener;
 	memcpy(monitor->reason, is_fresh ? report->listen_reason : result->reason, REASON_SIZE);
 	if (report->time_s != 0)
-		store_report(monitor, report);
+		store_report(monitor, ctx, report);
 	follow_probes(monitor, ctx->now);
 	monitor->next_read_ms = min_ms(monitor->next_read_ms,
 	        ctx->now.mono_ms + (is_well(monitor) ? READ_INTERVAL_MS : READ_RETRY_MS));

@@ -6,6 +6,9 @@
 
 #include "proto/wire/card.h"
 
+/* Stands for the member's own relay in the ingress, which cannot read the member's key. */
+static const uint8_t own_relay_key[KEY_SIZE] = {0};
+
 /* A friend that is one of our relays, or was one so recently that it may still have our mail queued. */
 struct admitted_relay {
 	uint8_t key[KEY_SIZE];

@@ -38,8 +38,8 @@ enum client_visibility {
 
 /* Messages that one relay has brought on one day, delivered or quarantined. */
 struct relay_count {
-	uint8_t key[KEY_SIZE];
-	int64_t day; /* days since 1970 */
+	uint8_t key[KEY_SIZE]; /* the ingress writes own_relay_key for the own relay */
+	int64_t day;           /* days since 1970 */
 	uint64_t messages;
 	uint32_t canary_hours; /* bit N: it has brought a canary in hour N (UTC); for display only */
 };

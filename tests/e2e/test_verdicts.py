@@ -17,7 +17,7 @@ import pytest
 
 from tests.e2e import homes, scenario
 from tests.support import sandbox, smtp
-from tests.support.community import SECONDS, Community
+from tests.support.community import Community
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, mailbox_messages
 

@@ -20,6 +20,7 @@ from pathlib import Path
 from tests.support import build, sandbox
 
 HOME_VPN, ANA_VPN, ROSA_VPN = "10.66.0.1", "10.66.0.2", "10.66.0.3"
+LOOPBACK = "127.0.0.1"
 ANA_PUBLIC = "198.51.100.2"
 CLIENT, CLIENT6 = "203.0.113.7", "2001:db8:7::7"
 ETC = Path("/etc/meshd/test")
@@ -143,7 +144,7 @@ class Relay:
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
         if certificate:
             context.load_cert_chain(certificate.path)
-        plain = socket.create_connection((HOME_VPN, 2525), 60, (source, 0))
+        plain = socket.create_connection((source if source == LOOPBACK else HOME_VPN, 2525), 60, (source, 0))
         plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.socket = context.wrap_socket(plain, session=resume and resume.socket.session)
         self.stream = self.socket.makefile("rb")
@@ -192,7 +193,7 @@ class Home:
         for directory in (ETC, VAR, STATE):
             directory.mkdir(parents=True)
         sandbox.run("mount", "-t", "tmpfs", "-o", "size=200m", "state", STATE)
-        Certificate("luz", ETC / "tls.pem")
+        self.own = Certificate("luz", ETC / "tls.pem")
         self.ana, self.rosa = Certificate("ana"), Certificate("rosa")
         self.log = f"{sandbox.SCRATCH}/ingress.log"
         sandbox.show_logs_on_failure(self.log)
@@ -246,6 +247,9 @@ class Home:
 
     def connect(self, **options):
         return Relay(self.ana, **options)
+
+    def connect_as_own_relay(self):
+        return Relay(self.own, source=LOOPBACK, helo="luz.pool.test")
 
     def quarantine(self):
         """Returns the envelopes, oldest first, each with its "content" or None."""

@@ -65,5 +65,22 @@ static void the_relay_stands_in_for_a_client_that_may_be_trusted(void **state)
 	assert_string_equal(client_for(&relays[1], "172.17.0.1", false).text, "none");
 }
 
-UNIT_MAIN(T(the_source_address_decides_between_equal_pins),
+/* SPEC 9.4 */
+static void the_own_relay_names_any_client(void **state)
+{
+	static const struct address loopback = IPV4(127, 0, 0, 1);
+	const struct admitted_relay *own = admission_find_own(relays[0].pin, relays[0].pin, &loopback);
+
+	(void)state;
+	assert_null(admission_find_own(relays[0].pin, relays[2].pin, &loopback));
+	assert_null(admission_find_own(relays[0].pin, relays[0].pin, &friends[0].endpoint.address));
+	assert_string_equal(client_for(own, "5.5.5.1", false).text, "5.5.5.1");
+	assert_string_equal(client_for(own, "9.9.9.9", false).text, "9.9.9.9");
+	assert_string_equal(client_for(own, "::1", false).text, "::1");
+	assert_string_equal(client_for(own, "2a00::1", true).text, "2a00::1");
+	assert_string_equal(client_for(own, "2a00::1", false).text, "192.0.0.8");
+	assert_string_equal(client_for(own, "fe80::1", true).text, "192.0.0.8");
+}
+
+UNIT_MAIN(T(the_own_relay_names_any_client), T(the_source_address_decides_between_equal_pins),
         T(the_relay_stands_in_for_a_client_that_may_be_trusted))

@@ -82,15 +82,17 @@ static void a_server_that_does_not_see_the_client_is_a_warning(void **state)
 
 static void the_messages_of_a_relay_are_summed_over_the_days(void **state)
 {
-	static struct relay_count counts[] = {{.day = 1, .messages = 3}, {.day = 2, .messages = 4}};
+	static struct relay_count counts[] = {{.day = 1, .messages = 3}, {.day = 2, .messages = 4},
+	        {.day = 2, .messages = 5}}; /* the last has own_relay_key */
 	const uint8_t *ana = cluster.nodes[ANA].person.key;
 
 	(void)state;
 	memcpy(counts[0].key, ana, KEY_SIZE);
 	memcpy(counts[1].key, ana, KEY_SIZE);
 	report->counts = counts;
-	report->count_count = 2;
+	report->count_count = 3;
 	expect("ok");
+	assert_int_equal(core_view_member(luz->core, luz->person.key).delivered_messages, 5);
 	assert_int_equal(core_view_member(luz->core, ana).delivered_messages, 7);
 	assert_int_equal(core_view_member(luz->core, cluster.nodes[EVA].person.key).delivered_messages, 0);
 }
