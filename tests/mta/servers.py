@@ -23,6 +23,7 @@ VPN, PUBLIC = "10.66.0.11", "203.0.113.1"  # of the MTA under test
 FRIEND = "10.66.0.12"  # in the VPN; relays this server's outbound mail
 CLIENT, SENDER_MX = "198.51.100.9", "198.51.100.25"  # on the Internet; the second is the MX of sender.example
 ETC, VAR = "/etc/meshd/libre", "/var/lib/meshd/libre"
+RELAY_ETC = "/etc/meshd-relay/libre"
 KEY = "kx4t7m2qv5wd3ayz"
 VALID_KEY = "aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq"  # SPEC 14
 PROBE_HOST = "rosa-kx4t.pool.test"
@@ -159,9 +160,9 @@ class Mta:
         as_meshd = ["setpriv", "--reuid", MESHD_UID, "--regid", MESHD_UID, "--groups", self.group]
         done = subprocess.run(
             [*([] if as_root else [*as_meshd, "--no-new-privs"]), f"{self.share}/{self.name}/driver"]
-            + [verb, VAR, ETC, VPN],
+            + [verb, VAR, ETC],
             input="".join(f"{line}\n" for line in lines),
-            env={"PATH": "/usr/local/bin:/usr/bin:/bin", "MESHD": "meshd", "MESHD_NET": "libre"},
+            env={"PATH": "/usr/local/bin:/usr/bin:/bin"},
             capture_output=True,
             text=True,
             check=False,
@@ -386,7 +387,7 @@ class Postfix(Mta):
 class Exim(Mta):
     """Unpacked in build/beside, since its packages conflict with Postfix."""
 
-    name, group = "exim", "Debian-exim"
+    name, group = "exim", "nogroup"
     log = "/var/log/exim4/mainlog"
     debconf = "/etc/exim4/update-exim4.conf.conf"
 
@@ -397,20 +398,11 @@ class Exim(Mta):
         sandbox.overlay("/etc", layers=[package / "etc" for package in packages[1:]])
         sandbox.overlay("/var/spool", "/var/log", "/var/mail")
         sandbox.tmpfs("/home", "/run")
-        run("groupadd", "-g", "64400", self.group)
-        run("useradd", "-u", "64400", "-g", "64400", "-d", "/var/spool/exim4", self.group)
-        run(
-            "install",
-            "-d",
-            "-o",
-            self.group,
-            "-g",
-            self.group,
-            "-m",
-            "750",
-            "/var/spool/exim4",
-            "/var/log/exim4",
-        )
+        user = "Debian-exim"
+        run("groupadd", "-g", "64400", user)
+        run("useradd", "-u", "64400", "-g", "64400", "-d", "/var/spool/exim4", user)
+        for directory in ("/var/spool/exim4", "/var/log/exim4", "/run/exim4"):
+            run("install", "-d", "-o", user, "-g", user, "-m", "750", directory)
         os.mkdir("/var/lib/exim4")
         write("/etc/mailname", "rosa.test\n")
         write("/etc/aliases", "postmaster: root\n")
@@ -436,7 +428,6 @@ class Exim(Mta):
             exim4 -bd
             until listens && [ -s /run/exim4/exim.pid ]; do sleep 0.05; done"""
         )
-        run("install", "-d", "-o", self.group, "-g", self.group, "/run/exim4")
         sandbox.show_logs_on_failure(self.log, "/var/log/exim4/paniclog")
 
     def configure(self, **options):
@@ -487,6 +478,18 @@ class Exim(Mta):
         self.set_lifetime(0, 0)
         wait_until("the mail has expired", lambda: not (self.driver("flush", domain) or self.queue(domain)))
         self.set_lifetime()
+
+
+class Relay(Mta):
+    """The relay's own Postfix instance, which is not running."""
+
+    name, group = "relay", "postdrop"
+
+    def _install(self):
+        sandbox.overlay("/etc", "/home")
+        write(f"{RELAY_ETC}/main.cf", "compatibility_level = 3.6\n")
+        run("touch", "-d", "-9 seconds", f"{RELAY_ETC}/main.cf")
+        run("rm", "-f", "/etc/postfix/main.cf")
 
 
 class Other(Mta):

@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A home that is no relay: `meshctl setup home` leaves its MTA alone, and the driver lists its recipients."""
+"""The operator's own server: `meshctl setup home` leaves it alone, and its driver lists its recipients."""
 
 import os
 
 import pytest
 
-from tests.mta import fake_smtp, servers
-from tests.mta.servers import ETC, FROM_INTERNET, PUBLIC, UNKNOWN_PIN
-from tests.support import smtp
+from tests.mta import servers
+from tests.mta.servers import ETC, UNKNOWN_PIN, wait_until
 from tests.support.sandbox import read, run, write
 
 CONF = f"{ETC}/meshd.conf"
@@ -57,39 +56,70 @@ class HomeSuite(RecipientFileSuite):
         assert files_outside_meshd() == before
         assert not os.path.exists("/etc/meshd/undo")
 
-    def test_the_driver_reports_the_domains_and_recipients(self, mta):
+    def test_the_driver_lists_the_recipients(self, mta):
         write(f"{ETC}/recipients", "luz@mar.test\n")
-        assert mta.driver("local-domains", "rosa.test", "luz.test", "x}y") == ["rosa.test"]
-        recipients = mta.driver("list-recipients", "rosa.test", "luz.test")
+        recipients = mta.driver("list-recipients", "rosa.test", "luz.test", "x}y")
         assert recipients[0] == "@rosa.test"
         assert "ana" in recipients
         assert "@luz.test" not in recipients
-
-    def test_the_local_users_are_not_the_recipients_of_another_server(self, mta):
-        write(CONF, read(CONF) + "home mail.provider.test 25\n")
-        assert mta.driver("list-recipients", "rosa.test") == []
 
 
 @pytest.mark.sandbox(seconds=5)
 class TestPostfix(HomeSuite):
     mta_class = servers.Postfix
 
+    def test_the_driver_counts_mail_that_is_stuck_behind_a_content_filter(self, mta):
+        mta.reconfigure(content_filter="smtp:[127.0.0.1]:10024")
+        mta.sendmail("x@sender.example", "ana@localhost")
+
+        def listing():
+            return mta.driver("list-home-queue", "rosa.test")
+
+        wait_until("it is deferred", lambda: listing()[0].endswith("Connection refused"))
+        assert [line.split()[0] for line in listing()] == ["rosa.test", "lifetime", "free"]
+
+    def test_the_driver_finds_recipients_in_all_address_classes(self, mta):
+        write("/etc/postfix/more", "luna.test\nmar.test # not other.test\n")
+        write("/etc/postfix/mailboxes", "# old\nluz@sol.test sol/luz/\n\nAna@sol.test x\n@mar.test all\n")
+        write("/etc/postfix/virtual", "info@sol.test luz\nana@dia.test x\ndia.test -\n")
+        write("/etc/aliases", "postmaster: root\n")
+        mta.configure(
+            virtual_mailbox_domains="inline:{ {Sol.test=1}, {b.test=1} }, /etc/postfix/more",
+            virtual_mailbox_maps="texthash:/etc/postfix/mailboxes",
+            virtual_alias_maps="hash:/etc/postfix/virtual",
+            alias_maps="hash:/etc/aliases",
+        )
+        run("postmap", "/etc/postfix/virtual")
+        run("postalias", "/etc/aliases")
+        domains = "other.test", "dia.test", "luna.test", "mar.test", "rosa.test", "sol.test"
+        lists = " ".join(mta.driver("list-recipients", *domains))
+        for expected in ("@sol.test ana info luz", "@mar.test *", "@dia.test ana", "postmaster", "root"):
+            assert expected in lists
+        assert "@other.test" not in lists
+        mta.configure(virtual_mailbox_maps="", local_recipient_maps="")
+        assert mta.driver("list-recipients", "sol.test", "rosa.test").count("*") == 2
+
+    def test_a_domain_with_an_unreadable_table_has_no_recipient_list(self, mta):
+        write("/etc/postfix/sympa", "lists.test error:x\nsympa@lists.test sympa:x\n")
+        write("/etc/postfix/sympa_transport", "news@lists.test sympa:x\n", mode=0o600)
+        mta.configure(
+            virtual_mailbox_domains="texthash:/etc/postfix/sympa",
+            virtual_mailbox_maps="texthash:/etc/postfix/sympa, texthash:/etc/postfix/sympa_transport",
+        )
+        assert mta.driver("list-recipients", "lists.test") == []
+
 
 @pytest.mark.sandbox(seconds=5)
 class TestExim(HomeSuite):
     mta_class = servers.Exim
-
-    @pytest.fixture(scope="class", autouse=True)
-    def without_exims_group(self, mta):
-        mta.group = "nogroup"  # only `setup relay` gives it to meshd
 
 
 @pytest.mark.sandbox(seconds=3)
 class TestOther(RecipientFileSuite):
     mta_class = servers.Other
 
-    def test_the_driver_reports_the_claimed_domains_as_local(self, mta):
-        assert mta.driver("local-domains", "rosa.test", "luz.test") == ["rosa.test"]
+    def test_the_driver_knows_nothing_by_itself(self, mta):
+        assert mta.driver("list-home-queue", "rosa.test") == []
         assert mta.driver("list-recipients", "rosa.test") == []
 
     def test_setup_says_that_it_finds_no_server(self, mta):
@@ -114,36 +144,3 @@ class TestOther(RecipientFileSuite):
         done = run(build.meshctl, "setup", "home", "--yes", *arguments, env=environment, check=False)
         assert done.returncode == 2 and done.stdout.startswith("meshctl: a home is: HOST PORT")
         assert read(CONF) == original_configuration
-
-
-class PublisherSuite:
-    """The part of `meshctl setup dns` that concerns the MTA of a publisher that is no relay."""
-
-    @pytest.fixture(scope="class", autouse=True)
-    def without_name_server(self, mta):
-        write(f"{mta.share}/setup/dns.sh", 'set -eu\npart=dns\n. "$share/setup/publisher-mta.sh"\nfinish\n')
-
-
-@pytest.mark.sandbox(seconds=5)
-class TestPostfixAsPublisher(PublisherSuite):
-    mta_class = servers.Postfix
-
-    def test_setup_makes_it_defer_foreign_domains(self, mta):
-        mta.configure(smtpd_relay_restrictions="permit_mynetworks reject_unauth_destination")
-        mta.start()
-        mta.setup("dns", "--dry-run", fails=True)
-        mta.setup("dns")
-        assert smtp.rcpt("x@example.com", **FROM_INTERNET).startswith("454")
-        assert mta.setup("dns", "--dry-run") == "Nothing is missing.\n"
-
-
-@pytest.mark.sandbox(seconds=3)
-class TestOtherAsPublisher(PublisherSuite):
-    mta_class = servers.Other
-
-    def test_setup_reports_a_server_that_rejects_foreign_domains(self, mta):
-        mta.setup("dns")  # creates the MX key
-        assert mta.setup("dns", "--dry-run") == "Nothing is missing.\n"
-        with fake_smtp.Server(PUBLIC) as server:
-            server.replies = {"RCPT": "550 5.7.1 Relay not permitted"}
-            assert "Relay not permitted" in mta.setup("dns", "--dry-run", fails=True)

@@ -21,10 +21,10 @@ DOMAINS = "eva.test\nluz.test\nmar.test\nsol.test\n"
 WANTED = r"(eva|luz|mar|sol)\.test"
 DEFERRAL = r"(none|held|(reply [45]\d\d|connection |local ).*)"
 PIECES = ("\n", "\r", "\t", " ", "\x1b", '"', "\\", "@", "<", ">", "%s", "&", "\u00df", "-", "x" * 300)
-PIECES += ("\nsol.test 9 9 9 held\n", "@luz.test", " *** frozen ***", " defer (1): ", "(in reply to x)")
+PIECES += ("\nsol.test 9 9 9 held\n", "@luz.test", "(in reply to x)")
 
 REPORT = (
-    "From: MAILER-DAEMON@rosa.test\nTo: {}\n\n--b\n\nText\n"
+    'From: MAILER-DAEMON@rosa.test\nContent-Type: multipart/report; boundary="b"\nTo: {}\n\n--b\n\nText\n'
     "--b\nContent-Type: message/delivery-status\n\nReporting-MTA: dns; rosa.test\n\n"
     "Final-Recipient: rfc822; {}\nAction: failed\nStatus: 5.1.1\n"
     "Diagnostic-Code: smtp; {}\n\n--b\nContent-Type: message/rfc822\n\nSubject: a\n\n--b--\n"
@@ -54,10 +54,6 @@ def check(argv, inputs, line_form):
     assert accepted > 0
 
 
-def mutations(text, count=60):
-    return [mutate(text, random.Random(seed)) for seed in range(SEED, SEED + count)]
-
-
 @pytest.fixture
 def domains(tmp_path):
     (tmp_path / "domains").write_text(DOMAINS)
@@ -67,7 +63,7 @@ def domains(tmp_path):
 @pytest.mark.parametrize(
     "output, line_form",
     [
-        ("stats", rf"{WANTED} \d+ \d+ \d+ {DEFERRAL}|outbound \d+ direct .*"),
+        ("stats", rf"{WANTED} \d+ \d+ \d+ {DEFERRAL}"),
         ("messages", rf"\d+ \w+ <[!-~]{{0,255}}> [!-~]{{1,255}} {DEFERRAL}"),
     ],
     ids=["stats", "messages"],
@@ -85,7 +81,7 @@ def test_postfix_queue(domains, output, line_form):
                 recipient[field] = mutate(recipient[field], generator)
             yield json.dumps(message) + "\n"
 
-    argv = ("jq", "-nr", "-f", DRIVERS / "postfix/queue.jq", "--rawfile", "domains", domains)
+    argv = ("jq", "-nr", "-f", DRIVERS / "common/postfix-queue.jq", "--rawfile", "domains", domains)
     check(
         (*argv, "--arg", "output", output),
         ("".join(listing(seed)) for seed in range(SEED, SEED + 3)),
@@ -93,29 +89,10 @@ def test_postfix_queue(domains, output, line_form):
     )
 
 
-@pytest.mark.parametrize(
-    "output, line_form",
-    [
-        ("stats", rf"{WANTED} \d+ \d+ -?\d+ [\w-]+ [01]"),
-        ("ids", r"\w[\w-]+"),
-        ("messages", r"-?\d+ [\w-]+ <[!-~]{0,255}> [!-~]{1,255} [01]"),
-    ],
-    ids=["stats", "ids", "messages"],
-)
-def test_exim_queue(domains, output, line_form):
-    argv = ("awk", "-f", DRIVERS / "exim/queue.awk", "-v", f"output={output}", "input=domains", domains)
-    check((*argv, "input=queue", "-"), mutations((LISTINGS / "exim-4.96.txt").read_text()), line_form)
-
-
-def test_exim_message_log():
-    argv = ("awk", "-f", DRIVERS / "exim/deferral.awk", "-v", "domain=luz.test")
-    check(argv, mutations((LISTINGS / "exim-4.96.msglog").read_text()), DEFERRAL)
-
-
 def test_a_bounce_has_no_control_character():
     """The changes go into the fields that the sender and the next hop have chosen."""
     chosen = ("x@sender.example", "luz+tag@luz.test", "550 no")
     generators = map(random.Random, range(50))
     reports = (REPORT.format(*(mutate(field, each) for field in chosen)) for each in generators)
-    argv = ("awk", "-f", SOURCE / "cli/scripts/setup/minimal-dsn.awk", "-v", "submit=cat")
+    argv = ("awk", "-f", DRIVERS / "relay/minimal-dsn.awk", "-v", "submit=cat")
     check(argv, reports, r"[^\x00-\x1f]*")

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The drivers' awk and jq programs, and the bounce filter, on saved output. Needs no server and no root.
 
-listings/postfix-3.7.json and listings/exim-4.96.* were saved from these versions, with the same messages.
-The listings of later versions are those with the later format applied by hand: Postfix 3.11 puts orig_address
-before address, and Exim 4.97 has longer message IDs.
+listings/postfix-3.7.json was saved from that version. The listing of 3.11 is the same with the later format
+applied by hand: orig_address comes before address.
 """
 
 import email
 import json
 import subprocess
+import sys
 
 import pytest
 
@@ -47,7 +47,7 @@ class TestPostfixQueue:
     def read(self, domains):
         def read(text, output="stats"):
             options = "--rawfile", "domains", domains, "--arg", "output", output
-            return execute("jq", "-nr", "-f", DRIVERS / "postfix/queue.jq", *options, text=text)
+            return execute("jq", "-nr", "-f", DRIVERS / "common/postfix-queue.jq", *options, text=text)
 
         return read
 
@@ -55,12 +55,12 @@ class TestPostfixQueue:
         return json.dumps({**self.MESSAGE, "recipients": [recipient]})
 
     @pytest.mark.parametrize("version", ["3.7", "3.11"])
-    def test_counts_messages_per_domain(self, read, version):
+    def test_counts_recipients_per_domain(self, read, version):
         assert read(listing(f"postfix-{version}.json")) == [
-            "eva.test 1 1 1798270071 connection Server certificate not verified",
-            'luz.test 2 3 1798270068 reply 451 4.3.0 Try "later"',
-            "mar.test 1 1 1798270072 held",
-            "sol.test 1 2 1798270069 connection connect to 10.66.0.22[10.66.0.22]:25: Connection refused",
+            "eva.test 1 18 1798270071 connection Server certificate not verified",
+            'luz.test 3 42 1798270068 reply 451 4.3.0 Try "later"',
+            "mar.test 1 18 1798270072 held",
+            "sol.test 1 20 1798270069 connection connect to 10.66.0.22[10.66.0.22]:25: " "Connection refused",
         ]
 
     def test_lists_each_message_once(self, read):
@@ -80,7 +80,13 @@ class TestPostfixQueue:
         ids=ascii,
     )
     def test_finds_the_domain_of_an_unusual_address(self, read, address):
-        assert read(self.message(address=address)) == ["luz.test 1 1 7 none"]
+        assert read(self.message(address=address)) == ["luz.test 1 18 7 none"]
+
+    def test_knows_every_character_that_folds_to_ascii(self, read, domains):
+        folding = [c for c in map(chr, range(128, sys.maxunicode + 1)) if c.casefold().isascii()]
+        domains.write_text("".join(f"{c.casefold()}.test\n" for c in folding))
+        lines = read("\n".join(self.message(address=f"a@{c}.test") for c in folding))
+        assert sum(int(line.split()[1]) for line in lines) == len(folding)
 
     @pytest.mark.parametrize(
         "reason, cause",
@@ -113,63 +119,6 @@ class TestPostfixQueue:
         assert read(listing("postfix-3.7.json") + text) is None
 
 
-class TestEximQueue:
-    @pytest.fixture
-    def read(self, domains):
-        def read(text, output="stats"):
-            lines = awk("exim/queue.awk", text, "input=domains", domains, "input=queue", "-", output=output)
-            return lines and sorted(lines)
-
-        return read
-
-    @pytest.mark.parametrize("version", ["4.96", "4.97"])
-    def test_counts_messages_per_domain(self, read, version):
-        stats = [line.split() for line in read(listing(f"exim-{version}.txt"))]
-        assert [
-            (domain, *map(int, (count, kib, oldest, frozen)))
-            for domain, count, kib, oldest, _, frozen in stats
-        ] == [
-            ("eva.test", 1, 1, 1798270060, 0),
-            ("luz.test", 2, 3, 1798270058, 0),
-            ("mar.test", 1, 1, 1798270062, 1),
-            ("sol.test", 1, 2, 1798270059, 0),
-        ]
-
-    def test_lists_each_message_once(self, read):
-        assert len(read(listing("exim-4.96.txt"), "ids")) == 4
-
-    def test_reads_an_empty_queue(self, read):
-        assert read("") == []
-
-    def test_skips_delivered_recipients_and_damaged_messages(self, read):
-        text = (
-            "      1xhMBm-0000HL-0a\n    *** spool format error: size=9 ***\n\n"
-            "100d   12M 1xhMBm-0000HL-0b <> (ana)\n        D a@sol.test\n          a@luz.test\n\n"
-            "-5m       1xhMBm-0000HL-0c <>\n          b@luz.test\n\n"
-        )
-        assert read(text) == ["luz.test 2 12288 1798270058 1xhMBm-0000HL-0b 0"]
-
-    @pytest.mark.parametrize("text", ["exim: permission denied\n", '{"id": "x"}\n', "          a@luz.test\n"])
-    def test_an_unknown_format_is_an_error(self, read, text):
-        assert read(listing("exim-4.96.txt") + text) is None
-
-    @pytest.mark.parametrize(
-        "domain, deferral",
-        [
-            ("luz.test", 'reply 451 4.3.0 Try "later"'),
-            ("sol.test", "connection Connection refused"),
-            ("eva.test", "none"),
-        ],
-    )
-    def test_finds_the_last_real_attempt_in_the_message_log(self, domain, deferral):
-        later = (
-            "2026-12-26 08:00:00 H=255.255.255.255 [255.255.255.255] Network is unreachable\n"
-            f"2026-12-26 08:00:00 a@{domain} R=meshd T=meshd defer (101): Network is unreachable\n"
-            f"2026-12-26 08:01:00 a@{domain} R=meshd T=meshd defer (-54): retry time not reached\n"
-        )
-        assert awk("exim/deferral.awk", listing("exim-4.96.msglog") + later, domain=domain) == [deferral]
-
-
 class TestPostfixLists:
     def test_splits_at_commas_and_spaces_outside_braces(self):
         assert awk("postfix/split-list.awk", "a,b  inline:{ {x = 1}, y=2 }, /c\n") == [
@@ -184,19 +133,42 @@ class TestPostfixLists:
 
 
 class TestMinimalDsn:
+    OF_FRIEND = "Received: by friend with SMTP id A1; Sun, 27 Dec 2026 08:00:00 +0000"
+
     @staticmethod
-    def rewrite(*recipients, to="x@sender.example", action="failed", submit="cat"):
+    def notification(*recipients, to="x@sender.example", action="failed", text="SPAM", original="To: SPAM"):
         status = "".join(
             f"\nFinal-Recipient: rfc822; {r}\nAction: {action}\nStatus: 5.1.1\n" for r in recipients
         )
-        text = (
-            f"From: MAILER-DAEMON@rosa.test\nTo: {to}\n\n--b\n\nSPAM\n"
+        return (
+            f"From: MAILER-DAEMON@rosa.test\nTo: {to}\n"
+            f'Content-Type: multipart/report;\n\tboundary="b"\n\n--b\n\n{text}\n'
             f"--b\nContent-Type: message/delivery-status\n\nReporting-MTA: dns; rosa.test\n{status}\n"
-            "--b\nContent-Type: message/rfc822\n\nTo: SPAM@x.example\n"
+            f"--b\nContent-Type: message/rfc822\n\n{original}\n"
             "Content-Type: message/delivery-status\n\n"
             "Final-Recipient: rfc822; SPAM@x.example\nAction: failed\n\n--b--\n"
         )
-        return awk(SOURCE / "cli/scripts/setup/minimal-dsn.awk", text, submit=submit)
+
+    def rewrite(self, *recipients, submit="cat", **parts):
+        return awk("relay/minimal-dsn.awk", self.notification(*recipients, **parts), submit=submit)
+
+    def test_leaves_the_bounce_of_a_friends_outbound_mail_as_it_is(self):
+        expected = self.notification("x@example.com", original=self.OF_FRIEND).splitlines()
+        assert self.rewrite("x@example.com", original=self.OF_FRIEND) == expected
+
+    @pytest.mark.parametrize(
+        "parts",
+        [
+            {"original": f"Received: from x\n{OF_FRIEND}"},
+            {"original": f"Received: from x ({OF_FRIEND})"},
+            {"original": f"Received: from x\n\n--b\nContent-Type: message/rfc822\n\n{OF_FRIEND}"},
+            {"text": f"SPAM\n--c\n\n--c\nContent-Type: message/rfc822\n\n{OF_FRIEND}"},
+        ],
+        ids=["second_header", "helo_name", "body", "reason"],
+    )
+    def test_an_outsider_cannot_pass_for_a_friend(self, parts):
+        text = "\n".join(self.rewrite("luz@luz.test", **parts))
+        assert "Action: failed" in text and "SPAM" not in text
 
     def test_writes_a_valid_report_without_the_original(self):
         text = "\n".join(self.rewrite("luz+SPAM@luz.test", '"SPAM now"@luz.test'))

@@ -1,18 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Turns the stored routes into the sources of Postfix's lookup tables: one file per table, in the current
-# directory. Runs after common/recipient-policy.awk. The driver describes the tables.
+# Turns the stored files into the sources of Postfix's lookup tables: one file per table, in the current
+# directory. The driver describes both.
 #
-# Before the routes it reads all next hops (input=next_hops), as next-hops.awk prints them. Given these, the
-# entries of a route depend on no other route, so the driver can pass only the routes that have changed.
+#	awk input=recipients RECIPIENT_LISTS input=next_hops NEXT_HOPS input=routes ROUTES
 #
 # Homes that are down share the transport mesh-away, where their timeouts delay no other mail.
 
 BEGIN {
 	OFS = "\t"
-	VERIFY = "permit_mynetworks, permit_sasl_authenticated, reject_unverified_recipient"
-	# The last rule is for an smtpd process that remembers the address from when its domain was relayed.
-	CLOSED = "permit_mynetworks, permit_sasl_authenticated, defer_unauth_destination, defer"
 	OVER_QUOTA = "452 4.2.2 The queue quota for this domain is used up at this relay"
 	ON_HOLD = "retry:4.3.0 route on hold: the domain's owner is not confirmed"
 	PIN_CONFLICT = "retry:4.7.5 route on hold: its next hop now has another TLS key"
@@ -35,6 +31,24 @@ function share_a_pin(pins, other_pins,    list, i) {
 	return 0
 }
 
+# Returns whether every recipient of a domain is accepted without verification (SPEC 8.9): the home has a
+# catch-all, or it is away and has sent no list.
+function accepts_any_recipient(domain, state) {
+	return domain in has_catch_all || (state == "unverified" && !(domain in has_list))
+}
+
+input == "recipients" {
+	if (/^@/) {
+		list_domain = substr($0, 2)
+		has_list[list_domain]
+	} else if ($0 == "*") {
+		has_catch_all[list_domain]
+	} else {
+		listed[$0 "@" list_domain] = list_domain
+	}
+	next
+}
+
 input == "next_hops" {
 	next_hop = "[" $1 "]:" $2
 	pins_of[next_hop] = $3
@@ -47,12 +61,6 @@ $2 == "probe" {
 	print "mesh-probe@" $1, "550 5.1.1 carried by " $3 >"probe"
 	next
 }
-
-{ print "dsn:" $1, "minimal" >"transport" }
-
-$2 == "deleted" { next }
-
-$2 == "on-hold" || $2 == "expired" { print $1, CLOSED >"access" }
 
 $2 == "on-hold" {
 	print $1, ON_HOLD >"transport"
@@ -71,16 +79,12 @@ $2 == "on-hold" {
 	print $1, ($2 == "unverified" ? "mesh-away" : transport_of[next_hop]) ":" next_hop >"transport"
 }
 
-# In `access` too, for an smtpd process that remembers the address.
-$2 == "over-quota" {
-	print $1, OVER_QUOTA >"over_quota"
-	print $1, OVER_QUOTA >"access"
-}
+$2 == "over-quota" { print $1, OVER_QUOTA >"over_quota" }
 
 $2 == "active" || $2 == "unverified" {
 	is_relayed[$1]
 	print $1, "relayed" >"relay_domains"
-	print $1, (accepts_any_recipient($1, $2) ? "DUNNO" : VERIFY) >"access"
+	print $1, (accepts_any_recipient($1, $2) ? "DUNNO" : "reject_unverified_recipient") >"access"
 }
 
 END {

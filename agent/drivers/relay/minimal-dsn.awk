@@ -1,16 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Replaces a delivery status notification (RFC 3464) by one that carries nothing of the original message, and
-# submits that. meshctl setup copies this file beside the MTA's configuration; the MTA pipes into it the
-# notifications that it generates about relayed mail.
+# submits that. The relay's Postfix pipes into it every notification that it generates.
 #
 #	awk -f minimal-dsn.awk [-v submit=COMMAND] <notification
 #
-# The sender of relayed mail may be forged, so a bounce must be useless for spam. The MTAs' own settings fall
-# short: they apply to the operator's users too, and Postfix always returns the headers. So the notification
-# is written anew. Of what the sender chose, only the failed addresses remain, in restricted form. Notices of
-# success or delay are dropped. The exit status is EX_TEMPFAIL if the input is not understood or the
-# submission fails; the notification then stays in the queue.
+# The sender of relayed mail may be forged, so a bounce must be useless for spam. Postfix's own settings fall
+# short: it always returns the headers. So the notification is written anew. Of what the sender chose, only
+# the failed addresses remain, in restricted form. Notices of success or delay are dropped. The exit status is
+# EX_TEMPFAIL if the input is not understood or the submission fails; the notification then stays queued.
+#
+# The one exception is a bounce of a friend's outbound mail (SPEC 8.15), which is submitted as it is: its
+# sender is authenticated, and needs the reason. Such mail is told by its first line. That is always the
+# relay's own Received header, and only the port for friends writes it as "Received: by friend".
 
 BEGIN {
 	if (submit == "")
@@ -20,6 +22,7 @@ BEGIN {
 	LOCAL_PART_LENGTH_MAX = 64
 	BOUNDARY = "=_delivery-status" # no line that is copied can look like it
 	STATUS = "^[45][.][0-9][0-9]?[0-9]?[.][0-9][0-9]?[0-9]?$"
+	FIRST_LINE_OF_FRIEND = "^Received: by friend with "
 	section = "header"
 	count = 0
 }
@@ -27,6 +30,13 @@ BEGIN {
 function field_value(    value) {
 	value = $0
 	sub(/^[^:]*:[ \t]*/, "", value)
+	return value
+}
+
+function quoted_boundary(    value) {
+	value = $0
+	sub(/.*boundary="/, "", value)
+	sub(/".*/, "", value)
 	return value
 }
 
@@ -70,6 +80,10 @@ function end_recipient() {
 	recipient = action = status = ""
 }
 
+function is_worth_sending() {
+	return count > 0 && is_plain_address(to)
+}
+
 function emit(line) {
 	print line | submit
 }
@@ -108,14 +122,35 @@ function emit_status_part(    i) {
 	emit("\n--" BOUNDARY "--")
 }
 
+# The notification is kept up to the first line of the original message, which decides.
+section == "copy" {
+	emit($0)
+	next
+}
+
+section == "skip" { next }
+
+{ kept_line[++kept_count] = $0 }
+
+section == "original" {
+	section = $0 ~ FIRST_LINE_OF_FRIEND && is_worth_sending() ? "copy" : "skip"
+	for (i = 1; section == "copy" && i <= kept_count; i++)
+		emit(kept_line[i])
+	next
+}
+
 section == "header" && /^From:/ { from = field_value() }
 section == "header" && /^To:/ { to = field_value() }
-section == "header" && $0 == "" { section = "text" }
+section == "header" && /^(Content-Type:|[ \t]).*boundary="/ { delimiter = "--" quoted_boundary() }
+section == "header" && $0 == "" { section = "preamble" }
 
-section == "text" && tolower($0) ~ /^content-type: message\/(global-)?delivery-status/ { section = "status" }
+# A report has three parts: text for people, the status, and the original message.
+delimiter != "" && $0 == delimiter {
+	part++
+	section = "part header"
+}
 
-# What follows the status part is the original message.
-section == "status" && /^--/ { section = "original" }
+section == "part header" && $0 == "" { section = part == 1 ? "text" : part == 2 ? "status" : "original" }
 
 section != "status" { next }
 
@@ -135,10 +170,12 @@ END {
 		print "this is not a delivery status notification" >"/dev/stderr"
 		exit EX_TEMPFAIL
 	}
-	if (count == 0 || !is_plain_address(to))
+	if (!is_worth_sending())
 		exit 0
-	emit_header()
-	emit_text_part()
-	emit_status_part()
+	if (section != "copy") {
+		emit_header()
+		emit_text_part()
+		emit_status_part()
+	}
 	exit close(submit) == 0 ? 0 : EX_TEMPFAIL
 }

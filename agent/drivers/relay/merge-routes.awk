@@ -2,14 +2,13 @@
 #
 # Merges a set-routes request into the stored routes, and prints the new stored routes.
 #
-#	awk -v now=EPOCH -v unlisted=FILE input=stored ROUTES input=request REQUEST
+#	awk -v unlisted=FILE input=stored ROUTES input=request REQUEST
 #
 # A stored line is one of these:
 #	DOMAIN active|unverified|over-quota|expired ADDRESS PORT PIN[,PIN...]
 #	DOMAIN on-hold
-#	DOMAIN deleted EPOCH	mail for it may still be queued, and may bounce
 #	HOST probe KEY
-# Routes whose pins come from this request are printed first, so that they win a conflict in the maps.
+# Routes whose pins come from this request are printed first, so that they win a conflict in the tables.
 #
 # This is the only place where routes are validated. A line that is not understood is reported on standard
 # error and skipped; the other lines take effect. Stored routes that the request does not name are kept, and
@@ -17,8 +16,7 @@
 
 BEGIN {
 	DOMAIN_LENGTH_MAX = 253
-	PIN_LENGTH = 64           # SHA-256 in hexadecimal
-	DELETED_KEEP_S = 30 * 86400 # twice the queue lifetime of 14 days, and some more
+	PIN_LENGTH = 64 # SHA-256 in hexadecimal
 }
 
 function is_domain(text) {
@@ -37,12 +35,15 @@ function is_port(text) {
 }
 
 function is_pin_list(text,    pins, count, i) {
+	if (text in is_valid_pin_list) # thousands of routes share a few
+		return 1
 	count = split(text, pins, ",")
 	for (i = 1; i <= count; i++) {
 		if (length(pins[i]) != PIN_LENGTH || pins[i] ~ /[^0-9a-f]/)
 			return 0
 	}
-	return count > 0
+	is_valid_pin_list[text]
+	return 1
 }
 
 function reject() {
@@ -58,7 +59,7 @@ function set_route(domain, new_state, new_details) {
 }
 
 function has_next_hop(domain) {
-	return domain in state && state[domain] != "on-hold" && state[domain] != "deleted"
+	return domain in state && state[domain] != "on-hold"
 }
 
 function print_route(domain) {
@@ -87,10 +88,7 @@ $2 == "on-hold" {
 }
 
 $2 == "deleted" {
-	if (input == "request" && $1 in state && state[$1] != "deleted")
-		set_route($1, $2, now)
-	else if (input == "stored" && now - $3 < DELETED_KEEP_S)
-		set_route($1, $2, $3)
+	delete state[$1]
 	next
 }
 
@@ -123,7 +121,7 @@ END {
 	for (domain in state) {
 		if (!has_fresh_pins[domain])
 			print_route(domain)
-		if (!is_requested[domain] && state[domain] != "deleted")
+		if (!is_requested[domain])
 			list_unlisted(domain)
 	}
 	for (host in probe_key)

@@ -2,7 +2,7 @@
 #
 # Reads the output of `postqueue -j` (postqueue(1), "JSON object format").
 #
-#	jq -nr -f queue.jq --rawfile domains FILE --arg output stats|ids|messages [--arg relayhost HOST]
+#	jq -nr -f postfix-queue.jq --rawfile domains FILE --arg output stats|ids|messages
 #		[--arg local_names LINES]
 #
 # Mail for the domains in local_names counts for the first domain of FILE.
@@ -39,11 +39,6 @@ def domain_of:
 def own_words:
 	ltrimstr("delivery temporarily suspended: ") | gsub("[[:cntrl:]]"; " ");
 
-# Tests whether a delay reason says that no TCP connection to another machine was made.
-def is_unconnected:
-	type == "string"
-	and (own_words | test("^connect to [^ ]+\\[(?!127[.]|::1\\])[0-9a-f.:]+\\]:[0-9]+: "));
-
 # Turns a delay reason into "CAUSE TEXT". Only Postfix's own words at the start decide, never a server's.
 def deferral:
 	own_words
@@ -54,42 +49,57 @@ def deferral:
 	else "connection " + .
 	end;
 
+# The listing gives only the size of a message's content. The next two functions add the most that the rest of
+# its queue file and its defer log can take. An SMTP command has up to 2048 bytes (line_length_limit).
+#
+# Per message: the sender, the HELO name twice, other attributes, and a partly used block in each file.
+def message_bytes:
+	.message_size + (.sender // "" | utf8bytelength) + 2 * 2048 + 1024 + 2 * 4096;
+
+# Per recipient, each of the two files has the address as the client wrote it, which comments can make as long
+# as a command. They have the plain address five times, and the log has the reason three times. A recipient
+# that has been delivered is not listed, although it stays in the queue file.
+def recipient_bytes:
+	2 * 2048 + 5 * (.address | utf8bytelength) + 3 * (.delay_reason // "" | utf8bytelength) + 256;
+
 ($domains | split("\n") | map(select(. != "") | {key: ., value: true}) | from_entries) as $is_wanted
 | ($domains | split("\n")[0]) as $first_domain
 | ($ARGS.named.local_names // "" | ascii_downcase | split("\n")) as $local_names
 
-# Yields one entry per message and wanted domain. All other recipients make one entry with the domain "".
-| def entries:
+# Returns the wanted domain for which a recipient counts, or nothing.
+| def counted_domain:
+	.address
+	| domain_of
+	| if $is_wanted[.] then . elif IN($local_names[]) then $first_domain else empty end;
+
+# Yields one entry per message and wanted domain.
+def entries:
 	inputs
 	| checked_message
 	| . as $message
-	| reduce .recipients[] as $recipient ({};
-		($recipient.address | domain_of
-			| if ($is_wanted[.] | not) and IN($local_names[]) then $first_domain else . end
-		) as $domain
-		| if $is_wanted[$domain] then .[$domain] = ($recipient.delay_reason // .[$domain])
-		elif $recipient.delay_reason | is_unconnected then .[""] = $recipient.delay_reason
-		else .
-		end)
-	| to_entries[]
-	| {domain: .key, reason: .value, message: $message};
+	| [.recipients[] | {domain: counted_domain, bytes: recipient_bytes, reason: .delay_reason}]
+	| group_by(.domain)[]
+	| {
+		domain: .[0].domain,
+		recipients: length,
+		bytes: ((map(.bytes) | add) + ($message | message_bytes)),
+		reason: (map(.reason | strings) | last),
+		id: $message.queue_id,
+		arrival_time: $message.arrival_time,
+		is_held: ($message.queue_name == "hold")
+	};
 
+# Each recipient counts as a message: the home gets one for each.
 def domain_line:
 	[
 		.[0].domain,
-		length,
-		(map(.message_size) | add / 1024 | ceil),
+		(map(.recipients) | add),
+		(map(.bytes) | add / 1024 | ceil),
 		(map(.arrival_time) | min),
 		if any(.is_held) then "held" else map(.reason | strings) | (last // "") | deferral end
-	];
-
-def outbound_line:
-	[
-		"outbound",
-		length,
-		if ($ARGS.named.relayhost // "") == "" then "direct" else "smarthost" end,
-		(max_by(.arrival_time).reason | own_words)
-	];
+	]
+	| map(tostring)
+	| join(" ");
 
 # Makes an address one field of at most 255 characters, and keeps its domain.
 def as_field:
@@ -113,15 +123,7 @@ def message_lines:
 if $output == "messages" then
 	message_lines
 elif $output == "ids" then
-	[entries | select(.domain != "") | .message.queue_id] | unique[]
+	[entries | .id] | unique[]
 else
-	[
-		entries
-		| {domain, reason, is_held: (.message.queue_name == "hold")}
-			+ (.message | {message_size, arrival_time})
-	]
-	| group_by(.domain)[]
-	| if .[0].domain == "" then outbound_line else domain_line end
-	| map(tostring)
-	| join(" ")
+	[entries] | group_by(.domain)[] | domain_line
 end

@@ -5,8 +5,8 @@
 #
 # The ingress takes one recipient per transaction. With that limit, Postfix counts concurrency per recipient
 # instead of per next hop, so one home that stalls could occupy all processes of a transport. Hence there are
-# several transports with few processes each (setup/postfix-relay.sh). Up to eight friends each have their
-# own. A home keeps its transport unless that has more than its share, so a new friend changes no other route.
+# several transports with few processes each. Up to eight homes each have their own. A home keeps its
+# transport unless that has more than its share, so a new friend changes no other route.
 
 BEGIN { TRANSPORT_COUNT = 8 }
 
