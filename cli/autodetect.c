@@ -119,5 +119,5 @@ enum mta autodetect_mta(void)
 		return MTA_POSTFIX;
 	if (access("/usr/sbin/exim4", X_OK) == 0)
 		return MTA_EXIM;
-	return access("/usr/sbin/smtpctl", X_OK) == 0 ? MTA_OPENSMTPD : MTA_OTHER;
+	return MTA_OTHER;
 }

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-const char *const mta_names[MTA_COUNT] = {"postfix", "exim", "opensmtpd", "other"};
+const char *const mta_names[MTA_COUNT] = {"postfix", "exim", "other"};
 
 bool config_claims(const struct settings *settings, const char *domain)
 {

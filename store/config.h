@@ -6,7 +6,7 @@
 
 #include "proto/settings.h"
 
-enum mta { MTA_POSTFIX, MTA_EXIM, MTA_OPENSMTPD, MTA_OTHER, MTA_COUNT };
+enum mta { MTA_POSTFIX, MTA_EXIM, MTA_OTHER, MTA_COUNT };
 
 /* The values of the setting `mta`, which are also the names of the drivers and setup scripts. */
 extern const char *const mta_names[MTA_COUNT];

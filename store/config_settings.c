@@ -187,7 +187,7 @@ static bool set_mta(struct parser *p)
 			return true;
 		}
 	}
-	return reject_pair(p, CONFIG_BAD_CHOICE, p->fields[0], "postfix, exim, opensmtpd, other");
+	return reject_pair(p, CONFIG_BAD_CHOICE, p->fields[0], "postfix, exim, other");
 }
 
 /* home HOST PORT [pin HEX]... [proxy] [container] */

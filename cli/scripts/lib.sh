@@ -10,7 +10,7 @@
 #   vpn                  tinc or wireguard if `meshctl init` created the VPN; else empty
 #   name, key, host      the member's name, its KEY, and its host's label in the pool zone;
 #                        key and host are empty if the user cannot read the key file
-#   mta                  postfix, exim, opensmtpd or other
+#   mta                  postfix, exim or other
 #   vpn_address, port    where meshd listens
 #   ingress_port         where relays deliver our mail
 #   public4, public6     the public addresses; empty: none, or not known yet

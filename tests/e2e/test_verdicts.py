@@ -29,7 +29,7 @@ HOMES = {  # name: (server, the setting `mta`)
     "rspamd": (homes.postfix_with_rspamd, "postfix"),
     "classic": (homes.postfix_with_classic_filters, "postfix"),
     "exim": (homes.exim, "exim"),
-    "opensmtpd": (homes.opensmtpd, "opensmtpd"),
+    "opensmtpd": (homes.opensmtpd, "other"),
     "dnat": (homes.postfix_in_a_container, "other"),
 }
 RECIPIENT = rf"marta@(?:{'|'.join(HOMES)})\.example"  # of the test's messages; not of notices or canaries

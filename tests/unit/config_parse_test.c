@@ -118,7 +118,7 @@ static void reports_missing_and_conflicting_settings(void **state)
 	        {MINIMAL "public_address auto\npool a.example\npublish yes\n", CONFIG_DYNAMIC_PUBLISHER, 0},
 	        {MINIMAL "publish yes\n", CONFIG_NO_POOL, 0},
 	        {MINIMAL "relay yes\n", CONFIG_NO_PUBLIC_ADDRESS, 0},
-	        {MINIMAL "relay yes\nmta opensmtpd\n", CONFIG_MTA_CANNOT_RELAY, 0},
+	        {MINIMAL "relay yes\nmta other\n", CONFIG_MTA_CANNOT_RELAY, 0},
 	};
 
 	(void)state;

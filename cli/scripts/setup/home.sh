@@ -69,7 +69,7 @@ report_local_server() {
 report_recipient_list() {
 	if [ -e "$etc/recipients" ]; then
 		info "While your server is down, relays accept the recipients in %s/recipients." "$etc"
-	elif [ -n "$home_host" ] || [ "$mta" = other ] || [ "$mta" = opensmtpd ]; then
+	elif [ -n "$home_host" ] || [ "$mta" = other ]; then
 		info "While your server is down, relays accept every recipient. To limit that, write your \
 			addresses into %s/recipients, one per line." "$etc"
 	fi
