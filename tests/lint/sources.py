@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lists the project's source files by language, and runs a linter on them. Works without git."""
 
+import re
+
 from tests.support import sandbox
 from tests.support.build import SOURCE
 
@@ -40,6 +42,22 @@ def shell_files():
 
 def other_code_files():
     return _find(DIRECTORIES, (".awk", ".jq", ".build")) + ["meson.build"]
+
+
+def c_includes():
+    """Returns {C file: the project's headers that it names}. Each is named by its path from the root."""
+    pattern = re.compile(r'^\s*#\s*include "(.*\.h)"', re.M)
+    return {file: set(pattern.findall(sandbox.read(SOURCE / file))) for file in c_files()}
+
+
+def reachable(graph, start):
+    """Returns what `start` uses, directly or not, according to {name: the names that it uses}."""
+    found, pending = set(), [start]
+    while pending:
+        new = set(graph.get(pending.pop(), ())) - found
+        found |= new
+        pending += new
+    return found
 
 
 def lint(*argv):

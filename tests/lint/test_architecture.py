@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rules of doc/architecture.md, checked with the compiler's dependency output and with nm."""
+"""The rules of doc/architecture.md, checked on the #include lines and with nm."""
 
 import graphlib
 import re
@@ -9,7 +9,6 @@ import pytest
 
 from tests.lint import sources
 from tests.support import sandbox
-from tests.support.build import SOURCE
 
 # A file includes only from its own layer and from those before it.
 LAYERS = (
@@ -52,11 +51,11 @@ ABORT_SYMBOLS = {"_Exit", "abort", "stderr", "fprintf", "__fprintf_chk", "fwrite
 @pytest.fixture(scope="module")
 def includes():
     """Returns {file: the project's headers that it includes, directly or not}."""
-    files = sources.c_files(sources.PRODUCT)
-    output = sandbox.run("gcc", "-MM", "-MG", "-nostdinc", "-I.", *files, cwd=SOURCE).stdout
-    rules = (rule.split()[1:] for rule in output.replace("\\\n", " ").splitlines())
-    found = {file: set(headers) & set(files) for file, *headers in rules}
-    assert sorted(found) == sorted(files)
+    graph, files = sources.c_includes(), sources.c_files(sources.PRODUCT)
+    found = {file: sources.reachable(graph, file) for file in files}
+    assert set().union(*found.values()) <= set(
+        files
+    ), "name a header of the product, by its path from the root"
     return found
 
 
