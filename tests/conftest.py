@@ -26,6 +26,7 @@ def pytest_addoption(parser):
         help="meson's build directory (default: $MESHD_BUILD, or build/dev)",
     )
     group.addoption("--jobs", type=int, default=1, help="number of sandboxes that run at a time")
+    group.addoption("--lint", action="append", metavar="FILE", help="the linters read only these files")
     group.addoption("--deb", help="the package that tests/package installs")
     group.addoption(
         "--debian", action="append", default=[], help="root directory of a Debian system for tests/package"

@@ -1,60 +1,70 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Formatters and linters. dev/format fixes what the formatters find."""
 
-import os
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from tests.lint import sources
-from tests.lint.sources import lint
 from tests.support import sandbox
-from tests.support.build import SOURCE
+from tests.support.build import CORES, SOURCE
 
 COLUMNS_MAX, TAB_COLUMNS = 110, 8  # as in .clang-format
 
 
-def test_no_line_is_too_wide():
+@pytest.fixture
+def chosen(pytestconfig):
+    """A function that returns those of some files that --lint names; without that option, all."""
+    names = pytestconfig.getoption("--lint")
+    return lambda files: [file for file in files if names is None or file in names]
+
+
+def lint(*argv, files):
+    if files:
+        sources.lint(*argv, *files)
+
+
+def test_no_line_is_too_wide(chosen):
     """The formatters leave long strings and comments alone, and shell has no formatter."""
     files = sources.c_files() + sources.python_files() + sources.shell_files() + sources.other_code_files()
     too_wide = [
         f"{file}:{number}"
-        for file in files
+        for file in chosen(files)
         for number, line in enumerate(sandbox.read(SOURCE / file).split("\n"), 1)
         if len(line.expandtabs(TAB_COLUMNS)) > COLUMNS_MAX
     ]
     assert not too_wide, "\n".join(too_wide)
 
 
-def test_clang_format():
-    lint("clang-format-19", "--dry-run", "--Werror", *sources.c_files())
+def test_clang_format(chosen):
+    lint("clang-format-19", "--dry-run", "--Werror", files=chosen(sources.c_files()))
 
 
-def test_black():
-    lint("black", "--check", "--diff", "--quiet", *sources.python_files())
+def test_black(chosen):
+    lint("black", "--check", "--diff", "--quiet", files=chosen(sources.python_files()))
 
 
-def test_flake8():
-    lint("flake8", *sources.python_files())
+def test_flake8(chosen):
+    lint("flake8", files=chosen(sources.python_files()))
 
 
-def test_shellcheck():
-    lint("shellcheck", "--external-sources", "--format=gcc", *sources.shell_files())
+def test_shellcheck(chosen):
+    lint("shellcheck", "--external-sources", "--format=gcc", files=chosen(sources.shell_files()))
 
 
 def test_all_messages_are_translated():
-    lint("dev/translations", "--check")
+    sources.lint("dev/translations", "--check")
 
 
 @pytest.mark.slow
-def test_clang_tidy(build):
+def test_clang_tidy(build, chosen):
     def tidy(file):
         # No time limit: it has the lowest priority, so on a busy machine it can wait for minutes.
         argv = ("clang-tidy-19", "--quiet", "-p", build.directory, file)
         done = sandbox.run(*argv, cwd=SOURCE, check=False, timeout=None)
         return done.stdout if done.returncode != 0 else ""
 
-    files = [file for file in sources.c_files(sources.PRODUCT) if file.endswith(".c")]
-    with ThreadPoolExecutor(os.cpu_count()) as pool:
+    files = [file for file in chosen(sources.c_files(sources.PRODUCT)) if file.endswith(".c")]
+    with ThreadPoolExecutor(CORES) as pool:
         objections = "".join(pool.map(tidy, files))
     assert not objections, objections

@@ -2,9 +2,11 @@
 """What the Python tests share. Only runner.py imports pytest, so that the demo runs without it.
 
 build.py      where the sources and the programs under test are
+changes.py    what has changed since a revision
 sandbox.py    namespaces that leave nothing behind; commands, files and waiting
 runner.py     pytest plugin: a sandbox for each module, parallel runs, ordered scenarios
 seed.py       seeds for random tests, from a hash of the code that they test
+touched.py    the tests that a change can affect
 smtp.py       SMTP client
 machine.py    one of several Debian hosts in a sandbox
 world.py      a small Internet: registrar, resolver, external sender

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Locates the sources and the programs under test."""
 
+import os
 from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
 UNPACKED = SOURCE / "build/beside"  # the packages of dev/packages.beside, one directory each
+CORES = len(os.sched_getaffinity(0))  # that this process may use
 
 
 class Build:

@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Finds the programs and tests that a change of some files can affect, for dev/check --changed."""
+
+import json
+import re
+import subprocess
+from pathlib import Path
+
+from tests.lint import sources
+from tests.support.build import SOURCE
+
+# The Python tests that use a program of the build, or the files below a directory.
+USERS = {
+    "cli/meshctl": ("tests/cli/", "tests/web/", "tests/e2e/"),
+    "agent/meshd": ("tests/agent/", "tests/conformance/", "tests/dns/", "tests/e2e/"),
+    "agent/meshd-ingress": ("tests/ingress/", "tests/e2e/"),
+    "tests/unit/noise_main": ("tests/unit/",),
+    "agent/drivers/": ("tests/mta/", "tests/e2e/"),
+    "agent/systemd/": ("tests/e2e/", "tests/package/"),
+    "cli/scripts/": ("tests/cli/", "tests/mta/", "tests/e2e/"),
+    "cli/web/": ("tests/web/",),
+    "debian/": ("tests/package/",),
+    "po/": ("tests/cli/",),
+}
+READ_BY_C_TESTS = re.compile(r"tests/fuzz/corpus/.*|tests/vectors/.*\.txt|(.*/)?meson(\.build|_options\.txt)")
+
+
+def _output(*argv):
+    return subprocess.run(argv, cwd=SOURCE, stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
+def _dependents(graph, changed):
+    """Returns the keys of {file: what it uses} that are in `changed`, or use one of those."""
+    return {file for file in graph if ({file} | sources.reachable(graph, file)) & set(changed)}
+
+
+def c_sources(changed):
+    """Returns the .c files that have changed, or include a header that has."""
+    if not any(file.endswith((".c", ".h")) for file in changed):
+        return set()
+    return {file for file in _dependents(sources.c_includes(), changed) if file.endswith(".c")}
+
+
+def _contains(program, names):
+    """The linker takes only what a program needs, and lists each such file as a symbol of type "a"."""
+    return bool(names) and not names.isdisjoint(re.findall(r" a (.*)", _output("nm", "-a", "-p", program)))
+
+
+def c_tests(changed, build):
+    """Returns the names of meson's quick tests, and of its other ones, that contain changed code."""
+    names = {Path(file).name for file in c_sources(changed)}
+    wants_all = any(map(READ_BY_C_TESTS.fullmatch, changed))
+    quick, others = [], []
+    for test in json.loads((build / "meson-info/intro-tests.json").read_text()):
+        if wants_all or _contains(test["cmd"][0], names):
+            (quick if any(suite.endswith(":unit") for suite in test["suite"]) else others).append(
+                test["name"]
+            )
+    return quick, others
+
+
+def _imports(file, text):
+    """Returns the paths of the modules that a Python file may import. pytest adds each conftest.py above."""
+    modules = re.findall(r"^ *import (tests\S+)", text, re.M)
+    for package, names in re.findall(r"^ *from (tests\S*|\.\S*) import (\([^)]*|.*)", text, re.M):
+        if package.startswith("."):
+            package = (".".join(Path(file).parent.parts) + package).rstrip(".")
+        modules += [package, *(f"{package}.{name}" for name in re.findall(r"\w+", names))]
+    paths = {module.replace(".", "/") + suffix for module in modules for suffix in (".py", "/__init__.py")}
+    return paths | {str(directory / "conftest.py") for directory in Path(file).parents}
+
+
+def _directories(changed, build):
+    """Returns the directories whose Python tests all use one of the changed files."""
+    names = {Path(file).name for file in c_sources(changed)}
+    found = set()
+    for used, users in USERS.items():
+        is_directory = used.endswith("/")
+        if any(f.startswith(used) for f in changed) if is_directory else _contains(build / used, names):
+            found.update(users)
+    for file in map(Path, changed):
+        if file.parts[0] == "tests" and len(file.parts) > 2 and file.suffix not in (".py", ".c", ".h"):
+            found.add(f"tests/{file.parts[1]}/")  # their data
+    return tuple(found)
+
+
+def python_tests(changed, build):
+    """Returns the test modules that use a changed file, import it, or name it. The linters are not listed."""
+    texts = {
+        file: (SOURCE / file).read_text() for file in sources.python_files() if file.startswith("tests/")
+    }
+    names = [Path(file).name for file in changed if not file.endswith(".py")]
+    naming = [file for file, text in texts.items() if any(f'{name}"' in text for name in names)]
+    importing = _dependents({file: _imports(file, text) for file, text in texts.items()}, [*changed, *naming])
+    directories = _directories(changed, build)
+    return [
+        file
+        for file in texts
+        if Path(file).match("test_*.py") and not file.startswith("tests/lint/")
+        if file in importing or file.startswith(directories)
+    ]
