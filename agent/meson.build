@@ -90,7 +90,8 @@ meshd_ingress = executable('meshd-ingress',
 
 # systemd searches /usr and /usr/local for these files. Without systemd they are unused.
 foreach unit : ['meshd@.service', 'meshd-ingress@.service', 'meshd-vpn@.service', 'meshd-web@.service',
-    'meshd-certificate@.service', 'meshd-certificate@.timer']
+    'meshd-certificate@.service', 'meshd-certificate@.timer', 'meshd-relay@.service',
+    'meshd-relay-config@.service', 'meshd-relay-config@.timer']
   configure_file(input: 'systemd' / unit + '.in', output: unit,
     configuration: {
       'bindir': get_option('prefix') / get_option('bindir'),

@@ -115,7 +115,8 @@ void autodetect_public_address(const struct settings *settings, char *out, size_
 
 enum mta autodetect_mta(void)
 {
-	if (access("/usr/sbin/postfix", X_OK) == 0)
+	/* A Postfix that was installed only for the relay has no main.cf. */
+	if (access("/usr/sbin/postfix", X_OK) == 0 && access("/etc/postfix/main.cf", F_OK) == 0)
 		return MTA_POSTFIX;
 	if (access("/usr/sbin/exim4", X_OK) == 0)
 		return MTA_EXIM;

@@ -92,6 +92,7 @@ enum exit_status command_init(struct cli *cli);
 enum exit_status command_key(struct cli *cli);
 enum exit_status command_setup(struct cli *cli);
 enum exit_status command_undo(struct cli *cli);
+enum exit_status command_relay_config(struct cli *cli);
 enum exit_status command_complete(struct cli *cli);
 enum exit_status command_config_get(struct cli *cli);
 enum exit_status command_config_set(struct cli *cli);

@@ -309,6 +309,7 @@ const struct command command_table[] = {
 	},
 	{.name = "outbound-pins", .run = command_outbound_pins, .group = GROUP_HIDDEN},
 	{.name = "quarantine-notice", .run = command_quarantine_notice, .group = GROUP_HIDDEN},
+	{.name = "relay-config", .run = command_relay_config, .group = GROUP_HIDDEN},
 	{.name = "vpn-monitor", .run = command_vpn_monitor, .group = GROUP_HIDDEN},
 	{
 		.name = "absence-notice", .run = command_absence_notice, .group = GROUP_HIDDEN,

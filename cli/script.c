@@ -136,6 +136,7 @@ static void define_variables(FILE *out, const struct cli *cli, const struct conf
 	define_domains(out, "domains", settings->domains, settings->domain_count);
 	define(out, "home_host", settings->home_server.host);
 	define_number(out, "home_port", settings->home_server.port);
+	define(out, "certificate", config->certificate);
 }
 
 /* --- The script of a part --- */
@@ -158,13 +159,10 @@ enum exit_status script_write_setup(
         FILE *out, const struct cli *cli, const struct config *config, const char *part)
 {
 	const char *mta = mta_names[config->mta];
-	char mta_library[SCRIPT_NAME_SIZE], part_script[SCRIPT_NAME_SIZE];
+	char part_script[SCRIPT_NAME_SIZE];
 
-	snprintf(mta_library, sizeof mta_library, "setup/%s.sh", mta);
 	snprintf(part_script, sizeof part_script, "setup/%s-%s.sh", mta, part);
-	bool is_for_mta = script_exists(part_script);
-
-	if (!is_for_mta)
+	if (!script_exists(part_script))
 		snprintf(part_script, sizeof part_script, "setup/%s.sh", part);
 	if (!script_exists(part_script))
 		return fail("man meshd", _("meshctl cannot set up %s for this mail server (%s)"), part, mta);
@@ -172,11 +170,7 @@ enum exit_status script_write_setup(
 	fputs("#!/bin/sh\n", out);
 	define_variables(out, cli, config);
 	fputs("{\n", out);
-	if (!write_script(out, "lib.sh"))
-		return EXIT_FAILED;
-	if (is_for_mta && script_exists(mta_library) && !write_script(out, mta_library))
-		return EXIT_FAILED;
-	if (!write_script(out, part_script))
+	if (!write_script(out, "lib.sh") || !write_script(out, part_script))
 		return EXIT_FAILED;
 	fputs("} </dev/null\n", out);
 	return EXIT_OK;

@@ -11,13 +11,18 @@ enum mta { MTA_POSTFIX, MTA_EXIM, MTA_OTHER, MTA_COUNT };
 /* The values of the setting `mta`, which are also the names of the drivers and setup scripts. */
 extern const char *const mta_names[MTA_COUNT];
 
-enum { RESOLVERS_MAX = 3 }; /* as in resolv.conf(5) */
+enum {
+	RESOLVERS_MAX = 3, /* as in resolv.conf(5) */
+	CERTIFICATE_SETTING_SIZE = 1024,
+};
 
 struct config {
 	struct settings settings; /* for the core. Its lists are owned by this struct, and in file order */
 	enum mta mta;
 	uint16_t ingress_port;      /* where relays deliver our mail */
 	char language[sizeof "en"]; /* of meshctl and alerts; "": use the locale */
+	/* For senders that ask for no name in the pool: "KEY_FILE [CHAIN_FILE]" or "none"; "": not set. */
+	char certificate[CERTIFICATE_SETTING_SIZE];
 	struct address resolvers[RESOLVERS_MAX];
 	unsigned resolver_count; /* 0: use /etc/resolv.conf */
 };

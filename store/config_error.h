@@ -50,6 +50,7 @@ enum config_error_code {
 	CONFIG_BAD_LIMIT,        /* setting; the maximum */
 	CONFIG_BAD_QUOTA,
 	CONFIG_BAD_HOME,
+	CONFIG_BAD_CERTIFICATE,
 	CONFIG_BAD_QUARANTINE,
 	CONFIG_BAD_PUBLIC_ADDRESS, /* value */
 	CONFIG_MIXED_PUBLIC_ADDRESS,
@@ -72,6 +73,7 @@ enum config_error_code {
 	CONFIG_NO_POOL,
 	CONFIG_NO_PUBLIC_ADDRESS, /* the setting that needs it */
 	CONFIG_DYNAMIC_PUBLISHER,
+	CONFIG_PUBLISHER_NOT_RELAY,
 	CONFIG_ADDRESS_NOT_PUBLIC,  /* address */
 	CONFIG_POOL_IS_CLAIMED,     /* domain */
 	CONFIG_ALERT_TO_OWN_DOMAIN, /* domain */

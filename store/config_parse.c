@@ -292,6 +292,8 @@ static bool check_consistency(struct parser *p)
 		return reject(p, CONFIG_DYNAMIC_PUBLISHER, "");
 	if ((settings->publish || settings->relay) && is_fixed && settings->public4.length == 0)
 		return reject(p, CONFIG_NO_PUBLIC_ADDRESS, settings->publish ? "publish" : "relay");
+	if (settings->publish && !settings->relay)
+		return reject(p, CONFIG_PUBLISHER_NOT_RELAY, "");
 	if (!check_public_address(p, &settings->public4) || !check_public_address(p, &settings->public6))
 		return false;
 	for (unsigned i = 0; i < settings->pool_count; i++) {

@@ -219,6 +219,26 @@ static bool set_home(struct parser *p)
 	return true;
 }
 
+/* Returns true for an absolute path that can stand in Postfix's main.cf as it is. */
+static bool is_plain_path(const char *text)
+{
+	return text[0] == '/' && strlen(text) < FIELD_SIZE - 1 && strpbrk(text, "$,{}") == NULL;
+}
+
+/* certificate KEY_FILE [CHAIN_FILE] | none */
+static bool set_certificate(struct parser *p)
+{
+	const char *key = p->fields[1], *chain = p->fields[2];
+	bool has_chain = chain[0] != '\0';
+
+	if (has_chain ? !is_plain_path(key) || !is_plain_path(chain)
+	              : !is_plain_path(key) && !is(key, "none"))
+		return reject(p, CONFIG_BAD_CERTIFICATE, "");
+	snprintf(p->config->certificate, sizeof p->config->certificate, "%s%s%s", key, has_chain ? " " : "",
+	        chain);
+	return true;
+}
+
 static bool set_ingress_port(struct parser *p)
 {
 	return parse_port(p, p->fields[1], &p->config->ingress_port);
@@ -294,6 +314,7 @@ static const struct setting {
         {"alert_command", set_alert_command, LINE_FIELDS_MAX - 2, ONCE},
         {"mta", set_mta, 1, ONCE},
         {"home", set_home, 7, ONCE},
+        {"certificate", set_certificate, 2, ONCE},
         {"quarantine", set_quarantine, 2, ONCE},
         {"ingress_port", set_ingress_port, 1, ONCE},
         {"port", set_port, 1, ONCE},

@@ -3,11 +3,13 @@
  * `meshctl drain` and `leave`: stop relaying, for a while or for good.
  */
 #include <glob.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cli/config_edit.h"
 #include "cli/vpn.h"
+#include "store/file.h"
 
 /*
  * Wait before the VPN is stopped, so that friends learn of the drain: meshd signs the beacon that announces
@@ -49,8 +51,8 @@ static bool has_other_instance(const struct cli *cli)
 	return has_other;
 }
 
-/* Returns true while the MTA has the settings of `setup relay`: it may still accept and queue mail. */
-static bool mta_is_relay(const struct cli *cli)
+/* Returns true while the relay that `setup relay` has made exists: it may still accept and queue mail. */
+static bool relay_exists(const struct cli *cli)
 {
 	char journal[PATH_SIZE + 32];
 
@@ -58,12 +60,22 @@ static bool mta_is_relay(const struct cli *cli)
 	return access(journal, F_OK) == 0;
 }
 
+/* Prints how the operator's own server gets port 25 back, if the relay stands in front of it. */
+static void print_way_back(const struct cli *cli)
+{
+	char *text = file_read(path_join(cli->paths.etc, "port-25.txt").text);
+
+	if (text != NULL)
+		print("%s", text);
+	free(text);
+}
+
 static void print_remaining_steps(const struct cli *cli, const struct settings *settings)
 {
 	const char *net = cli->paths.net;
 	unsigned step = 1;
 
-	print("%s", _("This server no longer offers to relay. What is left to do:\n"));
+	print("%s", _("This server leaves its friends' MX records. What is left to do:\n"));
 	for (unsigned i = 0; i < settings->domain_count; i++)
 		print(_("%u. Let the MX of %s name only the server that has its mailboxes from now "
 		        "on. A day later type: meshctl domain remove %s\n"),
@@ -71,9 +83,9 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 	if (settings->publish)
 		print(_("%u. Ask whoever added the NS records of %s to delete the one of this server. Keep "
 		        "the name server running for two days after that. To see when its DS record can go, "
-		        "type: meshctl dnssec\n"),
+		        "type: meshctl dnssec. Then type: meshctl config set publish no; meshctl leave\n"),
 		        step++, settings->pools[0].text);
-	if (mta_is_relay(cli))
+	if (relay_exists(cli))
 		print(_("%u. Wait ten minutes, and until no mail for friends is queued. To check, type: "
 		        "meshctl queue\n"),
 		        step++);
@@ -86,6 +98,7 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 		print(_("%u. Then undo the changes of setup, and remove meshd. Type: meshctl "
 		        "undo && systemctl disable --now meshd@%s && apt purge meshd\n"),
 		        step, net);
+	print_way_back(cli);
 }
 
 /*
@@ -96,7 +109,7 @@ static enum exit_status stop_vpn_if_unused(const struct cli *cli, const struct c
 {
 	if (vpn_config_kind(&cli->paths) == VPN_OWN)
 		return EXIT_OK;
-	if (config->settings.domain_count > 0 || config->settings.publish || mta_is_relay(cli)) {
+	if (config->settings.domain_count > 0 || config->settings.publish || relay_exists(cli)) {
 		print("%s", _("Mail still needs the VPN. The last step stops it.\n"));
 		return EXIT_OK;
 	}
@@ -111,7 +124,8 @@ enum exit_status command_leave(struct cli *cli)
 	enum exit_status status = EXIT_FAILED;
 
 	if (edit_open(&edit, cli)) {
-		edit_line(&edit, FILE_CONF, 0, "relay", "relay no");
+		if (!edit.config.settings.publish) /* a publisher is always a relay */
+			edit_line(&edit, FILE_CONF, 0, "relay", "relay no");
 		edit_line(&edit, FILE_CONF, 0, "drain", "drain yes");
 		status = edit_save(&edit);
 	}

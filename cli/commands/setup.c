@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl setup`, `doctor` and `undo`: the commands that are shell scripts, in cli/scripts/.
+ * `meshctl setup`, `doctor`, `undo` and `relay-config`: the commands that are shell scripts, in cli/scripts/.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -187,4 +187,9 @@ enum exit_status command_undo(struct cli *cli)
 	if (cli->argc > 0 && !is_part(cli->argv[0]) && strcmp(cli->argv[0], "vpn") != 0)
 		return fail_part(cli->argv[0]);
 	return run_with_arguments(cli, "undo.sh", (const char *const *)cli->argv);
+}
+
+enum exit_status command_relay_config(struct cli *cli)
+{
+	return run_with_arguments(cli, "instance/configure.sh", (const char *[]){NULL});
 }

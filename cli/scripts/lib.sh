@@ -10,7 +10,7 @@
 #   vpn                  tinc or wireguard if `meshctl init` created the VPN; else empty
 #   name, key, host      the member's name, its KEY, and its host's label in the pool zone;
 #                        key and host are empty if the user cannot read the key file
-#   mta                  postfix, exim or other
+#   mta                  the operator's own mail server: postfix, exim or other
 #   vpn_address, port    where meshd listens
 #   ingress_port         where relays deliver our mail
 #   public4, public6     the public addresses; empty: none, or not known yet
@@ -19,6 +19,7 @@
 #   relay, publish       yes or no
 #   outbound_limit       recipients per friend and day; 0: no outbound mail
 #   home_host, home_port from the setting `home`; for this machine home_host is empty; home_port 0: not set
+#   certificate          that setting: "KEY_FILE CHAIN_FILE", one file with both, or "none"; empty: not set
 #
 # After the package is removed, undo.sh runs without them, with a copy of this file.
 
@@ -60,7 +61,7 @@ info() {
 
 # die FORMAT [ARG...]: prints the message as an error, and exits with 1.
 die() {
-	if [ "${is_audit:-no}" = yes ]; then info "$@"; else info "$@" >&2; fi
+	info "$@" >&2
 	exit 1
 }
 
@@ -101,8 +102,6 @@ journal_dir=$(dirname "${etc:-/etc/meshd/NET}")/undo # one file for each part; o
 
 umask 022 # other users' programs read the files that setup writes
 [ "${1:-}" != --dry-run ] || check=yes
-# For meshd's audit: print only the first change or objection, in English and on standard output.
-[ "${1:-}" != --audit ] || check=yes is_audit=yes MESHD_LANGUAGE=C
 [ $check = yes ] || [ "$(id -u)" = 0 ] || die "Type it as root."
 
 # announce FORMAT [ARG...]: is info, unless the operator has read the message in the plan.
@@ -116,7 +115,6 @@ announce() {
 
 # plan_change FORMAT [ARG...]: announces a change. Succeeds if the caller is to make it, fails with --dry-run.
 plan_change() {
-	[ "${is_audit:-no}" = no ] || die "$@"
 	if [ $missing = no ] && [ $check = no ]; then
 		[ -n "${MESHD_PLAN:-}" ] || info "This changes:"
 	elif [ $missing = no ]; then
@@ -207,19 +205,23 @@ require_public_address() {
 		Type: meshctl config add public_address ADDRESS"
 }
 
+# ensure_setting SETTING VALUE: gives a setting of meshd.conf this value.
+ensure_setting() {
+	old_line=$(grep -m 1 "^[[:blank:]]*$1[[:blank:]]" "$etc/meshd.conf" || :)
+	[ "$old_line" != "$1 $2" ] || return 0
+	plan_change "%s in %s" "$1 $2" "$etc/meshd.conf" || return 0
+	if [ -n "$old_line" ]; then
+		change_line "$etc/meshd.conf" "$old_line" "$1 $2"
+	else
+		add_line "$etc/meshd.conf" "$1 $2"
+	fi
+}
+
 # enable_role SETTING VALUE: sets "relay" or "publish" to yes in meshd.conf, unless VALUE is yes already.
 enable_role() {
-	require_public_address
-	[ "$2" != yes ] || return 0
-	plan_change "%s yes in %s/meshd.conf" "$1" "$etc" || return 0
-	old_line=$(grep "^$1[[:blank:]]" "$etc/meshd.conf" | head -n 1)
-	if [ -n "$old_line" ]; then
-		change_line "$etc/meshd.conf" "$old_line" "$1 yes"
-	else
-		add_line "$etc/meshd.conf" "$1 yes"
-	fi
+	[ "$2" = yes ] || ensure_setting "$1" yes
 	# Without systemd, meshd notices the change within seconds.
-	systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
+	[ $check = yes ] || [ $missing = no ] || systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
 }
 
 # finish: ends a part. After changes, shows the new status. With --dry-run, exits with 10 if something is
@@ -247,77 +249,88 @@ esac
 # The line of tinc's host-up that makes meshd reconnect to its friends at once.
 tinc_hook="systemctl try-reload-or-restart --no-block meshd@${net:-} # a friend is back"
 
-# --- For the setup parts of all MTAs ---
+# --- The relay ---
 
-case ${mta:-} in
-exim) mx_key_copy=/etc/exim4/pool.pem mx_key_group=Debian-exim ;;
-*) mx_key_copy=/etc/postfix/pool.pem mx_key_group=root ;;
-esac
+# set_relay_paths NET: the unit, the generated configuration, the queue, and Postfix's caches.
+set_relay_paths() {
+	relay_unit=meshd-relay@$1 relay_config=/etc/meshd-relay/$1
+	relay_queue=/var/spool/meshd-relay/$1 relay_data=/var/lib/meshd-relay/$1
+}
+set_relay_paths "${net:-}"
 
-# ensure_tables_directory GROUP: creates the lookup tables in $tables, readable by the MTA's group only.
-ensure_tables_directory() {
-	[ "$(stat -c %G:%a "$tables" 2>/dev/null)" != "$1:2750" ] || return 0
-	plan_change "Lookup tables in %s, readable by %s only." "$tables" "$mta" || return 0
-	sh "$share/tables.sh" "$var" "$etc" "$mta"
+way_back=${etc:-}/port-25.txt # says how the operator's server gets its port back, if the relay has taken it
+
+# relay_pid: prints the process id that the relay's master had last.
+relay_pid() {
+	tr -d ' ' 2>/dev/null <"$relay_queue/pid/master.pid" || :
 }
 
-# finish_relay: is finish for the part relay. It spares meshd's audit a check of what was just written, and
-# names the operator's settings that act on friends' mail.
-finish_relay() {
-	[ "${is_audit:-no}" = no ] || return 0
-	[ $check = yes ] || as_meshd "$share/$mta/driver" setup-done "$var" "$etc" "$vpn_address" || :
-	rules=$("$share/$mta/driver" list-rules "$var" "$etc" "$vpn_address" </dev/null | paste -s -d ' ')
-	[ -z "$rules" ] || announce "These settings of yours can copy, change or discard friends' mail: %s
-		Setup does not change them. Your friends are told their names." "$rules"
-	finish
+relay_is_running() {
+	ss -Hlntp 'sport = :25' | grep -qF "(\"master\",pid=$(relay_pid),"
 }
 
-# vpn_networks: prints the networks from which members connect, one per line: those of the VPN, and the
-# default gateway, since a router or a container host may masquerade the VPN. Dies if the VPN is down.
-# Where each peer has a route of its own, the network around it stands for it, and for later friends.
-vpn_networks() {
-	device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }')
-	[ -n "$device" ] ||
-		die "This machine does not have the address %s now. Start the VPN, then run this again." \
-			"$vpn_address"
-	# Tailscale and wg-quick keep their routes in tables of their own.
-	{ ip -4 route show table all dev "$device"; ip -6 route show table all dev "$device"; } |
-		awk '$1 ~ /^[0-9a-f]*[.:]/ && $1 !~ /^f(e80|f..):|^(0|128)[.]0[.]0[.]0\/1$|^(8000)?::\/1$/ {
-			print ($1 ~ /\// ? $1 : surroundings($1))
-		}
-		function surroundings(host, part) {
-			if (host ~ /^fd7a:115c:a1e0:/) return "fd7a:115c:a1e0::/48"
-			if (host ~ /:/) return host "/128"
-			split(host, part, ".")
-			if (part[1] == 100 && part[2] >= 64 && part[2] < 128) return "100.64.0.0/10"
-			return part[1] "." part[2] "." part[3] ".0/24"
-		}' | sort -u
-	ip -4 route show default | awk '$2 == "via" { print $3; exit }'
+# listeners_at PORT: prints "ADDRESS PROGRAM" for each socket that listens there and is not the relay's.
+listeners_at() {
+	ss -Hlntp "sport = :$1" | grep -vF "(\"master\",pid=$(relay_pid)," | awk '{
+		program = /"master"/ ? "master" : (split($0, part, "\"") > 1 ? part[2] : "?")
+		sub(/:[0-9]+$/, "", $4)
+		print $4, program
+	}'
 }
 
-# has_copy FILE COPY: succeeds if COPY exists and is not known to differ. meshd's audit cannot read keys.
-has_copy() {
-	[ -e "$2" ] && { [ ! -r "$1" ] || [ ! -r "$2" ] || cmp -s "$1" "$2"; }
+# foreign_programs_at_port_25: prints those that would get connections from other machines.
+foreign_programs_at_port_25() {
+	listeners_at 25 | awk '$1 !~ /^(127[.]|\[::1\])/ { print $2 }'
 }
 
-# ensure_tls_key FILE [GROUP]: copies the member's TLS key and certificate to where the MTA can read them. The
-# parts relay and out share the copy.
+# is_own_address HOST: succeeds if this name or address leads to this machine.
+is_own_address() {
+	for address in $(getent ahosts "$1" | cut -d ' ' -f 1 | sort -u); do
+		[ "$address" != "$public4" ] || return 0
+		! ip route get "$address" 2>/dev/null | grep -q '^local ' || return 0
+	done
+	return 1
+}
+
+# home_is_relay: succeeds if the ingress would deliver to the relay, which passes the mail back to it.
+home_is_relay() {
+	case $home_port in 0 | 25 | 2527) ;; *) return 1 ;; esac
+	[ -z "$home_host" ] || is_own_address "$home_host"
+}
+
+# relay_host_name: prints the name with which the relay greets.
+relay_host_name() {
+	set -- "${pools:-invalid}"
+	echo "${host:-mx}.${1%% *}"
+}
+
+# --- Keys and certificates ---
+
+# ensure_tls_key FILE [GROUP]: copies the member's TLS key and certificate to where its MTA can read them.
 ensure_tls_key() {
 	[ -e "$etc/tls.pem" ] || die "%s/tls.pem is missing. Type: meshctl init" "$etc"
-	! has_copy "$etc/tls.pem" "$1" || return 0
+	! cmp -s "$etc/tls.pem" "$1" || return 0
 	plan_change "%s: the TLS key by which friends identify this server." "$1" || return 0
-	(part=shared && journal file "$1")
+	journal file "$1"
 	install -g "${2:-root}" -m 640 "$etc/tls.pem" "$1.new"
 	mv "$1.new" "$1"
 }
 
-# create_mx_key FILE: writes a new key, and a self-signed certificate that outlives any server. DANE checks
-# only the key, but some senders look at the dates all the same.
+# self_signed OPTION...: runs `openssl req` for a certificate that outlives any server. DANE checks only the
+# key, but some senders look at the dates all the same.
+self_signed() {
+	names=DNS:$(relay_host_name)
+	for pool in ${pools:-}; do names="$names,DNS:*.$pool"; done
+	openssl req -x509 -config /dev/null -days 36500 -subj "/CN=${host:-mx}" \
+		-addext "subjectAltName=$names" -addext basicConstraints=CA:FALSE "$@"
+}
+
+# create_mx_key FILE: writes a new key, with a self-signed certificate.
 create_mx_key() (
 	umask 027
-	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 36500 \
-		-subj "/CN=${host:-mx}" -keyout - >"$1.new" 2>/dev/null || die "openssl cannot create a key."
-	chgrp "$(stat -c %g "$var")" "$1.new"
+	self_signed -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout - >"$1.new" 2>/dev/null ||
+		die "openssl cannot create a key."
+	chgrp meshd "$1.new"
 	mv "$1.new" "$1"
 )
 
@@ -327,22 +340,6 @@ ensure_mx_key() {
 	[ ! -e "$etc/mx.pem" ] || return 0
 	plan_change "%s: the TLS key that senders verify by DANE." "$etc/mx.pem" || return 0
 	create_mx_key "$etc/mx.pem"
-}
-
-# copy_mx_key SOURCE: replaces the MTA's copy of the MX key.
-copy_mx_key() {
-	install -g "$mx_key_group" -m 640 "$1" "$mx_key_copy.new"
-	mv "$mx_key_copy.new" "$mx_key_copy"
-}
-
-# install_mx_key: gives the MTA a copy of the MX key. Call it before any setting names that file, so that undo
-# removes the settings first: without the file, TLS fails for the operator's own names too.
-install_mx_key() {
-	ensure_mx_key
-	! has_copy "$etc/mx.pem" "$mx_key_copy" || return 0
-	plan_change "%s: a copy of that key, for the mail server." "$mx_key_copy" || return 0
-	[ -e "$mx_key_copy" ] || journal file "$mx_key_copy"
-	copy_mx_key "$etc/mx.pem"
 }
 
 acme_options=${etc:-}/acme-options # exists while `meshctl setup certificate` is in force
@@ -371,13 +368,10 @@ replace_certificates() (
 	mv "$1.new" "$1"
 )
 
-# self_sign FILE [COPY...]: gives the key in FILE, and in each COPY of it that exists, a certificate like that
-# of create_mx_key again.
+# self_sign FILE: gives the key in FILE a self-signed certificate again.
 self_sign() (
-	certificate=$(openssl req -x509 -key "$1" -days 36500 -subj "/CN=${host:-mx}") || exit
-	for file; do
-		[ ! -e "$file" ] || printf '%s\n' "$certificate" | replace_certificates "$file"
-	done
+	chain=$(self_signed -key "$1") || exit
+	printf '%s\n' "$chain" | replace_certificates "$1"
 )
 
 # member_name: prints this member's name in its first pool, KEY16.POOL.

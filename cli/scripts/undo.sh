@@ -19,11 +19,6 @@ backdate_config() {
 	touch -d '-9 seconds' /etc/postfix/main.cf /etc/postfix/master.cf
 }
 
-# without_spaces LIST: prints LIST as master.cf needs it, with commas only.
-without_spaces() {
-	printf '%s' "$1" | tr -s ', ' ,
-}
-
 # without_item LIST ITEM: prints LIST, which is separated by commas or spaces, without one whole ITEM.
 without_item() {
 	padded=" $1 "
@@ -37,76 +32,69 @@ without_item() {
 	printf '%s' "$1"
 }
 
-# revert_parameter NAME OLD NEW ADDED: NAME is a parameter of main.cf, or SERVICE/TYPE/PARAMETER of master.cf.
-# The values begin with "=", since a journal has no empty fields; OLD may also be "unset". If the value is
-# still NEW, restores OLD. Otherwise removes only the list item ADDED, if there is one.
+# revert_parameter NAME OLD NEW ADDED: NAME is a parameter of main.cf. The values begin with "=", since a
+# journal has no empty fields; OLD may also be "unset". If the value is still NEW, restores OLD. Otherwise
+# removes only the list item ADDED, if there is one.
 revert_parameter() {
-	case $1 in
-	*/*) get=-P set=-P unset=-PX normalise=without_spaces ;;
-	*) get=-n set=-e unset=-X normalise='printf %s' ;;
-	esac
-	value=$(postconf $get "$1" 2>/dev/null | sed 's/^[^=]*= \{0,1\}/=/')
+	value=$(postconf -n "$1" 2>/dev/null | sed 's/^[^=]*= \{0,1\}/=/')
 	if [ "$value" = "$3" ]; then
 		value=$2
 	elif [ "$4" != = ] && [ -n "$value" ]; then
-		value="=$(without_item "${value#=}" "$($normalise "${4#=}")")"
+		value="=$(without_item "${value#=}" "${4#=}")"
 	else
 		return 0
 	fi
 	if [ "$value" = unset ]; then
-		postconf $unset "$1"
+		postconf -X "$1"
 	else
-		postconf $set "$1$($normalise "$value")"
+		postconf -e "$1$value"
 	fi
 	backdate_config
 }
 
-# --- Queued mail ---
-#
-# Without the relay's routes, the MTA would bounce the mail that is queued for friends. A queue that cannot be
-# listed does not count as empty.
+# --- The relay ---
 
-postfix_queued_domains() {
-	listing=$(postqueue -j) || return
-	[ -z "$listing" ] || printf '%s\n' "$listing" | jq -r '.recipients[].address | split("@")[-1]'
+# queued_domains: prints the domain of each queued recipient. The relay's own bounces do not count.
+queued_domains() {
+	listing=$(postqueue -c "$relay_config" -j) || return
+	routed=$(as_meshd cut -d ' ' -f 1 "$var/tables/routes" 2>/dev/null || :)
+	printf '%s\n' "$listing" | jq -r --arg routed "$routed" '.sender as $sender
+		| .recipients[].address | split("@")[-1] | ascii_downcase
+		| select($sender != "MAILER-DAEMON" or $routed == "" or IN($routed | split("\n")[]))'
 }
 
-# In this listing, a recipient that is still to be delivered is indented by ten spaces.
-exim_queued_domains() {
-	listing=$(exim4 -bp) || return
-	printf '%s\n' "$listing" | sed -n 's/^ \{10\}.*@//p'
-}
-
-# Dies unless the relay can be undone without losing mail. It finds the tables in the MTA's configuration,
-# since $var may be unknown, or that of another instance.
-require_empty_queue() {
-	postfix_tables=$(sed -n 's#.*=proxy:lmdb:\(.*/tables\)/transport$#\1#p' "$journal_dir/relay" |
-		head -n 1)
-	exim_tables=$(sed -n 's#^MESHD_ROUTE = .*{\(.*/tables\)/exim/routes}}$#\1#p' \
-		/etc/exim4/conf.d/main/01_a_meshd 2>/dev/null || :)
-	if [ -n "$exim_tables" ] && command -v exim4 >/dev/null; then
-		var=${exim_tables%/tables} list_queue=exim_queued_domains
-		routed=$(as_meshd cut -d : -f 1 "$exim_tables/exim/routes" 2>/dev/null || :)
-	elif [ -n "$postfix_tables" ] && command -v postmap >/dev/null; then
-		var=${postfix_tables%/tables} list_queue=postfix_queued_domains
-		routed=$(as_meshd postmap -s "lmdb:$postfix_tables/transport" 2>/dev/null | cut -f 1)
-	else
-		return 0
-	fi
-	[ "${relay:-no}" = no ] || die "This server is still a relay. Type: meshctl config set relay no
-		Wait ten minutes, then type this again."
-	[ -n "$routed" ] || return 0
-
-	# A listing can miss a message that the MTA is moving from one queue to another.
-	for _ in 1 2 3; do
-		queued=$($list_queue) || die "Nothing was changed, because the mail queue cannot be listed. \
-			With Postfix, this needs the package jq."
-		counts=$(printf '%s\n' "$queued" | grep -ixF -e "$routed" | sort | uniq -c)
-		[ -n "$counts" ] || continue
-		die "Nothing was changed. Mail for friends is queued here, and would bounce:
+# stop_relay NET: stops it, or exits if its queue is not known to be empty. The listing is made while the
+# relay is stopped, since it could miss a message that moves from one queue to another.
+stop_relay() {
+	[ "$1" = "${net:-$1}" ] ||
+		die "This machine relays for the net %s. Type: meshctl --net %s undo" "$1" "$1"
+	[ "${relay:-no}" = no ] || die "This server is still a relay. Type: meshctl leave"
+	set_relay_paths "$1"
+	var=/var/lib/meshd/$1
+	[ -d "$relay_queue" ] || return 0
+	systemctl stop "$relay_unit" 2>/dev/null || : # the unit is gone once the package is removed
+	! relay_is_running || die "Stop the relay yourself, please: %s" "$relay_unit"
+	if queued=$(queued_domains); then
+		[ -n "$queued" ] || return 0
+		problem=$(info "Nothing was changed. Mail is queued here, and would be lost:
 			%s
-			Type this again when it has been delivered." "$counts"
-	done
+			Type this again when it has been delivered." "$(echo "$queued" | sort | uniq -c)")
+	else
+		problem=$(info "Nothing was changed, because the queue in %s cannot be listed." \
+			"$relay_queue")
+	fi
+	systemctl start "$relay_unit" 2>/dev/null || :
+	die "%s" "$problem"
+}
+
+# remove_relay NET
+remove_relay() {
+	set_relay_paths "$1"
+	systemctl disable --quiet "$relay_unit" 2>/dev/null || :
+	rm -rf "$relay_config" "$relay_queue" "$relay_data"
+	rmdir "${relay_config%/*}" "${relay_queue%/*}" "${relay_data%/*}" 2>/dev/null || :
+	systemctl try-reload-or-restart "meshd@$1" 2>/dev/null || :
+	info "The relay is removed. Port 25 is closed now."
 }
 
 # --- The journal ---
@@ -128,10 +116,13 @@ revert_entry() {
 		[ -s "$2" ] || rm "$2"
 		;;
 	change) replace_line "$2" "$4" "$3" ;;                        # FILE OLD NEW
-	certificate) # DIRECTORY COPY
-		[ ! -e "$2/mx.pem" ] || self_sign "$2/mx.pem" "$3"
+	certificate) # DIRECTORY
+		[ ! -e "$2/mx.pem" ] || self_sign "$2/mx.pem"
 		[ ! -e "$2/mx-next.pem" ] || self_sign "$2/mx-next.pem"
 		;;
+	notice) [ ! -e "$2" ] || { cat "$2" && rm "$2"; } ;;          # FILE
+	instance) remove_relay "$2" ;;                                # NET
+	mask) systemctl unmask --quiet "$2" ;;                        # UNIT
 	file) rm -f "$2" ;;                                           # FILE
 	powerdns) pdnsutil delete-zone "$2" >/dev/null 2>&1 || : ;;   # ZONE
 	group) gpasswd -d "$2" "$3" >/dev/null 2>&1 || : ;;           # USER GROUP
@@ -146,20 +137,16 @@ list_parts() {
 	done
 }
 
-# Prints the remaining parts that configure the MTA. They depend on the part "shared", which sorts after them.
-list_mta_parts() {
-	list_parts | grep -x 'out\|relay' || :
-}
-
 revert_part() {
 	case $1 in */* | .*) die "There is no part %s." "$1" ;; esac
 	[ -e "$journal_dir/$1" ] || die "There is nothing to undo for %s." "$1"
-	[ "$1" != shared ] || [ -z "$(list_mta_parts)" ] ||
-		die "The other parts need this. To undo all, type: meshctl undo"
 
 	tac "$journal_dir/$1" | while IFS=$tab read -r kind first second third fourth; do
 		revert_entry "$kind" "$first" "$second" "$third" "$fourth" </dev/null
 	done
+	if grep -q "^\(postfix\|service\)$tab" "$journal_dir/$1" && postfix status 2>/dev/null; then
+		postfix reload 2>/dev/null
+	fi
 	sed -n "s/^restart$tab//p" "$journal_dir/$1" | sort -u | while read -r service; do
 		service "$service" restart </dev/null >/dev/null 2>&1 || :
 	done
@@ -193,18 +180,15 @@ vpn) parts=$(list_parts | grep -x vpn || :) vpns=$(list_managed_vpns) ;;
 esac
 [ -n "$parts$vpns" ] || info "There is nothing to undo."
 
-# Stopping the VPN strands queued mail, too.
-if [ -e "$journal_dir/relay" ] && { [ -n "$vpns" ] || printf '%s\n' "$parts" | grep -qx relay; }; then
-	require_empty_queue
+relay_net=$(sed -n "s/^instance$tab//p" "$journal_dir/relay" 2>/dev/null || :)
+if [ -n "$relay_net" ] && printf '%s\n' "$parts" | grep -qx relay; then
+	stop_relay "$relay_net"
+elif [ -n "$vpns" ] && [ -n "$relay_net" ] && [ "$relay_net" = "${net:-$relay_net}" ]; then
+	die "The relay needs the VPN to deliver its mail. Type: meshctl undo relay"
 fi
 for part in $parts; do
 	revert_part "$part"
 done
-for part in $(list_mta_parts); do
-	info "The part %s is left, and may need some of these settings. Type: meshctl setup %s" \
-		"$part" "$part"
-done
 for unit in $vpns; do
 	stop_vpn "$unit"
 done
-if postfix status 2>/dev/null; then postfix reload 2>/dev/null; fi

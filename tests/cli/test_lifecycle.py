@@ -14,3 +14,11 @@ def test_leave_stops_relaying_and_lists_the_remaining_steps(server):
     assert "MX of luz.example" in server.ok("leave")
     assert "\nrelay no\n" in server.read("meshd.conf")
     server.ok("leave")
+
+
+def test_a_publisher_that_leaves_relays_until_it_stops_publishing(server):
+    for setting in ("public_address 9.9.9.9", "pool mx.libre.example", "relay yes", "publish yes"):
+        server.ok("config", "set", *setting.split())
+    assert "config set publish no" in " ".join(server.ok("leave").split())
+    assert server.ok("config", "get", "relay").split()[-1] == "yes"
+    assert "\ndrain yes\n" in server.read("meshd.conf")

@@ -27,9 +27,8 @@ def test_a_truncated_script_does_nothing(server):
     assert run_script(script[: script.index("echo second")]) == ""
 
 
-def test_a_part_for_an_mta_includes_what_its_parts_share(server):
-    server.stub_script("setup/postfix.sh", "shared=1\n")
-    server.stub_script("setup/postfix-out.sh", "echo $shared\n")
+def test_a_part_can_have_a_script_for_each_mta(server):
+    server.stub_script("setup/postfix-out.sh", "echo 1\n")
     assert run_script(server.ok("setup", "out", "--print")) == "1\n"
     assert "set up relay" in server.fails("setup", "relay")
 

@@ -3,43 +3,12 @@
 
 import json
 import os
-import pty
-import select
-import subprocess
 
 import pytest
 
 from tests.cli.test_screens import load
 from tests.support.build import SOURCE
-
-
-class Terminal:
-    """A program on a pseudo-terminal."""
-
-    def __init__(self, argv, **environment):
-        self._leader, follower = pty.openpty()
-        environment = {"PATH": os.environ["PATH"], "TERM": "xterm", **environment}
-        streams = {"stdin": follower, "stdout": follower, "stderr": follower}
-        self._process = subprocess.Popen(["setsid", "--ctty", *argv], env=environment, **streams)
-        os.close(follower)
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self._process.kill()
-        self._process.wait()
-        os.close(self._leader)
-
-    def type(self, keys):
-        os.write(self._leader, keys.encode())
-
-    def read_until(self, end):
-        output = b""
-        while end.encode() not in output:
-            assert select.select([self._leader], [], [], 60)[0], output
-            output += os.read(self._leader, 65536)
-        return output.decode()
+from tests.support.terminal import Terminal
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """undo.sh with journals written by hand, and with stubs for the MTA's programs."""
 
-import json
 import os
 import subprocess
 
@@ -24,7 +23,6 @@ class Undo:
         (directory / "bin").mkdir()
         for program in ("postfix", "touch"):
             self.stub(program, ":")
-        self.stub("setpriv", 'shift 6; exec "$@"')
 
     def stub(self, program, code):
         path = self.directory / "bin" / program
@@ -70,7 +68,6 @@ def test_lines_are_reverted_and_later_edits_stay(undo, tmp_path):
         ("maps", "=a", "ours b", "-e maps=b"),
         ("maps", "=a", "yours ours2,ours", "-e maps=yours ours2"),
         ("maps", "=a", "yours", "-e maps=yours"),
-        ("smtp/inet/maps", "=a", "a,ours,b", "-P smtp/inet/maps=a,b"),
     ],
 )
 def test_a_list_loses_only_our_item(undo, tmp_path, name, old, current, expected):
@@ -78,30 +75,3 @@ def test_a_list_loses_only_our_item(undo, tmp_path, name, old, current, expected
     (tmp_path / "value").write_text(current)
     assert undo.run("home", ["postfix", name, old, "=a, ours", "=ours"]).returncode == 0
     assert (tmp_path / "changes").read_text() == expected + "\n"
-
-
-def listing(*addresses):
-    """Returns a stub that prints one message as Postfix 3.11 does. Its sender is in the routed domain."""
-    recipients = [{"orig_address": address, "address": address} for address in addresses]
-    return f"cat <<'END'\n{json.dumps({'sender': 'x@luz.test', 'recipients': recipients})}\nEND"
-
-
-@pytest.mark.parametrize(
-    "postqueue, complaint",
-    [
-        (":", None),
-        (listing("a@sub.luz.test", '"b@luz.test"@other.test'), None),
-        (listing('"a b"@LUZ.test'), "would bounce"),
-        ("exit 69", "cannot be listed"),
-        ("echo not JSON", "cannot be listed"),
-    ],
-    ids=["empty", "other domains", "queued", "failure", "unknown format"],
-)
-def test_a_relay_is_undone_only_if_its_queue_is_known_to_be_empty(undo, tmp_path, postqueue, complaint):
-    undo.stub("postconf", ":")
-    undo.stub("postmap", r"printf 'luz.test\tmesh:[10.66.0.21]:2525\n'")
-    undo.stub("postqueue", postqueue)
-    table = f"=proxy:lmdb:{tmp_path}/tables/transport"
-    done = undo.run("relay", ["postfix", "transport_maps", "unset", table, table])
-    assert (tmp_path / "undo/relay").exists() == (complaint is not None), done.stderr
-    assert (complaint or "") in done.stderr

@@ -8,6 +8,8 @@ runner.py     pytest plugin: a sandbox for each module, parallel runs, ordered s
 seed.py       seeds for random tests, from a hash of the code that they test
 touched.py    the tests that a change can affect
 smtp.py       SMTP client
+terminal.py   a program on a pseudo-terminal
+container.py  a mail server in a podman container
 machine.py    one of several Debian hosts in a sandbox
 world.py      a small Internet: registrar, resolver, external sender
 router.py     a home router with NAT in that Internet

@@ -16,8 +16,12 @@ from tests.support.world import NET, POOL, POOL_PARENT, PUBLIC_NETWORK, PUBLIC_N
 SECONDS = 240  # limit for what meshd does by itself, on a busy machine
 CONF = f"/etc/meshd/{NET}/meshd.conf"
 INGRESS = f"meshd-ingress@{NET}"
-UNITS = f"meshd@{NET} {INGRESS}"  # all of ours
+RELAY = f"meshd-relay@{NET}"
+RELAY_CONFIG = f"/etc/meshd-relay/{NET}"  # for the option -c of Postfix's tools
+RELAY_LOG = f"/var/log/{RELAY}.log"
+UNITS = f"meshd@{NET} {INGRESS}"  # what every member runs
 
+_MAIN_CF = "/etc/postfix/main.cf"
 _BACKUP = "/var/home/copy"
 _DIAGNOSTICS = (
     "meshctl status",
@@ -28,6 +32,7 @@ _DIAGNOSTICS = (
     f"tail -n 15 /var/log/meshd-ingress@{NET}.log",
     f"tail -n 8 /var/log/tinc@{NET}.log",
     f"tail -n 8 /var/log/meshd-vpn@{NET}.log",
+    f"grep -sv 'connect from\\|qmgr' {RELAY_LOG} | tail -n 15",
     "grep -sv 'connect from\\|qmgr' /var/log/mail.log /var/log/exim4/mainlog -h | tail -n 15",
 )
 
@@ -84,8 +89,21 @@ class Community(World):
             self.type(other, f"meshctl friend add '{self.key_line(name)}'")
 
     def setup_relay(self, name):
-        self.type(name, "systemctl start postfix")
-        self.type(name, "meshctl setup relay --yes")
+        """Makes the member a relay. If its Postfix has port 25, types the lines that setup prints for it.
+
+        Claim the member's domains first. Without any, its Postfix is left to programs on that machine.
+        """
+        machine = self[name]
+        if not machine.sh("meshctl domain list") and Path(machine.path(_MAIN_CF)).exists():
+            machine.sh("postconf -e inet_interfaces=loopback-only; systemctl try-restart postfix")
+        output = machine.sh("meshctl setup relay --yes", check=False)
+        self._on_command(name, "meshctl setup relay", output)
+        if "Then type again" in output:
+            for line in re.findall(r"^  (.*)$", output, re.M):
+                self.type(name, line)
+            output = self.type(name, "meshctl setup relay")
+        assert "Done." in output or "Nothing is missing." in output, output
+        return output
 
     def setup_publisher(self, name, unit):
         """Starts the name server `unit`, and makes it a secondary for the pool. Returns the output."""
@@ -139,7 +157,7 @@ class Community(World):
     def replace(self, name, backup, prepare):
         """Destroys a member's machine, and restores the backup on a new one with the same addresses."""
         old = self[name]
-        old.sh(f"systemctl stop postfix {UNITS} tinc@{NET}")
+        old.sh(f"systemctl stop postfix {RELAY} {UNITS} tinc@{NET}")
         old.sh(f"ip link delete wan; ip link delete {NET}", check=False)
         self.restore(name, int(old.public.split(".")[-1]), backup, prepare)
 

@@ -17,6 +17,7 @@ import tempfile
 
 from tests.support import sandbox
 from tests.support.build import SOURCE
+from tests.support.terminal import Terminal
 
 SCRIPTS = SOURCE / "tests/support/machine"
 ENVIRONMENT = (
@@ -79,6 +80,10 @@ class Machine:
         if _ENDS_WITH_REPORT.search(line):
             line += "; [ $? -lt 3 ]"
         return self.run("sh", "-c", line, check=check)
+
+    def terminal(self, *argv):
+        """Starts a program as root, on a Terminal."""
+        return Terminal([*self._prefix(), *argv])
 
     @contextlib.contextmanager
     def network(self):

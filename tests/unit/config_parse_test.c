@@ -117,6 +117,8 @@ static void reports_missing_and_conflicting_settings(void **state)
 	        {MINIMAL "public_address 192.168.1.5\n", CONFIG_ADDRESS_NOT_PUBLIC, 0},
 	        {MINIMAL "public_address auto\npool a.example\npublish yes\n", CONFIG_DYNAMIC_PUBLISHER, 0},
 	        {MINIMAL "publish yes\n", CONFIG_NO_POOL, 0},
+	        {MINIMAL "public_address 9.9.9.9\npool a.example\npublish yes\n", CONFIG_PUBLISHER_NOT_RELAY,
+	                0},
 	        {MINIMAL "relay yes\n", CONFIG_NO_PUBLIC_ADDRESS, 0},
 	        {MINIMAL "relay yes\nmta other\n", CONFIG_MTA_CANNOT_RELAY, 0},
 	};

@@ -1,14 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# A relay's MTA answers at the VPN address. A home's server answers its ingress.
-findings='mta_loopback_only mta_down other_mta_down'
-
-# listens_on_loopback_only: succeeds if port 25 has listeners, and all are on a loopback address.
-listens_on_loopback_only() {
-	listeners=$(ss -Hlnt 'sport = :25' | awk '{ print $4 }')
-	[ -n "$listeners" ] && ! printf '%s\n' "$listeners" | grep -qv '^127\.\|^\[::1\]'
-}
+# The relay answers at the VPN address. A home's server answers its ingress.
+findings='relay_down mta_down other_mta_down'
 
 # report_down ID REMEDY
 report_down() {
@@ -16,21 +10,12 @@ report_down() {
 		"$(explain "$reason")" "$(last_error "$mta_unit*")"
 }
 
-# check_relay_mta: fails if it finds the MTA down.
-check_relay_mta() {
-	probe=$(meshd_job mta-probe 2>&1)
-	if printf '%s\n' "$probe" | grep -qx up && ! printf '%s\n' "$probe" | grep -q '^driver-failed'; then
-		return 0
-	fi
-	case $probe in "defers "*) return 0 ;; esac # it runs, and meshctl status quotes its reply
-	reason=$(printf '%s\n' "$probe" | sed -n 's/^down //p; s/^driver-failed //; $p' | head -n 1)
-	if listens_on_loopback_only; then
-		fault mta_loopback_only "meshctl setup relay" \
-			"Your mail server listens on the loopback address only: %s" "$(explain "$reason")"
-	elif [ -n "$vpn_device" ]; then # without the VPN address the probe proves nothing
-		report_down mta_down "systemctl restart $mta_unit"
-	fi
-	return 1
+# check_relay: a relay that was never set up, or whose port is taken, is a matter for 40-setup.sh.
+check_relay() {
+	[ -n "$vpn_device" ] && [ -d "$relay_queue" ] && [ -z "$(foreign_programs_at_port_25)" ] || return 0
+	reason=$(meshd_job mta-probe 2>&1 | sed -n 's/^down //p')
+	[ -z "$reason" ] || fault relay_down "systemctl restart $relay_unit" \
+		"The relay doesn't answer: %s.%s" "$(explain "$reason")" "$(last_error "$relay_unit")"
 }
 
 # check_home_server: repeats what the ingress has found. A stopped ingress leaves an old report.
@@ -48,6 +33,6 @@ check_home_server() {
 }
 
 run_check() {
-	[ "$relay" = no ] || [ "$mta" = other ] || check_relay_mta || return 0
+	[ "$relay" = no ] || check_relay
 	[ -z "$domains" ] || check_home_server
 }

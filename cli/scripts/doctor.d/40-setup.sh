@@ -6,7 +6,7 @@ findings='setup_missing'
 
 # needed_parts: prints the parts of `meshctl setup` that this server's roles need.
 needed_parts() {
-	[ "$relay" = no ] || echo relay
+	[ "$relay" = no ] || was_reported '.id == "relay_down"' || echo relay
 	[ "$publish" = no ] || was_reported '.id == "name_server_down"' || echo dns
 	[ -z "$vpn" ] || echo vpn
 }

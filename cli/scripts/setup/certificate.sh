@@ -40,35 +40,28 @@ request_chain() {
 		has_valid_certificate "$chain" 0 2>>"$state/log"
 }
 
-# Gives the MTA the certificates that mx.pem has now.
-show_certificate() {
-	! cmp -s "$etc/mx.pem" "$mx_key_copy" || return 0
-	copy_mx_key "$etc/mx.pem"
-	[ "$mta" != postfix ] || postfix reload 2>/dev/null || : # Exim reads the file for each connection
-}
-
 # ensure_certificate KEY_FILE
 ensure_certificate() {
 	! has_valid_certificate "$1" $RENEW_DAYS 2>/dev/null || return 0
 	plan_change "%s: a new certificate for %s, renewed automatically." "$1" "$(host_names | xargs)" ||
 		return 0
-	entry="certificate$tab$etc$tab$mx_key_copy"
+	entry="certificate$tab$etc"
 	has_line "$journal_dir/$part" "$entry" || journal "$entry"
 	if request_chain "$1"; then
 		replace_certificates "$1" <"$chain"
-		show_certificate
+		meshctl --net "$net" relay-config
 		return
 	fi
 	if ! openssl x509 -in "$1" -noout -checkend $((GIVE_UP_DAYS * 86400)) >/dev/null; then
 		self_sign "$1"
-		show_certificate
+		meshctl --net "$net" relay-config
 	fi
 	die "No valid certificate was issued. Check %s, and that the Internet reaches port 80. The log in %s \
 		ends with:
 		%s" "$acme_options" "$state/log" "$(tail -n 3 "$state/log" | sed 's/^/> /')"
 }
 
-if [ ! -e "$etc/mx.pem" ] || [ ! -e "$mx_key_copy" ] || [ -z "$pools" ]; then
+if [ ! -e "$etc/mx.pem" ] || [ ! -d "$relay_config" ] || [ -z "$pools" ]; then
 	die "Only a relay needs a certificate. Type: meshctl setup relay"
 fi
 command -v lego >/dev/null || die "Install the package lego first."

@@ -283,12 +283,32 @@ check_delegation() {
 	[ -z "$public6" ] || printf '  %s. AAAA %s\n' "$host.$1" "$public6"
 }
 
+# require_outgoing_port_25: a publisher probes the relays. Exits if it reaches none of those that are up.
+require_outgoing_port_25() {
+	relays=$(meshctl --net "$net" --json members 2>/dev/null |
+		jq -r '.[] | select(.connected and .offers_relay).public4 // empty' |
+		grep -x '[0-9.]*' | head -n 3)
+	if [ -z "$relays" ]; then
+		announce "No other relay is connected yet, so outgoing port 25 is untested. \
+			A publisher needs it."
+		return
+	fi
+	for address in $relays; do
+		problem=$(echo "$address 25" | meshd_job smtp 2>&1) && return
+	done
+	die "A publisher probes the relays at port 25, and this server reaches none: %s. Ask your provider \
+		to open outgoing port 25. Then type this again." "$problem"
+}
+
 # --- Main ---
 
 [ -n "$pools" ] ||
 	die "Choose a name for the pool zone. With it, type: meshctl config set pool mx.libre.example"
 [ "$dynamic" = no ] || die "A publisher needs a fixed public address, because the parent zone names it."
 require_public_address
+# A name without relays has the publishers' addresses, where senders must get 4xx (SPEC 10.9).
+[ "$relay" = yes ] || die "A publisher is always a relay. First type: meshctl setup relay"
+[ "$publish" = yes ] || require_outgoing_port_25
 name_server=$(find_name_server)
 [ -n "$name_server" ] || die "This machine has no name server. Type: apt install nsd. Then type this again."
 
@@ -299,10 +319,6 @@ knot) configure_knot ;;
 named) configure_bind ;;
 pdns) configure_powerdns ;;
 esac
-if [ "$relay" = no ]; then
-	# shellcheck source=publisher-mta.sh
-	. "$share/setup/publisher-mta.sh"
-fi
 enable_role publish "$publish"
 [ $needs_restart = no ] || restart "$name_server"
 if [ "$name_server:$needs_restart" = pdns:yes ]; then # its old copy may lack the signatures

@@ -35,17 +35,13 @@ require_published() {
 	done
 }
 
-# The MTA comes first: until mx.pem is replaced, the card has both keys.
 show_next_key() {
-	plan_change "The mail server shows the next key from now on, and the old one is deleted." || return 0
-	copy_mx_key "$next"
-	[ "$mta" != postfix ] || postfix reload 2>/dev/null || : # Exim reads the file for each connection
+	plan_change "The relay shows the next key from now on, and the old one is deleted." || return 0
 	mv "$next" "$etc/mx.pem"
+	meshctl --net "$net" relay-config
 }
 
-if [ ! -e "$etc/mx.pem" ] || [ ! -e "$mx_key_copy" ]; then
-	die "This server has no key to replace. Type: meshctl setup relay"
-fi
+[ -e "$etc/mx.pem" ] || die "This server has no key to replace. Type: meshctl setup relay"
 if [ -e "$next" ]; then
 	require_published
 	[ ! -e "$acme_options" ] || has_valid_certificate "$next" 0 2>/dev/null ||

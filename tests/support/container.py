@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A mail server in a real podman container, on a bridge with a published port, as the mail suites run."""
+
+from tests.support import smtp
+from tests.support.sandbox import wait_until
+
+NAME = "mail"
+
+_CONTAINERS_CONF = """[containers]
+cgroups = "disabled"
+default_ulimits = []
+[engine]
+cgroup_manager = "cgroupfs"
+events_logger = "none"
+"""
+_STORAGE_CONF = '[storage]\ndriver = "vfs"\nrunroot = "/run/containers"\ngraphroot = "/run/images"\n'
+# No registry is needed: the image has only /etc and /var, and gets the machine's programs as a volume.
+_IMPORT = """mkdir /tmp/image && cd /tmp/image
+cp -a --parents /etc/passwd /etc/group /etc/services /etc/nsswitch.conf /etc/postfix /etc/alternatives \
+    /etc/aliases* /etc/mailname /var/spool/postfix /var/lib/postfix /var/log/mail.log .
+for name in bin sbin lib lib64; do ln -s usr/$name $name; done
+tar -c . | podman import --quiet - mail-server"""
+
+
+def take_over_postfix(machine):
+    """Makes an image of the machine's Postfix as it is configured. The machine itself then has no MTA."""
+    machine.write("/etc/containers/containers.conf", _CONTAINERS_CONF)
+    machine.write("/etc/containers/storage.conf", _STORAGE_CONF)
+    machine.sh("umount /sys/fs/cgroup/unified", check=False)  # crun refuses hybrid cgroups
+    machine.sh("systemctl stop postfix; postconf -F '*/*/chroot=n'")
+    machine.run("sh", "-ec", _IMPORT)
+    machine.sh("rm /etc/postfix/main.cf")
+
+
+def start(machine, port):
+    """Starts the container anew, with its port 25 published at `port`. Its mailboxes are the machine's."""
+    machine.sh(f"podman rm --force --ignore --time 0 {NAME}")
+    volumes = "-v /usr:/usr:ro -v /var/home:/var/home"
+    master = "/usr/lib/postfix/sbin/master -i"
+    machine.sh(f"podman run --detach --name {NAME} -p {port}:25 {volumes} mail-server {master}")
+
+    def greets():
+        try:
+            return smtp.converse(to=machine.public, port=port, machine=machine)[0].startswith("220")
+        except OSError:
+            return False
+
+    wait_until("the container's server greets", greets)
