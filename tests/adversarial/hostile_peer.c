@@ -4,10 +4,8 @@
  *
  *     hostile-peer KEY_FILE FROM TO sybil COUNT    introduces COUNT invented members, all of them relays
  *     hostile-peer KEY_FILE FROM TO flood          sends full HAVE lists as fast as they are read
- *     hostile-peer KEY_FILE FROM TO send HEX...    sends these encoded messages
  *
- * FROM and TO are VPN addresses. Prints "accepted" or "refused" when the other side has decided, and for
- * `send` then "sent".
+ * FROM and TO are VPN addresses. Prints "accepted" or "refused" when the other side has decided.
  */
 #include <err.h>
 #include <fcntl.h>
@@ -61,19 +59,14 @@ static void flush_output(void)
 	session.output.length = 0;
 }
 
-static void send_encoded(struct bytes encoded)
-{
-	if (session_send(&session, encoded) != RESULT_OK)
-		errx(1, "cannot encrypt a message");
-	flush_output();
-}
-
 static void send_message(const struct message *message)
 {
 	struct buffer writer = {.max = MESSAGE_SIZE_MAX};
 
 	message_write(&writer, message);
-	send_encoded(buffer_bytes(&writer));
+	if (session_send(&session, buffer_bytes(&writer)) != RESULT_OK)
+		errx(1, "cannot encrypt a message");
+	flush_output();
 	buffer_fini(&writer);
 }
 
@@ -214,7 +207,7 @@ static _Noreturn void gossip_invented_members(void)
 	}
 }
 
-/* --- flood, send --- */
+/* --- flood --- */
 
 static _Noreturn void flood(void)
 {
@@ -227,26 +220,6 @@ static _Noreturn void flood(void)
 	for (;;) {
 		send_message(&have);
 		receive(&ignored, 0);
-	}
-}
-
-/* Sends each of the NULL-terminated hexadecimal strings, and then keeps the session alive. */
-static _Noreturn void send_given(char **hex)
-{
-	struct message message;
-
-	for (; *hex != NULL; hex++) {
-		uint8_t encoded[1024];
-		size_t length;
-
-		if (sodium_hex2bin(encoded, sizeof encoded, *hex, strlen(*hex), NULL, &length, NULL) != 0)
-			errx(2, "not hexadecimal: %s", *hex);
-		send_encoded(bytes_of(encoded, length));
-	}
-	puts("sent");
-	for (;;) {
-		if (!receive(&message, 5000))
-			send_message(&(struct message){.type = MESSAGE_PING});
 	}
 }
 
@@ -272,7 +245,7 @@ int main(int argc, char **argv)
 
 	if (argc < 5 || sodium_init() < 0 || address_parse(argv[2], strlen(argv[2]), &from) != RESULT_OK ||
 	        address_parse(argv[3], strlen(argv[3]), &to) != RESULT_OK)
-		errx(2, "usage: hostile-peer KEY_FILE FROM TO sybil COUNT | flood | send HEX...");
+		errx(2, "usage: hostile-peer KEY_FILE FROM TO sybil COUNT | flood");
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	read_key(argv[1], &actors[0]);
 	is_accepted = open_session(&from, &to);
@@ -289,5 +262,5 @@ int main(int argc, char **argv)
 	}
 	if (strcmp(argv[4], "flood") == 0)
 		flood();
-	send_given(argv + 5);
+	errx(2, "unknown action: %s", argv[4]);
 }

@@ -17,6 +17,7 @@ import pytest
 
 from tests.support import smtp
 from tests.support.build import SOURCE
+from tests.support.community import RELAY
 from tests.support.machine import Machine
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
@@ -38,7 +39,7 @@ def stop_meshd(machine):
 
 @pytest.fixture(scope="module")
 def rosa(build):
-    """A configured relay and home. Neither meshd nor Postfix is running."""
+    """A relay whose home is another machine. meshd is not running."""
     rosa = Machine("rosa", "rosa.test")
     rosa.install(build)
     rosa.sh(f"ip address add {ADDRESS}/24 dev lo")
@@ -47,7 +48,8 @@ def rosa(build):
         f"meshctl --net {NET} init --yes --name rosa --vpn-address {ADDRESS} --public-address 203.0.113.1 "
         "--test-networks 203.0.113.0/24 --relay yes --pool pool.test"
     )
-    rosa.sh("meshctl domain add rosa.test")
+    rosa.sh("postconf -e inet_interfaces=loopback-only")
+    rosa.sh("meshctl config set home 192.0.2.1 25; meshctl domain add rosa.test")
     stop_meshd(rosa)
     return rosa
 
@@ -96,10 +98,10 @@ def table_files(machine):
 def test_root_follows_no_link_in_the_state_directory(rosa, target_stays_unchanged):
     files = table_files(rosa)
     assert "transport.lmdb" in files
-    paths = ("audit", *(f"tables/{name}" for name in files))
+    paths = [f"tables/{name}" for name in files]
     for links in ({"tables": TARGET}, dict.fromkeys(paths, f"{TARGET}/secret")):
         plant_links(rosa, links)
-        rosa.sh("meshctl setup relay --yes; meshctl doctor", check=False)
+        rosa.sh("meshctl relay-config; meshctl setup relay --yes; meshctl doctor", check=False)
         rosa.sh("for action in hold release flush; do meshctl queue $action luz.test; done", check=False)
         rosa.sh("meshctl undo", check=False)
 
@@ -153,9 +155,9 @@ def test_a_link_reveals_none_of_roots_tables(rosa):
     rosa.write("/etc/postfix/secret", "x@luz.test 550 root's secret\n", 0o600)
     rosa.sh("postmap lmdb:/etc/postfix/secret")
     plant_links(rosa, {f"tables/{name}": "/etc/postfix/secret.lmdb" for name in tables})
-    rosa.sh("systemctl start postfix")
+    rosa.sh(f"chgrp postfix {VAR}/tables; chmod 2750 {VAR}/tables; systemctl restart {RELAY}")
     assert smtp.rcpt("x@luz.test", to=ADDRESS, machine=rosa).startswith("451")
-    rosa.sh(f"systemctl stop postfix; sed -i 's/^relay .*/relay no/' {ETC}/meshd.conf")
+    rosa.sh(f"systemctl stop {RELAY}; sed -i 's/^relay .*/relay no/' {ETC}/meshd.conf")
     rosa.sh("meshctl undo", check=False)
 
 

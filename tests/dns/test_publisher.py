@@ -30,10 +30,9 @@ def transfer(machine):
 
 
 def test_ana_publishes_and_relays_for_luz(c):
-    c.join("ana", 11, "--public-address 203.0.113.11 --relay yes --publish yes")
+    c.add_relay("ana", 11)
     c.join("luz", 12, "--relay no --publish no")
     c.befriend("ana", "luz")
-    c.setup_relay("ana")
     c.setup_publisher("ana", "nsd")
     c.delegate("ana")
     c.host_domains("luz", "luz.example")

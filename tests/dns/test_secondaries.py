@@ -104,9 +104,9 @@ def control_meshd(action, machines):
         machine.sh(f"systemctl {action} {MESHD}")
 
 
-def reconfigure(machine, name, relay):
-    """Sets a member's name, and whether it relays. Every publisher's zone has the host names of relays."""
-    machine.sh(f"sed -i 's/^name .*/name {name}/; s/^relay .*/relay {relay}/' {CONF}")
+def rename(machine, name):
+    """Gives a member another name, and so another host name in every publisher's zone."""
+    machine.sh(f"sed -i 's/^name .*/name {name}/' {CONF}")
 
 
 def has_host(machine, name, *options):
@@ -132,7 +132,7 @@ def install_powerdns(machine):
 
 def test_each_secondary_transfers_the_zone(c):
     for number, (name, unit) in enumerate(UNITS.items(), 11):
-        machine = c.join(name, number, f"--public-address 203.0.113.{number} --relay no --publish yes")
+        machine = c.add_relay(name, number)
         if unit == "pdns":
             install_powerdns(machine)
         if name != "ana":
@@ -191,9 +191,9 @@ def test_a_change_is_served_at_once(c):
                     lag[name] = asked - since
         return not waiting
 
-    reconfigure(c["paz"], "renamed", relay="yes")
+    rename(c["paz"], "renamed")
     wait_until("all secondaries serve the change", are_all_served, interval=0.05)
-    reconfigure(c["paz"], "paz", relay="no")
+    rename(c["paz"], "paz")
     assert max(lag.values()) < 5, lag
 
 
@@ -219,10 +219,10 @@ def test_knot_and_bind_stay_in_sync_with_a_full_disk(c):
     for machine in machines:
         machine.sh(f"for at in {directories}; do cat /dev/zero >$at/large; done", check=False)
     for name in ("changed", "again"):
-        reconfigure(c["luz"], name, relay="yes")
+        rename(c["luz"], name)
         for machine in machines:
             wait_until(f"{UNITS[machine.name]} serves the name {name}", serves_host, machine, name)
-    reconfigure(c["luz"], "luz", relay="no")
+    rename(c["luz"], "luz")
     restart(f"umount --lazy {directories}")
 
 

@@ -4,6 +4,7 @@
 import argparse
 import collections
 import inspect
+import re
 import sys
 import textwrap
 import time
@@ -25,7 +26,9 @@ def show_command(name, line, output):
     words = line.partition(" --test-networks ")[0].split()
     line = " ".join(word if len(word) < LONG_WORD else f"{word[:30]}...{word[-8:]}" for word in words)
     print(f"  {BOLD}{name}#{PLAIN} {line}")
-    if line in (*SHOWN_WITH_OUTPUT, "meshctl dnssec", scenario.VERIFIED):
+    if line == "meshctl setup relay":
+        output = re.sub(r"(?s)(Done[.]).*", r"\1", output)  # the status follows
+    if line in (*SHOWN_WITH_OUTPUT, "meshctl setup relay", "meshctl dnssec", scenario.VERIFIED):
         print(textwrap.indent(output.rstrip(), f"      {DIM}", lambda _: True) + PLAIN)
 
 

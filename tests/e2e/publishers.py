@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three publishers without mail servers, and what Unbound, BIND and PowerDNS Recursor make of their zone.
+"""Three publishers without domains, and what Unbound, BIND and PowerDNS Recursor make of their zone.
 
 ana has NSD, rosa Knot, and paz PowerDNS with Debian's default backend. tests/dns/test_secondaries.py has
 BIND, and PowerDNS with a database.
@@ -36,8 +36,7 @@ def create_community(build):
     community.delegation = {}  # name: the NS and glue records that its `setup dns` has printed
     community.names = []  # KEY16.POOL of the members
     for number, name in enumerate(UNITS, 11):
-        publish = "no" if name == "paz" else "yes"
-        community.join(name, number, f"--public-address 203.0.113.{number} --relay no --publish {publish}")
+        community.add_relay(name, number)
         community.names.append(community.mx(name))
     community.befriend("ana", "rosa", "paz")
     community["paz"].add_packages("pdns-backend-bind")

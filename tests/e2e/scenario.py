@@ -2,25 +2,25 @@
 """The life of a small community, in steps. demo.py narrates them, and test_scenario.py runs them as tests.
 
 Each step takes the Community, and fails if what its docstring says does not come true. The docstring is
-the demo's narration. After the first five steps:
+the demo's narration. After the first six steps:
 
-    member  role                 friends
-    ana     relay, publisher     rosa, luz
-    rosa    relay, publisher     ana, paz, luz, eva
-    paz     relay                rosa, luz, eva
-    luz     home                 ana, rosa, paz
-    eva     home behind a NAT    rosa, paz
+    member  role                                             friends
+    ana     relay, publisher                                 rosa, luz
+    rosa    relay in front of her own Postfix, publisher     ana, paz, luz, eva
+    paz     relay                                            rosa, luz, eva
+    luz     home                                             ana, rosa, paz
+    eva     home behind a NAT                                rosa, paz
 """
 
 import re
 
 from tests.e2e.homes import add_policyd_spf
 from tests.support import dnssec, smtp
-from tests.support.community import CONF, SECONDS, UNITS
+from tests.support.community import CONF, RELAY, RELAY_LOG, SECONDS, UNITS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
 
-LUZ, EVA, SHOP = "luz.example", "eva.example", "tienda.example"
+ROSA, LUZ, EVA, SHOP = "rosa.example", "luz.example", "eva.example", "tienda.example"
 VERIFIED = "grep -m 1 -o 'Verified TLS connection established to [^ ]*' /var/log/mail.log"
 
 
@@ -30,35 +30,40 @@ def wait_for_pool(community, name):
     wait_until(f"{name}'s name server serves the pool", lambda: community.dig(POOL, "SOA", server), SECONDS)
 
 
-def wait_until_dequeued(community, *names, listing="postqueue -j"):
-    """Waits until delivered mail has left these members' queues. A stop before that would duplicate it."""
-    for name in names:
-        wait_until(f"{name} has no mail queued", lambda: EXTERNAL_SENDER not in community[name].sh(listing))
+def wait_until_dequeued(community, *relays):
+    """Waits until delivered mail has left these relays' queues. A stop before that would duplicate it."""
+    for name in relays:
+        wait_until(f"{name} has no mail queued", lambda: EXTERNAL_SENDER not in community.queue(name))
 
 
 def ana_founds_the_community(community):
-    """ana is the first member. Her Postfix will relay for friends. Her NSD serves the pool: the DNS zone
-    that has an MX host name for each member."""
-    community.join("ana", 11, "--public-address 203.0.113.11 --relay yes --publish yes")
-    community.setup_relay("ana")
+    """ana is the first member. She has no mail server, and will relay for friends. Her NSD serves the pool:
+    the DNS zone that has an MX host name for each member."""
+    community.add_relay("ana", 11)
     community.setup_publisher("ana", "nsd")
     wait_for_pool(community, "ana")
     community.delegate("ana")
 
 
-def rosa_and_paz_join(community, name_server="knot"):
-    """rosa exchanges keys with ana, by mail or by phone, and paz with rosa. Both relay. rosa also publishes
-    the pool, with Knot."""
-    community.join("rosa", 12, "--public-address 203.0.113.12 --relay yes --publish yes")
+def rosa_relays_in_front_of_her_postfix(community):
+    """rosa exchanges keys with ana, by mail or by phone. Her Postfix has mailboxes, and port 25. Setup says
+    how to move it, and she does. Now the relay stands in front of it, and her mail arrives as before."""
+    rosa = community.join("rosa", 12, "--public-address 203.0.113.12")
+    community.host_domains("rosa", ROSA)
     community.befriend("ana", "rosa")
+    community.type("rosa", f"meshctl domain add {ROSA}")
     community.setup_relay("rosa")
+    community.mail.deliver(f"marta@{ROSA}")
+    wait_until("her relay has passed it on", lambda: rosa.sh(f"grep 'to=<marta@.*status=sent' {RELAY_LOG}"))
+    community.set_mx(ROSA, f"10 {community.mx('rosa')}.")
+
+
+def rosa_publishes_and_paz_joins(community, name_server="knot"):
+    """rosa also publishes the pool, with Knot. Her friend paz joins as a third relay."""
     community.setup_publisher("rosa", name_server)
     wait_for_pool(community, "rosa")
     community.delegate("ana", "rosa")
-    community.type("rosa", "meshctl status")
-    community.join("paz", 13, "--public-address 203.0.113.13 --relay no --publish no")
-    community.befriend("rosa", "paz")
-    community.setup_relay("paz")  # turns `relay` on
+    community.add_relay("paz", 13, "rosa")
 
 
 def luz_joins_with_her_domain(community):
@@ -127,8 +132,8 @@ def a_forgery_ends_in_quarantine(community):
     assert "your password" in luz.sh(f"meshctl quarantine show {envelope['id']}")
     # With -s, since the quarantine notice may be moving within the Maildir.
     assert not luz.sh("grep -srl password /var/home/marta", check=False), "the forgery was delivered"
-    wait_until("ana has passed both on", lambda: f"marta@{LUZ}" not in community["ana"].sh("postqueue -j"))
-    bounces = community["ana"].sh(f"grep -F marta@{LUZ} /var/log/mail.log | grep bounced", check=False)
+    wait_until("ana has passed both on", lambda: f"marta@{LUZ}" not in community.queue("ana"))
+    bounces = community["ana"].sh(f"grep -F marta@{LUZ} {RELAY_LOG} | grep bounced", check=False)
     assert not bounces, bounces
 
 
@@ -159,19 +164,20 @@ def eva_sends_through_rosa(community):
     assert not re.search(r"10\.66\.|Received:.*eva", message), message
 
 
-def paz_mta_crashes(community):
-    """paz's Postfix crashes while she sleeps. Senders fall back to the other relays."""
-    community["paz"].sh("systemctl stop postfix")
+def paz_relay_crashes(community):
+    """paz's relay crashes while she sleeps. Senders fall back to the other relays."""
+    community["paz"].sh(f"systemctl stop {RELAY}")
     community.mail.deliver(*[f"marta@{EVA}", f"marta@{LUZ}"] * 4)
 
 
 def luz_has_a_power_cut(community):
     """luz's house is without power. Her friends queue her mail, and deliver it as soon as she is back."""
-    wait_until_dequeued(community, "ana", "rosa", "luz")
+    wait_until_dequeued(community, "ana", "rosa")
+    wait_until("luz has no mail queued", lambda: EXTERNAL_SENDER not in community["luz"].sh("postqueue -j"))
     community["luz"].sh(f"systemctl stop postfix {UNITS}")
     numbers = community.mail.send(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 4)
     community.mail.wait_until_relayed()
-    relay = max(("ana", "rosa"), key=lambda name: len(community[name].sh("postqueue -j")))
+    relay = max(("ana", "rosa"), key=lambda name: len(community.queue(name)))
     community[relay].sh("meshctl check")
     wait_until(f"{relay} counts the queue", lambda: community.status(relay)["queued_messages"], SECONDS)
     community.type(relay, "meshctl status")
@@ -201,11 +207,11 @@ def a_domain_moves(community):
 
 
 def ana_meshd_is_killed(community):
-    """ana's meshd is killed. Her name server goes on serving the pool, and her Postfix goes on relaying."""
+    """ana's meshd is killed. Her name server goes on serving the pool, and her relay goes on working."""
     ana = community["ana"]
     ana.sh(f"kill -9 $(cat /run/meshd@{NET}.pid)")
     assert community.published_relays("luz"), "ana's name server has lost luz's name"
-    community.mail.deliver(*[f"marta@{LUZ}", f"marta@{EVA}"] * 4)
+    community.mail.deliver(*[f"marta@{LUZ}", f"marta@{EVA}", f"pepe@{ROSA}"] * 3)
     ana.sh(f"systemctl start meshd@{NET}")
 
 
@@ -222,10 +228,10 @@ def rosa_blocks_eva(community):
 
 
 def paz_leaves_dns_and_returns(community):
-    """Meanwhile the publishers have withdrawn paz's address. She starts her Postfix, and it returns."""
+    """Meanwhile the publishers have withdrawn paz's address. She starts her relay, and it returns."""
     community.wait_for_relays("luz", ["ana", "rosa"])
     community.type("paz", "meshctl status")
-    community["paz"].sh("systemctl start postfix")
+    community["paz"].sh(f"systemctl start {RELAY}")
     community.wait_for_relays("luz", ["ana", "paz", "rosa"])
     community.wait_for_relays("eva", ["ana", "paz"])
 
@@ -241,7 +247,7 @@ def nothing_was_lost(community):
 def rosa_fails_for_good(community):
     """rosa's machine is destroyed, with her relay and her name server."""
     rosa = community["rosa"]
-    rosa.sh(f"ip link set wan down; systemctl stop postfix knot; kill -9 $(cat /run/meshd@{NET}.pid)")
+    rosa.sh(f"ip link set wan down; systemctl stop {RELAY} postfix knot; kill -9 $(cat /run/meshd@{NET}.pid)")
     community.mail.deliver(*[f"marta@{EVA}", f"marta@{LUZ}"] * 4)
 
 
@@ -249,7 +255,7 @@ def paz_restores_her_backup(community):
     """paz moves to a new machine with only her backup. The doctor names what else is missing. Her friends
     do nothing."""
     community.mail.wait_until_relayed()  # without paz's reply, the sender would repeat a message
-    community.replace("paz", community.backup("paz"), lambda: community["paz"].sh("systemctl start postfix"))
+    community.replace("paz", community.backup("paz"), lambda: community["paz"].unconfigure_postfix())
     community.type("paz", f"chmod o+r /etc/meshd/{NET}/key; chmod g+w {CONF}; systemctl stop meshd@{NET}")
 
     def doctor_finds_nothing():
@@ -260,9 +266,9 @@ def paz_restores_her_backup(community):
         return True
 
     wait_until("the doctor finds nothing", doctor_finds_nothing, SECONDS)
-    community["ana"].sh("systemctl stop postfix")
+    community["ana"].sh(f"systemctl stop {RELAY}")
     community.mail.deliver(f"marta@{EVA}", f"marta@{LUZ}")
-    community["ana"].sh("systemctl start postfix")
+    community["ana"].sh(f"systemctl start {RELAY}")
 
 
 def rosa_leaves_dns(community):
@@ -274,7 +280,8 @@ def rosa_leaves_dns(community):
 
 FOUNDING_STEPS = (
     ana_founds_the_community,
-    rosa_and_paz_join,
+    rosa_relays_in_front_of_her_postfix,
+    rosa_publishes_and_paz_joins,
     luz_joins_with_her_domain,
     luz_changes_her_mx,
     eva_joins_without_a_public_address,
@@ -283,7 +290,7 @@ DEMO_STEPS = FOUNDING_STEPS + (
     a_forgery_ends_in_quarantine,
     the_community_turns_dane_on,
     eva_sends_through_rosa,
-    paz_mta_crashes,
+    paz_relay_crashes,
     luz_has_a_power_cut,
     a_domain_moves,
     ana_meshd_is_killed,

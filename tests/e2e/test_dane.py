@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """DANE from real senders to the relays, an attacker on the path, and the switch that turns it on.
 
-ana (NSD) and rosa (Knot) publish the pool. They and paz relay for luz. The senders are Postfix and Exim.
+ana (NSD) and rosa (Knot) publish the pool. They and paz relay for luz; rosa's relay stands in front of her
+own Postfix. The senders are Postfix and Exim.
 """
 
 import contextlib
@@ -12,7 +13,7 @@ import pytest
 from tests.e2e import scenario
 from tests.e2e.scenario import LUZ
 from tests.support import dnssec
-from tests.support.community import SECONDS, Community
+from tests.support.community import RELAY, RELAY_CONFIG, SECONDS, Community
 from tests.support.machine import Machine
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, POOL, POOL_PARENT, RESOLVER, attach, mailbox_messages
@@ -127,7 +128,8 @@ def wait_until_gone(c, name, code):
 
 def test_without_a_ds_mail_arrives_as_before(c):
     scenario.ana_founds_the_community(c)
-    scenario.rosa_and_paz_join(c)
+    scenario.rosa_relays_in_front_of_her_postfix(c)
+    scenario.rosa_publishes_and_paz_joins(c)
     scenario.luz_joins_with_her_domain(c)
     c.set_mx(LUZ, f"10 {c.mx('luz')}.")
     c["luz"].sh("meshctl check", check=False)
@@ -201,14 +203,15 @@ def test_a_relay_changes_its_key_without_a_failed_delivery(c):
 def test_a_relay_with_a_wrong_key_leaves_dns(c):
     """Until then, both senders go on to the next address."""
     paz = c["paz"]
-    (copy,) = re.findall(r"/[\w./-]+\.pem", paz.sh("postconf -h tls_server_sni_maps"))
-    paz.sh(f"cat /etc/meshd/{NET}/tls.pem >{copy}; systemctl reload postfix")
+    paz.sh(
+        f"sed -i '/^tls_server_sni_maps/s/mx.pem/tls.pem/' {RELAY_CONFIG}/main.cf; systemctl reload {RELAY}"
+    )
     c.mail.wait([send_by_postfix(c, "status=sent"), send_by_exim(c)[0]])
     for name in PUBLISHERS:
         c[name].sh("meshctl check")
     for name in PUBLISHERS:
         c.wait_for_relays("luz", PUBLISHERS, c[name].public)
-    paz.sh("meshctl setup relay --yes")
+    paz.sh("meshctl relay-config")  # as its timer does
     assert_verified(c, "ana")
 
 

@@ -75,7 +75,6 @@ def test_all_validate_copies_that_differ_and_were_signed_27_days_ago(c):
         c[name].write("/etc/clock", "-27d")
         restart_meshd(c, name, FAKETIME)
     c["paz"].sh(f"systemctl stop {MESHD}")
-    c.configure("ana", "relay", "yes")
     host = f"ana-{c.names[0][:8]}.{POOL}"
     c.configure("ana", "name", "other")
     other = host.replace("ana", "other", 1)

@@ -6,7 +6,7 @@ import pytest
 from tests.e2e import scenario
 from tests.e2e.scenario import LUZ, SHOP
 from tests.support import schema
-from tests.support.community import UNITS, Community
+from tests.support.community import RELAY, UNITS, Community
 from tests.support.world import NET
 
 pytestmark = [pytest.mark.sandbox(seconds=90), pytest.mark.ordered]
@@ -76,11 +76,11 @@ def test_the_json_of_each_query_has_its_documented_shape(community):
     ].items()
 
 
-def test_setup_asks_before_it_restores_a_setting(community):
+def test_setup_asks_before_it_starts_the_relay(community):
     ana = community["ana"]
-    ana.sh("postconf -X relay_domains")
-    assert "relay_domains" in ana.sh("echo n | meshctl setup relay", check=False)
-    assert not ana.sh("postconf -n relay_domains")
+    ana.sh(f"systemctl stop {RELAY}")
+    assert RELAY in ana.sh("echo n | meshctl setup relay", check=False)
+    ana.sh(f"! systemctl is-active {RELAY}")
     print(ana.sh("echo y | meshctl setup relay"))
     assert ana.sh("meshctl setup relay --dry-run") == "Nothing is missing.\n"
 

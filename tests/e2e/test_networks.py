@@ -6,7 +6,7 @@ import pytest
 from tests.e2e.operator import TOLERATED
 from tests.e2e.scenario import LUZ, wait_for_pool
 from tests.support import smtp
-from tests.support.community import SECONDS, Community
+from tests.support.community import RELAY, SECONDS, Community
 from tests.support.machine import Machine
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
@@ -16,7 +16,6 @@ DYNAMIC_ZONE, ROSA_HOST = "dyn.example", "rosa.dyn.example"
 
 
 def ana_relays_and_publishes(community):
-    community.configure("ana", "publish", "yes")
     community.setup_relay("ana")
     records = community.setup_publisher("ana", "nsd")
     if f"{POOL}. NS" not in records:  # a lookup has timed out
@@ -91,10 +90,11 @@ class TestAddresses:
         community.wait_for_relays("luz", ["ana", "rosa"])
 
     def test_a_server_behind_nat_recognises_its_old_mx(self, community):
-        """The router does not loop a connection to its own address back inside."""
+        """The router does not loop a connection to its own address back inside. rosa gets a mail server."""
+        community["rosa"].sh("postconf -F smtp/inet/service=2526")
         community.host_domains("rosa", "rosa.example")
         community.set_mx("rosa.example", "10 mail", f"50 {community.mx('rosa')}.")
-        community.type("rosa", "meshctl domain add rosa.example")
+        community.type("rosa", "meshctl setup home localhost 2526 --yes; meshctl domain add rosa.example")
         community.wait_until_mail_arrives("rosa")
 
     def test_the_home_without_ipv4_has_its_relays_test_each_other(self, community):
@@ -119,7 +119,7 @@ class TestAddresses:
     def test_the_new_address_is_published(self, community):
         community.set_zone(DYNAMIC_ZONE, f"rosa A {community['rosa'].public}\nrosa AAAA 2001:db8::12")
         community.wait_for_relays("luz", ["ana", "rosa"])
-        community["ana"].sh("systemctl stop postfix")
+        community["ana"].sh(f"systemctl stop {RELAY}")
         community.mail.deliver(f"pepe@{LUZ}")
 
     def test_auto_follows_an_address_of_the_machine(self, community):
@@ -163,10 +163,9 @@ class TestSingleAddresses:
             assert community.key_line(name).split()[3:] == [address, "10655"]
 
     def test_mail_arrives(self, community):
-        community["ana"].sh("postconf -e 'mynetworks = 127.0.0.0/8 100.64.0.0/10'")
         ana_relays_and_publishes(community)
         luz_gets_mail(community, "ana")
         community.wait_until_mail_arrives("luz")
 
-    def test_a_friend_cannot_relay_although_mynetworks_has_the_vpn(self, community):
+    def test_a_friend_cannot_relay_from_the_vpn(self, community):
         assert smtp.rcpt("nico@outside.example", to=community["ana"].vpn, machine=community["luz"])[0] == "4"

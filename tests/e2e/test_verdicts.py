@@ -1,15 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A message through a relay gets the verdict that it gets directly, at homes that are not changed (SPEC 9).
 
-Each kind of message goes to each home on three paths: directly, through ana's Postfix, and through paz's
-Exim. Quarantine stands for a refusal.
+Each kind of message goes to each home on two paths: directly, and through ana's relay. Quarantine stands
+for a refusal.
 """
 
 import base64
 import contextlib
 import dataclasses
 import email.utils
-import itertools
 import re
 
 import dkim
@@ -17,14 +16,13 @@ import pytest
 
 from tests.e2e import homes, scenario
 from tests.support import sandbox, smtp
-from tests.support.community import Community
+from tests.support.community import RELAY_CONFIG, RELAY_LOG, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, mailbox_messages
 
-pytestmark = pytest.mark.sandbox(seconds=240)
+pytestmark = pytest.mark.sandbox(seconds=180)
 
-RELAYS = ("ana", "paz")
-PATHS = ("direct", *RELAYS)
+PATHS = ("direct", "relayed")
 HOMES = {  # name: (server, the setting `mta`)
     "rspamd": (homes.postfix_with_rspamd, "postfix"),
     "classic": (homes.postfix_with_classic_filters, "postfix"),
@@ -43,7 +41,6 @@ EXPECTED = {
     "spf-only": (INBOX, INBOX, INBOX, INBOX, INBOX),
     "dkim-signed": (INBOX, INBOX, INBOX, INBOX, INBOX),
     "gtube": (REFUSED, INBOX, REFUSED, INBOX, REFUSED),
-    "own-user": (INBOX, INBOX, INBOX, INBOX, INBOX),
 }
 
 FORGER = "203.0.113.5"  # has no PTR record
@@ -105,12 +102,7 @@ def register_senders(community):
         f"postconf -e 'mydestination = outside.example {' '.join(zones)}' local_recipient_maps= "
         "luser_relay=nico; systemctl reload postfix"
     )
-
-    names = dict(HOST_NAMES)
-    for relay in map(community.__getitem__, RELAYS):
-        names[relay.public] = relay.host
-        community.set_zone(f"{relay.name}.example", f'mail A {relay.public}\nmail TXT "v=spf1 a -all"')
-    community.set_reverse_names(names)
+    community.set_reverse_names(HOST_NAMES)
 
 
 def compose(tag, author, recipient):
@@ -149,10 +141,6 @@ def hand_over(machine, origin, to, tag, recipient):
     return wait_until(f"{to} decides on {tag}", final_reply, interval=1).startswith("2")
 
 
-def submit_locally(relay, sender, tag, recipient):
-    relay.run("sendmail", "-f", sender, recipient, input=compose(tag, sender, recipient).replace("\r", ""))
-
-
 # --- the community ---
 
 
@@ -166,11 +154,6 @@ def community(build):
     """Each home has the machine of its server as .server, and that server's files before as .before."""
     community = Community(build, vpn="bridge")
     scenario.ana_founds_the_community(community)
-    paz = community.join("paz", 13, "--public-address 203.0.113.13 --relay yes --publish no --mta exim")
-    paz.install_exim()
-    paz.sh("systemctl start exim4")
-    community.befriend("ana", "paz")
-    community.type("paz", "meshctl setup relay --yes")
     register_senders(community)
 
     for number, (name, (start_server, mta)) in enumerate(HOMES.items(), 21):
@@ -179,23 +162,13 @@ def community(build):
         community.set_zone(domain, f"@ MX 10 {community.mx(name)}.\nmail A {home.public}")
         home.server = start_server(home, domain)
         home.before = configuration_of(home.server)
-        community.befriend(name, *RELAYS)
+        community.befriend(name, "ana")
         community.type(name, f"meshctl domain add {domain}; meshctl setup home --yes")
     for name in HOMES:
         community.type(name, "meshctl check")
-        community.wait_for_relays(name, RELAYS)
+        community.wait_for_relays(name, ["ana"])
         community.wait_until_mail_arrives(name)
     return community
-
-
-def retry_queues(community):
-    """Spares the test the minutes that the relays would wait after greylisting."""
-    community["ana"].sh("postqueue -f")
-    community["paz"].sh("exim4 -qff")
-
-
-def queued(community):
-    return community["ana"].sh("postqueue -j") + community["paz"].sh("exim4 -bp")
 
 
 def delivered(community, name):
@@ -219,17 +192,7 @@ def send_all(community, name):
     for kind, origin in OUTSIDERS.items():
         if not hand_over(community.external, origin, home.public, f"{kind}.direct", recipient):
             refused.append(f"{kind}.direct")
-        for relay in RELAYS:
-            assert hand_over(
-                community.external, origin, community[relay].public, f"{kind}.{relay}", recipient
-            )
-
-    ana = community["ana"]
-    if not hand_over(ana, Origin(ana.public, ana.host, ana.host), home.public, "own-user.direct", recipient):
-        refused.append("own-user.direct")
-    for relay in RELAYS:
-        tag = f"own-user.{relay}"
-        submit_locally(community[relay], f"{tag}@{community[relay].host}", tag, recipient)
+        assert hand_over(community.external, origin, community["ana"].public, f"{kind}.relayed", recipient)
     return refused
 
 
@@ -240,7 +203,7 @@ def verdicts(community):
     result = {}
 
     def is_complete():
-        retry_queues(community)
+        community["ana"].sh(f"postqueue -c {RELAY_CONFIG} -f")  # else greylisting would cost minutes
         result.update({name: refused[name] | verdicts_at(community, name) for name in HOMES})
         return all(
             f"{kind}.{path}" in each for each in result.values() for kind in EXPECTED for path in PATHS
@@ -264,21 +227,14 @@ def test_the_verdicts_are_the_same_on_each_path(verdicts, name, path):
 
 @pytest.mark.parametrize("name", HOMES)
 def test_the_home_sees_the_original_client(community, verdicts, name):
-    messages, origin = delivered(community, name), OUTSIDERS["spf-only"]
-    for relay in map(community.__getitem__, RELAYS):
-        for kind, helo, address in ("spf-only", origin.helo, origin.address), (
-            "own-user",
-            relay.host,
-            relay.public,
-        ):
-            received = re.search(r"^Received: from .*", messages[f"{kind}.{relay.name}"], re.M)[0]
-            assert helo in received and f"[{address}]" in received
+    origin = OUTSIDERS["spf-only"]
+    received = re.search(r"^Received: from .*", delivered(community, name)["spf-only.relayed"], re.M)[0]
+    assert origin.helo in received and f"[{origin.address}]" in received
 
 
 def test_nobody_gets_a_bounce(community, verdicts):
-    wait_until("the messages have left the relays", lambda: not re.search(RECIPIENT, queued(community)))
-    assert not re.findall(rf"to=<{RECIPIENT}>.*status=bounced.*", community["ana"].read("/var/log/mail.log"))
-    assert not re.findall(rf" \*\* .*{RECIPIENT}.*", community["paz"].read("/var/log/exim4/mainlog"))
+    wait_until("the messages have left the relay", lambda: not re.search(RECIPIENT, community.queue("ana")))
+    assert not re.findall(rf"to=<{RECIPIENT}>.*status=bounced.*", community["ana"].read(RELAY_LOG))
     assert not [text for text in community.mail.inbox() if re.search(RECIPIENT, text)]
 
 
@@ -287,12 +243,12 @@ def test_the_server_is_unchanged(community, name):
     assert configuration_of(community[name].server) == community[name].before
 
 
-@pytest.mark.parametrize("relay, name", itertools.product(RELAYS, HOMES))
-def test_an_unknown_recipient_is_rejected_at_the_relay(community, relay, name):
+@pytest.mark.parametrize("name", HOMES)
+def test_an_unknown_recipient_is_rejected_at_the_relay(community, name):
     def is_rejected():
-        connection = {"to": community[relay].public, "machine": community.external}
+        connection = {"to": community["ana"].public, "machine": community.external}
         reply = smtp.rcpt(f"juan@{name}.example", "nico@outside.example", **connection)
         assert reply.startswith("550 5.1.1")
         return True
 
-    wait_until(f"{relay} rejects the recipient", is_rejected, interval=1)
+    wait_until("ana rejects the recipient", is_rejected, interval=1)

@@ -110,6 +110,20 @@ class Community(World):
         self.type(name, f"systemctl start {unit}")
         return self.type(name, "meshctl setup dns --yes")
 
+    def add_relay(self, name, number, *friends):
+        """Returns a new machine without a mail server, which has joined these friends and relays."""
+        machine = self.add_machine(name, number, self._vpn)
+        machine.unconfigure_postfix()
+        self.init(name, f"--vpn-address {machine.vpn} --public-address {machine.public}")
+        self.befriend(name, *friends)
+        self.setup_relay(name)
+        return machine
+
+    def tune_relay(self, name, *parameters):
+        """Sets parameters in the template of a relay's main.cf, and has the relay use them."""
+        self[name].run("postconf", "-c", "/usr/local/share/meshd/instance", "-e", *parameters)
+        self[name].sh("meshctl relay-config")
+
     def delegate(self, *names):
         """Delegates the pool to these members' name servers, in the parent zone."""
         records = (f"{POOL}. NS {name}.{POOL}.\n{name}.{POOL}. A {self[name].public}\n" for name in names)
@@ -179,6 +193,10 @@ class Community(World):
     def quarantine(self, name):
         """Returns the envelopes in a member's quarantine, oldest first."""
         return self.query(name, "quarantine list")
+
+    def queue(self, name):
+        """Returns the queue of a member's relay, with a line of JSON for each message."""
+        return self[name].sh(f"postqueue -c {RELAY_CONFIG} -j")
 
     def mx(self, name):
         """Returns the member's host name in the pool, KEY16.POOL."""

@@ -106,6 +106,10 @@ class Machine:
         """Adds the files of packages from dev/packages.beside. Their maintainer scripts do not run."""
         self.run(f"{SCRIPTS}/add-packages.sh", *packages)
 
+    def unconfigure_postfix(self):
+        """Leaves Postfix as `meshctl setup relay` installs it on a machine without a mail server."""
+        os.remove(self.path("/etc/postfix/main.cf"))
+
     def install_exim(self, *domains):
         """Replaces Postfix by an Exim that has mailboxes for these domains. Does not start it."""
         self.run(f"{SCRIPTS}/install-exim.sh", *domains)
