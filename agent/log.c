@@ -52,12 +52,10 @@ static const struct {
         [EVENT_QUEUE_FLUSHED] = {LOG_INFO, "queue flushed"},
         [EVENT_MX_CHANGED] = {LOG_NOTICE, "mx changed"},
         [EVENT_MX_LOOKUP_FAILED] = {LOG_WARNING, "mx lookup failed"},
-        [EVENT_OPEN_RELAY_REPORTED] = {LOG_WARNING, "open relay reported"},
         [EVENT_OUTBOUND_DEFERRED] = {LOG_NOTICE, "outbound mail deferred"},
 
         [EVENT_MTA_UP] = {LOG_INFO, "mta up"},
         [EVENT_MTA_DOWN] = {LOG_ERR, "mta down"},
-        [EVENT_MTA_DRIVER_FAILED] = {LOG_ERR, "local domains not listed"},
         [EVENT_QUEUE_LISTING_FAILED] = {LOG_ERR, "queue not listed"},
         [EVENT_QUEUE_LISTING_OK] = {LOG_NOTICE, "queue listed again"},
 

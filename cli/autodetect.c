@@ -118,7 +118,5 @@ enum mta autodetect_mta(void)
 	/* A Postfix that was installed only for the relay has no main.cf. */
 	if (access("/usr/sbin/postfix", X_OK) == 0 && access("/etc/postfix/main.cf", F_OK) == 0)
 		return MTA_POSTFIX;
-	if (access("/usr/sbin/exim4", X_OK) == 0)
-		return MTA_EXIM;
-	return MTA_OTHER;
+	return access("/usr/sbin/exim4", X_OK) == 0 ? MTA_EXIM : MTA_OTHER;
 }

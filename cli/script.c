@@ -260,28 +260,15 @@ enum exit_status script_query(const struct cli *cli, const struct config *config
 	return *answer != NULL ? result_of_script(result.exit_status) : EXIT_FAILED;
 }
 
-static enum exit_status run_driver(
-        const struct paths *paths, const struct config *config, const char *verb, const char *input)
+enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input)
 {
-	struct path driver = path_join(script_path(mta_names[config->mta]).text, "driver");
-	struct address_text vpn_address = address_text(&config->settings.vpn.address);
-	const char *const argv[] = {driver.text, verb, paths->var, paths->etc, vpn_address.text, NULL};
+	struct path driver = script_path("relay/driver");
+	const char *const argv[] = {driver.text, verb, cli->paths.var, cli->paths.etc, NULL};
 
 	if (access(driver.text, X_OK) != 0)
 		return fail_file(driver.text);
 	if (run_program(argv, input))
 		return EXIT_OK;
-	return fail(geteuid() != 0 ? _("type it as root") : "meshctl doctor",
-	        _("the mail server failed at \"%s\""), verb);
-}
-
-enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input)
-{
-	struct config config;
-	enum exit_status status = EXIT_FAILED;
-
-	if (load_config(cli, &config))
-		status = run_driver(&cli->paths, &config, verb, input);
-	config_fini(&config);
-	return status;
+	return fail(geteuid() != 0 ? _("type it as root") : "meshctl doctor", _("the relay failed at \"%s\""),
+	        verb);
 }

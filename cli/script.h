@@ -35,7 +35,7 @@ enum exit_status script_query(const struct cli *cli, const struct config *config
 enum exit_status script_run_with_input(const struct cli *cli, const struct config *config, const char *name,
         const char *const *arguments, const char *input);
 
-/* Runs the MTA's driver with this verb (doc/new-mail-server.md), and `input` as its standard input. */
+/* Runs the relay's driver with this verb (doc/new-mail-server.md), and `input` as its standard input. */
 enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input);
 
 /*

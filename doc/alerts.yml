@@ -65,15 +65,9 @@ groups:
     annotations:
       summary: 'The DNSSEC signatures of {{ $labels.pool }} expire within a week'
       description: 'Run on {{ $labels.instance }}: meshctl dnssec'
-  - alert: MeshdOpenRelayReported
-    expr: meshd_warning_age_seconds{code="open_relay_reported"}
-    labels: {severity: critical}
-    annotations:
-      summary: 'A friend reports that {{ $labels.instance }} is an open relay'
-      description: 'Run there: meshctl status'
   # Every other warning of `meshctl status` that the operator should act on, also those of later versions.
   - alert: MeshdNeedsAction
-    expr: meshd_warning_age_seconds{needs_action="true", code!="open_relay_reported"}
+    expr: meshd_warning_age_seconds{needs_action="true"}
     for: 30m
     labels: {severity: warning}
     annotations:

@@ -38,7 +38,6 @@ void core_destroy(struct core *core)
 	peers_fini(&core->peers);
 	members_fini(&core->members);
 	former_friends_fini(&core->former_friends);
-	mta_monitor_fini(&core->mta);
 	mx_monitor_fini(&core->mx_monitor);
 	routes_fini(&core->routes);
 	name_routes_fini(&core->route_maps.names);
@@ -48,7 +47,6 @@ void core_destroy(struct core *core)
 	recipient_maps_fini(&core->recipient_maps);
 	local_recipients_fini(&core->local_recipients);
 	feeds_fini(&core->report_feeds);
-	defect_monitor_fini(&core->defects);
 	absence_notices_fini(&core->absences);
 	queue_listings_fini(&core->listings);
 	queue_queries_fini(&core->queries);
@@ -122,7 +120,6 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	core->ctx.settings = copy;
 	core->ctx.settings_generation++;
 	members_invalidate(&core->members);
-	defect_monitor_refresh(&core->defects);
 	mta_monitor_refresh(&core->mta);
 	ingress_monitor_refresh(&core->ingress);
 	queue_monitor_watch_own_domains(&core->own_queue, copy);
@@ -272,8 +269,9 @@ static void dispatch_queue_result(struct core *core, const struct job_result *re
 
 	if (result->type == JOB_QUEUE) {
 		queue_monitor_on_result(&core->queue, ctx, result);
-		queue_monitor_on_result(&core->own_queue, ctx, result);
 		queue_monitor_on_result(&core->route_maps.names.queue, ctx, result);
+	} else if (result->type == JOB_HOME_QUEUE) {
+		queue_monitor_on_result(&core->own_queue, ctx, result);
 	} else {
 		queue_listings_on_result(&core->listings, ctx, &core->peers, &core->routes, result);
 		queue_queries_on_result(&core->queries, ctx, result);
@@ -295,8 +293,7 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 		dispatch_dns_result(core, result);
 		break;
 	case JOB_RELAY_PROBE:
-		reachability_on_result(&core->reachability, ctx, &core->members, &core->peers, result);
-		defect_monitor_on_result(&core->defects, ctx, result);
+		reachability_on_result(&core->reachability, ctx, &core->members, result);
 		break;
 	case JOB_CANARY:
 		dispatch_canary_result(core, result);
@@ -308,11 +305,9 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 		mta_monitor_on_result(&core->mta, ctx, result);
 		break;
 	case JOB_QUEUE:
+	case JOB_HOME_QUEUE:
 	case JOB_LIST_MESSAGES:
 		dispatch_queue_result(core, result);
-		break;
-	case JOB_AUDIT:
-		defect_monitor_on_result(&core->defects, ctx, result);
 		break;
 	case JOB_RECIPIENTS:
 		local_recipients_on_result(&core->local_recipients, ctx, result);
@@ -396,7 +391,6 @@ void core_check(struct core *core, struct timestamp now)
 	queue_monitor_refresh(&core->own_queue, now.mono_ms);
 	relay_roster_refresh(&core->roster);
 	queue_monitor_refresh(&core->queue, now.mono_ms);
-	defect_monitor_refresh(&core->defects);
 	mx_monitor_refresh_all(&core->mx_monitor, ctx);
 	domain_auditor_refresh(&core->auditor);
 	delegation_refresh(&core->delegation);

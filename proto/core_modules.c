@@ -84,7 +84,6 @@ static void run_refresh_requests(struct core *core)
 			continue;
 		peer->wants_refresh = false;
 		peer->refresh_allowed_ms = core->ctx.now.mono_ms + REFRESH_INTERVAL_MS;
-		reachability_recheck(&core->reachability, member->key);
 		canary_monitor_refresh(&core->canaries, &core->ctx, member->key);
 		mx_monitor_refresh(&core->mx_monitor, &core->ctx, member->card.domains);
 		home_monitor_recheck(&core->home_monitor, &core->ctx, member->key);
@@ -150,7 +149,7 @@ static int64_t liveness_due(const struct core *core)
 
 static void run_mta_monitor(struct core *core)
 {
-	mta_monitor_run(&core->mta, &core->ctx, &core->members);
+	mta_monitor_run(&core->mta, &core->ctx);
 }
 
 static int64_t mta_monitor_due(const struct core *core)
@@ -344,19 +343,6 @@ static int64_t relay_reporter_due(const struct core *core)
 	return feeds_deadline(&core->report_feeds);
 }
 
-static void run_defect_monitor(struct core *core)
-{
-	struct defect_inputs inputs = {
-	        &core->members, &core->peers, &core->routes, &core->queue, &core->home_monitor};
-
-	defect_monitor_run(&core->defects, &core->ctx, &inputs);
-}
-
-static int64_t defect_monitor_due(const struct core *core)
-{
-	return defect_monitor_deadline(&core->defects, &core->ctx);
-}
-
 static void run_absence_notices(struct core *core)
 {
 	struct route_inputs inputs = route_inputs_of(core);
@@ -446,7 +432,6 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .route_maps = &core->route_maps,
 	        .queue = &core->queue,
 	        .own_queue = &core->own_queue,
-	        .defects = &core->defects,
 	        .home_monitor = &core->home_monitor,
 	        .relay_status = &core->relay_status,
 	        .delegation = &core->delegation,
@@ -549,7 +534,6 @@ static const struct module {
         {run_reachability, reachability_due},
         {run_canaries, canaries_due},
         {run_relay_reporter, relay_reporter_due},
-        {run_defect_monitor, defect_monitor_due},
         {run_absence_notices, absence_notices_due},
         {run_queue_listings, queue_listings_due},
         {run_local_recipients, local_recipients_due},

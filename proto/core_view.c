@@ -260,29 +260,13 @@ unsigned core_view_queue(const struct core *core, struct queue_view **list)
 	return count;
 }
 
-/* Writes to `domain` the first domain of `member` that is also local to this server, or "" if none is. */
-static void find_local_domain(
-        const struct core *core, const struct member *member, char domain[DOMAIN_LENGTH_MAX + 1])
-{
-	struct bytes domains = member->card.domains, name;
-
-	while (domains_next(&domains, &name)) {
-		snprintf(domain, DOMAIN_LENGTH_MAX + 1, "%.*s", (int)name.length, (const char *)name.data);
-		if (mta_has_domain(&core->mta, domain) || settings_claims(core->ctx.settings, domain))
-			return;
-	}
-	domain[0] = '\0';
-}
-
 static struct claim_view view_claim(const struct core *core, const struct member *member, const char *domain)
 {
 	struct claim_view claim = {.member = member->key};
 
-	claim.is_served = route_policy_check_member(&core->ctx, &core->mta, member) != ACCEPT_MX_ELSEWHERE;
-	claim.status = relay_reporter_accept_status(
-	        &core->ctx, &core->routes, &core->mta, &core->mx_monitor, member, domain);
-	if (claim.status == ACCEPT_LOCAL_DOMAIN)
-		find_local_domain(core, member, claim.local_domain);
+	claim.is_served = route_policy_check_member(&core->ctx, member) != ACCEPT_MX_ELSEWHERE;
+	claim.status =
+	        relay_reporter_accept_status(&core->ctx, &core->routes, &core->mx_monitor, member, domain);
 	return claim;
 }
 

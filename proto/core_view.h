@@ -81,8 +81,6 @@ struct claim_view {
 	const uint8_t *member;
 	bool is_served; /* false: we are not its relay; `status` is not set */
 	enum accept_status status;
-	/* If ACCEPT_LOCAL_DOMAIN: the member's domain that is local here. */
-	char local_domain[DOMAIN_LENGTH_MAX + 1];
 };
 
 /* The MX of a domain, as last looked up. */

@@ -97,7 +97,6 @@ void job_result_fini(struct job_result *result)
 	for (unsigned i = 0; i < result->mx.count; i++)
 		free(result->mx.answers[i].records);
 	free(result->mx.answers);
-	domain_list_fini(&result->mta_probe.local);
 	free(result->queue.domains);
 	free(result->messages.list);
 	for (unsigned i = 0; i < result->delegation.count; i++)

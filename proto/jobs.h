@@ -23,25 +23,24 @@
 #include "proto/types/mx_record.h"
 #include "proto/util/reason.h"
 #include "proto/wire/card.h"
-#include "proto/wire/defect.h"
 #include "proto/wire/queued_message.h"
 
 enum job {
-	JOB_MX_LOOKUP,   /* `domains` -> `mx`: ask each domain's name servers for its MX (SPEC 8.4) */
-	JOB_RELAY_PROBE, /* `relay_probe`: connect to a relay as an external sender (SPEC 11) */
-	JOB_CANARY,      /* `relay_probe`, `canary`: probe a relay, then send a canary (SPEC 11.6) */
-	JOB_HOME_PROBE,  /* `home_probe`: test whether a next hop accepts RCPT for postmaster (SPEC 9.2) */
-	JOB_MTA_PROBE,   /* `domains` -> `mta_probe`: state of the local MTA, and which domains are local */
-	JOB_QUEUE,       /* `domains` -> `queue`: mail that is queued for them */
-	JOB_FLUSH,       /* `domains` -> nothing: retry their queued mail now */
-	JOB_AUDIT,      /* nothing -> `audit`: what is missing or harmful in the MTA's settings (SPEC 8.16) */
-	JOB_DELEGATION, /* `delegation`: the pools' name servers, and what each answers (SPEC 10.1) */
-	JOB_RECIPIENTS, /* `domains` -> `recipients`: list local recipients, where the MTA can */
-	JOB_LIST_MESSAGES,     /* `domains`, `listed_address` -> `messages`: their queued envelopes */
-	JOB_RECIPIENT_MAPS,    /* `recipients` -> nothing: replace the friends' recipient lists in the MTA */
-	JOB_ROUTE_MAPS,        /* `route_maps`: write the routes into the MTA's lookup tables */
-	JOB_RELAY_ROSTER,      /* `roster` -> nothing: write the list of relays that the ingress admits */
-	JOB_INGRESS_STATUS,    /* nothing -> `ingress`: read the status of our own ingress */
+	JOB_MX_LOOKUP,      /* `domains` -> `mx`: ask each domain's name servers for its MX (SPEC 8.4) */
+	JOB_RELAY_PROBE,    /* `relay_probe`: connect to a relay as an external sender (SPEC 11) */
+	JOB_CANARY,         /* `relay_probe`, `canary`: probe a relay, then send a canary (SPEC 11.6) */
+	JOB_HOME_PROBE,     /* `home_probe`: test whether a next hop accepts RCPT for postmaster (SPEC 9.2) */
+	JOB_MTA_PROBE,      /* nothing -> `mta_probe`: state of the relay's MTA */
+	JOB_QUEUE,          /* `domains` -> `queue`: mail that is queued for them at the relay */
+	JOB_HOME_QUEUE,     /* `domains` -> `queue`: the same in the queue of the home's own server */
+	JOB_FLUSH,          /* `domains` -> nothing: retry their queued mail now */
+	JOB_DELEGATION,     /* `delegation`: the pools' name servers, and what each answers (SPEC 10.1) */
+	JOB_RECIPIENTS,     /* `domains` -> `recipients`: list local recipients, where the MTA can */
+	JOB_LIST_MESSAGES,  /* `domains`, `listed_address` -> `messages`: their queued envelopes */
+	JOB_RECIPIENT_MAPS, /* `recipients` -> nothing: replace the friends' recipient lists in the MTA */
+	JOB_ROUTE_MAPS,     /* `route_maps`: write the routes into the MTA's lookup tables */
+	JOB_RELAY_ROSTER,   /* `roster` -> nothing: write the list of relays that the ingress admits */
+	JOB_INGRESS_STATUS, /* nothing -> `ingress`: read the status of our own ingress */
 	JOB_QUARANTINE_NOTICE, /* `domains` -> nothing: mail the first domain's postmaster */
 	JOB_POOL_DNSSEC, /* `zone`, `pool_dnssec`: its DS set, and how its copies are signed (SPEC 10.14) */
 	JOB_DANE_LOOKUP, /* `domains` -> `dane`: which of their MX hosts have TLSA records */
@@ -110,7 +109,6 @@ struct relay_probe_request {
 	uint8_t key[KEY_SIZE];              /* expected in the reply to mesh-probe@host (SPEC 11.2) */
 	struct mx_pins pins;                /* TLS keys that the relay may show for `host` */
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name expected in the greeting; "": unknown */
-	bool check_open_relay;              /* also try a recipient at a foreign domain */
 };
 
 enum relay_probe_status {
@@ -121,16 +119,9 @@ enum relay_probe_status {
 	RELAY_PROBE_WRONG_TLS_KEY, /* a sender that checks DANE would not deliver (SPEC 11.10) */
 };
 
-enum rcpt_status {
-	RCPT_NOT_TRIED,
-	RCPT_ACCEPTED, /* 2xx */
-	RCPT_REJECTED, /* any other reply, or none */
-};
-
 struct relay_probe_result {
 	enum relay_probe_status status;
 	char reason[REASON_SIZE]; /* what went wrong; unset if RELAY_PROBE_CONFIRMED */
-	enum rcpt_status foreign; /* reply to RCPT for a foreign domain; RCPT_ACCEPTED means an open relay */
 };
 
 /* --- JOB_CANARY --- */
@@ -175,17 +166,11 @@ struct mta_probe_result {
 	bool is_deferring;
 	char reason[REASON_SIZE]; /* why the MTA is not up */
 
-	/* The driver could not list the local domains. Then `banner` and `local` are not set. */
-	bool driver_failed;
-	char driver_reason[REASON_SIZE];
-
 	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name in its greeting; "": unknown */
-	struct mx_pins pool_key;            /* the MTA's TLS key for a name in the pool; at most one pin */
 	struct mx_pins default_key;         /* the MTA's TLS key without SNI; at most one pin */
-	struct domain_list local;           /* the requested domains that the MTA treats as local */
 };
 
-/* --- JOB_QUEUE --- */
+/* --- JOB_QUEUE, JOB_HOME_QUEUE --- */
 
 /* Why queued mail has not left. The numbers are sent in QUEUE messages (SPEC 6.2). */
 enum deferral {
@@ -206,13 +191,6 @@ struct queue_stats {
 	char reason[REASON_SIZE]; /* the reply or the MTA's message; may be "" */
 };
 
-/* Mail for other domains, such as bounces, whose latest attempt got no connection to another machine. */
-struct outbound_stats {
-	uint64_t count;           /* messages; 0: none */
-	bool has_smarthost;       /* the MTA hands all such mail to one server */
-	char reason[REASON_SIZE]; /* the MTA's message for one of them */
-};
-
 /*
  * A requested domain that is missing from `domains` has no queued mail. That is certain only if
  * job_result.rejected is 0.
@@ -221,7 +199,6 @@ struct queue_result {
 	struct queue_stats *domains;
 	unsigned count;
 	uint64_t lifetime_s; /* for how long the MTA keeps mail; 0: unknown */
-	struct outbound_stats outbound;
 	bool has_free_kib;
 	uint64_t free_kib; /* on the file system of the queue */
 };
@@ -411,7 +388,6 @@ struct job_result {
 	struct home_probe_result home_probe;
 	struct mta_probe_result mta_probe;
 	struct queue_result queue;
-	struct defects audit;
 	struct message_listing messages;
 	struct delegation_result delegation;
 	struct recipient_lists recipients;

@@ -8,7 +8,7 @@
 
 enum mta { MTA_POSTFIX, MTA_EXIM, MTA_OTHER, MTA_COUNT };
 
-/* The values of the setting `mta`, which are also the names of the drivers and setup scripts. */
+/* The values of the setting `mta`, the home's server. They are also the names of its drivers and scripts. */
 extern const char *const mta_names[MTA_COUNT];
 
 enum {

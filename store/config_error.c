@@ -138,8 +138,6 @@ static const struct description {
         [CONFIG_NO_NAME] = {"no_name", N_("the setting name is missing"), N_("add a line such as: name luz")},
         [CONFIG_NO_VPN_ADDRESS] = {"no_vpn_address", N_("the setting vpn_address is missing"),
                 N_("add a line such as: vpn_address 10.66.0.21")},
-        [CONFIG_MTA_CANNOT_RELAY] = {"mta_cannot_relay",
-                N_("relay is yes, but mta is %s. Only Postfix and Exim can relay"), N_("write: relay no")},
         [CONFIG_NO_POOL] = {"no_pool", N_("publish is yes, but there is no pool to publish"),
                 N_("add a line such as: pool mx.libre.example")},
         [CONFIG_NO_PUBLIC_ADDRESS] = {"no_public_address",

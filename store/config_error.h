@@ -69,7 +69,6 @@ enum config_error_code {
 
 	CONFIG_NO_NAME,
 	CONFIG_NO_VPN_ADDRESS,
-	CONFIG_MTA_CANNOT_RELAY, /* MTA */
 	CONFIG_NO_POOL,
 	CONFIG_NO_PUBLIC_ADDRESS, /* the setting that needs it */
 	CONFIG_DYNAMIC_PUBLISHER,

@@ -276,7 +276,6 @@ static bool check_home_is_not_relay(struct parser *p)
 static bool check_consistency(struct parser *p)
 {
 	const struct settings *settings = p->settings;
-	enum mta mta = p->config->mta;
 	bool is_fixed = settings->public_source == ADDRESS_FIXED;
 	const char *alert_at = strchr(p->settings->alert_to, '@');
 
@@ -284,8 +283,6 @@ static bool check_consistency(struct parser *p)
 		return reject(p, CONFIG_NO_NAME, "");
 	if (settings->vpn.address.length == 0)
 		return reject(p, CONFIG_NO_VPN_ADDRESS, "");
-	if (settings->relay && mta != MTA_POSTFIX && mta != MTA_EXIM)
-		return reject(p, CONFIG_MTA_CANNOT_RELAY, mta_names[mta]);
 	if (settings->publish && settings->pool_count == 0)
 		return reject(p, CONFIG_NO_POOL, "");
 	if (settings->publish && !is_fixed)

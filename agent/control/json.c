@@ -434,7 +434,6 @@ static json_t *claims_of(const struct core *core, const char *domain)
 		set(object, "member", key_reference(core, claims[i].member));
 		set_text(object, "status",
 		        claims[i].is_served ? accept_status_name(claims[i].status) : "not_served");
-		set_optional_text(object, "local_domain", claims[i].local_domain);
 		append(list, object);
 	}
 	free(claims);

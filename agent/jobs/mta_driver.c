@@ -5,6 +5,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "agent/jobs/codec/codec.h"
+
+/*
+ * Less than the worker's own limit, so that the worker is still alive to kill a driver that hangs. The driver
+ * has a process group of its own, and would survive the killing of the worker.
+ */
+enum { DRIVER_TIMEOUT_MS = WORKER_TIMEOUT_MS - 5000 };
+
 /* Tests and the demo point MESHD_SHARE at the build directory. */
 static const char *share_directory(void)
 {
@@ -13,13 +21,20 @@ static const char *share_directory(void)
 	return share != NULL ? share : MESHD_SHARE;
 }
 
-bool mta_driver_run(const struct worker *worker, const char *verb, struct bytes input, unsigned timeout_ms,
-        struct process_result *result)
+/* Returns the name of the driver for a job. That of MTA_OTHER asks no MTA, and reads the operator's file. */
+static const char *driver_name(const struct config *config, enum job type)
+{
+	if (type != JOB_RECIPIENTS && type != JOB_HOME_QUEUE)
+		return "relay";
+	return mta_names[settings_home_is_local(&config->settings) ? config->mta : MTA_OTHER];
+}
+
+bool mta_driver_run(
+        const struct worker *worker, enum job type, struct bytes input, struct process_result *result)
 {
 	const struct paths *paths = worker->paths;
-	const struct address_text vpn = address_text(&worker->config->settings.vpn.address);
 	char driver[PATH_MAX], meshd[64], net[64], prefix[PATH_MAX];
-	const char *const argv[] = {driver, verb, paths->var, paths->etc, vpn.text, NULL};
+	const char *const argv[] = {driver, codec_job_name(type), paths->var, paths->etc, NULL};
 	const char *const environment[] = {
 	        "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
 	        "LC_ALL=C",
@@ -29,13 +44,14 @@ bool mta_driver_run(const struct worker *worker, const char *verb, struct bytes 
 	        NULL,
 	};
 
-	snprintf(driver, sizeof driver, "%s/%s/driver", share_directory(), mta_names[worker->config->mta]);
+	snprintf(driver, sizeof driver, "%s/%s/driver", share_directory(), driver_name(worker->config, type));
 	/* This path stays valid when an upgrade replaces the program. */
 	snprintf(meshd, sizeof meshd, "MESHD=/proc/%d/exe", (int)uv_os_getpid());
 	snprintf(net, sizeof net, "MESHD_NET=%s", paths->net);
 	snprintf(prefix, sizeof prefix, "MESHD_PREFIX=%s", paths->prefix);
-	return process_run(
-	        &(struct process_options){
-	                .argv = argv, .environment = environment, .input = input, .timeout_ms = timeout_ms},
+	return process_run(&(struct process_options){.argv = argv,
+	                           .environment = environment,
+	                           .input = input,
+	                           .timeout_ms = DRIVER_TIMEOUT_MS},
 	        result);
 }

@@ -55,7 +55,7 @@ static int run_driver_job(const struct worker *worker, enum job type, struct byt
 	struct process_result result;
 	int status;
 
-	if (mta_driver_run(worker, codec_job_name(type), input, MTA_DRIVER_TIMEOUT_MS, &result))
+	if (mta_driver_run(worker, type, input, &result))
 		status = print_output(bytes_of(result.output, result.output_length));
 	else
 		status = fail(result.message);

@@ -74,8 +74,8 @@ const struct message_template diagnosis_templates[] = {
                 .headline = N_("MAIL IS ON HOLD IN YOUR SERVER'S QUEUE"),
                 .text = N_("Your mail server has accepted mail for {domain}, and a filter or a person has "
                            "put some of it on hold. Messages in its own queue: {count}."),
-                .remedy = N_("look at them with mailq. To deliver them, type: meshctl queue release "
-                             "{domain}; sendmail -q"),
+                .remedy = N_("look at them with mailq, and release them: with Postfix by postsuper -H ID, "
+                             "with Exim by exim -Mt ID.\nThen type: sendmail -q; meshctl check"),
         },
         {
                 .code = "mta_queue_unknown",
@@ -94,29 +94,15 @@ const struct message_template diagnosis_templates[] = {
                 .remedy = "meshctl doctor",
         },
         {
-                .code = "mta_domain_missing",
-                .headline = N_("YOUR MAIL SERVER DOESN'T ACCEPT {domain}"),
-                .text = N_("Your mail server has no mailboxes for {domain}."),
-                .remedy = N_("add {domain} to your mail server's own domains. With Postfix these are in "
-                             "mydestination or virtual_mailbox_domains. Then type: meshctl check\nIf it "
-                             "isn't yours, type: meshctl domain remove {domain}"),
-        },
-        {
                 .code = "mta_no_postmaster",
                 .headline = N_("YOUR MAIL SERVER DOESN'T ACCEPT POSTMASTER"),
                 .text = N_(
                         "Your mail server doesn't accept postmaster@{host}. So it may be only half working. "
                         "What it refuses stays queued at your relays, and they can't verify recipients."),
                 .quote = N_("Its reply was:"),
-                .remedy = N_("give postmaster@{host} a mailbox or an alias. If it has one, read the log of "
-                             "your mail server."),
-        },
-        {
-                .code = "mx_key_not_shown",
-                .text = N_("Your mail server offers no STARTTLS for names in the pool, or shows another key "
-                           "than "
-                           "/etc/meshd/{net}/mx.pem. Senders that check DANE may not deliver to it."),
-                .remedy = "meshctl setup relay",
+                .remedy = N_("add {host} to your mail server's own domains, and give postmaster@{host} a "
+                             "mailbox or an alias. If it has one, read the log of your mail server.\nIf the "
+                             "domain isn't yours, type: meshctl domain remove {host}"),
         },
         {
                 .code = "no_tls_key",
@@ -188,13 +174,6 @@ const struct message_template diagnosis_templates[] = {
                 .headline = N_("NO FRIEND RELAYS YET"),
                 .text = N_("Your friends are connected, but none of them is a relay."),
                 .remedy = N_("ask a friend with a public address to type: meshctl setup relay"),
-        },
-        {
-                .code = "domain_local_at_relay",
-                .headline = N_("{member} DOESN'T RELAY FOR YOU"),
-                .text = N_("{member} reports that its mail server has mailboxes or a transport entry for one "
-                           "of your domains."),
-                .remedy = "{ask}meshctl why {domain}",
         },
 
         /* Diagnoses of STAGE_DNS */

@@ -37,7 +37,6 @@ static const struct code_text failure_texts[] = {
         {"no-mx", N_("it has no MX record")},
         {"no-root-key", N_("the key of the root zone is missing; the package dns-root-data has it")},
         {"null-mx", N_("this is a null MX, which says that the domain accepts no mail")},
-        {"bad-driver-output", N_("the output of the MTA driver is malformed")},
         {NULL, NULL},
 };
 

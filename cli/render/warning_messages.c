@@ -29,14 +29,6 @@ const struct message_template warning_templates[] = {
                 .remedy = N_("meshctl domain add DOMAIN    if there are mailboxes here"),
         },
         {
-                .code = "open_relay_reported",
-                .headline = N_("{member} REPORTS THAT YOUR SERVER IS AN OPEN RELAY"),
-                .text = N_("{member} reports that your mail server accepted a recipient at a foreign domain "
-                           "from the Internet: an open relay. A common cause is your router's address in "
-                           "mynetworks."),
-                .remedy = N_("take your router's address out of mynetworks. Then type: meshctl check"),
-        },
-        {
                 .code = "config_invalid",
                 .text = N_("meshd can't use a configuration file. It goes on with the last good "
                            "configuration. {config_error}"),
@@ -55,19 +47,19 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "relay_mta_down",
-                .headline = N_("YOUR MAIL SERVER DOESN'T ANSWER"),
-                .text = N_("Your mail server doesn't answer. Meanwhile your friends' mail goes through their "
-                           "other relays."),
+                .headline = N_("YOUR RELAY DOESN'T ANSWER"),
+                .text = N_("Your relay doesn't answer at port 25. Meanwhile mail goes through other relays."),
                 .quote = N_("The error was:"),
-                .remedy = "meshctl doctor",
+                .remedy = N_("systemctl restart meshd-relay@{net}\nIf that doesn't help, type: journalctl -u "
+                             "meshd-relay@{net}; meshctl doctor"),
         },
         {
                 .code = "relay_mta_defers",
-                .headline = N_("YOUR MAIL SERVER DEFERS ALL MAIL"),
-                .text = N_("Your mail server answers, but accepts no mail at present. Meanwhile your "
-                           "friends' mail goes through their other relays."),
+                .headline = N_("YOUR RELAY DEFERS ALL MAIL"),
+                .text = N_("Your relay answers, but accepts no mail at present. Meanwhile mail goes through "
+                           "other relays."),
                 .quote = N_("Its reply was:"),
-                .remedy = N_("meshctl doctor\nIf nothing is wrong here, read the log of your mail server."),
+                .remedy = N_("meshctl doctor\nIf it finds nothing, type: journalctl -u meshd-relay@{net}"),
         },
         {
                 .code = "mailbox_defers",
@@ -88,11 +80,6 @@ const struct message_template warning_templates[] = {
                 .remedy = N_("meshctl drain off    if it is to accept mail again"),
         },
         {
-                .code = "mta_driver_failed",
-                .text = N_("meshd can't read the settings of your mail server. It goes on with what it read "
-                           "before. meshctl log shows the error."),
-        },
-        {
                 .code = "queue_listing_failed",
                 .text = N_("meshd can't list the mail queue. So it can't enforce queue quotas, or tell "
                            "friends what is queued for them."),
@@ -100,7 +87,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "maps_write_failed",
-                .text = N_("The mail server's lookup tables can't be written."),
+                .text = N_("The relay's lookup tables can't be written."),
                 .quote = N_("The error was:"),
                 .remedy = "meshctl doctor",
         },
@@ -144,17 +131,15 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "port25_unreachable",
-                .text = N_(
-                        "Your mail server is not reachable from the Internet at {public_address}, port 25."),
+                .text = N_("Your relay is not reachable from the Internet at {public_address}, port 25."),
                 .remedy = "meshctl doctor",
         },
         {
                 .code = "port25_refuses",
-                .text = N_("The Internet reaches your mail server, but the server turns your friends' tests "
-                           "away before they can name a recipient. A blocklist can do that."),
+                .text = N_("The Internet reaches port 25 here, but your friends' tests are turned away "
+                           "before they can name a recipient. Another server at that port can do that."),
                 .quote = N_("{witness} got this reply:"),
-                .remedy = N_("find the rule that gives this reply in your mail server's log, and mend "
-                             "it.\nThen type: meshctl check"),
+                .remedy = N_("meshctl doctor\nIf it finds nothing, type: journalctl -u meshd-relay@{net}"),
         },
         {
                 .code = "roster_write_failed",
@@ -348,15 +333,15 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "canaries_fail_here",
-                .text = N_("{member} reports that test messages through your mail server fail: {detail}. "
-                           "While that lasts, {member} takes this server out of DNS if it can."),
+                .text = N_("{member} reports that test messages through your relay fail: {detail}. While "
+                           "that lasts, {member} takes this server out of DNS if it can."),
                 .quote = N_("The last one that {witness} sent here ended with:"),
-                .remedy = N_("search your mail server's log for mesh-canary, and mend the rule or the filter "
-                             "that stops it.\nThen type: meshctl check"),
+                .remedy = N_("journalctl -u meshd-relay@{net} -g mesh-canary    shows what became of "
+                             "them\nThen type: systemctl restart meshd-relay@{net}; meshctl check"),
         },
         {
                 .code = "canaries_cannot_connect",
-                .text = N_("{member} reports that test messages don't reach your mail server at "
+                .text = N_("{member} reports that test messages don't reach your relay at "
                            "{public_address}: {detail}. A firewall or a router can do that. While it lasts, "
                            "{member} takes this server out of DNS if it can."),
                 .quote = N_("The last one that {witness} sent here ended with:"),
@@ -408,68 +393,6 @@ const struct message_template warning_templates[] = {
                            "that arrived before: {count}. They stay on hold until you release them."),
                 .remedy =
                         N_("meshctl queue release {handle}    delivers them to its server. It stays blocked"),
-        },
-
-        /* Warnings about defects of a relay's MTA */
-        {
-                .code = "setting_missing",
-                .headline = N_("YOUR MAIL SERVER IS NOT SET UP AS A RELAY"),
-                .text = N_("Your mail server lacks a setting that a relay needs. Friends' mail can be "
-                           "refused, or stay queued. This was first seen {since}."),
-                .quote = N_("Setup found this first:"),
-                .remedy = "meshctl setup relay",
-        },
-        {
-                .code = "rules_affect_friends",
-                .text = N_("Settings of your mail server can copy, change or discard friends' mail. Your "
-                           "friends are told their names."),
-                .quote = N_("The settings are:"),
-                .remedy = N_("limit them to your own mail, or remove them. Then type: meshctl check"),
-        },
-        {
-                .code = "outbound_stuck",
-                .headline = N_("YOUR MAIL SERVER CAN'T SEND TO THE INTERNET"),
-                .text = N_("Your mail server gets no connection to other mail servers. Bounces and outbound "
-                           "mail wait in its queue. Messages: {count}."),
-                .quote = N_("Your mail server says:"),
-                .remedy = N_("open outgoing port 25 at your firewall or provider. If you use a smarthost, "
-                             "check that. Then type: meshctl check"),
-        },
-        {
-                .code = "queue_stuck",
-                .headline = N_("MAIL FOR {member} IS STUCK HERE"),
-                .text = N_("The server of {member} is up, but your mail server doesn't deliver to it. "
-                           "Messages queued here: {count}."),
-                .quote = N_("Your mail server says:"),
-                .remedy = N_("find the cause in the log of your mail server. Then type: meshctl queue flush "
-                             "{handle}"),
-        },
-        {
-                .code = "relay_setting_missing",
-                .text = N_("{member} reports that its mail server lacks a setting that a relay needs. Your "
-                           "mail can be refused there, or stay queued."),
-                .quote = N_("{member} reports this setting:"),
-                .remedy = N_("ask {member} to type: meshctl setup relay"),
-        },
-        {
-                .code = "relay_has_rules",
-                .text = N_("{member} reports that settings of its mail server can copy, change or discard "
-                           "your mail."),
-                .quote = N_("{member} reports these settings:"),
-                .remedy = N_("if you don't want that, ask {member} to type: meshctl status"),
-        },
-        {
-                .code = "relay_outbound_stuck",
-                .text = N_("{member} reports that it can't send mail to the Internet. Senders get no bounces "
-                           "from there, and mail that you send through {member} waits."),
-                .remedy = N_("ask {member} to type: meshctl status"),
-        },
-        {
-                .code = "relay_queue_stuck",
-                .text = N_("{member} reports that mail for you is stuck in its queue, although it reaches "
-                           "your server."),
-                .quote = N_("{member} reports this reason:"),
-                .remedy = N_("ask {member} to type: meshctl status"),
         },
 
         /* Warnings about others who want something */

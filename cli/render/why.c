@@ -29,8 +29,6 @@ static const struct code_text claim_texts[] = {
         {"mx_unknown", N_("its name servers haven't answered yet")},
         {"mx_elsewhere", N_("its MX doesn't name that member")},
         {"mx_other_member", N_("its MX names another member")},
-        {"local_domain", N_("this mail server has mailboxes, an alias or a transport entry for one of that "
-                            "member's domains")},
         {"over_quota", N_("the queue quota of that member is used up")},
         {"no_home", N_("that member announces no port or no TLS key for its ingress")},
         {"on_hold", N_("mail for the previous owner of the domain is still on hold")},
@@ -91,24 +89,17 @@ static void print_own_domain(FILE *out, const json_t *view, const json_t *own)
 
 static void print_claim(FILE *out, const char *domain, const json_t *claim)
 {
-	const char *local_domain = field_text(claim, "local_domain");
 	char remedy[1024];
 
 	fprintf(out, _("%s claims %s: %s\n"), member_label(field_object(claim, "member")).text, domain,
 	        code_text_get(claim_texts, field_text(claim, "status")));
-	if (field_equals(claim, "status", "on_hold"))
-		snprintf(remedy, sizeof remedy,
-		        _("wait up to four hours. If you know that the domain has really moved, type: "
-		          "meshctl route add %s %s\n"
-		          "Once its mail has left, type: meshctl route remove %s"),
-		        domain, field_text(field_object(claim, "member"), "name"), domain);
-	else if (local_domain[0] != '\0')
-		snprintf(remedy, sizeof remedy,
-		        _("take %s out of the settings of your mail server. To find it, type: "
-		          "grep -rIl %s /etc"),
-		        local_domain, local_domain);
-	else
+	if (!field_equals(claim, "status", "on_hold"))
 		return;
+	snprintf(remedy, sizeof remedy,
+	        _("wait up to four hours. If you know that the domain has really moved, type: "
+	          "meshctl route add %s %s\n"
+	          "Once its mail has left, type: meshctl route remove %s"),
+	        domain, field_text(field_object(claim, "member"), "name"), domain);
 	print_remedy(out, 2, remedy);
 }
 

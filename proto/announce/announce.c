@@ -62,12 +62,6 @@ static int64_t own_mx_hold_end_ms(const struct announce *announce, const struct 
 static bool selects_own_mta(const struct announce *announce, const struct context *ctx,
         const struct member *self, const struct announce_inputs *inputs)
 {
-	const struct settings *settings = ctx->settings;
-
-	/* The mailboxes are elsewhere, and this MTA does not forward there. */
-	if (!settings_home_is_local(settings) && inputs->mta->is_known && settings->domain_count > 0 &&
-	        !mta_has_domain(inputs->mta, settings->domains[0].text))
-		return false;
 	if (inputs->is_reached)
 		return true;
 	return member_selects(self, self) && ctx->now.mono_ms < own_mx_hold_end_ms(announce, ctx);

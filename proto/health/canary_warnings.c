@@ -32,18 +32,16 @@ static void check_own_relays(struct survey *survey)
 }
 
 /*
- * Returns true if a known fault explains why the friend's canaries fail here: our MTA is down, was down at
- * the time or shows the wrong TLS key; or the friend's home is failing or over quota.
+ * Returns true if a known fault explains why the friend's canaries fail here: our MTA is down or was down at
+ * the time; or the friend's home is failing or over quota.
  */
-static bool has_known_cause(const struct context *ctx, const struct health_inputs *inputs,
-        const struct member *friend, const struct canary_failure *failure)
+static bool has_known_cause(
+        const struct health_inputs *inputs, const struct member *friend, const struct canary_failure *failure)
 {
 	const struct home_state *home = home_monitor_get(inputs->home_monitor, friend->key);
 	const struct route_owner *owner = routes_find_owner(inputs->routes, friend->key);
 
 	if (!inputs->mta->is_up || failure->at_ms < inputs->mta->since_ms)
-		return true;
-	if (failure->outcome == CANARY_WRONG_TLS_KEY && !mta_shows_mx_key(inputs->mta, ctx->settings))
 		return true;
 	return (home != NULL && home->is_failing) || (owner != NULL && owner->is_over_quota);
 }
@@ -71,7 +69,7 @@ static void check_complaints(struct survey *survey)
 		if (friend == NULL)
 			continue;
 		failure = canary_feedback_complaint(inputs->canary_feedback, ctx, inputs->members, friend);
-		if (failure != NULL && !has_known_cause(ctx, inputs, friend, failure))
+		if (failure != NULL && !has_known_cause(inputs, friend, failure))
 			survey_put(survey,
 			        relay_health_finding(complaint_code(failure->outcome), friend->key, failure));
 	}

@@ -22,8 +22,7 @@ static bool server_is_pending(const struct progress *progress)
 	const struct health_inputs *inputs = progress->inputs;
 
 	return inputs->mta->job_id != 0 || inputs->roster->job_id != 0 || inputs->queue->job_id != 0 ||
-	       inputs->own_queue->job_id != 0 || ingress_monitor_is_busy(inputs->ingress) ||
-	       inputs->defects->audit_job != 0 || inputs->defects->probe_job != 0;
+	       inputs->own_queue->job_id != 0 || ingress_monitor_is_busy(inputs->ingress);
 }
 
 static bool dns_is_pending(const struct progress *progress)

@@ -56,11 +56,9 @@ enum finding_code {
 	FINDING_MTA_QUEUE_HELD,       /* count */
 	FINDING_MTA_QUEUE_UNKNOWN,    /* reason */
 	FINDING_DISK_FULL,            /* the disk on which the ingress spools is full */
-	FINDING_MTA_DOMAIN_MISSING,
-	FINDING_MTA_NO_POSTMASTER, /* the server refuses postmaster at the domain in `host`; reason */
-	FINDING_MX_KEY_NOT_SHOWN,  /* our MTA is a relay, but does not present the TLS key of mx.pem */
-	FINDING_NO_TLS_KEY,        /* tls.pem cannot be read */
-	FINDING_INGRESS_DOWN,      /* reason */
+	FINDING_MTA_NO_POSTMASTER,    /* the server refuses postmaster at the domain in `host`; reason */
+	FINDING_NO_TLS_KEY,           /* tls.pem cannot be read */
+	FINDING_INGRESS_DOWN,         /* reason */
 	FINDING_INGRESS_RULE_MISSING,
 	FINDING_IDENTITY_CLONED, /* another machine signs with our key */
 	FINDING_VPN_DOWN,        /* this machine lacks its VPN address */
@@ -71,7 +69,6 @@ enum finding_code {
 	FINDING_KEY_NOT_ACCEPTED,    /* member refuses our key */
 	FINDING_RELAY_NOT_CONNECTED, /* member, detail */
 	FINDING_NO_RELAY_OFFERED,
-	FINDING_DOMAIN_LOCAL_AT_RELAY, /* member treats one of our domains as its own */
 
 	/* Diagnoses of STAGE_DNS */
 	FINDING_DNS_NO_ANSWER,          /* reason */
@@ -131,7 +128,6 @@ enum finding_code {
 	FINDING_CLOCK_SKEW, /* friends_time_s */
 	FINDING_NO_ROLE,
 	FINDING_NO_DOMAINS,
-	FINDING_OPEN_RELAY_REPORTED, /* member reports it */
 	FINDING_CONFIG_INVALID,
 	FINDING_LISTEN_FAILED, /* reason */
 	FINDING_RESOLVER_DOWN,
@@ -140,7 +136,6 @@ enum finding_code {
 	FINDING_MAILBOX_DEFERS,   /* domain, count, reason: mail waits in our own queue */
 	FINDING_OBSERVE_MODE,
 	FINDING_DRAINING,
-	FINDING_MTA_DRIVER_FAILED,      /* what we know of the MTA may be out of date */
 	FINDING_QUEUE_LISTING_FAILED,   /* reason */
 	FINDING_MAPS_WRITE_FAILED,      /* reason */
 	FINDING_ZONE_UPDATE_FAILED,     /* reason */
@@ -193,16 +188,6 @@ enum finding_code {
 	FINDING_FRIEND_HOME_DOWN,        /* member, reason */
 	FINDING_FRIEND_QUOTA_USED_UP,    /* member, count */
 	FINDING_BLOCKED_MAIL_ON_HOLD,    /* member, domain, count */
-
-	/* Warnings about defects of a relay's MTA (wire/defect.h): ours, then those that `member` reports */
-	FINDING_SETTING_MISSING,      /* reason */
-	FINDING_RULES_AFFECT_FRIENDS, /* reason */
-	FINDING_OUTBOUND_STUCK,       /* count, reason */
-	FINDING_QUEUE_STUCK,          /* member owns the mail; count, reason */
-	FINDING_RELAY_SETTING_MISSING,
-	FINDING_RELAY_HAS_RULES,
-	FINDING_RELAY_OUTBOUND_STUCK,
-	FINDING_RELAY_QUEUE_STUCK,
 
 	/* Warnings about non-friends who ask for friendship or try to connect */
 	FINDING_FRIEND_REQUEST, /* member */

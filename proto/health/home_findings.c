@@ -70,39 +70,15 @@ static struct finding diagnose_ingress(const struct home_facts *facts)
 	return plain(FINDING_NONE);
 }
 
-/*
- * Checks that the MTA treats the domain as local. Skipped if the setting `home` names another server, because
- * the MTA driver only knows this machine's MTA.
- */
-static struct finding diagnose_local_domain(const struct home_facts *facts)
-{
-	const struct settings *settings = facts->ctx->settings;
-	const struct mta_monitor *mta = facts->inputs->mta;
-
-	if (!settings_home_is_local(settings) || mta_has_domain(mta, facts->domain))
-		return plain(FINDING_NONE);
-	/*
-	 * The MTA driver fails. That is a fault at a relay; a home that does not relay can rely on the
-	 * ingress' probe alone.
-	 */
-	if (!mta->is_known && mta->reason[0] != '\0')
-		return settings->relay ? finding_make(FINDING_MTA_DOWN, NULL, mta->reason)
-		                       : plain(FINDING_NONE);
-	return plain(!mta->is_known || mta->job_id != 0 ? FINDING_MTA_PENDING : FINDING_MTA_DOMAIN_MISSING);
-}
-
-/*
- * Checks that the server accepts the domain, and then postmaster. The domain comes first because a missing
- * domain would also explain a refusal of postmaster.
- */
+/* Checks that the server accepts postmaster, which it doesn't if it lacks the domain. */
 static struct finding diagnose_recipients(const struct home_facts *facts)
 {
-	struct finding finding = diagnose_local_domain(facts);
+	struct finding finding;
 
-	if (finding.code == FINDING_NONE && facts->report->server == SERVER_STATE_NO_POSTMASTER) {
-		finding = finding_make(FINDING_MTA_NO_POSTMASTER, NULL, facts->report->server_reason);
-		finding_set_name(finding.host, facts->ctx->settings->domains[0].text);
-	}
+	if (facts->report->server != SERVER_STATE_NO_POSTMASTER)
+		return plain(FINDING_NONE);
+	finding = finding_make(FINDING_MTA_NO_POSTMASTER, NULL, facts->report->server_reason);
+	finding_set_name(finding.host, facts->ctx->settings->domains[0].text);
 	return finding;
 }
 

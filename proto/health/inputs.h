@@ -21,7 +21,6 @@
 #include "proto/ingress/relay_roster.h"
 #include "proto/pool/zone_publisher.h"
 #include "proto/relay/route_maps.h"
-#include "proto/reports/defect_monitor.h"
 #include "proto/reports/relay_status.h"
 
 enum {
@@ -54,7 +53,6 @@ struct health_inputs {
 	const struct route_maps *route_maps;
 	const struct queue_monitor *queue;
 	const struct queue_monitor *own_queue;
-	const struct defect_monitor *defects;
 	const struct home_monitor *home_monitor;
 	const struct relay_status *relay_status;
 	const struct delegation *delegation;

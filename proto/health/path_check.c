@@ -83,7 +83,7 @@ static struct finding diagnose_dials(const struct peers *peers)
 static struct finding diagnose_relays(const struct path *path)
 {
 	const struct health_inputs *inputs = path->inputs;
-	const struct member *disconnected = NULL, *has_domain_itself = NULL;
+	const struct member *disconnected = NULL;
 	bool is_connected = health_connected_count(inputs) > 0;
 	bool awaits_answer = false;
 
@@ -104,14 +104,9 @@ static struct finding diagnose_relays(const struct path *path)
 			return plain(FINDING_NONE);
 		if (peers_up(inputs->peers, relay->key) == NULL)
 			disconnected = relay;
-		else if (relay_status_accepts(inputs->relay_status, relay->key, path->domain) ==
-		         ACCEPT_LOCAL_DOMAIN)
-			has_domain_itself = relay;
 		else
 			awaits_answer = true;
 	}
-	if (has_domain_itself != NULL)
-		return finding_make(FINDING_DOMAIN_LOCAL_AT_RELAY, has_domain_itself->key, NULL);
 	if (!is_connected || awaits_answer)
 		return plain(FINDING_RELAYS_PENDING);
 	if (disconnected != NULL)

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "proto/health/canary_warnings.h"
-#include "proto/health/defect_warnings.h"
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/domain_findings.h"
 #include "proto/health/home_findings.h"
@@ -20,11 +19,6 @@ enum {
 	OWN_ADDRESS_GRACE_MS = 45000, /* time for friends' VPN monitors to report our public address */
 	UNKNOWN_PEER_SHOWN_MS = 3600000,
 	FRIEND_REQUESTS_EXAMINED = 64, /* more than are shown, because silent requesters are skipped */
-	/*
-	 * One friend may lie, so its report that we are an open relay is only a warning. With this many
-	 * reports the overall state becomes HEALTH_FAILING.
-	 */
-	OPEN_RELAY_WITNESSES = 2,
 };
 
 void warnings_fini(struct warnings *warnings)
@@ -69,25 +63,12 @@ static void check_without_domains(struct survey *survey)
 		add_plain(survey, FINDING_NO_TLS_KEY);
 }
 
-static void check_mx_key(struct survey *survey)
-{
-	const struct settings *settings = survey->settings;
-	const struct mta_monitor *mta = survey->inputs->mta;
-
-	if (settings->relay && settings->pool_count > 0 && mta->is_up && !mta_shows_mx_key(mta, settings))
-		add_plain(survey, FINDING_MX_KEY_NOT_SHOWN);
-}
-
-/* Warns if the MTA with which we relay is down, unless a diagnosis or the lack of the VPN explains that. */
+/* Warns if the relay's MTA is down, unless the lack of the VPN explains that. */
 static void check_relay_mta(struct survey *survey)
 {
 	const struct health_inputs *inputs = survey->inputs;
-	const struct path_checks *checks = survey->checks;
-	bool is_diagnosed =
-	        checks->count > 0 && (checks->list[0].diagnosis.code == FINDING_MTA_DOWN ||
-	                                     checks->list[0].diagnosis.code == FINDING_MTA_DEFERS);
 
-	if (survey->settings->relay && inputs->mta->is_known && !inputs->mta->is_up && !is_diagnosed &&
+	if (survey->settings->relay && inputs->mta->is_known && !inputs->mta->is_up &&
 	        !inputs->host->lacks_vpn_address)
 		survey_add(survey,
 		        inputs->mta->is_deferring ? FINDING_RELAY_MTA_DEFERS : FINDING_RELAY_MTA_DOWN, NULL,
@@ -135,8 +116,6 @@ static void check_daemon(struct survey *survey)
 		add_plain(survey, FINDING_OBSERVE_MODE);
 	if (survey->settings->relay && survey->settings->drain)
 		add_plain(survey, FINDING_DRAINING);
-	if (inputs->mta->is_known && inputs->mta->has_driver_failed)
-		add_plain(survey, FINDING_MTA_DRIVER_FAILED);
 	if (inputs->queue->is_failing)
 		survey_add(survey, FINDING_QUEUE_LISTING_FAILED, NULL, inputs->queue->reason);
 	if (inputs->route_maps->is_failing)
@@ -234,8 +213,6 @@ static void check_friends(struct survey *survey)
 
 		if (friend == NULL)
 			continue;
-		if (health_report_of(survey->inputs, friend)->open_relay_expires_ms != 0)
-			survey_add(survey, FINDING_OPEN_RELAY_REPORTED, friend->key, NULL);
 		if (health_is_parted_by_nat(survey->ctx, survey->inputs, friend))
 			survey_add(survey, FINDING_FRIEND_BEHIND_NAT, friend->key, NULL);
 		if (survey_has_left(survey, friend))
@@ -469,8 +446,6 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	else
 		check_ingress(&survey);
 	check_relay_mta(&survey);
-	defect_warnings_add(&survey);
-	check_mx_key(&survey);
 	check_mailboxes(&survey);
 	check_daemon(&survey);
 	if (!check_dynamic_address(&survey))
@@ -518,17 +493,10 @@ static const struct finding *worst_diagnosis(const struct path_checks *checks, e
 /* Returns a warning that is grave enough to make the overall state HEALTH_FAILING, or NULL. */
 static const struct finding *worst_warning(const struct warnings *warnings)
 {
-	unsigned open_relay_reports = 0;
-
 	for (unsigned i = 0; i < warnings->count; i++) {
 		const struct finding *warning = &warnings->list[i];
 
-		if (warning->code == FINDING_RELAY_MTA_DOWN || warning->code == FINDING_RELAY_MTA_DEFERS ||
-		        warning->code == FINDING_SETTING_MISSING || warning->code == FINDING_OUTBOUND_STUCK ||
-		        warning->code == FINDING_QUEUE_STUCK)
-			return warning;
-		if (warning->code == FINDING_OPEN_RELAY_REPORTED &&
-		        ++open_relay_reports == OPEN_RELAY_WITNESSES)
+		if (warning->code == FINDING_RELAY_MTA_DOWN || warning->code == FINDING_RELAY_MTA_DEFERS)
 			return warning;
 	}
 	return NULL;

@@ -63,10 +63,8 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 	queue->domains = copies;
 	queue->domain_count = count;
 	drop_unmonitored(queue);
-	if (count == 0) { /* without domains no listing runs, so these would stay stale */
+	if (count == 0) /* without domains no listing runs, so this would stay stale */
 		queue->lacks_space = false;
-		queue->outbound = (struct outbound_stats){.count = 0};
-	}
 }
 
 void queue_monitor_watch_own_domains(struct queue_monitor *queue, const struct settings *settings)
@@ -110,7 +108,7 @@ void queue_monitor_run(struct queue_monitor *queue, struct context *ctx)
 	if (ctx->now.mono_ms < queue_monitor_deadline(queue))
 		return;
 
-	struct job_request request = {.type = JOB_QUEUE};
+	struct job_request request = {.type = queue->has_own_domains ? JOB_HOME_QUEUE : JOB_QUEUE};
 
 	for (unsigned i = 0; i < queue->domain_count; i++)
 		domain_list_add(&request.domains, text_bytes(queue->domains[i]));
@@ -128,7 +126,6 @@ static void store_listing(struct queue_monitor *queue, const struct queue_result
 	if (listing->lifetime_s != 0)
 		queue->lifetime_s = listing->lifetime_s;
 	queue->lacks_space = listing->has_free_kib && listing->free_kib < FREE_MIN_KIB;
-	queue->outbound = listing->outbound;
 }
 
 void queue_monitor_on_result(

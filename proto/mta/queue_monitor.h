@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Queue monitor: lists, once a minute, how much mail the local MTA has queued for each relayed domain. A
- * second instance watches our own domains; it logs nothing, because the health checks log what it finds.
+ * Queue monitor: lists, once a minute, how much mail the relay's MTA has queued for each routed domain. A
+ * second instance watches the queue of our home's server; it logs nothing, because the health checks do.
  * name_routes.c has a third instance, for friends' names in the pool.
  *
  * routes.c counts the queued mail against the quotas (SPEC 8.12), and checks for queued mail before a route
@@ -10,7 +10,7 @@
  * Invariant: a listing that fails, or is not wholly understood, never counts
  * as an empty queue. Mail for a deleted route would bounce.
  *
- * Effects: JOB_QUEUE (one in flight).
+ * Effects: JOB_QUEUE or JOB_HOME_QUEUE (one in flight).
  * Log events: EVENT_QUEUE_LISTING_FAILED, EVENT_QUEUE_LISTING_OK.
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -30,9 +30,7 @@ struct queue_monitor {
 	int64_t attempted_ms;     /* start of the latest listing that has ended, successful or not */
 	uint64_t generation;      /* changes with each listing that ends */
 
-	struct outbound_stats outbound; /* mail for other domains, whose servers the MTA cannot connect to */
-
-	bool has_own_domains; /* this instance watches our own domains */
+	bool has_own_domains; /* this instance watches our home's server */
 	char **domains;       /* to be listed */
 	unsigned domain_count;
 	uint64_t job_id; /* the listing in flight; 0: none */
@@ -64,6 +62,6 @@ int64_t queue_monitor_deadline(const struct queue_monitor *queue);
 /* Starts a listing if one is due. */
 void queue_monitor_run(struct queue_monitor *queue, struct context *ctx);
 
-/* Stores the result of JOB_QUEUE, which is borrowed. */
+/* Stores the result of a listing, which is borrowed. */
 void queue_monitor_on_result(
         struct queue_monitor *queue, struct context *ctx, const struct job_result *result);

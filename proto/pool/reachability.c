@@ -13,11 +13,6 @@ enum {
 	MEMBER_INTERVAL_MS = 300000,
 	DYNAMIC_INTERVAL_MS = 45000, /* at a publisher: a dynamic address may have passed to another MTA */
 	RETRY_MIN_MS = 15000,
-	/*
-	 * The check leaves a rejected recipient in the relay's log, which tools like fail2ban count. So it is
-	 * rare while the relay passes it.
-	 */
-	OPEN_RELAY_CHECK_INTERVAL_MS = 24 * 3600 * 1000,
 	/* Durations assumed for a probe's priority: the minimum, and that of a relay not yet probed. */
 	DURATION_MIN_MS = 1000,
 	DURATION_UNKNOWN_MS = 60000,
@@ -131,15 +126,6 @@ bool relay_probe_init(struct relay_probe_request *request, const struct settings
 	return snprintf(request->host, sizeof request->host, "%s.%s", label, pool) <= DOMAIN_LENGTH_MAX;
 }
 
-/*
- * Returns true if the probe should test for an open relay: daily, or every time while it is one (SPEC 11.4).
- */
-static bool is_open_relay_check_due(const struct probe_result *result, const struct context *ctx)
-{
-	return result->is_open_relay || result->open_relay_checked_ms == 0 ||
-	       ctx->now.mono_ms > result->open_relay_checked_ms + OPEN_RELAY_CHECK_INTERVAL_MS;
-}
-
 static void start_probe(struct reachability *reachability, struct context *ctx, const struct members *members,
         struct probe_target *target, enum family family)
 {
@@ -153,8 +139,6 @@ static void start_probe(struct reachability *reachability, struct context *ctx, 
 		result->due_ms = ctx->now.mono_ms + interval_ms(ctx);
 		return;
 	}
-	/* Test only friends for an open relay: only they have a session in which to get the result. */
-	request->check_open_relay = member_is_friend(relay) && is_open_relay_check_due(result, ctx);
 	*probe = (struct probe){.id = context_start_job(ctx, &job),
 	        .family = family,
 	        .address = result->address,
@@ -317,16 +301,6 @@ int64_t reachability_deadline(const struct reachability *reachability)
 	return deadline_ms;
 }
 
-void reachability_recheck(struct reachability *reachability, const uint8_t relay[KEY_SIZE])
-{
-	struct probe_target *target = find_target(reachability, relay);
-
-	for (enum family family = 0; target != NULL && family < FAMILIES; family++) {
-		if (target->results[family].is_open_relay)
-			target->results[family].due_ms = 0;
-	}
-}
-
 void reachability_refresh(struct reachability *reachability)
 {
 	for (unsigned i = 0; i < reachability->target_count; i++) {
@@ -410,23 +384,6 @@ static void store_status(struct probe_result *result, const struct relay_probe_r
 		result->wrong_host_ms = result->probed_ms;
 }
 
-/* Reports to the probed relay alone that it is an open relay, or no longer one (SPEC 11.4). */
-static void store_open_relay_check(
-        struct probe_result *result, struct context *ctx, struct peer *peer, enum rcpt_status foreign)
-{
-	bool is_open = foreign == RCPT_ACCEPTED;
-
-	if (is_open || result->is_open_relay) {
-		if (peer == NULL) {
-			result->open_relay_checked_ms = 0; /* repeat until the result can be reported */
-			return;
-		}
-		peer_send(peer, ctx, &(struct message){.type = MESSAGE_OPEN_RELAY, .is_open_relay = is_open});
-	}
-	result->open_relay_checked_ms = result->probed_ms;
-	result->is_open_relay = is_open;
-}
-
 static void schedule_next_probe(
         struct probe_result *result, const struct context *ctx, const struct probe *probe, bool is_dynamic)
 {
@@ -449,7 +406,7 @@ static void schedule_next_probe(
 }
 
 void reachability_on_result(struct reachability *reachability, struct context *ctx,
-        const struct members *members, const struct peers *peers, const struct job_result *job)
+        const struct members *members, const struct job_result *job)
 {
 	const struct relay_probe_result *outcome = &job->relay_probe;
 	unsigned slot = find_slot(reachability, job->id);
@@ -479,8 +436,6 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 			result->reached_ms = 0;
 		store_status(result, outcome);
 	}
-	if (outcome->foreign != RCPT_NOT_TRIED)
-		store_open_relay_check(result, ctx, peers_up(peers, probe.relay), outcome->foreign);
 	schedule_next_probe(result, ctx, &probe, is_dynamic);
 }
 

@@ -14,7 +14,7 @@
  * can invent relays. One probe that is answered with the right key shows that our connections get through.
  * Only wrong hosts at over two thirds of our direct friends outweigh that (SPEC 10.7).
  *
- * Effects: JOB_RELAY_PROBE, and OPEN_RELAY to a friend.
+ * Effects: JOB_RELAY_PROBE.
  * Log events: EVENT_PROBE_CHANGED, EVENT_INTERCEPTION_CHANGED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -45,9 +45,6 @@ struct probe_result {
 	int64_t reached_ms;             /* the latest success */
 	int64_t failing_ms;             /* the first failure since that success */
 	int64_t wrong_host_ms; /* when another MTA first answered at the address; a success clears it */
-
-	int64_t open_relay_checked_ms; /* when a recipient at a foreign domain was last tried */
-	bool is_open_relay;            /* the relay accepted that recipient */
 };
 
 struct probe_target {
@@ -101,10 +98,7 @@ int64_t reachability_deadline(const struct reachability *reachability);
 
 /* Stores the result of a JOB_RELAY_PROBE, unless the relay has changed its address meanwhile. */
 void reachability_on_result(struct reachability *reachability, struct context *ctx,
-        const struct members *members, const struct peers *peers, const struct job_result *job);
-
-/* Makes the probes of `relay` due if it was found to be an open relay; its operator may have fixed that. */
-void reachability_recheck(struct reachability *reachability, const uint8_t relay[KEY_SIZE]);
+        const struct members *members, const struct job_result *job);
 
 /* Makes all probes due. */
 void reachability_refresh(struct reachability *reachability);

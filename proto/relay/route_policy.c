@@ -27,23 +27,7 @@ bool route_policy_next_hop(const struct context *ctx, const struct member *membe
 	return true;
 }
 
-/* Returns true if the MTA handles one of the card's domains itself, or if one of them is our own domain. */
-static bool has_local_domain(
-        const struct context *ctx, const struct mta_monitor *mta, const struct card *card)
-{
-	for (unsigned i = 0; i < mta->local_count; i++) {
-		if (domains_contain(card->domains, mta->local[i].text))
-			return true;
-	}
-	for (unsigned i = 0; i < ctx->settings->domain_count; i++) {
-		if (domains_contain(card->domains, ctx->settings->domains[i].text))
-			return true;
-	}
-	return false;
-}
-
-enum accept_status route_policy_check_member(
-        const struct context *ctx, const struct mta_monitor *mta, const struct member *member)
+enum accept_status route_policy_check_member(const struct context *ctx, const struct member *member)
 {
 	bool is_relaying = ctx->settings->relay && !ctx->settings->observe;
 	bool selects_us = sorted_set_contains(member->card.selected, KEY16_SIZE, ctx->key, KEY16_SIZE);
@@ -53,13 +37,6 @@ enum accept_status route_policy_check_member(
 		return ACCEPT_MX_ELSEWHERE;
 	if (!route_policy_next_hop(ctx, member, &next_hop))
 		return ACCEPT_NO_HOME;
-	/*
-	 * All domains of a member have the same MX host, KEY16.POOL. If that resolved to us, senders would
-	 * also bring the member's mail for the domain that is local here, and it would land in our own
-	 * mailboxes. So none of the member's domains is served.
-	 */
-	if (has_local_domain(ctx, mta, &member->card))
-		return ACCEPT_LOCAL_DOMAIN;
 	return ACCEPT_OK;
 }
 

@@ -11,7 +11,6 @@
  */
 #pragma once
 
-#include "proto/mta/mta_monitor.h"
 #include "proto/relay/mx_monitor.h"
 #include "proto/wire/message.h"
 
@@ -35,12 +34,11 @@ struct lease {
 bool route_policy_next_hop(const struct context *ctx, const struct member *member, struct next_hop *out);
 
 /*
- * Decides whether this relay serves `member` (SPEC 8.1). Returns ACCEPT_OK,
- * ACCEPT_NO_HOME or ACCEPT_LOCAL_DOMAIN; or ACCEPT_MX_ELSEWHERE if we don't
+ * Decides whether this relay serves `member` (SPEC 8.1). Returns ACCEPT_OK or
+ * ACCEPT_NO_HOME; or ACCEPT_MX_ELSEWHERE if we don't
  * relay, or the member is no mutual friend or doesn't select us.
  */
-enum accept_status route_policy_check_member(
-        const struct context *ctx, const struct mta_monitor *mta, const struct member *member);
+enum accept_status route_policy_check_member(const struct context *ctx, const struct member *member);
 
 /*
  * Decides whether `domain` belongs to `member`: by the operator's static route

@@ -333,15 +333,7 @@ static void wind_down_route(struct pass *pass, struct route *route)
 	if (!names_other)
 		route->hold_until_ms = 0;
 
-	if (settings_claims(settings, route->domain)) {
-		/*
-		 * The domain is now our own. Hold its queued mail until the MTA treats the domain as local;
-		 * before that, the mail would bounce.
-		 */
-		bool is_local = mta_has_domain(pass->inputs->mta, route->domain);
-
-		close_route(pass, route, is_local ? ROUTE_DELETED : ROUTE_ON_HOLD, "own-domain");
-	} else if (names_other && route_has_owner(route)) {
+	if (names_other && route_has_owner(route)) {
 		follow_mx(pass, route, mx.owner);
 	} else if (friend != NULL) {
 		assign_route(pass, route, friend); /* it was imported without an owner */
@@ -587,7 +579,6 @@ static void set_queue_domains(const struct pass *pass)
 static void find_served_friends(struct pass *pass)
 {
 	const struct members *members = pass->inputs->members;
-	const struct mta_monitor *mta = pass->inputs->mta;
 	struct routes *routes = pass->routes;
 
 	free(routes->serves);
@@ -596,10 +587,7 @@ static void find_served_friends(struct pass *pass)
 	for (unsigned i = 0; i < members->count && pass->served_count < CARD_SERVES_MAX; i++) {
 		const struct member *member = members->list[i];
 
-		if (route_policy_check_member(pass->ctx, mta, member) != ACCEPT_OK)
-			continue;
-		/* Until the MTA has listed its local domains, serve only those that our last card served. */
-		if (!mta->is_known && !member_serves(members->self, member))
+		if (route_policy_check_member(pass->ctx, member) != ACCEPT_OK)
 			continue;
 		pass->served[pass->served_count++] = member;
 		if (!is_served(routes, member->key)) /* a card may list a KEY16 only once */
@@ -642,8 +630,8 @@ int64_t routes_deadline(const struct routes *routes)
 void routes_run(struct routes *routes, struct context *ctx, const struct route_inputs *inputs)
 {
 	uint64_t input_generation = ctx->settings_generation + inputs->members->generation +
-	                            inputs->mta->generation + inputs->mx->generation +
-	                            inputs->homes->generation + inputs->queue->generation;
+	                            inputs->mx->generation + inputs->homes->generation +
+	                            inputs->queue->generation;
 	bool is_full = ctx->now.mono_ms >= routes->next_pass_ms ||
 	               ctx->settings_generation != routes->settings_generation;
 

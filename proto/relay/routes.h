@@ -30,6 +30,7 @@
  */
 #pragma once
 
+#include "proto/mta/mta_monitor.h"
 #include "proto/mta/queue_monitor.h"
 #include "proto/relay/route_table.h"
 

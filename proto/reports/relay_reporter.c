@@ -30,10 +30,9 @@ static enum accept_status domain_status(const struct context *ctx, const struct 
 }
 
 enum accept_status relay_reporter_accept_status(const struct context *ctx, const struct routes *routes,
-        const struct mta_monitor *mta, const struct mx_monitor *mx_monitor, const struct member *member,
-        const char *domain)
+        const struct mx_monitor *mx_monitor, const struct member *member, const char *domain)
 {
-	enum accept_status status = route_policy_check_member(ctx, mta, member);
+	enum accept_status status = route_policy_check_member(ctx, member);
 
 	return status != ACCEPT_OK ? status : domain_status(ctx, routes, mx_monitor, member, domain);
 }
@@ -41,7 +40,7 @@ enum accept_status relay_reporter_accept_status(const struct context *ctx, const
 static void send_accept_status(const struct report_source *source, struct context *ctx, struct feed *feed,
         struct peer *peer, const struct member *friend)
 {
-	enum accept_status member_status = route_policy_check_member(ctx, source->inputs->mta, friend);
+	enum accept_status member_status = route_policy_check_member(ctx, friend);
 	struct accept_entry entries[LIST_ENTRIES_MAX];
 	struct message message = {.type = MESSAGE_ACCEPT_STATUS, .entries = entries};
 	struct bytes domains = friend->card.domains, domain;

@@ -15,8 +15,7 @@
 
 /* Returns ACCEPT_OK if this relay accepts new mail for `domain` as a domain of `member`, else why not. */
 enum accept_status relay_reporter_accept_status(const struct context *ctx, const struct routes *routes,
-        const struct mta_monitor *mta, const struct mx_monitor *mx_monitor, const struct member *member,
-        const char *domain);
+        const struct mx_monitor *mx_monitor, const struct member *member, const char *domain);
 
 /* Sends the reports that are due. `inputs` are only read. */
 void relay_reporter_run(struct feeds *feeds, struct context *ctx, const struct peers *peers,

@@ -7,12 +7,6 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-/*
- * Lifetime of an OPEN_RELAY report. The friend repeats it after each probe, that is, at least every 5 min
- * (SPEC 11.3, 11.4).
- */
-enum { OPEN_RELAY_EXPIRY_MS = 15 * 60 * 1000 };
-
 static void clear_refusals(struct relay_report *report)
 {
 	free(report->refusals);
@@ -27,12 +21,6 @@ static void clear_queued(struct relay_report *report)
 	report->queued = NULL;
 	report->queued_count = 0;
 	report->queued_expires_ms = 0;
-}
-
-static void clear_defects(struct relay_report *report)
-{
-	report->defects = (struct defects){0};
-	report->defects_expire_ms = 0;
 }
 
 void relay_status_fini(struct relay_status *status)
@@ -66,12 +54,6 @@ enum accept_status relay_status_accepts(
 static bool is_our_relay(const struct members *members, const struct member *member)
 {
 	return member != NULL && member_is_friend(member) && member_selects(members->self, member);
-}
-
-/* Returns true if `member`, which may be NULL, may report an open relay. Only relays are probed. */
-static bool may_probe_us(const struct context *ctx, const struct member *member)
-{
-	return member != NULL && member_is_friend(member) && ctx->settings->relay;
 }
 
 static void store_refusals(
@@ -123,36 +105,12 @@ static void store_queued(
 	report->queued_expires_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
 }
 
-static void store_defects(
-        struct relay_report *report, const struct context *ctx, const struct message *message)
-{
-	struct cursor cursor = cursor_of(message->list);
-	struct defect_entry entry;
-
-	clear_defects(report);
-	while (defect_entry_next(&cursor, &entry)) {
-		report->defects.has[entry.defect] = true;
-		sanitize_text(entry.text, report->defects.text[entry.defect]);
-		report->defects_expire_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
-	}
-}
-
-static void store_open_relay(struct relay_report *report, struct context *ctx, bool is_open)
-{
-	if (is_open && report->open_relay_expires_ms == 0)
-		context_event(
-		        ctx, &(struct event){.code = EVENT_OPEN_RELAY_REPORTED, .member = report->relay});
-	report->open_relay_expires_ms = is_open ? ctx->now.mono_ms + OPEN_RELAY_EXPIRY_MS : 0;
-}
-
 void relay_status_on_message(struct relay_status *status, struct context *ctx, const struct members *members,
         const struct member *sender, const struct message *message)
 {
-	bool is_entitled = message->type == MESSAGE_OPEN_RELAY ? may_probe_us(ctx, sender)
-	                                                       : is_our_relay(members, sender);
 	struct relay_report *report;
 
-	if (!is_entitled) {
+	if (!is_our_relay(members, sender)) {
 		context_event(ctx, &(struct event){.code = EVENT_MESSAGE_REJECTED,
 		                           .member = sender->key,
 		                           .cause = "unsolicited-report"});
@@ -163,17 +121,12 @@ void relay_status_on_message(struct relay_status *status, struct context *ctx, c
 		store_refusals(report, ctx, message);
 	else if (message->type == MESSAGE_QUEUE)
 		store_queued(report, ctx, message);
-	else if (message->type == MESSAGE_DEFECTS)
-		store_defects(report, ctx, message);
-	else if (message->type == MESSAGE_OPEN_RELAY)
-		store_open_relay(report, ctx, message->is_open_relay);
 }
 
 /* Returns the time at which the first part of a report expires, or NEVER_MS if it has no parts. */
 static int64_t first_expiry_ms(const struct relay_report *report)
 {
-	const int64_t parts_ms[] = {report->refusals_expire_ms, report->queued_expires_ms,
-	        report->defects_expire_ms, report->open_relay_expires_ms};
+	const int64_t parts_ms[] = {report->refusals_expire_ms, report->queued_expires_ms};
 	int64_t first_ms = NEVER_MS;
 
 	for (unsigned i = 0; i < sizeof parts_ms / sizeof *parts_ms; i++) {
@@ -208,10 +161,6 @@ void relay_status_run(struct relay_status *status, const struct context *ctx, co
 			clear_refusals(report);
 		if (!is_our_relay(members, sender) || now_ms >= report->queued_expires_ms)
 			clear_queued(report);
-		if (!is_our_relay(members, sender) || now_ms >= report->defects_expire_ms)
-			clear_defects(report);
-		if (!may_probe_us(ctx, sender) || now_ms >= report->open_relay_expires_ms)
-			report->open_relay_expires_ms = 0;
 		if (first_expiry_ms(report) != NEVER_MS)
 			status->reports[count++] = *report;
 	}
@@ -225,7 +174,6 @@ const char *accept_status_name(enum accept_status status)
 	        [ACCEPT_MX_UNKNOWN] = "mx_unknown",
 	        [ACCEPT_MX_ELSEWHERE] = "mx_elsewhere",
 	        [ACCEPT_MX_OTHER_MEMBER] = "mx_other_member",
-	        [ACCEPT_LOCAL_DOMAIN] = "local_domain",
 	        [ACCEPT_OVER_QUOTA] = "over_quota",
 	        [ACCEPT_NO_HOME] = "no_home",
 	        [ACCEPT_ON_HOLD] = "on_hold",

@@ -2,15 +2,14 @@
  *
  * Relay status: what friends have reported to this member. Its relays report
  * the domains that they don't accept (ACCEPT_STATUS) and the mail that they
- * have queued (QUEUE), and what is wrong with their MTAs (DEFECTS). Any friend
- * may report that our MTA is an open relay (OPEN_RELAY, SPEC 11.4).
+ * have queued (QUEUE).
  *
  * A report is one friend's unverified statement. No route and no record depends on it, and code that displays
  * it must name the friend: even a `reason` that reads like a reply of our own MTA is the friend's text. A
  * report is dropped when it is no longer repeated, and when its sender is no longer entitled to send it (for
  * example, it is no longer our relay).
  *
- * Log events: EVENT_OPEN_RELAY_REPORTED, EVENT_MESSAGE_REJECTED.
+ * Log events: EVENT_MESSAGE_REJECTED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
@@ -36,11 +35,6 @@ struct relay_report {
 	uint64_t lifetime_s;      /* for how long the relay keeps mail; 0: unknown */
 	struct queue_quota quota; /* the relay's limit on our queued mail */
 	int64_t queued_expires_ms;
-
-	struct defects defects;
-	int64_t defects_expire_ms;
-
-	int64_t open_relay_expires_ms;
 };
 
 /* All zeroes: no reports. */
@@ -60,7 +54,7 @@ const struct relay_report *relay_status_get(const struct relay_status *status, c
 enum accept_status relay_status_accepts(
         const struct relay_status *status, const uint8_t relay[KEY_SIZE], const char *domain);
 
-/* Stores an ACCEPT_STATUS, QUEUE, DEFECTS or OPEN_RELAY from `sender`, if it is entitled to send it. */
+/* Stores an ACCEPT_STATUS or a QUEUE from `sender`, if it is entitled to send it. */
 void relay_status_on_message(struct relay_status *status, struct context *ctx, const struct members *members,
         const struct member *sender, const struct message *message);
 

@@ -41,7 +41,6 @@ static const struct {
         [FAILURE_NO_MX] = FAILURE("no-mx"),
         [FAILURE_NULL_MX] = FAILURE("null-mx"),
         [FAILURE_NO_ROOT_KEY] = FAILURE("no-root-key"),
-        [FAILURE_BAD_DRIVER_OUTPUT] = FAILURE("bad-driver-output"),
 };
 
 const char *failure_name(enum failure failure)

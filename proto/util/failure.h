@@ -52,7 +52,6 @@ enum failure {
 	FAILURE_NO_ROOT_KEY,
 
 	/* The MTA driver */
-	FAILURE_BAD_DRIVER_OUTPUT,
 
 	FAILURES
 };

@@ -27,7 +27,7 @@ struct hello hello_own(struct bytes pools)
 {
 	struct hello hello = {.version_min = PROTOCOL_VERSION,
 	        .version_max = PROTOCOL_VERSION,
-	        .features = (UINT64_C(1) << MESSAGE_TYPES) - 2, /* there is no type 0 */
+	        .features = MESSAGE_TYPE_BITS,
 	        .software = SOFTWARE_NAME};
 
 	INVARIANT(pools.length < sizeof hello.pools);

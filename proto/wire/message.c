@@ -28,11 +28,6 @@ static const struct field accept_entry_fields[] = {
         FIELD(FIELD_ENUM, struct accept_entry, accept_status, ACCEPT_STATUSES),
 };
 
-static const struct field defect_entry_fields[] = {
-        FIELD(FIELD_ENUM, struct defect_entry, defect, DEFECTS),
-        FIELD(FIELD_STR, struct defect_entry, text, REASON_SIZE),
-};
-
 static const struct field queued_message_fields[] = {
         FIELD(FIELD_STRING, struct queued_message, id, 0),
         FIELD(FIELD_UINT, struct queued_message, arrival_s, UINT32_MAX),
@@ -45,7 +40,6 @@ static const struct field queued_message_fields[] = {
 static const struct schema have_entry_schema = {SCHEMA(struct have_entry, have_entry_fields)};
 static const struct schema queue_entry_schema = {SCHEMA(struct queue_entry, queue_entry_fields)};
 static const struct schema accept_entry_schema = {SCHEMA(struct accept_entry, accept_entry_fields)};
-static const struct schema defect_entry_schema = {SCHEMA(struct defect_entry, defect_entry_fields)};
 static const struct schema queued_message_schema = {SCHEMA(struct queued_message, queued_message_fields)};
 
 bool have_next(struct cursor *cursor, struct have_entry *out)
@@ -61,11 +55,6 @@ bool queue_entry_next(struct cursor *cursor, struct queue_entry *out)
 bool accept_entry_next(struct cursor *cursor, struct accept_entry *out)
 {
 	return list_next(cursor, &accept_entry_schema, out);
-}
-
-bool defect_entry_next(struct cursor *cursor, struct defect_entry *out)
-{
-	return list_next(cursor, &defect_entry_schema, out);
 }
 
 bool queued_message_next(struct cursor *cursor, struct queued_message *out)
@@ -115,10 +104,6 @@ static const struct field queue_list_fields[] = {
         FIELD(FIELD_UINT, struct message, total, UINT32_MAX),
 };
 
-static const struct field open_relay_fields[] = {
-        FIELD(FIELD_FLAG, struct message, is_open_relay, 0),
-};
-
 static const struct field seen_at_fields[] = {
         FIELD(FIELD_OPTIONAL_ADDRESS, struct message, address, 0),
 };
@@ -164,8 +149,6 @@ static const struct layout {
         [MESSAGE_ACCEPT_STATUS] = {NO_FIELDS, &accept_entry_schema},
         [MESSAGE_REFRESH] = {NO_FIELDS, NULL},
         [MESSAGE_RECIPIENTS] = {FIELDS(recipients_fields), NULL},
-        [MESSAGE_OPEN_RELAY] = {FIELDS(open_relay_fields), NULL},
-        [MESSAGE_DEFECTS] = {NO_FIELDS, &defect_entry_schema},
         [MESSAGE_SEEN_AT] = {FIELDS(seen_at_fields), NULL},
         [MESSAGE_CANARY_REQUEST] = {FIELDS(canary_request_fields), NULL},
         [MESSAGE_CANARY_REPORT] = {FIELDS(canary_report_fields), NULL},
@@ -191,7 +174,7 @@ enum result message_read(struct bytes input, struct message *out)
 	uint64_t type = reader_uint(&reader, UINT64_MAX);
 
 	TRY(reader.error);
-	if (type == 0 || type >= MESSAGE_TYPES)
+	if (!message_type_is_known(type))
 		return RESULT_UNKNOWN_FORMAT;
 	const struct layout *layout = &layouts[type];
 

@@ -9,7 +9,6 @@
 #include "proto/wire/beacon.h"
 #include "proto/wire/canary.h"
 #include "proto/wire/card.h"
-#include "proto/wire/defect.h"
 #include "proto/wire/queued_message.h"
 
 enum message_type {
@@ -31,11 +30,7 @@ enum message_type {
 	MESSAGE_REFRESH = 9,     /* asks to check the member's MX and home now */
 	MESSAGE_RECIPIENTS = 10, /* the valid recipients of one domain (SPEC 8.9) */
 
-	/* From a member that has probed the receiver. */
-	MESSAGE_OPEN_RELAY = 11, /* the receiver's MTA accepts mail for foreign domains (SPEC 11.4) */
-
-	/* From a relay to a member that selects it. */
-	MESSAGE_DEFECTS = 12, /* list: what is wrong with the relay's MTA (SPEC 8.16) */
+	/* 11 and 12 are not assigned. */
 
 	/* Between any two friends. */
 	MESSAGE_SEEN_AT = 13, /* the address from which the receiver's VPN packets come (SPEC 4.10) */
@@ -59,6 +54,15 @@ enum message_type {
 	MESSAGE_TYPES = MESSAGE_ERROR + 1
 };
 
+/* Bit N is set if N is one of these types. */
+#define MESSAGE_TYPE_BITS (((UINT64_C(1) << MESSAGE_TYPES) - 1) & ~(uint64_t)(1U << 0 | 1U << 11 | 1U << 12))
+
+/* Returns true if this version has a message with the number `type`. */
+static inline bool message_type_is_known(uint64_t type)
+{
+	return type < MESSAGE_TYPES && (MESSAGE_TYPE_BITS >> type & 1) != 0;
+}
+
 enum refusal {
 	REFUSAL_UNKNOWN_KEY = 1,     /* the receiver is not the sender's friend */
 	REFUSAL_BLOCKED = 2,         /* the receiver is in the sender's `blocked` file */
@@ -76,12 +80,11 @@ enum accept_status {
 	ACCEPT_MX_UNKNOWN = 2,       /* no MX lookup has succeeded yet */
 	ACCEPT_MX_ELSEWHERE = 3,     /* the MX does not name the member */
 	ACCEPT_MX_OTHER_MEMBER = 4,  /* the MX names another member */
-	ACCEPT_LOCAL_DOMAIN = 5,     /* the relay's MTA treats the domain as its own */
+	ACCEPT_TOO_MANY_DOMAINS = 5, /* the member has as many routes here as one friend may have */
 	ACCEPT_OVER_QUOTA = 6,       /* the member's queue quota is used up (SPEC 8.12) */
 	ACCEPT_NO_HOME = 7,          /* the member's card has no home, or no pin for it */
 	ACCEPT_ON_HOLD = 8,          /* mail for the domain's previous owner is still held (SPEC 8.8) */
-	ACCEPT_TOO_MANY_DOMAINS = 9, /* the member has as many routes here as one friend may have */
-	ACCEPT_STATUSES = ACCEPT_TOO_MANY_DOMAINS + 1
+	ACCEPT_STATUSES = ACCEPT_ON_HOLD + 1
 };
 
 enum {
@@ -113,12 +116,6 @@ struct accept_entry {
 	enum accept_status accept_status;
 };
 
-/* An entry of DEFECTS. */
-struct defect_entry {
-	enum defect defect;
-	struct bytes text; /* not sanitised */
-};
-
 /*
  * A decoded message. Each comment names the types that use the field. After message_read(), all views point
  * into its input.
@@ -136,7 +133,6 @@ struct message {
 	/* RECIPIENTS: local parts, each followed by a line feed. CANARY_*, ERROR: not sanitised.
 	 * ALERT_ADDRESS, LIST_QUEUE: the address, not checked. */
 	struct bytes text;
-	bool is_open_relay;          /* OPEN_RELAY: false withdraws the report */
 	const uint8_t *token;        /* CANARY_REQUEST, CANARY_REPORT: CANARY_TOKEN_SIZE bytes */
 	enum canary_outcome outcome; /* CANARY_REPORT, CANARY_VERDICT; 0: a value unknown to this version */
 	struct address address;      /* SEEN_AT; length 0 withdraws the report */
@@ -162,7 +158,6 @@ void message_write(struct buffer *out, const struct message *message);
 bool have_next(struct cursor *cursor, struct have_entry *out);
 bool queue_entry_next(struct cursor *cursor, struct queue_entry *out);
 bool accept_entry_next(struct cursor *cursor, struct accept_entry *out);
-bool defect_entry_next(struct cursor *cursor, struct defect_entry *out);
 bool queued_message_next(struct cursor *cursor, struct queued_message *out);
 
 /* Return the schema of a type's fields, and that of its list's entries (NULL: it has no list). For tests. */

@@ -109,7 +109,6 @@ BOUNDS = {
     "label": (63, lambda n: messages.Recipients("x" * n + ".example", "")),
     "domain": (253, lambda n: messages.Recipients("x" * (n - 240) + ".abcdefghi" * 24, "")),
     "RECIPIENTS": (204_800, lambda n: messages.Recipients(DOMAIN, "x" * n)),
-    "DEFECTS": (200, lambda n: messages.Defects([messages.Defect(1, "x" * n)])),
     "token": (16, lambda n: messages.CanaryRequest(PAZ.key, bytes(n), DOMAIN)),
     "CANARY_REPORT": (200, lambda n: messages.CanaryReport(PAZ.key, TOKEN, 7, "x" * n)),
     "CANARY_VERDICT": (200, lambda n: messages.CanaryVerdict(PAZ.key, 9, "x" * n)),
@@ -303,7 +302,6 @@ def test_reports_of_a_friend_that_is_no_selected_relay_are_ignored(ana):
     luz = ana.open(LUZ)
     luz.send_card(LUZ.card())
     luz.send(_queue(messages=5, reason="a false report"))
-    luz.send(messages.Defects([messages.Defect(1, "a false report")]))
     luz.send(messages.CanaryVerdict(PAZ.key, 6, "a false report"))
     assert luz.errors() == []
     assert "a false report" not in str([ana.query("status"), ana.query("queue")])

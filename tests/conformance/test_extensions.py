@@ -68,12 +68,11 @@ def test_a_message_of_an_unknown_type_is_ignored_without_being_read(ana):
         assert messages.decode(data) is not None
 
 
-def test_unknown_statuses_defects_and_outcomes_are_no_error(ana):
+def test_unknown_statuses_and_outcomes_are_no_error(ana):
     """SPEC 6.2, 13.2."""
     luz = ana.open(LUZ)
     for code in (99, 2**64 - 1):
         luz.send(messages.AcceptStatus([messages.DomainStatus("ana.example", code)]))
-        luz.send(messages.Defects([messages.Defect(code, "")]))
         luz.send(messages.CanaryReport(PAZ.key, bytes(16), code, ""))
         luz.send(messages.CanaryVerdict(PAZ.key, code, ""))
         assert luz.errors() == []

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The functions of blocking_io.h, parallel.h, dns/validator.h and mta_driver.h are defined here, so the
  * linker leaves the real ones out. It replaces the others by --wrap; see meson.build.
  */
 #include "tests/fuzz/network.h"
@@ -13,7 +12,6 @@
 #include "agent/jobs/blocking_io.h"
 #include "agent/jobs/codec/codec.h"
 #include "agent/jobs/dns/validator.h"
-#include "agent/jobs/mta_driver.h"
 #include "agent/jobs/parallel.h"
 #include "agent/jobs/script_tools.h"
 #include "agent/net/sockaddr.h"
@@ -211,16 +209,6 @@ bool __wrap_sockaddr_is_local(const struct address *address)
 struct address __wrap_local_source_address(const struct address *to)
 {
 	return *to;
-}
-
-bool mta_driver_run(const struct worker *worker, const char *verb, struct bytes input, unsigned timeout_ms,
-        struct process_result *result)
-{
-	struct bytes output = network.servers.driver_output;
-
-	(void)worker, (void)verb, (void)input, (void)timeout_ms;
-	*result = (struct process_result){.output = fuzz_string(output), .output_length = output.length};
-	return true;
 }
 
 /* --- TLS: the handshake succeeds, and nothing is encrypted --- */

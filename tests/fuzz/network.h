@@ -23,7 +23,6 @@
 
 struct servers {
 	struct bytes smtp_replies, dns_responses;
-	struct bytes driver_output; /* of each call of the MTA driver */
 };
 
 /*

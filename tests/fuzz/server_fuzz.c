@@ -130,9 +130,8 @@ static void probe_relay(struct bytes input, job_fn *job, enum job type, const ch
 	char request[512];
 
 	memset(key, 'a', sizeof key);
-	snprintf(request, sizeof request,
-	        "%s198.51.100.1 ana.mx.libre.test %s ana.test\npins " ZERO_PIN "\n*\n", start,
-	        key_text(key).text);
+	snprintf(request, sizeof request, "%s198.51.100.1 ana.mx.libre.test %s ana.test\npins " ZERO_PIN "\n",
+	        start, key_text(key).text);
 	network_run_job(&(struct servers){.smtp_replies = input}, job, type, request);
 }
 
@@ -154,10 +153,7 @@ static void fuzz_home_probe(struct bytes input)
 
 static void fuzz_mta_probe(struct bytes input)
 {
-	struct bytes replies = fuzz_take_section(&input);
-
-	network_run_job(&(struct servers){.smtp_replies = replies, .driver_output = input}, job_mta_probe,
-	        JOB_MTA_PROBE, "luz.test\n");
+	network_run_job(&(struct servers){.smtp_replies = input}, job_mta_probe, JOB_MTA_PROBE, "");
 }
 
 static void fuzz_smtp_tool(struct bytes input)
@@ -198,7 +194,7 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'P', fuzz_relay_probe},  /* the replies of a relay, before and after STARTTLS */
         {'C', fuzz_canary},       /* the same, and those to a message */
         {'H', fuzz_home_probe},   /* the replies of an ingress */
-        {'M', fuzz_mta_probe},    /* the replies of our MTA; the local domains from its driver */
+        {'M', fuzz_mta_probe},    /* the replies of our MTA */
         {'T', fuzz_smtp_tool},    /* replies, for root's scripts */
         {'A', fuzz_alert},        /* text that an alert quotes */
         {0, NULL},

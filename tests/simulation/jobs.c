@@ -246,8 +246,6 @@ static void run_relay_probe(const struct job_call *call)
 		snprintf(result->reason, sizeof result->reason, "%.100s", banner.text);
 	} else {
 		result->status = RELAY_PROBE_CONFIRMED;
-		if (request->check_open_relay)
-			result->foreign = RCPT_REJECTED;
 	}
 }
 
@@ -295,18 +293,11 @@ static void run_mta_probe(const struct job_call *call)
 	struct mta_probe_result *result = &call->result->mta_probe;
 
 	result->is_up = !node_has_fault(call->world, call->node, FAULT_MTA_DOWN);
-	for (unsigned i = 0; i < call->request->domains.count; i++) {
-		const struct domain *domain = local_domain(call, i);
-
-		if (domain != NULL)
-			domain_list_add(&result->local, text_bytes(domain->name));
-	}
 	if (!result->is_up) {
 		SET_TEXT(result->reason, "connection refused");
 		return;
 	}
 	SET_TEXT(result->banner, mta_banner(call->node).text);
-	mx_pins_add(&result->pool_key, call->node->mta.pin);
 }
 
 static void add_queue_stats(const struct job_call *call, const struct domain *domain)
@@ -461,7 +452,7 @@ static void run_ingress_status(const struct job_call *call)
 	};
 }
 
-/* For the audit and for listings of messages: no operator here edits the MTA's settings, or reads them. */
+/* A home's server here delivers at once, and no operator lists messages. */
 static void find_nothing(const struct job_call *call)
 {
 	(void)call;
@@ -493,7 +484,7 @@ void job_run(
 	        [JOB_MTA_PROBE] = run_mta_probe,
 	        [JOB_QUEUE] = run_queue,
 	        [JOB_FLUSH] = run_flush,
-	        [JOB_AUDIT] = find_nothing,
+	        [JOB_HOME_QUEUE] = find_nothing,
 	        [JOB_LIST_MESSAGES] = find_nothing,
 	        [JOB_DELEGATION] = run_delegation,
 	        [JOB_POOL_DNSSEC] = run_pool_dnssec,

@@ -128,22 +128,6 @@ static void our_own_mta_stays_selected_for_two_minutes(void **state)
 	assert_false(selects_own_mta());
 }
 
-/* The mailboxes are on another machine, and this MTA would defer all mail for them. */
-static void our_own_mta_is_not_selected_until_it_forwards_to_the_home(void **state)
-{
-	static const struct domain_name domain = {"ana.test"};
-
-	(void)state;
-	inputs.is_reached = true;
-	settings.domains = &domain;
-	settings.domain_count = 1;
-	reload();
-	assert_true(selects_own_mta());
-	settings.home_server = (struct home_server){.host = "mail.example", .port = 25};
-	reload();
-	assert_false(selects_own_mta());
-}
-
 static void domains_that_do_not_fit_are_logged(void **state)
 {
 	enum { DOMAINS = 10000 };
@@ -178,5 +162,4 @@ static void the_second_foreign_beacon_with_our_key_shows_a_clone(void **state)
 UNIT_MAIN(CASE(the_card_is_signed_only_when_it_changes),
         CASE(a_beacon_is_signed_every_two_minutes_and_soon_after_a_change),
         CASE(a_large_community_slows_no_relays_beacon), CASE(our_own_mta_stays_selected_for_two_minutes),
-        CASE(our_own_mta_is_not_selected_until_it_forwards_to_the_home),
         CASE(domains_that_do_not_fit_are_logged), CASE(the_second_foreign_beacon_with_our_key_shows_a_clone))

@@ -105,9 +105,6 @@ static void answer_mta_probe(const struct node *node, struct mta_probe_result *r
 	result->is_up = !node->mta_is_down;
 	if (node->mta_is_down)
 		snprintf(result->reason, sizeof result->reason, "Connection refused");
-	result->pool_key = node->settings.mx_pins;
-	if (node == &cluster.nodes[LUZ])
-		domain_list_add(&result->local, text_bytes("luz.test"));
 }
 
 static void answer_relay_probe(
@@ -118,9 +115,6 @@ static void answer_relay_probe(
 	if (relay == NULL || !relay->settings.relay || relay->mta_is_down || node->is_port25_shut)
 		return;
 	result->status = relay->blocklisted == node ? RELAY_PROBE_INCONCLUSIVE : RELAY_PROBE_CONFIRMED;
-	if (request->check_open_relay)
-		result->foreign =
-		        relay->is_open_relay || node->probes_see_open_relay ? RCPT_ACCEPTED : RCPT_REJECTED;
 }
 
 static void record_canary(const struct canary_arrival *arrival)
@@ -201,7 +195,7 @@ static void answer_listing(struct node *node, struct message_listing *result)
 
 static void answer_queue(const struct node *node, struct queue_result *result)
 {
-	*result = (struct queue_result){.lifetime_s = 14 * 86400, .outbound = node->outbound};
+	*result = (struct queue_result){.lifetime_s = 14 * 86400};
 	if (node->queued.count > 0)
 		*(struct queue_stats *)array_add(&result->domains, &result->count, sizeof node->queued) =
 		        node->queued;
@@ -231,16 +225,14 @@ static void answer_job(struct node *node, const struct effect *effect)
 		result.error = write_roster(node, &effect->request->roster);
 	else if (result.type == JOB_HOME_PROBE)
 		result.home_probe.status = node->home_status;
-	else if (result.type == JOB_QUEUE && node->queue_job_fails)
+	else if ((result.type == JOB_QUEUE || result.type == JOB_HOME_QUEUE) && node->queue_job_fails)
 		result.error = JOB_ERROR_MALFORMED;
-	else if (result.type == JOB_QUEUE)
+	else if (result.type == JOB_QUEUE || result.type == JOB_HOME_QUEUE)
 		answer_queue(node, &result.queue);
 	else if (result.type == JOB_ABSENCE_NOTICE)
 		node->notices[effect->request->absence.kind]++;
 	else if (result.type == JOB_LIST_MESSAGES)
 		answer_listing(node, &result.messages);
-	else if (result.type == JOB_AUDIT)
-		result.audit = node->audit;
 	core_job_done(node->core, cluster.now, &result);
 	job_result_fini(&result);
 }

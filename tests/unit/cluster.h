@@ -33,12 +33,8 @@ struct node {
 	int64_t probe_age_s;                 /* of the ingress' probe of its server */
 	struct admitted_relay roster[NODES]; /* as last written */
 	unsigned roster_count;
-	bool is_open_relay;           /* as others' probes find it */
-	bool probes_see_open_relay;   /* its own probes find every relay open: it lies */
-	enum home_status home_status; /* that its probes of luz's home find */
-	struct queue_stats queued;    /* for luz.test; count 0: nothing */
-	struct outbound_stats outbound;
-	struct defects audit;             /* what its audits find */
+	enum home_status home_status;     /* that its probes of luz's home find */
+	struct queue_stats queued;        /* for luz.test; count 0: nothing */
 	bool is_port25_shut;              /* outgoing */
 	unsigned events[EVENT_CODES];     /* logged since the start */
 	enum canary_outcome canary_fault; /* its reply to canaries, which then do not arrive; or none */

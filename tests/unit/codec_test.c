@@ -39,7 +39,7 @@ static void requests_survive_a_round_trip(void **state)
 	static const struct sample samples[] = {
 	        {JOB_MX_LOOKUP, "ana.test\nluz.test\n"},
 	        {JOB_RELAY_PROBE, "192.0.2.1 luz-aoqqpp7t.pool.test " KEY " -\n"},
-	        {JOB_RELAY_PROBE, "2001:db8::1 luz-aoqqpp7t.pool.test " KEY " mail.luz.test\n*\n"},
+	        {JOB_RELAY_PROBE, "2001:db8::1 luz-aoqqpp7t.pool.test " KEY " mail.luz.test\npins " PIN "\n"},
 	        {JOB_CANARY,
 	                "ana.test 000102030405060708090a0b0c0d0e0f\n192.0.2.1 luz.pool.test " KEY " -\n"},
 	        {JOB_HOME_PROBE, "10.66.0.2 2525 " PIN "," PIN " luz.test\n"},
@@ -98,11 +98,11 @@ static void results_survive_a_round_trip(void **state)
 	        {JOB_MX_LOOKUP, "a.test served-only-here\na.test mta-sts present\n"
 	                        "a.test mx 0 .\na.test mx 10 x#y.test\nb.test none\n"
 	                        "c.test no-answer ns.c.test: no answer\nd.test no-quorum\n"},
-	        {JOB_RELAY_PROBE, "confirmed\nforeign rejected\n"},
+	        {JOB_RELAY_PROBE, "confirmed\n"},
 	        {JOB_CANARY, "refused 554 5.7.1 No\n"},
 	        {JOB_HOME_PROBE, "wrong-key it offers no TLS\n"},
-	        {JOB_MTA_PROBE, "up\nbanner mail.test\nlocal ana.test\n"},
-	        {JOB_MTA_PROBE, "down nothing listens there\ndriver-failed no database\n"},
+	        {JOB_MTA_PROBE, "up\nbanner mail.test\n"},
+	        {JOB_MTA_PROBE, "down nothing listens there\n"},
 	        {JOB_POOL_DNSSEC, "not-validated 60 0 expired\nds 1 13 2 ab\ncopy 192.0.2.1 missing\n"},
 	        {JOB_DANE_LOOKUP, "a.test signed mx.a.test tlsa mx.b.test no-tlsa\nb.test unsigned\n"},
 	        {JOB_SIGN_ZONE, "1800000000 7 00ff\n"},
@@ -142,8 +142,7 @@ static void a_result_that_is_not_understood_is_an_error(void **state)
 	static const struct sample samples[] = {
 	        {JOB_RELAY_PROBE, ""},
 	        {JOB_CANARY, "arrived\n"},
-	        {JOB_RELAY_PROBE, "confirmed\nforeign maybe\n"},
-	        {JOB_RELAY_PROBE, "confirmed\nforeign accepted\nforeign rejected\n"},
+	        {JOB_RELAY_PROBE, "confirmed\nconfirmed\n"},
 	        {JOB_HOME_PROBE, ""},
 	        {JOB_HOME_PROBE, " \n"},
 	        {JOB_HOME_PROBE, "ok\nok\n"},
@@ -154,8 +153,8 @@ static void a_result_that_is_not_understood_is_an_error(void **state)
 	        {JOB_INGRESS_STATUS, ""},
 	        {JOB_INGRESS_STATUS, "port open\nreport 1800000000 listening\nserver ok\n"},
 	        {JOB_MTA_PROBE, ""},
-	        {JOB_MTA_PROBE, "up\nlocal Ana.test\n"},
-	        {JOB_MTA_PROBE, "up\nlocal ana..test\n"},
+	        {JOB_MTA_PROBE, "up\nbanner Ana.test\n"},
+	        {JOB_MTA_PROBE, "up\nbanner ana..test\n"},
 	        {JOB_FLUSH, "postqueue: warning\n"},
 	        {JOB_SOA_SERIAL, "-1\n"},
 	        {JOB_HOST_LOOKUP, "2001:db8::1 192.0.2.1\n"},
@@ -226,12 +225,12 @@ static void a_reason_cannot_add_a_line(void **state)
 {
 	const struct job_result result = {
 	        .type = JOB_RELAY_PROBE,
-	        .relay_probe = {.status = RELAY_PROBE_INCONCLUSIVE, .reason = "x\nforeign accepted \x1b"},
+	        .relay_probe = {.status = RELAY_PROBE_INCONCLUSIVE, .reason = "x\nconfirmed \x1b"},
 	};
 	char *text = codec_encode_result(&result);
 
 	(void)state;
-	assert_string_equal(text, "inconclusive x?foreign accepted ?\n");
+	assert_string_equal(text, "inconclusive x?confirmed ?\n");
 	free(text);
 }
 

@@ -120,7 +120,6 @@ static void reports_missing_and_conflicting_settings(void **state)
 	        {MINIMAL "public_address 9.9.9.9\npool a.example\npublish yes\n", CONFIG_PUBLISHER_NOT_RELAY,
 	                0},
 	        {MINIMAL "relay yes\n", CONFIG_NO_PUBLIC_ADDRESS, 0},
-	        {MINIMAL "relay yes\nmta other\n", CONFIG_MTA_CANNOT_RELAY, 0},
 	};
 
 	(void)state;

@@ -18,7 +18,6 @@ foreach name : [
   'config_error',
   'config_parse',
   'core_view',
-  'defect_monitor',
   'data_codec',
   'delegation',
   'dialer',

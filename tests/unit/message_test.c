@@ -11,7 +11,6 @@
 static const struct have_entry have = {(const uint8_t *)KEY, {7, {1}}};
 static const struct queue_entry queued = {BYTES("x.y"), 2, 3, 4, BYTES("no"), 1, 451};
 static const struct accept_entry deferred = {BYTES("x.y"), ACCEPT_OVER_QUOTA};
-static const struct defect_entry rules = {DEFECT_RULES, BYTES("x")};
 static const struct queued_message envelope = {"X", 7, "", "z@x.y", 2, "no"};
 
 /* One message of each type, with bytes written by hand from SPEC 6.1. */
@@ -33,8 +32,6 @@ static const struct {
         {{MESSAGE_REFRESH, .count = 0}, BYTES("\x91\x09")},
         {{MESSAGE_RECIPIENTS, .domain = BYTES("x.y"), .text = BYTES("luz\n")},
                 BYTES("\x93\x0a\xa3x.y\xa4luz\n")},
-        {{MESSAGE_OPEN_RELAY, .is_open_relay = true}, BYTES("\x92\x0b\x01")},
-        {{MESSAGE_DEFECTS, .entries = &rules, .count = 1}, BYTES("\x92\x0c\x91\x92\x02\xa1x")},
         {{MESSAGE_SEEN_AT, .address = {4, {192, 0, 2, 1}}}, BYTES("\x92\x0d\xc4\x04\xc0\x00\x02\x01")},
         {{MESSAGE_CANARY_REQUEST, .key = (const uint8_t *)KEY, .token = (const uint8_t *)TOKEN,
                  .domain = BYTES("x.y")},
@@ -53,13 +50,17 @@ static const struct {
 
 static struct bytes wire_of(enum message_type type)
 {
-	return vectors[type - 1].wire;
+	size_t index = 0;
+
+	while (vectors[index].message.type != type)
+		index++;
+	return vectors[index].wire;
 }
 
 static void each_type_is_written_as_its_vector(void **state)
 {
 	(void)state;
-	assert_int_equal(ARRAY_COUNT(vectors), MESSAGE_TYPES - 1);
+	assert_int_equal(ARRAY_COUNT(vectors), __builtin_popcountll(MESSAGE_TYPE_BITS));
 	for (size_t i = 0; i < ARRAY_COUNT(vectors); i++) {
 		struct buffer buffer = {.max = MESSAGE_SIZE_MAX};
 
@@ -75,6 +76,8 @@ static void each_vector_is_read_but_no_part_of_it(void **state)
 
 	(void)state;
 	for (enum message_type type = MESSAGE_HAVE; type < MESSAGE_TYPES; type++) {
+		if (!message_type_is_known(type))
+			continue;
 		struct bytes wire = wire_of(type);
 
 		assert_int_equal(message_read(wire, &message), RESULT_OK);

@@ -17,7 +17,6 @@ static struct context ctx;
 static struct members members;
 static struct reachability reachability;
 static struct delegation delegation;
-static const struct peers no_peers;
 
 static int setup(void **state)
 {
@@ -91,7 +90,7 @@ static uint64_t probe_of(const struct person *person)
 static void finish(uint64_t id, struct relay_probe_result outcome)
 {
 	assert_int_not_equal(id, 0);
-	reachability_on_result(&reachability, &ctx, &members, &no_peers,
+	reachability_on_result(&reachability, &ctx, &members,
 	        &(struct job_result){.type = JOB_RELAY_PROBE, .id = id, .relay_probe = outcome});
 	run();
 }
@@ -209,28 +208,6 @@ static void other_members_probe_only_their_own_relays(void **state)
 	assert_true(reachability.has_probed_all);
 	assert_false(reachability_is_busy(&reachability));
 	assert_int_equal(reachability.attested_count, 0);
-}
-
-static void a_foreign_recipient_is_tried_rarely_unless_it_is_accepted(void **state)
-{
-	struct relay_probe_result outcome = {.status = RELAY_PROBE_CONFIRMED, .foreign = RCPT_ACCEPTED};
-	struct relay_probe_request request;
-
-	(void)state;
-	run();
-	assert_false(request_for(&paz).check_open_relay); /* paz is no friend */
-	finish(probe_of(&luz), outcome);
-	wait_ms(100000);
-	request = request_for(&luz);
-	assert_true(request.check_open_relay);
-
-	outcome.foreign = RCPT_REJECTED;
-	finish(probe_of(&luz), outcome);
-	reachability_recheck(&reachability, luz.key);
-	assert_int_equal(reachability_deadline(&reachability), ctx.now.mono_ms + 100000);
-	wait_ms(100000);
-	request = request_for(&luz);
-	assert_false(request.check_open_relay);
 }
 
 static void attest(const struct person *publisher, const struct person *relay)
@@ -363,10 +340,8 @@ static void friends_outvote_one_relay_that_is_reached(void **state)
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(a_success_is_attested_for_five_minutes), CASE(only_a_change_of_status_is_logged),
         CASE(a_probe_in_flight_is_not_credited_to_a_new_address),
-        CASE(other_members_probe_only_their_own_relays),
-        CASE(a_foreign_recipient_is_tried_rarely_unless_it_is_accepted),
-        CASE(only_another_publisher_can_attest_a_relay), CASE(an_old_attestation_does_not_count),
-        CASE(a_publisher_counts_as_reached_while_it_hears_no_other),
+        CASE(other_members_probe_only_their_own_relays), CASE(only_another_publisher_can_attest_a_relay),
+        CASE(an_old_attestation_does_not_count), CASE(a_publisher_counts_as_reached_while_it_hears_no_other),
         CASE(a_publisher_gives_one_that_returns_time_to_probe_it),
         CASE(a_refresh_during_a_probe_starts_another), CASE(invented_tarpits_keep_no_relay_from_being_probed),
         CASE(invented_wrong_hosts_do_not_feign_interception), CASE(invented_relays_do_not_hide_interception),

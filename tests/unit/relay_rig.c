@@ -108,8 +108,6 @@ static void answer(const struct job_request *request, struct job_result *result)
 		answer_route_maps(&result->route_maps);
 	} else if (request->type == JOB_MTA_PROBE) {
 		result->mta_probe = rig.world.mta;
-		if (rig.world.local_domain != NULL)
-			domain_list_add(&result->mta_probe.local, text_bytes(rig.world.local_domain));
 	} else if (request->type == JOB_RECIPIENTS && rig.world.local_parts != NULL) {
 		for (unsigned i = 0; i < request->domains.count; i++)
 			recipient_lists_add(&result->recipients, request->domains.names[i],
@@ -204,7 +202,7 @@ static void run_modules(void)
 	struct context *ctx = &rig.ctx;
 
 	trust_graph_run(&rig.members, ctx);
-	mta_monitor_run(&rig.mta, ctx, &rig.members);
+	mta_monitor_run(&rig.mta, ctx);
 	routes_run(&rig.routes, ctx, &inputs);
 	route_maps_run(&rig.maps, ctx, &rig.routes);
 	recipient_maps_run(&rig.recipients, ctx, &rig.peers, &rig.members, &rig.routes);
@@ -290,7 +288,6 @@ void rig_reload(void)
 
 static void empty_modules(void)
 {
-	mta_monitor_fini(&rig.mta);
 	queue_monitor_fini(&rig.queue);
 	mx_monitor_fini(&rig.mx);
 	home_monitor_fini(&rig.homes);

@@ -33,9 +33,8 @@ struct rig_world {
 	uint16_t blocked_port;        /* no home is reachable at it */
 	struct queue_stats queued[RIG_QUEUED_MAX];
 	unsigned queued_count;
-	unsigned queue_rejected;     /* entries of the queue listing that are not understood */
-	struct mta_probe_result mta; /* `local` is not used */
-	const char *local_domain;    /* that the MTA handles itself; NULL: none */
+	unsigned queue_rejected; /* entries of the queue listing that are not understood */
+	struct mta_probe_result mta;
 	const char *unlisted_domain; /* found in the maps by the next write; NULL: none */
 	const char *local_parts;     /* of each of ana's own domains; NULL: they can't be listed */
 	bool fails[JOBS];            /* jobs of this type fail */

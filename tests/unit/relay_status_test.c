@@ -6,18 +6,6 @@
 
 #include "tests/unit/relay_rig.h"
 
-static void report_open_relay(const struct person *person, bool is_open)
-{
-	rig_receive(person, &(struct message){.type = MESSAGE_OPEN_RELAY, .is_open_relay = is_open});
-}
-
-static bool reports_open_relay(const struct person *person)
-{
-	const struct relay_report *report = relay_status_get(&rig.status, person->key);
-
-	return report != NULL && report->open_relay_expires_ms != 0;
-}
-
 static void report_status_and_queue(const struct person *person)
 {
 	const struct accept_entry refusals[] = {
@@ -100,49 +88,7 @@ static void a_report_goes_when_its_relay_is_no_longer_selected(void **state)
 	assert_null(relay_status_get(&rig.status, luz.key));
 }
 
-static void an_open_relay_report_counts_only_from_a_friend(void **state)
-{
-	(void)state;
-	report_open_relay(&eva, true);
-	assert_false(reports_open_relay(&eva));
-	report_open_relay(&paz, true);
-	assert_true(reports_open_relay(&paz));
-	rig.settings.friend_count = 1; /* luz stays */
-	rig_reload();
-	assert_false(reports_open_relay(&paz));
-}
-
-static void an_open_relay_report_expires_or_is_withdrawn(void **state)
-{
-	(void)state;
-	report_open_relay(&paz, true);
-	rig_pass(14 * MINUTE_MS);
-	assert_true(reports_open_relay(&paz));
-	rig_pass(MINUTE_MS);
-	assert_false(reports_open_relay(&paz));
-
-	report_open_relay(&paz, true);
-	report_open_relay(&paz, false);
-	assert_false(reports_open_relay(&paz));
-}
-
-static void an_open_relay_report_cannot_carry_text(void **state)
-{
-	struct buffer writer = {.max = 100};
-	struct message message;
-
-	(void)state;
-	pack_array(&writer, 2);
-	pack_uint(&writer, MESSAGE_OPEN_RELAY);
-	pack_str(&writer, "type this", strlen("type this"));
-	assert_int_equal(message_read(buffer_bytes(&writer), &message), RESULT_MALFORMED);
-	buffer_fini(&writer);
-}
-
 UNIT_MAIN(RIG_TEST(stores_a_relays_report_as_typed_and_sanitized_values),
         RIG_TEST(rejects_the_report_of_a_friend_that_is_not_our_relay),
         RIG_TEST(a_report_expires_unless_it_is_repeated),
-        RIG_TEST(a_report_goes_when_its_relay_is_no_longer_selected),
-        RIG_TEST(an_open_relay_report_counts_only_from_a_friend),
-        RIG_TEST(an_open_relay_report_expires_or_is_withdrawn),
-        RIG_TEST(an_open_relay_report_cannot_carry_text))
+        RIG_TEST(a_report_goes_when_its_relay_is_no_longer_selected))

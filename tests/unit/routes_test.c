@@ -329,22 +329,6 @@ static void accept_overrides_the_mx(void **state)
 	assert_true(rig_is_routed_to("luz.test", &paz));
 }
 
-static void a_domain_that_becomes_ours_is_held_until_the_mta_has_it(void **state)
-{
-	static const struct domain_name own = {"luz.test"};
-
-	(void)state;
-	rig_queue("luz.test", 1);
-	rig_pass(0);
-	rig.settings.domains = &own;
-	rig.settings.domain_count = 1;
-	rig_reload();
-	assert_state("luz.test", ROUTE_ON_HOLD);
-	rig.world.local_domain = "luz.test";
-	rig_pass(MINUTE_MS);
-	assert_state("luz.test", ROUTE_DELETED);
-}
-
 static void recipients_are_not_verified_while_the_home_is_down(void **state)
 {
 	(void)state;
@@ -354,20 +338,6 @@ static void recipients_are_not_verified_while_the_home_is_down(void **state)
 	rig.world.home_status = HOME_TEMPFAIL;
 	rig_pass(MINUTE_MS);
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
-}
-
-static void serves_those_of_its_last_card_until_the_mta_answers(void **state)
-{
-	(void)state;
-	rig.world.fails[JOB_MTA_PROBE] = true;
-	person_serve(&ana, &luz);
-	rig_send_card(&ana, NULL);
-	rig_pass(0);
-	assert_int_equal(rig.routes.serves_count, 1);
-	assert_memory_equal(rig.routes.serves[0], luz.key, KEY16_SIZE);
-	rig.world.fails[JOB_MTA_PROBE] = false;
-	rig_pass(MINUTE_MS);
-	assert_int_equal(rig.routes.serves_count, 2);
 }
 
 static void probes_a_domain_that_the_card_still_claims(void **state)
@@ -405,8 +375,8 @@ static void one_friends_routes_leave_space_for_the_others(void **state)
 		rig_pass(5 * SECOND_MS);
 	}
 	assert_int_equal(routes_find_owner(&rig.routes, luz.key)->route_count, LIMIT);
-	assert_int_equal(relay_reporter_accept_status(
-	                         &rig.ctx, &rig.routes, &rig.mta, &rig.mx, rig_member(&luz), "b199.test"),
+	assert_int_equal(
+	        relay_reporter_accept_status(&rig.ctx, &rig.routes, &rig.mx, rig_member(&luz), "b199.test"),
 	        ACCEPT_TOO_MANY_DOMAINS);
 	rig_send_card(&paz, "paz.test\n");
 	rig_pass(5 * SECOND_MS);
@@ -447,8 +417,6 @@ UNIT_MAIN(RIG_TEST(adds_a_route_once_the_mx_names_the_claimant), RIG_TEST(a_clai
         RIG_TEST(a_hold_survives_a_restart_until_dns_answers),
         RIG_TEST(a_blocked_members_mail_is_held_until_it_is_released),
         RIG_TEST(released_mail_follows_the_mx_without_a_hold), RIG_TEST(a_static_route_ends_the_hold),
-        RIG_TEST(accept_overrides_the_mx), RIG_TEST(a_domain_that_becomes_ours_is_held_until_the_mta_has_it),
-        RIG_TEST(recipients_are_not_verified_while_the_home_is_down),
-        RIG_TEST(serves_those_of_its_last_card_until_the_mta_answers),
+        RIG_TEST(accept_overrides_the_mx), RIG_TEST(recipients_are_not_verified_while_the_home_is_down),
         RIG_TEST(probes_a_domain_that_the_card_still_claims),
         RIG_TEST(one_friends_routes_leave_space_for_the_others), RIG_TEST(ignores_damaged_records))

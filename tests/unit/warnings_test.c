@@ -98,24 +98,6 @@ static void the_text_of_a_relay_is_attributed_and_goes_with_the_relay(void **sta
 	assert_null(cluster_warning(LUZ, FINDING_MESSAGES_REFUSED));
 }
 
-static void one_friends_report_of_an_open_relay_is_only_a_warning(void **state)
-{
-	(void)state;
-	cluster.nodes[LUZ].probes_see_open_relay = true;
-	cluster_start();
-	expect_warning(EVA, FINDING_OPEN_RELAY_REPORTED, LUZ);
-	assert_int_not_equal(cluster_view(EVA).health.state, HEALTH_FAILING);
-}
-
-static void two_friends_reports_of_an_open_relay_make_the_headline(void **state)
-{
-	(void)state;
-	cluster.nodes[EVA].is_open_relay = true;
-	cluster_start();
-	assert_int_equal(cluster_view(EVA).health.state, HEALTH_FAILING);
-	assert_int_equal(cluster_view(EVA).health.cause->code, FINDING_OPEN_RELAY_REPORTED);
-}
-
 static void a_queue_that_cannot_be_listed_is_not_taken_for_empty(void **state)
 {
 	(void)state;
@@ -263,8 +245,6 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(facts_of_the_host_become_warnings), CLUSTER_TEST(a_relay_whose_mta_is_down_is_failing),
         CLUSTER_TEST(relay_and_home_both_read_that_the_quota_is_used_up),
         CLUSTER_TEST(the_text_of_a_relay_is_attributed_and_goes_with_the_relay),
-        STOPPED_CLUSTER_TEST(one_friends_report_of_an_open_relay_is_only_a_warning),
-        STOPPED_CLUSTER_TEST(two_friends_reports_of_an_open_relay_make_the_headline),
         CLUSTER_TEST(a_queue_that_cannot_be_listed_is_not_taken_for_empty),
         CLUSTER_TEST(a_clock_that_most_friends_contradict_is_reported),
         CLUSTER_TEST(a_right_clock_is_not_blamed_for_old_beacons_after_a_suspension),

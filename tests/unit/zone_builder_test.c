@@ -40,7 +40,6 @@ static void send_beacon(const struct person *person, const struct beacon *beacon
 /* Probes all relays. That of `odd_one` ends with `status`; all others succeed. */
 static void probe_all(const struct person *odd_one, enum relay_probe_status status)
 {
-	static const struct peers no_peers;
 
 	reachability_refresh(&reachability);
 	reachability_run(&reachability, &ctx, &members);
@@ -50,7 +49,7 @@ static void probe_all(const struct person *odd_one, enum relay_probe_status stat
 		struct job_result result = {
 		        .id = probe->id, .relay_probe.status = is_odd ? status : RELAY_PROBE_CONFIRMED};
 
-		reachability_on_result(&reachability, &ctx, &members, &no_peers, &result);
+		reachability_on_result(&reachability, &ctx, &members, &result);
 		reachability_run(&reachability, &ctx, &members);
 	}
 }

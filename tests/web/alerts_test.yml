@@ -135,20 +135,6 @@ tests:
 
 - interval: 1m
   input_series:
-  - series: 'meshd_warning_age_seconds{instance="luz", code="open_relay_reported"}'
-    values: _x5 0+60x20
-  alert_rule_test:
-  - {alertname: MeshdOpenRelayReported, eval_time: 4m}
-  - alertname: MeshdOpenRelayReported
-    eval_time: 5m
-    exp_alerts:
-    - exp_labels: {instance: luz, code: open_relay_reported, severity: critical}
-      exp_annotations:
-        summary: 'A friend reports that luz is an open relay'
-        description: 'Run there: meshctl status'
-
-- interval: 1m
-  input_series:
   - series: 'meshd_warning_age_seconds{instance="luz", code="clock_skew", needs_action="true"}'
     values: 0+60x60
   - series: 'meshd_warning_age_seconds{instance="luz", code="draining", needs_action="false"}'

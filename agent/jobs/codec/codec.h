@@ -38,12 +38,3 @@ bool codec_decode_request(struct bytes text, struct job_request *request);
  * calls job_result_fini().
  */
 void codec_decode_result(struct bytes text, struct job_result *result);
-
-/* The driver's verb that tells which domains are local. Its input is a request of JOB_MTA_PROBE. */
-extern const char codec_local_domains_verb[];
-
-/*
- * Appends the domains in the output of the driver's verb local-domains to `local`. Returns false if a line is
- * not understood.
- */
-bool codec_decode_local_domains(struct bytes text, struct domain_list *local);

@@ -97,7 +97,7 @@ void take_next_hop(struct fields *fields, struct next_hop *next_hop)
 		next_hop->home.pin_count = fields_pins(fields, next_hop->home.pins, PINS_MAX);
 }
 
-bool take_last_domain(struct fields *fields, struct domain_list *list)
+static bool take_last_domain(struct fields *fields, struct domain_list *list)
 {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 

@@ -35,7 +35,7 @@ extern const struct job_format domain_audit_format;
 /* ingress.c */
 extern const struct job_format relay_roster_format, ingress_status_format;
 /* mta_driver.c */
-extern const struct job_format queue_format, list_messages_format, flush_format, audit_format,
+extern const struct job_format queue_format, list_messages_format, home_queue_format, flush_format,
         recipients_format, recipient_maps_format, route_maps_format;
 /* smtp.c */
 extern const struct job_format relay_probe_format, canary_format, home_probe_format, mta_probe_format,
@@ -77,9 +77,6 @@ void take_address_and_port(struct fields *fields, struct next_hop *next_hop);
 /* Write or read a whole next hop: its address (or "-"), its port, and its pins (or "-"). */
 void put_next_hop(struct buffer *w, const struct next_hop *next_hop);
 void take_next_hop(struct fields *fields, struct next_hop *next_hop);
-
-/* Takes a domain that ends the line, and appends it to `list`. Returns false if the line is bad. */
-bool take_last_domain(struct fields *fields, struct domain_list *list);
 
 /* Encode or decode the request of most jobs: request->domains, one domain a line. */
 void encode_domains(struct buffer *w, const struct job_request *request);

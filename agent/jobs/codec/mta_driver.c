@@ -9,13 +9,12 @@
 #include "proto/util/alloc.h"
 #include "store/lines.h"
 
-/* --- list-queue ---
+/* --- list-queue, list-home-queue ---
  *
  * Request:	DOMAIN ...
  * Result:	DOMAIN MESSAGES KIB OLDEST_S none|held|reply|connection|local [REASON] ...
  *		lifetime SECONDS
  *		[free KIB]
- *		[outbound MESSAGES direct|smarthost REASON]
  *
  * After "reply", REASON begins with the reply code.
  */
@@ -28,12 +27,8 @@ static const char *const deferrals[] = {
         [DEFERRAL_LOCAL] = "local",
 };
 
-static const char *const outbound_routes[] = {[false] = "direct", [true] = "smarthost"};
-
 static void encode_queue_result(struct buffer *w, const struct job_result *result)
 {
-	const struct outbound_stats *outbound = &result->queue.outbound;
-
 	for (unsigned i = 0; i < result->queue.count; i++) {
 		const struct queue_stats *stats = &result->queue.domains[i];
 
@@ -44,10 +39,6 @@ static void encode_queue_result(struct buffer *w, const struct job_result *resul
 	buffer_printf(w, "lifetime %" PRIu64 "\n", result->queue.lifetime_s);
 	if (result->queue.has_free_kib)
 		buffer_printf(w, "free %" PRIu64 "\n", result->queue.free_kib);
-	if (outbound->count > 0) {
-		buffer_printf(w, "outbound %" PRIu64 " ", outbound->count);
-		put_status(w, outbound_routes[outbound->has_smarthost], outbound->reason);
-	}
 }
 
 static void take_deferral(struct fields *fields, struct queue_stats *stats)
@@ -85,11 +76,6 @@ static void take_queue_line(struct fields *fields, struct queue_result *queue)
 	} else if (fields_accept(fields, "free")) {
 		queue->free_kib = fields_number(fields, INT64_MAX);
 		queue->has_free_kib = fields_end(fields);
-	} else if (fields_accept(fields, "outbound")) {
-		queue->outbound.count = fields_number(fields, UINT32_MAX);
-		queue->outbound.has_smarthost =
-		        fields_keyword(fields, outbound_routes, ARRAY_COUNT(outbound_routes));
-		fields_reason(fields, queue->outbound.reason);
 	} else {
 		take_queue_stats(fields, queue);
 	}
@@ -108,6 +94,14 @@ static void decode_queue_result(struct bytes text, struct job_result *result)
 
 const struct job_format queue_format = {
         .name = "list-queue",
+        .encode_request = encode_domains,
+        .decode_request = decode_domains,
+        .encode_result = encode_queue_result,
+        .decode_result = decode_queue_result,
+};
+
+const struct job_format home_queue_format = {
+        .name = "list-home-queue",
         .encode_request = encode_domains,
         .decode_request = decode_domains,
         .encode_result = encode_queue_result,
@@ -204,49 +198,6 @@ const struct job_format flush_format = {
         .name = "flush",
         .encode_request = encode_domains,
         .decode_request = decode_domains,
-};
-
-/* --- audit ---
- *
- * Result:	[missing REASON]
- *		[rules REASON]
- */
-
-static const char *const audit_defects[DEFECTS] = {
-        [DEFECT_SETTING_MISSING] = "missing",
-        [DEFECT_RULES] = "rules",
-};
-
-static void encode_audit_result(struct buffer *w, const struct job_result *result)
-{
-	for (unsigned defect = 0; defect < DEFECTS; defect++) {
-		if (result->audit.has[defect])
-			put_status(w, audit_defects[defect], result->audit.text[defect]);
-	}
-}
-
-static void decode_audit_result(struct bytes text, struct job_result *result)
-{
-	struct fields fields;
-
-	while (fields_next_line(&text, &fields)) {
-		unsigned defect = fields_keyword(&fields, audit_defects, DEFECTS);
-
-		if (fields.failed) {
-			reject_result(result, &fields);
-			return;
-		}
-		result->audit.has[defect] = true;
-		fields_reason(&fields, result->audit.text[defect]);
-	}
-}
-
-const struct job_format audit_format = {
-        .name = "audit",
-        .encode_request = encode_domains,
-        .decode_request = decode_domains,
-        .encode_result = encode_audit_result,
-        .decode_result = decode_audit_result,
 };
 
 /* --- list-recipients (result), set-recipients (request) ---

@@ -4,7 +4,6 @@
  */
 #include <inttypes.h>
 
-#include "agent/jobs/codec/codec.h"
 #include "agent/jobs/codec/format.h"
 #include "proto/util/alloc.h"
 
@@ -22,9 +21,7 @@ static void put_mx_pins(struct buffer *w, const char *keyword, const struct mx_p
  *
  * Request:	ADDRESS HOST KEY BANNER|-
  *		[pins PIN,PIN]
- *		[*]				check for an open relay
  * Result:	confirmed|wrong-tls-key|wrong-host|inconclusive|unreachable [REASON]
- *		[foreign accepted|rejected]
  */
 
 static const char *const relay_probe_statuses[] = {
@@ -35,11 +32,6 @@ static const char *const relay_probe_statuses[] = {
         [RELAY_PROBE_WRONG_TLS_KEY] = "wrong-tls-key",
 };
 
-static const char *const rcpt_statuses[] = {
-        [RCPT_ACCEPTED] = "accepted",
-        [RCPT_REJECTED] = "rejected",
-};
-
 static void encode_relay_probe_request(struct buffer *w, const struct job_request *request)
 {
 	const struct relay_probe_request *probe = &request->relay_probe;
@@ -47,8 +39,6 @@ static void encode_relay_probe_request(struct buffer *w, const struct job_reques
 	buffer_printf(w, "%s %s %s %s\n", address_text(&probe->address).text, probe->host,
 	        key_text(probe->key).text, probe->banner[0] != '\0' ? probe->banner : absent_field);
 	put_mx_pins(w, "pins", &probe->pins);
-	if (probe->check_open_relay)
-		buffer_append_texts(w, "*\n");
 }
 
 static bool decode_relay_probe_request(struct bytes text, struct job_request *request)
@@ -63,13 +53,9 @@ static bool decode_relay_probe_request(struct bytes text, struct job_request *re
 	fields_key(&fields, probe->key);
 	if (!fields_accept(&fields, absent_field))
 		fields_string(&fields, probe->banner, sizeof probe->banner);
-	while (fields_end(&fields) && fields_next_line(&text, &fields)) {
-		if (fields_accept(&fields, "*"))
-			probe->check_open_relay = true;
-		else if (fields_accept(&fields, "pins"))
-			probe->pins.count = fields_pins(&fields, probe->pins.pins, PINS_MAX);
-	}
-	return fields_end(&fields);
+	if (fields_end(&fields) && fields_next_line(&text, &fields) && fields_accept(&fields, "pins"))
+		probe->pins.count = fields_pins(&fields, probe->pins.pins, PINS_MAX);
+	return fields_end(&fields) && !fields_next_line(&text, &fields);
 }
 
 static void encode_relay_probe_result(struct buffer *w, const struct job_result *result)
@@ -77,8 +63,6 @@ static void encode_relay_probe_result(struct buffer *w, const struct job_result 
 	const struct relay_probe_result *probe = &result->relay_probe;
 
 	put_status(w, relay_probe_statuses[probe->status], probe->reason);
-	if (probe->foreign != RCPT_NOT_TRIED)
-		buffer_append_texts(w, "foreign ", rcpt_statuses[probe->foreign], "\n");
 }
 
 static void decode_relay_probe_result(struct bytes text, struct job_result *result)
@@ -91,8 +75,6 @@ static void decode_relay_probe_result(struct bytes text, struct job_result *resu
 		        fields_keyword(&fields, relay_probe_statuses, ARRAY_COUNT(relay_probe_statuses));
 		fields_reason(&fields, probe->reason);
 	}
-	if (fields_end(&fields) && fields_next_line(&text, &fields) && fields_accept(&fields, "foreign"))
-		probe->foreign = fields_keyword(&fields, rcpt_statuses, ARRAY_COUNT(rcpt_statuses));
 	if (!fields_end(&fields) || fields_next_line(&text, &fields))
 		reject_result(result, &fields);
 }
@@ -214,25 +196,10 @@ const struct job_format home_probe_format = {
 
 /* --- mta-probe ---
  *
- * Request:	DOMAIN ...
  * Result:	up  |  down REASON  |  defers REASON
- *		then any of: driver-failed REASON; banner NAME; pool-key PIN; default-key PIN; local DOMAIN
- *
- * A bad line fails the whole result: a relay that missed a local domain would route its mail away.
+ *		[banner NAME]
+ *		[default-key PIN]
  */
-
-const char codec_local_domains_verb[] = "local-domains";
-
-bool codec_decode_local_domains(struct bytes text, struct domain_list *local)
-{
-	struct fields fields;
-
-	while (fields_next_line(&text, &fields)) {
-		if (!take_last_domain(&fields, local))
-			return false;
-	}
-	return true;
-}
 
 static void encode_mta_probe_result(struct buffer *w, const struct job_result *result)
 {
@@ -242,30 +209,17 @@ static void encode_mta_probe_result(struct buffer *w, const struct job_result *r
 		put_status(w, "defers", probe->reason);
 	else
 		put_status(w, probe->is_up ? "up" : "down", probe->reason);
-	if (probe->driver_failed)
-		put_status(w, "driver-failed", probe->driver_reason);
 	if (probe->banner[0] != '\0')
 		buffer_printf(w, "banner %s\n", probe->banner);
-	put_mx_pins(w, "pool-key", &probe->pool_key);
 	put_mx_pins(w, "default-key", &probe->default_key);
-	for (unsigned i = 0; i < probe->local.count; i++)
-		buffer_append_texts(w, "local ", probe->local.names[i], "\n");
 }
 
 static void take_mta_detail(struct fields *fields, struct mta_probe_result *probe)
 {
-	if (fields_accept(fields, "driver-failed")) {
-		probe->driver_failed = true;
-		fields_reason(fields, probe->driver_reason);
-	} else if (fields_accept(fields, "banner")) {
+	if (fields_accept(fields, "banner"))
 		fields_domain(fields, probe->banner);
-	} else if (fields_accept(fields, "pool-key")) {
-		probe->pool_key.count = fields_pins(fields, probe->pool_key.pins, 1);
-	} else if (fields_accept(fields, "default-key")) {
+	else if (fields_accept(fields, "default-key"))
 		probe->default_key.count = fields_pins(fields, probe->default_key.pins, 1);
-	} else if (fields_accept(fields, "local")) {
-		take_last_domain(fields, &probe->local);
-	}
 }
 
 static void decode_mta_probe_result(struct bytes text, struct job_result *result)

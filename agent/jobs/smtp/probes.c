@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The SMTP probes: of a relay from outside (JOB_RELAY_PROBE), of a friend's home over the VPN
- * (JOB_HOME_PROBE), and of the local MTA (JOB_MTA_PROBE). No probe sends a message; JOB_CANARY probes a
+ * (JOB_HOME_PROBE), and of our relay's MTA (JOB_MTA_PROBE). No probe sends a message; JOB_CANARY probes a
  * relay, and then sends one.
  *
  * Results depend on reply codes, enhanced status codes, host names and keys, never on the wording of a reply.
  */
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "agent/jobs/codec/codec.h"
-#include "agent/jobs/mta_driver.h"
+#include "agent/jobs/job.h"
 #include "agent/jobs/smtp/canary_message.h"
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
@@ -20,13 +18,8 @@
 enum {
 	REMOTE_TIMEOUT_MS = 50000,
 	LOCAL_GREETING_TIMEOUT_MS = 8000,
-	LOCAL_DRIVER_TIMEOUT_MS = 32000,
 	REPLY_SERVICE_UNAVAILABLE = 421,
-	RANDOM_LOCAL_PART_BYTES = 6,
 };
-
-/* Reserved by RFC 2606, so no relay has a reason to accept mail for it. */
-static const char foreign_domain[] = "example.com";
 
 static void quote_reply(const struct smtp_session *session, char reason[REASON_SIZE])
 {
@@ -34,19 +27,6 @@ static void quote_reply(const struct smtp_session *session, char reason[REASON_S
 }
 
 /* --- A relay, from outside (SPEC 11) --- */
-
-/* Tries a recipient at a domain for which the relay must not accept mail. */
-static enum rcpt_status try_foreign_recipient(struct smtp_session *session)
-{
-	uint8_t random[RANDOM_LOCAL_PART_BYTES];
-	char hex[2 * sizeof random + 1];
-
-	randombytes_buf(random, sizeof random);
-	sodium_bin2hex(hex, sizeof hex, random, sizeof random);
-	if (smtp_command(session, "RCPT TO:<mesh-%s@%s>", hex, foreign_domain) == SMTP_OK)
-		return RCPT_ACCEPTED;
-	return RCPT_REJECTED;
-}
 
 /* Opens a session as an external sender does, up to and including EHLO. */
 static enum smtp_status greet(
@@ -60,10 +40,9 @@ static enum smtp_status greet(
 
 /*
  * Finds out whether the server is the expected relay. That relay presents a pinned TLS key (SPEC 11.10), and
- * its reply to RCPT for mesh-probe@HOST contains its member key (SPEC 11.2). Returns true if MAIL was
- * accepted, so that further recipients can be tried.
+ * its reply to RCPT for mesh-probe@HOST contains its member key (SPEC 11.2).
  */
-static bool identify_relay(struct smtp_session *session, const char *own_name,
+static void identify_relay(struct smtp_session *session, const char *own_name,
         const struct relay_probe_request *probe, struct relay_probe_result *found)
 {
 	bool is_pinned = smtp_starttls_pinned(session, own_name, probe->host, &probe->pins);
@@ -88,7 +67,6 @@ static bool identify_relay(struct smtp_session *session, const char *own_name,
 	} else {
 		found->status = RELAY_PROBE_CONFIRMED;
 	}
-	return has_begun;
 }
 
 void job_relay_probe(
@@ -99,16 +77,13 @@ void job_relay_probe(
 	struct domain_name own_name = smtp_own_name(&worker->config->settings);
 	struct smtp_session session;
 	enum smtp_status status = greet(&session, own_name.text, &probe->address);
-	bool has_begun = status == SMTP_OK && identify_relay(&session, own_name.text, probe, found);
 
-	if (status != SMTP_OK) {
+	if (status == SMTP_OK) {
+		identify_relay(&session, own_name.text, probe, found);
+	} else {
 		found->status = status == SMTP_FAILED ? RELAY_PROBE_UNREACHABLE : RELAY_PROBE_INCONCLUSIVE;
 		quote_reply(&session, found->reason);
 	}
-	/* Skip the open-relay test if another server has answered: it would say nothing about this relay. */
-	if (has_begun && found->status != RELAY_PROBE_WRONG_HOST && probe->check_open_relay &&
-	        session.reply.code != 0)
-		found->foreign = try_foreign_recipient(&session);
 	smtp_close(&session);
 }
 
@@ -233,57 +208,15 @@ void job_home_probe(const struct worker *worker, const struct job_request *reque
 	smtp_close(&session);
 }
 
-/* --- The local MTA --- */
+/* --- Our relay's MTA --- */
 
-/* Asks the MTA driver which domains of the request the local MTA handles itself. */
-static void find_local_domains(
-        const struct worker *worker, const struct job_request *request, struct mta_probe_result *found)
-{
-	char *input = codec_encode_request(request);
-	struct process_result driver;
-
-	if (!mta_driver_run(
-	            worker, codec_local_domains_verb, text_bytes(input), LOCAL_DRIVER_TIMEOUT_MS, &driver)) {
-		found->driver_failed = true;
-		sanitize_text(text_bytes(driver.message), found->driver_reason);
-	} else if (!codec_decode_local_domains(
-	                   bytes_of(driver.output, driver.output_length), &found->local)) {
-		found->driver_failed = true;
-		snprintf(found->driver_reason, REASON_SIZE, "%s", failure_reason(FAILURE_BAD_DRIVER_OUTPUT));
-	}
-	free(driver.output);
-	free(input);
-}
-
-static enum smtp_status open_own_mta(struct smtp_session *session, const struct settings *settings)
-{
-	const struct address *vpn = &settings->vpn.address;
-
-	return smtp_open(session, vpn, &(struct endpoint){*vpn, SMTP_PORT}, LOCAL_GREETING_TIMEOUT_MS);
-}
-
-/*
- * Does EHLO and STARTTLS with `server_name` as SNI (NULL: none). On success, adds the pin of the server's TLS
- * key to `key`.
- */
-static void fetch_key(struct smtp_session *session, const struct settings *settings, const char *server_name,
-        struct mx_pins *key)
+/* Does EHLO and STARTTLS without SNI. On success, adds the pin of the server's TLS key to `key`. */
+static void fetch_default_key(
+        struct smtp_session *session, const struct settings *settings, struct mx_pins *key)
 {
 	if (smtp_hello(session, smtp_own_name(settings).text) == SMTP_OK && session->offers_starttls &&
-	        smtp_starttls(session, server_name) == SMTP_OK)
+	        smtp_starttls(session, NULL) == SMTP_OK)
 		mx_pins_add(key, session->pin);
-}
-
-/* Adds to `key` the pin of the TLS key that our MTA presents when the SNI is a name in the pool. */
-static void fetch_pool_key(const struct settings *settings, struct mx_pins *key)
-{
-	char name_in_pool[sizeof "mx." + DOMAIN_LENGTH_MAX];
-	struct smtp_session session;
-
-	snprintf(name_in_pool, sizeof name_in_pool, "mx.%s", settings->pools[0].text);
-	if (open_own_mta(&session, settings) == SMTP_OK)
-		fetch_key(&session, settings, name_in_pool, key);
-	smtp_close(&session);
 }
 
 void job_mta_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
@@ -291,12 +224,15 @@ void job_mta_probe(const struct worker *worker, const struct job_request *reques
 	const struct settings *settings = &worker->config->settings;
 	struct mta_probe_result *found = &result->mta_probe;
 	struct smtp_session session;
-	enum smtp_status status = open_own_mta(&session, settings);
+	const struct address *vpn = &settings->vpn.address;
+	enum smtp_status status =
+	        smtp_open(&session, vpn, &(struct endpoint){*vpn, SMTP_PORT}, LOCAL_GREETING_TIMEOUT_MS);
 
+	(void)request;
 	/* Go on to MAIL, because an MTA without disk space still greets as usual. Only a reply that reports a
 	 * system fault counts against the MTA: other refusals may apply just to our VPN address. */
 	if (status == SMTP_OK && settings->relay) {
-		fetch_key(&session, settings, NULL, &found->default_key);
+		fetch_default_key(&session, settings, &found->default_key);
 		if (smtp_hello(&session, smtp_own_name(settings).text) == SMTP_OK)
 			smtp_command(&session, "MAIL FROM:<>");
 	}
@@ -307,12 +243,7 @@ void job_mta_probe(const struct worker *worker, const struct job_request *reques
 		quote_reply(&session, found->reason);
 	else if (!found->is_up)
 		snprintf(found->reason, sizeof found->reason, "%s: %.120s",
-		        endpoint_text(&settings->vpn.address, SMTP_PORT).text, session.reply.text);
-	else if (settings->relay && settings->pool_count > 0)
-		fetch_pool_key(settings, &found->pool_key);
-	find_local_domains(worker, request, found);
-	if (!found->is_up || found->driver_failed)
-		return;
-	if (domain_check(session.banner, strlen(session.banner)) == RESULT_OK)
+		        endpoint_text(vpn, SMTP_PORT).text, session.reply.text);
+	else if (domain_check(session.banner, strlen(session.banner)) == RESULT_OK)
 		memcpy(found->banner, session.banner, sizeof found->banner);
 }

@@ -45,7 +45,7 @@ def _plain_text(bytes_max):
     return Text(bytes_max, lambda text: "\0" not in text)
 
 
-_CODE = Number(2**64 - 1, lowest=1)  # a reason, status, defect or outcome (SPEC 6.2)
+_CODE = Number(2**64 - 1, lowest=1)  # a reason, status or outcome (SPEC 6.2)
 
 
 class Hello(NamedTuple):
@@ -82,11 +82,6 @@ class QueuedDomain(NamedTuple):
 class DomainStatus(NamedTuple):
     domain: wire.DOMAIN
     status: _CODE
-
-
-class Defect(NamedTuple):
-    defect: _CODE
-    text: Text()
 
 
 class Envelope(NamedTuple):
@@ -147,14 +142,6 @@ class Recipients(NamedTuple):
     local_parts: Text(200 * 1024)
 
 
-class OpenRelay(NamedTuple):
-    is_open: Flag()
-
-
-class Defects(NamedTuple):
-    defects: _list_of(Defect)
-
-
 class SeenAt(NamedTuple):
     address: Address(0, 4, 16)
 
@@ -209,8 +196,6 @@ TYPES = {
     8: AcceptStatus,
     9: Refresh,
     10: Recipients,
-    11: OpenRelay,
-    12: Defects,
     13: SeenAt,
     14: CanaryRequest,
     15: CanaryReport,

@@ -22,7 +22,7 @@ def operator(community, operator):
 
     operator.by_hand("public_address_changed", change_address)
     operator.by_hand(
-        "mta_domain_missing", lambda finding: add_domain_to_mta(community, finding.extract(r"^add (\S+)"))
+        "mta_no_postmaster", lambda finding: add_domain_to_mta(community, finding.extract(r"^add (\S+)"))
     )
     return operator
 
@@ -34,7 +34,7 @@ def test_status_leads_from_init_to_working_mail(community, operator):
     operator.repair("eva")
 
 
-@pytest.mark.remedy("mta_domain_missing")
+@pytest.mark.remedy("mta_no_postmaster")
 def test_the_mta_lacks_a_claimed_domain(community, operator):
     community.set_zone(SHOP, f"@ MX 10 mail\nmail A {community['luz'].public}\n")
     community.type("luz", f"meshctl domain add {SHOP}")
@@ -77,7 +77,7 @@ def test_a_copy_of_the_server_is_running(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("mta_domain_missing")
+@pytest.mark.remedy("mta_no_postmaster")
 def test_the_server_is_restored_on_a_new_machine(community, operator):
     community.replace("luz", community.backup("luz"), lambda: community.add_mailboxes("luz", LUZ))
     operator.repair("luz")

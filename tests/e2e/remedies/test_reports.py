@@ -22,26 +22,6 @@ pytestmark = pytest.mark.sandbox(seconds=550)
 MARTA = f"marta@{LUZ}"
 
 
-def command_in(finding):
-    """Returns the command of a remedy: what follows "type: ", or else all of it."""
-    return finding["remedy"].rpartition("type: ")[2]
-
-
-def wait_until_gone(community, name, code):
-    wait_until(
-        f"{name}'s status no longer shows {code}",
-        lambda: all(finding["code"] != code for finding in community.findings(name)),
-        SECONDS,
-        interval=1,
-    )
-
-
-def wait_for_empty_queue(community, name):
-    wait_until(
-        f"{name}'s queue is empty", lambda: not community[name].sh("postqueue -j"), SECONDS, interval=1
-    )
-
-
 def trace(community, name="luz", address=MARTA):
     return community.query(name, f"trace {address}")["messages"]
 
@@ -120,40 +100,6 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
     assert f"meshctl trace {MARTA}" in community.type("luz", f"meshctl why {MARTA}")
 
 
-@pytest.mark.remedy("setting_missing", "relay_setting_missing")
-def test_an_upgrade_rewrites_main_cf_and_queued_mail_survives(community):
-    luz, rosa = community["luz"], community["rosa"]
-
-    def wait_for_rosa_in_dns():
-        """Or her Postfix would follow the MX, and hand the mail to ana."""
-        wait_until(
-            "the resolver has rosa as a relay of luz",
-            lambda: rosa.public in community.dig(community.mx("luz"), "A"),
-            SECONDS,
-            interval=1,
-        )
-
-    wait_for_rosa_in_dns()
-    luz.sh(f"systemctl stop {INGRESS}")
-    queue_at(community, "rosa")
-    unconfigured = re.sub(r"(?m)^virtual_.*\n", "", luz.read("/etc/postfix/main.cf")).replace("luz", "rosa")
-    rosa.write("/etc/postfix/main.cf", unconfigured)
-    rosa.sh("systemctl restart postfix")
-    wait_for_rosa_in_dns()  # a slow restart takes her out for a moment
-    rosa.sh("postqueue -f")
-    community.wait_for_output("rosa", "postqueue -j", "no-route-yet")
-    luz.sh(f"systemctl start {INGRESS}")
-
-    own = community.wait_for_finding("rosa", "setting_missing")
-    reported = community.wait_for_finding("luz", "relay_setting_missing")
-    assert community.status("rosa")["state"] == "failing"
-    assert command_in(own) == command_in(reported)
-    community.type("rosa", f"yes | {command_in(own)}")
-    wait_until_gone(community, "luz", "relay_setting_missing")
-    wait_for_empty_queue(community, "rosa")
-    assert not community.mail.bounces()
-
-
 def test_a_relay_that_has_lost_its_state_directory_heals_when_meshd_starts(community):
     rosa, state = community["rosa"], f"/var/lib/meshd/{NET}"
     lookup = f"postmap -q {LUZ} proxy:lmdb:{state}/tables/transport"
@@ -162,40 +108,6 @@ def test_a_relay_that_has_lost_its_state_directory_heals_when_meshd_starts(commu
     rosa.sh(f"systemctl start meshd@{NET}")
     wait_until("Postfix finds the route", lambda: "mesh-" in rosa.sh(f"{lookup} || :"), SECONDS)
     assert "Nothing is missing" in rosa.sh("meshctl setup relay --dry-run")
-
-
-@pytest.mark.remedy("rules_affect_friends", "relay_has_rules")
-def test_rules_that_act_on_friends_mail_are_named_to_both(community):
-    ana = community["ana"]
-    ana.write("/etc/postfix/checks", "/^Subject: invoice/ DISCARD\n")
-    ana.sh("postconf -e always_bcc=archive@localhost header_checks=regexp:/etc/postfix/checks; meshctl check")
-    reported = community.wait_for_finding("luz", "relay_has_rules")
-    assert reported["reason"] == "always_bcc header_checks"
-    assert "> always_bcc header_checks" in community.type("ana", command_in(reported))
-    assert "always_bcc header_checks" in community.type("ana", "meshctl setup relay --dry-run")
-    own = community.wait_for_finding("ana", "rules_affect_friends")
-    ana.sh("postconf -X always_bcc header_checks; systemctl reload postfix")
-    community.type("ana", command_in(own))
-    wait_until_gone(community, "luz", "relay_has_rules")
-
-
-@pytest.mark.remedy("outbound_stuck", "relay_outbound_stuck")
-def test_outgoing_port_25_is_shut_at_a_relay(community):
-    rosa = community["rosa"]
-    chain = "chain out { type filter hook output priority 0; oifname wan tcp dport 25 reject; }"
-    rosa.run("nft", f"table inet provider {{ {chain}; }}")
-    rosa.run("sendmail", "-f", "", EXTERNAL_SENDER, input="Subject: a bounce\n\nx\n")
-    community.wait_for_output("rosa", "postqueue -j", "delay_reason")
-    rosa.sh("meshctl check")
-    reported = community.wait_for_finding("luz", "relay_outbound_stuck")
-    assert "reason" not in reported
-    assert "> connect to mail.outside.example" in community.type("rosa", command_in(reported))
-
-    own = community.wait_for_finding("rosa", "outbound_stuck")
-    rosa.sh("nft delete table inet provider")
-    community.type("rosa", command_in(own))
-    wait_until_gone(community, "luz", "relay_outbound_stuck")
-    rosa.sh("postsuper -d ALL")
 
 
 def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(community):
@@ -229,24 +141,6 @@ def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(co
     )
     community.configure("rosa", "alert_command", None)
     rosa.sh(f"systemctl restart meshd@{NET}")
-
-
-@pytest.mark.remedy("queue_stuck", "relay_queue_stuck")
-def test_mail_is_stuck_at_a_relay_although_the_home_is_up(community):
-    ana = community["ana"]
-    ana.sh("postconf -e content_filter=smtp:[127.0.0.1]:10024; systemctl restart postfix")
-    queue_at(community, "ana")
-    Clock(ana).skip_until(
-        "luz hears of it",
-        lambda: any(each["code"] == "relay_queue_stuck" for each in community.findings("luz")),
-    )
-    reported = community.wait_for_finding("luz", "relay_queue_stuck")
-    community.wait_for_output("ana", command_in(reported), "> connect to 127.0.0.1")  # none during a flush
-
-    own = community.wait_for_finding("ana", "queue_stuck")
-    ana.sh("postconf -X content_filter; systemctl restart postfix; postsuper -r ALL")
-    community.type("ana", command_in(own))
-    wait_for_empty_queue(community, "ana")
 
 
 def test_one_relay_writes_for_a_dead_home_and_again_before_mail_bounces(community):
