@@ -45,6 +45,7 @@ static bool apply_config(
 		return false;
 	}
 	config.settings.vpn_key = vpn_config_read_key(&agent->paths, &config.settings.vpn.address);
+	config.settings.has_relay_queue = config_has_relay_queue(&agent->paths);
 	config.settings.ingress.port = config.ingress_port;
 	memcpy(config.settings.dnskey, agent->dnskey, DNSKEY_SIZE);
 	read_pins(&agent->paths, &config.settings);

@@ -87,7 +87,7 @@ static void poll_servers(struct host_monitor *monitor, struct agent *agent)
 	        {settings->vpn.address, SMTP_PORT}, {settings->vpn.address, settings->ingress.port}};
 	bool has_changed = false, has_begun = false;
 
-	if (!settings->relay && settings->domain_count == 0)
+	if (!settings_has_relay_mta(settings) && settings->domain_count == 0)
 		return;
 	for (unsigned i = 0; i < WATCHED_SERVERS; i++) {
 		bool is_absent = !socket_table_has_listener(&servers[i]);

@@ -362,6 +362,10 @@ void core_server_hint(struct core *core, struct timestamp now, bool has_begun)
 	core->ctx.now = now;
 	mta_monitor_refresh(&core->mta);
 	ingress_monitor_refresh(&core->ingress);
+	if (has_begun) {
+		queue_monitor_refresh(&core->queue, now.mono_ms);
+		home_monitor_recheck(&core->home_monitor, &core->ctx, core->ctx.key);
+	}
 	for (unsigned i = 0; i < core->peers.count && has_begun; i++) {
 		struct peer *peer = core->peers.list[i];
 		const struct member *friend = peer->is_up ? members_find(&core->members, peer->key) : NULL;

@@ -25,7 +25,7 @@ static struct announce_inputs announce_inputs_of(const struct core *core)
 {
 	return (struct announce_inputs){
 	        .mta = &core->mta,
-	        .queue = queue_level_of(&core->queue, &core->routes, core->ctx.now.wall_ms / 1000),
+	        .queue = queue_level_of(&core->ctx, &core->queue, &core->routes),
 	        .serves = bytes_of(core->routes.serves, core->routes.serves_count * (size_t)KEY16_SIZE),
 	        .published = bytes_of(
 	                core->canaries.published, core->canaries.published_count * (size_t)KEY16_SIZE),
@@ -250,7 +250,8 @@ static int64_t route_maps_due(const struct core *core)
 
 static void run_recipient_maps(struct core *core)
 {
-	recipient_maps_run(&core->recipient_maps, &core->ctx, &core->peers, &core->members, &core->routes);
+	recipient_maps_run(&core->recipient_maps, &core->ctx, &core->peers, &core->members, &core->routes,
+	        &core->local_recipients);
 }
 
 static int64_t recipient_maps_due(const struct core *core)

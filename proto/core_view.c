@@ -15,6 +15,8 @@ static void add_queue_totals(const struct core *core, struct node_view *node)
 		const struct queue_stats *stats = &core->queue.list[i];
 		int64_t age_s = core->ctx.now.wall_ms / 1000 - stats->oldest_s;
 
+		if (routes_find_owned(&core->routes, stats->domain, core->ctx.key) != NULL)
+			continue;
 		node->queued_messages += stats->count;
 		if (age_s > node->queued_oldest_age_s)
 			node->queued_oldest_age_s = age_s;

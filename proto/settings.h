@@ -90,6 +90,7 @@ struct settings {
 	struct domain_name pools[POOLS_MAX];
 	unsigned pool_count;
 	bool relay;                     /* accept inbound mail for friends */
+	bool has_relay_queue;           /* the relay's queue directory exists, as it does after `relay no` */
 	bool publish;                   /* serve the pool zone to the local name server */
 	bool observe;                   /* write no tables or zones, and offer no service */
 	bool drain;                     /* ask to be taken out of DNS */
@@ -135,6 +136,13 @@ const struct blocked *settings_blocked(const struct settings *settings, const ui
 
 /* Returns the queue quota for a member: its own, else the one for all friends, else the default. */
 struct queue_quota settings_queue_quota(const struct settings *settings, const uint8_t key[KEY_SIZE]);
+
+/* Returns true if this machine has a relay's MTA. It may take no more mail for friends, but have some queued.
+ */
+static inline bool settings_has_relay_mta(const struct settings *settings)
+{
+	return settings->relay || settings->has_relay_queue;
+}
 
 /* Returns true if we claim the domain. */
 bool settings_claims(const struct settings *settings, const char *domain);

@@ -59,11 +59,16 @@ enum result config_load(
 	return result;
 }
 
+bool config_has_relay_queue(const struct paths *paths)
+{
+	return access(paths->relay_queue, F_OK) == 0 || errno != ENOENT;
+}
+
 uint64_t config_stamp(const struct paths *paths)
 {
 	enum { HASH_FACTOR = 31 };
 	static const char *const key_files[] = {TLS_KEY_FILE, MX_KEY_FILE, NEXT_MX_KEY_FILE};
-	uint64_t stamp = 0;
+	uint64_t stamp = config_has_relay_queue(paths);
 
 	for (size_t i = 0; i < ARRAY_COUNT(key_files); i++)
 		stamp = stamp * HASH_FACTOR + file_stamp(path_join(paths->etc, key_files[i]).text);

@@ -18,5 +18,8 @@
 enum result config_load(
         const char *directory, const char *backup_directory, struct config *out, struct config_error *error);
 
-/* Returns a value that changes when one of the four configuration files, or a TLS key file, changes. */
+/* Returns true if the queue directory of the relay's MTA exists, or may exist. */
+bool config_has_relay_queue(const struct paths *paths);
+
+/* Returns a value that changes with a configuration file, a TLS key file, or config_has_relay_queue(). */
 uint64_t config_stamp(const struct paths *paths);

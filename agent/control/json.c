@@ -25,6 +25,7 @@ static const char *const route_state_names[ROUTE_STATES] = {
         [ROUTE_ACTIVE] = "active",
         [ROUTE_UNVERIFIED] = "unverified",
         [ROUTE_OVER_QUOTA] = "over_quota",
+        [ROUTE_PAUSED] = "paused",
         [ROUTE_EXPIRED] = "expired",
         [ROUTE_ON_HOLD] = "on_hold",
         [ROUTE_DELETED] = "deleted",

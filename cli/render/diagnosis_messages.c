@@ -105,6 +105,16 @@ const struct message_template diagnosis_templates[] = {
                              "domain isn't yours, type: meshctl domain remove {host}"),
         },
         {
+                .code = "own_relay_stuck",
+                .headline = N_("YOUR OWN RELAY DOESN'T DELIVER YOUR MAIL"),
+                .text = N_("Your own relay doesn't pass mail for {domain} to your mail server. Messages "
+                           "queued there: {count}."),
+                .quote = N_("The last attempt ended with:"),
+                .remedy = N_("systemctl restart meshd-ingress@{net} meshd-relay@{net}\nIf messages are on "
+                             "hold, type: meshctl queue release {domain}\nIf that doesn't help, type: "
+                             "journalctl -u meshd-relay@{net}"),
+        },
+        {
                 .code = "no_tls_key",
                 .headline = N_("THIS SERVER HAS NO TLS KEY"),
                 .text = N_("meshd can't read /etc/meshd/{net}/tls.pem. Friends identify this server by that "

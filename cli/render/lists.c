@@ -145,6 +145,7 @@ void render_routes(FILE *out, const json_t *view)
 	        {"active", N_("active")},
 	        {"unverified", N_("home is down")},
 	        {"over_quota", N_("quota used up")},
+	        {"paused", N_("queue can't be listed")},
 	        {"expired", N_("expired")},
 	        {"on_hold", N_("on hold")},
 	        {"deleted", N_("deleted")},

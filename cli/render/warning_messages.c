@@ -81,9 +81,11 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "queue_listing_failed",
-                .text = N_("meshd can't list the mail queue. So it can't enforce queue quotas, or tell "
-                           "friends what is queued for them."),
+                .text = N_("meshd can't list the queue of your relay. So it can't enforce queue quotas, and "
+                           "the relay may defer all new mail."),
                 .quote = N_("The error was:"),
+                .remedy = N_("systemctl restart meshd-relay@{net}\nIf that doesn't help, type: journalctl -u "
+                             "meshd-relay@{net}; meshctl doctor"),
         },
         {
                 .code = "maps_write_failed",

@@ -40,6 +40,7 @@ static const struct code_text route_texts[] = {
         {"active", N_("mail is accepted and relayed")},
         {"unverified", N_("the home is down, so mail is accepted and queued")},
         {"over_quota", N_("the queue quota is used up, so new mail is deferred")},
+        {"paused", N_("the queue can't be listed, so new mail is deferred")},
         {"expired", N_("new mail is deferred; queued mail is delivered")},
         {"on_hold", N_("new mail is deferred; queued mail is on hold")},
         {"deleted", N_("the route is being deleted")},
@@ -108,7 +109,6 @@ static void print_relayed_domain(FILE *out, const json_t *view)
 	const json_t *claims = json_object_get(view, "claims");
 	const json_t *mx = field_object(view, "mx_record");
 	const json_t *mx_error = field_object(view, "mx_error");
-	const char *route_state = field_text(view, "route_state");
 
 	for (size_t i = 0; i < json_array_size(claims); i++)
 		print_claim(out, field_text(view, "domain"), json_array_get(claims, i));
@@ -119,18 +119,19 @@ static void print_relayed_domain(FILE *out, const json_t *view)
 		fprintf(out, "%s\n", _("The last lookup of its MX failed:"));
 		print_quotation(out, 2, reason_label(mx_error).text);
 	}
-	if (route_state[0] != '\0')
-		fprintf(out, _("At this relay: %s\n"), code_text_get(route_texts, route_state));
 }
 
 void render_why(FILE *out, const json_t *view)
 {
 	const json_t *own = field_object(view, "own");
+	const char *route_state = field_text(view, "route_state");
 
 	if (own != NULL)
 		print_own_domain(out, view, own);
 	else
 		print_relayed_domain(out, view);
+	if (route_state[0] != '\0')
+		fprintf(out, _("At this relay: %s\n"), code_text_get(route_texts, route_state));
 }
 
 void annotate_why(json_t *view)

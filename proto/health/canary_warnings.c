@@ -32,8 +32,8 @@ static void check_own_relays(struct survey *survey)
 }
 
 /*
- * Returns true if a known fault explains why the friend's canaries fail here: our MTA is down or was down at
- * the time; or the friend's home is failing or over quota.
+ * Returns true if a known fault explains why the friend's canaries fail here: our MTA is down, was down at
+ * the time or cannot list its queue; or the friend's home is failing or over quota.
  */
 static bool has_known_cause(
         const struct health_inputs *inputs, const struct member *friend, const struct canary_failure *failure)
@@ -41,7 +41,7 @@ static bool has_known_cause(
 	const struct home_state *home = home_monitor_get(inputs->home_monitor, friend->key);
 	const struct route_owner *owner = routes_find_owner(inputs->routes, friend->key);
 
-	if (!inputs->mta->is_up || failure->at_ms < inputs->mta->since_ms)
+	if (!inputs->mta->is_up || failure->at_ms < inputs->mta->since_ms || inputs->queue->is_blind)
 		return true;
 	return (home != NULL && home->is_failing) || (owner != NULL && owner->is_over_quota);
 }

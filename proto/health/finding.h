@@ -57,6 +57,7 @@ enum finding_code {
 	FINDING_MTA_QUEUE_UNKNOWN,    /* reason */
 	FINDING_DISK_FULL,            /* the disk on which the ingress spools is full */
 	FINDING_MTA_NO_POSTMASTER,    /* the server refuses postmaster at the domain in `host`; reason */
+	FINDING_OWN_RELAY_STUCK,      /* our own relay does not deliver to our ingress; count, reason */
 	FINDING_NO_TLS_KEY,           /* tls.pem cannot be read */
 	FINDING_INGRESS_DOWN,         /* reason */
 	FINDING_INGRESS_RULE_MISSING,

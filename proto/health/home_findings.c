@@ -82,8 +82,13 @@ static struct finding diagnose_recipients(const struct home_facts *facts)
 	return finding;
 }
 
-static bool is_queued_at_a_relay(const struct health_inputs *inputs)
+static bool is_queued_at_a_relay(const struct home_facts *facts)
 {
+	const struct health_inputs *inputs = facts->inputs;
+	const struct route_owner *self = routes_find_owner(inputs->routes, facts->ctx->key);
+
+	if (self != NULL && self->queued_messages > 0)
+		return true;
 	for (unsigned i = 0; i < inputs->relay_status->report_count; i++) {
 		const struct relay_report *report = &inputs->relay_status->reports[i];
 
@@ -103,7 +108,7 @@ static struct finding diagnose_deferrals(const struct home_facts *facts)
 {
 	const struct streaks *streaks = &facts->report->streaks;
 	const struct streak *deferred = &streaks->deferred;
-	int64_t memory_s = is_queued_at_a_relay(facts->inputs) ? DEFERRAL_MEMORY_S : DEFERRAL_REPORTED_S;
+	int64_t memory_s = is_queued_at_a_relay(facts) ? DEFERRAL_MEMORY_S : DEFERRAL_REPORTED_S;
 	bool is_broken = streaks->is_fault || deferred->last_s - DEFERRALS_BROKEN_S >= deferred->first_s;
 
 	if (deferred->count == 0 || facts->now_s - memory_s > deferred->last_s)
@@ -152,11 +157,33 @@ static struct finding diagnose_queue(const struct home_facts *facts)
 	return quoting(FINDING_MTA_QUEUE_STUCK, queued->reason, queued->count);
 }
 
+/*
+ * Checks that our own relay gets the domain's mail to the ingress. Mail that the server has deferred is left
+ * to diagnose_deferrals(), since greylisting does that.
+ */
+static struct finding diagnose_own_relay(const struct home_facts *facts)
+{
+	const struct health_inputs *inputs = facts->inputs;
+	const struct home_state *home = home_monitor_get(inputs->home_monitor, facts->ctx->key);
+	const struct queue_stats *queued = queue_monitor_get(inputs->queue, facts->domain);
+	const struct route *route = routes_find_owned(inputs->routes, facts->domain, facts->ctx->key);
+
+	if (route == NULL || !route_state_delivers(route->state))
+		return plain(FINDING_NONE);
+	if (home != NULL && home->is_failing)
+		return quoting(FINDING_OWN_RELAY_STUCK, home->reason, queued != NULL ? queued->count : 0);
+	if (queued == NULL || queued->deferral == DEFERRAL_REPLY ||
+	        facts->now_s - QUEUE_STALLED_S < queued->oldest_s)
+		return plain(FINDING_NONE);
+	return quoting(FINDING_OWN_RELAY_STUCK, queued->reason, queued->count);
+}
+
 struct finding home_diagnose(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain)
 {
 	static struct finding (*const parts[])(const struct home_facts *facts) = {diagnose_machine,
-	        diagnose_ingress, diagnose_recipients, diagnose_queue, diagnose_deferrals, diagnose_refusals};
+	        diagnose_ingress, diagnose_recipients, diagnose_queue, diagnose_deferrals, diagnose_refusals,
+	        diagnose_own_relay};
 	const struct home_facts facts = {
 	        ctx, inputs, &inputs->ingress->status, domain, ctx->now.wall_ms / 1000};
 	struct finding diagnosis = plain(FINDING_NONE);

@@ -68,8 +68,7 @@ static void check_relay_mta(struct survey *survey)
 {
 	const struct health_inputs *inputs = survey->inputs;
 
-	if (survey->settings->relay && inputs->mta->is_known && !inputs->mta->is_up &&
-	        !inputs->host->lacks_vpn_address)
+	if (inputs->mta->is_known && inputs->mta->reason[0] != '\0' && !inputs->host->lacks_vpn_address)
 		survey_add(survey,
 		        inputs->mta->is_deferring ? FINDING_RELAY_MTA_DEFERS : FINDING_RELAY_MTA_DOWN, NULL,
 		        inputs->mta->reason);
@@ -116,9 +115,9 @@ static void check_daemon(struct survey *survey)
 		add_plain(survey, FINDING_OBSERVE_MODE);
 	if (survey->settings->relay && survey->settings->drain)
 		add_plain(survey, FINDING_DRAINING);
-	if (inputs->queue->is_failing)
+	if (inputs->queue->is_failing && inputs->mta->is_up) /* else the MTA is reported */
 		survey_add(survey, FINDING_QUEUE_LISTING_FAILED, NULL, inputs->queue->reason);
-	if (inputs->route_maps->is_failing)
+	if (inputs->route_maps->is_failing && settings_has_relay_mta(survey->settings))
 		survey_add(survey, FINDING_MAPS_WRITE_FAILED, NULL, inputs->route_maps->reason);
 	if (inputs->zone->reason[0] != '\0')
 		survey_add(survey, FINDING_ZONE_UPDATE_FAILED, NULL, inputs->zone->reason);
@@ -238,6 +237,24 @@ static int64_t arriving_since_ms(const struct path_checks *checks)
 	return since_ms;
 }
 
+/* Warns of the first domain whose messages wait at our own relay, because our server defers them. */
+static void check_own_relay_queue(struct survey *survey)
+{
+	const struct health_inputs *inputs = survey->inputs;
+
+	for (unsigned i = 0; i < inputs->queue->count; i++) {
+		const struct queue_stats *stats = &inputs->queue->list[i];
+
+		if (stats->deferral != DEFERRAL_REPLY ||
+		        routes_find_owned(inputs->routes, stats->domain, survey->ctx->key) == NULL)
+			continue;
+		finding_set_name(
+		        survey_add(survey, FINDING_MESSAGES_REFUSED, survey->ctx->key, stats->reason)->domain,
+		        stats->domain);
+		return;
+	}
+}
+
 /* Warns of the first domain whose messages our MTA defers, or that `relay` holds. */
 static void check_reported_queue(struct survey *survey, const struct member *relay)
 {
@@ -284,6 +301,8 @@ static void check_own_mail(struct survey *survey)
 {
 	int64_t arriving_ms = arriving_since_ms(survey->checks);
 
+	if (arriving_ms != NEVER_MS)
+		check_own_relay_queue(survey);
 	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
 		const struct member *friend = survey_friend_at(survey, i);
 		bool is_selected;
@@ -317,6 +336,8 @@ static void check_homes(struct survey *survey)
 	for (unsigned i = 0; i < monitor->count; i++) {
 		const struct home_state *home = &monitor->list[i];
 
+		if (memcmp(home->target.member, survey->ctx->key, KEY_SIZE) == 0)
+			continue; /* home_findings.c diagnoses our own */
 		if (home->status != HOME_UNKNOWN && home->status != HOME_GOOD)
 			survey_add(survey, FINDING_FRIEND_HOME_DOWN, home->target.member, home->reason)
 			        ->since_ms = home->since_ms;

@@ -38,6 +38,11 @@ void mta_monitor_run(struct mta_monitor *mta, struct context *ctx)
 {
 	if (ctx->now.mono_ms < mta_monitor_deadline(mta))
 		return;
+	if (!settings_has_relay_mta(ctx->settings)) {
+		*mta = (struct mta_monitor){
+		        .is_known = true, .generation = mta->generation + 1, .next_probe_ms = NEVER_MS};
+		return;
+	}
 	mta->job_id = context_start_job(ctx, &(struct job_request){.type = JOB_MTA_PROBE});
 	mta->next_probe_ms = NEVER_MS; /* the job's result sets it, unless a refresh comes first */
 }
@@ -63,13 +68,8 @@ static void set_up(struct mta_monitor *mta, struct context *ctx, bool is_up)
 	mta->is_up = is_up;
 	mta->since_ms = ctx->now.mono_ms;
 	mta->generation++;
-	/*
-	 * Log only at a relay. The MTA of a home that does not relay need not listen at the VPN address, and
-	 * the ingress logs that MTA's state.
-	 */
-	if (ctx->settings->relay)
-		context_event(ctx, &(struct event){.code = is_up ? EVENT_MTA_UP : EVENT_MTA_DOWN,
-		                           .reason = mta->reason});
+	context_event(
+	        ctx, &(struct event){.code = is_up ? EVENT_MTA_UP : EVENT_MTA_DOWN, .reason = mta->reason});
 }
 
 static void store_probe(struct mta_monitor *mta, struct context *ctx, const struct mta_probe_result *probe)

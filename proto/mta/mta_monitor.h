@@ -2,12 +2,13 @@
  *
  * MTA monitor: probes the relay's MTA, and caches whether it is up, its banner and its default TLS key.
  *
- * It probes every minute, and every 15 s while the MTA is down.
+ * It probes every minute, and every 15 s while the MTA is down. Without a relay it probes nothing, since port
+ * 25 may then be the operator's own server, and the MTA counts as down.
  *
  * Invariant: a failed probe never clears what is known.
  *
  * Effects: JOB_MTA_PROBE (one in flight).
- * Log events: EVENT_MTA_UP and EVENT_MTA_DOWN at a relay.
+ * Log events: EVENT_MTA_UP and EVENT_MTA_DOWN.
  * No I/O, clock or global state.
  */
 #pragma once

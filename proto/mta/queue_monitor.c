@@ -8,13 +8,11 @@
 
 enum {
 	LISTING_INTERVAL_MS = 60 * 1000,
-	/*
-	 * Retry interval for our own domains. Listings fail while the MTA is stopped, and the status should
-	 * recover soon after it starts.
-	 */
-	OWN_RETRY_MS = 15 * 1000,
+	/* Listings fail while the MTA is stopped. Routes and status should recover soon after it starts. */
+	RETRY_FIRST_MS = 2 * 1000,
+	RETRY_LAST_MS = 15 * 1000,
 	LISTING_VALID_MS = 10 * LISTING_INTERVAL_MS,
-	FREE_MIN_KIB = 75 * 1024, /* Postfix wants space for 1.5 messages of 50 MB, and else answers 452 */
+	FREE_MIN_KIB = 150 * 1024, /* Postfix wants space for 1.5 messages of 100 MiB, and else answers 452 */
 };
 
 void queue_monitor_fini(struct queue_monitor *queue)
@@ -63,8 +61,8 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 	queue->domains = copies;
 	queue->domain_count = count;
 	drop_unmonitored(queue);
-	if (count == 0) /* without domains no listing runs, so this would stay stale */
-		queue->lacks_space = false;
+	if (count == 0) /* without domains no listing runs, so these would stay stale */
+		queue->lacks_space = queue->is_failing = queue->is_blind = false;
 }
 
 void queue_monitor_watch_own_domains(struct queue_monitor *queue, const struct settings *settings)
@@ -135,9 +133,15 @@ void queue_monitor_on_result(
 
 	if (!claim_pending(&queue->job_id, result->id))
 		return;
+	if (queue->domain_count == 0) {
+		queue_monitor_refresh(queue, 0); /* for when it has domains again */
+		return;
+	}
+	queue->is_blind = result->error != JOB_OK;
+	queue->backoff_ms =
+	        queue->is_blind ? backoff_next(queue->backoff_ms, RETRY_FIRST_MS, RETRY_LAST_MS) : 0;
 	queue_monitor_refresh(
-	        queue, ctx->now.mono_ms +
-	                       (is_failing && queue->has_own_domains ? OWN_RETRY_MS : LISTING_INTERVAL_MS));
+	        queue, ctx->now.mono_ms + (queue->is_blind ? queue->backoff_ms : LISTING_INTERVAL_MS));
 	queue->attempted_ms = queue->started_ms;
 	queue->generation++;
 

@@ -25,6 +25,7 @@ struct queue_monitor {
 	uint64_t lifetime_s;      /* for how long the MTA keeps mail; 0: unknown */
 	bool lacks_space;         /* the file system of the queue is nearly full */
 	bool is_failing;          /* the latest listing failed or was incomplete: `list` may miss mail */
+	bool is_blind;            /* the latest listing failed altogether, so no quota can be enforced */
 	char reason[REASON_SIZE]; /* why the listing failed; else "" */
 	int64_t listed_ms;        /* start of the latest complete listing; 0: none yet */
 	int64_t attempted_ms;     /* start of the latest listing that has ended, successful or not */
@@ -34,7 +35,7 @@ struct queue_monitor {
 	char **domains;       /* to be listed */
 	unsigned domain_count;
 	uint64_t job_id; /* the listing in flight; 0: none */
-	int64_t started_ms, next_listing_ms;
+	int64_t started_ms, next_listing_ms, backoff_ms;
 };
 
 /* Frees all lists and leaves the monitor without domains. */

@@ -85,7 +85,6 @@ unsigned zone_relays(const struct context *ctx, const struct zone_view *view, co
 		verdict->meets[CRITERION_ALIVE] = is_up(ctx, view, relay);
 		verdict->meets[CRITERION_REACHED] = is_reached(ctx, view, relay, FAMILY_IPV4);
 		verdict->meets[CRITERION_REACHES_HOME] =
-		        relay == member ||
 		        !sorted_set_contains(relay->beacon.unreachable, KEY16_SIZE, member->key, KEY16_SIZE);
 		count++;
 	}

@@ -63,7 +63,7 @@ static bool make_route(struct name_route *route, const struct name_routes *names
 	memcpy(route->member, member->key, KEY_SIZE);
 	if (!may_be_alive || has_routed_domain(routes, member))
 		route->state = ROUTE_EXPIRED;
-	else if (is_over_quota(names, ctx->settings, member->key, owner))
+	else if (names->queue.is_blind || is_over_quota(names, ctx->settings, member->key, owner))
 		route->state = ROUTE_OVER_QUOTA;
 	else
 		route->state = ROUTE_ACTIVE;

@@ -11,9 +11,7 @@ enum { RETRY_FIRST_MS = 1000, RETRY_LAST_MS = 60 * 1000 };
 int64_t route_maps_deadline(
         const struct route_maps *maps, const struct context *ctx, const struct routes *routes)
 {
-	/* A member that doesn't relay, and has no routes left, leaves its MTA alone. */
-	bool has_maps = !ctx->settings->observe &&
-	                (ctx->settings->relay || routes->count > 0 || maps->names.is_unwritten);
+	bool has_maps = settings_has_relay_mta(ctx->settings) && !ctx->settings->observe;
 	bool is_current = !maps->is_failing && !maps->names.is_unwritten &&
 	                  maps->sent_generation == routes->generation &&
 	                  maps->sent_settings == ctx->settings_generation;
@@ -60,7 +58,7 @@ static void add_routes(const struct routes *routes, struct route_maps_request *r
 			continue;
 		entry = &entries[request->count++];
 		text_set(&entry->domain, text_bytes(route->domain));
-		entry->state = route->state;
+		entry->state = route->state == ROUTE_PAUSED ? ROUTE_EXPIRED : route->state;
 		entry->next_hop = routes_next_hop(routes, route);
 	}
 }
@@ -107,11 +105,12 @@ void route_maps_on_result(
 
 	routes_purge(routes, maps->written_generation);
 	for (unsigned i = 0; i < result->route_maps.count; i++) {
-		const char *domain = result->route_maps.unlisted[i].domain;
+		const struct route_entry *found = &result->route_maps.unlisted[i];
 
-		if (!name_routes_retire(&maps->names, ctx, domain))
-			routes_import(routes, ctx, domain);
+		if (!name_routes_retire(&maps->names, ctx, found->domain))
+			routes_import(routes, ctx, found);
 	}
+	routes_end_import(routes);
 	context_event(
 	        ctx, &(struct event){.code = EVENT_MAPS_WRITTEN, .cause = "routes", .count = routes->count});
 }

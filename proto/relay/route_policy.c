@@ -19,6 +19,10 @@ bool route_policy_next_hop(const struct context *ctx, const struct member *membe
 	const struct friend *friend = settings_friend(ctx->settings, member->key);
 	const struct home *home = &member->card.home;
 
+	if (member_is_self(member) && ctx->settings->ingress.pin_count > 0) {
+		*out = (struct next_hop){{ADDRESS_V4_BYTES, {127, 0, 0, 1}}, ctx->settings->ingress};
+		return true;
+	}
 	if (friend == NULL || !is_mutual_friend(ctx, member) || home->port == 0 || home->pin_count == 0)
 		return false;
 	if (address_compare(&friend->endpoint.address, &ctx->settings->vpn.address) == 0)

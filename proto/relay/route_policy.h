@@ -26,10 +26,10 @@ struct lease {
 
 /*
  * Sets `out` to the next hop for `member` (SPEC 8.10): the address from our
- * `friends` file, with port and pins from its card.
+ * `friends` file, with port and pins from its card. Our own ingress is at 127.0.0.1, so it needs no VPN.
  *
  * Returns false, and leaves `out` alone, if the friendship is not mutual, the
- * card has no port or no pin, or the address is our own.
+ * card has no port or no pin, or a friend's address is our own.
  */
 bool route_policy_next_hop(const struct context *ctx, const struct member *member, struct next_hop *out);
 

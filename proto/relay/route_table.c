@@ -93,16 +93,28 @@ void route_log(struct context *ctx, const struct route *route, enum event_code c
 	                           .cause = cause});
 }
 
-void routes_import(struct routes *routes, struct context *ctx, const char *domain)
+void routes_import(struct routes *routes, struct context *ctx, const struct route_entry *found)
 {
 	struct route *route;
 
-	if (route_table_find(routes, domain) != NULL)
+	if (route_table_find(routes, found->domain) != NULL)
 		return;
-	route = route_table_insert(routes, domain);
+	route = route_table_insert(routes, found->domain);
 	lease_renew(&route->lease, ctx->now.wall_ms / 1000, true);
+	if (address_is_loopback(&found->next_hop.address)) {
+		memcpy(route->member, ctx->key, KEY_SIZE);
+		route_persist(ctx, route);
+		routes->is_counted = false;
+	}
 	route_log(ctx, route, EVENT_ROUTE_ADDED, "found-in-maps");
 	routes->next_pass_ms = 0;
+}
+
+void routes_end_import(struct routes *routes)
+{
+	if (!routes->has_imported)
+		routes->next_pass_ms = 0;
+	routes->has_imported = true;
 }
 
 void routes_purge(struct routes *routes, uint64_t written_generation)

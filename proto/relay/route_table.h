@@ -45,6 +45,7 @@ struct routes {
 	int64_t next_pass_ms;         /* when the next full pass over the routes is due */
 	bool is_counted;              /* `owners` and their route counts agree with `list` */
 	bool has_other_domains;       /* routes were added or removed since the queue monitor's last update */
+	bool has_imported;            /* the routes that only the MTA's tables had are in `list` */
 };
 
 /* Frees the table and leaves it empty. */
@@ -64,10 +65,11 @@ struct next_hop routes_next_hop(const struct routes *routes, const struct route 
 /* Returns false for an imported route whose owner is not known yet. */
 bool route_has_owner(const struct route *route);
 
-/* Returns true if a route in this state is open: not expired, held or deleted. It may be over quota. */
+/* Returns true if a route in this state is open: not expired, held or deleted. It may defer mail. */
 static inline bool route_state_is_leased(enum route_state state)
 {
-	return state == ROUTE_ACTIVE || state == ROUTE_UNVERIFIED || state == ROUTE_OVER_QUOTA;
+	return state == ROUTE_ACTIVE || state == ROUTE_UNVERIFIED || state == ROUTE_OVER_QUOTA ||
+	       state == ROUTE_PAUSED;
 }
 
 /* Returns true in the states in which the MTA delivers queued mail to the next hop. */
@@ -81,10 +83,13 @@ void routes_restore_route(struct routes *routes, struct bytes value);
 void routes_restore_next_hop(struct routes *routes, struct bytes value);
 
 /*
- * Adds a route without an owner for a domain that was found in the MTA's lookup tables, as after the loss of
- * the state DB. Does nothing if the domain has a route.
+ * Adds a route that was found in the MTA's lookup tables, as after the loss of the state DB. It has no owner,
+ * unless it leads to our own ingress. Does nothing if the domain has a route.
  */
-void routes_import(struct routes *routes, struct context *ctx, const char *domain);
+void routes_import(struct routes *routes, struct context *ctx, const struct route_entry *found);
+
+/* Notes that routes_import() has been called for all that the MTA's tables have. */
+void routes_end_import(struct routes *routes);
 
 /* Frees the routes that were deleted up to `written_generation`, which the MTA's tables now reflect. */
 void routes_purge(struct routes *routes, uint64_t written_generation);

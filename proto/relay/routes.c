@@ -166,6 +166,16 @@ static bool hold_for_successor(struct pass *pass, struct route *route, const uin
 
 /* --- Claimed domains --- */
 
+/* Confirms the route as that of `member`. It first holds the mail that is queued for another owner. */
+static void confirm_route(struct pass *pass, struct route *route, const struct member *member)
+{
+	route->is_confirmed = true;
+	if (!route_is_owned_by(route, member->key) && hold_for_successor(pass, route, member->key))
+		set_state(pass, route, ROUTE_ON_HOLD, "mx-moved");
+	else
+		assign_route(pass, route, member);
+}
+
 /* Adds or confirms the route for a domain that a served friend claims, if the policy accepts the claim. */
 static void add_claimed_route(struct pass *pass, const struct member *member, const char *domain)
 {
@@ -185,12 +195,7 @@ static void add_claimed_route(struct pass *pass, const struct member *member, co
 	} else if (route->is_confirmed) {
 		return; /* two friends have the same KEY16; the one with the lower key got the route */
 	}
-
-	route->is_confirmed = true;
-	if (!route_is_owned_by(route, member->key) && hold_for_successor(pass, route, member->key))
-		set_state(pass, route, ROUTE_ON_HOLD, "mx-moved");
-	else
-		assign_route(pass, route, member);
+	confirm_route(pass, route, member);
 }
 
 static void add_claimed_routes(struct pass *pass)
@@ -201,6 +206,46 @@ static void add_claimed_routes(struct pass *pass)
 		if (pass->is_full || claim->is_pending)
 			add_claimed_route(pass, claim->member, domain_name_of(claim->domain).text);
 		claim->is_pending = false;
+	}
+}
+
+/*
+ * Decides whether our own claim to `domain` gets its `route`, which may be NULL (SPEC 8.16). Only the MX can
+ * give us a route of somebody else: a mistaken claim must not bring a friend's mail into our mailboxes.
+ */
+static bool is_own_claim_valid(const struct pass *pass, const struct route *route, const char *domain)
+{
+	const struct mx_status *mx = mx_monitor_get(pass->inputs->mx, domain);
+	enum mx_verdict verdict = mx != NULL ? mx->verdict : MX_VERDICT_UNKNOWN;
+
+	if (verdict == MX_VERDICT_MEMBER && mx_names_member(mx, pass->ctx->key))
+		return true;
+	/* A key that nobody has is a typing error, which must not stop the mail that the old MX brings. */
+	if (verdict == MX_VERDICT_MEMBER && members_find16(pass->inputs->members, mx->owner) != NULL)
+		return false;
+	if (route == NULL)
+		return pass->routes->has_imported;
+	if (!route_is_owned_by(route, pass->ctx->key))
+		return false;
+	return verdict != MX_VERDICT_UNKNOWN || route->state != ROUTE_ON_HOLD; /* a restart ends no hold */
+}
+
+/* Adds or confirms the routes to our own ingress. They follow the settings, and need no card of ours. */
+static void add_own_routes(struct pass *pass)
+{
+	const struct settings *settings = pass->ctx->settings;
+
+	if (!settings_has_relay_mta(settings) || settings->observe || settings->ingress.pin_count == 0)
+		return;
+	for (unsigned i = 0; i < settings->domain_count; i++) {
+		const char *domain = settings->domains[i].text;
+		struct route *route = route_table_find(pass->routes, domain);
+
+		if ((route != NULL && route->is_confirmed) || !is_own_claim_valid(pass, route, domain))
+			continue;
+		if (route == NULL)
+			route = route_table_insert(pass->routes, domain);
+		confirm_route(pass, route, pass->inputs->members->self);
 	}
 }
 
@@ -322,7 +367,7 @@ static struct mx_status effective_mx(const struct pass *pass, const char *domain
 	return mx;
 }
 
-/* Decides what becomes of a route that no served friend has a valid claim to. */
+/* Decides what becomes of a route that nobody whom we serve has a valid claim to. */
 static void wind_down_route(struct pass *pass, struct route *route)
 {
 	const struct settings *settings = pass->ctx->settings;
@@ -333,12 +378,16 @@ static void wind_down_route(struct pass *pass, struct route *route)
 	if (!names_other)
 		route->hold_until_ms = 0;
 
-	if (names_other && route_has_owner(route)) {
+	if (!settings_has_relay_mta(settings)) {
+		set_state(pass, route, ROUTE_DELETED, "no-relay"); /* its queue is gone too */
+	} else if (names_other && route_has_owner(route)) {
 		follow_mx(pass, route, mx.owner);
 	} else if (friend != NULL) {
 		assign_route(pass, route, friend); /* it was imported without an owner */
 	} else if (mx.verdict == MX_VERDICT_UNKNOWN && route->state == ROUTE_ON_HOLD) {
 		close_route(pass, route, ROUTE_ON_HOLD, "mx-unknown"); /* a restart must not end a hold */
+	} else if (route_is_owned_by(route, pass->ctx->key) && !settings_claims(settings, route->domain)) {
+		close_route(pass, route, ROUTE_EXPIRED, "not-claimed"); /* our ingress would defer its mail */
 	} else if (is_released(pass, route)) {
 		close_route(pass, route, ROUTE_EXPIRED, "blocked");
 	} else if (settings_blocked(settings, route->member) != NULL) {
@@ -412,7 +461,10 @@ static void update_owners(struct pass *pass)
 	}
 }
 
-/* Sets the state of each open route from its owner's quota (SPEC 8.12) and home (SPEC 8.9). */
+/*
+ * Sets the state of each open route from its owner's quota (SPEC 8.12) and home (SPEC 8.9). While our own
+ * home is down we go on verifying recipients, so that senders take their mail to a friend's machine.
+ */
 static void update_open_states(struct pass *pass)
 {
 	const struct routes *routes = pass->routes;
@@ -425,7 +477,9 @@ static void update_open_states(struct pass *pass)
 
 		if (owner->is_over_quota)
 			state = ROUTE_OVER_QUOTA;
-		else if (home != NULL && home->is_down)
+		else if (pass->inputs->queue->is_blind)
+			state = ROUTE_PAUSED;
+		else if (home != NULL && home->is_down && by_key(owner->member, pass->ctx->key) != 0)
 			state = ROUTE_UNVERIFIED;
 		has_changed |= state != owner->open_state;
 		owner->open_state = state;
@@ -610,9 +664,14 @@ static void run_pass(
 	count_routes(&pass);
 	doubt_routes(&pass);
 	add_claimed_routes(&pass);
+	add_own_routes(&pass);
 	for (unsigned i = 0; i < routes->count; i++) {
 		if (!routes->list[i].is_confirmed)
 			wind_down_route(&pass, &routes->list[i]);
+	}
+	if (!settings_has_relay_mta(ctx->settings)) {
+		routes_purge(routes, routes->generation); /* no write of the tables will come */
+		routes->has_imported = false;
 	}
 	update_owners(&pass);
 	update_open_states(&pass);

@@ -1,24 +1,28 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Routes: decides which domains this relay handles for its friends, and the owner
+ * Routes: decides which domains this relay handles for its friends and for itself, and the owner
  * and state of each. route_table.h holds them, and route_maps.c writes them into
  * the MTA's lookup tables.
  *
  * A route is added when a friend that we serve claims the domain, and the MX names that friend
  * (route_policy.h). No message from a peer removes a route, because queued mail without a route would bounce.
- * Instead, a route goes from the three open states on the left to a closed one, in which new mail is
+ * Instead, a route goes from the open states on the left to a closed one, in which new mail is
  * deferred:
  *
  *                   lease over (SPEC 8.7)
  *   ACTIVE       ----------------------------> EXPIRED ---+  nothing is
  *   UNVERIFIED                                            +------------> DELETED
  *   OVER_QUOTA   ----------------------------> ON_HOLD ---+  queued
- *                   the MX names another member,
+ *   PAUSED          the MX names another member,
  *                   or the owner is blocked (SPEC 8.8)
  *
  * When the MX names another member, queued mail is held for 4 h before it goes to that member. So a few
  * minutes of forged DNS don't give away two weeks of mail. Postfix can't route new mail apart from old mail,
  * so new mail is deferred meanwhile, at the relays that have some queued.
+ *
+ * We are the owner of the routes to our own ingress (SPEC 8.16), and differ from a friend in two ways. Our
+ * claim needs no MX, because the domain's old MX leads to this machine too. And our routes are never
+ * UNVERIFIED.
  *
  * A full pass checks every claim: once a minute, and after new settings. The passes between check only the
  * claims whose card or MX has changed, and the claims to domains whose route is closed or unconfirmed.

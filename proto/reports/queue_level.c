@@ -17,13 +17,16 @@ static uint8_t step_of(const uint64_t bounds[STEPS], uint64_t value)
 }
 
 struct queue_level queue_level_of(
-        const struct queue_monitor *queue, const struct routes *routes, int64_t now_s)
+        const struct context *ctx, const struct queue_monitor *queue, const struct routes *routes)
 {
+	int64_t now_s = ctx->now.wall_ms / 1000;
 	bool is_full = queue->lacks_space;
 	uint64_t messages = 0;
 	int64_t oldest_s = now_s;
 
 	for (unsigned i = 0; i < queue->count; i++) {
+		if (routes_find_owned(routes, queue->list[i].domain, ctx->key) != NULL)
+			continue;
 		messages += queue->list[i].count;
 		if (queue->list[i].oldest_s < oldest_s)
 			oldest_s = queue->list[i].oldest_s;

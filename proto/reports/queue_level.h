@@ -15,7 +15,7 @@ struct queue_level {
 
 /* Returns the level of the latest queue listing. `now_s` is the time in seconds since 1970. */
 struct queue_level queue_level_of(
-        const struct queue_monitor *queue, const struct routes *routes, int64_t now_s);
+        const struct context *ctx, const struct queue_monitor *queue, const struct routes *routes);
 
 /* Return the least number of messages, and the least age, that a step stands for. Any step is allowed. */
 uint64_t queue_level_messages(uint8_t queued_step);

@@ -205,7 +205,8 @@ static void sweep(struct recipient_maps *maps, struct context *ctx, const struct
  * Starts writing all lists to the MTA's tables. Changed lists are persisted only here, so that writes to the
  * state DB are rate-limited too.
  */
-static void start_write(struct recipient_maps *maps, struct context *ctx)
+static void start_write(struct recipient_maps *maps, struct context *ctx, const struct routes *routes,
+        const struct recipient_lists *own)
 {
 	struct job_request request = {.type = JOB_RECIPIENT_MAPS};
 
@@ -219,14 +220,22 @@ static void start_write(struct recipient_maps *maps, struct context *ctx)
 			persist_put(ctx, PERSIST_RECIPIENTS, stored.domain, &recipients_schema, &stored);
 		list->is_persisted = true;
 	}
+	for (unsigned i = 0; i < own->count; i++) {
+		const struct recipient_list *list = &own->lists[i];
+
+		if (routes_find_owned(routes, list->domain, ctx->key) != NULL)
+			recipient_lists_add(
+			        &request.recipients, list->domain, bytes_of(list->local_parts, list->length));
+	}
 	maps->job_id = context_start_job(ctx, &request);
 	maps->needs_write = false;
 }
 
 static int64_t write_due_ms(const struct recipient_maps *maps, const struct context *ctx)
 {
-	return maps->needs_write && maps->job_id == 0 && !ctx->settings->observe ? maps->next_write_ms
-	                                                                         : NEVER_MS;
+	bool has_maps = settings_has_relay_mta(ctx->settings) && !ctx->settings->observe;
+
+	return has_maps && maps->needs_write && maps->job_id == 0 ? maps->next_write_ms : NEVER_MS;
 }
 
 int64_t recipient_maps_deadline(const struct recipient_maps *maps, const struct context *ctx)
@@ -235,12 +244,17 @@ int64_t recipient_maps_deadline(const struct recipient_maps *maps, const struct 
 }
 
 void recipient_maps_run(struct recipient_maps *maps, struct context *ctx, const struct peers *peers,
-        const struct members *members, const struct routes *routes)
+        const struct members *members, const struct routes *routes, const struct local_recipients *own)
 {
+	const struct route_owner *self = routes_find_owner(routes, ctx->key);
+	uint64_t own_generation = self != NULL ? self->generation + own->generation : 0;
+
+	maps->needs_write |= maps->own_generation != own_generation;
+	maps->own_generation = own_generation;
 	if (maps->routes_generation != routes->generation || ctx->now.mono_ms >= maps->next_sweep_ms)
 		sweep(maps, ctx, peers, members, routes);
 	if (ctx->now.mono_ms >= write_due_ms(maps, ctx))
-		start_write(maps, ctx);
+		start_write(maps, ctx, routes, &own->lists);
 }
 
 void recipient_maps_on_result(

@@ -3,7 +3,7 @@
  * Recipient maps: the recipient lists that friends have sent for their domains
  * (RECIPIENTS, SPEC 8.9), and their copy in the MTA's lookup tables. While a
  * home is down, the MTA accepts mail only for listed recipients; for a domain
- * without a list it accepts all.
+ * without a list it accepts all. The lists of our own routes are written with them, as they were last listed.
  *
  * A list counts only from the owner of the domain's route. It is dropped when the route gets another owner,
  * or when its owner is connected but no longer resends it. It does not expire while the owner is offline:
@@ -20,7 +20,7 @@
 #pragma once
 
 #include "proto/relay/routes.h"
-#include "proto/reports/feeds.h"
+#include "proto/reports/local_recipients.h"
 
 struct friend_recipients {
 	char domain[DOMAIN_LENGTH_MAX + 1];
@@ -42,6 +42,7 @@ struct recipient_maps {
 	uint64_t job_id; /* the write in flight; 0: none */
 	int64_t next_write_ms, next_sweep_ms;
 	uint64_t routes_generation; /* of the route table when the lists were last checked for expiry */
+	uint64_t own_generation;    /* changes with our own lists and routes */
 };
 
 /* Frees all lists. */
@@ -59,7 +60,7 @@ int64_t recipient_maps_deadline(const struct recipient_maps *maps, const struct 
 
 /* Drops the lists that have expired or lost their route, and starts a write if one is due. */
 void recipient_maps_run(struct recipient_maps *maps, struct context *ctx, const struct peers *peers,
-        const struct members *members, const struct routes *routes);
+        const struct members *members, const struct routes *routes, const struct local_recipients *own);
 
 /* Handles the result of JOB_RECIPIENT_MAPS. A failed write is retried after a minute. */
 void recipient_maps_on_result(

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "proto/util/alloc.h"
+#include "proto/util/assert.h"
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
@@ -53,6 +54,8 @@ static void check_next_hop(struct world *world, const struct node *node, const s
 {
 	const struct node *home = node_at_vpn(world, &entry->next_hop.address);
 
+	if (address_is_loopback(&entry->next_hop.address))
+		return;
 	if (entry->state != ROUTE_DELETED && (home == NULL || !node->friends[home->index]))
 		violation(world, "%s routes %s to %s, where it has no friend", node->name, entry->domain,
 		        address_text(&entry->next_hop.address).text);
@@ -109,7 +112,7 @@ static bool is_pinned(const struct home *home, const uint8_t pin[PIN_SIZE])
 /* Works like admission_find(), with the operator's files as they are now. */
 static bool admits(const struct world *world, const struct node *home, const struct node *relay)
 {
-	if (home->is_byzantine)
+	if (home->is_byzantine || home == relay)
 		return true;
 	if (!home->friends[relay->index] || home->blocks[relay->index])
 		return false;
@@ -134,9 +137,12 @@ static bool accepts_domain(const struct node *home, const struct domain *domain)
 static enum home_status connect_home(
         struct world *world, const struct node *node, const struct next_hop *next_hop, struct node **home)
 {
-	*home = node_at_vpn(world, &next_hop->address);
+	bool is_own = address_is_loopback(&next_hop->address);
+
+	*home = is_own ? &world->nodes[node->index] : node_at_vpn(world, &next_hop->address);
 	if (*home == NULL || next_hop->home.port != SMTP_PORT ||
-	        node_has_fault(world, *home, FAULT_INGRESS_DOWN) || !network_reaches(world, node, *home))
+	        node_has_fault(world, *home, FAULT_INGRESS_DOWN) ||
+	        (!is_own && !network_reaches(world, node, *home)))
 		return HOME_UNREACHABLE;
 	if (!is_pinned(&next_hop->home, (*home)->mta.pin))
 		return HOME_WRONG_KEY;
@@ -257,7 +263,7 @@ enum smtp_reply mta_receive(struct world *world, struct node *node, struct mail 
 		return byzantine_receive(world, node, mail);
 	if (!mta_is_reachable(world, node))
 		return SMTP_NO_ANSWER;
-	if (mail->domain->has_mailbox[node->index])
+	if (!node->relays && mail->domain->has_mailbox[node->index]) /* its own server has port 25 */
 		return deliver(world, node, mail);
 	return receive_as_relay(world, node, mail);
 }
@@ -278,7 +284,7 @@ bool mta_receive_bulk(
 
 bool mta_has_transport(const struct node *node, const struct domain *domain)
 {
-	return find_route(node, domain->name) != NULL || domain->has_mailbox[node->index];
+	return find_route(node, domain->name) != NULL;
 }
 
 enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail *mail)
@@ -287,8 +293,7 @@ enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail 
 	struct node *home;
 	enum home_status status;
 
-	if (route == NULL) /* a transport entry takes precedence over local mailboxes */
-		return deliver(world, node, mail);
+	INVARIANT(route != NULL);
 	if (route->state == ROUTE_ON_HOLD) {
 		mail->was_held = true;
 		mail->deferral = DEFERRAL_HELD;
@@ -310,12 +315,9 @@ enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail 
 
 bool mta_defers(struct world *world, struct node *node, const char *domain)
 {
-	const struct domain *known = world_find_domain(world, domain);
 	const struct mta_route *route = find_route(node, domain);
 	struct node *home;
 
-	if (known != NULL && known->has_mailbox[node->index])
-		return false;
 	if (!accepts_new_mail(route))
 		return true;
 	return connect_home(world, node, &route->next_hop, &home) != HOME_GOOD &&

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A member's MTA, as `meshctl setup` configures it. It delivers mail for its local domains. It relays the
- * domains in its lookup tables after verifying the recipient with the home (SPEC 8.9), and hands mail only
- * to a next hop that shows a pinned key (SPEC 8.10). It defers everything else (SPEC 8.13).
+ * A member's relay, as `meshctl setup` configures it. It has no local domains. It relays the
+ * domains in its lookup tables, also its own, after verifying the recipient with the home (SPEC 8.9), and
+ * hands mail only to a next hop that shows a pinned key (SPEC 8.10). It defers everything else (SPEC 8.13).
  *
  * The next hop is an ingress, which admits the relays on its roster and the domains that are claimed
  * (SPEC 9.1). Its server refuses only unknown users, so the quarantine is not modelled.
@@ -29,7 +29,7 @@ struct domain_name mta_banner(const struct node *node);
 /* Returns true if the node's MTA answers at its public address. */
 bool mta_is_reachable(const struct world *world, const struct node *node);
 
-/* Adds, changes or deletes one entry. Reports a violation if the next hop is not a friend's VPN address. */
+/* Adds, changes or deletes one entry. Reports a violation if the next hop is no friend's, nor its own. */
 void mta_set_route(struct world *world, struct node *node, const struct route_entry *entry);
 
 /* Deletes the tables and the caches, as a lost disk does. */
@@ -42,7 +42,7 @@ enum smtp_reply mta_receive(struct world *world, struct node *node, struct mail 
 bool mta_receive_bulk(
         struct world *world, struct node *node, const struct domain *domain, uint64_t count, uint64_t kib);
 
-/* Returns true if the MTA has a route or mailboxes for the domain, and so does not ask DNS. */
+/* Returns true if the MTA has a route for the domain, and so does not ask DNS. */
 bool mta_has_transport(const struct node *node, const struct domain *domain);
 
 /* Tries to deliver a queued message for which mta_has_transport() holds. */

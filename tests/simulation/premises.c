@@ -17,15 +17,13 @@ bool are_connected(const struct world *world, const struct node *a, const struct
 	       world->cut_until_ms[a->index][b->index] <= world->now_ms - RECOVERY_MS;
 }
 
-/* Returns true if the member has mailboxes for all its claims, and the relay for none of them (SPEC 8.1). */
-static bool mailboxes_allow_relaying(
-        const struct world *world, const struct node *relay, const struct node *member)
+/* Returns true if the member has mailboxes for all its claims. */
+static bool has_all_mailboxes(const struct world *world, const struct node *member)
 {
 	for (unsigned i = 0; i < world->domain_count; i++) {
 		const struct domain *domain = &world->domains[i];
 
-		if (domain->is_claimed[member->index] &&
-		        (!domain->has_mailbox[member->index] || domain->has_mailbox[relay->index]))
+		if (domain->is_claimed[member->index] && !domain->has_mailbox[member->index])
 			return false;
 	}
 	return true;
@@ -38,8 +36,7 @@ bool can_relay(const struct world *world, const struct node *relay, const struct
 	bool is_set_up = relay->setup_steps_left == 0 &&
 	                 max_ms(relay->setup_ms, member->setup_ms) <= world->now_ms - SETUP_MS;
 
-	return offers && is_set_up && are_connected(world, relay, member) &&
-	       mailboxes_allow_relaying(world, relay, member);
+	return offers && is_set_up && are_connected(world, relay, member) && has_all_mailboxes(world, member);
 }
 
 bool selects_all_offers(const struct world *world, const struct node *member)

@@ -108,6 +108,30 @@ static void an_untested_part_is_not_green_and_hides_no_broken_one(void **state)
 	expect("mx_other_member", EVIDENCE_BROKEN);
 }
 
+static void mail_that_the_own_relay_does_not_deliver_is_not_green(void **state)
+{
+	(void)state;
+	luz->settings.has_relay_queue = true;
+	cluster_configure(LUZ);
+	expect("ok", EVIDENCE_PROVEN);
+	luz->home_status = HOME_WRONG_KEY;
+	cluster_run(20);
+	expect("own_relay_stuck", EVIDENCE_BROKEN);
+	assert_null(cluster_warning(LUZ, FINDING_FRIEND_HOME_DOWN));
+	luz->home_status = HOME_GOOD;
+	expect("ok", EVIDENCE_PROVEN);
+
+	strcpy(luz->settings.home_server.host, "mail.example"); /* so only the relay's queue is listed */
+	cluster_configure(LUZ);
+	set_queue(DEFERRAL_CONNECTION, "Connection refused");
+	luz->queued.oldest_s -= QUEUE_STALLED_S;
+	expect("own_relay_stuck", EVIDENCE_BROKEN);
+	assert_int_equal(cluster_view(LUZ).queued_messages, 0); /* for friends */
+	set_queue(DEFERRAL_REPLY, "451 4.3.0 Try again");
+	expect("ok", EVIDENCE_PROVEN);
+	assert_non_null(cluster_warning(LUZ, FINDING_MESSAGES_REFUSED));
+}
+
 static void a_check_waits_for_a_new_probe_of_the_server(void **state)
 {
 	(void)state;
@@ -124,4 +148,5 @@ UNIT_MAIN(CLUSTER_TEST(deferrals_are_an_outage_when_they_outlast_greylisting),
         CLUSTER_TEST(replies_about_addresses_prove_nothing),
         CLUSTER_TEST(a_message_that_is_never_tried_is_stuck), CLUSTER_TEST(a_full_mailbox_is_only_a_warning),
         CLUSTER_TEST(an_untested_part_is_not_green_and_hides_no_broken_one),
+        CLUSTER_TEST(mail_that_the_own_relay_does_not_deliver_is_not_green),
         CLUSTER_TEST(a_check_waits_for_a_new_probe_of_the_server))

@@ -66,6 +66,7 @@ static void a_home_needs_no_mta_at_its_vpn_address_but_a_relay_does(void **state
 	assert_null(cluster_warning(LUZ, FINDING_RELAY_MTA_DOWN));
 	luz->settings.relay = true;
 	cluster_configure(LUZ);
+	cluster_wait(1);
 	assert_non_null(cluster_warning(LUZ, FINDING_RELAY_MTA_DOWN));
 }
 

@@ -101,6 +101,7 @@ foreach name : [
   'mta_monitor',
   'mx_monitor',
   'outbound_policy',
+  'own_route',
   'queue_flush',
   'queue_monitor',
   'recipient_maps',

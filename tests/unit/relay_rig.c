@@ -93,6 +93,7 @@ static void answer_route_maps(struct route_maps_result *result)
 		return;
 	entry = array_add(&result->unlisted, &result->count, sizeof *entry);
 	text_set(&entry->domain, text_bytes(rig.world.unlisted_domain));
+	entry->next_hop.address = rig.world.unlisted_address;
 	rig.world.unlisted_domain = NULL;
 }
 
@@ -205,7 +206,7 @@ static void run_modules(void)
 	mta_monitor_run(&rig.mta, ctx);
 	routes_run(&rig.routes, ctx, &inputs);
 	route_maps_run(&rig.maps, ctx, &rig.routes);
-	recipient_maps_run(&rig.recipients, ctx, &rig.peers, &rig.members, &rig.routes);
+	recipient_maps_run(&rig.recipients, ctx, &rig.peers, &rig.members, &rig.routes, &rig.local);
 	mx_monitor_run(&rig.mx, ctx);
 	home_monitor_run(&rig.homes, ctx);
 	queue_flush_run(&rig.flush, ctx, &rig.routes, &rig.maps, &rig.homes, &rig.queue);

@@ -182,13 +182,14 @@ static void try_postmaster(struct smtp_session *session, const char *domain, str
 }
 
 /*
- * Probes a friend's ingress. Any host in the VPN could answer at its address, so no SMTP reply is read until
- * the server's TLS key has matched a pin.
+ * Probes a friend's ingress, or our own. Any host in the VPN could answer at its address, so no SMTP reply is
+ * read until the server's TLS key has matched a pin.
  */
 void job_home_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
-	const struct address *own_address = &worker->config->settings.vpn.address;
 	const struct next_hop *next_hop = &request->home_probe.next_hop;
+	const struct address *own_address =
+	        address_is_loopback(&next_hop->address) ? NULL : &worker->config->settings.vpn.address;
 	const struct endpoint endpoint = {next_hop->address, next_hop->home.port};
 	struct home_probe_result *found = &result->home_probe;
 	struct smtp_session session;
@@ -231,7 +232,7 @@ void job_mta_probe(const struct worker *worker, const struct job_request *reques
 	(void)request;
 	/* Go on to MAIL, because an MTA without disk space still greets as usual. Only a reply that reports a
 	 * system fault counts against the MTA: other refusals may apply just to our VPN address. */
-	if (status == SMTP_OK && settings->relay) {
+	if (status == SMTP_OK) {
 		fetch_default_key(&session, settings, &found->default_key);
 		if (smtp_hello(&session, smtp_own_name(settings).text) == SMTP_OK)
 			smtp_command(&session, "MAIL FROM:<>");
