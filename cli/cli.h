@@ -114,6 +114,7 @@ enum exit_status command_route_list(struct cli *cli);
 enum exit_status command_drain(struct cli *cli);
 enum exit_status command_leave(struct cli *cli);
 enum exit_status command_policy(struct cli *cli);
+enum exit_status command_deferred(struct cli *cli);
 enum exit_status command_outbound_pins(struct cli *cli);
 enum exit_status command_quarantine_notice(struct cli *cli);
 enum exit_status command_absence_notice(struct cli *cli);

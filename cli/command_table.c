@@ -304,6 +304,10 @@ const struct command command_table[] = {
 		.parses_own_options = true, /* a sender may begin with a hyphen */
 	},
 	{
+		.name = "deferred", .run = command_deferred, .group = GROUP_HIDDEN,
+		.synopsis = "DOMAIN", .min_arguments = 1, .max_arguments = 1,
+	},
+	{
 		.name = "explain", .run = command_explain, .group = GROUP_HIDDEN, .needs_no_net = true,
 		.synopsis = "REASON", .min_arguments = 1, .max_arguments = 1,
 	},

@@ -259,6 +259,8 @@ static void dispatch_dns_result(struct core *core, const struct job_result *resu
 		domain_auditor_on_result(&core->auditor, ctx, result);
 	else if (result->type == JOB_DANE_LOOKUP)
 		dane_monitor_on_result(&core->dane, ctx, result);
+	else if (result->type == JOB_MX_HERE)
+		unclaimed_domains_on_result(&core->unclaimed, ctx, result);
 	else
 		public_address_on_result(&core->public_address, ctx, result);
 }
@@ -290,6 +292,7 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 	case JOB_DOMAIN_AUDIT:
 	case JOB_DANE_LOOKUP:
 	case JOB_HOST_LOOKUP:
+	case JOB_MX_HERE:
 		dispatch_dns_result(core, result);
 		break;
 	case JOB_RELAY_PROBE:
@@ -458,6 +461,13 @@ enum outbound_verdict core_outbound_check(
 	        &core->outbound_policy, &core->ctx, &core->members, &core->routes, pin, sender);
 	core->deadline_ms = min_ms(core->deadline_ms, event_limit_deadline(&core->ctx.event_limit));
 	return verdict;
+}
+
+void core_report_deferred(struct core *core, struct timestamp now, const char *domain)
+{
+	core->ctx.now = now;
+	unclaimed_domains_report(&core->unclaimed, &core->ctx, domain);
+	core_run_all(core);
 }
 
 void core_tick(struct core *core, struct timestamp now)

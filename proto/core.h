@@ -103,6 +103,10 @@ void core_log(struct core *core, struct timestamp now, const struct event *event
 enum outbound_verdict core_outbound_check(
         struct core *core, struct timestamp now, const uint8_t *pin, const char *sender);
 
+/* Reports that our relay has deferred a recipient at `domain`, which passes domain_check(), for lack of a
+ * route. */
+void core_report_deferred(struct core *core, struct timestamp now, const char *domain);
+
 /* Does the work that is due. An early call is harmless. */
 void core_tick(struct core *core, struct timestamp now);
 

@@ -207,6 +207,16 @@ static int64_t dane_monitor_due(const struct core *core)
 	return dane_monitor_deadline(&core->dane, &core->ctx);
 }
 
+static void run_unclaimed_domains(struct core *core)
+{
+	unclaimed_domains_run(&core->unclaimed, &core->ctx);
+}
+
+static int64_t unclaimed_domains_due(const struct core *core)
+{
+	return unclaimed_domains_deadline(&core->unclaimed);
+}
+
 static void run_public_address(struct core *core)
 {
 	public_address_run(
@@ -442,6 +452,7 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .dnssec = &core->dnssec,
 	        .dane = &core->dane,
 	        .auditor = &core->auditor,
+	        .unclaimed = &core->unclaimed,
 	        .zone = &core->zone,
 	};
 }
@@ -520,6 +531,7 @@ static const struct module {
         {run_dnssec_monitor, dnssec_monitor_due},
         {run_domain_auditor, domain_auditor_due},
         {run_dane_monitor, dane_monitor_due},
+        {run_unclaimed_domains, unclaimed_domains_due},
         {run_public_address, public_address_due},
 
         /* Relaying */

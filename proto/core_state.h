@@ -67,6 +67,7 @@ struct core {
 	struct warnings warnings;                 /* problems outside those diagnoses */
 	struct alerts alerts;                     /* alerts sent to the operator */
 	struct quarantine_notice notice;          /* quarantine notices mailed to the postmaster */
+	struct unclaimed_domains unclaimed;       /* deferred here, although their MX leads here */
 	struct host_status host;                  /* what the agent knows of this machine */
 
 	bool is_dirty;                          /* an input has arrived: all modules must run */

@@ -45,6 +45,7 @@ enum job {
 	JOB_POOL_DNSSEC, /* `zone`, `pool_dnssec`: its DS set, and how its copies are signed (SPEC 10.14) */
 	JOB_DANE_LOOKUP, /* `domains` -> `dane`: which of their MX hosts have TLSA records */
 	JOB_HOST_LOOKUP, /* one of `domains` -> `host_lookup`: its public addresses (SPEC 4.10) */
+	JOB_MX_HERE,     /* `domains` -> `mx`: only the records that name a member, or this machine */
 	JOB_SIGN_ZONE,   /* `zone`, `unsigned_zone` -> `signed_zone`. Started by the agent, not the core */
 	JOB_SOA_SERIAL,  /* `zone` -> `soa_serial`: ask our name server. Started by the agent, not the core */
 	JOB_ALERT,       /* `alert` -> nothing: tell the operator */
@@ -70,7 +71,7 @@ struct domain_list {
 	struct name_block *blocks;
 };
 
-/* --- JOB_MX_LOOKUP --- */
+/* --- JOB_MX_LOOKUP, JOB_MX_HERE --- */
 
 /* A larger RRset fails the lookup, since a truncated one could give the domain to the wrong member. */
 enum { MX_RECORDS_MAX = 64 };

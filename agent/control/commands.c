@@ -148,6 +148,16 @@ static json_t *run_policy(struct agent *agent, const struct call *call)
 	return success(json_pack("{s:s}", "verdict", verdict_names[verdict]));
 }
 
+static json_t *run_deferred(struct agent *agent, const struct call *call)
+{
+	const char *domain = call->arguments[0];
+
+	if (domain_check(domain, strlen(domain)) != RESULT_OK)
+		return failure("bad_arguments");
+	core_report_deferred(agent->core, call->now, domain);
+	return success(json_object());
+}
+
 static json_t *run_outbound_pins(struct agent *agent, const struct call *call)
 {
 	(void)call;
@@ -173,6 +183,7 @@ static const struct command {
         {"log", 0, 1, run_log},
         {"reload", 0, 0, run_reload},
         {"policy", 1, 2, run_policy},
+        {"deferred", 1, 1, run_deferred},
         {"outbound-pins", 0, 0, run_outbound_pins},
 };
 

@@ -30,6 +30,7 @@ job_fn job_pool_dnssec;       /* dns/pool_dnssec.c */
 job_fn job_dane_lookup;       /* dns/dane.c */
 job_fn job_sign_zone;         /* dns/sign.c */
 job_fn job_host_lookup;       /* dns/host.c */
+job_fn job_mx_here;           /* dns/mx_here.c */
 job_fn job_relay_probe;       /* smtp/probes.c */
 job_fn job_canary;            /* smtp/probes.c */
 job_fn job_home_probe;        /* smtp/probes.c */

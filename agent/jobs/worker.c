@@ -26,6 +26,7 @@ static job_fn *const jobs[JOBS] = {
         [JOB_SIGN_ZONE] = job_sign_zone,
         [JOB_SOA_SERIAL] = job_soa_serial,
         [JOB_HOST_LOOKUP] = job_host_lookup,
+        [JOB_MX_HERE] = job_mx_here,
         [JOB_RELAY_ROSTER] = job_relay_roster,
         [JOB_INGRESS_STATUS] = job_ingress_status,
         [JOB_QUARANTINE_NOTICE] = job_quarantine_notice,

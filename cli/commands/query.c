@@ -106,6 +106,19 @@ enum exit_status command_policy(struct cli *cli)
 	return is_permitted ? EXIT_OK : EXIT_FAILED;
 }
 
+/* Passes a domain from the relay's deferred-policy to meshd. */
+enum exit_status command_deferred(struct cli *cli)
+{
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	json_t *answer = NULL;
+	enum exit_status status = EXIT_USAGE;
+
+	if (read_domain(cli->argv[0], domain))
+		status = client_call(cli, "deferred", 1, (char *[]){domain}, &answer);
+	json_decref(answer);
+	return status;
+}
+
 enum exit_status command_outbound_pins(struct cli *cli)
 {
 	return query(cli, "outbound-pins", render_outbound_pins);

@@ -62,6 +62,12 @@ const struct message_template warning_templates[] = {
                 .remedy = N_("meshctl doctor\nIf it finds nothing, type: journalctl -u meshd-relay@{net}"),
         },
         {
+                .code = "domain_unclaimed",
+                .text = N_("Mail for {domain} is deferred. Its MX leads to this machine, but it is not one "
+                           "of your domains. If its mailboxes are not here, ignore this."),
+                .remedy = "meshctl domain add {domain}",
+        },
+        {
                 .code = "mailbox_defers",
                 .text = N_("A mailbox in {domain} takes no mail at present. Messages in your server's own "
                            "queue: {count}."),

@@ -101,6 +101,7 @@ static const struct finding_type types[FINDING_CODES] = {
 
         [FINDING_POOL_BOGUS] = {"pool_bogus", STAGE_DNS, SEVERITY_ACTION},
         [FINDING_DNS_SELF_HOSTED_ONLY] = {"dns_self_hosted_only", STAGE_NONE, SEVERITY_ACTION},
+        [FINDING_DOMAIN_UNCLAIMED] = {"domain_unclaimed", STAGE_NONE, SEVERITY_ADVICE},
 
         [FINDING_ZONE_TRANSFER_PENDING] = {"zone_transfer_pending", STAGE_NONE, SEVERITY_ACTION},
         [FINDING_OWN_NS_NOT_DELEGATED] = {"own_ns_not_delegated", STAGE_NONE, SEVERITY_ACTION},

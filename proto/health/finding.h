@@ -152,6 +152,7 @@ enum finding_code {
 
 	/* Warnings about the DNS of own domains */
 	FINDING_DNS_SELF_HOSTED_ONLY, /* domain: mail arrives, but only while we are up */
+	FINDING_DOMAIN_UNCLAIMED,     /* domain: its MX leads here, and our relay defers its mail */
 
 	/* Warnings about the pool's name servers */
 	FINDING_ZONE_TRANSFER_PENDING, /* pool */

@@ -17,6 +17,7 @@
 #include "proto/health/domain_auditor.h"
 #include "proto/health/former_friends.h"
 #include "proto/health/host_status.h"
+#include "proto/health/unclaimed_domains.h"
 #include "proto/ingress/ingress_monitor.h"
 #include "proto/ingress/relay_roster.h"
 #include "proto/pool/zone_publisher.h"
@@ -59,6 +60,7 @@ struct health_inputs {
 	const struct dnssec_monitor *dnssec;
 	const struct dane_monitor *dane;
 	const struct domain_auditor *auditor;
+	const struct unclaimed_domains *unclaimed;
 	const struct reachability *reachability;
 	const struct canary_monitor *canaries;
 	const struct canary_feedback *canary_feedback;

@@ -414,6 +414,18 @@ static void check_unknown_peers(struct survey *survey)
 	}
 }
 
+/* This is only advice, and sends no alert: anybody can point a domain's MX here. */
+static void check_unclaimed_domains(struct survey *survey)
+{
+	const struct unclaimed_domains *unclaimed = survey->inputs->unclaimed;
+
+	for (unsigned i = 0; i < unclaimed->found_count; i++) {
+		struct finding *finding = survey_add(survey, FINDING_DOMAIN_UNCLAIMED, NULL, NULL);
+
+		finding_set_name(finding->domain, unclaimed->found[i].name.text);
+	}
+}
+
 /* --- All warnings --- */
 
 static const struct finding *find_same(
@@ -482,6 +494,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_blocked_mail(&survey);
 	check_friend_requests(&survey);
 	check_unknown_peers(&survey);
+	check_unclaimed_domains(&survey);
 	replace(warnings, ctx, &survey);
 }
 

@@ -63,6 +63,7 @@ foreach name : [
   'sorted_set',
   'sybil',
   'trust_graph',
+  'unclaimed_domains',
   'vectors',
   'verdict',
   'warnings',

@@ -14,6 +14,7 @@ static const struct job_format *const formats[JOBS] = {
         [JOB_HOME_PROBE] = &home_probe_format,
         [JOB_HOME_QUEUE] = &home_queue_format,
         [JOB_HOST_LOOKUP] = &host_lookup_format,
+        [JOB_MX_HERE] = &mx_here_format,
         [JOB_INGRESS_STATUS] = &ingress_status_format,
         [JOB_LIST_MESSAGES] = &list_messages_format,
         [JOB_MTA_PROBE] = &mta_probe_format,

@@ -8,7 +8,7 @@
 #include "agent/jobs/codec/format.h"
 #include "proto/util/alloc.h"
 
-/* --- mx-lookup ---
+/* --- mx-lookup, mx-here ---
  *
  * Request:	DOMAIN ...
  * Result, for each domain:
@@ -113,6 +113,14 @@ static void decode_mx_result(struct bytes text, struct job_result *result)
 
 const struct job_format mx_lookup_format = {
         .name = "mx-lookup",
+        .encode_request = encode_domains,
+        .decode_request = decode_domains,
+        .encode_result = encode_mx_result,
+        .decode_result = decode_mx_result,
+};
+
+const struct job_format mx_here_format = {
+        .name = "mx-here",
         .encode_request = encode_domains,
         .decode_request = decode_domains,
         .encode_result = encode_mx_result,

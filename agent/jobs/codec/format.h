@@ -27,7 +27,8 @@ struct job_format {
 };
 
 /* dns.c */
-extern const struct job_format mx_lookup_format, delegation_format, host_lookup_format, soa_serial_format;
+extern const struct job_format mx_lookup_format, mx_here_format, delegation_format, host_lookup_format,
+        soa_serial_format;
 /* dnssec.c */
 extern const struct job_format sign_zone_format, pool_dnssec_format, dane_lookup_format;
 /* domain_audit.c */

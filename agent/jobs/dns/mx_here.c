@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * JOB_MX_HERE: finds the MX records of each domain that can bring its mail to this machine. Those are hosts
+ * with one of our public addresses, and members' names in the pool, which are not resolved.
+ *
+ * It asks the resolver, as senders do. Outsiders choose the domains, so it makes few queries for each.
+ */
+#include <stdio.h>
+
+#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/dns/mx.h"
+#include "agent/jobs/job.h"
+#include "agent/jobs/parallel.h"
+#include "proto/util/alloc.h"
+
+enum { LOOKUP_TIMEOUT_MS = 10000, RESOLVED_HOSTS_MAX = 5 };
+
+/* What the threads share. Each writes only to its own answer. */
+struct batch {
+	struct dns_client client;
+	struct mx_result *result;
+};
+
+static bool is_this_machine(struct dns_client *client, const char *name)
+{
+	struct dns_server host = {.address_count = 0};
+
+	if (domain_check(name, strlen(name)) == RESULT_OK)
+		dns_resolve_cached(client, name, &host);
+	for (unsigned i = 0; i < host.address_count; i++) {
+		if (settings_is_public(client->settings, &host.addresses[i]) &&
+		        dns_address_is_own(client->settings, &host.addresses[i]))
+			return true;
+	}
+	return false;
+}
+
+/* Asks for the MX records. A domain without any is its own MX host (RFC 5321 5.1). */
+static bool ask_mx(struct dns_client *client, const char *domain, struct mx_rrset *rrset)
+{
+	ldns_pkt *response = dns_ask_resolver(client, domain, LDNS_RR_TYPE_MX);
+	bool is_known = response != NULL && dns_read_mx(ldns_pkt_answer(response), domain, rrset);
+
+	if (is_known && rrset->count == 0 && ldns_pkt_get_rcode(response) == LDNS_RCODE_NOERROR)
+		snprintf(rrset->records[rrset->count++].host, sizeof rrset->records[0].host, "%s", domain);
+	ldns_pkt_free(response);
+	return is_known;
+}
+
+static void look_up(void *context, unsigned index)
+{
+	struct batch *batch = context;
+	struct dns_client client = batch->client;
+	struct mx_answer *answer = &batch->result->answers[index];
+	struct mx_rrset rrset = {.count = 0};
+
+	if (!ask_mx(&client, answer->domain, &rrset)) {
+		answer->status = MX_LOOKUP_NO_ANSWER;
+		return;
+	}
+	for (unsigned i = 0; i < rrset.count; i++) {
+		const struct mx_record *record = &rrset.records[i];
+		uint8_t key16[KEY16_SIZE];
+
+		if (settings_member_name(client.settings, record->host, key16) ||
+		        (i < RESOLVED_HOSTS_MAX && is_this_machine(&client, record->host)))
+			*(struct mx_record *)array_add(
+			        &answer->records, &answer->record_count, sizeof *record) = *record;
+	}
+}
+
+void job_mx_here(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	struct batch batch = {.result = &result->mx};
+
+	if (!dns_client_start(&batch.client, worker->config, LOOKUP_TIMEOUT_MS, result))
+		return;
+	for (unsigned i = 0; i < request->domains.count; i++) {
+		struct mx_answer *answer = array_add(&result->mx.answers, &result->mx.count, sizeof *answer);
+
+		snprintf(answer->domain, sizeof answer->domain, "%s", request->domains.names[i]);
+	}
+	parallel_for(result->mx.count, look_up, &batch);
+}
