@@ -245,6 +245,7 @@ const struct command command_table[] = {
 		.synopsis = N_("DOMAIN..."), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
 		.summary = N_("add a domain whose mailboxes are here"),
 		.details = N_("Your relays accept its mail as soon as its MX names you."),
+		.options = {{"--force", NULL, N_("add it even if its MX names a friend")}},
 		.examples = {"domain add luz.example"},
 	},
 	{

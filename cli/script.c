@@ -243,6 +243,18 @@ enum exit_status script_run_with_input(const struct cli *cli, const struct confi
 	return result_of_script(run_for_status(argv, input));
 }
 
+char *script_output(const struct cli *cli, const struct config *config, const char *name, struct bytes input)
+{
+	struct path path = script_path(name);
+	const char *const argv[] = {"sh", path.text, NULL};
+	struct process_result result;
+
+	define_variables(NULL, cli, config);
+	if (!process_run(&(struct process_options){.argv = argv, .input = input}, &result))
+		result.output[0] = '\0';
+	return result.output;
+}
+
 enum exit_status script_query(const struct cli *cli, const struct config *config, const char *name,
         const char *argument, json_t **answer)
 {

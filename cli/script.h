@@ -31,6 +31,10 @@ enum exit_status script_run(
 enum exit_status script_query(const struct cli *cli, const struct config *config, const char *name,
         const char *argument, json_t **answer);
 
+/* Runs the script `name` with `input`, and prints nothing. Returns its output, to be freed; "" if it fails.
+ */
+char *script_output(const struct cli *cli, const struct config *config, const char *name, struct bytes input);
+
 /* Like script_run(), with `input` as the script's standard input. */
 enum exit_status script_run_with_input(const struct cli *cli, const struct config *config, const char *name,
         const char *const *arguments, const char *input);

@@ -3,9 +3,13 @@
  * `meshctl domain` and `route add|remove`: the commands for the file `domains`, which has both our own
  * domains and the static routes. Neither kind of line ever replaces the other.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/config_edit.h"
+#include "cli/script.h"
+#include "proto/util/buffer.h"
+#include "store/lines.h"
 
 enum { REMEDY_SIZE = 2 * DOMAIN_LENGTH_MAX };
 
@@ -47,6 +51,99 @@ static enum exit_status apply(const struct cli *cli, unsigned count, change_fn *
 
 /* --- domain --- */
 
+static const struct friend *friend_by_key16(const struct settings *settings, const uint8_t key16[KEY16_SIZE])
+{
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		if (memcmp(settings->friends[i].key, key16, KEY16_SIZE) == 0)
+			return &settings->friends[i];
+	}
+	return NULL;
+}
+
+/*
+ * Returns the friend whom the MX of `domain` names (SPEC 8.3), or NULL. `answers` is the output of the job
+ * mx-lookup, whose records are in order of preference. Sets `*is_known` to whether that lookup succeeded.
+ */
+static const struct friend *find_owner(
+        const struct settings *settings, const char *answers, const char *domain, bool *is_known)
+{
+	struct lines lines = lines_of(text_bytes(answers));
+	struct line line; /* DOMAIN mx PREFERENCE HOST, or DOMAIN none */
+	uint8_t key16[KEY16_SIZE];
+
+	*is_known = false;
+	while (lines_next(&lines, &line)) {
+		if (line.count < 2 || !field_is(line.fields[0], domain))
+			continue;
+		bool is_record = line.count == 4 && field_is(line.fields[1], "mx") &&
+		                 line.fields[3].length <= DOMAIN_LENGTH_MAX;
+
+		*is_known |= is_record || field_is(line.fields[1], "none");
+		if (is_record && settings_member_name(settings, domain_name_of(line.fields[3]).text, key16))
+			return friend_by_key16(settings, key16);
+	}
+	return NULL;
+}
+
+/* Returns false, after printing an error, if the MX of `domain` names a friend. */
+static bool check_owner(const struct settings *settings, const char *answers, const char *domain)
+{
+	bool is_known;
+	const struct friend *owner = find_owner(settings, answers, domain, &is_known);
+	char remedy[REMEDY_SIZE];
+
+	if (!is_known)
+		print(_("The MX of %s can't be looked up now. Make sure that the domain is not a "
+		        "friend's.\n"),
+		        domain);
+	if (owner == NULL)
+		return true;
+	snprintf(remedy, sizeof remedy,
+	        _("if its mailboxes are moving here, type: meshctl domain add --force %s"), domain);
+	fail_as(ERROR_CONFLICT, remedy, _("%s belongs to your friend %s, whom its MX names"), domain,
+	        owner->name);
+	return false;
+}
+
+/* Looks up the MX of the arguments that are not claimed yet. Returns false after printing an error. */
+static bool check_owners(const struct cli *cli, const struct config *config)
+{
+	const struct settings *settings = &config->settings;
+	struct buffer request = {.max = SIZE_MAX};
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	bool is_good = true;
+
+	for (unsigned i = 0; is_good && i < cli->argc; i++) {
+		is_good = read_domain(cli->argv[i], domain);
+		if (is_good && !config_claims(settings, domain))
+			buffer_append_texts(&request, domain, "\n");
+	}
+	if (is_good && request.length > 0) {
+		char *answers = script_output(cli, config, "mx-lookup.sh", buffer_bytes(&request));
+		struct bytes rest = buffer_bytes(&request);
+		struct domain_name next;
+
+		while (is_good && domains_next_name(&rest, &next))
+			is_good = check_owner(settings, answers, next.text);
+		free(answers);
+	}
+	buffer_fini(&request);
+	return is_good;
+}
+
+/* Returns false after printing an error, if an argument is a friend's domain. Without a pool no MX can say
+ * so. */
+static bool may_claim(const struct cli *cli)
+{
+	struct edit edit;
+	bool is_good = edit_open(&edit, cli);
+
+	if (is_good && edit.config.settings.friend_count > 0 && edit.config.settings.pool_count > 0)
+		is_good = check_owners(cli, &edit.config);
+	edit_fini(&edit);
+	return is_good;
+}
+
 static bool add_domain(struct edit *edit, const char *domain)
 {
 	if (find_route(&edit->config.settings, domain) != NULL)
@@ -67,6 +164,8 @@ static bool remove_domain(struct edit *edit, const char *domain)
 
 enum exit_status command_domain_add(struct cli *cli)
 {
+	if (cli_option(cli, "--force") == NULL && !may_claim(cli))
+		return EXIT_FAILED;
 	enum exit_status status = apply(cli, cli->argc, add_domain);
 
 	if (status == EXIT_OK)
