@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The MX lookup (SPEC 8.4) against real name servers and a caching resolver, some of them an attacker's."""
 
+import json
+import re
+
 import pytest
 
 from tests.support.community import Community
 from tests.support.sandbox import wait_until
-from tests.support.world import NET, REGISTRAR
+from tests.support.world import NET, POOL, REGISTRAR
 
 pytestmark = pytest.mark.sandbox(seconds=30)
 
@@ -124,3 +127,49 @@ def test_a_lost_datagram_is_no_outage_of_a_name_server(world):
     assert f"{pool} server ns.{pool} " in ana.run(
         "meshd", "--net", NET, "--job", "delegation", input=f"{pool}\n"
     )
+
+
+def test_domain_add_refuses_a_friends_domain(world):
+    """ana does not relay, so her meshd knows nothing of that domain."""
+    ana, hoster, domain = world["ana"], world["hoster"], "friend.example"
+    world.join("luz", 21)
+    world.befriend("ana", "luz")
+    name = f"{world.key_line('luz').split()[2][:16]}.{POOL}."
+    serve(hoster, domain, f"@ NS ns\nns A {hoster.public}\n@ MX 10 {TRUE_MX}.\n@ MX 50 {name}")
+    delegate(world, domain, ns=hoster.public)
+    refusal = ana.sh(f"meshctl domain add free.{domain} {domain}", check=False)
+    assert "your friend luz" in refusal and domain not in ana.sh("meshctl domain list")
+    assert "can't be looked up" not in ana.sh(f"meshctl domain add free.{domain}")
+    ana.sh(re.search("meshctl domain add --force .*", refusal)[0])
+    assert domain in ana.sh("meshctl domain list").split()
+
+    delegate(world, "lame.example", ns=hoster.public)
+    assert "can't be looked up" in ana.sh("meshctl domain add lame.example")
+    assert "lame.example" in ana.sh("meshctl domain list")
+
+
+def test_deferred_domains_are_reported_if_their_mx_leads_here(world):
+    """SPEC 8.13"""
+    ana, hoster = world["ana"], world["hoster"]
+    records = {
+        "named": "MX 10 implicit",
+        "implicit": f"A {ana.public}",
+        "far": f"MX 10 ns\nfar A {ana.public}",
+        "loopback": "A 127.0.0.1",
+        "members": f"MX 10 implicit\nmembers MX 50 aoqqpp7tzyil4hlq.{POOL}.",
+    }
+    zone = "".join(f"{name} {data}\n" for name, data in records.items())
+    serve(hoster, "shop.example", f"@ NS ns\nns A {hoster.public}\n{zone}")
+    delegate(world, "shop.example", ns=hoster.public)
+    recipients = ["x@--help", "x@", *(f"x@{name}.Shop.example" for name in reversed(records))]
+    requests = "".join(f"request=smtpd_access_policy\nrecipient={each}\n\n" for each in recipients)
+    policy = f"{world.build.share}/relay/deferred-policy"
+    assert ana.run(policy, NET, input=requests).split() == ["action=DUNNO"] * len(recipients)
+
+    def reported():
+        warnings = json.loads(ana.sh("meshctl --json status", check=False))["warnings"]
+        return {each["domain"] for each in warnings if each["code"] == "domain_unclaimed"}
+
+    assert wait_until("ana reports them", reported) == {"named.shop.example", "implicit.shop.example"}
+    ana.sh(f"systemctl stop meshd@{NET}")
+    assert ana.run(policy, NET, input=requests).split() == ["action=DUNNO"] * len(recipients)
