@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+enum { DUMP_PART_SIZE = 32768 }; /* the most that the kernel sends at once */
+
 /* Returns the state of the socket that a packet from `client` to `server` reaches; TCP_CLOSE if none. */
 static int find_socket(const struct endpoint *client, const struct endpoint *server)
 {
@@ -57,4 +59,75 @@ bool socket_table_has_connection(const struct endpoint *client, const struct end
 
 	/* Without such a connection, the kernel returns the listening socket. */
 	return state != TCP_CLOSE && state != TCP_LISTEN;
+}
+
+/* The listeners of one family at one port. */
+struct listeners {
+	unsigned wildcard, specific; /* without those at loopback */
+};
+
+static void count_listener(const struct inet_diag_msg *socket, struct listeners *listeners)
+{
+	static const uint8_t any[ADDRESS_V6_BYTES], mapped_loopback[] = {[10] = 0xff, 0xff, 127};
+	struct address address = {
+	        .length = socket->idiag_family == AF_INET ? ADDRESS_V4_BYTES : ADDRESS_V6_BYTES};
+
+	memcpy(address.bytes, socket->id.idiag_src, address.length);
+	if (memcmp(address.bytes, any, sizeof any) == 0)
+		listeners->wildcard++;
+	else if (!address_is_loopback(&address) &&
+	         memcmp(address.bytes, mapped_loopback, sizeof mapped_loopback) != 0)
+		listeners->specific++;
+}
+
+/* Counts the listeners at `port` in the next part of a dump. Returns false after the last part. */
+static bool read_listeners(int fd, uint16_t port, struct listeners *listeners)
+{
+	uint8_t part[DUMP_PART_SIZE];
+	ssize_t length = recv(fd, part, sizeof part, MSG_DONTWAIT);
+	struct {
+		struct nlmsghdr header;
+		struct inet_diag_msg socket;
+	} entry;
+
+	for (ssize_t at = 0; at + (ssize_t)sizeof entry <= length;
+	        at += NLMSG_ALIGN(entry.header.nlmsg_len)) {
+		memcpy(&entry, part + at, sizeof entry);
+		if (entry.header.nlmsg_type != SOCK_DIAG_BY_FAMILY || entry.header.nlmsg_len < sizeof entry)
+			return false;
+		if (entry.socket.id.idiag_sport == htons(port))
+			count_listener(&entry.socket, listeners);
+	}
+	return length >= (ssize_t)sizeof entry;
+}
+
+static bool is_shared_in(uint8_t family, uint16_t port)
+{
+	const struct {
+		struct nlmsghdr header;
+		struct inet_diag_req_v2 request;
+	} message = {
+	        .header = {.nlmsg_len = sizeof message,
+	                .nlmsg_type = SOCK_DIAG_BY_FAMILY,
+	                .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
+	        .request = {.sdiag_family = family,
+	                .sdiag_protocol = IPPROTO_TCP,
+	                .idiag_states = 1U << TCP_LISTEN},
+	};
+	int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+	struct listeners listeners = {0, 0};
+	bool has_more;
+
+	if (fd < 0)
+		return false;
+	has_more = send(fd, &message, sizeof message, 0) > 0;
+	while (has_more)
+		has_more = read_listeners(fd, port, &listeners);
+	close(fd);
+	return listeners.wildcard > 1 || listeners.specific > 0;
+}
+
+bool socket_table_is_shared(uint16_t port)
+{
+	return is_shared_in(AF_INET, port) || is_shared_in(AF_INET6, port);
 }

@@ -10,5 +10,11 @@
 /* Returns true if a socket would accept connections to `server`. */
 bool socket_table_has_listener(const struct endpoint *server);
 
+/*
+ * Returns true if `port` has more listeners than one server makes with a wildcard socket for each family.
+ * Listeners at loopback addresses don't count.
+ */
+bool socket_table_is_shared(uint16_t port);
+
 /* Returns true if this machine holds the server's end of the TCP connection from `client` to `server`. */
 bool socket_table_has_connection(const struct endpoint *client, const struct endpoint *server);

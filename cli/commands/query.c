@@ -146,7 +146,7 @@ enum exit_status command_codes(struct cli *cli)
 
 	for (enum finding_code code = FINDING_NONE + 1; code < FINDING_CODES; code++) {
 		const struct finding_type *type = finding_type(code);
-		const struct message_template *template = message_template_find(type->name);
+		const struct message_template *template = message_template_find(type->name, "");
 
 		INVARIANT(
 		        template != NULL && (template->remedy == NULL) == (type->severity == SEVERITY_INFO));

@@ -153,7 +153,8 @@ struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 	        .text = N_("meshd reports {code}, which this meshctl doesn't know."),
 	        .remedy = "systemctl restart meshd@{net}",
 	};
-	const struct message_template *template = message_template_find(field_text(finding, "code"));
+	const struct message_template *template =
+	        message_template_find(field_text(finding, "code"), field_text(finding, "failure"));
 	bool has_reason = reason_label(finding).text[0] != '\0';
 	struct finding_text text;
 	json_t *values;

@@ -26,16 +26,21 @@
 
 struct message_template {
 	const char *code;
-	const char *headline;       /* first line of `status`; NULL if the code never makes the headline */
-	const char *text;           /* describes the problem */
-	const char *caveat;         /* follows the text if the finding has a detail; or NULL */
-	const char *quote;          /* introduces the finding's quoted `reason`; NULL if it has none */
-	const char *remedy;         /* one step per line; NULL if the operator can only wait */
+	const char *failure;  /* it is only for findings with this failure, and precedes the code's other; or
+	                         NULL */
+	const char *headline; /* first line of `status`; NULL if the code never makes the headline */
+	const char *text;     /* describes the problem */
+	const char *caveat;   /* follows the text if the finding has a detail; or NULL */
+	const char *quote;    /* introduces the finding's quoted `reason`; NULL if it has none */
+	const char *remedy;   /* one step per line; NULL if the operator can only wait */
 	const char *unknown_member; /* stands for {member} if the finding names none; NULL: "a friend" */
 };
 
 /* The tables of diagnosis_messages.c and warning_messages.c. Each ends with a NULL code. */
 extern const struct message_template diagnosis_templates[], warning_templates[];
 
-/* Returns the template for `code` (static storage), or NULL if this version does not know the code. */
-const struct message_template *message_template_find(const char *code);
+/*
+ * Returns the template (static storage) for a finding with `code` and `failure` ("": none), or NULL if this
+ * version does not know the code.
+ */
+const struct message_template *message_template_find(const char *code, const char *failure);

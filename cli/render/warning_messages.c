@@ -47,6 +47,14 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "relay_mta_down",
+                .failure = "port-shared",
+                .headline = N_("ANOTHER PROGRAM SHARES PORT 25"),
+                .text = N_("Another program listens at port 25, beside the relay. It gets a part of your "
+                           "friends' mail, and may refuse it."),
+                .remedy = "meshctl setup relay",
+        },
+        {
+                .code = "relay_mta_down",
                 .headline = N_("YOUR RELAY DOESN'T ANSWER"),
                 .text = N_("Your relay doesn't answer at port 25. Meanwhile mail goes through other relays."),
                 .quote = N_("The error was:"),

@@ -245,3 +245,23 @@ def test_scripts_get_codes_and_cannot_send_a_message(job):
     with serving(scripted({"RCPT": "550-5.1.1 two\r\n550 5.1.1 lines", "NOOP": "250 Fine"})):
         result = job("smtp", f"{OTHER} 25\nNOOP\nRCPT TO:<x@luz.test>\ndata")
     assert sorted(result.splitlines()) == ["250 - Fine", "550 5.1.1 two lines", "this job sends no messages"]
+
+
+@pytest.mark.parametrize(
+    "others, is_shared",
+    [([], False), (["127.0.0.1", "::1"], False), (["0.0.0.0"], True), (["::"], True), ([OTHER], True)],
+)
+def test_a_second_listener_at_port_25_is_noticed(job, others, is_shared):
+    conf = f"{sandbox.SCRATCH}/etc/meshd/test/meshd.conf"
+    settings = sandbox.read(conf)
+    with contextlib.ExitStack() as stack:
+        stack.callback(sandbox.write, conf, settings)
+        sandbox.write(conf, settings + "relay yes\npublic_address auto\n")
+        for address in ["0.0.0.0", "::", *others]:
+            family = socket.AF_INET6 if ":" in address else socket.AF_INET
+            listener = stack.enter_context(
+                socket.create_server((address, 25), family=family, reuse_port=True)
+            )
+            if address == "0.0.0.0" and not is_shared:
+                threading.Thread(target=lambda relay=listener: relay.accept()[0].close()).start()
+        assert ("(port-shared)" in job("mta-probe", "")) == is_shared

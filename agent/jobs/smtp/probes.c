@@ -13,6 +13,7 @@
 #include "agent/jobs/smtp/canary_message.h"
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
+#include "agent/net/socket_table.h"
 #include "proto/util/failure.h"
 
 enum {
@@ -220,16 +221,13 @@ static void fetch_default_key(
 		mx_pins_add(key, session->pin);
 }
 
-void job_mta_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
+static void probe_own_mta(const struct settings *settings, struct mta_probe_result *found)
 {
-	const struct settings *settings = &worker->config->settings;
-	struct mta_probe_result *found = &result->mta_probe;
 	struct smtp_session session;
 	const struct address *vpn = &settings->vpn.address;
 	enum smtp_status status =
 	        smtp_open(&session, vpn, &(struct endpoint){*vpn, SMTP_PORT}, LOCAL_GREETING_TIMEOUT_MS);
 
-	(void)request;
 	/* Go on to MAIL, because an MTA without disk space still greets as usual. Only a reply that reports a
 	 * system fault counts against the MTA: other refusals may apply just to our VPN address. */
 	if (status == SMTP_OK) {
@@ -247,4 +245,20 @@ void job_mta_probe(const struct worker *worker, const struct job_request *reques
 		        endpoint_text(vpn, SMTP_PORT).text, session.reply.text);
 	else if (domain_check(session.banner, strlen(session.banner)) == RESULT_OK)
 		memcpy(found->banner, session.banner, sizeof found->banner);
+}
+
+/*
+ * Postfix sets SO_REUSEPORT, so a second one binds port 25 without an error. The kernel then gives it a part
+ * of the connections, and it refuses friends' mail. A session would show that only by chance.
+ */
+void job_mta_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct settings *settings = &worker->config->settings;
+	struct mta_probe_result *found = &result->mta_probe;
+
+	(void)request;
+	if (socket_table_is_shared(SMTP_PORT))
+		snprintf(found->reason, sizeof found->reason, "%s", failure_reason(FAILURE_PORT_SHARED));
+	else
+		probe_own_mta(settings, found);
 }
