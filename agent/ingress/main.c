@@ -69,6 +69,7 @@ static void load_config(struct service *service)
 
 	service->config_stamp = config_stamp(&ingress->paths);
 	if (config_load(ingress->paths.etc, NULL, &config, &error) == RESULT_OK) {
+		config.settings.has_relay_queue = config_has_relay_queue(&ingress->paths);
 		settings_destroy(ingress->settings);
 		ingress->settings = settings_copy(&config.settings);
 		ingress->port = config.ingress_port;
@@ -285,7 +286,7 @@ static void update_listeners(struct service *service)
 	const struct address *address = &ingress->settings->vpn.address;
 	const char *failure = update_listener(service, &service->for_friends, address) ? "" : strerror(errno);
 
-	if (!ingress->settings->relay && access(ingress->paths.relay_queue, F_OK) != 0) {
+	if (!settings_has_relay_mta(ingress->settings)) {
 		close_listener(&service->for_own_relay);
 	} else if (!update_listener(service, &service->for_own_relay, &loopback_address)) {
 		address = &loopback_address;
