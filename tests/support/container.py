@@ -18,6 +18,7 @@ _STORAGE_CONF = '[storage]\ndriver = "vfs"\nrunroot = "/run/containers"\ngraphro
 _IMPORT = """mkdir /tmp/image && cd /tmp/image
 cp -a --parents /etc/passwd /etc/group /etc/services /etc/nsswitch.conf /etc/postfix /etc/alternatives \
     /etc/aliases* /etc/mailname /var/spool/postfix /var/lib/postfix /var/log/mail.log .
+chmod 755 etc var var/*
 for name in bin sbin lib lib64; do ln -s usr/$name $name; done
 tar -c . | podman import --quiet - mail-server"""
 

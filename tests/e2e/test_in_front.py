@@ -1,0 +1,288 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Anybody can relay: `meshctl setup relay` and `undo`, in a community of three who are each other's relays.
+
+    member  on its machine                     its mailboxes
+    paz     nothing else; she also publishes   at a provider
+    ana     Debian's Postfix                   there, behind the relay
+    rosa    a server in a container            there, behind the relay
+"""
+
+import re
+import smtplib
+from pathlib import Path
+
+import pytest
+
+from tests.e2e.homes import add_policyd_spf
+from tests.e2e.scenario import wait_for_pool
+from tests.support import container, smtp
+from tests.support.community import RELAY, RELAY_CONFIG, RELAY_LOG, Community
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL, POOL, mailbox_messages
+
+pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
+
+MEMBERS = ("ana", "paz", "rosa")
+KEY, CHAIN = "/etc/ssl/mail.key", "/etc/ssl/mail.crt"
+SETUP = "meshctl setup relay --yes"
+POSTFIX_CONFIG = "postconf -n; postconf -M"
+
+
+def make_certificate(machine):
+    options = f"-newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN={machine.host}"
+    machine.sh(f"openssl req -x509 {options} -keyout {KEY} -out {CHAIN}")
+
+
+def shown_certificate(community, name, host):
+    client = f"openssl s_client -starttls smtp -connect {community[name].public}:25 -servername {host}"
+    return community.external.sh(f"{client} </dev/null 2>/dev/null | openssl x509")
+
+
+def refused(machine, line):
+    """Returns the output of a command that has to fail."""
+    return machine.sh(f"! {line}")
+
+
+def printed_commands(output):
+    return "\n".join(re.findall(r"^  ((?:postconf|systemctl) .*?)\r?$", output, re.M))
+
+
+def received(machine, subject):
+    """Returns the text of the message with this subject, once it is in one of the machine's mailboxes."""
+
+    def find():
+        return [each.text for each in mailbox_messages(machine) if f"Subject: {subject}\n" in each.text]
+
+    return wait_until(f"{machine.name} has the message {subject!r}", find, 240)[0]
+
+
+def send_through(community, relay, recipient):
+    """Sends a message from outside to one relay. Returns its subject."""
+    subject = f"through {relay} to {recipient}"
+
+    def is_accepted():
+        with smtp.Session(community[relay].public, machine=community.external) as session:
+            session.command("EHLO mail.outside.example")
+            reply = session.submit(recipient, subject=subject)
+        if reply.startswith("5"):
+            raise RuntimeError(reply)
+        assert reply.startswith("250"), reply
+        return True
+
+    wait_until(f"{relay} accepts mail for {recipient}", is_accepted, interval=1)
+    return subject
+
+
+@pytest.fixture(scope="module")
+def community(build):
+    """The servers as they are before anybody relays."""
+    community = Community(build, vpn="bridge")
+    for number, name in enumerate(MEMBERS, 11):
+        options = () if name == "ana" else ("--mta other",)
+        community.join(name, number, f"--public-address 203.0.113.{number}", *options)
+    community.befriend("ana", "paz", "rosa")
+    community.befriend("paz", "rosa")
+    community["paz"].sh("rm /etc/postfix/main.cf")
+
+    ana, provider = community["ana"], community.add_machine("provider", 30, "none")
+    for machine in (ana, provider):
+        make_certificate(machine)
+        machine.sh(f"postconf -e smtpd_tls_security_level=may smtpd_tls_key_file={KEY}")
+        machine.sh(f"postconf -e smtpd_tls_cert_file={CHAIN}")
+    ana.run("postconf", "-e", f"smtpd_recipient_restrictions = permit_mynetworks, {add_policyd_spf(ana)}")
+    ana.sh("postconf -M '587/inet=587 inet n - y - - smtpd'")
+    for name, domain in (("ana", "ana.example"), ("rosa", "rosa.example"), ("provider", "paz.example")):
+        community.host_domains(name, domain)
+    container.take_over_postfix(community["rosa"])
+    container.start(community["rosa"], 25)
+    community.config_before = ana.sh(POSTFIX_CONFIG)
+    return community
+
+
+def test_setup_never_removes_another_mta(community):
+    paz = community["paz"]
+    status = paz.read("/var/lib/dpkg/status")
+    without_postfix = re.sub(r"^Package: postfix(-lmdb)?\n.*?\n\n", "", status, flags=re.M | re.S)
+    exim = "Package: exim4-daemon-light\nStatus: install ok installed\nVersion: 4\nArchitecture: all\n"
+    paz.write("/var/lib/dpkg/status", f"{without_postfix}{exim}Provides: mail-transport-agent\n")
+    assert "would remove exim4-daemon-light" in refused(paz, SETUP)
+    paz.write("/var/lib/dpkg/status", without_postfix)
+    assert "install postfix postfix-lmdb" in refused(paz, "meshctl setup relay --dry-run")
+    paz.write("/var/lib/dpkg/status", status)
+    assert not paz.sh("ls /etc/meshd/undo 2>/dev/null; ss -Hlnt 'sport = :25'")
+
+
+def test_a_machine_with_nothing_else_relays_and_then_publishes(community):
+    paz, provider = community["paz"], community["provider"]
+    assert "meshctl setup relay" in refused(paz, "meshctl setup dns --yes")
+    assert "Done." in paz.sh(SETUP)
+    assert paz.sh(SETUP) == "Nothing is missing.\n"
+    community.setup_publisher("paz", "nsd")
+    wait_for_pool(community, "paz")
+    community.delegate("paz")
+
+    assert "loop" in refused(paz, "meshctl domain add paz.example")
+    pin = provider.sh(f"openssl pkey -in {KEY} -pubout -outform DER | sha256sum").split()[0]
+    community.type("paz", f"meshctl setup home {provider.public} 25 pin {pin} --yes")
+    community.type("paz", "meshctl domain add paz.example")
+
+
+def test_setup_stops_while_the_operators_postfix_has_the_port(community):
+    ana = community["ana"]
+    plan = refused(ana, "meshctl setup relay --dry-run")
+    assert len(plan.splitlines()) <= 10 and "(Postfix)" in plan and "AUTH" in plan, plan
+    assert "meshctl domain add DOMAIN" in refused(ana, SETUP)
+    ana.sh(f"meshctl domain add ana.example; meshctl config set certificate {KEY} /etc/ssl/missing.crt")
+    assert "/etc/ssl/missing.crt" in refused(ana, SETUP)
+    ana.sh("meshctl config unset certificate")
+    change = printed_commands(refused(ana, SETUP))
+    assert ana.sh(POSTFIX_CONFIG) == community.config_before
+    community.mail.deliver("marta@ana.example")
+
+    forgetful = [line for line in change.splitlines() if "best_mx_transport" not in line]
+    ana.run("sh", "-ec", "\n".join(forgetful))
+    assert "best_mx_transport" in refused(ana, SETUP)
+    assert "inactive" in ana.sh(f"systemctl is-active {RELAY}", check=False)
+    way_back = printed_commands(ana.sh("meshctl undo relay"))
+    ana.run("sh", "-ec", way_back)
+    assert ana.sh(POSTFIX_CONFIG) == community.config_before
+    community.mail.deliver("marta@ana.example")
+
+
+def test_at_a_terminal_setup_asks_and_waits_for_the_change(community):
+    ana = community["ana"]
+    ana.sh("meshctl domain remove ana.example")
+    with ana.terminal("meshctl", "setup", "relay") as terminal:
+        terminal.read_until("Make these changes?")
+        terminal.type("y\n")
+        terminal.read_until("[ana.example")
+        terminal.type("ana.example\n")
+        terminal.read_until(f"[{KEY} {CHAIN}]")
+        terminal.type("\n")
+        ana.run("sh", "-ec", printed_commands(terminal.read_until("press Enter.")))
+        terminal.type("\n")
+        terminal.read_until("Done.")
+    changed = set(ana.sh(POSTFIX_CONFIG).splitlines()) - set(community.config_before.splitlines())
+    assert sorted(line.split()[0] for line in changed) == ["2526", "best_mx_transport", "localhost:25"]
+    community.mail.deliver("marta@ana.example")  # by her old MX
+
+
+def test_the_relay_stands_in_front_of_a_container(community):
+    rosa = community["rosa"]
+    rosa.sh("meshctl domain add rosa.example")
+    assert "meshctl config set certificate" in refused(rosa, SETUP)
+    rosa.sh("meshctl config set certificate none")
+    assert "-p 2526:25 in place of -p 25:25" in refused(rosa, SETUP)
+    rosa.sh(f"podman rm --force --time 0 {container.NAME}")
+    refused(rosa, SETUP)
+    container.start(rosa, 2526)
+    assert "Done." in rosa.sh(SETUP)
+    community.mail.deliver("marta@rosa.example")
+
+
+def test_each_relays_for_all_three(community):
+    for name in MEMBERS:
+        community.set_mx(f"{name}.example", f"10 {community.mx(name)}.")
+        community.add_records(f"{name}.example", "", f'@ TXT "v=spf1 ip4:{community[name].public} -all"')
+        community[name].sh("meshctl check")
+    for name, home in (("ana", "ana"), ("rosa", "rosa"), ("paz", "provider")):
+        for subject in [send_through(community, relay, f"marta@{name}.example") for relay in MEMBERS]:
+            text = received(community[home], subject)
+            assert home == "provider" or f"[{EXTERNAL}]" in re.search(r"^Received: .*", text, re.M)[0], text
+    for name in MEMBERS:
+        community.wait_for_relays(name, MEMBERS, community["paz"].public)
+        community.wait_until_mail_arrives(name)
+    assert "mesh-canary" not in community["ana"].read("/var/log/mail.log")
+
+
+def test_the_operators_own_mail_reaches_friends_from_their_public_address(community):
+    ana, rosa = community["ana"], community["rosa"]
+    community.registrar.sh("systemctl restart unbound")  # forgets the old MX records
+    ana.run("sendmail", "-f", "marta@ana.example", "marta@rosa.example", input="Subject: cron\n\nx\n")
+    for port in (25, 587):
+        with ana.network(), smtplib.SMTP("127.0.0.1", port, "localhost") as client:
+            client.sendmail("marta@ana.example", "marta@rosa.example", f"Subject: port {port}\n\nx\n")
+    for subject in ("cron", "port 25", "port 587"):
+        assert f"[{ana.public}]" in re.search(r"^Received: .*", received(rosa, subject), re.M)[0]
+
+    # rosa's server picks any of ana's relays, so each gets a message.
+    for relay in MEMBERS:
+        sendmail = f"podman exec -i {container.NAME} sendmail -f marta@rosa.example marta@ana.example"
+        rosa.sh(f"podman exec {container.NAME} postconf -e 'relayhost=[{community[relay].public}]'")
+        rosa.sh(f"podman exec {container.NAME} postfix reload; echo 'Subject: by {relay}' | {sendmail}")
+        assert "Received-SPF: Pass" in received(ana, f"by {relay}")
+    assert "status=bounced" not in ana.read("/var/log/mail.log")
+
+
+def test_a_smarthost_still_gets_the_operators_mail_for_friends(community):
+    ana, external = community["ana"], community.external
+    external.sh(f"postconf -e 'mynetworks={ana.public}'; systemctl reload postfix")
+    ana.sh(f"postconf -e 'relayhost=[{EXTERNAL}]'; systemctl reload postfix")
+    ana.run("sendmail", "-f", "marta@ana.example", "marta@rosa.example", input="Subject: smarthost\n\nx\n")
+    text = received(community["rosa"], "smarthost")
+    assert f"[{EXTERNAL}]" in re.search(r"^Received: .*", text, re.M)[0]
+    ana.sh("postconf -e relayhost=; systemctl reload postfix")
+
+
+def test_a_probe_finds_a_postfix_that_would_bounce_mail_for_friends(community):
+    ana = community["ana"]
+    assert ana.sh(SETUP) == "Nothing is missing.\n"
+    assert re.search(r"mesh-probe@\S+, relay=127.0.0.1\S+:2527", ana.read("/var/log/mail.log"))
+    ana.sh("postconf -P smtp/unix/best_mx_transport=; systemctl restart postfix")
+    assert "has not brought a probe" in refused(ana, SETUP)
+    ana.sh("postconf -PX smtp/unix/best_mx_transport; systemctl restart postfix")
+
+
+def test_a_renewed_certificate_is_shown_for_the_operators_names_only(community):
+    ana, pool_name = community["ana"], community.mx("ana")
+    assert shown_certificate(community, "ana", ana.host) == ana.read(CHAIN)
+    pool_certificate = shown_certificate(community, "ana", pool_name)
+    assert pool_certificate != ana.read(CHAIN) and pool_name.endswith(POOL)
+    make_certificate(ana)
+    ana.sh("meshctl relay-config")  # as the timer does
+    wait_until("it is shown", lambda: shown_certificate(community, "ana", ana.host) == ana.read(CHAIN))
+    assert shown_certificate(community, "ana", pool_name) == pool_certificate
+
+    ana.sh(f"mv {CHAIN} {CHAIN}.gone; meshctl relay-config")
+    wait_until("TLS goes on", lambda: shown_certificate(community, "ana", ana.host) == pool_certificate)
+    assert CHAIN in refused(ana, "meshctl doctor")
+    ana.sh(f"mv {CHAIN}.gone {CHAIN}")
+
+
+def test_an_edited_or_lost_configuration_is_written_again(community):
+    paz = community["paz"]
+    main_cf = paz.read(f"{RELAY_CONFIG}/main.cf")
+    for damage in (f"postconf -c {RELAY_CONFIG} -e mynetworks=0.0.0.0/0", f"rm -r {RELAY_CONFIG}"):
+        paz.sh(f"{damage}; meshctl relay-config")
+        assert paz.read(f"{RELAY_CONFIG}/main.cf") == main_cf
+    received(community["ana"], send_through(community, "paz", "pepe@ana.example"))
+
+
+def test_with_its_relay_dead_a_member_gets_mail_through_friends(community):
+    ana = community["ana"]
+    ana.sh(f"systemctl stop {RELAY}")
+    community.mail.deliver(*["marta@ana.example"] * 3)
+
+    ana.sh("postconf -M 'smtp/inet=smtp inet n - y - - smtpd'; systemctl restart postfix")
+    assert "Another program has port 25" in refused(ana, f"systemctl start {RELAY}")
+    ana.sh(f"postconf -MX smtp/inet; systemctl restart postfix; systemctl start {RELAY}")
+
+
+def test_undo_keeps_queued_mail_and_prints_the_way_back(community):
+    ana, rosa = community["ana"], community["rosa"]
+    assert "meshctl leave" in refused(ana, "meshctl undo relay")
+    rosa.sh("systemctl stop meshd-ingress@libre")
+    subject = send_through(community, "ana", "marta@rosa.example")  # a verified recipient
+    way_back = printed_commands(ana.sh("meshctl leave"))
+    assert "1 rosa.example" in refused(ana, "meshctl undo relay")
+    received(ana, send_through(community, "ana", "postmaster@ana.example"))
+
+    rosa.sh("rm /var/home/marta/Maildir/new/*; systemctl start meshd-ingress@libre")
+    received(rosa, subject)
+    output = wait_until("the queue is empty", lambda: ana.sh("meshctl undo relay"), interval=3)
+    assert "Port 25 is closed" in output and printed_commands(output) == way_back
+    ana.run("sh", "-ec", way_back)
+    assert ana.sh(POSTFIX_CONFIG) == community.config_before
+    assert not Path(ana.path(RELAY_CONFIG)).exists()
+    assert smtp.rcpt("marta@ana.example", to=ana.public, machine=community.external).startswith("250")
+    assert "status=bounced" not in ana.read(RELAY_LOG) and not community.mail.bounces()
