@@ -94,7 +94,7 @@ class Community(World):
         Claim the member's domains first. Without any, its Postfix is left to programs on that machine.
         """
         machine = self[name]
-        if not machine.sh("meshctl domain list") and Path(machine.path(_MAIN_CF)).exists():
+        if not self.query(name, "domain list") and Path(machine.path(_MAIN_CF)).exists():
             machine.sh("postconf -e inet_interfaces=loopback-only; systemctl try-restart postfix")
         output = machine.sh("meshctl setup relay --yes", check=False)
         self._on_command(name, "meshctl setup relay", output)
