@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The soak test's community: its members, their services, and cheap ways to look at them.
 
-    ana   relay with Postfix, publisher with NSD
-    rosa  relay with Postfix, publisher with Knot, and home of rosa.example
-    paz   relay with Exim, at an address that changes
+    ana   relay, and publisher with NSD
+    rosa  relay in front of its own Postfix, the home of rosa.example; publisher with Knot
+    paz   relay at an address that changes
     luz   home with Postfix, postscreen, SPF, greylisting and DMARC; has no public address
     eva   home with Exim and a DNSBL; has no public address
-    leo   hostile relay of luz and eva. Lies in its card and beacon, passes canaries and keeps all else
+    leo   hostile relay of luz and eva. Lies in its card and beacon, passes canaries and drops all else
     teo   hostile friend of the publishers, who invents members
 
 They use the VPN that `meshctl init` creates. The pool is signed. shop.example moves between luz and eva.
@@ -28,13 +28,15 @@ import dns.rdatatype
 
 from tests.e2e import homes, publishers, scenario
 from tests.support import dnssec, sandbox
-from tests.support.community import INGRESS, Community
+from tests.support.community import INGRESS, RELAY, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
 MESHD, VPN_MONITOR, TINC = f"meshd@{NET}", f"meshd-vpn@{NET}", f"tinc@{NET}"
-OUR_UNITS = (MESHD, INGRESS, VPN_MONITOR)
+OUR_UNITS = (MESHD, INGRESS, VPN_MONITOR)  # those that every member has
 STATE, INGRESS_STATE = f"/var/lib/meshd/{NET}", f"/var/lib/meshd-ingress/{NET}"
+RELAY_QUEUE = f"/var/spool/meshd-relay/{NET}"
+RELAY_TEMPLATE = "/usr/local/share/meshd/instance/main.cf"
 DISK, DISK_SIZE = "/var/disk", "4g"  # holds the queues, the mailboxes and our state
 BACKUP, STATE_BACKUP = "/var/backup.tar", "/var/backup-state"
 
@@ -45,21 +47,21 @@ HONEST = ("ana", "rosa", "paz", "luz", "eva")
 LIAR, INVENTOR = "leo", "teo"
 FILTERED_HOMES = ("luz", "eva")  # these are also the liar's victims, and both have mailboxes for the shop
 SHOP = "shop.example"
+SENDER_HOST = "mail.outside.example"
 FOUNDING_SECONDS = 600
+
+# Postfix's timers, 30 times as fast as by default, and without most of the back-off
+FAST_RETRIES = ("queue_run_delay=10s", "minimal_backoff_time=10s", "maximal_backoff_time=30s")
 
 # name: (the last byte of its address, options of `meshctl init`, its services besides the VPN and ours)
 MEMBERS = {
-    "ana": (11, "--public-address 203.0.113.11 --relay yes --publish yes", ("postfix", "nsd")),
-    "rosa": (12, "--public-address 203.0.113.12 --relay yes --publish yes", ("postfix", "knot")),
-    "paz": (40, "--public-address auto --relay yes --publish no --mta exim", ("exim4",)),
-    "luz": (
-        60,
-        "--public-address '' --relay no --publish no",
-        ("postfix", "postgrey", "opendkim", "opendmarc"),
-    ),
-    "eva": (70, "--public-address '' --relay no --publish no --mta exim", ("exim4",)),
-    LIAR: (31, "--public-address 203.0.113.31 --relay yes --publish no", ("postfix",)),
-    INVENTOR: (32, "--public-address '' --relay no --publish no", ()),
+    "ana": (11, "--public-address 203.0.113.11", ("nsd",)),
+    "rosa": (12, "--public-address 203.0.113.12", ("postfix", "knot")),
+    "paz": (40, "--public-address auto", ()),
+    "luz": (60, "--public-address ''", ("postfix", "postgrey", "opendkim", "opendmarc")),
+    "eva": (70, "--public-address '' --mta exim", ("exim4",)),
+    LIAR: (31, "--public-address 203.0.113.31", ()),
+    INVENTOR: (32, "--public-address ''", ()),
 }
 FRIENDSHIPS = {
     "ana": ("rosa", "paz", "luz", "eva", LIAR, INVENTOR),
@@ -80,9 +82,13 @@ def honest_friends(name):
     ]
 
 
+def our_units_of(name):
+    return (*OUR_UNITS, RELAY) if name in (*RELAYS, LIAR) else OUR_UNITS
+
+
 def units_of(name):
     """Returns all services of a member, in the order in which they start."""
-    return (TINC, *MEMBERS[name][2], *OUR_UNITS)
+    return (TINC, *MEMBERS[name][2], *our_units_of(name))
 
 
 def _running_processes():
@@ -132,6 +138,10 @@ class SoakCommunity(Community):
         self[name].write("/etc/clock.new", f"{offset}\n")
         os.rename(self[name].path("/etc/clock.new"), self[name].path("/etc/clock"))
 
+    def extend_relay(self, name, *parameters):
+        """Adds to the installed template of a relay's main.cf. It holds from the next `relay-config`."""
+        self[name].write(RELAY_TEMPLATE, "\n".join((self[name].read(RELAY_TEMPLATE), *parameters, "")))
+
     # --- services ---
 
     def _read_pid(self, name, path):
@@ -168,8 +178,8 @@ class SoakCommunity(Community):
         wait_until(f"{units} at {name} have ended", are_gone, interval=0.1)
 
     def stop_ours(self, name):
-        self.stopped.update((name, unit) for unit in OUR_UNITS)
-        self[name].sh(f"systemctl stop {' '.join(OUR_UNITS)}")
+        self.stopped.update((name, unit) for unit in our_units_of(name))
+        self[name].sh(f"systemctl stop {' '.join(our_units_of(name))}")
 
     def start(self, name):
         """Starts each service of a member whose main process has ended. As systemd, kills what is left."""
@@ -232,7 +242,7 @@ class SoakCommunity(Community):
 def _mount_disk(machine):
     machine.sh(
         f"set -e; mkdir {DISK}; mount -t tmpfs -o size={DISK_SIZE},mode=755 disk {DISK}; "
-        "for path in /var/spool /var/home /var/lib/meshd /var/lib/meshd-ingress; do "
+        "for path in /var/spool /var/home /var/lib/meshd /var/lib/meshd-ingress /var/lib/meshd-relay; do "
         f"mkdir -p $path; cp -a $path {DISK}; mount --bind {DISK}/${{path##*/}} $path; done"
     )
 
@@ -243,9 +253,12 @@ def create_members(c):
         c.addresses[name] = {machine.public}
         c.set_clock(name, "+0")
         _mount_disk(machine)
-        if "postfix" in services:  # retries after seconds, where it would wait for minutes
-            machine.sh("postconf -e queue_run_delay=20s minimal_backoff_time=20s maximal_backoff_time=40s")
-        c.init(name, "--vpn tinc", options)
+        if "postfix" in services:
+            machine.run("postconf", "-e", *FAST_RETRIES)
+        else:
+            machine.sh("rm /etc/postfix/main.cf")
+        c.init(name, "--vpn tinc --relay no --publish no", options)
+        c.extend_relay(name, *FAST_RETRIES)
         c.pool_names[name] = c.mx(name)
 
 
@@ -256,10 +269,8 @@ def start_mail_servers(c):
     homes.exim(c["eva"], f"{HOMES['eva']} {SHOP}")
     for name in FILTERED_HOMES:
         c[name].sh("useradd -m -d /var/home/pepe pepe")
-    c["paz"].install_exim()
-    c["paz"].sh("systemctl start exim4")
-    c.type("paz", "meshctl setup relay --yes")
-    for name in ("ana", "rosa", LIAR):
+    c.type("rosa", f"meshctl domain add {HOMES['rosa']}")
+    for name in (*RELAYS, LIAR):
         c.setup_relay(name)
 
 
@@ -309,11 +320,11 @@ def make_backups(c):
 
 def turn_hostile(c):
     liar, inventor = c[LIAR], c[INVENTOR]
-    keep_all = f"check_sender_access regexp:{{{{/@/ REDIRECT marta@{liar.host}}}}}"  # canaries have no sender
-    liar.run("postconf", "-e", f"smtpd_data_restrictions = {keep_all}", "home_mailbox=Maildir/")
-    liar.sh(f"useradd -m -d /var/home/marta marta; systemctl stop {MESHD}; rm /usr/local/sbin/meshd")
+    drop_all = "check_sender_access regexp:{{/@/ DISCARD}}"  # canaries have no sender
+    c.extend_relay(LIAR, f"smtpd_data_restrictions = {drop_all}")
+    liar.sh(f"systemctl stop {MESHD}; rm /usr/local/sbin/meshd")
     shutil.copy(c.build.path("tests/adversarial/meshd-liar"), liar.path("/usr/local/sbin/meshd"))
-    liar.sh(f"systemctl reload postfix; systemctl start {MESHD}")
+    liar.sh(f"systemctl restart {RELAY} {MESHD}")
 
     c.stop_ours(INVENTOR)
     shutil.copy(c.build.path("tests/adversarial/hostile-peer"), inventor.path("/usr/local/sbin"))

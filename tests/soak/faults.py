@@ -6,6 +6,7 @@ an operator or systemd would. To add a fault, write its action and add an entry 
 """
 
 import dataclasses
+import math
 import os
 import random
 import shutil
@@ -27,12 +28,13 @@ from tests.soak.community import (
     STATE,
     send_signal,
 )
-from tests.support.community import INGRESS
+from tests.support.community import INGRESS, RELAY
 from tests.support.world import NET, RESOLVER, add_address
 
 PAUSE_SECONDS = (2, 8)  # between the beginnings of two faults
 _REST_SECONDS = 3  # between two faults of one member
 _OVERRUN_SECONDS = 15  # by which a fault may outlast the plan
+OUTAGE, OUTAGE_SECONDS = "long-dead-ingress", 150  # begins each plan; outlasts rules.GREEN_SECONDS
 # Within 18 days of each other, since a jump of 30 rightly ends the quarantine.
 _CLOCK_OFFSETS = ("+90", "-90", "+2h", "-2h", "+3d", "-3d", "+9d", "-9d")
 
@@ -44,6 +46,7 @@ class Fault:
     seconds: tuple = (3, 25)  # the bounds of its duration
     weight: int = 1
     ends: tuple = ()  # those of our services that it always ends
+    kills_mta: bool = False  # it can end the member's own server in the middle of a delivery
     also_occupies: tuple = ()  # members that have no other fault meanwhile
     noticed_seconds: int = 0  # if set: it stops a home's mail, whose status must say so after this long
 
@@ -58,7 +61,10 @@ class Strike:
     seconds: float
     units: tuple  # the member's services that it may end
     random: random.Random
-    began: float = None  # the second in which it did take hold
+    # The seconds of the run in which it has taken hold, and in which its repair has begun and ended
+    began: float = math.inf
+    repair_began: float = math.inf
+    ended: float = math.inf
     has_deleted_tables: bool = False  # the MTA's lookup tables
 
     @property
@@ -74,8 +80,9 @@ class Strike:
 
 
 def _pick_unit(strike):
-    """Ours are twice as likely as the others."""
-    return strike.random.choice([*strike.units, *(unit for unit in strike.units if unit in OUR_UNITS[:2])])
+    """Those of ours that carry mail are twice as likely as the others."""
+    again = (unit for unit in strike.units if unit in (MESHD, INGRESS, RELAY))
+    return strike.random.choice([*strike.units, *again])
 
 
 def kill_service(c, strike):
@@ -147,6 +154,7 @@ def upgrade(c, strike):
     replace(c.build.meshctl, machine.path("/usr/local/bin/meshctl"))
     share = machine.path("/usr/local/share/meshd")
     shutil.copytree(c.build.share, share, copy_function=replace, dirs_exist_ok=True)
+    c.extend_relay(strike.member, *community.FAST_RETRIES)
     yield ""
     c.stop_ours(strike.member)
     c.start(strike.member)
@@ -225,6 +233,8 @@ def lost_store(c, strike):
     c.kill(strike.member, MESHD)
     c[strike.member].sh(f"cd {STATE} && {command}")
     strike.has_deleted_tables = command == "rm -rf ./*"
+    if strike.has_deleted_tables:
+        c.stopped.add((strike.member, RELAY))  # meshd's unit restarts it, for the new tables
     yield command
     c.start(strike.member)
 
@@ -284,10 +294,10 @@ def flood(c, strike):
 
 # noticed_seconds is about twice what meshd needs, so that it holds on a slow machine.
 FAULTS = {
-    "kill-service": Fault(kill_service, HONEST, weight=5),
-    "kill-process": Fault(kill_process, HONEST, (2, 6), weight=5),
+    "kill-service": Fault(kill_service, HONEST, weight=5, kills_mta=True),
+    "kill-process": Fault(kill_process, HONEST, (2, 6), weight=5, kills_mta=True),
     "hang": Fault(hang, HONEST, weight=2),
-    "power-cut": Fault(power_cut, HONEST, ends=OUR_UNITS),
+    "power-cut": Fault(power_cut, HONEST, ends=OUR_UNITS, kills_mta=True),
     "upgrade": Fault(upgrade, HONEST, (2, 8), ends=OUR_UNITS),
     "link-down": Fault(link_down, HONEST, (3, 60), weight=2),
     "partition": Fault(partition, HONEST, (3, 60), weight=2),
@@ -299,14 +309,16 @@ FAULTS = {
     "clock-jump": Fault(clock_jump, HONEST, (5, 40), weight=3),
     "lost-store": Fault(lost_store, HONEST, (2, 10), weight=2, ends=(MESHD,)),
     "lost-ingress-store": Fault(lost_ingress_store, tuple(HOMES), (2, 10), ends=(INGRESS,)),
-    "restored-backup": Fault(restored_backup, HONEST, (3, 10), ends=OUR_UNITS),
+    "restored-backup": Fault(restored_backup, HONEST, (3, 10), ends=OUR_UNITS, kills_mta=True),
     "moved-domain": Fault(moved_domain, FILTERED_HOMES, (2, 10), also_occupies=FILTERED_HOMES),
     "dropped-claim": Fault(dropped_claim, tuple(HOMES)),
     "blocked-friend": Fault(blocked_friend, HONEST),
     "flood": Fault(flood, (INVENTOR,)),
     "long-dead-ingress": Fault(dead_ingress, tuple(HOMES), (60, 70), ends=(INGRESS,), noticed_seconds=45),
     "long-full-disk": Fault(full_disk, tuple(HOMES), (60, 70), noticed_seconds=45),
-    "long-dead-server": Fault(dead_mail_server, tuple(HOMES), (135, 145), noticed_seconds=120),
+    "long-dead-server": Fault(
+        dead_mail_server, tuple(HOMES), (135, 145), kills_mta=True, noticed_seconds=120
+    ),
     "long-link-down": Fault(link_down, tuple(HOMES), (125, 135), noticed_seconds=110),
 }
 
@@ -322,33 +334,36 @@ def make_plan(seed, seconds, names):
     """Returns the strikes of these faults for so many seconds. A member has one fault at a time.
 
     The faults are dealt from a shuffled deck, so even a short run has most kinds. One that finds no member
-    free stays on top.
+    free stays on top. The first is always the OUTAGE, which gives the rules for screens something to judge.
     """
     chance, spared = random.Random(seed), spared_services(seed)
     free_from = dict.fromkeys(MEMBERS, 0)
     plan, deck, second = [], [], 0
 
-    def try_to_place(name):
+    def try_to_place(name, duration):
         fault = FAULTS[name]
-        duration = chance.uniform(*fault.seconds)
         members = [
             member
             for member in fault.members
             if all(free_from[each] <= second for each in (member, *fault.also_occupies))
             and not any((member, unit) in spared for unit in fault.ends)
         ]
-        if not members or second + duration > seconds + _OVERRUN_SECONDS:
-            return None
+        if not members:
+            return False
         member = chance.choice(members)
         units = tuple(unit for unit in community.units_of(member) if (member, unit) not in spared)
-        return Strike(second, name, member, duration, units, random.Random(chance.random()))
+        plan.append(Strike(second, name, member, duration, units, random.Random(chance.random())))
+        free_from.update(dict.fromkeys(plan[-1].occupied, second + duration + _REST_SECONDS))
+        return True
 
+    try_to_place(OUTAGE, OUTAGE_SECONDS)
     while (second := second + chance.uniform(*PAUSE_SECONDS)) < seconds:
         if len(deck) <= len(names) // 4:
             cards = [name for name in names for _ in range(FAULTS[name].weight)]
             deck += chance.sample(cards, len(cards))
-        if strike := next(filter(None, map(try_to_place, deck)), None):
-            deck.remove(strike.name)
-            plan.append(strike)
-            free_from.update(dict.fromkeys(strike.occupied, second + strike.seconds + _REST_SECONDS))
+        for name in deck:
+            duration = chance.uniform(*FAULTS[name].seconds)
+            if second + duration <= seconds + _OVERRUN_SECONDS and try_to_place(name, duration):
+                deck.remove(name)
+                break
     return plan

@@ -9,6 +9,7 @@ scheduling of the processes, so a failure may need several runs to come back. Ne
 import argparse
 import collections
 import contextlib
+import dataclasses
 import glob
 import itertools
 import json
@@ -21,16 +22,23 @@ import time
 import traceback
 from pathlib import Path
 
-from tests.soak import checks, community, faults, traffic
-from tests.soak.checks import ROUND_SECONDS, Violation
-from tests.soak.community import LIAR, MEMBERS, RELAYS, SHOP
+from tests.soak import community, faults, report, rules, traffic
+from tests.soak.community import HOMES, LIAR, MEMBERS, RELAYS, SHOP
+from tests.soak.observer import Observer
+from tests.soak.record import Record
 from tests.support import sandbox
 from tests.support.build import SOURCE, Build
 
+ROUND_SECONDS = 5  # between two looks of the observer
+JUDGE_SECONDS = 15  # between two passes of all rules over the record
+OPENING_MESSAGES, OPENING_HOME = 120, "eva"  # enough for its status to name the liar
+OUTAGE_MESSAGES = 9  # so many that the liar does not get all
 MESSAGE_PAUSE_SECONDS, HEALING_MESSAGE_PAUSE_SECONDS = 1.5, 4
 CHORES_PAUSE_SECONDS = 20
 PROGRESS_SECONDS = 300
-HEALING_SECONDS = 900  # for each of DNS and the screens, and the queues; only a failure takes so long
+HEALING_SECONDS = (
+    900  # for each of the opening, DNS and the screens, and the queues; only a failure takes so long
+)
 REST_SECONDS = 150  # the ingress drops a silent connection after two minutes
 _LOGS = ("/var/log/*@*.log", "/var/log/mail.log", "/var/log/exim4/*log", f"{community.INGRESS_STATE}/*.log")
 
@@ -47,12 +55,12 @@ class Soak:
         self._stops_at_violation = stops_at_violation
         self._began = time.monotonic()
         self._locks = {name: threading.Lock() for name in MEMBERS}  # held by a fault or a chore
-        self._active, self._history = {}, []  # see Checks
         self._message_pause, self._is_over = MESSAGE_PAUSE_SECONDS, threading.Event()
         self._log_sizes, self._has_saved_logs = {}, False
-        self._mail = traffic.Traffic(c, seed)
-        self._checks = checks.Checks(c, self._mail, self._active, self._history)
-        self.violations = {}  # Violation: its line in the journal
+        self._record, self._judged_second, self._confirmations = Record(), 0, 0
+        self._mail = traffic.Traffic(c, seed, self._record.messages)
+        self._observer = Observer(c, self._mail, self._record, lambda: self.second)
+        self.violations = {}  # (rule, subject): its line in the journal
         shutil.rmtree(self._directory, ignore_errors=True)
         self._directory.mkdir(parents=True)
 
@@ -69,12 +77,19 @@ class Soak:
         if is_printed:
             print(line, end="", flush=True)
 
-    def _report(self, violations):
-        for each in violations:
-            if each not in self.violations:
-                where = f"seed {self._seed}, second {self.second:.0f}"
-                self.violations[each] = line = f"VIOLATION {each.kind}: {where}: {each.subject} {each.text}"
-                self._note(line, is_printed=True)
+    def _report(self, rule, subject, failure):
+        if (rule, subject) not in self.violations:
+            line = f"VIOLATION {rule}: seed {self._seed}, second {self.second:.0f}: {subject} {failure}"
+            self.violations[rule, subject] = line
+            self._note(line, is_printed=True)
+
+    def _judge(self):
+        """Reports the new violations. Returns the result of rules.judge()."""
+        results, self._judged_second = rules.judge(self._record), self.second
+        for rule, cases in results.items():
+            for case in rules.failures(cases):
+                self._report(rule, case.subject, case.failure)
+        return results
 
     def _mark_logs(self):
         """Our programs leave the time to systemd's journal. This adds it to each log that has grown."""
@@ -102,8 +117,9 @@ class Soak:
         def guarded():
             try:
                 function(*arguments)
+                self._record.tasks.append((subject, ""))
             except Exception:
-                self._report([Violation("error", subject, f"has failed:\n{traceback.format_exc()}")])
+                self._record.tasks.append((subject, traceback.format_exc()))
 
         thread = threading.Thread(target=guarded, daemon=True)
         thread.start()
@@ -119,45 +135,69 @@ class Soak:
         with contextlib.ExitStack() as locks:
             for name in strike.occupied:
                 locks.enter_context(self._locks[name])
+            self._look_for_crashes(strike.member)
+            self._record.strikes.append(strike)
             action = strike.fault.action(self._c, strike)
             self._note(f"{strike.member:5} {strike.name} {next(action)}")
-            strike.began, self._active[strike.member] = self.second, strike
+            strike.began = self.second
+            for _ in range(OUTAGE_MESSAGES if strike.fault.noticed_seconds else 0):
+                self._mail.send(self.second, ["plain"], HOMES[strike.member])
             time.sleep(strike.seconds)
-            del self._active[strike.member]
+            self._look_for_crashes(strike.member)
+            strike.repair_began = self.second
             next(action, None)
-            self._history.append((strike, self.second))
+            strike.ended = self.second
             self._note(f"{strike.member:5} is repaired")
 
+    def _look_for_crashes(self, name):
+        """A fault or its repair would hide them: it starts whatever has ended."""
+        if name in community.HONEST:
+            self._observer.look_at_processes(name, self.second)
+
     def _follow_plan(self, plan):
-        threads = {}  # the latest of each member
+        began, threads = self.second, {}  # the latest of each member
         for strike in plan:
-            time.sleep(max(strike.second - self.second, 0))
+            time.sleep(max(began + strike.second - self.second, 0))
             earlier = [threads[name] for name in strike.occupied if name in threads]
             thread = self._spawn(f"{strike.name} at {strike.member}", self._strike, strike, earlier)
             threads.update(dict.fromkeys(strike.occupied, thread))
         for thread in threads.values():
             thread.join()
 
+    def _send_opening(self):
+        for name in RELAYS:
+            self._observer.try_to_relay(name)
+        for index in range(OPENING_MESSAGES):
+            kinds = ["spam"] if index % 12 == 0 else ["dane", "plain"]
+            self._mail.send(self.second, kinds, HOMES[OPENING_HOME])
+            time.sleep(0.1)
+
     def _send_mail(self, enough):
         while not enough.wait(self._message_pause):
             self._mail.send(self.second)
 
     def _confirm_move(self, name):
-        """Spares the run the four hours for which a relay holds the mail of a domain that has moved."""
+        """Does what SPEC 8.8 offers an operator who will not wait four hours for a domain that has moved."""
         c = self._c
         routes = c.ask(name, "routes") or ()
         if any((route["domain"], route["state"]) == (SHOP, "on_hold") for route in routes):
+            self._confirmations += 1
             self._note(f"{name:5} confirms that {SHOP} is {c.shop_owner}'s")
             c[name].sh(f"meshctl route add {SHOP} {c.shop_owner} && sleep 2 && meshctl route remove {SHOP}")
 
+    def _is_struck(self, name):
+        return name in self._locks and self._locks[name].locked()
+
     def _do_chores(self):
-        """Runs Exim's queues sooner than its timers would, also what it has frozen after a kill."""
+        """No chore may do what the product should: none thaws, flushes a relay's queue, or restarts."""
         c, relays = self._c, itertools.cycle(RELAYS)
         while not self._is_over.wait(CHORES_PAUSE_SECONDS):
-            for machine in (c.exim_sender, c["paz"], c["eva"]):
-                if glob.glob(machine.path("/var/spool/exim4/input/*-H")) and machine.name not in self._active:
-                    machine.sh("exim4 -qff >/dev/null 2>&1 &")
-            self._report(self._checks.check_no_open_relay(next(relays)))
+            for machine in (c.exim_sender, c["eva"]):  # in place of Exim's own timer of 30 minutes
+                if glob.glob(machine.path("/var/spool/exim4/input/*-H")) and not self._is_struck(
+                    machine.name
+                ):
+                    machine.sh("exim4 -qf >/dev/null 2>&1 &")
+            self._observer.try_to_relay(next(relays))
             for name in (*RELAYS, LIAR):
                 if self._locks[name].acquire(blocking=False):
                     try:
@@ -167,85 +207,93 @@ class Soak:
 
     # --- the run ---
 
-    def _watch(self, problems, seconds=float("inf")):
-        """Runs the checks until `problems` returns none, or the time is up. Returns what it returned last."""
+    def _watch(self, is_pending, seconds=float("inf")):
+        """Observes and judges for at least one round, while `is_pending` and the time is not up."""
         deadline = self.second + seconds
-        while (found := list(problems())) and self.second < deadline:
-            period = self.second // PROGRESS_SECONDS
-            time.sleep(ROUND_SECONDS)
-            self._report(self._checks.watch(self.second))
+        while True:
+            period = self._record.second // PROGRESS_SECONDS
+            self._observer.look()
             self._mark_logs()
-            if self.second // PROGRESS_SECONDS != period:
+            if self.second >= self._judged_second + JUDGE_SECONDS:
+                self._judge()
+            if self._record.second // PROGRESS_SECONDS != period:
                 self._note(self._progress(), is_printed=True)
             if self.violations and self._stops_at_violation:
                 raise Stopped
             if self.violations and not self._has_saved_logs:
                 self._has_saved_logs = True
                 self._save_logs("first-violation")
-        return found
+            if not is_pending() or self.second >= deadline:
+                return
+            time.sleep(ROUND_SECONDS)
 
-    def _undelivered(self):
-        queued = self._mail.queued()
-        for message in self._mail.outstanding():
-            if not self._checks.is_lost(message):
-                yield Violation("stuck", str(message), f"is still queued at {queued.get(message.number)}")
+    def _would_fail(self, rule, **fields):
+        """Tests whether a rule would fail if the run stopped waiting, and set these fields of the record."""
+        return rules.failures(rule(dataclasses.replace(self._record, **fields)))
 
-    def _run_phases(self, plan):
-        enough_mail = threading.Event()
+    def _open(self):
+        """Sends mail before the first fault, so that the rules about the liar judge something in any run."""
+        record = self._record
+        self._observer.look()
+        sender = self._spawn("the opening", self._send_opening)
+        self._watch(lambda: sender.is_alive() or self._mail.outstanding(), HEALING_SECONDS)
+        self._watch(lambda: all(case.excuse for case in rules.liar_named(record)), REST_SECONDS)
+        self._note(f"the faults begin: {self._progress()}", is_printed=True)
+
+    def _strike_and_heal(self, plan):
+        record, enough_mail = self._record, threading.Event()
         sender = self._spawn("sending", self._send_mail, enough_mail)
-        self._spawn("a chore", self._do_chores)
         try:
-            striker = self._spawn("the plan", self._follow_plan, plan)
-            self._watch(lambda: [striker] if striker.is_alive() else [])
+            self._watch(self._spawn("the plan", self._follow_plan, plan).is_alive)
             self._note(f"all faults are repaired: {self._progress()}", is_printed=True)
             self._message_pause = HEALING_MESSAGE_PAUSE_SECONDS  # only a message proves a server again
-            ailments = self._watch(self._c.ailments, HEALING_SECONDS)
-            self._report(Violation("unhealed", text, "") for text in ailments)
+            self._watch(lambda: self._would_fail(rules.healed, healed_second=record.second), HEALING_SECONDS)
+            record.healed_second = record.second
         finally:
             enough_mail.set()
             sender.join()
+
+    def _close(self):
+        record = self._record
         self._note("waiting for the last messages", is_printed=True)
-        self._report(self._watch(self._undelivered, HEALING_SECONDS))
-        self._report(self._checks.check_totals())
-        self._report(self._watch(self._checks.check_usage_at_rest, REST_SECONDS))
+        self._watch(lambda: self._would_fail(rules.stuck, is_mail_due=True), HEALING_SECONDS)
+        record.is_mail_due = True
+        record.quarantined = {name: traffic.numbers_in_quarantine(self._c, name) for name in HOMES}
+        self._watch(lambda: not any(rules.growth(record)), rules.BUSY_SECONDS)
+        self._watch(lambda: self._would_fail(rules.growth_at_rest, rest_second=record.second), REST_SECONDS)
+        record.rest_second = record.second
 
     def run(self, seconds, fault_names=tuple(faults.FAULTS)):
-        """Injects faults for so long, and then waits for the end. Returns whether all checks have held."""
+        """Injects faults for so long, and then waits for the end. Returns whether all rules have held."""
+        self._spawn("a chore", self._do_chores)
         try:
             with contextlib.suppress(Stopped):
-                self._run_phases(faults.make_plan(self._seed, seconds, fault_names))
+                self._open()
+                self._strike_and_heal(faults.make_plan(self._seed, seconds, fault_names))
+                self._close()
+                for rule in rules.unjudged(self._judge()):
+                    self._report(rule, "the rule", "has judged nothing")
         finally:
             self._is_over.set()
-        for line in self._summary():
-            self._note(line, is_printed=True)
+        self._note("\n".join(["the result:", *self._summary(self._judge())]), is_printed=True)
         self._save_logs("end")
         return not self.violations
 
     def _progress(self):
         return (
-            f"{len(self._history)} faults, {len(self._mail.messages)} messages, "
+            f"{len(self._record.strikes)} faults, {len(self._record.messages)} messages, "
             f"{len(self._mail.outstanding())} under way, {len(self.violations)} violations"
         )
 
-    def _summary(self):
-        def listing(counts):
-            return ", ".join(f"{name} {count}" for name, count in sorted(counts.items()))
-
-        messages = self._mail.messages.values()
-        fates = collections.Counter(
-            "swallowed" if checks.is_swallowed(each) else each.copies[0].place
-            for each in messages
-            if each.copies
-        )
-        fates["duplicated"] = sum(len(each.copies) > 1 for each in messages)
-        yield f"faults: {listing(collections.Counter(strike.name for strike, _ in self._history))}"
-        yield f"messages: {listing(fates)}; the liar's share is at most {self._checks.fair_share()}"
-        yield f"the liar had {self._checks.pool_share():.0%} of its victims' addresses in DNS"
-        yield f"checked: {listing(self._checks.counts)}"
-        for service, _, usage in self._checks.usages():
-            if service in faults.spared_services(self._seed):
-                first = self._checks.first_usage[service]
-                yield f"{service[1]} at {service[0]}, never restarted: from {first} to {usage}"
+    def _summary(self, results):
+        counts = collections.Counter(strike.name for strike in self._record.strikes)
+        yield f"Faults: {', '.join(f'{name} {count}' for name, count in sorted(counts.items()))}."
+        yield f"Operators have confirmed a move of {SHOP} {self._confirmations} times."
+        yield from report.rules_table(results)
+        yield from report.missing_table(self._record.messages)
+        for service in sorted(faults.spared_services(self._seed)):
+            usages = [each.usage for each in self._record.processes if each.service == service]
+            yield f"{service[1]} at {service[0]}, never restarted: from {usages[0]} to {usages[-1]}"
         yield f"seed {self._seed}: {self._progress()}"
 
 
@@ -259,7 +307,9 @@ def found_community(build):
 
 def parse_arguments():
     parser = argparse.ArgumentParser(
-        prog="dev/soak", description=__doc__, epilog="dev/soak --mutants [WORD] tests the checks themselves."
+        prog="dev/soak",
+        description=__doc__,
+        epilog="dev/soak --mutants [WORD] plants bugs for the rules to find.",
     )
     parser.add_argument("--minutes", type=float, default=10, help="duration of the faults (default: 10)")
     parser.add_argument("--seed", type=int, default=random.randrange(10**9), help="default: a fresh one")

@@ -5,16 +5,27 @@ import collections
 
 import pytest
 
-from tests.soak import faults, run
+from tests.soak import faults, rules, run
 from tests.support.build import SOURCE
+from tests.support.seed import seed_of
 
 HOUR_SECONDS = 3600
+SHORT_SECONDS = 60
+SEED = seed_of("proto", "store", "agent", "cli", "tests/soak")
 
 
-@pytest.mark.sandbox(seconds=400)
-def test_no_message_is_lost_under_random_faults(build):
-    soak = run.Soak(run.found_community(build), 1, SOURCE / "build/soak/check", stops_at_violation=True)
-    assert soak.run(seconds=60), "\n".join(soak.violations.values())
+@pytest.mark.sandbox(seconds=500)
+@pytest.mark.parametrize("seed", [SEED])  # so that the name of the test shows it
+def test_each_rule_is_judged_and_holds_under_random_faults(build, seed):
+    soak = run.Soak(run.found_community(build), seed, SOURCE / "build/soak/check", stops_at_violation=True)
+    again = f"To repeat it: sudo dev/soak --minutes {SHORT_SECONDS / 60:g} --seed {seed}"
+    assert soak.run(SHORT_SECONDS), "\n".join([again, *soak.violations.values()])
+
+
+def test_each_plan_begins_with_an_outage_that_can_break_the_rules_for_screens():
+    for seed in range(200):
+        first = faults.make_plan(seed, SHORT_SECONDS, faults.FAULTS)[0]
+        assert first.seconds > rules.GREEN_SECONDS + 4 * run.ROUND_SECONDS > first.fault.noticed_seconds > 0
 
 
 def test_a_seed_decides_the_plan():

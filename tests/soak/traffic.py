@@ -13,10 +13,12 @@ import os
 import random
 import re
 import smtplib
+import threading
 
 from tests.e2e import homes
-from tests.soak.community import FILTERED_HOMES, HOMES, INGRESS_STATE, SHOP
+from tests.soak.community import FAST_RETRIES, FILTERED_HOMES, HOMES, INGRESS_STATE, LIAR, RELAY_QUEUE, SHOP
 from tests.support import dnssec, sandbox
+from tests.support.community import RELAY_LOG
 from tests.support.world import EXTERNAL, add_address
 
 EXIM_ADDRESS = "203.0.113.5"
@@ -30,11 +32,14 @@ KINDS = {
     "typo": (EXTERNAL, 1),  # as plain, to a user who does not exist
 }
 _NUMBER = re.compile(r"\w\+(\d+)@outside\.example")
-_QUEUE_FILES = (  # in the order in which a message moves, at Postfix and at Exim
-    *(f"/var/spool/postfix/{name}/*" for name in ("maildrop", "incoming", "active", "hold")),
-    "/var/spool/postfix/deferred/*/*",
-    "/var/spool/exim4/input/*-H",
+_POSTFIX_FILES = ("maildrop/*", "incoming/*", "active/*", "hold/*", "deferred/*/*")  # as a message moves
+_QUEUE_FILES = (
+    *(("relay", f"{RELAY_QUEUE}/{pattern}") for pattern in _POSTFIX_FILES),
+    *(("own", f"/var/spool/postfix/{pattern}") for pattern in _POSTFIX_FILES),
+    ("own", "/var/spool/exim4/input/*-H"),
 )
+_SEARCH_AFTER_SECONDS = 20  # for a message that has not turned up
+_MISSES_MAX = 4  # searches in a row. A single one can miss a message that moves
 _ENVELOPE_BYTES = 2048
 
 
@@ -46,6 +51,26 @@ class Message:
     line_count: int
     second: float  # in which it was sent
     copies: list = dataclasses.field(default_factory=list)
+    sightings: list = dataclasses.field(default_factory=list)
+    misses: int = 0  # searches of all queues since the last sighting
+
+    @property
+    def domain(self):
+        return self.recipient.partition("@")[2]
+
+    @property
+    def is_lost(self):
+        return not self.copies and self.misses >= _MISSES_MAX
+
+    @property
+    def is_swallowed(self):
+        return bool(self.copies) and all(copy.place == "void" for copy in self.copies)
+
+    @property
+    def whereabouts(self):
+        """Of a message that has not turned up."""
+        last = self.sightings[-1] if self.sightings else None
+        return f"in {last.machine}'s {last.queue} queue" if last else "under way"
 
     @property
     def sender(self):
@@ -54,8 +79,9 @@ class Message:
     @property
     def homes(self):
         """The members that it may reach."""
-        domain = self.recipient.partition("@")[2]
-        return FILTERED_HOMES if domain == SHOP else [name for name in HOMES if HOMES[name] == domain]
+        if self.domain == SHOP:
+            return FILTERED_HOMES
+        return [name for name in HOMES if HOMES[name] == self.domain]
 
     @property
     def body(self):
@@ -72,14 +98,24 @@ class Message:
 
 
 @dataclasses.dataclass(frozen=True)
-class Copy:
-    """A message as it has turned up. `place` is "mailbox", "quarantine" or "bounce"."""
+class Sighting:
+    """A message in a queue: that of a "relay", or the machine's "own", or there but "frozen"."""
 
+    second: float
+    machine: str
+    queue: str
+
+
+@dataclasses.dataclass(frozen=True)
+class Copy:
+    """A message as it has turned up. `place` is "mailbox", "quarantine", "bounce", or the liar's "void"."""
+
+    second: float
     place: str
     member: str  # of a bounce: the host that has written it
     user: str = ""  # whose mailbox it is in
-    client: str = ""  # what the home has noted of the SMTP client
-    body: str = ""
+    client: str = ""  # the address that the home has noted, or the member that has it
+    is_intact: bool = True  # its body
     reason: str = ""
 
 
@@ -103,9 +139,7 @@ def set_up_senders(c):
         "sender_dependent_default_transport_maps = regexp:{{/^(plain|typo)/ plain:}, {/^spam/ spam:}}",
         "local_recipient_maps=",
         "luser_relay=nico@outside.example",
-        "queue_run_delay=10s",
-        "minimal_backoff_time=10s",
-        "maximal_backoff_time=30s",
+        *FAST_RETRIES,
         *(f"smtp_{wait}_timeout=60s" for wait in waits),
     )
     external.sh("systemctl restart postfix")
@@ -123,31 +157,39 @@ def _header(name, text):
 
 
 class Traffic:
-    def __init__(self, community, seed):
-        self._community, self._random = community, random.Random(f"traffic {seed}")
-        self.messages = {}  # by number. A copy of it is safe from the sending thread
-        self._seen_files = set()
+    """Appends each Message to the list `messages`. Their numbers begin at 1."""
 
-    def send(self, second):
-        """Hands the next message to its sender's MTA."""
-        chance = self._random
-        (kind,) = chance.choices(list(KINDS), [weight for _, weight in KINDS.values()])
+    def __init__(self, community, seed, messages):
+        self._community, self._seed, self._messages = community, seed, messages
+        self._numbering = threading.Lock()
+        self._seen_files, self._liars_log_offset = set(), 0
+
+    def _compose(self, second, kinds, domain):
+        number = len(self._messages) + 1
+        chance = random.Random(f"traffic {self._seed} {number}")
+        (kind,) = chance.choices(kinds, [KINDS[kind][1] for kind in kinds])
         domains = [HOMES[name] for name in (FILTERED_HOMES if kind == "spam" else HOMES)]
         user = UNKNOWN_USER if kind == "typo" else chance.choice(USERS)
-        recipient = f"{user}@{chance.choice([*domains, SHOP])}"
         (line_count,) = chance.choices((3, 100, 4000), (14, 5, 1))
-        message = Message(len(self.messages) + 1, kind, recipient, line_count, second)
-        self.messages[message.number] = message
-        if kind == "exim":
+        return Message(
+            number, kind, f"{user}@{domain or chance.choice([*domains, SHOP])}", line_count, second
+        )
+
+    def send(self, second, kinds=tuple(KINDS), domain=None):
+        """Hands the next message to its sender's MTA."""
+        with self._numbering:
+            message = self._compose(second, kinds, domain)
+            self._messages.append(message)
+        if message.kind == "exim":
             options = ("-odb", "-oi", "-f", message.sender)
-            self._community.exim_sender.run("exim4", *options, recipient, input=message.text)
+            self._community.exim_sender.run("exim4", *options, message.recipient, input=message.text)
             return
         with self._community.external.network():
             with smtplib.SMTP("127.0.0.1", 25, "localhost", sandbox.COMMAND_SECONDS) as smtp:
-                smtp.sendmail(message.sender, recipient, message.text)
+                smtp.sendmail(message.sender, message.recipient, message.text)
 
     def outstanding(self):
-        return [message for message in self.messages.copy().values() if not message.copies]
+        return [message for message in self._messages if not message.copies]
 
     # --- the ledger ---
 
@@ -160,51 +202,80 @@ class Traffic:
                     self._seen_files.add(path)
                     yield path, text
 
-    def _mailbox_copies(self, name, machine):
+    def _client(self, address):
+        addresses = self._community.addresses
+        return next((name for name in addresses if address in addresses[name]), address)
+
+    def _mailbox_copies(self, second, name, machine):
         for path, text in self._new_files(machine, "/var/home/*/Maildir/new/*"):
             head, _, body = text.partition("\n\n")
-            client = re.search(r"^Received: from .*", head, re.M)
-            copy = Copy("mailbox", name, path.split("/")[-4], client[0] if client else "", body)
-            yield _number_in(r"^Subject: soak (\d+)$", head), copy
+            if number := _number_in(r"^Subject: soak (\d+)$", head):
+                address = re.search(r"^Received: from .*?(?:\[(.*?)\]|$)", head, re.M)
+                client, user = self._client(address and address[1]), path.split("/")[-4]
+                is_intact = body == self._messages[number - 1].body
+                yield number, Copy(second, "mailbox", name, user, client, is_intact)
 
-    def _quarantined_copies(self, name, machine):
+    def _quarantined_copies(self, second, name, machine):
         for path, text in self._new_files(machine, f"{INGRESS_STATE}/quarantine/envelopes/*"):
             try:
                 envelope = json.loads(text)
             except ValueError:  # is being written
                 self._seen_files.remove(path)
                 continue
-            reason = envelope.get("cause") and f"{envelope['cause']}: {envelope.get('reply')}"
-            copy = Copy("quarantine", name, client=f"[{envelope.get('client')}]", reason=reason)
+            reason = f"{envelope['cause']}: {envelope.get('reply')}" if envelope.get("cause") else ""
+            copy = Copy(
+                second, "quarantine", name, client=self._client(envelope.get("client")), reason=reason
+            )
             yield _number_in(_NUMBER.pattern, envelope["sender"]), copy
 
-    def _bounces(self):
+    def _bounces(self, second):
         for _, text in self._new_files(self._community.external, "/var/home/*/Maildir/new/*"):
             host = _header("Reporting-MTA", text).removeprefix("dns; ")
             reason = f"{_header('Status', text)} {_header('Diagnostic-Code', text)}"
             number = _number_in(_NUMBER.pattern, _header("X-Original-To", text))
-            yield number, Copy("bounce", host, reason=reason)
+            yield number, Copy(second, "bounce", host, reason=reason)
 
-    def collect(self):
-        """Notes the copies that have turned up since the last call. Returns each with its Message."""
-        found = list(self._bounces())
+    def _swallowed(self, second):
+        with open(self._community[LIAR].path(RELAY_LOG), "rb") as log:
+            log.seek(self._liars_log_offset)
+            lines = [line for line in log if line.endswith(b"\n")]
+        self._liars_log_offset += sum(map(len, lines))
+        for line in (line for line in lines if b": discard: " in line):
+            yield _number_in(_NUMBER.pattern, line.decode("latin-1")), Copy(second, "void", LIAR)
+
+    def _copies(self, second):
+        """Yields (number, Copy) for what has turned up since the last call. Other mail has no number."""
+        yield from self._bounces(second)
+        yield from self._swallowed(second)
         for name, machine in self._community.members.items():
-            found += self._mailbox_copies(name, machine)
-            found += self._quarantined_copies(name, machine)
-        news = [(self.messages[number], copy) for number, copy in found if number is not None]
-        for message, copy in news:
-            message.copies.append(copy)
-        return news
+            yield from self._mailbox_copies(second, name, machine)
+            yield from self._quarantined_copies(second, name, machine)
 
-    def queued(self):
-        """Returns {number: the name of a machine whose queue has it}. May miss one that is just moving."""
-        c, places = self._community, {}
+    def _sightings(self, second):
+        """Returns {number: Sighting} for all queues. May miss a message that is just moving."""
+        c, sightings = self._community, {}
         for machine in (c.external, c.exim_sender, *c.members.values()):
-            for path in (path for pattern in _QUEUE_FILES for path in glob.glob(machine.path(pattern))):
-                with contextlib.suppress(OSError), open(path, "rb") as file:
-                    envelope = os.read(file.fileno(), _ENVELOPE_BYTES).decode("latin-1")
-                    places.update((int(number), machine.name) for number in _NUMBER.findall(envelope))
-        return places
+            for queue, pattern in _QUEUE_FILES:
+                for path in glob.glob(machine.path(pattern)):
+                    with contextlib.suppress(OSError), open(path, "rb") as file:
+                        envelope = os.read(file.fileno(), _ENVELOPE_BYTES).decode("latin-1")
+                        seen = Sighting(second, machine.name, "frozen" if "\n-frozen " in envelope else queue)
+                        sightings.update((int(number), seen) for number in _NUMBER.findall(envelope))
+        return sightings
+
+    def trace(self, second):
+        """Notes in each Message where it has turned up, or where it is queued."""
+        overdue = [each for each in self.outstanding() if second > each.second + _SEARCH_AFTER_SECONDS]
+        sightings = self._sightings(second) if overdue else {}
+        for number, copy in self._copies(second):
+            if number is not None:
+                self._messages[number - 1].copies.append(copy)
+        for message in overdue:
+            if message.number in sightings:
+                message.sightings.append(sightings[message.number])
+                message.misses = 0
+            else:
+                message.misses += 1
 
 
 def numbers_in_quarantine(c, name):

@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Looks at the community, and writes what it sees into the Record. It judges nothing, and changes nothing."""
+
+import contextlib
+import os
+import re
+import smtplib
+
+from tests.soak.community import HOMES, HONEST, LIAR, MESHD, PUBLISHERS, our_units_of
+from tests.soak.record import Answer, Process, RelayAttempt, Screen, Usage
+from tests.support import sandbox
+
+_SMTP_SECONDS = 10
+
+
+def _usage_of(pid):
+    """Returns None if the process has ended."""
+    with contextlib.suppress(OSError):
+        if memory := re.search(r"^RssAnon:\s*(\d+)", sandbox.read(f"/proc/{pid}/status"), re.M):
+            return Usage(len(os.listdir(f"/proc/{pid}/fd")), int(memory[1]))
+    return None
+
+
+class Observer:
+    """`clock` returns the second of the run."""
+
+    def __init__(self, community, mail, record, clock):
+        self._c, self._mail, self._record, self._clock = community, mail, record, clock
+
+    def look(self):
+        """One round. All its observations but the screens get the second in which it began."""
+        second = self._clock()
+        self._mail.trace(second)
+        for name in HONEST:
+            self.look_at_processes(name, second)
+        for publisher in PUBLISHERS:
+            self._look_at_pool(publisher, second)
+        self._record.screens += map(self._screen_of, HOMES)
+        self._record.second = second
+
+    def look_at_processes(self, name, second):
+        for service in ((name, unit) for unit in our_units_of(name)):
+            was_struck = service in self._c.stopped
+            pid = self._c.pid(*service)
+            was_struck |= service in self._c.stopped  # a fault may have begun meanwhile
+            self._record.processes.append(Process(second, service, pid, pid and _usage_of(pid), was_struck))
+
+    def _look_at_pool(self, publisher, second):
+        c = self._c
+        served = c.served_addresses(publisher)
+        owner_of = {address: name for name in c.addresses for address in c.addresses[name].copy()}
+        current = {machine.public for machine in c.members.values()}
+        for home in HOMES:
+            addresses = served.get(home, ())
+            owners = frozenset(owner_of.get(each, each) for each in addresses) if home in served else None
+            self._record.answers.append(
+                Answer(second, publisher, home, owners, current.issuperset(addresses))
+            )
+
+    def _screen_of(self, home):
+        second, status = self._clock(), self._c.ask(home, "status")
+        if not status:
+            return Screen(second, home, "silent")
+        is_all_green = status["state"] == "mail_arrives"
+        green = (each["domain"] for each in status["domains"] if is_all_green or each["state"] == "proven")
+        liar = next((path for path in status["relay_paths"] if path["name"] == LIAR), None)
+        return Screen(
+            second,
+            home,
+            status["state"],
+            cause=status["cause"]["code"] if status["cause"] else "",
+            green_domains=frozenset(green),
+            pid=self._c.pid(home, MESHD),
+            relayed_count=sum(path["messages"] for path in status["relay_paths"]),
+            trusts_liar=bool(liar and liar["state"] == "proven" and liar["in_dns"]),
+            names_liar=bool(liar and liar["brings_no_mail"]),
+        )
+
+    def try_to_relay(self, name):
+        """Can take some seconds, so it is not part of look()."""
+        c, code = self._c, None
+        with c.external.network(), contextlib.suppress(OSError):
+            with smtplib.SMTP(c[name].public, 25, c.external.host, timeout=_SMTP_SECONDS) as smtp:
+                smtp.ehlo()
+                if smtp.mail("nico@outside.example")[0] == 250:
+                    code, _ = smtp.rcpt("nico@outside.example")
+        self._record.relay_attempts.append(RelayAttempt(name, code))

@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The tables at the end of a run. Each function yields lines."""
+
+import collections
+
+from tests.soak import rules
+
+_NUMBERS_SHOWN = 8
+
+
+def rules_table(results):
+    """`results` are those of rules.judge()."""
+    yield f"{'rule':20} judged failed excused"
+    for name, cases in results.items():
+        excuses = collections.Counter(case.excuse for case in cases if case.excuse)
+        expected = collections.Counter(case.expected for case in cases if case.expected)
+        counts = f"{len(cases) - excuses.total():6} {len(rules.failures(cases)):6} {excuses.total():7}"
+        yield f"{name:20} {counts}  {rules.RULES[name][1]}"
+        for case in (each for each in cases if each.figure):
+            yield f"{'':45}{case.subject} {case.figure}"
+        for case_name, count in expected.most_common():
+            yield f"{count:34}{'':11}expected, {case_name}: {rules.EXPECTED[case_name]}"
+        for excuse, count in excuses.most_common():
+            yield f"{count:42}   {excuse}"
+
+
+def _cause(message):
+    """Returns why a message is not in its mailbox, or None if it is."""
+    if any(copy.place == "mailbox" and copy.member in message.homes for copy in message.copies):
+        return None
+    if message.is_lost:
+        return "lost"
+    if not message.copies:
+        return f"still {message.whereabouts}"
+    copy = message.copies[0]
+    if rules.is_refused_in_session(message, copy):
+        return "refused in the sender's session: unknown user"
+    return {
+        "void": "dropped by the lying relay",
+        "quarantine": f"quarantined: {message.kind}, {copy.reason.partition(':')[0]}",
+        "bounce": f"bounced by {copy.member}",
+        "mailbox": f"misrouted to {copy.member}",
+    }[copy.place]
+
+
+def missing_table(messages):
+    """Has each message that is not in its mailbox once."""
+    numbers = collections.defaultdict(list)
+    for message in messages:
+        numbers[_cause(message)].append(message.number)
+    arrived = numbers.pop(None, ())
+    yield f"Of {len(messages)} messages, {len(arrived)} have reached their mailbox. The others:"
+    for cause, listed in sorted(numbers.items()):
+        shown = " ".join(map(str, listed[:_NUMBERS_SHOWN])) + (" ..." if len(listed) > _NUMBERS_SHOWN else "")
+        yield f"{len(listed):6}  {cause} ({shown})"

@@ -1,0 +1,461 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What must hold in the soak test. RULES, at the end, is the table.
+
+A rule is a pure function of the Record. It yields a Case for each thing that it looks at, also for those
+that are well or that it excuses, so that a run can prove what it has judged. It may be called at any moment,
+and leaves out what cannot be judged yet. test_rules.py breaks each rule on purpose.
+"""
+
+import bisect
+import collections
+import dataclasses
+import itertools
+import statistics
+
+from tests.soak import traffic
+from tests.soak.community import FILTERED_HOMES, HOMES, LIAR, PUBLISHERS, RELAYS, SENDER_HOST, SHOP
+from tests.soak.record import Usage
+
+# No screen may be green for more than 15 minutes while mail fails. Here the MTAs retry 30 times as fast as
+# usual, which would make that 30 seconds. But meshd's timers run in real time, and it needs a minute to
+# notice an outage, so the limit is twice that. Mail that faults keep at a relay gets the full time, since
+# neither they nor the recovery of the VPN and the routes are any shorter than in real life.
+GREEN_SECONDS, FULL_GREEN_SECONDS = 120, 900
+BUSY_SECONDS = 180  # what a process holds for so long is not just in use
+LIAR_NAMED_AFTER = 90  # messages through other relays; meshd needs 15 for each of the four
+_AFTERMATH_SECONDS = 30  # in which a repaired relay may not take its share yet
+_DNS_CACHE_SECONDS = 70  # the pool's TTL, and a round or two
+_BAD_LUCK = 1e-5  # the chance that the liar exceeds its share in a run without a bug
+# Beyond the usage at the start. The heap keeps some of what a burst of connections has needed.
+_SLACK_UNDER_FAULTS, _SLACK_AT_REST = Usage(32, 8192), Usage(6, 3072)
+
+# Where today's design breaks a rule. These cases are counted by name, and do not fail a run.
+EXPECTED = {
+    "green-while-swallowed": "a hostile relay passes canaries and drops all else; the domain stays proven",
+    "second-relay": "after a relay has lost its tables, its mail follows the MX and loses its client",
+}
+
+
+@dataclasses.dataclass(frozen=True)
+class Case:
+    """Has held if it has only a `subject`. Failures of a rule with the same subject are reported once."""
+
+    subject: str
+    failure: str = ""  # what is wrong
+    excuse: str = ""  # why the rule does not apply
+    expected: str = ""  # the name in EXPECTED of its failure
+    figure: str = ""  # of a bound, for the report
+
+
+def _case(subject, has_failed, failure, expected=""):
+    return Case(str(subject), failure, expected=expected) if has_failed else Case(str(subject))
+
+
+def _excused(subject, excuse):
+    return Case(str(subject), excuse=excuse)
+
+
+def _bound(subject, value, limit, most):
+    """`most` is the value that the worst bug could have caused. A limit as high tests nothing."""
+    figure = f"{value}; the limit is {limit}, of {most}"
+    if most <= limit:
+        return Case(subject, f"{figure}, so it could not be exceeded", figure=figure)
+    return Case(subject, figure if value > limit else "", figure=figure)
+
+
+# --- mail ---
+
+_SWALLOWED = "the lying relay has dropped it; see share"
+_FROZEN = "the home's own Exim has frozen mail when a fault killed it, as it would with direct mail"
+
+
+def is_refused_in_session(message, copy):
+    """Tests whether a copy is the sender's own notice of an unknown user, which is no backscatter."""
+    return copy.place == "bounce" and copy.member == SENDER_HOST and message.kind == "typo"
+
+
+def _copies(record, *places):
+    return [(each, copy) for each in record.messages for copy in each.copies if copy.place in places]
+
+
+def _is_frozen_by_a_fault(record, message):
+    if message.copies or not message.sightings:
+        return False
+    last = message.sightings[-1]
+    return (last.queue, last.machine in message.homes) == ("frozen", True) and any(
+        strike.fault.kills_mta and strike.member == last.machine and strike.ended >= message.second
+        for strike in record.strikes
+    )
+
+
+def lost(record):
+    for message in record.messages:
+        if message.is_swallowed:
+            yield _excused(message, _SWALLOWED)
+        elif message.copies or message.is_lost:
+            yield _case(message, not message.copies, "is in no queue, mailbox or quarantine")
+
+
+def stuck(record):
+    for message in record.messages if record.is_mail_due else ():
+        if _is_frozen_by_a_fault(record, message):
+            yield _excused(message, _FROZEN)
+        elif message.copies or not message.is_lost:
+            yield _case(message, not message.copies, f"is still {message.whereabouts}")
+
+
+def bounced(record):
+    for message, copy in _copies(record, "mailbox", "quarantine", "bounce"):
+        if is_refused_in_session(message, copy):
+            yield _excused(message, "its sender was told in the session that the user is unknown")
+        else:
+            yield _case(message, copy.place == "bounce", f"was returned by {copy.member}: {copy.reason}")
+
+
+def misrouted(record):
+    for message, copy in _copies(record, "mailbox", "quarantine", "void"):
+        if copy.place == "void":
+            is_right = set(message.homes) <= set(FILTERED_HOMES)  # only these have chosen the liar
+        else:
+            is_users = copy.place == "quarantine" or message.recipient.startswith(f"{copy.user}@")
+            is_right = copy.member in message.homes and is_users
+        yield _case(message, not is_right, f"is in a {copy.place} at {copy.member} {copy.user}")
+
+
+def damaged(record):
+    for message, copy in _copies(record, "mailbox"):
+        yield _case(message, not copy.is_intact, f"has reached {copy.member} with another body")
+
+
+def verdict(record):
+    for message, copy in _copies(record, "mailbox", "quarantine"):
+        is_quarantined = copy.place == "quarantine"
+        is_right = (
+            is_quarantined == (message.kind in ("spam", "typo"))
+            and is_quarantined == bool(copy.reason)
+            and copy.client == traffic.KINDS[message.kind][0]
+        )
+        has_followed_the_mx = any(
+            strike.has_deleted_tables and strike.member == copy.client and message.second <= strike.ended
+            for strike in ([] if is_right else record.strikes)
+        )
+        failure = f"is in a {copy.place} at {copy.member}, from {copy.client}. {copy.reason}"
+        yield _case(message, not is_right, failure, "second-relay" if has_followed_the_mx else "")
+
+
+def quarantine(record):
+    for message, copy in _copies(record, "quarantine") if record.quarantined is not None else ():
+        is_kept = message.number in record.quarantined.get(copy.member, ())
+        yield _case(message, not is_kept, f"is no longer in {copy.member}'s quarantine")
+
+
+def duplicates(record):
+    if record.is_mail_due:  # a fault can cost the reply to a message
+        counts = [len(each.copies) for each in record.messages if each.copies]
+        yield _bound(
+            "duplicated messages:", sum(count > 1 for count in counts), len(record.strikes), len(counts)
+        )
+
+
+# --- the lying relay ---
+
+
+def _working_relays(record, message):
+    """Returns the honest relays that stood in DNS and had no fault, from before a message until it left."""
+    first, last = message.second, message.copies[0].second
+    relays = set(RELAYS)
+    for strike in record.strikes:
+        if strike.second <= last and first <= strike.ended + _AFTERMATH_SECONDS:
+            relays.discard(strike.member)
+    oldest = bisect.bisect(record.answers, first - _DNS_CACHE_SECONDS, key=lambda answer: answer.second)
+    for answer in itertools.takewhile(lambda answer: answer.second <= first, record.answers[oldest:]):
+        if answer.home in message.homes and answer.owners is not None:
+            relays &= answer.owners if answer.is_current else set()
+    return relays
+
+
+def _most_by_chance(chances):
+    """Returns the least number of successes that trials with these chances exceed only by _BAD_LUCK."""
+    odds = [1.0]  # of each number of successes
+    for chance in chances:
+        odds = [same * (1 - chance) + fewer * chance for same, fewer in zip([*odds, 0], [0, *odds])]
+    tail = 0
+    while (tail := tail + odds[-1]) <= _BAD_LUCK:
+        odds.pop()
+    return len(odds) - 1
+
+
+def share(record):
+    """Senders choose among the working relays at random. dns_share() sees to it that these are enough."""
+    if not record.is_mail_due:
+        return
+    chances, swallowed = [], 0
+    for message in record.messages:
+        if not message.copies or not set(message.homes) <= set(FILTERED_HOMES):
+            continue
+        if message.domain == SHOP:
+            yield _excused(message, "all honest relays may defer a domain that moves")
+        elif not (relays := _working_relays(record, message)):
+            yield _excused(message, "each honest relay had a fault, or was out of DNS")
+        else:
+            chances.append(1 / (1 + len(relays)))
+            swallowed += message.is_swallowed
+    yield _bound("messages that the liar got:", swallowed, _most_by_chance(chances), len(chances))
+
+
+def dns_share(record):
+    """Without faults the liar has a quarter."""
+    answers = [each.owners for each in record.answers if each.home in FILTERED_HOMES and each.owners]
+    if record.is_mail_due and answers:
+        percent = int(100 * statistics.fmean((LIAR in owners) / len(owners) for owners in answers))
+        yield _bound("the liar's percentage of the addresses:", percent, 49, 100)
+
+
+def liar_named(record):
+    """SPEC 11.9. The count begins anew when meshd does."""
+    first = {}  # home: the first of the screens in a row that trust the liar without naming it
+    for screen in (each for each in record.screens if each.home in FILTERED_HOMES):
+        subject, earlier = f"{screen.home}'s list of relays", first.pop(screen.home, screen)
+        if screen.names_liar:
+            yield Case(subject)
+        elif not screen.trusts_liar:
+            yield _excused(subject, "the status does not show the liar as a working relay")
+        else:
+            if earlier.pid != screen.pid or screen.relayed_count < earlier.relayed_count:
+                earlier = screen
+            first[screen.home] = earlier
+            if (count := screen.relayed_count - earlier.relayed_count) < LIAR_NAMED_AFTER:
+                yield _excused(subject, "the home has seen too few messages")
+            else:
+                yield Case(subject, f"does not name {LIAR}, who has brought none of {count} messages")
+
+
+# --- DNS and relaying ---
+
+
+def pool(record):
+    """A name without an address bounces mail, and a foreign address takes it."""
+    for answer in record.answers:
+        subject = f"{answer.home}'s name at {answer.publisher}"
+        relays = {*RELAYS, LIAR} if answer.home in FILTERED_HOMES else set(RELAYS)
+        if answer.owners is None:
+            yield _excused(subject, "the name server has not answered")
+        else:
+            is_right = answer.owners and answer.owners <= relays
+            yield _case(subject, not is_right, f"has the addresses of {sorted(answer.owners)}")
+
+
+def open_relay(record):
+    for attempt in record.relay_attempts:
+        if attempt.code is None:
+            yield _excused(attempt.relay, "the relay has not answered")
+        else:
+            yield _case(attempt.relay, attempt.code < 400, f"answers {attempt.code} for a foreign domain")
+
+
+# --- screens ---
+
+
+def green_in_outage(record):
+    for strike in (each for each in record.strikes if each.fault.noticed_seconds):
+        subject = f"{strike.member}'s status"
+        for screen in record.screens:
+            if screen.home != strike.member or not strike.began <= screen.second < strike.repair_began - 2:
+                continue  # an answer can take those 2 seconds
+            if (lasted := screen.second - strike.began) < strike.fault.noticed_seconds:
+                yield _excused(subject, "meshd has not had the time to notice")
+            elif screen.state == "silent":
+                yield _excused(subject, "meshd has not answered")
+            else:
+                yield _case(subject, screen.green_domains, f"is green after {lasted:.0f} s of {strike.name}")
+
+
+def _longest_green(record, domain, first, last):
+    """Returns the first and the last second of a domain's longest row of green screens in a period."""
+    rows = [(first, first)]
+    for home in HOMES:
+        screens = (each for each in record.screens if each.home == home and first <= each.second <= last)
+        for is_green, row in itertools.groupby(screens, lambda each: domain in each.green_domains):
+            if is_green:
+                seconds = [each.second for each in row]
+                rows.append((seconds[0], seconds[-1]))
+    return max(rows, key=lambda row: row[1] - row[0])
+
+
+def _fate(message):
+    """Returns "bounces", "is lost" or "is swallowed", or None if it has arrived or still can."""
+    if message.is_swallowed:
+        return "is swallowed"
+    if any(copy.place == "bounce" and not is_refused_in_session(message, copy) for copy in message.copies):
+        return "bounces"
+    return "is lost" if message.is_lost else None
+
+
+def _failing_periods(record):
+    """Yields (the first message, what happens to the mail, first second, last second).
+
+    A period is the wait of one message, or a series of losses that are GREEN_SECONDS apart at most.
+    """
+    series = collections.defaultdict(list)
+    for message in record.messages:
+        if fate := _fate(message):
+            runs = series[message.domain, fate]
+            if not runs or message.second - runs[-1][-1].second > GREEN_SECONDS:
+                runs.append([])
+            runs[-1].append(message)
+        elif message.sightings:
+            yield message, "is stuck", message.second, message.sightings[-1].second
+    for (_, fate), runs in series.items():
+        yield from ((run[0], fate, run[0].second, run[-1].second) for run in runs)
+
+
+def _is_kept_by_faults(record, message, first, last):
+    """Tests whether a message was at a relay while faults struck that or the home, but no long outage."""
+    relays = {each.machine for each in message.sightings if each.queue == "relay" and each.second >= first}
+    strikes = [each for each in record.strikes if each.second <= last and each.ended >= message.second]
+    return (
+        relays
+        and any(each.member in (*relays, *message.homes) for each in strikes)
+        and not any(
+            each.member in message.homes and min(last, each.ended) - max(first, each.began) > GREEN_SECONDS
+            for each in strikes
+        )
+    )
+
+
+def green_while_failing(record):
+    for message, fate, first, last in _failing_periods(record):
+        subject = f"{message.domain}, from {message} on,"
+        if last - first <= GREEN_SECONDS:
+            yield _excused(subject, "the mail has failed for less than the limit")
+            continue
+        first, last = _longest_green(record, message.domain, first, last)
+        is_between_limits = GREEN_SECONDS < last - first <= FULL_GREEN_SECONDS
+        if is_between_limits and fate == "is stuck" and _is_kept_by_faults(record, message, first, last):
+            yield _excused(subject, "faults have kept the mail at a relay, for less than 15 real minutes")
+        else:
+            failure = f"was green from second {first:.0f} to {last:.0f} while its mail {fate}"
+            expected = "green-while-swallowed" if fate == "is swallowed" else ""
+            yield _case(subject, last - first > GREEN_SECONDS, failure, expected)
+
+
+def _first_since(observations, second, **fields):
+    return next(
+        each
+        for each in observations
+        if each.second >= second and all(getattr(each, name) == value for name, value in fields.items())
+    )
+
+
+def healed(record):
+    if record.healed_second is None:
+        return
+    frozen_at = {
+        each.sightings[-1].machine for each in record.messages if _is_frozen_by_a_fault(record, each)
+    }
+    for home in HOMES:
+        subject, screen = f"{home}'s status", _first_since(record.screens, record.healed_second, home=home)
+        if home in frozen_at:
+            yield _excused(subject, _FROZEN)
+        else:
+            yield _case(subject, screen.state != "mail_arrives", f"is {screen.state}: {screen.cause}")
+        for publisher in PUBLISHERS:
+            answer = _first_since(record.answers, record.healed_second, home=home, publisher=publisher)
+            owners = answer.owners or frozenset()
+            is_right = answer.is_current and owners - {LIAR} == set(RELAYS)
+            failure = f"has the {'' if answer.is_current else 'old '}addresses of {sorted(owners)}"
+            yield _case(f"{home}'s name at {publisher}", not is_right, failure)
+
+
+# --- processes ---
+
+
+def _name_of(process):
+    return f"{process.service[1]} at {process.service[0]}"
+
+
+def crash(record):
+    for process in record.processes:
+        if process.was_struck:
+            yield _excused(_name_of(process), "a fault has struck it")
+        else:
+            yield _case(_name_of(process), not process.pid, "has ended by itself")
+
+
+def _first_usages(record):
+    return {each.service: each.usage for each in reversed(record.processes) if each.usage}
+
+
+def _growth(process, usage, first, slack):
+    has_grown = (
+        usage.descriptors > first.descriptors + slack.descriptors
+        or usage.memory_kib > first.memory_kib + slack.memory_kib
+    )
+    return _case(_name_of(process), has_grown, f"has {usage}; it began with {first}")
+
+
+def growth(record):
+    """Judges the least usage in each BUSY_SECONDS of a process."""
+    first, periods = _first_usages(record), collections.defaultdict(list)
+    for process in (each for each in record.processes if each.usage):
+        period = periods[process.service, process.pid]
+        period.append(process)
+        if process.second - period[0].second >= BUSY_SECONDS:
+            least = Usage(*map(min, zip(*(dataclasses.astuple(each.usage) for each in period))))
+            yield _growth(process, least, first[process.service], _SLACK_UNDER_FAULTS)
+            period.clear()
+
+
+def growth_at_rest(record):
+    first = _first_usages(record)
+    for process in record.processes:
+        if process.second == record.rest_second and process.usage:
+            yield _growth(process, process.usage, first[process.service], _SLACK_AT_REST)
+
+
+def commands(record):
+    for task, traceback in record.tasks:
+        yield _case(task, traceback, f"has failed:\n{traceback}")
+
+
+# name: (function, what must hold)
+RULES = {
+    "lost": (lost, "a message is in a queue, a mailbox or a quarantine"),
+    "stuck": (stuck, "after the last fault, each message leaves the queues"),
+    "bounced": (bounced, "no message is returned"),
+    "misrouted": (misrouted, "a message reaches only its own home and mailbox"),
+    "damaged": (damaged, "its body is unchanged"),
+    "verdict": (verdict, "the home sees the true client, and quarantines only what it refuses"),
+    "quarantine": (quarantine, "quarantined mail is still there at the end"),
+    "duplicates": (duplicates, "there are no more duplicates than faults"),
+    "share": (share, "the lying relay gets no more mail than chance gives it"),
+    "dns-share": (dns_share, "it has less than half of its victims' addresses in DNS"),
+    "liar-named": (liar_named, "its victims' screens say that it brings no mail"),
+    "pool": (pool, "a member's name has addresses, and only those of its relays"),
+    "open-relay": (open_relay, "no relay accepts a foreign domain"),
+    "green-in-outage": (green_in_outage, "a home that takes no mail is not green"),
+    "green-while-failing": (
+        green_while_failing,
+        f"no domain is green for {GREEN_SECONDS} s (for 15 minutes) while its mail fails",
+    ),
+    "healed": (healed, "after the last fault, all homes turn green and all relays return to DNS"),
+    "crash": (crash, "none of our services ends by itself"),
+    "growth": (growth, "none keeps many more descriptors or much more memory than at first"),
+    "growth-at-rest": (growth_at_rest, "at the end, each holds about as much as at first"),
+    "commands": (commands, "the commands of faults, repairs and chores succeed"),
+}
+
+
+def judge(record):
+    """Returns {the name of a rule: its Cases}."""
+    return {name: list(function(record)) for name, (function, _) in RULES.items()}
+
+
+def failures(cases):
+    """Returns those of a rule's Cases that fail the run."""
+    return [case for case in cases if case.failure and case.expected not in EXPECTED]
+
+
+def unjudged(results):
+    """Returns the names of the rules that have judged nothing. An expected failure proves nothing either."""
+    return [name for name, cases in results.items() if all(case.excuse or case.expected for case in cases)]

@@ -1,0 +1,346 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Each rule of the soak test fails on a record with a planted fault, and none on the record without it."""
+
+import dataclasses
+
+import pytest
+
+from tests.soak import faults, report, rules
+from tests.soak.community import HOMES, LIAR, MESHD, PUBLISHERS, RELAYS, SENDER_HOST
+from tests.soak.record import Answer, Process, Record, RelayAttempt, Screen, Usage
+from tests.soak.traffic import KINDS, Copy, Message, Sighting
+
+END = 1200
+SECONDS = range(0, END + 1, 5)
+OUTAGE_BEGAN, OUTAGE_ENDED = 100, 250  # at luz
+CALM = 300  # a second long after that
+
+
+def add_strike(record, name, member, began, ended, **fields):
+    times = {"began": began, "repair_began": ended, "ended": ended}
+    record.strikes.append(faults.Strike(began, name, member, ended - began, (), None, **times, **fields))
+
+
+def add_message(record, second=CALM, kind="plain", home="eva", place="mailbox", **fields):
+    """It turns up at once, with these further fields of the Copy, unless `place` is None."""
+    message = Message(len(record.messages) + 1, kind, f"marta@{HOMES[home]}", 3, second)
+    if place:
+        usual = {"member": LIAR if place == "void" else home, "user": "marta", "client": KINDS[kind][0]}
+        message.copies.append(Copy(second + 1, place, **usual | fields))
+    record.messages.append(message)
+    return message
+
+
+def add_waiting(record, first, last, machine, queue, home="eva", place="mailbox"):
+    message = add_message(record, first, home=home, place=place)
+    message.sightings += (Sighting(second, machine, queue) for second in range(first + 20, last + 1, 5))
+
+
+def change(observations, is_chosen, **fields):
+    observations[:] = (
+        dataclasses.replace(each, **fields) if is_chosen(each) else each for each in observations
+    )
+
+
+def healthy_record():
+    """A run with one outage, in which the liar gets a quarter of eva's mail."""
+    record = Record(END, healed_second=END, is_mail_due=True, quarantined={"eva": {1}}, rest_second=END)
+    add_message(record, 1, "spam", place="quarantine", reason="refused: 554")
+    for index in range(40):
+        add_message(record, 2 + index, place="mailbox" if index % 4 else "void")
+    add_strike(record, faults.OUTAGE, "luz", OUTAGE_BEGAN, OUTAGE_ENDED)
+    add_waiting(record, OUTAGE_BEGAN, OUTAGE_ENDED, "ana", "relay", home="luz")
+    for second in SECONDS:
+        record.processes.append(Process(second, ("ana", MESHD), 7, Usage(20, 4000)))
+        for home, domain in HOMES.items():
+            if home == "luz" and OUTAGE_BEGAN + 20 < second < OUTAGE_ENDED:
+                record.screens.append(Screen(second, home, "failing"))
+            else:
+                liar = {"trusts_liar": True, "names_liar": second > 50, "relayed_count": second}
+                record.screens.append(Screen(second, home, "mail_arrives", green_domains={domain}, **liar))
+            owners = frozenset(RELAYS if home == "rosa" else (*RELAYS, LIAR))
+            record.answers += (Answer(second, publisher, home, owners) for publisher in PUBLISHERS)
+    record.relay_attempts.append(RelayAttempt("ana", 450))
+    record.tasks.append(("a chore", ""))
+    return record
+
+
+def failing_rules(record):
+    return {name for name, cases in rules.judge(record).items() if rules.failures(cases)}
+
+
+@pytest.fixture
+def record():
+    return healthy_record()
+
+
+def test_a_healthy_run_judges_each_rule_and_breaks_none(record):
+    assert failing_rules(record) == set()
+    assert rules.unjudged(rules.judge(record)) == []
+
+
+# --- planted faults ---
+
+PLANTED = []  # (the function that plants one, the rules that it breaks)
+
+
+def breaks(*names):
+    def register(function):
+        PLANTED.append(pytest.param(function, set(names), id=function.__name__))
+        return function
+
+    return register
+
+
+@breaks("lost")
+def a_message_vanishes(record):
+    add_message(record, place=None).misses = 4
+
+
+@breaks("stuck")
+def a_message_stays_in_a_queue(record):
+    add_waiting(record, END - 60, END, "ana", "relay", place=None)
+
+
+@breaks("stuck")
+def exim_freezes_a_message_without_a_fault(record):
+    add_waiting(record, END - 60, END, "eva", "frozen", place=None)
+
+
+@breaks("bounced")
+def the_sender_is_refused(record):
+    add_message(record, place="bounce", member=SENDER_HOST)
+
+
+@breaks("bounced")
+def a_relay_sends_backscatter(record):
+    add_message(record, kind="typo", place="bounce", member="ana.mx.libre.example")
+
+
+@breaks("misrouted")
+def another_home_gets_a_message(record):
+    add_message(record, member="luz")
+
+
+@breaks("misrouted")
+def another_user_gets_a_message(record):
+    add_message(record, user="pepe")
+
+
+@breaks("misrouted")
+def the_liar_gets_mail_of_a_stranger(record):
+    add_message(record, home="rosa", place="void")
+
+
+@breaks("damaged")
+def a_body_changes(record):
+    add_message(record, is_intact=False)
+
+
+@breaks("verdict")
+def the_home_sees_a_relay_as_its_client(record):
+    add_message(record, client="ana")
+
+
+@breaks("verdict")
+def spam_reaches_a_mailbox(record):
+    add_message(record, kind="spam")
+
+
+@breaks("verdict")
+def honest_mail_is_quarantined(record):
+    record.quarantined["eva"].add(add_message(record, place="quarantine", reason="refused: 550").number)
+
+
+@breaks("quarantine")
+def the_quarantine_loses_a_message(record):
+    record.quarantined["eva"].clear()
+
+
+@breaks("duplicates")
+def one_fault_causes_two_duplicates(record):
+    for _ in range(2):
+        add_message(record).copies *= 2
+
+
+@breaks("duplicates")
+def there_are_as_many_faults_as_messages(record):
+    for _ in record.messages:
+        add_strike(record, "flood", "teo", CALM, CALM + 1)
+
+
+@breaks("share")
+def the_liar_gets_most_mail(record):
+    for _ in range(40):
+        add_message(record, place="void")
+
+
+@breaks("share")
+def there_is_too_little_mail_to_exceed_the_share(record):
+    del record.messages[3:-1]
+
+
+@breaks("dns-share")
+def the_liar_displaces_the_others(record):
+    change(
+        record.answers,
+        lambda each: each.home != "rosa" and CALM < each.second < END,
+        owners=frozenset([LIAR]),
+    )
+
+
+@breaks("liar-named")
+def no_screen_names_the_liar(record):
+    change(record.screens, lambda each: True, names_liar=False)
+
+
+@breaks("pool")
+def a_name_has_no_address(record):
+    change(record.answers, lambda each: each.second == CALM, owners=frozenset())
+
+
+@breaks("pool")
+def a_name_has_a_foreign_address(record):
+    change(record.answers, lambda each: each.second == CALM, owners=frozenset(["ana", "192.0.2.1"]))
+
+
+@breaks("open-relay")
+def a_relay_is_open(record):
+    record.relay_attempts.append(RelayAttempt("rosa", 250))
+
+
+@breaks("green-in-outage")
+def a_home_turns_green_in_an_outage(record):
+    change(record.screens, lambda each: each.second == OUTAGE_BEGAN + 60, green_domains={"luz.example"})
+
+
+@breaks("green-in-outage", "green-while-failing")
+def a_home_stays_green_in_an_outage(record):
+    change(record.screens, lambda each: each.home == "luz", green_domains={"luz.example"})
+
+
+@breaks("green-while-failing")
+def mail_waits_at_its_sender(record):
+    add_waiting(record, CALM, CALM + rules.GREEN_SECONDS + 5, "external", "own")
+
+
+@breaks("green-while-failing")
+def mail_waits_at_a_relay_without_a_fault(record):
+    add_waiting(record, CALM, CALM + rules.GREEN_SECONDS + 5, "ana", "relay")
+
+
+@breaks("green-while-failing")
+def mail_waits_at_a_broken_relay_for_over_15_minutes(record):
+    add_strike(record, "link-down", "ana", CALM, END)
+    add_waiting(record, END - rules.FULL_GREEN_SECONDS - 5, END, "ana", "relay")
+
+
+@breaks("green-while-failing", "bounced")
+def mail_keeps_bouncing(record):
+    for second in range(CALM, CALM + 200, 50):
+        add_message(record, second, place="bounce")
+
+
+@breaks("green-while-failing", "lost")
+def mail_keeps_vanishing(record):
+    for second in range(CALM, CALM + 200, 50):
+        add_message(record, second, place=None).misses = 4
+
+
+@breaks("healed")
+def a_home_stays_red(record):
+    change(record.screens, lambda each: each.second == END, state="failing")
+
+
+@breaks("healed")
+def a_relay_stays_out_of_dns(record):
+    change(record.answers, lambda each: each.second == END, owners=frozenset(RELAYS[1:]))
+
+
+@breaks("healed")
+def a_former_address_stays_in_dns(record):
+    change(record.answers, lambda each: each.second == END, is_current=False)
+
+
+@breaks("crash")
+def meshd_ends(record):
+    change(record.processes, lambda each: each.second == CALM, pid=None, usage=None)
+
+
+@breaks("growth")
+def memory_grows_under_faults(record):
+    change(record.processes, lambda each: CALM < each.second < END, usage=Usage(20, 14000))
+
+
+@breaks("growth-at-rest")
+def a_few_descriptors_leak(record):
+    change(record.processes, lambda each: each.second > CALM, usage=Usage(27, 4000))
+
+
+@breaks("commands")
+def a_repair_fails(record):
+    record.tasks.append(("upgrade at ana", "Traceback"))
+
+
+@pytest.mark.parametrize("plant, names", PLANTED)
+def test_a_planted_fault_breaks_its_rules(record, plant, names):
+    plant(record)
+    assert failing_rules(record) == names
+
+
+def test_each_rule_has_a_planted_fault():
+    assert set().union(*(each.values[1] for each in PLANTED)) == set(rules.RULES)
+
+
+# --- excuses, and the report ---
+
+
+def test_an_empty_run_judges_nothing():
+    assert rules.unjudged(rules.judge(Record())) == list(rules.RULES)
+
+
+def test_a_run_without_an_outage_leaves_the_screens_unjudged(record):
+    record.strikes[0].name = "flood"
+    del record.messages[-1].sightings[1:]
+    assert rules.unjudged(rules.judge(record)) == ["green-in-outage", "green-while-failing"]
+
+
+def test_the_expected_failures_are_reported_by_name(record):
+    for second in range(CALM, CALM + 200, 50):
+        add_message(record, second, place="void")
+    add_strike(record, "lost-store", "ana", CALM, CALM + 5, has_deleted_tables=True)
+    add_message(record, client="ana")
+    assert failing_rules(record) == set()
+    table = "\n".join(report.rules_table(rules.judge(record)))
+    assert all(f"expected, {name}" in table for name in rules.EXPECTED)
+
+
+def test_mail_that_a_kill_has_frozen_is_excused_but_must_not_leave_the_screen_green(record):
+    add_strike(record, "kill-process", "eva", CALM, CALM + 5)
+    add_waiting(record, CALM, END, "eva", "frozen", place=None)
+    assert failing_rules(record) == {"green-while-failing"}
+    change(
+        record.screens,
+        lambda each: each.home == "eva" and each.second > CALM + 60,
+        state="untested",
+        green_domains=set(),
+    )
+    assert failing_rules(record) == set()
+
+
+def test_each_message_that_has_not_arrived_is_listed_once(record):
+    a_message_vanishes(record)
+    a_message_stays_in_a_queue(record)
+    the_sender_is_refused(record)
+    another_home_gets_a_message(record)
+    add_message(record, kind="typo", place="bounce", member=SENDER_HOST)
+    assert list(report.missing_table(record.messages)) == [
+        "Of 47 messages, 31 have reached their mailbox. The others:",
+        "     1  bounced by mail.outside.example (45)",
+        "    10  dropped by the lying relay (2 6 10 14 18 22 26 30 ...)",
+        "     1  lost (43)",
+        "     1  misrouted to luz (46)",
+        "     1  quarantined: spam, refused (1)",
+        "     1  refused in the sender's session: unknown user (47)",
+        "     1  still in ana's relay queue (44)",
+    ]
