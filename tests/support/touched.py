@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds the programs and tests that a change of some files can affect, for dev/check --changed."""
+"""Finds the tests that a change of some files can affect, for dev/check --changed."""
 
 import json
 import re
@@ -9,18 +9,21 @@ from pathlib import Path
 from tests.lint import sources
 from tests.support.build import SOURCE
 
-# The Python tests that use a program of the build, or the files below a directory.
+# The start of a file's path, and of the Python tests that use it. meshctl also links much of proto/ and
+# store/, but its tests and their C tests together would take more than half a minute.
 USERS = {
-    "cli/meshctl": ("tests/cli/", "tests/web/", "tests/e2e/"),
-    "agent/meshd": ("tests/agent/", "tests/conformance/", "tests/dns/", "tests/e2e/"),
-    "agent/meshd-ingress": ("tests/ingress/", "tests/e2e/"),
-    "tests/unit/noise_main": ("tests/unit/",),
-    "agent/drivers/": ("tests/mta/", "tests/e2e/"),
-    "agent/systemd/": ("tests/e2e/", "tests/package/"),
-    "cli/scripts/": ("tests/cli/", "tests/mta/", "tests/e2e/"),
-    "cli/web/": ("tests/web/",),
+    "agent/": ("tests/e2e/",),
+    "agent/drivers/": ("tests/mta/",),
+    "agent/ingress/": ("tests/ingress/",),
+    "agent/jobs/": ("tests/agent/", "tests/dns/"),
+    "cli/": ("tests/cli/", "tests/web/", "tests/e2e/"),
+    "cli/scripts/": ("tests/mta/",),
     "debian/": ("tests/package/",),
     "po/": ("tests/cli/",),
+    "proto/health/": ("tests/cli/test_screens.py", "tests/e2e/remedies/"),
+    "proto/peer/": ("tests/unit/", "tests/conformance/"),
+    "store/config": ("tests/cli/test_config",),
+    "tests/unit/noise_main.c": ("tests/unit/",),
 }
 READ_BY_C_TESTS = re.compile(r"tests/fuzz/corpus/.*|tests/vectors/.*\.txt|(.*/)?meson(\.build|_options\.txt)")
 
@@ -70,21 +73,16 @@ def _imports(file, text):
     return paths | {str(directory / "conftest.py") for directory in Path(file).parents}
 
 
-def _directories(changed, build):
-    """Returns the directories whose Python tests all use one of the changed files."""
-    names = {Path(file).name for file in c_sources(changed)}
-    found = set()
-    for used, users in USERS.items():
-        is_directory = used.endswith("/")
-        if any(f.startswith(used) for f in changed) if is_directory else _contains(build / used, names):
-            found.update(users)
+def _users(changed):
+    """Returns the starts of the paths of the Python tests that use one of the changed files."""
+    found = {user for start in USERS for user in USERS[start] if any(f.startswith(start) for f in changed)}
     for file in map(Path, changed):
         if file.parts[0] == "tests" and len(file.parts) > 2 and file.suffix not in (".py", ".c", ".h"):
             found.add(f"tests/{file.parts[1]}/")  # their data
     return tuple(found)
 
 
-def python_tests(changed, build):
+def python_tests(changed):
     """Returns the test modules that use a changed file, import it, or name it. The linters are not listed."""
     texts = {
         file: (SOURCE / file).read_text() for file in sources.python_files() if file.startswith("tests/")
@@ -92,10 +90,10 @@ def python_tests(changed, build):
     names = [Path(file).name for file in changed if not file.endswith(".py")]
     naming = [file for file, text in texts.items() if any(f'{name}"' in text for name in names)]
     importing = _dependents({file: _imports(file, text) for file, text in texts.items()}, [*changed, *naming])
-    directories = _directories(changed, build)
+    users = _users(changed)
     return [
         file
         for file in texts
         if Path(file).match("test_*.py") and not file.startswith("tests/lint/")
-        if file in importing or file.startswith(directories)
+        if file in importing or file.startswith(users)
     ]
