@@ -10,7 +10,7 @@
 
 static const struct home_state *home_of_luz(void)
 {
-	return home_monitor_get(&rig.homes, luz.key);
+	return home_monitor_get(&rig.core->home_monitor, luz.key);
 }
 
 static void a_home_is_down_after_15_seconds_and_listed_after_30(void **state)
@@ -22,14 +22,14 @@ static void a_home_is_down_after_15_seconds_and_listed_after_30(void **state)
 	rig_pass(SECOND_MS);
 	assert_true(home_of_luz()->is_down);
 	rig_pass(14 * SECOND_MS);
-	assert_int_equal(rig.homes.unreachable_count, 0);
+	assert_int_equal(rig.core->home_monitor.unreachable_count, 0);
 	rig_pass(2 * SECOND_MS);
-	assert_int_equal(rig.homes.unreachable_count, 1);
+	assert_int_equal(rig.core->home_monitor.unreachable_count, 1);
 
 	rig_pass(HOUR_MS);
 	rig.world.home_status = HOME_GOOD;
 	rig_pass(30 * SECOND_MS);
-	assert_int_equal(rig.homes.unreachable_count, 0);
+	assert_int_equal(rig.core->home_monitor.unreachable_count, 0);
 	assert_int_equal(rig.record.events[EVENT_HOME_DOWN], 1);
 	assert_int_equal(rig.record.events[EVENT_HOME_UP], 1);
 }
@@ -58,7 +58,7 @@ static void a_hint_probes_only_the_home_at_that_address(void **state)
 	(void)state;
 	rig_send_card(&paz, "paz.test\n");
 	rig_pass(SECOND_MS);
-	home_monitor_hint(&rig.homes, &rig.ctx, &luz.card.vpn.address);
+	core_route_hint(rig.core, rig.now, &luz.card.vpn.address);
 	rig_pass(0);
 	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 3);
 }
@@ -70,7 +70,7 @@ static void a_home_that_never_answers_holds_one_probe(void **state)
 	for (uint16_t port = 3000; port < 3010; port++) {
 		luz.card.home.port = port;
 		rig_send_card(&luz, "arte.test\nluz.test\n");
-		home_monitor_recheck(&rig.homes, &rig.ctx, luz.key);
+		rig_request_refresh(&luz);
 		rig_pass(MINUTE_MS);
 	}
 	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 1);
@@ -89,11 +89,11 @@ static void a_hint_overtakes_one_stuck_probe(void **state)
 	late.id = rig.record.latest_id[JOB_HOME_PROBE];
 	for (unsigned i = 0; i < 5; i++) {
 		rig_pass(2 * SECOND_MS);
-		home_monitor_hint(&rig.homes, &rig.ctx, &luz.card.vpn.address);
+		core_route_hint(rig.core, rig.now, &luz.card.vpn.address);
 	}
 	rig_pass(0);
 	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 2);
-	home_monitor_on_result(&rig.homes, &rig.ctx, &late);
+	core_job_done(rig.core, rig.now, &late);
 	assert_int_equal(home_of_luz()->status, HOME_UNKNOWN);
 }
 
@@ -108,7 +108,7 @@ static void a_probe_in_flight_is_not_credited_to_a_new_next_hop(void **state)
 	luz.card.home.port = 2525;
 	rig_send_card(&luz, NULL);
 	rig_pass(0);
-	home_monitor_on_result(&rig.homes, &rig.ctx, &result);
+	core_job_done(rig.core, rig.now, &result);
 	rig_pass(0);
 	assert_int_equal(rig_mapped("luz.test")->next_hop.home.port, 25);
 	assert_int_equal(rig.record.latest[JOB_HOME_PROBE].home_probe.next_hop.home.port, 2525);
@@ -125,14 +125,15 @@ static void the_list_of_failing_homes_fits_a_beacon(void **state)
 	(void)state;
 	for (unsigned i = 0; i < HOMES; i++)
 		targets[i] = (struct home_target){.member = {(uint8_t)(i >> 8), (uint8_t)i}};
-	home_monitor_set_targets(&rig.homes, &rig.ctx, targets, HOMES);
+	home_monitor_set_targets(&rig.core->home_monitor, &rig.core->ctx, targets, HOMES);
 	for (unsigned i = 0; i < HOMES; i++)
-		rig.homes.list[i].is_failing = rig.homes.list[i].has_failed_long = true;
-	home_monitor_set_targets(&rig.homes, &rig.ctx, targets, HOMES);
+		rig.core->home_monitor.list[i].is_failing = rig.core->home_monitor.list[i].has_failed_long =
+		        true;
+	home_monitor_set_targets(&rig.core->home_monitor, &rig.core->ctx, targets, HOMES);
 
-	assert_in_range(rig.homes.unreachable_count, CARD_FRIENDS_MAX, HOMES);
-	beacon.unreachable =
-	        bytes_of(rig.homes.unreachable, rig.homes.unreachable_count * (size_t)KEY16_SIZE);
+	assert_in_range(rig.core->home_monitor.unreachable_count, CARD_FRIENDS_MAX, HOMES);
+	beacon.unreachable = bytes_of(rig.core->home_monitor.unreachable,
+	        rig.core->home_monitor.unreachable_count * (size_t)KEY16_SIZE);
 	assert_int_equal(beacon_sign(&beacon, ana.secret, &document, &length), RESULT_OK);
 	free(document);
 }

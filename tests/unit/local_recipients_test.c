@@ -14,8 +14,8 @@ static void become_a_home(void)
 	rig.world.local_parts = "ana\n";
 	rig.settings.domains = &own;
 	rig.settings.domain_count = 1;
-	person_select(&ana, &luz);
-	rig_send_card(&ana, NULL);
+	paz.card.relays = false;
+	rig_send_card(&paz, NULL);
 	rig_reload();
 	rig_connect(&luz);
 	rig_connect(&paz);

@@ -94,7 +94,7 @@ test('validator', executable('validator_test', 'validator_test.c', link_with: ag
     '-Wl,--wrap=ub_ctx_set_fwd,--wrap=ub_ctx_set_option'],
   dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: unit_env)
 
-# The tests of proto/relay/ and proto/mta/ share a rig, which takes the place of peer_send().
+# The tests of proto/relay/ and proto/mta/ share a rig around one core.
 relay_rig = static_library('relay_rig', 'relay_rig.c', dependencies: [codec_dep, cmocka])
 foreach name : [
   'home_monitor',
@@ -114,6 +114,6 @@ foreach name : [
   'routes',
 ]
   program = executable(name + '_test', name + '_test.c', link_with: [relay_rig, people],
-    link_args: '-Wl,--wrap=peer_send', dependencies: [codec_dep, cmocka])
+    dependencies: [codec_dep, cmocka])
   test(name, program, suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach

@@ -13,9 +13,9 @@ static void the_banner_stays_while_the_mta_is_down(void **state)
 	rig_pass(MINUTE_MS);
 	rig.world.mta = (struct mta_probe_result){.reason = "connection refused"};
 	rig_pass(5 * MINUTE_MS);
-	assert_false(rig.mta.is_up);
-	assert_string_equal(rig.mta.reason, "connection refused");
-	assert_string_equal(rig.mta.banner, "mail.ana.test");
+	assert_false(rig.core->mta.is_up);
+	assert_string_equal(rig.core->mta.reason, "connection refused");
+	assert_string_equal(rig.core->mta.banner, "mail.ana.test");
 	assert_int_equal(rig.record.events[EVENT_MTA_DOWN], 1);
 }
 
@@ -23,12 +23,12 @@ static void the_last_card_holds_until_the_first_probe(void **state)
 {
 	(void)state;
 	strcpy(ana.card.banner, "mail.ana.test");
-	mta_monitor_restore(&rig.mta, &ana.card);
+	mta_monitor_restore(&rig.core->mta, &ana.card);
 	rig.world.fails[JOB_MTA_PROBE] = true;
 	rig_pass(MINUTE_MS);
-	assert_false(rig.mta.is_known);
-	assert_string_equal(rig.mta.reason, "it failed");
-	assert_string_equal(rig.mta.banner, "mail.ana.test");
+	assert_false(rig.core->mta.is_known);
+	assert_string_equal(rig.core->mta.reason, "it failed");
+	assert_string_equal(rig.core->mta.banner, "mail.ana.test");
 }
 
 static void announces_the_mx_keys_and_then_the_default_key(void **state)

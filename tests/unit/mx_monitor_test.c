@@ -12,9 +12,9 @@ enum { FLOOD_DOMAINS = 2000 };
 
 static const struct mx_status *look_up(void)
 {
-	mx_monitor_refresh_all(&rig.mx, &rig.ctx);
+	core_check(rig.core, rig.now);
 	rig_pass(0);
-	return mx_monitor_get(&rig.mx, "luz.test");
+	return mx_monitor_get(&rig.core->mx_monitor, "luz.test");
 }
 
 static unsigned lookups_within(int64_t ms)
@@ -114,7 +114,7 @@ static void polls_every_two_minutes_for_an_hour_and_then_hourly(void **state)
 	rig_pass(0);
 	assert_int_equal(lookups_within(HOUR_MS), 30);
 	assert_int_equal(lookups_within(3 * HOUR_MS), 3);
-	mx_monitor_refresh(&rig.mx, &rig.ctx, text_bytes("luz.test\nunknown.test\n"));
+	rig_request_refresh(&luz);
 	assert_int_equal(lookups_within(10 * MINUTE_MS), 6);
 }
 
@@ -124,10 +124,10 @@ static void a_forged_answer_lasts_two_minutes(void **state)
 	rig_pass_hours(5);
 	rig_set_mx(&paz);
 	rig_pass_hours(1);
-	assert_true(mx_names_member(mx_monitor_get(&rig.mx, "luz.test"), paz.key));
+	assert_true(mx_names_member(mx_monitor_get(&rig.core->mx_monitor, "luz.test"), paz.key));
 	rig_set_mx(&luz);
 	rig_pass(2 * MINUTE_MS);
-	assert_true(mx_names_member(mx_monitor_get(&rig.mx, "luz.test"), luz.key));
+	assert_true(mx_names_member(mx_monitor_get(&rig.core->mx_monitor, "luz.test"), luz.key));
 }
 
 static void a_refresh_during_a_lookup_causes_another(void **state)
@@ -135,9 +135,9 @@ static void a_refresh_during_a_lookup_causes_another(void **state)
 	(void)state;
 	rig.world.hangs[JOB_MX_LOOKUP] = true;
 	rig_pass(0);
-	mx_monitor_refresh(&rig.mx, &rig.ctx, text_bytes("luz.test\n"));
+	rig_request_refresh(&luz);
 	assert_int_equal(lookups_within(0), 0);
-	mx_monitor_on_result(&rig.mx, &rig.ctx, &rig.members,
+	core_job_done(rig.core, rig.now,
 	        &(struct job_result){.type = JOB_MX_LOOKUP, .id = rig.record.latest_id[JOB_MX_LOOKUP]});
 	assert_int_equal(lookups_within(0), 1);
 }

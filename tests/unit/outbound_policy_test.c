@@ -17,7 +17,7 @@ static enum outbound_verdict check(const struct person *client, const char *send
 {
 	const uint8_t *pin = client != NULL ? client->card.home.pins[0] : NULL;
 
-	return outbound_policy_check(&rig.outbound, &rig.ctx, &rig.members, &rig.routes, pin, sender);
+	return core_outbound_check(rig.core, rig.now, pin, sender);
 }
 
 /* SPEC 8.15 */

@@ -200,12 +200,12 @@ static void lasts_as_long_as_the_mta_and_no_job_runs_after(void **state)
 	rig.settings.has_relay_queue = false;
 	rig_reload();
 	rig_pass(HOUR_MS);
-	assert_int_equal(rig.routes.count, 0);
-	assert_false(rig.queue.is_failing);
+	assert_int_equal(rig.core->routes.count, 0);
+	assert_false(rig.core->queue.is_failing);
 	for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++)
 		assert_int_equal(rig.record.jobs[jobs[i]], 0);
 	rig_restart();
-	assert_int_equal(rig.routes.count + rig.routes.owner_count, 0);
+	assert_int_equal(rig.core->routes.count + rig.core->routes.owner_count, 0);
 }
 
 UNIT_MAIN(RIG_TEST(needs_no_mx_and_leads_to_the_own_ingress), RIG_TEST(needs_no_answer_from_dns),

@@ -38,7 +38,7 @@ static void endless_refresh_requests_cause_few_flushes(void **state)
 	(void)state;
 	start_with_queued_mail();
 	for (unsigned second = 0; second < 60; second += 2) {
-		home_monitor_recheck(&rig.homes, &rig.ctx, luz.key);
+		rig_request_refresh(&luz);
 		rig_pass(2 * SECOND_MS);
 	}
 	assert_in_range(rig.record.jobs[JOB_FLUSH], 3, 4);
@@ -69,7 +69,7 @@ static void flushes_again_for_a_delivery_that_fails_after_the_recovery(void **st
 	(void)state;
 	queued->deferral = DEFERRAL_CONNECTION;
 	rig_pass(20 * MINUTE_MS);
-	home_monitor_recheck(&rig.homes, &rig.ctx, luz.key);
+	rig_request_refresh(&luz);
 	rig_pass(10 * SECOND_MS);
 	rig.record.jobs[JOB_FLUSH] = 0;
 	rig_pass(MINUTE_MS);
@@ -83,7 +83,7 @@ static void waits_until_the_maps_have_the_new_next_hop(void **state)
 	rig.world.fails[JOB_ROUTE_MAPS] = true;
 	luz.card.home.port = 2525;
 	rig_send_card(&luz, NULL);
-	home_monitor_recheck(&rig.homes, &rig.ctx, luz.key);
+	rig_request_refresh(&luz);
 	rig_pass(MINUTE_MS);
 	assert_int_equal(rig.record.jobs[JOB_FLUSH], 0);
 	rig.world.fails[JOB_ROUTE_MAPS] = false;
@@ -99,7 +99,7 @@ static void does_not_wait_for_another_friends_changes(void **state)
 	paz.card.home.port = 2525;
 	rig_send_card(&paz, NULL);
 	rig_pass(0);
-	home_monitor_recheck(&rig.homes, &rig.ctx, luz.key);
+	rig_request_refresh(&luz);
 	rig_pass(0);
 	assert_int_equal(rig.record.jobs[JOB_FLUSH], 1);
 }

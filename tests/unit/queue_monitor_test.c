@@ -8,13 +8,13 @@
 
 static bool may_have_mail(const char *domain)
 {
-	return queue_monitor_may_have_mail(&rig.queue, &rig.ctx, domain);
+	return queue_monitor_may_have_mail(&rig.core->queue, &rig.core->ctx, domain);
 }
 
 static void lists_nothing_without_routes(void **state)
 {
 	(void)state;
-	rig_set_mx(NULL);
+	rig_send_card(&luz, ""); /* a claim alone gives luz's name a route */
 	rig_pass(HOUR_MS);
 	assert_int_equal(rig.record.jobs[JOB_QUEUE], 0);
 	assert_true(may_have_mail("luz.test"));
@@ -26,8 +26,8 @@ static void keeps_only_the_domains_that_it_asked_for(void **state)
 	rig_queue("luz.test", 2);
 	rig_queue("other.test", 3);
 	rig_pass(0);
-	assert_int_equal(rig.queue.count, 1);
-	assert_int_equal(queue_monitor_get(&rig.queue, "luz.test")->count, 2);
+	assert_int_equal(rig.core->queue.count, 1);
+	assert_int_equal(queue_monitor_get(&rig.core->queue, "luz.test")->count, 2);
 }
 
 static void a_failed_listing_keeps_the_counts_and_proves_no_queue_empty(void **state)
@@ -40,8 +40,8 @@ static void a_failed_listing_keeps_the_counts_and_proves_no_queue_empty(void **s
 	rig.world.fails[JOB_QUEUE] = true;
 	rig_pass(3 * MINUTE_MS);
 	assert_true(may_have_mail("paz.test"));
-	assert_int_equal(queue_monitor_get(&rig.queue, "luz.test")->count, 2);
-	assert_string_equal(rig.queue.reason, "it failed");
+	assert_int_equal(queue_monitor_get(&rig.core->queue, "luz.test")->count, 2);
+	assert_string_equal(rig.core->queue.reason, "it failed");
 	assert_int_equal(rig.record.events[EVENT_QUEUE_LISTING_FAILED], 1);
 
 	rig.world.fails[JOB_QUEUE] = false;
@@ -75,7 +75,7 @@ static void one_bad_entry_does_not_stop_the_counting_of_the_others(void **state)
 	rig.world.queue_rejected = 1;
 	rig_queue("luz.test", QUOTA_DEFAULT_MESSAGES);
 	rig_pass(MINUTE_MS);
-	assert_true(rig.queue.is_failing);
+	assert_true(rig.core->queue.is_failing);
 	assert_int_equal(rig_state("luz.test"), ROUTE_OVER_QUOTA);
 }
 

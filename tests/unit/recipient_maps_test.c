@@ -95,7 +95,7 @@ static void a_domain_that_moves_leaves_its_list_behind(void **state)
 	rig_pass(3 * MINUTE_MS);
 	assert_int_equal(written->count, 0);
 	rig_restart();
-	assert_int_equal(rig.recipients.count, 0);
+	assert_int_equal(rig.core->recipient_maps.count, 0);
 }
 
 static void lists_survive_a_restart_and_are_written_until_it_works(void **state)

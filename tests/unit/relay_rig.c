@@ -6,32 +6,27 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/relay/persist.h"
 #include "proto/util/alloc.h"
 
-enum { PASSES_MAX = 100 }; /* at one instant; more means that the modules never come to rest */
+#define INCOMING_BIT 0x80000000u /* see core_opened() */
+
+enum { TICKS_MAX = 100 }; /* at one instant; more means that the core never comes to rest */
+enum { LINKS = 3 };
 
 struct rig rig;
 struct person ana, luz, paz, eva;
 
-static struct peer peer_slots[RIG_PEERS_MAX];
-static struct peer *peer_list[RIG_PEERS_MAX];
+/* The other end of a session with ana. */
+static struct link {
+	const struct person *person;
+	struct identity identity;
+	struct session session;
+	uint32_t id;                         /* 0: not connected */
+	struct buffer latest[MESSAGE_TYPES]; /* that ana has sent, encoded */
+} links[LINKS];
+
 static uint64_t last_seq;
 static uint32_t last_session;
-
-/* The linker puts this in place of peer_send(), so that the tests need no handshake. */
-__typeof__(peer_send) __wrap_peer_send; // NOLINT(*-reserved-identifier,cert-dcl*)
-
-void __wrap_peer_send(struct peer *peer, struct context *ctx, const struct message *message)
-{
-	struct buffer *latest = &rig.record.latest_sent[peer - peer_slots][message->type];
-
-	(void)ctx;
-	buffer_fini(latest);
-	*latest = (struct buffer){.max = MESSAGE_SIZE_MAX};
-	message_write(latest, message);
-	rig.record.sent[message->type]++;
-}
 
 /* --- the world --- */
 
@@ -116,17 +111,12 @@ static void answer(const struct job_request *request, struct job_result *result)
 	}
 }
 
-/* Offers a result to every module. Each takes only that of its own job. */
-static void deliver(const struct job_result *result)
+/* The other jobs concern neither the relay nor the MTA, and are never answered. */
+static bool is_modelled(enum job type)
 {
-	mta_monitor_on_result(&rig.mta, &rig.ctx, result);
-	queue_monitor_on_result(&rig.queue, &rig.ctx, result);
-	queue_monitor_on_result(&rig.maps.names.queue, &rig.ctx, result);
-	mx_monitor_on_result(&rig.mx, &rig.ctx, &rig.members, result);
-	home_monitor_on_result(&rig.homes, &rig.ctx, result);
-	route_maps_on_result(&rig.maps, &rig.ctx, &rig.routes, result);
-	recipient_maps_on_result(&rig.recipients, &rig.ctx, result);
-	local_recipients_on_result(&rig.local, &rig.ctx, result);
+	return type == JOB_MX_LOOKUP || type == JOB_HOME_PROBE || type == JOB_QUEUE ||
+	       type == JOB_ROUTE_MAPS || type == JOB_MTA_PROBE || type == JOB_RECIPIENTS ||
+	       type == JOB_RECIPIENT_MAPS || type == JOB_FLUSH;
 }
 
 static void finish_job(enum job type)
@@ -137,7 +127,7 @@ static void finish_job(enum job type)
 		job_result_fail(&result, JOB_ERROR_FAILED, text_bytes("it failed"));
 	else
 		answer(&rig.record.latest[type], &result);
-	deliver(&result);
+	core_job_done(rig.core, rig.now, &result);
 	job_result_fini(&result);
 }
 
@@ -150,7 +140,7 @@ static void run_job(struct effect *effect)
 	*effect->request = (struct job_request){.type = type};
 	rig.record.latest_id[type] = effect->id;
 	rig.record.jobs[type]++;
-	if (!rig.world.hangs[type])
+	if (is_modelled(type) && !rig.world.hangs[type])
 		finish_job(type);
 }
 
@@ -176,92 +166,131 @@ static void count_event(const struct effect *effect)
 	rig.record.events[record.code]++;
 }
 
-/* Carries out all effects. Returns true if there were any. */
-static bool carry_out_effects(void)
+/* --- sessions --- */
+
+static struct link *link_of(const struct person *person)
+{
+	struct link *link = links;
+
+	while (link->person != person)
+		link++;
+	return link;
+}
+
+static void drop_link(struct link *link)
+{
+	session_fini(&link->session);
+	link->session = (struct session){.handshake = NULL};
+	link->id = 0;
+}
+
+static void flush_link(struct link *link)
+{
+	uint8_t *data;
+	size_t length;
+
+	if (link->session.output.length == 0)
+		return;
+	buffer_take(&link->session.output, &data, &length);
+	core_recv(rig.core, rig.now, link->id, bytes_of(data, length));
+	free(data);
+}
+
+static void send_message(struct link *link, const struct message *message)
+{
+	struct buffer writer = {.max = MESSAGE_SIZE_MAX};
+
+	message_write(&writer, message);
+	assert_int_equal(session_send(&link->session, buffer_bytes(&writer)), RESULT_OK);
+	buffer_fini(&writer);
+	flush_link(link);
+}
+
+static void record_message(struct link *link, struct bytes encoded)
+{
+	struct message message;
+
+	assert_int_equal(message_read(encoded, &message), RESULT_OK);
+	buffer_fini(&link->latest[message.type]);
+	link->latest[message.type] = (struct buffer){.max = MESSAGE_SIZE_MAX};
+	buffer_append(&link->latest[message.type], encoded.data, encoded.length);
+	rig.record.sent[message.type]++;
+}
+
+static void receive_bytes(struct link *link, struct bytes bytes)
+{
+	enum session_state before;
+	struct bytes encoded;
+
+	assert_int_equal(session_feed(&link->session, bytes), RESULT_OK);
+	do {
+		before = link->session.state;
+		assert_int_equal(session_next(&link->session, &link->identity, &encoded), RESULT_OK);
+		if (encoded.length > 0)
+			record_message(link, encoded);
+	} while (encoded.length > 0 || link->session.state != before);
+	flush_link(link);
+}
+
+/* Carries out EFFECT_SEND or EFFECT_CLOSE. Nobody answers when ana dials. */
+static void pass_to_link(const struct effect *effect)
+{
+	for (struct link *link = links; link < links + LINKS; link++) {
+		if (link->id == effect->session && effect->type == EFFECT_SEND)
+			receive_bytes(link, bytes_of(effect->data, effect->length));
+		else if (link->id == effect->session)
+			drop_link(link);
+	}
+}
+
+/* --- the core --- */
+
+static void carry_out_effects(void)
 {
 	struct effect effect;
-	bool had_effects = false;
 
-	while (context_effect_next(&rig.ctx, &effect)) {
-		had_effects = true;
+	while (core_effect_next(rig.core, &effect)) {
 		if (effect.type == EFFECT_JOB)
 			run_job(&effect);
 		else if (effect.type == EFFECT_PERSIST)
 			store(&effect);
 		else if (effect.type == EFFECT_LOG)
 			count_event(&effect);
+		else if (effect.type == EFFECT_SEND || effect.type == EFFECT_CLOSE)
+			pass_to_link(&effect);
 		effect_fini(&effect);
 	}
-	return had_effects;
-}
-
-/* --- the modules --- */
-
-static void run_modules(void)
-{
-	struct route_inputs inputs = {&rig.members, &rig.mta, &rig.mx, &rig.homes, &rig.queue};
-	struct context *ctx = &rig.ctx;
-
-	trust_graph_run(&rig.members, ctx);
-	mta_monitor_run(&rig.mta, ctx);
-	routes_run(&rig.routes, ctx, &inputs);
-	route_maps_run(&rig.maps, ctx, &rig.routes);
-	recipient_maps_run(&rig.recipients, ctx, &rig.peers, &rig.members, &rig.routes, &rig.local);
-	mx_monitor_run(&rig.mx, ctx);
-	home_monitor_run(&rig.homes, ctx);
-	queue_flush_run(&rig.flush, ctx, &rig.routes, &rig.maps, &rig.homes, &rig.queue);
-	queue_monitor_run(&rig.queue, ctx);
-	relay_reporter_run(&rig.report_feeds, ctx, &rig.peers, &rig.routes, &inputs);
-	local_recipients_run(&rig.local, ctx, &rig.peers, &rig.members);
-	relay_status_run(&rig.status, ctx, &rig.members);
-}
-
-static int64_t next_deadline(void)
-{
-	const int64_t deadlines_ms[] = {
-	        mta_monitor_deadline(&rig.mta),
-	        routes_deadline(&rig.routes),
-	        route_maps_deadline(&rig.maps, &rig.ctx, &rig.routes),
-	        recipient_maps_deadline(&rig.recipients, &rig.ctx),
-	        mx_monitor_deadline(&rig.mx),
-	        home_monitor_deadline(&rig.homes),
-	        queue_monitor_deadline(&rig.queue),
-	        feeds_deadline(&rig.report_feeds),
-	        local_recipients_deadline(&rig.local, &rig.ctx),
-	        relay_status_deadline(&rig.status),
-	};
-	int64_t deadline_ms = NEVER_MS;
-
-	for (unsigned i = 0; i < sizeof deadlines_ms / sizeof *deadlines_ms; i++)
-		deadline_ms = min_ms(deadline_ms, deadlines_ms[i]);
-	return deadline_ms;
 }
 
 static void run_until_idle(void)
 {
-	unsigned passes = 0;
+	unsigned ticks = 0;
 
 	do {
-		assert_true(++passes < PASSES_MAX);
-		run_modules();
-	} while (carry_out_effects());
-	assert_true(next_deadline() > rig.ctx.now.mono_ms);
+		assert_true(++ticks < TICKS_MAX);
+		core_tick(rig.core, rig.now);
+		carry_out_effects();
+	} while (rig.core->is_dirty || core_deadline(rig.core) <= rig.now.mono_ms);
 }
 
 static void advance(int64_t ms)
 {
-	rig.ctx.now.mono_ms += ms;
-	rig.ctx.now.wall_ms += ms;
+	rig.now.mono_ms += ms;
+	rig.now.wall_ms += ms;
+	for (struct link *link = links; link < links + LINKS; link++) {
+		if (link->id != 0)
+			send_message(link, &(struct message){.type = MESSAGE_PING});
+	}
 	run_until_idle();
 }
 
 void rig_pass(int64_t ms)
 {
-	int64_t end_ms = rig.ctx.now.mono_ms + ms;
+	int64_t end_ms = rig.now.mono_ms + ms;
 
 	run_until_idle();
-	while (rig.ctx.now.mono_ms < end_ms)
-		advance(min_ms(next_deadline(), end_ms) - rig.ctx.now.mono_ms);
+	while (rig.now.mono_ms < end_ms)
+		advance(min_ms(core_deadline(rig.core), end_ms) - rig.now.mono_ms);
 }
 
 void rig_pass_hours(unsigned hours)
@@ -279,55 +308,38 @@ void rig_finish_job(enum job type)
 
 void rig_reload(void)
 {
-	settings_destroy(rig.ctx.settings);
-	rig.ctx.settings = settings_copy(&rig.settings);
-	rig.ctx.settings_generation++;
-	members_invalidate(&rig.members);
-	mta_monitor_refresh(&rig.mta);
+	core_settings(rig.core, rig.now, &rig.settings);
 	run_until_idle();
 }
 
-static void empty_modules(void)
+static void start_core(void)
 {
-	queue_monitor_fini(&rig.queue);
-	mx_monitor_fini(&rig.mx);
-	home_monitor_fini(&rig.homes);
-	routes_fini(&rig.routes);
-	queue_flush_fini(&rig.flush);
-	recipient_maps_fini(&rig.recipients);
-	local_recipients_fini(&rig.local);
-	feeds_fini(&rig.report_feeds);
-	relay_status_fini(&rig.status);
-	outbound_policy_fini(&rig.outbound);
-	rig.mta = (struct mta_monitor){.job_id = 0};
-	rig.maps = (struct route_maps){.job_id = 0};
-	rig.local = (struct local_recipients){.job_id = 0};
+	rig.core = core_create(ana.secret, (const uint8_t[32]){1});
+	for (unsigned i = 0; i < RIG_STORED_MAX; i++) {
+		const struct effect *stored = &rig.record.stored[i];
+
+		if (stored->length > 0)
+			core_restore(rig.core, stored->name, bytes_of(stored->data, stored->length));
+	}
+	core_settings(rig.core, rig.now, &rig.settings);
 }
 
-static bool is_kind(const struct effect *stored, const char *kind)
+static void stop_core(void)
 {
-	return stored->length > 0 && strncmp(stored->name, kind, strlen(kind)) == 0;
+	core_destroy(rig.core);
+	for (struct link *link = links; link < links + LINKS; link++)
+		drop_link(link);
 }
 
 void rig_restart(void)
 {
-	empty_modules();
-	for (unsigned i = 0; i < RIG_STORED_MAX; i++) {
-		const struct effect *stored = &rig.record.stored[i];
-		struct bytes value = bytes_of(stored->data, stored->length);
-
-		if (is_kind(stored, PERSIST_ROUTE))
-			routes_restore_route(&rig.routes, value);
-		else if (is_kind(stored, PERSIST_NEXT_HOP))
-			routes_restore_next_hop(&rig.routes, value);
-		else if (is_kind(stored, PERSIST_RECIPIENTS))
-			recipient_maps_restore(&rig.recipients, value);
-	}
+	stop_core();
+	start_core();
 }
 
 int rig_setup(void **state)
 {
-	const struct person *const others[RIG_PEERS_MAX] = {&luz, &paz, &eva};
+	const struct person *const others[LINKS] = {&luz, &paz, &eva};
 
 	(void)state;
 	person_init(&ana, 'a', "ana");
@@ -340,36 +352,31 @@ int rig_setup(void **state)
 	person_select(&luz, &ana);
 	person_select(&paz, &ana);
 
-	rig = (struct rig){
-	        .settings = settings_of(&ana), .peers = {.list = peer_list, .count = RIG_PEERS_MAX}};
+	rig = (struct rig){.settings = settings_of(&ana),
+	        .now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)}};
 	rig.world.home_status = HOME_GOOD;
 	rig.world.mta.is_up = true;
 	rig_set_mx(&luz);
-	node_init(&rig.ctx, &rig.members, &ana, &rig.settings);
-	rig_send_card(&ana, NULL);
+	start_core();
 	rig_send_card(&luz, "luz.test\n");
 	rig_send_card(&paz, NULL);
 	rig_send_card(&eva, NULL);
-	for (unsigned i = 0; i < RIG_PEERS_MAX; i++) {
-		peer_slots[i] = (struct peer){.is_up = false};
-		memcpy(peer_slots[i].key, others[i]->key, KEY_SIZE);
-		peer_list[i] = &peer_slots[i];
-	}
+	for (unsigned i = 0; i < LINKS; i++)
+		links[i] = (struct link){.person = others[i]};
 	return 0;
 }
 
 int rig_teardown(void **state)
 {
 	(void)state;
-	empty_modules();
-	node_fini(&rig.ctx, &rig.members);
+	stop_core();
 	for (unsigned i = 0; i < JOBS; i++)
 		job_request_fini(&rig.record.latest[i]);
 	for (unsigned i = 0; i < RIG_STORED_MAX; i++)
 		free(rig.record.stored[i].data);
-	for (unsigned i = 0; i < RIG_PEERS_MAX; i++) {
+	for (unsigned i = 0; i < LINKS; i++) {
 		for (unsigned type = 0; type < MESSAGE_TYPES; type++)
-			buffer_fini(&rig.record.latest_sent[i][type]);
+			buffer_fini(&links[i].latest[type]);
 	}
 	return 0;
 }
@@ -380,7 +387,8 @@ void rig_send_card(struct person *person, const char *domains)
 {
 	if (domains != NULL)
 		snprintf(person->domains, sizeof person->domains, "%s", domains);
-	assert_int_equal(person_send_card(person, ++last_seq, &rig.members, &rig.ctx), RESULT_OK);
+	assert_int_equal(person_send_card(person, ++last_seq, &rig.core->members, &rig.core->ctx), RESULT_OK);
+	rig.core->is_dirty = true;
 }
 
 void rig_set_mx(const struct person *person)
@@ -419,48 +427,45 @@ struct queue_stats *rig_queue(const char *domain, uint64_t messages)
 	return queued;
 }
 
-static struct peer *peer_of(const struct person *person)
-{
-	struct peer *peer = peer_slots;
-
-	while (memcmp(peer->key, person->key, KEY_SIZE) != 0)
-		peer++;
-	return peer;
-}
-
 void rig_connect(const struct person *person)
 {
-	peer_of(person)->id = ++last_session;
-	peer_of(person)->is_up = true;
-	rig.peers.generation++;
+	static const uint8_t random[KEY_SIZE] = {2};
+	struct link *link = link_of(person);
+
+	rig_disconnect(person);
+	link->id = INCOMING_BIT | ++last_session;
+	identity_init(&link->identity, person->secret, random);
+	link->identity.hello = hello_own(text_bytes(settings_pools_text(&rig.settings).text));
+	assert_int_equal(session_init(&link->session, true, &link->identity, random), RESULT_OK);
+	core_opened(rig.core, rig.now, link->id, &person->card.vpn);
+	flush_link(link);
+	run_until_idle();
 }
 
 void rig_disconnect(const struct person *person)
 {
-	peer_of(person)->is_up = false;
-	rig.peers.generation++;
+	struct link *link = link_of(person);
+
+	if (link->id != 0)
+		core_closed(rig.core, rig.now, link->id, DISCONNECT_CLOSED);
+	drop_link(link);
 }
 
 void rig_receive(const struct person *person, const struct message *message)
 {
-	struct buffer writer = {.max = MESSAGE_SIZE_MAX};
-	struct message decoded;
+	if (link_of(person)->id == 0)
+		rig_connect(person);
+	send_message(link_of(person), message);
+}
 
-	message_write(&writer, message);
-	assert_int_equal(message_read(buffer_bytes(&writer), &decoded), RESULT_OK);
-	if (decoded.type == MESSAGE_ACCEPT_STATUS)
-		local_recipients_on_accept_status(&rig.local, &rig.status, person->key);
-	if (decoded.type == MESSAGE_RECIPIENTS)
-		recipient_maps_on_message(
-		        &rig.recipients, &rig.ctx, &rig.routes, rig_member(person), &decoded);
-	else
-		relay_status_on_message(&rig.status, &rig.ctx, &rig.members, rig_member(person), &decoded);
-	buffer_fini(&writer);
+void rig_request_refresh(const struct person *person)
+{
+	rig_receive(person, &(struct message){.type = MESSAGE_REFRESH});
 }
 
 struct message rig_sent(const struct person *person, enum message_type type)
 {
-	const struct buffer *latest = &rig.record.latest_sent[peer_of(person) - peer_slots][type];
+	const struct buffer *latest = &link_of(person)->latest[type];
 	struct message message;
 
 	assert_int_equal(message_read(buffer_bytes(latest), &message), RESULT_OK);
@@ -469,7 +474,7 @@ struct message rig_sent(const struct person *person, enum message_type type)
 
 const struct member *rig_member(const struct person *person)
 {
-	return members_find(&rig.members, person->key);
+	return members_find(&rig.core->members, person->key);
 }
 
 const struct route_entry *rig_mapped(const char *domain)
@@ -485,12 +490,12 @@ const struct route_entry *rig_mapped(const char *domain)
 
 enum route_state rig_state(const char *domain)
 {
-	const struct route *route = routes_find(&rig.routes, domain);
+	const struct route *route = routes_find(&rig.core->routes, domain);
 
 	return route != NULL ? route->state : ROUTE_DELETED;
 }
 
 bool rig_is_routed_to(const char *domain, const struct person *person)
 {
-	return routes_find_owned(&rig.routes, domain, person->key) != NULL;
+	return routes_find_owned(&rig.core->routes, domain, person->key) != NULL;
 }

@@ -1,28 +1,21 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Test rig for proto/relay/ and proto/mta/: the modules of one member, ana, wired as in the core, with a
- * model that answers their jobs and records their effects.
+ * Test rig for proto/relay/ and proto/mta/: the real core of one member, ana, with a model that answers its
+ * jobs and records its effects. The other members are only the far ends of its sessions.
  *
  * At the start luz and paz are ana's friends and select her as a relay. luz claims luz.test, whose MX names
- * luz. eva is a friend of luz only. No time has passed, and no module has run.
- *
- * The rig also checks the module contract: once all have run, every deadline is in the future.
+ * luz. eva is a friend of luz only. No time has passed, and no job has been answered.
  */
 #pragma once
 
-#include "proto/relay/outbound_policy.h"
-#include "proto/relay/queue_flush.h"
-#include "proto/reports/local_recipients.h"
-#include "proto/reports/recipient_maps.h"
-#include "proto/reports/relay_reporter.h"
-#include "proto/reports/relay_status.h"
+#include "proto/core_state.h"
 #include "tests/unit/fixtures.h"
 
 #define SECOND_MS INT64_C(1000)
 #define MINUTE_MS (60 * SECOND_MS)
 #define HOUR_MS (60 * MINUTE_MS)
 
-enum { RIG_RECORDS_MAX = 4, RIG_QUEUED_MAX = 4, RIG_PEERS_MAX = 3, RIG_STORED_MAX = 64 };
+enum { RIG_RECORDS_MAX = 4, RIG_QUEUED_MAX = 4, RIG_STORED_MAX = 64 };
 
 /* What ana's surroundings answer. Tests change it at will. */
 struct rig_world {
@@ -42,36 +35,20 @@ struct rig_world {
 	bool hangs[JOBS];                /* jobs of this type are not answered */
 };
 
-/* What the modules have done. */
+/* What the core has done. */
 struct rig_record {
 	unsigned jobs[JOBS];             /* how many were started */
 	struct job_request latest[JOBS]; /* the request of the latest one */
 	uint64_t latest_id[JOBS];
 	unsigned events[EVENT_CODES];
-	unsigned sent[MESSAGE_TYPES];                            /* how many messages, to all peers */
-	struct buffer latest_sent[RIG_PEERS_MAX][MESSAGE_TYPES]; /* encoded; by index in `peers` */
-	struct effect stored[RIG_STORED_MAX];                    /* the state DB; what doesn't fit is lost */
+	unsigned sent[MESSAGE_TYPES];         /* how many messages, to all peers */
+	struct effect stored[RIG_STORED_MAX]; /* the state DB; what doesn't fit is lost */
 };
 
 struct rig {
 	struct settings settings; /* takes effect with rig_reload() */
-	struct context ctx;
-	struct members members;
-	struct peers peers;
-
-	struct mta_monitor mta;
-	struct queue_monitor queue;
-	struct mx_monitor mx;
-	struct home_monitor homes;
-	struct routes routes;
-	struct route_maps maps;
-	struct queue_flush flush;
-	struct recipient_maps recipients;
-	struct local_recipients local;
-	struct feeds report_feeds;
-	struct relay_status status;
-	struct outbound_policy outbound;
-
+	struct core *core;
+	struct timestamp now;
 	struct rig_world world;
 	struct rig_record record;
 };
@@ -84,22 +61,22 @@ int rig_setup(void **state);
 int rig_teardown(void **state);
 #define RIG_TEST(test) cmocka_unit_test_setup_teardown(test, rig_setup, rig_teardown)
 
-/* Lets `ms` pass, running the modules now and at each deadline, and answering their jobs at once. */
+/* Lets `ms` pass, running the core now and at each deadline, and answering their jobs at once. */
 void rig_pass(int64_t ms);
 
-/* Lets many hours pass, running the modules only once an hour. */
+/* Lets many hours pass, running the core only once an hour. */
 void rig_pass_hours(unsigned hours);
 
-/* Answers the latest job of this type, which `hangs` has left waiting, and runs the modules. */
+/* Answers the latest job of this type, which `hangs` has left waiting, and runs the core. */
 void rig_finish_job(enum job type);
 
-/* Applies `rig.settings`, and runs the modules. */
+/* Applies `rig.settings`, and runs the core. */
 void rig_reload(void);
 
-/* Empties all modules, and restores what they have persisted. Cards are kept. */
+/* Replaces the core by a new one, with what the old one has persisted. All sessions end. */
 void rig_restart(void);
 
-/* Gives ana a new card of `person`, with these domains (NULL: as before). */
+/* Gives ana a new card of `person`, with these domains (NULL: as before). No module runs yet. */
 void rig_send_card(struct person *person, const char *domains);
 
 /* Makes the MX a single record that names `person`, or else a host outside the pool. */
@@ -116,8 +93,11 @@ struct queue_stats *rig_queue(const char *domain, uint64_t messages);
 void rig_connect(const struct person *person);
 void rig_disconnect(const struct person *person);
 
-/* Hands `message` from `person` to its module, by way of the wire format. */
+/* Sends `message` from `person` to ana. Opens a session first, if there is none. */
 void rig_receive(const struct person *person, const struct message *message);
+
+/* Sends REFRESH in that way. */
+void rig_request_refresh(const struct person *person);
 
 /* Decodes the latest message of this type that was sent to `person`. Fails the test if there is none. */
 struct message rig_sent(const struct person *person, enum message_type type);

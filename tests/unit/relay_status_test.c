@@ -29,8 +29,8 @@ static void become_a_home(void)
 
 	rig.settings.domains = &own;
 	rig.settings.domain_count = 1;
-	person_select(&ana, &luz);
-	rig_send_card(&ana, NULL);
+	paz.card.relays = false;
+	rig_send_card(&paz, NULL);
 	rig_reload();
 }
 
@@ -42,8 +42,9 @@ static void stores_a_relays_report_as_typed_and_sanitized_values(void **state)
 	(void)state;
 	become_a_home();
 	report_status_and_queue(&luz);
-	report = relay_status_get(&rig.status, luz.key);
-	assert_int_equal(relay_status_accepts(&rig.status, luz.key, "ana.test"), ACCEPT_OVER_QUOTA);
+	report = relay_status_get(&rig.core->relay_status, luz.key);
+	assert_int_equal(
+	        relay_status_accepts(&rig.core->relay_status, luz.key, "ana.test"), ACCEPT_OVER_QUOTA);
 	assert_int_equal(report->refusal_count, 1);
 	assert_int_equal(report->quota.messages, 7);
 	assert_int_equal(report->queued[0].count, 7);
@@ -57,8 +58,8 @@ static void rejects_the_report_of_a_friend_that_is_not_our_relay(void **state)
 	(void)state;
 	become_a_home();
 	report_status_and_queue(&paz);
-	assert_null(relay_status_get(&rig.status, paz.key));
-	assert_int_equal(relay_status_accepts(&rig.status, paz.key, "ana.test"), ACCEPT_OK);
+	assert_null(relay_status_get(&rig.core->relay_status, paz.key));
+	assert_int_equal(relay_status_accepts(&rig.core->relay_status, paz.key, "ana.test"), ACCEPT_OK);
 	rig_pass(0);
 	assert_int_equal(rig.record.events[EVENT_MESSAGE_REJECTED], 2);
 }
@@ -72,9 +73,9 @@ static void a_report_expires_unless_it_is_repeated(void **state)
 	rig_pass(20 * MINUTE_MS);
 	report_status_and_queue(&luz);
 	rig_pass(29 * MINUTE_MS);
-	assert_non_null(relay_status_get(&rig.status, luz.key));
+	assert_non_null(relay_status_get(&rig.core->relay_status, luz.key));
 	rig_pass(MINUTE_MS);
-	assert_null(relay_status_get(&rig.status, luz.key));
+	assert_null(relay_status_get(&rig.core->relay_status, luz.key));
 }
 
 static void a_report_goes_when_its_relay_is_no_longer_selected(void **state)
@@ -82,10 +83,10 @@ static void a_report_goes_when_its_relay_is_no_longer_selected(void **state)
 	(void)state;
 	become_a_home();
 	report_status_and_queue(&luz);
-	ana.selected_count = 0;
-	rig_send_card(&ana, NULL);
+	luz.card.relays = false;
+	rig_send_card(&luz, NULL);
 	rig_pass(0);
-	assert_null(relay_status_get(&rig.status, luz.key));
+	assert_null(relay_status_get(&rig.core->relay_status, luz.key));
 }
 
 UNIT_MAIN(RIG_TEST(stores_a_relays_report_as_typed_and_sanitized_values),

@@ -23,7 +23,8 @@ static void a_member_that_does_not_relay_writes_nothing(void **state)
 {
 	(void)state;
 	rig.settings.relay = false;
-	rig_reload();
+	rig_restart();
+	rig_send_card(&luz, NULL);
 	rig_pass(HOUR_MS);
 	assert_int_equal(rig.record.jobs[JOB_ROUTE_MAPS], 0);
 }
@@ -47,11 +48,11 @@ static void a_failed_write_is_retried_with_back_off_and_logged_once(void **state
 	rig_pass(MINUTE_MS);
 	assert_int_equal(rig.record.jobs[JOB_ROUTE_MAPS], 6); /* after 0, 1, 3, 7, 15 and 31 s */
 	assert_int_equal(rig.record.events[EVENT_MAPS_FAILED], 1);
-	assert_string_equal(rig.maps.reason, "it failed");
+	assert_string_equal(rig.core->route_maps.reason, "it failed");
 	rig.world.fails[JOB_ROUTE_MAPS] = false;
 	rig_pass(MINUTE_MS);
-	assert_false(rig.maps.is_failing);
-	assert_int_equal(rig.maps.written_generation, rig.routes.generation);
+	assert_false(rig.core->route_maps.is_failing);
+	assert_int_equal(rig.core->route_maps.written_generation, rig.core->routes.generation);
 }
 
 /* That write still has the route. Were it forgotten, no later write would take it out of the tables. */
@@ -63,15 +64,15 @@ static void a_route_that_is_deleted_during_a_write_is_in_the_next_write(void **s
 	rig_reload();
 	rig_set_mx(&paz);
 	rig_pass(HOUR_MS);
-	assert_int_equal(routes_find(&rig.routes, "luz.test")->state, ROUTE_DELETED);
+	assert_int_equal(routes_find(&rig.core->routes, "luz.test")->state, ROUTE_DELETED);
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
 
 	rig_finish_job(JOB_ROUTE_MAPS);
 	assert_non_null(rig_mapped("luz.test"));
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_DELETED);
-	assert_non_null(routes_find(&rig.routes, "luz.test"));
+	assert_non_null(routes_find(&rig.core->routes, "luz.test"));
 	rig_finish_job(JOB_ROUTE_MAPS);
-	assert_null(routes_find(&rig.routes, "luz.test"));
+	assert_null(routes_find(&rig.core->routes, "luz.test"));
 }
 
 static void an_imported_route_stays_as_it_is_until_its_lease_is_over(void **state)
@@ -102,16 +103,6 @@ static void an_imported_route_goes_to_the_friend_that_its_mx_names(void **state)
 	assert_int_equal(rig_state("luz.test"), ROUTE_EXPIRED);
 }
 
-/* The rig leaves the name routes alone, so that other tests see only the route table. */
-static void pass_with_names(int64_t ms)
-{
-	rig_pass(ms);
-	for (unsigned i = 0; i < 2; i++) { /* the second time with a new listing */
-		name_routes_run(&rig.maps.names, &rig.ctx, &rig.members, &rig.routes);
-		rig_pass(0);
-	}
-}
-
 /* SPEC 8.20 */
 static void a_friends_name_takes_mail_only_until_a_domain_is_routed(void **state)
 {
@@ -119,13 +110,12 @@ static void a_friends_name_takes_mail_only_until_a_domain_is_routed(void **state
 
 	(void)state;
 	rig_set_mx(NULL);
-	pass_with_names(0);
+	rig_pass(0);
 	assert_int_equal(rig_mapped(name.text)->state, ROUTE_ACTIVE);
 	assert_true(home_equal(&rig_mapped(name.text)->next_hop.home, &luz.card.home));
 	rig_set_mx(&luz);
-	pass_with_names(3 * MINUTE_MS);
+	rig_pass(3 * MINUTE_MS);
 	assert_int_equal(rig_mapped(name.text)->state, ROUTE_EXPIRED);
-	name_routes_fini(&rig.maps.names);
 }
 
 /* SPEC 8.20 */
@@ -136,12 +126,11 @@ static void mail_for_a_friends_name_counts_against_its_quota(void **state)
 	(void)state;
 	rig_set_mx(NULL);
 	rig_queue(name.text, QUOTA_DEFAULT_MESSAGES);
-	pass_with_names(0);
+	rig_pass(0);
 	assert_int_equal(rig_mapped(name.text)->state, ROUTE_OVER_QUOTA);
 	rig_queue(name.text, 1);
-	pass_with_names(MINUTE_MS);
+	rig_pass(MINUTE_MS);
 	assert_int_equal(rig_mapped(name.text)->state, ROUTE_ACTIVE);
-	name_routes_fini(&rig.maps.names);
 }
 
 static void a_name_that_is_left_in_the_maps_is_deleted_and_not_imported(void **state)
@@ -153,7 +142,7 @@ static void a_name_that_is_left_in_the_maps_is_deleted_and_not_imported(void **s
 	rig.world.unlisted_domain = name.text;
 	rig_reload();
 	assert_int_equal(rig_mapped(name.text)->state, ROUTE_DELETED);
-	assert_null(routes_find(&rig.routes, name.text));
+	assert_null(routes_find(&rig.core->routes, name.text));
 }
 
 UNIT_MAIN(RIG_TEST(a_friends_name_takes_mail_only_until_a_domain_is_routed),

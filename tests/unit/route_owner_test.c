@@ -48,7 +48,7 @@ static void a_friends_friend_cannot_use_up_the_quota(void **state)
 	rig_set_mx(&eva);
 	rig_queue("eva.test", QUOTA_DEFAULT_MESSAGES);
 	rig_pass(MINUTE_MS);
-	assert_null(routes_find(&rig.routes, "eva.test"));
+	assert_null(routes_find(&rig.core->routes, "eva.test"));
 	assert_int_equal(rig_state("luz.test"), ROUTE_ACTIVE);
 }
 

@@ -12,7 +12,7 @@ static enum accept_status check_luz(void)
 {
 	rig_send_card(&luz, NULL);
 	rig_pass(MINUTE_MS);
-	return route_policy_check_member(&rig.ctx, rig_member(&luz));
+	return route_policy_check_member(&rig.core->ctx, rig_member(&luz));
 }
 
 /* SPEC 8.10 */
@@ -24,11 +24,13 @@ static void the_next_hop_has_the_address_from_the_friends_file(void **state)
 	(void)state;
 	luz.card.vpn.address = paz.card.vpn.address;
 	assert_int_equal(check_luz(), ACCEPT_OK);
-	assert_true(route_policy_next_hop(&rig.ctx, rig_member(&luz), &next_hop));
+	assert_true(route_policy_next_hop(&rig.core->ctx, rig_member(&luz), &next_hop));
 	assert_int_equal(address_compare(&next_hop.address, &listed), 0);
 	assert_int_equal(address_compare(&rig_mapped("luz.test")->next_hop.address, &listed), 0);
 	assert_int_equal(
-	        address_compare(&home_monitor_get(&rig.homes, luz.key)->target.next_hop.address, &listed), 0);
+	        address_compare(&home_monitor_get(&rig.core->home_monitor, luz.key)->target.next_hop.address,
+	                &listed),
+	        0);
 }
 
 static void our_own_address_is_no_next_hop(void **state)
@@ -46,7 +48,7 @@ static void a_home_without_a_pin_is_not_served(void **state)
 
 	(void)state;
 	member.card.home.pin_count = 0;
-	assert_int_equal(route_policy_check_member(&rig.ctx, &member), ACCEPT_NO_HOME);
+	assert_int_equal(route_policy_check_member(&rig.core->ctx, &member), ACCEPT_NO_HOME);
 }
 
 /* SPEC 8.1 */

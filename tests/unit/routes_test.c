@@ -17,7 +17,7 @@ static struct blocked blocked;
 
 static void block_luz(bool is_released)
 {
-	blocked = (struct blocked){.since_s = rig.ctx.now.wall_ms / 1000, .is_released = is_released};
+	blocked = (struct blocked){.since_s = rig.now.wall_ms / 1000, .is_released = is_released};
 	memcpy(blocked.key, luz.key, KEY_SIZE);
 	rig.settings.blocked = &blocked;
 	rig.settings.blocked_count = 1;
@@ -48,7 +48,7 @@ static void adds_a_route_once_the_mx_names_the_claimant(void **state)
 	(void)state;
 	rig_set_mx(NULL);
 	rig_pass(0);
-	assert_null(routes_find(&rig.routes, "luz.test"));
+	assert_null(routes_find(&rig.core->routes, "luz.test"));
 	rig_set_mx(&luz);
 	rig_pass(LOOKUP_MS);
 	assert_state("luz.test", ROUTE_ACTIVE);
@@ -73,9 +73,9 @@ static void adds_no_route_for_a_friends_friend(void **state)
 	rig_send_card(&eva, "eva.test\n");
 	rig_set_mx(&eva);
 	rig_pass(MINUTE_MS);
-	assert_null(routes_find(&rig.routes, "eva.test"));
-	assert_null(mx_monitor_get(&rig.mx, "eva.test"));
-	assert_int_equal(rig.routes.serves_count, 2);
+	assert_null(routes_find(&rig.core->routes, "eva.test"));
+	assert_null(mx_monitor_get(&rig.core->mx_monitor, "eva.test"));
+	assert_int_equal(rig.core->routes.serves_count, 2);
 }
 
 static void a_route_outlives_silent_dns(void **state)
@@ -106,10 +106,10 @@ static void a_route_expires_within_two_days_and_goes_when_its_queue_is_empty(voi
 
 	rig_queue("luz.test", 0);
 	rig_pass_hours(1);
-	assert_null(routes_find(&rig.routes, "luz.test"));
+	assert_null(routes_find(&rig.core->routes, "luz.test"));
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_DELETED);
 	rig_restart();
-	assert_int_equal(rig.routes.count + rig.routes.owner_count, 0);
+	assert_int_equal(rig.core->routes.count + rig.core->routes.owner_count, 0);
 }
 
 /* SPEC 8.7 */
@@ -345,10 +345,10 @@ static void probes_a_domain_that_the_card_still_claims(void **state)
 	(void)state;
 	rig_send_card(&luz, "arte.test\nluz.test\n");
 	rig_pass(0);
-	assert_string_equal(home_monitor_get(&rig.homes, luz.key)->target.domain, "arte.test");
+	assert_string_equal(home_monitor_get(&rig.core->home_monitor, luz.key)->target.domain, "arte.test");
 	rig_send_card(&luz, "luz.test\n");
 	rig_pass(0);
-	assert_string_equal(home_monitor_get(&rig.homes, luz.key)->target.domain, "luz.test");
+	assert_string_equal(home_monitor_get(&rig.core->home_monitor, luz.key)->target.domain, "luz.test");
 }
 
 /* Routes outlive claims, so a friend that keeps claiming other domains would fill the table. */
@@ -374,9 +374,9 @@ static void one_friends_routes_leave_space_for_the_others(void **state)
 		rig_send_card(&luz, domains);
 		rig_pass(5 * SECOND_MS);
 	}
-	assert_int_equal(routes_find_owner(&rig.routes, luz.key)->route_count, LIMIT);
-	assert_int_equal(
-	        relay_reporter_accept_status(&rig.ctx, &rig.routes, &rig.mx, rig_member(&luz), "b199.test"),
+	assert_int_equal(routes_find_owner(&rig.core->routes, luz.key)->route_count, LIMIT);
+	assert_int_equal(relay_reporter_accept_status(&rig.core->ctx, &rig.core->routes,
+	                         &rig.core->mx_monitor, rig_member(&luz), "b199.test"),
 	        ACCEPT_TOO_MANY_DOMAINS);
 	rig_send_card(&paz, "paz.test\n");
 	rig_pass(5 * SECOND_MS);
@@ -387,17 +387,18 @@ static void ignores_damaged_records(void **state)
 {
 	(void)state;
 	rig_pass(0);
-	routes_fini(&rig.routes);
+	routes_fini(&rig.core->routes);
 	for (unsigned i = 0; i < RIG_STORED_MAX; i++) {
 		const struct effect *stored = &rig.record.stored[i];
 
 		for (size_t length = 0; length < stored->length; length++) {
-			routes_restore_route(&rig.routes, bytes_of(stored->data, length));
-			routes_restore_next_hop(&rig.routes, bytes_of(stored->data, length));
-			recipient_maps_restore(&rig.recipients, bytes_of(stored->data, length));
+			routes_restore_route(&rig.core->routes, bytes_of(stored->data, length));
+			routes_restore_next_hop(&rig.core->routes, bytes_of(stored->data, length));
+			recipient_maps_restore(&rig.core->recipient_maps, bytes_of(stored->data, length));
 		}
 	}
-	assert_int_equal(rig.routes.count + rig.routes.owner_count + rig.recipients.count, 0);
+	assert_int_equal(
+	        rig.core->routes.count + rig.core->routes.owner_count + rig.core->recipient_maps.count, 0);
 }
 
 UNIT_MAIN(RIG_TEST(adds_a_route_once_the_mx_names_the_claimant), RIG_TEST(a_claim_alone_takes_no_domain),
