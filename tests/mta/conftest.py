@@ -22,6 +22,7 @@ class Home(fake_smtp.Server):
     """
 
     has_implicit_tls = True
+    port = 2525
 
     def __init__(self, relay, certificate):
         number = next(_home_numbers)
@@ -29,10 +30,10 @@ class Home(fake_smtp.Server):
         self.user = f"luz@{self.domain}"
         self.pin = certificate.pin
         self._relay = relay
-        super().__init__(self.address, certificate=certificate)
+        super().__init__(self.address, self.port, certificate)
 
     def route(self, state, pin=None):
-        self._relay.set_routes(f"{self.domain} {state} {self.address} 25 {pin or self.pin}")
+        self._relay.set_routes(f"{self.domain} {state} {self.address} {self.port} {pin or self.pin}")
 
 
 @pytest.fixture(scope="class")
@@ -43,10 +44,8 @@ def mta(request, build):
 
 @pytest.fixture(scope="class")
 def relay(mta):
-    """The class's MTA, running, after `meshctl setup relay`."""
-    mta.setup("relay")
-    if isinstance(mta, servers.Postfix):
-        mta.start()  # setup has started Exim
+    """The class's MTA, which is servers.Relay, running."""
+    mta.start()
     return mta
 
 

@@ -114,13 +114,13 @@ class _Session(socketserver.BaseRequestHandler):
             self._send("554 no valid recipients")
             return
         self._send("354 go ahead")
-        text = b""
+        lines = []
         while (line := self.stream.readline()) != b".\r\n":
             if not line:
                 return
-            text += line
+            lines.append(line)
         if self._reply("end of DATA", "250 queued"):
-            text, client = text.decode(errors="replace"), self.client_address[0]
+            text, client = b"".join(lines).decode(errors="replace"), self.client_address[0]
             message = Message(self.sender, self.recipients, text, self.is_encrypted, client, self.helo)
             self.server.messages.append(message)
 
@@ -136,6 +136,7 @@ class Server(socketserver.ThreadingTCPServer):
     has_implicit_tls = False
     request_queue_size = 64
     allow_reuse_address = daemon_threads = True
+    allow_reuse_port = True  # the relay has port 25 of all other addresses
 
     def __init__(self, address, port=25, certificate=None):
         self.certificate, self.extensions = certificate, EXTENSIONS

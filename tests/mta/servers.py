@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The real MTAs under test, each installed in a sandbox as the mail server of rosa.test.
+"""The real MTAs under test, each installed in a sandbox on the machine of the member rosa.
 
 meshd does not run. The tests take its place: they call the driver as meshd does, and the setup scripts as
 meshctl does. All hosts are addresses of the one sandbox.
 """
 
+import base64
 import collections
-import contextlib
 import hashlib
 import os
 import re
@@ -16,17 +16,19 @@ import subprocess
 from tests.mta import fake_dns, fake_smtp
 from tests.mta.fake_dns import MX, A
 from tests.support import sandbox
-from tests.support.build import UNPACKED
+from tests.support.build import SOURCE, UNPACKED
 from tests.support.sandbox import SCRATCH, read, run, write
 
 VPN, PUBLIC = "10.66.0.11", "203.0.113.1"  # of the MTA under test
 FRIEND = "10.66.0.12"  # in the VPN; relays this server's outbound mail
 CLIENT, SENDER_MX = "198.51.100.9", "198.51.100.25"  # on the Internet; the second is the MX of sender.example
 ETC, VAR = "/etc/meshd/libre", "/var/lib/meshd/libre"
-RELAY_ETC = "/etc/meshd-relay/libre"
+RELAY_ETC, RELAY_QUEUE = "/etc/meshd-relay/libre", "/var/spool/meshd-relay/libre"
+OWN_SERVER_PORT, OUTBOUND_PORT = 2527, 2587
 KEY = "kx4t7m2qv5wd3ayz"
 VALID_KEY = "aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq"  # SPEC 14
 PROBE_HOST = "rosa-kx4t.pool.test"
+SEED = "5e" * 32  # of the member's key
 MESHD_UID = "64999"
 UNKNOWN_PIN = "ab" * 32
 
@@ -52,15 +54,20 @@ def wait_until(what, predicate):
     return sandbox.wait_until(what, predicate, seconds=60, interval=0.1)
 
 
+def _has_only_deferred_mail(queue_directory):
+    queues = "maildrop", "incoming", "active"  # in the order in which a message passes them
+    return not any(os.listdir(f"{queue_directory}/{queue}") for queue in queues)
+
+
 class Mta:
     """What all MTAs share. Creating one installs it as its Debian package does, but does not start it."""
 
-    name = None  # the value of `mta` in meshd.conf
-    group = None  # the group that gives meshd access to it
+    name = None  # of its driver
+    group = "nogroup"  # the group that gives meshd access to it
+    share = "/usr/local/share/meshd"  # user meshd may not reach the build
 
     def __init__(self, build):
         self._build = build
-        self.share = shutil.copytree(build.share, f"{SCRATCH}/share")  # user meshd may not reach the build
         self._add_network()
         sandbox.overlay("/var/lib")
         self._install()
@@ -69,6 +76,9 @@ class Mta:
 
     def _install(self):
         raise NotImplementedError
+
+    def _settings(self):
+        return f"mta {self.name}\n"
 
     def _add_network(self):
         run("ip", "link", "add", "vpn", "type", "veth", "peer", "name", "lan")
@@ -82,17 +92,23 @@ class Mta:
         run("useradd", "-m", "ana", check=False)
         run("install", "-d", "-o", MESHD_UID, "-m", "755", os.path.dirname(VAR), VAR)
         shutil.rmtree("/etc/meshd", ignore_errors=True)
-        settings = f"name rosa\nmta {self.name}\nvpn_address {VPN}\npublic_address {PUBLIC}\npool pool.test\n"
-        relay = "yes" if self.name in ("postfix", "exim") else "no"
-        write(f"{ETC}/meshd.conf", settings + f"relay {relay}\ntest_networks 203.0.113.0/24\n")
+        settings = f"name rosa\nvpn_address {VPN}\npublic_address {PUBLIC}\npool pool.test\n"
+        write(f"{ETC}/meshd.conf", f"{settings}test_networks 203.0.113.0/24\n{self._settings()}")
+        write(f"{ETC}/key", SEED + "\n", mode=0o600)
         for name, text in {"friends": "", "domains": "rosa.test\n", "blocked": ""}.items():
             write(f"{ETC}/{name}", text)
         self.certificate = fake_smtp.Certificate("rosa")
         self.certificate.save(f"{ETC}/tls.pem")
-        sandbox.tmpfs("/usr/local/bin")
+        sandbox.tmpfs("/usr/local")
+        shutil.copytree(self._build.share, self.share)
+        os.mkdir("/usr/local/bin")
         shutil.copy(self._build.path("agent/meshd-ingress"), "/usr/local/bin")
         shutil.copy(self._build.meshd, "/usr/local/bin/meshd")
-        stub = f'#!/bin/sh\nshift 2\necho "$*" >>{SCRATCH}/meshctl.log\ncat "{SCRATCH}/meshctl.$1"\n'
+        stub = f"""#!/bin/sh
+            [ "$3" != relay-config ] || MESHD_SHARE={self.share} exec {self._build.meshctl} "$@"
+            shift 2
+            echo "$*" >>{SCRATCH}/meshctl.log
+            cat "{SCRATCH}/meshctl.$1"\n"""
         write("/usr/local/bin/meshctl", stub, mode=0o755)
         write(f"{SCRATCH}/meshctl.log", "", mode=0o666)
 
@@ -117,7 +133,7 @@ class Mta:
         """Runs the script of `meshctl setup PART`, with some variables replaced. Returns the output."""
         environment = {**os.environ, "MESHD_SHARE": self.share, "LANG": "C"}
         script = run(self._build.meshctl, "--net", "libre", "setup", part, "--print", env=environment).stdout
-        variables = {"key": KEY, "relay": "yes", **variables}
+        variables = {"key": KEY, **variables}
         assignments = "".join(f"{name}='{value}'\n" for name, value in variables.items())
         script = script.replace("\n{\n", f"\n{assignments}{{\n", 1)
         return self._expect(run("sh", "-s", "--", *arguments, input=script, check=False), fails)
@@ -132,23 +148,6 @@ class Mta:
         print(done.stdout)
         assert (done.returncode != 0) == fails, done.stdout
         return done.stdout
-
-    # --- TLS ---
-
-    @staticmethod
-    def pin_of(path):
-        public_key = subprocess.check_output(["openssl", "pkey", "-in", path, "-pubout", "-outform", "DER"])
-        return hashlib.sha256(public_key).hexdigest()
-
-    @staticmethod
-    def shown_pin(server_name):
-        """Returns the pin of the key that port 25 shows after STARTTLS with this SNI (None: without)."""
-        sni = f"-servername {server_name}" if server_name else "-noservername"
-        pipeline = (
-            f"openssl s_client -starttls smtp -connect {PUBLIC}:25 {sni} 2>/dev/null | openssl x509 -noout "
-            "-pubkey | openssl pkey -pubin -outform DER | sha256sum"
-        )
-        return run("sh", "-c", pipeline).stdout.split()[0]
 
     # --- the driver ---
 
@@ -170,67 +169,38 @@ class Mta:
         assert (done.returncode != 0) == fails, done.stderr
         return done.stderr.strip() if fails else done.stdout.splitlines()
 
-    def set_routes(self, *routes):
-        """Sets routes, and the probe entry that meshd sends with them. Returns the unlisted routes."""
-        return self.driver("set-routes", f"{PROBE_HOST} probe {KEY}", *routes)
-
-    def queue(self, domain):
-        """Returns the QueueStats of a domain, or None if no mail is queued for it."""
-        for line in self.driver("list-queue", domain):
-            if line.startswith(f"{domain} "):
-                _, messages, kib, oldest, cause, reason = f"{line} ".split(" ", 5)
-                return QueueStats(int(messages), int(kib), int(oldest), cause, reason.strip())
-        return None
-
     def _is_idle(self):
         raise NotImplementedError
 
     def wait_until_idle(self):
         """Waits until no message is on its way in, or in a delivery attempt.
 
-        An attempt shows its failure before it ends. Until then, a flush passes the message over, Exim can
-        neither hold nor remove it, and Postfix may list it twice or not at all.
+        An attempt shows its failure before it ends. Until then, a flush passes the message over, Exim cannot
+        remove it, and Postfix may list it twice or not at all.
         """
         wait_until("no delivery is in progress", self._is_idle)
 
-    def wait_for_deferral(self, domain):
-        """Returns the QueueStats of a domain as soon as a delivery attempt has failed and ended."""
-
-        def deferred():
-            assert self._is_idle(), "a delivery is in progress"
-            stats = self.queue(domain)
-            assert stats, "the message has left the queue"
-            return stats.cause != "none" and self._is_idle() and stats
-
-        return wait_until(f"mail for {domain} is deferred", deferred)
-
     def wait_for_logged_deferral(self, recipient):
-        """Is for mail that has no route of ours. Fails if the message bounces."""
+        """Fails if the message bounces."""
         deferral = rf"== {recipient} .* defer|to=<{recipient}>.* status=deferred"
         wait_until(f"mail to {recipient} is deferred", lambda: re.search(deferral, read(self.log)))
         self.wait_until_idle()
-
-    def wait_for_empty_queue(self, domain):
-        wait_until(f"no mail is queued for {domain}", lambda: not self.queue(domain))
-
-    def retry_now(self, domain):
-        """Makes the MTA attempt delivery with the routes as they are now."""
-        self.driver("flush", domain)
 
     @staticmethod
     def sendmail(sender, recipient, text="Subject: x\n\nx\n"):
         """Submits a message as a local user's program does."""
         run("sendmail", "-f", sender, recipient, input=text)
 
-    @staticmethod
-    def job(name, request):
-        """Runs one of meshd's jobs, and returns its result."""
-        return run("meshd", "--net", "libre", "--job", name, input=request).stdout
-
 
 class Postfix(Mta):
+    """The operator's own, from Debian's package."""
+
     name, group = "postfix", "postdrop"
     log = "/var/log/mail.log"
+
+    def __init__(self, build):
+        super().__init__(build)
+        self._make_reload_wait()
 
     def _install(self):
         sandbox.overlay("/etc", "/home", "/var/mail", "/var/log")
@@ -244,7 +214,6 @@ class Postfix(Mta):
         self._replace_service_command(
             'if [ "$1" = postfix ] && postfix status; then postfix stop && postfix start; fi'
         )
-        self._make_reload_wait()
         self.configure(
             myhostname="rosa.test",
             mydestination="rosa.test, localhost",
@@ -257,7 +226,6 @@ class Postfix(Mta):
             smtpd_peername_lookup="no",
             recipient_delimiter="+",
             in_flow_delay="0",
-            address_verify_poll_count="30",  # by default, a probe that takes over 2 s gives 450
             maillog_file=self.log,
             maillog_file_prefixes="/var",
         )
@@ -271,18 +239,7 @@ class Postfix(Mta):
             [ "$1" != reload ] || old=$(pgrep -x 'qmgr|smtpd')
             /usr/sbin/postfix "$@" || exit
             for pid in $old; do while kill -0 "$pid" 2>/dev/null; do sleep 0.02; done; done\n"""
-        sandbox.tmpfs("/usr/local/sbin")
         write("/usr/local/sbin/postfix", script, mode=0o755)
-
-    @contextlib.contextmanager
-    def client_before_reload(self):
-        """Lets a client connect when the files have changed, just before Postfix is told of it."""
-        wrapper = read("/usr/local/sbin/postfix")
-        client = f"timeout 3 bash -c 'read -r _ </dev/tcp/{PUBLIC}/25'"
-        hook = f'#!/bin/sh\n[ "$1" != status ] || {client}\n'
-        write("/usr/local/sbin/postfix", wrapper.replace("#!/bin/sh\n", hook), mode=0o755)
-        yield
-        write("/usr/local/sbin/postfix", wrapper, mode=0o755)
 
     @staticmethod
     def _create_queue():
@@ -311,57 +268,12 @@ class Postfix(Mta):
         self.configure(**parameters)
         run("postfix", "reload")
 
-    def settings(self):
-        return self.postconf("-n") + self.postconf("-M")
-
     def start(self):
         run("/usr/lib/postfix/configure-instance.sh", "-", check=False)
         run("postfix", "start")
 
-    def install_amavis(self):
-        """Installs it as its package does, and makes it the content filter, without XFORWARD."""
-        package, state = UNPACKED / "amavisd-new", "/var/lib/amavis"
-        copies = {
-            "etc/amavis": "/etc/amavis",
-            "usr/share/amavis": "/etc/amavis",
-            "usr/share/perl5": "/etc/perl",
-        }
-        for source, target in copies.items():
-            shutil.copytree(package / source, target, dirs_exist_ok=True)
-        files = f"$pid_file = '{state}/pid'; $lock_file = '{state}/lock';"
-        write("/etc/amavis/conf.d/50-user", f"$myhostname = 'mail.rosa.test'; $enable_db = 0; {files} 1;\n")
-        write("/etc/mailname", "rosa.test\n")
-        run("useradd", "-r", "-d", state, "amavis", check=False)
-        run("install", "-d", "-o", "amavis", state, f"{state}/tmp", f"{state}/virusmails")
-        back = "127.0.0.1:10025"
-        self.postconf("-M", "smtp-amavis/unix=smtp-amavis unix - - n - 2 smtp")
-        self.postconf("-M", f"{back}/inet={back} inet n - n - - smtpd")
-        self.postconf("-P", f"{back}/inet/content_filter=")
-        for stage in ("client", "recipient"):
-            self.postconf("-P", f"{back}/inet/smtpd_{stage}_restrictions=permit_mynetworks,reject")
-        self.configure(content_filter="smtp-amavis:[127.0.0.1]:10024")
-
-    @staticmethod
-    def start_amavis():
-        names = sorted(os.listdir("/etc/amavis/conf.d"))
-        options = [word for name in names for word in ("-c", f"/etc/amavis/conf.d/{name}")]
-        run(UNPACKED / "amavisd-new/usr/sbin/amavisd", *options)
-        wait_until("amavis listens", lambda: "127.0.0.1:10024" in run("ss", "-Hlnt").stdout)
-
-    def use_certificate(self, certificate):
-        """Installs a certificate for the operator's own name."""
-        self.reconfigure(smtpd_tls_cert_file=certificate.chain, smtpd_tls_key_file=certificate.key)
-
-    def trust_client(self, address):
-        self.reconfigure(mynetworks=f"{self.postconf('-h', 'mynetworks')} {address}")
-
     def _is_idle(self):
-        queues = "maildrop", "incoming", "active"  # in the order in which a message passes them
-        return not any(os.listdir(f"/var/spool/postfix/{queue}") for queue in queues)
-
-    def retry_now(self, domain):
-        run("postfix", "reload")  # the queue manager remembers the route of its last recipient
-        self.force_queue_run()
+        return _has_only_deferred_mail("/var/spool/postfix")
 
     @staticmethod
     def force_queue_run():
@@ -371,25 +283,12 @@ class Postfix(Mta):
     def empty_queue():
         run("postsuper", "-d", "ALL")
 
-    def age_queue(self, domain):
-        """Makes the next delivery attempt the last one."""
-
-        def has_expired():
-            self.driver("flush", domain)
-            self.wait_until_idle()
-            return not self.queue(domain)
-
-        self.reconfigure(maximal_queue_lifetime="1s")
-        wait_until("the mail has expired", has_expired)
-        self.reconfigure(maximal_queue_lifetime="14d")
-
 
 class Exim(Mta):
-    """Unpacked in build/beside, since its packages conflict with Postfix."""
+    """The operator's own. Unpacked in build/beside, since its packages conflict with Postfix."""
 
-    name, group = "exim", "nogroup"
+    name = "exim"
     log = "/var/log/exim4/mainlog"
-    debconf = "/etc/exim4/update-exim4.conf.conf"
 
     def _install(self):
         packages = [UNPACKED / name for name in ("exim4-daemon-light", "exim4-config", "exim4-base")]
@@ -417,7 +316,10 @@ class Exim(Mta):
             "dc_localdelivery": "mail_spool",
             "CFILEMODE": "644",
         }
-        write(self.debconf, "".join(f"{name}='{value}'\n" for name, value in options.items()))
+        write(
+            "/etc/exim4/update-exim4.conf.conf",
+            "".join(f"{name}='{value}'\n" for name, value in options.items()),
+        )
         # Debian's init script sleeps for seconds between stop and start.
         self._replace_service_command(
             """set -e
@@ -429,16 +331,6 @@ class Exim(Mta):
             until listens && [ -s /run/exim4/exim.pid ]; do sleep 0.05; done"""
         )
         sandbox.show_logs_on_failure(self.log, "/var/log/exim4/paniclog")
-
-    def configure(self, **options):
-        """Edits update-exim4.conf.conf as the operator would."""
-        for name, value in options.items():
-            write(self.debconf, re.sub(f"{name}='.*'", f"{name}='{value}'", read(self.debconf)))
-
-    @staticmethod
-    def settings():
-        paths = (os.path.join(top, name) for top, _, names in os.walk("/etc/exim4") for name in names)
-        return {path: read(path) for path in paths}
 
     @staticmethod
     def start():
@@ -458,45 +350,130 @@ class Exim(Mta):
             run("exim4", "-Mrm", *ids, check=False)
         run("sh", "-c", "rm -f /var/spool/exim4/db/retry")
 
-    def use_certificate(self, certificate):
-        """Installs a certificate for the operator's own name."""
-        for source, name in ((certificate.chain, "exim.crt"), (certificate.key, "exim.key")):
-            run("install", "-g", self.group, "-m", "640", source, f"/etc/exim4/{name}")
-
-    def trust_client(self, address):
-        self.configure(dc_relay_nets=address)
-        self.start()
-
-    def set_lifetime(self, lifetime_s=14 * 86400, last_chance_s=7200):
-        path = "/etc/exim4/conf.d/router/160_meshd"
-        text = re.sub(r"(LIFETIME_S = )\d+", rf"\g<1>{lifetime_s}", read(path))
-        write(path, re.sub(r"(LAST_CHANCE_S = )\d+", rf"\g<1>{last_chance_s}", text))
-        self.start()
-
-    def age_queue(self, domain):
-        """Makes the next delivery attempt the last one."""
-        self.set_lifetime(0, 0)
-        wait_until("the mail has expired", lambda: not (self.driver("flush", domain) or self.queue(domain)))
-        self.set_lifetime()
-
-
-class Relay(Mta):
-    """The relay's own Postfix instance, which is not running."""
-
-    name, group = "relay", "postdrop"
-
-    def _install(self):
-        sandbox.overlay("/etc", "/home")
-        write(f"{RELAY_ETC}/main.cf", "compatibility_level = 3.6\n")
-        run("touch", "-d", "-9 seconds", f"{RELAY_ETC}/main.cf")
-        run("rm", "-f", "/etc/postfix/main.cf")
-
 
 class Other(Mta):
     """An MTA that meshd does not control. None is installed."""
 
-    name, group = "other", "nogroup"
+    name = "other"
 
     def _install(self):
         sandbox.overlay("/etc", "/home")
         self._replace_service_command("true")
+
+
+class Relay(Mta):
+    """The relay's own Postfix instance, on a machine without another server or /etc/postfix/main.cf.
+
+    It is set up by `meshctl setup relay`, and then stopped. Its unit is that of the tests' systemctl.
+    """
+
+    name, group = "relay", "postdrop"
+    unit = "meshd-relay@libre"
+    log = f"/var/log/{unit}.log"
+
+    def __init__(self, build):
+        super().__init__(build)
+        shutil.copy(SOURCE / "tests/support/machine/systemctl", "/usr/local/bin")
+        with open(f"{self.share}/instance/main.cf", "a", encoding="utf-8") as template:
+            template.write("address_verify_poll_count = 30\n")  # on a busy machine a probe takes over 2 s
+        write(f"{ETC}/domains", "")
+        self.setup("relay")
+        run("systemctl", "stop", self.unit)
+
+    def _install(self):
+        sandbox.overlay("/etc", "/home", "/var/spool", "/var/log")
+        sandbox.tmpfs("/run")
+        run("rm", "-f", "/etc/postfix/main.cf")
+        sandbox.show_logs_on_failure(self.log, lines=25)
+
+    def _settings(self):
+        return "mta other\noutbound_limit 200\n"
+
+    def start(self):
+        run("systemctl", "start", self.unit)
+
+    @staticmethod
+    def postfix(program, *arguments):
+        """Runs one of Postfix's tools on the instance, and returns its output."""
+        done = subprocess.run(
+            [program, "-c", RELAY_ETC, *arguments], capture_output=True, text=True, check=True
+        )
+        return done.stdout
+
+    def reload(self):
+        """Returns when the old processes are gone."""
+        old = run("pgrep", "-x", "qmgr|smtpd", check=False).stdout.split()
+        run("systemctl", "reload", self.unit)
+        wait_until("Postfix has reloaded", lambda: not any(os.path.exists(f"/proc/{pid}") for pid in old))
+
+    # --- TLS ---
+
+    @staticmethod
+    def pin_of(path):
+        public_key = subprocess.check_output(["openssl", "pkey", "-in", path, "-pubout", "-outform", "DER"])
+        return hashlib.sha256(public_key).hexdigest()
+
+    @staticmethod
+    def starttls(*options, port=25):
+        """Returns what `openssl s_client` prints about a handshake."""
+        server = "-starttls", "smtp", "-connect", f"{PUBLIC}:{port}"
+        return run("openssl", "s_client", *server, *options, check=False).stdout
+
+    def shown_certificate(self, server_name, *options):
+        """Returns what `openssl x509` prints about the certificate for this SNI name (None: no SNI)."""
+        handshake = self.starttls(*(("-servername", server_name) if server_name else ("-noservername",)))
+        return run("openssl", "x509", "-noout", *options, input=handshake).stdout
+
+    def shown_pin(self, server_name):
+        public_key = self.shown_certificate(server_name, "-pubkey").splitlines()[1:-1]
+        return hashlib.sha256(base64.b64decode("".join(public_key))).hexdigest()
+
+    @staticmethod
+    def configure(setting):
+        """Adds a line to meshd.conf, and does what the relay's timer would."""
+        write(f"{ETC}/meshd.conf", read(f"{ETC}/meshd.conf") + f"{setting}\n")
+        run("meshctl", "--net", "libre", "relay-config")
+
+    # --- routes and the queue ---
+
+    def set_routes(self, *routes):
+        """Sets routes, and the probe entry that meshd sends with them. Returns the unlisted routes."""
+        return self.driver("set-routes", f"{PROBE_HOST} probe {KEY}", *routes)
+
+    def queue(self, domain):
+        """Returns the QueueStats of a domain, or None if no mail is queued for it."""
+        for line in self.driver("list-queue", domain):
+            if line.startswith(f"{domain} "):
+                _, messages, kib, oldest, cause, reason = f"{line} ".split(" ", 5)
+                return QueueStats(int(messages), int(kib), int(oldest), cause, reason.strip())
+        return None
+
+    def _is_idle(self):
+        return _has_only_deferred_mail(RELAY_QUEUE)
+
+    def wait_for_deferral(self, domain):
+        """Returns the QueueStats of a domain as soon as a delivery attempt has failed and ended."""
+
+        def deferred():
+            assert self._is_idle(), "a delivery is in progress"
+            stats = self.queue(domain)
+            assert stats, "the message has left the queue"
+            return stats.cause != "none" and self._is_idle() and stats
+
+        return wait_until(f"mail for {domain} is deferred", deferred)
+
+    def wait_for_empty_queue(self):
+        wait_until("no mail is queued", lambda: not self.postfix("postqueue", "-j"))
+
+    def retry_now(self):
+        """Attempts delivery with the routes as they are now."""
+        self.reload()  # the queue manager remembers the route of its last recipient
+        self.postfix("postqueue", "-f")
+
+    def expire_queue(self):
+        """Bounces all queued mail, as at the end of its lifetime."""
+        self.postfix("postsuper", "-e", "ALL")
+        self.postfix("postqueue", "-f")
+
+    def empty_queue(self):
+        self.postfix("postsuper", "-d", "ALL")

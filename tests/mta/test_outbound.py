@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Both ends of the outbound relay (SPEC 8.15): a member that sends through friends, and such a friend."""
 
+import re
 import smtplib
 import ssl
 
 import pytest
 
 from tests.mta import fake_smtp, servers
-from tests.mta.servers import FRIEND, UNKNOWN_PIN, VPN
+from tests.mta.servers import FRIEND, OUTBOUND_PORT, UNKNOWN_PIN, VPN
 from tests.support import smtp
-
-OUTBOUND_PORT = 2587
+from tests.support.sandbox import write
 
 
 class SenderSuite:
@@ -61,28 +61,31 @@ class SenderSuite:
 class TestPostfixAsSender(SenderSuite):
     mta_class = servers.Postfix
 
+    def test_setup_refuses_a_wildcard_transport(self, sender):
+        sender.configure(transport_maps="inline:{ {* = relay:[smarthost.test]:587} }")
+        output = sender.setup("out", fails=True)
+        sender.configure(transport_maps="")
+        assert "send all mail to relay:[smarthost.test]:587" in output
+
 
 @pytest.mark.sandbox(seconds=10)
 class TestEximAsSender(SenderSuite):
     mta_class = servers.Exim
 
-    def test_refuses_to_relay_outbound_mail_for_friends(self, mta):
-        assert "Exim cannot relay" in mta.setup("relay", fails=True, outbound_limit=200)
-
 
 @pytest.mark.sandbox(seconds=15)
-class TestPostfixAsOutboundRelay:
-    """After `meshctl setup relay` with outbound_limit. The operator's domain is rosa.test."""
+class TestOutboundRelay:
+    """A relay with outbound_limit. The operator's domain is rosa.test."""
 
-    mta_class = servers.Postfix
+    mta_class = servers.Relay
 
-    @pytest.fixture(scope="class")
-    def relay(self, mta):
-        mta.configure(content_filter="smtp:[127.0.0.1]:10024")  # as if it signed mail with DKIM
-        mta.setup("relay", outbound_limit=200)
-        mta.set_routes(f"luz.rosa.test active {FRIEND} 25 {UNKNOWN_PIN}")
-        mta.start()
-        return mta
+    @pytest.fixture(scope="class", autouse=True)
+    def domains(self, relay):
+        write(f"{servers.ETC}/domains", "rosa.test\n")
+        relay.configure("home localhost 2526")
+        relay.reload()
+        relay.set_routes(f"luz.rosa.test active {FRIEND} 2525 {UNKNOWN_PIN}")
+        relay.set_routes(f"rosa.test active 127.0.0.1 2525 {UNKNOWN_PIN}")
 
     @pytest.fixture
     def session(self, relay, certificate):
@@ -102,15 +105,17 @@ class TestPostfixAsOutboundRelay:
         session.rcpt(smtp.SENDER)
         return session.data(f"{header}\r\nSubject: x\r\n\r\nx\r\n")[0]
 
-    def test_setup_changes_nothing_the_second_time(self, relay):
-        assert relay.setup("relay", outbound_limit=200).endswith("\nNothing is missing.\n")  # after a warning
-
     @pytest.mark.parametrize("answer, code", [("OK", 250), ("DEFER not this friend's", 450), ("", 450)])
     def test_asks_meshd_with_the_clients_key(self, relay, session, certificate, answer, code):
         relay.stub_meshctl("policy", answer)
         session.mail("luz@luz.test")
         assert session.rcpt(smtp.SENDER)[0] == code
         assert relay.last_meshctl_call() == f"policy {certificate.pin} luz@luz.test"
+
+    def test_passes_mail_for_postmaster_to_the_operator(self, relay, home):
+        relay.set_routes(f"rosa.test unverified {home.address} {home.port} {home.pin}")
+        smtp.send("Postmaster", **servers.FROM_INTERNET)
+        assert home.wait_for_message().recipients == ["postmaster@rosa.test"]
 
     def test_defers_the_null_sender(self, session):
         session.mail("")
@@ -138,6 +143,21 @@ class TestPostfixAsOutboundRelay:
     @pytest.mark.parametrize(
         "author", ["luz@luz.test (Luz)", "Luz <luz@luz.rosa.test>", "x@prosa.test.example"]
     )
-    def test_delivers_other_mail_unsigned_and_without_its_origin(self, session, sender_mx, author):
+    def test_delivers_other_mail(self, session, sender_mx, author):
         assert self.submit(session, f"From: {author}") == 250
-        assert "secret.luz.test" not in sender_mx.wait_for_message().text
+        sender_mx.wait_for_message()
+
+    def test_anonymises_each_hop(self, session, sender_mx):
+        earlier_hop = "Received: from laptop.luz.test ([192.0.2.7])\r\n\tby secret.luz.test id B2; Sun, 3 Jan"
+        assert self.submit(session, f"{earlier_hop}\r\nFrom: luz@luz.test") == 250
+        text = sender_mx.wait_for_message().text
+        assert re.findall(r"^Received: (\w+ \w+)", text, re.M) == 2 * ["by friend"]
+        assert not any(origin in text for origin in ("secret", "laptop", "192.0.2.7", VPN))
+
+    def test_a_bounce_keeps_its_reason_and_the_message(self, session, home, sender_mx):
+        home.route("active")
+        sender_mx.replies = {"RCPT": "550 5.2.2 This mailbox is full"}
+        session.sendmail(home.user, smtp.SENDER, f"From: {home.user}\r\nSubject: x\r\n\r\nmy text\r\n")
+        bounce = home.wait_for_message()
+        assert (bounce.sender, bounce.recipients) == ("", [home.user])
+        assert "550 5.2.2 This mailbox is full" in bounce.text and "my text" in bounce.text

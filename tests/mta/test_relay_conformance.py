@@ -1,19 +1,27 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The conformance suite: what every MTA does as a relay (SPEC 8), after `meshctl setup relay`."""
+"""The conformance suite: what the relay's Postfix does (SPEC 8), after `meshctl setup relay`."""
 
 import email
+import glob
+import json
+import re
 import socket
 
 import pytest
 
 from tests.mta import fake_smtp, servers
-from tests.mta.servers import FROM_INTERNET, FROM_LOCALHOST, KEY, PROBE_HOST, UNKNOWN_PIN, VPN, wait_until
+from tests.mta.servers import FRIEND, FROM_INTERNET, FROM_LOCALHOST, KEY, OUTBOUND_PORT, OWN_SERVER_PORT
+from tests.mta.servers import PROBE_HOST, PUBLIC, RELAY_QUEUE, UNKNOWN_PIN, VPN, wait_until
 from tests.support import smtp
 from tests.support.sandbox import read, run
 
 SPAM = "BUY-PILLS"
 NO_SUCH_USER = fake_smtp.NO_SUCH_RECIPIENT
-REFUSED = "554 5.7.1 Refused by the recipient's server"
+# The sender's text, in every place that a notification could return. It poses as a friend's outbound mail.
+SPAM_TEXT = (
+    f"Received: by friend with SMTP id A1; {SPAM}\r\nSubject: {SPAM}\r\nMessage-ID: <{SPAM}@x.example>\r\n"
+    f"From: {SPAM} <x@x.example>\r\n\r\n{SPAM}"
+)
 FORGED_REJECTION = f"host x said: {NO_SUCH_USER} (in reply to RCPT TO command)"
 
 # What a host that has taken over the home's VPN address can reply. It has a TLS key, but not the pinned one.
@@ -25,22 +33,26 @@ HIJACKS = {
     "rcpt": {"RCPT": NO_SUCH_USER},
 }
 
+CLIENTS = {
+    "internet": FROM_INTERNET,
+    "loopback": FROM_LOCALHOST,
+    "own_server": {**FROM_LOCALHOST, "port": OWN_SERVER_PORT},
+    "vpn": {"to": VPN, "source": FRIEND},
+}
+
 
 def rcpt(recipient):
     return smtp.rcpt(recipient, **FROM_INTERNET)
 
 
-def transaction(*recipients, text="Subject: x\r\n\r\nx", mail_parameters="", rcpt_parameters=""):
-    """Sends a message from the Internet. Returns the replies to RCPT, and then the final reply."""
-    replies = smtp.converse(
-        f"EHLO {smtp.HELO_NAME}",
-        f"MAIL FROM:<{smtp.SENDER}> {mail_parameters}".strip(),
-        *(f"RCPT TO:<{recipient}> {rcpt_parameters}".strip() for recipient in recipients),
-        "DATA",
-        f"{text}\r\n.",
-        **FROM_INTERNET,
-    )
-    return [*replies[3:-2], replies[-1]]
+def transaction(*recipients, text="Subject: x\r\n\r\nx", helo=smtp.HELO_NAME, mail_parameters="", **client):
+    """Sends a message, by default from the Internet. Returns the replies to RCPT, and then the final one."""
+    with smtp.Session(**(client or FROM_INTERNET)) as session:
+        session.command(f"EHLO {helo}")
+        session.command(f"MAIL FROM:<{smtp.SENDER}> {mail_parameters}".strip())
+        replies = [session.command(f"RCPT TO:<{recipient}>") for recipient in recipients]
+        reply = session.command("DATA")
+        return [*replies, session.command(f"{text}\r\n.") if reply.startswith("354") else reply]
 
 
 def send(*recipients, **options):
@@ -52,21 +64,36 @@ def connection_count(*condition):
     return run("ss", "-Hnt", "state", "established", *condition).stdout.count("\n")
 
 
-def offers(extension):
-    return extension in smtp.converse(f"EHLO {smtp.HELO_NAME}", **FROM_INTERNET)[-1]
+def extensions():
+    reply = smtp.converse(f"EHLO {smtp.HELO_NAME}", **FROM_INTERNET)[-1]
+    return [line[4:] for line in reply.splitlines()[1:]]
 
 
-def send_spam(recipient, notify="FAILURE"):
-    """Sends a message that has the sender's text in every place that a notification could return."""
-    options = {}
-    if offers("DSN"):
-        options["mail_parameters"] = f"RET=FULL ENVID={SPAM}"
-        options["rcpt_parameters"] = f"NOTIFY={notify} ORCPT=rfc822;{SPAM}@x.example"
-    text = f"Subject: {SPAM}\r\nMessage-ID: <{SPAM}@x.example>\r\nFrom: {SPAM} <x@x.example>\r\n\r\n{SPAM}"
-    send(recipient, text=text, **options)
+def spellings(local_part, domain):
+    """Returns ways to write an address. The relay need not accept them all."""
+    return [
+        f"{local_part}@{domain.upper()}",
+        f"{local_part}@{domain}.",
+        f"{local_part}@" + domain.replace("s", "\N{LATIN SMALL LETTER LONG S}"),
+        f"{local_part}\N{LATIN SMALL LETTER N WITH TILDE}@{domain}",
+        f'"{local_part} \\"b"@{domain}',
+        f"{local_part}({SPAM})@{domain}",
+        f"@{SPAM}.example:{local_part}@{domain}",
+        f"{local_part}%{domain}@[{PUBLIC}]",
+        f"{domain}!{local_part}@[{PUBLIC}]",
+        f"{local_part}@{domain}@[{PUBLIC}]",
+        f'"{local_part}@{domain}"@[127.0.0.1]',
+        f'"{local_part}@{domain}"',
+    ]
 
 
-def assert_is_minimal_bounce(message, recipient):
+def send_to_each(recipients, **options):
+    """Sends a message to each recipient. Returns how many were accepted."""
+    replies = [transaction(to, mail_parameters="SMTPUTF8", **options)[-1] for to in recipients]
+    return sum(reply.startswith("250") for reply in replies)
+
+
+def assert_is_minimal_bounce(message, recipient=""):
     assert message.sender == ""
     assert SPAM.lower() not in message.text.lower()
     report = email.message_from_string(message.text)
@@ -77,12 +104,15 @@ def assert_is_minimal_bounce(message, recipient):
     assert f"Final-Recipient: rfc822; {recipient}" in message.text
 
 
-class RelaySuite:
+@pytest.mark.sandbox(seconds=90)
+class TestRelay:
+    mta_class = servers.Relay
+
     # --- accepting mail ---
 
     def test_accepts_a_domain_as_soon_as_it_has_a_route(self, home):
         for _ in range(6):  # so that several server processes have seen the domain
-            assert rcpt(home.user).startswith("454 4.7.1")
+            assert rcpt(home.user).startswith("450")
         home.route("active")
         for _ in range(6):
             assert rcpt(home.user).startswith("250")
@@ -95,12 +125,62 @@ class RelaySuite:
         assert message.is_encrypted
         assert long_line in message.text
 
-    def test_defers_all_other_domains(self, home):
-        """SPEC 8.13"""
+    def test_passes_on_what_only_a_strict_server_would_refuse(self, home):
+        header = "From: Shop, Inc. <a@shop.example>\r\nTo: <Undisclosed recipients:;>\r\nBcc: x@x.example\r\n"
+        recipients = [f"r&d@{home.domain}", f"sales/emea@{home.domain}"]
         home.route("active")
-        assert rcpt(f"x@sub.{home.domain}").startswith("454 4.7.1")
-        assert rcpt("x@example.com").startswith("454 4.7.1")
-        assert smtp.rcpt("x@example.com", to=VPN, source=VPN).startswith("454 4.7.1")
+        send(*recipients, text=f"{header}\r\nx", helo="web_01.shop.example")
+        assert home.wait_for_message(2).text.endswith(f"\r\n{header}\r\nx\r\n")
+        assert sorted(message.recipients[0] for message in home.messages) == recipients
+
+    def test_passes_on_a_message_of_over_60_megabytes(self, home):
+        assert f"SIZE {100 * 2**20}" in extensions()
+        body = 65000 * (998 * "x" + "\r\n")
+        home.route("unverified")
+        send(home.user, text=f"Subject: x\r\n\r\n{body}end")
+        assert len(home.wait_for_message().text) > len(body)
+
+    def test_bounds_the_recipients_and_their_length(self, home):
+        home.route("unverified")
+        assert rcpt(home.user.rjust(254, "x")).startswith("250")
+        assert rcpt(home.user.rjust(255, "x")).startswith("501")
+        assert transaction(
+            128 * "\N{LATIN SMALL LETTER N WITH TILDE}" + home.user, mail_parameters="SMTPUTF8"
+        )[0].startswith("501")
+        commands = (f"RCPT TO:<user{number}@{home.domain}>" for number in range(101))
+        replies = smtp.converse("EHLO x.example", "MAIL FROM:<>", *commands, **FROM_INTERNET)[3:]
+        assert [reply[:3] for reply in replies] == 100 * ["250"] + ["452"]
+
+    @pytest.mark.parametrize("client", CLIENTS)
+    def test_defers_all_other_domains(self, home, client):
+        """SPEC 8.13"""
+        home.route("unverified")
+        for recipient in (
+            "x@example.com",
+            f"x@sub.{home.domain}",
+            f"x@{home.domain}.example.com",
+            f"x%example.com@{home.domain}",
+            f"example.com!x@{home.domain}",
+            f'"x@example.com"@{home.domain}',
+            f"x@example.com@{home.domain}",
+            f"@{home.domain}:x@example.com",
+            f"x%example.com@[{PUBLIC}]",
+            '"x@example.com"@[127.0.0.1]',
+            f"x@[{servers.SENDER_MX}]",
+            "root@localhost",
+            "postmaster",
+        ):
+            assert smtp.rcpt(recipient, **CLIENTS[client]).startswith("4"), recipient
+
+    @pytest.mark.parametrize("port", [25, OUTBOUND_PORT])
+    def test_queues_nothing_for_the_addresses_that_postfix_always_accepts(self, relay, sender_mx, port):
+        """No quota would count that mail."""
+        probe_sender = f"double-bounce@{relay.postfix('postconf', '-h', 'myhostname').strip()}"
+        send_to_each(
+            ["@x.example:postmaster", probe_sender, probe_sender.upper()], port=port, **FROM_INTERNET
+        )
+        relay.wait_for_empty_queue()
+        assert not sender_mx.messages
 
     def test_answers_the_reachability_probe_with_its_key(self, relay):
         """SPEC 11.2"""
@@ -114,13 +194,23 @@ class RelaySuite:
         mx_pin = relay.pin_of(f"{servers.ETC}/mx.pem")
         assert relay.shown_pin(None) == mx_pin  # the operator has no certificate yet
         own = fake_smtp.Certificate("mail.rosa.test")
-        relay.use_certificate(own)
+        relay.configure(f"certificate {own.key} {own.chain}")
         wait_until("the operator's key is shown", lambda: relay.shown_pin(None) == own.pin)
         for name in (PROBE_HOST, f"{KEY}.pool.test".upper()):
             assert relay.shown_pin(name) == mx_pin
         for name in ("rosa.test", "notpool.test", "x.pool.test.example"):
             assert relay.shown_pin(name) == own.pin
-        assert f"pool-key {mx_pin}\ndefault-key {own.pin}\n" in relay.job("mta-probe", "")
+
+    @pytest.mark.parametrize("port", [25, OUTBOUND_PORT])
+    def test_refuses_tls_below_1_2(self, relay, port):
+        any_cipher = "-cipher", "ALL@SECLEVEL=0"
+        assert "Cipher is ECDHE" in relay.starttls("-tls1_2", *any_cipher, port=port)
+        for version in ("-tls1", "-tls1_1"):
+            assert "alert protocol version" in relay.starttls(version, *any_cipher, port=port)
+
+    def test_the_certificate_of_the_mx_key_names_the_host(self, relay):
+        host = relay.postfix("postconf", "-h", "myhostname").strip()
+        assert f"DNS:{host}" in relay.shown_certificate(host, "-ext", "subjectAltName")
 
     def test_verifies_a_recipient_with_a_probe(self, home):
         home.route("active")
@@ -144,14 +234,13 @@ class RelaySuite:
         relay.driver("set-recipients", f"@{home.domain}", "luz")
         assert rcpt(home.user).startswith("250")
         assert rcpt(f"other@{home.domain}").startswith("450")
-        assert smtp.rcpt(f"other@{home.domain}", **FROM_LOCALHOST).startswith("250")
 
     def test_says_that_the_quota_is_used_up(self, relay, home):
         relay.driver("set-recipients", f"@{home.domain}", "luz")
         home.route("active")
         assert rcpt(home.user).startswith("250")
         home.route("over-quota")
-        for recipient in (home.user, f'"a@b c"@{home.domain.upper()}'):
+        for recipient in (home.user, f'"a b"@{home.domain.upper()}'):
             reply = rcpt(recipient)
             assert reply.startswith("452 4.2.2")
             assert "queue quota for this domain is used up at this relay" in reply
@@ -176,13 +265,13 @@ class RelaySuite:
         send(home.user)
         assert relay.wait_for_deferral(home.domain).cause == "connection"
         home.route("on-hold")
-        assert rcpt(f"new@{home.domain}").startswith("454 4.7.1")
-        relay.retry_now(home.domain)
+        assert rcpt(f"new@{home.domain}").startswith("450")
+        relay.retry_now()
         wait_until(
             "the hold is the reason", lambda: "route on hold" in relay.wait_for_deferral(home.domain).reason
         )
         home.route("active")
-        relay.retry_now(home.domain)
+        relay.retry_now()
         home.wait_for_message()
 
     def test_holds_and_releases_mail_for_the_operator(self, relay, home):
@@ -195,32 +284,61 @@ class RelaySuite:
         relay.driver("release", home.domain, as_root=True)
         assert relay.queue(home.domain).cause == "connection"
 
-    def test_counts_every_message_that_it_has_accepted(self, relay, home):
+    def test_counts_every_spelling_that_it_has_accepted(self, relay, home):
         home.close()
         home.route("unverified")
-        domain = home.domain
-        recipients = [f'"a+b c"@{domain}', f'"a\\"b"@{domain}', f"A@{domain.upper()}", f"a@{domain}."]
-        recipients += [f"a%{domain}@rosa.test", f'"a@{domain}"@rosa.test', f"{domain}!a@rosa.test"]
-        recipients += ["a@" + domain.replace("s", "\u017f")]  # the long s folds to "s"
-        replies = [transaction(recipient, mail_parameters="SMTPUTF8") for recipient in recipients[:3]]
-        for recipient in recipients[3:]:
-            if smtp.converse(
-                "EHLO x.example", "MAIL FROM:<> SMTPUTF8", f"RCPT TO:<{recipient}>", **FROM_INTERNET
-            )[-1].startswith("250"):
-                replies.append(transaction(recipient, mail_parameters="SMTPUTF8"))
-        assert all(reply[-1].startswith("250") for reply in replies)
-        relay.wait_for_deferral(domain)
-        wait_until(f"{len(replies)} are counted", lambda: relay.queue(domain).messages == len(replies))
+        accepted = send_to_each(spellings("a", home.domain))
+        assert accepted >= 5
+        assert relay.wait_for_deferral(home.domain).messages == accepted
+        listing = map(json.loads, relay.postfix("postqueue", "-j").splitlines())
+        assert sum(len(message["recipients"]) for message in listing) == accepted
 
-    def test_queues_its_users_mail_to_a_friend_that_has_no_route_yet(self, relay, home):
-        """The MX of newcomer.test already leads to this server."""
-        relay.sendmail("ana@rosa.test", "eva@newcomer.test")
-        wait_until("the message is queued", lambda: relay.queue("newcomer.test"))
+    @pytest.mark.parametrize("padding", ["", 1700 * "x"], ids=["plain", "padded"])
+    def test_counts_each_recipient_and_at_least_what_is_on_the_disk(self, relay, home, padding):
+        """SPEC 8.12. The sender pads its HELO name and its addresses, and the home its reply."""
+        home.replies = {"RCPT": f"451 4.3.0 Try later {padding}"}
+        home.route("unverified")
+        comment = padding and f"({padding})"
+        send(
+            *(comment + f"{n}@{home.domain}".rjust(254, "x") for n in range(100)), helo=f"x{padding}.example"
+        )
+        stats = relay.wait_for_deferral(home.domain)
+        files = [path for name in ("deferred", "defer") for path in glob.glob(f"{RELAY_QUEUE}/{name}/?/*")]
+        used_kib = int(run("du", "-kc", *files).stdout.split()[-2])
+        print(f"{stats.kib} KiB counted, {used_kib} KiB used")
+        assert stats.messages == 100
+        assert used_kib <= stats.kib < 4 * used_kib
+
+    def test_lists_messages_by_sender_or_recipient(self, relay, home):
+        def listed(address):
+            return relay.driver("list-messages", f"address {address}", home.domain)
+
+        home.close()
+        home.route("unverified")
+        smtp.send(f"Luz+news@{home.domain}", sender="ana@rosa.test", **FROM_INTERNET)
+        smtp.send(f"pepe@{home.domain}", sender="", **FROM_INTERNET)
+        relay.wait_for_deferral(home.domain)
+        for address, envelope in {
+            home.user: f"<ana@rosa.test> luz+news@{home.domain}",
+            "@rosa.test": f"<ana@rosa.test> luz+news@{home.domain}",
+            f"pepe@{home.domain}": f"<> pepe@{home.domain}",
+        }.items():
+            total, line = listed(address)
+            assert total == "total 1" and f" {envelope} connection " in line.lower()
+        assert listed("x@sender.example") == ["total 0"]
+
+    def test_keeps_mail_whose_route_is_lost_while_its_mx_leads_here(self, relay, home):
+        route = f"newcomer.test unverified {home.address} {home.port}"
+        relay.set_routes(f"{route} {UNKNOWN_PIN}")
+        send("eva@newcomer.test")
         relay.wait_for_deferral("newcomer.test")
+        relay.set_routes("newcomer.test deleted - 0 -")
+        relay.retry_now()
+        wait_until("it waits for a route", lambda: relay.wait_for_deferral("newcomer.test").cause == "local")
         many = (f"{number}.many.test" for number in range(20000))
         assert relay.driver("list-queue", "newcomer.test", *many)[0].startswith("newcomer.test 1 ")
-        relay.set_routes(f"newcomer.test active {home.address} 25 {home.pin}")
-        relay.retry_now("newcomer.test")
+        relay.set_routes(f"{route} {home.pin}")
+        relay.retry_now()
         home.wait_for_message()
 
     def test_homes_that_stall_do_not_hold_up_other_mail(self, relay, home):
@@ -293,13 +411,20 @@ class RelaySuite:
 
     # --- backscatter: the sender may be forged ---
 
-    @pytest.mark.parametrize("reply", [NO_SUCH_USER, REFUSED], ids=["unknown_recipient", "refused"])
-    def test_a_bounce_has_no_text_of_the_sender(self, home, sender_mx, reply):
+    def test_a_bounce_has_no_text_of_the_sender(self, home, sender_mx):
         """The real ingress would quarantine this message (SPEC 8.11)."""
-        home.replies = {"end of DATA": reply}
+        home.replies = {"RCPT": NO_SUCH_USER}
         home.route("unverified")
-        send_spam(f"luz+{SPAM}@{home.domain}")
+        send(f"luz+{SPAM}@{home.domain}", text=SPAM_TEXT, helo=f"{SPAM}.example")
         assert_is_minimal_bounce(sender_mx.wait_for_message(), home.user)
+
+    def test_no_spelling_of_the_recipient_gets_text_into_a_bounce(self, home, sender_mx):
+        home.replies = {"RCPT": NO_SUCH_USER}
+        home.route("unverified")
+        accepted = send_to_each(spellings(f"luz+{SPAM}", home.domain), text=SPAM_TEXT)
+        sender_mx.wait_for_message(accepted)
+        for message in sender_mx.messages:
+            assert_is_minimal_bounce(message)
 
     def test_a_bounce_has_no_text_from_a_long_quoted_recipient(self, home, sender_mx):
         home.replies = {"RCPT": NO_SUCH_USER}
@@ -310,30 +435,32 @@ class RelaySuite:
     def test_expired_mail_bounces_without_its_text(self, relay, home, sender_mx):
         home.replies = {"greeting": f"421 {SPAM}"}
         home.route("unverified")
-        send_spam(home.user)
+        send(home.user, text=SPAM_TEXT)
         relay.wait_for_deferral(home.domain)
-        relay.age_queue(home.domain)
+        relay.expire_queue()
         assert_is_minimal_bounce(sender_mx.wait_for_message(), home.user)
 
     def test_mail_of_a_deleted_route_bounces_without_its_text(self, relay, home, sender_mx):
         """It then follows the domain's MX, and the domain has none."""
         home.close()
         home.route("unverified")
-        send_spam(home.user)
+        send(home.user, text=SPAM_TEXT)
         relay.wait_for_deferral(home.domain)
         home.route("deleted")
-        relay.retry_now(home.domain)
+        relay.retry_now()
         assert_is_minimal_bounce(sender_mx.wait_for_message(), home.user)
 
-    @pytest.mark.parametrize("extensions", [("DSN",), ()], ids=["home_with_dsn", "home_without_dsn"])
-    def test_nobody_notifies_the_sender_of_success(self, relay, home, sender_mx, extensions):
-        home.extensions = extensions
+    def test_nobody_notifies_the_sender_of_success(self, relay, home, sender_mx):
+        """A sender may ask for that although DSN is not offered."""
+        assert "DSN" not in extensions()
         home.route("unverified")
-        send_spam(home.user, notify="SUCCESS")
+        recipient = f"RCPT TO:<luz@{home.domain.upper()}>"
+        commands = "EHLO x.example", f"MAIL FROM:<{smtp.SENDER}>", f"{recipient} NOTIFY=SUCCESS", recipient
+        replies = smtp.converse(*commands, "DATA", f"{SPAM_TEXT}\r\n.", **FROM_INTERNET)
+        assert [reply[:3] for reply in replies[3:]] == ["501", "250", "354", "250"]
         home.wait_for_message()
         assert not any("NOTIFY" in command for command in home.commands)
-        relay.wait_for_empty_queue(home.domain)
-        relay.wait_for_empty_queue("sender.example")
+        relay.wait_for_empty_queue()
         assert not sender_mx.messages
 
     def test_rejects_in_the_session_what_has_too_many_hops_for_a_home(self, home):
@@ -342,14 +469,7 @@ class RelaySuite:
         send(home.user, text=40 * "Received: by x\r\n" + "\r\nx")
         home.wait_for_message()
 
-    def test_other_bounces_still_contain_the_message(self, relay, sender_mx):
-        relay.sendmail(smtp.SENDER, "x@no-such-domain.example", "Subject: my subject\n\nmy text\n")
-        assert "my text" in sender_mx.wait_for_message().text
-
-
-@pytest.mark.sandbox(seconds=120)
-class TestPostfix(RelaySuite):
-    mta_class = servers.Postfix
+    # --- delivering ---
 
     def test_keeps_a_message_that_the_home_rejects_for_another_reason(self, relay, home):
         """SPEC 8.11"""
@@ -362,7 +482,7 @@ class TestPostfix(RelaySuite):
         """It is up, and has mail for many recipients. Postfix's concurrency limit applies to each of them."""
         stalling, honest = new_home(), new_home()
         stalling.close()
-        with socket.create_server((stalling.address, 25), backlog=64):
+        with socket.create_server((stalling.address, stalling.port), backlog=64):
             relay.driver("set-recipients", f"@{stalling.domain}", "*")
             stalling.route("active")
             honest.route("active")
@@ -379,33 +499,12 @@ class TestPostfix(RelaySuite):
         home.wait_for_message(30)
         assert sum(command.startswith("EHLO") for command in home.commands) < 30
 
-    def test_a_friends_route_does_not_affect_a_subdomain_of_the_operator(self, relay, home):
-        relay.reconfigure(mydestination=f"rosa.test, localhost, own.{home.domain}")
-        for state in ("expired", "over-quota", "active"):
-            home.route(state)
-            assert rcpt(f"ana@own.{home.domain}").startswith("250")
-
     def test_logs_no_warning_about_its_configuration(self, relay):
         assert relay.setup("relay") == "Nothing is missing.\n"
-        assert "unused parameter" not in relay.postconf("-n") + read(relay.log)
-
-
-@pytest.mark.sandbox(seconds=120)
-class TestExim(RelaySuite):
-    mta_class = servers.Exim
-
-    def test_gives_old_mail_a_last_chance_after_it_was_released(self, relay, home):
-        home.close()
-        home.route("unverified")
-        send(home.user)
-        relay.wait_for_deferral(home.domain)
-        relay.set_lifetime(0)
-        run("exim4", "-R", f"@{home.domain}")
-        relay.set_lifetime()
-        assert relay.queue(home.domain).messages == 1
-
-    def test_routes_to_an_ipv6_address_and_any_port(self, relay):
-        relay.set_routes(f"six.test active fd42::21 2525 {UNKNOWN_PIN}")
-        assert "host fd42::21 [fd42::21] port=2525" in " ".join(
-            run("exim4", "-bt", "x@six.test").stdout.split()
+        unused = re.findall(
+            r"unused parameter: ([^=]+)", run("postconf", "-c", servers.RELAY_ETC, "-n").stdout
+        )
+        assert set(unused) <= {"tls_required_enable"}  # Postfix knows it since 3.10
+        assert not re.findall(
+            r"(?:fatal|panic|error):.*|warning: .*(?:\.cf|parameter|table).*", read(relay.log)
         )
