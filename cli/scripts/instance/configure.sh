@@ -52,6 +52,7 @@ pool_key_map() {
 }
 
 main_cf() {
+	first_domain=${domains%% *}
 	certificate_key=${certificate%% *} certificate_chain=${certificate##* }
 	if [ "$certificate" = none ] || [ ! -s "$certificate_key" ] || [ ! -s "$certificate_chain" ]; then
 		certificate_key=$etc/mx.pem certificate_chain=$etc/mx.pem
@@ -65,6 +66,7 @@ data_directory = $relay_data
 myhostname = $(relay_host_name)
 meshd_tables = proxy:lmdb:$tables
 meshd_source_address = $(source_address)
+meshd_postmaster = postmaster@${first_domain:-\$myhostname}
 meshd_tls_key = $etc/tls.pem
 tls_server_sni_maps = $(pool_key_map)
 smtpd_tls_key_file = $certificate_key
@@ -93,6 +95,15 @@ from_checks() {
 	done
 }
 
+# author_domain: prints a table that gives the only domain in an author's header, unless it is the operator's.
+author_domain() {
+	cat <<END
+if !/@($(printf '%s' "${domains:-invalid}" | tr ' ' '|'))>?[[:space:]]*\$/
+/^(From|Sender):[^@]*@([a-z0-9.-]+)>?[[:space:]]*\$/ \$2
+endif
+END
+}
+
 # put NAME TEXT: gives a file of the configuration this text.
 put() {
 	file=$relay_config/$1
@@ -111,6 +122,7 @@ write_configuration() {
 	put status-filter "$(cat "$templates/status-filter")"
 	put received-checks "$(cat "$templates/received-checks")"
 	put from-checks "$checks"
+	put author-domain "$(author_domain)"
 	put main.cf "$main"
 	put master.cf "$master"
 }
