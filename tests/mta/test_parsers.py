@@ -144,7 +144,7 @@ class TestMinimalDsn:
             f"From: MAILER-DAEMON@rosa.test\nTo: {to}\n"
             f'Content-Type: multipart/report;\n\tboundary="b"\n\n--b\n\n{text}\n'
             f"--b\nContent-Type: message/delivery-status\n\nReporting-MTA: dns; rosa.test\n{status}\n"
-            f"--b\nContent-Type: message/rfc822\n\n{original}\n"
+            f"--b\nContent-Type: message/rfc822\n\nReturn-Path: <{to}>\n{original}\n"
             "Content-Type: message/delivery-status\n\n"
             "Final-Recipient: rfc822; SPAM@x.example\nAction: failed\n\n--b--\n"
         )

@@ -132,6 +132,9 @@ section == "skip" { next }
 
 { kept_line[++kept_count] = $0 }
 
+# Postfix puts this line before the original message.
+section == "original" && /^Return-Path: / && !has_return_path++ { next }
+
 section == "original" {
 	section = $0 ~ FIRST_LINE_OF_FRIEND && is_worth_sending() ? "copy" : "skip"
 	for (i = 1; section == "copy" && i <= kept_count; i++)
