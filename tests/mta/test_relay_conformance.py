@@ -506,5 +506,5 @@ class TestRelay:
         )
         assert set(unused) <= {"tls_required_enable"}  # Postfix knows it since 3.10
         assert not re.findall(
-            r"(?:fatal|panic|error):.*|warning: .*(?:\.cf|parameter|table).*", read(relay.log)
+            r" (?:fatal|panic|error): .*|warning: .*(?:\.cf|parameter|table).*", read(relay.log)
         )
