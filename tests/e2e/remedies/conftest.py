@@ -17,9 +17,7 @@ def community(build):
     """Three friends: ana relays and publishes, rosa relays, and luz has the mailboxes of luz.example."""
     community = Community(build)
     scenario.ana_founds_the_community(community)
-    community.join("rosa", 12, "--public-address 203.0.113.12 --relay yes --publish no")
-    community.befriend("ana", "rosa")
-    community.setup_relay("rosa")
+    community.add_relay("rosa", 12, "ana")
     community.join("luz", 21, "--public-address 203.0.113.21 --relay no --publish no")
     community.host_domains("luz", LUZ)
     community.befriend("luz", "ana", "rosa")

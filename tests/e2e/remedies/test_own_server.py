@@ -4,7 +4,8 @@
 import pytest
 
 from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, send_through, type_remedy
-from tests.e2e.scenario import LUZ
+from tests.e2e.scenario import LUZ, SHOP
+from tests.support import smtp
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
@@ -13,6 +14,7 @@ pytestmark = pytest.mark.sandbox(seconds=200)
 
 FILTER, FILTER_TRANSPORT = "127.0.0.1:10024", "smtp:[127.0.0.1]:10024"
 MARTA = f"marta@{LUZ}"
+TEO = "teo.example"
 
 
 @pytest.fixture
@@ -155,3 +157,36 @@ def test_the_disk_of_a_relay_is_full(community):
     assert "is full" in rosa.sh(f"{finding['remedy'].splitlines()[0]}; [ $? = {CRITICAL} ]")
     rosa.sh("mount -o remount,size=400m /var/small")
     assert community.query("rosa", "check")["state"] != "failing"
+
+
+@pytest.fixture(scope="module")
+def teo(community):
+    """A relay in front of its own Postfix. That has the mailboxes of two domains, of which one is claimed."""
+    teo = community.join("teo", 23, "--public-address 203.0.113.23")
+    community.host_domains("teo", TEO, SHOP)
+    community.type("teo", f"meshctl domain add {TEO}")
+    community.setup_relay("teo")
+    return teo
+
+
+def has_finding(community, code):
+    return any(each["code"] == code for each in community.findings("teo"))
+
+
+@pytest.mark.remedy("domain_unclaimed")
+def test_a_domain_of_the_server_behind_the_relay_is_not_claimed(community, teo):
+    assert smtp.rcpt(f"marta@{SHOP}", to=teo.public, machine=community.external).startswith("4")
+    community.type("teo", community.wait_for_finding("teo", "domain_unclaimed")["remedy"])
+    community.mail.deliver(f"marta@{SHOP}")
+    assert not has_finding(community, "domain_unclaimed")
+
+
+@pytest.mark.remedy("relay_mta_down")
+def test_the_server_behind_the_relay_takes_port_25_again(community, teo):
+    teo.sh("postconf -F 2526/inet/service=smtp; systemctl restart postfix; meshctl check", check=False)
+    finding = community.wait_for_finding("teo", "relay_mta_down")
+    assert (finding["failure"], finding["remedy"]) == ("port-shared", "meshctl setup relay")
+    community.setup_relay("teo")
+    teo.sh("meshctl check", check=False)
+    assert not has_finding(community, "relay_mta_down")
+    community.mail.deliver(f"marta@{TEO}")
