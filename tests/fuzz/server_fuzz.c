@@ -55,6 +55,11 @@ static void fuzz_host_lookup(struct bytes input)
 	run_job(input, job_host_lookup, JOB_HOST_LOOKUP, "host.test\n");
 }
 
+static void fuzz_mx_here(struct bytes input)
+{
+	run_job(input, job_mx_here, JOB_MX_HERE, "luz.test\n");
+}
+
 static void fuzz_soa_serial(struct bytes input)
 {
 	run_job(input, job_soa_serial, JOB_SOA_SERIAL, "pool.test\n");
@@ -187,6 +192,7 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'p', fuzz_pool_dnssec},  /* DS, DNSKEY, RRSIG, NSEC3 */
         {'e', fuzz_dane_lookup},  /* MX, TLSA */
         {'h', fuzz_host_lookup},  /* addresses */
+        {'u', fuzz_mx_here},      /* MX and addresses, from the resolver */
         {'s', fuzz_soa_serial},   /* SOA */
         {'t', fuzz_dns_tools},    /* TXT and TLSA, for root's scripts */
         {'x', fuzz_xfr_query},    /* a query to the hidden primary, in wire format */

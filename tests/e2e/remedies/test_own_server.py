@@ -173,6 +173,11 @@ def has_finding(community, code):
     return any(each["code"] == code for each in community.findings("teo"))
 
 
+def test_the_home_behind_the_relay_cannot_be_the_relay(teo):
+    assert "is the relay's" in teo.sh("meshctl setup home localhost 25 --yes", check=False)
+    assert "port 2526 of this machine (Postfix)" in teo.sh("meshctl setup home localhost 2526 --yes")
+
+
 @pytest.mark.remedy("domain_unclaimed")
 def test_a_domain_of_the_server_behind_the_relay_is_not_claimed(community, teo):
     assert smtp.rcpt(f"marta@{SHOP}", to=teo.public, machine=community.external).startswith("4")
