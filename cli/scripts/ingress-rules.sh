@@ -15,7 +15,7 @@ TARGET6=fd42:6d65:7368:ffff::25/128
 add_rules() {
 	ip "$1" address replace "$2" dev lo || return
 	ip "$1" route replace local default dev lo table $TABLE || return
-	# A container's replies are routed before NAT gives them the published port, so they still have port 25.
+	# A container's replies are routed before NAT gives them the published port: they have port 25.
 	for source_port in "$port" 25; do
 		ip "$1" rule list table $TABLE | grep -q " sport $source_port " ||
 			ip "$1" rule add pref $TABLE ipproto tcp sport "$source_port" dport 954-988 \

@@ -54,7 +54,7 @@ check_setting() (
 report_local_server() {
 	listeners=$(ss -Hlntp "sport = :$1")
 	program=$(printf '%s\n' "$listeners" | sed -n 's/.*users:(("\([^"]*\)".*/\1/p' | head -n 1)
-	[ "$program" != master ] || program=Postfix
+	case $listeners in *'("master",'*) program=Postfix ;; esac # its children hold the socket too
 	if [ -n "$listeners" ]; then
 		info "Mail from relays goes to port %s of this machine (%s). That server stays as it is." \
 			"$1" "${program:-?}"
