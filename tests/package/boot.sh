@@ -13,7 +13,6 @@ fi
 hostname "$host"
 echo "$host" >"$root/etc/hostname"
 printf '127.0.0.1 localhost\n127.0.1.1 %s %s\n' "$host" "${host%%.*}" >"$root/etc/hosts"
-rm -f "$root/etc/machine-id"
 mount -t proc proc "$root/proc"
 mount --bind "$root/proc/sys" "$root/proc/sys"
 mount -o remount,bind,ro "$root/proc/sys"

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A Machine that is a whole Debian under a real systemd: an overlay in memory over a root directory."""
 
+import contextlib
 import os
 import subprocess
 import time
@@ -13,7 +14,7 @@ from tests.support.sandbox import wait_until
 CGROUPS = f"{sandbox.SCRATCH}/cgroup"
 ENVIRONMENT = (
     "LC_ALL=C.UTF-8",
-    "PATH=/usr/sbin:/usr/bin:/sbin:/bin",
+    "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
     "HOME=/root",
     "TERM=xterm",
     "DEBIAN_FRONTEND=noninteractive",
@@ -21,24 +22,40 @@ ENVIRONMENT = (
 
 
 class System(Machine):
-    """Starts booting `root` up to `target`. Call wait_until_booted() next, and shut_down() at the end."""
+    """Starts booting `root` up to `target`. Call wait_until_booted() next, and shut_down() at the end.
 
-    def __init__(self, name, host, root, target="multi-user.target"):
-        self.name, self.host, self.pid = name, host, None
+    `prepare` is called with the path of the overlay, before the first boot.
+    """
+
+    def __init__(self, name, host, root, target="multi-user.target", prepare=lambda root: None):
+        self.name, self.host, self._target = name, host, target
         self.directory = f"{sandbox.SCRATCH}/{name}"
         if not os.path.exists(CGROUPS):
             os.mkdir(CGROUPS)
             sandbox.run("mount", "-t", "cgroup2", "cgroup", CGROUPS)
-        self._cgroup = f"{CGROUPS}/meshd-{name}-{time.time_ns()}"
         merged, upper, work = (f"{self.directory}/{part}" for part in ("root", "upper", "work"))
-        for directory in (self._cgroup, merged, upper, work):
+        for directory in (merged, upper, work):
             os.makedirs(directory)
         options = f"lowerdir={os.path.abspath(root)},upperdir={upper},workdir={work}"
         sandbox.run("mount", "-t", "overlay", "overlay", "-o", options, merged)
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(f"{merged}/etc/machine-id")
+        prepare(merged)
+        self._boot()
+
+    def _boot(self):
+        self.pid, self._cgroup = None, f"{CGROUPS}/meshd-{self.name}-{time.time_ns()}"
+        os.mkdir(self._cgroup)
         unshare = ("unshare", "--pid", "--mount", "--net", "--uts", "--ipc", "--fork", "--kill-child")
-        boot = (SOURCE / "tests/package/boot.sh", merged, host, target, self._cgroup)
+        boot = (
+            SOURCE / "tests/package/boot.sh",
+            f"{self.directory}/root",
+            self.host,
+            self._target,
+            self._cgroup,
+        )
         self._holder = subprocess.Popen([*unshare, *boot], stdin=subprocess.DEVNULL)
-        wait_until(f"{name} runs systemd", self._find_systemd)
+        wait_until(f"{self.name} runs systemd", self._find_systemd)
 
     def _find_systemd(self):
         holder = self._holder.pid
@@ -68,6 +85,20 @@ class System(Machine):
             return True
 
         wait_until(f"{self.name} has booted", has_booted, 300)
+
+    def install(self, build):
+        """Installs a Build from source, as README.md says."""
+        sandbox.run(
+            "meson", "install", "--no-rebuild", "-C", build.directory, "--destdir", f"{self.directory}/root"
+        )
+        self.sh("systemd-sysusers && systemctl daemon-reload")
+
+    def reboot(self):
+        """Shuts the system down in order, and starts booting it again. It has a new, empty network."""
+        self.sh("systemctl start --no-block reboot.target", check=False)  # may not live to answer
+        self._holder.wait(sandbox.COMMAND_SECONDS)
+        self.shut_down()
+        self._boot()
 
     def configure_postfix(self, mail_name):
         """Configures Postfix as Debian's installer does for an "Internet Site"."""

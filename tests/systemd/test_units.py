@@ -1,0 +1,195 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The shipped units under a real systemd, on an overlay of this host with the build installed from source.
+
+ana's relay stands in front of her own Postfix, so each message passes meshd-relay@ and meshd-ingress@.
+"""
+
+import glob
+import json
+import os
+import shutil
+import uuid
+
+import pytest
+
+from tests.package.system import System
+from tests.support import sandbox
+from tests.support.community import INGRESS, RELAY, RELAY_CONFIG, Community
+from tests.support.sandbox import wait_until
+from tests.support.world import NET, RESOLVER, attach
+
+pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
+
+DOMAIN, RECIPIENT = "ana.example", "marta@ana.example"
+MESHD = f"meshd@{NET}"
+SERVICES = (MESHD, INGRESS, RELAY, f"meshd-vpn@{NET}", f"meshd-web@{NET}")
+OTHER_UNITS = (f"meshd-relay-config@{NET}.timer", f"meshd-certificate@{NET}.timer", f"tinc@{NET}")
+MAIL_FACILITY = "SYSLOG_FACILITY=2"
+_HOSTS_OWN = (
+    "etc/systemd/system/*",
+    "etc/rc?.d/*",
+    "etc/fstab",
+    "etc/resolv.conf",
+    "etc/tinc/*",
+    "etc/meshd*",
+    "var/lib/meshd*",
+    "var/log/journal/*",
+    "var/spool/meshd*",
+)
+
+
+def forget_the_host(root):
+    """Leaves the host's packages, but none of its services enabled."""
+    for path in (path for pattern in _HOSTS_OWN for path in glob.glob(f"{root}/{pattern}")):
+        (shutil.rmtree if os.path.isdir(path) and not os.path.islink(path) else os.unlink)(path)
+    sandbox.write(f"{root}/etc/machine-id", f"{uuid.uuid4().hex}\n")  # a first boot would enable them all
+    sandbox.write(f"{root}/etc/resolv.conf", f"nameserver {RESOLVER}\n")
+    os.makedirs(f"{root}/var/home", exist_ok=True)
+
+
+def connect(ana):
+    """The network comes after the services have started, as with a slow DHCP server."""
+    ana.wait_until_booted()
+    attach(ana, "wan", ana.public)
+
+
+@pytest.fixture(scope="module")
+def community(build):
+    c = Community(build, vpn="none")
+    ana = c.members["ana"] = System("ana", f"mail.{DOMAIN}", "/", prepare=forget_the_host)
+    try:
+        ana.public = "203.0.113.11"
+        connect(ana)
+        sandbox.on_failure(lambda: ana.sh("systemctl --failed; journalctl -n 80", check=False))
+        ana.configure_postfix(DOMAIN)
+        ana.sh("systemctl enable postfix tinc")  # as their packages do
+        c.host_domains("ana", DOMAIN, system_users=True)
+        yield c
+    finally:
+        ana.shut_down()
+
+
+@pytest.fixture
+def ana(community):
+    return community["ana"]
+
+
+def show(ana, unit, name):
+    return ana.sh(f"systemctl show --value -p {name} {unit}").strip()
+
+
+def wait_until_all_run(ana):
+    def all_run():
+        states = ana.sh(f"systemctl is-active {' '.join((*SERVICES, *OTHER_UNITS))}", check=False).split()
+        assert set(states) == {"active"}, dict(zip((*SERVICES, *OTHER_UNITS), states))
+        return True
+
+    wait_until("all units are active", all_run, interval=1)
+    assert ana.sh("systemctl list-units --failed --no-legend 'meshd*'") == ""
+
+
+def deliver(community):
+    """Sends a message from outside, and checks its way."""
+    ana = community["ana"]
+    passes = f"grep -c ' to=<{RECIPIENT}>.* status=sent'"
+    before = int(ana.sh(f"journalctl -u {RELAY} | {passes}", check=False))
+    community.mail.deliver(RECIPIENT)
+    wait_until("the relay has logged it", lambda: int(ana.sh(f"journalctl -u {RELAY} | {passes}")) > before)
+
+
+def queue_of_relay(ana):
+    return [json.loads(line) for line in ana.sh(f"MAIL_CONFIG={RELAY_CONFIG} postqueue -j").splitlines()]
+
+
+def queue_a_message(community):
+    """Stops the home's server, and has the relay accept a message. Returns its number in a list."""
+    community["ana"].sh("systemctl stop postfix postfix@-")
+    numbers = community.mail.send(RECIPIENT)
+    community.mail.wait_until_relayed()
+    wait_until(
+        "it is deferred",
+        lambda: any(each["queue_name"] == "deferred" for each in queue_of_relay(community["ana"])),
+    )
+    return numbers
+
+
+def test_init_and_setup_start_the_units(community, ana):
+    community.init("ana", f"--vpn tinc --public-address {ana.public}")
+    community.type("ana", f"meshctl domain add {DOMAIN}")
+    community.setup_relay("ana")
+    community.type("ana", f"systemctl enable --now meshd-web@{NET}")
+    wait_until_all_run(ana)
+
+
+def test_a_message_passes_the_relay_and_the_ingress(community, ana):
+    deliver(community)
+    assert RECIPIENT in ana.read(f"/var/lib/meshd-ingress/{NET}/messages.log")
+    assert [show(ana, unit, "NRestarts") for unit in SERVICES] == ["0"] * len(SERVICES)
+
+
+def test_the_oneshot_units_succeed(ana):
+    ana.sh(f"systemctl start meshd-relay-config@{NET} meshd-certificate@{NET}")
+
+
+def test_killed_services_come_back(community, ana):
+    pids = {unit: show(ana, unit, "MainPID") for unit in (MESHD, INGRESS, RELAY)}
+    ana.run("kill", "-9", *pids.values())
+    for unit, pid in pids.items():
+        wait_until(f"{unit} has a new process", lambda: show(ana, unit, "MainPID") not in (pid, "0"))
+    wait_until_all_run(ana)
+    deliver(community)
+
+
+def test_the_services_stop_cleanly_and_restart(community, ana):
+    ana.sh(f"systemctl stop {' '.join(SERVICES)}")
+    assert [show(ana, unit, "Result") for unit in SERVICES] == ["success"] * len(SERVICES)
+    ana.sh(f"systemctl start {' '.join(SERVICES)} && systemctl restart {' '.join(SERVICES)}")
+    wait_until_all_run(ana)
+    deliver(community)
+
+
+def test_a_bounce_leaves_the_relay(community, ana):
+    queue_a_message(community)
+    ana.sh(f"export MAIL_CONFIG={RELAY_CONFIG}; postsuper -e ALL && postqueue -f")
+    (bounce,) = wait_until("the sender has a bounce", community.mail.bounces)
+    assert RECIPIENT in bounce and "Hello!" not in bounce
+    community.external.sh("rm /var/home/nico/Maildir/new/*")
+    ana.sh("systemctl start postfix")
+
+
+def test_an_edited_configuration_is_written_again(ana):
+    main_cf = f"{RELAY_CONFIG}/main.cf"
+    original = ana.read(main_cf)
+    ana.sh(f"echo 'mynetworks = 0.0.0.0/0' >>{main_cf}")
+    wait_until("main.cf is as before", lambda: ana.read(main_cf) == original)
+
+
+def test_queued_mail_arrives_after_a_reboot(community, ana):
+    numbers = queue_a_message(community)
+    sandbox.run("ip", "link", "delete", "wan-ana")
+    ana.reboot()
+    connect(ana)
+    wait_until_all_run(ana)
+    community.mail.wait(numbers)
+    deliver(community)
+
+
+def test_the_relay_logs_nothing_to_the_mail_facility(ana):
+    """The operator's own Postfix does log there. While the relay is down, its tools have no postlogd."""
+    ana.sh(f"systemctl stop {RELAY}; meshctl queue; meshctl check; meshctl doctor", check=False)
+    ana.sh(f"systemctl start {RELAY} && journalctl --sync")
+    entries = [json.loads(line) for line in ana.sh(f"journalctl -o json {MAIL_FACILITY}").splitlines()]
+    assert any(RECIPIENT in entry["MESSAGE"] for entry in entries)
+    origins = {(each.get("SYSLOG_IDENTIFIER", ""), each.get("_SYSTEMD_UNIT", "")) for each in entries}
+    assert not [origin for origin in origins if any(name.startswith("meshd") for name in origin)]
+
+
+def test_a_deleted_configuration_is_written_again(community, ana):
+    """The relay has to restart for it, since its mount still has the deleted directory."""
+    ana.sh(f"rm -r {RELAY_CONFIG}")
+    wait_until(
+        "the running relay has a main.cf",
+        lambda: ana.sh(f"ls /proc/{show(ana, RELAY, 'MainPID')}/root/etc/postfix/main.cf"),
+        interval=2,
+    )
+    deliver(community)
