@@ -460,7 +460,6 @@ static const char *route_state_of(const struct core *core, const char *domain)
 static bool add_relayed_domain(json_t *object, const struct core *core, const char *domain)
 {
 	json_t *claims = claims_of(core, domain);
-	const char *route_state = route_state_of(core, domain);
 	struct mx_view mx = core_view_mx(core, domain);
 
 	set(object, "claims", claims);
@@ -473,17 +472,18 @@ static bool add_relayed_domain(json_t *object, const struct core *core, const ch
 		set_reason(error, mx.error);
 		set(object, "mx_error", error);
 	}
-	if (route_state != NULL)
-		set_text(object, "route_state", route_state);
-	return route_state != NULL || json_array_size(claims) > 0;
+	return route_state_of(core, domain) != NULL || json_array_size(claims) > 0;
 }
 
 json_t *json_why(const struct instance *instance, const char *domain)
 {
 	struct node_view node = core_view_node(instance->core);
 	json_t *object = server_object(instance, &node);
+	const char *route_state = route_state_of(instance->core, domain);
 
 	set_text(object, "domain", domain);
+	if (route_state != NULL)
+		set_text(object, "route_state", route_state);
 	for (unsigned i = 0; i < node.domain_count; i++) {
 		if (strcmp(node.domains[i].domain, domain) == 0) {
 			set(object, "own", own_domain_object(instance->core, &node, &node.domains[i]));

@@ -3,8 +3,8 @@
 
 import pytest
 
-from tests.e2e.remedies.helpers import FAKE_TIMEDATECTL, add_domain_to_mta
-from tests.e2e.scenario import EVA, LUZ, SHOP
+from tests.e2e.remedies.helpers import FAKE_TIMEDATECTL
+from tests.e2e.scenario import EVA, LUZ
 from tests.support.world import NET
 
 pytestmark = [pytest.mark.sandbox(seconds=350), pytest.mark.ordered]
@@ -12,7 +12,7 @@ pytestmark = [pytest.mark.sandbox(seconds=350), pytest.mark.ordered]
 
 @pytest.fixture
 def operator(community, operator):
-    """The operator also knows how to add a domain to the MTA, and how to change an address in DNS."""
+    """The operator also knows how to change an address in DNS."""
 
     def change_address(finding):
         new, old = finding.extract(r"write (\S+) wherever (\S+) stands")
@@ -21,9 +21,6 @@ def operator(community, operator):
                 community.set_zone(zone, records.replace(old, new))
 
     operator.by_hand("public_address_changed", change_address)
-    operator.by_hand(
-        "mta_no_postmaster", lambda finding: add_domain_to_mta(community, finding.extract(r"^add (\S+)"))
-    )
     return operator
 
 
@@ -32,13 +29,6 @@ def test_status_leads_from_init_to_working_mail(community, operator):
     community.join("eva", 22, "--relay no --publish no")
     community.host_domains("eva", EVA)
     operator.repair("eva")
-
-
-@pytest.mark.remedy("mta_no_postmaster")
-def test_the_mta_lacks_a_claimed_domain(community, operator):
-    community.set_zone(SHOP, f"@ MX 10 mail\nmail A {community['luz'].public}\n")
-    community.type("luz", f"meshctl domain add {SHOP}")
-    operator.repair("luz")
 
 
 @pytest.mark.remedy("vpn_down", "doctor:vpn_down")
@@ -77,7 +67,6 @@ def test_a_copy_of_the_server_is_running(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("mta_no_postmaster")
 def test_the_server_is_restored_on_a_new_machine(community, operator):
     community.replace("luz", community.backup("luz"), lambda: community.add_mailboxes("luz", LUZ))
     operator.repair("luz")
