@@ -77,14 +77,15 @@ static void poll_public_address(struct agent *agent)
 }
 
 /*
- * Tells the core when the MTA or the ingress starts or stops listening, which its probes would find only
- * within a minute. Makes no connection, so it leaves no line in the MTA's log.
+ * Tells the core when the relay, the ingress or the home's server starts or stops listening, which its probes
+ * would find only within a minute. Makes no connection, so it leaves no line in the MTA's log.
  */
 static void poll_servers(struct host_monitor *monitor, struct agent *agent)
 {
 	const struct settings *settings = &agent->config.settings;
-	const struct endpoint servers[WATCHED_SERVERS] = {
-	        {settings->vpn.address, SMTP_PORT}, {settings->vpn.address, settings->ingress.port}};
+	uint16_t home_port = settings->home_server.port != 0 ? settings->home_server.port : SMTP_PORT;
+	const struct endpoint servers[WATCHED_SERVERS] = {{settings->vpn.address, SMTP_PORT},
+	        {settings->vpn.address, settings->ingress.port}, {loopback_address, home_port}};
 	bool has_changed = false, has_begun = false;
 
 	if (!settings_has_relay_mta(settings) && settings->domain_count == 0)

@@ -11,13 +11,13 @@
 #include "agent/agent.h"
 #include "proto/network_view.h"
 
-enum { HOST_POLL_MS = 3000, WATCHED_SERVERS = 2 };
+enum { HOST_POLL_MS = 3000, WATCHED_SERVERS = 3 };
 
 /* Zero is the initial state. The fields are private. */
 struct host_monitor {
 	uint64_t polled_config_stamp; /* config_stamp() at the previous poll */
 	bool is_listening;
-	bool is_server_absent[WATCHED_SERVERS]; /* the MTA, the ingress */
+	bool is_server_absent[WATCHED_SERVERS]; /* the relay, the ingress, the home's server */
 	bool state_db_fails;
 	struct network_view network; /* as last passed to the core */
 };

@@ -524,7 +524,7 @@ static const struct module {
         {run_liveness, liveness_due},
         {run_refresh_requests, refresh_requests_due},
 
-        /* Monitors of the local MTA, the ingress and public DNS */
+        /* Monitors of the relay's MTA, the ingress and public DNS */
         {run_mta_monitor, mta_monitor_due},
         {run_ingress_monitor, ingress_monitor_due},
         {run_delegation, delegation_due},

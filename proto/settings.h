@@ -137,8 +137,7 @@ const struct blocked *settings_blocked(const struct settings *settings, const ui
 /* Returns the queue quota for a member: its own, else the one for all friends, else the default. */
 struct queue_quota settings_queue_quota(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 
-/* Returns true if this machine has a relay's MTA. It may take no more mail for friends, but have some queued.
- */
+/* Returns true if the relay's MTA exists. After `relay no` it still carries own and queued mail. */
 static inline bool settings_has_relay_mta(const struct settings *settings)
 {
 	return settings->relay || settings->has_relay_queue;

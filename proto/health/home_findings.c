@@ -70,7 +70,7 @@ static struct finding diagnose_ingress(const struct home_facts *facts)
 	return plain(FINDING_NONE);
 }
 
-/* Checks that the server accepts postmaster, which it doesn't if it lacks the domain. */
+/* Checks that the server accepts postmaster at our first domain. */
 static struct finding diagnose_recipients(const struct home_facts *facts)
 {
 	struct finding finding;

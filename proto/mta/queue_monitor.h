@@ -44,7 +44,7 @@ void queue_monitor_fini(struct queue_monitor *queue);
 /* Replaces the domains to be listed with copies of `domains`, which are sorted. */
 void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *domains, unsigned count);
 
-/* Makes this the monitor of our own domains, if their server is the local MTA, and schedules a listing. */
+/* Makes this the monitor of our home's server, if that is on this machine, and schedules a listing. */
 void queue_monitor_watch_own_domains(struct queue_monitor *queue, const struct settings *settings);
 
 /* Returns what the latest listing found for `domain`, or NULL. Valid until the next non-const call. */

@@ -4,7 +4,7 @@
  * routes.c applies them; relay_reporter.c and core_view.c ask them
  * why a domain is not accepted.
  *
- * A domain gets a route if route_policy_check_member() accepts the member that
+ * A friend's domain gets a route if route_policy_check_member() accepts the member that
  * claims it, and route_policy_check_domain() accepts the claim.
  *
  * No state, no effects.
@@ -34,9 +34,8 @@ struct lease {
 bool route_policy_next_hop(const struct context *ctx, const struct member *member, struct next_hop *out);
 
 /*
- * Decides whether this relay serves `member` (SPEC 8.1). Returns ACCEPT_OK or
- * ACCEPT_NO_HOME; or ACCEPT_MX_ELSEWHERE if we don't
- * relay, or the member is no mutual friend or doesn't select us.
+ * Decides whether this relay serves `member` (SPEC 8.1). Returns ACCEPT_OK or ACCEPT_NO_HOME; or
+ * ACCEPT_MX_ELSEWHERE if we don't relay, or the member is no mutual friend or doesn't select us.
  */
 enum accept_status route_policy_check_member(const struct context *ctx, const struct member *member);
 

@@ -209,6 +209,15 @@ static void add_claimed_routes(struct pass *pass)
 	}
 }
 
+static bool is_claimed_by_a_served_friend(const struct pass *pass, const char *domain)
+{
+	for (unsigned i = 0; i < pass->served_count; i++) {
+		if (domains_contain(pass->served[i]->card.domains, domain))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Decides whether our own claim to `domain` gets its `route`, which may be NULL (SPEC 8.16). Only the MX can
  * give us a route of somebody else: a mistaken claim must not bring a friend's mail into our mailboxes.
@@ -223,8 +232,10 @@ static bool is_own_claim_valid(const struct pass *pass, const struct route *rout
 	/* A key that nobody has is a typing error, which must not stop the mail that the old MX brings. */
 	if (verdict == MX_VERDICT_MEMBER && members_find16(pass->inputs->members, mx->owner) != NULL)
 		return false;
+	/* A new route waits until we know that the tables have none, and that a friend's claim is false. */
 	if (route == NULL)
-		return pass->routes->has_imported;
+		return pass->routes->has_imported &&
+		       (verdict != MX_VERDICT_UNKNOWN || !is_claimed_by_a_served_friend(pass, domain));
 	if (!route_is_owned_by(route, pass->ctx->key))
 		return false;
 	return verdict != MX_VERDICT_UNKNOWN || route->state != ROUTE_ON_HOLD; /* a restart ends no hold */

@@ -42,6 +42,17 @@ static void needs_no_answer_from_dns(void **state)
 	assert_true(rig_is_routed_to("ana.test", &ana));
 }
 
+static void waits_for_dns_if_a_friend_claims_the_domain_too(void **state)
+{
+	(void)state;
+	rig.world.mx_status = MX_LOOKUP_NO_ANSWER;
+	claim("luz.test");
+	assert_null(routes_find(&rig.routes, "luz.test"));
+	rig_set_mx(NULL);
+	rig_pass(2 * MINUTE_MS);
+	assert_true(rig_is_routed_to("luz.test", &ana));
+}
+
 static void an_mx_with_an_unknown_key_stops_no_mail(void **state)
 {
 	struct person nobody;
@@ -82,6 +93,7 @@ static void a_claim_takes_no_route_that_only_the_tables_have(void **state)
 {
 	(void)state;
 	rig.world.mx_status = MX_LOOKUP_NO_ANSWER;
+	rig_send_card(&luz, "arte.test\n");
 	rig.world.unlisted_domain = "luz.test";
 	rig.world.unlisted_address = luz.card.vpn.address;
 	claim("luz.test");
@@ -209,6 +221,7 @@ static void lasts_as_long_as_the_mta_and_no_job_runs_after(void **state)
 }
 
 UNIT_MAIN(RIG_TEST(needs_no_mx_and_leads_to_the_own_ingress), RIG_TEST(needs_no_answer_from_dns),
+        RIG_TEST(waits_for_dns_if_a_friend_claims_the_domain_too),
         RIG_TEST(an_mx_with_an_unknown_key_stops_no_mail),
         RIG_TEST(a_claim_takes_neither_a_friends_domain_nor_her_queued_mail),
         RIG_TEST(a_claim_takes_no_route_that_only_the_tables_have),
