@@ -47,7 +47,7 @@ static void waits_for_dns_if_a_friend_claims_the_domain_too(void **state)
 	(void)state;
 	rig.world.mx_status = MX_LOOKUP_NO_ANSWER;
 	claim("luz.test");
-	assert_null(routes_find(&rig.routes, "luz.test"));
+	assert_null(routes_find(&rig.core->routes, "luz.test"));
 	rig_set_mx(NULL);
 	rig_pass(2 * MINUTE_MS);
 	assert_true(rig_is_routed_to("luz.test", &ana));
