@@ -84,10 +84,15 @@ meshd_ingress = executable('meshd-ingress',
   'ingress/release.c',
   'ingress/server_monitor.c',
   'ingress/stream.c',
+  'ingress/transaction.c',
   'ingress/transparent.c',
   'ingress/upstream.c',
   link_with: agent_lib, dependencies: [agent_deps, dependency('libseccomp')],
   install: true, install_dir: get_option('sbindir'))
+
+# The relay's Postfix starts one for each session, so it links no more than it needs.
+meshd_milter = executable('meshd-milter', 'milter/home_link.c', 'milter/main.c', 'milter/route_file.c',
+  link_with: agent_lib, dependencies: agent_deps, install: true, install_dir: get_option('sbindir'))
 
 # systemd searches /usr and /usr/local for these files. Without systemd they are unused.
 foreach unit : ['meshd@.service', 'meshd-ingress@.service', 'meshd-vpn@.service', 'meshd-web@.service',

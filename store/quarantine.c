@@ -123,7 +123,8 @@ static bool sync_directory(const char *path)
 }
 
 /* Writes the envelope first: content left without one by a crash would never be counted or expired. */
-bool quarantine_commit(const struct paths *paths, int spool_fd, const struct message_record *record)
+bool quarantine_commit(
+        const struct paths *paths, int spool_fd, const char *spool_id, const struct message_record *record)
 {
 	const char *id = record->id;
 	int error;
@@ -131,7 +132,7 @@ bool quarantine_commit(const struct paths *paths, int spool_fd, const struct mes
 	if (fsync(spool_fd) == 0 &&
 	        json_file_write(
 	                path_in(paths, "envelopes", "").text, id, message_record_to_json(record), 0600) &&
-	        rename(path_in(paths, "tmp", id).text, path_in(paths, "new", id).text) == 0 &&
+	        link(path_in(paths, "tmp", spool_id).text, path_in(paths, "new", id).text) == 0 &&
 	        sync_directory(path_in(paths, "new", "").text))
 		return true;
 	error = errno;

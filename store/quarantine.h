@@ -52,10 +52,11 @@ int quarantine_open_spool(const struct paths *paths, const char *id);
 void quarantine_discard_spool(const struct paths *paths, const char *id);
 
 /*
- * Moves the spooled message `record->id` into the quarantine. If it returns true, the message and its
- * envelope are synced to disk.
+ * Links the spooled message into the quarantine, as `record->id`; once for each recipient. If it returns
+ * true, the message and its envelope are synced to disk.
  */
-bool quarantine_commit(const struct paths *paths, int spool_fd, const struct message_record *record);
+bool quarantine_commit(
+        const struct paths *paths, int spool_fd, const char *spool_id, const struct message_record *record);
 
 /* Calls `visit` for each readable envelope, oldest first. `has_content` is false if the message was evicted.
  */

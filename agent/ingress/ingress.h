@@ -4,7 +4,8 @@
  * This is the state that its parts share.
  *
  *   main.c            configuration, the listeners, timers and signals
- *   connection.c      one relay's connection: TLS, the spool file, and the way to a verdict
+ *   connection.c      one relay's connection: TLS, admission, and the bytes of the session
+ *   transaction.c     one transaction of that session: the spool file, and the way to each verdict
  *   upstream.c        one connection to the home's server
  *   recipient_probe.c asks that server whether a recipient exists
  *   server_monitor.c  probes that server, for the greeting and for `meshctl status`
@@ -48,8 +49,10 @@ struct ingress {
 	struct ingress_status status;
 	bool is_status_dirty;
 	bool is_monitor_busy;
-	int64_t round_started_ms; /* wall clock: when server_monitor.c began its latest probes */
-	bool is_proxied;          /* a container's port proxy took the last test connection */
+	int64_t round_started_ms;             /* wall clock: when server_monitor.c began its latest probes */
+	struct domain_name postmaster_domain; /* where a probe for postmaster has succeeded last */
+	int64_t postmaster_ms;                /* monotonic: when */
+	bool is_proxied;                      /* a container's port proxy took the last test connection */
 
 	struct log log;
 	struct event_limit event_limit;

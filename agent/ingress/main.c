@@ -32,7 +32,7 @@ enum {
 	TICK_MS = 1000,
 	PROBE_INTERVAL_MS = 60000,
 	PROBE_RETRY_MS = 5000, /* while the server has a fault */
-	BACKLOG = 128,
+	BACKLOG = 1024,
 	TLS_SESSIONS_MAX = 128,
 	ACCEPTS_PER_TURN = 16,
 	LOOP_TAG_BYTES = 8, /* bytes of our TLS key's pin in the X-Mesh-Ingress header, which detects loops */

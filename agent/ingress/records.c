@@ -70,10 +70,11 @@ void records_maintain(struct ingress *ingress)
 	drop_old_counts(&ingress->status);
 }
 
-bool records_quarantine(struct ingress *ingress, int spool_fd, const struct message_record *record)
+bool records_quarantine(
+        struct ingress *ingress, int spool_fd, const char *spool_id, const struct message_record *record)
 {
 	reindex_if_changed(ingress);
-	if (!quarantine_commit(&ingress->paths, spool_fd, record)) {
+	if (!quarantine_commit(&ingress->paths, spool_fd, spool_id, record)) {
 		ingress_log(ingress, &(struct event){.code = EVENT_SPOOL_FAILED, .reason = strerror(errno)});
 		return false;
 	}
@@ -133,7 +134,7 @@ void records_log(struct ingress *ingress, const struct message_record *record, c
 	if (line != NULL)
 		fprintf(stderr, "message %s %s\n", record->outcome, line);
 	free(line);
-	if (outcome != OUTCOME_DEFERRED) {
+	if (outcome == OUTCOME_DELIVERED || outcome == OUTCOME_QUARANTINED) {
 		get_count(&ingress->status, relay, record->time_s)->messages++;
 		ingress->is_status_dirty = true;
 	}

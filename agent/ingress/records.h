@@ -12,12 +12,13 @@
 void records_maintain(struct ingress *ingress);
 
 /*
- * Moves a spooled message into the quarantine, and evicts others. Returns false if the message could not be
+ * Puts a spooled message into the quarantine, and evicts others. Returns false if the message could not be
  * stored.
  */
-bool records_quarantine(struct ingress *ingress, int spool_fd, const struct message_record *record);
+bool records_quarantine(
+        struct ingress *ingress, int spool_fd, const char *spool_id, const struct message_record *record);
 
-/* Logs a message to standard error and messages.log. Unless deferred, it adds to `relay`'s message count. */
+/* Logs a message to standard error and messages.log. If it has arrived, it counts for `relay`. */
 void records_log(struct ingress *ingress, const struct message_record *record, const uint8_t relay[KEY_SIZE],
         enum outcome outcome);
 

@@ -38,7 +38,8 @@ static void on_result(void *context, const struct exchange_result *result)
 
 bool release_message(struct ingress *ingress, const char *id)
 {
-	struct upstream_request request = {.message_fd = -1};
+	struct upstream_request request = {.plan.wants_tls = true};
+	struct mailbox recipient;
 	struct exchange_result result = {.code = 0};
 	struct message_record record;
 
@@ -56,11 +57,15 @@ bool release_message(struct ingress *ingress, const char *id)
 	request.message_fd = quarantine_open_message(&ingress->paths, id);
 	if (request.message_fd < 0)
 		return fail(strerror(errno));
-	request.plan.size = record.size;
+	snprintf(recipient.text, sizeof recipient.text, "%s", request.plan.envelope.recipient);
+	request.plan.envelope.size = record.size;
+	request.plan.has_message = true;
+	request.plan.accepted = &recipient;
+	request.plan.accepted_count = 1;
 	snprintf(request.plan.helo, sizeof request.plan.helo, "ingress.%.240s", request.plan.envelope.domain);
 	upstream_start(ingress, &request, on_result, &result);
-	close(request.message_fd);
 	uv_run(&ingress->loop, UV_RUN_DEFAULT);
+	close(request.message_fd);
 	if (result.code / 100 != 2)
 		return fail(result.text);
 	return quarantine_delete(&ingress->paths, id, EVICT_ALL) || fail(strerror(errno));

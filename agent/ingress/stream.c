@@ -11,6 +11,8 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
+enum { KEEPALIVE_IDLE_S = 60 }; /* a relay may wait long for its client, but a dead one keeps no slot */
+
 struct stream {
 	uv_poll_t poll;
 	uv_timer_t timer;
@@ -56,6 +58,8 @@ struct stream *stream_open(uv_loop_t *loop, int fd, stream_fn *callback, void *o
 
 	*stream = (struct stream){.open_handles = 2, .fd = fd, .callback = callback, .owner = owner};
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int));
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &(int){KEEPALIVE_IDLE_S}, sizeof(int));
 	INVARIANT(uv_poll_init_socket(loop, &stream->poll, fd) == 0);
 	uv_timer_init(loop, &stream->timer);
 	stream->poll.data = stream->timer.data = stream;

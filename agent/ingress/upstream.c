@@ -2,7 +2,6 @@
 #include "agent/ingress/upstream.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -19,8 +18,11 @@
 enum {
 	CANDIDATES_MAX = 8,
 	CONNECT_TIMEOUT_MS = 10000,
-	PROBE_TIMEOUT_MS = 40000,     /* for the whole dialogue; some servers delay a refusal by 25 s */
-	DELIVERY_TIMEOUT_MS = 480000, /* likewise; a relay waits 600 s for our reply (RFC 5321 4.5.3.2.6) */
+	/* For a whole exchange. proto/milter/session.h adds them up; some servers delay a refusal by 25 s. */
+	RECIPIENT_TIMEOUT_MS = 50000,
+	MESSAGE_TIMEOUT_MS = 300000,
+	HOLD_TIMEOUT_MS =
+	        90000, /* between exchanges; a server would log a longer silence against the client */
 	/* Time for the server to close first; otherwise TIME_WAIT would tie up our few source ports. */
 	QUIT_TIMEOUT_MS = 2000,
 	PIECE_SIZE = 4096,         /* message bytes read at a time; encoding may double them */
@@ -28,7 +30,15 @@ enum {
 	PROXY_SOURCE_PORT = 25025, /* the original port isn't known */
 };
 
-enum phase { PHASE_CONNECTING, PHASE_DIALOGUE, PHASE_HANDSHAKE, PHASE_MESSAGE, PHASE_DOT, PHASE_QUITTING };
+enum phase {
+	PHASE_CONNECTING, /* also while there is no connection */
+	PHASE_DIALOGUE,
+	PHASE_HANDSHAKE,
+	PHASE_MESSAGE,
+	PHASE_DOT,
+	PHASE_HELD, /* the connection waits for the next exchange */
+	PHASE_QUITTING,
+};
 
 /* What the caller must do after a step. */
 enum progress { PROGRESS_MADE, PROGRESS_BLOCKED, PROGRESS_ENDED };
@@ -37,9 +47,11 @@ struct upstream {
 	struct ingress *ingress;
 	upstream_done_fn *done; /* NULL once it was called */
 	void *context;
+	bool is_closed; /* by its owner: it is freed when the connection has ended */
+	struct upstream_request request;
 	struct home_server server; /* a copy: the settings may be reloaded */
-	bool is_local, is_ipv6_only;
-	struct address client, fallback;
+	bool is_local;
+	struct address client, fallback; /* those of `request`, until the fallback is taken */
 
 	uv_timer_t start_timer;
 	uv_getaddrinfo_t lookup;
@@ -49,7 +61,6 @@ struct upstream {
 	struct stream *stream;
 	enum phase phase;
 	struct exchange exchange;
-	int message_fd;
 	off_t message_offset;
 	bool is_line_start;
 	struct bytes pending; /* to be written before anything else happens */
@@ -76,7 +87,7 @@ uint16_t upstream_port(const struct settings *settings)
 
 struct upstream_request upstream_probe_of(const char *local_part, const char *domain)
 {
-	struct upstream_request request = {.plan.is_probe = true, .message_fd = -1};
+	struct upstream_request request = {.plan.wants_tls = false};
 	struct exchange_plan *plan = &request.plan;
 
 	snprintf(plan->envelope.recipient, sizeof plan->envelope.recipient, "%s@%s", local_part, domain);
@@ -100,23 +111,47 @@ static void report(struct upstream *upstream)
 		done(upstream->context, &upstream->exchange.result);
 }
 
+static void disconnect(struct upstream *upstream)
+{
+	stream_close(upstream->stream);
+	upstream->stream = NULL;
+	upstream->phase = PHASE_CONNECTING;
+	upstream->pending.length = 0;
+}
+
 /*
- * Ends the exchange and frees `upstream`. If no result was reported yet, reports one with `reason` as text.
+ * Ends the connection, and frees `upstream` if its owner has closed it. If no result was reported yet,
+ * reports one with `reason` as text.
  */
 static enum progress end(struct upstream *upstream, const char *reason)
 {
 	struct exchange_result *result = &upstream->exchange.result;
 
 	snprintf(result->text, sizeof result->text, "%s", reason);
+	disconnect(upstream);
 	report(upstream);
-	stream_close(upstream->stream);
-	if (upstream->message_fd >= 0)
-		close(upstream->message_fd);
-	uv_close((uv_handle_t *)&upstream->start_timer, on_timer_closed);
+	if (upstream->is_closed)
+		uv_close((uv_handle_t *)&upstream->start_timer, on_timer_closed);
 	return PROGRESS_ENDED;
 }
 
+static void quit(struct upstream *upstream)
+{
+	upstream->phase = PHASE_QUITTING;
+	upstream->pending = text_bytes("QUIT\r\n");
+	stream_set_timeout(upstream->stream, QUIT_TIMEOUT_MS);
+	stream_wait_writable(upstream->stream);
+}
+
+static void start_exchange_timeout(struct upstream *upstream)
+{
+	stream_set_timeout(upstream->stream,
+	        upstream->request.plan.has_message ? MESSAGE_TIMEOUT_MS : RECIPIENT_TIMEOUT_MS);
+}
+
 /* --- The dialogue --- */
+
+static void connect_anew(struct upstream *upstream);
 
 static void start_tls(struct upstream *upstream)
 {
@@ -127,7 +162,8 @@ static void start_tls(struct upstream *upstream)
 	SSL_set_connect_state(tls);
 	if (domain_check(host, strlen(host)) == RESULT_OK)
 		SSL_set_tlsext_host_name(tls, host);
-	MEMORY(SSL_set1_host(tls, host) == 1);
+	if (upstream->request.plan.needs_tls)
+		MEMORY(SSL_set1_host(tls, host) == 1);
 	stream_start_tls(upstream->stream, tls);
 	upstream->phase = PHASE_HANDSHAKE;
 }
@@ -163,11 +199,14 @@ static enum progress act(struct upstream *upstream, enum exchange_action action)
 		stream_set_cork(upstream->stream, true); /* full segments wake the server less often */
 		break;
 	case ACTION_DONE:
-		upstream->phase = PHASE_QUITTING;
-		upstream->pending = text_bytes("QUIT\r\n");
-		stream_set_timeout(upstream->stream, QUIT_TIMEOUT_MS);
+		if (upstream->is_closed || !exchange_can_continue(&upstream->exchange)) {
+			quit(upstream);
+		} else {
+			upstream->phase = PHASE_HELD;
+			stream_set_timeout(upstream->stream, HOLD_TIMEOUT_MS);
+		}
 		report(upstream);
-		break;
+		return PROGRESS_BLOCKED;
 	}
 	return PROGRESS_MADE;
 }
@@ -178,9 +217,14 @@ static enum progress step_handshake(struct upstream *upstream)
 
 	if (result == STREAM_AGAIN)
 		return PROGRESS_BLOCKED;
+	if (result == STREAM_FAILED && !upstream->request.plan.needs_tls) {
+		upstream->request.plan.wants_tls = false; /* as a sender would */
+		connect_anew(upstream);
+		return PROGRESS_ENDED;
+	}
 	if (result == STREAM_FAILED)
 		return end(upstream, failure_reason(FAILURE_TLS_FAILED));
-	if (!is_verified(upstream))
+	if (upstream->request.plan.needs_tls && !is_verified(upstream))
 		return end(upstream, upstream->server.pin_count > 0
 		                             ? failure_reason(FAILURE_WRONG_TLS_KEY)
 		                             : failure_reason(FAILURE_BAD_CERTIFICATE));
@@ -191,7 +235,7 @@ static enum progress step_handshake(struct upstream *upstream)
 static enum progress step_message(struct upstream *upstream)
 {
 	uint8_t piece[PIECE_SIZE];
-	ssize_t length = pread(upstream->message_fd, piece, sizeof piece, upstream->message_offset);
+	ssize_t length = pread(upstream->request.message_fd, piece, sizeof piece, upstream->message_offset);
 
 	if (length < 0)
 		return end(upstream, strerror(errno));
@@ -270,6 +314,7 @@ static const struct address *next_candidate(struct upstream *upstream)
 {
 	if (upstream->tried == upstream->candidate_count && upstream->fallback.length > 0) {
 		upstream->client = upstream->fallback;
+		upstream->exchange.result.saw_fallback = true;
 		upstream->fallback = (struct address){.length = 0};
 		upstream->tried = 0;
 	}
@@ -283,8 +328,7 @@ static void connect_next(struct upstream *upstream, int error)
 	        upstream->is_local && !upstream->server.uses_proxy && upstream->client.length > 0;
 	const struct address *server;
 
-	stream_close(upstream->stream);
-	upstream->stream = NULL;
+	disconnect(upstream);
 	if (is_transparent && !transparent_is_ready(&upstream->client, upstream->server.port)) {
 		end(upstream, failure_reason(FAILURE_NO_ROUTING_RULE));
 		return;
@@ -319,8 +363,7 @@ static bool finish_connect(struct upstream *upstream, bool has_timed_out)
 	upstream->phase = PHASE_DIALOGUE;
 	if (upstream->server.uses_proxy)
 		upstream->pending = proxy_header(upstream);
-	stream_set_timeout(
-	        upstream->stream, upstream->message_fd < 0 ? PROBE_TIMEOUT_MS : DELIVERY_TIMEOUT_MS);
+	start_exchange_timeout(upstream);
 	return true;
 }
 
@@ -328,9 +371,15 @@ static void on_stream(void *owner, bool has_timed_out)
 {
 	struct upstream *upstream = owner;
 
+	if (upstream->phase == PHASE_HELD) {
+		if (has_timed_out)
+			quit(upstream);
+		return;
+	}
 	if (upstream->phase == PHASE_CONNECTING && !finish_connect(upstream, has_timed_out))
 		return;
 	if (has_timed_out) {
+		upstream->exchange.result.is_silent = true;
 		end(upstream, failure_reason(FAILURE_SILENT));
 		return;
 	}
@@ -346,7 +395,7 @@ static void on_stream(void *owner, bool has_timed_out)
 static void add_candidate(struct upstream *upstream, const struct address *address)
 {
 	if (upstream->candidate_count < CANDIDATES_MAX &&
-	        (!upstream->is_ipv6_only || address->length == ADDRESS_V6_BYTES))
+	        (!upstream->request.is_ipv6_only || address->length == ADDRESS_V6_BYTES))
 		upstream->candidates[upstream->candidate_count++] = *address;
 }
 
@@ -392,46 +441,102 @@ static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *r
 		connect_next(upstream, ENETUNREACH);
 }
 
-static void on_start(uv_timer_t *timer)
+static void connect_anew(struct upstream *upstream)
 {
 	static const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-	struct upstream *upstream = timer->data;
+	uv_loop_t *loop = &upstream->ingress->loop;
 	const char *host = upstream->server.host;
 	struct address address;
 
+	disconnect(upstream);
+	exchange_init(&upstream->exchange, &upstream->request.plan);
+	upstream->client = upstream->request.client;
+	upstream->fallback = upstream->request.fallback;
+	upstream->candidate_count = upstream->tried = 0;
 	if (host[0] == '\0') {
 		add_local_candidates(upstream);
 	} else if (address_parse(host, strlen(host), &address) == RESULT_OK) {
 		add_candidate(upstream, &address);
 	} else {
 		upstream->lookup.data = upstream;
-		if (uv_getaddrinfo(timer->loop, &upstream->lookup, on_resolved, host, NULL, &hints) != 0)
+		if (uv_getaddrinfo(loop, &upstream->lookup, on_resolved, host, NULL, &hints) != 0)
 			end(upstream, failure_reason(FAILURE_NO_ADDRESS));
 		return;
 	}
 	connect_next(upstream, ENETUNREACH);
 }
 
-void upstream_start(struct ingress *ingress, const struct upstream_request *request, upstream_done_fn *done,
-        void *context)
+/* --- Exchanges --- */
+
+/* Returns true if there is a held connection, and the server has neither closed it nor spoken out of turn. */
+static bool can_reuse_connection(struct upstream *upstream)
+{
+	return upstream->phase == PHASE_HELD &&
+	       stream_read(upstream->stream, upstream->buffer, sizeof upstream->buffer) == STREAM_AGAIN;
+}
+
+/* Does what the owner has asked for last. It runs from the loop, so that `done` may ask for anything. */
+static void on_start(uv_timer_t *timer)
+{
+	struct upstream *upstream = timer->data;
+
+	if (upstream->done == NULL) {
+		if (upstream->phase == PHASE_HELD)
+			quit(upstream);
+		else if (upstream->stream == NULL)
+			end(upstream, "");
+	} else if (can_reuse_connection(upstream)) {
+		upstream->phase = PHASE_DIALOGUE;
+		act(upstream, exchange_continue(&upstream->exchange, &upstream->request.plan));
+		start_exchange_timeout(upstream);
+		stream_wait_writable(upstream->stream);
+	} else {
+		connect_anew(upstream);
+	}
+}
+
+struct upstream *upstream_open(struct ingress *ingress)
 {
 	struct upstream *upstream = allocate(1, sizeof *upstream);
 
 	upstream->ingress = ingress;
-	upstream->done = done;
-	upstream->context = context;
 	upstream->server = ingress->settings->home_server;
 	upstream->server.port = upstream_port(ingress->settings);
 	upstream->is_local = upstream_is_local(ingress->settings);
-	upstream->is_ipv6_only = request->is_ipv6_only;
-	upstream->client = request->client;
-	upstream->fallback = request->fallback;
-	/* If the duplication fails, reading the message fails later, so the final dot is never sent. */
-	upstream->message_fd = request->message_fd >= 0 ? fcntl(request->message_fd, F_DUPFD_CLOEXEC, 0) : -1;
-	upstream->is_line_start = true;
-	exchange_init(&upstream->exchange, &request->plan);
-	upstream->exchange.plan.needs_tls = !upstream->is_local;
 	uv_timer_init(&ingress->loop, &upstream->start_timer);
 	upstream->start_timer.data = upstream;
+	return upstream;
+}
+
+void upstream_ask(struct upstream *upstream, const struct upstream_request *request, upstream_done_fn *done,
+        void *context)
+{
+	INVARIANT(upstream->done == NULL && !upstream->is_closed);
+	if (upstream->phase != PHASE_HELD)
+		disconnect(upstream); /* the end of a QUIT must not pass for the result */
+	upstream->done = done;
+	upstream->context = context;
+	upstream->request = *request;
+	upstream->request.plan.needs_tls = !upstream->is_local;
+	upstream->is_line_start = true;
+	if (upstream->stream != NULL)
+		stream_set_timeout(upstream->stream, 0);
 	uv_timer_start(&upstream->start_timer, on_start, 0, 0);
+}
+
+void upstream_close(struct upstream *upstream)
+{
+	if (upstream == NULL)
+		return;
+	upstream->is_closed = true;
+	uv_timer_start(&upstream->start_timer, on_start, 0, 0);
+}
+
+void upstream_start(struct ingress *ingress, const struct upstream_request *request, upstream_done_fn *done,
+        void *context)
+{
+	struct upstream *upstream = upstream_open(ingress);
+
+	upstream_ask(upstream, request, done, context);
+	upstream_close(upstream);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * One connection from the ingress to the home's server: finds the server, and runs one exchange with it.
+ * The ingress' connection to the home's server: finds the server, and runs exchanges with it.
  *
  * We connect to a server on this machine or in a container from the original client's address. With any other
  * server we use STARTTLS, verified by pin or by name, after a PROXY header if the setting `home` asks for
@@ -15,7 +15,7 @@ struct upstream_request {
 	struct address client;   /* the client address to present; length 0: this machine's own */
 	struct address fallback; /* presented if no connection from `client` succeeds; length 0: none */
 	bool is_ipv6_only;       /* for a probe without a client: try only the IPv6 addresses */
-	int message_fd;          /* the spool file, which is duplicated; -1 for a probe */
+	int message_fd;          /* if `plan.has_message`: its file, open until the result */
 };
 
 /* Receives the result, borrowed. A failure to connect has code 0 and STEP_GREETING. */
@@ -27,9 +27,19 @@ bool upstream_is_local(const struct settings *settings);
 /* Returns the server's port. */
 uint16_t upstream_port(const struct settings *settings);
 
-/* Starts the exchange. `done` is called once, from the loop, and never from within this call. */
+/* Runs one exchange. `done` is called once, from the loop, and never from within this call. */
 void upstream_start(struct ingress *ingress, const struct upstream_request *request, upstream_done_fn *done,
         void *context);
+
+/* Returns a handle for the exchanges of one transaction, which share a connection while it lasts. */
+struct upstream *upstream_open(struct ingress *ingress);
+
+/* Runs the next exchange, as upstream_start() does. The previous one must have its result. */
+void upstream_ask(struct upstream *upstream, const struct upstream_request *request, upstream_done_fn *done,
+        void *context);
+
+/* Says QUIT and frees the handle, once a running exchange has its result. NULL is allowed. */
+void upstream_close(struct upstream *upstream);
 
 /* Returns a request that probes the recipient `local_part`@`domain` from this machine's own address. */
 struct upstream_request upstream_probe_of(const char *local_part, const char *domain);

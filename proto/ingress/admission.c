@@ -55,34 +55,35 @@ static bool is_on_link(
 	       !prefixes_contain(settings->test_networks, settings->test_network_count, address);
 }
 
-static struct client client_of(const struct address *address, const char *helo)
+static struct client client_of(const struct address *address, const char *helo, bool is_true)
 {
-	struct client client = {.address = *address};
+	struct client client = {.address = *address, .is_true = is_true};
 
 	snprintf(client.helo, sizeof client.helo, "%s", helo[0] != '\0' ? helo : "unknown");
 	return client;
 }
 
+/* The IPv4 dummy address (RFC 7600) is neither private nor anybody's. */
+static const struct address dummy = {ADDRESS_V4_BYTES, {192, 0, 0, 8}};
+
 /*
  * The own relay's public address cannot stand in for a client: the server may trust it, and it passes SPF for
- * the member's domains. The IPv4 dummy address (RFC 7600) is neither private nor anybody's.
+ * the member's domains.
  *
- * It is also the fallback for a client on one of our links. If that link is the bridge of the server's
- * container, the server's replies go straight to the real client, and never reach us.
+ * A client on one of our links gets a fallback. If that link is the bridge of the server's container, the
+ * server's replies go straight to the real client, and never reach us.
  */
-static struct client choose_own_relays_client(const struct settings *settings, struct local_networks networks,
-        const struct origin *origin, bool server_has_ipv6)
+static struct client choose_own_relays_client(
+        const struct settings *settings, struct local_networks networks, const struct origin *origin)
 {
-	static const struct address dummy = {ADDRESS_V4_BYTES, {192, 0, 0, 8}};
 	const struct address *address = &origin->address;
-	struct client client = client_of(address, origin->helo);
+	struct client client = client_of(address, origin->helo, true);
 
 	if (address_is_loopback(address))
 		return client;
-	if (address->length == 0 || !address_is_usable_host(address) ||
-	        (address->length == ADDRESS_V6_BYTES && !server_has_ipv6))
-		client.address = dummy;
-	else if (is_on_link(settings, networks, address))
+	if (address->length == 0 || !address_is_usable_host(address))
+		return client_of(&dummy, origin->helo, false);
+	if (is_on_link(settings, networks, address))
 		client.fallback = dummy;
 	return client;
 }
@@ -90,15 +91,21 @@ static struct client choose_own_relays_client(const struct settings *settings, s
 struct client admission_choose_client(const struct settings *settings, struct local_networks networks,
         const struct admitted_relay *relay, const struct envelope *envelope, bool server_has_ipv6)
 {
+	static const struct client none = {.address.length = 0};
 	const struct origin *origin = &envelope->origin;
-	bool has_usable_family = origin->address.length == ADDRESS_V4_BYTES || server_has_ipv6;
+	bool is_public = settings_is_public(settings, &origin->address);
+	bool is_own_relay = memcmp(relay->key, own_relay_key, KEY_SIZE) == 0;
+	bool is_named = is_own_relay ? !address_is_loopback(&origin->address) : is_public;
 
-	if (memcmp(relay->key, own_relay_key, KEY_SIZE) == 0)
-		return choose_own_relays_client(settings, networks, origin, server_has_ipv6);
-	if (has_usable_family && is_foreign_public(settings, networks, &origin->address) &&
+	if (is_named && origin->address.length == ADDRESS_V6_BYTES && !server_has_ipv6)
+		return origin->is_live ? none : client_of(&dummy, origin->helo, false);
+	if (is_own_relay)
+		return choose_own_relays_client(settings, networks, origin);
+	if (is_foreign_public(settings, networks, &origin->address) &&
 	        !is_on_link(settings, networks, &origin->address))
-		return client_of(&origin->address, origin->helo);
-	if (is_foreign_public(settings, networks, &relay->public4))
-		return client_of(&relay->public4, envelope->relay_helo);
-	return (struct client){.address.length = 0};
+		return client_of(&origin->address, origin->helo, true);
+	if (!is_foreign_public(settings, networks, &relay->public4))
+		return none;
+	/* A client on the relay's machine or in its LAN would have come from the relay's public address. */
+	return client_of(&relay->public4, envelope->relay_helo, !is_public && origin->address.length > 0);
 }

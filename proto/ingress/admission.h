@@ -35,6 +35,7 @@ struct client {
 	struct address address;  /* length 0: there is no usable address; defer the message */
 	struct address fallback; /* to be used if no connection from `address` is possible; length 0: none */
 	char helo[HELO_SIZE];
+	bool is_true; /* the server would have seen this address without a relay, too */
 };
 
 /*
@@ -45,6 +46,9 @@ struct client {
  *
  * For the own relay, returns any client, as the server would have seen it directly. If it is missing or
  * cannot be used, returns an address that nobody trusts.
+ *
+ * An IPv6 client that the server cannot see gets no address while it is waiting, so that it comes again by
+ * IPv4. For its queued message the address that nobody trusts stands in: the relay's would pass SPF.
  */
 struct client admission_choose_client(const struct settings *settings, struct local_networks networks,
         const struct admitted_relay *relay, const struct envelope *envelope, bool server_has_ipv6);

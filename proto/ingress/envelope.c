@@ -85,29 +85,40 @@ bool envelope_set_domain(struct envelope *envelope)
 	return true;
 }
 
+/*
+ * Returns true if `local` is a dot-atom or a quoted string (RFC 5321 4.1.2) without "%", "!", "@" or a
+ * backslash.
+ */
+static bool is_plain_local_part(struct bytes local, bool allows_utf8)
+{
+	if (local.length > 2 && local.data[0] == '"' && local.data[local.length - 1] == '"')
+		return consists_of(
+		        bytes_of(local.data + 1, local.length - 2), " .,;:()#$&'*+-/=?^_`{|}~", allows_utf8);
+	return consists_of(local, ".#$&'*+-/=?^_`{|}~", allows_utf8);
+}
+
 bool recipient_is_safe(const struct envelope *envelope)
 {
-	size_t local_length = strlen(envelope->recipient) - strlen(envelope->domain) - 1;
-	struct bytes local = bytes_of(envelope->recipient, local_length);
+	const char *recipient = envelope->recipient;
+	struct bytes local = bytes_of(recipient, strlen(recipient) - strlen(envelope->domain) - 1);
 
-	/* A delivery program could take a leading hyphen for an option. */
-	return consists_of(local, "._+=-'&#*~", envelope->is_utf8) && local.data[0] != '-';
+	/* A delivery program could take these beginnings for an option, a command or a file. */
+	return is_plain_local_part(local, envelope->is_utf8) &&
+	       strchr("-|/", recipient[recipient[0] == '"']) == NULL &&
+	       memchr(local.data, ':', local.length) == NULL; /* NODE::USER routes at sendmail */
 }
 
 bool sender_is_safe(const struct envelope *envelope)
 {
-	const char *at = strrchr(envelope->sender, '@');
-	struct bytes local;
+	const char *sender = envelope->sender, *at = strrchr(sender, '@');
+	struct bytes local = at != NULL ? bytes_of(sender, (size_t)(at - sender)) : text_bytes(sender);
 
-	if (at == NULL)
-		return envelope->sender[0] == '\0';
-	if (!consists_of(text_bytes(at + 1), "._-[]:", envelope->is_utf8))
+	if (sender[0] == '\0')
+		return true;
+	if (at != NULL && !consists_of(text_bytes(at + 1), "._-[]:", envelope->is_utf8))
 		return false;
-	local = bytes_of(envelope->sender, (size_t)(at - envelope->sender));
-	if (local.length > 2 && local.data[0] == '"' && local.data[local.length - 1] == '"')
-		return consists_of(bytes_of(local.data + 1, local.length - 2), " .,;:()#$&'*+-/=?^_`{|}~",
-		        envelope->is_utf8);
-	return consists_of(local, ".!#$%&'*+-/=?^_`{|}~", envelope->is_utf8);
+	return is_plain_local_part(local, envelope->is_utf8) ||
+	       consists_of(local, ".!#$%&'*+-/=?^_`{|}~", envelope->is_utf8);
 }
 
 static bool is_ascii(const char *text)
@@ -126,5 +137,5 @@ bool envelope_needs_utf8(const struct envelope *envelope)
 
 bool helo_is_safe(struct bytes name)
 {
-	return name.length < HELO_SIZE && consists_of(name, "._-[]:", false);
+	return name.length < HELO_SIZE && consists_of(name, "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~", false);
 }

@@ -17,22 +17,32 @@
 enum {
 	MAILBOX_SIZE = 512, /* twice the 256 of RFC 5321 4.5.3.1.3, which mailing lists exceed */
 	HELO_SIZE = 256,
+	RECIPIENTS_MAX = 100, /* of one transaction (RFC 5321 4.5.3.1.8) */
 };
 
 /* Where the relay got the message from. */
 struct origin {
 	struct address address; /* of the original client; length 0: unknown */
 	char helo[HELO_SIZE];   /* the client's HELO name, if it passed helo_is_safe(); otherwise "" */
+	bool is_live;      /* the client waits for our reply; otherwise the relay has queued the message */
+	bool has_used_tls; /* known only if `is_live` */
 };
 
+/* An address without brackets or source route. */
+struct mailbox {
+	char text[MAILBOX_SIZE];
+};
+
+/* A transaction, with the recipient that was named last. */
 struct envelope {
 	struct origin origin;
 	char relay_helo[HELO_SIZE];         /* the relay's own name; "" if unknown */
 	char sender[MAILBOX_SIZE];          /* without brackets or source route; "": the null sender */
 	char recipient[MAILBOX_SIZE];       /* likewise; the domain is in lower case */
 	char domain[DOMAIN_LENGTH_MAX + 1]; /* of the recipient */
-	bool is_8bit;                       /* BODY=8BITMIME (RFC 6152) */
-	bool is_utf8;                       /* SMTPUTF8 (RFC 6531) */
+	uint64_t size; /* in bytes, as the client has declared it (RFC 1870); 0: unknown */
+	bool is_8bit;  /* BODY=8BITMIME (RFC 6152) */
+	bool is_utf8;  /* SMTPUTF8 (RFC 6531) */
 };
 
 /*
@@ -55,11 +65,11 @@ bool envelope_set_domain(struct envelope *envelope);
  */
 bool recipient_is_safe(const struct envelope *envelope);
 
-/* Returns true if the sender is null, or a dot-atom or a plain quoted string with a domain. */
+/* Returns true if the sender is null, or its local part is a dot-atom or a plain quoted string. */
 bool sender_is_safe(const struct envelope *envelope);
 
 /* Returns true if the sender or the recipient is not ASCII. */
 bool envelope_needs_utf8(const struct envelope *envelope);
 
-/* Returns true if `name` has 1 to 255 of the characters of host names and address literals. */
+/* Returns true if `name` is one word of 1 to 255 printable ASCII characters. */
 bool helo_is_safe(struct bytes name);

@@ -7,12 +7,19 @@
 enum {
 	SMTP_READY = 220,
 	SMTP_SEND_DATA = 354,
+	SMTP_CLOSING = 421,
 	SMTP_BAD_MAILBOX_NAME = 553, /* for a non-ASCII address without SMTPUTF8 (RFC 6531 3.2) */
 };
 
 static bool is_unverified(const struct exchange *exchange)
 {
 	return exchange->plan.needs_tls && !exchange->is_tls_ready;
+}
+
+/* Returns true while the exchange repeats what the server has accepted on an earlier connection. */
+static bool is_repeating(const struct exchange *exchange)
+{
+	return exchange->recipient_count < exchange->plan.accepted_count;
 }
 
 /*
@@ -44,10 +51,10 @@ static enum exchange_action finish(struct exchange *exchange)
 {
 	const struct smtp_reply *reply = &exchange->reply;
 	struct exchange_result *result = &exchange->result;
-	bool is_last_step = result->step == (exchange->plan.is_probe ? STEP_RCPT : STEP_MESSAGE);
+	bool is_last_step = result->step == (exchange->plan.has_message ? STEP_MESSAGE : STEP_RCPT);
 	bool is_negative = reply->code >= 400, is_complete = is_last_step && reply->code / 100 == 2;
 
-	if (!is_unverified(exchange) && (is_negative || is_complete)) {
+	if (!is_unverified(exchange) && !is_repeating(exchange) && (is_negative || is_complete)) {
 		result->code = reply->code;
 		result->is_unknown_user = names_unknown_user(reply);
 		result->is_system_fault = smtp_reply_is_system_fault(reply);
@@ -69,16 +76,41 @@ static enum exchange_action send_mail(struct exchange *exchange)
 	char size[sizeof " SIZE=18446744073709551615"] = "", argument[MAILBOX_SIZE + 64];
 
 	if (envelope_needs_utf8(envelope) && !exchange->offers_smtputf8) {
-		exchange->result = (struct exchange_result){
-		        .step = STEP_RCPT, .code = SMTP_BAD_MAILBOX_NAME, .text = "SMTPUTF8"};
+		exchange->result = (struct exchange_result){.step = STEP_MAIL,
+		        .code = SMTP_BAD_MAILBOX_NAME,
+		        .is_ours = true,
+		        .text = "SMTPUTF8"};
 		return ACTION_DONE;
 	}
-	if (exchange->offers_size && !exchange->plan.is_probe)
-		snprintf(size, sizeof size, " SIZE=%" PRIu64, exchange->plan.size);
+	if (exchange->offers_size && envelope->size > 0)
+		snprintf(size, sizeof size, " SIZE=%" PRIu64, envelope->size);
 	snprintf(argument, sizeof argument, "<%s>%s%s%s", envelope->sender, size,
 	        envelope->is_8bit && exchange->offers_8bitmime ? " BODY=8BITMIME" : "",
 	        envelope->is_utf8 && exchange->offers_smtputf8 ? " SMTPUTF8" : "");
 	return send_command(exchange, STEP_MAIL, "MAIL FROM:", argument);
+}
+
+/* Sends the next RCPT, or DATA. */
+static enum exchange_action send_next(struct exchange *exchange)
+{
+	const struct exchange_plan *plan = &exchange->plan;
+	char path[MAILBOX_SIZE + 2];
+
+	if (!is_repeating(exchange) && plan->has_message)
+		return send_command(exchange, STEP_DATA, "DATA", "");
+	snprintf(path, sizeof path, "<%s>",
+	        is_repeating(exchange) ? plan->accepted[exchange->recipient_count].text
+	                               : plan->envelope.recipient);
+	return send_command(exchange, STEP_RCPT, "RCPT TO:", path);
+}
+
+static enum exchange_action on_rcpt_reply(struct exchange *exchange)
+{
+	bool is_positive = exchange->reply.code / 100 == 2;
+	enum exchange_action action = is_positive && is_repeating(exchange) ? ACTION_READ : finish(exchange);
+
+	exchange->recipient_count += is_positive;
+	return action == ACTION_DONE ? action : send_next(exchange);
 }
 
 static enum exchange_action on_ehlo_reply(struct exchange *exchange)
@@ -89,11 +121,12 @@ static enum exchange_action on_ehlo_reply(struct exchange *exchange)
 		return send_command(exchange, STEP_HELO, "HELO ", exchange->plan.helo);
 	if (reply->code / 100 != 2)
 		return finish(exchange);
-	if (is_unverified(exchange))
-		return send_command(exchange, STEP_STARTTLS, "STARTTLS", "");
 	exchange->offers_8bitmime = reply->offers_8bitmime;
 	exchange->offers_smtputf8 = reply->offers_smtputf8;
 	exchange->offers_size = reply->offers_size;
+	if (!exchange->is_tls_ready &&
+	        (exchange->plan.needs_tls || (exchange->plan.wants_tls && reply->offers_starttls)))
+		return send_command(exchange, STEP_STARTTLS, "STARTTLS", "");
 	return send_mail(exchange);
 }
 
@@ -101,7 +134,6 @@ static enum exchange_action on_reply(struct exchange *exchange)
 {
 	unsigned code = exchange->reply.code;
 	bool is_positive = code / 100 == 2;
-	char path[MAILBOX_SIZE + 2];
 
 	switch (exchange->result.step) {
 	case STEP_GREETING:
@@ -113,13 +145,13 @@ static enum exchange_action on_reply(struct exchange *exchange)
 	case STEP_HELO:
 		return is_positive ? send_mail(exchange) : finish(exchange);
 	case STEP_STARTTLS:
-		return code == SMTP_READY ? ACTION_START_TLS : finish(exchange);
+		if (code == SMTP_READY)
+			return ACTION_START_TLS;
+		return exchange->plan.needs_tls ? finish(exchange) : send_mail(exchange);
 	case STEP_MAIL:
-		snprintf(path, sizeof path, "<%s>", exchange->plan.envelope.recipient);
-		return is_positive ? send_command(exchange, STEP_RCPT, "RCPT TO:", path) : finish(exchange);
+		return is_positive ? send_next(exchange) : finish(exchange);
 	case STEP_RCPT:
-		return is_positive && !exchange->plan.is_probe ? send_command(exchange, STEP_DATA, "DATA", "")
-		                                               : finish(exchange);
+		return on_rcpt_reply(exchange);
 	case STEP_DATA:
 		if (code != SMTP_SEND_DATA)
 			break;
@@ -134,6 +166,21 @@ static enum exchange_action on_reply(struct exchange *exchange)
 void exchange_init(struct exchange *exchange, const struct exchange_plan *plan)
 {
 	*exchange = (struct exchange){.plan = *plan, .result.step = STEP_GREETING};
+}
+
+bool exchange_can_continue(const struct exchange *exchange)
+{
+	const struct exchange_result *result = &exchange->result;
+
+	return result->step == STEP_RCPT && result->code != 0 && result->code != SMTP_CLOSING;
+}
+
+enum exchange_action exchange_continue(struct exchange *exchange, const struct exchange_plan *plan)
+{
+	exchange->plan = *plan;
+	exchange->result = (struct exchange_result){
+	        .is_exim = exchange->result.is_exim, .saw_fallback = exchange->result.saw_fallback};
+	return send_next(exchange);
 }
 
 enum exchange_action exchange_feed(struct exchange *exchange, struct bytes input)

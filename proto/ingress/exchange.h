@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The SMTP client side of the ingress: one connection to the home's server, for one message or one probe.
+ * The SMTP client side of the ingress: one connection to the home's server, for one transaction or one probe.
  *
  * Every command is rebuilt from checked values (SPEC 9.4), nothing is pipelined, and no byte of the message
  * is sent before the server's 354. If TLS is required, replies from before the server's certificate is
  * verified never decide the result. No I/O, clock or allocation.
+ *
+ * An exchange asks one question, about a recipient or about the message. After a recipient it can go on with
+ * the next question. If the connection was lost meanwhile, a new exchange first repeats the recipients that
+ * the server had accepted. Unless it accepts them again, there is no result.
  */
 #pragma once
 
@@ -29,17 +33,19 @@ enum exchange_step {
 enum exchange_action {
 	ACTION_READ,
 	ACTION_SEND_COMMAND, /* send `line`, then read */
-	ACTION_START_TLS,    /* handshake and verify, then call exchange_tls_ready() */
+	ACTION_START_TLS,    /* handshake, verify if `needs_tls`, then call exchange_tls_ready() */
 	ACTION_SEND_MESSAGE, /* send the message with its final dot, then read */
-	ACTION_DONE,         /* `result` is final; send QUIT */
+	ACTION_DONE,         /* `result` is final; send QUIT, or see exchange_can_continue() */
 };
 
 struct exchange_plan {
 	struct envelope envelope; /* sender and recipient have passed their checks */
 	char helo[HELO_SIZE];
-	bool is_probe; /* stop after RCPT */
-	bool needs_tls;
-	uint64_t size; /* of the message in bytes, for SIZE= */
+	const struct mailbox *accepted; /* earlier recipients of this transaction; borrowed */
+	unsigned accepted_count;
+	bool has_message; /* send the message to `accepted`; otherwise ask about `envelope.recipient` */
+	bool wants_tls;   /* use STARTTLS if the server offers it */
+	bool needs_tls;   /* and insist on a verified server */
 };
 
 struct exchange_result {
@@ -48,6 +54,9 @@ struct exchange_result {
 	bool is_unknown_user;            /* that reply has the enhanced code X.1.1, or Exim's words for it */
 	bool is_system_fault;            /* see smtp_reply_is_system_fault() */
 	char text[SMTP_REPLY_TEXT_SIZE]; /* that reply, or why there is none; only for display */
+	bool is_ours;                    /* we made that reply up, since the server lacks SMTPUTF8 */
+	bool is_silent;                  /* there is none, since the server has taken too long */
+	bool saw_fallback;               /* the connection came from the fallback of struct client */
 	bool is_exim;                    /* the server's greeting names Exim */
 };
 
@@ -55,6 +64,7 @@ struct exchange {
 	struct exchange_plan plan;
 	struct exchange_result result;
 	bool is_tls_ready;
+	unsigned recipient_count; /* that the server has accepted on this connection */
 	bool offers_8bitmime, offers_smtputf8, offers_size;
 	struct smtp_reply reply;
 	char line[EXCHANGE_LINE_SIZE]; /* the command to send, or the reply line being read */
@@ -64,8 +74,14 @@ struct exchange {
 /* Starts an exchange on a new connection. The first action is ACTION_READ. `plan` is copied. */
 void exchange_init(struct exchange *exchange, const struct exchange_plan *plan);
 
+/* Returns true, after ACTION_DONE, if the connection can serve the transaction's next question. */
+bool exchange_can_continue(const struct exchange *exchange);
+
+/* Asks that question. `plan` is copied, and differs only in the recipients and `has_message`. */
+enum exchange_action exchange_continue(struct exchange *exchange, const struct exchange_plan *plan);
+
 /* Consumes all of `input`. Bytes after a complete reply were not asked for, and are dropped. */
 enum exchange_action exchange_feed(struct exchange *exchange, struct bytes input);
 
-/* Goes on after ACTION_START_TLS, once the server's key or name is verified. */
+/* Goes on after ACTION_START_TLS, once the handshake is complete. */
 enum exchange_action exchange_tls_ready(struct exchange *exchange);

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/ingress/relay_session.h"
 
+#include <stdio.h>
 #include <strings.h>
 
 #include <sodium.h>
 
 #include "proto/util/assert.h"
 #include "proto/wire/canary.h"
-
-static const char probe_helo[] = "probe.invalid";
 
 static const char reply_greeting[] = "220 ingress.invalid ESMTP\r\n";
 static const char reply_ehlo[] = "250-ingress.invalid\r\n"
@@ -23,14 +22,15 @@ static const char reply_send_data[] = "354 End data with <CR><LF>.<CR><LF>\r\n";
 static const char reply_bye[] = "221 2.0.0 Bye\r\n";
 static const char reply_bad_command[] = "451 4.5.1 Command not understood here\r\n";
 static const char reply_too_many_errors[] = "421 4.7.0 Too many errors\r\n";
-static const char reply_one_recipient[] = "452 4.5.3 One recipient for each message\r\n";
+static const char reply_too_many[] = "452 4.5.3 Too many recipients\r\n";
+static const char reply_no_mailbox[] = "550 5.1.1 No such recipient\r\n";
 static const char reply_not_claimed[] = "451 4.1.2 This home does not claim the domain\r\n";
 static const char *const answer_replies[ANSWERS] = {
         [ANSWER_OK] = reply_ok,
         [ANSWER_DEFERRED] = "451 4.3.0 Deferred by the recipient's server\r\n",
+        [ANSWER_NO_CLIENT] = "451 4.4.4 The recipient's server cannot be reached from this address\r\n",
         [ANSWER_NO_SPACE] = "452 4.3.1 No space for the message at the home\r\n",
         [ANSWER_SERVER_DOWN] = "421 4.4.1 The recipient's server is not available\r\n",
-        [ANSWER_NO_RECIPIENT] = "550 5.1.1 No such recipient\r\n",
 };
 
 /* --- Words of a command --- */
@@ -86,7 +86,7 @@ static void set_helo(char out[HELO_SIZE], struct bytes xtext)
 	out[length] = '\0';
 }
 
-/* Reads ADDR= and HELO= as XFORWARD defines them. Other attributes are ignored. */
+/* Reads the attributes of SPEC 9.3. Other attributes are ignored. */
 static void parse_attributes(struct origin *origin, struct bytes text)
 {
 	while (text.length > 0) {
@@ -99,6 +99,10 @@ static void parse_attributes(struct origin *origin, struct bytes text)
 				origin->address = (struct address){.length = 0};
 		} else if (skip_prefix(&value, "HELO=")) {
 			set_helo(origin->helo, value);
+		} else if (skip_prefix(&value, "SOURCE=")) {
+			origin->is_live = is_word(value, "LIVE");
+		} else if (skip_prefix(&value, "PROTO=")) {
+			origin->has_used_tls = is_word(value, "ESMTPS");
 		}
 	}
 }
@@ -111,13 +115,14 @@ static void end_transaction(struct relay_session *session)
 
 	memcpy(next.relay_helo, session->envelope.relay_helo, sizeof next.relay_helo);
 	session->envelope = next;
+	session->recipient_count = 0;
+	session->is_canary = false;
 	session->state = RELAY_READY;
 }
 
 static bool on_ehlo(struct relay_session *session, const struct settings *settings, struct bytes name)
 {
 	(void)settings;
-	session->is_probe = session->is_probe || is_word(name, probe_helo);
 	set_helo(session->envelope.relay_helo, name);
 	end_transaction(session);
 	session->output = reply_ehlo;
@@ -142,9 +147,20 @@ static bool parse_path_argument(struct bytes *text, const char *keyword, char ma
 	return path_parse(text, mailbox);
 }
 
-/*
- * Handles MAIL. Drops all parameters but BODY and SMTPUTF8: passing on those of DSN would cause backscatter.
- */
+/* Returns the value of SIZE=, or 0 if it is no number. */
+static uint64_t parse_size(struct bytes digits)
+{
+	uint64_t size = 0;
+
+	for (size_t i = 0; i < digits.length; i++) {
+		if (digits.data[i] < '0' || digits.data[i] > '9' || size > UINT32_MAX)
+			return 0;
+		size = size * 10 + (uint64_t)(digits.data[i] - '0');
+	}
+	return size;
+}
+
+/* Handles MAIL. Keeps only SIZE, BODY and SMTPUTF8: the parameters of DSN would cause backscatter. */
 static bool on_mail(struct relay_session *session, const struct settings *settings, struct bytes text)
 {
 	struct envelope *envelope = &session->envelope;
@@ -157,44 +173,48 @@ static bool on_mail(struct relay_session *session, const struct settings *settin
 
 		envelope->is_8bit |= is_word(parameter, "BODY=8BITMIME");
 		envelope->is_utf8 |= is_word(parameter, "SMTPUTF8");
+		if (skip_prefix(&parameter, "SIZE="))
+			envelope->size = parse_size(parameter);
 	}
 	session->state = RELAY_HAS_SENDER;
 	session->output = reply_ok;
 	return true;
 }
 
+static void accept_recipient(struct relay_session *session)
+{
+	session->recipient_count++;
+	session->state = RELAY_HAS_RECIPIENT;
+	session->output = reply_ok;
+}
+
 static bool on_rcpt(struct relay_session *session, const struct settings *settings, struct bytes text)
 {
 	struct envelope *envelope = &session->envelope;
+	bool is_canary, is_claimed;
 	uint8_t key16[KEY16_SIZE];
 
-	if (session->state == RELAY_HAS_RECIPIENT) {
-		session->output = reply_one_recipient;
-		return true;
-	}
-	if (session->state != RELAY_HAS_SENDER || !parse_path_argument(&text, "TO:", envelope->recipient))
+	if ((session->state != RELAY_HAS_SENDER && session->state != RELAY_HAS_RECIPIENT) ||
+	        !parse_path_argument(&text, "TO:", envelope->recipient))
 		return false;
 	if (!envelope_set_domain(envelope)) {
 		session->output = reply_not_claimed;
 		return true;
 	}
-	session->is_canary = canary_is_recipient(envelope->recipient);
-	if (!settings_claims(settings, envelope->domain) &&
-	        !settings_member_name(settings, envelope->domain, key16)) {
+	is_canary = canary_is_recipient(envelope->recipient);
+	is_claimed = settings_claims(settings, envelope->domain);
+	if (!is_claimed && !settings_member_name(settings, envelope->domain, key16)) {
 		session->output = reply_not_claimed;
-	} else if (!settings_claims(settings, envelope->domain) && !session->is_canary) {
-		/*
-		 * The domain is KEY16.POOL, which has no mailboxes (SPEC 9.10). The 550 causes no
-		 * backscatter: relays verify recipients before they accept mail.
-		 */
-		session->output = answer_replies[ANSWER_NO_RECIPIENT];
-	} else if (!session->is_probe) {
-		session->state = RELAY_HAS_RECIPIENT;
-		session->output = reply_ok;
-	} else if (session->is_canary) {
-		session->output = reply_ok;
+	} else if (session->recipient_count >= (is_canary || session->is_canary ? 1 : RECIPIENTS_MAX)) {
+		session->output =
+		        reply_too_many; /* a canary stays alone, since it has a verdict of its own */
+	} else if (is_canary) {
+		session->is_canary = true;
+		accept_recipient(session);
+	} else if (!is_claimed && envelope->origin.is_live) {
+		session->output = reply_no_mailbox; /* at KEY16.POOL (SPEC 9.10) */
 	} else {
-		session->request = REQUEST_PROBE;
+		session->request = REQUEST_RECIPIENT;
 	}
 	return true;
 }
@@ -212,15 +232,18 @@ static bool on_noop(struct relay_session *session, const struct settings *settin
 {
 	(void)settings;
 	(void)text;
-	session->output = reply_ok;
+	session->request = REQUEST_HEALTH;
 	return true;
 }
 
 static bool on_rset(struct relay_session *session, const struct settings *settings, struct bytes text)
 {
+	(void)settings;
+	(void)text;
 	if (session->state != RELAY_NEW)
 		end_transaction(session);
-	return on_noop(session, settings, text);
+	session->output = reply_ok;
+	return true;
 }
 
 static bool on_quit(struct relay_session *session, const struct settings *settings, struct bytes text)
@@ -281,7 +304,7 @@ static void feed_command(struct relay_session *session, const struct settings *s
 
 void relay_session_init(struct relay_session *session)
 {
-	*session = (struct relay_session){.state = RELAY_NEW, .request = REQUEST_GREETING};
+	*session = (struct relay_session){.state = RELAY_NEW, .output = reply_greeting};
 }
 
 size_t relay_session_feed(
@@ -312,13 +335,26 @@ void relay_session_answer(struct relay_session *session, enum answer answer)
 	session->output = answer_replies[answer];
 	if (answer == ANSWER_SERVER_DOWN) {
 		session->state = RELAY_CLOSED;
-	} else if (request == REQUEST_GREETING) {
-		session->output = reply_greeting;
+	} else if (request == REQUEST_RECIPIENT && answer == ANSWER_OK) {
+		accept_recipient(session);
 	} else if (request == REQUEST_SPOOL && answer == ANSWER_OK) {
 		session->state = RELAY_IN_DATA;
 		session->data_state = DATA_LINE_START;
 		session->output = reply_send_data;
-	} else if (request != REQUEST_PROBE) {
+	} else if (request == REQUEST_SPOOL || request == REQUEST_DELIVERY) {
 		end_transaction(session);
 	}
+}
+
+void relay_session_quote(struct relay_session *session, const char *text)
+{
+	enum { CODE_DIGITS = 3, TEXT_MAX = QUOTED_REPLY_SIZE - sizeof "451\r\n" };
+	const char *code = strncmp(text, "421", CODE_DIGITS) == 0 ? "451" : text;
+
+	INVARIANT(strlen(text) >= CODE_DIGITS);
+	INVARIANT(text[0] == '4' || (text[0] == '5' && session->envelope.origin.is_live));
+	snprintf(session->quoted_reply, sizeof session->quoted_reply, "%.3s%.*s\r\n", code, TEXT_MAX,
+	        text + CODE_DIGITS);
+	relay_session_answer(session, ANSWER_DEFERRED);
+	session->output = session->quoted_reply;
 }

@@ -3,11 +3,8 @@
  * The SMTP server side of the ingress: one session with a relay, inside TLS (SPEC 9.2, 9.3).
  *
  * Bytes go in by relay_session_feed(). Replies are left in `output`. When the session needs I/O or a
- * decision, it sets `request`, which the caller answers with relay_session_answer(). A transaction has one
- * recipient, so the reply to the final dot is that recipient's own verdict.
- *
- * Replies are fixed texts: nothing that the home's server says reaches the relay or a bounce. No reply is 5xx
- * unless the caller's verdict is. No I/O, clock or allocation.
+ * decision, it sets `request`, which the caller answers with relay_session_answer() or relay_session_quote().
+ * No reply to a queued message is 5xx, since the relay would bounce it. No I/O, clock or allocation.
  */
 #pragma once
 
@@ -19,24 +16,25 @@ enum {
 	COMMAND_LINE_MAX = 8192, /* holds the longest address that an MTA accepts, with all quoting */
 	INGRESS_MESSAGE_MAX = 100 * 1024 * 1024, /* announced as SIZE */
 	SESSION_ERRORS_MAX = 20,                 /* bad commands, before the session is closed */
+	QUOTED_REPLY_SIZE = 400,                 /* RFC 5321 4.5.3.1.5 allows 512 bytes; a relay adds a few */
 };
 
 /* The caller's answer to a request. */
 enum answer {
 	ANSWER_OK,
-	ANSWER_DEFERRED,     /* 451: the home's server didn't accept the message now */
-	ANSWER_NO_SPACE,     /* 452: the message can't be spooled or quarantined */
-	ANSWER_SERVER_DOWN,  /* 421, and the session ends */
-	ANSWER_NO_RECIPIENT, /* 550 5.1.1; only to a probe */
+	ANSWER_DEFERRED,    /* 451: the home's server has given no reply that can be passed on */
+	ANSWER_NO_CLIENT,   /* 451: the server cannot be shown this client */
+	ANSWER_NO_SPACE,    /* 452: the message can't be spooled or quarantined */
+	ANSWER_SERVER_DOWN, /* 421, and the session ends. The relay takes the home to be away */
 	ANSWERS
 };
 
 enum request {
 	REQUEST_NONE,
-	REQUEST_GREETING, /* is the home's server up? */
-	REQUEST_PROBE,    /* does the recipient of `envelope` exist? */
-	REQUEST_SPOOL,    /* open a file for the message */
-	REQUEST_DELIVERY, /* the message is complete: decide about it */
+	REQUEST_HEALTH,    /* NOOP: how is the home's server? */
+	REQUEST_RECIPIENT, /* decide about the recipient of `envelope` */
+	REQUEST_SPOOL,     /* open a file for the message */
+	REQUEST_DELIVERY,  /* the message is complete: decide about it */
 };
 
 enum relay_state {
@@ -51,18 +49,19 @@ enum relay_state {
 struct relay_session {
 	enum relay_state state;
 	enum request request; /* unanswered; no input is consumed meanwhile */
-	const char *output;   /* to be sent before more is fed; static storage; NULL: nothing */
+	const char *output;   /* to be sent before more is fed; valid until the next call; NULL: nothing */
 	struct envelope envelope;
-	bool is_canary; /* the recipient is mesh-canary: a test message, not passed on (SPEC 9.10) */
+	unsigned recipient_count; /* that were accepted in this transaction */
+	bool is_canary; /* the only recipient is mesh-canary: a test message, not passed on (SPEC 9.10) */
 
-	bool is_probe; /* the relay only verifies recipients; DATA is refused (SPEC 9.2) */
 	enum data_state data_state;
 	unsigned errors;
 	char line[COMMAND_LINE_MAX];
 	size_t line_length; /* COMMAND_LINE_MAX: too long; the rest is skipped */
+	char quoted_reply[QUOTED_REPLY_SIZE];
 };
 
-/* Starts a session. Its first request is REQUEST_GREETING. */
+/* Starts a session. Its first output is the greeting. */
 void relay_session_init(struct relay_session *session);
 
 /*
@@ -77,3 +76,9 @@ size_t relay_session_feed(
 
 /* Answers the pending request, and sets `output`. */
 void relay_session_answer(struct relay_session *session, enum answer answer);
+
+/*
+ * Answers the pending request with the negative reply of the home's server: `text` of struct smtp_reply. A
+ * 421 becomes 451, since it says nothing about the session with the relay.
+ */
+void relay_session_quote(struct relay_session *session, const char *text);

@@ -3,12 +3,14 @@
 
 #include <stdlib.h>
 
+#include <sodium.h>
+
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
 const char *outcome_name(enum outcome outcome)
 {
-	static const char *const names[OUTCOMES] = {"delivered", "deferred", "quarantined"};
+	static const char *const names[OUTCOMES] = {"delivered", "deferred", "refused", "quarantined"};
 
 	return names[outcome];
 }
@@ -44,8 +46,8 @@ static void drop_stale_deferrals(struct deferrals *deferrals, int64_t now_ms)
 }
 
 /*
- * Records a deferral. Returns true if the server has deferred this message for DEFERRAL_LIMIT_MS, and has
- * accepted another meanwhile. While the table is full, new messages are not tracked.
+ * Records a deferral. Returns true if the server has deferred this message for DEFERRAL_LIMIT_MS. While
+ * the table is full, new messages are not tracked.
  */
 static bool record_deferral(struct deferrals *deferrals, int64_t now_ms, const uint8_t id[MESSAGE_ID_SIZE])
 {
@@ -57,8 +59,7 @@ static bool record_deferral(struct deferrals *deferrals, int64_t now_ms, const u
 	if (index < deferrals->count && compare_ids(&deferrals->entries[index], id) == 0) {
 		entry = &deferrals->entries[index];
 		entry->last_ms = now_ms;
-		return now_ms - entry->first_ms >= DEFERRAL_LIMIT_MS &&
-		       deferrals->accepted_ms > entry->first_ms;
+		return now_ms - entry->first_ms >= DEFERRAL_LIMIT_MS;
 	}
 	if (deferrals->count < DEFERRALS_MAX) {
 		entry = array_insert(&deferrals->entries, &deferrals->count, index, sizeof *entry);
@@ -68,23 +69,33 @@ static bool record_deferral(struct deferrals *deferrals, int64_t now_ms, const u
 	return false;
 }
 
-static struct verdict quarantine(enum refusal_cause cause)
+/* Computes what is the same for each retry of a queued message. The server may defer it before it sees more.
+ */
+static void identify(const struct verdict_facts *facts, uint8_t id[MESSAGE_ID_SIZE])
 {
-	return (struct verdict){OUTCOME_QUARANTINED, cause};
+	const struct envelope *envelope = facts->envelope;
+	crypto_generichash_state hash;
+
+	crypto_generichash_init(&hash, facts->relay, KEY_SIZE, MESSAGE_ID_SIZE);
+	crypto_generichash_update(&hash, (const uint8_t *)envelope->sender, strlen(envelope->sender) + 1);
+	crypto_generichash_update(
+	        &hash, (const uint8_t *)envelope->recipient, strlen(envelope->recipient) + 1);
+	crypto_generichash_update(&hash, envelope->origin.address.bytes, envelope->origin.address.length);
+	crypto_generichash_final(&hash, id, MESSAGE_ID_SIZE);
 }
 
-bool verdict_before_delivery(
-        const struct envelope *envelope, uint64_t size, unsigned passes, struct verdict *out)
+enum refusal_cause verdict_before_recipient(const struct settings *settings, const struct envelope *envelope)
 {
-	if (!sender_is_safe(envelope) || !recipient_is_safe(envelope))
-		*out = quarantine(CAUSE_UNSAFE_ADDRESS);
-	else if (size > INGRESS_MESSAGE_MAX)
-		*out = quarantine(CAUSE_TOO_LARGE);
-	else if (passes >= PASSES_BEFORE_LOOP)
-		*out = quarantine(CAUSE_LOOP);
-	else
-		return false;
-	return true;
+	if (!settings_claims(settings, envelope->domain))
+		return CAUSE_UNKNOWN_USER; /* KEY16.POOL has no mailboxes */
+	return sender_is_safe(envelope) && recipient_is_safe(envelope) ? CAUSE_NONE : CAUSE_UNSAFE_ADDRESS;
+}
+
+enum refusal_cause verdict_before_message(uint64_t size, unsigned passes)
+{
+	if (size > INGRESS_MESSAGE_MAX)
+		return CAUSE_TOO_LARGE;
+	return passes >= PASSES_BEFORE_LOOP ? CAUSE_LOOP : CAUSE_NONE;
 }
 
 bool verdict_needs_postmaster(const struct exchange_result *result)
@@ -92,32 +103,39 @@ bool verdict_needs_postmaster(const struct exchange_result *result)
 	return result->code / 100 != 2 && result->code / 100 != 4;
 }
 
-struct verdict verdict_after_delivery(struct deferrals *deferrals, int64_t now_ms,
-        const uint8_t id[MESSAGE_ID_SIZE], const struct exchange_result *result, bool accepts_postmaster)
+enum postmaster verdict_on_postmaster(
+        const struct exchange_result *result, const struct exchange_result *probe)
 {
-	if (result->code / 100 == 2) {
-		deferrals->accepted_ms = now_ms;
-		return (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE};
-	}
-	if (result->code / 100 == 5 && accepts_postmaster)
-		return quarantine(result->is_unknown_user ? CAUSE_UNKNOWN_USER : CAUSE_REFUSED);
-	if (record_deferral(deferrals, now_ms, id))
-		return quarantine(CAUSE_DEFERRED_TOO_LONG);
-	return (struct verdict){OUTCOME_DEFERRED, CAUSE_NONE};
+	if (probe->code / 100 == 2)
+		return POSTMASTER_ACCEPTED;
+	/* An earlier refusal may concern the probe's address or name, unless the client has met it too. */
+	if (probe->code / 100 == 5 && (probe->step == STEP_RCPT || probe->step == result->step))
+		return POSTMASTER_REFUSED;
+	/* A server that is slow is not down: a client could make it so, to get its mail queued. */
+	if (result->code == 0 && probe->code == 0 && !probe->is_silent)
+		return POSTMASTER_UNREACHABLE;
+	return POSTMASTER_UNKNOWN;
 }
 
-enum answer verdict_answer(struct verdict verdict)
+struct verdict verdict_after_reply(
+        struct deferrals *deferrals, int64_t now_ms, const struct verdict_facts *facts)
 {
-	if (verdict.outcome == OUTCOME_DEFERRED)
-		return ANSWER_DEFERRED;
-	return ANSWER_OK;
-}
+	const struct exchange_result *result = facts->result;
+	bool is_live = facts->envelope->origin.is_live;
+	uint8_t id[MESSAGE_ID_SIZE];
 
-enum answer verdict_of_probe(const struct exchange_result *result, bool accepts_postmaster)
-{
 	if (result->code / 100 == 2)
-		return ANSWER_OK;
-	if (result->code / 100 == 5 && result->step == STEP_RCPT && accepts_postmaster)
-		return ANSWER_NO_RECIPIENT;
-	return ANSWER_DEFERRED;
+		return (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE};
+	if (result->code / 100 == 5 && facts->postmaster != POSTMASTER_REFUSED) {
+		bool is_final = !result->is_ours && (facts->saw_true_client || result->is_unknown_user);
+
+		return (struct verdict){is_live && is_final ? OUTCOME_REFUSED : OUTCOME_QUARANTINED,
+		        result->is_unknown_user ? CAUSE_UNKNOWN_USER : CAUSE_REFUSED};
+	}
+	if (!is_live && facts->postmaster == POSTMASTER_ACCEPTED) {
+		identify(facts, id);
+		if (record_deferral(deferrals, now_ms, id))
+			return (struct verdict){OUTCOME_QUARANTINED, CAUSE_DEFERRED_TOO_LONG};
+	}
+	return (struct verdict){OUTCOME_DEFERRED, CAUSE_NONE};
 }

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The policy of the ingress: what becomes of a message or a probe, given what the home's server said.
+ * The policy of the ingress: what becomes of a recipient or a message, given what the home's server said
+ * (SPEC 9.6).
  *
- * The relay has told the sender 250, and the sender's address may be forged. So a refusal must not become a
- * bounce. The message is quarantined instead (SPEC 9.6). A server that also refuses postmaster is taken to be
- * misconfigured, so its 5xx replies count as deferrals.
+ * A client that is waiting hears the server's verdict. But a mistake of ours must not cause a bounce, so a
+ * refusal is passed on only if the server would have given it directly, too. Nor must the refusal of a queued
+ * message, whose sender may be forged. In both cases the message is quarantined instead. A server that also
+ * refuses postmaster is taken to be misconfigured, so its 5xx replies count as deferrals.
  *
  * No I/O, clock or global state.
  */
@@ -12,10 +14,11 @@
 
 #include "proto/ingress/exchange.h"
 #include "proto/ingress/relay_session.h"
+#include "proto/types/key.h"
 
 enum {
 	PASSES_BEFORE_LOOP = 2, /* the third arrival of a message is a loop */
-	/* A message is quarantined if the server defers it for this long while it accepts other mail. */
+	/* A queued message is quarantined if the server defers it this long while it accepts postmaster. */
 	DEFERRAL_LIMIT_MS = 24 * 3600000,
 	/* Relays retry about hourly. After a longer gap than this, a message's deferral time starts anew. */
 	DEFERRAL_GAP_MS = 6 * 3600000,
@@ -35,52 +38,68 @@ enum refusal_cause {
 	REFUSAL_CAUSES
 };
 
-enum outcome { OUTCOME_DELIVERED, OUTCOME_DEFERRED, OUTCOME_QUARANTINED, OUTCOMES };
+enum outcome {
+	OUTCOME_DELIVERED, /* for a recipient: the server has accepted it */
+	OUTCOME_DEFERRED,
+	OUTCOME_REFUSED,     /* in the client's own session */
+	OUTCOME_QUARANTINED, /* for a recipient: its copy of the message will be */
+	OUTCOMES
+};
 
 struct verdict {
 	enum outcome outcome;
 	enum refusal_cause cause; /* CAUSE_NONE if delivered or deferred */
 };
 
+/* What our own probe for postmaster says about the server. */
+enum postmaster {
+	POSTMASTER_UNKNOWN, /* nothing, as when the server has banned the probe's address */
+	POSTMASTER_ACCEPTED,
+	POSTMASTER_REFUSED,
+	POSTMASTER_UNREACHABLE, /* the server is down */
+};
+
+/* All that a verdict depends on. The pointers are borrowed. */
+struct verdict_facts {
+	const uint8_t *relay; /* its key */
+	const struct envelope *envelope;
+	const struct exchange_result *result;
+	bool saw_true_client;
+	enum postmaster postmaster;
+};
+
 /* Return the names that logs and envelopes use, such as "quarantined" and "unknown-user". Static storage. */
 const char *outcome_name(enum outcome outcome);
 const char *refusal_cause_name(enum refusal_cause cause);
 
-/* Messages that the server has deferred. All zeroes is an empty table. A restart forgets it. */
+/* Queued messages that the server has deferred. All zeroes is an empty table. A restart forgets it. */
 struct deferrals {
 	struct deferred_message {
 		uint8_t id[MESSAGE_ID_SIZE];
 		int64_t first_ms, last_ms; /* monotonic */
 	} *entries;                        /* sorted by id */
 	unsigned count;
-	int64_t accepted_ms; /* monotonic time at which the server last accepted any message */
 };
 
 /* Frees the entries. */
 void deferrals_fini(struct deferrals *deferrals);
 
-/*
- * Decides, in `*out`, about a message that must not reach the server: unsafe address, too large, or looping.
- * `size` is in bytes. `passes` is how often the message has come through this ingress before. Returns false
- * if the server must be asked.
- */
-bool verdict_before_delivery(
-        const struct envelope *envelope, uint64_t size, unsigned passes, struct verdict *out);
+/* Returns why the recipient of `envelope` must not reach the server, or CAUSE_NONE. */
+enum refusal_cause verdict_before_recipient(const struct settings *settings, const struct envelope *envelope);
 
-/* Returns true if the verdict on this result depends on whether the server accepts postmaster. */
+/*
+ * Returns why a message must not reach the server, or CAUSE_NONE. `size` is in bytes. `passes` is how often
+ * the message has come through this ingress before.
+ */
+enum refusal_cause verdict_before_message(uint64_t size, unsigned passes);
+
+/* Returns true if the verdict on this result needs a probe for postmaster at the recipient's domain. */
 bool verdict_needs_postmaster(const struct exchange_result *result);
 
-/*
- * Decides after the server was asked, and records a deferral. `id` is a hash that is the same for each retry
- * of the message. `accepts_postmaster` is read only if verdict_needs_postmaster().
- */
-struct verdict verdict_after_delivery(struct deferrals *deferrals, int64_t now_ms,
-        const uint8_t id[MESSAGE_ID_SIZE], const struct exchange_result *result, bool accepts_postmaster);
+/* Interprets the result of that `probe`. */
+enum postmaster verdict_on_postmaster(
+        const struct exchange_result *result, const struct exchange_result *probe);
 
-/* Returns the answer to the relay. For OUTCOME_QUARANTINED the message must be on disk first. */
-enum answer verdict_answer(struct verdict verdict);
-
-/*
- * Returns the answer to a recipient probe. `accepts_postmaster` is read only if verdict_needs_postmaster().
- */
-enum answer verdict_of_probe(const struct exchange_result *result, bool accepts_postmaster);
+/* Decides after the server was asked about a recipient or a message, and records a deferral. */
+struct verdict verdict_after_reply(
+        struct deferrals *deferrals, int64_t now_ms, const struct verdict_facts *facts);

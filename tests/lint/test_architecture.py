@@ -19,6 +19,7 @@ LAYERS = (
     "proto",  # settings, jobs, events, effects, context
     "proto/membership",
     "proto/ingress",
+    "proto/milter",
     "proto/peer",
     "proto/mta",
     "proto/relay",

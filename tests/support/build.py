@@ -30,6 +30,10 @@ class Build:
         return self.path("agent/meshd-ingress")
 
     @property
+    def milter(self):
+        return self.path("agent/meshd-milter")
+
+    @property
     def meshctl(self):
         return self.path("cli/meshctl")
 

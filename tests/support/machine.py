@@ -99,6 +99,7 @@ class Machine:
         """Copies the programs and scripts of a Build to where `meson install` puts them."""
         shutil.copy(build.meshd, self.path("/usr/local/sbin"))
         shutil.copy(build.ingress, self.path("/usr/local/sbin"))
+        shutil.copy(build.milter, self.path("/usr/local/sbin"))
         shutil.copy(build.meshctl, self.path("/usr/local/bin"))
         shutil.copytree(build.share, self.path("/usr/local/share/meshd"))
 

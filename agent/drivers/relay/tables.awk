@@ -1,15 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Turns the stored files into the sources of Postfix's lookup tables: one file per table, in the current
-# directory. The driver describes both.
+# Turns the stored files into the sources of Postfix's lookup tables and the milter's table: one file each, in
+# the current directory. The driver describes them.
 #
-#	awk input=recipients RECIPIENT_LISTS input=next_hops NEXT_HOPS input=routes ROUTES
-#
-# Homes that are down share the transport mesh-away, where their timeouts delay no other mail.
+#	awk input=recipients RECIPIENT_LISTS input=routes ROUTES
 
 BEGIN {
 	OFS = "\t"
-	OVER_QUOTA = "452 4.2.2 The queue quota for this domain is used up at this relay"
 	ON_HOLD = "retry:4.3.0 route on hold: the domain's owner is not confirmed"
 	PIN_CONFLICT = "retry:4.7.5 route on hold: its next hop now has another TLS key"
 }
@@ -31,12 +28,6 @@ function share_a_pin(pins, other_pins,    list, i) {
 	return 0
 }
 
-# Returns whether every recipient of a domain is accepted without verification (SPEC 8.9): the home has a
-# catch-all, or it is away and has sent no list.
-function accepts_any_recipient(domain, state) {
-	return domain in has_catch_all || (state == "unverified" && !(domain in has_list))
-}
-
 input == "recipients" {
 	if (/^@/) {
 		list_domain = substr($0, 2)
@@ -46,14 +37,6 @@ input == "recipients" {
 	} else {
 		listed[$0 "@" list_domain] = list_domain
 	}
-	next
-}
-
-input == "next_hops" {
-	next_hop = "[" $1 "]:" $2
-	pins_of[next_hop] = $3
-	transport_of[next_hop] = "mesh-" $4
-	print next_hop, tls_policy($3) >"transport"
 	next
 }
 
@@ -71,25 +54,27 @@ $2 == "on-hold" {
 # from an earlier owner of that address, and its mail must not go to the present one.
 {
 	next_hop = "[" $3 "]:" $4
+	if (!(next_hop in pins_of)) {
+		pins_of[next_hop] = $5
+		print next_hop, tls_policy($5) >"transport"
+	}
 	if (pins_of[next_hop] != $5 && !share_a_pin($5, pins_of[next_hop])) {
 		print $1, PIN_CONFLICT >"transport"
 		next
 	}
-	print $1, "mesh-verify:" next_hop >"verify"
-	print $1, ($2 == "unverified" ? "mesh-away" : transport_of[next_hop]) ":" next_hop >"transport"
+	print $1, "mesh:" next_hop >"transport"
 }
 
-$2 == "over-quota" { print $1, OVER_QUOTA >"over_quota" }
-
-$2 == "active" || $2 == "unverified" {
-	is_relayed[$1]
+$2 != "expired" {
 	print $1, "relayed" >"relay_domains"
-	print $1, (accepts_any_recipient($1, $2) ? "DUNNO" : "reject_unverified_recipient") >"access"
+	is_limited[$1] = $1 in has_list && !($1 in has_catch_all)
+	printf "%s %s %s %s %s %s\n", $1, ($2 == "over-quota" ? $2 : "open"), (is_limited[$1] ? "listed" : "any"),
+	       $3, $4, pins_of[next_hop] >"milter"
 }
 
 END {
 	for (address in listed) {
-		if (listed[address] in is_relayed)
-			print address, "DUNNO listed" >"recipients"
+		if (is_limited[listed[address]])
+			print address >"milter"
 	}
 }

@@ -144,19 +144,13 @@ void job_canary(const struct worker *worker, const struct job_request *request, 
 
 /* --- A friend's home, over the VPN (SPEC 9.2) --- */
 
-/*
- * This EHLO name tells the ingress that no message will follow. The ingress then connects to the home's mail
- * server from its own address, not from that of an original client (SPEC 9.2).
- */
-static const char probe_helo[] = "probe.invalid";
-
-/* Asks an ingress, whose TLS key has been verified, whether its mail server accepts postmaster@`domain`. */
-static void try_postmaster(struct smtp_session *session, const char *domain, struct home_probe_result *found)
+/* Asks an ingress, whose TLS key has been verified, how its mail server is (SPEC 9.2). */
+static void ask_health(struct smtp_session *session, const char *own_name, struct home_probe_result *found)
 {
 	enum smtp_status status = smtp_read_greeting(session);
 
 	if (status == SMTP_OK) {
-		status = smtp_hello(session, probe_helo);
+		status = smtp_hello(session, own_name);
 		/* EHLO is the first command that is padded to a large packet (pad_record() in client.c).
 		 * Silence now, after a greeting, means that the VPN loses large packets. */
 		if (reason_parse(session->reply.text).failure == FAILURE_SILENT) {
@@ -167,14 +161,11 @@ static void try_postmaster(struct smtp_session *session, const char *domain, str
 		}
 	}
 	if (status == SMTP_OK)
-		status = smtp_command(session, "MAIL FROM:<>");
-	if (status == SMTP_OK)
-		status = smtp_command(session, "RCPT TO:<postmaster@%s>", domain);
+		status = smtp_command(session, "NOOP");
 	if (status == SMTP_OK) {
 		found->status = HOME_GOOD;
 		return;
 	}
-	/* After 421 the ingress can verify no recipient, so the home counts as away (SPEC 8.9). */
 	if (status == SMTP_FAILED || session->reply.code == REPLY_SERVICE_UNAVAILABLE)
 		found->status = HOME_UNREACHABLE;
 	else
@@ -205,7 +196,7 @@ void job_home_probe(const struct worker *worker, const struct job_request *reque
 		found->status = HOME_WRONG_KEY;
 		snprintf(found->reason, sizeof found->reason, "%s", failure_reason(FAILURE_WRONG_TLS_KEY));
 	} else {
-		try_postmaster(&session, request->home_probe.domain, found);
+		ask_health(&session, smtp_own_name(&worker->config->settings).text, found);
 	}
 	smtp_close(&session);
 }

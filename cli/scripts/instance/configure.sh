@@ -28,15 +28,16 @@ create_queue() {
 }
 
 # create_tables: has the driver write the lookup tables from what meshd has stored, which may be nothing. Only
-# Postfix may read them, since they list friends' recipients. meshd owns them and could plant links there, so
-# whatever reads or writes them runs as user meshd.
+# the milter may read its own, which lists friends' recipients. meshd owns them and could plant links there,
+# so whatever reads or writes them runs as user meshd.
 create_tables() {
 	[ -d "$var" ] || install -d -o meshd -g meshd -m 711 "$var"
 	as_meshd cat "$tables/recipient_lists" 2>/dev/null |
 		as_meshd "$share/relay/driver" set-recipients "$var" "$etc" >/dev/null
 	# shellcheck disable=SC2016 # the inner shell expands its argument; "/." must be a directory
-	setsid -w setpriv --reuid "$(stat -c %u "$var")" --regid postfix --clear-groups --no-new-privs \
-		flock "$tables/lock" sh -euc 'chgrp -R postfix "$1/."; chmod 2750 "$1/."' - "$tables"
+	setsid -w setpriv --reuid "$(stat -c %u "$var")" --regid meshd-milter --clear-groups --no-new-privs \
+		flock "$tables/lock" sh -euc 'chgrp -R meshd-milter "$1/."; chmod 2750 "$1/."' - \
+		"$tables/milter"
 }
 
 # --- The configuration ---
@@ -79,7 +80,8 @@ END
 master_cf() {
 	set -- "$templates/master.cf"
 	[ "$outbound_limit" = 0 ] || set -- "$@" "$templates/submission.cf"
-	sed "s|@PROGRAMS@|$share/relay|; s|@NET@|$net|" "$@"
+	milter=$(PATH=$PATH:/usr/local/sbin:/usr/sbin command -v meshd-milter)
+	sed "s|@PROGRAMS@|$share/relay|; s|@MILTER@|$milter|; s|@NET@|$net|" "$@"
 }
 
 # from_checks: prints header checks that keep friends from writing in the name of the operator's domains and
@@ -116,7 +118,16 @@ put() {
 	[ $action = restart ] || action=reload
 }
 
+# copy_tls_key: the milter's user cannot read the original.
+copy_tls_key() {
+	copy=$relay_config/tls.pem
+	! cmp -s "$etc/tls.pem" "$copy" || [ "$(stat -c %G:%a "$copy")" != meshd-milter:640 ] || return 0
+	install -g meshd-milter -m 640 "$etc/tls.pem" "$copy.new"
+	mv "$copy.new" "$copy"
+}
+
 write_configuration() {
+	copy_tls_key
 	main=$(main_cf) master=$(master_cf) checks=$(from_checks)
 	put dynamicmaps.cf 'lmdb postfix-lmdb.so dict_lmdb_open mkmap_lmdb_open'
 	put status-filter "$(cat "$templates/status-filter")"
@@ -141,7 +152,8 @@ if [ ! -d "$relay_config" ] || [ ! -d "$relay_queue/public" ] || [ ! -d "$relay_
 	action=restart
 fi
 write_configuration
-if [ ! -e "$tables/transport.lmdb" ] || [ "$(stat -c %G:%a "$tables")" != postfix:2750 ]; then
+if [ ! -e "$tables/transport.lmdb" ] || [ ! -e "$tables/milter/routes" ] ||
+	[ "$(stat -c %G:%a "$tables/milter")" != meshd-milter:2750 ]; then
 	create_tables
 	action=restart
 fi

@@ -35,10 +35,11 @@ ip link set lo up
 
 rm -rf /etc/meshd /var/lib/meshd /var/lib/meshd-ingress /etc/tinc/* /etc/wireguard/* \
 	/etc/systemd/system/*.d /etc/nsd/nsd.conf.d/*
-sed -i '/^meshd\(-ingress\)\?:/d; s/\([:,]\)meshd\(,\|$\)/\1/' /etc/passwd /etc/group
-printf '%s\n' meshd:x:64321: meshd-ingress:x:64322:meshd >>/etc/group
+sed -i '/^meshd\(-ingress\|-milter\)\?:/d; s/\([:,]\)meshd\(,\|$\)/\1/' /etc/passwd /etc/group
+printf '%s\n' meshd:x:64321: meshd-ingress:x:64322:meshd meshd-milter:x:64323: >>/etc/group
 echo 'meshd:x:64321:64321::/var/lib/meshd:/usr/sbin/nologin' >>/etc/passwd
 echo 'meshd-ingress:x:64322:64322::/var/lib/meshd-ingress:/usr/sbin/nologin' >>/etc/passwd
+echo 'meshd-milter:x:64323:64323::/:/usr/sbin/nologin' >>/etc/passwd
 
 # Postfix as the package configures it for an "Internet Site"
 find /var/spool/postfix /var/mail -type f -delete

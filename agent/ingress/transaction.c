@@ -1,0 +1,385 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/transaction.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "agent/ingress/recipient_probe.h"
+#include "agent/ingress/records.h"
+#include "agent/ingress/server_monitor.h"
+#include "agent/ingress/transparent.h"
+#include "proto/ingress/streaks.h"
+#include "proto/util/alloc.h"
+
+enum { POSTMASTER_VALID_MS = 10000 }; /* so that a flood of refused mail causes no flood of probes */
+
+struct spool {
+	int fd; /* -1: there is none */
+	char id[QUARANTINE_ID_SIZE];
+	bool has_failed;
+	uint64_t size, written; /* bytes of the message, and of the file */
+	struct header_counter passes;
+};
+
+struct transaction {
+	struct ingress *ingress;
+	const struct admitted_relay *relay;
+	struct relay_session *session;
+	transaction_answered_fn *on_answered;
+	void *context;
+
+	struct client client;
+	struct upstream *upstream;
+	struct exchange_result result; /* of the last exchange */
+	struct mailbox *accepted;      /* by the server */
+	unsigned accepted_count;
+	struct message_record *withheld; /* for each recipient whose copy goes into the quarantine */
+	unsigned withheld_count;
+	struct spool spool;
+};
+
+static void answer(struct transaction *transaction, enum answer answer)
+{
+	relay_session_answer(transaction->session, answer);
+	transaction->on_answered(transaction->context);
+}
+
+/* --- Records --- */
+
+/* Returns the record of a verdict about one recipient. `reply` is the server's, or "". */
+static struct message_record make_record(const struct transaction *transaction, const char *recipient,
+        struct verdict verdict, const char *reply)
+{
+	const struct settings *settings = transaction->ingress->settings;
+	const struct friend *friend = settings_friend(settings, transaction->relay->key);
+	struct message_record record = {
+	        .time_s = time(NULL), .client = transaction->client.address, .size = transaction->spool.size};
+
+	quarantine_new_id(record.time_s, record.id);
+	/* The own relay has the member's name, and no key. */
+	memcpy(record.relay, friend != NULL ? friend->name : settings->name, sizeof record.relay);
+	if (friend != NULL)
+		memcpy(record.relay_key, key_text(friend->key).text, sizeof record.relay_key);
+	memcpy(record.sender, transaction->session->envelope.sender, sizeof record.sender);
+	snprintf(record.recipient, sizeof record.recipient, "%s", recipient);
+	snprintf(record.outcome, sizeof record.outcome, "%s", outcome_name(verdict.outcome));
+	snprintf(record.cause, sizeof record.cause, "%s", refusal_cause_name(verdict.cause));
+	sanitize_text(text_bytes(reply), record.reply);
+	return record;
+}
+
+/* Logs a verdict about one recipient, or notes that its copy has to be quarantined. */
+static void record_verdict(
+        struct transaction *transaction, const char *recipient, struct verdict verdict, const char *reply)
+{
+	struct message_record record = make_record(transaction, recipient, verdict, reply);
+
+	if (verdict.outcome == OUTCOME_QUARANTINED)
+		*(struct message_record *)array_add(
+		        &transaction->withheld, &transaction->withheld_count, sizeof record) = record;
+	else
+		records_log(transaction->ingress, &record, transaction->relay->key, verdict.outcome);
+}
+
+/* Returns false if a copy could not be stored. */
+static bool quarantine_withheld(struct transaction *transaction)
+{
+	const struct spool *spool = &transaction->spool;
+
+	for (unsigned i = 0; i < transaction->withheld_count; i++) {
+		struct message_record *record = &transaction->withheld[i];
+
+		record->size = spool->size;
+		if (!records_quarantine(transaction->ingress, spool->fd, spool->id, record))
+			return false;
+		records_log(transaction->ingress, record, transaction->relay->key, OUTCOME_QUARANTINED);
+	}
+	return true;
+}
+
+/* --- Verdicts --- */
+
+static bool has_message(const struct transaction *transaction)
+{
+	return transaction->session->request == REQUEST_DELIVERY;
+}
+
+/* Records a verdict about the pending recipient, or about the message. */
+static void apply_verdict(struct transaction *transaction, struct verdict verdict, const char *reply)
+{
+	const char *recipient = transaction->session->envelope.recipient;
+
+	if (has_message(transaction)) {
+		for (unsigned i = 0; i < transaction->accepted_count; i++)
+			record_verdict(transaction, transaction->accepted[i].text, verdict, reply);
+	} else if (verdict.outcome == OUTCOME_DELIVERED) {
+		memcpy(array_add(
+		               &transaction->accepted, &transaction->accepted_count, sizeof(struct mailbox)),
+		        recipient, MAILBOX_SIZE);
+	} else {
+		record_verdict(transaction, recipient, verdict, reply);
+	}
+}
+
+/* Answers 250; to a message only once all that is withheld is on disk. */
+static void accept_request(struct transaction *transaction)
+{
+	bool is_stored = !has_message(transaction) || quarantine_withheld(transaction);
+
+	answer(transaction, is_stored ? ANSWER_OK : ANSWER_NO_SPACE);
+}
+
+/* Accepts the pending recipient or message for the quarantine, without asking the server. */
+static void withhold(struct transaction *transaction, enum refusal_cause cause)
+{
+	apply_verdict(transaction, (struct verdict){OUTCOME_QUARANTINED, cause}, "");
+	accept_request(transaction);
+}
+
+/* Decides about the recipient or the message whose reply is in `transaction->result`. */
+static void decide(struct transaction *transaction, enum postmaster postmaster)
+{
+	struct ingress *ingress = transaction->ingress;
+	const struct exchange_result *result = &transaction->result;
+	const struct verdict_facts facts = {
+	        .relay = transaction->relay->key,
+	        .envelope = &transaction->session->envelope,
+	        .result = result,
+	        .saw_true_client = transaction->client.is_true && !result->saw_fallback &&
+	                           ingress->status.visibility == CLIENT_VISIBLE,
+	        .postmaster = postmaster,
+	};
+	struct verdict verdict = verdict_after_reply(&ingress->deferrals, ingress_now_ms(ingress), &facts);
+
+	/* server_monitor.c reports an outage, and notices its end. */
+	if (postmaster != POSTMASTER_UNREACHABLE && (has_message(transaction) || result->code / 100 != 2)) {
+		streaks_record(
+		        &ingress->status.streaks, result, postmaster != POSTMASTER_REFUSED, time(NULL));
+		ingress->is_status_dirty = true;
+	}
+	apply_verdict(transaction, verdict, result->text);
+	if (verdict.outcome == OUTCOME_DELIVERED || verdict.outcome == OUTCOME_QUARANTINED) {
+		accept_request(transaction);
+	} else if (verdict.outcome == OUTCOME_REFUSED || result->code / 100 == 4) {
+		relay_session_quote(transaction->session, result->text);
+		transaction->on_answered(transaction->context);
+	} else {
+		answer(transaction,
+		        postmaster == POSTMASTER_UNREACHABLE ? ANSWER_SERVER_DOWN : ANSWER_DEFERRED);
+	}
+}
+
+static void on_postmaster_result(void *context, const struct exchange_result *probe)
+{
+	struct transaction *transaction = context;
+	struct ingress *ingress = transaction->ingress;
+	enum postmaster postmaster = verdict_on_postmaster(&transaction->result, probe);
+
+	server_monitor_record(ingress, probe);
+	if (postmaster == POSTMASTER_ACCEPTED) {
+		ingress->postmaster_domain =
+		        domain_name_of(text_bytes(transaction->session->envelope.domain));
+		ingress->postmaster_ms = ingress_now_ms(ingress);
+	}
+	decide(transaction, postmaster);
+}
+
+static void on_result(void *context, const struct exchange_result *result)
+{
+	struct transaction *transaction = context;
+	struct ingress *ingress = transaction->ingress;
+	const char *domain = transaction->session->envelope.domain;
+	bool is_postmaster_known = strcmp(ingress->postmaster_domain.text, domain) == 0 &&
+	                           ingress_now_ms(ingress) < ingress->postmaster_ms + POSTMASTER_VALID_MS;
+
+	transaction->result = *result;
+	if (!verdict_needs_postmaster(result))
+		decide(transaction,
+		        ingress->status.server == SERVER_STATE_OK ? POSTMASTER_ACCEPTED : POSTMASTER_UNKNOWN);
+	else if (result->code == 0 && !server_monitor_check_rule(ingress))
+		decide(transaction, POSTMASTER_UNREACHABLE);
+	else if (result->code != 0 && is_postmaster_known)
+		decide(transaction, POSTMASTER_ACCEPTED);
+	else
+		recipient_probe_postmaster(ingress, domain, on_postmaster_result, transaction);
+}
+
+/* Asks the server about the pending recipient, or sends it the message. */
+static void ask_server(struct transaction *transaction)
+{
+	const struct envelope *envelope = &transaction->session->envelope;
+	const struct client *client = &transaction->client;
+	struct upstream_request request = {
+	        .plan = {.envelope = *envelope,
+	                .accepted = transaction->accepted,
+	                .accepted_count = transaction->accepted_count,
+	                .has_message = has_message(transaction),
+	                /* A relay's queue does not remember it, and most clients use TLS. */
+	                .wants_tls = envelope->origin.has_used_tls || !envelope->origin.is_live},
+	        .fallback = client->fallback,
+	        .message_fd = transaction->spool.fd,
+	};
+
+	memcpy(request.plan.helo, client->helo, sizeof client->helo);
+	/* For a client on this machine we connect as this machine, by any of its addresses. */
+	if (!address_is_loopback(&client->address))
+		request.client = client->address;
+	upstream_ask(transaction->upstream, &request, on_result, transaction);
+}
+
+void transaction_add_recipient(struct transaction *transaction)
+{
+	const struct exchange_result last = transaction->result;
+	enum refusal_cause cause =
+	        verdict_before_recipient(transaction->ingress->settings, &transaction->session->envelope);
+
+	if (transaction->client.address.length == 0) {
+		apply_verdict(transaction, (struct verdict){OUTCOME_DEFERRED, CAUSE_NONE}, "");
+		answer(transaction, ANSWER_NO_CLIENT);
+	} else if (cause != CAUSE_NONE) {
+		withhold(transaction, cause);
+	} else if (last.code != 0 && last.step < STEP_RCPT && !last.is_ours) {
+		on_result(transaction, &last); /* the server has turned the client or the sender away */
+	} else {
+		ask_server(transaction);
+	}
+}
+
+/* --- The message --- */
+
+static void log_spool_failure(struct transaction *transaction)
+{
+	ingress_log(
+	        transaction->ingress, &(struct event){.code = EVENT_SPOOL_FAILED, .reason = strerror(errno)});
+}
+
+/* Appends `data` to the spool file. Of an oversized message only the start is kept, for the quarantine. */
+static void append(struct transaction *transaction, struct bytes data)
+{
+	struct spool *spool = &transaction->spool;
+
+	spool->size += data.length;
+	if (spool->has_failed || spool->size > INGRESS_MESSAGE_MAX)
+		return;
+	spool->written += data.length;
+	errno = ENOSPC; /* a short write sets no errno */
+	if (write(spool->fd, data.data, data.length) != (ssize_t)data.length) {
+		spool->has_failed = true;
+		log_spool_failure(transaction);
+	}
+}
+
+void transaction_open_spool(struct transaction *transaction)
+{
+	struct ingress *ingress = transaction->ingress;
+	struct spool *spool = &transaction->spool;
+
+	quarantine_new_id(time(NULL), spool->id);
+	spool->fd = quarantine_open_spool(&ingress->paths, spool->id);
+	if (spool->fd < 0) {
+		log_spool_failure(transaction);
+		answer(transaction, ANSWER_NO_SPACE);
+		return;
+	}
+	spool->passes.line = ingress->loop_header;
+	append(transaction, text_bytes(ingress->loop_header));
+	answer(transaction, ANSWER_OK);
+}
+
+void transaction_write(struct transaction *transaction, struct bytes data, bool is_over_limit)
+{
+	transaction->spool.has_failed |= is_over_limit;
+	header_counter_feed(&transaction->spool.passes, data);
+	append(transaction, data);
+}
+
+uint64_t transaction_spooled_bytes(const struct transaction *transaction)
+{
+	return transaction->spool.written;
+}
+
+/*
+ * Renames the relay's Received header, which is the first. A filter that counts the hops, or looks their
+ * addresses up, then gives the message the score that it would have got directly.
+ */
+static void rename_relays_header(struct transaction *transaction)
+{
+	static const char old_name[] = "Received:", new_name[sizeof old_name] = "X-Relay: ";
+	struct spool *spool = &transaction->spool;
+	off_t offset = (off_t)strlen(transaction->ingress->loop_header);
+	char name[sizeof old_name - 1];
+
+	if (pread(spool->fd, name, sizeof name, offset) == sizeof name &&
+	        memcmp(name, old_name, sizeof name) == 0)
+		spool->has_failed |= pwrite(spool->fd, new_name, sizeof name, offset) != sizeof name;
+}
+
+/* Records and discards a canary. It was spooled like real mail, so that a full disk fails the test too. */
+static void swallow_canary(struct transaction *transaction)
+{
+	const struct envelope *envelope = &transaction->session->envelope;
+	struct message_record record = make_record(transaction, envelope->recipient, (struct verdict){0}, "");
+	uint8_t start[CANARY_SCANNED_MAX], token[CANARY_TOKEN_SIZE];
+	ssize_t length = pread(transaction->spool.fd, start, sizeof start, 0);
+
+	record.client = envelope->origin.address;
+	if (length > 0 && canary_find_token(bytes_of(start, (size_t)length), token))
+		records_canary(transaction->ingress, &record, transaction->relay->key, token);
+	answer(transaction, length > 0 ? ANSWER_OK : ANSWER_NO_SPACE);
+}
+
+void transaction_deliver(struct transaction *transaction)
+{
+	const struct spool *spool = &transaction->spool;
+	enum refusal_cause cause = verdict_before_message(spool->size, spool->passes.count);
+
+	rename_relays_header(transaction);
+	if (spool->has_failed)
+		answer(transaction, ANSWER_NO_SPACE);
+	else if (transaction->session->is_canary)
+		swallow_canary(transaction);
+	else if (cause != CAUSE_NONE || transaction->accepted_count == 0)
+		withhold(transaction, cause);
+	else
+		ask_server(transaction);
+}
+
+/* --- Beginning and end --- */
+
+struct transaction *transaction_open(struct ingress *ingress, const struct admitted_relay *relay,
+        struct relay_session *session, transaction_answered_fn *on_answered, void *context)
+{
+	struct transaction *transaction = allocate(1, sizeof *transaction);
+	struct local_networks networks = local_networks_read();
+
+	*transaction = (struct transaction){
+	        .ingress = ingress,
+	        .relay = relay,
+	        .session = session,
+	        .on_answered = on_answered,
+	        .context = context,
+	        .client = admission_choose_client(
+	                ingress->settings, networks, relay, &session->envelope, ingress->status.accepts_ipv6),
+	        .upstream = upstream_open(ingress),
+	        .spool.fd = -1,
+	};
+	free(unconst(networks.prefixes));
+	return transaction;
+}
+
+void transaction_close(struct transaction *transaction)
+{
+	if (transaction == NULL)
+		return;
+	if (transaction->spool.fd >= 0) {
+		close(transaction->spool.fd);
+		quarantine_discard_spool(&transaction->ingress->paths, transaction->spool.id);
+	}
+	upstream_close(transaction->upstream);
+	free(transaction->accepted);
+	free(transaction->withheld);
+	free(transaction);
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The milter's link to a home's ingress: TLS from the first byte, with pinned keys on both sides (SPEC 9.1).
+ * These are the functions of struct milter_io, which says what they do. They block until their deadline.
+ */
+#pragma once
+
+#include <openssl/types.h>
+
+#include "proto/milter/session.h"
+
+enum { LINK_BUFFER_SIZE = 16384 }; /* one TLS record */
+
+struct home_link {
+	SSL_CTX *context; /* has this member's certificate; set by the caller */
+	SSL *tls;         /* NULL: the link is closed */
+	int socket_fd;
+	int64_t deadline_ms;
+	uint8_t output[LINK_BUFFER_SIZE], input[SMTP_REPLY_TEXT_SIZE];
+	size_t output_length, input_length;
+};
+
+bool home_link_connect(struct home_link *link, const struct next_hop *next_hop);
+void home_link_set_timeout(struct home_link *link, int64_t timeout_ms);
+enum link_result home_link_send(struct home_link *link, struct bytes data);
+enum link_result home_link_receive(struct home_link *link, struct smtp_reply *out);
+void home_link_disconnect(struct home_link *link);

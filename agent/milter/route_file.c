@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/milter/route_file.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "agent/jobs/codec/fields.h"
+#include "proto/ingress/envelope.h"
+#include "proto/util/alloc.h"
+
+enum { PATTERN_SIZE = MAILBOX_SIZE + DOMAIN_LENGTH_MAX + sizeof "\n@\n" };
+
+/* Returns the rest of `table` after `pattern`; its data is NULL if the pattern is not there. */
+static struct bytes find(struct bytes table, const char *pattern)
+{
+	const uint8_t *at = memmem(table.data, table.length, pattern, strlen(pattern));
+
+	if (at == NULL)
+		return bytes_of(NULL, 0);
+	at += strlen(pattern);
+	return bytes_of(at, table.length - (size_t)(at - table.data));
+}
+
+static bool has_address(struct bytes table, const char *local_part, size_t length, const char *domain)
+{
+	char pattern[PATTERN_SIZE];
+
+	snprintf(pattern, sizeof pattern, "\n%.*s@%s\n", (int)length, local_part, domain);
+	return find(table, pattern).data != NULL;
+}
+
+static bool parse_route(
+        struct bytes table, const char *local_part, const char *domain, struct milter_route *out)
+{
+	static const char *const states[] = {[false] = "open", [true] = "over-quota"};
+	static const char *const lists[] = {[false] = "listed", [true] = "any"};
+	struct home *home = &out->next_hop.home;
+	char pattern[PATTERN_SIZE];
+	struct fields fields;
+	struct bytes rest;
+
+	snprintf(pattern, sizeof pattern, "\n%s ", domain);
+	rest = find(table, pattern);
+	if (rest.data == NULL || !fields_next_line(&rest, &fields))
+		return false;
+	*out = (struct milter_route){.is_over_quota = fields_keyword(&fields, states, ARRAY_COUNT(states))};
+	out->is_listed = fields_keyword(&fields, lists, ARRAY_COUNT(lists)) ||
+	                 has_address(table, local_part, strlen(local_part), domain) ||
+	                 has_address(table, local_part, strcspn(local_part, "+"), domain);
+	fields_address(&fields, &out->next_hop.address);
+	home->port = (uint16_t)fields_number(&fields, UINT16_MAX);
+	home->pin_count = fields_pins(&fields, home->pins, PINS_MAX);
+	return fields_end(&fields);
+}
+
+bool route_file_find(
+        const struct paths *paths, const char *local_part, const char *domain, struct milter_route *out)
+{
+	int fd = open(path_join(paths->var, "tables/milter/routes").text, O_RDONLY | O_CLOEXEC);
+	void *table = MAP_FAILED;
+	struct stat status;
+	bool is_found;
+
+	if (fd < 0)
+		return false;
+	if (fstat(fd, &status) == 0)
+		table = mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+	close(fd);
+	if (table == MAP_FAILED)
+		return false;
+	is_found = parse_route(bytes_of(table, (size_t)status.st_size), local_part, domain, out);
+	munmap(table, (size_t)status.st_size);
+	return is_found;
+}

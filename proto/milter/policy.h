@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The policy of a relay's milter: what the client hears, given what the home said (SPEC 8.9).
+ *
+ * While the home is up, the client hears its verdict and the relay keeps nothing. Only while the home is away
+ * does the relay queue, and only then do the recipient list and the quota apply. A home that is slow or busy
+ * is not away: otherwise a client could make it so, and fill the quota with mail that the home defers.
+ *
+ * No state, no I/O.
+ */
+#pragma once
+
+#include "proto/wire/card.h"
+
+/* What the relay's tables say about a recipient. */
+struct milter_route {
+	struct next_hop next_hop;
+	bool is_over_quota;
+	bool is_listed; /* on the home's recipient list; true if it has none, or a catch-all */
+};
+
+/* What came of a step with the home's ingress. */
+enum home_answer {
+	HOME_ACCEPTS, /* 2xx, or 354 to DATA */
+	HOME_OBJECTS, /* 4xx or 5xx, but not 421 */
+	HOME_IS_AWAY, /* no connection, not the pinned key, 421, or a link too slow for the message */
+	HOME_IS_LOST, /* it has shown the pinned key, and then closed, kept silent or made no sense */
+};
+
+enum milter_decision {
+	MILTER_PASS_ON,    /* the client hears the home's answer */
+	MILTER_QUEUE,      /* the client hears 250, and the relay keeps the message */
+	MILTER_RETRY,      /* 451 */
+	MILTER_NOT_LISTED, /* 450: the list may be out of date */
+	MILTER_OVER_QUOTA, /* 452 */
+};
+
+/* Decides about a recipient or a message. A message's route is listed if all its recipients are. */
+enum milter_decision milter_decide(const struct milter_route *route, enum home_answer answer);

@@ -1,0 +1,419 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/milter/session.h"
+
+#include <stdio.h>
+#include <strings.h>
+
+enum {
+	COMMAND_SIZE = 2048, /* holds EHLO, XFORWARD and MAIL together */
+	PIECE_SIZE = 4096,
+	SMTP_SEND_DATA = 354,
+	SMTP_CLOSING = 421,
+};
+
+static const char reply_retry[] = "451 4.4.2 The recipient's server has not answered";
+static const char reply_not_listed[] =
+        "450 4.1.1 The recipient's server is away, and has not listed this address";
+static const char reply_over_quota[] = "452 4.2.2 The queue quota for this domain is used up at this relay";
+static const char reply_other_home[] = "452 4.5.3 Send to this recipient in another transaction";
+static const char reply_no_route[] = "451 4.1.2 This relay has no route for the domain as it is spelt";
+static const char reply_bad_sender[] = "451 4.1.7 This relay cannot pass the sender's address on";
+
+/* --- The link to the home --- */
+
+static void end_link(struct milter_session *session, enum home_answer answer)
+{
+	session->io->disconnect(session->io->context);
+	session->transaction.state = MILTER_ENDED;
+	session->transaction.answer = answer;
+}
+
+static bool is_linked(const struct milter_session *session)
+{
+	return session->transaction.state == MILTER_LIVE || session->transaction.state == MILTER_SENDING;
+}
+
+static void send_bytes(struct milter_session *session, struct bytes data)
+{
+	enum link_result result;
+
+	if (!is_linked(session))
+		return;
+	result = session->io->send(session->io->context, data);
+	if (result == LINK_TIMEOUT && session->transaction.state == MILTER_SENDING)
+		end_link(session, HOME_IS_AWAY); /* it has not got the final dot */
+	else if (result != LINK_OK)
+		end_link(session, HOME_IS_LOST);
+}
+
+static void send_text(struct milter_session *session, const char *text)
+{
+	send_bytes(session, text_bytes(text));
+}
+
+/* Reads a reply into `answer`. A positive one has the class `expected`: 2 or 3. */
+static void receive_answer(struct milter_session *session, unsigned expected)
+{
+	struct milter_transaction *transaction = &session->transaction;
+	const struct smtp_reply *reply = &transaction->reply;
+
+	if (!is_linked(session))
+		return;
+	transaction->reply = (struct smtp_reply){.code = 0};
+	if (session->io->receive(session->io->context, &transaction->reply) != LINK_OK ||
+	        (reply->code < 400 && reply->code / 100 != expected))
+		end_link(session, HOME_IS_LOST);
+	else if (reply->code == SMTP_CLOSING)
+		end_link(session, HOME_IS_AWAY);
+	else
+		transaction->answer = reply->code < 400 ? HOME_ACCEPTS : HOME_OBJECTS;
+}
+
+/* Writes `name` as xtext (RFC 3461 4). */
+static void encode_xtext(const char *name, char out[3 * HELO_SIZE])
+{
+	for (; *name != '\0'; name++) {
+		if (*name == '+' || *name == '=')
+			out += snprintf(out, sizeof "+2B", "+%02X", (unsigned)*name);
+		else
+			*out++ = *name;
+	}
+	*out = '\0';
+}
+
+/*
+ * Opens the link, and sends all that precedes the first RCPT without waiting for a reply. That saves two
+ * round trips. Returns the number of replies to come, with the greeting.
+ */
+static unsigned open_link(struct milter_session *session)
+{
+	enum { GREETING_EHLO_XFORWARD_MAIL = 4 };
+	const struct origin *origin = &session->origin;
+	char commands[COMMAND_SIZE], helo[3 * HELO_SIZE];
+
+	if (!session->io->connect(session->io->context, &session->transaction.route.next_hop)) {
+		end_link(session, HOME_IS_AWAY);
+		return 0;
+	}
+	session->transaction.state = MILTER_LIVE;
+	session->io->set_timeout(session->io->context, MILTER_COMMAND_TIMEOUT_MS);
+	encode_xtext(origin->helo, helo);
+	snprintf(commands, sizeof commands,
+	        "EHLO %s\r\nXFORWARD SOURCE=LIVE PROTO=%s ADDR=%s HELO=%s\r\nMAIL FROM:%s\r\n",
+	        session->own_name.text, origin->has_used_tls ? "ESMTPS" : "ESMTP",
+	        origin->address.length > 0 ? address_text(&origin->address).text : "[UNAVAILABLE]",
+	        helo[0] != '\0' ? helo : "[UNAVAILABLE]", session->transaction.mail);
+	send_text(session, commands);
+	return GREETING_EHLO_XFORWARD_MAIL;
+}
+
+static void end_transaction(struct milter_session *session)
+{
+	session->io->disconnect(session->io->context);
+	session->transaction = (struct milter_transaction){.state = MILTER_NO_HOME};
+}
+
+/* Returns the reply for `decision`. `accepted` is the one for what the home has accepted. */
+static struct milter_reply reply_to(const struct milter_transaction *transaction,
+        enum milter_decision decision, struct milter_reply accepted)
+{
+	switch (decision) {
+	case MILTER_PASS_ON:
+		return transaction->answer == HOME_ACCEPTS ? accepted
+		                                           : milter_reply_smtp(transaction->reply.text);
+	case MILTER_QUEUE:
+		return milter_reply_continue();
+	case MILTER_NOT_LISTED:
+		return milter_reply_smtp(reply_not_listed);
+	case MILTER_OVER_QUOTA:
+		return milter_reply_smtp(reply_over_quota);
+	case MILTER_RETRY:
+		break;
+	}
+	return milter_reply_smtp(reply_retry);
+}
+
+/* --- The client and the envelope --- */
+
+/* Copies `text` as a string. Returns false, and leaves "", if it does not fit. */
+static bool copy_text(struct bytes text, char *out, size_t size)
+{
+	size_t length = text.length < size ? text.length : 0;
+
+	memcpy(out, text.data, length);
+	out[length] = '\0';
+	return length == text.length;
+}
+
+static void on_macros(struct milter_session *session, struct bytes data)
+{
+	enum milter_command next = data.length > 0 ? data.data[0] : MILTER_QUIT;
+	struct bytes own_name = milter_find_macro(data, "j");
+	char recipient[MAILBOX_SIZE];
+
+	if (next == MILTER_CONNECT && helo_is_safe(own_name))
+		session->own_name = domain_name_of(own_name);
+	if (next == MILTER_MAIL)
+		session->origin.has_used_tls = milter_find_macro(data, "{tls_version}").length > 0;
+	if (next == MILTER_RCPT) {
+		copy_text(milter_find_macro(data, "{rcpt_addr}"), recipient, sizeof recipient);
+		session->transaction.domain = mail_address_domain(recipient);
+	}
+}
+
+static void on_connect(struct milter_session *session, struct bytes data)
+{
+	enum { FAMILY_AND_PORT_SIZE = 3 };
+	static const char prefix[] = "IPv6:";
+	struct address *address = &session->origin.address;
+	char text[sizeof prefix + sizeof(struct address_text)] = "";
+	const char *literal = text;
+
+	milter_take_text(&data);
+	if (data.length > FAMILY_AND_PORT_SIZE) {
+		data = bytes_of(data.data + FAMILY_AND_PORT_SIZE, data.length - FAMILY_AND_PORT_SIZE);
+		copy_text(milter_take_text(&data), text, sizeof text);
+	}
+	if (strncmp(text, prefix, strlen(prefix)) == 0)
+		literal += strlen(prefix);
+	if (address_parse(literal, strlen(literal), address) != RESULT_OK)
+		*address = (struct address){.length = 0};
+}
+
+static void on_helo(struct milter_session *session, struct bytes data)
+{
+	struct bytes name = milter_take_text(&data);
+
+	copy_text(helo_is_safe(name) ? name : text_bytes(""), session->origin.helo, HELO_SIZE);
+}
+
+/*
+ * Parses a path as the client has written it; Postfix's own copy is in lower case. Like Postfix, it accepts
+ * one without brackets. Returns false if the ingress could not read it.
+ */
+static bool parse_path(struct bytes path, char mailbox[MAILBOX_SIZE])
+{
+	char bracketed[MAILBOX_SIZE + 2];
+
+	if (path.length == 0 || path.length >= MAILBOX_SIZE)
+		return false;
+	snprintf(bracketed, sizeof bracketed, path.data[0] == '<' ? "%.*s" : "<%.*s>", (int)path.length,
+	        (const char *)path.data);
+	path = text_bytes(bracketed);
+	return path_parse(&path, mailbox) && path.length == 0;
+}
+
+/* Returns true for a parameter of MAIL that the ingress passes on, if it is one printable word. */
+static bool is_passed_on(const char *parameter)
+{
+	return strcasecmp(parameter, "BODY=8BITMIME") == 0 || strcasecmp(parameter, "SMTPUTF8") == 0 ||
+	       (strncasecmp(parameter, "SIZE=", strlen("SIZE=")) == 0 && helo_is_safe(text_bytes(parameter)));
+}
+
+static void on_mail(struct milter_session *session, struct bytes data)
+{
+	char *mail = session->transaction.mail, sender[MAILBOX_SIZE];
+	char parameter[sizeof "SIZE=18446744073709551615"];
+
+	end_transaction(session);
+	if (!parse_path(milter_take_text(&data), sender))
+		return;
+	snprintf(mail, sizeof session->transaction.mail, "<%s>", sender);
+	while (data.length > 0) {
+		size_t used = strlen(mail), space = sizeof session->transaction.mail - used;
+
+		copy_text(milter_take_text(&data), parameter, sizeof parameter);
+		if (is_passed_on(parameter) && strlen(parameter) + 1 < space)
+			snprintf(mail + used, space, " %s", parameter);
+	}
+}
+
+/*
+ * Finds the route of `recipient`. Its domain has to be the one by which Postfix would route it from the
+ * queue. Otherwise a comment in the address could name a home that is away, to have mail queued for another.
+ */
+static bool find_route(
+        const struct milter_session *session, const char *recipient, struct milter_route *route)
+{
+	struct domain_name domain = mail_address_domain(recipient);
+	char local_part[MAILBOX_SIZE];
+
+	if (domain_check(domain.text, strlen(domain.text)) != RESULT_OK ||
+	        strcmp(domain.text, session->transaction.domain.text) != 0)
+		return false;
+	copy_text(bytes_of(recipient, strlen(recipient) - strlen(domain.text) - 1), local_part, MAILBOX_SIZE);
+	for (char *c = local_part; *c != '\0'; c++)
+		*c = (char)(*c >= 'A' && *c <= 'Z' ? *c - 'A' + 'a' : *c);
+	return session->io->find_route(session->io->context, local_part, domain.text, route);
+}
+
+/* Passes a recipient to the ingress, unless the link has ended. */
+static void ask_recipient(struct milter_session *session, const char *recipient)
+{
+	struct milter_transaction *transaction = &session->transaction;
+	unsigned earlier_replies = transaction->state == MILTER_NO_HOME ? open_link(session) : 0;
+	char command[MAILBOX_SIZE + sizeof "RCPT TO:<>\r\n"];
+
+	snprintf(command, sizeof command, "RCPT TO:<%s>\r\n", recipient);
+	session->io->set_timeout(session->io->context, MILTER_COMMAND_TIMEOUT_MS);
+	send_text(session, command);
+	for (unsigned i = 0; i < earlier_replies; i++) {
+		receive_answer(session, 2);
+		if (transaction->answer == HOME_OBJECTS)
+			end_link(session, HOME_IS_LOST); /* an ingress accepts all of these */
+	}
+	receive_answer(session, 2);
+}
+
+static struct milter_reply on_rcpt(struct milter_session *session, struct bytes data)
+{
+	struct milter_transaction *transaction = &session->transaction;
+	char recipient[MAILBOX_SIZE];
+	struct milter_route route;
+	enum milter_decision decision;
+
+	if (transaction->mail[0] == '\0' || transaction->state == MILTER_SENDING)
+		return milter_reply_smtp(reply_bad_sender);
+	if (!parse_path(milter_take_text(&data), recipient) || !find_route(session, recipient, &route))
+		return milter_reply_smtp(reply_no_route);
+	if (transaction->state == MILTER_NO_HOME) {
+		transaction->route = route;
+		transaction->route.is_listed = true;
+	} else if (!next_hop_equal(&transaction->route.next_hop, &route.next_hop)) {
+		return milter_reply_smtp(reply_other_home);
+	}
+	ask_recipient(session, recipient);
+	decision = milter_decide(&route, transaction->answer);
+	/* A recipient that the home itself has accepted needs no list, if the home goes away later. */
+	transaction->recipient_count += decision == MILTER_QUEUE || transaction->answer == HOME_ACCEPTS;
+	return reply_to(transaction, decision, milter_reply_continue());
+}
+
+/* --- The message --- */
+
+/* Sends a piece of the message, with CRLF for each bare LF, and with dots stuffed (RFC 5321 4.5.2). */
+static void send_content(struct milter_session *session, struct bytes content)
+{
+	uint8_t *last = &session->transaction.last_byte, piece[PIECE_SIZE];
+	size_t length = 0;
+
+	for (size_t i = 0; i < content.length && session->transaction.state == MILTER_SENDING; i++) {
+		uint8_t byte = content.data[i];
+
+		if (byte == '\n' && *last != '\r')
+			piece[length++] = '\r';
+		else if (byte == '.' && *last == '\n')
+			piece[length++] = '.';
+		piece[length++] = *last = byte;
+		if (length + 2 > sizeof piece || i + 1 == content.length) {
+			send_bytes(session, bytes_of(piece, length));
+			length = 0;
+		}
+	}
+}
+
+/* Sends DATA, and the Received header that Postfix does not show us, unless that is done. */
+static void begin_message(struct milter_session *session)
+{
+	struct milter_transaction *transaction = &session->transaction;
+	const struct origin *origin = &session->origin;
+	char header[COMMAND_SIZE];
+
+	if (transaction->state != MILTER_LIVE)
+		return;
+	session->io->set_timeout(session->io->context, MILTER_SEND_TIMEOUT_MS);
+	send_text(session, "DATA\r\n");
+	receive_answer(session, SMTP_SEND_DATA / 100);
+	if (transaction->answer != HOME_ACCEPTS) {
+		end_link(session, transaction->answer);
+		return;
+	}
+	transaction->state = MILTER_SENDING;
+	transaction->last_byte = '\n';
+	snprintf(header, sizeof header, "Received: from %s ([%s])\n\tby %s with %s\n",
+	        origin->helo[0] != '\0' ? origin->helo : "unknown",
+	        origin->address.length > 0 ? address_text(&origin->address).text : "unknown",
+	        session->own_name.text, origin->has_used_tls ? "ESMTPS" : "ESMTP");
+	send_content(session, text_bytes(header));
+}
+
+static void on_content(struct milter_session *session, struct bytes content)
+{
+	begin_message(session);
+	send_content(session, content);
+}
+
+static void on_header(struct milter_session *session, struct bytes data)
+{
+	on_content(session, milter_take_text(&data));
+	on_content(session, text_bytes(":"));
+	on_content(session, milter_take_text(&data));
+	on_content(session, text_bytes("\n"));
+}
+
+static struct milter_reply on_end(struct milter_session *session, struct bytes content)
+{
+	struct milter_transaction *transaction = &session->transaction;
+	struct milter_reply reply;
+
+	on_content(session, content);
+	if (transaction->last_byte != '\n')
+		send_content(session, text_bytes("\n"));
+	send_text(session, ".\r\n");
+	send_text(session, "");
+	session->io->set_timeout(session->io->context, MILTER_VERDICT_TIMEOUT_MS);
+	receive_answer(session, 2);
+	if (transaction->recipient_count == 0)
+		transaction->answer = HOME_IS_LOST; /* never discard or queue what nobody was asked about */
+	reply = reply_to(
+	        transaction, milter_decide(&transaction->route, transaction->answer), milter_reply_discard());
+	end_transaction(session);
+	return reply;
+}
+
+/* --- Packets --- */
+
+void milter_session_init(struct milter_session *session, const struct milter_io *io)
+{
+	*session = (struct milter_session){.io = io, .own_name = {"relay.invalid"}};
+}
+
+struct milter_reply milter_session_feed(struct milter_session *session, struct bytes packet)
+{
+	struct bytes data = bytes_of(packet.data + 1, packet.length - 1);
+
+	switch ((enum milter_command)packet.data[0]) {
+	case MILTER_NEGOTIATE:
+		return milter_reply_negotiate();
+	case MILTER_RCPT:
+		return on_rcpt(session, data);
+	case MILTER_END:
+		return on_end(session, data);
+	case MILTER_MACROS:
+		on_macros(session, data);
+		break;
+	case MILTER_CONNECT:
+		on_connect(session, data);
+		break;
+	case MILTER_HELO:
+		on_helo(session, data);
+		break;
+	case MILTER_MAIL:
+		on_mail(session, data);
+		break;
+	case MILTER_HEADER:
+		on_header(session, data);
+		break;
+	case MILTER_END_OF_HEADER:
+		on_content(session, text_bytes("\n"));
+		break;
+	case MILTER_BODY:
+		on_content(session, data);
+		break;
+	case MILTER_ABORT:
+	case MILTER_QUIT:
+		end_transaction(session);
+		break;
+	}
+	return (struct milter_reply){.length = 0};
+}
