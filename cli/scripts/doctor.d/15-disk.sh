@@ -7,7 +7,7 @@ findings=disk_full
 free_mb_min=200
 
 run_check() {
-	for directory in /var/spool /var/lib /var/lib/meshd-ingress; do
+	for directory in /var/spool "$relay_queue" /var/lib /var/lib/meshd-ingress; do
 		[ -e "$directory" ] || continue
 		free_mb=$(df -Pm "$directory" | awk 'NR == 2 { print $4 }')
 		[ "$free_mb" -lt "$free_mb_min" ] || continue

@@ -18,12 +18,19 @@ check_tls_key() {
 	return 1
 }
 
+# free_port: prints another port for the ingress. It skips 2526 and 2527, which setup needs for a relay.
+free_port() (
+	candidate=$((ingress_port + 10))
+	while [ -n "$(listeners_at $candidate)" ]; do candidate=$((candidate + 10)); done
+	echo $candidate
+)
+
 check_running() {
 	listener=$(foreign_listener "$ingress_port" meshd-ingress)
 	report=$(meshd_job ingress-status 2>&1)
 	restart="systemctl restart meshd-ingress@$net"
 	if [ -n "$listener" ]; then
-		fault ingress_port_in_use "meshctl config set ingress_port $((ingress_port + 1))" \
+		fault ingress_port_in_use "meshctl config set ingress_port $(free_port)" \
 			"Another program has port %s, which the ingress needs: %s" \
 			"$ingress_port" "${listener% *}"
 	elif ! printf '%s\n' "$report" | grep -qx 'port open'; then

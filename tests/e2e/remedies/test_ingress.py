@@ -70,7 +70,7 @@ def test_the_tls_key_is_lost(luz, operator):
     luz.sh(f"rm {TLS_KEY}")
     operator.repair("luz")
     certificate = luz.sh(f"openssl x509 -in {TLS_KEY}")
-    client = f"openssl s_client -connect {luz.vpn}:2526 </dev/null"
+    client = f"openssl s_client -connect {luz.vpn}:2535 </dev/null"
     assert certificate in luz.sh(client, check=False)
 
 
