@@ -477,7 +477,7 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "relay_unreachable",
                 .headline = N_("{member} IS NOT REACHABLE FROM THE INTERNET"),
-                .text = N_("Senders can't reach the mail server of {member} on port 25."),
+                .text = N_("Senders can't reach the relay of {member} on port 25."),
                 .quote = N_("The test of {member} ended with:"),
                 .remedy = "{ask}meshctl doctor",
         },

@@ -207,7 +207,7 @@ const struct message_template warning_templates[] = {
                 .text = N_("{pool}, the zone of your community, has only one name server. If it stops, "
                            "everybody's mail is deferred, and bounces after some days."),
                 .remedy = N_("ask {member} to type: meshctl setup dns"),
-                .unknown_member = N_("a friend whose server has a public address"),
+                .unknown_member = N_("a friend who runs a relay"),
         },
         {
                 .code = "own_ns_down",
@@ -344,7 +344,7 @@ const struct message_template warning_templates[] = {
                 .code = "relay_brings_no_mail",
                 .text = N_("{member} is in DNS and passes test messages, but brings no real mail. The last "
                            "{count} messages all came through your other relays."),
-                .remedy = N_("ask {member} what its mail server does with your mail.\nIf you don't trust the "
+                .remedy = N_("ask {member} what its relay does with your mail.\nIf you don't trust the "
                              "answer, type: meshctl friend remove {handle}"),
         },
         {
@@ -387,8 +387,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "messages_on_hold",
-                .text = N_("{member} reports that messages for {domain} are on hold there. A filter or a "
-                           "person put them on hold."),
+                .text = N_("{member} reports that messages for {domain} are on hold there."),
                 .remedy = N_("ask {member} to type: meshctl queue release {domain}"),
         },
         {
