@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Faults and repairs that several modules of remedy tests use."""
 
+import contextlib
 import json
 import re
 
 from tests.e2e.operator import DETECTION_SECONDS, TOLERATED
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
-from tests.support.community import SECONDS
+from tests.support.community import INGRESS, SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, POOL, POOL_PARENT, RESOLVER
 
@@ -84,11 +85,25 @@ def queue_at(community, relay, count=1):
         send_through(community, relay)
     wait_until(
         f"{relay} has deferred the messages",
-        lambda: community[relay].sh("postqueue -j").count("delay_reason") >= count,
+        lambda: community.queue(relay).count("delay_reason") >= count,
         SECONDS,
         interval=1,
     )
     community.type(relay, "meshctl check")
+
+
+@contextlib.contextmanager
+def luz_is_away(community):
+    """Stops luz's ingress meanwhile, so that her relays queue her mail."""
+    community["luz"].sh(f"systemctl stop {INGRESS}")
+    yield
+    community["luz"].sh(f"systemctl start {INGRESS}")
+
+
+def leave_only_rosa(community):
+    """Ends the friendship of luz and ana. rosa is then luz's only relay, and her way to the publisher."""
+    community.type("luz", "meshctl friend remove ana")
+    community.type("ana", "meshctl friend remove luz")
 
 
 def leave(community, name):

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What the tests of canaries share. luz has two relays, and rosa's is the one that fails."""
 
-from tests.support.community import SECONDS
+from tests.support.community import RELAY, RELAY_CONFIG, RELAY_LOG, SECONDS
 from tests.support.sandbox import wait_until
 
 
-def postconf(machine, *arguments):
-    machine.run("postconf", *arguments)
-    machine.sh("systemctl reload postfix")
+def edit_relay(community, parameter):
+    """Edits rosa's generated configuration. No timer runs here, so that lasts until her relay restarts."""
+    community["rosa"].run("postconf", "-c", RELAY_CONFIG, "-e", parameter)
+    community["rosa"].sh(f"systemctl reload {RELAY}")
 
 
 def relay_path(community, relay):
@@ -26,19 +27,19 @@ def wait_for_state(community, relay, state):
     return wait_until(f"{relay} is {state}", has_state, SECONDS, interval=2)
 
 
-def expect_withdrawal(community, operator, outcome, reply, mend):
-    """Checks that rosa leaves DNS, that both operators read `reply`, and that she returns after `mend`."""
+def expect_withdrawal(community, operator, outcome, reply, meanwhile=lambda: None):
+    """Checks that rosa leaves DNS, that both operators read `reply`, and that she returns by the remedy."""
 
-    def read_and_mend(_):
+    def read(_):
         community.wait_for_relays("luz", ["ana"])
         for name, code in (("luz", "relay_withdrawn"), ("rosa", "canaries_fail_here")):
             finding = community.wait_for_finding(name, code)
             assert finding["detail"] == outcome and reply in finding["reason"], finding
         path = relay_path(community, "rosa")
         assert (path["in_dns"], path["state"]) == (False, "broken"), path
-        assert "mesh-canary" in community["rosa"].read("/var/log/mail.log")
-        mend()
+        assert "mesh-canary" in community["rosa"].read(RELAY_LOG)
+        meanwhile()
 
-    operator.by_hand("canaries_fail_here", read_and_mend)
+    operator.by_hand("canaries_fail_here", read)
     operator.repair("luz")
     community.wait_for_relays("luz", ["ana", "rosa"])

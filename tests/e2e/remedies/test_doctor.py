@@ -5,6 +5,7 @@ import pytest
 
 from tests.e2e.remedies.helpers import FAKE_TIMEDATECTL
 from tests.e2e.scenario import LUZ
+from tests.support.community import RELAY, RELAY_CONFIG
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, pings
 
@@ -37,8 +38,14 @@ def test_meshd_has_stopped(luz, operator):
 
 
 @pytest.mark.remedy("relay_mta_down")
-def test_the_mta_of_a_relay_has_stopped(community, operator):
-    community["rosa"].sh("systemctl stop postfix")
+def test_the_relay_has_stopped(community, operator):
+    community["rosa"].sh(f"systemctl stop {RELAY}")
+    operator.repair("rosa")
+
+
+@pytest.mark.remedy("doctor:relay_down")
+def test_the_relay_has_stopped_and_lost_its_configuration(community, operator):
+    community["rosa"].sh(f"systemctl stop {RELAY}; rm -r {RELAY_CONFIG}")
     operator.repair("rosa")
 
 

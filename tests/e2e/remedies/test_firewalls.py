@@ -3,7 +3,7 @@
 
 import pytest
 
-from tests.e2e.remedies.helpers import raise_firewall, wait_until_rosa_is_unreachable
+from tests.e2e.remedies.helpers import leave_only_rosa, raise_firewall, wait_until_rosa_is_unreachable
 from tests.support import sandbox
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
@@ -75,7 +75,7 @@ def test_the_provider_blocks_port_25_of_the_only_relay(community, operator):
         "add table bridge provider; add chain bridge provider path { type filter hook forward priority 0; };"
         f"add rule bridge provider path ip daddr {community['rosa'].public} tcp dport 25 drop",
     )
-    community.configure("ana", "relay", "no")
+    leave_only_rosa(community)
     wait_until_rosa_is_unreachable(community)
     operator.by_hand("doctor:public_port_blocked", lambda _: sandbox.run("nft", "flush ruleset"))
     operator.repair("luz")

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Remedies that involve other people: newcomers, friends' friends and thieves."""
 
+import re
+
 import pytest
 
 from tests.e2e.scenario import LUZ
@@ -33,9 +35,19 @@ def test_a_friends_friend_asks_for_friendship(community, operator):
 
 @pytest.mark.remedy("no_domains", "mx_elsewhere")
 def test_a_newcomer_begins_as_a_relay(community, operator):
-    community.join("paz", 13, "--public-address 203.0.113.13 --relay yes --publish no")
+    """Her Postfix has no port for the Internet yet. `domain add` says what it needs."""
+
+    def claim_the_domain(finding):
+        add = finding.extract(r"^(.*?)    ").replace("DOMAIN", "paz.example")
+        refusal = " ".join(paz.sh(f"! {add}").split())
+        port, command = re.search(r"such as (\d+), and type: (.*?) usage:", refusal).groups()
+        paz.sh(f"postconf -F smtp/inet/service={port}; postconf -e inet_interfaces=all")
+        community.type("paz", f"systemctl restart postfix; {command} && {add}")
+
+    paz = community.join("paz", 13, "--public-address 203.0.113.13")
+    community.setup_relay("paz")
     community.host_domains("paz", "paz.example")
-    community.type("paz", "meshctl setup relay --yes")
+    operator.by_hand("no_domains", claim_the_domain)
     operator.repair("paz")
 
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """luz joins with a domain that has DANE and an enforced MTA-STS policy, and keeps both.
 
-ana relays with Postfix, paz with Exim. They get their certificates from Pebble, by lego. The external
-sender follows policies with postfix-mta-sts-resolver.
+The relays ana and paz get their certificates from Pebble, by lego. The external sender follows
+policies with postfix-mta-sts-resolver.
 """
 
 import re
@@ -23,6 +23,7 @@ pytestmark = [pytest.mark.sandbox(seconds=240), pytest.mark.ordered]
 ETC = f"/etc/meshd/{NET}"
 POLICY = "/etc/sts/.well-known/mta-sts.txt"
 STS_RECORD = '_mta-sts.luz.example. TXT "v=STSv1; id=1"'
+FIELDS = "-noout -issuer -serial"  # of a certificate
 OLD_MX = f"{LUZ}. MX 10 mail.{LUZ}."
 
 
@@ -58,11 +59,7 @@ def make_sender_follow_policies(external):
 def community(build):
     community = Community(build, vpn="bridge")
     scenario.ana_founds_the_community(community)
-    paz = community.join("paz", 13, "--public-address 203.0.113.13 --relay yes --publish no --mta exim")
-    paz.install_exim()
-    paz.sh("systemctl start exim4")
-    community.befriend("ana", "paz")
-    community.type("paz", "meshctl setup relay --yes")
+    community.add_relay("paz", 13, "ana")
     community.join("luz", 21, "--relay no --publish no")
     community.host_domains("luz", LUZ)
     acme.start(community)
@@ -203,9 +200,16 @@ def test_a_domain_without_a_policy_is_offered_one_on_request(community):
 def test_a_certificate_is_renewed_in_time_and_never_shown_expired(community):
     paz = community["paz"]
 
+    def shown_certificate():
+        client = f"openssl s_client -starttls smtp -connect {paz.public}:25"
+        server_name = host_name(community, "paz")
+        return paz.sh(f"{client} -servername {server_name} </dev/null 2>/dev/null | openssl x509 {FIELDS}")
+
     def run_timer_after(days):
         paz.sh(f"faketime '+{days} days' meshctl setup certificate --yes", check=False)
-        return paz.sh("openssl x509 -noout -issuer -serial -in /etc/exim4/pool.pem")
+        stored = paz.sh(f"openssl x509 {FIELDS} -in {ETC}/mx.pem")
+        wait_until("paz's relay shows that certificate", lambda: shown_certificate() == stored, interval=1)
+        return stored
 
     first, renewed = run_timer_after(1), run_timer_after(acme.CERTIFICATE_DAYS - 15)
     assert "Pebble" in renewed and renewed != first

@@ -6,7 +6,7 @@ import pytest
 from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, send_through, type_remedy
 from tests.e2e.scenario import LUZ, SHOP
 from tests.support import smtp
-from tests.support.community import SECONDS
+from tests.support.community import RELAY, SECONDS, UNITS
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
@@ -125,9 +125,9 @@ def test_the_queue_may_not_be_listed(community, luz):
     check(community, "luz", OK)
 
 
-def move_to_a_small_disk(machine, size, *directories):
-    """Gives these directories of /var one file system of their own, at /var/small."""
-    units = f"postfix meshd@{NET} meshd-ingress@{NET}"
+def move_to_a_small_disk(machine, server, size, *directories):
+    """Gives these directories of /var one file system of their own, at /var/small. `server` is a unit."""
+    units = f"{server} {UNITS}"
     machine.sh(f"systemctl stop {units}; mkdir /var/small; mount -t tmpfs -o size={size} small /var/small")
     for number, directory in enumerate(directories):
         machine.sh(f"cp -a {directory} /var/small/{number}; mount --bind /var/small/{number} {directory}")
@@ -136,7 +136,7 @@ def move_to_a_small_disk(machine, size, *directories):
 
 @pytest.mark.remedy("mta_defers", "disk_full", "doctor:disk_full")
 def test_var_is_full(community, luz):
-    move_to_a_small_disk(luz, "40m", "/var/spool", "/var/lib/meshd", "/var/lib/meshd-ingress")
+    move_to_a_small_disk(luz, "postfix", "40m", "/var/spool", "/var/lib/meshd", "/var/lib/meshd-ingress")
     community.wait_until_mail_arrives("luz")
     luz.sh("cat /dev/zero >/var/small/large", check=False)
     finding = check(community, "luz", CRITICAL, "mta_defers")
@@ -154,7 +154,7 @@ def test_var_is_full(community, luz):
 @pytest.mark.remedy("relay_mta_defers")
 def test_the_disk_of_a_relay_is_full(community):
     rosa = community["rosa"]
-    move_to_a_small_disk(rosa, "400m", "/var/spool")
+    move_to_a_small_disk(rosa, RELAY, "400m", "/var/spool")
     rosa.sh("mount -o remount,size=8m /var/small")
     finding = check(community, "rosa", CRITICAL, "relay_mta_defers")
     assert "is full" in rosa.sh(f"{finding['remedy'].splitlines()[0]}; [ $? = {CRITICAL} ]")

@@ -3,7 +3,8 @@
 
 import pytest
 
-from tests.e2e.remedies.helpers import queue_at, send_through
+from tests.e2e.remedies.helpers import luz_is_away, queue_at, send_through
+from tests.e2e.scenario import LUZ
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 
@@ -19,10 +20,23 @@ def set_content_filter(community, action):
     community.type("luz", f"postconf {change}; systemctl restart postfix")  # a reload would take a moment
 
 
-def use_up_quota(community, *relays):
+def queue_behind_filter(community, count, *relays):
+    """Has these relays queue messages while luz is away. Back again, her server defers them."""
+
+    def is_deferred_by_luz():
+        community["luz"].sh("meshctl check", check=False)
+        return all(community.queue(relay).count(" said: 4") >= count for relay in relays)
+
     set_content_filter(community, "defer")
+    with luz_is_away(community):
+        for relay in relays:
+            queue_at(community, relay, count)
+    wait_until("luz's server has deferred the messages", is_deferred_by_luz, SECONDS, interval=5)
+
+
+def use_up_quota(community, *relays):
+    queue_behind_filter(community, QUOTA, *relays)  # first: a message of the last test may be queued, too
     for relay in relays:
-        queue_at(community, relay, QUOTA)  # first, since a message of the last test may be queued, too
         community.configure(relay, "queue_quota", f"{QUOTA} 100")
 
 
@@ -49,13 +63,11 @@ def test_a_milter_has_stopped(community, operator):
 
 
 @pytest.mark.remedy("messages_on_hold")
-def test_a_filter_at_a_relay_holds_messages(community, operator):
-    ana = community["ana"]
-    ana.sh("postconf -e 'smtpd_sender_restrictions = check_sender_access static:HOLD'")
-    ana.sh("systemctl restart postfix")
-    send_through(community, "ana")
-    wait_until("ana's MTA holds the message", lambda: '"hold"' in ana.sh("postqueue -j"), SECONDS, interval=1)
-    ana.sh("postconf -X smtpd_sender_restrictions; systemctl restart postfix")
+def test_the_operator_of_a_relay_has_put_messages_on_hold(community, operator):
+    with luz_is_away(community):
+        queue_at(community, "ana")
+        community.type("ana", f"meshctl queue hold {LUZ}")
+        wait_until("ana's relay holds the message", lambda: '"hold"' in community.queue("ana"), SECONDS)
     operator.repair("luz")
 
 
@@ -78,8 +90,7 @@ def test_the_disk_is_full(community, operator):
 
 @pytest.mark.remedy("messages_refused")
 def test_a_filter_at_the_home_defers_messages(community, operator):
-    set_content_filter(community, "defer")
-    queue_at(community, "ana")
+    queue_behind_filter(community, 1, "ana")
     operator.by_hand("messages_refused", lambda _: set_content_filter(community, None))
     operator.repair("luz")
 
@@ -117,14 +128,13 @@ def test_mail_is_queued_for_a_blocked_member(community, operator):
 
     def release_and_make_up(finding):
         community.type("ana", finding.extract(r"^(.*?)    "))
-        wait_until("ana has delivered the mail", lambda: not community["ana"].sh("postqueue -j"), SECONDS)
+        wait_until("ana has delivered the mail", lambda: not community.queue("ana"), SECONDS)
         community.type("ana", "meshctl unblock luz")
         community.befriend("luz", "ana")
 
-    community["luz"].sh("systemctl stop postfix")
-    queue_at(community, "ana")
-    community.type("ana", "meshctl block luz")
-    community["luz"].sh("systemctl start postfix")
+    with luz_is_away(community):
+        queue_at(community, "ana")
+        community.type("ana", "meshctl block luz")
     operator.by_hand("blocked_mail_on_hold", release_and_make_up)
     operator.repair("ana")
     community.wait_for_relays("luz", ["ana", "rosa"])

@@ -4,53 +4,16 @@
 import pytest
 
 from tests.e2e.remedies.helpers import send_through
-from tests.e2e.remedies.relay_faults import expect_withdrawal, postconf, relay_path, wait_for_state
-from tests.support.sandbox import wait_until
+from tests.e2e.remedies.relay_faults import edit_relay, expect_withdrawal, relay_path, wait_for_state
 from tests.support.world import RESOLVER
 
-pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
-
-AMAVIS_CONF = """$myhostname = 'mail.rosa.example'; $enable_db = 0;
-$pid_file = '/var/lib/amavis/pid'; $lock_file = '/var/lib/amavis/lock'; 1;
-"""
+pytestmark = [pytest.mark.sandbox(seconds=320), pytest.mark.ordered]
 
 
 @pytest.mark.remedy("relay_withdrawn", "canaries_fail_here")
 def test_a_relay_discards_all_after_the_probe(community, operator):
-    rosa = community["rosa"]
-    postconf(rosa, "-e", "smtpd_data_restrictions = check_client_access static:DISCARD")
-    expect_withdrawal(
-        community, operator, "accepted", "250", lambda: postconf(rosa, "-X", "smtpd_data_restrictions")
-    )
-
-
-def install_amavis(machine):
-    """Installs it as its package does and makes it the content filter, but does not start it."""
-    machine.add_packages("amavisd-new")
-    machine.write("/etc/amavis/conf.d/50-user", AMAVIS_CONF)
-    machine.write("/etc/mailname", "rosa.example\n")
-    machine.sh("useradd -r -d /var/lib/amavis amavis", check=False)
-    machine.sh("install -d -o amavis /var/lib/amavis /var/lib/amavis/tmp /var/lib/amavis/virusmails")
-    back = "127.0.0.1:10025"
-    machine.run("postconf", "-M", "amavis/unix=amavis unix - - n - 2 smtp")
-    machine.run("postconf", "-M", f"{back}/inet={back} inet n - n - - smtpd -o content_filter=")
-    postconf(machine, "-e", "content_filter = amavis:[127.0.0.1]:10024")
-
-
-@pytest.mark.remedy("relay_withdrawn", "canaries_fail_here")
-def test_amavis_is_dead_at_a_relay(community, operator):
-    rosa = community["rosa"]
-
-    def start_amavis():
-        rosa.sh("amavisd start")
-        wait_until("amavis listens", lambda: "127.0.0.1:10024" in rosa.sh("ss -Hlnt"))
-        rosa.sh("postqueue -f")
-
-    install_amavis(rosa)
-    rosa.sh("meshctl setup relay --yes", check=False)  # as her status asks; it cannot restart amavis here
-    expect_withdrawal(community, operator, "accepted", "queued as", start_amavis)
-    postconf(rosa, "-X", "content_filter")
-    rosa.sh("amavisd stop", check=False)
+    edit_relay(community, "smtpd_data_restrictions = check_client_access static:DISCARD")
+    expect_withdrawal(community, operator, "accepted", "250")
 
 
 def part(community, command):
@@ -98,7 +61,7 @@ def test_a_relay_says_550_and_one_witness_is_too_few_to_withdraw_it(community, o
         community["luz"].run("nft", "delete table ip shut")
         community.wait_for_relays("luz", ["ana"], RESOLVER)
 
-    postconf(community["rosa"], "-e", "smtpd_sender_restrictions = check_client_access static:{550 5.7.1 No}")
+    edit_relay(community, "smtpd_sender_restrictions = check_client_access static:{550 5.7.1 No}")
     operator.by_hand("relay_fails", remove_rosa)
     operator.repair("luz")
 

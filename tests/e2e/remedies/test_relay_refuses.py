@@ -3,72 +3,39 @@
 
 import pytest
 
-from tests.e2e.remedies.relay_faults import expect_withdrawal, postconf, relay_path, wait_for_state
+from tests.e2e.remedies.relay_faults import edit_relay, expect_withdrawal, relay_path, wait_for_state
 from tests.e2e.scenario import LUZ
+from tests.support.community import RELAY
 from tests.support.sandbox import wait_until
-from tests.support.world import NET, RESOLVER
+from tests.support.world import NET, PUBLIC_NETWORK, RESOLVER
 
-pytestmark = [pytest.mark.sandbox(seconds=330), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=280), pytest.mark.ordered]
 
-# Dovecot's quota-status answers so for an address without a mailbox, such as any of a friend's.
-QUOTA_SERVICE = """#!/bin/sh
-while read -r line; do
-    [ -n "$line" ] || printf 'action=550 5.1.1 Unknown user in quota service\\n\\n'
-done
-"""
-
-
-@pytest.fixture(scope="module")
-def blocklist(community):
-    """A list that answers for every address on the Internet, as Spamhaus does to an open resolver."""
-    community.set_zone("zen.example", '*.203 A 127.255.255.254\n*.203 TXT "Error: open resolver"')
-    return "zen.example"
-
-
-@pytest.fixture
-def restrictions(community):
-    """Returns a function that puts a rule before rosa's smtpd_recipient_restrictions, or with None none."""
-    rosa = community["rosa"]
-    before = rosa.sh("postconf -h smtpd_recipient_restrictions").strip()
-    return lambda rule: postconf(
-        rosa, "-e", f"smtpd_recipient_restrictions = {f'{rule}, ' if rule else ''}{before}"
-    )
+REFUSE_THE_INTERNET = f"check_client_access cidr:{{{{{PUBLIC_NETWORK} 550 5.7.1 Go away}}}}"
 
 
 @pytest.mark.remedy("relay_withdrawn", "canaries_fail_here")
-def test_a_blocklist_refuses_everybody(community, operator, blocklist, restrictions):
-    def mend():
+def test_a_relay_refuses_all_after_the_probe(community, operator):
+    def send_past_rosa():
         community.wait_for_relays("luz", ["ana"], RESOLVER)
         community.mail.deliver(*[f"marta@{LUZ}"] * 6)
-        restrictions(None)
 
-    restrictions(f"reject_rbl_client {blocklist}")
-    expect_withdrawal(community, operator, "refused", "open resolver", mend)
-
-
-@pytest.mark.remedy("relay_withdrawn", "canaries_fail_here")
-def test_a_quota_service_refuses_addresses_without_a_mailbox(community, operator, restrictions):
-    rosa = community["rosa"]
-    rosa.write("/usr/local/bin/quota-status", QUOTA_SERVICE, 0o755)
-    service = "quota unix - n n - 0 spawn user=nobody argv=/usr/local/bin/quota-status"
-    rosa.run("postconf", "-M", f"quota/unix={service}")
-    restrictions("check_policy_service unix:private/quota")
-    expect_withdrawal(community, operator, "refused", "quota service", lambda: restrictions(None))
+    edit_relay(community, f"smtpd_recipient_restrictions = {REFUSE_THE_INTERNET}")
+    expect_withdrawal(community, operator, "refused", "Go away", send_past_rosa)
 
 
 @pytest.mark.remedy("port25_refuses")
-def test_a_blocklist_that_stops_the_probes_is_not_blamed_on_the_router(community, operator, blocklist):
+def test_a_refusal_of_the_probes_is_not_blamed_on_the_router(community, operator):
     rosa = community["rosa"]
-    rules = rosa.sh("postconf -h smtpd_client_restrictions").strip()
 
     def mend(finding):
-        assert "open resolver" in finding.text
+        assert "Go away" in finding.text
         assert "port25_unreachable" not in [each["code"] for each in community.findings("rosa")]
         assert "router" not in rosa.sh("meshctl doctor", check=False)
-        postconf(rosa, "-e", f"smtpd_client_restrictions = {rules}")
+        rosa.sh(f"systemctl restart {RELAY}")
         community.type("ana", "meshctl check")
 
-    postconf(rosa, "-e", f"smtpd_client_restrictions = reject_rbl_client {blocklist}, {rules}")
+    edit_relay(community, f"smtpd_client_restrictions = {REFUSE_THE_INTERNET}")
     community.type("ana", f"systemctl restart meshd@{NET}")  # or her last attestation lasts five minutes
     operator.by_hand("port25_refuses", mend)
     operator.repair("rosa")

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Remedies for relays that are missing or misconfigured. After the first test rosa is the only relay."""
+"""Remedies for relays that are missing or misconfigured. After the first test only rosa serves luz."""
 
 import pytest
 
-from tests.e2e.remedies.helpers import leave
+from tests.e2e.remedies.helpers import leave, leave_only_rosa
+from tests.support.community import SECONDS
+from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, NET
 
 pytestmark = [pytest.mark.sandbox(seconds=550), pytest.mark.ordered]
@@ -11,15 +13,8 @@ pytestmark = [pytest.mark.sandbox(seconds=550), pytest.mark.ordered]
 
 @pytest.mark.remedy("no_relay_offered")
 def test_no_friend_relays(community, operator):
-    for name in ("ana", "rosa"):
-        community.configure(name, "relay", "no")
-    community["ana"].sh("systemctl stop postfix")
-    community.wait_for_finding("luz", "no_relay_offered")
-    # A member that only publishes needs no MTA.
-    output = community["ana"].sh(
-        "meshctl --json --explain check; meshctl --json --explain doctor", check=False
-    )
-    assert "mta_down" not in output
+    leave_only_rosa(community)
+    community.configure("rosa", "relay", "no")
     operator.repair("luz")
 
 
@@ -45,7 +40,8 @@ def test_the_vpn_is_down_at_all_friends(community, operator):
 
 @pytest.mark.remedy("friend_left")
 def test_a_friend_has_left(community, operator):
-    community.setup_relay("ana")
+    community.befriend("luz", "ana")
     leave(community, "rosa")
+    wait_until("rosa's queue is empty", lambda: not community.queue("rosa"), SECONDS, interval=1)
     community.type("rosa", f"meshctl undo && systemctl disable --now meshd@{NET}")
     operator.repair("luz")

@@ -13,7 +13,8 @@ import pytest
 from tests.e2e.remedies.helpers import queue_at, send_through
 from tests.e2e.remedies.relay_faults import wait_for_state
 from tests.e2e.scenario import LUZ
-from tests.support.community import INGRESS, SECONDS, UNITS
+from tests.support import smtp
+from tests.support.community import INGRESS, RELAY, SECONDS, UNITS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET
 
@@ -93,7 +94,7 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
     luz.sh("postconf -X smtpd_end_of_data_restrictions; systemctl restart postfix")
     assert "> 554 5.7.1" in output
     assert "Subject: x" in community.type("luz", re.search("type: (.*)", output)[1])
-    wait_until("the message has left rosa's queue", lambda: MARTA not in community["rosa"].sh("postqueue -j"))
+    wait_until("the message has left rosa's queue", lambda: MARTA not in community.queue("rosa"))
     community.type("luz", f"meshctl quarantine release {trace(community)[-1]['id']}")
     states = [message["state"] for message in trace(community) if message["state"] != "deferred"]
     assert states == ["delivered", "left_quarantine"]
@@ -101,20 +102,23 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
 
 
 def test_a_relay_that_has_lost_its_state_directory_heals_when_meshd_starts(community):
-    rosa, state = community["rosa"], f"/var/lib/meshd/{NET}"
-    lookup = f"postmap -q {LUZ} proxy:lmdb:{state}/tables/transport"
-    rosa.sh(f"systemctl stop meshd@{NET}; rm -r {state}; systemctl reload postfix")
-    wait_until("Postfix misses the table", lambda: "query error" in rosa.sh(f"{lookup} 2>&1 || :"))
+    rosa = community["rosa"]
+    rosa.sh(f"systemctl stop meshd@{NET}; rm -r /var/lib/meshd/{NET}; systemctl reload {RELAY}")
+
+    def is_deferred():
+        return smtp.rcpt(MARTA, to=rosa.public, machine=community.external).startswith("4")
+
+    wait_until("the relay misses its tables", is_deferred, interval=1)
     rosa.sh(f"systemctl start meshd@{NET}")
-    wait_until("Postfix finds the route", lambda: "mesh-" in rosa.sh(f"{lookup} || :"), SECONDS)
+    send_through(community, "rosa")
     assert "Nothing is missing" in rosa.sh("meshctl setup relay --dry-run")
 
 
 def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(community):
-    """rosa's Postfix is down, so the mail goes straight to the MX. The command fails at its first call."""
+    """rosa's relay is down, so the mail goes straight to the MX. The command fails at its first call."""
     rosa = community["rosa"]
     community.configure("rosa", "alert_to", EXTERNAL_SENDER)
-    rosa.sh("systemctl stop postfix")
+    rosa.sh(f"systemctl stop {RELAY}")
     clock = Clock(rosa)
     community.wait_for_finding("rosa", "relay_mta_down")
     clock.skip(11)  # only once: a further skip could time out the job after it has sent the alert
@@ -130,7 +134,7 @@ def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(co
     community.configure("rosa", "alert_command", "/usr/local/bin/notify topic")
     clock.restart_meshd()
     community.wait_for_finding("rosa", "relay_mta_down")
-    rosa.sh("systemctl start postfix; meshctl check")
+    rosa.sh(f"systemctl start {RELAY}; meshctl check")
     wait_for_state(community, "rosa", "proven")  # or luz's verdict on the canaries would become an alert
     clock.skip_until(
         "the command hears of the end", lambda: "RESOLVED" in rosa.sh("cat /tmp/alerts", check=False)
