@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plants one bug at a time in a copy of the tree, and checks that the soak test reports it. Needs root.
 
-Each NAME.patch in mutants/ is as those of tests/mutation, with two more lines: "Options:" for dev/soak,
-and "Violation:", the kind that it has to report. Each takes a few minutes.
+Each NAME.patch in mutants/ has a sentence that says what is wrong, a diff, and two lines: "Options:" for
+dev/soak, and "Violation:", the kind that it has to report. Each takes a few minutes.
 """
 
 import argparse
