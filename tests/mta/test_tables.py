@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How the relay's driver maintains the lookup tables. No server runs."""
 
+import contextlib
 import itertools
 import os
 from pathlib import Path
@@ -164,3 +165,23 @@ class TestTables:
         write(f"{VAR}/tables/transport.lmdb", "x" * 10000)
         mta.set_routes()
         assert routed_domains() == ["luz.test"]
+
+    def test_a_full_disk_costs_no_table(self, mta):
+        """proxymap(8) would go on failing after the table is back. Tries the write with ever more space."""
+        os.mkdir(f"{VAR}/tables")
+        owner = os.stat(VAR).st_uid
+        run("mount", "-t", "tmpfs", "-o", f"size=1m,uid={owner},mode=755", "small", f"{VAR}/tables")
+        try:
+            mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
+            tables = set(Path(f"{VAR}/tables").glob("*.lmdb"))
+            for free_pages in range(0, 64, 2):
+                run("sh", "-c", f"cat /dev/zero >>{VAR}/tables/ballast", check=False)
+                run("truncate", f"--size=-{4 * free_pages}K", f"{VAR}/tables/ballast")
+                with contextlib.suppress(AssertionError):
+                    mta.set_routes(f"sol.test active {OTHER_HOP} {OTHER_PIN}")
+                    break
+                assert all(path.exists() for path in tables) and "luz.test" in routed_domains()
+                run("rm", "-rf", f"{VAR}/tables/work")
+            assert free_pages > 0 and routed_domains() == ["luz.test", "sol.test"]
+        finally:
+            run("umount", f"{VAR}/tables")
