@@ -202,9 +202,10 @@ class TestRelay:
             assert relay.shown_pin(name) == own.pin
 
     @pytest.mark.parametrize("port", [25, OUTBOUND_PORT])
-    def test_refuses_tls_below_1_2(self, relay, port):
+    def test_refuses_tls_below_1_2_and_cbc_ciphers(self, relay, port):
         any_cipher = "-cipher", "ALL@SECLEVEL=0"
         assert "Cipher is ECDHE" in relay.starttls("-tls1_2", *any_cipher, port=port)
+        assert "handshake failure" in relay.starttls("-tls1_2", "-cipher", "SHA1:SHA256:SHA384", port=port)
         for version in ("-tls1", "-tls1_1"):
             assert "alert protocol version" in relay.starttls(version, *any_cipher, port=port)
 
