@@ -33,22 +33,15 @@ bool mta_driver_run(
         const struct worker *worker, enum job type, struct bytes input, struct process_result *result)
 {
 	const struct paths *paths = worker->paths;
-	char driver[PATH_MAX], meshd[64], net[64], prefix[PATH_MAX];
+	char driver[PATH_MAX];
 	const char *const argv[] = {driver, codec_job_name(type), paths->var, paths->etc, NULL};
 	const char *const environment[] = {
 	        "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
 	        "LC_ALL=C",
-	        meshd, /* these three let the driver call `meshd --job smtp` */
-	        net,
-	        prefix,
 	        NULL,
 	};
 
 	snprintf(driver, sizeof driver, "%s/%s/driver", share_directory(), driver_name(worker->config, type));
-	/* This path stays valid when an upgrade replaces the program. */
-	snprintf(meshd, sizeof meshd, "MESHD=/proc/%d/exe", (int)uv_os_getpid());
-	snprintf(net, sizeof net, "MESHD_NET=%s", paths->net);
-	snprintf(prefix, sizeof prefix, "MESHD_PREFIX=%s", paths->prefix);
 	return process_run(&(struct process_options){.argv = argv,
 	                           .environment = environment,
 	                           .input = input,
