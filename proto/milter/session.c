@@ -193,14 +193,23 @@ static void on_helo(struct milter_session *session, struct bytes data)
  */
 static bool parse_path(struct bytes path, char mailbox[MAILBOX_SIZE])
 {
-	char bracketed[MAILBOX_SIZE + 2];
+	char bracketed[MAILBOX_SIZE + 2], read_back[MAILBOX_SIZE];
 
 	if (path.length == 0 || path.length >= MAILBOX_SIZE)
 		return false;
 	snprintf(bracketed, sizeof bracketed, path.data[0] == '<' ? "%.*s" : "<%.*s>", (int)path.length,
 	        (const char *)path.data);
 	path = text_bytes(bracketed);
-	return path_parse(&path, mailbox) && path.length == 0;
+	if (!path_parse(&path, mailbox) || path.length > 0)
+		return false;
+
+	/*
+	 * Parsing may have broken a quoted string. The ingress answers too many such errors with 421, which
+	 * would get the message queued.
+	 */
+	snprintf(bracketed, sizeof bracketed, "<%s>", mailbox);
+	path = text_bytes(bracketed);
+	return path_parse(&path, read_back) && strcmp(read_back, mailbox) == 0;
 }
 
 /* Returns true for a parameter of MAIL that the ingress passes on, if it is one printable word. */
@@ -276,11 +285,16 @@ static struct milter_reply on_rcpt(struct milter_session *session, struct bytes 
 		return milter_reply_smtp(reply_bad_sender);
 	if (!parse_path(milter_take_text(&data), recipient) || !find_route(session, recipient, &route))
 		return milter_reply_smtp(reply_no_route);
+	if (!next_hop_equal(&transaction->route.next_hop, &route.next_hop)) {
+		if (transaction->recipient_count > 0)
+			return milter_reply_smtp(reply_other_home);
+		/* A home that defers its recipient at each retry must not hold up another's. */
+		session->io->disconnect(session->io->context);
+		transaction->state = MILTER_NO_HOME;
+	}
 	if (transaction->state == MILTER_NO_HOME) {
 		transaction->route = route;
 		transaction->route.is_listed = true;
-	} else if (!next_hop_equal(&transaction->route.next_hop, &route.next_hop)) {
-		return milter_reply_smtp(reply_other_home);
 	}
 	ask_recipient(session, recipient);
 	decision = milter_decide(&route, transaction->answer);

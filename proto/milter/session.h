@@ -54,7 +54,7 @@ struct milter_transaction {
 	char mail[MAILBOX_SIZE + 64]; /* path and parameters, for the ingress; "": they can't be passed on */
 	struct domain_name domain;    /* of the next recipient, as Postfix has parsed it */
 	enum milter_state state;
-	struct milter_route route; /* of the first recipient */
+	struct milter_route route; /* of the first accepted recipient; until then, of the last */
 	enum home_answer answer;   /* the last one */
 	struct smtp_reply reply;   /* if HOME_OBJECTS */
 	unsigned recipient_count;  /* that were accepted */
