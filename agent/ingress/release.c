@@ -24,7 +24,7 @@ static bool restore_envelope(
 	memcpy(envelope->sender, record->sender, sizeof envelope->sender);
 	memcpy(envelope->recipient, record->recipient, sizeof envelope->recipient);
 	envelope->is_8bit = true;
-	envelope->is_utf8 = envelope_needs_utf8(envelope);
+	envelope->is_utf8 = mailbox_needs_utf8(envelope->sender) || mailbox_needs_utf8(envelope->recipient);
 	if (!sender_is_safe(envelope))
 		envelope->sender[0] = '\0';
 	return envelope_set_domain(envelope) && settings_claims(settings, envelope->domain) &&

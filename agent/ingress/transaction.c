@@ -172,6 +172,13 @@ static void decide(struct transaction *transaction, enum postmaster postmaster)
 	}
 }
 
+/* Returns the domain that the server was asked about. After DATA, the envelope may name another. */
+static struct domain_name asked_domain(const struct transaction *transaction)
+{
+	return mail_address_domain(has_message(transaction) ? transaction->accepted[0].text
+	                                                    : transaction->session->envelope.recipient);
+}
+
 static void on_postmaster_result(void *context, const struct exchange_result *probe)
 {
 	struct transaction *transaction = context;
@@ -180,8 +187,7 @@ static void on_postmaster_result(void *context, const struct exchange_result *pr
 
 	server_monitor_record(ingress, probe);
 	if (postmaster == POSTMASTER_ACCEPTED) {
-		ingress->postmaster_domain =
-		        domain_name_of(text_bytes(transaction->session->envelope.domain));
+		ingress->postmaster_domain = asked_domain(transaction);
 		ingress->postmaster_ms = ingress_now_ms(ingress);
 	}
 	decide(transaction, postmaster);
@@ -191,8 +197,8 @@ static void on_result(void *context, const struct exchange_result *result)
 {
 	struct transaction *transaction = context;
 	struct ingress *ingress = transaction->ingress;
-	const char *domain = transaction->session->envelope.domain;
-	bool is_postmaster_known = strcmp(ingress->postmaster_domain.text, domain) == 0 &&
+	struct domain_name domain = asked_domain(transaction);
+	bool is_postmaster_known = strcmp(ingress->postmaster_domain.text, domain.text) == 0 &&
 	                           ingress_now_ms(ingress) < ingress->postmaster_ms + POSTMASTER_VALID_MS;
 
 	transaction->result = *result;
@@ -204,7 +210,7 @@ static void on_result(void *context, const struct exchange_result *result)
 	else if (result->code != 0 && is_postmaster_known)
 		decide(transaction, POSTMASTER_ACCEPTED);
 	else
-		recipient_probe_postmaster(ingress, domain, on_postmaster_result, transaction);
+		recipient_probe_postmaster(ingress, domain.text, on_postmaster_result, transaction);
 }
 
 /* Asks the server about the pending recipient, or sends it the message. */
@@ -241,7 +247,7 @@ void transaction_add_recipient(struct transaction *transaction)
 		answer(transaction, ANSWER_NO_CLIENT);
 	} else if (cause != CAUSE_NONE) {
 		withhold(transaction, cause);
-	} else if (last.code != 0 && last.step < STEP_RCPT && !last.is_ours) {
+	} else if (last.code != 0 && last.step < STEP_RCPT) {
 		on_result(transaction, &last); /* the server has turned the client or the sender away */
 	} else {
 		ask_server(transaction);

@@ -487,9 +487,9 @@ static void on_start(uv_timer_t *timer)
 			end(upstream, "");
 	} else if (can_reuse_connection(upstream)) {
 		upstream->phase = PHASE_DIALOGUE;
-		act(upstream, exchange_continue(&upstream->exchange, &upstream->request.plan));
 		start_exchange_timeout(upstream);
 		stream_wait_writable(upstream->stream);
+		act(upstream, exchange_continue(&upstream->exchange, &upstream->request.plan));
 	} else {
 		connect_anew(upstream);
 	}

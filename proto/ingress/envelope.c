@@ -121,18 +121,13 @@ bool sender_is_safe(const struct envelope *envelope)
 	       consists_of(local, ".!#$%&'*+-/=?^_`{|}~", envelope->is_utf8);
 }
 
-static bool is_ascii(const char *text)
+bool mailbox_needs_utf8(const char *mailbox)
 {
-	for (; *text != '\0'; text++) {
-		if ((uint8_t)*text >= FIRST_NON_ASCII)
-			return false;
+	for (; *mailbox != '\0'; mailbox++) {
+		if ((uint8_t)*mailbox >= FIRST_NON_ASCII)
+			return true;
 	}
-	return true;
-}
-
-bool envelope_needs_utf8(const struct envelope *envelope)
-{
-	return !is_ascii(envelope->sender) || !is_ascii(envelope->recipient);
+	return false;
 }
 
 bool helo_is_safe(struct bytes name)

@@ -68,8 +68,8 @@ bool recipient_is_safe(const struct envelope *envelope);
 /* Returns true if the sender is null, or its local part is a dot-atom or a plain quoted string. */
 bool sender_is_safe(const struct envelope *envelope);
 
-/* Returns true if the sender or the recipient is not ASCII. */
-bool envelope_needs_utf8(const struct envelope *envelope);
+/* Returns true if the address is not ASCII. */
+bool mailbox_needs_utf8(const char *mailbox);
 
 /* Returns true if `name` is one word of 1 to 255 printable ASCII characters. */
 bool helo_is_safe(struct bytes name);

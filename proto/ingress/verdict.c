@@ -111,8 +111,12 @@ enum postmaster verdict_on_postmaster(
 	/* An earlier refusal may concern the probe's address or name, unless the client has met it too. */
 	if (probe->code / 100 == 5 && (probe->step == STEP_RCPT || probe->step == result->step))
 		return POSTMASTER_REFUSED;
-	/* A server that is slow is not down: a client could make it so, to get its mail queued. */
-	if (result->code == 0 && probe->code == 0 && !probe->is_silent)
+	/*
+	 * A server that is slow is not down, nor is one that hangs up on this client and has banned the
+	 * probe. A client could bring that about, to get its mail queued.
+	 */
+	if (result->code == 0 && result->step < STEP_MAIL && !result->is_silent && probe->code == 0 &&
+	        !probe->is_silent)
 		return POSTMASTER_UNREACHABLE;
 	return POSTMASTER_UNKNOWN;
 }

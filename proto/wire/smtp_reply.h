@@ -28,7 +28,7 @@ struct smtp_reply {
 	bool has_enhanced_code;
 	unsigned subject, detail;
 
-	/* All lines joined into one, with the codes only once. Printable ASCII; cut if it is too long. */
+	/* `code`, and all lines joined into one. Printable ASCII; cut if it is too long. */
 	char text[SMTP_REPLY_TEXT_SIZE];
 	unsigned prose_offset; /* where in `text` the words after the codes begin */
 	unsigned line_count;

@@ -14,6 +14,16 @@ static const struct domain_name claimed = {"luz.test"};
 static const struct settings settings = {
         .domains = &claimed, .domain_count = 1, .pools = {{"mx.libre.test"}}, .pool_count = 1};
 
+/* What agent/ingress/transaction.c keeps, and the server's side. */
+struct transaction {
+	struct mailbox accepted[RECIPIENTS_MAX];
+	unsigned accepted_count;
+	struct exchange exchange;
+	bool is_connected, is_verified;
+	struct bytes replies; /* that are still to come */
+	bool needs_tls;
+};
+
 /* A command to the server is one line without control characters, and routes nothing elsewhere. */
 static void check_command(const char *line)
 {
@@ -23,70 +33,99 @@ static void check_command(const char *line)
 	while ((uint8_t)*at >= ' ' && *at != '\x7f')
 		at++;
 	INVARIANT(strcmp(at, "\r\n") == 0);
+	if (strncmp(line, "EHLO ", strlen("EHLO ")) == 0 || strncmp(line, "HELO ", strlen("HELO ")) == 0) {
+		INVARIANT(strchr(line, ' ') == strrchr(line, ' '));
+		return;
+	}
 	INVARIANT(strchr(line, '<') == strrchr(line, '<') && strchr(line, '>') == strrchr(line, '>'));
 	if (strncmp(line, rcpt, strlen(rcpt)) == 0) {
 		const char *local_part = line + strlen(rcpt);
+		bool is_quoted = local_part[0] == '"';
 
-		INVARIANT(strcmp(local_part + strcspn(local_part, "@%!:\"(<> \\|/,"), end) == 0);
+		local_part += is_quoted;
+		at = local_part + strcspn(local_part, is_quoted ? "@%!:\"<>\\" : "@%!:\"<>\\( ,");
+		INVARIANT(strchr("-|/", local_part[0]) == NULL && (*at == '"') == is_quoted);
+		INVARIANT(strcmp(at + is_quoted, end) == 0);
 	}
 }
 
-/* Where TLS is needed, nothing of the envelope is sent before it, and no earlier reply counts. */
-static struct exchange_result ask_server(const struct exchange_plan *plan, struct bytes replies)
+/* Runs one exchange. Where TLS is needed, nothing of the envelope is sent before it, and no earlier reply
+ * counts. */
+static struct exchange_result ask_server(struct transaction *transaction, const struct exchange_plan *plan)
 {
+	struct exchange *exchange = &transaction->exchange;
 	enum exchange_action action = ACTION_READ;
-	bool is_verified = !plan->needs_tls;
-	struct exchange exchange;
 
-	exchange_init(&exchange, plan);
-	while (replies.length > 0 && action != ACTION_DONE) {
-		action = exchange_feed(&exchange, fuzz_take(&replies, 1));
+	if (transaction->is_connected) {
+		action = exchange_continue(exchange, plan);
+	} else {
+		exchange_init(exchange, plan);
+		transaction->is_verified = !plan->needs_tls;
+	}
+	for (;;) {
 		if (action == ACTION_START_TLS) {
-			is_verified = true;
-			action = exchange_tls_ready(&exchange);
+			transaction->is_verified = true;
+			action = exchange_tls_ready(exchange);
 		}
 		if (action == ACTION_SEND_COMMAND)
-			check_command(exchange.line);
-		INVARIANT(is_verified || (exchange.result.step < STEP_MAIL && exchange.result.code == 0));
-		INVARIANT(action != ACTION_SEND_MESSAGE || !plan->is_probe);
+			check_command(exchange->line);
+		INVARIANT(transaction->is_verified ||
+		          (exchange->result.step < STEP_MAIL && exchange->result.code == 0));
+		/* The message goes to exactly those recipients whom the relay was told 250. */
+		INVARIANT(action != ACTION_SEND_MESSAGE ||
+		          (plan->has_message && exchange->recipient_count == plan->accepted_count));
+		if (action == ACTION_DONE || transaction->replies.length == 0)
+			break;
+		action = exchange_feed(exchange, fuzz_take(&transaction->replies, 1));
 	}
-	INVARIANT(fuzz_is_printable(exchange.result.text, ""));
-	return exchange.result;
+	/* After a NUL the server has closed the connection. */
+	transaction->is_connected = action == ACTION_DONE && exchange_can_continue(exchange);
+	if (transaction->replies.length > 0 && transaction->replies.data[0] == '\0')
+		transaction->is_connected = fuzz_take_byte(&transaction->replies);
+	INVARIANT(fuzz_is_printable(exchange->result.text, ""));
+	return exchange->result;
 }
 
-static enum answer probe(const struct envelope *envelope, struct bytes replies, bool needs_tls)
+/* Answers REQUEST_RECIPIENT or REQUEST_DELIVERY. */
+static void decide(struct transaction *transaction, struct relay_session *session)
 {
-	struct exchange_plan plan = {
-	        .envelope = *envelope, .helo = "a", .is_probe = true, .needs_tls = needs_tls};
-	struct exchange_result result;
-
-	if (!recipient_is_safe(envelope))
-		return ANSWER_NO_RECIPIENT;
-	plan.envelope.sender[0] = '\0';
-	result = ask_server(&plan, replies);
-	return verdict_of_probe(&result, true);
-}
-
-static enum answer deliver(const struct envelope *envelope, struct bytes replies, bool needs_tls)
-{
-	static const struct admitted_relay relay = {.public4 = {ADDRESS_V4_BYTES, {11, 0, 0, 1}}};
-	static const uint8_t id[MESSAGE_ID_SIZE];
+	static const struct admitted_relay relay = {.key = {1}, .public4 = {ADDRESS_V4_BYTES, {11, 0, 0, 1}}};
+	const struct envelope *envelope = &session->envelope;
 	struct client client =
 	        admission_choose_client(&settings, (struct local_networks){NULL, 0}, &relay, envelope, true);
-	struct exchange_plan plan = {.envelope = *envelope, .needs_tls = needs_tls};
-	struct deferrals deferrals = {.count = 0};
+	struct exchange_plan plan = {.envelope = *envelope,
+	        .accepted = transaction->accepted,
+	        .accepted_count = transaction->accepted_count,
+	        .has_message = session->request == REQUEST_DELIVERY,
+	        .wants_tls = envelope->origin.has_used_tls,
+	        .needs_tls = transaction->needs_tls};
 	struct exchange_result result;
-	struct verdict verdict;
+	const struct verdict_facts facts = {
+	        relay.key, envelope, &result, client.is_true, POSTMASTER_ACCEPTED};
+	struct deferrals deferrals = {.count = 0};
+	enum outcome outcome;
 
 	INVARIANT(address_is_global(&client.address));
-	if (verdict_before_delivery(envelope, 0, 0, &verdict))
-		return verdict_answer(verdict);
+	if (plan.has_message ? plan.accepted_count == 0
+	                     : verdict_before_recipient(&settings, envelope) != CAUSE_NONE) {
+		relay_session_answer(session, ANSWER_OK);
+		return;
+	}
 	memcpy(plan.helo, client.helo, sizeof plan.helo);
-	result = ask_server(&plan, replies);
-	verdict = verdict_after_delivery(&deferrals, 0, id, &result, true);
-	INVARIANT(verdict.outcome != OUTCOME_DELIVERED || result.step == STEP_MESSAGE);
+	result = ask_server(transaction, &plan);
+	outcome = verdict_after_reply(&deferrals, 0, &facts).outcome;
 	deferrals_fini(&deferrals);
-	return verdict_answer(verdict);
+
+	INVARIANT(
+	        outcome != OUTCOME_DELIVERED || result.step == (plan.has_message ? STEP_MESSAGE : STEP_RCPT));
+	if (outcome == OUTCOME_DELIVERED && !plan.has_message)
+		memcpy(transaction->accepted[transaction->accepted_count++].text, envelope->recipient,
+		        MAILBOX_SIZE);
+	if (outcome == OUTCOME_REFUSED || result.code / 100 == 4)
+		relay_session_quote(session, result.text);
+	else
+		relay_session_answer(session, outcome == OUTCOME_DEFERRED ? ANSWER_DEFERRED : ANSWER_OK);
+	INVARIANT(session->state != RELAY_CLOSED && strncmp(session->output, "421", strlen("421")) != 0);
 }
 
 /* Encoded again, a message has CR and LF only in pairs, and decodes to all of itself: it cannot end early. */
@@ -115,37 +154,38 @@ static void check_message(struct bytes spooled)
 
 void fuzz_ingress(struct bytes input)
 {
-	struct bytes commands = fuzz_take_section(&input), replies = fuzz_take_section(&input);
-	struct bytes piece = bytes_of(commands.data, 0);
+	static struct transaction transaction;
+	struct bytes commands = fuzz_take_section(&input), piece = bytes_of(commands.data, 0);
 	uint8_t *spool = allocate(commands.length + 1, 1);
-	bool needs_tls = input.length > 0;
 	struct relay_session session;
 	size_t spooled = 0;
 
+	transaction.replies = fuzz_take_section(&input);
+	transaction.needs_tls = input.length > 0;
 	relay_session_init(&session);
+	session.output = NULL;
 	while (session.state != RELAY_CLOSED) {
-		/* A 5xx to the final dot would be a bounce. */
-		bool may_refuse = session.request != REQUEST_DELIVERY;
+		bool is_live = session.envelope.origin.is_live;
 
+		if (session.state <= RELAY_READY) {
+			transaction.accepted_count = 0;
+			transaction.is_connected = false;
+		}
 		if (session.request == REQUEST_DELIVERY) {
 			check_message(bytes_of(spool, spooled));
 			spooled = 0;
-			relay_session_answer(
-			        &session, session.is_canary ? ANSWER_OK
-			                                    : deliver(&session.envelope, replies, needs_tls));
-		} else if (session.request == REQUEST_PROBE) {
-			relay_session_answer(&session, probe(&session.envelope, replies, needs_tls));
-		} else if (session.request != REQUEST_NONE) {
-			relay_session_answer(&session, ANSWER_OK);
-		} else if (piece.length > 0 || (piece = fuzz_take(&commands, PIECE_SIZE)).length > 0) {
-			spooled += relay_session_feed(&session, &settings, &piece, spool + spooled);
-			/* By itself the session refuses only a mailbox at a name in the pool. */
-			may_refuse = !settings_claims(&settings, session.envelope.domain);
-		} else {
-			break;
 		}
-		INVARIANT(session.output == NULL || session.output[0] != '5' || may_refuse);
-		INVARIANT(!session.is_probe || session.state != RELAY_IN_DATA);
+		if (session.request == REQUEST_RECIPIENT || session.request == REQUEST_DELIVERY)
+			decide(&transaction, &session);
+		else if (session.request != REQUEST_NONE)
+			relay_session_answer(&session, ANSWER_OK);
+		else if (piece.length > 0 || (piece = fuzz_take(&commands, PIECE_SIZE)).length > 0)
+			spooled += relay_session_feed(&session, &settings, &piece, spool + spooled);
+		else
+			break;
+		/* A relay would bounce a queued message after 5xx. */
+		INVARIANT(session.output == NULL || session.output[0] != '5' || is_live);
+		INVARIANT(!session.is_canary || session.recipient_count == 1);
 		session.output = NULL;
 	}
 	free(spool);

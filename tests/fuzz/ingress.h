@@ -6,7 +6,8 @@
 
 #include "proto/util/bytes.h"
 
-/* Sections: what the relay sends; the server's replies in each connection; anything, if it needs TLS. */
+/* Sections: what the relay sends; the server's replies, one connection after the other; anything, if it needs
+ * TLS. */
 void fuzz_ingress(struct bytes input);
 
 /* Sections: the attributes of XFORWARD, sender, recipient's local part, message. All else is in order. */

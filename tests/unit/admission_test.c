@@ -41,16 +41,41 @@ static void the_source_address_decides_between_equal_pins(void **state)
 	assert_null(find(9, 0, 0));
 }
 
-static struct address_text client_for(const struct admitted_relay *relay, const char *named, bool has_ipv6)
+static struct client choose(
+        const struct admitted_relay *relay, const char *named, bool has_ipv6, bool is_live)
 {
 	static const struct prefix link = {IPV4(5, 5, 5, 5), 24};
-	struct envelope envelope = {.is_8bit = false};
-	struct client client;
+	struct envelope envelope = {.origin.is_live = is_live};
 
 	assert_int_equal(address_parse(named, strlen(named), &envelope.origin.address), RESULT_OK);
-	client = admission_choose_client(
+	return admission_choose_client(
 	        &settings, (struct local_networks){&link, 1}, relay, &envelope, has_ipv6);
+}
+
+/* Returns the address that the server sees for a queued message. */
+static struct address_text client_for(const struct admitted_relay *relay, const char *named, bool has_ipv6)
+{
+	struct client client = choose(relay, named, has_ipv6, false);
+
 	return client.address.length > 0 ? address_text(&client.address) : (struct address_text){"none"};
+}
+
+/* SPEC 9.4 */
+static void a_waiting_ipv6_client_gets_no_stand_in(void **state)
+{
+	(void)state;
+	assert_int_equal(choose(relays, "2a00::1", false, true).address.length, 0);
+	assert_int_equal(choose(relays, "2a00::1", true, true).address.length, ADDRESS_V6_BYTES);
+}
+
+/* SPEC 9.6 */
+static void a_stand_in_is_the_true_client_only_for_the_relays_own_network(void **state)
+{
+	(void)state;
+	assert_true(choose(relays, "5.5.6.1", false, true).is_true);
+	assert_true(choose(relays, "192.168.1.9", false, true).is_true);
+	assert_false(choose(relays, "5.5.5.1", false, true).is_true);
+	assert_false(choose(relays, "2a00::1", false, false).is_true);
 }
 
 static void the_relay_stands_in_for_a_client_that_may_be_trusted(void **state)
@@ -58,7 +83,7 @@ static void the_relay_stands_in_for_a_client_that_may_be_trusted(void **state)
 	(void)state;
 	assert_string_equal(client_for(relays, "5.5.6.1", false).text, "5.5.6.1");
 	assert_string_equal(client_for(relays, "2a00::1", true).text, "2a00::1");
-	assert_string_equal(client_for(relays, "2a00::1", false).text, "8.8.8.8");
+	assert_string_equal(client_for(relays, "2a00::1", false).text, "192.0.0.8");
 	assert_string_equal(client_for(relays, "5.5.5.1", false).text, "8.8.8.8");
 	assert_string_equal(client_for(relays, "9.9.9.9", false).text, "8.8.8.8");
 	assert_string_equal(client_for(relays, "172.17.0.1", false).text, "8.8.8.8");
@@ -82,5 +107,7 @@ static void the_own_relay_names_any_client(void **state)
 	assert_string_equal(client_for(own, "fe80::1", true).text, "192.0.0.8");
 }
 
-UNIT_MAIN(T(the_own_relay_names_any_client), T(the_source_address_decides_between_equal_pins),
+UNIT_MAIN(T(a_waiting_ipv6_client_gets_no_stand_in),
+        T(a_stand_in_is_the_true_client_only_for_the_relays_own_network), T(the_own_relay_names_any_client),
+        T(the_source_address_decides_between_equal_pins),
         T(the_relay_stands_in_for_a_client_that_may_be_trusted))

@@ -147,7 +147,7 @@ static bool quarantine_a_message(void)
 	int fd = quarantine_open_spool(&paths, ID);
 
 	assert_int_equal(write(fd, MESSAGE, strlen(MESSAGE)), strlen(MESSAGE));
-	bool is_committed = quarantine_commit(&paths, fd, &(struct message_record){.id = ID});
+	bool is_committed = quarantine_commit(&paths, fd, ID, &(struct message_record){.id = ID});
 
 	close(fd);
 	return is_committed;

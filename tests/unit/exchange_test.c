@@ -4,12 +4,14 @@
  */
 #include "tests/unit/unit.h"
 
+#include <stdio.h>
+
 #include "proto/ingress/exchange.h"
 
-static const struct exchange_plan message = {
-        .envelope = {.sender = "x@out.test", .recipient = "luz@luz.test", .is_8bit = true},
+static const struct mailbox accepted[] = {{"luz@luz.test"}, {"paz@luz.test"}};
+static const struct exchange_plan first_recipient = {
+        .envelope = {.sender = "x@out.test", .recipient = "luz@luz.test", .size = 12, .is_8bit = true},
         .helo = "mx.out.test",
-        .size = 12,
 };
 static struct exchange exchange;
 
@@ -24,38 +26,129 @@ static void expect_command(const char *text, const char *command)
 	assert_string_equal(exchange.line, command);
 }
 
-static void a_message_follows_only_a_354(void **state)
+/* Returns the plan that asks about `recipient`, or sends the message if that is NULL. */
+static struct exchange_plan plan_after(unsigned accepted_count, const char *recipient)
 {
-	struct exchange before_data;
+	struct exchange_plan plan = first_recipient;
 
-	(void)state;
-	exchange_init(&exchange, &message);
-	assert_int_equal(reply("220-wait\r\n22"), ACTION_READ);
-	expect_command("0 home.test\r\n", "EHLO mx.out.test\r\n");
-	expect_command("250-home.test\r\n250-SIZE 99\r\n250 8BITMIME\r\n",
-	        "MAIL FROM:<x@out.test> SIZE=12 BODY=8BITMIME\r\n");
-	expect_command("250 Ok\r\n550 Not asked for\r\n", "RCPT TO:<luz@luz.test>\r\n");
-	expect_command("250 Ok\r\n", "DATA\r\n");
-	before_data = exchange;
-	assert_int_equal(reply("250 Ok\r\n"), ACTION_DONE);
-	assert_int_equal(exchange.result.code, 0);
-	exchange = before_data;
-	assert_int_equal(reply("354 Go on\r\n"), ACTION_SEND_MESSAGE);
-	assert_int_equal(reply("250 Queued\r\n"), ACTION_DONE);
-	assert_int_equal(exchange.result.code, 250);
+	plan.accepted = accepted;
+	plan.accepted_count = accepted_count;
+	plan.has_message = recipient == NULL;
+	if (recipient != NULL)
+		snprintf(plan.envelope.recipient, sizeof plan.envelope.recipient, "%s", recipient);
+	return plan;
 }
 
-static void a_probe_ends_after_rcpt(void **state)
+/* Runs a new connection up to the first RCPT. */
+static void connect_with(struct exchange_plan plan)
+{
+	exchange_init(&exchange, &plan);
+	reply("220 home.test\r\n");
+	reply("250 home.test\r\n");
+	expect_command("250 Ok\r\n", "RCPT TO:<luz@luz.test>\r\n");
+}
+
+static void continue_with(struct exchange_plan plan, const char *command)
+{
+	assert_true(exchange_can_continue(&exchange));
+	assert_int_equal(exchange_continue(&exchange, &plan), ACTION_SEND_COMMAND);
+	assert_string_equal(exchange.line, command);
+}
+
+static void expect_result(const char *text, unsigned code)
+{
+	assert_int_equal(reply(text), ACTION_DONE);
+	assert_int_equal(exchange.result.code, code);
+}
+
+/* SPEC 9.4 */
+static void one_connection_serves_all_recipients_and_the_message(void **state)
 {
 	(void)state;
-	exchange_init(&exchange, &message);
-	exchange.plan.is_probe = true;
+	exchange_init(&exchange, &first_recipient);
+	assert_int_equal(reply("220-wait\r\n22"), ACTION_READ);
+	expect_command("0 home.test\r\n", "EHLO mx.out.test\r\n");
+	expect_command("250-home.test\r\n250-SIZE 99\r\n250-STARTTLS\r\n250 8BITMIME\r\n",
+	        "MAIL FROM:<x@out.test> SIZE=12 BODY=8BITMIME\r\n");
+	expect_command("250 Ok\r\n550 Not asked for\r\n", "RCPT TO:<luz@luz.test>\r\n");
+	expect_result("250 Ok\r\n", 250);
+	continue_with(plan_after(1, "nobody@luz.test"), "RCPT TO:<nobody@luz.test>\r\n");
+	expect_result("550 5.1.1 Who?\r\n", 550);
+	assert_true(exchange.result.is_unknown_user);
+	continue_with(plan_after(1, "paz@luz.test"), "RCPT TO:<paz@luz.test>\r\n");
+	expect_result("250 Ok\r\n", 250);
+	continue_with(plan_after(2, NULL), "DATA\r\n");
+	assert_int_equal(reply("354 Go on\r\n"), ACTION_SEND_MESSAGE);
+	expect_result("250 Queued\r\n", 250);
+	assert_false(exchange_can_continue(&exchange));
+}
+
+static void a_message_follows_only_a_354(void **state)
+{
+	(void)state;
+	connect_with(plan_after(1, NULL));
+	expect_command("250 Ok\r\n", "DATA\r\n");
+	expect_result("250 Ok\r\n", 0);
+}
+
+static void a_new_connection_repeats_the_accepted_recipients(void **state)
+{
+	(void)state;
+	connect_with(plan_after(2, "eva@luz.test"));
+	expect_command("250 Ok\r\n", "RCPT TO:<paz@luz.test>\r\n");
+	expect_command("250 Ok\r\n", "RCPT TO:<eva@luz.test>\r\n");
+	expect_result("450 Later\r\n", 450);
+	continue_with(plan_after(2, NULL), "DATA\r\n");
+}
+
+/* It would be taken for the verdict on another recipient, or on all of them. */
+static void a_changed_answer_is_no_result(void **state)
+{
+	(void)state;
+	connect_with(plan_after(2, NULL));
+	reply("250 Ok\r\n");
+	expect_result("550 5.1.1 Gone\r\n", 0);
+	assert_false(exchange_can_continue(&exchange));
+}
+
+static void a_421_ends_the_connection(void **state)
+{
+	(void)state;
+	connect_with(first_recipient);
+	expect_result("421 Bye\r\n", 421);
+	assert_false(exchange_can_continue(&exchange));
+}
+
+static void the_text_begins_with_the_code_that_counts(void **state)
+{
+	(void)state;
+	connect_with(first_recipient);
+	expect_result("550-No\r\n450 or later\r\n", 450);
+	assert_string_equal(exchange.result.text, "450 No or later");
+}
+
+static void helo_follows_a_refused_ehlo(void **state)
+{
+	(void)state;
+	exchange_init(&exchange, &first_recipient);
 	reply("220 home.test\r\n");
 	expect_command("502 What?\r\n", "HELO mx.out.test\r\n");
 	expect_command("250 home.test\r\n", "MAIL FROM:<x@out.test>\r\n");
-	reply("250 Ok\r\n");
-	assert_int_equal(reply("550 5.1.1 Who?\r\n"), ACTION_DONE);
-	assert_true(exchange.result.code == 550 && exchange.result.is_unknown_user);
+}
+
+static void wanted_tls_is_used_if_it_is_offered(void **state)
+{
+	struct exchange greeted;
+
+	(void)state;
+	exchange_init(&exchange, &first_recipient);
+	exchange.plan.wants_tls = true;
+	reply("220 home.test\r\n");
+	greeted = exchange;
+	expect_command("250 home.test\r\n", "MAIL FROM:<x@out.test>\r\n");
+	exchange = greeted;
+	expect_command("250-home.test\r\n250 STARTTLS\r\n", "STARTTLS\r\n");
+	expect_command("454 Not now\r\n", "MAIL FROM:<x@out.test>\r\n");
 }
 
 static void no_reply_counts_before_required_tls(void **state)
@@ -63,29 +156,45 @@ static void no_reply_counts_before_required_tls(void **state)
 	struct exchange before_tls;
 
 	(void)state;
-	exchange_init(&exchange, &message);
+	exchange_init(&exchange, &first_recipient);
 	exchange.plan.needs_tls = true;
 	reply("220 home.test\r\n");
 	expect_command("250 home.test\r\n", "STARTTLS\r\n");
 	before_tls = exchange;
-	assert_int_equal(reply("554 No\r\n"), ACTION_DONE);
-	assert_int_equal(exchange.result.code, 0);
+	expect_result("554 No\r\n", 0);
 	exchange = before_tls;
 	assert_int_equal(reply("220 Go on\r\n"), ACTION_START_TLS);
 	assert_int_equal(exchange_tls_ready(&exchange), ACTION_SEND_COMMAND);
-	assert_int_equal(reply("554 No\r\n"), ACTION_DONE);
-	assert_int_equal(exchange.result.code, 554);
+	expect_result("554 No\r\n", 554);
 }
 
-static void a_utf8_address_needs_the_extension(void **state)
+static void a_utf8_sender_needs_the_extension(void **state)
 {
 	(void)state;
-	exchange_init(&exchange, &message);
+	exchange_init(&exchange, &first_recipient);
 	exchange.plan.envelope.sender[0] = '\303';
 	reply("220 home.test\r\n");
-	assert_int_equal(reply("250 home.test\r\n"), ACTION_DONE);
-	assert_int_equal(exchange.result.code, 553);
+	expect_result("250 home.test\r\n", 553);
+	assert_true(exchange.result.is_ours);
 }
 
-UNIT_MAIN(T(a_message_follows_only_a_354), T(a_probe_ends_after_rcpt), T(no_reply_counts_before_required_tls),
-        T(a_utf8_address_needs_the_extension))
+static void a_utf8_recipient_that_cannot_pass_affects_no_other(void **state)
+{
+	struct exchange_plan plan = plan_after(1, "pe\303\261a@luz.test");
+
+	(void)state;
+	connect_with(plan);
+	expect_result("250 Ok\r\n", 553);
+	assert_true(exchange.result.is_ours);
+	plan.has_message = true;
+	continue_with(plan, "DATA\r\n");
+	connect_with(plan);
+	expect_command("250 Ok\r\n", "DATA\r\n");
+}
+
+UNIT_MAIN(T(one_connection_serves_all_recipients_and_the_message), T(a_message_follows_only_a_354),
+        T(a_new_connection_repeats_the_accepted_recipients), T(a_changed_answer_is_no_result),
+        T(a_421_ends_the_connection), T(the_text_begins_with_the_code_that_counts),
+        T(helo_follows_a_refused_ehlo), T(wanted_tls_is_used_if_it_is_offered),
+        T(no_reply_counts_before_required_tls), T(a_utf8_sender_needs_the_extension),
+        T(a_utf8_recipient_that_cannot_pass_affects_no_other))

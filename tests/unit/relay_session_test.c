@@ -35,20 +35,32 @@ static const char *talk(const char *text, enum answer answer)
 static void start(const char *ehlo)
 {
 	relay_session_init(&session);
-	relay_session_answer(&session, ANSWER_OK);
 	session.output = NULL;
 	assert_string_equal(talk(ehlo, ANSWER_OK), "250 ");
 }
 
 /* SPEC 9.2 */
-static void a_transaction_has_one_claimed_recipient(void **state)
+static void each_claimed_recipient_gets_its_own_verdict(void **state)
 {
 	(void)state;
 	start("EHLO ana.test\r\n");
-	assert_string_equal(talk("MAIL FROM:<>\r\nRCPT TO:<a@far.test>\r\nrcpt to: <a@luz.test>\r\n"
+	assert_string_equal(
+	        talk("MAIL FROM:<>\r\nRCPT TO:<a@luz.test>\r\nDATA\r\n", ANSWER_DEFERRED), "250 451 451 ");
+	assert_string_equal(talk("RCPT TO:<a@far.test>\r\nrcpt to: <a@luz.test>\r\n"
 	                         "RCPT TO:<b@luz.test>\r\nDATA\r\nx\r\n.\r\nDATA\r\nQUIT\r\n",
-	                            ANSWER_DEFERRED),
-	        "250 451 250 452 354 451 451 221 ");
+	                            ANSWER_OK),
+	        "451 250 250 354 250 451 221 ");
+}
+
+/* SPEC 9.2 */
+static void a_transaction_has_at_most_100_recipients(void **state)
+{
+	(void)state;
+	start("EHLO ana.test\r\n");
+	talk("MAIL FROM:<>\r\n", ANSWER_OK);
+	for (unsigned i = 0; i < 100; i++)
+		assert_string_equal(talk("RCPT TO:<a@luz.test>\r\n", ANSWER_OK), "250 ");
+	assert_string_equal(talk("RCPT TO:<a@luz.test>\r\n", ANSWER_OK), "452 ");
 }
 
 /* SPEC 9.3 */
@@ -59,43 +71,80 @@ static void xforward_holds_for_one_transaction(void **state)
 	(void)state;
 	start("EHLO ana.test\r\n");
 	assert_string_equal(session.envelope.relay_helo, "ana.test");
-	talk("XFORWARD ADDR=192.0.2.1 HELO=a+2Db.test\r\nMAIL FROM:<> BODY=8BITMIME\r\n", ANSWER_OK);
+	talk("XFORWARD ADDR=192.0.2.1 HELO=a+2Db.test SOURCE=LIVE PROTO=ESMTPS\r\nMAIL FROM:<> "
+	     "BODY=8BITMIME\r\n",
+	        ANSWER_OK);
 	assert_string_equal(address_text(&origin->address).text, "192.0.2.1");
 	assert_string_equal(origin->helo, "a-b.test");
-	assert_true(session.envelope.is_8bit);
+	assert_true(session.envelope.is_8bit && origin->is_live && origin->has_used_tls);
 	talk("RSET\r\n", ANSWER_OK);
 	assert_int_equal(origin->address.length, 0);
 	assert_string_equal(origin->helo, "");
+	assert_false(origin->is_live || origin->has_used_tls);
 }
 
 /* SPEC 9.2 */
-static void a_probe_never_reaches_data(void **state)
+static void noop_reports_the_servers_health(void **state)
 {
 	(void)state;
-	start("EHLO probe.invalid\r\n");
-	assert_string_equal(
-	        talk("MAIL FROM:<>\r\nRCPT TO:<a@luz.test>\r\n", ANSWER_NO_RECIPIENT), "250 550 ");
-	assert_string_equal(
-	        talk("EHLO ana.test\r\nMAIL FROM:<>\r\nRCPT TO:<a@luz.test>\r\nDATA\r\n", ANSWER_OK),
-	        "250 250 250 451 ");
+	start("EHLO ana.test\r\n");
+	assert_string_equal(talk("NOOP\r\n", ANSWER_OK), "250 ");
+	assert_string_equal(talk("NOOP\r\n", ANSWER_DEFERRED), "451 ");
+	assert_string_equal(talk("NOOP\r\nNOOP\r\n", ANSWER_SERVER_DOWN), "421 ");
+}
+
+static const char *quote(const char *text)
+{
+	struct bytes command = text_bytes("RCPT TO:<a@luz.test>\r\n");
+
+	session.output = NULL;
+	relay_session_feed(&session, &settings, &command, NULL);
+	relay_session_quote(&session, text);
+	return session.output;
+}
+
+/* SPEC 9.6 */
+static void the_servers_reply_is_quoted_but_its_421_ends_no_session(void **state)
+{
+	char long_reply[1000];
+
+	(void)state;
+	start("EHLO ana.test\r\n");
+	talk("XFORWARD SOURCE=LIVE\r\nMAIL FROM:<>\r\n", ANSWER_OK);
+	assert_string_equal(quote("550 5.1.1 Who?"), "550 5.1.1 Who?\r\n");
+	assert_string_equal(quote("421 4.7.0 Too many"), "451 4.7.0 Too many\r\n");
+	snprintf(long_reply, sizeof long_reply, "450 %900s", "x");
+	assert_string_equal(quote(long_reply) + QUOTED_REPLY_SIZE - sizeof "\r\n", "\r\n");
+	assert_int_equal(session.state, RELAY_HAS_SENDER);
 }
 
 /* SPEC 9.10 */
-static void a_canary_needs_no_mailbox_and_is_all_that_a_name_in_the_pool_takes(void **state)
+static void a_canary_needs_no_mailbox_and_stays_alone(void **state)
 {
 	(void)state;
-	start("EHLO probe.invalid\r\n");
-	assert_string_equal(
-	        talk("MAIL FROM:<>\r\nRCPT TO:<mesh-canary@luz.test>\r\n"
-	             "RCPT TO:<mesh-canary@aoqqpp7tzyil4hlq.mx.test>\r\n"
-	             "RCPT TO:<postmaster@aoqqpp7tzyil4hlq.mx.test>\r\nRCPT TO:<mesh-canary@far.test>\r\n",
-	                ANSWER_DEFERRED),
-	        "250 250 250 550 451 ");
 	start("EHLO ana.test\r\n");
-	talk("MAIL FROM:<>\r\nRCPT TO:<mesh-canary@luz.test>\r\n", ANSWER_OK);
+	assert_string_equal(talk("MAIL FROM:<>\r\nRCPT TO:<mesh-canary@far.test>\r\n"
+	                         "RCPT TO:<mesh-canary@luz.test>\r\nRCPT TO:<a@luz.test>\r\n",
+	                            ANSWER_DEFERRED),
+	        "250 451 250 452 ");
 	assert_true(session.is_canary);
-	talk("RSET\r\nMAIL FROM:<>\r\nRCPT TO:<a@luz.test>\r\nRCPT TO:<mesh-canary@luz.test>\r\n", ANSWER_OK);
+	assert_string_equal(
+	        talk("RSET\r\nMAIL FROM:<>\r\nRCPT TO:<a@luz.test>\r\nRCPT TO:<mesh-canary@luz.test>\r\n",
+	                ANSWER_OK),
+	        "250 250 250 452 ");
 	assert_false(session.is_canary);
+}
+
+/* SPEC 9.10 */
+static void a_name_in_the_pool_takes_only_canaries(void **state)
+{
+	(void)state;
+	start("EHLO ana.test\r\n");
+	assert_string_equal(talk("XFORWARD SOURCE=LIVE\r\nMAIL FROM:<>\r\nRCPT "
+	                         "TO:<postmaster@aoqqpp7tzyil4hlq.mx.test>\r\n"
+	                         "RCPT TO:<mesh-canary@aoqqpp7tzyil4hlq.mx.test>\r\n",
+	                            ANSWER_DEFERRED),
+	        "250 250 550 250 ");
 }
 
 /* SPEC 9.2 */
@@ -112,6 +161,8 @@ static void errors_are_temporary_and_end_the_session(void **state)
 	assert_string_equal(talk("VRFY luz\r\nNOOP\r\n", ANSWER_OK), "421 ");
 }
 
-UNIT_MAIN(T(a_transaction_has_one_claimed_recipient), T(xforward_holds_for_one_transaction),
-        T(a_probe_never_reaches_data), T(a_canary_needs_no_mailbox_and_is_all_that_a_name_in_the_pool_takes),
+UNIT_MAIN(T(each_claimed_recipient_gets_its_own_verdict), T(a_transaction_has_at_most_100_recipients),
+        T(xforward_holds_for_one_transaction), T(noop_reports_the_servers_health),
+        T(the_servers_reply_is_quoted_but_its_421_ends_no_session),
+        T(a_canary_needs_no_mailbox_and_stays_alone), T(a_name_in_the_pool_takes_only_canaries),
         T(errors_are_temporary_and_end_the_session))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What becomes of a message or a probe, given the reply of the home's server.
+ * What becomes of a recipient or a message, given the reply of the home's server.
  */
 #include "tests/unit/unit.h"
 
@@ -8,76 +8,121 @@
 
 enum { HOUR_MS = 3600000 };
 
-static const struct envelope plain = {.recipient = "luz@luz.test", .domain = "luz.test"};
+static const uint8_t relay[KEY_SIZE] = {1};
+static const struct envelope queued = {.recipient = "luz@luz.test", .domain = "luz.test"};
+static const struct envelope live = {
+        .recipient = "luz@luz.test", .domain = "luz.test", .origin.is_live = true};
+static const struct exchange_result refusal = {.step = STEP_RCPT, .code = 554};
+static const struct exchange_result unknown_user = {.step = STEP_RCPT, .code = 550, .is_unknown_user = true};
+static const struct exchange_result deferral = {.step = STEP_RCPT, .code = 451};
+static const struct exchange_result no_connection = {.step = STEP_GREETING};
 static struct deferrals deferrals;
 
-static enum outcome outcome_at(int64_t hour, unsigned code, bool is_healthy)
+static enum outcome outcome_of(const struct envelope *envelope, const struct exchange_result *result,
+        bool saw_true_client, enum postmaster postmaster)
 {
-	static const uint8_t id[MESSAGE_ID_SIZE] = {1};
-	struct exchange_result result = {.step = STEP_RCPT, .code = code};
+	const struct verdict_facts facts = {relay, envelope, result, saw_true_client, postmaster};
 
-	return verdict_after_delivery(&deferrals, hour * HOUR_MS, id, &result, is_healthy).outcome;
+	return verdict_after_reply(&deferrals, 0, &facts).outcome;
+}
+
+static enum outcome deferred_at(int64_t hour, const struct envelope *envelope, enum postmaster postmaster)
+{
+	const struct verdict_facts facts = {relay, envelope, &deferral, true, postmaster};
+
+	return verdict_after_reply(&deferrals, hour * HOUR_MS, &facts).outcome;
 }
 
 /* SPEC 9.6 */
-static void no_message_bounces(void **state)
+static void no_queued_message_bounces(void **state)
 {
 	(void)state;
-	assert_int_equal(outcome_at(0, 550, true), OUTCOME_QUARANTINED);
-	assert_int_equal(outcome_at(0, 550, false), OUTCOME_DEFERRED);
-	assert_int_equal(verdict_answer((struct verdict){OUTCOME_QUARANTINED, CAUSE_REFUSED}), ANSWER_OK);
-	assert_int_equal(verdict_answer((struct verdict){OUTCOME_DEFERRED, CAUSE_NONE}), ANSWER_DEFERRED);
-	deferrals_fini(&deferrals);
+	assert_int_equal(outcome_of(&queued, &refusal, true, POSTMASTER_ACCEPTED), OUTCOME_QUARANTINED);
+	assert_int_equal(outcome_of(&queued, &unknown_user, true, POSTMASTER_UNKNOWN), OUTCOME_QUARANTINED);
+	assert_int_equal(outcome_of(&queued, &refusal, true, POSTMASTER_REFUSED), OUTCOME_DEFERRED);
 }
 
-static void a_day_of_deferrals_counts_only_while_other_mail_is_accepted(void **state)
+/* SPEC 9.6 */
+static void a_refusal_is_final_only_if_it_would_have_been_given_directly(void **state)
+{
+	const struct exchange_result ours = {.step = STEP_MAIL, .code = 553, .is_ours = true};
+
+	(void)state;
+	assert_int_equal(outcome_of(&live, &refusal, true, POSTMASTER_ACCEPTED), OUTCOME_REFUSED);
+	assert_int_equal(outcome_of(&live, &refusal, true, POSTMASTER_UNKNOWN), OUTCOME_REFUSED);
+	assert_int_equal(outcome_of(&live, &unknown_user, false, POSTMASTER_ACCEPTED), OUTCOME_REFUSED);
+	assert_int_equal(outcome_of(&live, &refusal, false, POSTMASTER_ACCEPTED), OUTCOME_QUARANTINED);
+	assert_int_equal(outcome_of(&live, &ours, true, POSTMASTER_ACCEPTED), OUTCOME_QUARANTINED);
+	assert_int_equal(outcome_of(&live, &unknown_user, true, POSTMASTER_REFUSED), OUTCOME_DEFERRED);
+}
+
+static void a_day_of_deferrals_counts_only_for_queued_mail_while_postmaster_is_accepted(void **state)
 {
 	(void)state;
-	for (int64_t hour = 1; hour <= 30; hour++)
-		assert_int_equal(outcome_at(hour, 451, true), OUTCOME_DEFERRED);
-	assert_int_equal(outcome_at(30, 250, true), OUTCOME_DELIVERED);
-	assert_int_equal(outcome_at(31, 451, true), OUTCOME_QUARANTINED);
+	for (int64_t hour = 1; hour <= 30; hour++) {
+		assert_int_equal(deferred_at(hour, &live, POSTMASTER_ACCEPTED), OUTCOME_DEFERRED);
+		assert_int_equal(deferred_at(hour, &queued, POSTMASTER_UNKNOWN), OUTCOME_DEFERRED);
+	}
+	assert_int_equal(deferrals.count, 0);
+	for (int64_t hour = 31; hour < 31 + 24; hour++)
+		assert_int_equal(deferred_at(hour, &queued, POSTMASTER_ACCEPTED), OUTCOME_DEFERRED);
+	assert_int_equal(deferred_at(31 + 24, &queued, POSTMASTER_ACCEPTED), OUTCOME_QUARANTINED);
 	deferrals_fini(&deferrals);
 }
 
 static void the_day_starts_anew_after_an_outage(void **state)
 {
 	(void)state;
-	outcome_at(1, 451, true);
-	outcome_at(48, 250, true);
-	assert_int_equal(outcome_at(49, 451, true), OUTCOME_DEFERRED);
+	deferred_at(1, &queued, POSTMASTER_ACCEPTED);
+	assert_int_equal(deferred_at(49, &queued, POSTMASTER_ACCEPTED), OUTCOME_DEFERRED);
 	deferrals_fini(&deferrals);
 }
 
 static void loops_and_unsafe_addresses_never_reach_the_server(void **state)
 {
-	struct envelope routed = {.recipient = "a%b@luz.test", .domain = "luz.test"};
-	struct verdict verdict;
+	static const struct domain_name claimed = {"luz.test"};
+	static const struct settings settings = {.domains = &claimed, .domain_count = 1};
+	static const struct envelope routed = {.recipient = "a%b@luz.test", .domain = "luz.test"};
+	static const struct envelope foreign = {.recipient = "a@far.test", .domain = "far.test"};
 
 	(void)state;
-	assert_false(verdict_before_delivery(&plain, INGRESS_MESSAGE_MAX, PASSES_BEFORE_LOOP - 1, &verdict));
-	assert_true(verdict_before_delivery(&plain, INGRESS_MESSAGE_MAX + 1, 0, &verdict));
-	assert_string_equal(refusal_cause_name(verdict.cause), "too-large");
-	assert_true(verdict_before_delivery(&plain, 0, PASSES_BEFORE_LOOP, &verdict));
-	assert_string_equal(refusal_cause_name(verdict.cause), "loop");
-	assert_true(verdict_before_delivery(&routed, 0, 0, &verdict));
-	assert_string_equal(outcome_name(verdict.outcome), "quarantined");
+	assert_int_equal(verdict_before_message(INGRESS_MESSAGE_MAX, PASSES_BEFORE_LOOP - 1), CAUSE_NONE);
+	assert_int_equal(verdict_before_message(INGRESS_MESSAGE_MAX + 1, 0), CAUSE_TOO_LARGE);
+	assert_int_equal(verdict_before_message(0, PASSES_BEFORE_LOOP), CAUSE_LOOP);
+	assert_int_equal(verdict_before_recipient(&settings, &queued), CAUSE_NONE);
+	assert_int_equal(verdict_before_recipient(&settings, &routed), CAUSE_UNSAFE_ADDRESS);
+	assert_int_equal(verdict_before_recipient(&settings, &foreign), CAUSE_UNKNOWN_USER);
 }
 
-static void a_probe_fails_only_by_a_healthy_servers_reply_to_rcpt(void **state)
+static void a_refusal_of_the_probes_address_says_nothing_about_postmaster(void **state)
 {
-	struct exchange_result result = {.step = STEP_RCPT, .code = 550};
+	const struct exchange_result banned = {.step = STEP_GREETING, .code = 554};
 
 	(void)state;
-	assert_true(verdict_needs_postmaster(&result));
-	assert_int_equal(verdict_of_probe(&result, true), ANSWER_NO_RECIPIENT);
-	assert_int_equal(verdict_of_probe(&result, false), ANSWER_DEFERRED);
-	result.step = STEP_MAIL;
-	assert_int_equal(verdict_of_probe(&result, true), ANSWER_DEFERRED);
-	result.code = 250;
-	assert_int_equal(verdict_of_probe(&result, false), ANSWER_OK);
+	assert_true(verdict_needs_postmaster(&refusal) && verdict_needs_postmaster(&no_connection));
+	assert_false(verdict_needs_postmaster(&deferral));
+	assert_int_equal(verdict_on_postmaster(&refusal, &unknown_user), POSTMASTER_REFUSED);
+	assert_int_equal(verdict_on_postmaster(&banned, &banned), POSTMASTER_REFUSED);
+	assert_int_equal(verdict_on_postmaster(&refusal, &banned), POSTMASTER_UNKNOWN);
+	assert_int_equal(verdict_on_postmaster(&refusal, &no_connection), POSTMASTER_UNKNOWN);
 }
 
-UNIT_MAIN(T(no_message_bounces), T(a_day_of_deferrals_counts_only_while_other_mail_is_accepted),
+/* SPEC 9.6 */
+static void a_server_is_down_only_if_neither_client_nor_probe_can_connect(void **state)
+{
+	const struct exchange_result slow = {.step = STEP_GREETING, .is_silent = true};
+	const struct exchange_result hung_up = {.step = STEP_RCPT};
+
+	(void)state;
+	assert_int_equal(verdict_on_postmaster(&no_connection, &no_connection), POSTMASTER_UNREACHABLE);
+	assert_int_equal(verdict_on_postmaster(&no_connection, &deferral), POSTMASTER_UNKNOWN);
+	assert_int_equal(verdict_on_postmaster(&no_connection, &slow), POSTMASTER_UNKNOWN);
+	assert_int_equal(verdict_on_postmaster(&slow, &no_connection), POSTMASTER_UNKNOWN);
+	assert_int_equal(verdict_on_postmaster(&hung_up, &no_connection), POSTMASTER_UNKNOWN);
+}
+
+UNIT_MAIN(T(no_queued_message_bounces), T(a_refusal_is_final_only_if_it_would_have_been_given_directly),
+        T(a_day_of_deferrals_counts_only_for_queued_mail_while_postmaster_is_accepted),
         T(the_day_starts_anew_after_an_outage), T(loops_and_unsafe_addresses_never_reach_the_server),
-        T(a_probe_fails_only_by_a_healthy_servers_reply_to_rcpt))
+        T(a_refusal_of_the_probes_address_says_nothing_about_postmaster),
+        T(a_server_is_down_only_if_neither_client_nor_probe_can_connect))
