@@ -55,6 +55,7 @@ agent_lib = static_library('agent',
   'jobs/smtp/probes.c',
   'jobs/worker.c',
   'log.c',
+  'milter/route_file.c',
   'net/accept_limit.c',
   'net/path_watch.c',
   'net/sockaddr.c',
@@ -91,7 +92,7 @@ meshd_ingress = executable('meshd-ingress',
   install: true, install_dir: get_option('sbindir'))
 
 # The relay's Postfix starts one for each session, so it links no more than it needs.
-meshd_milter = executable('meshd-milter', 'milter/home_link.c', 'milter/main.c', 'milter/route_file.c',
+meshd_milter = executable('meshd-milter', 'milter/home_link.c', 'milter/main.c',
   link_with: agent_lib, dependencies: agent_deps, install: true, install_dir: get_option('sbindir'))
 
 # systemd searches /usr and /usr/local for these files. Without systemd they are unused.

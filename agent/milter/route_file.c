@@ -32,7 +32,7 @@ static bool has_address(struct bytes table, const char *local_part, size_t lengt
 	return find(table, pattern).data != NULL;
 }
 
-static bool parse_route(
+bool route_file_parse(
         struct bytes table, const char *local_part, const char *domain, struct milter_route *out)
 {
 	static const char *const states[] = {[false] = "open", [true] = "over-quota"};
@@ -71,7 +71,7 @@ bool route_file_find(
 	close(fd);
 	if (table == MAP_FAILED)
 		return false;
-	is_found = parse_route(bytes_of(table, (size_t)status.st_size), local_part, domain, out);
+	is_found = route_file_parse(bytes_of(table, (size_t)status.st_size), local_part, domain, out);
 	munmap(table, (size_t)status.st_size);
 	return is_found;
 }

@@ -18,3 +18,7 @@
  */
 bool route_file_find(
         const struct paths *paths, const char *local_part, const char *domain, struct milter_route *out);
+
+/* Does the same with the file's content. */
+bool route_file_parse(
+        struct bytes table, const char *local_part, const char *domain, struct milter_route *out);

@@ -2,9 +2,9 @@
  *
  * What all fuzz targets share. There is one target for each side from which foreign bytes come:
  *
- *   peer_fuzz.c     other members: documents, the handshake, frames, messages, and SMTP at the ingress
- *   core_fuzz.c     all inputs of a whole core, in any order: messages, jobs, the control socket, the state
- * DB server_fuzz.c   name servers, resolvers, the SMTP servers that jobs probe, clients of the hidden primary
+ *   peer_fuzz.c     other members: documents, the handshake, frames, messages, the ingress, the milter
+ *   core_fuzz.c     all inputs of a whole core, in any order: messages, jobs, control socket, state DB
+ *   server_fuzz.c   name servers, resolvers, the SMTP servers that jobs probe, clients of the hidden primary
  *   local_fuzz.c    this machine: workers, drivers, files, meshd's answers to meshctl, browsers, pasted text
  *
  * Each has a table of parsers. The first byte of an input is the key of one, and the rest goes to it. A

@@ -8,6 +8,7 @@
 #include "proto/peer/session.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/ingress.h"
+#include "tests/fuzz/milter.h"
 
 enum { PIECE_SIZE = 13 }; /* small, so that frames are split everywhere */
 
@@ -201,5 +202,6 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'h', fuzz_session},     /* proof, hello and frames, inside the encryption */
         {'i', fuzz_ingress},     /* a relay's SMTP: paths, XFORWARD, DATA, canaries; the server's replies */
         {'e', fuzz_envelope},    /* what a sender can choose of that */
+        {'l', fuzz_milter},      /* what Postfix tells the milter, and the replies of an ingress */
         {0, NULL},
 };

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/fuzz/milter.h"
+
+#include <stdlib.h>
+
+#include "agent/milter/route_file.h"
+#include "proto/ingress/relay_session.h"
+#include "proto/milter/session.h"
+#include "tests/fuzz/fuzz.h"
+
+enum { SMTP_CLOSING = 421 };
+
+/* The other end of the link. Its replies are the input's, but a real session reads what the milter sends. */
+struct ingress {
+	struct bytes replies, table;
+	bool is_linked, is_in_message;
+	struct relay_session session;
+	unsigned dot_count; /* in the present packet */
+	bool has_accepted;  /* the last reply was a 2xx to the final dot */
+	bool was_away;      /* since the last attempt to connect */
+};
+
+static bool take_keyword(struct ingress *ingress, const char *keyword)
+{
+	struct bytes rest = ingress->replies;
+	bool is_next = bytes_equal(fuzz_take_line(&rest), text_bytes(keyword));
+
+	if (is_next)
+		ingress->replies = rest;
+	return is_next;
+}
+
+static bool find_route(void *context, const char *local_part, const char *domain, struct milter_route *out)
+{
+	return route_file_parse(((struct ingress *)context)->table, local_part, domain, out);
+}
+
+static bool connect_home(void *context, const struct next_hop *next_hop)
+{
+	struct ingress *ingress = context;
+
+	(void)next_hop;
+	INVARIANT(!ingress->is_linked);
+	relay_session_init(&ingress->session);
+	ingress->was_away = take_keyword(ingress, "away");
+	ingress->is_linked = !ingress->was_away;
+	return ingress->is_linked;
+}
+
+static void set_timeout(void *context, int64_t timeout_ms)
+{
+	(void)context;
+	INVARIANT(timeout_ms > 0);
+}
+
+/* Commands are lines without control characters, and no more of them than the milter means to send. */
+static void check_commands(struct bytes data)
+{
+	bool is_opening = data.length > strlen("EHLO") && memcmp(data.data, "EHLO", strlen("EHLO")) == 0;
+	unsigned count = 0;
+
+	for (; data.length > 0; count++) {
+		struct bytes line = fuzz_take_until(&data, "\r\n");
+
+		for (size_t i = 0; i < line.length; i++)
+			INVARIANT(line.data[i] >= ' ');
+	}
+	INVARIANT(count <= (is_opening ? 3 : 1));
+}
+
+static enum link_result send_to_home(void *context, struct bytes data)
+{
+	static const struct domain_name claimed = {"luz.test"};
+	static const struct settings settings = {.domains = &claimed, .domain_count = 1};
+	struct ingress *ingress = context;
+	struct relay_session *session = &ingress->session;
+	uint8_t *decoded;
+
+	INVARIANT(ingress->is_linked);
+	if (!ingress->is_in_message) {
+		check_commands(data);
+		ingress->is_in_message = bytes_equal(data, text_bytes("DATA\r\n"));
+		if (ingress->is_in_message) {
+			session->state = RELAY_IN_DATA; /* whatever it thinks of the recipients */
+			session->data_state = DATA_LINE_START;
+			return LINK_OK;
+		}
+	} else if (take_keyword(ingress, "slow")) {
+		ingress->was_away = true;
+		return LINK_TIMEOUT;
+	}
+	decoded = allocate(data.length + 1, 1);
+	while (data.length > 0) {
+		INVARIANT(ingress->dot_count == 0); /* nothing follows the end of the message */
+		session->output = NULL;
+		relay_session_feed(session, &settings, &data, decoded);
+		ingress->dot_count += session->request == REQUEST_DELIVERY;
+		if (session->request != REQUEST_NONE)
+			relay_session_answer(session, ANSWER_OK);
+		INVARIANT(session->errors == 0); /* they would add up to a 421 */
+	}
+	free(decoded);
+	return LINK_OK;
+}
+
+static enum link_result receive_from_home(void *context, struct smtp_reply *out)
+{
+	struct ingress *ingress = context;
+	enum smtp_line kind;
+
+	INVARIANT(ingress->is_linked);
+	do
+		kind = smtp_reply_add_line(out, fuzz_take_line(&ingress->replies));
+	while (kind == SMTP_LINE_MORE);
+	if (kind == SMTP_LINE_MALFORMED)
+		return LINK_CLOSED;
+	ingress->has_accepted = ingress->dot_count > 0 && out->code / 100 == 2;
+	ingress->was_away = out->code == SMTP_CLOSING;
+	return LINK_OK;
+}
+
+static void disconnect_home(void *context)
+{
+	struct ingress *ingress = context;
+
+	ingress->is_linked = ingress->is_in_message = false;
+}
+
+/* A reply for the client is one printable line. It is negative, and does not end the session. */
+static void check_smtp_reply(const struct milter_reply *reply)
+{
+	const char *text = (const char *)reply->data + MILTER_LENGTH_SIZE + 1;
+
+	INVARIANT(reply->length == MILTER_LENGTH_SIZE + 1 + strlen(text) + 1 && fuzz_is_printable(text, ""));
+	INVARIANT((text[0] == '4' || text[0] == '5') && text[3] == ' ' && strncmp(text, "421", 3) != 0);
+}
+
+void fuzz_milter(struct bytes input)
+{
+	struct ingress ingress = {.replies = fuzz_take_section(&input)};
+	const struct milter_io io = {&ingress, find_route, connect_home, set_timeout, send_to_home,
+	        receive_from_home, disconnect_home};
+	struct milter_session session;
+
+	ingress.table = fuzz_take_section(&input);
+	milter_session_init(&session, &io);
+	while (input.length > 0) {
+		struct bytes packet = fuzz_take_section(&input);
+		struct milter_reply reply;
+		uint8_t command, letter;
+
+		if (packet.length == 0)
+			continue;
+		ingress.dot_count = 0;
+		ingress.has_accepted = false;
+		command = packet.data[0];
+		reply = milter_session_feed(&session, packet);
+		letter = reply.data[MILTER_LENGTH_SIZE];
+
+		INVARIANT((reply.length > 0) ==
+		          (command == MILTER_NEGOTIATE || command == MILTER_RCPT || command == MILTER_END));
+		INVARIANT(ingress.dot_count == 0 || command == MILTER_END);
+		INVARIANT(letter != 'd' || ingress.has_accepted);
+		INVARIANT(letter != 'c' || command != MILTER_END || ingress.was_away);
+		if (letter == 'y')
+			check_smtp_reply(&reply);
+	}
+}
